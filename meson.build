@@ -41,6 +41,8 @@ dep_sqlite = dependency('sqlite3', version: '>= 3.34')
 dep_jansson = dependency('jansson', version: '>= 2.13')
 dep_openssl = dependency('openssl', version: '>= 3.0')
 dep_systemd = dependency('libsystemd', version: '>= 246', required: get_option('sdbus'))
+dep_mnl = dependency('libmnl', version: '>= 1.0.4',
+  required: get_option('netlink').disable_auto_if(not dep_systemd.found()))
 dep_http = dependency('libmicrohttpd', version: '>= 0.9.71', required: get_option('http'))
 dep_dns = dependency('ldns', version: '>= 1.7.1', required: get_option('dns'))
 dep_yaml = dependency('yaml-0.1', version: '>= 0.2.2', required: get_option('yaml'))

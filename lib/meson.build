@@ -55,7 +55,7 @@ modules = {
     'layers': [lib_placement], 'modules': ['core'], 'needs': ['jansson']},
   'systemd': {'about': 'Starts, stops and watches systemd units',
     'layers': [lib_units, lib_units_api], 'modules': ['core', 'os'],
-    'needs': ['libsystemd', 'libuv']},
+    'needs': ['libsystemd', 'libmnl', 'libuv']},
   'store': {'about': 'A member of a cluster that replicates a store by Raft',
     'layers': [lib_rpc, lib_request, lib_machine, lib_watch, lib_plan, lib_client, lib_api, lib_kit,
       lib_wal, lib_snapshot, lib_sql, lib_raft, lib_net, lib_group, lib_serve, lib_shard,
@@ -74,7 +74,7 @@ foreach name, module : modules
   blixard_layers += module['layers']
 endforeach
 blixard_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl,
-  dep_threads]
+  dep_mnl, dep_threads]
 project_numbers = meson.project_version().split('.')
 library_version = '.'.join([soversion, project_numbers[1], project_numbers[2]])
 pkgconfig = import('pkgconfig')
@@ -132,7 +132,7 @@ if is_alone
     libraries: ['-L${libdir}', '-lblixard'],
     libraries_private: ['-lpthread'],
     requires_private: (raft_is_bundled ? [] : ['raft']) + ['libuv', 'sqlite3', 'jansson', 'openssl'] +
-      (dep_systemd.found() ? ['libsystemd'] : []))
+      (dep_systemd.found() ? ['libsystemd'] : []) + (dep_mnl.found() ? ['libmnl'] : []))
   pkgconfig.generate(
     name: 'libblixard-client',
     filebase: 'libblixard-client',
@@ -144,7 +144,7 @@ endif
 
 # The modules as libraries. They share internal functions, so only those of one release fit together.
 outer = {'jansson': dep_jansson, 'libsystemd': dep_systemd, 'libuv': dep_uv, 'openssl': dep_openssl,
-  'raft': dep_raft, 'sqlite3': dep_sqlite}
+  'libmnl': dep_mnl, 'raft': dep_raft, 'sqlite3': dep_sqlite}
 private_symbols = configure_file(input: 'private.sym.in', output: 'private.sym',
   configuration: {'version': meson.project_version()})
 module_link_args = member_library['link_args'] + ['-Wl,-Bsymbolic-functions',

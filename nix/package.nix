@@ -1,5 +1,5 @@
 { lib, stdenv, coreutils, meson, ninja, pkg-config, raft-cowsql, libuv, sqlite, jansson, openssl, systemdLibs
-, curl, libmicrohttpd, ldns, libyaml, ncurses, libedit }:
+, curl, libmnl, libmicrohttpd, ldns, libyaml, ncurses, libedit }:
 
 stdenv.mkDerivation {
   pname = "blixard";
@@ -13,7 +13,7 @@ stdenv.mkDerivation {
   nativeBuildInputs = [ meson ninja pkg-config ];
   buildInputs = [ curl libmicrohttpd ldns libyaml ncurses libedit ];
   # The .pc files name them, so programs that link the library need them, too.
-  propagatedBuildInputs = [ raft-cowsql libuv sqlite jansson openssl systemdLibs ];
+  propagatedBuildInputs = [ raft-cowsql libuv sqlite jansson openssl systemdLibs libmnl ];
 
   # The tests need Criterion and hosts of their own: nix/test.nix tests the package.
   mesonFlags = [ "-Dsim=auto" "-Dtests=false" "-Dbench=false" "-Dexamples=false" ];

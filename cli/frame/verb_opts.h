@@ -42,6 +42,7 @@
 	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"}, \
 	{"shared", 0, NULL, "may run on several nodes at once; needs no host lease"}, \
 	{"failures-max", 0, "N", "failures after which it moves to another node (never)"}, \
+	{"address", 0, "IP[/PREFIX]", "a floating address, which moves with the service"}, \
 	OPTS_SERVICE
 #define OPTS_SET \
 	{"add", 0, NULL, "add the given values to the existing constraints"}, \

@@ -10,6 +10,7 @@
  * --kill it is the last command of the guard's unit and kills bound units that still run. */
 static int guard(struct ctx *ctx)
 {
+	const char *unit = opt_text(&ctx->args, "address-of");
 	blx_error error = BLX_ERROR_INIT;
 	sigset_t stop;
 	int fd;
@@ -26,9 +27,14 @@ static int guard(struct ctx *ctx)
 	(void)sigaddset(&stop, SIGINT);
 	(void)sigprocmask(SIG_BLOCK, &stop, NULL);
 	fd = signalfd(-1, &stop, SFD_CLOEXEC);
-	rv = blx_guard_run(opt_text(&ctx->args, "run-dir"), fd, &error);
+	rv = unit != NULL ? blx_guard_address(opt_text(&ctx->args, "run-dir"), unit, fd, &error)
+			  : blx_guard_run(opt_text(&ctx->args, "run-dir"), fd, &error);
 	if (fd >= 0) {
 		(void)close(fd);
+	}
+	if (rv != 0 && unit != NULL) { /* after this exit code systemd does not restart it */
+		(void)fail(ctx, &error);
+		return EXIT_FAILED;
 	}
 	return rv != 0 ? fail(ctx, &error) : EXIT_OK;
 }
@@ -36,6 +42,7 @@ static int guard(struct ctx *ctx)
 static const struct opt opts_guard[] = {
 	OPT_RUN_DIR,
 	{"kill", 0, NULL, "kill bound units that exceed their stop timeout"},
+	{"address-of", 0, "UNIT", "keep the floating address of this unit instead"},
 	{"manager", 0, "user|user:UID", "service manager of the units (the system's)"},
 	{0},
 };

@@ -67,6 +67,8 @@ enum blx_record_kind {
 	 *	constraints      JSON; see below
 	 *	stop_timeout     ms to stop before systemd kills it; 0: 5000
 	 *	failures_max     failures after which it moves to another node; 0: never
+	 *	address          a floating IP address, such as "10.0.0.50/24", which the host of an
+	 *	                 exclusive service has while that runs; empty: none
 	 *	ports            JSON: up to 8 ports of its host, such as {"http": 8080}
 	 *	check            JSON: its health check; see below
 	 *	wanted           enum blx_service_state: Running or Stopped

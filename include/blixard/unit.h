@@ -246,6 +246,15 @@ BLX_API int blx_guard_run(const char *run_dir, int stop_fd, blx_error *error);
  * BLX_ETIMEOUT: a process does not die. */
 BLX_API int blx_guard_kill(const char *run_dir, const char *manager, blx_error *error);
 
+/* Keeps the floating address of a unit up while the host lease lasts, as the process of
+ * blixard-address-UNIT. Needs CAP_NET_ADMIN and CAP_NET_RAW. Removes the address and returns 0 when
+ * the lease has expired, or stop_fd is readable (-1: no descriptor).
+ *
+ * BLX_ENOENT: the member has given the unit no address, or no interface is in its network.
+ * BLX_EPERM: the unit may not run. BLX_ECONFLICT: the host has the address already. BLX_ENOSYS: the
+ * library was built without libmnl. */
+BLX_API int blx_guard_address(const char *run_dir, const char *unit, int stop_fd, blx_error *error);
+
 /* Checks, as the gate, whether the unit may run on this host. 0: yes. BLX_EPERM: no; the
  * message gives the reason. Units that are not listed in the member's file below run_dir may not
  * run. After a reboot there is no such file, so none may. manager is as in blx_units_opts.

@@ -11,7 +11,7 @@ Source0:        %{name}-%{version}.tar.gz
 BuildRequires:  gcc, meson, ninja-build, pkgconf, systemd-rpm-macros
 BuildRequires:  pkgconfig(raft), pkgconfig(libuv), pkgconfig(sqlite3), pkgconfig(jansson)
 BuildRequires:  pkgconfig(openssl) >= 3.0, pkgconfig(libsystemd), pkgconfig(libmicrohttpd), pkgconfig(ncursesw)
-BuildRequires:  pkgconfig(yaml-0.1), pkgconfig(ldns), pkgconfig(libcurl)
+BuildRequires:  pkgconfig(yaml-0.1), pkgconfig(ldns), pkgconfig(libmnl), pkgconfig(libcurl)
 BuildRequires:  pkgconfig(libedit)
 Recommends:     libcurl%{?_isa}
 

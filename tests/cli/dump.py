@@ -50,6 +50,12 @@ class Maker(random.Random):
                 "constraints": [self.constraint() for _ in range(self.randint(0, 3))]}
 
     def service(self, i):
+        if i % 4 == 1:
+            return self.any_service(i) | {"address": self.choice([f"10.1.{i}.5/24", f"fd01::{i}"]), "shared": False,
+                                          "manager": "system", "stop_timeout": self.randint(2000, 86400000)}
+        return self.any_service(i) | {"address": ""}
+
+    def any_service(self, i):
         return self.common() | {
             "unit": f"u@{i}.socket", "command": ["/" + self.choice(WORDS), *self.choices(WORDS, k=self.randint(0, 15))],
             "manager": self.choice(["system", "user", "user:7"]), "shared": self.random() < 0.5,

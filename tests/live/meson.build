@@ -61,6 +61,11 @@ if dep_curl.found()
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'SERVE': serve.full_path()},
     depends: [blixard_exe, agentd_exe, serve], suite: 'live', is_parallel: false, timeout: 240)
 endif
+if dep_mnl.found()
+  test('live-address', find_program('address.sh'),
+    env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
+    depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
+endif
 if dep_dns.found() and dep_http.found()
   test('live-discovery', find_program('discovery.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', timeout: 240)

@@ -19,7 +19,7 @@ plan_fleet = [fixtures['feed'], fixtures['fleet']]
 plan_story = executable('plan-story', files('facts.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
 foreach name : [
-    'adoption', 'beside', 'companion',
+    'address', 'adoption', 'beside', 'companion',
     'check', 'check-migration', 'check-restart',
     'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',

@@ -21,6 +21,7 @@ NAMES = {
     "yaml-0.1": ("libyaml-dev", "pkgconfig(yaml-0.1)", "libyaml", "yaml-dev"),
     "ncursesw": ("libncurses-dev", "pkgconfig(ncursesw)", "ncurses", "ncurses-dev"),
     "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),
+    "libmnl": ("libmnl-dev", "pkgconfig(libmnl)", "libmnl", None),
     "libsystemd": ("libsystemd-dev", "pkgconfig(libsystemd)", "systemdLibs", None),
 }
 LISTS = (("debian/control", "scripts/deps", "docs/install.md"), ("packaging/rpm/libblixard.spec",),

@@ -33,6 +33,9 @@
 /* The first version with the constraints "label-exists" and "label-absent". */
 #define BLX__FORMAT_SELECTORS 4
 
+/* The first version with floating addresses: record/address.h. */
+#define BLX__FORMAT_ADDRESSES 4
+
 /* The first version with deployments and their copies: record/deployment.h. */
 #define BLX__FORMAT_DEPLOYMENTS 4
 

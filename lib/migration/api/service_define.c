@@ -14,6 +14,7 @@
 #include "placement/order.h"
 #include "migration/api/definition.h"
 #include "store/kv/path.h"
+#include "store/record/address.h"
 #include "store/record/definition.h"
 #include "store/record/fields.h"
 #include "store/record/health_check.h"
@@ -52,9 +53,9 @@ bool blx__service_definition_take(const char *name, const struct blx__service *f
 		from->unit[0] != '\0' ? from->unit : name);
 	/* A node looks for a running copy by these fields. A change of them would lose track of a
 	 * copy that may still run, and start another. */
-	is_same_unit = strcmp(unit, service->unit) == 0 &&
-		       strcmp(from->manager, service->manager) == 0 &&
-		       from->shared == service->shared;
+	is_same_unit =
+		strcmp(unit, service->unit) == 0 && strcmp(from->manager, service->manager) == 0 &&
+		from->shared == service->shared && strcmp(from->address, service->address) == 0;
 	blx__record_copy_in(blx__record_of(BLX_RECORD_SERVICE), service, from,
 		blx__definition_fields(BLX_RECORD_SERVICE));
 	memcpy(service->unit, unit, strlen(unit) + 1);
@@ -91,9 +92,12 @@ static int change_define(void *record, int exists, void *data, blx_error *error)
 		return blx__service_has_ended(before)
 			       ? say_left(definition->verb, definition->name, before, error)
 			       : blx__error_set(error, BLX_ECONFLICT,
-					 "%s %s: unit, manager and shared can only be changed "
+					 "%s %s: %s can only be changed "
 					 "while the service is stopped: stop it first",
-					 definition->verb, definition->name);
+					 definition->verb, definition->name,
+					 strcmp(before->address, service->address) != 0
+						 ? "the address"
+						 : "unit, manager and shared");
 	}
 	return blx__definition_diff(BLX_RECORD_SERVICE, exists ? before : service, service,
 		definition->wants_diff ? &definition->diff : NULL, error);
@@ -111,6 +115,10 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 	}
 	if (is_workload && service->shared) {
 		return blx__error_set(error, BLX_EINVAL, "workload %s: it cannot be shared", name);
+	}
+	if (blx__service_address_fault(service) != NULL) {
+		return blx__error_set(error, BLX_EINVAL, "service %s: %s", name,
+			blx__service_address_fault(service));
 	}
 	if (!is_workload && service->command_count > 0 && service->command[0][0] != '/') {
 		return blx__error_set(error, BLX_EINVAL,

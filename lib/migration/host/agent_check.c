@@ -148,14 +148,18 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 }
 
 /* False: the host lacks memory, a descriptor or a thread. */
-static bool begin_request(struct blx__agent *agent, struct blx__agent_check *check)
+static bool begin_request(const struct blx__agent_entry *entry, struct blx__agent_check *check)
 {
+	struct blx__agent *agent = entry->agent;
 	const struct blx__check *rules = &check->rules;
 	struct blx__probe_request request = {.kind = BLX__PROBE_TCP,
 		.port = check->port,
 		.timeout_ms = (uint32_t)rules->timeout,
 		.memory = check->memory};
 
+	if (entry->watch.address != NULL) {
+		memcpy(request.address, entry->address, sizeof request.address);
+	}
 	if (rules->tcp[0] == '\0') {
 		request.kind = rules->http[0] != '\0' ? BLX__PROBE_HTTP : BLX__PROBE_HTTPS;
 		memcpy(request.path, request.kind == BLX__PROBE_HTTP ? rules->http : rules->https,
@@ -189,7 +193,7 @@ static void check_probe(struct blx__agent_entry *entry, struct blx__agent_check 
 			check->fault != NULL ? check->fault : entry->refused.message);
 	} else if (!is_command && agent->own_address == NULL) {
 		check_note(agent, check, BLX__PROBE_IMPOSSIBLE, "the member has no threads");
-	} else if (!(is_command ? begin_command(entry, check) : begin_request(agent, check))) {
+	} else if (!(is_command ? begin_command(entry, check) : begin_request(entry, check))) {
 		check_note(agent, check, BLX__PROBE_LOST, "");
 	}
 }

@@ -204,6 +204,8 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.argv = service->command_count > 0 ? call->argv : NULL,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
 		.watchdog_ms = (uint32_t)service->check.watchdog,
+		.address =
+			service->address[0] != '\0' && !service->shared ? service->address : NULL,
 		.exclusive = !service->shared};
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;

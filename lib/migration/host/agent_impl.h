@@ -43,9 +43,10 @@ struct blx__agent_entry {
 	const struct blx__driver *driver;
 	char manager[BLX__MANAGER_SIZE];
 	char unit[BLX_UNIT_NAME_SIZE];
-	char program[BLX__DETAIL_MAX]; /* from its command line; empty: an installed unit */
-	bool relevant;                 /* the record concerns this node */
-	bool was_given;                /* this host has owned the service in this run */
+	char program[BLX__DETAIL_MAX];   /* from its command line; empty: an installed unit */
+	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
+	bool relevant;                   /* the record concerns this node */
+	bool was_given;                  /* this host has owned the service in this run */
 	bool watches_former; /* the record names another unit or program, but this one runs */
 	int64_t gate_token;  /* to report for the first start; 0: none */
 	bool asked;          /* a migration or a client asks about it */

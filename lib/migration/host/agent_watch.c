@@ -140,6 +140,8 @@ void blx__agent_watch(struct blx__agent_entry *entry)
 	entry->watch.gated = !entry->stray && is_to_be_gated(entry);
 	entry->watch.stop_timeout_ms = (uint32_t)entry->wish.stop_ms;
 	entry->watch.program = entry->program[0] != '\0' ? entry->program : NULL;
+	entry->watch.address =
+		entry->address[0] != '\0' && !entry->wish.shared ? entry->address : NULL;
 	entry->watch.exclusive = !entry->wish.shared && !entry->stray;
 	entry->watch.is_probe = false;
 	entry->watch.is_allowed = false;
@@ -237,7 +239,8 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	}
 	is_same_unit =
 		strcmp(unit, entry->unit) == 0 && strcmp(service->manager, entry->manager) == 0;
-	entry->watches_former = !is_same_unit || strcmp(program, entry->program) != 0;
+	entry->watches_former = !is_same_unit || strcmp(program, entry->program) != 0 ||
+				strcmp(service->address, entry->address) != 0;
 	if (is_watched(entry, !entry->watches_former)) {
 		return;
 	}
@@ -254,6 +257,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	(void)snprintf(entry->manager, sizeof entry->manager, "%s", service->manager);
 	if (!entry->watches_former) {
 		(void)snprintf(entry->program, sizeof entry->program, "%s", program);
+		memcpy(entry->address, service->address, sizeof entry->address);
 	}
 	agent->units_due = true;
 	blx__agent_watch(entry);

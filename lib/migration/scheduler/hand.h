@@ -165,8 +165,11 @@ void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char 
 /* Writes the service's use if that changes. blx__hand_end() does so. */
 void blx__hand_use(struct blx__hand *hand);
 
-/* Call before a service gets a token. False: another one has its unit, and ret_why says which. */
+/* Call before a service gets a token. False: another one has its unit or its floating address, and
+ * ret_why says which. */
 bool blx__hand_take_unit(struct blx__hand *hand, struct blx__why *ret_why);
+/* The part of that for the address, in address.c. */
+bool blx__hand_take_address(struct blx__hand *hand, struct blx__why *ret_why);
 
 /* ---- steps for the service of a VM, in hand_vm.c ----------------------------------------- */
 

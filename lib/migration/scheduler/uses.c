@@ -195,7 +195,7 @@ bool blx__hand_take_unit(struct blx__hand *hand, struct blx__why *ret_why)
 	if (is_contested && (before == NULL || !before->has_unit)) {
 		guard_unit(hand, unit);
 	}
-	return true;
+	return blx__hand_take_address(hand, ret_why);
 }
 
 /* ---- all uses ------------------------------------------------------------------- */

@@ -47,14 +47,16 @@ static const char *later_name_within(
 	return name;
 }
 
-/* Returns whether the record sets an added object, such as a check. Members of that version would
- * keep it, and ignore it. */
+/* Returns whether the record sets an added object, such as a check, or an address. Members of that
+ * version would keep it, and ignore it. */
 static bool has_later_object(const struct blx__record *record, const struct blx__field *field,
 	const json_t *root, uint32_t version)
 {
 	const json_t *value = json_object_get(root, field->name);
 
-	return field->is_added && field->since > version && json_object_size(value) > 0 &&
+	return field->is_added && field->since > version &&
+	       (json_object_size(value) > 0 ||
+		       (field->rule == &blx__rule_address && json_string_length(value) > 0)) &&
 	       blx__field_check_added(record, field->name, value, NULL) == 0;
 }
 

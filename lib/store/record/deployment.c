@@ -275,6 +275,9 @@ static int check_template(const struct blx__service *template, blx_error *error)
 		return blx__error_set(error, BLX_EINVAL, "copies may have at most %d constraints",
 			BLX__CONSTRAINTS_MAX - 1);
 	}
+	if (template->address[0] != '\0') {
+		return blx__error_set(error, BLX_EINVAL, "copies cannot have a floating address");
+	}
 	if (strlen(template->unit) > UNIT_LEN_MAX) {
 		return blx__error_set(error, BLX_EINVAL,
 			"the unit of copies may have at most %d bytes", UNIT_LEN_MAX);

@@ -37,4 +37,8 @@ int blx__rule_check_copy(const struct change *change, const struct blx__service 
 /* For any new item. */
 int blx__rule_check_deployment(const struct change *change);
 
+/* before and after are NULL where there is no record. */
+int blx__rule_check_address(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
 #endif

@@ -23,6 +23,7 @@
 #define BLX__DISKS_MAX        8
 #define BLX__WORDS_MAX        16  /* in a command line */
 #define BLX__DETAIL_MAX       256 /* size of a longer text, including its NUL */
+#define BLX__IP_TEXT_SIZE     52  /* an IPv6 address with its prefix length */
 
 struct blx__label {
 	char key[BLX_NAME_SIZE];
@@ -112,6 +113,7 @@ struct blx__service {
 	int64_t failures_max;       /* failures after which it moves to another node; 0: never */
 	char prefer[BLX_NAME_SIZE]; /* node on which an operator wants it started */
 	int64_t restart;            /* increase it to request another restart */
+	char address[BLX__IP_TEXT_SIZE]; /* floating: record/address.h; empty: none */
 	size_t ports_count;
 	struct blx__port ports[BLX__PORTS_MAX];
 	struct blx__check check;

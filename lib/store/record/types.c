@@ -203,6 +203,13 @@ static const struct blx__field service_fields[] = {
 	INTEGER(struct blx__service, failures_max, 0, 1000000),
 	TEXT(struct blx__service, prefer),
 	INTEGER(struct blx__service, restart, 0, COUNTER_MAX),
+	{.name = "address",
+		.type = BLX__FIELD_TEXT,
+		.at = offsetof(struct blx__service, address),
+		.size = BLX__IP_TEXT_SIZE,
+		.rule = &blx__rule_address,
+		.is_added = true,
+		.since = BLX__FORMAT_ADDRESSES},
 	{.name = "ports",
 		.type = BLX__FIELD_PORTS,
 		.at = offsetof(struct blx__service, ports),
@@ -255,7 +262,7 @@ static const struct blx__field service_fields[] = {
 
 static const char *const service_definition[] = {"unit", "command", "manager", "shared", "cpu",
 	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", "ports",
-	"check", NULL};
+	"check", "address", NULL};
 
 static const struct blx__field node_fields[] = {
 	ENUM(struct blx__host, status, node_statuses, true),

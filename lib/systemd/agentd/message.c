@@ -65,6 +65,16 @@ static const char *get_unit(struct blx__reader *reader)
 	return unit;
 }
 
+static const char *get_address(struct blx__reader *reader)
+{
+	const char *address = get_text(reader, BLX__IP_TEXT_SIZE);
+
+	if (address != NULL && !blx__ip_parse(address, NULL)) {
+		reader->failed = true;
+	}
+	return address;
+}
+
 static int result_of(const struct blx__reader *reader)
 {
 	return blx__reader_done(reader) ? 0 : BLX_EPROTO;
@@ -72,7 +82,13 @@ static int result_of(const struct blx__reader *reader)
 
 /* ---- watches -------------------------------------------------------------------- */
 
-enum watch_flags { WATCH_GATED = 1, WATCH_PROBE = 2, WATCH_PROGRAM = 4, WATCH_FLAGS = 7 };
+enum watch_flags {
+	WATCH_GATED = 1,
+	WATCH_PROBE = 2,
+	WATCH_PROGRAM = 4,
+	WATCH_ADDRESS = 8,
+	WATCH_FLAGS = 15
+};
 
 void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *watch)
 {
@@ -82,10 +98,14 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 	put_text(buf, watch->unit);
 	blx__put_u8(buf,
 		(uint8_t)((watch->gated ? WATCH_GATED : 0) | (watch->is_probe ? WATCH_PROBE : 0) |
-			  (watch->program != NULL ? WATCH_PROGRAM : 0)));
+			  (watch->program != NULL ? WATCH_PROGRAM : 0) |
+			  (watch->address != NULL ? WATCH_ADDRESS : 0)));
 	blx__put_u32(buf, watch->stop_timeout_ms);
 	if (watch->program != NULL) {
 		put_text(buf, watch->program);
+	}
+	if (watch->address != NULL) {
+		put_text(buf, watch->address);
 	}
 }
 
@@ -103,6 +123,9 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 	if ((flags & WATCH_PROGRAM) != 0) {
 		watch.program = get_text(&reader, BLX__DETAIL_MAX);
 	}
+	if ((flags & WATCH_ADDRESS) != 0) {
+		watch.address = get_address(&reader);
+	}
 	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe)) {
 		return BLX_EPROTO;
 	}
@@ -112,7 +135,13 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 
 /* ---- calls ---------------------------------------------------------------------- */
 
-enum call_flags { CALL_SETUP = 1, CALL_EXCLUSIVE = 2, CALL_WATCHDOG = 4, CALL_FLAGS = 7 };
+enum call_flags {
+	CALL_SETUP = 1,
+	CALL_EXCLUSIVE = 2,
+	CALL_WATCHDOG = 4,
+	CALL_ADDRESS = 32,
+	CALL_FLAGS = CALL_SETUP | CALL_EXCLUSIVE | CALL_WATCHDOG | CALL_ADDRESS
+};
 
 static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
 {
@@ -145,12 +174,16 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	blx__put_u32(buf, call->timeout_ms);
 	blx__put_u8(buf, (uint8_t)((setup != NULL ? CALL_SETUP : 0) |
 				   (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0) |
+				   (setup != NULL && setup->address != NULL ? CALL_ADDRESS : 0) |
 				   (setup != NULL && setup->watchdog_ms != 0 ? CALL_WATCHDOG : 0)));
 	if (setup != NULL) {
 		put_setup(buf, setup);
 	}
 	if (setup != NULL && setup->watchdog_ms != 0) {
 		blx__put_u32(buf, setup->watchdog_ms);
+	}
+	if (setup != NULL && setup->address != NULL) {
+		put_text(buf, setup->address);
 	}
 }
 
@@ -208,6 +241,10 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 	if ((flags & CALL_WATCHDOG) != 0) {
 		ret_call->setup.watchdog_ms = blx__get_u32(&reader);
 		reader.failed = reader.failed || ret_call->setup.watchdog_ms == 0;
+	}
+	if ((flags & CALL_ADDRESS) != 0) {
+		ret_call->setup.address = get_address(&reader);
+		reader.failed = reader.failed || !ret_call->setup.exclusive;
 	}
 	return is_verb_valid(ret_call, flags) ? result_of(&reader) : BLX_EPROTO;
 }

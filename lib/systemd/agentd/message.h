@@ -23,7 +23,7 @@
 #define BLX__AGENTD_VERSION 2
 
 /* A bit of the features of both hellos. The sender knows BLX__UNIT_RELEASE, BLX__UNIT_CHECK,
- * watchdogs, and the results of a watch that follow its status. */
+ * watchdogs, floating addresses, and the results of a watch that follow its status. */
 #define BLX__AGENTD_GATES (UINT64_C(1) << 32)
 
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.

@@ -56,6 +56,16 @@ static void say(struct far_units *far, enum blx__agentd_kind kind, uint64_t id)
 	blx__buf_reset(&far->out);
 }
 
+/* An older blixard-agentd would close the connection. It gets no start with an address either. */
+static void say_watch(struct far_units *far, const struct item *item)
+{
+	struct blx__unit_watch watch = *item->watch;
+
+	watch.address = far->dial.has_gates ? watch.address : NULL;
+	blx__agentd_put_watch(&far->out, &watch);
+	say(far, BLX__AGENTD_WATCH, item->by_id.hash);
+}
+
 /* ---- watches and calls ---------------------------------------------------------- */
 
 static struct item *item_make(struct far_units *far, struct blx__list *list)
@@ -278,8 +288,7 @@ static void on_open(void *data)
 	blx__buf_reset(&far->found);
 	blx__list_splice(&far->watches, &far->untold);
 	blx__list_foreach (at, &far->watches) {
-		blx__agentd_put_watch(&far->out, item_of(at)->watch);
-		say(far, BLX__AGENTD_WATCH, item_of(at)->by_id.hash);
+		say_watch(far, item_of(at));
 	}
 }
 
@@ -352,6 +361,10 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		call_fail(far, item, BLX_EVERSION,
 			"blixard-agentd is older than the member and knows no checks: restart "
 			"blixard-agentd");
+	} else if (!far->dial.has_gates && call->setup != NULL && call->setup->address != NULL) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is older than the member and knows no addresses: restart "
+			"it");
 	} else {
 		blx__agentd_put_call(&far->out, call);
 		say(far, BLX__AGENTD_CALL, item->by_id.hash);
@@ -377,8 +390,7 @@ static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	watch->impl = item;
 	set_unconfirmed(watch);
 	if (far->dial.is_open) {
-		blx__agentd_put_watch(&far->out, watch);
-		say(far, BLX__AGENTD_WATCH, item->by_id.hash);
+		say_watch(far, item);
 	} else {
 		blx__env_post(far->env, &far->post);
 	}

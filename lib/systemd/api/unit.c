@@ -16,6 +16,7 @@
 #include "core/os/uv_env.h"
 #include "store/record/names.h"
 #include "systemd/api/unit.h"
+#include "systemd/units/address/keeper.h"
 #include "systemd/units/drivers.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_files.h"
@@ -506,6 +507,17 @@ int blx_guard_kill(const char *run_dir, const char *manager, blx_error *error)
 			manager);
 	}
 	return blx__guard_kill(run_dir != NULL ? run_dir : BLX_RUN_DIR, address, error);
+}
+
+int blx_guard_address(const char *run_dir, const char *unit, int stop_fd, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int rv = blx__unit_name_check(unit, error);
+
+	return rv != 0 ? rv
+		       : blx__address_keep(
+				 run_dir != NULL ? run_dir : BLX_RUN_DIR, unit, stop_fd, error);
 }
 
 int blx_gate_check(const char *run_dir, const char *manager, const char *unit, uint64_t *ret_epoch,

@@ -2,16 +2,18 @@
 # The drivers of service managers. Without one, a member runs no units.
 if dep_systemd.found()
   units_files = files(
-    'bus.c', 'hold.c', 'unit_allow.c', 'unit_bus.c', 'unit_call.c', 'unit_cause.c', 'unit_clear.c',
+    'bus.c', 'hold.c', 'unit_address.c',
+    'unit_allow.c', 'unit_bus.c', 'unit_call.c', 'unit_cause.c', 'unit_clear.c',
     'unit_dirs.c', 'unit_drop_in.c', 'unit_error.c', 'unit_files.c', 'unit_found.c', 'unit_gate.c',
     'unit_gate_files.c', 'unit_gater.c', 'unit_manager.c', 'unit_may.c', 'unit_notice.c',
     'unit_outcome.c', 'unit_read.c', 'unit_release.c', 'unit_reload.c', 'unit_remake.c',
     'unit_setup.c', 'unit_steps.c', 'unit_watch.c')
   subdir('guard')
+  subdir('address')
 else
   units_files = files('unit_none.c')
 endif
 lib_units = static_library('blx-units',
   units_files,
-  dependencies: [dep_systemd, dep_uv, dep_openssl, dep_threads],
+  dependencies: [dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -33,6 +33,9 @@ struct blx__unit_setup {
 	uint32_t stop_timeout_ms; /* how long the unit may take to stop before it is killed */
 	uint32_t watchdog_ms;     /* of a transient unit, which then has Type=notify; 0: none */
 	bool exclusive;           /* bound to the guard, and gated at each start */
+	/* A floating address for an exclusive unit; NULL: none. It is up before the unit starts. A
+	 * unit that the hold lacks is not reported as down while its address may be up. */
+	const char *address;
 };
 
 /* A verb beside those of enum blx_unit_verb. It removes the unit's gate for good, and ends when
@@ -76,6 +79,7 @@ struct blx__unit_watch {
 	const char *unit;
 	const char *program; /* program of the command that the unit would run; NULL: the unit is
 			      * installed */
+	const char *address; /* floating address that the unit would have; may be NULL */
 	bool gated;          /* the unit is exclusive: from the watch on, and for good, it starts
 			      * here only if the gate allows it, no matter who starts it */
 	bool exclusive;      /* the service is, so its start needs the guard and the gate */

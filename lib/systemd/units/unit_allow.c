@@ -6,10 +6,11 @@
  *	unit PATTERN, or PATTERN alone
  *	command PATTERN [user=NAME]
  *	user UID
+ *	address IP[/PREFIX]
  *
  * A command line comes from the store. It runs only if a line of the list names its program,
  * and if the unit that it runs as is allowed too. Units of another user's service manager are
- * allowed only if a line names that user.
+ * allowed only if a line names that user. A floating address must be in the network of a line.
  */
 #include "core/base/buf.h"
 #include "core/base/c_locale.h"
@@ -18,6 +19,7 @@
 #include "core/os/fd.h"
 #include "core/os/trust.h"
 #include "store/record/names.h"
+#include "store/record/net.h"
 #include "systemd/units/unit_impl.h"
 #include "systemd/units/unit_list.h"
 
@@ -38,7 +40,7 @@
 
 /* ---- lines ---------------------------------------------------------------------- */
 
-enum rule_kind { RULE_NONE, RULE_UNIT, RULE_COMMAND, RULE_USER };
+enum rule_kind { RULE_NONE, RULE_UNIT, RULE_COMMAND, RULE_USER, RULE_ADDRESS };
 
 struct rule {
 	enum rule_kind kind;
@@ -69,15 +71,19 @@ static bool user_ok(const char *name)
 
 static enum rule_kind kind_of(const char *word)
 {
-	return strcmp(word, "command") == 0 ? RULE_COMMAND
-	       : strcmp(word, "user") == 0  ? RULE_USER
-					    : RULE_UNIT;
+	return strcmp(word, "command") == 0   ? RULE_COMMAND
+	       : strcmp(word, "user") == 0    ? RULE_USER
+	       : strcmp(word, "address") == 0 ? RULE_ADDRESS
+					      : RULE_UNIT;
 }
 
 /* Returns whether the pattern is one that this kind of line may have. */
 static bool pattern_ok(const struct rule *rule)
 {
-	return rule->kind == RULE_COMMAND ? rule->pattern[0] == '/'
+	struct blx__net net;
+
+	return rule->kind == RULE_COMMAND   ? rule->pattern[0] == '/'
+	       : rule->kind == RULE_ADDRESS ? blx__net_parse(rule->pattern, &net)
 	       : rule->kind == RULE_USER
 		       ? strspn(rule->pattern, "0123456789") == strlen(rule->pattern)
 		       : true;
@@ -85,13 +91,19 @@ static bool pattern_ok(const struct rule *rule)
 
 static int refuse_line(const blx_reader *reader, const char *first, blx_error *error)
 {
-	static const char *const keywords[] = {"unit", "command", "user", NULL};
+	static const char *const keywords[] = {"unit", "command", "user", "address", NULL};
 	bool is_keyword = kind_of(first) != RULE_UNIT || strcmp(first, "unit") == 0;
 
+	if (kind_of(first) == RULE_ADDRESS) {
+		return blx_reader_fail(reader, 0,
+			"the line must be \"address IP[/PREFIX]\", such as address 10.0.0.48/28",
+			NULL, NULL, error);
+	}
 	return blx_reader_fail(reader, 0,
 		is_keyword ? "a line must be \"unit PATTERN\", \"command /PATTERN [user=NAME]\" or "
 			     "\"user UID\""
-			   : "a line must be one pattern, or begin with unit, command or user, not",
+			   : "a line must be one pattern, or begin with unit, command, user or "
+			     "address, not",
 		is_keyword ? NULL : first, keywords, error);
 }
 
@@ -229,18 +241,18 @@ int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error)
 static bool is_protected(const char *unit)
 {
 	static const char *const patterns[] = {BLX__GUARD_UNIT, "blixard.service",
-		"blixard@*.service", "blixard-agentd.*", "dbus.*", "dbus-broker.*",
-		"dbus-org.freedesktop.*", "systemd-*", "init.scope", "session-*.scope",
-		"session.slice", "-.slice", "-.mount", "system.slice", "user.slice", "user-*.slice",
-		"machine.slice", "user@*.service", "user-runtime-dir@*.service", "basic.target",
-		"sysinit.target", "default.target", "multi-user.target", "graphical.target",
-		"local-fs*.target", "sockets.target", "timers.target", "paths.target",
-		"slices.target", "network*.target", "shutdown.target", "umount.target",
-		"final.target", "reboot.target", "soft-reboot.target", "poweroff.target",
-		"halt.target", "kexec.target", "exit.target", "rescue.*", "emergency.*",
-		"runlevel[0-6].target", "suspend*.target", "hibernate.target",
-		"hybrid-sleep.target", "sleep.target", "ctrl-alt-del.target", "initrd*",
-		"factory-reset.target"};
+		"blixard@*.service", "blixard-agentd.*", BLX__ADDRESS_UNITS "*", "dbus.*",
+		"dbus-broker.*", "dbus-org.freedesktop.*", "systemd-*", "init.scope",
+		"session-*.scope", "session.slice", "-.slice", "-.mount", "system.slice",
+		"user.slice", "user-*.slice", "machine.slice", "user@*.service",
+		"user-runtime-dir@*.service", "basic.target", "sysinit.target", "default.target",
+		"multi-user.target", "graphical.target", "local-fs*.target", "sockets.target",
+		"timers.target", "paths.target", "slices.target", "network*.target",
+		"shutdown.target", "umount.target", "final.target", "reboot.target",
+		"soft-reboot.target", "poweroff.target", "halt.target", "kexec.target",
+		"exit.target", "rescue.*", "emergency.*", "runlevel[0-6].target", "suspend*.target",
+		"hibernate.target", "hybrid-sleep.target", "sleep.target", "ctrl-alt-del.target",
+		"initrd*", "factory-reset.target"};
 	size_t i;
 
 	for (i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
@@ -285,6 +297,15 @@ static bool is_own(const char *unit)
 
 /* ---- queries -------------------------------------------------------------------- */
 
+static bool contains(const char *network, const char *address)
+{
+	struct blx__net net;
+	struct blx__net own;
+
+	return blx__net_parse(network, &net) && blx__net_parse(address, &own) &&
+	       blx__net_contains(&net, &own);
+}
+
 /* Finds the first line of this kind whose pattern matches. */
 static bool find(const struct blx__unit_bus *bus, enum rule_kind kind, const char *text, int flags,
 	struct rule *ret_rule)
@@ -293,7 +314,9 @@ static bool find(const struct blx__unit_bus *bus, enum rule_kind kind, const cha
 
 	while (*at != RULE_NONE) {
 		*ret_rule = (struct rule){(enum rule_kind)at[0], at + 1, strchr(at, '\0') + 1};
-		if (ret_rule->kind == kind && matches(ret_rule->pattern, text, flags)) {
+		if (ret_rule->kind == kind &&
+			(kind == RULE_ADDRESS ? contains(ret_rule->pattern, text)
+					      : matches(ret_rule->pattern, text, flags))) {
 			return true;
 		}
 		at = strchr(ret_rule->user, '\0') + 1;
@@ -395,6 +418,20 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 		memcpy(ret_user, rule.user, strlen(rule.user) + 1);
 	}
 	return 0;
+}
+
+int blx__unit_address_allowed(
+	const struct blx__unit_bus *bus, const char *unit, const char *address, blx_error *error)
+{
+	struct rule rule;
+
+	if (address == NULL || bus->allow_file == NULL ||
+		find(bus, RULE_ADDRESS, address, 0, &rule)) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EPERM,
+		"%s: this host does not allow the address %s; allow it by a line \"address\" in %s",
+		unit, address, bus->allow_file);
 }
 
 int blx__unit_list_allows(const char *file, const char *manager, const char *unit, blx_error *error)

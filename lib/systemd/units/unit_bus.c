@@ -150,7 +150,9 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		call->done(call, &error);
 		return;
 	}
-	if (allowed(bus, call, &error) == 0) {
+	if (allowed(bus, call, &error) == 0 &&
+		blx__unit_address_allowed(bus, call->unit,
+			call->setup != NULL ? call->setup->address : NULL, &error) == 0) {
 		manager = blx__unit_manager_of(bus, call->manager, &error);
 	}
 	if (bus->ending) {

@@ -8,7 +8,9 @@
  *	clear   clears what earlier starts have left
  *	forget  waits until the manager has unloaded a transient unit that is down
  *	files   brings the gate into effect, or removes that of a shared unit
+ *	address for a start: brings up the unit's floating address
  *	ask     asks for a job, and waits for it if there is one
+ *	remove  after a stop: removes that address
  *	look    after a start: checks whether the unit runs
  *
  * A release has one step, which is that of "files" for a shared unit. A check has one too:
@@ -25,7 +27,9 @@ enum step {
 	STEP_CLEAR,
 	STEP_FORGET,
 	STEP_FILES,
+	STEP_ADDRESS,
 	STEP_ASK,
+	STEP_REMOVE,
 	STEP_LOOK,
 	STEP_END
 };
@@ -49,6 +53,7 @@ struct blx__doing {
 	struct blx__unit_reload reload;  /* follows a removal */
 	bool is_removed;                 /* the files of the gate are gone */
 	int removal;                     /* the result of that */
+	int keeper_verb;                 /* last asked for the keeper of its address; 0: none */
 	unsigned polls;                  /* reads that have found the transient unit loaded */
 	struct blx__timer poll;          /* takes the step again */
 	struct blx__timer timer;
@@ -72,6 +77,16 @@ bool blx__doing_has_turn(struct blx__doing *doing);
 /* The operation has no query in flight for a while, so another one may go on. */
 void blx__doing_yield(struct blx__doing *doing);
 
+/* ---- unit_address.c ---- */
+
+/* The steps "address" and "remove". */
+void blx__doing_add_address(struct blx__doing *doing);
+void blx__doing_remove_address(struct blx__doing *doing);
+/* The job of one of these steps has ended. */
+void blx__doing_keeper_ended(struct blx__doing *doing, const char *result);
+/* Returns whether the operation is a stop that has an address to remove. */
+bool blx__doing_stops_address(const struct blx__doing *doing);
+
 /* ---- unit_release.c ---- */
 
 /* The step "files" of a release, and of the start of a shared unit. */
@@ -89,6 +104,10 @@ void blx__doing_exists(struct blx__doing *doing);
 
 /* ---- unit_steps.c ---- */
 
+/* Sends a query, and takes m. NULL: out of memory. */
+void blx__doing_send(struct blx__doing *doing, sd_bus_message *m, sd_bus_message_handler_t cb);
+/* Takes an answer that names a job to wait for. data is the operation. */
+int blx__doing_on_job(sd_bus_message *m, void *data, sd_bus_error *error);
 /* Asks for a job on the unit. The next step follows when it is done. */
 void blx__doing_job(struct blx__doing *doing, const char *method);
 /* Takes the step that is due. */

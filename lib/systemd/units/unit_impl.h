@@ -16,14 +16,15 @@
 
 #include <sys/stat.h>
 
-#define BLX__SD_DEST    "org.freedesktop.systemd1"
-#define BLX__SD_PATH    "/org/freedesktop/systemd1"
-#define BLX__SD_MANAGER BLX__SD_DEST ".Manager"
-#define BLX__SD_UNIT    BLX__SD_DEST ".Unit"
-#define BLX__SD_SERVICE BLX__SD_DEST ".Service"
+#define BLX__SD_DEST       "org.freedesktop.systemd1"
+#define BLX__SD_PATH       "/org/freedesktop/systemd1"
+#define BLX__SD_MANAGER    BLX__SD_DEST ".Manager"
+#define BLX__SD_UNIT       BLX__SD_DEST ".Unit"
+#define BLX__SD_SERVICE    BLX__SD_DEST ".Service"
 
-#define BLX__GUARD_UNIT "blixard-guard.service"
-#define BLX__GATE_UNITS "blixard-gate@" /* how their names begin */
+#define BLX__GUARD_UNIT    "blixard-guard.service"
+#define BLX__GATE_UNITS    "blixard-gate@"    /* how their names begin */
+#define BLX__ADDRESS_UNITS "blixard-address-" /* likewise, of the keepers of addresses */
 
 /* The last drop-in wins. "systemctl edit" writes override.conf, so these names sort after it. */
 #define BLX__DROP_IN      "zz-blixard.conf"
@@ -90,6 +91,14 @@ struct blx__unit_manager {
 	struct blx__timer idle; /* runs while nothing needs the manager; then it is left */
 };
 
+/* ---- unit_address.c ---- */
+
+/* Checks that the unit can have a floating address, which may be NULL. BLX_EPERM. */
+int blx__unit_address_check(const struct blx__unit_manager *manager, const char *unit,
+	const char *address, blx_error *error);
+/* Returns whether the unit may not run here, and its address may still be up. */
+bool blx__unit_address_lingers(const struct blx__unit_manager *manager, const char *unit);
+
 /* ---- unit_allow.c ---- */
 
 #define BLX__USER_NAME_SIZE 64
@@ -106,6 +115,10 @@ int blx__unit_allowed(
  * Empty: the user that the manager chooses. */
 int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
 	const char *program, char ret_user[BLX__USER_NAME_SIZE], blx_error *error);
+
+/* Checks a floating address, which may be NULL. Call after one of the two above. BLX_EPERM. */
+int blx__unit_address_allowed(
+	const struct blx__unit_bus *bus, const char *unit, const char *address, blx_error *error);
 
 /* Returns whether unit is slice itself or a slice around it. a.slice contains a-b.slice. */
 bool blx__unit_is_above(const char *unit, const char *slice);
@@ -195,6 +208,8 @@ int blx__unit_env_write(const char *run_dir, const struct blx__hold *hold, blx_e
 
 /* Make the messages that start units that are not installed. NULL: out of memory. */
 sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bus *bus);
+sd_bus_message *blx__unit_keeper_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const char *name, const char *unit, const char *address);
 /* Starts the guard on a host that has gates and runs none of their units. Without the guard,
  * "systemctl restart" of such a unit fails instead of being skipped, and with it a package's
  * maintainer script. Call while the hold is valid. Nothing relies on the result. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Replaces the drivers in a build without any. Every call fails. */
+#include "systemd/units/address/keeper.h"
 #include "systemd/units/drivers.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_files.h"
@@ -44,6 +45,11 @@ int blx__guard_wait(const char *run_dir, int stop_fd, blx_error *error)
 	(void)run_dir;
 	(void)stop_fd;
 	return refuse("guard the services", error);
+}
+
+int blx__address_keep(const char *run_dir, const char *unit, int stop_fd, blx_error *error)
+{
+	return refuse("keep an address", error);
 }
 
 int blx__guard_kill(const char *run_dir, const char *address, blx_error *error)

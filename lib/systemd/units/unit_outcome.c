@@ -87,6 +87,10 @@ void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 
 	blx__free(doing->job);
 	doing->job = NULL;
+	if (doing->step == STEP_ADDRESS || doing->step == STEP_REMOVE) {
+		blx__doing_keeper_ended(doing, result);
+		return;
+	}
 	if (doing->call->verb == BLX__UNIT_CHECK) {
 		end_check(doing, result);
 		return;

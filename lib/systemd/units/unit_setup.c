@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/capability.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -208,6 +209,43 @@ sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bu
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "LimitMEMLOCK", "t", UINT64_MAX);
 	/* The killer and the last command end by themselves when all bound units are down. */
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "TimeoutStopUSec", "t", UINT64_MAX);
+	return end(m, rv);
+}
+
+/* The third capability lets it run a command below any directory. It is restarted unless it has
+ * refused to begin, and it outlasts the services at a shutdown. */
+sd_bus_message *blx__unit_keeper_message(struct blx__unit_manager *manager, sd_bus *bus,
+	const char *name, const char *unit, const char *address)
+{
+	const struct blx__unit_bus *owner = manager->owner;
+	char option[BLX_UNIT_NAME_SIZE + 16];
+	const char *argv[] = {
+		owner->guard_command, "guard", "--run-dir", owner->run_dir, option, NULL};
+	uint64_t capabilities = 1U << CAP_NET_ADMIN | 1U << CAP_NET_RAW | 1U << CAP_DAC_READ_SEARCH;
+	sd_bus_message *m = NULL;
+	int rv = begin(bus, name, address, "inactive-or-failed", &m);
+
+	PRE(owner->guard_command != NULL);
+
+	(void)snprintf(option, sizeof option, "--address-of=%s", unit);
+	rv = rv < 0 ? rv : add_exec(m, "ExecStart", argv);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Type", "s", "notify");
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "DefaultDependencies", "b", 0);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Restart", "s", "always");
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(
+			      m, "(sv)", "RestartPreventExitStatus", "(aiai)", 2, 1, 2, 0);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)", "StartLimitIntervalUSec", "t", (uint64_t)0);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)", "WatchdogUSec", "t", (uint64_t)10000000);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "WatchdogSignal", "i", SIGKILL);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)", "TimeoutStopUSec", "t", (uint64_t)2000000);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "OOMScoreAdjust", "i", -500);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)", "CapabilityBoundingSet", "t", capabilities);
+	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "NoNewPrivileges", "b", 1);
 	return end(m, rv);
 }
 

@@ -11,14 +11,25 @@
 
 /* ---- queries -------------------------------------------------------------------- */
 
-static int on_job(sd_bus_message *m, void *data, sd_bus_error *error)
+/* An address may outlast a unit that systemd has unloaded. */
+static void on_error(struct blx__doing *doing, sd_bus_message *m)
+{
+	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".NoSuchUnit") &&
+		blx__doing_stops_address(doing)) {
+		blx__doing_next(doing);
+	} else {
+		blx__doing_fail_by(doing, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
+	}
+}
+
+int blx__doing_on_job(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	struct blx__doing *doing = data;
 	const char *path;
 
 	(void)error;
 	if (sd_bus_message_is_method_error(m, NULL)) {
-		blx__doing_fail_by(doing, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
+		on_error(doing, m);
 	} else if (sd_bus_message_read(m, "o", &path) < 0) {
 		blx__doing_fail(doing, BLX_EPROTO, "systemd did not return a job");
 	} else if ((doing->job = blx__strdup(path)) == NULL) {
@@ -35,7 +46,7 @@ static int on_nothing(sd_bus_message *m, void *data, sd_bus_error *error)
 
 	(void)error;
 	if (sd_bus_message_is_method_error(m, NULL)) {
-		blx__doing_fail_by(doing, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
+		on_error(doing, m);
 	} else {
 		blx__doing_next(doing);
 	}
@@ -49,7 +60,7 @@ static void sent(struct blx__doing *doing, int rv)
 	}
 }
 
-static void send(struct blx__doing *doing, sd_bus_message *m, sd_bus_message_handler_t cb)
+void blx__doing_send(struct blx__doing *doing, sd_bus_message *m, sd_bus_message_handler_t cb)
 {
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
 
@@ -66,8 +77,8 @@ void blx__doing_job(struct blx__doing *doing, const char *method)
 {
 	doing->slot = sd_bus_slot_unref(doing->slot);
 	sent(doing, sd_bus_call_method_async(blx__bus_get(doing->manager->bus), &doing->slot,
-			    BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER, method, on_job, doing,
-			    "ss", doing->call->unit, "replace"));
+			    BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER, method, blx__doing_on_job,
+			    doing, "ss", doing->call->unit, "replace"));
 }
 
 /* ---- the steps ------------------------------------------------------------------ */
@@ -79,7 +90,7 @@ static int on_guard_again(sd_bus_message *m, void *data, sd_bus_error *error)
 		blx__doing_step(data);
 		return 0;
 	}
-	return on_job(m, data, error);
+	return blx__doing_on_job(m, data, error);
 }
 
 /* A guard that is ending is started again, which happens after its end. One that runs gets no job,
@@ -111,7 +122,7 @@ static int on_guard(sd_bus_message *m, void *data, sd_bus_error *error)
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
 
 	if (!sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists")) {
-		return on_job(m, data, error);
+		return blx__doing_on_job(m, data, error);
 	}
 	doing->slot = sd_bus_slot_unref(doing->slot);
 	sent(doing, bus == NULL ? -ENOTCONN
@@ -235,7 +246,7 @@ static int on_transient(sd_bus_message *m, void *data, sd_bus_error *error)
 		blx__doing_exists(doing);
 		return 0;
 	}
-	return on_job(m, data, error);
+	return blx__doing_on_job(m, data, error);
 }
 
 static void step_ask(struct blx__doing *doing)
@@ -249,7 +260,7 @@ static void step_ask(struct blx__doing *doing)
 
 	if ((call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) &&
 		is_transient(call)) {
-		send(doing,
+		blx__doing_send(doing,
 			blx__unit_transient_message(
 				doing->manager, bus, call->unit, call->setup, doing->user),
 			on_transient);
@@ -288,8 +299,9 @@ void blx__doing_step(struct blx__doing *doing)
 		return;
 	}
 	if (doing->call->verb == BLX__UNIT_CHECK) {
-		send(doing, blx__unit_check_message(doing->manager, bus, setup, doing->user),
-			on_job);
+		blx__doing_send(doing,
+			blx__unit_check_message(doing->manager, bus, setup, doing->user),
+			blx__doing_on_job);
 		return;
 	}
 	switch (doing->step) {
@@ -301,7 +313,8 @@ void blx__doing_step(struct blx__doing *doing)
 				"exclusive, and cannot run without a guard; give the member the "
 				"path of the blixard command");
 		} else {
-			send(doing, blx__unit_guard_message(doing->manager, bus), on_guard);
+			blx__doing_send(
+				doing, blx__unit_guard_message(doing->manager, bus), on_guard);
 		}
 		break;
 	case STEP_STOP:
@@ -316,8 +329,14 @@ void blx__doing_step(struct blx__doing *doing)
 	case STEP_FILES:
 		step_files(doing);
 		break;
+	case STEP_ADDRESS:
+		blx__doing_add_address(doing);
+		break;
 	case STEP_ASK:
 		step_ask(doing);
+		break;
+	case STEP_REMOVE:
+		blx__doing_remove_address(doing);
 		break;
 	case STEP_LOOK:
 		blx__doing_look(doing);

@@ -52,7 +52,18 @@ struct blx__watched {
 
 /* ---- reports -------------------------------------------------------------------- */
 
-static void tell(struct blx__watched *watched, const blx_unit_status *status)
+/* The floating address is a part of its unit, and no signal tells when it is gone. */
+static void add_address(struct blx__watched *watched, blx_unit_status *status)
+{
+	if ((status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED) &&
+		blx__unit_address_lingers(watched->manager, watched->watch->unit)) {
+		status->active = BLX_UNIT_DEACTIVATING;
+		memcpy(status->sub, "address", sizeof "address");
+		(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry, SETTLE_MS);
+	}
+}
+
+static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 {
 	struct blx__unit_watch *watch = watched->watch;
 	bool is_pending =
@@ -74,6 +85,15 @@ static void tell(struct blx__watched *watched, const blx_unit_status *status)
 	watch->is_gate_volatile = watched->gater.is_volatile;
 	watch->is_allowed = watched->is_allowed;
 	watch->changed(watch, status);
+}
+
+static void tell(struct blx__watched *watched, const blx_unit_status *of_unit)
+{
+	blx_unit_status status;
+
+	memcpy(&status, of_unit, sizeof status); /* it is compared with its padding */
+	add_address(watched, &status);
+	tell_as(watched, &status);
 }
 
 static void on_lost(struct blx__timer *timer)
@@ -410,10 +430,12 @@ static int list_check(
 	struct blx__unit_bus *bus, const struct blx__unit_watch *watch, blx_error *error)
 {
 	char user[BLX__USER_NAME_SIZE];
+	int rv = watch->program != NULL
+			 ? blx__unit_command_allowed(
+				   bus, watch->manager, watch->unit, watch->program, user, error)
+			 : blx__unit_allowed(bus, watch->manager, watch->unit, error);
 
-	return watch->program != NULL ? blx__unit_command_allowed(bus, watch->manager, watch->unit,
-						watch->program, user, error)
-				      : blx__unit_allowed(bus, watch->manager, watch->unit, error);
+	return rv != 0 ? rv : blx__unit_address_allowed(bus, watch->unit, watch->address, error);
 }
 
 /* A probe may stand for a watch that something else than the list has refused. That one must not

@@ -8,6 +8,7 @@
 #include "core/os/spare_fds.h"
 #include "core/os/thread.h"
 #include "migration/host/probe/http.h"
+#include "store/record/net.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -15,6 +16,7 @@
 #include <poll.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -125,16 +127,34 @@ static int probe_dial(struct blx__probe *probe, union endpoint to)
 	return connect(fd, &to.any, len) == 0 || errno == EINPROGRESS ? 0 : errno;
 }
 
+static union endpoint endpoint_of(const char *address)
+{
+	union endpoint to = {.storage = {0}};
+	struct blx__net net = {0};
+
+	(void)blx__net_parse(address, &net);
+	to.any.sa_family = net.is_v4 ? AF_INET : AF_INET6;
+	if (net.is_v4) {
+		memcpy(&to.v4.sin_addr, net.ip + 12, sizeof to.v4.sin_addr);
+	} else {
+		memcpy(&to.v6.sin6_addr, net.ip, sizeof to.v6.sin6_addr);
+	}
+	return to;
+}
+
 /* Tries the next address. */
 static void probe_connect(struct blx__prober *prober, struct blx__probe *probe)
 {
-	while (probe->tries < prober->addresses_count) {
+	const char *floating = probe->request.address;
+
+	while (probe->tries < (floating[0] != '\0' ? 1 : prober->addresses_count)) {
 		unsigned at =
 			(probe->request.memory.address + probe->tries++) % prober->addresses_count;
 		int rv;
 
 		probe_close(probe);
-		rv = probe_dial(probe, prober->addresses[at]);
+		rv = probe_dial(
+			probe, floating[0] != '\0' ? endpoint_of(floating) : prober->addresses[at]);
 		if (rv == 0) {
 			probe->result.memory.address = at;
 			return;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the TCP and HTTP probes of a host, side by side on a thread of its own. A probe connects
- * only to loopback and to the member's own address: no record names an address. The agent polls for
- * results at its ticks, so a probe never wakes the loop. These functions are for the loop thread.
+ * only to this host: to loopback, the member's address or the service's floating one. The agent
+ * polls for results at its ticks, so a probe never wakes the loop. These functions are for the loop
+ * thread.
  */
 #ifndef BLX_HOST_PROBER_H
 #define BLX_HOST_PROBER_H
@@ -32,6 +33,7 @@ struct blx__probe_memory {
 struct blx__probe_request {
 	enum blx__probe_kind kind;
 	uint16_t port;
+	char address[BLX__IP_TEXT_SIZE]; /* floating; if it is set, no other one is tried */
 	uint32_t timeout_ms;
 	char path[BLX__DETAIL_MAX];
 	struct blx__probe_memory memory;

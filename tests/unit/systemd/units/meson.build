@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['unit_allow', 'unit_bus', 'unit_cause', 'unit_gater']
+foreach name : ['unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_gater']
   test('unit-sys-' + name,
     executable('test-sys-' + name, files('test_' + name + '.c'), link_whole: fixtures['scratch'],
       include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../core/os')],

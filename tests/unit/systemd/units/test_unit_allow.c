@@ -226,3 +226,30 @@ Test(unit_allow, marks_comments_and_quotes_are_no_part_of_a_rule, .init = begin,
 	cr_assert_not_null(strstr(told.message, "did you mean unit?"), "%s", told.message);
 	close_it(other);
 }
+
+static int may_have(struct blx__units *units, const char *floating)
+{
+	struct blx__unit_watch one = {
+		.manager = "", .unit = "web.service", .address = floating, .changed = on_changed};
+	int rv = units->ops->watch(units, &one, &told);
+
+	if (rv == 0) {
+		units->ops->unwatch(units, &one);
+	}
+	return rv;
+}
+
+Test(unit_allow, a_floating_address_needs_a_line_with_its_network, .init = begin, .fini = end)
+{
+	struct blx__units *units;
+
+	cr_assert_eq(open_with("*\naddress 10.0.0.48/28\naddress fd00::5\n", &units), 0);
+	cr_assert_eq(may_have(units, "10.0.0.50/8"), 0);
+	cr_assert_eq(may_have(units, "fd00::5/64"), 0);
+	cr_assert_eq(may_have(units, "10.0.0.1/24"), BLX_EPERM);
+	cr_assert_eq(may_have(units, "fd00::6/64"), BLX_EPERM);
+	cr_assert_eq(may(units, "", "blixard-address-web.service", NULL), BLX_EINVAL);
+	close_it(units);
+	cr_assert_eq(open_with("address 10.0.0.*\n", &units), BLX_EPERM);
+	cr_assert(strstr(told.message, "address IP[/PREFIX]") != NULL, "%s", told.message);
+}

@@ -1,0 +1,139 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Floating addresses on three hosts whose members are not root. A judge beside the switch follows
+# each address, and asks the service behind it.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/hosts.sh"
+. "$(dirname "$0")/installed.sh"
+
+v4=10.79.0.50 v6=fd79::50
+cat >"$dir/units.list" <<-LIST
+	unit v?.service
+	unit odd.service
+	command /usr/bin/python3
+	command /bin/sleep
+	address 10.79.0.48/28
+	address 10.79.0.3
+	address 10.80.0.1
+	address fd79::/64
+LIST
+# It cannot start without its address, and notes whether it had the address to its end.
+cat >"$dir/serve.py" <<-END
+	import signal, socket, sys
+	def bound(port, kind=socket.SOCK_DGRAM):
+	    own = socket.socket(socket.AF_INET6 if ":" in sys.argv[1] else socket.AF_INET, kind)
+	    own.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+	    own.bind((sys.argv[1], port))
+	    return own
+	def stop(*_):
+	    bound(0)
+	    print(sys.argv[1], socket.gethostname(), file=open("$dir/stops", "a"))
+	    sys.exit(0)
+	signal.signal(signal.SIGTERM, stop)
+	listener = bound(7, socket.SOCK_STREAM)
+	listener.listen(1000)
+	server = bound(7)
+	while True:
+	    server.sendto(socket.gethostname().encode(), server.recvfrom(64)[1])
+END
+host_unit() { # I
+	installed_unit "$1"
+	printf '[Service]\nExecStart=/usr/bin/python3 -SI %s %s\n' "$dir/serve.py" $v4 \
+		>"$dir/h$1/units/v4.service"
+	ip -n "$net$1" addr add "fd79::$1/64" dev eth0 nodad
+	if [ "$1" = 2 ]; then
+		mkdir "$dir/h2/units/blixard-address-v6.service.d"
+		printf '[Service]\nKillSignal=SIGKILL\n' >"$dir/h2/units/blixard-address-v6.service.d/kill.conf"
+	fi
+}
+host_boot() { installed_boot "$1" election-timeout-ms=300; }
+hosts_up_quick
+ip -n "${net}sw" addr add 10.79.0.100/24 dev br0
+ip -n "${net}sw" addr add fd79::100/64 dev br0 nodad
+mapfile -t inits < <(cat "$dir"/h[123]/init)
+judges=()
+for name in v4 v6; do
+	ip netns exec "${net}sw" "$(dirname "$0")/address_judge.py" "${!name}" 7 "${inits[@]}" >"$dir/$name.log" &
+	judges+=($!)
+done
+pids+=("${judges[@]}")
+
+has() { [[ $(ip -n "$net$1" addr show) == *" $2/"* ]]; }                                   # I ADDRESS
+answers() { [ "$(awk '$2 == "gap" { host = $4 } END { print host }' "$dir/$1.log")" = "h$2" ]; } # NAME I
+last() { awk -v what="$2" -v column="$3" '$0 ~ what { n = $column } END { print n }' "$dir/$1.log"; }
+keeper() { host_in "$1" systemctl show -P MainPID "blixard-address-$2.service"; } # I NAME
+
+echo "-- definitions that cannot work are refused"
+host_on 1 svc define v4 --address $v4/24 --stop-timeout 2s
+host_on 1 svc define v6 --address $v6/64 --stop-timeout 2s --ports echo=7 \
+	--check tcp=echo,every=200ms,fall=100 -- /usr/bin/python3 -SI "$dir/serve.py" $v6
+expect 5 "belongs to service v4" host_on 1 svc define odd --address $v4
+expect 2 "shared service cannot" host_on 1 svc define odd --address 10.79.0.51 --shared
+expect 2 "at least 2s" host_on 1 svc define odd --address 10.79.0.51 --stop-timeout 1s
+expect 2 "loopback" host_on 1 svc define odd --address 127.0.0.2
+expect 2 "IPv4 or IPv6 address" host_on 1 svc define odd --address 10.79.0
+
+echo "-- a host takes no address that its list lacks, that it has already, or that is off its links"
+host_on 2 svc define odd --address 10.79.0.1 -- /bin/sleep infinity
+expect_soon 1 "does not allow the address 10.79.0.1" host_on 2 svc can-run odd --node n2
+refuses() { # ADDRESS TEXT
+	host_on 3 svc set odd --address "$1" >/dev/null
+	until_true 10 host_on 3 svc can-run odd --node n3
+	expect 1 "$2" host_on 3 --timeout 20s svc start odd --node n3 --wait
+	host_on 3 --timeout 20s svc stop odd --wait >/dev/null
+}
+refuses 10.79.0.3 "already has the address 10.79.0.3"
+[[ $(ip -n "${net}3" -o addr show to 10.79.0.3) == *"/24 "*"valid_lft forever"* ]] || fail "n3 has lost its address"
+refuses 10.80.0.1 "no interface in the network"
+
+for name in v4 v6; do
+	echo "-- $name: the address is up before the service, and moves with it"
+	expect 0 "Running on n1" host_on 1 --timeout 20s svc start $name --node n1 --wait
+	until_true 10 answers $name 1
+	for i in 3 2; do
+		expect 0 "Running on n$i" host_on 1 --timeout 20s svc migrate $name --to n$i --wait
+		until_true 4 answers $name $i # a neighbour's cache would take longer to expire
+		echo "a client had no answer for $(last $name gap 3) ms"
+	done
+	grep -qx "${!name} h3" "$dir/stops" || fail "the address was gone before the service"
+done
+expect 0 "$v6" host_on 2 svc endpoints v6 --consistent
+expect 5 "the address can only be changed" host_on 1 svc set v4 --address 10.79.0.51
+
+echo "-- it outlasts a restart of the member, and the death of its keeper; a removal is undone"
+host_in 2 systemctl restart blixard.service
+first=$(keeper 2 v4)
+host_in 2 kill -KILL "$first"
+is_replaced() { [[ $(keeper 2 v4) != @(0|"$first") ]] && [ "$(host_unit_is 2 blixard-address-v4.service)" = active ]; }
+until_true 10 is_replaced
+[ "$(grep -c 'lacks 2' "$dir/v4.log")" = 0 ] || fail "the address was gone"
+ip -n "${net}2" addr del $v4/32 dev eth0
+until_true 10 has 2 $v4
+
+echo "-- a stop waits for the address, also if its keeper dies without removing it"
+expect 0 "" host_on 1 --timeout 30s svc stop v6 --wait
+! has 2 $v6 || fail "the address has outlasted the service"
+expect 0 "Running on n2" host_on 1 --timeout 20s svc start v6 --node n2 --wait
+
+echo "-- every process of ours is killed, and systemd restarts none: the kernel removes the address"
+groups=$(host_in 2 systemctl show -P ControlGroup blixard{,-agentd,-guard,-address-v4,-address-v6}.service)
+freeze "${inits[1]}"
+killed=$(now_ms)
+for group in $groups; do echo 1 | host_in 2 tee "/sys/fs/cgroup$group/cgroup.kill" >/dev/null; done
+for name in v4 v6; do
+	until_true 30 svc_runs 1 $name 'n[13]'
+	until_true 4 answers $name "$(number "$(field 1 $name node)")"
+	gone=$(($(last $name 'lacks 2' 1) - killed)) taken=$(($(last $name 'has [13]' 1) - killed))
+	echo "$name: gone after $gone ms, and on another host after $taken ms"
+	((gone > 0 && gone < taken)) || fail "the address was not gone in time"
+done
+kill -CONT "${inits[1]}"
+
+echo "-- a stop leaves nothing"
+i=$(number "$(field 1 v4 node)")
+expect 0 "" host_on 1 --timeout 20s svc stop v4 --wait
+! has "$i" $v4 || fail "the address has outlasted the service"
+[ "$(keeper "$i" v4)" = 0 ] || fail "its keeper runs"
+for pid in "${judges[@]}"; do kill "$pid" || fail "a judge has ended early"; done
+! grep twice "$dir"/v[46].log || fail "two hosts had an address at once"
