@@ -10,6 +10,7 @@
 #include "store/machine/view_record.h"
 #include "store/record/acl.h"
 #include "store/record/check.h"
+#include "store/record/deployment.h"
 #include "store/record/fields.h"
 #include "store/record/pool.h"
 #include "store/record/recover.h"
@@ -129,6 +130,28 @@ static void check_rule(const struct blx__txn_line *put)
 	}
 }
 
+/* The leader must be able to read what it writes after any record that a put has stored. */
+static void check_deployment(const struct blx__txn_line *put)
+{
+	static struct blx__deployment record;
+	blx_error error = BLX_ERROR_INIT;
+	char *text = NULL;
+
+	if (blx__deployment_put_check(put, &error) != 0 ||
+		!blx__deployment_key_is(put->key, put->key_len)) {
+		return;
+	}
+	FUZZ_HOLDS(blx__deployment_decode(put->value, put->value_len, &record, &error) == 0);
+	if (blx__deployment_add_version(record.root, &record.versions[0]) == 0) {
+		text = blx__deployment_encode(record.root);
+	}
+	blx__deployment_finish(&record);
+	FUZZ_HOLDS(
+		text == NULL || blx__deployment_decode(text, strlen(text), &record, &error) == 0);
+	blx__deployment_finish(&record);
+	blx__free(text);
+}
+
 static void check_put(const struct blx__txn_line *put)
 {
 	static struct blx__view_spec view;
@@ -160,6 +183,7 @@ static void check_put(const struct blx__txn_line *put)
 	}
 	(void)blx__setting_put_check(put, &error);
 	check_rule(put);
+	check_deployment(put);
 }
 
 static void run(const uint8_t *data, size_t len)
@@ -213,6 +237,13 @@ static void seed_pools(void)
 static void seed(void)
 {
 	seed_pools();
+	seed_text("deployment",
+		"/:deployments/"
+		"app\n{\"copies\":3,\"wanted\":\"Running\",\"update\":{\"parallel\":2},"
+		"\"versions\":[{\"version\":1,\"state\":\"Complete\",\"template\":{\"unit\":\"a@."
+		"service\"}},"
+		"{\"version\":2,\"cause\":\"Restart\",\"template\":{\"command\":[\"/"
+		"a\"],\"restart\":2}}]}");
 	seed_text("acl-user", "/:acl/u\n{\"subject\":\"uid:1000\",\"pattern\":\"/**\","
 			      "\"rights\":[\"admin\"]}");
 	seed_text("token", "/:tokens/n4\n{\"role\":\"learner\",\"state\":\"Joining\",\"pin\":"

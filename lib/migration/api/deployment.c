@@ -109,6 +109,11 @@ static int conclude(struct blx__deployment_edit *edit, blx_error *error)
 	int rv = after == NULL || template == NULL ? no_memory(error) : 0;
 
 	if (rv == 0 && edit->after != NULL && !json_equal(edit->after, edit->before.root)) {
+		/* A wait must not end on that before the leader has seen the change. */
+		if (edit->before.waits_for == BLX__WAITS_FOR_PROMOTION) {
+			(void)json_object_del(edit->after, "waits_for");
+			(void)json_object_del(edit->after, "detail");
+		}
 		edit->text = blx__deployment_encode(edit->after);
 		rv = edit->text != NULL ? 0 : no_memory(error);
 	}
@@ -320,10 +325,6 @@ static int change_promote(struct blx__deployment_edit *edit, blx_error *error)
 		return blx__error_set(error, BLX_ECONFLICT,
 			"no version waits for its promotion; see \"blixard deploy history %s\"",
 			edit->name);
-	}
-	if (edit->before.waits_for == BLX__WAITS_FOR_PROMOTION) {
-		(void)json_object_del(edit->after, "waits_for");
-		(void)json_object_del(edit->after, "detail");
 	}
 	return changed(json_object_set_new(last_version(edit), "promoted", json_true()), error);
 }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "migration/scheduler/copies/copies.h"
 
+#include "core/base/mem.h"
+
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 /* The failures of one new copy that fail its version, unless the template has a failures_max. */
 #define FAILURES_MAX 3
@@ -148,6 +151,25 @@ static bool is_complete(const struct blx__copies *copies)
 	       copies->updated > 0 && copies->updated >= copies->minimum;
 }
 
+/* The revert deletes the copy's record, so the version keeps what that says. */
+static void add_detail(
+	const struct blx__copies *copies, const struct blx__copy *copy, char why[BLX__DETAIL_MAX])
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	size_t len = strlen(why);
+	uint64_t revision;
+
+	if (service == NULL || blx__scene_read(copies->scene, BLX_RECORD_SERVICE,
+				       copy->service->name, service, &revision) != 0) {
+		return;
+	}
+	if (service->detail[0] != '\0' && len + sizeof ": " < BLX__DETAIL_MAX) {
+		(void)snprintf(why + len, BLX__DETAIL_MAX - len, ": %.*s",
+			(int)(BLX__DETAIL_MAX - len - sizeof ": "), service->detail);
+	}
+	blx__free(service->extra);
+}
+
 static bool has_crashed(const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
 	int64_t limit = copies->templates[BLX__TARGET].failures_max;
@@ -169,10 +191,30 @@ static bool has_crashed(const struct blx__copies *copies, char ret_why[BLX__DETA
 			(void)snprintf(ret_why, BLX__DETAIL_MAX,
 				"%s has failed %" PRId64 " times on %s", service->name,
 				service->failures, service->copy_node);
+			add_detail(copies, copy, ret_why);
 			return true;
 		}
 	}
 	return false;
+}
+
+static void explain_overdue(const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
+{
+	for (size_t i = 0; i < copies->count; i++) {
+		const struct blx__copy *copy = &copies->list[i];
+
+		if (copy->phase == BLX__COPY_STAYING && copy->role == BLX__TARGET &&
+			!copy->is_healthy) {
+			(void)snprintf(ret_why, BLX__DETAIL_MAX,
+				"%s did not get healthy on %s within the deadline",
+				copy->service->name, copy->service->copy_node);
+			add_detail(copies, copy, ret_why);
+			return;
+		}
+	}
+	(void)snprintf(ret_why, BLX__DETAIL_MAX,
+		"no further copy got healthy within the deadline%s%.190s",
+		copies->why.text[0] != '\0' ? ": " : "", copies->why.text);
 }
 
 /* The deadline counts from the last copy that became healthy. It does not count while the rollout
@@ -193,11 +235,11 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 		entry->progress_ns = scene->mono_ns;
 	}
 	entry->healthy_max = healthy > entry->healthy_max ? healthy : entry->healthy_max;
-	(void)snprintf(ret_why, BLX__DETAIL_MAX,
-		"no further copy became healthy within the deadline%s%.190s",
-		lacks_node ? ": " : "", lacks_node ? copies->why.text : "");
-	return scene->mono_ns - entry->progress_ns >=
-	       copies->record.update.deadline * BLX__NS_PER_MS;
+	if (scene->mono_ns - entry->progress_ns < copies->record.update.deadline * BLX__NS_PER_MS) {
+		return false;
+	}
+	explain_overdue(copies, ret_why);
+	return true;
 }
 
 static int fail_target(struct blx__copies *copies, const char *why)

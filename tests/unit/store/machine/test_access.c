@@ -224,6 +224,7 @@ Test(access, records_of_the_system_need_rights_of_their_own, .init = begin, .fin
 		{"/:later/x", "admin"},
 		{"/:nodes/x", "node"},
 		{"/:vms/x", "vm"},
+		{"/:deployments/x", "svc"},
 		{"/:services/x", "write"},
 		{"/:migrations/x", "write"},
 		{"/:leases/x", "write"},

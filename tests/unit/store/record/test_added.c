@@ -89,6 +89,7 @@ Test(added, a_new_value_needs_its_version)
 	static const char *const puts[][2] = {{"/:services/web", "{\"reason\":\"GatePending\"}"},
 		{"/:vms/web", "{\"reason\":\"UnitActive\"}"},
 		{"/:migrations/1", "{\"error_reason\":\"UnitUnavailable\"}"},
+		{"/:deployments/app", "{}"},
 		{"/:services/acme", "{\"manager\":\"driver:tenants\"}"},
 		{"/:services/web",
 			"{\"constraints\":[{\"kind\":\"node\"},{\"kind\":\"label-exists\"}]}"},
