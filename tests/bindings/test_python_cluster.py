@@ -115,6 +115,29 @@ class Workloads(unittest.TestCase):
         client.nodes.undrain("n2")
         self.assertEqual(runs.get(timeout=WAIT_S)[0], "n1")
 
+    def test_copies_of_a_workload_roll_out_and_a_version_that_fails_is_reverted(self):
+        deployments = client.deployments
+        rollout = blixard.Rollout(healthy_for=0, shutdown_delay="10ms", canaries=1)
+        version = deployments.define("pair", ["v1"], copies=2, manager="driver:picky", cpu=0.01, failures_max=1,
+                                     rollout=rollout)
+        deployments.wait("pair", version, timeout=WAIT_S)
+        self.assertEqual(sorted(copy.node for copy in deployments.get("pair").copies), ["n1", "n2"])
+
+        deployments.wait("pair", deployments.update("pair", command=["v2"]), timeout=WAIT_S)
+        self.assertEqual(deployments.get("pair").rollout, "AwaitingPromotion")
+        deployments.promote("pair")
+        deployments.wait("pair", timeout=WAIT_S)
+
+        version = deployments.update("pair", command=["fail"], rollout=blixard.Rollout(canaries=0))
+        with self.assertRaisesRegex(blixard.Failed, "on n2: .*no disk.*; reverted to version 2"):
+            deployments.wait("pair", version, timeout=WAIT_S)
+        self.assertEqual([client.services.get(copy.name).command for copy in deployments.list()["pair"].copies],
+                         [("v2",), ("v2",)])
+        self.assertRaises(blixard.Conflict, deployments.remove, "pair")
+        deployments.wait("pair", deployments.stop("pair"), timeout=WAIT_S)
+        until(lambda: not deployments.get("pair").copies)
+        deployments.remove("pair")
+
     def test_the_exceptions_of_a_driver_reach_the_caller(self):
         for fault, cause in ("refuse", r"ValueError: no room for \?"), ("fail", "OSError: no disk"):
             self.define(fault, "picky", [fault])

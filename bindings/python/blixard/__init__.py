@@ -6,6 +6,7 @@ connect() and Node block, and blixard.aio has both for asyncio. blixard.ffi is t
 from . import ffi
 from ._convert import Cpu, Duration, Memory
 from .client import Client, Lease, Lock, Trigger, Watch, connect
+from .deployments import Copy, Deployment, Rollout
 from .errors import (Busy, Changing, Closed, Compacted, Conflict, Denied, Error, Exists, Failed,
                      Forked, InUse, Invalid, MigrationFailed, NoPlace, NoQuorum, NotConnected,
                      NotFound, NotMember, NoValue, Outcome, QuotaExceeded, ReadOnly, Reserved,
@@ -33,4 +34,5 @@ __all__ = [
     "ThreadDriver", "Timeout", "TooBig", "Trigger", "Txn", "TxnResult", "Unavailable", "Value",
     "ViewGroup", "ViewGroups", "Vm", "Watch", "Workload", "connect", "enroll", "found",
     "found_from", "join", "make_bundles",
+    "Copy", "Deployment", "Rollout",
 ]

@@ -23,6 +23,7 @@ from ._convert import Data, Duration, File, ms
 from ._group import Awaits
 from ._handle import Handle
 from ._requests import Request
+from .deployments import Deployments
 from .errors import Closed, Error, NoQuorum, NotFound, NoValue, Timeout, checked, error_of
 from .ffi import lib
 from .held import Grant, Held, HeldLease, HeldLock
@@ -236,6 +237,7 @@ class Client:
         self._queues: weakref.WeakValueDictionary[object, asyncio.Lock] = (
             weakref.WeakValueDictionary())
         self.services: Services[Awaits] = Services(self._perform)
+        self.deployments: Deployments[Awaits] = Deployments(self._perform)
         self.migrations: Migrations[Awaits] = Migrations(self._perform)
         self.nodes: Nodes[Awaits] = Nodes(self._perform)
         self.vms: Vms[Awaits] = Vms(self._perform)

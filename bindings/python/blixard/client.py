@@ -13,6 +13,7 @@ from ._convert import Data, Duration, File, ms, seconds
 from ._group import Blocks
 from ._handle import Handle
 from ._requests import Request
+from .deployments import Deployments
 from .errors import Closed, Error, Timeout
 from .held import Grant, Held, HeldLease, HeldLock
 from .members import Members
@@ -158,6 +159,7 @@ class Client:
     def __init__(self, handle: Handle, node: _listed.OwnNode | None = None) -> None:
         self._handle, self._node = handle, node
         self.services: Services[Blocks] = Services(self._perform)
+        self.deployments: Deployments[Blocks] = Deployments(self._perform)
         self.migrations: Migrations[Blocks] = Migrations(self._perform)
         self.nodes: Nodes[Blocks] = Nodes(self._perform)
         self.vms: Vms[Blocks] = Vms(self._perform)
