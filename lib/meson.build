@@ -232,6 +232,7 @@ if is_alone
     description: 'The tools of an operator of blixard clusters, as calls for daemons',
     libraries: ['-L${libdir}', '-lblixard-ops'],
     requires: ['libblixard'],
-    requires_private: ['jansson', 'openssl', 'sqlite3'] + (dep_http.found() ? ['libmicrohttpd'] : []) +
-      (dep_yaml.found() ? ['yaml-0.1'] : []) + (dep_dns.found() ? ['ldns'] : []))
+    # ldns.pc does not name OpenSSL, which its archive needs after it.
+    requires_private: (dep_dns.found() ? ['ldns'] : []) + ['jansson', 'openssl', 'sqlite3'] +
+      (dep_http.found() ? ['libmicrohttpd'] : []) + (dep_yaml.found() ? ['yaml-0.1'] : []))
 endif

@@ -48,6 +48,7 @@ host_unit() { # I
 	fi
 }
 host_boot() { installed_boot "$1" election-timeout-ms=300; }
+# shellcheck disable=SC2119 # the installed unit has the arguments
 hosts_up_quick
 ip -n "${net}sw" addr add 10.79.0.100/24 dev br0
 ip -n "${net}sw" addr add fd79::100/64 dev br0 nodad
