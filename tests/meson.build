@@ -51,6 +51,11 @@ if with_cli and dep_http.found()
   # Likewise: strangers reach this server, and it has threads.
   test('live-http', find_program('live/http.sh'), env: {'BLIXARD': blixard_exe.full_path()},
     depends: blixard_exe, suite: 'live', is_parallel: false, timeout: 180)
+  foreach name, services : {'http_page': '200', 'http_page-scale': '10000'}
+    test('live-' + name, find_program('live/http_page.sh'), args: services,
+      env: {'BLIXARD': blixard_exe.full_path()}, depends: blixard_exe,
+      suite: services == '200' ? 'live' : ['live', 'all'], is_parallel: services == '200', timeout: 300)
+  endforeach
 endif
 if with_cli and with_examples and dep_http.found()
   test('live-observed', find_program('live/observed.sh'), args: examples['observed'],

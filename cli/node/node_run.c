@@ -43,7 +43,7 @@ static const struct opt opts_run[] = {
 	{"logs-socket", 0, "PATH", "socket of blixard-helper logs (" BLX_LOGS_SOCKET ")"},
 	{"http", 0, "HOST:PORT|unix:PATH", "serve probes, metrics and JSON there (nowhere)"},
 	{"http-tokens", 0, "FILE",
-		"bearer tokens for all routes but probes: lines of TOKEN [CREDENTIALS]"},
+		"tokens for all routes but probes: lines of TOKEN [CREDENTIALS] [ROLE]"},
 	{"http-key", 0, "FILE", "key and certificate for HTTPS, which is needed beyond loopback"},
 	{"dns", 0, "IP:PORT", "answer DNS queries for service.blixard there (nowhere)"},
 	{"log-level", 0, "error|warn|info|debug", "most detailed level to log (info)"},

@@ -8,7 +8,7 @@ import subprocess
 import time
 
 PORT = 9515
-ENTER, TAB = "\ue007", "\ue004"
+ENTER, ESCAPE, TAB = "\ue007", "\ue00c", "\ue004"
 
 
 def until(has_happened, describe):

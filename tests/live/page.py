@@ -9,19 +9,19 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
-from browser import ENTER, TAB, Browser, until
+from browser import ENTER, ESCAPE, TAB, Browser, until
 
 DIR, PICTURES = map(pathlib.Path, sys.argv[1:])
 browser = Browser(DIR)
 
 
-def blixard(*words):
+def blixard(*words, input=""):
     subprocess.run([os.environ["BLIXARD"], "--socket", DIR / "h1/sock", "--timeout", "20s", *words],
-                   check=True)
+                   check=True, input=input, text=True)
 
 
 def text(panel):
-    selector = f"section[aria-label={panel}]" if panel else "body"
+    selector = f'section[aria-label="{panel}"]' if panel else "body"
     return " ".join(browser.value(f"document.querySelector('{selector}')?.innerText ?? ''").split())
 
 
@@ -30,12 +30,44 @@ def shows(pattern, panel=None):
     print("ok:", pattern, flush=True)
 
 
+def press(label, within="body"):
+    """Gives the focus to the link or button, and presses Enter."""
+    until(lambda: browser.value(
+        f"[...document.querySelectorAll('{within} :is(a, button)')].some("
+        f"one => one.textContent === '{label}' && (one.focus(), document.activeElement === one))"),
+        lambda: f"no {label} in: {text(None)}")
+    browser.type(ENTER)
+
+
+def act(verb, name, choice=""):
+    press(verb, "#view")
+    shows(rf"{verb} {name}\?")
+    assert browser.value("document.activeElement.textContent") == "Cancel"
+    if choice:
+        browser.value("document.querySelector('dialog select').focus()")
+        browser.type(choice)
+    press(verb, "dialog")
+    shows(f"{verb} {name}: the cluster has accepted")
+
+
+def visit(view, name=None):
+    press(view, "nav")
+    until(lambda: browser.value("document.title").startswith(view), lambda: f"no {view}")
+    if name:
+        press(name, "#view")
+
+
+def picture(name):
+    browser.picture(PICTURES / f"{name}.png")
+
+
+OPERATOR, _, VIEWER = (DIR / "tokens").read_text().split()
 browser.resize(1100, 900)
 browser.ask("/url", url="http://127.0.0.1:7480/")
-browser.type((DIR / "tokens").read_text().strip() + ENTER)
+browser.type(OPERATOR + ENTER)
 shows("n1 database Running .* n3 web Running", "Services")
 shows(r"n1 Healthy \w+ 3.0 of 4.0 4.0 of 8.0 GiB", "Nodes")
-shows("writes/s")
+shows(r"writes/s [\d.]+ .* Memory [\d.]+ MiB")
 assert browser.value("document.querySelector('meter').value") == 0.75
 
 print("-- a text of the cluster does not become markup")
@@ -52,14 +84,125 @@ assert {("region", focus), ("table", "Members"), ("columnheader", "STATE")} <= r
 
 print("-- a migration")
 (DIR / "hold").touch()
-blixard("svc", "migrate", "web", "--to", "n2")
+visit("Services", "web")
+act("Migrate", "web", "n2")
+shows("From n3 To n2 State Starting", "Migration")
+picture("page-service")
+visit("Overview")
 shows(r"web n3 n2 Starting\w* .* operator", "Migrations")
-browser.picture(PICTURES / "page.png")
+browser.resize(1100, 1150)
+picture("page")
+browser.resize(1100, 900)
 (DIR / "hold").unlink()
 shows("n2 web Running", "Services")
 shows("None", "Migrations")
 
+print("-- a migration is rolled back")
+(DIR / "hold").touch()
+visit("Services", "web")
+act("Migrate", "web", "n3")
+shows("To n3 State Starting", "Migration")
+act("Roll back", r"the migration \S+")
+(DIR / "hold").unlink()
+shows("State Running .* Node n2", "Status")
+
+print("-- nothing happens without a confirmation")
+press("Stop", "#view")
+shows(r"Stop web\?")
+browser.type(ESCAPE)
+assert browser.value("document.activeElement.textContent") == "Stop"
+act("Restart", "web")
+shows("State Running Wanted Running", "Status")
+act("Stop", "web")
+shows("State Stopped", "Status")
+
+print("-- logs")
+visit("Services", "database")
+press("Logs", "#view")
+shows("<b>ready</b> on n1")
+
+print("-- why a service is not placed")
+blixard("svc", "define", "large", "--memory", "16GiB", "--", "/bin/sleep", "infinity")
+visit("Services", "large")
+act("Start", "large")
+shows("n1 no .*memory.* n2 no .* n3 no ", "Why it is not placed")
+picture("page-placement")
+
+print("-- copies, their checks, and a rollback")
+for version, check in (("1000", "/bin/true"), ("2000", "/bin/false")):
+    blixard("deploy", "define", "app", "--copies", "3", "--healthy-for", "100ms", "--check",
+            f"command={check},every=500ms", *["--wait"] * (version == "1000"), "--", "/bin/sleep", version)
+visit("Deployments", "app")
+shows("Progressing Version 2 Updated 1 of 3", "Rollout")
+shows(r"app\.\d 2 \w+ no n\d", "Copies")
+picture("page-deployment")
+press("Roll back", "#view")
+shows(r"1 \(Complete\): /bin/sleep 1000")
+picture("page-dialog")
+press("Cancel", "dialog")
+act("Roll back", "app")
+shows("Complete Version 3 Updated 3 of 3 Ready 3 of 3", "Rollout")
+assert not (errors := browser.errors()), errors
+press("Promote", "#view")
+press("Promote", "dialog")
+shows("Promote app: .*pending")
+assert len(browser.errors()) == 1, "the console does not have the refusal"
+press("Cancel", "dialog")
+act("Stop", "app")
+
+print("-- a drain")
+visit("Nodes", "n1")
+shows("database Running", "Services")
+act("Drain", "n1")
+shows("Draining", "Status")
+shows("None", "Services")
+act("Undrain", "n1")
+shows("Active", "Status")
+
+print("-- search and paging")
+blixard("kv", "txn", "-", "-o", "json", input="".join(
+    f"""put /:services/idle{i:02} '{{"state":"Stopped","wanted":"Stopped"}}'\n""" for i in range(60)))
+visit("Services")
+shows("1 to 50 of 6")
+picture("page-services")
+browser.type(TAB + "idle")
+shows("1 to 50 of 60 ")
+press("Next", "#view")
+shows("51 to 60 of 60 .* idle50 ")
+browser.value("document.querySelector('#search').focus()")
+browser.type(" 07")
+shows("1 to 1 of 1 .* idle07 Stopped")
+
+print("-- VMs, keys and shards")
+blixard("vm", "define", "guest", "--memory", "512MiB")
+visit("VMs", "guest")
+shows("Memory 512 MiB", "Definition")
+blixard("kv", "put", "/app/a&b%2Fc", "<i>value</i>")
+visit("Keys", "app/")
+press("a&b%2Fc", "#view")
+shows("<i>value</i>", "Value")
+picture("page-keys")
+blixard("shard", "add", "users", "/users", "--groups", "2", "--slots", "4", "--wait")
+visit("Shards")
+shows("users /users 4 1, 2", "Rules")
+picture("page-shards")
+press("2", "#view")
+shows(r"/users \d, \d", "Slots")
+
+print("-- a token without a role has no buttons")
+press("Forget the token")
+until(lambda: browser.value("document.activeElement.id") == "token", lambda: "no question")
+browser.type(VIEWER + ENTER)
+visit("Nodes", "n1")
+shows("This token cannot act")
+assert browser.value("document.querySelector('#view button')") is None
+
 print("-- the leader dies")
+visit("Overview")
+shows("n3 voter", "Members")
+browser.type(TAB)
+focus = browser.value("document.activeElement.ariaLabel")
+assert focus == "Problems"
 blixard("cluster", "transfer", "n2")
 began_ms = time.time_ns() // 1000000
 blixard("cluster", "transfer", "n3")
@@ -69,6 +212,7 @@ shows("Leader n[12]")
 shows("n3 voter unreachable", "Members")
 shows("does not reach the voter n3", "Problems")
 shows("lost the connection to n3", "Events")
+assert re.search(r"Problems: \d", browser.value("document.title"))
 assert browser.value("document.activeElement.ariaLabel") == focus, "the updates took the focus"
 
 print("-- on a phone, the page is as wide as the screen")

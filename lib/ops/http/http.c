@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/opts.h"
 #include "ops/http/http_listen.h"
+#include "ops/http/http_page.h"
 #include "ops/http/http_routes.h"
 #include "ops/http/http_stream.h"
 #include "ops/http/http_tokens.h"
@@ -50,21 +51,50 @@ static enum MHD_Result send_answer(
 	if (answer.status == MHD_HTTP_UNAUTHORIZED) {
 		(void)MHD_add_response_header(response, "WWW-Authenticate", "Bearer");
 	} else if (answer.status == MHD_HTTP_METHOD_NOT_ALLOWED) {
-		(void)MHD_add_response_header(response, "Allow", "GET, HEAD");
+		(void)MHD_add_response_header(response, "Allow",
+			strcmp(request->path, HTTP_ACT_PATH) == 0 ? "POST" : "GET, HEAD");
 	}
 	result = MHD_queue_response(connection, answer.status, response);
 	MHD_destroy_response(response);
 	return result;
 }
 
+/* Sets the query to NULL if a parameter is repeated, or would be cut or changed as a string. */
+static enum MHD_Result add_parameter(void *data, enum MHD_ValueKind kind, const char *key,
+	size_t key_len, const char *value, size_t value_len)
+{
+	const char *text = value != NULL ? value : "";
+	json_t **query = data;
+
+	if (strlen(key) != key_len || strlen(text) != value_len ||
+		json_object_get(*query, key) != NULL ||
+		json_object_set_new(*query, key, json_string(text)) != 0) {
+		json_decref(*query);
+		*query = NULL;
+	}
+	return *query != NULL ? MHD_YES : MHD_NO;
+}
+
+static const char *header_of(struct MHD_Connection *connection, const char *name)
+{
+	return MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
+}
+
 /* Answers as soon as the headers are there. No body is read then, and the connection closes. */
 static enum MHD_Result on_request(void *data, struct MHD_Connection *connection, const char *path,
 	const char *method, const char *version, const char *body, size_t *body_len, void **state)
 {
-	struct http_request request = {method, path,
-		MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Authorization")};
+	struct http_request request = {method, path, header_of(connection, "Authorization"),
+		.from = {header_of(connection, "Host"), header_of(connection, "Origin"),
+			header_of(connection, "Sec-Fetch-Site")}};
+	json_t *query = json_object();
+	enum MHD_Result result;
 
-	return send_answer(connection, data, &request);
+	(void)MHD_get_connection_values_n(connection, MHD_GET_ARGUMENT_KIND, add_parameter, &query);
+	request.query = query;
+	result = send_answer(connection, data, &request);
+	json_decref(query);
+	return result;
 }
 
 static int check_tokens(const char *path, blx_error *error)
@@ -107,6 +137,12 @@ static int serve(blx_http *http, const char *key_file, blx_error *error)
 	}
 	if (key_file != NULL && (http->key = blx__http_secret_read(key_file, &why)) == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "http-key %s: %s", key_file, why);
+	}
+	http->routes.is_plain = key_file == NULL && strncmp(http->address, "unix:", 5) != 0;
+	if (http->tokens != NULL &&
+		(http->routes.sampler = blx__sampler_create(http->routes.own)) == NULL) {
+		return blx__error_set(
+			error, BLX_ENOMEM, "http %s: cannot start a thread", http->address);
 	}
 	why = key_file != NULL ? "the server does not start; does the file of http-key have a key "
 				 "and its certificate?"
@@ -164,6 +200,7 @@ void blx_http_free(blx_http *http)
 	if (http->daemon != NULL) {
 		MHD_stop_daemon(http->daemon); /* waits for its threads */
 	}
+	blx__sampler_destroy(http->routes.sampler);
 	if (http->is_listening) {
 		blx__http_unlisten(http->address);
 	}

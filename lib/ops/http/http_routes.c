@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/http/http_routes.h"
 
+#include "ops/http/http_page.h"
 #include "ops/http/http_tokens.h"
 #include "ops/discovery/endpoints.h"
 #include "ops/doctor/overview.h"
@@ -133,6 +134,10 @@ static struct http_answer answer_file(const char *path)
 		{"/", "text/html; charset=utf-8", file_index_html},
 		{"/page.css", "text/css", file_page_css},
 		{"/page.js", "text/javascript", file_page_js},
+		{"/dom.js", "text/javascript", file_dom_js},
+		{"/overview.js", "text/javascript", file_overview_js},
+		{"/lists.js", "text/javascript", file_lists_js},
+		{"/details.js", "text/javascript", file_details_js},
 	};
 	size_t i;
 
@@ -245,6 +250,14 @@ static const struct route table[] = {
 	{"/api/migrations", answer_records, BLX_RECORD_MIGRATION, "/:migrations"},
 };
 
+static struct http_answer answer_page(
+	blx_client *client, const struct route *route, struct http_request *request)
+{
+	return blx__http_page_answer(client, request);
+}
+
+static const struct route page_route = {HTTP_PAGE_PREFIX, answer_page};
+
 /* Returns the address at which clients reach this member, or NULL. Free it. */
 static char *address_of(blx_client *own)
 {
@@ -310,6 +323,8 @@ static struct http_answer answer_guarded(
 	if (!visitor.is_known) {
 		return say(401, "the token is not valid");
 	}
+	request->role = visitor.role;
+	request->routes = routes;
 	return visitor.credentials[0] == '\0'
 		       ? route->answer(routes->own, route, request)
 		       : answer_as(routes->own, visitor.credentials, route, request);
@@ -322,8 +337,15 @@ struct http_answer blx__http_route(struct http_routes *routes, struct http_reque
 	size_t len = strlen(TARGETS_PATH "/");
 	size_t i;
 
+	if (strcmp(path, HTTP_ACT_PATH) == 0) {
+		return strcmp(method, "POST") == 0 ? answer_guarded(routes, &page_route, request)
+						   : say(405, "an action needs POST");
+	}
 	if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
-		return say(405, "nothing can be changed by HTTP");
+		return say(405, "this path can only be read");
+	}
+	if (strncmp(path, HTTP_PAGE_PREFIX, strlen(HTTP_PAGE_PREFIX)) == 0) {
+		return answer_guarded(routes, &page_route, request);
 	}
 	if (strcmp(path, "/livez") == 0) {
 		return answer_probe(&routes->live, fault_of_life, routes->own);

@@ -4,6 +4,9 @@
 #define BLX_OPS_HTTP_ROUTES_H
 
 #include "ops/dashboard/board.h"
+#include "ops/dashboard/sampler.h"
+#include "ops/http/http_origin.h"
+#include "ops/http/http_tokens.h"
 
 #include <blixard/blixard.h>
 #include <pthread.h>
@@ -25,8 +28,10 @@ struct http_probe {
 };
 
 struct http_routes {
-	blx_client *own;    /* borrowed */
-	const char *tokens; /* borrowed; the file, read for each request. NULL: none */
+	blx_client *own;         /* borrowed */
+	const char *tokens;      /* borrowed; the file, read for each request. NULL: none */
+	bool is_plain;           /* as for blx__http_origin_fault() */
+	struct sampler *sampler; /* borrowed; set if there are tokens */
 	struct http_probe live;
 	struct http_probe ready;
 };
@@ -39,6 +44,11 @@ struct http_request {
 	const char *path;
 	const char *authorization;  /* that header; may be NULL */
 	struct board_counts counts; /* a stream keeps them from one answer to the next */
+	struct http_origin from;
+	const json_t *query; /* an object of strings; NULL: malformed */
+	/* Set when the token is accepted. */
+	enum http_role role;
+	const struct http_routes *routes;
 };
 
 struct http_answer blx__http_route(struct http_routes *routes, struct http_request *request);

@@ -73,27 +73,47 @@ void blx__http_secret_free(char *text)
 	}
 }
 
+/* Removes the role from the words of a line, which end with NULL, and returns it. */
+static enum http_role take_role(const char *words[4])
+{
+	size_t last = words[2] != NULL ? 2 : 1;
+	enum http_role role = HTTP_ROLE_VIEW;
+
+	if (words[last] != NULL && strcmp(words[last], "inspect") == 0) {
+		role = HTTP_ROLE_INSPECT;
+	} else if (words[last] != NULL && strcmp(words[last], "operate") == 0) {
+		role = HTTP_ROLE_OPERATE;
+	}
+	if (role != HTTP_ROLE_VIEW) {
+		words[last] = NULL;
+	}
+	return role;
+}
+
 /* No message shows a word of the line, because it may be a token. */
 static int match_line(
 	blx_reader *reader, const char *token, struct http_visitor *visitor, blx_error *error)
 {
-	const char *words[3] = {NULL};
+	const char *words[4] = {NULL};
+	enum http_role role;
 	const char *cause = NULL;
 	int rv = 0;
 
-	for (size_t i = 0; rv == 0 && i < 3; i++) {
+	for (size_t i = 0; rv == 0 && i < 4; i++) {
 		rv = blx_reader_word(reader, BLX_TEXT_WORD, &words[i], NULL, error);
 	}
 	if (rv != 0 || words[0] == NULL) {
 		return rv;
 	}
+	role = take_role(words);
 	if (strlen(words[0]) < HTTP_TOKEN_LEN_MIN || words[0][0] == '/') {
 		cause = "a line has a token of at least 16 characters that does not begin with "
 			"\"/\"";
-	} else if (words[2] != NULL ||
+	} else if (words[2] != NULL || words[3] != NULL ||
 		   (words[1] != NULL && (words[1][0] != '/' ||
 						strlen(words[1]) >= sizeof visitor->credentials))) {
-		cause = "a line has at most one absolute path of credentials after its token";
+		cause = "a line has at most one absolute path of credentials after its token, "
+			"and then perhaps \"inspect\" or \"operate\"";
 	}
 	if (cause != NULL) {
 		return blx_reader_fail(reader, 0, cause, NULL, NULL, error);
@@ -101,6 +121,7 @@ static int match_line(
 	if (!visitor->is_known && strlen(words[0]) == strlen(token) &&
 		CRYPTO_memcmp(words[0], token, strlen(token)) == 0) {
 		visitor->is_known = true;
+		visitor->role = role;
 		(void)snprintf(visitor->credentials, sizeof visitor->credentials, "%s",
 			words[1] != NULL ? words[1] : "");
 	}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The secrets of the HTTP server. The file of tokens has lines "TOKEN [CREDENTIALS]", and comments
- * that begin with "#". Any thread. */
+/* The secrets of the HTTP server. The file of tokens has lines "TOKEN [CREDENTIALS] [ROLE]", and
+ * comments that begin with "#". Any thread. */
 #ifndef BLX_OPS_HTTP_TOKENS_H
 #define BLX_OPS_HTTP_TOKENS_H
 
@@ -16,8 +16,17 @@
 char *blx__http_secret_read(const char *path, const char **ret_why);
 void blx__http_secret_free(char *text); /* wipes it; NULL is allowed */
 
+/* Each role includes those before it. The role is the last word of its line, so a line that is cut
+ * short has none. */
+enum http_role {
+	HTTP_ROLE_VIEW,    /* no word: the status, metrics and records */
+	HTTP_ROLE_INSPECT, /* "inspect": also keys and logs */
+	HTTP_ROLE_OPERATE  /* "operate": also actions */
+};
+
 struct http_visitor {
 	bool is_known;
+	enum http_role role;
 	bool is_unfinished;         /* the token is in a last line without its end */
 	char credentials[PATH_MAX]; /* empty: has the rights of the member's own user */
 };

@@ -32,10 +32,35 @@ Test(http_tokens, a_token_is_known_only_as_a_whole_and_has_the_credentials_of_it
 	}
 }
 
+Test(http_tokens, a_token_has_a_role_only_if_the_last_word_of_its_line_names_it)
+{
+	static const struct {
+		const char *text;
+		enum http_role role;
+		const char *credentials;
+	} cases[] = {
+		{A " operate\n", HTTP_ROLE_OPERATE, ""},
+		{A " # operate\n" B " operate\n", HTTP_ROLE_VIEW, ""},
+		{A " /a inspect\n", HTTP_ROLE_INSPECT, "/a"},
+		{A " /operate\n", HTTP_ROLE_VIEW, "/operate"},
+		{A " /a operate\n", HTTP_ROLE_OPERATE, "/a"},
+		{A "\n" A " operate\n", HTTP_ROLE_VIEW, ""},
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		cr_assert_eq(blx__http_token_find(cases[i].text, "f", A, &visitor, &error), 0);
+		cr_assert(visitor.is_known && visitor.role == cases[i].role, "%s", cases[i].text);
+		cr_assert_str_eq(visitor.credentials, cases[i].credentials);
+	}
+}
+
 Test(http_tokens, a_malformed_line_makes_all_tokens_unknown)
 {
 	static const char *const texts[] = {A "\nshort\n", A "\n" B " b.cred\n",
-		A "\n" B " /a /b\n", A "\n /etc/the-token-is-missing.cred\n"};
+		A "\n" B " /a /b\n", A "\n /etc/the-token-is-missing.cred\n",
+		A "\n" B " operate /b\n", A "\n" B " /b operate /c\n",
+		A "\n" B " inspect operate\n", A "\n" B " oper\n"};
 	size_t i;
 
 	for (i = 0; i < sizeof texts / sizeof texts[0]; i++) {

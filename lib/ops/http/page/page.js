@@ -1,133 +1,233 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lays out the boards of api/stream (docs/schema/top.json). Texts never become markup.
-"use strict";
+// The frame of the page: the token, the address, the updates, and the confirmation of actions.
+// A view is an asynchronous function that reads routes of ops/http/http_page.c and returns elements.
+// It may set view.state, for the status line.
+import {ACTIONS, DETAILS, logs} from "./details.js";
+import {h, href, mark, note, patch} from "./dom.js";
+import {overview} from "./overview.js";
+import {keys, list, shards} from "./lists.js";
 
-const RETRY_MS = 2000;
+const PAUSE_MS = 1000;
+const SLOW_PAUSE_MS = 5000; // for logs, which start a process on the node, and after a refusal
+const PAUSE_FACTOR = 4; // a view that is slow to read takes at most a fifth of the time
 const SILENCE_MS = 5000;
-const LONG_TEXT = 30;
-const one = (selector, below = document) => below.querySelector(selector);
-let silence;
+const TIMEOUT_MS = 30000;
+const TYPING_MS = 200;
 
-// Escapes as blx_text_escape() does. A joiner stays after a character of a script that needs it.
-const INVISIBLE = /[\p{Cc}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\ufff9-\ufffb]/gu;
-const JOINER = /[\u180b-\u180f\u200c\u200d\ufe00-\ufe0f]/;
+// The title, the word for one item, and the view.
+const VIEWS = {
+	overview: ["Overview", "", overview],
+	services: ["Services", "Service", list],
+	deployments: ["Deployments", "Deployment", list],
+	vms: ["VMs", "VM", list],
+	nodes: ["Nodes", "Node", list],
+	shards: ["Shards", "Group", shards],
+	keys: ["Keys", "", keys],
+	logs: ["", "Logs of", logs],
+};
 
-function escapeInvisible(text) {
-	return text.replace(INVISIBLE, (found, at) => {
-		const point = found.codePointAt(0);
-		const digits = point.toString(16);
+const one = selector => document.querySelector(selector);
+let turn = 0; // an update that is no longer the latest shows nothing
+let timer;
+let typing;
+let pending; // the parameters of the action in the dialog
 
-		if (JOINER.test(found) && text[at - 1] >= "\u0600" && text[at - 1] !== found) return found;
-		return point > 0xffff ? `\\U${digits.padStart(8, "0")}` : `\\u${digits.padStart(4, "0")}`;
+// The token is no cookie: a browser would send that to all ports of the host, and for other sites.
+async function request(method, route, parameters = {}) {
+	const answer = await fetch(`page/${route}?${new URLSearchParams(parameters)}`, {
+		method,
+		headers: {Authorization: `Bearer ${sessionStorage.token}`},
+		signal: AbortSignal.timeout(TIMEOUT_MS),
+	}).catch(error => {
+		throw new Error(`the member does not answer (${error.message})`);
 	});
+
+	if (answer.ok) return answer.json();
+	throw Object.assign(new Error((await answer.text()).trim()), {status: answer.status});
 }
 
-// Only what has changed is replaced, so that selection, focus and screen readers keep their place.
-function setText(element, raw) {
-	const text = escapeInvisible(raw);
+const get = (route, parameters) => request("GET", route, parameters);
+const tryGet = (route, parameters) => get(route, parameters).catch(error => error);
 
-	if (element.textContent !== text) element.textContent = text;
-}
+function currentView() {
+	const [, wanted, query] = location.hash.match(/^#?([^?]*)\??(.*)/);
+	const kind = Object.hasOwn(VIEWS, wanted) ? wanted : "overview";
+	const parameters = Object.fromEntries(new URLSearchParams(query));
+	const [title, noun, show] = VIEWS[kind];
+	const name = noun && parameters.name;
 
-function setChildren(parent, items, create, update) {
-	while (parent.children.length > items.length) parent.lastElementChild.remove();
-	items.forEach((item, i) => update(parent.children[i] ?? parent.appendChild(create()), item));
-}
-
-const element = name => () => document.createElement(name);
-
-function showCell(td, cell) {
-	setText(td, cell.text);
-	td.classList.toggle("bad", cell.bad === true);
-	td.classList.toggle("long", cell.text.length > LONG_TEXT);
-	if (cell.part !== undefined) {
-		if (!one("meter", td)) td.prepend(document.createElement("meter"));
-		Object.assign(one("meter", td), {value: cell.part, high: 0.9, ariaHidden: "true"});
-	}
-}
-
-function showPanel(section, panel) {
-	section.ariaLabel = one("table", section).ariaLabel = panel.title;
-	setText(one("h2", section), panel.title);
-	setText(one("p", section), panel.note);
-	one("table", section).hidden = panel.rows.length === 0;
-	setChildren(one("thead tr", section), panel.heads, element("th"), setText);
-	setChildren(one("tbody", section), panel.rows, element("tr"),
-		(tr, row) => setChildren(tr, row, element("td"), showCell));
+	return {kind, name, parameters, get, tryGet, title: name ? `${noun} ${name}` : title,
+		show: (name && DETAILS[kind]) || show};
 }
 
 // A screen reader announces this line, so it holds nothing that changes every second.
-function showState(text, isBad, isOutdated) {
-	setText(one("#state"), text);
-	one("#state").classList.toggle("bad", isBad);
-	one("main").classList.toggle("outdated", isOutdated);
-	document.title = `${one("#state").textContent} - ${one("h1").textContent}`;
-}
-
-function showBoard(board) {
-	const problems = board.panels[0].rows.length;
-
-	clearTimeout(silence);
-	silence = setTimeout(showState, SILENCE_MS, "Out of date: the member is silent", true, true);
-	if (one("#pause").checked) return showState("Paused", false, false);
-	setText(one("h1"), board.title);
-	setText(one("#summary"), board.summary);
-	setChildren(one("main"), board.panels,
-		() => one("template").content.firstElementChild.cloneNode(true), showPanel);
-	showState(problems ? `Problems: ${problems}` : "No problem found", problems > 0, false);
+function showState(text, isBad) {
+	patch(one("#state"), mark(text, isBad ? "bad" : "dim"));
+	one("#view").classList.toggle("outdated", isBad);
 }
 
 function askForToken(why) {
-	clearTimeout(silence);
 	sessionStorage.clear();
-	one("main").replaceChildren();
-	setText(one("#summary"), "");
-	if (why) showState(why, true, false);
-	one("#controls").hidden = true;
-	one("form").hidden = false;
+	one("dialog").close();
+	for (const part of ["nav", "#heading", "#result", "#view"]) patch(one(part));
+	for (const part of ["#controls", "#filter", "#goto"]) one(part).hidden = true;
+	showState(why, true);
+	one("#login").hidden = false;
 	one("#token").focus();
 }
 
-async function showAll(body) {
-	const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-
-	for (let rest = "", read; !(read = await reader.read()).done;) {
-		const events = (rest + read.value).split("\n\n");
-
-		rest = events.pop();
-		if (events.length > 0) showBoard(JSON.parse(events.pop().slice("data: ".length)));
-	}
+function showSession({session: {cluster, member, leader, is_stale: isStale}, state}) {
+	patch(one("h1"), `${cluster}, as seen by ${member}`);
+	showState(isStale ? "Out of date: no leader confirms what this member knows"
+		: leader ? state ?? `Leader ${leader}` : "No leader", isStale || !leader);
+	document.title = `${one("#heading").textContent} - ${one("#state").textContent} - ${cluster}`;
 }
 
-// EventSource cannot send a token. A cookie would also go to all other ports of the host.
-async function follow(token) {
-	let why = "the member does not answer";
+// Shows the view once, and returns the pause before the next time.
+async function draw(view, isLatest) {
+	const began = performance.now();
 
-	one("#controls").hidden = false;
-	one("form").hidden = true;
 	try {
-		const answer = await fetch("api/stream", {headers: {Authorization: `Bearer ${token}`}});
+		view.session = await get("session");
+		const content = await view.show(view);
 
-		if (answer.status === 401) return askForToken("The member does not accept the token");
-		if (answer.ok) await showAll(answer.body);
-		else why = (await answer.text()).trim();
+		if (!isLatest()) return 0;
+		showSession(view);
+		patch(one("#view"), content);
+		return Math.max(view.kind === "logs" ? SLOW_PAUSE_MS : PAUSE_MS,
+			PAUSE_FACTOR * (performance.now() - began));
 	} catch (error) {
-		why += ` (${error.message})`;
+		if (!isLatest()) return 0;
+		if (error.status === 401) {
+			askForToken("The member does not accept the token");
+		} else if (view.session && error.status) {
+			showSession(view);
+			patch(one("#view"), note(mark(error.message, "bad")));
+			return SLOW_PAUSE_MS;
+		} else {
+			showState(`Out of date: ${error.message}`, true);
+		}
+		return 2 * PAUSE_MS;
 	}
-	clearTimeout(silence);
-	showState(`Out of date: ${why}`, true, true);
-	setTimeout(follow, RETRY_MS, token);
 }
 
-one("form").addEventListener("submit", event => {
-	event.preventDefault();
+async function update() {
+	const mine = ++turn;
+	const isLatest = () => mine === turn;
+
+	clearTimeout(timer);
+	if (!sessionStorage.token) return;
+	const silence = setTimeout(() => isLatest() && showState("Out of date: the member is silent", true),
+		SILENCE_MS);
+	const pauseMs = await draw(currentView(), isLatest);
+
+	clearTimeout(silence);
+	if (!isLatest() || document.hidden) return;
+	if (one("#pause").checked) patch(one("#state"), mark("Updates are paused", "warn"));
+	else timer = setTimeout(update, pauseMs);
+}
+
+function navigate() {
+	const {kind, name, title, parameters} = currentView();
+
+	clearTimeout(typing);
+	if (!sessionStorage.token) return askForToken("");
+	patch(one("nav"), Object.entries(VIEWS).map(([other, [text]]) =>
+		text && h("a", {href: href(other), "aria-current": other === kind && "page"}, text)));
+	one("#login").hidden = true;
+	one("#controls").hidden = false;
+	one("#filter").hidden = Boolean(name) || !(kind in DETAILS);
+	one("#goto").hidden = kind !== "keys";
+	one("#search").value = parameters.search ?? "";
+	one("#search").placeholder = kind === "services" ? "web node:n1 state:Failed" : "";
+	one("#attention").checked = Boolean(parameters.attention);
+	one("#path").value = parameters.path ?? "/";
+	if (one("#heading").textContent !== title || kind === "keys") {
+		patch(one("#heading"), title);
+		patch(one("#result"));
+		patch(one("#view"), note(mark("Loading", "dim")));
+		one("#heading").focus();
+		document.title = `${one("#heading").textContent} - blixard`;
+	}
+	update();
+}
+
+function search() {
+	history.replaceState(null, "", href(currentView().kind,
+		{search: one("#search").value, attention: Number(one("#attention").checked)}));
+	update();
+}
+
+async function askToConfirm({kind, name, action}) {
+	const [verb, effect, choose] = ACTIONS[kind][action];
+	const choice = await choose?.({get, tryGet}, kind, name);
+
+	if (one("dialog").open) return;
+	pending = {kind, name, action};
+	patch(one("#question"), `${verb} ${kind === "migrations" ? "the migration " : ""}${name}?`);
+	patch(one("#effect"), effect);
+	patch(one("#confirm"), verb);
+	patch(one("#refusal"));
+	one("#choice").replaceChildren(!choice ? "" : h("label", {}, choice.label, " ",
+		h("select", {name: choice.parameter},
+			choice.options.map(([value, text]) => h("option", {value}, text)))));
+	one("#confirm").disabled = false;
+	one("dialog").showModal();
+	one("#cancel").focus();
+}
+
+// The dialog may be closed, or show another action, before the answer comes.
+async function act() {
+	const mine = pending;
+	const select = one("#choice select");
+	const what = one("#question").textContent.slice(0, -1);
+	const isShown = () => one("dialog").open && pending === mine;
+
+	one("#confirm").disabled = true;
+	try {
+		await request("POST", "act", {...mine, ...(select && {[select.name]: select.value})});
+		if (isShown()) one("dialog").close();
+		patch(one("#result"), mark(`${what}: the cluster has accepted the request.`, "good"));
+	} catch (error) {
+		const isUnknown = !error.status || error.status === 504;
+		const text = `${what}: ${error.message}${isUnknown ? ". It may have been applied." : ""}`;
+
+		patch(one(isShown() ? "#refusal" : "#result"), mark(text, "bad"));
+		if (isShown()) {
+			one("#confirm").disabled = false;
+			one("#cancel").focus();
+		}
+	}
+	update();
+}
+
+const on = (selector, type, listener) => one(selector).addEventListener(type, listener);
+
+on("body", "submit", event => event.preventDefault());
+on("#login", "submit", event => {
 	sessionStorage.token = one("#token").value.trim();
 	event.target.reset();
-	follow(sessionStorage.token);
+	showState("", false);
+	navigate();
 });
-one("#leave").addEventListener("click", () => {
+on("#leave", "click", () => {
 	sessionStorage.clear();
 	location.reload();
 });
-if (sessionStorage.token) follow(sessionStorage.token);
-else askForToken("");
+on("#pause", "change", update);
+on("#filter", "input", () => {
+	clearTimeout(typing);
+	typing = setTimeout(search, TYPING_MS);
+});
+on("#goto", "submit", () => location.assign(href("keys", {path: one("#path").value})));
+on("#view", "click", ({target}) => {
+	if (target.dataset.go && !target.hasAttribute("aria-disabled")) location.assign(target.dataset.go);
+	if (target.dataset.action) {
+		askToConfirm(target.dataset).catch(error => patch(one("#result"), mark(error.message, "bad")));
+	}
+});
+on("#cancel", "click", () => one("dialog").close());
+on("#confirm", "click", act);
+document.addEventListener("visibilitychange", () => document.hidden || one("#pause").checked || update());
+addEventListener("hashchange", navigate);
+navigate();

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/dashboard/page_kind.h"
+
+#include "core/base/error.h"
+
+/* A stored record may omit a field that has its default. */
+static bool is_other(const json_t *item, const char *field, const char *fallback, const char *text)
+{
+	const char *value = blx__field_string(item, field);
+
+	return strcmp(value[0] != '\0' ? value : fallback, text) != 0;
+}
+
+/* Nothing is wanted of a record that the cluster does not run. */
+static bool is_not_as_wanted(const json_t *item)
+{
+	return (is_other(item, "wanted", "Unknown", "Unknown") &&
+		       is_other(item, "state", "Stopped", blx__field_string(item, "wanted"))) ||
+	       (blx__field_is(item, "state", "Running") &&
+		       blx__field_is(item, "readiness", "NotReady"));
+}
+
+static bool is_unavailable(const json_t *node)
+{
+	return is_other(node, "health", "Healthy", "Healthy") ||
+	       is_other(node, "status", "Active", "Active");
+}
+
+static bool is_unsettled(const json_t *deployment)
+{
+	return !json_is_true(json_object_get(deployment, "settled")) ||
+	       blx__field_string(deployment, "failure")[0] != '\0';
+}
+
+static void flatten_deployment(json_t *item)
+{
+	(void)json_object_set(
+		item, "copies", json_object_get(json_object_get(item, "definition"), "copies"));
+}
+
+static const struct page_kind kinds[] = {
+	{"services", "/:services", BLX_RECORD_SERVICE,
+		.fields = (const char *const[]){"state", "wanted", "node", "readiness", "unit",
+			"command", "group", "copy_of", "reason", "detail", "timestamp", NULL},
+		.needs_attention = is_not_as_wanted},
+	{"vms", "/:vms", BLX_RECORD_VM,
+		.fields = (const char *const[]){"state", "wanted", "host_node", "cpu", "memory",
+			"networks", "group", "reason", "detail", "timestamp", NULL},
+		.needs_attention = is_not_as_wanted},
+	{"nodes", "/:nodes", BLX_RECORD_HOST,
+		.fields = (const char *const[]){"health", "status", "zone", "address", "labels",
+			"taints", "capabilities", "cpu", "memory", NULL},
+		.needs_attention = is_unavailable},
+	{"deployments", .status = blx_deployment_status, .flatten = flatten_deployment,
+		.fields = (const char *const[]){"rollout", "version", "copies", "ready", "updated",
+			"detail", "failure", NULL},
+		.needs_attention = is_unsettled},
+};
+
+const struct page_kind *blx__page_kind_of(const json_t *query, blx_error *error)
+{
+	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+		if (blx__field_is(query, "kind", kinds[i].name)) {
+			return &kinds[i];
+		}
+	}
+	(void)blx__error_set(
+		error, BLX_EINVAL, "unknown kind \"%.40s\"", blx__field_string(query, "kind"));
+	return NULL;
+}

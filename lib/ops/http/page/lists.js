@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// The lists, and the browser of keys. The server searches and pages them, except for the few shards.
+import {age, cpus, facts, h, href, link, mark, mib, note, number, pairs, panel, pre, section, tableOf}
+	from "./dom.js";
+
+const ROWS = 50;
+const PASSING = /^(Starting|Stopping|Migrating|Draining|Progressing|Paused|AwaitingPromotion)$/;
+
+export const markState = (state, needsAttention) =>
+	mark(state, needsAttention && (PASSING.test(state) ? "warn" : "bad"));
+const flagged = field => row => markState(row[field], row.attention);
+export const readiness = ({state, readiness: result}) => state === "Running" &&
+	{Ready: mark("passes", "good"), NotReady: mark("fails", "bad")}[result];
+export const health = ({health: text = "Healthy"}) => markState(text, text !== "Healthy");
+export const hostStatus = ({status = "Active"}) => markState(status, status !== "Active");
+export const addresses = vm => vm.networks?.map(network => network.address).filter(Boolean).join(", ");
+
+export const COLUMNS = {
+	services: {
+		Service: row => link("services", row.name), State: flagged("state"),
+		Wanted: row => row.wanted, Check: readiness, Node: row => link("nodes", row.node),
+		For: row => age(row.timestamp), Why: row => row.detail,
+	},
+	deployments: {
+		Deployment: row => link("deployments", row.name), Rollout: flagged("rollout"),
+		Version: row => row.version, Copies: row => row.copies, Ready: row => row.ready,
+		Updated: row => row.updated, Why: row => row.failure || row.detail,
+	},
+	vms: {
+		VM: row => link("vms", row.name), State: row => markState(row.state ?? "Stopped", row.attention),
+		Wanted: row => row.wanted, Node: row => link("nodes", row.host_node), CPUs: row => cpus(row.cpu),
+		Memory: row => mib(row.memory), Addresses: addresses, For: row => age(row.timestamp),
+		Why: row => row.detail,
+	},
+	nodes: {
+		Node: row => link("nodes", row.name), Health: health, Status: hostStatus,
+		Zone: row => row.zone, Address: row => row.address, CPUs: row => cpus(row.cpu),
+		Memory: row => mib(row.memory), Labels: row => pairs(row.labels),
+	},
+	shards: {
+		Group: row => link("shards", row.name),
+		Leader: row => row.leader ?? mark("none", "bad"), Voters: row => row.voters.join(", "),
+		Prefixes: row => row.prefixes.join(", "), Slots: row => row.slots, Keys: row => row.keys,
+		"Commands/s": row => row.load, Why: row => row.findings.join("; "),
+	},
+};
+
+function rowsAndPager({kind, parameters}, {total, matched, rows}) {
+	const offset = Number(parameters.offset ?? 0);
+	const turn = (text, to, isPossible) => h("button",
+		{"data-go": href(kind, {...parameters, offset: to}), "aria-disabled": !isPossible && "true",
+			class: !isPossible && "outdated"}, text);
+	const range = rows.length > 0
+		? `${number(offset + 1)} to ${number(offset + rows.length)} of ${number(matched)}` : "None";
+
+	return [
+		h("p", {class: "buttons"},
+			h("span", {role: "status"}, range, matched !== total && ` (${number(total)} in all)`),
+			(matched > ROWS || offset > 0) && [turn("Previous", Math.max(0, offset - ROWS), offset > 0),
+				turn("Next", offset + ROWS, offset + ROWS < matched)]),
+		h("section", {"aria-label": "List", tabindex: 0}, tableOf("List", COLUMNS[kind], rows)),
+	];
+}
+
+export async function list(view) {
+	return rowsAndPager(view, await view.get("list", {...view.parameters, kind: view.kind, limit: ROWS}));
+}
+
+/** Makes a row of each group of a shard status. */
+export const groupsOf = status => status.groups.map(group => ({
+	...group,
+	name: String(group.group),
+	prefixes: status.rules.filter(rule => rule.owners.includes(group.group)).map(rule => rule.prefix),
+	findings: [...status.pending, ...status.warnings].filter(one => one.group === group.group)
+		.map(one => one.text),
+}));
+
+export async function shards(view) {
+	const {search = "", attention, offset = 0} = view.parameters;
+	const status = await view.get("shards");
+	const {move} = status;
+	const all = groupsOf(status);
+	const matches = all.filter(group => (!attention || !group.leader || group.findings.length > 0) &&
+		search.toLowerCase().split(" ").every(word =>
+			[group.name, group.voters, group.prefixes].join(" ").toLowerCase().includes(word)));
+
+	return [
+		rowsAndPager(view, {total: all.length, matched: matches.length,
+			rows: matches.slice(offset).slice(0, ROWS)}),
+		panel("Rules", {Rule: rule => rule.name ?? "removed", Prefix: rule => rule.prefix,
+			Slots: rule => rule.slots, Groups: rule => rule.groups.join(", ")}, status.rules),
+		panel("Pending", {Reason: one => one.reason, What: one => one.text}, status.pending,
+			move && note(`${move.slots.length} slots of ${move.prefix} move from group ${move.from} ` +
+				`to group ${move.to}.`)),
+	];
+}
+
+function valueOf(value) {
+	if (value.error) return note(value.error);
+	return [
+		facts({Bytes: value.bytes, Revision: value.revision, Version: value.version}),
+		"hex" in value && note("The value is not UTF-8. These are its bytes:"),
+		"cut" in value ? pre(value.text ?? value.hex)
+			: note("The page never shows this value, because it may hold a secret."),
+		value.cut && note("This is only its beginning."),
+	];
+}
+
+export async function keys({get, parameters: {path = "/", after = ""}}) {
+	const parts = path.split("/").filter(Boolean);
+	const to = (names, text) => h("a", {href: href("keys", {path: `/${names.join("/")}`})}, text);
+	const {value, children, more} = await get("keys", {path: `/${parts.join("/")}`, after});
+
+	return [
+		note(to([], "top"), parts.map((part, i) => [" / ", to(parts.slice(0, i + 1), part)])),
+		value && section("Value", valueOf(value)),
+		(children.length > 0 || !value) && panel("Children", {
+			Name: child => to([...parts, child.name], child.name + (child.has_children ? "/" : "")),
+			Revision: child => child.revision || "",
+		}, children, more &&
+			note(h("a", {href: href("keys", {path, after: children.at(-1)?.name})}, "Next"))),
+	];
+}
