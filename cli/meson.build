@@ -29,6 +29,7 @@ cli_verbs += files('debug/timeline_show.c',
   'status/board.c', 'status/doctor.c', 'status/metrics.c', 'status/top.c')
 
 cli_verbs += files('svc/endpoints.c')
+cli_verbs += files('secret/secrets.c')
 cli_verbs += files('apply/apply.c', 'apply/dump.c', 'apply/plan_print.c')
 cli_verbs += files('svc/constraints.c', 'svc/definition.c', 'svc/diff.c', 'kv/kv_export.c',
   'kv/kv_import.c', 'frame/records.c', 'region/region_diff.c', 'svc/service_set.c', 'config/settings.c', 'svc/unknown.c',

@@ -18,6 +18,7 @@ public_headers = files(
   'blixard/placement.h',
   'blixard/record.h',
   'blixard/region.h',
+  'blixard/secret.h',
   'blixard/serve.h',
   'blixard/service.h',
   'blixard/setting.h',

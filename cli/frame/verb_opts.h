@@ -36,6 +36,10 @@
 	{"stop-timeout", 0, "DURATION", "time to stop before it is killed (5s)"}, \
 	{"ports", 0, "NAME=PORT[,...]", "the ports that it listens on: http=8080"}, \
 	{"check", 0, "KEY=VALUE[,...]", "its health check: http=/healthz,every=2s or tcp=PORT"}, \
+	{"env", 0, "VARIABLE=VALUE", "a variable of the unit; once for each"}, \
+	{"secret", 0, "CREDENTIAL=SECRET", "give the unit a secret; once for each"}, \
+	{"file", 0, "CREDENTIAL=/:files/PATH", "give the unit a value as a file; once for each"}, \
+	{"enforce", 0, "cpu|memory[,...]", "limit the unit to its --cpu or --memory"}, \
 	OPTS_CONSTRAINTS
 #define OPTS_DEFINE \
 	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"}, \

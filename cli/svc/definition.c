@@ -18,11 +18,50 @@ json_t *definition_defaults(int kind)
 
 const char *definition_option(const char *field, char ret_option[DEFINITION_OPTION_SIZE])
 {
+	/* Each use of these options gives one entry. */
+	field = strcmp(field, "secrets") == 0 ? "secret"
+		: strcmp(field, "files") == 0 ? "file"
+					      : field;
 	(void)snprintf(ret_option, DEFINITION_OPTION_SIZE, "%s", field);
 	for (char *at = strchr(ret_option, '_'); at != NULL; at = strchr(at, '_')) {
 		*at = '-';
 	}
 	return ret_option;
+}
+
+static int add_entry(const struct ctx *ctx, const struct opt_given *given, json_t *entries)
+{
+	const char *equals = strchr(given->value, '=');
+	char name[256];
+
+	(void)snprintf(name, sizeof name, "%.*s", (int)strcspn(given->value, "="), given->value);
+	return equals != NULL && json_object_set_new(entries, name, json_string(equals + 1)) == 0
+		       ? EXIT_OK
+		       : fail_usage(ctx, "--%s \"%.64s\": must be %s, in UTF-8", given->opt->name,
+				 name, given->opt->arg);
+}
+
+static int set_entries(
+	const struct ctx *ctx, blx_record *record, const char *field, const char *option)
+{
+	blx_error error = BLX_ERROR_INIT;
+	json_t *entries = json_object();
+	char *json;
+	int rv = EXIT_OK;
+
+	for (size_t i = 0; rv == EXIT_OK && i < ctx->args.given_count; i++) {
+		const struct opt_given *given = &ctx->args.given[i];
+
+		rv = strcmp(given->opt->name, option) == 0 ? add_entry(ctx, given, entries)
+							   : EXIT_OK;
+	}
+	json = rv == EXIT_OK ? json_dumps(entries, JSON_COMPACT) : NULL;
+	if (rv == EXIT_OK && blx_record_set_json(record, field, json, &error) != 0) {
+		rv = fail(ctx, &error);
+	}
+	free(json);
+	json_decref(entries);
+	return rv;
 }
 
 /* The type of the field is that of its default. A boolean is a flag. */
@@ -33,8 +72,13 @@ static int set_field(
 	const char *option = definition_option(field, label + strlen(label));
 	const char *text = opt_text(&ctx->args, option);
 
-	if (json_is_array(usual) || !opt_flag(&ctx->args, option)) {
+	if ((json_is_array(usual) && strcmp(field, "enforce") != 0) ||
+		!opt_flag(&ctx->args, option)) {
 		return EXIT_OK;
+	}
+	if (strcmp(field, "env") == 0 || strcmp(field, "secrets") == 0 ||
+		strcmp(field, "files") == 0) {
+		return set_entries(ctx, record, field, option);
 	}
 	return ctx_set_field(ctx, label, record, field, text != NULL ? text : "true");
 }

@@ -74,9 +74,41 @@ static int take_constraints(const struct ctx *ctx, json_t *given, json_t *add, j
 	return added(ctx, rv);
 }
 
+static int reset_entry(const struct ctx *ctx, const char *field, const char *name, json_t *changes)
+{
+	int rv = json_object_get(changes, field) != NULL
+			 ? 0
+			 : json_object_set_new(changes, field, json_object());
+	json_t *entries = json_object_get(changes, field);
+
+	if (json_is_string(json_object_get(entries, name))) {
+		return fail_usage(
+			ctx, "--reset %s.%.64s: that entry also gets a value", field, name);
+	}
+	return added(ctx,
+		json_is_null(entries) ? 0 : rv | json_object_set_new(entries, name, json_null()));
+}
+
+/* Returns the field if name begins with it, or with its option, and then ends or has a dot. */
+static const char *dict_of(const char *name)
+{
+	static const char *const fields[] = {"env", "secrets", "files"};
+	char option[DEFINITION_OPTION_SIZE];
+	size_t len = strcspn(name, ".");
+
+	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+		if (len >= strlen(definition_option(fields[i], option)) &&
+			strncmp(name, fields[i], len) == 0) {
+			return fields[i];
+		}
+	}
+	return NULL;
+}
+
 static int reset_one(const struct ctx *ctx, const char *name, json_t *changes, json_t *remove)
 {
 	const char *kind = constraints_kind_of(name);
+	const char *dict = dict_of(name);
 	char field[DEFINITION_OPTION_SIZE];
 	json_t *fields;
 	bool is_field;
@@ -90,7 +122,10 @@ static int reset_one(const struct ctx *ctx, const char *name, json_t *changes, j
 		}
 		return added(ctx, rv);
 	}
-	(void)snprintf(field, sizeof field, "%s", name);
+	if (dict != NULL && strchr(name, '.') != NULL) {
+		return reset_entry(ctx, dict, strchr(name, '.') + 1, changes);
+	}
+	(void)snprintf(field, sizeof field, "%s", dict != NULL ? dict : name);
 	for (char *at = strchr(field, '-'); at != NULL; at = strchr(at, '-')) {
 		*at = '_';
 	}
@@ -212,5 +247,7 @@ const struct verb verb_svc_set = {"svc", "set", "NAME [-- PROGRAM [ARGUMENT ...]
 		 "given: \"svc set web --add --not-on n2\". A command or stop timeout applies "
 		 "from\n"
 		 "the next start or \"svc restart\"; until then \"svc status\" says \"restart\n"
-		 "pending\". Resources and constraints count from the next placement.\n",
+		 "pending\". Resources and constraints count from the next placement.\n"
+		 "--env, --secret and --file keep the other entries; \"--reset env.PORT\" removes "
+		 "one.\n",
 	.opts = opts_set, .run = svc_set};

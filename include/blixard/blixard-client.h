@@ -24,6 +24,7 @@
 #include <blixard/placement.h>
 #include <blixard/record.h>
 #include <blixard/region.h>
+#include <blixard/secret.h>
 #include <blixard/service.h>
 #include <blixard/setting.h>
 #include <blixard/shard.h>

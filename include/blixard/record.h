@@ -71,6 +71,11 @@ enum blx_record_kind {
 	 *	                 exclusive service has while that runs; empty: none
 	 *	ports            JSON: up to 8 ports of its host, such as {"http": 8080}
 	 *	check            JSON: its health check; see below
+	 *	env              JSON object: the variables of the unit
+	 *	secrets          JSON object: for each credential of the unit, the name of a secret
+	 *	                 (secret.h)
+	 *	files            the same, with a path below /:files
+	 *	enforce          list: "cpu" and "memory", if systemd is to limit the unit to them
 	 *	wanted           enum blx_service_state: Running or Stopped
 	 *	prefer           node on which an operator wants it started
 	 *	restart          integer: increase it to request another restart
@@ -87,10 +92,14 @@ enum blx_record_kind {
 	 *	seen, seen_node, seen_at
 	 *	                 enum blx_service_state, node and time of the last report about
 	 *	                 the unit, by the current owner or, without one, the previous
-	 *	readiness        enum blx_readiness: what its check or its driver says, while seen
-	 *is Running. blx_service_is_ready() has the whole answer restarted        value of restart
-	 *that was last carried out started_with     integer: digest of the command that the unit
-	 *was started with; 0: unknown failures         halved for every 5 minutes that it runs
+	 *	readiness        enum blx_readiness: what its check or its driver says
+	 *	                 (see blx_service_is_ready())
+	 *	restarted        value of restart that was last carried out
+	 *	started_with     integer: digest of the command that the unit was started with;
+	 *	                 0: unknown. It also covers env, secrets, files and enforce
+	 *	inputs_digest    integer: likewise, for the contents of its secrets and files
+	 *	inputs_changed   boolean: one of these has changed since
+	 *	failures         halved for every 5 minutes that it runs
 	 *	failed_at        time of the last failure
 	 *	failures_before  failures before the current owner was set
 	 *	stop_agreed      the stop_timeout in effect since the owner was set

@@ -57,6 +57,9 @@ BLX_API int blx_service_replace(blx_client *client, const char *name, const blx_
  *	add_constraints     each adds its values to the constraint of its kind and key, sets the
  *	                    limit of that constraint, or becomes a new one
  *
+ * env, secrets and files keep the entries that changes does not name, and null removes an entry:
+ * {"env": {"PORT": "80", "DEBUG": null}}.
+ *
  * ret_diff and BLX_ECONFLICT are as for blx_service_replace(). BLX_ENOENT "Service not found".
  * BLX_EINVAL: an unknown field, or an invalid result; nothing is changed.
  */
@@ -78,8 +81,8 @@ BLX_API int blx_workload_define(blx_client *client, const char *name, const char
  * may be NULL. BLX_EINVAL: the message names the constraint and what it lacks. */
 BLX_API int blx_definition_check(const blx_record *record, const char *name, blx_error *error);
 
-/* Checks whether the service runs with an older command or stop timeout than its record has, and
- * sets *ret_is. A restart applies both. */
+/* Checks whether the service runs with an older command, stop timeout, variable, limit, secret or
+ * file than the current one, and sets *ret_is. A restart applies them. */
 BLX_API int blx_service_is_restart_pending(
 	const blx_record *service, int *ret_is, blx_error *error);
 

@@ -7,6 +7,7 @@
 
 #include "core/base/codec.h"
 #include "core/base/mem.h"
+#include "store/record/delivery.h"
 #include "store/record/names.h"
 #include "targets.h"
 
@@ -30,6 +31,20 @@ static bool watch_again(struct blx__buf *buf, const void *data, size_t len)
 	return true;
 }
 
+static void read_inputs(const struct blx__unit_setup *setup)
+{
+	struct blx__delivery delivery;
+	struct blx__input input;
+
+	if (blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) != 0) {
+		return;
+	}
+	while (blx__delivery_next(&delivery.inputs, &input)) {
+		FUZZ_ALWAYS(input.name[0] != '.' && strpbrk(input.name, "/:=%\n") == NULL);
+	}
+	FUZZ_ALWAYS(blx__reader_done(&delivery.inputs));
+}
+
 static bool call_again(struct blx__buf *buf, const void *data, size_t len)
 {
 	struct blx__agentd_call call;
@@ -39,7 +54,11 @@ static bool call_again(struct blx__buf *buf, const void *data, size_t len)
 	}
 	FUZZ_ALWAYS(blx__unit_name_ok(call.unit.unit));
 	FUZZ_ALWAYS((call.unit.verb >= BLX_UNIT_START && call.unit.verb <= BLX_UNIT_KILL) ||
-		    (call.unit.verb == BLX__UNIT_RELEASE && call.unit.setup == NULL));
+		    (call.unit.verb == BLX__UNIT_RELEASE && call.unit.setup == NULL) ||
+		    (call.unit.verb == BLX__UNIT_CHECK && call.setup.argv != NULL));
+	if (call.setup.inputs != NULL) {
+		read_inputs(&call.setup);
+	}
 	blx__agentd_put_call(buf, &call.unit);
 	return true;
 }
@@ -133,6 +152,26 @@ static void seed_unit(void)
 	fuzz_seed_buf("stop", &buf);
 }
 
+static void seed_inputs(void)
+{
+	static const struct blx__service service = {.env = "A\0b\0"};
+	struct blx__unit_setup setup = {.service = "web", .node = "n1"};
+	struct blx__unit_call call = {
+		.verb = BLX_UNIT_START, .manager = "", .unit = "web.service", .setup = &setup};
+	struct blx__buf inputs;
+	struct blx__buf buf;
+
+	blx__buf_init(&inputs);
+	blx__buf_init(&buf);
+	blx__delivery_encode(&inputs, &service, NULL);
+	setup.inputs = inputs.data;
+	setup.inputs_len = inputs.len;
+	blx__put_u8(&buf, CALL);
+	blx__agentd_put_call(&buf, &call);
+	fuzz_seed_buf("inputs", &buf);
+	blx__buf_finish(&inputs);
+}
+
 static void seed(void)
 {
 	static const struct blx__hold_unit held[] = {
@@ -144,6 +183,7 @@ static void seed(void)
 	struct blx__buf buf;
 
 	seed_unit();
+	seed_inputs();
 	blx__buf_init(&buf);
 	blx__put_u8(&buf, HOLD);
 	blx__agentd_put_hold(&buf, &hold);

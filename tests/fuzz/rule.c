@@ -98,7 +98,7 @@ static void check_change(
 	} else {
 		FUZZ_HOLDS(error.message[0] != '\0');
 	}
-	FUZZ_HOLDS(blx__rule_decides_run(old_item, new_item, &decides) == 0);
+	FUZZ_HOLDS(blx__rule_decides_run(old_item, new_item, true, &decides) == 0);
 	if (new_item != NULL) {
 		FUZZ_HOLDS(blx__rule_moved_vm(after, new_item, &vm) == 0);
 		FUZZ_HOLDS(

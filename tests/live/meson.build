@@ -70,6 +70,9 @@ if dep_dns.found() and dep_http.found()
   test('live-discovery', find_program('discovery.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', timeout: 240)
 endif
+test('live-inputs', find_program('inputs.sh'),
+  env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
+  depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
 # A guest for the tests of microVMs, if "scripts/deps all" has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
 has_guest = (import('fs').is_dir(guest_parts) and

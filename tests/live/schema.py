@@ -277,6 +277,12 @@ def second_member():
 
 
 def of_vms_that_are_defined():
+    json_run("secret", "keygen", f"{DIR}/secrets.key")
+    both("secret", "use-key", f"{DIR}/secrets.key")
+    json_run("secret", "put", "app/db", stdin=b"hunter2")
+    json_run("secret", "put", ESC, code=2, lines=0, stdin=b"hunter2")
+    both("secret", "ls")
+    json_run("secret", "rm", "app/db")
     json_run("pool", "set", "lan", "ip", "10.0.0.1/24", "10.0.0.9")
     both("pool", "set", "lan", ESC, "1", "2", code=2, lines=0)
     both("pool", "ls")

@@ -156,6 +156,12 @@ static const struct blx__units_ops units_ops = {.call = op_call,
 	.hold = op_hold,
 	.found = op_found};
 
+static bool has_bad_file(const struct blx__unit_setup *setup)
+{
+	return setup != NULL && setup->inputs != NULL &&
+	       memmem(setup->inputs, setup->inputs_len, "crash", strlen("crash")) != NULL;
+}
+
 /* The program /crash fails at its start, and /hang never gets beyond it. */
 static int start(struct unit *unit, const struct blx__unit_call *call)
 {
@@ -166,7 +172,8 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 		return BLX_EFAILED; /* a copy that has lost its file runs on */
 	}
 	unit->has_tap = strncmp(unit->name, "microvm@", strlen("microvm@")) == 0;
-	if (unit->fault == CLUSTER_STARTS_NOT || strcmp(program, "/crash") == 0) {
+	if (unit->fault == CLUSTER_STARTS_NOT || strcmp(program, "/crash") == 0 ||
+		has_bad_file(call->setup)) {
 		set(unit, BLX_UNIT_HAS_FAILED);
 		return BLX_EFAILED;
 	}

@@ -304,6 +304,15 @@ static bool version_is(char **args)
 	return is;
 }
 
+static bool last_version_is(char **args)
+{
+	json_t *record = record_of("deployments", args[0]);
+	size_t count = json_array_size(json_object_get(record, "versions"));
+
+	json_decref(record);
+	return count == strtoul(args[1], NULL, 10);
+}
+
 static bool waits_for(char **args)
 {
 	return has_text(record_of("deployments", args[0]), "waits_for",
@@ -328,6 +337,7 @@ static bool is_unwritten(char **args)
 const struct fact facts[] = {
 	{"the copies of * are ...", copies_are}, /* as copies_running() */
 	{"* has * records", has_records},
+	{"the last version of * is *", last_version_is},
 	{"version * of * is *", version_is},
 	{"* waits for *", waits_for},
 	{"* is withdrawn", is_withdrawn},

@@ -30,7 +30,7 @@ foreach name : [
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
     'copies', 'copies-drain', 'copies-each-node', 'copies-ports', 'copies-units',
-    'rollout', 'rollout-canaries', 'rollout-reverted',
+    'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',

@@ -80,6 +80,7 @@ static json_t *any_value(const struct blx__field *field)
 	case BLX__FIELD_TIME:
 		return any_time();
 	case BLX__FIELD_MAP:
+	case BLX__FIELD_DICT:
 		return json_pack("{s:s}", "zone", PICK(names));
 	case BLX__FIELD_TEXTS:
 	case BLX__FIELD_OBJECTS:

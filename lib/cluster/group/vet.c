@@ -139,6 +139,7 @@ static int check_services(struct blx__group *group, struct blx__subject *subject
 		.revision = BLX__REVISION_PENDING,
 		.data = command->body,
 		.len = command->body_len,
+		.subject = subject,
 		.units = &group->info.catalog->units};
 	struct blx__permit permit;
 	int rv = 0;

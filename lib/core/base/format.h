@@ -27,6 +27,9 @@
 /* The first version in which members compare their replicas: group/compare.h. */
 #define BLX__FORMAT_DIGESTS 4
 
+/* The first version with the inputs of services, and with secrets: record/inputs.h. */
+#define BLX__FORMAT_INPUTS 4
+
 /* The first version with workloads of a program's own drivers: record/driver_name.h. */
 #define BLX__FORMAT_WORKLOADS 4
 

@@ -260,6 +260,12 @@ static bool is_field(const char *name)
 	return *field != NULL;
 }
 
+static bool is_dict(const char *name)
+{
+	return is_field(name) &&
+	       blx__field_find(blx__record_of(BLX_RECORD_SERVICE), name)->type == BLX__FIELD_DICT;
+}
+
 /* A misspelt "values" in a removal would remove the whole constraint. */
 static bool is_constraint(json_t *constraint)
 {
@@ -285,7 +291,7 @@ static int check_change(const char *name, const char *field, json_t *value, blx_
 	size_t i;
 
 	if (is_field(field)) {
-		return json_is_null(value)
+		return json_is_null(value) || (is_dict(field) && json_is_object(value))
 			       ? 0
 			       : blx__field_check_added(
 					 blx__record_of(BLX_RECORD_SERVICE), field, value, error);
@@ -331,6 +337,27 @@ int blx__definition_changes_parse(
 	return 0;
 }
 
+/* Keeps the entries that the patch does not name. Returns -1 if out of memory. */
+static int patch_dict(json_t *record, const char *field, json_t *patch)
+{
+	int rv = json_is_object(json_object_get(record, field))
+			 ? 0
+			 : json_object_set_new(record, field, json_object());
+	json_t *dict = json_object_get(record, field);
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(patch, name, value)
+	{
+		if (json_is_null(value)) {
+			(void)json_object_del(dict, name);
+		} else {
+			rv |= json_object_set(dict, name, value);
+		}
+	}
+	return rv;
+}
+
 /* Returns -1 if out of memory. */
 static int edit_json(json_t *record, json_t *changes)
 {
@@ -344,6 +371,8 @@ static int edit_json(json_t *record, json_t *changes)
 	{
 		if (json_is_null(value)) {
 			(void)json_object_del(record, field);
+		} else if (is_dict(field) && json_is_object(value)) {
+			rv |= patch_dict(record, field, value);
 		} else if (is_field(field)) {
 			rv |= json_object_set_new(record, field, json_deep_copy(value));
 		}
@@ -366,6 +395,23 @@ static int edit_json(json_t *record, json_t *changes)
 	return rv;
 }
 
+/* Only the result of a patch shows whether the entries fit. */
+static int check_patched(const json_t *record, json_t *changes, blx_error *error)
+{
+	const char *field;
+	json_t *value;
+	int rv = 0;
+
+	json_object_foreach(changes, field, value)
+	{
+		if (rv == 0 && is_dict(field)) {
+			rv = blx__field_check_added(blx__record_of(BLX_RECORD_SERVICE), field,
+				json_object_get(record, field), error);
+		}
+	}
+	return rv;
+}
+
 int blx__definition_edit(const struct blx__service *service, json_t *changes,
 	struct blx__service *ret_edited, blx_error *error)
 {
@@ -378,8 +424,9 @@ int blx__definition_edit(const struct blx__service *service, json_t *changes,
 		blx__error_copy(error, &why);
 		return why.code;
 	}
-	rv = edit_json(record, changes) == 0 ? blx__record_read(table, record, ret_edited, error)
+	rv = edit_json(record, changes) == 0 ? check_patched(record, changes, error)
 					     : no_memory(error);
+	rv = rv != 0 ? rv : blx__record_read(table, record, ret_edited, error);
 	json_decref(record);
 	if (rv == 0) {
 		blx__free(ret_edited->extra); /* no part of a definition */

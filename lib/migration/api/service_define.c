@@ -18,6 +18,7 @@
 #include "store/record/definition.h"
 #include "store/record/fields.h"
 #include "store/record/health_check.h"
+#include "store/record/inputs.h"
 #include "store/record/names.h"
 #include "store/record/rule.h"
 #include "store/record/same.h"
@@ -135,7 +136,7 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 		return blx__error_set(error, BLX_EINVAL, "service %s: manager \"%.40s\" must be %s",
 			name, service->manager, blx__rule_service_manager.must_be);
 	}
-	return 0;
+	return blx__inputs_check(name, service, error);
 }
 
 static int check_definition(const char *name, const struct blx__service *service, blx_error *error)

@@ -57,6 +57,7 @@ static void entry_destroy(struct blx__agent_entry *entry)
 	INVARIANT(entry->agent->count > 0);
 	entry->agent->count--;
 	entry->agent->units_due = true;
+	blx__free(entry->inputs.sources);
 	blx__free(entry);
 }
 
@@ -202,6 +203,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 		blx__agent_wish_stand_down(&entry->wish);
 	}
 	choose_driver(entry);
+	blx__agent_inputs_take(entry, service);
 	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
 			entry->wish.lease_epoch != before.lease_epoch)) {

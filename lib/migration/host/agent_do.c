@@ -47,6 +47,17 @@ static const char migrations_dir[] = ":migrations"; /* the NUL separates the com
 
 /* ---- calls ---------------------------------------------------------------------- */
 
+static void call_free(struct blx__agent_call *call)
+{
+	if (call->service != NULL) {
+		blx__free(call->service->extra);
+		blx__free(call->service);
+		call->service = NULL;
+	}
+	blx__free(call->inputs);
+	call->inputs = NULL;
+}
+
 static void call_end(struct blx__agent_call *call)
 {
 	struct blx__agent *agent = call->entry->agent;
@@ -57,11 +68,7 @@ static void call_end(struct blx__agent_call *call)
 		agent->ops->mono_ns(agent->data) - call->began_ns);
 	call->busy = false;
 	agent->under_way--;
-	if (call->service != NULL) {
-		blx__free(call->service->extra);
-		blx__free(call->service);
-		call->service = NULL;
-	}
+	call_free(call);
 	/* Ask for the current status instead of relying on the previous one. */
 	blx__agent_forget(call->entry);
 	agent->ops->wake(agent->data);
@@ -92,6 +99,8 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 	agent->measures.denied += error->code == BLX_ESKIPPED;
 	if (!call->was_up || (error->code == 0 && unit->verb == BLX_UNIT_RESTART)) {
 		entry->started_with = blx__service_command_digest(call->service);
+		entry->inputs.started = call->sources_digest;
+		entry->inputs.is_known = true;
 	}
 	if (error->code == 0) {
 		agent->measures.started++;
@@ -207,6 +216,10 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.address =
 			service->address[0] != '\0' && !service->shared ? service->address : NULL,
 		.exclusive = !service->shared};
+	if (!blx__agent_inputs_prepare(call, tree)) {
+		call_free(call);
+		return; /* the next look tries again */
+	}
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;
 	entry->lapsed = false;
@@ -300,6 +313,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	if (is_command_unreported(entry, tree)) {
 		service->started_with = entry->started_with;
 	}
+	blx__agent_inputs_report(entry, tree, service);
 	blx__txn_init(&txn);
 	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) == 0 &&
 		blx__record_replace(&txn, record, service, key.bytes, key.len, entry->revision) ==
@@ -475,6 +489,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		entry->ran = false; /* it stopped as intended */
 		entry->set_up = 0;
 		entry->started_with = 0;
+		entry->inputs.is_known = false;
 	}
 	view_of(entry, &view);
 	blx__agent_check_observe(entry, tree, &view);
@@ -488,7 +503,9 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	} else if (step.verb != 0) {
 		stop(entry, step.verb);
 	}
-	if ((has_report(&step) || (view.confirmed && is_command_unreported(entry, tree))) &&
+	if ((has_report(&step) ||
+		    (view.confirmed && (is_command_unreported(entry, tree) ||
+					       blx__agent_inputs_are_unreported(entry, tree)))) &&
 		entry->report == 0 && blx__agent_may_write(entry->agent)) {
 		report(entry, tree, &step);
 	}

@@ -9,6 +9,7 @@
 #include "store/record/structs.h"
 
 struct blx__agent_check;
+struct blx__agent_sources;
 struct blx__vm_job;
 
 struct blx__agent_call {
@@ -17,6 +18,8 @@ struct blx__agent_call {
 	struct blx__unit_setup setup;
 	struct blx__service *service; /* owned; setup borrows from it */
 	const char *argv[BLX__WORDS_MAX + 1];
+	uint8_t *inputs;        /* owned; setup borrows them */
+	int64_t sources_digest; /* of these; 0: there is no secret or file */
 	int64_t epoch;
 	int64_t restart;
 	uint64_t began_ns;
@@ -24,6 +27,16 @@ struct blx__agent_call {
 	bool was_up;    /* the unit, when a start began */
 	bool is_racing; /* a stop that began during a start; systemd may get them in either order */
 	struct blx__vm_job *job; /* that performs the call, for a VM; NULL: none */
+};
+
+/* What the agent knows of a service's secrets and files. The numbers are digests; 0: none. */
+struct blx__agent_inputs {
+	struct blx__agent_sources
+		*sources; /* owned; NULL: none, or another host owns the service */
+	bool is_known;    /* this run has started the unit */
+	int64_t started;
+	int64_t recorded; /* inputs_digest and inputs_changed of the record */
+	bool is_change_recorded;
 };
 
 /* A service and its unit. */
@@ -79,7 +92,8 @@ struct blx__agent_entry {
 	int64_t set_up;
 	int64_t restarted;
 	int64_t started_with; /* digest of the command that the unit runs; 0: unknown */
-	blx_error failed;     /* error of the last start; code 0: nothing to report */
+	struct blx__agent_inputs inputs;
+	blx_error failed; /* error of the last start; code 0: nothing to report */
 	uint64_t failed_ns;
 	bool stop_failed;
 	uint64_t report;    /* number of the report under way; 0: none */
@@ -172,6 +186,21 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 
 /* Takes the result of a hold. */
 void blx__agent_note_held(struct blx__agent *agent, const blx_error *error);
+
+/* ---- agent_inputs.c ---- */
+
+/* Call after entry->wish was set from the record. */
+void blx__agent_inputs_take(struct blx__agent_entry *entry, const struct blx__service *service);
+
+/* Adds the inputs to the setup of a start. False: out of memory. */
+bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__tree *tree);
+
+/* Returns whether the record is wrong about the secrets and files that the unit has. */
+bool blx__agent_inputs_are_unreported(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree);
+/* Corrects that. */
+void blx__agent_inputs_report(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	struct blx__service *service);
 
 /* ---- agent_room.c: more services than entries ---- */
 

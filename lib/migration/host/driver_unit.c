@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "migration/host/agent_impl.h"
 #include "store/kv/path.h"
+#include "store/record/delivery.h"
 #include "store/record/fields.h"
 #include "store/record/names.h"
 
@@ -59,6 +60,20 @@ static int ask_table(
 	return rv >= 0 ? 0 : rv == BLX_EBUSY ? rv : BLX_ENOPLACE;
 }
 
+static bool lacks_source(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	char ret_why[BLX__DETAIL_MAX])
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__agent_read(entry, tree);
+	blx_error error = BLX_ERROR_INIT;
+
+	if (service != NULL) {
+		(void)blx__delivery_check(service, tree, &error);
+		blx__free(service->extra);
+	}
+	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.255s", error.message);
+	return error.code != 0;
+}
+
 static int can_run(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, char ret_why[BLX__DETAIL_MAX])
 {
@@ -81,6 +96,9 @@ static int can_run(
 	}
 	if (why != NULL) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s %s", entry->unit, why);
+		return BLX_ENOPLACE;
+	}
+	if (lacks_source(entry, tree, ret_why)) {
 		return BLX_ENOPLACE;
 	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "yes");

@@ -9,6 +9,7 @@
 #include "placement/reserve.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
+#include "store/record/inputs.h"
 #include "store/record/recover.h"
 #include "store/record/replace.h"
 
@@ -226,7 +227,9 @@ void blx__hand_stamp(struct blx__hand *hand)
 
 	hand->service->lease_epoch = node != NULL ? node->lease_epoch : 0;
 	hand->service->started_with = 0;
-	if (hand->service->command_count > 0 &&
+	hand->service->inputs_digest = 0;
+	hand->service->inputs_changed = 0;
+	if ((hand->service->command_count > 0 || blx__service_has_inputs(hand->service)) &&
 		blx__setting_of(hand->scene->tree, BLX__SETTING_VERSION) >=
 			BLX__FORMAT_HOST_REPORTS) {
 		hand->service->started_with = blx__service_command_digest(hand->service);

@@ -61,9 +61,11 @@ struct blx__scene_service {
 	char owner[BLX_NAME_SIZE];
 	char seen_node[BLX_NAME_SIZE];
 	char migration[BLX_NAME_SIZE];
-	char partner[BLX_NAME_SIZE];   /* the first service that it must be together with, if any */
-	int64_t copy_digest;           /* 0: it is no copy (record/copy.h) */
-	int64_t copy_seen_ns;          /* by mono_ns, with this record; 0: not yet */
+	char partner[BLX_NAME_SIZE]; /* the first service that it must be together with, if any */
+	int64_t copy_digest;         /* 0: it is no copy (record/copy.h) */
+	int64_t outdated_inputs; /* its inputs_digest, if its secrets or files have changed; else 0
+				  */
+	int64_t copy_seen_ns;    /* by mono_ns, with this record; 0: not yet */
 	char copy_node[BLX_NAME_SIZE]; /* that it is pinned to */
 	/* The indexes at which the last searches ended. They may be outdated. */
 	size_t owner_hint;

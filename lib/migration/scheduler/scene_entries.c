@@ -46,6 +46,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->seen = from->seen;
 	to->shared = from->shared != 0;
 	to->vm = from->vm != 0;
+	to->outdated_inputs = from->inputs_changed ? from->inputs_digest : 0;
 	to->is_ready = blx__service_is_ready(from);
 	to->reason = from->reason;
 	to->needs_agreement =

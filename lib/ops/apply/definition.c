@@ -115,7 +115,7 @@ const char *blx__name_meant(const char *word, const char *const *names)
 		{"interfaces", "networks"}, {"ip", "address"}, {"type", "kind"},
 		{"replicas", "copies"}, {"count", "copies"}, {"config", "settings"},
 		{"healthcheck", "check"}, {"interval", "every"}, {"retries", "fall"},
-		{"start_period", "grace"}};
+		{"start_period", "grace"}, {"environment", "env"}};
 	struct near near;
 	size_t index;
 
@@ -337,6 +337,26 @@ static json_t *ports_read(struct reading *reading, const struct node *map)
 	return ports;
 }
 
+/* Values stay as they are written, so that 080 and "no" are strings. */
+static json_t *strings_read(struct reading *reading, const char *field, const struct node *map)
+{
+	json_t *strings = reading_made(reading, json_object());
+
+	for (size_t i = 0; i < map->count; i += 2) {
+		const char *text = blx__node_text(map->items[i + 1]);
+
+		if (text == NULL) {
+			(void)reading_say(reading, BLX_EINVAL, map->items[i], field,
+				"%.64s: must be a string, but is %s; write \"\" for an empty one",
+				map->items[i]->text, blx__node_what(map->items[i + 1]));
+		} else if (json_object_set_new(strings, map->items[i]->text, json_string(text)) !=
+			   0) {
+			(void)reading_made(reading, NULL);
+		}
+	}
+	return strings;
+}
+
 /* A whole record would keep an invalid value of these fields as an unknown field. */
 static void object_check(
 	struct reading *reading, const char *field, const json_t *object, const struct node *node)
@@ -380,9 +400,33 @@ static json_t *object_read(
 	return object;
 }
 
+static json_t *inputs_read(struct reading *reading, const char *field, const struct node *node)
+{
+	size_t errors = reading->syntax->problems->errors;
+	json_t *inputs;
+
+	if (node->kind != NODE_MAP) {
+		return reading_say(reading, BLX_EINVAL, node, field,
+			"must be a mapping such as {NAME: %s}, but is %s",
+			strcmp(field, "env") == 0     ? "value"
+			: strcmp(field, "files") == 0 ? "/:files/path"
+						      : "secret",
+			blx__node_what(node));
+	}
+	inputs = strings_read(reading, field, node);
+	if (inputs != NULL && reading->syntax->problems->errors == errors) {
+		object_check(reading, field, inputs, node);
+	}
+	return inputs;
+}
+
 static json_t *value_read(
 	struct reading *reading, const char *field, json_t *shape, const struct node *node)
 {
+	if (strcmp(field, "env") == 0 || strcmp(field, "secrets") == 0 ||
+		strcmp(field, "files") == 0) {
+		return inputs_read(reading, field, node);
+	}
 	if (json_is_object(shape)) {
 		return object_read(reading, field, shape, node);
 	}

@@ -108,6 +108,8 @@ static const struct {
 		"\"blixard svc set NAME --check ...\"."},
 	[DEFINITION] = {"definition", "Correct its constraints: \"blixard svc set NAME --reset "
 				      "constraints\", with the right ones as options."},
+	[INPUT] = {"input", "Create it by \"blixard secret put\" or \"blixard kv put\", or remove "
+			    "it from the definition."},
 	[CONSTRAINT] = {"constraint",
 		"Add what is missing, or correct the name: \"blixard svc set NAME\" with --on or "
 		"--together-with. For a VM, repeat \"blixard vm define\"."},

@@ -81,6 +81,11 @@ void blx__findings_check_definition(struct exam *exam, const char *name, const j
 		blx__exam_add(exam, WARNING, DEFINITION, "%s cannot be placed or fail over: %s",
 			name, blx__field_string(service, "definition_error"));
 	}
+	if (json_object_get(service, "missing_source") != NULL) {
+		blx__exam_add(exam, WARNING, INPUT,
+			"the service %s cannot start or fail over: there is no %s", name,
+			blx__field_string(service, "missing_source"));
+	}
 	if (json_object_get(service, "unmet") != NULL) {
 		bool is_stuck = is(service, "wanted", "Running") &&
 				!is(service, "state", "Running") &&

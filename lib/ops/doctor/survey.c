@@ -5,6 +5,7 @@
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/scrape.h"
 #include "ops/base/status.h"
+#include "ops/doctor/sources.h"
 #include "ops/doctor/unmet.h"
 #include "ops/base/utc.h"
 
@@ -315,6 +316,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_surve
 	add_records(client, BLX_RECORD_SERVICE, "/:services", survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
+	blx__survey_mark_sources(client, &opts, survey);
 	add_migrated(client, survey);
 	add_deployments(client, &opts, survey);
 	if (blx__survey_lacks_scheduler(survey)) {

@@ -10,7 +10,8 @@
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state;
  *	               null if they could not be read
- *	               A service may also have restart_pending, definition_error and unmet
+ *	               A service may also have restart_pending, definition_error, unmet and
+ *	               missing_source
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	vms            likewise, if no voter has a scheduler
  *	shards         of blx_shard_status(), if the cluster has shards

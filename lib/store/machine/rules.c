@@ -2,13 +2,16 @@
 #include "store/machine/rules.h"
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/txn_split.h"
-#include "store/machine/access/access.h"
+#include "store/machine/access/access_sources.h"
 #include "store/machine/shard/shard_rule.h"
 #include "store/record/by_agent.h"
+#include "store/record/deployment.h"
 #include "store/record/fields.h"
 #include "store/record/rule.h"
+#include "store/record/settings.h"
 #include "store/record/together.h"
 
 struct trial {
@@ -62,13 +65,37 @@ static bool lacks(const struct trial *trial, enum blx__right right, const struct
 	return pass->is_bound && !blx__pass_allows(pass, right, blx__item_key(item), item->key_len);
 }
 
+/* False in a shard group, which lacks the version. There its leader checks the inputs. */
+static bool knows_inputs(const struct trial *trial)
+{
+	return blx__setting_of(trial->txn->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_INPUTS;
+}
+
+static int check_sources(const struct trial *trial, const struct blx__item *old_item,
+	const struct blx__item *new_item)
+{
+	const struct blx__pass *pass = trial->txn->pass;
+	bool decides = false;
+	int rv;
+
+	if (new_item == NULL || pass == NULL || !pass->is_bound || !knows_inputs(trial)) {
+		return 0;
+	}
+	rv = blx__rule_decides_run(old_item, new_item, true, &decides);
+	decides = decides || blx__deployment_key_is(blx__item_key(new_item), new_item->key_len);
+	return rv != 0 || !decides
+		       ? rv
+		       : blx__access_check_sources(pass, trial->txn->subject,
+				 blx__item_value(new_item), new_item->value_len, trial->error);
+}
+
 static int check_svc(const struct trial *trial, const struct blx__item *old_item,
 	const struct blx__item *new_item)
 {
 	const struct blx__item *item = new_item != NULL ? new_item : old_item;
 	bool decides = false;
 	int rv = lacks(trial, BLX__RIGHT_SVC, item)
-			 ? blx__rule_decides_run(old_item, new_item, &decides)
+			 ? blx__rule_decides_run(old_item, new_item, knows_inputs(trial), &decides)
 			 : 0;
 
 	if (rv != 0 || !decides) {
@@ -96,6 +123,7 @@ static int check_client(struct trial *trial, struct blx__item *old_item, struct 
 {
 	int rv = check_svc(trial, old_item, new_item);
 
+	rv = rv != 0 ? rv : check_sources(trial, old_item, new_item);
 	if (rv == 0 && old_item == NULL) {
 		rv = check_created(trial, new_item);
 	}
@@ -128,8 +156,11 @@ int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error)
 
 static int check_across(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
 {
-	return blx__rule_check_across(
-		trial->after, trial->txn->units, old_item, new_item, trial->error);
+	int rv = trial->txn->subject != NULL ? check_svc(trial, old_item, new_item) : 0;
+
+	return rv != 0 ? rv
+		       : blx__rule_check_across(
+				 trial->after, trial->txn->units, old_item, new_item, trial->error);
 }
 
 /* The guards are left out: they may decide otherwise when the transaction is applied. */
@@ -189,6 +220,13 @@ static int note_line(void *data, const struct blx__txn_line *line)
 	if (kind == BLX_RECORD_SERVICE &&
 		!blx__pass_allows(noting->pass, BLX__RIGHT_SVC, line->key, line->key_len)) {
 		noting->subject->lacks_svc = true;
+	}
+	if (kind == BLX_RECORD_SERVICE && !noting->subject->lacks_svc) {
+		int rv = blx__access_check_sources(
+			noting->pass, noting->subject, line->value, line->value_len, NULL);
+
+		noting->subject->lacks_svc = rv != 0;
+		return rv == BLX_ENOMEM ? rv : 0;
 	}
 	return kind == BLX_RECORD_MIGRATION ? note_migration(noting, line) : 0;
 }

@@ -8,6 +8,7 @@
 #include "store/record/deployment.h"
 #include "store/record/driver_name.h"
 #include "store/record/fields.h"
+#include "store/record/inputs.h"
 #include "store/record/structs.h"
 
 #include <string.h>
@@ -47,8 +48,8 @@ static const char *later_name_within(
 	return name;
 }
 
-/* Returns whether the record sets an added object, such as a check, or an address. Members of that
- * version would keep it, and ignore it. */
+/* Returns whether the record sets an added object or list, such as a check, or an address. Members
+ * of that version would keep it, and ignore it. */
 static bool has_later_object(const struct blx__record *record, const struct blx__field *field,
 	const json_t *root, uint32_t version)
 {
@@ -56,6 +57,8 @@ static bool has_later_object(const struct blx__record *record, const struct blx_
 
 	return field->is_added && field->since > version &&
 	       (json_object_size(value) > 0 ||
+		       (record == blx__record_of(BLX_RECORD_SERVICE) &&
+			       json_array_size(value) > 0) ||
 		       (field->rule == &blx__rule_address && json_string_length(value) > 0)) &&
 	       blx__field_check_added(record, field->name, value, NULL) == 0;
 }
@@ -77,6 +80,11 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 		put->kind != BLX__TXN_GET && blx__deployment_key_is(put->key, put->key_len)) {
 		return blx__error_set(error, BLX_EVERSION,
 			"some members are too old for deployments; upgrade all members");
+	}
+	if (version < BLX__FORMAT_INPUTS && put->kind >= BLX__TXN_PUT &&
+		put->kind != BLX__TXN_GET && blx__source_key_is(put->key, put->key_len)) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for secrets and files; upgrade all members");
 	}
 	if (kind < 0 || (put->kind != BLX__TXN_PUT && put->kind != BLX__TXN_PUT_WHILE)) {
 		return 0;

@@ -3,6 +3,7 @@
 
 #include "core/base/crc32c.h"
 #include "store/record/fields.h"
+#include "store/record/inputs.h"
 
 #include <string.h>
 
@@ -82,7 +83,7 @@ int64_t blx__service_command_digest(const struct blx__service *service)
 		}
 		crc = blx__crc32c(crc, bytes, sizeof bytes);
 	}
-	return (int64_t)crc + 1;
+	return (int64_t)blx__inputs_crc(crc, service) + 1;
 }
 
 bool blx__service_has_new_stop_timeout(const struct blx__service *service)
@@ -95,7 +96,7 @@ bool blx__service_has_new_stop_timeout(const struct blx__service *service)
 bool blx__service_is_restart_pending(const struct blx__service *service)
 {
 	return service->owner[0] != '\0' &&
-	       (blx__service_has_new_stop_timeout(service) ||
+	       (blx__service_has_new_stop_timeout(service) || service->inputs_changed ||
 		       (service->started_with != 0 &&
 			       service->started_with != blx__service_command_digest(service)));
 }

@@ -22,14 +22,14 @@ const char *blx__definition_defaults(int kind);
 int blx__constraints_check(const char *what, const char *name, const struct blx__constraint *list,
 	size_t count, blx_error *error);
 
-/* Returns the value of started_with for the service's current command. It is never 0. */
+/* Returns the value of started_with for the service's current command and inputs. It is never 0. */
 int64_t blx__service_command_digest(const struct blx__service *service);
 
 /* Returns whether the owner got the service with another stop timeout than the current one. */
 bool blx__service_has_new_stop_timeout(const struct blx__service *service);
 
-/* Returns whether the service was started with another command or stop timeout than the current
- * one. A restart applies both. */
+/* Returns whether the service was started with another command, other inputs or another stop
+ * timeout than the current ones. A restart applies them. */
 bool blx__service_is_restart_pending(const struct blx__service *service);
 
 #endif

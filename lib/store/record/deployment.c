@@ -57,7 +57,8 @@ const struct blx__update blx__update_defaults = {.parallel = 1,
 	.revert = 1};
 
 const char *const blx__version_states[] = {"Pending", "Complete", "Failed", "Superseded", NULL};
-const char *const blx__version_causes[] = {"Define", "Restart", "Rollback", "Revert", NULL};
+const char *const blx__version_causes[] = {
+	"Define", "Restart", "Rollback", "Revert", "Inputs", NULL};
 
 static const struct blx__field version_fields[] = {
 	FIELD(blx__version, version, INTEGER, .min = 1, .max = NUMBER_MAX),
@@ -65,6 +66,7 @@ static const struct blx__field version_fields[] = {
 	FIELD(blx__version, cause, ENUM, .names = blx__version_causes, .always = true),
 	FIELD(blx__version, from, INTEGER, .max = NUMBER_MAX),
 	FIELD(blx__version, created_at, TIME, ),
+	FIELD(blx__version, inputs_digest, INTEGER, .max = NUMBER_MAX),
 	FIELD(blx__version, promoted, BOOL, ),
 	FIELD(blx__version, detail, TEXT, ),
 };
@@ -365,8 +367,10 @@ static bool has_state(const json_t *version, int state)
 
 int blx__deployment_add_version(json_t *root, const struct blx__version *version)
 {
-	struct blx__version next = {
-		.cause = version->cause, .from = version->from, .created_at = version->created_at};
+	struct blx__version next = {.cause = version->cause,
+		.from = version->from,
+		.created_at = version->created_at,
+		.inputs_digest = version->inputs_digest};
 	json_t *list = json_object_get(root, "versions");
 	json_t *last = json_array_get(list, json_array_size(list) - 1);
 	json_t *json;

@@ -51,7 +51,8 @@ enum blx__version_cause {
 	BLX__CAUSE_DEFINE = 0,
 	BLX__CAUSE_RESTART = 1,
 	BLX__CAUSE_ROLLBACK = 2, /* by an operator */
-	BLX__CAUSE_REVERT = 3    /* by the leader */
+	BLX__CAUSE_REVERT = 3,   /* by the leader, like the next */
+	BLX__CAUSE_INPUTS = 4    /* a secret or a file has changed */
 };
 
 struct blx__version {
@@ -60,6 +61,7 @@ struct blx__version {
 	int cause;    /* enum blx__version_cause */
 	int64_t from; /* the version whose template it has taken; 0: none */
 	int64_t created_at;
+	int64_t inputs_digest; /* of the secrets and files that have caused it; 0: none */
 	int promoted;
 	char detail[BLX__DETAIL_MAX]; /* why it has failed */
 	json_t *json;                 /* borrowed from the record, like the next */
@@ -134,7 +136,8 @@ int blx__deployment_template(const char *name, const struct blx__version *versio
 /* These change the JSON, and return 0 or BLX_ENOMEM. */
 int blx__deployment_set_wait(struct blx__deployment *deployment, int waits_for, const char *detail);
 int blx__version_set_state(const struct blx__version *version, int state, const char *detail);
-/* Of version it takes cause, from, created_at and template. root may lack versions. */
+/* Of version it takes cause, from, created_at, inputs_digest and template. root may lack versions.
+ */
 int blx__deployment_add_version(json_t *root, const struct blx__version *version);
 
 /* Drops the oldest versions that the record has no room for, and returns its text for blx__free().

@@ -129,6 +129,8 @@ static int parse_value(const struct blx__field *field, const char *text, json_t 
 		return blx__span_begins(span, '{')
 			       ? parse_json(span, "a JSON object", ret_value, error)
 			       : blx__labels_parse(span, ret_value, error);
+	case BLX__FIELD_DICT:
+		return parse_json(span, "a JSON object of strings", ret_value, error);
 	case BLX__FIELD_OBJECTS:
 		return parse_json(span, "a JSON list of objects", ret_value, error);
 	case BLX__FIELD_OBJECT:

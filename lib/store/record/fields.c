@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
+#include "store/record/dict.h"
 #include "store/record/ports.h"
 #include "store/record/structs.h"
 
@@ -144,6 +145,16 @@ static int read_map(
 	return 0;
 }
 
+static int read_dict(const struct read *read, const json_t *json, char *to)
+{
+	int rv = blx__dict_check(read->record->what, read->field, json, read->error);
+
+	if (rv == 0) {
+		blx__dict_pack(json, to);
+	}
+	return rv;
+}
+
 static int read_objects(const struct read *read, const json_t *json, char *to, size_t *count)
 {
 	const struct blx__field *field = read->field;
@@ -194,6 +205,8 @@ static int read_value(const struct read *read, const json_t *json, void *to, siz
 		return read_texts(read, json, to, count);
 	case BLX__FIELD_MAP:
 		return read_map(read, json, to, count);
+	case BLX__FIELD_DICT:
+		return read_dict(read, json, to);
 	case BLX__FIELD_OBJECTS:
 		return read_objects(read, json, to, count);
 	case BLX__FIELD_OBJECT:
@@ -209,11 +222,13 @@ static int try_added(const struct read *read, const json_t *json)
 {
 	const struct blx__field *field = read->field;
 	size_t size = field->size * (field->count_at != 0 ? (size_t)field->max : 1);
-	struct blx__check scratch; /* the largest added field */
+	struct blx__check scratch; /* the largest other added field */
 	size_t count;
 
+	if (field->type == BLX__FIELD_DICT) {
+		return blx__dict_check(read->record->what, field, json, read->error);
+	}
 	PRE(size <= sizeof scratch);
-
 	memset(&scratch, 0, size);
 	return read_value(read, json, &scratch, &count);
 }
@@ -403,6 +418,8 @@ json_t *blx__field_write(const struct blx__field *field, const void *base)
 		return write_texts(from, field->size, count);
 	case BLX__FIELD_MAP:
 		return write_map(from, count);
+	case BLX__FIELD_DICT:
+		return blx__dict_unpack(from);
 	case BLX__FIELD_OBJECTS:
 		return write_objects(field, from, count);
 	case BLX__FIELD_OBJECT:
@@ -417,6 +434,7 @@ static bool has_default(const struct blx__field *field, const void *base)
 {
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
+	case BLX__FIELD_DICT:
 		return *(const char *)at(base, field->at) == '\0';
 	case BLX__FIELD_ENUM:
 	case BLX__FIELD_BOOL:

@@ -23,11 +23,13 @@ enum blx__field_type {
 	BLX__FIELD_TIME,    /* int64_t, ns */
 	BLX__FIELD_TEXTS,   /* char[][size]; size_t count at count_at, at most max */
 	BLX__FIELD_MAP,     /* struct blx__label[]; count as for TEXTS; a JSON object */
+	BLX__FIELD_DICT,    /* char[size], as in record/dict.h; at most max entries */
 	BLX__FIELD_OBJECTS, /* structs of size bytes, described by of; count as for TEXTS */
 	BLX__FIELD_OBJECT,  /* one such struct; zeroed by default */
 	BLX__FIELD_PORTS    /* struct blx__port[]; count as for TEXTS; a JSON object */
 };
 
+struct blx__dict_rule;
 struct blx__record;
 
 struct blx__field {
@@ -41,6 +43,7 @@ struct blx__field {
 	const char *const *names; /* the text of each value; ends with NULL */
 	const struct blx__record *of;
 	const struct blx__text_rule *rule;
+	const struct blx__dict_rule *dict;
 	bool always; /* written even if it has its default */
 	/* An earlier version keeps this field as an unknown one, with any value. So a value that is
 	 * not valid counts as an unknown field here too, or replicas would differ. */

@@ -9,5 +9,6 @@ lib_record = static_library('blx-record',
     'copy.c', 'deployment.c', 'ready.c', 'rule_copy.c',
     'health_check.c', 'ports.c',
     'address.c', 'net.c', 'rule_address.c',
+    'delivery.c', 'dict.c', 'inputs.c', 'secret.c',
     'driver_name.c', 'field_text.c', 'lists.c', 'setting_text.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson], pic: true, install: false)

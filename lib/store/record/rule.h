@@ -48,9 +48,9 @@ int blx__rule_check_across(const struct blx__tree *tree, struct blx__unit_filter
 
 /* Sets *ret_decides to whether the change decides what a service runs. That is so for a new
  * service, whose unit may be any unit of the host, and for a change of the unit, command, manager
- * or user. BLX_ENOMEM. */
-int blx__rule_decides_run(
-	const struct blx__item *old_item, const struct blx__item *new_item, bool *ret_decides);
+ * or user. with_inputs: also of env, secrets or files. BLX_ENOMEM. */
+int blx__rule_decides_run(const struct blx__item *old_item, const struct blx__item *new_item,
+	bool with_inputs, bool *ret_decides);
 
 /* A VM's claims end when a transaction leaves no record of it. Refuses to create one that the same
  * transaction has removed. before: the tree before that transaction. */

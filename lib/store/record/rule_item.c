@@ -6,9 +6,11 @@
 #include "store/record/fields.h"
 #include "store/record/same.h"
 
-int blx__rule_decides_run(
-	const struct blx__item *old_item, const struct blx__item *new_item, bool *ret_decides)
+int blx__rule_decides_run(const struct blx__item *old_item, const struct blx__item *new_item,
+	bool with_inputs, bool *ret_decides)
 {
+	static const char *const inputs[] = {"env", "secrets", "files", NULL};
+	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
 	static const char *const fields[] = {"unit", "command", "manager", "user", NULL};
 	const struct blx__item *item = new_item != NULL ? new_item : old_item;
 	const uint8_t *own;
@@ -25,8 +27,10 @@ int blx__rule_decides_run(
 		if (rv == 0) {
 			rv = blx__rule_decode(BLX_RECORD_SERVICE, new_item, &after);
 		}
-		*ret_decides = rv == 0 && !blx__record_same_in(blx__record_of(BLX_RECORD_SERVICE),
-						  before, after, fields);
+		*ret_decides =
+			rv == 0 &&
+			(!blx__record_same_in(of, before, after, fields) ||
+				(with_inputs && !blx__record_same_in(of, before, after, inputs)));
 	}
 	blx__rule_free(BLX_RECORD_SERVICE, before);
 	blx__rule_free(BLX_RECORD_SERVICE, after);

@@ -18,6 +18,7 @@ static size_t size_of(const struct blx__field *field)
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
 	case BLX__FIELD_OBJECT:
+	case BLX__FIELD_DICT:
 		return field->size;
 	case BLX__FIELD_ENUM:
 	case BLX__FIELD_BOOL:

@@ -24,6 +24,8 @@
 #define BLX__WORDS_MAX        16  /* in a command line */
 #define BLX__DETAIL_MAX       256 /* size of a longer text, including its NUL */
 #define BLX__IP_TEXT_SIZE     52  /* an IPv6 address with its prefix length */
+#define BLX__ENV_SIZE         4096
+#define BLX__SOURCES_SIZE     1024
 
 struct blx__label {
 	char key[BLX_NAME_SIZE];
@@ -117,6 +119,16 @@ struct blx__service {
 	size_t ports_count;
 	struct blx__port ports[BLX__PORTS_MAX];
 	struct blx__check check;
+
+	/* Its inputs (record/inputs.h). The first three are packed as in record/dict.h. */
+	char env[BLX__ENV_SIZE];
+	char secrets[BLX__SOURCES_SIZE];
+	char files[BLX__SOURCES_SIZE];
+	size_t enforce_count;
+	char enforce[2][16]; /* "cpu", "memory" */
+	/* Written by the owner. */
+	int64_t inputs_digest; /* of the secrets and files that the unit started with; 0: none */
+	int inputs_changed;    /* 1: the store has others */
 
 	/* Written by the cluster; do not change. */
 	char owner[BLX_NAME_SIZE];     /* the only node that may run it now; empty: none */

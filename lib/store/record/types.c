@@ -7,6 +7,7 @@
 #include "store/record/driver_name.h"
 #include "store/record/fields.h"
 #include "store/record/health_check.h"
+#include "store/record/inputs.h"
 #include "store/record/structs.h"
 #include "store/record/unit_report.h"
 #include "store/record/use.h"
@@ -87,6 +88,13 @@
 		.name = #field, .type = BLX__FIELD_OBJECTS, .at = offsetof(of_, field),            \
 		.size = sizeof(((of_ *)0)->field[0]), .count_at = offsetof(of_, field##_count),    \
 		.max = COUNT(((of_ *)0)->field), .of = (record_)                                   \
+	}
+#define INPUTS(field, high)                                                                        \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_DICT,                                           \
+		.at = offsetof(struct blx__service, field),                                        \
+		.size = sizeof(((struct blx__service *)0)->field), .max = (high),                  \
+		.dict = &blx__rule_##field, .is_added = true, .since = BLX__FORMAT_INPUTS          \
 	}
 #define RECORD(what_, directory, of_, table)                                                       \
 	{                                                                                          \
@@ -199,6 +207,20 @@ static const struct blx__field service_fields[] = {
 	OBJECTS(struct blx__service, constraints, &constraint_record),
 	MANAGER(struct blx__service, manager),
 	TEXTS(struct blx__service, command),
+	INPUTS(env, BLX__ENV_MAX),
+	INPUTS(secrets, BLX__SOURCES_MAX),
+	INPUTS(files, BLX__SOURCES_MAX),
+	{.name = "enforce",
+		.type = BLX__FIELD_TEXTS,
+		.at = offsetof(struct blx__service, enforce),
+		.size = sizeof(((struct blx__service *)0)->enforce[0]),
+		.count_at = offsetof(struct blx__service, enforce_count),
+		.max = COUNT(((struct blx__service *)0)->enforce),
+		.is_added = true,
+		.since = BLX__FORMAT_INPUTS},
+	ADDED(struct blx__service, inputs_digest, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_INPUTS),
+	ADDED(struct blx__service, inputs_changed, BLX__FIELD_BOOL, 1, BLX__FORMAT_INPUTS),
 	INTEGER(struct blx__service, stop_timeout, 0, STOP_TIMEOUT_MAX),
 	INTEGER(struct blx__service, failures_max, 0, 1000000),
 	TEXT(struct blx__service, prefer),
@@ -262,7 +284,7 @@ static const struct blx__field service_fields[] = {
 
 static const char *const service_definition[] = {"unit", "command", "manager", "shared", "cpu",
 	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", "ports",
-	"check", "address", NULL};
+	"check", "address", "env", "secrets", "files", "enforce", NULL};
 
 static const struct blx__field node_fields[] = {
 	ENUM(struct blx__host, status, node_statuses, true),

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/mem.h"
+#include "store/record/delivery.h"
 #include "store/record/names.h"
 
 #include <string.h>
@@ -140,7 +141,8 @@ enum call_flags {
 	CALL_EXCLUSIVE = 2,
 	CALL_WATCHDOG = 4,
 	CALL_ADDRESS = 32,
-	CALL_FLAGS = CALL_SETUP | CALL_EXCLUSIVE | CALL_WATCHDOG | CALL_ADDRESS
+	CALL_INPUTS = 64,
+	CALL_FLAGS = CALL_SETUP | CALL_EXCLUSIVE | CALL_WATCHDOG | CALL_ADDRESS | CALL_INPUTS
 };
 
 static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
@@ -162,6 +164,9 @@ static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
 	for (i = 0; i < count; i++) {
 		put_text(buf, setup->argv[i]);
 	}
+	if (setup->inputs != NULL) {
+		blx__put_bytes(buf, setup->inputs, setup->inputs_len);
+	}
 }
 
 void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *call)
@@ -173,6 +178,7 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	blx__put_u8(buf, (uint8_t)call->verb);
 	blx__put_u32(buf, call->timeout_ms);
 	blx__put_u8(buf, (uint8_t)((setup != NULL ? CALL_SETUP : 0) |
+				   (setup != NULL && setup->inputs != NULL ? CALL_INPUTS : 0) |
 				   (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0) |
 				   (setup != NULL && setup->address != NULL ? CALL_ADDRESS : 0) |
 				   (setup != NULL && setup->watchdog_ms != 0 ? CALL_WATCHDOG : 0)));
@@ -236,6 +242,10 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 	flags = blx__get_flags(&reader, CALL_FLAGS);
 	if ((flags & CALL_SETUP) != 0) {
 		get_setup(&reader, ret_call);
+	}
+	if ((flags & CALL_INPUTS) != 0) {
+		ret_call->setup.inputs =
+			blx__get_bytes(&reader, BLX__DELIVERY_LEN_MAX, &ret_call->setup.inputs_len);
 	}
 	ret_call->setup.exclusive = (flags & CALL_EXCLUSIVE) != 0;
 	if ((flags & CALL_WATCHDOG) != 0) {

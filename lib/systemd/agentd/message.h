@@ -26,6 +26,9 @@
  * watchdogs, floating addresses, and the results of a watch that follow its status. */
 #define BLX__AGENTD_GATES (UINT64_C(1) << 32)
 
+/* A bit of the hello of blixard-agentd: it knows the inputs of a start. */
+#define BLX__AGENTD_INPUTS (UINT64_C(1) << 40)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {

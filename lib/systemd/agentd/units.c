@@ -365,6 +365,10 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		call_fail(far, item, BLX_EVERSION,
 			"blixard-agentd is older than the member and knows no addresses: restart "
 			"it");
+	} else if (call->setup != NULL && call->setup->inputs != NULL && !far->dial.has_inputs) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is too old for env, secrets, files and enforce: restart "
+			"blixard-agentd");
 	} else {
 		blx__agentd_put_call(&far->out, call);
 		say(far, BLX__AGENTD_CALL, item->by_id.hash);

@@ -7,6 +7,7 @@ if dep_systemd.found()
     'unit_dirs.c', 'unit_drop_in.c', 'unit_error.c', 'unit_files.c', 'unit_found.c', 'unit_gate.c',
     'unit_gate_files.c', 'unit_gater.c', 'unit_manager.c', 'unit_may.c', 'unit_notice.c',
     'unit_outcome.c', 'unit_read.c', 'unit_release.c', 'unit_reload.c', 'unit_remake.c',
+    'unit_deliver.c', 'unit_inputs.c', 'unit_inputs_settings.c',
     'unit_setup.c', 'unit_steps.c', 'unit_watch.c')
   subdir('guard')
   subdir('address')
@@ -15,5 +16,5 @@ else
 endif
 lib_units = static_library('blx-units',
   units_files,
-  dependencies: [dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
+  dependencies: [dep_jansson, dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -24,12 +24,14 @@ struct blx__units;
 
 /* How a unit runs when the cluster starts it. Everything is borrowed until done(). */
 struct blx__unit_setup {
-	const char *service;      /* name of the service, for the unit's environment */
-	const char *node;         /* of this host; NULL: no cluster is involved */
-	const char *const *env;   /* additional environment, if transient; may be NULL */
-	uint64_t epoch;           /* the fencing token, as in struct blx__hold_unit */
-	const char *const *argv;  /* the command of a transient unit, ends with NULL; NULL: the
-				   * unit is installed */
+	const char *service;     /* name of the service, for the unit's environment */
+	const char *node;        /* of this host; NULL: no cluster is involved */
+	const char *const *env;  /* additional environment, if transient; may be NULL */
+	uint64_t epoch;          /* the fencing token, as in struct blx__hold_unit */
+	const char *const *argv; /* the command of a transient unit, ends with NULL; NULL: the
+				  * unit is installed */
+	const void *inputs;      /* as in record/delivery.h; NULL: none */
+	size_t inputs_len;
 	uint32_t stop_timeout_ms; /* how long the unit may take to stop before it is killed */
 	uint32_t watchdog_ms;     /* of a transient unit, which then has Type=notify; 0: none */
 	bool exclusive;           /* bound to the guard, and gated at each start */

@@ -7,10 +7,13 @@
  *	command PATTERN [user=NAME]
  *	user UID
  *	address IP[/PREFIX]
+ *	env PATTERN
+ *	credential PATTERN
  *
  * A command line comes from the store. It runs only if a line of the list names its program,
  * and if the unit that it runs as is allowed too. Units of another user's service manager are
  * allowed only if a line names that user. A floating address must be in the network of a line.
+ * A variable or a credential can make an allowed unit run other code, so each name needs a line.
  */
 #include "core/base/buf.h"
 #include "core/base/c_locale.h"
@@ -20,7 +23,7 @@
 #include "core/os/trust.h"
 #include "store/record/names.h"
 #include "store/record/net.h"
-#include "systemd/units/unit_impl.h"
+#include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_list.h"
 
 #include <blixard/text.h>
@@ -40,7 +43,15 @@
 
 /* ---- lines ---------------------------------------------------------------------- */
 
-enum rule_kind { RULE_NONE, RULE_UNIT, RULE_COMMAND, RULE_USER, RULE_ADDRESS };
+enum rule_kind {
+	RULE_NONE,
+	RULE_UNIT,
+	RULE_COMMAND,
+	RULE_USER,
+	RULE_ADDRESS,
+	RULE_ENV,
+	RULE_CREDENTIAL
+};
 
 struct rule {
 	enum rule_kind kind;
@@ -71,10 +82,12 @@ static bool user_ok(const char *name)
 
 static enum rule_kind kind_of(const char *word)
 {
-	return strcmp(word, "command") == 0   ? RULE_COMMAND
-	       : strcmp(word, "user") == 0    ? RULE_USER
-	       : strcmp(word, "address") == 0 ? RULE_ADDRESS
-					      : RULE_UNIT;
+	return strcmp(word, "command") == 0      ? RULE_COMMAND
+	       : strcmp(word, "user") == 0       ? RULE_USER
+	       : strcmp(word, "address") == 0    ? RULE_ADDRESS
+	       : strcmp(word, "env") == 0        ? RULE_ENV
+	       : strcmp(word, "credential") == 0 ? RULE_CREDENTIAL
+						 : RULE_UNIT;
 }
 
 /* Returns whether the pattern is one that this kind of line may have. */
@@ -91,7 +104,8 @@ static bool pattern_ok(const struct rule *rule)
 
 static int refuse_line(const blx_reader *reader, const char *first, blx_error *error)
 {
-	static const char *const keywords[] = {"unit", "command", "user", "address", NULL};
+	static const char *const keywords[] = {
+		"unit", "command", "user", "address", "env", "credential", NULL};
 	bool is_keyword = kind_of(first) != RULE_UNIT || strcmp(first, "unit") == 0;
 
 	if (kind_of(first) == RULE_ADDRESS) {
@@ -100,10 +114,11 @@ static int refuse_line(const blx_reader *reader, const char *first, blx_error *e
 			NULL, NULL, error);
 	}
 	return blx_reader_fail(reader, 0,
-		is_keyword ? "a line must be \"unit PATTERN\", \"command /PATTERN [user=NAME]\" or "
-			     "\"user UID\""
-			   : "a line must be one pattern, or begin with unit, command, user or "
-			     "address, not",
+		is_keyword ? "a line must be \"unit PATTERN\", \"command /PATTERN [user=NAME]\", "
+			     "\"user UID\", \"env PATTERN\" or \"credential PATTERN\""
+			   : "a line must be one pattern, or begin with unit, command, user, "
+			     "address, env "
+			     "or credential, not",
 		is_keyword ? NULL : first, keywords, error);
 }
 
@@ -432,6 +447,57 @@ int blx__unit_address_allowed(
 	return blx__error_set(error, BLX_EPERM,
 		"%s: this host does not allow the address %s; allow it by a line \"address\" in %s",
 		unit, address, bus->allow_file);
+}
+
+/* These choose the code of any program, also of the gate, which runs as root. */
+static bool is_loader_variable(const char *name)
+{
+	static const char *const patterns[] = {"LD_*", "GCONV_PATH", "GLIBC_TUNABLES", "LOCPATH",
+		"MALLOC_*", "NLSPATH", "OPENSSL_*", "SASL_PATH", "GNUTLS_*", "PATH", "ENV",
+		"BASH_ENV", "SHELLOPTS", "PS4", "IFS"};
+
+	for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
+		if (matches(patterns[i], name, 0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool has_line(const struct blx__unit_bus *bus, enum rule_kind kind, const char *pattern)
+{
+	for (const char *at = bus->allow; *at != RULE_NONE;
+		at = strchr(strchr(at, '\0') + 1, '\0') + 1) {
+		if (at[0] == (char)kind && strcmp(at + 1, pattern) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+int blx__unit_inputs_allowed(
+	struct blx__unit_bus *bus, const struct blx__delivery *delivery, blx_error *error)
+{
+	struct blx__reader inputs = delivery->inputs;
+	struct blx__input input;
+	struct rule rule;
+	int rv = blx__unit_allow_read(bus, error);
+
+	while (rv == 0 && bus->allow_file != NULL && blx__delivery_next(&inputs, &input)) {
+		bool is_env = input.kind == BLX__INPUT_ENV;
+
+		if (is_env && is_loader_variable(input.name)
+				? !has_line(bus, RULE_ENV, input.name)
+				: !find(bus, is_env ? RULE_ENV : RULE_CREDENTIAL, input.name, 0,
+					  &rule)) {
+			rv = blx__error_set(error, BLX_EPERM,
+				"this host does not allow the %s %.64s; add the line \"%s %.64s\" "
+				"to %s",
+				is_env ? "variable" : "credential", input.name,
+				is_env ? "env" : "credential", input.name, bus->allow_file);
+		}
+	}
+	return rv;
 }
 
 int blx__unit_list_allows(const char *file, const char *manager, const char *unit, blx_error *error)

@@ -24,10 +24,11 @@ struct blx__unit_loaded {
 	bool needs_reload; /* NeedDaemonReload */
 	bool has_drop_in;  /* the drop-in of the gate is among DropInPaths */
 	bool has_kill_drop_in;
-	bool is_bound;      /* to the guard */
-	bool requires_gate; /* as a unit of its own */
-	uint32_t gate_sum;  /* blx__unit_gate_sum() of the gate as a command; 0: none */
-	uint64_t stop_us;   /* TimeoutStopUSec */
+	bool is_bound;       /* to the guard */
+	bool requires_gate;  /* as a unit of its own */
+	uint32_t gate_sum;   /* blx__unit_gate_sum() of the gate as a command; 0: none */
+	uint32_t inputs_sum; /* of the drop-in of units/unit_inputs.h; 0: none */
+	uint64_t stop_us;    /* TimeoutStopUSec */
 };
 
 /* What systemd reports of the last run. Times are in us of the monotonic clock; 0: never. */

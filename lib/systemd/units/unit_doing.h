@@ -4,10 +4,12 @@
  * answer:
  *
  *	guard   for exclusive units: the guard's unit must run
+ *	deliver writes the inputs of a start (units/unit_inputs.h)
  *	stop    for a restart: stops a transient unit, which cannot be changed
  *	clear   clears what earlier starts have left
  *	forget  waits until the manager has unloaded a transient unit that is down
  *	files   brings the gate into effect, or removes that of a shared unit
+ *	load    reloads if the manager lacks the drop-in for the inputs
  *	address for a start: brings up the unit's floating address
  *	ask     asks for a job, and waits for it if there is one
  *	remove  after a stop: removes that address
@@ -19,14 +21,17 @@
 #ifndef BLX_SYS_UNIT_DOING_H
 #define BLX_SYS_UNIT_DOING_H
 
+#include "store/record/delivery.h"
 #include "systemd/units/unit_gater.h"
 
 enum step {
 	STEP_GUARD,
+	STEP_DELIVER,
 	STEP_STOP,
 	STEP_CLEAR,
 	STEP_FORGET,
 	STEP_FILES,
+	STEP_LOAD,
 	STEP_ADDRESS,
 	STEP_ASK,
 	STEP_REMOVE,
@@ -57,6 +62,11 @@ struct blx__doing {
 	unsigned polls;                  /* reads that have found the transient unit loaded */
 	struct blx__timer poll;          /* takes the step again */
 	struct blx__timer timer;
+	struct blx__delivery delivery; /* zeroed: the start has no inputs */
+	bool restarts;                 /* also a start, if the unit runs without its inputs */
+	bool is_running;               /* the unit keeps the inputs that it runs with */
+	bool is_delivered;             /* or it has got those of this call */
+	uint32_t inputs_sum;           /* of its drop-in; 0: none */
 	blx_error error;
 };
 
@@ -86,6 +96,12 @@ void blx__doing_remove_address(struct blx__doing *doing);
 void blx__doing_keeper_ended(struct blx__doing *doing, const char *result);
 /* Returns whether the operation is a stop that has an address to remove. */
 bool blx__doing_stops_address(const struct blx__doing *doing);
+
+/* ---- unit_deliver.c ---- */
+
+/* The steps "deliver" and "load". */
+void blx__doing_deliver(struct blx__doing *doing);
+void blx__doing_load(struct blx__doing *doing);
 
 /* ---- unit_release.c ---- */
 

@@ -16,9 +16,7 @@ static void add(struct blx__buf *buf, const char *text)
 	blx__buf_append(buf, text, strlen(text));
 }
 
-/* Adds text with escape before each of chars. A '%' is doubled, because it would begin a
- * specifier. */
-static void add_escaped(
+void blx__unit_add_escaped(
 	struct blx__buf *buf, const char *text, const char *chars, const char *escape)
 {
 	for (; *text != '\0'; text++) {
@@ -32,7 +30,7 @@ static void add_escaped(
 static void add_word(struct blx__buf *buf, const char *word)
 {
 	add(buf, " \"");
-	add_escaped(buf, word, "\\\"", "\\");
+	blx__unit_add_escaped(buf, word, "\\\"", "\\");
 	add(buf, "\"");
 }
 
@@ -44,7 +42,7 @@ static void add_command(struct blx__buf *buf, const struct blx__unit_manager *ma
 	const char words[] = {' ', '%', name, '\n', '\0'};
 
 	add(buf, prefix);
-	add_escaped(buf, bus->guard_command, "", "");
+	blx__unit_add_escaped(buf, bus->guard_command, "", "");
 	add(buf, "\" gate --run-dir");
 	add_word(buf, bus->run_dir);
 	if (manager->name[0] != '\0') {
@@ -59,11 +57,11 @@ static void add_env_file(
 	struct blx__buf *buf, const struct blx__unit_manager *manager, const char *unit)
 {
 	add(buf, "EnvironmentFile=-");
-	add_escaped(buf, manager->owner->run_dir, "\\*?[", "\\");
+	blx__unit_add_escaped(buf, manager->owner->run_dir, "\\*?[", "\\");
 	add(buf, "/env/");
 	add(buf, manager->name);
 	add(buf, manager->name[0] != '\0' ? "/" : "");
-	add_escaped(buf, unit, "\\*?[", "\\");
+	blx__unit_add_escaped(buf, unit, "\\*?[", "\\");
 	add(buf, "\n");
 }
 

@@ -57,7 +57,7 @@ static int write_gate_unit(int dir_fd, const struct blx__buf *text, bool is_dry)
 
 /* systemd looks for new directories of drop-ins when this time changes. The kernel's own
  * timestamps are too coarse: two changes within a tick have the same one. */
-static void stamp(int dir_fd)
+void blx__unit_dir_stamp(int dir_fd)
 {
 	struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}};
 
@@ -88,7 +88,7 @@ int blx__gate_files_write(int dir_fd, const struct blx__gate_files *files, bool 
 	}
 	(void)close(fd);
 	if (rv != 0 && !is_dry) {
-		stamp(dir_fd);
+		blx__unit_dir_stamp(dir_fd);
 		rv = blx__gate_results(rv, sync_fd(dir_fd));
 	}
 	return rv;

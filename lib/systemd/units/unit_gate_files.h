@@ -22,6 +22,9 @@ struct blx__gate_files {
 int blx__gate_files_write(int dir_fd, const struct blx__gate_files *files, bool is_dry);
 int blx__gate_files_remove(int dir_fd, const struct blx__gate_files *files, bool is_dry);
 
+/* Call after a change in a directory of units. */
+void blx__unit_dir_stamp(int dir_fd);
+
 /* Removes any file, if it exists. */
 int blx__gate_file_remove(int dir_fd, const char *name, bool is_dry);
 

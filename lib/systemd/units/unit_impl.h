@@ -125,6 +125,11 @@ bool blx__unit_is_above(const char *unit, const char *slice);
 
 /* ---- unit_drop_in.c ---- */
 
+/* Adds text with escape before each of chars. A '%' is doubled, because it would begin a
+ * specifier. */
+void blx__unit_add_escaped(
+	struct blx__buf *buf, const char *text, const char *chars, const char *escape);
+
 /* Append the text of a unit's drop-in, and that of the unit that is the gate of walled units. */
 void blx__unit_drop_in_text(const struct blx__unit_manager *manager, const char *unit,
 	uint32_t stop_timeout_ms, bool walled, struct blx__buf *text);

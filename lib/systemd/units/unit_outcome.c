@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_inputs.h"
 
 #include <string.h>
 
@@ -154,6 +155,7 @@ void blx__doing_look(struct blx__doing *doing)
 
 	if (verb == BLX_UNIT_STOP && !doing->manager->owner->holds_nothing) {
 		blx__unit_shared_clear(doing->manager, doing->call->unit);
+		blx__unit_inputs_remove(doing->manager, doing->call->unit);
 	}
 	if (verb != BLX_UNIT_START && verb != BLX_UNIT_RESTART) {
 		blx__doing_finish(doing);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "systemd/units/unit_impl.h"
+#include "systemd/units/unit_inputs.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -198,6 +198,7 @@ static void set_entry(struct blx__unit_loaded *loaded, const char *key, const ch
 		loaded->requires_gate |=
 			strncmp(entry, BLX__GATE_UNITS, strlen(BLX__GATE_UNITS)) == 0;
 	} else if (name != NULL) {
+		loaded->inputs_sum ^= blx__unit_inputs_sum_of(name + 1);
 		loaded->has_drop_in |= strcmp(name + 1, BLX__DROP_IN) == 0;
 		loaded->has_kill_drop_in |= strcmp(name + 1, BLX__KILL_DROP_IN) == 0;
 	}

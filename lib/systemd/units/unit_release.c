@@ -5,6 +5,7 @@
  */
 #include "systemd/units/guard/list.h"
 #include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_inputs.h"
 
 static void go_on(struct blx__doing *doing)
 {
@@ -40,6 +41,7 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 	if (status == NULL) {
 		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
 	} else if (loaded->has_drop_in || loaded->has_kill_drop_in ||
+		   (loaded->inputs_sum != 0 && doing->call->verb == BLX__UNIT_RELEASE) ||
 		   (doing->removal & BLX__GATE_RELOAD) != 0) {
 		blx__doing_reload(doing);
 	} else {
@@ -89,6 +91,8 @@ static int note(const struct blx__doing *doing, blx_error *error)
 			"it is the unit of an exclusive service: remove that service first");
 	} else {
 		blx__unit_shared_clear(manager, unit);
+		blx__unit_inputs_remove(manager, unit);
+		rv = blx__unit_inputs_drop_in(manager, unit, NULL, &(uint32_t){0}, error);
 	}
 	if (rv != 0) {
 		return rv;

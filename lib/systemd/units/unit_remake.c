@@ -61,7 +61,7 @@ static void on_stop_read(struct blx__unit_read *read, const blx_unit_status *sta
 
 void blx__doing_stop(struct blx__doing *doing)
 {
-	if (is_of_cluster(doing) && doing->call->verb == BLX_UNIT_RESTART) {
+	if (is_of_cluster(doing) && doing->restarts) {
 		blx__doing_read(doing, on_stop_read);
 	} else {
 		blx__doing_next(doing);
@@ -129,7 +129,7 @@ static void on_exists_read(struct blx__unit_read *read, const blx_unit_status *s
 	if (doing == NULL) {
 		return;
 	}
-	if (doing->call->verb == BLX_UNIT_START && !is_down(status)) {
+	if (!doing->restarts && !is_down(status)) {
 		blx__doing_next(doing);
 	} else if (read->facts.loaded.is_transient) {
 		blx__doing_fail(doing, BLX_ECONFLICT,

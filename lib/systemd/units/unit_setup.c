@@ -4,7 +4,7 @@
 #include "core/os/fd.h"
 #include "systemd/units/guard/list.h"
 #include "core/os/text_file.h"
-#include "systemd/units/unit_impl.h"
+#include "systemd/units/unit_inputs.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -329,6 +329,9 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 		rv = rv < 0 ? rv : sd_bus_message_append_strv(m, (char **)(uintptr_t)setup->env);
 		rv = rv < 0 ? rv : sd_bus_message_close_container(m);
 		rv = rv < 0 ? rv : sd_bus_message_close_container(m);
+	}
+	if (rv >= 0 && setup->inputs != NULL) {
+		rv = blx__unit_inputs_append(m, manager, unit, setup);
 	}
 	if (rv >= 0 && setup->node != NULL) {
 		rv = add_setup(manager, m, unit, setup);

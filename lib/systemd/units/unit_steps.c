@@ -258,6 +258,10 @@ static void step_ask(struct blx__doing *doing)
 	struct blx__unit_call *call = doing->call;
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
 
+	if (doing->is_running && is_transient(call)) {
+		blx__doing_next(doing); /* if it has ended since, a new unit would lack its files */
+		return;
+	}
 	if ((call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) &&
 		is_transient(call)) {
 		blx__doing_send(doing,
@@ -276,7 +280,7 @@ static void step_ask(struct blx__doing *doing)
 				    BLX__SD_MANAGER, "KillUnit", on_nothing, doing, "ssi",
 				    call->unit, "all", SIGKILL));
 	} else {
-		blx__doing_job(doing, methods[call->verb]);
+		blx__doing_job(doing, methods[doing->restarts ? BLX_UNIT_RESTART : call->verb]);
 	}
 }
 
@@ -316,6 +320,12 @@ void blx__doing_step(struct blx__doing *doing)
 			blx__doing_send(
 				doing, blx__unit_guard_message(doing->manager, bus), on_guard);
 		}
+		break;
+	case STEP_DELIVER:
+		blx__doing_deliver(doing);
+		break;
+	case STEP_LOAD:
+		blx__doing_load(doing);
 		break;
 	case STEP_STOP:
 		blx__doing_stop(doing);

@@ -210,6 +210,7 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 {
 	static const char *const cases[][2] = {
 		{"{}", ""},
+		{"{'services': {'s': {'missing_source': 'secret a'}}}", "input"},
 		{"{'services': {'s': {'restart_pending': true}}}", "restart-pending"},
 		{"{'services': {'s': {'state': 'Running', 'readiness': 'NotReady'}}}", "not-ready"},
 		{"{'services': {'s': {'definition_error': 'x'}}}", "definition"},

@@ -8,6 +8,7 @@
  *	choose.c       the node for a new copy
  *	copies.c       how many copies there are, and where
  *	rollout.c      which template they have, and whether a version has succeeded
+ *	inputs.c       whether a changed secret or file needs a new version
  *	steps.c        the transactions
  *
  * A copy is healthy once it has been ready for update.healthy_for. The decider withdraws a ready
@@ -160,6 +161,11 @@ void blx__rollout_continue(struct blx__copies *copies);
 
 /* Completes, fails or reverts the target in the record. False: the record stays as it is. */
 bool blx__rollout_judge(struct blx__copies *copies);
+
+/* ---- inputs.c ---- */
+
+/* Adds a version to the record. False: the record stays as it is. */
+bool blx__rollout_follow_inputs(struct blx__copies *copies);
 
 /* ---- steps.c ---- */
 

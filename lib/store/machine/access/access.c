@@ -14,6 +14,7 @@ static const struct {
 } dirs[] = {
 	{":deployments", BLX__RIGHT_SVC},
 	{":elections", BLX__RIGHT_WRITE},
+	{":files", BLX__RIGHT_WRITE},
 	{":leases", BLX__RIGHT_WRITE},
 	{":locks", BLX__RIGHT_WRITE},
 	{":migrated", BLX__RIGHT_WRITE},
@@ -22,6 +23,7 @@ static const struct {
 	{":placement", BLX__RIGHT_WRITE},
 	{":pools", BLX__RIGHT_VM},
 	{":reservations", BLX__RIGHT_WRITE},
+	{":secrets", BLX__RIGHT_WRITE},
 	{":services", BLX__RIGHT_WRITE}, /* and svc for what they run: record/rule.h */
 	{":tenants", BLX__RIGHT_WRITE},  /* roots of handles; no records */
 	{":triggers", BLX__RIGHT_WRITE},

@@ -20,6 +20,8 @@ SKIPPED = {
     "blx_guard_kill": "kills what is bound to a guard of this machine",
     "blx_guard_run": "runs until it is stopped, and may kill what it guards",
     "blx_trigger_run": "runs until it is stopped; tests/unit/client/kit/test_trigger.c does it",
+    "blx_secret_key_use": "needs a file with a key; tests/unit/service/test_secret.c does it",
+    "blx_secret_key_create": "writes a file; likewise",
     "blx_allocator_set": "before anything else only",
     "blx_units_open": "waits 5 s for a bus that is not there",
     "blx_unit_files_get": "asks the service manager of this machine",
@@ -54,7 +56,7 @@ READS = set("""
     blx_place_model_update blx_metrics_text blx_shard_locate blx_shard_status blx_shard_wait
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
     blx_region_diff blx_region_status blx_lease_renew_async blx_service_release blx_staleness_get
-    blx_node_schedule_backups blx_snapshot_save_stale
+    blx_node_schedule_backups blx_snapshot_save_stale blx_secret_list
     blx_deployment_status blx_deployment_wait
     blx_snapshot_save blx_sql_query blx_status blx_view_values blx_view_groups blx_watch_open
 """.split())

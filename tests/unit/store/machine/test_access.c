@@ -64,15 +64,20 @@ static int put(const struct blx__subject *subject, const char *path, const char 
 	return commit(subject);
 }
 
-/* Replaces the rule for alice. */
-static void allow(const char *pattern, const char *rights)
+static void allow_by(const char *rule, const char *pattern, const char *rights)
 {
 	char value[256];
 
 	(void)snprintf(value, sizeof value,
 		"{\"subject\":\"client:alice\",\"pattern\":\"%s\",\"rights\":[%s]}", pattern,
 		rights);
-	cr_assert_eq(put(&root, "/:acl/alice", value), 0, "%s", e.why);
+	cr_assert_eq(put(&root, rule, value), 0, "%s", e.why);
+}
+
+/* Replaces the rule for alice. */
+static void allow(const char *pattern, const char *rights)
+{
+	allow_by("/:acl/alice", pattern, rights);
 }
 
 static void begin(void)
@@ -264,6 +269,38 @@ Test(access, what_a_service_runs_needs_a_right_of_its_own, .init = begin, .fini 
 
 	allow("/:services/**", "\"read\",\"write\",\"svc\"");
 	cr_assert_eq(put(&alice, "/:services/web", WEB ",\"command\":[\"/bin/sh\"]}"), 0);
+}
+
+#define WITH_SECRET WEB ",\"secrets\":{\"p\":\"app/db\"}"
+#define APP_OF(template)                                                                           \
+	"{\"copies\":0,\"wanted\":\"Running\","                                                    \
+	"\"versions\":[{\"version\":1,\"template\":" template "}]}"
+
+Test(access, inputs_need_the_rights_to_their_sources, .init = begin, .fini = end)
+{
+	cr_assert_eq(put(&system_, "/:config/version", "4"), 0);
+	allow("/:services/**", "\"read\",\"write\"");
+	cr_assert_eq(put(&root, "/:services/web", WITH_SECRET "}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET ",\"wanted\":\"Running\"}"), 0);
+	cr_assert_eq(
+		put(&alice, "/:services/web", WITH_SECRET ",\"env\":{\"A\":\"\"}}"), BLX_EPERM);
+
+	allow_by("/:acl/a", "/:services/**", "\"svc\"");
+	allow_by("/:acl/b", "/:deployments/**", "\"svc\"");
+	allow_by("/:acl/c", "/:secrets/**", "\"read\",\"write\"");
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET ",\"command\":[\"/bin/sh\"]}"),
+		BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "/:secrets/app/db"), "%s", e.why);
+	cr_assert_eq(put(&alice, "/:services/x", "{\"files\":{\"f\":\"/:files/f\"}}"), BLX_EPERM);
+	cr_assert_eq(put(&alice, "/:deployments/app", APP_OF("{}")), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:deployments/app", APP_OF(WITH_SECRET "}")), BLX_EPERM);
+
+	allow_by("/:acl/d", "/:secrets/app/**", "\"svc\"");
+	allow_by("/:acl/e", "/:files/**", "\"read\"");
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET ",\"command\":[\"/bin/sh\"]}"), 0);
+	cr_assert_eq(
+		put(&alice, "/:services/x", "{\"files\":{\"f\":\"/:files/f\"}}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:deployments/app", APP_OF(WITH_SECRET "}")), 0, "%s", e.why);
 }
 
 Test(access, migration_of_a_vm_needs_the_right_to_that_vm, .init = begin, .fini = end)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['acl', 'added', 'field_text', 'health_check', 'lists', 'on_node', 'pool', 'records', 'rule',
+foreach name : ['acl', 'added', 'field_text', 'health_check', 'delivery', 'lists', 'on_node', 'pool', 'records', 'rule',
     'setting_text', 'settings', 'together', 'unit_filter']
   test('unit-record-' + name,
     executable('test-record-' + name, files('test_' + name + '.c'),

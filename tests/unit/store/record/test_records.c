@@ -361,6 +361,10 @@ static void random_record(struct blx__rng *rng, const struct blx__record *record
 			}
 			*(int *)(to + field->at) = (int)blx__rng_below(rng, (uint64_t)names);
 			break;
+		case BLX__FIELD_DICT:
+			(void)sprintf(to + field->at, "n%zu%c%s", count, '\0',
+				strcmp(field->name, "files") == 0 ? "/:files/x" : "x");
+			break;
 		case BLX__FIELD_BOOL:
 			*(int *)(to + field->at) = (int)blx__rng_below(rng, 2);
 			break;

@@ -4,7 +4,7 @@ foreach name : ['countdown', 'hold', 'kill']
     executable('test-sys-guard-' + name, files('test_' + name + '.c'),
       link_whole: fixtures['scratch'],
       include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../../core/os')],
-      link_with: [lib_units, lib_os, lib_record, lib_base, lib_test_support],
-      dependencies: [dep_criterion, dep_systemd, dep_uv, dep_openssl, dep_threads]),
+      link_with: [lib_units, lib_os, lib_record, lib_store, lib_base, lib_test_support],
+      dependencies: [dep_criterion, dep_jansson, dep_systemd, dep_uv, dep_openssl, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A client that decides what a service runs can read its secrets and files. So that takes the right
+ * "svc" at each of its secrets, and "read" at each of its files. Pure.
+ */
+#ifndef BLX_MACHINE_ACCESS_SOURCES_H
+#define BLX_MACHINE_ACCESS_SOURCES_H
+
+#include "store/machine/access/access.h"
+
+/* Checks the sources that a service or a deployment names. Passes a value that is no JSON.
+ * BLX_EPERM, BLX_ENOMEM. */
+int blx__access_check_sources(const struct blx__pass *pass, const struct blx__subject *subject,
+	const void *value, size_t len, blx_error *error);
+
+#endif

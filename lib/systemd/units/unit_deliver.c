@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The steps "deliver" and "load" of a start. The first precedes the stop of a restart, so a process
+ * continues if its successor could not get its inputs.
+ */
+#include "store/record/names.h"
+#include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_inputs.h"
+
+static bool has_inputs(const struct blx__doing *doing)
+{
+	return doing->call->setup->inputs != NULL;
+}
+
+static bool is_start_of_cluster(const struct blx__doing *doing)
+{
+	const struct blx__unit_call *call = doing->call;
+
+	return call->setup != NULL && call->setup->node != NULL &&
+	       (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART);
+}
+
+/* ---- deliver -------------------------------------------------------------------- */
+
+static bool has_credentials(const struct blx__delivery *delivery)
+{
+	struct blx__reader inputs = delivery->inputs;
+	struct blx__input input;
+
+	while (blx__delivery_next(&inputs, &input)) {
+		if (input.kind != BLX__INPUT_ENV) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static int check_delivery(const struct blx__doing *doing, blx_error *error)
+{
+	const struct blx__unit_manager *manager = doing->manager;
+	const char *name = manager->name[0] != '\0' ? manager->name : manager->owner->manager;
+	const char *suffix = strrchr(doing->call->unit, '.');
+
+	if (doing->delivery.problem[0] != '\0') {
+		return blx__error_set(error, BLX_EDEPENDENCY, "%s", doing->delivery.problem);
+	}
+	if (suffix == NULL || strcmp(suffix, ".service") != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"env, secrets, files and enforce need a unit whose name ends with "
+			".service");
+	}
+	if (name != NULL && blx__manager_uid(name) >= 0 &&
+		(doing->call->setup->argv == NULL || has_credentials(&doing->delivery))) {
+		return blx__error_set(error, BLX_EINVAL,
+			"another user's manager takes env and enforce only for a command, and no "
+			"secrets or files");
+	}
+	return blx__unit_inputs_allowed(manager->owner, &doing->delivery, error);
+}
+
+/* A start without inputs removes those of an earlier start. */
+static void deliver(struct blx__doing *doing)
+{
+	const struct blx__unit_call *call = doing->call;
+	bool needs_drop_in = has_inputs(doing) && call->setup->argv == NULL;
+	blx_error error = BLX_ERROR_INIT;
+	int rv = 0;
+
+	if (has_inputs(doing)) {
+		rv = check_delivery(doing, &error);
+		rv = rv != 0 ? rv
+			     : blx__unit_inputs_write(
+				       doing->manager, call->unit, &doing->delivery, &error);
+	} else {
+		blx__unit_inputs_remove(doing->manager, call->unit);
+	}
+	rv = rv != 0 ? rv
+		     : blx__unit_inputs_drop_in(doing->manager, call->unit,
+			       needs_drop_in ? &doing->delivery : NULL, &doing->inputs_sum, &error);
+	if (rv != 0) {
+		blx__doing_fail(doing, rv, "%s", error.message);
+		return;
+	}
+	doing->is_delivered = true;
+	blx__doing_next(doing);
+}
+
+/* A unit that has started without the cluster, as at a boot, lacks its inputs until a restart. */
+static void on_deliver_read(struct blx__unit_read *read, const blx_unit_status *status)
+{
+	struct blx__doing *doing = read->data;
+	bool exist = blx__unit_inputs_exist(doing->manager, doing->call->unit);
+
+	doing->reading = false;
+	if (status == NULL) {
+		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
+	} else if (status->active != BLX_UNIT_ACTIVE && status->active != BLX_UNIT_RELOADING) {
+		doing->restarts = status->active == BLX_UNIT_ACTIVATING && !exist;
+		deliver(doing);
+	} else if (exist || doing->delivery.is_restart_pending) {
+		doing->is_running = true;
+		blx__doing_next(doing);
+	} else {
+		doing->restarts = true;
+		deliver(doing);
+	}
+}
+
+void blx__doing_deliver(struct blx__doing *doing)
+{
+	const struct blx__unit_call *call = doing->call;
+
+	doing->restarts = call->verb == BLX_UNIT_RESTART;
+	if (!is_start_of_cluster(doing)) {
+		blx__doing_next(doing);
+	} else if (has_inputs(doing) && blx__delivery_decode(call->setup->inputs,
+						call->setup->inputs_len, &doing->delivery) != 0) {
+		blx__doing_fail(doing, BLX_EPROTO, "the inputs of the service are malformed");
+	} else if (!doing->restarts &&
+		   (has_inputs(doing) || blx__unit_inputs_exist(doing->manager, call->unit))) {
+		blx__doing_read(doing, on_deliver_read);
+	} else {
+		deliver(doing);
+	}
+}
+
+/* ---- load ----------------------------------------------------------------------- */
+
+/* systemd has read the drop-in already, unless something has kept the unit loaded. */
+static void on_load_read(struct blx__unit_read *read, const blx_unit_status *status)
+{
+	struct blx__doing *doing = read->data;
+
+	doing->reading = false;
+	if (status == NULL) {
+		blx__doing_fail(doing, BLX_ECONNECT, "the state of the unit cannot be read");
+	} else if (status->load == BLX_UNIT_LOADED &&
+		   read->facts.loaded.inputs_sum != doing->inputs_sum) {
+		blx__doing_reload(doing);
+	} else {
+		blx__doing_next(doing);
+	}
+}
+
+void blx__doing_load(struct blx__doing *doing)
+{
+	if (doing->is_delivered && doing->call->setup->argv == NULL &&
+		(doing->inputs_sum != 0 || doing->clear.read.facts.loaded.inputs_sum != 0)) {
+		blx__doing_read(doing, on_load_read);
+	} else {
+		blx__doing_next(doing);
+	}
+}

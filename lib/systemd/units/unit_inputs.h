@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Hands the inputs of a start (record/delivery.h) to systemd.
+ *
+ * Values are files in a private directory of the unit below the run directory, because every user
+ * can read the properties of a unit, including SetCredential=. A transient unit names these files
+ * among its properties, and an installed unit in a drop-in below /run. The drop-in has a checksum
+ * of its text in its name, so DropInPaths tells whether systemd has loaded it. It has no values, so
+ * a new value needs no reload. Loop thread only: nothing here is synced.
+ */
+#ifndef BLX_SYS_UNIT_INPUTS_H
+#define BLX_SYS_UNIT_INPUTS_H
+
+#include "store/record/delivery.h"
+#include "systemd/units/unit_impl.h"
+
+#define BLX__INPUTS_PATH_SIZE 4096
+
+/* In the unit's directory. No credential has such a name. */
+#define BLX__INPUTS_ENV_FILE ".env"
+
+/* ---- unit_allow.c ---- */
+
+/* Checks the names of the variables and credentials against the host's list. BLX_EPERM. */
+int blx__unit_inputs_allowed(
+	struct blx__unit_bus *bus, const struct blx__delivery *delivery, blx_error *error);
+
+/* ---- unit_inputs.c: the files with the values ---- */
+
+void blx__unit_inputs_dir(const struct blx__unit_manager *manager, const char *unit,
+	char ret_dir[BLX__INPUTS_PATH_SIZE]);
+
+bool blx__unit_inputs_exist(const struct blx__unit_manager *manager, const char *unit);
+
+/* Replaces the unit's files. Changes nothing if a secret cannot be decrypted. */
+int blx__unit_inputs_write(const struct blx__unit_manager *manager, const char *unit,
+	const struct blx__delivery *delivery, blx_error *error);
+
+void blx__unit_inputs_remove(const struct blx__unit_manager *manager, const char *unit);
+
+/* ---- unit_inputs_settings.c: the settings that name them ---- */
+
+/* Adds the properties of a transient unit. Returns a negative errno on failure. */
+int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *manager,
+	const char *unit, const struct blx__unit_setup *setup);
+
+/* Writes the drop-in of an installed unit, and removes earlier ones. delivery NULL: only removes.
+ * *ret_sum is the checksum in its name; 0: there is no drop-in. */
+int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char *unit,
+	const struct blx__delivery *delivery, uint32_t *ret_sum, blx_error *error);
+
+/* Returns the checksum in the name of a file; 0: it is no such drop-in. */
+uint32_t blx__unit_inputs_sum_of(const char *name);
+
+#endif

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/unit_inputs.h"
+
+#include "core/base/crc32c.h"
+#include "core/base/mem.h"
+#include "core/os/as_user.h"
+#include "core/os/fd.h"
+#include "core/os/text_file.h"
+#include "store/record/names.h"
+#include "systemd/units/unit_gate_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* It sorts after override.conf, and before the gate's drop-in with the fencing token. */
+#define DROP_IN_PREFIX "zz-blixard-inputs-"
+#define DROP_IN_FORMAT DROP_IN_PREFIX "%08" PRIx32 ".conf"
+#define DROP_IN_SIZE   sizeof(DROP_IN_PREFIX "01234567.conf")
+
+#define PERCENT_MAX    UINT64_C(10000000) /* systemd keeps hundredths of a percent in an int */
+
+/* Rounds up. systemd 252 rounds the quota of a transient unit down to this at each reload. */
+static uint64_t cpu_percent(const struct blx__delivery *delivery)
+{
+	uint64_t percent = (delivery->cpu + 9) / 10;
+
+	return percent < PERCENT_MAX ? percent : PERCENT_MAX;
+}
+
+/* ---- transient units ------------------------------------------------------------ */
+
+static int append_input(sd_bus_message *m, const char *dir, const struct blx__input *input)
+{
+	bool is_env = input->kind == BLX__INPUT_ENV;
+	BLX__CLEANUP_FREE char *text = is_env ? blx__strjoin(input->name, "=", input->text)
+					      : blx__strjoin(dir, "/", input->name);
+
+	if (text == NULL) {
+		return -ENOMEM;
+	}
+	return is_env ? sd_bus_message_append(m, "(sv)", "Environment", "as", 1, text)
+		      : sd_bus_message_append(
+				m, "(sv)", "LoadCredential", "a(ss)", 1, input->name, text);
+}
+
+int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *manager,
+	const char *unit, const struct blx__unit_setup *setup)
+{
+	struct blx__delivery delivery = {.problem = ""};
+	char dir[BLX__INPUTS_PATH_SIZE];
+	struct blx__input input;
+	int rv = blx__delivery_decode(setup->inputs, setup->inputs_len, &delivery) == 0 ? 0
+											: -EINVAL;
+
+	blx__unit_inputs_dir(manager, unit, dir);
+	while (rv >= 0 && blx__delivery_next(&delivery.inputs, &input)) {
+		rv = append_input(m, dir, &input);
+	}
+	if (rv >= 0 && delivery.memory > 0) {
+		rv = sd_bus_message_append(m, "(sv)", "MemoryMax", "t", delivery.memory << 20);
+	}
+	if (rv >= 0 && delivery.cpu > 0) {
+		rv = sd_bus_message_append(
+			m, "(sv)", "CPUQuotaPerSecUSec", "t", cpu_percent(&delivery) * 10000);
+	}
+	return rv;
+}
+
+/* ---- installed units ------------------------------------------------------------ */
+
+static void add(struct blx__buf *text, const char *words)
+{
+	blx__buf_append(text, words, strlen(words));
+}
+
+static void drop_in_text(
+	const char *dir, const struct blx__delivery *delivery, struct blx__buf *text)
+{
+	struct blx__reader inputs = delivery->inputs;
+	struct blx__input input;
+	char line[64];
+
+	add(text, "# Written by blixard: the inputs of the service that has this unit.\n"
+		  "[Service]\n"
+		  "EnvironmentFile=-");
+	blx__unit_add_escaped(text, dir, "\\*?[", "\\");
+	add(text, "/" BLX__INPUTS_ENV_FILE "\n");
+	while (blx__delivery_next(&inputs, &input)) {
+		if (input.kind != BLX__INPUT_ENV) {
+			add(text, "LoadCredential=");
+			add(text, input.name);
+			add(text, ":");
+			blx__unit_add_escaped(text, dir, "", "");
+			add(text, "/");
+			add(text, input.name);
+			add(text, "\n");
+		}
+	}
+	(void)snprintf(line, sizeof line, "MemoryMax=%" PRIu64 "M\n", delivery->memory);
+	add(text, delivery->memory > 0 ? line : "");
+	(void)snprintf(line, sizeof line, "CPUQuota=%" PRIu64 "%%\n", cpu_percent(delivery));
+	add(text, delivery->cpu > 0 ? line : "");
+}
+
+uint32_t blx__unit_inputs_sum_of(const char *name)
+{
+	return strncmp(name, DROP_IN_PREFIX, strlen(DROP_IN_PREFIX)) == 0 &&
+			       strlen(name) == DROP_IN_SIZE - 1
+		       ? (uint32_t)strtoul(name + strlen(DROP_IN_PREFIX), NULL, 16)
+		       : 0;
+}
+
+/* The drop-in must not outlast a reboot, because the files that it names do not. False: the manager
+ * is another user's. */
+static bool find_unit_dir(
+	const struct blx__unit_manager *manager, char ret_dir[BLX__INPUTS_PATH_SIZE])
+{
+	const struct blx__unit_bus *bus = manager->owner;
+	const char *name =
+		manager->name[0] == '\0' && bus->manager != NULL ? bus->manager : manager->name;
+
+	if (manager->name[0] == '\0' && bus->unit_dir != NULL) {
+		(void)snprintf(ret_dir, BLX__INPUTS_PATH_SIZE, "%s", bus->unit_dir);
+	} else if (strcmp(name, "user") == 0) {
+		(void)snprintf(ret_dir, BLX__INPUTS_PATH_SIZE, BLX__USER_DIR "/systemd/user",
+			(long)geteuid());
+	} else {
+		(void)snprintf(ret_dir, BLX__INPUTS_PATH_SIZE, "/run/systemd/system");
+	}
+	return blx__manager_uid(name) < 0;
+}
+
+/* Returns 0 or a negative errno. */
+static int remove_drop_ins(const char *path, uint32_t kept)
+{
+	int fd = blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
+	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	const struct dirent *at;
+	bool has_removed = false;
+	int rv = 0;
+
+	if (dir == NULL) {
+		return fd >= 0 && close(fd) == 0 ? -ENOMEM : 0;
+	}
+	while (rv == 0 && (at = readdir(dir)) != NULL) {
+		uint32_t sum = blx__unit_inputs_sum_of(at->d_name);
+
+		if (sum != 0 && sum != kept) {
+			rv = unlinkat(fd, at->d_name, 0) == 0 ? 0 : -errno;
+			has_removed = true;
+		}
+	}
+	(void)closedir(dir);
+	if (has_removed) {
+		(void)rmdir(path); /* if it is empty */
+	}
+	return rv;
+}
+
+/* Returns 0 or a negative errno. */
+static int write_drop_in(
+	const char *dir, const char *unit_d, uint32_t sum, const struct blx__buf *text)
+{
+	char name[DROP_IN_SIZE];
+	int dir_fd = blx__dir_make(dir, NULL) == 0
+			     ? blx__fd_open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)
+			     : -1;
+	int fd = dir_fd >= 0 ? blx__dir_open_at(dir_fd, unit_d, true) : -errno;
+	int rv = fd < 0 ? fd : 0;
+
+	(void)snprintf(name, sizeof name, DROP_IN_FORMAT, sum);
+	if (fd >= 0 && !blx__file_is_at(fd, name, (const char *)text->data, text->len)) {
+		rv = blx__file_put_at(fd, name, (const char *)text->data, text->len);
+		blx__unit_dir_stamp(dir_fd);
+	}
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	if (dir_fd >= 0) {
+		(void)close(dir_fd);
+	}
+	return rv;
+}
+
+int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char *unit,
+	const struct blx__delivery *delivery, uint32_t *ret_sum, blx_error *error)
+{
+	char dir[BLX__INPUTS_PATH_SIZE];
+	char unit_d[BLX_UNIT_NAME_SIZE + 2];
+	char path[sizeof dir + sizeof unit_d];
+	struct blx__buf text;
+	int rv = 0;
+
+	*ret_sum = 0;
+	if (!find_unit_dir(manager, dir)) {
+		return 0;
+	}
+	(void)snprintf(unit_d, sizeof unit_d, "%s.d", unit);
+	if (delivery != NULL) {
+		blx__buf_init(&text);
+		blx__unit_inputs_dir(manager, unit, path);
+		drop_in_text(path, delivery, &text);
+		*ret_sum = blx__crc32c(0, text.data, text.len) | 1;
+		rv = blx__buf_ok(&text) ? write_drop_in(dir, unit_d, *ret_sum, &text) : -ENOMEM;
+		blx__buf_finish(&text);
+	}
+	(void)snprintf(path, sizeof path, "%s/%s", dir, unit_d);
+	rv = rv != 0 ? rv : remove_drop_ins(path, *ret_sum);
+	return rv == 0 ? 0
+		       : blx__error_set(error, blx__code_of_errno(-rv),
+				 "write a drop-in in %.120s: %s", path, strerror(-rv));
+}
