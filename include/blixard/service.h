@@ -28,12 +28,13 @@ extern "C" {
 
 /*
  * Defines a service, or replaces its whole definition. These fields are taken from service: unit
- * or command, manager, shared, cpu, memory, priority, group, constraints, stop_timeout and
- * failures_max. Without a unit it is "<name>.service". A new service is Stopped.
+ * or command, manager, shared, cpu, memory, priority, group, constraints, stop_timeout,
+ * failures_max, ports, check and address. Without a unit it is "<name>.service". A new service is
+ * Stopped.
  *
  * Redefining a service does not disturb a running instance; the change applies from the
- * next start or restart. BLX_ECONFLICT: unit, manager and shared can only be changed while the
- * service is stopped.
+ * next start or restart. BLX_ECONFLICT: another service has the address; or unit, manager, shared
+ * or address change while the service is not stopped.
  */
 BLX_API int blx_service_define(blx_client *client, const char *name, const blx_record *service,
 	uint32_t timeout_ms, blx_error *error);

@@ -33,8 +33,8 @@ CIRCLES = {
               "cluster/raft/guard_send cluster/raft/guard_snapshot cluster/raft/guard_turn "
               "cluster/raft/guard_vote".split()):
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
-    frozenset("migration/scheduler/hand migration/scheduler/uses".split()):
-        "one step: it ends by writing its use, and a use that differs begins a step",
+    frozenset("migration/scheduler/address migration/scheduler/hand migration/scheduler/uses".split()):
+        "one step: it takes its unit and its address and writes its use, and a use that differs begins a step",
     frozenset("migration/scheduler/copies/copies migration/scheduler/copies/rollout "
               "migration/scheduler/copies/steps".split()):
         "one decider: a rollout replaces copies, and the steps of copies depend on the rollout",
@@ -48,8 +48,8 @@ CIRCLES = {
               "migration/host/agent_hold migration/host/agent_report migration/host/agent_room "
               "migration/host/agent_units migration/host/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units",
-    frozenset("store/record/rule store/record/rule_copy store/record/rule_item".split()):
-        "one set of rules: about a change, about one item, and about the copies of deployments",
+    frozenset("store/record/rule store/record/rule_address store/record/rule_copy store/record/rule_item".split()):
+        "one set of rules: about a change, about one item, about addresses, and about the copies of deployments",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
     frozenset("core/base/text core/base/text_word".split()):
@@ -64,7 +64,7 @@ CIRCLES = {
         "one request: its route begins a commit over groups, which fails it if a group has no quorum",
     frozenset("cluster/member/dispatch cluster/member/expire cluster/member/node".split()):
         "one member: its events lead to requests, which lead to events",
-    frozenset("systemd/units/unit_allow systemd/units/unit_bus systemd/units/unit_call "
+    frozenset("systemd/units/unit_address systemd/units/unit_allow systemd/units/unit_bus systemd/units/unit_call "
               "systemd/units/unit_gate systemd/units/unit_gater systemd/units/unit_manager "
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
               "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_steps "
