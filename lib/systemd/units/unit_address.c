@@ -172,6 +172,7 @@ void blx__doing_add_address(struct blx__doing *doing)
 		blx__doing_next(doing);
 		return;
 	}
+	state.stop_ms = call->setup->stop_timeout_ms;
 	(void)snprintf(state.address, sizeof state.address, "%s", address_of(doing));
 	if (blx__address_state_write(
 		    doing->manager->owner->run_dir, call->unit, &state, &doing->error) != 0) {

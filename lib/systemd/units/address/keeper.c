@@ -5,11 +5,9 @@
 #include "core/base/time.h"
 #include "systemd/units/address/kernel.h"
 #include "systemd/units/address/state.h"
-#include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -27,7 +25,6 @@
 struct keeper {
 	const char *run_dir; /* borrowed, like unit */
 	const char *unit;
-	uint64_t stop_ns;
 	struct blx__net address;
 	struct blx__address_state state;
 	struct blx__hold_term term;
@@ -89,7 +86,8 @@ static uint32_t lifetime_of(const struct keeper *keeper)
 {
 	uint64_t now = blx__hold_boot_ns();
 	uint64_t left_ns = keeper->term.until_ns > now ? keeper->term.until_ns - now : 0;
-	uint32_t longest = blx__address_lifetime_s(left_ns + 2 * keeper->stop_ns);
+	uint64_t stop_ns = keeper->state.stop_ms * (uint64_t)BLX__NS_PER_MS;
+	uint32_t longest = blx__address_lifetime_s(left_ns + 2 * stop_ns);
 	uint64_t wanted = left_ns / BLX__NS_PER_S + 2;
 
 	return wanted < longest ? (uint32_t)wanted : longest;
@@ -170,12 +168,8 @@ static void withdraw(struct keeper *keeper)
 
 static int load(struct keeper *keeper, blx_error *error)
 {
-	char list[PATH_MAX];
-
 	if (!blx__address_state_read(keeper->run_dir, keeper->unit, &keeper->state) ||
-		!blx__net_parse(keeper->state.address, &keeper->address) ||
-		!blx__fence_list_dir(keeper->run_dir, "system", list, sizeof list) ||
-		!blx__fence_list_get(list, keeper->unit, &keeper->stop_ns)) {
+		!blx__net_parse(keeper->state.address, &keeper->address)) {
 		return blx__error_set(error, BLX_ENOENT,
 			"%s: the member has given it no address in %.100s", keeper->unit,
 			keeper->run_dir);

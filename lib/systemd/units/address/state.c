@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TEXT_SIZE 256
+#define TEXT_SIZE 320
 
 /*
  * Linux counts lifetimes in whole seconds, and removes addresses by a timer: check_lifetime() in
@@ -51,13 +51,14 @@ static void path_of(const char *run_dir, const char *unit, const char *file, cha
 	(void)snprintf(ret, PATH_MAX, "%s/addresses/%s%s", run_dir, unit, file);
 }
 
-/* The text is "UNTIL ADDRESS\nFAILURE". */
+/* The text is "UNTIL STOP ADDRESS\nFAILURE". */
 static bool parse(const char *text, struct blx__address_state *state)
 {
 	char *at;
 	size_t len;
 
 	state->until_ns = strtoull(text, &at, 10);
+	state->stop_ms = (uint32_t)strtoul(at, &at, 10);
 	if (at == text || *at++ != ' ') {
 		return false;
 	}
@@ -100,8 +101,8 @@ int blx__address_state_write(const char *run_dir, const char *unit,
 	char path[PATH_MAX];
 	int rv;
 
-	(void)snprintf(text, sizeof text, "%" PRIu64 " %s\n%s", state->until_ns, state->address,
-		state->failure);
+	(void)snprintf(text, sizeof text, "%" PRIu64 " %" PRIu32 " %s\n%s", state->until_ns,
+		state->stop_ms, state->address, state->failure);
 	path_of(run_dir, unit, "", path);
 	rv = blx__dir_make(path, error);
 	path_of(run_dir, unit, "/state", path);

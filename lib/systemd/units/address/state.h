@@ -17,6 +17,7 @@
 
 struct blx__address_state {
 	uint64_t until_ns; /* by CLOCK_MONOTONIC: the kernel may have the address until then */
+	uint32_t stop_ms;  /* the stop timeout of the unit */
 	char address[BLX__IP_TEXT_SIZE];
 	char failure[160]; /* why the keeper has ended; may be empty */
 };
