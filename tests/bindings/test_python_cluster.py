@@ -219,6 +219,22 @@ class Definitions(unittest.TestCase):
                          (("/bin/sleep", "9"), 1536, timedelta(seconds=90), State.STOPPED, None, None))
         self.assertEqual(web.constraints, (Constraint("label-in", "disk", ("ssd", "nvme")),))
 
+    def test_a_service_names_a_secret_that_only_its_key_decrypts(self):
+        key = blixard.create_secret_key(f"{work}/key")
+        self.assertEqual(client.secrets.use_key(f"{work}/key"), 0)
+        self.assertEqual([client.secrets.put("app/db", value) for value in ("hunter2", b"\0")], [1, 2])
+        self.assertEqual([(s.name, s.version, s.key) for s in client.secrets.list().values()], [("app/db", 2, key)])
+        self.addCleanup(client.services.remove, "app")
+        client.services.define("app", env={"A": "1", "B": "2"}, secrets={"password": "app/db"}, memory=64,
+                               enforce=["memory"])
+
+        changes = client.services.update("app", env={"A": None}, files={"conf": "/:files/conf"})
+
+        self.assertEqual(changes, {"env": ({"A": "1", "B": "2"}, {"B": "2"}), "files": ({}, {"conf": "/:files/conf"})})
+        self.assertRaises(blixard.Invalid, client.services.define, "app", env={"A B": ""})
+        client.secrets.remove("app/db")
+        self.assertEqual(client.secrets.list(), {})
+
     def test_bad_values_name_their_cause(self):
         for fields, kind, cause in (
                 ({"cpu": "lots"}, ValueError, 'cpu "lots"'), ({"memory": -1}, ValueError, 'memory "-1"'),

@@ -17,6 +17,7 @@ from .placement import Capacity, Demand, Model, Move, Plan, Strategy
 from .records import (Change, Constraint, Disk, Health, Host, HostStatus, Interface, Migration,
                       Service, State, Vm)
 from .results import Consistency, Entry, Event, EventKind, Listing, OpResult, Rows, TxnResult, Value
+from .secrets import Secret, create_secret_key
 from .services import CanRun
 from .txn import Txn
 from .views import ViewGroup, ViewGroups
@@ -34,5 +35,5 @@ __all__ = [
     "ThreadDriver", "Timeout", "TooBig", "Trigger", "Txn", "TxnResult", "Unavailable", "Value",
     "ViewGroup", "ViewGroups", "Vm", "Watch", "Workload", "connect", "enroll", "found",
     "found_from", "join", "make_bundles",
-    "Copy", "Deployment", "Rollout",
+    "Copy", "Deployment", "Rollout", "Secret", "create_secret_key",
 ]

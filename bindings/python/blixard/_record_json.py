@@ -45,6 +45,13 @@ def optional_words(values: Sequence[str] | None) -> list[str] | None:
     return None if values is None else words(values)
 
 
+def inputs(env: Mapping[str, str | None] | None, secrets: Mapping[str, str | None] | None,
+           files: Mapping[str, str | None] | None, enforce: Sequence[str] | None) -> Json:
+    given = {"env": env, "secrets": secrets, "files": files}
+    return {"enforce": optional_words(enforce),
+            **{name: dict(entries) for name, entries in given.items() if entries is not None}}
+
+
 def definition(*, cpu: Cpu | None = None, memory: Memory | None = None,
                constraints: Constraints | None = None, stop_timeout: Duration | None = None,
                **others: object) -> Json:

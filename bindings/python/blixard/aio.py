@@ -31,6 +31,7 @@ from .members import Members
 from .node import LEAVE_POLL_S, BaseNode, ServiceHost
 from .placement import Placement
 from .results import Event
+from .secrets import Secrets
 from .services import Migrations, Nodes, Services
 from .views import Views
 from .vms import Vms
@@ -238,6 +239,7 @@ class Client:
             weakref.WeakValueDictionary())
         self.services: Services[Awaits] = Services(self._perform)
         self.deployments: Deployments[Awaits] = Deployments(self._perform)
+        self.secrets: Secrets[Awaits] = Secrets(self._perform)
         self.migrations: Migrations[Awaits] = Migrations(self._perform)
         self.nodes: Nodes[Awaits] = Nodes(self._perform)
         self.vms: Vms[Awaits] = Vms(self._perform)

@@ -19,6 +19,7 @@ from .held import Grant, Held, HeldLease, HeldLock
 from .members import Members
 from .placement import Placement
 from .results import Event
+from .secrets import Secrets
 from .services import Migrations, Nodes, Services
 from .views import Views
 from .vms import Vms
@@ -160,6 +161,7 @@ class Client:
         self._handle, self._node = handle, node
         self.services: Services[Blocks] = Services(self._perform)
         self.deployments: Deployments[Blocks] = Deployments(self._perform)
+        self.secrets: Secrets[Blocks] = Secrets(self._perform)
         self.migrations: Migrations[Blocks] = Migrations(self._perform)
         self.nodes: Nodes[Blocks] = Nodes(self._perform)
         self.vms: Vms[Blocks] = Vms(self._perform)

@@ -77,13 +77,18 @@ class Services(Group[Mode]):
                manager: str | None = None, shared: bool = False, cpu: Cpu = 0, memory: Memory = 0,
                priority: int = 0, group: str | None = None, constraints: Constraints = (),
                stop_timeout: Duration | None = None, failures_max: int = 0,
+               env: Mapping[str, str] | None = None,
+               secrets: Mapping[str, str] | None = None,
+               files: Mapping[str, str] | None = None,
+               enforce: Sequence[str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
         Without a command, the unit is installed on the hosts. A new service is stopped."""
         fields = records.definition(
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
-            stop_timeout=stop_timeout, failures_max=failures_max)
+            stop_timeout=stop_timeout, failures_max=failures_max,
+            **records.inputs(env, secrets, files, enforce))
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
 
@@ -112,14 +117,20 @@ class Services(Group[Mode]):
                constraints: Constraints | None = None, add_constraints: Constraints | None = None,
                remove_constraints: Constraints | None = None, stop_timeout: Duration | None = None,
                failures_max: int | None = None,
+               env: Mapping[str, str | None] | None = None,
+               secrets: Mapping[str, str | None] | None = None,
+               files: Mapping[str, str | None] | None = None,
+               enforce: Sequence[str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
-        """Changes the given fields in one write, and keeps all others. Returns the changes."""
+        """Changes the given fields in one write, and keeps all others. Returns the changes.
+        env, secrets and files keep the entries that they do not name; None removes an entry."""
         arguments = text(name), text(json.dumps(records.definition(
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
             add_constraints=records.constraints_json(add_constraints),
             remove_constraints=records.constraints_json(remove_constraints),
-            stop_timeout=stop_timeout, failures_max=failures_max))), ms(timeout)
+            stop_timeout=stop_timeout, failures_max=failures_max,
+            **records.inputs(env, secrets, files, enforce)))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),
             refused=WRITE)
