@@ -112,7 +112,7 @@ class Files(Applying):
                 ("services:\n\tweb: {}", 2, "has a tab"), (web + "cpu: 500\n    cpu: 600", 4, "first is on line 3"),
                 (web + "cpu: 500\n      memory: 20", 4, "indentation"), (web + "cpu:500", 2, "after each colon"),
                 (web + "memroy: 1", 3, 'did you mean "memory"?'), (web + "stop-timeout: 1s", 3, '"stop_timeout"?'),
-                (web + "state: Running", 3, '"wanted"?'), (web + "image: x", 3, "the fields are check, command,"),
+                (web + "state: Running", 3, '"wanted"?'), (web + "image: x", 3, "the fields are address, "),
                 (web + "wanted: yes", 3, "Running or Stopped"), (web + "memory: 1.5", 3, "unit is missing"),
                 (web + "command: /bin/web --port 80", 3, "an item for each argument"),
                 (web + "command:\n    - /bin/echo\n    - a: b", 5, "quote an item"),

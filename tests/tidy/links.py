@@ -65,7 +65,7 @@ CIRCLES = {
     frozenset("cluster/member/dispatch cluster/member/expire cluster/member/node".split()):
         "one member: its events lead to requests, which lead to events",
     frozenset("systemd/units/unit_address systemd/units/unit_allow systemd/units/unit_bus systemd/units/unit_call "
-              "systemd/units/unit_gate systemd/units/unit_gater systemd/units/unit_manager "
+              "systemd/units/unit_deliver systemd/units/unit_gate systemd/units/unit_gater systemd/units/unit_manager "
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
               "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_steps "
               "systemd/units/unit_watch".split()):

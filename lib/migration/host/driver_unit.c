@@ -29,32 +29,46 @@ static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view
 {
 }
 
+/* NULL: there is no such record, or out of memory. Free it with blx__free(). */
+static struct blx__service *read_service(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__service *service = blx__malloc(sizeof *service);
+	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
+	const struct blx__item *item = NULL;
+	struct blx__key key;
+
+	if (blx__key_child(of->what, of->dir, entry->service, &key, NULL) == 0) {
+		item = blx__tree_get(tree, key.bytes, key.len);
+	}
+	if (service == NULL || item == NULL ||
+		blx__record_decode(of, blx__item_value(item), item->value_len, service, NULL) !=
+			0) {
+		blx__free(service);
+		return NULL;
+	}
+	blx__free(service->extra);
+	service->extra = NULL;
+	return service;
+}
+
 static int ask_table(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, char ret_why[BLX__DETAIL_MAX])
 {
-	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
-	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
-	const struct blx__item *item = NULL;
+	BLX__CLEANUP_FREE struct blx__service *service = read_service(entry, tree);
 	struct blx__units *units = entry->agent->units;
 	const char *argv[BLX__WORDS_MAX + 1] = {NULL};
 	struct blx__unit_setup setup = {.service = entry->service,
 		.argv = argv,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms};
 	blx_error error = BLX_ERROR_INIT;
-	struct blx__key key;
 	int rv = BLX_EBUSY;
 
-	if (blx__key_child(of->what, of->dir, entry->service, &key, NULL) == 0) {
-		item = blx__tree_get(tree, key.bytes, key.len);
-	}
-	if (service != NULL && item != NULL &&
-		blx__record_decode(of, blx__item_value(item), item->value_len, service, NULL) ==
-			0) {
+	if (service != NULL) {
 		for (size_t i = 0; i < service->command_count; i++) {
 			argv[i] = service->command[i];
 		}
 		rv = units->ops->can_accept(units, entry->manager, &setup, &error);
-		blx__free(service->extra);
 	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.255s", rv < 0 ? error.message : "yes");
 	return rv >= 0 ? 0 : rv == BLX_EBUSY ? rv : BLX_ENOPLACE;
@@ -63,12 +77,11 @@ static int ask_table(
 static bool lacks_source(const struct blx__agent_entry *entry, const struct blx__tree *tree,
 	char ret_why[BLX__DETAIL_MAX])
 {
-	BLX__CLEANUP_FREE struct blx__service *service = blx__agent_read(entry, tree);
+	BLX__CLEANUP_FREE struct blx__service *service = read_service(entry, tree);
 	blx_error error = BLX_ERROR_INIT;
 
 	if (service != NULL) {
 		(void)blx__delivery_check(service, tree, &error);
-		blx__free(service->extra);
 	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.255s", error.message);
 	return error.code != 0;
