@@ -36,6 +36,7 @@
 	{"stop-timeout", 0, "DURATION", "time to stop before it is killed (5s)"}, \
 	{"ports", 0, "NAME=PORT[,...]", "the ports that it listens on: http=8080"}, \
 	{"check", 0, "KEY=VALUE[,...]", "its health check: http=/healthz,every=2s or tcp=PORT"}, \
+	{"after", 0, "NAME[,NAME ...]", "start it only when these services are ready"}, \
 	{"env", 0, "VARIABLE=VALUE", "a variable of the unit; once for each"}, \
 	{"secret", 0, "CREDENTIAL=SECRET", "give the unit a secret; once for each"}, \
 	{"file", 0, "CREDENTIAL=/:files/PATH", "give the unit a value as a file; once for each"}, \

@@ -29,6 +29,25 @@ const char *definition_option(const char *field, char ret_option[DEFINITION_OPTI
 	return ret_option;
 }
 
+/* Returns all values of an option with commas between them, for free(). NULL: out of memory. */
+static char *join_values(const struct ctx *ctx, const char *option)
+{
+	char *joined = NULL;
+	size_t len = 0;
+	FILE *to = open_memstream(&joined, &len);
+
+	for (size_t i = 0; to != NULL && i < ctx->args.given_count; i++) {
+		if (strcmp(ctx->args.given[i].opt->name, option) == 0) {
+			fprintf(to, "%s%s", ftell(to) > 0 ? "," : "", ctx->args.given[i].value);
+		}
+	}
+	if (to != NULL && fclose(to) != 0) {
+		free(joined);
+		return NULL;
+	}
+	return joined;
+}
+
 static int add_entry(const struct ctx *ctx, const struct opt_given *given, json_t *entries)
 {
 	const char *equals = strchr(given->value, '=');
@@ -72,9 +91,19 @@ static int set_field(
 	const char *option = definition_option(field, label + strlen(label));
 	const char *text = opt_text(&ctx->args, option);
 
-	if ((json_is_array(usual) && strcmp(field, "enforce") != 0) ||
+	if ((json_is_array(usual) && strcmp(field, "enforce") != 0 &&
+		    strcmp(field, "after") != 0) ||
 		!opt_flag(&ctx->args, option)) {
 		return EXIT_OK;
+	}
+	if (strcmp(field, "after") == 0 || strcmp(field, "ports") == 0 ||
+		strcmp(field, "check") == 0) {
+		char *joined = join_values(ctx, option);
+		int rv = joined != NULL ? ctx_set_field(ctx, label, record, field, joined)
+					: fail_with(ctx, BLX_ENOMEM, "read the options");
+
+		free(joined);
+		return rv;
 	}
 	if (strcmp(field, "env") == 0 || strcmp(field, "secrets") == 0 ||
 		strcmp(field, "files") == 0) {

@@ -59,7 +59,10 @@ class Maker(random.Random):
         return self.common() | {
             "unit": f"u@{i}.socket", "command": ["/" + self.choice(WORDS), *self.choices(WORDS, k=self.randint(0, 15))],
             "manager": self.choice(["system", "user", "user:7"]), "shared": self.random() < 0.5,
-            "wanted": self.choice(["Running", "Stopped"])}
+            "wanted": self.choice(["Running", "Stopped"]), "after": [f"dep{k}" for k in range(self.randint(0, 8))],
+            "ports": {name: self.randint(1, 65535) for name in self.sample(["no", "on", "1e3", "x-1", "http"], 3)},
+            "check": self.some({"timeout": self.amount(86400000), "rise": self.amount(1000), "ready_only": True}) | {
+                "command": ["/" + self.choice(WORDS), *self.choices(WORDS, k=self.randint(0, 7))]}}
 
     def network(self, i):
         return {"address": self.choice([f"10.0.{i}.5/24", f"fd00::{i + 1}:5/64"]), "vlan": self.amount(4094),

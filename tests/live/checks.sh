@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Health checks on hosts whose members are not root. With BLX_CHECKED=N, the last step measures N
-# services instead of 9, for 20 s.
+# Health checks and the start order, on hosts whose members are not root. With BLX_CHECKED=N, the
+# last steps measure N services instead of 9, for 20 s.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
@@ -65,7 +65,7 @@ grep -q "service web is ready on n2" "$dir/h1.log" || fail "the log does not say
 
 echo "-- a server that hangs is not ready within fall * every + timeout + 1 s, and is restarted"
 hang 2 web 2500
-b svc define db --ports db=6379 --check tcp=db,every=500ms,fall=2,restart-after=500ms \
+b svc define db --ports db=6379 --ports other=1 --check tcp=db,every=500ms --check fall=2,restart-after=500ms \
 	-- "$SERVE" 10.79.0.3 6379 /run/sick
 expect 0 "" b svc start db --node n3 --wait
 hang 3 db 2500
@@ -80,6 +80,16 @@ expect 1 "status 500" b svc migrate web --to n1 --wait
 until_true 10 is web 'node + (.ready | tostring)' n2true
 host_in 1 rm /run/sick
 expect 0 "" b svc migrate web --to n1 --wait
+is web ready true || fail "$(b svc show web)"
+
+echo "-- a service starts after another is ready"
+b svc stop web --wait
+b svc define front --after web -- /bin/sleep infinity
+expect 2 "web after front after web" b svc set web --after front
+b svc start front --node n3
+expect_soon 1 "waits for web, which is stopped" b svc status front
+b svc start web --node n2
+expect 0 "" b svc start front --wait
 is web ready true || fail "$(b svc show web)"
 
 echo "-- a command runs without privileges, within its timeout, and only if the list allows it"
@@ -104,7 +114,7 @@ until_true 10 is job ready true
 
 echo "-- healthy services write nothing"
 count=${BLX_CHECKED:-9} seconds=$((${BLX_CHECKED:-0} > 0 ? 20 : 3))
-for name in web db dog job; do b svc stop "$name"; done
+for name in web db dog job front; do b svc stop "$name"; done
 for i in 1 2 3; do host_in "$i" systemd-run -q "$SERVE" 127.0.0.1 9090 /run/sick; done
 many() { # CHECK
 	jq -n --argjson count "$count" --argjson check "$1" '{services: [range($count) | {"s\(.)": {

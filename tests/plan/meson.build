@@ -20,7 +20,7 @@ plan_story = executable('plan-story', files('facts.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
 foreach name : [
     'address', 'adoption', 'beside', 'companion',
-    'check', 'check-migration', 'check-restart',
+    'check', 'check-migration', 'check-restart', 'order',
     'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-missing', 'long-name', 'migration',

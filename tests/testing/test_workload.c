@@ -17,6 +17,7 @@ static struct host {
 	bool refuses;
 	bool fails;
 	bool has_crashed;
+	bool is_loading;
 	int polls; /* until a start or a stop is done */
 	bool stops;
 	unsigned leases_lost;
@@ -80,7 +81,8 @@ static int observe(const blx_workload *workload, blx_error *why, void *data)
 		return host->stops ? BLX_WORKLOAD_RUNNING : BLX_WORKLOAD_STARTING;
 	}
 	if (!host->stops && !host->has_crashed) {
-		return BLX_WORKLOAD_RUNNING;
+		(void)snprintf(why->message, sizeof why->message, "it loads its index");
+		return host->is_loading ? BLX_WORKLOAD_NOT_READY : BLX_WORKLOAD_RUNNING;
 	}
 	host->run = NULL;
 	host->has_crashed = false;
@@ -198,6 +200,39 @@ Test(workload, migrates_or_returns_to_its_source)
 	OK(blx_host_drain_wait(client, "n2", 20000, &error));
 	cr_assert_eq(active(), 1);
 	cr_assert_eq(hosts[1].leases_lost + hosts[2].leases_lost, 0);
+	end();
+}
+
+static bool is_ready(void)
+{
+	blx_record *record = NULL;
+	int is = 0;
+
+	OK(blx_testcluster_sleep(cluster, 500, &error));
+	OK(blx_record_get(client, BLX_RECORD_SERVICE, "acme", NULL, &record, &error));
+	OK(blx_service_is_ready(record, &is, &error));
+	blx_record_free(record);
+	return is != 0;
+}
+
+Test(workload, is_ready_when_its_driver_says_so)
+{
+	blx_service_opts patient = waits;
+
+	begin(2);
+	cr_assert(is_ready());
+	hosts[1].is_loading = true;
+	cr_assert_not(is_ready());
+	assert_failure(blx_service_restart(client, "acme", &waits, &error), "it loads its index");
+	hosts[1].is_loading = false;
+	cr_assert(is_ready());
+
+	hosts[2].is_loading = true;
+	patient.timeout_ms = 90000;
+	assert_failure(blx_service_migrate(client, "acme", "n2", &patient, NULL, &error),
+		"it loads its index");
+	cr_assert(is_ready());
+	cr_assert_eq(active(), 1);
 	end();
 }
 

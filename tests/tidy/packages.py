@@ -19,6 +19,7 @@ NAMES = {
                       "libmicrohttpd-dev"),
     "ldns": ("libldns-dev", "pkgconfig(ldns)", "ldns", "ldns-dev"),
     "yaml-0.1": ("libyaml-dev", "pkgconfig(yaml-0.1)", "libyaml", "yaml-dev"),
+    "libcurl": ("libcurl4-openssl-dev", "pkgconfig(libcurl)", "curl", "curl-dev"),
     "ncursesw": ("libncurses-dev", "pkgconfig(ncursesw)", "ncurses", "ncurses-dev"),
     "libedit": ("libedit-dev", "pkgconfig(libedit)", "libedit", "libedit-dev"),
     "libmnl": ("libmnl-dev", "pkgconfig(libmnl)", "libmnl", None),

@@ -42,7 +42,7 @@
 /* The first version with deployments and their copies: record/deployment.h. */
 #define BLX__FORMAT_DEPLOYMENTS 4
 
-/* The first version with the ports, the check and the readiness of a service. */
+/* The first version with the ports, check, readiness and start order of a service. */
 #define BLX__FORMAT_CHECKS 4
 
 /* The formats that have an extension. */

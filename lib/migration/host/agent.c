@@ -57,6 +57,7 @@ static void entry_destroy(struct blx__agent_entry *entry)
 	INVARIANT(entry->agent->count > 0);
 	entry->agent->count--;
 	entry->agent->units_due = true;
+	blx__free(entry->after);
 	blx__free(entry->inputs.sources);
 	blx__free(entry);
 }
@@ -72,6 +73,7 @@ void blx__agent_finish(struct blx__agent *agent)
 		entry_destroy(entry);
 	}
 	blx__mark_finish(&agent->mark);
+	blx__free(agent->answers);
 	blx__free(agent->report.stored);
 	POST(agent->count == 0);
 }

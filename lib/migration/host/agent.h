@@ -23,6 +23,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct blx__agent_answer;
 struct blx__driver;
 struct blx__prober;
 struct blx__vmm;
@@ -79,6 +80,7 @@ struct blx__agent {
 	struct blx__vmm *vmm;
 	const char *own_address;    /* borrowed; the member's. NULL: no TCP and HTTP checks */
 	struct blx__prober *prober; /* owned; NULL: not needed yet */
+	struct blx__agent_answer *answers; /* likewise; of agent_order.c */
 	char node[BLX_NAME_SIZE];
 	struct blx__list entries; /* struct entry, by name */
 	size_t count;

@@ -498,6 +498,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		entry->lapsed = true;
 	}
 	plan(&view, tree, &step);
+	blx__agent_keep_order(entry, tree, &step);
 	if (step.verb == BLX_UNIT_START || step.verb == BLX_UNIT_RESTART) {
 		start(entry, tree, step.verb);
 	} else if (step.verb != 0) {

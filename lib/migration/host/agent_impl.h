@@ -8,6 +8,7 @@
 #include "migration/host/driver.h"
 #include "store/record/structs.h"
 
+struct blx__agent_after;
 struct blx__agent_check;
 struct blx__agent_sources;
 struct blx__vm_job;
@@ -102,6 +103,7 @@ struct blx__agent_entry {
 	bool said_restarts; /* the last report that was applied says so */
 
 	struct blx__agent_check *check; /* owned; NULL: it has none, or is not to run here */
+	struct blx__agent_after *after; /* owned; NULL: no start has needed it */
 
 	/* Of a VM. */
 	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */
@@ -299,6 +301,12 @@ void blx__agent_check_observe(
 void blx__agent_check_end(struct blx__agent_entry *entry);
 /* Ends all checks, and their thread. */
 void blx__agent_checks_end(struct blx__agent *agent);
+
+/* ---- agent_order.c ---- */
+
+/* Replaces a start by a report, while one of the service's "after" is not ready. */
+void blx__agent_keep_order(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step);
 
 /* ---- agent_do.c ---- */
 

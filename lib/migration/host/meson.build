@@ -16,6 +16,7 @@ lib_host = static_library('blx-host',
     'agent_units.c', 'agent_watch.c', 'chronicle.c', 'driver_unit.c', 'hosts.c', 'measures.c',
     'overseer.c', 'reconcile.c', 'record.c', 'shutdown.c', 'steward.c',
     'steward_drivers.c', 'workloads.c',
-    'agent_check.c', 'probe/prober.c', dep_curl.found() ? 'probe/http_curl.c' : 'probe/http_none.c'),
+    'agent_check.c', 'agent_order.c',
+    'probe/prober.c', dep_curl.found() ? 'probe/http_curl.c' : 'probe/http_none.c'),
   dependencies: [dep_jansson, dep_threads] + curl_loader,
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "migration/scheduler/hand.h"
+#include "migration/scheduler/start_order.h"
 #include "store/record/copy.h"
 #include "store/record/driver_name.h"
 #include "store/record/health_check.h"
@@ -62,6 +63,8 @@ void blx__agent_wish_of(
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),
 		.check_digest = blx__check_digest(service),
+		.has_after = service->after_count > 0,
+		.awaits = blx__awaits_digest(service->reason, service->detail),
 		.readiness = service->readiness,
 		.said_unready = service->reason == BLX_REASON_CHECK_FAILED,
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};

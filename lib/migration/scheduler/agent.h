@@ -51,6 +51,8 @@ struct blx__agent_wish {
 	int64_t check_digest; /* record/health_check.h; 0: no probes */
 	int readiness;        /* as the record says */
 	bool said_unready;    /* and it says why */
+	bool has_after;
+	int64_t awaits; /* digest of what the record says that its start waits for; 0: nothing */
 };
 
 void blx__agent_wish_of(

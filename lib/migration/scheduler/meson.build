@@ -5,7 +5,7 @@ lib_scheduler = static_library('blx-scheduler',
     'health.c', 'lapse.c', 'migrate.c', 'recovered.c', 'roll.c', 'scene.c', 'scene_entries.c',
     'copies/census.c', 'copies/choose.c', 'copies/copies.c', 'copies/deployments.c',
     'copies/inputs.c', 'copies/rollout.c', 'copies/steps.c',
-    'readiness.c',
+    'readiness.c', 'start_order.c',
     'service.c', 'told.c', 'uses.c', 'vm/claims.c', 'vm/hand_vm.c', 'vm/vm.c'),
   dependencies: [dep_jansson],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -119,6 +119,8 @@ struct blx__service {
 	size_t ports_count;
 	struct blx__port ports[BLX__PORTS_MAX];
 	struct blx__check check;
+	size_t after_count; /* record/start_order.h */
+	char after[BLX__VALUES_MAX][BLX_NAME_SIZE];
 
 	/* Its inputs (record/inputs.h). The first three are packed as in record/dict.h. */
 	char env[BLX__ENV_SIZE];

@@ -10,6 +10,7 @@
 #include "store/record/fields.h"
 #include "store/record/names.h"
 #include "store/record/settings.h"
+#include "store/record/start_order.h"
 #include "store/record/structs.h"
 
 #include <blixard/txn.h>
@@ -289,7 +290,8 @@ static int note(void *data, const struct blx__txn_line *line)
 	bool *ret_concerns = data;
 
 	*ret_concerns = *ret_concerns || is_vm(line->key, line->key_len) ||
-			blx__setting_key_is(line->key, line->key_len);
+			blx__setting_key_is(line->key, line->key_len) ||
+			blx__start_order_concerns(line);
 	return 0;
 }
 
@@ -348,8 +350,9 @@ int blx__together_check(const void *txn, size_t len, const struct blx__tree *tre
 	uint64_t lease_min_ns, blx_error *error)
 {
 	struct together all = {.tree = tree, .lease_min_ns = lease_min_ns, .error = error};
+	int rv = check(&all, txn, len);
 
-	return check(&all, txn, len);
+	return rv != 0 ? rv : blx__start_order_check(txn, len, tree, error);
 }
 
 static bool is_on_vm(const struct blx__txn_line *op)

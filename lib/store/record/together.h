@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks a put against existing values and against the other puts of its transaction: the
- * two health settings must be consistent, and two VMs must not share an address. The leader
- * checks this before it logs a transaction. That misses two transactions that are in flight at the
- * same time, so each member checks the addresses again when it applies one. Pure.
+ * two health settings must be consistent, two VMs must not share an address, and the start order
+ * must have no cycle. The leader checks this before it logs a transaction. That misses two
+ * transactions that are in flight at the same time, so each member checks the addresses again when
+ * it applies one. Pure.
  */
 #ifndef BLX_RECORD_TOGETHER_H
 #define BLX_RECORD_TOGETHER_H
@@ -24,8 +25,9 @@
 bool blx__together_concerns(const void *txn, size_t len);
 
 /* BLX_EINVAL: health.failed_after would be less than health.degraded_after, or host.lease
- * less than lease_min_ns. BLX_EVERSION: access rules would be enabled, and the cluster version is
- * too low for them. BLX_ECONFLICT: another VM has an address. BLX_ENOMEM. */
+ * less than lease_min_ns, or an "after" has a cycle. BLX_EVERSION: access rules would be enabled,
+ * and the cluster version is too low for them. BLX_ECONFLICT: another VM has an address.
+ * BLX_ENOMEM. */
 int blx__together_check(const void *txn, size_t len, const struct blx__tree *tree,
 	uint64_t lease_min_ns, blx_error *error);
 

@@ -190,7 +190,8 @@ static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
 static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed", "UnitStopped",
 	"StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften", "NodeDrained", "Accepted",
 	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", "NoAddress",
-	"CopyFailed", "GatePending", "UnitActive", "UnitUnavailable", "CheckFailed", NULL};
+	"CopyFailed", "GatePending", "UnitActive", "UnitUnavailable", "CheckFailed",
+	"DependencyPending", NULL};
 
 static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, state, service_states, true),
@@ -247,6 +248,14 @@ static const struct blx__field service_fields[] = {
 		.of = &check_record,
 		.is_added = true,
 		.since = BLX__FORMAT_CHECKS},
+	{.name = "after",
+		.type = BLX__FIELD_TEXTS,
+		.at = offsetof(struct blx__service, after),
+		.size = BLX_NAME_SIZE,
+		.count_at = offsetof(struct blx__service, after_count),
+		.max = BLX__VALUES_MAX,
+		.is_added = true,
+		.since = BLX__FORMAT_CHECKS},
 	TEXT(struct blx__service, owner),
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
@@ -284,7 +293,7 @@ static const struct blx__field service_fields[] = {
 
 static const char *const service_definition[] = {"unit", "command", "manager", "shared", "cpu",
 	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", "ports",
-	"check", "address", "env", "secrets", "files", "enforce", NULL};
+	"check", "address", "env", "secrets", "files", "enforce", "after", NULL};
 
 static const struct blx__field node_fields[] = {
 	ENUM(struct blx__host, status, node_statuses, true),

@@ -136,6 +136,7 @@ Test(health_check, a_cluster_with_older_members_refuses_it)
 {
 	cr_assert_eq(put_at_version("{'check':{'command':['/a']}}", 3), BLX_EVERSION);
 	cr_assert_eq(put_at_version("{'ports':{'a':1}}", 3), BLX_EVERSION);
+	cr_assert_eq(put_at_version("{'after':['a']}", 3), BLX_EVERSION);
 	cr_assert_eq(put_at_version("{'ports':{'a':1}}", 4), 0);
 	cr_assert_eq(put_at_version("{'ports':{},'check':{},'readiness':'Unknown'}", 3), 0);
 	cr_assert_eq(put_at_version("{'check':{'of':'an old program'}}", 3), 0);

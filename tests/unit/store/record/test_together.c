@@ -2,6 +2,7 @@
 /* What is put against what is there: a tree that transactions make, and one that is checked. */
 #include "store/kv/path.h"
 #include "store/kv/txn.h"
+#include "store/record/start_order.h"
 #include "store/record/together.h"
 #include "support/test.h"
 
@@ -193,4 +194,42 @@ Test(together, nothing_else_is_looked_at, .init = begin, .fini = end)
 	blx__txn_encode(&txn, &body);
 	cr_assert_not(blx__together_concerns(body.data, body.len));
 	blx__buf_finish(&body);
+}
+
+/* ---- the start order ------------------------------------------------------------ */
+
+Test(start_order, a_cycle_is_refused_by_its_names, .init = begin, .fini = end)
+{
+	cr_assert_eq(put("/:services/a", "{\"after\":[\"a\"]}"), BLX_EINVAL);
+	cr_assert_eq(put("/:services/a", "{\"after\":[\"b\",\"c\"]}"), 0);
+	cr_assert_eq(put("/:services/b", "{\"after\":[\"c\",\"c\"]}"), 0);
+	cr_assert_eq(put("/:services/c", "{\"after\":[\"none\",\"a\"]}"), BLX_EINVAL);
+	cr_assert_not_null(strstr(error.message, "c after a after b after c"), "%s", error.message);
+	cr_assert_eq(put("/:deployments/c", "{\"versions\":[{\"template\":{\"after\":[\"b\"]}}]}"),
+		BLX_EINVAL);
+	cr_assert_eq(put("/:services/c", "{\"after\":[\"x/y\"]}"), BLX_EINVAL);
+	cr_assert_eq(put("/:services/c", "{\"after\":\"a\"}"), 0); /* an unknown field */
+}
+
+Test(start_order, a_transaction_counts_as_a_whole, .init = begin, .fini = end)
+{
+	add("/:services/a", "{\"after\":[\"b\"]}");
+	add("/:services/b", "{\"after\":[\"a\"]}");
+	cr_assert_eq(check(), BLX_EINVAL);
+	cr_assert_eq(put("/:services/a", "{\"after\":[\"b\"]}"), 0);
+	add("/:services/b", "{\"after\":[\"a\"]}");
+	add("/:services/a", "{}");
+	cr_assert_eq(check(), 0, "%s", error.message);
+}
+
+Test(start_order, a_chain_has_a_limit, .init = begin, .fini = end)
+{
+	char path[32];
+	char value[32];
+
+	for (int i = 1; i <= BLX__START_ORDER_DEPTH_MAX; i++) {
+		(void)snprintf(path, sizeof path, "/:services/s%d", i);
+		(void)snprintf(value, sizeof value, "{\"after\":[\"s%d\"]}", i - 1);
+		cr_assert_eq(put(path, value), i < BLX__START_ORDER_DEPTH_MAX ? 0 : BLX_EINVAL);
+	}
 }
