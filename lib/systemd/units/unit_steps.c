@@ -284,6 +284,13 @@ static void step_ask(struct blx__doing *doing)
 	}
 }
 
+static void step_check(struct blx__doing *doing, sd_bus *bus)
+{
+	blx__doing_send(doing,
+		blx__unit_check_message(doing->manager, bus, doing->call->setup, doing->user),
+		blx__doing_on_job);
+}
+
 void blx__doing_step(struct blx__doing *doing)
 {
 	const struct blx__unit_setup *setup = doing->call->setup;
@@ -303,9 +310,7 @@ void blx__doing_step(struct blx__doing *doing)
 		return;
 	}
 	if (doing->call->verb == BLX__UNIT_CHECK) {
-		blx__doing_send(doing,
-			blx__unit_check_message(doing->manager, bus, setup, doing->user),
-			blx__doing_on_job);
+		step_check(doing, bus);
 		return;
 	}
 	switch (doing->step) {
