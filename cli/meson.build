@@ -21,7 +21,7 @@ cli_verbs = files('acl/acl.c', 'bench/bench.c',
   'node/node_list.c', 'node/node_run.c', 'node/nodes.c',
   'place/place.c', 'place/reservation.c', 'pool/pools.c', 'region/region_pairs.c', 'region/regions.c',
   'shard/shard_status.c', 'shard/shards.c', 'shell/completion.c', 'snapshot/snapshot.c',
-  'sql/sql.c', 'svc/logs.c', 'svc/service_rm.c', 'svc/services.c', 'svc/stale.c', 'svc/svc.c',
+  'sql/sql.c', 'svc/logs.c', 'svc/service_rm.c', 'svc/services.c', 'svc/stale.c', 'svc/stay.c', 'svc/svc.c',
   'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_host.c', 'vm/vms.c',
   'watch/changes.c', 'watch/events.c', 'watch/triggers.c', 'watch/watch.c', 'watch/why.c')
 

@@ -24,6 +24,7 @@ public_headers = files(
   'blixard/setting.h',
   'blixard/shard.h',
   'blixard/sql.h',
+  'blixard/stay.h',
   'blixard/store.h',
   'blixard/text.h',
   'blixard/trigger.h',

@@ -48,6 +48,7 @@
 	{"shared", 0, NULL, "may run on several nodes at once; needs no host lease"}, \
 	{"failures-max", 0, "N", "failures after which it moves to another node (never)"}, \
 	{"address", 0, "IP[/PREFIX]", "a floating address, which moves with the service"}, \
+	{"without-quorum", 0, "failover|stay", "stop and move, or keep running there (failover)"}, \
 	OPTS_SERVICE
 #define OPTS_SET \
 	{"add", 0, NULL, "add the given values to the existing constraints"}, \
@@ -67,6 +68,7 @@
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
 	{"stop-timeout", 0, "DURATION", "time to shut down before it is killed (15s)"}, \
 	{"failures-max", 0, "N", "failures after which it moves to another node (3)"}, \
+	{"without-quorum", 0, "failover|stay", "stop and move, or keep running there (failover)"}, \
 	OPTS_CONSTRAINTS
 /* clang-format on */
 

@@ -254,6 +254,16 @@ static int read_service(struct ctx *ctx, blx_record **ret_service, struct stale 
 	return error.code == BLX_ENOENT ? fail_absent(ctx, name, &opts) : fail(ctx, &error);
 }
 
+static const char *stay_text(const blx_record *service)
+{
+	if (blx_record_integer(service, "waiver") == BLX_WAIVER_IN_EFFECT) {
+		return "stay";
+	}
+	return blx_record_integer(service, "without_quorum") == BLX_WITHOUT_QUORUM_STAY
+		       ? "stay, once a host has confirmed it"
+		       : "";
+}
+
 static int print_status(const struct ctx *ctx, const blx_record *service, const struct stale *stale)
 {
 	const char *owner = blx_record_text(service, "owner");
@@ -279,6 +289,11 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	out_table_add_field(&table, "owner", owner[0] != '\0' ? owner : "none");
 	(void)snprintf(text, sizeof text, "%" PRId64, blx_record_integer(service, "epoch"));
 	out_table_add_field(&table, "fencing token", text);
+	out_table_add_field(&table, "without quorum", stay_text(service));
+	out_table_add_field(&table, "maintenance",
+		blx_record_integer(service, "maintenance")        ? "on"
+		: blx_record_integer(service, "node_maintenance") ? "of its node"
+								  : "");
 	out_table_add_field(&table, "unit state", blx_record_text(service, "seen"));
 	out_table_add_field(&table, "reported by", blx_record_text(service, "seen_node"));
 	out_table_add_field(&table, "migration", blx_record_text(service, "migration"));

@@ -29,7 +29,7 @@ void stale_check(struct ctx *ctx, const char *path, struct stale *ret_stale)
 		state->has_leader ? "this replica lags behind the leader" : "no leader", when,
 		state->host_lease_expired
 			? "; this host's lease has expired, so it has stopped its "
-			  "exclusive services"
+			  "exclusive services, unless they stay"
 			: "");
 }
 

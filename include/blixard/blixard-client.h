@@ -29,6 +29,7 @@
 #include <blixard/setting.h>
 #include <blixard/shard.h>
 #include <blixard/sql.h>
+#include <blixard/stay.h>
 #include <blixard/store.h>
 #include <blixard/text.h>
 #include <blixard/trigger.h>

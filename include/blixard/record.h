@@ -69,6 +69,8 @@ enum blx_record_kind {
 	 *	failures_max     failures after which it moves to another node; 0: never
 	 *	address          a floating IP address, such as "10.0.0.50/24", which the host of an
 	 *	                 exclusive service has while that runs; empty: none
+	 *	without_quorum   enum blx_without_quorum: "failover" (default) or "stay"; see stay.h
+	 *	maintenance      boolean: the cluster does nothing to it by itself
 	 *	ports            JSON: up to 8 ports of its host, such as {"http": 8080}
 	 *	check            JSON: its health check; see below
 	 *	after            list: up to 8 services or deployments that must be ready before
@@ -106,6 +108,8 @@ enum blx_record_kind {
 	 *	failures_before  failures before the current owner was set
 	 *	stop_agreed      the stop_timeout in effect since the owner was set
 	 *	lease_epoch      that of the owner's node when it got the service
+	 *	waiver           enum blx_waiver: whether its owner may run it without a host lease
+	 *	node_maintenance boolean: the owner's node is in maintenance
 	 *	left             list of nodes that a shared service left and that have not
 	 *	                 confirmed its stop
 	 *	vm               boolean: the leader derives this service from the VM of the same
@@ -136,6 +140,7 @@ enum blx_record_kind {
 	 *	zone, address
 	 *	draining         boolean: an operator drains the node, whatever its health
 	 *	drain_deadline   time at which remaining services are stopped; 0: none
+	 *	maintenance      boolean: it gets no services, and its own are in maintenance
 	 *	shutting_down    boolean: the host shuts down, or has not booted since. It gets no
 	 *	                 services. Written by its member
 	 *	drivers          list: the drivers of its member (workload.h). Written by it
@@ -168,7 +173,8 @@ enum blx_record_kind {
 	 * Set by operators, through the functions of vm.h:
 	 *	config_hash      the runner that may start, by the last component of the target of
 	 *	                 its link "current"; at most 127 bytes; empty: any
-	 *	cpu, memory, priority, group, constraints, failures_max, prefer, restart
+	 *	cpu, memory, priority, group, constraints, failures_max, prefer, restart,
+	 *	without_quorum
 	 *	                 as in a service
 	 *	stop_timeout     ms that the guest may take to shut down; 0: 15000
 	 *	networks         JSON list of interfaces, each with
@@ -354,6 +360,21 @@ enum blx_reason {
 	BLX_REASON_UNIT_UNAVAILABLE = 21,  /* the service leaves a node that cannot run its unit */
 	BLX_REASON_CHECK_FAILED = 22,      /* it is not ready, or its check restarts it */
 	BLX_REASON_DEPENDENCY_PENDING = 23 /* its start waits for one of its "after" */
+};
+
+/* What an exclusive service or a VM does when its host cannot renew its lease. */
+enum blx_without_quorum {
+	BLX_WITHOUT_QUORUM_FAILOVER = 0, /* it stops, and may then start on another node */
+	BLX_WITHOUT_QUORUM_STAY = 1      /* it keeps running, and no other node starts it */
+};
+
+/* Whether a service may run without a host lease, because it stays or is in maintenance. */
+enum blx_waiver {
+	BLX_WAIVER_NONE = 0,
+	BLX_WAIVER_GRANTED = 1,   /* it may, but its host has not confirmed that it would */
+	BLX_WAIVER_IN_EFFECT = 2, /* it keeps running when the lease expires */
+	BLX_WAIVER_HOST_OFF = 3,  /* an operator has confirmed that it no longer runs */
+	BLX_WAIVER_UNTRACED = 4   /* a host from before a recovery or a promotion may run it */
 };
 
 enum blx_host_status {

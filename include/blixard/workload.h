@@ -14,6 +14,7 @@
  * - It starts a workload at another member only after the driver has reported its end, or after the
  *   lease has expired and twice the stop timeout has passed. That holds if the monotonic clocks of
  *   the members run within 10 % of true time.
+ * - A workload that stays has no lease that expires. Only its end or an operator moves it.
  * - Each new owner of a workload gets a greater fencing token. A new start by the same owner has
  *   the same token.
  *
@@ -114,7 +115,8 @@ BLX_API void blx_driver_opts_init(blx_driver_opts *opts);
 BLX_API int blx_node_add_driver(blx_node *node, const blx_driver_opts *opts, blx_error *error);
 
 /* Returns for how many more milliseconds the lease of a run holds. 0: it has expired, and the
- * workload must do nothing. The call reads the clock and one variable, on any thread. */
+ * workload must do nothing. UINT32_MAX: it needs none, because it stays (stay.h). The call reads
+ * the clock and one variable, on any thread. */
 BLX_API uint32_t blx_workload_lease_ms(const blx_workload *workload);
 
 #ifdef __cplusplus

@@ -62,6 +62,7 @@ struct blx__plan_node {
 	int health;
 	bool draining;
 	bool shutting_down;
+	bool maintenance;
 	bool evicted;
 	bool gone;
 	bool unmanned;     /* in the store, but its member runs no services */

@@ -119,6 +119,9 @@ static const char *status_text(const struct blx__plan_node *node)
 	if (node->status == BLX_HOST_FAILED || node->health == BLX_HEALTH_FAILED) {
 		return "is Failed";
 	}
+	if (node->maintenance) {
+		return "is in maintenance";
+	}
 	return node->lost ? "does not have its lease kept" : "is Draining";
 }
 

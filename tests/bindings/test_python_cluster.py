@@ -247,6 +247,16 @@ class Definitions(unittest.TestCase):
             blixard.Model().add_node("n", cpu=2, memory="1GiB")
         self.assertEqual(caught.filename, __file__)
 
+    def test_a_service_stays_and_is_maintained(self):
+        client.services.define("kept", without_quorum="stay")
+        client.services.set_maintenance("kept", True)
+        client.services.confirm_stopped("kept")
+        kept = client.services.get("kept")
+        self.assertEqual((kept.without_quorum, kept.fields["maintenance"]), ("stay", True))
+        self.assertRaises(blixard.NotFound, client.nodes.set_maintenance, "absent", True)
+        self.assertRaises(blixard.NotFound, client.nodes.confirm_off, "absent")
+        client.services.remove("kept")
+
     def test_a_vm_is_defined_and_finds_no_host(self):
         disk = blixard.Disk("/images/a", shared=True)
         client.vms.define_pool("lan", "ip", "10.0.0.10/24", "10.0.0.20")

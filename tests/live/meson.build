@@ -70,6 +70,9 @@ if dep_dns.found() and dep_http.found()
   test('live-discovery', find_program('discovery.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', timeout: 240)
 endif
+test('live-stay', find_program('stay.sh'),
+  env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
+  depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
 test('live-inputs', find_program('inputs.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)

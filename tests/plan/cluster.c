@@ -178,6 +178,7 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 		return BLX_EFAILED;
 	}
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;
+	unit->stays = call->setup != NULL && call->setup->stays;
 	unit->is_marked = call->setup != NULL && !call->setup->exclusive;
 	if (unit->status.active != BLX_UNIT_ACTIVE || call->verb == BLX_UNIT_RESTART) {
 		(void)snprintf(unit->started_with, sizeof unit->started_with, "%.200s %u", program,
@@ -335,7 +336,7 @@ static void units_step(struct host *host)
 			unit->calls_count = 0;
 		}
 		vmm_step(host, unit);
-		if (unit->exclusive && unit->status.active == BLX_UNIT_ACTIVE &&
+		if (unit->exclusive && !unit->stays && unit->status.active == BLX_UNIT_ACTIVE &&
 			fleet.now_ns >= host->base.hold_until_ns) {
 			set(unit, BLX_UNIT_INACTIVE); /* the guard ends it */
 		}
@@ -343,6 +344,7 @@ static void units_step(struct host *host)
 			unit->changed = false;
 			unit->watch->is_gate_pending =
 				unit->watch->gated && unit->fault == CLUSTER_RELOADS_NOT;
+			unit->watch->stays = unit->stays;
 			unit->watch->changed(unit->watch, &unit->status);
 		}
 	}
@@ -419,7 +421,7 @@ static void leader_step(void)
 
 /* ---- all of it ------------------------------------------------------------------ */
 
-static void set_version(void)
+void cluster_set_version(void)
 {
 	char text[16];
 
@@ -440,7 +442,7 @@ void cluster_init(void)
 	fleet.agent_ops.is_confirmed = agent_is_confirmed;
 	fleet.leader_ops.pin = leader_pin;
 	fleet.leader_ops.share = leader_share;
-	set_version();
+	cluster_set_version();
 }
 
 void host_finish(struct host *host)

@@ -27,6 +27,7 @@ struct unit {
 	blx_unit_status status;
 	bool changed;
 	bool exclusive;
+	bool stays; /* it is not bound to the guard */
 	bool is_held;
 	bool is_foreign; /* it runs, and the cluster has not started it */
 	bool is_marked;  /* it was started as a shared service, and not stopped since */
@@ -68,6 +69,7 @@ struct world {
 extern struct world world;
 
 struct host *known_host(const char *name);
+void cluster_set_version(void);
 void host_finish(struct host *host);
 
 #endif

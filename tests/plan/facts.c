@@ -64,6 +64,16 @@ static bool recovery_is_over(char **args)
 	return fence == NULL;
 }
 
+static bool waiver_is(char **args)
+{
+	json_t *record = record_of("services", args[0]);
+	const char *waiver = json_string_value(json_object_get(record, "waiver"));
+	bool is = strcmp(waiver != NULL ? waiver : "None", args[1]) == 0;
+
+	json_decref(record);
+	return is;
+}
+
 static bool has_reservation(char **args)
 {
 	json_t *record = record_of("reservations", args[0]);
@@ -342,6 +352,7 @@ const struct fact facts[] = {
 	{"* waits for *", waits_for},
 	{"* is withdrawn", is_withdrawn},
 	{"nothing is written", is_unwritten},
+	{"the waiver of * is *", waiver_is},
 	{"* runs on *", runs_on},
 	{"* runs on * as ...", was_started_with}, /* program and stop timeout */
 	{"* is ready", is_ready},

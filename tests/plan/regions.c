@@ -91,6 +91,7 @@ void cluster_hand_over(const char *to, bool is_forced)
 	}
 	fleet.feed.index = 0;
 	position = follow(source);
+	cluster_set_version();
 	blx__machine_destroy(source);
 	order((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = is_forced});
 	if (!is_forced) {

@@ -257,6 +257,16 @@ static void recover_service(char **args)
 	change("services", args[0], "seen", json_string("Unknown"));
 }
 
+static void begin_maintenance(char **args)
+{
+	change("nodes", args[0], "maintenance", json_true());
+}
+
+static void end_maintenance(char **args)
+{
+	change("nodes", args[0], "maintenance", json_false());
+}
+
 static void restart_member(char **args)
 {
 	cluster_restart(args[0]);
@@ -594,6 +604,8 @@ static const struct script_command phrases[] = {
 	{"when an operator drains * within * s", drain_within},
 	{"when an operator undrains *", undrain},
 	{"when an operator gives * up", give_up},
+	{"when the maintenance of * begins", begin_maintenance},
+	{"when the maintenance of * ends", end_maintenance},
 	{"when host * is cut off", cut},
 	{"when host * is back", mend},
 	{"when host * is removed from the cluster", remove_host},

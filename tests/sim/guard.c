@@ -90,12 +90,35 @@ static void on_resume(struct sim_event *event)
 
 bool sim_unit_may_run(struct sim_unit *unit)
 {
-	return unit->held && boot_of(unit->manager) < unit->manager->guard.until_ns;
+	return unit->held && (boot_of(unit->manager) < unit->manager->guard.until_ns ||
+				     (unit->note != 0 && unit->note == unit->env_epoch));
 }
 
 bool sim_unit_may_start(struct sim_unit *unit)
 {
-	return sim_unit_may_run(unit) && !sim_guard_is_ending(unit->manager);
+	if (unit->loaded.stays) {
+		return sim_unit_may_run(unit) &&
+		       (unit->note != 0 || sim_mutations.which == SIM_MUTATE_NO_CONDITION);
+	}
+	return unit->held && boot_of(unit->manager) < unit->manager->guard.until_ns &&
+	       !sim_guard_is_ending(unit->manager);
+}
+
+void sim_unit_judge_binding(struct sim_unit *unit)
+{
+	if (unit->leased_epoch != 0 && unit->leased_epoch == unit->env_epoch &&
+		unit->loaded.stays && sim_unit_may_start(unit)) {
+		sim_fail(unit->manager->copies->world, "unit %u is unbound on %c without a waiver",
+			unit->number, 'A' + (int)unit->manager->env->host.number);
+	}
+}
+
+void sim_unit_judge_stop(struct sim_unit *unit, const char *who)
+{
+	if (unit->must_stay && unit->note != 0 && unit->active == BLX_UNIT_ACTIVE) {
+		sim_fail(unit->manager->copies->world, "unit %u stays on %c, but its %s stops it",
+			unit->number, 'A' + (int)unit->manager->env->host.number, who);
+	}
 }
 
 /* A start by hand seldom comes just now, so this does not wait for one. */
@@ -106,7 +129,9 @@ static void check_gates(struct sim_manager *manager)
 	for (i = 0; i < manager->copies->count && i < SIM_UNITS; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
-		if (unit->written.exists && !unit->env_incoming && sim_unit_may_run(unit) &&
+		sim_unit_judge_binding(unit);
+		if (unit->written.exists && !unit->env_incoming &&
+			!manager->copies->is_excused[i] && sim_unit_may_run(unit) &&
 			unit->env_epoch < manager->copies->epoch[i]) {
 			sim_fail(manager->copies->world,
 				"the gate of %c allows u%u with epoch %llu after %llu",
@@ -136,7 +161,7 @@ static uint64_t kill_time_ns(const struct sim_unit *unit)
 
 bool sim_unit_is_frozen(struct sim_unit *unit)
 {
-	return unit->written.exists && sim_guard_is_ending(unit->manager) &&
+	return unit->written.exists && !unit->written.stays && sim_guard_is_ending(unit->manager) &&
 	       boot_of(unit->manager) >= kill_time_ns(unit) &&
 	       sim_mutations.which != SIM_MUTATE_LATE_START;
 }
@@ -149,6 +174,7 @@ static void unit_kill(struct sim_unit *unit)
 		sim_manager_world(manager)->now_ns < manager->jobs.busy_until_ns) {
 		return;
 	}
+	sim_unit_judge_stop(unit, "guard");
 	if (manager->copies->kind->kill(unit)) {
 		manager->copies->killed++;
 		sim_tell(sim_manager_world(manager), manager->env->host.name,
@@ -168,7 +194,7 @@ static void countdown_scan(struct sim_manager *manager)
 	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
-		if (!unit->written.exists || !sim_unit_is_active(unit)) {
+		if (!unit->written.exists || unit->written.stays || !sim_unit_is_active(unit)) {
 			continue;
 		}
 		is_over = false;
@@ -196,7 +222,10 @@ static void on_notice(struct sim_event *event)
 	unsigned i;
 
 	for (i = 0; i < manager->copies->count && sim_jobs_may_run(manager, event); i++) {
-		manager->copies->kind->expire(&manager->list[i]);
+		if (!manager->list[i].loaded.stays) {
+			sim_unit_judge_stop(&manager->list[i], "manager");
+			manager->copies->kind->expire(&manager->list[i]);
+		}
 	}
 }
 
@@ -266,6 +295,10 @@ static void hold_apply(struct sim_manager *manager)
 		if (unit->held) {
 			unit->env_epoch = unit->next_epoch;
 			unit->env_incoming = unit->next_incoming;
+		}
+		if (unit->held && unit->note != unit->env_epoch &&
+			sim_mutations.which != SIM_MUTATE_STALE_NOTE) {
+			unit->note = 0;
 		}
 		if (unit->held && !was_held && manager->copies->kind->allowed != NULL) {
 			manager->copies->kind->allowed(unit);

@@ -72,13 +72,19 @@ static bool message_must_wait(struct sim_message *message)
 	struct sim_gate gate = {0};
 
 	if (starts && message->exclusive) {
-		gate = (struct sim_gate){.exists = true, .stop_ns = message->stop_ns};
+		gate = (struct sim_gate){
+			.exists = true, .stays = message->stays, .stop_ns = message->stop_ns};
 	}
 	if (!starts && message->verb != BLX__UNIT_RELEASE) {
 		return false;
 	}
-	if (gate.exists && sim_guard_is_ending(message->manager)) {
+	if (gate.exists && !gate.stays && sim_guard_is_ending(message->manager)) {
 		return true;
+	}
+	if (message->call != NULL) {
+		unit->note = gate.stays ? message->epoch : 0;
+	} else if (sim_unit_is_active(unit) && unit->loaded.exists) {
+		gate.stays = unit->loaded.stays; /* only the caller changes that */
 	}
 	if (message->is_transient) {
 		unit->written = unit->loading = unit->loaded = gate;
@@ -179,6 +185,9 @@ static void on_reloaded(struct sim_event *event)
 	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
+		if (unit->loaded.stays != unit->loading.stays) {
+			sim_unit_tell_soon(unit);
+		}
 		if (unit->loaded.exists != unit->loading.exists) {
 			sim_tell(sim_manager_world(manager), manager->env->host.name,
 				"  the gate of unit %u is %s", i,

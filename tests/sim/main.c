@@ -48,6 +48,7 @@ struct wanted {
 	bool autopilot;
 	bool restores;
 	bool upkeep;
+	bool stay;
 	bool upgrade;
 	bool services;
 	bool copies;
@@ -104,6 +105,7 @@ static void adjust(struct sim_plan *plan, void *data)
 	if (wanted->far) {
 		sim_plan_far(plan);
 	}
+	plan->stay = wanted->stay;
 	plan->members = wanted->members != 0 ? wanted->members : plan->members;
 	plan->clients = wanted->clients != 0 ? wanted->clients : plan->clients;
 	plan->keys = wanted->keys != 0 ? wanted->keys : plan->keys;
@@ -489,6 +491,7 @@ static const char usage[] =
 	"  --upgrade        to a later version of the formats, one member after the other\n"
 	"  --services       operators have services run, and few clients disturb them\n"
 	"  --copies         with --services: the operators roll out versions of a deployment\n"
+	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -510,6 +513,8 @@ static const char usage[] =
 	"                   no-freeze lost-sessions no-resolver dead-home torn-start\n"
 	"                   (with --groups)\n"
 	"                   no-minimum no-revert (with --services --copies)\n"
+	"                   no-waiver drop-waiver self-waiver early-return forget-stay\n"
+	"                   stale-note no-condition (with --services --stay)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"
@@ -547,6 +552,7 @@ enum option_id {
 	OPT_AUTOPILOT,
 	OPT_RESTORES,
 	OPT_UPKEEP,
+	OPT_STAY,
 	OPT_UPGRADE,
 	OPT_SERVICES,
 	OPT_COPIES,
@@ -578,7 +584,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"lean", no_argument, NULL, OPT_LEAN}, {"leases", no_argument, NULL, OPT_LEASES},
 	{"rules", no_argument, NULL, OPT_RULES}, {"grow", no_argument, NULL, OPT_GROW},
 	{"restores", no_argument, NULL, OPT_RESTORES}, {"upkeep", no_argument, NULL, OPT_UPKEEP},
-	{"autopilot", no_argument, NULL, OPT_AUTOPILOT},
+	{"stay", no_argument, NULL, OPT_STAY}, {"autopilot", no_argument, NULL, OPT_AUTOPILOT},
 	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
 	{"copies", no_argument, NULL, OPT_COPIES}, {"vms", no_argument, NULL, OPT_VMS},
 	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
@@ -695,6 +701,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->rules;
 	case OPT_RESTORES:
 		return &wanted->restores;
+	case OPT_STAY:
+		return &wanted->stay;
 	case OPT_UPKEEP:
 		return &wanted->upkeep;
 	case OPT_AUTOPILOT:

@@ -53,6 +53,7 @@ static void on_tell(struct sim_event *event)
 
 		watch->is_gate_pending = watch->gated && !unit->loaded.exists;
 		watch->is_allowed = !unit->is_forbidden;
+		watch->stays = unit->note != 0 && unit->loaded.stays;
 		watch->changed(watch, &status);
 	}
 	sim_env_leave(manager->env);
@@ -179,6 +180,10 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	message->exclusive = call->setup == NULL || call->setup->exclusive;
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;
 	message->is_transient = call->setup != NULL && call->setup->argv != NULL;
+	message->stays = call->setup != NULL && call->setup->stays;
+	if (call->verb == BLX_UNIT_STOP) {
+		sim_unit_judge_stop(&manager->list[number], "member");
+	}
 	if (is_lost(manager)) {
 		message->is_local = true;
 		sim_message_reply(message, BLX_ECONNECT);
@@ -212,7 +217,8 @@ static int on_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	INVARIANT(unit->watches[SIM_UNIT_WATCHES - 1] == NULL);
 	memmove(unit->watches + 1, unit->watches, sizeof unit->watches - sizeof watch);
 	unit->watches[0] = watch;
-	if (watch->gated && !unit->written.exists) {
+	watch->stays = false;
+	if (watch->gated && (!unit->written.exists || (unit->written.stays && unit->note == 0))) {
 		sim_jobs_write_gate(unit, (struct sim_gate){.exists = true, .stop_ns = stop_ns});
 	}
 	if (unit->stop_ns == 0 && watch->gated) {
@@ -331,18 +337,23 @@ void sim_manager_on_start(struct sim_manager *manager)
 	}
 }
 
+void sim_unit_switch_off(struct sim_unit *unit)
+{
+	sim_event_cancel(sim_manager_world(unit->manager), &unit->next);
+	sim_event_cancel(sim_manager_world(unit->manager), &unit->crash);
+	sim_unit_settle(unit, BLX_ECANCELED);
+	unit->again = false;
+	unit->note = 0;
+	unit->manager->copies->kind->lose(unit);
+}
+
 static void lose_units(struct sim_manager *manager)
 {
 	unsigned i;
 
 	for (i = 0; i < manager->copies->count; i++) {
-		struct sim_unit *unit = &manager->list[i];
-
-		sim_event_cancel(sim_manager_world(manager), &unit->next);
-		sim_event_cancel(sim_manager_world(manager), &unit->crash);
-		unit->waits = NULL;
-		unit->again = false;
-		manager->copies->kind->lose(unit);
+		manager->list[i].waits = NULL;
+		sim_unit_switch_off(&manager->list[i]);
 	}
 	while (!blx__list_empty(&manager->messages)) {
 		sim_message_free(

@@ -47,6 +47,7 @@ struct sim_message {
 	uint64_t stop_ns;
 	uint64_t epoch;
 	bool exclusive;
+	bool stays;
 	bool is_transient;
 	struct blx__unit_call *call; /* the process's; NULL: it is dead, or was told */
 	int code;                    /* to be told, when it was done */
@@ -57,12 +58,13 @@ struct sim_message {
 /* The drop-in of an exclusive unit. */
 struct sim_gate {
 	bool exists;
+	bool stays; /* it does not bind the unit to the guard, which does not list it */
 	uint64_t stop_ns;
 };
 
 static inline bool sim_gate_is(struct sim_gate a, struct sim_gate b)
 {
-	return a.exists == b.exists && a.stop_ns == b.stop_ns;
+	return a.exists == b.exists && a.stays == b.stays && a.stop_ns == b.stop_ns;
 }
 
 struct sim_jobs {
@@ -101,17 +103,18 @@ struct sim_copies {
 	struct sim_world *world;                     /* borrowed */
 	struct sim_manager *managers[SIM_HOSTS_MAX]; /* borrowed; NULL: there is no such host */
 	unsigned running[SIM_UNITS];
-	unsigned where[SIM_UNITS]; /* the last that started */
-	unsigned bound[SIM_UNITS]; /* of those running, copies that may be the only one */
-	uint64_t epoch[SIM_UNITS]; /* the greatest */
-	uint64_t starts;           /* counters */
-	uint64_t guarded;          /* stopped by the guard */
-	uint64_t denied;           /* by the gate */
-	uint64_t behind;           /* done behind the cluster's back */
-	uint64_t hung;             /* starts that went on until the manager gave up */
-	uint64_t crashed;          /* after they were up */
-	uint64_t killed;           /* by the guard */
-	uint64_t reloads;          /* that members have asked for */
+	unsigned where[SIM_UNITS];  /* the last that started */
+	unsigned bound[SIM_UNITS];  /* of those running, copies that may be the only one */
+	uint64_t epoch[SIM_UNITS];  /* the greatest */
+	bool is_excused[SIM_UNITS]; /* an operator has wrongly confirmed that a host is off */
+	uint64_t starts;            /* counters */
+	uint64_t guarded;           /* stopped by the guard */
+	uint64_t denied;            /* by the gate */
+	uint64_t behind;            /* done behind the cluster's back */
+	uint64_t hung;              /* starts that went on until the manager gave up */
+	uint64_t crashed;           /* after they were up */
+	uint64_t killed;            /* by the guard */
+	uint64_t reloads;           /* that members have asked for */
 	/* A start has passed the gate. May be NULL. */
 	void (*on_admitted)(struct sim_manager *manager, void *data);
 	void *admitted_data;
@@ -146,13 +149,17 @@ struct sim_unit {
 	 * has one for each copy. */
 	struct blx__unit_watch *watches[SIM_UNIT_WATCHES];
 	struct sim_event tell;
-	bool is_missing;   /* the host has no such unit */
-	bool is_forbidden; /* by the host's own list */
-	bool is_enabled;   /* by its package */
-	bool is_foreign;   /* the copy that runs was started without a gate, and by no member */
-	bool held;         /* the gate allows it */
-	bool env_incoming; /* it will start as the target of a live migration */
-	bool next_held;    /* these three are in the hold on its way */
+	uint64_t note;         /* the token in the note of units/stay.h; 0: there is none */
+	uint64_t leased_epoch; /* with which its record gives it to this host without a waiver; 0:
+				  none */
+	bool must_stay;        /* its record says so (stayer.h) */
+	bool is_missing;       /* the host has no such unit */
+	bool is_forbidden;     /* by the host's own list */
+	bool is_enabled;       /* by its package */
+	bool is_foreign;       /* the copy that runs was started without a gate, and by no member */
+	bool held;             /* the gate allows it */
+	bool env_incoming;     /* it will start as the target of a live migration */
+	bool next_held;        /* these three are in the hold on its way */
 	bool next_incoming;
 	uint64_t next_epoch;
 };
@@ -290,6 +297,15 @@ bool sim_unit_may_start(struct sim_unit *unit);
 
 /* Returns whether the guard lets no new process of the unit run, because its time is over. */
 bool sim_unit_is_frozen(struct sim_unit *unit);
+
+/* Fails if the unit can run unbound, although the leader relies on the lease. */
+void sim_unit_judge_binding(struct sim_unit *unit);
+
+/* Judges that the member or the guard ends the unit. */
+void sim_unit_judge_stop(struct sim_unit *unit, const char *who);
+
+/* As a loss of power does. */
+void sim_unit_switch_off(struct sim_unit *unit);
 
 /* As PID 1 sees it. */
 static inline bool sim_unit_is_active(const struct sim_unit *unit)

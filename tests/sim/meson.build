@@ -18,6 +18,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__clock_believe', 'blx__checkpoints_tick', 'blx__checkpoints_clear', 'blx__request_move', 'blx__saves_fresh',
   'blx__fold', 'blx__plan_is_halted', 'blx__scene_has_outlived',
   'blx__copies_can_spare', 'blx__deployment_add_version',
+  'blx__stay_awaits_host', 'blx__plan_stay', 'blx__agent_wish_of', 'blx__stay_waiver_of', 'blx__stay_keeps_unit',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
@@ -40,6 +41,7 @@ blixard_sim = executable('blixard-sim',
     'consumers.c', 'handles.c', 'watch_judge.c',
     'mutate_disks.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c', 'stage_watch.c',
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
+    'mutate_stay.c', 'stayer.c',
     'region_services.c', 'trespassers.c',
     'watchers.c', 'wish.c', 'workload.c', '../support/script.c'),
   include_directories: [inc_public, inc_lib],
@@ -96,6 +98,10 @@ foreach name, kind : {
     # Rollouts and drains keep the minimum of copies, and a bad version is reverted.
     'rollouts': [['--services', '--copies'], 1, [10, 5, 1, 100, 5]],
     'sharded-rollouts': [['--groups', '--services', '--copies'], 1, [2, 1, 1, 8, 0]],
+    # Services and VMs that stay or are in maintenance: never twice, and never stopped by a fault.
+    'stay': [['--services', '--stay'], 1, [20, 10, 3, 200, 10]],
+    'stay-vms': [['--vms', '--stay'], 1, [6, 3, 1, 60, 0]],
+    'stay-sharded': [['--groups', '--services', '--stay'], 1, [3, 1, 1, 16, 0]],
     # VMs with their hypervisors: one guest at a time, never an outdated one, and nothing left over.
     'vms': [['--vms'], 1, [40, 30, 10, 300, 20]],
     # Shards: strictly serializable over all groups, while slots move.
@@ -214,6 +220,12 @@ if plain
       'no-wait': ['runs on', '1..3000', '--services', '--faults=enabled,isolate'],
       'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
       'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
+      'no-waiver': ['runs on', '1..1000', '--services', '--stay', '--faults=isolate,kill,hang'],
+      'drop-waiver': ['without a waiver', '1..300', '--services', '--stay'],
+      'self-waiver': ['without a waiver', '1..300', '--services', '--stay'],
+      'early-return': ['without a waiver', '1..300', '--services', '--stay'],
+      'stale-note': ['without a waiver', '1..300', '--services', '--stay'],
+      'no-condition': ['without a waiver', '1..300', '--services', '--stay'],
       'early-start': ['runs on', '1..3000', '--vms'],
       'early-free': ['is freed', '1..3000', '--vms'],
       'any-hash': ['another hash', '1..3000', '--vms'],

@@ -86,6 +86,13 @@ enum sim_mutation {
 	SIM_MUTATE_HASTY_PRIMARY,  /* a new primary does not wait for the old one's host leases */
 	SIM_MUTATE_NO_MINIMUM,     /* a copy is withdrawn whatever the others do */
 	SIM_MUTATE_NO_REVERT,      /* no version follows one that has failed */
+	SIM_MUTATE_NO_WAIVER,      /* the fence counts despite a waiver */
+	SIM_MUTATE_DROP_WAIVER,    /* the leader ends a waiver without the host */
+	SIM_MUTATE_SELF_WAIVER,    /* a host unbinds a unit without a waiver */
+	SIM_MUTATE_EARLY_RETURN,   /* a host returns a waiver before it has bound the unit */
+	SIM_MUTATE_FORGET_STAY,    /* a restarted member stops a unit that stays */
+	SIM_MUTATE_STALE_NOTE,     /* the note that a unit stays outlasts its token */
+	SIM_MUTATE_NO_CONDITION,   /* an unbound unit starts without that note */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 

@@ -19,6 +19,7 @@
 #include "replacer.h"
 #include "restorer.h"
 #include "starters.h"
+#include "stayer.h"
 #include "strangers.h"
 #include "tenants.h"
 #include "upgrader.h"
@@ -56,6 +57,7 @@ struct run {
 	struct sim_strangers strangers;
 	struct sim_operators operators;
 	struct sim_vm_operators vm_operators;
+	struct sim_stayer stayer;
 	struct sim_upkeep *upkeep; /* owned; may be NULL */
 	uint64_t snapshots;
 	uint64_t installs;
@@ -92,6 +94,7 @@ static void on_change(const struct blx__change *change, void *data)
 	sim_starters_see(&run->starters, change);
 	sim_strangers_see(&run->strangers, change);
 	sim_operators_see(&run->operators, change);
+	sim_stayer_see(&run->stayer, change);
 	sim_upgrader_see(&run->upgrader, change);
 	if (run->cluster.vms != NULL) {
 		sim_vms_see(run->cluster.vms, change);
@@ -172,7 +175,8 @@ static void run_quiet(struct run *run)
 	while (!run->world.failed) {
 		run_until(run, run->world.now_ns + 100 * SIM_MS, 0);
 		until = served + LIVE_NS;
-		if (!sim_operators_done(&run->operators, why, sizeof why) ||
+		if (!sim_stayer_done(&run->stayer, why, sizeof why) ||
+			!sim_operators_done(&run->operators, why, sizeof why) ||
 			!sim_vm_operators_done(&run->vm_operators, why, sizeof why)) {
 			served = run->world.now_ns; /* and what they do is told to others */
 			until = began + SERVED_NS;
@@ -422,6 +426,7 @@ static struct blx__image *run_one(
 	sim_strangers_init(&run->strangers, &run->guests);
 	sim_operators_init(&run->operators, &run->guests);
 	sim_vm_operators_init(&run->vm_operators, &run->guests);
+	sim_stayer_init(&run->stayer, &run->guests);
 	if (plan->near > 0) {
 		run->cluster.regions = sim_regions_create(&run->guests, &run->nemesis);
 	} else if (plan->groups > 0) {

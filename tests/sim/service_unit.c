@@ -28,14 +28,12 @@ static unsigned written_off(const struct sim_copies *copies, unsigned i)
 	return count;
 }
 
-static void copy_begins(struct sim_unit *unit)
+static void judge_copy(const struct sim_unit *unit)
 {
 	struct sim_copies *copies = unit->manager->copies;
 	unsigned host = unit->manager->env->host.number;
 	unsigned i = unit->number;
 
-	copies->starts++;
-	unit->has_process = true;
 	if (copies->bound[i] > 0 || (unit->bound && copies->running[i] > written_off(copies, i))) {
 		sim_fail(copies->world, "u%u runs on %c, and now on %c, too", i,
 			'A' + (int)copies->where[i], 'A' + (int)host);
@@ -48,6 +46,19 @@ static void copy_begins(struct sim_unit *unit)
 		copies->where[i] != host) {
 		sim_fail(copies->world, "u%u is started on %c with epoch %llu, which %c had", i,
 			'A' + (int)host, (ull)unit->epoch, 'A' + (int)copies->where[i]);
+	}
+}
+
+static void copy_begins(struct sim_unit *unit)
+{
+	struct sim_copies *copies = unit->manager->copies;
+	unsigned host = unit->manager->env->host.number;
+	unsigned i = unit->number;
+
+	copies->starts++;
+	unit->has_process = true;
+	if (!copies->is_excused[i]) {
+		judge_copy(unit);
 	}
 	copies->epoch[i] = unit->epoch > copies->epoch[i] ? unit->epoch : copies->epoch[i];
 	copies->running[i]++;

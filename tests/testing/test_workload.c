@@ -273,6 +273,61 @@ Test(workload, fails_over_after_a_partition_and_a_kill)
 	end();
 }
 
+Test(workload, that_stays_runs_without_a_quorum_and_moves_only_when_confirmed)
+{
+	const blx_workload *run;
+
+	begin(MEMBERS);
+	run = hosts[1].run;
+	OK(blx_service_set(client, "acme", "{\"without_quorum\":\"stay\"}", 0, NULL, &error));
+	OK(blx_testcluster_sleep(cluster, 500, &error));
+	cr_assert_eq(blx_host_confirm_off(client, "n1", 0, &error), BLX_ECONFLICT);
+	cr_assert_eq(blx_service_confirm_stopped(client, "acme", 0, &error), BLX_ECONFLICT);
+	OK(blx_testcluster_cut(cluster, 1, BLX_TESTCLUSTER_ALL, &error));
+	OK(blx_testcluster_sleep(cluster, 10000, &error));
+	cr_assert_eq(hosts[1].run, run);
+	cr_assert_eq(blx_workload_lease_ms(run), UINT32_MAX);
+	hosts[1].has_crashed = true;
+	OK(blx_testcluster_sleep(cluster, 3000, &error));
+	cr_assert_eq(active(), 1);
+
+	OK(blx_testcluster_kill(cluster, 1, &error));
+	hosts[1].run = NULL;
+	OK(blx_testcluster_sleep(cluster, 10000, &error));
+	cr_assert_eq(active(), 0);
+	OK(blx_host_confirm_off(client, "n1", 20000, &error));
+	OK(blx_testcluster_sleep(cluster, 2000, &error));
+	cr_assert_gt(active(), 1);
+	end();
+}
+
+Test(workload, in_maintenance_is_left_alone_and_needs_its_lease_afterwards)
+{
+	const blx_workload *run;
+
+	begin(MEMBERS);
+	run = hosts[1].run;
+	cr_assert_eq(blx_service_set_maintenance(client, "none", 1, 0, &error), BLX_ENOENT);
+	OK(blx_host_set_maintenance(client, "n1", 1, 0, &error));
+	cr_assert_eq(blx_workload_lease_ms(run), UINT32_MAX);
+	OK(blx_host_set_maintenance(client, "n1", 0, 0, &error));
+	OK(blx_testcluster_sleep(cluster, 500, &error));
+	cr_assert_eq(hosts[1].run, run);
+	cr_assert_leq(blx_workload_lease_ms(run), 10000);
+
+	OK(blx_service_set_maintenance(client, "acme", 1, 0, &error));
+	hosts[1].has_crashed = true;
+	OK(blx_testcluster_sleep(cluster, 10000, &error));
+	cr_assert_eq(active(), 0);
+	OK(blx_service_set_maintenance(client, "acme", 0, 0, &error));
+	OK(blx_testcluster_sleep(cluster, 2000, &error));
+	cr_assert_eq(active(), 1);
+	OK(blx_testcluster_cut(cluster, 1, BLX_TESTCLUSTER_ALL, &error));
+	OK(blx_testcluster_sleep(cluster, 4000, &error));
+	cr_assert_gt(active(), 1);
+	end();
+}
+
 Test(workload, wrong_drivers_and_units_are_refused)
 {
 	blx_driver_opts driver = driver_of(1);

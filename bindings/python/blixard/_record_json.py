@@ -105,7 +105,8 @@ def _item(kind: Any, item: Json) -> Any:
 def _placed(fields: Json, node: str) -> Json:
     return {
         **{name: fields[name]
-           for name in ("epoch", "detail", "cpu", "memory", "priority", "failures_max")},
+           for name in ("epoch", "detail", "cpu", "memory", "priority", "failures_max",
+                        "without_quorum")},
         "state": State(fields["state"]), "wanted": State(fields["wanted"]),
         "node": fields[node] or None, "group": fields["group"] or None,
         "reason": None if fields["reason"] == "None" else fields["reason"],

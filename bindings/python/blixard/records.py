@@ -8,7 +8,9 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
+
+WithoutQuorum = Literal["failover", "stay"]
 
 
 class _Name(str, enum.Enum):
@@ -135,6 +137,7 @@ class _Placed(Record):
     constraints: tuple[Constraint, ...]
     stop_timeout: timedelta | None  #: None: the default
     failures_max: int
+    without_quorum: WithoutQuorum
 
 
 @dataclass(frozen=True)

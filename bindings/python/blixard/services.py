@@ -16,7 +16,7 @@ from ._record_json import Constraints
 from ._requests import WRITE, Request
 from .errors import Conflict, NoPlace, checked
 from .ffi import lib
-from .records import Change, Host, Migration, Service
+from .records import Change, Host, Migration, Service, WithoutQuorum
 
 
 @dataclass(frozen=True)
@@ -81,6 +81,7 @@ class Services(Group[Mode]):
                secrets: Mapping[str, str] | None = None,
                files: Mapping[str, str] | None = None,
                enforce: Sequence[str] | None = None,
+               without_quorum: WithoutQuorum | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
         Without a command, the unit is installed on the hosts. A new service is stopped."""
@@ -88,7 +89,7 @@ class Services(Group[Mode]):
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
             stop_timeout=stop_timeout, failures_max=failures_max,
-            **records.inputs(env, secrets, files, enforce))
+            without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce))
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
 
@@ -96,13 +97,14 @@ class Services(Group[Mode]):
     def define_workload(self, name: str, driver: str, args: Sequence[str] = (), *, cpu: Cpu = 0,
                         memory: Memory = 0, priority: int = 0, group: str | None = None,
                         constraints: Constraints = (), stop_timeout: Duration | None = None,
-                        failures_max: int = 0, timeout: Duration | None = None) -> Request[None]:
+                        failures_max: int = 0, without_quorum: WithoutQuorum | None = None,
+                        timeout: Duration | None = None) -> Request[None]:
         """Defines a workload for the driver of that name, or replaces its definition. All other
         methods treat it as a service."""
         arguments = text(name), text(driver), texts([*words(args), None])
         fields = records.definition(
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
-            stop_timeout=stop_timeout, failures_max=failures_max)
+            stop_timeout=stop_timeout, failures_max=failures_max, without_quorum=without_quorum)
 
         def run(client: int) -> None:
             with records.record(ffi.BLX_RECORD_SERVICE, fields) as made:
@@ -121,6 +123,7 @@ class Services(Group[Mode]):
                secrets: Mapping[str, str | None] | None = None,
                files: Mapping[str, str | None] | None = None,
                enforce: Sequence[str] | None = None,
+               without_quorum: WithoutQuorum | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Changes the given fields in one write, and keeps all others. Returns the changes.
         env, secrets and files keep the entries that they do not name; None removes an entry."""
@@ -130,7 +133,7 @@ class Services(Group[Mode]):
             add_constraints=records.constraints_json(add_constraints),
             remove_constraints=records.constraints_json(remove_constraints),
             stop_timeout=stop_timeout, failures_max=failures_max,
-            **records.inputs(env, secrets, files, enforce)))), ms(timeout)
+            without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce)))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),
             refused=WRITE)
@@ -188,6 +191,17 @@ class Services(Group[Mode]):
         """Moves it away from a failed node, without contacting that node."""
         return change(lib.blx_service_reassign, text(name), text(old_node),
                       service_opts(wait, timeout), waits=wait)
+
+    @method
+    def set_maintenance(self, name: str, is_on: bool, *,
+                        timeout: Duration | None = None) -> Request[None]:
+        """Suspends or resumes the management of a service or VM. Nothing is stopped."""
+        return change(lib.blx_service_set_maintenance, text(name), int(is_on), ms(timeout))
+
+    @method
+    def confirm_stopped(self, name: str, *, timeout: Duration | None = None) -> Request[None]:
+        """Confirms that no host runs a service or VM that stays. Otherwise it runs twice."""
+        return change(lib.blx_service_confirm_stopped, text(name), ms(timeout))
 
     @method
     def can_run(self, name: str, node: str, *, timeout: Duration | None = None) -> Request[CanRun]:
@@ -303,6 +317,17 @@ class Nodes(Group[Mode]):
     def undrain(self, name: str, *, timeout: Duration | None = None) -> Request[None]:
         """Ends a drain, and reverts failover()."""
         return change(lib.blx_host_undrain, text(name), ms(timeout))
+
+    @method
+    def set_maintenance(self, name: str, is_on: bool, *,
+                        timeout: Duration | None = None) -> Request[None]:
+        """Suspends or resumes the management of the node's services. Nothing is stopped."""
+        return change(lib.blx_host_set_maintenance, text(name), int(is_on), ms(timeout))
+
+    @method
+    def confirm_off(self, name: str, *, timeout: Duration | None = None) -> Request[None]:
+        """Confirms that a silent host is off, so that its services that stay fail over."""
+        return change(lib.blx_host_confirm_off, text(name), ms(timeout))
 
     @method
     def failover(self, name: str, *, timeout: Duration | None = None) -> Request[None]:

@@ -12,7 +12,7 @@ from ._record_json import Constraints
 from ._requests import WRITE, Request
 from .errors import checked
 from .ffi import lib
-from .records import Change, Disk, Interface, Vm
+from .records import Change, Disk, Interface, Vm, WithoutQuorum
 
 
 def _opts(wait: bool, timeout: Duration | None, **more: object) -> Any:
@@ -37,7 +37,7 @@ class Vms(Group[Mode]):
                home: str | None = None, config_hash: str | None = None, vsock_cid: int = 0,
                cid_pool: str | None = None, priority: int = 0, group: str | None = None,
                constraints: Constraints = (), stop_timeout: Duration | None = None,
-               failures_max: int | None = None,
+               failures_max: int | None = None, without_quorum: WithoutQuorum | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a VM, or replaces its whole definition, and returns the changed fields. Each node
         that may run it needs its runner. home is the node with the disks that are not shared."""
@@ -46,7 +46,8 @@ class Vms(Group[Mode]):
             cpu=cpu, memory=memory, networks=[_interface_json(item) for item in networks],
             disks=[records.set_fields(disk) for disk in disks], home=home, config_hash=config_hash,
             vsock_cid=vsock_cid, cid_pool=cid_pool, priority=priority, group=group,
-            constraints=constraints, stop_timeout=stop_timeout, failures_max=failures_max)
+            constraints=constraints, stop_timeout=stop_timeout, failures_max=failures_max,
+            without_quorum=without_quorum)
         return records.replace(lib.blx_vm_replace, ffi.BLX_RECORD_VM, name, {**defaults, **fields},
                                timeout)
 

@@ -39,6 +39,9 @@
 /* The first version with floating addresses: record/address.h. */
 #define BLX__FORMAT_ADDRESSES 4
 
+/* Services that stay, and maintenance (record/waiver.h). */
+#define BLX__FORMAT_STAY 4
+
 /* The first version with deployments and their copies: record/deployment.h. */
 #define BLX__FORMAT_DEPLOYMENTS 4
 

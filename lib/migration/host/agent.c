@@ -224,6 +224,9 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	if (before.sending && !entry->wish.sending) {
 		entry->set_up = 0; /* if the guest stays here, a start wakes it */
 	}
+	if (before.stays != entry->wish.stays) {
+		entry->set_up = 0; /* a start binds or unbinds the unit, also one that runs */
+	}
 	if (entry->revision == 0) { /* continue the backoff of a previous run */
 		entry->retry_ns =
 			agent->ops->mono_ns(agent->data) +

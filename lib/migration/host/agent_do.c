@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "migration/scheduler/hand.h"
+#include "migration/scheduler/stay.h"
 #include "store/kv/path.h"
 #include "store/record/added.h"
 #include "store/record/fields.h"
@@ -105,7 +106,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 	if (error->code == 0) {
 		agent->measures.started++;
 		agent->measures.migrated += call->service->migration[0] != '\0';
-		entry->set_up = call->epoch;
+		entry->set_up = call->setup.stays == entry->wish.stays ? call->epoch : 0;
 		if (!call->was_up || unit->verb == BLX_UNIT_RESTART) {
 			memcpy(entry->program, call->service->command[0], sizeof entry->program);
 		}
@@ -211,6 +212,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.node = entry->agent->node,
 		.epoch = (uint64_t)service->epoch,
 		.argv = service->command_count > 0 ? call->argv : NULL,
+		.stays = entry->wish.stays,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
 		.watchdog_ms = (uint32_t)service->check.watchdog,
 		.address =
@@ -223,6 +225,11 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;
 	entry->lapsed = false;
+	entry->revivals = entry->wish.stays && !blx__agent_covers(entry) ? entry->revivals + 1 : 0;
+	if (entry->revivals > 0) { /* no report counts these failures */
+		entry->retry_ns = entry->agent->ops->mono_ns(entry->agent->data) +
+				  blx__agent_backoff_ns(entry->revivals);
+	}
 	call_begin(entry, call, verb, START_TIMEOUT_MS);
 	entry->driver->start(call, tree);
 }
@@ -292,7 +299,7 @@ static struct blx__service *read_for_report(
 }
 
 static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
-	const struct blx__agent_step *step)
+	const struct blx__agent_step *step, int waiver)
 {
 	struct blx__agent *agent = entry->agent;
 	const struct blx__record *record = blx__record_of(BLX_RECORD_SERVICE);
@@ -310,6 +317,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	} else if (has_report(step)) {
 		blx__agent_report(step, agent->ops->time_ns(agent->data), service);
 	}
+	service->waiver = waiver;
 	if (is_command_unreported(entry, tree)) {
 		service->started_with = entry->started_with;
 	}
@@ -426,6 +434,8 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.confirmed = had,
 		.alone = !had && agent->lease_ns != 0 && now - agent->begun_ns > agent->lease_ns,
 		.stands_down = agent->stands_down,
+		.is_unbound = entry->watching && entry->watch.stays,
+		.is_held = agent->held && entry->is_held,
 		.shuts_down = agent->shuts_down,
 		.settled = now - entry->changed_ns >= SETTLE_NS,
 		.gate_is_due = entry->watch.gated && !entry->watch.is_gate_pending &&
@@ -479,6 +489,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 {
 	struct blx__agent_view view;
 	struct blx__agent_step step;
+	int waiver;
 
 	if ((entry->revision == 0 && !entry->stray) || entry->is_doubted) {
 		return;
@@ -494,21 +505,22 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	view_of(entry, &view);
 	blx__agent_check_observe(entry, tree, &view);
 	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
-		!blx__agent_is_up(&entry->status)) {
+		!view.is_unbound && !blx__agent_is_up(&entry->status)) {
 		entry->lapsed = true;
 	}
 	plan(&view, tree, &step);
 	blx__agent_keep_order(entry, tree, &step);
+	waiver = blx__stay_waiver_of(&view);
 	if (step.verb == BLX_UNIT_START || step.verb == BLX_UNIT_RESTART) {
 		start(entry, tree, step.verb);
 	} else if (step.verb != 0) {
 		stop(entry, step.verb);
 	}
-	if ((has_report(&step) ||
+	if ((has_report(&step) || waiver != entry->wish.waiver ||
 		    (view.confirmed && (is_command_unreported(entry, tree) ||
 					       blx__agent_inputs_are_unreported(entry, tree)))) &&
 		entry->report == 0 && blx__agent_may_write(entry->agent)) {
-		report(entry, tree, &step);
+		report(entry, tree, &step, waiver);
 	}
 }
 

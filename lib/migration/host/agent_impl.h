@@ -90,6 +90,7 @@ struct blx__agent_entry {
 	struct blx__agent_call stop;  /* or kill */
 	uint64_t retry_ns;            /* earliest time of the next start; below, of the next stop */
 	uint64_t stop_again_ns;
+	int64_t revivals; /* starts without a lease, since the last one with it */
 	int64_t set_up;
 	int64_t restarted;
 	int64_t started_with; /* digest of the command that the unit runs; 0: unknown */

@@ -141,7 +141,8 @@ static bool is_awaited(
 	bool is_silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= PATIENCE_NS &&
 			 (user == NULL || !user->was_up);
 
-	return (wish->owned || wish->left || (wish->here && !is_reported)) && !is_silent;
+	return (wish->owned || wish->left || (wish->here && !is_reported)) && !is_silent &&
+	       !wish->is_suspended;
 }
 
 /* Returns the longest stop timeout of the awaited services, in ms; 0: there are none. */

@@ -36,6 +36,7 @@ struct slot {
 	uint64_t unknown_until_ns; /* while the status is BLX_UNIT_LOST */
 	uint64_t held_in;          /* number of the last hold that listed it; below, its token */
 	uint64_t held_token;
+	uint64_t stay_token;          /* with which it runs without a lease; 0: it needs one */
 	struct run *run;              /* owned; NULL: none */
 	struct blx__unit_call *start; /* borrowed, like the next; NULL: none */
 	struct blx__unit_call *stop;
@@ -98,6 +99,9 @@ uint32_t blx_workload_lease_ms(const blx_workload *workload)
 	uint64_t until_ns = run != NULL ? atomic_load(&run->until_ns) : 0;
 	uint64_t now = until_ns != 0 ? blx__mono_ns(run->env) : 0;
 
+	if (until_ns == UINT64_MAX) {
+		return UINT32_MAX;
+	}
 	return now < until_ns ? (uint32_t)((until_ns - now) / BLX__NS_PER_MS) : 0;
 }
 
@@ -188,6 +192,29 @@ static void run_observe(struct slot *slot)
 	}
 }
 
+/* Returns the end of the lease of a run. */
+static uint64_t slot_until_ns(const struct slot *slot)
+{
+	return slot->stay_token != 0 ? UINT64_MAX : slot->table->until_ns;
+}
+
+/* Returns whether the start only changes whether the run needs a lease. */
+static bool slot_take_stay(struct slot *slot, const struct blx__unit_call *start)
+{
+	uint64_t token = start->setup->stays ? start->setup->epoch : 0;
+	bool has_changed = slot->stay_token != token;
+
+	slot->stay_token = token;
+	slot->has_news = slot->has_news || has_changed;
+	if (slot->run == NULL ||
+		atomic_load(&slot->run->until_ns) <= blx__mono_ns(slot->table->env)) {
+		return false;
+	}
+	atomic_store(&slot->run->until_ns, slot_until_ns(slot));
+	return start->verb == BLX_UNIT_START && slot->status.active == BLX_UNIT_ACTIVE &&
+	       slot->run->workload.token == start->setup->epoch;
+}
+
 /* The gate: only what the current hold lists, with that token, may start. */
 static int run_begin(struct slot *slot, const struct blx__unit_setup *setup, blx_error *error)
 {
@@ -201,14 +228,14 @@ static int run_begin(struct slot *slot, const struct blx__unit_setup *setup, blx
 		return blx__error_set(error, BLX_EINVAL, "a workload cannot be shared");
 	}
 	if (slot->held_in != table->holds || slot->held_token != setup->epoch ||
-		table->until_ns <= blx__mono_ns(table->env)) {
+		slot_until_ns(slot) <= blx__mono_ns(table->env)) {
 		return blx__error_set(error, BLX_ECANCELED, "the member has no lease for it");
 	}
 	slot->run = run_create(table, setup);
 	if (slot->run == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "out of memory");
 	}
-	atomic_store(&slot->run->until_ns, table->until_ns);
+	atomic_store(&slot->run->until_ns, slot_until_ns(slot));
 	slot->has_begun = true;
 	slot_set(slot, BLX_UNIT_ACTIVATING);
 	if (take_result(slot->driver->start(&slot->run->workload, error, slot->driver->data),
@@ -350,6 +377,7 @@ static void slot_poll(struct slot *slot)
 			struct blx__unit_watch *watch =
 				blx__container_of(at, struct blx__unit_watch, link);
 
+			watch->stays = slot->stay_token != 0;
 			watch->changed(watch, &slot->status);
 		}
 	}
@@ -443,7 +471,7 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 	if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
 		PRE(slot->start == NULL);
 		slot->start = call;
-		slot->has_begun = false;
+		slot->has_begun = slot_take_stay(slot, call);
 	} else {
 		PRE(slot->stop == NULL);
 		slot->stop = call;
@@ -518,10 +546,10 @@ static void table_extend_leases(struct blx__workloads *table)
 	struct blx__list *at;
 
 	blx__list_foreach (at, &table->polled) {
-		struct run *run = blx__container_of(at, struct slot, link)->run;
+		const struct slot *slot = blx__container_of(at, struct slot, link);
 
-		if (run != NULL && atomic_load(&run->until_ns) > now) {
-			atomic_store(&run->until_ns, table->until_ns);
+		if (slot->run != NULL && atomic_load(&slot->run->until_ns) > now) {
+			atomic_store(&slot->run->until_ns, slot_until_ns(slot));
 		}
 	}
 }

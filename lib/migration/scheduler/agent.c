@@ -5,12 +5,14 @@
 #include "core/base/time.h"
 #include "migration/scheduler/hand.h"
 #include "migration/scheduler/start_order.h"
+#include "migration/scheduler/stay.h"
 #include "store/record/copy.h"
 #include "store/record/driver_name.h"
 #include "store/record/health_check.h"
 #include "store/record/on_node.h"
 #include "store/record/rule.h"
 #include "store/record/unit_report.h"
+#include "store/record/waiver.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -71,6 +73,10 @@ void blx__agent_wish_of(
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
 	ret_wish->receiving = !ret_wish->owned && strcmp(service->receiver, node) == 0;
+	ret_wish->waiver = service->waiver;
+	ret_wish->is_suspended = ret_wish->owned && blx__service_is_suspended(service);
+	ret_wish->stays = ret_wish->here && blx__waiver_is_granted(service->waiver) &&
+			  blx__waiver_is_asked(service);
 	POST(ret_wish->stop_ms > 0);
 }
 
@@ -260,7 +266,7 @@ static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *
 		step->verb = !view->may_try    ? 0
 			     : is_set_up(view) ? BLX_UNIT_RESTART
 					       : BLX_UNIT_START;
-	} else if (view->is_dead) {
+	} else if (view->is_dead && !wish->is_suspended) {
 		revive(view, step);
 	} else if (wish->restart > wish->restarted ||
 		   (wish->seen != BLX_SERVICE_RUNNING && view->proven)) {
@@ -316,6 +322,9 @@ static bool must_stop(const struct blx__agent_view *view)
 	const struct blx__agent_wish *wish = view->wish;
 	bool sure = view->confirmed || view->alone || view->stands_down;
 
+	if (blx__stay_keeps_unit(view)) {
+		return false;
+	}
 	if (wish->owned) {
 		/* An operator stopped the service, or the host lease has expired. */
 		return wish->wanted == BLX_SERVICE_STOPPED ||
@@ -431,12 +440,17 @@ void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step 
 	if (wish->receiving && view->licensed) {
 		return; /* the driver starts the unit, whose guest stays paused */
 	}
+	if (blx__stay_revives_unit(view)) {
+		ret_step->verb = BLX_UNIT_START; /* no other host can have it */
+		return;
+	}
 	if (!blx__agent_wish_is_to_run(wish) || !(wish->shared || view->licensed)) {
 		rest(view, ret_step);
 	} else if (wish->sending) {
 		send_guest(view, ret_step);
 	} else {
 		run(view, ret_step);
+		blx__stay_suspend(view, ret_step);
 	}
 	if (ret_step->verb == BLX_UNIT_START || ret_step->verb == BLX_UNIT_RESTART) {
 		POST(blx__agent_wish_is_to_run(wish));

@@ -38,6 +38,9 @@ struct blx__agent_wish {
 	bool has_new_stop_timeout;
 	int64_t failures;
 	int64_t failed_at;
+	int waiver;        /* these three as in record/waiver.h */
+	bool is_suspended; /* by maintenance, and this host owns it */
+	bool stays;        /* this host has a waiver, and is to use it */
 	bool migrating;
 	char migration[BLX_NAME_SIZE]; /* its id */
 	bool vm;
@@ -76,6 +79,9 @@ struct blx__agent_view {
 	/* No host lease was valid for a whole lease time, so that of a previous run has expired,
 	 * too. */
 	bool alone;
+	bool is_unbound;  /* the unit runs on without a lease, by a start of this or an earlier run
+			   */
+	bool is_held;     /* the last hold has the unit, and has taken effect */
 	bool stands_down; /* the cluster is not the primary: stop the unit, and report nothing */
 	bool shuts_down;  /* the host does, so systemd stops the unit and refuses starts */
 	bool settled;     /* the unit's state has been stable for a moment */

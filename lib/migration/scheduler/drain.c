@@ -22,7 +22,7 @@
 static bool can_migrate(const struct blx__scene_service *service)
 {
 	return service->wanted == BLX_SERVICE_RUNNING && service->state == BLX_SERVICE_RUNNING &&
-	       service->owner[0] != '\0' && service->migration[0] == '\0';
+	       service->owner[0] != '\0' && service->migration[0] == '\0' && !service->is_suspended;
 }
 
 /* True if a planned migration of the service failed a moment ago. Another one would probably fail,
@@ -159,7 +159,7 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
 		const struct blx__scene_node *node = &scene->nodes[i];
 		size_t count;
 
-		if (!node->draining || node->health == BLX_HEALTH_FAILED) {
+		if (!node->draining || node->maintenance || node->health == BLX_HEALTH_FAILED) {
 			continue;
 		}
 		count = leaving(scene, node->name);
@@ -198,7 +198,8 @@ static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_se
 static bool is_movable(struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	return service->wanted == BLX_SERVICE_RUNNING && service->owner[0] != '\0' &&
-	       service->migration[0] == '\0' && (!service->moved || service->is_foreign) &&
+	       !service->is_suspended && service->migration[0] == '\0' &&
+	       (!service->moved || service->is_foreign) &&
 	       !blx__scene_is_lost(scene, service->owner) && !is_migrating(scene, service->name) &&
 	       !(can_migrate(service) && went_wrong(scene, service->name));
 }

@@ -8,6 +8,10 @@
 #include "store/record/fields.h"
 #include "store/record/on_node.h"
 #include "store/record/recover.h"
+#include "store/record/rule.h"
+#include "store/record/waiver.h"
+
+#include <string.h>
 
 static int decode(int kind, const struct blx__item *item, void *ret_record)
 {
@@ -61,6 +65,34 @@ static int64_t lease_ms_of(
 	return may_run ? BLX__LEASE_MAX_MS : 0;
 }
 
+/* Returns whether a service may run on the node without a lease. node NULL: on a host that no
+ * record names. True if out of memory. */
+static bool has_waiver(const struct blx__tree *tree, const char *node)
+{
+	static const char dir[] = ":services";
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	struct blx__cursor cursor;
+	const struct blx__item *item =
+		blx__cursor_seek(&cursor, tree, (const uint8_t *)dir, sizeof dir);
+	bool has = false;
+
+	for (; !has && blx__item_begins(item, dir, sizeof dir); item = blx__cursor_next(&cursor)) {
+		int rv = blx__record_may_name(item, "waiver")
+				 ? decode(BLX_RECORD_SERVICE, item, service)
+				 : BLX_EINVAL;
+
+		has = rv == BLX_ENOMEM;
+		if (rv == 0) {
+			has = node == NULL ? service->waiver == BLX_WAIVER_UNTRACED
+					   : blx__waiver_is_granted(service->waiver) &&
+						     strcmp(service->seen_node, node) == 0 &&
+						     !blx__service_has_ended(service);
+			blx__free(service->extra);
+		}
+	}
+	return has;
+}
+
 static bool has_expired(
 	struct blx__halt *halt, const struct blx__tree *tree, int64_t lease_ms, int64_t ago_ns)
 {
@@ -99,9 +131,10 @@ bool blx__plan_is_halted(struct blx__halt *halt, const struct blx__tree *tree, i
 		}
 		(void)blx__path_format_name(key, len, name);
 		if (!halt->has_reported(name, halt->data) &&
-			!has_expired(halt, tree, lease_ms_of(tree, item, name), ago_ns)) {
+			(!has_expired(halt, tree, lease_ms_of(tree, item, name), ago_ns) ||
+				has_waiver(tree, name))) {
 			return false;
 		}
 	}
-	return true;
+	return !has_waiver(tree, NULL);
 }

@@ -4,7 +4,8 @@
  * services. Its successor then need not wait for the longest lease. Pure.
  *
  * Such a cluster renews no host lease. A host is halted if it has reported that its gate is closed
- * and its units are down, or if its last lease must have ended (blx__fence_ns()).
+ * and its units are down, or if its last lease must have ended (blx__fence_ns()). No time ends a
+ * service with a waiver (record/waiver.h).
  */
 #ifndef BLX_PLAN_HALT_H
 #define BLX_PLAN_HALT_H

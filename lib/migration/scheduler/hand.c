@@ -12,6 +12,7 @@
 #include "store/record/inputs.h"
 #include "store/record/recover.h"
 #include "store/record/replace.h"
+#include "store/record/waiver.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -134,6 +135,8 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 		service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS;
 	service->restarted = service->restart;
 	service->failures_before = service->failures;
+	service->node_maintenance = 0;
+	service->waiver = blx__waiver_is_asked(service) ? BLX_WAIVER_GRANTED : BLX_WAIVER_NONE;
 	POST(service->stop_agreed > 0);
 	(void)blx__service_explain(service, BLX_REASON_NONE, "");
 	POST(service->epoch > 0);

@@ -2,9 +2,11 @@
 #include "migration/scheduler/scene.h"
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "migration/scheduler/health.h"
 #include "migration/scheduler/scene_entries.h"
+#include "migration/scheduler/stay.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
 #include "store/record/recover.h"
@@ -113,6 +115,7 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->recovered = blx__tree_get(tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY,
 				   BLX__RECOVER_FENCE_LEN) != NULL;
 	scene->has_unit_reports = blx__unit_reports_are_allowed(tree);
+	scene->has_waivers = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_STAY;
 	scene->limits = blx__health_limits_of(tree);
 	scene->drain_parallel = (size_t)blx__setting_of(tree, BLX__SETTING_DRAIN_PARALLEL);
 	rv = take_changes(scene, tree, BLX__MARK_ALL);
@@ -293,6 +296,9 @@ bool blx__scene_is_fenced(
 		/* The record has room to remember the node. */
 		return service->left_count < BLX__VALUES_MAX;
 	}
+	if (blx__stay_awaits_host(service)) {
+		return false;
+	}
 	if (scene->share.is_sharded && node != NULL) {
 		return blx__scene_has_outlived(scene, service->stop_agreed) &&
 		       blx__scene_has_lapsed(service, node);
@@ -304,7 +310,7 @@ bool blx__scene_is_fenced(
 
 bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	if (service->owner[0] != '\0' ||
+	if (service->owner[0] != '\0' || blx__stay_is_untraced(service) ||
 		(!service->shared && !blx__scene_has_outlived(scene, service->stop_agreed))) {
 		return false;
 	}

@@ -33,6 +33,10 @@ struct blx__scene_service {
 	bool vm;
 	bool is_ready; /* record/ready.h */
 	bool is_withdrawn;
+	bool awaits_host; /* these four as in record/waiver.h */
+	bool is_suspended;
+	bool node_maintenance;
+	uint8_t waiver;
 	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
 	bool passes_check;    /* record/ready.h */
 	int32_t grace_ms;     /* of its check; 0: it has none */
@@ -79,6 +83,7 @@ struct blx__scene_node {
 	int health;
 	bool draining;
 	bool shutting_down;
+	bool maintenance;
 	bool evicted;
 	bool gone;
 	bool claimed; /* its member has written the record */
@@ -222,6 +227,7 @@ struct blx__scene {
 	struct blx__health_limits limits;
 	size_t drain_parallel;
 	bool has_unit_reports;  /* the cluster version allows them */
+	bool has_waivers;       /* likewise */
 	size_t next_explained;  /* index of the service at which scheduler/gates.c continues */
 	size_t next_checked;    /* index of the next service whose constraints are checked */
 	size_t next_deployment; /* index of the next one to decide for */
@@ -300,7 +306,8 @@ int64_t blx__fence_ns(int64_t lease_ms, int64_t stop_ms, int64_t margin_ns);
 bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms);
 
 /* True if the service can no longer run on the node, because the time of blx__fence_ns() has
- * passed. For a shared service there is no need to wait. */
+ * passed. For a shared service there is no need to wait, and for one that stays no time is enough.
+ */
 bool blx__scene_is_fenced(
 	struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
 

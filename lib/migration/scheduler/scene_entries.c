@@ -13,6 +13,7 @@
 #include "store/record/unit_of.h"
 #include "store/record/use.h"
 #include "store/record/vm.h"
+#include "store/record/waiver.h"
 
 #include <string.h>
 
@@ -47,6 +48,10 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->shared = from->shared != 0;
 	to->vm = from->vm != 0;
 	to->outdated_inputs = from->inputs_changed ? from->inputs_digest : 0;
+	to->awaits_host = blx__waiver_awaits_host(from);
+	to->is_suspended = blx__service_is_suspended(from);
+	to->node_maintenance = from->node_maintenance != 0;
+	to->waiver = (uint8_t)from->waiver;
 	to->is_ready = blx__service_is_ready(from);
 	to->reason = from->reason;
 	to->needs_agreement =
@@ -158,6 +163,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	node->health = record->health;
 	node->draining = record->draining != 0;
 	node->shutting_down = record->shutting_down != 0;
+	node->maintenance = record->maintenance != 0;
 	node->evicted = record->evicted != 0;
 	node->gone = record->gone != 0;
 	node->claimed = record->member != 0;

@@ -7,6 +7,7 @@
 #include "core/base/time.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/gates.h"
+#include "migration/scheduler/stay.h"
 #include "placement/order.h"
 #include "placement/place.h"
 
@@ -42,6 +43,11 @@ static void retire(struct blx__scene *scene, const struct blx__scene_service *se
 			hand.service->seen = BLX_SERVICE_STOPPED;
 			hand.service->seen_at = scene->time_ns;
 		}
+		if (service->reason == BLX_REASON_NODE_SILENT) {
+			(void)blx__service_explain(hand.service, BLX_REASON_NONE, "");
+		}
+		hand.service->waiver = BLX_WAIVER_NONE;
+		hand.service->node_maintenance = 0;
 		blx__service_set(hand.service, BLX_SERVICE_STOPPED, "", scene->time_ns);
 		blx__hand_place(&hand);
 		blx__hand_end(&hand, moves, service->seen_node);
@@ -59,7 +65,7 @@ static bool has_stopped(struct blx__scene *scene, const struct blx__scene_servic
 static bool is_retired(const struct blx__scene_service *service)
 {
 	return service->node[0] == '\0' && service->state == BLX_SERVICE_STOPPED &&
-	       is_down(service);
+	       is_down(service) && service->reason != BLX_REASON_NODE_SILENT;
 }
 
 /* ---- services that need a place ------------------------------------------------- */
@@ -392,6 +398,12 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 	if (!wanted) {
 		/* Also if the service is down, because its node may just be restarting it. */
 		revoke(scene, service, moves, BLX_REASON_NONE, "");
+	} else if (blx__stay_concerns(service, node) && blx__plan_stay(scene, service, moves)) {
+		return;
+	} else if (service->is_suspended) {
+		if (service->needs_agreement) {
+			agree_on_stop_timeout(scene, service, moves);
+		}
 	} else if (node == NULL || needs->lost[node - scene->nodes]) {
 		if (service->is_unfenced) { /* no lease ends that copy, so a first start follows */
 			revoke(scene, service, moves, BLX_REASON_NONE, "");
@@ -426,7 +438,9 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 	if (service->owner[0] != '\0') {
 		look_at_owned(scene, service, moves, needs);
 	} else if (!blx__scene_is_clear(scene, service)) {
-		return;
+		if (blx__stay_concerns(service, NULL)) {
+			(void)blx__plan_stay(scene, service, moves);
+		}
 	} else if (service->wanted == BLX_SERVICE_STOPPED) {
 		if (!is_retired(service) && has_stopped(scene, service)) {
 			retire(scene, service, moves);

@@ -73,6 +73,10 @@ static bool tell_node(
 	if (before->health != now->health) {
 		return tell_health(pair, before->health, now);
 	}
+	if (before->maintenance != now->maintenance) {
+		return tell(pair, "node %s %s maintenance", pair->name,
+			now->maintenance ? "enters" : "leaves");
+	}
 	if (before->draining != now->draining) {
 		return tell(pair,
 			now->draining ? "node %s is being drained, as an operator requested"
@@ -135,8 +139,20 @@ static bool tell_service(
 		return tell(pair, "service %s: an operator requested its %s", pair->name,
 			now->wanted == BLX_SERVICE_RUNNING ? "start" : "stop");
 	}
+	if (before->waiver != now->waiver && now->waiver == BLX_WAIVER_HOST_OFF) {
+		return tell(pair,
+			"service %s is confirmed to have stopped, without a report of its host",
+			pair->name);
+	}
 	if (!is(before->owner, now->owner)) {
 		return tell_owner(pair, before, now);
+	}
+	if (before->maintenance != now->maintenance) {
+		return tell(pair, "service %s %s maintenance", pair->name,
+			now->maintenance ? "enters" : "leaves");
+	}
+	if (before->reason != now->reason && now->reason == BLX_REASON_NODE_SILENT) {
+		return tell(pair, "service %s does not fail over: %s", pair->name, now->detail);
 	}
 	if (before->seen != now->seen && now->seen == BLX_SERVICE_FAILED) {
 		return tell(pair, "service %s has failed on %s, %lld times now: %s", pair->name,

@@ -115,6 +115,16 @@ static const struct {
 		"--together-with. For a VM, repeat \"blixard vm define\"."},
 	[LEFT] = {"left", "Bring that node back, and it stops the service. If it is lost for good, "
 			  "switch it off and run \"blixard cluster remove NODE\"."},
+	[STAY] = {"stay",
+		"Bring that host back. Or switch it off, make sure that it is off, and run "
+		"\"blixard node confirm-off NODE\"."},
+	[UNTRACED] = {"stay", "Make sure that no host of the former cluster runs it. Then run "
+			      "\"blixard svc confirm-stopped NAME\"."},
+	[UNCONFIRMED] = {"stay", "If this does not pass, restart an older blixard-agentd there, or "
+				 "run \"blixard svc restart NAME\"."},
+	[MAINTENANCE] = {"maintenance",
+		"When the work is done: \"blixard svc maintenance NAME off\", "
+		"or \"blixard node maintenance NODE off\"."},
 	[DROP_IN] = {"drop-in",
 		"See \"systemctl cat UNIT\" there. Remove what overrides zz-blixard.conf. A "
 		"restart "

@@ -22,6 +22,9 @@ static const char *later_name(const struct blx__field *field, const json_t *root
 	if (field->rule == &blx__rule_service_manager && version < BLX__FORMAT_WORKLOADS) {
 		return text != NULL && blx__manager_driver(text) != NULL ? text : NULL;
 	}
+	if (field->type == BLX__FIELD_BOOL && field->first_added == 1 && field->since > version) {
+		return json_is_true(json_object_get(root, field->name)) ? "true" : NULL;
+	}
 	if (field->type != BLX__FIELD_ENUM || field->since <= version || text == NULL) {
 		return NULL;
 	}

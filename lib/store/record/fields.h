@@ -51,7 +51,7 @@ struct blx__field {
 	/* The cluster version that has added the field, or the names of an enum from first_added
 	 * on. 0: all versions have it. See record/added.h. */
 	uint32_t since;
-	size_t first_added;
+	size_t first_added; /* of a boolean, 1: true is refused before that version */
 };
 
 struct blx__record {

@@ -2,9 +2,13 @@
 /* record/promote.h says what the names of nodes mean after a promotion. */
 #include "store/record/promote.h"
 
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/record/fields.h"
+#include "store/record/on_node.h"
+#include "store/record/settings.h"
 #include "store/record/structs.h"
+#include "store/record/waiver.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -83,6 +87,11 @@ static int move_pin(const struct blx__promotion *promotion, const uint8_t *name,
 
 /* ---- records ---------------------------------------------------------------------- */
 
+static bool has_waivers(const struct blx__tree *tree)
+{
+	return blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_STAY;
+}
+
 /* The epoch stays, so hosts go on gating the unit. Migrations end because no service names them. */
 static void forget_nodes(struct blx__service *service)
 {
@@ -124,6 +133,9 @@ static int promote_service(
 	}
 	if (!promotion->is_resumed) {
 		forget_nodes(service);
+		if (has_waivers(promotion->tree)) {
+			blx__waiver_lose_trace(service);
+		}
 	} else if (service->owner[0] != '\0' && service->migration[0] == '\0') {
 		/* Its host has stopped it on purpose, which must not count as a failure. */
 		memset(service->owner, 0, sizeof service->owner);
@@ -174,6 +186,32 @@ int blx__record_promote(
 		rv = promote_vm(promotion, item, ret_text);
 	}
 	return rv == BLX_ENOMEM ? rv : 0; /* nobody acts on a record that is not valid */
+}
+
+int blx__record_halted(const struct blx__tree *tree, const struct blx__item *item, char **ret_text)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = NULL;
+	const uint8_t *name;
+	size_t len;
+	int rv;
+
+	*ret_text = NULL;
+	if (kind_of(item, &name, &len) != BLX_RECORD_SERVICE || !has_waivers(tree) ||
+		!blx__record_may_name(item, "Untraced")) {
+		return 0;
+	}
+	service = blx__malloc(sizeof *service);
+	rv = decode(BLX_RECORD_SERVICE, item, service);
+	if (rv != 0) {
+		return rv == BLX_ENOMEM ? rv : 0;
+	}
+	if (service->waiver == BLX_WAIVER_UNTRACED) {
+		service->waiver = BLX_WAIVER_HOST_OFF;
+		*ret_text = blx__record_encode(blx__record_of(BLX_RECORD_SERVICE), service, NULL);
+		rv = *ret_text != NULL ? 0 : BLX_ENOMEM;
+	}
+	blx__free(service->extra);
+	return rv;
 }
 
 int blx__record_reserved_by(const struct blx__item *item, struct blx__key *ret_key)

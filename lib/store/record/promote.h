@@ -28,6 +28,10 @@ struct blx__promotion {
 int blx__record_promote(
 	const struct blx__promotion *promotion, const struct blx__item *item, char **ret_text);
 
+/* The same for the old primary's report that its hosts run nothing: no service is untraced any more
+ * (record/waiver.h). */
+int blx__record_halted(const struct blx__tree *tree, const struct blx__item *item, char **ret_text);
+
 /* If the item is a migration that has reserved room on its target, returns the key of that
  * reservation. BLX_ENOENT: it is not. BLX_ENOMEM. */
 int blx__record_reserved_by(const struct blx__item *item, struct blx__key *ret_key);

@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "store/record/fields.h"
 #include "store/record/structs.h"
+#include "store/record/waiver.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +15,7 @@
  * the migration would give the service back under its old token. */
 static void recover_service(struct blx__service *service)
 {
+	blx__waiver_lose_trace(service);
 	memset(service->owner, 0, sizeof service->owner);
 	memset(service->receiver, 0, sizeof service->receiver);
 	service->receiver_epoch = 0;

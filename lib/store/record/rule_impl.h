@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What rule.c, rule_copy.c and rule_item.c share. */
+/* What rule.c and the files rule_*.c share. */
 #ifndef BLX_RECORD_RULE_IMPL_H
 #define BLX_RECORD_RULE_IMPL_H
 
@@ -32,6 +32,9 @@ const struct blx__item *blx__rule_item_of(const struct change *change, int kind,
 
 /* before and after are NULL where there is no record. */
 int blx__rule_check_copy(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
+int blx__rule_check_waiver(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 
 /* For any new item. */

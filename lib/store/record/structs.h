@@ -116,6 +116,8 @@ struct blx__service {
 	char prefer[BLX_NAME_SIZE]; /* node on which an operator wants it started */
 	int64_t restart;            /* increase it to request another restart */
 	char address[BLX__IP_TEXT_SIZE]; /* floating: record/address.h; empty: none */
+	int without_quorum;              /* enum blx_without_quorum */
+	int maintenance;
 	size_t ports_count;
 	struct blx__port ports[BLX__PORTS_MAX];
 	struct blx__check check;
@@ -138,6 +140,8 @@ struct blx__service {
 	int64_t stop_agreed;           /* the stop_timeout in effect since the owner was set */
 	int64_t lease_epoch;           /* that of the owner's node when it got the service */
 	int64_t gate_digest;           /* record/unit_report.h */
+	int waiver;                    /* record/waiver.h */
+	int node_maintenance;
 	/* Nodes that a shared service left and that have not confirmed its stop. */
 	size_t left_count;
 	char left[BLX__VALUES_MAX][BLX_NAME_SIZE];
@@ -198,6 +202,7 @@ struct blx__host {
 	/* 1: the member was removed from the cluster. The record is removed once none of
 	 * its services can still run there. */
 	int gone;
+	int maintenance;
 	int64_t drain_deadline; /* time at which remaining services are stopped; 0: none */
 	/* Written by the leader while services are sharded (scheduler/lapse.c). */
 	int64_t lease_epoch;
@@ -299,6 +304,7 @@ struct blx__vm {
 	int64_t failures_max;
 	char prefer[BLX_NAME_SIZE];
 	int64_t restart;
+	int without_quorum;
 	char started_by[BLX__HASH_SIZE]; /* for people */
 	int forced;                      /* 1: the last start lets hosts ignore config_hash */
 

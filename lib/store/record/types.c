@@ -61,6 +61,16 @@
 		.name = #field, .type = (type_), .at = offsetof(of_, field), .max = (high),        \
 		.size = sizeof(((of_ *)0)->field), .is_added = true, .since = (version)            \
 	}
+#define ADDED_ENUM(of_, field, list, version)                                                      \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_ENUM, .at = offsetof(of_, field),               \
+		.names = (list), .is_added = true, .since = (version), .first_added = 1            \
+	}
+#define ADDED_ORDER(of_, field, version)                                                           \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_BOOL, .at = offsetof(of_, field),               \
+		.is_added = true, .since = (version), .first_added = 1                             \
+	}
 #define REASON(of_, field)                                                                         \
 	{                                                                                          \
 		.name = #field, .type = BLX__FIELD_ENUM, .at = offsetof(of_, field),               \
@@ -185,6 +195,8 @@ static const char *const vm_states[] = {
 static const char *const migration_states[] = {
 	"Preparing", "Stopping", "Starting", "Finalizing", "RollingBack", "Copying", NULL};
 static const char *const migration_modes[] = {"Auto", "Cold", "Live", NULL};
+static const char *const without_quorums[] = {"failover", "stay", NULL};
+static const char *const waivers[] = {"None", "Granted", "InEffect", "HostOff", "Untraced", NULL};
 static const char *const vm_phases[] = {"Idle", "Starting", "Started", NULL};
 static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
 static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed", "UnitStopped",
@@ -224,6 +236,8 @@ static const struct blx__field service_fields[] = {
 	ADDED(struct blx__service, inputs_changed, BLX__FIELD_BOOL, 1, BLX__FORMAT_INPUTS),
 	INTEGER(struct blx__service, stop_timeout, 0, STOP_TIMEOUT_MAX),
 	INTEGER(struct blx__service, failures_max, 0, 1000000),
+	ADDED_ENUM(struct blx__service, without_quorum, without_quorums, BLX__FORMAT_STAY),
+	ADDED_ORDER(struct blx__service, maintenance, BLX__FORMAT_STAY),
 	TEXT(struct blx__service, prefer),
 	INTEGER(struct blx__service, restart, 0, COUNTER_MAX),
 	{.name = "address",
@@ -263,6 +277,8 @@ static const struct blx__field service_fields[] = {
 		BLX__FORMAT_GROUPS),
 	ADDED(struct blx__service, gate_digest, BLX__FIELD_INTEGER, COUNTER_MAX,
 		BLX__FORMAT_HOST_REPORTS),
+	ADDED_ENUM(struct blx__service, waiver, waivers, BLX__FORMAT_STAY),
+	ADDED_ORDER(struct blx__service, node_maintenance, BLX__FORMAT_STAY),
 	TEXTS(struct blx__service, left),
 	BOOL(struct blx__service, vm),
 	TEXT(struct blx__service, receiver),
@@ -293,7 +309,7 @@ static const struct blx__field service_fields[] = {
 
 static const char *const service_definition[] = {"unit", "command", "manager", "shared", "cpu",
 	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", "ports",
-	"check", "address", "env", "secrets", "files", "enforce", "after", NULL};
+	"check", "address", "env", "secrets", "files", "enforce", "after", "without_quorum", NULL};
 
 static const struct blx__field node_fields[] = {
 	ENUM(struct blx__host, status, node_statuses, true),
@@ -314,6 +330,7 @@ static const struct blx__field node_fields[] = {
 	INTEGER(struct blx__host, member, 0, COUNTER_MAX),
 	BOOL(struct blx__host, gone),
 	TIME(struct blx__host, drain_deadline),
+	ADDED_ORDER(struct blx__host, maintenance, BLX__FORMAT_STAY),
 	ADDED(struct blx__host, lease_epoch, BLX__FIELD_INTEGER, COUNTER_MAX, BLX__FORMAT_GROUPS),
 	ADDED(struct blx__host, fenced_stop, BLX__FIELD_INTEGER, STOP_TIMEOUT_MAX,
 		BLX__FORMAT_GROUPS),
@@ -400,6 +417,7 @@ static const struct blx__field vm_fields[] = {
 	INTEGER(struct blx__vm, priority, -1000000, 1000000),
 	INTEGER(struct blx__vm, stop_timeout, 0, STOP_TIMEOUT_MAX),
 	INTEGER(struct blx__vm, failures_max, 0, 1000000),
+	ADDED_ENUM(struct blx__vm, without_quorum, without_quorums, BLX__FORMAT_STAY),
 	TEXT(struct blx__vm, prefer),
 	INTEGER(struct blx__vm, restart, 0, COUNTER_MAX),
 	TEXT(struct blx__vm, started_by),
@@ -415,7 +433,7 @@ static const struct blx__field vm_fields[] = {
 
 static const char *const vm_definition[] = {"config_hash", "cpu", "memory", "priority", "group",
 	"constraints", "stop_timeout", "failures_max", "networks", "vsock_cid", "cid_pool", "disks",
-	"home", NULL};
+	"home", "without_quorum", NULL};
 
 const char *const *blx__definition_fields(int kind)
 {

@@ -10,7 +10,7 @@
 
 const char *const blx__vm_derived_fields[] = {"vm", "wanted", "unit", "command", "manager",
 	"shared", "cpu", "memory", "priority", "group", "constraints", "stop_timeout",
-	"failures_max", "restart", NULL};
+	"failures_max", "restart", "without_quorum", NULL};
 
 bool blx__vm_name_ok(const char *name)
 {

@@ -140,9 +140,11 @@ enum call_flags {
 	CALL_SETUP = 1,
 	CALL_EXCLUSIVE = 2,
 	CALL_WATCHDOG = 4,
+	CALL_STAYS = 16,
 	CALL_ADDRESS = 32,
 	CALL_INPUTS = 64,
-	CALL_FLAGS = CALL_SETUP | CALL_EXCLUSIVE | CALL_WATCHDOG | CALL_ADDRESS | CALL_INPUTS
+	CALL_FLAGS = CALL_SETUP | CALL_EXCLUSIVE | CALL_WATCHDOG | CALL_STAYS | CALL_ADDRESS |
+		     CALL_INPUTS
 };
 
 static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
@@ -181,6 +183,7 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 				   (setup != NULL && setup->inputs != NULL ? CALL_INPUTS : 0) |
 				   (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0) |
 				   (setup != NULL && setup->address != NULL ? CALL_ADDRESS : 0) |
+				   (setup != NULL && setup->stays ? CALL_STAYS : 0) |
 				   (setup != NULL && setup->watchdog_ms != 0 ? CALL_WATCHDOG : 0)));
 	if (setup != NULL) {
 		put_setup(buf, setup);
@@ -248,6 +251,8 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 			blx__get_bytes(&reader, BLX__DELIVERY_LEN_MAX, &ret_call->setup.inputs_len);
 	}
 	ret_call->setup.exclusive = (flags & CALL_EXCLUSIVE) != 0;
+	ret_call->setup.stays = (flags & CALL_STAYS) != 0;
+	reader.failed = reader.failed || (ret_call->setup.stays && !ret_call->setup.exclusive);
 	if ((flags & CALL_WATCHDOG) != 0) {
 		ret_call->setup.watchdog_ms = blx__get_u32(&reader);
 		reader.failed = reader.failed || ret_call->setup.watchdog_ms == 0;
@@ -310,7 +315,13 @@ int blx__agentd_get_hold(
 
 /* ---- answers -------------------------------------------------------------------- */
 
-enum status_flags { GATE_PENDING = 1, GATE_VOLATILE = 2, UNIT_ALLOWED = 4, STATUS_FLAGS = 7 };
+enum status_flags {
+	GATE_PENDING = 1,
+	GATE_VOLATILE = 2,
+	UNIT_ALLOWED = 4,
+	UNIT_STAYS = 8,
+	STATUS_FLAGS = 15
+};
 
 void blx__agentd_put_status(
 	struct blx__buf *buf, const blx_unit_status *status, const struct blx__unit_watch *watch)
@@ -329,6 +340,7 @@ void blx__agentd_put_status(
 	if (watch != NULL) {
 		blx__put_u8(buf, (uint8_t)((watch->is_gate_pending ? GATE_PENDING : 0) |
 					   (watch->is_gate_volatile ? GATE_VOLATILE : 0) |
+					   (watch->stays ? UNIT_STAYS : 0) |
 					   (watch->is_allowed ? UNIT_ALLOWED : 0)));
 	}
 }
@@ -362,6 +374,7 @@ int blx__agentd_get_status(
 	if (watch != NULL) {
 		watch->is_gate_pending = (flags & GATE_PENDING) != 0;
 		watch->is_gate_volatile = (flags & GATE_VOLATILE) != 0;
+		watch->stays = (flags & UNIT_STAYS) != 0;
 		watch->is_allowed = (flags & UNIT_ALLOWED) != 0;
 	}
 	return 0;

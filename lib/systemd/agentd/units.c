@@ -101,6 +101,7 @@ static void set_unconfirmed(struct blx__unit_watch *watch)
 {
 	watch->is_gate_pending = watch->gated;
 	watch->is_gate_volatile = false;
+	watch->stays = false;
 	watch->is_allowed = false;
 }
 
@@ -332,6 +333,20 @@ static int check(const char *manager, const char *unit, blx_error *error)
 	return 0;
 }
 
+/* An older blixard-agentd binds each exclusive unit, which is safe. */
+static void put_call(struct far_units *far, const struct blx__unit_call *call)
+{
+	struct blx__unit_call known = *call;
+	struct blx__unit_setup setup;
+
+	if (call->setup != NULL && !far->dial.has_gates) {
+		setup = *call->setup;
+		setup.stays = false;
+		known.setup = &setup;
+	}
+	blx__agentd_put_call(&far->out, &known);
+}
+
 static void op_call(struct blx__units *units, struct blx__unit_call *call)
 {
 	struct far_units *far = far_of(units);
@@ -370,7 +385,7 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 			"blixard-agentd is too old for env, secrets, files and enforce: restart "
 			"blixard-agentd");
 	} else {
-		blx__agentd_put_call(&far->out, call);
+		put_call(far, call);
 		say(far, BLX__AGENTD_CALL, item->by_id.hash);
 	}
 }

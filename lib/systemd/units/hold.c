@@ -14,6 +14,7 @@
 #include "core/base/time.h"
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
+#include "systemd/units/stay.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -256,8 +257,7 @@ bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, u
 		return false;
 	}
 	text = blx__file_read(path, O_NOFOLLOW, FILE_MAX);
-	if (text == NULL || !head_parse(text, &head, &line) ||
-		head_boot_until(&head) <= blx__hold_boot_ns()) {
+	if (text == NULL || !head_parse(text, &head, &line)) {
 		return false;
 	}
 	for (; *line != '\0'; line += strcspn(line, "\n") + 1) {
@@ -267,7 +267,9 @@ bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, u
 			return false;
 		}
 		if (line_is(line, len, manager, unit, ret_epoch)) {
-			return true;
+			return head_boot_until(&head) > blx__hold_boot_ns() ||
+			       (*ret_epoch != 0 &&
+				       blx__stay_get(run_dir, manager, unit) == *ret_epoch);
 		}
 	}
 	return false;

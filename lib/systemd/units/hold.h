@@ -23,7 +23,7 @@ int blx__hold_prepare(const char *run_dir, blx_error *error);
 /* Returns until when the units may run, by the monotonic clock; 0: nothing is held. */
 uint64_t blx__hold_until(const char *run_dir);
 
-/* Returns whether the file allows the unit to run. */
+/* Returns whether the file allows the unit to run. For one that stays, it does not expire. */
 bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, uint64_t *ret_epoch);
 
 /* A series of holds, each of which was written before the previous one had expired. Both times are

@@ -2,7 +2,7 @@
 # The drivers of service managers. Without one, a member runs no units.
 if dep_systemd.found()
   units_files = files(
-    'bus.c', 'hold.c', 'unit_address.c',
+    'bus.c', 'hold.c', 'stay.c', 'unit_address.c', 'unit_stay.c',
     'unit_allow.c', 'unit_bus.c', 'unit_call.c', 'unit_cause.c', 'unit_clear.c',
     'unit_dirs.c', 'unit_drop_in.c', 'unit_error.c', 'unit_files.c', 'unit_found.c', 'unit_gate.c',
     'unit_gate_files.c', 'unit_gater.c', 'unit_manager.c', 'unit_may.c', 'unit_notice.c',

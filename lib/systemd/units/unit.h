@@ -38,6 +38,9 @@ struct blx__unit_setup {
 	/* A floating address for an exclusive unit; NULL: none. It is up before the unit starts. A
 	 * unit that the hold lacks is not reported as down while its address may be up. */
 	const char *address;
+	/* An exclusive unit is gated, but not bound (units/stay.h). A start changes this also for a
+	 * unit that runs. A table that cannot unbind the unit leaves it bound. */
+	bool stays;
 };
 
 /* A verb beside those of enum blx_unit_verb. It removes the unit's gate for good, and ends when
@@ -92,6 +95,7 @@ struct blx__unit_watch {
 	 * read. So false and an inactive unit prove that the unit cannot run without the gate. */
 	bool is_gate_pending;
 	bool is_gate_volatile; /* likewise: the gate will be missing when this host boots again */
+	bool stays; /* likewise: a start has unbound the unit, maybe for an earlier process */
 	/* Likewise, for a probe: the host's list allows the unit and its program, so a watch that
 	 * it refused can be tried again. */
 	bool is_allowed;

@@ -8,6 +8,7 @@
 #include "store/record/names.h"
 #include "systemd/units/drivers.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/stay.h"
 #include "systemd/units/unit_impl.h"
 
 #include <stdio.h>
@@ -201,7 +202,8 @@ static int hold_named(const struct blx__unit_bus *bus, const struct blx__hold *h
 			return rv;
 		}
 	}
-	rv = blx__unit_env_write(bus->run_dir, &named, error);
+	rv = blx__stay_expire(bus->run_dir, &named, error);
+	rv = rv != 0 ? rv : blx__unit_env_write(bus->run_dir, &named, error);
 	return rv == 0 ? blx__hold_write(bus->run_dir, &named, error) : rv;
 }
 

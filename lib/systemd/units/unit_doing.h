@@ -3,7 +3,7 @@
  * An operation on a unit while it is under way. It runs in steps, of which each is a query and its
  * answer:
  *
- *	guard   for exclusive units: the guard's unit must run
+ *	guard   for exclusive units that do not stay: the guard's unit must run
  *	deliver writes the inputs of a start (units/unit_inputs.h)
  *	stop    for a restart: stops a transient unit, which cannot be changed
  *	clear   clears what earlier starts have left
@@ -70,6 +70,8 @@ struct blx__doing {
 	blx_error error;
 };
 
+#define BLX__TRANSIENT_DIR "/run/systemd/transient"
+
 /* ---- unit_call.c ---- */
 
 /* Ends the operation. Its done() is called later. */
@@ -117,6 +119,15 @@ void blx__doing_stop(struct blx__doing *doing);
 void blx__doing_forget(struct blx__doing *doing);
 /* The manager has refused to make the transient unit, because one of that name exists. */
 void blx__doing_exists(struct blx__doing *doing);
+
+/* ---- unit_stay.c ---- */
+
+/* Before the step "guard" of an exclusive unit, and before the step "files". Both return false if
+ * the operation has failed. */
+bool blx__doing_list(struct blx__doing *doing);
+bool blx__doing_note_stay(struct blx__doing *doing);
+/* Ends the step "files" for a unit that is to stay, and that is still bound. */
+void blx__doing_unbind(struct blx__doing *doing, const struct blx__unit_loaded *loaded);
 
 /* ---- unit_steps.c ---- */
 

@@ -2,6 +2,7 @@
 /* The text of the drop-in that binds a unit to the guard and has the gate asked at each start. */
 #include "core/base/buf.h"
 #include "core/base/crc32c.h"
+#include "systemd/units/stay.h"
 #include "systemd/units/unit_impl.h"
 
 #include <stdio.h>
@@ -80,25 +81,40 @@ void blx__unit_gate_unit_text(const struct blx__unit_manager *manager, struct bl
 	add_command(text, manager, "ExecStart=\":", 'i');
 }
 
+void blx__unit_stay_text(
+	const struct blx__unit_manager *manager, const char *unit, struct blx__buf *text)
+{
+	char path[BLX__STAY_PATH_SIZE];
+
+	blx__stay_path(manager->owner->run_dir, manager->name, unit, path);
+	add(text, "ConditionPathExists=");
+	blx__unit_add_escaped(text, path, "", "");
+	add(text, "\n");
+}
+
 void blx__unit_drop_in_text(const struct blx__unit_manager *manager, const char *unit,
-	uint32_t stop_timeout_ms, bool walled, struct blx__buf *text)
+	const struct blx__unit_gate_form *form, struct blx__buf *text)
 {
 	char timeout[64];
 
 	add(text, "# Written by blixard: this unit runs where the cluster says, and nowhere else.\n"
-		  "[Unit]\n"
-		  "BindsTo=" BLX__GUARD_UNIT "\n"
-		  "After=" BLX__GUARD_UNIT "\n");
-	if (walled) {
+		  "[Unit]\n");
+	if (form->stays) {
+		blx__unit_stay_text(manager, unit, text);
+	} else {
+		add(text, "BindsTo=" BLX__GUARD_UNIT "\n");
+	}
+	add(text, "After=" BLX__GUARD_UNIT "\n");
+	if (form->walled) {
 		add(text, "Requires=blixard-gate@%n.service\nAfter=blixard-gate@%n.service\n");
 	}
 	add(text, "[Service]\n");
-	if (!walled) {
+	if (!form->walled) {
 		/* "+": runs without the unit's confinement, and not as its user. */
 		add_command(text, manager, "ExecCondition=\"+:", 'n');
 	}
 	add_env_file(text, manager, unit);
-	(void)snprintf(timeout, sizeof timeout, "TimeoutStopSec=%ums\n", stop_timeout_ms);
+	(void)snprintf(timeout, sizeof timeout, "TimeoutStopSec=%ums\n", form->stop_timeout_ms);
 	add(text, timeout);
 	/* No phase of a stop takes longer than that, and the last signal cannot be ignored. */
 	add(text, "TimeoutAbortSec=");

@@ -117,7 +117,9 @@ static void look_at_service(struct look *look, blx_unit_files *files)
 	look->rv = sd_bus_get_property_trivial(look->bus, BLX__SD_DEST, look->path, BLX__SD_SERVICE,
 		"TimeoutStopUSec", NULL, 't', &stop_us);
 	files->stop_timeout_ms = stop_us == UINT64_MAX ? stop_us : stop_us / 1000;
-	files->is_gated = names(look, "BindsTo", BLX__GUARD_UNIT) &&
+	/* A unit that stays is only ordered after the guard. */
+	files->is_gated = (names(look, "BindsTo", BLX__GUARD_UNIT) ||
+				  names(look, "After", BLX__GUARD_UNIT)) &&
 			  (asks_gate(look) || names(look, "Requires", "blixard-gate@"));
 }
 

@@ -312,8 +312,7 @@ static int prepare_write(
 			"drop-ins there",
 			gating->unit);
 	}
-	blx__unit_drop_in_text(manager, gating->unit, files->form.stop_timeout_ms,
-		files->form.walled, &files->text);
+	blx__unit_drop_in_text(manager, gating->unit, &files->form, &files->text);
 	if (files->form.walled) {
 		blx__unit_gate_unit_text(manager, &files->gate_unit);
 	}

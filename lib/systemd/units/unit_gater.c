@@ -9,11 +9,11 @@
 
 /* A transient unit of the cluster has the gate among its own properties. */
 static bool needs_no_file(const struct blx__unit_gater *gater, const blx_unit_status *status,
-	const struct blx__unit_loaded *loaded)
+	const struct blx__unit_loaded *loaded, bool stays)
 {
-	return gater->is_command &&
-	       (status->load == BLX_UNIT_NOT_FOUND ||
-		       (loaded->is_transient && loaded->is_bound && loaded->gate_sum != 0));
+	return gater->is_command && (status->load == BLX_UNIT_NOT_FOUND ||
+					    (loaded->is_transient && (loaded->is_bound || stays) &&
+						    loaded->gate_sum != 0));
 }
 
 /* Such a unit cannot start before systemd has loaded it again, with its drop-ins. */
@@ -27,7 +27,7 @@ static bool is_in_effect(const struct blx__unit_gater *gater, const struct blx__
 {
 	const struct blx__unit_bus *bus = gater->manager->owner;
 
-	return facts->loaded.is_bound &&
+	return facts->loaded.is_bound != gater->form.stays &&
 	       (facts->walled ? facts->loaded.requires_gate
 			      : facts->loaded.gate_sum ==
 					blx__unit_gate_sum(bus->guard_command, bus->run_dir));
@@ -54,10 +54,12 @@ static bool may_be_stale(const struct blx__unit_gater *gater, const struct blx__
 static struct blx__unit_gate_form form_of(const struct blx__unit_gater *gater,
 	const blx_unit_status *status, const struct blx__unit_facts *facts)
 {
-	bool is_optional = needs_no_file(gater, status, &facts->loaded);
+	bool stays = blx__unit_stays(gater->manager, gater->unit);
+	bool is_optional = needs_no_file(gater, status, &facts->loaded, stays);
 
 	return (struct blx__unit_gate_form){.stop_timeout_ms = gater->stop_timeout_ms,
 		.is_optional = is_optional,
+		.stays = stays,
 		.walled = !is_optional && facts->walled,
 		.leaves = !is_optional && (facts->leaves || facts->loaded.has_kill_drop_in)};
 }
@@ -65,7 +67,7 @@ static struct blx__unit_gate_form form_of(const struct blx__unit_gater *gater,
 static bool is_same(const struct blx__unit_gate_form *a, const struct blx__unit_gate_form *b)
 {
 	return a->stop_timeout_ms == b->stop_timeout_ms && a->is_optional == b->is_optional &&
-	       a->walled == b->walled && a->leaves == b->leaves;
+	       a->walled == b->walled && a->leaves == b->leaves && a->stays == b->stays;
 }
 
 static void note_written(struct blx__unit_gater *gater, int result)

@@ -130,9 +130,14 @@ bool blx__unit_is_above(const char *unit, const char *slice);
 void blx__unit_add_escaped(
 	struct blx__buf *buf, const char *text, const char *chars, const char *escape);
 
+struct blx__unit_gate_form;
+
 /* Append the text of a unit's drop-in, and that of the unit that is the gate of walled units. */
 void blx__unit_drop_in_text(const struct blx__unit_manager *manager, const char *unit,
-	uint32_t stop_timeout_ms, bool walled, struct blx__buf *text);
+	const struct blx__unit_gate_form *form, struct blx__buf *text);
+/* Appends the line that takes the place of the binding, for a unit that stays. */
+void blx__unit_stay_text(
+	const struct blx__unit_manager *manager, const char *unit, struct blx__buf *text);
 void blx__unit_gate_unit_text(const struct blx__unit_manager *manager, struct blx__buf *text);
 
 /* Returns a checksum of the words of a gate command that depend on the host. Never 0. */
@@ -158,6 +163,7 @@ struct blx__unit_gate_form {
 	 * a start that ignores dependencies cannot avoid. */
 	bool walled;
 	bool leaves;      /* a second drop-in changes the unit's KillMode= */
+	bool stays;       /* units/stay.h */
 	bool is_optional; /* a drop-in is updated, but none is created */
 };
 
@@ -224,6 +230,11 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 /* The same for BLX__UNIT_CHECK. */
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user);
+
+/* ---- unit_stay.c ---- */
+
+/* Returns whether the unit has the note of units/stay.h. */
+bool blx__unit_stays(const struct blx__unit_manager *manager, const char *unit);
 
 /* ---- unit_found.c ---- */
 

@@ -4,6 +4,7 @@
  * precedes the start of a shared unit, which may have been exclusive before.
  */
 #include "systemd/units/guard/list.h"
+#include "systemd/units/stay.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 
@@ -94,6 +95,7 @@ static int note(const struct blx__doing *doing, blx_error *error)
 		blx__unit_inputs_remove(manager, unit);
 		rv = blx__unit_inputs_drop_in(manager, unit, NULL, &(uint32_t){0}, error);
 	}
+	rv = rv != 0 ? rv : blx__stay_set(manager->owner->run_dir, manager->name, unit, 0, error);
 	if (rv != 0) {
 		return rv;
 	}

@@ -11,8 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TRANSIENT_DIR "/run/systemd/transient"
-
 /* systemd unloads a unit as soon as its control group is empty, unless another unit refers to it.
  */
 #define POLLS_MAX 5
@@ -76,9 +74,9 @@ static void remove_file(struct blx__doing *doing)
 {
 	const struct blx__unit_manager *manager = doing->manager;
 	const char *name = manager->owner->manager;
-	char path[sizeof TRANSIENT_DIR + BLX_UNIT_NAME_SIZE];
+	char path[sizeof BLX__TRANSIENT_DIR + BLX_UNIT_NAME_SIZE];
 
-	(void)snprintf(path, sizeof path, TRANSIENT_DIR "/%s", doing->call->unit);
+	(void)snprintf(path, sizeof path, BLX__TRANSIENT_DIR "/%s", doing->call->unit);
 	if ((name != NULL && strcmp(name, "system") != 0) || doing->call->setup->argv == NULL ||
 		blx__unit_may_be_installed(manager, doing->call->unit)) {
 		blx__doing_fail(doing, BLX_ECONFLICT,

@@ -4,6 +4,7 @@
 #include "core/os/fd.h"
 #include "systemd/units/guard/list.h"
 #include "core/os/text_file.h"
+#include "systemd/units/stay.h"
 #include "systemd/units/unit_inputs.h"
 
 #include <errno.h>
@@ -267,6 +268,19 @@ void blx__unit_guard_offer(struct blx__unit_manager *manager)
 	(void)sd_bus_message_unref(m);
 }
 
+static int add_binding(
+	const struct blx__unit_manager *manager, sd_bus_message *m, const char *unit, bool stays)
+{
+	char path[BLX__STAY_PATH_SIZE];
+
+	if (!stays) {
+		return sd_bus_message_append(m, "(sv)", "BindsTo", "as", 1, BLX__GUARD_UNIT);
+	}
+	blx__stay_path(manager->owner->run_dir, manager->name, unit, path);
+	return sd_bus_message_append(
+		m, "(sv)", "Conditions", "a(sbbs)", 1, "ConditionPathExists", 0, 0, path);
+}
+
 static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const char *unit,
 	const struct blx__unit_setup *setup)
 {
@@ -290,7 +304,7 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	 * ExecConditionEx, which has a flag for that, at each reload. */
 	rv = add_exec(m, "ExecCondition", gate);
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "PermissionsStartOnly", "b", 1);
-	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "BindsTo", "as", 1, BLX__GUARD_UNIT);
+	rv = rv < 0 ? rv : add_binding(manager, m, unit, setup->stays);
 	return rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "After", "as", 1, BLX__GUARD_UNIT);
 }
 

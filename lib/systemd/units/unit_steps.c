@@ -2,7 +2,6 @@
 /* The steps of an operation on a unit. Each one is a query and its answer. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "systemd/units/guard/list.h"
 #include "systemd/units/unit_doing.h"
 
 #include <errno.h>
@@ -201,6 +200,8 @@ static void on_gate_read(struct blx__unit_read *read, const blx_unit_status *sta
 	case BLX__GATER_DONE:
 		if (doing->gater.is_pending && !read->facts.loaded.is_bound) {
 			blx__doing_fail(doing, BLX_EINVAL, BLX__GATE_IGNORED);
+		} else if (doing->call->setup->stays && read->facts.loaded.is_bound) {
+			blx__doing_unbind(doing, &read->facts.loaded);
 		} else {
 			blx__doing_next(doing);
 		}
@@ -220,12 +221,10 @@ static void step_files(struct blx__doing *doing)
 		blx__doing_next(doing);
 		return;
 	}
-	if (blx__unit_fence_set(
-		    doing->manager, call->unit, call->setup->stop_timeout_ms, &doing->error) != 0) {
-		blx__doing_finish(doing);
-		return;
-	}
 	if (doing->gater.manager == NULL) {
+		if (!blx__doing_note_stay(doing)) {
+			return;
+		}
 		doing->gater = (struct blx__unit_gater){.manager = doing->manager,
 			.unit = call->unit,
 			.stop_timeout_ms = call->setup->stop_timeout_ms,
@@ -321,7 +320,9 @@ void blx__doing_step(struct blx__doing *doing)
 			blx__doing_fail(doing, BLX_EINVAL,
 				"exclusive, and cannot run without a guard; give the member the "
 				"path of the blixard command");
-		} else {
+		} else if (setup->stays) {
+			blx__doing_next(doing);
+		} else if (blx__doing_list(doing)) {
 			blx__doing_send(
 				doing, blx__unit_guard_message(doing->manager, bus), on_guard);
 		}

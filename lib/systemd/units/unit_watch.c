@@ -43,6 +43,7 @@ struct blx__watched {
 	bool is_refused;           /* nothing more is reported */
 	bool was_forbidden;        /* of a probe: the list has not allowed the unit at some time */
 	bool is_allowed;           /* of a probe */
+	bool stays;                /* by the last read */
 	bool has_leftovers;        /* the unit is down, and processes of it may run */
 	unsigned kills;            /* of these */
 	bool has_warned;           /* that the unit is not gated */
@@ -75,7 +76,7 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 	}
 	if (watched->told && watch->is_allowed == watched->is_allowed &&
 		memcmp(&watched->status, status, sizeof *status) == 0 &&
-		watch->is_gate_pending == is_pending &&
+		watch->is_gate_pending == is_pending && watch->stays == watched->stays &&
 		watch->is_gate_volatile == watched->gater.is_volatile) {
 		return;
 	}
@@ -84,6 +85,7 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 	watch->is_gate_pending = is_pending;
 	watch->is_gate_volatile = watched->gater.is_volatile;
 	watch->is_allowed = watched->is_allowed;
+	watch->stays = watched->stays;
 	watch->changed(watch, status);
 }
 
@@ -348,6 +350,10 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 		blx__unit_may_begin(&watched->may, read->bus, watched->path);
 		return;
 	}
+	if (status != NULL) {
+		watched->stays = !read->facts.loaded.is_bound &&
+				 blx__unit_stays(watched->manager, watched->watch->unit);
+	}
 	read_end(watched);
 	if (again) {
 		read_again(watched);
@@ -492,8 +498,9 @@ static void fence_set(const struct blx__watched *watched)
 	const struct blx__unit_watch *watch = watched->watch;
 	blx_error error = BLX_ERROR_INIT;
 
-	if (is_fenced(watch) && blx__unit_fence_set(watched->manager, watch->unit,
-					watch->stop_timeout_ms, &error) != 0) {
+	if (is_fenced(watch) && !blx__unit_stays(watched->manager, watch->unit) &&
+		blx__unit_fence_set(
+			watched->manager, watch->unit, watch->stop_timeout_ms, &error) != 0) {
 		blx__log(BLX__LOG_WARN, "unit", "%s: %s", watch->unit, error.message);
 	}
 }
@@ -557,6 +564,7 @@ int blx__unit_watch_begin(
 	watch->impl = watched;
 	watch->is_gate_pending = watch->gated;
 	watch->is_gate_volatile = false;
+	watch->stays = false;
 	watch->is_allowed = false;
 	blx__timer_init(&watched->retry, on_retry, watched);
 	blx__timer_init(&watched->touched, on_touched, watched);

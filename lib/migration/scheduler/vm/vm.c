@@ -208,6 +208,7 @@ static void derive(struct step *step)
 	service->priority = vm->priority;
 	service->stop_timeout = vm->stop_timeout > 0 ? vm->stop_timeout : BLX__VM_STOP_TIMEOUT_MS;
 	service->failures_max = vm->failures_max;
+	service->without_quorum = vm->without_quorum;
 	memcpy(service->group, vm->group, sizeof vm->group);
 	blx__service_constrain(service, vm, vm->home);
 	if (service->wanted == BLX_SERVICE_RUNNING) {
@@ -299,7 +300,8 @@ static bool follow(struct step *step, struct blx__moves *moves)
 /* A VM is removed only at rest, so its service runs nowhere. */
 static void remove_service(struct step *step, struct blx__moves *moves)
 {
-	if (!blx__vm_is_managed(&step->vm) && is_retired(&step->service)) {
+	if (!blx__vm_is_managed(&step->vm) && is_retired(&step->service) &&
+		step->service.waiver != BLX_WAIVER_UNTRACED) {
 		blx__hand_rely_on_record(&step->hand, BLX_RECORD_VM, step->name, step->vm_revision);
 		blx__hand_rely_on_record(
 			&step->hand, BLX_RECORD_SERVICE, step->name, step->service_revision);

@@ -291,7 +291,8 @@ static void call_unit(struct blx__vm_job *job, int verb)
 		.node = entry->agent->node,
 		.epoch = job->epoch,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
-		.exclusive = true};
+		.exclusive = true,
+		.stays = job->call != NULL && job->call->setup.stays};
 	job->unit = (struct blx__unit_call){.verb = verb,
 		.manager = entry->manager,
 		.unit = entry->unit,

@@ -316,6 +316,28 @@ static int take_over(struct blx__machine *machine, const struct blx__region_comm
 		       : BLX_ECONFLICT;
 }
 
+static int end_waivers(struct blx__machine *machine)
+{
+	static const char dir[] = ":services"; /* the NUL separates the components */
+	struct blx__tree *before = blx__tree_ref(machine->tree);
+	struct blx__cursor cursor;
+	const struct blx__item *item =
+		blx__cursor_seek(&cursor, before, (const uint8_t *)dir, sizeof dir);
+	int rv = 0;
+
+	for (; rv == 0 && blx__item_begins(item, dir, sizeof dir);
+		item = blx__cursor_next(&cursor)) {
+		BLX__CLEANUP_FREE char *text = NULL;
+
+		rv = blx__record_halted(before, item, &text);
+		if (rv == 0 && text != NULL) {
+			rv = put_text(machine, blx__item_key(item), item->key_len, text);
+		}
+	}
+	blx__tree_unref(before);
+	return rv;
+}
+
 static int release(struct blx__machine *machine, const struct blx__region_command *command)
 {
 	int rv;
@@ -326,6 +348,7 @@ static int release(struct blx__machine *machine, const struct blx__region_comman
 	}
 	machine->region.flags &= (uint8_t)~BLX__REGION_AWAITING;
 	rv = blx__machine_set(machine, FENCE_KEY, BLX__RECOVER_FENCE_LEN, NULL);
+	rv = rv != 0 ? rv : end_waivers(machine);
 	return rv != 0 ? rv : blx__machine_revision_up(machine);
 }
 

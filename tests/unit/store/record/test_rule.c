@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who may write the reports of hosts on their units. */
+/* Who may write the reports of hosts on their units, and the waiver of a service. */
 #include "store/kv/path.h"
+#include "core/base/mem.h"
+#include "store/record/added.h"
 #include "store/record/by_agent.h"
+#include "store/record/recover.h"
 #include "store/record/rule.h"
 #include "support/test.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static struct blx__tree *tree;
@@ -65,4 +69,72 @@ Test(rule, an_agent_writes_only_its_own_report, .init = begin, .fini = end)
 	cr_assert_eq(blx__by_agent_check("a", NULL, report, NULL), 0);
 	cr_assert_eq(blx__by_agent_check("b", NULL, report, NULL), BLX_EPERM);
 	cr_assert_eq(blx__by_agent_check("a", report, NULL, NULL), BLX_EPERM);
+}
+
+/* Returns the code for a client's change of a service's fields. after NULL: its removal. */
+static int change(const char *before, const char *after)
+{
+	const struct blx__item *old_item;
+	struct blx__tree *old_tree;
+	char text[256];
+	int rv;
+
+	(void)snprintf(text, sizeof text, "{\"state\":\"Stopped\",%s}", before);
+	old_item = put("/:services/db", text);
+	old_tree = blx__tree_ref(tree);
+	(void)snprintf(text, sizeof text, "{\"state\":\"Stopped\",%s}", after != NULL ? after : "");
+	rv = blx__rule_check(
+		tree, NULL, old_item, after != NULL ? put("/:services/db", text) : NULL, NULL);
+	blx__tree_unref(old_tree);
+	return rv;
+}
+
+#define WAIVER(name) "\"waiver\":\"" name "\""
+
+Test(rule, a_client_ends_a_waiver_only_by_a_confirmation, .init = begin, .fini = end)
+{
+	(void)put("/:config/version", "3");
+	cr_assert_eq(change(WAIVER("InEffect"), WAIVER("None")), 0);
+
+	(void)put("/:config/version", "4");
+	cr_assert_eq(change(WAIVER("InEffect"), WAIVER("None")), BLX_EPERM);
+	cr_assert_eq(change(WAIVER("None"), WAIVER("HostOff")), BLX_EPERM);
+	cr_assert_eq(change(WAIVER("InEffect"), WAIVER("HostOff")), 0);
+	cr_assert_eq(change(WAIVER("Untraced"), NULL), BLX_EPERM);
+	cr_assert_eq(change(WAIVER("Untraced"), WAIVER("Untraced") ",\"shared\":true"), BLX_EPERM);
+	cr_assert_eq(change(WAIVER("Untraced"), WAIVER("HostOff")), 0);
+	cr_assert_eq(change(WAIVER("HostOff"), NULL), 0);
+}
+
+Test(rule, staying_and_maintenance_need_version_4, .init = begin, .fini = end)
+{
+	static const char *const texts[] = {
+		"{\"without_quorum\":\"stay\"}", "{\"maintenance\":true}"};
+
+	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+		const struct blx__item *item = put("/:services/db", texts[i]);
+		struct blx__txn_line line = {.kind = BLX__TXN_PUT,
+			.key = blx__item_key(item),
+			.key_len = item->key_len,
+			.value = blx__item_value(item),
+			.value_len = item->value_len};
+
+		cr_assert_eq(blx__added_check_put(&line, 3, NULL), BLX_EVERSION);
+		cr_assert_eq(blx__added_check_put(&line, 4, NULL), 0);
+	}
+}
+
+/* It may have been started after the backup. */
+Test(rule, a_recovery_loses_the_trace_also_of_a_stopped_service, .init = begin, .fini = end)
+{
+	char *text;
+
+	cr_assert_eq(
+		blx__record_recover(put("/:services/db", "{\"without_quorum\":\"stay\"}"), &text),
+		0);
+	cr_assert_not_null(strstr(text, WAIVER("Untraced")), "%s", text);
+	blx__free(text);
+	cr_assert_eq(blx__record_recover(put("/:services/web", "{}"), &text), 0);
+	cr_assert_null(strstr(text, "waiver"), "%s", text);
+	blx__free(text);
 }

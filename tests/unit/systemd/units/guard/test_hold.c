@@ -3,6 +3,7 @@
 #include "scratch.h"
 #include "support/test.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/stay.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -54,6 +55,29 @@ Test(hold, what_is_held_may_run_and_nothing_else, .init = begin, .fini = end)
 	cr_assert_not(blx__hold_has(dir, "", "web.service", &epoch));
 	cr_assert_not(blx__hold_has(dir, "user", "web.servic", &epoch));
 	cr_assert_not(blx__hold_has(dir, "user", "b.service", &epoch));
+}
+
+Test(hold, a_unit_that_stays_may_run_after_the_time_with_the_token_of_its_note, .init = begin,
+	.fini = end)
+{
+	struct blx__hold_unit next = {.manager = "", .unit = "web.service", .epoch = 7};
+	struct blx__hold later = {.units = &next, .count = 1};
+	uint64_t epoch;
+
+	hold(0, "", "web.service");
+	cr_assert_eq(blx__stay_set(dir, "", "web.service", 6, NULL), 0);
+	cr_assert_not(blx__hold_has(dir, "", "web.service", &epoch));
+	cr_assert_eq(blx__stay_set(dir, "", "web.service", 7, NULL), 0);
+	cr_assert(blx__hold_has(dir, "", "web.service", &epoch));
+	cr_assert_not(blx__hold_has(dir, "", "first.service", &epoch));
+	hold(0, "", "other.service");
+	cr_assert_not(blx__hold_has(dir, "", "web.service", &epoch));
+
+	cr_assert_eq(blx__stay_expire(dir, &later, NULL), 0);
+	cr_assert_eq(blx__stay_get(dir, "", "web.service"), 7);
+	next.epoch++;
+	cr_assert_eq(blx__stay_expire(dir, &later, NULL), 0);
+	cr_assert_eq(blx__stay_get(dir, "", "web.service"), 0);
 }
 
 Test(hold, nothing_may_when_the_time_is_over, .init = begin, .fini = end)

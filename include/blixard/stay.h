@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Services that do not depend on the cluster: those that stay, and those in maintenance.
+ * docs/without-quorum.md has examples.
+ *
+ * An exclusive service, a workload or a VM stays if its definition has "without_quorum": "stay"
+ * (blx_service_set(), blx_vm_define()). It then keeps running when its host loses its lease. No
+ * other node starts it until that host has reported the stop, or an operator has confirmed it by a
+ * call below. The field can be changed at any time, and nothing restarts.
+ *
+ * The name of a VM is also that of its service. All functions are safe from any thread, and are
+ * idempotent. They fail with BLX_EVERSION if the cluster version is below 4.
+ */
+#ifndef BLIXARD_STAY_H
+#define BLIXARD_STAY_H
+
+#include <blixard/client.h>
+#include <blixard/error.h>
+
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/*
+ * Begins or ends the maintenance of a service. Meanwhile the service stays, and the cluster does
+ * not restart, move or fail over it by itself. Explicit calls, such as blx_service_restart(), work.
+ *
+ * To begin, the call waits until the host of a running service has confirmed that. BLX_ETIMEOUT:
+ * it has not; the maintenance has begun anyway. BLX_ENOENT "Service not found".
+ */
+BLX_API int blx_service_set_maintenance(
+	blx_client *client, const char *name, int is_on, uint32_t timeout_ms, blx_error *error);
+
+/* The same for all services of a node, which gets no further ones. BLX_ENOENT: no such node. */
+BLX_API int blx_host_set_maintenance(
+	blx_client *client, const char *node, int is_on, uint32_t timeout_ms, blx_error *error);
+
+/*
+ * Confirms that a silent host is switched off. Its services that stay or are in maintenance then
+ * fail over. The host may boot again when the call has returned. If it is only cut off, those
+ * services run twice.
+ *
+ * BLX_ECONFLICT: the node is Healthy. BLX_ENOENT: no such node.
+ */
+BLX_API int blx_host_confirm_off(
+	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error);
+
+/* The same for one service. After a recovery or a forced promotion, it confirms that no host of the
+ * former cluster runs the service. It does nothing if the service does not wait for that.
+ * BLX_ENOENT "Service not found". */
+BLX_API int blx_service_confirm_stopped(
+	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

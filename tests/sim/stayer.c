@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "stayer.h"
+
+#include "meddler.h"
+#include "operators.h"
+#include "sim/world/memory.h"
+#include "store/machine/command.h"
+#include "store/record/fields.h"
+#include "store/record/rule.h"
+#include "store/record/waiver.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The service or the VM of a unit. */
+static void name_of(
+	const struct sim_copies *copies, unsigned unit, char ret_name[SIM_UNIT_NAME_SIZE])
+{
+	char *at;
+
+	copies->kind->name(unit, ret_name);
+	*strrchr(ret_name, '.') = '\0';
+	at = strchr(ret_name, '@');
+	if (at != NULL) {
+		memmove(ret_name, at + 1, strlen(at));
+	}
+}
+
+static bool is_lost(const struct sim_member *host)
+{
+	return host->state == SIM_MEMBER_GONE || host->ghost;
+}
+
+/* ---- the operator --------------------------------------------------------------- */
+
+static bool is_gone(const struct sim_member *member, const char *name)
+{
+	struct blx__host *node = sim_alloc(sizeof *node);
+	bool is = sim_record_read(member, BLX_RECORD_HOST, name, node) != 0 && node->gone;
+
+	free(node);
+	return is;
+}
+
+/* A host that is lost for good is switched off here, as far as the unit goes. */
+static bool confirm(const struct sim_member *member, struct blx__service *service, unsigned number)
+{
+	struct sim_cluster *cluster = member->cluster;
+	bool is_removed;
+	bool is_off;
+
+	if (!blx__waiver_awaits_host(service) || blx__service_has_ended(service)) {
+		return false;
+	}
+	is_off = is_removed = is_gone(member, service->seen_node);
+	for (unsigned i = 0; i < cluster->count; i++) {
+		struct sim_member *host = &cluster->members[i];
+		struct sim_unit *unit = &host->manager.list[number];
+
+		if (strcmp(host->name, service->seen_node) != 0 && !(is_removed && is_lost(host))) {
+			continue;
+		}
+		if (is_lost(host) || is_removed) {
+			sim_unit_switch_off(unit);
+		}
+		is_off = is_off || is_lost(host) || (host->manager.is_off && cluster->vms == NULL);
+	}
+	if (is_off) {
+		service->waiver = BLX_WAIVER_HOST_OFF;
+	}
+	return is_off;
+}
+
+static bool change_vm(const struct sim_member *member, const char *name, struct blx__txn *txn)
+{
+	struct blx__vm *vm = sim_alloc(sizeof *vm);
+	uint64_t revision = sim_record_read(member, BLX_RECORD_VM, name, vm);
+
+	if (revision != 0) {
+		vm->without_quorum = !vm->without_quorum;
+		sim_record_put(txn, BLX_RECORD_VM, name, vm, revision);
+	}
+	free(vm);
+	return revision != 0;
+}
+
+/* rng NULL: only ends a maintenance, or confirms. Returns false if there is nothing to change. */
+static bool change_service(
+	struct blx__rng *rng, const struct sim_member *member, unsigned unit, struct blx__txn *txn)
+{
+	struct blx__service *service = sim_alloc(sizeof *service);
+	char name[SIM_UNIT_NAME_SIZE];
+	uint64_t revision;
+	bool is_due;
+
+	name_of(&member->cluster->copies, unit, name);
+	revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+	is_due = revision != 0;
+	if (is_due && !confirm(member, service, unit)) {
+		if (rng == NULL || service->maintenance || sim_chance(rng, 200)) {
+			is_due = rng != NULL || service->maintenance;
+			service->maintenance = !service->maintenance;
+		} else if (service->without_quorum && sim_chance(rng, 500)) {
+			is_due = false; /* so most services stay */
+		} else if (service->vm) {
+			free(service);
+			return change_vm(member, name, txn);
+		} else {
+			service->without_quorum = !service->without_quorum;
+		}
+	}
+	if (is_due) {
+		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
+	}
+	free(service);
+	return is_due;
+}
+
+static bool change_node(
+	const struct sim_member *member, unsigned host, bool is_on, struct blx__txn *txn)
+{
+	const char *name = member->cluster->members[host].name;
+	struct blx__host *node = sim_alloc(sizeof *node);
+	uint64_t revision = sim_record_read(member, BLX_RECORD_HOST, name, node);
+	bool is_due = revision != 0 && node->maintenance != is_on;
+
+	if (is_due) {
+		node->maintenance = is_on;
+		sim_record_put(txn, BLX_RECORD_HOST, name, node, revision);
+	}
+	free(node);
+	return is_due;
+}
+
+static bool repair(const struct sim_member *member, struct blx__txn *txn)
+{
+	const struct sim_cluster *cluster = member->cluster;
+	bool is_due = false;
+
+	for (unsigned i = 0; !is_due && i < cluster->count; i++) {
+		is_due = change_node(member, i, false, txn);
+	}
+	for (unsigned i = 0; !is_due && i < cluster->copies.count; i++) {
+		is_due = change_service(NULL, member, i, txn);
+	}
+	return is_due;
+}
+
+static bool choose(struct sim_guest *guest, const struct sim_member *member, struct blx__txn *txn)
+{
+	struct blx__rng *rng = &guest->rng;
+	unsigned host = (unsigned)blx__rng_below(rng, guest->cluster->count);
+	unsigned unit = (unsigned)blx__rng_below(rng, guest->cluster->copies.count);
+
+	return sim_chance(rng, 250) ? change_node(member, host, sim_chance(rng, 200), txn)
+				    : change_service(rng, member, unit, txn);
+}
+
+static void on_turn(struct sim_guest *guest, struct sim_member *member)
+{
+	struct blx__buf body = {0};
+	struct blx__txn txn;
+
+	blx__txn_init(&txn);
+	if (((struct sim_stayer *)guest)->is_calm ? repair(member, &txn)
+						  : choose(guest, member, &txn)) {
+		blx__command_of_txn(&txn, &body);
+		sim_guest_ask(guest, member, BLX__OP_WRITE, &body, 1000);
+	} else {
+		sim_guest_turn_after(guest, 100 * SIM_MS);
+	}
+	blx__txn_finish(&txn);
+}
+
+static void on_answer(struct sim_guest *guest, const struct blx__response *response)
+{
+	sim_guest_turn_after(guest, sim_spread(&guest->rng, 20, 800) * SIM_MS);
+}
+
+void sim_stayer_init(struct sim_stayer *stayer, struct sim_guests *guests)
+{
+	*stayer = (struct sim_stayer){.guest = {.turn = on_turn, .answer = on_answer}};
+	if (guests->cluster->plan->stay) {
+		sim_guest_init(&stayer->guest, guests, "stayer", 0);
+	}
+}
+
+bool sim_stayer_done(struct sim_stayer *stayer, char *ret_why, size_t size)
+{
+	const struct sim_member *leader;
+	struct blx__txn txn;
+	bool is_done;
+
+	stayer->is_calm = true;
+	if (stayer->guest.cluster == NULL) {
+		return true;
+	}
+	leader = sim_operators_leader(stayer->guest.cluster, ret_why, size);
+	if (leader == NULL) {
+		return false;
+	}
+	blx__txn_init(&txn);
+	is_done = stayer->guest.call == NULL && !repair(leader, &txn);
+	blx__txn_finish(&txn);
+	(void)snprintf(ret_why, size, "a maintenance or a wait for a lost host does not end");
+	return is_done;
+}
+
+/* ---- the judges ----------------------------------------------------------------- */
+
+static bool is_staying(const struct blx__service *service)
+{
+	return service->owner[0] != '\0' && service->wanted == BLX_SERVICE_RUNNING &&
+	       service->seen == BLX_SERVICE_RUNNING && service->waiver == BLX_WAIVER_IN_EFFECT &&
+	       service->migration[0] == '\0' && blx__waiver_is_asked(service);
+}
+
+static void judge(struct sim_cluster *cluster, const struct blx__service *before,
+	const struct blx__service *after, unsigned number)
+{
+	/* Only its own report shows that the host knows all that came before. */
+	bool is_reported = before->seen != after->seen || before->waiver != after->waiver;
+	bool is_confirmed = before->waiver != after->waiver && after->waiver == BLX_WAIVER_HOST_OFF;
+
+	if (blx__service_is_suspended(before) && before->owner[0] != '\0' &&
+		after->owner[0] != '\0' && strcmp(before->owner, after->owner) != 0) {
+		sim_fail(cluster->world, "unit %u fails over during its maintenance", number);
+	}
+	for (unsigned i = 0; i < cluster->count; i++) {
+		struct sim_member *host = &cluster->members[i];
+		struct sim_unit *unit = &host->manager.list[number];
+		bool is_here = strcmp(host->name, after->seen_node) == 0 && !is_lost(host);
+
+		unit->must_stay = is_here && is_staying(after) && (unit->must_stay || is_reported);
+		unit->leased_epoch =
+			is_here && after->owner[0] != '\0' && after->waiver == BLX_WAIVER_NONE
+				? (uint64_t)after->epoch
+				: 0;
+		sim_unit_judge_binding(unit);
+		/* The host has booted before the confirmation was stored. */
+		if (is_here && is_confirmed && !host->manager.is_off) {
+			cluster->copies.is_excused[number] = true;
+		}
+	}
+}
+
+void sim_stayer_see(struct sim_stayer *stayer, const struct blx__change *change)
+{
+	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
+	const struct blx__item *items[] = {change->old_item, change->new_item};
+	struct sim_cluster *cluster = stayer->guest.cluster;
+	struct blx__service *both;
+	const uint8_t *name;
+	size_t len;
+	int number;
+
+	if (cluster == NULL || items[0] == NULL || items[1] == NULL ||
+		blx__record_kind_of_key(blx__item_key(items[1]), items[1]->key_len, &name, &len) !=
+			BLX_RECORD_SERVICE) {
+		return;
+	}
+	both = sim_alloc(2 * sizeof *both);
+	for (size_t i = 0; i < 2; i++) {
+		(void)blx__record_decode(
+			of, blx__item_value(items[i]), items[i]->value_len, &both[i], NULL);
+	}
+	number = cluster->copies.kind->number(both[1].unit);
+	if (number >= 0) {
+		judge(cluster, &both[0], &both[1], (unsigned)number);
+	}
+	free(both);
+}
