@@ -110,6 +110,7 @@ enum blx_record_kind {
 	 *	lease_epoch      that of the owner's node when it got the service
 	 *	waiver           enum blx_waiver: whether its owner may run it without a host lease
 	 *	node_maintenance boolean: the owner's node is in maintenance
+	 *	moved_from       the node that it had to leave, for blx_host_restore(); empty: none
 	 *	left             list of nodes that a shared service left and that have not
 	 *	                 confirmed its stop
 	 *	vm               boolean: the leader derives this service from the VM of the same

@@ -266,6 +266,26 @@ BLX_API int blx_host_undrain(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error);
 
 /*
+ * Ends the drain of a node, and migrates back the services and VMs that had to leave it for a
+ * drain, a shutdown or a failover. The call waits for each migration before it begins the next. Set
+ * the timeout of opts for all of them; wait and node do not count. A dry run changes nothing.
+ *
+ * *ret_moves is a JSON array of objects with "service", "from", "to", "state" and "detail". The
+ * state is "Planned" in a dry run, or "Moved"; or "Skipped" or "Failed", and the detail says why.
+ * Free it with blx_free().
+ *
+ * BLX_ENOENT: no such node. BLX_ECONFLICT: it is Failed or in maintenance. After other errors, some
+ * services may have moved, and the call can be repeated.
+ */
+BLX_API int blx_host_restore(blx_client *client, const char *node, int is_dry_run,
+	const blx_service_opts *opts, char **ret_moves, blx_error *error);
+
+/* Gives a node its share in the same way. A service moves if it fits, and if the node is then no
+ * fuller than the one that the service leaves. BLX_ECONFLICT also if the node is drained. */
+BLX_API int blx_host_fill(blx_client *client, const char *node, int is_dry_run,
+	const blx_service_opts *opts, char **ret_moves, blx_error *error);
+
+/*
  * Declares a node dead, without waiting for its health to become Failed. Its services move
  * to other nodes once the node cannot be running them any more; its host lease and their
  * time to stop must still pass. If the node is in fact alive, it loses its host lease.

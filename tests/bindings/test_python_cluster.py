@@ -255,6 +255,8 @@ class Definitions(unittest.TestCase):
         self.assertEqual((kept.without_quorum, kept.fields["maintenance"]), ("stay", True))
         self.assertRaises(blixard.NotFound, client.nodes.set_maintenance, "absent", True)
         self.assertRaises(blixard.NotFound, client.nodes.confirm_off, "absent")
+        self.assertRaises(blixard.NotFound, client.nodes.restore, "absent", dry_run=True)
+        self.assertRaises(blixard.NotFound, client.nodes.fill, "absent")
         client.services.remove("kept")
 
     def test_a_vm_is_defined_and_finds_no_host(self):

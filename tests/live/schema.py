@@ -151,6 +151,8 @@ def of_nodes():
     both("node", "show", "a")
     json_run("node", "drain", "a")
     json_run("node", "undrain", "a")
+    both("node", "restore", "a")
+    both("node", "fill", "a", "--dry-run")
     json_run("node", "maintenance", "a", "off")
     json_run("node", "confirm-off", "a", code=5)
     both("health")

@@ -64,6 +64,16 @@ static bool recovery_is_over(char **args)
 	return fence == NULL;
 }
 
+static bool came_from(char **args)
+{
+	json_t *record = record_of("services", args[0]);
+	const char *node = json_string_value(json_object_get(record, "moved_from"));
+	bool is = strcmp(node != NULL ? node : "nowhere", args[1]) == 0;
+
+	json_decref(record);
+	return is;
+}
+
 static bool waiver_is(char **args)
 {
 	json_t *record = record_of("services", args[0]);
@@ -352,6 +362,7 @@ const struct fact facts[] = {
 	{"* waits for *", waits_for},
 	{"* is withdrawn", is_withdrawn},
 	{"nothing is written", is_unwritten},
+	{"* came from *", came_from}, /* or "nowhere" */
 	{"the waiver of * is *", waiver_is},
 	{"* runs on *", runs_on},
 	{"* runs on * as ...", was_started_with}, /* program and stop timeout */

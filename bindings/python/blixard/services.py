@@ -261,6 +261,13 @@ class Migrations(Group[Mode]):
         return change(lib.blx_migration_abort, text(migration), ms(timeout))
 
 
+def _moves(call: Any, name: str, dry_run: bool,
+           timeout: Duration | None) -> Request[list[dict[str, str]]]:
+    arguments = text(name), int(dry_run), service_opts(True, timeout)
+    return Request(lambda client: list(json.loads(owned_text(call, client, *arguments))),
+                   refused=WRITE, waits=True)
+
+
 class Nodes(Group[Mode]):
     """The hosts whose members run services or workloads."""
 
@@ -328,6 +335,19 @@ class Nodes(Group[Mode]):
     def confirm_off(self, name: str, *, timeout: Duration | None = None) -> Request[None]:
         """Confirms that a silent host is off, so that its services that stay fail over."""
         return change(lib.blx_host_confirm_off, text(name), ms(timeout))
+
+    @method
+    def restore(self, name: str, *, dry_run: bool = False,
+                timeout: Duration | None = None) -> Request[list[dict[str, str]]]:
+        """Ends a drain, and migrates back what had to leave the node. Returns the moves, each with
+        its service, from, to, state and detail."""
+        return _moves(lib.blx_host_restore, name, dry_run, timeout)
+
+    @method
+    def fill(self, name: str, *, dry_run: bool = False,
+             timeout: Duration | None = None) -> Request[list[dict[str, str]]]:
+        """Gives the node its share of the running services. Returns the moves, like restore()."""
+        return _moves(lib.blx_host_fill, name, dry_run, timeout)
 
     @method
     def failover(self, name: str, *, timeout: Duration | None = None) -> Request[None]:

@@ -28,6 +28,7 @@
 #include "core/base/mem.h"
 #include "core/base/texts.h"
 #include "core/base/time.h"
+#include "migration/scheduler/comeback.h"
 #include "migration/scheduler/deciders.h"
 #include "store/record/names.h"
 
@@ -436,6 +437,8 @@ static void arrive(struct step *step)
 			step->scene->time_ns);
 		blx__hand_place(&step->hand);
 		blx__hand_delete(&step->hand, BLX_RECORD_RESERVATION, step->hand.name);
+		blx__comeback_note(
+			&step->hand, step->record->from, is(step->record->reason, "drain"));
 		if (step->service->vm) {
 			blx__hand_arrive(&step->hand);
 		}

@@ -5,6 +5,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "migration/scheduler/comeback.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/gates.h"
 #include "migration/scheduler/stay.h"
@@ -185,6 +186,15 @@ static bool returns_to_node(const struct blx__hand *hand, const struct blx__scen
 	       (blx__hand_reasons(hand, service->node) & full) == 0;
 }
 
+/* True if the service has lost its node without a stop, because that node cannot have it. */
+static bool is_displaced(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const struct blx__scene_node *node = blx__scene_last_node_of(scene, service);
+
+	return !is_retired(service) && service->seen_node[0] != '\0' &&
+	       (blx__scene_node_is_lost(scene, node) || node->draining || node->shutting_down);
+}
+
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
  * exclude; if no node has the service, avoid is still the last resort. */
 static enum outcome give(struct blx__scene *scene, const struct blx__scene_service *service,
@@ -219,6 +229,8 @@ static enum outcome give(struct blx__scene *scene, const struct blx__scene_servi
 	}
 	blx__service_give(hand.service, node, blx__hand_revision(&hand));
 	blx__hand_stamp(&hand);
+	blx__comeback_note(
+		&hand, is_retired(service) ? "" : service->seen_node, is_displaced(scene, service));
 	blx__service_set(hand.service, BLX_SERVICE_STARTING, node, scene->time_ns);
 	blx__hand_occupy(&hand, node);
 	blx__hand_rely_on_no_recovery(&hand);

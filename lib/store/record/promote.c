@@ -135,6 +135,7 @@ static int promote_service(
 		forget_nodes(service);
 		if (has_waivers(promotion->tree)) {
 			blx__waiver_lose_trace(service);
+			memset(service->moved_from, 0, sizeof service->moved_from);
 		}
 	} else if (service->owner[0] != '\0' && service->migration[0] == '\0') {
 		/* Its host has stopped it on purpose, which must not count as a failure. */

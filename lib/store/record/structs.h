@@ -135,12 +135,13 @@ struct blx__service {
 	int inputs_changed;    /* 1: the store has others */
 
 	/* Written by the cluster; do not change. */
-	char owner[BLX_NAME_SIZE];     /* the only node that may run it now; empty: none */
-	char migration[BLX_NAME_SIZE]; /* id of the migration in progress; empty: none */
-	int64_t stop_agreed;           /* the stop_timeout in effect since the owner was set */
-	int64_t lease_epoch;           /* that of the owner's node when it got the service */
-	int64_t gate_digest;           /* record/unit_report.h */
-	int waiver;                    /* record/waiver.h */
+	char owner[BLX_NAME_SIZE];      /* the only node that may run it now; empty: none */
+	char migration[BLX_NAME_SIZE];  /* id of the migration in progress; empty: none */
+	int64_t stop_agreed;            /* the stop_timeout in effect since the owner was set */
+	int64_t lease_epoch;            /* that of the owner's node when it got the service */
+	int64_t gate_digest;            /* record/unit_report.h */
+	int waiver;                     /* record/waiver.h */
+	char moved_from[BLX_NAME_SIZE]; /* the node that it first had to leave; empty: none */
 	int node_maintenance;
 	/* Nodes that a shared service left and that have not confirmed its stop. */
 	size_t left_count;

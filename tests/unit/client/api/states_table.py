@@ -130,6 +130,7 @@ TEXTS_OF = {
     ("blx_config_set", "name"): "drain.parallel", ("blx_config_set", "value"): "2",
     ("blx_host_drain", "node"): "nobody", ("blx_host_undrain", "node"): "nobody",
     ("blx_host_set_maintenance", "node"): "nobody", ("blx_host_confirm_off", "node"): "nobody",
+    ("blx_host_restore", "node"): "nobody", ("blx_host_fill", "node"): "nobody",
     ("blx_host_failover", "node"): "nobody", ("blx_record_set_text", "text"): "Running",
     ("blx_record_set_json", "json"): r"\"Running\"",
     ("blx_service_set", "changes"): r"{\"cpu\":1}", ("blx_service_release", "manager"): "system",

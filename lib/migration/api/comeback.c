@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Plans the moves of scheduler/comeback.h, and makes them one after the other. */
+#include "migration/scheduler/comeback.h"
+#include "client/api/read.h"
+#include "client/kit/change.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "core/base/texts.h"
+#include "store/kv/json.h"
+
+#include <blixard/service.h>
+#include <blixard/store.h>
+#include <stdio.h>
+
+struct comeback {
+	blx_client *client;
+	const char *node;
+	enum blx__comeback_kind kind;
+	blx_service_opts opts;
+	uint64_t until_ns;
+	bool is_drained;
+	json_t *moves; /* owned */
+};
+
+static int fail_memory(const struct comeback *comeback, blx_error *error)
+{
+	return blx__error_set(
+		error, BLX_ENOMEM, "move services to %.64s: out of memory", comeback->node);
+}
+
+/* A reason may be cut within a character. */
+static json_t *detail_of(const char *text)
+{
+	char detail[BLX_ERROR_MESSAGE_SIZE];
+
+	(void)snprintf(detail, sizeof detail, "%s", text);
+	blx__text_cut_whole(detail);
+	return json_string(detail);
+}
+
+static int on_move(const char *name, const char *from, const char *why, void *data)
+{
+	const struct comeback *comeback = data;
+	json_t *move = json_pack("{s:s, s:s, s:s, s:s, s:o}", "service", name, "from", from, "to",
+		comeback->node, "state", why == NULL ? "Planned" : "Skipped", "detail",
+		detail_of(why != NULL ? why : ""));
+
+	return json_array_append_new(comeback->moves, move) == 0 ? 0 : BLX_ENOMEM;
+}
+
+static int plan_of(struct comeback *comeback, blx_place_model *model, const blx_list *list)
+{
+	BLX__CLEANUP_FREE struct blx__comeback_record *records =
+		blx__calloc(blx_list_count(list) + 1, sizeof *records);
+	blx_list_entry entry = {.size = sizeof entry};
+	size_t count = 0;
+
+	if (records == NULL) {
+		return BLX_ENOMEM;
+	}
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		if (entry.has_value) {
+			records[count++] = (struct blx__comeback_record){
+				entry.name, entry.value, entry.value_len};
+		}
+	}
+	return blx__comeback_plan(
+		model, comeback->node, comeback->kind, records, count, on_move, comeback);
+}
+
+/* A restore plans as if the drain had ended. */
+static int take_node(struct comeback *comeback, blx_place_model *model, blx_error *error)
+{
+	struct blx__plan_node *node = blx__model_node(model, comeback->node);
+
+	if (node == NULL) {
+		return blx__error_set(error, BLX_ENOENT, "there is no node %.64s", comeback->node);
+	}
+	comeback->is_drained = node->draining && comeback->kind == BLX__COMEBACK_RESTORE;
+	if (blx__plan_is_lost(node) || node->shutting_down || node->maintenance ||
+		(node->draining && !comeback->is_drained)) {
+		return blx__error_set(error, BLX_ECONFLICT, "%.64s accepts no services: %s",
+			comeback->node,
+			node->maintenance                 ? "it is in maintenance"
+			: node->evicted || node->draining ? "end that with \"node undrain\""
+							  : "wait until its member is back");
+	}
+	node->draining = false;
+	node->status = BLX_HOST_ACTIVE;
+	return 0;
+}
+
+static int plan(struct comeback *comeback, blx_error *error)
+{
+	blx_read_opts read = blx__read_linearizable(blx__left_ms(comeback->until_ns));
+	blx_list_opts opts = BLX_LIST_OPTS_INIT;
+	blx_place_model *model = NULL;
+	blx_list *list = NULL;
+	int rv = blx_place_model_read(comeback->client, &read, &model, error);
+
+	rv = rv != 0 ? rv : take_node(comeback, model, error);
+	if (rv == 0) {
+		opts.timeout_ms = blx__left_ms(comeback->until_ns);
+		opts.consistency = BLX_READ_LINEARIZABLE;
+		rv = blx_list_children(comeback->client, "/:services", &opts, &list, error);
+		rv = rv == BLX_ENOENT ? 0 : rv;
+	}
+	if (rv == 0 && list != NULL && plan_of(comeback, model, list) != 0) {
+		rv = fail_memory(comeback, error);
+	}
+	blx_list_free(list);
+	blx_place_model_free(model);
+	return rv;
+}
+
+/* A migration that is refused or rolled back concerns one service. Any other error ends the call.
+ */
+static int make_move(struct comeback *comeback, json_t *move, blx_error *error)
+{
+	const char *name = json_string_value(json_object_get(move, "service"));
+	blx_error why = BLX_ERROR_INIT;
+	int rv;
+
+	comeback->opts.timeout_ms = blx__left_ms(comeback->until_ns);
+	rv = blx_service_migrate(
+		comeback->client, name, comeback->node, &comeback->opts, NULL, &why);
+	if (rv != 0 && rv != BLX_EMIGRATION && rv != BLX_ECONFLICT && rv != BLX_ENOENT &&
+		rv != BLX_EINVAL) {
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	return json_object_set_new(move, "state", json_string(rv == 0 ? "Moved" : "Failed")) == 0 &&
+			       json_object_set_new(
+				       move, "detail", detail_of(rv == 0 ? "" : why.message)) == 0
+		       ? 0
+		       : fail_memory(comeback, error);
+}
+
+static int make_moves(struct comeback *comeback, blx_error *error)
+{
+	int rv = comeback->is_drained ? blx_host_undrain(comeback->client, comeback->node,
+						blx__left_ms(comeback->until_ns), error)
+				      : 0;
+	bool has_written = comeback->is_drained && rv == 0;
+
+	comeback->opts.wait = 1;
+	for (size_t i = 0; rv == 0 && i < json_array_size(comeback->moves); i++) {
+		json_t *move = json_array_get(comeback->moves, i);
+
+		if (json_string_length(json_object_get(move, "detail")) == 0) {
+			rv = make_move(comeback, move, error);
+			has_written = has_written || rv == 0;
+		}
+	}
+	if (rv != 0 && has_written) {
+		blx__error_outcome(error, BLX_OUTCOME_UNKNOWN);
+	}
+	return rv;
+}
+
+static int run(struct comeback *comeback, int is_dry_run, const blx_service_opts *opts,
+	char **ret_moves, blx_error *error)
+{
+	BLX__WRITES(error);
+
+	char *text;
+	int rv;
+
+	if (BLX__OPTS(&comeback->opts, opts, BLX_SERVICE_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	if (comeback->client == NULL || comeback->node == NULL || ret_moves == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"move services to a node: client, node and ret_moves are required");
+	}
+	comeback->until_ns = blx__until_ns(comeback->opts.timeout_ms);
+	comeback->moves = json_array();
+	rv = comeback->moves != NULL ? plan(comeback, error) : fail_memory(comeback, error);
+	if (rv == 0 && !is_dry_run) {
+		BLX__WRITTEN();
+		rv = make_moves(comeback, error);
+	}
+	text = rv == 0 ? blx__json_text(comeback->moves, JSON_COMPACT) : NULL;
+	json_decref(comeback->moves);
+	if (text == NULL) {
+		return rv != 0 ? rv : fail_memory(comeback, error);
+	}
+	*ret_moves = text;
+	return 0;
+}
+
+int blx_host_restore(blx_client *client, const char *node, int is_dry_run,
+	const blx_service_opts *opts, char **ret_moves, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct comeback comeback = {.client = client, .node = node, .kind = BLX__COMEBACK_RESTORE};
+
+	return run(&comeback, is_dry_run, opts, ret_moves, error);
+}
+
+int blx_host_fill(blx_client *client, const char *node, int is_dry_run,
+	const blx_service_opts *opts, char **ret_moves, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct comeback comeback = {.client = client, .node = node, .kind = BLX__COMEBACK_FILL};
+
+	return run(&comeback, is_dry_run, opts, ret_moves, error);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Brings services back to a node that a drain, a shutdown or a failover has emptied, and gives a
+ * new node its share. The leader only notes where a service came from. A client plans the moves,
+ * and requests them as migrations. Pure.
+ */
+#ifndef BLX_PLAN_COMEBACK_H
+#define BLX_PLAN_COMEBACK_H
+
+#include "migration/scheduler/hand.h"
+#include "placement/model.h"
+
+/* Updates moved_from of a service that has got a node. from: the node that had it before; empty:
+ * none. is_displaced: the cluster had to take it from there. */
+void blx__comeback_note(const struct blx__hand *hand, const char *from, bool is_displaced);
+
+enum blx__comeback_kind {
+	BLX__COMEBACK_RESTORE, /* the services that came from the node */
+	BLX__COMEBACK_FILL     /* those whose move evens out the load */
+};
+
+/* The stored record of a service. */
+struct blx__comeback_record {
+	const char *name;
+	const void *value;
+	size_t len;
+};
+
+/* why: the reason against the move; NULL: there is none. Returns 0 or BLX_ENOMEM. */
+typedef int (*blx__comeback_cb)(const char *name, const char *from, const char *why, void *data);
+
+/* Calls cb for each move to the node, in their order, and adds them to the model. For a restore it
+ * also calls cb for each service that cannot return. The node must be in the model. BLX_ENOMEM. */
+int blx__comeback_plan(blx_place_model *model, const char *node, enum blx__comeback_kind kind,
+	const struct blx__comeback_record *records, size_t count, blx__comeback_cb cb, void *data);
+
+#endif
