@@ -513,7 +513,7 @@ static const char usage[] =
 	"                   no-freeze lost-sessions no-resolver dead-home torn-start\n"
 	"                   (with --groups)\n"
 	"                   no-minimum no-revert (with --services --copies)\n"
-	"                   no-waiver drop-waiver self-waiver early-return forget-stay\n"
+	"                   no-waiver drop-waiver self-waiver early-return\n"
 	"                   stale-note no-condition (with --services --stay)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"

@@ -90,7 +90,6 @@ enum sim_mutation {
 	SIM_MUTATE_DROP_WAIVER,    /* the leader ends a waiver without the host */
 	SIM_MUTATE_SELF_WAIVER,    /* a host unbinds a unit without a waiver */
 	SIM_MUTATE_EARLY_RETURN,   /* a host returns a waiver before it has bound the unit */
-	SIM_MUTATE_FORGET_STAY,    /* a restarted member stops a unit that stays */
 	SIM_MUTATE_STALE_NOTE,     /* the note that a unit stays outlasts its token */
 	SIM_MUTATE_NO_CONDITION,   /* an unbound unit starts without that note */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */

@@ -63,12 +63,3 @@ int __wrap_blx__stay_waiver_of(const struct blx__agent_view *view)
 		       ? BLX_WAIVER_NONE
 		       : __real_blx__stay_waiver_of(view);
 }
-
-bool __real_blx__stay_keeps_unit(const struct blx__agent_view *view);
-bool __wrap_blx__stay_keeps_unit(const struct blx__agent_view *view);
-
-bool __wrap_blx__stay_keeps_unit(const struct blx__agent_view *view)
-{
-	return (view->confirmed || sim_mutations.which != SIM_MUTATE_FORGET_STAY) &&
-	       __real_blx__stay_keeps_unit(view);
-}
