@@ -29,7 +29,7 @@ foreach name : [
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
-    'copies', 'copies-drain', 'copies-each-node', 'copies-ports', 'copies-units',
+    'copies', 'copies-drain', 'copies-each-node', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'moved-from', 'stay', 'stay-changed', 'maintenance', 'region-stay',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',

@@ -135,6 +135,9 @@ static enum blx__copy_phase phase_of(const struct blx__copies *copies, const str
 	if (service->wanted != BLX_SERVICE_RUNNING || service->is_withdrawn) {
 		return BLX__COPY_ENDING;
 	}
+	if (service->is_suspended && copy->node != BLX__NO_NODE) {
+		return BLX__COPY_STAYING;
+	}
 	if (node == NULL || (copy->fault != BLX__UNIT_FAULT_NONE && !service->is_ready)) {
 		return BLX__COPY_DEAD;
 	}
@@ -261,5 +264,6 @@ void blx__copies_choose(struct blx__copies *copies, struct blx__copy *copy)
 bool blx__copies_can_spare(
 	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum)
 {
-	return !copy->is_ready || copies->healthy - copy->is_healthy >= minimum;
+	return !copy->service->is_suspended &&
+	       (!copy->is_ready || copies->healthy - copy->is_healthy >= minimum);
 }

@@ -9,6 +9,12 @@ void blx__copies_wait_for_minimum(
 	struct blx__copies *copies, const struct blx__copy *copy, size_t minimum)
 {
 	copies->waits_for = BLX__WAITS_FOR_MINIMUM;
+	if (copy->service->is_suspended) {
+		(void)snprintf(copies->why.text, sizeof copies->why.text,
+			"%s on %s stops only after its maintenance", copy->service->name,
+			copy->service->copy_node);
+		return;
+	}
 	(void)snprintf(copies->why.text, sizeof copies->why.text,
 		"%s on %s stops only when %zu other %s healthy", copy->service->name,
 		copy->service->copy_node, minimum, minimum == 1 ? "copy is" : "copies are");

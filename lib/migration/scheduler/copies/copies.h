@@ -115,7 +115,8 @@ void blx__copies_count_new(struct blx__copies *copies, int role, size_t node);
 /* Marks an active copy to be withdrawn, and takes it out of the counts. */
 void blx__copies_choose(struct blx__copies *copies, struct blx__copy *copy);
 
-/* Returns whether that many copies are healthy without this one, or it is not even ready. */
+/* Returns whether that many copies are healthy without this one, or it is not even ready.
+ * A copy in maintenance is never spared. */
 bool blx__copies_can_spare(
 	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
 
