@@ -64,6 +64,14 @@ class Maker(random.Random):
             "check": self.some({"timeout": self.amount(86400000), "rise": self.amount(1000), "ready_only": True}) | {
                 "command": ["/" + self.choice(WORDS), *self.choices(WORDS, k=self.randint(0, 7))]}}
 
+    def inputs(self):
+        """With the fields that they depend on."""
+        plain = [word for word in WORDS if all(c in "\t\n" or (c >= " " and c != "\x7f") for c in word)]
+        return {"manager": "system", "cpu": 1 + self.amount(2**39), "memory": 1 + self.amount(2**39),
+                "env": {name: self.choice(plain) for name in ("NO", "on", "null", "_1")},
+                "secrets": {"1e3": "no", "a.b": "app/007"}, "files": {"true": "/:files/a b"},
+                "enforce": self.sample(["cpu", "memory"], self.randint(1, 2))}
+
     def network(self, i):
         return {"address": self.choice([f"10.0.{i}.5/24", f"fd00::{i + 1}:5/64"]), "vlan": self.amount(4094),
                 "mac": f"52:54:00:12:34:{i:02}", "tap": self.choice(NAMES), "address_pool": self.choice(WORDS),
@@ -100,14 +108,15 @@ class Dump(WithMember):
 
     def test_the_maker_has_every_field(self):
         maker = Maker(SEED)
-        self.assertEqual({"service": set(maker.service(0)), "vm": set(maker.vm(0)), "disk": set(maker.disk()),
+        self.assertEqual({"service": set(maker.service(0) | maker.inputs()), "vm": set(maker.vm(0)), "disk": set(maker.disk()),
                           "constraint": set(maker.constraint()), "network": set(maker.network(0))}, FIELDS)
         self.assertEqual(set(maker.settings()), SETTINGS)
 
     def test_a_dump_applies_to_no_change_and_holds_all_that_was_applied(self):
         maker = Maker(SEED)
         names = maker.sample(NAMES + [f"n{i}" for i in range(80)], 90)
-        state = {"services": {name: maker.some(maker.service(i)) for i, name in enumerate(names[:50])},
+        state = {"services": {name: maker.some(maker.service(i)) | (maker.inputs() if i % 2 else {})
+                              for i, name in enumerate(names[:50])},
                  "vms": {name: maker.whole_vm(i) for i, name in enumerate(names[50:])}}
         self.blixard("kv", "put", "/:nodes/h1", "{}")
         self.apply(json.dumps(state))
