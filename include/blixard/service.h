@@ -268,7 +268,8 @@ BLX_API int blx_host_undrain(
 /*
  * Ends the drain of a node, and migrates back the services and VMs that had to leave it for a
  * drain, a shutdown or a failover. The call waits for each migration before it begins the next. Set
- * the timeout of opts for all of them; wait and node do not count. A dry run changes nothing.
+ * the timeout of opts for all of them; wait and node do not count. is_dry_run 1: nothing is
+ * changed.
  *
  * *ret_moves is a JSON array of objects with "service", "from", "to", "state" and "detail". The
  * state is "Planned" in a dry run, or "Moved"; or "Skipped" or "Failed", and the detail says why.
@@ -281,7 +282,7 @@ BLX_API int blx_host_restore(blx_client *client, const char *node, int is_dry_ru
 	const blx_service_opts *opts, char **ret_moves, blx_error *error);
 
 /* Gives a node its share in the same way. A service moves if it fits, and if the node is then no
- * fuller than the one that the service leaves. BLX_ECONFLICT also if the node is drained. */
+ * fuller than the source. is_dry_run is as above. BLX_ECONFLICT also if the node is drained. */
 BLX_API int blx_host_fill(blx_client *client, const char *node, int is_dry_run,
 	const blx_service_opts *opts, char **ret_moves, blx_error *error);
 

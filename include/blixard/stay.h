@@ -24,8 +24,9 @@ extern "C" {
 #endif
 
 /*
- * Begins or ends the maintenance of a service. Meanwhile the service stays, and the cluster does
- * not restart, move or fail over it by itself. Explicit calls, such as blx_service_restart(), work.
+ * Begins the maintenance of a service if is_on is 1, or ends it. Meanwhile the service stays, and
+ * the cluster does not restart, move or fail over it by itself. Explicit calls, such as
+ * blx_service_restart(), work.
  *
  * To begin, the call waits until the host of a running service has confirmed that. BLX_ETIMEOUT:
  * it has not; the maintenance has begun anyway. BLX_ENOENT "Service not found".
@@ -33,7 +34,8 @@ extern "C" {
 BLX_API int blx_service_set_maintenance(
 	blx_client *client, const char *name, int is_on, uint32_t timeout_ms, blx_error *error);
 
-/* The same for all services of a node, which gets no further ones. BLX_ENOENT: no such node. */
+/* The same for all services of a node, which gets no further ones while is_on is 1. BLX_ENOENT: no
+ * such node. */
 BLX_API int blx_host_set_maintenance(
 	blx_client *client, const char *node, int is_on, uint32_t timeout_ms, blx_error *error);
 

@@ -46,7 +46,7 @@ class Maker(random.Random):
     def common(self):
         return {"cpu": self.amount(2**40), "memory": self.amount(2**40), "group": self.choice(WORDS),
                 "priority": self.randint(-10**6, 10**6), "stop_timeout": self.amount(86400000),
-                "failures_max": self.amount(10**6), "wanted": "Stopped",
+                "failures_max": self.amount(10**6), "wanted": "Stopped", "without_quorum": "failover",
                 "constraints": [self.constraint() for _ in range(self.randint(0, 3))]}
 
     def service(self, i):
@@ -84,7 +84,8 @@ class Maker(random.Random):
         return self.common() | {
             "config_hash": self.choice(WORDS), "vsock_cid": 3 + i, "cid_pool": self.choice(WORDS),
             "networks": [self.some(self.network(2 * i + k)) for k in range(self.randint(0, 2))],
-            "disks": [self.disk() for _ in range(self.randint(0, 2))], "home": "h1"}
+            "disks": [self.disk() for _ in range(self.randint(0, 2))], "home": "h1",
+            "without_quorum": self.choice(["failover", "stay"])}
 
     def whole_vm(self, i):
         vm = self.some(self.vm(i))

@@ -13,6 +13,7 @@ host_unit() {
 	printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h$1/units/db.service"
 }
 host_boot() { installed_boot "$1" election-timeout-ms=300; }
+# shellcheck disable=SC2119 # the installed unit has the arguments
 hosts_up_quick
 
 b() { host_on 2 --timeout 30s "$@"; }

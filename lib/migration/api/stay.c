@@ -3,6 +3,7 @@
 #include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
+#include "core/base/assert.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
@@ -36,6 +37,8 @@ static int visit_node(
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
 	blx_list *list = NULL;
 	int rv;
+
+	PRE(order->node != NULL);
 
 	opts.timeout_ms = blx__left_ms(order->until_ns);
 	opts.consistency = BLX_READ_LINEARIZABLE;

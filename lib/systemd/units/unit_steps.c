@@ -290,9 +290,25 @@ static void step_check(struct blx__doing *doing, sd_bus *bus)
 		blx__doing_on_job);
 }
 
-void blx__doing_step(struct blx__doing *doing)
+static void step_guard(struct blx__doing *doing, sd_bus *bus)
 {
 	const struct blx__unit_setup *setup = doing->call->setup;
+
+	if (setup == NULL || !setup->exclusive) {
+		blx__doing_next(doing);
+	} else if (doing->manager->owner->guard_command == NULL) {
+		blx__doing_fail(doing, BLX_EINVAL,
+			"exclusive, and cannot run without a guard; give the member the "
+			"path of the blixard command");
+	} else if (setup->stays) {
+		blx__doing_next(doing);
+	} else if (blx__doing_list(doing)) {
+		blx__doing_send(doing, blx__unit_guard_message(doing->manager, bus), on_guard);
+	}
+}
+
+void blx__doing_step(struct blx__doing *doing)
+{
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
 
 	PRE(doing->job == NULL); /* the step before is over */
@@ -314,18 +330,7 @@ void blx__doing_step(struct blx__doing *doing)
 	}
 	switch (doing->step) {
 	case STEP_GUARD:
-		if (setup == NULL || !setup->exclusive) {
-			blx__doing_next(doing);
-		} else if (doing->manager->owner->guard_command == NULL) {
-			blx__doing_fail(doing, BLX_EINVAL,
-				"exclusive, and cannot run without a guard; give the member the "
-				"path of the blixard command");
-		} else if (setup->stays) {
-			blx__doing_next(doing);
-		} else if (blx__doing_list(doing)) {
-			blx__doing_send(
-				doing, blx__unit_guard_message(doing->manager, bus), on_guard);
-		}
+		step_guard(doing, bus);
 		break;
 	case STEP_DELIVER:
 		blx__doing_deliver(doing);
