@@ -131,8 +131,21 @@ for name in v4 v6; do
 done
 kill -CONT "${inits[1]}"
 
+echo "-- without a quorum, only a service that stays keeps its address"
+i=$(number "$(field 1 v4 node)") other=$(number "$(field 1 v6 node)")
+host_on 1 svc set v4 --without-quorum stay >/dev/null 2>&1
+stays() { [ "$(field 1 v4 waiver)" = InEffect ]; }
+until_true 20 stays
+losses=$(grep -c lacks "$dir/v4.log")
+net_cut 3
+lacks() { ! has "$@"; }
+until_true 10 lacks "$other" $v6
+sleep 3 # longer than the last lifetime under the lease: nothing may happen
+[ "$(grep -c lacks "$dir/v4.log")" = "$losses" ] || fail "the address was gone"
+net_mend 3
+host_back "$i"
+
 echo "-- a stop leaves nothing"
-i=$(number "$(field 1 v4 node)")
 expect 0 "" host_on 1 --timeout 20s svc stop v4 --wait
 ! has "$i" $v4 || fail "the address has outlasted the service"
 [ "$(keeper "$i" v4)" = 0 ] || fail "its keeper runs"
