@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
 #include "core/base/time.h"
+#include "store/record/date.h"
 #include "store/record/fields.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#define S_PER_DAY INT64_C(86400)
 
 /* Converts days since 1970 to a date of the civil calendar, and back. Years are counted from
  * March, so that the leap day comes last, in eras of 400 years (Howard Hinnant,
@@ -14,13 +13,7 @@
 #define DAYS_PER_ERA INT64_C(146097)
 #define ERA_TO_1970  INT64_C(719468)
 
-struct date {
-	int64_t year;
-	int64_t month;
-	int64_t day;
-};
-
-static struct date date_of(int64_t days)
+struct blx__date blx__date_of(int64_t days)
 {
 	int64_t since = days + ERA_TO_1970; /* not negative: there is nothing before 1970 */
 	int64_t era = since / DAYS_PER_ERA;
@@ -29,7 +22,7 @@ static struct date date_of(int64_t days)
 		(of_era - of_era / 1460 + of_era / 36524 - of_era / (DAYS_PER_ERA - 1)) / 365;
 	int64_t of_year = of_era - (365 * year + year / 4 - year / 100);
 	int64_t month = (5 * of_year + 2) / 153;
-	struct date date = {.day = of_year - (153 * month + 2) / 5 + 1,
+	struct blx__date date = {.day = of_year - (153 * month + 2) / 5 + 1,
 		.month = month < 10 ? month + 3 : month - 9};
 
 	PRE(since >= 0);
@@ -41,7 +34,7 @@ static struct date date_of(int64_t days)
 	return date;
 }
 
-static int64_t days_of(const struct date *date)
+int64_t blx__date_days(const struct blx__date *date)
 {
 	int64_t year = date->year - (date->month <= 2);
 	int64_t of_era = year % 400;
@@ -55,12 +48,12 @@ static int64_t days_of(const struct date *date)
 void blx__time_format(int64_t ns, char ret_text[BLX__TIME_SIZE])
 {
 	int64_t seconds = ns / BLX__NS_PER_S;
-	int64_t of_day = seconds % S_PER_DAY;
-	struct date date;
+	int64_t of_day = seconds % BLX__S_PER_DAY;
+	struct blx__date date;
 
 	ret_text[0] = '\0';
 	if (ns > 0) {
-		date = date_of(seconds / S_PER_DAY);
+		date = blx__date_of(seconds / BLX__S_PER_DAY);
 		(void)snprintf(ret_text, BLX__TIME_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ",
 			(int)date.year, (int)date.month, (int)date.day, (int)(of_day / 3600),
 			(int)(of_day / 60 % 60), (int)(of_day % 60),
@@ -101,16 +94,16 @@ static bool fraction_parse(const char **text, int64_t *ns)
 
 static bool date_parse(const char **text, int64_t *ret_days)
 {
-	struct date date;
-	struct date back;
+	struct blx__date date;
+	struct blx__date back;
 
 	if (!number_parse(text, 4, '-', &date.year) || !number_parse(text, 2, '-', &date.month) ||
 		!number_parse(text, 2, 'T', &date.day) || date.year < 1970 || date.year > 2200 ||
 		date.month < 1 || date.month > 12) {
 		return false;
 	}
-	*ret_days = days_of(&date);
-	back = date_of(*ret_days); /* only a day that exists converts back to itself */
+	*ret_days = blx__date_days(&date);
+	back = blx__date_of(*ret_days); /* only a day that exists converts back to itself */
 	return back.month == date.month && back.day == date.day;
 }
 
@@ -132,6 +125,6 @@ bool blx__time_parse(const char *text, int64_t *ret_ns)
 		strcmp(text, "Z") != 0) {
 		return false;
 	}
-	*ret_ns = (days * S_PER_DAY + hours * 3600 + minutes * 60 + seconds) * BLX__NS_PER_S + ns;
+	*ret_ns = (days * BLX__S_PER_DAY + hours * 3600 + minutes * 60 + seconds) * BLX__NS_PER_S + ns;
 	return true;
 }
