@@ -13,7 +13,7 @@ api_json = custom_target('api.json', output: 'api.json',
 python_sources = []
 foreach name : ['__init__', '_convert', '_group', '_handle', '_library', '_listed', '_log',
   '_opening', '_pending', '_record_json', '_requests', '_trigger', 'aio', 'client', 'errors', 'held',
-  'members', 'node', 'placement', 'records', 'results', 'secrets', 'services', 'testing', 'txn', 'views',
+  'jobs', 'members', 'node', 'placement', 'records', 'results', 'secrets', 'services', 'testing', 'txn', 'views',
   'vms', 'workloads']
   python_sources += files('python/blixard' / name + '.py')
 endforeach

@@ -10,6 +10,7 @@ public_headers = files(
   'blixard/client.h',
   'blixard/definition.h',
   'blixard/deployment.h',
+  'blixard/job.h',
   'blixard/error.h',
   'blixard/lease.h',
   'blixard/library.h',

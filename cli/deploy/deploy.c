@@ -113,20 +113,6 @@ static json_t *add_own_options(const struct ctx *ctx, json_t *fields)
 	return out_json_add(fields, "update", update);
 }
 
-/* Returns NULL if out of memory. */
-static json_t *fields_of(const blx_record *service)
-{
-	json_t *fields = definition_defaults(BLX_RECORD_SERVICE);
-	json_t *given = record_whole(service);
-
-	if (json_object_update_existing(fields, given) != 0) {
-		json_decref(fields);
-		fields = NULL;
-	}
-	json_decref(given);
-	return fields;
-}
-
 static int deploy_define(struct ctx *ctx)
 {
 	blx_record *service = NULL;
@@ -138,7 +124,7 @@ static int deploy_define(struct ctx *ctx)
 	if (rv == EXIT_OK) {
 		unknown_warn(ctx, service);
 		rv = write_fields(ctx, blx_deployment_define,
-			add_own_options(ctx, fields_of(service)),
+			add_own_options(ctx, definition_fields(service)),
 			"replaced the whole definition (\"deploy set\" changes single fields)");
 	}
 	blx_record_free(service);

@@ -54,7 +54,8 @@ static void offer_named(struct offer *offer, const char *noun)
 		{"acl", "/:acl"}, {"view", "/:views"}, {"trigger", "/:triggers"},
 		{"pool", "/:pools"}, {"token", "/:tokens"}, {"client", "/:clients"},
 		{"place", "/:placement"}, {"reservation", "/:reservations"},
-		{"migrate", "/:migrations"}, {"lease", "/:leases"}, {"secret", "/:secrets"}};
+		{"migrate", "/:migrations"}, {"lease", "/:leases"}, {"secret", "/:secrets"},
+		{"job", "/:jobs"}};
 	size_t i;
 
 	if (strcmp(noun, "config") == 0) {

@@ -2,6 +2,7 @@
 #include "definition.h"
 
 #include "constraints.h"
+#include "records.h"
 #include "status.h"
 
 #include <stdio.h>
@@ -163,4 +164,17 @@ int definition_of_service(const struct ctx *ctx, blx_record **ret_service)
 		rv = fail(ctx, &error);
 	}
 	return rv;
+}
+
+json_t *definition_fields(const blx_record *service)
+{
+	json_t *fields = definition_defaults(BLX_RECORD_SERVICE);
+	json_t *given = record_whole(service);
+
+	if (json_object_update_existing(fields, given) != 0) {
+		json_decref(fields);
+		fields = NULL;
+	}
+	json_decref(given);
+	return fields;
 }

@@ -25,6 +25,9 @@ int definition_create(const struct ctx *ctx, int kind, blx_record **ret_record);
  * also after an error. */
 int definition_of_service(const struct ctx *ctx, blx_record **ret_service);
 
+/* Returns the fields of the service that belong to its definition. NULL: out of memory. */
+json_t *definition_fields(const blx_record *service);
+
 /* Turns the options of "set" into the changes of blx_service_set(). service is the result of
  * definition_of_service(). Takes ownership of others, an object of further changes. */
 int definition_changes(

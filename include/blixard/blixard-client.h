@@ -18,6 +18,7 @@
 #include <blixard/definition.h>
 #include <blixard/deployment.h>
 #include <blixard/error.h>
+#include <blixard/job.h>
 #include <blixard/lease.h>
 #include <blixard/library.h>
 #include <blixard/parse.h>

@@ -118,6 +118,10 @@ enum blx_record_kind {
 	 *	receiver, receiver_epoch
 	 *	                 during a live migration: the node that may hold a paused copy, and
 	 *	                 the token under which that copy may continue
+	 *	job_state        "None", or for the service of a job (job.h) "Idle" until its first
+	 *	                 run; then "Pending", "Claimed", and the outcome that the host has
+	 *	                 seen: "Succeeded", "Failed" or "Lost"
+	 *	job_exit         integer: the exit status of a failed run; 0: it has none
 	 *	copy_of          the deployment (deployment.h) that the leader has made this service
 	 *	                 for; empty: none
 	 *	copy_digest      integer: stands for the definition that this copy was made from

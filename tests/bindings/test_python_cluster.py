@@ -138,6 +138,20 @@ class Workloads(unittest.TestCase):
         until(lambda: not deployments.get("pair").copies)
         deployments.remove("pair")
 
+    def test_a_job_that_fits_on_no_node_times_out_and_is_removed(self):
+        jobs = client.jobs
+        jobs.define("sum", ["/bin/true"], calendar="2199-01-01", run_timeout="1ms", memory="1024GiB")
+        jobs.suspend("sum")
+        with self.assertRaisesRegex(blixard.Failed, "run 1 is TimedOut"):
+            jobs.wait("sum", jobs.run("sum"), timeout=WAIT_S)
+        job = jobs.list()["sum"]
+        self.assertEqual((job.suspended, job.runs[0].state, job.runs[0].exit_status), (True, "TimedOut", None))
+        jobs.resume("sum")
+        jobs.stop("sum")
+        self.assertEqual(jobs.get("sum").fields["next_at"], "2199-01-01T00:00:00.000Z")
+        jobs.remove("sum")
+        self.assertRaises(blixard.NotFound, jobs.get, "sum")
+
     def test_the_exceptions_of_a_driver_reach_the_caller(self):
         for fault, cause in ("refuse", r"ValueError: no room for \?"), ("fail", "OSError: no disk"):
             self.define(fault, "picky", [fault])

@@ -16,7 +16,7 @@ from member import WithMember
 SCHEMAS = pathlib.Path(__file__).parent / "../../docs/schema"
 SCHEMA = json.loads((SCHEMAS / "apply-file.json").read_text())
 FIELDS = {name: set(SCHEMA["definitions"][name]["properties"])
-          for name in ("service", "vm", "constraint", "network", "disk")}
+          for name in ("service", "vm", "job", "constraint", "network", "disk")}
 FIELDS["service"] -= {"copies", "update"}  # deploy.py has these
 KINDS = SCHEMA["definitions"]["constraint"]["properties"]["kind"]["enum"]
 SETTINGS = set(SCHEMA["properties"]["settings"]["properties"]) - {"version"}
@@ -110,7 +110,8 @@ class Dump(WithMember):
     def test_the_maker_has_every_field(self):
         maker = Maker(SEED)
         self.assertEqual({"service": set(maker.service(0) | maker.inputs()), "vm": set(maker.vm(0)), "disk": set(maker.disk()),
-                          "constraint": set(maker.constraint()), "network": set(maker.network(0))}, FIELDS)
+                          "constraint": set(maker.constraint()), "network": set(maker.network(0))},
+                         {name: fields for name, fields in FIELDS.items() if name != "job"})
         self.assertEqual(set(maker.settings()), SETTINGS)
 
     def test_a_dump_applies_to_no_change_and_holds_all_that_was_applied(self):
@@ -154,6 +155,7 @@ class Dump(WithMember):
         jsonschema.Draft7Validator.check_schema(SCHEMA)
         odd = {"unheard-of": 1}
         for name, file in (("service", {"services": {"a": odd}}), ("vm", {"vms": {"a": odd}}),
+                           ("job", {"jobs": {"a": odd}}),
                            *((item, {"vms": {"a": {item + "s": [odd]}}})
                              for item in ("constraint", "network", "disk"))):
             message = self.apply(json.dumps(file), "--check", code=2)["problems"][0]["message"]

@@ -42,6 +42,8 @@ struct host *known_host(const char *name)
 static void set(struct unit *unit, int active)
 {
 	unit->status.active = active;
+	unit->status.sub[0] = '\0';
+	unit->status.cause[0] = '\0';
 	unit->is_foreign = false;
 	unit->changed = true;
 }

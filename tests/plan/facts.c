@@ -355,6 +355,11 @@ static bool is_unwritten(char **args)
 }
 
 const struct fact facts[] = {
+	{"the runs of * are ...",
+		job_runs_are}, /* their states, each with "/" and an exit status */
+	{"the last run of * says ...", job_says},
+	{"* has skipped * times", job_has_skipped},
+	{"* was started * times", has_booted},
 	{"the copies of * are ...", copies_are}, /* as copies_running() */
 	{"* has * records", has_records},
 	{"the last version of * is *", last_version_is},

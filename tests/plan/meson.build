@@ -16,7 +16,7 @@ plan_args = {'include_directories': [inc_public, inc_lib, inc_tests], 'link_with
   'dependencies': member_deps}
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
-plan_story = executable('plan-story', files('facts.c', 'story.c'),
+plan_story = executable('plan-story', files('facts.c', 'jobs.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
 foreach name : [
     'address', 'adoption', 'beside', 'companion',
@@ -32,6 +32,7 @@ foreach name : [
     'copies', 'copies-drain', 'copies-each-node', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'moved-from', 'stay', 'stay-changed', 'maintenance', 'region-stay',
+    'job', 'job-after', 'job-hosts', 'job-policies', 'job-units',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',

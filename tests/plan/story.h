@@ -26,4 +26,13 @@ extern const size_t facts_count;
 json_t *record_of(const char *dir, const char *name);
 bool runs_on(char **args);
 
+/* jobs.c */
+void job_define(char **args);
+void job_run(char **args);
+void job_exit(char **args);
+void job_lose_leader(char **args);
+bool job_runs_are(char **args);
+bool job_says(char **args);
+bool job_has_skipped(char **args);
+
 #endif

@@ -50,6 +50,7 @@ struct wanted {
 	bool upkeep;
 	bool stay;
 	bool upgrade;
+	bool calendar;
 	bool services;
 	bool copies;
 	bool vms;
@@ -78,6 +79,24 @@ static double real_s(void)
 
 	(void)clock_gettime(CLOCK_MONOTONIC, &now);
 	return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+}
+
+/* Jobs and copies need more time, and cannot be judged under some faults. */
+static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
+{
+	if (wanted->calendar) {
+		/* A unit that runs outside the cluster would count as a run. */
+		plan->calendar = true;
+		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
+		plan->faults &= ~(unsigned)(SIM_FAULT_ENABLED | SIM_FAULT_MISSING);
+	}
+	if (wanted->copies) {
+		/* Nothing stops a copy on a host without a member, or a unit that is no copy. */
+		plan->copies = true;
+		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
+		plan->faults &= ~(unsigned)(SIM_FAULT_WIPE | SIM_FAULT_GHOST | SIM_FAULT_ENABLED |
+					    SIM_FAULT_MISSING);
+	}
 }
 
 static void adjust(struct sim_plan *plan, void *data)
@@ -134,13 +153,7 @@ static void adjust(struct sim_plan *plan, void *data)
 		plan->operators = wanted->regions ? 0 : SIM_OPERATORS_MAX;
 		plan->clients = 2;
 	}
-	if (wanted->copies) {
-		/* Nothing stops a copy on a host without a member, or a unit that is no copy. */
-		plan->copies = true;
-		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
-		plan->faults &= ~(unsigned)(SIM_FAULT_WIPE | SIM_FAULT_GHOST | SIM_FAULT_ENABLED |
-					    SIM_FAULT_MISSING);
-	}
+	adjust_workloads(plan, wanted);
 	if (!(wanted->services || wanted->vms) || wanted->leases) {
 		/* Leases for reads rely on clocks that are never paused. */
 		plan->faults &= ~(unsigned)SIM_FAULT_SUSPEND;
@@ -490,6 +503,7 @@ static const char usage[] =
 	"  --autopilot      with autopilot; odd seeds reboot three of five members in turn\n"
 	"  --upgrade        to a later version of the formats, one member after the other\n"
 	"  --services       operators have services run, and few clients disturb them\n"
+	"  --calendar       with --services: the operators define jobs\n"
 	"  --copies         with --services: the operators roll out versions of a deployment\n"
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
@@ -512,6 +526,7 @@ static const char usage[] =
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
 	"                   no-freeze lost-sessions no-resolver dead-home torn-start\n"
 	"                   (with --groups)\n"
+	"                   any-claim (with --services --calendar)\n"
 	"                   no-minimum no-revert (with --services --copies)\n"
 	"                   no-waiver drop-waiver self-waiver early-return\n"
 	"                   stale-note no-condition (with --services --stay)\n"
@@ -555,6 +570,7 @@ enum option_id {
 	OPT_STAY,
 	OPT_UPGRADE,
 	OPT_SERVICES,
+	OPT_CALENDAR,
 	OPT_COPIES,
 	OPT_VMS,
 	OPT_GROUPS,
@@ -590,6 +606,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
 	{"regions", no_argument, NULL, OPT_REGIONS}, {"far", no_argument, NULL, OPT_FAR},
 	{"mutate", required_argument, NULL, OPT_MUTATE},
+	{"calendar", no_argument, NULL, OPT_CALENDAR},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
@@ -713,6 +730,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->upgrade;
 	case OPT_SERVICES:
 		return &wanted->services;
+	case OPT_CALENDAR:
+		return &wanted->calendar;
 	case OPT_COPIES:
 		return &wanted->copies;
 	case OPT_VMS:
@@ -790,8 +809,9 @@ int main(int argc, char **argv)
 		(void)fprintf(stderr, "--regions has no VMs: their judge knows one cluster\n");
 		return 2;
 	}
-	if (wanted.copies && (!wanted.services || wanted.regions)) {
-		(void)fprintf(stderr, "--copies needs --services, and one cluster\n");
+	if (wanted.copies + wanted.calendar > (wanted.services && !wanted.regions)) {
+		(void)fprintf(stderr, "--copies and --calendar need --services and one cluster, "
+				      "and exclude each other\n");
 		return 2;
 	}
 	if (wanted.upkeep && (wanted.regions || wanted.services || wanted.vms || wanted.grow ||

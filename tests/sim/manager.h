@@ -115,6 +115,10 @@ struct sim_copies {
 	uint64_t crashed;           /* after they were up */
 	uint64_t killed;            /* by the guard */
 	uint64_t reloads;           /* that members have asked for */
+	/* The units are those of jobs (timetable.h). The next two are about the present runs. */
+	bool are_runs;
+	unsigned run_starts[SIM_UNITS];
+	bool run_has_succeeded[SIM_UNITS];
 	/* A start has passed the gate. May be NULL. */
 	void (*on_admitted)(struct sim_manager *manager, void *data);
 	void *admitted_data;
@@ -160,6 +164,7 @@ struct sim_unit {
 	bool held;             /* the gate allows it */
 	bool env_incoming;     /* it will start as the target of a live migration */
 	bool next_held;        /* these three are in the hold on its way */
+	bool has_exited;       /* it is active without a process (RemainAfterExit=) */
 	bool next_incoming;
 	uint64_t next_epoch;
 };

@@ -19,6 +19,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__fold', 'blx__plan_is_halted', 'blx__scene_has_outlived',
   'blx__copies_can_spare', 'blx__deployment_add_version',
   'blx__stay_awaits_host', 'blx__plan_stay', 'blx__agent_wish_of', 'blx__stay_waiver_of',
+  'blx__plan_run',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
@@ -31,6 +32,7 @@ sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl,
 blixard_sim = executable('blixard-sim',
   files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'author.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
     'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c',
+    'timetable.c',
     'deployer.c', 'mutate_copies.c',
     'operators_settled.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
@@ -95,6 +97,9 @@ foreach name, kind : {
     # Services with their managers: one copy at a time, whatever happens.
     'services': [['--services'], 1, [60, 40, 10, 300, 40]],
     'services-twice': [['--services', '--twice'], 1, [4, 2, 1, 30, 0]],
+    # A job never runs twice at once, and no run or due time is repeated.
+    'jobs': [['--services', '--calendar'], 1, [6, 3, 1, 100, 3]],
+    'sharded-jobs': [['--groups', '--services', '--calendar'], 1, [2, 1, 1, 8, 0]],
     # Rollouts and drains keep the minimum of copies, and a bad version is reverted.
     'rollouts': [['--services', '--copies'], 1, [10, 5, 1, 100, 5]],
     'sharded-rollouts': [['--groups', '--services', '--copies'], 1, [2, 1, 1, 8, 0]],
@@ -218,6 +223,7 @@ if plain
       'late-start': ['runs on', '1..3000', '--services', '--faults=hang'],
       'no-boottime': ['runs on', '1..3000', '--services', '--faults=suspend'],
       'no-wait': ['runs on', '1..3000', '--services', '--faults=enabled,isolate'],
+      'any-claim': ['is started again', '1..300', '--services', '--calendar'],
       'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
       'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
       'no-waiver': ['runs on', '1..1000', '--services', '--stay', '--faults=isolate,kill,hang'],

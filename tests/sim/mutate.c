@@ -47,8 +47,8 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"hasty-pilot", "any-epoch", "no-lapse", "no-doubt", "no-uses", "no-kernel-kill",
 	"late-start", "no-boottime", "no-wait", "dead-home", "silent-fork", "no-receipts",
 	"torn-start", "any-clock", "no-checkpoint", "old-checkpoint", "loud-stop", "stale-backup",
-	"short-fold", "early-halt", "hasty-primary", "no-minimum", "no-revert", "no-waiver",
-	"drop-waiver", "self-waiver", "early-return", "stale-note", "no-condition"};
+	"short-fold", "early-halt", "hasty-primary", "any-claim", "no-minimum", "no-revert",
+	"no-waiver", "drop-waiver", "self-waiver", "early-return", "stale-note", "no-condition"};
 
 bool sim_mutations_parse(const char *text)
 {

@@ -84,6 +84,7 @@ enum sim_mutation {
 	SIM_MUTATE_SHORT_FOLD,     /* a recovery leaves out a group, and reports no loss */
 	SIM_MUTATE_EARLY_HALT,     /* an old primary reports at once that its units are down */
 	SIM_MUTATE_HASTY_PRIMARY,  /* a new primary does not wait for the old one's host leases */
+	SIM_MUTATE_ANY_CLAIM,      /* a member starts a run that another process has claimed */
 	SIM_MUTATE_NO_MINIMUM,     /* a copy is withdrawn whatever the others do */
 	SIM_MUTATE_NO_REVERT,      /* no version follows one that has failed */
 	SIM_MUTATE_NO_WAIVER,      /* the fence counts despite a waiver */

@@ -292,6 +292,9 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	char node[8];
 	char id[32];
 
+	if (op->guest.cluster->plan->calendar) {
+		return sim_timetable_choose(&op->operators->timetable, rng, member, txn);
+	}
 	if (op->guest.cluster->plan->copies) {
 		return sim_deployer_choose(&op->operators->deployer, rng, member, txn);
 	}
@@ -373,6 +376,9 @@ static bool repair(
 			return true;
 		}
 	}
+	if (operators->cluster->plan->calendar) {
+		return sim_restore_nodes(member, txn) || sim_timetable_conclude(member, txn);
+	}
 	return operators->finale.stage == SIM_FINALE_DRAIN
 		       ? sim_finale_drain(&operators->finale, member, txn)
 		       : sim_restore_nodes(member, txn);
@@ -417,6 +423,7 @@ void sim_operators_init(struct sim_operators *operators, struct sim_guests *gues
 		.cluster = guests->cluster, .count = guests->cluster->plan->operators};
 	sim_deployer_init(&operators->deployer, guests->cluster);
 	sim_packages_init(&operators->packages, guests->cluster);
+	sim_timetable_init(&operators->timetable, guests->cluster);
 	for (i = 0; i < operators->count; i++) {
 		struct sim_operator *op = &operators->list[i];
 
@@ -447,6 +454,7 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 
 	sim_deployer_see(&operators->deployer, change);
 	sim_packages_see(&operators->packages, change);
+	sim_timetable_see(&operators->timetable, change);
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION ||
 		kind == BLX_RECORD_MIGRATED || kind == BLX_RECORD_VM || kind == BLX_RECORD_HOST) {
 		sim_tell(operators->cluster->world, NULL, "  %.*s: %.*s", (int)len, name,

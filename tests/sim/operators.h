@@ -14,6 +14,7 @@
 #include "manager.h"
 #include "packages.h"
 #include "store/watch/history.h"
+#include "timetable.h"
 
 #include <stdbool.h>
 
@@ -30,6 +31,7 @@ struct sim_operators {
 	unsigned count;
 	struct sim_operator list[SIM_OPERATORS_MAX];
 	struct sim_packages packages;
+	struct sim_timetable timetable;
 	struct sim_finale finale;
 	struct sim_deployer deployer;
 	uint64_t asked; /* counter */

@@ -229,6 +229,10 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 			return false;
 		}
 	}
+	if (operators->cluster->plan->calendar) {
+		return sim_timetable_done(leader, ret_why, size) &&
+		       departed_have_nothing(leader, ret_why, size);
+	}
 	if (operators->cluster->plan->copies) {
 		return sim_deployer_done(&operators->deployer, leader, ret_why, size) &&
 		       departed_have_nothing(leader, ret_why, size);

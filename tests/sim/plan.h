@@ -75,6 +75,7 @@ struct sim_plan {
 	unsigned starters;  /* who reserve */
 	bool services;      /* members are nodes */
 	unsigned operators; /* who have services run there */
+	bool calendar;      /* these operators define jobs instead: timetable.h */
 	bool copies;        /* these operators change a deployment instead: deployer.h */
 	unsigned vms;       /* that other operators have run there */
 	bool crowd;         /* these VMs all start at once */

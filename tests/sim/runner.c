@@ -283,7 +283,8 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 		: plan->near > 0   ? " --regions"
 		: plan->groups > 0 ? " --groups"
 				   : "",
-		plan->copies                                                ? " --services --copies"
+		plan->calendar ? " --services --calendar"
+		: plan->copies ? " --services --copies"
 		: plan->operators > 0 || (plan->near > 0 && plan->services) ? " --services"
 		: plan->vms > 0                                             ? vms
 									    : "",

@@ -34,6 +34,9 @@ static void judge_copy(const struct sim_unit *unit)
 	unsigned host = unit->manager->env->host.number;
 	unsigned i = unit->number;
 
+	if (copies->are_runs && i < SIM_LEFT && ++copies->run_starts[i] > 1) {
+		sim_fail(copies->world, "a run of u%u is started again, on %c", i, 'A' + (int)host);
+	}
 	if (copies->bound[i] > 0 || (unit->bound && copies->running[i] > written_off(copies, i))) {
 		sim_fail(copies->world, "u%u runs on %c, and now on %c, too", i,
 			'A' + (int)copies->where[i], 'A' + (int)host);
@@ -79,16 +82,19 @@ static bool copy_ends(struct sim_unit *unit)
 
 static void describe(const struct sim_unit *unit, blx_unit_status *status)
 {
-	bool is_unloaded = sim_unit_is_transient(unit->number) && !sim_unit_is_active(unit);
+	bool is_unloaded = sim_unit_is_transient(unit->number) && unit->active == BLX_UNIT_INACTIVE;
 
+	(void)snprintf(status->sub, sizeof status->sub, "%s", unit->has_exited ? "exited" : "");
 	status->load = is_unloaded || unit->is_missing ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
 	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
 }
 
 static void set_active(struct sim_unit *unit, int active)
 {
-	bool unloaded = active == BLX_UNIT_HAS_FAILED && sim_unit_is_transient(unit->number);
+	bool unloaded = active == BLX_UNIT_HAS_FAILED && sim_unit_is_transient(unit->number) &&
+			!unit->manager->copies->are_runs;
 
+	unit->has_exited = false;
 	unit->active = unloaded ? BLX_UNIT_INACTIVE : active;
 	unit->is_admitted = false;
 	if (!sim_unit_is_active(unit)) {
@@ -170,7 +176,8 @@ static void on_started(struct sim_unit *unit)
 	}
 	set_active(unit, unit->ends != 0 ? BLX_UNIT_HAS_FAILED : BLX_UNIT_ACTIVE);
 	sim_unit_settle(unit, unit->ends);
-	if (unit->ends == 0 && sim_chance(&unit->manager->crashes, 100)) {
+	if (unit->ends == 0 &&
+		(unit->manager->copies->are_runs || sim_chance(&unit->manager->crashes, 100))) {
 		sim_event_after(sim_manager_world(unit->manager), &unit->crash,
 			sim_spread(&unit->manager->crashes, 1, 3000) * SIM_MS);
 	}
@@ -178,15 +185,28 @@ static void on_started(struct sim_unit *unit)
 
 static void crash(struct sim_unit *unit)
 {
-	if (unit->active == BLX_UNIT_ACTIVE && !unit->manager->calm) {
+	if (unit->active == BLX_UNIT_ACTIVE && !unit->has_exited && !unit->manager->calm) {
 		unit->manager->copies->crashed++;
 		set_active(unit, BLX_UNIT_HAS_FAILED);
 	}
 }
 
+/* Only the unit of a command remains. */
+static void succeed(struct sim_unit *unit)
+{
+	if (unit->active == BLX_UNIT_ACTIVE && copy_ends(unit)) {
+		unit->manager->copies->run_has_succeeded[unit->number] = true;
+		set_active(unit,
+			sim_unit_is_transient(unit->number) ? BLX_UNIT_ACTIVE : BLX_UNIT_INACTIVE);
+		unit->has_exited = unit->active == BLX_UNIT_ACTIVE;
+	}
+}
+
 static void on_crash(struct sim_event *event)
 {
-	crash(event->data);
+	struct sim_unit *unit = event->data;
+
+	(unit->manager->copies->are_runs ? succeed : crash)(unit);
 }
 
 static void on_stopped(struct sim_unit *unit)
@@ -370,6 +390,13 @@ static void lose(struct sim_unit *unit)
 static void by_hand(struct sim_unit *unit)
 {
 	unit->manager->copies->behind++;
+	if (unit->manager->copies->are_runs) {
+		/* No member can tell the stop of an installed unit from its success. */
+		if (sim_unit_is_transient(unit->number)) {
+			begin_stop(unit);
+		}
+		return;
+	}
 	if (sim_chance(&unit->manager->rng, 500)) {
 		begin_stop(unit);
 	} else if (!sim_unit_is_active(unit) && unit->stop_ns != 0 &&

@@ -11,6 +11,7 @@ from .errors import (Busy, Changing, Closed, Compacted, Conflict, Denied, Error,
                      Forked, InUse, Invalid, MigrationFailed, NoPlace, NoQuorum, NotConnected,
                      NotFound, NotMember, NoValue, Outcome, QuotaExceeded, ReadOnly, Reserved,
                      Timeout, TooBig, Unavailable)
+from .jobs import Job, JobRun
 from .members import Member, enroll
 from .node import Node, NodeState, ServiceHost, found, found_from, join, make_bundles
 from .placement import Capacity, Demand, Model, Move, Plan, Strategy
@@ -25,6 +26,7 @@ from .workloads import Driver, TaskDriver, ThreadDriver, Workload
 
 __version__ = ffi.BLX_VERSION_STRING
 __all__ = [
+    "Job", "JobRun",
     "Busy", "CanRun", "Capacity", "Change", "Changing", "Client", "Closed", "Compacted", "Conflict",
     "Consistency", "Constraint", "Cpu", "Demand", "Denied", "Disk", "Driver", "Duration", "Entry",
     "Error", "Event", "EventKind", "Exists", "Failed", "Forked", "Health", "Host", "HostStatus",

@@ -27,6 +27,7 @@ from .deployments import Deployments
 from .errors import Closed, Error, NoQuorum, NotFound, NoValue, Timeout, checked, error_of
 from .ffi import lib
 from .held import Grant, Held, HeldLease, HeldLock
+from .jobs import Jobs
 from .members import Members
 from .node import LEAVE_POLL_S, BaseNode, ServiceHost
 from .placement import Placement
@@ -241,6 +242,7 @@ class Client:
         self.deployments: Deployments[Awaits] = Deployments(self._perform)
         self.secrets: Secrets[Awaits] = Secrets(self._perform)
         self.migrations: Migrations[Awaits] = Migrations(self._perform)
+        self.jobs: Jobs[Awaits] = Jobs(self._perform)
         self.nodes: Nodes[Awaits] = Nodes(self._perform)
         self.vms: Vms[Awaits] = Vms(self._perform)
         self.placement: Placement[Awaits] = Placement(self._perform)

@@ -16,6 +16,7 @@ from ._requests import Request
 from .deployments import Deployments
 from .errors import Closed, Error, Timeout
 from .held import Grant, Held, HeldLease, HeldLock
+from .jobs import Jobs
 from .members import Members
 from .placement import Placement
 from .results import Event
@@ -163,6 +164,7 @@ class Client:
         self.deployments: Deployments[Blocks] = Deployments(self._perform)
         self.secrets: Secrets[Blocks] = Secrets(self._perform)
         self.migrations: Migrations[Blocks] = Migrations(self._perform)
+        self.jobs: Jobs[Blocks] = Jobs(self._perform)
         self.nodes: Nodes[Blocks] = Nodes(self._perform)
         self.vms: Vms[Blocks] = Vms(self._perform)
         self.placement: Placement[Blocks] = Placement(self._perform)

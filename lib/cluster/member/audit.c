@@ -55,7 +55,7 @@ static int on_op(void *data, const struct blx__txn_line *line)
 	 * operator. */
 	static const char *const dirs[] = {":services", ":nodes", ":migrations", ":config",
 		":reservations", ":vms", ":pools", ":acl", ":tokens", ":clients", ":pairs",
-		":zones", ":deployments"};
+		":zones", ":deployments", ":jobs"};
 	size_t i;
 
 	for (i = 0; i < sizeof dirs / sizeof dirs[0] && line->kind != BLX__TXN_GET; i++) {

@@ -48,6 +48,9 @@
 /* The first version with the ports, check, readiness and start order of a service. */
 #define BLX__FORMAT_CHECKS 4
 
+/* The first version with jobs: record/job.h. */
+#define BLX__FORMAT_JOBS 4
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

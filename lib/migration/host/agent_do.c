@@ -217,7 +217,8 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.watchdog_ms = (uint32_t)service->check.watchdog,
 		.address =
 			service->address[0] != '\0' && !service->shared ? service->address : NULL,
-		.exclusive = !service->shared};
+		.exclusive = !service->shared,
+		.remains = blx__service_is_job(service)};
 	if (!blx__agent_inputs_prepare(call, tree)) {
 		call_free(call);
 		return; /* the next look tries again */
@@ -230,6 +231,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		entry->retry_ns = entry->agent->ops->mono_ns(entry->agent->data) +
 				  blx__agent_backoff_ns(entry->revivals);
 	}
+	entry->run.claims = 0; /* a run is started once */
 	call_begin(entry, call, verb, START_TIMEOUT_MS);
 	entry->driver->start(call, tree);
 }
@@ -329,6 +331,8 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		agent->ops->submit(&txn, agent->number + 1, agent->data)) {
 		entry->report = ++agent->number;
 		entry->reported = step->seen;
+		entry->reports_claim = step->job_state == BLX__JOB_CLAIMED;
+		entry->run.claims += entry->reports_claim;
 		entry->says_restarts = has_report(step) && !step->is_readiness
 					       ? step->says_restarts
 					       : entry->said_restarts;
@@ -363,6 +367,8 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 		INVARIANT(entry->report <= agent->number);
 		if (entry->report == number) {
 			entry->report = 0;
+			entry->run.claims -= code == BLX_ECONFLICT && entry->reports_claim &&
+					     entry->run.claims > 0;
 			if (code == 0) {
 				entry->said_restarts = entry->says_restarts;
 			}
@@ -485,6 +491,32 @@ static void plan(const struct blx__agent_view *seen, const struct blx__tree *tre
 	ret_step->is_readiness = ret_step->is_readiness && has_host_reports(tree);
 }
 
+/* False: the entry is like any other for now. */
+static bool plan_job(struct blx__agent_entry *entry, const struct blx__agent_view *view,
+	const struct blx__tree *tree, struct blx__agent_step *ret_step)
+{
+	const struct blx__agent *agent = entry->agent;
+
+	if (entry->wish.job_state == BLX__JOB_NONE || !has_host_reports(tree)) {
+		return false;
+	}
+	blx__run_note_lease(
+		&entry->run, &entry->wish, agent->ops->mono_ns(agent->data), agent->lease_until_ns);
+	if (!blx__plan_run(view, entry->report != 0, &entry->run, ret_step)) {
+		return false;
+	}
+	/* A run waits for other services before its claim, so that it can still move. */
+	if (ret_step->job_state == BLX__JOB_CLAIMED) {
+		struct blx__agent_step ordered = {.verb = BLX_UNIT_START};
+
+		blx__agent_keep_order(entry, tree, &ordered);
+		if (ordered.verb == 0) {
+			*ret_step = ordered;
+		}
+	}
+	return true;
+}
+
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent_view view;
@@ -508,8 +540,10 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		!view.is_unbound && !blx__agent_is_up(&entry->status)) {
 		entry->lapsed = true;
 	}
-	plan(&view, tree, &step);
-	blx__agent_keep_order(entry, tree, &step);
+	if (!plan_job(entry, &view, tree, &step)) {
+		plan(&view, tree, &step);
+		blx__agent_keep_order(entry, tree, &step);
+	}
 	waiver = blx__stay_waiver_of(&view);
 	if (step.verb == BLX_UNIT_START || step.verb == BLX_UNIT_RESTART) {
 		start(entry, tree, step.verb);

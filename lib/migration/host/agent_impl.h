@@ -6,6 +6,7 @@
 
 #include "migration/host/agent.h"
 #include "migration/host/driver.h"
+#include "migration/scheduler/job/run.h"
 #include "store/record/structs.h"
 
 struct blx__agent_after;
@@ -105,6 +106,9 @@ struct blx__agent_entry {
 
 	struct blx__agent_check *check; /* owned; NULL: it has none, or is not to run here */
 	struct blx__agent_after *after; /* owned; NULL: no start has needed it */
+
+	struct blx__run_memory run; /* of a job */
+	bool reports_claim;         /* the report under way claims a run */
 
 	/* Of a VM. */
 	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */

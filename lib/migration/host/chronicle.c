@@ -33,7 +33,7 @@ static void unref(struct blx__item *item)
 
 static bool concerns(const struct blx__item *item)
 {
-	static const char *const dirs[] = {":services", ":nodes", ":migrations"};
+	static const char *const dirs[] = {":services", ":nodes", ":migrations", ":jobs"};
 	size_t i;
 
 	for (i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {

@@ -66,6 +66,26 @@ static void add_deployments(const struct blx__reconcile *reconcile, struct blx__
 	}
 }
 
+/* The scene is current only on the leader. */
+static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics *out)
+{
+	const struct blx__scene_job *jobs = reconcile->scene.jobs;
+	bool leads = reconcile->term != 0 && reconcile->term != BLX__RECONCILE_REMOTE;
+	size_t count = leads && reconcile->is_prepared ? reconcile->scene.jobs_count : 0;
+
+	blx__metric_begin(out, BLX__GAUGE, "job_is_failing",
+		"1: the last ended run of the job of that name has failed, has timed out or was "
+		"lost. Only on the leader.");
+	for (size_t i = 0; i < count; i++) {
+		blx__metric_value(out, BLX__LABELS("name", jobs[i].name), jobs[i].has_failed);
+	}
+	blx__metric_begin(out, BLX__GAUGE, "job_last_success_timestamp_seconds",
+		"When a run of the job of that name last succeeded; 0: never. Only on the leader.");
+	for (size_t i = 0; i < count; i++) {
+		blx__metric_value(out, BLX__LABELS("name", jobs[i].name), jobs[i].succeeded_at);
+	}
+}
+
 void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics *out)
 {
 	const struct blx__agent *agent = &overseer->steward->agent;
@@ -96,4 +116,5 @@ void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics
 	add_units(&agent->measures, out);
 	add_deployments(&overseer->reconcile, out);
 	add_checks(overseer->steward, out);
+	add_jobs(&overseer->reconcile, out);
 }

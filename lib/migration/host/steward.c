@@ -117,7 +117,7 @@ static const struct blx__agent_ops ops = {
 static bool on_change(void *data, uint64_t revision, const struct blx__machine_change *change)
 {
 	static const char *const dirs[] = {
-		":services", ":nodes", ":migrations", ":config", ":vms", ":deployments"};
+		":services", ":nodes", ":migrations", ":config", ":vms", ":deployments", ":jobs"};
 	struct blx__steward *steward = data;
 	const struct blx__item *item =
 		change->new_item != NULL ? change->new_item : change->old_item;

@@ -60,6 +60,7 @@ void blx__agent_wish_of(
 		.failed_at = service->failed_at,
 		.migrating = service->migration[0] != '\0',
 		.vm = service->vm != 0,
+		.job_state = service->job_state,
 		.is_copy = blx__service_is_copy(service),
 		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
@@ -486,6 +487,10 @@ void blx__agent_report(
 		PRE(!step->is_note);
 	}
 
+	if (step->job_state != BLX__JOB_NONE) {
+		service->job_state = step->job_state;
+		service->job_exit = step->job_exit;
+	}
 	if (step->is_readiness || step->seen != BLX_SERVICE_UNKNOWN) {
 		service->readiness = step->readiness;
 	}

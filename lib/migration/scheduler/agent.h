@@ -44,6 +44,7 @@ struct blx__agent_wish {
 	bool migrating;
 	char migration[BLX_NAME_SIZE]; /* its id */
 	bool vm;
+	int job_state;    /* enum blx__job_state */
 	bool is_copy;     /* of a deployment, whose copies on other hosts may have the same unit */
 	bool is_workload; /* of a driver, so it runs only where the cluster starts it */
 	bool sending;     /* this host owns the VM, and another one may have a copy of its guest */
@@ -120,6 +121,8 @@ struct blx__agent_step {
 	bool has_left;      /* report that the service no longer runs here, where it was before */
 	bool says_restarts; /* the detail says that systemd starts the unit again */
 	bool was_restarted;
+	int job_state; /* enum blx__job_state to report with a note; 0: none */
+	int64_t job_exit;
 	bool is_readiness; /* report the next field, the reason and detail, and nothing else */
 	int readiness;     /* enum blx_readiness; also reported with seen */
 	int reason;        /* enum blx_reason; detail says the same for people */

@@ -31,6 +31,10 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves);
 /* Creates, replaces and ends the copies of deployments (scheduler/copies/copies.h). */
 void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Starts and stops the services of jobs. It must come before blx__plan_services(), which would fail
+ * a run over that has begun. */
+void blx__plan_jobs(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Cleans up after nodes whose member left or was removed. */
 void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves);
 
@@ -66,6 +70,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 		return; /* not all that is on a node has a use (record/use.h) */
 	}
 	blx__plan_migrations(scene, moves);
+	blx__plan_jobs(scene, moves);
 	blx__plan_services(scene, moves);
 	blx__plan_vms(scene, moves);
 	if (!scene->share.is_remote) { /* their limits are for the whole cluster */

@@ -316,6 +316,9 @@ static void look_at_preparing(struct step *step)
 			"it is also the source");
 	} else if (!is_unchanged(step)) {
 		give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
+	} else if (step->service->is_job) {
+		give_up(step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ",
+			"the run of a job stays on its node");
 	} else if (record->answer_reason != BLX_REASON_NONE && !is_accepted) {
 		give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT, record->answer);

@@ -90,6 +90,8 @@ static int take_changes(struct blx__scene *scene, const struct blx__tree *tree, 
 	scene->uses_count = rolls[USES].count;
 	scene->claims = rolls[CLAIMS].list;
 	scene->claims_count = rolls[CLAIMS].count;
+	scene->jobs = rolls[JOBS].list;
+	scene->jobs_count = rolls[JOBS].count;
 	scene->deployments = rolls[DEPLOYMENTS].list;
 	scene->deployments_count = rolls[DEPLOYMENTS].count;
 	scene->copies_count = rolls[SERVICES].counted;

@@ -37,6 +37,7 @@ struct blx__scene_service {
 	bool is_suspended;
 	bool node_maintenance;
 	uint8_t waiver;
+	bool is_job;          /* record/job.h */
 	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
 	bool passes_check;    /* record/ready.h */
 	int32_t grace_ms;     /* of its check; 0: it has none */
@@ -148,6 +149,16 @@ struct blx__scene_deployment {
 	bool has_failed; /* the last version of an operator */
 };
 
+/* record/job.h */
+struct blx__scene_job {
+	char name[BLX_NAME_SIZE];
+	uint64_t revision;
+	bool is_busy;    /* it has a run that has not ended, or is not scheduled yet */
+	bool has_failed; /* its last ended run has failed, has timed out or was lost */
+	int64_t next_at; /* its next due time; 0: none */
+	int64_t succeeded_at;
+};
+
 /* record/use.h */
 struct blx__scene_use {
 	char name[BLX_NAME_SIZE];
@@ -181,7 +192,7 @@ struct blx__scene_share {
 	void *data;
 };
 
-#define BLX__SCENE_ROLLS 9
+#define BLX__SCENE_ROLLS 10
 
 struct blx__scene {
 	/* of this look, borrowed until the next */
@@ -211,6 +222,9 @@ struct blx__scene {
 	size_t uses_count;
 	struct blx__scene_claim *claims;
 	size_t claims_count;
+	struct blx__scene_job *jobs;
+	size_t jobs_count;
+	size_t next_job; /* counts those that were looked at */
 	struct blx__scene_deployment *deployments;
 	size_t deployments_count;
 	size_t copies_count; /* among the services */

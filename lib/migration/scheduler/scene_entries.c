@@ -8,6 +8,7 @@
 #include "store/record/deployment.h"
 #include "store/record/fields.h"
 #include "store/record/health_check.h"
+#include "store/record/job.h"
 #include "store/record/ready.h"
 #include "store/record/rule.h"
 #include "store/record/unit_of.h"
@@ -52,6 +53,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->is_suspended = blx__service_is_suspended(from);
 	to->node_maintenance = from->node_maintenance != 0;
 	to->waiver = (uint8_t)from->waiver;
+	to->is_job = blx__service_is_job(from);
 	to->is_ready = blx__service_is_ready(from);
 	to->reason = from->reason;
 	to->needs_agreement =
@@ -264,6 +266,33 @@ static int take_deployment(const struct blx__item *item, void *entry)
 	return blx__deployment_name_check(name, NULL);
 }
 
+static int take_job(const struct blx__item *item, void *entry)
+{
+	BLX__CLEANUP_FREE struct blx__job *job = blx__malloc(sizeof *job);
+	struct blx__scene_job *to = entry;
+	int rv = job != NULL ? blx__record_decode(&blx__job_record, blx__item_value(item),
+				       item->value_len, job, NULL)
+			     : BLX_ENOMEM;
+
+	if (rv != 0) {
+		return rv;
+	}
+	blx__free(job->extra);
+	to->is_busy = !job->is_scheduled;
+	for (size_t i = 0; i < job->runs_count; i++) {
+		int state = job->runs[i].state;
+
+		to->is_busy |= state < BLX__RUN_SUCCEEDED;
+		if (state >= BLX__RUN_SUCCEEDED) {
+			to->has_failed = state == BLX__RUN_FAILED || state == BLX__RUN_TIMED_OUT ||
+					 state == BLX__RUN_LOST;
+		}
+	}
+	to->next_at = blx__job_next(job);
+	to->succeeded_at = job->succeeded_at;
+	return blx__job_check(job, NULL);
+}
+
 const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
 	[SERVICES] = {":services", sizeof(struct blx__scene_service), take_service, is_copy},
 	[PLACEMENTS] = {":placement", sizeof(struct blx__scene_placement), take_placement},
@@ -273,6 +302,7 @@ const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
 	[VMS] = {":vms", sizeof(struct blx__scene_vm), take_vm},
 	[USES] = {BLX__USES_DIR, sizeof(struct blx__scene_use), take_use},
 	[CLAIMS] = {":claims", sizeof(struct blx__scene_claim), take_claim},
+	[JOBS] = {BLX__JOBS_DIR, sizeof(struct blx__scene_job), take_job},
 	[DEPLOYMENTS] = {BLX__DEPLOYMENTS_DIR, sizeof(struct blx__scene_deployment),
 		take_deployment},
 };
@@ -283,5 +313,5 @@ _Static_assert(HAS_HEAD(blx__scene_service) && HAS_HEAD(blx__scene_placement) &&
 		       HAS_HEAD(blx__scene_node) && HAS_HEAD(blx__scene_migration) &&
 		       HAS_HEAD(blx__scene_migrated) && HAS_HEAD(blx__scene_vm) &&
 		       HAS_HEAD(blx__scene_use) && HAS_HEAD(blx__scene_claim) &&
-		       HAS_HEAD(blx__scene_deployment),
+		       HAS_HEAD(blx__scene_deployment) && HAS_HEAD(blx__scene_job),
 	"each entry begins with its name and its revision");

@@ -6,7 +6,7 @@
 
 #include "migration/scheduler/scene.h"
 
-enum { SERVICES, PLACEMENTS, NODES, MIGRATIONS, MIGRATED, VMS, USES, CLAIMS, DEPLOYMENTS };
+enum { SERVICES, PLACEMENTS, NODES, MIGRATIONS, MIGRATED, VMS, USES, CLAIMS, DEPLOYMENTS, JOBS };
 
 extern const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS];
 

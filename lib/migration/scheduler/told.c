@@ -6,6 +6,7 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
+#include "store/record/job.h"
 #include "store/record/ready.h"
 #include "store/record/structs.h"
 
@@ -135,6 +136,9 @@ static bool tell_service(
 	if (!pair->was) {
 		return tell(pair, "service %s is defined", pair->name);
 	}
+	if (blx__service_is_job(now)) {
+		return false; /* the record of the job tells of its runs */
+	}
 	if (before->wanted != now->wanted) {
 		return tell(pair, "service %s: an operator requested its %s", pair->name,
 			now->wanted == BLX_SERVICE_RUNNING ? "start" : "stop");
@@ -240,6 +244,9 @@ bool blx__told_change(const struct blx__item *old_item, const struct blx__item *
 	bool told;
 
 	PRE(item != NULL);
+	if (blx__job_key_is(blx__item_key(item), item->key_len)) {
+		return blx__told_job_change(old_item, new_item, ret_told);
+	}
 	kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &own, &own_len);
 	if (kind != BLX_RECORD_HOST && kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_MIGRATION) {
 		return false;

@@ -25,4 +25,8 @@ struct blx__told {
 bool blx__told_change(const struct blx__item *old_item, const struct blx__item *new_item,
 	struct blx__told *ret_told);
 
+/* The same for a record below /:jobs, in job/job_told.c. */
+bool blx__told_job_change(const struct blx__item *old_item, const struct blx__item *new_item,
+	struct blx__told *ret_told);
+
 #endif

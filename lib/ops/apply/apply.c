@@ -99,6 +99,8 @@ int blx_apply_add_cluster(
 	errors = apply->desired.problems.errors;
 	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
 		rv = blx__stored_read(&stored, client, &blx__apply_sections[i], timeout_ms, error);
+		/* Access rules from before there were jobs do not name them. */
+		rv = i == SECTION_JOBS && rv == BLX_EPERM ? 0 : rv;
 	}
 	if (rv == 0) {
 		blx__dump_add(&apply->desired, &stored);

@@ -3,6 +3,7 @@
 
 #include "ops/apply/copies.h"
 #include "ops/apply/definition.h"
+#include "ops/apply/jobs.h"
 #include "ops/apply/slips.h"
 #include "ops/base/json.h"
 
@@ -16,6 +17,7 @@ const struct section blx__apply_sections[SECTIONS] = {
 	[SECTION_SERVICES] = {"services", "service", "/:services", BLX_RECORD_SERVICE},
 	[SECTION_DEPLOYMENTS] = {"services", "deployment", "/:deployments", BLX_RECORD_SERVICE},
 	[SECTION_VMS] = {"vms", "vm", "/:vms", BLX_RECORD_VM},
+	[SECTION_JOBS] = {"jobs", "job", "/:jobs", BLX_RECORD_SERVICE},
 };
 
 /* The reading of one file. */
@@ -44,7 +46,8 @@ json_t *blx__desired_shape(struct desired *desired, const struct section *sectio
 	json_t **shape = &desired->shapes[section - blx__apply_sections];
 
 	if (*shape == NULL) {
-		*shape = blx__shape_create(section->record);
+		*shape = blx__section_has_jobs(section) ? blx__job_shape_create()
+							: blx__shape_create(section->record);
 	}
 	return *shape;
 }
@@ -199,7 +202,7 @@ static json_t *record_read(struct reading *reading, const struct section *sectio
 	return entry;
 }
 
-/* A VM runs as the service of its name, so the two sections share their names. */
+/* A VM or a job runs as the service of its name, so the sections share their names. */
 static int check_unique(
 	struct reading *reading, const struct section *section, const struct node *key)
 {
@@ -286,9 +289,8 @@ static void refuse_section(struct reading *reading, const struct node *key)
 			"unknown section \"%.40s\"; did you mean \"%s\"?", key->text, meant);
 	} else {
 		(void)blx__syntax_refuse(&reading->syntax, key->line,
-			"unknown section \"%.40s\"; a file has services, vms and settings, and "
-			"keys "
-			"that begin with x- for anchors",
+			"unknown section \"%.40s\"; a file has services, vms, jobs and settings, "
+			"and keys that begin with x- for anchors",
 			key->text);
 	}
 }
@@ -297,7 +299,7 @@ static void document_read(struct reading *reading, const struct node *root)
 {
 	if (root->kind != NODE_MAP && root->kind != NODE_EMPTY) {
 		(void)blx__syntax_refuse(&reading->syntax, root->line,
-			"must be a mapping with services, vms or settings, but is %s",
+			"must be a mapping with services, vms, jobs or settings, but is %s",
 			blx__node_what(root));
 		return;
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The files of "apply": the services, VMs and settings as they are to be. */
+/* The files of "apply": the services, VMs, jobs and settings as they are to be. */
 #ifndef BLX_DESIRED_H
 #define BLX_DESIRED_H
 
@@ -16,7 +16,14 @@ struct section {
 };
 
 /* A file has the deployments among its services. */
-enum { SECTION_SETTINGS, SECTION_SERVICES, SECTION_DEPLOYMENTS, SECTION_VMS, SECTIONS };
+enum {
+	SECTION_SETTINGS,
+	SECTION_SERVICES,
+	SECTION_DEPLOYMENTS,
+	SECTION_VMS,
+	SECTION_JOBS,
+	SECTIONS
+};
 extern const struct section blx__apply_sections[SECTIONS];
 
 static inline bool blx__section_has_copies(const struct section *section)

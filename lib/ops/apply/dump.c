@@ -3,6 +3,7 @@
 
 #include "core/base/error.h"
 #include "ops/apply/copies.h"
+#include "ops/apply/jobs.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
@@ -19,11 +20,14 @@ static bool is_wanted(const json_t *record)
 	return strcmp(wanted, "Running") == 0 || strcmp(wanted, "Stopped") == 0;
 }
 
-/* The leader derives the service of a VM, and a VM without "wanted" is a record of some program. */
+/* The leader derives the service of a VM, and a VM without "wanted" is a record of some program.
+ * The service of a job is a part of that. */
 static bool is_defined(const struct section *section, const json_t *record)
 {
-	return section->record == BLX_RECORD_VM ? is_wanted(record)
-						: !json_is_true(json_object_get(record, "vm"));
+	return section->record == BLX_RECORD_VM
+		       ? is_wanted(record)
+		       : !json_is_true(json_object_get(record, "vm")) &&
+				 strcmp(blx__field_string(record, "job_state"), "None") == 0;
 }
 
 /* Returns the record with all of its fields. */
@@ -107,6 +111,23 @@ static int deployment_entry(const json_t *value, json_t **ret_entry, blx_error *
 	return *ret_entry != NULL ? 0 : BLX_ENOMEM;
 }
 
+static int job_entry(struct desired *desired, const struct stored *stored, const char *name,
+	json_t **ret_entry, blx_error *error)
+{
+	json_t *shape = blx__desired_shape(desired, &blx__apply_sections[SECTION_JOBS]);
+	json_t *fields = shape != NULL ? blx__job_fields(stored, shape, name) : NULL;
+	char *text = blx__json_text_dump(fields, JSON_COMPACT);
+	blx_txn *txn = NULL;
+	int rv = text != NULL ? blx_txn_create(&txn) : BLX_ENOMEM;
+
+	rv = rv != 0 ? rv : blx__job_define(txn, stored, name, text, NULL, error);
+	*ret_entry = rv == 0 ? json_pack("{s:s}", "value", text) : NULL;
+	blx_txn_free(txn);
+	json_decref(fields);
+	free(text);
+	return rv == 0 && *ret_entry == NULL ? BLX_ENOMEM : rv;
+}
+
 static int leave_out(
 	struct desired *desired, const struct section *section, const char *name, const char *why)
 {
@@ -118,8 +139,8 @@ static int leave_out(
 	return json_array_append_new(desired->left_out, json_sprintf("%s %s", section->kind, name));
 }
 
-static int dump_add_one(
-	struct desired *desired, const struct section *section, const char *name, json_t *value)
+static int dump_add_one(struct desired *desired, const struct stored *stored,
+	const struct section *section, const char *name, json_t *value)
 {
 	json_t *entries = blx__desired_section(desired, section);
 	blx_error why = BLX_ERROR_INIT;
@@ -142,8 +163,9 @@ static int dump_add_one(
 		entry = json_pack("{s:O, s:O}", "value", value, "typed", value);
 		return json_object_set_new(entries, name, entry);
 	}
-	rv = blx__section_has_copies(section)
-		     ? deployment_entry(value, &entry, &why)
+	rv = blx__section_has_copies(section) ? deployment_entry(value, &entry, &why)
+	     : blx__section_has_jobs(section)
+		     ? job_entry(desired, stored, name, &entry, &why)
 		     : record_entry(desired, section, name, value, &entry, &why);
 	if (rv != 0 && rv != BLX_ENOMEM) {
 		return leave_out(desired, section, name, why.message);
@@ -159,11 +181,14 @@ void blx__dump_add(struct desired *desired, const struct stored *stored)
 		const char *name;
 		json_t *one;
 
+		if (i == SECTION_JOBS && json_object_size(stored->values[i]) == 0) {
+			continue;
+		}
 		rv = blx__desired_section(desired, &blx__apply_sections[i]) == NULL;
 		json_object_foreach(stored->values[i], name, one)
 		{
 			rv = rv != 0 ? rv
-				     : dump_add_one(desired, &blx__apply_sections[i], name,
+				     : dump_add_one(desired, stored, &blx__apply_sections[i], name,
 					       json_object_get(one, "value"));
 		}
 	}

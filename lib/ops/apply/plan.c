@@ -3,6 +3,7 @@
 
 #include "core/base/error.h"
 #include "ops/apply/copies.h"
+#include "ops/apply/jobs.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
@@ -49,16 +50,16 @@ static int setting_add(blx_txn *txn, struct step *step, const json_t *stored, js
 	return *ret_change != NULL ? 0 : no_memory(error);
 }
 
-static int record_add(blx_txn *txn, struct step *step, const json_t *stored, json_t **ret_change,
-	blx_error *error)
+static int record_add(const struct plan *plan, blx_txn *txn, struct step *step,
+	const json_t *stored, json_t **ret_change, blx_error *error)
 {
-	blx_define_opts opts = {sizeof opts, json_string_value(json_object_get(stored, "value")),
-		(uint64_t)json_integer_value(json_object_get(stored, "revision")), "blixard apply"};
-	char *text = NULL;
 	const char *definition = json_string_value(json_object_get(step->entry, "value"));
-	int rv = blx__section_has_copies(step->section)
-			 ? blx_txn_define_deployment(
-				   txn, step->name, definition, &opts, &text, error)
+	blx_define_opts opts = blx__stored_opts(stored);
+	char *text = NULL;
+	int rv = blx__section_has_copies(step->section) ? blx_txn_define_deployment(txn, step->name,
+								  definition, &opts, &text, error)
+		 : blx__section_has_jobs(step->section)
+			 ? blx__job_define(txn, plan->stored, step->name, definition, &text, error)
 			 : blx_txn_define(txn, step->section->record, step->name, definition, &opts,
 				   &text, error);
 
@@ -80,7 +81,7 @@ static int step_add(const struct plan *plan, blx_txn *txn, struct step *step, js
 		plan->stored->values[step->section - blx__apply_sections], step->name);
 
 	return step->section->record < 0 ? setting_add(txn, step, stored, ret_change, error)
-					 : record_add(txn, step, stored, ret_change, error);
+					 : record_add(plan, txn, step, stored, ret_change, error);
 }
 
 /* The else-branch tells a failed guard from a write that the store refuses. Returns the first error
@@ -232,6 +233,8 @@ void blx__plan_fit(const struct plan *plan, struct batch *batch)
 
 		/* A guard and a write. A pruned service takes its placement along. */
 		lines += step->entry == NULL && step->section->record == BLX_RECORD_SERVICE ? 3 : 2;
+		lines +=
+			blx__section_has_jobs(step->section) ? 2 : 0; /* and those of its service */
 		bytes += step->bytes;
 		if (i > batch->first && (lines > BLX_TXN_OPS_MAX || bytes > BLX_TXN_RECORDS_MAX)) {
 			batch->end = i;

@@ -18,13 +18,14 @@ static int run_refuse(const struct run *run, int code, const char *why)
 
 /* ---- planning --------------------------------------------------------------------- */
 
-/* Reads the sections that the files have. */
+/* Reads the sections that the files have. A part of each job is a service. */
 static int run_read(struct run *run)
 {
 	int rv = 0;
 
 	for (size_t i = 0; rv == 0 && run->client != NULL && i < SECTIONS; i++) {
-		if (run->desired->entries[i] != NULL) {
+		if (run->desired->entries[i] != NULL ||
+			(i == SECTION_SERVICES && run->desired->entries[SECTION_JOBS] != NULL)) {
 			rv = blx__stored_read(&run->stored, run->client, &blx__apply_sections[i],
 				run->opts.timeout_ms, run->error);
 		}

@@ -14,7 +14,8 @@ struct search {
 	bool has_failed;
 };
 
-static bool search_lacks(struct search *search, int kind, const char *name)
+/* With is_job, only the service of a job counts. */
+static bool search_lacks(struct search *search, int kind, bool is_job, const char *name)
 {
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	blx_record *record = NULL;
@@ -23,6 +24,9 @@ static bool search_lacks(struct search *search, int kind, const char *name)
 	opts.timeout_ms = search->run->opts.timeout_ms;
 	opts.consistency = BLX_READ_LINEARIZABLE;
 	rv = blx_record_get(search->run->client, kind, name, &opts, &record, NULL);
+	if (rv == 0 && is_job && blx_record_integer(record, "job_state") == 0) {
+		rv = BLX_ENOENT;
+	}
 	blx_record_free(record);
 	search->has_failed = rv != 0 && rv != BLX_ENOENT && rv != BLX_EPERM && rv != BLX_EINVAL;
 	return rv == BLX_ENOENT;
@@ -35,7 +39,8 @@ static bool search_section_lacks(struct search *search, size_t index, const char
 	const json_t *entries = run->desired->entries[index];
 
 	if (entries == NULL) {
-		return search_lacks(search, blx__apply_sections[index].record, name);
+		return search_lacks(
+			search, blx__apply_sections[index].record, index == SECTION_JOBS, name);
 	}
 	return json_object_get(entries, name) == NULL &&
 	       (run->opts.prune || json_object_get(run->stored.values[index], name) == NULL);
@@ -46,7 +51,8 @@ static bool search_lacks_service(struct search *search, const char *name)
 {
 	return search_section_lacks(search, SECTION_SERVICES, name) &&
 	       search_section_lacks(search, SECTION_VMS, name) &&
-	       search_lacks(search, BLX_RECORD_RESERVATION, name);
+	       search_section_lacks(search, SECTION_JOBS, name) &&
+	       search_lacks(search, BLX_RECORD_RESERVATION, false, name);
 }
 
 static void search_constraint(
@@ -65,7 +71,7 @@ static void search_constraint(
 
 		if (json_object_get(seen, name) == NULL &&
 			json_object_set_new(seen, name, json_true()) == 0 &&
-			(is_of_nodes ? search_lacks(search, BLX_RECORD_HOST, name)
+			(is_of_nodes ? search_lacks(search, BLX_RECORD_HOST, false, name)
 				     : search_lacks_service(search, name))) {
 			blx__problems_warn(search->run->problems, blx__entry_place(step->entry),
 				"%s %s: %s: there is no %s %s", step->section->kind, step->name,

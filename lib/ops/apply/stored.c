@@ -56,3 +56,10 @@ void blx__stored_finish(struct stored *stored)
 		stored->values[i] = NULL;
 	}
 }
+
+blx_define_opts blx__stored_opts(const json_t *one)
+{
+	return (blx_define_opts){sizeof(blx_define_opts),
+		json_string_value(json_object_get(one, "value")),
+		(uint64_t)json_integer_value(json_object_get(one, "revision")), "blixard apply"};
+}

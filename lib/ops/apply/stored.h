@@ -6,6 +6,7 @@
 #include "ops/apply/desired.h"
 
 #include <blixard/client.h>
+#include <blixard/definition.h>
 
 /* Zeroed memory is an empty cluster. */
 struct stored {
@@ -19,5 +20,8 @@ struct stored {
 int blx__stored_read(struct stored *stored, blx_client *client, const struct section *section,
 	uint32_t timeout_ms, blx_error *error);
 void blx__stored_finish(struct stored *stored);
+
+/* Describes one of the values to blx_txn_define(). one may be NULL. */
+blx_define_opts blx__stored_opts(const json_t *one);
 
 #endif

@@ -92,6 +92,7 @@ static const struct {
 				      "and that of blixard-agentd."},
 	[NODE] = {"node",
 		"Check that host. The services of a Failed node move to others by themselves."},
+	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
 	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard svc logs NAME\"."},
 	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
 			    "\"blixard svc show NAME\" what it needs."},

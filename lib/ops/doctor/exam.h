@@ -48,6 +48,7 @@ enum check {
 	HOST_LEASE,
 	NODE,
 	SERVICE,
+	JOB,
 	PLACE,
 	MIGRATION,
 	DRAIN,

@@ -567,10 +567,31 @@ static void check_each(struct exam *exam, const char *field,
 	}
 }
 
+/* A run that an operator has stopped, or that the next one has replaced, is as it was wanted. */
+static void check_job(struct exam *exam, const json_t *job)
+{
+	const json_t *runs = json_object_get(job, "runs");
+
+	for (size_t i = json_array_size(runs); i-- > 0;) {
+		const json_t *run = json_array_get(runs, i);
+
+		if (is(run, "state", "Failed") || is(run, "state", "TimedOut") ||
+			is(run, "state", "Lost")) {
+			blx__exam_add(exam, WARNING, JOB, "the last run of the job %s is %s: %s",
+				blx__field_string(job, "name"), blx__field_string(run, "state"),
+				blx__field_string(run, "detail"));
+		}
+		if (!is(run, "ended_at", "")) {
+			return;
+		}
+	}
+}
+
 /* Unless the cluster is the primary, the records tell of another cluster or of the past. */
 static void check_services(struct exam *exam)
 {
 	const json_t *region = json_object_get(exam->status, "region");
+	const json_t *jobs = json_object_get(exam->survey, "jobs");
 	bool runs_them = region == NULL || is(region, "role", "primary");
 
 	if (runs_them) {
@@ -578,6 +599,9 @@ static void check_services(struct exam *exam)
 		check_each(exam, "services", check_service);
 		check_each(exam, "services", blx__findings_check_definition);
 		check_each(exam, "services", blx__findings_check_left);
+		for (size_t i = 0; i < json_array_size(jobs); i++) {
+			check_job(exam, json_array_get(jobs, i));
+		}
 		check_each(exam, "nodes", blx__findings_check_drain);
 		check_each(exam, "deployments", blx__findings_check_deployment);
 		check_each(exam, "services", blx__findings_check_stay);

@@ -296,6 +296,21 @@ static void add_deployments(blx_client *client, const blx_read_opts *opts, json_
 	blx_free(text);
 }
 
+/* Likewise. */
+static void add_jobs(blx_client *client, const blx_read_opts *opts, json_t *survey)
+{
+	blx_error error = BLX_ERROR_INIT;
+	char *text = NULL;
+	int rv = blx_job_status(client, NULL, opts, &text, &error);
+
+	if (rv == 0) {
+		(void)json_object_set_new(survey, "jobs", json_loads(text, 0, NULL));
+	} else if (rv != BLX_EPERM && json_is_object(json_object_get(survey, "services"))) {
+		add_unseen(survey, "", "/:jobs", error.message);
+	}
+	blx_free(text);
+}
+
 int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
@@ -319,6 +334,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_surve
 	blx__survey_mark_sources(client, &opts, survey);
 	add_migrated(client, survey);
 	add_deployments(client, &opts, survey);
+	add_jobs(client, &opts, survey);
 	if (blx__survey_lacks_scheduler(survey)) {
 		(void)json_object_set_new(survey, "vms", json_object());
 		add_records(client, BLX_RECORD_VM, "/:vms", survey);

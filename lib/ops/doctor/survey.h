@@ -14,6 +14,7 @@
  *	               missing_source
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	vms            likewise, if no voter has a scheduler
+ *	jobs           of blx_job_status()
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting

@@ -7,9 +7,11 @@
 #include "core/base/opts.h"
 #include "migration/api/service.h"
 #include "migration/api/definition.h"
+#include "service/api/job.h"
 #include "service/api/vm.h"
 #include "store/kv/json.h"
 #include "store/record/definition.h"
+#include "store/record/driver_name.h"
 #include "store/record/fields.h"
 #include "store/record/rule.h"
 #include "store/record/same.h"
@@ -25,7 +27,8 @@ union record {
 
 struct change {
 	int kind;
-	const char *noun; /* "service" or "vm" */
+	const char *noun; /* "service", "vm" or "job" */
+	bool is_job;      /* the service is that of a job */
 	const char *name;
 	blx_define_opts opts;
 	blx_error *error;
@@ -154,6 +157,19 @@ static int define_service(struct change *change)
 	if (service->vm) {
 		return refuse(change, BLX_ECONFLICT, "a VM has this name");
 	}
+	if (change->exists && blx__service_is_job(service) != change->is_job) {
+		return refuse(change, BLX_ECONFLICT,
+			change->is_job ? "a service has this name" : "a job has this name");
+	}
+	if (change->is_job && (from->shared || blx__manager_driver(from->manager) != NULL)) {
+		return refuse(change, BLX_EINVAL, "it can neither be shared nor have a driver");
+	}
+	if (change->is_job && from->without_quorum == BLX_WITHOUT_QUORUM_STAY) {
+		return refuse(change, BLX_EINVAL, "it cannot stay without a quorum");
+	}
+	if (change->is_job && !change->exists) {
+		service->job_state = BLX__JOB_IDLE;
+	}
 	if (!blx__service_definition_take(change->name, from, change->exists, service)) {
 		return refuse(change, BLX_ECONFLICT,
 			"unit, manager and shared can only be changed while it is stopped; run "
@@ -272,7 +288,9 @@ static int plan_removal(struct change *change)
 {
 	bool is_vm = change->kind == BLX_RECORD_VM;
 
-	if (!change->exists || (!is_vm && change->before.service.vm)) {
+	if (!change->exists || (!is_vm && (change->before.service.vm ||
+						  blx__service_is_job(&change->before.service) !=
+							  change->is_job))) {
 		return 0;
 	}
 	if (is_vm ? !blx__vm_is_at_rest(&change->before.vm)
@@ -280,7 +298,10 @@ static int plan_removal(struct change *change)
 		return blx__error_set(change->error, BLX_ECONFLICT,
 			"%s %.64s: it can only be pruned while it is stopped; run \"blixard %s "
 			"stop --wait\" first",
-			change->noun, change->name, is_vm ? "vm" : "svc");
+			change->noun, change->name,
+			is_vm            ? "vm"
+			: change->is_job ? "job"
+					 : "svc");
 	}
 	return compare_records(change);
 }
@@ -355,11 +376,9 @@ void blx_define_opts_init(blx_define_opts *opts)
 	}
 }
 
-int blx_txn_define(blx_txn *txn, int kind, const char *name, const char *definition,
-	const blx_define_opts *opts, char **ret_change, blx_error *error)
+static int add_definition(blx_txn *txn, int kind, bool is_job, const char *name,
+	const char *definition, const blx_define_opts *opts, char **ret_change, blx_error *error)
 {
-	BLX__ENTER(error);
-
 	BLX__CLEANUP_FREE struct change *change = blx__calloc(1, sizeof *change);
 	char path[BLX__PATH_TEXT_SIZE];
 	int rv;
@@ -375,7 +394,8 @@ int blx_txn_define(blx_txn *txn, int kind, const char *name, const char *definit
 		return BLX_EINVAL;
 	}
 	change->kind = kind;
-	change->noun = kind == BLX_RECORD_VM ? "vm" : "service";
+	change->is_job = is_job;
+	change->noun = kind == BLX_RECORD_VM ? "vm" : is_job ? "job" : "service";
 	change->name = name;
 	change->error = error;
 	rv = plan_change(change, definition);
@@ -390,4 +410,19 @@ int blx_txn_define(blx_txn *txn, int kind, const char *name, const char *definit
 	blx__free(change->text);
 	blx__record_clear(kind, &change->before);
 	return rv;
+}
+
+int blx_txn_define(blx_txn *txn, int kind, const char *name, const char *definition,
+	const blx_define_opts *opts, char **ret_change, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return add_definition(txn, kind, false, name, definition, opts, ret_change, error);
+}
+
+int blx__txn_define_job_service(blx_txn *txn, const char *name, const char *definition,
+	const blx_define_opts *opts, char **ret_change, blx_error *error)
+{
+	return add_definition(
+		txn, BLX_RECORD_SERVICE, true, name, definition, opts, ret_change, error);
 }

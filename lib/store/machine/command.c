@@ -21,6 +21,7 @@
 #include "store/record/acl.h"
 #include "store/record/check.h"
 #include "store/record/deployment.h"
+#include "store/record/job.h"
 #include "store/record/secret.h"
 #include "store/record/settings.h"
 #include "store/record/zone.h"
@@ -149,7 +150,7 @@ static int check_put(const struct blx__txn_line *put, blx_error *error)
 	static blx__put_check *const checks[] = {check_depth, blx__setting_put_check,
 		blx__zone_put_check, blx__lease_put_check, blx__view_put_check,
 		blx__record_put_check, blx__secret_put_check, blx__deployment_put_check,
-		blx__acl_put_check, blx__shard_rule_put_check};
+		blx__job_put_check, blx__acl_put_check, blx__shard_rule_put_check};
 	int rv = 0;
 	size_t i;
 

@@ -9,6 +9,7 @@
 #include "store/record/driver_name.h"
 #include "store/record/fields.h"
 #include "store/record/inputs.h"
+#include "store/record/job.h"
 #include "store/record/structs.h"
 
 #include <string.h>
@@ -88,6 +89,11 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 		put->kind != BLX__TXN_GET && blx__source_key_is(put->key, put->key_len)) {
 		return blx__error_set(error, BLX_EVERSION,
 			"some members are too old for secrets and files; upgrade all members");
+	}
+	if (version < BLX__FORMAT_JOBS && put->kind >= BLX__TXN_PUT && put->kind != BLX__TXN_GET &&
+		blx__job_key_is(put->key, put->key_len)) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for jobs; upgrade all members");
 	}
 	if (kind < 0 || (put->kind != BLX__TXN_PUT && put->kind != BLX__TXN_PUT_WHILE)) {
 		return 0;

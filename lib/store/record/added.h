@@ -21,7 +21,7 @@
 struct blx__record;
 
 /* For the leader: refuses a put that members of that cluster version would read differently,
- * and a change of a deployment. Passes other lines. BLX_EVERSION, BLX_ENOMEM. */
+ * and a change of a deployment or a job. Passes other lines. BLX_EVERSION, BLX_ENOMEM. */
 int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_error *error);
 
 /* Lets a record that was decoded from the item be encoded with the added fields that the item has,

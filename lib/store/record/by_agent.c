@@ -15,7 +15,7 @@
 
 static const char *const seen_fields[] = {"state", "timestamp", "seen", "seen_at", "reason",
 	"detail", "failures", "failed_at", "failures_before", "restarted", "started_with", "left",
-	"readiness", "inputs_digest", "inputs_changed", "waiver", NULL};
+	"readiness", "inputs_digest", "inputs_changed", "waiver", "job_state", "job_exit", NULL};
 static const char *const source_fields[] = {
 	"source_key", "booted", "sizes", "copied", "total", "sent", "cold", "copy_error", NULL};
 static const char *const target_fields[] = {

@@ -72,7 +72,8 @@ static bool begins(const char *word, const char *text, size_t len)
 {
 	size_t i = 0;
 
-	while (i < len && word[i] != '\0' && (text[i] == word[i] || text[i] + 'a' - 'A' == word[i])) {
+	while (i < len && word[i] != '\0' &&
+		(text[i] == word[i] || text[i] + 'a' - 'A' == word[i])) {
 		i++;
 	}
 	return i == len;
@@ -91,7 +92,8 @@ static int take_weekday(struct parser *parser)
 	size_t len = strspn(parser->at, LETTERS);
 
 	for (int day = 0; day < 7; day++) {
-		if ((len == 3 || len == strlen(names[day])) && begins(names[day], parser->at, len)) {
+		if ((len == 3 || len == strlen(names[day])) &&
+			begins(names[day], parser->at, len)) {
 			parser->at += len;
 			return day;
 		}
@@ -107,8 +109,9 @@ static int parse_weekdays(struct parser *parser)
 	}
 	do {
 		int from = take_weekday(parser);
-		int to = from >= 0 && (take(parser, "..") || take(parser, "-")) ? take_weekday(parser)
-										: from;
+		int to = from >= 0 && (take(parser, "..") || take(parser, "-"))
+				 ? take_weekday(parser)
+				 : from;
 
 		if (to < 0) {
 			return expected(parser, "a weekday, or a word such as \"daily\",");
@@ -206,7 +209,9 @@ static int count_in_word(const char *at, const char *separators)
 static int parse_date(struct parser *parser)
 {
 	int count = count_in_word(parser->at, "-~");
-	int first = count == 0 ? BLX__CALENDAR_HOUR : count == 1 ? BLX__CALENDAR_MONTH : BLX__CALENDAR_YEAR;
+	int first = count == 0   ? BLX__CALENDAR_HOUR
+		    : count == 1 ? BLX__CALENDAR_MONTH
+				 : BLX__CALENDAR_YEAR;
 	int rv = 0;
 
 	for (int part = BLX__CALENDAR_YEAR; rv == 0 && part <= BLX__CALENDAR_DAY; part++) {
@@ -259,7 +264,8 @@ static int cut_zone(char *text, struct blx__calendar *to, blx_error *error)
 			break;
 		}
 		if (strlen(last + 1) >= sizeof to->zone) {
-			return blx__error_set(error, BLX_EINVAL, "the name of the time zone is too long");
+			return blx__error_set(
+				error, BLX_EINVAL, "the name of the time zone is too long");
 		}
 		if (!is_word("utc", last + 1)) {
 			memcpy(to->zone, last + 1, strlen(last + 1));
@@ -313,7 +319,8 @@ int blx__calendar_parse(const char *text, struct blx__calendar *ret_calendar, bl
 	*ret_calendar = (struct blx__calendar){.counts_days_back = false};
 	text += strspn(text, " ");
 	if (strlen(text) >= sizeof own) {
-		return blx__error_set(error, BLX_EINVAL, "it has more than %zu bytes", sizeof own - 1);
+		return blx__error_set(
+			error, BLX_EINVAL, "it has more than %zu bytes", sizeof own - 1);
 	}
 	if (looks_like_crontab(text)) {
 		return blx__error_set(error, BLX_EINVAL,
@@ -380,7 +387,8 @@ static int64_t first_local(const struct blx__calendar *calendar, int64_t local)
 	int64_t time = first_time(calendar, local % BLX__S_PER_DAY);
 	int64_t day = first_day(calendar, today + (time < 0));
 
-	return day < 0 ? -1 : day * BLX__S_PER_DAY + (day == today ? time : first_time(calendar, 0));
+	return day < 0 ? -1
+		       : day * BLX__S_PER_DAY + (day == today ? time : first_time(calendar, 0));
 }
 
 int64_t blx__calendar_next(

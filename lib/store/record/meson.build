@@ -10,6 +10,6 @@ lib_record = static_library('blx-record',
     'health_check.c', 'ports.c', 'start_order.c',
     'address.c', 'net.c', 'rule_address.c',
     'delivery.c', 'dict.c', 'inputs.c', 'secret.c',
-    'calendar.c', 'time_zone.c',
+    'calendar.c', 'job.c', 'rule_job.c', 'time_zone.c',
     'driver_name.c', 'field_text.c', 'lists.c', 'setting_text.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson], pic: true, install: false)

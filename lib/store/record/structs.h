@@ -91,6 +91,18 @@ struct blx__check {
 	int ready_only;
 };
 
+/* Of the service of a job (record/job.h), for its last run. The host writes those from Claimed on.
+ */
+enum blx__job_state {
+	BLX__JOB_NONE = 0, /* the service belongs to no job */
+	BLX__JOB_IDLE = 1, /* it has had no run */
+	BLX__JOB_PENDING = 2,
+	BLX__JOB_CLAIMED = 3,
+	BLX__JOB_SUCCEEDED = 4,
+	BLX__JOB_FAILED = 5,
+	BLX__JOB_LOST = 6
+};
+
 struct blx__service {
 	int state;                /* enum blx_service_state */
 	char node[BLX_NAME_SIZE]; /* that manages the service; empty: none */
@@ -155,6 +167,8 @@ struct blx__service {
 	char copy_of[BLX_NAME_SIZE]; /* its deployment */
 	int64_t copy_digest;         /* of its template */
 	int withdrawn;               /* 1: it is about to be stopped, and should get no requests */
+	int job_state;               /* enum blx__job_state */
+	int64_t job_exit;            /* the exit status of a failed run; 0: it has none */
 
 	/* Unit state last reported by the current owner, or by the previous one if there is
 	 * none. */
@@ -171,6 +185,11 @@ struct blx__service {
 	char detail[BLX__DETAIL_MAX]; /* the same for people, with particulars */
 	char *extra;                  /* owned; unknown fields as JSON; NULL: none */
 };
+
+static inline int blx__service_is_job(const struct blx__service *service)
+{
+	return service->job_state != BLX__JOB_NONE;
+}
 
 struct blx__host {
 	int status; /* enum blx_host_status */

@@ -125,6 +125,7 @@ bool blx__time_parse(const char *text, int64_t *ret_ns)
 		strcmp(text, "Z") != 0) {
 		return false;
 	}
-	*ret_ns = (days * BLX__S_PER_DAY + hours * 3600 + minutes * 60 + seconds) * BLX__NS_PER_S + ns;
+	*ret_ns = (days * BLX__S_PER_DAY + hours * 3600 + minutes * 60 + seconds) * BLX__NS_PER_S +
+		  ns;
 	return true;
 }

@@ -205,6 +205,9 @@ static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFai
 	"CopyFailed", "GatePending", "UnitActive", "UnitUnavailable", "CheckFailed",
 	"DependencyPending", NULL};
 
+static const char *const job_states[] = {
+	"None", "Idle", "Pending", "Claimed", "Succeeded", "Failed", "Lost", NULL};
+
 static const struct blx__field service_fields[] = {
 	ENUM(struct blx__service, state, service_states, true),
 	TEXT_ALWAYS(struct blx__service, node),
@@ -293,6 +296,14 @@ static const struct blx__field service_fields[] = {
 	ADDED(struct blx__service, copy_digest, BLX__FIELD_INTEGER, COUNTER_MAX,
 		BLX__FORMAT_DEPLOYMENTS),
 	ADDED(struct blx__service, withdrawn, BLX__FIELD_BOOL, 1, BLX__FORMAT_DEPLOYMENTS),
+	{.name = "job_state",
+		.type = BLX__FIELD_ENUM,
+		.at = offsetof(struct blx__service, job_state),
+		.names = job_states,
+		.is_added = true,
+		.since = BLX__FORMAT_JOBS,
+		.first_added = BLX__JOB_IDLE},
+	ADDED(struct blx__service, job_exit, BLX__FIELD_INTEGER, 255, BLX__FORMAT_JOBS),
 	TEXT(struct blx__service, seen_node),
 	ENUM(struct blx__service, seen, service_states, false),
 	TIME(struct blx__service, seen_at),

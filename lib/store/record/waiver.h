@@ -24,17 +24,20 @@ static inline bool blx__waiver_is_granted(int waiver)
 	return waiver == BLX_WAIVER_GRANTED || waiver == BLX_WAIVER_IN_EFFECT;
 }
 
-/* Returns whether the cluster does nothing to the service by itself. */
+/* Returns whether the cluster does nothing to the service by itself. A run of a job ends
+ * in any case. */
 static inline bool blx__service_is_suspended(const struct blx__service *service)
 {
-	return service->maintenance || service->node_maintenance;
+	return !blx__service_is_job(service) && (service->maintenance || service->node_maintenance);
 }
 
-/* Returns whether operators want the service to run without a lease. A shared one always does. */
+/* Returns whether operators want the service to run without a lease. A shared one always does, and
+ * a run of a job never. */
 static inline bool blx__waiver_is_asked(const struct blx__service *service)
 {
-	return !service->shared && (service->without_quorum == BLX_WITHOUT_QUORUM_STAY ||
-					   blx__service_is_suspended(service));
+	return !service->shared && !blx__service_is_job(service) &&
+	       (service->without_quorum == BLX_WITHOUT_QUORUM_STAY ||
+		       blx__service_is_suspended(service));
 }
 
 /* Returns whether only a report of its host, or an operator, can tell that the service has

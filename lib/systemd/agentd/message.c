@@ -140,11 +140,12 @@ enum call_flags {
 	CALL_SETUP = 1,
 	CALL_EXCLUSIVE = 2,
 	CALL_WATCHDOG = 4,
+	CALL_REMAINS = 8,
 	CALL_STAYS = 16,
 	CALL_ADDRESS = 32,
 	CALL_INPUTS = 64,
-	CALL_FLAGS = CALL_SETUP | CALL_EXCLUSIVE | CALL_WATCHDOG | CALL_STAYS | CALL_ADDRESS |
-		     CALL_INPUTS
+	CALL_FLAGS = CALL_SETUP | CALL_EXCLUSIVE | CALL_WATCHDOG | CALL_REMAINS | CALL_STAYS |
+		     CALL_ADDRESS | CALL_INPUTS
 };
 
 static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
@@ -184,7 +185,8 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 				   (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0) |
 				   (setup != NULL && setup->address != NULL ? CALL_ADDRESS : 0) |
 				   (setup != NULL && setup->stays ? CALL_STAYS : 0) |
-				   (setup != NULL && setup->watchdog_ms != 0 ? CALL_WATCHDOG : 0)));
+				   (setup != NULL && setup->watchdog_ms != 0 ? CALL_WATCHDOG : 0) |
+				   (setup != NULL && setup->remains ? CALL_REMAINS : 0)));
 	if (setup != NULL) {
 		put_setup(buf, setup);
 	}
@@ -251,6 +253,7 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 			blx__get_bytes(&reader, BLX__DELIVERY_LEN_MAX, &ret_call->setup.inputs_len);
 	}
 	ret_call->setup.exclusive = (flags & CALL_EXCLUSIVE) != 0;
+	ret_call->setup.remains = (flags & CALL_REMAINS) != 0;
 	ret_call->setup.stays = (flags & CALL_STAYS) != 0;
 	reader.failed = reader.failed || (ret_call->setup.stays && !ret_call->setup.exclusive);
 	if ((flags & CALL_WATCHDOG) != 0) {

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/unit_inputs.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,9 @@ static void end(struct blx__unit_read *read, bool ok)
 		blx__unit_cause(&read->facts, status.cause, sizeof status.cause);
 		status.ended =
 			status.active == BLX_UNIT_INACTIVE && blx__unit_ended_itself(&read->facts);
+	} else if (ok && strcmp(status.sub, "exited") == 0 && read->facts.main.code == CLD_KILLED) {
+		/* To systemd, SIGTERM is a clean end. */
+		blx__unit_exit_text(&read->facts.main, status.cause, sizeof status.cause);
 	}
 	read->status = ok ? status : (blx_unit_status){.size = sizeof status};
 	read->cb(read, ok ? &status : NULL);

@@ -336,6 +336,9 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 		rv = sd_bus_message_append(
 			m, "(sv)", "TimeoutStopUSec", "t", (uint64_t)setup->stop_timeout_ms * 1000);
 	}
+	if (rv >= 0 && setup->remains) {
+		rv = sd_bus_message_append(m, "(sv)", "RemainAfterExit", "b", 1);
+	}
 	if (rv >= 0 && setup->env != NULL) {
 		rv = sd_bus_message_open_container(m, 'r', "sv");
 		rv = rv < 0 ? rv : sd_bus_message_append(m, "s", "Environment");

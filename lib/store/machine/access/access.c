@@ -15,6 +15,7 @@ static const struct {
 	{":deployments", BLX__RIGHT_SVC},
 	{":elections", BLX__RIGHT_WRITE},
 	{":files", BLX__RIGHT_WRITE},
+	{":jobs", BLX__RIGHT_SVC},
 	{":leases", BLX__RIGHT_WRITE},
 	{":locks", BLX__RIGHT_WRITE},
 	{":migrated", BLX__RIGHT_WRITE},

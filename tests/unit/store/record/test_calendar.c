@@ -11,7 +11,7 @@
 #define ITERATIONS 6
 #define BATCH      50
 
-#define BERLIN "CET-1CEST,M3.5.0,M10.5.0/3"
+#define BERLIN     "CET-1CEST,M3.5.0,M10.5.0/3"
 
 static blx_error error = BLX_ERROR_INIT;
 
@@ -50,7 +50,8 @@ static void compare(const char *const *expressions, size_t count, int64_t base)
 	FILE *out;
 
 	for (size_t i = 0; i < count; i++) {
-		len += (size_t)snprintf(command + len, sizeof command - len, " '%s'", expressions[i]);
+		len += (size_t)snprintf(
+			command + len, sizeof command - len, " '%s'", expressions[i]);
 	}
 	out = popen(command, "r"); /* NOLINT(cert-env33-c): the test has made all words */
 	cr_assert_not_null(out);
@@ -78,12 +79,12 @@ static void compare(const char *const *expressions, size_t count, int64_t base)
 
 Test(calendar, each_form_has_the_events_that_systemd_finds)
 {
-	static const char *const expressions[] = {"minutely", "hourly", "Daily", "weekly", "monthly",
-		"quarterly", "semiannually", "yearly", "annually", "daily UTC", "*-*-* 03:00",
-		"Mon..Fri 9..17/2:30", "sat,SUNDAY", "Tue-Thu, 4:5:6", "*:0/15", "*:*:0/10", "*:*:*",
-		"*-02-29", "*-02-30", "*-*~1", "*-02~03 12:00", "Fri *-05~07/1", "*~1..9/3", "12-24",
-		"28-1-1", "2031..2033-1/5-31", "Fri *-*-13", "2020-01-01", "@1900000000",
-		"1,2,20..22:7,59"};
+	static const char *const expressions[] = {"minutely", "hourly", "Daily", "weekly",
+		"monthly", "quarterly", "semiannually", "yearly", "annually", "daily UTC",
+		"*-*-* 03:00", "Mon..Fri 9..17/2:30", "sat,SUNDAY", "Tue-Thu, 4:5:6", "*:0/15",
+		"*:*:0/10", "*:*:*", "*-02-29", "*-02-30", "*-*~1", "*-02~03 12:00",
+		"Fri *-05~07/1", "*~1..9/3", "12-24", "28-1-1", "2031..2033-1/5-31", "Fri *-*-13",
+		"2020-01-01", "@1900000000", "1,2,20..22:7,59"};
 
 	compare(expressions, sizeof expressions / sizeof expressions[0],
 		time_of("2026-12-28 04:19:33"));
@@ -155,7 +156,8 @@ Test(calendar, a_rule_has_the_offsets_that_the_c_library_finds)
 		cr_assert(blx__time_zone_parse(rules[i], &zone), "%s", rules[i]);
 		cr_assert_eq(setenv("TZ", rules[i], 1), 0);
 		tzset();
-		for (time_t at = time_of("2027-01-01 00:00:00"), n = 0; n < 35000; n++, at += 1800) {
+		for (time_t at = time_of("2027-01-01 00:00:00"), n = 0; n < 35000;
+			n++, at += 1800) {
 			if (localtime_r(&at, &tm)->tm_gmtoff != blx__time_zone_offset(&zone, at)) {
 				cr_assert(false, "%s at %lld", rules[i], (long long)at);
 			}
@@ -229,7 +231,8 @@ Test(calendar, any_text_is_refused_or_has_ascending_events)
 		char *end = text;
 
 		for (uint64_t n = blx__rng_below(&rng, 9); n > 0; n--) {
-			end = stpcpy(end, pieces[blx__rng_below(&rng, sizeof pieces / sizeof pieces[0])]);
+			end = stpcpy(end,
+				pieces[blx__rng_below(&rng, sizeof pieces / sizeof pieces[0])]);
 		}
 		if (blx__calendar_parse(text, &calendar, NULL) == 0) {
 			int64_t event = blx__calendar_next(&calendar, &zone, after);

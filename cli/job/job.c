@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The verbs that define, run and show jobs. */
+#include "job.h"
+
+#include "cli.h"
+#include "definition.h"
+#include "diff.h"
+#include "stale.h"
+#include "unknown.h"
+
+/* ---- runs ----------------------------------------------------------------------- */
+
+/* Without --timeout a wait takes as long as the run. */
+static int wait_for(struct ctx *ctx, uint64_t run, blx_error *error)
+{
+	bool has_timeout = opt_flag(&ctx->args, "timeout");
+	int code;
+
+	progress_begin(ctx);
+	do {
+		code = blx_job_wait(ctx->client, ctx->args.words[0], run,
+			has_timeout ? ctx_left_ms(ctx) : CTX_DAY_MS, error);
+	} while (code == BLX_ETIMEOUT && !has_timeout);
+	progress_end();
+	return code;
+}
+
+static int job_wait(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	uint64_t run = 0;
+	int rv = ctx_number(ctx, "run", 1, INT64_MAX, &run);
+
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	return wait_for(ctx, run, &error) == 0 ? out_done(ctx) : fail(ctx, &error);
+}
+
+static const struct opt opts_job_wait[] = {
+	{"run", 0, "N", "the number of the run (the latest)"}, {0}};
+
+const struct verb verb_job_wait = {"job", "wait", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "wait for the end of a run (for ever without --timeout)",
+	.notes = "Exit 1: the run has not succeeded.\n", .opts = opts_job_wait, .run = job_wait};
+
+static int job_run(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	uint64_t run = 0;
+
+	if (blx_job_run(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &run, &error) != 0 ||
+		(opt_flag(&ctx->args, "wait") && wait_for(ctx, run, &error) != 0)) {
+		return fail(ctx, &error);
+	}
+	return out_result(ctx, json_pack("{s:I}", "run", (json_int_t)run), "%" PRIu64 "\n", run);
+}
+
+static const struct opt opts_run[] = {{"wait", 0, NULL, "wait for the end of the run"}, {0}};
+
+const struct verb verb_job_run = {"job", "run", "NAME", 1, 1, VERB_CONNECTED | VERB_LONG,
+	.summary = "run a job now, or after its active run, and print the number of the run",
+	.notes = "Exit 1, with --wait: the run has not succeeded.\n", .opts = opts_run,
+	.run = job_run};
+
+static int job_stop(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	int rv = ctx_call(ctx, blx_job_stop);
+	int code = rv == EXIT_OK && opt_flag(&ctx->args, "wait") ? wait_for(ctx, 0, &error) : 0;
+
+	if (code != 0 && code != BLX_EFAILED && code != BLX_ENOENT) {
+		return fail(ctx, &error);
+	}
+	return rv == EXIT_OK ? out_done(ctx) : rv;
+}
+
+const struct verb verb_job_stop = {"job", "stop", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "stop the active and the queued run of a job", .opts = opts_run,
+	.run = job_stop};
+
+const struct verb verb_job_suspend = {"job", "suspend", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "let the calendar start no runs until \"job resume\"", .call = blx_job_suspend};
+
+const struct verb verb_job_resume = {"job", "resume", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "follow the calendar again, from now on", .call = blx_job_resume};
+
+/* ---- definitions ---------------------------------------------------------------- */
+
+/* The library parses the values. Returns the text for free(); NULL: out of memory. */
+static char *definition_of(const struct ctx *ctx, const blx_record *service)
+{
+	static const char *const options[][2] = {{"calendar", "calendar"},
+		{"run-timeout", "timeout"}, {"overlap", "overlap"}, {"missed", "missed"},
+		{"history", "history"}};
+	json_t *fields = definition_fields(service);
+	char *text;
+
+	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+		fields = out_json_add_text(
+			fields, options[i][1], opt_text(&ctx->args, options[i][0]));
+	}
+	if (opt_flag(&ctx->args, "suspended")) {
+		fields = out_json_add(fields, "suspended", json_true());
+	}
+	text = json_dumps(fields, JSON_COMPACT);
+	json_decref(fields);
+	return text;
+}
+
+static int job_define(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	blx_record *service = NULL;
+	char *text = NULL;
+	char *diff = NULL;
+	int rv = definition_of_service(ctx, &service);
+
+	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
+	if (rv == EXIT_OK) {
+		unknown_warn(ctx, service);
+		text = definition_of(ctx, service);
+		rv = text != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the options");
+	}
+	if (rv == EXIT_OK) {
+		rv = blx_job_define(ctx->client, ctx->args.words[0], text, ctx_left_ms(ctx), &diff,
+			     &error) == 0
+			     ? diff_done(ctx, "replaced the whole definition", diff)
+			     : fail(ctx, &error);
+	}
+	blx_free(diff);
+	free(text);
+	blx_record_free(service);
+	return rv;
+}
+
+static const struct opt opts_define[] = {
+	{"calendar", 0, "EVENT",
+		"when it runs, as in systemd.time(7); in UTC unless it names a zone"},
+	{"run-timeout", 0, "DURATION", "a run is stopped after this long (never)"},
+	{"overlap", 0, "skip|queue|replace", "what a due time does during a run (skip)"},
+	{"missed", 0, "run|skip", "what follows from due times that were missed (one run)"},
+	{"history", 0, "N", "ended runs that are kept (10)"},
+	{"suspended", 0, NULL, "only \"job run\" starts it"},
+	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"},
+	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"},
+	OPTS_SERVICE,
+	{0},
+};
+
+const struct verb verb_job_define = {"job", "define", "NAME [-- PROGRAM [ARGUMENT ...]]", 1,
+	VERB_WORDS_ANY, VERB_MEMBER, .summary = "define a job, or replace its whole definition",
+	.notes =
+		"Without --calendar it runs once, now. For example:\n"
+		"job define backup --calendar \"Mon..Fri 03:00\" --run-timeout 1h -- /opt/backup\n",
+	.opts = opts_define, .run = job_define};
+
+const struct verb verb_job_rm = {"job", "rm", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "remove a job between two runs, with its history",
+	.notes = "An installed unit stays gated until \"svc release UNIT\".\n",
+	.call = blx_job_remove};
+
+/* ---- showing -------------------------------------------------------------------- */
+
+int job_read(struct ctx *ctx, json_t **ret_status)
+{
+	blx_error error = BLX_ERROR_INIT;
+	blx_read_opts opts;
+	struct stale stale;
+	char *text = NULL;
+
+	stale_check(ctx, "/:jobs", &stale);
+	stale_warn(ctx, &stale);
+	opts = ctx_read_opts(ctx);
+	if (blx_job_status(ctx->client, ctx->args.words_count > 0 ? ctx->args.words[0] : NULL,
+		    &opts, &text, &error) != 0) {
+		return fail(ctx, &error);
+	}
+	*ret_status = json_loads(text, 0, NULL);
+	blx_free(text);
+	return *ret_status != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the status");
+}
+
+static const char *next_of(const json_t *job)
+{
+	return json_is_true(json_object_get(job, "suspended")) ? "suspended"
+							       : status_text(job, "next_at");
+}
+
+static int print_jobs(const struct ctx *ctx, const json_t *root)
+{
+	static const char *const heads[] = {"NAME", "CALENDAR", "NEXT", "LAST RUN", "LAST SUCCESS"};
+	const json_t *jobs = json_object_get(root, "jobs");
+	struct out_table table;
+
+	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
+	for (size_t i = 0; i < json_array_size(jobs); i++) {
+		const json_t *job = json_array_get(jobs, i);
+		const json_t *runs = json_object_get(job, "runs");
+
+		out_table_add(&table, status_text(job, "name"));
+		out_table_add(&table, status_text(job, "calendar"));
+		out_table_add(&table, next_of(job));
+		out_table_add(&table,
+			status_text(json_array_get(runs, json_array_size(runs) - 1), "state"));
+		out_table_add(&table, status_text(job, "succeeded_at"));
+	}
+	return out_table_finish(ctx, &table);
+}
+
+static int job_ls(struct ctx *ctx)
+{
+	json_t *jobs = NULL;
+	int rv = job_read(ctx, &jobs);
+
+	return rv != EXIT_OK ? rv : out_show(ctx, json_pack("{s:o}", "jobs", jobs), print_jobs);
+}
+
+const struct verb verb_job_ls = {"job", "ls", "", 0, 0, VERB_CONNECTED, .summary = "list the jobs",
+	.opts = opts_consistent, .run = job_ls};
+
+static int print_runs(const struct ctx *ctx, const json_t *runs)
+{
+	static const char *const heads[] = {"RUN", "STATE", "STARTED", "ENDED", "NODE", "DETAIL"};
+	static const char *const fields[] = {"state", "started_at", "ended_at", "node", "detail"};
+	struct out_table table;
+
+	printf("\n");
+	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
+	for (size_t i = 0; i < json_array_size(runs); i++) {
+		const json_t *run = json_array_get(runs, i);
+
+		out_table_add_number(
+			&table, (uint64_t)json_integer_value(json_object_get(run, "number")));
+		for (size_t k = 0; k < sizeof fields / sizeof fields[0]; k++) {
+			out_table_add(&table, status_text(run, fields[k]));
+		}
+	}
+	return out_table_finish(ctx, &table);
+}
+
+static int print_job(const struct ctx *ctx, const json_t *job)
+{
+	long long timeout = json_integer_value(json_object_get(job, "timeout"));
+	long long skipped = json_integer_value(json_object_get(job, "skipped"));
+	char duration[BLX_QUANTITY_SIZE] = "none";
+	const json_t *runs = json_object_get(job, "runs");
+	struct out_table table;
+	int rv;
+
+	if (timeout > 0) {
+		(void)blx_format_quantity((uint64_t)timeout, BLX_QUANTITY_DURATION, duration);
+	}
+	out_table_init(&table, 2);
+	out_table_add_field(&table, "calendar", status_text(job, "calendar"));
+	out_table_add_field(&table, "next", next_of(job));
+	out_table_add_field(&table, "timeout", duration);
+	out_table_add_field(&table, "overlap", status_text(job, "overlap"));
+	out_table_add_field(&table, "missed", status_text(job, "missed"));
+	out_table_add_field(&table, "last success", status_text(job, "succeeded_at"));
+	if (skipped > 0) {
+		out_table_add(&table, "skipped");
+		out_table_addf(&table, "%lld, last at %s", skipped, status_text(job, "skipped_at"));
+	}
+	rv = out_table_finish(ctx, &table);
+	return rv == EXIT_OK && json_array_size(runs) > 0 ? print_runs(ctx, runs) : rv;
+}
+
+static int job_status(struct ctx *ctx)
+{
+	json_t *job = NULL;
+	int rv = job_read(ctx, &job);
+
+	return rv != EXIT_OK ? rv : out_show(ctx, job, print_job);
+}
+
+const struct verb verb_job_status = {"job", "status", "NAME", 1, 1, VERB_CONNECTED,
+	.summary = "show the calendar and the last runs of a job",
+	.notes = "\"svc show NAME\" shows what it runs.\n", .opts = opts_consistent,
+	.run = job_status};

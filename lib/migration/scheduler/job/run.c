@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/scheduler/job/run.h"
+
+#include "core/base/assert.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the state of the unit ------------------------------------------------------ */
+
+static bool is_known(const blx_unit_status *status)
+{
+	return status != NULL && status->active != BLX_UNIT_LOST;
+}
+
+static bool is_down(const blx_unit_status *status)
+{
+	return !status->job &&
+	       (status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED);
+}
+
+/* True if the process has ended by itself, and the unit remains (RemainAfterExit=). */
+static bool has_exited(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_ACTIVE && !status->job &&
+	       strcmp(status->sub, "exited") == 0;
+}
+
+/* A unit of Type=oneshot is activating while its process runs. */
+static bool has_process(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_ACTIVATING
+		       ? strcmp(status->sub, "condition") != 0
+		       : status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
+}
+
+/* Reads the form that blx_unit_status documents for its cause. 0: there is no exit status. */
+static int64_t exit_status_of(const blx_unit_status *status)
+{
+	static const char prefix[] = "exit-code: exit status ";
+	size_t len = strlen(prefix);
+	long number =
+		memcmp(status->cause, prefix, len) == 0 ? strtol(status->cause + len, NULL, 10) : 0;
+
+	return number > 0 && number <= 255 ? number : 0;
+}
+
+/* ---- the outcome ---------------------------------------------------------------- */
+
+static void conclude(struct blx__run_memory *memory, int outcome, const char *detail)
+{
+	memory->outcome = outcome;
+	memory->claims = 0;
+	(void)snprintf(memory->detail, sizeof memory->detail, "%.255s", detail);
+}
+
+/* After these errors, only the status of the unit tells what has become of the start. */
+static bool is_inconclusive(const blx_error *error)
+{
+	return error == NULL || error->code == BLX_ETIMEOUT || error->code == BLX_EPROTO;
+}
+
+/* systemd forgets a unit that has ended without a failure, and it counts SIGTERM as no failure. The
+ * unit of a command remains after its exit, so one that is gone was stopped. An installed unit has
+ * succeeded if nothing is known to have stopped it. */
+static void judge_down(const struct blx__agent_view *view, struct blx__run_memory *memory)
+{
+	const blx_unit_status *status = view->status;
+	bool has_run = memory->has_seen_process || view->set_up == view->wish->epoch;
+	bool is_canceled = view->failed != NULL && view->failed->code == BLX_ECANCELED;
+	/* The unit may also be failed from an earlier run. */
+	bool has_failed = status->active == BLX_UNIT_HAS_FAILED &&
+			  (has_run || view->wish->seen == BLX_SERVICE_RUNNING ||
+				  (view->failed != NULL && view->failed->code == BLX_EFAILED));
+
+	if (memory->has_lapsed || view->shuts_down) {
+		conclude(memory, BLX__JOB_LOST,
+			view->shuts_down
+				? "its host has shut down"
+				: "it was stopped because the lease of its host had expired");
+	} else if (has_failed) {
+		memory->exit_status = exit_status_of(status);
+		conclude(memory, BLX__JOB_FAILED,
+			status->cause[0] != '\0' ? status->cause : "it failed");
+	} else if (!view->settled || view->doubts_failure) {
+		return;
+	} else if (!is_inconclusive(view->failed) && !is_canceled) {
+		conclude(memory, BLX__JOB_FAILED, view->failed->message);
+	} else if (is_canceled || (has_run && view->wish->transient)) {
+		conclude(memory, BLX__JOB_LOST, "it was stopped, but not by the cluster");
+	} else if (has_run) {
+		conclude(memory, BLX__JOB_SUCCEEDED, "");
+	} else {
+		conclude(memory, BLX__JOB_LOST,
+			"its outcome is unknown: its host, its member or the service manager was "
+			"down");
+	}
+}
+
+static void observe(const struct blx__agent_view *view, struct blx__run_memory *memory)
+{
+	const blx_unit_status *status = view->status;
+
+	if (memory->claims > 0) { /* it is not started yet */
+		if (view->failed != NULL) {
+			conclude(memory, BLX__JOB_FAILED, view->failed->message);
+		}
+	} else if (has_exited(status)) {
+		conclude(memory, status->cause[0] != '\0' ? BLX__JOB_FAILED : BLX__JOB_SUCCEEDED,
+			status->cause);
+	} else if (is_down(status) && view->calling == 0 && (view->confirmed || view->alone)) {
+		judge_down(view, memory);
+	} else if (has_process(status) && view->licensed) {
+		memory->has_seen_process = true;
+	}
+}
+
+/* ---- steps ---------------------------------------------------------------------- */
+
+static void note(struct blx__agent_step *step, int job_state, int reason, const char *detail)
+{
+	step->is_note = true;
+	step->job_state = job_state;
+	step->reason = reason;
+	(void)snprintf(step->detail, sizeof step->detail, "%.255s", detail);
+}
+
+/* Returns why this host cannot start the unit; NULL: it can. */
+static const char *fault_of(const struct blx__agent_view *view)
+{
+	int load = view->status->load;
+
+	if (view->failed != NULL) {
+		return view->failed->message;
+	}
+	if (load == BLX_UNIT_NOT_FOUND) {
+		return view->wish->transient ? NULL : "the unit is not installed";
+	}
+	return load == BLX_UNIT_MASKED ? "the unit is masked"
+	       : load == BLX_UNIT_BAD  ? "the file of the unit is invalid"
+				       : NULL;
+}
+
+/* A host that cannot start the unit leaves the run unclaimed, so that it can move. */
+static void claim(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const char *fault = fault_of(view);
+
+	if (fault != NULL && view->wish->seen != BLX_SERVICE_FAILED) {
+		step->seen = BLX_SERVICE_FAILED;
+		step->reason = BLX_REASON_START_FAILED;
+		(void)snprintf(step->detail, sizeof step->detail, "%.255s", fault);
+	} else if (fault != NULL || view->calling != 0) {
+		return;
+	} else if (!is_down(view->status) && view->may_stop) { /* it would pass for this run */
+		step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
+	} else if (is_down(view->status) && view->may_try) {
+		note(step, BLX__JOB_CLAIMED, BLX_REASON_NONE, "");
+	}
+}
+
+static void run(const struct blx__agent_view *view, bool is_reporting,
+	struct blx__run_memory *memory, struct blx__agent_step *step)
+{
+	if (memory->claims > 0) {
+		if (!is_reporting && view->calling == 0 && view->may_try) {
+			step->verb = BLX_UNIT_START;
+		}
+	} else if (has_process(view->status) &&
+		   (view->wish->seen != BLX_SERVICE_RUNNING || view->wish->said_silent)) {
+		step->seen = BLX_SERVICE_RUNNING;
+	}
+}
+
+void blx__run_note_lease(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
+	uint64_t now_ns, uint64_t until_ns)
+{
+	if (memory->epoch != wish->epoch) {
+		*memory = (struct blx__run_memory){.epoch = wish->epoch};
+	}
+	/* A paused process may get a new lease before its next decision. */
+	memory->has_lapsed = wish->job_state == BLX__JOB_CLAIMED && memory->claims == 0 &&
+			     (memory->has_lapsed || (memory->lease_until_ns != 0 &&
+							    now_ns >= memory->lease_until_ns));
+	memory->lease_until_ns = until_ns;
+}
+
+bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
+	struct blx__run_memory *memory, struct blx__agent_step *ret_step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+	bool is_claimed = wish->job_state == BLX__JOB_CLAIMED;
+	bool is_to_run = blx__agent_wish_is_to_run(wish) && is_known(view->status);
+
+	PRE(wish->job_state != BLX__JOB_NONE);
+	PRE(memory->epoch == wish->epoch);
+
+	*ret_step = (struct blx__agent_step){.verb = 0};
+	if (is_to_run && is_claimed && memory->outcome == 0) {
+		observe(view, memory);
+	}
+	if (is_claimed && memory->outcome != 0 && wish->here && view->licensed) {
+		note(ret_step, memory->outcome,
+			memory->outcome == BLX__JOB_SUCCEEDED ? BLX_REASON_NONE
+			: memory->outcome == BLX__JOB_FAILED  ? BLX_REASON_UNIT_FAILED
+							      : BLX_REASON_UNIT_STOPPED,
+			memory->detail);
+		ret_step->job_exit = memory->exit_status;
+		return true;
+	}
+	if (!is_to_run || !(view->licensed || wish->shared) || view->shuts_down) {
+		return false;
+	}
+	if (wish->job_state == BLX__JOB_PENDING && view->licensed) {
+		claim(view, ret_step);
+	} else if (is_claimed && view->licensed) {
+		run(view, is_reporting, memory, ret_step);
+	}
+	return true;
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/apply/jobs.h"
+
+#include "ops/apply/definition.h"
+#include "ops/base/json.h"
+
+#include <blixard/blixard.h>
+
+json_t *blx__job_shape_create(void)
+{
+	json_t *shape = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "calendar", "", "timeout", "",
+		"overlap", "", "missed", "", "history", "", "suspended", "");
+	json_t *service = blx__shape_create(BLX_RECORD_SERVICE);
+
+	(void)json_object_del(service, "wanted");
+	(void)json_object_del(service, "shared");
+	if (json_object_update(shape, service) != 0) {
+		json_decref(shape);
+		shape = NULL;
+	}
+	json_decref(service);
+	return shape;
+}
+
+static const json_t *stored_of(const struct stored *stored, int section, const char *name)
+{
+	return json_object_get(stored->values[section], name);
+}
+
+int blx__job_define(blx_txn *txn, const struct stored *stored, const char *name,
+	const char *definition, char **ret_change, blx_error *error)
+{
+	blx_define_opts job = blx__stored_opts(stored_of(stored, SECTION_JOBS, name));
+	blx_define_opts service = blx__stored_opts(stored_of(stored, SECTION_SERVICES, name));
+
+	return blx_txn_define_job(txn, name, definition, &job, &service, ret_change, error);
+}
+
+json_t *blx__job_fields(const struct stored *stored, json_t *shape, const char *name)
+{
+	static const int sections[] = {SECTION_SERVICES, SECTION_JOBS};
+	json_t *fields = json_object();
+	int rv = 0;
+
+	for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
+		json_t *record = json_loads(
+			blx__field_string(stored_of(stored, sections[i], name), "value"), 0, NULL);
+		const char *field;
+		json_t *value;
+
+		json_object_foreach(record, field, value)
+		{
+			if (json_object_get(shape, field) != NULL) {
+				rv |= json_object_set(fields, field, value);
+			}
+		}
+		json_decref(record);
+	}
+	if (rv != 0) {
+		json_decref(fields);
+		return NULL;
+	}
+	return fields;
+}

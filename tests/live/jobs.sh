@@ -1,0 +1,111 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Jobs on three real systemds: how runs end, and their logs. Then a job is due every 2 s while hosts
+# and members are killed and cut off, and no two of its runs may overlap.
+# BLX_ROUNDS: how many faults (2); BLX_EVERY: seconds between two due times (2).
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+# shellcheck source=tests/live/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/live/hosts.sh
+. "$(dirname "$0")/hosts.sh"
+# shellcheck source=tests/live/rig/microvm.sh
+. "$(dirname "$0")/rig/microvm.sh"
+
+hosts_up_quick --election-timeout-ms 300
+microvm_host 1 # for its journal
+host_in 1 sh -c "echo 'unit good.service' >/etc/blixard.units" # for the helper that reads it
+sed -i s/DefaultStandardOutput=null/DefaultStandardOutput=journal/ "$dir/h1/etc/system.conf"
+host_in 1 sh -c "cp '$dir/h1/etc/system.conf' /etc/systemd/ && systemctl daemon-reload"
+asked=2
+job() { host_on $asked --timeout 60s job "$@"; }
+runs() { job status "$1" --consistent -o json | jq -er ".runs | $2"; } # NAME FILTER
+is_running() { [ "$(host_unit_is 1 "$1.service")" = active ]; }
+
+echo "-- how runs end"
+cat >"$dir/site.yaml" <<'YAML'
+x-first: &first {constraints: [{kind: node, values: [n1]}]}
+jobs:
+  good: {<<: *first, command: [/bin/sh, -c, 'echo "token $BLIXARD_EPOCH."; sleep 0.2']} # a run that takes time
+  bad: {command: [/bin/sh, -c, exit 3]}
+  slow: {command: [/bin/sleep, infinity], timeout: 1s}
+  long: {<<: *first, command: [/bin/sleep, infinity]}
+  shot: {}
+  nightly: {command: [/bin/true], calendar: 2199-01-01 03:00 Europe/Berlin, history: 3}
+YAML
+for i in 2 3; do printf '[Service]\nType=oneshot\nExecStart=/bin/sleep 0.2\n' >"$dir/h$i/units/shot.service"; done
+expect 0 "+ job good" host_on 2 apply "$dir/site.yaml"
+expect 0 "" job wait good
+expect 0 "" job wait shot
+expect 1 "exit status 3" job wait bad
+runs bad '.[0].exit_status == 3' >/dev/null || fail "the history lacks the exit status"
+expect 1 "is TimedOut" job wait slow
+diagnosed "the last run of the job bad is Failed" host_on 2
+expect 0 "no changes" host_on 2 apply "$dir/site.yaml"
+host_on 2 dump >"$dir/dump.yaml"
+expect 0 "no changes" host_on 2 apply --prune "$dir/dump.yaml"
+
+expect 0 2 job run good --wait
+for run in 1 2; do
+	expect_soon 0 "token $(runs good ".[$run - 1].token")." job logs good --run $run
+	[ "$(job logs good --run $run | grep -c token)" = 1 ] || fail "the log of run $run has another run"
+done
+
+# systemd takes SIGTERM for a clean end.
+until_true 20 is_running long
+host_in 1 systemctl kill long.service
+expect 1 "is Failed on n1: signal TERM" job wait long
+expect 0 2 job run long
+until_true 20 is_running long
+host_in 1 systemctl stop long.service
+expect 1 "is Lost on n1: it was stopped, but not by the cluster" job wait long
+expect 0 "- job good" host_on 2 apply --prune <(echo 'jobs: {}')
+
+echo "-- faults"
+# Each run appends its token 10 times a second.
+cat >"$dir/work" <<-SCRIPT
+	echo "begin \$BLIXARD_EPOCH" >>"$dir/beats"
+	for i in 1 2 3 4 5 6 7 8 9 10 11 12; do sleep 0.1; echo "beat \$BLIXARD_EPOCH" >>"$dir/beats"; done # the pace of a run
+	while [ -e "$dir/hold.\$BLIXARD_EPOCH" ]; do sleep 0.1; echo "beat \$BLIXARD_EPOCH" >>"$dir/beats"; done # the same pace
+SCRIPT
+job define work --calendar "*:*:0/${BLX_EVERY:-2}" --history 50 --stop-timeout 400ms -- /bin/sh "$dir/work"
+
+# Keeps a run from ending, so that the fault meets it.
+hold_run() {
+	local run
+	run=$(runs work '.[] | select(.state == "Running") | "\(.token) \(.node)"') || return
+	token=${run% *} host=$(number "${run#* }")
+	touch "$dir/hold.$token"
+}
+has_succeeded_after() { runs work "any(.state == \"Succeeded\" and .token > $1)"; }
+member_of() { host_in "$1" systemctl show -P MainPID blixard.service; }
+
+faults=(network power member pause)
+rounds=${BLX_ROUNDS:-2}
+for ((round = 0; round < rounds; round++)); do
+	until_true 60 hold_run
+	fault=${faults[round % 4]} asked=$((host % 3 + 1))
+	echo "round $round: $fault on n$host, token $token"
+	case $fault in
+	network) net_cut "$host" ;;
+	power) host_kill "$host" ;;
+	member) host_in "$host" kill -KILL "$(member_of "$host")" && rm "$dir/hold.$token" ;;
+	pause) host_in "$host" kill -STOP "$(member_of "$host")" ;;
+	esac
+	until_true 90 has_succeeded_after "$token"
+	case $fault in
+	network) net_mend "$host" ;;
+	power) host_boot "$host" ;;
+	pause) host_in "$host" kill -CONT "$(member_of "$host")" ;;
+	esac
+	host_back "$host"
+	echo "  it is $(runs work ".[] | select(.token == $token) | .state + \": \" + .detail")"
+done
+job suspend work
+job stop work --wait
+
+runs work 'any(.state == "Lost")' >/dev/null || fail "no run is recorded as lost"
+runs work 'map(.due_at) | . == unique' >/dev/null || fail "a due time has two runs"
+awk '$1 == "begin" { if ($2 <= token) bad++; token = $2; runs++ } $2 != token { bad++ }
+	END { print runs " runs, " bad + 0 " lines of a second run at once"; exit bad > 0 || runs < 2 }' \
+	"$dir/beats" || fail "runs have overlapped, or one has started twice"
+echo "OK: $rounds faults"

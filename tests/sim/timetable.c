@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "timetable.h"
+
+#include "meddler.h"
+#include "migration/scheduler/job/run.h"
+#include "mutate.h"
+#include "operators.h"
+#include "store/kv/path.h"
+#include "store/machine/machine.h"
+#include "store/record/job.h"
+#include "store/record/replace.h"
+#include "store/record/rule.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* One with an installed unit, and one with a command. */
+#define JOBS 2
+
+static const char *const names[JOBS] = {"u0", "u1"};
+
+/* A job as a replica has it. A revision of 0: there is no such record. */
+struct both {
+	const char *name;
+	struct blx__job job;
+	uint64_t job_revision;
+	struct blx__service service;
+	uint64_t service_revision;
+};
+
+void sim_timetable_init(struct sim_timetable *timetable, struct sim_cluster *cluster)
+{
+	*timetable = (struct sim_timetable){.cluster = cluster};
+}
+
+/* ---- the records ---------------------------------------------------------------- */
+
+static struct blx__key key_of(const char *dir, const char *name)
+{
+	struct blx__key key;
+
+	(void)blx__key_child("a job", dir, name, &key, NULL);
+	return key;
+}
+
+/* Free the result with free(). */
+static struct both *read_both(const struct sim_member *member, unsigned number)
+{
+	struct both *both = calloc(1, sizeof *both);
+	struct blx__key key = key_of(BLX__JOBS_DIR, names[number]);
+	struct blx__image *image = sim_catalog_pin(member);
+	const struct blx__item *item = blx__tree_get(blx__image_tree(image), key.bytes, key.len);
+
+	both->name = names[number];
+	if (item != NULL && blx__record_decode(&blx__job_record, blx__item_value(item),
+				    item->value_len, &both->job, NULL) == 0) {
+		both->job_revision = item->mod_revision;
+	}
+	blx__image_unref(image);
+	both->service_revision =
+		sim_record_read(member, BLX_RECORD_SERVICE, both->name, &both->service);
+	return both;
+}
+
+static void put_job(const struct both *both, struct blx__txn *txn)
+{
+	struct blx__key key = key_of(BLX__JOBS_DIR, both->name);
+
+	(void)blx__record_replace(
+		txn, &blx__job_record, &both->job, key.bytes, key.len, both->job_revision);
+}
+
+/* The service comes first and alone, because a transaction without a session stays in one group. */
+static void put_service(struct both *both, struct blx__txn *txn)
+{
+	struct blx__service *service = &both->service;
+
+	if (both->service_revision == 0) {
+		sim_service_set_unit(service, both->name);
+		service->state = BLX_SERVICE_STOPPED;
+		service->job_state = BLX__JOB_IDLE;
+		service->stop_timeout = 100;
+	}
+	service->wanted = BLX_SERVICE_STOPPED;
+	sim_record_put(txn, BLX_RECORD_SERVICE, both->name, service, both->service_revision);
+}
+
+/* ---- the operators -------------------------------------------------------------- */
+
+static void change_job(struct blx__rng *rng, struct blx__job *job)
+{
+	struct blx__run *active = blx__job_active(job);
+	uint64_t choice = job->calendar[0] != '\0' ? blx__rng_below(rng, 4) : 0;
+
+	if (choice == 1 && blx__job_queued(job) == NULL) {
+		(void)blx__job_queue(job, BLX__RUN_BY_OPERATOR, 0);
+	} else if (choice == 2 && active != NULL) {
+		blx__run_stop(active, BLX__RUN_STOPPED, "", 0);
+	} else {
+		(void)snprintf(job->calendar, sizeof job->calendar, "*:*:0/%d",
+			1 + (int)blx__rng_below(rng, 2));
+		job->overlap = (int)blx__rng_below(rng, 3);
+		job->missed = (int)blx__rng_below(rng, 2);
+		job->timeout = sim_chance(rng, 300) ? (int64_t)sim_spread(rng, 200, 3000) : 0;
+		job->history = 2;
+		job->is_scheduled = job->is_scheduled && sim_chance(rng, 700);
+	}
+}
+
+bool sim_timetable_choose(struct sim_timetable *timetable, struct blx__rng *rng,
+	const struct sim_member *member, struct blx__txn *txn)
+{
+	char node[2] = {(char)('A' + blx__rng_below(rng, timetable->cluster->count)), '\0'};
+	struct both *both = read_both(member, (unsigned)blx__rng_below(rng, JOBS));
+	uint64_t choice = blx__rng_below(rng, 40);
+	bool asks = true;
+
+	timetable->cluster->copies.are_runs = true;
+	if (!timetable->has_timing) {
+		sim_put_timing(rng, timetable->cluster->plan, txn);
+	} else if (both->service_revision == 0 || choice == 0) {
+		put_service(both, txn);
+	} else if (both->job_revision == 0 || choice < 5) {
+		change_job(rng, &both->job);
+		put_job(both, txn);
+	} else {
+		asks = choice < 8 && sim_change_node(rng, member, node, txn);
+	}
+	free(both);
+	return asks;
+}
+
+static bool has_succeeded(const struct blx__job *job)
+{
+	return job->suspended && job->runs_count > 0 &&
+	       job->runs[job->runs_count - 1].cause == BLX__RUN_BY_DEFINITION &&
+	       job->runs[job->runs_count - 1].state == BLX__RUN_SUCCEEDED;
+}
+
+/* A last run may still meet the effects of a fault, and is then repeated. */
+bool sim_timetable_conclude(const struct sim_member *member, struct blx__txn *txn)
+{
+	bool asks = false;
+
+	for (unsigned i = 0; i < JOBS && !asks; i++) {
+		struct both *both = read_both(member, i);
+		struct blx__job *job = &both->job;
+
+		asks = both->job_revision != 0 && !has_succeeded(job) &&
+		       (!job->suspended ||
+			       (blx__job_active(job) == NULL && blx__job_queued(job) == NULL));
+		if (asks && job->suspended) {
+			(void)blx__job_queue(job, BLX__RUN_BY_DEFINITION, 0);
+		}
+		if (asks) {
+			job->suspended = 1;
+			job->timeout = 0;
+			put_job(both, txn);
+		}
+		free(both);
+	}
+	return asks;
+}
+
+/* ---- the judges ----------------------------------------------------------------- */
+
+static void see_job(struct sim_timetable *timetable, unsigned number, const struct blx__item *item)
+{
+	struct blx__job *job = calloc(1, sizeof *job);
+
+	sim_tell(timetable->cluster->world, NULL, "  job %s: %.*s", names[number],
+		(int)item->value_len, (const char *)blx__item_value(item));
+	if (blx__record_decode(
+		    &blx__job_record, blx__item_value(item), item->value_len, job, NULL) != 0 ||
+		blx__job_check(job, NULL) != 0) {
+		sim_fail(timetable->cluster->world, "the record of job %s is invalid",
+			names[number]);
+	}
+	for (size_t i = 0; i < job->runs_count; i++) {
+		const struct blx__run *run = &job->runs[i];
+
+		if (run->number <= timetable->last_run[number] ||
+			run->cause != BLX__RUN_BY_CALENDAR) {
+			continue;
+		}
+		if (run->due_at <= timetable->due_at[number]) {
+			sim_fail(timetable->cluster->world, "run %d of %s repeats a due time",
+				(int)run->number, names[number]);
+		}
+		timetable->due_at[number] = run->due_at;
+	}
+	timetable->last_run[number] = job->last_run;
+	free(job);
+}
+
+/* service_unit.c counts the processes since the start of the run. */
+static void see_service(
+	struct sim_timetable *timetable, unsigned number, const struct blx__item *item)
+{
+	struct sim_copies *copies = &timetable->cluster->copies;
+	struct blx__service *service = calloc(1, sizeof *service);
+
+	(void)blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
+		item->value_len, service, NULL);
+	if (service->job_state == BLX__JOB_PENDING &&
+		timetable->job_state[number] != BLX__JOB_PENDING) {
+		copies->run_starts[number] = 0;
+		copies->run_has_succeeded[number] = false;
+	}
+	if (service->job_state == BLX__JOB_SUCCEEDED && !copies->run_has_succeeded[number]) {
+		sim_fail(copies->world, "a run of %s counts as succeeded, but its process has not",
+			names[number]);
+	}
+	timetable->job_state[number] = service->job_state;
+	free(service);
+}
+
+static bool has_key(const struct blx__item *item, struct blx__key key)
+{
+	return item->key_len == key.len && blx__item_begins(item, key.bytes, key.len);
+}
+
+void sim_timetable_see(struct sim_timetable *timetable, const struct blx__change *change)
+{
+	const struct blx__item *item = change->new_item;
+
+	if (item == NULL || !timetable->cluster->plan->calendar) {
+		return;
+	}
+	timetable->has_timing |= has_key(item, key_of(":config", "host.lease"));
+	for (unsigned i = 0; i < JOBS; i++) {
+		if (has_key(item, key_of(BLX__JOBS_DIR, names[i]))) {
+			see_job(timetable, i, item);
+		} else if (has_key(item, key_of(":services", names[i]))) {
+			see_service(timetable, i, item);
+		}
+	}
+}
+
+bool sim_timetable_done(const struct sim_member *leader, char *ret_why, size_t size)
+{
+	bool is_done = true;
+
+	for (unsigned i = 0; i < JOBS && is_done; i++) {
+		struct both *both = read_both(leader, i);
+
+		is_done = both->job_revision == 0 ||
+			  (has_succeeded(&both->job) && blx__service_is_at_rest(&both->service));
+		(void)snprintf(ret_why, size, "job %s has not succeeded: job_state %d, %.150s",
+			both->name, both->service.job_state, both->service.detail);
+		free(both);
+	}
+	return is_done;
+}
+
+/* ---- the planted fault ---------------------------------------------------------- */
+
+bool __real_blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
+	struct blx__run_memory *memory, struct blx__agent_step *ret_step);
+bool __wrap_blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
+	struct blx__run_memory *memory, struct blx__agent_step *ret_step);
+
+bool __wrap_blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
+	struct blx__run_memory *memory, struct blx__agent_step *ret_step)
+{
+	if (sim_mutations.which == SIM_MUTATE_ANY_CLAIM &&
+		view->wish->job_state == BLX__JOB_CLAIMED && view->set_up == 0 &&
+		view->calling == 0 && memory->outcome == 0) {
+		memory->claims = 1;
+	}
+	return __real_blx__plan_run(view, is_reporting, memory, ret_step);
+}
