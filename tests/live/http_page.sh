@@ -151,6 +151,17 @@ for route in 'list?kind=services'{,'&search=s0019','&search=stopped','&attention
 	done | sort -n | sed -n 3p)"
 done
 
+echo "-- jobs"
+on a job define backup --calendar '2199-01-01' -- /bin/backup >/dev/null
+acts 200 "" "$operator" 'kind=jobs&name=backup&action=suspend'
+gives "$viewer" 'list?kind=jobs&search=2199' '.rows[] | [.name, .suspended, .state]' '["backup",true,null]'
+acts 200 "" "$operator" 'kind=jobs&name=backup&action=resume'
+acts 200 "" "$operator" 'kind=jobs&name=backup&action=run'
+gives "$viewer" 'show?kind=jobs&name=backup' '[.suspended, .runs[].cause]' '[false,"Operator"]'
+acts 200 "" "$operator" 'kind=jobs&name=backup&action=stop'
+is_stopped() { [[ $(ask "$viewer" 'list?kind=jobs&search=state:stopped') == *backup* ]]; }
+until_true 20 is_stopped
+
 echo "-- the access rules of a token's client apply"
 on a config set acl.enabled 1 >/dev/null
 "$BLIXARD" client enroll --token "$(invite a eve client)" --credentials "$dir/eve.cred" \

@@ -150,6 +150,15 @@ assert len(browser.errors()) == 1, "the console does not have the refusal"
 press("Cancel", "dialog")
 act("Stop", "app")
 
+print("-- a job")
+blixard("job", "define", "backup", "--calendar", "2199-01-01", "--", "/bin/sh", "-c", "exit 3")
+visit("Jobs", "backup")
+act("Run", "backup")
+shows(r"1 Failed Operator .* 3 n\d Logs", "Runs")
+picture("page-job")
+visit("Jobs")
+shows("backup 2199.* Failed", "List")
+
 print("-- a drain")
 visit("Nodes", "n1")
 shows("database Running", "Services")

@@ -53,6 +53,11 @@ static int roll_back(blx_client *client, const char *name, const json_t *query, 
 	return blx_rollout_rollback(client, name, version, ACT_MS, error);
 }
 
+static int run_job(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
+{
+	return blx_job_run(client, name, timeout_ms, NULL, error);
+}
+
 static const struct action actions[] = {
 	{"services", "start", .service = blx_service_start},
 	{"services", "stop", .service = blx_service_stop},
@@ -72,6 +77,10 @@ static const struct action actions[] = {
 	{"deployments", "resume", .plain = blx_rollout_resume},
 	{"deployments", "promote", .plain = blx_rollout_promote},
 	{"deployments", "rollback", .with_query = roll_back},
+	{"jobs", "run", .plain = run_job},
+	{"jobs", "stop", .plain = blx_job_stop},
+	{"jobs", "suspend", .plain = blx_job_suspend},
+	{"jobs", "resume", .plain = blx_job_resume},
 };
 
 static int perform(

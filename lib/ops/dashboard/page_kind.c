@@ -38,6 +38,24 @@ static void flatten_deployment(json_t *item)
 		item, "copies", json_object_get(json_object_get(item, "definition"), "copies"));
 }
 
+/* The row has the fields of the last run. */
+static void flatten_job(json_t *item)
+{
+	static const char *const fields[] = {"state", "node", "started_at", "detail"};
+	const json_t *runs = json_object_get(item, "runs");
+	const json_t *run = json_array_get(runs, json_array_size(runs) - 1);
+
+	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+		(void)json_object_set(item, fields[i], json_object_get(run, fields[i]));
+	}
+}
+
+static bool has_failed(const json_t *job)
+{
+	return blx__field_is(job, "state", "Failed") || blx__field_is(job, "state", "TimedOut") ||
+	       blx__field_is(job, "state", "Lost");
+}
+
 static const struct page_kind kinds[] = {
 	{"services", "/:services", BLX_RECORD_SERVICE,
 		.fields = (const char *const[]){"state", "wanted", "node", "readiness", "unit",
@@ -55,6 +73,10 @@ static const struct page_kind kinds[] = {
 		.fields = (const char *const[]){"rollout", "version", "copies", "ready", "updated",
 			"detail", "failure", NULL},
 		.needs_attention = is_unsettled},
+	{"jobs", .status = blx_job_status, .flatten = flatten_job,
+		.fields = (const char *const[]){"calendar", "suspended", "next_at", "state", "node",
+			"started_at", "detail", NULL},
+		.needs_attention = has_failed},
 };
 
 const struct page_kind *blx__page_kind_of(const json_t *query, blx_error *error)

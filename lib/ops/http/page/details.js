@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The view of one service, deployment, VM, node or shard group, and its actions.
-import {age, cpus, facts, h, href, link, mark, mib, note, pairs, panel, pre, section} from "./dom.js";
-import {COLUMNS, addresses, groupsOf, health, hostStatus, markState, readiness} from "./lists.js";
+// The view of one service, deployment, job, VM, node or shard group, and its actions.
+import {age, cpus, facts, h, href, link, mark, mib, note, number, pairs, panel, pre, section} from "./dom.js";
+import {COLUMNS, addresses, groupsOf, health, hostStatus, markState, nextRun, readiness} from "./lists.js";
 
 const NODE_ROWS = 20;
 
@@ -55,6 +55,12 @@ export const ACTIONS = {
 		resume: ["Resume", "The rollout continues."],
 		promote: ["Promote", "All copies get the version of the canaries."],
 		rollback: ["Roll back", "A rollout gives all copies an earlier definition.", chooseVersion],
+	},
+	jobs: {
+		run: ["Run", "A run starts as soon as no other one is active."],
+		stop: ["Stop", "The active run and the queued one stop. The calendar still applies."],
+		suspend: ["Suspend", "The calendar starts no run until the job is resumed."],
+		resume: ["Resume", "The calendar starts runs again."],
 	},
 };
 
@@ -111,6 +117,7 @@ const logsLink = ({session}, kind, name, node) => session.may_inspect &&
 // What derives a service also starts and stops it.
 function parentOf(name, service) {
 	if (service.vm) return {actions: [], fact: {VM: link("vms", name)}};
+	if (service.job_state !== "None") return {actions: [], fact: {Job: link("jobs", name)}};
 	if (service.copy_of) {
 		return {actions: ["restart"], fact: {"Copy of": link("deployments", service.copy_of)}};
 	}
@@ -128,7 +135,7 @@ async function service(view) {
 			Failures: record.failures || "", ...fact, Journal: logsLink(view, kind, name)})),
 		migration(view, record),
 		await placement(view, record),
-		section("Definition", facts({Runs: runs(record), Ports: pairs(record.ports),
+		section("Definition", facts({Runs: runs(record), Ports: pairs(record.ports), Address: record.address,
 			Check: check(record), ...needFacts(record)})),
 		json("Whole record", {...record, migrating: undefined}),
 	];
@@ -195,6 +202,29 @@ async function deployment(view) {
 	];
 }
 
+async function job(view) {
+	const {kind, name} = view;
+	const [status, derived] =
+		await Promise.all([view.get("show", {kind, name}), view.tryGet("show", {kind: "services", name})]);
+	const seconds = run => (Date.parse(run.ended_at) - Date.parse(run.started_at)) / 1000;
+
+	return [
+		buttons(view),
+		section("Schedule", facts({Runs: runs(derived), Calendar: status.calendar, Next: nextRun(status),
+			"Last success": status.succeeded_at, "Skipped runs": status.skipped || "",
+			Timeout: status.timeout > 0 && `${status.timeout / 1000} s`, Overlap: status.overlap,
+			Missed: status.missed})),
+		await placement({...view, kind: "services"}, derived),
+		panel("Runs", {Run: run => run.number,
+			State: run => markState(run.state, ["Failed", "TimedOut", "Lost"].includes(run.state)),
+			Cause: run => run.cause, Age: run => age(run.started_at),
+			Took: run => seconds(run) >= 0 && `${number(seconds(run))} s`, Exit: run => run.exit_status,
+			Node: run => link("nodes", run.node),
+			Journal: run => run.node && logsLink(view, "services", name, run.node),
+			Why: run => run.detail}, [...status.runs].reverse()),
+	];
+}
+
 async function group({get, name}) {
 	const status = await get("shards");
 	const found = groupsOf(status).find(one => one.name === name);
@@ -225,4 +255,5 @@ export async function logs({get, name, parameters: {kind, node: on = "", lines =
 	];
 }
 
-export const DETAILS = {services: service, deployments: deployment, vms: vm, nodes: node, shards: group};
+export const DETAILS = {services: service, deployments: deployment, jobs: job, vms: vm, nodes: node,
+	shards: group};

@@ -13,6 +13,7 @@ export const readiness = ({state, readiness: result}) => state === "Running" &&
 	{Ready: mark("passes", "good"), NotReady: mark("fails", "bad")}[result];
 export const health = ({health: text = "Healthy"}) => markState(text, text !== "Healthy");
 export const hostStatus = ({status = "Active"}) => markState(status, status !== "Active");
+export const nextRun = job => job.suspended ? mark("suspended", "warn") : job.next_at;
 export const addresses = vm => vm.networks?.map(network => network.address).filter(Boolean).join(", ");
 
 export const COLUMNS = {
@@ -25,6 +26,11 @@ export const COLUMNS = {
 		Deployment: row => link("deployments", row.name), Rollout: flagged("rollout"),
 		Version: row => row.version, Copies: row => row.copies, Ready: row => row.ready,
 		Updated: row => row.updated, Why: row => row.failure || row.detail,
+	},
+	jobs: {
+		Job: row => link("jobs", row.name), Calendar: row => row.calendar, Next: nextRun,
+		"Last run": flagged("state"), Age: row => age(row.started_at),
+		Node: row => link("nodes", row.node), Why: row => row.detail,
 	},
 	vms: {
 		VM: row => link("vms", row.name), State: row => markState(row.state ?? "Stopped", row.attention),

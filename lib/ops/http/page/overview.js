@@ -2,6 +2,7 @@
 // The overview: graphs of the samples (ops/dashboard/sampler.h), and the board (docs/schema/top.json).
 import {h, href, link, mark, mib, note, number, section, table} from "./dom.js";
 
+const OPEN_ROWS = 20;
 const SPAN_MIN_MS = 60000;
 const STEP_MIN_MS = 1000; // a rate over less time is noise
 const GAP_MS = 15000; // samples that are further apart are not connected
@@ -55,10 +56,16 @@ function boardCell({text, bad, part}, head) {
 		mark(text, bad && (text === "warning" ? "warn" : "bad"))];
 }
 
-const boardPanel = ({title, heads, rows, note: text}) => section(title,
-	table(title, heads, rows.map(row => row.map((one, i) => boardCell(one, heads[i])))),
-	note(text, title === "Services" && rows.length > 0 &&
-		[" ", h("a", {href: href("services")}, "All services")]));
+function boardPanel({title, heads, rows, note: text}) {
+	const cells = rows.map(row => row.map((one, i) => boardCell(one, heads[i])));
+	const folded = cells.splice(OPEN_ROWS);
+
+	return section(title, table(title, heads, cells),
+		folded.length > 0 &&
+			h("details", {}, h("summary", {}, `${folded.length} more`), table(title, heads, folded)),
+		note(text, title === "Services" && rows.length > 0 &&
+			[" ", h("a", {href: href("services")}, "All services")]));
+}
 
 export async function overview(view) {
 	const [board, samples] = await Promise.all([view.get("board"), view.tryGet("samples")]);

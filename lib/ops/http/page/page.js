@@ -19,6 +19,7 @@ const VIEWS = {
 	overview: ["Overview", "", overview],
 	services: ["Services", "Service", list],
 	deployments: ["Deployments", "Deployment", list],
+	jobs: ["Jobs", "Job", list],
 	vms: ["VMs", "VM", list],
 	nodes: ["Nodes", "Node", list],
 	shards: ["Shards", "Group", shards],
