@@ -145,7 +145,7 @@ shows("Complete Version 3 Updated 3 of 3 Ready 3 of 3", "Rollout")
 assert not (errors := browser.errors()), errors
 press("Promote", "#view")
 press("Promote", "dialog")
-shows("Promote app: .*pending")
+shows("Promote app: .*no version waits")
 assert len(browser.errors()) == 1, "the console does not have the refusal"
 press("Cancel", "dialog")
 act("Stop", "app")
