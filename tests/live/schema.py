@@ -24,7 +24,7 @@ PATIENT = ("--timeout", "30s")  # for a command that waits for many writes to th
 # Those that print nothing of their own, and what needs a service that runs: see services.sh.
 QUIET = {"node-run", "guard", "gate", "lock"} | {
     "svc-logs", "svc-release", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
-    "vm-restart", "migrate-show", "migrate-abort"} | {
+    "vm-restart", "migrate-show", "migrate-abort", "job-logs", "job-wait"} | {
     "vm-logs", "vm-console", "vm-balloon", "vm-copy-disks"}  # see channels.sh
 
 
