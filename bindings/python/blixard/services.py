@@ -18,6 +18,9 @@ from .errors import Conflict, NoPlace, checked
 from .ffi import lib
 from .records import Change, Host, Migration, Service, WithoutQuorum
 
+# In the classes below, "list" is a method.
+Moves = list[dict[str, str]]
+
 
 @dataclass(frozen=True)
 class CanRun:
@@ -262,7 +265,7 @@ class Migrations(Group[Mode]):
 
 
 def _moves(call: Any, name: str, dry_run: bool,
-           timeout: Duration | None) -> Request[list[dict[str, str]]]:
+           timeout: Duration | None) -> Request[Moves]:
     arguments = text(name), int(dry_run), service_opts(True, timeout)
     return Request(lambda client: list(json.loads(owned_text(call, client, *arguments))),
                    refused=WRITE, waits=True)
@@ -338,14 +341,14 @@ class Nodes(Group[Mode]):
 
     @method
     def restore(self, name: str, *, dry_run: bool = False,
-                timeout: Duration | None = None) -> Request[list[dict[str, str]]]:
+                timeout: Duration | None = None) -> Request[Moves]:
         """Ends a drain, and migrates back what had to leave the node. Returns the moves, each with
         its service, from, to, state and detail."""
         return _moves(lib.blx_host_restore, name, dry_run, timeout)
 
     @method
     def fill(self, name: str, *, dry_run: bool = False,
-             timeout: Duration | None = None) -> Request[list[dict[str, str]]]:
+             timeout: Duration | None = None) -> Request[Moves]:
         """Gives the node its share of the running services. Returns the moves, like restore()."""
         return _moves(lib.blx_host_fill, name, dry_run, timeout)
 
