@@ -92,6 +92,7 @@ static int gather(struct plan *plan, const struct blx__comeback_record *record)
 		rv == 0 ? blx__model_node(plan->model, service->owner) : NULL;
 
 	if (from == NULL || from == &plan->model->nodes[plan->to] || service->copy_of[0] != '\0' ||
+		blx__service_is_job(service) ||
 		(plan->kind == BLX__COMEBACK_RESTORE ? strcmp(service->moved_from, plan->node) != 0
 						     : blx__plan_is_lost(from))) {
 		return rv == BLX_ENOMEM ? rv : 0;
