@@ -155,7 +155,7 @@ def of_nodes():
     both("node", "restore", "a")
     both("node", "fill", "a", "--dry-run")
     json_run("node", "maintenance", "a", "off")
-    json_run("node", "confirm-off", "a", code=5)
+    json_run("node", "confirm-off", "a", code=5, lines=0)
     both("health")
     both("metrics")
     both("status")
