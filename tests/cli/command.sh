@@ -141,7 +141,8 @@ usage 'config get a/b: a setting is a name' config get a/b
 # Of each verb in the table of the command, which it prints as JSON. tests/live/schema.py checks the
 # help and the errors of each in JSON.
 run 0 kv put --help -o json && json out '.verbs | length == 1'
-xs=(x x x x x x x x)
+xs=()
+for _ in {1..100}; do xs+=(x); done # more than any verb takes
 run 0 --help -o json && json out '.verbs | length > 70'
 jq -r '.verbs[] | [.noun + (if .verb then " " + .verb else "" end), .arguments_min,
 	.arguments_max // "any"] | @tsv' "$dir/out" >"$dir/table"
