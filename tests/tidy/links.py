@@ -33,8 +33,14 @@ CIRCLES = {
               "cluster/raft/guard_send cluster/raft/guard_snapshot cluster/raft/guard_turn "
               "cluster/raft/guard_vote".split()):
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
-    frozenset("migration/scheduler/address migration/scheduler/hand migration/scheduler/uses".split()):
-        "one step: it takes its unit and its address and writes its use, and a use that differs begins a step",
+    frozenset("migration/scheduler/address migration/scheduler/hand migration/scheduler/scene "
+              "migration/scheduler/stay migration/scheduler/uses".split()):
+        "one step: it takes its unit and its address and writes its use, and a use that differs begins a step; "
+        "the scene asks whether a service stays, and the steps of one that stays read the scene",
+    frozenset("migration/scheduler/agent migration/scheduler/stay_host".split()):
+        "one decision of a host: for any service, and for one that stays without a quorum",
+    frozenset("ops/apply/desired ops/apply/jobs ops/apply/stored".split()):
+        "a job is a service with a further record, both in a file and in the store",
     frozenset("migration/scheduler/copies/copies migration/scheduler/copies/rollout "
               "migration/scheduler/copies/steps".split()):
         "one decider: a rollout replaces copies, and the steps of copies depend on the rollout",
@@ -48,8 +54,9 @@ CIRCLES = {
               "migration/host/agent_hold migration/host/agent_order migration/host/agent_report "
               "migration/host/agent_room migration/host/agent_units migration/host/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units",
-    frozenset("store/record/rule store/record/rule_address store/record/rule_copy store/record/rule_item".split()):
-        "one set of rules: about a change, about one item, about addresses, and about the copies of deployments",
+    frozenset("store/record/rule store/record/rule_address store/record/rule_copy store/record/rule_item "
+              "store/record/rule_job store/record/rule_waiver".split()):
+        "one set of rules: about a change, one item, addresses, the copies of deployments, jobs and waivers",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
     frozenset("core/base/text core/base/text_word".split()):
@@ -67,7 +74,7 @@ CIRCLES = {
     frozenset("systemd/units/unit_address systemd/units/unit_allow systemd/units/unit_bus systemd/units/unit_call "
               "systemd/units/unit_deliver systemd/units/unit_gate systemd/units/unit_gater systemd/units/unit_manager "
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
-              "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_steps "
+              "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_stay systemd/units/unit_steps "
               "systemd/units/unit_watch".split()):
         "one table of units: managers, watches, gates, calls, and what is allowed",
 }
