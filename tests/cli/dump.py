@@ -109,7 +109,8 @@ class Dump(WithMember):
 
     def test_the_maker_has_every_field(self):
         maker = Maker(SEED)
-        self.assertEqual({"service": set(maker.service(0) | maker.inputs()), "vm": set(maker.vm(0)), "disk": set(maker.disk()),
+        self.assertEqual({"service": set(maker.service(0) | maker.inputs()),
+                          "vm": set(maker.vm(0)), "disk": set(maker.disk()),
                           "constraint": set(maker.constraint()), "network": set(maker.network(0))},
                          {name: fields for name, fields in FIELDS.items() if name != "job"})
         self.assertEqual(set(maker.settings()), SETTINGS)

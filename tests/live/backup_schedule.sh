@@ -8,7 +8,7 @@ export SHIP=$dir/shipped
 # shellcheck disable=SC2016 # the member's shell expands it
 copy='cp "$1" "$SHIP/"'
 run() { member a --backup-dir "$dir/backups" --backup-keep 2 "$@"; }
-stop() {
+stop_last() {
 	kill "$pid"
 	wait "$pid" || fail "a did not stop well"
 }
@@ -37,7 +37,7 @@ echo "-- the last two stay, and so do the files of another cluster"
 until_true 20 has_number 5
 has_value() { [ "$(sqlite3 -readonly "$(kept | tail -n 1)" "SELECT value FROM kv WHERE path = '/x'")" = kept ]; }
 until_true 20 has_value
-stop
+stop_last
 [ -e "$other" ] || fail "the backup of another cluster was removed"
 run --backup-every 60m
 ready a
@@ -50,7 +50,7 @@ expect 0 ": ok" "$BLIXARD" snapshot verify "$(find "$SHIP" -name '*.db' | sort |
 echo "-- a restart knows the age of the newest, and makes none before it is due"
 until_true 20 metric_is interval_seconds 3600
 [ "$(metric age_seconds)" -lt 600 ] || fail "the age is $(metric age_seconds)"
-stop
+stop_last
 [ "$(kept | tail -n 1)" = "$newest" ] || fail "a backup was made before it was due"
 
 echo "-- a file from a clock that was ahead delays nothing; a stop ends a command that hangs"
@@ -58,7 +58,7 @@ mv "$newest" "${newest%-*}-20990101T000000Z.db"
 # shellcheck disable=SC2016 # the member's shell expands it
 run --backup-every 60m --backup-command 'echo $$ >"$SHIP/pid"; exec sleep 600'
 until_true 20 test -s "$SHIP/pid"
-stop
+stop_last
 is_gone() { ! grep -qs '^State:.[RSD]' "/proc/$(cat "$SHIP/pid")/status"; }
 until_true 20 is_gone
 
@@ -68,7 +68,7 @@ newest=$(kept | tail -n 1)
 [ "$(kept | wc -l)" = 2 ] || fail "kept: $(kept)"
 run --backup-every 60m --backup-command "$copy"
 until_true 20 cmp "$newest" "$SHIP/${newest##*/}"
-stop
+stop_last
 
 echo "-- a directory that cannot be written is reported, until it can"
 run --backup-every 300ms

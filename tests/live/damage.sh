@@ -5,7 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 
 run() { member "$1" "${@:2}"; }
-stop() {
+stop_last() {
 	kill "$pid"
 	wait "$pid"
 }
@@ -52,11 +52,11 @@ in_snapshot() { # FOLDER PATH: the newest snapshot there has the path
 }
 until_true 20 in_snapshot a/groups/1 /s/early2
 until_true 20 in_snapshot a/snapshots /early2
-stop
+stop_last
 run a --snapshot-entries 100000 --segment-bytes 262144
 ready a
 for i in 1 2 3; do on a kv put "/late$i" "late-value-$i" >/dev/null; done
-stop
+stop_last
 
 echo "-- an entry that a snapshot covers"
 copy
@@ -122,7 +122,7 @@ cp "$dir/a/member.json" "$dir/rot/member.json"
 run rot
 ready rot
 expect 5 "stop it first" recover
-stop
+stop_last
 
 echo "-- a directory that may only be read stays as it is"
 copy

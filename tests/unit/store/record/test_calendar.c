@@ -185,7 +185,7 @@ Test(calendar, a_repeated_local_time_is_one_event_from_whenever_it_is_sought)
 Test(calendar, an_invalid_rule_is_refused)
 {
 	static const char *const rules[] = {"CET", "C-1", "<+03-3", "CET-1CEST", "CET-25",
-		"CET-1CEST,M13.5.0,M10.5.0", "CET-1CEST,J60,J300", BERLIN "x"};
+		"CET-1CEST,M13.5.0,M10.5.0", "CET-1CEST,J60,J300", (BERLIN "x")};
 	struct blx__time_zone zone;
 
 	for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
