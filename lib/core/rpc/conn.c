@@ -250,6 +250,14 @@ void blx__conn_send_own(struct blx__conn *conn, uint16_t kind, const struct blx_
 	}
 }
 
+void blx__conn_send_empty(struct blx__conn *conn, uint16_t kind)
+{
+	struct blx__buf none;
+
+	blx__buf_init(&none);
+	blx__conn_send_own(conn, kind, &none);
+}
+
 /* ---- in ---- */
 
 static void on_whole_frame(struct blx__conn *conn, const struct blx__frame *frame)
@@ -336,12 +344,9 @@ static void take_in(struct blx__conn *conn, const uint8_t *bytes, size_t len)
 /* Tells the sender of a frame that takes long to arrive that the link works. */
 static void report_progress(struct blx__conn *conn)
 {
-	struct blx__buf none;
-
 	if (conn->heard_ns - conn->progress_ns >= BLX__CONN_PROGRESS_MS * BLX__NS_PER_MS) {
 		conn->progress_ns = conn->heard_ns;
-		blx__buf_init(&none);
-		blx__conn_send_own(conn, KIND_PONG, &none);
+		blx__conn_send_empty(conn, KIND_PONG);
 	}
 }
 

@@ -50,11 +50,8 @@ static bool is_stalled(const struct blx__conn *conn)
 
 void blx__conn_ping(struct blx__conn *conn)
 {
-	struct blx__buf none;
-
 	if (conn->state == OPEN) {
-		blx__buf_init(&none);
-		blx__conn_send_own(conn, KIND_PING, &none);
+		blx__conn_send_empty(conn, KIND_PING);
 	}
 }
 
@@ -198,8 +195,6 @@ static void on_welcome_frame(struct blx__conn *conn, const struct blx__frame *fr
 
 void blx__conn_on_own(struct blx__conn *conn, const struct blx__frame *frame)
 {
-	struct blx__buf none;
-
 	if (frame->kind == KIND_HELLO && conn->state == AWAITING) {
 		on_hello_frame(conn, frame);
 	} else if (frame->kind == KIND_WELCOME && conn->state == GREETING) {
@@ -210,8 +205,7 @@ void blx__conn_on_own(struct blx__conn *conn, const struct blx__frame *frame)
 		   (conn->state == GREETING || conn->state == PROVING)) {
 		blx__conn_on_proof(conn, frame);
 	} else if (frame->kind == KIND_PING && conn->state == OPEN) {
-		blx__buf_init(&none);
-		blx__conn_send_own(conn, KIND_PONG, &none);
+		blx__conn_send_empty(conn, KIND_PONG);
 	} else if (frame->kind != KIND_PONG || conn->state != OPEN) {
 		blx__conn_end(conn, BLX_EPROTO, "a frame came out of order");
 	}

@@ -78,6 +78,7 @@ void blx__conn_end(struct blx__conn *conn, int code, const char *text);
 
 /* Sends a frame of the connection itself. If there is no memory for it, the connection ends. */
 void blx__conn_send_own(struct blx__conn *conn, uint16_t kind, const struct blx__buf *payload);
+void blx__conn_send_empty(struct blx__conn *conn, uint16_t kind);
 
 /* Writes the queued frames, if that is possible now. */
 void blx__conn_flush(struct blx__conn *conn);
