@@ -23,32 +23,14 @@ static void end(void)
 
 TestSuite(job, .init = begin, .fini = end);
 
-static void says(int rv, int code, const char *text)
-{
-	cr_assert_eq(rv, code, "%d: %s", rv, one.error.message);
-	cr_assert(code == 0 || strstr(one.error.message, text) != NULL, "%s", one.error.message);
-}
-
-/* The texts of these tests have ' for ". */
-static const char *quoted(const char *text)
-{
-	static char json[1024];
-
-	(void)snprintf(json, sizeof json, "%s", text);
-	for (char *at = strchr(json, '\''); at != NULL; at = strchr(at, '\'')) {
-		*at = '"';
-	}
-	return json;
-}
-
 static int define(const char *text)
 {
-	return blx_job_define(one.client, "sum", quoted(text), ONE_LONG_MS, NULL, &one.error);
+	return blx_job_define(one.client, "sum", one_quoted(text), ONE_LONG_MS, NULL, &one.error);
 }
 
 static int put(const char *path, const char *text)
 {
-	const char *json = quoted(text);
+	const char *json = one_quoted(text);
 
 	return blx_put(one.client, path, json, strlen(json), NULL, NULL, &one.error);
 }
@@ -58,16 +40,16 @@ static bool shows(const char *part)
 	char *text = NULL;
 	bool has;
 
-	says(blx_job_status(one.client, "sum", NULL, &text, &one.error), 0, "");
-	has = strstr(text, quoted(part)) != NULL;
+	one_says(&one, blx_job_status(one.client, "sum", NULL, &text, &one.error), 0, "");
+	has = strstr(text, one_quoted(part)) != NULL;
 	blx_free(text);
 	return has;
 }
 
 static void stop(void)
 {
-	says(blx_job_stop(one.client, "sum", ONE_LONG_MS, &one.error), 0, "");
-	says(blx_job_wait(one.client, "sum", 0, ONE_LONG_MS, &one.error), BLX_EFAILED,
+	one_says(&one, blx_job_stop(one.client, "sum", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_job_wait(one.client, "sum", 0, ONE_LONG_MS, &one.error), BLX_EFAILED,
 		"is Stopped");
 }
 
@@ -75,23 +57,25 @@ Test(job, a_definition_takes_typed_values_and_reports_its_difference)
 {
 	char *diff = NULL;
 
-	says(define("{'calendar': '2199-01-01', 'timeout': '1h', 'overlap': 'Queue'}"), 0, "");
+	one_says(&one, define("{'calendar': '2199-01-01', 'timeout': '1h', 'overlap': 'Queue'}"), 0,
+		"");
 	cr_assert(shows("'timeout':3600000,'overlap':'queue','missed':'run','history':10"));
 	cr_assert(shows("'next_at':'2199-01-01T00:00:00.000Z','runs':[]"));
-	says(blx_job_define(one.client, "sum",
-		     quoted("{'calendar': '2199-01-01', 'timeout': 3600000, 'cpu': 5}"),
-		     ONE_LONG_MS, &diff, &one.error),
+	one_says(&one,
+		blx_job_define(one.client, "sum",
+			one_quoted("{'calendar': '2199-01-01', 'timeout': 3600000, 'cpu': 5}"),
+			ONE_LONG_MS, &diff, &one.error),
 		0, "");
-	cr_assert_str_eq(
-		diff, quoted("{'cpu':{'from':0,'to':5},'overlap':{'from':'queue','to':'skip'}}"));
+	cr_assert_str_eq(diff,
+		one_quoted("{'cpu':{'from':0,'to':5},'overlap':{'from':'queue','to':'skip'}}"));
 	blx_free(diff);
 }
 
 Test(job, a_calendar_takes_the_rule_of_its_time_zone_along)
 {
-	says(define("{'calendar': '2199-07-01 12:00 Europe/Berlin'}"), 0, "");
+	one_says(&one, define("{'calendar': '2199-07-01 12:00 Europe/Berlin'}"), 0, "");
 	cr_assert(shows("'next_at':'2199-07-01T10:00:00.000Z'"));
-	says(define("{'calendar': '2199-07-01 12:00'}"), 0, "");
+	one_says(&one, define("{'calendar': '2199-07-01 12:00'}"), 0, "");
 	cr_assert(shows("'next_at':'2199-07-01T12:00:00.000Z'"));
 }
 
@@ -108,64 +92,71 @@ Test(job, bad_definitions_are_refused_with_their_cause)
 		{"{'runs': []}", "unknown field"}};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		says(define(cases[i][0]), BLX_EINVAL, cases[i][1]);
+		one_says(&one, define(cases[i][0]), BLX_EINVAL, cases[i][1]);
 	}
-	says(blx_job_run(one.client, "sum", ONE_LONG_MS, NULL, &one.error), BLX_ENOENT,
+	one_says(&one, blx_job_run(one.client, "sum", ONE_LONG_MS, NULL, &one.error), BLX_ENOENT,
 		"no job sum");
-	says(put("/:jobs/sum", "{'calendar': 'x'}"), BLX_EINVAL, "weekday");
-	says(put("/:jobs/sum", "{'runs': [{}, {}]}"), BLX_EINVAL, "impossible");
-	says(put("/:jobs/sum/below", "{}"), BLX_EINVAL, "/:jobs/NAME");
+	one_says(&one, put("/:jobs/sum", "{'calendar': 'x'}"), BLX_EINVAL, "weekday");
+	one_says(&one, put("/:jobs/sum", "{'runs': [{}, {}]}"), BLX_EINVAL, "impossible");
+	one_says(&one, put("/:jobs/sum/below", "{}"), BLX_EINVAL, "/:jobs/NAME");
 }
 
 Test(job, one_without_a_calendar_runs_when_its_service_changes)
 {
-	says(define("{'command': ['/bin/a']}"), 0, "");
+	one_says(&one, define("{'command': ['/bin/a']}"), 0, "");
 	one_wait_for(&one, "/:services/sum", "NoPlace");
-	says(blx_job_wait(one.client, "sum", 1, 200, &one.error), BLX_ETIMEOUT,
+	one_says(&one, blx_job_wait(one.client, "sum", 1, 200, &one.error), BLX_ETIMEOUT,
 		"No suitable nodes");
-	says(blx_job_remove(one.client, "sum", ONE_LONG_MS, &one.error), BLX_ECONFLICT, "job stop");
+	one_says(&one, blx_job_remove(one.client, "sum", ONE_LONG_MS, &one.error), BLX_ECONFLICT,
+		"job stop");
 	stop();
-	says(define("{'command': ['/bin/a'], 'history': 1}"), 0, "");
+	one_says(&one, define("{'command': ['/bin/a'], 'history': 1}"), 0, "");
 	cr_assert(!shows("'number':2"));
-	says(define("{'command': ['/bin/b'], 'history': 1}"), 0, "");
+	one_says(&one, define("{'command': ['/bin/b'], 'history': 1}"), 0, "");
 	stop();
 	cr_assert(shows("'runs':[{'number':2,'state':'Stopped','cause':'Definition'"));
-	says(blx_job_wait(one.client, "sum", 1, ONE_LONG_MS, &one.error), BLX_ENOENT, "no run 1");
-	says(blx_job_remove(one.client, "sum", ONE_LONG_MS, &one.error), 0, "");
-	says(blx_service_remove(one.client, "sum", ONE_LONG_MS, &one.error), BLX_ENOENT, "");
+	one_says(&one, blx_job_wait(one.client, "sum", 1, ONE_LONG_MS, &one.error), BLX_ENOENT,
+		"no run 1");
+	one_says(&one, blx_job_remove(one.client, "sum", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_service_remove(one.client, "sum", ONE_LONG_MS, &one.error), BLX_ENOENT,
+		"");
 }
 
 Test(job, a_suspended_one_stays_so_and_queues_one_run_at_most)
 {
 	uint64_t run = 0;
 
-	says(define("{'calendar': '2199-01-01'}"), 0, "");
-	says(blx_job_suspend(one.client, "sum", ONE_LONG_MS, &one.error), 0, "");
-	says(define("{'calendar': '*:*:*'}"), 0, "");
+	one_says(&one, define("{'calendar': '2199-01-01'}"), 0, "");
+	one_says(&one, blx_job_suspend(one.client, "sum", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, define("{'calendar': '*:*:*'}"), 0, "");
 	cr_assert(shows("'next_at':'','runs':[]"));
-	says(blx_job_run(one.client, "sum", ONE_LONG_MS, NULL, &one.error), 0, "");
+	one_says(&one, blx_job_run(one.client, "sum", ONE_LONG_MS, NULL, &one.error), 0, "");
 	one_wait_for(&one, "/:jobs/sum", "Starting");
 	for (int i = 0; i < 2; i++) {
-		says(blx_job_run(one.client, "sum", ONE_LONG_MS, &run, &one.error), 0, "");
+		one_says(
+			&one, blx_job_run(one.client, "sum", ONE_LONG_MS, &run, &one.error), 0, "");
 		cr_assert_eq(run, 2);
 	}
 	stop();
-	says(blx_job_resume(one.client, "sum", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_job_resume(one.client, "sum", ONE_LONG_MS, &one.error), 0, "");
 	one_wait_for(&one, "/:jobs/sum", "Calendar");
 }
 
 Test(job, its_service_is_neither_started_nor_removed_alone)
 {
-	says(put("/:services/web", "{'wanted': 'Stopped'}"), 0, "");
-	says(blx_job_define(one.client, "web", "{}", ONE_LONG_MS, NULL, &one.error), BLX_ECONFLICT,
-		"a service has this name");
-	says(define("{'unit': 'web.service'}"), BLX_ECONFLICT, "belongs to service web");
-	says(define("{'suspended': true}"), 0, "");
-	says(blx_service_start(one.client, "sum", NULL, &one.error), BLX_EPERM, "job run");
-	says(blx_service_remove(one.client, "sum", ONE_LONG_MS, &one.error), BLX_EPERM, "job rm");
-	says(put("/:services/sum", "{'wanted': 'Stopped'}"), BLX_EPERM, "job_state");
-	says(blx_service_set(one.client, "sum", "{\"cpu\": 5}", ONE_LONG_MS, NULL, &one.error), 0,
-		"");
+	one_says(&one, put("/:services/web", "{'wanted': 'Stopped'}"), 0, "");
+	one_says(&one, blx_job_define(one.client, "web", "{}", ONE_LONG_MS, NULL, &one.error),
+		BLX_ECONFLICT, "a service has this name");
+	one_says(&one, define("{'unit': 'web.service'}"), BLX_ECONFLICT, "belongs to service web");
+	one_says(&one, define("{'suspended': true}"), 0, "");
+	one_says(
+		&one, blx_service_start(one.client, "sum", NULL, &one.error), BLX_EPERM, "job run");
+	one_says(&one, blx_service_remove(one.client, "sum", ONE_LONG_MS, &one.error), BLX_EPERM,
+		"job rm");
+	one_says(&one, put("/:services/sum", "{'wanted': 'Stopped'}"), BLX_EPERM, "job_state");
+	one_says(&one,
+		blx_service_set(one.client, "sum", "{\"cpu\": 5}", ONE_LONG_MS, NULL, &one.error),
+		0, "");
 }
 
 Test(job, a_transaction_defines_one_if_it_is_still_absent)
@@ -174,13 +165,14 @@ Test(job, a_transaction_defines_one_if_it_is_still_absent)
 	blx_txn *txn = NULL;
 
 	cr_assert_eq(blx_txn_create(&txn), 0);
-	says(blx_txn_define_job(
-		     txn, "sum", "{\"suspended\": true}", NULL, NULL, &change, &one.error),
+	one_says(&one,
+		blx_txn_define_job(
+			txn, "sum", "{\"suspended\": true}", NULL, NULL, &change, &one.error),
 		0, "");
-	cr_assert_not_null(
-		strstr(change, quoted("'action':'add','kind':'job','name':'sum'")), "%s", change);
-	says(blx_txn_commit(one.client, txn, NULL, NULL, &one.error), 0, "");
-	says(blx_txn_commit(one.client, txn, NULL, NULL, &one.error), BLX_ECONFLICT, "");
+	cr_assert_not_null(strstr(change, one_quoted("'action':'add','kind':'job','name':'sum'")),
+		"%s", change);
+	one_says(&one, blx_txn_commit(one.client, txn, NULL, NULL, &one.error), 0, "");
+	one_says(&one, blx_txn_commit(one.client, txn, NULL, NULL, &one.error), BLX_ECONFLICT, "");
 	blx_txn_free(txn);
 	blx_free(change);
 }

@@ -24,39 +24,21 @@ static void end(void)
 
 TestSuite(deployment, .init = begin, .fini = end);
 
-static void says(int rv, int code, const char *text)
-{
-	cr_assert_eq(rv, code, "%d: %s", rv, one.error.message);
-	cr_assert(code == 0 || strstr(one.error.message, text) != NULL, "%s", one.error.message);
-}
-
-/* The texts of these tests have ' for ". */
-static const char *quoted(const char *text)
-{
-	static char json[1024];
-
-	(void)snprintf(json, sizeof json, "%s", text);
-	for (char *at = strchr(json, '\''); at != NULL; at = strchr(at, '\'')) {
-		*at = '"';
-	}
-	return json;
-}
-
 static int define(const char *name, const char *text)
 {
 	return blx_deployment_define(
-		one.client, name, quoted(text), ONE_LONG_MS, &version, NULL, &one.error);
+		one.client, name, one_quoted(text), ONE_LONG_MS, &version, NULL, &one.error);
 }
 
 static int set(const char *text)
 {
 	return blx_deployment_set(
-		one.client, "app", quoted(text), ONE_LONG_MS, &version, NULL, &one.error);
+		one.client, "app", one_quoted(text), ONE_LONG_MS, &version, NULL, &one.error);
 }
 
 static void is_json(const json_t *json, const char *text)
 {
-	json_t *wanted = json_loads(quoted(text), JSON_DECODE_ANY, NULL);
+	json_t *wanted = json_loads(one_quoted(text), JSON_DECODE_ANY, NULL);
 	char *got = json_dumps(json, JSON_COMPACT | JSON_ENCODE_ANY);
 
 	cr_assert(json_equal(json, wanted), "%s is not %s", got, text);
@@ -69,7 +51,7 @@ static json_t *status_of(const char *name)
 	char *text = NULL;
 	json_t *status;
 
-	says(blx_deployment_status(one.client, name, NULL, &text, &one.error), 0, "");
+	one_says(&one, blx_deployment_status(one.client, name, NULL, &text, &one.error), 0, "");
 	status = json_loads(text, 0, NULL);
 	blx_free(text);
 	return status;
@@ -88,15 +70,21 @@ Test(deployment, only_a_change_of_the_service_makes_a_version)
 	json_t *json;
 	char *diff;
 
-	says(define("app", "{'copies': '3', 'command': ['/v1'], 'update': {'healthy_for': '2s'}}"),
+	one_says(&one,
+		define("app",
+			"{'copies': '3', 'command': ['/v1'], 'update': {'healthy_for': '2s'}}"),
 		0, "");
-	says(define("app", "{'command': ['/v1'], 'cpu': 0, 'shared': true, 'copies': 'each_node',"
-			   "'update': {'parallel': 1, 'healthy_for': 2000, 'revert': 'no'}}"),
+	one_says(&one,
+		define("app",
+			"{'command': ['/v1'], 'cpu': 0, 'shared': true, 'copies': 'each_node',"
+			"'update': {'parallel': 1, 'healthy_for': 2000, 'revert': 'no'}}"),
 		0, "");
-	says(set("{'wanted': 'Stopped', 'update': {'revert': null, 'canaries': 1}}"), 0, "");
+	one_says(&one, set("{'wanted': 'Stopped', 'update': {'revert': null, 'canaries': 1}}"), 0,
+		"");
 	cr_assert_eq(version, 1);
-	says(blx_deployment_set(
-		     one.client, "app", "{\"cpu\":5}", ONE_LONG_MS, &version, &diff, &one.error),
+	one_says(&one,
+		blx_deployment_set(
+			one.client, "app", "{\"cpu\":5}", ONE_LONG_MS, &version, &diff, &one.error),
 		0, "");
 	cr_assert_eq(version, 2);
 	json = json_loads(diff, 0, NULL);
@@ -106,7 +94,7 @@ Test(deployment, only_a_change_of_the_service_makes_a_version)
 	shows("definition",
 		"{'copies': 'each-node', 'wanted': 'Stopped', 'cpu': 5, 'command': ['/v1'],"
 		"'update': {'healthy_for': 2000, 'canaries': 1}}");
-	says(define("app", "{'copies': 1}"), 0, "");
+	one_says(&one, define("app", "{'copies': 1}"), 0, "");
 	shows("definition", "{'copies': 1, 'wanted': 'Stopped'}");
 }
 
@@ -127,13 +115,13 @@ Test(deployment, bad_definitions_are_refused_with_their_cause)
 	json_t *all;
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		says(define("app", cases[i][0]), BLX_EINVAL, cases[i][1]);
+		one_says(&one, define("app", cases[i][0]), BLX_EINVAL, cases[i][1]);
 		cr_assert_eq(one.error.outcome, BLX_OUTCOME_NOT_APPLIED);
 	}
-	says(define("a.b", "{'copies': 1}"), BLX_EINVAL, "the name must have");
-	says(set("{'copies': 1}"), BLX_ENOENT, "no deployment app");
+	one_says(&one, define("a.b", "{'copies': 1}"), BLX_EINVAL, "the name must have");
+	one_says(&one, set("{'copies': 1}"), BLX_ENOENT, "no deployment app");
 	(void)one_put(&one, "/:services/db", "{}");
-	says(define("db", "{'copies': 1}"), BLX_ECONFLICT, "a service has this name");
+	one_says(&one, define("db", "{'copies': 1}"), BLX_ECONFLICT, "a service has this name");
 	all = status_of(NULL);
 	is_json(all, "[]");
 	json_decref(all);
@@ -143,44 +131,46 @@ Test(deployment, a_rollback_takes_one_of_the_last_ten_versions)
 {
 	char change[32];
 
-	says(define("app", "{'copies': 0, 'cpu': 1}"), 0, "");
-	says(blx_rollout_rollback(one.client, "app", 0, ONE_LONG_MS, &one.error), BLX_ENOENT,
-		"no complete version");
+	one_says(&one, define("app", "{'copies': 0, 'cpu': 1}"), 0, "");
+	one_says(&one, blx_rollout_rollback(one.client, "app", 0, ONE_LONG_MS, &one.error),
+		BLX_ENOENT, "no complete version");
 	for (int cpu = 2; cpu <= 12; cpu++) {
 		(void)snprintf(change, sizeof change, "{'cpu': %d}", cpu);
-		says(set(change), 0, "");
+		one_says(&one, set(change), 0, "");
 	}
-	says(blx_rollout_rollback(one.client, "app", 2, ONE_LONG_MS, &one.error), BLX_ENOENT,
-		"no version 2");
-	says(blx_rollout_rollback(one.client, "app", 3, ONE_LONG_MS, &one.error), 0, "");
-	says(blx_rollout_restart(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
-	says(define("app", "{'copies': 0, 'cpu': 3}"), 0, "");
+	one_says(&one, blx_rollout_rollback(one.client, "app", 2, ONE_LONG_MS, &one.error),
+		BLX_ENOENT, "no version 2");
+	one_says(&one, blx_rollout_rollback(one.client, "app", 3, ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_rollout_restart(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, define("app", "{'copies': 0, 'cpu': 3}"), 0, "");
 	cr_assert_eq(version, 14);
-	says(blx_deployment_wait(one.client, "app", 13, ONE_LONG_MS, &one.error), BLX_ECONFLICT,
-		"has replaced");
-	says(blx_deployment_wait(one.client, "app", 0, ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_deployment_wait(one.client, "app", 13, ONE_LONG_MS, &one.error),
+		BLX_ECONFLICT, "has replaced");
+	one_says(&one, blx_deployment_wait(one.client, "app", 0, ONE_LONG_MS, &one.error), 0, "");
 }
 
 Test(deployment, a_version_without_a_node_fails_unless_it_is_paused)
 {
-	says(define("app", "{'copies': 0, 'update': {'healthy_for': 0, 'deadline': 1}}"), 0, "");
-	says(blx_rollout_pause(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
-	says(set("{'copies': 1}"), 0, "");
+	one_says(&one, define("app", "{'copies': 0, 'update': {'healthy_for': 0, 'deadline': 1}}"),
+		0, "");
+	one_says(&one, blx_rollout_pause(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, set("{'copies': 1}"), 0, "");
 	one_wait_for(&one, "/:deployments/app", "Capacity");
-	says(blx_deployment_wait(one.client, "app", 0, 200, &one.error), BLX_ETIMEOUT, "Paused");
-	says(blx_rollout_promote(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
-	says(blx_rollout_resume(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
-	says(blx_deployment_wait(one.client, "app", 0, ONE_LONG_MS, &one.error), BLX_EFAILED,
-		"No suitable nodes");
+	one_says(&one, blx_deployment_wait(one.client, "app", 0, 200, &one.error), BLX_ETIMEOUT,
+		"Paused");
+	one_says(&one, blx_rollout_promote(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_rollout_resume(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_deployment_wait(one.client, "app", 0, ONE_LONG_MS, &one.error),
+		BLX_EFAILED, "No suitable nodes");
 	shows("rollout", "'Failed'");
-	says(blx_rollout_promote(one.client, "app", ONE_LONG_MS, &one.error), BLX_ECONFLICT,
-		"no version waits");
-	says(blx_deployment_remove(one.client, "app", ONE_LONG_MS, &one.error), BLX_ECONFLICT,
-		"while it is stopped");
-	says(set("{'wanted': 'Stopped'}"), 0, "");
-	says(blx_deployment_remove(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
-	says(blx_deployment_remove(one.client, "app", ONE_LONG_MS, &one.error), BLX_ENOENT,
-		"no deployment");
+	one_says(&one, blx_rollout_promote(one.client, "app", ONE_LONG_MS, &one.error),
+		BLX_ECONFLICT, "no version waits");
+	one_says(&one, blx_deployment_remove(one.client, "app", ONE_LONG_MS, &one.error),
+		BLX_ECONFLICT, "while it is stopped");
+	one_says(&one, set("{'wanted': 'Stopped'}"), 0, "");
+	one_says(&one, blx_deployment_remove(one.client, "app", ONE_LONG_MS, &one.error), 0, "");
+	one_says(&one, blx_deployment_remove(one.client, "app", ONE_LONG_MS, &one.error),
+		BLX_ENOENT, "no deployment");
 }
 
 Test(deployment, copies_of_a_workload_are_exclusive_and_belong_to_the_leader)
@@ -190,16 +180,20 @@ Test(deployment, copies_of_a_workload_are_exclusive_and_belong_to_the_leader)
 	(void)one_put(&one, "/:config/health.failed_after", "60m");
 	(void)one_put(&one, "/:config/health.degraded_after", "60m");
 	one_own_put(&one, "/:nodes/a",
-		quoted("{'status':'Active','health':'Healthy','lease':60000,'member':1,'drivers':['"
-		       "q']}"));
-	says(define("app", "{'copies': 2, 'manager': 'driver:q', 'command': ['x']}"), 0, "");
+		one_quoted("{'status':'Active','health':'Healthy','lease':60000,'member':1,'"
+			   "drivers':['"
+			   "q']}"));
+	one_says(&one, define("app", "{'copies': 2, 'manager': 'driver:q', 'command': ['x']}"), 0,
+		"");
 	one_wait_for(&one, "/:services/app.2", "\"owner\":\"a\"");
-	says(blx_record_get(one.client, BLX_RECORD_SERVICE, "app.2", NULL, &copy, &one.error), 0,
+	one_says(&one,
+		blx_record_get(one.client, BLX_RECORD_SERVICE, "app.2", NULL, &copy, &one.error), 0,
 		"");
 	cr_assert_str_eq(blx_record_text(copy, "copy_of"), "app");
 	cr_assert_eq(blx_record_integer(copy, "shared"), 0);
 	blx_record_free(copy);
-	says(blx_service_set(one.client, "app.2", "{\"cpu\":1}", ONE_LONG_MS, NULL, &one.error),
+	one_says(&one,
+		blx_service_set(one.client, "app.2", "{\"cpu\":1}", ONE_LONG_MS, NULL, &one.error),
 		BLX_EPERM, "deploy set");
 }
 
@@ -209,11 +203,12 @@ Test(deployment, a_transaction_defines_one_if_it_is_still_absent)
 	blx_txn *txn;
 
 	cr_assert_eq(blx_txn_create(&txn), 0);
-	says(blx_txn_define_deployment(txn, "app", "{\"copies\":0}", NULL, &change, &one.error), 0,
-		"");
+	one_says(&one,
+		blx_txn_define_deployment(txn, "app", "{\"copies\":0}", NULL, &change, &one.error),
+		0, "");
 	cr_assert_not_null(strstr(change, "\"action\":\"add\""));
-	says(blx_txn_commit(one.client, txn, NULL, NULL, &one.error), 0, "");
-	says(blx_txn_commit(one.client, txn, NULL, NULL, &one.error), BLX_ECONFLICT, "");
+	one_says(&one, blx_txn_commit(one.client, txn, NULL, NULL, &one.error), 0, "");
+	one_says(&one, blx_txn_commit(one.client, txn, NULL, NULL, &one.error), BLX_ECONFLICT, "");
 	shows("rollout", "'Stopped'");
 	blx_free(change);
 	blx_txn_free(txn);
