@@ -41,7 +41,7 @@ def until(is_so):
     deadline = time.monotonic() + WAIT_S
     while not is_so():
         assert time.monotonic() < deadline
-        time.sleep(0.01)
+        time.sleep(0.01)  # between two polls, which the deadline bounds
 
 
 class Picky(blixard.Driver):

@@ -16,6 +16,7 @@ const WAIT_MS = 30000;
 const count = (dir) => fs.readdirSync(`/proc/self/${dir}`).length;
 const range = (length) => Array.from({length}, (_, i) => i);
 
+// Polls every 5 ms, since no event tells of these conditions.
 async function until(isSo) {
   for (const deadline = Date.now() + WAIT_MS; !await isSo(); await sleep(5)) {
     assert.ok(Date.now() < deadline, `${isSo}`);

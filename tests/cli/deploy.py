@@ -41,7 +41,7 @@ class Deploying(WithMember):
         deadline = time.monotonic() + 60
         while not is_so():
             self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.05)
+            time.sleep(0.05)  # between two polls, which the deadline bounds
 
     def tearDown(self):
         for deployment in self.json("deploy", "ls")["deployments"]:

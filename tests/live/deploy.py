@@ -41,7 +41,7 @@ def poll(path, command):
                 nodes = [copy["node"] for copy in status["copies"] if copy["ready"]]
                 print("ready", len(nodes), file=log)
             print(ask(nodes[turn % len(nodes)]) if nodes else "failed everywhere", file=log)
-            time.sleep(0.05)
+            time.sleep(0.05)  # the client asks at most 20 times a second
 
 
 if sys.argv[1] == "serve":
