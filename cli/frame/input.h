@@ -12,7 +12,7 @@ struct input {
 	const char *bytes;
 	size_t len;
 	char *owned; /* owned copy of the bytes; NULL: they are borrowed from the arguments */
-	blx_reader *reader; /* owned; has the bytes of a text */
+	blx_reader *reader; /* owned; has the bytes of a text file */
 };
 
 /* Reads the text of a file, or of standard input ("-"), of at most max bytes. The result is UTF-8

@@ -60,8 +60,8 @@ BLX_API int blx_member_leave(blx_client *client, const blx_leave_opts *opts, blx
  *	zone           a string; "": none. A member that is no node takes only this key
  *
  * BLX_ENOENT: no such node. BLX_EINVAL: an unknown key, or an invalid value. BLX_ECONFLICT: the
- *record changed during each of 16 attempts. The zone of the member may be written although the call
- *fails.
+ * record changed during each of 16 attempts. The zone of the member may be written although the
+ * call fails.
  */
 BLX_API int blx_host_set(blx_client *client, const char *node, const char *changes,
 	uint32_t timeout_ms, blx_error *error);

@@ -19,8 +19,8 @@
  * calendar runs when it is defined, and whenever a field of its service changes.
  *
  * A job is the record /:jobs/NAME and the service NAME, which only runs during a run. A change
- *needs the right "svc" at /:jobs/NAME, and cluster version 4; otherwise BLX_EVERSION. A definition
- *and a removal also need the rights for the service. BLX_ENOENT: there is no job of that name. All
+ * needs the right "svc" at /:jobs/NAME, and cluster version 4; otherwise BLX_EVERSION. A definition
+ * and a removal also need the rights for the service. BLX_ENOENT: there is no job of that name. All
  * functions are safe from any thread.
  */
 #ifndef BLIXARD_JOB_H

@@ -21,7 +21,7 @@
 extern "C" {
 #endif
 
-/* A text and a position in it. For one thread at a time. */
+/* The input and a position in it. For one thread at a time. */
 typedef struct blx_reader blx_reader;
 
 /* Reads a whole file, or standard input if path is "-". Free *ret_reader with blx_reader_free().

@@ -418,7 +418,7 @@ int blx_parse_quantity(const char *text, int kind, uint64_t min, uint64_t max, u
 	}
 	if (text == NULL || ret_value == NULL || !is_kind(kind) || min > max) {
 		return blx__error_set(error, BLX_EINVAL,
-			"parse: needs a text, a kind of quantity, min <= max, and ret_value");
+			"parse: needs a string, a kind of quantity, min <= max, and ret_value");
 	}
 	reading.text = blx__span_of(text);
 	rv = read_text(&reading, min, max, error);

@@ -108,7 +108,7 @@ struct blx__agent_entry {
 	struct blx__agent_after *after; /* owned; NULL: no start has needed it */
 
 	struct blx__run_memory run; /* of a job */
-	bool reports_claim;         /* the report under way claims a run */
+	bool reports_claim;         /* the report in flight claims a run */
 
 	/* Of a VM. */
 	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */

@@ -22,7 +22,7 @@ struct blx__overseer {
 	struct blx__steward *steward;
 	struct blx__host *host;      /* owned; NULL: this member is not a node */
 	uint64_t looked_ns;          /* when the own record was last checked */
-	bool writing;                /* a write of the own record is under way */
+	bool writing;                /* a write of the own record is in flight */
 	bool is_registering;         /* the own record has not been found complete yet */
 	uint64_t registered_changes; /* changes of the steward at the last attempt to register */
 	uint64_t takings;            /* counter: transactions that took something from a host */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the format of a text, and passes it to the reader of that format. */
+/* Finds the format of a file, and passes it to the reader of that format. */
 #include "ops/apply/syntax.h"
 
 #include <string.h>

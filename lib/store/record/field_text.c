@@ -306,7 +306,7 @@ int blx_parse_field(int kind, const char *field, const char *text, char **ret_js
 	}
 	if (record == NULL || field == NULL || text == NULL || ret_json == NULL) {
 		return blx__error_set(error, BLX_EINVAL,
-			"parse: needs a kind of record, a field, a text and ret_json");
+			"parse: needs a kind of record, a field, a string and ret_json");
 	}
 	record = record_of_name(record, &field);
 	found = blx__field_find(record, field);

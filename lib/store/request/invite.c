@@ -147,7 +147,7 @@ static size_t bytes_of(const char *text, size_t len, uint8_t ret_bytes[LEN_MAX])
 }
 
 /* Joins the words of a pasted text, because mail and terminals wrap long lines. The checksum
- * notices a word that does not belong to the token. A text that is too long is cut. */
+ * notices a word that does not belong to the token. Input that is too long is cut. */
 static int words_join(const char *pasted, char ret_text[BLX__INVITE_TEXT_SIZE + 1])
 {
 	blx_reader *reader = NULL;

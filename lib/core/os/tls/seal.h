@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Public-key encryption of small values. Each value gets a new X25519 key. HKDF-SHA256 derives a
- *key for AES-256-GCM from the shared secret and both public keys. A label is authenticated with the
- * value, which is padded to a multiple of 64 bytes. Keys and sealed values are base64. Any thread.
+ * key for AES-256-GCM from the shared secret and both public keys. A label is authenticated with
+ * the value, which is padded to a multiple of 64 bytes. Keys and sealed values are base64. Any
+ * thread.
  *
  *	sealed = new public key | encrypted (u32 length, value, zeros) | tag
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The decider for deployments (record/deployment.h). It creates, stops and deletes copies, which
- *the other deciders then treat like any service that is pinned to a node. Pure.
+ * the other deciders then treat like any service that is pinned to a node. Pure.
  *
  *	deployments.c  which deployments need a decision
  *	census.c       what each copy is good for

@@ -29,7 +29,7 @@ struct blx__run_memory {
 void blx__run_note_lease(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
 	uint64_t now_ns, uint64_t until_ns);
 
-/* is_reporting: a report is under way. False: blx__plan_agent() decides, which then starts nothing.
+/* is_reporting: a report is in flight. False: blx__plan_agent() decides, which then starts nothing.
  */
 bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
 	struct blx__run_memory *memory, struct blx__agent_step *ret_step);
