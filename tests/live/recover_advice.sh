@@ -44,6 +44,8 @@ stop a
 cp -a "$dir/a" "$dir/older"
 run a
 on a kv put /late 1 >/dev/null
+# A follower that lacks a write of a recovered cluster with shards waits for "region accept".
+until_true 20 on f kv get /late
 on a --timeout 20s snapshot save "$dir/a.db" >/dev/null
 stop a
 
