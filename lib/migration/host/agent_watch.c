@@ -276,6 +276,9 @@ static void watch_next(struct blx__agent_entry *entry, const struct blx__tree *t
 		entry->wish.owned) {
 		return;
 	}
+	/* The former program has ended. No step could note that, as the new watch drops the state.
+	 */
+	entry->set_up = 0;
 	service = blx__agent_read(entry, tree);
 	if (service != NULL) {
 		blx__agent_watch_unit(entry, service);

@@ -298,6 +298,45 @@ Test(agent_acts, one_that_runs_and_may_not_be_touched_is_not_said_to_have_stoppe
 	blx__agent_ended(&host.agent, submitted.number, 0);
 }
 
+/* Ends the call of the agent, which must have that verb, without an error. */
+static void call_ends(int verb)
+{
+	struct blx__unit_call *call = fake.call;
+	blx_error none = BLX_ERROR_INIT;
+
+	cr_assert_not_null(call);
+	cr_assert_eq(call->verb, verb);
+	fake.call = NULL;
+	call->done(call, &none);
+}
+
+/* On a busy host the stop ends before a look has seen the unit down. */
+Test(agent_acts, the_stop_of_a_replaced_command_is_reported, .init = begin, .fini = end)
+{
+	feed_put(&fleet.feed, "/:services/web",
+		"{\"state\":\"Starting\",\"node\":\"A\",\"owner\":\"A\",\"seen_node\":\"A\","
+		"\"wanted\":\"Running\",\"epoch\":7,\"command\":[\"/bin/old\"]}");
+	look();
+	tell(BLX_UNIT_INACTIVE);
+	look();
+	call_ends(BLX_UNIT_START);
+	tell(BLX_UNIT_ACTIVE);
+	feed_put(&fleet.feed, "/:services/web",
+		"{\"state\":\"Running\",\"node\":\"A\",\"seen_node\":\"A\","
+		"\"wanted\":\"Stopped\",\"epoch\":7,\"command\":[\"/bin/new\"]}");
+	look();
+	tell(BLX_UNIT_ACTIVE);
+	look();
+	call_ends(BLX_UNIT_STOP);
+	submitted.count = 0;
+	tell(BLX_UNIT_INACTIVE);
+	look();
+	cr_assert_str_eq(fake.watch->program, "/bin/new");
+	tell(BLX_UNIT_INACTIVE);
+	look();
+	cr_assert_eq(submitted.count, 1);
+}
+
 /* By a driver that has to ask somebody else. */
 Test(agent_acts, what_turns_out_to_be_refused_is_only_seen, .init = begin, .fini = end)
 {
