@@ -4,7 +4,6 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "placement/place.h"
-#include "store/record/waiver.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,21 +68,6 @@ static int decode(const struct plan *plan, const struct blx__comeback_record *re
 	return rv;
 }
 
-/* Returns NULL if the service may be migrated. */
-static const char *obstacle_of(const struct blx__service *service)
-{
-	if (blx__service_is_suspended(service)) {
-		return "it is in maintenance";
-	}
-	if (service->migration[0] != '\0') {
-		return "it is being migrated";
-	}
-	return service->state != BLX_SERVICE_RUNNING || service->wanted != BLX_SERVICE_RUNNING
-		       ? "it is not running"
-		       : NULL;
-}
-
-/* The decider of a deployment places its copies. */
 static int gather(struct plan *plan, const struct blx__comeback_record *record)
 {
 	const struct blx__service *service = plan->service;
@@ -91,8 +75,8 @@ static int gather(struct plan *plan, const struct blx__comeback_record *record)
 	const struct blx__plan_node *from =
 		rv == 0 ? blx__model_node(plan->model, service->owner) : NULL;
 
-	if (from == NULL || from == &plan->model->nodes[plan->to] || service->copy_of[0] != '\0' ||
-		blx__service_is_job(service) ||
+	if (from == NULL || from == &plan->model->nodes[plan->to] ||
+		(blx__service_obstacles(service) & BLX__OBSTACLES_LASTING) != 0 ||
 		(plan->kind == BLX__COMEBACK_RESTORE ? strcmp(service->moved_from, plan->node) != 0
 						     : blx__plan_is_lost(from))) {
 		return rv == BLX_ENOMEM ? rv : 0;
@@ -197,7 +181,7 @@ static int try_move(struct plan *plan, const struct candidate *candidate)
 	const char *name = candidate->record->name;
 	char unfit[BLX__DETAIL_MAX] = "";
 	int rv = decode(plan, candidate->record);
-	const char *why = obstacle_of(service);
+	const char *why = blx__move_refusal(blx__service_obstacles(service), BLX__MOVE_PLANNED);
 
 	rv = rv != 0 || why != NULL ? rv : check_fit(plan, name, unfit);
 	why = unfit[0] != '\0' ? unfit : why;

@@ -21,9 +21,7 @@
 
 static bool can_migrate(const struct blx__scene_service *service)
 {
-	return service->wanted == BLX_SERVICE_RUNNING && service->state == BLX_SERVICE_RUNNING &&
-	       service->owner[0] != '\0' && service->migration[0] == '\0' &&
-	       !service->is_suspended && !service->is_job;
+	return blx__scene_may_move(service, BLX__MOVE_PLANNED);
 }
 
 /* True if a planned migration of the service failed a moment ago. Another one would probably fail,
@@ -198,8 +196,7 @@ static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_se
 /* True if the leader may move the service off its node now. */
 static bool is_movable(struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	return service->wanted == BLX_SERVICE_RUNNING && service->owner[0] != '\0' &&
-	       !service->is_suspended && !service->is_job && service->migration[0] == '\0' &&
+	return blx__scene_may_move(service, BLX__MOVE_REPLACED) &&
 	       (!service->moved || service->is_foreign) &&
 	       !blx__scene_is_lost(scene, service->owner) && !is_migrating(scene, service->name) &&
 	       !(can_migrate(service) && went_wrong(scene, service->name));

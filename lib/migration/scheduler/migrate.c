@@ -283,15 +283,6 @@ static void leave_source(struct step *step)
 	finish(step, NULL);
 }
 
-/* True if the service still runs at the source, as when the migration was requested, and no
- * other migration has it. */
-static bool is_unchanged(const struct step *step)
-{
-	return step->service->migration[0] == '\0' && step->service->state == BLX_SERVICE_RUNNING &&
-	       step->service->wanted == BLX_SERVICE_RUNNING &&
-	       runs_at(step, step->seen->record.from);
-}
-
 /* Ends the migration and leaves the service as it is. */
 static void give_up(struct step *step, int reason, const char *why, const char *detail)
 {
@@ -305,6 +296,8 @@ static void give_up(struct step *step, int reason, const char *why, const char *
 static void look_at_preparing(struct step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
+	unsigned obstacles = step->service->obstacles;
+	const char *refusal = blx__move_refusal(obstacles, BLX__MOVE_REQUESTED);
 	bool is_accepted = record->answer_reason == BLX_REASON_ACCEPTED;
 
 	if (record->abort) {
@@ -314,11 +307,10 @@ static void look_at_preparing(struct step *step)
 		give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
 			"it is also the source");
-	} else if (!is_unchanged(step)) {
+	} else if (refusal != NULL && (obstacles & BLX__OBSTACLES_LASTING) != 0) {
+		give_up(step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ", refusal);
+	} else if (refusal != NULL || !runs_at(step, record->from)) {
 		give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
-	} else if (step->service->is_job) {
-		give_up(step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ",
-			"the run of a job stays on its node");
 	} else if (record->answer_reason != BLX_REASON_NONE && !is_accepted) {
 		give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT, record->answer);

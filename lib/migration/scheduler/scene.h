@@ -14,6 +14,7 @@
 #include "placement/order.h"
 #include "store/kv/tree.h"
 #include "store/record/fields.h"
+#include "store/record/movable.h"
 #include "store/record/settings.h"
 #include "store/record/structs.h"
 
@@ -37,6 +38,7 @@ struct blx__scene_service {
 	bool is_suspended;
 	bool node_maintenance;
 	uint8_t waiver;
+	uint8_t obstacles;    /* record/movable.h */
 	bool is_job;          /* record/job.h */
 	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
 	bool passes_check;    /* record/ready.h */
@@ -337,6 +339,12 @@ bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_servi
 static inline bool blx__scene_has_ended(const struct blx__scene_service *service)
 {
 	return service->seen == BLX_SERVICE_STOPPED || service->seen == BLX_SERVICE_FAILED;
+}
+
+static inline bool blx__scene_may_move(
+	const struct blx__scene_service *service, enum blx__move_kind kind)
+{
+	return (service->obstacles & kind) == 0;
 }
 
 /* True if the record says whether the service should run. */

@@ -53,6 +53,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->is_suspended = blx__service_is_suspended(from);
 	to->node_maintenance = from->node_maintenance != 0;
 	to->waiver = (uint8_t)from->waiver;
+	to->obstacles = (uint8_t)blx__service_obstacles(from);
 	to->is_job = blx__service_is_job(from);
 	to->is_ready = blx__service_is_ready(from);
 	to->reason = from->reason;
