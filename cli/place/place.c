@@ -289,6 +289,12 @@ const struct verb verb_place_why_not = {"place", "why-not", "NODE", 1, 1, VERB_M
 
 /* ---- what if -------------------------------------------------------------------- */
 
+/* A failover also shows the services that would wait for their host. */
+static bool is_shown(const blx_place_move *move, bool all)
+{
+	return all || move->moves || (move->nearest == NULL && move->why != NULL);
+}
+
 static json_t *moves_json(const blx_place_moves *moves, bool all)
 {
 	blx_place_move move = {.size = sizeof move};
@@ -296,7 +302,7 @@ static json_t *moves_json(const blx_place_moves *moves, bool all)
 	size_t i;
 
 	for (i = 0; blx_place_moves_at(moves, i, &move) == 0; i++) {
-		if (all || move.moves) {
+		if (is_shown(&move, all)) {
 			(void)json_array_append_new(list,
 				json_pack("{s:s, s:s, s:s?, s:b, s:s?, s:s?}", "name", move.name,
 					"from", move.from, "to", move.to, "moves", move.moves,
@@ -323,7 +329,7 @@ static int print_moves(const struct ctx *ctx, const blx_place_moves *moves, bool
 
 	out_table_begin(&table, (const char *[]){"NAME", "FROM", "TO", "WHY"}, 4);
 	for (i = 0; blx_place_moves_at(moves, i, &move) == 0; i++) {
-		if (!all && !move.moves) {
+		if (!is_shown(&move, all)) {
 			continue;
 		}
 		(void)snprintf(why, sizeof why, "%s%s%s", move.nearest != NULL ? move.nearest : "",
@@ -344,7 +350,7 @@ static int show_moves(const struct ctx *ctx, const blx_place_moves *moves, bool 
 	int rv = ctx->json ? out_json(ctx, moves_json(moves, all)) : print_moves(ctx, moves, all);
 
 	for (i = 0; blx_place_moves_at(moves, i, &move) == 0; i++) {
-		homeless = homeless || ((all || move.moves) && move.to == NULL);
+		homeless = homeless || (is_shown(&move, all) && move.to == NULL);
 	}
 	return rv == EXIT_OK && homeless ? EXIT_CONFLICT : rv;
 }

@@ -49,6 +49,7 @@ struct blx__source {
 	blx__word node;
 	struct blx__plan_use use;
 	bool moves; /* as in struct blx__plan_ask */
+	bool awaits_host;
 	blx__word driver;
 	int64_t rank;
 	size_t constraints_count;

@@ -7,8 +7,10 @@
 #include "store/kv/path.h"
 #include "store/record/driver_name.h"
 #include "store/record/fields.h"
+#include "store/record/movable.h"
 #include "store/record/use.h"
 #include "store/record/vm.h"
+#include "store/record/waiver.h"
 
 #include <string.h>
 
@@ -81,9 +83,14 @@ static bool note_service(
 	blx_place_model *model, struct blx__source *source, const struct blx__service *service)
 {
 	const char *driver = blx__manager_driver(service->manager);
+	unsigned obstacles = blx__service_obstacles(service);
+	bool is_due = blx__move_refusal(
+			      obstacles & ~BLX__OBSTACLE_MAINTENANCE, BLX__MOVE_REPLACED) == NULL &&
+		      strcmp(service->owner, service->node) == 0;
 
-	source->moves = service->wanted == BLX_SERVICE_RUNNING && service->migration[0] == '\0' &&
-			strcmp(service->owner, service->node) == 0;
+	source->awaits_host =
+		is_due && (blx__service_is_suspended(service) || blx__waiver_awaits_host(service));
+	source->moves = is_due && !source->awaits_host;
 	source->rank = blx__order_rank(service->shared != 0, blx__stop_agreed_ms(service));
 	source->driver = driver != NULL ? blx__word_of(&model->words, driver) : 0;
 	return driver == NULL || source->driver != 0;

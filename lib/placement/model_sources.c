@@ -57,7 +57,7 @@ static int add_ask(struct blx__plan_node *node, blx__word name, const struct blx
 	size_t count = from->constraints_count;
 	struct blx__plan_ask *ask;
 
-	if (count == 0 && !service->moves) {
+	if (count == 0 && !service->moves && !service->awaits_host) {
 		return 0;
 	}
 	ask = blx__plan_ask_make(node, name);
@@ -65,6 +65,7 @@ static int add_ask(struct blx__plan_node *node, blx__word name, const struct blx
 		return BLX_ENOMEM;
 	}
 	ask->moves = service->moves;
+	ask->awaits_host = service->awaits_host;
 	ask->driver = service->driver;
 	ask->rank = service->rank;
 	ask->cpu = service->use.cpu;

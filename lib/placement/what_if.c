@@ -207,7 +207,13 @@ static int place_all(blx_place_model *model, blx_place_moves *moves, int strateg
 			i++;
 			continue;
 		}
-		rv = place_one(model, move, strategy, error);
+		if (move->ask.awaits_host) {
+			(void)snprintf(move->why, sizeof move->why,
+				"waits for its host: it stays without a quorum, or is in "
+				"maintenance");
+		} else {
+			rv = place_one(model, move, strategy, error);
+		}
 		tried = i < tried ? tried : i + 1;
 		i = move->to != NULL ? 0 : i + 1;
 	}

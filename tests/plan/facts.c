@@ -355,6 +355,9 @@ static bool is_unwritten(char **args)
 }
 
 const struct fact facts[] = {
+	{"a failover of * would give ...", plan_of_failover_is},
+	{"a restore of * would give ...", plan_of_restore_is},
+	{"a fill of * would give ...", plan_of_fill_is},
 	{"the runs of * are ...",
 		job_runs_are}, /* their states, each with "/" and an exit status */
 	{"the last run of * says ...", job_says},

@@ -16,7 +16,7 @@ plan_args = {'include_directories': [inc_public, inc_lib, inc_tests], 'link_with
   'dependencies': member_deps}
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
-plan_story = executable('plan-story', files('facts.c', 'jobs.c', 'story.c'),
+plan_story = executable('plan-story', files('facts.c', 'jobs.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
 foreach name : [
     'address', 'adoption', 'beside', 'companion',
@@ -31,7 +31,7 @@ foreach name : [
     'removed-host', 'restart-pending',
     'copies', 'copies-drain', 'copies-each-node', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
-    'moved-from', 'stay', 'stay-changed', 'maintenance', 'region-stay',
+    'movable', 'moved-from', 'stay', 'stay-changed', 'maintenance', 'region-stay',
     'job', 'job-after', 'job-hosts', 'job-policies', 'job-units',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-disks', 'vm-forged',

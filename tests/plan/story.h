@@ -26,6 +26,11 @@ extern const size_t facts_count;
 json_t *record_of(const char *dir, const char *name);
 bool runs_on(char **args);
 
+/* plans.c. The first argument is a node, and the others are the expected "NAME:NODE". */
+bool plan_of_failover_is(char **args);
+bool plan_of_restore_is(char **args);
+bool plan_of_fill_is(char **args);
+
 /* jobs.c */
 void job_define(char **args);
 void job_run(char **args);
