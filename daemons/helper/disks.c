@@ -40,13 +40,25 @@ static bool is_below(const char *path)
 
 static bool is_named(const struct runner *runner, const char *path)
 {
-	json_t *writable = runner_drives(runner, true);
-	json_t *read_only = runner_drives(runner, false);
-	bool is = list_has(writable, path) || list_has(read_only, path);
+	for (size_t i = 0; i < runner->facts.volumes_count; i++) {
+		if (strcmp(runner->facts.volumes[i].path, path) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
 
-	json_decref(writable);
-	json_decref(read_only);
-	return is;
+static const struct volume *volume_of(
+	const struct vm *vm, const struct runner *runner, const char *path)
+{
+	for (size_t i = 0; i < runner->facts.volumes_count; i++) {
+		const struct volume *volume = &runner->facts.volumes[i];
+
+		if (strcmp(without_dir(vm, volume->path), without_dir(vm, path)) == 0) {
+			return volume;
+		}
+	}
+	return NULL;
 }
 
 int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_disks)
@@ -75,7 +87,10 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
 				"of its runner; write the path as the runner does",
 				path);
 		}
-		disks.at[i] = (struct disk){.path = path, .below = below, .is_shared = shared};
+		disks.at[i] = (struct disk){.path = path,
+			.below = below,
+			.volume = volume_of(vm, runner, path),
+			.is_shared = shared};
 		disks.local_count += !shared;
 	}
 	*ret_disks = disks;
@@ -86,14 +101,9 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
  * QEMU loads firmware from the VM's directory. */
 int disk_check_writable(struct vm *vm, const struct runner *runner, const struct disk *disk)
 {
-	json_t *drives = runner_raw_drives(runner);
-	bool is = false;
+	const struct volume *volume = volume_of(vm, runner, disk->path);
+	bool is = volume != NULL && !volume->is_read_only && strcmp(volume->format, "raw") == 0;
 
-	for (size_t i = 0; !is && i < json_array_size(drives); i++) {
-		is = strcmp(without_dir(vm, json_string_value(json_array_get(drives, i))),
-			     without_dir(vm, disk->path)) == 0;
-	}
-	json_decref(drives);
 	return is ? 0
 		  : request_fail(vm->request, BLX_EPERM,
 			    "write %.90s: not a writable drive of the runner with format=raw; copy "

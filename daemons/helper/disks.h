@@ -11,6 +11,7 @@
 struct disk {
 	const char *path;  /* borrowed from the request */
 	const char *below; /* path without the VM's directory; NULL if the runner names it */
+	const struct volume *volume; /* borrowed from the runner; NULL: it has no such one */
 	bool is_shared;
 };
 

@@ -16,7 +16,7 @@
 
 static const char *obstacle_of(const struct runner *runner)
 {
-	if (strcmp(runner->hypervisor, "qemu") != 0) {
+	if (strcmp(runner->facts.hypervisor, "qemu") != 0) {
 		return "its hypervisor is not QEMU";
 	}
 	if (runner->qmp[0] == 0) {
@@ -28,11 +28,10 @@ static const char *obstacle_of(const struct runner *runner)
 	if (runner_mentions(runner, "virtio-9p")) {
 		return "it has 9p shares";
 	}
-	if (file_exists(runner->link, "share/microvm/pci-devices") ||
-		file_exists(runner->link, "share/microvm/usb-devices")) {
+	if (runner_has_host_devices(runner)) {
 		return "it has PCI or USB devices of the host";
 	}
-	if (!file_exists(runner->link, "bin/blixard-incoming") || !runner->calls_incoming) {
+	if (!runner->facts.can_receive) {
 		return "its runner does not have and call bin/blixard-incoming; see "
 		       "microvm-runners.md";
 	}
@@ -72,7 +71,7 @@ static void check_running(struct vm *vm, const struct runner *current, const str
 
 static int add_cold(struct vm *vm, const struct runner *current, const struct disks *disks)
 {
-	json_t *drives = runner_drives(current, true);
+	json_t *drives = runner_writable_paths(current, false);
 	const char *undeclared = first_undeclared(drives, disks);
 	struct runner booted;
 	char cold[COLD_SIZE];
@@ -96,17 +95,28 @@ static int add_cold(struct vm *vm, const struct runner *current, const struct di
 
 static int add_size(struct vm *vm, const struct runner *runner)
 {
-	char *unit;
-	long long cpus = strtoll(runner_option(runner, "-smp"), NULL, 10);
-	long long memory = strtoll(runner_option(runner, "-m"), &unit, 10);
+	const struct facts *facts = &runner->facts;
+	int rv = facts->vcpu > 0
+			 ? request_result(vm->request, "cpu", json_integer(facts->vcpu * 1000))
+			 : 0;
 
-	if (strcmp(runner->hypervisor, "qemu") != 0 || cpus <= 0 || cpus > INT16_MAX ||
-		memory <= 0 || memory > INT32_MAX || strchr("MG,", *unit) == NULL) {
-		return 0;
+	return rv == 0 && facts->memory_mib > 0
+		       ? request_result(vm->request, "memory", json_integer(facts->memory_mib))
+		       : rv;
+}
+
+static int add_facts(struct vm *vm, const struct runner *runner)
+{
+	const struct facts *facts = &runner->facts;
+	json_t *macs = json_array();
+
+	for (size_t i = 0; i < facts->interfaces_count; i++) {
+		(void)json_array_append_new(macs, json_string(facts->macs[i]));
 	}
 	return request_results(
-		vm->request, json_pack("{s:I,s:I}", "cpu", (json_int_t)cpus * 1000, "memory",
-				     (json_int_t)memory * (*unit == 'G' ? 1024 : 1)));
+		vm->request, json_pack("{s:o,s:s,s:o,s:b}", "runner_shares",
+				     runner_writable_paths(runner, true), "unknown", facts->unknown,
+				     "macs", macs, "addresses", facts->takes_addresses));
 }
 
 static int add_contract(struct vm *vm, const struct runner *runner)
@@ -115,13 +125,13 @@ static int add_contract(struct vm *vm, const struct runner *runner)
 
 	return request_results(vm->request,
 		json_pack("{s:s,s:s,s:b,s:b,s:b,s:o,s:o,s:o,s:I}", "hash", runner->hash,
-			"hypervisor", runner->hypervisor, "shutdown",
+			"hypervisor", runner->facts.hypervisor, "shutdown",
 			file_exists(runner->link, "bin/microvm-shutdown"), "balloon",
 			runner_has_balloon(runner), "console",
-			runner_mentions(runner, CONSOLE_SOCKET) || file_exists(".", CONSOLE_SOCKET),
-			"taps", runner_first_words(runner, "share/microvm/tap-interfaces"),
-			"macvtaps", runner_first_words(runner, "share/microvm/macvtap-interfaces"),
-			"virtiofs", runner_virtiofs_tags(runner), "vsock_cid",
+			runner->facts.has_console || file_exists(".", CONSOLE_SOCKET), "taps",
+			runner_first_words(runner, "share/microvm/tap-interfaces"), "macvtaps",
+			runner_first_words(runner, "share/microvm/macvtap-interfaces"), "virtiofs",
+			runner_virtiofs_tags(runner), "vsock_cid",
 			(json_int_t)(uint32_t)strtoul(cid != NULL ? cid : "", NULL, 10)));
 }
 
@@ -142,6 +152,9 @@ static int inspect(struct vm *vm, const struct runner *runner)
 	}
 	if (rv == 0) {
 		rv = add_contract(vm, runner);
+	}
+	if (rv == 0) {
+		rv = add_facts(vm, runner);
 	}
 	if (rv == 0) {
 		rv = add_size(vm, runner);

@@ -2,6 +2,8 @@
 #include "runner.h"
 
 #include "files.h"
+#include "script.h"
+#include "verbs.h"
 
 #include "core/base/mem.h"
 
@@ -9,60 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-/* Removes the quotes of the shell word at *at, in place, and moves *at behind it. Returns its
- * length. Variables stay as they are. */
-static size_t unquote_word(char **at)
-{
-	char *from = *at;
-	char *to = *at;
-	char quote = 0;
-	size_t len;
-
-	for (; *from != 0 && (quote != 0 || strchr(" \t\n", *from) == NULL); from++) {
-		if (*from == quote || (quote == 0 && (*from == '\'' || *from == '"'))) {
-			quote = quote == 0 ? *from : 0;
-		} else if (*from == '\\' && quote != '\'' && from[1] != 0) {
-			*to = *++from;
-			to += *from != '\n';
-		} else {
-			*to++ = *from;
-		}
-	}
-	len = (size_t)(to - *at);
-	*at = from;
-	return len;
-}
-
-static char *last_exec(char *script)
-{
-	char *found = NULL;
-
-	for (char *line = script; line != NULL; line = strchr(line, '\n')) {
-		line += strspn(line, " \t\n");
-		if (strncmp(line, "exec ", 5) == 0) {
-			found = line;
-		}
-	}
-	return found;
-}
-
-static json_t *words_of(char *script)
-{
-	json_t *words = json_array();
-	char *at = last_exec(script);
-
-	while (at != NULL && *at != 0 && *at != '\n') {
-		const char *word = at;
-		size_t len = unquote_word(&at);
-
-		if (len > 0) { /* a word that is not UTF-8 is left out */
-			(void)json_array_append_new(words, json_stringn(word, len));
-		}
-		at += strspn(at, " \t");
-	}
-	return words;
-}
 
 static const char *word_at(const struct runner *runner, size_t i)
 {
@@ -95,7 +43,79 @@ bool runner_mentions(const struct runner *runner, const char *text)
 bool runner_has_balloon(const struct runner *runner)
 {
 	return file_exists(runner->link, "bin/microvm-balloon") &&
-	       (runner->qmp[0] == 0 || runner_mentions(runner, "virtio-balloon"));
+	       (runner->facts.has_balloon || (runner->qmp[0] == 0 && !runner->facts.is_declared));
+}
+
+bool runner_has_host_devices(const struct runner *runner)
+{
+	return file_exists(runner->link, "share/microvm/pci-devices") ||
+	       file_exists(runner->link, "share/microvm/usb-devices");
+}
+
+/* ---- the facts -------------------------------------------------------------------- */
+
+/* Returns the text of the file whose path follows the prefix, for blx__free(); NULL: none. */
+static char *read_file_after(const char *text, const char *prefix)
+{
+	const char *at = text != NULL ? strstr(text, prefix) : NULL;
+	char path[1024];
+
+	return at != NULL && sscanf(at + strlen(prefix), " /%1023s", path) == 1
+		       ? file_read("", path)
+		       : NULL;
+}
+
+/* Only the script of its virtiofsd tells that. supervisord's configuration names the script. */
+static bool is_virtiofs_read_only(const struct runner *runner, const char *tag)
+{
+	BLX__CLEANUP_FREE char *run = file_read(runner->link, "bin/virtiofsd-run");
+	BLX__CLEANUP_FREE char *config = read_file_after(run, "--configuration");
+	BLX__CLEANUP_FREE char *section = blx__strjoin("[program:virtiofsd-", tag, "]");
+	BLX__CLEANUP_FREE char *script = read_file_after(
+		config != NULL && section != NULL ? strstr(config, section) : NULL, "\ncommand=");
+
+	return script != NULL && strstr(script, " --readonly ") != NULL;
+}
+
+static void add_virtiofs(struct runner *runner)
+{
+	json_t *tags = runner_virtiofs_tags(runner);
+
+	if (runner->facts.virtiofs_count > json_array_size(tags)) {
+		facts_doubt(&runner->facts, "share/microvm/virtiofs does not list all its shares");
+	}
+	for (size_t i = 0; i < json_array_size(tags); i++) {
+		const char *tag = json_string_value(json_array_get(tags, i));
+		BLX__CLEANUP_FREE char *file =
+			blx__strjoin("share/microvm/virtiofs/", tag, "/source");
+		BLX__CLEANUP_FREE char *source =
+			file != NULL ? file_read(runner->link, file) : NULL;
+
+		if (source != NULL) {
+			source[strcspn(source, "\n")] = 0;
+		}
+		(void)facts_add_volume(&runner->facts, source != NULL ? source : "", NULL,
+			is_virtiofs_read_only(runner, tag));
+	}
+	json_decref(tags);
+}
+
+/* The runner of "vm create" computes arguments for its networks, but none for storage. */
+static void add_own_facts(struct runner *runner)
+{
+	BLX__CLEANUP_FREE char *networks = file_read(runner->link, "share/blixard/networks");
+	char mac[18];
+
+	if (networks == NULL) {
+		return;
+	}
+	runner->facts.unknown[0] = 0;
+	runner->facts.takes_addresses = true;
+	for (char *rest = networks; rest != NULL;) {
+		if (sscanf(strsep(&rest, "\n"), "%*s %17s", mac) == 1) {
+			facts_add_interface(&runner->facts, mac);
+		}
+	}
 }
 
 /* Older runners have no file that names the hypervisor. */
@@ -104,14 +124,75 @@ static void find_hypervisor(struct runner *runner)
 	BLX__CLEANUP_FREE char *text = file_read(runner->link, "share/microvm/hypervisor");
 
 	if (text != NULL) {
-		(void)sscanf(text, "%31[a-z0-9-]", runner->hypervisor);
+		(void)sscanf(text, "%31[a-z0-9-]", runner->facts.hypervisor);
 	} else if (runner_mentions(runner, "qemu-system-")) {
-		(void)strcpy(runner->hypervisor, "qemu");
+		(void)strcpy(runner->facts.hypervisor, "qemu");
 	}
-	if (strcmp(runner->hypervisor, "qemu") == 0) {
+}
+
+static void infer_facts(struct runner *runner, const char *script)
+{
+	struct facts *facts = &runner->facts;
+
+	find_hypervisor(runner);
+	facts_read_command(facts, runner->words);
+	if (strcmp(facts->hypervisor, "firecracker") == 0) {
+		const char *path = runner_option(runner, "--config-file");
+		BLX__CLEANUP_FREE char *config = path[0] == '/' ? file_read("", path + 1) : NULL;
+
+		facts_read_firecracker(facts, config);
+	}
+	if (facts->memory_mib == 0 && facts->volumes_count == 0) { /* it runs another script */
+		facts_doubt(facts, "its command line names neither memory nor a disk");
+	}
+	add_virtiofs(runner);
+	for (size_t i = 0; i < facts->volumes_count; i++) {
+		struct volume *volume = &facts->volumes[i];
+
+		volume->is_auto_created = !volume->is_share && script_creates(script, volume->path);
+	}
+	facts->has_console = runner_mentions(runner, CONSOLE_SOCKET);
+	facts->can_receive = file_exists(runner->link, "bin/blixard-incoming") &&
+			     strstr(script, "blixard-incoming") != NULL;
+	add_own_facts(runner);
+}
+
+/* A file that is invalid, or not complete, leaves the volumes of the command line in force. */
+static void take_declared_facts(struct runner *runner)
+{
+	BLX__CLEANUP_FREE char *text = file_read(runner->link, FACTS_FILE);
+	struct facts declared = {.is_declared = false};
+	const struct facts *inferred = &runner->facts;
+
+	facts_decode(&declared, text != NULL ? text : "");
+	if (!declared.is_declared) {
+		memcpy(runner->facts.unknown, declared.unknown, sizeof declared.unknown);
+		return;
+	}
+	for (size_t i = 0; declared.unknown[0] != 0 && i < inferred->volumes_count; i++) {
+		const struct volume *volume = &inferred->volumes[i];
+
+		(void)facts_add_volume(&declared, volume->path,
+			volume->is_share ? NULL : volume->format, volume->is_read_only);
+	}
+	runner->facts = declared;
+}
+
+static void find_facts(struct runner *runner, const char *script)
+{
+	infer_facts(runner, script);
+	if (file_exists(runner->link, FACTS_FILE)) {
+		take_declared_facts(runner);
+	}
+	if (runner_has_host_devices(runner)) { /* such as an NVMe disk */
+		facts_doubt(&runner->facts, "it has PCI or USB devices of the host");
+	}
+	if (strcmp(runner->facts.hypervisor, "qemu") == 0) {
 		(void)sscanf(runner_option(runner, "-qmp"), "unix:%107[^,]", runner->qmp);
 	}
 }
+
+/* ---- the runner ------------------------------------------------------------------- */
 
 static bool find_hash(struct runner *runner)
 {
@@ -140,12 +221,11 @@ int runner_read(struct vm *vm, const char *link, struct runner *runner)
 			"\"vm import-runner\"",
 			vm->dir, link);
 	}
-	runner->calls_incoming = strstr(script, "blixard-incoming") != NULL;
-	runner->words = words_of(script);
+	runner->words = script_command(script, &runner->facts);
 	if (runner->words == NULL) {
 		return BLX_ENOMEM;
 	}
-	find_hypervisor(runner);
+	find_facts(runner, script);
 	return 0;
 }
 
@@ -160,45 +240,18 @@ void runner_finish(struct runner *runner)
 	runner->words = NULL;
 }
 
-/* Returns the value of a key in "a=1,b=2", up to the end of all options, or NULL. */
-static const char *value_of(const char *options, const char *key)
+json_t *runner_writable_paths(const struct runner *runner, bool of_shares)
 {
-	for (const char *at = options; at != NULL; at = strchr(at, ',')) {
-		at += *at == ',';
-		if (strncmp(at, key, strlen(key)) == 0) {
-			return at + strlen(key);
+	json_t *paths = json_array();
+
+	for (size_t i = 0; i < runner->facts.volumes_count; i++) {
+		const struct volume *volume = &runner->facts.volumes[i];
+
+		if (!volume->is_read_only && volume->is_share == of_shares) {
+			(void)json_array_append_new(paths, json_string(volume->path));
 		}
 	}
-	return NULL;
-}
-
-/* needed: an option that the drives have, such as "format=raw"; "": any. */
-static json_t *drives_with(const struct runner *runner, bool is_writable, const char *needed)
-{
-	json_t *drives = json_array();
-
-	for (size_t i = 0; i < json_array_size(runner->words); i++) {
-		const char *options = word_at(runner, i + 1);
-		const char *file = value_of(options, "file=");
-		bool is_read_only = value_of(options, "read-only=on") != NULL ||
-				    value_of(options, "readonly=on") != NULL;
-
-		if (strcmp(word_at(runner, i), "-drive") == 0 && file != NULL &&
-			is_read_only != is_writable && value_of(options, needed) != NULL) {
-			(void)json_array_append_new(drives, json_stringn(file, strcspn(file, ",")));
-		}
-	}
-	return drives;
-}
-
-json_t *runner_drives(const struct runner *runner, bool is_writable)
-{
-	return drives_with(runner, is_writable, "");
-}
-
-json_t *runner_raw_drives(const struct runner *runner)
-{
-	return drives_with(runner, true, "format=raw");
+	return paths;
 }
 
 json_t *runner_first_words(const struct runner *runner, const char *file)

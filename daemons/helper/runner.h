@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A runner of microvm.nix: a directory with bin/microvm-run and facts in share/microvm. The
- * contract has no files for the QMP socket, the drives and the size of the machine. They are read
- * from QEMU's command line, which is the last "exec" of bin/microvm-run.
+ * A runner of microvm.nix: a directory with bin/microvm-run, and some facts in share/microvm. The
+ * other facts are in FACTS_FILE, or else on the hypervisor's command line. Only that line names
+ * the QMP socket.
  */
 #ifndef BLX_HELPER_RUNNER_H
 #define BLX_HELPER_RUNNER_H
 
+#include "facts.h"
 #include "vm.h"
 
 #define RUNNER_HASH_MAX 127
@@ -14,10 +15,9 @@
 struct runner {
 	const char *link; /* "current" or "booted" */
 	char hash[RUNNER_HASH_MAX + 1];
-	char hypervisor[32]; /* "": unknown */
-	char qmp[108];       /* "": not QEMU, or without a QMP socket */
-	bool calls_incoming; /* its script runs blixard-incoming */
-	json_t *words;       /* owned; the command line */
+	struct facts facts;
+	char qmp[108]; /* "": not QEMU, or without a QMP socket */
+	json_t *words; /* owned; the command line */
 };
 
 /* BLX_ENOENT: the link leads to no runner. Call runner_finish() also after a failure. */
@@ -31,10 +31,10 @@ const char *runner_option(const struct runner *runner, const char *option);
 /* Returns whether a word of the command line contains the text. */
 bool runner_mentions(const struct runner *runner, const char *text);
 bool runner_has_balloon(const struct runner *runner);
+bool runner_has_host_devices(const struct runner *runner);
 
 /* These return a new list of texts, or NULL without memory. */
-json_t *runner_drives(const struct runner *runner, bool is_writable);
-json_t *runner_raw_drives(const struct runner *runner);                    /* writable ones */
+json_t *runner_writable_paths(const struct runner *runner, bool of_shares);
 json_t *runner_first_words(const struct runner *runner, const char *file); /* of each line */
 json_t *runner_virtiofs_tags(const struct runner *runner);
 
