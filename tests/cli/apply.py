@@ -283,6 +283,31 @@ class Files(Applying):
         self.assertCountEqual(missing(), [node, service + "dbb"])
         self.assertEqual(missing(), [])
 
+    def test_a_new_service_starts_if_one_that_runs_comes_after_it(self):
+        def started(text):
+            return sorted(change["name"] for change in self.result(text, "--dry-run")["changes"]
+                          if change["kind"] in ("service", "vm")
+                          and change["fields"].get("wanted", {}).get("to") == "Running")
+
+        below = "db: {after: [disk]}, disk: {}, other: {}"
+        for user, names in (("{copies: 2, after: [db]}", ["db", "disk"]),
+                            ("{wanted: running, after: db}", ["app", "db", "disk"]),
+                            ("{after: [db]}", []),
+                            ("{copies: 2, wanted: stopped, after: [db]}", [])):
+            self.assertEqual(started(f"services: {{app: {user}, {below}}}"), names, user)
+        self.assertEqual(started("{services: {db: {}}, vms: {guest: {memory: 1G}},"
+                                 " jobs: {dump: {command: /bin/true, after: [db, guest]}}}"), ["db", "guest"])
+
+    def test_a_start_that_would_wait_for_ever_gets_a_warning(self):
+        self.apply("services: {old: {}}")
+        done = self.result("services: {app: {copies: 2, after: [old, off, new, typo]}, old: {},"
+                           " off: {wanted: stopped}, new: {}, idle: {after: [old]}}", "--dry-run")
+        waits = "deployment app: after: its start waits for "
+        stopped = ', which is stopped; give that "wanted: running"'
+        self.assertCountEqual([problem["message"] for problem in done["problems"]],
+                              [waits + "old" + stopped, waits + "off" + stopped, waits + "typo, which does not exist"])
+        self.assertNotIn("old", [change["name"] for change in done["changes"]])
+
 
 class Many(Applying):
     def test_each_size_of_change_is_applied(self):

@@ -53,7 +53,8 @@ static int setting_add(blx_txn *txn, struct step *step, const json_t *stored, js
 static int record_add(const struct plan *plan, blx_txn *txn, struct step *step,
 	const json_t *stored, json_t **ret_change, blx_error *error)
 {
-	const char *definition = json_string_value(json_object_get(step->entry, "value"));
+	const char *definition = blx__after_definition(
+		&plan->after, (size_t)(step->section - blx__apply_sections), step->name);
 	blx_define_opts opts = blx__stored_opts(stored);
 	char *text = NULL;
 	int rv = blx__section_has_copies(step->section) ? blx_txn_define_deployment(txn, step->name,
@@ -192,7 +193,9 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 	}
 	plan->changes = json_array();
 	plan->steps = calloc(most, sizeof *plan->steps);
-	if (plan->changes == NULL || plan->steps == NULL || blx_txn_create(&plan->whole) != 0) {
+	plan->after = (struct after){.desired = plan->desired, .stored = plan->stored};
+	if (plan->changes == NULL || plan->steps == NULL || !blx__after_find(&plan->after) ||
+		blx_txn_create(&plan->whole) != 0) {
 		return blx__problems_no_memory(problems);
 	}
 	for (size_t i = 0; i < SECTIONS; i++) {
@@ -212,6 +215,7 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 
 void blx__plan_finish(struct plan *plan)
 {
+	blx__after_finish(&plan->after);
 	json_decref(plan->changes);
 	free(plan->steps);
 	blx_txn_free(plan->whole);

@@ -4,7 +4,7 @@
 #ifndef BLX_PLAN_H
 #define BLX_PLAN_H
 
-#include "ops/apply/stored.h"
+#include "ops/apply/after.h"
 
 #include <blixard/apply.h>
 #include <blixard/txn.h>
@@ -27,6 +27,7 @@ struct plan {
 	bool prunes;
 	bool is_sharded; /* services and VMs are, so no transaction can count them */
 
+	struct after after;
 	json_t *changes;    /* owned; as docs/schema/apply.json has them */
 	struct step *steps; /* owned; one for each change */
 	size_t count;

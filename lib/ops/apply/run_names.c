@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the names in constraints that stand for nothing. Members store such a constraint, because
- * the node or service may come later. Until then, "not-node: [N1]" keeps nothing off n1. */
+/* Finds the names in constraints and in "after" that stand for nothing. Members store them, because
+ * the node or service may come later. Until then, "not-node: [N1]" keeps nothing off n1, and
+ * "after: [dbb]" waits. */
 #include "ops/apply/run.h"
 
 #include "ops/base/json.h"
@@ -80,6 +81,30 @@ static void search_constraint(
 	}
 }
 
+/* Deployments are only known if the files have services. */
+static void search_after(struct search *search, const struct step *step)
+{
+	const struct run *run = search->run;
+	json_t *names = blx__after_awaited(
+		&run->plan.after, (size_t)(step->section - blx__apply_sections), step->name);
+
+	for (size_t i = 0; i < json_array_size(names) && !search->has_failed; i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		bool is_stopped = blx__after_is_stopped(&run->plan.after, name);
+
+		if (is_stopped || (run->desired->entries[SECTION_DEPLOYMENTS] != NULL &&
+					  search_section_lacks(search, SECTION_DEPLOYMENTS, name) &&
+					  search_lacks_service(search, name))) {
+			blx__problems_warn(run->problems, blx__entry_place(step->entry),
+				"%s %s: after: its start waits for %s, which %s",
+				step->section->kind, step->name, name,
+				is_stopped ? "is stopped; give that \"wanted: running\""
+					   : "does not exist");
+		}
+	}
+	json_decref(names);
+}
+
 void blx__run_warn_of_names(struct run *run)
 {
 	struct search search = {.run = run, .nodes = json_object(), .services = json_object()};
@@ -94,6 +119,7 @@ void blx__run_warn_of_names(struct run *run)
 			search_constraint(
 				&search, &run->plan.steps[i], json_array_get(constraints, k));
 		}
+		search_after(&search, &run->plan.steps[i]);
 	}
 	json_decref(search.nodes);
 	json_decref(search.services);
