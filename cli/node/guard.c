@@ -4,7 +4,19 @@
 
 #include <signal.h>
 #include <sys/signalfd.h>
+#include <time.h>
 #include <unistd.h>
+
+static int delay_shutdown(struct ctx *ctx)
+{
+	uint32_t ms = 0;
+	int rv = ctx_duration(ctx, "sleep", 1, &ms);
+
+	if (rv == 0) {
+		(void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, NULL);
+	}
+	return rv;
+}
 
 /* Ends when the host lease expires, or on SIGTERM; systemd then stops the bound units. With
  * --kill it is the last command of the guard's unit and kills bound units that still run. */
@@ -16,6 +28,9 @@ static int guard(struct ctx *ctx)
 	int fd;
 	int rv;
 
+	if (opt_text(&ctx->args, "sleep") != NULL) {
+		return delay_shutdown(ctx);
+	}
 	if (opt_flag(&ctx->args, "kill")) {
 		rv = blx_guard_kill(
 			opt_text(&ctx->args, "run-dir"), opt_text(&ctx->args, "manager"), &error);
@@ -43,6 +58,7 @@ static const struct opt opts_guard[] = {
 	OPT_RUN_DIR,
 	{"kill", 0, NULL, "kill bound units that exceed their stop timeout"},
 	{"address-of", 0, "UNIT", "keep the floating address of this unit instead"},
+	{"sleep", 0, "DURATION", "only wait this long, to delay the stop of copies"},
 	{"manager", 0, "user|user:UID", "service manager of the units (the system's)"},
 	{0},
 };

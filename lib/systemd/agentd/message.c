@@ -144,8 +144,9 @@ enum call_flags {
 	CALL_STAYS = 16,
 	CALL_ADDRESS = 32,
 	CALL_INPUTS = 64,
+	CALL_DELAY = 128,
 	CALL_FLAGS = CALL_SETUP | CALL_EXCLUSIVE | CALL_WATCHDOG | CALL_REMAINS | CALL_STAYS |
-		     CALL_ADDRESS | CALL_INPUTS
+		     CALL_ADDRESS | CALL_INPUTS | CALL_DELAY
 };
 
 static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
@@ -180,13 +181,15 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	put_text(buf, call->unit);
 	blx__put_u8(buf, (uint8_t)call->verb);
 	blx__put_u32(buf, call->timeout_ms);
-	blx__put_u8(buf, (uint8_t)((setup != NULL ? CALL_SETUP : 0) |
-				   (setup != NULL && setup->inputs != NULL ? CALL_INPUTS : 0) |
-				   (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0) |
-				   (setup != NULL && setup->address != NULL ? CALL_ADDRESS : 0) |
-				   (setup != NULL && setup->stays ? CALL_STAYS : 0) |
-				   (setup != NULL && setup->watchdog_ms != 0 ? CALL_WATCHDOG : 0) |
-				   (setup != NULL && setup->remains ? CALL_REMAINS : 0)));
+	blx__put_u8(
+		buf, (uint8_t)((setup != NULL ? CALL_SETUP : 0) |
+			       (setup != NULL && setup->inputs != NULL ? CALL_INPUTS : 0) |
+			       (setup != NULL && setup->exclusive ? CALL_EXCLUSIVE : 0) |
+			       (setup != NULL && setup->address != NULL ? CALL_ADDRESS : 0) |
+			       (setup != NULL && setup->stays ? CALL_STAYS : 0) |
+			       (setup != NULL && setup->watchdog_ms != 0 ? CALL_WATCHDOG : 0) |
+			       (setup != NULL && setup->shutdown_delay_ms != 0 ? CALL_DELAY : 0) |
+			       (setup != NULL && setup->remains ? CALL_REMAINS : 0)));
 	if (setup != NULL) {
 		put_setup(buf, setup);
 	}
@@ -195,6 +198,9 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	}
 	if (setup != NULL && setup->address != NULL) {
 		put_text(buf, setup->address);
+	}
+	if (setup != NULL && setup->shutdown_delay_ms != 0) {
+		blx__put_u32(buf, setup->shutdown_delay_ms);
 	}
 }
 
@@ -263,6 +269,11 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 	if ((flags & CALL_ADDRESS) != 0) {
 		ret_call->setup.address = get_address(&reader);
 		reader.failed = reader.failed || !ret_call->setup.exclusive;
+	}
+	if ((flags & CALL_DELAY) != 0) { /* it must not delay a fence */
+		ret_call->setup.shutdown_delay_ms = blx__get_u32(&reader);
+		reader.failed = reader.failed || ret_call->setup.shutdown_delay_ms == 0 ||
+				ret_call->setup.exclusive;
 	}
 	return is_verb_valid(ret_call, flags) ? result_of(&reader) : BLX_EPROTO;
 }

@@ -23,8 +23,8 @@
 #define BLX__AGENTD_VERSION 2
 
 /* A bit of the features of both hellos. The sender knows BLX__UNIT_RELEASE, BLX__UNIT_CHECK,
- * watchdogs, floating addresses, units that stay, and the results of a watch that follow its
- * status. */
+ * watchdogs, floating addresses, units that stay, shutdown delays, and the results of a watch that
+ * follow its status. */
 #define BLX__AGENTD_GATES (UINT64_C(1) << 32)
 
 /* A bit of the hello of blixard-agentd: it knows the inputs of a start. */

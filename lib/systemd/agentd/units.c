@@ -333,7 +333,7 @@ static int check(const char *manager, const char *unit, blx_error *error)
 	return 0;
 }
 
-/* An older blixard-agentd binds each exclusive unit, which is safe. */
+/* An older blixard-agentd binds each exclusive unit, which is safe, and delays no shutdown. */
 static void put_call(struct far_units *far, const struct blx__unit_call *call)
 {
 	struct blx__unit_call known = *call;
@@ -342,6 +342,7 @@ static void put_call(struct far_units *far, const struct blx__unit_call *call)
 	if (call->setup != NULL && !far->dial.has_gates) {
 		setup = *call->setup;
 		setup.stays = false;
+		setup.shutdown_delay_ms = 0;
 		known.setup = &setup;
 	}
 	blx__agentd_put_call(&far->out, &known);

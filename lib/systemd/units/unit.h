@@ -34,8 +34,10 @@ struct blx__unit_setup {
 	size_t inputs_len;
 	uint32_t stop_timeout_ms; /* how long the unit may take to stop before it is killed */
 	uint32_t watchdog_ms;     /* of a transient unit, which then has Type=notify; 0: none */
-	bool exclusive;           /* bound to the guard, and gated at each start */
-	bool remains; /* if transient: active after its process has ended well, until a stop */
+	/* Of a unit that is not exclusive: how long it runs on when its host shuts down. */
+	uint32_t shutdown_delay_ms;
+	bool exclusive; /* bound to the guard, and gated at each start */
+	bool remains;   /* if transient: active after its process has ended well, until a stop */
 	/* A floating address for an exclusive unit; NULL: none. It is up before the unit starts. A
 	 * unit that the hold lacks is not reported as down while its address may be up. */
 	const char *address;

@@ -256,10 +256,10 @@ int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error)
 static bool is_protected(const char *unit)
 {
 	static const char *const patterns[] = {BLX__GUARD_UNIT, "blixard.service",
-		"blixard@*.service", "blixard-agentd.*", BLX__ADDRESS_UNITS "*", "dbus.*",
-		"dbus-broker.*", "dbus-org.freedesktop.*", "systemd-*", "init.scope",
-		"session-*.scope", "session.slice", "-.slice", "-.mount", "system.slice",
-		"user.slice", "user-*.slice", "machine.slice", "user@*.service",
+		"blixard@*.service", "blixard-agentd.*", BLX__ADDRESS_UNITS "*",
+		BLX__DELAY_UNITS "*", "dbus.*", "dbus-broker.*", "dbus-org.freedesktop.*",
+		"systemd-*", "init.scope", "session-*.scope", "session.slice", "-.slice", "-.mount",
+		"system.slice", "user.slice", "user-*.slice", "machine.slice", "user@*.service",
 		"user-runtime-dir@*.service", "basic.target", "sysinit.target", "default.target",
 		"multi-user.target", "graphical.target", "local-fs*.target", "sockets.target",
 		"timers.target", "paths.target", "slices.target", "network*.target",

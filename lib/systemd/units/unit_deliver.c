@@ -62,7 +62,8 @@ static int check_delivery(const struct blx__doing *doing, blx_error *error)
 static void deliver(struct blx__doing *doing)
 {
 	const struct blx__unit_call *call = doing->call;
-	bool needs_drop_in = has_inputs(doing) && call->setup->argv == NULL;
+	bool is_installed = call->setup->argv == NULL;
+	char delay[BLX__DELAY_UNIT_SIZE];
 	blx_error error = BLX_ERROR_INIT;
 	int rv = 0;
 
@@ -76,7 +77,11 @@ static void deliver(struct blx__doing *doing)
 	}
 	rv = rv != 0 ? rv
 		     : blx__unit_inputs_drop_in(doing->manager, call->unit,
-			       needs_drop_in ? &doing->delivery : NULL, &doing->inputs_sum, &error);
+			       is_installed && has_inputs(doing) ? &doing->delivery : NULL,
+			       is_installed
+				       ? blx__unit_delay_name(doing->manager, call->setup, delay)
+				       : "",
+			       &doing->inputs_sum, &error);
 	if (rv != 0) {
 		blx__doing_fail(doing, rv, "%s", error.message);
 		return;

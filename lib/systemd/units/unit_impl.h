@@ -25,6 +25,7 @@
 #define BLX__GUARD_UNIT    "blixard-guard.service"
 #define BLX__GATE_UNITS    "blixard-gate@"    /* how their names begin */
 #define BLX__ADDRESS_UNITS "blixard-address-" /* likewise, of the keepers of addresses */
+#define BLX__DELAY_UNITS   "blixard-delay-"   /* likewise, of those that delay a shutdown */
 
 /* The last drop-in wins. "systemctl edit" writes override.conf, so these names sort after it. */
 #define BLX__DROP_IN      "zz-blixard.conf"
@@ -225,6 +226,15 @@ sd_bus_message *blx__unit_keeper_message(struct blx__unit_manager *manager, sd_b
  * "systemctl restart" of such a unit fails instead of being skipped, and with it a package's
  * maintainer script. Call while the hold is valid. Nothing relies on the result. */
 void blx__unit_guard_offer(struct blx__unit_manager *manager);
+/* At a shutdown systemd stops all units at once, but for their order. So a unit with a shutdown
+ * delay is ordered before one that runs nothing, and takes that long to stop. All units with the
+ * same delay share it. The first function returns its name, or "" if the setup needs none. The
+ * second starts it; if that fails, the units only lose their delay. */
+#define BLX__DELAY_UNIT_SIZE sizeof(BLX__DELAY_UNITS "4294967295ms.service")
+const char *blx__unit_delay_name(const struct blx__unit_manager *manager,
+	const struct blx__unit_setup *setup, char ret_name[BLX__DELAY_UNIT_SIZE]);
+void blx__unit_delay_offer(
+	struct blx__unit_manager *manager, sd_bus *bus, const struct blx__unit_setup *setup);
 sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *unit, const struct blx__unit_setup *setup, const char *user);
 /* The same for BLX__UNIT_CHECK. */

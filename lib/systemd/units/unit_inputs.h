@@ -44,10 +44,12 @@ void blx__unit_inputs_remove(const struct blx__unit_manager *manager, const char
 int blx__unit_inputs_append(sd_bus_message *m, const struct blx__unit_manager *manager,
 	const char *unit, const struct blx__unit_setup *setup);
 
-/* Writes the drop-in of an installed unit, and removes earlier ones. delivery NULL: only removes.
- * *ret_sum is the checksum in its name; 0: there is no drop-in. */
+/* Writes the drop-in of an installed unit, and removes earlier ones. It has the inputs, unless
+ * delivery is NULL, and orders the unit before another, unless before is empty. *ret_sum is the
+ * checksum in its name; 0: there is no drop-in. */
 int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char *unit,
-	const struct blx__delivery *delivery, uint32_t *ret_sum, blx_error *error);
+	const struct blx__delivery *delivery, const char *before, uint32_t *ret_sum,
+	blx_error *error);
 
 /* Returns the checksum in the name of a file; 0: it is no such drop-in. */
 uint32_t blx__unit_inputs_sum_of(const char *name);

@@ -78,15 +78,13 @@ static void add(struct blx__buf *text, const char *words)
 	blx__buf_append(text, words, strlen(words));
 }
 
-static void drop_in_text(
-	const char *dir, const struct blx__delivery *delivery, struct blx__buf *text)
+static void add_inputs(const char *dir, const struct blx__delivery *delivery, struct blx__buf *text)
 {
 	struct blx__reader inputs = delivery->inputs;
 	struct blx__input input;
 	char line[64];
 
-	add(text, "# Written by blixard: the inputs of the service that has this unit.\n"
-		  "[Service]\n"
+	add(text, "[Service]\n"
 		  "EnvironmentFile=-");
 	blx__unit_add_escaped(text, dir, "\\*?[", "\\");
 	add(text, "/" BLX__INPUTS_ENV_FILE "\n");
@@ -105,6 +103,20 @@ static void drop_in_text(
 	add(text, delivery->memory > 0 ? line : "");
 	(void)snprintf(line, sizeof line, "CPUQuota=%" PRIu64 "%%\n", cpu_percent(delivery));
 	add(text, delivery->cpu > 0 ? line : "");
+}
+
+static void drop_in_text(const char *dir, const struct blx__delivery *delivery, const char *before,
+	struct blx__buf *text)
+{
+	add(text, "# Written by blixard for the service that has this unit.\n");
+	if (before[0] != '\0') {
+		add(text, "[Unit]\nBefore=");
+		add(text, before);
+		add(text, "\n");
+	}
+	if (delivery != NULL) {
+		add_inputs(dir, delivery, text);
+	}
 }
 
 uint32_t blx__unit_inputs_sum_of(const char *name)
@@ -188,7 +200,8 @@ static int write_drop_in(
 }
 
 int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char *unit,
-	const struct blx__delivery *delivery, uint32_t *ret_sum, blx_error *error)
+	const struct blx__delivery *delivery, const char *before, uint32_t *ret_sum,
+	blx_error *error)
 {
 	char dir[BLX__INPUTS_PATH_SIZE];
 	char unit_d[BLX_UNIT_NAME_SIZE + 2];
@@ -201,10 +214,10 @@ int blx__unit_inputs_drop_in(const struct blx__unit_manager *manager, const char
 		return 0;
 	}
 	(void)snprintf(unit_d, sizeof unit_d, "%s.d", unit);
-	if (delivery != NULL) {
+	if (delivery != NULL || before[0] != '\0') {
 		blx__buf_init(&text);
 		blx__unit_inputs_dir(manager, unit, path);
-		drop_in_text(path, delivery, &text);
+		drop_in_text(path, delivery, before, &text);
 		*ret_sum = blx__crc32c(0, text.data, text.len) | 1;
 		rv = blx__buf_ok(&text) ? write_drop_in(dir, unit_d, *ret_sum, &text) : -ENOMEM;
 		blx__buf_finish(&text);

@@ -93,7 +93,7 @@ static int note(const struct blx__doing *doing, blx_error *error)
 	} else {
 		blx__unit_shared_clear(manager, unit);
 		blx__unit_inputs_remove(manager, unit);
-		rv = blx__unit_inputs_drop_in(manager, unit, NULL, &(uint32_t){0}, error);
+		rv = blx__unit_inputs_drop_in(manager, unit, NULL, "", &(uint32_t){0}, error);
 	}
 	rv = rv != 0 ? rv : blx__stay_set(manager->owner->run_dir, manager->name, unit, 0, error);
 	if (rv != 0) {

@@ -268,6 +268,56 @@ void blx__unit_guard_offer(struct blx__unit_manager *manager)
 	(void)sd_bus_message_unref(m);
 }
 
+const char *blx__unit_delay_name(const struct blx__unit_manager *manager,
+	const struct blx__unit_setup *setup, char ret_name[BLX__DELAY_UNIT_SIZE])
+{
+	ret_name[0] = '\0';
+	if (setup->shutdown_delay_ms > 0 && manager->owner->guard_command != NULL &&
+		strcmp(manager_name(manager), "system") == 0) {
+		(void)snprintf(ret_name, BLX__DELAY_UNIT_SIZE,
+			BLX__DELAY_UNITS "%" PRIu32 "ms.service", setup->shutdown_delay_ms);
+	}
+	return ret_name;
+}
+
+/* Not every system has sleep(1) at a known path. */
+void blx__unit_delay_offer(
+	struct blx__unit_manager *manager, sd_bus *bus, const struct blx__unit_setup *setup)
+{
+	char name[BLX__DELAY_UNIT_SIZE];
+	char option[sizeof "--sleep=4294967295ms"];
+	const char *argv[] = {manager->owner->guard_command, "guard", option, NULL};
+	uint64_t timeout_us = 2000 * (uint64_t)setup->shutdown_delay_ms;
+	sd_bus_message *m = NULL;
+	int rv;
+
+	if (blx__unit_delay_name(manager, setup, name)[0] == '\0') {
+		return;
+	}
+	(void)snprintf(option, sizeof option, "--sleep=%" PRIu32 "ms", setup->shutdown_delay_ms);
+	rv = begin(bus, name, "Lets clients leave the copies on this host at a shutdown",
+		"inactive-or-failed", &m);
+	rv = rv < 0 ? rv : add_exec(m, "ExecStop", argv);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "Type", "s", "oneshot",
+			      "RemainAfterExit", "b", 1, "TimeoutStopUSec", "t", timeout_us);
+	m = end(m, rv);
+	if (m != NULL) {
+		(void)sd_bus_send(bus, m, NULL); /* systemd refuses it if the unit exists */
+	}
+	(void)sd_bus_message_unref(m);
+}
+
+static int add_delay(const struct blx__unit_manager *manager, sd_bus_message *m,
+	const struct blx__unit_setup *setup)
+{
+	char name[BLX__DELAY_UNIT_SIZE];
+
+	return blx__unit_delay_name(manager, setup, name)[0] != '\0'
+		       ? sd_bus_message_append(m, "(sv)", "Before", "as", 1, name)
+		       : 0;
+}
+
 static int add_binding(
 	const struct blx__unit_manager *manager, sd_bus_message *m, const char *unit, bool stays)
 {
@@ -353,7 +403,7 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 	if (rv >= 0 && setup->node != NULL) {
 		rv = add_setup(manager, m, unit, setup);
 	}
-	return end(m, rv);
+	return end(m, rv < 0 ? rv : add_delay(manager, m, setup));
 }
 
 /* The journal gets what the program writes to stderr, and how it has failed, but no line about a

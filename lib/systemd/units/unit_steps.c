@@ -294,7 +294,10 @@ static void step_guard(struct blx__doing *doing, sd_bus *bus)
 {
 	const struct blx__unit_setup *setup = doing->call->setup;
 
-	if (setup == NULL || !setup->exclusive) {
+	if (setup == NULL) {
+		blx__doing_next(doing);
+	} else if (!setup->exclusive) {
+		blx__unit_delay_offer(doing->manager, bus, setup);
 		blx__doing_next(doing);
 	} else if (doing->manager->owner->guard_command == NULL) {
 		blx__doing_fail(doing, BLX_EINVAL,

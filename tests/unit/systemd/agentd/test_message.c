@@ -91,6 +91,24 @@ Test(agentd_message, only_an_exclusive_unit_has_an_address_and_only_a_valid_one,
 	cr_assert_str_eq(got.setup.address, "10.0.0.5/24");
 }
 
+Test(agentd_message, only_a_shared_unit_delays_a_shutdown, .init = begin, .fini = end)
+{
+	struct blx__unit_setup with = *call.setup;
+	struct blx__unit_call asked = call;
+	struct blx__agentd_call got;
+
+	asked.setup = &with;
+	with.shutdown_delay_ms = 2000;
+	for (int i = 0; i < 2; i++) {
+		with.exclusive = i == 0;
+		blx__buf_reset(&buf);
+		blx__agentd_put_call(&buf, &asked);
+		cr_assert_eq(
+			blx__agentd_get_call(buf.data, buf.len, &got), i == 0 ? BLX_EPROTO : 0);
+	}
+	cr_assert_eq(got.setup.shutdown_delay_ms, 2000);
+}
+
 Test(agentd_message, a_call_is_read_as_written, .init = begin, .fini = end)
 {
 	struct blx__agentd_call got;
