@@ -6,6 +6,7 @@
 #include "core/base/log_event.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "migration/host/shutdown_delay.h"
 #include "migration/scheduler/hand.h"
 #include "migration/scheduler/stay.h"
 #include "store/kv/path.h"
@@ -215,6 +216,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.stays = entry->wish.stays,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
 		.watchdog_ms = (uint32_t)service->check.watchdog,
+		.shutdown_delay_ms = blx__shutdown_delay_ms(service, tree, entry->wish.stop_ms),
 		.address =
 			service->address[0] != '\0' && !service->shared ? service->address : NULL,
 		.exclusive = !service->shared,

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # A host that shuts down hands its services over within 3 s plus their time to stop, also if it
-# leads. A stop of the member hands nothing over, and no shutdown hangs.
+# leads. Its copies leave the endpoints before they stop. A stop of the member hands nothing over,
+# and no shutdown hangs.
 #
 #   shutdown.sh [installed]     installed: by the installed units, with blixard-agentd
 export BLX_LIVE_DIR=/tmp # /var of the hosts is another
@@ -17,11 +18,13 @@ moving=(unit command shared user slow)
 declare -A stop_ms=([slow]=4000)
 chmod 755 "$dir"
 for name in "${moving[@]}" pinned; do install -m 666 /dev/null "$dir/beats.$name"; done
+deployments=(of-unit of-command)
+for name in "${deployments[@]}"; do install -m 666 /dev/null "$dir/copies.$name"; done
 
 if [ "${1:-}" = installed ]; then
 	# shellcheck source=tests/live/installed.sh
 	. "$live/installed.sh"
-	printf 'unit %s.service\n' "${moving[@]}" pinned >"$dir/units.list"
+	printf 'unit %s.service\n' "${moving[@]}" pinned of-unit 'of-command.*' >"$dir/units.list"
 	printf 'command %s\nuser %s\n' "$BEAT" $uid >>"$dir/units.list"
 	host_unit() { installed_unit "$1"; }
 	host_boot() { installed_boot "$1"; }
@@ -43,6 +46,7 @@ for i in 1 2 3; do
 	mkdir -p "$dir/h$i/units" "$dir/h$i/user-units"
 	for name in unit shared pinned; do beat_unit $name >"$dir/h$i/units/$name.service"; done
 	beat_unit slow slow-stop "${stop_ms[slow]}" >"$dir/h$i/units/slow.service"
+	beat_unit of-unit | sed s,/beats,/copies, >"$dir/h$i/units/of-unit.service"
 	beat_unit user >"$dir/h$i/user-units/user.service"
 done
 # shellcheck disable=SC2119 # the default settings
@@ -62,6 +66,10 @@ for name in "${moving[@]}" pinned; do
 	expect 0 "Running" host_on $other --timeout 60s svc start "$name" --node "n$leaving" --wait
 done
 
+each=(--copies each-node --healthy-for 0s --shutdown-delay 3s --wait)
+expect 0 "" host_on $other --timeout 60s deploy define of-unit "${each[@]}"
+expect 0 "" host_on $other --timeout 60s deploy define of-command "${each[@]}" -- "$BEAT" "$dir/copies.of-command"
+
 echo "-- a restart or a stop of the member disturbs nothing"
 host_in "$leaving" systemctl restart blixard.service
 host_in "$leaving" systemctl stop blixard.service
@@ -72,9 +80,22 @@ for name in "${moving[@]}" pinned; do expect 0 "n$leaving" runs $other "$name"; 
 [ "$(starts)" = 6 ] || fail "a service was started again"
 
 echo "-- the host of the leader shuts down"
+is_withdrawn() {
+	host_on $other svc endpoints "$1" -o json | jq -e "[.endpoints[].node] | . - [\"n$leaving\"] == . and length == 2"
+}
 from=$(monotonic_ms)
-shut_down "$leaving"
+shut_down "$leaving" &
+going=$!
+for name in "${deployments[@]}"; do until_true 30 is_withdrawn "$name"; done
+withdrawn=$(monotonic_ms)
+wait $going
 echo "the host is off after $(($(monotonic_ms) - from)) ms"
+for name in "${deployments[@]}"; do
+	stopped=$(last_beat "$dir/copies.$name" "$leaving")
+	echo "the copy $name is withdrawn after $((withdrawn - from)) ms, and stops after $((stopped - from)) ms"
+	((stopped > withdrawn && stopped - from >= 3500)) || fail "the copy $name has stopped too early"
+	host_on $other deploy stop "$name" >/dev/null
+done
 late=()
 for name in "${moving[@]}"; do
 	until_true 90 runs_beside $other "$name" "$leaving"
