@@ -139,7 +139,10 @@ static bool tell_service(
 	if (blx__service_is_job(now)) {
 		return false; /* the record of the job tells of its runs */
 	}
-	if (before->wanted != now->wanted) {
+	if (now->withdrawn && !before->withdrawn) {
+		return tell(pair, "service %s is withdrawn from its deployment", pair->name);
+	}
+	if (before->wanted != now->wanted && !now->withdrawn) {
 		return tell(pair, "service %s: an operator requested its %s", pair->name,
 			now->wanted == BLX_SERVICE_RUNNING ? "start" : "stop");
 	}

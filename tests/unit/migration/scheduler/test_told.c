@@ -81,6 +81,17 @@ Test(told, where_a_service_goes_and_why)
 		"service web is given to n3, token 12");
 }
 
+Test(told, no_operator_has_stopped_a_copy_that_was_withdrawn)
+{
+	static const char stopped[] =
+		"{\"state\":\"Running\",\"wanted\":\"Stopped\",\"withdrawn\":true}";
+
+	cr_assert_str_eq(told(":services/web", SERVICE(""), stopped),
+		"service web is withdrawn from its deployment");
+	cr_assert_null(
+		strstr(told(":services/web", SERVICE(",\"withdrawn\":true"), stopped), "operator"));
+}
+
 Test(told, what_an_operator_wants_of_a_service_and_how_it_fails)
 {
 	cr_assert_str_eq(told(":services/web", SERVICE(""),
