@@ -91,6 +91,8 @@ if has_guest
       depends: [blixard_exe, agentd_exe, helper_exe, guest], suite: ['live', 'all'], is_parallel: false,
       timeout: 480)
   endforeach
+  test('live-enforce', find_program('enforce.sh'), env: guest_env + {'GUEST_PARTS': guest_parts},
+    depends: [blixard_exe, guest], suite: ['live', 'all'], is_parallel: false, timeout: 700)
 endif
 test('live-lock_tree', find_program('lock_tree.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', timeout: 180)
