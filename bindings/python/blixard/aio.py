@@ -20,6 +20,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
 
 from . import _listed, _opening, _requests, _trigger, ffi
 from ._convert import Data, Duration, File, ms
+from ._events import AsyncEvents
 from ._group import Awaits
 from ._handle import Handle
 from ._requests import Request
@@ -106,7 +107,7 @@ class Opening(Generic[C]):
         await self._opened.__aexit__(*failure)
 
 
-class Watch:
+class Watch(AsyncEvents[Event]):
     """As blixard.Watch, for "async for". Use asyncio.wait_for() for a timeout."""
 
     def __init__(self, stream: _opening.Stream) -> None:
@@ -143,23 +144,8 @@ class Watch:
     async def close(self) -> None:
         await _close(self._stream.handle)
 
-    def __aiter__(self) -> "Watch":
-        return self
 
-    async def __anext__(self) -> Event:
-        try:
-            return await self.next()
-        except Closed:
-            raise StopAsyncIteration from None
-
-    async def __aenter__(self) -> "Watch":
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        await self.close()
-
-
-class Trigger:
+class Trigger(AsyncEvents[Event]):
     """As blixard.Trigger, for "async for". A canceled wait loses no event."""
 
     def __init__(self, consumer: _trigger.Consumer) -> None:
@@ -172,18 +158,6 @@ class Trigger:
         self._consumer.close(acknowledge)
         with contextlib.suppress(Closed if acknowledge else Error):
             await _result(self._consumer.ended)
-
-    def __aiter__(self) -> "Trigger":
-        return self
-
-    async def __anext__(self) -> Event:
-        try:
-            return await self.next()
-        except Closed:
-            raise StopAsyncIteration from None
-
-    async def __aenter__(self) -> "Trigger":
-        return self
 
     async def __aexit__(self, kind: object, *_: object) -> None:
         await self.close(acknowledge=kind is None)

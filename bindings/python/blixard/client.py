@@ -10,6 +10,7 @@ from typing import Concatenate, ParamSpec, TypeVar
 
 from . import _listed, _opening, _requests, _trigger, ffi
 from ._convert import Data, Duration, File, ms, seconds
+from ._events import Events
 from ._group import Blocks
 from ._handle import Handle
 from ._requests import Request
@@ -33,7 +34,7 @@ H = TypeVar("H", bound="_Releasing")
 _SLICE_MS = 100
 
 
-class Watch:
+class Watch(Events[Event]):
     """The changes that match a pattern, each once and in order. Iterating waits for them without
     limit, and ends when the watch or its client is closed."""
 
@@ -59,23 +60,8 @@ class Watch:
     def close(self) -> None:
         self._stream.handle.close()
 
-    def __iter__(self) -> "Watch":
-        return self
 
-    def __next__(self) -> Event:
-        try:
-            return self.next()
-        except Closed:
-            raise StopIteration from None
-
-    def __enter__(self) -> "Watch":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-
-class Trigger:
+class Trigger(Events[Event]):
     """The consumer of a trigger. Asking for the next event acknowledges the previous one, and so
     does leaving the with statement without an exception. After an exception or a crash, the next
     consumer gets that event again."""
@@ -95,18 +81,6 @@ class Trigger:
         self._consumer.close(acknowledge)
         with contextlib.suppress(Closed if acknowledge else Error):
             self._consumer.ended.result()
-
-    def __iter__(self) -> "Trigger":
-        return self
-
-    def __next__(self) -> Event:
-        try:
-            return self.next()
-        except Closed:
-            raise StopIteration from None
-
-    def __enter__(self) -> "Trigger":
-        return self
 
     def __exit__(self, kind: object, *_: object) -> None:
         self.close(acknowledge=kind is None)
