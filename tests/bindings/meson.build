@@ -10,7 +10,8 @@ endforeach
 test('bindings-python', python3, args: [files('test_python.py'), python_wheel, link_blixard],
   depends: link_blixard_client, suite: 'bindings', timeout: 120)
 test('bindings-python-cluster', python3,
-  args: [files('test_python_cluster.py'), python_wheel, link_blixard], suite: 'bindings', timeout: 180)
+  args: [files('test_python_cluster.py'), python_wheel, link_blixard], depends: link_blixard_ops,
+  suite: 'bindings', timeout: 180)
 if dep_systemd.found()
   test('bindings-python-services', find_program('python_services.sh'), args: [python_wheel, link_blixard],
     env: {'BLIXARD': blixard_exe.full_path()}, depends: blixard_exe, suite: ['bindings', 'all'],

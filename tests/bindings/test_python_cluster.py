@@ -261,6 +261,44 @@ class Definitions(unittest.TestCase):
             blixard.Model().add_node("n", cpu=2, memory="1GiB")
         self.assertEqual(caught.filename, __file__)
 
+    def test_a_definition_has_ports_a_check_an_order_and_an_address(self):
+        check = blixard.Check(http="/healthz", every="2s", ready_only=True)
+        client.services.define("shop", ports={"http": 80}, check=check, after=["db"], address="10.0.0.50/24")
+        shop = client.services.get("shop")
+        self.assertEqual((shop.ports, shop.after, shop.address, shop.ready), ({"http": 80}, ("db",), "10.0.0.50/24", False))
+        self.assertEqual(shop.fields["check"], {"http": "/healthz", "every": 2000, "ready_only": True})
+        self.assertEqual(set(client.services.update("shop", check=blixard.Check(), after=[])), {"check", "after"})
+        self.assertRaises(blixard.Invalid, client.services.update, "shop", check=blixard.Check(tcp="none"))
+        self.assertRaises(TypeError, client.services.update, "shop", after="db")
+        client.services.remove("shop")
+
+    def test_endpoints_are_read_and_watched(self):
+        self.assertRaises(blixard.NotFound, client.endpoints, "found")
+        with client.watch_endpoints("found", port="http") as watch:
+            self.assertEqual(watch.next(WAIT_S), ())
+            self.assertRaises(blixard.Timeout, watch.next, 0.01)
+            client.services.define_workload("found", "picky", ports={"http": 80, "admin": 81})
+            client.services.start("found", node="n1", wait=True, timeout=WAIT_S)
+            self.assertEqual(next(watch), (blixard.Endpoint("found", "found", "n1", "127.0.0.1", "http", 80),))
+        self.assertEqual(list(watch), [])
+        self.assertTrue(client.services.get("found").ready)
+        self.assertEqual([one.port for one in client.endpoints("found")], [81, 80])
+        with client.watch_endpoints("a/b") as watch:
+            self.assertRaises(blixard.Invalid, watch.next, WAIT_S)
+        with blixard.connect(ADDRESS) as other:
+            watch = other.watch_endpoints("found")
+            self.assertEqual(len(watch.next(WAIT_S)), 2)
+        self.assertEqual(list(watch), [])
+
+        async def follow():
+            async with aio.connect(ADDRESS) as own, own.watch_endpoints("found") as lists:
+                self.assertEqual(await lists.next(), await own.endpoints("found"))
+                await own.services.stop("found", wait=True, timeout=WAIT_S)
+                self.assertEqual(await anext(lists), ())
+
+        asyncio.run(asyncio.wait_for(follow(), WAIT_S))
+        client.services.remove("found")
+
     def test_a_service_stays_and_is_maintained(self):
         client.services.define("kept", without_quorum="stay")
         client.services.set_maintenance("kept", True)

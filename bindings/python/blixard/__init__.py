@@ -5,8 +5,9 @@ connect() and Node block, and blixard.aio has both for asyncio. blixard.ffi is t
 """
 from . import ffi
 from ._convert import Cpu, Duration, Memory
-from .client import Client, Lease, Lock, Trigger, Watch, connect
+from .client import Client, EndpointWatch, Lease, Lock, Trigger, Watch, connect
 from .deployments import Copy, Deployment, Rollout
+from .discovery import Endpoint
 from .errors import (Busy, Changing, Closed, Compacted, Conflict, Denied, Error, Exists, Failed,
                      Forked, InUse, Invalid, MigrationFailed, NoPlace, NoQuorum, NotConnected,
                      NotFound, NotMember, NoValue, Outcome, QuotaExceeded, ReadOnly, Reserved,
@@ -15,8 +16,8 @@ from .jobs import Job, JobRun
 from .members import Member, enroll
 from .node import Node, NodeState, ServiceHost, found, found_from, join, make_bundles
 from .placement import Capacity, Demand, Model, Move, Plan, Strategy
-from .records import (Change, Constraint, Disk, Health, Host, HostStatus, Interface, Migration,
-                      Service, State, Vm)
+from .records import (Change, Check, Constraint, Disk, Health, Host, HostStatus, Interface,
+                      Migration, Service, State, Vm)
 from .results import Consistency, Entry, Event, EventKind, Listing, OpResult, Rows, TxnResult, Value
 from .secrets import Secret, create_secret_key
 from .services import CanRun
@@ -26,7 +27,7 @@ from .workloads import Driver, TaskDriver, ThreadDriver, Workload
 
 __version__ = ffi.BLX_VERSION_STRING
 __all__ = [
-    "Job", "JobRun",
+    "Check", "Endpoint", "EndpointWatch", "Job", "JobRun",
     "Busy", "CanRun", "Capacity", "Change", "Changing", "Client", "Closed", "Compacted", "Conflict",
     "Consistency", "Constraint", "Cpu", "Demand", "Denied", "Disk", "Driver", "Duration", "Entry",
     "Error", "Event", "EventKind", "Exists", "Failed", "Forked", "Health", "Host", "HostStatus",

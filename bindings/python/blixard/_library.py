@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 NAMES = ("libblixard.so.0", "libblixard-client.so.0")
+OPS = "libblixard-ops.so.0"
 
 
 class Sized(ctypes.Structure):
@@ -56,11 +57,20 @@ class Library:
         setattr(self, name, function)
         return function
 
+    def _find(self, name: str) -> Any:
+        """libblixard-ops links libblixard, so the handles of any other library are foreign to it."""
+        directory, file = os.path.split(self._library._name)
+        if hasattr(self._library, name) or not file.startswith("libblixard.so"):
+            return self._library[name]
+        return ctypes.CDLL(os.path.join(directory, OPS))[name]
+
     def look_up(self, name: str) -> Any:
         if name not in self._signatures:
             raise AttributeError(f"libblixard has no function {name}")
         try:
-            function = self._library[name]
+            function = self._find(name)
+        except OSError as error:
+            raise AttributeError(f"{name}() needs {OPS}: {error}") from None
         except AttributeError:
             raise AttributeError(f"{self._library._name} has no {name}(): it is older than this "
                                  "package, for clients only, or not for tests") from None

@@ -14,8 +14,8 @@ from ._group import owned_text
 from ._requests import Request
 from .errors import checked
 from .ffi import lib
-from .records import (Change, Constraint, Disk, Health, Host, HostStatus, Interface, Migration,
-                      Service, State, Vm)
+from .records import (Change, Check, Constraint, Disk, Health, Host, HostStatus, Interface,
+                      Migration, Service, State, Vm)
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -52,14 +52,24 @@ def inputs(env: Mapping[str, str | None] | None, secrets: Mapping[str, str | Non
             **{name: dict(entries) for name, entries in given.items() if entries is not None}}
 
 
+def check_json(check: Check) -> Json:
+    durations = "watchdog", "every", "timeout", "grace", "restart_after"
+    return {name: ms(value) if name in durations else words(value) if name == "command" else value
+            for name, value in set_fields(check).items()}
+
+
 def definition(*, cpu: Cpu | None = None, memory: Memory | None = None,
                constraints: Constraints | None = None, stop_timeout: Duration | None = None,
+               check: Check | Mapping[str, object] | None = None,
+               ports: Mapping[str, int] | None = None, after: Sequence[str] | None = None,
                **others: object) -> Json:
     """Leaves out the fields that are None."""
     fields: Json = {
         "cpu": None if cpu is None else millicpus(cpu),
         "memory": None if memory is None else mib(memory),
         "constraints": constraints_json(constraints),
+        "check": check_json(check) if isinstance(check, Check) else check,
+        "ports": None if ports is None else dict(ports), "after": optional_words(after),
         "stop_timeout": None if stop_timeout is None else ms(stop_timeout), **others}
     return {name: value for name, value in fields.items() if value is not None}
 
@@ -115,11 +125,20 @@ def _placed(fields: Json, node: str) -> Json:
         "stop_timeout": timedelta(milliseconds=fields["stop_timeout"]) or None}
 
 
+def _is_ready(fields: Json) -> bool:
+    is_ready = ctypes.c_int()
+    with record(ffi.BLX_RECORD_SERVICE, fields) as made:
+        checked(lib.blx_service_is_ready, made, is_ready)
+    return bool(is_ready.value)
+
+
 def service_of(name: str, revision: int, fields: Json) -> Service:
     kind, _, driver = fields["manager"].partition(":")
     return Service(name, revision, fields, **_placed(fields, "node"), unit=fields["unit"],
                    command=tuple(fields["command"]), driver=driver if kind == "driver" else None,
-                   shared=fields["shared"], migration=fields["migration"] or None)
+                   shared=fields["shared"], migration=fields["migration"] or None,
+                   ready=_is_ready(fields), address=fields["address"] or None,
+                   ports=fields["ports"], after=tuple(fields["after"]))
 
 
 def vm_of(name: str, revision: int, fields: Json) -> Vm:

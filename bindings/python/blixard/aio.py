@@ -18,7 +18,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Generator, Mapping
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
 
-from . import _listed, _opening, _requests, _trigger, ffi
+from . import _listed, _opening, _requests, _trigger, discovery, ffi
 from ._convert import Data, Duration, File, ms
 from ._events import AsyncEvents
 from ._group import Awaits
@@ -39,7 +39,7 @@ from .views import Views
 from .vms import Vms
 from .workloads import AnyDriver
 
-__all__ = ["Client", "Lease", "Lock", "Node", "Opening", "Trigger", "Watch", "connect"]
+__all__ = ["Client", "EndpointWatch", "Lease", "Lock", "Node", "Opening", "Trigger", "Watch", "connect"]
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -163,6 +163,23 @@ class Trigger(AsyncEvents[Event]):
         await self.close(acknowledge=kind is None)
 
 
+class EndpointWatch(AsyncEvents[discovery.Endpoints]):
+    """As blixard.EndpointWatch, for "async for". A canceled wait loses no list."""
+
+    def __init__(self, follower: discovery.Follower) -> None:
+        self._follower = follower
+
+    async def next(self) -> discovery.Endpoints:
+        while not isinstance(taken := self._follower.take(), tuple):
+            await _result(taken)
+        return taken
+
+    async def close(self) -> None:
+        self._follower.close()
+        with contextlib.suppress(Error):
+            await _result(self._follower.ended)
+
+
 class _Releasing(Held):
     _ended: asyncio.Event | None = None
 
@@ -240,6 +257,7 @@ class Client:
     status = _awaiting(_requests.status)
     health = _awaiting(_requests.health)
     call = _awaiting(_requests.call)
+    endpoints = _awaiting(discovery.endpoints)
     remove_trigger = _awaiting(_trigger.remove_trigger)
 
     async def wait_ready(self, *, timeout: Duration | None = None) -> None:
@@ -286,6 +304,14 @@ class Client:
             return Trigger(_trigger.Consumer(
                 self._handle, name, pattern, existing=existing, previous=previous, ttl=ttl,
                 holder=holder, wait=wait, idle=idle))
+
+        return Opening(begin)
+
+    def watch_endpoints(self, name: str | None = None, *,
+                        port: str | None = None) -> Opening[EndpointWatch]:
+        """As blixard.Client.watch_endpoints()."""
+        async def begin() -> EndpointWatch:
+            return EndpointWatch(discovery.Follower(self._handle, name, port))
 
         return Opening(begin)
 

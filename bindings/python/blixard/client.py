@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from typing import Concatenate, ParamSpec, TypeVar
 
-from . import _listed, _opening, _requests, _trigger, ffi
+from . import _listed, _opening, _requests, _trigger, discovery, ffi
 from ._convert import Data, Duration, File, ms, seconds
 from ._events import Events
 from ._group import Blocks
@@ -32,6 +32,12 @@ H = TypeVar("H", bound="_Releasing")
 
 # A watch returns to Python this often, so that it notices a signal or a close().
 _SLICE_MS = 100
+
+
+def _await(event: concurrent.futures.Future[T], limit: float, what: str) -> T:
+    if not concurrent.futures.wait([event], None if limit == math.inf else limit).done:
+        raise Timeout(ffi.BLX_ETIMEOUT, f"{what}: no event within {limit} s")
+    return event.result()
 
 
 class Watch(Events[Event]):
@@ -71,10 +77,7 @@ class Trigger(Events[Event]):
 
     def next(self, timeout: Duration = math.inf) -> Event:
         """Waits for an event. After Timeout the consumer continues. Closed is its end."""
-        offer, limit = self._consumer.offer(), seconds(timeout)
-        if not concurrent.futures.wait([offer], None if limit == math.inf else limit).done:
-            raise Timeout(ffi.BLX_ETIMEOUT, f"trigger: no event within {limit} s")
-        return self._consumer.take(offer.result())
+        return self._consumer.take(_await(self._consumer.offer(), seconds(timeout), "trigger"))
 
     def close(self, *, acknowledge: bool = False) -> None:
         """Lets the next consumer take over. acknowledge: the last event is handled."""
@@ -84,6 +87,25 @@ class Trigger(Events[Event]):
 
     def __exit__(self, kind: object, *_: object) -> None:
         self.close(acknowledge=kind is None)
+
+
+class EndpointWatch(Events[discovery.Endpoints]):
+    """The whole list of endpoints, at once and after each change. A reader that is slow gets only
+    the latest list."""
+
+    def __init__(self, follower: discovery.Follower) -> None:
+        self._follower = follower
+
+    def next(self, timeout: Duration = math.inf) -> discovery.Endpoints:
+        """Waits for a list. After Timeout the watch continues. Closed is its end."""
+        limit = seconds(timeout)
+        while not isinstance(taken := self._follower.take(), tuple):
+            _await(taken, limit, "watch endpoints")
+        return taken
+
+    def close(self) -> None:
+        self._follower.close()
+        concurrent.futures.wait([self._follower.ended])
 
 
 class _Releasing(Held):
@@ -162,6 +184,7 @@ class Client:
     status = _blocking(_requests.status)
     health = _blocking(_requests.health)
     call = _blocking(_requests.call)
+    endpoints = _blocking(discovery.endpoints)
     remove_trigger = _blocking(_trigger.remove_trigger)
 
     def wait_ready(self, *, timeout: Duration | None = None) -> None:
@@ -194,6 +217,10 @@ class Client:
         return Trigger(_trigger.Consumer(
             self._handle, name, pattern, existing=existing, previous=previous, ttl=ttl,
             holder=holder, wait=wait, idle=idle))
+
+    def watch_endpoints(self, name: str | None = None, *, port: str | None = None) -> EndpointWatch:
+        """Follows endpoints(), also without a quorum. An unknown name has none. Returns at once."""
+        return EndpointWatch(discovery.Follower(self._handle, name, port))
 
     def lease(self, ttl: Duration | None = None, *, holder: str | None = None,
               timeout: Duration | None = None) -> Lease:

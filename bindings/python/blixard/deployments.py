@@ -15,6 +15,7 @@ from ._record_json import Constraints
 from ._requests import WRITE, Request
 from .errors import checked
 from .ffi import lib
+from .records import Check
 from .results import Consistency
 
 Copies = int | Literal["each-node"]
@@ -96,6 +97,8 @@ class Deployments(Group[Mode]):
                rollout: Rollout | None = None, unit: str | None = None, manager: str | None = None,
                cpu: Cpu = 0, memory: Memory = 0, constraints: Constraints = (),
                stop_timeout: Duration | None = None, failures_max: int = 0,
+               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               after: Sequence[str] | None = None,
                fields: Mapping[str, object] | None = None,
                timeout: Duration | None = None) -> Request[int]:
         """Starts copies, or replaces their whole definition. Returns the version to wait() for.
@@ -103,18 +106,21 @@ class Deployments(Group[Mode]):
         return _write(lib.blx_deployment_define, name, command, rollout, {
             "copies": copies, "unit": unit, "manager": manager, "cpu": cpu, "memory": memory,
             "constraints": constraints, "stop_timeout": stop_timeout, "failures_max": failures_max,
-            **(fields or {})}, timeout)
+            "ports": ports, "check": check, "after": after, **(fields or {})}, timeout)
 
     @method
     def update(self, name: str, *, command: Sequence[str] | None = None,
                copies: Copies | None = None, rollout: Rollout | None = None,
                unit: str | None = None, cpu: Cpu | None = None, memory: Memory | None = None,
+               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               after: Sequence[str] | None = None,
                constraints: Constraints | None = None, fields: Mapping[str, object] | None = None,
                timeout: Duration | None = None) -> Request[int]:
         """Changes the given fields, and keeps all others. Returns the version to wait() for."""
         return _write(lib.blx_deployment_set, name, command, rollout, {
             "copies": copies, "unit": unit, "cpu": cpu, "memory": memory,
-            "constraints": constraints, **(fields or {})}, timeout)
+            "constraints": constraints, "ports": ports, "check": check, "after": after,
+            **(fields or {})}, timeout)
 
     @method
     def start(self, name: str, *, timeout: Duration | None = None) -> Request[int]:

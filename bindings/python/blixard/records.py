@@ -5,10 +5,12 @@ cpu is in thousandths of a CPU, and memory in MiB. The attribute fields has the 
 JSON, which include/blixard/record.h describes.
 """
 import enum
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any, Literal, NamedTuple
+
+from ._convert import Duration
 
 WithoutQuorum = Literal["failover", "stay"]
 
@@ -90,6 +92,25 @@ class Constraint:
 
 
 @dataclass(frozen=True)
+class Check:
+    """A health check, as docs/checks.md describes it. None is the default, and Check() is none."""
+
+    tcp: str | None = None  #: the name of a port
+    http: str | None = None  #: a path, like https
+    https: str | None = None
+    port: str | None = None
+    command: Sequence[str] | None = None
+    watchdog: Duration | None = None
+    every: Duration | None = None
+    timeout: Duration | None = None
+    rise: int | None = None
+    fall: int | None = None
+    grace: Duration | None = None
+    restart_after: Duration | None = None
+    ready_only: bool | None = None
+
+
+@dataclass(frozen=True)
 class Interface:
     """A network interface of a VM. A start takes the missing values from the pools."""
 
@@ -149,6 +170,10 @@ class Service(_Placed):
     driver: str | None  #: of a workload
     shared: bool
     migration: str | None  #: the id of the migration in progress
+    ready: bool = False  #: it runs, and passes its check
+    address: str | None = None  #: its floating address
+    ports: Mapping[str, int] = field(default_factory=dict, hash=False)
+    after: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -16,7 +16,7 @@ from ._record_json import Constraints
 from ._requests import WRITE, Request
 from .errors import Conflict, NoPlace, checked
 from .ffi import lib
-from .records import Change, Host, Migration, Service, WithoutQuorum
+from .records import Change, Check, Host, Migration, Service, WithoutQuorum
 
 # In the classes below, "list" is a method.
 Moves = list[dict[str, str]]
@@ -85,6 +85,8 @@ class Services(Group[Mode]):
                files: Mapping[str, str] | None = None,
                enforce: Sequence[str] | None = None,
                without_quorum: WithoutQuorum | None = None,
+               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               after: Sequence[str] | None = None, address: str | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
         Without a command, the unit is installed on the hosts. A new service is stopped."""
@@ -92,6 +94,7 @@ class Services(Group[Mode]):
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
             stop_timeout=stop_timeout, failures_max=failures_max,
+            ports=ports, check=check, after=after, address=address,
             without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce))
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
@@ -101,13 +104,16 @@ class Services(Group[Mode]):
                         memory: Memory = 0, priority: int = 0, group: str | None = None,
                         constraints: Constraints = (), stop_timeout: Duration | None = None,
                         failures_max: int = 0, without_quorum: WithoutQuorum | None = None,
+                        ports: Mapping[str, int] | None = None, check: Check | None = None,
+                        after: Sequence[str] | None = None,
                         timeout: Duration | None = None) -> Request[None]:
         """Defines a workload for the driver of that name, or replaces its definition. All other
         methods treat it as a service."""
         arguments = text(name), text(driver), texts([*words(args), None])
         fields = records.definition(
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
-            stop_timeout=stop_timeout, failures_max=failures_max, without_quorum=without_quorum)
+            stop_timeout=stop_timeout, failures_max=failures_max, without_quorum=without_quorum,
+            ports=ports, check=check, after=after)
 
         def run(client: int) -> None:
             with records.record(ffi.BLX_RECORD_SERVICE, fields) as made:
@@ -127,6 +133,8 @@ class Services(Group[Mode]):
                files: Mapping[str, str | None] | None = None,
                enforce: Sequence[str] | None = None,
                without_quorum: WithoutQuorum | None = None,
+               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               after: Sequence[str] | None = None, address: str | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Changes the given fields in one write, and keeps all others. Returns the changes.
         env, secrets and files keep the entries that they do not name; None removes an entry."""
@@ -136,6 +144,7 @@ class Services(Group[Mode]):
             add_constraints=records.constraints_json(add_constraints),
             remove_constraints=records.constraints_json(remove_constraints),
             stop_timeout=stop_timeout, failures_max=failures_max,
+            ports=ports, check=check, after=after, address=address,
             without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce)))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),

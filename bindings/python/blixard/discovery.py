@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The ready endpoints of services. include/blixard/discovery.h has the rules."""
+import ctypes
+import threading
+from concurrent.futures import Future
+from dataclasses import dataclass
+from typing import Any
+
+from . import _pending, ffi
+from ._convert import Duration, ms, optional, string
+from ._handle import Handle
+from ._requests import Request
+from .errors import Closed, Outcome, checked
+from .ffi import lib
+from .results import Consistency
+
+
+@dataclass(frozen=True)
+class Endpoint:
+    service: str  #: the deployment of a copy; otherwise the same as instance
+    instance: str  #: the name of its record, such as "app.2"
+    node: str
+    address: str  #: an IP address without brackets, or a host name
+    port_name: str  #: empty: the instance has no ports
+    port: int
+
+
+Endpoints = tuple[Endpoint, ...]
+
+
+def _endpoints_of(pointer: Any) -> Endpoints:
+    def at(index: int) -> Endpoint:
+        one = ffi.blx_endpoint()
+        lib.blx_endpoints_at(pointer, index, one)
+        names = one.service, one.instance, one.node, one.address, one.port_name
+        service, instance, node, address, port_name = map(string, names)
+        return Endpoint(service, instance, node, address, port_name, one.port)
+
+    return tuple(map(at, range(lib.blx_endpoints_count(pointer))))
+
+
+def endpoints(name: str | None = None, *, port: str | None = None,
+              consistency: Consistency = Consistency.LOCAL,
+              timeout: Duration | None = None) -> Request[Endpoints]:
+    """Returns the ready endpoints of a service or a deployment, or of all services with ports. port
+    is the name of one. By default it needs no quorum. Raises NotFound if the name is unknown."""
+    opts = ffi.blx_read_opts(consistency=consistency.value, timeout_ms=ms(timeout))
+    arguments = optional(name), optional(port), opts
+
+    def run(client: int) -> Endpoints:
+        found = ctypes.c_void_p()
+        checked(lib.blx_endpoints_get, client, *arguments, found)
+        try:
+            return _endpoints_of(found)
+        finally:
+            lib.blx_endpoints_free(found)
+
+    return Request(run)
+
+
+class Follower:
+    """Runs blx_endpoints_watch() on a thread of the library, and keeps its latest list."""
+
+    def __init__(self, client: Handle, name: str | None, port: str | None) -> None:
+        watch = lib.blx_endpoints_watch
+        arguments = optional(name), optional(port), -1, ffi.blx_endpoints_cb(self._on_list), None
+        self._turn = threading.RLock()
+        self._latest: Endpoints | None = None  # None: the program has got it
+        self._is_closed = False
+        self._news: Future[None] = Future()
+        self._pending = _pending.task(
+            client, lambda pointer: checked(watch, pointer, *arguments), Outcome.NONE)
+        self.ended: Future[None] = self._pending.future
+        self.ended.add_done_callback(lambda _: self._wake())
+
+    def _wake(self) -> None:
+        with self._turn:
+            news, self._news = self._news, Future()
+        news.set_result(None)
+
+    def _on_list(self, pointer: Any, _: object) -> int:
+        latest = _endpoints_of(pointer)
+        with self._turn:
+            self._latest = latest
+        self._wake()
+        return 0
+
+    def take(self) -> Endpoints | Future[None]:
+        """Returns the latest list, or else what to wait for. Closed is the end."""
+        with self._turn:
+            latest, self._latest = self._latest, None
+            if latest is not None and not self._is_closed:
+                return latest
+            if not self._is_closed and not self.ended.done():
+                return self._news
+            failure = None if self._is_closed else self.ended.exception()
+        raise failure or Closed(ffi.BLX_ECANCELED, "the watch of endpoints has ended")
+
+    def close(self) -> None:
+        """Begins the end."""
+        self._is_closed = True
+        self._pending.cancel()
