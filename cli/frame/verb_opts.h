@@ -68,6 +68,9 @@
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \
 	{"stop-timeout", 0, "DURATION", "time to shut down before it is killed (15s)"}, \
 	{"failures-max", 0, "N", "failures after which it moves to another node (3)"}, \
+	{"ports", 0, "NAME=PORT[,...]", "the ports that the guest listens on: http=80"}, \
+	{"check", 0, "KEY=VALUE[,...]", "its health check: http=/healthz,grace=2m or tcp=PORT"}, \
+	{"after", 0, "NAME[,NAME ...]", "boot it only when these services are ready"}, \
 	{"without-quorum", 0, "failover|stay", "stop and move, or keep running there (failover)"}, \
 	OPTS_CONSTRAINTS
 /* clang-format on */

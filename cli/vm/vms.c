@@ -310,7 +310,7 @@ static int vm_status(struct ctx *ctx)
 		return fail_with(ctx, BLX_ENOMEM, "read the record");
 	}
 	add_runner(ctx->args.words[0], vm, ctx);
-	is_well = !record_warn_elsewhere(ctx) &&
+	is_well = !record_warn_elsewhere(ctx) && !status_is(vm, "reason", "CheckFailed") &&
 		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
 	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
 		       : print_status(ctx, vm, &stale);
@@ -323,8 +323,9 @@ static int vm_status(struct ctx *ctx)
 
 const struct verb verb_vm_status = {"vm", "status", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "show the state of a VM and its reason",
-	.notes = "Exit 1: the VM is not in the wanted state. Exit 3: the member has no leader, so\n"
-		 "the state is stale.\n",
+	.notes = "Exit 1: the VM is not in the wanted state, or fails its check. Exit 3: the "
+		 "member\n"
+		 "has no leader, so the state is stale.\n",
 	.opts = opts_consistent, .run = vm_status};
 
 const struct verb verb_vm_ls = {"vm", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the VMs",

@@ -115,6 +115,7 @@ enum blx_record_kind {
 	 *	                 confirmed its stop
 	 *	vm               boolean: the leader derives this service from the VM of the same
 	 *	                 name. Only the functions of vm.h start, stop and change it
+	 *	guest_address    the first address of that VM, if it has ports; empty: none
 	 *	receiver, receiver_epoch
 	 *	                 during a live migration: the node that may hold a paused copy, and
 	 *	                 the token under which that copy may continue
@@ -179,7 +180,7 @@ enum blx_record_kind {
 	 *	config_hash      the runner that may start, by the last component of the target of
 	 *	                 its link "current"; at most 127 bytes; empty: any
 	 *	cpu, memory, priority, group, constraints, failures_max, prefer, restart,
-	 *	without_quorum
+	 *	without_quorum, ports, check, after
 	 *	                 as in a service
 	 *	stop_timeout     ms that the guest may take to shut down; 0: 15000
 	 *	networks         JSON list of interfaces, each with

@@ -28,9 +28,9 @@ extern "C" {
 
 /*
  * Defines a VM, or replaces its definition. These fields are taken from vm: config_hash, cpu,
- * memory, priority, group, constraints, stop_timeout, failures_max, networks, vsock_cid, cid_pool,
- * disks and home. A value from a pool stays as long as its field names that pool. A new VM is
- * Stopped. A running guest is not disturbed.
+ * memory, priority, group, constraints, stop_timeout, failures_max, without_quorum, ports, check,
+ * after, networks, vsock_cid, cid_pool, disks and home. A value from a pool stays as long as its
+ * field names that pool. A new VM is Stopped. A running guest is not disturbed.
  *
  * A name has 1 to 63 letters, digits, "_", "." and "-", and begins with none of the last two.
  * BLX_EINVAL. BLX_ECONFLICT: networks, disks or home would change, or cpu or memory would grow,
@@ -79,8 +79,8 @@ BLX_API void blx_vm_opts_init(blx_vm_opts *opts);
 /*
  * Starts a VM: takes its addresses from their pools, chooses a node, reserves room there, and
  * starts the unit. The VM is Running when systemd reports the unit as active; with Type=notify,
- * when the guest is ready. If any step fails, the cluster returns the room and the new addresses,
- * and the VM is Failed. opts may be NULL.
+ * when the guest is ready; with a check, when it also passes that. If any step fails, the cluster
+ * returns the room and the new addresses, and the VM is Failed. opts may be NULL.
  *
  * BLX_ERESERVED "Resource reservation failed": the VM is started already, and the message says by
  * whom; of simultaneous callers, all but one get this. BLX_ECONFLICT: it has not stopped yet.

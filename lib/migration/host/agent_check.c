@@ -34,6 +34,7 @@ struct blx__agent_check {
 	struct blx__check rules; /* with their defaults */
 	const char *fault;       /* of the rules; NULL: none */
 	uint16_t port;
+	char guest_address[BLX__IP_TEXT_SIZE]; /* empty: the host has the port */
 	/* The run of the unit that is probed. Without one, only run.state is valid. */
 	bool has_run;
 	uint32_t main_pid;
@@ -157,7 +158,10 @@ static bool begin_request(const struct blx__agent_entry *entry, struct blx__agen
 		.timeout_ms = (uint32_t)rules->timeout,
 		.memory = check->memory};
 
-	if (entry->watch.address != NULL) {
+	if (check->guest_address[0] != '\0') {
+		memcpy(request.address, check->guest_address, sizeof request.address);
+		request.is_of_guest = true;
+	} else if (entry->watch.address != NULL) {
 		memcpy(request.address, entry->address, sizeof request.address);
 	}
 	if (rules->tcp[0] == '\0') {
@@ -222,6 +226,10 @@ static bool check_configure(struct blx__agent_entry *entry, const struct blx__tr
 		blx__check_fill_defaults(&check->rules);
 		check->fault = blx__check_fault(service);
 		check->port = blx__check_port(service);
+		if (service->vm) {
+			memcpy(check->guest_address, service->guest_address,
+				sizeof check->guest_address);
+		}
 		check->run.state = entry->check != NULL                   ? entry->check->run.state
 				   : service->seen == BLX_SERVICE_RUNNING ? service->readiness
 									  : BLX_READINESS_UNKNOWN;

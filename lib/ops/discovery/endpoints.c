@@ -182,8 +182,9 @@ static int row_add(struct search *search, const char *instance, const blx_record
 {
 	const char *owner = string_of(record, "owner");
 	const json_t *node = json_object_get(search->nodes, owner);
-	const char *floating = string_of(record, "address");
-	const char *address = floating[0] != '\0' ? floating : blx__field_string(node, "address");
+	const char *own = string_of(
+		record, blx_record_integer(record, "vm") != 0 ? "guest_address" : "address");
+	const char *address = own[0] != '\0' ? own : blx__field_string(node, "address");
 	bool is_healthy = json_is_true(json_object_get(node, "is_healthy"));
 
 	if (address[0] == '\0' ||

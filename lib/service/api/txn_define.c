@@ -205,7 +205,8 @@ static int define_vm(struct change *change, bool has_home)
 		blx__vm_set_running(vm, &(blx_vm_opts){.by = change->opts.by});
 	}
 	rv = blx__vm_check(change->name, before, vm, &why);
-	return rv == 0 ? 0 : refuse(change, rv, why);
+	return rv == 0 ? blx__vm_check_probe(change->name, vm, change->error)
+		       : refuse(change, rv, why);
 }
 
 /* Returns a field with the defaults of its items; NULL: out of memory. */

@@ -92,6 +92,7 @@ int blx__vm_definition_take(
 		return blx__error_set(error, BLX_ENOMEM, "define %s: out of memory", name);
 	}
 	rv = blx__constraints_check("VM", name, from->constraints, from->constraints_count, error);
+	rv = rv != 0 ? rv : blx__vm_check_probe(name, from, error);
 	if (rv != 0) {
 		return rv;
 	}

@@ -61,8 +61,7 @@ static bool has_later_object(const struct blx__record *record, const struct blx_
 
 	return field->is_added && field->since > version &&
 	       (json_object_size(value) > 0 ||
-		       (record == blx__record_of(BLX_RECORD_SERVICE) &&
-			       json_array_size(value) > 0) ||
+		       (record != blx__record_of(BLX_RECORD_HOST) && json_array_size(value) > 0) ||
 		       (field->rule == &blx__rule_address && json_string_length(value) > 0)) &&
 	       blx__field_check_added(record, field->name, value, NULL) == 0;
 }

@@ -3,6 +3,7 @@
 
 #include "core/base/crc32c.h"
 #include "store/record/driver_name.h"
+#include "store/record/net.h"
 #include "store/record/ports.h"
 
 #include <string.h>
@@ -98,6 +99,31 @@ static const char *fault_of_kind(const struct blx__check *check)
 		       : NULL;
 }
 
+/* A link-local address may be that of a cloud's metadata service. */
+static bool is_link_local(const char *address)
+{
+	static const char *const nets[] = {"169.254.0.0/16", "::ffff:169.254.0.0/112", "fe80::/10"};
+	struct blx__net own;
+	struct blx__net net;
+	bool is = false;
+
+	for (size_t i = 0; !is && i < sizeof nets / sizeof nets[0]; i++) {
+		is = blx__net_parse(address, &own) && blx__net_parse(nets[i], &net) &&
+		     blx__net_contains(&net, &own);
+	}
+	return is;
+}
+
+static const char *fault_of_guest(const struct blx__service *service)
+{
+	if (service->check.watchdog != 0) {
+		return "\"watchdog\" is not for a VM";
+	}
+	return blx__check_port(service) != 0 && is_link_local(service->guest_address)
+		       ? "a guest is not probed at a link-local address"
+		       : NULL;
+}
+
 const char *blx__check_fault(const struct blx__service *service)
 {
 	const struct blx__check *check = &service->check;
@@ -110,6 +136,9 @@ const char *blx__check_fault(const struct blx__service *service)
 		return service->ports_count == 0
 			       ? "it needs a port, and the service declares no \"ports\""
 			       : "it must name one of the service's \"ports\"";
+	}
+	if (service->vm) {
+		return fault_of_guest(service);
 	}
 	if (blx__manager_driver(service->manager) != NULL &&
 		(check->command_count > 0 || check->watchdog != 0)) {

@@ -580,9 +580,8 @@ static int check_items(
 	}
 	if (rv == 0 && kind == BLX_RECORD_SERVICE) {
 		rv = blx__rule_check_copy(&change, before, after);
-	}
-	if (rv == 0 && kind == BLX_RECORD_SERVICE) {
-		rv = blx__rule_check_job(&change, before, after);
+		rv = rv != 0 ? rv : blx__rule_check_guest(&change, before, after);
+		rv = rv != 0 ? rv : blx__rule_check_job(&change, before, after);
 	}
 	if (rv == 0) {
 		rv = check(&change, kind, before, after);

@@ -33,6 +33,8 @@ const struct blx__item *blx__rule_item_of(const struct change *change, int kind,
 /* before and after are NULL where there is no record. */
 int blx__rule_check_copy(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
+int blx__rule_check_guest(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
 int blx__rule_check_job(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 

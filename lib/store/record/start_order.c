@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define SERVICES_DIR ":services"
+#define VMS_DIR      ":vms"
 
 static const struct blx__item *item_of(
 	const struct blx__tree *tree, const char *dir, const char *name)
@@ -123,16 +124,16 @@ bool blx__start_order_concerns(const struct blx__txn_line *line)
 {
 	const uint8_t *name;
 	size_t len;
+	int kind = blx__record_kind_of_key(line->key, line->key_len, &name, &len);
 
 	return is_put(line) &&
-	       (is_deployment(line->key, line->key_len) ||
-		       blx__record_kind_of_key(line->key, line->key_len, &name, &len) ==
-			       BLX_RECORD_SERVICE) &&
+	       (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_VM ||
+		       is_deployment(line->key, line->key_len)) &&
 	       may_have_after(line->value, line->value_len);
 }
 
-/* Returns the list of a service, or of the last version of a deployment. The caller owns it. NULL:
- * there is no valid one. */
+/* Returns the list of a service, a VM, or the last version of a deployment. The caller owns it.
+ * NULL: there is no valid one. The service of a VM may still have an earlier list. */
 static json_t *after_of(struct search *search, bool has_versions, const uint8_t *value, size_t len)
 {
 	bool nomem = false;
@@ -143,8 +144,9 @@ static json_t *after_of(struct search *search, bool has_versions, const uint8_t 
 		json_object_get(has_versions ? json_object_get(last, "template") : root, "after");
 
 	search->lacked_memory = search->lacked_memory || nomem;
-	after = blx__field_check_added(blx__record_of(BLX_RECORD_SERVICE), "after", after, NULL) ==
-				0
+	after = !json_is_true(json_object_get(root, "vm")) &&
+				blx__field_check_added(blx__record_of(BLX_RECORD_SERVICE), "after",
+					after, NULL) == 0
 			? json_incref(after)
 			: NULL;
 	json_decref(root);
@@ -233,6 +235,7 @@ static int visit(struct search *search, const char *name)
 	}
 	search->path[search->depth++] = name;
 	rv = visit_record(search, SERVICES_DIR, name);
+	rv = rv != 0 ? rv : visit_record(search, VMS_DIR, name);
 	rv = rv != 0 ? rv : visit_record(search, BLX__DEPLOYMENTS_DIR, name);
 	search->depth--;
 	if (rv == 0 && json_object_set_new_nocheck(search->done, name, json_true()) != 0) {
@@ -244,8 +247,7 @@ static int visit(struct search *search, const char *name)
 /* A record whose list stays can be written whatever it leads to, so that it can be stopped. */
 static int check_line(struct search *search, const struct blx__txn_line *line)
 {
-	size_t at = is_deployment(line->key, line->key_len) ? sizeof BLX__DEPLOYMENTS_DIR
-							    : sizeof SERVICES_DIR;
+	size_t at = strnlen((const char *)line->key, line->key_len) + 1; /* behind the directory */
 	json_t *before = after_stored(search, line->key, line->key_len);
 	json_t *after = after_next(search, line->key, line->key_len);
 	bool is_new = json_array_size(after) > 0 && !json_equal(before, after);

@@ -159,6 +159,8 @@ struct blx__service {
 	size_t left_count;
 	char left[BLX__VALUES_MAX][BLX_NAME_SIZE];
 	int vm; /* 1: the leader derives this service from the VM of the same name */
+	char guest_address[BLX__IP_TEXT_SIZE]; /* that has the VM's ports; empty: the host has them
+						*/
 	/* During a live migration: the node that may hold a paused copy, and the token under which
 	 * that copy may continue. Empty and 0: none. */
 	char receiver[BLX_NAME_SIZE];
@@ -325,6 +327,11 @@ struct blx__vm {
 	char prefer[BLX_NAME_SIZE];
 	int64_t restart;
 	int without_quorum;
+	size_t ports_count;
+	struct blx__port ports[BLX__PORTS_MAX];
+	struct blx__check check;
+	size_t after_count;
+	char after[BLX__VALUES_MAX][BLX_NAME_SIZE];
 	char started_by[BLX__HASH_SIZE]; /* for people */
 	int forced;                      /* 1: the last start lets hosts ignore config_hash */
 

@@ -182,6 +182,29 @@ static const struct blx__record check_record = {.what = "a check",
 	.fields = check_fields,
 	.count = COUNT(check_fields)};
 
+/* The fields by which a service or a VM is ready, and waits for others to be. */
+#define READINESS(of_)                                                                             \
+	{.name = "ports",                                                                          \
+		.type = BLX__FIELD_PORTS,                                                          \
+		.at = offsetof(of_, ports),                                                        \
+		.size = sizeof(struct blx__port),                                                  \
+		.count_at = offsetof(of_, ports_count),                                            \
+		.max = BLX__PORTS_MAX,                                                             \
+		.is_added = true,                                                                  \
+		.since = BLX__FORMAT_CHECKS},                                                      \
+		{.name = "check",                                                                  \
+			.type = BLX__FIELD_OBJECT,                                                 \
+			.at = offsetof(of_, check),                                                \
+			.size = sizeof(struct blx__check),                                         \
+			.of = &check_record,                                                       \
+			.is_added = true,                                                          \
+			.since = BLX__FORMAT_CHECKS},                                              \
+	{                                                                                          \
+		.name = "after", .type = BLX__FIELD_TEXTS, .at = offsetof(of_, after),             \
+		.size = BLX_NAME_SIZE, .count_at = offsetof(of_, after_count),                     \
+		.max = BLX__VALUES_MAX, .is_added = true, .since = BLX__FORMAT_CHECKS              \
+	}
+
 /* ---- records -------------------------------------------------------------------- */
 
 static const char *const service_states[] = {
@@ -250,29 +273,7 @@ static const struct blx__field service_fields[] = {
 		.rule = &blx__rule_address,
 		.is_added = true,
 		.since = BLX__FORMAT_ADDRESSES},
-	{.name = "ports",
-		.type = BLX__FIELD_PORTS,
-		.at = offsetof(struct blx__service, ports),
-		.size = sizeof(struct blx__port),
-		.count_at = offsetof(struct blx__service, ports_count),
-		.max = BLX__PORTS_MAX,
-		.is_added = true,
-		.since = BLX__FORMAT_CHECKS},
-	{.name = "check",
-		.type = BLX__FIELD_OBJECT,
-		.at = offsetof(struct blx__service, check),
-		.size = sizeof(struct blx__check),
-		.of = &check_record,
-		.is_added = true,
-		.since = BLX__FORMAT_CHECKS},
-	{.name = "after",
-		.type = BLX__FIELD_TEXTS,
-		.at = offsetof(struct blx__service, after),
-		.size = BLX_NAME_SIZE,
-		.count_at = offsetof(struct blx__service, after_count),
-		.max = BLX__VALUES_MAX,
-		.is_added = true,
-		.since = BLX__FORMAT_CHECKS},
+	READINESS(struct blx__service),
 	TEXT(struct blx__service, owner),
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
@@ -290,6 +291,7 @@ static const struct blx__field service_fields[] = {
 		.since = BLX__FORMAT_STAY},
 	TEXTS(struct blx__service, left),
 	BOOL(struct blx__service, vm),
+	ADDED(struct blx__service, guest_address, BLX__FIELD_TEXT, 0, BLX__FORMAT_CHECKS),
 	TEXT(struct blx__service, receiver),
 	INTEGER(struct blx__service, receiver_epoch, 0, COUNTER_MAX),
 	ADDED(struct blx__service, copy_of, BLX__FIELD_TEXT, 0, BLX__FORMAT_DEPLOYMENTS),
@@ -435,6 +437,7 @@ static const struct blx__field vm_fields[] = {
 	INTEGER(struct blx__vm, stop_timeout, 0, STOP_TIMEOUT_MAX),
 	INTEGER(struct blx__vm, failures_max, 0, 1000000),
 	ADDED_ENUM(struct blx__vm, without_quorum, without_quorums, BLX__FORMAT_STAY),
+	READINESS(struct blx__vm),
 	TEXT(struct blx__vm, prefer),
 	INTEGER(struct blx__vm, restart, 0, COUNTER_MAX),
 	TEXT(struct blx__vm, started_by),
@@ -450,7 +453,7 @@ static const struct blx__field vm_fields[] = {
 
 static const char *const vm_definition[] = {"config_hash", "cpu", "memory", "priority", "group",
 	"constraints", "stop_timeout", "failures_max", "networks", "vsock_cid", "cid_pool", "disks",
-	"home", "without_quorum", NULL};
+	"home", "without_quorum", "ports", "check", "after", NULL};
 
 const char *const *blx__definition_fields(int kind)
 {

@@ -2,7 +2,9 @@
 #include "store/record/vm.h"
 
 #include "core/base/assert.h"
+#include "core/base/mem.h"
 #include "store/record/fields.h"
+#include "store/record/health_check.h"
 #include "store/record/pool.h"
 #include "store/record/same.h"
 
@@ -32,6 +34,51 @@ bool blx__vm_has_local_disks(const struct blx__vm *vm)
 		i++;
 	}
 	return i < vm->disks_count;
+}
+
+void blx__vm_derive(const struct blx__vm *vm, struct blx__service *service)
+{
+	service->vm = 1;
+	service->cpu = vm->cpu;
+	service->memory = vm->memory;
+	service->priority = vm->priority;
+	service->stop_timeout = vm->stop_timeout > 0 ? vm->stop_timeout : BLX__VM_STOP_TIMEOUT_MS;
+	service->failures_max = vm->failures_max;
+	service->without_quorum = vm->without_quorum;
+	memcpy(service->group, vm->group, sizeof vm->group);
+}
+
+void blx__vm_derive_readiness(const struct blx__vm *vm, struct blx__service *service)
+{
+	char *address = service->guest_address;
+
+	service->ports_count = vm->ports_count;
+	memcpy(service->ports, vm->ports, sizeof vm->ports);
+	memcpy(&service->check, &vm->check, sizeof vm->check);
+	service->after_count = vm->after_count;
+	memcpy(service->after, vm->after, sizeof vm->after);
+	memset(address, 0, BLX__IP_TEXT_SIZE);
+	for (size_t i = 0; vm->ports_count > 0 && address[0] == '\0' && i < vm->networks_count;
+		i++) {
+		memcpy(address, vm->networks[i].address,
+			strnlen(vm->networks[i].address, BLX__IP_TEXT_SIZE - 1));
+	}
+}
+
+int blx__vm_check_probe(const char *name, const struct blx__vm *vm, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__calloc(1, sizeof *service);
+	const char *fault;
+
+	if (service == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "VM %.64s: out of memory", name);
+	}
+	service->vm = 1;
+	blx__vm_derive_readiness(vm, service);
+	fault = blx__check_fault(service);
+	return fault == NULL
+		       ? 0
+		       : blx__error_set(error, BLX_EINVAL, "VM %.64s: check: %s", name, fault);
 }
 
 static bool has_disk_without_path(const struct blx__vm *vm)

@@ -35,6 +35,16 @@ static inline bool blx__vm_is_at_rest(const struct blx__vm *vm)
 
 bool blx__vm_has_local_disks(const struct blx__vm *vm);
 
+/* Sets the fields of the service that follow from the VM's definition, except for its constraints.
+ */
+void blx__vm_derive(const struct blx__vm *vm, struct blx__service *service);
+
+/* The same for the ports, the check and the start order, which need cluster version 4. */
+void blx__vm_derive_readiness(const struct blx__vm *vm, struct blx__service *service);
+
+/* Checks the health check of a definition. BLX_EINVAL, BLX_ENOMEM. */
+int blx__vm_check_probe(const char *name, const struct blx__vm *vm, blx_error *error);
+
 /* Checks a client's change of a VM. before or after is NULL if there is no such record.
  * BLX_EINVAL: the definition contradicts itself. BLX_EPERM: only members may do that.
  * BLX_ECONFLICT: the VM must be stopped first. *ret_why is a constant text. */

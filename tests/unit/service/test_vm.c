@@ -91,6 +91,27 @@ Test(vm, a_definition_is_checked, .init = begin, .fini = end)
 	cr_assert_eq(one.error.outcome, BLX_OUTCOME_NOT_APPLIED);
 }
 
+Test(vm, its_service_gets_its_check_and_the_address_of_its_ports, .init = begin, .fini = end)
+{
+	says(define("a", "{\"check\":{\"http\":\"/\"}}"), BLX_EINVAL,
+		"VM a: check: it needs a port");
+	cr_assert_eq(define("a", "{\"ports\":{\"ssh\":22},\"check\":{\"tcp\":\"ssh\"},"
+				 "\"networks\":[{},{\"address\":\"fd00::9/64\"}]}"),
+		0);
+	one_wait_for(&one, "/:services/a", "\"guest_address\":\"fd00::9/64\"");
+	cr_assert(has("/:services/a", "\"tcp\":\"ssh\""));
+	says(change(BLX_RECORD_SERVICE, "a", "{\"check\":{}}"), BLX_EPERM, "from a VM");
+}
+
+Test(vm, a_cycle_in_the_start_order_is_refused, .init = begin, .fini = end)
+{
+	(void)one_put(&one, "/:services/s", "{\"after\":[\"a\"]}");
+	cr_assert_eq(define("a", "{\"after\":[\"b\"]}"), 0);
+	says(define("b", "{\"after\":[\"s\"]}"), BLX_EINVAL, "b after s after a after b");
+	cr_assert_eq(define("a", "{}"), 0);
+	cr_assert_eq(define("b", "{\"after\":[\"s\"]}"), 0, "%s", one.error.message);
+}
+
 Test(vm, a_start_without_room_returns_its_address, .init = begin, .fini = end)
 {
 	cr_assert_eq(define("a", "{\"memory\":10," POOLED "}"), 0);

@@ -109,6 +109,16 @@ static void probe_end(struct blx__prober *prober, struct blx__probe *probe,
 	blx__probe_release(probe);
 }
 
+/* Whoever defines a VM chooses its address, so the probe must not reach beyond the link. */
+static int limit_to_link(int fd, int family)
+{
+	static const int hops = 1;
+
+	return family == AF_INET
+		       ? setsockopt(fd, IPPROTO_IP, IP_TTL, &hops, sizeof hops)
+		       : setsockopt(fd, IPPROTO_IPV6, IPV6_UNICAST_HOPS, &hops, sizeof hops);
+}
+
 /* Returns 0 or a value of errno. The binding fails unless the address is one of this host. */
 static int probe_dial(struct blx__probe *probe, union endpoint to)
 {
@@ -120,7 +130,9 @@ static int probe_dial(struct blx__probe *probe, union endpoint to)
 		return fd < 0 ? errno : EMFILE;
 	}
 	*port_of(&to) = 0;
-	if (!blx__address_on_loopback(&to.any) && bind(fd, &to.any, len) != 0) {
+	if (probe->request.is_of_guest
+			? limit_to_link(fd, to.any.sa_family) != 0
+			: !blx__address_on_loopback(&to.any) && bind(fd, &to.any, len) != 0) {
 		return errno;
 	}
 	*port_of(&to) = htons(probe->request.port);
@@ -145,16 +157,15 @@ static union endpoint endpoint_of(const char *address)
 /* Tries the next address. */
 static void probe_connect(struct blx__prober *prober, struct blx__probe *probe)
 {
-	const char *floating = probe->request.address;
+	const char *only = probe->request.address;
 
-	while (probe->tries < (floating[0] != '\0' ? 1 : prober->addresses_count)) {
+	while (probe->tries < (only[0] != '\0' ? 1 : prober->addresses_count)) {
 		unsigned at =
 			(probe->request.memory.address + probe->tries++) % prober->addresses_count;
 		int rv;
 
 		probe_close(probe);
-		rv = probe_dial(
-			probe, floating[0] != '\0' ? endpoint_of(floating) : prober->addresses[at]);
+		rv = probe_dial(probe, only[0] != '\0' ? endpoint_of(only) : prober->addresses[at]);
 		if (rv == 0) {
 			probe->result.memory.address = at;
 			return;

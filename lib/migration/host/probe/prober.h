@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the TCP and HTTP probes of a host, side by side on a thread of its own. A probe connects
- * only to this host: to loopback, the member's address or the service's floating one. The agent
+ * to this host: to loopback, the member's address or the service's floating one. Only that of a
+ * guest leaves the host, and it passes no router. The agent
  * polls for results at its ticks, so a probe never wakes the loop. These functions are for the loop
  * thread.
  */
@@ -33,7 +34,8 @@ struct blx__probe_memory {
 struct blx__probe_request {
 	enum blx__probe_kind kind;
 	uint16_t port;
-	char address[BLX__IP_TEXT_SIZE]; /* floating; if it is set, no other one is tried */
+	char address[BLX__IP_TEXT_SIZE]; /* if it is set, no other one is tried */
+	bool is_of_guest;                /* the address is that of a VM; otherwise it is floating */
 	uint32_t timeout_ms;
 	char path[BLX__DETAIL_MAX];
 	struct blx__probe_memory memory;

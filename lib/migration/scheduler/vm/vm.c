@@ -12,7 +12,7 @@
  *	       it is to stop, and its service has left its node
  *
  * A failure in Starting ends the start: the VM is to stop, and returns the addresses that this
- *start took. A failure in Started is that of any service, which is restarted or moved.
+ * start took. A failure in Started is that of any service, which is restarted or moved.
  */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
@@ -21,6 +21,8 @@
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/gates.h"
 #include "store/record/fields.h"
+#include "store/record/health_check.h"
+#include "store/record/ready.h"
 #include "store/record/rule.h"
 #include "store/record/same.h"
 #include "store/record/unit_of.h"
@@ -131,6 +133,15 @@ static void fail_start(struct step *step)
 	set_state(step, BLX_VM_STOPPING, service->node);
 }
 
+/* A guest with a check is Starting until it has passed that for the first time after its boot. */
+static bool has_come_up(const struct blx__vm *vm, const struct blx__service *service)
+{
+	return is_seen(service, BLX_SERVICE_RUNNING) &&
+	       (!blx__check_has_probe(&service->check) || blx__service_passes_check(service) ||
+		       (vm->state == BLX_VM_RUNNING && vm->epoch == service->epoch &&
+			       vm->restarted == service->restarted));
+}
+
 static void run(struct step *step)
 {
 	const struct blx__service *service = &step->service;
@@ -151,7 +162,7 @@ static void run(struct step *step)
 		return; /* the migration's own record shows its steps */
 	}
 	set_state(step,
-		is_seen(service, BLX_SERVICE_RUNNING)  ? BLX_VM_RUNNING
+		has_come_up(vm, service)               ? BLX_VM_RUNNING
 		: is_seen(service, BLX_SERVICE_FAILED) ? BLX_VM_FAILED
 						       : BLX_VM_STARTING,
 		service->node);
@@ -192,7 +203,6 @@ static void derive(struct step *step)
 	const struct blx__vm *vm = &step->vm;
 
 	if (step->service_revision == 0) {
-		service->vm = 1;
 		service->state = BLX_SERVICE_STOPPED;
 		service->timestamp = step->hand.scene->time_ns;
 		(void)snprintf(
@@ -203,13 +213,10 @@ static void derive(struct step *step)
 		service->restart = vm->restart;
 	}
 	service->wanted = vm->wanted;
-	service->cpu = vm->cpu;
-	service->memory = vm->memory;
-	service->priority = vm->priority;
-	service->stop_timeout = vm->stop_timeout > 0 ? vm->stop_timeout : BLX__VM_STOP_TIMEOUT_MS;
-	service->failures_max = vm->failures_max;
-	service->without_quorum = vm->without_quorum;
-	memcpy(service->group, vm->group, sizeof vm->group);
+	blx__vm_derive(vm, service);
+	if (step->hand.scene->has_unit_reports) {
+		blx__vm_derive_readiness(vm, service);
+	}
 	blx__service_constrain(service, vm, vm->home);
 	if (service->wanted == BLX_SERVICE_RUNNING) {
 		POST(vm->phase != BLX__VM_IDLE); /* it has its addresses */

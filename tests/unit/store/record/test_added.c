@@ -87,7 +87,7 @@ Test(added, a_leader_refuses_what_version_3_cannot_read)
 Test(added, a_new_value_needs_its_version)
 {
 	static const char *const puts[][2] = {{"/:services/web", "{\"reason\":\"GatePending\"}"},
-		{"/:vms/web", "{\"reason\":\"UnitActive\"}"},
+		{"/:vms/web", "{\"reason\":\"UnitActive\"}"}, {"/:vms/web", "{\"after\":[\"db\"]}"},
 		{"/:migrations/1", "{\"error_reason\":\"UnitUnavailable\"}"},
 		{"/:services/db", "{\"address\":\"10.0.0.50/24\"}"}, {"/:deployments/app", "{}"},
 		{"/:services/acme", "{\"manager\":\"driver:tenants\"}"},

@@ -81,6 +81,9 @@ Test(health_check, a_contradiction_is_named)
 		{"{'check':{'command':['/a'],'every':99}}", "100ms"},
 		{"{'check':{'command':['/a'],'ready_only':true,'restart_after':1}}", "exclude"},
 		{"{'check':{'watchdog':1000}}", "WatchdogSec"},
+		{"{'vm':true,'check':{'watchdog':1000}}", "not for a VM"},
+		{"{'vm':true,'guest_address':'fe80::5/64','ports':{'a':1},'check':{'tcp':'a'}}",
+			"link-local"},
 		{"{'manager':'driver:a','check':{'command':['/a']}}", "a workload"}};
 
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
