@@ -49,6 +49,12 @@ class Deploying(WithMember):
         self.apply("services: {}", "--prune")
         self.assertEqual(self.json("deploy", "ls")["deployments"], [])
 
+    def test_the_verb_and_a_file_define_the_same_copies_of_a_workload(self):
+        self.blixard("deploy", "define", "index", "--copies", "3", "--manager", "driver:tenants", "--after", "acme",
+                     "--without-quorum", "stay", "--ports", "api=81", "--check", "tcp=api", "--", "v1")
+        self.assertEqual(self.changes("services: {index: {manager: 'driver:tenants', command: [v1], copies: 3, "
+                                      "after: [acme], without_quorum: stay, ports: {api: 81}, check: {tcp: api}}}"), [])
+
     def test_a_service_with_copies_is_a_deployment(self):
         self.assertEqual(self.changes(SITE), [("add", "service", "db"), ("add", "deployment", "app"),
                                               ("add", "deployment", "web")])

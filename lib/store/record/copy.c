@@ -91,6 +91,9 @@ void blx__copy_make(
 	/* A copy needs no fence, so it outlasts a lost quorum. Only drivers know no such service.
 	 */
 	service->shared = blx__manager_driver(service->manager) == NULL;
+	if (service->shared) {
+		service->without_quorum = BLX_WITHOUT_QUORUM_FAILOVER; /* it needs no waiver */
+	}
 	service->failures_max = 0; /* no other node fits it */
 	service->state = BLX_SERVICE_STOPPED;
 	service->wanted = BLX_SERVICE_RUNNING;
