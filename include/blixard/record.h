@@ -170,7 +170,8 @@ enum blx_record_kind {
 	BLX_RECORD_PLACEMENT = 2,
 	/*
 	 * /:reservations: node, cpu, memory, group, timestamp, state (enum
-	 * blx_reservation_state), and holder: id of the lease while it is Pending.
+	 * blx_reservation_state), and holder: id of the lease while it is Pending. The boolean vm
+	 * marks one that the leader keeps for the VM of the same name, without a lease.
 	 */
 	BLX_RECORD_RESERVATION = 3,
 	/*

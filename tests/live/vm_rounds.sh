@@ -27,7 +27,7 @@ node_of() { number "$(vm_field web host_node)"; }
 is_settled() {
 	local i here
 	vm_is web Running && here=$(node_of) || return
-	[ "$(count_below migrations)$(count_below reservations)$(count_below claims)" = 001 ] || return
+	[ "$(count_below migrations)$(count_below reservations)$(count_below claims)" = 011 ] || return
 	for i in 1 2 3; do
 		if [ "$i" = "$here" ]; then
 			is_up_on web "$i" || return

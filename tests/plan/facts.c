@@ -92,6 +92,12 @@ static bool has_reservation(char **args)
 	return record != NULL;
 }
 
+static bool reservation_is(char **args)
+{
+	return has_text(record_of("reservations", args[0]), "state", args[1]) &&
+	       has_text(record_of("reservations", args[0]), "node", args[2]);
+}
+
 static bool has_placement(char **args)
 {
 	json_t *record = record_of("placement", args[0]);
@@ -370,6 +376,7 @@ const struct fact facts[] = {
 	{"* waits for *", waits_for},
 	{"* is withdrawn", is_withdrawn},
 	{"nothing is written", is_unwritten},
+	{"the reservation of * is * on *", reservation_is},
 	{"* came from *", came_from}, /* or "nowhere" */
 	{"the waiver of * is *", waiver_is},
 	{"* runs on *", runs_on},

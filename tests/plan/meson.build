@@ -34,7 +34,7 @@ foreach name : [
     'movable', 'moved-from', 'stay', 'stay-changed', 'maintenance', 'region-stay',
     'job', 'job-after', 'job-hosts', 'job-policies', 'job-units',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
-    'vm', 'vm-check', 'vm-order', 'vm-disks', 'vm-forged',
+    'vm', 'vm-check', 'vm-order', 'vm-reservation', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
     'vm-start-fails', 'vm-start-overtaken', 'vm-stray-claim']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')

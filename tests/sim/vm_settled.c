@@ -39,6 +39,9 @@ static const char *fault_of_vm(struct sim_vm *vm, const struct sim_member *leade
 {
 	const struct sim_vm_records *records = &vm->records;
 
+	if (records->reserved_on != records->owner) {
+		return "has no reservation on its node, or has left one";
+	}
 	if (!records->is_wanted) {
 		return records->is_active || records->owner != 0 ? "has not come to rest" : NULL;
 	}
@@ -94,7 +97,7 @@ static bool claims_are_used(const struct sim_vms *vms, char *ret_why, size_t siz
 bool sim_vms_settled(
 	struct sim_vms *vms, const struct sim_member *leader, char *ret_why, size_t size)
 {
-	static const char *const dirs[] = {":migrations", ":reservations", NULL};
+	static const char *const dirs[] = {":migrations", NULL};
 	unsigned host;
 	unsigned i;
 
@@ -121,7 +124,8 @@ bool sim_vms_settled(
 
 bool sim_vms_gone(const struct sim_member *leader, char *ret_why, size_t size)
 {
-	static const char *const dirs[] = {":vms", ":services", ":placement", ":claims", NULL};
+	static const char *const dirs[] = {
+		":vms", ":services", ":placement", ":claims", ":reservations", NULL};
 
 	return sim_dirs_are_empty(leader, dirs, ret_why, size);
 }

@@ -16,6 +16,10 @@ void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
  * at most one move for each service. */
 void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Keeps a reservation for each VM that has a node. It comes before blx__plan_vms(), so that whoever
+ * waits for the VM's state finds the reservation that goes with it. */
+void blx__plan_reservations(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Makes the service of each VM follow its definition, and its state follow the service. */
 void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves);
 
@@ -72,6 +76,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_migrations(scene, moves);
 	blx__plan_jobs(scene, moves);
 	blx__plan_services(scene, moves);
+	blx__plan_reservations(scene, moves);
 	blx__plan_vms(scene, moves);
 	if (!scene->share.is_remote) { /* their limits are for the whole cluster */
 		blx__plan_drain(scene, moves);

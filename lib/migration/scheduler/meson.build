@@ -7,6 +7,7 @@ lib_scheduler = static_library('blx-scheduler',
     'copies/census.c', 'copies/choose.c', 'copies/copies.c', 'copies/deployments.c',
     'copies/inputs.c', 'copies/rollout.c', 'copies/steps.c',
     'readiness.c', 'start_order.c',
-    'service.c', 'comeback.c', 'stay.c', 'stay_host.c', 'told.c', 'uses.c', 'vm/claims.c', 'vm/hand_vm.c', 'vm/vm.c'),
+    'service.c', 'comeback.c', 'stay.c', 'stay_host.c', 'told.c', 'uses.c', 'vm/claims.c', 'vm/hand_vm.c', 'vm/vm.c',
+    'vm/reservations.c'),
   dependencies: [dep_jansson],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

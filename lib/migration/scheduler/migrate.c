@@ -200,7 +200,8 @@ static bool takes_disks_along(const struct step *step)
 
 /* ---- Preparing ------------------------------------------------------------------ */
 
-/* Reserves room on the target for the service, under the service's name. */
+/* Reserves room on the target for the service, under the service's name. That replaces the
+ * reservation that a VM has at the source. */
 static bool reserve(struct step *step)
 {
 	const struct blx__service *service = step->hand.service;
@@ -210,7 +211,7 @@ static bool reserve(struct step *step)
 		step->scene, BLX_RECORD_RESERVATION, step->hand.name, &reservation, &revision);
 
 	blx__free(reservation.extra);
-	if (rv != 0 || revision != 0) {
+	if (rv != 0 || (revision != 0 && !reservation.vm)) {
 		/* The scene may have the reservation of an earlier migration, from another group.
 		 */
 		blx__hand_rely_on_record(
@@ -223,7 +224,7 @@ static bool reserve(struct step *step)
 		.timestamp = step->scene->time_ns};
 	memcpy(reservation.node, step->record->to, sizeof reservation.node);
 	memcpy(reservation.group, service->group, sizeof reservation.group);
-	blx__hand_put(&step->hand, BLX_RECORD_RESERVATION, step->hand.name, &reservation, 0);
+	blx__hand_put(&step->hand, BLX_RECORD_RESERVATION, step->hand.name, &reservation, revision);
 	return true;
 }
 

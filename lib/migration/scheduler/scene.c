@@ -86,6 +86,8 @@ static int take_changes(struct blx__scene *scene, const struct blx__tree *tree, 
 	scene->migrated_count = rolls[MIGRATED].count;
 	scene->vms = rolls[VMS].list;
 	scene->vms_count = rolls[VMS].count;
+	scene->reservations = rolls[RESERVATIONS].list;
+	scene->reservations_count = rolls[RESERVATIONS].count;
 	scene->uses = rolls[USES].list;
 	scene->uses_count = rolls[USES].count;
 	scene->claims = rolls[CLAIMS].list;

@@ -133,9 +133,20 @@ struct blx__scene_vm {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
 	bool is_managed;
+	bool is_running;
 	bool has_values; /* addresses, or a CID */
 	char home[BLX_NAME_SIZE];
 	uint64_t agrees_with; /* the revision of its service at which nothing was to do; 0: none */
+};
+
+struct blx__scene_reservation {
+	char name[BLX_NAME_SIZE];
+	uint64_t revision;
+	bool is_of_vm; /* scheduler/vm/reservations.c keeps it */
+	bool is_bound;
+	int64_t cpu;
+	int64_t memory;
+	char node[BLX_NAME_SIZE];
 };
 
 /* What scheduler/copies remembers while the record stays as it is. Times are by mono_ns. */
@@ -194,7 +205,7 @@ struct blx__scene_share {
 	void *data;
 };
 
-#define BLX__SCENE_ROLLS 10
+#define BLX__SCENE_ROLLS 11
 
 struct blx__scene {
 	/* of this look, borrowed until the next */
@@ -220,6 +231,8 @@ struct blx__scene {
 	size_t migrations_count;
 	struct blx__scene_vm *vms;
 	size_t vms_count;
+	struct blx__scene_reservation *reservations;
+	size_t reservations_count;
 	struct blx__scene_use *uses;
 	size_t uses_count;
 	struct blx__scene_claim *claims;

@@ -219,9 +219,28 @@ static int take_vm(const struct blx__item *item, void *entry)
 	}
 	copy_name(vm->home, record->home);
 	vm->is_managed = blx__vm_is_managed(record);
+	vm->is_running = record->state == BLX_VM_RUNNING;
 	vm->has_values = record->networks_count > 0 || record->vsock_cid != 0;
 	blx__free(record->extra);
 	return 0;
+}
+
+/* An invalid record stays in the list, so that nobody takes its name for free. */
+static int take_reservation(const struct blx__item *item, void *entry)
+{
+	struct blx__scene_reservation *reservation = entry;
+	struct blx__reservation record;
+	int rv = decode(BLX_RECORD_RESERVATION, item, &record);
+
+	if (rv == 0) {
+		reservation->is_of_vm = record.vm != 0;
+		reservation->is_bound = record.state == BLX_RESERVATION_BOUND;
+		reservation->cpu = record.cpu;
+		reservation->memory = record.memory;
+		copy_name(reservation->node, record.node);
+		blx__free(record.extra);
+	}
+	return rv == BLX_ENOMEM ? rv : 0;
 }
 
 static int take_use(const struct blx__item *item, void *entry)
@@ -301,6 +320,7 @@ const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
 	[MIGRATIONS] = {":migrations", sizeof(struct blx__scene_migration), take_migration},
 	[MIGRATED] = {":migrated", sizeof(struct blx__scene_migrated), take_migrated},
 	[VMS] = {":vms", sizeof(struct blx__scene_vm), take_vm},
+	[RESERVATIONS] = {":reservations", sizeof(struct blx__scene_reservation), take_reservation},
 	[USES] = {BLX__USES_DIR, sizeof(struct blx__scene_use), take_use},
 	[CLAIMS] = {":claims", sizeof(struct blx__scene_claim), take_claim},
 	[JOBS] = {BLX__JOBS_DIR, sizeof(struct blx__scene_job), take_job},
@@ -314,5 +334,6 @@ _Static_assert(HAS_HEAD(blx__scene_service) && HAS_HEAD(blx__scene_placement) &&
 		       HAS_HEAD(blx__scene_node) && HAS_HEAD(blx__scene_migration) &&
 		       HAS_HEAD(blx__scene_migrated) && HAS_HEAD(blx__scene_vm) &&
 		       HAS_HEAD(blx__scene_use) && HAS_HEAD(blx__scene_claim) &&
-		       HAS_HEAD(blx__scene_deployment) && HAS_HEAD(blx__scene_job),
+		       HAS_HEAD(blx__scene_deployment) && HAS_HEAD(blx__scene_job) &&
+		       HAS_HEAD(blx__scene_reservation),
 	"each entry begins with its name and its revision");

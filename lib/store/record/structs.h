@@ -265,6 +265,7 @@ struct blx__reservation {
 	char holder[BLX_NAME_SIZE]; /* id of the lease while Pending */
 	char group[BLX_NAME_SIZE];
 	int64_t timestamp;
+	int vm; /* 1: the leader keeps it for the VM of that name (scheduler/vm/reservations.c) */
 	char *extra;
 };
 

@@ -416,6 +416,7 @@ static const struct blx__field reservation_fields[] = {
 	TEXT(struct blx__reservation, holder),
 	TEXT(struct blx__reservation, group),
 	TIME(struct blx__reservation, timestamp),
+	ADDED(struct blx__reservation, vm, BLX__FIELD_BOOL, 1, BLX__FORMAT_HOST_REPORTS),
 };
 
 static const struct blx__field vm_fields[] = {
