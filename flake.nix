@@ -20,6 +20,7 @@
         imports = [ ./nix/module.nix ];
         services.blixard.package = lib.mkDefault (pkgs.callPackage ./nix/package.nix { });
       };
+      nixosModules.guest = ./nix/guest.nix;
       checks = forEach (pkgs: {
         cluster = pkgs.testers.runNixOSTest (import ./nix/test.nix self.nixosModules.default);
       });
