@@ -1,4 +1,5 @@
 # Three machines found a cluster, and a service moves when its machine is lost.
+# The members' addresses are their host names. Each machine resolves its own name to 127.0.0.2, too.
 module:
 let
   machine = {
@@ -26,7 +27,10 @@ in
         bundle = n1.succeed(f"cat /tmp/keys/{m.name}.bundle")
         m.succeed(f"install -o blixard -m 600 /dev/null /tmp/bundle; cat >/tmp/bundle <<'END'\n{bundle}\nEND")
         m.succeed("runuser -u blixard -- blixard cluster init --from /tmp/bundle")
-        m.succeed("systemctl start blixard")
+        # The unit is ready only when a majority of the members runs.
+        m.succeed("systemctl start --no-block blixard")
+    for m in machines:
+        m.wait_for_unit("blixard.service")
     n1.succeed("blixard cluster wait --timeout 60s")
     n1.succeed("blixard kv put /hello world")
     assert "world" in n3.succeed("blixard kv get /hello --consistent")
