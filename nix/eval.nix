@@ -15,6 +15,7 @@ let
         }));
       };
       networking.firewall.allowedTCPPorts = lib.mkOption { type = lib.types.listOf lib.types.port; };
+      networking.firewall.allowedTCPPortRanges = lib.mkOption { type = lib.types.listOf lib.types.anything; };
       microvm = any;
       users = any;
       systemd = any;
@@ -42,6 +43,7 @@ assert lib.all (a: a.assertion) config.assertions;
 assert config.environment.etc."blixard.conf".text == "log-level = debug\nservices = yes\n";
 assert config.environment.etc."blixard.units".text == "unit microvm@*.service\n";
 assert config.networking.firewall.allowedTCPPorts == [ 7400 ];
+assert config.networking.firewall.allowedTCPPortRanges == [{ from = 7410; to = 7469; }];
 assert config.systemd.sockets.blixard-logs.wantedBy == [ "sockets.target" ];
 assert config.systemd.sockets.blixard-vm.wantedBy == [ "sockets.target" ];
 assert !config.systemd.services.blixard.stopIfChanged;

@@ -4,7 +4,7 @@
 #     enable = true;
 #     openFirewall = true;
 #     settings.services = true;
-#     allow = [ "unit microvm@*.service" "unit web.service" ];
+#     allow = [ "unit web.service" ];
 #   };
 #
 # The data directory is made once, by "blixard cluster init" or "blixard cluster join" as the user
@@ -14,6 +14,20 @@
 let
   cfg = config.services.blixard;
   text = value: if lib.isBool value then (if value then "yes" else "no") else toString value;
+  setting = name: default: text (cfg.settings.${name} or default);
+  runsServices = builtins.elem (setting "services" false) [ "yes" "true" "on" "1" "t" "y" ];
+
+  migrationPorts = builtins.match "([0-9]+)-([0-9]+)" (setting "migration-ports" "7410-7469");
+
+  # The patterns of /etc/blixard.units are those of a shell.
+  regexOf = builtins.replaceStrings [ "." "*" "?" "[!" ] [ "\\." ".*" "." "[^" ];
+  vmPatterns = builtins.concatMap
+    (line: let found = builtins.match " *unit +(microvm@[^ ]*) *" line; in if found == null then [ ] else found)
+    cfg.allow;
+  isManaged = name:
+    builtins.any (pattern: builtins.match (regexOf pattern) "microvm@${name}.service" != null) vmPatterns;
+  declaredVms = builtins.filter isManaged (builtins.attrNames (config.microvm.vms or { }));
+  otherwise = "or leave it out of services.blixard.microvms.names";
 in
 {
   options.services.blixard = {
@@ -40,6 +54,13 @@ in
 
     microvms.enable = lib.mkEnableOption "the cluster's control of the machines of microvm.nix's host module";
 
+    microvms.names = lib.mkOption {
+      type = lib.types.listOf lib.types.str;
+      default = [ "*" ];
+      example = [ "db" "web-*" ];
+      description = "The machines that the cluster manages, as patterns of a shell. The others stay this host's own.";
+    };
+
     port = lib.mkOption {
       type = lib.types.port;
       default = 7400;
@@ -49,20 +70,30 @@ in
     openFirewall = lib.mkOption {
       type = lib.types.bool;
       default = false;
-      description = "Whether to open the port in the firewall.";
+      description = "Whether to open the port in the firewall, and with microvms.enable the ports of live migration.";
     };
   };
 
   config = lib.mkIf cfg.enable {
     assertions = [{
-      assertion = text (cfg.settings.services or false) == "yes" -> cfg.allow != [ ];
+      assertion = runsServices -> cfg.allow != [ ];
       message = "services.blixard.allow: name the units that the cluster may run on this host";
     } {
       assertion = cfg.microvms.enable -> config.microvm.host.enable or false;
       message = "services.blixard.microvms: import the host module of microvm.nix";
-    }];
+    } {
+      assertion = migrationPorts != null;
+      message = "services.blixard.settings.migration-ports: must be FIRST-LAST";
+    }] ++ map (name: {
+      assertion = !isManaged name;
+      message = "microvm.autostart: the cluster starts ${name}, on one host; set microvm.vms.${name}.autostart = false, ${otherwise}";
+    }) (config.microvm.autostart or [ ]) ++ map (name: {
+      assertion = !config.microvm.vms.${name}.restartIfChanged;
+      message = "microvm.vms.${name}.restartIfChanged: the cluster restarts ${name} (blixard vm restart); set it to false, ${otherwise}";
+    }) declaredVms;
 
-    services.blixard.allow = lib.mkIf cfg.microvms.enable [ "unit microvm@*.service" ];
+    services.blixard.allow =
+      lib.mkIf cfg.microvms.enable (map (name: "unit microvm@${name}.service") cfg.microvms.names);
     systemd.sockets.blixard-vm = lib.mkIf cfg.microvms.enable { wantedBy = [ "sockets.target" ]; };
     systemd.services."blixard-vm@" = lib.mkIf cfg.microvms.enable {
       serviceConfig.ExecStart = [ "" "${cfg.package}/sbin/blixard-helper vm --dir ${config.microvm.stateDir}" ];
@@ -73,12 +104,21 @@ in
       startLimitIntervalSec = 120;
       startLimitBurst = 5;
     };
+    # A guest outlives the generation of the host that has its runner.
+    systemd.tmpfiles.rules = map
+      (name: "L+ /nix/var/nix/gcroots/microvm/booted-${name} - - - - ${config.microvm.stateDir}/${name}/booted")
+      declaredVms;
 
     environment.systemPackages = [ cfg.package ];
     environment.etc."blixard.conf".text =
       lib.concatStrings (lib.mapAttrsToList (name: value: "${name} = ${text value}\n") cfg.settings);
     environment.etc."blixard.units".text = lib.concatMapStrings (line: line + "\n") cfg.allow;
     networking.firewall.allowedTCPPorts = lib.optional cfg.openFirewall cfg.port;
+    networking.firewall.allowedTCPPortRanges =
+      lib.optional (cfg.openFirewall && cfg.microvms.enable && migrationPorts != null) {
+        from = lib.toInt (builtins.elemAt migrationPorts 0);
+        to = lib.toInt (builtins.elemAt migrationPorts 1);
+      };
 
     users.users.blixard = {
       isSystemUser = true;
@@ -95,7 +135,7 @@ in
     systemd.sockets.blixard-logs.wantedBy = [ "sockets.target" ];
     systemd.services.blixard = {
       wantedBy = [ "multi-user.target" ];
-      unitConfig.ConditionPathExists = "/var/lib/blixard/member.json";
+      unitConfig.ConditionPathExists = "${setting "data-dir" "/var/lib/blixard"}/member.json";
       restartTriggers = [ config.environment.etc."blixard.conf".source ];
       # One restart at the end of a switch. Otherwise it is down during the whole activation, and
       # the host's lease expires.
