@@ -37,6 +37,7 @@ if get_option('b_sanitize') == 'none'
   subdir('cost')
   subdir('loops')
   subdir('embedding')
+  subdir('nix')
 endif
 if with_cli
   subdir('cli')
