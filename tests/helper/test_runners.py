@@ -2,9 +2,11 @@
 """The verbs vm create and vm import-runner. A script in place of QEMU prints its arguments."""
 import itertools
 import os
+import shutil
 import signal
 import subprocess
 import unittest
+from unittest import mock
 
 from bench import Bench
 
@@ -150,6 +152,27 @@ class Runners(Bench):
         self.assertEqual(self.vm_verb("import-runner", runner), runner.name)
         self.assertEqual((self.root / "my-db/current").resolve(), runner)
         self.assertIn("--name", self.vm_verb("import-runner", self.runner("plain"), code=2))
+
+    def test_import_protects_a_runner_of_nix_until_its_machine_is_removed(self):
+        roots = self.root / "state/gcroots/blixard"
+        runner = self.runner("store/x-microvm-qemu-db")
+
+        def import_as(name, path=runner):
+            with mock.patch.dict(os.environ, NIX_STORE_DIR=str(runner.parent),
+                                 NIX_STATE_DIR=str(self.root / "state")):
+                self.vm_verb("import-runner", path, "--name", name)
+            return sorted(os.readlink(root) for root in roots.glob("*"))
+
+        def links(name):
+            return [f"{self.root}/{name}/booted", f"{self.root}/{name}/current"]
+
+        self.assertEqual(import_as("db"), [])  # Nix is not installed
+        roots.parent.mkdir(parents=True)
+        self.assertEqual(import_as("db", self.runner("store-not")), [])
+        self.assertEqual([import_as("db"), import_as("db")], [links("db")] * 2)
+        self.assertEqual(import_as("web"), links("db") + links("web"))
+        shutil.rmtree(self.root / "db")
+        self.assertEqual(import_as("web"), links("web"))
 
     def test_import_checks_the_contract(self):
         for i, (missing, changes) in enumerate({

@@ -295,6 +295,7 @@ int blx_runner_import(const char *name, const char *path, const char *dir, blx_r
 	rv = rv != 0 ? rv
 		     : blx__runner_home_make(blx__runner_dir(dir), name != NULL ? name : "", true,
 			       &runner, error);
+	rv = rv != 0 ? rv : blx__runner_protect(&runner, real, error);
 	rv = rv != 0 ? rv : blx__runner_install(&runner, real, error);
 	if (rv == 0) {
 		BLX__OUT(ret_runner, &runner);

@@ -32,6 +32,8 @@ int blx__runner_home_make(
 	const char *dir, const char *name, bool is_link_only, blx_runner *runner, blx_error *error);
 /* Points "current" at the target, and notes its hash in runner. */
 int blx__runner_install(blx_runner *runner, const char *target, blx_error *error);
+/* Keeps Nix from deleting the machine's runners, if the target is in its store. */
+int blx__runner_protect(const blx_runner *runner, const char *target, blx_error *error);
 /* Makes the names in a directory durable. */
 int blx__runner_sync(blx_error *error, const char *dir);
 /* Sets the error of errno. */
