@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verb balloon. For QEMU it uses QMP, because the script of microvm.nix hangs up before a busy
- * QEMU answers. */
+/* The verb balloon. Its size is the memory that the guest is to have. For QEMU it uses QMP, because
+ * the script of microvm.nix hangs up before a busy QEMU answers. */
 #include "verbs.h"
 
 #include <fcntl.h>
@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -68,13 +69,13 @@ static bool spawn_script(const struct qemu *qemu, int64_t size, pid_t *ret_pid)
 	return is_spawned;
 }
 
-static int run_script(struct qemu *qemu, int64_t size)
+static int run_script(struct qemu *qemu, int64_t argument)
 {
 	struct request *request = qemu->vm->request;
 	int status = -1;
 	pid_t pid;
 
-	if (spawn_script(qemu, size, &pid)) {
+	if (spawn_script(qemu, argument, &pid)) {
 		while (waitpid(pid, &status, WNOHANG) == 0) {
 			if (request_wait(request, PAUSE_MS) != 0 || now_ms() >= qemu->deadline_ms) {
 				(void)kill(pid, SIGKILL);
@@ -87,7 +88,40 @@ static int run_script(struct qemu *qemu, int64_t size)
 			"balloon %s: " SCRIPT " has failed; see the journal of blixard-vm@*",
 			qemu->vm->name);
 	}
-	return request_result(request, "size", json_integer(size));
+	return 0;
+}
+
+/* Their scripts take the size of the balloon, which is what the guest gives up. */
+static bool takes_balloon_size(const struct runner *runner)
+{
+	return strcmp(runner->facts.hypervisor, "cloud-hypervisor") == 0 ||
+	       strcmp(runner->facts.hypervisor, "crosvm") == 0;
+}
+
+static int resize_by_script(struct qemu *qemu, int64_t size)
+{
+	struct request *request = qemu->vm->request;
+	int64_t memory = qemu->runner.facts.memory_mib;
+	int64_t argument = size;
+	int rv;
+
+	if (takes_balloon_size(&qemu->runner)) {
+		if (memory == 0 || runner_mentions(&qemu->runner, "hotplug_size=")) {
+			return request_fail(request, BLX_ENOSYS,
+				"balloon %s: the guest's memory is unknown or hotplugged; "
+				"run " SCRIPT " with the size of the balloon",
+				qemu->vm->name);
+		}
+		size = size < memory ? size : memory;
+		argument = memory - size;
+	}
+	if (size == 0) {
+		return request_fail(request, BLX_EINVAL,
+			"balloon %s: the size is the memory that the guest keeps, and cannot be 0",
+			qemu->vm->name);
+	}
+	rv = run_script(qemu, argument);
+	return rv != 0 ? rv : request_result(request, "size", json_integer(size));
 }
 
 int vm_balloon(struct vm *vm)
@@ -100,12 +134,14 @@ int vm_balloon(struct vm *vm)
 		rv = request_number(vm->request, "size", INT32_MAX, &balloon.size);
 	}
 	if (rv == 0 && !runner_has_balloon(&qemu.runner)) {
-		rv = request_fail(vm->request, BLX_ENOSYS,
-			"balloon %s: its runner has no balloon; set microvm.balloon", vm->name);
+		rv = request_fail(vm->request, BLX_ENOSYS, "balloon %s: %s", vm->name,
+			strcmp(qemu.runner.facts.hypervisor, "kvmtool") == 0
+				? "the runner for kvmtool can only take memory away, not set a size"
+				: "its runner has no balloon; set microvm.balloon");
 	}
 	if (rv == 0) {
 		rv = qemu.runner.qmp[0] != 0 ? qemu_repeat(&qemu, balloon_step, &balloon)
-					     : run_script(&qemu, balloon.size);
+					     : resize_by_script(&qemu, balloon.size);
 	}
 	qemu_finish(&qemu);
 	return rv;

@@ -39,11 +39,16 @@ bool runner_mentions(const struct runner *runner, const char *text)
 	return false;
 }
 
-/* microvm.nix writes the script for every QEMU, also without the device. */
+/* microvm.nix writes the script also without the device. Its script for kvmtool can only inflate
+ * the balloon further, so it cannot set a size. Of an unknown hypervisor only the script tells. */
 bool runner_has_balloon(const struct runner *runner)
 {
+	const struct facts *facts = &runner->facts;
+
 	return file_exists(runner->link, "bin/microvm-balloon") &&
-	       (runner->facts.has_balloon || (runner->qmp[0] == 0 && !runner->facts.is_declared));
+	       strcmp(facts->hypervisor, "kvmtool") != 0 &&
+	       (facts->has_balloon ||
+		       (runner->qmp[0] == 0 && !facts->is_declared && facts->memory_mib == 0));
 }
 
 bool runner_has_host_devices(const struct runner *runner)

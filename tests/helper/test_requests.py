@@ -159,7 +159,7 @@ class Links(Bench):
 class OtherHypervisor(Bench):
     def test_has_only_its_own_scripts(self):
         self.link("current", self.runner("other", {
-            "share/microvm/hypervisor": "crosvm\n",
+            "share/microvm/hypervisor": "other\n",
             "bin/microvm-balloon": '#!/bin/sh\necho noise; [ "$1" = 64 ]\n'}))
         self.ask("wake")
         self.ask("shutdown")
