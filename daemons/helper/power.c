@@ -94,6 +94,8 @@ int vm_wake(struct vm *vm)
 	if (rv == 0 && qemu.runner.qmp[0] != 0) {
 		qemu.is_awaited = true;
 		rv = qemu_repeat(&qemu, wake_step, NULL);
+	} else if (rv == 0) {
+		rv = request_result(vm->request, "unconfirmed", json_true());
 	}
 	qemu_finish(&qemu);
 	return rv == DISCARDED ? 0 : rv;

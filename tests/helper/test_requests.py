@@ -161,7 +161,7 @@ class OtherHypervisor(Bench):
         self.link("current", self.runner("other", {
             "share/microvm/hypervisor": "other\n",
             "bin/microvm-balloon": '#!/bin/sh\necho noise; [ "$1" = 64 ]\n'}))
-        self.ask("wake")
+        self.assertTrue(self.ask("wake")["unconfirmed"])
         self.ask("shutdown")
         self.ask("await", "BLX_ENOSYS")
         self.assertEqual(self.ask("balloon", size=64)["size"], 64)

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/log_event.h"
 #include "core/base/mem.h"
+#include "core/base/time.h"
 #include "migration/scheduler/migrate.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
@@ -15,6 +16,9 @@
 #define FILES_TIMEOUT_MS 10000
 /* For a hypervisor to open its socket, and for systemd to start it as incoming. */
 #define OPEN_TIMEOUT_MS 60000
+/* The unit of microvm.nix is active as soon as it has a process. A hypervisor that cannot be asked
+ * must last this long, which one that rejects its arguments or lacks KVM does not. */
+#define SETTLE_NS (2 * BLX__NS_PER_S)
 
 enum stage {
 	INSPECT,
@@ -23,6 +27,7 @@ enum stage {
 	CATCH_UP, /* PREPARE, unless that is done for this epoch */
 	GATE,     /* waits until the gate allows what is prepared */
 	WAKE,
+	SETTLE, /* only if the hypervisor has not answered the wake */
 	SHUTDOWN,
 	RECEIVE,
 	AWAIT,
@@ -34,11 +39,12 @@ enum stage {
 	END
 };
 
-static const uint8_t tasks[][8] = {
-	[BLX__VM_BOOT] = {CHECK, PREPARE, GATE, UNIT_START, WAKE, END},
+static const uint8_t tasks[][10] = {
+	[BLX__VM_BOOT] = {CHECK, PREPARE, GATE, UNIT_START, WAKE, SETTLE, END},
 	/* The start binds a unit that runs to the guard. */
 	[BLX__VM_WAKE] = {CATCH_UP, GATE, UNIT_START, WAKE, END},
-	[BLX__VM_RESTART] = {CHECK, SHUTDOWN, UNIT_KILL, PREPARE, GATE, UNIT_RESTART, WAKE, END},
+	[BLX__VM_RESTART] = {CHECK, SHUTDOWN, UNIT_KILL, PREPARE, GATE, UNIT_RESTART, WAKE, SETTLE,
+		END},
 	/* The stop also ends the units of its taps, and keeps systemd from a restart. */
 	[BLX__VM_STOP] = {SHUTDOWN, UNIT_KILL, UNIT_STOP, END},
 	[BLX__VM_INSPECT] = {INSPECT, END},
@@ -349,6 +355,12 @@ static void perform(struct blx__vm_job *job)
 	case WAKE:
 		call_helper(job, BLX__VMM_WAKE, OPEN_TIMEOUT_MS);
 		break;
+	case SETTLE:
+		job->state = BLX__VM_JOB_GATE;
+		job->settled_ns =
+			job->entry->agent->ops->mono_ns(job->entry->agent->data) + SETTLE_NS;
+		job->entry->crashed = false; /* a restart has ended the former process */
+		break;
 	case SHUTDOWN:
 		call_helper(job, BLX__VMM_SHUTDOWN, job->entry->wish.stop_ms);
 		break;
@@ -383,6 +395,7 @@ static void perform(struct blx__vm_job *job)
 static void next(struct blx__vm_job *job)
 {
 	job->stage += *job->stage == UNIT_KILL && !job->is_late;
+	job->stage += *job->stage == SETTLE && !job->helper.result.unconfirmed;
 	job->stage += *job->stage == CATCH_UP && job->entry->prepared == (int64_t)job->epoch;
 	if (*job->stage == END) {
 		finish(job, &job->error);
@@ -393,11 +406,35 @@ static void next(struct blx__vm_job *job)
 	}
 }
 
+static void settle(struct blx__vm_job *job)
+{
+	const struct blx__agent_entry *entry = job->entry;
+	bool is_due = entry->agent->ops->mono_ns(entry->agent->data) >= job->settled_ns;
+	const char *cause = entry->crashed ? entry->crash : entry->status.cause;
+	char why[BLX__DETAIL_MAX];
+
+	if (entry->crashed ||
+		(is_due && blx__agent_is_answered(entry) && !blx__agent_is_up(&entry->status))) {
+		(void)snprintf(why, sizeof why,
+			"its hypervisor ended right after the start%s%.128s; "
+			"see \"vm logs\"",
+			cause[0] != '\0' ? ": " : "", cause);
+		fail(job, BLX_EFAILED, why);
+	} else if (is_due) {
+		job->stage++;
+		next(job);
+	}
+}
+
 void blx__vm_job_resume(struct blx__vm_job *job)
 {
 	PRE(job->state == BLX__VM_JOB_GATE);
 
-	if (!job->entry->agent->hold_due || !may_continue(job)) {
+	if (*job->stage == SETTLE && !may_continue(job)) {
+		fail(job, BLX_ECANCELED, "canceled");
+	} else if (*job->stage == SETTLE) {
+		settle(job);
+	} else if (!job->entry->agent->hold_due || !may_continue(job)) {
 		job->stage++;
 		next(job);
 	}

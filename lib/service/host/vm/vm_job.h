@@ -42,9 +42,10 @@ struct blx__vm_job {
 		BLX__VM_JOB_ENDED
 	} state;
 	bool is_canceled;
-	bool is_late;       /* the guest has not shut down in time */
-	bool has_discarded; /* a copy that was outdated */
-	blx_error error;    /* once it has ended */
+	bool is_late;        /* the guest has not shut down in time */
+	bool has_discarded;  /* a copy that was outdated */
+	uint64_t settled_ns; /* when the wait for a hypervisor that may exit is over */
+	blx_error error;     /* once it has ended */
 	uint64_t ended_ns;
 };
 
@@ -57,7 +58,8 @@ struct blx__vm_job *blx__vm_job_create(
  * Any other one wakes the agent, and keeps its result. */
 void blx__vm_job_begin(struct blx__vm_job *job);
 
-/* Continues a job in the state GATE, if the gate knows its unit by now. The job may end. */
+/* Continues a job in the state GATE, if its wait for the gate or for the hypervisor is over. The
+ * job may end. */
 void blx__vm_job_resume(struct blx__vm_job *job);
 
 /* Ends the job with BLX_ECANCELED: at once, or when systemd has answered. */

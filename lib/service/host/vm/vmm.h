@@ -51,7 +51,8 @@ struct blx__vmm_result {
 	bool shutdown; /* the guest can be asked to shut down */
 	/* of wake */
 	bool resumed;
-	bool discarded; /* the process was ended: start the unit again */
+	bool discarded;   /* the process was ended: start the unit again */
+	bool unconfirmed; /* the hypervisor cannot be asked whether it runs */
 	/* of receive */
 	char address[BLX__DETAIL_MAX];
 	/* of send, in bytes. They change while it is under way. */

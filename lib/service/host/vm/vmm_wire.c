@@ -117,6 +117,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "sizes", result->sizes, sizeof result->sizes);
 	get_text(root, "address", result->address, sizeof result->address);
 	result->shutdown = json_is_true(json_object_get(root, "shutdown"));
+	result->unconfirmed = json_is_true(json_object_get(root, "unconfirmed"));
 	result->resumed = json_is_true(json_object_get(root, "resumed"));
 	result->discarded = json_is_true(json_object_get(root, "discarded"));
 }
