@@ -114,9 +114,10 @@ static int add_facts(struct vm *vm, const struct runner *runner)
 		(void)json_array_append_new(macs, json_string(facts->macs[i]));
 	}
 	return request_results(
-		vm->request, json_pack("{s:o,s:s,s:o,s:b}", "runner_shares",
+		vm->request, json_pack("{s:o,s:s,s:o,s:b,s:b}", "runner_shares",
 				     runner_writable_paths(runner, true), "unknown", facts->unknown,
-				     "macs", macs, "addresses", facts->takes_addresses));
+				     "macs", macs, "addresses", facts->takes_addresses,
+				     "reads_record", runner_reads_record(runner)));
 }
 
 static int add_contract(struct vm *vm, const struct runner *runner)

@@ -70,6 +70,27 @@ static char *read_file_after(const char *text, const char *prefix)
 		       : NULL;
 }
 
+bool runner_reads_record(const struct runner *runner)
+{
+	BLX__CLEANUP_FREE char *run = file_read(runner->link, "bin/microvm-run");
+	BLX__CLEANUP_FREE char *tap_up = file_read(runner->link, "bin/tap-up");
+	const char *line = run != NULL ? strstr(run, "\nruntime_args=$(") : NULL;
+	char path[1024];
+	/* The program of microvm.extraArgsScript. In the module for guests, the user's is first. */
+	BLX__CLEANUP_FREE char *extra =
+		line != NULL && sscanf(line, " runtime_args=$%*[({ ]/%1023[^ )\n]", path) == 1
+			? file_read("", path)
+			: NULL;
+	const char *scripts[] = {run, tap_up, extra};
+
+	for (size_t i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
+		if (scripts[i] != NULL && strstr(scripts[i], "blixard-addresses") != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Only the script of its virtiofsd tells that. supervisord's configuration names the script. */
 static bool is_virtiofs_read_only(const struct runner *runner, const char *tag)
 {

@@ -31,6 +31,8 @@ const char *runner_option(const struct runner *runner, const char *option);
 /* Returns whether a word of the command line contains the text. */
 bool runner_mentions(const struct runner *runner, const char *text);
 bool runner_has_balloon(const struct runner *runner);
+/* Returns whether one of its scripts names blixard-addresses, and so may use any value in it. */
+bool runner_reads_record(const struct runner *runner);
 bool runner_has_host_devices(const struct runner *runner);
 
 /* These return a new list of texts, or NULL without memory. */

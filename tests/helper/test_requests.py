@@ -22,7 +22,8 @@ class Inspect(Bench):
             "shutdown": True, "balloon": True, "console": False, "taps": ["vm-a", "vm-b"],
             "macvtaps": ["mv-a"], "virtiofs": [], "vsock_cid": 7, "cold": "", "missing": "",
             "sizes": "1000,", "cpu": 2000, "memory": 768, "runner_disks": ["var.img"],
-            "undeclared": "", "runner_shares": [], "unknown": "", "macs": [], "addresses": False})
+            "undeclared": "", "runner_shares": [], "unknown": "", "macs": [], "addresses": False,
+            "reads_record": False})
         self.assertEqual((self.vm / "blixard-key").stat().st_mode & 0o777, 0o600)
 
     def test_says_why_a_machine_moves_cold(self):
