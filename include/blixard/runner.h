@@ -72,7 +72,8 @@ BLX_API int blx_runner_create(
 BLX_API int blx_runner_check(const char *path, blx_runner *ret_runner, blx_error *error);
 
 /* Checks the runner at path likewise, and links "current" of the machine with this name to it. dir
- * may be NULL. BLX_ENOENT, BLX_EPERM, BLX_EIO. */
+ * may be NULL. For root, it also protects a runner in the Nix store from the garbage collector.
+ * BLX_ENOENT, BLX_EPERM, BLX_EIO. */
 BLX_API int blx_runner_import(const char *name, const char *path, const char *dir,
 	blx_runner *ret_runner, blx_error *error);
 
