@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: Apache-2.0
+# nginx on each host, three copies of an application, Redis, and a nightly job. docs/site.md is the guide.
+services:
+  db:
+    unit: redis-server.service        # Debian's own unit
+    memory: 512MiB
+    address: 10.0.0.50/24             # moves with the service
+    secrets: {password.conf: db/conf}
+    ports: {redis: 6379}
+    check: {tcp: redis, every: 2s}
+  app:
+    command: [/opt/app/v1/serve]
+    copies: 3
+    after: [db]
+    env: {DB_HOST: db.service.blixard}
+    secrets: {db-password: app/db}
+    ports: {http: 8080}
+    check: {http: /healthz, port: http, every: 1s, grace: 5s}
+    update: {parallel: 1, healthy_for: 10s, revert: true}
+  web:
+    unit: nginx.service               # Debian's own unit
+    copies: each-node
+jobs:
+  backup:
+    command: [/opt/app/backup]
+    calendar: "*-*-* 03:00"
+    timeout: 1h
+    env: {DB_HOST: db.service.blixard}
+    secrets: {db-password: app/db}
