@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash disable=SC2154 # dir is of lib.sh, and net and rig are of hosts.sh
+# examples/site on the hosts of hosts.sh, set up as docs/site.md says, and its client. To be read
+# after hosts.sh.
+floating=10.79.0.50
+site=/srv/shared/site
+
+# The hosts do without PostgreSQL. They get libcurl, which the package recommends, and what
+# secrets need of a real host's /run: it is shared, and a tmpfs.
+site_disk() { # I
+	local disk=$dir/h$1/disk curl library
+	local units=$disk/etc/systemd/system
+	curl=$(PATH=$PATH:/sbin ldconfig -p | awk '$1 == "libcurl.so.4" && !seen++ { print $NF }')
+	[ -n "$curl" ] || cannot "there is no libcurl: run scripts/deps"
+	for library in "$curl" $(ldd "$curl" | awk '$2 == "=>" { print $3 }'); do
+		[ -e "$debian$library" ] || install -D -t "$disk/usr/lib" "$library"
+	done
+	mkdir -p "$units/sysinit.target.wants"
+	ln -s /dev/null "$units/postgresql.service"
+	printf '%s\n' '[Unit]' DefaultDependencies=no Before=sysinit.target '[Service]' Type=oneshot \
+		'ExecStart=mount --make-rshared /run' \
+		'ExecStart=mount --mkdir -t tmpfs -o mode=755 tmpfs /run/blixard-agentd' >"$units/share.service"
+	ln -s ../share.service "$units/sysinit.target.wants/"
+	echo 'options attempts:1' >"$disk/etc/resolv.conf"
+}
+
+blixard() { # I ARGUMENT...: on host I; the output is shown only if it fails
+	local out
+	out=$(host_in "$1" blixard --timeout 180s "${@:2}" 2>&1) || fail "blixard ${*:2}: $out"
+}
+owner() { number "$(field 1 db node)"; }
+other() { echo $(($1 % 3 + 1)); }
+
+site_up() {
+	local i began
+	touch "$dir/units.list"
+	for i in 1 2 3; do site_disk "$i"; done
+	# shellcheck disable=SC2119 # the installed unit has the arguments
+	hosts_up
+	began=$(now_ms)
+	host_in 1 systemctl restart redis-server
+	# shellcheck disable=SC2034 # for the reader of this file
+	redis_restart_ms=$(($(now_ms) - began))
+
+	cp -r "$rig/../../../examples/site" "$dir/shared/"
+	sed -i "s/10\.0\.0\.50/$floating/" "$dir"/shared/site/*
+	od -An -N16 -tx1 /dev/urandom | tr -d ' ' >"$dir/token"
+	host_in 1 sh -ec 'install -o blixard -m 600 /dev/stdin /etc/blixard.tokens
+		printf "http = 127.0.0.1:7480\nhttp-tokens = /etc/blixard.tokens\n" >>/etc/blixard.conf' <"$dir/token"
+	for i in 1 2 3; do host_in "$i" $site/prepare-host || fail "host $i cannot be prepared"; done
+	host_in 1 blixard secret keygen &>/dev/null || fail "no key for secrets"
+	for i in 2 3; do host_in 1 tar -cC /etc blixard.key | host_in "$i" tar -xC /etc; done
+	blixard 1 secret use-key
+	od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >"$dir/password"
+	blixard 1 secret put app/db <"$dir/password"
+	blixard 1 secret put db/conf <<<"requirepass $(<"$dir/password")"
+	blixard 1 apply $site/site.yaml
+
+	ip -n "${net}sw" addr add 10.79.0.100/24 dev br0
+	ip netns exec "${net}sw" "$rig/../debian/site_client.py" "$dir/password" $floating 10.79.0.{1,2,3} \
+		>"$dir/requests" &
+	client=$!
+	pids+=("$client")
+	site_settle
+}
+
+is_settled() { # DEPLOYMENT
+	host_on 1 deploy status "$1" --consistent -o json | jq -e '.settled and .ready == 3'
+}
+is_served() {
+	tail -n 80 "$dir/requests" | awk -v since=$(($(now_ms) - 3000)) '
+		$1 > since && $4 == "ok" && $5 == 0 && ($3 == "db" || split($6, _, ",") == 3) { good++ }
+		END { exit good < 80 }'
+}
+site_settle() {
+	local name
+	for name in app web; do
+		soon 120 is_settled $name || fail "$(host_on 1 deploy status $name; host_on 1 svc ls)"
+	done
+	soon 60 is_served || fail "the client is not served: $(tail -n 8 "$dir/requests")"
+}
+
+# The functions below read the requests that began between "watch_begin" and "watch_end".
+watch_begin() { watch_began=$(now_ms); }
+has_polled_at() { tail -n 4 "$dir/requests" | awk -v at="$1" '$1 > at { found = 1 } END { exit !found }'; }
+watch_end() {
+	local ended
+	ended=$(now_ms)
+	until_true 30 has_polled_at $((ended + 3000)) # the last request has had its time
+	awk -v from="$watch_began" -v to="$ended" '$1 >= from && $1 <= to' "$dir/requests" | sort -n >"$dir/watched"
+	[ "$(count 1)" -ge $(((ended - watch_began) * 60 / 1000)) ] ||
+		fail "the client has made only $(count 1) requests in $((ended - watch_began)) ms"
+}
+requests() { # CONDITION of awk
+	awk '{ kind = $3; failed = $4 != "ok"; silent = $5; addresses = "," $6 ","; to_copy = kind ~ /app|web/ }
+		'"$1" "$dir/watched"
+}
+count() { requests "$1" | wc -l; }
+longest_silence() { # KIND: between two answers, in ms
+	requests "kind == \"$1\" && !failed" | sort -nk2 |
+		awk 'last && $2 - last > most { most = $2 - last } { last = $2 } END { print most + 0 }'
+}
+fewest_copies() { # of app, in one answer of DNS
+	requests 'kind == "app" { print gsub(/[0-9],/, "", addresses) }' | sort -n | sed -n 1p
+}
