@@ -53,6 +53,7 @@ struct wanted {
 	bool calendar;
 	bool services;
 	bool copies;
+	bool checks;
 	bool vms;
 	bool groups;
 	bool regions;
@@ -90,6 +91,7 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
 		plan->faults &= ~(unsigned)(SIM_FAULT_ENABLED | SIM_FAULT_MISSING);
 	}
+	plan->checks = wanted->checks;
 	if (wanted->copies) {
 		/* Nothing stops a copy on a host without a member, or a unit that is no copy. */
 		plan->copies = true;
@@ -506,6 +508,7 @@ static const char usage[] =
 	"  --calendar       with --services: the operators define jobs\n"
 	"  --copies         with --services: the operators roll out versions of a deployment\n"
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
+	"  --checks         with --services: services hang, and have checks and a start order\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -530,6 +533,7 @@ static const char usage[] =
 	"                   no-minimum no-revert (with --services --copies)\n"
 	"                   no-waiver drop-waiver self-waiver early-return\n"
 	"                   stale-note no-condition (with --services --stay)\n"
+	"                   no-restart (with --services --checks)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"
@@ -572,6 +576,7 @@ enum option_id {
 	OPT_SERVICES,
 	OPT_CALENDAR,
 	OPT_COPIES,
+	OPT_CHECKS,
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
@@ -607,6 +612,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"regions", no_argument, NULL, OPT_REGIONS}, {"far", no_argument, NULL, OPT_FAR},
 	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"calendar", no_argument, NULL, OPT_CALENDAR},
+	{"checks", no_argument, NULL, OPT_CHECKS},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
@@ -734,6 +740,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->calendar;
 	case OPT_COPIES:
 		return &wanted->copies;
+	case OPT_CHECKS:
+		return &wanted->checks;
 	case OPT_VMS:
 		return &wanted->vms;
 	case OPT_FAR:
@@ -812,6 +820,11 @@ int main(int argc, char **argv)
 	if (wanted.copies + wanted.calendar > (wanted.services && !wanted.regions)) {
 		(void)fprintf(stderr, "--copies and --calendar need --services and one cluster, "
 				      "and exclude each other\n");
+		return 2;
+	}
+	if (wanted.checks && (!wanted.services || wanted.regions || wanted.copies ||
+				     wanted.upgrade || wanted.stay)) {
+		(void)fprintf(stderr, "--checks needs --services, and goes only with --groups\n");
 		return 2;
 	}
 	if (wanted.upkeep && (wanted.regions || wanted.services || wanted.vms || wanted.grow ||

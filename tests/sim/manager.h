@@ -141,6 +141,7 @@ struct sim_unit {
 	struct sim_gate loading; /* as the reload in flight has read it */
 	struct sim_gate loaded; /* if it exists, the unit starts only where the hold file says so */
 	bool has_process;       /* of a plain service; PID 1 learns of its end later */
+	bool is_hung;           /* that process fails its checks from now on */
 	bool is_admitted;       /* its start has passed the gate, and has no process yet */
 	bool bound;             /* the copy that runs was started as an exclusive one */
 	int ends;               /* what its start comes to: 0 or BLX_E... */

@@ -17,6 +17,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__guard_diverge', 'blx__compare_tick', 'blx__rollback_on_link',
   'blx__clock_believe', 'blx__checkpoints_tick', 'blx__checkpoints_clear', 'blx__request_move', 'blx__saves_fresh',
   'blx__fold', 'blx__plan_is_halted', 'blx__scene_has_outlived',
+  'blx__readiness_note',
   'blx__copies_can_spare', 'blx__deployment_add_version',
   'blx__stay_awaits_host', 'blx__plan_stay', 'blx__agent_wish_of', 'blx__stay_waiver_of',
   'blx__plan_run',
@@ -100,6 +101,8 @@ foreach name, kind : {
     # A job never runs twice at once, and no run or due time is repeated.
     'jobs': [['--services', '--calendar'], 1, [6, 3, 1, 100, 3]],
     'sharded-jobs': [['--groups', '--services', '--calendar'], 1, [2, 1, 1, 8, 0]],
+    # A service that hangs is restarted, and all end up ready or waiting for another.
+    'checks': [['--services', '--checks'], 1, [10, 5, 1, 100, 5]],
     # Rollouts and drains keep the minimum of copies, and a bad version is reverted.
     'rollouts': [['--services', '--copies'], 1, [10, 5, 1, 100, 5]],
     'sharded-rollouts': [['--groups', '--services', '--copies'], 1, [2, 1, 1, 8, 0]],
@@ -224,6 +227,7 @@ if plain
       'no-boottime': ['runs on', '1..3000', '--services', '--faults=suspend'],
       'no-wait': ['runs on', '1..3000', '--services', '--faults=enabled,isolate'],
       'any-claim': ['is started again', '1..300', '--services', '--calendar'],
+      'no-restart': ['its check fails', '1..300', '--services', '--checks', '--faults=none'],
       'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
       'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
       'no-waiver': ['runs on', '1..1000', '--services', '--stay', '--faults=isolate,kill,hang'],

@@ -48,7 +48,7 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"late-start", "no-boottime", "no-wait", "dead-home", "silent-fork", "no-receipts",
 	"torn-start", "any-clock", "no-checkpoint", "old-checkpoint", "loud-stop", "stale-backup",
 	"short-fold", "early-halt", "hasty-primary", "any-claim", "no-minimum", "no-revert",
-	"no-waiver", "drop-waiver", "self-waiver", "early-return", "stale-note", "no-condition"};
+	"no-waiver", "drop-waiver", "self-waiver", "early-return", "stale-note", "no-condition", "no-restart"};
 
 bool sim_mutations_parse(const char *text)
 {

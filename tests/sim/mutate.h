@@ -93,6 +93,7 @@ enum sim_mutation {
 	SIM_MUTATE_EARLY_RETURN,   /* a host returns a waiver before it has bound the unit */
 	SIM_MUTATE_STALE_NOTE,     /* the note that a unit stays outlasts its token */
 	SIM_MUTATE_NO_CONDITION,   /* an unbound unit starts without that note */
+	SIM_MUTATE_NO_RESTART,     /* a service that hangs counts as alive */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 

@@ -124,6 +124,22 @@ void sim_service_set_unit(struct blx__service *service, const char *name)
 	}
 }
 
+/* u3 starts after u0, which another operator defines. */
+static void set_check(struct blx__rng *rng, struct blx__service *service, const char *name)
+{
+	service->check = (struct blx__check){.command_count = 1,
+		.command = {"/bin/probe"},
+		.every = (int64_t)sim_spread(rng, 100, 400),
+		.rise = 1 + (int64_t)blx__rng_below(rng, 2),
+		.fall = 1 + (int64_t)blx__rng_below(rng, 3),
+		.grace = (int64_t)sim_spread(rng, 500, 2000),
+		.restart_after = (int64_t)sim_spread(rng, 100, 1000)};
+	if (strcmp(name, "u3") == 0) {
+		service->after_count = 1;
+		memcpy(service->after[0], "u0", sizeof "u0");
+	}
+}
+
 static void define(struct sim_operator *op, struct blx__txn *txn)
 {
 	struct blx__rng *rng = &op->guest.rng;
@@ -138,6 +154,9 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	service->stop_timeout = (int64_t)sim_spread(rng, 10, 200);
 	service->failures_max = (int64_t)blx__rng_below(rng, 4);
 	service->shared = has_shared(op) && blx__rng_below(rng, 3) == 0;
+	if (op->guest.cluster->plan->checks) {
+		set_check(rng, service, name);
+	}
 	/* Without a session, a transaction must stay in one group. */
 	if (!is_apart || op->defined % 3 != 1) {
 		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, 0);

@@ -6,6 +6,7 @@
 #include "meddler.h"
 #include "store/machine/shard/catalog.h"
 #include "store/record/fields.h"
+#include "store/record/ready.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,6 +44,30 @@ static bool is_foreign_at_owner(
 	return false;
 }
 
+static bool is_hung(const struct sim_cluster *cluster, unsigned unit)
+{
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct sim_unit *copy = &cluster->members[i].manager.list[unit];
+
+		if (copy->has_process && copy->is_hung && !copy->is_foreign) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Its dependency is judged by itself. */
+static bool may_wait(const struct sim_member *member, const struct blx__service *service)
+{
+	struct blx__service *first = calloc(1, sizeof *first);
+	bool may = service->reason == BLX_REASON_DEPENDENCY_PENDING &&
+		   (sim_record_read(member, BLX_RECORD_SERVICE, service->after[0], first) == 0 ||
+			   !blx__service_is_ready(first));
+
+	free(first);
+	return may;
+}
+
 static bool service_done(struct sim_operators *operators, const struct sim_member *member,
 	const char *name, char *why, size_t size)
 {
@@ -53,12 +78,13 @@ static bool service_done(struct sim_operators *operators, const struct sim_membe
 	bool wanted = revision != 0 && service->wanted == BLX_SERVICE_RUNNING;
 	bool done;
 
-	if (wanted && !can_run_anywhere(member, unit)) {
+	if (wanted && (!can_run_anywhere(member, unit) || may_wait(member, service))) {
 		done = running == 0;
 	} else if (wanted) {
 		running += is_foreign_at_owner(operators->cluster, service, unit);
 		done = running == 1 && service->state == BLX_SERVICE_RUNNING &&
-		       service->seen == BLX_SERVICE_RUNNING && service->migration[0] == '\0';
+		       service->seen == BLX_SERVICE_RUNNING && service->migration[0] == '\0' &&
+		       blx__service_passes_check(service) && !is_hung(operators->cluster, unit);
 	} else {
 		done = running == 0 && (revision == 0 || service->owner[0] == '\0');
 	}

@@ -77,6 +77,7 @@ struct sim_plan {
 	unsigned operators; /* who have services run there */
 	bool calendar;      /* these operators define jobs instead: timetable.h */
 	bool copies;        /* these operators change a deployment instead: deployer.h */
+	bool checks;        /* their services have checks, which hung processes fail */
 	unsigned vms;       /* that other operators have run there */
 	bool crowd;         /* these VMs all start at once */
 	unsigned groups;    /* that shard rules name, besides the system group */

@@ -285,6 +285,7 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 				   : "",
 		plan->calendar ? " --services --calendar"
 		: plan->copies ? " --services --copies"
+		: plan->checks ? " --services --checks"
 		: plan->operators > 0 || (plan->near > 0 && plan->services) ? " --services"
 		: plan->vms > 0                                             ? vms
 									    : "",

@@ -60,6 +60,7 @@ static void copy_begins(struct sim_unit *unit)
 
 	copies->starts++;
 	unit->has_process = true;
+	unit->is_hung = false;
 	if (!copies->is_excused[i]) {
 		judge_copy(unit);
 	}
@@ -297,9 +298,26 @@ static void perform_stop(struct sim_unit *unit, struct sim_message *message)
 	}
 }
 
+/* A process hangs for good, or fails a single probe. */
+static void perform_check(struct sim_unit *unit, struct sim_message *message)
+{
+	struct sim_manager *manager = unit->manager;
+	bool passes = unit->has_process && (manager->calm || !sim_chance(&manager->hangs, 30));
+
+	if (unit->has_process && !unit->is_hung && !manager->calm &&
+		sim_chance(&manager->hangs, 20)) {
+		sim_tell(sim_manager_world(manager), manager->env->host.name, "  u%u hangs",
+			unit->number);
+		unit->is_hung = true;
+	}
+	sim_message_reply(message, passes && !unit->is_hung ? 0 : BLX_EFAILED);
+}
+
 static void perform(struct sim_unit *unit, struct sim_message *message)
 {
-	if (message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART) {
+	if (message->verb == BLX__UNIT_CHECK) {
+		perform_check(unit, message);
+	} else if (message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART) {
 		perform_start(unit, message);
 	} else {
 		perform_stop(unit, message);
