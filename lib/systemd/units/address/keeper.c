@@ -3,38 +3,19 @@
 
 #include "core/base/log.h"
 #include "core/base/time.h"
-#include "systemd/units/address/kernel.h"
-#include "systemd/units/address/state.h"
-#include "systemd/units/hold.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <systemd/sd-daemon.h>
 
-/* How often the keeper reads the hold. It also bounds the time to notice a suspension. */
-#define POLL_MS 100
-
-/* How often it checks whether another program has removed the address. */
+/* How often the keeper checks whether another program has removed the address. */
 #define CHECK_NS ((uint64_t)(500 * BLX__NS_PER_MS))
 
 /* Packets get lost, so this many checks announce a new address. */
 #define ANNOUNCEMENTS 5
 
-struct keeper {
-	const char *run_dir; /* borrowed, like unit */
-	const char *unit;
-	struct blx__net address;
-	struct blx__address_state state;
-	struct blx__hold_term term;
-	struct blx__address_link link;
-	bool is_mine; /* if the host has the address, then a keeper of this unit has added it */
-	unsigned announcements; /* that are left to send */
-	uint64_t renew_ns;      /* when half of the lifetime is over */
-};
-
-static int fail(const struct keeper *keeper, const char *what, int rv, blx_error *error)
+static int fail(
+	const struct blx__address_keeper *keeper, const char *what, int rv, blx_error *error)
 {
 	return blx__error_set(error, rv == -ENOSYS ? BLX_ENOSYS : blx__code_of_errno(-rv),
 		"%s the address %s: %s", what, keeper->state.address,
@@ -43,7 +24,7 @@ static int fail(const struct keeper *keeper, const char *what, int rv, blx_error
 
 /* ---- the address ---------------------------------------------------------------- */
 
-static int find_link(struct keeper *keeper, blx_error *error)
+static int find_link(struct blx__address_keeper *keeper, blx_error *error)
 {
 	int rv = blx__address_link_find(&keeper->address, &keeper->link);
 
@@ -64,7 +45,7 @@ static int find_link(struct keeper *keeper, blx_error *error)
 	return 0;
 }
 
-static bool is_held(const struct keeper *keeper)
+static bool is_held(const struct blx__address_keeper *keeper)
 {
 	uint64_t epoch;
 
@@ -72,7 +53,7 @@ static bool is_held(const struct keeper *keeper)
 }
 
 /* Updates the lease. Once that has ended, the gate decides: it may need none for this unit. */
-static bool may_go_on(struct keeper *keeper)
+static bool may_go_on(struct blx__address_keeper *keeper)
 {
 	if (blx__hold_follow(keeper->run_dir, &keeper->term)) {
 		return true;
@@ -82,7 +63,7 @@ static bool may_go_on(struct keeper *keeper)
 }
 
 /* Returns a little more than the rest of the lease, unless the kernel could then be too late. */
-static uint32_t lifetime_of(const struct keeper *keeper)
+static uint32_t lifetime_of(const struct blx__address_keeper *keeper)
 {
 	uint64_t now = blx__hold_boot_ns();
 	uint64_t left_ns = keeper->term.until_ns > now ? keeper->term.until_ns - now : 0;
@@ -93,7 +74,7 @@ static uint32_t lifetime_of(const struct keeper *keeper)
 	return wanted < longest ? (uint32_t)wanted : longest;
 }
 
-static int note_lifetime(struct keeper *keeper, blx_error *error)
+static int note_lifetime(struct blx__address_keeper *keeper, blx_error *error)
 {
 	uint64_t until_ns = blx__hold_now_ns() + blx__address_expiry_ns(lifetime_of(keeper));
 
@@ -103,7 +84,7 @@ static int note_lifetime(struct keeper *keeper, blx_error *error)
 	return blx__address_state_write(keeper->run_dir, keeper->unit, &keeper->state, error);
 }
 
-static void announce(struct keeper *keeper)
+static void announce(struct blx__address_keeper *keeper)
 {
 	int rv = blx__address_announce(&keeper->address, &keeper->link);
 
@@ -113,7 +94,7 @@ static void announce(struct keeper *keeper)
 	}
 }
 
-static int refuse(const struct keeper *keeper, blx_error *error)
+static int refuse(const struct blx__address_keeper *keeper, blx_error *error)
 {
 	return blx__error_set(error, BLX_EPERM,
 		"the cluster does not allow the address %s on this host now",
@@ -121,7 +102,7 @@ static int refuse(const struct keeper *keeper, blx_error *error)
 }
 
 /* Call after note_lifetime(). The lease is checked again, because that may have taken long. */
-static int add(struct keeper *keeper, blx_error *error)
+static int add(struct blx__address_keeper *keeper, blx_error *error)
 {
 	bool is_allowed = keeper->term.until_ns > blx__hold_boot_ns() || is_held(keeper);
 	uint32_t lifetime_s = is_allowed ? lifetime_of(keeper) : 0;
@@ -146,7 +127,7 @@ static int add(struct keeper *keeper, blx_error *error)
 }
 
 /* If this fails, the state keeps the time at which the kernel removes the address. */
-static void withdraw(struct keeper *keeper)
+static void withdraw(struct blx__address_keeper *keeper)
 {
 	int rv = 0;
 
@@ -164,9 +145,9 @@ static void withdraw(struct keeper *keeper)
 	}
 }
 
-/* ---- the process ---------------------------------------------------------------- */
+/* ---- the steps ------------------------------------------------------------------ */
 
-static int load(struct keeper *keeper, blx_error *error)
+static int load(struct blx__address_keeper *keeper, blx_error *error)
 {
 	if (!blx__address_state_read(keeper->run_dir, keeper->unit, &keeper->state) ||
 		!blx__net_parse(keeper->state.address, &keeper->address)) {
@@ -181,7 +162,7 @@ static int load(struct keeper *keeper, blx_error *error)
 
 /* The state is written before the gate is asked, and the member reads it after it has closed the
  * gate. So either the gate refuses, or the member waits for the address. */
-static int begin(struct keeper *keeper, blx_error *error)
+static int begin(struct blx__address_keeper *keeper, blx_error *error)
 {
 	int rv = may_go_on(keeper) ? find_link(keeper, error) : refuse(keeper, error);
 
@@ -191,7 +172,7 @@ static int begin(struct keeper *keeper, blx_error *error)
 }
 
 /* A failure may pass, as when the host's network is restarted. Returns the code. */
-static int check(struct keeper *keeper, int last_code)
+static int check(struct blx__address_keeper *keeper, int last_code)
 {
 	blx_error error = BLX_ERROR_INIT;
 	int rv = find_link(keeper, &error);
@@ -204,53 +185,51 @@ static int check(struct keeper *keeper, int last_code)
 	if (rv != 0 && rv != last_code) {
 		blx__log(BLX__LOG_WARN, "address", "%s", error.message);
 	}
-	(void)sd_notify(0, "WATCHDOG=1");
 	return rv;
 }
 
-static void follow(struct keeper *keeper, int stop_fd)
+void blx__address_keeper_end(struct blx__address_keeper *keeper)
 {
-	uint64_t checked_ns = blx__hold_boot_ns();
-	uint64_t until_ns = keeper->term.until_ns;
-	int code = 0;
-
-	while (may_go_on(keeper)) {
-		struct pollfd stop = {.fd = stop_fd, .events = POLLIN};
-
-		if (keeper->term.until_ns != until_ns) {
-			until_ns = keeper->term.until_ns;
-			keeper->renew_ns = 0;
-			checked_ns = 0;
-		}
-		if (blx__hold_boot_ns() - checked_ns >= CHECK_NS) {
-			checked_ns = blx__hold_boot_ns();
-			code = check(keeper, code);
-		}
-		if (poll(&stop, 1, POLL_MS) > 0) {
-			return;
-		}
-	}
+	withdraw(keeper);
+	(void)blx__address_state_write(keeper->run_dir, keeper->unit, &keeper->state, NULL);
 }
 
-int blx__address_keep(const char *run_dir, const char *unit, int stop_fd, blx_error *error)
+int blx__address_keeper_begin(
+	struct blx__address_keeper *keeper, const char *run_dir, const char *unit, blx_error *error)
 {
-	struct keeper keeper = {.run_dir = run_dir, .unit = unit};
 	blx_error why = BLX_ERROR_INIT;
-	int rv = load(&keeper, error);
+	int rv;
 
+	*keeper = (struct blx__address_keeper){.run_dir = run_dir, .unit = unit};
+	rv = load(keeper, error);
 	if (rv != 0) {
 		return rv;
 	}
-	rv = begin(&keeper, &why);
-	if (rv == 0) {
-		(void)sd_notify(0, "READY=1");
-		follow(&keeper, stop_fd);
-	} else {
+	rv = begin(keeper, &why);
+	if (rv != 0) {
 		(void)snprintf(
-			keeper.state.failure, sizeof keeper.state.failure, "%s", why.message);
+			keeper->state.failure, sizeof keeper->state.failure, "%s", why.message);
 		blx__error_copy(error, &why);
+		blx__address_keeper_end(keeper);
 	}
-	withdraw(&keeper);
-	(void)blx__address_state_write(run_dir, unit, &keeper.state, NULL);
+	keeper->checked_ns = blx__hold_boot_ns();
 	return rv;
+}
+
+bool blx__address_keeper_poll(struct blx__address_keeper *keeper)
+{
+	uint64_t until_ns = keeper->term.until_ns;
+
+	if (!may_go_on(keeper)) {
+		return false;
+	}
+	if (keeper->term.until_ns != until_ns) {
+		keeper->renew_ns = 0;
+		keeper->checked_ns = 0;
+	}
+	if (blx__hold_boot_ns() - keeper->checked_ns >= CHECK_NS) {
+		keeper->checked_ns = blx__hold_boot_ns();
+		keeper->code = check(keeper, keeper->code);
+	}
+	return true;
 }
