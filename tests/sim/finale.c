@@ -28,19 +28,80 @@ static struct sim_member *host_of(struct sim_cluster *cluster, unsigned unit)
 	return NULL;
 }
 
-static bool can_run_elsewhere(
+/* Returns another host that can run the unit; NULL: none. */
+static struct sim_member *other_host(
 	const struct sim_member *host, const struct sim_member *leader, unsigned unit)
 {
-	const struct sim_cluster *cluster = leader->cluster;
+	struct sim_cluster *cluster = leader->cluster;
 	unsigned i;
 
 	for (i = 0; i < cluster->count; i++) {
 		if (i != host->number && sim_host_can_run(&cluster->members[i], leader, unit)) {
-			return true;
+			return &cluster->members[i];
 		}
 	}
-	return false;
+	return NULL;
 }
+
+/* Free the result with free(). It is zeroed if there is no such service. */
+static struct blx__service *service_read(const struct sim_member *member, unsigned unit)
+{
+	struct blx__service *service = sim_alloc(sizeof *service);
+	char name[16];
+
+	(void)snprintf(name, sizeof name, "u%u", unit);
+	(void)sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+	return service;
+}
+
+/* ---- checks --------------------------------------------------------------------- */
+
+/* After more failures, the pauses before its restarts would outlast the run. */
+#define FAILURES_MAX 2
+
+static void begin_failing(struct sim_finale *finale, const struct sim_member *leader, bool hangs)
+{
+	struct sim_cluster *cluster = leader->cluster;
+	struct blx__service *service = service_read(leader, finale->unit);
+
+	finale->target = other_host(finale->host, leader, finale->unit);
+	if (finale->target != NULL && service->check.command_count > 0 &&
+		service->failures <= FAILURES_MAX && (!hangs || service->failures_max > 0)) {
+		const struct sim_member *host = hangs ? finale->host : finale->target;
+
+		sim_tell(cluster->world, host->name, "fails the probes of u%u at last",
+			finale->unit);
+		cluster->copies.failing_on[finale->unit] = 1U << host->number;
+		finale->stage = hangs ? SIM_FINALE_HANG : SIM_FINALE_MIGRATE;
+	}
+	free(service);
+}
+
+void sim_finale_see(struct sim_finale *finale, unsigned unit, const struct blx__service *before,
+	const struct blx__service *after)
+{
+	if (finale->host == NULL || unit != finale->unit || after->owner[0] == '\0' ||
+		after->owner[0] == before->owner[0]) {
+		return;
+	}
+	if (after->owner[0] == finale->host->name[0]) {
+		finale->stage =
+			finale->stage == SIM_FINALE_ROLL_BACK ? SIM_FINALE_OVER : finale->stage;
+	} else if (finale->stage == SIM_FINALE_HANG) {
+		finale->stage = SIM_FINALE_OVER;
+	} else if (finale->stage == SIM_FINALE_MIGRATE) {
+		finale->stage = SIM_FINALE_ROLL_BACK;
+	}
+}
+
+bool sim_finale_choose_move(const struct sim_finale *finale, const struct sim_member *member,
+	char ret_service[BLX_NAME_SIZE])
+{
+	(void)snprintf(ret_service, BLX_NAME_SIZE, "u%u", finale->unit);
+	return finale->stage == SIM_FINALE_MIGRATE;
+}
+
+/* ---- the whole ------------------------------------------------------------------ */
 
 bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader)
 {
@@ -54,7 +115,8 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 	}
 	finale->stage = SIM_FINALE_OVER;
 	for (i = 0; i < SIM_SERVICES && finale->host == NULL; i++) {
-		finale->host = host_of(cluster, (unsigned)((plan->seed + i) % SIM_SERVICES));
+		finale->unit = (unsigned)((plan->seed + i) % SIM_SERVICES);
+		finale->host = host_of(cluster, finale->unit);
 	}
 	if (finale->host == NULL || plan->upgrade || cluster->world->now_ns > BEGIN_UNTIL_NS) {
 		return false;
@@ -65,6 +127,8 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 	} else if (choice == 1 && !sim_cluster_has_lost_host(cluster) &&
 		   sim_shutdown_begin(finale->host, true)) {
 		finale->stage = SIM_FINALE_SHUTDOWN;
+	} else if (choice >= 2 && plan->checks) {
+		begin_failing(finale, leader, choice == 2);
 	}
 	return finale->stage != SIM_FINALE_OVER;
 }
@@ -80,10 +144,21 @@ bool sim_finale_is_busy(
 			ret_why, size, "the shutdown of %s does not end", finale->host->name);
 		return true;
 	}
+	if (finale->stage == SIM_FINALE_HANG) {
+		(void)snprintf(ret_why, size, "u%u hangs on %s, and is not moved", finale->unit,
+			finale->host->name);
+		return true;
+	}
+	if (finale->stage == SIM_FINALE_MIGRATE || finale->stage == SIM_FINALE_ROLL_BACK) {
+		(void)snprintf(ret_why, size, "the migration of u%u to %s does not %s",
+			finale->unit, finale->target->name,
+			finale->stage == SIM_FINALE_MIGRATE ? "begin" : "roll back");
+		return true;
+	}
 	for (i = 0; finale->stage == SIM_FINALE_DRAIN && i < SIM_SERVICES; i++) {
 		const struct sim_member *host = host_of(leader->cluster, i);
 
-		if (host == finale->host && can_run_elsewhere(host, leader, i)) {
+		if (host == finale->host && other_host(host, leader, i) != NULL) {
 			(void)snprintf(ret_why, size, "the drain of %s does not end: it runs u%u",
 				host->name, i);
 			return true;

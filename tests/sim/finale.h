@@ -3,18 +3,32 @@
  * One more operation after the faults, when all services run: a node is drained, or its host shuts
  * down. Among faults either may fail, and a timeout then hides one that can never succeed. Here it
  * must succeed, for shared and exclusive services alike.
+ *
+ * With checks there are two more. A service hangs on its host after each start, and must be moved.
+ * Or it migrates to a host on which it never gets ready, and must return.
  */
 #ifndef SIM_FINALE_H
 #define SIM_FINALE_H
 
 #include "member.h"
 #include "store/kv/txn.h"
+#include "store/record/structs.h"
 
-enum sim_finale_stage { SIM_FINALE_DUE, SIM_FINALE_DRAIN, SIM_FINALE_SHUTDOWN, SIM_FINALE_OVER };
+enum sim_finale_stage {
+	SIM_FINALE_DUE,
+	SIM_FINALE_DRAIN,
+	SIM_FINALE_SHUTDOWN,
+	SIM_FINALE_HANG,
+	SIM_FINALE_MIGRATE,
+	SIM_FINALE_ROLL_BACK,
+	SIM_FINALE_OVER
+};
 
 struct sim_finale {
 	enum sim_finale_stage stage;
-	struct sim_member *host; /* borrowed */
+	struct sim_member *host;   /* borrowed, like target */
+	unsigned unit;             /* that runs there at first */
+	struct sim_member *target; /* of migrations */
 };
 
 /* Call when all services are as wanted. Returns false if this seed has no finale left. */
@@ -27,5 +41,13 @@ bool sim_finale_is_busy(
 /* An operator's turn during a drain. Returns false if there is nothing to write. */
 bool sim_finale_drain(
 	const struct sim_finale *finale, const struct sim_member *member, struct blx__txn *txn);
+
+/* Returns whether an operator should migrate a service to the target now. */
+bool sim_finale_choose_move(const struct sim_finale *finale, const struct sim_member *member,
+	char ret_service[BLX_NAME_SIZE]);
+
+/* As sim_readiness_see(). */
+void sim_finale_see(struct sim_finale *finale, unsigned unit, const struct blx__service *before,
+	const struct blx__service *after);
 
 #endif

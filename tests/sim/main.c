@@ -533,7 +533,8 @@ static const char usage[] =
 	"                   no-minimum no-revert (with --services --copies)\n"
 	"                   no-waiver drop-waiver self-waiver early-return\n"
 	"                   stale-note no-condition (with --services --stay)\n"
-	"                   no-restart (with --services --checks)\n"
+	"                   no-restart no-move hasty-arrival no-order\n"
+	"                   (with --services --checks)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"
@@ -611,8 +612,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
 	{"regions", no_argument, NULL, OPT_REGIONS}, {"far", no_argument, NULL, OPT_FAR},
 	{"mutate", required_argument, NULL, OPT_MUTATE},
-	{"calendar", no_argument, NULL, OPT_CALENDAR},
-	{"checks", no_argument, NULL, OPT_CHECKS},
+	{"calendar", no_argument, NULL, OPT_CALENDAR}, {"checks", no_argument, NULL, OPT_CHECKS},
 	{"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},

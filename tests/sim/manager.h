@@ -123,6 +123,10 @@ struct sim_copies {
 	void (*on_admitted)(struct sim_manager *manager, void *data);
 	void *admitted_data;
 	const struct sim_unit_kind *kind;
+	/* Of each unit: a bit for each host on which its probes all fail, and a token with which it
+	 * must not start yet (readiness.h). */
+	unsigned failing_on[SIM_UNITS];
+	uint64_t waiting_epoch[SIM_UNITS];
 	unsigned broken; /* a bit for each unit whose starts all fail */
 	unsigned count;  /* of units on each host */
 	void *data;      /* of the kind */

@@ -94,6 +94,9 @@ enum sim_mutation {
 	SIM_MUTATE_STALE_NOTE,     /* the note that a unit stays outlasts its token */
 	SIM_MUTATE_NO_CONDITION,   /* an unbound unit starts without that note */
 	SIM_MUTATE_NO_RESTART,     /* a service that hangs counts as alive */
+	SIM_MUTATE_NO_MOVE,        /* a service that fails too often finds no other node */
+	SIM_MUTATE_HASTY_ARRIVAL,  /* a migration does not wait for the check */
+	SIM_MUTATE_NO_ORDER,       /* a start does not wait for its "after" */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 

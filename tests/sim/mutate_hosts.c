@@ -3,7 +3,11 @@
 #include "mutate.h"
 
 #include "migration/scheduler/gates.h"
+#include "migration/scheduler/hand.h"
 #include "migration/scheduler/readiness.h"
+#include "migration/scheduler/start_order.h"
+
+#include <string.h>
 
 bool __real_blx__gates_are_confirmed(
 	struct blx__scene *scene, const struct blx__scene_service *service);
@@ -27,4 +31,40 @@ void __wrap_blx__readiness_note(struct blx__readiness *run, const struct blx__ch
 {
 	__real_blx__readiness_note(run, check, outcome, text, now_ns);
 	run->is_dead = run->is_dead && sim_mutations.which != SIM_MUTATE_NO_RESTART;
+}
+
+bool __real_blx__hand_choose(const struct blx__hand *hand, const char *avoid,
+	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why);
+bool __wrap_blx__hand_choose(const struct blx__hand *hand, const char *avoid,
+	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why);
+
+bool __wrap_blx__hand_choose(const struct blx__hand *hand, const char *avoid,
+	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
+{
+	bool is_found = __real_blx__hand_choose(hand, avoid, ret_node, ret_why);
+
+	return is_found && !(sim_mutations.which == SIM_MUTATE_NO_MOVE && avoid != NULL &&
+				   strcmp(avoid, hand->service->owner) == 0 &&
+				   hand->service->reason == BLX_REASON_CHECK_FAILED);
+}
+
+bool __real_blx__service_passes_check(const struct blx__service *service);
+bool __wrap_blx__service_passes_check(const struct blx__service *service);
+
+bool __wrap_blx__service_passes_check(const struct blx__service *service)
+{
+	return sim_mutations.which == SIM_MUTATE_HASTY_ARRIVAL ||
+	       __real_blx__service_passes_check(service);
+}
+
+bool __real_blx__agent_start_may_wait(
+	const struct blx__agent_wish *wish, const blx_unit_status *status);
+bool __wrap_blx__agent_start_may_wait(
+	const struct blx__agent_wish *wish, const blx_unit_status *status);
+
+bool __wrap_blx__agent_start_may_wait(
+	const struct blx__agent_wish *wish, const blx_unit_status *status)
+{
+	return sim_mutations.which != SIM_MUTATE_NO_ORDER &&
+	       __real_blx__agent_start_may_wait(wish, status);
 }

@@ -124,22 +124,6 @@ void sim_service_set_unit(struct blx__service *service, const char *name)
 	}
 }
 
-/* u3 starts after u0, which another operator defines. */
-static void set_check(struct blx__rng *rng, struct blx__service *service, const char *name)
-{
-	service->check = (struct blx__check){.command_count = 1,
-		.command = {"/bin/probe"},
-		.every = (int64_t)sim_spread(rng, 100, 400),
-		.rise = 1 + (int64_t)blx__rng_below(rng, 2),
-		.fall = 1 + (int64_t)blx__rng_below(rng, 3),
-		.grace = (int64_t)sim_spread(rng, 500, 2000),
-		.restart_after = (int64_t)sim_spread(rng, 100, 1000)};
-	if (strcmp(name, "u3") == 0) {
-		service->after_count = 1;
-		memcpy(service->after[0], "u0", sizeof "u0");
-	}
-}
-
 static void define(struct sim_operator *op, struct blx__txn *txn)
 {
 	struct blx__rng *rng = &op->guest.rng;
@@ -155,7 +139,7 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	service->failures_max = (int64_t)blx__rng_below(rng, 4);
 	service->shared = has_shared(op) && blx__rng_below(rng, 3) == 0;
 	if (op->guest.cluster->plan->checks) {
-		set_check(rng, service, name);
+		sim_readiness_define(rng, service, (unsigned)sim_unit_number(name));
 	}
 	/* Without a session, a transaction must stay in one group. */
 	if (!is_apart || op->defined % 3 != 1) {
@@ -230,8 +214,9 @@ static void id_of(const struct sim_operator *op, const char *service, char ret_i
 	}
 }
 
+/* to NULL: to any node, and with a timeout that may be too short. */
 static bool migrate(struct sim_operator *op, const struct sim_member *member, const char *name,
-	struct blx__txn *txn)
+	const char *to, struct blx__txn *txn)
 {
 	struct blx__rng *rng = &op->guest.rng;
 	struct blx__service *service = calloc(1, sizeof *service);
@@ -242,8 +227,10 @@ static bool migrate(struct sim_operator *op, const struct sim_member *member, co
 	if (revision != 0 && service->owner[0] != '\0') {
 		(void)snprintf(migration->service, BLX_NAME_SIZE, "%s", name);
 		memcpy(migration->from, service->owner, BLX_NAME_SIZE);
-		migration->to[0] = (char)('A' + blx__rng_below(rng, op->guest.cluster->count));
-		migration->timeout = (int64_t)sim_spread(rng, 300, 6000);
+		migration->to[0] =
+			to != NULL ? to[0]
+				   : (char)('A' + blx__rng_below(rng, op->guest.cluster->count));
+		migration->timeout = to != NULL ? 0 : (int64_t)sim_spread(rng, 300, 6000);
 		migration->started_at = migration->state_at =
 			sim_member_time_ms((struct sim_member *)(uintptr_t)member) * 1000000;
 		(void)snprintf(migration->reason, BLX_NAME_SIZE, "operator");
@@ -340,7 +327,7 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 		id_of(op, service, id);
 		return sim_abort_migration(member, id, txn);
 	default:
-		return migrate(op, member, service, txn);
+		return migrate(op, member, service, NULL, txn);
 	}
 }
 
@@ -381,9 +368,10 @@ static bool force_start(struct sim_operators *operators, const struct sim_member
 	return is_due;
 }
 
-static bool repair(
-	struct sim_operators *operators, const struct sim_member *member, struct blx__txn *txn)
+static bool repair(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
 {
+	struct sim_operators *operators = op->operators;
+	char service[BLX_NAME_SIZE];
 	unsigned i;
 
 	if (operators->cluster->plan->copies) {
@@ -398,6 +386,9 @@ static bool repair(
 	if (operators->cluster->plan->calendar) {
 		return sim_restore_nodes(member, txn) || sim_timetable_conclude(member, txn);
 	}
+	if (sim_finale_choose_move(&operators->finale, member, service)) {
+		return migrate(op, member, service, operators->finale.target->name, txn);
+	}
 	return operators->finale.stage == SIM_FINALE_DRAIN
 		       ? sim_finale_drain(&operators->finale, member, txn)
 		       : sim_restore_nodes(member, txn);
@@ -411,7 +402,7 @@ static void turn(struct sim_guest *guest, struct sim_member *member)
 	bool asks;
 
 	blx__txn_init(&txn);
-	asks = op->operators->stopping ? repair(op->operators, member, &txn)
+	asks = op->operators->stopping ? repair(op, member, &txn)
 				       : sim_packages_install(&op->operators->packages, member) &&
 						 choose(op, member, &txn);
 	if (!asks) {
@@ -453,14 +444,42 @@ void sim_operators_init(struct sim_operators *operators, struct sim_guests *gues
 	}
 }
 
+void sim_operators_begin(struct sim_operators *operators)
+{
+	sim_readiness_begin(&operators->readiness, operators->cluster);
+}
+
 void sim_operators_stop(struct sim_operators *operators)
 {
 	unsigned i;
 
+	if (!operators->stopping) {
+		sim_readiness_calm(&operators->readiness);
+	}
 	operators->stopping = true;
 	for (i = 0; i < SIM_HOSTS_MAX; i++) {
 		sim_manager_calm(&operators->cluster->members[i].manager);
 	}
+}
+
+static void see_service(struct sim_operators *operators, int unit, const struct blx__change *change)
+{
+	const struct blx__item *items[] = {change->old_item, change->new_item};
+	struct blx__service *both;
+
+	if (!operators->cluster->plan->checks || unit < 0 || unit >= SIM_SERVICES) {
+		return;
+	}
+	both = calloc(2, sizeof *both);
+	for (size_t i = 0; i < 2; i++) {
+		if (items[i] != NULL) {
+			(void)blx__record_decode(blx__record_of(BLX_RECORD_SERVICE),
+				blx__item_value(items[i]), items[i]->value_len, &both[i], NULL);
+		}
+	}
+	sim_readiness_see(&operators->readiness, (unsigned)unit, &both[0], &both[1]);
+	sim_finale_see(&operators->finale, (unsigned)unit, &both[0], &both[1]);
+	free(both);
 }
 
 void sim_operators_see(struct sim_operators *operators, const struct blx__change *change)
@@ -479,5 +498,10 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 		sim_tell(operators->cluster->world, NULL, "  %.*s: %.*s", (int)len, name,
 			change->new_item != NULL ? (int)blx__item_value_len(item) : 4,
 			change->new_item != NULL ? (const char *)blx__item_value(item) : "gone");
+	}
+	if (kind == BLX_RECORD_SERVICE && len == 2) {
+		see_service(operators,
+			sim_unit_number((const char[]){(char)name[0], (char)name[1], '\0'}),
+			change);
 	}
 }

@@ -13,6 +13,7 @@
 #include "guest.h"
 #include "manager.h"
 #include "packages.h"
+#include "readiness.h"
 #include "store/watch/history.h"
 #include "timetable.h"
 
@@ -32,6 +33,7 @@ struct sim_operators {
 	struct sim_operator list[SIM_OPERATORS_MAX];
 	struct sim_packages packages;
 	struct sim_timetable timetable;
+	struct sim_readiness readiness;
 	struct sim_finale finale;
 	struct sim_deployer deployer;
 	uint64_t asked; /* counter */
@@ -41,6 +43,8 @@ struct sim_operators {
 };
 
 void sim_operators_init(struct sim_operators *operators, struct sim_guests *guests);
+/* Call when the cluster exists. */
+void sim_operators_begin(struct sim_operators *operators);
 void sim_operators_stop(struct sim_operators *operators);
 
 /* Some member was the first to apply this: services and migrations are part of the story. */

@@ -248,6 +248,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	run->cluster.checks.on_change = on_change;
 	run->cluster.checks.data = run;
 	sim_workload_begin(&run->workload);
+	sim_operators_begin(&run->operators);
 	sim_guests_begin(&run->guests);
 	sim_nemesis_begin(&run->nemesis);
 	sim_host_faults_begin(&run->host_faults, &run->nemesis);

@@ -109,11 +109,25 @@ static void set_active(struct sim_unit *unit, int active)
 
 /* ---- units ---------------------------------------------------------------------- */
 
+/* The member does not delay a unit that somebody else has started. */
+static void judge_order(const struct sim_unit *unit, const struct sim_message *message)
+{
+	uint64_t *epoch = &unit->manager->copies->waiting_epoch[unit->number];
+
+	if (message == NULL) {
+		*epoch = 0;
+	} else if (*epoch != 0 && *epoch == message->epoch) {
+		sim_fail(sim_manager_world(unit->manager),
+			"u%u starts before its dependency is ready", unit->number);
+	}
+}
+
 static void begin_start(struct sim_unit *unit, struct sim_message *message)
 {
 	struct sim_manager *manager = unit->manager;
 
 	unit->waits = message;
+	judge_order(unit, message);
 	if (unit->loaded.exists && !sim_unit_may_start(unit)) {
 		manager->copies->denied++;
 		sim_unit_settle(unit, BLX_ESKIPPED);
@@ -310,6 +324,8 @@ static void perform_check(struct sim_unit *unit, struct sim_message *message)
 			unit->number);
 		unit->is_hung = true;
 	}
+	passes = passes &&
+		 (manager->copies->failing_on[unit->number] >> manager->env->host.number & 1) == 0;
 	sim_message_reply(message, passes && !unit->is_hung ? 0 : BLX_EFAILED);
 }
 
