@@ -43,7 +43,9 @@ bool sim_cluster_create(
 	sim_checks_init(&cluster->checks, world);
 	sim_checks_init(&cluster->far_checks, world);
 	sim_copies_init(&cluster->copies, world);
-	if (cluster->vms != NULL) {
+	if (plan->site) {
+		cluster->copies.count = SIM_UNITS;
+	} else if (cluster->vms != NULL) {
 		cluster->copies.kind = &sim_vm_units;
 		cluster->copies.count = cluster->vms->count;
 		cluster->copies.data = cluster->vms;

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* These count from the first unit of the deployment. */
 #define GOOD_UNIT 0
 #define BAD_UNIT  3
 
@@ -23,9 +24,17 @@
 static const char key[] = BLX__DEPLOYMENTS_DIR "\0app";
 #define KEY_LEN (sizeof key - 1)
 
-void sim_deployer_init(struct sim_deployer *deployer, struct sim_cluster *cluster)
+void sim_deployer_begin(struct sim_deployer *deployer, struct sim_cluster *cluster)
 {
-	*deployer = (struct sim_deployer){.cluster = cluster};
+	const struct sim_plan *plan = cluster->plan;
+
+	*deployer = (struct sim_deployer){
+		.cluster = cluster, .first_unit = plan->site ? SIM_COPY_UNITS : 0};
+	if (plan->site && plan->seed % 3 == 0) {
+		cluster->copies.failing_on[deployer->first_unit + BAD_UNIT] = ~0U;
+	} else if (plan->copies) {
+		cluster->copies.broken = 1U << (deployer->first_unit + BAD_UNIT);
+	}
 }
 
 /* ---- the record ----------------------------------------------------------------- */
@@ -65,8 +74,10 @@ static void put_record(json_t *root, uint64_t revision, struct blx__txn *txn)
 	blx__free(text);
 }
 
-static void add_version(json_t *root, unsigned unit, int mark)
+static void add_version(
+	const struct sim_deployer *deployer, json_t *root, unsigned number, int mark)
 {
+	unsigned unit = deployer->first_unit + number;
 	json_t *template =
 		json_pack("{s:o, s:i, s:i, s:i}", "unit", json_sprintf("u%u.service", unit),
 			"stop_timeout", 100, "failures_max", 2, "priority", mark);
@@ -74,6 +85,11 @@ static void add_version(json_t *root, unsigned unit, int mark)
 	if (sim_unit_is_transient(unit)) {
 		(void)json_object_set_new(
 			template, "command", json_pack("[o]", json_sprintf("/bin/u%u", unit)));
+	}
+	if (deployer->cluster->plan->checks) {
+		(void)json_object_set_new(template, "check",
+			json_pack("{s:[s], s:i, s:i, s:i, s:i}", "command", "/bin/probe", "every",
+				400, "fall", 2, "grace", 1000, "restart_after", 500));
 	}
 	(void)blx__deployment_add_version(root, &(struct blx__version){.template = template});
 	json_decref(template);
@@ -87,20 +103,20 @@ static void set_update(json_t *root, int parallel, int min_healthy, int canaries
 			"healthy_for", 100, "deadline", deadline_ms, "shutdown_delay", 20));
 }
 
-static json_t *root_create(void)
+static json_t *root_create(const struct sim_deployer *deployer)
 {
 	json_t *root = json_pack("{s:i, s:s}", "copies", 3, "wanted", "Running");
 
 	set_update(root, 1, -1, 0, 5000);
-	add_version(root, GOOD_UNIT, 0);
+	add_version(deployer, root, GOOD_UNIT, 0);
 	return root;
 }
 
 /* ---- the operators -------------------------------------------------------------- */
 
-static void change_record(struct blx__rng *rng, unsigned hosts, json_t *root)
+static void change_record(const struct sim_deployer *deployer, struct blx__rng *rng, json_t *root)
 {
-	int number = (int)blx__rng_below(rng, hosts + 1);
+	int number = (int)blx__rng_below(rng, deployer->cluster->count + 1);
 
 	switch (blx__rng_below(rng, 6)) {
 	case 0:
@@ -114,7 +130,7 @@ static void change_record(struct blx__rng *rng, unsigned hosts, json_t *root)
 		(void)json_object_set_new(root, "paused", json_boolean(number == 0));
 		break;
 	default:
-		add_version(root, (unsigned)blx__rng_below(rng, SIM_SERVICES), 0);
+		add_version(deployer, root, (unsigned)blx__rng_below(rng, SIM_SERVICES), 0);
 		break;
 	}
 }
@@ -126,7 +142,6 @@ bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
 	char node[2] = {(char)('A' + blx__rng_below(rng, deployer->cluster->count)), '\0'};
 	uint64_t revision;
 
-	deployer->cluster->copies.broken = 1U << BAD_UNIT;
 	if (!deployer->has_timing) {
 		sim_put_timing(rng, deployer->cluster->plan, txn);
 		return true;
@@ -140,9 +155,9 @@ bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
 	}
 	revision = read_record(member, &record);
 	if (revision == 0) {
-		record.root = root_create();
+		record.root = root_create(deployer);
 	} else if (deployer->ready != 0 || sim_chance(rng, 100)) {
-		change_record(rng, deployer->cluster->count, record.root);
+		change_record(deployer, rng, record.root);
 	} else {
 		blx__deployment_finish(&record);
 		return false;
@@ -168,15 +183,14 @@ bool sim_deployer_conclude(
 			      blx__deployment_target(&record)->version == deployer->good &&
 			      blx__deployment_target(&record)->state == BLX__VERSION_COMPLETE);
 
-	deployer->cluster->copies.broken = 1U << BAD_UNIT;
 	if (is_due) {
-		record.root = revision != 0 ? record.root : root_create();
+		record.root = revision != 0 ? record.root : root_create(deployer);
 		(void)json_object_set_new(
 			record.root, "copies", json_string(BLX__DEPLOYMENT_EACH_NODE));
 		(void)json_object_del(record.root, "paused");
 		/* Failures and backoffs may be left from the time of the faults. */
 		set_update(record.root, 2, is_first ? 0 : -1, 0, 60000);
-		add_version(record.root, is_first ? GOOD_UNIT : BAD_UNIT,
+		add_version(deployer, record.root, is_first ? GOOD_UNIT : BAD_UNIT,
 			is_first ? GOOD_MARK : BAD_MARK);
 		put_record(record.root, revision, txn);
 	}
@@ -252,15 +266,16 @@ void sim_deployer_see(struct sim_deployer *deployer, const struct blx__change *c
 	}
 }
 
-static bool runs_everywhere(const struct sim_member *leader, char *ret_why, size_t size)
+static bool runs_everywhere(
+	const struct sim_member *leader, unsigned first, char *ret_why, size_t size)
 {
 	for (unsigned i = 0; i < leader->cluster->count; i++) {
 		const struct sim_member *host = &leader->cluster->members[i];
 
-		for (unsigned unit = 0; sim_host_can_run(host, leader, 0) && unit < SIM_SERVICES;
-			unit++) {
-			if (host->manager.list[unit].has_process != (unit == GOOD_UNIT)) {
-				(void)snprintf(ret_why, size, "u%u %s on %s", unit,
+		for (unsigned unit = 0;
+			sim_host_can_run(host, leader, first) && unit < SIM_SERVICES; unit++) {
+			if (host->manager.list[first + unit].has_process != (unit == GOOD_UNIT)) {
+				(void)snprintf(ret_why, size, "u%u %s on %s", first + unit,
 					unit == GOOD_UNIT ? "does not run" : "still runs",
 					host->name);
 				return false;
@@ -288,5 +303,5 @@ bool sim_deployer_done(
 				   : "the good version is not complete",
 		record.detail);
 	blx__deployment_finish(&record);
-	return is_reverted && runs_everywhere(leader, ret_why, size);
+	return is_reverted && runs_everywhere(leader, deployer->first_unit, ret_why, size);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * With --copies, the operators change one deployment instead of services, and drain nodes. Each of
- * its versions is a unit that all copies share. One of these units never starts.
+ * its versions is a unit that all copies share. One of these units never starts, or with --site may
+ * never pass its check instead.
  *
  * No withdrawal may leave fewer ready copies than the record promises. When the faults are over, a
  * good version must reach each node, and a bad one that follows must be reverted.
@@ -16,12 +17,14 @@ struct sim_deployer {
 	struct sim_cluster *cluster; /* borrowed */
 	uint64_t ready;              /* a bit for the number of each ready copy */
 	int64_t promise;             /* of the record */
+	unsigned first_unit;
 	bool has_timing;
 	int64_t good; /* the versions of the end; 0: not seen yet */
 	int64_t bad;
 };
 
-void sim_deployer_init(struct sim_deployer *deployer, struct sim_cluster *cluster);
+/* Call when the cluster exists. */
+void sim_deployer_begin(struct sim_deployer *deployer, struct sim_cluster *cluster);
 
 /* These return false if there is nothing to change. The second one is for the end of a run. */
 bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,

@@ -118,7 +118,8 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 		finale->unit = (unsigned)((plan->seed + i) % SIM_SERVICES);
 		finale->host = host_of(cluster, finale->unit);
 	}
-	if (finale->host == NULL || plan->upgrade || cluster->world->now_ns > BEGIN_UNTIL_NS) {
+	if (finale->host == NULL || plan->upgrade ||
+		cluster->world->now_ns > (plan->site ? 2 : 1) * BEGIN_UNTIL_NS) {
 		return false;
 	}
 	if (choice == 0) {

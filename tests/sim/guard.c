@@ -126,7 +126,7 @@ static void check_gates(struct sim_manager *manager)
 {
 	unsigned i;
 
-	for (i = 0; i < manager->copies->count && i < SIM_UNITS; i++) {
+	for (i = 0; i < manager->copies->count && i < SIM_PLAIN_UNITS; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
 		sim_unit_judge_binding(unit);

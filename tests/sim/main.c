@@ -54,6 +54,7 @@ struct wanted {
 	bool services;
 	bool copies;
 	bool checks;
+	bool site;
 	bool vms;
 	bool groups;
 	bool regions;
@@ -92,6 +93,13 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 		plan->faults &= ~(unsigned)(SIM_FAULT_ENABLED | SIM_FAULT_MISSING);
 	}
 	plan->checks = wanted->checks;
+	if (wanted->site) {
+		/* Only the units of plain services are enabled or missing. */
+		plan->site = plan->calendar = plan->copies = plan->checks = plan->stay = true;
+		plan->starters = 0;
+		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
+		plan->faults &= ~(unsigned)(SIM_FAULT_WIPE | SIM_FAULT_GHOST);
+	}
 	if (wanted->copies) {
 		/* Nothing stops a copy on a host without a member, or a unit that is no copy. */
 		plan->copies = true;
@@ -509,6 +517,8 @@ static const char usage[] =
 	"  --copies         with --services: the operators roll out versions of a deployment\n"
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
 	"  --checks         with --services: services hang, and have checks and a start order\n"
+	"  --site           --services with all of the last four, floating addresses, secrets,\n"
+	"                   and services that return to their nodes\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -578,6 +588,7 @@ enum option_id {
 	OPT_CALENDAR,
 	OPT_COPIES,
 	OPT_CHECKS,
+	OPT_SITE,
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
@@ -613,7 +624,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"regions", no_argument, NULL, OPT_REGIONS}, {"far", no_argument, NULL, OPT_FAR},
 	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"calendar", no_argument, NULL, OPT_CALENDAR}, {"checks", no_argument, NULL, OPT_CHECKS},
-	{"found-by", required_argument, NULL, OPT_FOUND_BY},
+	{"site", no_argument, NULL, OPT_SITE}, {"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
 	{"update", no_argument, NULL, OPT_UPDATE}, {NULL, 0, NULL, 0}};
@@ -742,6 +753,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->copies;
 	case OPT_CHECKS:
 		return &wanted->checks;
+	case OPT_SITE:
+		return &wanted->site;
 	case OPT_VMS:
 		return &wanted->vms;
 	case OPT_FAR:
@@ -798,6 +811,28 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 	}
 }
 
+/* Returns why these options do not go together; NULL: they do. */
+static const char *conflict_of(const struct wanted *wanted)
+{
+	unsigned parts = (unsigned)wanted->copies + wanted->calendar + wanted->checks;
+
+	if (wanted->regions && wanted->vms) {
+		return "--regions has no VMs: their judge knows one cluster";
+	}
+	if (parts + wanted->site > (unsigned)(wanted->services && !wanted->regions)) {
+		return "--copies, --calendar, --checks and --site need --services and one cluster, "
+		       "and exclude each other";
+	}
+	if ((wanted->checks || wanted->site) && (wanted->upgrade || wanted->vms)) {
+		return "--checks and --site go with neither --upgrade nor --vms";
+	}
+	if (wanted->upkeep && (wanted->regions || wanted->services || wanted->vms || wanted->grow ||
+				      wanted->upgrade || wanted->autopilot || wanted->restores)) {
+		return "--upkeep goes with no other kind of run but --groups";
+	}
+	return NULL;
+}
+
 int main(int argc, char **argv)
 {
 	struct wanted wanted = {.jobs = 1, .first = 1, .last = 0, .failures_max = 1000};
@@ -813,23 +848,9 @@ int main(int argc, char **argv)
 		(void)fprintf(stderr, "%s", usage);
 		return 2;
 	}
-	if (wanted.regions && wanted.vms) {
-		(void)fprintf(stderr, "--regions has no VMs: their judge knows one cluster\n");
-		return 2;
-	}
-	if (wanted.copies + wanted.calendar > (wanted.services && !wanted.regions)) {
-		(void)fprintf(stderr, "--copies and --calendar need --services and one cluster, "
-				      "and exclude each other\n");
-		return 2;
-	}
-	if (wanted.checks && (!wanted.services || wanted.regions || wanted.copies ||
-				     wanted.upgrade || wanted.stay)) {
-		(void)fprintf(stderr, "--checks needs --services, and goes only with --groups\n");
-		return 2;
-	}
-	if (wanted.upkeep && (wanted.regions || wanted.services || wanted.vms || wanted.grow ||
-				     wanted.upgrade || wanted.autopilot || wanted.restores)) {
-		(void)fprintf(stderr, "--upkeep goes with no other kind of run but --groups\n");
+	wanted.services = wanted.services || wanted.site;
+	if (conflict_of(&wanted) != NULL) {
+		(void)fprintf(stderr, "%s\n", conflict_of(&wanted));
 		return 2;
 	}
 	sim_memory_install();

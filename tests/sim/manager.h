@@ -26,8 +26,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SIM_UNITS 6
-/* From that one on they run on one host each when the world begins, and no record is theirs. */
+/* Of these units, only runs with --site have more than the plain ones: for jobs, and for copies. */
+#define SIM_UNITS       12
+#define SIM_PLAIN_UNITS 6
+#define SIM_JOB_UNITS   SIM_PLAIN_UNITS
+#define SIM_COPY_UNITS  8
+/* From that one on, the plain units run on one host each when the world begins, and no record is
+ * theirs. */
 #define SIM_LEFT           4
 
 #define SIM_UNIT_NAME_SIZE 32
@@ -115,8 +120,8 @@ struct sim_copies {
 	uint64_t crashed;           /* after they were up */
 	uint64_t killed;            /* by the guard */
 	uint64_t reloads;           /* that members have asked for */
-	/* The units are those of jobs (timetable.h). The next two are about the present runs. */
-	bool are_runs;
+	/* A bit for each unit of a job (timetable.h). The next two are about the present runs. */
+	unsigned of_jobs;
 	unsigned run_starts[SIM_UNITS];
 	bool run_has_succeeded[SIM_UNITS];
 	/* A start has passed the gate. May be NULL. */
@@ -344,6 +349,11 @@ uint64_t sim_manager_by_clock(struct sim_manager *manager, uint64_t ns);
 static inline bool sim_unit_is_transient(unsigned number)
 {
 	return number % 2 == 1;
+}
+
+static inline bool sim_unit_is_of_job(const struct sim_unit *unit)
+{
+	return (unit->manager->copies->of_jobs >> unit->number & 1) != 0;
 }
 
 /* As systemctl does with --now, but disabling ends only a foreign copy, and at once. */

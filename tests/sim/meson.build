@@ -104,6 +104,9 @@ foreach name, kind : {
     'sharded-jobs': [['--groups', '--services', '--calendar'], 1, [2, 1, 1, 8, 0]],
     # A service that hangs is restarted, and all end up ready or waiting for another.
     'checks': [['--services', '--checks'], 1, [10, 5, 1, 100, 5]],
+    # All that a site has, together.
+    'site': [['--site'], 1, [6, 3, 1, 100, 3]],
+    'sharded-site': [['--groups', '--site'], 1, [1, 1, 1, 8, 0]],
     # Rollouts and drains keep the minimum of copies, and a bad version is reverted.
     'rollouts': [['--services', '--copies'], 1, [10, 5, 1, 100, 5]],
     'sharded-rollouts': [['--groups', '--services', '--copies'], 1, [2, 1, 1, 8, 0]],

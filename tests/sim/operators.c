@@ -291,19 +291,14 @@ static bool meddle(struct sim_operator *op, const struct sim_member *member, con
 	return sim_meddle(&op->guest.rng, &what, txn);
 }
 
-static bool choose(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
+static bool choose_for_services(
+	struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
 {
 	struct blx__rng *rng = &op->guest.rng;
 	char service[8];
 	char node[8];
 	char id[32];
 
-	if (op->guest.cluster->plan->calendar) {
-		return sim_timetable_choose(&op->operators->timetable, rng, member, txn);
-	}
-	if (op->guest.cluster->plan->copies) {
-		return sim_deployer_choose(&op->operators->deployer, rng, member, txn);
-	}
 	(void)snprintf(service, sizeof service, "u%u", (unsigned)blx__rng_below(rng, SIM_SERVICES));
 	(void)snprintf(node, sizeof node, "%c",
 		(char)('A' + blx__rng_below(rng, op->guest.cluster->count)));
@@ -329,6 +324,20 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	default:
 		return migrate(op, member, service, NULL, txn);
 	}
+}
+
+static bool choose(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
+{
+	const struct sim_plan *plan = op->guest.cluster->plan;
+	struct blx__rng *rng = &op->guest.rng;
+
+	if (plan->calendar && (!plan->site || sim_chance(rng, 300))) {
+		return sim_timetable_choose(&op->operators->timetable, rng, member, txn);
+	}
+	if (plan->copies && (!plan->site || sim_chance(rng, 600))) {
+		return sim_deployer_choose(&op->operators->deployer, rng, member, txn);
+	}
+	return choose_for_services(op, member, txn);
 }
 
 bool sim_restore_nodes(const struct sim_member *member, struct blx__txn *txn)
@@ -371,27 +380,25 @@ static bool force_start(struct sim_operators *operators, const struct sim_member
 static bool repair(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
 {
 	struct sim_operators *operators = op->operators;
+	const struct sim_plan *plan = operators->cluster->plan;
 	char service[BLX_NAME_SIZE];
 	unsigned i;
 
-	if (operators->cluster->plan->copies) {
-		return sim_restore_nodes(member, txn) ||
-		       sim_deployer_conclude(&operators->deployer, member, txn);
-	}
 	for (i = 0; i < SIM_SERVICES && sim_cluster_has_lost_host(operators->cluster); i++) {
 		if (force_start(operators, member, i, txn)) {
 			return true;
 		}
 	}
-	if (operators->cluster->plan->calendar) {
-		return sim_restore_nodes(member, txn) || sim_timetable_conclude(member, txn);
+	if (operators->finale.stage == SIM_FINALE_DRAIN
+			? sim_finale_drain(&operators->finale, member, txn)
+			: sim_restore_nodes(member, txn)) {
+		return true;
 	}
 	if (sim_finale_choose_move(&operators->finale, member, service)) {
 		return migrate(op, member, service, operators->finale.target->name, txn);
 	}
-	return operators->finale.stage == SIM_FINALE_DRAIN
-		       ? sim_finale_drain(&operators->finale, member, txn)
-		       : sim_restore_nodes(member, txn);
+	return (plan->copies && sim_deployer_conclude(&operators->deployer, member, txn)) ||
+	       (plan->calendar && sim_timetable_conclude(member, txn));
 }
 
 static void turn(struct sim_guest *guest, struct sim_member *member)
@@ -431,9 +438,7 @@ void sim_operators_init(struct sim_operators *operators, struct sim_guests *gues
 
 	*operators = (struct sim_operators){
 		.cluster = guests->cluster, .count = guests->cluster->plan->operators};
-	sim_deployer_init(&operators->deployer, guests->cluster);
 	sim_packages_init(&operators->packages, guests->cluster);
-	sim_timetable_init(&operators->timetable, guests->cluster);
 	for (i = 0; i < operators->count; i++) {
 		struct sim_operator *op = &operators->list[i];
 
@@ -446,6 +451,8 @@ void sim_operators_init(struct sim_operators *operators, struct sim_guests *gues
 
 void sim_operators_begin(struct sim_operators *operators)
 {
+	sim_deployer_begin(&operators->deployer, operators->cluster);
+	sim_timetable_begin(&operators->timetable, operators->cluster);
 	sim_readiness_begin(&operators->readiness, operators->cluster);
 }
 

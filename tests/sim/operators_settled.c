@@ -232,11 +232,28 @@ struct sim_member *sim_operators_leader(struct sim_cluster *cluster, char *ret_w
 	return leader;
 }
 
-bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t size)
+static bool services_done(struct sim_operators *operators, const struct sim_member *leader,
+	char *ret_why, size_t size)
 {
 	static const char *const dirs[] = {":migrations", NULL};
-	struct sim_member *leader;
 	char name[8];
+
+	for (unsigned i = 0; i < SIM_PLAIN_UNITS; i++) {
+		(void)snprintf(name, sizeof name, "u%u", i);
+		if (!is_left_elsewhere(leader, i) &&
+			!service_done(operators, leader, name, ret_why, size)) {
+			return false;
+		}
+	}
+	return sim_dirs_are_empty(leader, dirs, ret_why, size) &&
+	       departed_have_nothing(leader, ret_why, size) &&
+	       !sim_finale_begin(&operators->finale, leader);
+}
+
+bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t size)
+{
+	const struct sim_plan *plan = operators->cluster->plan;
+	struct sim_member *leader;
 	unsigned i;
 
 	if (operators->count == 0) {
@@ -255,22 +272,9 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 			return false;
 		}
 	}
-	if (operators->cluster->plan->calendar) {
-		return sim_timetable_done(leader, ret_why, size) &&
-		       departed_have_nothing(leader, ret_why, size);
-	}
-	if (operators->cluster->plan->copies) {
-		return sim_deployer_done(&operators->deployer, leader, ret_why, size) &&
-		       departed_have_nothing(leader, ret_why, size);
-	}
-	for (i = 0; i < SIM_UNITS; i++) {
-		(void)snprintf(name, sizeof name, "u%u", i);
-		if (!is_left_elsewhere(leader, i) &&
-			!service_done(operators, leader, name, ret_why, size)) {
-			return false;
-		}
-	}
-	return sim_dirs_are_empty(leader, dirs, ret_why, size) &&
-	       departed_have_nothing(leader, ret_why, size) &&
-	       !sim_finale_begin(&operators->finale, leader);
+	return (!sim_plan_has_plain_services(plan) ||
+		       services_done(operators, leader, ret_why, size)) &&
+	       (!plan->calendar || sim_timetable_done(leader, ret_why, size)) &&
+	       (!plan->copies || sim_deployer_done(&operators->deployer, leader, ret_why, size)) &&
+	       departed_have_nothing(leader, ret_why, size);
 }

@@ -78,6 +78,7 @@ struct sim_plan {
 	bool calendar;      /* these operators define jobs instead: timetable.h */
 	bool copies;        /* these operators change a deployment instead: deployer.h */
 	bool checks;        /* their services have checks, which hung processes fail */
+	bool site;          /* they do all of these three, and also what they do without them */
 	unsigned vms;       /* that other operators have run there */
 	bool crowd;         /* these VMs all start at once */
 	unsigned groups;    /* that shard rules name, besides the system group */
@@ -157,6 +158,12 @@ void sim_plan_groups(struct sim_plan *plan, bool has_services);
 /* Makes it a run with two clusters. Its aims are verbs of machine/region/region.h, and its ballast
  * is the size of three values. */
 void sim_plan_regions(struct sim_plan *plan);
+
+/* Returns whether the operators define plain services. */
+static inline bool sim_plan_has_plain_services(const struct sim_plan *plan)
+{
+	return plan->site || !(plan->calendar || plan->copies);
+}
 
 /* Returns whether the hosts have a service manager. */
 static inline bool sim_plan_has_units(const struct sim_plan *plan)

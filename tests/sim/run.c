@@ -163,6 +163,8 @@ static void run_quiet(struct run *run)
 {
 	uint64_t began = run->world.now_ns;
 	uint64_t served = began;
+	/* The rollouts of a site wait for the same pauses once more. */
+	uint64_t served_ns = run->cluster.plan->site ? 2 * SERVED_NS : SERVED_NS;
 	uint64_t until;
 	char why[256];
 
@@ -179,7 +181,7 @@ static void run_quiet(struct run *run)
 			!sim_operators_done(&run->operators, why, sizeof why) ||
 			!sim_vm_operators_done(&run->vm_operators, why, sizeof why)) {
 			served = run->world.now_ns; /* and what they do is told to others */
-			until = began + SERVED_NS;
+			until = began + served_ns;
 		} else if (!sim_upgrader_done(&run->upgrader, why, sizeof why)) {
 			served = run->world.now_ns; /* upgraded one by one */
 			until = began + SERVED_NS;

@@ -271,7 +271,7 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 	}
 	(void)snprintf(ret_text, size,
 		"blixard-sim --seed %llu --faults %s --members %u --clients %u --keys %u "
-		"--value-max %u --chaos-ms %llu%s%s%s%s%s%s%s%s%s%s%s --trace",
+		"--value-max %u --chaos-ms %llu%s%s%s%s%s%s%s%s%s%s%s%s --trace",
 		(unsigned long long)plan->seed, faults, plan->members, plan->clients, plan->keys,
 		plan->value_max, (unsigned long long)(plan->chaos_ns / SIM_MS), disk,
 		plan->apart_ns != 0 ? " --far" : "", plan->leases ? " --leases" : "",
@@ -283,12 +283,14 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 		: plan->near > 0   ? " --regions"
 		: plan->groups > 0 ? " --groups"
 				   : "",
-		plan->calendar ? " --services --calendar"
-		: plan->copies ? " --services --copies"
-		: plan->checks ? " --services --checks"
+		plan->site       ? " --site"
+		: plan->calendar ? " --services --calendar"
+		: plan->copies   ? " --services --copies"
+		: plan->checks   ? " --services --checks"
 		: plan->operators > 0 || (plan->near > 0 && plan->services) ? " --services"
 		: plan->vms > 0                                             ? vms
 									    : "",
+		plan->stay && !plan->site ? " --stay" : "",
 		sim_mutations.text != NULL ? " --mutate " : "",
 		sim_mutations.text != NULL ? sim_mutations.text : "");
 }

@@ -2,13 +2,18 @@
 /* The units of plain services, a kind of unit of manager.h, and the judge of their copies. */
 #include "manager.h"
 
+#include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 typedef unsigned long long ull;
 
 int sim_unit_number(const char *unit)
 {
-	return unit[0] == 'u' && unit[1] >= '0' && unit[1] < '0' + SIM_UNITS ? unit[1] - '0' : -1;
+	long number =
+		unit[0] == 'u' && isdigit((unsigned char)unit[1]) ? strtol(unit + 1, NULL, 10) : -1;
+
+	return number < SIM_UNITS ? (int)number : -1;
 }
 
 /* ---- copies --------------------------------------------------------------------- */
@@ -34,7 +39,7 @@ static void judge_copy(const struct sim_unit *unit)
 	unsigned host = unit->manager->env->host.number;
 	unsigned i = unit->number;
 
-	if (copies->are_runs && i < SIM_LEFT && ++copies->run_starts[i] > 1) {
+	if (sim_unit_is_of_job(unit) && ++copies->run_starts[i] > 1) {
 		sim_fail(copies->world, "a run of u%u is started again, on %c", i, 'A' + (int)host);
 	}
 	if (copies->bound[i] > 0 || (unit->bound && copies->running[i] > written_off(copies, i))) {
@@ -93,7 +98,7 @@ static void describe(const struct sim_unit *unit, blx_unit_status *status)
 static void set_active(struct sim_unit *unit, int active)
 {
 	bool unloaded = active == BLX_UNIT_HAS_FAILED && sim_unit_is_transient(unit->number) &&
-			!unit->manager->copies->are_runs;
+			!sim_unit_is_of_job(unit);
 
 	unit->has_exited = false;
 	unit->active = unloaded ? BLX_UNIT_INACTIVE : active;
@@ -192,7 +197,7 @@ static void on_started(struct sim_unit *unit)
 	set_active(unit, unit->ends != 0 ? BLX_UNIT_HAS_FAILED : BLX_UNIT_ACTIVE);
 	sim_unit_settle(unit, unit->ends);
 	if (unit->ends == 0 &&
-		(unit->manager->copies->are_runs || sim_chance(&unit->manager->crashes, 100))) {
+		(sim_unit_is_of_job(unit) || sim_chance(&unit->manager->crashes, 100))) {
 		sim_event_after(sim_manager_world(unit->manager), &unit->crash,
 			sim_spread(&unit->manager->crashes, 1, 3000) * SIM_MS);
 	}
@@ -221,7 +226,7 @@ static void on_crash(struct sim_event *event)
 {
 	struct sim_unit *unit = event->data;
 
-	(unit->manager->copies->are_runs ? succeed : crash)(unit);
+	(sim_unit_is_of_job(unit) ? succeed : crash)(unit);
 }
 
 static void on_stopped(struct sim_unit *unit)
@@ -424,7 +429,7 @@ static void lose(struct sim_unit *unit)
 static void by_hand(struct sim_unit *unit)
 {
 	unit->manager->copies->behind++;
-	if (unit->manager->copies->are_runs) {
+	if (sim_unit_is_of_job(unit)) {
 		/* No member can tell the stop of an installed unit from its success. */
 		if (sim_unit_is_transient(unit->number)) {
 			begin_stop(unit);
@@ -471,7 +476,8 @@ static void init(struct sim_unit *unit)
 {
 	sim_event_init(&unit->next, on_next, unit);
 	sim_event_init(&unit->crash, on_crash, unit);
-	if (unit->number == SIM_LEFT + unit->manager->env->host.number) {
+	if (unit->number < SIM_PLAIN_UNITS &&
+		unit->number == SIM_LEFT + unit->manager->env->host.number) {
 		unit->env_epoch = unit->epoch = 1;
 		unit->stop_ns = 100 * SIM_MS;
 		unit->written = (struct sim_gate){.exists = true, .stop_ns = unit->stop_ns};
@@ -502,5 +508,5 @@ void sim_copies_init(struct sim_copies *copies, struct sim_world *world)
 		.crash = crash,
 		.lose = lose};
 
-	*copies = (struct sim_copies){.world = world, .kind = &kind, .count = SIM_UNITS};
+	*copies = (struct sim_copies){.world = world, .kind = &kind, .count = SIM_PLAIN_UNITS};
 }

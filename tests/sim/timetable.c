@@ -18,7 +18,17 @@
 /* One with an installed unit, and one with a command. */
 #define JOBS 2
 
-static const char *const names[JOBS] = {"u0", "u1"};
+static unsigned unit_of(const struct sim_cluster *cluster, unsigned number)
+{
+	return number + (cluster->plan->site ? SIM_JOB_UNITS : 0);
+}
+
+static const char *name_of(const struct sim_cluster *cluster, unsigned number)
+{
+	static const char *const names[] = {"u0", "u1", [SIM_JOB_UNITS] = "u6", "u7"};
+
+	return names[unit_of(cluster, number)];
+}
 
 /* A job as a replica has it. A revision of 0: there is no such record. */
 struct both {
@@ -29,9 +39,12 @@ struct both {
 	uint64_t service_revision;
 };
 
-void sim_timetable_init(struct sim_timetable *timetable, struct sim_cluster *cluster)
+void sim_timetable_begin(struct sim_timetable *timetable, struct sim_cluster *cluster)
 {
 	*timetable = (struct sim_timetable){.cluster = cluster};
+	if (cluster->plan->calendar) {
+		cluster->copies.of_jobs = ((1U << JOBS) - 1) << unit_of(cluster, 0);
+	}
 }
 
 /* ---- the records ---------------------------------------------------------------- */
@@ -48,11 +61,11 @@ static struct blx__key key_of(const char *dir, const char *name)
 static struct both *read_both(const struct sim_member *member, unsigned number)
 {
 	struct both *both = calloc(1, sizeof *both);
-	struct blx__key key = key_of(BLX__JOBS_DIR, names[number]);
+	struct blx__key key = key_of(BLX__JOBS_DIR, name_of(member->cluster, number));
 	struct blx__image *image = sim_catalog_pin(member);
 	const struct blx__item *item = blx__tree_get(blx__image_tree(image), key.bytes, key.len);
 
-	both->name = names[number];
+	both->name = name_of(member->cluster, number);
 	if (item != NULL && blx__record_decode(&blx__job_record, blx__item_value(item),
 				    item->value_len, &both->job, NULL) == 0) {
 		both->job_revision = item->mod_revision;
@@ -116,7 +129,6 @@ bool sim_timetable_choose(struct sim_timetable *timetable, struct blx__rng *rng,
 	uint64_t choice = blx__rng_below(rng, 40);
 	bool asks = true;
 
-	timetable->cluster->copies.are_runs = true;
 	if (!timetable->has_timing) {
 		sim_put_timing(rng, timetable->cluster->plan, txn);
 	} else if (both->service_revision == 0 || choice == 0) {
@@ -148,8 +160,13 @@ bool sim_timetable_conclude(const struct sim_member *member, struct blx__txn *tx
 		struct blx__job *job = &both->job;
 
 		asks = both->job_revision != 0 && !has_succeeded(job) &&
-		       (!job->suspended ||
+		       (!job->suspended || both->service_revision == 0 ||
 			       (blx__job_active(job) == NULL && blx__job_queued(job) == NULL));
+		if (asks && both->service_revision == 0) { /* another operator has deleted it */
+			put_service(both, txn);
+			free(both);
+			return true;
+		}
 		if (asks && job->suspended) {
 			(void)blx__job_queue(job, BLX__RUN_BY_DEFINITION, 0);
 		}
@@ -169,13 +186,14 @@ static void see_job(struct sim_timetable *timetable, unsigned number, const stru
 {
 	struct blx__job *job = calloc(1, sizeof *job);
 
-	sim_tell(timetable->cluster->world, NULL, "  job %s: %.*s", names[number],
-		(int)item->value_len, (const char *)blx__item_value(item));
+	sim_tell(timetable->cluster->world, NULL, "  job %s: %.*s",
+		name_of(timetable->cluster, number), (int)item->value_len,
+		(const char *)blx__item_value(item));
 	if (blx__record_decode(
 		    &blx__job_record, blx__item_value(item), item->value_len, job, NULL) != 0 ||
 		blx__job_check(job, NULL) != 0) {
 		sim_fail(timetable->cluster->world, "the record of job %s is invalid",
-			names[number]);
+			name_of(timetable->cluster, number));
 	}
 	for (size_t i = 0; i < job->runs_count; i++) {
 		const struct blx__run *run = &job->runs[i];
@@ -186,7 +204,7 @@ static void see_job(struct sim_timetable *timetable, unsigned number, const stru
 		}
 		if (run->due_at <= timetable->due_at[number]) {
 			sim_fail(timetable->cluster->world, "run %d of %s repeats a due time",
-				(int)run->number, names[number]);
+				(int)run->number, name_of(timetable->cluster, number));
 		}
 		timetable->due_at[number] = run->due_at;
 	}
@@ -199,18 +217,19 @@ static void see_service(
 	struct sim_timetable *timetable, unsigned number, const struct blx__item *item)
 {
 	struct sim_copies *copies = &timetable->cluster->copies;
+	unsigned unit = unit_of(timetable->cluster, number);
 	struct blx__service *service = calloc(1, sizeof *service);
 
 	(void)blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
 		item->value_len, service, NULL);
 	if (service->job_state == BLX__JOB_PENDING &&
 		timetable->job_state[number] != BLX__JOB_PENDING) {
-		copies->run_starts[number] = 0;
-		copies->run_has_succeeded[number] = false;
+		copies->run_starts[unit] = 0;
+		copies->run_has_succeeded[unit] = false;
 	}
-	if (service->job_state == BLX__JOB_SUCCEEDED && !copies->run_has_succeeded[number]) {
+	if (service->job_state == BLX__JOB_SUCCEEDED && !copies->run_has_succeeded[unit]) {
 		sim_fail(copies->world, "a run of %s counts as succeeded, but its process has not",
-			names[number]);
+			name_of(timetable->cluster, number));
 	}
 	timetable->job_state[number] = service->job_state;
 	free(service);
@@ -230,9 +249,9 @@ void sim_timetable_see(struct sim_timetable *timetable, const struct blx__change
 	}
 	timetable->has_timing |= has_key(item, key_of(":config", "host.lease"));
 	for (unsigned i = 0; i < JOBS; i++) {
-		if (has_key(item, key_of(BLX__JOBS_DIR, names[i]))) {
+		if (has_key(item, key_of(BLX__JOBS_DIR, name_of(timetable->cluster, i)))) {
 			see_job(timetable, i, item);
-		} else if (has_key(item, key_of(":services", names[i]))) {
+		} else if (has_key(item, key_of(":services", name_of(timetable->cluster, i)))) {
 			see_service(timetable, i, item);
 		}
 	}

@@ -21,7 +21,8 @@ struct sim_timetable {
 	int64_t due_at[SIM_UNITS];
 };
 
-void sim_timetable_init(struct sim_timetable *timetable, struct sim_cluster *cluster);
+/* Call when the cluster exists. */
+void sim_timetable_begin(struct sim_timetable *timetable, struct sim_cluster *cluster);
 
 /* These return false if there is nothing to change. The second one is for the end of a run. */
 bool sim_timetable_choose(struct sim_timetable *timetable, struct blx__rng *rng,
