@@ -29,8 +29,7 @@ static uint64_t mono_of(struct sim_manager *manager)
 	return blx__mono_ns(&manager->env->env);
 }
 
-/* CLOCK_BOOTTIME. */
-static uint64_t boot_of(struct sim_manager *manager)
+uint64_t sim_manager_boot_ns(struct sim_manager *manager)
 {
 	const struct sim_suspension *suspension = &manager->suspension;
 	uint64_t gone_ns = sim_manager_world(manager)->now_ns - suspension->began_ns;
@@ -56,7 +55,7 @@ void sim_manager_suspend(struct sim_manager *manager, uint64_t for_ns)
 	if (suspension->rate_ppm != 0) {
 		return;
 	}
-	suspension->boot_ns = boot_of(manager);
+	suspension->boot_ns = sim_manager_boot_ns(manager);
 	suspension->began_ns = world->now_ns;
 	suspension->rate_ppm = manager->env->rate_ppm;
 	sim_event_after(world, &suspension->end, for_ns);
@@ -68,7 +67,7 @@ void sim_manager_suspend(struct sim_manager *manager, uint64_t for_ns)
 void sim_manager_resume(struct sim_manager *manager)
 {
 	struct sim_suspension *suspension = &manager->suspension;
-	uint64_t boot_ns = boot_of(manager);
+	uint64_t boot_ns = sim_manager_boot_ns(manager);
 
 	if (suspension->rate_ppm == 0) {
 		return;
@@ -90,7 +89,7 @@ static void on_resume(struct sim_event *event)
 
 bool sim_unit_may_run(struct sim_unit *unit)
 {
-	return unit->held && (boot_of(unit->manager) < unit->manager->guard.until_ns ||
+	return unit->held && (sim_manager_boot_ns(unit->manager) < unit->manager->guard.until_ns ||
 				     (unit->note != 0 && unit->note == unit->env_epoch));
 }
 
@@ -100,7 +99,7 @@ bool sim_unit_may_start(struct sim_unit *unit)
 		return sim_unit_may_run(unit) &&
 		       (unit->note != 0 || sim_mutations.which == SIM_MUTATE_NO_CONDITION);
 	}
-	return unit->held && boot_of(unit->manager) < unit->manager->guard.until_ns &&
+	return unit->held && sim_manager_boot_ns(unit->manager) < unit->manager->guard.until_ns &&
 	       !sim_guard_is_ending(unit->manager);
 }
 
@@ -145,7 +144,7 @@ static void check_gates(struct sim_manager *manager)
 
 static void guard_arm(struct sim_manager *manager, uint64_t at_ns)
 {
-	uint64_t now_ns = boot_of(manager);
+	uint64_t now_ns = sim_manager_boot_ns(manager);
 	uint64_t left_ns = sim_manager_by_clock(manager, at_ns > now_ns ? at_ns - now_ns : 0);
 
 	if (sim_mutations.which != SIM_MUTATE_NO_GUARD) {
@@ -162,7 +161,7 @@ static uint64_t kill_time_ns(const struct sim_unit *unit)
 bool sim_unit_is_frozen(struct sim_unit *unit)
 {
 	return unit->written.exists && !unit->written.stays && sim_guard_is_ending(unit->manager) &&
-	       boot_of(unit->manager) >= kill_time_ns(unit) &&
+	       sim_manager_boot_ns(unit->manager) >= kill_time_ns(unit) &&
 	       sim_mutations.which != SIM_MUTATE_LATE_START;
 }
 
@@ -186,7 +185,7 @@ static void unit_kill(struct sim_unit *unit)
 static void countdown_scan(struct sim_manager *manager)
 {
 	struct sim_guard *guard = &manager->guard;
-	uint64_t now_ns = boot_of(manager);
+	uint64_t now_ns = sim_manager_boot_ns(manager);
 	uint64_t next_ns = now_ns + POLL_NS;
 	bool is_over = !sim_event_pending(&guard->notice);
 	unsigned i;
@@ -235,7 +234,7 @@ static void on_poll(struct sim_event *event)
 	struct sim_guard *guard = &manager->guard;
 
 	if (!sim_guard_is_ending(manager)) {
-		if (boot_of(manager) < guard->until_ns) {
+		if (sim_manager_boot_ns(manager) < guard->until_ns) {
 			guard_arm(manager, guard->until_ns);
 			return;
 		}
@@ -263,6 +262,9 @@ static void lease_take(struct sim_manager *manager, uint64_t asked_ns)
 	if (guard->doubts == 0) {
 		guard->trusted_ns = guard->seen_ns;
 	}
+	if (guard->until_ns <= sim_manager_boot_ns(manager)) {
+		guard->since_ns = (int64_t)sim_manager_boot_ns(manager);
+	}
 	guard->asked_ns = asked_ns;
 	guard->until_ns = asked_ns + guard->trusted_ns;
 }
@@ -272,7 +274,7 @@ static int hold_result(struct sim_manager *manager, blx_error *error)
 	const struct sim_guard *guard = &manager->guard;
 
 	return guard->doubts > 0 && guard->asked_ns > mono_of(manager) &&
-			       guard->until_ns <= boot_of(manager)
+			       guard->until_ns <= sim_manager_boot_ns(manager)
 		       ? blx__error_set(error, BLX_EPERM, "hold: the host was suspended")
 		       : 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "manager.h"
 
+#include "address.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
 #include "sim/world/memory.h"
@@ -77,6 +78,19 @@ void sim_message_reply(struct sim_message *message, int code)
 		sim_spread(&message->manager->rng, 10 * SIM_US, 5 * SIM_MS));
 }
 
+/* A stop ends only after the unit's address. Returns false if the event comes again. */
+static bool has_ended(struct sim_message *message)
+{
+	bool is_stop = message->verb == BLX_UNIT_STOP || message->verb == BLX_UNIT_KILL;
+
+	if (!is_stop || message->code != 0 ||
+		sim_address_remove(&message->manager->list[message->unit])) {
+		return true;
+	}
+	sim_event_after(sim_manager_world(message->manager), &message->event, 100 * SIM_MS);
+	return false;
+}
+
 static void deliver(struct sim_message *message)
 {
 	struct sim_manager *manager = message->manager;
@@ -85,7 +99,7 @@ static void deliver(struct sim_message *message)
 
 	if (call != NULL) {
 		if ((!message->is_local && !sim_jobs_may_answer(manager, &message->event)) ||
-			!sim_env_wake(manager->env, &message->event)) {
+			!has_ended(message) || !sim_env_wake(manager->env, &message->event)) {
 			return;
 		}
 		error.code = message->code;
@@ -181,6 +195,10 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;
 	message->is_transient = call->setup != NULL && call->setup->argv != NULL;
 	message->stays = call->setup != NULL && call->setup->stays;
+	if (call->setup != NULL && call->setup->address != NULL) {
+		(void)snprintf(
+			message->address, sizeof message->address, "%s", call->setup->address);
+	}
 	if (call->verb == BLX_UNIT_STOP) {
 		sim_unit_judge_stop(&manager->list[number], "member");
 	}

@@ -10,6 +10,7 @@
  *	manager.c        the table, and the bus
  *	jobs.c           PID 1, whose reloads and hangs starve all jobs
  *	guard.c          the hold, the gate and the guard
+ *	address.c        floating addresses
  *	service_unit.c   the units of plain services; vm_unit.c has those of VMs
  *
  * Who runs where is known to all of them: of an exclusive unit there may be one at a
@@ -20,6 +21,7 @@
 
 #include "sim/world/env.h"
 #include "sim/world/net.h"
+#include "store/record/structs.h"
 #include "systemd/units/unit.h"
 #include "sim/world/world.h"
 
@@ -37,6 +39,7 @@
 
 #define SIM_UNIT_NAME_SIZE 32
 
+struct sim_address;
 struct sim_manager;
 struct sim_unit;
 
@@ -51,6 +54,7 @@ struct sim_message {
 	int verb;
 	uint64_t stop_ns;
 	uint64_t epoch;
+	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
 	bool exclusive;
 	bool stays;
 	bool is_transient;
@@ -163,7 +167,8 @@ struct sim_unit {
 	 * has one for each copy. */
 	struct blx__unit_watch *watches[SIM_UNIT_WATCHES];
 	struct sim_event tell;
-	uint64_t note;         /* the token in the note of units/stay.h; 0: there is none */
+	struct sim_address *address; /* owned; NULL: it has had none since the boot */
+	uint64_t note;               /* the token in the note of units/stay.h; 0: there is none */
 	uint64_t leased_epoch; /* with which its record gives it to this host without a waiver; 0:
 				  none */
 	bool must_stay;        /* its record says so (stayer.h) */
@@ -196,6 +201,7 @@ struct sim_guard {
 	struct sim_event poll;
 	struct sim_event notice; /* PID 1 sees that the guard has ended */
 	/* As in struct head of units/hold.c. */
+	int64_t since_ns;
 	uint64_t asked_ns;
 	uint64_t trusted_ns;
 	uint64_t seen_ns;
@@ -292,6 +298,7 @@ static inline bool sim_guard_is_ending(const struct sim_manager *manager)
 {
 	return manager->guard.ended_ns != 0;
 }
+uint64_t sim_manager_boot_ns(struct sim_manager *manager); /* CLOCK_BOOTTIME */
 /* The member, PID 1 and CLOCK_MONOTONIC are paused for that time, or until the resume. */
 void sim_manager_suspend(struct sim_manager *manager, uint64_t for_ns);
 void sim_manager_resume(struct sim_manager *manager);

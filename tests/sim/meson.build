@@ -21,6 +21,9 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__copies_can_spare', 'blx__deployment_add_version',
   'blx__stay_awaits_host', 'blx__plan_stay', 'blx__agent_wish_of', 'blx__stay_waiver_of',
   'blx__plan_run',
+  'blx__address_link_find', 'blx__address_add', 'blx__address_remove', 'blx__address_announce',
+  'blx__address_state_read', 'blx__address_state_write',
+  'blx__hold_follow', 'blx__hold_has', 'blx__hold_now_ns', 'blx__hold_boot_ns',
   'blx__hand_choose', 'blx__service_passes_check', 'blx__agent_start_may_wait',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
@@ -31,10 +34,13 @@ foreach name : sim_taps
 endforeach
 sim_libs = blixard_layers + [lib_sim]
 sim_deps = [dep_raft, dep_systemd, dep_uv, dep_sqlite, dep_jansson, dep_openssl, dep_threads]
-blixard_sim = executable('blixard-sim',
+# Without libsystemd, the library has no keeper of addresses.
+sim_keeper = dep_systemd.found() ? [] : files('../../lib/systemd/units/address/keeper.c',
+  '../../lib/systemd/units/address/state.c')
+blixard_sim = executable('blixard-sim', sim_keeper,
   files('acks.c', 'admin.c', 'allocator.c', 'answers.c', 'author.c', 'checks.c', 'cluster.c', 'decoded.c', 'feed.c', 'forger.c', 'formats.c', 'grower.c', 'guest.c', 'history.c', 'impostor.c',
     'kept_db.c', 'lincheck.c', 'main.c', 'manager.c', 'meddler.c', 'member.c', 'mutate.c', 'mutate_vm.c', 'nemesis.c', 'operators.c',
-    'readiness.c', 'timetable.c',
+    'address.c', 'readiness.c', 'timetable.c',
     'deployer.c', 'mutate_copies.c',
     'operators_settled.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
@@ -235,6 +241,8 @@ if plain
       'no-move': ['is not moved', '1..300', '--services', '--checks', '--faults=none'],
       'hasty-arrival': ['never gets ready', '1..300', '--services', '--checks'],
       'no-order': ['starts before', '1..300', '--services', '--checks'],
+      'lasting-address': ['has the address', '1..300', '--site'],
+      'no-renewal': ['lacks the address', '1..300', '--site', '--faults=none'],
       'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
       'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
       'no-waiver': ['runs on', '1..1000', '--services', '--stay', '--faults=isolate,kill,hang'],

@@ -97,7 +97,9 @@ enum sim_mutation {
 	SIM_MUTATE_NO_MOVE,        /* a service that fails too often finds no other node */
 	SIM_MUTATE_HASTY_ARRIVAL,  /* a migration does not wait for the check */
 	SIM_MUTATE_NO_ORDER,       /* a start does not wait for its "after" */
-	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
+	SIM_MUTATE_LASTING_ADDRESS, /* the kernel keeps an address until it is removed */
+	SIM_MUTATE_NO_RENEWAL,      /* a keeper renews no address */
+	SIM_MUTATE_CURE             /* of the guard's cures some are left out */
 };
 
 struct sim_mutations {

@@ -7,6 +7,7 @@
 #include "store/kv/slots.h"
 #include "store/machine/command.h"
 #include "store/machine/shard/catalog.h"
+#include "store/record/address.h"
 #include "store/record/fields.h"
 #include "store/record/replace.h"
 #include "store/record/unit_report.h"
@@ -124,6 +125,13 @@ void sim_service_set_unit(struct blx__service *service, const char *name)
 	}
 }
 
+/* An address needs a long one. */
+static int64_t draw_stop_ms(struct blx__rng *rng, const struct blx__service *service)
+{
+	return (int64_t)sim_spread(rng, 10, 200) +
+	       (service->address[0] != '\0' ? BLX__ADDRESS_STOP_MIN_MS - 10 : 0);
+}
+
 static void define(struct sim_operator *op, struct blx__txn *txn)
 {
 	struct blx__rng *rng = &op->guest.rng;
@@ -135,9 +143,14 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	sim_service_set_unit(service, name);
 	service->state = BLX_SERVICE_STOPPED;
 	service->wanted = BLX_SERVICE_RUNNING;
-	service->stop_timeout = (int64_t)sim_spread(rng, 10, 200);
+	if (op->guest.cluster->plan->site && sim_chance(rng, 500)) { /* it may be taken */
+		(void)snprintf(service->address, sizeof service->address, "10.0.0.%u/24",
+			50 + (unsigned)blx__rng_below(rng, 2));
+	}
+	service->stop_timeout = draw_stop_ms(rng, service);
 	service->failures_max = (int64_t)blx__rng_below(rng, 4);
-	service->shared = has_shared(op) && blx__rng_below(rng, 3) == 0;
+	service->shared =
+		has_shared(op) && service->address[0] == '\0' && blx__rng_below(rng, 3) == 0;
 	if (op->guest.cluster->plan->checks) {
 		sim_readiness_define(rng, service, (unsigned)sim_unit_number(name));
 	}
@@ -171,7 +184,7 @@ static bool change_service(struct sim_operator *op, const struct sim_member *mem
 			service->restart++;
 			break;
 		case 2:
-			service->stop_timeout = (int64_t)sim_spread(rng, 10, 200);
+			service->stop_timeout = draw_stop_ms(rng, service);
 			break;
 		default:
 			service->wanted = BLX_SERVICE_RUNNING;

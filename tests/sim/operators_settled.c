@@ -2,6 +2,7 @@
 /* Checks at the end of a run that the services are as their operators want them. */
 #include "operators.h"
 
+#include "address.h"
 #include "cluster/member/impl.h"
 #include "meddler.h"
 #include "store/machine/shard/catalog.h"
@@ -68,6 +69,26 @@ static bool may_wait(const struct sim_member *member, const struct blx__service 
 	return may;
 }
 
+/* An owner may keep the address of a service that waits for its restart. */
+static bool address_done(const struct sim_cluster *cluster, const struct blx__service *service,
+	unsigned unit, char *why, size_t size)
+{
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct sim_member *host = &cluster->members[i];
+		const struct sim_unit *copy = &host->manager.list[unit];
+		const char *up = sim_address_of(copy);
+
+		if (strcmp(host->name, service->owner) == 0
+				? copy->has_process && strcmp(up, service->address) != 0
+				: up[0] != '\0') {
+			(void)snprintf(why, size, "%s %s the address of u%u", host->name,
+				up[0] != '\0' ? "keeps" : "lacks", unit);
+			return false;
+		}
+	}
+	return true;
+}
+
 static bool service_done(struct sim_operators *operators, const struct sim_member *member,
 	const char *name, char *why, size_t size)
 {
@@ -96,6 +117,7 @@ static bool service_done(struct sim_operators *operators, const struct sim_membe
 			service->seen, service->seen_node, service->migration, running,
 			service->detail);
 	}
+	done = done && address_done(operators->cluster, service, unit, why, size);
 	free(service);
 	return done;
 }

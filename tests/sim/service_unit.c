@@ -2,6 +2,8 @@
 /* The units of plain services, a kind of unit of manager.h, and the judge of their copies. */
 #include "manager.h"
 
+#include "address.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,6 +95,10 @@ static void describe(const struct sim_unit *unit, blx_unit_status *status)
 	(void)snprintf(status->sub, sizeof status->sub, "%s", unit->has_exited ? "exited" : "");
 	status->load = is_unloaded || unit->is_missing ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
 	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
+	if (status->active != BLX_UNIT_LOST && !sim_unit_is_active(unit) &&
+		sim_address_lingers(unit)) {
+		status->active = BLX_UNIT_DEACTIVATING;
+	}
 }
 
 static void set_active(struct sim_unit *unit, int active)
@@ -274,8 +280,10 @@ static void bind(struct sim_unit *unit, bool exclusive)
 
 static void perform_start(struct sim_unit *unit, struct sim_message *message)
 {
-	if (unit->is_missing) {
-		sim_message_reply(message, BLX_ENOENT);
+	int code = unit->is_missing ? BLX_ENOENT : sim_address_add(unit, message);
+
+	if (code != 0) {
+		sim_message_reply(message, code);
 		return;
 	}
 	bind(unit, message->exclusive);
@@ -420,6 +428,7 @@ static bool kill_process(struct sim_unit *unit)
 
 static void lose(struct sim_unit *unit)
 {
+	sim_address_lose(unit);
 	if (sim_unit_is_active(unit)) {
 		set_active(unit, BLX_UNIT_INACTIVE);
 	}
