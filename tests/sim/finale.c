@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "finale.h"
 
+#include "comeback.h"
 #include "meddler.h"
 #include "operators.h"
 #include "shutdown.h"
@@ -97,8 +98,50 @@ void sim_finale_see(struct sim_finale *finale, unsigned unit, const struct blx__
 bool sim_finale_choose_move(const struct sim_finale *finale, const struct sim_member *member,
 	char ret_service[BLX_NAME_SIZE])
 {
+	if (finale->stage == SIM_FINALE_RESTORE || finale->stage == SIM_FINALE_FILL) {
+		return sim_comeback_choose(member, finale->target->name,
+			finale->stage == SIM_FINALE_FILL, ret_service);
+	}
 	(void)snprintf(ret_service, BLX_NAME_SIZE, "u%u", finale->unit);
 	return finale->stage == SIM_FINALE_MIGRATE;
+}
+
+/* ---- coming back ---------------------------------------------------------------- */
+
+static void note_natives(struct sim_finale *finale, const struct sim_member *leader)
+{
+	for (unsigned i = 0; i < SIM_SERVICES; i++) {
+		struct blx__service *service = service_read(leader, i);
+
+		if (host_of(leader->cluster, i) == finale->host && service->moved_from[0] == '\0') {
+			finale->natives |= 1U << i;
+		}
+		free(service);
+	}
+}
+
+static bool lacks_service(const struct sim_finale *finale, const struct sim_member *leader,
+	char *ret_why, size_t size)
+{
+	for (unsigned i = 0; finale->host != NULL && i < SIM_SERVICES; i++) {
+		const char *node = finale->host->name;
+		const struct sim_member *host = host_of(leader->cluster, i);
+
+		if (finale->stage == SIM_FINALE_RESTORE && (finale->natives >> i & 1) != 0 &&
+			host != finale->host) {
+			(void)snprintf(ret_why, size, "u%u does not return to %s", i, node);
+			return true;
+		}
+		if (finale->stage == SIM_FINALE_FILL && host != NULL &&
+			sim_host_can_run(finale->host, leader, i) &&
+			sim_comeback_load(leader, host->name) >
+				sim_comeback_load(leader, node) + 1) {
+			(void)snprintf(ret_why, size, "%s lacks its share, and %s has u%u", node,
+				host->name, i);
+			return true;
+		}
+	}
+	return false;
 }
 
 /* ---- the whole ------------------------------------------------------------------ */
@@ -125,6 +168,7 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 	if (choice == 0) {
 		sim_tell(cluster->world, finale->host->name, "is drained at last");
 		finale->stage = SIM_FINALE_DRAIN;
+		note_natives(finale, leader);
 	} else if (choice == 1 && !sim_cluster_has_lost_host(cluster) &&
 		   sim_shutdown_begin(finale->host, true)) {
 		finale->stage = SIM_FINALE_SHUTDOWN;
@@ -137,6 +181,7 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 bool sim_finale_is_busy(
 	struct sim_finale *finale, const struct sim_member *leader, char *ret_why, size_t size)
 {
+	const struct sim_plan *plan = leader->cluster->plan;
 	unsigned i;
 
 	if (finale->stage == SIM_FINALE_SHUTDOWN &&
@@ -164,6 +209,13 @@ bool sim_finale_is_busy(
 				host->name, i);
 			return true;
 		}
+	}
+	if (finale->stage == SIM_FINALE_DRAIN && plan->site) {
+		finale->stage = plan->seed / 16 % 2 == 0 ? SIM_FINALE_RESTORE : SIM_FINALE_FILL;
+		finale->target = finale->host;
+	}
+	if (lacks_service(finale, leader, ret_why, size)) {
+		return true;
 	}
 	finale->stage = finale->stage == SIM_FINALE_DUE ? SIM_FINALE_DUE : SIM_FINALE_OVER;
 	return false;

@@ -6,6 +6,8 @@
  *
  * With checks there are two more. A service hangs on its host after each start, and must be moved.
  * Or it migrates to a host on which it never gets ready, and must return.
+ *
+ * With --site, the drained node then gets its services back, or its share of all.
  */
 #ifndef SIM_FINALE_H
 #define SIM_FINALE_H
@@ -17,6 +19,8 @@
 enum sim_finale_stage {
 	SIM_FINALE_DUE,
 	SIM_FINALE_DRAIN,
+	SIM_FINALE_RESTORE,
+	SIM_FINALE_FILL,
 	SIM_FINALE_SHUTDOWN,
 	SIM_FINALE_HANG,
 	SIM_FINALE_MIGRATE,
@@ -29,6 +33,7 @@ struct sim_finale {
 	struct sim_member *host;   /* borrowed, like target */
 	unsigned unit;             /* that runs there at first */
 	struct sim_member *target; /* of migrations */
+	unsigned natives;          /* a bit for each unit that the drain is the first to displace */
 };
 
 /* Call when all services are as wanted. Returns false if this seed has no finale left. */

@@ -99,6 +99,8 @@ enum sim_mutation {
 	SIM_MUTATE_NO_ORDER,       /* a start does not wait for its "after" */
 	SIM_MUTATE_LASTING_ADDRESS, /* the kernel keeps an address until it is removed */
 	SIM_MUTATE_NO_RENEWAL,      /* a keeper renews no address */
+	SIM_MUTATE_NO_ORIGIN,       /* a service forgets the node that it had to leave */
+	SIM_MUTATE_NO_SHARE,        /* a fill plans no move */
 	SIM_MUTATE_CURE             /* of the guard's cures some are left out */
 };
 

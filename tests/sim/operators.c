@@ -2,6 +2,7 @@
 #include "operators.h"
 
 #include "cluster/member/impl.h"
+#include "comeback.h"
 #include "core/base/mem.h"
 #include "meddler.h"
 #include "store/kv/slots.h"
@@ -339,11 +340,25 @@ static bool choose_for_services(
 	}
 }
 
+static bool bring_back(
+	struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
+{
+	struct blx__rng *rng = &op->guest.rng;
+	char node[2] = {(char)('A' + blx__rng_below(rng, op->guest.cluster->count)), '\0'};
+	char service[BLX_NAME_SIZE];
+
+	return sim_comeback_choose(member, node, sim_chance(rng, 300), service) &&
+	       migrate(op, member, service, node, txn);
+}
+
 static bool choose(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
 {
 	const struct sim_plan *plan = op->guest.cluster->plan;
 	struct blx__rng *rng = &op->guest.rng;
 
+	if (plan->site && sim_chance(rng, 100) && bring_back(op, member, txn)) {
+		return true;
+	}
 	if (plan->calendar && (!plan->site || sim_chance(rng, 300))) {
 		return sim_timetable_choose(&op->operators->timetable, rng, member, txn);
 	}
