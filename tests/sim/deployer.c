@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "meddler.h"
 #include "operators.h"
+#include "secrets.h"
 #include "store/machine/machine.h"
 #include "store/record/copy.h"
 #include "store/record/deployment.h"
@@ -90,6 +91,10 @@ static void add_version(
 		(void)json_object_set_new(template, "check",
 			json_pack("{s:[s], s:i, s:i, s:i, s:i}", "command", "/bin/probe", "every",
 				400, "fall", 2, "grace", 1000, "restart_after", 500));
+	}
+	if (deployer->cluster->plan->site && mark == 0) {
+		(void)json_object_set_new(
+			template, "secrets", json_pack("{s:s}", "password", SIM_SECRET));
 	}
 	(void)blx__deployment_add_version(root, &(struct blx__version){.template = template});
 	json_decref(template);

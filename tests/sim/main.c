@@ -545,7 +545,7 @@ static const char usage[] =
 	"                   stale-note no-condition (with --services --stay)\n"
 	"                   no-restart no-move hasty-arrival no-order\n"
 	"                   (with --services --checks)\n"
-	"                   lasting-address no-renewal no-origin no-share\n"
+	"                   lasting-address no-renewal no-origin no-share plain-secret\n"
 	"                   (with --site)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"

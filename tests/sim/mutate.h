@@ -101,6 +101,7 @@ enum sim_mutation {
 	SIM_MUTATE_NO_RENEWAL,      /* a keeper renews no address */
 	SIM_MUTATE_NO_ORIGIN,       /* a service forgets the node that it had to leave */
 	SIM_MUTATE_NO_SHARE,        /* a fill plans no move */
+	SIM_MUTATE_PLAIN_SECRET,    /* a member takes any value as a secret */
 	SIM_MUTATE_CURE             /* of the guard's cures some are left out */
 };
 

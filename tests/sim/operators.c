@@ -5,6 +5,7 @@
 #include "comeback.h"
 #include "core/base/mem.h"
 #include "meddler.h"
+#include "secrets.h"
 #include "store/kv/slots.h"
 #include "store/machine/command.h"
 #include "store/machine/shard/catalog.h"
@@ -359,6 +360,10 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	if (plan->site && sim_chance(rng, 100) && bring_back(op, member, txn)) {
 		return true;
 	}
+	if (plan->site && sim_chance(rng, 20)) {
+		sim_secrets_put(rng, txn);
+		return true;
+	}
 	if (plan->calendar && (!plan->site || sim_chance(rng, 300))) {
 		return sim_timetable_choose(&op->operators->timetable, rng, member, txn);
 	}
@@ -482,6 +487,9 @@ void sim_operators_begin(struct sim_operators *operators)
 	sim_deployer_begin(&operators->deployer, operators->cluster);
 	sim_timetable_begin(&operators->timetable, operators->cluster);
 	sim_readiness_begin(&operators->readiness, operators->cluster);
+	if (operators->cluster->plan->site) {
+		sim_secrets_begin(operators->cluster);
+	}
 }
 
 void sim_operators_stop(struct sim_operators *operators)
