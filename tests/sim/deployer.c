@@ -19,8 +19,10 @@
 #define BAD_UNIT  3
 
 /* The priorities of the two last templates tell them from all earlier ones. */
-#define GOOD_MARK 1
-#define BAD_MARK  2
+#define GOOD_MARK      1
+#define BAD_MARK       2
+
+#define HEALTHY_FOR_MS 100
 
 static const char key[] = BLX__DEPLOYMENTS_DIR "\0app";
 #define KEY_LEN (sizeof key - 1)
@@ -105,7 +107,8 @@ static void set_update(json_t *root, int parallel, int min_healthy, int canaries
 	(void)json_object_set_new(root, "update",
 		json_pack("{s:i, s:i, s:i, s:b, s:i, s:i, s:i}", "parallel", parallel,
 			"min_healthy", min_healthy, "canaries", canaries, "auto_promote", true,
-			"healthy_for", 100, "deadline", deadline_ms, "shutdown_delay", 20));
+			"healthy_for", HEALTHY_FOR_MS, "deadline", deadline_ms, "shutdown_delay",
+			20));
 }
 
 static json_t *root_create(const struct sim_deployer *deployer)
@@ -205,6 +208,30 @@ bool sim_deployer_conclude(
 
 /* ---- the judges ----------------------------------------------------------------- */
 
+static void judge_versions(
+	const struct sim_deployer *deployer, const struct blx__deployment *record)
+{
+	bool has_complete = false;
+
+	for (size_t i = 0; i < record->versions_count; i++) {
+		const struct blx__version *version = &record->versions[i];
+		const char *unit = json_string_value(json_object_get(version->template, "unit"));
+		bool is_bad = (unsigned)sim_unit_number(unit) == deployer->first_unit + BAD_UNIT;
+
+		if (is_bad && version->state == BLX__VERSION_COMPLETE) {
+			sim_fail(deployer->cluster->world, "the bad version %d counts as complete",
+				(int)version->version);
+		}
+		if (is_bad && version->state == BLX__VERSION_FAILED && has_complete &&
+			i + 1 == record->versions_count) {
+			sim_fail(deployer->cluster->world,
+				"the bad version %d has failed, and is not reverted",
+				(int)version->version);
+		}
+		has_complete = has_complete || version->state == BLX__VERSION_COMPLETE;
+	}
+}
+
 static void see_record(struct sim_deployer *deployer, const struct blx__item *item)
 {
 	struct blx__deployment record;
@@ -219,12 +246,29 @@ static void see_record(struct sim_deployer *deployer, const struct blx__item *it
 	target = blx__deployment_target(&record);
 	least = record.update.min_healthy >= 0 ? record.update.min_healthy
 					       : record.copies - record.update.parallel;
-	deployer->promise = least < record.copies ? least : record.copies; /* 0 for each node */
+	/* With a copy on each node, only the leader knows how many there should be. */
+	deployer->promise = record.is_on_each_node  ? record.update.min_healthy
+			    : least < record.copies ? least
+						    : record.copies;
+	judge_versions(deployer, &record);
 	if (target->cause == BLX__CAUSE_DEFINE && mark_of(target) != 0) {
 		*(mark_of(target) == GOOD_MARK ? &deployer->good : &deployer->bad) =
 			target->version;
 	}
 	blx__deployment_finish(&record);
+}
+
+/* The leader's clock may be fast. */
+static int count_healthy(const struct sim_deployer *deployer)
+{
+	int count = 0;
+
+	for (unsigned i = 0; i < 64; i++) {
+		count += (deployer->ready >> i & 1) != 0 &&
+			 deployer->cluster->world->now_ns - deployer->ready_ns[i] >=
+				 HEALTHY_FOR_MS * SIM_MS * 3 / 4;
+	}
+	return count;
 }
 
 /* Only a withdrawal that the leader has chosen leaves the copy wanted. The changes of several
@@ -241,12 +285,16 @@ static void see_copy(struct sim_deployer *deployer, const char *name, const stru
 	}
 	deployer->ready =
 		blx__service_is_ready(copy) ? deployer->ready | bit : deployer->ready & ~bit;
+	if (!was_ready) {
+		deployer->ready_ns[blx__copy_number(name) % 64] = deployer->cluster->world->now_ns;
+	}
 	if (was_ready && copy->withdrawn && copy->wanted == BLX_SERVICE_RUNNING &&
 		!deployer->cluster->plan->has_sharded_services &&
-		__builtin_popcountll(deployer->ready) < deployer->promise) {
+		count_healthy(deployer) < deployer->promise) {
 		sim_fail(deployer->cluster->world,
-			"the withdrawal of %s leaves %d ready copies, fewer than the minimum of %d",
-			name, __builtin_popcountll(deployer->ready), (int)deployer->promise);
+			"the withdrawal of %s leaves %d healthy copies, fewer than the minimum of "
+			"%d",
+			name, count_healthy(deployer), (int)deployer->promise);
 	}
 	free(copy);
 }

@@ -4,8 +4,9 @@
  * its versions is a unit that all copies share. One of these units never starts, or with --site may
  * never pass its check instead.
  *
- * No withdrawal may leave fewer ready copies than the record promises. When the faults are over, a
- * good version must reach each node, and a bad one that follows must be reverted.
+ * No withdrawal may leave fewer healthy copies than the record promises. A bad version may never be
+ * complete, and its failure comes with its revert. When the faults are over, a good version must
+ * reach each node, and a bad one that follows must fail.
  */
 #ifndef SIM_DEPLOYER_H
 #define SIM_DEPLOYER_H
@@ -16,6 +17,7 @@
 struct sim_deployer {
 	struct sim_cluster *cluster; /* borrowed */
 	uint64_t ready;              /* a bit for the number of each ready copy */
+	uint64_t ready_ns[64];       /* since when */
 	int64_t promise;             /* of the record */
 	unsigned first_unit;
 	bool has_timing;

@@ -21,6 +21,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__copies_can_spare', 'blx__deployment_add_version',
   'blx__stay_awaits_host', 'blx__plan_stay', 'blx__agent_wish_of', 'blx__stay_waiver_of',
   'blx__plan_run',
+  'blx__service_is_ready', 'blx__stay_keeps_unit',
   'blx__secret_put_check',
   'blx__comeback_note', 'blx__comeback_plan',
   'blx__address_link_find', 'blx__address_add', 'blx__address_remove', 'blx__address_announce',
@@ -206,7 +207,7 @@ endif
 
 # Each planted fault must be found, by the checker that is there for it. One that is found by one
 # run in a thousand is looked for where it was found. Of keep-always, whose window is one commit, no run
-# among thousands tells: unit-node-hosts does.
+# among thousands tells: unit-node-hosts does. NAME@WORD plants a fault again for another checker.
 if plain
   foreach name, args : {
       'stale-read': ['linearizable', '1..2000'],
@@ -248,6 +249,11 @@ if plain
       'no-origin': ['does not return', '1..300', '--site', '--faults=none'],
       'no-share': ['lacks its share', '16..300', '--site', '--faults=none'],
       'plain-secret': ['plain text', '1..30', '--site'],
+      'hasty-version': ['counts as complete', '1..300', '--site'],
+      'no-maintenance': ['is taken from', '1..300', '--services', '--stay'],
+      'no-maintenance@check': ['fails by its check', '1..300', '--services', '--checks', '--stay'],
+      'no-stay': ['stops it', '1..300', '--services', '--stay'],
+      'short-fence@job': ['runs on', '1..3000', '--services', '--calendar', '--faults=hang,slow-stop'],
       'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
       'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
       'no-waiver': ['runs on', '1..1000', '--services', '--stay', '--faults=isolate,kill,hang'],
@@ -302,8 +308,8 @@ if plain
     foreach i : range(2, args.length())
       options += args[i]
     endforeach
-    test('sim-finds-' + name.replace(':', '-'), blixard_sim,
-      args: ['--mutate', name, '--found-by', args[0], '--seeds', args[1], '-j', '2'] + options,
+    test('sim-finds-' + name.replace(':', '-').replace('@', '-'), blixard_sim,
+      args: ['--mutate', name.split('@')[0], '--found-by', args[0], '--seeds', args[1], '-j', '2'] + options,
       suite: name == 'no-kernel-kill' ? 'sim' : ['sim', 'all'], timeout: 600)
   endforeach
 endif

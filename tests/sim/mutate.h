@@ -102,6 +102,9 @@ enum sim_mutation {
 	SIM_MUTATE_NO_ORIGIN,       /* a service forgets the node that it had to leave */
 	SIM_MUTATE_NO_SHARE,        /* a fill plans no move */
 	SIM_MUTATE_PLAIN_SECRET,    /* a member takes any value as a secret */
+	SIM_MUTATE_HASTY_VERSION,   /* a copy that runs counts as ready */
+	SIM_MUTATE_NO_MAINTENANCE,  /* the cluster manages a service during its maintenance */
+	SIM_MUTATE_NO_STAY,         /* a member without a lease stops a unit that stays */
 	SIM_MUTATE_CURE             /* of the guard's cures some are left out */
 };
 

@@ -24,3 +24,13 @@ int __wrap_blx__deployment_add_version(json_t *root, const struct blx__version *
 		       ? 0
 		       : __real_blx__deployment_add_version(root, version);
 }
+
+bool __real_blx__service_is_ready(const struct blx__service *service);
+bool __wrap_blx__service_is_ready(const struct blx__service *service);
+
+bool __wrap_blx__service_is_ready(const struct blx__service *service)
+{
+	return __real_blx__service_is_ready(service) ||
+	       (sim_mutations.which == SIM_MUTATE_HASTY_VERSION && service->copy_of[0] != '\0' &&
+		       service->state == BLX_SERVICE_RUNNING && !service->withdrawn);
+}

@@ -33,6 +33,9 @@ bool __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_ser
 		}
 		blx__hand_drop(&hand);
 	}
+	if (sim_mutations.which == SIM_MUTATE_NO_MAINTENANCE) {
+		scene->services[service - scene->services].is_suspended = false;
+	}
 	return __real_blx__plan_stay(scene, service, moves);
 }
 
@@ -46,6 +49,9 @@ void __wrap_blx__agent_wish_of(
 	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish)
 {
 	__real_blx__agent_wish_of(service, node, ret_wish);
+	if (sim_mutations.which == SIM_MUTATE_NO_MAINTENANCE) {
+		ret_wish->is_suspended = false;
+	}
 	if (sim_mutations.which == SIM_MUTATE_SELF_WAIVER) {
 		ret_wish->stays = ret_wish->here && !ret_wish->shared;
 	}
@@ -62,4 +68,12 @@ int __wrap_blx__stay_waiver_of(const struct blx__agent_view *view)
 			       !wish->stays && blx__waiver_is_granted(wish->waiver)
 		       ? BLX_WAIVER_NONE
 		       : __real_blx__stay_waiver_of(view);
+}
+
+bool __real_blx__stay_keeps_unit(const struct blx__agent_view *view);
+bool __wrap_blx__stay_keeps_unit(const struct blx__agent_view *view);
+
+bool __wrap_blx__stay_keeps_unit(const struct blx__agent_view *view)
+{
+	return sim_mutations.which != SIM_MUTATE_NO_STAY && __real_blx__stay_keeps_unit(view);
 }

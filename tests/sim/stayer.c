@@ -216,6 +216,23 @@ static bool is_staying(const struct blx__service *service)
 	       service->migration[0] == '\0' && blx__waiver_is_asked(service);
 }
 
+static void judge_maintenance(struct sim_world *world, const struct blx__service *before,
+	const struct blx__service *after, unsigned number)
+{
+	bool is_revoked = after->reason != before->reason &&
+			  (after->reason == BLX_REASON_NODE_DRAINED ||
+				  after->reason == BLX_REASON_FAILED_TOO_OFTEN ||
+				  after->reason == BLX_REASON_UNIT_UNAVAILABLE);
+
+	if (strcmp(before->owner, after->owner) != 0 && (after->owner[0] != '\0' || is_revoked)) {
+		sim_fail(world, "unit %u is taken from %s during its maintenance", number,
+			before->owner);
+	}
+	if (after->failures > before->failures && after->reason == BLX_REASON_CHECK_FAILED) {
+		sim_fail(world, "unit %u fails by its check during its maintenance", number);
+	}
+}
+
 static void judge(struct sim_cluster *cluster, const struct blx__service *before,
 	const struct blx__service *after, unsigned number)
 {
@@ -223,9 +240,8 @@ static void judge(struct sim_cluster *cluster, const struct blx__service *before
 	bool is_reported = before->seen != after->seen || before->waiver != after->waiver;
 	bool is_confirmed = before->waiver != after->waiver && after->waiver == BLX_WAIVER_HOST_OFF;
 
-	if (blx__service_is_suspended(before) && before->owner[0] != '\0' &&
-		after->owner[0] != '\0' && strcmp(before->owner, after->owner) != 0) {
-		sim_fail(cluster->world, "unit %u fails over during its maintenance", number);
+	if (blx__service_is_suspended(before) && before->owner[0] != '\0') {
+		judge_maintenance(cluster->world, before, after, number);
 	}
 	for (unsigned i = 0; i < cluster->count; i++) {
 		struct sim_member *host = &cluster->members[i];

@@ -3,7 +3,7 @@
  * An operator who lets services and VMs stay or fail over, begins and ends maintenance, and
  * confirms that hosts are off. The judges of copies apply as always. Three more are here: nothing
  * stops a unit whose record says that it stays, no unit is unbound without a waiver, and no service
- * fails over during its maintenance.
+ * fails over, is drained or fails by its check during its maintenance.
  */
 #ifndef SIM_STAYER_H
 #define SIM_STAYER_H
