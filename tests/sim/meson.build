@@ -253,7 +253,7 @@ if plain
       'no-maintenance': ['is taken from', '1..300', '--services', '--stay'],
       'no-maintenance@check': ['fails by its check', '1..300', '--services', '--checks', '--stay'],
       'no-stay': ['stops it', '1..300', '--services', '--stay'],
-      'short-fence@job': ['runs on', '1..3000', '--services', '--calendar', '--faults=hang,slow-stop'],
+      'no-guard@job': ['runs on', '27..3000', '--services', '--calendar', '--faults=hang'],
       'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
       'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
       'no-waiver': ['runs on', '1..1000', '--services', '--stay', '--faults=isolate,kill,hang'],

@@ -202,8 +202,13 @@ static void on_started(struct sim_unit *unit)
 	}
 	set_active(unit, unit->ends != 0 ? BLX_UNIT_HAS_FAILED : BLX_UNIT_ACTIVE);
 	sim_unit_settle(unit, unit->ends);
-	if (unit->ends == 0 &&
-		(sim_unit_is_of_job(unit) || sim_chance(&unit->manager->crashes, 100))) {
+	if (unit->ends == 0 && sim_unit_is_of_job(unit) &&
+		sim_chance(&unit->manager->crashes, 200)) {
+		/* This run may outlast a fence. */
+		sim_event_after(sim_manager_world(unit->manager), &unit->crash,
+			sim_between(&unit->manager->crashes, 3, 10) * SIM_S);
+	} else if (unit->ends == 0 &&
+		   (sim_unit_is_of_job(unit) || sim_chance(&unit->manager->crashes, 100))) {
 		sim_event_after(sim_manager_world(unit->manager), &unit->crash,
 			sim_spread(&unit->manager->crashes, 1, 3000) * SIM_MS);
 	}
