@@ -196,6 +196,12 @@ static int by_unit(const void *a, const void *b)
 	return blx__key_compare(left->key, left->key_len, right->key, right->key_len);
 }
 
+static void refuse(struct blx__agent_entry *entry, const struct blx__agent_entry *to)
+{
+	(void)blx__error_set(&entry->refused, BLX_ECONFLICT, "%.100s belongs to service %s",
+		entry->unit, to->service);
+}
+
 /* Sets or clears the owner of the entry's unit. Returns false if the entry is busy; try again
  * later. */
 static bool set_loser(struct blx__agent_entry *entry, const struct blx__agent_entry *to)
@@ -204,6 +210,9 @@ static bool set_loser(struct blx__agent_entry *entry, const struct blx__agent_en
 
 	PRE(to != entry); /* then nobody would run the unit */
 
+	if (entry->loser && to != NULL) {
+		refuse(entry, to); /* a change of its record has cleared that */
+	}
 	if (entry->loser == (to != NULL)) {
 		return true;
 	}
@@ -221,8 +230,7 @@ static bool set_loser(struct blx__agent_entry *entry, const struct blx__agent_en
 		entry->watching = false;
 	}
 	entry->known = false;
-	(void)blx__error_set(&entry->refused, BLX_ECONFLICT, "%.100s belongs to service %s",
-		entry->unit, to->service);
+	refuse(entry, to);
 	blx__log(entry->wish.is_copy && to->wish.is_copy ? BLX__LOG_DEBUG : BLX__LOG_WARN, "agent",
 		"%s: %s: %s", agent->node, entry->service, entry->refused.message);
 	return true;

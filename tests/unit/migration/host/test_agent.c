@@ -571,6 +571,23 @@ Test(agent_acts, of_two_with_one_unit_the_older_has_it, .init = begin, .fini = e
 	cr_assert_gt(submitted.count, 0); /* which is told */
 }
 
+Test(agent_acts, the_younger_is_still_refused_after_its_record_has_changed, .init = begin,
+	.fini = end)
+{
+	put("/:services/web", "one.service", "B");
+	look();
+	tell(BLX_UNIT_INACTIVE);
+	fake.others = true;
+	put("/:services/app", "one.service", "A");
+	look();
+	put("/:services/app", "one.service", "A");
+	submitted.count = 0;
+
+	look();
+
+	cr_assert_gt(submitted.count, 0);
+}
+
 /* ---- a hold that takes effect later ------------------------------------------------- */
 
 Test(agent_acts, nothing_is_started_before_the_gate_knows_it, .init = begin, .fini = end)
