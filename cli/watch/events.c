@@ -4,8 +4,9 @@
 #include "cli.h"
 #include "watch.h"
 
-/* The system's namespace has one directory for each kind of record. */
-#define PATTERN "/:*/*"
+/* The system's namespace has one directory for each kind of record. The name of a secret may have
+ * slashes. */
+#define PATTERN "/:*/*/**"
 
 /* ---- one event ------------------------------------------------------------------ */
 

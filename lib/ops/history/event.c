@@ -10,13 +10,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DEPLOYMENTS "/:deployments/"
+/* These are no blx_record. */
+enum { KIND_DEPLOYMENT = BLX_RECORD_KINDS, KIND_JOB, KIND_SECRET, KINDS };
 
-/* A deployment is no blx_record. */
-enum { KIND_DEPLOYMENT = BLX_RECORD_KINDS, KINDS };
+static const char *const dirs[KINDS] = {
+	[KIND_DEPLOYMENT] = "/:deployments/", [KIND_JOB] = "/:jobs/", [KIND_SECRET] = "/:secrets/"};
 
 static const char *const kinds[KINDS] = {
 	[KIND_DEPLOYMENT] = "deployment",
+	[KIND_JOB] = "job",
+	[KIND_SECRET] = "secret",
 	[BLX_RECORD_SERVICE] = "service",
 	[BLX_RECORD_HOST] = "node",
 	[BLX_RECORD_PLACEMENT] = "placement",
@@ -152,10 +155,10 @@ static const char *what_of(const blx_event *event)
 	return event->prev_value == NULL ? "added" : "changed";
 }
 
-/* Replaces the versions of a deployment by the state of the last one. Takes and returns root. */
-static json_t *summary_of(int kind, json_t *root)
+/* Replaces the versions by the state of the last one. */
+static void summarize_deployment(json_t *root)
 {
-	json_t *versions = kind == KIND_DEPLOYMENT ? json_object_get(root, "versions") : NULL;
+	json_t *versions = json_object_get(root, "versions");
 	size_t count = json_array_size(versions);
 	json_t *last = json_array_get(versions, count - 1);
 	bool is_revert = strcmp(blx__field_string(last, "cause"), "Revert") == 0;
@@ -168,6 +171,36 @@ static json_t *summary_of(int kind, json_t *root)
 		(void)json_object_set(root, "promoted", json_object_get(last, "promoted"));
 		(void)json_object_set(root, "failure", json_object_get(failed, "detail"));
 		(void)json_object_del(root, "versions");
+	}
+}
+
+/* Replaces the runs by the state of the last one that is not queued. */
+static void summarize_job(json_t *root)
+{
+	json_t *runs = json_object_get(root, "runs");
+	size_t count = json_array_size(runs);
+	json_t *last = json_array_get(runs, count - 1);
+
+	if (count > 1 && blx__field_is(last, "state", "Queued")) {
+		last = json_array_get(runs, count - 2);
+	}
+	if (last != NULL) {
+		(void)json_object_set(root, "run", json_object_get(last, "number"));
+		(void)json_object_set(root, "state", json_object_get(last, "state"));
+		(void)json_object_set(root, "detail", json_object_get(last, "detail"));
+	}
+	(void)json_object_del(root, "runs");
+}
+
+/* Takes and returns root. */
+static json_t *summary_of(int kind, json_t *root)
+{
+	if (kind == KIND_DEPLOYMENT) {
+		summarize_deployment(root);
+	} else if (kind == KIND_JOB) {
+		summarize_job(root);
+	} else if (kind == KIND_SECRET) {
+		(void)json_object_del(root, "sealed");
 	}
 	return root;
 }
@@ -207,9 +240,11 @@ int blx_history_record(const blx_event *event, char **ret_json, blx_error *error
 		return BLX_EINVAL;
 	}
 	kind = known.path != NULL ? blx_record_kind_at(known.path, &name) : -1;
-	if (known.path != NULL && strncmp(known.path, DEPLOYMENTS, strlen(DEPLOYMENTS)) == 0) {
-		return describe_record(
-			&known, KIND_DEPLOYMENT, known.path + strlen(DEPLOYMENTS), ret_json, error);
+	for (int i = BLX_RECORD_KINDS; known.path != NULL && i < KINDS; i++) {
+		if (strncmp(known.path, dirs[i], strlen(dirs[i])) == 0) {
+			return describe_record(
+				&known, i, known.path + strlen(dirs[i]), ret_json, error);
+		}
 	}
 	return kind >= 0 && kind < BLX_RECORD_KINDS
 		       ? describe_record(&known, kind, name, ret_json, error)

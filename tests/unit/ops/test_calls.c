@@ -237,6 +237,33 @@ Test(calls, the_history_has_the_latest_changes_of_a_service)
 		blx_history_trace(one.client, "1-1", &json, NULL), 0); /* it has no black box */
 }
 
+Test(calls, an_event_has_the_last_run_of_a_job_and_no_value_of_a_secret)
+{
+	static const char *const cases[][3] = {
+		{"/:secrets/app/db", "{\"version\":2,\"sealed\":\"abc\"}",
+			"\"secret\",\"name\":\"app/"
+			"db\",\"event\":\"added\",\"changes\":{\"version\":{\"from\":null,\"to\":2}"
+			"}}"},
+		{"/:jobs/sum",
+			"{\"runs\":[{\"number\":7,\"state\":\"Failed\"},{\"number\":8,\"state\":"
+			"\"Queued\"}]}",
+			"{\"run\":{\"from\":null,\"to\":7},\"state\":{\"from\":null,\"to\":"
+			"\"Failed\"}}}"}};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		blx_event event = {.size = sizeof event,
+			.kind = BLX_EVENT_PUT,
+			.path = cases[i][0],
+			.value = cases[i][1],
+			.value_len = strlen(cases[i][1])};
+		char *json = NULL;
+
+		cr_assert_eq(blx_history_record(&event, &json, &error), 0);
+		has(json, cases[i][2]);
+		blx_history_free(json);
+	}
+}
+
 Test(calls, an_event_is_described_only_as_what_it_is)
 {
 	blx_event event = {.size = sizeof event,
