@@ -17,6 +17,7 @@ cat >"$dir/units.list" <<-LIST
 	address 10.79.0.3
 	address 10.80.0.1
 	address fd79::/64
+	address fd80::1
 LIST
 # It cannot start without its address, and notes whether it had the address to its end.
 cat >"$dir/serve.py" <<-END
@@ -87,6 +88,11 @@ refuses() { # ADDRESS TEXT
 refuses 10.79.0.3 "already has the address 10.79.0.3"
 [[ $(ip -n "${net}3" -o addr show to 10.79.0.3) == *"/24 "*"valid_lft forever"* ]] || fail "n3 has lost its address"
 refuses 10.80.0.1 "no interface in the network"
+for address in 10.80.0.1 fd80::1/64; do
+	host_on 1 svc set odd --address $address --not-on n2 >/dev/null
+	expect_soon 1 "n3 has no interface in the network of $address, so odd" host_on 1 doctor
+done
+! host_on 1 doctor | grep 'n2 has no interface\|so v[46] cannot' || fail "the doctor has a false finding"
 
 for name in v4 v6; do
 	echo "-- $name: the address is up before the service, and moves with it"

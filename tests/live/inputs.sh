@@ -70,8 +70,12 @@ diagnosed "the service cmd cannot start or fail over: there is no secret app/db"
 "$BLIXARD" secret keygen "$dir/key"
 blx secret use-key "$dir/key"
 printf %s "$first" | blx secret put app/db
+revision=$(blx -o json kv get /:secrets/app/db | jq .revision)
+expect 0 "secret app/db added" blx events --from "$revision" --count 1
 blx kv put /:files/app/conf one
 refused "this host has no usable key for secrets"
+diagnosed "n2 has no key for secrets, so services such as cmd cannot start there" blx
+! blx doctor | grep "n[13] has no key" || fail "the doctor names a node that cmd cannot get"
 copy_key
 host_in 2 sh -c "mkdir -p /var/disk $run && mount --bind /var/disk $run"
 refused "secrets are never written to a disk"

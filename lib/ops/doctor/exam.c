@@ -111,6 +111,16 @@ static const struct {
 				      "constraints\", with the right ones as options."},
 	[INPUT] = {"input", "Create it by \"blixard secret put\" or \"blixard kv put\", or remove "
 			    "it from the definition."},
+	[SECRET_KEY] = {"secret-key",
+		"Copy /etc/blixard.key to that host, or keep these services away from it. If "
+		"blixard-agentd has the key as a credential, create that file empty."},
+	[ADDRESS] = {"address", "Correct the address, or keep the service away from that host: "
+				"\"blixard svc set NAME "
+				"--add --not-on NODE\"."},
+	[NO_READY_COPY] = {"endpoints",
+		"Clients find nothing to connect to. See \"blixard deploy status NAME\"."},
+	[NO_NODE_ADDRESS] = {"endpoints",
+		"Give the node one: \"blixard node label NODE service-address=IP\"."},
 	[CONSTRAINT] = {"constraint",
 		"Add what is missing, or correct the name: \"blixard svc set NAME\" with --on or "
 		"--together-with. For a VM, repeat \"blixard vm define\"."},

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/opts.h"
+#include "ops/doctor/host_lacks.h"
 #include "ops/doctor/survey.h"
 
 #include <blixard/doctor.h>
@@ -62,6 +63,7 @@ static int examine(blx_client *client, void *data, blx_error *error)
 		rv = add_unit(call->agent, units, json_object_iter_key(at),
 			json_object_iter_value(at), error);
 	}
+	blx__host_lacks_add(client, services, units);
 	text = rv == 0 ? json_dumps(units, JSON_COMPACT) : NULL;
 	json_decref(services);
 	json_decref(units);

@@ -8,6 +8,7 @@
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
+#include "ops/doctor/findings_site.h"
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_units.h"
 #include "ops/doctor/scrape.h"
@@ -604,6 +605,8 @@ static void check_services(struct exam *exam)
 		}
 		check_each(exam, "nodes", blx__findings_check_drain);
 		check_each(exam, "deployments", blx__findings_check_deployment);
+		blx__findings_check_endpoints(exam);
+		check_each(exam, "units", blx__findings_check_lacks);
 		check_each(exam, "services", blx__findings_check_stay);
 		check_each(exam, "nodes", blx__findings_check_maintenance);
 	}

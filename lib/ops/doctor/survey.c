@@ -9,6 +9,7 @@
 #include "ops/doctor/unmet.h"
 #include "ops/base/utc.h"
 
+#include <blixard/discovery.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -83,7 +84,11 @@ static void add_definition(const char *name, const blx_record *service, json_t *
 {
 	blx_error error = BLX_ERROR_INIT;
 	int is_pending = 0;
+	int is_ready = 0;
 
+	if (blx_service_is_ready(service, &is_ready, NULL) == 0 && is_ready) {
+		(void)json_object_set_new(root, "is_ready", json_true());
+	}
 	if (blx_service_is_restart_pending(service, &is_pending, NULL) == 0 && is_pending) {
 		(void)json_object_set_new(root, "restart_pending", json_true());
 	}
@@ -311,6 +316,39 @@ static void add_jobs(blx_client *client, const blx_read_opts *opts, json_t *surv
 	blx_free(text);
 }
 
+static bool has_ports(const json_t *survey)
+{
+	const char *name;
+	json_t *service;
+
+	json_object_foreach(json_object_get(survey, "services"), name, service)
+	{
+		if (json_object_size(json_object_get(service, "ports")) > 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Other findings explain why the endpoints cannot be read. */
+static void add_served(blx_client *client, const blx_read_opts *opts, json_t *survey)
+{
+	blx_endpoint endpoint = BLX_ENDPOINT_INIT;
+	blx_endpoints *endpoints;
+	json_t *served;
+
+	if (!has_ports(survey) ||
+		blx_endpoints_get(client, NULL, NULL, opts, &endpoints, NULL) != 0) {
+		return;
+	}
+	served = json_object();
+	for (size_t i = 0; blx_endpoints_at(endpoints, i, &endpoint) == 0; i++) {
+		(void)json_object_set_new(served, endpoint.service, json_true());
+	}
+	(void)json_object_set_new(survey, "served", served);
+	blx_endpoints_free(endpoints);
+}
+
 int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
@@ -332,6 +370,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_surve
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
 	blx__survey_mark_sources(client, &opts, survey);
+	add_served(client, &opts, survey);
 	add_migrated(client, survey);
 	add_deployments(client, &opts, survey);
 	add_jobs(client, &opts, survey);

@@ -10,11 +10,12 @@
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state;
  *	               null if they could not be read
- *	               A service may also have restart_pending, definition_error, unmet and
- *	               missing_source
+ *	               A service may also have is_ready, restart_pending, definition_error, unmet
+ *	               and missing_source
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	vms            likewise, if no voter has a scheduler
  *	jobs           of blx_job_status()
+ *	served         if a service has ports: true for each name that has a ready endpoint
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting
@@ -30,7 +31,8 @@
 #include <jansson.h>
 
 /* Served by a blx_doctor_agent, without an argument. Answers with a JSON object: for each service
- * with an installed unit, the fields of blx_unit_files and the name of the unit. */
+ * with an installed unit, the fields of blx_unit_files and the name of the unit; for any service,
+ * those of host_lacks.h. */
 #define EXAMINER_FUNCTION "blixard.units"
 
 /* Fails only if the status cannot be had. timeout_ms is for that; each other member gets a second.

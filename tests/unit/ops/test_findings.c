@@ -88,6 +88,37 @@ Test(findings, a_deployment_is_named_until_its_failed_version_is_reverted)
 	assert_finds(DEPLOYMENT("'rollout': 'Stopped', 'ready': 0"), "");
 }
 
+#define PORTS "'ports': {'http': 80}, 'wanted': 'Running', 'state': 'Running'"
+
+Test(findings, a_name_without_an_endpoint_is_named_once)
+{
+	static const char *const cases[][2] = {
+		{"{'served': {'s': true}, 'services': {'s': {'is_ready': true, " PORTS "}}}", ""},
+		{"{'served': {}, 'services': {'s': {'is_ready': true, " PORTS "}}}", "endpoints"},
+		{"{'services': {'s': {'is_ready': true, " PORTS "}}}", ""},
+		{"{'served': {}, 'services': {'s': {'readiness': 'NotReady', " PORTS "}}}",
+			"not-ready"},
+		{"{'served': {}, 'deployments': {'d': {'ready': 0}}, 'services': {"
+		 "'d.1': {'copy_of': 'd', " PORTS "}, 'd.2': {'copy_of': 'd', " PORTS "}}}",
+			"endpoints!"},
+		{"{'served': {'d': true}, 'deployments': {'d': {'ready': 1}}, 'services': {"
+		 "'d.1': {'copy_of': 'd', " PORTS "}}}",
+			""}};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_finds(survey_with("", "", cases[i][0]), cases[i][1]);
+	}
+}
+
+Test(findings, a_missing_key_is_named_once_for_each_node)
+{
+	assert_finds(survey_with("", "",
+			     "{'units': {'a': {'s': {'lacks_key': true}, "
+			     "'t': {'lacks_key': true, 'lacks_interface': true}}, 'b': {'s': "
+			     "{'lacks_key': false}}}}"),
+		"secret-key address");
+}
+
 #define GROUPS(first_leader, voter, locks)                                                         \
 	"{'shards': {'member': 'a', 'groups': [{'group': 1, 'leader': " first_leader "},"          \
 	" {'group': 2, 'leader': 'b', 'voters': ['b', '" voter "'], 'locks': " locks "}]}}"
