@@ -27,106 +27,14 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/texts.h"
-#include "core/base/time.h"
 #include "migration/scheduler/comeback.h"
 #include "migration/scheduler/deciders.h"
+#include "migration/scheduler/migrate_step.h"
 #include "store/record/names.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
-/* One step of a migration, with its service. */
-struct step {
-	struct blx__scene *scene;
-	const struct blx__scene_migration *seen;
-	const struct blx__scene_service *service; /* as the scene has it */
-	struct blx__moves *moves;
-	struct blx__hand hand;
-	struct blx__migration *record; /* owned; the record to change */
-	uint64_t revision;
-};
-
-/* ---- a step --------------------------------------------------------------------- */
-
-/* False: out of memory, or a record is gone. */
-static bool begin(struct step *step)
-{
-	step->record = blx__malloc(sizeof *step->record);
-	if (step->record == NULL) {
-		return false;
-	}
-	if (blx__scene_read(step->scene, BLX_RECORD_MIGRATION, step->seen->id, step->record,
-		    &step->revision) != 0 ||
-		step->revision == 0) {
-		blx__free(step->record);
-		return false;
-	}
-	if (step->service == NULL) {
-		blx__hand_begin_for(&step->hand, step->scene, step->record->service);
-	} else if (!blx__hand_begin(&step->hand, step->scene, step->service->name)) {
-		blx__free(step->record->extra);
-		blx__free(step->record);
-		return false;
-	}
-	return true;
-}
-
-static void drop(struct step *step)
-{
-	blx__hand_drop(&step->hand);
-	blx__free(step->record->extra);
-	blx__free(step->record);
-}
-
-static void finish(struct step *step, const char *from)
-{
-	blx__hand_end(&step->hand, step->moves, from);
-	blx__free(step->record->extra);
-	blx__free(step->record);
-}
-
-#define TO(state) (1u << BLX_MIGRATION_##state)
-
-static void enter(struct step *step, int state)
-{
-	static const unsigned follows[] = {[BLX_MIGRATION_PREPARING] = TO(COPYING) | TO(STOPPING),
-		[BLX_MIGRATION_COPYING] = TO(STOPPING) | TO(ROLLING_BACK),
-		[BLX_MIGRATION_STOPPING] = TO(STARTING) | TO(ROLLING_BACK),
-		[BLX_MIGRATION_STARTING] = TO(FINALIZING) | TO(ROLLING_BACK),
-		[BLX_MIGRATION_ROLLING_BACK] = TO(ROLLING_BACK)};
-
-	PRE((follows[step->record->state] >> state & 1) != 0);
-
-	step->record->state = state;
-	step->record->state_at = step->scene->time_ns;
-	blx__hand_put(
-		&step->hand, BLX_RECORD_MIGRATION, step->seen->id, step->record, step->revision);
-}
-
-/* Moves the record to the migrations that have ended. */
-static void end(struct step *step)
-{
-	step->record->ended_at = step->scene->time_ns;
-	blx__hand_delete(&step->hand, BLX_RECORD_MIGRATION, step->seen->id);
-	blx__hand_remember(&step->hand, step->seen->id, step->record);
-}
-
-__attribute__((format(printf, 3, 4))) static void set_error(
-	struct step *step, int reason, const char *format, ...)
-{
-	va_list args;
-
-	if (step->record->error_reason == BLX_REASON_NONE) { /* the first error is the cause */
-		step->record->error_reason = reason;
-		va_start(args, format);
-		(void)vsnprintf(step->record->error, sizeof step->record->error, format, args);
-		va_end(args);
-		blx__text_cut_whole(step->record->error);
-	}
-}
-
-static void set_migration(struct step *step, const char *id)
+static void set_migration(struct blx__migration_step *step, const char *id)
 {
 	char *to = step->hand.service->migration;
 
@@ -138,44 +46,31 @@ static void set_migration(struct step *step, const char *id)
 
 /* ---- the current state ----------------------------------------------------------- */
 
-static bool is_late(const struct step *step)
-{
-	const struct blx__migration *record = &step->seen->record;
-	int64_t timeout_ms = record->timeout > 0 ? record->timeout : BLX__MIGRATION_STATE_MS;
-
-	if (record->state == BLX_MIGRATION_COPYING) {
-		timeout_ms = blx__migration_copy_ms(record);
-	} else if (record->state == BLX_MIGRATION_STARTING && record->timeout == 0) {
-		timeout_ms += step->service->grace_ms;
-	}
-	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
-}
-
 static bool is(const char *a, const char *b)
 {
 	return strcmp(a, b) == 0;
 }
 
 /* True if the service's record names this migration. */
-static bool is_ours(const struct step *step)
+static bool is_ours(const struct blx__migration_step *step)
 {
 	return is(step->service->migration, step->seen->id);
 }
 
-static bool runs_at(const struct step *step, const char *node)
+static bool runs_at(const struct blx__migration_step *step, const char *node)
 {
 	return is(step->service->owner, node) && is(step->service->seen_node, node) &&
 	       step->service->seen == BLX_SERVICE_RUNNING;
 }
 
-static bool failed_at(const struct step *step, const char *node)
+static bool failed_at(const struct blx__migration_step *step, const char *node)
 {
 	return is(step->service->owner, node) && is(step->service->seen_node, node) &&
 	       step->service->seen == BLX_SERVICE_FAILED;
 }
 
 /* True if both hosts have agreed to copy the running guest. */
-static bool is_live(const struct step *step)
+static bool is_live(const struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
 
@@ -186,49 +81,21 @@ static bool is_live(const struct step *step)
 /* ---- the disks of a VM ---------------------------------------------------------- */
 
 /* Returns the node that has the service's own disks; empty: it has none. */
-static const char *home_of(const struct step *step)
+static const char *home_of(const struct blx__migration_step *step)
 {
 	const struct blx__scene_vm *vm = blx__scene_vm_of(step->scene, step->service->name);
 
 	return step->service->vm && vm != NULL ? vm->home : "";
 }
 
-static bool takes_disks_along(const struct step *step)
+static bool takes_disks_along(const struct blx__migration_step *step)
 {
 	return is_live(step) && step->seen->record.copy_disks && home_of(step)[0] != '\0';
 }
 
 /* ---- Preparing ------------------------------------------------------------------ */
 
-/* Reserves room on the target for the service, under the service's name. That replaces the
- * reservation that a VM has at the source. */
-static bool reserve(struct step *step)
-{
-	const struct blx__service *service = step->hand.service;
-	struct blx__reservation reservation;
-	uint64_t revision;
-	int rv = blx__scene_read(
-		step->scene, BLX_RECORD_RESERVATION, step->hand.name, &reservation, &revision);
-
-	blx__free(reservation.extra);
-	if (rv != 0 || (revision != 0 && !reservation.vm)) {
-		/* The scene may have the reservation of an earlier migration, from another group.
-		 */
-		blx__hand_rely_on_record(
-			&step->hand, BLX_RECORD_RESERVATION, step->hand.name, revision);
-		return false;
-	}
-	reservation = (struct blx__reservation){.cpu = service->cpu,
-		.memory = service->memory,
-		.state = BLX_RESERVATION_BOUND,
-		.timestamp = step->scene->time_ns};
-	memcpy(reservation.node, step->record->to, sizeof reservation.node);
-	memcpy(reservation.group, service->group, sizeof reservation.group);
-	blx__hand_put(&step->hand, BLX_RECORD_RESERVATION, step->hand.name, &reservation, revision);
-	return true;
-}
-
-static bool fits_on_target(struct step *step, struct blx__why *ret_why)
+static bool fits_on_target(struct blx__migration_step *step, struct blx__why *ret_why)
 {
 	bool fits;
 
@@ -243,30 +110,30 @@ static bool fits_on_target(struct step *step, struct blx__why *ret_why)
 
 /* The target has accepted. Checks that the service fits there, and takes it from the source or
  * lets both copy it. */
-static void leave_source(struct step *step)
+static void leave_source(struct blx__migration_step *step)
 {
 	struct blx__scene_node *to;
 	struct blx__why why;
 
-	if (!begin(step)) {
+	if (!blx__migration_begin(step)) {
 		return;
 	}
 	to = blx__scene_node_of(step->scene, step->record->to);
 	if (to != NULL && to->taken) {
 		/* A move of this look already places something there; the next look retries. */
-		drop(step);
+		blx__migration_drop(step);
 		return;
 	}
 	if (!fits_on_target(step, &why)) {
-		set_error(step, BLX_REASON_REFUSED,
+		blx__migration_set_error(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT "%s", why.text);
-		end(step);
-	} else if (!reserve(step)) {
-		set_error(step, BLX_REASON_RESERVED,
+		blx__migration_end(step);
+	} else if (!blx__migration_reserve(step)) {
+		blx__migration_set_error(step, BLX_REASON_RESERVED,
 			BLX__TEXT_MIGRATION_FAILED
 			": " BLX__TEXT_RESERVATION_FAILED
 			": a reservation with the name of the service exists already");
-		end(step);
+		blx__migration_end(step);
 	} else {
 		blx__hand_occupy(&step->hand, step->record->to);
 		set_migration(step, step->seen->id);
@@ -279,22 +146,13 @@ static void leave_source(struct step *step)
 		blx__service_set(step->hand.service, BLX_SERVICE_MIGRATING,
 			step->hand.service->node, step->scene->time_ns);
 		blx__hand_place(&step->hand);
-		enter(step, is_live(step) ? BLX_MIGRATION_COPYING : BLX_MIGRATION_STOPPING);
+		blx__migration_enter(
+			step, is_live(step) ? BLX_MIGRATION_COPYING : BLX_MIGRATION_STOPPING);
 	}
-	finish(step, NULL);
+	blx__migration_finish(step, NULL);
 }
 
-/* Ends the migration and leaves the service as it is. */
-static void give_up(struct step *step, int reason, const char *why, const char *detail)
-{
-	if (begin(step)) {
-		set_error(step, reason, "%s%s", why, detail);
-		end(step);
-		finish(step, NULL);
-	}
-}
-
-static void look_at_preparing(struct step *step)
+static void look_at_preparing(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
 	unsigned obstacles = step->service->obstacles;
@@ -302,28 +160,29 @@ static void look_at_preparing(struct step *step)
 	bool is_accepted = record->answer_reason == BLX_REASON_ACCEPTED;
 
 	if (record->abort) {
-		give_up(step, BLX_REASON_ABORTED,
+		blx__migration_give_up(step, BLX_REASON_ABORTED,
 			BLX__TEXT_MIGRATION_FAILED ": aborted by an operator", "");
 	} else if (is(record->from, record->to)) {
-		give_up(step, BLX_REASON_REFUSED,
+		blx__migration_give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
 			"it is also the source");
 	} else if (refusal != NULL && (obstacles & BLX__OBSTACLES_LASTING) != 0) {
-		give_up(step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ", refusal);
+		blx__migration_give_up(
+			step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ", refusal);
 	} else if (refusal != NULL || !runs_at(step, record->from)) {
-		give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
+		blx__migration_give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
 	} else if (record->answer_reason != BLX_REASON_NONE && !is_accepted) {
-		give_up(step, BLX_REASON_REFUSED,
+		blx__migration_give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT, record->answer);
 	} else if (record->mode == BLX_MIGRATION_LIVE &&
 		   (record->cold[0] != '\0' || (is_accepted && !is_live(step)))) {
-		give_up(step, BLX_REASON_REFUSED,
+		blx__migration_give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": it cannot move live: ",
 			record->cold[0] != '\0' ? record->cold : "it is not a VM");
 	} else if (is_accepted) {
 		leave_source(step);
-	} else if (is_late(step) || blx__scene_is_leaving(step->scene, record->to)) {
-		give_up(step, BLX_REASON_NODE_SILENT,
+	} else if (blx__migration_is_late(step) || blx__scene_is_leaving(step->scene, record->to)) {
+		blx__migration_give_up(step, BLX_REASON_NODE_SILENT,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
 			"it does not answer");
 	}
@@ -331,32 +190,34 @@ static void look_at_preparing(struct step *step)
 
 /* ---- Copying and Stopping ------------------------------------------------------------------- */
 
-static void roll_back(struct step *step, int reason, const char *why, const char *detail)
+static void roll_back(
+	struct blx__migration_step *step, int reason, const char *why, const char *detail)
 {
-	if (begin(step)) {
-		set_error(step, reason, BLX__TEXT_MIGRATION_FAILED ": %s%s", why, detail);
+	if (blx__migration_begin(step)) {
+		blx__migration_set_error(
+			step, reason, BLX__TEXT_MIGRATION_FAILED ": %s%s", why, detail);
 		if (is(step->hand.service->owner, step->record->to)) {
 			blx__service_revoke(step->hand.service);
 		}
 		blx__service_drop_copy(step->hand.service);
-		enter(step, BLX_MIGRATION_ROLLING_BACK);
-		finish(step, NULL);
+		blx__migration_enter(step, BLX_MIGRATION_ROLLING_BACK);
+		blx__migration_finish(step, NULL);
 	}
 }
 
-static void roll_back_start(struct step *step, const char *detail)
+static void roll_back_start(struct blx__migration_step *step, const char *detail)
 {
 	roll_back(step, BLX_REASON_START_FAILED, BLX__TEXT_START_FAILED, detail);
 }
 
-static void roll_back_copy(struct step *step, const char *detail)
+static void roll_back_copy(struct blx__migration_step *step, const char *detail)
 {
 	roll_back(step, BLX_REASON_COPY_FAILED, "the running guest could not be copied: ", detail);
 }
 
 /* Both reports are needed. Without that of the source, the guest may have continued there, and the
  * copy is outdated. Without that of the target, the source has the only good one. */
-static void look_at_copying(struct step *step)
+static void look_at_copying(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
 
@@ -370,27 +231,27 @@ static void look_at_copying(struct step *step)
 	} else if (blx__scene_is_leaving(step->scene, record->to)) {
 		roll_back_copy(step, "the target is lost");
 	} else if (record->sent && record->received) {
-		if (begin(step)) {
+		if (blx__migration_begin(step)) {
 			blx__service_revoke(step->hand.service);
-			enter(step, BLX_MIGRATION_STOPPING);
-			finish(step, NULL);
+			blx__migration_enter(step, BLX_MIGRATION_STOPPING);
+			blx__migration_finish(step, NULL);
 		}
-	} else if (is_late(step)) {
+	} else if (blx__migration_is_late(step)) {
 		roll_back_copy(step, "it took too long; allow more time, bandwidth or downtime");
 	}
 }
 
-static void hand_over(struct step *step)
+static void hand_over(struct blx__migration_step *step)
 {
 	const char *to = step->seen->record.to;
 
-	if (!begin(step)) {
+	if (!blx__migration_begin(step)) {
 		return;
 	}
 	/* After a recovery, the copy of the disks no longer counts. */
 	if (home_of(step)[0] != '\0' && !is(home_of(step), to) &&
 		!(takes_disks_along(step) && is(step->hand.service->receiver, to))) {
-		drop(step);
+		blx__migration_drop(step);
 		roll_back_start(step, "it does not have the disks");
 		return;
 	}
@@ -402,11 +263,11 @@ static void hand_over(struct step *step)
 	blx__hand_stamp(&step->hand);
 	blx__hand_rely_on(&step->hand, to);
 	blx__hand_place(&step->hand);
-	enter(step, BLX_MIGRATION_STARTING);
-	finish(step, step->service->seen_node);
+	blx__migration_enter(step, BLX_MIGRATION_STARTING);
+	blx__migration_finish(step, step->service->seen_node);
 }
 
-static void look_at_stopping(struct step *step)
+static void look_at_stopping(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
 
@@ -418,7 +279,7 @@ static void look_at_stopping(struct step *step)
 		} else {
 			hand_over(step);
 		}
-	} else if (is_late(step)) {
+	} else if (blx__migration_is_late(step)) {
 		roll_back(step, BLX_REASON_STOP_FAILED, BLX__TEXT_STOP_FAILED,
 			"it did not stop in time");
 	}
@@ -426,9 +287,9 @@ static void look_at_stopping(struct step *step)
 
 /* ---- Starting ------------------------------------------------------------------- */
 
-static void arrive(struct step *step)
+static void arrive(struct blx__migration_step *step)
 {
-	if (begin(step)) {
+	if (blx__migration_begin(step)) {
 		blx__service_set(step->hand.service, BLX_SERVICE_RUNNING, step->record->to,
 			step->scene->time_ns);
 		blx__hand_place(&step->hand);
@@ -438,12 +299,12 @@ static void arrive(struct step *step)
 		if (step->service->vm) {
 			blx__hand_arrive(&step->hand);
 		}
-		enter(step, BLX_MIGRATION_FINALIZING);
-		finish(step, NULL);
+		blx__migration_enter(step, BLX_MIGRATION_FINALIZING);
+		blx__migration_finish(step, NULL);
 	}
 }
 
-static void look_at_starting(struct step *step)
+static void look_at_starting(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
 	BLX__CLEANUP_FREE struct blx__service *service = NULL;
@@ -455,7 +316,8 @@ static void look_at_starting(struct step *step)
 		arrive(step);
 	} else if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
-	} else if (failed_at(step, record->to) || (runs_at(step, record->to) && is_late(step))) {
+	} else if (failed_at(step, record->to) ||
+		   (runs_at(step, record->to) && blx__migration_is_late(step))) {
 		service = blx__malloc(sizeof *service);
 		if (service != NULL && blx__scene_read(step->scene, BLX_RECORD_SERVICE,
 					       record->service, service, &revision) == 0) {
@@ -467,20 +329,20 @@ static void look_at_starting(struct step *step)
 		}
 	} else if (blx__scene_is_leaving(step->scene, record->to)) {
 		roll_back_start(step, "it is lost");
-	} else if (is_late(step)) {
+	} else if (blx__migration_is_late(step)) {
 		roll_back_start(step, "it did not run in time");
 	}
 }
 
 /* ---- Finalizing ----------------------------------------------------------------- */
 
-static void look_at_finalizing(struct step *step)
+static void look_at_finalizing(struct blx__migration_step *step)
 {
-	if (begin(step)) {
+	if (blx__migration_begin(step)) {
 		set_migration(step, "");
 		blx__hand_place(&step->hand);
-		end(step);
-		finish(step, NULL);
+		blx__migration_end(step);
+		blx__migration_finish(step, NULL);
 	}
 }
 
@@ -488,11 +350,11 @@ static void look_at_finalizing(struct step *step)
 
 /* Ends the rollback. The service is at the source again, or on no node; it then gets a place
  * like any other service. */
-static void end_back(struct step *step, bool at_source)
+static void end_back(struct blx__migration_step *step, bool at_source)
 {
 	struct blx__service *service;
 
-	if (!begin(step)) {
+	if (!blx__migration_begin(step)) {
 		return;
 	}
 	service = step->hand.service;
@@ -507,13 +369,13 @@ static void end_back(struct step *step, bool at_source)
 	}
 	blx__hand_place(&step->hand);
 	blx__hand_delete(&step->hand, BLX_RECORD_RESERVATION, step->hand.name);
-	end(step);
-	finish(step, NULL);
+	blx__migration_end(step);
+	blx__migration_finish(step, NULL);
 }
 
-static void give_back(struct step *step)
+static void give_back(struct blx__migration_step *step)
 {
-	if (!begin(step)) {
+	if (!blx__migration_begin(step)) {
 		return;
 	}
 	if (blx__scene_is_clear(step->scene, step->service)) {
@@ -526,11 +388,11 @@ static void give_back(struct step *step)
 		blx__service_return(step->hand.service);
 	}
 	blx__hand_rely_on(&step->hand, step->record->from);
-	enter(step, BLX_MIGRATION_ROLLING_BACK);
-	finish(step, step->service->seen_node);
+	blx__migration_enter(step, BLX_MIGRATION_ROLLING_BACK);
+	blx__migration_finish(step, step->service->seen_node);
 }
 
-static void look_at_rolling_back(struct step *step)
+static void look_at_rolling_back(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
 	bool wanted = step->service->wanted == BLX_SERVICE_RUNNING;
@@ -541,7 +403,7 @@ static void look_at_rolling_back(struct step *step)
 	if (is(step->service->owner, record->from)) {
 		/* From here on the migration is not responsible for the service at the source. */
 		if (runs_at(step, record->from) || failed_at(step, record->from) || lost ||
-			!wanted || is_late(step)) {
+			!wanted || blx__migration_is_late(step)) {
 			end_back(step, true);
 		}
 	} else if (step->service->owner[0] == '\0' && (lost || !wanted)) {
@@ -555,16 +417,17 @@ static void look_at_rolling_back(struct step *step)
 
 /* ---- all states ------------------------------------------------------------------ */
 
-static void look_at(struct step *step)
+static void look_at(struct blx__migration_step *step)
 {
 	int state = step->seen->record.state;
 
 	if (step->service == NULL) {
-		give_up(step, BLX_REASON_SERVICE_GONE, BLX__TEXT_SERVICE_NOT_FOUND, "");
+		blx__migration_give_up(
+			step, BLX_REASON_SERVICE_GONE, BLX__TEXT_SERVICE_NOT_FOUND, "");
 		return;
 	}
 	if (state != BLX_MIGRATION_PREPARING && !is_ours(step)) {
-		give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
+		blx__migration_give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
 		return;
 	}
 	switch (state) {
@@ -596,7 +459,7 @@ void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
 	size_t i;
 
 	for (i = 0; i < scene->migrations_count && !blx__moves_full(moves); i++) {
-		struct step step = {.scene = scene,
+		struct blx__migration_step step = {.scene = scene,
 			.seen = &scene->migrations[i],
 			.service =
 				blx__scene_service_of(scene, scene->migrations[i].record.service),

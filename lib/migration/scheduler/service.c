@@ -2,18 +2,13 @@
 #include "migration/scheduler/service.h"
 
 #include "core/base/assert.h"
-#include "core/base/crc32c.h"
 #include "core/base/mem.h"
-#include "core/base/time.h"
-#include "migration/scheduler/comeback.h"
+#include "migration/scheduler/assign.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/gates.h"
 #include "migration/scheduler/stay.h"
 #include "placement/order.h"
-#include "placement/place.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,12 +16,6 @@
 #define UNPLACED_MAX 1024
 
 /* ---- services that should stop -------------------------------------------------- */
-
-static bool is_down(const struct blx__scene_service *service)
-{
-	return service->seen_node[0] == '\0' || service->seen == BLX_SERVICE_STOPPED ||
-	       service->seen == BLX_SERVICE_FAILED;
-}
 
 /* The service has stopped as requested. Takes it off its node, where it then uses nothing. If
  * the host could not report the stop, the fence proves it. */
@@ -39,7 +28,7 @@ static void retire(struct blx__scene *scene, const struct blx__scene_service *se
 	PRE(service->migration[0] == '\0');
 
 	if (blx__hand_begin(&hand, scene, service->name)) {
-		if (!is_down(service)) {
+		if (!blx__scene_is_down(service)) {
 			blx__service_leave(hand.service, "");
 			hand.service->seen = BLX_SERVICE_STOPPED;
 			hand.service->seen_at = scene->time_ns;
@@ -55,107 +44,7 @@ static void retire(struct blx__scene *scene, const struct blx__scene_service *se
 	}
 }
 
-/* A shared service need not be waited for, but it is only called stopped when that is true. */
-static bool has_stopped(struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	return is_down(service) ||
-	       (blx__scene_is_clear(scene, service) &&
-		       (!service->shared || blx__scene_is_lost(scene, service->seen_node)));
-}
-
-static bool is_retired(const struct blx__scene_service *service)
-{
-	return service->node[0] == '\0' && service->state == BLX_SERVICE_STOPPED &&
-	       is_down(service) && service->reason != BLX_REASON_NODE_SILENT;
-}
-
 /* ---- services that need a place ------------------------------------------------- */
-
-/* No node fits. The service uses nothing on its old node any more, and its record says why.
- * Writes the record only if that is new. from: the owner that loses it; NULL: none. */
-static void record_no_node_fits(struct blx__hand *hand, struct blx__moves *moves,
-	const struct blx__why *why, const char *from)
-{
-	struct blx__service *service = hand->service;
-	bool is_new_reason = blx__service_explain(service, why->reason, why->text);
-
-	if (from == NULL && service->node[0] == '\0' && !is_new_reason) {
-		blx__hand_drop(hand); /* the record already says so */
-		return;
-	}
-	if (from != NULL) {
-		PRE(strcmp(service->owner, from) == 0);
-		blx__service_revoke(service);
-	}
-	blx__service_set(service, from != NULL ? BLX_SERVICE_UNKNOWN : service->state, "",
-		hand->scene->time_ns);
-	blx__hand_place(hand);
-	blx__hand_end(hand, moves, from);
-}
-
-enum outcome {
-	GIVEN,
-	NOWHERE, /* until something else changes */
-	WAITS,   /* until another service has a place */
-	LATER    /* try again at the next look */
-};
-
-static enum outcome nowhere_of(const struct blx__service *service)
-{
-	size_t i;
-
-	for (i = 0; i < service->constraints_count; i++) {
-		if (blx__order_waits(service->constraints[i].kind)) {
-			return WAITS;
-		}
-	}
-	return NOWHERE;
-}
-
-/* Adds the service to the model, so that the next services of this look see what it uses.
- * False: out of memory. */
-static bool take_room(const struct blx__hand *hand, const char *node)
-{
-	const struct blx__service *service = hand->service;
-	struct blx__place_use use = {.name = hand->name,
-		.group = service->group,
-		.cpu = service->cpu,
-		.memory = service->memory};
-
-	return blx__model_add_use(blx__scene_model(hand->scene), node, &use) == 0;
-}
-
-static bool node_is_taken(struct blx__scene *scene, const char *name)
-{
-	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
-
-	return node == NULL || node->taken;
-}
-
-/* Records a failover as a finished migration. */
-static void remember_failover(struct blx__hand *hand, const char *from, const char *to)
-{
-	int64_t now = hand->scene->time_ns;
-	struct blx__migration record = {.state = BLX_MIGRATION_FINALIZING,
-		.started_at = now,
-		.state_at = now,
-		.ended_at = now,
-		.reason = "failover"};
-	char id[BLX_NAME_SIZE];
-
-	PRE(strcmp(from, to) != 0);
-
-	(void)snprintf(record.service, sizeof record.service, "%s", hand->name);
-	(void)snprintf(record.from, sizeof record.from, "%s", from);
-	(void)snprintf(record.to, sizeof record.to, "%s", to);
-	/* Like the ids of migrations, these sort by time. The token tells the failovers of one
-	 * service apart. */
-	(void)snprintf(id, sizeof id, "%012" PRIx64 "%016" PRIx64 "%04x",
-		(uint64_t)now / BLX__NS_PER_MS & UINT64_C(0xffffffffffff),
-		(uint64_t)hand->service->epoch,
-		blx__crc32c(0, hand->name, strlen(hand->name)) & 0xffff);
-	blx__hand_remember(hand, id, &record);
-}
 
 static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
@@ -172,38 +61,14 @@ static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 	       blx__hand_choose(hand, avoid, ret_node, ret_why);
 }
 
-/* True if the service was taken from its node only to get another stop timeout. Another
- * service may have got its capacity there since its stop. */
-static bool returns_to_node(const struct blx__hand *hand, const struct blx__scene_service *service,
-	char ret_node[BLX_NAME_SIZE])
-{
-	const uint64_t full = UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY;
-
-	memcpy(ret_node, service->node, BLX_NAME_SIZE);
-	return service->needs_agreement && service->owner[0] == '\0' &&
-	       hand->service->prefer[0] == '\0' && hand->service->reason == BLX_REASON_NONE &&
-	       blx__scene_can_get(hand->scene, service->node) &&
-	       (blx__hand_reasons(hand, service->node) & full) == 0;
-}
-
-/* True if the service has lost its node without a stop, because that node cannot have it. */
-static bool is_displaced(struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	const struct blx__scene_node *node = blx__scene_last_node_of(scene, service);
-
-	return !is_retired(service) && service->seen_node[0] != '\0' &&
-	       (blx__scene_node_is_lost(scene, node) || node->draining || node->shutting_down);
-}
-
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
  * exclude; if no node has the service, avoid is still the last resort. */
-static enum outcome give(struct blx__scene *scene, const struct blx__scene_service *service,
+static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves, const char *from, const char *avoid)
 {
 	char node[BLX_NAME_SIZE];
 	struct blx__why why;
 	struct blx__hand hand;
-	enum outcome outcome;
 
 	/* Never two copies: checked when the need was found, and again here. */
 	if (from != NULL) {
@@ -213,35 +78,24 @@ static enum outcome give(struct blx__scene *scene, const struct blx__scene_servi
 	}
 
 	if (!blx__hand_begin(&hand, scene, service->name)) {
-		return LATER;
+		return BLX__PLACED_LATER;
 	}
 	blx__gates_stamp(scene, hand.name, hand.service);
-	if (!(returns_to_node(&hand, service, node) || choose(&hand, from, avoid, node, &why)) ||
+	if (!(blx__hand_returns(&hand, service, node) || choose(&hand, from, avoid, node, &why)) ||
 		!blx__hand_take_unit(&hand, &why)) {
-		outcome = nowhere_of(hand.service);
-		record_no_node_fits(&hand, moves, &why, from);
-		return outcome;
+		return blx__hand_no_place(&hand, moves, &why, from);
 	}
-	if (node_is_taken(scene, node) || !take_room(&hand, node)) {
+	if (blx__scene_is_taken(scene, node) || !blx__hand_assign(&hand, service, node)) {
 		/* A move of this look already places something there; the next look retries. */
 		blx__hand_drop(&hand);
-		return LATER;
+		return BLX__PLACED_LATER;
 	}
-	blx__service_give(hand.service, node, blx__hand_revision(&hand));
-	blx__hand_stamp(&hand);
-	blx__comeback_note(
-		&hand, is_retired(service) ? "" : service->seen_node, is_displaced(scene, service));
-	blx__service_set(hand.service, BLX_SERVICE_STARTING, node, scene->time_ns);
 	blx__hand_occupy(&hand, node);
 	blx__hand_rely_on_no_recovery(&hand);
-	blx__hand_place(&hand);
-	if (from != NULL) {
-		remember_failover(&hand, from, node);
-	}
 	/* The service may be free only because its last node was not heard, so the move names
 	 * that node. */
 	blx__hand_end(&hand, moves, service->seen_node);
-	return GIVEN;
+	return BLX__PLACED_GIVEN;
 }
 
 /* Takes the service from its node. Once it is known to have stopped, it gets a place like any
@@ -299,20 +153,10 @@ static void needs_add(struct needs *needs, const struct blx__scene_service *serv
 	needs->list[needs->count++] = (struct need){service, from, avoid};
 }
 
-static struct blx__order order_of(const struct need *need)
-{
-	const struct blx__scene_service *service = need->service;
-
-	return (struct blx__order){.rank = blx__order_rank(service->shared, service->stop_agreed),
-		.cpu = service->cpu,
-		.memory = service->memory,
-		.name = service->name};
-}
-
 static int by_order(const struct need *left, const struct need *right)
 {
-	struct blx__order a = order_of(left);
-	struct blx__order b = order_of(right);
+	struct blx__order a = blx__scene_order_of(left->service);
+	struct blx__order b = blx__scene_order_of(right->service);
 
 	return blx__order_compare(&a, &b);
 }
@@ -357,31 +201,20 @@ static void place_all(struct blx__scene *scene, struct needs *needs, struct blx_
 	}
 	while (needs->count > 0 && unplaced < UNPLACED_MAX && !blx__moves_full(moves)) {
 		struct need need = take_first(needs);
-		enum outcome outcome;
+		enum blx__placed outcome;
 
 		INVARIANT(!need.service->moved); /* one move of a service at a time */
 		outcome = give(scene, need.service, moves, need.from, need.avoid);
 
-		if (outcome == LATER || (outcome == GIVEN && waited)) {
+		if (outcome == BLX__PLACED_LATER || (outcome == BLX__PLACED_GIVEN && waited)) {
 			return;
 		}
-		waited = waited || outcome == WAITS;
-		unplaced += outcome != GIVEN;
+		waited = waited || outcome == BLX__PLACED_WAITS;
+		unplaced += outcome != BLX__PLACED_GIVEN;
 	}
 }
 
 /* ---- decisions ------------------------------------------------------------------ */
-
-/* True if the service fails too often on its node. After as many failures on another node, it
- * stays for twice as long each time: more moves would not help it, and each move is written to
- * the store. */
-static bool fails_too_often(const struct blx__scene_service *service)
-{
-	int64_t here = service->failures - service->failures_before;
-
-	return service->failures_max > 0 && here >= service->failures_max &&
-	       here >= service->failures_before;
-}
 
 /* True if the service fits on another node. */
 static bool has_another_place(struct blx__scene *scene, const struct blx__scene_service *service)
@@ -424,7 +257,7 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		}
 	} else if (node->shutting_down) {
 		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its host shuts down");
-	} else if (service->seen == BLX_SERVICE_FAILED && fails_too_often(service) &&
+	} else if (service->seen == BLX_SERVICE_FAILED && blx__scene_fails_too_often(service) &&
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_FAILED_TOO_OFTEN,
 			"failed too often: moving to another node");
@@ -432,7 +265,8 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE,
 			"its node cannot run the unit: moving to another node");
-	} else if (node->draining && is_down(service) && has_another_place(scene, service)) {
+	} else if (node->draining && blx__scene_is_down(service) &&
+		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its node is drained");
 	} else if (node->draining && node->drain_deadline != 0 &&
 		   scene->time_ns >= node->drain_deadline) {
@@ -454,12 +288,12 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 			(void)blx__plan_stay(scene, service, moves);
 		}
 	} else if (service->wanted == BLX_SERVICE_STOPPED) {
-		if (!is_retired(service) && has_stopped(scene, service)) {
+		if (!blx__scene_is_retired(service) && blx__scene_has_stopped(scene, service)) {
 			retire(scene, service, moves);
 		}
 	} else if (blx__gates_are_confirmed(scene, service)) {
-		needs_add(
-			needs, service, NULL, fails_too_often(service) ? service->seen_node : NULL);
+		needs_add(needs, service, NULL,
+			blx__scene_fails_too_often(service) ? service->seen_node : NULL);
 	}
 }
 

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/scheduler/migrate_step.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/base/texts.h"
+#include "core/base/time.h"
+#include "migration/scheduler/migrate.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+bool blx__migration_begin(struct blx__migration_step *step)
+{
+	step->record = blx__malloc(sizeof *step->record);
+	if (step->record == NULL) {
+		return false;
+	}
+	if (blx__scene_read(step->scene, BLX_RECORD_MIGRATION, step->seen->id, step->record,
+		    &step->revision) != 0 ||
+		step->revision == 0) {
+		blx__free(step->record);
+		return false;
+	}
+	if (step->service == NULL) {
+		blx__hand_begin_for(&step->hand, step->scene, step->record->service);
+	} else if (!blx__hand_begin(&step->hand, step->scene, step->service->name)) {
+		blx__free(step->record->extra);
+		blx__free(step->record);
+		return false;
+	}
+	return true;
+}
+
+void blx__migration_drop(struct blx__migration_step *step)
+{
+	blx__hand_drop(&step->hand);
+	blx__free(step->record->extra);
+	blx__free(step->record);
+}
+
+void blx__migration_finish(struct blx__migration_step *step, const char *from)
+{
+	blx__hand_end(&step->hand, step->moves, from);
+	blx__free(step->record->extra);
+	blx__free(step->record);
+}
+
+#define TO(state) (1u << BLX_MIGRATION_##state)
+
+void blx__migration_enter(struct blx__migration_step *step, int state)
+{
+	static const unsigned follows[] = {[BLX_MIGRATION_PREPARING] = TO(COPYING) | TO(STOPPING),
+		[BLX_MIGRATION_COPYING] = TO(STOPPING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_STOPPING] = TO(STARTING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_STARTING] = TO(FINALIZING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_ROLLING_BACK] = TO(ROLLING_BACK)};
+
+	PRE((follows[step->record->state] >> state & 1) != 0);
+
+	step->record->state = state;
+	step->record->state_at = step->scene->time_ns;
+	blx__hand_put(
+		&step->hand, BLX_RECORD_MIGRATION, step->seen->id, step->record, step->revision);
+}
+
+void blx__migration_end(struct blx__migration_step *step)
+{
+	step->record->ended_at = step->scene->time_ns;
+	blx__hand_delete(&step->hand, BLX_RECORD_MIGRATION, step->seen->id);
+	blx__hand_remember(&step->hand, step->seen->id, step->record);
+}
+
+void blx__migration_set_error(struct blx__migration_step *step, int reason, const char *format, ...)
+{
+	va_list args;
+
+	if (step->record->error_reason == BLX_REASON_NONE) { /* the first error is the cause */
+		step->record->error_reason = reason;
+		va_start(args, format);
+		(void)vsnprintf(step->record->error, sizeof step->record->error, format, args);
+		va_end(args);
+		blx__text_cut_whole(step->record->error);
+	}
+}
+
+bool blx__migration_is_late(const struct blx__migration_step *step)
+{
+	const struct blx__migration *record = &step->seen->record;
+	int64_t timeout_ms = record->timeout > 0 ? record->timeout : BLX__MIGRATION_STATE_MS;
+
+	if (record->state == BLX_MIGRATION_COPYING) {
+		timeout_ms = blx__migration_copy_ms(record);
+	} else if (record->state == BLX_MIGRATION_STARTING && record->timeout == 0) {
+		timeout_ms += step->service->grace_ms;
+	}
+	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
+}
+
+bool blx__migration_reserve(struct blx__migration_step *step)
+{
+	const struct blx__service *service = step->hand.service;
+	struct blx__reservation reservation;
+	uint64_t revision;
+	int rv = blx__scene_read(
+		step->scene, BLX_RECORD_RESERVATION, step->hand.name, &reservation, &revision);
+
+	blx__free(reservation.extra);
+	if (rv != 0 || (revision != 0 && !reservation.vm)) {
+		/* The scene may have the reservation of an earlier migration, from another group.
+		 */
+		blx__hand_rely_on_record(
+			&step->hand, BLX_RECORD_RESERVATION, step->hand.name, revision);
+		return false;
+	}
+	reservation = (struct blx__reservation){.cpu = service->cpu,
+		.memory = service->memory,
+		.state = BLX_RESERVATION_BOUND,
+		.timestamp = step->scene->time_ns};
+	memcpy(reservation.node, step->record->to, sizeof reservation.node);
+	memcpy(reservation.group, service->group, sizeof reservation.group);
+	blx__hand_put(&step->hand, BLX_RECORD_RESERVATION, step->hand.name, &reservation, revision);
+	return true;
+}
+
+void blx__migration_give_up(
+	struct blx__migration_step *step, int reason, const char *why, const char *detail)
+{
+	if (blx__migration_begin(step)) {
+		blx__migration_set_error(step, reason, "%s%s", why, detail);
+		blx__migration_end(step);
+		blx__migration_finish(step, NULL);
+	}
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A step on the record of a migration (scheduler/migrate.c). Pure. */
+#ifndef BLX_PLAN_MIGRATE_STEP_H
+#define BLX_PLAN_MIGRATE_STEP_H
+
+#include "migration/scheduler/hand.h"
+
+/* One step of a migration, with its service. */
+struct blx__migration_step {
+	struct blx__scene *scene;
+	const struct blx__scene_migration *seen;
+	const struct blx__scene_service *service; /* as the scene has it */
+	struct blx__moves *moves;
+	struct blx__hand hand;
+	struct blx__migration *record; /* owned; the record to change */
+	uint64_t revision;
+};
+
+/* False: out of memory, or a record is gone. Otherwise drop or finish the step. */
+bool blx__migration_begin(struct blx__migration_step *step);
+void blx__migration_drop(struct blx__migration_step *step);
+/* from is as for blx__hand_end(). */
+void blx__migration_finish(struct blx__migration_step *step, const char *from);
+
+void blx__migration_enter(struct blx__migration_step *step, int state);
+/* Moves the record to the migrations that have ended. */
+void blx__migration_end(struct blx__migration_step *step);
+__attribute__((format(printf, 3, 4))) void blx__migration_set_error(
+	struct blx__migration_step *step, int reason, const char *format, ...);
+
+/* Reserves room on the target for the service, under the service's name. That replaces the
+ * reservation that a VM has at the source. */
+bool blx__migration_reserve(struct blx__migration_step *step);
+
+/* The next two need no begun step. */
+bool blx__migration_is_late(const struct blx__migration_step *step);
+/* Ends the migration and leaves the service as it is. */
+void blx__migration_give_up(
+	struct blx__migration_step *step, int reason, const char *why, const char *detail);
+
+#endif
