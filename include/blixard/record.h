@@ -75,6 +75,7 @@ enum blx_record_kind {
 	 *	check            JSON: its health check; see below
 	 *	after            list: up to 8 services or deployments that must be ready before
 	 *	                 it starts
+	 *	colocation       up to 8 services with the same one are placed and moved as one
 	 *	env              JSON object: the variables of the unit
 	 *	secrets          JSON object: for each credential of the unit, the name of a secret
 	 *	                 (secret.h)
@@ -234,6 +235,7 @@ enum blx_record_kind {
 	 *	                 then Accepted or Refused
 	 *	error_reason, error
 	 *	                 enum blx_reason and text of the rollback; None: no rollback
+	 *	services         list: all services that it moves, if they are a colocation
 	 *	ended_at         time, set for completed migrations
 	 *
 	 * Only for a VM:

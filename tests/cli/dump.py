@@ -60,6 +60,7 @@ class Maker(random.Random):
             "unit": f"u@{i}.socket", "command": ["/" + self.choice(WORDS), *self.choices(WORDS, k=self.randint(0, 15))],
             "manager": self.choice(["system", "user", "user:7"]), "shared": self.random() < 0.5,
             "wanted": self.choice(["Running", "Stopped"]), "after": [f"dep{k}" for k in range(self.randint(0, 8))],
+            "colocation": self.choice(["", f"set{i}"]),
             "ports": {name: self.randint(1, 65535) for name in self.sample(["no", "on", "1e3", "x-1", "http"], 3)},
             "check": self.some({"timeout": self.amount(86400000), "rise": self.amount(1000), "ready_only": True}) | {
                 "command": ["/" + self.choice(WORDS), *self.choices(WORDS, k=self.randint(0, 7))]}}

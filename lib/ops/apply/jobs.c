@@ -14,6 +14,7 @@ json_t *blx__job_shape_create(void)
 
 	(void)json_object_del(service, "wanted");
 	(void)json_object_del(service, "shared");
+	(void)json_object_del(service, "colocation");
 	if (json_object_update(shape, service) != 0) {
 		json_decref(shape);
 		shape = NULL;

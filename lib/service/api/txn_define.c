@@ -167,6 +167,9 @@ static int define_service(struct change *change)
 	if (change->is_job && from->without_quorum == BLX_WITHOUT_QUORUM_STAY) {
 		return refuse(change, BLX_EINVAL, "it cannot stay without a quorum");
 	}
+	if (change->is_job && from->colocation[0] != '\0') {
+		return refuse(change, BLX_EINVAL, "it cannot have a colocation");
+	}
 	if (change->is_job && !change->exists) {
 		service->job_state = BLX__JOB_IDLE;
 	}

@@ -280,6 +280,9 @@ static int check_template(const struct blx__service *template, blx_error *error)
 	if (template->address[0] != '\0') {
 		return blx__error_set(error, BLX_EINVAL, "copies cannot have a floating address");
 	}
+	if (template->colocation[0] != '\0') {
+		return blx__error_set(error, BLX_EINVAL, "copies cannot have a colocation");
+	}
 	if (strlen(template->unit) > UNIT_LEN_MAX) {
 		return blx__error_set(error, BLX_EINVAL,
 			"the unit of copies may have at most %d bytes", UNIT_LEN_MAX);

@@ -588,6 +588,7 @@ static int check_items(
 	}
 	if (rv == 0 && kind == BLX_RECORD_SERVICE) {
 		rv = blx__rule_check_address(&change, before, after);
+		rv = rv != 0 ? rv : blx__rule_check_colocation(&change, before, after);
 		rv = rv != 0 ? rv : blx__rule_check_waiver(&change, before, after);
 	}
 	if (rv == 0) {

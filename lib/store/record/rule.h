@@ -18,6 +18,9 @@
 
 #include <stdbool.h>
 
+/* Has no records. Access rules for its children say who may add a service to a colocation. */
+#define BLX__COLOCATIONS_DIR ":colocations"
+
 /* Returns whether the service does not run on its node and will not before it gets a new
  * owner, according to its host's reports. */
 bool blx__service_has_ended(const struct blx__service *service);

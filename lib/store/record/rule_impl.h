@@ -41,6 +41,9 @@ int blx__rule_check_job(const struct change *change, const struct blx__service *
 int blx__rule_check_waiver(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 
+int blx__rule_check_colocation(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
 /* For any new item. */
 int blx__rule_check_deployment(const struct change *change);
 

@@ -9,7 +9,7 @@
 int blx__rule_decides_run(const struct blx__item *old_item, const struct blx__item *new_item,
 	bool with_inputs, bool *ret_decides)
 {
-	static const char *const inputs[] = {"env", "secrets", "files", NULL};
+	static const char *const inputs[] = {"env", "secrets", "files", "colocation", NULL};
 	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
 	static const char *const fields[] = {"unit", "command", "manager", "user", NULL};
 	const struct blx__item *item = new_item != NULL ? new_item : old_item;

@@ -19,6 +19,7 @@
 #define BLX__FIXED_MAX        4
 #define BLX__CONSTRAINTS_MAX  32
 #define BLX__VALUES_MAX       8
+#define BLX__COLOCATION_MAX   8
 #define BLX__NETWORKS_MAX     8
 #define BLX__DISKS_MAX        8
 #define BLX__WORDS_MAX        16  /* in a command line */
@@ -135,6 +136,7 @@ struct blx__service {
 	struct blx__check check;
 	size_t after_count; /* record/start_order.h */
 	char after[BLX__VALUES_MAX][BLX_NAME_SIZE];
+	char colocation[BLX_NAME_SIZE]; /* services with the same one are placed and moved as one */
 
 	/* Its inputs (record/inputs.h). The first three are packed as in record/dict.h. */
 	char env[BLX__ENV_SIZE];
@@ -376,6 +378,10 @@ struct blx__migration {
 	int error_reason;             /* enum blx_reason of the rollback; None: no rollback */
 	char error[BLX__DETAIL_MAX];  /* the same for people */
 	int64_t ended_at;             /* set for completed migrations */
+
+	/* Of a colocation: all services that move. The leader writes it when Preparing ends. */
+	size_t services_count;
+	char services[BLX__COLOCATION_MAX][BLX_NAME_SIZE];
 
 	/* Of a VM; set when the migration is requested. */
 	int mode;             /* enum blx_migration_mode */

@@ -274,6 +274,7 @@ static const struct blx__field service_fields[] = {
 		.is_added = true,
 		.since = BLX__FORMAT_ADDRESSES},
 	READINESS(struct blx__service),
+	ADDED(struct blx__service, colocation, BLX__FIELD_TEXT, 0, BLX__FORMAT_COLOCATION),
 	TEXT(struct blx__service, owner),
 	TEXT(struct blx__service, migration),
 	INTEGER(struct blx__service, stop_agreed, 0, STOP_TIMEOUT_MAX),
@@ -328,7 +329,8 @@ static const struct blx__field service_fields[] = {
 
 static const char *const service_definition[] = {"unit", "command", "manager", "shared", "cpu",
 	"memory", "priority", "group", "constraints", "stop_timeout", "failures_max", "ports",
-	"check", "address", "env", "secrets", "files", "enforce", "after", "without_quorum", NULL};
+	"check", "address", "env", "secrets", "files", "enforce", "after", "colocation",
+	"without_quorum", NULL};
 
 static const struct blx__field node_fields[] = {
 	ENUM(struct blx__host, status, node_statuses, true),
@@ -488,6 +490,14 @@ static const struct blx__field migration_fields[] = {
 	REASON(struct blx__migration, error_reason),
 	TEXT(struct blx__migration, error),
 	TIME(struct blx__migration, ended_at),
+	{.name = "services",
+		.type = BLX__FIELD_TEXTS,
+		.at = offsetof(struct blx__migration, services),
+		.size = BLX_NAME_SIZE,
+		.count_at = offsetof(struct blx__migration, services_count),
+		.max = BLX__COLOCATION_MAX,
+		.is_added = true,
+		.since = BLX__FORMAT_COLOCATION},
 	ENUM(struct blx__migration, mode, migration_modes, false),
 	BOOL(struct blx__migration, copy_disks),
 	BOOL(struct blx__migration, replace_disks),

@@ -2,7 +2,9 @@
 #include "store/machine/access/access_sources.h"
 
 #include "store/kv/json.h"
+#include "store/kv/path.h"
 #include "store/record/inputs.h"
+#include "store/record/rule.h"
 
 struct check {
 	const struct blx__pass *pass;
@@ -10,15 +12,30 @@ struct check {
 	blx_error *error;
 };
 
-static int check_source(enum blx__input_kind kind, const struct blx__key *key, void *data)
+static int need(const struct check *check, enum blx__right right, const struct blx__key *key)
 {
-	const struct check *check = data;
-	enum blx__right right = kind == BLX__INPUT_SECRET ? BLX__RIGHT_SVC : BLX__RIGHT_READ;
-
 	return blx__pass_allows(check->pass, right, key->bytes, key->len)
 		       ? 0
 		       : blx__access_refuse(
 				 check->subject, right, key->bytes, key->len, check->error);
+}
+
+static int check_source(enum blx__input_kind kind, const struct blx__key *key, void *data)
+{
+	return need(data, kind == BLX__INPUT_SECRET ? BLX__RIGHT_SVC : BLX__RIGHT_READ, key);
+}
+
+/* The rules for records refuse a name that is no key. */
+static int check_colocation(const json_t *root, struct check *check)
+{
+	const char *name = json_string_value(json_object_get(root, "colocation"));
+	struct blx__key key;
+
+	return name != NULL && name[0] != '\0' &&
+			       blx__key_child(
+				       "a colocation", BLX__COLOCATIONS_DIR, name, &key, NULL) == 0
+		       ? need(check, BLX__RIGHT_SVC, &key)
+		       : 0;
 }
 
 int blx__access_check_sources(const struct blx__pass *pass, const struct blx__subject *subject,
@@ -31,6 +48,7 @@ int blx__access_check_sources(const struct blx__pass *pass, const struct blx__su
 	json_t *version;
 	size_t i;
 
+	rv = rv != 0 ? rv : check_colocation(root, &check);
 	json_array_foreach(json_object_get(root, "versions"), i, version)
 	{
 		rv = rv != 0 ? rv

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A client that decides what a service runs can read its secrets and files. So that takes the right
- * "svc" at each of its secrets, and "read" at each of its files. Pure.
+ * "svc" at each of its secrets, and "read" at each of its files. A service can hold up or move
+ * the others of its colocation, so that takes "svc" at the colocation. Pure.
  */
 #ifndef BLX_MACHINE_ACCESS_SOURCES_H
 #define BLX_MACHINE_ACCESS_SOURCES_H

@@ -303,6 +303,19 @@ Test(access, inputs_need_the_rights_to_their_sources, .init = begin, .fini = end
 	cr_assert_eq(put(&alice, "/:deployments/app", APP_OF(WITH_SECRET "}")), 0, "%s", e.why);
 }
 
+Test(access, joining_a_colocation_needs_the_right_to_it, .init = begin, .fini = end)
+{
+	cr_assert_eq(put(&system_, "/:config/version", "4"), 0);
+	allow("/:services/**", "\"read\",\"write\",\"svc\"");
+	cr_assert_eq(put(&alice, "/:services/web", WEB "}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:services/web", WEB ",\"colocation\":\"shop\"}"), BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "/:colocations/shop"), "%s", e.why);
+	allow_by("/:acl/a", "/:colocations/shop", "\"svc\"");
+	cr_assert_eq(
+		put(&alice, "/:services/web", WEB ",\"colocation\":\"shop\"}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:services/web", WEB ",\"colocation\":\"bank\"}"), BLX_EPERM);
+}
+
 Test(access, migration_of_a_vm_needs_the_right_to_that_vm, .init = begin, .fini = end)
 {
 	static const char move[] = "{\"service\":\"web\",\"to\":\"n2\"}";

@@ -106,10 +106,10 @@ Test(rule, a_client_ends_a_waiver_only_by_a_confirmation, .init = begin, .fini =
 	cr_assert_eq(change(WAIVER("HostOff"), NULL), 0);
 }
 
-Test(rule, staying_and_maintenance_need_version_4, .init = begin, .fini = end)
+Test(rule, staying_maintenance_and_colocation_need_version_4, .init = begin, .fini = end)
 {
-	static const char *const texts[] = {
-		"{\"without_quorum\":\"stay\"}", "{\"maintenance\":true}"};
+	static const char *const texts[] = {"{\"without_quorum\":\"stay\"}",
+		"{\"maintenance\":true}", "{\"colocation\":\"shop\"}"};
 
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
 		const struct blx__item *item = put("/:services/db", texts[i]);
