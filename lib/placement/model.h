@@ -45,10 +45,11 @@ struct blx__plan_ask {
 	/* The use is a service that the leader moves when its node is lost. False: the leader
 	 * does not move it. */
 	bool moves;
-	bool awaits_host; /* it would be one, but stays without a quorum or is in maintenance */
-	blx__word driver; /* of such a service; 0: it is a unit */
-	int64_t rank;     /* order.h */
-	int64_t cpu;      /* of the service alone */
+	bool awaits_host;     /* it would be one, but stays without a quorum or is in maintenance */
+	blx__word driver;     /* of such a service; 0: it is a unit */
+	blx__word colocation; /* likewise; 0: none */
+	int64_t rank;         /* order.h */
+	int64_t cpu;          /* of the service alone */
 	int64_t memory;
 };
 

@@ -51,6 +51,7 @@ struct blx__source {
 	bool moves; /* as in struct blx__plan_ask */
 	bool awaits_host;
 	blx__word driver;
+	blx__word colocation;
 	int64_t rank;
 	size_t constraints_count;
 	struct blx__plan_constraint constraints[];

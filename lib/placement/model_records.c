@@ -93,7 +93,9 @@ static bool note_service(
 	source->moves = is_due && !source->awaits_host;
 	source->rank = blx__order_rank(service->shared != 0, blx__stop_agreed_ms(service));
 	source->driver = driver != NULL ? blx__word_of(&model->words, driver) : 0;
-	return driver == NULL || source->driver != 0;
+	source->colocation = is_due ? blx__word_of(&model->words, service->colocation) : 0;
+	return (driver == NULL || source->driver != 0) &&
+	       (!is_due || service->colocation[0] == '\0' || source->colocation != 0);
 }
 
 static int source_kind_of(int kind)

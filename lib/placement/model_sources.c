@@ -67,6 +67,7 @@ static int add_ask(struct blx__plan_node *node, blx__word name, const struct blx
 	ask->moves = service->moves;
 	ask->awaits_host = service->awaits_host;
 	ask->driver = service->driver;
+	ask->colocation = service->colocation;
 	ask->rank = service->rank;
 	ask->cpu = service->use.cpu;
 	ask->memory = service->use.memory;

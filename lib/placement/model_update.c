@@ -35,6 +35,7 @@ static void keep_source(struct blx__words *words, const struct blx__source *sour
 
 	blx__words_keep(words, &source->node, 1);
 	blx__words_keep(words, &source->driver, 1);
+	blx__words_keep(words, &source->colocation, 1);
 	blx__words_keep(words, &source->use.name, 1);
 	blx__words_keep(words, &source->use.group, 1);
 	for (i = 0; i < source->constraints_count; i++) {

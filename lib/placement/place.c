@@ -168,7 +168,7 @@ static int64_t share_left(int64_t left, int64_t of)
 	return of > 0 ? left * 100000 / of : 0;
 }
 
-static int64_t score_of(const blx_place_plan *plan, const struct blx__plan_node *node)
+int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	const struct blx__place_request *request = &plan->request;
 	int64_t cpu;
@@ -403,7 +403,7 @@ static void decide(blx_place_plan *plan)
 	for (i = 0; i < model->nodes_count; i++) {
 		const struct blx__plan_node *node =
 			plan->chosen == 0 ? visit(model, i) : &model->nodes[i];
-		int64_t score = score_of(plan, node);
+		int64_t score = blx__plan_score(plan, node);
 		size_t distance;
 
 		if (plan->chosen != 0 && score <= best) {
@@ -434,6 +434,16 @@ struct blx__place_request blx__place_request_of(
 		.memory = service->memory,
 		.constraints = service->constraints,
 		.constraints_count = service->constraints_count};
+}
+
+int blx__model_add_request(
+	blx_place_model *model, const char *node, const struct blx__place_request *request)
+{
+	return blx__model_add_use(model, node,
+		&(struct blx__place_use){.name = request->name,
+			.group = request->group,
+			.cpu = request->cpu,
+			.memory = request->memory});
 }
 
 int blx__place(const blx_place_model *model, const struct blx__place_request *request,
@@ -518,7 +528,7 @@ int blx_place_plan_at(const blx_place_plan *plan, size_t i, blx_place_verdict *r
 	verdict = (blx_place_verdict){.size = sizeof verdict,
 		.node = blx__word_text(&plan->model->words, node->name),
 		.fits = reasons == 0,
-		.score = score_of(plan, node),
+		.score = blx__plan_score(plan, node),
 		.reasons = reasons_count(reasons)};
 	BLX__OUT(ret_verdict, &verdict);
 	return 0;

@@ -74,8 +74,17 @@ uint64_t blx__place_reasons(
 struct blx__place_request blx__place_request_of(
 	const char *name, const struct blx__service *service);
 
+/* Adds what the request takes to the node, as blx__model_add_use(). */
+int blx__model_add_request(
+	blx_place_model *model, const char *node, const struct blx__place_request *request);
+
 /* Returns the reasons against a node of the plan's model, as it is now. */
 uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node);
+/* Describes the reason with that bit number. */
+void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_node *node,
+	unsigned number, char ret_text[BLX_PLACE_REASON_SIZE]);
+/* Higher is better. */
+int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node *node);
 /* Returns why the node cannot run the unit of the request: enum blx__unit_fault. */
 int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node *node);
 /* Returns the value of the label, or 0 if the node does not have it. */

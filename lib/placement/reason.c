@@ -22,11 +22,10 @@ static void values_text(const struct blx__constraint *constraint, char *to, size
 	}
 }
 
-static void constraint_text(
-	const blx_place_plan *plan, size_t i, size_t number, char ret_text[BLX_PLACE_REASON_SIZE])
+static void constraint_text(const blx_place_plan *plan, const struct blx__plan_node *node,
+	size_t number, char ret_text[BLX_PLACE_REASON_SIZE])
 {
 	const struct blx__constraint *constraint = &plan->constraints[number];
-	const struct blx__plan_node *node = &plan->model->nodes[i];
 	const char *label = blx__word_text(
 		&plan->model->words, blx__plan_label_of(node, plan->asked[number].key));
 	char values[160];
@@ -125,10 +124,9 @@ static const char *status_text(const struct blx__plan_node *node)
 	return node->lost ? "does not have its lease kept" : "is Draining";
 }
 
-static void reason_text(
-	const blx_place_plan *plan, size_t i, unsigned number, char ret_text[BLX_PLACE_REASON_SIZE])
+void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_node *node,
+	unsigned number, char ret_text[BLX_PLACE_REASON_SIZE])
 {
-	const struct blx__plan_node *node = &plan->model->nodes[i];
 	int64_t cpu;
 	int64_t memory;
 
@@ -162,7 +160,7 @@ static void reason_text(
 		taints_text(plan, node, ret_text, BLX_PLACE_REASON_SIZE);
 		break;
 	default:
-		constraint_text(plan, i, number - BLX__REASON_CONSTRAINT, ret_text);
+		constraint_text(plan, node, number - BLX__REASON_CONSTRAINT, ret_text);
 		break;
 	}
 }
@@ -179,7 +177,7 @@ int blx_place_plan_reason(
 	reasons = blx__plan_reasons(plan, &plan->model->nodes[i]);
 	for (number = 0; number < BLX__REASON_CONSTRAINT + BLX__CONSTRAINTS_MAX; number++) {
 		if ((reasons >> number & 1) != 0 && k-- == 0) {
-			reason_text(plan, i, number, ret_text);
+			blx__plan_reason_text(plan, &plan->model->nodes[i], number, ret_text);
 			return 0;
 		}
 	}

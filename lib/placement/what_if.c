@@ -8,8 +8,8 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
+#include "placement/colocate.h"
 #include "placement/order.h"
-#include "placement/place.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -145,10 +145,10 @@ static struct blx__constraint *constraints_of(
 	return list;
 }
 
-static int place_one(blx_place_model *model, struct move *move, int strategy, blx_error *error)
+static struct blx__place_request request_of(const blx_place_model *model, const struct move *move,
+	const struct blx__constraint *constraints, int strategy)
 {
-	BLX__CLEANUP_FREE struct blx__constraint *constraints = constraints_of(model, &move->ask);
-	struct blx__place_request request = {.name = move->name,
+	return (struct blx__place_request){.name = move->name,
 		.group = blx__word_text(&model->words, move->use.group),
 		.driver = move->ask.moves ? blx__word_text(&model->words, move->ask.driver) : NULL,
 		.cpu = order_of(move).cpu,
@@ -156,10 +156,12 @@ static int place_one(blx_place_model *model, struct move *move, int strategy, bl
 		.strategy = strategy,
 		.constraints = constraints,
 		.constraints_count = move->ask.constraints_count};
-	struct blx__place_use use = {.name = move->name,
-		.group = request.group,
-		.cpu = request.cpu,
-		.memory = request.memory};
+}
+
+static int place_one(blx_place_model *model, struct move *move, int strategy, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__constraint *constraints = constraints_of(model, &move->ask);
+	struct blx__place_request request = request_of(model, move, constraints, strategy);
 	blx_place_plan *plan = NULL;
 	blx_error refused = BLX_ERROR_INIT;
 	int rv = constraints != NULL ? blx__place(model, &request, &plan, &refused) : BLX_ENOMEM;
@@ -169,7 +171,7 @@ static int place_one(blx_place_model *model, struct move *move, int strategy, bl
 	if (rv == 0) {
 		move->to = blx_place_plan_node(plan);
 		INVARIANT(move->to != NULL); /* a plan without a node has failed */
-		rv = blx__model_add_use(model, move->to, &use);
+		rv = blx__model_add_request(model, move->to, &request);
 	} else if (rv == BLX_ENOPLACE) {
 		explain(move, plan);
 		rv = 0;
@@ -181,10 +183,58 @@ static int place_one(blx_place_model *model, struct move *move, int strategy, bl
 	return rv == 0 ? 0 : blx__error_set(error, rv, "what if: %s", refused.message);
 }
 
+/* Places a colocation when the last of its services has its turn, as the leader does. */
+static int place_colocation(blx_place_model *model, blx_place_moves *moves, const struct move *last,
+	int strategy, blx_error *error)
+{
+	struct blx__constraint *constraints[BLX__COLOCATION_MAX] = {NULL};
+	struct move *members[BLX__COLOCATION_MAX];
+	struct blx__colocate colocate = {.count = 0};
+	const struct move *awaited = NULL;
+	int rv = 0;
+
+	for (struct move *move = moves->list; move < moves->list + moves->count; move++) {
+		if (move->ask.colocation != last->ask.colocation) {
+			continue;
+		}
+		if (move->ask.awaits_host) {
+			awaited = move;
+		} else if (move > last) {
+			return 0;
+		} else if (colocate.count < BLX__COLOCATION_MAX) {
+			members[colocate.count++] = move;
+		}
+	}
+	for (size_t i = 0; i < colocate.count; i++) {
+		constraints[i] = constraints_of(model, &members[i]->ask);
+		colocate.requests[i] = request_of(model, members[i], constraints[i], strategy);
+		rv = constraints[i] != NULL ? rv : BLX_ENOMEM;
+	}
+	if (awaited != NULL) {
+		(void)snprintf(colocate.why, sizeof colocate.why,
+			"waits for %.63s of its colocation", awaited->name);
+	} else if (rv == 0) {
+		rv = blx__colocate(model, &colocate);
+	}
+	for (size_t i = 0; i < colocate.count; i++) {
+		members[i]->to = colocate.node;
+		members[i]->nearest = colocate.nearest;
+		memcpy(members[i]->why, colocate.why, sizeof colocate.why);
+		if (rv == 0 && colocate.node != NULL) {
+			rv = blx__model_add_request(model, colocate.node, &colocate.requests[i]);
+		}
+		blx__free(constraints[i]);
+	}
+	return rv == 0 ? 0 : blx__error_set(error, rv, "what if: out of memory");
+}
+
 static bool waits(const struct move *move)
 {
 	size_t i;
 
+	if (move->to == NULL && move->ask.colocation != 0) {
+		return true; /* another of its services may */
+	}
 	for (i = 0; move->to == NULL && i < move->ask.constraints_count; i++) {
 		if (blx__order_waits(move->ask.constraints[i].kind)) {
 			return true;
@@ -211,6 +261,8 @@ static int place_all(blx_place_model *model, blx_place_moves *moves, int strateg
 			(void)snprintf(move->why, sizeof move->why,
 				"waits for its host: it stays without a quorum, or is in "
 				"maintenance");
+		} else if (move->ask.colocation != 0) {
+			rv = place_colocation(model, moves, move, strategy, error);
 		} else {
 			rv = place_one(model, move, strategy, error);
 		}
