@@ -289,6 +289,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	out_table_add_field(&table, "owner", owner[0] != '\0' ? owner : "none");
 	(void)snprintf(text, sizeof text, "%" PRId64, blx_record_integer(service, "epoch"));
 	out_table_add_field(&table, "fencing token", text);
+	out_table_add_field(&table, "colocation", blx_record_text(service, "colocation"));
 	out_table_add_field(&table, "without quorum", stay_text(service));
 	out_table_add_field(&table, "maintenance",
 		blx_record_integer(service, "maintenance")        ? "on"

@@ -273,7 +273,8 @@ BLX_API int blx_host_undrain(
  *
  * *ret_moves is a JSON array of objects with "service", "from", "to", "state" and "detail". The
  * state is "Planned" in a dry run, or "Moved"; or "Skipped" or "Failed", and the detail says why.
- * Free it with blx_free().
+ * A service that moves with an earlier one of its colocation names that one in "with". Free the
+ * array with blx_free().
  *
  * BLX_ENOENT: no such node. BLX_ECONFLICT: it is Failed or in maintenance. After other errors, some
  * services may have moved, and the call can be repeated.

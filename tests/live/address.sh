@@ -108,6 +108,33 @@ done
 expect 0 "$v6" host_on 2 svc endpoints v6 --consistent
 expect 5 "the address can only be changed" host_on 1 svc set v4 --address 10.79.0.51
 
+echo "-- a colocation moves as one: what uses the address stops first, and starts last"
+cat >"$dir/use.py" <<-END
+	import signal, socket, sys
+	def note(what):
+	    socket.create_connection(("$v6", 7), 1).close()
+	    print(what, socket.gethostname(), file=open("$dir/uses", "a"))
+	signal.signal(signal.SIGTERM, lambda *_: (note("stop"), sys.exit(0)))
+	note("start")
+	signal.pause()
+END
+host_on 1 svc set v6 --colocation pair >/dev/null
+host_on 1 svc define v8 --colocation pair --after v6 -- /usr/bin/python3 -SI "$dir/use.py"
+expect 0 "Running on n2" host_on 1 --timeout 20s svc start v8 --wait
+uses=("start h2")
+has_noted() { [ "$(cat "$dir/uses" 2>/dev/null)" = "$(printf '%s\n' "${uses[@]}")" ]; }
+for move in v8:2:1 v6:1:2; do # the first stop waits until the address expires on h2
+	IFS=: read -r name from to <<<"$move"
+	until_true 10 has_noted
+	expect 0 "Running on n$to" host_on 1 --timeout 30s svc migrate "$name" --to "n$to" --wait
+	until_true 4 answers v6 "$to"
+	echo "a client had no answer for $(last v6 gap 3) ms"
+	uses+=("stop h$from" "start h$to")
+done
+until_true 10 has_noted
+expect 0 "" host_on 1 --timeout 20s svc stop v8 --wait
+host_on 1 svc set v6 --reset colocation >/dev/null
+
 echo "-- it outlasts a restart of the member, and the death of its keeper; a removal is undone"
 host_in 2 systemctl restart blixard.service
 first=$(keeper 2 v4)

@@ -361,6 +361,7 @@ static bool is_unwritten(char **args)
 }
 
 const struct fact facts[] = {
+	{"the steps were ...", colocation_steps_are}, /* since "never apart" */
 	{"a failover of * would give ...", plan_of_failover_is},
 	{"a restore of * would give ...", plan_of_restore_is},
 	{"a fill of * would give ...", plan_of_fill_is},

@@ -16,11 +16,13 @@ plan_args = {'include_directories': [inc_public, inc_lib, inc_tests], 'link_with
   'dependencies': member_deps}
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
-plan_story = executable('plan-story', files('facts.c', 'jobs.c', 'plans.c', 'story.c'),
+plan_story = executable('plan-story', files('colocation.c', 'facts.c', 'jobs.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], kwargs: plan_args)
 foreach name : [
     'address', 'adoption', 'beside', 'companion',
     'check', 'check-migration', 'check-restart', 'order',
+    'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
+    'colocation-rollback',
     'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-missing', 'long-name', 'migration',
@@ -44,7 +46,7 @@ foreach name : [
   endif
 endforeach
 foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room',
-    'stale-claim', 'stale-copies', 'stale-fence', 'twins', 'twins-recovered']
+    'colocation-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 

@@ -68,9 +68,10 @@ bool plan_of_failover_is(char **args)
 	return is_found(args + 1);
 }
 
-static int on_move(const char *name, const char *from, const char *why, void *data)
+static int on_move(
+	const char *name, const char *from, const char *why, const char *with, void *data)
 {
-	add(found, name, why == NULL ? data : "skipped");
+	add(found, name, why != NULL ? "skipped" : with != NULL ? with : data);
 	return 0;
 }
 

@@ -30,6 +30,7 @@ static void step(void)
 	if (cluster_ran_twice() != NULL) {
 		script_fail("%s runs in two places", cluster_ran_twice());
 	}
+	colocation_observe();
 }
 
 /* ---- records -------------------------------------------------------------------- */
@@ -579,6 +580,7 @@ static const struct script_command phrases[] = {
 	{"given the VM * is to run ...", want_vm},
 	{"given * runs on * ...", run_on},
 	{"given * is to run ...", want},
+	{"given these are never apart: ...", colocation_watch},
 	{"given the setting * is *", set_setting},
 	{"given the cluster was recovered", recover},
 	{"given the unit of * was started by hand on *", start_by_hand},

@@ -26,6 +26,11 @@ extern const size_t facts_count;
 json_t *record_of(const char *dir, const char *name);
 bool runs_on(char **args);
 
+/* colocation.c. Notes the starts and stops of the services that the story has named. */
+void colocation_watch(char **args);
+void colocation_observe(void);
+bool colocation_steps_are(char **args);
+
 /* plans.c. The first argument is a node, and the others are the expected "NAME:NODE". */
 bool plan_of_failover_is(char **args);
 bool plan_of_restore_is(char **args);

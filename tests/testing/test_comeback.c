@@ -123,6 +123,22 @@ Test(comeback, a_restore_brings_back_what_a_drain_has_moved)
 	end();
 }
 
+Test(comeback, a_colocation_returns_as_one)
+{
+	begin();
+	run_on("a", "n1", "{\"colocation\":\"ab\"}");
+	run_on("b", "n1", "{\"colocation\":\"ab\",\"after\":[\"a\"]}");
+	OK(blx_host_drain(client, "n1", 0, 0, &error));
+	OK(blx_host_drain_wait(client, "n1", 60000, &error));
+	cr_assert(counts[2] == 2 || counts[3] == 2);
+	refused = "a";
+	moves(blx_host_restore, "n1", 0, "a Failed b Failed ");
+	refused = NULL;
+	moves(blx_host_restore, "n1", 0, "a Moved b Moved ");
+	cr_assert_eq(counts[1], 2);
+	end();
+}
+
 Test(comeback, a_node_gets_its_share_and_no_more)
 {
 	begin();

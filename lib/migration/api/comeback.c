@@ -39,12 +39,13 @@ static json_t *detail_of(const char *text)
 	return json_string(detail);
 }
 
-static int on_move(const char *name, const char *from, const char *why, void *data)
+static int on_move(
+	const char *name, const char *from, const char *why, const char *with, void *data)
 {
 	const struct comeback *comeback = data;
-	json_t *move = json_pack("{s:s, s:s, s:s, s:s, s:o}", "service", name, "from", from, "to",
-		comeback->node, "state", why == NULL ? "Planned" : "Skipped", "detail",
-		detail_of(why != NULL ? why : ""));
+	json_t *move = json_pack("{s:s, s:s, s:s, s:s, s:o, s:s*}", "service", name, "from", from,
+		"to", comeback->node, "state", why == NULL ? "Planned" : "Skipped", "detail",
+		detail_of(why != NULL ? why : ""), "with", with);
 
 	return json_array_append_new(comeback->moves, move) == 0 ? 0 : BLX_ENOMEM;
 }
@@ -137,6 +138,16 @@ static int make_move(struct comeback *comeback, json_t *move, blx_error *error)
 		       : fail_memory(comeback, error);
 }
 
+static int share_outcome(
+	const struct comeback *comeback, json_t *move, const json_t *earlier, blx_error *error)
+{
+	return json_object_set(move, "state", json_object_get(earlier, "state")) == 0 &&
+			       json_object_set(
+				       move, "detail", json_object_get(earlier, "detail")) == 0
+		       ? 0
+		       : fail_memory(comeback, error);
+}
+
 static int make_moves(struct comeback *comeback, blx_error *error)
 {
 	int rv = comeback->is_drained ? blx_host_undrain(comeback->client, comeback->node,
@@ -148,7 +159,10 @@ static int make_moves(struct comeback *comeback, blx_error *error)
 	for (size_t i = 0; rv == 0 && i < json_array_size(comeback->moves); i++) {
 		json_t *move = json_array_get(comeback->moves, i);
 
-		if (json_string_length(json_object_get(move, "detail")) == 0) {
+		if (json_object_get(move, "with") != NULL) {
+			rv = share_outcome(
+				comeback, move, json_array_get(comeback->moves, i - 1), error);
+		} else if (json_string_length(json_object_get(move, "detail")) == 0) {
 			rv = make_move(comeback, move, error);
 			has_written = has_written || rv == 0;
 		}

@@ -41,13 +41,9 @@ bool blx__hand_returns(const struct blx__hand *hand, const struct blx__scene_ser
  * False: out of memory. */
 static bool take_room(const struct blx__hand *hand, const char *node)
 {
-	const struct blx__service *service = hand->service;
-	struct blx__place_use use = {.name = hand->name,
-		.group = service->group,
-		.cpu = service->cpu,
-		.memory = service->memory};
+	struct blx__place_request request = blx__place_request_of(hand->name, hand->service);
 
-	return blx__model_add_use(blx__scene_model(hand->scene), node, &use) == 0;
+	return blx__model_add_request(blx__scene_model(hand->scene), node, &request) == 0;
 }
 
 /* Records a failover as a finished migration. */

@@ -3,7 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "placement/place.h"
+#include "placement/colocate.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,12 +37,15 @@ struct load {
 	int64_t count;
 };
 
+/* A service, or those of a colocation that are on one node. */
 struct candidate {
-	const struct blx__comeback_record *record;
 	size_t from; /* index of its node in the model */
 	struct load load;
 	int64_t priority;
-	bool is_done;
+	bool is_due;
+	char colocation[BLX_NAME_SIZE];
+	size_t count;
+	const struct blx__comeback_record *records[BLX__COLOCATION_MAX];
 };
 
 struct plan {
@@ -50,41 +53,74 @@ struct plan {
 	const char *node;
 	size_t to;
 	enum blx__comeback_kind kind;
-	struct blx__service *service; /* owned; scratch */
-	struct load *loads;           /* owned; of each node */
-	struct candidate *list;       /* owned */
+	struct blx__service *services; /* owned; scratch for those of one candidate */
+	struct load *loads;            /* owned; of each node */
+	struct candidate *list;        /* owned */
 	size_t count;
 	blx__comeback_cb cb;
 	void *data;
 };
 
-static int decode(const struct plan *plan, const struct blx__comeback_record *record)
+static int decode(const struct blx__comeback_record *record, struct blx__service *ret_service)
 {
-	int rv = blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), record->value, record->len,
-		plan->service, NULL);
+	int rv = blx__record_decode(
+		blx__record_of(BLX_RECORD_SERVICE), record->value, record->len, ret_service, NULL);
 
-	blx__free(plan->service->extra);
-	plan->service->extra = NULL;
+	blx__free(ret_service->extra);
+	ret_service->extra = NULL;
 	return rv;
+}
+
+static void load_add(struct load *load, const struct load *more, int sign)
+{
+	load->cpu += sign * more->cpu;
+	load->memory += sign * more->memory;
+	load->count += sign * more->count;
+}
+
+/* Finds or adds it. */
+static struct candidate *candidate_of(
+	struct plan *plan, const struct blx__service *service, size_t from)
+{
+	struct candidate *candidate =
+		plan->list + (service->colocation[0] != '\0' ? 0 : plan->count);
+
+	for (; candidate < plan->list + plan->count; candidate++) {
+		if (candidate->from == from && candidate->count < BLX__COLOCATION_MAX &&
+			strcmp(candidate->colocation, service->colocation) == 0) {
+			return candidate;
+		}
+	}
+	plan->count++;
+	*candidate = (struct candidate){.from = from, .priority = service->priority};
+	memcpy(candidate->colocation, service->colocation, sizeof candidate->colocation);
+	return candidate;
 }
 
 static int gather(struct plan *plan, const struct blx__comeback_record *record)
 {
-	const struct blx__service *service = plan->service;
-	int rv = decode(plan, record);
+	const struct blx__service *service = plan->services;
+	int rv = decode(record, plan->services);
 	const struct blx__plan_node *from =
 		rv == 0 ? blx__model_node(plan->model, service->owner) : NULL;
+	struct candidate *candidate;
+	bool is_due;
 
 	if (from == NULL || from == &plan->model->nodes[plan->to] ||
-		(blx__service_obstacles(service) & BLX__OBSTACLES_LASTING) != 0 ||
-		(plan->kind == BLX__COMEBACK_RESTORE ? strcmp(service->moved_from, plan->node) != 0
-						     : blx__plan_is_lost(from))) {
+		(blx__service_obstacles(service) & BLX__OBSTACLES_LASTING) != 0) {
 		return rv == BLX_ENOMEM ? rv : 0;
 	}
-	plan->list[plan->count++] = (struct candidate){.record = record,
-		.from = (size_t)(from - plan->model->nodes),
-		.load = {service->cpu, service->memory, 1},
-		.priority = service->priority};
+	is_due = plan->kind == BLX__COMEBACK_RESTORE ? strcmp(service->moved_from, plan->node) == 0
+						     : !blx__plan_is_lost(from);
+	if (!is_due && service->colocation[0] == '\0') {
+		return 0;
+	}
+	candidate = candidate_of(plan, service, (size_t)(from - plan->model->nodes));
+	candidate->records[candidate->count++] = record;
+	candidate->is_due = candidate->is_due || is_due;
+	candidate->priority =
+		service->priority > candidate->priority ? service->priority : candidate->priority;
+	load_add(&candidate->load, &(struct load){service->cpu, service->memory, 1}, 1);
 	return 0;
 }
 
@@ -102,7 +138,7 @@ static int64_t load_of(
 	const struct load *load = &plan->loads[at];
 
 	if (candidate->load.cpu == 0 && candidate->load.memory == 0) {
-		return load->count + sign;
+		return load->count + sign * candidate->load.count;
 	}
 	return part_of(load->cpu + sign * candidate->load.cpu, node->cpu) +
 	       part_of(load->memory + sign * candidate->load.memory, node->memory);
@@ -114,7 +150,7 @@ static int64_t rank_of(const struct plan *plan, const struct candidate *candidat
 {
 	bool is_sized = candidate->load.cpu > 0 || candidate->load.memory > 0;
 
-	if (candidate->is_done) {
+	if (!candidate->is_due) {
 		return -1;
 	}
 	if (plan->kind == BLX__COMEBACK_RESTORE) {
@@ -146,71 +182,74 @@ static struct candidate *next_of(const struct plan *plan)
 	return next;
 }
 
-/* Sets ret_why to the first reason against the node, or makes it empty. */
-static int check_fit(const struct plan *plan, const char *name, char ret_why[BLX__DETAIL_MAX])
+/* Sets ret_why to the first reason against the move, or leaves it empty. */
+static int check(const struct plan *plan, const struct candidate *candidate,
+	struct blx__colocate *colocate, char ret_why[BLX__DETAIL_MAX])
 {
-	struct blx__place_request request = blx__place_request_of(name, plan->service);
-	char reason[BLX_PLACE_REASON_SIZE] = "cannot be checked against its constraints";
-	blx_place_plan *place = NULL;
+	int rv = 0;
 
-	ret_why[0] = '\0';
-	if (blx__place_reasons(plan->model, &request, plan->node) == 0) {
-		return 0;
-	}
-	if (blx__place(plan->model, &request, &place, NULL) == BLX_ENOMEM) {
-		return BLX_ENOMEM;
-	}
-	if (place != NULL) {
-		(void)blx_place_plan_reason(place, plan->to, 0, reason);
-	}
-	blx_place_plan_free(place);
-	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.63s %.190s", plan->node, reason);
-	return 0;
-}
+	for (size_t i = 0; rv == 0 && i < candidate->count; i++) {
+		const char *name = candidate->records[i]->name;
+		const char *refusal;
 
-static void load_add(struct load *load, const struct load *more, int sign)
-{
-	load->cpu += sign * more->cpu;
-	load->memory += sign * more->memory;
-	load->count += sign * more->count;
+		rv = decode(candidate->records[i], &plan->services[i]);
+		refusal = blx__move_refusal(
+			blx__service_obstacles(&plan->services[i]), BLX__MOVE_PLANNED);
+		if (rv == 0 && refusal != NULL) {
+			(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.63s%s%s",
+				candidate->count > 1 ? name : "", candidate->count > 1 ? ": " : "",
+				refusal);
+			return 0;
+		}
+		colocate->requests[colocate->count++] =
+			blx__place_request_of(name, &plan->services[i]);
+	}
+	rv = rv != 0 ? rv : blx__colocate(plan->model, colocate);
+	if (rv == 0 && colocate->node == NULL) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.63s%s%.190s",
+			colocate->nearest != NULL ? plan->node : "",
+			colocate->nearest != NULL ? " " : "", colocate->why);
+	}
+	return rv;
 }
 
 static int try_move(struct plan *plan, const struct candidate *candidate)
 {
-	const struct blx__service *service = plan->service;
-	const char *name = candidate->record->name;
-	char unfit[BLX__DETAIL_MAX] = "";
-	int rv = decode(plan, candidate->record);
-	const char *why = blx__move_refusal(blx__service_obstacles(service), BLX__MOVE_PLANNED);
+	const char *from =
+		blx__word_text(&plan->model->words, plan->model->nodes[candidate->from].name);
+	struct blx__colocate colocate = {.only = plan->node};
+	char why[BLX__DETAIL_MAX] = "";
+	int rv = check(plan, candidate, &colocate, why);
+	bool moves = why[0] == '\0';
 
-	rv = rv != 0 || why != NULL ? rv : check_fit(plan, name, unfit);
-	why = unfit[0] != '\0' ? unfit : why;
-	if (rv != 0 || (why != NULL && plan->kind == BLX__COMEBACK_FILL)) {
-		return rv;
-	}
-	if (why == NULL) {
+	if (moves) {
 		load_add(&plan->loads[candidate->from], &candidate->load, -1);
 		load_add(&plan->loads[plan->to], &candidate->load, 1);
-		rv = blx__model_add_use(plan->model, plan->node,
-			&(struct blx__place_use){.name = name,
-				.group = service->group,
-				.cpu = service->cpu,
-				.memory = service->memory});
+	} else if (plan->kind == BLX__COMEBACK_FILL) {
+		return rv;
 	}
-	return rv != 0 ? rv : plan->cb(name, service->owner, why, plan->data);
+	for (size_t i = 0; rv == 0 && i < candidate->count; i++) {
+		rv = moves ? blx__model_add_request(plan->model, plan->node, &colocate.requests[i])
+			   : 0;
+		rv = rv != 0 ? rv
+			     : plan->cb(candidate->records[i]->name, from, moves ? NULL : why,
+				       i > 0 ? candidate->records[0]->name : NULL, plan->data);
+	}
+	return rv;
 }
 
 int blx__comeback_plan(blx_place_model *model, const char *node, enum blx__comeback_kind kind,
 	const struct blx__comeback_record *records, size_t count, blx__comeback_cb cb, void *data)
 {
 	const struct blx__plan_node *to = blx__model_node(model, node);
-	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	BLX__CLEANUP_FREE struct blx__service *services =
+		blx__malloc(BLX__COLOCATION_MAX * sizeof *services);
 	BLX__CLEANUP_FREE struct load *loads = blx__calloc(model->nodes_count, sizeof *loads);
 	BLX__CLEANUP_FREE struct candidate *list = blx__calloc(count + 1, sizeof *list);
 	struct plan plan = {.model = model,
 		.node = node,
 		.kind = kind,
-		.service = service,
+		.services = services,
 		.loads = loads,
 		.list = list,
 		.cb = cb,
@@ -220,7 +259,7 @@ int blx__comeback_plan(blx_place_model *model, const char *node, enum blx__comeb
 
 	PRE(to != NULL);
 
-	if (service == NULL || loads == NULL || list == NULL) {
+	if (services == NULL || loads == NULL || list == NULL) {
 		return BLX_ENOMEM;
 	}
 	plan.to = (size_t)(to - model->nodes);
@@ -233,7 +272,7 @@ int blx__comeback_plan(blx_place_model *model, const char *node, enum blx__comeb
 		rv = gather(&plan, &records[i]);
 	}
 	while (rv == 0 && (next = next_of(&plan)) != NULL) {
-		next->is_done = true;
+		next->is_due = false;
 		rv = try_move(&plan, next);
 	}
 	return rv;

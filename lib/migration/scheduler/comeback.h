@@ -26,8 +26,10 @@ struct blx__comeback_record {
 	size_t len;
 };
 
-/* why: the reason against the move; NULL: there is none. Returns 0 or BLX_ENOMEM. */
-typedef int (*blx__comeback_cb)(const char *name, const char *from, const char *why, void *data);
+/* why: the reason against the move; NULL: there is none. with: the earlier service of its
+ * colocation whose migration takes it along; NULL: none. Returns 0 or BLX_ENOMEM. */
+typedef int (*blx__comeback_cb)(
+	const char *name, const char *from, const char *why, const char *with, void *data);
 
 /* Calls cb for each move to the node, in their order, and adds them to the model. For a restore it
  * also calls cb for each service that cannot return. The node must be in the model. BLX_ENOMEM. */

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "migration/scheduler/colocation/members.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/service.h"
 #include "placement/place.h"
@@ -26,14 +27,14 @@ static bool can_migrate(const struct blx__scene_service *service)
 
 /* True if a planned migration of the service failed a moment ago. Another one would probably fail,
  * too. That of an operator says nothing about the node that the leader would choose. */
-static bool went_wrong(const struct blx__scene *scene, const char *service)
+static bool went_wrong(const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	size_t i;
 
 	for (i = 0; i < scene->migrated_count; i++) {
 		struct blx__scene_migrated *migrated = &scene->migrated[i];
 
-		if (!migrated->failed || strcmp(migrated->service, service) != 0 ||
+		if (!migrated->failed || !blx__colocation_has(scene, service, migrated->service) ||
 			scene->time_ns - migrated->ended_at >= AGAIN_AFTER_NS) {
 			continue;
 		}
@@ -41,18 +42,6 @@ static bool went_wrong(const struct blx__scene *scene, const char *service)
 			migrated->noticed_ns = scene->mono_ns;
 		}
 		if (scene->mono_ns - migrated->noticed_ns < AGAIN_AFTER_NS) {
-			return true;
-		}
-	}
-	return false;
-}
-
-static bool is_migrating(const struct blx__scene *scene, const char *service)
-{
-	size_t i;
-
-	for (i = 0; i < scene->migrations_count; i++) {
-		if (strcmp(scene->migrations[i].record.service, service) == 0) {
 			return true;
 		}
 	}
@@ -92,21 +81,18 @@ bool blx__plan_migration(struct blx__scene *scene, struct blx__moves *moves,
 	BLX__CLEANUP_FREE struct blx__migration *migration = blx__malloc(sizeof *migration);
 	char id[BLX_NAME_SIZE];
 	char node[BLX_NAME_SIZE];
-	struct blx__why why;
 	struct blx__hand hand;
-	bool found;
 
 	PRE(service->owner[0] != '\0');
 	PRE(service->migration[0] == '\0'); /* one at a time */
 
 	if (migration == NULL || blx__moves_full(moves) ||
+		!blx__choose_other(scene, service, node) ||
 		!blx__hand_begin(&hand, scene, service->name)) {
 		return false;
 	}
-	found = blx__hand_choose(&hand, service->owner, node, &why);
-	if (!found) {
-		blx__hand_drop(&hand);
-		return false;
+	if (blx__scene_is_colocated(scene, service)) {
+		blx__colocation_note_planned(scene, service);
 	}
 	make_id(scene, moves, service->name, id);
 	fill(scene, service, node, reason, migration);
@@ -141,7 +127,8 @@ static const struct blx__scene_service *next_to_leave(
 			      (service->priority == last->priority && service > last);
 
 		if (behind && can_migrate(service) && strcmp(service->owner, node) == 0 &&
-			!is_migrating(scene, service->name) && !went_wrong(scene, service->name) &&
+			!blx__colocation_is_migrating(scene, service) &&
+			!went_wrong(scene, service) &&
 			(next == NULL || service->priority > next->priority)) {
 			next = service;
 		}
@@ -198,8 +185,9 @@ static bool is_movable(struct blx__scene *scene, const struct blx__scene_service
 {
 	return blx__scene_may_move(service, BLX__MOVE_REPLACED) &&
 	       (!service->moved || service->is_foreign) &&
-	       !blx__scene_is_lost(scene, service->owner) && !is_migrating(scene, service->name) &&
-	       !(can_migrate(service) && went_wrong(scene, service->name));
+	       !blx__scene_is_lost(scene, service->owner) &&
+	       !blx__colocation_is_migrating(scene, service) &&
+	       !(can_migrate(service) && went_wrong(scene, service));
 }
 
 /* Only a service that runs can migrate. Another one is taken from its node, and then gets a place
@@ -208,17 +196,13 @@ static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
 	const struct blx__scene_service *service)
 {
 	char node[BLX_NAME_SIZE];
-	struct blx__why why;
 	struct blx__hand hand;
 
 	if (can_migrate(service)) {
 		return blx__plan_migration(scene, moves, service, "rebalance");
 	}
-	if (!blx__hand_begin(&hand, scene, service->name)) {
-		return false;
-	}
-	if (!blx__hand_choose(&hand, service->owner, node, &why)) {
-		blx__hand_drop(&hand);
+	if (!blx__choose_other(scene, service, node) ||
+		!blx__hand_begin(&hand, scene, service->name)) {
 		return false;
 	}
 	blx__service_revoke(hand.service);
@@ -259,7 +243,9 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 			&scene->services[scene->next_checked++ % scene->services_count];
 
 		if (service->seen != BLX_SERVICE_UNKNOWN && is_movable(scene, service) &&
-			is_out_of_place(scene, service) && relocate(scene, moves, service)) {
+			(blx__colocation_is_astray(scene, service) ||
+				is_out_of_place(scene, service)) &&
+			relocate(scene, moves, service)) {
 			return;
 		}
 	}

@@ -410,13 +410,40 @@ void blx__hand_move(struct blx__hand *hand, struct blx__moves *moves, const char
 	}
 }
 
+void blx__hand_write(struct blx__hand *hand)
+{
+	PRE(hand->revision > 0); /* the step depends on the record as it was read */
+
+	blx__hand_put(hand, BLX_RECORD_SERVICE, hand->name, hand->service, hand->revision);
+	blx__hand_use(hand);
+	blx__scene_moved(hand->scene, hand->name);
+}
+
+static int add_line(void *data, const struct blx__txn_line *line)
+{
+	return blx__txn_add(data, line);
+}
+
+void blx__hand_join(struct blx__hand *hand, struct blx__hand *other)
+{
+	struct blx__buf bytes;
+
+	blx__buf_init(&bytes);
+	blx__hand_note(hand, other->code);
+	if (hand->code == 0) {
+		blx__txn_encode(&other->txn, &bytes);
+		blx__hand_note(hand, blx__buf_ok(&bytes) ? blx__txn_each_line(bytes.data, bytes.len,
+								   add_line, &hand->txn)
+							 : BLX_ENOMEM);
+	}
+	blx__buf_finish(&bytes);
+	blx__hand_drop(other);
+}
+
 void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char *from)
 {
 	if (hand->service != NULL) {
-		PRE(hand->revision > 0); /* the step depends on the record as it was read */
-		blx__hand_put(hand, BLX_RECORD_SERVICE, hand->name, hand->service, hand->revision);
-		blx__hand_use(hand);
-		blx__scene_moved(hand->scene, hand->name);
+		blx__hand_write(hand);
 	}
 	blx__hand_move(hand, moves, from);
 	blx__hand_drop(hand);

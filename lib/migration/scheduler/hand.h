@@ -156,6 +156,12 @@ void blx__hand_drop(struct blx__hand *hand);
 /* Adds the transaction to moves as it is. The step must still be dropped. from may be NULL. */
 void blx__hand_move(struct blx__hand *hand, struct blx__moves *moves, const char *from);
 
+/* Adds the service's record to the transaction. blx__hand_end() does so. */
+void blx__hand_write(struct blx__hand *hand);
+
+/* Adds the transaction of another step, and drops that step. */
+void blx__hand_join(struct blx__hand *hand, struct blx__hand *other);
+
 /* Adds the transaction to moves, including the service's record, and frees the step. from may
  * be NULL. */
 void blx__hand_end(struct blx__hand *hand, struct blx__moves *moves, const char *from);

@@ -113,6 +113,9 @@ static void put_right(struct blx__scene *scene, const struct blx__scene_service 
 	}
 	record = hand.service;
 	if (stray) { /* also deletes the reservation on the migration's target */
+		if (scene->share.is_sharded) { /* that of a colocation may be in another group */
+			blx__hand_rely_on_record(&hand, BLX_RECORD_MIGRATION, record->migration, 0);
+		}
 		memset(record->migration, 0, sizeof record->migration);
 		blx__service_drop_copy(record);
 		blx__hand_delete(&hand, BLX_RECORD_RESERVATION, service->name);

@@ -27,6 +27,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/texts.h"
+#include "migration/scheduler/colocation/colocation.h"
 #include "migration/scheduler/comeback.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/migrate_step.h"
@@ -45,6 +46,11 @@ static void set_migration(struct blx__migration_step *step, const char *id)
 }
 
 /* ---- the current state ----------------------------------------------------------- */
+
+static bool is_late(const struct blx__migration_step *step)
+{
+	return blx__migration_is_late(step, step->service->grace_ms);
+}
 
 static bool is(const char *a, const char *b)
 {
@@ -128,7 +134,7 @@ static void leave_source(struct blx__migration_step *step)
 		blx__migration_set_error(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT "%s", why.text);
 		blx__migration_end(step);
-	} else if (!blx__migration_reserve(step)) {
+	} else if (!blx__migration_reserve(&step->hand, step->record->to)) {
 		blx__migration_set_error(step, BLX_REASON_RESERVED,
 			BLX__TEXT_MIGRATION_FAILED
 			": " BLX__TEXT_RESERVATION_FAILED
@@ -137,6 +143,7 @@ static void leave_source(struct blx__migration_step *step)
 	} else {
 		blx__hand_occupy(&step->hand, step->record->to);
 		set_migration(step, step->seen->id);
+		step->record->services_count = 0; /* a client may have written some */
 		if (is_live(step)) {
 			blx__service_allow_copy(step->hand.service, step->record->to,
 				blx__hand_revision(&step->hand));
@@ -179,9 +186,11 @@ static void look_at_preparing(struct blx__migration_step *step)
 		blx__migration_give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": it cannot move live: ",
 			record->cold[0] != '\0' ? record->cold : "it is not a VM");
+	} else if (is_accepted && blx__scene_is_colocated(step->scene, step->service)) {
+		blx__colocation_migrate(step);
 	} else if (is_accepted) {
 		leave_source(step);
-	} else if (blx__migration_is_late(step) || blx__scene_is_leaving(step->scene, record->to)) {
+	} else if (is_late(step) || blx__scene_is_leaving(step->scene, record->to)) {
 		blx__migration_give_up(step, BLX_REASON_NODE_SILENT,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
 			"it does not answer");
@@ -236,7 +245,7 @@ static void look_at_copying(struct blx__migration_step *step)
 			blx__migration_enter(step, BLX_MIGRATION_STOPPING);
 			blx__migration_finish(step, NULL);
 		}
-	} else if (blx__migration_is_late(step)) {
+	} else if (is_late(step)) {
 		roll_back_copy(step, "it took too long; allow more time, bandwidth or downtime");
 	}
 }
@@ -279,7 +288,7 @@ static void look_at_stopping(struct blx__migration_step *step)
 		} else {
 			hand_over(step);
 		}
-	} else if (blx__migration_is_late(step)) {
+	} else if (is_late(step)) {
 		roll_back(step, BLX_REASON_STOP_FAILED, BLX__TEXT_STOP_FAILED,
 			"it did not stop in time");
 	}
@@ -316,8 +325,7 @@ static void look_at_starting(struct blx__migration_step *step)
 		arrive(step);
 	} else if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
-	} else if (failed_at(step, record->to) ||
-		   (runs_at(step, record->to) && blx__migration_is_late(step))) {
+	} else if (failed_at(step, record->to) || (runs_at(step, record->to) && is_late(step))) {
 		service = blx__malloc(sizeof *service);
 		if (service != NULL && blx__scene_read(step->scene, BLX_RECORD_SERVICE,
 					       record->service, service, &revision) == 0) {
@@ -329,7 +337,7 @@ static void look_at_starting(struct blx__migration_step *step)
 		}
 	} else if (blx__scene_is_leaving(step->scene, record->to)) {
 		roll_back_start(step, "it is lost");
-	} else if (blx__migration_is_late(step)) {
+	} else if (is_late(step)) {
 		roll_back_start(step, "it did not run in time");
 	}
 }
@@ -403,7 +411,7 @@ static void look_at_rolling_back(struct blx__migration_step *step)
 	if (is(step->service->owner, record->from)) {
 		/* From here on the migration is not responsible for the service at the source. */
 		if (runs_at(step, record->from) || failed_at(step, record->from) || lost ||
-			!wanted || blx__migration_is_late(step)) {
+			!wanted || is_late(step)) {
 			end_back(step, true);
 		}
 	} else if (step->service->owner[0] == '\0' && (lost || !wanted)) {
@@ -428,6 +436,13 @@ static void look_at(struct blx__migration_step *step)
 	}
 	if (state != BLX_MIGRATION_PREPARING && !is_ours(step)) {
 		blx__migration_give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
+		return;
+	}
+	if (step->seen->record.services_count > 0 && !step->service->vm &&
+		step->scene->has_waivers &&
+		(state == BLX_MIGRATION_STOPPING || state == BLX_MIGRATION_STARTING ||
+			state == BLX_MIGRATION_ROLLING_BACK)) {
+		blx__colocation_migrate(step);
 		return;
 	}
 	switch (state) {

@@ -53,8 +53,8 @@ void blx__migration_enter(struct blx__migration_step *step, int state)
 {
 	static const unsigned follows[] = {[BLX_MIGRATION_PREPARING] = TO(COPYING) | TO(STOPPING),
 		[BLX_MIGRATION_COPYING] = TO(STOPPING) | TO(ROLLING_BACK),
-		[BLX_MIGRATION_STOPPING] = TO(STARTING) | TO(ROLLING_BACK),
-		[BLX_MIGRATION_STARTING] = TO(FINALIZING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_STOPPING] = TO(STOPPING) | TO(STARTING) | TO(ROLLING_BACK),
+		[BLX_MIGRATION_STARTING] = TO(STARTING) | TO(FINALIZING) | TO(ROLLING_BACK),
 		[BLX_MIGRATION_ROLLING_BACK] = TO(ROLLING_BACK)};
 
 	PRE((follows[step->record->state] >> state & 1) != 0);
@@ -85,7 +85,7 @@ void blx__migration_set_error(struct blx__migration_step *step, int reason, cons
 	}
 }
 
-bool blx__migration_is_late(const struct blx__migration_step *step)
+bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grace_ms)
 {
 	const struct blx__migration *record = &step->seen->record;
 	int64_t timeout_ms = record->timeout > 0 ? record->timeout : BLX__MIGRATION_STATE_MS;
@@ -93,34 +93,33 @@ bool blx__migration_is_late(const struct blx__migration_step *step)
 	if (record->state == BLX_MIGRATION_COPYING) {
 		timeout_ms = blx__migration_copy_ms(record);
 	} else if (record->state == BLX_MIGRATION_STARTING && record->timeout == 0) {
-		timeout_ms += step->service->grace_ms;
+		timeout_ms += grace_ms;
 	}
 	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
 }
 
-bool blx__migration_reserve(struct blx__migration_step *step)
+bool blx__migration_reserve(struct blx__hand *hand, const char *to)
 {
-	const struct blx__service *service = step->hand.service;
+	const struct blx__service *service = hand->service;
 	struct blx__reservation reservation;
 	uint64_t revision;
 	int rv = blx__scene_read(
-		step->scene, BLX_RECORD_RESERVATION, step->hand.name, &reservation, &revision);
+		hand->scene, BLX_RECORD_RESERVATION, hand->name, &reservation, &revision);
 
 	blx__free(reservation.extra);
 	if (rv != 0 || (revision != 0 && !reservation.vm)) {
 		/* The scene may have the reservation of an earlier migration, from another group.
 		 */
-		blx__hand_rely_on_record(
-			&step->hand, BLX_RECORD_RESERVATION, step->hand.name, revision);
+		blx__hand_rely_on_record(hand, BLX_RECORD_RESERVATION, hand->name, revision);
 		return false;
 	}
 	reservation = (struct blx__reservation){.cpu = service->cpu,
 		.memory = service->memory,
 		.state = BLX_RESERVATION_BOUND,
-		.timestamp = step->scene->time_ns};
-	memcpy(reservation.node, step->record->to, sizeof reservation.node);
+		.timestamp = hand->scene->time_ns};
+	(void)snprintf(reservation.node, sizeof reservation.node, "%s", to);
 	memcpy(reservation.group, service->group, sizeof reservation.group);
-	blx__hand_put(&step->hand, BLX_RECORD_RESERVATION, step->hand.name, &reservation, revision);
+	blx__hand_put(hand, BLX_RECORD_RESERVATION, hand->name, &reservation, revision);
 	return true;
 }
 

@@ -30,10 +30,10 @@ __attribute__((format(printf, 3, 4))) void blx__migration_set_error(
 
 /* Reserves room on the target for the service, under the service's name. That replaces the
  * reservation that a VM has at the source. */
-bool blx__migration_reserve(struct blx__migration_step *step);
+bool blx__migration_reserve(struct blx__hand *hand, const char *to);
 
-/* The next two need no begun step. */
-bool blx__migration_is_late(const struct blx__migration_step *step);
+/* The next two need no begun step. grace_ms is that of the health check. */
+bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grace_ms);
 /* Ends the migration and leaves the service as it is. */
 void blx__migration_give_up(
 	struct blx__migration_step *step, int reason, const char *why, const char *detail);

@@ -36,6 +36,9 @@ void blx__scene_finish(struct blx__scene *scene)
 /* Forgets the moves of the last look. They may have failed. */
 static void forget(struct blx__scene *scene)
 {
+	bool has_colocations =
+		blx__setting_of(scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_COLOCATION;
+	struct blx__scene_service **link = &scene->colocated;
 	size_t i;
 
 	scene->has_model = false;
@@ -49,7 +52,13 @@ static void forget(struct blx__scene *scene)
 			service->is_foreign = !blx__scene_holds(scene, service->name);
 		}
 		service->moved = service->is_foreign;
+		if (service->has_colocation && has_colocations) {
+			service->is_planned = false;
+			*link = service;
+			link = &service->next_colocated;
+		}
 	}
+	*link = NULL;
 	scene->has_fences = false;
 	scene->has_leavers = false;
 	if (!scene->has_taken && scene->rolls[NODES].counted == 0) {

@@ -64,6 +64,8 @@ struct blx__scene_service {
 	uint32_t share_version; /* for which is_foreign was found; 0: none */
 	bool is_foreign;        /* another member decides */
 	bool moved;             /* a move of this look changes the service, or it is foreign */
+	bool has_colocation;
+	bool is_planned; /* then: this look requests a migration of the colocation */
 	char node[BLX_NAME_SIZE];
 	char owner[BLX_NAME_SIZE];
 	char seen_node[BLX_NAME_SIZE];
@@ -74,6 +76,9 @@ struct blx__scene_service {
 				  */
 	int64_t copy_seen_ns;    /* by mono_ns, with this record; 0: not yet */
 	char copy_node[BLX_NAME_SIZE]; /* that it is pinned to */
+	char colocation[BLX_NAME_SIZE];
+	size_t size;                               /* of its record */
+	struct blx__scene_service *next_colocated; /* of any colocation; borrowed, for this look */
 	/* The indexes at which the last searches ended. They may be outdated. */
 	size_t owner_hint;
 	size_t last_hint;
@@ -242,8 +247,9 @@ struct blx__scene {
 	size_t next_job; /* counts those that were looked at */
 	struct blx__scene_deployment *deployments;
 	size_t deployments_count;
-	size_t copies_count; /* among the services */
-	uint32_t *units;     /* owned; of this look, for scheduler/uses.c; NULL: not needed yet */
+	size_t copies_count;                  /* among the services */
+	struct blx__scene_service *colocated; /* the first with a colocation; NULL: none counts */
+	uint32_t *units; /* owned; of this look, for scheduler/uses.c; NULL: not needed yet */
 	struct blx__scene_migrated *migrated; /* oldest first */
 	size_t migrated_count;
 	size_t migrated_gone; /* how many of these the moves of this look delete */
@@ -352,6 +358,12 @@ bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_servi
 static inline bool blx__scene_has_ended(const struct blx__scene_service *service)
 {
 	return service->seen == BLX_SERVICE_STOPPED || service->seen == BLX_SERVICE_FAILED;
+}
+
+static inline bool blx__scene_is_colocated(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return scene->colocated != NULL && service->has_colocation;
 }
 
 static inline bool blx__scene_may_move(

@@ -41,6 +41,16 @@ static void note_partner(const struct blx__service *from, struct blx__scene_serv
 	}
 }
 
+static void note_colocation(const struct blx__item *item, const struct blx__service *from,
+	struct blx__scene_service *to)
+{
+	to->has_colocation = from->colocation[0] != '\0' && !from->vm &&
+			     (to->obstacles & BLX__OBSTACLES_LASTING) == 0 &&
+			     blx__scene_is_managed(to);
+	to->size = item->value_len;
+	copy_name(to->colocation, from->colocation);
+}
+
 static void service_of(const struct blx__service *from, struct blx__scene_service *to)
 {
 	to->state = from->state;
@@ -124,6 +134,7 @@ static int take_service(const struct blx__item *item, void *entry)
 	if (rv == 0) {
 		service_of(record, entry);
 		note_partner(record, entry);
+		note_colocation(item, record, entry);
 		note_use(item, record, entry);
 		blx__free(record->extra);
 	}

@@ -4,6 +4,8 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "migration/scheduler/assign.h"
+#include "migration/scheduler/colocation/colocation.h"
+#include "migration/scheduler/colocation/members.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/gates.h"
 #include "migration/scheduler/stay.h"
@@ -77,6 +79,9 @@ static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_s
 		PRE(blx__scene_is_clear(scene, service));
 	}
 
+	if (blx__scene_is_colocated(scene, service)) {
+		return blx__colocation_place(scene, service, moves);
+	}
 	if (!blx__hand_begin(&hand, scene, service->name)) {
 		return BLX__PLACED_LATER;
 	}
@@ -220,16 +225,8 @@ static void place_all(struct blx__scene *scene, struct needs *needs, struct blx_
 static bool has_another_place(struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	char node[BLX_NAME_SIZE];
-	struct blx__why why;
-	struct blx__hand hand;
-	bool found;
 
-	if (!blx__hand_begin(&hand, scene, service->name)) {
-		return false;
-	}
-	found = blx__hand_choose(&hand, service->owner, node, &why);
-	blx__hand_drop(&hand);
-	return found;
+	return blx__choose_other(scene, service, node);
 }
 
 static void look_at_owned(struct blx__scene *scene, const struct blx__scene_service *service,

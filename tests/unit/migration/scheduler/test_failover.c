@@ -119,6 +119,11 @@ static void settle(void)
 
 /* ---- a cluster -------------------------------------------------------------------- */
 
+static bool has_colocations(void)
+{
+	return world.seed % 4 == 0;
+}
+
 static void add_node(unsigned i)
 {
 	static struct blx__host info;
@@ -170,6 +175,11 @@ static void add_service(unsigned i)
 	if (upto(1) == 0) {
 		(void)strcpy(service.group, "g");
 	}
+	service.command_count = has_colocations(); /* so its first start waits for no host */
+	(void)strcpy(service.command[0], "/bin/true");
+	if (has_colocations() && upto(1) == 0) {
+		(void)snprintf(service.colocation, sizeof service.colocation, "c%u", i % 3);
+	}
 	while (upto(2) == 0 && service.constraints_count < 3) {
 		constrain(&service);
 	}
@@ -211,6 +221,12 @@ static void begin(uint64_t seed)
 	world.services = (unsigned)(1 + upto(SERVICES_MAX - 1));
 	cr_assert_eq(blx__tree_create(&world.tree), 0);
 	blx__scene_init(&world.scene);
+	if (has_colocations()) {
+		cr_assert_eq(blx__tree_put(&world.tree,
+				     blx__item_create((const uint8_t *)BLX__SETTING_VERSION_KEY,
+					     BLX__SETTING_VERSION_KEY_LEN, "4", 1)),
+			0);
+	}
 	for (i = 0; i < world.nodes; i++) {
 		add_node(i);
 	}
