@@ -269,6 +269,11 @@ class Definitions(unittest.TestCase):
         self.assertEqual(shop.fields["check"], {"http": "/healthz", "every": 2000, "ready_only": True})
         self.assertEqual(set(client.services.update("shop", check=blixard.Check(), after=[])), {"check", "after"})
         self.assertRaises(blixard.Invalid, client.services.update, "shop", check=blixard.Check(tcp="none"))
+        client.services.update("shop", colocation="front")
+        self.assertEqual(client.services.get("shop").colocation, "front")
+        self.assertRaises(blixard.Invalid, client.jobs.define, "sum", ["/bin/true"], colocation="front")
+        self.assertRaises(blixard.Invalid, client.deployments.define, "many", ["/bin/true"], copies=1,
+                          fields={"colocation": "front"})
         self.assertRaises(TypeError, client.services.update, "shop", after="db")
         client.services.remove("shop")
 

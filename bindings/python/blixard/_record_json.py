@@ -138,7 +138,8 @@ def service_of(name: str, revision: int, fields: Json) -> Service:
                    command=tuple(fields["command"]), driver=driver if kind == "driver" else None,
                    shared=fields["shared"], migration=fields["migration"] or None,
                    ready=_is_ready(fields), address=fields["address"] or None,
-                   ports=fields["ports"], after=tuple(fields["after"]))
+                   ports=fields["ports"], after=tuple(fields["after"]),
+                   colocation=fields["colocation"] or None)
 
 
 def vm_of(name: str, revision: int, fields: Json) -> Vm:

@@ -174,6 +174,7 @@ class Service(_Placed):
     address: str | None = None  #: its floating address
     ports: Mapping[str, int] = field(default_factory=dict, hash=False)
     after: tuple[str, ...] = ()
+    colocation: str | None = None
 
 
 @dataclass(frozen=True)

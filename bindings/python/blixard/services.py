@@ -87,6 +87,7 @@ class Services(Group[Mode]):
                without_quorum: WithoutQuorum | None = None,
                ports: Mapping[str, int] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, address: str | None = None,
+               colocation: str | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
         Without a command, the unit is installed on the hosts. A new service is stopped."""
@@ -94,7 +95,7 @@ class Services(Group[Mode]):
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
             stop_timeout=stop_timeout, failures_max=failures_max,
-            ports=ports, check=check, after=after, address=address,
+            ports=ports, check=check, after=after, address=address, colocation=colocation,
             without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce))
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
@@ -105,7 +106,7 @@ class Services(Group[Mode]):
                         constraints: Constraints = (), stop_timeout: Duration | None = None,
                         failures_max: int = 0, without_quorum: WithoutQuorum | None = None,
                         ports: Mapping[str, int] | None = None, check: Check | None = None,
-                        after: Sequence[str] | None = None,
+                        after: Sequence[str] | None = None, colocation: str | None = None,
                         timeout: Duration | None = None) -> Request[None]:
         """Defines a workload for the driver of that name, or replaces its definition. All other
         methods treat it as a service."""
@@ -113,7 +114,7 @@ class Services(Group[Mode]):
         fields = records.definition(
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
             stop_timeout=stop_timeout, failures_max=failures_max, without_quorum=without_quorum,
-            ports=ports, check=check, after=after)
+            ports=ports, check=check, after=after, colocation=colocation)
 
         def run(client: int) -> None:
             with records.record(ffi.BLX_RECORD_SERVICE, fields) as made:
@@ -135,6 +136,7 @@ class Services(Group[Mode]):
                without_quorum: WithoutQuorum | None = None,
                ports: Mapping[str, int] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, address: str | None = None,
+               colocation: str | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Changes the given fields in one write, and keeps all others. Returns the changes.
         env, secrets and files keep the entries that they do not name; None removes an entry."""
@@ -144,7 +146,7 @@ class Services(Group[Mode]):
             add_constraints=records.constraints_json(add_constraints),
             remove_constraints=records.constraints_json(remove_constraints),
             stop_timeout=stop_timeout, failures_max=failures_max,
-            ports=ports, check=check, after=after, address=address,
+            ports=ports, check=check, after=after, address=address, colocation=colocation,
             without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce)))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),

@@ -124,6 +124,12 @@ static const struct {
 	[CONSTRAINT] = {"constraint",
 		"Add what is missing, or correct the name: \"blixard svc set NAME\" with --on or "
 		"--together-with. For a VM, repeat \"blixard vm define\"."},
+	[COLOCATION_SPLIT] = {"colocation",
+		"The cluster joins it when one node fits all its services, and none is in "
+		"maintenance. \"blixard svc migrate NAME --to NODE\" says what is against a node."},
+	[COLOCATION_ALONE] = {"colocation",
+		"Correct the name with \"blixard svc set NAME --colocation\", or remove it with "
+		"\"--reset colocation\"."},
 	[LEFT] = {"left", "Bring that node back, and it stops the service. If it is lost for good, "
 			  "switch it off and run \"blixard cluster remove NODE\"."},
 	[STAY] = {"stay",

@@ -3,6 +3,7 @@
 
 #include "ops/doctor/exam.h"
 #include "ops/doctor/findings_backup.h"
+#include "ops/doctor/findings_colocation.h"
 #include "ops/doctor/findings_copies.h"
 #include "ops/doctor/findings_host.h"
 #include "ops/doctor/findings_locked.h"
@@ -600,6 +601,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "services", check_service);
 		check_each(exam, "services", blx__findings_check_definition);
 		check_each(exam, "services", blx__findings_check_left);
+		blx__findings_check_colocations(exam);
 		for (size_t i = 0; i < json_array_size(jobs); i++) {
 			check_job(exam, json_array_get(jobs, i));
 		}

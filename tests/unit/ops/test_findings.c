@@ -110,6 +110,18 @@ Test(findings, a_name_without_an_endpoint_is_named_once)
 	}
 }
 
+#define PAIR(t)                                                                                    \
+	survey_with("", "", "{'services': {'s': {'colocation': 'c', 'owner': 'a'}, 't': {" t "}}}")
+
+Test(findings, a_colocation_is_named_if_it_is_split_or_has_one_service)
+{
+	assert_finds(PAIR("'colocation': 'c', 'owner': 'a'"), "");
+	assert_finds(PAIR("'colocation': 'c'"), "");
+	assert_finds(PAIR("'colocation': 'c', 'owner': 'b', 'migration': 'm'"), "");
+	assert_finds(PAIR("'colocation': 'c', 'owner': 'b'"), "colocation");
+	assert_finds(PAIR("'colocation': 'd', 'owner': 'a'"), "colocation colocation");
+}
+
 Test(findings, a_missing_key_is_named_once_for_each_node)
 {
 	assert_finds(survey_with("", "",
