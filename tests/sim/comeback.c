@@ -43,7 +43,8 @@ static void records_read(struct records *records, const struct sim_member *membe
 	}
 }
 
-static int on_move(const char *name, const char *from, const char *why, void *data)
+static int on_move(
+	const char *name, const char *from, const char *why, const char *with, void *data)
 {
 	char *first = data;
 

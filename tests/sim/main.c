@@ -49,6 +49,7 @@ struct wanted {
 	bool restores;
 	bool upkeep;
 	bool stay;
+	bool colocation;
 	bool upgrade;
 	bool calendar;
 	bool services;
@@ -135,6 +136,7 @@ static void adjust(struct sim_plan *plan, void *data)
 		sim_plan_far(plan);
 	}
 	plan->stay = wanted->stay;
+	plan->colocation = wanted->colocation;
 	plan->members = wanted->members != 0 ? wanted->members : plan->members;
 	plan->clients = wanted->clients != 0 ? wanted->clients : plan->clients;
 	plan->keys = wanted->keys != 0 ? wanted->keys : plan->keys;
@@ -515,6 +517,7 @@ static const char usage[] =
 	"  --services       operators have services run, and few clients disturb them\n"
 	"  --calendar       with --services: the operators define jobs\n"
 	"  --copies         with --services: the operators roll out versions of a deployment\n"
+	"  --colocation     with --services: most of them are placed and moved as one\n"
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
 	"  --checks         with --services: services hang, and have checks and a start order\n"
 	"  --site           --services with all of the last four, floating addresses, secrets,\n"
@@ -541,6 +544,7 @@ static const char usage[] =
 	"                   (with --groups)\n"
 	"                   any-claim (with --services --calendar)\n"
 	"                   no-minimum no-revert (with --services --copies)\n"
+	"                   alone (with --services --colocation)\n"
 	"                   no-waiver drop-waiver self-waiver early-return\n"
 	"                   stale-note no-condition no-maintenance no-stay\n"
 	"                   (with --services --stay)\n"
@@ -586,6 +590,7 @@ enum option_id {
 	OPT_RESTORES,
 	OPT_UPKEEP,
 	OPT_STAY,
+	OPT_COLOCATION,
 	OPT_UPGRADE,
 	OPT_SERVICES,
 	OPT_CALENDAR,
@@ -620,7 +625,8 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"lean", no_argument, NULL, OPT_LEAN}, {"leases", no_argument, NULL, OPT_LEASES},
 	{"rules", no_argument, NULL, OPT_RULES}, {"grow", no_argument, NULL, OPT_GROW},
 	{"restores", no_argument, NULL, OPT_RESTORES}, {"upkeep", no_argument, NULL, OPT_UPKEEP},
-	{"stay", no_argument, NULL, OPT_STAY}, {"autopilot", no_argument, NULL, OPT_AUTOPILOT},
+	{"colocation", no_argument, NULL, OPT_COLOCATION}, {"stay", no_argument, NULL, OPT_STAY},
+	{"autopilot", no_argument, NULL, OPT_AUTOPILOT},
 	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
 	{"copies", no_argument, NULL, OPT_COPIES}, {"vms", no_argument, NULL, OPT_VMS},
 	{"groups", no_argument, NULL, OPT_GROUPS}, {"crowd", required_argument, NULL, OPT_CROWD},
@@ -738,6 +744,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->rules;
 	case OPT_RESTORES:
 		return &wanted->restores;
+	case OPT_COLOCATION:
+		return &wanted->colocation;
 	case OPT_STAY:
 		return &wanted->stay;
 	case OPT_UPKEEP:

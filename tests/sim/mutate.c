@@ -48,9 +48,10 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"late-start", "no-boottime", "no-wait", "dead-home", "silent-fork", "no-receipts",
 	"torn-start", "any-clock", "no-checkpoint", "old-checkpoint", "loud-stop", "stale-backup",
 	"short-fold", "early-halt", "hasty-primary", "any-claim", "no-minimum", "no-revert",
-	"no-waiver", "drop-waiver", "self-waiver", "early-return", "stale-note", "no-condition",
-	"no-restart", "no-move", "hasty-arrival", "no-order", "lasting-address", "no-renewal",
-	"no-origin", "no-share", "plain-secret", "hasty-version", "no-maintenance", "no-stay"};
+	"alone", "no-waiver", "drop-waiver", "self-waiver", "early-return", "stale-note",
+	"no-condition", "no-restart", "no-move", "hasty-arrival", "no-order", "lasting-address",
+	"no-renewal", "no-origin", "no-share", "plain-secret", "hasty-version", "no-maintenance",
+	"no-stay"};
 
 bool sim_mutations_parse(const char *text)
 {

@@ -87,6 +87,7 @@ enum sim_mutation {
 	SIM_MUTATE_ANY_CLAIM,      /* a member starts a run that another process has claimed */
 	SIM_MUTATE_NO_MINIMUM,     /* a copy is withdrawn whatever the others do */
 	SIM_MUTATE_NO_REVERT,      /* no version follows one that has failed */
+	SIM_MUTATE_ALONE,          /* a service of a colocation moves without the others */
 	SIM_MUTATE_NO_WAIVER,      /* the fence counts despite a waiver */
 	SIM_MUTATE_DROP_WAIVER,    /* the leader ends a waiver without the host */
 	SIM_MUTATE_SELF_WAIVER,    /* a host unbinds a unit without a waiver */

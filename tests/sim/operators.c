@@ -156,6 +156,7 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	if (op->guest.cluster->plan->checks) {
 		sim_readiness_define(rng, service, (unsigned)sim_unit_number(name));
 	}
+	sim_colocator_define(&op->operators->colocator, (unsigned)sim_unit_number(name), service);
 	/* Without a session, a transaction must stay in one group. */
 	if (!is_apart || op->defined % 3 != 1) {
 		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, 0);
@@ -427,6 +428,9 @@ static bool repair(struct sim_operator *op, const struct sim_member *member, str
 			: sim_restore_nodes(member, txn)) {
 		return true;
 	}
+	if (sim_colocator_conclude(&operators->colocator, member, txn)) {
+		return true;
+	}
 	if (sim_finale_choose_move(&operators->finale, member, service)) {
 		return migrate(op, member, service, operators->finale.target->name, txn);
 	}
@@ -471,6 +475,7 @@ void sim_operators_init(struct sim_operators *operators, struct sim_guests *gues
 
 	*operators = (struct sim_operators){
 		.cluster = guests->cluster, .count = guests->cluster->plan->operators};
+	sim_colocator_init(&operators->colocator, guests->cluster);
 	sim_packages_init(&operators->packages, guests->cluster);
 	for (i = 0; i < operators->count; i++) {
 		struct sim_operator *op = &operators->list[i];
@@ -534,6 +539,7 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len);
 
 	sim_deployer_see(&operators->deployer, change);
+	sim_colocator_see(&operators->colocator, change);
 	sim_packages_see(&operators->packages, change);
 	sim_timetable_see(&operators->timetable, change);
 	if (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION ||

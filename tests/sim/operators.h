@@ -8,6 +8,7 @@
 #ifndef SIM_OPERATORS_H
 #define SIM_OPERATORS_H
 
+#include "colocator.h"
 #include "deployer.h"
 #include "finale.h"
 #include "guest.h"
@@ -36,6 +37,7 @@ struct sim_operators {
 	struct sim_readiness readiness;
 	struct sim_finale finale;
 	struct sim_deployer deployer;
+	struct sim_colocator colocator;
 	uint64_t asked; /* counter */
 	uint64_t migrations;
 	bool stopping;

@@ -110,6 +110,7 @@ struct sim_plan {
 	bool restores;   /* disks go back, and members are rebuilt */
 	bool upgrade;    /* members are upgraded to a later version */
 	bool rules;      /* access rules bind some clients */
+	bool colocation; /* colocator.h */
 	bool stay;       /* stayer.h */
 	bool leases;     /* members answer consistent reads by the leader's lease */
 	bool lean;       /* members keep almost no applied commands in memory */

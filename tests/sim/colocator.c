@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "colocator.h"
+
+#include "migration/scheduler/colocation/members.h"
+#include "mutate.h"
+#include "operators.h"
+#include "sim/world/memory.h"
+#include "store/record/fields.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MEMBERS (SIM_SERVICES - 1)
+
+void sim_colocator_init(struct sim_colocator *colocator, struct sim_cluster *cluster)
+{
+	*colocator = (struct sim_colocator){.cluster = cluster->plan->colocation ? cluster : NULL};
+}
+
+void sim_colocator_define(
+	const struct sim_colocator *colocator, unsigned unit, struct blx__service *service)
+{
+	if (colocator->cluster != NULL && unit < MEMBERS) {
+		(void)snprintf(service->colocation, sizeof service->colocation, "all");
+		(void)snprintf(service->after[0], sizeof service->after[0], "u%u", unit - 1);
+		service->after_count = unit > 0;
+	}
+}
+
+/* ---- the judge ------------------------------------------------------------------ */
+
+static void judge(const struct sim_colocator *colocator, unsigned given, const char *node)
+{
+	const struct sim_cluster *cluster = colocator->cluster;
+
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct sim_member *host = &cluster->members[i];
+
+		for (unsigned k = 0; k < MEMBERS && strcmp(host->name, node) != 0; k++) {
+			const struct sim_unit *unit = &host->manager.list[k];
+
+			if (colocator->is_member[k] && unit->has_process && unit->bound &&
+				!unit->is_foreign && !cluster->copies.is_excused[k]) {
+				sim_fail(cluster->world, "u%u goes to %s, apart from u%u on %s",
+					given, node, k, host->name);
+			}
+		}
+	}
+}
+
+static void decode(const struct blx__item *item, struct blx__service *ret_service)
+{
+	if (item != NULL) {
+		(void)blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
+			item->value_len, ret_service, NULL);
+	}
+}
+
+void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change *change)
+{
+	const struct blx__item *item =
+		change->new_item != NULL ? change->new_item : change->old_item;
+	struct blx__service *both;
+	const uint8_t *name;
+	unsigned unit;
+	size_t len;
+
+	if (colocator->cluster == NULL ||
+		blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len) !=
+			BLX_RECORD_SERVICE ||
+		len != 2 || name[0] != 'u' || (unit = name[1] - (unsigned)'0') >= MEMBERS) {
+		return;
+	}
+	both = sim_alloc(2 * sizeof *both);
+	decode(change->old_item, &both[0]);
+	decode(change->new_item, &both[1]);
+	colocator->is_member[unit] = both[1].colocation[0] != '\0';
+	if (colocator->is_member[unit] && both[1].owner[0] != '\0') {
+		colocator->is_excused = colocator->is_excused || both[0].colocation[0] == '\0';
+		if (!colocator->is_excused && both[1].epoch > both[0].epoch) {
+			judge(colocator, unit, both[1].owner);
+		}
+	}
+	free(both);
+}
+
+/* ---- the end of a run ----------------------------------------------------------- */
+
+static bool has_common_host(const struct sim_member *member)
+{
+	for (unsigned i = 0; i < member->cluster->count; i++) {
+		unsigned k = 0;
+
+		while (k < MEMBERS && sim_host_can_run(&member->cluster->members[i], member, k)) {
+			k++;
+		}
+		if (k == MEMBERS) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool sim_colocator_conclude(const struct sim_colocator *colocator, const struct sim_member *member,
+	struct blx__txn *txn)
+{
+	struct blx__service *service = sim_alloc(sizeof *service);
+	bool may_start = true; /* as far as the order goes */
+	bool is_due = false;
+
+	for (unsigned i = 0; colocator->cluster != NULL && !is_due && i < MEMBERS; i++) {
+		char name[8];
+		uint64_t revision;
+
+		(void)snprintf(name, sizeof name, "u%u", i);
+		revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+		if (service->colocation[0] != '\0' && !has_common_host(member)) {
+			memset(service->colocation, 0, sizeof service->colocation);
+			is_due = true;
+		}
+		if (is_due || (service->after_count > 0 && !may_start)) {
+			service->after_count = 0;
+			sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
+			is_due = true;
+		}
+		may_start = service->wanted == BLX_SERVICE_RUNNING;
+	}
+	free(service);
+	return is_due;
+}
+
+/* ---- the planted fault ---------------------------------------------------------- */
+
+bool __real_blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene *scene,
+	const struct blx__scene_service *service);
+bool __wrap_blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene *scene,
+	const struct blx__scene_service *service);
+
+bool __wrap_blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene *scene,
+	const struct blx__scene_service *service)
+{
+	return sim_mutations.which == SIM_MUTATE_ALONE
+		       ? blx__colocation_begin_with(colocation, scene, &service, 1)
+		       : __real_blx__colocation_begin(colocation, scene, service);
+}

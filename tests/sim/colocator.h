@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * With --colocation, all services but the last are one colocation, and start in the order of their
+ * numbers. The judge: none of them gets a node while an exclusive one runs on another host.
+ */
+#ifndef SIM_COLOCATOR_H
+#define SIM_COLOCATOR_H
+
+#include "meddler.h"
+#include "store/kv/txn.h"
+#include "store/record/structs.h"
+#include "store/watch/history.h"
+
+struct sim_cluster;
+struct sim_member;
+
+struct sim_colocator {
+	struct sim_cluster *cluster; /* borrowed; NULL: a run without --colocation */
+	bool is_member[SIM_SERVICES];
+	bool is_excused; /* an operator has put a member on a node, or has made it one there */
+};
+
+void sim_colocator_init(struct sim_colocator *colocator, struct sim_cluster *cluster);
+
+/* Adds the colocation and the order to a new definition. */
+void sim_colocator_define(
+	const struct sim_colocator *colocator, unsigned unit, struct blx__service *service);
+
+/* Some member was the first to apply this. */
+void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change *change);
+
+/* Removes one obstacle to the end of the run: an "after" whose service is stopped, or a colocation
+ * whose units no host has. False: there is none. */
+bool sim_colocator_conclude(const struct sim_colocator *colocator, const struct sim_member *member,
+	struct blx__txn *txn);
+
+#endif
