@@ -123,6 +123,40 @@ Test(comeback, a_restore_brings_back_what_a_drain_has_moved)
 	end();
 }
 
+/* Only the leader has such a sample. */
+static void has_sample(const char *sample)
+{
+	bool is_found = false;
+
+	OK(blx_testcluster_sleep(cluster, 1500, &error));
+	for (char member[] = "n1"; member[1] <= '0' + MEMBERS; member[1]++) {
+		char *text = NULL;
+
+		OK(blx_metrics_text(client, member, 0, &text, &error));
+		is_found = is_found || strstr(text, sample) != NULL;
+		blx_free(text);
+	}
+	cr_assert(is_found, "%s", sample);
+}
+
+Test(comeback, the_metrics_count_what_is_displaced_suspended_or_waiting)
+{
+	begin();
+	run_on("a", "n1", "{}");
+	run_on("b", "n1",
+		"{\"ports\":{\"http\":80},\"constraints\":[{\"kind\":\"node\",\"values\":[\"n1\"]}]"
+		"}");
+	has_sample("blixard_services_without_endpoints 0\n");
+	OK(blx_host_drain(client, "n1", 500, 0, &error));
+	OK(blx_host_drain_wait(client, "n1", 60000, &error));
+	has_sample("blixard_services_displaced 1\n");
+	has_sample("blixard_services_waiting{cause=\"place\"} 1\n");
+	has_sample("blixard_services_without_endpoints 1\n");
+	OK(blx_service_set_maintenance(client, "a", 1, 0, &error));
+	has_sample("blixard_services_in_maintenance 1\n");
+	end();
+}
+
 Test(comeback, a_colocation_returns_as_one)
 {
 	begin();

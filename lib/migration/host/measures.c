@@ -86,6 +86,65 @@ static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics
 	}
 }
 
+enum tally { UNSERVED_NAMES, UNSERVED_ADDRESSES, OUTDATED, SUSPENDED, DISPLACED, TALLIES };
+
+static void count_service(const struct blx__scene_service *service, int64_t counts[TALLIES])
+{
+	bool is_missed = service->wanted == BLX_SERVICE_RUNNING && !service->is_ready;
+	bool is_plain = (service->obstacles & BLX__OBSTACLES_LASTING) == 0;
+
+	counts[UNSERVED_NAMES] += is_missed && is_plain && service->has_ports;
+	counts[UNSERVED_ADDRESSES] += is_missed && service->has_address;
+	counts[OUTDATED] += service->outdated_inputs != 0 && service->owner[0] != '\0';
+	counts[SUSPENDED] += service->is_suspended;
+	counts[DISPLACED] += service->is_displaced && is_plain && service->owner[0] != '\0';
+}
+
+static void add_services(const struct blx__reconcile *reconcile, struct blx__metrics *out)
+{
+	static const char *const gauges[TALLIES][2] = {
+		{"services_without_endpoints", "Services with ports that are to run, but are not "
+					       "ready; copies do not count. Only on the leader."},
+		{"floating_addresses_unserved", "Floating addresses whose services are to run, but "
+						"are not ready. Only on the leader."},
+		{"services_inputs_outdated",
+			"Services that run with an older secret or file. Only on the leader."},
+		{"services_in_maintenance",
+			"Services in maintenance, also by that of their node. Only on the leader."},
+		{"services_displaced", "Services that a restore of their former node would bring "
+				       "back. Only on the leader."}};
+	static const struct {
+		int reason;
+		const char *label;
+	} causes[] = {{BLX_REASON_NO_PLACE, "place"}, {BLX_REASON_DEPENDENCY_PENDING, "dependency"},
+		{BLX_REASON_GATE_PENDING, "gate"}, {BLX_REASON_NODE_SILENT, "silent_host"}};
+	const struct blx__scene *scene = &reconcile->scene;
+	bool leads = reconcile->term != 0 && reconcile->term != BLX__RECONCILE_REMOTE &&
+		     reconcile->is_prepared;
+	int64_t waiting[sizeof causes / sizeof causes[0]] = {0};
+	int64_t counts[TALLIES] = {0};
+
+	for (size_t i = 0; leads && i < scene->services_count; i++) {
+		count_service(&scene->services[i], counts);
+		for (size_t k = 0; k < sizeof causes / sizeof causes[0]; k++) {
+			waiting[k] += scene->services[i].reason == causes[k].reason &&
+				      scene->services[i].wanted == BLX_SERVICE_RUNNING;
+		}
+	}
+	blx__metric_begin(out, BLX__GAUGE, "services_waiting",
+		"Services and VMs that wait, by cause: place, dependency, gate or silent_host. "
+		"Only on the leader.");
+	for (size_t k = 0; leads && k < sizeof causes / sizeof causes[0]; k++) {
+		blx__metric_value(out, BLX__LABELS("cause", causes[k].label), waiting[k]);
+	}
+	for (size_t k = 0; k < TALLIES; k++) {
+		blx__metric_begin(out, BLX__GAUGE, gauges[k][0], gauges[k][1]);
+		if (leads) {
+			blx__metric_value(out, NULL, counts[k]);
+		}
+	}
+}
+
 void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics *out)
 {
 	const struct blx__agent *agent = &overseer->steward->agent;
@@ -117,4 +176,5 @@ void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics
 	add_deployments(&overseer->reconcile, out);
 	add_checks(overseer->steward, out);
 	add_jobs(&overseer->reconcile, out);
+	add_services(&overseer->reconcile, out);
 }

@@ -34,6 +34,9 @@ struct blx__scene_service {
 	bool vm;
 	bool is_ready; /* record/ready.h */
 	bool is_withdrawn;
+	bool has_ports; /* these three are for the metrics */
+	bool has_address;
+	bool is_displaced;
 	bool awaits_host; /* these four as in record/waiver.h */
 	bool is_suspended;
 	bool node_maintenance;

@@ -65,6 +65,9 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->waiver = (uint8_t)from->waiver;
 	to->obstacles = (uint8_t)blx__service_obstacles(from);
 	to->is_job = blx__service_is_job(from);
+	to->has_ports = from->ports_count > 0;
+	to->has_address = from->address[0] != '\0';
+	to->is_displaced = from->moved_from[0] != '\0';
 	to->is_ready = blx__service_is_ready(from);
 	to->reason = from->reason;
 	to->needs_agreement =
