@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Health checks and the start order, on hosts whose members are not root. With BLX_CHECKED=N, the
-# last steps measure N services instead of 9, for 20 s.
+# last steps measure N services instead of 9, for 20 s. BLX_COPIES=N does the same for the 6 copies.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
@@ -159,3 +159,16 @@ has_probed() { [ "$(probes 2)" -ge 6 ]; }
 until_true 30 has_probed
 expect 0 "$before" b kv get --consistent /:services/s1
 if grep "service s[0-9]* is not ready" "$dir/h1.log"; then fail "a healthy service was not ready"; fi
+
+# A node gets one copy of a deployment with ports, so many copies take many deployments.
+echo "-- healthy copies write nothing either"
+deployments=$(((${BLX_COPIES:-6} + 2) / 3)) seconds=$((${BLX_COPIES:-0} > 0 ? 20 : 3))
+count=$((count + 3 * deployments))
+jq -n --argjson count $deployments --argjson is_many "${BLX_COPIES:-false}" '{services: [range($count) | {"d\(.)": {
+	copies: 3, command: ["/bin/sleep", "infinity"], ports: {http: 9090}, update: {healthy_for: "0s"},
+	check: {http: "/healthz", every: (if $is_many then "5s" else "1s" end)}}}] | add}' >"$dir/many.json"
+host_on 1 --timeout 5m apply "$dir/many.json" >/dev/null
+until_true 600 all_are_ready
+are_settled() { b deploy ls --consistent -o json | jq -e "[.. | objects | select(.settled == true)] | length == $deployments"; }
+until_true 60 are_settled
+measure copies
