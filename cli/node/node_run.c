@@ -41,6 +41,8 @@ static const struct opt opts_run[] = {
 		"socket of blixard-agentd (used if it exists and the member is not root)"},
 	{"vm-socket", 0, "PATH", "socket of blixard-helper vm (" BLX_VM_SOCKET ")"},
 	{"logs-socket", 0, "PATH", "socket of blixard-helper logs (" BLX_LOGS_SOCKET ")"},
+	{"migration-ports", 0, "FIRST-LAST",
+		"TCP ports at which VMs arrive live (" BLX_MIGRATION_PORTS ")"},
 	{"http", 0, "HOST:PORT|unix:PATH", "serve probes, metrics and JSON there (nowhere)"},
 	{"http-tokens", 0, "FILE",
 		"tokens for all routes but probes: lines of TOKEN [CREDENTIALS] [ROLE]"},

@@ -95,12 +95,9 @@ static int start_server(struct qemu *qemu, struct endpoint *endpoint)
 	int fd = -1;
 	int rv = endpoint_listen_nbd(qemu->vm->request, endpoint, &fd);
 
-	if (rv != 0) {
-		return rv;
+	if (rv == 0) {
+		rv = qmp_give_fd(&qemu->qmp, PREFIX, fd);
 	}
-	qemu->qmp.fd_to_pass = fd;
-	rv = qmp_call(&qemu->qmp, "getfd", "{s:s}", "fdname", PREFIX);
-	(void)close(fd);
 	if (rv != 0) {
 		return rv;
 	}
@@ -141,13 +138,27 @@ int mirror_release(struct qemu *qemu)
 
 /* ---- source --------------------------------------------------------------------- */
 
+/* QEMU connects in its main loop, so a port that does not answer would block its monitor. */
+static int reach_server(
+	struct qemu *qemu, const struct endpoint *endpoint, char ret_ip[ENDPOINT_IP_SIZE])
+{
+	int fd = -1;
+	int rv = endpoint_connect(qemu->vm->request, endpoint, endpoint->nbd_port, &fd, ret_ip);
+
+	if (rv == 0) {
+		(void)close(fd);
+	}
+	return rv;
+}
+
 /* A write of the guest waits for both copies, so a busy guest cannot outrun the mirror. A job
  * stays after its end, so that a later step can read its result. */
 int mirror_start(struct qemu *qemu, const struct drives *drives, const struct endpoint *endpoint,
 	int64_t bandwidth)
 {
+	char ip[ENDPOINT_IP_SIZE] = "";
 	char name[NAME_SIZE];
-	int rv = 0;
+	int rv = drives->count > 0 ? reach_server(qemu, endpoint, ip) : 0;
 
 	for (size_t i = 0; rv == 0 && i < drives->count; i++) {
 		json_int_t speed =
@@ -156,8 +167,8 @@ int mirror_start(struct qemu *qemu, const struct drives *drives, const struct en
 		name_of(i, name);
 		rv = qmp_call(&qemu->qmp, "blockdev-add", "{s:s,s:s,s:s,s:s,s:s,s:{s:s,s:s,s:s}}",
 			"driver", "nbd", "node-name", name, "export", name, "tls-creds", PSK_ID,
-			"discard", "unmap", "server", "type", "inet", "host", endpoint->host,
-			"port", endpoint->nbd_port);
+			"discard", "unmap", "server", "type", "inet", "host", ip, "port",
+			endpoint->nbd_port);
 		if (rv == 0) {
 			rv = qmp_call(&qemu->qmp, "blockdev-mirror",
 				"{s:s,s:s,s:s,s:s,s:s,s:I,s:b}", "job-id", name, "device",

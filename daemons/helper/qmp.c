@@ -173,6 +173,17 @@ int qmp_call(struct qmp *qmp, const char *command, const char *format, ...)
 	return rv != 0 ? rv : read_answer(qmp, command, id);
 }
 
+int qmp_give_fd(struct qmp *qmp, const char *name, int fd)
+{
+	int rv;
+
+	qmp->fd_to_pass = fd;
+	rv = qmp_call(qmp, "getfd", "{s:s}", "fdname", name);
+	qmp->fd_to_pass = -1;
+	(void)close(fd);
+	return rv;
+}
+
 int qmp_optional(int rv)
 {
 	return rv == BLX_EFAILED ? 0 : rv;

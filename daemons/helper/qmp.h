@@ -29,6 +29,9 @@ void qmp_close(struct qmp *qmp);
  * NULL. BLX_EFAILED: QEMU has refused it. BLX_ECONNECT: QEMU has gone. */
 int qmp_call(struct qmp *qmp, const char *command, const char *format, ...);
 
+/* Passes a descriptor to QEMU under that name, and closes it here. */
+int qmp_give_fd(struct qmp *qmp, const char *name, int fd);
+
 /* For a command whose refusal does no harm: returns 0 instead of BLX_EFAILED. */
 int qmp_optional(int rv);
 

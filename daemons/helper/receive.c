@@ -35,6 +35,12 @@ static int listen_for_memory(struct qemu *qemu, struct endpoint *endpoint)
 	if (rv == 0) {
 		rv = qmp_call(&qemu->qmp, "migrate-incoming", "{s:s}", "uri", uri);
 	}
+	if (rv == BLX_EFAILED && endpoint->last_port != 0) {
+		blx_error cause = qemu->vm->request->error;
+
+		return request_fail(qemu->vm->request, rv, "%.140s; see migration-ports (%u-%u)",
+			cause.message, endpoint->first_port, endpoint->last_port);
+	}
 	if (rv == 0) {
 		rv = qmp_call(&qemu->qmp, "query-migrate", NULL);
 	}

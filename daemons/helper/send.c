@@ -9,6 +9,7 @@
 #include "psk.h"
 #include "verbs.h"
 
+#define MEMORY_FD     "blixard-memory"
 #define PROGRESS_MS   500
 #define DOWNTIME_MS   300
 #define DOWNTIME_MAX  2000000            /* QEMU's limit */
@@ -99,16 +100,24 @@ static int report(struct qemu *qemu, struct send *send, const struct mirrors *mi
 					   "total", mirrors->total + total));
 }
 
+static int start_migration(struct qemu *qemu, const struct endpoint *endpoint)
+{
+	char ip[ENDPOINT_IP_SIZE];
+	int fd = -1;
+	int rv = endpoint_connect(qemu->vm->request, endpoint, endpoint->port, &fd, ip);
+
+	if (rv == 0) {
+		rv = qmp_give_fd(&qemu->qmp, MEMORY_FD, fd);
+	}
+	return rv != 0 ? rv : qmp_call(&qemu->qmp, "migrate", "{s:s}", "uri", "fd:" MEMORY_FD);
+}
+
 /* An earlier helper may have sent "migrate", and died before it set the role. */
 static int send_memory(struct qemu *qemu, const struct send *send)
 {
-	char uri[ENDPOINT_TEXT_SIZE];
-	int rv = 0;
+	bool is_started = qemu_is_migrating(qemu) || qemu_is(qemu, "postmigrate");
+	int rv = is_started ? 0 : start_migration(qemu, &send->endpoint);
 
-	if (!qemu_is_migrating(qemu) && !qemu_is(qemu, "postmigrate")) {
-		endpoint_uri(&send->endpoint, uri);
-		rv = qmp_call(&qemu->qmp, "migrate", "{s:s}", "uri", uri);
-	}
 	return rv != 0 ? rv : qemu_set_role(qemu, ROLE_SENDING, "");
 }
 
@@ -165,7 +174,7 @@ static int send_step(struct qemu *qemu, void *data)
 		send->has_begun = true;
 		rv = advance(qemu, send);
 	}
-	send->has_failed = rv == BLX_EFAILED;
+	send->has_failed = rv == BLX_EFAILED || rv == BLX_EUNAVAILABLE;
 	return rv;
 }
 

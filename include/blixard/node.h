@@ -254,16 +254,21 @@ typedef struct blx_node_opts {
 	 * member logs an error and sets a metric if it is started with an older copy of data_dir.
 	 * NULL: none; only other members can then reveal that. */
 	const char *watermark_path;
+	/* With BLX_NODE_SERVICES: the TCP ports at which this host receives live migrations of VMs,
+	 * as "FIRST-LAST". A migration takes one, or two if it copies disks. NULL:
+	 * BLX_MIGRATION_PORTS. */
+	const char *migration_ports;
 } blx_node_opts;
 
-#define BLX_AGENTD_SOCKET "/run/blixard-agentd/socket"
-#define BLX_VM_SOCKET     "/run/blixard-vm.socket"
-#define BLX_LOGS_SOCKET   "/run/blixard-logs.socket"
+#define BLX_AGENTD_SOCKET   "/run/blixard-agentd/socket"
+#define BLX_VM_SOCKET       "/run/blixard-vm.socket"
+#define BLX_LOGS_SOCKET     "/run/blixard-logs.socket"
+#define BLX_MIGRATION_PORTS "7410-7469"
 
 #define BLX_NODE_OPTS_INIT                                                                         \
 	{                                                                                          \
 		sizeof(blx_node_opts), NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, NULL, NULL, NULL,    \
-			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL           \
+			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL     \
 	}
 BLX_API void blx_node_opts_init(blx_node_opts *opts);
 #define blx_node_opts_init(opts) BLX_GROWN_INIT(blx_node_opts, BLX_NODE_OPTS_INIT, opts)

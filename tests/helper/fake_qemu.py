@@ -112,9 +112,10 @@ class FakeQemu:
     def do_nbd_server_stop(self, _):
         self.has_nbd = False
 
-    def do_migrate_incoming(self, _):
+    def do_migrate_incoming(self, args):
         if self.migration:
             raise Refused("listens")
+        self.uri = args["uri"]
         self.migration = {"socket-address": [{"port": "4444"}]}
 
     def do_migrate(self, _):

@@ -2,14 +2,20 @@
 """The verbs that change the run state, against a fake QEMU: what may run, and what may not."""
 import fcntl
 import itertools
+import json
 import os
+import socket
+import subprocess
 import unittest
 
 from bench import LOCAL, SHARED, Bench, until
 from fake_qemu import FakeQemu
 
 KEY = "dGcLR39KisC_GQKQvBohDdHnIH9QZqe_hyRJpTnGIGI"
-MOVE = {"epoch": 5, "key": KEY, "host": "127.0.0.1", "address": "127.0.0.1,1,2", "disks": SHARED}
+TARGET = socket.create_server(("127.0.0.1", 0), backlog=1024)
+PORT = TARGET.getsockname()[1]
+MOVE = {"epoch": 5, "key": KEY, "host": "127.0.0.1", "address": f"127.0.0.1,{PORT},{PORT}",
+        "disks": SHARED}
 MIRROR = {**MOVE, "disks": LOCAL, "mirror": True, "replace": True}
 CAREFUL = {**MIRROR, "replace": False, "sizes": "1000,"}
 
@@ -187,6 +193,30 @@ class Receive(WithQemu):
             self.ask("receive", "BLX_EINVAL", **{**MOVE, **change})
         self.assertNotIn("migrate-incoming", qemu.commands)
 
+    def test_listens_only_at_its_ports(self):
+        qemu = self.qemu("inmigrate")
+        ports = {"first_port": PORT, "last_port": PORT}
+        self.assertIn("migration-ports", self.ask("receive", "BLX_EFAILED", **MIRROR, **ports)["message"])
+        self.ask("receive", "BLX_EINVAL", **MIRROR, first_port=2, last_port=1)
+
+        address = self.ask("receive", **MIRROR, first_port=PORT, last_port=65535)["address"]
+
+        self.assertGreater(int(address.split(",")[2]), PORT)
+        self.assertEqual(qemu.uri, f"tcp:127.0.0.1:{PORT},to=65535")
+
+    def test_offers_its_name_if_it_knows_only_loopback_for_it(self):
+        qemu = self.qemu("inmigrate")
+        (self.root / "hosts").write_text("127.0.1.1 n2\n")
+        request = json.dumps({**MOVE, "verb": "receive", "name": "web", "host": "n2"})
+
+        answer = subprocess.check_output(
+            ["unshare", "-rmn", "sh", "-ec", 'mount --bind hosts /etc/hosts; exec "$@"', "-",
+             os.path.abspath(os.environ["BLIXARD_HELPER"]), "vm", "--dir", self.root,
+             "--request", request], cwd=self.root)
+
+        self.assertEqual(json.loads(answer)["address"], "n2,4444,0")
+        self.assertRegex(qemu.uri, r"^tcp:(\[::\]|0\.0\.0\.0):")
+
 
 class Targets(WithQemu):
     def test_an_existing_image_needs_replace(self):
@@ -279,6 +309,16 @@ class Send(WithQemu):
         self.ask("send", "BLX_ECONFLICT", **{**MIRROR, "disks": LOCAL + [{"path": "other"}]})
         self.ask("send", "BLX_EINVAL", **{**MOVE, "address": "exec:sh,1,1"})
         self.assertNotIn("migrate", qemu.commands)
+
+    def test_gives_up_a_port_that_does_not_answer(self):
+        qemu = self.qemu("running")
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            address = f"127.0.0.1,{closed.getsockname()[1]},{PORT}"
+            answer = self.ask("send", "BLX_EUNAVAILABLE", **{**MIRROR, "address": address})
+
+        self.assertIn("migration-ports", answer["message"])
+        self.assertEqual((qemu.status, qemu.migration, qemu.jobs), ("running", {}, {}))
 
     def test_does_not_pass_on_an_image_that_never_ran(self):
         self.received()

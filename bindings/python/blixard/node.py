@@ -83,6 +83,7 @@ class ServiceHost:
     agentd_socket: File | None = None
     vm_socket: File | None = None
     logs_socket: File | None = None
+    migration_ports: str | None = None  #: "FIRST-LAST"
 
 
 def _host_fields(services: bool | ServiceHost) -> dict[str, bytes | None]:

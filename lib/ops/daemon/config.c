@@ -65,6 +65,7 @@ static const struct setting settings[] = {
 	{"agentd", SETTING_TEXT, AT(agentd), 0, 0},
 	{"vm-socket", SETTING_TEXT, AT(vm_socket), 0, 0},
 	{"logs-socket", SETTING_TEXT, AT(logs_socket), 0, 0},
+	{"migration-ports", SETTING_TEXT, AT(migration_ports), 0, 0},
 	{"http", SETTING_TEXT, AT(http), 0, 0},
 	{"http-tokens", SETTING_TEXT, AT(http_tokens), 0, 0},
 	{"http-key", SETTING_TEXT, AT(http_key), 0, 0},

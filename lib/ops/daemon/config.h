@@ -45,6 +45,7 @@ struct config {
 	char *guard;
 	char *vm_socket;
 	char *logs_socket;
+	char *migration_ports;
 	char *agentd;  /* "none": do not use it */
 	int log_level; /* enum blx_log_level */
 

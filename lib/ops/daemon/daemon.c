@@ -297,6 +297,7 @@ static int open_node(struct run *run)
 		config->agentd != NULL && strcmp(config->agentd, "none") == 0 ? "" : config->agentd;
 	opts.vm_socket = config->vm_socket;
 	opts.logs_socket = config->logs_socket;
+	opts.migration_ports = config->migration_ports;
 	opts.on_change = on_change;
 	opts.data = run;
 	(void)blx__notify("STATUS=recovering\nEXTEND_TIMEOUT_USEC=%" PRIu64, RECOVERY_MAX_US);

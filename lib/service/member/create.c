@@ -72,6 +72,12 @@ static int add_services(const blx_node_opts *opts, blx_node *node, blx_error *er
 	if (!is_host) {
 		return 0;
 	}
+	rv = blx__vmm_ports_parse(
+		opts->migration_ports != NULL ? opts->migration_ports : BLX_MIGRATION_PORTS,
+		&service->migration_ports, error);
+	if (rv != 0) {
+		return rv;
+	}
 	rv = create_units(opts, node, &service->owned_units, error);
 	if (rv == BLX_EPERM && opts->run_dir == NULL && opts->allow_file == NULL) {
 		/* Without root the member is a node, but runs no services. */

@@ -67,7 +67,7 @@ void blx__service_use_units(struct blx__service_module *service, struct blx__uni
 	blx__steward_units(steward, units);
 	blx__vmm_socket_init(&service->helper, blx__group_env(group),
 		vm_socket != NULL ? vm_socket : BLX_VM_SOCKET,
-		blx__group_info(group)->identity->address);
+		blx__group_info(group)->identity->address, service->migration_ports);
 	steward->agent.vm_driver = &blx__driver_vm;
 	steward->agent.vmm = &service->helper.vmm;
 }

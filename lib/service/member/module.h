@@ -14,7 +14,8 @@ struct blx__service_module {
 	struct blx__node *node;                  /* borrowed */
 	struct blx__migration_module *migration; /* borrowed */
 	struct blx__vmm_socket helper;
-	struct blx__units *owned_units; /* destroyed with the module; NULL: none */
+	struct blx__vmm_ports migration_ports; /* set them before the units */
+	struct blx__units *owned_units;        /* destroyed with the module; NULL: none */
 };
 
 /* Adds the module to the member, and the migration module before it. NULL: out of memory. */

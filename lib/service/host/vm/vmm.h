@@ -35,7 +35,8 @@ enum blx__vmm_verb {
 	BLX__VMM_RECEIVE,
 	/* Waits until that copy is complete. Its guest stays paused. */
 	BLX__VMM_AWAIT,
-	/* Sends the copy of this epoch. After success the guest is paused until a wake. */
+	/* Sends the copy of this epoch. After success the guest is paused until a wake.
+	 * BLX_EUNAVAILABLE: the port of the target cannot be reached. */
 	BLX__VMM_SEND
 };
 

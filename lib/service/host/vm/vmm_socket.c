@@ -5,7 +5,6 @@
 #include "core/base/mem.h"
 #include "core/os/address.h"
 #include "core/os/stream.h"
-#include "service/host/vm/vmm_wire.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -143,7 +142,7 @@ static int op_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *
 	*talk = (struct talk){.helper = helper, .call = call};
 	blx__timer_init(&talk->timer, on_late, talk);
 	(void)snprintf(address, sizeof address, "unix:%s", helper->path);
-	if (blx__vmm_put_call(&talk->out, call, helper->address) != 0 ||
+	if (blx__vmm_put_call(&talk->out, call, helper->address, helper->ports) != 0 ||
 		blx__timer_start_ms(
 			helper->env, &talk->timer, (uint64_t)call->timeout_ms + SLACK_MS) != 0) {
 		rv = blx__error_set(error, BLX_ENOMEM, "%s: out of memory", call->name);
@@ -164,11 +163,11 @@ static void op_cancel(struct blx__vmm *vmm, struct blx__vmm_call *call)
 	hang_up(call->impl);
 }
 
-void blx__vmm_socket_init(
-	struct blx__vmm_socket *helper, struct blx__env *env, const char *path, const char *address)
+void blx__vmm_socket_init(struct blx__vmm_socket *helper, struct blx__env *env, const char *path,
+	const char *address, struct blx__vmm_ports ports)
 {
 	static const struct blx__vmm_ops ops = {.call = op_call, .cancel = op_cancel};
 
 	*helper = (struct blx__vmm_socket){
-		.vmm.ops = &ops, .env = env, .path = path, .address = address};
+		.vmm.ops = &ops, .env = env, .path = path, .address = address, .ports = ports};
 }

@@ -6,10 +6,34 @@
 #include "store/kv/json.h"
 #include "store/record/fields.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Records refuse greater numbers. */
 #define BYTES_MAX (INT64_C(1) << 53)
+
+/* The helper has no right to bind a lower one. */
+#define PORT_MIN 1024
+
+int blx__vmm_ports_parse(const char *text, struct blx__vmm_ports *ret_ports, blx_error *error)
+{
+	char digits[2][6] = {"", ""};
+	char more;
+	bool is_pair = sscanf(text, "%5[0-9]-%5[0-9]%c", digits[0], digits[1], &more) == 2;
+	unsigned long first = strtoul(digits[0], NULL, 10);
+	unsigned long last = strtoul(digits[1], NULL, 10);
+
+	if (!is_pair || first < PORT_MIN || last <= first || last > UINT16_MAX) {
+		return blx__error_set(error, BLX_EINVAL,
+			"migration-ports \"%.40s\": must be FIRST-LAST, at least two ports from %d "
+			"to "
+			"65535",
+			text, PORT_MIN);
+	}
+	*ret_ports = (struct blx__vmm_ports){.first = (uint16_t)first, .last = (uint16_t)last};
+	return 0;
+}
 
 const char *blx__vmm_verb_name(enum blx__vmm_verb verb)
 {
@@ -34,7 +58,8 @@ static int add_vm(json_t *root, const struct blx__vm *vm)
 			      (json_int_t)vm->vsock_cid));
 }
 
-static int add_migration(json_t *root, const struct blx__vmm_call *call, const char *address)
+static int add_migration(json_t *root, const struct blx__vmm_call *call, const char *address,
+	struct blx__vmm_ports ports)
 {
 	const struct blx__migration *migration = call->migration;
 	const char *port = strrchr(address, ':');
@@ -43,22 +68,24 @@ static int add_migration(json_t *root, const struct blx__vmm_call *call, const c
 	PRE(port != NULL && (size_t)(port - address) >= 2 * brackets);
 
 	return json_object_update_new(root,
-		json_pack("{s:b, s:b, s:s, s:s, s:s, s:I, s:I, s:s%}", "mirror",
+		json_pack("{s:b, s:b, s:s, s:s, s:s, s:I, s:I, s:s%, s:i, s:i}", "mirror",
 			migration->copy_disks, "replace", migration->replace_disks, "sizes",
 			migration->sizes, "address", migration->address, "key",
 			call->verb == BLX__VMM_SEND ? migration->target_key : migration->source_key,
 			"bandwidth", (json_int_t)migration->bandwidth, "downtime",
 			(json_int_t)migration->downtime, "host", address + brackets,
-			(size_t)(port - address) - 2 * brackets));
+			(size_t)(port - address) - 2 * brackets, "first_port", ports.first,
+			"last_port", ports.last));
 }
 
-int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address)
+int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address,
+	struct blx__vmm_ports ports)
 {
 	json_t *root = json_pack("{s:s, s:s, s:I, s:I}", "verb", blx__vmm_verb_name(call->verb),
 		"name", call->name, "epoch", (json_int_t)call->epoch, "timeout_ms",
 		(json_int_t)call->timeout_ms);
 	bool is_whole = root != NULL && (call->vm == NULL || add_vm(root, call->vm) == 0) &&
-			(call->migration == NULL || add_migration(root, call, address) == 0);
+			(call->migration == NULL || add_migration(root, call, address, ports) == 0);
 	BLX__CLEANUP_FREE char *text = is_whole ? blx__json_text(root, JSON_COMPACT) : NULL;
 
 	json_decref(root);
@@ -95,7 +122,7 @@ static int64_t get_bytes(const json_t *root, const char *field)
 /* The driver tells only these codes apart. */
 static int code_of(const char *name)
 {
-	static const int codes[] = {BLX_OK, BLX_ENOENT, BLX_ETIMEOUT};
+	static const int codes[] = {BLX_OK, BLX_ENOENT, BLX_ETIMEOUT, BLX_EUNAVAILABLE};
 	size_t i;
 
 	for (i = 0; i < sizeof codes / sizeof codes[0]; i++) {

@@ -12,11 +12,21 @@
 
 #define BLX__VMM_LINE_MAX 16384
 
+/* The TCP ports at which a host receives copies. */
+struct blx__vmm_ports {
+	uint16_t first;
+	uint16_t last;
+};
+
+/* Reads "FIRST-LAST". BLX_EINVAL. */
+int blx__vmm_ports_parse(const char *text, struct blx__vmm_ports *ret_ports, blx_error *error);
+
 const char *blx__vmm_verb_name(enum blx__vmm_verb verb);
 
 /* Appends the line of the request. address is that of this member, "HOST:PORT"; a copy arrives at
- * its host. BLX_ENOMEM. */
-int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address);
+ * its host, at one of the ports. BLX_ENOMEM. */
+int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address,
+	struct blx__vmm_ports ports);
 
 /* Reads a line into the result. Returns true if it is the last one, and then sets *error unless the
  * call has succeeded. A line that is not valid is the last one, with BLX_EPROTO. */

@@ -55,7 +55,8 @@ static void begin(void)
 	ended = 0;
 	cr_assert_eq(
 		net.net.ops->listen(&net.net, "unix:/vm", on_accept, NULL, &listener, NULL), 0);
-	blx__vmm_socket_init(&helper, &net.env, "/vm", "[fd00::1]:7400");
+	blx__vmm_socket_init(
+		&helper, &net.env, "/vm", "[fd00::1]:7400", (struct blx__vmm_ports){7410, 7469});
 	call = (struct blx__vmm_call){.verb = BLX__VMM_SEND,
 		.name = "web",
 		.vm = &vm,
@@ -85,6 +86,7 @@ Test(vmm_socket, a_call_shows_its_progress_and_ends_once, .init = begin, .fini =
 {
 	cr_assert(strstr(request, "\"verb\":\"send\"") && strstr(request, "\"key\":\"T\"") &&
 			  strstr(request, "\"host\":\"fd00::1\"") &&
+			  strstr(request, "\"first_port\":7410,\"last_port\":7469") &&
 			  strstr(request, "\"mirror\":true") &&
 			  strstr(request, "\"path\":\"a.img\"") && strstr(request, "}\n"),
 		"%s", request);
@@ -139,4 +141,17 @@ Test(vmm_socket, a_cancel_closes_the_connection_and_calls_nothing, .init = begin
 	pipe_net_pass(&net, 10000);
 
 	cr_assert(ended == 0 && far == NULL);
+}
+
+Test(vmm_socket, ports_are_a_range_that_the_helper_may_bind)
+{
+	static const char *const bad[] = {"", "7410", "7410-", "7410-7410", "7411-7410", "80-90",
+		"7410-65536", "7410-7469x", " 7410-7469", "107410-7469"};
+	struct blx__vmm_ports ports;
+
+	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+		cr_assert_eq(blx__vmm_ports_parse(bad[i], &ports, NULL), BLX_EINVAL, "%s", bad[i]);
+	}
+	cr_assert_eq(blx__vmm_ports_parse("1024-65535", &ports, NULL), 0);
+	cr_assert(ports.first == 1024 && ports.last == 65535);
 }
