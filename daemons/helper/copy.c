@@ -6,6 +6,7 @@
 #include "blocks.h"
 #include "disks.h"
 #include "files.h"
+#include "formats.h"
 #include "verbs.h"
 
 #include "core/base/codec.h"
@@ -284,6 +285,19 @@ static int open_target(struct end *end)
 	return rv == 0 && found != end->blocks.size ? refuse_image(end) : rv;
 }
 
+/* The target writes only a drive that it attaches as raw. */
+static int check_source(const struct end *end)
+{
+	const char *format = format_of(&end->disk);
+
+	return format == NULL
+		       ? 0
+		       : request_fail(end->vm->request, BLX_ECONFLICT,
+				 "copy %.100s: a %s image, but only raw images are copied; copy it "
+				 "by other means",
+				 end->disk.path, format);
+}
+
 static int find_disk(struct end *end)
 {
 	struct runner runner;
@@ -299,7 +313,8 @@ static int find_disk(struct end *end)
 	}
 	if (rv == 0) {
 		end->disk = disks.at[0];
-		rv = end->use == SOURCE ? 0 : disk_check_writable(end->vm, &runner, &end->disk);
+		rv = end->use == SOURCE ? check_source(end)
+					: disk_check_writable(end->vm, &runner, &end->disk);
 	}
 	runner_finish(&runner);
 	return rv;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verb prepare: what must be in the directory of a VM before its unit starts. */
 #include "files.h"
+#include "formats.h"
 #include "targets.h"
 #include "verbs.h"
 
@@ -108,8 +109,8 @@ static int prepare(struct vm *vm, const struct runner *runner)
 	struct disks disks;
 	int rv = disks_read(vm, runner, &disks);
 
-	if (rv == 0 && is_mirror) {
-		rv = targets_make(vm, runner, &disks);
+	if (rv == 0) { /* a mirror overwrites its images, and the guest has the others already */
+		rv = is_mirror ? targets_make(vm, runner, &disks) : formats_check(vm, runner);
 	}
 	if (rv == 0 && disks_missing(&disks)[0] != 0) {
 		rv = request_fail(vm->request, BLX_ENOENT,

@@ -108,9 +108,9 @@ static int make_image(
 	struct vm *vm, const struct runner *runner, const struct disk *disk, int64_t size)
 {
 	struct stat image = {0};
-	int rv = check_kind(vm, disk, &image);
+	int rv = disk_check_writable(vm, runner, disk);
 
-	if (rv == BLX_ENOENT && (rv = disk_check_writable(vm, runner, disk)) == 0) {
+	if (rv == 0 && (rv = check_kind(vm, disk, &image)) == BLX_ENOENT) {
 		return create_image(disk, size)
 			       ? 0
 			       : request_fail(vm->request, blx__code_of_errno(errno),

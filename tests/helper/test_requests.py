@@ -148,7 +148,20 @@ class Links(Bench):
             run = RUN.replace("-qmp", f"-drive {drive} -qmp")
             self.link("current", self.runner("r", {"bin/microvm-run": run}))
             self.ask("disk-write", "BLX_EPERM", disks=[{"path": path}], size=6, replace=True)
+            self.ask("prepare", "BLX_EPERM", disks=[{"path": path}], mirror=True, sizes="6,",
+                     replace=True)
         self.ask("disk-write", disks=[{"path": f"{self.vm}/b.img"}], size=6)
+
+    def test_a_qcow2_image_is_never_taken_for_a_raw_one(self):
+        (self.vm / "var.img").write_bytes(b"QFI\xfb" + bytes(4092))
+        for verb in "prepare", "disk-read":
+            self.assertIn("a qcow2 image", self.ask(verb, "BLX_ECONFLICT", disks=LOCAL)["message"])
+
+        run = RUN.replace("raw,file=var.img", "qcow2,file=var.img")
+        self.link("current", self.runner("r", {"bin/microvm-run": run}))
+
+        self.ask("prepare", disks=LOCAL)
+        self.ask("disk-read", "BLX_ECONFLICT", disks=LOCAL)
 
     def test_only_a_drive_of_the_runner_may_be_a_link_or_a_device(self):
         self.link("var.img", self.other / "var.img")

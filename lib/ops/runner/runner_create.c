@@ -5,6 +5,8 @@
  */
 #include "ops/runner/runner.h"
 
+#include "core/base/disk_format.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -67,16 +69,8 @@ static bool is_word(const char *text, const char *bytes, size_t max)
  * by its name. */
 static const char *format_of(const struct machine *machine, const char *path)
 {
-	static const struct {
-		const char *suffix;
-		const char *magic;
-		size_t at;
-	} formats[] = {{".qcow2", "QFI\xfb", 0}, {".qcow", "QFI\xfb", 0}, {".vmdk", "KDMV", 0},
-		{".vhdx", "vhdxfile", 0}, {".vhd", "conectix", 0},
-		{".vdi", "\x7f\x10\xda\xbe", 64}};
-	const char *suffix = strrchr(base_name(path), '.');
 	char whole[PATH_MAX];
-	char head[72] = "";
+	char head[BLX__DISK_HEAD_LEN] = "";
 	int fd;
 
 	(void)snprintf(whole, sizeof whole, "%s/%s/%s", blx__runner_dir(machine->opts.dir),
@@ -86,13 +80,7 @@ static const char *format_of(const struct machine *machine, const char *path)
 		(void)!pread(fd, head, sizeof head, 0);
 		(void)close(fd);
 	}
-	for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
-		if (memcmp(head + formats[i].at, formats[i].magic, strlen(formats[i].magic)) == 0 ||
-			(fd < 0 && suffix != NULL && strcmp(suffix, formats[i].suffix) == 0)) {
-			return formats[i].suffix + 1;
-		}
-	}
-	return NULL;
+	return blx__disk_format(fd >= 0 ? head : NULL, path);
 }
 
 static int add_image(blx_error *error, struct machine *machine, const char *path)
