@@ -13,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #define UNUSED_MARK S_ISVTX
@@ -25,29 +24,21 @@ static bool is_unused(const struct stat *image)
 	       image->st_uid == geteuid();
 }
 
-/* The image gets its name when it has its size, so a crash leaves none of another size. */
-static bool create_image(const struct disk *disk, int64_t size)
+/* Creates no other file. A crash may leave the image empty, and the next call then continues. */
+static bool create_image(const struct disk *disk, int64_t size, bool exists)
 {
+	int flags = O_WRONLY | O_NOFOLLOW | O_CLOEXEC | (exists ? 0 : O_CREAT | O_EXCL);
 	int dir = disk_open_dir(disk);
-	char draft[48];
-	bool is_made;
-	int cause;
-	int fd;
+	int fd = dir >= 0 ? openat(dir, base_name(disk->path), flags, 0600 | UNUSED_MARK) : -1;
+	bool is_made = fd >= 0 && ftruncate(fd, size) == 0 && fsync(fd) == 0;
+	int cause = errno;
 
-	if (dir < 0) {
-		return false;
-	}
-	(void)snprintf(
-		draft, sizeof draft, "blixard-draft.%ld.%ld", (long)getpid(), (long)time(NULL));
-	fd = openat(dir, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | UNUSED_MARK);
-	is_made = fd >= 0 && ftruncate(fd, size) == 0 && fsync(fd) == 0 &&
-		  linkat(dir, draft, dir, base_name(disk->path), 0) == 0;
-	cause = errno;
 	if (fd >= 0) {
 		(void)close(fd);
-		(void)unlinkat(dir, draft, 0);
 	}
-	(void)close(dir);
+	if (dir >= 0) {
+		(void)close(dir);
+	}
 	errno = cause;
 	return is_made;
 }
@@ -110,8 +101,11 @@ static int make_image(
 	struct stat image = {0};
 	int rv = disk_check_writable(vm, runner, disk);
 
-	if (rv == 0 && (rv = check_kind(vm, disk, &image)) == BLX_ENOENT) {
-		return create_image(disk, size)
+	if (rv == 0) {
+		rv = check_kind(vm, disk, &image);
+	}
+	if (rv == BLX_ENOENT || (rv == 0 && is_unused(&image) && image.st_size == 0)) {
+		return create_image(disk, size, rv == 0)
 			       ? 0
 			       : request_fail(vm->request, blx__code_of_errno(errno),
 					 "make image %.100s: %s; see ReadWritePaths= in "

@@ -225,6 +225,15 @@ class Targets(WithQemu):
             self.assertIn("--replace", self.ask(verb, "BLX_EEXIST", **CAREFUL)["message"])
         self.assertFalse(qemu.has_nbd)
 
+    def test_finishes_an_image_that_a_crash_has_left_empty(self):
+        (self.vm / "var.img").write_bytes(b"")
+        self.ask("prepare", "BLX_ECONFLICT", **CAREFUL)
+        (self.vm / "var.img").chmod(0o1600)
+
+        self.ask("prepare", **CAREFUL)
+
+        self.assertEqual((self.vm / "var.img").stat().st_size, 0x1000)
+
     def test_a_device_is_never_a_target(self):
         self.link("var.img", "/dev/null")
         self.qemu("inmigrate")
