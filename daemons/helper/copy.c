@@ -12,6 +12,7 @@
 #include "core/base/codec.h"
 #include "core/base/mem.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -43,7 +44,14 @@ struct end {
 
 static int fail(const struct end *end, const char *what)
 {
-	return disk_fail(end->vm, what, end->use == TARGET ? end->part : end->disk.path);
+	const char *path = end->use == TARGET ? end->part : end->disk.path;
+
+	if (errno == EROFS) {
+		return request_fail(end->vm->request, BLX_EIO,
+			"%s %.90s: %s; see ReadWritePaths= in blixard-helper(8)", what, path,
+			strerror(errno));
+	}
+	return disk_fail(end->vm, what, path);
 }
 
 static bool look_at(const struct end *end, const char *path, struct stat *ret_status)
