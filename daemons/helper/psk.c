@@ -13,9 +13,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define KEY_FILE "blixard-key"
 #define TLS_DIR  "blixard-tls"
+#define DH_FILE  TLS_DIR "/dh-params.pem"
 #define KEY_SIZE 32
 
 static bool parse_key(const char *text, uint8_t ret_key[KEY_SIZE])
@@ -108,7 +110,6 @@ static int write_psk(struct qemu *qemu, EVP_PKEY *own)
 	return file_write(request, TLS_DIR "/keys.psk", text, false);
 }
 
-/* Without this file, QEMU searches for a prime, which takes seconds. */
 static int write_dh_group(struct request *request)
 {
 	EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_from_name(NULL, "DH", NULL);
@@ -124,7 +125,21 @@ static int write_dh_group(struct request *request)
 	EVP_PKEY_free(group);
 	BIO_free(pem);
 	EVP_PKEY_CTX_free(context);
-	return is_made ? file_write(request, TLS_DIR "/dh-params.pem", text, false) : BLX_ENOMEM;
+	return is_made ? file_write(request, DH_FILE, text, false) : BLX_ENOMEM;
+}
+
+/* Without the file, an older QEMU searches for a prime, which takes seconds. A newer one lets TLS
+ * negotiate the group, and warns of the file. */
+static int provide_dh_group(struct qemu *qemu)
+{
+	int rv = qmp_call(&qemu->qmp, "query-version", NULL);
+	const json_t *version = json_object_get(qemu->qmp.result, "qemu");
+
+	if (rv == 0 && json_integer_value(json_object_get(version, "major")) >= 11) {
+		(void)unlink(DH_FILE);
+		return 0;
+	}
+	return rv != 0 ? rv : write_dh_group(qemu->vm->request);
 }
 
 static int write_files(struct qemu *qemu, bool is_server)
@@ -137,7 +152,7 @@ static int write_files(struct qemu *qemu, bool is_server)
 		rv = write_psk(qemu, own);
 	}
 	EVP_PKEY_free(own);
-	return rv == 0 && is_server ? write_dh_group(qemu->vm->request) : rv;
+	return rv == 0 && is_server ? provide_dh_group(qemu) : rv;
 }
 
 int psk_install(struct qemu *qemu, bool is_server)

@@ -187,6 +187,12 @@ class Receive(WithQemu):
             secrets.add((self.vm / "blixard-tls/keys.psk").read_text())
         self.assertEqual(len(secrets), 2)
 
+    def test_gives_dh_parameters_only_to_an_older_qemu(self):
+        for major, is_needed in (7, True), (11, False):
+            self.qemu("inmigrate").do_query_version = lambda _, n=major: {"qemu": {"major": n}}
+            self.ask("receive", **MOVE)
+            self.assertEqual((self.vm / "blixard-tls/dh-params.pem").exists(), is_needed)
+
     def test_refuses_weak_keys_and_wide_addresses(self):
         qemu = self.qemu("inmigrate")
         for change in {"key": "A" * 43}, {"key": ""}, {"host": "0.0.0.0"}, {"host": "[::]"}:
