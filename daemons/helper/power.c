@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verbs wake and shutdown. wake is the only place that resumes a guest. */
+/* The verbs wake and shutdown. Only wake resumes a guest that a migration has paused. */
 #include "mirror.h"
 #include "verbs.h"
 

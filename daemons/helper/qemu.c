@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <openssl/rand.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,8 +18,9 @@
 #define STEP_MS    2000 /* what a step gets even at the deadline */
 
 /* An authz-simple object is the simplest one with a text that QMP can read and write. */
-#define ROLE_ID   "blixard-role"
-#define ROLE_PATH "/objects/" ROLE_ID
+#define ROLE_ID    "blixard-role"
+#define ROLE_PATH  "/objects/" ROLE_ID
+#define PROCESS_ID "blixard-process"
 
 /* A QEMU may outlive an upgrade of the helper, so these names never change. */
 static const char *const role_names[] = {
@@ -111,6 +113,26 @@ int qemu_set_role(struct qemu *qemu, enum role role, const char *address)
 			"id", ROLE_ID, "identity", text);
 	}
 	return rv != 0 ? rv : read_role(qemu);
+}
+
+int qemu_identify(struct qemu *qemu, char ret_process[QEMU_PROCESS_SIZE])
+{
+	uint64_t number;
+	int rv = qmp_call(&qemu->qmp, "qom-get", "{s:s,s:s}", "path", "/objects/" PROCESS_ID,
+		"property", "identity");
+	const char *text = json_string_value(qemu->qmp.result);
+
+	if (rv != BLX_EFAILED) {
+		(void)snprintf(ret_process, QEMU_PROCESS_SIZE, "%s", text != NULL ? text : "");
+		return rv;
+	}
+	if (RAND_bytes((unsigned char *)&number, sizeof number) != 1) {
+		return request_fail(qemu->vm->request, BLX_EFAILED, "identify %s: no random bytes",
+			qemu->vm->name);
+	}
+	(void)snprintf(ret_process, QEMU_PROCESS_SIZE, "%016" PRIx64, number);
+	return qmp_call(&qemu->qmp, "object-add", "{s:s,s:s,s:s}", "qom-type", "authz-simple", "id",
+		PROCESS_ID, "identity", ret_process);
 }
 
 /* The migration is read first. If it has ended, the run state cannot change behind our back. */

@@ -16,8 +16,9 @@
 #include "qmp.h"
 #include "runner.h"
 
-#define QEMU_ADDRESS_MAX 200
-#define QEMU_AGAIN       1
+#define QEMU_ADDRESS_MAX  200
+#define QEMU_PROCESS_SIZE 17
+#define QEMU_AGAIN        1
 
 enum role {
 	ROLE_NONE,
@@ -64,6 +65,10 @@ bool qemu_has_received(const struct qemu *qemu);
 
 /* Sets the role, for the epoch of the request. */
 int qemu_set_role(struct qemu *qemu, enum role role, const char *address);
+
+/* Returns a random number that this process keeps, and that no other one has. Runners end QEMU
+ * when its guest reboots, so the same number means the same guest. */
+int qemu_identify(struct qemu *qemu, char ret_process[QEMU_PROCESS_SIZE]);
 
 /* Sets the capabilities that both ends of a migration need. */
 int qemu_set_capabilities(struct qemu *qemu, bool is_source, bool has_mirror);

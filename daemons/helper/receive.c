@@ -139,9 +139,13 @@ int vm_receive(struct vm *vm)
 static int await_step(struct qemu *qemu, void *data)
 {
 	bool is_this_epoch = qemu->role_epoch == qemu->epoch;
+	char process[QEMU_PROCESS_SIZE];
 
 	if (qemu_has_received(qemu) || (qemu->role == ROLE_ARRIVED && is_this_epoch)) {
-		return 0;
+		int rv = qemu_identify(qemu, process);
+
+		return rv != 0 ? rv
+			       : request_result(qemu->vm->request, "process", json_string(process));
 	}
 	if (qemu->role == ROLE_RECEIVING && is_this_epoch && !qemu_migration_is(qemu, "failed")) {
 		return QEMU_AGAIN;

@@ -9,6 +9,8 @@
 #include "psk.h"
 #include "verbs.h"
 
+#include <string.h>
+
 #define MEMORY_FD     "blixard-memory"
 #define PROGRESS_MS   500
 #define DOWNTIME_MS   300
@@ -61,6 +63,20 @@ static int set_up(struct qemu *qemu, const struct send *send, const struct drive
 	return rv != 0 ? rv : qemu_set_role(qemu, ROLE_COPYING, "");
 }
 
+static int check_process(struct qemu *qemu)
+{
+	const char *wanted = text_of(qemu->vm->request->body, "process");
+	char process[QEMU_PROCESS_SIZE];
+	int rv = qemu_identify(qemu, process);
+
+	if (rv == 0 && wanted[0] != '\0' && strcmp(wanted, process) != 0) {
+		return request_fail(qemu->vm->request, BLX_ECONFLICT,
+			"send %s: its QEMU has restarted since the migration began",
+			qemu->vm->name);
+	}
+	return rv;
+}
+
 /* The role is RECALLED during the setup, so wake removes what a crash leaves of it. */
 static int begin(struct qemu *qemu, struct send *send)
 {
@@ -69,13 +85,17 @@ static int begin(struct qemu *qemu, struct send *send)
 
 	if (qemu_is_migrating(qemu) ||
 		!(qemu_is(qemu, "running") ||
-			(qemu_is(qemu, "paused") && qemu->role != ROLE_RECEIVING))) {
+			((qemu_is(qemu, "paused") || qemu_is(qemu, "io-error")) &&
+				qemu->role != ROLE_RECEIVING))) {
 		return request_fail(qemu->vm->request, BLX_ECONFLICT,
 			"send %s: QEMU is in the state %s, or in another migration; try again "
 			"later",
 			qemu->vm->name, qemu->status);
 	}
-	rv = send_recall(qemu);
+	rv = check_process(qemu);
+	if (rv == 0) {
+		rv = send_recall(qemu);
+	}
 	if (rv == 0) {
 		rv = drives_find(&qemu->qmp, &send->disks, &drives);
 	}

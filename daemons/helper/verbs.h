@@ -14,6 +14,7 @@ int vm_shutdown(struct vm *vm);
 int vm_receive(struct vm *vm);
 int vm_await(struct vm *vm);
 int vm_send(struct vm *vm);
+int vm_status(struct vm *vm);
 int vm_balloon(struct vm *vm);
 int vm_console(struct vm *vm);
 int vm_disk_read(struct vm *vm);

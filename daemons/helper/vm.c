@@ -25,6 +25,7 @@ static const struct verb {
 	{"receive", vm_receive},
 	{"await", vm_await},
 	{"send", vm_send},
+	{"status", vm_status},
 	{"balloon", vm_balloon},
 	{"console", vm_console},
 	{"disk-read", vm_disk_read},

@@ -18,7 +18,7 @@ class FakeQemu:
     def __init__(self, path, status):
         self.status, self.migration = status, {}
         self.objects, self.jobs, self.nodes = {}, {}, set()
-        self.has_nbd = self.is_deaf = self.is_disk_locked = False
+        self.has_nbd = self.is_deaf = self.is_disk_locked = self.is_disk_full = False
         self.commands = []
         self.before = lambda command: None
         self.server = socket.socket(socket.AF_UNIX)
@@ -77,7 +77,8 @@ class FakeQemu:
 
     def do_query_block(self, _):
         return [{"inserted": {"file": "/nix/store/x-disk", "ro": True}}, {},
-                {"inserted": {"file": "var.img", "ro": False, "drv": "raw", "node-name": "#1"}}]
+                {"io-status": "nospace" if self.status == "io-error" else "ok",
+                 "inserted": {"file": "var.img", "ro": False, "drv": "raw", "node-name": "#1"}}]
 
     def do_object_add(self, args):
         if self.objects.setdefault(args["id"], args) is not args:
@@ -102,7 +103,7 @@ class FakeQemu:
     def do_cont(self, _):
         if self.has_nbd or self.jobs or self.is_disk_locked:
             raise Refused("a disk has a second writer")
-        self.status = "running"
+        self.status = "io-error" if self.is_disk_full else "running"
 
     def do_nbd_server_start(self, _):
         if self.has_nbd:

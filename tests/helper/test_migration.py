@@ -132,6 +132,46 @@ class Wake(WithQemu):
             self.assertEqual((qemu.status, qemu.has_ended()), ("running", False))
 
 
+class Status(WithQemu):
+    def test_tells_one_process_from_the_next(self):
+        self.assertEqual(self.ask("status")["process"], "")
+        self.qemu("running")
+        first = self.ask("status")["process"]
+        self.assertEqual(self.ask("status")["process"], first)
+
+        qemu = self.received()
+        second = self.ask("await", epoch=5)["process"]
+        self.ask("wake", epoch=5)
+
+        self.assertNotIn(second, ("", first))
+        self.assertEqual(self.ask("status")["process"], second)
+        self.ask("send", "BLX_ECONFLICT", **MOVE, process=first)
+        self.assertNotIn("migrate", qemu.commands)
+
+    def test_reports_a_full_disk_and_then_retries_until_there_is_space(self):
+        qemu = self.qemu("running")
+        waiting = self.begin("status", paused="")
+        until(lambda: "object-add" in qemu.commands)
+        qemu.status, qemu.is_disk_full = "io-error", True
+        cause = waiting.answer()["paused"]
+        self.assertEqual(cause, "no space is left for its disk var.img")
+        self.assertNotIn("cont", qemu.commands)
+
+        waiting = self.begin("status", paused=cause)
+        until(lambda: qemu.commands.count("cont") == 2)
+        qemu.is_disk_full = False
+
+        self.assertEqual((waiting.answer()["paused"], qemu.status), ("", "running"))
+
+    def test_resumes_no_other_pause(self):
+        qemu = self.qemu("paused")
+        self.assertIn("paused", self.ask("status", paused="other")["paused"])
+        copy = self.received()
+        copy.status = "io-error"
+        self.assertEqual(self.ask("status", paused="other")["paused"], "")
+        self.assertNotIn("cont", qemu.commands + copy.commands)
+
+
 class Shutdown(WithQemu):
     def test_presses_the_button_and_has_a_deadline(self):
         qemu = self.qemu("running")
