@@ -171,7 +171,8 @@ static const struct opt opts_vm_migrate[] = {
 const struct verb verb_vm_migrate = {"vm", "migrate", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "move a VM to another node",
 	.notes = "The guest keeps running if both nodes can copy it. Otherwise it shuts down, and\n"
-		 "boots on the target. If the move fails, the VM stays on its node.\n",
+		 "boots on the target. Exit 1: the move has failed, or a live one has lost the "
+		 "guest.\n",
 	.opts = opts_vm_migrate, .run = vm_migrate};
 
 /* ---- status and show ------------------------------------------------------------ */

@@ -96,7 +96,7 @@ enum blx_code {
 	BLX_EMASKED = -33,      /* a unit is masked */
 	BLX_EDEPENDENCY = -34,  /* a unit that this one needs failed */
 	BLX_ESKIPPED = -35,     /* a condition of a unit does not hold */
-	BLX_EMIGRATION = -36,   /* a migration failed; the service is on its source node */
+	BLX_EMIGRATION = -36,   /* a migration failed; its record says why */
 	BLX_EREMOVED = -37,     /* this member was removed from the cluster */
 	BLX_EREADONLY = -38     /* this cluster is a follower, or was demoted (region.h) */
 };

@@ -234,7 +234,7 @@ enum blx_record_kind {
 	 *	                 enum blx_reason and text of the target: None until it answers,
 	 *	                 then Accepted or Refused
 	 *	error_reason, error
-	 *	                 enum blx_reason and text of the rollback; None: no rollback
+	 *	                 enum blx_reason and text of the failure; None: it has not failed
 	 *	services         list: all services that it moves, if they are a colocation
 	 *	ended_at         time, set for completed migrations
 	 *
@@ -246,8 +246,11 @@ enum blx_record_kind {
 	 *	copied, total    integers: the progress of the state Copying, in bytes
 	 *	sent, received   booleans: the source and the target have completed the copy
 	 *	copy_error       why the copy has failed; empty: it has not
-	 *	booted, sizes, source_key, target_key, address
-	 *	                 what both hosts need for the copy. The keys are public ones
+	 *	continued, rebooted
+	 *	                 booleans: the guest of a live migration runs on, on either host; or
+	 *it was lost, and the VM boots again. Neither: that is not known booted, sizes, source_key,
+	 *target_key, source_process, target_process, address what both hosts need for the copy. The
+	 *keys are public ones
 	 */
 	BLX_RECORD_MIGRATION = 5,
 	BLX_RECORD_MIGRATED = 6, /* /:migrated: the most recent completed ones; same fields */
@@ -345,30 +348,32 @@ enum blx_service_state {
  * reason, because the wording may change. As text: "None", "NoPlace", "OutOfMemory" and so on.
  */
 enum blx_reason {
-	BLX_REASON_NONE = 0,               /* nothing is wrong, or nothing is known yet */
-	BLX_REASON_NO_PLACE = 1,           /* no node fits the service */
-	BLX_REASON_OUT_OF_MEMORY = 2,      /* the leader had no memory to choose a node */
-	BLX_REASON_UNIT_FAILED = 3,        /* the unit failed or ended by itself */
-	BLX_REASON_UNIT_STOPPED = 4,       /* something other than the cluster stopped the unit */
-	BLX_REASON_START_FAILED = 5,       /* the host could not start the unit */
-	BLX_REASON_STOP_FAILED = 6,        /* the unit did not stop in time */
-	BLX_REASON_MANAGER_SILENT = 7,     /* the host's service manager does not answer */
-	BLX_REASON_FAILED_TOO_OFTEN = 8,   /* the service leaves a node where it kept failing */
-	BLX_REASON_NODE_DRAINED = 9,       /* the service leaves a node that is drained */
-	BLX_REASON_ACCEPTED = 10,          /* the target can run the service */
-	BLX_REASON_REFUSED = 11,           /* the target cannot run the service */
-	BLX_REASON_NODE_SILENT = 12,       /* the target did not answer in time */
-	BLX_REASON_RESERVED = 13,          /* another reservation has the service's name */
-	BLX_REASON_ABORTED = 14,           /* an operator aborted the migration */
-	BLX_REASON_STATE_CHANGED = 15,     /* the service changed while it was being moved */
-	BLX_REASON_SERVICE_GONE = 16,      /* the service does not exist any more */
-	BLX_REASON_NO_ADDRESS = 17,        /* a pool is empty or missing, or an address is in use */
-	BLX_REASON_COPY_FAILED = 18,       /* the memory or the disks of a VM could not be copied */
-	BLX_REASON_GATE_PENDING = 19,      /* the first start waits for a node to gate the unit */
-	BLX_REASON_UNIT_ACTIVE = 20,       /* the unit of a stopped service runs on some node */
-	BLX_REASON_UNIT_UNAVAILABLE = 21,  /* the service leaves a node that cannot run its unit */
-	BLX_REASON_CHECK_FAILED = 22,      /* it is not ready, or its check restarts it */
-	BLX_REASON_DEPENDENCY_PENDING = 23 /* its start waits for one of its "after" */
+	BLX_REASON_NONE = 0,              /* nothing is wrong, or nothing is known yet */
+	BLX_REASON_NO_PLACE = 1,          /* no node fits the service */
+	BLX_REASON_OUT_OF_MEMORY = 2,     /* the leader had no memory to choose a node */
+	BLX_REASON_UNIT_FAILED = 3,       /* the unit failed or ended by itself */
+	BLX_REASON_UNIT_STOPPED = 4,      /* something other than the cluster stopped the unit */
+	BLX_REASON_START_FAILED = 5,      /* the host could not start the unit */
+	BLX_REASON_STOP_FAILED = 6,       /* the unit did not stop in time */
+	BLX_REASON_MANAGER_SILENT = 7,    /* the host's service manager does not answer */
+	BLX_REASON_FAILED_TOO_OFTEN = 8,  /* the service leaves a node where it kept failing */
+	BLX_REASON_NODE_DRAINED = 9,      /* the service leaves a node that is drained */
+	BLX_REASON_ACCEPTED = 10,         /* the target can run the service */
+	BLX_REASON_REFUSED = 11,          /* the target cannot run the service */
+	BLX_REASON_NODE_SILENT = 12,      /* the target did not answer in time */
+	BLX_REASON_RESERVED = 13,         /* another reservation has the service's name */
+	BLX_REASON_ABORTED = 14,          /* an operator aborted the migration */
+	BLX_REASON_STATE_CHANGED = 15,    /* the service changed while it was being moved */
+	BLX_REASON_SERVICE_GONE = 16,     /* the service does not exist any more */
+	BLX_REASON_NO_ADDRESS = 17,       /* a pool is empty or missing, or an address is in use */
+	BLX_REASON_COPY_FAILED = 18,      /* the memory or the disks of a VM could not be copied */
+	BLX_REASON_GATE_PENDING = 19,     /* the first start waits for a node to gate the unit */
+	BLX_REASON_UNIT_ACTIVE = 20,      /* the unit of a stopped service runs on some node */
+	BLX_REASON_UNIT_UNAVAILABLE = 21, /* the service leaves a node that cannot run its unit */
+	BLX_REASON_CHECK_FAILED = 22,     /* it is not ready, or its check restarts it */
+	BLX_REASON_DEPENDENCY_PENDING = 23, /* its start waits for one of its "after" */
+	BLX_REASON_GUEST_LOST = 24,         /* a live migration has ended in a boot on the target */
+	BLX_REASON_GUEST_PAUSED = 25        /* the hypervisor has paused the guest of a VM */
 };
 
 /* What an exclusive service or a VM does when its host cannot renew its lease. */

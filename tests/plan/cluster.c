@@ -279,6 +279,14 @@ static int send_guest(struct unit *unit, const struct blx__vmm_call *call)
 	return 0;
 }
 
+static void name_process(const struct unit *unit, struct blx__vmm_call *call)
+{
+	if (unit->status.active == BLX_UNIT_ACTIVE) {
+		(void)snprintf(call->result.process, sizeof call->result.process, "%u",
+			unit->status.main_pid);
+	}
+}
+
 /* Returns 1 if the call has to wait. */
 static int answer(const struct host *host, struct unit *unit, struct blx__vmm_call *call)
 {
@@ -297,7 +305,11 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 		memcpy(call->result.address, host->base.name, sizeof host->base.name);
 		return 0;
 	case BLX__VMM_AWAIT:
+		name_process(unit, call);
 		return !unit->has_copy;
+	case BLX__VMM_STATUS:
+		name_process(unit, call);
+		return unit->fault == CLUSTER_HIDES_STATUS ? BLX_EIO : 0;
 	case BLX__VMM_SEND:
 		return send_guest(unit, call);
 	default:
@@ -597,16 +609,19 @@ void cluster_start_by_hand(const char *service, const char *host)
 	unit->is_foreign = true;
 }
 
+void cluster_crash_on(const char *service, const char *host)
+{
+	struct unit *unit = unit_of_service(known_host(host), service);
+
+	if (unit->status.active == BLX_UNIT_ACTIVE) {
+		set(unit, BLX_UNIT_HAS_FAILED);
+	}
+}
+
 void cluster_crash(const char *service)
 {
-	unsigned i;
-
-	for (i = 0; i < world.count; i++) {
-		struct unit *unit = unit_of_service(&world.hosts[i], service);
-
-		if (unit->status.active == BLX_UNIT_ACTIVE) {
-			set(unit, BLX_UNIT_HAS_FAILED);
-		}
+	for (unsigned i = 0; i < world.count; i++) {
+		cluster_crash_on(service, world.hosts[i].base.name);
 	}
 }
 

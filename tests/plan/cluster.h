@@ -29,6 +29,7 @@ enum cluster_fault {
 	CLUSTER_FAILS_CHECK,
 	CLUSTER_HANGS, /* it fails its check until its next start */
 	CLUSTER_FORBIDS_CHECK,
+	CLUSTER_HIDES_STATUS, /* its hypervisor does not tell which process runs */
 	CLUSTER_PREPARE_HANGS
 };
 
@@ -80,6 +81,7 @@ void cluster_shut_down(const char *host);
 void cluster_boot(const char *host);
 /* The unit ends by itself, where it runs. */
 void cluster_crash(const char *service);
+void cluster_crash_on(const char *service, const char *host);
 
 /* Lets a moment pass: everybody acts once. */
 void cluster_step(void);

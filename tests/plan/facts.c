@@ -276,6 +276,15 @@ static bool migration_failed(char **args)
 	return contains(cluster_migrated(args[0]), "error", args + 1);
 }
 
+static bool migration_has(char **args)
+{
+	json_t *record = cluster_migrated(args[0]);
+	bool has = json_is_true(json_object_get(record, args[1]));
+
+	json_decref(record);
+	return has;
+}
+
 static bool host_has_health(char **args)
 {
 	return has_text(record_of("nodes", args[0]), "health", args[1]);
@@ -408,6 +417,7 @@ const struct fact facts[] = {
 	{"the migration is *", migration_is_in_state},
 	{"the migration of * succeeded", migration_succeeded},
 	{"the migration of * failed: ...", migration_failed},
+	{"the migration of * has *", migration_has}, /* a boolean field */
 	{"host * is *", host_has_health},
 	{"host * has no record", host_has_no_record},
 	{"host * has a tap", host_has_tap},

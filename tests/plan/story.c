@@ -309,6 +309,11 @@ static void rejoin(char **args)
 	cluster_rejoin(args[0]);
 }
 
+static void crash_on(char **args)
+{
+	cluster_crash_on(args[0], args[1]);
+}
+
 static void crash(char **args)
 {
 	cluster_crash(args[0]);
@@ -560,6 +565,7 @@ static const struct {
 	{"given the gate of * is not loaded on *", CLUSTER_RELOADS_NOT},
 	{"when no status of * arrives on *", CLUSTER_BUS_STALLS},
 	{"when * fails its check on *", CLUSTER_FAILS_CHECK},
+	{"given the hypervisor of * is silent on *", CLUSTER_HIDES_STATUS},
 	{"when * hangs on *", CLUSTER_HANGS},
 	{"when the check of * is forbidden on *", CLUSTER_FORBIDS_CHECK},
 	{"when * is repaired on *", CLUSTER_SOUND},
@@ -590,6 +596,7 @@ static const struct script_command phrases[] = {
 	{"when a recovery clears the owner of *", recover_service},
 	{"when the record of * says ...", write_record},
 	{"when * crashes", crash},
+	{"when * crashes on *", crash_on},
 	{"when an operator starts *", start},
 	{"when an operator stops *", stop},
 	{"when an operator migrates * to *", migrate},

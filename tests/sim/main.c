@@ -538,6 +538,7 @@ static const char usage[] =
 	"                   no-kernel-kill late-start no-boottime no-wait\n"
 	"                   (with --services) forget-rights late-rights (with --rules)\n"
 	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
+	"                   hide-reboot\n"
 	"                   (with --vms)\n"
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
 	"                   no-freeze lost-sessions no-resolver dead-home torn-start\n"

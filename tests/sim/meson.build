@@ -273,6 +273,7 @@ if plain
       'open-gate': ['outdated memory', '80..3000', '--vms'],
       'stale-copy': ['outdated memory', '1..3000', '--vms'],
       'unsent': ['outdated memory', '1..3000', '--vms'],
+      'hide-reboot': ['has lost its guest', '1..3000', '--vms'],
       'forget-rights': ['without the right', '1..3000', '--rules'],
       'late-rights': ['without the right', '1..3000', '--rules'],
       'any-key': ['lets it in', '1..3000', '--rules'],

@@ -47,6 +47,7 @@ enum sim_mutation {
 	SIM_MUTATE_STALE_COPY,     /* the source wakes its guest to shut it down, which outdates the
 				      copy */
 	SIM_MUTATE_UNSENT,         /* the leader hands a VM over on the word of the target alone */
+	SIM_MUTATE_HIDE_REBOOT,    /* a live migration succeeds although its guest has booted */
 	SIM_MUTATE_LOST_DECISION,  /* a home commits, and does not store its decision */
 	SIM_MUTATE_EARLY_UNLOCK,   /* writers pass the locks of a part that is not finished */
 	SIM_MUTATE_BLIND_READ,     /* linearizable reads do */

@@ -31,6 +31,15 @@ void __wrap_blx__hand_put(
 	char key[2 * BLX_NAME_SIZE];
 	struct blx__txn_line line = {.kind = BLX__TXN_DELETE, .key = (const uint8_t *)key};
 
+	if (sim_mutations.which == SIM_MUTATE_HIDE_REBOOT && kind == BLX_RECORD_MIGRATION) {
+		static struct blx__migration hidden;
+
+		hidden = *(const struct blx__migration *)record;
+		hidden.error_reason = hidden.error_reason == BLX_REASON_GUEST_LOST
+					      ? BLX_REASON_NONE
+					      : hidden.error_reason;
+		record = &hidden;
+	}
 	__real_blx__hand_put(hand, kind, name, record, revision);
 	if (sim_mutations.which == SIM_MUTATE_EARLY_FREE && kind == BLX_RECORD_VM &&
 		vm->state == BLX_VM_STOPPING && vm->claims_count > 0) {

@@ -257,6 +257,39 @@ static void check_capacity(const struct sim_vms *vms, char node)
 	}
 }
 
+void sim_vm_check_not_lost(const struct sim_vm *vm)
+{
+	if (vm->running != NULL && vm->running->process.boot == vm->lost_boot) {
+		sim_fail(vm->vms->world, "%s has kept its guest, and a migration reports a reboot",
+			vm->name);
+	}
+}
+
+/* A guest may end at any moment after its host has answered. So a success needs a guest that has
+ * continued on the target, and not one that still runs. And a rollback reports a guest as lost
+ * before the target has stopped it. */
+static void check_outcome(struct sim_vm *vm, const struct blx__migration *record)
+{
+	bool has_arrived = record->state == BLX_MIGRATION_FINALIZING;
+
+	if (record->state == BLX_MIGRATION_COPYING && record->address[0] == '\0') {
+		vm->moved_boot = 0;
+		vm->arrived_boot = 0;
+	}
+	if (record->rebooted) {
+		vm->lost_boot = vm->moved_boot;
+	}
+	if (has_arrived) {
+		sim_vm_check_not_lost(vm);
+	}
+	if (has_arrived && record->sent && record->source_process[0] != '\0' &&
+		record->error_reason == BLX_REASON_NONE &&
+		(vm->arrived_boot == 0 || vm->arrived_boot != vm->moved_boot)) {
+		sim_fail(vm->vms->world, "%s has lost its guest, and its live migration succeeds",
+			vm->name);
+	}
+}
+
 static void see_migration(struct sim_vms *vms, const struct blx__migration *record)
 {
 	struct sim_vm *vm = sim_vms_find(vms, record->service);
@@ -264,6 +297,7 @@ static void see_migration(struct sim_vms *vms, const struct blx__migration *reco
 	if (vm != NULL && record->state != BLX_MIGRATION_PREPARING) {
 		sim_site_expose(sim_vm_site(vm, record->from[0]));
 		sim_site_expose(sim_vm_site(vm, record->to[0]));
+		check_outcome(vm, record);
 	}
 	if (vm == NULL || record->state != BLX_MIGRATION_FINALIZING || !record->sent ||
 		vm->sent_boot == 0) {

@@ -29,6 +29,7 @@ struct order {
 	bool mirrors;
 	unsigned target_host;
 	uint32_t target_pid;
+	char source_process[BLX__PROCESS_SIZE];
 	uint32_t pid; /* of the process that an earlier step has found; 0: none */
 	int code;     /* AGAIN until it has a result */
 	struct blx__vmm_result result;
@@ -98,6 +99,7 @@ static int wake(struct order *order)
 	if (process->state == SIM_PROCESS_RECEIVED && has_role(order, SIM_ROLE_RECEIVING)) {
 		process->epoch = order->epoch;
 		sim_process_resume(site);
+		site->vm->arrived_boot = process->boot;
 		set_role(order, SIM_ROLE_ARRIVED);
 		order->result.resumed = true;
 		vms_of(order)->counters.resumed++;
@@ -151,8 +153,17 @@ static int receive(struct order *order)
 	return 0;
 }
 
+static int status(struct order *order)
+{
+	uint32_t pid = order->site->process.pid;
+
+	(void)snprintf(order->result.process, sizeof order->result.process, "%.0u", pid);
+	return 0;
+}
+
 static int await(struct order *order)
 {
+	(void)status(order);
 	if (has_role(order, SIM_ROLE_RECEIVING)) {
 		return order->site->process.state == SIM_PROCESS_RECEIVED ? 0 : AGAIN;
 	}
@@ -165,6 +176,10 @@ static int send_guest(struct order *order)
 	const struct sim_process *process = &site->process;
 
 	if (!has_role(order, SIM_ROLE_SENDING)) {
+		if (order->source_process[0] != '\0' &&
+			strtoul(order->source_process, NULL, 10) != process->pid) {
+			return BLX_EFAILED;
+		}
 		if (order->pid != 0 || process->state != SIM_PROCESS_RUNNING ||
 			process->target != NULL || (order->has_local_disks && !order->mirrors)) {
 			return BLX_EFAILED;
@@ -194,7 +209,8 @@ static int step(struct order *order)
 		[BLX__VMM_SHUTDOWN] = shut_down,
 		[BLX__VMM_RECEIVE] = receive,
 		[BLX__VMM_AWAIT] = await,
-		[BLX__VMM_SEND] = send_guest};
+		[BLX__VMM_SEND] = send_guest,
+		[BLX__VMM_STATUS] = status};
 	const struct sim_site *site = order->site;
 
 	if (site->hash == 0 && (site->process.pid == 0 || order->verb <= BLX__VMM_PREPARE)) {
@@ -279,6 +295,8 @@ static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *
 	}
 	if (call->migration != NULL) {
 		order->mirrors = call->migration->copy_disks;
+		memcpy(order->source_process, call->migration->source_process,
+			sizeof order->source_process);
 		(void)sscanf(
 			call->migration->address, "%u:%u", &order->target_host, &order->target_pid);
 	}

@@ -119,6 +119,7 @@ void sim_process_send(struct sim_site *site, struct sim_site *target, uint32_t p
 
 	process->target = target;
 	process->target_pid = pid;
+	site->vm->moved_boot = process->boot;
 	process->mirrors = mirrors;
 	if (mirrors && target_is(process, SIM_PROCESS_INCOMING)) {
 		target->disk = 0;

@@ -54,6 +54,7 @@ static const char *fault_of_vm(struct sim_vm *vm, const struct sim_member *leade
 	if (records->state != BLX_VM_RUNNING || records->host_node != records->owner) {
 		return "runs, but its record does not say so";
 	}
+	sim_vm_check_not_lost(vm);
 	if (vm->running->process.boot <= vm->old_boot) {
 		return "was not restarted";
 	}

@@ -136,6 +136,10 @@ struct sim_vm {
 			     */
 	uint64_t old_boot;  /* the last one before a restart was requested; 0: none, or that has
 			       failed */
+	/* Of the live migration that has left Preparing. */
+	uint64_t moved_boot;   /* the guest that it has begun to send; 0: none */
+	uint64_t arrived_boot; /* the last guest that has continued on its target; 0: none */
+	uint64_t lost_boot;    /* the last guest that a migration has reported as lost; 0: none */
 	struct sim_vm_records records;
 	uint64_t hash_until[SIM_HASHES]; /* the last revision at which the definition had it */
 	uint64_t revision;               /* of the last change of its records */
@@ -248,6 +252,9 @@ void sim_helper_on_end(struct sim_helper *helper);
 void sim_vm_check_boot(struct sim_site *site);
 void sim_vm_check_gate(const struct sim_site *site);
 void sim_vm_check_resume(struct sim_site *site);
+
+/* Call when the guest that runs is to stay. */
+void sim_vm_check_not_lost(const struct sim_vm *vm);
 
 /* A start was acknowledged that replaced the record of that revision. */
 void sim_vm_check_winner(struct sim_vm *vm, uint64_t revision);

@@ -583,7 +583,8 @@ static void write_migration(struct blx__agent *agent, const struct blx__item *it
 static bool has_part_in(const struct blx__agent *agent, const struct blx__migration *migration)
 {
 	return (migration->state == BLX_MIGRATION_PREPARING ||
-		       migration->state == BLX_MIGRATION_COPYING) &&
+		       migration->state == BLX_MIGRATION_COPYING ||
+		       migration->source_process[0] != '\0') &&
 	       (strcmp(migration->to, agent->node) == 0 ||
 		       strcmp(migration->from, agent->node) == 0);
 }

@@ -31,6 +31,7 @@
 #include "migration/scheduler/comeback.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/migrate_step.h"
+#include "migration/scheduler/vm/live.h"
 #include "store/record/names.h"
 
 #include <string.h>
@@ -82,6 +83,14 @@ static bool is_live(const struct blx__migration_step *step)
 
 	return step->service->vm && record->mode != BLX_MIGRATION_COLD && record->cold[0] == '\0' &&
 	       record->target_key[0] != '\0';
+}
+
+/* True if the node can still tell what has become of the guest, and has not. */
+static bool awaits_outcome(const struct blx__migration_step *step, const char *node)
+{
+	return blx__live_awaits_outcome(step->scene, &step->seen->record) && !is_late(step) &&
+	       step->service->wanted == BLX_SERVICE_RUNNING &&
+	       !blx__scene_is_leaving(step->scene, node);
 }
 
 /* ---- the disks of a VM ---------------------------------------------------------- */
@@ -205,6 +214,10 @@ static void roll_back(
 	if (blx__migration_begin(step)) {
 		blx__migration_set_error(
 			step, reason, BLX__TEXT_MIGRATION_FAILED ": %s%s", why, detail);
+		if (step->record->state == BLX_MIGRATION_STARTING &&
+			step->service->wanted == BLX_SERVICE_RUNNING) {
+			blx__live_lose(step->scene, step->record);
+		}
 		if (is(step->hand.service->owner, step->record->to)) {
 			blx__service_revoke(step->hand.service);
 		}
@@ -307,6 +320,7 @@ static void arrive(struct blx__migration_step *step)
 			&step->hand, step->record->from, is(step->record->reason, "drain"));
 		if (step->service->vm) {
 			blx__hand_arrive(&step->hand);
+			blx__live_arrive(step->scene, step->record);
 		}
 		blx__migration_enter(step, BLX_MIGRATION_FINALIZING);
 		blx__migration_finish(step, NULL);
@@ -322,7 +336,9 @@ static void look_at_starting(struct blx__migration_step *step)
 	/* Before the cluster version of checks, no host runs one. */
 	if (runs_at(step, record->to) &&
 		(step->service->passes_check || !step->scene->has_unit_reports)) {
-		arrive(step);
+		if (!awaits_outcome(step, record->to)) {
+			arrive(step);
+		}
 	} else if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
 	} else if (failed_at(step, record->to) || (runs_at(step, record->to) && is_late(step))) {
@@ -375,6 +391,10 @@ static void end_back(struct blx__migration_step *step, bool at_source)
 	} else {
 		blx__service_set(service, BLX_SERVICE_UNKNOWN, "", step->scene->time_ns);
 	}
+	if (!at_source && service->wanted == BLX_SERVICE_RUNNING) {
+		blx__live_lose(step->scene, step->record);
+	}
+	blx__live_end_rollback(step->record);
 	blx__hand_place(&step->hand);
 	blx__hand_delete(&step->hand, BLX_RECORD_RESERVATION, step->hand.name);
 	blx__migration_end(step);
@@ -410,8 +430,10 @@ static void look_at_rolling_back(struct blx__migration_step *step)
 
 	if (is(step->service->owner, record->from)) {
 		/* From here on the migration is not responsible for the service at the source. */
-		if (runs_at(step, record->from) || failed_at(step, record->from) || lost ||
-			!wanted || is_late(step)) {
+		bool has_reported = runs_at(step, record->from) || failed_at(step, record->from);
+
+		if ((has_reported && !awaits_outcome(step, record->from)) || lost || !wanted ||
+			is_late(step)) {
 			end_back(step, true);
 		}
 	} else if (step->service->owner[0] == '\0' && (lost || !wanted)) {

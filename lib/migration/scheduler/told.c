@@ -186,12 +186,18 @@ static bool tell_migration(const struct pair *pair, const struct blx__migration 
 									      : now->reason);
 	}
 	if (!pair->is) {
-		return tell(pair, "migration %s of service %s from %s to %s has ended", pair->name,
-			before->service, before->from, before->to);
+		return tell(pair, "migration %s of service %s from %s to %s has ended%s",
+			pair->name, before->service, before->from, before->to,
+			before->rebooted ? ", and has lost the guest" : "");
 	}
 	if (before->state != now->state && now->state == BLX_MIGRATION_ROLLING_BACK) {
 		return tell(pair, "migration %s of service %s to %s is rolled back: %s", pair->name,
 			now->service, now->to, now->error[0] != '\0' ? now->error : now->answer);
+	}
+	if (before->state != now->state && now->state == BLX_MIGRATION_FINALIZING &&
+		now->error_reason != BLX_REASON_NONE) {
+		return tell(pair, "migration %s of service %s has failed: %s", pair->name,
+			now->service, now->error);
 	}
 	return false;
 }

@@ -444,6 +444,8 @@ static int check_migration(const struct change *change, const struct blx__migrat
 	static const char *const of_members[] = {"state", "answer_reason", "answer", "error_reason",
 		"error", "ended_at", "source_key", "booted", "sizes", "copied", "total", "sent",
 		"target_key", "address", "received", "cold", "copy_error", NULL};
+	static const char *const added[] = {
+		"source_process", "target_process", "continued", "rebooted", NULL};
 	static const char *const fixed[] = {"service", "from", "to", "mode", "copy_disks", NULL};
 	static const struct blx__migration none;
 	const struct blx__record *of = blx__record_of(BLX_RECORD_MIGRATION);
@@ -456,6 +458,8 @@ static int check_migration(const struct change *change, const struct blx__migrat
 					 "the migration is in progress: abort it (migrate abort)");
 	}
 	if (blx__record_same_in(of, was, after, of_members) &&
+		(blx__record_same_in(of, was, after, added) || change->scope == WITHIN ||
+			!blx__unit_reports_are_allowed(change->tree)) &&
 		(before == NULL || blx__record_same_in(of, was, after, fixed))) {
 		return 0;
 	}

@@ -359,6 +359,7 @@ struct blx__pool {
 };
 
 #define BLX__COPY_KEY_SIZE 80
+#define BLX__PROCESS_SIZE  24
 
 struct blx__migration {
 	char service[BLX_NAME_SIZE];
@@ -404,6 +405,11 @@ struct blx__migration {
 	/* Written by either. */
 	char cold[BLX__DETAIL_MAX];       /* why the VM cannot move live; empty: it may */
 	char copy_error[BLX__DETAIL_MAX]; /* why the copy has failed; empty: it has not */
+	/* scheduler/vm/live.h */
+	char source_process[BLX__PROCESS_SIZE];
+	char target_process[BLX__PROCESS_SIZE];
+	int continued;
+	int rebooted;
 	char *extra;
 };
 

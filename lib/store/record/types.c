@@ -226,7 +226,7 @@ static const char *const reasons[] = {"None", "NoPlace", "OutOfMemory", "UnitFai
 	"StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften", "NodeDrained", "Accepted",
 	"Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged", "ServiceGone", "NoAddress",
 	"CopyFailed", "GatePending", "UnitActive", "UnitUnavailable", "CheckFailed",
-	"DependencyPending", NULL};
+	"DependencyPending", "GuestLost", "GuestPaused", NULL};
 
 static const char *const job_states[] = {
 	"None", "Idle", "Pending", "Claimed", "Succeeded", "Failed", "Lost", NULL};
@@ -515,6 +515,10 @@ static const struct blx__field migration_fields[] = {
 	BOOL(struct blx__migration, received),
 	TEXT(struct blx__migration, cold),
 	TEXT(struct blx__migration, copy_error),
+	ADDED(struct blx__migration, source_process, BLX__FIELD_TEXT, 0, BLX__FORMAT_HOST_REPORTS),
+	ADDED(struct blx__migration, target_process, BLX__FIELD_TEXT, 0, BLX__FORMAT_HOST_REPORTS),
+	ADDED(struct blx__migration, continued, BLX__FIELD_BOOL, 1, BLX__FORMAT_HOST_REPORTS),
+	ADDED(struct blx__migration, rebooted, BLX__FIELD_BOOL, 1, BLX__FORMAT_HOST_REPORTS),
 };
 
 static const char *const token_roles[] = {"voter", "learner", "client", "region", NULL};

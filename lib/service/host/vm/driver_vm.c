@@ -81,7 +81,7 @@ static bool is_outdated(const struct blx__vm_job *job)
 /* Returns whether the migration of the job can still use it. */
 static bool is_needed(const struct blx__vm_job *job)
 {
-	return job->task == BLX__VM_INSPECT
+	return blx__vm_job_is_question(job)
 		       ? !is_outdated(job)
 		       : job->epoch == (uint64_t)job->entry->wish.receiver_epoch;
 }

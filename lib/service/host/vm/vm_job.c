@@ -32,6 +32,7 @@ enum stage {
 	RECEIVE,
 	AWAIT,
 	SEND,
+	STATUS,
 	UNIT_START,
 	UNIT_RESTART,
 	UNIT_STOP,
@@ -48,6 +49,7 @@ static const uint8_t tasks[][10] = {
 	/* The stop also ends the units of its taps, and keeps systemd from a restart. */
 	[BLX__VM_STOP] = {SHUTDOWN, UNIT_KILL, UNIT_STOP, END},
 	[BLX__VM_INSPECT] = {INSPECT, END},
+	[BLX__VM_STATUS] = {STATUS, END},
 	[BLX__VM_LISTEN] = {PREPARE, UNIT_START, RECEIVE, END},
 	[BLX__VM_AWAIT] = {AWAIT, END},
 	[BLX__VM_SEND] = {SEND, END},
@@ -324,7 +326,7 @@ static bool may_continue(const struct blx__vm_job *job)
 	if (job->is_canceled || job->entry->agent->ending || job->entry->refused.code != 0) {
 		return false;
 	}
-	if (job->task == BLX__VM_STOP || job->task == BLX__VM_INSPECT) {
+	if (job->task == BLX__VM_STOP || blx__vm_job_is_question(job)) {
 		return true;
 	}
 	if (!blx__agent_covers(job->entry)) {
@@ -372,6 +374,9 @@ static void perform(struct blx__vm_job *job)
 		break;
 	case SEND:
 		call_helper(job, BLX__VMM_SEND, blx__migration_copy_ms(&job->migration));
+		break;
+	case STATUS:
+		call_helper(job, BLX__VMM_STATUS, FILES_TIMEOUT_MS);
 		break;
 	case UNIT_START:
 		call_unit(job, BLX_UNIT_START);

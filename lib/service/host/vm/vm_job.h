@@ -16,6 +16,7 @@ enum blx__vm_task {
 	BLX__VM_RESTART, /* these three are for the owner only */
 	BLX__VM_STOP,
 	BLX__VM_INSPECT,
+	BLX__VM_STATUS,
 	BLX__VM_LISTEN, /* starts the unit as incoming */
 	BLX__VM_AWAIT,
 	BLX__VM_SEND
@@ -42,12 +43,19 @@ struct blx__vm_job {
 		BLX__VM_JOB_ENDED
 	} state;
 	bool is_canceled;
+	bool was_awake;      /* the guest, when a job of a migration began */
 	bool is_late;        /* the guest has not shut down in time */
 	bool has_discarded;  /* a copy that was outdated */
 	uint64_t settled_ns; /* when the wait for a hypervisor that may exit is over */
 	blx_error error;     /* once it has ended */
 	uint64_t ended_ns;
 };
+
+/* Returns whether the job only asks, and changes nothing. */
+static inline bool blx__vm_job_is_question(const struct blx__vm_job *job)
+{
+	return job->task == BLX__VM_INSPECT || job->task == BLX__VM_STATUS;
+}
 
 /* Returns a job that has not begun. tree NULL: the task needs no record. NULL: out of memory, or
  * there is no record of the VM. Free it with blx__free() unless it is under way. */

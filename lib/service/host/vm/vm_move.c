@@ -4,10 +4,13 @@
  * so a member that restarts continues from there.
  *
  *	state      source                        target
- *	Preparing  offers its key, or says cold
+ *	Preparing  names its process
+ *	           offers its key, or says cold
  *	                                         answers, with its key or with cold
  *	Copying                                  starts the unit as incoming; writes its address
  *	           sends; writes progress, sent  waits; writes received
+ *	Starting                                 writes continued or rebooted
+ *	RollingBack  writes continued or rebooted
  *
  * The gate of the source is closed in Copying, so systemd cannot boot the guest again after a crash
  * and change the disks behind the copy. The gate of the target allows the unit only as incoming.
@@ -17,7 +20,9 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "migration/host/driver.h"
+#include "migration/scheduler/vm/live.h"
 #include "store/record/names.h"
+#include "store/record/unit_report.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -31,6 +36,13 @@ struct move {
 	struct blx__migration *record;
 };
 
+/* True if the guest runs, as far as this run of the member has had a hand in it. A guest that an
+ * earlier migration has left paused must be woken first, or it would count as sent. */
+static bool is_awake(const struct blx__agent_entry *entry)
+{
+	return entry->set_up == entry->wish.epoch && !entry->start.busy && !entry->stop.busy;
+}
+
 /* Begins the job unless this migration has begun it before. NULL: try again in the next look. */
 static const struct blx__vm_job *job_of(const struct move *move, enum blx__vm_task task)
 {
@@ -38,11 +50,12 @@ static const struct blx__vm_job *job_of(const struct move *move, enum blx__vm_ta
 	struct blx__vm_job *job = entry->move;
 
 	if (job != NULL && job->task == task && strcmp(job->id, move->id) == 0 &&
-		job->error.code != BLX_ECANCELED) {
+		job->error.code != BLX_ECANCELED &&
+		(task != BLX__VM_STATUS || job->was_awake == is_awake(entry))) {
 		return job;
 	}
 	/* Two migrations that were requested together must not cancel each other's inspections. */
-	if ((job != NULL && job->task == BLX__VM_INSPECT && job->state != BLX__VM_JOB_ENDED) ||
+	if ((job != NULL && blx__vm_job_is_question(job) && job->state != BLX__VM_JOB_ENDED) ||
 		!blx__vm_job_drop(&entry->move)) {
 		return NULL;
 	}
@@ -51,6 +64,7 @@ static const struct blx__vm_job *job_of(const struct move *move, enum blx__vm_ta
 		(void)snprintf(job->id, sizeof job->id, "%s", move->id);
 		job->migration = *move->record;
 		job->migration.extra = NULL;
+		job->was_awake = is_awake(entry);
 		entry->move = job;
 		blx__vm_job_begin(job);
 	}
@@ -74,6 +88,12 @@ static bool may_be_live(const struct blx__migration *record)
 	return record->mode != BLX_MIGRATION_COLD && record->cold[0] == '\0';
 }
 
+/* Members before cluster version 4 refuse the fields for that. */
+static bool is_tracked(const struct move *move)
+{
+	return blx__live_is_tracked(move->record) && blx__unit_reports_are_allowed(move->tree);
+}
+
 /* Returns why this host cannot take part in a live migration; NULL: it can. */
 static const char *why_cold(const struct blx__vm_job *job)
 {
@@ -85,14 +105,23 @@ static const char *why_cold(const struct blx__vm_job *job)
 					: NULL;
 }
 
-/* True if the guest runs, as far as this run of the member has had a hand in it. A guest that an
- * earlier migration has left paused must be woken first, or it would count as sent. */
-static bool is_awake(const struct blx__agent_entry *entry)
-{
-	return entry->set_up == entry->wish.epoch && !entry->start.busy && !entry->stop.busy;
-}
-
 /* ---- Preparing ------------------------------------------------------------------ */
+
+static bool name_process(const struct move *move)
+{
+	struct blx__migration *record = move->record;
+	const struct blx__vm_job *job = job_of(move, BLX__VM_STATUS);
+
+	if (!has_ended(job)) {
+		return false;
+	}
+	if (job->error.code != 0) {
+		return say(move, record->cold, job->error.message);
+	}
+	(void)snprintf(record->source_process, sizeof record->source_process, "%s",
+		job->helper.result.process[0] != '\0' ? job->helper.result.process : "none");
+	return true;
+}
 
 static bool offer(const struct move *move)
 {
@@ -101,6 +130,9 @@ static bool offer(const struct move *move)
 
 	if (!may_be_live(record) || record->source_key[0] != '\0' || !is_awake(move->entry)) {
 		return false;
+	}
+	if (record->source_process[0] == '\0' && blx__unit_reports_are_allowed(move->tree)) {
+		return name_process(move);
 	}
 	job = job_of(move, BLX__VM_INSPECT);
 	if (!has_ended(job)) {
@@ -215,11 +247,46 @@ static bool receive_copy(const struct move *move)
 	}
 	if (is_listening) {
 		record->received = 1;
+		if (is_tracked(move)) {
+			memcpy(record->target_process, job->helper.result.process,
+				sizeof record->target_process);
+		}
 	} else if (job->helper.result.address[0] == '\0') {
 		(void)say(move, record->copy_error, "it does not say where it listens");
 	} else {
 		memcpy(record->address, job->helper.result.address, sizeof record->address);
 	}
+	return true;
+}
+
+/* ---- Starting and RollingBack ---------------------------------------------------- */
+
+/* Another process is final. The same one counts only after the wake, which may discard it. The
+ * question is repeated until the migration ends, because the guest may still be lost. */
+static bool tell_outcome(const struct move *move, const char *process)
+{
+	const struct blx__agent_entry *entry = move->entry;
+	struct blx__migration *record = move->record;
+	bool is_waking = entry->start.busy && entry->start.was_up; /* nothing must delay that */
+	const struct blx__vm_job *job;
+
+	if (!is_tracked(move) || record->rebooted || !blx__agent_wish_is_to_run(&entry->wish) ||
+		is_waking || entry->stop.busy || entry->refused.code != 0) {
+		return false;
+	}
+	job = job_of(move, BLX__VM_STATUS);
+	if (!has_ended(job) || job->error.code != 0) {
+		return false;
+	}
+	if (strcmp(job->helper.result.process, process) != 0) {
+		record->continued = 0;
+		record->rebooted = 1;
+		return true;
+	}
+	if (record->continued || !job->was_awake) {
+		return false;
+	}
+	record->continued = 1;
 	return true;
 }
 
@@ -234,6 +301,11 @@ bool blx__vm_move(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 
 	if (migration->state == BLX_MIGRATION_PREPARING && !wish->migrating) {
 		return is_target ? answer(&move) : wish->owned && offer(&move);
+	}
+	if (migration->state == (is_target ? BLX_MIGRATION_STARTING : BLX_MIGRATION_ROLLING_BACK)) {
+		return strcmp(id, wish->migration) == 0 &&
+		       tell_outcome(&move,
+			       is_target ? migration->target_process : migration->source_process);
 	}
 	if (migration->state != BLX_MIGRATION_COPYING || strcmp(id, wish->migration) != 0 ||
 		migration->copy_error[0] != '\0' ||

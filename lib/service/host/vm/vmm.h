@@ -37,7 +37,9 @@ enum blx__vmm_verb {
 	BLX__VMM_AWAIT,
 	/* Sends the copy of this epoch. After success the guest is paused until a wake.
 	 * BLX_EUNAVAILABLE: the port of the target cannot be reached. */
-	BLX__VMM_SEND
+	BLX__VMM_SEND,
+	/* Tells which process runs, and why its guest is paused. */
+	BLX__VMM_STATUS
 };
 
 struct blx__vmm_result {
@@ -56,6 +58,8 @@ struct blx__vmm_result {
 	bool unconfirmed; /* the hypervisor cannot be asked whether it runs */
 	/* of receive */
 	char address[BLX__DETAIL_MAX];
+	/* of await and status. Empty: none runs, or the hypervisor cannot tell. */
+	char process[BLX__PROCESS_SIZE];
 	/* of send, in bytes. They change while it is under way. */
 	int64_t copied;
 	int64_t total;

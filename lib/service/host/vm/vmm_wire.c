@@ -38,7 +38,7 @@ int blx__vmm_ports_parse(const char *text, struct blx__vmm_ports *ret_ports, blx
 const char *blx__vmm_verb_name(enum blx__vmm_verb verb)
 {
 	static const char *const names[] = {
-		"inspect", "prepare", "wake", "shutdown", "receive", "await", "send"};
+		"inspect", "prepare", "wake", "shutdown", "receive", "await", "send", "status"};
 
 	PRE(verb < sizeof names / sizeof names[0]);
 
@@ -68,14 +68,14 @@ static int add_migration(json_t *root, const struct blx__vmm_call *call, const c
 	PRE(port != NULL && (size_t)(port - address) >= 2 * brackets);
 
 	return json_object_update_new(root,
-		json_pack("{s:b, s:b, s:s, s:s, s:s, s:I, s:I, s:s%, s:i, s:i}", "mirror",
+		json_pack("{s:b, s:b, s:s, s:s, s:s, s:I, s:I, s:s%, s:i, s:i, s:s}", "mirror",
 			migration->copy_disks, "replace", migration->replace_disks, "sizes",
 			migration->sizes, "address", migration->address, "key",
 			call->verb == BLX__VMM_SEND ? migration->target_key : migration->source_key,
 			"bandwidth", (json_int_t)migration->bandwidth, "downtime",
 			(json_int_t)migration->downtime, "host", address + brackets,
 			(size_t)(port - address) - 2 * brackets, "first_port", ports.first,
-			"last_port", ports.last));
+			"last_port", ports.last, "process", migration->source_process));
 }
 
 int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address,
@@ -143,6 +143,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "key", result->key, sizeof result->key);
 	get_text(root, "sizes", result->sizes, sizeof result->sizes);
 	get_text(root, "address", result->address, sizeof result->address);
+	get_text(root, "process", result->process, sizeof result->process);
 	result->shutdown = json_is_true(json_object_get(root, "shutdown"));
 	result->unconfirmed = json_is_true(json_object_get(root, "unconfirmed"));
 	result->resumed = json_is_true(json_object_get(root, "resumed"));

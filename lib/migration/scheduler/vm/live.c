@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "migration/scheduler/vm/live.h"
+
+#include "core/base/assert.h"
+#include "core/base/texts.h"
+#include "store/record/names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Before cluster version 4, a client may have written the fields, and no host answers. */
+static bool is_tracked(const struct blx__scene *scene, const struct blx__migration *migration)
+{
+	return scene->has_unit_reports && blx__live_is_tracked(migration);
+}
+
+bool blx__live_awaits_outcome(
+	const struct blx__scene *scene, const struct blx__migration *migration)
+{
+	return is_tracked(scene, migration) && !migration->continued && !migration->rebooted;
+}
+
+void blx__live_arrive(const struct blx__scene *scene, struct blx__migration *migration)
+{
+	char text[BLX__DETAIL_MAX];
+
+	PRE(migration->state == BLX_MIGRATION_STARTING);
+
+	if (!is_tracked(scene, migration) || migration->continued) {
+		return;
+	}
+	if (migration->rebooted) {
+		(void)snprintf(text, sizeof text,
+			BLX__TEXT_MIGRATION_FAILED
+			": the guest was lost, and has booted again on %s",
+			migration->to);
+	} else {
+		(void)snprintf(text, sizeof text,
+			BLX__TEXT_MIGRATION_FAILED
+			": %s has the VM, but has not confirmed that its guest has continued",
+			migration->to);
+	}
+	migration->error_reason =
+		migration->rebooted ? BLX_REASON_GUEST_LOST : BLX_REASON_NODE_SILENT;
+	(void)snprintf(migration->error, sizeof migration->error, "%s", text);
+}
+
+void blx__live_lose(const struct blx__scene *scene, struct blx__migration *migration)
+{
+	if (is_tracked(scene, migration)) {
+		migration->continued = 0;
+		migration->rebooted = 1;
+	}
+}
+
+void blx__live_end_rollback(struct blx__migration *migration)
+{
+	static const char lost[] = "; the guest was lost, and boots again";
+
+	if (migration->rebooted) {
+		migration->error[sizeof migration->error - sizeof lost] = '\0';
+		blx__text_cut_whole(migration->error);
+		memcpy(migration->error + strlen(migration->error), lost, sizeof lost);
+	}
+}
