@@ -271,7 +271,11 @@ static int send_guest(struct unit *unit, const struct blx__vmm_call *call)
 {
 	struct unit *target = unit_of(known_host(call->migration->address), unit->name);
 
-	if (unit->status.active != BLX_UNIT_ACTIVE || target->copy != call->epoch) {
+	if (target->fault == CLUSTER_DROPS_COPIES) {
+		return BLX_EUNAVAILABLE;
+	}
+	if (unit->status.active != BLX_UNIT_ACTIVE || target->copy != call->epoch ||
+		target->fault == CLUSTER_BREAKS_COPIES) {
 		return BLX_EFAILED;
 	}
 	unit->paused = true;

@@ -566,6 +566,8 @@ static const struct {
 	{"when no status of * arrives on *", CLUSTER_BUS_STALLS},
 	{"when * fails its check on *", CLUSTER_FAILS_CHECK},
 	{"given the hypervisor of * is silent on *", CLUSTER_HIDES_STATUS},
+	{"given a firewall keeps copies of * from *", CLUSTER_DROPS_COPIES},
+	{"given copies of * fail on *", CLUSTER_BREAKS_COPIES},
 	{"when * hangs on *", CLUSTER_HANGS},
 	{"when the check of * is forbidden on *", CLUSTER_FORBIDS_CHECK},
 	{"when * is repaired on *", CLUSTER_SOUND},

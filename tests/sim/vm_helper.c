@@ -184,6 +184,9 @@ static int send_guest(struct order *order)
 			process->target != NULL || (order->has_local_disks && !order->mirrors)) {
 			return BLX_EFAILED;
 		}
+		if (sim_vms_fault(vms_of(order), 100)) {
+			return BLX_EUNAVAILABLE;
+		}
 		set_role(order, SIM_ROLE_SENDING);
 		sim_process_send(site, &site->vm->sites[order->target_host], order->target_pid,
 			order->has_local_disks);

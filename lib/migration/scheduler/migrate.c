@@ -34,6 +34,7 @@
 #include "migration/scheduler/vm/live.h"
 #include "store/record/names.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void set_migration(struct blx__migration_step *step, const char *id)
@@ -168,11 +169,22 @@ static void leave_source(struct blx__migration_step *step)
 	blx__migration_finish(step, NULL);
 }
 
+static void choose_cold(struct blx__migration_step *step, const char *why)
+{
+	if (blx__migration_begin(step)) {
+		(void)snprintf(step->record->cold, sizeof step->record->cold, "%s", why);
+		blx__hand_put(&step->hand, BLX_RECORD_MIGRATION, step->seen->id, step->record,
+			step->revision);
+		blx__migration_finish(step, NULL);
+	}
+}
+
 static void look_at_preparing(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
 	unsigned obstacles = step->service->obstacles;
 	const char *refusal = blx__move_refusal(obstacles, BLX__MOVE_REQUESTED);
+	const char *why_cold = blx__live_why_futile(step->scene, record);
 	bool is_accepted = record->answer_reason == BLX_REASON_ACCEPTED;
 
 	if (record->abort) {
@@ -195,6 +207,8 @@ static void look_at_preparing(struct blx__migration_step *step)
 		blx__migration_give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": it cannot move live: ",
 			record->cold[0] != '\0' ? record->cold : "it is not a VM");
+	} else if (why_cold != NULL) {
+		choose_cold(step, why_cold);
 	} else if (is_accepted && blx__scene_is_colocated(step->scene, step->service)) {
 		blx__colocation_migrate(step);
 	} else if (is_accepted) {
@@ -237,6 +251,18 @@ static void roll_back_copy(struct blx__migration_step *step, const char *detail)
 	roll_back(step, BLX_REASON_COPY_FAILED, "the running guest could not be copied: ", detail);
 }
 
+static void end_copy(struct blx__migration_step *step)
+{
+	if (blx__migration_begin(step)) {
+		if (!is_live(step)) {
+			blx__service_drop_copy(step->hand.service);
+		}
+		blx__service_revoke(step->hand.service);
+		blx__migration_enter(step, BLX_MIGRATION_STOPPING);
+		blx__migration_finish(step, NULL);
+	}
+}
+
 /* Both reports are needed. Without that of the source, the guest may have continued there, and the
  * copy is outdated. Without that of the target, the source has the only good one. */
 static void look_at_copying(struct blx__migration_step *step)
@@ -252,12 +278,8 @@ static void look_at_copying(struct blx__migration_step *step)
 		roll_back_copy(step, "the source is lost, or no longer runs it");
 	} else if (blx__scene_is_leaving(step->scene, record->to)) {
 		roll_back_copy(step, "the target is lost");
-	} else if (record->sent && record->received) {
-		if (blx__migration_begin(step)) {
-			blx__service_revoke(step->hand.service);
-			blx__migration_enter(step, BLX_MIGRATION_STOPPING);
-			blx__migration_finish(step, NULL);
-		}
+	} else if ((record->sent && record->received) || blx__live_has_gone_cold(record)) {
+		end_copy(step);
 	} else if (is_late(step)) {
 		roll_back_copy(step, "it took too long; allow more time, bandwidth or downtime");
 	}

@@ -126,6 +126,7 @@ struct blx__scene_migrated {
 	int64_t ended_at;
 	int64_t noticed_ns; /* by mono_ns, when it first delayed a migration; 0: not yet */
 	bool failed;        /* and the leader had planned it */
+	bool copy_failed;
 };
 
 /* The placement record, from which clients read where a service is. */

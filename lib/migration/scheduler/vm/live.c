@@ -3,10 +3,36 @@
 
 #include "core/base/assert.h"
 #include "core/base/texts.h"
+#include "core/base/time.h"
 #include "store/record/names.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* One failed copy may be a crash of a host. Failures that are older belong to an earlier drain. */
+#define COPY_FAILURES_MAX 2
+#define COPY_FAILURES_NS  (3600 * BLX__NS_PER_S)
+
+const char *blx__live_why_futile(
+	const struct blx__scene *scene, const struct blx__migration *migration)
+{
+	unsigned failures = 0;
+
+	if (migration->mode != BLX_MIGRATION_AUTO || migration->cold[0] != '\0' ||
+		strcmp(migration->reason, "drain") != 0) {
+		return NULL;
+	}
+	for (size_t i = 0; i < scene->migrated_count; i++) { /* the oldest comes first */
+		const struct blx__scene_migrated *ended = &scene->migrated[i];
+
+		if (strcmp(ended->service, migration->service) == 0 &&
+			scene->time_ns - ended->ended_at < COPY_FAILURES_NS) {
+			failures = ended->failed && ended->copy_failed ? failures + 1 : 0;
+		}
+	}
+	return failures >= COPY_FAILURES_MAX ? "its guest could not be copied in two attempts"
+					     : NULL;
+}
 
 /* Before cluster version 4, a client may have written the fields, and no host answers. */
 static bool is_tracked(const struct blx__scene *scene, const struct blx__migration *migration)

@@ -213,8 +213,8 @@ static bool send_copy(const struct move *move)
 	struct blx__migration *record = move->record;
 	const struct blx__vm_job *job;
 
-	if (record->sent || record->address[0] == '\0' || move->entry->start.busy ||
-		move->entry->stop.busy) {
+	if (record->sent || record->address[0] == '\0' || !may_be_live(record) ||
+		move->entry->start.busy || move->entry->stop.busy) {
 		return false;
 	}
 	job = job_of(move, BLX__VM_SEND);
@@ -222,7 +222,10 @@ static bool send_copy(const struct move *move)
 		return job != NULL && note_progress(move, job);
 	}
 	if (job->error.code != 0) {
-		return say(move, record->copy_error, job->error.message);
+		bool goes_cold = job->error.code == BLX_EUNAVAILABLE && is_tracked(move) &&
+				 record->mode == BLX_MIGRATION_AUTO && !record->copy_disks;
+
+		return say(move, goes_cold ? record->cold : record->copy_error, job->error.message);
 	}
 	record->copied = record->total;
 	record->sent = 1;
@@ -235,10 +238,15 @@ static bool receive_copy(const struct move *move)
 	bool is_listening = record->address[0] != '\0';
 	const struct blx__vm_job *job;
 
-	if (record->received || move->entry->stop.busy) {
+	if (record->received || record->target_key[0] == '\0' || move->entry->stop.busy) {
 		return false;
 	}
 	job = job_of(move, is_listening ? BLX__VM_AWAIT : BLX__VM_LISTEN);
+	if (job != NULL && !has_ended(job) && !may_be_live(record)) {
+		memset(record->target_key, 0,
+			sizeof record->target_key); /* its process still waits */
+		return true;
+	}
 	if (!has_ended(job)) {
 		return false;
 	}
