@@ -130,6 +130,9 @@ static const char *note_of(const json_t *root)
 {
 	bool is_pending = status_flag(root, "restart_pending");
 
+	if (is_text(root, "state", "Running") && is_text(root, "reason", "GuestPaused")) {
+		return "paused";
+	}
 	if (is_text(root, "state", "Running") && json_is_false(json_object_get(root, "ready"))) {
 		return is_pending ? "not ready, restart pending" : "not ready";
 	}

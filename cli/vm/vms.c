@@ -260,6 +260,11 @@ static void add_runner_lines(struct out_table *table, const json_t *vm)
 	}
 }
 
+static bool is_paused(const json_t *vm)
+{
+	return status_is(vm, "state", "Running") && status_is(vm, "reason", "GuestPaused");
+}
+
 static int print_status(const struct ctx *ctx, const json_t *vm, const struct stale *stale)
 {
 	const json_t *networks = json_object_get(vm, "networks");
@@ -267,7 +272,7 @@ static int print_status(const struct ctx *ctx, const json_t *vm, const struct st
 	size_t i;
 
 	out_table_init(&table, 2);
-	out_table_add_field(&table, "state", status_text(vm, "state"));
+	out_table_add_field(&table, "state", is_paused(vm) ? "Paused" : status_text(vm, "state"));
 	out_table_add_field(&table, "wanted", status_text(vm, "wanted"));
 	out_table_add_field(&table, "node", status_text(vm, "host_node"));
 	out_table_add_field(&table, "detail", status_text(vm, "detail"));
@@ -312,6 +317,7 @@ static int vm_status(struct ctx *ctx)
 	}
 	add_runner(ctx->args.words[0], vm, ctx);
 	is_well = !record_warn_elsewhere(ctx) && !status_is(vm, "reason", "CheckFailed") &&
+		  !is_paused(vm) &&
 		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
 	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
 		       : print_status(ctx, vm, &stale);
@@ -324,9 +330,8 @@ static int vm_status(struct ctx *ctx)
 
 const struct verb verb_vm_status = {"vm", "status", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "show the state of a VM and its reason",
-	.notes = "Exit 1: the VM is not in the wanted state, or fails its check. Exit 3: the "
-		 "member\n"
-		 "has no leader, so the state is stale.\n",
+	.notes = "Exit 1: the VM is not in the wanted state, is paused, or fails its check.\n"
+		 "Exit 3: the member has no leader, so the state is stale.\n",
 	.opts = opts_consistent, .run = vm_status};
 
 const struct verb verb_vm_ls = {"vm", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the VMs",

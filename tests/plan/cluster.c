@@ -291,6 +291,17 @@ static void name_process(const struct unit *unit, struct blx__vmm_call *call)
 	}
 }
 
+static int tell_status(const struct unit *unit, struct blx__vmm_call *call)
+{
+	name_process(unit, call);
+	(void)snprintf(call->result.paused, sizeof call->result.paused, "%s",
+		unit->fault == CLUSTER_DISK_IS_FULL ? "no space" : "");
+	if (unit->fault == CLUSTER_HIDES_STATUS) {
+		return BLX_EIO;
+	}
+	return call->paused != NULL && strcmp(call->paused, call->result.paused) == 0;
+}
+
 /* Returns 1 if the call has to wait. */
 static int answer(const struct host *host, struct unit *unit, struct blx__vmm_call *call)
 {
@@ -312,8 +323,7 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 		name_process(unit, call);
 		return !unit->has_copy;
 	case BLX__VMM_STATUS:
-		name_process(unit, call);
-		return unit->fault == CLUSTER_HIDES_STATUS ? BLX_EIO : 0;
+		return tell_status(unit, call);
 	case BLX__VMM_SEND:
 		return send_guest(unit, call);
 	default:

@@ -31,6 +31,7 @@ enum cluster_fault {
 	CLUSTER_FORBIDS_CHECK,
 	CLUSTER_DROPS_COPIES, /* as a firewall does */
 	CLUSTER_BREAKS_COPIES,
+	CLUSTER_DISK_IS_FULL,
 	CLUSTER_HIDES_STATUS, /* its hypervisor does not tell which process runs */
 	CLUSTER_PREPARE_HANGS
 };

@@ -38,7 +38,7 @@ foreach name : [
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-check', 'vm-order', 'vm-reservation', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
-    'vm-live-lost', 'vm-live-impossible',
+    'vm-live-lost', 'vm-paused', 'vm-live-impossible',
     'vm-start-fails', 'vm-start-overtaken', 'vm-stray-claim']
   test('plan-' + name, plan_story, args: [files(name + '.story')], suite: 'unit')
   # Only a primary has shards.

@@ -568,6 +568,7 @@ static const struct {
 	{"given the hypervisor of * is silent on *", CLUSTER_HIDES_STATUS},
 	{"given a firewall keeps copies of * from *", CLUSTER_DROPS_COPIES},
 	{"given copies of * fail on *", CLUSTER_BREAKS_COPIES},
+	{"when the disk of * is full on *", CLUSTER_DISK_IS_FULL},
 	{"when * hangs on *", CLUSTER_HANGS},
 	{"when the check of * is forbidden on *", CLUSTER_FORBIDS_CHECK},
 	{"when * is repaired on *", CLUSTER_SOUND},

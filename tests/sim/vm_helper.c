@@ -27,6 +27,7 @@ struct order {
 	struct sim_addresses addresses;
 	bool has_local_disks;
 	bool mirrors;
+	bool awaits_pause;
 	unsigned target_host;
 	uint32_t target_pid;
 	char source_process[BLX__PROCESS_SIZE];
@@ -262,6 +263,10 @@ static void on_order(struct sim_event *event)
 		deliver(order);
 		return;
 	}
+	if (order->awaits_pause && vms->world->now_ns < order->until_ns) { /* no disk gets full */
+		sim_event_after(vms->world, event, order->until_ns - vms->world->now_ns);
+		return;
+	}
 	if (sim_vms_fault(vms, chance / 2)) {
 		order->code = sim_chance(&vms->rng, 500) ? BLX_ECONNECT : BLX_EFAILED;
 	} else {
@@ -291,6 +296,7 @@ static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *
 		.verb = call->verb,
 		.epoch = call->epoch,
 		.until_ns = vms->world->now_ns + call->timeout_ms * SIM_MS,
+		.awaits_pause = call->paused != NULL,
 		.code = AGAIN};
 	if (call->vm != NULL) {
 		order->addresses = sim_addresses_of(call->vm);

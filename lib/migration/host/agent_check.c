@@ -309,7 +309,9 @@ static void observe_driver(const struct blx__agent_entry *entry, struct blx__age
 void blx__agent_check_observe(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
-	if (entry->wish.check_digest != 0 && blx__agent_wish_is_to_run(&entry->wish)) {
+	/* The restart of a paused guest would lose what it could not write. */
+	if (entry->wish.check_digest != 0 && blx__agent_wish_is_to_run(&entry->wish) &&
+		view->paused == NULL) {
 		observe_check(entry, tree, view);
 	} else {
 		blx__agent_check_end(entry);

@@ -486,6 +486,7 @@ static void plan(const struct blx__agent_view *seen, const struct blx__tree *tre
 		     has_host_reports(tree);
 
 	view.wish = &wish;
+	view.paused = has_host_reports(tree) ? view.paused : NULL;
 	view.awaits_leader = waits && !wish.migrating;
 	wish.restart = waits ? wish.restarted : wish.restart;
 	blx__plan_agent(&view, ret_step);

@@ -13,6 +13,7 @@ struct blx__agent_after;
 struct blx__agent_check;
 struct blx__agent_sources;
 struct blx__vm_job;
+struct blx__vm_watch;
 
 struct blx__agent_call {
 	struct blx__agent_entry *entry; /* borrowed; it outlives the call */
@@ -115,7 +116,8 @@ struct blx__agent_entry {
 	int64_t prepared;             /* the epoch whose addresses the runner has; 0: unknown */
 	struct blx__vm_job *question; /* owned, like the next; NULL: none */
 	struct blx__vm_job *move;
-	uint64_t progress_ns; /* when the progress of a copy was last written */
+	struct blx__vm_watch *guest; /* owned; NULL: none */
+	uint64_t progress_ns;        /* when the progress of a copy was last written */
 };
 
 /* ---- agent.c ---- */

@@ -70,6 +70,7 @@ void blx__agent_wish_of(
 		.awaits = blx__awaits_digest(service->reason, service->detail),
 		.readiness = service->readiness,
 		.said_unready = service->reason == BLX_REASON_CHECK_FAILED,
+		.said_paused = service->reason == BLX_REASON_GUEST_PAUSED,
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
@@ -402,14 +403,21 @@ static void note_silence(const struct blx__agent_view *view, struct blx__agent_s
 static void note_readiness(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = view->wish;
-	bool is_unready = view->readiness == BLX_READINESS_NOT_READY;
+	bool is_paused = view->paused != NULL;
+	bool is_unready = !is_paused && view->readiness == BLX_READINESS_NOT_READY;
+	int readiness = is_paused ? BLX_READINESS_NOT_READY : view->readiness;
 
 	if (step->seen == BLX_SERVICE_UNKNOWN) {
 		step->is_readiness =
 			wish->seen == BLX_SERVICE_RUNNING && !step->is_note && !step->is_calm &&
-			(view->readiness != wish->readiness || is_unready != wish->said_unready);
+			(readiness != wish->readiness || is_unready != wish->said_unready ||
+				is_paused != wish->said_paused);
 	}
-	if (step->seen == BLX_SERVICE_RUNNING || step->is_readiness) {
+	if (is_paused && (step->seen == BLX_SERVICE_RUNNING || step->is_readiness)) {
+		step->readiness = readiness;
+		step->reason = BLX_REASON_GUEST_PAUSED;
+		(void)snprintf(step->detail, sizeof step->detail, "%s", view->paused);
+	} else if (step->seen == BLX_SERVICE_RUNNING || step->is_readiness) {
 		bool has_cause = view->unready != NULL && view->unready[0] != '\0';
 
 		step->readiness = view->readiness;

@@ -55,6 +55,7 @@ struct blx__agent_wish {
 	int64_t check_digest; /* record/health_check.h; 0: no probes */
 	int readiness;        /* as the record says */
 	bool said_unready;    /* and it says why */
+	bool said_paused;
 	bool has_after;
 	int64_t awaits; /* digest of what the record says that its start waits for; 0: nothing */
 };
@@ -108,6 +109,7 @@ struct blx__agent_view {
 	bool silent;             /* nothing was heard of the unit for some seconds */
 	int readiness;           /* enum blx_readiness, by its check or its driver */
 	const char *unready;     /* why it is NotReady; NULL or empty: not known in this run */
+	const char *paused;      /* the detail for a guest that is paused; NULL: it is not */
 	bool is_dead;            /* by its check (scheduler/readiness.h) */
 	bool is_death_reported;
 };

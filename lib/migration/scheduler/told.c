@@ -170,6 +170,9 @@ static bool tell_service(
 		return tell(pair, "service %s runs on %s, token %lld", pair->name, now->seen_node,
 			(long long)now->epoch);
 	}
+	if (before->reason != now->reason && now->reason == BLX_REASON_GUEST_PAUSED) {
+		return tell_readiness(pair, before, now);
+	}
 	return before->readiness != now->readiness && tell_readiness(pair, before, now);
 }
 

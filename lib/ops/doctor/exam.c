@@ -107,6 +107,8 @@ static const struct {
 	[NOT_READY] = {"not-ready",
 		"See \"blixard svc logs NAME\". If the check is wrong, correct it: "
 		"\"blixard svc set NAME --check ...\"."},
+	[PAUSED] = {"paused", "Free space for its disk, or repair that: the guest then continues. "
+			      "For another cause, run \"blixard vm restart NAME\"."},
 	[DEFINITION] = {"definition", "Correct its constraints: \"blixard svc set NAME --reset "
 				      "constraints\", with the right ones as options."},
 	[INPUT] = {"input", "Create it by \"blixard secret put\" or \"blixard kv put\", or remove "

@@ -69,7 +69,10 @@ void blx__findings_check_definition(struct exam *exam, const char *name, const j
 		blx__exam_add(exam, WARNING, RESTART_PENDING,
 			"restart pending: the service %s runs with an older definition", name);
 	}
-	if (is(service, "state", "Running") && is(service, "readiness", "NotReady")) {
+	if (is(service, "state", "Running") && is(service, "reason", "GuestPaused")) {
+		blx__exam_add(exam, CRITICAL, PAUSED, "the VM %s on %s: %s", name,
+			blx__field_string(service, "node"), blx__field_string(service, "detail"));
+	} else if (is(service, "state", "Running") && is(service, "readiness", "NotReady")) {
 		blx__exam_add(exam, WARNING, NOT_READY, "the service %s is not ready: %s", name,
 			blx__field_string(service, "detail"));
 	}

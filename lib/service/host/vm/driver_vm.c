@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "service/host/vm/vm_job.h"
+#include "service/host/vm/vm_watch.h"
 
 #include <stdio.h>
 
@@ -97,6 +98,7 @@ static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view
 	if (entry->move != NULL && entry->move->state == BLX__VM_JOB_UNIT && view->calling == 0) {
 		view->calling = BLX_UNIT_START;
 	}
+	blx__vm_watch_observe(entry, view);
 	view->crash = NULL; /* systemd's business, until the unit reaches its start limit */
 }
 
@@ -156,6 +158,7 @@ static void end(struct blx__agent_entry *entry)
 		blx__vm_job_cancel(entry->stop.job);
 	}
 	(void)blx__vm_job_drop(&entry->question);
+	blx__vm_watch_end(entry);
 }
 
 const struct blx__driver blx__driver_vm = {.start = start,

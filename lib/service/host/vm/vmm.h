@@ -38,7 +38,8 @@ enum blx__vmm_verb {
 	/* Sends the copy of this epoch. After success the guest is paused until a wake.
 	 * BLX_EUNAVAILABLE: the port of the target cannot be reached. */
 	BLX__VMM_SEND,
-	/* Tells which process runs, and why its guest is paused. */
+	/* Tells which process runs, and why its guest is paused. With the field paused, waits until
+	 * the cause is another one, and retries a disk request that has failed. */
 	BLX__VMM_STATUS
 };
 
@@ -60,6 +61,7 @@ struct blx__vmm_result {
 	char address[BLX__DETAIL_MAX];
 	/* of await and status. Empty: none runs, or the hypervisor cannot tell. */
 	char process[BLX__PROCESS_SIZE];
+	char paused[BLX__DETAIL_MAX]; /* of status; empty: it is not, or by a migration */
 	/* of send, in bytes. They change while it is under way. */
 	int64_t copied;
 	int64_t total;
@@ -71,6 +73,7 @@ struct blx__vmm_call {
 	const char *name;
 	const struct blx__vm *vm;               /* NULL for wake and shutdown */
 	const struct blx__migration *migration; /* NULL, unless the call is part of a live one */
+	const char *paused; /* for status: the cause that is known; NULL: none is */
 	uint64_t epoch;
 	uint32_t timeout_ms;
 	struct blx__vmm_result result;

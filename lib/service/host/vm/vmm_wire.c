@@ -81,9 +81,10 @@ static int add_migration(json_t *root, const struct blx__vmm_call *call, const c
 int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, const char *address,
 	struct blx__vmm_ports ports)
 {
-	json_t *root = json_pack("{s:s, s:s, s:I, s:I}", "verb", blx__vmm_verb_name(call->verb),
-		"name", call->name, "epoch", (json_int_t)call->epoch, "timeout_ms",
-		(json_int_t)call->timeout_ms);
+	json_t *root =
+		json_pack("{s:s, s:s, s:I, s:I, s:s*}", "verb", blx__vmm_verb_name(call->verb),
+			"name", call->name, "epoch", (json_int_t)call->epoch, "timeout_ms",
+			(json_int_t)call->timeout_ms, "paused", call->paused);
 	bool is_whole = root != NULL && (call->vm == NULL || add_vm(root, call->vm) == 0) &&
 			(call->migration == NULL || add_migration(root, call, address, ports) == 0);
 	BLX__CLEANUP_FREE char *text = is_whole ? blx__json_text(root, JSON_COMPACT) : NULL;
@@ -144,6 +145,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "sizes", result->sizes, sizeof result->sizes);
 	get_text(root, "address", result->address, sizeof result->address);
 	get_text(root, "process", result->process, sizeof result->process);
+	get_text(root, "paused", result->paused, sizeof result->paused);
 	result->shutdown = json_is_true(json_object_get(root, "shutdown"));
 	result->unconfirmed = json_is_true(json_object_get(root, "unconfirmed"));
 	result->resumed = json_is_true(json_object_get(root, "resumed"));
