@@ -86,7 +86,7 @@ if has_guest
     depend_files: files('rig/stamp.c'), build_by_default: false)
   guest_env = {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
     'GUEST_KERNEL': guest[0].full_path(), 'GUEST_INITRD': guest[1].full_path()}
-  foreach name : ['hypervisor', 'microvm_units', 'vms']
+  foreach name : ['hypervisor', 'microvm_units', 'vms', 'vm_faults']
     test('live-' + name, find_program(name + '.sh'), env: guest_env + {'AGENTD': agentd_exe.full_path()},
       depends: [blixard_exe, agentd_exe, helper_exe, guest], suite: ['live', 'all'], is_parallel: false,
       timeout: 480)

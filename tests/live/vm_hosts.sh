@@ -42,7 +42,10 @@ count_below() { host_on "$via" sql "SELECT count(*) AS n FROM kv WHERE path GLOB
 
 stamps() { "$rig/../stamps.py" "$1" | jq -e ".$2" || fail "the stamps of $1 show a fault"; } # IMAGE FIELD
 stamps_above() { [ "$(stamps "$1" stamps)" -gt "$2" ]; }
-guest_runs() { until_true 60 stamps_above "$1" $(($(stamps "$1" stamps) + 1)); } # IMAGE
+guest_runs() { until_true "${2:-60}" stamps_above "$1" $(($(stamps "$1" stamps) + 1)); } # IMAGE [SECONDS]
+
+last_move() { host_on "$via" migrate history --consistent -o json | jq 'to_entries | max_by(.key).value'; }
+signal_unit() { host_in "$1" systemctl kill --kill-whom=main -s "$2" "$3"; } # I SIGNAL UNIT
 
 is_up_on() { [ "$(host_unit_is "$2" "microvm@$1.service")" = active ]; } # NAME I
 taps_of() { host_in "$1" ip -o link show master br0; }

@@ -5,6 +5,9 @@
 #   vm_rounds.sh live [ROUNDS]   a guest moves live, again and again (50), and never boots again
 #   vm_rounds.sh kill [STEP...]  a member is killed, or a host loses power, at each step of a move;
 #                                ROLES may name some of: source target leader initiator
+#   vm_rounds.sh crash [ROUNDS]  in each of 50 live moves, the source or the target ends at a random
+#                                instant: its QEMU, or in every fifth move its host. The exit code
+#                                and the record must agree with the boots that the guest counts
 #
 # The stamps on the guest's disk prove that it never ran twice.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
@@ -125,7 +128,62 @@ kills() { # STEP...
 	done
 }
 
+# Each step is as likely as the others, although the copy takes most of the time.
+crash_step() { # ROLE
+	local steps=(Preparing Copying '"address"' '"sent"' Stopping Starting)
+	[ "$1" = source ] || steps=("${steps[@]:2}")
+	step=${steps[RANDOM % ${#steps[@]}]}
+	delay_ms=$((RANDOM % 200))
+	[ "$step" != '"address"' ] || delay_ms=$((RANDOM % 2000))
+}
+
+# judge STATUS BOOTS KILLED_MS: prints the outcome of a round; one in capitals is wrong.
+judge() {
+	last_move | jq -r --argjson status "$1" --argjson boots "$2" --argjson killed "$3" '
+		(.ended_at | (.[:19] + "Z" | fromdate) * 1000 + (.[20:23] | tonumber)) as $ended |
+		if ($status == 0) != (.error == "") then "EXIT CODE AND RECORD DIFFER"
+		elif $boots == 0 and .rebooted then "KEPT, AND REPORTED AS A REBOOT"
+		elif $boots == 0 then if $status == 0 then "moved" else "failed, guest kept" end
+		elif .continued and $killed >= $ended then "killed after the end of the move"
+		elif $status == 0 or .continued then "REBOOTED, AND REPORTED AS KEPT"
+		elif .rebooted then "failed, reboot reported"
+		else "failed, host silent" end'
+}
+
+crashes() { # ROUNDS
+	local round role from to victim step delay_ms boots killed status outcome what
+	echo "seed ${BLX_SEED:=$$}"
+	RANDOM=$BLX_SEED
+	for round in $(seq "$1"); do
+		from=$(node_of) to=$((from % 3 + 1)) via=$((to % 3 + 1))
+		role=source victim=$from what=QEMU status=0
+		((round % 2)) || role=target victim=$to
+		((round % 5)) || what=host
+		crash_step $role
+		boots=$(stamps "$image" boots)
+		begin "live-$step" "$to"
+		sleep "${delay_ms}e-3" # the random instant
+		killed=$(now_ms)
+		if [ $what = host ]; then
+			hit power "$victim"
+		else
+			signal_unit "$victim" KILL microvm@web.service 2>/dev/null || what="nothing"
+		fi
+		wait "$initiator" || status=$?
+		guest_runs "$image" 180
+		settle
+		host_back "$victim"
+		guest_runs "$image"
+		outcome=$(judge $status $(($(stamps "$image" boots) - boots)) "$killed")
+		echo "round $round: $what of the $role, $delay_ms ms after $step: exit $status, $outcome"
+		echo "$outcome" >>"$dir/outcomes"
+	done
+	sort "$dir/outcomes" | uniq -c
+	! grep -q '^[A-Z]' "$dir/outcomes" || fail "a move has not told the truth"
+}
+
 case ${1:-} in
+crash) crashes "${2:-50}" ;;
 live) live "${2:-50}" ;;
 kill)
 	shift
@@ -133,6 +191,6 @@ kill)
 		live-{Preparing,Copying,\"copied\",Stopping,Starting}
 	kills "$@"
 	;;
-*) fail "usage: vm_rounds.sh live [ROUNDS] | kill [STEP...]" ;;
+*) fail "usage: vm_rounds.sh live [ROUNDS] | kill [STEP...] | crash [ROUNDS]" ;;
 esac
 "$rig/../stamps.py" "$image"
