@@ -46,6 +46,8 @@ foreach name : [
     test('plan-sharded-' + name, plan_story, args: [files(name + '.story'), '--sharded'], suite: 'unit')
   endif
 endforeach
+# The leader of a shard does not see the renewals of hosts.
+test('plan-vm-live-source-lost', plan_story, args: [files('vm-live-source-lost.story')], suite: 'unit')
 foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room',
     'colocation-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')

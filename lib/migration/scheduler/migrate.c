@@ -413,10 +413,7 @@ static void end_back(struct blx__migration_step *step, bool at_source)
 	} else {
 		blx__service_set(service, BLX_SERVICE_UNKNOWN, "", step->scene->time_ns);
 	}
-	if (!at_source && service->wanted == BLX_SERVICE_RUNNING) {
-		blx__live_lose(step->scene, step->record);
-	}
-	blx__live_end_rollback(step->record);
+	blx__live_end_rollback(step->scene, step->service, step->record);
 	blx__hand_place(&step->hand);
 	blx__hand_delete(&step->hand, BLX_RECORD_RESERVATION, step->hand.name);
 	blx__migration_end(step);

@@ -79,10 +79,25 @@ void blx__live_lose(const struct blx__scene *scene, struct blx__migration *migra
 	}
 }
 
-void blx__live_end_rollback(struct blx__migration *migration)
+/* The guard has then begun to stop the guest, even if the host's clock is slow by a tenth. */
+static bool has_lost_lease(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, service->owner);
+
+	return node != NULL && node->lease_ms > 0 && !service->awaits_host &&
+	       !scene->share.is_remote &&
+	       scene->kept_ago(node->name, scene->data) >= node->lease_ms * BLX__NS_PER_MS * 9 / 8;
+}
+
+void blx__live_end_rollback(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__migration *migration)
 {
 	static const char lost[] = "; the guest was lost, and boots again";
 
+	if (service->wanted == BLX_SERVICE_RUNNING &&
+		(service->owner[0] == '\0' || has_lost_lease(scene, service))) {
+		blx__live_lose(scene, migration);
+	}
 	if (migration->rebooted) {
 		migration->error[sizeof migration->error - sizeof lost] = '\0';
 		blx__text_cut_whole(migration->error);

@@ -43,7 +43,9 @@ void blx__live_arrive(const struct blx__scene *scene, struct blx__migration *mig
 /* No host has the guest any more, so the VM boots again. */
 void blx__live_lose(const struct blx__scene *scene, struct blx__migration *migration);
 
-/* The rollback ends. Adds to the error that the guest was lost, if it was. */
-void blx__live_end_rollback(struct blx__migration *migration);
+/* The rollback ends, and the source may own the VM. Adds to the error that the guest was lost, if
+ * it was. */
+void blx__live_end_rollback(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__migration *migration);
 
 #endif
