@@ -209,6 +209,9 @@ static void see_vm(struct sim_vm *vm, const struct blx__vm *record)
 		vm->sent_boot = 0;
 		vm->old_boot = vm->boots;
 	}
+	if (record->wanted != BLX_SERVICE_RUNNING) {
+		vm->sent_boot = 0;
+	}
 	if (records->exists) {
 		vm->hash_until[records->hash] = vm->revision;
 	}

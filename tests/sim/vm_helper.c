@@ -285,13 +285,18 @@ static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *
 {
 	struct sim_helper *helper = (struct sim_helper *)vmm;
 	struct sim_vms *vms = helper->vms;
+	struct sim_site *site = &sim_vms_find(vms, call->name)->sites[helper->host];
 	struct order *order;
 
+	/* A member whose lease has expired may stop the guest before the guard does. */
+	if (call->verb == BLX__VMM_SHUTDOWN && site->unit->held && !sim_unit_may_run(site->unit)) {
+		site->vm->sent_boot = 0;
+	}
 	if (sim_vms_fault(vms, vms->failure_chance / 8)) {
 		return blx__error_set(error, BLX_ECONNECT, "the helper has no socket");
 	}
 	order = sim_alloc(sizeof *order);
-	*order = (struct order){.site = &sim_vms_find(vms, call->name)->sites[helper->host],
+	*order = (struct order){.site = site,
 		.call = call,
 		.verb = call->verb,
 		.epoch = call->epoch,
