@@ -144,10 +144,10 @@ judge() {
 		if ($status == 0) != (.error == "") then "EXIT CODE AND RECORD DIFFER"
 		elif $boots == 0 and .rebooted then "KEPT, AND REPORTED AS A REBOOT"
 		elif $boots == 0 then if $status == 0 then "moved" else "failed, guest kept" end
-		elif .continued and $killed >= $ended then "killed after the end of the move"
+		elif .continued and $killed >= $ended then "moved before the kill had returned"
 		elif $status == 0 or .continued then "REBOOTED, AND REPORTED AS KEPT"
 		elif .rebooted then "failed, reboot reported"
-		else "failed, host silent" end'
+		else "failed, reboot not recorded" end'
 }
 
 crashes() { # ROUNDS
@@ -163,12 +163,13 @@ crashes() { # ROUNDS
 		boots=$(stamps "$image" boots)
 		begin "live-$step" "$to"
 		sleep "${delay_ms}e-3" # the random instant
-		killed=$(now_ms)
 		if [ $what = host ]; then
-			hit power "$victim"
+			host_kill "$victim"
 		else
 			signal_unit "$victim" KILL microvm@web.service 2>/dev/null || what="nothing"
 		fi
+		killed=$(now_ms)
+		[ $what != host ] || { host_boot "$victim" && host_ready "$victim"; }
 		wait "$initiator" || status=$?
 		guest_runs "$image" 180
 		settle
