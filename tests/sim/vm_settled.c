@@ -3,7 +3,9 @@
 #include "vms.h"
 
 #include "cluster.h"
+#include ""
 #include "cluster/member/impl.h"
+#include "core/base/format.h"
 #include "operators.h"
 
 #include <stdio.h>
@@ -38,8 +40,10 @@ static bool has_room(struct sim_vm *vm, const struct sim_member *leader)
 static const char *fault_of_vm(struct sim_vm *vm, const struct sim_member *leader)
 {
 	const struct sim_vm_records *records = &vm->records;
+	/* A ghost that is still a member keeps the cluster version from rising. */
+	bool has_reservations = blx__group_version(leader->node->group) >= BLX__FORMAT_HOST_REPORTS;
 
-	if (records->reserved_on != records->owner) {
+	if (records->reserved_on != (has_reservations ? records->owner : 0)) {
 		return "has no reservation on its node, or has left one";
 	}
 	if (!records->is_wanted) {
