@@ -3,7 +3,7 @@
 #include "vms.h"
 
 #include "cluster.h"
-#include ""
+#include "cluster/group/version.h"
 #include "cluster/member/impl.h"
 #include "core/base/format.h"
 #include "operators.h"
