@@ -167,12 +167,17 @@ void blx__txn_encode(const struct blx__txn *txn, struct blx__buf *buf)
 	blx__buf_append(buf, txn->else_ops.data, txn->else_ops.len);
 }
 
+size_t blx__txn_op_capacity(const struct blx__txn_line *op)
+{
+	return HEAD_MAX + line_room(op);
+}
+
 void blx__txn_encode_op(const struct blx__txn_line *op, struct blx__buf *buf)
 {
 	PRE(blx__txn_is_op(op->kind));
 	PRE(op->value_len <= BLX_VALUE_LEN_MAX && op->keep_len <= BLX_KEEP_BYTES_MAX);
 
-	(void)blx__buf_reserve(buf, HEAD_MAX + line_room(op));
+	(void)blx__buf_reserve(buf, blx__txn_op_capacity(op));
 	blx__buf_append(buf, (const uint8_t[]){FORMAT, 0, 1}, 3); /* no guard, one operation */
 	line_put(buf, op);
 	blx__buf_append(buf, (const uint8_t[]){false, 0}, 2); /* no else */
@@ -234,43 +239,43 @@ static int op_check(const struct blx__txn_line *op, bool deep, blx_error *error)
 					      : 0;
 }
 
-/* Reads and checks the lines one by one, and adds them to the sums of the section. */
 /* How a transaction is checked: with its JSON, without, or as by blx__txn_read_v1(). */
 enum check { CHECK_DEEP, CHECK_SHALLOW, CHECK_V1 };
 
+/* Reads and checks the lines one by one, and adds them to the sums of the section. The last one
+ * stays in *line. */
 static int lines_check(struct blx__reader *reader, struct blx__txn_section *section, bool guards,
-	enum check check, blx_error *error)
+	enum check check, struct blx__txn_line *line, blx_error *error)
 {
 	struct blx__txn_cost cost = {.is_v1 = check == CHECK_V1};
 	bool deep = check == CHECK_DEEP;
 	uint32_t i;
 
 	for (i = 0; i < section->count; i++) {
-		struct blx__txn_line line;
-		int rv = line_get(reader, &line);
+		int rv = line_get(reader, line);
 
 		if (rv != 0) {
 			return blx__error_set(error, rv, "a transaction: line %u: %s", (unsigned)i,
 				blx_strerror(rv));
 		}
-		if (blx__txn_is_guard(line.kind) != guards) {
+		if (blx__txn_is_guard(line->kind) != guards) {
 			return blx__error_set(error, BLX_EPROTO,
 				"a transaction: a guard among the operations, or an operation "
 				"among the guards");
 		}
-		if (!blx__key_valid(line.key, line.key_len)) {
+		if (!blx__key_valid(line->key, line->key_len)) {
 			return blx__error_set(error, BLX_EINVAL, "a transaction: not a valid key");
 		}
-		if (blx__key_is_system(line.key, line.key_len) || line.key_len == 0) {
+		if (blx__key_is_system(line->key, line->key_len) || line->key_len == 0) {
 			section->system = true;
-			section->records += guards ? 0 : line.value_len;
+			section->records += guards ? 0 : line->value_len;
 		}
-		rv = guards ? blx__txn_guard_check(&line, deep, &cost, error)
-			    : op_check(&line, deep, error);
+		rv = guards ? blx__txn_guard_check(line, deep, &cost, error)
+			    : op_check(line, deep, error);
 		if (rv != 0) {
 			return rv;
 		}
-		blx__effort_add_line(&section->effort, &line);
+		blx__effort_add_line(&section->effort, line);
 	}
 	return cost.depth == 0 ? 0
 			       : blx__error_set(error, BLX_EINVAL,
@@ -279,7 +284,7 @@ static int lines_check(struct blx__reader *reader, struct blx__txn_section *sect
 
 /* Inline, because two of the three sections of most transactions are empty. */
 static inline int section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
-	bool guards, enum check check, blx_error *error)
+	bool guards, enum check check, struct blx__txn_line *line, blx_error *error)
 {
 	uint64_t count = blx__get_varint(reader);
 
@@ -289,13 +294,16 @@ static inline int section_get(struct blx__reader *reader, struct blx__txn_sectio
 			(unsigned long long)count, BLX_TXN_OPS_MAX);
 	}
 	*ret_section = (struct blx__txn_section){.count = (uint32_t)count, .at = reader->at};
-	return count > 0 ? lines_check(reader, ret_section, guards, check, error) : 0;
+	return count > 0 ? lines_check(reader, ret_section, guards, check, line, error) : 0;
 }
 
 int blx__txn_section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
 	bool guards, bool deep, blx_error *error)
 {
-	return section_get(reader, ret_section, guards, deep ? CHECK_DEEP : CHECK_SHALLOW, error);
+	struct blx__txn_line line;
+
+	return section_get(
+		reader, ret_section, guards, deep ? CHECK_DEEP : CHECK_SHALLOW, &line, error);
 }
 
 static int txn_read(const void *data, size_t len, enum check check, struct blx__txn_reader *txn,
@@ -303,6 +311,7 @@ static int txn_read(const void *data, size_t len, enum check check, struct blx__
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	uint8_t format = blx__get_u8(&reader);
+	struct blx__txn_line line;
 	uint32_t count;
 	int rv;
 
@@ -316,13 +325,13 @@ static int txn_read(const void *data, size_t len, enum check check, struct blx__
 			"a transaction of format %u; this version knows %d", (unsigned)format,
 			FORMAT);
 	}
-	rv = section_get(&reader, &txn->guards, true, check, error);
+	rv = section_get(&reader, &txn->guards, true, check, &line, error);
 	if (rv == 0) {
-		rv = section_get(&reader, &txn->ops, false, check, error);
+		rv = section_get(&reader, &txn->ops, false, check, &txn->last_op, error);
 	}
 	if (rv == 0) {
 		txn->has_else = blx__get_bool(&reader);
-		rv = section_get(&reader, &txn->else_ops, false, check, error);
+		rv = section_get(&reader, &txn->else_ops, false, check, &line, error);
 	}
 	if (rv != 0) {
 		return rv;
@@ -370,7 +379,7 @@ int blx__txn_check(const void *data, size_t len, blx_error *error)
 }
 
 /* inner: these are the conditions of a put-while, which have none of their own. */
-static bool section_is_later(struct blx__reader *reader, bool inner, struct blx__preload *preload)
+static bool section_is_later(struct blx__reader *reader, bool inner)
 {
 	uint64_t count = blx__get_varint(reader);
 	int rv = 0;
@@ -379,19 +388,16 @@ static bool section_is_later(struct blx__reader *reader, bool inner, struct blx_
 		struct blx__txn_line line;
 
 		rv = line_get(reader, &line);
-		if (rv == 0) {
-			blx__preload_add(preload, line.key, line.key_len);
-		}
 		if (rv == 0 && line.keep_len > 0 && !inner) {
 			struct blx__reader keep = blx__reader_of(line.keep, line.keep_len);
 
-			rv = section_is_later(&keep, true, preload) ? BLX_EVERSION : 0;
+			rv = section_is_later(&keep, true) ? BLX_EVERSION : 0;
 		}
 	}
 	return rv == BLX_EVERSION;
 }
 
-bool blx__txn_is_later(const void *data, size_t len, struct blx__preload *preload)
+bool blx__txn_is_later(const void *data, size_t len)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	uint8_t format = blx__get_u8(&reader);
@@ -399,9 +405,8 @@ bool blx__txn_is_later(const void *data, size_t len, struct blx__preload *preloa
 	if (!blx__reader_ok(&reader) || format != FORMAT) {
 		return blx__reader_ok(&reader);
 	}
-	return section_is_later(&reader, false, preload) ||
-	       section_is_later(&reader, false, preload) ||
-	       (blx__get_bool(&reader), section_is_later(&reader, false, preload));
+	return section_is_later(&reader, false) || section_is_later(&reader, false) ||
+	       (blx__get_bool(&reader), section_is_later(&reader, false));
 }
 
 int blx__txn_check_ops(const void *data, size_t len, bool *ret_system,

@@ -14,7 +14,6 @@
 #include "core/base/codec.h"
 #include "core/base/error.h"
 #include "store/kv/effort.h"
-#include "store/kv/preload.h"
 #include "store/kv/tree.h"
 
 #include <blixard/txn.h>
@@ -81,14 +80,15 @@ int blx__txn_else(struct blx__txn *txn); /* BLX_EINVAL: called twice */
 void blx__txn_encode(const struct blx__txn *txn, struct blx__buf *buf);
 /* The same for a transaction of this one operation. It copies the value only once. */
 void blx__txn_encode_op(const struct blx__txn_line *op, struct blx__buf *buf);
+/* Returns the free capacity with which that does not grow the buffer. */
+size_t blx__txn_op_capacity(const struct blx__txn_line *op);
 
 /* Checks that the bytes are a transaction within the limits and with valid keys. BLX_EINVAL,
  * BLX_ETOOBIG, BLX_EPROTO, with the reason. BLX_EVERSION: it has a kind of a later version. */
 int blx__txn_check(const void *data, size_t len, blx_error *error);
 
-/* Returns whether the transaction needs a later version. Only scans its lines, and adds their keys
- * to preload. */
-bool blx__txn_is_later(const void *data, size_t len, struct blx__preload *preload);
+/* Returns whether the transaction needs a later version. Only scans its lines. */
+bool blx__txn_is_later(const void *data, size_t len);
 
 /* A run of checked lines. Reading them again cannot fail. */
 struct blx__txn_section {
@@ -106,6 +106,7 @@ struct blx__txn_reader {
 	struct blx__txn_section guards;
 	struct blx__txn_section ops;
 	struct blx__txn_section else_ops;
+	struct blx__txn_line last_op; /* of ops, if it has any; most have no other */
 	bool has_else;
 	bool is_v1; /* read by blx__txn_read_v1() */
 };

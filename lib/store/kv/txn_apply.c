@@ -304,7 +304,8 @@ static int branch_do(struct apply *apply, const struct blx__txn_reader *txn, boo
 	result_head(apply->result,
 		&(struct blx__txn_result_head){.succeeded = succeeded, .count = section->count});
 	for (i = 0; rv == 0 && i < section->count; i++) {
-		struct blx__txn_line op = next_line(&reader);
+		struct blx__txn_line op =
+			succeeded && i + 1 == section->count ? txn->last_op : next_line(&reader);
 
 		rv = op_do(apply, &op);
 	}

@@ -3,7 +3,6 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/base/prefetch.h"
 #include "store/kv/txn.h"
 #include "store/machine/access/access.h"
 #include "store/machine/machine_impl.h"
@@ -48,6 +47,7 @@ void blx__machine_destroy(struct blx__machine *machine)
 	blx__unit_filter_finish(&machine->units);
 	blx__keeps_finish(&machine->keeps);
 	blx__callers_finish(&machine->callers);
+	blx__parsed_finish(&machine->parsed);
 	blx__buf_finish(&machine->result);
 	blx__buf_finish(&machine->answer);
 	blx__tree_unref(machine->ledger);
@@ -73,43 +73,6 @@ void blx__machine_set_group(struct blx__machine *machine, unsigned group)
 }
 
 /* ---- applying --------------------------------------------------------------------- */
-
-static bool is_later(struct blx__command command, struct blx__preload *preload)
-{
-	if (command.kind == BLX__COMMAND_LEDGER) {
-		struct blx__ledger_command ledger;
-		int rv = blx__ledger_command_get(command.body, command.body_len, &ledger);
-
-		if (rv == 0 && ledger.verb == BLX__VERB_REGION) {
-			return ledger.bytes.len > 0 && ledger.bytes.data[0] >= BLX__REGION_VERBS;
-		}
-		if (rv != 0 || !blx__ledger_verb_has_txn(ledger.verb)) {
-			return rv == BLX_EVERSION;
-		}
-		command = blx__command_within(&command, &ledger);
-	}
-	return blx__txn_is_later(command.body, command.body_len, preload);
-}
-
-/* Returns whether the entry contains anything that only a later version knows. Nothing of
- * such an entry is applied, because this member must stop and be upgraded. */
-static bool is_of_later_version(struct blx__entry entry, struct blx__preload *preload)
-{
-	const uint8_t *bytes;
-	size_t len;
-
-	while (blx__entry_next(&entry, &bytes, &len)) {
-		struct blx__command command;
-		int rv;
-
-		blx__prefetch_ahead(bytes, len);
-		rv = blx__command_decode(bytes, len, &command);
-		if (rv == BLX_EVERSION || (rv == 0 && is_later(command, preload))) {
-			return true;
-		}
-	}
-	return false;
-}
 
 static int ledger_apply(struct blx__machine *machine, const struct blx__command *outer,
 	struct blx__reply *ret_reply)
@@ -139,9 +102,10 @@ static int ledger_apply(struct blx__machine *machine, const struct blx__command 
 	return 0;
 }
 
-static int command_apply(struct blx__machine *machine, const struct blx__command *command,
+static int command_apply(struct blx__machine *machine, const struct blx__parsed_command *parsed,
 	uint32_t position, struct blx__reply *ret_reply)
 {
+	const struct blx__command *command = &parsed->command;
 	bool is_new;
 	int rv;
 
@@ -150,9 +114,9 @@ static int command_apply(struct blx__machine *machine, const struct blx__command
 	if (command->kind == BLX__COMMAND_LEDGER) {
 		rv = ledger_apply(machine, command, ret_reply);
 	} else if (command->session != 0) {
-		rv = blx__machine_apply_write(machine, command, ret_reply, &is_new);
+		rv = blx__machine_apply_write(machine, command, &parsed->txn, ret_reply, &is_new);
 	} else {
-		rv = blx__machine_apply_txn(machine, command, ret_reply);
+		rv = blx__machine_apply_txn(machine, command, &parsed->txn, ret_reply);
 	}
 	blx__machine_unlock(machine);
 	ret_reply->command = command;
@@ -183,13 +147,37 @@ static uint64_t leader_of(const struct blx__entry_header *header, uint64_t term)
 	return (header->incarnation + 2 * term) | 1;
 }
 
+/* Applies the commands that were parsed. The subjects and the position move on with them. */
+static int parsed_apply(struct blx__machine *machine, struct blx__entry *entry, uint32_t *position,
+	blx__reply_cb cb, void *cb_data)
+{
+	size_t i;
+
+	/* Without the lock: only this thread changes the tree. */
+	blx__parsed_preload(&machine->parsed, machine->tree);
+	for (i = 0; i < machine->parsed.count; i++) {
+		const struct blx__parsed_command *parsed = &machine->parsed.commands[i];
+		struct blx__reply reply = {.code = parsed->code};
+		int rv = 0;
+
+		INVARIANT(*position < entry->header.count);
+		blx__subjects_next(&entry->subjects);
+		machine->subjects = &entry->subjects;
+		if (parsed->code == 0) {
+			rv = command_apply(machine, parsed, *position, &reply);
+		}
+		if (rv != 0) {
+			return rv;
+		}
+		cb(cb_data, &entry->header, (*position)++, &reply);
+	}
+	return 0;
+}
+
 int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t term,
 	const void *data, size_t len, blx__reply_cb cb, void *cb_data)
 {
-	struct blx__preload preload;
 	struct blx__entry entry;
-	const uint8_t *bytes;
-	size_t bytes_len;
 	uint32_t position = 0;
 	int rv = blx__entry_read(data, len, &entry);
 
@@ -206,32 +194,17 @@ int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t te
 		rv = entry_begin(machine, index, term, entry.header.time_ms);
 		return rv != 0 ? rv : blx__machine_apply_v1(machine, &entry);
 	}
-	blx__preload_init(
-		&preload, machine->tree); /* without the lock: only this thread changes it */
-	if (is_of_later_version(entry, &preload)) {
-		return BLX_EVERSION;
+	rv = blx__parsed_begin(&machine->parsed, &entry);
+	if (rv != 0) {
+		return rv;
 	}
-	blx__preload_finish(&preload);
 	rv = entry_begin(machine, index, term, entry.header.time_ms);
 	if (rv == 0 && leader_of(&entry.header, term) != machine->noted_leader) {
 		rv = blx__machine_note_leader(machine, leader_of(&entry.header, term));
 	}
-	while (rv == 0 && blx__entry_next(&entry, &bytes, &bytes_len)) {
-		struct blx__command command;
-		struct blx__reply reply;
-		int code = blx__command_decode(bytes, bytes_len, &command);
-
-		INVARIANT(position < entry.header.count);
-		machine->subjects = &entry.subjects;
-		if (code == 0) {
-			rv = command_apply(machine, &command, position, &reply);
-		} else {
-			reply = (struct blx__reply){.code = code};
-		}
-		if (rv == 0) {
-			cb(cb_data, &entry.header, position, &reply);
-			position++;
-		}
+	while (rv == 0 && machine->parsed.count > 0) {
+		rv = parsed_apply(machine, &entry, &position, cb, cb_data);
+		rv = rv != 0 ? rv : blx__parsed_next(&machine->parsed);
 	}
 	machine->subjects = NULL;
 	return rv;

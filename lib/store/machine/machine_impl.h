@@ -11,6 +11,7 @@
 #include "store/machine/shard/ledger_command.h"
 #include "store/machine/machine.h"
 #include "store/record/unit_filter.h"
+#include "store/machine/parsed.h"
 #include "store/machine/quota.h"
 #include "store/machine/region/region.h"
 #include "store/machine/access/rights.h"
@@ -43,6 +44,7 @@ struct blx__machine {
 	struct blx__watcher watchers[BLX__OBSERVERS_MAX]; /* applying thread */
 	unsigned watchers_count;
 	struct blx__unit_filter units; /* applying thread */
+	struct blx__parsed parsed;     /* of the entry being applied; applying thread */
 
 	unsigned group;
 	struct blx__tree *ledger; /* under lock; owned reference */
@@ -88,9 +90,9 @@ static inline struct blx__callers_now blx__machine_now(const struct blx__machine
 /* These apply a transaction, and a transaction with a session. *ret_is_new: the reply is not that
  * of an earlier copy. They return 0 or BLX_ENOMEM. */
 int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__command *command,
-	struct blx__reply *ret_reply);
+	const struct blx__parsed_txn *txn, struct blx__reply *ret_reply);
 int blx__machine_apply_write(struct blx__machine *machine, const struct blx__command *command,
-	struct blx__reply *ret_reply, bool *ret_is_new);
+	const struct blx__parsed_txn *txn, struct blx__reply *ret_reply, bool *ret_is_new);
 
 /* The same for a transaction that was admitted. read_code: that of reading it; unless it is 0, the
  * transaction is left out. */

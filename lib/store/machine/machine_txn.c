@@ -397,14 +397,14 @@ struct blx__reply blx__machine_refusal(const struct blx__machine *machine, int c
 }
 
 int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__command *command,
-	struct blx__reply *ret_reply)
+	const struct blx__parsed_txn *txn, struct blx__reply *ret_reply)
 {
-	struct blx__txn_reader txn;
-	int read_code = blx__txn_read(command->body, command->body_len, true, &txn, NULL);
+	const struct blx__txn_reader *reader = &txn->reader;
+	int read_code = txn->code;
 	int rv;
 
 	blx_error_init(&machine->refusal);
-	rv = read_code == 0 ? blx__machine_check_custody(machine, &txn, 0) : 0;
+	rv = read_code == 0 ? blx__machine_check_custody(machine, reader, 0) : 0;
 	if (rv == 0 && read_code == 0 && machine->region.role != BLX__REGION_PRIMARY) {
 		rv = blx__region_check_write(&machine->region, machine->version, command->body,
 			command->body_len, &machine->refusal);
@@ -414,21 +414,21 @@ int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__comma
 	}
 	if (rv == 0) {
 		rv = admit(machine, command,
-			read_code == 0 && !txn.ops.system && !txn.else_ops.system);
+			read_code == 0 && !reader->ops.system && !reader->else_ops.system);
 	}
 	machine->command = command;
 	if (rv != 0) {
 		*ret_reply = blx__machine_refusal(machine, rv);
 		return rv == BLX_ENOMEM ? rv : 0;
 	}
-	rv = blx__machine_change(machine, &txn, read_code, ret_reply);
+	rv = blx__machine_change(machine, reader, read_code, ret_reply);
 	return rv == 0 && ret_reply->code == 0 && machine->foreign != NULL
 		       ? join(machine, ret_reply)
 		       : rv;
 }
 
 int blx__machine_apply_write(struct blx__machine *machine, const struct blx__command *command,
-	struct blx__reply *ret_reply, bool *ret_is_new)
+	const struct blx__parsed_txn *txn, struct blx__reply *ret_reply, bool *ret_is_new)
 {
 	struct blx__callers_now now = blx__machine_now(machine);
 	enum blx__callers_verdict verdict = BLX__CALLERS_REFUSED;
@@ -442,7 +442,7 @@ int blx__machine_apply_write(struct blx__machine *machine, const struct blx__com
 	if (rv != 0 || verdict != BLX__CALLERS_APPLY) {
 		return rv;
 	}
-	rv = blx__machine_apply_txn(machine, command, ret_reply);
+	rv = blx__machine_apply_txn(machine, command, txn, ret_reply);
 	if (rv == 0 && blx__code_is_again(ret_reply->code)) {
 		return 0; /* a retry must be applied */
 	}

@@ -423,11 +423,14 @@ static int decide_now(struct blx__machine *machine, const struct blx__command *w
 	int rv = 0;
 
 	if (reply.code == 0) {
+		struct blx__parsed_txn txn;
+
+		blx__parse_txn(write, &txn);
 		machine->foreign = command->foreign;
 		machine->vetoes = blx__vetoes_any(command->vetoes) ? command->vetoes : NULL;
 		is_new = write->session == 0;
-		rv = is_new ? blx__machine_apply_txn(machine, write, &reply)
-			    : blx__machine_apply_write(machine, write, &reply, &is_new);
+		rv = is_new ? blx__machine_apply_txn(machine, write, &txn, &reply)
+			    : blx__machine_apply_write(machine, write, &txn, &reply, &is_new);
 		machine->vetoes = NULL;
 		machine->foreign = NULL;
 	}

@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "entries.h"
+#include "store/machine/parsed.h"
 #include "support/seed.h"
 #include "support/scarce.h"
 #include "support/test.h"
@@ -186,6 +187,43 @@ Test(machine, an_operation_of_a_later_version_does_too, .init = begin, .fini = e
 
 	cr_assert_eq(get("a", 1), BLX_ENOENT);
 	blx__buf_finish(&body);
+}
+
+static void count_reply(void *data, const struct blx__entry_header *header, unsigned position,
+	const struct blx__reply *reply)
+{
+	unsigned *count = data;
+
+	(void)header;
+	cr_assert_eq(position, (*count)++);
+	cr_assert_eq(reply->revision, *count);
+}
+
+Test(machine, an_entry_that_is_parsed_in_parts_is_applied_whole_or_not_at_all, .init = begin,
+	.fini = end)
+{
+	enum { PUTS = 2 * BLX__PARSED_MAX + 1 };
+	struct blx__command later = {.kind = BLX__COMMAND_LEDGER + 1};
+	unsigned round;
+
+	for (round = 0; round < 2; round++) {
+		unsigned count = 0;
+		unsigned i;
+
+		entries_begin(&e);
+		for (i = 0; i < PUTS; i++) {
+			add(BLX__TXN_PUT, "a");
+		}
+		if (round == 0) {
+			entries_add(&e, &later);
+		}
+		blx__entry_end(&e.entry);
+		cr_assert_eq(blx__machine_apply(e.machine, 1, 1, e.entry.data, e.entry.len,
+				     count_reply, &count),
+			round == 0 ? BLX_EVERSION : 0);
+		cr_assert_eq(count, round == 0 ? 0 : PUTS);
+		cr_assert_eq(blx__machine_revision(e.machine), count);
+	}
 }
 
 Test(machine, a_malformed_command_is_answered_and_the_others_are_done, .init = begin, .fini = end)
