@@ -80,8 +80,8 @@ static void index_remove(struct blx__callers *callers, uint32_t slot)
 
 /* ---- sums and orders ---------------------------------------------------------------- */
 
-/* Call count_out() before a session is changed and count_in() afterwards. count_in() makes
- * the session the newest in both orders, so the two orders agree. */
+/* These take a session out of the sums and orders, and put it in. count_in() makes the session the
+ * newest in both orders, so the two orders agree. */
 static void count_out(struct blx__callers *callers, uint32_t slot)
 {
 	const struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
@@ -103,6 +103,36 @@ static void count_in(struct blx__callers *callers, uint32_t slot)
 	callers->bytes += blx__caller_bytes(caller);
 	blx__callers_order_add(&callers->used, slot);
 	if (blx__caller_bytes(caller) > 0) {
+		blx__callers_order_add(&callers->replies, slot);
+	}
+}
+
+/* What a session added to the sums before a change. */
+struct share {
+	uint64_t hash;
+	uint64_t bytes;
+};
+
+/* Has the effect of count_out() before a change and count_in() after it. hash is the new value of
+ * before.hash. Commands of one session often follow each other, and then no order changes. */
+static void recount(struct blx__callers *callers, uint32_t slot, struct share before, uint64_t hash)
+{
+	uint64_t bytes = blx__caller_bytes(blx__callers_set_at(&callers->set, slot));
+
+	INVARIANT(before.bytes <= callers->bytes);
+	callers->set.hash += hash - before.hash;
+	callers->bytes += bytes - before.bytes;
+	if (callers->used.newest != slot) {
+		blx__callers_order_remove(&callers->used, slot);
+		blx__callers_order_add(&callers->used, slot);
+	}
+	if (bytes > 0 && callers->replies.newest == slot) {
+		return;
+	}
+	if (before.bytes > 0) {
+		blx__callers_order_remove(&callers->replies, slot);
+	}
+	if (bytes > 0) {
 		blx__callers_order_add(&callers->replies, slot);
 	}
 }
@@ -352,6 +382,7 @@ int blx__callers_begin(struct blx__callers *callers, const struct blx__command *
 {
 	uint32_t slot = index_find(callers, command->session);
 	struct blx__caller *caller;
+	struct share before;
 	int rv = 0;
 
 	if (slot == NONE) {
@@ -375,7 +406,7 @@ int blx__callers_begin(struct blx__callers *callers, const struct blx__command *
 		*ret_verdict = refuse(ret_reply, BLX_ESESSION);
 		return 0;
 	}
-	count_out(callers, slot);
+	before = (struct share){blx__caller_hash(caller), blx__caller_bytes(caller)};
 	if (caller->subject == 0) {
 		caller->subject = now->subject;
 	}
@@ -383,7 +414,7 @@ int blx__callers_begin(struct blx__callers *callers, const struct blx__command *
 	caller->used_index = now->index;
 	caller->used_position = now->position;
 	blx__caller_ack(caller, command->acked);
-	count_in(callers, slot);
+	recount(callers, slot, before, blx__caller_hash(caller));
 	*ret_verdict = look_up_reply(caller, command, ret_reply);
 	*ret_slot = slot;
 	return 0;
@@ -437,15 +468,20 @@ int blx__callers_record(struct blx__callers *callers, uint32_t slot,
 	const struct blx__command *command, const struct blx__reply *reply)
 {
 	struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
+	/* A short reply evicts no other. It changes only the summand of the replies in the hash. */
+	bool is_short = reply->body_len <= BLX__CALLER_INLINE;
+	struct share before = {is_short ? caller->replies_hash : blx__caller_hash(caller),
+		blx__caller_bytes(caller)};
+	uint64_t acked = caller->acked;
 	int rv;
 
 	PRE(caller->id == command->session);
 	/* blx__callers_begin() has copied the session if an image shared it. */
 	PRE(atomic_load_explicit(&caller->refs, memory_order_relaxed) == 1);
 
-	count_out(callers, slot);
 	rv = blx__caller_keep(caller, command->seq, blx__command_digest(command), reply);
-	count_in(callers, slot);
+	INVARIANT(!is_short || caller->acked == acked);
+	recount(callers, slot, before, is_short ? caller->replies_hash : blx__caller_hash(caller));
 	return rv != 0 ? rv : forget_replies(callers);
 }
 
