@@ -134,7 +134,7 @@ static int entry_begin(struct blx__machine *machine, uint64_t index, uint64_t te
 	machine->meta.term = term;
 	machine->settled = 0;
 	if (time_ms > machine->meta.time_ms) {
-		machine->meta.time_ms = time_ms;
+		blx__machine_set_time(machine, time_ms);
 		rv = blx__callers_expire(&machine->callers, time_ms);
 	}
 	blx__machine_unlock(machine);
@@ -318,22 +318,12 @@ uint64_t blx__machine_revision(struct blx__machine *machine)
 
 uint32_t blx__machine_version(struct blx__machine *machine)
 {
-	uint32_t version;
-
-	blx__machine_lock(machine);
-	version = machine->version;
-	blx__machine_unlock(machine);
-	return version;
+	return machine->version;
 }
 
 int64_t blx__machine_time_ms(struct blx__machine *machine)
 {
-	int64_t time_ms;
-
-	blx__machine_lock(machine);
-	time_ms = machine->meta.time_ms;
-	blx__machine_unlock(machine);
-	return time_ms;
+	return machine->time_ms;
 }
 
 struct blx__image *blx__machine_pin(struct blx__machine *machine)
@@ -407,6 +397,7 @@ int blx__machine_restore(struct blx__machine *machine, const struct blx__image *
 		old = machine->tree;
 		machine->tree = blx__tree_ref(image->tree);
 		machine->meta = image->meta;
+		blx__machine_set_time(machine, image->meta.time_ms);
 		blx__tree_unref(machine->ledger);
 		machine->ledger = blx__tree_ref(image->ledger);
 		blx__ledger_holdings(machine->ledger, &machine->holdings);

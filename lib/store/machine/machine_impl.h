@@ -30,7 +30,7 @@ struct blx__machine {
 	struct blx__callers callers;       /* under lock */
 	struct blx__keeps keeps;           /* under lock */
 	struct blx__quota quota;           /* read from the tree's settings */
-	uint32_t version;                  /* likewise; under lock */
+	_Atomic uint32_t version;          /* likewise */
 	bool removed;                      /* a condition failed; applying thread */
 	uint64_t settled;                  /* work on conditions in this entry; applying thread */
 	struct blx__rights_log rights_log; /* under lock */
@@ -45,6 +45,10 @@ struct blx__machine {
 	unsigned watchers_count;
 	struct blx__unit_filter units; /* applying thread */
 	struct blx__parsed parsed;     /* of the entry being applied; applying thread */
+
+	/* Copies for the checks of each write, which so need no lock. Written under it. */
+	_Atomic int64_t time_ms; /* of meta */
+	_Atomic bool has_rights;
 
 	unsigned group;
 	struct blx__tree *ledger; /* under lock; owned reference */
@@ -73,6 +77,12 @@ static inline void blx__machine_lock(struct blx__machine *machine)
 static inline void blx__machine_unlock(struct blx__machine *machine)
 {
 	blx__rwlock_write_end(&machine->lock);
+}
+
+static inline void blx__machine_set_time(struct blx__machine *machine, int64_t time_ms)
+{
+	machine->meta.time_ms = time_ms;
+	machine->time_ms = time_ms;
 }
 
 static inline struct blx__callers_now blx__machine_now(const struct blx__machine *machine)

@@ -25,26 +25,25 @@ int blx__machine_compile_rights(struct blx__machine *machine)
 		}
 		blx__rights_unref(machine->rights);
 		machine->rights = rights;
+		machine->has_rights = rights != NULL;
 	}
 	return rv;
 }
 
 bool blx__machine_has_rules(struct blx__machine *machine)
 {
-	bool has;
-
-	blx__machine_lock(machine);
-	has = machine->rights != NULL;
-	blx__machine_unlock(machine);
-	return has;
+	return machine->has_rights;
 }
 
 void blx__permit_begin(struct blx__machine *machine, const struct blx__subject *subject,
 	struct blx__permit *ret_permit)
 {
-	blx__machine_lock(machine);
-	ret_permit->rights = blx__rights_ref(machine->rights);
-	blx__machine_unlock(machine);
+	ret_permit->rights = NULL;
+	if (machine->has_rights) {
+		blx__machine_lock(machine);
+		ret_permit->rights = blx__rights_ref(machine->rights);
+		blx__machine_unlock(machine);
+	}
 	ret_permit->pass = blx__pass_of(ret_permit->rights, subject);
 }
 

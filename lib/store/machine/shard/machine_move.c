@@ -412,7 +412,7 @@ static int arrive(struct blx__machine *machine, const struct blx__ledger_command
 	rv = blx__callers_raise_floor(&machine->callers, command->floor_ms);
 	/* A session that has expired in the source has not come along, and must not begin here. */
 	if (rv == 0 && command->time_ms > machine->meta.time_ms) {
-		machine->meta.time_ms = command->time_ms;
+		blx__machine_set_time(machine, command->time_ms);
 		rv = blx__callers_expire(&machine->callers, command->time_ms);
 	}
 	if (i == holdings->count) {
