@@ -44,6 +44,7 @@ struct blx__history {
 	size_t bytes; /* of all entries; never above bytes_max */
 	uint64_t floor;
 	uint64_t last;
+	uint64_t last_system;
 
 	/* A ring, in ascending order of revisions. */
 	struct entry *places; /* owned */
@@ -251,6 +252,9 @@ static void ring_push(struct blx__history *history)
 		forget_first(history);
 	}
 	history->open.revision = history->last;
+	if (history->open.system) {
+		history->last_system = history->last;
+	}
 	*place(history, history->count) = history->open;
 	history->count++;
 	history->bytes += history->open.bytes;
@@ -503,6 +507,11 @@ uint64_t blx__history_floor(const struct blx__history *history)
 uint64_t blx__history_last(const struct blx__history *history)
 {
 	return history->last;
+}
+
+uint64_t blx__history_last_system(const struct blx__history *history)
+{
+	return history->last_system;
 }
 
 size_t blx__history_bytes(const struct blx__history *history)

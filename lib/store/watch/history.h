@@ -84,6 +84,9 @@ struct blx__machine_observer blx__history_observer(struct blx__history *history)
  * latest transaction. */
 uint64_t blx__history_floor(const struct blx__history *history);
 uint64_t blx__history_last(const struct blx__history *history);
+
+/* Returns a revision after which no transaction of the history has changed a key below "/:". */
+uint64_t blx__history_last_system(const struct blx__history *history);
 size_t blx__history_bytes(const struct blx__history *history);
 
 /* Returns the first revision from this one on that is a transaction, or is after the last. A move

@@ -230,7 +230,7 @@ int blx__leases_follow(struct blx__leases *leases, const struct blx__history *hi
 	while (rv == 0 && leases->seen < blx__history_last(history)) {
 		uint64_t next = blx__history_next(history, leases->seen + 1);
 
-		if (next > blx__history_last(history)) {
+		if (next > blx__history_last(history) || next > blx__history_last_system(history)) {
 			leases->seen = blx__history_last(history);
 			break;
 		}
