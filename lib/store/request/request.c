@@ -79,6 +79,19 @@ static void request_detach(struct blx__request *request)
 	request->place = NULL;
 }
 
+static void deadline_stop(struct blx__desk *desk, struct blx__request *request)
+{
+	if (!request->shares_timer) {
+		blx__timer_stop(desk->env, &request->timer);
+		return;
+	}
+	request->shares_timer = false;
+	blx__list_remove(&request->deadline_link);
+	if (blx__list_empty(&desk->deadlines)) {
+		blx__timer_stop(desk->env, &desk->deadline_timer);
+	}
+}
+
 void blx__request_finish(struct blx__request *request, const struct blx__response *response)
 {
 	struct blx__desk *desk = request->desk;
@@ -94,7 +107,7 @@ void blx__request_finish(struct blx__request *request, const struct blx__respons
 		return;
 	}
 	request->state = BLX__REQUEST_DONE;
-	blx__timer_stop(desk->env, &request->timer);
+	deadline_stop(desk, request);
 	desk->count++;
 	desk->failed += response->code < 0;
 	if (desk->tally != NULL) {
@@ -171,6 +184,45 @@ static void request_delay(struct blx__desk *desk, struct blx__request *request)
 	}
 }
 
+static void on_deadlines(struct blx__timer *timer)
+{
+	struct blx__desk *desk = timer->data;
+
+	while (!blx__list_empty(&desk->deadlines)) {
+		struct blx__request *first =
+			blx__container_of(desk->deadlines.next, struct blx__request, deadline_link);
+		uint64_t due_ns = first->since_ns + BLX__REQUEST_TIMEOUT_MS * BLX__NS_PER_MS;
+		uint64_t now_ns = blx__mono_ns(desk->env);
+
+		if (due_ns > now_ns &&
+			desk->env->ops->timer_start(desk->env, timer, due_ns - now_ns) == 0) {
+			return;
+		}
+		deadline_stop(desk, first);
+		if (due_ns > now_ns) {
+			blx__request_fail(first, BLX_ENOMEM, "out of memory");
+		} else {
+			desk->ops->expire(desk, first);
+		}
+	}
+}
+
+static int deadline_start(struct blx__desk *desk, struct blx__request *request)
+{
+	blx__timer_init(&request->timer, on_deadline, request);
+	if (request->timeout_ms != BLX__REQUEST_TIMEOUT_MS) {
+		return blx__timer_start_ms(desk->env, &request->timer, request->timeout_ms);
+	}
+	if (blx__list_empty(&desk->deadlines) &&
+		blx__timer_start_ms(desk->env, &desk->deadline_timer, request->timeout_ms) != 0) {
+		return BLX_ENOMEM;
+	}
+	blx__list_init(&request->deadline_link);
+	blx__list_push_back(&desk->deadlines, &request->deadline_link);
+	request->shares_timer = true;
+	return 0;
+}
+
 static void request_begin(struct blx__desk *desk, struct blx__request *request, uint64_t now_ns)
 {
 	PRE(request->desk == desk);
@@ -184,8 +236,7 @@ static void request_begin(struct blx__desk *desk, struct blx__request *request, 
 	if (request->timeout_ms == 0) {
 		request->timeout_ms = BLX__REQUEST_TIMEOUT_MS;
 	}
-	blx__timer_init(&request->timer, on_deadline, request);
-	if (blx__timer_start_ms(desk->env, &request->timer, request->timeout_ms) != 0) {
+	if (deadline_start(desk, request) != 0) {
 		blx__request_fail(request, BLX_ENOMEM, "out of memory");
 		return;
 	}
@@ -246,6 +297,8 @@ void blx__desk_init(struct blx__desk *desk, const struct blx__desk_ops *ops, str
 	blx__list_init(&desk->forwarded);
 	blx__list_init(&desk->applying);
 	blx__list_init(&desk->working);
+	blx__list_init(&desk->deadlines);
+	blx__timer_init(&desk->deadline_timer, on_deadlines, desk);
 	blx__post_init(&desk->post, on_intake, desk);
 }
 
@@ -303,6 +356,7 @@ static void request_reset(struct blx__desk *desk, struct blx__request *request)
 	request->since_ns = 0;
 	request->maybe_applied = false;
 	request->is_at_fault = false;
+	request->shares_timer = false;
 	request->tries = 0;
 	request->moves = 0;
 	request->holder = NULL;

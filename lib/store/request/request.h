@@ -103,6 +103,8 @@ struct blx__request {
 	struct blx__desk *desk;
 	const struct blx__holder *holder; /* borrowed; NULL: no component works on it */
 	struct blx__timer timer;
+	struct blx__list deadline_link; /* in the desk's deadlines, if it shares their timer */
+	bool shares_timer;
 	enum blx__request_state state;
 	bool maybe_applied; /* sent out at least once, so the outcome of a failure is
 			       BLX_OUTCOME_UNKNOWN */
@@ -161,6 +163,11 @@ struct blx__desk {
 	struct blx__list forwarded;
 	struct blx__list applying;
 	struct blx__list working;
+
+	/* The requests with the default timeout. They expire in the order in which they began, so
+	 * one timer serves them all. It runs while there is any, and may fire early. */
+	struct blx__list deadlines;
+	struct blx__timer deadline_timer;
 
 	uint64_t count; /* requests that have ended */
 	uint64_t failed;

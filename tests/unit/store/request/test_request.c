@@ -164,6 +164,48 @@ Test(request, what_ends_is_forgotten_by_its_holder_first, .init = begin, .fini =
 	cr_assert_eq(world.desk.failed, 1);
 }
 
+static void offer_with_default_timeout(struct blx__request *request, uint64_t at_ms)
+{
+	*request = (struct blx__request){.op = BLX__OP_WRITE, .done = on_done};
+	blx__list_init(&request->link);
+	world.now_ns = at_ms * BLX__NS_PER_MS;
+	cr_assert_eq(blx__request_offer(&world.desk, request, NULL), 0);
+	run_posts();
+}
+
+static void fire_at(uint64_t at_ms)
+{
+	struct blx__timer *timer = world.timer;
+
+	world.now_ns = at_ms * BLX__NS_PER_MS;
+	world.timer = NULL;
+	timer->cb(timer);
+}
+
+Test(request, requests_that_share_a_timer_expire_at_their_own_deadlines, .init = begin, .fini = end)
+{
+	struct blx__request requests[4];
+	unsigned i;
+
+	blx__desk_open(&world.desk);
+	offer_with_default_timeout(&requests[0], 10);
+	for (i = 1; i < 3; i++) {
+		offer_with_default_timeout(&requests[i], 20);
+	}
+	offer_with_default_timeout(&requests[3], 30);
+	blx__request_finish(&requests[0], &(struct blx__response){.message = ""});
+
+	fire_at(10 + BLX__REQUEST_TIMEOUT_MS);
+	cr_assert_eq(world.done, 1);
+	fire_at(20 + BLX__REQUEST_TIMEOUT_MS);
+	cr_assert_eq(world.done, 3);
+	cr_assert_eq(world.code, BLX_ETIMEOUT);
+	cr_assert_not_null(world.timer);
+
+	blx__request_cancel(&requests[3], "enough");
+	cr_assert_null(world.timer);
+}
+
 Test(request, who_moves_on_is_not_forgotten_by_whom_it_left, .init = begin, .fini = end)
 {
 	struct blx__request request = request_make(BLX__OP_WRITE);
