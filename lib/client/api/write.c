@@ -28,7 +28,8 @@ struct write {
 	bool is_traced;
 	char *request; /* borrowed; NULL: its id is not requested */
 	uint32_t timeout_ms;
-	blx_value **met; /* borrowed; NULL: not requested */
+	blx_value **met;            /* borrowed; NULL: not requested */
+	struct blx__txn_line plain; /* a put without conditions; kind 0: the body has the write */
 	struct blx__buf body;
 	const char *path; /* borrowed */
 };
@@ -161,26 +162,18 @@ static int add_look(struct blx__txn *txn, const struct write *write, const struc
 	return rv == 0 ? blx__binding_add_look(txn, &write->binding) : rv;
 }
 
-static int encode_plain(
-	const struct blx__line *line, const struct blx__txn_line *at, struct blx__buf *body)
-{
-	struct blx__txn_line put = {.kind = BLX__TXN_PUT,
-		.key = at->key,
-		.key_len = at->key_len,
-		.value = line->value,
-		.value_len = line->len};
-
-	blx__txn_encode_op(&put, body);
-	return blx__buf_ok(body) ? 0 : BLX_ENOMEM;
-}
-
 static int encode(const struct blx__line *line, struct write *write, const struct blx__txn_line *at)
 {
 	struct blx__txn txn;
 	int rv;
 
 	if (line->kind == BLX__LINE_PUT && !write->terms.has_else && write->binding.ttl_ms == 0) {
-		return encode_plain(line, at, &write->body);
+		write->plain = (struct blx__txn_line){.kind = BLX__TXN_PUT,
+			.key = at->key,
+			.key_len = at->key_len,
+			.value = line->value,
+			.value_len = line->len};
+		return 0;
 	}
 	blx__txn_init(&txn);
 	rv = add_guard(&txn, line, at);
@@ -227,11 +220,12 @@ static int take_opts(const struct blx__line *line, const blx_write_opts *user_op
 	return rv;
 }
 
-/* Prepares a write. The caller must free the body, even after an error. */
+/* Prepares a write, which borrows the memory for its key. The caller must free the body, even after
+ * an error. */
 static int write_init(const blx_client *client, const struct blx__line *line,
-	const blx_write_opts *user_opts, struct write *write, blx_error *error)
+	const blx_write_opts *user_opts, struct write *write, uint8_t key[BLX__KEY_LEN_MAX],
+	blx_error *error)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
 	struct blx__txn_line at = {.key = key};
 	int rv;
 
@@ -272,7 +266,11 @@ static int write_init(const blx_client *client, const struct blx__line *line,
 static void fill_ask(struct write *write, struct blx__ask *ask)
 {
 	ask->timeout_ms = write->timeout_ms;
-	ask->encoded = &write->body;
+	if (write->plain.kind != 0) {
+		ask->only_op = &write->plain;
+	} else {
+		ask->encoded = &write->body;
+	}
 	ask->is_traced = write->is_traced;
 	ask->ret_request = write->request;
 }
@@ -453,8 +451,9 @@ int blx__line_write(blx_client *client, const struct blx__line *line, const blx_
 	struct blx__answer answer;
 	struct blx__response response;
 	struct write write;
+	uint8_t key[BLX__KEY_LEN_MAX];
 	blx_error why = BLX_ERROR_INIT;
-	int rv = write_init(client, line, opts, &write, error);
+	int rv = write_init(client, line, opts, &write, key, error);
 
 	if (rv != 0) {
 		blx__buf_finish(&write.body);
@@ -486,37 +485,39 @@ struct pending {
 
 static void on_written(const struct blx__response *response, void *data)
 {
-	struct pending *pending = data;
+	const struct pending *pending = data;
 	blx_error error = BLX_ERROR_INIT;
 	int rv = conclude(&pending->terms, pending->path, response, NULL, &error);
-	blx_write_cb cb = pending->cb;
-	void *cb_data = pending->data;
 
-	blx__free(pending);
-	cb(rv, &error, rv == 0 ? response->revision : 0, cb_data);
+	pending->cb(rv, &error, rv == 0 ? response->revision : 0, pending->data);
 }
 
-static struct pending *pending_create(const struct write *write, blx_write_cb cb, void *data)
-{
-	size_t size = strlen(write->path) + 1;
-	struct pending *pending = blx__malloc(sizeof *pending + size);
+/* What a struct pending is made from. */
+struct start {
+	const struct write *write;
+	size_t path_size;
+	blx_write_cb cb;
+	void *data;
+};
 
-	if (pending != NULL) {
-		pending->terms = write->terms;
-		pending->cb = cb;
-		pending->data = data;
-		memcpy(pending->path, write->path, size);
-	}
-	return pending;
+static void pending_fill(void *state, const void *data)
+{
+	struct pending *pending = state;
+	const struct start *start = data;
+
+	pending->terms = start->write->terms;
+	pending->cb = start->cb;
+	pending->data = start->data;
+	memcpy(pending->path, start->write->path, start->path_size);
 }
 
 int blx__line_start(blx_client *client, const struct blx__line *line, const blx_write_opts *opts,
 	blx_write_cb cb, void *data, blx_op **ret_op, blx_error *error)
 {
 	struct blx__ask ask = {.op = BLX__OP_WRITE, .ret_op = ret_op};
-	struct pending *pending;
 	struct write write;
-	int rv = write_init(client, line, opts, &write, error);
+	uint8_t key[BLX__KEY_LEN_MAX];
+	int rv = write_init(client, line, opts, &write, key, error);
 
 	if (rv == 0 && write.met != NULL) {
 		rv = blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
@@ -529,15 +530,14 @@ int blx__line_start(blx_client *client, const struct blx__line *line, const blx_
 			"%s %s: no callback given", verb_of(line->kind), line->path);
 	}
 	if (rv == 0) {
-		pending = pending_create(&write, cb, data);
+		struct start start = {&write, strlen(write.path) + 1, cb, data};
+
 		fill_ask(&write, &ask);
-		rv = pending != NULL
-			     ? blx__client_write_start(client, &ask, on_written, pending, error)
-			     : blx__error_set_write(error, BLX_ENOMEM, BLX_OUTCOME_NOT_APPLIED,
-				       "%s %s: out of memory", verb_of(line->kind), line->path);
-		if (rv != 0) {
-			blx__free(pending);
-		}
+		ask.state_size = sizeof(struct pending) + start.path_size;
+		ask.fill = pending_fill;
+		ask.what = verb_of(line->kind);
+		ask.object = line->path;
+		rv = blx__client_write_start(client, &ask, on_written, &start, error);
 	}
 	blx__buf_finish(&write.body);
 	return rv;

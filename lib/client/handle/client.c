@@ -144,15 +144,19 @@ struct pending {
 	blx__client_cb cb;
 	void *data;
 	struct blx__session_slot slot; /* for writes */
-	struct blx__buf body;          /* owned */
-	bool has_handle; /* without one nobody can cancel the call, so it needs no lock */
+	struct blx__buf body;          /* owned, unless is_body_inside */
+	bool is_body_inside;
+	bool has_handle;    /* without one nobody can cancel the call, so it needs no lock */
+	max_align_t tail[]; /* the state of the caller, and then perhaps the body */
 };
 
 static void pending_destroy(blx_op *op)
 {
 	struct pending *pending = blx__container_of(op, struct pending, call.op);
 
-	blx__buf_finish(&pending->body);
+	if (!pending->is_body_inside) {
+		blx__buf_finish(&pending->body);
+	}
 	blx__free(pending);
 }
 
@@ -280,20 +284,31 @@ static void on_pending_done(struct blx__request *request, const struct blx__resp
 	pending_end(pending, response);
 }
 
-static struct pending *pending_create(
-	blx_client *client, const struct blx__ask *ask, blx__client_cb cb, void *data)
+/* capacity: of a body that is allocated with the call, and so must never grow; 0: none. */
+static struct pending *pending_create(blx_client *client, const struct blx__ask *ask,
+	size_t capacity, blx__client_cb cb, void *data)
 {
-	struct pending *pending = blx__calloc(1, sizeof *pending);
+	struct pending *pending = blx__malloc(sizeof *pending + ask->state_size + capacity);
 
 	if (pending == NULL) {
 		return NULL;
 	}
+	memset(pending, 0, sizeof *pending);
 	pending->cb = cb;
 	pending->data = data;
+	if (ask->fill != NULL) {
+		ask->fill(pending->tail, data);
+		pending->data = pending->tail;
+	}
 	pending->ask = *ask;
 	pending->ask.body = NULL;
 	pending->ask.encoded = NULL;
-	blx__buf_init(&pending->body);
+	pending->ask.only_op = NULL;
+	if (capacity > 0) {
+		pending->is_body_inside = true;
+		pending->body = (struct blx__buf){
+			.data = (uint8_t *)pending->tail + ask->state_size, .cap = capacity};
+	}
 	blx__request_op_init(&pending->call, client, &pending_ops);
 	return pending;
 }
@@ -325,7 +340,7 @@ static int told_no_memory(blx_error *error)
 static int start(blx_client *client, const struct blx__ask *ask, blx__client_cb cb, void *data,
 	blx_error *error)
 {
-	struct pending *pending = pending_create(client, ask, cb, data);
+	struct pending *pending = pending_create(client, ask, 0, cb, data);
 
 	if (pending == NULL) {
 		return told_no_memory(error);
@@ -364,6 +379,12 @@ int blx__client_start(blx_client *client, const struct blx__ask *from, blx__clie
 
 /* ---- writes ------------------------------------------------------------------ */
 
+static size_t command_capacity(const struct blx__ask *ask)
+{
+	return BLX__COMMAND_HEAD_GUESS +
+	       (ask->only_op != NULL ? blx__txn_op_capacity(ask->only_op) : ask->body_len);
+}
+
 static int command_make(
 	const struct blx__session_slot *slot, const struct blx__ask *ask, struct blx__buf *buf)
 {
@@ -382,7 +403,11 @@ static int command_make(
 	if (ask->ret_request != NULL) {
 		blx__command_id(slot->id, slot->seq, ask->ret_request);
 	}
+	(void)blx__buf_reserve(buf, command_capacity(ask));
 	blx__command_encode(&command, buf);
+	if (ask->only_op != NULL) {
+		blx__txn_encode_op(ask->only_op, buf);
+	}
 	return blx__buf_ok(buf) ? 0 : BLX_ENOMEM;
 }
 
@@ -467,10 +492,13 @@ int blx__client_write(blx_client *client, const struct blx__ask *from,
 static int write_start(blx_client *client, const struct blx__ask *ask, blx__client_cb cb,
 	void *data, blx_error *error)
 {
-	struct pending *pending = pending_create(client, ask, cb, data);
+	/* The program may keep a handle for long, and the next request may be larger. */
+	bool is_brief = ask->ret_op == NULL && ask->next == NULL;
+	struct pending *pending =
+		pending_create(client, ask, is_brief ? command_capacity(ask) : 0, cb, data);
 
 	if (pending == NULL) {
-		return told_no_memory(error);
+		return told_outcome(told_unencoded(ask, error), BLX__OP_WRITE, error);
 	}
 	pending->ask.op = BLX__OP_WRITE;
 	if (!blx__sessions_begin(&client->sessions, blx__client_now_ns(),

@@ -45,6 +45,7 @@ struct blx__pattern;
 struct blx__position;
 struct blx__query;
 struct blx__query_head;
+struct blx__txn_line;
 struct blx__views_head;
 struct blx__views_spec;
 
@@ -149,6 +150,13 @@ struct blx__ask {
 	/* For writes: BLX_WRITE_TRACE, and blx_write_opts.ret_request. */
 	bool is_traced;
 	char *ret_request;
+	/* For writes, instead of body: the only operation of the transaction. Borrowed until
+	 * return. */
+	const struct blx__txn_line *only_op;
+	/* For asynchronous writes: the call has this many bytes for the caller, until cb returns.
+	 * fill gets them and data before the call begins, and cb gets them in the place of data. */
+	size_t state_size;
+	void (*fill)(void *state, const void *data);
 };
 
 /* Sends the request and waits. Returns the code of the answer: 0 or negative. *ret_answer is

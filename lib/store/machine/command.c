@@ -35,9 +35,6 @@
 #define COUNT_OFFSET 33
 #define ALIGNMENT    8
 
-/* Enough room for what is before the body, unless it has a large extension. */
-#define HEAD_GUESS 64
-
 void blx__command_id(uint64_t session, uint64_t seq, char ret_id[BLX_REQUEST_SIZE])
 {
 	ret_id[0] = '\0';
@@ -48,7 +45,7 @@ void blx__command_id(uint64_t session, uint64_t seq, char ret_id[BLX_REQUEST_SIZ
 
 void blx__command_encode(const struct blx__command *command, struct blx__buf *buf)
 {
-	(void)blx__buf_reserve(buf, HEAD_GUESS + command->body_len);
+	(void)blx__buf_reserve(buf, BLX__COMMAND_HEAD_GUESS + command->body_len);
 	blx__put_u8(buf, command->kind);
 	blx__put_u64(buf, command->session);
 	if (command->session != 0) {

@@ -67,6 +67,10 @@ static inline bool blx__command_is_traced(const struct blx__command *command)
 /* Formats the id of a write, which its retries share. A write without a session has none. */
 void blx__command_id(uint64_t session, uint64_t seq, char ret_id[BLX_REQUEST_SIZE]);
 
+/* The capacity that blx__command_encode() reserves in addition to the body. It suffices for all
+ * that is before the body, unless the extension is large. */
+#define BLX__COMMAND_HEAD_GUESS 64
+
 void blx__command_encode(const struct blx__command *command, struct blx__buf *buf);
 
 /* Encodes the transaction as a command without a session: a client's, or a member's own. */
