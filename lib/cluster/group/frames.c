@@ -69,9 +69,34 @@ void blx__group_on_frame(struct blx__group *group, uint64_t from, const struct b
 	}
 }
 
+bool blx__group_is_starting(const struct blx__group *group)
+{
+	return group->counters.leaders_seen == 0;
+}
+
+static bool are_all_voters_starting(struct blx__group *system)
+{
+	const struct blx__members *members = blx__group_members(system);
+	unsigned i;
+
+	for (i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+
+		if (member->role == BLX__VOTER && member->id != system->info.identity->id &&
+			!blx__peers_is_starting(system->info.peers, member->id)) {
+			return false;
+		}
+	}
+	return true;
+}
+
 void blx__group_on_link(struct blx__group *system, uint64_t id, bool connected)
 {
 	blx__disk_on_link(&system->disk, id, connected);
+	if (connected && blx__group_is_running(system) && blx__group_is_starting(system) &&
+		are_all_voters_starting(system)) {
+		blx__io_all_restarted(system->io);
+	}
 }
 
 void blx__group_on_gone(struct blx__group *group, uint64_t id)

@@ -203,6 +203,9 @@ void blx__group_on_frame(struct blx__group *group, uint64_t from, const struct b
 /* A connection to a member was made or lost. */
 void blx__group_on_link(struct blx__group *system, uint64_t id, bool connected);
 
+/* Returns whether the replica has known no leader since its start. */
+bool blx__group_is_starting(const struct blx__group *group);
+
 /* The process of that member has ended. If it led, the others elect the next leader at once. */
 void blx__group_on_gone(struct blx__group *group, uint64_t id);
 

@@ -186,6 +186,11 @@ static bool is_lost(void *data)
 	return blx__group_leader(((struct blx__node *)data)->group) == 0;
 }
 
+static bool is_starting(void *data)
+{
+	return blx__group_is_starting(((struct blx__node *)data)->group);
+}
+
 static uint32_t cluster_version(void *data)
 {
 	return blx__group_version(((struct blx__node *)data)->group);
@@ -203,6 +208,7 @@ static const struct blx__peers_cbs peers_cbs = {
 	.on_gone = on_peer_gone,
 	.time_ms = cluster_time_ms,
 	.is_lost = is_lost,
+	.is_starting = is_starting,
 	.version = cluster_version,
 };
 

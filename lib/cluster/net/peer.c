@@ -24,6 +24,8 @@
 void blx__peers_own_hello(const struct blx__peers *peers, struct blx__hello *ret_hello)
 {
 	const struct blx__identity *identity = peers->opts.identity;
+	bool is_starting = peers->opts.cbs->is_starting != NULL &&
+			   peers->opts.cbs->is_starting(peers->opts.data);
 
 	*ret_hello = (struct blx__hello){.major = BLX__HELLO_MAJOR,
 		.minor = BLX__HELLO_MINOR,
@@ -32,7 +34,7 @@ void blx__peers_own_hello(const struct blx__peers *peers, struct blx__hello *ret
 		.instance = identity->instance,
 		.incarnation = peers->opts.incarnation,
 		.format = blx__format(),
-		.features = BLX__FEATURE_SEEN |
+		.features = BLX__FEATURE_SEEN | (is_starting ? BLX__FEATURE_STARTING : 0) |
 			    (peers->opts.lacks_scheduler ? BLX__FEATURE_NO_SCHEDULER : 0) |
 			    (peers->opts.env->net->has_key ? BLX__FEATURE_ENCRYPTS : 0),
 		.time_ms = peers->opts.cbs->time_ms(peers->opts.data)};
@@ -282,6 +284,7 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	peer->incarnation = hello->incarnation;
 	peer->format = hello->format;
 	peer->lacks_scheduler = (hello->features & BLX__FEATURE_NO_SCHEDULER) != 0;
+	peer->is_starting = (hello->features & BLX__FEATURE_STARTING) != 0;
 	peer->encrypts = (hello->features & BLX__FEATURE_ENCRYPTS) != 0;
 	peer->dial_code = 0;
 	peer->dial_error[0] = '\0';

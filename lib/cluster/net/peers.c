@@ -223,6 +223,13 @@ bool blx__peers_lacks_scheduler(const struct blx__peers *peers, uint64_t id)
 					      : peer != NULL && peer->lacks_scheduler;
 }
 
+bool blx__peers_is_starting(const struct blx__peers *peers, uint64_t id)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+
+	return peer != NULL && peer->conn != NULL && peer->is_starting;
+}
+
 uint64_t blx__peers_heard_ns(const struct blx__peers *peers, uint64_t id)
 {
 	const struct peer *peer = blx__peer_find(peers, id);

@@ -44,6 +44,8 @@ struct blx__peers_cbs {
 	/* Returns whether this member knows no leader. It then admits an unknown member whose
 	 * id is greater than all ids it knows, because that may be the leader. NULL: never. */
 	bool (*is_lost)(void *data);
+	/* Returns whether this member has known no leader since its start. NULL: it has. */
+	bool (*is_starting)(void *data);
 	/* Returns the cluster version (group/version.h). Members that do not support it are
 	 * refused. NULL: none are refused. */
 	uint32_t (*version)(void *data);
@@ -130,6 +132,10 @@ uint32_t blx__peers_format(const struct blx__peers *peers, uint64_t id);
 
 /* Returns whether the member, which may be this one, is known to have no scheduler. */
 bool blx__peers_lacks_scheduler(const struct blx__peers *peers, uint64_t id);
+
+/* Returns whether the member is connected, and had known no leader since its start when it
+ * connected. */
+bool blx__peers_is_starting(const struct blx__peers *peers, uint64_t id);
 
 /* Returns when the member's last frame arrived. 0: never. */
 uint64_t blx__peers_heard_ns(const struct blx__peers *peers, uint64_t id);

@@ -30,6 +30,7 @@ struct peer {
 	uint64_t instance;    /* of its data directory when first seen; 0: never seen */
 	uint64_t incarnation; /* identifies the member's run that conn leads to */
 	uint32_t format;      /* newest format version of that run */
+	bool is_starting;     /* said its last hello */
 	bool lacks_scheduler; /* by its last hello */
 	bool encrypts;        /* it can encrypt, by its hello or because a plain attempt failed */
 	char name[BLX__NAME_LEN_MAX + 1];

@@ -147,6 +147,10 @@ void blx__guard_stop(struct blx__guard *guard);
  * blx__guard_next_tick_ms() then. */
 void blx__guard_leader_gone(struct blx__guard *guard, uint64_t id);
 
+/* No voter has known a leader since its start, and all are connected to this one. Returns true if
+ * this member now stands without waiting for a leader. Call blx__guard_next_tick_ms() then. */
+bool blx__guard_all_restarted(struct blx__guard *guard);
+
 /* The entries up to index are committed, although raft does not know it yet. A leader that has
  * other entries there ends this member. */
 void blx__guard_know_commit(struct blx__guard *guard, uint64_t index);

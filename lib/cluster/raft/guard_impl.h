@@ -75,6 +75,9 @@ struct blx__guard {
 		raft_time ticked_ms;
 		bool is_gone; /* the leader's process has ended */
 		raft_time gone_ms;
+		raft_term restart_term; /* in which all voters were found to have restarted; 0: none
+					 */
+		raft_time restart_ms;
 		raft_time busy_ms; /* when this member last waited for its disk */
 		raft_time trip_ms; /* to the farthest voter; 0: all are near */
 	} turn;

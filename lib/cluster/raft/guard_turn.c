@@ -37,6 +37,12 @@
  *   connections for it.
  * - Leases of clients and hosts do not. A new leader gives each its full time from its election on
  *   (serve/keeper.h, scheduler/health.h).
+ *
+ * A restart of all voters. If each voter says that it has known no leader since its start, there is
+ * no leader to wait for, and they take their turns at once. A majority would not do: it could
+ * depose a leader that has not connected yet, and members that kept running have the receipts of
+ * group/rollback.h. A member that may have promised silence before its restart keeps libraft's
+ * time, because it would vote for itself.
  */
 #include "cluster/raft/guard_impl.h"
 #include "core/base/assert.h"
@@ -54,6 +60,13 @@ static bool is_led(const struct blx__guard *guard)
 {
 	return guard->opts.turn_ms != 0 && guard->raft->state == RAFT_FOLLOWER &&
 	       guard->turn.term == guard->raft->current_term;
+}
+
+/* True for a follower that knows that the others have no leader either. */
+static bool is_restarted(const struct blx__guard *guard)
+{
+	return guard->raft->state == RAFT_FOLLOWER && guard->turn.restart_term != 0 &&
+	       guard->turn.restart_term == guard->raft->current_term && !is_led(guard);
 }
 
 /* Returns how many voters stand before this one. */
@@ -90,7 +103,13 @@ static raft_time allowance_of(const struct blx__guard *guard)
 	return later(guard->opts.turn_ms / 2, 2 * guard->turn.late_ms);
 }
 
-/* Returns when this member stands unless it hears its leader. */
+/* Returns how long this member waits for the voters that stand before it. */
+static raft_time turns_ms_of(const struct blx__guard *guard)
+{
+	return turn_of(guard) * later(guard->opts.turn_ms, 2 * guard->turn.trip_ms);
+}
+
+/* Returns when this member stands unless it hears a leader. */
 static raft_time due_of(const struct blx__guard *guard)
 {
 	raft_time turn_ms = guard->opts.turn_ms;
@@ -102,9 +121,12 @@ static raft_time due_of(const struct blx__guard *guard)
 					    : guard->raft->election_timer_start + next_ms +
 						      guard->opts.patience_ms;
 
+	if (is_restarted(guard)) {
+		return guard->turn.restart_ms + 1 + turns_ms_of(guard);
+	}
 	due = later(due, guard->silent_until_ms + slack_ms);
 	due = later(due, guard->turn.busy_ms + slack_ms);
-	return due + turn_of(guard) * later(turn_ms, 2 * trip_ms);
+	return due + turns_ms_of(guard);
 }
 
 /* Lets raft's timer stand still while this process did. */
@@ -135,7 +157,7 @@ void blx__guard_turn_tick(struct blx__guard *guard)
 	raft_time due;
 
 	skip_held_up(guard, now);
-	if (!is_led(guard)) {
+	if (!is_led(guard) && !is_restarted(guard)) {
 		return;
 	}
 	if (blx__guard_disk_behind(guard)) {
@@ -149,7 +171,7 @@ void blx__guard_turn_tick(struct blx__guard *guard)
 unsigned blx__guard_next_tick_ms(const struct blx__guard *guard, unsigned tick_ms)
 {
 	raft_time now = now_of(guard);
-	raft_time due = is_led(guard) ? due_of(guard) : now + tick_ms;
+	raft_time due = is_led(guard) || is_restarted(guard) ? due_of(guard) : now + tick_ms;
 
 	return due > now && due - now < tick_ms ? (unsigned)(due - now) : tick_ms;
 }
@@ -205,6 +227,25 @@ void blx__guard_count_start(struct blx__guard *guard, uint64_t took_ms)
 		(unsigned)(timeout_ms > took_ms + rest_ms ? timeout_ms - took_ms : rest_ms);
 	raft->election_timer_start = now;
 	guard->turn.ticked_ms = now;
+}
+
+bool blx__guard_all_restarted(struct blx__guard *guard)
+{
+	const struct raft *raft = guard->raft;
+
+	/* The first leader has term 2. Before it, the initial members are still being set up. */
+	if (guard->opts.turn_ms == 0 || guard->opts.vote_guard_ms != 0 || raft->current_term < 2 ||
+		guard->turn.restart_term != 0) {
+		return false;
+	}
+	guard->turn.restart_term = raft->current_term;
+	guard->turn.restart_ms = now_of(guard);
+	if (guard->turn.ticked_ms == 0) {
+		/* Or the first tick would take the process for held up, and restart raft's timer.
+		 */
+		guard->turn.ticked_ms = guard->turn.restart_ms;
+	}
+	return is_restarted(guard);
 }
 
 void blx__guard_set_trip(struct blx__guard *guard, unsigned trip_ms)

@@ -24,6 +24,8 @@
 #define BLX__FEATURE_SEEN     2 /* the sender tells clients what their waiting watches have seen */
 /* Since version 4: the sender is a member without the migration module. */
 #define BLX__FEATURE_NO_SCHEDULER 4
+/* The sender is a member that has known no leader since its start. */
+#define BLX__FEATURE_STARTING 8
 
 enum blx__hello_role {
 	BLX__ROLE_MEMBER = 1,

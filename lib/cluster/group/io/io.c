@@ -112,6 +112,13 @@ void blx__io_leader_gone(struct blx__io *io, uint64_t id)
 	}
 }
 
+void blx__io_all_restarted(struct blx__io *io)
+{
+	if (io->started && !io->closed && blx__guard_all_restarted(io->group->guard)) {
+		tick_next(io);
+	}
+}
+
 /* ---- messages in -------------------------------------------------------- */
 
 /* Returns the request without its entries: a heartbeat that the leader could have sent as well. */

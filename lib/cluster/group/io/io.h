@@ -47,6 +47,9 @@ bool blx__io_knows_voter(struct blx__io *io, uint64_t id);
 /* The process of that member has ended. If it led, the others elect the next leader at once. */
 void blx__io_leader_gone(struct blx__io *io, uint64_t id);
 
+/* As blx__guard_all_restarted(). */
+void blx__io_all_restarted(struct blx__io *io);
+
 /* While a group sleeps, raft gets no ticks and its clock stands still. So a leader sends no
  * heartbeats, and a follower misses none. The safety of Raft depends on no clock
  * (dissertation 3.9). A message wakes the group, except for an answer that changes nothing. */

@@ -244,3 +244,69 @@ Test(guard_turn, a_member_does_not_depose_its_leader_after_a_long_start)
 	cr_assert_eq(raft_sim_leader(sim), 1);
 	end(sim);
 }
+
+static void restart_all(struct raft_sim *sim)
+{
+	raft_id id;
+
+	for (id = 1; id <= 3; id++) {
+		raft_sim_crash(sim, id);
+	}
+	for (id = 1; id <= 3; id++) {
+		raft_sim_start(sim, id);
+	}
+}
+
+/* Returns how many members stand early. */
+static unsigned tell_restarted(struct raft_sim *sim)
+{
+	unsigned count = 0;
+	raft_id id;
+
+	for (id = 1; id <= 3; id++) {
+		count += blx__guard_all_restarted(sim->member[id].guard);
+	}
+	return count;
+}
+
+Test(guard_turn, voters_that_have_all_restarted_elect_at_once)
+{
+	struct raft_sim *sim = begin(3);
+	raft_term term = sim->member[1].raft.current_term;
+
+	restart_all(sim);
+	cr_assert_eq(tell_restarted(sim), 3);
+	cr_assert_eq(blx__guard_next_tick_ms(sim->member[2].guard, 100), 1);
+	raft_sim_run(sim, ELECTION_MS);
+	cr_assert_eq(raft_sim_leader(sim), 2);
+	raft_sim_run(sim, 3 * RAFT_SIM_ELECTION_MS);
+	cr_assert_eq(sim->member[2].raft.current_term, term + 1);
+	end(sim);
+}
+
+Test(guard_turn, after_a_restart_of_all_a_voter_with_a_short_log_loses_its_turn)
+{
+	struct raft_sim *sim = begin(3);
+
+	raft_sim_cut(sim, 1, 2, true);
+	raft_sim_propose(sim, 1, 'A');
+	raft_sim_run(sim, 100);
+	restart_all(sim);
+	raft_sim_heal(sim);
+	cr_assert_eq(tell_restarted(sim), 3);
+	raft_sim_run(sim, RAFT_SIM_HEARTBEAT_MS + ELECTION_MS);
+	cr_assert_eq(raft_sim_leader(sim), 3);
+	end(sim);
+}
+
+Test(guard_turn, voters_that_may_have_promised_silence_do_not_stand_early)
+{
+	struct raft_sim *sim = begin(3);
+
+	sim->vote_guard_ms = 1000;
+	restart_all(sim);
+	cr_assert_eq(tell_restarted(sim), 0);
+	raft_sim_run(sim, 500);
+	cr_assert_eq(sim->member[2].raft.state, RAFT_FOLLOWER);
+	end(sim);
+}
