@@ -39,7 +39,9 @@ bool sim_cluster_create(
 	cluster->count = plan->members;
 	sim_net_init(&cluster->net, world);
 	cluster->net.give_up_ns = plan->give_up_ns;
-	cluster->net.tells_trips = plan->apart_ns != 0;
+	/* A follower cluster pipelines its requests only if it knows that its source is far. */
+	cluster->net.tells_trips =
+		plan->apart_ns != 0 || (plan->far_ns != 0 && plan->seed % 5 == 0);
 	sim_checks_init(&cluster->checks, world);
 	sim_checks_init(&cluster->far_checks, world);
 	sim_copies_init(&cluster->copies, world);

@@ -102,6 +102,8 @@ static void answer(struct turn *turn)
 	blx__buf_append(&body, turn->commands.data, turn->commands.len);
 	if (blx__buf_ok(&body) && blx__buf_ok(&turn->commands)) {
 		turn->feed->bytes += body.len;
+		blx__chains_advance(&turn->feed->chains, &turn->ask,
+			(struct blx__span){turn->commands.data, turn->commands.len});
 		blx__request_finish(turn->request,
 			&(struct blx__response){.body = body.data, .body_len = body.len});
 	} else {
@@ -265,8 +267,26 @@ static bool is_own_name(const struct blx__request *request, struct blx__region_i
 	return !blx__subject_is_pair(&request->subject) || strcmp(name, request->subject.name) == 0;
 }
 
-/* Returns false if the request has ended. Without data, the head tells the follower why. */
-static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__request *request)
+/* Returns false if the request waits for an earlier one, or has ended. */
+static bool take_cursor(struct turn *turn)
+{
+	switch (blx__chains_resolve(&turn->feed->chains, &turn->ask)) {
+	case BLX__CHAIN_NOW:
+		return true;
+	case BLX__CHAIN_LATER:
+		hold(turn);
+		return false;
+	default:
+		blx__request_fail(turn->request, BLX_ECONFLICT,
+			"feed a follower: the request continues an answer that is not known here");
+		return false;
+	}
+}
+
+/* Returns false if the request waits or has ended. Without data, the head tells the follower why.
+ */
+static bool turn_begin(
+	struct turn *turn, struct blx__feed *feed, struct blx__request *request, bool is_new)
 {
 	*turn = (struct turn){.feed = feed,
 		.request = request,
@@ -280,6 +300,12 @@ static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__re
 			"feed a follower: a paired cluster may ask only under its own id");
 		return false;
 	}
+	if (is_new) {
+		blx__chains_add(&feed->chains, &turn->ask);
+	}
+	if (!take_cursor(turn)) {
+		return false;
+	}
 	if (turn->head.role == BLX__REGION_FOLLOWER ||
 		blx__region_claim_beats(&turn->ask.claim, &turn->head.data)) {
 		answer(turn);
@@ -288,13 +314,13 @@ static bool turn_begin(struct turn *turn, struct blx__feed *feed, struct blx__re
 	return true;
 }
 
-static void serve(struct blx__feed *feed, struct blx__request *request)
+static void serve(struct blx__feed *feed, struct blx__request *request, bool is_new)
 {
 	struct blx__machine *machine = blx__group_machine(group_of(feed));
 	struct blx__feed_transfer *transfer;
 	struct turn turn;
 
-	if (!turn_begin(&turn, feed, request)) {
+	if (!turn_begin(&turn, feed, request, is_new)) {
 		return;
 	}
 	transfer = transfer_of(&turn);
@@ -318,7 +344,7 @@ static void serve(struct blx__feed *feed, struct blx__request *request)
 void blx__feed_add(struct blx__feed *feed, struct blx__request *request)
 {
 	request->index = now_of(feed);
-	serve(feed, request);
+	serve(feed, request, true);
 }
 
 void blx__feed_add_cut(
@@ -329,7 +355,7 @@ void blx__feed_add_cut(
 
 	rest_ns = rest_ns > WAIT_NS ? rest_ns : WAIT_NS;
 	feed->rest_ns = now_of(feed) + (rest_ns < 20 * WAIT_NS ? rest_ns : 20 * WAIT_NS);
-	if (turn_begin(&turn, feed, request)) {
+	if (turn_begin(&turn, feed, request, false)) {
 		send_image(&turn, blx__image_ref(image), true);
 	}
 }
@@ -347,7 +373,7 @@ static void serve_waiting(struct blx__feed *feed)
 			blx__container_of(all.next, struct blx__request, link);
 
 		blx__request_move(request, BLX__REQUEST_WATCHING, &feed->waiting);
-		serve(feed, request);
+		serve(feed, request, false);
 	}
 }
 

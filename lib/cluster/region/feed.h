@@ -3,9 +3,10 @@
  * Feeds follower clusters. Any member does, from a confirmed replica. Loop thread only.
  *
  * As long as the history reaches a follower's position, it gets transactions, and the member keeps
- * nothing about it. Otherwise the member pins an image, and sends it in pieces. The history may not
- * reach back to that image when it has arrived. The next image then has only what differs from the
- * last. So each round is shorter than the one before, and the follower gets back to the history.
+ * at most its cursor (region/chain.h). Otherwise the member pins an image, and sends it in pieces.
+ * The history may not reach back to that image when it has arrived. The next image then has only
+ * what differs from the last. So each round is shorter than the one before, and the follower gets
+ * back to the history.
  *
  * A cluster with shards has no single history. The image for its followers is a cut
  * (shard/read/cut.h), which has a point in the history of each group. region/stream.h continues
@@ -14,6 +15,7 @@
 #ifndef BLX_REGION_FEED_H
 #define BLX_REGION_FEED_H
 
+#include "cluster/region/chain.h"
 #include "cluster/region/stream.h"
 #include "cluster/region/wire.h"
 #include "cluster/shard/read/cut.h"
@@ -46,6 +48,7 @@ struct blx__feed {
 	uint64_t rest_ns;            /* no cut is asked for before */
 	struct blx__feed_transfer transfers[BLX__FEED_TRANSFERS_MAX];
 	struct blx__feed_streams streams;
+	struct blx__chains chains;
 	uint64_t bytes; /* counter */
 };
 

@@ -148,7 +148,7 @@ static void fail(struct blx__link *link, int code, const char *why)
 static int send_call(struct blx__link *link)
 {
 	return blx__conn_send2(
-		link->conn, BLX__KIND_CALL, link->call, link->body.data, link->body.len, NULL, 0);
+		link->conn, BLX__KIND_CALL, link->calls, link->body.data, link->body.len, NULL, 0);
 }
 
 static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void *data)
@@ -157,12 +157,12 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *hello, void
 	int rv;
 
 	(void)conn;
-	(void)hello;
 	if (!is_still_trusted(link)) {
 		fail(link, BLX_EPERM, NO_PAIR);
 		return;
 	}
 	link->is_open = true;
+	link->format = hello->format;
 	rv = link->call != 0 ? send_call(link) : 0;
 	if (rv != 0) {
 		fail(link, rv, blx_strerror(rv));
@@ -175,7 +175,8 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 	struct blx__response response;
 
 	(void)conn;
-	if (frame->kind != BLX__KIND_REPLY || link->call == 0 || frame->id != link->call) {
+	if (frame->kind != BLX__KIND_REPLY || link->call == 0 || frame->id < link->call ||
+		frame->id > link->calls) {
 		return;
 	}
 	if (blx__response_get(frame->payload, frame->len, &response) != 0) {
@@ -186,7 +187,14 @@ static void on_frame(struct blx__conn *conn, const struct blx__frame *frame, voi
 		fail(link, BLX_EPERM, NO_PAIR);
 		return;
 	}
-	link->call = 0;
+	if (frame->id != link->call) {
+		fail(link, response.code != 0 ? response.code : BLX_EPROTO,
+			response.code != 0 ? blx_strerror(response.code)
+					   : "an answer is out of order");
+		return;
+	}
+	link->sent_ns = link->began_ns[link->call % BLX__LINK_CALLS_MAX];
+	link->call = link->call < link->calls ? link->call + 1 : 0;
 	link->cb(link, &response);
 }
 
@@ -256,7 +264,7 @@ int blx__link_call(struct blx__link *link, const char *addresses, uint8_t op,
 {
 	int rv;
 
-	PRE(blx__link_is_free(link));
+	PRE(blx__link_is_free(link) || blx__link_may_pipeline(link));
 
 	blx__buf_reset(&link->body);
 	blx__call_head_put(&link->body, &(struct blx__call_head){.op = op, .timeout_ms = CALL_MS});
@@ -264,8 +272,9 @@ int blx__link_call(struct blx__link *link, const char *addresses, uint8_t op,
 	if (!blx__buf_ok(&link->body) || !blx__buf_ok(body)) {
 		return blx__error_set(error, BLX_ENOMEM, "out of memory");
 	}
-	link->call = ++link->calls;
-	link->sent_ns = blx__mono_ns(link->env);
+	link->calls++;
+	link->call = link->call != 0 ? link->call : link->calls;
+	link->began_ns[link->calls % BLX__LINK_CALLS_MAX] = blx__mono_ns(link->env);
 	if (link->conn == NULL) {
 		rv = dial(link, addresses, error);
 	} else {
@@ -281,14 +290,15 @@ int blx__link_call(struct blx__link *link, const char *addresses, uint8_t op,
 void blx__link_tick(struct blx__link *link)
 {
 	uint64_t now = blx__mono_ns(link->env);
+	uint64_t sent_ns = link->began_ns[link->call % BLX__LINK_CALLS_MAX];
 	uint64_t heard_ns;
 
 	if (link->call == 0 || !link->is_open) {
 		return;
 	}
 	heard_ns = blx__conn_heard_ns(link->conn);
-	heard_ns = heard_ns > link->sent_ns ? heard_ns : link->sent_ns;
-	if (now - heard_ns > LOST_NS || now - link->sent_ns > OVERDUE_NS) {
+	heard_ns = heard_ns > sent_ns ? heard_ns : sent_ns;
+	if (now - heard_ns > LOST_NS || now - sent_ns > OVERDUE_NS) {
 		fail(link, BLX_ETIMEOUT, "the member does not answer");
 	} else if (now - heard_ns > PING_NS) {
 		blx__conn_ping(link->conn);

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_region = static_library('blx-region',
-  files('braid.c', 'capacity.c', 'diff.c', 'feed.c', 'fence.c', 'greeter.c', 'lane.c', 'lineage.c', 'link.c',
+  files('braid.c', 'capacity.c', 'chain.c', 'diff.c', 'feed.c', 'fence.c', 'greeter.c', 'lane.c', 'lineage.c', 'link.c',
     'orders.c', 'pack.c', 'pull.c', 'regions.c', 'round.c', 'status.c', 'stream.c',
     'wire.c'),
   dependencies: [dep_jansson, dep_threads],

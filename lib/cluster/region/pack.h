@@ -10,8 +10,8 @@
 /* A command ends after the transaction or item that reaches this. It takes about a millisecond. */
 #define BLX__PACK_COMMAND_BYTES (128 * 1024)
 
-/* An answer ends after the command that reaches this. A follower has one request under way, and a
- * lost packet costs it another round trip, so this bounds its rate. With the largest transaction
+/* An answer ends after the command that reaches this. This bounds the rate of a follower for each
+ * request that it has in flight. With the largest transaction
  * behind it, the answer must still fit into a frame. */
 #define BLX__PACK_ANSWER_BYTES (4 * 1024 * 1024)
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/region/pull.h"
 
+#include "cluster/net/trips.h"
 #include "cluster/region/capacity.h"
 #include "cluster/region/propose.h"
 #include "cluster/shard/replica.h"
@@ -142,6 +143,8 @@ static int propose_data(
 		}
 		propose(pull, command, head->is_end && blx__reader_done(reader) ? current_ns : 0);
 		pull->is_staging = pull->is_staging || command.verb == BLX__REGION_STAGE;
+		pull->is_flowing = command.verb == BLX__REGION_APPLY;
+		pull->chain = pull->is_flowing ? pull->chain : 0;
 		if (command.verb == BLX__REGION_APPLY || command.is_last) {
 			*cursor = (struct blx__feed_cursor){
 				.position = command.to, .points = command.points};
@@ -311,6 +314,7 @@ static void on_answer(struct blx__link *link, const struct blx__response *respon
 	bool was_fence = pull->is_fencing;
 
 	pull->is_fencing = false;
+	pull->is_flowing = false;
 	if (!is_current(pull)) {
 		return;
 	}
@@ -327,6 +331,11 @@ static void on_answer(struct blx__link *link, const struct blx__response *respon
 		if (!pull->is_fencing) {
 			blx__link_hang_up(link, true);
 		}
+	}
+	/* The cursor is that of the answers that were taken, so later ones can always be dropped.
+	 */
+	if (pull->chain == 0 || pull->error.code != 0 || pull->is_fencing || pull->is_ending) {
+		blx__link_forget(link);
 	}
 	blx__pull_poll(pull);
 }
@@ -351,7 +360,45 @@ static int check_capacity(const struct blx__pull *pull, blx_error *error)
 static bool may_call(const struct blx__pull *pull)
 {
 	return !pull->is_ending && pull->proposed < (pull->link.is_open ? PROPOSED_MAX : 1) &&
-	       blx__link_is_free(&pull->link) && now_of(pull) >= pull->retry_ns;
+	       now_of(pull) >= pull->retry_ns &&
+	       (blx__link_is_free(&pull->link) || (pull->chain != 0 && pull->is_flowing &&
+							  blx__link_may_pipeline(&pull->link)));
+}
+
+/* Gives the next request its place in a chain, if it has one. */
+static void chain_extend(struct blx__pull *pull)
+{
+	struct blx__link *link = &pull->link;
+	uint64_t trip_ns = 0;
+
+	pull->asked_ns = now_of(pull);
+	if (!blx__link_is_free(link)) {
+		PRE(!pull->is_fencing); /* the next answer would count as that to the fence */
+		pull->number++;
+		return;
+	}
+	if (pull->is_flowing && !pull->is_fencing && link->is_open &&
+		link->format >= BLX__FEED_CHAINS_VERSION) {
+		trip_ns = blx__conn_trip_ns(link->conn);
+	}
+	pull->chain = trip_ns >= BLX__FAR_NS ? blx__random_u64(link->env) | 1 : 0;
+	pull->number = 0;
+	pull->pace_ns = trip_ns / BLX__LINK_CALLS_MAX;
+}
+
+/* Returns false if a request may be sent now. Requests that are sent together would get one large
+ * answer and several empty ones. Without memory for the timer, the next tick sends it. */
+static bool wait_for_pace(struct blx__pull *pull)
+{
+	struct blx__env *env = pull->link.env;
+	uint64_t due_ns = pull->asked_ns + pull->pace_ns;
+	uint64_t now_ns = now_of(pull);
+
+	if (blx__link_is_free(&pull->link) || now_ns >= due_ns) {
+		return false;
+	}
+	(void)blx__timer_start_ms(env, &pull->timer, (due_ns - now_ns) / BLX__NS_PER_MS + 1);
+	return true;
 }
 
 static void call(struct blx__pull *pull)
@@ -367,6 +414,7 @@ static void call(struct blx__pull *pull)
 		pull->is_fencing = true;
 		pull->fence = fence_of(&region->claim);
 	}
+	chain_extend(pull);
 	if (pull->is_fencing) {
 		blx__region_command_put(&body, &pull->fence);
 	} else {
@@ -374,7 +422,9 @@ static void call(struct blx__pull *pull)
 						 .claim = region->claim,
 						 .is_urgent = pull->is_urgent,
 						 .cursor = pull->cursor,
-						 .stamp = stamp_of(pull)});
+						 .stamp = stamp_of(pull),
+						 .chain = pull->chain,
+						 .number = pull->number});
 	}
 	if (blx__link_call(&pull->link, region->addresses,
 		    pull->is_fencing ? BLX__OP_REGION_FENCE : BLX__OP_REGION_FEED, &body,
@@ -413,6 +463,7 @@ static void start_over(struct blx__pull *pull)
 	pull->cursor =
 		(struct blx__feed_cursor){.position = region->position, .points = region->points};
 	pull->is_fencing = false;
+	pull->is_flowing = false;
 	pull->is_urgent = true;
 	pull->is_ending = false;
 	pull->has_answer = false;
@@ -433,12 +484,15 @@ void blx__pull_poll(struct blx__pull *pull)
 		}
 		start_over(pull);
 	}
-	if (!may_call(pull)) {
+	if (!may_call(pull) || wait_for_pace(pull)) {
 		return;
 	}
 	blx_error_init(&why);
 	if (region_of(pull)->role != BLX__REGION_FOLLOWER || check_capacity(pull, &why) == 0) {
 		call(pull);
+		if (may_call(pull)) {
+			(void)wait_for_pace(pull);
+		}
 	} else if (pull->proposed == 0) {
 		set_back(pull, &why, REFUSED_NS);
 		pull->memory_limit = blx__memory_limit(); /* it may have been raised */
@@ -458,9 +512,22 @@ void blx__pull_tick(struct blx__pull *pull)
 	blx__pull_poll(pull);
 }
 
+static void on_pace(struct blx__timer *timer)
+{
+	blx__pull_poll(timer->data);
+}
+
+void blx__pull_stop(struct blx__pull *pull)
+{
+	pull->term = 0;
+	blx__link_hang_up(&pull->link, false);
+	blx__timer_stop(pull->link.env, &pull->timer);
+}
+
 void blx__pull_init(struct blx__pull *pull, struct blx__replica *system)
 {
 	*pull = (struct blx__pull){.system = system};
 	blx_error_init(&pull->error);
+	blx__timer_init(&pull->timer, on_pace, pull);
 	blx__link_init(&pull->link, system->group, on_answer);
 }

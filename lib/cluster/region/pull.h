@@ -5,6 +5,10 @@
  * promotion it tells the old source of the new epoch, until that is fenced (region/fence.h). Loop
  * thread only.
  *
+ * While transactions arrive from a far source, several requests are in flight, spread over the
+ *round trip (region/chain.h). Otherwise the link would be idle from each answer to the next
+ *request.
+ *
  * Nothing here is needed for the order of the data: the machine refuses what does not fit. After a
  * refusal, and in a new term, the leader continues from the stored position.
  *
@@ -39,6 +43,12 @@ struct blx__pull {
 	struct blx__feed_cursor cursor; /* after all that was proposed */
 	bool is_fencing;                /* the next call, or that under way, is this fence */
 	struct blx__region_command fence;
+	bool is_flowing;         /* the last answer had transactions */
+	uint64_t chain;          /* of the requests in flight; 0: none may follow them */
+	uint64_t number;         /* of the last request in the chain */
+	uint64_t asked_ns;       /* when that was sent */
+	uint64_t pace_ns;        /* the time between two requests of the chain */
+	struct blx__timer timer; /* until the next one */
 	bool is_urgent;
 	bool is_ending;          /* the last command of this generation was proposed */
 	bool is_staging;         /* pieces of an image may be among the commands in flight */
@@ -58,6 +68,8 @@ struct blx__pull {
 };
 
 void blx__pull_init(struct blx__pull *pull, struct blx__replica *system);
+
+void blx__pull_stop(struct blx__pull *pull);
 
 /* Call after the replica may have changed, and on each tick. */
 void blx__pull_poll(struct blx__pull *pull);

@@ -35,8 +35,7 @@ void blx__regions_stop(struct blx__regions *regions)
 	blx__feed_stop(&regions->feed);
 	blx__orders_stop(&regions->orders);
 	blx__greeter_stop(&regions->greeter);
-	regions->pull.term = 0;
-	blx__link_hang_up(&regions->pull.link, false);
+	blx__pull_stop(&regions->pull);
 	release_before(regions);
 }
 

@@ -24,6 +24,10 @@ void blx__feed_ask_put(struct blx__buf *buf, const struct blx__feed_ask *ask)
 	blx__put_varint(buf, ask->cursor.run);
 	blx__put_varint(buf, ask->cursor.run != 0 ? ask->cursor.piece : ask->stamp);
 	blx__put_bytes(buf, ask->cursor.next.bytes, ask->cursor.next.len);
+	if (ask->chain != 0) {
+		blx__put_u64(buf, ask->chain);
+		blx__put_varint(buf, ask->number);
+	}
 }
 
 bool blx__feed_ask_get(const void *data, size_t len, struct blx__feed_ask *ret_ask)
@@ -42,6 +46,8 @@ bool blx__feed_ask_get(const void *data, size_t len, struct blx__feed_ask *ret_a
 	ret_ask->cursor.piece = ret_ask->cursor.run != 0 ? number : 0;
 	ret_ask->stamp = ret_ask->cursor.run != 0 ? 0 : number;
 	blx__feed_key_get(&reader, &ret_ask->cursor.next);
+	ret_ask->chain = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
+	ret_ask->number = ret_ask->chain != 0 ? blx__get_varint(&reader) : 0;
 	return blx__reader_done(&reader) && fresh.mode == BLX__FRESH_CONFIRMED;
 }
 

@@ -24,7 +24,13 @@ struct blx__feed_ask {
 	/* Of the follower's timeline (machine/region/region_timeline.h); 0: unknown. It takes the
 	 * place of cursor.piece while there is no run, where a source of version 3 ignores it. */
 	uint64_t stamp;
+	/* See region/chain.h. Only for a source of BLX__FEED_CHAINS_VERSION; 0: no chain. */
+	uint64_t chain;
+	uint64_t number; /* in the chain, from 0; the source replaces the cursor of later ones */
 };
+
+/* The first version whose members take requests in chains. */
+#define BLX__FEED_CHAINS_VERSION 4
 
 void blx__feed_ask_put(struct blx__buf *buf, const struct blx__feed_ask *ask);
 bool blx__feed_ask_get(const void *data, size_t len, struct blx__feed_ask *ret_ask);

@@ -12,3 +12,9 @@ test('unit-region-fork',
     link_with: [lib_machine, lib_record, lib_store, lib_base, lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
+test('unit-region-chain',
+  executable('test-region-chain', files('test_chain.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    link_with: [lib_region, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
+    dependencies: [dep_criterion, dep_jansson, dep_threads]),
+  suite: 'unit')
