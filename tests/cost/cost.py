@@ -19,17 +19,22 @@ import tempfile
 SHORT, LONG = 500, 2500
 LONGER = 20500  # an election or opening the watches costs some hundred puts more or less in each run
 
-# What is counted with how many members, writers and idle watches, and the least and the most that a
-# put may cost.
+LARGE = 16384  # bytes of a large value
+
+# What is counted with how many members, writers and idle watches, the size of a value, whether the
+# writers use a socket, and the least and the most that a put may cost.
 BOUNDS = [
-    ('instructions', 3, 64, 0, 20000, 47000),
-    ('instructions', 1, 64, 0, 8000, 17500),
-    ('instructions', 1, 64, 5000, 8000, 18500),
-    ('allocations', 1, 64, 0, 2, 4.7),
-    ('system calls', 1, 64, 0, 0.05, 0.5),
-    ('disk writes', 1, 64, 0, 0.01, 0.05),
-    ('syncs', 1, 64, 0, 0.01, 0.03),
-    ('bytes written', 1, 64, 0, 256, 360),
+    ('instructions', 3, 64, 0, 256, False, 20000, 42000),
+    ('instructions', 1, 64, 0, 256, False, 8000, 14600),
+    ('instructions', 1, 64, 5000, 256, False, 8000, 15700),
+    ('instructions', 1, 64, 0, 256, True, 8000, 25000),
+    ('instructions', 1, 8, 0, LARGE, False, 30000, 140000),
+    ('allocations', 1, 64, 0, 256, False, 1, 1.7),
+    ('allocations', 1, 64, 0, 256, True, 2, 4),
+    ('system calls', 1, 64, 0, 256, False, 0.05, 0.5),
+    ('disk writes', 1, 64, 0, 256, False, 0.01, 0.05),
+    ('syncs', 1, 64, 0, 256, False, 0.01, 0.03),
+    ('bytes written', 1, 64, 0, 256, False, 256, 360),
 ]
 
 
@@ -37,9 +42,10 @@ BOUNDS = [
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name != 'MALLOC_PERTURB_'}
 
 
-def run(tool, program, members, writers, watches, puts):
+def run(tool, program, members, writers, watches, size, socket, puts):
     with tempfile.TemporaryDirectory(dir='/var/tmp', prefix='blixard-cost.') as directory:
-        command = [*tool, program, directory, str(members), str(writers), str(puts), str(watches)]
+        command = [*tool, program, directory, str(members), str(writers), str(puts), str(watches),
+                   str(size), str(int(socket))]
         result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                 env=ENVIRONMENT)
     if result.returncode != 0:
@@ -73,21 +79,23 @@ def count(what, *how):
 
 
 def cost_of(row):
-    what, members, writers, watches = row[:4]
+    what, members, writers, watches, size, socket = row[:6]
     many = LONG if members == 1 and watches == 0 else LONGER
-    short, long = (count(what, sys.argv[1], members, writers, watches, puts) for puts in (SHORT, many))
-    return (long - short) / (many - SHORT)
+    few, many = (100, 900) if size == LARGE else (SHORT, many)  # too few for a snapshot
+    short, long = (count(what, sys.argv[1], members, writers, watches, size, socket, puts)
+                   for puts in (few, many))
+    return (long - short) / (many - few)
 
 
 def main():
     failed = False
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         costs = list(pool.map(cost_of, BOUNDS))
-    for cost, (what, members, writers, watches, least, most) in zip(costs, BOUNDS):
+    for cost, (what, members, writers, watches, size, socket, least, most) in zip(costs, BOUNDS):
         verdict = ': TOO MANY' if cost > most else ': TOO FEW' if cost < least else ''
         failed |= verdict != ''
-        print(f'{cost:.3f} {what} a put with {members} members, {writers} writers and {watches} idle '
-              f'watches; from {least} to {most}{verdict}')
+        print(f'{cost:.3f} {what} a put of {size} bytes{" by socket" if socket else ""} with '
+              f'{members} members, {writers} writers and {watches} idle watches; from {least} to {most}{verdict}')
     sys.exit(failed)
 
 

@@ -4,9 +4,10 @@
  * when the last of them is done, so that each round is one entry of the log however busy the
  * machine is:
  *
- *	puts DIR MEMBERS WRITERS PUTS WATCHES
+ *	puts DIR MEMBERS WRITERS PUTS WATCHES SIZE SOCKET
  *
- * The watches wait for other values all the time.
+ * The watches wait for other values all the time. A value has SIZE bytes. If SOCKET is 1, the
+ *writers reach a sole member through its socket, and a round may take several entries.
  *
  * cost.py runs it under tools that count.
  */
@@ -20,7 +21,6 @@
 #include <time.h>
 
 #define MEMBERS_MAX 3
-#define VALUE_SIZE  256
 
 static unsigned members_count;
 static blx_node *nodes[MEMBERS_MAX];
@@ -32,6 +32,9 @@ static unsigned begun;
 static unsigned done;
 static unsigned under_way;
 static unsigned puts_max;
+static char *value;
+static size_t value_size;
+static char address[512]; /* of the socket; empty: none */
 
 static void fail(const char *what, const blx_error *error)
 {
@@ -72,6 +75,7 @@ static void start(const char *dir)
 		opts.data_dir = paths[i];
 		opts.flags = flags;
 		opts.election_timeout_ms = 5000;
+		opts.socket_path = address[0] != '\0' ? address + strlen("unix:") : NULL;
 		if (blx_cluster_init(&init, &error) != 0 ||
 			blx_node_create(&opts, &nodes[i], &error) != 0 ||
 			blx_node_start(nodes[i], &error) != 0) {
@@ -101,18 +105,16 @@ static void on_put(int code, const blx_error *error, uint64_t revision, void *da
 
 static void put(unsigned number)
 {
-	static const char value[VALUE_SIZE] = "value";
 	blx_error error = BLX_ERROR_INIT;
 	char path[64];
 
 	(void)snprintf(path, sizeof path, "/cost/%u", number % 1000);
-	if (blx_put_async(client, path, value, sizeof value, NULL, on_put, NULL, NULL, &error) !=
-		0) {
+	if (blx_put_async(client, path, value, value_size, NULL, on_put, NULL, NULL, &error) != 0) {
 		fail("put", &error);
 	}
 }
 
-/* Runs on the thread of the member, which goes on only afterwards. */
+/* Runs on the thread of the handle, which goes on only afterwards. */
 static void begin_round(void)
 {
 	unsigned i;
@@ -194,21 +196,30 @@ int main(int argc, char **argv)
 	blx_error error = BLX_ERROR_INIT;
 	unsigned i;
 
-	if (argc != 6) {
-		fprintf(stderr, "usage: puts DIR MEMBERS WRITERS PUTS WATCHES\n");
+	if (argc != 8) {
+		fprintf(stderr, "usage: puts DIR MEMBERS WRITERS PUTS WATCHES SIZE SOCKET\n");
 		return 2;
 	}
 	members_count = (unsigned)strtoul(argv[2], NULL, 10);
 	writers = (unsigned)strtoul(argv[3], NULL, 10);
 	puts_max = (unsigned)strtoul(argv[4], NULL, 10);
 	watches_count = (unsigned)strtoul(argv[5], NULL, 10);
+	value_size = strtoul(argv[6], NULL, 10);
+	if (strcmp(argv[7], "1") == 0) {
+		(void)snprintf(address, sizeof address, "unix:%.400s/socket", argv[1]);
+	}
+	value = calloc(value_size + 1, 1);
 	watches = calloc(watches_count + 1, sizeof *watches);
-	if (watches == NULL || members_count == 0 || members_count > MEMBERS_MAX) {
+	if (value == NULL || watches == NULL || members_count == 0 || members_count > MEMBERS_MAX) {
 		fprintf(stderr, "puts: 1 to %d members\n", MEMBERS_MAX);
 		return 2;
 	}
+	memset(value, 'v', value_size);
 	start(argv[1]);
 	leader_wait();
+	if (address[0] != '\0' && blx_client_open(address, NULL, &client, &error) != 0) {
+		fail(address, &error);
+	}
 	watches_open(watches_count, watches);
 	if (blx_put_async(client, "/cost/0", "", 0, NULL, on_begin, NULL, NULL, &error) != 0) {
 		fail("the first put", &error);
@@ -218,6 +229,9 @@ int main(int argc, char **argv)
 		(void)pthread_cond_wait(&changed, &lock);
 	}
 	(void)pthread_mutex_unlock(&lock);
+	if (address[0] != '\0') {
+		blx_client_close(client);
+	}
 	for (i = 0; i < members_count; i++) {
 		if (blx_node_stop(nodes[i], 60000, &error) != 0) {
 			fail("stop", &error);
@@ -227,6 +241,7 @@ int main(int argc, char **argv)
 		blx_watch_free(watches[i]);
 	}
 	free(watches);
+	free(value);
 	for (i = 0; i < members_count; i++) {
 		blx_node_free(nodes[i]);
 	}
