@@ -165,7 +165,7 @@ static int set_home(struct ctx *ctx, blx_record *vm, const char *node)
 }
 
 /* Adds the options to the record, and defines the VM by it. */
-static int define(struct ctx *ctx, blx_record *vm, const char *node)
+static int define(struct ctx *ctx, blx_record *vm, const char *node, const json_t *runner)
 {
 	static const struct list_option networks = {"interface", "networks", network_of};
 	static const struct list_option disks = {"disk", "disks", disk_of};
@@ -179,6 +179,7 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node)
 	}
 	rv = definition_options(ctx, vm);
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &networks);
+	rv = rv != EXIT_OK || runner == NULL ? rv : vm_addresses_check(ctx, runner, vm);
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &disks);
 	rv = rv != EXIT_OK ? rv : set_home(ctx, vm, node);
 	if (rv != EXIT_OK) {
@@ -202,7 +203,7 @@ static int vm_define(struct ctx *ctx)
 	int rv = ctx_connect(ctx);
 
 	rv = rv != EXIT_OK ? rv : definition_create(ctx, BLX_RECORD_VM, &vm);
-	rv = rv != EXIT_OK ? rv : define(ctx, vm, NULL);
+	rv = rv != EXIT_OK ? rv : define(ctx, vm, NULL, NULL);
 	blx_record_free(vm);
 	return rv;
 }
@@ -284,7 +285,7 @@ static int vm_import(struct ctx *ctx)
 	}
 	rv = rv != EXIT_OK || vm != NULL ? rv : definition_create(ctx, BLX_RECORD_VM, &vm);
 	rv = rv != EXIT_OK ? rv : take_runner(ctx, runner, vm);
-	rv = rv != EXIT_OK ? rv : define(ctx, vm, node);
+	rv = rv != EXIT_OK ? rv : define(ctx, vm, node, runner);
 	json_decref(runner);
 	blx_record_free(vm);
 	return rv;

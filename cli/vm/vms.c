@@ -268,6 +268,7 @@ static bool is_paused(const json_t *vm)
 static int print_status(const struct ctx *ctx, const json_t *vm, const struct stale *stale)
 {
 	const json_t *networks = json_object_get(vm, "networks");
+	const json_t *ignored = json_object_get(vm, "ignored");
 	struct out_table table;
 	size_t i;
 
@@ -282,6 +283,10 @@ static int print_status(const struct ctx *ctx, const json_t *vm, const struct st
 		out_table_add_field(
 			&table, "address", status_text(json_array_get(networks, i), "address"));
 		out_table_add_field(&table, "mac", status_text(json_array_get(networks, i), "mac"));
+	}
+	for (i = 0; i < json_array_size(ignored); i++) {
+		out_table_add_field(&table, i == 0 ? "runner ignores" : "",
+			json_string_value(json_array_get(ignored, i)));
 	}
 	add_runner_lines(&table, vm);
 	out_table_add_field(&table, "stale", stale->text);
@@ -316,6 +321,7 @@ static int vm_status(struct ctx *ctx)
 		return fail_with(ctx, BLX_ENOMEM, "read the record");
 	}
 	add_runner(ctx->args.words[0], vm, ctx);
+	vm_addresses_correct(vm);
 	is_well = !record_warn_elsewhere(ctx) && !status_is(vm, "reason", "CheckFailed") &&
 		  !is_paused(vm) &&
 		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;

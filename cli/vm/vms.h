@@ -14,4 +14,12 @@ int vm_asked_member(struct ctx *ctx, char ret_name[BLX_NAME_SIZE]);
 /* Returns what the node says about the runner of the VM. NULL: see error. */
 json_t *vm_runner(struct ctx *ctx, const char *name, const char *node, blx_error *error);
 
+/* Refuses the options of "vm import" that have no effect with the runner, such as an address that
+ * cannot reach the guest. record is the new definition. Returns the exit code. */
+int vm_addresses_check(const struct ctx *ctx, const json_t *runner, const blx_record *record);
+
+/* Replaces each value that the field "runner" ignores by the runner's own, and lists it in the
+ * field "ignored". */
+void vm_addresses_correct(json_t *vm);
+
 #endif

@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Runners shaped like those of microvm.nix: the cluster claims nothing that they do not do.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+# shellcheck source=tests/live/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/live/vm_hosts.sh
+. "$(dirname "$0")/vm_hosts.sh"
+
+mac=02:00:00:00:00:0a
+hosts_up
+runner=$("$rig/../../helper/mock_runners.py" "$dir/store" web firecracker --mac $mac)
+hypervisor=$runner-parts/bin/firecracker
+expect 0 "" host_in 1 "$BLIXARD" vm import-runner "$runner"
+expect 0 "" host_on 1 pool set lan ip 10.80.0.10/24 10.80.0.20
+expect 0 "" host_on 1 pool set macs mac 02:00:00:00:01:01 02:00:00:00:01:ff
+
+echo "-- a value that cannot reach the guest is refused"
+for value in address-pool=lan address=10.80.0.5/24 mac-pool=macs mac=02:00:00:00:00:0b vlan=7; do
+	expect 2 "has no effect with this runner" vm import web --interface $value
+done
+expect 2 "microvm.vsock.cid" vm import web --vsock-cid 9
+expect 4 "" vm show web
+expect 0 "" vm import web --interface mac=$mac
+
+echo "-- a definition that has such values works, and its status does not show them"
+expect 0 "" vm define web --interface address-pool=lan,mac-pool=macs,vlan=7 --stop-timeout 2s
+expect 0 "has no effect with this runner" vm import web
+expect 0 "Running on n1" vm start web --node n1 --wait
+expect 0 "10.80.0.10/24" vm show web
+expect 0 "networks.0.vlan" vm status web
+shown=$(vm status web -o json | jq -c '[(.networks[0] | .address, .mac, .vlan), (.ignored | length)]')
+[ "$shown" = "[\"\",\"$mac\",0,3]" ] || fail "the status shows $shown"
+
+echo "-- a hypervisor that exits at once is not Running"
+printf '#!/bin/sh\nexit 3\n' >"$hypervisor.new"
+chmod 755 "$hypervisor.new"
+mv "$hypervisor.new" "$hypervisor"
+expect 1 "ended right after the start" vm restart web --wait
+expect 0 "" vm stop web --wait
+expect 1 "ended right after the start" vm start web --node n1 --wait
+expect 1 "Failed" vm status web
+is_gone_from web 1 || fail "something of web is left on n1"
