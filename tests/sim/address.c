@@ -29,6 +29,7 @@ struct sim_address {
 	bool is_alive;         /* the keeper's process */
 	struct sim_event turn; /* its next poll, or its restart; pending while its unit is loaded */
 	char up[BLX__IP_TEXT_SIZE]; /* what the kernel has; empty: nothing */
+	uint64_t expires_ns;        /* by the host's clock */
 	struct sim_event expiry;
 };
 
@@ -73,10 +74,17 @@ static void judge(const struct sim_address *address)
 	}
 }
 
+/* The clock may change its rate, so each event covers half of the rest. */
 static void on_expiry(struct sim_event *event)
 {
 	struct sim_address *address = event->data;
+	uint64_t now_ns = sim_manager_boot_ns(address->unit->manager);
 
+	if (now_ns < address->expires_ns) {
+		sim_event_after(
+			world_of(address), event, (address->expires_ns - now_ns) / 2 + SIM_MS);
+		return;
+	}
 	tell(address, "the kernel expires");
 	address->up[0] = '\0';
 }
@@ -106,9 +114,9 @@ int __wrap_blx__address_add(const struct blx__net *net, unsigned index, uint32_t
 		judge(current);
 	}
 	if (sim_mutations.which != SIM_MUTATE_LASTING_ADDRESS) {
-		sim_event_after(world_of(current), &current->expiry,
-			sim_manager_by_clock(
-				manager, sim_chance(&manager->hangs, 500) ? most_ns : least_ns));
+		current->expires_ns = sim_manager_boot_ns(manager) +
+				      (sim_chance(&manager->hangs, 500) ? most_ns : least_ns);
+		sim_event_after(world_of(current), &current->expiry, least_ns / 2);
 	}
 	return 0;
 }
