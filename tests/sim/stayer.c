@@ -261,6 +261,26 @@ static void judge(struct sim_cluster *cluster, const struct blx__service *before
 	}
 }
 
+/* A step over several groups may end in a slot that is being moved. Hosts then see it before the
+ * judges do. */
+static void see_migration(struct sim_cluster *cluster, const struct blx__item *item)
+{
+	struct blx__migration *migration = sim_alloc(sizeof *migration);
+	char name[SIM_UNIT_NAME_SIZE];
+
+	(void)blx__record_decode(blx__record_of(BLX_RECORD_MIGRATION), blx__item_value(item),
+		item->value_len, migration, NULL);
+	for (unsigned i = 0;
+		migration->answer_reason == BLX_REASON_ACCEPTED && i < cluster->copies.count; i++) {
+		name_of(&cluster->copies, i, name);
+		for (unsigned k = 0; strcmp(name, migration->service) == 0 && k < cluster->count;
+			k++) {
+			cluster->members[k].manager.list[i].must_stay = false;
+		}
+	}
+	free(migration);
+}
+
 void sim_stayer_see(struct sim_stayer *stayer, const struct blx__change *change)
 {
 	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
@@ -270,10 +290,16 @@ void sim_stayer_see(struct sim_stayer *stayer, const struct blx__change *change)
 	const uint8_t *name;
 	size_t len;
 	int number;
+	int kind;
 
-	if (cluster == NULL || items[0] == NULL || items[1] == NULL ||
-		blx__record_kind_of_key(blx__item_key(items[1]), items[1]->key_len, &name, &len) !=
-			BLX_RECORD_SERVICE) {
+	if (cluster == NULL || items[0] == NULL || items[1] == NULL) {
+		return;
+	}
+	kind = blx__record_kind_of_key(blx__item_key(items[1]), items[1]->key_len, &name, &len);
+	if (kind == BLX_RECORD_MIGRATION && cluster->plan->has_sharded_services) {
+		see_migration(cluster, items[1]);
+	}
+	if (kind != BLX_RECORD_SERVICE) {
 		return;
 	}
 	both = sim_alloc(2 * sizeof *both);
