@@ -5,6 +5,7 @@
 #include "store/record/ready.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* Different operators define their services. */
 #define FIRST_UNIT  0
@@ -75,9 +76,15 @@ void sim_readiness_see(struct sim_readiness *readiness, unsigned unit,
 		       after->state == BLX_SERVICE_RUNNING && after->migration[0] != '\0';
 
 	follow_order(readiness, unit, before, after);
-	if (arrives && after->check.command_count > 0 &&
-		(cluster->copies.failing_on[unit] >> (after->node[0] - 'A') & 1) != 0) {
-		sim_fail(cluster->world, "u%u has migrated to %s, where it never gets ready", unit,
-			after->node);
+	/* A member that replaces another has its name, but not its number. */
+	for (unsigned i = 0; arrives && after->check.command_count > 0 && i < cluster->count; i++) {
+		const struct sim_member *host = &cluster->members[i];
+
+		if (strcmp(host->name, after->node) == 0 && host->manager.list[unit].has_process &&
+			(cluster->copies.failing_on[unit] >> i & 1) != 0) {
+			sim_fail(cluster->world,
+				"u%u has migrated to %s, where it never gets ready", unit,
+				after->node);
+		}
 	}
 }
