@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define FOREACH_OF(other, scene, service)                                                          \
-	for (struct blx__scene_service *other = next_of((scene)->colocated, service);              \
+	for (struct blx__scene_service * (other) = next_of((scene)->colocated, service);           \
 		(other) != NULL; (other) = next_of((other)->next_colocated, service))
 
 static struct blx__scene_service *next_of(

@@ -26,7 +26,7 @@ struct blx__colocation {
 };
 
 #define BLX__COLOCATION_FOREACH(member, colocation)                                                \
-	for (struct blx__colocated *member = (colocation)->members;                                \
+	for (struct blx__colocated * (member) = (colocation)->members;                             \
 		(member) < (colocation)->members + (colocation)->count; (member)++)
 
 static inline bool blx__colocated_is_wanted(const struct blx__colocated *member)

@@ -196,7 +196,7 @@ static const struct blx__colocated *stop_next(
 	return last;
 }
 
-/* Gives the node the members up to that rank. Returns whether there was one. */
+/* Gives the node the members up to that rank. False: it gets none. */
 static bool start_next(struct moving *moving, const char *node, unsigned rank)
 {
 	bool has_changed = false;
