@@ -319,11 +319,13 @@ class Definitions(unittest.TestCase):
     def test_a_vm_is_defined_and_finds_no_host(self):
         disk = blixard.Disk("/images/a", shared=True)
         client.vms.define_pool("lan", "ip", "10.0.0.10/24", "10.0.0.20")
-        client.vms.define("guest", memory="128M", disks=[disk],
+        client.vms.define("guest", memory="128M", disks=[disk], ports={"ssh": 22},
                           networks=[blixard.Interface(address_pool="lan", mac="02-00-5E-10-00-01")])
         vm = client.vms.list()["guest"]
         self.assertEqual((vm.memory, vm.failures_max, vm.disks, vm.networks[0].mac),
                          (128, 3, (disk,), "02:00:5e:10:00:01"))
+
+        self.assertEqual(vm.fields["ports"], {"ssh": 22})
 
         self.assertRaises(blixard.NoPlace, client.vms.start, "guest", wait=True, timeout=WAIT_S)
         self.assertEqual(client.vms.get("guest").reason, "NoPlace")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """client.vms. include/blixard/vm.h has the rules."""
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
 from . import _record_json as records
@@ -12,7 +12,7 @@ from ._record_json import Constraints
 from ._requests import WRITE, Request
 from .errors import checked
 from .ffi import lib
-from .records import Change, Disk, Interface, Vm, WithoutQuorum
+from .records import Change, Check, Disk, Interface, Vm, WithoutQuorum
 
 
 def _opts(wait: bool, timeout: Duration | None, **more: object) -> Any:
@@ -38,6 +38,8 @@ class Vms(Group[Mode]):
                cid_pool: str | None = None, priority: int = 0, group: str | None = None,
                constraints: Constraints = (), stop_timeout: Duration | None = None,
                failures_max: int | None = None, without_quorum: WithoutQuorum | None = None,
+               ports: Mapping[str, int] | None = None, check: Check | None = None,
+               after: Sequence[str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a VM, or replaces its whole definition, and returns the changed fields. Each node
         that may run it needs its runner. home is the node with the disks that are not shared."""
@@ -47,7 +49,7 @@ class Vms(Group[Mode]):
             disks=[records.set_fields(disk) for disk in disks], home=home, config_hash=config_hash,
             vsock_cid=vsock_cid, cid_pool=cid_pool, priority=priority, group=group,
             constraints=constraints, stop_timeout=stop_timeout, failures_max=failures_max,
-            without_quorum=without_quorum)
+            without_quorum=without_quorum, ports=ports, check=check, after=after)
         return records.replace(lib.blx_vm_replace, ffi.BLX_RECORD_VM, name, {**defaults, **fields},
                                timeout)
 
