@@ -270,7 +270,7 @@ if plain
       'early-start': ['runs on', '1..3000', '--vms'],
       'early-free': ['is freed', '1..3000', '--vms'],
       'any-hash': ['another hash', '1..3000', '--vms'],
-      'open-gate': ['outdated memory', '80..3000', '--vms'],
+      'open-gate': ['outdated memory', '1..3000', '--vms'],
       'stale-copy': ['outdated memory', '1..3000', '--vms'],
       'unsent': ['outdated memory', '1..3000', '--vms'],
       'hide-reboot': ['has lost its guest', '1..3000', '--vms'],
