@@ -212,6 +212,8 @@ enum blx_record_kind {
 	 *	                 last request to start it; "Started"
 	 *	epoch, restarted, reason, detail
 	 *	                 those of its service
+	 *	copy_of, copy_digest
+	 *	                 as in a service
 	 *	claims           list: its keys below /:claims, one for each address
 	 *	allocated        integer: a bit for each value that the start under way took from a
 	 *	                 pool

@@ -8,6 +8,7 @@
 #include "store/kv/path.h"
 #include "store/machine/access/access.h"
 #include "store/machine/shard/catalog.h"
+#include "store/record/copy.h"
 #include "store/record/fields.h"
 #include "store/record/structs.h"
 #include "store/record/unit_of.h"
@@ -56,8 +57,10 @@ static int add_service_logs(const struct source *source, json_t *request, blx_er
 static int add_vm_logs(const struct source *source, json_t *request, blx_error *error)
 {
 	(void)error;
-	return add_logs(
-		request, source->spec, json_sprintf(BLX__VM_UNIT_FORMAT, source->spec->name), "");
+	return add_logs(request, source->spec,
+		json_sprintf(
+			BLX__VM_UNIT_FORMAT, blx__vm_machine(source->spec->name, source->record)),
+		"");
 }
 
 static int add_inspect(const struct source *source, json_t *request, blx_error *error)
@@ -215,8 +218,10 @@ static int load(struct blx__group *group, const struct blx__channel_spec *spec, 
 static int write_line(const struct source *source, struct blx__buf *line, blx_error *error)
 {
 	const struct kind *kind = &kinds[source->spec->kind];
-	json_t *request =
-		json_pack("{s:s, s:s}", "verb", kind->row.verb, "name", source->spec->name);
+	const char *name = kind->record == BLX_RECORD_VM
+				   ? blx__vm_machine(source->spec->name, source->record)
+				   : source->spec->name;
+	json_t *request = json_pack("{s:s, s:s}", "verb", kind->row.verb, "name", name);
 	BLX__CLEANUP_FREE char *text = NULL;
 	int rv;
 

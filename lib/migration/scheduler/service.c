@@ -288,7 +288,8 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 		if (!blx__scene_is_retired(service) && blx__scene_has_stopped(scene, service)) {
 			retire(scene, service, moves);
 		}
-	} else if (blx__gates_are_confirmed(scene, service)) {
+	} else if (!(service->vm && service->reason == BLX_REASON_NO_ADDRESS) && /* record/copy.c */
+		   blx__gates_are_confirmed(scene, service)) {
 		needs_add(needs, service, NULL,
 			blx__scene_fails_too_often(service) ? service->seen_node : NULL);
 	}

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "store/record/deployment.h"
 #include "store/record/driver_name.h"
+#include "store/record/vm.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +57,7 @@ bool blx__template_is_one_per_node(const struct blx__service *template)
 
 bool blx__template_runs_same(const struct blx__service *a, const struct blx__service *b)
 {
-	return strcmp(a->unit, b->unit) == 0 && strcmp(a->manager, b->manager) == 0 &&
+	return !a->vm && strcmp(a->unit, b->unit) == 0 && strcmp(a->manager, b->manager) == 0 &&
 	       strcmp(a->command[0], b->command[0]) == 0;
 }
 
@@ -98,4 +99,69 @@ void blx__copy_make(
 	service->state = BLX_SERVICE_STOPPED;
 	service->wanted = BLX_SERVICE_RUNNING;
 	service->timestamp = time_ns;
+	if (service->vm) { /* it gets no node until the leader has cleared that */
+		service->reason = BLX_REASON_NO_ADDRESS;
+	}
+}
+
+/* ---- VMs ------------------------------------------------------------------------ */
+
+const char *blx__vm_machine(const char *name, const struct blx__vm *vm)
+{
+	return blx__vm_is_copy(vm) && blx__copy_name_is_of(name, vm->copy_of) ? vm->copy_of : name;
+}
+
+/* Each host has a directory of its own. Any other path may lead to one file from all hosts. */
+static bool is_in_directory(const char *path)
+{
+	return path[0] != '\0' && path[0] != '/' && strcmp(path, ".") != 0 &&
+	       strstr(path, "..") == NULL;
+}
+
+const char *blx__vm_template_fault(const struct blx__vm *vm)
+{
+	for (size_t i = 0; i < vm->disks_count; i++) {
+		if (vm->disks[i].shared || !is_in_directory(vm->disks[i].path)) {
+			return "copies must not share a disk: each disk must be local, with a path "
+			       "relative to the VM's directory";
+		}
+	}
+	for (size_t i = 0; i < vm->networks_count; i++) {
+		const struct blx__network *network = &vm->networks[i];
+
+		if (network->address[0] != '\0') {
+			return "copies must not share an address: take it from an address_pool";
+		}
+		if (network->mac[0] != '\0' || network->mac_pool[0] == '\0') {
+			return "copies must not share a MAC: each interface needs a mac_pool, and "
+			       "no mac";
+		}
+	}
+	if (vm->vsock_cid != 0) {
+		return "copies must not share a CID: take it from a cid_pool";
+	}
+	if (vm->home[0] != '\0') {
+		return "copies have no home: each one has the disks of its own node";
+	}
+	return vm->constraints_count + 2 > BLX__CONSTRAINTS_MAX
+		       ? "copies of a VM may have at most 30 constraints"
+		       : NULL;
+}
+
+void blx__copy_make_vm(struct blx__vm *vm, const struct blx__service *copy)
+{
+	PRE(copy->vm && blx__service_is_copy(copy));
+
+	memcpy(vm->constraints, copy->constraints, sizeof vm->constraints);
+	vm->constraints_count = copy->constraints_count;
+	if (blx__vm_has_local_disks(vm)) {
+		(void)snprintf(vm->home, sizeof vm->home, "%s", blx__copy_node(copy));
+	}
+	memcpy(vm->group, copy->group, sizeof vm->group);
+	memcpy(vm->copy_of, copy->copy_of, sizeof vm->copy_of);
+	vm->copy_digest = copy->copy_digest;
+	vm->failures_max = copy->failures_max;
+	vm->without_quorum = copy->without_quorum;
+	vm->wanted = BLX_SERVICE_RUNNING;
+	vm->timestamp = copy->timestamp;
 }

@@ -2,7 +2,10 @@
 /*
  * A copy is a service that the leader makes from the template of a deployment
  * (record/deployment.h). It has the name DEPLOYMENT.NUMBER. Its definition and its node never
- * change: the leader replaces it by another copy instead. Pure.
+ * change: the leader replaces it by another copy instead.
+ *
+ * A copy of a VM also has the record of a VM, with addresses of its own. It runs in the directory
+ * and the unit that are named after the deployment, so a node has at most one. Pure.
  */
 #ifndef BLX_RECORD_COPY_H
 #define BLX_RECORD_COPY_H
@@ -16,6 +19,20 @@ static inline bool blx__service_is_copy(const struct blx__service *service)
 {
 	return service->copy_digest != 0 && service->copy_of[0] != '\0';
 }
+
+static inline bool blx__vm_is_copy(const struct blx__vm *vm)
+{
+	return vm->copy_digest != 0 && vm->copy_of[0] != '\0';
+}
+
+/* Returns the name that the VM's directory and unit have. */
+const char *blx__vm_machine(const char *name, const struct blx__vm *vm);
+
+/* Returns why copies of the VM would share something, as a constant; NULL: they would not. */
+const char *blx__vm_template_fault(const struct blx__vm *vm);
+
+/* Turns the result of blx__deployment_vm() into the record that goes with a new copy's service. */
+void blx__copy_make_vm(struct blx__vm *vm, const struct blx__service *copy);
 
 /* Returns whether the service's name begins like those of the deployment's copies. */
 bool blx__copy_name_is_of(const char *service, const char *deployment);

@@ -6,9 +6,12 @@
 #include "store/kv/json.h"
 #include "store/kv/path.h"
 #include "store/kv/slots.h"
+#include "store/record/copy.h"
 #include "store/record/definition.h"
 #include "store/record/driver_name.h"
 #include "store/record/settings.h"
+#include "store/record/unit_of.h"
+#include "store/record/vm.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -291,27 +294,69 @@ static int check_template(const struct blx__service *template, blx_error *error)
 		"invalid", NULL, template->constraints, template->constraints_count, error);
 }
 
-int blx__deployment_template(const char *name, const struct blx__version *version,
-	struct blx__service *ret_template, blx_error *error)
+/* Reads only the fields of a definition, so the result has no extra. */
+static int read_definition(int kind, const json_t *template, void *to, blx_error *error)
 {
-	const char *const *field = blx__definition_fields(BLX_RECORD_SERVICE);
-	struct blx__service *to = ret_template;
+	const struct blx__record *table = blx__record_of(kind);
+	const char *const *field = blx__definition_fields(kind);
+	char **extra = (char **)(void *)((char *)to + table->extra_at);
 	json_t *known = json_object();
 	int rv = known != NULL ? 0 : -1;
 
 	for (; rv == 0 && *field != NULL; field++) {
-		json_t *value = json_object_get(version->template, *field);
+		json_t *value = json_object_get(template, *field);
 
 		rv = value != NULL ? json_object_set(known, *field, value) : 0;
 	}
-	rv = rv == 0 ? blx__record_read(blx__record_of(BLX_RECORD_SERVICE), known, to, error)
-		     : no_memory(error);
+	rv = rv == 0 ? blx__record_read(table, known, to, error) : no_memory(error);
 	json_decref(known);
+	if (rv == 0) {
+		blx__free(*extra);
+		*extra = NULL;
+	}
+	return rv;
+}
+
+int blx__deployment_vm(const struct blx__version *version, struct blx__vm *ret_vm, blx_error *error)
+{
+	int rv = read_definition(BLX_RECORD_VM, version->template, ret_vm, error);
+	const char *fault = rv == 0 ? blx__vm_template_fault(ret_vm) : NULL;
+
+	return fault != NULL ? blx__error_set(error, BLX_EINVAL, "%s", fault) : rv;
+}
+
+static int read_service_of_vm(const char *name, const struct blx__version *version,
+	struct blx__service *to, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__vm *vm = blx__malloc(sizeof *vm);
+	int rv;
+
+	memset(to, 0, sizeof *to);
+	if (vm == NULL) {
+		return no_memory(error);
+	}
+	rv = blx__deployment_vm(version, vm, error);
+	if (rv == 0) {
+		blx__vm_derive(vm, to);
+		blx__vm_derive_readiness(vm, to);
+		memcpy(to->constraints, vm->constraints, sizeof to->constraints);
+		to->constraints_count = vm->constraints_count;
+		(void)snprintf(to->unit, sizeof to->unit, BLX__VM_UNIT_FORMAT, name);
+	}
+	return rv;
+}
+
+int blx__deployment_template(const char *name, const struct blx__version *version,
+	struct blx__service *ret_template, blx_error *error)
+{
+	struct blx__service *to = ret_template;
+	int rv = blx__template_kind(version->template) == BLX_RECORD_VM
+			 ? read_service_of_vm(name, version, to, error)
+			 : read_definition(BLX_RECORD_SERVICE, version->template, to, error);
+
 	if (rv != 0) {
 		return rv;
 	}
-	blx__free(to->extra);
-	to->extra = NULL;
 	(void)snprintf(to->copy_of, sizeof to->copy_of, "%s", name);
 	to->copy_digest = version->digest;
 	if (to->group[0] == '\0') {

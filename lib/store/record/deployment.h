@@ -2,7 +2,8 @@
 /*
  * The record of a deployment, at /:deployments/<name>: how many copies (record/copy.h) are to run,
  * how they are replaced, and the last versions of their template. A template has the fields of a
- * service's definition. The record exists from cluster version 4 on. Pure.
+ * service's definition, or "vm": true and those of a VM's. The record exists from cluster version 4
+ *on. Pure.
  *
  *	{"copies": 3, "wanted": "Running", "update": {"parallel": 2}, "versions": [
  *	  {"version": 1, "state": "Complete", "cause": "Define", "template": {"command": [...]}}]}
@@ -21,6 +22,9 @@
 #define BLX__DEPLOYMENT_COPIES_MAX 1000
 #define BLX__DEPLOYMENT_EACH_NODE  "each-node"
 #define BLX__VERSIONS_MAX          10
+
+/* The failures of one new copy that fail its version, unless the template has a failures_max. */
+#define BLX__COPY_FAILURES_MAX 3
 
 /* The field of a template that only makes it differ from earlier ones. */
 #define BLX__TEMPLATE_RESTART "restart"
@@ -128,8 +132,18 @@ static inline bool blx__deployment_is_idle(const struct blx__deployment *deploym
 const struct blx__version *blx__deployment_stable(
 	const struct blx__deployment *deployment, int64_t except);
 
-/* Decodes a template, with the defaults that follow from the deployment's name. The result owns no
- * memory. BLX_EINVAL, BLX_ENOMEM. */
+/* Returns BLX_RECORD_VM or BLX_RECORD_SERVICE. */
+static inline int blx__template_kind(const json_t *template)
+{
+	return json_is_true(json_object_get(template, "vm")) ? BLX_RECORD_VM : BLX_RECORD_SERVICE;
+}
+
+/* Decodes the template of a VM. The result owns no memory. BLX_EINVAL, BLX_ENOMEM. */
+int blx__deployment_vm(
+	const struct blx__version *version, struct blx__vm *ret_vm, blx_error *error);
+
+/* Decodes a template as a service, with the defaults that follow from the deployment's name. The
+ * result owns no memory. BLX_EINVAL, BLX_ENOMEM. */
 int blx__deployment_template(const char *name, const struct blx__version *version,
 	struct blx__service *ret_template, blx_error *error);
 

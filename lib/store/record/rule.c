@@ -587,6 +587,9 @@ static int check_items(
 		rv = rv != 0 ? rv : blx__rule_check_guest(&change, before, after);
 		rv = rv != 0 ? rv : blx__rule_check_job(&change, before, after);
 	}
+	if (rv == 0 && kind == BLX_RECORD_VM) {
+		rv = blx__rule_check_vm_copy(&change, before, after);
+	}
 	if (rv == 0) {
 		rv = check(&change, kind, before, after);
 	}

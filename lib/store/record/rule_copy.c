@@ -7,7 +7,7 @@
 #include "store/record/deployment.h"
 #include "store/record/same.h"
 
-static bool is_deployment(const struct change *change)
+bool blx__rule_names_deployment(const struct change *change)
 {
 	struct blx__key key;
 
@@ -38,7 +38,7 @@ int blx__rule_check_copy(const struct change *change, const struct blx__service 
 		return blx__rule_refuse(
 			change, BLX_EPERM, "only the leader makes the copies of a deployment");
 	}
-	return before == NULL && is_deployment(change)
+	return before == NULL && blx__rule_names_deployment(change)
 		       ? blx__rule_refuse(change, BLX_ECONFLICT,
 				 "a deployment has this name: give the service another, or remove "
 				 "that")
@@ -56,6 +56,10 @@ int blx__rule_check_deployment(const struct change *change)
 		return 0;
 	}
 	(void)blx__path_format_name(blx__item_key(item) + at, item->key_len - at, name);
+	if (blx__rule_item_of(change, BLX_RECORD_VM, name) != NULL) {
+		return blx__rule_refuse(change, BLX_ECONFLICT,
+			"a VM has this name: give the deployment another, or stop and remove that");
+	}
 	return blx__rule_item_of(change, BLX_RECORD_SERVICE, name) != NULL
 		       ? blx__rule_refuse(change, BLX_ECONFLICT,
 				 "a service has this name: give the deployment another, or stop "

@@ -35,6 +35,8 @@ int blx__rule_check_copy(const struct change *change, const struct blx__service 
 	const struct blx__service *after);
 int blx__rule_check_guest(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
+int blx__rule_check_vm_copy(
+	const struct change *change, const struct blx__vm *before, const struct blx__vm *after);
 int blx__rule_check_job(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 
@@ -43,6 +45,8 @@ int blx__rule_check_waiver(const struct change *change, const struct blx__servic
 
 int blx__rule_check_colocation(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
+
+bool blx__rule_names_deployment(const struct change *change);
 
 /* For any new item. */
 int blx__rule_check_deployment(const struct change *change);

@@ -346,6 +346,8 @@ struct blx__vm {
 	char detail[BLX__DETAIL_MAX];
 	size_t claims_count; /* names below /:claims (scheduler/vm/claims.h) */
 	char claims[BLX__CLAIMS_MAX][BLX_NAME_SIZE];
+	char copy_of[BLX_NAME_SIZE]; /* both as in its service */
+	int64_t copy_digest;
 	int64_t allocated; /* a bit for each value that the start under way took from a pool */
 	char *extra;
 };

@@ -381,7 +381,7 @@ const struct blx__record blx__use_record =
 	RECORD("a use", BLX__USES_DIR, struct blx__service_use, use_fields);
 
 static const char *const unit_faults[] = {
-	"None", "NotInstalled", "Masked", "Invalid", "Forbidden", NULL};
+	"None", "NotInstalled", "Masked", "Invalid", "Forbidden", "Runner", "Disks", "Macs", NULL};
 
 static const struct blx__field unit_row_fields[] = {
 	TEXT_ALWAYS(struct blx__unit_row, service),
@@ -451,6 +451,9 @@ static const struct blx__field vm_fields[] = {
 	REASON(struct blx__vm, reason),
 	TEXT(struct blx__vm, detail),
 	TEXTS(struct blx__vm, claims),
+	ADDED(struct blx__vm, copy_of, BLX__FIELD_TEXT, 0, BLX__FORMAT_DEPLOYMENTS),
+	ADDED(struct blx__vm, copy_digest, BLX__FIELD_INTEGER, COUNTER_MAX,
+		BLX__FORMAT_DEPLOYMENTS),
 	INTEGER(struct blx__vm, allocated, 0, (INT64_C(1) << BLX__CLAIMS_MAX) - 1),
 };
 

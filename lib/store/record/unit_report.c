@@ -49,6 +49,12 @@ const char *blx__unit_fault_text(int fault)
 		return "cannot load the unit under that name";
 	case BLX__UNIT_FAULT_FORBIDDEN:
 		return "does not allow the unit";
+	case BLX__UNIT_FAULT_RUNNER:
+		return "does not have the runner of the VM's definition";
+	case BLX__UNIT_FAULT_DISKS:
+		return "does not have the disks of the VM's definition, or its runner has others";
+	case BLX__UNIT_FAULT_MACS:
+		return "has a runner that would give all copies the same MAC";
 	default:
 		IMPOSSIBLE("a fault of no known kind");
 	}

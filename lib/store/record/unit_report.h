@@ -31,7 +31,11 @@ enum blx__unit_fault {
 	BLX__UNIT_FAULT_NOT_INSTALLED = 1,
 	BLX__UNIT_FAULT_MASKED = 2,
 	BLX__UNIT_FAULT_INVALID = 3, /* its file cannot be loaded, or its name is an alias */
-	BLX__UNIT_FAULT_FORBIDDEN = 4
+	BLX__UNIT_FAULT_FORBIDDEN = 4,
+	/* Of a VM, once a boot has found them. The last two are only of its copies. */
+	BLX__UNIT_FAULT_RUNNER = 5,
+	BLX__UNIT_FAULT_DISKS = 6,
+	BLX__UNIT_FAULT_MACS = 7
 };
 
 struct blx__unit_row {

@@ -48,7 +48,7 @@ static void note_faults(struct blx__copies *copies, size_t node)
 {
 	const struct blx__plan_units *units =
 		blx__model_units(copies->model, &copies->model->nodes[node]);
-	bool *lacks = copies->nodes[node].lacks_unit;
+	int *lacks = copies->nodes[node].lacks_unit;
 
 	for (size_t i = 0; units != NULL && i < units->count; i++) {
 		const struct blx__unit_row *row = &units->rows[i];
@@ -61,13 +61,15 @@ static void note_faults(struct blx__copies *copies, size_t node)
 					   : BLX__TEMPLATE_ROLES;
 
 		if (role != BLX__TEMPLATE_ROLES) {
-			lacks[role] = true;
+			lacks[role] = row->fault;
 		}
 	}
 	if (copies->versions[BLX__STABLE] != NULL && lacks[BLX__TARGET] != lacks[BLX__STABLE] &&
 		blx__template_runs_same(
 			&copies->templates[BLX__TARGET], &copies->templates[BLX__STABLE])) {
-		lacks[BLX__TARGET] = lacks[BLX__STABLE] = true;
+		lacks[BLX__TARGET] =
+			lacks[BLX__TARGET] != 0 ? lacks[BLX__TARGET] : lacks[BLX__STABLE];
+		lacks[BLX__STABLE] = lacks[BLX__TARGET];
 	}
 }
 

@@ -78,11 +78,21 @@ void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 {
 	struct blx__hand hand = {
 		.scene = copies->scene, .service = &copies->templates[role], .ignores_units = true};
+	const char *text = "each node that fits has a copy already, or cannot run the unit";
 	char node[BLX_NAME_SIZE];
+	size_t i = 0;
 
 	copies->waits_for = BLX__WAITS_FOR_CAPACITY;
-	if (blx__hand_choose(&hand, NULL, node, &copies->why)) {
-		(void)snprintf(copies->why.text, sizeof copies->why.text,
-			"each node that fits has a copy already, or cannot run the unit");
+	if (!blx__hand_choose(&hand, NULL, node, &copies->why)) {
+		return;
+	}
+	while (i < copies->model->nodes_count && copies->nodes[i].lacks_unit[role] == 0) {
+		i++;
+	}
+	(void)snprintf(copies->why.text, sizeof copies->why.text, "%s", text);
+	if (i < copies->model->nodes_count) {
+		(void)snprintf(copies->why.text, sizeof copies->why.text, "%s: %s %s", text,
+			blx__word_text(&copies->model->words, copies->model->nodes[i].name),
+			blx__unit_fault_text(copies->nodes[i].lacks_unit[role]));
 	}
 }

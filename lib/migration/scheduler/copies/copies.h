@@ -50,11 +50,11 @@ struct blx__copy {
 };
 
 struct blx__copies_node {
-	unsigned copies;      /* that count for the spread */
-	unsigned records;     /* of copies in any phase */
-	size_t zone;          /* the index of the first node in its zone */
-	unsigned zone_copies; /* of that first node: the copies in the whole zone */
-	bool lacks_unit[BLX__TEMPLATE_ROLES];
+	unsigned copies;                     /* that count for the spread */
+	unsigned records;                    /* of copies in any phase */
+	size_t zone;                         /* the index of the first node in its zone */
+	unsigned zone_copies;                /* of that first node: the copies in the whole zone */
+	int lacks_unit[BLX__TEMPLATE_ROLES]; /* enum blx__unit_fault */
 };
 
 /* One deployment in one look. */

@@ -7,9 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The failures of one new copy that fail its version, unless the template has a failures_max. */
-#define FAILURES_MAX 3
-
 /* ---- how far it may go ---------------------------------------------------------- */
 
 /* True if the target's template has yet to prove itself against an earlier one. */
@@ -187,7 +184,7 @@ static bool has_crashed(const struct blx__copies *copies, char ret_why[BLX__DETA
 			return true;
 		}
 		if (copy->phase == BLX__COPY_STAYING &&
-			service->failures >= (limit > 0 ? limit : FAILURES_MAX)) {
+			service->failures >= (limit > 0 ? limit : BLX__COPY_FAILURES_MAX)) {
 			(void)snprintf(ret_why, BLX__DETAIL_MAX,
 				"%s has failed %" PRId64 " times on %s", service->name,
 				service->failures, service->copy_node);

@@ -51,10 +51,28 @@ void blx__copies_write_record(struct blx__copies *copies)
 /* Asks the tree, because the scene omits a service whose record is invalid. */
 static bool is_taken(const struct blx__copies *copies, const char *name)
 {
+	static const char *const dirs[] = {":services", ":vms"};
 	struct blx__key key;
+	bool is = false;
 
-	return blx__key_child("a copy", ":services", name, &key, NULL) == 0 &&
-	       blx__tree_get(copies->scene->tree, key.bytes, key.len) != NULL;
+	for (size_t i = 0; !is && i < sizeof dirs / sizeof dirs[0]; i++) {
+		is = blx__key_child("a copy", dirs[i], name, &key, NULL) == 0 &&
+		     blx__tree_get(copies->scene->tree, key.bytes, key.len) != NULL;
+	}
+	return is;
+}
+
+static void put_vm(
+	struct blx__hand *hand, const struct blx__version *version, const struct blx__service *copy)
+{
+	BLX__CLEANUP_FREE struct blx__vm *vm = blx__malloc(sizeof *vm);
+	int rv = vm != NULL ? blx__deployment_vm(version, vm, NULL) : BLX_ENOMEM;
+
+	blx__hand_note(hand, rv);
+	if (rv == 0) {
+		blx__copy_make_vm(vm, copy);
+		blx__hand_put(hand, BLX_RECORD_VM, hand->name, vm, 0);
+	}
 }
 
 /* Takes the lowest free number. A leader that has missed its last creation then repeats that name,
@@ -83,6 +101,9 @@ bool blx__copies_create(struct blx__copies *copies, int role, size_t node)
 	blx__hand_begin_for(&hand, copies->scene, name);
 	rely_on_deployment(&hand, copies, NULL);
 	blx__hand_put(&hand, BLX_RECORD_SERVICE, name, copy, 0);
+	if (copy->vm) {
+		put_vm(&hand, copies->versions[role], copy);
+	}
 	blx__hand_note(&hand, blx__model_add_use(copies->model, blx__copy_node(copy), &use));
 	blx__hand_end(&hand, copies->moves, NULL);
 	if (copies->moves->count == before) {
@@ -140,6 +161,9 @@ static void delete_copy(struct blx__copies *copies, const struct blx__scene_serv
 	blx__hand_rely_on_record(&hand, BLX_RECORD_SERVICE, service->name, service->revision);
 	blx__hand_delete(&hand, BLX_RECORD_SERVICE, service->name);
 	blx__hand_delete(&hand, BLX_RECORD_PLACEMENT, service->name);
+	if (service->vm) {
+		blx__hand_delete(&hand, BLX_RECORD_VM, service->name);
+	}
 	blx__scene_moved(copies->scene, service->name);
 	blx__hand_end(&hand, copies->moves, NULL);
 }

@@ -13,6 +13,9 @@
  *
  * A failure in Starting ends the start: the VM is to stop, and returns the addresses that this
  * start took. A failure in Started is that of any service, which is restarted or moved.
+ *
+ * The start of a copy (record/copy.h) never fails: its deployment judges it. It waits in Idle for
+ * its addresses, and returns them when it stops.
  */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
@@ -20,6 +23,7 @@
 #include "migration/scheduler/vm/claims.h"
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/gates.h"
+#include "store/record/copy.h"
 #include "store/record/fields.h"
 #include "store/record/health_check.h"
 #include "store/record/ready.h"
@@ -40,6 +44,7 @@ struct step {
 	struct blx__service service;
 	struct blx__vm old_vm; /* both as they were read; extra is borrowed from those above */
 	struct blx__service old_service;
+	bool waits;               /* for a free address, which changes neither record */
 	struct blx__claims taken; /* of the whole look */
 };
 
@@ -90,9 +95,14 @@ static int begin_start(struct step *step)
 	if (rv == BLX_ENOPLACE) {
 		blx__claims_rely_on_pools(&step->hand, vm);
 		blx__claims_undo(vm);
-		vm->wanted = BLX_SERVICE_STOPPED;
+		step->waits = blx__vm_is_copy(vm);
+		if (step->waits) {
+			(void)blx__service_explain(&step->service, why.reason, why.text);
+		} else {
+			vm->wanted = BLX_SERVICE_STOPPED;
+		}
 		explain(vm, why.reason, why.text);
-		set_state(step, BLX_VM_FAILED, nowhere);
+		set_state(step, step->waits ? BLX_VM_STARTING : BLX_VM_FAILED, nowhere);
 		return 0;
 	}
 	vm->phase = BLX__VM_STARTING;
@@ -151,9 +161,10 @@ static void run(struct step *step)
 	/* Only a service that has run migrates. */
 	if (is_seen(service, BLX_SERVICE_RUNNING) || service->migration[0] != '\0') {
 		vm->phase = BLX__VM_STARTED;
-		vm->allocated = 0; /* the guest has used them, so it keeps them */
+		/* The guest has used them, so it keeps them. */
+		vm->allocated = blx__vm_is_copy(vm) ? vm->allocated : 0;
 	}
-	if (vm->phase == BLX__VM_STARTING &&
+	if (vm->phase == BLX__VM_STARTING && !blx__vm_is_copy(vm) &&
 		(is_seen(service, BLX_SERVICE_FAILED) || has_no_place)) {
 		fail_start(step);
 		return;
@@ -219,7 +230,7 @@ static void derive(struct step *step)
 	}
 	blx__service_constrain(service, vm, vm->home);
 	if (service->wanted == BLX_SERVICE_RUNNING) {
-		POST(vm->phase != BLX__VM_IDLE); /* it has its addresses */
+		POST(vm->phase != BLX__VM_IDLE || step->waits); /* it has its addresses */
 	}
 	if (service->wanted == BLX_SERVICE_RUNNING && vm->forced) {
 		blx__gates_stamp(step->hand.scene, step->name, service);
@@ -237,6 +248,7 @@ static bool step_begin(struct step *step, struct blx__scene *scene, const char *
 
 	blx__hand_begin_for(&step->hand, scene, name);
 	step->name = name;
+	step->waits = false;
 	step->old_vm = step->vm;
 	step->old_service = step->service;
 	return of_vm == 0 && of_service == 0;
@@ -287,6 +299,9 @@ static bool follow(struct step *step, struct blx__moves *moves)
 	if (step->service_revision != 0 && !step->service.vm) {
 		return true; /* only a member could have written that: record/rule.c */
 	}
+	if (blx__vm_is_copy(&step->vm) && step->service.wanted != BLX_SERVICE_RUNNING) {
+		step->vm.wanted = BLX_SERVICE_STOPPED; /* its deployment has ended it, for good */
+	}
 	if (decide(step) != 0) {
 		return false;
 	}
@@ -298,7 +313,7 @@ static bool follow(struct step *step, struct blx__moves *moves)
 	}
 	has_changed |= write(step, BLX_RECORD_VM, &step->old_vm, &step->vm);
 	if (!has_changed && step->taken.count == claimed) {
-		return true;
+		return !step->waits;
 	}
 	blx__hand_move(&step->hand, moves, NULL);
 	return false;
