@@ -233,9 +233,12 @@ static bool runs(const struct unit *unit)
 
 static struct blx__vmm_call **slot_of(struct blx__vmm *vmm, const char *name, const void *call)
 {
-	struct unit *unit = unit_of_service(blx__container_of(vmm, struct host, vmm), name);
+	char full[BLX_UNIT_NAME_SIZE];
+	struct unit *unit;
 	unsigned i = 0;
 
+	(void)snprintf(full, sizeof full, "microvm@%s.service", name);
+	unit = unit_of(blx__container_of(vmm, struct host, vmm), full);
 	while (unit->asked[i] != call) {
 		if (++i == CALLS_MAX) {
 			abort();
@@ -308,6 +311,8 @@ static int answer(const struct host *host, struct unit *unit, struct blx__vmm_ca
 	switch (call->verb) {
 	case BLX__VMM_INSPECT:
 		call->result = (struct blx__vmm_result){.hash = "h1", .booted = "h1", .key = "k"};
+		call->result.hash[1] = unit->fault == CLUSTER_HAS_NEW_RUNNER ? '2' : '1';
+		call->result.interfaces = unit->fault == CLUSTER_HAS_FIXED_MAC;
 		return 0;
 	case BLX__VMM_PREPARE:
 		return unit->fault == CLUSTER_PREPARE_FAILS ? BLX_EIO

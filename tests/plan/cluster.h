@@ -22,9 +22,11 @@ enum cluster_fault {
 	CLUSTER_STOPS_NOT,
 	CLUSTER_IS_NOT_INSTALLED,
 	CLUSTER_IS_FORBIDDEN,
-	CLUSTER_RELOADS_NOT, /* so its gate does not take effect */
-	CLUSTER_BUS_STALLS,  /* no status arrives */
-	CLUSTER_CALLS_WAIT,  /* systemd performs them when the fault is over */
+	CLUSTER_RELOADS_NOT,    /* so its gate does not take effect */
+	CLUSTER_BUS_STALLS,     /* no status arrives */
+	CLUSTER_CALLS_WAIT,     /* systemd performs them when the fault is over */
+	CLUSTER_HAS_NEW_RUNNER, /* h2 instead of h1 */
+	CLUSTER_HAS_FIXED_MAC,
 	CLUSTER_PREPARE_FAILS,
 	CLUSTER_FAILS_CHECK,
 	CLUSTER_HANGS, /* it fails its check until its next start */

@@ -36,7 +36,8 @@ foreach name : [
     'movable', 'moved-from', 'stay', 'stay-changed', 'maintenance', 'region-stay',
     'job', 'job-after', 'job-hosts', 'job-policies', 'job-units',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
-    'vm', 'vm-check', 'vm-order', 'vm-reservation', 'vm-disks', 'vm-forged',
+    'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-rollout', 'vm-new-runner',
+    'vm-reservation', 'vm-disks', 'vm-forged',
     'vm-late-start', 'vm-live', 'vm-member-restarts', 'vm-redefined', 'vm-restart-again',
     'vm-live-lost', 'vm-paused', 'vm-live-impossible',
     'vm-start-fails', 'vm-start-overtaken', 'vm-stray-claim']

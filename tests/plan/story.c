@@ -558,6 +558,8 @@ static const struct {
 	{"given * does not start on *", CLUSTER_STARTS_NOT},
 	{"given * does not stop on *", CLUSTER_STOPS_NOT},
 	{"given * is not installed on *", CLUSTER_IS_NOT_INSTALLED},
+	{"given * has a new runner on *", CLUSTER_HAS_NEW_RUNNER},
+	{"given * has a fixed MAC on *", CLUSTER_HAS_FIXED_MAC},
 	{"given * cannot be prepared on *", CLUSTER_PREPARE_FAILS},
 	{"given * is prepared slowly on *", CLUSTER_PREPARE_HANGS},
 	{"given the calls for * wait on *", CLUSTER_CALLS_WAIT},

@@ -112,8 +112,11 @@ struct blx__agent_entry {
 	bool reports_claim;         /* the report in flight claims a run */
 
 	/* Of a VM. */
-	bool is_tidy;                 /* the unit was stopped, and nothing has started it since */
-	int64_t prepared;             /* the epoch whose addresses the runner has; 0: unknown */
+	int vm_fault;         /* enum blx__unit_fault, by its last boot or a later inspection */
+	uint64_t vm_fault_ns; /* when that was */
+	uint64_t vm_fault_of; /* the record that it is about, by created */
+	bool is_tidy;         /* the unit was stopped, and nothing has started it since */
+	int64_t prepared;     /* the epoch whose addresses the runner has; 0: unknown */
 	struct blx__vm_job *question; /* owned, like the next; NULL: none */
 	struct blx__vm_job *move;
 	struct blx__vm_watch *guest; /* owned; NULL: none */

@@ -47,6 +47,9 @@ int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 	if (entry->refused.code == BLX_EINVAL) {
 		return BLX__UNIT_FAULT_INVALID;
 	}
+	if (entry->wish.vm && entry->vm_fault != BLX__UNIT_FAULT_NONE) {
+		return entry->vm_fault;
+	}
 	if (!blx__agent_is_answered(entry)) { /* a new watch must not cost two writes */
 		row = stored_row(entry);
 		return row != NULL ? row->fault : BLX__UNIT_FAULT_NONE;

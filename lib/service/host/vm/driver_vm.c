@@ -4,6 +4,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/time.h"
+#include "service/host/vm/vm_fault.h"
 #include "service/host/vm/vm_job.h"
 #include "service/host/vm/vm_watch.h"
 
@@ -89,6 +90,10 @@ static bool is_needed(const struct blx__vm_job *job)
 
 static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
+	blx__vm_fault_recheck(entry);
+	/* A copy runs on without a lease. But only a lease shows that its addresses are still its
+	 * own. */
+	view->may_try = view->may_try && (view->licensed || !entry->wish.shared);
 	if (entry->question != NULL && is_outdated(entry->question)) {
 		(void)blx__vm_job_drop(&entry->question);
 	}

@@ -7,7 +7,10 @@
 #include "core/base/time.h"
 #include "migration/scheduler/migrate.h"
 #include "store/kv/path.h"
+#include "store/record/copy.h"
 #include "store/record/fields.h"
+#include "store/record/unit_of.h"
+#include "store/record/unit_report.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -87,6 +90,9 @@ struct blx__vm_job *blx__vm_job_create(
 		blx__free(job);
 		return NULL;
 	}
+	if (!blx__vm_of_unit(entry->unit, job->machine)) {
+		memcpy(job->machine, entry->service, sizeof job->machine);
+	}
 	job->task = task;
 	job->entry = entry;
 	job->epoch =
@@ -96,21 +102,42 @@ struct blx__vm_job *blx__vm_job_create(
 	return job;
 }
 
+static bool has_other_runner(const struct blx__vm_job *job)
+{
+	bool is_forced = job->vm.forced && job->vm.wanted == BLX_SERVICE_RUNNING;
+
+	return !is_forced && job->vm.config_hash[0] != '\0' &&
+	       strcmp(job->vm.config_hash, job->helper.result.hash) != 0;
+}
+
+static bool shares_macs(const struct blx__vm_job *job)
+{
+	const struct blx__vmm_result *found = &job->helper.result;
+
+	return blx__vm_is_copy(&job->vm) &&
+	       found->interfaces > (found->takes_addresses ? job->vm.networks_count : 0);
+}
+
 int blx__vm_job_check(
 	const struct blx__vm_job *job, bool copies_disks, char ret_why[BLX__DETAIL_MAX])
 {
 	const struct blx__vmm_result *found = &job->helper.result;
-	bool is_forced = job->vm.forced && job->vm.wanted == BLX_SERVICE_RUNNING;
-	const char *hash = is_forced ? "" : job->vm.config_hash;
 
 	if (job->error.code != 0) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", job->error.message);
-	} else if (hash[0] != '\0' && strcmp(hash, found->hash) != 0) {
+	} else if (blx__vm_is_copy(&job->vm) && job->vm.wanted == BLX_SERVICE_RUNNING &&
+		   job->vm.phase == BLX__VM_IDLE) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "it has no addresses yet");
+	} else if (has_other_runner(job)) {
 		(void)snprintf(ret_why, BLX__DETAIL_MAX,
 			"its runner there is %.80s, not %.80s: install that one, or import this "
 			"one "
 			"(vm import)",
-			found->hash, hash);
+			found->hash, job->vm.config_hash);
+	} else if (shares_macs(job)) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX,
+			"its runner would give all copies the same MAC: it must take one from the "
+			"record for each interface");
 	} else if (found->undeclared[0] != '\0') { /* the node may have an outdated image */
 		(void)snprintf(ret_why, BLX__DETAIL_MAX,
 			"its definition lacks the disk %.180s: add it (--disk)", found->undeclared);
@@ -121,6 +148,32 @@ int blx__vm_job_check(
 		return 0;
 	}
 	return BLX_ENOPLACE;
+}
+
+static int fault_of(const struct blx__vm_job *job)
+{
+	char why[BLX__DETAIL_MAX];
+
+	if (has_other_runner(job)) {
+		return BLX__UNIT_FAULT_RUNNER;
+	}
+	if (shares_macs(job)) {
+		return BLX__UNIT_FAULT_MACS;
+	}
+	return job->entry->wish.is_copy && blx__vm_job_check(job, false, why) != 0
+		       ? BLX__UNIT_FAULT_DISKS
+		       : BLX__UNIT_FAULT_NONE;
+}
+
+void blx__vm_job_note_fault(const struct blx__vm_job *job, int code)
+{
+	struct blx__agent_entry *entry = job->entry;
+
+	entry->vm_fault_ns = entry->agent->ops->mono_ns(entry->agent->data);
+	entry->vm_fault_of = entry->created;
+	if (code == 0 || code == BLX_ENOENT) { /* other errors say nothing about the runner */
+		entry->vm_fault = code == 0 ? fault_of(job) : BLX__UNIT_FAULT_RUNNER;
+	}
 }
 
 /* ---- the end -------------------------------------------------------------------- */
@@ -233,6 +286,9 @@ static void on_helper(struct blx__vmm_call *call, const blx_error *error)
 	struct blx__vm_job *job = call->data;
 	char why[BLX__DETAIL_MAX];
 
+	if (*job->stage == CHECK) {
+		blx__vm_job_note_fault(job, error->code);
+	}
 	if (*job->stage == SHUTDOWN) { /* after other errors, systemd runs the runner's command */
 		job->is_late = error->code == BLX_ETIMEOUT;
 	} else if (error->code == BLX_ECONNECT && job->task != BLX__VM_WAKE) {
@@ -262,7 +318,7 @@ static void call_helper(struct blx__vm_job *job, enum blx__vmm_verb verb, int64_
 
 	job->state = BLX__VM_JOB_HELPER;
 	job->helper = (struct blx__vmm_call){.verb = verb,
-		.name = job->entry->service,
+		.name = job->machine,
 		.vm = verb != BLX__VMM_WAKE && verb != BLX__VMM_SHUTDOWN ? &job->vm : NULL,
 		.migration = job->task >= BLX__VM_LISTEN ? &job->migration : NULL,
 		.epoch = job->epoch,
@@ -299,7 +355,7 @@ static void call_unit(struct blx__vm_job *job, int verb)
 		.node = entry->agent->node,
 		.epoch = job->epoch,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
-		.exclusive = true,
+		.exclusive = !entry->wish.shared,
 		.stays = job->call != NULL && job->call->setup.stays};
 	job->unit = (struct blx__unit_call){.verb = verb,
 		.manager = entry->manager,

@@ -26,6 +26,7 @@ struct blx__vm_job {
 	enum blx__vm_task task;
 	struct blx__agent_entry *entry;  /* borrowed; it outlives the job */
 	struct blx__agent_call *call;    /* that the job performs; NULL: none */
+	char machine[BLX_NAME_SIZE];     /* its directory; copies have that of their deployment */
 	char id[BLX_NAME_SIZE];          /* of its migration; empty: none */
 	struct blx__vm vm;               /* extra is NULL, also below */
 	struct blx__migration migration; /* for the tasks from LISTEN on */
@@ -77,6 +78,9 @@ void blx__vm_job_cancel(struct blx__vm_job *job);
  * there yet. Returns 0, or BLX_ENOPLACE and the reason. */
 int blx__vm_job_check(
 	const struct blx__vm_job *job, bool copies_disks, char ret_why[BLX__DETAIL_MAX]);
+
+/* Notes in the entry what the inspection, which has ended with that code, says for vm_fault.h. */
+void blx__vm_job_note_fault(const struct blx__vm_job *job, int code);
 
 /* Frees the job in a slot of an entry, or cancels it. Returns whether the slot is empty now. */
 bool blx__vm_job_drop(struct blx__vm_job **slot);

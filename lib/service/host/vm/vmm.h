@@ -52,7 +52,9 @@ struct blx__vmm_result {
 	char cold[BLX__DETAIL_MAX];       /* why the VM cannot move live; empty: it can */
 	char key[BLX__COPY_KEY_SIZE];
 	char sizes[BLX__DETAIL_MAX];
-	bool shutdown; /* the guest can be asked to shut down */
+	size_t interfaces;    /* for networks */
+	bool takes_addresses; /* the runner gives them the values of the record */
+	bool shutdown;        /* the guest can be asked to shut down */
 	/* of wake */
 	bool resumed;
 	bool discarded;   /* the process was ended: start the unit again */

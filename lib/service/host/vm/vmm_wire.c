@@ -134,8 +134,20 @@ static int code_of(const char *name)
 	return BLX_EFAILED;
 }
 
+/* A runner that is not understood shows only its taps. */
+static size_t count_interfaces(const json_t *root)
+{
+	size_t macs = json_array_size(json_object_get(root, "macs"));
+	size_t taps = json_array_size(json_object_get(root, "taps")) +
+		      json_array_size(json_object_get(root, "macvtaps"));
+
+	return macs > taps ? macs : taps;
+}
+
 static void get_answer(const json_t *root, struct blx__vmm_result *result)
 {
+	result->interfaces = count_interfaces(root);
+	result->takes_addresses = json_is_true(json_object_get(root, "addresses"));
 	get_text(root, "hash", result->hash, sizeof result->hash);
 	get_text(root, "booted", result->booted, sizeof result->booted);
 	get_text(root, "missing", result->missing, sizeof result->missing);
