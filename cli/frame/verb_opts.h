@@ -64,6 +64,7 @@
 	{"home", 0, "NODE", "the node that has the local disks"}, \
 	{"interface", 0, "KEY=VALUE[,...]", "addresses of a network interface; once for each"}, \
 	{"vsock-cid", 0, "N", "vsock address of the VM"}, \
+	{"copies", 0, "N|each-node", "run copies of it as a deployment, at most one on a node"}, \
 	{"cid-pool", 0, "POOL", "take the vsock address from a pool"}, \
 	{"priority", 0, "N", "higher priorities leave a drained node first (0)"}, \
 	{"group", 0, "NAME", "group, for --spread and --max-per-node"}, \

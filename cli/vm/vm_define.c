@@ -181,6 +181,9 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node, const json_
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &networks);
 	rv = rv != EXIT_OK || runner == NULL ? rv : vm_addresses_check(ctx, runner, vm);
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &disks);
+	if (rv == EXIT_OK && opt_flag(&ctx->args, "copies")) {
+		return vm_define_copies(ctx, vm, node != NULL);
+	}
 	rv = rv != EXIT_OK ? rv : set_home(ctx, vm, node);
 	if (rv != EXIT_OK) {
 		return rv;

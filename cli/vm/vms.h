@@ -11,6 +11,10 @@
  * printing the error. */
 int vm_asked_member(struct ctx *ctx, char ret_name[BLX_NAME_SIZE]);
 
+/* Defines the deployment of the first argument by the VM and --copies. An import keeps the other
+ * fields of an existing one. Returns an exit code. */
+int vm_define_copies(struct ctx *ctx, blx_record *vm, bool is_import);
+
 /* Returns what the node says about the runner of the VM. NULL: see error. */
 json_t *vm_runner(struct ctx *ctx, const char *name, const char *node, blx_error *error);
 

@@ -8,6 +8,7 @@
  * blx_service_define() takes, and these:
  *
  *	copies   a number up to 1000, or "each-node": one on each node that fits. Required
+ *	vm       true: the copies are VMs, with the fields of blx_vm_define() instead
  *	wanted   "Running" or "Stopped". Without it, a new deployment runs, and another one stays
  *	         as it is
  *	update   an object with any of these fields:

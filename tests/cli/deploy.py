@@ -46,7 +46,7 @@ class Deploying(WithMember):
     def tearDown(self):
         for deployment in self.json("deploy", "ls")["deployments"]:
             self.blixard("deploy", "stop", deployment["name"])
-        self.apply("services: {}", "--prune")
+        self.apply("{services: {}, vms: {}}", "--prune")
         self.assertEqual(self.json("deploy", "ls")["deployments"], [])
 
     def test_the_verb_and_a_file_define_the_same_copies_of_a_workload(self):
@@ -54,6 +54,29 @@ class Deploying(WithMember):
                      "--without-quorum", "stay", "--ports", "api=81", "--check", "tcp=api", "--", "v1")
         self.assertEqual(self.changes("services: {index: {manager: 'driver:tenants', command: [v1], copies: 3, "
                                       "after: [acme], without_quorum: stay, ports: {api: 81}, check: {tcp: api}}}"), [])
+
+    def test_a_vm_with_copies_is_a_deployment_of_its_own_section(self):
+        text = "vms: {guest: {copies: 2, memory: 1GiB, networks: [{mac_pool: m}], disks: [{path: var.img}]}}"
+        self.assertEqual(self.changes(text), [("add", "deployment", "guest")])
+        self.blixard("vm", "define", "guest", "--copies", "2", "--memory", "1G", "--interface", "mac-pool=m",
+                     "--disk", "var.img")
+        self.assertEqual(self.status("guest")["version"], 1)
+        self.blixard("deploy", "set", "guest", "--memory", "2G", "--parallel", "2", "--not-on", "a")
+        dump = self.json("dump")
+        jsonschema.validate(dump, SCHEMA)
+        self.assertEqual((dump["vms"]["guest"]["memory"], dump["services"]), ("2GiB", {}))
+        self.assertEqual(self.changes(json.dumps(dump), "--prune") + self.changes("services: {}", "--prune"), [])
+        self.assertIn("of a VM", self.blixard("deploy", "set", "guest", "--unit", "a.service", code=2).err)
+        self.assertIn("a deployment has this name", self.blixard("vm", "define", "guest", code=5).err)
+
+    def test_copies_of_a_vm_share_nothing(self):
+        for fields, what in (("disks: [{path: a.img, shared: true}]", "a disk"), ("disks: [{path: /a.img}]", "a disk"),
+                             ("disks: [{path: ../a/a.img}]", "a disk"), ("networks: [{}]", "a MAC"),
+                             ("networks: [{mac_pool: m, mac: '02:00:00:00:00:01'}]", "a MAC"),
+                             ("networks: [{mac_pool: m, address: 10.0.0.5/24}]", "an address"),
+                             ("vsock_cid: 7", "a CID")):
+            refusal = self.apply(f"vms: {{g: {{copies: 2, {fields}}}}}", code=2).err
+            self.assertIn("copies must not share " + what, refusal)
 
     def test_a_service_with_copies_is_a_deployment(self):
         self.assertEqual(self.changes(SITE), [("add", "service", "db"), ("add", "deployment", "app"),

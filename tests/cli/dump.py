@@ -18,6 +18,7 @@ SCHEMA = json.loads((SCHEMAS / "apply-file.json").read_text())
 FIELDS = {name: set(SCHEMA["definitions"][name]["properties"])
           for name in ("service", "vm", "job", "constraint", "network", "disk")}
 FIELDS["service"] -= {"copies", "update"}  # deploy.py has these
+FIELDS["vm"] -= {"copies", "update"}
 KINDS = SCHEMA["definitions"]["constraint"]["properties"]["kind"]["enum"]
 SETTINGS = set(SCHEMA["properties"]["settings"]["properties"]) - {"version"}
 VALIDATOR = jsonschema.Draft7Validator(SCHEMA)

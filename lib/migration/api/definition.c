@@ -250,14 +250,19 @@ static int add_constraint(json_t *list, const json_t *added)
 
 /* ---- edits ----------------------------------------------------------------------- */
 
-static bool is_field(const char *name)
+bool blx__definition_has(int kind, const char *name)
 {
-	const char *const *field = blx__definition_fields(BLX_RECORD_SERVICE);
+	const char *const *field = blx__definition_fields(kind);
 
 	while (*field != NULL && strcmp(*field, name) != 0) {
 		field++;
 	}
 	return *field != NULL;
+}
+
+static bool is_field(const char *name)
+{
+	return blx__definition_has(BLX_RECORD_SERVICE, name);
 }
 
 static bool is_dict(const char *name)
@@ -373,7 +378,7 @@ static int edit_json(json_t *record, json_t *changes)
 			(void)json_object_del(record, field);
 		} else if (is_dict(field) && json_is_object(value)) {
 			rv |= patch_dict(record, field, value);
-		} else if (is_field(field)) {
+		} else if (strcmp(field, ADD) != 0 && strcmp(field, REMOVE) != 0) {
 			rv |= json_object_set_new(record, field, json_deep_copy(value));
 		}
 	}
@@ -430,6 +435,34 @@ int blx__definition_edit(const struct blx__service *service, json_t *changes,
 	json_decref(record);
 	if (rv == 0) {
 		blx__free(ret_edited->extra); /* no part of a definition */
+		ret_edited->extra = NULL;
+	}
+	return rv;
+}
+
+int blx__definition_edit_vm(const char *name, const json_t *vm, json_t *changes,
+	struct blx__vm *ret_edited, blx_error *error)
+{
+	const struct blx__record *table = blx__record_of(BLX_RECORD_VM);
+	json_t *record = vm != NULL ? json_deep_copy(vm) : json_object();
+	const char *field;
+	json_t *value;
+	int rv = record != NULL ? 0 : no_memory(error);
+
+	json_object_foreach(changes, field, value)
+	{
+		if (rv == 0 && !blx__definition_has(BLX_RECORD_VM, field)) {
+			rv = check_change(name, field, value, error);
+		}
+	}
+	if (rv == 0) {
+		rv = edit_json(record, changes) == 0 ? blx__record_check_added(table, record, error)
+						     : no_memory(error);
+	}
+	rv = rv != 0 ? rv : blx__record_read(table, record, ret_edited, error);
+	json_decref(record);
+	if (rv == 0) {
+		blx__free(ret_edited->extra);
 		ret_edited->extra = NULL;
 	}
 	return rv;

@@ -22,6 +22,13 @@ int blx__definition_changes_parse(
 int blx__definition_edit(const struct blx__service *service, json_t *changes,
 	struct blx__service *ret_edited, blx_error *error);
 
+/* The same for a VM, which is given as JSON; NULL: the defaults. */
+int blx__definition_edit_vm(const char *name, const json_t *vm, json_t *changes,
+	struct blx__vm *ret_edited, blx_error *error);
+
+/* Returns whether the definition of a service or a VM has the field. */
+bool blx__definition_has(int kind, const char *name);
+
 /* Writes the definition into the record of a service, which is zeroed unless it exists. Returns
  * false if the service must come to rest before this change. */
 bool blx__service_definition_take(const char *name, const struct blx__service *from, bool exists,

@@ -9,6 +9,7 @@
 #include "migration/api/definition.h"
 #include "store/kv/json.h"
 #include "store/record/definition.h"
+#include "store/record/vm.h"
 
 #include <blixard/parse.h>
 #include <string.h>
@@ -158,22 +159,14 @@ static int take_own_fields(json_t *record, json_t *given, blx_error *error)
 /* ---- the template --------------------------------------------------------------- */
 
 /* Omits defaults, so that equal definitions have one digest. NULL: out of memory. */
-static json_t *template_of(const char *name, struct blx__service *service, const json_t *previous)
+static json_t *template_of(int kind, const void *record, const json_t *previous)
 {
-	const char *const *field = blx__definition_fields(BLX_RECORD_SERVICE);
+	const char *const *field = blx__definition_fields(kind);
 	json_t *restart = json_object_get(previous, BLX__TEMPLATE_RESTART);
-	json_t *template = json_object();
-	size_t len = strlen(name);
-	json_t *all;
-	int rv;
+	json_t *template = kind == BLX_RECORD_VM ? json_pack("{s:b}", "vm", 1) : json_object();
+	json_t *all = blx__record_write(blx__record_of(kind), record, NULL);
+	int rv = all == NULL || template == NULL;
 
-	service->shared = 0; /* record/copy.c decides that */
-	if (service->command_count == 0 && strncmp(service->unit, name, len) == 0 &&
-		strcmp(service->unit + len, ".service") == 0) {
-		service->unit[0] = '\0';
-	}
-	all = blx__record_write(blx__record_of(BLX_RECORD_SERVICE), service, NULL);
-	rv = all == NULL || template == NULL;
 	for (; rv == 0 && *field != NULL; field++) {
 		json_t *value = json_object_get(all, *field);
 
@@ -188,19 +181,17 @@ static json_t *template_of(const char *name, struct blx__service *service, const
 	return template;
 }
 
-/* Adds a version, unless the service is as the last one has it. */
-static int take_service(
-	struct blx__deployment_edit *edit, struct blx__service *service, blx_error *error)
+/* Adds a version, unless the service or VM is as the last one has it. */
+static int take_record(
+	struct blx__deployment_edit *edit, int kind, const void *record, blx_error *error)
 {
 	const json_t *previous =
 		edit->before.root != NULL ? blx__deployment_target(&edit->before)->template : NULL;
-	struct blx__version next = {.cause = BLX__CAUSE_DEFINE, .created_at = blx__wall_ns()};
-	int rv = blx__service_unit_check(edit->name, service, error);
+	struct blx__version next = {.cause = BLX__CAUSE_DEFINE,
+		.created_at = blx__wall_ns(),
+		.template = template_of(kind, record, previous)};
+	int rv = 0;
 
-	if (rv != 0) {
-		return rv;
-	}
-	next.template = template_of(edit->name, service, previous);
 	if (next.template == NULL ||
 		(!json_equal(next.template, previous) &&
 			blx__deployment_add_version(edit->after, &next) != 0)) {
@@ -208,6 +199,37 @@ static int take_service(
 	}
 	json_decref(next.template);
 	return rv;
+}
+
+static int take_service(
+	struct blx__deployment_edit *edit, struct blx__service *service, blx_error *error)
+{
+	size_t len = strlen(edit->name);
+	int rv = blx__service_unit_check(edit->name, service, error);
+
+	service->shared = 0; /* record/copy.c decides that */
+	if (service->command_count == 0 && strncmp(service->unit, edit->name, len) == 0 &&
+		strcmp(service->unit + len, ".service") == 0) {
+		service->unit[0] = '\0';
+	}
+	return rv != 0 ? rv : take_record(edit, BLX_RECORD_SERVICE, service, error);
+}
+
+/* Applies the changes of a VM's fields to a template; NULL: to the defaults. */
+static int edit_vm_template(
+	struct blx__deployment_edit *edit, const json_t *template, json_t *given, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__vm *vm = blx__calloc(1, sizeof *vm);
+	int rv;
+
+	if (vm == NULL) {
+		return no_memory(error);
+	}
+	rv = blx__definition_edit_vm(edit->name, template, given, vm, error);
+	rv = rv != 0 ? rv : blx__vm_check_probe(edit->name, vm, error);
+	/* That is the default of a file and of the verbs, and means the same as 0. */
+	vm->failures_max = vm->failures_max != BLX__COPY_FAILURES_MAX ? vm->failures_max : 0;
+	return rv != 0 ? rv : take_record(edit, BLX_RECORD_VM, vm, error);
 }
 
 /* Applies the changes of a service's fields to a template; NULL: to the defaults. */
@@ -235,17 +257,39 @@ static int edit_template(struct blx__deployment_edit *edit, const json_t *templa
 
 /* ---- both ----------------------------------------------------------------------- */
 
-static int check_field(const char *name, bool is_whole, blx_error *error)
+static int check_field(int kind, const char *name, bool is_whole, blx_error *error)
 {
-	const char *const *field = blx__definition_fields(BLX_RECORD_SERVICE);
-
-	while (*field != NULL && strcmp(*field, name) != 0) {
-		field++;
-	}
-	return *field != NULL || (!is_whole && (strcmp(name, "add_constraints") == 0 ||
-						       strcmp(name, "remove_constraints") == 0))
+	return blx__definition_has(kind, name) ||
+			       (!is_whole && (strcmp(name, "add_constraints") == 0 ||
+						     strcmp(name, "remove_constraints") == 0))
 		       ? 0
-		       : blx__error_set(error, BLX_EINVAL, "unknown field \"%.40s\"", name);
+		       : blx__error_set(error, BLX_EINVAL, "unknown field \"%.40s\"%s", name,
+				 kind == BLX_RECORD_VM ? " of a VM" : "");
+}
+
+/* Takes what is left of the definition or the changes. template NULL: they are whole. */
+static int take_template(
+	struct blx__deployment_edit *edit, const json_t *template, json_t *given, blx_error *error)
+{
+	int kind = blx__template_kind(template != NULL ? template : given);
+	const char *name;
+	json_t *value;
+	int rv = 0;
+
+	if (kind == BLX_RECORD_VM && blx__template_kind(given) == kind) {
+		(void)json_object_del(given, "vm");
+	} else if (blx__template_kind(given) == BLX_RECORD_VM) {
+		return blx__error_set(error, BLX_ECONFLICT, "its copies are services, not VMs");
+	}
+	json_object_foreach(given, name, value)
+	{
+		rv = rv != 0 ? rv : check_field(kind, name, template == NULL, error);
+	}
+	if (rv != 0 || (template != NULL && json_object_size(given) == 0)) {
+		return rv;
+	}
+	return kind == BLX_RECORD_VM ? edit_vm_template(edit, template, given, error)
+				     : edit_template(edit, template, given, error);
 }
 
 static int take_text(struct blx__deployment_edit *edit, bool is_whole, blx_error *error)
@@ -253,8 +297,6 @@ static int take_text(struct blx__deployment_edit *edit, bool is_whole, blx_error
 	const char *text = *(const char *const *)edit->data;
 	bool is_nomem = false;
 	json_t *given = blx__json_parse(text, strlen(text), JSON_REJECT_DUPLICATES, &is_nomem);
-	const char *name;
-	json_t *value;
 	int rv = 0;
 
 	if (!json_is_object(given)) {
@@ -267,12 +309,8 @@ static int take_text(struct blx__deployment_edit *edit, bool is_whole, blx_error
 		(void)json_object_del(edit->after, "update");
 	}
 	rv = rv != 0 ? rv : take_own_fields(edit->after, given, error);
-	json_object_foreach(given, name, value)
-	{
-		rv = rv != 0 ? rv : check_field(name, is_whole, error);
-	}
-	if (rv == 0 && (is_whole || json_object_size(given) > 0)) {
-		rv = edit_template(edit,
+	if (rv == 0) {
+		rv = take_template(edit,
 			is_whole ? NULL : blx__deployment_target(&edit->before)->template, given,
 			error);
 	}

@@ -6,6 +6,7 @@
 #include "ops/base/json_text.h"
 
 #include <blixard/parse.h>
+#include <blixard/record.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -99,7 +100,8 @@ int blx__copies_read(struct syntax *syntax, const struct section *section, json_
 	const struct node *const pair[2], char **ret_text)
 {
 	struct node *service = blx__node_create(syntax, NODE_MAP, pair[1]->line, "", 0);
-	json_t *own = json_object();
+	json_t *own =
+		section->record == BLX_RECORD_VM ? json_pack("{s:b}", "vm", 1) : json_object();
 	json_t *fields = NULL;
 	char *text = NULL;
 	int rv = service != NULL ? split(syntax, pair, own, service) : BLX_ENOMEM;
@@ -136,6 +138,15 @@ bool blx__copies_is_copy(const json_t *value)
 
 	json_decref(record);
 	return is;
+}
+
+size_t blx__copies_section(const char *definition)
+{
+	json_t *fields = definition != NULL ? json_loads(definition, 0, NULL) : NULL;
+	bool is_vm = json_is_true(json_object_get(fields, "vm"));
+
+	json_decref(fields);
+	return is_vm ? SECTION_VMS : SECTION_SERVICES;
 }
 
 char *blx__copies_definition(const json_t *value)

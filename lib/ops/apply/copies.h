@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A service of a file that has "copies" is a deployment (blixard/deployment.h). */
+/* A service or VM of a file that has "copies" is a deployment (blixard/deployment.h). */
 #ifndef BLX_APPLY_COPIES_H
 #define BLX_APPLY_COPIES_H
 
@@ -13,13 +13,17 @@ bool blx__copies_are_in(const struct node *definition);
 int blx__copies_read(struct syntax *syntax, const struct section *section, json_t *shape,
 	const struct node *const pair[2], char **ret_text);
 
-/* Returns whether a stored service is a copy, which no file defines or prunes. value may be NULL.
+/* Returns whether a stored service or VM is a copy, which no file defines or prunes. value may be
+ * NULL.
  */
 bool blx__copies_is_copy(const json_t *value);
 
 /* Returns the definition in the stored record of a deployment, for free(). NULL: the record is not
  * valid, or out of memory. */
 char *blx__copies_definition(const json_t *value);
+
+/* Returns the section in which a file has that deployment. definition may be NULL. */
+size_t blx__copies_section(const char *definition);
 
 /* Adds "copies" and "update" of a definition to the fields that a file shows. Takes and returns
  * shown. NULL: out of memory. */

@@ -150,8 +150,7 @@ static void refuse_field(struct reading *reading, json_t *shape, const struct no
 	const char *meant = names != NULL ? blx__name_meant(key->text, names) : NULL;
 	char advice[BLX_ERROR_MESSAGE_SIZE] = "the fields are";
 
-	if (meant == NULL && reading->list == NULL &&
-		reading->section->record == BLX_RECORD_SERVICE) {
+	if (meant == NULL && reading->list == NULL) {
 		meant = blx__name_meant(key->text, (const char *[]){"copies", "update", NULL});
 	}
 	for (size_t i = 0; names != NULL && names[i] != NULL; i++) {

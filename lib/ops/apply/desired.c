@@ -27,6 +27,12 @@ struct reading {
 	json_t *file; /* owned: its name, or null */
 };
 
+static bool may_have_copies(const struct section *section)
+{
+	return section == &blx__apply_sections[SECTION_SERVICES] ||
+	       section == &blx__apply_sections[SECTION_VMS];
+}
+
 json_t *blx__desired_section(struct desired *desired, const struct section *section)
 {
 	json_t **entries = &desired->entries[section - blx__apply_sections];
@@ -34,7 +40,7 @@ json_t *blx__desired_section(struct desired *desired, const struct section *sect
 	if (*entries == NULL) {
 		*entries = json_object();
 	}
-	if (section == &blx__apply_sections[SECTION_SERVICES] &&
+	if (may_have_copies(section) &&
 		blx__desired_section(desired, &blx__apply_sections[SECTION_DEPLOYMENTS]) == NULL) {
 		return NULL;
 	}
@@ -177,18 +183,20 @@ static json_t *setting_read(
 
 /* ---- sections --------------------------------------------------------------------- */
 
-/* Returns the entry; NULL after an error. */
-static json_t *record_read(struct reading *reading, const struct section *section,
+/* Returns the entry; NULL after an error. parent: the section in which the file has it. */
+static json_t *record_read(struct reading *reading, const struct section *parent,
 	const struct node *key, const struct node *value)
 {
-	json_t *shape = blx__desired_shape(reading->desired, section);
+	bool has_copies = may_have_copies(parent) && blx__copies_are_in(value);
+	struct section copies = {parent->name, "deployment", NULL, parent->record};
+	const struct section *section = has_copies ? &copies : parent;
+	json_t *shape = blx__desired_shape(reading->desired, parent);
 	char *text = NULL;
 	json_t *entry;
 
 	if (shape != NULL &&
-		(blx__section_has_copies(section) ? blx__copies_read : blx__definition_read)(
-			&reading->syntax, section, shape, (const struct node *[]){key, value},
-			&text) != 0) {
+		(has_copies ? blx__copies_read : blx__definition_read)(&reading->syntax, section,
+			shape, (const struct node *[]){key, value}, &text) != 0) {
 		return NULL;
 	}
 	if (text != NULL) {
@@ -226,9 +234,10 @@ static int check_unique(
 static void entry_read(struct reading *reading, const struct section *section,
 	const struct node *key, const struct node *value)
 {
+	const struct section *parent = section;
 	json_t *entry;
 
-	if (section == &blx__apply_sections[SECTION_SERVICES] && blx__copies_are_in(value)) {
+	if (may_have_copies(section) && blx__copies_are_in(value)) {
 		section = &blx__apply_sections[SECTION_DEPLOYMENTS];
 	}
 	if (!blx__desired_is_name(key->text)) {
@@ -242,7 +251,7 @@ static void entry_read(struct reading *reading, const struct section *section,
 		return;
 	}
 	entry = section->record < 0 ? setting_read(reading, key, value)
-				    : record_read(reading, section, key, value);
+				    : record_read(reading, parent, key, value);
 	if (entry != NULL &&
 		(json_object_set(entry, "file", reading->file) != 0 ||
 			json_object_set_new(entry, "line", json_integer((json_int_t)key->line)) !=

@@ -15,7 +15,7 @@ struct section {
 	int record;            /* enum blx_record_kind; -1: plain values */
 };
 
-/* A file has the deployments among its services. */
+/* A file has the deployments among its services and its VMs. */
 enum {
 	SECTION_SETTINGS,
 	SECTION_SERVICES,

@@ -148,7 +148,7 @@ static int dump_add_one(struct desired *desired, const struct stored *stored,
 	int rv;
 
 	if (value == NULL || (section->record < 0 && strcmp(name, "version") == 0) ||
-		(section->record == BLX_RECORD_SERVICE && blx__copies_is_copy(value))) {
+		(section->record >= 0 && blx__copies_is_copy(value))) {
 		return 0;
 	}
 	if (!blx__desired_is_name(name) ||
@@ -267,6 +267,14 @@ static json_t *fields_shown(json_t *shape, const json_t *fields)
 	return shown;
 }
 
+/* Returns the section in which a file has the entry. */
+static const struct section *parent_of(const struct section *section, const json_t *entry)
+{
+	return blx__section_has_copies(section) ? &blx__apply_sections[blx__copies_section(
+							  blx__field_string(entry, "value"))]
+						: section;
+}
+
 static json_t *entry_shown(struct desired *desired, const struct section *section, const char *name)
 {
 	const json_t *entry = json_object_get(blx__desired_section(desired, section), name);
@@ -279,7 +287,7 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 	if (section->record < 0) {
 		return typed != NULL ? json_incref(typed) : json_null();
 	}
-	shape = blx__desired_shape(desired, section);
+	shape = blx__desired_shape(desired, parent_of(section, entry));
 	fields = json_loads(blx__field_string(entry, "value"), 0, NULL);
 	unit = blx__field_string(fields, "unit");
 	/* Copies of a command have units of their own, unless they name one. */
@@ -293,30 +301,34 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 	return shown;
 }
 
-static json_t *section_shown(struct desired *desired, const struct section *section)
+/* Returns the object of that name, which is added if necessary. NULL: out of memory. */
+static json_t *part_of(json_t *document, const char *name)
 {
-	const char **names = blx__names_sorted(blx__desired_section(desired, section));
-	json_t *shown = names != NULL ? json_object() : NULL;
-
-	for (size_t i = 0; shown != NULL && names[i] != NULL; i++) {
-		if (json_object_set_new(shown, names[i], entry_shown(desired, section, names[i])) !=
-			0) {
-			json_decref(shown);
-			shown = NULL;
-		}
+	if (json_object_get(document, name) == NULL) {
+		(void)json_object_set_new(document, name, json_object());
 	}
-	free(names);
-	return shown;
+	return json_object_get(document, name);
 }
 
-/* Two sections have one name in a file. Returns -1 if out of memory. */
+/* Returns -1 if out of memory. */
 static int add_section(json_t *document, struct desired *desired, const struct section *section)
 {
-	json_t *before = json_object_get(document, section->name);
-	json_t *shown = section_shown(desired, section);
+	json_t *entries = blx__desired_section(desired, section);
+	const char **names = blx__names_sorted(entries);
+	int rv = names != NULL && (blx__section_has_copies(section) ||
+					  part_of(document, section->name) != NULL)
+			 ? 0
+			 : -1;
 
-	return before != NULL ? json_object_update_new(before, shown)
-			      : json_object_set_new(document, section->name, shown);
+	for (size_t i = 0; rv == 0 && names[i] != NULL; i++) {
+		const struct section *parent =
+			parent_of(section, json_object_get(entries, names[i]));
+
+		rv = json_object_set_new(part_of(document, parent->name), names[i],
+			entry_shown(desired, section, names[i]));
+	}
+	free(names);
+	return rv;
 }
 
 json_t *blx__dump_document(struct desired *desired)

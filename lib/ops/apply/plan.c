@@ -119,6 +119,22 @@ static bool is_spared(const struct section *section, const char *name)
 	       (strcmp(name, "version") == 0 || strcmp(name, "acl.enabled") == 0);
 }
 
+/* No file has copies. It prunes deployments only by the section in which it would have them. */
+static bool is_out_of_scope(const struct plan *plan, size_t index, const json_t *value)
+{
+	char *definition;
+	size_t parent;
+
+	if (index != SECTION_DEPLOYMENTS) {
+		return (index == SECTION_SERVICES || index == SECTION_VMS) &&
+		       blx__copies_is_copy(value);
+	}
+	definition = blx__copies_definition(value);
+	parent = blx__copies_section(definition);
+	free(definition);
+	return plan->desired->entries[parent] == NULL;
+}
+
 static void plan_removals(struct plan *plan, size_t index, struct problems *problems)
 {
 	const struct section *section = &blx__apply_sections[index];
@@ -138,9 +154,8 @@ static void plan_removals(struct plan *plan, size_t index, struct problems *prob
 
 		if (json_object_get(plan->desired->entries[index], name) == NULL &&
 			!is_spared(section, name) &&
-			!(index == SECTION_SERVICES &&
-				blx__copies_is_copy(
-					json_object_get(json_object_iter_value(at), "value")))) {
+			!is_out_of_scope(plan, index,
+				json_object_get(json_object_iter_value(at), "value"))) {
 			plan_entry(plan, (struct step){.section = section, .name = name}, problems);
 		}
 	}
