@@ -36,7 +36,7 @@ if dep_http.found()
 else
   ops_sources += files('http/http_none.c')
 endif
-ops_sources += files('apply/after.c', 'apply/copies.c', 'apply/jobs.c', 'doctor/findings_copies.c')
+ops_sources += files('apply/after.c', 'apply/copies.c', 'apply/jobs.c', 'doctor/findings_copies.c', 'doctor/runners.c')
 ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', 'apply/desired_path.c',
   'apply/dump.c', 'apply/plan.c', 'apply/problems.c', 'apply/run.c', 'apply/run_check.c',
   'apply/run_names.c', 'apply/slips.c', 'apply/stored.c', 'apply/syntax.c',

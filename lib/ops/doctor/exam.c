@@ -156,6 +156,8 @@ static const struct {
 	[STOP_TIMEOUT] = {"stop-timeout",
 		"Remove the TimeoutStopSec= that overrides zz-blixard.conf. Use \"blixard svc "
 		"set NAME --stop-timeout\" instead."},
+	[RUNNER] = {"runner",
+		"Install the same runner on all hosts. Then run \"blixard vm upgrade\"."},
 	[UNSEEN] = {"unseen",
 		"Restore a missing quorum. Otherwise ask as an administrator, at a member "
 		"that has caught up."},

@@ -74,6 +74,7 @@ enum check {
 	FORBIDDEN,
 	UNIT_FILES,
 	STOP_TIMEOUT,
+	RUNNER,
 	UNSEEN
 };
 

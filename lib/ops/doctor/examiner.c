@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/opts.h"
 #include "ops/doctor/host_lacks.h"
+#include "ops/doctor/runners.h"
 #include "ops/doctor/survey.h"
 
 #include <blixard/doctor.h>
@@ -9,8 +10,9 @@
 #include <string.h>
 
 struct blx_doctor_agent {
-	blx_client *client; /* borrowed */
-	char *manager;      /* owned, like the next; NULL: the default */
+	blx_node *node; /* borrowed, like the next */
+	blx_client *client;
+	char *manager; /* owned, like the next; NULL: the default */
 	char *bus;
 };
 
@@ -55,6 +57,7 @@ static int examine(blx_client *client, void *data, blx_error *error)
 	json_t *services = json_object();
 	json_t *units = json_object();
 	int rv = blx__survey_records(client, BLX_RECORD_SERVICE, "/:services", services, error);
+	blx_node_state state = BLX_NODE_STATE_INIT;
 	char *text;
 	void *at;
 
@@ -64,6 +67,9 @@ static int examine(blx_client *client, void *data, blx_error *error)
 			json_object_iter_value(at), error);
 	}
 	blx__host_lacks_add(client, services, units);
+	if (rv == 0 && blx_node_state_get(call->agent->node, &state) == 0) {
+		blx__runners_add(client, state.name, units);
+	}
 	text = rv == 0 ? json_dumps(units, JSON_COMPACT) : NULL;
 	json_decref(services);
 	json_decref(units);
@@ -122,6 +128,7 @@ int blx_doctor_agent_create(
 		blx_doctor_agent_free(agent);
 		return blx__error_set(error, BLX_ENOMEM, "serve the doctor");
 	}
+	agent->node = node;
 	agent->client = blx_node_client(node);
 	rv = blx_node_serve(node, EXAMINER_FUNCTION, on_call, agent, error);
 	if (rv != 0) {

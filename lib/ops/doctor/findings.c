@@ -13,6 +13,7 @@
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_units.h"
 #include "ops/doctor/scrape.h"
+#include "ops/doctor/runners.h"
 #include "ops/doctor/survey.h"
 #include "core/base/c_locale.h"
 
@@ -602,6 +603,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "services", blx__findings_check_definition);
 		check_each(exam, "services", blx__findings_check_left);
 		blx__findings_check_colocations(exam);
+		check_each(exam, "services", blx__findings_check_runners);
 		for (size_t i = 0; i < json_array_size(jobs); i++) {
 			check_job(exam, json_array_get(jobs, i));
 		}

@@ -412,3 +412,20 @@ Test(findings, a_missing_drop_in_is_blamed_on_the_allow_list_only_if_the_host_re
 		assert_finds(survey, "drop-in");
 	}
 }
+
+Test(findings, a_runner_that_is_not_the_defined_or_the_booted_one_is_found)
+{
+	static const char *const cases[][3] = {{"b", "'hash': '1'", ""},
+		{"b", "'hash': '2', 'defined': '1'", "runner"}, {"b", "'has_home': true", ""},
+		{"b", "'hash': ''", "runner"}, {"a", "'hash': '2', 'booted': '1'", "runner"},
+		{"a", "'hash': '2', 'booted': '2', 'defined': '1'", "runner"}};
+	char text[256];
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		(void)snprintf(text, sizeof text,
+			"{'services': {'v': {'owner': 'a'}}, 'units': {'%s': {'v': {'runner': "
+			"{%s}}}}}",
+			cases[i][0], cases[i][1]);
+		assert_finds(survey_with("", "", text), cases[i][2]);
+	}
+}
