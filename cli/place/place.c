@@ -2,6 +2,7 @@
 /* place plan, explain, why-not, what-if: they change nothing. */
 #include "cli.h"
 #include "constraints.h"
+#include "vms.h"
 
 /* ---- the request ---------------------------------------------------------------- */
 
@@ -312,46 +313,49 @@ static json_t *moves_json(const blx_place_moves *moves, bool all)
 	return list;
 }
 
-static const char *why_text(const blx_place_move *move)
+static const char *why_text(const json_t *move)
 {
-	if (move->why != NULL) {
-		return move->why;
+	if (status_text(move, "why")[0] != '\0') {
+		return status_text(move, "why");
 	}
-	return move->to != NULL && !move->moves ? "fits, but the cluster does not move it" : "";
+	return status_text(move, "to")[0] != '\0' && !status_flag(move, "moves")
+		       ? "fits, but the cluster does not move it"
+		       : "";
 }
 
-static int print_moves(const struct ctx *ctx, const blx_place_moves *moves, bool all)
+static int print_moves(const struct ctx *ctx, const json_t *moves)
 {
-	blx_place_move move = {.size = sizeof move};
 	struct out_table table;
-	char why[BLX_PLACE_REASON_SIZE + BLX_NAME_SIZE];
-	size_t i;
+	char why[2 * BLX_PLACE_REASON_SIZE + BLX_NAME_SIZE];
 
 	out_table_begin(&table, (const char *[]){"NAME", "FROM", "TO", "WHY"}, 4);
-	for (i = 0; blx_place_moves_at(moves, i, &move) == 0; i++) {
-		if (!is_shown(&move, all)) {
-			continue;
-		}
-		(void)snprintf(why, sizeof why, "%s%s%s", move.nearest != NULL ? move.nearest : "",
-			move.nearest != NULL ? " " : "", why_text(&move));
-		out_table_add(&table, move.name);
-		out_table_add(&table, move.from);
-		out_table_add(&table, move.to != NULL ? move.to : "nowhere");
+	for (size_t i = 0; i < json_array_size(moves); i++) {
+		const json_t *move = json_array_get(moves, i);
+		const char *nearest = status_text(move, "nearest");
+		const char *to = status_text(move, "to");
+
+		(void)snprintf(why, sizeof why, "%s%s%s", nearest, nearest[0] != '\0' ? " " : "",
+			why_text(move));
+		out_table_add(&table, status_text(move, "name"));
+		out_table_add(&table, status_text(move, "from"));
+		out_table_add(&table, to[0] != '\0' ? to : "nowhere");
 		out_table_add(&table, why);
 	}
 	return out_table_finish(ctx, &table);
 }
 
-static int show_moves(const struct ctx *ctx, const blx_place_moves *moves, bool all)
+/* Takes ownership of moves. */
+static int show_moves(struct ctx *ctx, const blx_place_model *model, json_t *moves)
 {
-	blx_place_move move = {.size = sizeof move};
 	bool homeless = false;
-	size_t i;
-	int rv = ctx->json ? out_json(ctx, moves_json(moves, all)) : print_moves(ctx, moves, all);
+	int rv;
 
-	for (i = 0; blx_place_moves_at(moves, i, &move) == 0; i++) {
-		homeless = homeless || (is_shown(&move, all) && move.to == NULL);
+	vm_check_moves(ctx, model, moves);
+	rv = ctx->json ? out_json(ctx, json_incref(moves)) : print_moves(ctx, moves);
+	for (size_t i = 0; i < json_array_size(moves); i++) {
+		homeless = homeless || status_text(json_array_get(moves, i), "to")[0] == '\0';
 	}
+	json_decref(moves);
 	return rv == EXIT_OK && homeless ? EXIT_CONFLICT : rv;
 }
 
@@ -370,7 +374,7 @@ int place_without(struct ctx *ctx, int strategy, bool all)
 		rv = blx_place_what_if(
 			model, ctx->args.words, ctx->args.words_count, strategy, &moves, &error);
 	}
-	rv = rv == 0 ? show_moves(ctx, moves, all) : fail(ctx, &error);
+	rv = rv == 0 ? show_moves(ctx, model, moves_json(moves, all)) : fail(ctx, &error);
 	blx_place_moves_free(moves);
 	blx_place_model_free(model);
 	return rv;

@@ -11,6 +11,10 @@
  * printing the error. */
 int vm_asked_member(struct ctx *ctx, char ret_name[BLX_NAME_SIZE]);
 
+/* Asks the hosts whether they could boot the VMs among the moves of "place what-if", and corrects
+ * the moves. The model is as those have left it. */
+void vm_check_moves(struct ctx *ctx, const blx_place_model *model, json_t *moves);
+
 /* Defines the deployment of the first argument by the VM and --copies. An import keeps the other
  * fields of an existing one. Returns an exit code. */
 int vm_define_copies(struct ctx *ctx, blx_record *vm, bool is_import);

@@ -98,6 +98,10 @@ if has_guest
   test('live-enforce', find_program('enforce.sh'), env: guest_env + {'GUEST_PARTS': guest_parts},
     depends: [blixard_exe, guest], suite: ['live', 'all'], is_parallel: false, timeout: 700)
 endif
+test('live-vm_copies', find_program('vm_copies.sh'),
+  env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
+    'AGENTD': agentd_exe.full_path()},
+  depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 240)
 test('live-lock_tree', find_program('lock_tree.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', timeout: 180)
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')

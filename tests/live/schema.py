@@ -310,6 +310,7 @@ def of_vms_that_are_defined():
     both("vm", "status", "guest")
     both("vm", "can-run", "none", "--node", "a", code=4, lines=0)
     both("vm", "migrate", "none", "--to", "a", code=4, lines=0)
+    json_run("vm", "upgrade", "guest", "--dry-run")
     json_run("vm", "stop", "guest")
     json_run("vm", "rm", "guest")
     json_run("vm", "define", "guest", "--cpu", "1000000000")
