@@ -55,7 +55,7 @@ const struct verb verb_deploy_wait = {"deploy", "wait", "NAME", 1, 1, VERB_CONNE
 	{"unit", 0, "UNIT", "a template such as web@.service, or a unit (NAME.service)"}, \
 	{"manager", 0, "MANAGER", "user, user:UID or driver:NAME (the system's)"}, \
 	{"failures-max", 0, "N", "failures of one new copy that fail its version (3)"}, \
-	{"without-quorum", 0, "failover|stay", "whether a copy of a workload needs its lease (failover)"}, \
+	{"without-quorum", 0, "failover|stay", "for the copies of a workload (failover)"}, \
 	OPTS_SERVICE, \
 	OPT_ROLLOUT
 /* clang-format on */

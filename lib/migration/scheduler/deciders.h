@@ -16,8 +16,8 @@ void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
  * at most one move for each service. */
 void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves);
 
-/* Keeps a reservation for each VM that has a node. It comes before blx__plan_vms(), so that whoever
- * waits for the VM's state finds the reservation that goes with it. */
+/* Keeps a reservation for each VM that has a node. It comes before blx__plan_vms(), so that a
+ * client that waits for the VM's state finds the reservation that goes with it. */
 void blx__plan_reservations(struct blx__scene *scene, struct blx__moves *moves);
 
 /* Makes the service of each VM follow its definition, and its state follow the service. */

@@ -109,7 +109,7 @@ static void probe_end(struct blx__prober *prober, struct blx__probe *probe,
 	blx__probe_release(probe);
 }
 
-/* Whoever defines a VM chooses its address, so the probe must not reach beyond the link. */
+/* The definition of a VM chooses the address, so the probe must not reach beyond the link. */
 static int limit_to_link(int fd, int family)
 {
 	static const int hops = 1;
