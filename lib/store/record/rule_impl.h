@@ -46,8 +46,6 @@ int blx__rule_check_waiver(const struct change *change, const struct blx__servic
 int blx__rule_check_colocation(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 
-bool blx__rule_names_deployment(const struct change *change);
-
 /* For any new item. */
 int blx__rule_check_deployment(const struct change *change);
 
