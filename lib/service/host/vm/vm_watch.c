@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "service/host/vm/vmm.h"
+#include "store/record/unit_of.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 struct blx__vm_watch {
 	struct blx__agent *agent; /* borrowed */
 	struct blx__vmm_call call;
+	char machine[BLX_NAME_SIZE]; /* as in struct blx__vm_job */
 	uint32_t main_pid;
 	bool is_calling;
 	bool is_known;
@@ -100,7 +102,8 @@ void blx__vm_watch_observe(struct blx__agent_entry *entry, struct blx__agent_vie
 		agent->ops->mono_ns(agent->data) >= watch->again_ns) {
 		watch->agent = agent;
 		watch->main_pid = entry->status.main_pid;
-		ask(watch, entry->service);
+		ask(watch, blx__vm_of_unit(entry->unit, watch->machine) ? watch->machine
+									: entry->service);
 	}
 	if (watch != NULL && watch->is_known) {
 		view->paused = watch->cause[0] != '\0' ? watch->detail : NULL;
