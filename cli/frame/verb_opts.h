@@ -48,7 +48,7 @@
 	{"shared", 0, NULL, "may run on several nodes at once; needs no host lease"}, \
 	{"failures-max", 0, "N", "failures after which it moves to another node (never)"}, \
 	{"address", 0, "IP[/PREFIX]", "a floating address, which moves with the service"}, \
-	{"colocation", 0, "NAME", "place and move it as one with the services of that colocation"}, \
+	{"colocation", 0, "NAME", "place and move it as one with the others of that colocation"}, \
 	{"without-quorum", 0, "failover|stay", "stop and move, or keep running there (failover)"}, \
 	OPTS_SERVICE
 #define OPTS_SET \
