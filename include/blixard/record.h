@@ -195,10 +195,14 @@ enum blx_record_kind {
 	 *	                 pools from which a start takes the values that are not set
 	 *	vsock_cid        integer, at least 3; 0: none
 	 *	cid_pool         likewise, for vsock_cid
-	 *	disks            JSON list of images, each with
+	 *	disks            JSON list of images and shares, each with
 	 *	  path           absolute, or below the VM's directory; at most 255 bytes
 	 *	  shared         boolean: all hosts reach the same image under this path
 	 *	home             the node that has the disks that are not shared
+	 *	scratch          list of the paths of disks whose content need not follow the VM
+	 *	storage          JSON object that members keep, outside the definition: "node"
+	 *	                 has had the guest last, and "tie" says what undeclared state keeps
+	 *	                 the VM there. Setting it to {"tracked": true} accepts any disks
 	 *	wanted           enum blx_service_state: Running or Stopped. Unknown: the cluster
 	 *	                 does not run this VM, and clients may write all of its fields
 	 *	started_by       who requested the last start, for people; at most 127 bytes

@@ -87,6 +87,7 @@ class Maker(random.Random):
             "config_hash": self.choice(WORDS), "vsock_cid": 3 + i, "cid_pool": self.choice(WORDS),
             "networks": [self.some(self.network(2 * i + k)) for k in range(self.randint(0, 2))],
             "disks": [self.disk() for _ in range(self.randint(0, 2))], "home": "h1",
+            "scratch": [self.choice(NAMES) for _ in range(self.randint(0, 2))],
             "without_quorum": self.choice(["failover", "stay"])} | {
                 name: value for name, value in self.any_service(i).items() if name in ("ports", "check", "after")}
 

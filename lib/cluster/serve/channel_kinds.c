@@ -13,6 +13,7 @@
 #include "store/record/structs.h"
 #include "store/record/unit_of.h"
 #include "store/request/disk_copy.h"
+#include "store/record/vm_storage.h"
 
 #include <string.h>
 
@@ -65,19 +66,8 @@ static int add_vm_logs(const struct source *source, json_t *request, blx_error *
 
 static int add_inspect(const struct source *source, json_t *request, blx_error *error)
 {
-	const struct blx__vm *vm = source->record;
-	json_t *disks = json_array();
-	size_t i;
-
 	(void)error;
-	for (i = 0; i < vm->disks_count; i++) {
-		if (json_array_append_new(disks, json_pack("{s:s, s:b}", "path", vm->disks[i].path,
-							 "shared", vm->disks[i].shared)) != 0) {
-			json_decref(disks);
-			return BLX_ENOMEM;
-		}
-	}
-	return add(request, json_pack("{s:o}", "disks", disks));
+	return add(request, blx__vm_storage_request(source->record, source->node));
 }
 
 static int add_balloon(const struct source *source, json_t *request, blx_error *error)

@@ -54,6 +54,9 @@
 /* The first version with services that are placed and moved as one: record/rule_colocation.c. */
 #define BLX__FORMAT_COLOCATION 4
 
+/* The first version whose hosts record the volumes of VMs: record/vm_storage.h. */
+#define BLX__FORMAT_VOLUMES 4
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

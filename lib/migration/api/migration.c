@@ -7,6 +7,7 @@
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "store/kv/slots.h"
+#include "store/record/vm_storage.h"
 
 #include <blixard/vm.h>
 #include <stdbool.h>
@@ -59,7 +60,11 @@ static int check_disks(blx_client *client, const struct request *request, blx_er
 	if (rv != 0) {
 		return rv;
 	}
-	if (vm->home[0] != '\0' && !request->how.copy_disks) {
+	if (vm->storage.tie[0] != '\0') {
+		rv = blx__error_set(error, BLX_ECONFLICT,
+			"%s cannot leave %s: %.120s; stop it, and declare its disks (vm import)",
+			request->name, vm->storage.node, vm->storage.tie);
+	} else if (vm->home[0] != '\0' && !request->how.copy_disks) {
 		rv = blx__error_set(error, BLX_ECONFLICT,
 			"the disks of %s are on %s: copy them along (vm migrate --copy-disks), or "
 			"stop "

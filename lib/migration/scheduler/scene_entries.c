@@ -15,6 +15,7 @@
 #include "store/record/use.h"
 #include "store/record/vm.h"
 #include "store/record/waiver.h"
+#include "store/record/vm_storage.h"
 
 #include <string.h>
 
@@ -232,7 +233,7 @@ static int take_vm(const struct blx__item *item, void *entry)
 	if (rv != 0) {
 		return rv;
 	}
-	copy_name(vm->home, record->home);
+	copy_name(vm->home, blx__vm_pinned_node(record));
 	vm->is_managed = blx__vm_is_managed(record);
 	vm->is_running = record->state == BLX_VM_RUNNING;
 	vm->has_values = record->networks_count > 0 || record->vsock_cid != 0;

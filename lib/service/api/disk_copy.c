@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "service/api/channel.h"
+#include "store/record/vm_storage.h"
 
 #include <string.h>
 
@@ -222,7 +223,7 @@ static int move_home(void *record, int exists, void *data, blx_error *error)
 			"was not moved; stop it, and copy again with --replace",
 			copy->name);
 	}
-	memcpy(vm->home, copy->to, strlen(copy->to) + 1); /* a channel has accepted the name */
+	blx__vm_move_home(vm, copy->to); /* a channel has accepted the name */
 	return 0;
 }
 
@@ -234,6 +235,17 @@ static int check(const struct copy *copy, blx_error *error)
 
 	for (i = 0; i < vm->disks_count; i++) {
 		local += !vm->disks[i].shared;
+		if (!vm->disks[i].shared && strcmp(vm->disks[i].path, BLX__VM_DISK_REST) == 0) {
+			return blx__error_set(error, BLX_ECONFLICT,
+				"copy the disks of %s: its runner is not understood; if its other disks are "
+				"all its state, say so (vm import --disk .,scratch)",
+				copy->name);
+		}
+	}
+	if (vm->storage.tie[0] != '\0') {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"copy the disks of %s: %.120s; declare its disks first (vm import)", copy->name,
+			vm->storage.tie);
 	}
 	if (local == 0 || vm->home[0] == '\0') {
 		return blx__error_set(error, BLX_ECONFLICT,

@@ -12,6 +12,7 @@
 #include "store/record/definition.h"
 #include "store/record/same.h"
 #include "store/record/vm.h"
+#include "store/record/vm_storage.h"
 
 #include <string.h>
 
@@ -73,6 +74,7 @@ void blx__vm_definition_merge(
 	if (!blx__vm_is_managed(before)) {
 		return;
 	}
+	blx__vm_storage_redefine(before, vm);
 	for (size_t i = 0; i < BLX__NETWORKS_MAX; i++) {
 		keep_values(&vm->networks[i], &before->networks[i]);
 	}

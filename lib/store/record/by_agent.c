@@ -70,6 +70,14 @@ static bool migration_ok(
 	       blx__record_same(of, before, after, source_fields);
 }
 
+static bool vm_ok(const struct blx__vm *before, const struct blx__vm *after, const char *node)
+{
+	static const char *const fields[] = {"storage", NULL};
+
+	return strcmp(before->host_node, node) == 0 && strcmp(after->storage.node, node) == 0 &&
+	       blx__record_same(blx__record_of(BLX_RECORD_VM), before, after, fields);
+}
+
 /* Decodes both records and compares them. BLX_ENOMEM. */
 static int compare(int kind, const struct blx__item *old_item, const struct blx__item *new_item,
 	const char *node, bool *ret_ok)
@@ -90,7 +98,7 @@ static int compare(int kind, const struct blx__item *old_item, const struct blx_
 	}
 	*ret_ok = rv == 0 &&
 		  (kind == BLX_RECORD_SERVICE ? service_ok((void *)before, (void *)after, node)
-					      : migration_ok((void *)before, (void *)after, node));
+	: kind == BLX_RECORD_VM ? vm_ok((void *)before, (void *)after, node) : migration_ok((void *)before, (void *)after, node));
 	if (before != NULL) {
 		blx__free(*(char **)(before + record->extra_at));
 		blx__free(*(char **)(after + record->extra_at));
@@ -123,7 +131,7 @@ int blx__by_agent_check(const char *node, const struct blx__item *old_item,
 	if (is_own(item, ":nodes", node) || is_own(item, BLX__ZONES_DIR, node) ||
 		is_own(item, BLX__UNITS_DIR, node)) {
 		ok = new_item != NULL;
-	} else if ((kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION) &&
+	} else if ((kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION || kind == BLX_RECORD_VM) &&
 		   old_item != NULL && new_item != NULL) {
 		rv = compare(kind, old_item, new_item, node, &ok);
 	}

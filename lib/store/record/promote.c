@@ -9,6 +9,7 @@
 #include "store/record/settings.h"
 #include "store/record/structs.h"
 #include "store/record/waiver.h"
+#include "store/record/vm_storage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -78,7 +79,7 @@ static int move_pin(const struct blx__promotion *promotion, const uint8_t *name,
 	if (rv != 0) {
 		return rv == BLX_ENOMEM ? rv : 0;
 	}
-	if (pin->kind == BLX__CONSTRAINT_ON_NODE && strcmp(pin->values[0], vm->home) == 0) {
+	if (pin->kind == BLX__CONSTRAINT_ON_NODE && strcmp(pin->values[0], blx__vm_pinned_node(vm)) == 0) {
 		move_home(promotion, pin->values[0]);
 	}
 	blx__free(vm->extra);
@@ -162,8 +163,10 @@ static int promote_vm(
 	if (rv != 0) {
 		return rv;
 	}
-	if (vm->home[0] != '\0' || vm->prefer[0] != '\0') {
+	if (vm->home[0] != '\0' || vm->prefer[0] != '\0' || vm->storage.node[0] != '\0') {
 		move_home(promotion, vm->home);
+		move_home(promotion, vm->storage.node);
+		move_home(promotion, vm->storage.copied_to);
 		memset(vm->prefer, 0, sizeof vm->prefer);
 		*ret_text = blx__record_encode(blx__record_of(BLX_RECORD_VM), vm, NULL);
 		rv = *ret_text != NULL ? 0 : BLX_ENOMEM;

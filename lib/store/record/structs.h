@@ -291,6 +291,19 @@ struct blx__vm_disk {
 	int shared;                 /* 1: all hosts reach the same image under this path */
 };
 
+#define BLX__VOLUME_IDS_MAX (2 * BLX__DISKS_MAX)
+
+/* See record/vm_storage.h. */
+struct blx__vm_storage {
+	char node[BLX_NAME_SIZE]; /* that had the guest last; empty: none, or not known */
+	int64_t run;              /* of which that node has recorded all volumes; 0: none */
+	int tracked;              /* 1: a volume that is not in ids has never existed */
+	char tie[BLX__DETAIL_MAX];     /* state on that node that the definition lacks; empty: none */
+	char copied_to[BLX_NAME_SIZE]; /* has got the local disks from the cluster since then */
+	size_t ids_count;              /* only blixard-helper reads them */
+	char ids[BLX__VOLUME_IDS_MAX][BLX_NAME_SIZE];
+};
+
 enum blx__vm_phase {
 	BLX__VM_IDLE = 0,     /* no host has the VM */
 	BLX__VM_STARTING = 1, /* a start was requested, and the VM has not run since */
@@ -323,6 +336,9 @@ struct blx__vm {
 	size_t disks_count;
 	struct blx__vm_disk disks[BLX__DISKS_MAX];
 	char home[BLX_NAME_SIZE]; /* the node that has the disks that are not shared */
+	size_t scratch_count;     /* volumes whose content need not follow the VM */
+	char scratch[BLX__DISKS_MAX][BLX__DETAIL_MAX];
+	struct blx__vm_storage storage;
 	/* As in a service. */
 	int64_t priority;
 	int64_t stop_timeout;

@@ -161,6 +161,20 @@ static const struct blx__record disk_record = {.what = "a disk",
 	.fields = disk_fields,
 	.count = COUNT(disk_fields)};
 
+static const struct blx__field storage_fields[] = {
+	TEXT(struct blx__vm_storage, node),
+	INTEGER(struct blx__vm_storage, run, 0, COUNTER_MAX),
+	BOOL(struct blx__vm_storage, tracked),
+	TEXT(struct blx__vm_storage, tie),
+	TEXT(struct blx__vm_storage, copied_to),
+	TEXTS(struct blx__vm_storage, ids),
+};
+
+static const struct blx__record storage_record = {.what = "the storage of a VM",
+	.size = sizeof(struct blx__vm_storage),
+	.fields = storage_fields,
+	.count = COUNT(storage_fields)};
+
 static const struct blx__field check_fields[] = {
 	RULED(struct blx__check, tcp, &blx__rule_check_port),
 	RULED(struct blx__check, http, &blx__rule_check_path),
@@ -436,6 +450,21 @@ static const struct blx__field vm_fields[] = {
 	TEXT(struct blx__vm, cid_pool),
 	OBJECTS(struct blx__vm, disks, &disk_record),
 	TEXT(struct blx__vm, home),
+	{.name = "scratch",
+		.type = BLX__FIELD_TEXTS,
+		.at = offsetof(struct blx__vm, scratch),
+		.size = BLX__DETAIL_MAX,
+		.count_at = offsetof(struct blx__vm, scratch_count),
+		.max = BLX__DISKS_MAX,
+		.is_added = true,
+		.since = BLX__FORMAT_VOLUMES},
+	{.name = "storage",
+		.type = BLX__FIELD_OBJECT,
+		.at = offsetof(struct blx__vm, storage),
+		.size = sizeof(struct blx__vm_storage),
+		.of = &storage_record,
+		.is_added = true,
+		.since = BLX__FORMAT_VOLUMES},
 	INTEGER(struct blx__vm, priority, -1000000, 1000000),
 	INTEGER(struct blx__vm, stop_timeout, 0, STOP_TIMEOUT_MAX),
 	INTEGER(struct blx__vm, failures_max, 0, 1000000),
@@ -459,7 +488,7 @@ static const struct blx__field vm_fields[] = {
 
 static const char *const vm_definition[] = {"config_hash", "cpu", "memory", "priority", "group",
 	"constraints", "stop_timeout", "failures_max", "networks", "vsock_cid", "cid_pool", "disks",
-	"home", "without_quorum", "ports", "check", "after", NULL};
+	"home", "scratch", "without_quorum", "ports", "check", "after", NULL};
 
 const char *const *blx__definition_fields(int kind)
 {

@@ -4,8 +4,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "store/record/vm_storage.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* NULL: the step has failed. Free the record with vm_free(). */
@@ -52,7 +52,7 @@ void blx__hand_move_home(struct blx__hand *hand, const char *node)
 
 	if (vm != NULL) {
 		blx__service_constrain(hand->service, vm, node);
-		(void)snprintf(vm->home, sizeof vm->home, "%s", node);
+		blx__vm_move_home(vm, node);
 		blx__hand_put(hand, BLX_RECORD_VM, hand->name, vm, revision);
 	}
 	vm_free(vm);

@@ -31,6 +31,7 @@
 #include "store/record/same.h"
 #include "store/record/unit_of.h"
 #include "store/record/vm.h"
+#include "store/record/vm_storage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -228,7 +229,7 @@ static void derive(struct step *step)
 	if (step->hand.scene->has_unit_reports) {
 		blx__vm_derive_readiness(vm, service);
 	}
-	blx__service_constrain(service, vm, vm->home);
+	blx__service_constrain(service, vm, blx__vm_pinned_node(vm));
 	if (service->wanted == BLX_SERVICE_RUNNING) {
 		POST(vm->phase != BLX__VM_IDLE || step->waits); /* it has its addresses */
 	}
@@ -280,6 +281,9 @@ static int decide(struct step *step)
 {
 	bool is_wanted = step->vm.wanted == BLX_SERVICE_RUNNING;
 
+	if (step->hand.scene->has_unit_reports) {
+		blx__vm_storage_adopt(&step->vm, &step->service);
+	}
 	if (step->vm.phase == BLX__VM_IDLE) {
 		return is_wanted ? begin_start(step) : rest(step);
 	}

@@ -71,6 +71,28 @@ Test(rule, an_agent_writes_only_its_own_report, .init = begin, .fini = end)
 	cr_assert_eq(blx__by_agent_check("a", report, NULL, NULL), BLX_EPERM);
 }
 
+static int agent_changes_vm(const char *node, const char *fields)
+{
+	const struct blx__item *before =
+		put("/:vms/db", "{\"state\":\"Running\",\"host_node\":\"a\"}");
+	struct blx__tree *old_tree = blx__tree_ref(tree);
+	char text[256];
+	int rv;
+
+	(void)snprintf(text, sizeof text, "{\"state\":\"Running\",\"host_node\":\"a\",%s}", fields);
+	rv = blx__by_agent_check(node, before, put("/:vms/db", text), NULL);
+	blx__tree_unref(old_tree);
+	return rv;
+}
+
+Test(rule, an_agent_writes_only_the_storage_of_its_own_vm, .init = begin, .fini = end)
+{
+	cr_assert_eq(agent_changes_vm("a", "\"storage\":{\"node\":\"a\"}"), 0);
+	cr_assert_eq(agent_changes_vm("a", "\"storage\":{\"node\":\"b\"}"), BLX_EPERM);
+	cr_assert_eq(agent_changes_vm("b", "\"storage\":{\"node\":\"b\"}"), BLX_EPERM);
+	cr_assert_eq(agent_changes_vm("a", "\"storage\":{\"node\":\"a\"},\"cpu\":1"), BLX_EPERM);
+}
+
 /* Returns the code for a client's change of a service's fields. after NULL: its removal. */
 static int change(const char *before, const char *after)
 {
