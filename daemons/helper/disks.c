@@ -17,7 +17,7 @@
 static const char *const reserved[] = {
 	"current/", "booted/", "toplevel/", "flake/", "runner-", "blixard-"};
 
-static const char *without_dir(const struct vm *vm, const char *path)
+const char *disk_short_path(const struct vm *vm, const char *path)
 {
 	size_t len = strlen(vm->dir);
 
@@ -48,13 +48,20 @@ static bool is_named(const struct runner *runner, const char *path)
 	return false;
 }
 
+/* A runner that is not understood may use any path. The helper opens no shared disk. */
+static bool is_beyond(const struct runner *runner, const char *path, bool is_shared)
+{
+	return strcmp(path, DISK_REST) == 0 ||
+	       (is_shared && path[0] == '/' && runner->facts.unknown[0] != 0);
+}
+
 static const struct volume *volume_of(
 	const struct vm *vm, const struct runner *runner, const char *path)
 {
 	for (size_t i = 0; i < runner->facts.volumes_count; i++) {
 		const struct volume *volume = &runner->facts.volumes[i];
 
-		if (strcmp(without_dir(vm, volume->path), without_dir(vm, path)) == 0) {
+		if (strcmp(disk_short_path(vm, volume->path), disk_short_path(vm, path)) == 0) {
 			return volume;
 		}
 	}
@@ -80,11 +87,13 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
 			return request_fail(vm->request, BLX_EINVAL,
 				"read request: a disk must be {\"path\": text, \"shared\": bool}");
 		}
-		below = is_named(runner, path) ? NULL : without_dir(vm, path);
+		below = is_named(runner, path) || is_beyond(runner, path, shared)
+				? NULL
+				: disk_short_path(vm, path);
 		if (below != NULL && !is_below(below)) {
 			return request_fail(vm->request, BLX_EPERM,
 				"disk %.90s: neither an image below the VM's directory nor a drive "
-				"of its runner; write the path as the runner does",
+				"or share of its runner; write the path as the runner does",
 				path);
 		}
 		disks.at[i] = (struct disk){.path = path,
@@ -202,14 +211,14 @@ bool disks_have(const struct disks *disks, const char *path)
 	return false;
 }
 
-const char *disks_missing(const struct disks *disks)
+bool disks_have_volume(const struct disks *disks, const struct volume *volume)
 {
 	for (size_t i = 0; i < disks->count; i++) {
-		if (access(disks->at[i].path, F_OK) != 0) {
-			return disks->at[i].path;
+		if (disks->at[i].volume == volume || disk_is(&disks->at[i], volume->path)) {
+			return true;
 		}
 	}
-	return "";
+	return false;
 }
 
 /* Also for block devices. Returns -1 and errno on failure. */

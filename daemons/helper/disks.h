@@ -5,6 +5,9 @@
 
 #include "runner.h"
 
+#include "store/record/vm_storage.h"
+
+#define DISK_REST BLX__VM_DISK_REST
 #define DISKS_MAX       16
 #define DISKS_SIZES_MAX 200
 
@@ -42,9 +45,10 @@ int disk_fail(struct vm *vm, const char *operation, const char *path);
 /* Returns whether the paths are equal or lead to the same file. */
 bool disk_is(const struct disk *disk, const char *path);
 bool disks_have(const struct disks *disks, const char *path);
+bool disks_have_volume(const struct disks *disks, const struct volume *volume);
 
-/* Returns the path of the first disk that does not exist, or "". */
-const char *disks_missing(const struct disks *disks);
+/* Returns the path without the VM's directory. */
+const char *disk_short_path(const struct vm *vm, const char *path);
 
 /* Describes the local disks for targets_make(). Returns false if one is missing. */
 bool disks_sizes(const struct disks *disks, char ret_sizes[DISKS_SIZES_MAX + 1]);

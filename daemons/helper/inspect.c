@@ -3,6 +3,7 @@
 #include "files.h"
 #include "mirror.h"
 #include "psk.h"
+#include "storage.h"
 #include "verbs.h"
 
 #include "core/base/mem.h"
@@ -87,8 +88,8 @@ static int add_cold(struct vm *vm, const struct runner *current, const struct di
 	if (cold[0] == 0) {
 		check_running(vm, current, &booted, disks, cold);
 	}
-	results = json_pack("{s:s,s:s,s:s,s:o}", "booted", booted.hash, "cold", cold, "undeclared",
-		undeclared, "runner_disks", drives);
+	results = json_pack(
+		"{s:s,s:s,s:o}", "booted", booted.hash, "cold", cold, "runner_disks", drives);
 	runner_finish(&booted);
 	return request_results(vm->request, results);
 }
@@ -144,12 +145,19 @@ static int inspect(struct vm *vm, const struct runner *runner)
 	int rv = disks_read(vm, runner, &disks);
 
 	if (rv == 0) {
+		rv = storage_describe(vm, runner, &disks);
+	}
+	if (storage_is_survey(vm)) {
+		return rv;
+	}
+	if (rv == 0) {
 		rv = psk_public_key(vm, key);
 	}
 	if (rv == 0) {
 		(void)disks_sizes(&disks, sizes); /* prepare refuses "" for local disks */
-		rv = request_results(vm->request, json_pack("{s:s,s:s,s:s}", "key", key, "sizes",
-							  sizes, "missing", disks_missing(&disks)));
+		rv = request_results(
+			vm->request, json_pack("{s:s,s:s,s:s}", "key", key, "sizes", sizes,
+					     "missing", storage_missing(vm, &disks)));
 	}
 	if (rv == 0) {
 		rv = add_contract(vm, runner);
@@ -166,7 +174,8 @@ static int inspect(struct vm *vm, const struct runner *runner)
 int vm_inspect(struct vm *vm)
 {
 	struct runner runner;
-	int rv = runner_read(vm, "current", &runner);
+	int rv = storage_is_survey(vm) ? runner_read_running(vm, &runner)
+				       : runner_read(vm, "current", &runner);
 
 	if (rv == 0) {
 		rv = inspect(vm, &runner);

@@ -2,6 +2,7 @@
 /* The verb prepare: what must be in the directory of a VM before its unit starts. */
 #include "files.h"
 #include "formats.h"
+#include "storage.h"
 #include "targets.h"
 #include "verbs.h"
 
@@ -112,10 +113,10 @@ static int prepare(struct vm *vm, const struct runner *runner)
 	if (rv == 0) { /* a mirror overwrites its images, and the guest has the others already */
 		rv = is_mirror ? targets_make(vm, runner, &disks) : formats_check(vm, runner);
 	}
-	if (rv == 0 && disks_missing(&disks)[0] != 0) {
+	if (rv == 0 && storage_missing(vm, &disks)[0] != 0) {
 		rv = request_fail(vm->request, BLX_ENOENT,
 			"prepare %.40s: the disk %.80s is not on this host; mount or copy it",
-			vm->name, disks_missing(&disks));
+			vm->name, storage_missing(vm, &disks));
 	}
 	for (size_t i = 0; rv == 0 && !is_mirror && i < disks.count; i++) {
 		rv = target_release(vm, &disks.at[i]);

@@ -17,13 +17,14 @@ class Inspect(Bench):
         answer = self.ask("inspect", disks=LOCAL)
 
         self.assertEqual(answer.pop("key"), self.ask("inspect")["key"])
+        self.assertEqual(len(answer.pop("ids")), 1)
         self.assertEqual(answer, {
             "code": "BLX_OK", "message": "", "hash": "full", "booted": "", "hypervisor": "qemu",
             "shutdown": True, "balloon": True, "console": False, "taps": ["vm-a", "vm-b"],
             "macvtaps": ["mv-a"], "virtiofs": [], "vsock_cid": 7, "cold": "", "missing": "",
             "sizes": "1000,", "cpu": 2000, "memory": 768, "runner_disks": ["var.img"],
             "undeclared": "", "runner_shares": [], "unknown": "", "macs": [], "addresses": False,
-            "reads_record": False})
+            "reads_record": False, "tie": "", "refusal": "", "to_create": []})
         self.assertEqual((self.vm / "blixard-key").stat().st_mode & 0o777, 0o600)
 
     def test_says_why_a_machine_moves_cold(self):

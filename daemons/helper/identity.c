@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "identity.h"
+
+#include "core/base/crc32c.h"
+#include "core/base/time.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+/* Clients of these file systems may number the files by themselves: FUSE, CIFS, SMB2 and 9p. */
+static bool has_stable_inodes(const char *path)
+{
+	static const uint32_t unstable[] = {0x65735546, 0xff534d42, 0xfe534d42, 0x01021997};
+	struct statfs system = {0};
+
+	(void)statfs(path, &system);
+	for (size_t i = 0; i < sizeof unstable / sizeof unstable[0]; i++) {
+		if ((uint32_t)system.f_type == unstable[i]) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool is_empty_dir(const char *path)
+{
+	DIR *dir = opendir(path);
+	int entries = 0;
+
+	if (dir == NULL) {
+		return false;
+	}
+	while (entries <= 2 && readdir(dir) != NULL) { /* "." and ".." */
+		entries++;
+	}
+	(void)closedir(dir);
+	return entries <= 2;
+}
+
+static uint64_t ns_of(const struct statx_timestamp *time)
+{
+	return (uint64_t)time->tv_sec * BLX__NS_PER_S + time->tv_nsec;
+}
+
+bool identity_read(const char *path, struct identity *ret_identity)
+{
+	struct identity identity = {.kind = 'b'};
+	struct statx status;
+
+	/* The cache of an NFS client may not know what another host has just written. */
+	if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_BASIC_STATS | STATX_BTIME, &status) !=
+		0) {
+		return false;
+	}
+	if (S_ISREG(status.stx_mode) || S_ISDIR(status.stx_mode)) {
+		identity.kind = S_ISDIR(status.stx_mode) ? 'd' : 'f';
+		identity.changed_ns = ns_of(&status.stx_ctime);
+		/* ZFS counts one block for a file without data. */
+		identity.is_empty =
+			identity.kind == 'd' ? is_empty_dir(path) : status.stx_blocks <= 1;
+		if (has_stable_inodes(path)) {
+			identity.inode = status.stx_ino;
+			identity.born_ns =
+				(status.stx_mask & STATX_BTIME) != 0 ? ns_of(&status.stx_btime) : 0;
+		}
+	}
+	*ret_identity = identity;
+	return true;
+}
+
+/* An NFS server knows the time of birth, and its clients may not. */
+bool identity_is_same_file(const struct identity *a, const struct identity *b)
+{
+	return a->kind == b->kind && a->inode == b->inode &&
+	       (a->born_ns == b->born_ns || a->born_ns == 0 || b->born_ns == 0);
+}
+
+static uint32_t key_of(const char *path)
+{
+	return blx__crc32c(0, path, strlen(path));
+}
+
+json_t *identity_encode(const char *path, const struct identity *identity)
+{
+	return json_sprintf("%" PRIx32 ":%c:%" PRIx64 ":%" PRIx64 ":%" PRIx64, key_of(path),
+		identity->kind, identity->inode, identity->born_ns, identity->changed_ns);
+}
+
+static bool decode(const char *text, const char *path, struct identity *ret_identity)
+{
+	uint64_t numbers[3];
+	char *at;
+	char kind;
+
+	if (text == NULL || strtoull(text, &at, 16) != key_of(path) || at[0] != ':' || at[1] == 0 ||
+		strchr("fdb", at[1]) == NULL) {
+		return false;
+	}
+	kind = at[1];
+	at += 2;
+	for (size_t i = 0; i < 3; i++) {
+		if (*at != ':') {
+			return false;
+		}
+		numbers[i] = strtoull(at + 1, &at, 16);
+	}
+	*ret_identity = (struct identity){
+		.kind = kind, .inode = numbers[0], .born_ns = numbers[1], .changed_ns = numbers[2]};
+	return true;
+}
+
+bool identity_find(const json_t *list, const char *path, struct identity *ret_identity)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		if (decode(json_string_value(json_array_get(list, i)), path, ret_identity)) {
+			return true;
+		}
+	}
+	return false;
+}
