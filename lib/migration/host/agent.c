@@ -464,6 +464,9 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
 		entry_of(at)->driver->resume(entry_of(at));
 		blx__agent_step(entry_of(at), tree);
+		if (entry_of(at)->driver->report != NULL) {
+			entry_of(at)->driver->report(entry_of(at), tree);
+		}
 	}
 	blx__agent_migrate(agent, tree);
 	blx__agent_report_units(agent, tree);

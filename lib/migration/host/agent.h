@@ -109,7 +109,7 @@ struct blx__agent {
 	unsigned under_way;      /* reports, unit calls and jobs of drivers */
 	uint64_t write_again_ns; /* earliest time of the next report */
 	uint64_t conflicts;      /* of its last writes, in a row */
-	uint64_t answering;      /* number of the write to a migration under way; 0: none */
+	uint64_t answering;      /* number of the write to a migration or VM in flight; 0: none */
 	struct blx__agent_report report;
 	struct blx__agent_measures {
 		uint64_t started;

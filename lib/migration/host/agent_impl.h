@@ -42,6 +42,14 @@ struct blx__agent_inputs {
 	bool is_change_recorded;
 };
 
+/* The inspection by which a host records the storage of a VM. Revisions are of the VM's record. */
+struct blx__agent_survey {
+	struct blx__vm_job *job; /* owned; NULL: none */
+	uint64_t revision;       /* that the last job was given */
+	uint64_t again_ns;       /* when that revision may get another job */
+	uint64_t settled;        /* a revision that needs no job */
+};
+
 /* A service and its unit. */
 struct blx__agent_entry {
 	struct blx__list link;
@@ -119,6 +127,7 @@ struct blx__agent_entry {
 	int64_t prepared;     /* the epoch whose addresses the runner has; 0: unknown */
 	struct blx__vm_job *question; /* owned, like the next; NULL: none */
 	struct blx__vm_job *move;
+	struct blx__agent_survey survey;
 	struct blx__vm_watch *guest; /* owned; NULL: none */
 	uint64_t progress_ns;        /* when the progress of a copy was last written */
 };

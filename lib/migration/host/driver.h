@@ -35,6 +35,9 @@ struct blx__driver {
 	bool (*is_tidy)(const struct blx__agent_entry *entry);
 	/* Continues a start that waits for the gate. Called in each look, after the hold. */
 	void (*resume)(struct blx__agent_entry *entry);
+	/* Writes what the host knows besides the service's state. Called in each look; may be NULL.
+	 */
+	void (*report)(struct blx__agent_entry *entry, const struct blx__tree *tree);
 	/* Cancels all work but the calls of the table of units. */
 	void (*end)(struct blx__agent_entry *entry);
 };

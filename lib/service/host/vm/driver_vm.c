@@ -164,6 +164,7 @@ static void end(struct blx__agent_entry *entry)
 	}
 	(void)blx__vm_job_drop(&entry->question);
 	blx__vm_watch_end(entry);
+	(void)blx__vm_job_drop(&entry->survey.job);
 }
 
 const struct blx__driver blx__driver_vm = {.start = start,
@@ -175,4 +176,5 @@ const struct blx__driver blx__driver_vm = {.start = start,
 	.is_prepared = is_prepared,
 	.is_tidy = is_tidy,
 	.resume = resume,
+	.report = blx__vm_survey,
 	.end = end};

@@ -53,6 +53,7 @@ static const uint8_t tasks[][10] = {
 	[BLX__VM_STOP] = {SHUTDOWN, UNIT_KILL, UNIT_STOP, END},
 	[BLX__VM_INSPECT] = {INSPECT, END},
 	[BLX__VM_STATUS] = {STATUS, END},
+	[BLX__VM_SURVEY] = {INSPECT, END},
 	[BLX__VM_LISTEN] = {PREPARE, UNIT_START, RECEIVE, END},
 	[BLX__VM_AWAIT] = {AWAIT, END},
 	[BLX__VM_SEND] = {SEND, END},
@@ -138,11 +139,12 @@ int blx__vm_job_check(
 		(void)snprintf(ret_why, BLX__DETAIL_MAX,
 			"its runner would give all copies the same MAC: it must take one from the "
 			"record for each interface");
-	} else if (found->undeclared[0] != '\0') { /* the node may have an outdated image */
-		(void)snprintf(ret_why, BLX__DETAIL_MAX,
-			"its definition lacks the disk %.180s: add it (--disk)", found->undeclared);
+	} else if (found->refusal[0] != '\0') {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", found->refusal);
 	} else if (found->missing[0] != '\0' && !copies_disks) {
-		(void)snprintf(ret_why, BLX__DETAIL_MAX, "its disk %.200s does not exist there",
+		(void)snprintf(ret_why, BLX__DETAIL_MAX,
+			"its disk %.150s does not exist there: mount or copy it, or use vm import "
+			"--accept-disks",
 			found->missing);
 	} else {
 		return 0;
@@ -321,6 +323,8 @@ static void call_helper(struct blx__vm_job *job, enum blx__vmm_verb verb, int64_
 		.name = job->machine,
 		.vm = verb != BLX__VMM_WAKE && verb != BLX__VMM_SHUTDOWN ? &job->vm : NULL,
 		.migration = job->task >= BLX__VM_LISTEN ? &job->migration : NULL,
+		.node = job->entry->agent->node,
+		.is_survey = job->task == BLX__VM_SURVEY,
 		.epoch = job->epoch,
 		.timeout_ms = (uint32_t)timeout_ms,
 		.done = on_helper,

@@ -17,6 +17,7 @@ enum blx__vm_task {
 	BLX__VM_STOP,
 	BLX__VM_INSPECT,
 	BLX__VM_STATUS,
+	BLX__VM_SURVEY, /* inspects the storage of the guest that runs here */
 	BLX__VM_LISTEN, /* starts the unit as incoming */
 	BLX__VM_AWAIT,
 	BLX__VM_SEND
@@ -84,6 +85,11 @@ void blx__vm_job_note_fault(const struct blx__vm_job *job, int code);
 
 /* Frees the job in a slot of an entry, or cancels it. Returns whether the slot is empty now. */
 bool blx__vm_job_drop(struct blx__vm_job **slot);
+
+/* ---- vm_survey.c ---- */
+
+/* The function report() of the driver. */
+void blx__vm_survey(struct blx__agent_entry *entry, const struct blx__tree *tree);
 
 /* ---- vm_move.c ---- */
 

@@ -45,16 +45,20 @@ enum blx__vmm_verb {
 
 struct blx__vmm_result {
 	/* of inspect */
-	char hash[BLX__HASH_SIZE];        /* of the runner that would start */
-	char booted[BLX__HASH_SIZE];      /* of the runner that runs; empty: none */
-	char missing[BLX__DETAIL_MAX];    /* the first disk that does not exist; empty: none */
-	char undeclared[BLX__DETAIL_MAX]; /* the first writable drive that the record lacks */
-	char cold[BLX__DETAIL_MAX];       /* why the VM cannot move live; empty: it can */
+	char hash[BLX__HASH_SIZE];     /* of the runner that would start */
+	char booted[BLX__HASH_SIZE];   /* of the runner that runs; empty: none */
+	char missing[BLX__DETAIL_MAX]; /* the first disk that does not exist; empty: none */
+	char refusal[BLX__DETAIL_MAX]; /* why the guest would not find its state; empty: it would */
+	char cold[BLX__DETAIL_MAX];    /* why the VM cannot move live; empty: it can */
 	char key[BLX__COPY_KEY_SIZE];
 	char sizes[BLX__DETAIL_MAX];
 	size_t interfaces;    /* for networks */
 	bool takes_addresses; /* the runner gives them the values of the record */
-	bool shutdown;        /* the guest can be asked to shut down */
+	bool shutdown;             /* the guest can be asked to shut down */
+	char tie[BLX__DETAIL_MAX]; /* these three as in struct blx__vm_storage */
+	size_t ids_count;
+	char ids[BLX__VOLUME_IDS_MAX][BLX_NAME_SIZE];
+	bool is_pending; /* the runner has yet to create a volume */
 	/* of wake */
 	bool resumed;
 	bool discarded;   /* the process was ended: start the unit again */
@@ -76,6 +80,8 @@ struct blx__vmm_call {
 	const struct blx__vm *vm;               /* NULL for wake and shutdown */
 	const struct blx__migration *migration; /* NULL, unless the call is part of a live one */
 	const char *paused; /* for status: the cause that is known; NULL: none is */
+	const char *node;   /* this host; needed with vm */
+	bool is_survey;     /* inspect only the storage, of the runner that runs */
 	uint64_t epoch;
 	uint32_t timeout_ms;
 	struct blx__vmm_result result;

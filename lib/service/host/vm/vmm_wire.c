@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "store/kv/json.h"
 #include "store/record/fields.h"
+#include "store/record/vm_storage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,15 +48,18 @@ const char *blx__vmm_verb_name(enum blx__vmm_verb verb)
 
 /* ---- requests ------------------------------------------------------------------- */
 
-static int add_vm(json_t *root, const struct blx__vm *vm)
+static int add_vm(json_t *root, const struct blx__vmm_call *call)
 {
 	const struct blx__record *of = blx__record_of(BLX_RECORD_VM);
+	const struct blx__vm *vm = call->vm;
 
+	if (json_object_update_new(root, blx__vm_storage_request(vm, call->node)) != 0) {
+		return BLX_ENOMEM;
+	}
 	return json_object_update_new(
-		root, json_pack("{s:o, s:o, s:I}", "disks",
-			      blx__field_write(blx__field_find(of, "disks"), vm), "networks",
+		root, json_pack("{s:o, s:I, s:b}", "networks",
 			      blx__field_write(blx__field_find(of, "networks"), vm), "vsock_cid",
-			      (json_int_t)vm->vsock_cid));
+			      (json_int_t)vm->vsock_cid, "survey", call->is_survey));
 }
 
 static int add_migration(json_t *root, const struct blx__vmm_call *call, const char *address,
@@ -85,7 +89,7 @@ int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, co
 		json_pack("{s:s, s:s, s:I, s:I, s:s*}", "verb", blx__vmm_verb_name(call->verb),
 			"name", call->name, "epoch", (json_int_t)call->epoch, "timeout_ms",
 			(json_int_t)call->timeout_ms, "paused", call->paused);
-	bool is_whole = root != NULL && (call->vm == NULL || add_vm(root, call->vm) == 0) &&
+	bool is_whole = root != NULL && (call->vm == NULL || add_vm(root, call) == 0) &&
 			(call->migration == NULL || add_migration(root, call, address, ports) == 0);
 	BLX__CLEANUP_FREE char *text = is_whole ? blx__json_text(root, JSON_COMPACT) : NULL;
 
@@ -102,15 +106,20 @@ int blx__vmm_put_call(struct blx__buf *buf, const struct blx__vmm_call *call, co
 
 /* Texts go into records and logs. All but printable ASCII is replaced, so that a text stays valid
  * UTF-8 wherever it is cut. */
-static void get_text(const json_t *root, const char *field, char *ret_text, size_t size)
+static void copy_text(const json_t *value, char *ret_text, size_t size)
 {
-	const char *text = json_string_value(json_object_get(root, field));
+	const char *text = json_string_value(value);
 	size_t i;
 
 	memset(ret_text, 0, size);
 	for (i = 0; text != NULL && text[i] != '\0' && i + 1 < size; i++) {
 		ret_text[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
 	}
+}
+
+static void get_text(const json_t *root, const char *field, char *ret_text, size_t size)
+{
+	copy_text(json_object_get(root, field), ret_text, size);
 }
 
 static int64_t get_bytes(const json_t *root, const char *field)
@@ -144,6 +153,19 @@ static size_t count_interfaces(const json_t *root)
 	return macs > taps ? macs : taps;
 }
 
+static void get_storage(const json_t *root, struct blx__vmm_result *result)
+{
+	const json_t *ids = json_object_get(root, "ids");
+
+	get_text(root, "refusal", result->refusal, sizeof result->refusal);
+	get_text(root, "tie", result->tie, sizeof result->tie);
+	result->is_pending = json_array_size(json_object_get(root, "to_create")) > 0;
+	result->ids_count = 0;
+	for (size_t i = 0; i < json_array_size(ids) && i < BLX__VOLUME_IDS_MAX; i++) {
+		copy_text(json_array_get(ids, i), result->ids[result->ids_count++], BLX_NAME_SIZE);
+	}
+}
+
 static void get_answer(const json_t *root, struct blx__vmm_result *result)
 {
 	result->interfaces = count_interfaces(root);
@@ -151,7 +173,7 @@ static void get_answer(const json_t *root, struct blx__vmm_result *result)
 	get_text(root, "hash", result->hash, sizeof result->hash);
 	get_text(root, "booted", result->booted, sizeof result->booted);
 	get_text(root, "missing", result->missing, sizeof result->missing);
-	get_text(root, "undeclared", result->undeclared, sizeof result->undeclared);
+	get_storage(root, result);
 	get_text(root, "cold", result->cold, sizeof result->cold);
 	get_text(root, "key", result->key, sizeof result->key);
 	get_text(root, "sizes", result->sizes, sizeof result->sizes);
