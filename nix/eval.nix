@@ -22,7 +22,7 @@ let
     };
   };
   config = (lib.evalModules {
-    specialArgs.pkgs = { };
+    specialArgs.pkgs = { gnutar = "/gnutar"; };
     modules = [
       ./module.nix
       stubs

@@ -98,6 +98,7 @@ in
     systemd.services."blixard-vm@" = lib.mkIf cfg.microvms.enable {
       serviceConfig.ExecStart = [ "" "${cfg.package}/sbin/blixard-helper vm --dir ${config.microvm.stateDir}" ];
       serviceConfig.ReadWritePaths = [ config.microvm.stateDir ];
+      path = [ pkgs.gnutar ]; # copies shares
     };
     # With the default limit and RestartSec=5s, a guest that always crashes would never fail.
     systemd.services."microvm@" = lib.mkIf cfg.microvms.enable {

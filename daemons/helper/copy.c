@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The verbs disk-read and disk-write: the two ends of the copy of an image (request/disk_copy.h).
- * disk-write only writes to a part file beside the image, and renames it at the end.
+ * disk-write only writes to a part file beside the image, and renames it at the end. A share is
+ * copied as the image of an archive.
  */
 #include "blocks.h"
 #include "disks.h"
 #include "files.h"
 #include "formats.h"
+#include "shares.h"
 #include "verbs.h"
 
 #include "core/base/codec.h"
@@ -35,6 +37,7 @@ enum use {
 struct end {
 	struct vm *vm;
 	enum use use;
+	struct runner runner;
 	struct disk disk;
 	int dir; /* of the image and the part file; -1 for the source */
 	char part[PATH_MAX + sizeof PART_SUFFIX];
@@ -159,12 +162,24 @@ static int rename_part(struct end *end)
 	return rv;
 }
 
+static int unpack_part(struct end *end)
+{
+	int rv = share_unpack(end->vm, &end->disk, end->blocks.fd, end->may_replace);
+
+	if (rv == 0) {
+		end->use = COMPARE;
+		(void)unlinkat(
+			end->dir, base_name(end->part), 0); /* the next copy would reuse it */
+	}
+	return rv;
+}
+
 static int commit(struct end *end)
 {
 	int rv = fsync(end->blocks.fd) == 0 ? 0 : fail(end, "sync");
 
 	if (rv == 0 && end->use == TARGET) {
-		rv = rename_part(end);
+		rv = disk_is_share(&end->disk) ? unpack_part(end) : rename_part(end);
 	}
 	if (rv == 0) {
 		rv = sync_dir(end);
@@ -216,9 +231,15 @@ static void serve_commands(struct end *end)
 /* The image may be a block device. */
 static int open_image(struct end *end, uint64_t *ret_size)
 {
+	int rv = disk_is_share(&end->disk) ? share_pack(end->vm, &end->disk, &end->blocks.fd) : 0;
 	off_t size;
 
-	end->blocks.fd = disk_open(&end->disk);
+	if (rv != 0) {
+		return rv;
+	}
+	if (!disk_is_share(&end->disk)) {
+		end->blocks.fd = disk_open(&end->disk);
+	}
 	size = end->blocks.fd >= 0 ? lseek(end->blocks.fd, 0, SEEK_END) : -1;
 	if (size < 0) {
 		return fail(end, "open");
@@ -279,6 +300,10 @@ static int open_target(struct end *end)
 	if (end->dir < 0) {
 		return fail(end, "open");
 	}
+	if (disk_is_share(&end->disk)) {
+		rv = share_check_target(end->vm, &end->disk, end->may_replace);
+		return rv != 0 ? rv : open_part(end);
+	}
 	if (!look_at(end, end->disk.path, &image)) {
 		return open_part(end);
 	}
@@ -308,12 +333,11 @@ static int check_source(const struct end *end)
 
 static int find_disk(struct end *end)
 {
-	struct runner runner;
 	struct disks disks = {.count = 0};
-	int rv = runner_read(end->vm, "current", &runner);
+	int rv = runner_read(end->vm, "current", &end->runner);
 
 	if (rv == 0) {
-		rv = disks_read(end->vm, &runner, &disks);
+		rv = disks_read(end->vm, &end->runner, &disks);
 	}
 	if (rv == 0 && (disks.count != 1 || disks.local_count != 1)) {
 		rv = request_fail(
@@ -321,10 +345,12 @@ static int find_disk(struct end *end)
 	}
 	if (rv == 0) {
 		end->disk = disks.at[0];
-		rv = end->use == SOURCE ? check_source(end)
-					: disk_check_writable(end->vm, &runner, &end->disk);
 	}
-	runner_finish(&runner);
+	if (rv == 0 && !disk_is_share(&end->disk)) {
+		rv = end->use == SOURCE ? check_source(end)
+					: disk_check_writable(end->vm, &end->runner, &end->disk);
+	}
+	runner_finish(&end->runner); /* its facts stay */
 	return rv;
 }
 

@@ -48,14 +48,18 @@ struct volume *facts_add_volume(
 	struct facts *facts, const char *path, const char *format, bool is_read_only)
 {
 	struct volume *volume = facts->volumes;
+	size_t len = strlen(path);
 
 	if (!is_valid_path(path)) {
 		facts_doubt(facts, "a volume or share has the invalid path \"%.60s\"", path);
 		return NULL;
 	}
+	while (len > 1 && path[len - 1] == '/') {
+		len--;
+	}
 	is_read_only = is_read_only || (format == NULL && is_in_nix_store(path));
 	for (; volume < facts->volumes + facts->volumes_count; volume++) {
-		if (strcmp(volume->path, path) == 0) {
+		if (strlen(volume->path) == len && strncmp(volume->path, path, len) == 0) {
 			volume->is_read_only = volume->is_read_only && is_read_only;
 			return volume;
 		}
@@ -66,7 +70,7 @@ struct volume *facts_add_volume(
 	}
 	facts->volumes_count++;
 	*volume = (struct volume){.is_share = format == NULL, .is_read_only = is_read_only};
-	memcpy(volume->path, path, strlen(path));
+	memcpy(volume->path, path, len);
 	(void)sscanf(format != NULL ? format : "", "%7[a-z0-9]", volume->format);
 	return volume;
 }
