@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc migrate and reassign, migrate abort and history, failover, node drain and undrain. */
 #include "cli.h"
+#include "vms.h"
 
 #include <time.h>
 
@@ -131,6 +132,9 @@ static int node_drain(struct ctx *ctx)
 	if (rv == EXIT_OK && blx_host_drain(ctx->client, ctx->args.words[0], deadline_ms,
 				     ctx_left_ms(ctx), &error) != 0) {
 		return fail(ctx, &error);
+	}
+	if (rv == EXIT_OK) {
+		vm_hint_ties_at(ctx, ctx->args.words[0]);
 	}
 	if (rv == EXIT_OK && opt_flag(&ctx->args, "wait")) {
 		rv = wait_empty(ctx, ctx->args.words[0], deadline_ms);

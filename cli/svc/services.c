@@ -5,6 +5,7 @@
 #include "diff.h"
 #include "stale.h"
 #include "unknown.h"
+#include "vms.h"
 
 /* ---- define, adopt -------------------------------------------------------------- */
 
@@ -433,6 +434,9 @@ static int svc_can_run(struct ctx *ctx)
 					   code != 0 && text != NULL ? text : ""));
 	} else {
 		out_lines(stdout, text != NULL ? text : "yes");
+	}
+	if (code != 0) {
+		vm_hint_tie(ctx, node);
 	}
 	blx_free(text);
 	return rv == EXIT_OK && code != 0 ? EXIT_FAILED : rv;

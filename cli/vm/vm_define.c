@@ -44,22 +44,6 @@ static int network_of(const struct ctx *ctx, const char *text, json_t **ret_item
 	return rv;
 }
 
-static int disk_of(const struct ctx *ctx, const char *text, json_t **ret_item)
-{
-	static const char *const kinds[] = {"local", "shared", NULL};
-	const char *comma = strrchr(text, ',');
-	size_t is_shared = 0;
-
-	if (comma == NULL || blx_parse_name(comma + 1, kinds, &is_shared, NULL) == 0) {
-		*ret_item = json_pack("{s:s%, s:b}", "path", text,
-			comma != NULL ? (size_t)(comma - text) : strlen(text), "shared",
-			(int)is_shared);
-	}
-	return *ret_item != NULL
-		       ? EXIT_OK
-		       : fail_usage(ctx, "--disk \"%.80s\": must be PATH[,shared|local]", text);
-}
-
 /* Takes ownership of the list. An empty one leaves the field as it is. */
 static int set_list(const struct ctx *ctx, blx_record *vm, const char *field, json_t *list)
 {
@@ -109,20 +93,6 @@ static int set_items(const struct ctx *ctx, blx_record *vm, const struct list_op
 
 /* ---- a definition --------------------------------------------------------------- */
 
-static bool has_local_disks(const blx_record *vm)
-{
-	char *text = NULL;
-	json_t *disks = blx_record_json(vm, "disks", &text, NULL) == 0 ? status_take(text) : NULL;
-	bool has = false;
-	size_t i;
-
-	for (i = 0; i < json_array_size(disks); i++) {
-		has = has || !json_is_true(json_object_get(json_array_get(disks, i), "shared"));
-	}
-	json_decref(disks);
-	return has;
-}
-
 /* Returns NULL, with the exit code, if the record cannot be read. *ret_rv 0: there is none. */
 static blx_record *stored_vm(struct ctx *ctx, int *ret_rv)
 {
@@ -146,15 +116,11 @@ static int set_home(struct ctx *ctx, blx_record *vm, const char *node)
 	blx_record *stored = NULL;
 	int rv = EXIT_OK;
 
-	if (home == NULL && has_local_disks(vm)) {
+	if (home == NULL && vm_has_local_disks(vm)) {
 		stored = stored_vm(ctx, &rv);
 		home = stored != NULL && blx_record_text(stored, "home")[0] != '\0'
 			       ? blx_record_text(stored, "home")
 			       : node;
-		if (home != NULL) {
-			hint(ctx, "%s runs only on %s, which has its local disks",
-				ctx->args.words[0], home);
-		}
 	}
 	if (rv == EXIT_OK &&
 		blx_record_set_text(vm, "home", home != NULL ? home : "", &error) != 0) {
@@ -164,11 +130,10 @@ static int set_home(struct ctx *ctx, blx_record *vm, const char *node)
 	return rv;
 }
 
-/* Adds the options to the record, and defines the VM by it. */
+/* Adds the options to the record, and defines the VM by it. node and runner may be NULL. */
 static int define(struct ctx *ctx, blx_record *vm, const char *node, const json_t *runner)
 {
 	static const struct list_option networks = {"interface", "networks", network_of};
-	static const struct list_option disks = {"disk", "disks", disk_of};
 	blx_error error = BLX_ERROR_INIT;
 	char *diff = NULL;
 	int rv;
@@ -180,7 +145,7 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node, const json_
 	rv = definition_options(ctx, vm);
 	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &networks);
 	rv = rv != EXIT_OK || runner == NULL ? rv : vm_addresses_check(ctx, runner, vm);
-	rv = rv != EXIT_OK ? rv : set_items(ctx, vm, &disks);
+	rv = rv != EXIT_OK ? rv : vm_set_disks(ctx, vm, runner);
 	if (rv == EXIT_OK && opt_flag(&ctx->args, "copies")) {
 		return vm_define_copies(ctx, vm, node != NULL);
 	}
@@ -195,6 +160,7 @@ static int define(struct ctx *ctx, blx_record *vm, const char *node, const json_
 		     : fail(ctx, &error);
 	if (rv == EXIT_OK) {
 		unknown_warn(ctx, vm);
+		vm_hint_tie(ctx, "");
 	}
 	blx_free(diff);
 	return rv;
@@ -223,22 +189,6 @@ const struct verb verb_vm_define = {"vm", "define", "NAME", 1, 1, VERB_MEMBER,
 
 /* ---- import --------------------------------------------------------------------- */
 
-/* Nothing says that other hosts reach an image, so it counts as local. */
-static json_t *local_disks(const json_t *paths)
-{
-	json_t *list = json_array();
-	size_t i;
-
-	for (i = 0; i < json_array_size(paths); i++) {
-		if (json_array_append_new(
-			    list, json_pack("{s:O}", "path", json_array_get(paths, i))) != 0) {
-			json_decref(list);
-			return NULL;
-		}
-	}
-	return list;
-}
-
 static int take_runner(const struct ctx *ctx, const json_t *runner, blx_record *vm)
 {
 	static const char *const numbers[] = {"cpu", "memory", "vsock_cid"};
@@ -259,10 +209,52 @@ static int take_runner(const struct ctx *ctx, const json_t *runner, blx_record *
 		hint(ctx, "the runner does not say what it needs: reserve that by --cpu and "
 			  "--memory");
 	}
-	return blx_record_count(vm, "disks") > 0
-		       ? EXIT_OK
-		       : set_list(ctx, vm, "disks",
-				 local_disks(json_object_get(runner, "runner_disks")));
+	return EXIT_OK;
+}
+
+/* Until its first start, the volumes of a VM are those that its home or the asked node has. */
+static int identify_disks(
+	struct ctx *ctx, const blx_record *vm, const char *node, const json_t *runner)
+{
+	const char *home = blx_record_text(vm, "home");
+	bool is_asked = opt_flag(&ctx->args, "accept-disks");
+	blx_error error = BLX_ERROR_INIT;
+	json_t *at_home;
+	int rv;
+
+	if (!is_asked && blx_record_integer(vm, "epoch") != 0) {
+		return EXIT_OK;
+	}
+	if (home[0] == '\0' || strcmp(home, node) == 0) {
+		return vm_accept_disks(ctx, node, runner);
+	}
+	at_home = vm_runner(ctx, ctx->args.words[0], home, &error);
+	if (at_home == NULL) {
+		return is_asked ? fail(ctx, &error) : EXIT_OK;
+	}
+	rv = vm_accept_disks(ctx, home, at_home);
+	json_decref(at_home);
+	return rv;
+}
+
+/* The local disks of a VM that has run are where it ran, whichever member is asked. */
+static int import_runner(struct ctx *ctx, blx_record *vm, const char *node, const json_t *runner)
+{
+	char last[BLX_NAME_SIZE] = "";
+	int rv = take_runner(ctx, runner, vm);
+
+	if (rv == EXIT_OK && opt_flag(&ctx->args, "accept-disks") && !vm_is_at_rest(vm)) {
+		return fail_with(ctx, BLX_ECONFLICT,
+			"--accept-disks needs a stopped VM: stop it first (vm stop)");
+	}
+	if (status_text(runner, "unknown")[0] != '\0') {
+		hint(ctx, "the runner is not understood: %s", status_text(runner, "unknown"));
+	}
+	if (blx_record_integer(vm, "epoch") != 0 && opt_text(&ctx->args, "node") == NULL) {
+		vm_last_node(ctx, vm, last);
+	}
+	rv = rv != EXIT_OK ? rv : define(ctx, vm, last[0] != '\0' ? last : node, runner);
+	return rv != EXIT_OK ? rv : identify_disks(ctx, vm, node, runner);
 }
 
 /* Keeps what the runner does not say of a VM that is defined already. */
@@ -287,8 +279,7 @@ static int vm_import(struct ctx *ctx)
 		vm = stored_vm(ctx, &rv);
 	}
 	rv = rv != EXIT_OK || vm != NULL ? rv : definition_create(ctx, BLX_RECORD_VM, &vm);
-	rv = rv != EXIT_OK ? rv : take_runner(ctx, runner, vm);
-	rv = rv != EXIT_OK ? rv : define(ctx, vm, node, runner);
+	rv = rv != EXIT_OK ? rv : import_runner(ctx, vm, node, runner);
 	json_decref(runner);
 	blx_record_free(vm);
 	return rv;
@@ -296,12 +287,13 @@ static int vm_import(struct ctx *ctx)
 
 static const struct opt opts_vm_import[] = {
 	{"node", 0, "NODE", "the node that has the runner (that of the asked member)"},
+	{"accept-disks", 0, NULL, "use the disks that its home or that node has now"},
 	OPTS_VM,
 	{0},
 };
 
 const struct verb verb_vm_import = {"vm", "import", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "define a VM from its runner on a node",
-	.notes = "Takes the hash of the runner, and what it says of processors, memory and disks.\n"
-		 "Options come before that. The rest of an existing definition stays.\n",
+	.notes = "Takes the hash of the runner, and what it says of processors, memory, disks and\n"
+		 "shares. Options come before that. The rest of an existing definition stays.\n",
 	.opts = opts_vm_import, .run = vm_import};

@@ -184,7 +184,11 @@ static json_t *runner_of(struct ctx *ctx, const char *name, const json_t *vm, bl
 		status_text(vm, status_text(vm, "host_node")[0] != '\0' ? "host_node" : "home");
 	struct ctx soon = *ctx;
 	char asked[BLX_NAME_SIZE];
+	struct vm_tie tie;
 
+	if (node[0] == '\0' && vm_tie_of(vm, &tie)) {
+		node = tie.node;
+	}
 	if (ctx_left_ms(ctx) > INSPECT_TIMEOUT_MS) {
 		soon.deadline_ms -= ctx_left_ms(ctx) - INSPECT_TIMEOUT_MS;
 	}
@@ -215,6 +219,7 @@ static void add_runner(const char *name, json_t *vm, void *data)
 			booted[0] != '\0' && strcmp(booted, status_text(runner, "hash")) != 0));
 	(void)json_object_del(runner, "key");
 	(void)json_object_del(runner, "sizes");
+	(void)json_object_del(runner, "ids");
 	(void)json_object_set_new(vm, "runner", runner);
 }
 
@@ -250,7 +255,11 @@ static void add_runner_lines(struct out_table *table, const json_t *vm)
 	}
 	out_table_add_field(
 		table, "stops", status_flag(runner, "shutdown") ? "by a shutdown" : "by a kill");
-	if (status_text(vm, "home")[0] != '\0') {
+	out_table_add_field(table, "not understood", status_text(runner, "unknown"));
+	out_table_add_field(table, "cannot start", status_text(runner, "refusal"));
+	if (status_text(runner, "tie")[0] != '\0') {
+		out_table_add_field(table, "moves", "not until its disks are declared");
+	} else if (status_text(vm, "home")[0] != '\0') {
 		out_table_add_field(table, "moves",
 			cold[0] != '\0' ? "only while stopped, by \"vm copy-disks\""
 					: "only with its disks, by \"vm migrate --copy-disks\"");
@@ -270,6 +279,7 @@ static int print_status(const struct ctx *ctx, const json_t *vm, const struct st
 	const json_t *networks = json_object_get(vm, "networks");
 	const json_t *ignored = json_object_get(vm, "ignored");
 	struct out_table table;
+	struct vm_tie tie;
 	size_t i;
 
 	out_table_init(&table, 2);
@@ -278,7 +288,11 @@ static int print_status(const struct ctx *ctx, const json_t *vm, const struct st
 	out_table_add_field(&table, "node", status_text(vm, "host_node"));
 	out_table_add_field(&table, "detail", status_text(vm, "detail"));
 	out_table_add_field(&table, "started by", status_text(vm, "started_by"));
-	out_table_add_field(&table, "disks on", status_text(vm, "home"));
+	if (vm_tie_of(vm, &tie)) {
+		out_table_add_field(&table, "disks on", tie.node);
+		out_table_add_field(&table, "tied because", tie.why);
+		out_table_add_field(&table, "to free it", tie.remedy);
+	}
 	for (i = 0; i < json_array_size(networks); i++) {
 		out_table_add_field(
 			&table, "address", status_text(json_array_get(networks, i), "address"));

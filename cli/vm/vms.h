@@ -30,4 +30,32 @@ int vm_addresses_check(const struct ctx *ctx, const json_t *runner, const blx_re
  * field "ignored". */
 void vm_addresses_correct(json_t *vm);
 
+/* ---- vm_disks.c; the VM is that of the first argument ---- */
+
+bool vm_is_at_rest(const blx_record *vm);
+bool vm_has_local_disks(const blx_record *vm);
+
+/* Sets "disks" and "scratch" by the options. Adds the other volumes of the runner, which may be
+ * NULL, unless the VM runs. Returns an exit code. */
+int vm_set_disks(const struct ctx *ctx, blx_record *vm, const json_t *runner);
+
+/* Finds the node that has run the stored VM last; empty: none. */
+void vm_last_node(struct ctx *ctx, const blx_record *vm, char ret_node[BLX_NAME_SIZE]);
+
+/* Records that the volumes of the stopped VM are those that the node has. Returns an exit code. */
+int vm_accept_disks(struct ctx *ctx, const char *node, const json_t *runner);
+
+struct vm_tie {
+	const char *node; /* borrowed from the record */
+	char why[300];
+	const char *remedy;
+};
+
+/* Returns whether its state ties the VM to a node. */
+bool vm_tie_of(const json_t *vm, struct vm_tie *ret_tie);
+
+/* These print what ties the VM, unless to the asked node; and what ties each VM on a node. */
+void vm_hint_tie(struct ctx *ctx, const char *asked);
+void vm_hint_ties_at(struct ctx *ctx, const char *node);
+
 #endif
