@@ -144,6 +144,14 @@ static const struct {
 	[MAINTENANCE] = {"maintenance",
 		"When the work is done: \"blixard svc maintenance NAME off\", "
 		"or \"blixard node maintenance NODE off\"."},
+	[VM_UNDECLARED] = {"vm-disks", "Stop it, and declare its disks: \"blixard vm import "
+				       "NAME\". \"--disk PATH,scratch\" needs no stop."},
+	[VM_UNKNOWN] = {"vm-disks",
+		"See \"blixard vm status NAME\". If its other disks are all its state, stop it and "
+		"run \"blixard vm import NAME --disk .,scratch\"."},
+	[VM_LOCAL] = {"vm-disks",
+		"While that node is up, move it by \"blixard vm migrate NAME --copy-disks\", or "
+		"stop it and run \"blixard vm copy-disks NAME\"."},
 	[DROP_IN] = {"drop-in",
 		"See \"systemctl cat UNIT\" there. Remove what overrides zz-blixard.conf. A "
 		"restart "

@@ -11,6 +11,7 @@
 #include "ops/doctor/findings_pending.h"
 #include "ops/doctor/findings_site.h"
 #include "ops/doctor/findings_stay.h"
+#include "ops/doctor/findings_storage.h"
 #include "ops/doctor/findings_units.h"
 #include "ops/doctor/scrape.h"
 #include "ops/doctor/runners.h"
@@ -612,6 +613,7 @@ static void check_services(struct exam *exam)
 		blx__findings_check_endpoints(exam);
 		check_each(exam, "units", blx__findings_check_lacks);
 		check_each(exam, "services", blx__findings_check_stay);
+		check_each(exam, "vms", blx__findings_check_storage);
 		check_each(exam, "nodes", blx__findings_check_maintenance);
 	}
 	check_each(exam, "services", blx__findings_check_units);

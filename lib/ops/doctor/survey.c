@@ -349,6 +349,20 @@ static void add_served(blx_client *client, const blx_read_opts *opts, json_t *su
 	blx_endpoints_free(endpoints);
 }
 
+static bool has_vms(const json_t *survey)
+{
+	const char *name;
+	json_t *service;
+
+	json_object_foreach(json_object_get(survey, "services"), name, service)
+	{
+		if (json_is_true(json_object_get(service, "vm"))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
@@ -374,7 +388,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_surve
 	add_migrated(client, survey);
 	add_deployments(client, &opts, survey);
 	add_jobs(client, &opts, survey);
-	if (blx__survey_lacks_scheduler(survey)) {
+	if (has_vms(survey) || blx__survey_lacks_scheduler(survey)) {
 		(void)json_object_set_new(survey, "vms", json_object());
 		add_records(client, BLX_RECORD_VM, "/:vms", survey);
 	}

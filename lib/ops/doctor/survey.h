@@ -13,7 +13,7 @@
  *	               A service may also have is_ready, restart_pending, definition_error, unmet
  *	               and missing_source
  *	migrated       likewise, while a node drains: the migrations that have ended
- *	vms            likewise, if no voter has a scheduler
+ *	vms            likewise, if a service is a VM's, or no voter has a scheduler
  *	jobs           of blx_job_status()
  *	served         if a service has ports: true for each name that has a ready endpoint
  *	shards         of blx_shard_status(), if the cluster has shards
