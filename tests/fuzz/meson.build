@@ -3,11 +3,12 @@
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
 fuzz_names = ['agentd', 'applyfile',
   'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
-  'region', 'request', 'rights', 'rule', 'setting', 'shard', 'snapshot', 'sql',
+  'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql',
   'text', 'token', 'txnfile', 'value', 'wal', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',
   '../support/manual_loop.c', '../unit/cluster/wal/fake.c',
-  '../../cli/shell/words.c')
+  '../../cli/shell/words.c', '../../daemons/helper/facts.c',
+  '../../daemons/helper/facts_command.c', '../../daemons/helper/script.c')
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach

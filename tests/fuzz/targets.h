@@ -21,6 +21,7 @@ extern const struct fuzz_target fuzz_region;    /* what a follower cluster asks 
 extern const struct fuzz_target fuzz_request;   /* requests and answers */
 extern const struct fuzz_target fuzz_rights;    /* decisions by access rules */
 extern const struct fuzz_target fuzz_rule;      /* changes of records by clients */
+extern const struct fuzz_target fuzz_runner;    /* the files of a microVM's runner */
 extern const struct fuzz_target fuzz_setting;   /* settings, and the file of "node run" */
 extern const struct fuzz_target fuzz_shard;     /* beats, and pieces of moves and cuts */
 extern const struct fuzz_target fuzz_snapshot;  /* images as SQLite files */
