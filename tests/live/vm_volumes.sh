@@ -1,0 +1,134 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Mock runners of each hypervisor are imported, started, drained and failed over. Their guests count
+# their boots in each volume, so the ledger shows whether one ever saw an empty or outdated volume.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/vm_hosts.sh"
+
+hypervisors=(qemu cloud-hypervisor firecracker crosvm kvmtool stratovirt alioth)
+ledgers=$dir/ledgers
+chmod 777 "$dir/shared"
+mkdir -m 777 "$ledgers"
+hosts_up_quick
+host_on 1 config set drain.parallel 8
+
+# mock NAME HYPERVISOR OPTION...: like microvm.nix, it gives each host an empty directory for a share.
+mock() {
+	local runner i
+	runner=$("$rig/../../helper/mock_runners.py" "$dir/store" "$@" --no-socket --ledger "$ledgers/$1")
+	for i in 1 2 3; do
+		host_in $i sh -ec "'$BLIXARD' vm import-runner '$runner' --name $1 >/dev/null 2>&1
+			install -d -o microvm /var/lib/microvms/$1/data"
+	done
+}
+import() { vm import "$@" --cpu 10 --memory 1 --stop-timeout 1s; }
+is_recorded() { [[ $(vm_field "$1" 'storage | "\(.node) \(.run)"') == "${2:-n1} "[1-9]* ]]; }
+has_booted() { [ "$(awk '{ n[$1]++ } END { for (p in n) print n[p] }' "$ledgers/$1" | sort -u)" = "$2" ]; }
+boots() { until_true 30 has_booted "$@"; } # NAME COUNT, in each of its volumes
+runs_on() { [[ $(vm_field "$1" 'state + " " + .host_node') =~ ^Running\ ($2)$ ]]; }
+
+echo "-- the first start creates the volumes; a local one ties its VM"
+roaming=() tied=()
+for h in "${hypervisors[@]}"; do
+	far=() near=() declared=(--disk "$dir/shared/$h.img,shared")
+	if [ "$h" != firecracker ]; then
+		mkdir -m 777 "$dir/shared/$h"
+		far=(--share "$dir/shared/$h") near=(--share data) declared+=(--disk "$dir/shared/$h,shared")
+	fi
+	mock "s-$h" "$h" --volume "$dir/shared/$h.img" "${far[@]}"
+	mock "l-$h" "$h" --volume var.img "${near[@]}"
+	expect 0 "the next start creates it" import "s-$h" "${declared[@]}"
+	expect 0 "runs only on n1: its disk var.img is local" import "l-$h"
+	vm start "s-$h" --node n1
+	vm start "l-$h"
+	roaming+=("s-$h") tied+=("l-$h")
+done
+
+echo "-- so does state that is not declared, or not understood"
+mock vfkit vfkit --volume var.img
+expect 0 "its hypervisor vfkit is not known" import vfkit
+vm start vfkit
+mock defined qemu --share data --facts
+expect 0 "" vm define defined --stop-timeout 1s
+vm start defined --node n1
+mock twin cloud-hypervisor --volume var.img
+expect 0 "" import twin --disk var.img,shared
+vm start twin --node n1
+mock old crosvm --volume var.img
+expect 0 "" import old --disk var.img,scratch
+vm start old --node n1
+tied+=(vfkit defined old)
+for name in "${roaming[@]}" "${tied[@]}"; do
+	boots "$name" 1
+	until_true 20 is_recorded "$name"
+done
+# Release 3565d22b has left such a record.
+host_on 1 kv put /:vms/old "$(vm_field old '| del(.scratch, .storage) | tojson')"
+until_true 20 is_recorded old
+expect 0 "its disk var.img is not declared" vm status old
+expect 0 "its share data is not declared" vm status defined
+expect 5 "cannot leave n1" vm migrate defined --to n2
+expect 1 "--disk .,scratch" vm can-run vfkit --node n2
+for text in "defined cannot leave n1: its share" "vfkit cannot leave n1: its runner"; do
+	[[ $(host_on 1 doctor 2>&1) == *"$text"* ]] || fail "the doctor does not say: $text"
+done
+
+echo "-- a namesake of a shared disk is refused"
+until_true 20 is_recorded twin
+boots twin 1
+cp -a "$dir/h1/microvms/twin/var.img" "$dir/h2/microvms/twin"
+expect 1 "is not the one that n1 has" vm migrate twin --to n2 --wait
+expect 1 "does not exist there" vm can-run twin --node n3
+expect 0 "" vm stop twin --wait
+expect 1 "is not the one that n1 has" vm start twin --node n2 --wait
+expect 0 "" import twin --node n2 --accept-disks
+vm start twin --node n2
+boots twin 2
+
+echo "-- a drain moves only the VMs whose volumes are shared"
+host_on 1 node drain n3
+expect 0 "l-alioth runs only on n1" host_on 1 node drain n1
+for name in "${roaming[@]}"; do
+	until_true 60 runs_on "$name" n2
+	boots "$name" 2
+done
+[[ $(host_on 1 doctor 2>&1) == *"l-qemu cannot leave n1, which drains"* ]] || fail "the doctor is silent"
+for name in "${tied[@]}"; do runs_on "$name" n1 || fail "$name has left"; done
+host_on 1 node undrain n1
+host_on 1 node undrain n3
+
+echo "-- a cold move copies images and shares; the copies that stay behind are outdated"
+for name in "${tied[@]}"; do vm stop "$name"; done
+for name in "${tied[@]}"; do vm stop "$name" --wait >/dev/null 2>&1; done
+expect 5 "not understood" vm copy-disks vfkit --to n2
+expect 0 "" import vfkit --disk .,scratch
+expect 0 "yes" vm can-run vfkit --node n3
+via=3 expect 0 "runs only on n1: its disk data is local" import defined
+via=3 expect 0 "runs only on n1: its disk var.img is local" import old
+tied=("${hypervisors[@]/#/l-}" defined old)
+for name in "${tied[@]}"; do
+	expect 0 "" vm copy-disks "$name" --to n2
+	vm start "$name"
+done
+for name in "${tied[@]}"; do boots "$name" 2; done
+for name in l-qemu twin; do until_true 20 is_recorded "$name" n2; done
+expect 0 "" vm stop l-qemu --wait
+expect 0 "" import l-qemu --home n1
+expect 1 "is outdated there" vm start l-qemu --wait
+expect 0 "" import l-qemu --home n2
+rm "$dir/h2/microvms/l-qemu/var.img"
+expect 1 "var.img does not exist there" vm start l-qemu --wait
+
+echo "-- a failover starts no guest without its state"
+host_kill 2
+for name in "${roaming[@]}"; do
+	until_true 60 runs_on "$name" 'n1|n3'
+	boots "$name" 3
+done
+is_refused() { [[ $(vm_field twin detail) =~ "is not the one"|"does not exist" ]]; }
+until_true 30 is_refused
+for name in "${tied[@]}" twin; do has_booted "$name" 2 || fail "$name has booted again"; done
+for ledger in "$ledgers"/*; do
+	awk '$2 != ++n[$1] { exit 1 }' "$ledger" || fail "a guest has lost its state: $ledger: $(cat "$ledger")"
+done
