@@ -50,7 +50,7 @@ echo "-- copies have addresses and volumes of their own"
 mock fixed v1 "1 2 3" "${nic[@]}"
 expect 0 "" vm import fixed "${small[@]}" --copies 2
 mock app v1 "1 2 3" "${nic[@]}" --volume var.img
-for i in 1 2 3; do microvm_image "$dir/h$i/microvms/app/var.img"; done
+microvm_image "$dir/h1/microvms/app/var.img" # on the other hosts, the runner creates it
 expect 0 "" vm import app "${small[@]}" --copies 3 --interface address-pool=lan,mac-pool=macs
 expect 0 "" b deploy set app --healthy-for 0 --shutdown-delay 0 --wait
 [ "$(cat "$dir"/h?/microvms/app/blixard-addresses | grep '^address0\|^mac0' | sort -u | wc -l)" = 6 ] ||

@@ -5,6 +5,7 @@
 #include "store/record/deployment.h"
 #include "store/record/driver_name.h"
 #include "store/record/vm.h"
+#include "store/record/vm_storage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -124,6 +125,11 @@ const char *blx__vm_template_fault(const struct blx__vm *vm)
 		if (vm->disks[i].shared || !is_in_directory(vm->disks[i].path)) {
 			return "copies must not share a disk: each disk must be local, with a path "
 			       "relative to the VM's directory";
+		}
+	}
+	for (size_t i = 0; i < vm->scratch_count; i++) {
+		if (!is_in_directory(vm->scratch[i]) && strcmp(vm->scratch[i], BLX__VM_DISK_REST) != 0) {
+			return "copies must not share a disk: each scratch disk must have a path relative to the VM's directory";
 		}
 	}
 	for (size_t i = 0; i < vm->networks_count; i++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/vm_storage.h"
 
+#include "store/record/copy.h"
 #include "store/record/fields.h"
 #include "store/record/same.h"
 #include "store/record/vm.h"
@@ -16,7 +17,7 @@ static void set_node(char to[BLX_NAME_SIZE], const char *node)
 
 void blx__vm_storage_adopt(struct blx__vm *vm, const struct blx__service *service)
 {
-	if (vm->storage.node[0] != '\0') {
+	if (vm->storage.node[0] != '\0' || blx__vm_is_copy(vm)) {
 		return;
 	}
 	if (service->seen_node[0] == '\0') {
@@ -93,8 +94,12 @@ static json_t *history_of(const struct blx__vm *vm, const char *node)
 		strcmp(storage->copied_to, node) == 0, "may_create", may_create);
 }
 
+/* A copy has no history. It takes the disks that earlier copies have left on its node. */
 json_t *blx__vm_storage_request(const struct blx__vm *vm, const char *node)
 {
+	if (blx__vm_is_copy(vm)) {
+		return json_pack("{s:o, s:o, s:{s:b}}", "disks", disks_of(vm), "scratch", scratch_of(vm), "storage", "may_create", true);
+	}
 	return blx__vm_is_managed(vm)
 		       ? json_pack("{s:o, s:o, s:o}", "disks", disks_of(vm), "scratch",
 				 scratch_of(vm), "storage", history_of(vm, node))

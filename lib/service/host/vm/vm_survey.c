@@ -86,7 +86,7 @@ static void advance(struct blx__agent_entry *entry, const struct blx__tree *tree
 
 static bool may_survey(const struct blx__agent_entry *entry)
 {
-	return entry->wish.owned && blx__agent_covers(entry) && entry->known &&
+	return entry->wish.owned && !entry->wish.is_copy && blx__agent_covers(entry) && entry->known &&
 	       blx__agent_is_up(&entry->status);
 }
 
