@@ -60,7 +60,7 @@
 	{"cpu", 0, "CPUS", "CPU to reserve: 0.5, 2.0 or 500m; a whole number counts millicores"}, \
 	{"memory", 0, "SIZE", "memory to reserve: 512M or 1.5GiB; a bare number counts MiB"}, \
 	{"config-hash", 0, "HASH", "only this runner may start (any)"}, \
-	{"disk", 0, "PATH[,KIND]", "an image or share: local, shared or scratch; once for each (local)"}, \
+	{"disk", 0, "PATH[,KIND]", "each image or share: local, shared or scratch (local)"}, \
 	{"home", 0, "NODE", "the node that has the local disks"}, \
 	{"interface", 0, "KEY=VALUE[,...]", "addresses of a network interface; once for each"}, \
 	{"vsock-cid", 0, "N", "vsock address of the VM"}, \

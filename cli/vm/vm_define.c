@@ -254,7 +254,9 @@ static int import_runner(struct ctx *ctx, blx_record *vm, const char *node, cons
 		vm_last_node(ctx, vm, last);
 	}
 	rv = rv != EXIT_OK ? rv : define(ctx, vm, last[0] != '\0' ? last : node, runner);
-	return rv != EXIT_OK || opt_flag(&ctx->args, "copies") ? rv : identify_disks(ctx, vm, node, runner);
+	return rv != EXIT_OK || opt_flag(&ctx->args, "copies")
+		       ? rv
+		       : identify_disks(ctx, vm, node, runner);
 }
 
 /* Keeps what the runner does not say of a VM that is defined already. */

@@ -7,7 +7,7 @@
 
 #include "store/record/vm_storage.h"
 
-#define DISK_REST BLX__VM_DISK_REST
+#define DISK_REST       BLX__VM_DISK_REST
 #define DISKS_MAX       16
 #define DISKS_SIZES_MAX 200
 

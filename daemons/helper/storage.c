@@ -156,15 +156,13 @@ static void compare(struct verdict *verdict, const struct disk *disk,
 
 	if (!is_same && disk->is_shared && !history->is_last) {
 		say(verdict->refusal,
-			"its shared disk %.60s is not the one that %.30s has: mount the same "
-			"storage, "
-			"or use " ACCEPT,
+			"its shared disk %.60s is another file than on %.30s: mount the same "
+			"storage, or use " ACCEPT,
 			disk->path, history->node);
 	} else if (!is_same && found->is_empty && !may_be_blank) {
 		say(verdict->refusal,
-			"its disk %.60s is empty there, and not the one that it had on %.30s: "
-			"mount or "
-			"copy that, or use " ACCEPT,
+			"its disk %.60s is empty there, and is another file than on %.30s: mount "
+			"or copy that, or use " ACCEPT,
 			disk->path, history->node);
 	} else if (found->changed_ns < recorded->changed_ns && !(is_same && history->is_last)) {
 		say(verdict->refusal,

@@ -43,7 +43,7 @@ class Identity(Storage):
 
         self.replace(b"newer" * 1024)
 
-        self.assertIn("not the one that n1 has", self.refusal(SHARED, history))
+        self.assertIn("another file than on n1", self.refusal(SHARED, history))
         self.assertEqual(self.refusal(SHARED, history | {"is_last": True}), "")  # a restore
 
     def test_a_replica_with_the_same_inode_must_not_be_older(self):
@@ -84,7 +84,7 @@ class Identity(Storage):
         share.rename(self.root / "mounted")
         share.mkdir()
 
-        self.assertIn("not the one", self.refusal(disks, history))
+        self.assertIn("another file", self.refusal(disks, history))
         self.assertIn("is empty there", self.refusal(disks, history | {"is_last": True}))
 
     def test_a_damaged_record_is_none(self):

@@ -78,10 +78,10 @@ echo "-- a namesake of a shared disk is refused"
 until_true 20 is_recorded twin
 boots twin 1
 cp -a "$dir/h1/microvms/twin/var.img" "$dir/h2/microvms/twin"
-expect 1 "is not the one that n1 has" vm migrate twin --to n2 --wait
+expect 1 "is another file than on n1" vm migrate twin --to n2 --wait
 expect 1 "does not exist there" vm can-run twin --node n3
 expect 0 "" vm stop twin --wait
-expect 1 "is not the one that n1 has" vm start twin --node n2 --wait
+expect 1 "is another file than on n1" vm start twin --node n2 --wait
 expect 0 "" import twin --node n2 --accept-disks
 vm start twin --node n2
 boots twin 2
@@ -126,7 +126,7 @@ for name in "${roaming[@]}"; do
 	until_true 60 runs_on "$name" 'n1|n3'
 	boots "$name" 3
 done
-is_refused() { [[ $(vm_field twin detail) =~ "is not the one"|"does not exist" ]]; }
+is_refused() { [[ $(vm_field twin detail) =~ "is another file"|"does not exist" ]]; }
 until_true 30 is_refused
 for name in "${tied[@]}" twin; do has_booted "$name" 2 || fail "$name has booted again"; done
 for ledger in "$ledgers"/*; do

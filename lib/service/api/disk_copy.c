@@ -237,15 +237,16 @@ static int check(const struct copy *copy, blx_error *error)
 		local += !vm->disks[i].shared;
 		if (!vm->disks[i].shared && strcmp(vm->disks[i].path, BLX__VM_DISK_REST) == 0) {
 			return blx__error_set(error, BLX_ECONFLICT,
-				"copy the disks of %s: its runner is not understood; if its other disks are "
+				"copy the disks of %s: its runner is not understood; if its other "
+				"disks are "
 				"all its state, say so (vm import --disk .,scratch)",
 				copy->name);
 		}
 	}
 	if (vm->storage.tie[0] != '\0') {
 		return blx__error_set(error, BLX_ECONFLICT,
-			"copy the disks of %s: %.120s; declare its disks first (vm import)", copy->name,
-			vm->storage.tie);
+			"copy the disks of %s: %.120s; declare its disks first (vm import)",
+			copy->name, vm->storage.tie);
 	}
 	if (local == 0 || vm->home[0] == '\0') {
 		return blx__error_set(error, BLX_ECONFLICT,

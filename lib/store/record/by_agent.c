@@ -98,7 +98,9 @@ static int compare(int kind, const struct blx__item *old_item, const struct blx_
 	}
 	*ret_ok = rv == 0 &&
 		  (kind == BLX_RECORD_SERVICE ? service_ok((void *)before, (void *)after, node)
-	: kind == BLX_RECORD_VM ? vm_ok((void *)before, (void *)after, node) : migration_ok((void *)before, (void *)after, node));
+			  : kind == BLX_RECORD_VM
+				  ? vm_ok((void *)before, (void *)after, node)
+				  : migration_ok((void *)before, (void *)after, node));
 	if (before != NULL) {
 		blx__free(*(char **)(before + record->extra_at));
 		blx__free(*(char **)(after + record->extra_at));
@@ -131,7 +133,8 @@ int blx__by_agent_check(const char *node, const struct blx__item *old_item,
 	if (is_own(item, ":nodes", node) || is_own(item, BLX__ZONES_DIR, node) ||
 		is_own(item, BLX__UNITS_DIR, node)) {
 		ok = new_item != NULL;
-	} else if ((kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION || kind == BLX_RECORD_VM) &&
+	} else if ((kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_MIGRATION ||
+			   kind == BLX_RECORD_VM) &&
 		   old_item != NULL && new_item != NULL) {
 		rv = compare(kind, old_item, new_item, node, &ok);
 	}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Limits what the agent of a node may write: the record of its node, its zone, the observed state
- * of services that run or ran there, the storage of its VMs, and its answers to migrations. A faulty host can thus damage
- * only its own services. Pure.
+ * of services that run or ran there, the storage of its VMs, and its answers to migrations. A
+ * faulty host can thus damage only its own services. Pure.
  */
 #ifndef BLX_RECORD_BY_AGENT_H
 #define BLX_RECORD_BY_AGENT_H

@@ -128,8 +128,10 @@ const char *blx__vm_template_fault(const struct blx__vm *vm)
 		}
 	}
 	for (size_t i = 0; i < vm->scratch_count; i++) {
-		if (!is_in_directory(vm->scratch[i]) && strcmp(vm->scratch[i], BLX__VM_DISK_REST) != 0) {
-			return "copies must not share a disk: each scratch disk must have a path relative to the VM's directory";
+		if (!is_in_directory(vm->scratch[i]) &&
+			strcmp(vm->scratch[i], BLX__VM_DISK_REST) != 0) {
+			return "copies must not share a disk: each scratch disk must have a path "
+			       "relative to the VM's directory";
 		}
 	}
 	for (size_t i = 0; i < vm->networks_count; i++) {

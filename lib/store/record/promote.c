@@ -79,7 +79,8 @@ static int move_pin(const struct blx__promotion *promotion, const uint8_t *name,
 	if (rv != 0) {
 		return rv == BLX_ENOMEM ? rv : 0;
 	}
-	if (pin->kind == BLX__CONSTRAINT_ON_NODE && strcmp(pin->values[0], blx__vm_pinned_node(vm)) == 0) {
+	if (pin->kind == BLX__CONSTRAINT_ON_NODE &&
+		strcmp(pin->values[0], blx__vm_pinned_node(vm)) == 0) {
 		move_home(promotion, pin->values[0]);
 	}
 	blx__free(vm->extra);

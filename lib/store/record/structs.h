@@ -295,10 +295,10 @@ struct blx__vm_disk {
 
 /* See record/vm_storage.h. */
 struct blx__vm_storage {
-	char node[BLX_NAME_SIZE]; /* that had the guest last; empty: none, or not known */
-	int64_t run;              /* of which that node has recorded all volumes; 0: none */
-	int tracked;              /* 1: a volume that is not in ids has never existed */
-	char tie[BLX__DETAIL_MAX];     /* state on that node that the definition lacks; empty: none */
+	char node[BLX_NAME_SIZE];  /* that had the guest last; empty: none, or not known */
+	int64_t run;               /* of which that node has recorded all volumes; 0: none */
+	int tracked;               /* 1: a volume that is not in ids has never existed */
+	char tie[BLX__DETAIL_MAX]; /* state on that node that the definition lacks; empty: none */
 	char copied_to[BLX_NAME_SIZE]; /* has got the local disks from the cluster since then */
 	size_t ids_count;              /* only blixard-helper reads them */
 	char ids[BLX__VOLUME_IDS_MAX][BLX_NAME_SIZE];

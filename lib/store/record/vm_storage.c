@@ -98,7 +98,8 @@ static json_t *history_of(const struct blx__vm *vm, const char *node)
 json_t *blx__vm_storage_request(const struct blx__vm *vm, const char *node)
 {
 	if (blx__vm_is_copy(vm)) {
-		return json_pack("{s:o, s:o, s:{s:b}}", "disks", disks_of(vm), "scratch", scratch_of(vm), "storage", "may_create", true);
+		return json_pack("{s:o, s:o, s:{s:b}}", "disks", disks_of(vm), "scratch",
+			scratch_of(vm), "storage", "may_create", true);
 	}
 	return blx__vm_is_managed(vm)
 		       ? json_pack("{s:o, s:o, s:o}", "disks", disks_of(vm), "scratch",

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the cluster knows about the state of a guest, whatever the VM's definition says: the field
- * "storage". The host that runs the guest records what it finds. Before each boot, the host compares
- * its volumes with that (daemons/helper/storage.c). Pure.
+ * "storage". The host that runs the guest records what it finds. Before each boot, the host
+ * compares its volumes with that (daemons/helper/storage.c). Pure.
  */
 #ifndef BLX_RECORD_VM_STORAGE_H
 #define BLX_RECORD_VM_STORAGE_H

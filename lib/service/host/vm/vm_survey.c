@@ -86,8 +86,8 @@ static void advance(struct blx__agent_entry *entry, const struct blx__tree *tree
 
 static bool may_survey(const struct blx__agent_entry *entry)
 {
-	return entry->wish.owned && !entry->wish.is_copy && blx__agent_covers(entry) && entry->known &&
-	       blx__agent_is_up(&entry->status);
+	return entry->wish.owned && !entry->wish.is_copy && blx__agent_covers(entry) &&
+	       entry->known && blx__agent_is_up(&entry->status);
 }
 
 void blx__vm_survey(struct blx__agent_entry *entry, const struct blx__tree *tree)

@@ -52,8 +52,8 @@ struct blx__vmm_result {
 	char cold[BLX__DETAIL_MAX];    /* why the VM cannot move live; empty: it can */
 	char key[BLX__COPY_KEY_SIZE];
 	char sizes[BLX__DETAIL_MAX];
-	size_t interfaces;    /* for networks */
-	bool takes_addresses; /* the runner gives them the values of the record */
+	size_t interfaces;         /* for networks */
+	bool takes_addresses;      /* the runner gives them the values of the record */
 	bool shutdown;             /* the guest can be asked to shut down */
 	char tie[BLX__DETAIL_MAX]; /* these three as in struct blx__vm_storage */
 	size_t ids_count;
