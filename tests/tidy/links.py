@@ -55,9 +55,8 @@ CIRCLES = {
               "migration/host/agent_room migration/host/agent_units migration/host/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units",
     frozenset("store/record/rule store/record/rule_address store/record/rule_copy store/record/rule_item "
-              "store/record/rule_colocation store/record/rule_job store/record/rule_vm "
-              "store/record/rule_waiver".split()):
-        "one set of rules: about a change, one item, addresses, copies, colocations, jobs, VMs and waivers",
+              "store/record/rule_colocation store/record/rule_job store/record/rule_waiver".split()):
+        "one set of rules: about a change, one item, addresses, copies, colocations, jobs and waivers",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
     frozenset("core/base/text core/base/text_word".split()):
