@@ -4,8 +4,6 @@
 #include "mutate.h"
 #include "sim/world/memory.h"
 
-/* core/os/stream.h has another struct with this name. */
-#define blx__net blx__record_net
 #include "systemd/units/address/keeper.h"
 
 #include <stdio.h>
@@ -89,17 +87,18 @@ static void on_expiry(struct sim_event *event)
 	address->up[0] = '\0';
 }
 
-int __wrap_blx__address_link_find(const struct blx__net *net, struct blx__address_link *ret_link);
+int __wrap_blx__address_link_find(
+	const struct blx__ip_net *net, struct blx__address_link *ret_link);
 
-int __wrap_blx__address_link_find(const struct blx__net *net, struct blx__address_link *ret_link)
+int __wrap_blx__address_link_find(const struct blx__ip_net *net, struct blx__address_link *ret_link)
 {
 	*ret_link = (struct blx__address_link){.index = 1, .has_address = current->up[0] != '\0'};
 	return 0;
 }
 
-int __wrap_blx__address_add(const struct blx__net *net, unsigned index, uint32_t lifetime_s);
+int __wrap_blx__address_add(const struct blx__ip_net *net, unsigned index, uint32_t lifetime_s);
 
-int __wrap_blx__address_add(const struct blx__net *net, unsigned index, uint32_t lifetime_s)
+int __wrap_blx__address_add(const struct blx__ip_net *net, unsigned index, uint32_t lifetime_s)
 {
 	struct sim_manager *manager = current->unit->manager;
 	uint64_t least_ns = lifetime_s * SIM_S;
@@ -121,9 +120,9 @@ int __wrap_blx__address_add(const struct blx__net *net, unsigned index, uint32_t
 	return 0;
 }
 
-int __wrap_blx__address_remove(const struct blx__net *net, unsigned index);
+int __wrap_blx__address_remove(const struct blx__ip_net *net, unsigned index);
 
-int __wrap_blx__address_remove(const struct blx__net *net, unsigned index)
+int __wrap_blx__address_remove(const struct blx__ip_net *net, unsigned index)
 {
 	tell(current, "its keeper removes");
 	current->up[0] = '\0';
@@ -131,9 +130,11 @@ int __wrap_blx__address_remove(const struct blx__net *net, unsigned index)
 	return 0;
 }
 
-int __wrap_blx__address_announce(const struct blx__net *net, const struct blx__address_link *link);
+int __wrap_blx__address_announce(
+	const struct blx__ip_net *net, const struct blx__address_link *link);
 
-int __wrap_blx__address_announce(const struct blx__net *net, const struct blx__address_link *link)
+int __wrap_blx__address_announce(
+	const struct blx__ip_net *net, const struct blx__address_link *link)
 {
 	return 0;
 }

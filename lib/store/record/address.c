@@ -18,8 +18,8 @@ bool blx__address_is_same(const char *a, const char *b)
 static bool is_unreachable(const char *address)
 {
 	static const char *const nets[] = {"127.0.0.0/8", "::1", "::ffff:0:0/96", "fe80::/10"};
-	struct blx__net own;
-	struct blx__net net;
+	struct blx__ip_net own;
+	struct blx__ip_net net;
 	bool is = !blx__net_parse(address, &own);
 
 	for (size_t i = 0; !is && i < sizeof nets / sizeof nets[0]; i++) {

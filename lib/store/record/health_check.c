@@ -103,8 +103,8 @@ static const char *fault_of_kind(const struct blx__check *check)
 static bool is_link_local(const char *address)
 {
 	static const char *const nets[] = {"169.254.0.0/16", "::ffff:169.254.0.0/112", "fe80::/10"};
-	struct blx__net own;
-	struct blx__net net;
+	struct blx__ip_net own;
+	struct blx__ip_net net;
 	bool is = false;
 
 	for (size_t i = 0; !is && i < sizeof nets / sizeof nets[0]; i++) {

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool blx__net_parse(const char *text, struct blx__net *ret_net)
+bool blx__net_parse(const char *text, struct blx__ip_net *ret_net)
 {
 	size_t len = strcspn(text, "/");
-	struct blx__net net = {.ip = {[10] = 0xff, 0xff}, .bits = 128};
+	struct blx__ip_net net = {.ip = {[10] = 0xff, 0xff}, .bits = 128};
 	const char *prefix = text + len + 1;
 	char ip[INET6_ADDRSTRLEN] = "";
 
@@ -31,7 +31,7 @@ bool blx__net_parse(const char *text, struct blx__net *ret_net)
 	return net.bits <= 128;
 }
 
-bool blx__net_contains(const struct blx__net *net, const struct blx__net *address)
+bool blx__net_contains(const struct blx__ip_net *net, const struct blx__ip_net *address)
 {
 	size_t whole = net->bits / 8;
 	unsigned rest = net->bits % 8;

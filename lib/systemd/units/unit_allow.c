@@ -93,7 +93,7 @@ static enum rule_kind kind_of(const char *word)
 /* Returns whether the pattern is one that this kind of line may have. */
 static bool pattern_ok(const struct rule *rule)
 {
-	struct blx__net net;
+	struct blx__ip_net net;
 
 	return rule->kind == RULE_COMMAND   ? rule->pattern[0] == '/'
 	       : rule->kind == RULE_ADDRESS ? blx__net_parse(rule->pattern, &net)
@@ -314,8 +314,8 @@ static bool is_own(const char *unit)
 
 static bool contains(const char *network, const char *address)
 {
-	struct blx__net net;
-	struct blx__net own;
+	struct blx__ip_net net;
+	struct blx__ip_net own;
 
 	return blx__net_parse(network, &net) && blx__net_parse(address, &own) &&
 	       blx__net_contains(&net, &own);

@@ -142,7 +142,7 @@ static int probe_dial(struct blx__probe *probe, union endpoint to)
 static union endpoint endpoint_of(const char *address)
 {
 	union endpoint to = {.storage = {0}};
-	struct blx__net net = {0};
+	struct blx__ip_net net = {0};
 
 	(void)blx__net_parse(address, &net);
 	to.any.sa_family = net.is_v4 ? AF_INET : AF_INET6;

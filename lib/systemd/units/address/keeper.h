@@ -21,7 +21,7 @@
 struct blx__address_keeper {
 	const char *run_dir; /* borrowed, like unit */
 	const char *unit;
-	struct blx__net address;
+	struct blx__ip_net address;
 	struct blx__address_state state;
 	struct blx__hold_term term;
 	struct blx__address_link link;

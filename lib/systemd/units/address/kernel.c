@@ -21,12 +21,12 @@
 #define BIND_TRIES   500
 #define BIND_WAIT_MS 2
 
-static const uint8_t *bytes_of(const struct blx__net *address)
+static const uint8_t *bytes_of(const struct blx__ip_net *address)
 {
 	return address->is_v4 ? address->ip + 12 : address->ip;
 }
 
-static size_t len_of(const struct blx__net *address)
+static size_t len_of(const struct blx__ip_net *address)
 {
 	return address->is_v4 ? 4 : 16;
 }
@@ -41,7 +41,8 @@ static const uint8_t *bytes_at(const struct sockaddr *at)
 }
 
 /* Returns false if the entry is no address of the same family. */
-static bool net_of(const struct ifaddrs *at, const struct blx__net *like, struct blx__net *ret_net)
+static bool net_of(
+	const struct ifaddrs *at, const struct blx__ip_net *like, struct blx__ip_net *ret_net)
 {
 	size_t len = len_of(like);
 
@@ -59,7 +60,7 @@ static bool net_of(const struct ifaddrs *at, const struct blx__net *like, struct
 }
 
 /* Returns how well an address of an interface fits; 0: not at all. */
-static unsigned rank_of(const struct blx__net *own, const struct blx__net *address)
+static unsigned rank_of(const struct blx__ip_net *own, const struct blx__ip_net *address)
 {
 	if (blx__net_contains(own, address)) {
 		return 2 + own->bits;
@@ -81,12 +82,12 @@ static void find_mac(const struct ifaddrs *all, struct blx__address_link *link)
 	}
 }
 
-int blx__address_link_find(const struct blx__net *address, struct blx__address_link *ret_link)
+int blx__address_link_find(const struct blx__ip_net *address, struct blx__address_link *ret_link)
 {
 	struct blx__address_link link = {0};
 	const char *name = NULL;
 	struct ifaddrs *all;
-	struct blx__net own;
+	struct blx__ip_net own;
 	unsigned best = 0;
 
 	if (getifaddrs(&all) != 0) {
@@ -113,7 +114,7 @@ int blx__address_link_find(const struct blx__net *address, struct blx__address_l
 /* ---- addresses ------------------------------------------------------------------ */
 
 static struct nlmsghdr *request_make(
-	void *buffer, uint16_t type, const struct blx__net *address, unsigned index)
+	void *buffer, uint16_t type, const struct blx__ip_net *address, unsigned index)
 {
 	struct nlmsghdr *request = mnl_nlmsg_put_header(buffer);
 	struct ifaddrmsg *head = mnl_nlmsg_put_extra_header(request, sizeof *head);
@@ -146,7 +147,7 @@ static int request_send(const struct nlmsghdr *request)
 	return rv;
 }
 
-static int bind_ipv6(int fd, const struct blx__net *address, unsigned index)
+static int bind_ipv6(int fd, const struct blx__ip_net *address, unsigned index)
 {
 	struct sockaddr_in6 own = {.sin6_family = AF_INET6, .sin6_scope_id = index};
 
@@ -154,7 +155,7 @@ static int bind_ipv6(int fd, const struct blx__net *address, unsigned index)
 	return bind(fd, (const struct sockaddr *)&own, sizeof own) == 0 ? 0 : -errno;
 }
 
-static int await_ipv6(const struct blx__net *address, unsigned index)
+static int await_ipv6(const struct blx__ip_net *address, unsigned index)
 {
 	int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	int tries = BIND_TRIES;
@@ -171,7 +172,7 @@ static int await_ipv6(const struct blx__net *address, unsigned index)
 }
 
 /* An IPv6 address is deprecated, so that the host does not choose it for its own connections. */
-int blx__address_add(const struct blx__net *address, unsigned index, uint32_t lifetime_s)
+int blx__address_add(const struct blx__ip_net *address, unsigned index, uint32_t lifetime_s)
 {
 	_Alignas(struct nlmsghdr) char buffer[MESSAGE_SIZE] = {0};
 	struct nlmsghdr *request = request_make(buffer, RTM_NEWADDR, address, index);
@@ -188,7 +189,7 @@ int blx__address_add(const struct blx__net *address, unsigned index, uint32_t li
 	return rv != 0 || address->is_v4 ? rv : await_ipv6(address, index);
 }
 
-int blx__address_remove(const struct blx__net *address, unsigned index)
+int blx__address_remove(const struct blx__ip_net *address, unsigned index)
 {
 	_Alignas(struct nlmsghdr) char buffer[MESSAGE_SIZE] = {0};
 	int rv = request_send(request_make(buffer, RTM_DELADDR, address, index));
@@ -200,7 +201,7 @@ int blx__address_remove(const struct blx__net *address, unsigned index)
 
 /* An ARP request for the address itself: RFC 5227, section 2.3. */
 static int announce_ipv4(
-	int fd, const struct blx__net *address, const struct blx__address_link *link)
+	int fd, const struct blx__ip_net *address, const struct blx__address_link *link)
 {
 	struct sockaddr_ll all = {.sll_family = AF_PACKET,
 		.sll_protocol = htons(ETHERTYPE_ARP),
@@ -224,7 +225,7 @@ static int announce_ipv4(
 /* An unsolicited neighbour advertisement to all nodes: RFC 4861, section 7.2.6. The kernel adds the
  * checksum. */
 static int announce_ipv6(
-	int fd, const struct blx__net *address, const struct blx__address_link *link)
+	int fd, const struct blx__ip_net *address, const struct blx__address_link *link)
 {
 	static const int hops = 255;
 	struct sockaddr_in6 all = {.sin6_family = AF_INET6,
@@ -249,7 +250,7 @@ static int announce_ipv6(
 	return 0;
 }
 
-int blx__address_announce(const struct blx__net *address, const struct blx__address_link *link)
+int blx__address_announce(const struct blx__ip_net *address, const struct blx__address_link *link)
 {
 	int fd;
 	int rv;

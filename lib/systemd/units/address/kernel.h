@@ -21,16 +21,16 @@ struct blx__address_link {
 
 /* Finds the interface that has the address, or else the best one in its network. ENOSYS: the build
  * lacks libmnl. */
-int blx__address_link_find(const struct blx__net *address, struct blx__address_link *ret_link);
+int blx__address_link_find(const struct blx__ip_net *address, struct blx__address_link *ret_link);
 
 /* Adds the address or renews its lifetime, and returns when a socket can be bound to it. Needs
  * CAP_NET_ADMIN. */
-int blx__address_add(const struct blx__net *address, unsigned index, uint32_t lifetime_s);
+int blx__address_add(const struct blx__ip_net *address, unsigned index, uint32_t lifetime_s);
 
 /* Also succeeds if the address or the interface is gone. */
-int blx__address_remove(const struct blx__net *address, unsigned index);
+int blx__address_remove(const struct blx__ip_net *address, unsigned index);
 
 /* Updates the caches of the neighbours. Needs CAP_NET_RAW. */
-int blx__address_announce(const struct blx__net *address, const struct blx__address_link *link);
+int blx__address_announce(const struct blx__ip_net *address, const struct blx__address_link *link);
 
 #endif

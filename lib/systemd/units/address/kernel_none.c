@@ -4,22 +4,22 @@
 
 #include <errno.h>
 
-int blx__address_link_find(const struct blx__net *address, struct blx__address_link *ret_link)
+int blx__address_link_find(const struct blx__ip_net *address, struct blx__address_link *ret_link)
 {
 	return -ENOSYS;
 }
 
-int blx__address_add(const struct blx__net *address, unsigned index, uint32_t lifetime_s)
+int blx__address_add(const struct blx__ip_net *address, unsigned index, uint32_t lifetime_s)
 {
 	return -ENOSYS;
 }
 
-int blx__address_remove(const struct blx__net *address, unsigned index)
+int blx__address_remove(const struct blx__ip_net *address, unsigned index)
 {
 	return -ENOSYS;
 }
 
-int blx__address_announce(const struct blx__net *address, const struct blx__address_link *link)
+int blx__address_announce(const struct blx__ip_net *address, const struct blx__address_link *link)
 {
 	return -ENOSYS;
 }

@@ -38,8 +38,8 @@ Test(address, the_least_stop_timeout_leaves_a_lifetime_at_the_end_of_the_lease)
 
 static bool contains(const char *network, const char *address)
 {
-	struct blx__net net;
-	struct blx__net own;
+	struct blx__ip_net net;
+	struct blx__ip_net own;
 
 	cr_assert(blx__net_parse(network, &net) && blx__net_parse(address, &own));
 	return blx__net_contains(&net, &own);
@@ -63,7 +63,7 @@ Test(address, wrong_networks_are_refused)
 {
 	static const char *const wrong[] = {"", "/8", "10.0.0", "10.0.0.*", "10.0.0.0/",
 		"10.0.0.0/33", "10.0.0.0/-1", "10.0.0.0/8/8", "fd00::/129", "fd00::1%eth0", "host"};
-	struct blx__net net;
+	struct blx__ip_net net;
 
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		cr_assert(!blx__net_parse(wrong[i], &net), "%s", wrong[i]);
