@@ -14,15 +14,6 @@
 #define NAME_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
 #define HASH_MAX   127
 
-int blx__runner_fail(blx_error *error, const char *operation, const char *path)
-{
-	bool is_denied = errno == EACCES || errno == EPERM;
-	int code = errno == ENOENT ? BLX_ENOENT : is_denied ? BLX_EPERM : BLX_EIO;
-
-	return blx__error_set(error, code, "%s %s: %s%s", operation, path, strerror(errno),
-		is_denied ? "; run this as root" : "");
-}
-
 static bool is_half_made(const struct stat *status)
 {
 	return status->st_uid == geteuid() && (status->st_mode & 0077) == 0;

@@ -8,9 +8,11 @@
 #ifndef BLX_OPS_RUNNER_H
 #define BLX_OPS_RUNNER_H
 
+#include "core/base/error.h"
 #include "core/base/opts.h"
 
 #include <blixard/runner.h>
+#include <errno.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <string.h>
@@ -21,6 +23,16 @@ static inline const char *base_name(const char *path)
 	const char *slash = strrchr(path, '/');
 
 	return slash != NULL ? slash + 1 : path;
+}
+
+/* Sets the error of errno. */
+static inline int blx__runner_fail(blx_error *error, const char *operation, const char *path)
+{
+	bool is_denied = errno == EACCES || errno == EPERM;
+	int code = errno == ENOENT ? BLX_ENOENT : is_denied ? BLX_EPERM : BLX_EIO;
+
+	return blx__error_set(error, code, "%s %s: %s%s", operation, path, strerror(errno),
+		is_denied ? "; run this as root" : "");
 }
 
 /* Returns dir, or the default if it is NULL. */
@@ -36,7 +48,5 @@ int blx__runner_install(blx_runner *runner, const char *target, blx_error *error
 int blx__runner_protect(const blx_runner *runner, const char *target, blx_error *error);
 /* Makes the names in a directory durable. */
 int blx__runner_sync(blx_error *error, const char *dir);
-/* Sets the error of errno. */
-int blx__runner_fail(blx_error *error, const char *operation, const char *path);
 
 #endif
