@@ -31,20 +31,23 @@ static int64_t us_of(const char *time)
 static void print_entry(const json_t *entry, int64_t us)
 {
 	const json_t *message = json_object_get(entry, "MESSAGE");
+	const char *text = json_is_null(message) ? "[a long line; see \"svc logs\"]"
+						 : status_text(entry, "MESSAGE");
 	time_t seconds = (time_t)(us / 1000000);
 	char time[32];
 	struct tm tm;
 
 	(void)strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &tm));
 	out_printf("%s %s: ", time, status_text(entry, "SYSLOG_IDENTIFIER"));
-	out_lines(stdout, json_is_null(message) ? "[a long line; see \"svc logs\"]"
-						: status_text(entry, "MESSAGE"));
+	out_lines(stdout, text);
 	for (size_t i = 0; i < json_array_size(message); i++) {
 		char byte = (char)json_integer_value(json_array_get(message, i));
 
 		out_printable(stdout, &byte, 1);
 	}
-	printf("\n");
+	if (text[0] == '\0') { /* out_lines() has ended any other */
+		printf("\n");
+	}
 }
 
 /* False: the entry is of a later run. */

@@ -48,6 +48,7 @@ expect 0 2 job run good --wait
 for run in 1 2; do
 	expect_soon 0 "token $(runs good ".[$run - 1].token")." job logs good --run $run
 	[ "$(job logs good --run $run | grep -c token)" = 1 ] || fail "the log of run $run has another run"
+	[ "$(job logs good --run $run | grep -c '^$')" = 0 ] || fail "the log of run $run has empty lines"
 done
 
 # systemd takes SIGTERM for a clean end.
