@@ -55,6 +55,11 @@ class Deploying(WithMember):
         self.assertEqual(self.changes("services: {index: {manager: 'driver:tenants', command: [v1], copies: 3, "
                                       "after: [acme], without_quorum: stay, ports: {api: 81}, check: {tcp: api}}}"), [])
 
+    def test_a_job_is_refused_a_migration_before_it_begins(self):
+        self.blixard("job", "define", "sum", "--calendar", "2199-01-01", "--", "/bin/true")
+        self.addCleanup(self.blixard, "job", "rm", "sum")
+        self.assertIn("stays on its node", self.blixard("svc", "migrate", "sum", "--to", "n2", code=5).err)
+
     def test_a_vm_with_copies_is_a_deployment_of_its_own_section(self):
         text = "vms: {guest: {copies: 2, memory: 1GiB, networks: [{mac_pool: m}], disks: [{path: var.img}]}}"
         self.assertEqual(self.changes(text), [("add", "deployment", "guest")])

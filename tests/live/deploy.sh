@@ -49,6 +49,7 @@ pids+=("$client")
 
 from=$(now_ms)
 expect 0 "app-v2@.service" deploy set app --unit app-v2@.service --wait
+expect 5 "a copy stays on its node" host_on 2 svc migrate app.1 --to n2
 report "a rollout of 3 copies"
 [ "$(grep '^answer' "$dir/requests" | tail -n 3 | sort -u)" = "answer v2" ] || fail "v1 still answers"
 

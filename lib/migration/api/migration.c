@@ -7,6 +7,7 @@
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "store/kv/slots.h"
+#include "store/record/movable.h"
 #include "store/record/vm_storage.h"
 
 #include <blixard/vm.h>
@@ -27,10 +28,15 @@ static int check(const struct blx__service *service, const char *name, const cha
 	blx_client *client, uint64_t until_ns, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct blx__host *info = blx__calloc(1, sizeof *info);
+	const char *refusal = blx__move_refusal(
+		blx__service_obstacles(service) & BLX__OBSTACLES_LASTING, BLX__MOVE_REQUESTED);
 	int rv;
 
 	if (info == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "out of memory");
+	}
+	if (refusal != NULL) {
+		return blx__error_set(error, BLX_ECONFLICT, "%s", refusal);
 	}
 	if (strcmp(service->owner, to) == 0) {
 		return blx__error_set(error, BLX_EINVAL, "%s is on %s", name, to);
