@@ -308,6 +308,15 @@ class Files(Applying):
                               [waits + "old" + stopped, waits + "off" + stopped, waits + "typo, which does not exist"])
         self.assertNotIn("old", [change["name"] for change in done["changes"]])
 
+    def test_a_missing_secret_or_file_gets_a_warning(self):
+        self.blixard("kv", "put", "/:files/there", "x")
+        text = ("{services: {app: {copies: 2, secrets: {a: app/db}, files: {b: /:files/there}},"
+                " db: {files: {c: /:files/typo}}}, jobs: {sum: {secrets: {a: app/db, d: other}}}}")
+        self.assertCountEqual([problem["message"].split(";")[0] for problem in self.result(text, "--dry-run")["problems"]],
+                              ["deployment app: it cannot start until there is the secret app/db",
+                               "service db: it cannot start until there is the file /:files/typo",
+                               "job sum: it cannot start until there is the secret other"])
+
 
 class Many(Applying):
     def test_each_size_of_change_is_applied(self):

@@ -34,8 +34,9 @@ void blx__run_finish(struct run *run);
  * problem. Returns 0, or a code and *error. */
 int blx__run_check(struct run *run, blx_error *error);
 
-/* Warns of each node, service and VM that a changed constraint names, and that does not exist.
- * Only the first constraint with such a name gets the warning. A failed read ends the search. */
+/* Warns of each node, service, VM, secret and file that a change names, and that does not exist.
+ * Only the first constraint or input with such a name gets the warning. A failed read ends the
+ * search. */
 void blx__run_warn_of_names(struct run *run);
 
 #endif

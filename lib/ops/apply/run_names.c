@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the names in constraints and in "after" that stand for nothing. Members store them, because
- * the node or service may come later. Until then, "not-node: [N1]" keeps nothing off n1, and
- * "after: [dbb]" waits. */
+/* Finds the names in constraints, "after", "secrets" and "files" that stand for nothing. Members
+ * store them, because what they name may come later. Until then, "not-node: [N1]" keeps nothing off
+ * n1, and "after: [dbb]" waits. */
 #include "ops/apply/run.h"
 
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
+#include <stdio.h>
 
 struct search {
 	struct run *run;
 	json_t *nodes;    /* owned: the set of the names that were looked up */
 	json_t *services; /* owned: likewise */
+	json_t *sources;  /* owned: likewise, the paths of secrets and files */
 	bool has_failed;
 };
 
@@ -105,9 +107,52 @@ static void search_after(struct search *search, const struct step *step)
 	json_decref(names);
 }
 
+static bool search_lacks_value(struct search *search, const char *path)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_value *value = NULL;
+	bool lacks;
+	int rv;
+
+	opts.timeout_ms = search->run->opts.timeout_ms;
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	rv = blx_get(search->run->client, path, &opts, &value, NULL, NULL);
+	blx_value_free(value);
+	lacks = rv == BLX_ENOENT || rv == BLX_ENOVALUE;
+	search->has_failed = rv != 0 && !lacks && rv != BLX_EPERM && rv != BLX_EINVAL;
+	return lacks;
+}
+
+static void search_sources(
+	struct search *search, const struct step *step, const json_t *fields, bool are_secrets)
+{
+	json_t *sources =
+		json_object_get(json_object_get(fields, are_secrets ? "secrets" : "files"), "to");
+	char path[BLX_PATH_LEN_MAX + 1];
+
+	for (void *at = json_object_iter(sources); at != NULL && !search->has_failed;
+		at = json_object_iter_next(sources, at)) {
+		const char *source = blx__field_string(sources, json_object_iter_key(at));
+
+		(void)snprintf(path, sizeof path, "%s%s", are_secrets ? "/:secrets/" : "", source);
+		if (json_object_get(search->sources, path) == NULL &&
+			json_object_set_new(search->sources, path, json_true()) == 0 &&
+			search_lacks_value(search, path)) {
+			blx__problems_warn(search->run->problems, blx__entry_place(step->entry),
+				"%s %s: it cannot start until there is the %s %s; see \"blixard %s "
+				"put\"",
+				step->section->kind, step->name, are_secrets ? "secret" : "file",
+				source, are_secrets ? "secret" : "kv");
+		}
+	}
+}
+
 void blx__run_warn_of_names(struct run *run)
 {
-	struct search search = {.run = run, .nodes = json_object(), .services = json_object()};
+	struct search search = {.run = run,
+		.nodes = json_object(),
+		.services = json_object(),
+		.sources = json_object()};
 
 	for (size_t i = 0; i < run->plan.count && run->problems->warnings < PROBLEMS_MAX; i++) {
 		const json_t *fields =
@@ -120,7 +165,10 @@ void blx__run_warn_of_names(struct run *run)
 				&search, &run->plan.steps[i], json_array_get(constraints, k));
 		}
 		search_after(&search, &run->plan.steps[i]);
+		search_sources(&search, &run->plan.steps[i], fields, true);
+		search_sources(&search, &run->plan.steps[i], fields, false);
 	}
+	json_decref(search.sources);
 	json_decref(search.nodes);
 	json_decref(search.services);
 }
