@@ -83,6 +83,25 @@ static void search_constraint(
 	}
 }
 
+static bool search_is_job(struct search *search, const char *name)
+{
+	json_t *const *entries = search->run->desired->entries;
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = search->run->opts.timeout_ms};
+	blx_record *record = NULL;
+	bool is;
+
+	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
+		if (json_object_get(entries[i], name) != NULL) {
+			return i == SECTION_JOBS;
+		}
+	}
+	is = blx_record_get(search->run->client, BLX_RECORD_SERVICE, name, &opts, &record, NULL) ==
+		     0 &&
+	     blx_record_integer(record, "job_state") != 0;
+	blx_record_free(record);
+	return is;
+}
+
 /* Deployments are only known if the files have services. */
 static void search_after(struct search *search, const struct step *step)
 {
@@ -94,9 +113,15 @@ static void search_after(struct search *search, const struct step *step)
 		const char *name = json_string_value(json_array_get(names, i));
 		bool is_stopped = blx__after_is_stopped(&run->plan.after, name);
 
-		if (is_stopped || (run->desired->entries[SECTION_DEPLOYMENTS] != NULL &&
-					  search_section_lacks(search, SECTION_DEPLOYMENTS, name) &&
-					  search_lacks_service(search, name))) {
+		if (search_is_job(search, name)) {
+			blx__problems_warn(run->problems, blx__entry_place(step->entry),
+				"%s %s: after: %s is a job, so it is ready during a run, and not "
+				"after it; use \"blixard job wait\"",
+				step->section->kind, step->name, name);
+		} else if (is_stopped ||
+			   (run->desired->entries[SECTION_DEPLOYMENTS] != NULL &&
+				   search_section_lacks(search, SECTION_DEPLOYMENTS, name) &&
+				   search_lacks_service(search, name))) {
 			blx__problems_warn(run->problems, blx__entry_place(step->entry),
 				"%s %s: after: its start waits for %s, which %s",
 				step->section->kind, step->name, name,
