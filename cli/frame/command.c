@@ -189,6 +189,32 @@ static void hint_unit(const struct ctx *ctx)
 	}
 }
 
+/* A file has deployments among its services and VMs, but they have verbs of their own. */
+static void hint_deployment(const struct ctx *ctx)
+{
+	blx_read_opts opts = {
+		.size = sizeof opts, .consistency = BLX_READ_LOCAL, .timeout_ms = ctx->timeout_ms};
+	const char *noun = ctx->verb->noun;
+	char path[BLX_PATH_LEN_MAX + 1];
+	blx_value *value = NULL;
+	const char *name;
+
+	if (ctx->client == NULL || ctx->json || ctx->args.words_count == 0 ||
+		strncmp(ctx->verb->words, "NAME", 4) != 0 ||
+		(strcmp(noun, "svc") != 0 && strcmp(noun, "vm") != 0)) {
+		return;
+	}
+	name = ctx->args.words[0];
+	(void)snprintf(path, sizeof path, "/:deployments/%s", name);
+	if (blx_get(ctx->client, path, &opts, &value, NULL, NULL) == 0) {
+		hint(ctx,
+			"blixard: %s is a deployment; see \"blixard deploy status %s\", or name a "
+			"copy such as %s.1",
+			name, name, name);
+	}
+	blx_value_free(value);
+}
+
 static int run(struct ctx *ctx, int argc, char **argv)
 {
 	struct line line = {.ctx = ctx, .at = 1};
@@ -220,6 +246,7 @@ static int run(struct ctx *ctx, int argc, char **argv)
 	rv = rv != 0 ? rv : run_verb(ctx);
 	if (rv == EXIT_NOTFOUND) {
 		hint_unit(ctx);
+		hint_deployment(ctx);
 	}
 	return rv;
 }

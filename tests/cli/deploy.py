@@ -60,6 +60,12 @@ class Deploying(WithMember):
         self.addCleanup(self.blixard, "job", "rm", "sum")
         self.assertIn("stays on its node", self.blixard("svc", "migrate", "sum", "--to", "n2", code=5).err)
 
+    def test_the_verbs_of_a_service_point_to_those_of_a_deployment(self):
+        self.apply(SITE)
+        for words in ("status app", "stop app", "logs app", "set app --memory 1G", "maintenance app on"):
+            self.assertIn('"blixard deploy status app"', self.blixard("svc", *words.split(), code=4).err)
+        self.assertNotIn("deploy", self.blixard("svc", "status", "ap", code=4).err)
+
     def test_a_vm_with_copies_is_a_deployment_of_its_own_section(self):
         text = "vms: {guest: {copies: 2, memory: 1GiB, networks: [{mac_pool: m}], disks: [{path: var.img}]}}"
         self.assertEqual(self.changes(text), [("add", "deployment", "guest")])
