@@ -66,6 +66,10 @@ class Deploying(WithMember):
             self.assertIn('"blixard deploy status app"', self.blixard("svc", *words.split(), code=4).err)
         self.assertNotIn("deploy", self.blixard("svc", "status", "ap", code=4).err)
 
+    def test_why_finds_a_deployment_by_its_name(self):
+        self.apply(SITE)
+        self.assertEqual({change["path"] for change in self.json("why", "app")["changes"]}, {"/:deployments/app"})
+
     def test_a_vm_with_copies_is_a_deployment_of_its_own_section(self):
         text = "vms: {guest: {copies: 2, memory: 1GiB, networks: [{mac_pool: m}], disks: [{path: var.img}]}}"
         self.assertEqual(self.changes(text), [("add", "deployment", "guest")])

@@ -46,6 +46,14 @@ static size_t place_of(const json_t *found, const json_t *change)
 	return at;
 }
 
+static bool is_deployment_at(const char *name, const char *path)
+{
+	static const char directory[] = "/:deployments/";
+
+	return strncmp(path, directory, sizeof directory - 1) == 0 &&
+	       strcmp(path + sizeof directory - 1, name) == 0;
+}
+
 static void add_change(struct search *search, const blx_event *event, bool is_wide)
 {
 	const char *name = NULL;
@@ -56,7 +64,7 @@ static void add_change(struct search *search, const blx_event *event, bool is_wi
 	json_t *after =
 		kind >= 0 ? blx__history_record(kind, event->value, event->value_len) : NULL;
 
-	if (search->service == NULL ||
+	if (search->service == NULL || is_deployment_at(search->service, event->path) ||
 		concerns(search->service, kind, name, after != NULL ? after : before)) {
 		json_t *change = blx__history_audit(event);
 
