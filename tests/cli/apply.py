@@ -125,6 +125,8 @@ class Files(Applying):
                 ("x-a: &a [*a]", 1, "no anchor"), (laughs, 20, "aliases expand"),
                 ("x-a: " + "[" * 100000, 1, "levels deep"), ("[" * 100000, 1, "levels deep"),
                 ("services: {a: {}}\n---\nservices: {a: {}}", 3, "also at standard input:1"),
+                (web + "depends_on: [db]", 3, '"after"?'), ("deployments: {}", 1, 'did you mean "services"?'),
+                ("jobs: {sum: {schedule: daily}}", 1, '"calendar"?'),
                 ("settings:\n  Host.Lease: 8s", 2, "did you mean host.lease?"),
                 ("settings:\n  host:\n    lease: 8s", 2, "host.lease: VALUE"),
                 ('# a\njob "web" {\n}', 2, "HCL"), ("[services.web]\ncpu = 1", 1, "TOML"),

@@ -115,7 +115,8 @@ const char *blx__name_meant(const char *word, const char *const *names)
 		{"interfaces", "networks"}, {"ip", "address"}, {"type", "kind"},
 		{"replicas", "copies"}, {"count", "copies"}, {"config", "settings"},
 		{"healthcheck", "check"}, {"interval", "every"}, {"retries", "fall"},
-		{"start_period", "grace"}, {"environment", "env"}};
+		{"start_period", "grace"}, {"environment", "env"}, {"depends_on", "after"},
+		{"schedule", "calendar"}, {"cron", "calendar"}, {"deployments", "services"}};
 	struct near near;
 	size_t index;
 
