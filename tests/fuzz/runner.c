@@ -71,13 +71,13 @@ static void seed_text(const char *name, unsigned kind, const char *text)
 static void seed(void)
 {
 	static const char *const scripts[] = {
-		"touch a\nruntime_args=$(/blixard-incoming)\nexec -a x qemu -m 1G -smp 2 -drive "
-		"'file=a,format=raw' \\\n -fsdev local,path=b/,readonly -device "
-		"virtio-net,netdev=n,mac=02:00 ${runtime_args:-}\n",
+		("touch a\nruntime_args=$(/blixard-incoming)\nexec -a x qemu -m 1G -smp 2 -drive "
+		 "'file=a,format=raw' \\\n -fsdev local,path=b/,readonly -device "
+		 "virtio-net,netdev=n,mac=02:00 ${runtime_args:-}\n"),
 		"exec ch --memory size=1M --disk path=a path=b,readonly=on --fs tag=t --net mac=02",
 		"exec firecracker --config-file /a --no-api",
-		"exec crosvm run -r a --block b,ro=false --shared-dir c:t --vhost-user type=fs "
-		"kernel",
+		("exec crosvm run -r a --block b,ro=false --shared-dir c:t --vhost-user type=fs "
+		 "kernel"),
 		"exec 3<>a\nexec lkvm run -d a,ro --9p b,t -n tapif=$(< c),guest_mac=02",
 		"exec /unbuffer stratovirt -drive file=a,readonly=on -object memory-backend-file",
 		"cd a\nexec alioth run --num-cpu 1 --blk path=a,readOnly=true --fs vu"};

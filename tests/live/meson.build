@@ -52,10 +52,12 @@ foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain
     depends: [blixard_exe, beat, helper_exe], suite: name == 'page' ? ['live', 'all'] : 'live',
     is_parallel: name not in alone, timeout: 240)
 endforeach
-test('live-vm_volumes', find_program('vm_volumes.sh'),
-  env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
-    'AGENTD': agentd_exe.full_path()},
-  depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 240)
+foreach name, args : {'vm_volumes': [], 'vm_volumes-all': ['all']}
+  test('live-' + name, find_program('vm_volumes.sh'), args: args,
+    env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
+      'AGENTD': agentd_exe.full_path()},
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live'] + args, timeout: 240)
+endforeach
 test('live-agentd', find_program('agentd.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'BEAT': beat.full_path()},
   depends: [blixard_exe, agentd_exe, beat], suite: 'live', timeout: 240)

@@ -2,14 +2,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # Mock runners of each hypervisor are imported, started, drained and failed over. Their guests count
 # their boots in each volume, so the ledger shows whether one ever saw an empty or outdated volume.
+# With the argument "all", each hypervisor also has a VM with local volumes.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/vm_hosts.sh"
 
 hypervisors=(qemu cloud-hypervisor firecracker crosvm kvmtool stratovirt alioth)
+local_ones=(qemu alioth)
+[ "${1:-}" != all ] || local_ones=("${hypervisors[@]}")
 ledgers=$dir/ledgers
 chmod 777 "$dir/shared"
 mkdir -m 777 "$ledgers"
+# shellcheck disable=SC2119 # the members need no options
 hosts_up_quick
 host_on 1 config set drain.parallel 8
 
@@ -22,7 +26,7 @@ mock() {
 			install -d -o microvm /var/lib/microvms/$1/data"
 	done
 }
-import() { vm import "$@" --cpu 10 --memory 1 --stop-timeout 1s; }
+import() { vm import "$@" --cpu 10m --memory 1 --stop-timeout 1s; }
 is_recorded() { [[ $(vm_field "$1" 'storage | "\(.node) \(.run)"') == "${2:-n1} "[1-9]* ]]; }
 has_booted() { [ "$(awk '{ n[$1]++ } END { for (p in n) print n[p] }' "$ledgers/$1" | sort -u)" = "$2" ]; }
 boots() { until_true 30 has_booted "$@"; } # NAME COUNT, in each of its volumes
@@ -37,12 +41,14 @@ for h in "${hypervisors[@]}"; do
 		far=(--share "$dir/shared/$h") near=(--share data) declared+=(--disk "$dir/shared/$h,shared")
 	fi
 	mock "s-$h" "$h" --volume "$dir/shared/$h.img" "${far[@]}"
-	mock "l-$h" "$h" --volume var.img "${near[@]}"
 	expect 0 "the next start creates it" import "s-$h" "${declared[@]}"
-	expect 0 "runs only on n1: its disk var.img is local" import "l-$h"
 	vm start "s-$h" --node n1
+	roaming+=("s-$h")
+	[[ " ${local_ones[*]} " == *" $h "* ]] || continue
+	mock "l-$h" "$h" --volume var.img "${near[@]}"
+	expect 0 "runs only on n1: its disk var.img is local" import "l-$h"
 	vm start "l-$h"
-	roaming+=("s-$h") tied+=("l-$h")
+	tied+=("l-$h")
 done
 
 echo "-- so does state that is not declared, or not understood"
@@ -70,9 +76,6 @@ expect 0 "its disk var.img is not declared" vm status old
 expect 0 "its share data is not declared" vm status defined
 expect 5 "cannot leave n1" vm migrate defined --to n2
 expect 1 "--disk .,scratch" vm can-run vfkit --node n2
-for text in "defined cannot leave n1: its share" "vfkit cannot leave n1: its runner"; do
-	[[ $(host_on 1 doctor 2>&1) == *"$text"* ]] || fail "the doctor does not say: $text"
-done
 
 echo "-- a namesake of a shared disk is refused"
 until_true 20 is_recorded twin
@@ -93,7 +96,11 @@ for name in "${roaming[@]}"; do
 	until_true 60 runs_on "$name" n2
 	boots "$name" 2
 done
-[[ $(host_on 1 doctor 2>&1) == *"l-qemu cannot leave n1, which drains"* ]] || fail "the doctor is silent"
+findings=$(host_on 1 doctor 2>&1) || true
+for text in "defined cannot leave n1: its share" "vfkit cannot leave n1: its runner" \
+	"l-qemu cannot leave n1, which drains"; do
+	[[ $findings == *"$text"* ]] || fail "the doctor does not say \"$text\": $findings"
+done
 for name in "${tied[@]}"; do runs_on "$name" n1 || fail "$name has left"; done
 host_on 1 node undrain n1
 host_on 1 node undrain n3
@@ -106,7 +113,7 @@ expect 0 "" import vfkit --disk .,scratch
 expect 0 "yes" vm can-run vfkit --node n3
 via=3 expect 0 "runs only on n1: its disk data is local" import defined
 via=3 expect 0 "runs only on n1: its disk var.img is local" import old
-tied=("${hypervisors[@]/#/l-}" defined old)
+tied=("${local_ones[@]/#/l-}" defined old)
 for name in "${tied[@]}"; do
 	expect 0 "" vm copy-disks "$name" --to n2
 	vm start "$name"
