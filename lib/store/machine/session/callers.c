@@ -6,77 +6,13 @@
 #include "core/base/mem.h"
 #include "store/machine/session/caller_v1.h"
 #include "store/machine/session/caller.h"
+#include "store/machine/session/callers_index.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define NONE BLX__CALLERS_NONE
-
-/* ---- the index by id -------------------------------------------------------------- */
-
-/* Callers choose their ids, so the hash needs a random key. */
-static size_t bucket_of(const struct blx__callers *callers, uint64_t id)
-{
-	return (size_t)blx__hash(&callers->hash_key, &id, sizeof id) & (callers->buckets_count - 1);
-}
-
-static uint32_t index_find(const struct blx__callers *callers, uint64_t id)
-{
-	uint32_t newest = callers->used.newest;
-	size_t i;
-
-	if (newest == NONE || blx__callers_set_at(&callers->set, newest)->id == id) {
-		return newest; /* commands of one session often follow each other */
-	}
-	for (i = bucket_of(callers, id); callers->buckets[i] != 0;
-		i = (i + 1) & (callers->buckets_count - 1)) {
-		uint32_t slot = callers->buckets[i] - 1;
-
-		if (blx__callers_set_at(&callers->set, slot)->id == id) {
-			return slot;
-		}
-	}
-	return NONE;
-}
-
-static void index_add(struct blx__callers *callers, uint64_t id, uint32_t slot)
-{
-	size_t i = bucket_of(callers, id);
-
-	PRE(2 * callers->set.count <= callers->buckets_count); /* a search needs a free bucket */
-
-	while (callers->buckets[i] != 0) {
-		i = (i + 1) & (callers->buckets_count - 1);
-	}
-	callers->buckets[i] = slot + 1;
-}
-
-/* Must be called while the slot still holds the session. Moves later buckets of the same run
- * into the hole where their hash allows it. */
-static void index_remove(struct blx__callers *callers, uint32_t slot)
-{
-	size_t mask = callers->buckets_count - 1;
-	size_t hole = bucket_of(callers, blx__callers_set_at(&callers->set, slot)->id);
-	size_t i;
-
-	PRE(callers->buckets_count > 0);
-
-	while (callers->buckets[hole] != slot + 1) {
-		INVARIANT(callers->buckets[hole] != 0); /* each session is in the index */
-		hole = (hole + 1) & mask;
-	}
-	for (i = (hole + 1) & mask; callers->buckets[i] != 0; i = (i + 1) & mask) {
-		size_t home = bucket_of(
-			callers, blx__callers_set_at(&callers->set, callers->buckets[i] - 1)->id);
-
-		if (((i - home) & mask) >= ((i - hole) & mask)) {
-			callers->buckets[hole] = callers->buckets[i];
-			hole = i;
-		}
-	}
-	callers->buckets[hole] = 0;
-}
 
 /* ---- sums and orders ---------------------------------------------------------------- */
 
@@ -147,38 +83,6 @@ static void slot_free(struct blx__callers *callers, uint32_t slot)
 	callers->free = slot;
 }
 
-/* Makes room in the index and the links for one more page. */
-static int index_grow(struct blx__callers *callers)
-{
-	size_t slots = (callers->set.pages_count + 1) * BLX__CALLERS_PAGE;
-	size_t buckets_count = callers->buckets_count > 0 ? callers->buckets_count : 64;
-	uint32_t *buckets;
-	uint32_t slot;
-
-	if (blx__callers_order_grow(&callers->used, slots) != 0 ||
-		blx__callers_order_grow(&callers->replies, slots) != 0) {
-		return BLX_ENOMEM;
-	}
-	while (buckets_count < 2 * slots) {
-		buckets_count *= 2;
-	}
-	INVARIANT((buckets_count & (buckets_count - 1)) == 0); /* bucket_of() masks with it */
-	if (buckets_count == callers->buckets_count) {
-		return 0;
-	}
-	buckets = blx__calloc(buckets_count, sizeof *buckets);
-	if (buckets == NULL) {
-		return BLX_ENOMEM;
-	}
-	blx__free(callers->buckets);
-	callers->buckets = buckets;
-	callers->buckets_count = buckets_count;
-	for (slot = callers->used.oldest; slot != NONE; slot = callers->used.links[slot].next) {
-		index_add(callers, blx__callers_set_at(&callers->set, slot)->id, slot);
-	}
-	return 0;
-}
-
 static int slots_grow(struct blx__callers *callers)
 {
 	uint32_t first = (uint32_t)(callers->set.pages_count * BLX__CALLERS_PAGE);
@@ -187,7 +91,7 @@ static int slots_grow(struct blx__callers *callers)
 
 	PRE(callers->free == NONE);
 
-	rv = index_grow(callers);
+	rv = blx__callers_index_grow(callers);
 
 	if (rv == 0) {
 		rv = blx__callers_set_grow(&callers->set);
@@ -210,7 +114,7 @@ static int forget(struct blx__callers *callers, uint32_t slot)
 	caller = *place;
 	INVARIANT(caller != NULL);
 	count_out(callers, slot);
-	index_remove(callers, slot);
+	blx__callers_index_remove(callers, slot);
 	INVARIANT(callers->set.count > 0);
 	callers->set.count--;
 	*place = NULL;
@@ -330,7 +234,7 @@ static int begin_new(struct blx__callers *callers, const struct blx__command *co
 	callers->free = callers->used.links[slot].next;
 	*place = caller;
 	callers->set.count++;
-	index_add(callers, caller->id, slot);
+	blx__callers_index_add(callers, caller->id, slot);
 	count_in(callers, slot);
 	*ret_slot = slot;
 	return 0;
@@ -338,7 +242,7 @@ static int begin_new(struct blx__callers *callers, const struct blx__command *co
 
 bool blx__callers_have(const struct blx__callers *callers, uint64_t session)
 {
-	return index_find(callers, session) != NONE;
+	return blx__callers_index_find(callers, session) != NONE;
 }
 
 static enum blx__callers_verdict look_up_reply(const struct blx__caller *caller,
@@ -380,7 +284,7 @@ int blx__callers_begin(struct blx__callers *callers, const struct blx__command *
 	const struct blx__callers_now *now, enum blx__callers_verdict *ret_verdict,
 	struct blx__reply *ret_reply, uint32_t *ret_slot)
 {
-	uint32_t slot = index_find(callers, command->session);
+	uint32_t slot = blx__callers_index_find(callers, command->session);
 	struct blx__caller *caller;
 	struct share before;
 	int rv = 0;
@@ -424,7 +328,7 @@ enum blx__callers_verdict blx__callers_peek(const struct blx__callers *callers,
 	const struct blx__command *command, const struct blx__callers_now *now,
 	struct blx__reply *ret_reply)
 {
-	uint32_t slot = index_find(callers, command->session);
+	uint32_t slot = blx__callers_index_find(callers, command->session);
 	const struct blx__caller *caller;
 
 	if (slot == NONE) {
@@ -500,7 +404,7 @@ int blx__callers_merge(struct blx__callers *callers, const struct blx__caller *f
 {
 	struct blx__command first = {
 		.session = from->id, .session_born_ms = (uint64_t)from->born_ms};
-	uint32_t slot = index_find(callers, from->id);
+	uint32_t slot = blx__callers_index_find(callers, from->id);
 	struct blx__caller *caller;
 	int rv = 0;
 
@@ -577,7 +481,7 @@ static int restore_one(struct blx__callers *callers, struct blx__caller *caller)
 	blx__caller_ref(caller);
 	*place = caller;
 	callers->set.count++;
-	index_add(callers, caller->id, slot);
+	blx__callers_index_add(callers, caller->id, slot);
 	count_in(callers, slot);
 	return 0;
 }
