@@ -5,6 +5,7 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/txn_split.h"
+#include "store/machine/access/access_copies.h"
 #include "store/machine/access/access_sources.h"
 #include "store/machine/shard/shard_rule.h"
 #include "store/record/by_agent.h"
@@ -89,6 +90,15 @@ static int check_sources(const struct trial *trial, const struct blx__item *old_
 				 blx__item_value(new_item), new_item->value_len, trial->error);
 }
 
+static int check_copies(const struct trial *trial, const struct blx__item *item)
+{
+	const struct blx__rules_txn *txn = trial->txn;
+
+	return txn->pass != NULL && txn->pass->is_bound && blx__deployments_are_allowed(txn->tree)
+		       ? blx__access_check_copies(txn->pass, txn->subject, item, trial->error)
+		       : 0;
+}
+
 static int check_svc(const struct trial *trial, const struct blx__item *old_item,
 	const struct blx__item *new_item)
 {
@@ -124,6 +134,8 @@ static int check_client(struct trial *trial, struct blx__item *old_item, struct 
 	int rv = check_svc(trial, old_item, new_item);
 
 	rv = rv != 0 ? rv : check_sources(trial, old_item, new_item);
+	rv = rv != 0 ? rv : check_copies(trial, old_item);
+	rv = rv != 0 ? rv : check_copies(trial, new_item);
 	if (rv == 0 && old_item == NULL) {
 		rv = check_created(trial, new_item);
 	}

@@ -327,6 +327,66 @@ Test(access, migration_of_a_vm_needs_the_right_to_that_vm, .init = begin, .fini 
 	cr_assert_not_null(strstr(e.why, "\"vm\""), "%s", e.why);
 }
 
+#define GUEST          "/:deployments/guest"
+#define VM_VERSION     "{\"version\":1,\"template\":{\"vm\":true}}"
+#define GUEST_OF(rest) "{\"wanted\":\"Running\"," rest "}"
+#define GUESTS(count)  GUEST_OF("\"copies\":" #count ",\"versions\":[" VM_VERSION "]")
+
+static int delete_as(const struct blx__subject *subject, uint8_t kind, const char *path)
+{
+	line(kind, path, NULL);
+	return commit(subject);
+}
+
+Test(access, copies_of_a_vm_need_the_right_to_that_vm, .init = begin, .fini = end)
+{
+	static const char revertible[] = GUEST_OF(
+		"\"copies\":1,\"versions\":[" VM_VERSION ",{\"version\":2,\"template\":{}}]");
+
+	cr_assert_eq(put(&system_, "/:config/version", "4"), 0);
+	allow("/:deployments/**", "\"svc\"");
+	allow_by("/:acl/a", "/:vms/other", "\"vm\"");
+	cr_assert_eq(put(&alice, GUEST, GUESTS(1)), BLX_EPERM, "%s", e.why);
+	cr_assert_not_null(strstr(e.why, "/:vms/guest: client:alice has no right to \"vm\""));
+	cr_assert_eq(put(&alice, GUEST, revertible), BLX_EPERM, "%s", e.why);
+	cr_assert_eq(put(&alice, GUEST, APP_OF("{}")), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, GUEST, GUESTS(1)), BLX_EPERM, "services become VMs");
+
+	cr_assert_eq(put(&root, GUEST, GUESTS(1)), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, GUEST, GUESTS(9)), BLX_EPERM);
+	cr_assert_eq(put(&alice, GUEST, APP_OF("{}")), BLX_EPERM, "VMs become services");
+	cr_assert_eq(delete_as(&alice, BLX__TXN_DELETE, GUEST), BLX_EPERM);
+	cr_assert_eq(delete_as(&alice, BLX__TXN_DELETE_TREE, "/:deployments"), BLX_EPERM);
+
+	allow_by("/:acl/b", "/:vms/guest", "\"vm\"");
+	cr_assert_eq(put(&alice, GUEST, GUESTS(9)), 0, "%s", e.why);
+	cr_assert_eq(delete_as(&alice, BLX__TXN_DELETE_TREE, "/:deployments"), 0, "%s", e.why);
+}
+
+#define STORED_VM(storage) "{\"wanted\":\"Stopped\",\"storage\":" storage "}"
+
+Test(access, freeing_a_vm_from_its_host_needs_the_right_to_that_vm, .init = begin, .fini = end)
+{
+	static const char tied[] = STORED_VM("{\"node\":\"n2\",\"tie\":\"a volume\"}");
+	static const char freed[] = STORED_VM("{\"tracked\":true}");
+	static const char pinned[] = "{\"vm\":true,\"constraints\":[{\"kind\":\"node\","
+				     "\"values\":[\"n2\"]}]}";
+
+	cr_assert_eq(put(&system_, "/:config/version", "4"), 0);
+	cr_assert_eq(put(&system_, "/:vms/web", tied), 0, "%s", e.why);
+	cr_assert_eq(put(&system_, "/:services/web", pinned), 0, "%s", e.why);
+	allow("/**", "\"read\",\"write\",\"svc\",\"node\"");
+	allow_by("/:acl/a", "/:services/**", "\"read\",\"write\",\"svc\"");
+	allow_by("/:acl/b", "/:vms/**", "\"read\",\"write\",\"svc\",\"node\"");
+	cr_assert_eq(put(&alice, "/:vms/web", freed), BLX_EPERM);
+	cr_assert_eq(put(&alice, "/:services/web", "{\"vm\":true}"), BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "derives this service"), "%s", e.why);
+	cr_assert_eq(put(&n1, "/:vms/web", STORED_VM("{\"node\":\"n1\"}")), BLX_EPERM);
+
+	allow_by("/:acl/c", "/:vms/web", "\"vm\"");
+	cr_assert_eq(put(&alice, "/:vms/web", freed), 0, "%s", e.why);
+}
+
 #define LEASE "/:leases/0000000000abcdef"
 
 /* The id of the lease of a value with a time to live follows from its path. */
