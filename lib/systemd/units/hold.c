@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "core/os/fd.h"
+#include "core/os/suspension.h"
 #include "core/os/text_file.h"
 #include "systemd/units/stay.h"
 
@@ -33,11 +34,8 @@
 /* Large enough for the first two lines. */
 #define HEAD_SIZE 192
 
-/* The distance of the two clocks is measured this exactly, unless the thread is preempted in
- * each attempt. A change of SUSPEND_MIN_NS is a suspension. */
-#define OFFSET_ERROR_NS 100000
-#define OFFSET_ATTEMPTS 100
-#define SUSPEND_MIN_NS  BLX__NS_PER_MS
+/* A change of the offset by this much is a suspension. */
+#define SUSPEND_MIN_NS BLX__NS_PER_MS
 
 /* How many leases from before a suspension can reach the file after it: that of a hold on its way
  * here, that of the member, and that of the one renewal in flight. */
@@ -72,19 +70,6 @@ uint64_t blx__hold_boot_ns(void)
 	return clock_ns(CLOCK_BOOTTIME);
 }
 
-static int64_t offset_ns(void)
-{
-	int attempts = OFFSET_ATTEMPTS;
-	uint64_t mono;
-	uint64_t boot;
-
-	do {
-		mono = blx__hold_now_ns();
-		boot = blx__hold_boot_ns();
-	} while (blx__hold_now_ns() - mono > OFFSET_ERROR_NS && --attempts > 0);
-	return (int64_t)(boot - mono);
-}
-
 static bool is_other_offset(int64_t a, int64_t b)
 {
 	return a < b - SUSPEND_MIN_NS || a > b + SUSPEND_MIN_NS;
@@ -111,7 +96,7 @@ static uint64_t head_boot_until(const struct head *head)
 
 static uint64_t head_mono_until(const struct head *head)
 {
-	int64_t offset = offset_ns();
+	int64_t offset = blx__boot_offset_ns();
 
 	return is_other_offset(head->trusted_ns, offset) ? shift(head_boot_until(head), -offset)
 							 : head->asked_ns;
@@ -168,7 +153,7 @@ static bool head_parse(const char *text, struct head *head, const char **ret_res
 		return false;
 	}
 	if (strncmp(at, "clock ", 6) != 0) {
-		head->trusted_ns = head->seen_ns = offset_ns();
+		head->trusted_ns = head->seen_ns = blx__boot_offset_ns();
 		*ret_rest = at;
 		return true;
 	}
@@ -283,7 +268,7 @@ bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, u
 static void head_advance(struct head *head, uint64_t asked_ns)
 {
 	uint64_t now = blx__hold_boot_ns();
-	int64_t offset = offset_ns();
+	int64_t offset = blx__boot_offset_ns();
 
 	if (head_boot_until(head) <= now || head->since_ns == 0) {
 		head->since_ns = (int64_t)now;
@@ -346,7 +331,7 @@ int blx__hold_write(const char *run_dir, const struct blx__hold *hold, blx_error
 	}
 	if (rv != 0) {
 		head = (struct head){0};
-		head.trusted_ns = head.seen_ns = offset_ns();
+		head.trusted_ns = head.seen_ns = blx__boot_offset_ns();
 	}
 	head_advance(&head, hold->until_ns);
 	rv = write_file(path, &head, hold, error);

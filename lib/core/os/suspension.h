@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How long this host has been suspended. CLOCK_BOOTTIME counts that, and CLOCK_MONOTONIC does not.
+ */
+#ifndef BLX_OS_SUSPENSION_H
+#define BLX_OS_SUSPENSION_H
+
+#include <stdint.h>
+
+/* Returns CLOCK_BOOTTIME minus CLOCK_MONOTONIC. */
+int64_t blx__boot_offset_ns(void);
+
+#endif
