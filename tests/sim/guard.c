@@ -12,6 +12,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/error.h"
+#include "member.h"
 #include "mutate.h"
 
 /* Clocks change their rate, so no event is planned further ahead. */
@@ -38,6 +39,16 @@ uint64_t sim_manager_boot_ns(struct sim_manager *manager)
 		return mono_of(manager) + suspension->offset_ns;
 	}
 	return suspension->boot_ns + gone_ns * suspension->rate_ppm / 1000000;
+}
+
+uint64_t __wrap_blx__suspended_ns(struct blx__env *env);
+
+uint64_t __wrap_blx__suspended_ns(struct blx__env *env)
+{
+	struct sim_manager *manager = &blx__container_of(env, struct sim_member, env.env)->manager;
+	uint64_t boot_ns = sim_manager_boot_ns(manager);
+
+	return boot_ns > mono_of(manager) ? boot_ns - mono_of(manager) : 0;
 }
 
 uint64_t sim_manager_by_clock(struct sim_manager *manager, uint64_t ns)

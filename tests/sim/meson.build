@@ -28,6 +28,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__address_link_find', 'blx__address_add', 'blx__address_remove', 'blx__address_announce',
   'blx__address_state_read', 'blx__address_state_write',
   'blx__hold_follow', 'blx__hold_has', 'blx__hold_now_ns', 'blx__hold_boot_ns',
+  'blx__suspended_ns',
   'blx__hand_choose', 'blx__service_passes_check', 'blx__agent_start_may_wait',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
@@ -111,6 +112,7 @@ foreach name, kind : {
     'services-twice': [['--services', '--twice'], 1, [4, 2, 1, 30, 0]],
     # A job never runs twice at once, and no run or due time is repeated.
     'jobs': [['--services', '--calendar'], 1, [6, 3, 1, 100, 3]],
+    'suspended-jobs': [['--services', '--calendar', '--faults=suspend'], 1, [3, 1, 1, 30, 0]],
     'sharded-jobs': [['--groups', '--services', '--calendar'], 1, [2, 1, 1, 8, 0]],
     # A service that hangs is restarted, and all end up ready or waiting for another.
     'checks': [['--services', '--checks'], 1, [10, 5, 1, 100, 5]],

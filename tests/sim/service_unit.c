@@ -245,11 +245,6 @@ static void on_stopped(struct sim_unit *unit)
 	struct sim_message *message = unit->waits;
 	bool failed = sim_chance(&unit->manager->rng, 200) || unit->ends == BLX_ETIMEOUT;
 
-	/* A member does not notice that a suspension has ended its lease. It can then tell a stop
-	 * from a success only if the unit has Type=oneshot, which fails by the signal
-	 * (docs/jobs.md). */
-	failed = failed || (sim_unit_is_of_job(unit) && !sim_unit_is_transient(unit->number) &&
-				   unit->manager->suspension.offset_ns != 0);
 	set_active(unit, failed ? BLX_UNIT_HAS_FAILED : BLX_UNIT_INACTIVE);
 	if (unit->again) {
 		unit->again = false;

@@ -30,3 +30,11 @@ int64_t blx__boot_offset_ns(void)
 	} while (clock_ns(CLOCK_MONOTONIC) - mono > OFFSET_ERROR_NS && --attempts > 0);
 	return (int64_t)(boot - mono);
 }
+
+uint64_t blx__suspended_ns(struct blx__env *env)
+{
+	int64_t offset = blx__boot_offset_ns();
+
+	(void)env;
+	return offset > 0 ? (uint64_t)offset : 0;
+}

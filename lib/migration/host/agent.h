@@ -14,6 +14,7 @@
 #include "core/base/list.h"
 #include "core/base/metric.h"
 #include "migration/scheduler/agent.h"
+#include "migration/scheduler/job/guard_time.h"
 #include "migration/scheduler/readiness.h"
 #include "store/kv/mark.h"
 #include "store/kv/txn.h"
@@ -55,7 +56,8 @@ struct blx__agent_shards {
 
 struct blx__agent_ops {
 	uint64_t (*mono_ns)(void *data);
-	int64_t (*time_ns)(void *data); /* cluster time */
+	uint64_t (*suspended_ns)(void *data); /* what mono_ns has not counted */
+	int64_t (*time_ns)(void *data);       /* cluster time */
 	/* Returns an image; the caller owns the reference. NULL: out of memory. */
 	struct blx__image *(*pin)(void *data);
 	uint64_t (*revision)(void *data);
@@ -93,6 +95,8 @@ struct blx__agent {
 	int64_t lease_epoch;             /* in the node's record, which has the next revision */
 	uint64_t node_revision;
 	uint64_t number; /* of the last report */
+	struct blx__guard_time guard_time;
+	uint64_t hold_until_ns; /* of the last hold, which may be in flight */
 	uint64_t begun_ns;
 	uint64_t lease_ns;       /* length of this host's lease */
 	uint64_t lease_until_ns; /* 0: no lease so far */

@@ -499,12 +499,15 @@ static bool plan_job(struct blx__agent_entry *entry, const struct blx__agent_vie
 	const struct blx__tree *tree, struct blx__agent_step *ret_step)
 {
 	const struct blx__agent *agent = entry->agent;
+	uint64_t now;
 
 	if (entry->wish.job_state == BLX__JOB_NONE || !has_host_reports(tree)) {
 		return false;
 	}
-	blx__run_note_lease(
-		&entry->run, &entry->wish, agent->ops->mono_ns(agent->data), agent->lease_until_ns);
+	now = agent->ops->mono_ns(agent->data);
+	blx__run_note_lease(&entry->run, &entry->wish, now, agent->lease_until_ns);
+	blx__run_note_guard(&entry->run, &entry->wish, now + agent->ops->suspended_ns(agent->data),
+		blx__guard_time_until_ns(&agent->guard_time));
 	if (!blx__plan_run(view, entry->report != 0, &entry->run, ret_step)) {
 		return false;
 	}

@@ -22,6 +22,8 @@ void blx__agent_note_held(struct blx__agent *agent, const blx_error *error)
 	if (!agent->held) {
 		agent->hold_due = true;
 	} else {
+		blx__guard_time_note(&agent->guard_time, agent->hold_until_ns,
+			agent->ops->mono_ns(agent->data), agent->ops->suspended_ns(agent->data));
 		blx__agent_note_gates_closed(agent);
 	}
 	if (error->code != agent->hold_code && !agent->held) {
@@ -64,6 +66,7 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 		}
 	}
 	hold.units = units;
+	agent->hold_until_ns = hold.until_ns;
 	agent->hold_due = false;
 	agent->holding = agent->units->ops->hold(agent->units, &hold, &error) == BLX__HOLD_LATER;
 	if (!agent->holding) {

@@ -6,6 +6,7 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "core/os/suspension.h"
 #include "cluster/group/group.h"
 #include "migration/host/workloads.h"
 #include "store/machine/shard/catalog.h"
@@ -36,6 +37,13 @@ static uint64_t op_mono_ns(void *data)
 	struct blx__steward *steward = data;
 
 	return blx__group_now_ns(steward->group);
+}
+
+static uint64_t op_suspended_ns(void *data)
+{
+	struct blx__steward *steward = data;
+
+	return blx__suspended_ns(blx__group_env(steward->group));
 }
 
 static int64_t op_time_ns(void *data)
@@ -103,6 +111,7 @@ static bool op_is_confirmed(const char *service, void *data)
 
 static const struct blx__agent_ops ops = {
 	.mono_ns = op_mono_ns,
+	.suspended_ns = op_suspended_ns,
 	.time_ns = op_time_ns,
 	.pin = op_pin,
 	.revision = op_revision,

@@ -3,7 +3,7 @@ lib_scheduler = static_library('blx-scheduler',
   files(
     'address.c', 'agent.c', 'depart.c', 'drain.c', 'fence.c', 'gates.c', 'halt.c', 'hand.c', 'heal.c',
     'health.c', 'lapse.c', 'migrate.c', 'recovered.c', 'roll.c', 'scene.c', 'scene_entries.c',
-    'job/job_told.c', 'job/jobs.c', 'job/run.c',
+    'job/guard_time.c', 'job/job_told.c', 'job/jobs.c', 'job/run.c',
     'copies/census.c', 'copies/choose.c', 'copies/copies.c', 'copies/deployments.c',
     'copies/inputs.c', 'copies/rollout.c', 'copies/steps.c',
     'colocation/members.c', 'colocation/migrate.c', 'colocation/place.c',

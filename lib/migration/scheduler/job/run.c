@@ -89,6 +89,11 @@ static void judge_down(const struct blx__agent_view *view, struct blx__run_memor
 		conclude(memory, BLX__JOB_FAILED, view->failed->message);
 	} else if (is_canceled || (has_run && view->wish->transient)) {
 		conclude(memory, BLX__JOB_LOST, "it was stopped, but not by the cluster");
+	} else if (has_run && memory->may_be_stopped) {
+		conclude(memory, BLX__JOB_LOST,
+			"the guard may have stopped it: its host was suspended, or the guard had "
+			"not "
+			"got the lease");
 	} else if (has_run) {
 		conclude(memory, BLX__JOB_SUCCEEDED, "");
 	} else {
@@ -143,7 +148,8 @@ static const char *fault_of(const struct blx__agent_view *view)
 }
 
 /* A host that cannot start the unit leaves the run unclaimed, so that it can move. */
-static void claim(const struct blx__agent_view *view, struct blx__agent_step *step)
+static void claim(const struct blx__agent_view *view, const struct blx__run_memory *memory,
+	struct blx__agent_step *step)
 {
 	const char *fault = fault_of(view);
 
@@ -155,7 +161,7 @@ static void claim(const struct blx__agent_view *view, struct blx__agent_step *st
 		return;
 	} else if (!is_down(view->status) && view->may_stop) { /* it would pass for this run */
 		step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
-	} else if (is_down(view->status) && view->may_try) {
+	} else if (is_down(view->status) && view->may_try && !memory->is_guard_in_doubt) {
 		note(step, BLX__JOB_CLAIMED, BLX_REASON_NONE, "");
 	}
 }
@@ -186,6 +192,23 @@ void blx__run_note_lease(struct blx__run_memory *memory, const struct blx__agent
 	memory->lease_until_ns = until_ns;
 }
 
+void blx__run_note_guard(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
+	uint64_t now_ns, uint64_t until_ns)
+{
+	PRE(memory->epoch == wish->epoch);
+
+	if (wish->transient || wish->is_workload) {
+		return; /* a command's unit shows that it was stopped, and a workload has no guard
+			 */
+	}
+	memory->is_guard_in_doubt = now_ns >= until_ns;
+	memory->may_be_stopped =
+		wish->job_state == BLX__JOB_CLAIMED && memory->claims == 0 &&
+		(memory->may_be_stopped ||
+			(memory->guard_until_ns != 0 && now_ns >= memory->guard_until_ns));
+	memory->guard_until_ns = until_ns;
+}
+
 bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
 	struct blx__run_memory *memory, struct blx__agent_step *ret_step)
 {
@@ -213,7 +236,7 @@ bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
 		return false;
 	}
 	if (wish->job_state == BLX__JOB_PENDING && view->licensed) {
-		claim(view, ret_step);
+		claim(view, memory, ret_step);
 	} else if (is_claimed && view->licensed) {
 		run(view, is_reporting, memory, ret_step);
 	}

@@ -19,6 +19,9 @@ struct blx__run_memory {
 	bool has_seen_process;
 	bool has_lapsed;         /* the host lease has expired since the start */
 	uint64_t lease_until_ns; /* at the last decision */
+	bool is_guard_in_doubt;  /* the guard may stop the unit now (job/guard_time.h) */
+	bool may_be_stopped;     /* that has been so at some time since the start */
+	uint64_t guard_until_ns; /* at the last decision */
 	/* How the unit has ended. A later stop erases that from the unit's status. */
 	int outcome; /* enum blx__job_state; 0: not known */
 	int64_t exit_status;
@@ -27,6 +30,10 @@ struct blx__run_memory {
 
 /* Call before each decision. until_ns is the end of the host lease. */
 void blx__run_note_lease(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
+	uint64_t now_ns, uint64_t until_ns);
+
+/* Call after that. until_ns is from job/guard_time.h, and both times count suspensions. */
+void blx__run_note_guard(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
 	uint64_t now_ns, uint64_t until_ns);
 
 /* is_reporting: a report is in flight. False: blx__plan_agent() decides, which then starts nothing.

@@ -15,6 +15,11 @@ static uint64_t mono_ns(void *data)
 	return fleet.now_ns;
 }
 
+static uint64_t suspended_ns(void *data)
+{
+	return 0;
+}
+
 static int64_t wall_ns(void *data)
 {
 	return (int64_t)fleet.now_ns;
@@ -163,6 +168,7 @@ void fleet_init(uint64_t lease_ns)
 		.lease_ns = lease_ns,
 		.term = 1,
 		.agent_ops = {.mono_ns = mono_ns,
+			.suspended_ns = suspended_ns,
 			.time_ns = wall_ns,
 			.pin = agent_pin,
 			.revision = agent_revision,

@@ -12,7 +12,7 @@ test('unit-plan-scene',
       lib_test_support],
     dependencies: [dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
-foreach name : ['agent', 'failover', 'moves', 'told']
+foreach name : ['agent', 'failover', 'job_guard', 'moves', 'told']
   test('unit-plan-' + name,
     executable('test-plan-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
