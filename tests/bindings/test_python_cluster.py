@@ -3,6 +3,7 @@
 """test_python_cluster.py WHEEL LIBRARY [TEST...]: workloads, VMs, placement, members, views, triggers, the log."""
 import asyncio
 import contextlib
+import json
 import os
 import pathlib
 import queue
@@ -13,6 +14,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WHEEL, LIBRARY = map(os.path.abspath, sys.argv[1:3])
@@ -335,6 +337,36 @@ class Definitions(unittest.TestCase):
             self.assertRaises(blixard.NotFound, call, "absent")
         client.vms.stop("guest", wait=True, timeout=WAIT_S)
         client.vms.remove("guest")
+
+    def test_a_tied_vm_is_freed(self):
+        client.put("/:vms/tied", '{"wanted": "Stopped", "scratch": ["tmp.img"], '
+                                 '"storage": {"node": "n1", "tie": "a volume"}}')
+        vm = client.vms.get("tied")
+        self.assertEqual((vm.storage, vm.scratch, vm.copy_of), (blixard.Storage("n1", "a volume"), ("tmp.img",), None))
+
+        client.vms.accept_disks("tied")
+        vm = client.vms.get("tied")
+        self.assertEqual((vm.storage, vm.scratch), (blixard.Storage(None, None), ("tmp.img",)))
+        self.assertTrue(vm.fields["storage"]["tracked"])
+        self.assertRaises(blixard.NotFound, client.vms.accept_disks, "absent")
+        client.vms.remove("tied")
+
+        client.put("/:vms/tied", '{"wanted": "Stopped"}')
+        with mock.patch("blixard._record_json.json_of", return_value={"wanted": "Stopped", "phase": "Started"}):
+            self.assertRaises(blixard.Conflict, client.vms.accept_disks, "tied")
+        client.vms.remove("tied")
+
+    def test_copies_of_a_vm_are_defined(self):
+        deployments = client.deployments
+        deployments.define_vm("guests", copies=2, memory="128M", disks=[blixard.Disk("var.img")],
+                              networks=[blixard.Interface(mac_pool="macs")], rollout=blixard.Rollout(parallel=2))
+        self.assertEqual(deployments.update("guests", memory="256M"), 2)
+        self.assertEqual(json.loads(client.get("/:deployments/guests").data)["versions"][-1]["template"],
+                         {"vm": True, "memory": 256, "disks": [{"path": "var.img"}], "networks": [{"mac_pool": "macs"}]})
+        self.assertRaises(blixard.Invalid, deployments.define_vm, "guests", copies=2,
+                          disks=[blixard.Disk("/images/a", shared=True)])
+        deployments.wait("guests", deployments.stop("guests"), timeout=WAIT_S)
+        deployments.remove("guests")
 
 
 class Placement(unittest.TestCase):

@@ -17,7 +17,7 @@ from .members import Member, enroll
 from .node import Node, NodeState, ServiceHost, found, found_from, join, make_bundles
 from .placement import Capacity, Demand, Model, Move, Plan, Strategy
 from .records import (Change, Check, Constraint, Disk, Health, Host, HostStatus, Interface,
-                      Migration, Service, State, Vm)
+                      Migration, Service, State, Storage, Vm)
 from .results import Consistency, Entry, Event, EventKind, Listing, OpResult, Rows, TxnResult, Value
 from .secrets import Secret, create_secret_key
 from .services import CanRun
@@ -38,5 +38,5 @@ __all__ = [
     "ThreadDriver", "Timeout", "TooBig", "Trigger", "Txn", "TxnResult", "Unavailable", "Value",
     "ViewGroup", "ViewGroups", "Vm", "Watch", "Workload", "connect", "enroll", "found",
     "found_from", "join", "make_bundles",
-    "Copy", "Deployment", "Rollout", "Secret", "create_secret_key",
+    "Copy", "Deployment", "Rollout", "Secret", "Storage", "create_secret_key",
 ]

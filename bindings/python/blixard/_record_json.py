@@ -15,7 +15,7 @@ from ._requests import Request
 from .errors import checked
 from .ffi import lib
 from .records import (Change, Check, Constraint, Disk, Health, Host, HostStatus, Interface,
-                      Migration, Service, State, Vm)
+                      Migration, Service, State, Storage, Vm)
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -56,6 +56,15 @@ def check_json(check: Check) -> Json:
     durations = "watchdog", "every", "timeout", "grace", "restart_after"
     return {name: ms(value) if name in durations else words(value) if name == "command" else value
             for name, value in set_fields(check).items()}
+
+
+def interface_json(interface: Interface) -> dict[str, Any]:
+    fields = set_fields(interface)
+    if interface.mac:
+        fields["mac"] = json.loads(owned_text(
+            lambda *arguments: lib.blx_parse_field(*arguments[:-1], None, arguments[-1]),
+            ffi.BLX_RECORD_VM, b"networks.mac", text(interface.mac)))
+    return fields
 
 
 def definition(*, cpu: Cpu | None = None, memory: Memory | None = None,
@@ -143,9 +152,12 @@ def service_of(name: str, revision: int, fields: Json) -> Service:
 
 
 def vm_of(name: str, revision: int, fields: Json) -> Vm:
+    storage = fields["storage"] or {}
     return Vm(name, revision, fields, **_placed(fields, "host_node"), home=fields["home"] or None,
               networks=tuple(_item(Interface, item) for item in fields["networks"]),
-              disks=tuple(_item(Disk, item) for item in fields["disks"]))
+              disks=tuple(_item(Disk, item) for item in fields["disks"]),
+              scratch=tuple(fields["scratch"]), copy_of=fields["copy_of"] or None,
+              storage=Storage(storage.get("node") or None, storage.get("tie") or None))
 
 
 def host_of(name: str, revision: int, fields: Json) -> Host:

@@ -15,7 +15,7 @@ from ._record_json import Constraints
 from ._requests import WRITE, Request
 from .errors import checked
 from .ffi import lib
-from .records import Check
+from .records import Check, Disk, Interface
 from .results import Consistency
 
 Copies = int | Literal["each-node"]
@@ -90,7 +90,7 @@ def _write(function: Any, name: str, command: Sequence[str] | None, rollout: Rol
 
 
 class Deployments(Group[Mode]):
-    """Copies of a service or a workload, which the cluster replaces a few at a time."""
+    """Copies of a service, a VM or a workload, which the cluster replaces a few at a time."""
 
     @method
     def define(self, name: str, command: Sequence[str] | None = None, *, copies: Copies,
@@ -107,6 +107,26 @@ class Deployments(Group[Mode]):
             "copies": copies, "unit": unit, "manager": manager, "cpu": cpu, "memory": memory,
             "constraints": constraints, "stop_timeout": stop_timeout, "failures_max": failures_max,
             "ports": ports, "check": check, "after": after, **(fields or {})}, timeout)
+
+    @method
+    def define_vm(self, name: str, *, copies: Copies, rollout: Rollout | None = None,
+                  cpu: Cpu = 0, memory: Memory = 0, networks: Sequence[Interface] = (),
+                  disks: Sequence[Disk] = (), config_hash: str | None = None,
+                  cid_pool: str | None = None, constraints: Constraints = (),
+                  stop_timeout: Duration | None = None, failures_max: int = 0,
+                  ports: Mapping[str, int] | None = None, check: Check | None = None,
+                  after: Sequence[str] | None = None, fields: Mapping[str, object] | None = None,
+                  timeout: Duration | None = None) -> Request[int]:
+        """As define(), for copies of a VM, at most one on each node that has the runner of this
+        name. Raises Invalid for what copies would share, such as a shared disk or a fixed MAC.
+        fields has any others of a VM, as in its JSON."""
+        return _write(lib.blx_deployment_define, name, None, rollout, {
+            "vm": True, "copies": copies, "cpu": cpu, "memory": memory,
+            "networks": [records.interface_json(item) for item in networks],
+            "disks": [records.set_fields(disk) for disk in disks], "config_hash": config_hash,
+            "cid_pool": cid_pool, "constraints": constraints, "stop_timeout": stop_timeout,
+            "failures_max": failures_max, "ports": ports, "check": check, "after": after,
+            **(fields or {})}, timeout)
 
     @method
     def update(self, name: str, *, command: Sequence[str] | None = None,

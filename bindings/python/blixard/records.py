@@ -129,6 +129,14 @@ class Disk:
     shared: bool = False  #: all hosts reach the same image under this path
 
 
+@dataclass(frozen=True)
+class Storage:
+    """What the cluster knows about the disks of a VM, whatever its definition says."""
+
+    node: str | None  #: the node that has had the guest last
+    tie: str | None  #: the undeclared state that keeps the VM on that node
+
+
 class Change(NamedTuple):
     """A changed field of a definition. Both values are as in the JSON of the record."""
 
@@ -182,6 +190,9 @@ class Vm(_Placed):
     networks: tuple[Interface, ...]
     disks: tuple[Disk, ...]
     home: str | None  #: the node that has the disks that are not shared
+    scratch: tuple[str, ...]  #: the paths of disks whose content need not follow the VM
+    storage: Storage
+    copy_of: str | None  #: its deployment
 
 
 @dataclass(frozen=True)

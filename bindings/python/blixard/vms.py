@@ -10,22 +10,13 @@ from ._convert import Cpu, Duration, Memory, mib, ms, optional, quantity, text
 from ._group import Group, Mode, change, method, owned_text, wait_ms
 from ._record_json import Constraints
 from ._requests import WRITE, Request
-from .errors import checked
+from .errors import Conflict, checked
 from .ffi import lib
 from .records import Change, Check, Disk, Interface, Vm, WithoutQuorum
 
 
 def _opts(wait: bool, timeout: Duration | None, **more: object) -> Any:
     return ffi.blx_vm_opts(wait=wait, timeout_ms=wait_ms(wait, timeout), **more)
-
-
-def _interface_json(interface: Interface) -> dict[str, Any]:
-    fields = records.set_fields(interface)
-    if interface.mac:
-        fields["mac"] = json.loads(owned_text(
-            lambda *arguments: lib.blx_parse_field(*arguments[:-1], None, arguments[-1]),
-            ffi.BLX_RECORD_VM, b"networks.mac", text(interface.mac)))
-    return fields
 
 
 class Vms(Group[Mode]):
@@ -46,7 +37,8 @@ class Vms(Group[Mode]):
         scratch has the paths of disks whose content need not follow the VM."""
         defaults = json.loads(owned_text(lib.blx_definition_defaults, ffi.BLX_RECORD_VM, None))
         fields = records.definition(
-            cpu=cpu, memory=memory, networks=[_interface_json(item) for item in networks],
+            cpu=cpu, memory=memory,
+            networks=[records.interface_json(item) for item in networks],
             disks=[records.set_fields(disk) for disk in disks], home=home, config_hash=config_hash,
             vsock_cid=vsock_cid, cid_pool=cid_pool, priority=priority, group=group,
             constraints=constraints, stop_timeout=stop_timeout, failures_max=failures_max,
@@ -121,6 +113,23 @@ class Vms(Group[Mode]):
         opts = ffi.blx_copy_disks_opts(flags=ffi.BLX_COPY_DISKS_REPLACE if replace else 0,
                                        timeout_ms=ms(timeout))
         return change(lib.blx_vm_copy_disks, text(name), text(to), opts, waits=True)
+
+    @method
+    def accept_disks(self, name: str, *, timeout: Duration | None = None) -> Request[None]:
+        """Forgets the storage of a stopped VM. Its next start may be on any node that its
+        definition allows, boots on the disks that are there, and creates the absent ones, empty.
+        Raises Conflict unless the VM has stopped, or if it changes meanwhile."""
+        def run(client: int) -> None:
+            with records.stored(client, ffi.BLX_RECORD_VM, name, timeout) as vm:
+                fields = records.json_of(vm)
+                if fields["wanted"] == "Running" or fields["phase"] != "Idle":
+                    raise Conflict(ffi.BLX_ECONFLICT,
+                                   f"accept the disks of {name}: it has not stopped; stop it first")
+                checked(lib.blx_record_set_json, vm, b"storage", b'{"tracked": true}')
+                checked(lib.blx_record_cas, client, text(name), None, vm,
+                        ffi.blx_write_opts(timeout_ms=ms(timeout)))
+
+        return Request(run, refused=WRITE)
 
     @method
     def balloon(self, name: str, memory: Memory, *,
