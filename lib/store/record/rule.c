@@ -450,6 +450,7 @@ static int check_migration(const struct change *change, const struct blx__migrat
 	static const struct blx__migration none;
 	const struct blx__record *of = blx__record_of(BLX_RECORD_MIGRATION);
 	const struct blx__migration *was = before != NULL ? before : &none;
+	bool keeps_rules_of_version_4;
 
 	if (after == NULL) {
 		return before == NULL || before->state == BLX_MIGRATION_PREPARING
@@ -457,8 +458,11 @@ static int check_migration(const struct change *change, const struct blx__migrat
 			       : blx__rule_refuse(change, BLX_EPERM,
 					 "the migration is in progress: abort it (migrate abort)");
 	}
+	keeps_rules_of_version_4 =
+		blx__record_same_in(of, was, after, added) &&
+		(before == NULL || before->replace_disks == after->replace_disks);
 	if (blx__record_same_in(of, was, after, of_members) &&
-		(blx__record_same_in(of, was, after, added) || change->scope == WITHIN ||
+		(keeps_rules_of_version_4 || change->scope == WITHIN ||
 			!blx__unit_reports_are_allowed(change->tree)) &&
 		(before == NULL || blx__record_same_in(of, was, after, fixed))) {
 		return 0;

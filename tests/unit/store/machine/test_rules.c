@@ -358,6 +358,17 @@ Test(rules, members_lead_a_migration, .init = begin, .fini = end)
 		BLX_EPERM);
 }
 
+/* The right to replace disks is checked when the migration is created. */
+Test(rules, a_migration_does_not_come_to_replace_disks_later, .init = begin, .fini = end)
+{
+	fill();
+	own("/:config/version", "4");
+	own("/:migrations/m", MOVE "\"Preparing\"}");
+	cr_assert_eq(
+		put("/:migrations/m", MOVE "\"Preparing\",\"replace_disks\":true}"), BLX_EPERM);
+	cr_assert_eq(put("/:migrations/m", MOVE "\"Preparing\",\"abort\":true}"), 0);
+}
+
 Test(rules, the_lease_of_a_node_is_written_by_its_member, .init = begin, .fini = end)
 {
 	fill();
