@@ -27,7 +27,8 @@ mock() {
 	done
 }
 import() { vm import "$@" --cpu 10m --memory 1 --stop-timeout 1s; }
-is_recorded() { [[ $(vm_field "$1" 'storage | "\(.node) \(.run)"') == "${2:-n1} "[1-9]* ]]; }
+has_storage() { [[ $(vm_field "$1" 'storage | "\(.node) \(.run)"') == "${2:-n1} "[1-9]* ]]; }
+is_recorded() { has_storage "$@" && vm_is "$1" Running; }
 has_booted() { [ "$(awk '{ n[$1]++ } END { for (p in n) print n[p] }' "$ledgers/$1" | sort -u)" = "$2" ]; }
 boots() { until_true 30 has_booted "$@"; } # NAME COUNT, in each of its volumes
 runs_on() { [[ $(vm_field "$1" 'state + " " + .host_node') =~ ^Running\ ($2)$ ]]; }
@@ -76,6 +77,15 @@ expect 0 "its disk var.img is not declared" vm status old
 expect 0 "its share data is not declared" vm status defined
 expect 5 "cannot leave n1" vm migrate defined --to n2
 expect 1 "--disk .,scratch" vm can-run vfkit --node n2
+
+echo "-- a volume is recorded before the start has ended, so no other host creates it again"
+mute=$("$rig/../../helper/mock_runners.py" "$dir/store" mute qemu --volume var.img) # QMP does not answer
+for i in 1 2; do host_in $i "$BLIXARD" vm import-runner "$mute" --name mute >/dev/null; done
+expect 0 "" import mute --disk var.img,shared
+vm start mute --node n1
+until_true 30 has_storage mute
+expect 0 "" vm stop mute --wait
+expect 1 "var.img does not exist there" vm start mute --node n2 --wait
 
 echo "-- a namesake of a shared disk is refused"
 until_true 20 is_recorded twin

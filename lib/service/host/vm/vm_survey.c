@@ -17,9 +17,10 @@
  * volumes. */
 #define AGAIN_NS (100 * BLX__NS_PER_MS)
 
+/* A guest writes to its volumes before its start has succeeded, and a stop may follow at once. */
 static bool is_due(const struct blx__agent_entry *entry, const struct blx__vm *vm)
 {
-	return vm->phase == BLX__VM_STARTED && vm->epoch == entry->wish.epoch &&
+	return vm->phase != BLX__VM_IDLE && vm->epoch == entry->wish.epoch &&
 	       strcmp(vm->host_node, entry->agent->node) == 0 &&
 	       vm->storage.run != blx__vm_storage_run(vm);
 }
