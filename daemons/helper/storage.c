@@ -14,9 +14,10 @@
 
 /* The request's "storage". */
 struct history {
-	const char *node;  /* that had the VM last; "": none, or not known */
-	const json_t *ids; /* of the volumes, as that node saw them */
-	bool is_last;      /* this is that node */
+	const char *node;      /* that had the VM last; "": none, or not known */
+	const json_t *ids;     /* of the volumes, as that node saw them */
+	const char *copied_to; /* has got the local disks from the cluster since; "": no node */
+	bool is_last;          /* this is that node */
 	bool is_home;
 	bool is_copied;  /* the cluster has copied the local disks to this node since */
 	bool may_create; /* a volume without an identity has never existed */
@@ -36,8 +37,10 @@ static struct history history_of(const struct vm *vm)
 {
 	const json_t *storage = json_object_get(vm->request->body, "storage");
 	const char *node = json_string_value(json_object_get(storage, "node"));
+	const char *copied_to = json_string_value(json_object_get(storage, "copied_to"));
 
 	return (struct history){.node = node != NULL ? node : "",
+		.copied_to = copied_to != NULL ? copied_to : "",
 		.ids = json_object_get(storage, "ids"),
 		.is_last = json_is_true(json_object_get(storage, "is_last")),
 		.is_home = json_is_true(json_object_get(storage, "is_home")),
@@ -170,6 +173,12 @@ static void compare(struct verdict *verdict, const struct disk *disk,
 			"copy "
 			"that, or use " ACCEPT,
 			disk->path, history->node);
+	} else if (is_same && !disk->is_shared && history->copied_to[0] != 0) {
+		/* The guest may have run there, and have ended before that was recorded. */
+		say(verdict->refusal,
+			"its disk %.60s is outdated there; it was moved to %.30s: copy it back, or "
+			"use " ACCEPT,
+			disk->path, history->copied_to);
 	}
 }
 

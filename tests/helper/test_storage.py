@@ -64,6 +64,13 @@ class Identity(Storage):
         self.assertEqual(self.refusal(LOCAL, history | {"is_copied": True}), "")
         self.assertEqual(self.refusal(LOCAL, history | {"is_home": False}), "")  # the target of a mirror
 
+    def test_it_is_outdated_also_before_the_new_home_has_recorded_its_own(self):
+        history = self.recorded() | {"is_home": True, "is_last": True, "copied_to": "n2"}
+
+        self.assertIn("outdated there; it was moved to n2", self.refusal(LOCAL, history))
+        self.assertEqual(self.refusal(SHARED, history), "")
+        self.assertEqual(self.refusal(LOCAL, history | {"copied_to": "n1", "is_copied": True}), "")
+
     def test_an_operator_may_copy_a_local_disk_but_a_blank_one_is_no_copy(self):
         history = self.recorded() | {"is_home": True}
         self.replace(b"")

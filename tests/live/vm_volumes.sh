@@ -124,10 +124,11 @@ expect 0 "yes" vm can-run vfkit --node n3
 via=3 expect 0 "runs only on n1: its disk data is local" import defined
 via=3 expect 0 "runs only on n1: its disk var.img is local" import old
 tied=("${local_ones[@]/#/l-}" defined old)
-for name in "${tied[@]}"; do
-	expect 0 "" vm copy-disks "$name" --to n2
-	vm start "$name"
-done
+for name in "${tied[@]}"; do expect 0 "" vm copy-disks "$name" --to n2; done
+expect 0 "" import l-alioth --home n1
+expect 1 "it was moved to n2" vm start l-alioth --wait
+expect 0 "" import l-alioth --home n2
+for name in "${tied[@]}"; do vm start "$name"; done
 for name in "${tied[@]}"; do boots "$name" 2; done
 for name in l-qemu twin; do until_true 20 is_recorded "$name" n2; done
 expect 0 "" vm stop l-qemu --wait

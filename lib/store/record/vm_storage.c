@@ -89,9 +89,10 @@ static json_t *history_of(const struct blx__vm *vm, const char *node)
 	bool is_tracked = storage->tracked || (vm->epoch == 0 && vm->phase == BLX__VM_IDLE);
 	bool may_create = is_tracked && (is_last || vm->phase != BLX__VM_STARTED);
 
-	return json_pack("{s:s, s:o, s:b, s:b, s:b, s:b}", "node", last, "ids", ids_of(storage),
-		"is_last", is_last, "is_home", strcmp(vm->home, node) == 0, "is_copied",
-		strcmp(storage->copied_to, node) == 0, "may_create", may_create);
+	return json_pack("{s:s, s:o, s:b, s:b, s:b, s:s, s:b}", "node", last, "ids",
+		ids_of(storage), "is_last", is_last, "is_home", strcmp(vm->home, node) == 0,
+		"is_copied", strcmp(storage->copied_to, node) == 0, "copied_to", storage->copied_to,
+		"may_create", may_create);
 }
 
 /* A copy has no history. It takes the disks that earlier copies have left on its node. */
