@@ -60,6 +60,7 @@ bool identity_read(const char *path, struct identity *ret_identity)
 	if (S_ISREG(status.stx_mode) || S_ISDIR(status.stx_mode)) {
 		identity.kind = S_ISDIR(status.stx_mode) ? 'd' : 'f';
 		identity.changed_ns = ns_of(&status.stx_ctime);
+		identity.modified_ns = ns_of(&status.stx_mtime);
 		/* ZFS counts one block for a file without data. */
 		identity.is_empty =
 			identity.kind == 'd' ? is_empty_dir(path) : status.stx_blocks <= 1;

@@ -17,7 +17,10 @@ struct identity {
 	uint64_t inode;   /* 0: the file system has no stable numbers */
 	uint64_t born_ns; /* 0: the file system does not tell */
 	uint64_t changed_ns;
-	bool is_empty; /* not encoded */
+
+	/* These are not encoded. */
+	uint64_t modified_ns;
+	bool is_empty;
 };
 
 /* Follows links. Returns false and errno on failure. */

@@ -148,6 +148,16 @@ static void check_unknown(struct verdict *verdict, const char *why)
 
 /* ---- declared disks --------------------------------------------------------------- */
 
+/* A chown changes an old image, but only a copy gives it a new birth or new content. The time of
+ * modification of a directory says too little about its files. */
+static bool is_older(const struct identity *found, const struct identity *recorded, bool is_foreign)
+{
+	return found->changed_ns < recorded->changed_ns ||
+	       (is_foreign && found->kind == 'f' && found->born_ns != 0 &&
+		       found->born_ns < recorded->changed_ns &&
+		       found->modified_ns < recorded->changed_ns);
+}
+
 /* An operator may restore a disk on its node, or copy a local one to a new home. The result is
  * younger than the recorded disk. A copy that an earlier move has left behind is older. */
 static void compare(struct verdict *verdict, const struct disk *disk,
@@ -167,7 +177,8 @@ static void compare(struct verdict *verdict, const struct disk *disk,
 			"its disk %.60s is empty there, and is another file than on %.30s: mount "
 			"or copy that, or use " ACCEPT,
 			disk->path, history->node);
-	} else if (found->changed_ns < recorded->changed_ns && !(is_same && history->is_last)) {
+	} else if (is_older(found, recorded, !is_same && !history->is_last) &&
+		   !(is_same && history->is_last)) {
 		say(verdict->refusal,
 			"its disk %.60s is outdated there; it had a newer one on %.30s: mount or "
 			"copy "

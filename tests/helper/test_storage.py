@@ -64,6 +64,21 @@ class Identity(Storage):
         self.assertEqual(self.refusal(LOCAL, history | {"is_copied": True}), "")
         self.assertEqual(self.refusal(LOCAL, history | {"is_home": False}), "")  # the target of a mirror
 
+    def test_a_change_of_its_mode_does_not_make_it_new(self):
+        left = self.vm / "left.img"
+        left.write_bytes(b"old" * 4096)
+        self.make_younger(self.image, left)
+        history = self.recorded() | {"is_home": True}
+        left.rename(self.image)
+        self.image.chmod(0o600)
+
+        self.assertIn("outdated", self.refusal(LOCAL, history))
+        self.assertEqual(self.refusal(LOCAL, history | {"is_last": True}), "")  # a restore
+
+        self.image.write_bytes(b"new" * 4096)
+
+        self.assertEqual(self.refusal(LOCAL, history), "")
+
     def test_it_is_outdated_also_before_the_new_home_has_recorded_its_own(self):
         history = self.recorded() | {"is_home": True, "is_last": True, "copied_to": "n2"}
 
