@@ -2,6 +2,7 @@
 #include "storage.h"
 
 #include "identity.h"
+#include "targets.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -203,7 +204,13 @@ static void check_declared(struct verdict *verdict, const struct disk *disk)
 	if (!disk->is_shared && (!history->is_home || history->is_copied)) {
 		return;
 	}
-	if (identity_read(disk->path, &found)) {
+	if (!disk->is_shared && history->node[0] != 0 && !history->is_last &&
+		target_is_marked(disk)) {
+		say(verdict->refusal,
+			"its disk %.60s is left from a failed migration, and may be incomplete: "
+			"copy it from %.30s (vm copy-disks --replace)",
+			disk->path, history->node);
+	} else if (identity_read(disk->path, &found)) {
 		if (identity_find(
 			    history->ids, disk_short_path(verdict->vm, disk->path), &recorded)) {
 			compare(verdict, disk, &recorded, &found);

@@ -172,6 +172,13 @@ int targets_check(struct vm *vm, const struct disks *disks)
 	return rv;
 }
 
+bool target_is_marked(const struct disk *disk)
+{
+	struct stat image;
+
+	return stat(disk->path, &image) == 0 && is_unused(&image);
+}
+
 /* The helper can open every image that it has made. */
 int target_release(struct vm *vm, const struct disk *disk)
 {

@@ -96,6 +96,15 @@ class Identity(Storage):
 
         self.assertEqual(self.refusal(LOCAL, history), "")
 
+    def test_what_a_failed_mirror_has_written_is_no_copy(self):
+        history = self.recorded() | {"is_home": True}
+        self.replace(b"half" * 4096)
+        self.image.chmod(0o1600)
+
+        self.assertIn("left from a failed migration", self.refusal(LOCAL, history))
+        self.assertEqual(self.refusal(LOCAL, history | {"is_copied": True}), "")
+        self.assertEqual(self.refusal(LOCAL, history | {"is_last": True}), "")  # --accept-disks
+
     def test_a_share_is_not_the_empty_directory_that_each_host_has(self):
         share = self.root / "data"
         self.use(shares=[Share(str(share), "virtiofs")])
