@@ -113,6 +113,23 @@ static int redefine(struct ctx *ctx, const char *name, blx_record *vm, const cha
 		       : fail(ctx, &error);
 }
 
+/* A restart that the host refuses would leave the VM Failed. */
+static int check_disks(const struct ctx *ctx, const char *name, const json_t *runner)
+{
+	const char *refusal = status_text(runner, "refusal");
+	const char *missing = status_text(runner, "missing");
+
+	if (refusal[0] != '\0') {
+		return fail_with(ctx, BLX_ECONFLICT,
+			"%s could not boot its new runner, and stays as it is: %s", name, refusal);
+	}
+	return missing[0] == '\0' ? EXIT_OK
+				  : fail_with(ctx, BLX_ECONFLICT,
+					    "%s could not boot its new runner, and stays as it is: "
+					    "its disk %s does not exist",
+					    name, missing);
+}
+
 static int take_runner(
 	struct upgrade *upgrade, const char *name, blx_record *vm, const json_t *runner)
 {
@@ -133,6 +150,9 @@ static int take_runner(
 	if (!(restarts || (redefines && !is_copy)) ||
 		json_object_get(upgrade->done, shown) != NULL) {
 		return EXIT_OK;
+	}
+	if (restarts && !is_copy && (rv = check_disks(ctx, name, runner)) != EXIT_OK) {
+		return rv;
 	}
 	(void)json_object_set_new(
 		upgrade->done, shown, json_pack("{s:s, s:b}", "runner", hash, "restart", restarts));

@@ -60,6 +60,13 @@ until_true 30 shows "would give all copies the same MAC" .detail deploy status f
 for i in 1 2 3; do is_gone_from fixed $i || fail "a copy with a fixed MAC runs on n$i"; done
 expect 0 "" b deploy stop fixed --wait
 
+echo "-- a new runner with a further volume leaves the guest alone"
+mock web more 1 "${nic[@]}" --volume new.img
+expect 5 "lacks the disk new.img" vm upgrade web --dry-run
+expect 5 "stays as it is" vm upgrade web
+[[ $(vm_field web 'state + " " + .config_hash') == "Running v1-"* ]] || fail "web has changed"
+mock web v1 1
+
 echo "-- a new runner on some hosts, and on all"
 mock web v2 2 "${nic[@]}"
 diagnosed "web can fail over to 1 of 2 nodes: n2 has another runner" b
