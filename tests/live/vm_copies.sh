@@ -60,6 +60,12 @@ until_true 30 shows "would give all copies the same MAC" .detail deploy status f
 for i in 1 2 3; do is_gone_from fixed $i || fail "a copy with a fixed MAC runs on n$i"; done
 expect 0 "" b deploy stop fixed --wait
 
+echo "-- a host does not repeat its answer after a new definition"
+expect 0 yes vm can-run web --node n1
+expect 0 "" vm import web "${small[@]}" --config-hash other
+expect 1 "not other" vm can-run web --node n1
+expect 0 "" vm import web "${small[@]}"
+
 echo "-- a new runner with a further volume leaves the guest alone"
 mock web more 1 "${nic[@]}" --volume new.img
 expect 5 "lacks the disk new.img" vm upgrade web --dry-run

@@ -116,6 +116,10 @@ static int can_run(
 	if (rv != 0) {
 		return rv;
 	}
+	if (entry->question != NULL && entry->question->state == BLX__VM_JOB_ENDED &&
+		!blx__vm_job_is_current(entry->question, tree)) {
+		(void)blx__vm_job_drop(&entry->question);
+	}
 	if (entry->question == NULL) {
 		entry->question = blx__vm_job_create(entry, tree, BLX__VM_INSPECT);
 		if (entry->question == NULL) {

@@ -61,23 +61,37 @@ static const uint8_t tasks[][10] = {
 
 static void next(struct blx__vm_job *job);
 
-static int read_vm(const struct blx__tree *tree, const char *name, struct blx__vm *ret_vm)
+static const struct blx__item *item_of(const struct blx__tree *tree, const char *name)
 {
 	const struct blx__record *of = blx__record_of(BLX_RECORD_VM);
-	const struct blx__item *item = NULL;
 	struct blx__key key;
+
+	return blx__key_child(of->what, of->dir, name, &key, NULL) == 0
+		       ? blx__tree_get(tree, key.bytes, key.len)
+		       : NULL;
+}
+
+static int read_vm(const struct blx__tree *tree, const char *name, struct blx__vm_job *job)
+{
+	const struct blx__item *item = item_of(tree, name);
 	int rv;
 
-	if (blx__key_child(of->what, of->dir, name, &key, NULL) == 0) {
-		item = blx__tree_get(tree, key.bytes, key.len);
-	}
 	if (item == NULL) {
 		return BLX_ENOENT;
 	}
-	rv = blx__record_decode(of, blx__item_value(item), item->value_len, ret_vm, NULL);
-	blx__free(ret_vm->extra);
-	ret_vm->extra = NULL;
+	rv = blx__record_decode(blx__record_of(BLX_RECORD_VM), blx__item_value(item),
+		item->value_len, &job->vm, NULL);
+	blx__free(job->vm.extra);
+	job->vm.extra = NULL;
+	job->revision = item->mod_revision;
 	return rv;
+}
+
+bool blx__vm_job_is_current(const struct blx__vm_job *job, const struct blx__tree *tree)
+{
+	const struct blx__item *item = item_of(tree, job->entry->service);
+
+	return item != NULL && item->mod_revision == job->revision;
 }
 
 struct blx__vm_job *blx__vm_job_create(
@@ -87,7 +101,7 @@ struct blx__vm_job *blx__vm_job_create(
 
 	PRE(tree != NULL || task == BLX__VM_STOP);
 
-	if (job == NULL || (tree != NULL && read_vm(tree, entry->service, &job->vm) != 0)) {
+	if (job == NULL || (tree != NULL && read_vm(tree, entry->service, job) != 0)) {
 		blx__free(job);
 		return NULL;
 	}

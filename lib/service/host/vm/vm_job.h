@@ -32,6 +32,7 @@ struct blx__vm_job {
 	struct blx__vm vm;               /* extra is NULL, also below */
 	struct blx__migration migration; /* for the tasks from LISTEN on */
 	uint64_t epoch;
+	uint64_t revision; /* of vm */
 
 	const uint8_t *stage;
 	struct blx__vmm_call helper; /* has the result of the last such call */
@@ -63,6 +64,9 @@ static inline bool blx__vm_job_is_question(const struct blx__vm_job *job)
  * there is no record of the VM. Free it with blx__free() unless it is under way. */
 struct blx__vm_job *blx__vm_job_create(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, enum blx__vm_task task);
+
+/* Returns whether the tree has the record that the job has read. */
+bool blx__vm_job_is_current(const struct blx__vm_job *job, const struct blx__tree *tree);
 
 /* The job may end inside this function. A job with a call then ends that call, and frees itself.
  * Any other one wakes the agent, and keeps its result. */
