@@ -226,7 +226,13 @@ static int identify_disks(
 		return EXIT_OK;
 	}
 	if (home[0] == '\0' || strcmp(home, node) == 0) {
-		return vm_accept_disks(ctx, node, runner);
+		rv = vm_accept_disks(ctx, node, runner);
+		/* The record of a removed VM no longer says where its guest ran last. */
+		if (rv == EXIT_OK && home[0] != '\0' && !is_asked &&
+			opt_text(&ctx->args, "home") == NULL) {
+			vm_hint_newer_images(ctx, home, runner);
+		}
+		return rv;
 	}
 	at_home = vm_runner(ctx, ctx->args.words[0], home, &error);
 	if (at_home == NULL) {

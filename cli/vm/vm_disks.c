@@ -9,6 +9,9 @@
 /* The leader also writes the record of a new VM. */
 #define WRITE_TRIES 8
 
+/* For a node whose answer can only add a warning. */
+#define ASK_MS 5000
+
 static bool has_suffix(const char *path, const char *name, const char *rest)
 {
 	char suffix[BLX_NAME_SIZE + BLX_PATH_LEN_MAX];
@@ -252,6 +255,84 @@ int vm_accept_disks(struct ctx *ctx, const char *node, const json_t *runner)
 	return code == 0 || (code == BLX_EVERSION && !opt_flag(&ctx->args, "accept-disks"))
 		       ? EXIT_OK
 		       : fail(ctx, &error);
+}
+
+/* The identity of a volume, as daemons/helper/identity.c writes it. */
+struct image {
+	uint64_t key; /* of its path */
+	uint64_t inode;
+	uint64_t changed_ns;
+};
+
+static bool image_of(const json_t *id, struct image *ret_image)
+{
+	const char *text = json_string_value(id);
+	char *at;
+
+	if (text == NULL) {
+		return false;
+	}
+	ret_image->key = strtoull(text, &at, 16);
+	if (strncmp(at, ":f:", 3) != 0) {
+		return false;
+	}
+	ret_image->inode = strtoull(at + 3, NULL, 16);
+	ret_image->changed_ns = strtoull(strrchr(at, ':') + 1, NULL, 16);
+	return true;
+}
+
+static bool has_newer_image(const json_t *runner, const json_t *than)
+{
+	const json_t *ids = json_object_get(runner, "ids");
+	const json_t *known = json_object_get(than, "ids");
+
+	for (size_t i = 0; i < json_array_size(ids); i++) {
+		struct image image;
+		struct image other;
+		bool is_newer = image_of(json_array_get(ids, i), &image);
+
+		for (size_t k = 0; is_newer && k < json_array_size(known); k++) {
+			is_newer =
+				!image_of(json_array_get(known, k), &other) ||
+				other.key != image.key ||
+				(other.inode != image.inode && other.changed_ns < image.changed_ns);
+		}
+		if (is_newer) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void vm_hint_newer_images(struct ctx *ctx, const char *home, const json_t *at_home)
+{
+	const char *name = ctx->args.words[0];
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	blx_list *nodes = NULL;
+
+	if (blx_list_children(ctx->client, "/:nodes", NULL, &nodes, NULL) != 0) {
+		return;
+	}
+	for (size_t i = 0; blx_list_at(nodes, i, &entry) == 0; i++) {
+		json_t *node =
+			entry.has_value ? json_loadb(entry.value, entry.value_len, 0, NULL) : NULL;
+		json_t *runner = NULL;
+		char *text = NULL;
+
+		if (strcmp(entry.name, home) != 0 && !status_is(node, "status", "Failed") &&
+			blx_vm_inspect(ctx->client, name, entry.name, ASK_MS, &text, NULL) == 0) {
+			runner = status_take(text);
+		}
+		if (has_newer_image(runner, at_home)) {
+			hint(ctx,
+				"warning: %s has a newer image of %s than %s; if the guest ran "
+				"there last: blixard vm import %s --home %s",
+				entry.name, name, home, name, entry.name);
+		}
+		json_decref(runner);
+		json_decref(node);
+	}
+	blx_list_free(nodes);
 }
 
 /* ---- ties ------------------------------------------------------------------------- */

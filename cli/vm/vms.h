@@ -45,6 +45,10 @@ void vm_last_node(struct ctx *ctx, const blx_record *vm, char ret_node[BLX_NAME_
 /* Records that the volumes of the stopped VM are those that the node has. Returns an exit code. */
 int vm_accept_disks(struct ctx *ctx, const char *node, const json_t *runner);
 
+/* Warns of each node that answers, and has a newer image of the VM than its home or one that the
+ * home lacks. at_home is of vm_runner(). */
+void vm_hint_newer_images(struct ctx *ctx, const char *home, const json_t *at_home);
+
 struct vm_tie {
 	const char *node; /* borrowed from the record */
 	char why[300];

@@ -28,7 +28,8 @@ bool identity_read(const char *path, struct identity *ret_identity);
 
 bool identity_is_same_file(const struct identity *a, const struct identity *b);
 
-/* Returns a new string of less than 64 bytes, or NULL without memory. */
+/* Returns a new string of less than 64 bytes, or NULL without memory. cli/vm/vm_disks.c reads it,
+ * too. */
 json_t *identity_encode(const char *path, const struct identity *identity);
 
 /* Finds the path's identity in a list of such strings. */

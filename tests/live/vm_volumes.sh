@@ -135,6 +135,10 @@ expect 0 "" vm stop l-qemu --wait
 expect 0 "" import l-qemu --home n1
 expect 1 "is outdated there" vm start l-qemu --wait
 expect 0 "" import l-qemu --home n2
+expect 0 "" vm stop l-alioth --wait
+expect 0 "" vm rm l-alioth
+expect 0 "n2 has a newer image of l-alioth than n1" import l-alioth
+[[ $(import l-alioth --node n2 --home n2 2>&1; via=2 import l-alioth 2>&1) != *newer* ]] || fail "n2 has the newest"
 rm "$dir/h2/microvms/l-qemu/var.img"
 expect 1 "var.img does not exist there" vm start l-qemu --wait
 
