@@ -267,7 +267,8 @@ class Definitions(unittest.TestCase):
         check = blixard.Check(http="/healthz", every="2s", ready_only=True)
         client.services.define("shop", ports={"http": 80}, check=check, after=["db"], address="10.0.0.50/24")
         shop = client.services.get("shop")
-        self.assertEqual((shop.ports, shop.after, shop.address, shop.ready), ({"http": 80}, ("db",), "10.0.0.50/24", False))
+        self.assertEqual((shop.ports, shop.after, shop.address, shop.ready),
+                         ({"http": 80}, ("db",), "10.0.0.50/24", False))
         self.assertEqual(shop.fields["check"], {"http": "/healthz", "every": 2000, "ready_only": True})
         self.assertEqual(set(client.services.update("shop", check=blixard.Check(), after=[])), {"check", "after"})
         self.assertRaises(blixard.Invalid, client.services.update, "shop", check=blixard.Check(tcp="none"))
@@ -301,7 +302,7 @@ class Definitions(unittest.TestCase):
             async with aio.connect(ADDRESS) as own, own.watch_endpoints("found") as lists:
                 self.assertEqual(await lists.next(), await own.endpoints("found"))
                 await own.services.stop("found", wait=True, timeout=WAIT_S)
-                self.assertEqual(await anext(lists), ())
+                self.assertEqual(await lists.__anext__(), ())
 
         asyncio.run(asyncio.wait_for(follow(), WAIT_S))
         client.services.remove("found")
@@ -362,7 +363,8 @@ class Definitions(unittest.TestCase):
                               networks=[blixard.Interface(mac_pool="macs")], rollout=blixard.Rollout(parallel=2))
         self.assertEqual(deployments.update("guests", memory="256M"), 2)
         self.assertEqual(json.loads(client.get("/:deployments/guests").data)["versions"][-1]["template"],
-                         {"vm": True, "memory": 256, "disks": [{"path": "var.img"}], "networks": [{"mac_pool": "macs"}]})
+                         {"vm": True, "memory": 256, "disks": [{"path": "var.img"}],
+                          "networks": [{"mac_pool": "macs"}]})
         self.assertRaises(blixard.Invalid, deployments.define_vm, "guests", copies=2,
                           disks=[blixard.Disk("/images/a", shared=True)])
         deployments.wait("guests", deployments.stop("guests"), timeout=WAIT_S)
