@@ -2,6 +2,8 @@
 given host a
 given host b
 given the VM web runs on a
+# The host records the volumes of the guest once after its start.
+when 2 s pass
 when the disk of web is full on a
 then web says its guest is paused: no space within 2 s
 then web is not ready
