@@ -322,7 +322,8 @@ class Files(Applying):
         self.blixard("kv", "put", "/:files/there", "x")
         text = ("{services: {app: {copies: 2, secrets: {a: app/db}, files: {b: /:files/there}},"
                 " db: {files: {c: /:files/typo}}}, jobs: {sum: {secrets: {a: app/db, d: other}}}}")
-        self.assertCountEqual([problem["message"].split(";")[0] for problem in self.result(text, "--dry-run")["problems"]],
+        problems = self.result(text, "--dry-run")["problems"]
+        self.assertCountEqual([problem["message"].split(";")[0] for problem in problems],
                               ["deployment app: it cannot start until there is the secret app/db",
                                "service db: it cannot start until there is the file /:files/typo",
                                "job sum: it cannot start until there is the secret other"])
