@@ -132,12 +132,14 @@ static struct blx__io_told *told_of(struct blx__io *io, raft_id id)
 	return NULL;
 }
 
-static void told_set(struct blx__io *io, raft_id id, raft_index commit)
+/* A follower commits only as far as the request shows that its log matches (Raft, figure 2). */
+static void told_set(struct blx__io *io, raft_id id, const struct raft_append_entries *args)
 {
 	struct blx__io_told *told = told_of(io, id);
+	raft_index last = args->prev_log_index + args->n_entries;
 
 	if (told != NULL) {
-		told->commit = commit;
+		told->commit = args->leader_commit < last ? args->leader_commit : last;
 	}
 }
 
@@ -175,6 +177,10 @@ bool blx__io_take_answer(
 	struct blx__io_told *told = blx__group_is_leader(group) ? told_of(io, from) : NULL;
 	uint64_t now;
 
+	if (told != NULL && told->commit < result->last_log_index &&
+		told->commit < blx__raft_committed(group->info.raft)) {
+		blx__io_commit_notice(io); /* the entry was committed without this follower */
+	}
 	if (told == NULL || result->term != told->flow.term) {
 		return true;
 	}
@@ -357,7 +363,7 @@ static int send_append_entries(struct blx__io *io, const struct raft_message *me
 		blx__flow_reset(&told->flow);
 	}
 	if (rv == 0) {
-		told_set(io, message->server_id, args->leader_commit);
+		told_set(io, message->server_id, args);
 		blx__group_trace(io->group, BLX__TRACE_SENT, message->server_id,
 			args->prev_log_index + 1, args->prev_log_index + args->n_entries);
 	}
@@ -410,7 +416,8 @@ static void notice_one(struct blx__io *io, const struct blx__member *member)
 	struct raft_append_entries *args = &message.append_entries;
 
 	if (member->id == io->group->info.identity->id || member->role == BLX__SPARE ||
-		told_get(io, member->id) >= blx__raft_committed(raft)) {
+		told_get(io, member->id) >= blx__raft_committed(raft) ||
+		told_get(io, member->id) >= match) {
 		return;
 	}
 	args->prev_log_index = match;
