@@ -363,11 +363,14 @@ static bool try_own(struct blx__overseer *overseer)
 
 /* ---- creation and regular run ---------------------------------------------------- */
 
+static void on_deferred(struct blx__timer *timer);
+
 void blx__overseer_init(struct blx__overseer *overseer, struct blx__group *group,
 	struct blx__hosts *hosts, struct blx__steward *steward)
 {
 	*overseer = (struct blx__overseer){.group = group, .hosts = hosts, .steward = steward};
 	blx__reconcile_init(&overseer->reconcile, &ops, overseer);
+	blx__timer_init(&overseer->deferred, on_deferred, overseer);
 }
 
 int blx__overseer_host(struct blx__overseer *overseer, const struct blx__host *host)
@@ -380,12 +383,28 @@ int blx__overseer_host(struct blx__overseer *overseer, const struct blx__host *h
 	return overseer->host != NULL ? 0 : BLX_ENOMEM;
 }
 
+void blx__overseer_stop(struct blx__overseer *overseer)
+{
+	blx__timer_stop(blx__group_env(overseer->group), &overseer->deferred);
+}
+
 void blx__overseer_finish(struct blx__overseer *overseer)
 {
 	PRE(overseer->reconcile.under_way == 0 && !overseer->writing);
 
 	blx__reconcile_finish(&overseer->reconcile);
 	blx__free(overseer->host);
+}
+
+/* If the timer cannot be started, the next tick does its work. */
+static void defer(struct blx__overseer *overseer)
+{
+	struct blx__env *env = blx__group_env(overseer->group);
+	uint64_t delay_ns = blx__reconcile_delay_ns(&overseer->reconcile);
+
+	if (delay_ns != 0) {
+		(void)env->ops->timer_start(env, &overseer->deferred, delay_ns);
+	}
 }
 
 static void reconcile(struct blx__overseer *overseer)
@@ -408,7 +427,17 @@ static void reconcile(struct blx__overseer *overseer)
 			       : 0;
 	}
 	blx__reconcile_tick(&overseer->reconcile, term);
+	defer(overseer);
 	(void)blx__env_does(blx__group_env(group), before);
+}
+
+static void on_deferred(struct blx__timer *timer)
+{
+	struct blx__overseer *overseer = timer->data;
+
+	if (!blx__group_info(overseer->group)->stopping) {
+		reconcile(overseer);
+	}
 }
 
 void blx__overseer_poll(struct blx__overseer *overseer)

@@ -8,6 +8,7 @@
 #define BLX_HOST_OVERSEER_H
 
 #include "core/base/groups.h"
+#include "core/os/env.h"
 #include "migration/host/reconcile.h"
 #include "store/record/structs.h"
 
@@ -31,6 +32,7 @@ struct blx__overseer {
 	uint64_t shifts;
 	uint32_t share_version;
 	struct blx__reconcile reconcile;
+	struct blx__timer deferred; /* for a run of reconcile that is due before the next tick */
 };
 
 /* Borrows group, hosts and steward, which belong to the same member. */
@@ -38,6 +40,8 @@ void blx__overseer_init(struct blx__overseer *overseer, struct blx__group *group
 	struct blx__hosts *hosts, struct blx__steward *steward);
 /* Sets the description of this member's node. Returns 0 or BLX_ENOMEM. */
 int blx__overseer_host(struct blx__overseer *overseer, const struct blx__host *host);
+/* Call when the member stops. */
+void blx__overseer_stop(struct blx__overseer *overseer);
 void blx__overseer_finish(struct blx__overseer *overseer);
 
 /* Call on each tick of the node, and after entries were applied. */

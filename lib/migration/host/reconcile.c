@@ -46,6 +46,17 @@ void blx__reconcile_stir(struct blx__reconcile *reconcile)
 	reconcile->stirred = true;
 }
 
+uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile)
+{
+	uint64_t passed_ns;
+
+	if (reconcile->term == 0 || !reconcile->stirred) {
+		return 0;
+	}
+	passed_ns = reconcile->ops->mono_ns(reconcile->data) - reconcile->looked_ns;
+	return passed_ns < SOON_NS ? SOON_NS - passed_ns : SOON_NS;
+}
+
 void blx__reconcile_ended(struct blx__reconcile *reconcile, int code)
 {
 	INVARIANT(reconcile->under_way > 0);

@@ -73,6 +73,10 @@ void blx__reconcile_finish(struct blx__reconcile *reconcile);
 /* Notes a change of services, nodes or migrations. The loop then runs sooner. */
 void blx__reconcile_stir(struct blx__reconcile *reconcile);
 
+/* Returns after how long blx__reconcile_tick() should be called again, because it has put off the
+ * run for a change. 0: the next tick is soon enough. */
+uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile);
+
 void blx__reconcile_ended(struct blx__reconcile *reconcile, int code);
 
 #endif

@@ -80,6 +80,7 @@ static bool migration_stop(struct blx__module *module, void (*cb)(void *data), v
 {
 	struct blx__steward *steward = &migration_of(module)->steward;
 
+	blx__overseer_stop(&migration_of(module)->overseer);
 	if (steward->units == NULL) {
 		return false;
 	}
