@@ -277,12 +277,11 @@ int blx__unit_notice_drop_ins(struct blx__unit_manager *manager, const char *uni
 
 /* ---- unit_read.c ---- */
 
-/* Reads the state of a unit, in three queries. Ends with one call of cb. status NULL: the
+/* Reads the state of a unit, in one query. Ends with one call of cb. status NULL: the
  * unit could not be read. After blx__unit_read_drop() cb is not called. */
 struct blx__unit_read {
 	sd_bus_slot *slot;
 	sd_bus *bus;
-	char *path; /* owned */
 	blx_unit_status status;
 	struct blx__unit_facts facts;
 	char **triggers; /* owned, may be NULL: the units that start this one; valid until cb

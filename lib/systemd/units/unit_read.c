@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
-#include "core/base/mem.h"
 #include "systemd/units/unit_inputs.h"
 
 #include <signal.h>
@@ -11,8 +10,6 @@
 void blx__unit_read_drop(struct blx__unit_read *read)
 {
 	read->slot = sd_bus_slot_unref(read->slot);
-	blx__free(read->path);
-	read->path = NULL;
 	blx__bus_texts_free(read->triggers);
 	read->triggers = NULL;
 }
@@ -24,8 +21,6 @@ static void end(struct blx__unit_read *read, bool ok)
 	char **triggers = read->triggers;
 
 	read->slot = sd_bus_slot_unref(read->slot);
-	blx__free(read->path);
-	read->path = NULL;
 	if (ok && status.active != BLX_UNIT_ACTIVE && status.active != BLX_UNIT_RELOADING) {
 		blx__unit_cause(&read->facts, status.cause, sizeof status.cause);
 		status.ended =
@@ -411,70 +406,44 @@ static bool take_all(struct blx__unit_read *read, sd_bus_message *m)
 	return rv >= 0;
 }
 
-/* ---- the three queries ---------------------------------------------------------- */
+/* ---- the query ------------------------------------------------------------------ */
 
-static bool ask(struct blx__unit_read *read, const char *interface, sd_bus_message_handler_t cb)
-{
-	read->slot = sd_bus_slot_unref(read->slot);
-	return sd_bus_call_method_async(read->bus, &read->slot, BLX__SD_DEST, read->path,
-		       "org.freedesktop.DBus.Properties", "GetAll", cb, read, "s", interface) >= 0;
-}
-
-static int on_service(sd_bus_message *m, void *data, sd_bus_error *error)
+static int on_properties(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	struct blx__unit_read *read = data;
 
 	(void)error;
-	/* Units that are not services do not have these properties. For a service, the form of its
-	 * gate depends on them. */
-	if (sd_bus_message_is_method_error(m, NULL)) {
-		const char *type = strrchr(read->status.id, '.');
-
-		end(read, type == NULL || strcmp(type, ".service") != 0);
-		return 0;
-	}
-	(void)take_all(read, m);
-	end(read, true);
+	end(read, !sd_bus_message_is_method_error(m, NULL) && take_all(read, m) &&
+			  read->status.active != BLX_UNIT_LOST);
 	return 0;
 }
 
-static int on_unit(sd_bus_message *m, void *data, sd_bus_error *error)
+/* "" asks for all interfaces. Other types of units use the names of a service's properties for
+ * other things. */
+static const char *interface_of(const char *unit)
 {
-	struct blx__unit_read *read = data;
+	const char *type = strrchr(unit, '.');
 
-	(void)error;
-	if (sd_bus_message_is_method_error(m, NULL) || !take_all(read, m) ||
-		read->status.active == BLX_UNIT_LOST || !ask(read, BLX__SD_SERVICE, on_service)) {
-		end(read, false);
-	}
-	return 0;
+	return type != NULL && strcmp(type, ".service") == 0 ? "" : BLX__SD_UNIT;
 }
 
-static int on_loaded(sd_bus_message *m, void *data, sd_bus_error *error)
-{
-	struct blx__unit_read *read = data;
-	const char *path;
-
-	(void)error;
-	if (sd_bus_message_is_method_error(m, NULL) || sd_bus_message_read(m, "o", &path) < 0 ||
-		(read->path = blx__strdup(path)) == NULL || !ask(read, BLX__SD_UNIT, on_unit)) {
-		end(read, false);
-	}
-	return 0;
-}
-
+/* systemd parses the files of an inactive unit for each query, and then unloads it again. */
 void blx__unit_read_begin(struct blx__unit_read *read, sd_bus *bus, const char *unit)
 {
+	char *path = NULL;
+
 	PRE(read->slot == NULL);
-	PRE(read->path == NULL);
 	PRE(read->cb != NULL); /* it is called much later */
 
 	read->bus = bus;
 	read->status = (blx_unit_status){.size = sizeof read->status};
 	read->facts = (struct blx__unit_facts){.type = ""};
 	read->triggers = NULL;
-	if (sd_bus_call_method_async(bus, &read->slot, BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER,
-		    "LoadUnit", on_loaded, read, "s", unit) < 0) {
+	if (sd_bus_path_encode(BLX__SD_PATH "/unit", unit, &path) < 0 ||
+		sd_bus_call_method_async(bus, &read->slot, BLX__SD_DEST, path,
+			"org.freedesktop.DBus.Properties", "GetAll", on_properties, read, "s",
+			interface_of(unit)) < 0) {
 		read->slot = NULL; /* the connection is being lost, which ends the operation */
 	}
+	free(path); /* allocated by libsystemd */
 }

@@ -83,6 +83,23 @@ static int add_command(sd_bus_message *m, const char *path, const char *word, in
 		at, at, at, at, 7u, CLD_EXITED, status);
 }
 
+static int add_unit(sd_bus_message *m)
+{
+	if (script.triggers) {
+		return sd_bus_message_append(m, "{sv}{sv}{sv}{sv}", "LoadState", "s", script.load,
+			"ActiveState", "s", script.active, "Id", "s", script.id, "TriggeredBy",
+			"as", 2, "web.socket", "web.timer");
+	}
+	return sd_bus_message_append(m, "{sv}{sv}{sv}{sv}{sv}{sv}{sv}{sv}{sv}{sv}", "BindsTo", "as",
+		1, loaded[0] != '\0' ? BLX__GUARD_UNIT : "x.service", "Requires", "as", 1,
+		strstr(loaded, "Requires=") != NULL ? "blixard-gate@web.service.service"
+						    : "x.service",
+		"ConditionTimestampMonotonic", "t", script.tried, "LoadState", "s", script.load,
+		"ActiveState", "s", script.active, "SubState", "s", "x", "ConditionResult", "b",
+		(int)script.condition, "Job", "(uo)", 0u, "/", "Id", "s", script.id, "Conditions",
+		"a(sbbsi)", 1, "ConditionPathExists", 0, 0, "/x", script.condition ? 1 : -1);
+}
+
 /* With commands, which sd_bus_reply_method_return() cannot have. */
 static int reply_service(sd_bus_message *m)
 {
@@ -116,6 +133,7 @@ static int reply_service(sd_bus_message *m)
 	rv = rv < 0 ? rv : sd_bus_message_close_container(reply);
 	rv = rv < 0 ? rv : sd_bus_message_close_container(reply);
 	rv = rv < 0 ? rv : sd_bus_message_close_container(reply);
+	rv = rv < 0 ? rv : add_unit(reply);
 	rv = rv < 0 ? rv : sd_bus_message_close_container(reply);
 	rv = rv < 0 ? rv : sd_bus_send(NULL, reply, NULL);
 	(void)sd_bus_message_unref(reply);
@@ -127,24 +145,8 @@ static int reply_properties(sd_bus_message *m)
 	const char *interface;
 
 	(void)sd_bus_message_read(m, "s", &interface);
-	if (script.bad_read) {
+	if (script.bad_read || interface[0] != '\0') {
 		return sd_bus_reply_method_return(m, "s", "nothing of the kind");
-	}
-	if (strcmp(interface, DEST ".Unit") == 0) {
-		if (script.triggers) {
-			return sd_bus_reply_method_return(m, "a{sv}", 4, "LoadState", "s",
-				script.load, "ActiveState", "s", script.active, "Id", "s",
-				script.id, "TriggeredBy", "as", 2, "web.socket", "web.timer");
-		}
-		return sd_bus_reply_method_return(m, "a{sv}", 10, "BindsTo", "as", 1,
-			loaded[0] != '\0' ? BLX__GUARD_UNIT : "x.service", "Requires", "as", 1,
-			strstr(loaded, "Requires=") != NULL ? "blixard-gate@web.service.service"
-							    : "x.service",
-			"ConditionTimestampMonotonic", "t", script.tried, "LoadState", "s",
-			script.load, "ActiveState", "s", script.active, "SubState", "s", "x",
-			"ConditionResult", "b", (int)script.condition, "Job", "(uo)", 0u, "/", "Id",
-			"s", script.id, "Conditions", "a(sbbsi)", 1, "ConditionPathExists", 0, 0,
-			"/x", script.condition ? 1 : -1);
 	}
 	return reply_service(m);
 }
@@ -219,10 +221,6 @@ static int answer(sd_bus_message *m)
 
 	if (sd_bus_message_get_type(m, &type) < 0 || type != SD_BUS_MESSAGE_METHOD_CALL) {
 		return 0;
-	}
-	if (strcmp(member, "LoadUnit") == 0) {
-		return sd_bus_reply_method_return(
-			m, "o", "/org/freedesktop/systemd1/unit/web_2eservice");
 	}
 	if (strcmp(member, "GetAll") == 0) {
 		return reply_properties(m);
