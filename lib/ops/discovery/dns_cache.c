@@ -11,6 +11,9 @@
 #define NAME_KEPT_MS 100
 #define READ_MS      1000
 
+/* Clients fail for as long as a name has no endpoint, as during a migration. */
+#define EMPTY_KEPT_MS 10
+
 /* The system's resolver blocks the server, so it is asked seldom. */
 #define HOST_KEPT_MS 30000
 #define HOSTS_MAX    4096
@@ -33,7 +36,10 @@ static int find_endpoints(void *data, const char *name, const blx_endpoints **re
 		(void)snprintf(kept->name, sizeof kept->name, "%s", name);
 		kept->code =
 			blx__resolve(&cache->resolver, name, NULL, &opts, &kept->endpoints, NULL);
-		kept->until_ms = blx__timeout_clock_ms() + NAME_KEPT_MS;
+		kept->until_ms = blx__timeout_clock_ms() +
+				 (kept->code == 0 && blx_endpoints_count(kept->endpoints) == 0
+						 ? EMPTY_KEPT_MS
+						 : NAME_KEPT_MS);
 	}
 	*ret_endpoints = kept->endpoints;
 	return kept->code;
