@@ -21,11 +21,22 @@ const struct blx__field *blx__field_find(const struct blx__record *record, const
 	size_t i;
 
 	for (i = 0; i < record->count; i++) {
-		if (strcmp(record->fields[i].name, name) == 0) {
+		if (record->fields[i].name[0] == name[0] &&
+			strcmp(record->fields[i].name, name) == 0) {
 			return &record->fields[i];
 		}
 	}
 	return NULL;
+}
+
+int blx__field_enum(const struct blx__field *field, const char *name)
+{
+	for (int i = 0; name != NULL && field->names[i] != NULL; i++) {
+		if (strcmp(field->names[i], name) == 0) {
+			return i;
+		}
+	}
+	return -1;
 }
 
 /* ---- reading -------------------------------------------------------------------- */
@@ -73,16 +84,15 @@ static int read_text(const struct read *read, const json_t *json, char *to)
 
 static int read_enum(const struct read *read, const json_t *json, int *to)
 {
-	const char *text = json_string_value(json);
 	const char *const *names = read->field->names;
 	char must_be[200] = "one of";
-	int i;
+	int i = blx__field_enum(read->field, json_string_value(json));
 
+	if (i >= 0) {
+		*to = i;
+		return 0;
+	}
 	for (i = 0; names[i] != NULL; i++) {
-		if (text != NULL && strcmp(names[i], text) == 0) {
-			*to = i;
-			return 0;
-		}
 		if (names[i][0] != '\0') {
 			(void)strncat(must_be, " ", sizeof must_be - strlen(must_be) - 1);
 			(void)strncat(must_be, names[i], sizeof must_be - strlen(must_be) - 1);
@@ -217,6 +227,13 @@ static int read_value(const struct read *read, const json_t *json, void *to, siz
 	IMPOSSIBLE("a field of no known type");
 }
 
+int blx__field_read(const struct blx__record *record, const struct blx__field *field,
+	const json_t *json, void *base)
+{
+	return read_value(&(struct read){.record = record, .field = field}, json,
+		at(base, field->at), at(base, field->count_at));
+}
+
 /* Reads the value of an added field only to check it. */
 static int try_added(const struct read *read, const json_t *json)
 {
@@ -326,22 +343,6 @@ int blx__record_read(
 	if (rv != 0) {
 		memset(to, 0, record->size);
 	}
-	return rv;
-}
-
-int blx__record_decode(
-	const struct blx__record *record, const void *text, size_t len, void *to, blx_error *error)
-{
-	bool nomem;
-	json_t *root = blx__json_parse(text, len, JSON_REJECT_DUPLICATES, &nomem);
-	int rv;
-
-	if (nomem) {
-		memset(to, 0, record->size);
-		return blx__error_set(error, BLX_ENOMEM, "%s: out of memory", record->what);
-	}
-	rv = blx__record_read(record, root, to, error);
-	json_decref(root);
 	return rv;
 }
 

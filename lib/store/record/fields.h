@@ -73,6 +73,13 @@ int blx__record_kind_of_key(
 
 const struct blx__field *blx__field_find(const struct blx__record *record, const char *name);
 
+/* Returns the value of an enum field that has this name; -1: none, or name is NULL. */
+int blx__field_enum(const struct blx__field *field, const char *name);
+
+/* Reads one field into a zeroed struct. After a failure the field has any value. */
+int blx__field_read(const struct blx__record *record, const struct blx__field *field,
+	const json_t *json, void *base);
+
 /* Reads a record into the struct. Zeroes the struct first, and again on failure. BLX_EINVAL,
  * with the field; BLX_ENOMEM. */
 int blx__record_read(
