@@ -160,8 +160,10 @@ static const char *difference(const blx_record *there, const blx_record *expect,
 
 	json_object_foreach(fields, field, value)
 	{
-		if (!json_equal(json_object_get(there->root, field),
-			    json_object_get(expect->root, field))) {
+		const json_t *found = json_object_get(there->root, field); /* NULL: the default */
+		const json_t *wanted = json_object_get(expect->root, field);
+
+		if (found != wanted && !json_equal(found, wanted)) {
 			return field;
 		}
 	}

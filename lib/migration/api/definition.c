@@ -57,37 +57,31 @@ int blx_definition_check(const blx_record *record, const char *name, blx_error *
 	return rv;
 }
 
-static int ask(const blx_record *service, bool (*is)(const struct blx__service *), int *ret_is,
-	blx_error *error)
+static int answer(const blx_record *service, bool is, int *ret_is, blx_error *error)
 {
-	BLX__CLEANUP_FREE struct blx__service *parsed = blx__calloc(1, sizeof *parsed);
-	int rv;
-
 	if (ret_is == NULL) {
 		return blx__error_set(
 			error, BLX_EINVAL, "ask about a service: ret_is must not be NULL");
 	}
-	rv = parsed != NULL ? blx__record_unwrap(service, BLX_RECORD_SERVICE, parsed, error)
-			    : no_memory(error);
-	if (rv == 0) {
-		*ret_is = is(parsed);
-		blx__record_clear(BLX_RECORD_SERVICE, parsed);
+	if (blx__record_expect(service, BLX_RECORD_SERVICE, error) != 0) {
+		return BLX_EINVAL;
 	}
-	return rv;
+	*ret_is = is;
+	return 0;
 }
 
 int blx_service_is_restart_pending(const blx_record *service, int *ret_is, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	return ask(service, blx__service_is_restart_pending, ret_is, error);
+	return answer(service, service != NULL && service->is_restart_pending, ret_is, error);
 }
 
 int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	return ask(service, blx__service_is_ready, ret_is, error);
+	return answer(service, service != NULL && service->is_ready, ret_is, error);
 }
 
 /* ---- the difference -------------------------------------------------------------- */

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A record in memory: a JSON object with every field of its kind. The tables of record/ check
- * each change: the changed object is read into the kind's struct and written again.
+ * A record in memory: a JSON object, without most fields that have their default. The tables of
+ * record/ check each change: the changed object is read into the kind's struct and written again.
  */
 #include "store/record/public.h"
 
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
+#include "store/record/definition.h"
 #include "store/record/fields.h"
+#include "store/record/ready.h"
 #include "store/record/value.h"
 
 #include <string.h>
@@ -31,7 +33,10 @@ int blx__record_wrap(
 	}
 	record->kind = kind;
 	record->revision = revision;
-	record->root = blx__record_write_whole(blx__record_of(kind), from, &why);
+	record->is_ready = kind == BLX_RECORD_SERVICE && blx__service_is_ready(from);
+	record->is_restart_pending =
+		kind == BLX_RECORD_SERVICE && blx__service_is_restart_pending(from);
+	record->root = blx__record_write(blx__record_of(kind), from, &why);
 	if (record->root == NULL) {
 		blx__free(record);
 		blx__error_copy(error, &why);
@@ -41,15 +46,21 @@ int blx__record_wrap(
 	return 0;
 }
 
-int blx__record_unwrap(const blx_record *record, int kind, void *to, blx_error *error)
+int blx__record_expect(const blx_record *record, int kind, blx_error *error)
 {
-	const struct blx__record *table = blx__record_of(kind);
-
 	if (record == NULL || record->kind != kind) {
 		return blx__error_set(error, BLX_EINVAL, "the record must be %s, not %s",
-			table->what, record != NULL ? blx__record_of(record->kind)->what : "NULL");
+			blx__record_of(kind)->what,
+			record != NULL ? blx__record_of(record->kind)->what : "NULL");
 	}
-	return blx__record_read(table, record->root, to, error);
+	return 0;
+}
+
+int blx__record_unwrap(const blx_record *record, int kind, void *to, blx_error *error)
+{
+	int rv = blx__record_expect(record, kind, error);
+
+	return rv != 0 ? rv : blx__record_read(blx__record_of(kind), record->root, to, error);
 }
 
 /* ---- making and freeing ----------------------------------------------------------------- */
@@ -69,7 +80,7 @@ int blx_record_create(
 			"ret_record must not be NULL",
 			kind);
 	}
-	record = blx__calloc(1, table->size);
+	record = json != NULL ? blx__malloc(table->size) : blx__calloc(1, table->size);
 	if (record == NULL) {
 		return no_memory(kind, error);
 	}
@@ -78,7 +89,7 @@ int blx_record_create(
 	}
 	if (rv == 0) {
 		rv = blx__record_wrap(kind, record, 0, ret_record, error);
-		blx__record_clear(kind, record);
+		blx__free(*(char **)((char *)record + table->extra_at)); /* too large to clear */
 	}
 	return rv;
 }
@@ -122,33 +133,39 @@ int blx_record_kind_at(const char *path, const char **ret_name)
 
 /* ---- reading fields --------------------------------------------------------------------- */
 
-/* Returns NULL if the record has no such field. */
-static const json_t *value_of(const blx_record *record, const char *field)
+/* NULL: the field has its default, or the record has no such field. */
+static json_t *value_of(const blx_record *record, const char *field)
 {
 	return record != NULL && field != NULL ? json_object_get(record->root, field) : NULL;
 }
 
-const char *blx_record_text(const blx_record *record, const char *field)
+/* NULL: the record's kind has no such field. */
+static const struct blx__field *field_of(const blx_record *record, const char *name)
 {
-	return json_string_value(value_of(record, field));
+	return record != NULL && name != NULL ? blx__field_find(blx__record_of(record->kind), name)
+					      : NULL;
 }
 
-static int64_t enum_value(const struct blx__field *field, const char *text)
+const char *blx_record_text(const blx_record *record, const char *name)
 {
-	int i = 0;
+	const json_t *value = value_of(record, name);
+	const struct blx__field *field = value == NULL ? field_of(record, name) : NULL;
 
-	while (strcmp(field->names[i], text) != 0) {
-		i++; /* the value was checked, so it is one of the names */
+	if (field == NULL) {
+		return json_string_value(value);
 	}
-	return i;
+	if (field->type == BLX__FIELD_ENUM) {
+		return field->names[0];
+	}
+	return field->type == BLX__FIELD_TEXT || field->type == BLX__FIELD_TIME ? "" : NULL;
 }
 
 int64_t blx_record_integer(const blx_record *record, const char *name)
 {
 	const json_t *value = value_of(record, name);
-	const struct blx__field *field =
-		value != NULL ? blx__field_find(blx__record_of(record->kind), name) : NULL;
-	int64_t ns;
+	const char *string = json_string_value(value);
+	const struct blx__field *field;
+	int64_t number;
 
 	if (json_is_integer(value)) {
 		return json_integer_value(value);
@@ -156,14 +173,22 @@ int64_t blx_record_integer(const blx_record *record, const char *name)
 	if (json_is_boolean(value)) {
 		return json_is_true(value);
 	}
-	if (field != NULL && field->type == BLX__FIELD_ENUM) {
-		return enum_value(field, json_string_value(value));
+	field = field_of(record, name);
+	if (field == NULL || (value != NULL && string == NULL)) {
+		return INT64_MIN;
 	}
-	if (field != NULL && field->type == BLX__FIELD_TIME &&
-		blx__time_parse(json_string_value(value), &ns)) {
-		return ns;
+	switch (field->type) { /* an added field may have any value, from an earlier release */
+	case BLX__FIELD_BOOL:
+	case BLX__FIELD_INTEGER:
+		return string == NULL ? 0 : INT64_MIN;
+	case BLX__FIELD_ENUM:
+		number = string == NULL ? 0 : blx__field_enum(field, string);
+		return number >= 0 ? number : INT64_MIN;
+	case BLX__FIELD_TIME:
+		return blx__time_parse(string == NULL ? "" : string, &number) ? number : INT64_MIN;
+	default:
+		return INT64_MIN;
 	}
-	return INT64_MIN;
 }
 
 size_t blx_record_count(const blx_record *record, const char *field)
@@ -176,23 +201,51 @@ const char *blx_record_item(const blx_record *record, const char *field, size_t 
 	return json_string_value(json_array_get(value_of(record, field), i));
 }
 
+/* Returns a new reference to a field, or to the record if name is NULL, with all defaults in it.
+ * NULL: out of memory. */
+static json_t *with_defaults(const blx_record *record, const char *name)
+{
+	const struct blx__record *table = blx__record_of(record->kind);
+	const struct blx__field *field = field_of(record, name);
+	json_t *value = value_of(record, name);
+	BLX__CLEANUP_FREE void *decoded = NULL;
+	json_t *whole;
+
+	if (value != NULL && (field == NULL || field->type != BLX__FIELD_OBJECTS)) {
+		return json_incref(value);
+	}
+	decoded = blx__calloc(1, table->size);
+	if (decoded != NULL && value == NULL && field != NULL) {
+		return blx__field_write(field, decoded);
+	}
+	if (decoded == NULL || blx__record_read(table, record->root, decoded, NULL) != 0) {
+		return NULL;
+	}
+	whole = blx__record_write_whole(table, decoded, NULL);
+	blx__record_clear(record->kind, decoded);
+	value = json_incref(name != NULL ? json_object_get(whole, name) : whole);
+	json_decref(whole);
+	return value;
+}
+
 int blx_record_json(const blx_record *record, const char *field, char **ret_json, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	const json_t *value;
+	json_t *value;
 	char *text;
 
 	if (record == NULL || ret_json == NULL) {
 		return blx__error_set(
 			error, BLX_EINVAL, "record: record and ret_json must not be NULL");
 	}
-	value = field != NULL ? value_of(record, field) : record->root;
-	if (value == NULL) {
+	if (field != NULL && value_of(record, field) == NULL && field_of(record, field) == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "%s: there is no field \"%.80s\"",
 			blx__record_of(record->kind)->what, field);
 	}
+	value = with_defaults(record, field);
 	text = blx__json_text(value, JSON_COMPACT | JSON_ENCODE_ANY);
+	json_decref(value);
 	if (text == NULL) {
 		return no_memory(record->kind, error);
 	}
@@ -225,7 +278,7 @@ static int apply(blx_record *record, json_t *changes, blx_error *error)
 	}
 	if (rv == 0) {
 		json_decref(record->root);
-		record->root = changed->root;
+		*record = *changed;
 		blx__free(changed);
 	}
 	return rv;

@@ -7,16 +7,23 @@
 #include "store/record/structs.h"
 
 #include <jansson.h>
+#include <stdbool.h>
 
 struct blx_record {
 	int kind;
 	uint64_t revision; /* last read or written; 0: none */
-	json_t *root;      /* owned; every field of the kind, then the unknown ones */
+	json_t *root;      /* owned; as blx__record_write() returns it */
+	/* Of a service. Lists ask for these, and reading root into a struct again would be slow. */
+	bool is_ready;
+	bool is_restart_pending;
 };
 
 /* Creates a record from a struct. */
 int blx__record_wrap(
 	int kind, const void *from, uint64_t revision, blx_record **ret_record, blx_error *error);
+
+/* BLX_EINVAL: record is NULL or of another kind. */
+int blx__record_expect(const blx_record *record, int kind, blx_error *error);
 
 /* Reads a record into a struct of its kind. Free the struct's memory with blx__record_clear().
  * BLX_EINVAL: record is NULL or of another kind. */

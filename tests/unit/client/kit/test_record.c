@@ -53,6 +53,16 @@ Test(record, new_one_has_every_field_with_its_default)
 	blx_record_free(service);
 }
 
+Test(record, own_value_under_the_name_of_an_added_enum_is_no_integer)
+{
+	blx_record *service = make(BLX_RECORD_SERVICE, "{\"readiness\":\"mine\",\"waiver\":[]}");
+
+	cr_assert_str_eq(blx_record_text(service, "readiness"), "mine");
+	cr_assert_eq(blx_record_integer(service, "readiness"), INT64_MIN);
+	cr_assert_eq(blx_record_integer(service, "waiver"), INT64_MIN);
+	blx_record_free(service);
+}
+
 Test(record, fields_are_read_as_text_integers_lists_and_json)
 {
 	blx_record *service = make(BLX_RECORD_SERVICE,
