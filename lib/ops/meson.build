@@ -15,6 +15,7 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
   'doctor/findings_pending.c', 'doctor/findings_stay.c', 'doctor/findings_storage.c',
   'doctor/findings_colocation.c', 'doctor/findings_site.c', 'doctor/host_lacks.c',
   'doctor/findings_units.c', 'doctor/overview.c', 'doctor/report.c', 'doctor/scrape.c', 'doctor/survey.c',
+  'doctor/summary.c',
   'doctor/sources.c', 'doctor/unmet.c')
 ops_sources += files('discovery/dns_opts.c', 'discovery/endpoints.c', 'discovery/follow.c',
   'discovery/render.c', 'discovery/targets.c', 'discovery/template.c')

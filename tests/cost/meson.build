@@ -4,4 +4,7 @@ cost_puts = executable('cost-puts', files('puts.c', '../support/port.c'),
   include_directories: inc_tests, dependencies: [dep_blixard, dep_threads])
 if get_option('optimization') == '2'
   test('cost', find_program('cost.py'), args: cost_puts, suite: 'cost', is_parallel: false, timeout: 240)
+  if with_cli
+    test('cost-doctor', find_program('doctor.py'), args: blixard_exe, suite: 'cost', timeout: 240)
+  endif
 endif

@@ -96,7 +96,7 @@ int blx__board_take(blx_client *client, uint32_t timeout_ms, struct board_counts
 	int64_t now_ms = blx__utc_now_ms();
 	json_t *overview;
 	json_t *survey;
-	int rv = blx__survey_take(client, timeout_ms, &survey, error);
+	int rv = blx__survey_take(client, timeout_ms, SUMMARY_FOR_PANELS, &survey, error);
 
 	if (rv != 0) {
 		return rv;

@@ -33,7 +33,7 @@ static int add_unit(const blx_doctor_agent *agent, json_t *units, const char *na
 	char unit[BLX_UNIT_NAME_SIZE];
 	int rv;
 
-	if (json_array_size(json_object_get(service, "command")) > 0) {
+	if (json_is_true(json_object_get(service, "has_command"))) {
 		return 0;
 	}
 	(void)snprintf(unit, sizeof unit, given[0] != '\0' ? "%s" : "%s.service",
@@ -56,7 +56,7 @@ static int examine(blx_client *client, void *data, blx_error *error)
 	const struct call *call = data;
 	json_t *services = json_object();
 	json_t *units = json_object();
-	int rv = blx__survey_records(client, BLX_RECORD_SERVICE, "/:services", services, error);
+	int rv = blx__summaries_read(client, SUMMARY_FOR_HOST, services, error);
 	blx_node_state state = BLX_NODE_STATE_INIT;
 	char *text;
 	void *at;

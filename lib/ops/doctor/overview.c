@@ -46,7 +46,29 @@ static json_int_t services_with(const json_t *survey, const char *field, const c
 	return count;
 }
 
-static json_t *member_of(const json_t *survey, const json_t *member)
+/* Returns the number of services of each owner. NULL: out of memory. */
+static json_t *count_owned(const json_t *survey)
+{
+	json_t *owned = json_object();
+	const char *name;
+	json_t *service;
+
+	json_object_foreach(json_object_get(survey, "services"), name, service)
+	{
+		const char *owner = blx__field_string(service, "owner");
+		json_t *count = json_object_get(owned, owner);
+
+		if (count != NULL) {
+			(void)json_integer_set(count, json_integer_value(count) + 1);
+		} else if (json_object_set_new(owned, owner, json_integer(1)) != 0) {
+			json_decref(owned);
+			return NULL;
+		}
+	}
+	return owned;
+}
+
+static json_t *member_of(const json_t *survey, const json_t *owned, const json_t *member)
 {
 	const char *name = blx__field_string(member, "name");
 	const json_t *metrics = json_object_get(survey, "metrics");
@@ -64,22 +86,24 @@ static json_t *member_of(const json_t *survey, const json_t *member)
 		amount(blx__scrape_value(scrape, "resident_memory_bytes")), "services",
 		json_is_null(json_object_get(survey, "services"))
 			? json_null()
-			: json_integer(services_with(survey, "owner", name)));
+			: amount(blx__field_number(owned, name)));
 }
 
 static json_t *members_of(const json_t *survey)
 {
 	const json_t *members = json_object_get(json_object_get(survey, "status"), "members");
-	json_t *list = json_array();
+	json_t *owned = count_owned(survey);
+	json_t *list = owned != NULL ? json_array() : NULL;
 	size_t i;
 
-	for (i = 0; i < json_array_size(members); i++) {
-		if (json_array_append_new(list, member_of(survey, json_array_get(members, i))) !=
-			0) {
+	for (i = 0; list != NULL && i < json_array_size(members); i++) {
+		if (json_array_append_new(
+			    list, member_of(survey, owned, json_array_get(members, i))) != 0) {
 			json_decref(list);
-			return NULL;
+			list = NULL;
 		}
 	}
+	json_decref(owned);
 	return list;
 }
 

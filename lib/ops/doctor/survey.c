@@ -159,6 +159,16 @@ static void add_records(blx_client *client, int kind, const char *dir, json_t *s
 	}
 }
 
+static void add_services(blx_client *client, enum summary_use use, json_t *survey)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	if (blx__summaries_read(client, use, json_object_get(survey, "services"), &error) != 0) {
+		add_unseen(survey, "", "/:services", error.message);
+		(void)json_object_set_new(survey, "services", json_null());
+	}
+}
+
 static void add_settings(blx_client *client, json_t *survey)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
@@ -215,10 +225,11 @@ static void add_units(blx_client *client, const char *name, json_t *survey)
 	size_t len = 0;
 	int rv = blx_call(client, name, EXAMINER_FUNCTION, "", 0, &opts, &text, &len, &error);
 
-	if (rv == 0) {
+	/* The checks look up each service in each answer, so an empty one is left out. */
+	if (rv == 0 && len > strlen("{}")) {
 		(void)json_object_set_new(
 			json_object_get(survey, "units"), name, json_loadb(text, len, 0, NULL));
-	} else if (rv != BLX_ENOSYS && rv != BLX_EPERM) {
+	} else if (rv != 0 && rv != BLX_ENOSYS && rv != BLX_EPERM) {
 		add_unseen(survey, "the unit files of ", name, error.message);
 	}
 	blx_free(text);
@@ -363,7 +374,8 @@ static bool has_vms(const json_t *survey)
 	return false;
 }
 
-int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
+int blx__survey_take(blx_client *client, uint32_t timeout_ms, enum summary_use use,
+	json_t **ret_survey, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	json_t *survey;
@@ -380,7 +392,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_surve
 	}
 	add_members(client, json_object_get(survey, "status"), survey);
 	add_records(client, BLX_RECORD_HOST, "/:nodes", survey);
-	add_records(client, BLX_RECORD_SERVICE, "/:services", survey);
+	add_services(client, use, survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
 	blx__survey_mark_sources(client, &opts, survey);

@@ -10,8 +10,8 @@
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state;
  *	               null if they could not be read
- *	               A service may also have is_ready, restart_pending, definition_error, unmet
- *	               and missing_source
+ *	               A service is only a summary (summary.h). It may also have is_ready,
+ *	               restart_pending, definition_error, unmet and missing_source
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	vms            likewise, if a service is a VM's, or no voter has a scheduler
  *	jobs           of blx_job_status()
@@ -26,6 +26,7 @@
 #define BLX_OPS_SURVEY_H
 
 #include "ops/base/json.h"
+#include "ops/doctor/summary.h"
 
 #include <blixard/blixard.h>
 #include <jansson.h>
@@ -37,8 +38,8 @@
 
 /* Fails only if the status cannot be had. timeout_ms is for that; each other member gets a second.
  */
-int blx__survey_take(
-	blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error);
+int blx__survey_take(blx_client *client, uint32_t timeout_ms, enum summary_use use,
+	json_t **ret_survey, blx_error *error);
 
 /* Has each host examine its unit files. That is too much work to repeat every second. */
 void blx__survey_add_units(blx_client *client, json_t *survey);

@@ -182,7 +182,7 @@ static struct http_answer answer_status(
 	struct http_answer answer;
 	json_t *survey;
 
-	if (blx__survey_take(client, ASK_MS, &survey, &error) != 0) {
+	if (blx__survey_take(client, ASK_MS, SUMMARY_FOR_FINDINGS, &survey, &error) != 0) {
 		return say_error(&error);
 	}
 	answer = say_json(blx__overview_of(survey));

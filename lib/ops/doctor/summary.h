@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Reads what the doctor needs of each service. A summary is a JSON object with some fields of the
+ * record, without those that have their default; summary.c lists them. Most services of a large
+ * site have equal summaries, and share one object. So add to a summary only what follows from it.
+ */
+#ifndef BLX_OPS_SUMMARY_H
+#define BLX_OPS_SUMMARY_H
+
+#include <blixard/blixard.h>
+#include <jansson.h>
+
+enum summary_use {
+	SUMMARY_FOR_FINDINGS, /* only a service that is not as wanted has state_ms */
+	SUMMARY_FOR_PANELS,   /* every service has state_ms */
+	SUMMARY_FOR_HOST      /* what a host needs to examine itself */
+};
+
+/* Adds the summaries to an object, by the names of the services. */
+int blx__summaries_read(
+	blx_client *client, enum summary_use use, json_t *services, blx_error *error);
+
+#endif
