@@ -150,7 +150,7 @@ static void on_load_read(struct blx__unit_read *read, const blx_unit_status *sta
 void blx__doing_load(struct blx__doing *doing)
 {
 	if (doing->is_delivered && doing->call->setup->argv == NULL &&
-		(doing->inputs_sum != 0 || doing->clear.read.facts.loaded.inputs_sum != 0)) {
+		doing->clear.read.facts.loaded.inputs_sum != doing->inputs_sum) {
 		blx__doing_read(doing, on_load_read);
 	} else {
 		blx__doing_next(doing);
