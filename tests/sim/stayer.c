@@ -34,10 +34,12 @@ static bool is_lost(const struct sim_member *host)
 
 /* ---- the operator --------------------------------------------------------------- */
 
+/* The leader may remove the record of a node while a service is adopted there. */
 static bool is_gone(const struct sim_member *member, const char *name)
 {
 	struct blx__host *node = sim_alloc(sizeof *node);
-	bool is = sim_record_read(member, BLX_RECORD_HOST, name, node) != 0 && node->gone;
+	bool is = sim_record_read(member, BLX_RECORD_HOST, name, node) != 0 ? node->gone
+									    : name[0] != '\0';
 
 	free(node);
 	return is;

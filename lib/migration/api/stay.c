@@ -22,6 +22,7 @@ struct order {
 	const char *service; /* NULL: it is about the node */
 	const char *node;
 	bool is_on;
+	bool is_known; /* the node has a record, or a service was last seen there */
 	uint64_t until_ns;
 	struct blx__await *await; /* while the call waits */
 };
@@ -206,10 +207,12 @@ int blx_host_set_maintenance(
 
 /* ---- confirmations -------------------------------------------------------------- */
 
-/* Refuses a node whose host answers, because the operator has probably named the wrong one. */
-static int check_silent(const struct order *order, const char *name, blx_error *error)
+/* Refuses a node whose host answers, because the operator has probably named the wrong one. A node
+ * without a record is silent: the leader may remove it while a service is adopted there. */
+static int check_silent(struct order *order, const char *name, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct blx__host *node = blx__calloc(1, sizeof *node);
+	blx_error why = BLX_ERROR_INIT;
 	bool answers;
 	int rv;
 
@@ -217,11 +220,15 @@ static int check_silent(const struct order *order, const char *name, blx_error *
 		return blx__error_set(error, BLX_ENOMEM, "read node %.64s: out of memory", name);
 	}
 	rv = blx__record_load_consistent(order->client, BLX_RECORD_HOST, name,
-		blx__left_ms(order->until_ns), node, NULL, error);
-	if (rv != 0) {
-		return rv == BLX_ENOENT ? blx__error_set(error, rv, "there is no node %.64s", name)
-					: rv;
+		blx__left_ms(order->until_ns), node, NULL, &why);
+	if (rv == BLX_ENOENT) {
+		return 0;
 	}
+	if (rv != 0) {
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	order->is_known = true;
 	answers = node->health == BLX_HEALTH_HEALTHY && node->status != BLX_HOST_FAILED;
 	blx__record_clear(BLX_RECORD_HOST, node);
 	return answers ? blx__error_set(error, BLX_ECONFLICT,
@@ -257,6 +264,7 @@ static int confirm(struct order *order, const char *name, uint64_t revision,
 	struct order one = *order;
 	int rv = 0;
 
+	order->is_known = true;
 	one.node = service->seen_node;
 	if (!awaits_confirmation(&one, service)) {
 		return 0;
@@ -291,5 +299,9 @@ int blx_host_confirm_off(
 	int rv = check_order(&order, "confirm that a host is off", error);
 
 	rv = rv != 0 ? rv : check_silent(&order, node, error);
-	return blx__consensus_failed(rv != 0 ? rv : visit_all(&order, confirm, error), error);
+	rv = rv != 0 ? rv : visit_all(&order, confirm, error);
+	if (rv == 0 && !order.is_known) {
+		return blx__error_set(error, BLX_ENOENT, "there is no node %.64s", node);
+	}
+	return blx__consensus_failed(rv, error);
 }

@@ -558,3 +558,22 @@ Test(service, each_reason_against_a_node_is_told, .init = begin, .fini = end)
 	cr_assert_not_null(strstr(text, "no member that runs services"));
 	blx_free(text);
 }
+
+/* The leader has removed the node's record right after the adoption. */
+Test(service, one_that_stays_on_a_node_without_a_record_can_be_confirmed, .init = begin,
+	.fini = end)
+{
+	static const char adopted[] = "{'state':'Unknown','node':'c','wanted':'Running',"
+				      "'without_quorum':'stay','seen_node':'c'}";
+
+	one_wait_for_version(&one);
+	one_own_put(&one, "/:services/db", one_quoted(adopted));
+	one_own_put(&one, "/:services/web", one_quoted(adopted));
+	one_says(&one, blx_host_confirm_off(one.client, "d", ONE_LONG_MS, &one.error), BLX_ENOENT,
+		"no node d");
+	one_says(&one, blx_service_confirm_stopped(one.client, "db", ONE_LONG_MS, &one.error), 0,
+		"");
+	one_wait_for(&one, "/:services/db", "HostOff");
+	one_says(&one, blx_host_confirm_off(one.client, "c", ONE_LONG_MS, &one.error), 0, "");
+	one_wait_for(&one, "/:services/web", "HostOff");
+}
