@@ -11,6 +11,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/mem.h"
+#include "core/base/suspension_rule.h"
 #include "core/base/time.h"
 #include "core/os/fd.h"
 #include "core/os/suspension.h"
@@ -34,20 +35,10 @@
 /* Large enough for the first two lines. */
 #define HEAD_SIZE 192
 
-/* A change of the offset by this much is a suspension. */
-#define SUSPEND_MIN_NS BLX__NS_PER_MS
-
-/* How many leases from before a suspension can reach the file after it: that of a hold on its way
- * here, that of the member, and that of the one renewal in flight. */
-#define STALE_LEASES_MAX 3
-
-/* An offset is CLOCK_BOOTTIME minus CLOCK_MONOTONIC. It grows while the host is suspended. */
 struct head {
-	uint64_t asked_ns;  /* the end of the lease as the member counts, by CLOCK_MONOTONIC */
-	int64_t trusted_ns; /* an offset from before the member requested that lease */
-	int64_t seen_ns;    /* the offset at the last write */
-	int64_t doubts;     /* the number of further leases until trusted_ns is seen_ns */
-	int64_t since_ns;   /* as in struct blx__hold_term */
+	uint64_t asked_ns; /* the end of the lease as the member counts, by CLOCK_MONOTONIC */
+	struct blx__offsets offsets;
+	int64_t since_ns; /* as in struct blx__hold_term */
 };
 
 /* ---- clocks --------------------------------------------------------------------- */
@@ -70,11 +61,6 @@ uint64_t blx__hold_boot_ns(void)
 	return clock_ns(CLOCK_BOOTTIME);
 }
 
-static bool is_other_offset(int64_t a, int64_t b)
-{
-	return a < b - SUSPEND_MIN_NS || a > b + SUSPEND_MIN_NS;
-}
-
 /* Adds without wrapping. 0 means that nothing is held, and stays 0. */
 static uint64_t shift(uint64_t time_ns, int64_t by_ns)
 {
@@ -91,15 +77,16 @@ static uint64_t shift(uint64_t time_ns, int64_t by_ns)
 
 static uint64_t head_boot_until(const struct head *head)
 {
-	return shift(head->asked_ns, head->trusted_ns);
+	return shift(head->asked_ns, head->offsets.trusted_ns);
 }
 
 static uint64_t head_mono_until(const struct head *head)
 {
 	int64_t offset = blx__boot_offset_ns();
 
-	return is_other_offset(head->trusted_ns, offset) ? shift(head_boot_until(head), -offset)
-							 : head->asked_ns;
+	return blx__offsets_differ(head->offsets.trusted_ns, offset)
+		       ? shift(head_boot_until(head), -offset)
+		       : head->asked_ns;
 }
 
 /* ---- reading -------------------------------------------------------------------- */
@@ -153,15 +140,15 @@ static bool head_parse(const char *text, struct head *head, const char **ret_res
 		return false;
 	}
 	if (strncmp(at, "clock ", 6) != 0) {
-		head->trusted_ns = head->seen_ns = blx__boot_offset_ns();
+		head->offsets.trusted_ns = head->offsets.seen_ns = blx__boot_offset_ns();
 		*ret_rest = at;
 		return true;
 	}
 	*ret_rest = at + 6;
 	return parse_unsigned(ret_rest, ' ', &head->asked_ns) &&
-	       parse_signed(ret_rest, ' ', &head->trusted_ns) &&
-	       parse_signed(ret_rest, ' ', &head->seen_ns) &&
-	       parse_signed(ret_rest, ' ', &head->doubts) &&
+	       parse_signed(ret_rest, ' ', &head->offsets.trusted_ns) &&
+	       parse_signed(ret_rest, ' ', &head->offsets.seen_ns) &&
+	       parse_signed(ret_rest, ' ', &head->offsets.doubts) &&
 	       parse_signed(ret_rest, '\n', &head->since_ns);
 }
 
@@ -262,9 +249,7 @@ bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, u
 
 /* ---- writing -------------------------------------------------------------------- */
 
-/* Makes the head of the previous file that of the next one. The member's clock is paused during a
- * suspension, so every lease that the member may have requested earlier keeps the earlier offset.
- */
+/* Makes the head of the previous file that of the next one. */
 static void head_advance(struct head *head, uint64_t asked_ns)
 {
 	uint64_t now = blx__hold_boot_ns();
@@ -273,16 +258,8 @@ static void head_advance(struct head *head, uint64_t asked_ns)
 	if (head_boot_until(head) <= now || head->since_ns == 0) {
 		head->since_ns = (int64_t)now;
 	}
-	if (is_other_offset(head->seen_ns, offset)) {
-		head->seen_ns = offset;
-		head->doubts = STALE_LEASES_MAX + 1;
-	}
-	if (head->doubts > 0 && asked_ns != head->asked_ns && asked_ns > blx__hold_now_ns()) {
-		head->doubts--;
-	}
-	if (head->doubts <= 0) {
-		head->trusted_ns = head->seen_ns;
-	}
+	blx__offsets_note(&head->offsets, offset,
+		asked_ns != head->asked_ns && asked_ns > blx__hold_now_ns());
 	head->asked_ns = asked_ns;
 }
 
@@ -298,8 +275,8 @@ static int write_file(
 	(void)snprintf(line, sizeof line,
 		"until %" PRIu64 "\nclock %" PRIu64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
 		"\n",
-		head_mono_until(head), head->asked_ns, head->trusted_ns, head->seen_ns,
-		head->doubts, head->since_ns);
+		head_mono_until(head), head->asked_ns, head->offsets.trusted_ns,
+		head->offsets.seen_ns, head->offsets.doubts, head->since_ns);
 	blx__buf_append(&text, line, strlen(line));
 	for (i = 0; i < hold->count; i++) {
 		const struct blx__hold_unit *unit = &hold->units[i];
@@ -331,11 +308,11 @@ int blx__hold_write(const char *run_dir, const struct blx__hold *hold, blx_error
 	}
 	if (rv != 0) {
 		head = (struct head){0};
-		head.trusted_ns = head.seen_ns = blx__boot_offset_ns();
+		head.offsets.trusted_ns = head.offsets.seen_ns = blx__boot_offset_ns();
 	}
 	head_advance(&head, hold->until_ns);
 	rv = write_file(path, &head, hold, error);
-	if (rv == 0 && head.doubts > 0 && head.asked_ns > blx__hold_now_ns() &&
+	if (rv == 0 && head.offsets.doubts > 0 && head.asked_ns > blx__hold_now_ns() &&
 		head_boot_until(&head) <= blx__hold_boot_ns()) {
 		return blx__error_set(error, BLX_EPERM,
 			"hold: the host was suspended, and its lease may have expired meanwhile; "

@@ -3,20 +3,20 @@
  * The earliest time at which the guard may stop this host's units. That can be before the end of
  * the lease: the guard knows only the holds that have reached it, and its clock counts a suspension
  * of the host. It also takes that off the next leases, which the member may have requested before
- * (systemd/units/hold.c). The member cannot read the guard's file, so it repeats that rule. Pure.
+ * (base/suspension_rule.h). The member cannot read the guard's file. Pure.
  */
 #ifndef BLX_PLAN_JOB_GUARD_TIME_H
 #define BLX_PLAN_JOB_GUARD_TIME_H
+
+#include "core/base/suspension_rule.h"
 
 #include <stdint.h>
 
 /* An offset is how long the host has been suspended since its boot. Zeroed: no hold so far. A new
  * process does not know when the host was suspended, so it takes any offset for a recent one. */
 struct blx__guard_time {
-	uint64_t lease_until_ns; /* of the last hold, by the monotonic clock */
-	uint64_t seen_ns;        /* the offset at the last hold */
-	uint64_t trusted_ns;     /* the guard adds at least this offset to the lease */
-	unsigned doubts;         /* the number of further leases until trusted_ns is seen_ns */
+	uint64_t lease_until_ns;     /* of the last hold, by the monotonic clock */
+	struct blx__offsets offsets; /* the guard adds at least trusted_ns to the lease */
 };
 
 /* Call when a hold has taken effect. now_ns is of the monotonic clock. */
@@ -26,7 +26,7 @@ void blx__guard_time_note(struct blx__guard_time *guard, uint64_t lease_until_ns
 /* Returns the time by the monotonic clock plus the offset. 0: not known. */
 static inline uint64_t blx__guard_time_until_ns(const struct blx__guard_time *guard)
 {
-	return guard->lease_until_ns + guard->trusted_ns;
+	return guard->lease_until_ns + (uint64_t)guard->offsets.trusted_ns;
 }
 
 #endif
