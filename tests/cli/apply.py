@@ -310,13 +310,12 @@ class Files(Applying):
                               [waits + "old" + stopped, waits + "off" + stopped, waits + "typo, which does not exist"])
         self.assertNotIn("old", [change["name"] for change in done["changes"]])
 
-    def test_a_start_after_a_job_gets_a_warning(self):
+    def test_a_start_after_a_job_gets_no_warning(self):
         self.blixard("job", "define", "old", "--calendar", "2199-01-01", "--", "/bin/true")
         self.addCleanup(self.blixard, "job", "rm", "old")
-        for text, name in (("{services: {app: {copies: 2, after: [new]}}, jobs: {new: {}}}", "new"),
-                           ("services: {app: {copies: 2, after: [old]}}", "old")):
-            problem, = self.result(text, "--dry-run")["problems"]
-            self.assertIn(f"deployment app: after: {name} is a job", problem["message"])
+        for text in ("{services: {app: {copies: 2, after: [new]}}, jobs: {new: {}}}",
+                     "services: {app: {copies: 2, after: [old]}}"):
+            self.assertFalse(self.result(text, "--dry-run").get("problems"))
 
     def test_a_missing_secret_or_file_gets_a_warning(self):
         self.blixard("kv", "put", "/:files/there", "x")

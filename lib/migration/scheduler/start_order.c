@@ -25,6 +25,8 @@ void blx__plan_start_order(const struct blx__agent_wish *wish, const char *await
 {
 	static const char *const texts[] = {[BLX__DEPENDENCY_ABSENT] = "does not exist",
 		[BLX__DEPENDENCY_STOPPED] = "is stopped",
+		[BLX__DEPENDENCY_JOB_FAILED] = "is a job whose last run has not succeeded",
+		[BLX__DEPENDENCY_JOB_PENDING] = "is a job that has yet to succeed",
 		[BLX__DEPENDENCY_NOT_READY] = "is not ready"};
 
 	PRE(step->verb == BLX_UNIT_START);

@@ -114,14 +114,11 @@ static void search_after(struct search *search, const struct step *step)
 		bool is_stopped = blx__after_is_stopped(&run->plan.after, name);
 
 		if (search_is_job(search, name)) {
-			blx__problems_warn(run->problems, blx__entry_place(step->entry),
-				"%s %s: after: %s is a job, so it is ready during a run, and not "
-				"after it; use \"blixard job wait\"",
-				step->section->kind, step->name, name);
-		} else if (is_stopped ||
-			   (run->desired->entries[SECTION_DEPLOYMENTS] != NULL &&
-				   search_section_lacks(search, SECTION_DEPLOYMENTS, name) &&
-				   search_lacks_service(search, name))) {
+			continue; /* its service is stopped between two runs */
+		}
+		if (is_stopped || (run->desired->entries[SECTION_DEPLOYMENTS] != NULL &&
+					  search_section_lacks(search, SECTION_DEPLOYMENTS, name) &&
+					  search_lacks_service(search, name))) {
 			blx__problems_warn(run->problems, blx__entry_place(step->entry),
 				"%s %s: after: its start waits for %s, which %s",
 				step->section->kind, step->name, name,

@@ -6,6 +6,7 @@
 #include "store/kv/json.h"
 #include "store/kv/path.h"
 #include "store/record/deployment.h"
+#include "store/record/job.h"
 #include "store/record/ready.h"
 
 #include <blixard/txn.h>
@@ -67,7 +68,22 @@ static enum blx__dependency state_of(
 		       : BLX__DEPENDENCY_NOT_READY;
 }
 
-enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const char *name)
+/* Neither a run by the calendar nor its failure may keep a service from failing over. */
+static enum blx__dependency state_of_job(const struct blx__job *job)
+{
+	const struct blx__run *last = job->runs_count > 0 ? &job->runs[job->runs_count - 1] : NULL;
+
+	if (job->calendar[0] != '\0' && job->succeeded_at != 0) {
+		return BLX__DEPENDENCY_READY;
+	}
+	if (last == NULL || !blx__run_has_ended(last)) {
+		return BLX__DEPENDENCY_JOB_PENDING;
+	}
+	return last->state == BLX__RUN_SUCCEEDED ? BLX__DEPENDENCY_READY
+						 : BLX__DEPENDENCY_JOB_FAILED;
+}
+
+static enum blx__dependency state_of_instances(const struct blx__tree *tree, const char *name)
 {
 	enum blx__dependency best = state_of(tree, item_of(tree, SERVICES_DIR, name), NULL);
 	char prefix[BLX_NAME_SIZE + 1];
@@ -89,6 +105,22 @@ enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const c
 		best = state > best ? state : best;
 	}
 	return best;
+}
+
+enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const char *name)
+{
+	const struct blx__item *item = item_of(tree, BLX__JOBS_DIR, name);
+	BLX__CLEANUP_FREE struct blx__job *job = item != NULL ? blx__malloc(sizeof *job) : NULL;
+
+	if (item == NULL) {
+		return state_of_instances(tree, name);
+	}
+	if (job == NULL || blx__record_decode(&blx__job_record, blx__item_value(item),
+				   item->value_len, job, NULL) != 0) {
+		return BLX__DEPENDENCY_NOT_READY;
+	}
+	blx__free(job->extra);
+	return state_of_job(job);
 }
 
 /* ---- cycles --------------------------------------------------------------------- */

@@ -18,12 +18,15 @@
 enum blx__dependency {
 	BLX__DEPENDENCY_ABSENT,
 	BLX__DEPENDENCY_STOPPED,
+	BLX__DEPENDENCY_JOB_FAILED,
+	BLX__DEPENDENCY_JOB_PENDING,
 	BLX__DEPENDENCY_NOT_READY, /* also if memory is lacking */
 	BLX__DEPENDENCY_READY
 };
 
 /* Returns the state of the service with that name, or the best among the copies of that deployment.
- * One whose node is not Healthy is not ready: its record may be outdated. */
+ * One whose node is not Healthy is not ready: its record may be outdated. A job is ready if its
+ * latest run has succeeded; with a calendar, if any run has. */
 enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const char *name);
 
 /* Returns whether the line may set an "after". */
