@@ -191,3 +191,25 @@ Test(workload_copies, start_after_what_they_need_is_ready)
 	OK(blx_service_start(client, "front", &waits, &error));
 	cr_assert(count("front", 0) == 1 && count("v1", 0) > 0);
 }
+
+static bool status_has(const char *part)
+{
+	char *status = NULL;
+	bool has;
+
+	OK(blx_deployment_status(client, "app", NULL, &status, &error));
+	has = strstr(status, part) != NULL;
+	blx_free(status);
+	return has;
+}
+
+Test(workload_copies, that_find_no_node_keep_the_rollout_from_being_complete)
+{
+	deploy();
+	OK(roll_out("{\"ports\":{\"http\":80}}"));
+	OK(blx_deployment_set(client, "app", "{\"copies\":5}", 0, NULL, NULL, &error));
+	OK(blx_testcluster_sleep(cluster, 2000, &error));
+	cr_assert(status_has("\"rollout\":\"AwaitingCapacity\""));
+	OK(roll_out("{\"copies\":3}"));
+	cr_assert(status_has("\"rollout\":\"Complete\""));
+}

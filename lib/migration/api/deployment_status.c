@@ -185,8 +185,16 @@ static bool is_settled(const struct status *status)
 					: status->active == (size_t)record->copies);
 }
 
-static const char *rollout_of(const struct blx__deployment *record)
+/* A version stays Complete when the deployment grows or loses a node. */
+static bool lacks_copies(const struct status *status)
 {
+	return status->updated <
+	       (status->record.is_on_each_node ? 1 : (size_t)status->record.copies);
+}
+
+static const char *rollout_of(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
 	const struct blx__version *target = blx__deployment_target(record);
 
 	if (blx__deployment_is_idle(record)) {
@@ -201,8 +209,11 @@ static const char *rollout_of(const struct blx__deployment *record)
 	if (target->cause == BLX__CAUSE_REVERT) {
 		return target->state == BLX__VERSION_COMPLETE ? "Reverted" : "Reverting";
 	}
-	if (target->state == BLX__VERSION_COMPLETE) {
+	if (target->state == BLX__VERSION_COMPLETE && !lacks_copies(status)) {
 		return "Complete";
+	}
+	if (record->waits_for == BLX__WAITS_FOR_CAPACITY) {
+		return "AwaitingCapacity";
 	}
 	return record->waits_for == BLX__WAITS_FOR_PROMOTION ? "AwaitingPromotion" : "Progressing";
 }
@@ -242,7 +253,7 @@ static json_t *status_json(const struct status *status)
 		}
 	}
 	return json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o}", "name",
-		status->name, "version", (json_int_t)target->version, "rollout", rollout_of(record),
+		status->name, "version", (json_int_t)target->version, "rollout", rollout_of(status),
 		"settled", is_settled(status), "ready", (json_int_t)status->ready, "updated",
 		(json_int_t)status->updated, "waits_for", blx__deployment_waits[record->waits_for],
 		"detail", record->detail, "failure",
@@ -380,7 +391,7 @@ static int judge(struct wait *wait, blx_error *error)
 	(void)blx__error_set(error, BLX_ETIMEOUT,
 		"deployment %s: %s: of %zu copies, %zu are ready and %zu have version %" PRIu64
 		"%s%s",
-		wait->name, rollout_of(record), status->active + status->ending, status->ready,
+		wait->name, rollout_of(status), status->active + status->ending, status->ready,
 		status->updated, wait->version, record->detail[0] != '\0' ? "; " : "",
 		record->detail);
 	return BLX__AWAIT_PENDING;

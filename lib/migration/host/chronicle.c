@@ -33,7 +33,8 @@ static void unref(struct blx__item *item)
 
 static bool concerns(const struct blx__item *item)
 {
-	static const char *const dirs[] = {":services", ":nodes", ":migrations", ":jobs"};
+	static const char *const dirs[] = {
+		":services", ":nodes", ":migrations", ":jobs", ":deployments"};
 	size_t i;
 
 	for (i = 0; i < sizeof dirs / sizeof dirs[0]; i++) {

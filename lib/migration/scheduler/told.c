@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
+#include "store/record/deployment.h"
 #include "store/record/fields.h"
 #include "store/record/job.h"
 #include "store/record/ready.h"
@@ -258,6 +259,9 @@ bool blx__told_change(const struct blx__item *old_item, const struct blx__item *
 	PRE(item != NULL);
 	if (blx__job_key_is(blx__item_key(item), item->key_len)) {
 		return blx__told_job_change(old_item, new_item, ret_told);
+	}
+	if (blx__deployment_key_is(blx__item_key(item), item->key_len)) {
+		return blx__told_deployment_change(old_item, new_item, ret_told);
 	}
 	kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &own, &own_len);
 	if (kind != BLX_RECORD_HOST && kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_MIGRATION) {

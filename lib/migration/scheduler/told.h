@@ -29,4 +29,8 @@ bool blx__told_change(const struct blx__item *old_item, const struct blx__item *
 bool blx__told_job_change(const struct blx__item *old_item, const struct blx__item *new_item,
 	struct blx__told *ret_told);
 
+/* The same for a record below /:deployments, in copies/rollout_told.c. */
+bool blx__told_deployment_change(const struct blx__item *old_item, const struct blx__item *new_item,
+	struct blx__told *ret_told);
+
 #endif

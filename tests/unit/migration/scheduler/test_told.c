@@ -122,3 +122,30 @@ Test(told, what_nobody_looks_for_and_what_is_no_record_says_nothing)
 	cr_assert_str_eq(told("jobs/1", NULL, "x"), "");
 	cr_assert_str_eq(told(":services/web", SERVICE(""), "no json"), "");
 }
+
+#define VERSION(number, state, rest)                                                               \
+	"{\"version\":" #number ",\"state\":\"" state "\",\"template\":{}" rest "}"
+#define DEPLOYMENT(rest, versions)                                                                 \
+	"{\"copies\":3,\"wanted\":\"Running\"" rest ",\"versions\":[" VERSION(1, "Complete", "")   \
+		versions "]}"
+#define FAILED VERSION(2, "Failed", ",\"detail\":\"why\"")
+#define REVERT VERSION(3, "Pending", ",\"cause\":\"Revert\",\"from\":1")
+
+Test(told, how_a_rollout_begins_and_ends)
+{
+	static const char key[] = ":deployments/app";
+	static const char first[] = DEPLOYMENT("", "");
+	static const char second[] = DEPLOYMENT("", "," VERSION(2, "Pending", ""));
+
+	cr_assert_str_eq(told(key, NULL, first), "deployment app is defined");
+	cr_assert_str_eq(told(key, first, first), "");
+	cr_assert_str_eq(told(key, first, "{"), "");
+	cr_assert_str_eq(
+		told(key, first, DEPLOYMENT(",\"paused\":true", "")), "deployment app is paused");
+	cr_assert_str_eq(told(key, first, second), "deployment app: version 2 is new (Define)");
+	cr_assert_str_eq(told(key, second, DEPLOYMENT("", "," FAILED)),
+		"deployment app: version 2 is Failed: why");
+	cr_assert_str_eq(told(key, second, DEPLOYMENT("", "," FAILED "," REVERT)),
+		"deployment app: version 2 is Failed: why; reverting to version 1");
+	cr_assert_str_eq(last.name, "app");
+}
