@@ -61,9 +61,18 @@ static int list(struct ctx *ctx)
 		return rv;
 	}
 	opts = ctx_read_opts(ctx);
-	rv = watches ? blx_endpoints_watch(ctx->client, name, port_name, stopper_fd(), on_endpoints,
-			       ctx, &error)
-		     : blx_endpoints_get(ctx->client, name, port_name, &opts, &all, &error);
+	rv = blx_endpoints_get(ctx->client, name, port_name, &opts, &all, &error);
+	if (rv == 0 && name == NULL && port_name != NULL && blx_endpoints_count(all) == 0) {
+		hint(ctx, "blixard: warning: no ready service has a port \"%s\"", port_name);
+	}
+	if (watches && rv == BLX_ENOENT) {
+		hint(ctx, "blixard: warning: %s", error.message); /* it may be defined later */
+	}
+	if (watches && (rv == 0 || rv == BLX_ENOENT)) {
+		blx_error_init(&error);
+		rv = blx_endpoints_watch(
+			ctx->client, name, port_name, stopper_fd(), on_endpoints, ctx, &error);
+	}
 	rv = rv != 0 ? fail(ctx, &error) : watches ? EXIT_OK : print(ctx, all);
 	blx_endpoints_free(all);
 	return rv;

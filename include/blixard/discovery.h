@@ -50,8 +50,9 @@ BLX_API void blx_endpoint_init(blx_endpoint *endpoint);
  * Reads the ready endpoints of a name. name NULL: those of all services that have ports. port_name
  * selects one port; NULL: all. opts may be NULL. The list is empty if nothing is ready.
  *
- * BLX_ENOENT: there is no such service or deployment. BLX_EPERM: the client may not read the
- * records of the instances and their nodes, or may not list /:services for a deployment.
+ * BLX_ENOENT: there is no such service or deployment, or it has instances and none has that port.
+ * BLX_EPERM: the client may not read the records of the instances and their nodes, or may not list
+ * /:services for a deployment.
  */
 BLX_API int blx_endpoints_get(blx_client *client, const char *name, const char *port_name,
 	const blx_read_opts *opts, blx_endpoints **ret_endpoints, blx_error *error);
@@ -69,7 +70,7 @@ typedef int (*blx_endpoints_cb)(const blx_endpoints *endpoints, void *data);
 /*
  * Passes the endpoints to cb, on the calling thread: at once, and whenever they have changed. Quick
  * changes are merged. name and port_name may be NULL, as for blx_endpoints_get(), but an unknown
- * name gives an empty list. After the first list, the call retries after temporary errors.
+ * name or port gives an empty list. After the first list, the call retries after temporary errors.
  *
  * Returns 0 when cb ends the call, or when stop_fd is readable. With stop_fd -1, blx_op_cancel()
  * ends it.

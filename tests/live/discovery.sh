@@ -81,6 +81,7 @@ has_records "$all" +tcp App.Service.Blixard || fail "by TCP: $(ask +tcp app.serv
 server=10.79.0.3 until_true 10 has_records "$all" app.service.blixard
 ip -n "${net}3" addr add 10.79.0.33/24 dev eth0
 server=10.79.0.33 has_records "$all" app.service.blixard || fail "the answer comes from another address"
+expect 4 'app has no port "htp"; it has ' host_on 1 svc endpoints app --port htp
 prints svc-endpoints host_on 1 svc endpoints app -o json
 jq -e '.endpoints | length == 6' <<<"$printed" >/dev/null || fail "not two ports for each copy"
 second=$(jq -r 'first(.endpoints[] | select(.node == "n2")).instance' <<<"$printed")

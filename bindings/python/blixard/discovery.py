@@ -43,7 +43,7 @@ def endpoints(name: str | None = None, *, port: str | None = None,
               consistency: Consistency = Consistency.LOCAL,
               timeout: Duration | None = None) -> Request[Endpoints]:
     """Returns the ready endpoints of a service or a deployment, or of all services with ports. port
-    is the name of one. By default it needs no quorum. Raises NotFound if the name is unknown."""
+    is the name of one. By default it needs no quorum. Raises NotFound for an unknown name or port."""
     opts = ffi.blx_read_opts(consistency=consistency.value, timeout_ms=ms(timeout))
     arguments = optional(name), optional(port), opts
 

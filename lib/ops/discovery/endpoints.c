@@ -27,6 +27,8 @@ struct search {
 	json_t *nodes; /* by name: {"address", "is_healthy"} */
 	json_t *rows;
 	json_t *doubtful; /* the rows on nodes that are not healthy */
+	json_t *ports; /* of the instances, ready or not; NULL: none was read, or no port is asked
+			*/
 };
 
 static int fail_memory(blx_error *error)
@@ -200,6 +202,42 @@ static int row_add(struct search *search, const char *instance, const blx_record
 		       : fail_memory(search->error);
 }
 
+/* Stops collecting once an instance has the port. */
+static int ports_note(struct search *search, const blx_record *record)
+{
+	json_t *ports;
+	int failed;
+
+	if (search->port_name == NULL ||
+		json_object_get(search->ports, search->port_name) != NULL) {
+		return 0;
+	}
+	search->ports = search->ports != NULL ? search->ports : json_object();
+	ports = object_of(record, "ports");
+	failed = json_object_update(search->ports, ports);
+	json_decref(ports);
+	return failed ? fail_memory(search->error) : 0;
+}
+
+static int ports_check(const struct search *search, const char *name)
+{
+	char known[BLX_ERROR_MESSAGE_SIZE / 2] = "";
+
+	if (search->ports == NULL || json_object_get(search->ports, search->port_name) != NULL ||
+		json_array_size(search->rows) + json_array_size(search->doubtful) > 0) {
+		return 0;
+	}
+	for (void *at = json_object_iter(search->ports); at != NULL;
+		at = json_object_iter_next(search->ports, at)) {
+		size_t len = strlen(known);
+
+		(void)snprintf(known + len, sizeof known - len, "%s%s", len > 0 ? ", " : "",
+			json_object_iter_key(at));
+	}
+	return blx__error_set(search->error, BLX_ENOENT, "%s has no port \"%.64s\"; it has %s",
+		name, search->port_name, known[0] != '\0' ? known : "no ports");
+}
+
 static int instance_add(
 	struct search *search, const char *instance, const blx_record *record, bool needs_ports)
 {
@@ -209,6 +247,7 @@ static int instance_add(
 	int is_ready = 0;
 	int rv = blx_service_is_ready(record, &is_ready, search->error);
 
+	rv = rv != 0 ? rv : ports_note(search, record);
 	if (rv != 0 || !is_ready) {
 		return rv;
 	}
@@ -415,7 +454,9 @@ int blx__resolve(struct resolver *resolver, const char *name, const char *port_n
 	} else {
 		rv = name != NULL ? name_add(&search, name) : list_add(&search, NULL, &is_found);
 	}
+	rv = rv != 0 || name == NULL ? rv : ports_check(&search, name);
 	rv = rv != 0 ? rv : endpoints_create(rows_choose(&search), ret_endpoints, error);
+	json_decref(search.ports);
 	json_decref(search.nodes);
 	json_decref(search.rows);
 	json_decref(search.doubtful);
