@@ -36,7 +36,7 @@ cli_verbs += files('svc/constraints.c', 'svc/definition.c', 'svc/diff.c', 'kv/kv
   'vm/vm_addresses.c', 'vm/vm_define.c', 'vm/vm_disks.c', 'vm/vm_runner.c')
 cli_verbs += files('deploy/deploy.c', 'deploy/deploy_status.c', 'deploy/deploy_vm.c',
   'vm/vm_upgrade.c', 'vm/vm_what_if.c')
-cli_verbs += files('job/job.c', 'job/job_logs.c')
+cli_verbs += files('job/job.c')
 
 blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),

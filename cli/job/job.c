@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs that define, run and show jobs. */
-#include "job.h"
-
 #include "cli.h"
 #include "definition.h"
 #include "diff.h"
@@ -38,12 +36,12 @@ static int job_wait(struct ctx *ctx)
 	return wait_for(ctx, run, &error) == 0 ? out_done(ctx) : fail(ctx, &error);
 }
 
-static const struct opt opts_job_wait[] = {
+static const struct opt opts_one_run[] = {
 	{"run", 0, "N", "the number of the run (the latest)"}, {0}};
 
 const struct verb verb_job_wait = {"job", "wait", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
 	.summary = "wait for the end of a run (for ever without --timeout)",
-	.notes = "Exit 1: the run has not succeeded.\n", .opts = opts_job_wait, .run = job_wait};
+	.notes = "Exit 1: the run has not succeeded.\n", .opts = opts_one_run, .run = job_wait};
 
 static int job_run(struct ctx *ctx)
 {
@@ -163,7 +161,7 @@ const struct verb verb_job_rm = {"job", "rm", "NAME", 1, 1, VERB_MEMBER,
 
 /* ---- showing -------------------------------------------------------------------- */
 
-int job_read(struct ctx *ctx, json_t **ret_status)
+static int job_read(struct ctx *ctx, json_t **ret_status)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_read_opts opts;
@@ -279,3 +277,46 @@ const struct verb verb_job_status = {"job", "status", "NAME", 1, 1, VERB_CONNECT
 	.summary = "show the calendar and the last runs of a job",
 	.notes = "\"svc show NAME\" shows what it runs.\n", .opts = opts_consistent,
 	.run = job_status};
+
+/* ---- logs ----------------------------------------------------------------------- */
+
+/* An entry has one or more whole lines. */
+static int print_entry(const void *bytes, size_t len, int is_note, void *data)
+{
+	const struct ctx *ctx = data;
+	const char *text = bytes;
+	const char *end;
+
+	if (ctx->json) {
+		return fwrite(bytes, 1, len, stdout) != len;
+	}
+	for (; (end = memchr(text, '\n', len)) != NULL; text = end + 1) {
+		out_printable(stdout, text, (size_t)(end - text));
+		printf("\n");
+		len -= (size_t)(end + 1 - text);
+	}
+	return ferror(stdout) != 0;
+}
+
+static int job_logs(struct ctx *ctx)
+{
+	blx_error error = BLX_ERROR_INIT;
+	struct stale stale;
+	uint64_t run = 0;
+	int rv = ctx_number(ctx, "run", 1, INT64_MAX, &run);
+
+	rv = rv != EXIT_OK ? rv : ctx_connect_stoppable(ctx);
+	if (rv != EXIT_OK) {
+		return rv;
+	}
+	stale_check(ctx, "/:jobs", &stale);
+	stale_warn(ctx, &stale);
+	rv = blx_job_logs_read(ctx->client, ctx->args.words[0], run, ctx->json ? BLX_LOGS_JSON : 0,
+		ctx->timeout_ms, stopper_fd(), print_entry, ctx, &error);
+	return rv == 0 ? EXIT_OK : fail(ctx, &error);
+}
+
+const struct verb verb_job_logs = {"job", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
+	.summary = "print the journal of one run, from its node",
+	.notes = "\"svc logs NAME --follow\" follows the runs from node to node.\n",
+	.opts = opts_one_run, .run = job_logs};

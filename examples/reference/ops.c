@@ -283,6 +283,12 @@ int follow_logs(blx_client *client, const char *name, int stop_fd, FILE *to, blx
 		client, BLX_RECORD_SERVICE, name, &opts, stop_fd, write_entries, to, error);
 }
 
+/* Copies the output of the latest run of a job to a file. */
+int save_job_logs(blx_client *client, const char *name, FILE *to, blx_error *error)
+{
+	return blx_job_logs_read(client, name, 0, 0, 0, -1, write_entries, to, error);
+}
+
 /* Prints where the ready instances of a service listen for HTTP. */
 int print_endpoints(blx_client *client, const char *name, blx_error *error)
 {

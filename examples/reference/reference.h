@@ -45,6 +45,7 @@ int print_decoded(const void *bytes, size_t len, blx_error *error);
 int count_lines(int fd, blx_error *error);
 int commit_text(blx_client *client, const char *text, blx_error *error);
 int follow_logs(blx_client *client, const char *name, int stop_fd, FILE *to, blx_error *error);
+int save_job_logs(blx_client *client, const char *name, FILE *to, blx_error *error);
 int run_member(const char *config_file, int stop_fd, blx_error *error);
 int print_findings(blx_client *client, blx_error *error);
 int serve_doctor(blx_node *node, blx_doctor_agent **ret_agent, blx_error *error);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Reads the journal of a service or a VM, and follows it from node to node. channel.h has the
- * rights and the errors. This function is in libblixard-ops.
+ * Reads the journal of a service or a VM from node to node, or that of one run of a job. channel.h
+ * has the rights and the errors. These functions are in libblixard-ops.
  */
 #ifndef BLIXARD_LOGS_H
 #define BLIXARD_LOGS_H
@@ -33,6 +33,17 @@ typedef int (*blx_logs_cb)(const void *bytes, size_t len, int is_note, void *dat
  */
 BLX_API int blx_logs_read(blx_client *client, int kind, const char *name, const blx_logs_opts *opts,
 	int stop_fd, blx_logs_cb cb, void *data, blx_error *error);
+
+/*
+ * Passes the journal of one run of a job (job.h) to cb, one whole entry a call. run 0: the latest
+ * one that had a node. The entries are those from the start of the run to the start of the next, by
+ * the clock of its node. Of systemd's own entries, only those about a failure are among them.
+ *
+ * flags is 0 or BLX_LOGS_JSON. timeout_ms is for each step. stop_fd is as for blx_logs_read().
+ * BLX_ENOENT: there is no such job or run, or the run has been on no node.
+ */
+BLX_API int blx_job_logs_read(blx_client *client, const char *name, uint64_t run, uint32_t flags,
+	uint32_t timeout_ms, int stop_fd, blx_logs_cb cb, void *data, blx_error *error);
 
 #ifdef __cplusplus
 }

@@ -3,7 +3,7 @@ ops_sources = files('base/json.c', 'base/status.c')
 ops_sources += files('blackbox/blackbox.c', 'blackbox/blackbox_line.c', 'blackbox/recorder.c',
   'blackbox/timeline.c', 'blackbox/timeline_api.c', 'blackbox/timeline_draw.c')
 ops_sources += files('command/child.c', 'command/command.c', 'command/process_tree.c', 'command/supervisor.c')
-ops_sources += files('logs/logs.c')
+ops_sources += files('logs/job_logs.c', 'logs/logs.c')
 ops_sources += files('bench/disk.c', 'bench/load.c', 'bench/times.c')
 ops_sources += files('admin/delete.c', 'admin/host_set.c', 'admin/leave.c', 'admin/region_wait.c')
 ops_sources += files('history/event.c', 'history/search.c', 'history/trace.c')

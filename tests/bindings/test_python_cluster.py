@@ -148,6 +148,8 @@ class Workloads(unittest.TestCase):
             jobs.wait("sum", jobs.run("sum"), timeout=WAIT_S)
         job = jobs.list()["sum"]
         self.assertEqual((job.suspended, job.runs[0].state, job.runs[0].exit_status), (True, "TimedOut", None))
+        self.assertRaisesRegex(blixard.NotFound, "run 1 has been on no node", jobs.logs, "sum", 1)
+        self.assertRaisesRegex(blixard.NotFound, "no run 7", jobs.logs, "sum", 7)
         jobs.resume("sum")
         jobs.stop("sum")
         self.assertEqual(jobs.get("sum").fields["next_at"], "2199-01-01T00:00:00.000Z")
@@ -286,6 +288,8 @@ class Definitions(unittest.TestCase):
             self.assertEqual(watch.next(WAIT_S), ())
             self.assertRaises(blixard.Timeout, watch.next, 0.01)
             client.services.define_workload("found", "picky", ports={"http": 80, "admin": 81})
+            self.assertEqual(client.endpoints("found", port="http"), ())
+            self.assertRaisesRegex(blixard.NotFound, 'no port "htp"', client.endpoints, "found", port="htp")
             client.services.start("found", node="n1", wait=True, timeout=WAIT_S)
             self.assertEqual(next(watch), (blixard.Endpoint("found", "found", "n1", "127.0.0.1", "http", 80),))
         self.assertEqual(list(watch), [])

@@ -138,6 +138,7 @@ static void run_services(blx_client *client, sem_t *done)
 	RUN(print_logs, client, "absent", 0);
 	RUN(print_logs, client, "absent", 1);
 	RUN(follow_logs, client, "absent", -1, stdout);
+	RUN(save_job_logs, client, "absent", stdout);
 	RUN(run_member, "/nonexistent", -1);
 	RUN(press_return, client);
 	no_bus.bus_address = "unix:path=/nonexistent";
@@ -233,6 +234,7 @@ static void run_discovery(blx_client *client)
 {
 	blx_dns *dns = NULL;
 
+	(void)blx_service_set(client, "lost", "{\"ports\":{\"http\":80}}", 0, NULL, &error);
 	RUN(print_endpoints, client, "lost");
 	RUN(print_endpoints, client, "unknown");
 	RUN(await_endpoints, client, "unknown", 0);

@@ -16,6 +16,7 @@ microvm_host 1 # for its journal
 host_in 1 sh -c "echo 'unit good.service' >/etc/blixard.units" # for the helper that reads it
 sed -i s/DefaultStandardOutput=null/DefaultStandardOutput=journal/ "$dir/h1/etc/system.conf"
 host_in 1 sh -c "cp '$dir/h1/etc/system.conf' /etc/systemd/ && systemctl daemon-reload"
+host_in 1 sh -c "systemctl log-target journal && systemctl log-level info"
 asked=2
 job() { host_on $asked --timeout 60s job "$@"; }
 runs() { job status "$1" --consistent -o json | jq -er ".runs | $2"; } # NAME FILTER
@@ -47,9 +48,11 @@ expect 0 "no changes" host_on 2 apply --prune "$dir/dump.yaml"
 expect 0 2 job run good --wait
 for run in 1 2; do
 	expect_soon 0 "token $(runs good ".[$run - 1].token")." job logs good --run $run
-	[ "$(job logs good --run $run | grep -c token)" = 1 ] || fail "the log of run $run has another run"
-	[ "$(job logs good --run $run | grep -c '^$')" = 0 ] || fail "the log of run $run has empty lines"
+	[ "$(job logs good --run $run | wc -l)" = 1 ] || fail "the log of run $run has more: $(job logs good --run $run)"
 done
+job define good --on n1 -- /bin/sh -c 'exit 3' >/dev/null
+expect 1 "exit status 3" job wait good
+expect_soon 0 "status=3" job logs good
 
 # systemd takes SIGTERM for a clean end.
 until_true 20 is_running long

@@ -98,6 +98,23 @@ class Jobs(Group[Mode]):
                                        for status in _status(client, None, timeout)})
 
     @method
+    def logs(self, name: str, run: int = 0, *, timeout: Duration | None = None) -> Request[str]:
+        """Returns the journal of a run, by default of the latest one that had a node."""
+        arguments = text(name), unsigned(run), 0, ms(timeout), -1
+
+        def read(client: int) -> str:
+            content = bytearray()
+
+            def add(entry: int, length: int, *_: object) -> int:
+                content.extend(ctypes.string_at(entry, length))
+                return 0
+
+            checked(lib.blx_job_logs_read, client, *arguments, ffi.blx_logs_cb(add), None)
+            return content.decode(errors="replace")
+
+        return Request(read)
+
+    @method
     def stop(self, name: str, *, timeout: Duration | None = None) -> Request[None]:
         """Stops the active run and the queued one. The calendar goes on."""
         return change(lib.blx_job_stop, text(name), ms(timeout))
