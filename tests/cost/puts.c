@@ -21,6 +21,7 @@
 #include <time.h>
 
 #define MEMBERS_MAX 3
+#define KEYS        1000
 
 static unsigned members_count;
 static blx_node *nodes[MEMBERS_MAX];
@@ -32,6 +33,7 @@ static unsigned begun;
 static unsigned done;
 static unsigned under_way;
 static unsigned puts_max;
+static char keys[KEYS][16]; /* formatted beforehand, or snprintf() would be counted */
 static char *value;
 static size_t value_size;
 static char address[512]; /* of the socket; empty: none */
@@ -106,10 +108,9 @@ static void on_put(int code, const blx_error *error, uint64_t revision, void *da
 static void put(unsigned number)
 {
 	blx_error error = BLX_ERROR_INIT;
-	char path[64];
 
-	(void)snprintf(path, sizeof path, "/cost/%u", number % 1000);
-	if (blx_put_async(client, path, value, value_size, NULL, on_put, NULL, NULL, &error) != 0) {
+	if (blx_put_async(client, keys[number % KEYS], value, value_size, NULL, on_put, NULL, NULL,
+		    &error) != 0) {
 		fail("put", &error);
 	}
 }
@@ -215,6 +216,9 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	memset(value, 'v', value_size);
+	for (i = 0; i < KEYS; i++) {
+		(void)snprintf(keys[i], sizeof keys[i], "/cost/%u", i);
+	}
 	start(argv[1]);
 	leader_wait();
 	if (address[0] != '\0' && blx_client_open(address, NULL, &client, &error) != 0) {
