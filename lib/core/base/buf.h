@@ -6,6 +6,7 @@
 #ifndef BLX_BASE_BUF_H
 #define BLX_BASE_BUF_H
 
+#include "core/base/assert.h"
 #include "core/base/mem.h"
 
 #include <stdbool.h>
@@ -41,6 +42,22 @@ void blx__buf_reset(struct blx__buf *buf);
 
 /* Makes room for extra more bytes. Returns false if out of memory. */
 bool blx__buf_reserve(struct blx__buf *buf, size_t extra);
+
+/* For an encoder that checks the capacity once. Returns the place for at most len_max bytes, which
+ * is not 0; NULL after a failure. blx__buf_commit() appends what was written there, up to end. */
+static inline uint8_t *blx__buf_prepare(struct blx__buf *buf, size_t len_max)
+{
+	if ((buf->failed || len_max > buf->cap - buf->len) && !blx__buf_reserve(buf, len_max)) {
+		return NULL;
+	}
+	return buf->data + buf->len;
+}
+
+static inline void blx__buf_commit(struct blx__buf *buf, const uint8_t *end)
+{
+	buf->len = (size_t)(end - buf->data);
+	POST(buf->len <= buf->cap);
+}
 
 static inline void blx__buf_append(struct blx__buf *buf, const void *data, size_t len)
 {

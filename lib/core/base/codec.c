@@ -27,24 +27,6 @@ void blx__put_text(struct blx__buf *buf, const char *text)
 	blx__put_bytes(buf, text, strlen(text));
 }
 
-uint8_t blx__get_flags(struct blx__reader *reader, unsigned known)
-{
-	uint8_t flags = blx__get_u8(reader);
-
-	PRE(known <= UINT8_MAX);
-
-	if ((flags & ~known) != 0) {
-		reader->failed = true;
-		return 0;
-	}
-	return flags;
-}
-
-bool blx__get_bool(struct blx__reader *reader)
-{
-	return blx__get_flags(reader, 1) != 0;
-}
-
 uint16_t blx__get_u16(struct blx__reader *reader)
 {
 	const uint8_t *p = blx__get_raw(reader, 2);
@@ -52,26 +34,22 @@ uint16_t blx__get_u16(struct blx__reader *reader)
 	return p != NULL ? blx__load_u16(p) : 0;
 }
 
-uint64_t blx__get_long_varint(struct blx__reader *reader)
+struct blx__varint blx__varint_decode(const uint8_t *data, size_t len)
 {
-	size_t at = reader->at;
-	uint64_t v = 0;
-	unsigned shift;
+	uint64_t value = 0;
+	size_t i;
 
-	for (shift = 0; shift < 64 && at < reader->len && !reader->failed; shift += 7) {
-		uint8_t byte = reader->data[at++];
-
-		if (shift == 63 && byte > 1) {
-			break; /* more than 64 bits */
+#pragma GCC unroll 10
+	for (i = 0; i < BLX__VARINT_LEN_MAX; i++) {
+		if (i == len || (i == BLX__VARINT_LEN_MAX - 1 && data[i] > 1)) {
+			break; /* cut off, or more than 64 bits */
 		}
-		v |= (uint64_t)(byte & 0x7f) << shift;
-		if ((byte & 0x80) == 0) {
-			reader->at = at;
-			return v;
+		value |= (uint64_t)(data[i] & 0x7f) << (7 * i);
+		if (data[i] < 0x80) {
+			return (struct blx__varint){.value = value, .len = i + 1};
 		}
 	}
-	reader->failed = true;
-	return 0;
+	return (struct blx__varint){.len = 0};
 }
 
 char *blx__get_text(struct blx__reader *reader, size_t max)

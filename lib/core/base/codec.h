@@ -75,7 +75,28 @@ static inline void blx__put_u64(struct blx__buf *buf, uint64_t v)
 	blx__buf_append(buf, &v, sizeof v);
 }
 
-/* LEB128, at most 10 bytes. */
+#define BLX__VARINT_LEN_MAX 10
+
+/* Writes LEB128, and returns the place behind it. */
+static inline uint8_t *blx__store_varint(uint8_t *p, uint64_t v)
+{
+	for (; v >= 0x80; v >>= 7) {
+		*p++ = (uint8_t)(v | 0x80);
+	}
+	*p = (uint8_t)v;
+	return p + 1;
+}
+
+/* Writes a varint length and the bytes, and returns the place behind them. */
+static inline uint8_t *blx__store_bytes(uint8_t *p, const void *data, size_t len)
+{
+	p = blx__store_varint(p, len);
+	if (len > 0) {
+		memcpy(p, data, len);
+	}
+	return p + len;
+}
+
 void blx__put_varint(struct blx__buf *buf, uint64_t v);
 
 /* A varint length, then the bytes. */
@@ -134,18 +155,50 @@ static inline uint64_t blx__get_u64(struct blx__reader *reader)
 }
 
 uint16_t blx__get_u16(struct blx__reader *reader);
-bool blx__get_bool(struct blx__reader *reader); /* fails unless 0 or 1 */
-/* Fails if any unknown flag is set, because a later version may have given it a meaning. */
-uint8_t blx__get_flags(struct blx__reader *reader, unsigned known);
 
-uint64_t blx__get_long_varint(struct blx__reader *reader);
+/* Fails if any unknown flag is set, because a later version may have given it a meaning. */
+static inline uint8_t blx__get_flags(struct blx__reader *reader, unsigned known)
+{
+	uint8_t flags = blx__get_u8(reader);
+
+	PRE(known <= UINT8_MAX);
+
+	if ((flags & ~known) != 0) {
+		reader->failed = true;
+		return 0;
+	}
+	return flags;
+}
+
+/* Fails unless the byte is 0 or 1. */
+static inline bool blx__get_bool(struct blx__reader *reader)
+{
+	return blx__get_flags(reader, 1) != 0;
+}
+
+struct blx__varint {
+	uint64_t value;
+	size_t len; /* 0: malformed */
+};
+
+/* Takes no reader, so that a decoder can keep its reader in registers. */
+struct blx__varint blx__varint_decode(const uint8_t *data, size_t len);
 
 static inline uint64_t blx__get_varint(struct blx__reader *reader)
 {
-	if (!reader->failed && reader->at < reader->len && reader->data[reader->at] < 0x80) {
+	struct blx__varint varint;
+
+	if (reader->failed || reader->at >= reader->len) {
+		reader->failed = true;
+		return 0;
+	}
+	if (reader->data[reader->at] < 0x80) {
 		return reader->data[reader->at++];
 	}
-	return blx__get_long_varint(reader);
+	varint = blx__varint_decode(reader->data + reader->at, reader->len - reader->at);
+	reader->at += varint.len;
+	reader->failed = varint.len == 0;
+	return varint.value;
 }
 
 /* Reads a varint length of at most max, and returns that many bytes, borrowed; NULL on

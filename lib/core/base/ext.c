@@ -42,30 +42,20 @@ void blx__ext_add(struct blx__buf *items, const struct blx__ext_item *item)
 
 void blx__ext_put(struct blx__buf *buf, enum blx__format_place place, const struct blx__ext *ext)
 {
-	PRE(ext->len <= BLX__EXT_LEN_MAX);
-	if (ext->len > 0) {
-		PRE(is_sound(ext)); /* readers refuse anything else */
-		PRE(blx__ext_check(ext, blx__format_items(place, blx__format())) == 0);
+	if (ext->len == 0) {
+		blx__put_u8(buf, 0);
+		return;
 	}
+	PRE(ext->len <= BLX__EXT_LEN_MAX);
+	PRE(blx__ext_validate(*ext, place) == 0); /* readers refuse anything else */
 
 	blx__put_bytes(buf, ext->data, ext->len);
 }
 
-int blx__ext_get(struct blx__reader *reader, enum blx__format_place place, struct blx__ext *ret_ext)
+int blx__ext_validate(struct blx__ext ext, enum blx__format_place place)
 {
-	size_t len;
-	const uint8_t *data = blx__get_bytes(reader, BLX__EXT_LEN_MAX, &len);
-	struct blx__ext ext = {.data = data, .len = len};
-
-	if (!blx__reader_ok(reader) || (len > 0 && !is_sound(&ext))) {
-		reader->failed = true;
-		return BLX_EPROTO;
-	}
-	if (len > 0 && blx__ext_check(&ext, blx__format_items(place, blx__format())) != 0) {
-		return BLX_EVERSION;
-	}
-	*ret_ext = (struct blx__ext){.data = data, .len = len};
-	return 0;
+	return is_sound(&ext) ? blx__ext_check(&ext, blx__format_items(place, blx__format()))
+			      : BLX_EPROTO;
 }
 
 int blx__ext_check(const struct blx__ext *ext, uint64_t known)

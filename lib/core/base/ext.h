@@ -14,6 +14,7 @@
 #include "core/base/codec.h"
 #include "core/base/format.h"
 
+#include <blixard/error.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -40,10 +41,28 @@ void blx__ext_add(struct blx__buf *items, const struct blx__ext_item *item);
 /* Appends the extension, including unknown items from an earlier blx__ext_get(). */
 void blx__ext_put(struct blx__buf *buf, enum blx__format_place place, const struct blx__ext *ext);
 
-/* Reads an extension. BLX_EPROTO: malformed. BLX_EVERSION: has a required item that this member
- * does not know. The result borrows from the reader's bytes. */
-int blx__ext_get(
-	struct blx__reader *reader, enum blx__format_place place, struct blx__ext *ret_ext);
+/* BLX_EPROTO: malformed. BLX_EVERSION: has a required item that this member does not know. */
+int blx__ext_validate(struct blx__ext ext, enum blx__format_place place);
+
+/* Reads and validates an extension. The result borrows from the reader's bytes. Inline, because
+ * most extensions are empty. */
+static inline int blx__ext_get(
+	struct blx__reader *reader, enum blx__format_place place, struct blx__ext *ret_ext)
+{
+	size_t len;
+	const uint8_t *data = blx__get_bytes(reader, BLX__EXT_LEN_MAX, &len);
+	struct blx__ext ext = {.data = data, .len = len};
+	int rv = len > 0 ? blx__ext_validate(ext, place) : 0;
+
+	if (!blx__reader_ok(reader) || rv == BLX_EPROTO) {
+		reader->failed = true;
+		return BLX_EPROTO;
+	}
+	if (rv == 0) {
+		*ret_ext = ext;
+	}
+	return rv;
+}
 
 /* Returns BLX_EVERSION if a required item is not in the set of known ones (bit n: item n). */
 int blx__ext_check(const struct blx__ext *ext, uint64_t known);

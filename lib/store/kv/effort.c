@@ -46,17 +46,6 @@ void blx__effort_add_line(struct blx__effort *effort, const struct blx__txn_line
 	}
 }
 
-void blx__effort_add(struct blx__effort *effort, const struct blx__effort *other)
-{
-	effort->ns += other->ns;
-	effort->puts += other->puts;
-	effort->lines += other->lines;
-	effort->reads = effort->reads || other->reads;
-	if (other->value_max > effort->value_max) {
-		effort->value_max = other->value_max;
-	}
-}
-
 /* ---- reads ------------------------------------------------------------------------ */
 
 static uint64_t min(uint64_t a, uint64_t b)

@@ -25,7 +25,17 @@ struct blx__effort {
 };
 
 void blx__effort_add_line(struct blx__effort *effort, const struct blx__txn_line *line);
-void blx__effort_add(struct blx__effort *effort, const struct blx__effort *other);
+
+static inline void blx__effort_add(struct blx__effort *effort, const struct blx__effort *other)
+{
+	effort->ns += other->ns;
+	effort->puts += other->puts;
+	effort->lines += other->lines;
+	effort->reads = effort->reads || other->reads;
+	if (other->value_max > effort->value_max) {
+		effort->value_max = other->value_max;
+	}
+}
 
 /* Returns the nanoseconds needed to read what the transaction asks for. ahead is the effort
  * of the transactions that will be applied before it and are not in the tree yet. Returns 0

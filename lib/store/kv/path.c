@@ -330,58 +330,53 @@ size_t blx__path_format(const uint8_t *key, size_t key_len, char ret_path[BLX__P
 	return len + 1;
 }
 
-/* Returns the length of the key's path, including escapes. 0: not a valid key. */
-static size_t path_len_of(const uint8_t *key, size_t key_len, unsigned *ret_depth)
+/* Returns the length of the key's path, including escapes. */
+static size_t path_len_of(const uint8_t *key, size_t key_len)
 {
 	size_t at = 0;
 	size_t len = 1;
-	unsigned depth = 1;
 	bool first = true;
 
 	while (at < key_len) {
-		if (is_plain(key[at], first)) { /* most bytes are */
-			at++;
-			len++;
-			first = false;
-			continue;
-		}
-		if (key[at] == BLX__KEY_SEPARATOR) {
-			if (first || at + 1 == key_len) {
-				return 0;
-			}
-			at++;
-			len++;
-			depth++;
-			first = true;
-			continue;
-		}
-		if (key[at] == ESCAPE &&
-			(at + 1 == key_len ||
-				(key[at + 1] != ESCAPE_ZERO && key[at + 1] != ESCAPE_ONE))) {
-			return 0;
-		}
-		(void)component_byte(key, key_len, &at);
-		len += 3;
-		first = false;
+		bool is_separator = key[at] == BLX__KEY_SEPARATOR;
+
+		len += is_plain(component_byte(key, key_len, &at), first) || is_separator ? 1 : 3;
+		first = is_separator;
 	}
-	*ret_depth = depth;
-	POST(at == key_len);
 	return len;
+}
+
+/* Returns whether the separators and escapes of the key are in order. */
+static bool is_well_formed(const uint8_t *key, size_t key_len)
+{
+	unsigned depth = 1;
+	size_t at;
+
+	for (at = 0; at < key_len; at++) {
+		uint8_t next;
+
+		if (key[at] > ESCAPE) {
+			continue;
+		}
+		next = at + 1 < key_len ? key[at + 1] : BLX__KEY_SEPARATOR;
+		if (key[at] == BLX__KEY_SEPARATOR && at > 0 && next != BLX__KEY_SEPARATOR) {
+			depth++;
+		} else if (key[at] == ESCAPE && (next == ESCAPE_ZERO || next == ESCAPE_ONE)) {
+			at++;
+		} else {
+			return false;
+		}
+	}
+	return depth <= BLX_PATH_DEPTH_MAX;
 }
 
 bool blx__key_valid(const uint8_t *key, size_t key_len)
 {
-	unsigned depth = 0;
-	size_t len;
-
-	if (key_len == 0) {
-		return true;
-	}
-	if (key_len > BLX__KEY_LEN_MAX) {
+	if (key_len > BLX__KEY_LEN_MAX || !is_well_formed(key, key_len)) {
 		return false;
 	}
-	len = path_len_of(key, key_len, &depth);
-	return len > 0 && len <= BLX_PATH_LEN_MAX && depth <= BLX_PATH_DEPTH_MAX;
+	/* A byte takes at most three characters, so only a long key can have too long a path. */
+	return 1 + 3 * key_len <= BLX_PATH_LEN_MAX || path_len_of(key, key_len) <= BLX_PATH_LEN_MAX;
 }
 
 int blx__key_compare(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)
@@ -393,11 +388,6 @@ int blx__key_compare(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_
 		return order;
 	}
 	return (a_len > b_len) - (a_len < b_len);
-}
-
-bool blx__key_is_system(const uint8_t *key, size_t key_len)
-{
-	return key_len > 0 && key[0] == ':';
 }
 
 bool blx__path_child(const char *dir, const char *name, char ret_path[BLX__PATH_TEXT_SIZE])

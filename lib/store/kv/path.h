@@ -80,6 +80,9 @@ bool blx__key_valid(const uint8_t *key, size_t key_len);
 int blx__key_compare(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len);
 
 /* Returns whether the key belongs to the system's own namespace, "/:...". */
-bool blx__key_is_system(const uint8_t *key, size_t key_len);
+static inline bool blx__key_is_system(const uint8_t *key, size_t key_len)
+{
+	return key_len > 0 && key[0] == ':';
+}
 
 #endif

@@ -86,19 +86,25 @@ static size_t line_room(const struct blx__txn_line *line)
 
 static void line_put(struct blx__buf *buf, const struct blx__txn_line *line)
 {
+	uint8_t *at = blx__buf_prepare(buf, line_room(line));
+
 	PRE(line->key_len <= BLX__KEY_LEN_MAX); /* readers refuse longer keys */
 
-	(void)blx__buf_reserve(buf, line_room(line));
-	blx__put_u8(buf, line->kind);
-	blx__put_bytes(buf, line->key, line->key_len);
+	if (at == NULL) {
+		return;
+	}
+	*at++ = line->kind;
+	at = blx__store_bytes(at, line->key, line->key_len);
 	if (kind_has(line->kind, VALUE)) {
-		blx__put_bytes(buf, line->value, line->value_len);
+		at = blx__store_bytes(at, line->value, line->value_len);
 	} else if (kind_has(line->kind, NUMBER)) {
-		blx__put_u64(buf, line->revision);
+		blx__store_u64(at, line->revision);
+		at += sizeof line->revision;
 	}
 	if (line->kind == BLX__TXN_PUT_WHILE) {
-		blx__put_bytes(buf, line->keep, line->keep_len);
+		at = blx__store_bytes(at, line->keep, line->keep_len);
 	}
+	blx__buf_commit(buf, at);
 }
 
 static bool fits(const struct blx__txn *txn, const struct blx__txn_line *line)
@@ -177,7 +183,6 @@ void blx__txn_encode_op(const struct blx__txn_line *op, struct blx__buf *buf)
 	PRE(blx__txn_is_op(op->kind));
 	PRE(op->value_len <= BLX_VALUE_LEN_MAX && op->keep_len <= BLX_KEEP_BYTES_MAX);
 
-	(void)blx__buf_reserve(buf, blx__txn_op_capacity(op));
 	blx__buf_append(buf, (const uint8_t[]){FORMAT, 0, 1}, 3); /* no guard, one operation */
 	line_put(buf, op);
 	blx__buf_append(buf, (const uint8_t[]){false, 0}, 2); /* no else */
@@ -282,8 +287,7 @@ static int lines_check(struct blx__reader *reader, struct blx__txn_section *sect
 					 "a transaction: a group of guards has no end");
 }
 
-/* Inline, because two of the three sections of most transactions are empty. */
-static inline int section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
+static int section_get(struct blx__reader *reader, struct blx__txn_section *ret_section,
 	bool guards, enum check check, struct blx__txn_line *line, blx_error *error)
 {
 	uint64_t count = blx__get_varint(reader);
@@ -306,8 +310,9 @@ int blx__txn_section_get(struct blx__reader *reader, struct blx__txn_section *re
 		reader, ret_section, guards, deep ? CHECK_DEEP : CHECK_SHALLOW, &line, error);
 }
 
-static int txn_read(const void *data, size_t len, enum check check, struct blx__txn_reader *txn,
-	blx_error *error)
+/* Flattened, so that the reader stays in registers and each section has a loop of its own. */
+__attribute__((flatten)) static int txn_read(const void *data, size_t len, enum check check,
+	struct blx__txn_reader *txn, blx_error *error)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	uint8_t format = blx__get_u8(&reader);

@@ -149,7 +149,10 @@ int blx__txn_each_line(const void *txn, size_t len, blx__op_visit *visit, void *
 /* The same for a transaction that was read. */
 int blx__txn_visit(const struct blx__txn_reader *txn, blx__op_visit *visit, void *data);
 
-bool blx__txn_counts_children(uint8_t kind);
+static inline bool blx__txn_counts_children(uint8_t kind)
+{
+	return kind >= BLX__TXN_IF_CHILDREN && kind <= BLX__TXN_IF_MORE;
+}
 
 /* Returns whether a line of this kind may change the tree. */
 static inline bool blx__txn_writes(uint8_t kind)

@@ -250,11 +250,6 @@ static bool children_hold(
 
 /* ---- all guards ------------------------------------------------------------------------ */
 
-bool blx__txn_counts_children(uint8_t kind)
-{
-	return kind >= BLX__TXN_IF_CHILDREN && kind <= BLX__TXN_IF_MORE;
-}
-
 bool blx__txn_is_group(uint8_t kind)
 {
 	return kind >= BLX__TXN_ALL && kind <= BLX__TXN_END;

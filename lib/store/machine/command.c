@@ -45,14 +45,18 @@ void blx__command_id(uint64_t session, uint64_t seq, char ret_id[BLX_REQUEST_SIZ
 
 void blx__command_encode(const struct blx__command *command, struct blx__buf *buf)
 {
-	(void)blx__buf_reserve(buf, BLX__COMMAND_HEAD_GUESS + command->body_len);
-	blx__put_u8(buf, command->kind);
-	blx__put_u64(buf, command->session);
-	if (command->session != 0) {
-		blx__put_u64(buf, command->session_born_ms);
-		blx__put_u64(buf, command->seq);
-		blx__put_u64(buf, command->acked);
+	const uint64_t numbers[] = {command->session_born_ms, command->seq, command->acked};
+	uint8_t *at = blx__buf_prepare(buf, BLX__COMMAND_HEAD_GUESS + command->body_len);
+
+	if (at == NULL) {
+		return;
 	}
+	*at++ = command->kind;
+	at = mempcpy(at, &command->session, sizeof command->session);
+	if (command->session != 0) {
+		at = mempcpy(at, numbers, sizeof numbers);
+	}
+	blx__buf_commit(buf, at);
 	blx__ext_put(buf, BLX__FORMAT_COMMAND, &command->ext);
 	blx__buf_append(buf, command->body, command->body_len);
 }
@@ -178,7 +182,7 @@ struct blx__command blx__command_within(
 }
 
 /* Decodes the command, and that of the ledger in it. Sets the effort of the latter alone. */
-static int unwrap(const void *data, size_t len, struct blx__command_first *first)
+static inline int unwrap(const void *data, size_t len, struct blx__command_first *first)
 {
 	struct blx__ledger_command ledger;
 	int rv = blx__command_decode(data, len, &first->command);
@@ -202,8 +206,8 @@ static int unwrap(const void *data, size_t len, struct blx__command_first *first
 }
 
 /* Sets *ret_system if the command has operations on the system's own keys. */
-static int check(const void *data, size_t len, struct blx__command_first *first, bool *ret_system,
-	blx_error *error)
+static inline int check(const void *data, size_t len, struct blx__command_first *first,
+	bool *ret_system, blx_error *error)
 {
 	const struct blx__command *command = &first->command;
 	int rv = unwrap(data, len, first);
@@ -236,22 +240,16 @@ int blx__command_check(const void *data, size_t len, blx_error *error)
 }
 
 int blx__command_check_first(
-	const void *data, size_t len, struct blx__command_first *ret_first, blx_error *error)
+	const void *data, size_t len, struct blx__command_first *first, blx_error *error)
 {
-	struct blx__command_first first = {.together = NULL};
-	bool system;
-	int rv = check(data, len, &first, &system, error);
+	const struct blx__command *command = &first->command;
+	int rv = check(data, len, first, &first->is_system, error);
+	bool is_together = rv == 0 && first->is_system &&
+			   blx__together_concerns(command->body, command->body_len);
 
-	if (rv != 0) {
-		return rv;
-	}
-	if (system && blx__together_concerns(first.command.body, first.command.body_len)) {
-		first.together = first.command.body;
-		first.together_len = first.command.body_len;
-	}
-	first.is_system = system;
-	*ret_first = first;
-	return 0;
+	first->together = is_together ? command->body : NULL;
+	first->together_len = is_together ? command->body_len : 0;
+	return rv;
 }
 
 uint64_t blx__command_effort_of_reads(
@@ -277,7 +275,8 @@ bool blx__command_is_own(const void *data, size_t len)
 {
 	struct blx__command command;
 
-	return blx__command_decode(data, len, &command) == 0 && command.kind != BLX__COMMAND_TXN;
+	return len > 0 && *(const uint8_t *)data != BLX__COMMAND_TXN &&
+	       blx__command_decode(data, len, &command) == 0;
 }
 
 static int refuse_put(const struct blx__txn_line *put, blx_error *error)

@@ -97,9 +97,9 @@ struct blx__command_first {
 	int verb;        /* of a command of the ledger; -1: it is none */
 };
 
-/* Like blx__command_check(). Sets *ret_first on success. */
+/* Like blx__command_check(). first has no meaning after a failure. */
 int blx__command_check_first(
-	const void *data, size_t len, struct blx__command_first *ret_first, blx_error *error);
+	const void *data, size_t len, struct blx__command_first *first, blx_error *error);
 
 /* Like blx__effort_of_reads(), for the command's transaction. */
 uint64_t blx__command_effort_of_reads(const void *data, size_t len, const struct blx__tree *tree,

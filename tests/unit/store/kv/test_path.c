@@ -380,3 +380,43 @@ Test(pattern, says_what_a_deep_one_took)
 	cr_assert_not(blx__pattern_matches_in(&compiled, key, len, &steps));
 	cr_assert_gt(steps, 10 * len);
 }
+
+static bool survives_as_path(const uint8_t *bytes, size_t count)
+{
+	char path[BLX__PATH_TEXT_SIZE];
+	size_t path_len = blx__path_format(bytes, count, path);
+	struct blx__key back;
+
+	return blx__path_parse(path, path_len, back.bytes, &back.len, NULL, NULL) == 0 &&
+	       back.len == count && memcmp(back.bytes, bytes, count) == 0;
+}
+
+Test(path, a_key_is_valid_exactly_if_a_path_has_it)
+{
+	static const uint8_t alphabet[8] = {0, 1, 2, 3, '.', '/', 'a', 0xff};
+	uint8_t bytes[5];
+	unsigned wrong = 0;
+
+	for (size_t count = 1; count <= sizeof bytes; count++) {
+		for (unsigned number = 0; number < 1u << (3 * count); number++) {
+			for (size_t i = 0; i < count; i++) {
+				bytes[i] = alphabet[number >> (3 * i) & 7];
+			}
+			wrong += blx__key_valid(bytes, count) != survives_as_path(bytes, count);
+		}
+	}
+	cr_assert_eq(wrong, 0);
+}
+
+Test(path, escapes_count_towards_the_length_of_a_key)
+{
+	uint8_t bytes[BLX__KEY_LEN_MAX];
+
+	memset(bytes, '%', sizeof bytes);
+	cr_assert(blx__key_valid(bytes, 341));
+	cr_assert_not(blx__key_valid(bytes, 342));
+	memset(bytes, '.', sizeof bytes);
+	memcpy(bytes, "\1\1\0", 3); /* /%00/%2E... */
+	cr_assert(blx__key_valid(bytes, 1020));
+	cr_assert_not(blx__key_valid(bytes, 1021));
+}
