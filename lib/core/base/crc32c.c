@@ -43,6 +43,7 @@ uint32_t blx__crc32c_portable(uint32_t crc, const void *data, size_t len)
 #define WITH_INSTRUCTION  __attribute__((target("sse4.2")))
 #define HAS_INSTRUCTION() __builtin_cpu_supports("sse4.2")
 #define ADD_WORD(crc, p)  _mm_crc32_u64(crc, blx__load_u64(p))
+#define ADD_HALF(crc, p)  _mm_crc32_u32((uint32_t)(crc), blx__load_u32(p))
 #define ADD_BYTE(crc, p)  _mm_crc32_u8((uint32_t)(crc), *(p))
 #elif defined(__aarch64__) && !defined(__clang__) /* clang 14 hides the functions */
 #include <arm_acle.h>
@@ -51,14 +52,24 @@ uint32_t blx__crc32c_portable(uint32_t crc, const void *data, size_t len)
 #define WITH_INSTRUCTION  __attribute__((target("+crc")))
 #define HAS_INSTRUCTION() ((getauxval(AT_HWCAP) & HWCAP_CRC32) != 0)
 #define ADD_WORD(crc, p)  __crc32cd((uint32_t)(crc), blx__load_u64(p))
+#define ADD_HALF(crc, p)  __crc32cw((uint32_t)(crc), blx__load_u32(p))
 #define ADD_BYTE(crc, p)  __crc32cb((uint32_t)(crc), *(p))
 #endif
 
 #ifdef WITH_INSTRUCTION
 WITH_INSTRUCTION static uint32_t add_bytes(uint64_t crc, const uint8_t *p, size_t len)
 {
+	for (; len >= 32; len -= 32, p += 32) {
+		crc = ADD_WORD(ADD_WORD(crc, p), p + 8);
+		crc = ADD_WORD(ADD_WORD(crc, p + 16), p + 24);
+	}
 	for (; len >= 8; len -= 8, p += 8) {
 		crc = ADD_WORD(crc, p);
+	}
+	if (len >= 4) {
+		crc = ADD_HALF(crc, p);
+		len -= 4;
+		p += 4;
 	}
 	for (; len > 0; len--, p++) {
 		crc = ADD_BYTE(crc, p);
@@ -103,6 +114,7 @@ WITH_INSTRUCTION static uint32_t add_lanes(uint64_t crc, const uint8_t *p, size_
 		uint64_t third = 0;
 		size_t i;
 
+#pragma GCC unroll 8
 		for (i = 0; i < LANE; i += 8) {
 			crc = ADD_WORD(crc, p + i);
 			second = ADD_WORD(second, p + LANE + i);

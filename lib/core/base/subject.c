@@ -173,11 +173,17 @@ uint64_t blx__subject_number(const struct blx__subject *subject)
 	return blx__table_hash(text, strlen(text)) | 1;
 }
 
+/* Most strings of a subject are empty. */
+static bool is_same(const char *a, const char *b)
+{
+	return a[0] == b[0] && (a[0] == '\0' || strcmp(a, b) == 0);
+}
+
 bool blx__subject_identical(const struct blx__subject *a, const struct blx__subject *b)
 {
 	return a->kind == b->kind && a->is_admin == b->is_admin &&
 	       a->needs_rules == b->needs_rules && a->lacks_svc == b->lacks_svc &&
 	       a->lacks_vm == b->lacks_vm && a->uid == b->uid && a->pid == b->pid &&
-	       strcmp(a->name, b->name) == 0 && strcmp(a->member, b->member) == 0 &&
-	       strcmp(a->address, b->address) == 0;
+	       is_same(a->name, b->name) && is_same(a->member, b->member) &&
+	       is_same(a->address, b->address);
 }

@@ -170,6 +170,7 @@ uint64_t blx__table_hash(const void *data, size_t len)
 	uint64_t hash = (uint64_t)len * MIX_A;
 	uint8_t last[8] = {0};
 
+#pragma GCC unroll 8
 	for (; len >= 8; p += 8, len -= 8) {
 		hash = mix(hash, blx__load_u64(p));
 	}
