@@ -337,7 +337,7 @@ struct blx__image *blx__machine_pin(struct blx__machine *machine)
 	}
 	image->refs = 1;
 	blx__machine_lock(machine);
-	rv = blx__callers_set_pin(&machine->callers.set, &image->callers);
+	rv = blx__callers_set_pin(blx__callers_flush(&machine->callers), &image->callers);
 	if (rv == 0) {
 		image->meta = machine->meta;
 		image->tree = blx__tree_ref(machine->tree);
@@ -402,7 +402,7 @@ int blx__machine_restore(struct blx__machine *machine, const struct blx__image *
 		machine->ledger = blx__tree_ref(image->ledger);
 		blx__ledger_holdings(machine->ledger, &machine->holdings);
 		POST(blx__content_hash(machine->tree, machine->ledger, machine->keeps.due,
-			     &machine->callers.set) == blx__image_hash(image));
+			     blx__callers_flush(&machine->callers)) == blx__image_hash(image));
 		rv = blx__machine_read_region(machine);
 		rv = rv != 0 ? rv : blx__machine_read_settings(machine);
 		for (i = 0; i < machine->watchers_count; i++) {
@@ -428,7 +428,7 @@ void blx__machine_stats_get(struct blx__machine *machine, struct blx__machine_st
 		.kept = blx__tree_count(machine->keeps.kept),
 		.quota_bytes = machine->quota.bytes,
 		.quota_keys = machine->quota.keys,
-		.hash = blx__content_hash(
-			machine->tree, machine->ledger, machine->keeps.due, &machine->callers.set)};
+		.hash = blx__content_hash(machine->tree, machine->ledger, machine->keeps.due,
+			blx__callers_flush(&machine->callers))};
 	blx__machine_unlock(machine);
 }

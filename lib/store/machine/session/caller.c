@@ -202,7 +202,7 @@ void blx__caller_forget(struct blx__caller *caller)
 
 /* Returns the number of replies with lower numbers. Most commands arrive in ascending order,
  * so the last reply is compared first. */
-static uint32_t count_below(const struct blx__caller *caller, uint64_t seq)
+static inline uint32_t count_below(const struct blx__caller *caller, uint64_t seq)
 {
 	uint32_t low = 0;
 	uint32_t high = caller->replies_count;
@@ -265,7 +265,9 @@ static void insert(struct blx__caller *caller, const struct blx__kept_reply *kep
 	if (at > 0) {
 		INVARIANT(kept_at(caller, at - 1)->seq < kept->seq);
 	}
-	memmove(place + 1, place, (caller->replies_count - at) * sizeof *place);
+	if (at < caller->replies_count) {
+		memmove(place + 1, place, (caller->replies_count - at) * sizeof *place);
+	}
 	*place = *kept;
 	caller->replies_count++;
 	caller->replies_hash += kept->hash;

@@ -16,6 +16,15 @@
 
 /* ---- sums and orders ---------------------------------------------------------------- */
 
+const struct blx__callers_set *blx__callers_flush(struct blx__callers *callers)
+{
+	if (callers->current != NULL) {
+		callers->set.hash += blx__caller_hash(callers->current);
+		callers->current = NULL;
+	}
+	return &callers->set;
+}
+
 /* These take a session out of the sums and orders, and put it in. count_in() makes the session the
  * newest in both orders, so the two orders agree. */
 static void count_out(struct blx__callers *callers, uint32_t slot)
@@ -23,6 +32,7 @@ static void count_out(struct blx__callers *callers, uint32_t slot)
 	const struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
 
 	INVARIANT(blx__caller_bytes(caller) <= callers->bytes);
+	(void)blx__callers_flush(callers);
 	callers->set.hash -= blx__caller_hash(caller);
 	callers->bytes -= blx__caller_bytes(caller);
 	blx__callers_order_remove(&callers->used, slot);
@@ -35,6 +45,7 @@ static void count_in(struct blx__callers *callers, uint32_t slot)
 {
 	const struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
 
+	(void)blx__callers_flush(callers);
 	callers->set.hash += blx__caller_hash(caller);
 	callers->bytes += blx__caller_bytes(caller);
 	blx__callers_order_add(&callers->used, slot);
@@ -43,33 +54,33 @@ static void count_in(struct blx__callers *callers, uint32_t slot)
 	}
 }
 
-/* What a session added to the sums before a change. */
-struct share {
-	uint64_t hash;
-	uint64_t bytes;
-};
-
-/* Has the effect of count_out() before a change and count_in() after it. hash is the new value of
- * before.hash. Commands of one session often follow each other, and then no order changes. */
-static void recount(struct blx__callers *callers, uint32_t slot, struct share before, uint64_t hash)
+/* The session must be one that no image shares. */
+static void make_current(struct blx__callers *callers, uint32_t slot)
 {
-	uint64_t bytes = blx__caller_bytes(blx__callers_set_at(&callers->set, slot));
+	struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
 
-	INVARIANT(before.bytes <= callers->bytes);
-	callers->set.hash += hash - before.hash;
-	callers->bytes += bytes - before.bytes;
-	if (callers->used.newest != slot) {
-		blx__callers_order_remove(&callers->used, slot);
-		blx__callers_order_add(&callers->used, slot);
-	}
-	if (bytes > 0 && callers->replies.newest == slot) {
-		return;
-	}
-	if (before.bytes > 0) {
+	(void)blx__callers_flush(callers);
+	callers->current = caller;
+	callers->set.hash -= blx__caller_hash(caller);
+	blx__callers_order_remove(&callers->used, slot);
+	blx__callers_order_add(&callers->used, slot);
+	if (blx__caller_bytes(caller) > 0) {
 		blx__callers_order_remove(&callers->replies, slot);
-	}
-	if (bytes > 0) {
 		blx__callers_order_add(&callers->replies, slot);
+	}
+}
+
+/* Call when the replies of the current session have changed. before: their former bytes. */
+static inline void recount(struct blx__callers *callers, uint64_t before)
+{
+	uint64_t bytes = blx__caller_bytes(callers->current);
+
+	INVARIANT(before <= callers->bytes);
+	callers->bytes += bytes - before;
+	if (before > 0 && bytes == 0) {
+		blx__callers_order_remove(&callers->replies, callers->used.newest);
+	} else if (before == 0 && bytes > 0) {
+		blx__callers_order_add(&callers->replies, callers->used.newest);
 	}
 }
 
@@ -245,7 +256,7 @@ bool blx__callers_have(const struct blx__callers *callers, uint64_t session)
 	return blx__callers_index_find(callers, session) != NONE;
 }
 
-static enum blx__callers_verdict look_up_reply(const struct blx__caller *caller,
+static inline enum blx__callers_verdict look_up_reply(const struct blx__caller *caller,
 	const struct blx__command *command, struct blx__reply *ret_reply)
 {
 	const struct blx__kept_reply *kept;
@@ -280,19 +291,18 @@ static bool is_foreign(const struct blx__caller *caller, uint64_t subject)
 	return subject != 0 && caller->subject != 0 && subject != caller->subject;
 }
 
-int blx__callers_begin(struct blx__callers *callers, const struct blx__command *command,
-	const struct blx__callers_now *now, enum blx__callers_verdict *ret_verdict,
-	struct blx__reply *ret_reply, uint32_t *ret_slot)
+/* Makes the command's session the current one, and creates it if it is new. BLX_ESESSION: the
+ * command may not use it. BLX_ENOMEM. */
+static int switch_session(struct blx__callers *callers, const struct blx__command *command,
+	const struct blx__callers_now *now)
 {
 	uint32_t slot = blx__callers_index_find(callers, command->session);
 	struct blx__caller *caller;
-	struct share before;
 	int rv = 0;
 
 	if (slot == NONE) {
 		if (!may_begin(callers, command, now->time_ms)) {
-			*ret_verdict = refuse(ret_reply, BLX_ESESSION);
-			return 0;
+			return BLX_ESESSION;
 		}
 		/* The first release did not limit the floor. */
 		rv = begin_new(callers, command,
@@ -307,20 +317,41 @@ int blx__callers_begin(struct blx__callers *callers, const struct blx__command *
 	}
 	INVARIANT(caller->id == command->session);
 	if (is_foreign(caller, now->subject)) {
-		*ret_verdict = refuse(ret_reply, BLX_ESESSION);
+		return BLX_ESESSION;
+	}
+	make_current(callers, slot);
+	return 0;
+}
+
+int blx__callers_begin(struct blx__callers *callers, const struct blx__command *command,
+	const struct blx__callers_now *now, enum blx__callers_verdict *ret_verdict,
+	struct blx__reply *ret_reply, uint32_t *ret_slot)
+{
+	struct blx__caller *caller = callers->current;
+	bool is_current = caller != NULL && caller->id == command->session &&
+			  !is_foreign(caller, now->subject);
+	int rv = is_current ? 0 : switch_session(callers, command, now);
+
+	if (rv == BLX_ESESSION) {
+		*ret_verdict = refuse(ret_reply, rv);
 		return 0;
 	}
-	before = (struct share){blx__caller_hash(caller), blx__caller_bytes(caller)};
-	if (caller->subject == 0) {
-		caller->subject = now->subject;
+	if (rv != 0) {
+		return rv;
 	}
+	caller = callers->current;
 	caller->used_ms = now->time_ms;
 	caller->used_index = now->index;
 	caller->used_position = now->position;
-	blx__caller_ack(caller, command->acked);
-	recount(callers, slot, before, blx__caller_hash(caller));
+	if (caller->subject == 0 || command->acked > caller->acked) {
+		uint64_t before = blx__caller_bytes(caller);
+
+		caller->subject = caller->subject != 0 ? caller->subject : now->subject;
+		blx__caller_ack(caller, command->acked);
+		recount(callers, before);
+	}
 	*ret_verdict = look_up_reply(caller, command, ret_reply);
-	*ret_slot = slot;
+	*ret_slot = callers->used.newest;
 	return 0;
 }
 
@@ -355,6 +386,7 @@ static int forget_replies(struct blx__callers *callers)
 		struct blx__caller *caller;
 
 		INVARIANT(slot != NONE);
+		(void)blx__callers_flush(callers);
 		rv = blx__callers_set_own(&callers->set, slot, &caller);
 		if (rv == 0) {
 			callers->set.hash -= blx__caller_hash(caller);
@@ -372,20 +404,18 @@ int blx__callers_record(struct blx__callers *callers, uint32_t slot,
 	const struct blx__command *command, const struct blx__reply *reply)
 {
 	struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
-	/* A short reply evicts no other. It changes only the summand of the replies in the hash. */
-	bool is_short = reply->body_len <= BLX__CALLER_INLINE;
-	struct share before = {is_short ? caller->replies_hash : blx__caller_hash(caller),
-		blx__caller_bytes(caller)};
-	uint64_t acked = caller->acked;
+	uint64_t before = blx__caller_bytes(caller);
 	int rv;
 
 	PRE(caller->id == command->session);
 	/* blx__callers_begin() has copied the session if an image shared it. */
 	PRE(atomic_load_explicit(&caller->refs, memory_order_relaxed) == 1);
 
+	if (caller != callers->current) { /* the command has lowered the limit for replies */
+		make_current(callers, slot);
+	}
 	rv = blx__caller_keep(caller, command->seq, blx__command_digest(command), reply);
-	INVARIANT(!is_short || caller->acked == acked);
-	recount(callers, slot, before, is_short ? caller->replies_hash : blx__caller_hash(caller));
+	recount(callers, before);
 	return rv != 0 ? rv : forget_replies(callers);
 }
 

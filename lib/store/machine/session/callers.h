@@ -24,7 +24,11 @@
 #include <stdint.h>
 
 struct blx__callers {
-	struct blx__callers_set set;
+	struct blx__callers_set set; /* to hash or pin it, use blx__callers_flush() */
+	/* The session of the last command; NULL: none. Commands of one session often follow each
+	 * other, so it is looked up and hashed once for all of them. It is used.newest, no image
+	 * shares it, and set.hash lacks its hash. Borrowed from the set. */
+	struct blx__caller *current;
 	struct blx__callers_order used;    /* all sessions; free slots are linked by next */
 	struct blx__callers_order replies; /* sessions with replies */
 	uint64_t bytes;                    /* of all replies */
@@ -39,6 +43,9 @@ struct blx__callers {
 
 void blx__callers_init(struct blx__callers *callers);
 void blx__callers_finish(struct blx__callers *callers);
+
+/* Returns the set, with all sessions in its hash. Any thread, under the machine's lock. */
+const struct blx__callers_set *blx__callers_flush(struct blx__callers *callers);
 
 /* The time and place at which, and for whom, a command is applied. */
 struct blx__callers_now {

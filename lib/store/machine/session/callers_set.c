@@ -61,13 +61,6 @@ static int page_own(struct blx__callers_page **slot)
 	return 0;
 }
 
-struct blx__caller *blx__callers_set_at(const struct blx__callers_set *set, uint32_t slot)
-{
-	PRE(slot < set->pages_count * BLX__CALLERS_PAGE);
-
-	return set->pages[slot / BLX__CALLERS_PAGE]->slots[slot % BLX__CALLERS_PAGE];
-}
-
 int blx__callers_set_place(
 	struct blx__callers_set *set, uint32_t slot, struct blx__caller ***ret_place)
 {

@@ -7,6 +7,8 @@
 #ifndef BLX_MACHINE_CALLERS_SET_H
 #define BLX_MACHINE_CALLERS_SET_H
 
+#include "core/base/assert.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -37,7 +39,13 @@ int blx__callers_set_pin(const struct blx__callers_set *set, struct blx__callers
 int blx__callers_set_grow(struct blx__callers_set *set);
 
 /* Returns the session in the slot, for reading; NULL: the slot is free. */
-struct blx__caller *blx__callers_set_at(const struct blx__callers_set *set, uint32_t slot);
+static inline struct blx__caller *blx__callers_set_at(
+	const struct blx__callers_set *set, uint32_t slot)
+{
+	PRE(slot < set->pages_count * BLX__CALLERS_PAGE);
+
+	return set->pages[slot / BLX__CALLERS_PAGE]->slots[slot % BLX__CALLERS_PAGE];
+}
 
 /* Returns the slot's place, to put a session there or to take it away. Copies the page first if an
  * image shares it. BLX_ENOMEM. */

@@ -372,7 +372,7 @@ static int rebuild(uint64_t id, const void *state, size_t len, void *data)
 	return blx__callers_set_add(data, id, state, len);
 }
 
-static void table_equals(const struct blx__callers *callers, const struct ids *model)
+static void table_equals(struct blx__callers *callers, const struct ids *model)
 {
 	struct blx__callers_set copy = {.pages = NULL};
 	struct ids seen = {.count = 0};
@@ -385,7 +385,7 @@ static void table_equals(const struct blx__callers *callers, const struct ids *m
 
 	/* The hash that was kept step by step is that of the content. */
 	cr_assert_eq(blx__callers_set_each(&callers->set, rebuild, &copy), 0);
-	cr_assert_eq(copy.hash, callers->set.hash);
+	cr_assert_eq(copy.hash, blx__callers_flush(callers)->hash);
 	cr_assert_eq(copy.floor_ms, callers->set.floor_ms);
 	blx__callers_set_finish(&copy);
 }
@@ -413,7 +413,8 @@ Test(table, follows_the_model_through_pins_restores_and_evictions, .timeout = 10
 		if (step % 500 == 0) {
 			table_equals(&callers, &model);
 			blx__callers_set_finish(&pinned);
-			cr_assert_eq(blx__callers_set_pin(&callers.set, &pinned), 0);
+			cr_assert_eq(
+				blx__callers_set_pin(blx__callers_flush(&callers), &pinned), 0);
 		}
 		if (step % 1500 == 0) {
 			cr_assert_eq(blx__callers_restore(&callers, &pinned), 0);

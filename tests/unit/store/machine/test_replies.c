@@ -82,7 +82,7 @@ static void copy_over_a_file(void)
 	struct blx__callers_set copy = {.pages = NULL};
 
 	cr_assert_eq(blx__callers_set_each(&callers.set, add, &copy), 0);
-	cr_assert_eq(copy.hash, callers.set.hash);
+	cr_assert_eq(copy.hash, blx__callers_flush(&callers)->hash);
 	cr_assert_eq(blx__callers_restore(&callers, &copy), 0);
 	blx__callers_set_finish(&copy);
 }

@@ -228,7 +228,8 @@ Test(restore, restored_sessions_are_forgotten_in_the_order_of_their_use)
 
 		use(&callers, id, i);
 		use(&restored, id, i);
-		cr_assert_eq(callers.set.hash, restored.set.hash, "step %d", (int)i);
+		cr_assert_eq(blx__callers_flush(&callers)->hash,
+			blx__callers_flush(&restored)->hash, "step %d", (int)i);
 		cr_assert_eq(callers.set.floor_ms, restored.set.floor_ms, "step %d", (int)i);
 	}
 	blx__callers_finish(&callers);

@@ -332,7 +332,7 @@ static void reload(struct blx__callers *callers)
 	struct blx__callers_set set = {0};
 
 	cr_assert_eq(blx__callers_set_each(&callers->set, add_to_set, &set), 0);
-	cr_assert_eq(set.hash, callers->set.hash);
+	cr_assert_eq(set.hash, blx__callers_flush(callers)->hash);
 	cr_assert_eq(blx__callers_restore(callers, &set), 0);
 	blx__callers_set_finish(&set);
 }
@@ -358,12 +358,12 @@ Test(session, belongs_to_the_subject_that_opened_it)
 }
 
 /* The table again, by way of the bytes of a snapshot. */
-static void restore_from_bytes(const struct blx__callers *callers, struct blx__callers *ret_callers)
+static void restore_from_bytes(struct blx__callers *callers, struct blx__callers *ret_callers)
 {
 	struct blx__callers_set pinned;
 	struct blx__callers_set read = {.pages = NULL};
 
-	cr_assert_eq(blx__callers_set_pin(&callers->set, &pinned), 0);
+	cr_assert_eq(blx__callers_set_pin(blx__callers_flush(callers), &pinned), 0);
 	cr_assert_eq(blx__callers_set_each(&pinned, add_to_set, &read), 0);
 	cr_assert_eq(read.hash, pinned.hash);
 	blx__callers_init(ret_callers);
@@ -400,7 +400,8 @@ Test(session, nothing_is_applied_twice_and_a_restored_table_goes_on_alike)
 		id = blx__rng_below(&rng, 20) == 0 ? 1 + blx__rng_below(&rng, id) : id;
 		verdict = use(&callers, id, (int64_t)id, seq, i);
 		cr_assert_eq(use(&other, id, (int64_t)id, seq, i), verdict, "%u", i);
-		cr_assert_eq(other.set.hash, callers.set.hash, "%u", i);
+		cr_assert_eq(blx__callers_flush(&other)->hash, blx__callers_flush(&callers)->hash,
+			"%u", i);
 		cr_assert_eq(other.set.floor_ms, callers.set.floor_ms);
 		if (verdict == BLX__CALLERS_APPLY) {
 			cr_assert_eq(applied[id][seq], 0, "%u", i);
