@@ -268,6 +268,11 @@ struct get_pending {
 	void *data;
 };
 
+static void get_pending_fill(void *state, const void *data)
+{
+	memcpy(state, data, sizeof(struct get_pending));
+}
+
 static void on_got(const struct blx__response *response, void *data)
 {
 	struct get_pending pending = *(struct get_pending *)data;
@@ -276,7 +281,6 @@ static void on_got(const struct blx__response *response, void *data)
 	blx_value *value = NULL;
 	int rv = response->code;
 
-	blx__free(data);
 	if (rv == 0 || rv == BLX_ENOENT || rv == BLX_ENOVALUE) {
 		rv = got_value(rv, response->body, response->body_len, &value, &info);
 		if (rv != 0) {
@@ -302,8 +306,10 @@ int blx_get_async(blx_client *client, const char *path, const blx_read_opts *use
 		.encoded = &body,
 		.what = "get",
 		.object = path,
-		.ret_op = ret_op};
-	struct get_pending *pending;
+		.ret_op = ret_op,
+		.state_size = sizeof(struct get_pending),
+		.fill = get_pending_fill};
+	struct get_pending pending = {.cb = cb, .data = data};
 	int rv;
 
 	if (client == NULL || cb == NULL) {
@@ -320,19 +326,10 @@ int blx_get_async(blx_client *client, const char *path, const blx_read_opts *use
 	if (rv != 0) {
 		return rv;
 	}
-	pending = blx__malloc(sizeof *pending);
-	if (pending == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "get %s: out of memory", path);
-	}
-	*pending = (struct get_pending){.cb = cb, .data = data};
 	blx__buf_init(&body);
 	get_body(&body, &key, &fresh);
 	ask.timeout_ms = opts.timeout_ms;
-	rv = blx__client_start(client, &ask, on_got, pending, error);
-	if (rv != 0) {
-		blx__free(pending);
-	}
-	return rv;
+	return blx__client_start(client, &ask, on_got, &pending, error);
 }
 
 /* ---- single writes --------------------------------------------------------------- */

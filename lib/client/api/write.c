@@ -52,7 +52,7 @@ static const char *verb_of(enum blx__line_kind kind)
 
 /* ---- checking --------------------------------------------------------------- */
 
-static int check_value(
+static inline int check_value(
 	const struct blx__line *line, const void *value, size_t len, blx_error *error)
 {
 	if (value == NULL && len > 0) {
@@ -486,9 +486,11 @@ struct pending {
 static void on_written(const struct blx__response *response, void *data)
 {
 	const struct pending *pending = data;
-	blx_error error = BLX_ERROR_INIT;
-	int rv = conclude(&pending->terms, pending->path, response, NULL, &error);
+	blx_error error;
+	int rv;
 
+	blx__error_clear(&error);
+	rv = conclude(&pending->terms, pending->path, response, NULL, &error);
 	pending->cb(rv, &error, rv == 0 ? response->revision : 0, pending->data);
 }
 

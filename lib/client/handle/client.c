@@ -30,6 +30,7 @@ int blx__client_init(blx_client *client, const struct blx__client_ops *ops, stru
 	client->ops = ops;
 	client->desk = desk;
 	client->forks = blx__forks();
+	client->freelist = (struct blx__freelist){.bytes = 0};
 	if (blx__sessions_init(&client->sessions, max, blx__random_u64(desk->env)) != 0) {
 		return blx__error_set(error, BLX_ENOMEM, "open a handle: out of memory");
 	}
@@ -41,6 +42,7 @@ void blx__client_finish(blx_client *client)
 {
 	blx__tasks_finish(&client->tasks);
 	blx__sessions_finish(&client->sessions);
+	blx__freelist_finish(&client->freelist);
 }
 
 static int not_forked(blx_client *client, blx_error *error)
@@ -145,6 +147,7 @@ struct pending {
 	void *data;
 	struct blx__session_slot slot; /* for writes */
 	struct blx__buf body;          /* owned, unless is_body_inside */
+	size_t size;                   /* with the tail */
 	bool is_body_inside;
 	bool has_handle;    /* without one nobody can cancel the call, so it needs no lock */
 	max_align_t tail[]; /* the state of the caller, and then perhaps the body */
@@ -157,7 +160,11 @@ static void pending_destroy(blx_op *op)
 	if (!pending->is_body_inside) {
 		blx__buf_finish(&pending->body);
 	}
-	blx__free(pending);
+	if (pending->has_handle) {
+		blx__free(pending); /* the handle may outlive the client */
+	} else {
+		blx__freelist_free(&pending->call.client->freelist, pending, pending->size);
+	}
 }
 
 static const struct blx__op_ops pending_ops = {
@@ -288,12 +295,15 @@ static void on_pending_done(struct blx__request *request, const struct blx__resp
 static struct pending *pending_create(blx_client *client, const struct blx__ask *ask,
 	size_t capacity, blx__client_cb cb, void *data)
 {
-	struct pending *pending = blx__malloc(sizeof *pending + ask->state_size + capacity);
+	size_t size = sizeof(struct pending) + ask->state_size + capacity;
+	struct pending *pending = blx__freelist_alloc(&client->freelist, size);
 
 	if (pending == NULL) {
 		return NULL;
 	}
-	memset(pending, 0, sizeof *pending);
+	pending->size = size;
+	pending->slot.seq = 0;
+	pending->has_handle = false;
 	pending->cb = cb;
 	pending->data = data;
 	if (ask->fill != NULL) {
@@ -304,8 +314,9 @@ static struct pending *pending_create(blx_client *client, const struct blx__ask 
 	pending->ask.body = NULL;
 	pending->ask.encoded = NULL;
 	pending->ask.only_op = NULL;
+	pending->is_body_inside = capacity > 0;
+	blx__buf_init(&pending->body);
 	if (capacity > 0) {
-		pending->is_body_inside = true;
 		pending->body = (struct blx__buf){
 			.data = (uint8_t *)pending->tail + ask->state_size, .cap = capacity};
 	}
@@ -403,7 +414,9 @@ static int command_make(
 	if (ask->ret_request != NULL) {
 		blx__command_id(slot->id, slot->seq, ask->ret_request);
 	}
-	(void)blx__buf_reserve(buf, command_capacity(ask));
+	if (buf->cap == 0) {
+		blx__buf_init_sized(buf, command_capacity(ask));
+	}
 	blx__command_encode(&command, buf);
 	if (ask->only_op != NULL) {
 		blx__txn_encode_op(ask->only_op, buf);

@@ -12,6 +12,7 @@
 #include "client/handle/task.h"
 #include "core/base/buf.h"
 #include "core/base/error.h"
+#include "core/base/freelist.h"
 #include "store/kv/path.h"
 #include "store/request/protocol.h"
 #include "store/request/request.h"
@@ -94,6 +95,7 @@ struct blx_client {
 	struct blx__desk *desk;                 /* borrowed; its loop thread calls all callbacks */
 	struct blx__tasks tasks;                /* of blx_async(); has a lock of its own */
 	struct blx__sessions sessions;          /* have locks of their own */
+	struct blx__freelist freelist;          /* for asynchronous calls */
 	/* value of blx__forks() at creation; if it has changed, the handle is unusable */
 	unsigned forks;
 	struct blx__key root;     /* see handle/root.h; its length is 0 without one */
@@ -153,7 +155,7 @@ struct blx__ask {
 	/* For writes, instead of body: the only operation of the transaction. Borrowed until
 	 * return. */
 	const struct blx__txn_line *only_op;
-	/* For asynchronous writes: the call has this many bytes for the caller, until cb returns.
+	/* For asynchronous calls: the call has this many bytes for the caller, until cb returns.
 	 * fill gets them and data before the call begins, and cb gets them in the place of data. */
 	size_t state_size;
 	void (*fill)(void *state, const void *data);

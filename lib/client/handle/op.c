@@ -8,8 +8,8 @@ void blx__op_init(blx_op *op, const struct blx__op_ops *ops)
 {
 	PRE(ops->cancel != NULL && ops->destroy != NULL);
 
-	*op = (blx_op){.ops = ops, .forks = blx__forks(), .refs = 1};
-	(void)pthread_mutex_init(&op->lock, NULL);
+	*op = (blx_op){
+		.ops = ops, .forks = blx__forks(), .lock = PTHREAD_MUTEX_INITIALIZER, .refs = 1};
 }
 
 void blx__op_ref(blx_op *op)

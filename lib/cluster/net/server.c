@@ -381,6 +381,7 @@ void blx__server_destroy(struct blx__server *server)
 	blx__timer_stop(server->opts.env, &server->turn_timer);
 	blx__accounts_finish(&server->accounts);
 	blx__buf_finish(&server->scratch);
+	blx__freelist_finish(&server->freelist);
 	blx__free(server);
 }
 

@@ -196,7 +196,7 @@ static void on_call_done(struct blx__request *request, const struct blx__respons
 		server->peer_calls_bytes -= request->body_len;
 		blx__server_check_closed(server);
 	}
-	blx__free(call);
+	blx__freelist_free(&server->freelist, call, call->size);
 }
 
 void blx__guest_calls_end(struct guest *guest)
@@ -326,13 +326,14 @@ static struct call *call_create(struct blx__server *server, struct guest *guest,
 		return NULL;
 	}
 	len = blx__reader_left(&reader);
-	call = blx__malloc(sizeof *call + len);
+	call = blx__freelist_alloc(&server->freelist, sizeof *call + len);
 	if (call == NULL) {
 		*ret_code = BLX_ENOMEM;
 		return NULL;
 	}
-	memset(call, 0, sizeof *call);
+	call->going_on = (struct blx__table_link){.at = NULL};
 	memcpy(call->body, frame->payload + reader.at, len);
+	call->size = sizeof *call + len;
 	call->server = server;
 	call->guest = guest;
 	call->from = from;

@@ -5,6 +5,7 @@
 
 #include "cluster/net/refusals.h"
 #include "cluster/net/server.h"
+#include "core/base/freelist.h"
 #include "core/base/list.h"
 #include "core/base/table.h"
 #include "store/request/account.h"
@@ -53,6 +54,7 @@ struct call {
 	struct guest *guest; /* NULL: from a member */
 	uint64_t from;       /* the member's id */
 	uint64_t id;
+	size_t size; /* with the body */
 	uint8_t body[];
 };
 
@@ -60,6 +62,7 @@ struct blx__server {
 	struct blx__server_opts opts;
 	struct blx__listener *tcp;
 	struct blx__listener *local;
+	struct blx__freelist freelist; /* for calls */
 	struct blx__list guests;
 	unsigned guests_count;
 	unsigned locals_count;       /* number of guests that have a place at the unix socket */

@@ -8,6 +8,17 @@
 
 #include <blixard/error.h>
 
+/* Like blx_error_init(), but writes only the first byte of the message. For the path of each
+ * request. error is not NULL. */
+static inline void blx__error_clear(blx_error *error)
+{
+	error->size = sizeof *error;
+	error->code = 0;
+	error->outcome = BLX_OUTCOME_NONE;
+	error->revision = 0;
+	error->message[0] = '\0';
+}
+
 /* Sets code and message and returns code. code is negative. */
 __attribute__((format(printf, 3, 4))) int blx__error_set(
 	blx_error *error, int code, const char *format, ...);

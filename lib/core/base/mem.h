@@ -10,6 +10,15 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+/* The address sanitizer finds a use after free only if memory goes back to the C library. */
+#if defined(__SANITIZE_ADDRESS__)
+#define BLX__HAS_ASAN true
+#elif defined(__has_feature)
+#define BLX__HAS_ASAN __has_feature(address_sanitizer)
+#else
+#define BLX__HAS_ASAN false
+#endif
+
 struct blx__allocator {
 	void *(*malloc)(size_t size, void *data);
 	void *(*realloc)(void *ptr, size_t size, void *data);
