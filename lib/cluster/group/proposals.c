@@ -101,10 +101,26 @@ static void fail_vetted(
 	}
 }
 
+/* Returns whether full disks refuse the write. Writes that arrive together share one check. */
+static bool lacks_space(
+	struct blx__group *group, const struct blx__request *request, blx_error *why)
+{
+	struct blx__proposals *proposals = &group->proposals;
+	int rv;
+
+	if (proposals->has_space && !group->disk.full) {
+		return false;
+	}
+	rv = blx__disk_refusal(group, request, why);
+	/* Full disks still accept deletes, so only a put shows that there is space. */
+	proposals->has_space = rv == 0 && request->effort.puts > 0 && request->is_plain;
+	return rv == BLX_ENOSPC;
+}
+
 void blx__group_propose(struct blx__group *group, struct blx__request *request)
 {
 	struct blx__proposals *proposals = &group->proposals;
-	blx_error why = BLX_ERROR_INIT;
+	blx_error why;
 	int rv;
 
 	PRE(blx__group_is_leader(group));
@@ -119,6 +135,7 @@ void blx__group_propose(struct blx__group *group, struct blx__request *request)
 		blx__group_defer(group, request);
 		return;
 	}
+	blx__error_clear(&why);
 	rv = blx__vet_write(group, request, &why);
 	if (rv == BLX_EVERSION && blx__group_version_is_due(group)) {
 		/* The cluster was just founded or upgraded. Each tick tries the write again. */
@@ -129,8 +146,7 @@ void blx__group_propose(struct blx__group *group, struct blx__request *request)
 		fail_vetted(group, request, rv, why.message);
 		return;
 	}
-	if (blx__disk_lost(&group->disk, &why) != 0 ||
-		blx__disk_refusal(group, request, &why) == BLX_ENOSPC) {
+	if (blx__disk_lost(&group->disk, &why) != 0 || lacks_space(group, request, &why)) {
 		blx__request_fail(request, why.code, "%s", why.message);
 		return;
 	}
@@ -330,6 +346,7 @@ void blx__proposals_pump(struct blx__proposals *proposals)
 	const char *before;
 	bool any = false;
 
+	proposals->has_space = false;
 	if (!may_propose(proposals)) {
 		return;
 	}

@@ -97,6 +97,7 @@ struct blx__proposals {
 	uint64_t trip_ns;      /* to a majority; 0: it is near */
 	/* applying the next entry too would take too long; wait for those under way */
 	bool waits;
+	bool has_space; /* the disks had space for a write that came since the last pump */
 	uint64_t token; /* token of the last batch */
 };
 

@@ -24,12 +24,8 @@
 /* Refuses a command that some members of the cluster could not apply. */
 static int check_version(struct blx__group *group, const struct blx__ext *ext, blx_error *error)
 {
-	uint64_t known = 0;
-
-	if (ext->len > 0) {
-		known = blx__format_items(BLX__FORMAT_COMMAND, blx__group_version(group));
-	}
-	if (blx__ext_check(ext, known) == 0) {
+	if (ext->len == 0 || blx__ext_check(ext, blx__format_items(BLX__FORMAT_COMMAND,
+							 blx__group_version(group))) == 0) {
 		return 0;
 	}
 	return blx__error_set(error, BLX_EVERSION,
@@ -224,6 +220,7 @@ int blx__vet_write(struct blx__group *group, struct blx__request *request, blx_e
 		request->is_at_fault = rv != BLX_ENOMEM && rv != BLX_EVERSION;
 		return rv;
 	}
+	request->is_plain = first.verb < 0 && !first.is_system;
 	correct_subject(&request->subject, &first);
 	rv = check_version(group, &first.command.ext, error);
 	if (rv == 0 && first.verb >= 0) {

@@ -77,12 +77,18 @@ static int on_op(void *data, const struct blx__txn_line *line)
 /* Returns false if the write is not worth a line. */
 static bool what_written(const struct blx__request *request, char *ret_text, size_t size)
 {
-	BLX__CLEANUP_FREE struct written *written = blx__calloc(1, sizeof *written);
+	BLX__CLEANUP_FREE struct written *written = NULL;
 	struct blx__command command;
+	struct blx__txn_reader txn;
 
-	if (written == NULL ||
+	if (request->is_plain ||
 		blx__command_decode(request->body, request->body_len, &command) != 0 ||
-		blx__txn_check(command.body, command.body_len, NULL) != 0 ||
+		blx__txn_read(command.body, command.body_len, true, &txn, NULL) != 0 ||
+		!txn.ops.system) {
+		return false;
+	}
+	written = blx__calloc(1, sizeof *written);
+	if (written == NULL ||
 		blx__txn_each_op(command.body, command.body_len, false, on_op, written) != 0 ||
 		written->count == 0) {
 		return false;

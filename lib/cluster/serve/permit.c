@@ -277,8 +277,9 @@ static bool may_have_lost_access(
 
 bool blx__request_permitted(struct blx__group *group, struct blx__request *request)
 {
+	struct blx__machine *machine = blx__group_machine(blx__group_system(group));
 	struct blx__permit permit;
-	blx_error why = BLX_ERROR_INIT;
+	blx_error why;
 	int rv;
 
 	if (may_have_lost_access(blx__group_system(group), &request->subject)) {
@@ -292,7 +293,11 @@ bool blx__request_permitted(struct blx__group *group, struct blx__request *reque
 	if (blx__op_row(request->op)->needs == BLX__NEEDS_PAIR) {
 		return is_pair_or_admin(request);
 	}
-	blx__permit_begin(blx__group_machine(blx__group_system(group)), &request->subject, &permit);
+	if (!blx__subject_is_bound(&request->subject, blx__machine_has_rules(machine))) {
+		return true;
+	}
+	blx__error_clear(&why);
+	blx__permit_begin(machine, &request->subject, &permit);
 	rv = permit.pass.is_bound ? check(group, request, &permit.pass, &why) : 0;
 	blx__permit_end(&permit);
 	if (rv != 0) {

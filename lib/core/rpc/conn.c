@@ -178,7 +178,9 @@ static int queue_frame(
 	if (!blx__outbox_add(&conn->out[conn->filling], frame, body, body_len)) {
 		return BLX_ENOMEM;
 	}
-	blx__env_post(conn->env, &conn->flush_post);
+	if (!conn->flush_post.queued) { /* only this thread posts it, so that needs no lock */
+		blx__env_post(conn->env, &conn->flush_post);
+	}
 	return 0;
 }
 

@@ -55,7 +55,9 @@ void blx__outbox_finish(struct blx__outbox *outbox)
 static uint32_t crc_of(const struct blx__frame *frame, const void *rest, size_t rest_len)
 {
 	if (frame->shared == NULL) {
-		return blx__crc32c(blx__crc32c(0, frame->payload, frame->len), rest, rest_len);
+		uint32_t crc = blx__crc32c(0, frame->payload, frame->len);
+
+		return rest_len > 0 ? blx__crc32c(crc, rest, rest_len) : crc;
 	}
 	PRE(frame->payload == frame->shared->bytes && frame->len == frame->shared->len);
 	PRE(rest_len == 0);

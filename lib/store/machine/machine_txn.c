@@ -281,7 +281,8 @@ static int admit(struct blx__machine *machine, const struct blx__command *comman
 
 	PRE(machine->subjects != NULL);
 
-	if (machine->group == BLX__SYSTEM_GROUP && !is_own) {
+	if (machine->group == BLX__SYSTEM_GROUP && !is_own &&
+		blx__subject_is_bound(&machine->subjects->now, machine->rights != NULL)) {
 		const struct blx__subject *subject = &machine->subjects->now;
 		struct blx__pass pass = blx__pass_of(machine->rights, subject);
 		size_t bound;
@@ -403,7 +404,7 @@ int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__comma
 	int read_code = txn->code;
 	int rv;
 
-	blx_error_init(&machine->refusal);
+	blx__error_clear(&machine->refusal);
 	rv = read_code == 0 ? blx__machine_check_custody(machine, reader, 0) : 0;
 	if (rv == 0 && read_code == 0 && machine->region.role != BLX__REGION_PRIMARY) {
 		rv = blx__region_check_write(&machine->region, machine->version, command->body,

@@ -184,6 +184,11 @@ static void request_delay(struct blx__desk *desk, struct blx__request *request)
 	}
 }
 
+static uint64_t deadline_ns(const struct blx__request *request)
+{
+	return request->since_ns + (uint64_t)request->timeout_ms * BLX__NS_PER_MS;
+}
+
 static void on_deadlines(struct blx__timer *timer)
 {
 	struct blx__desk *desk = timer->data;
@@ -191,7 +196,7 @@ static void on_deadlines(struct blx__timer *timer)
 	while (!blx__list_empty(&desk->deadlines)) {
 		struct blx__request *first =
 			blx__container_of(desk->deadlines.next, struct blx__request, deadline_link);
-		uint64_t due_ns = first->since_ns + BLX__REQUEST_TIMEOUT_MS * BLX__NS_PER_MS;
+		uint64_t due_ns = deadline_ns(first);
 		uint64_t now_ns = blx__mono_ns(desk->env);
 
 		if (due_ns > now_ns &&
@@ -207,10 +212,23 @@ static void on_deadlines(struct blx__timer *timer)
 	}
 }
 
+/* A request with a late deadline keeps the following ones out of the list until it ends. So only
+ * writes and gets, which end soon, may join it with a timeout of their own. */
+static bool may_share_timer(const struct blx__desk *desk, const struct blx__request *request)
+{
+	if (request->timeout_ms != BLX__REQUEST_TIMEOUT_MS && request->op != BLX__OP_WRITE &&
+		request->op != BLX__OP_GET) {
+		return false;
+	}
+	return blx__list_empty(&desk->deadlines) ||
+	       deadline_ns(request) >= deadline_ns(blx__container_of(desk->deadlines.prev,
+					       struct blx__request, deadline_link));
+}
+
 static int deadline_start(struct blx__desk *desk, struct blx__request *request)
 {
 	blx__timer_init(&request->timer, on_deadline, request);
-	if (request->timeout_ms != BLX__REQUEST_TIMEOUT_MS) {
+	if (!may_share_timer(desk, request)) {
 		return blx__timer_start_ms(desk->env, &request->timer, request->timeout_ms);
 	}
 	if (blx__list_empty(&desk->deadlines) &&
@@ -356,6 +374,7 @@ static void request_reset(struct blx__desk *desk, struct blx__request *request)
 	request->since_ns = 0;
 	request->maybe_applied = false;
 	request->is_at_fault = false;
+	request->is_plain = false;
 	request->shares_timer = false;
 	request->tries = 0;
 	request->moves = 0;

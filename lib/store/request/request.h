@@ -109,6 +109,7 @@ struct blx__request {
 	bool maybe_applied; /* sent out at least once, so the outcome of a failure is
 			       BLX_OUTCOME_UNKNOWN */
 	bool is_at_fault;   /* every member refuses it, so the refusal holds for all its copies */
+	bool is_plain;      /* vetted here: a transaction without operations on the system's keys */
 	bool sent_before;   /* maybe_applied before its latest copy; belongs to handle/remote.h */
 	uint8_t tries;      /* how often it was refused with a code of blx__code_is_again() */
 	uint8_t moves;      /* how often that was BLX__EMOVED; may wrap around */
@@ -164,8 +165,8 @@ struct blx__desk {
 	struct blx__list applying;
 	struct blx__list working;
 
-	/* The requests with the default timeout. They expire in the order in which they began, so
-	 * one timer serves them all. It runs while there is any, and may fire early. */
+	/* Requests that expire in the order in which they began, as most do. One timer serves
+	 * them all. It runs while there is any, and may fire early. */
 	struct blx__list deadlines;
 	struct blx__timer deadline_timer;
 

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
+#include <stdatomic.h>
 #include <string.h>
 
 /* Bytes of an encoded entry in addition to its item. */
@@ -23,8 +24,13 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 {
 	struct blx__views *views = data;
 
-	(void)pthread_mutex_lock(&views->lock);
 	PRE(revision > views->revision);
+
+	if (views->count == 0 && !views->declared && !views->lost) {
+		atomic_store_explicit(&views->revision, revision, memory_order_release);
+		return;
+	}
+	(void)pthread_mutex_lock(&views->lock);
 	blx__views_settle(views, tree);
 	views->revision = revision;
 	(void)pthread_mutex_unlock(&views->lock);

@@ -40,10 +40,10 @@ struct blx__views {
 	pthread_mutex_t lock;
 	struct blx__list kept; /* under lock, like the following fields */
 	size_t count;
-	bool more;     /* there are more records than views that are maintained */
-	bool behind;   /* changes wait or a view is not filled; nobody may read */
-	json_t *shape; /* owned; the fields that all views need; NULL: out of memory */
-	uint64_t revision;
+	bool more;                 /* there are more records than views that are maintained */
+	bool behind;               /* changes wait or a view is not filled; nobody may read */
+	json_t *shape;             /* owned; the fields that all views need; NULL: out of memory */
+	_Atomic uint64_t revision; /* rises without the lock while there is no view */
 	struct blx__hash_key hash_key; /* for the tables of the views */
 	uint64_t spent;                /* work done in this turn; applying thread only */
 

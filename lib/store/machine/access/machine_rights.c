@@ -207,6 +207,9 @@ int blx__machine_may(struct blx__machine *machine, struct blx__machine *system,
 	size_t bound = 0;
 	int rv = 0;
 
+	if (!blx__subject_is_bound(subject, system->has_rights)) {
+		return 0;
+	}
 	blx__permit_begin(system, subject, &permit);
 	if (permit.pass.is_bound && command->kind == BLX__COMMAND_TXN) {
 		blx__machine_lock(machine);

@@ -219,8 +219,7 @@ void blx__rights_continue(struct blx__rights *rights, const struct blx__rights *
 
 struct blx__pass blx__pass_of(const struct blx__rights *rights, const struct blx__subject *subject)
 {
-	bool is_bound = (rights != NULL || subject->needs_rules) && !subject->is_admin &&
-			subject->kind != BLX__SUBJECT_SYSTEM;
+	bool is_bound = blx__subject_is_bound(subject, rights != NULL);
 	struct blx__pass pass = {.is_bound = true};
 	char text[BLX__SUBJECT_TEXT_SIZE];
 	char *name;

@@ -50,6 +50,13 @@ struct blx__pass {
 	} groups[3]; /* for itself, for all of its kind, and for everybody */
 };
 
+/* Returns whether the subject may do only what access rules allow. */
+static inline bool blx__subject_is_bound(const struct blx__subject *subject, bool has_rules)
+{
+	return (has_rules || subject->needs_rules) && !subject->is_admin &&
+	       subject->kind != BLX__SUBJECT_SYSTEM;
+}
+
 /* rights: NULL if rules are not enabled. */
 struct blx__pass blx__pass_of(const struct blx__rights *rights, const struct blx__subject *subject);
 

@@ -154,7 +154,8 @@ Test(request, what_ends_is_forgotten_by_its_holder_first, .init = begin, .fini =
 	cr_assert_eq(world.dispatched, 1);
 	cr_assert_not(blx__list_empty(&held));
 
-	world.timer->cb(world.timer); /* its deadline */
+	world.now_ns += request.timeout_ms * BLX__NS_PER_MS;
+	world.timer->cb(world.timer);
 
 	cr_assert_eq(world.forgotten, 1);
 	cr_assert_eq(world.done, 1);
@@ -206,6 +207,25 @@ Test(request, requests_that_share_a_timer_expire_at_their_own_deadlines, .init =
 	cr_assert_null(world.timer);
 }
 
+Test(request, an_earlier_deadline_does_not_wait_behind_a_later_one, .init = begin, .fini = end)
+{
+	struct blx__request late = request_make(BLX__OP_WRITE);
+	struct blx__request early = request_make(BLX__OP_WRITE);
+
+	early.timeout_ms = late.timeout_ms - 1;
+	blx__request_submit(&world.desk, &late);
+	blx__request_submit(&world.desk, &early);
+	run_posts();
+	cr_assert(late.shares_timer);
+
+	fire_at(early.timeout_ms);
+	cr_assert_eq(early.state, BLX__REQUEST_DONE);
+	cr_assert_eq(world.done, 1);
+	world.timer = &world.desk.deadline_timer;
+	fire_at(late.timeout_ms);
+	cr_assert_eq(late.state, BLX__REQUEST_DONE);
+}
+
 Test(request, who_moves_on_is_not_forgotten_by_whom_it_left, .init = begin, .fini = end)
 {
 	struct blx__request request = request_make(BLX__OP_WRITE);
@@ -255,7 +275,8 @@ Test(request, a_delayed_request_begins_when_its_time_has_come, .init = begin, .f
 
 	cr_assert_not(blx__list_empty(&held));
 	cr_assert_eq(blx__request_left_ms(&request), 100, "its timeout begins now");
-	world.timer->cb(world.timer); /* its deadline */
+	world.now_ns += request.timeout_ms * BLX__NS_PER_MS;
+	world.timer->cb(world.timer);
 	cr_assert_eq(world.code, BLX_ETIMEOUT);
 	cr_assert_eq(world.done, 1);
 }
