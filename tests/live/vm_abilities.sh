@@ -41,3 +41,10 @@ expect 0 "" vm stop web --wait
 expect 1 "ended right after the start" vm start web --node n1 --wait
 expect 1 "Failed" vm status web
 is_gone_from web 1 || fail "something of web is left on n1"
+
+echo "-- nor does a start wait for the socket of a QEMU that has exited"
+runner=$("$rig/../../helper/mock_runners.py" "$dir/store" db qemu)
+cp "$hypervisor" "$runner-parts/bin/qemu-system-x86_64"
+expect 0 "" host_in 1 "$BLIXARD" vm import-runner "$runner"
+expect 0 "" vm import db
+expect 1 "ended right after the start" vm start db --node n1 --wait

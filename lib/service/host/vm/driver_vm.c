@@ -155,8 +155,11 @@ static bool is_tidy(const struct blx__agent_entry *entry)
 
 static void resume(struct blx__agent_entry *entry)
 {
-	if (entry->start.job != NULL && entry->start.job->state == BLX__VM_JOB_GATE) {
+	if (entry->start.job != NULL) {
 		blx__vm_job_resume(entry->start.job);
+	}
+	if (entry->move != NULL) {
+		blx__vm_job_resume(entry->move);
 	}
 }
 

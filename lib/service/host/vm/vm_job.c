@@ -338,7 +338,7 @@ static void call_helper(struct blx__vm_job *job, enum blx__vmm_verb verb, int64_
 		.vm = verb != BLX__VMM_WAKE && verb != BLX__VMM_SHUTDOWN ? &job->vm : NULL,
 		.migration = job->task >= BLX__VM_LISTEN ? &job->migration : NULL,
 		.node = job->entry->agent->node,
-		.is_survey = job->task == BLX__VM_SURVEY,
+		.is_survey = job->task == BLX__VM_SURVEY || *job->stage == CATCH_UP,
 		.epoch = job->epoch,
 		.timeout_ms = (uint32_t)timeout_ms,
 		.done = on_helper,
@@ -413,6 +413,14 @@ static bool may_continue(const struct blx__vm_job *job)
 	       job->epoch == (uint64_t)wish->epoch;
 }
 
+static void begin_settling(struct blx__vm_job *job)
+{
+	struct blx__agent_entry *entry = job->entry;
+
+	job->settled_ns = entry->agent->ops->mono_ns(entry->agent->data) + SETTLE_NS;
+	entry->crashed = false; /* a restart has ended the former process */
+}
+
 static void perform(struct blx__vm_job *job)
 {
 	switch ((enum stage) * job->stage) {
@@ -429,18 +437,18 @@ static void perform(struct blx__vm_job *job)
 		job->entry->agent->ops->wake(job->entry->agent->data);
 		break;
 	case WAKE:
+		begin_settling(job);
 		call_helper(job, BLX__VMM_WAKE, OPEN_TIMEOUT_MS);
 		break;
 	case SETTLE:
 		job->state = BLX__VM_JOB_GATE;
-		job->settled_ns =
-			job->entry->agent->ops->mono_ns(job->entry->agent->data) + SETTLE_NS;
-		job->entry->crashed = false; /* a restart has ended the former process */
+		begin_settling(job);
 		break;
 	case SHUTDOWN:
 		call_helper(job, BLX__VMM_SHUTDOWN, job->entry->wish.stop_ms);
 		break;
 	case RECEIVE:
+		begin_settling(job);
 		call_helper(job, BLX__VMM_RECEIVE, OPEN_TIMEOUT_MS);
 		break;
 	case AWAIT:
@@ -485,21 +493,52 @@ static void next(struct blx__vm_job *job)
 	}
 }
 
-static void settle(struct blx__vm_job *job)
+static bool is_settled(const struct blx__vm_job *job)
+{
+	return job->entry->agent->ops->mono_ns(job->entry->agent->data) >= job->settled_ns;
+}
+
+static bool has_exited(const struct blx__vm_job *job)
 {
 	const struct blx__agent_entry *entry = job->entry;
-	bool is_due = entry->agent->ops->mono_ns(entry->agent->data) >= job->settled_ns;
+
+	return entry->crashed || (is_settled(job) && blx__agent_is_answered(entry) &&
+					 !blx__agent_is_up(&entry->status));
+}
+
+static void fail_exited(struct blx__vm_job *job)
+{
+	const struct blx__agent_entry *entry = job->entry;
 	const char *cause = entry->crashed ? entry->crash : entry->status.cause;
 	char why[BLX__DETAIL_MAX];
 
-	if (entry->crashed ||
-		(is_due && blx__agent_is_answered(entry) && !blx__agent_is_up(&entry->status))) {
-		(void)snprintf(why, sizeof why,
-			"its hypervisor ended right after the start%s%.128s; "
-			"see \"vm logs\"",
-			cause[0] != '\0' ? ": " : "", cause);
-		fail(job, BLX_EFAILED, why);
-	} else if (is_due) {
+	(void)snprintf(why, sizeof why,
+		"its hypervisor ended right after the start%s%.128s; see \"vm logs\"",
+		cause[0] != '\0' ? ": " : "", cause);
+	fail(job, BLX_EFAILED, why);
+}
+
+/* The helper waits for a socket, and cannot tell a slow QEMU from one that has exited. It gets some
+ * time, because it may have ended that QEMU itself. A guest that this job has not started may be
+ * restarted by systemd. */
+static void check_awaited(struct blx__vm_job *job)
+{
+	struct blx__vmm *vmm = job->entry->agent->vmm;
+
+	if (is_settled(job) &&
+		(job->task == BLX__VM_WAKE ? blx__agent_is_down(job->entry) : has_exited(job))) {
+		vmm->ops->cancel(vmm, &job->helper);
+		fail_exited(job);
+	}
+}
+
+static void end_wait(struct blx__vm_job *job)
+{
+	if (!may_continue(job)) {
+		fail(job, BLX_ECANCELED, "canceled");
+	} else if (*job->stage == SETTLE && has_exited(job)) {
+		fail_exited(job);
+	} else if (*job->stage == SETTLE ? is_settled(job) : !job->entry->agent->hold_due) {
 		job->stage++;
 		next(job);
 	}
@@ -507,15 +546,11 @@ static void settle(struct blx__vm_job *job)
 
 void blx__vm_job_resume(struct blx__vm_job *job)
 {
-	PRE(job->state == BLX__VM_JOB_GATE);
-
-	if (*job->stage == SETTLE && !may_continue(job)) {
-		fail(job, BLX_ECANCELED, "canceled");
-	} else if (*job->stage == SETTLE) {
-		settle(job);
-	} else if (!job->entry->agent->hold_due || !may_continue(job)) {
-		job->stage++;
-		next(job);
+	if (job->state == BLX__VM_JOB_GATE) {
+		end_wait(job);
+	} else if (job->state == BLX__VM_JOB_HELPER && may_continue(job) &&
+		   (*job->stage == WAKE || *job->stage == RECEIVE)) {
+		check_awaited(job);
 	}
 }
 

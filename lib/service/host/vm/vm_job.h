@@ -72,8 +72,7 @@ bool blx__vm_job_is_current(const struct blx__vm_job *job, const struct blx__tre
  * Any other one wakes the agent, and keeps its result. */
 void blx__vm_job_begin(struct blx__vm_job *job);
 
-/* Continues a job in the state GATE, if its wait for the gate or for the hypervisor is over. The
- * job may end. */
+/* Continues a job whose wait for the gate or for the hypervisor is over. The job may end. */
 void blx__vm_job_resume(struct blx__vm_job *job);
 
 /* Ends the job with BLX_ECANCELED: at once, or when systemd has answered. */

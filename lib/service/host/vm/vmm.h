@@ -81,7 +81,7 @@ struct blx__vmm_call {
 	const struct blx__migration *migration; /* NULL, unless the call is part of a live one */
 	const char *paused; /* for status: the cause that is known; NULL: none is */
 	const char *node;   /* this host; needed with vm */
-	bool is_survey;     /* inspect only the storage, of the runner that runs */
+	bool is_survey; /* the guest runs: inspect only its storage, and accept no other disks */
 	uint64_t epoch;
 	uint32_t timeout_ms;
 	struct blx__vmm_result result;
