@@ -104,6 +104,8 @@ in
     systemd.services."microvm@" = lib.mkIf cfg.microvms.enable {
       startLimitIntervalSec = 120;
       startLimitBurst = 5;
+      # A restart by systemd must not let the runner create a lost volume again.
+      serviceConfig.ExecStartPre = [ "${cfg.package}/sbin/blixard-helper check" ];
     };
     # A guest outlives the generation of the host that has its runner.
     systemd.tmpfiles.rules = map

@@ -9,6 +9,8 @@
 #include "files.h"
 #include "formats.h"
 #include "shares.h"
+#include "stale.h"
+#include "storage.h"
 #include "verbs.h"
 
 #include "core/base/codec.h"
@@ -97,6 +99,7 @@ static int send_sums(struct end *end, uint64_t first)
 {
 	size_t count = blx__copy_batch_len(end->blocks.size, first);
 	uint8_t sums[BLX__COPY_BATCH][BLX__COPY_SUM_LEN];
+	int rv = 0;
 
 	/* A sync for each batch keeps the last one short. */
 	if (end->use == TARGET && fdatasync(end->blocks.fd) != 0) {
@@ -107,7 +110,11 @@ static int send_sums(struct end *end, uint64_t first)
 			return fail(end, "read");
 		}
 	}
-	return answer(end, 0, sums, count * BLX__COPY_SUM_LEN);
+	/* No copy completes without the last sums. */
+	if (end->use == SOURCE && first + count == blx__copy_blocks(end->blocks.size)) {
+		rv = stale_set(end->vm, end->disk.path, STALE_SENT);
+	}
+	return rv != 0 ? rv : answer(end, 0, sums, count * BLX__COPY_SUM_LEN);
 }
 
 static int send_block(struct end *end, uint64_t block)
@@ -183,6 +190,9 @@ static int commit(struct end *end)
 	}
 	if (rv == 0) {
 		rv = sync_dir(end);
+	}
+	if (rv == 0) {
+		rv = stale_clear(end->vm, end->disk.path);
 	}
 	return rv != 0 ? rv : answer(end, 0, NULL, 0);
 }
@@ -345,6 +355,7 @@ static int find_disk(struct end *end)
 	}
 	if (rv == 0) {
 		end->disk = disks.at[0];
+		rv = end->use == SOURCE ? storage_check_source(end->vm, &end->disk) : 0;
 	}
 	if (rv == 0 && !disk_is_share(&end->disk)) {
 		rv = end->use == SOURCE ? check_source(end)

@@ -1,16 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "identity.h"
 
+#include "qmp.h"
+
 #include "core/base/crc32c.h"
 #include "core/base/time.h"
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+
+#define SEARCH_MS 1000
 
 /* Clients of these file systems may number the files by themselves: FUSE, CIFS, SMB2 and 9p. */
 static bool has_stable_inodes(const char *path)
@@ -60,7 +67,6 @@ bool identity_read(const char *path, struct identity *ret_identity)
 	if (S_ISREG(status.stx_mode) || S_ISDIR(status.stx_mode)) {
 		identity.kind = S_ISDIR(status.stx_mode) ? 'd' : 'f';
 		identity.changed_ns = ns_of(&status.stx_ctime);
-		identity.modified_ns = ns_of(&status.stx_mtime);
 		/* ZFS counts one block for a file without data. */
 		identity.is_empty =
 			identity.kind == 'd' ? is_empty_dir(path) : status.stx_blocks <= 1;
@@ -81,25 +87,59 @@ bool identity_is_same_file(const struct identity *a, const struct identity *b)
 	       (a->born_ns == b->born_ns || a->born_ns == 0 || b->born_ns == 0);
 }
 
-static uint32_t key_of(const char *path)
+/* nftw() passes no data to its callback. */
+static struct {
+	uint64_t since_ns;
+	int64_t until_ms;
+} search;
+
+static bool is_written(const char *path, int flags, uint64_t since_ns)
+{
+	struct statx status;
+
+	return statx(AT_FDCWD, path, flags, STATX_MTIME | STATX_BTIME, &status) == 0 &&
+	       (ns_of(&status.stx_mtime) >= since_ns ||
+		       ((status.stx_mask & STATX_BTIME) != 0 &&
+			       ns_of(&status.stx_btime) >= since_ns));
+}
+
+static int search_entry(const char *path, const struct stat *status, int type, struct FTW *at)
+{
+	if (is_written(path, AT_SYMLINK_NOFOLLOW, search.since_ns)) {
+		return 1;
+	}
+	return now_ms() < search.until_ms ? 0 : -1;
+}
+
+bool identity_is_written_since(const char *path, uint64_t since_ns)
+{
+	char top[PATH_MAX];
+
+	(void)snprintf(top, sizeof top, "%s/.", path);
+	search.since_ns = since_ns;
+	search.until_ms = now_ms() + SEARCH_MS;
+	return is_written(path, 0, since_ns) || nftw(top, search_entry, 16, FTW_PHYS) == 1;
+}
+
+uint32_t identity_key(const char *path)
 {
 	return blx__crc32c(0, path, strlen(path));
 }
 
 json_t *identity_encode(const char *path, const struct identity *identity)
 {
-	return json_sprintf("%" PRIx32 ":%c:%" PRIx64 ":%" PRIx64 ":%" PRIx64, key_of(path),
+	return json_sprintf("%" PRIx32 ":%c:%" PRIx64 ":%" PRIx64 ":%" PRIx64, identity_key(path),
 		identity->kind, identity->inode, identity->born_ns, identity->changed_ns);
 }
 
-static bool decode(const char *text, const char *path, struct identity *ret_identity)
+bool identity_decode(const char *text, const char *path, struct identity *ret_identity)
 {
 	uint64_t numbers[3];
 	char *at;
 	char kind;
 
-	if (text == NULL || strtoull(text, &at, 16) != key_of(path) || at[0] != ':' || at[1] == 0 ||
-		strchr("fdb", at[1]) == NULL) {
+	if (text == NULL || strtoull(text, &at, 16) != identity_key(path) || at[0] != ':' ||
+		at[1] == 0 || strchr("fdb", at[1]) == NULL) {
 		return false;
 	}
 	kind = at[1];
@@ -118,7 +158,8 @@ static bool decode(const char *text, const char *path, struct identity *ret_iden
 bool identity_find(const json_t *list, const char *path, struct identity *ret_identity)
 {
 	for (size_t i = 0; i < json_array_size(list); i++) {
-		if (decode(json_string_value(json_array_get(list, i)), path, ret_identity)) {
+		if (identity_decode(
+			    json_string_value(json_array_get(list, i)), path, ret_identity)) {
 			return true;
 		}
 	}

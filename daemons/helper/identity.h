@@ -12,15 +12,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define IDENTITY_SIZE 64 /* of an encoded one */
+
 struct identity {
 	char kind;        /* 'f': a file; 'd': a directory; 'b': a device, which has no more */
 	uint64_t inode;   /* 0: the file system has no stable numbers */
 	uint64_t born_ns; /* 0: the file system does not tell */
 	uint64_t changed_ns;
 
-	/* These are not encoded. */
-	uint64_t modified_ns;
-	bool is_empty;
+	bool is_empty; /* is not encoded */
 };
 
 /* Follows links. Returns false and errno on failure. */
@@ -28,9 +28,17 @@ bool identity_read(const char *path, struct identity *ret_identity);
 
 bool identity_is_same_file(const struct identity *a, const struct identity *b);
 
-/* Returns a new string of less than 64 bytes, or NULL without memory. cli/vm/vm_disks.c reads it,
- * too. */
+/* Returns whether the file, or anything in the directory, was created or written at or after that
+ * time. A change of owners or modes does not count. Searches a directory for at most a second. */
+bool identity_is_written_since(const char *path, uint64_t since_ns);
+
+uint32_t identity_key(const char *path);
+
+/* Returns a new string, or NULL without memory. lib/ops/vm/origin.c reads it, too. */
 json_t *identity_encode(const char *path, const struct identity *identity);
+
+/* Returns false unless text, which may be NULL, is an identity of that path. */
+bool identity_decode(const char *text, const char *path, struct identity *ret_identity);
 
 /* Finds the path's identity in a list of such strings. */
 bool identity_find(const json_t *list, const char *path, struct identity *ret_identity);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verb inspect: what the runner of a VM can do. */
 #include "files.h"
+#include "last_run.h"
 #include "mirror.h"
 #include "psk.h"
 #include "storage.h"
@@ -147,8 +148,10 @@ static int inspect(struct vm *vm, const struct runner *runner)
 	if (rv == 0) {
 		rv = storage_describe(vm, runner, &disks);
 	}
-	if (storage_is_survey(vm)) {
-		return rv;
+	if (rv == 0 && storage_is_survey(vm)) {
+		(void)last_run_write(
+			vm, runner, &disks); /* a full disk must not hide the results */
+		return 0;
 	}
 	if (rv == 0) {
 		rv = psk_public_key(vm, key);
@@ -156,8 +159,9 @@ static int inspect(struct vm *vm, const struct runner *runner)
 	if (rv == 0) {
 		(void)disks_sizes(&disks, sizes); /* prepare refuses "" for local disks */
 		rv = request_results(
-			vm->request, json_pack("{s:s,s:s,s:s}", "key", key, "sizes", sizes,
-					     "missing", storage_missing(vm, &disks)));
+			vm->request, json_pack("{s:s,s:s,s:s,s:I}", "key", key, "sizes", sizes,
+					     "missing", storage_missing(vm, &disks), "last_run_ms",
+					     (json_int_t)last_run_time_ms()));
 	}
 	if (rv == 0) {
 		rv = add_contract(vm, runner);

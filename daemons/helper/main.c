@@ -4,6 +4,7 @@
  * for each connection, which is its standard input and output. The helper trusts no request.
  */
 #include "host.h"
+#include "last_run.h"
 #include "logs.h"
 #include "request.h"
 #include "vm.h"
@@ -39,7 +40,7 @@ static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
 static int print_help(FILE *to, int code)
 {
 	(void)fputs("usage: blixard-helper MODE [--dir DIR] [--request JSON]\n"
-		    "       blixard-helper up|down\n"
+		    "       blixard-helper check|up|down\n"
 		    "Serves one request of the blixard member on standard input and output.\n\n",
 		to);
 	for (size_t i = 0; i < MODES_COUNT; i++) {
@@ -47,6 +48,7 @@ static int print_help(FILE *to, int code)
 	}
 	(void)fputs(
 		"up and down make and remove the devices of the microVM in the working directory.\n"
+		"check fails unless it has the disks with which the cluster has started it.\n"
 		"See blixard-helper(8).\n",
 		to);
 	return code;
@@ -75,6 +77,9 @@ int main(int argc, char **argv)
 	const char *line = NULL;
 	int option;
 
+	if (argc == 2 && strcmp(argv[1], "check") == 0) {
+		return last_run_check();
+	}
 	if (argc == 2 && strcmp(argv[1], "up") == 0) {
 		return host_up();
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs wake and shutdown. Only wake resumes a guest that a migration has paused. */
 #include "mirror.h"
+#include "stale.h"
 #include "verbs.h"
 
 #include "core/base/assert.h"
@@ -96,6 +97,10 @@ int vm_wake(struct vm *vm)
 		rv = qemu_repeat(&qemu, wake_step, NULL);
 	} else if (rv == 0) {
 		rv = request_result(vm->request, "unconfirmed", json_true());
+	}
+	for (size_t i = 0; rv == 0 && i < qemu.runner.facts.volumes_count; i++) {
+		(void)stale_clear(
+			vm, qemu.runner.facts.volumes[i].path); /* the guest runs anyway */
 	}
 	qemu_finish(&qemu);
 	return rv == DISCARDED ? 0 : rv;

@@ -2,6 +2,8 @@
 /* The verb prepare: what must be in the directory of a VM before its unit starts. */
 #include "files.h"
 #include "formats.h"
+#include "last_run.h"
+#include "stale.h"
 #include "storage.h"
 #include "targets.h"
 #include "verbs.h"
@@ -120,8 +122,10 @@ static int prepare(struct vm *vm, const struct runner *runner)
 	}
 	for (size_t i = 0; rv == 0 && !is_mirror && i < disks.count; i++) {
 		rv = target_release(vm, &disks.at[i]);
+		rv = rv != 0 ? rv : stale_clear(vm, disks.at[i].path);
 	}
-	return rv != 0 ? rv : store_addresses(vm, runner);
+	rv = rv != 0 ? rv : store_addresses(vm, runner);
+	return rv != 0 || storage_is_survey(vm) ? rv : last_run_write(vm, runner, &disks);
 }
 
 int vm_prepare(struct vm *vm)

@@ -2,6 +2,7 @@
 /* The verbs receive and await: the target of a live migration. Its guest stays paused. */
 #include "mirror.h"
 #include "psk.h"
+#include "stale.h"
 #include "targets.h"
 #include "verbs.h"
 
@@ -61,6 +62,9 @@ static int set_up(struct qemu *qemu, struct receive *receive)
 
 	if (rv == 0) {
 		rv = targets_check(qemu->vm, &receive->disks);
+	}
+	if (rv == 0) {
+		rv = stale_set_local(qemu->vm, &receive->disks, STALE_PARTIAL);
 	}
 	if (rv == 0) {
 		rv = qemu_set_role(qemu, ROLE_RECEIVING, "");

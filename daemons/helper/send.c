@@ -7,6 +7,7 @@
  */
 #include "mirror.h"
 #include "psk.h"
+#include "stale.h"
 #include "verbs.h"
 
 #include <string.h>
@@ -56,6 +57,9 @@ static int set_up(struct qemu *qemu, const struct send *send, const struct drive
 			(json_int_t)(send->bandwidth != 0 ? send->bandwidth : BANDWIDTH_MAX),
 			"downtime-limit",
 			(json_int_t)(send->downtime_ms != 0 ? send->downtime_ms : DOWNTIME_MS));
+	}
+	if (rv == 0) {
+		rv = stale_set_local(qemu->vm, &send->disks, STALE_SENT);
 	}
 	if (rv == 0) {
 		rv = mirror_start(qemu, drives, &send->endpoint, send->bandwidth);

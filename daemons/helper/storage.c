@@ -2,6 +2,7 @@
 #include "storage.h"
 
 #include "identity.h"
+#include "stale.h"
 #include "targets.h"
 
 #include <errno.h>
@@ -30,6 +31,7 @@ struct verdict {
 	const char *undeclared;
 	char tie[TEXT_SIZE];
 	char refusal[TEXT_SIZE];
+	bool is_stale;
 	json_t *ids; /* owned, like the next */
 	json_t *to_create;
 };
@@ -49,12 +51,17 @@ static struct history history_of(const struct vm *vm)
 		.may_create = json_is_true(json_object_get(storage, "may_create"))};
 }
 
+static const char *last_node(const struct history *history)
+{
+	return history->node[0] != 0 ? history->node : "another node";
+}
+
 bool storage_is_survey(const struct vm *vm)
 {
 	return json_is_true(json_object_get(vm->request->body, "survey"));
 }
 
-static bool is_scratch(const struct vm *vm, const char *path)
+bool storage_is_scratch(const struct vm *vm, const char *path)
 {
 	const json_t *list = json_object_get(vm->request->body, "scratch");
 
@@ -143,20 +150,23 @@ static void check_unknown(struct verdict *verdict, const char *why)
 	if (!history->is_last && !is_first_start(history)) {
 		say(verdict->refusal,
 			"it may have state on %.30s, as its runner is not understood: %s",
-			history->node[0] != 0 ? history->node : "another node", why);
+			last_node(history), why);
 	}
 }
 
 /* ---- declared disks --------------------------------------------------------------- */
 
-/* A chown changes an old image, but only a copy gives it a new birth or new content. The time of
- * modification of a directory says too little about its files. */
-static bool is_older(const struct identity *found, const struct identity *recorded, bool is_foreign)
+/* A chown changes an old disk, but only a copy gives it a new birth or new content. */
+static bool is_older(const struct disk *disk, const struct identity *found,
+	const struct identity *recorded, bool is_foreign)
 {
 	return found->changed_ns < recorded->changed_ns ||
-	       (is_foreign && found->kind == 'f' && found->born_ns != 0 &&
-		       found->born_ns < recorded->changed_ns &&
-		       found->modified_ns < recorded->changed_ns);
+	       (is_foreign && !identity_is_written_since(disk->path, recorded->changed_ns));
+}
+
+static bool is_partial(const struct vm *vm, const char *path)
+{
+	return target_is_marked(path) || stale_is(vm, path, STALE_PARTIAL);
 }
 
 /* An operator may restore a disk on its node, or copy a local one to a new home. The result is
@@ -172,19 +182,19 @@ static void compare(struct verdict *verdict, const struct disk *disk,
 		say(verdict->refusal,
 			"its shared disk %.60s is another file than on %.30s: mount the same "
 			"storage, or use " ACCEPT,
-			disk->path, history->node);
+			disk->path, last_node(history));
 	} else if (!is_same && found->is_empty && !may_be_blank) {
 		say(verdict->refusal,
 			"its disk %.60s is empty there, and is another file than on %.30s: mount "
 			"or copy that, or use " ACCEPT,
-			disk->path, history->node);
-	} else if (is_older(found, recorded, !is_same && !history->is_last) &&
+			disk->path, last_node(history));
+	} else if (is_older(disk, found, recorded, !is_same && !history->is_last) &&
 		   !(is_same && history->is_last)) {
 		say(verdict->refusal,
 			"its disk %.60s is outdated there; it had a newer one on %.30s: mount or "
 			"copy "
 			"that, or use " ACCEPT,
-			disk->path, history->node);
+			disk->path, last_node(history));
 	} else if (is_same && !disk->is_shared && history->copied_to[0] != 0) {
 		/* The guest may have run there, and have ended before that was recorded. */
 		say(verdict->refusal,
@@ -198,18 +208,27 @@ static void compare(struct verdict *verdict, const struct disk *disk,
 static void check_declared(struct verdict *verdict, const struct disk *disk)
 {
 	const struct history *history = &verdict->history;
+	/* A move that has failed also leaves flags, so the record overrules them. Before cluster
+	 * version 4, it cannot. */
+	bool heeds_flags = !disk->is_shared && !history->is_last &&
+			   (history->node[0] != 0 || history->may_create);
 	struct identity recorded;
 	struct identity found;
 
 	if (!disk->is_shared && (!history->is_home || history->is_copied)) {
 		return;
 	}
-	if (!disk->is_shared && history->node[0] != 0 && !history->is_last &&
-		target_is_marked(disk)) {
+	if (heeds_flags && is_partial(verdict->vm, disk->path)) {
 		say(verdict->refusal,
 			"its disk %.60s is left from a failed migration, and may be incomplete: "
 			"copy it from %.30s (vm copy-disks --replace)",
-			disk->path, history->node);
+			disk->path, last_node(history));
+	} else if (heeds_flags && stale_is(verdict->vm, disk->path, STALE_SENT)) {
+		say(verdict->refusal,
+			"its disk %.60s is outdated there; a move has left it behind: name the "
+			"node "
+			"that has it (vm import --home), or use " ACCEPT,
+			disk->path);
 	} else if (identity_read(disk->path, &found)) {
 		if (identity_find(
 			    history->ids, disk_short_path(verdict->vm, disk->path), &recorded)) {
@@ -223,6 +242,20 @@ static void check_declared(struct verdict *verdict, const struct disk *disk)
 	}
 }
 
+/* Without a recorded identity, the flag of an interrupted copy would refuse its repetition. */
+int storage_check_source(struct vm *vm, const struct disk *disk)
+{
+	struct verdict verdict = {.vm = vm, .history = history_of(vm)};
+	struct identity recorded;
+
+	if (identity_find(verdict.history.ids, disk_short_path(vm, disk->path), &recorded)) {
+		check_declared(&verdict, disk);
+	}
+	return verdict.refusal[0] == 0
+		       ? 0
+		       : request_fail(vm->request, BLX_ECONFLICT, "%s", verdict.refusal);
+}
+
 /* A volume that vanishes under its guest keeps its identity, so that the runner does not create it
  * again. */
 static void add_id(struct verdict *verdict, const char *path, const struct volume *volume)
@@ -230,6 +263,8 @@ static void add_id(struct verdict *verdict, const char *path, const struct volum
 	const char *key = disk_short_path(verdict->vm, path);
 	struct identity identity;
 
+	verdict->is_stale = verdict->is_stale || is_partial(verdict->vm, path) ||
+			    stale_is(verdict->vm, path, STALE_SENT);
 	if (identity_read(path, &identity) ||
 		(storage_is_survey(verdict->vm) &&
 			identity_find(verdict->history.ids, key, &identity))) {
@@ -247,7 +282,7 @@ int storage_describe(struct vm *vm, const struct runner *runner, const struct di
 		.undeclared = "",
 		.ids = json_array(),
 		.to_create = json_array()};
-	bool has_rest = is_scratch(vm, DISK_REST);
+	bool has_rest = storage_is_scratch(vm, DISK_REST);
 
 	for (size_t i = 0; i < disks->count; i++) {
 		const struct disk *disk = &disks->at[i];
@@ -262,7 +297,7 @@ int storage_describe(struct vm *vm, const struct runner *runner, const struct di
 	for (size_t i = 0; i < facts->volumes_count; i++) {
 		const struct volume *volume = &facts->volumes[i];
 
-		if (!volume->is_read_only && !is_scratch(vm, volume->path) &&
+		if (!volume->is_read_only && !storage_is_scratch(vm, volume->path) &&
 			!disks_have_volume(disks, volume)) {
 			check_undeclared(&verdict, volume);
 			add_id(&verdict, volume->path, volume);
@@ -271,8 +306,8 @@ int storage_describe(struct vm *vm, const struct runner *runner, const struct di
 	if (facts->unknown[0] != 0 && !has_rest) {
 		check_unknown(&verdict, facts->unknown);
 	}
-	return request_results(
-		vm->request, json_pack("{s:s,s:s,s:s,s:o,s:o}", "undeclared", verdict.undeclared,
-				     "tie", verdict.tie, "refusal", verdict.refusal, "ids",
-				     verdict.ids, "to_create", verdict.to_create));
+	return request_results(vm->request,
+		json_pack("{s:s,s:s,s:s,s:o,s:o,s:b}", "undeclared", verdict.undeclared, "tie",
+			verdict.tie, "refusal", verdict.refusal, "ids", verdict.ids, "to_create",
+			verdict.to_create, "stale", verdict.is_stale));
 }

@@ -12,10 +12,16 @@
 /* A survey asks only for the storage of the guest that runs, and leaves its QMP socket alone. */
 bool storage_is_survey(const struct vm *vm);
 
+bool storage_is_scratch(const struct vm *vm, const char *path);
+
 /* Returns the path of the first disk that does not exist and may not be created, or "". */
 const char *storage_missing(const struct vm *vm, const struct disks *disks);
 
-/* Adds the results "undeclared", "tie", "refusal", "ids" and "to_create". */
+/* BLX_ECONFLICT: the guest could not boot on this local disk, so a copy of it must not count as the
+ * guest's either. */
+int storage_check_source(struct vm *vm, const struct disk *disk);
+
+/* Adds the results "undeclared", "tie", "refusal", "ids", "to_create" and "stale". */
 int storage_describe(struct vm *vm, const struct runner *runner, const struct disks *disks);
 
 #endif

@@ -172,11 +172,11 @@ int targets_check(struct vm *vm, const struct disks *disks)
 	return rv;
 }
 
-bool target_is_marked(const struct disk *disk)
+bool target_is_marked(const char *path)
 {
 	struct stat image;
 
-	return stat(disk->path, &image) == 0 && is_unused(&image);
+	return stat(path, &image) == 0 && is_unused(&image);
 }
 
 /* The helper can open every image that it has made. */

@@ -17,7 +17,7 @@ int targets_make(struct vm *vm, const struct runner *runner, const struct disks 
 /* BLX_ECONFLICT: a local disk is not a regular file. BLX_EEXIST: it needs "replace". */
 int targets_check(struct vm *vm, const struct disks *disks);
 
-bool target_is_marked(const struct disk *disk);
+bool target_is_marked(const char *path);
 
 /* Removes the mark durably, before a guest uses the disk. */
 int target_release(struct vm *vm, const struct disk *disk);

@@ -271,6 +271,32 @@ class Targets(WithQemu):
             self.assertIn("--replace", self.ask(verb, "BLX_EEXIST", **CAREFUL)["message"])
         self.assertFalse(qemu.has_nbd)
 
+    def refusal(self):
+        return self.ask("inspect", disks=LOCAL, storage={"node": "n1", "is_home": True})["refusal"]
+
+    def test_a_replaced_image_is_incomplete_until_the_guest_has_arrived(self):
+        self.qemu("inmigrate")
+        self.ask("receive", **MIRROR)
+        self.ask("shutdown")
+        self.assertIn("may be incomplete", self.refusal())
+        self.ask("prepare", "BLX_EEXIST", **CAREFUL)
+
+        self.received()
+        self.ask("wake", epoch=5)
+
+        self.assertEqual(self.refusal(), "")
+
+    def test_the_source_of_a_mirror_is_outdated_until_the_guest_returns(self):
+        self.qemu("running")
+        send = self.begin("send", **MIRROR)
+        until(lambda: self.ask("inspect")["stale"])
+        send.close()
+        self.assertIn("left it behind", self.refusal())
+
+        self.ask("wake")
+
+        self.assertEqual(self.refusal(), "")
+
     def test_finishes_an_image_that_a_crash_has_left_empty(self):
         (self.vm / "var.img").write_bytes(b"")
         self.ask("prepare", "BLX_ECONFLICT", **CAREFUL)

@@ -19,6 +19,7 @@ class Inspect(Bench):
         self.assertEqual(answer.pop("key"), self.ask("inspect")["key"])
         self.assertEqual(len(answer.pop("ids")), 1)
         self.assertEqual(answer, {
+            "last_run_ms": 0, "stale": False,
             "code": "BLX_OK", "message": "", "hash": "full", "booted": "", "hypervisor": "qemu",
             "shutdown": True, "balloon": True, "console": False, "taps": ["vm-a", "vm-b"],
             "macvtaps": ["mv-a"], "virtiofs": [], "vsock_cid": 7, "cold": "", "missing": "",

@@ -2,6 +2,7 @@
 """Whether blixard-helper lets a guest boot on the volumes that this host has."""
 import os
 import shutil
+import subprocess
 import unittest
 
 import mock_runners
@@ -79,6 +80,43 @@ class Identity(Storage):
 
         self.assertEqual(self.refusal(LOCAL, history), "")
 
+    def test_a_share_needs_new_content_to_be_a_copy(self):
+        self.use(shares=[Share("data", "9p")])
+        disks, share, left = [{"path": "data"}], self.vm / "data", self.vm / "left"
+        (left / "dir").mkdir(parents=True)
+        (left / "dir/file").write_text("old")
+        share.mkdir()
+        self.make_younger(share, left / "dir/file")
+        history = self.recorded(disks) | {"is_home": True}
+        left.rename(share)
+        subprocess.run(["chown", "-R", str(os.geteuid()), share], check=True)
+
+        self.assertIn("outdated", self.refusal(disks, history))
+
+        (share / "dir/file").write_text("new")
+
+        self.assertEqual(self.refusal(disks, history), "")
+
+    def test_the_source_of_a_copy_is_outdated_whatever_its_times_and_without_a_record(self):
+        history, removed = self.recorded() | {"is_home": True}, FIRST | {"is_home": True}
+        source = self.begin("disk-read", disks=LOCAL)
+        source.answer()
+        self.assertEqual(self.refusal(LOCAL, removed), "")
+        source.socket.sendall(bytes([1]) + bytes(8))  # asks for the sums
+        source.answer()
+        self.image.touch()
+
+        for storage in history, removed:
+            self.assertIn("a move has left it behind", self.refusal(LOCAL, storage))
+        self.ask("disk-read", "BLX_ECONFLICT", disks=LOCAL, storage=history)
+        self.assertTrue(self.ask("inspect")["stale"])
+        self.assertEqual(self.refusal(LOCAL, history | {"is_last": True}), "")  # the copy has failed
+        self.replace(b"back" * 1024)
+        self.assertEqual(self.refusal(LOCAL, history), "")
+        (self.vm / "original").rename(self.image)
+        self.ask("prepare", disks=LOCAL)
+        self.assertEqual(self.refusal(LOCAL, removed), "")
+
     def test_it_is_outdated_also_before_the_new_home_has_recorded_its_own(self):
         history = self.recorded() | {"is_home": True, "is_last": True, "copied_to": "n2"}
 
@@ -139,6 +177,47 @@ class Creation(Storage):
         self.use(volumes=[Volume("a.img"), Volume("b.img", auto_create=False)])
         disks = [{"path": "a.img"}, {"path": "b.img"}]
         self.assertEqual(self.ask("inspect", disks=disks, storage=FIRST)["missing"], "b.img")
+
+
+class Restart(Storage):
+    """What the unit checks when systemd restarts it."""
+
+    def objection(self, variable="BLIXARD_EPOCH"):
+        done = subprocess.run([os.path.abspath(os.environ["BLIXARD_HELPER"]), "check"], cwd=self.vm, check=False,
+                              env=os.environ | {variable: "1"}, capture_output=True, text=True)
+        self.assertEqual(done.returncode, done.stderr != "")
+        return done.stderr
+
+    def test_a_volume_is_created_only_once(self):
+        image = self.vm / "var.img"
+        image.unlink()
+        self.ask("prepare", disks=LOCAL, storage=FIRST)
+        self.assertEqual(self.objection(), "")
+        image.touch()
+        self.recorded()
+        self.assertEqual(self.objection(), "")
+
+        image.unlink()
+
+        self.assertIn("var.img: No such file", self.objection())
+        self.assertEqual(self.objection("NOT_OF_A_CLUSTER"), "")
+        self.ask("inspect", scratch=["var.img"], survey=True)
+        self.assertEqual(self.objection(), "")
+
+    def test_only_a_start_by_the_cluster_accepts_another_file(self):
+        self.ask("prepare", disks=LOCAL)
+        (self.vm / "var.img").rename(self.vm / "original")
+        (self.vm / "var.img").touch()
+        for verb in "inspect", "prepare":
+            self.ask(verb, disks=LOCAL, survey=True)
+            self.assertIn("has been replaced", self.objection())
+        self.ask("prepare", disks=LOCAL)
+        self.assertEqual(self.objection(), "")
+
+    def test_a_new_runner_brings_no_other_volume(self):
+        self.ask("prepare", disks=LOCAL)
+        self.use(volumes=[Volume("renamed.img")])
+        self.assertIn("renamed.img", self.objection())
 
 
 class Ties(Storage):

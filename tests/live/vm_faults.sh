@@ -27,6 +27,11 @@ expect 0 "" vm import db --stop-timeout 5s
 expect 1 "is a qcow2 image" vm start db --wait
 host_in 1 sh -ec ": >$db; truncate -s 4M $db"
 
+echo "-- a QEMU that exits at once fails its start, and not by a timeout"
+host_in 1 chmod 400 $db
+expect 1 "exit status 1" vm start db --wait
+host_in 1 chmod 600 $db
+
 echo "-- a full disk pauses the guest, until there is space"
 expect 0 "Running on n1" vm start db --wait
 db_runs 1
@@ -42,12 +47,25 @@ until_true 60 db_says None
 db_runs 1
 [ "$(grep -c 'service db is not ready' "$dir/h1.log")" = 1 ] || fail "not one line about the pause"
 
+echo "-- a target's QEMU exits at once; an image that a mirror was replacing is no copy"
+host_in 2 sh -ec "yes | head -c 4M >$db; chown microvm $db; chmod 400 $db"
+expect 1 "exit status 1" vm migrate db --to n2 --copy-disks --replace --wait
+host_in 2 chmod 600 $db
+expect 1 "could not be copied" vm migrate db --to n2 --copy-disks --replace --bandwidth 1 --copy-timeout 8s --wait
+expect 0 "" vm stop db --wait
+expect 0 "" vm import db --home n2
+expect 1 "may be incomplete" vm start db --wait
+host_in 2 rm $db
+expect 0 "" vm import db --home n1
+expect 0 "Running on n1" vm start db --wait
+db_runs 1
+
 echo "-- a paused guest moves live to a host that has space"
 fill 1
 until_true 60 db_says GuestPaused
 expect 0 "" vm migrate db --to n2 --live --copy-disks --wait
 db_runs 2
-[ "$(db_stamps 2 boots)" = 1 ] || fail "the guest has booted again"
+[ "$(db_stamps 2 boots)" = 2 ] || fail "the guest has booted again"
 until_true 20 db_says None
 host_in 1 rm /srv/filler
 expect 0 "" vm stop db --wait

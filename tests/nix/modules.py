@@ -57,6 +57,10 @@ class Host(unittest.TestCase):
             self.host("systemd/tmpfiles/rules", {"vms": {"web": {}}}, microvms={"enable": True}),
             ["L+ /nix/var/nix/gcroots/microvm/booted-web - - - - /vms/web/booted"])
 
+    def test_each_restart_checks_the_disks(self):
+        self.assertEqual(self.host("systemd/services/microvm@/serviceConfig/ExecStartPre", microvms={"enable": True}),
+                         ["/blixard/sbin/blixard-helper check"])
+
     def test_the_firewall_lets_migrations_in(self):
         ranges = "networking/firewall/allowedTCPPortRanges"
         both = {"openFirewall": True, "microvms": {"enable": True}}

@@ -99,6 +99,9 @@ static int add_disk(const struct source *source, json_t *request, blx_error *err
 		return blx__error_set(
 			error, BLX_ECONFLICT, "the home of the VM is \"%s\"", vm->home);
 	}
+	if (is_home && add_inspect(source, request, error) != 0) { /* it may be outdated */
+		return BLX_ENOMEM;
+	}
 	return add(request, json_pack("{s:[{s:s}], s:I, s:b}", "disks", "path",
 				    vm->disks[spec->number].path, "size", (json_int_t)spec->amount,
 				    "replace", (spec->flags & BLX__CHANNEL_REPLACE) != 0));
