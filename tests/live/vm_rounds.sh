@@ -7,7 +7,8 @@
 #                                ROLES may name some of: source target leader initiator
 #   vm_rounds.sh crash [ROUNDS]  in each of 50 live moves, the source or the target ends at a random
 #                                instant: its QEMU, or in every fifth move its host. The exit code
-#                                and the record must agree with the boots that the guest counts
+#                                and the record must agree with the boots that the guest counts.
+#                                A round whose kill comes too late is judged, and then repeated
 #
 # The stamps on the guest's disk prove that it never ran twice.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
@@ -130,17 +131,37 @@ kills() { # STEP...
 
 # Each step is as likely as the others, although the copy takes most of the time.
 crash_step() { # ROLE
-	local steps=(Preparing Copying '"address"' '"sent"' Stopping Starting)
-	[ "$1" = source ] || steps=("${steps[@]:2}")
+	local steps=(Preparing Copying '"address"' '"sent"' Stopping) # in which it has a QEMU
+	[ "$1" = source ] || steps=("${steps[@]:2}" Starting)
 	step=${steps[RANDOM % ${#steps[@]}]}
-	delay_ms=$((RANDOM % 200))
-	[ "$step" != '"address"' ] || delay_ms=$((RANDOM % 2000))
+	case $step in
+	Preparing | Copying) delay_ms=$((RANDOM % 100)) ;;
+	'"address"') delay_ms=$((RANDOM % 500)) ;;
+	*) delay_ms=$((RANDOM % 10)) ;;
+	esac
 }
+
+# crash QEMU|host I: fails if there is nothing to kill. It starts no program, because the last steps
+# of a move take only milliseconds.
+crash() {
+	local group pid name
+	if [ "$1" = host ]; then
+		read -r pid <"$dir/h$2/init"
+		kill -KILL "$pid"
+		return
+	fi
+	read -r group <"$dir/h$2/cgroup"
+	while read -r pid; do
+		read -r name <"/proc/$pid/comm" && [[ $name == qemu* ]] && kill -KILL "$pid" && return
+	done <"$group/system.slice/system-microvm.slice/microvm@web.service/cgroup.procs"
+	return 1
+}
+
+ended_ms() { last_move | jq '.ended_at | (.[:19] + "Z" | fromdate) * 1000 + (.[20:23] | tonumber)'; }
 
 # judge STATUS BOOTS KILLED_MS: prints the outcome of a round; one in capitals is wrong.
 judge() {
-	last_move | jq -r --argjson status "$1" --argjson boots "$2" --argjson killed "$3" '
-		(.ended_at | (.[:19] + "Z" | fromdate) * 1000 + (.[20:23] | tonumber)) as $ended |
+	last_move | jq -r --argjson status "$1" --argjson boots "$2" --argjson killed "$3" --argjson ended "$(ended_ms)" '
 		if ($status == 0) != (.error == "") then "EXIT CODE AND RECORD DIFFER"
 		elif $boots == 0 and .rebooted then "KEPT, AND REPORTED AS A REBOOT"
 		elif $boots == 0 then if $status == 0 then "moved" else "failed, guest kept" end
@@ -151,10 +172,10 @@ judge() {
 }
 
 crashes() { # ROUNDS
-	local round role from to victim step delay_ms boots killed status outcome what
+	local round=1 role from to victim step delay_ms boots killed status outcome what
 	echo "seed ${BLX_SEED:=$$}"
 	RANDOM=$BLX_SEED
-	for round in $(seq "$1"); do
+	while ((round <= $1)); do
 		from=$(node_of) to=$((from % 3 + 1)) via=$((to % 3 + 1))
 		role=source victim=$from what=QEMU status=0
 		((round % 2)) || role=target victim=$to
@@ -163,21 +184,19 @@ crashes() { # ROUNDS
 		boots=$(stamps "$image" boots)
 		begin "live-$step" "$to"
 		sleep "${delay_ms}e-3" # the random instant
-		if [ $what = host ]; then
-			host_kill "$victim"
-		else
-			signal_unit "$victim" KILL microvm@web.service 2>/dev/null || what="nothing"
-		fi
-		killed=$(now_ms)
-		[ $what != host ] || { host_boot "$victim" && host_ready "$victim"; }
+		crash $what "$victim" 2>/dev/null || what=nothing
+		killed=$((${EPOCHREALTIME/[.,]/} / 1000))
+		[ $what != host ] || { host_kill "$victim" && host_boot "$victim" && host_ready "$victim"; }
 		wait "$initiator" || status=$?
 		guest_runs "$image" 180
 		settle
 		host_back "$victim"
 		guest_runs "$image"
 		outcome=$(judge $status $(($(stamps "$image" boots) - boots)) "$killed")
+		[ $what != nothing ] && ((killed < $(ended_ms))) || outcome+=" (too late)"
 		echo "round $round: $what of the $role, $delay_ms ms after $step: exit $status, $outcome"
 		echo "$outcome" >>"$dir/outcomes"
+		[[ $outcome == *"(too late)" ]] || round=$((round + 1))
 	done
 	sort "$dir/outcomes" | uniq -c
 	! grep -q '^[A-Z]' "$dir/outcomes" || fail "a move has not told the truth"
