@@ -33,9 +33,8 @@ cli_verbs += files('secret/secrets.c')
 cli_verbs += files('apply/apply.c', 'apply/dump.c', 'apply/plan_print.c')
 cli_verbs += files('svc/constraints.c', 'svc/definition.c', 'svc/diff.c', 'kv/kv_export.c',
   'kv/kv_import.c', 'frame/records.c', 'region/region_diff.c', 'svc/service_set.c', 'config/settings.c', 'svc/unknown.c',
-  'vm/vm_addresses.c', 'vm/vm_define.c', 'vm/vm_disks.c', 'vm/vm_runner.c')
-cli_verbs += files('deploy/deploy.c', 'deploy/deploy_status.c', 'deploy/deploy_vm.c',
-  'vm/vm_upgrade.c', 'vm/vm_what_if.c')
+  'vm/vm_define.c', 'vm/vm_hints.c', 'vm/vm_runner.c')
+cli_verbs += files('deploy/deploy.c', 'deploy/deploy_status.c', 'vm/vm_upgrade.c')
 cli_verbs += files('job/job.c')
 
 blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell,

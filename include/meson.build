@@ -33,6 +33,7 @@ public_headers = files(
   'blixard/unit.h',
   'blixard/view.h',
   'blixard/vm.h',
+  'blixard/vmadmin.h',
   'blixard/watch.h',
   'blixard/workload.h',
 )

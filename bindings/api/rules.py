@@ -76,6 +76,9 @@ PARAMS = {
     ("blx_metrics_json_free", "json"): {"direction": "in", "ownership": "taken"},
     **{(function, "ret_json"): {"free": "blx_history_free"} for function in (
         "blx_history_audit", "blx_history_get", "blx_history_record", "blx_history_trace")},
+    **{result: {"free": "blx_vm_json_free"} for result in (
+        ("blx_vm_declare", "ret_diff"), ("blx_vm_describe", "ret_json"), ("blx_vm_import", "ret_diff"))},
+    ("blx_vm_json_free", "json"): {"direction": "in", "ownership": "taken"},
     ("blx_history_free", "json"): {"direction": "in", "ownership": "taken"},
     ("blx_list_cb", "list"): {"ownership": "taken", "free": "blx_list_free"},
     ("blx_sql_cb", "sql"): {"ownership": "taken", "free": "blx_sql_free"},

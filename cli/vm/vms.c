@@ -2,41 +2,11 @@
 /* vm start, stop, restart, migrate, status and show. */
 #include "cli.h"
 #include "stale.h"
-#include "vms.h"
 
 /* The record is shown also if its node does not answer. */
 #define INSPECT_TIMEOUT_MS 2000
 
 #define MIB                (UINT64_C(1) << 20)
-
-int vm_asked_member(struct ctx *ctx, char ret_name[BLX_NAME_SIZE])
-{
-	json_t *status = NULL;
-	int rv = status_get(ctx, &status);
-
-	if (rv == EXIT_OK) {
-		(void)snprintf(ret_name, BLX_NAME_SIZE, "%s", status_text(status, "name"));
-		json_decref(status);
-	}
-	return rv;
-}
-
-json_t *vm_runner(struct ctx *ctx, const char *name, const char *node, blx_error *error)
-{
-	char *text = NULL;
-	json_t *runner;
-
-	if (blx_vm_inspect(ctx->client, name, node, ctx_left_ms(ctx), &text, error) != 0) {
-		return NULL;
-	}
-	runner = status_take(text);
-	if (runner == NULL) {
-		error->code = BLX_ENOMEM;
-	}
-	(void)json_object_del(runner, "code");
-	(void)json_object_del(runner, "message");
-	return runner;
-}
 
 /* ---- start, stop, restart ------------------------------------------------------- */
 
@@ -177,50 +147,40 @@ const struct verb verb_vm_migrate = {"vm", "migrate", "NAME", 1, 1, VERB_MEMBER,
 
 /* ---- status and show ------------------------------------------------------------ */
 
-/* Asks the node that has the VM or its disks, otherwise this member's own. */
-static json_t *runner_of(struct ctx *ctx, const char *name, const json_t *vm, blx_error *error)
+/* NULL: out of memory. */
+static json_t *describe(struct ctx *ctx, const char *name, const blx_record *record)
 {
-	const char *node =
-		status_text(vm, status_text(vm, "host_node")[0] != '\0' ? "host_node" : "home");
-	struct ctx soon = *ctx;
-	char asked[BLX_NAME_SIZE];
-	struct vm_tie tie;
+	uint32_t left_ms = ctx_left_ms(ctx);
+	char *text = NULL;
+	json_t *vm;
 
-	if (node[0] == '\0' && vm_tie_of(vm, &tie)) {
-		node = tie.node;
+	(void)blx_vm_describe(ctx->client, name, record,
+		left_ms < INSPECT_TIMEOUT_MS ? left_ms : INSPECT_TIMEOUT_MS, &text, NULL);
+	vm = json_loads(text, 0, NULL);
+	blx_vm_json_free(text);
+	if (json_object_get(vm, "runner_error") != NULL) {
+		hint(ctx, "its runner is unknown: %s", status_text(vm, "runner_error"));
+		(void)json_object_del(vm, "runner_error");
 	}
-	if (ctx_left_ms(ctx) > INSPECT_TIMEOUT_MS) {
-		soon.deadline_ms -= ctx_left_ms(ctx) - INSPECT_TIMEOUT_MS;
-	}
-	if (node[0] == '\0' && vm_asked_member(&soon, asked) != EXIT_OK) {
-		return NULL;
-	}
-	return vm_runner(&soon, name, node[0] != '\0' ? node : asked, error);
+	return vm;
 }
 
-/* Adds the fields "runner" and "restart_pending". */
-static void add_runner(const char *name, json_t *vm, void *data)
+static void add_runner(const char *name, json_t *shown, void *data)
 {
-	blx_error error = BLX_ERROR_INIT;
-	json_t *runner;
-	const char *booted;
+	char *text = json_dumps(shown, JSON_COMPACT);
+	blx_record *record = NULL;
 
-	if (!status_is(vm, "wanted", "Running") && !status_is(vm, "wanted", "Stopped")) {
-		return; /* the cluster does not run it */
+	if (text != NULL &&
+		blx_record_create(BLX_RECORD_VM, text, strlen(text), &record, NULL) == 0) {
+		json_t *vm = describe(data, name, record);
+
+		(void)json_object_set(
+			shown, "restart_pending", json_object_get(vm, "restart_pending"));
+		(void)json_object_set(shown, "runner", json_object_get(vm, "runner"));
+		json_decref(vm);
 	}
-	runner = runner_of(data, name, vm, &error);
-	if (runner == NULL) {
-		hint(data, "its runner is unknown: %s", error.message);
-		return;
-	}
-	booted = status_text(vm, "host_node")[0] != '\0' ? status_text(runner, "booted") : "";
-	(void)json_object_set_new(vm, "restart_pending",
-		json_boolean(
-			booted[0] != '\0' && strcmp(booted, status_text(runner, "hash")) != 0));
-	(void)json_object_del(runner, "key");
-	(void)json_object_del(runner, "sizes");
-	(void)json_object_del(runner, "ids");
-	(void)json_object_set_new(vm, "runner", runner);
+	blx_record_free(record);
+	free(text);
 }
 
 static int vm_show(struct ctx *ctx)
@@ -274,12 +234,12 @@ static bool is_paused(const json_t *vm)
 	return status_is(vm, "state", "Running") && status_is(vm, "reason", "GuestPaused");
 }
 
-static int print_status(const struct ctx *ctx, const json_t *vm, const struct stale *stale)
+static int print_status(
+	const struct ctx *ctx, const json_t *vm, const blx_vm_site *tie, const struct stale *stale)
 {
 	const json_t *networks = json_object_get(vm, "networks");
 	const json_t *ignored = json_object_get(vm, "ignored");
 	struct out_table table;
-	struct vm_tie tie;
 	size_t i;
 
 	out_table_init(&table, 2);
@@ -288,10 +248,10 @@ static int print_status(const struct ctx *ctx, const json_t *vm, const struct st
 	out_table_add_field(&table, "node", status_text(vm, "host_node"));
 	out_table_add_field(&table, "detail", status_text(vm, "detail"));
 	out_table_add_field(&table, "started by", status_text(vm, "started_by"));
-	if (vm_tie_of(vm, &tie)) {
-		out_table_add_field(&table, "disks on", tie.node);
-		out_table_add_field(&table, "tied because", tie.why);
-		out_table_add_field(&table, "to free it", tie.remedy);
+	if (tie->node[0] != '\0') {
+		out_table_add_field(&table, "disks on", tie->node);
+		out_table_add_field(&table, "tied because", tie->why);
+		out_table_add_field(&table, "to free it", tie->hint);
 	}
 	for (i = 0; i < json_array_size(networks); i++) {
 		out_table_add_field(
@@ -315,6 +275,7 @@ static int vm_status(struct ctx *ctx)
 	int rv = ctx_connect(ctx);
 	char path[BLX_PATH_LEN_MAX + 1];
 	blx_read_opts opts;
+	blx_vm_site tie = BLX_VM_SITE_INIT;
 	struct stale stale;
 	json_t *vm;
 	bool is_well;
@@ -329,18 +290,17 @@ static int vm_status(struct ctx *ctx)
 		    ctx->client, BLX_RECORD_VM, ctx->args.words[0], &opts, &record, &error) != 0) {
 		return fail(ctx, &error);
 	}
-	vm = record_whole(record);
+	vm = describe(ctx, ctx->args.words[0], record);
+	(void)blx_vm_find_tie(record, &tie, NULL);
 	blx_record_free(record);
 	if (vm == NULL) {
 		return fail_with(ctx, BLX_ENOMEM, "read the record");
 	}
-	add_runner(ctx->args.words[0], vm, ctx);
-	vm_addresses_correct(vm);
 	is_well = !record_warn_elsewhere(ctx) && !status_is(vm, "reason", "CheckFailed") &&
 		  !is_paused(vm) &&
 		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
 	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
-		       : print_status(ctx, vm, &stale);
+		       : print_status(ctx, vm, &tie, &stale);
 	json_decref(vm);
 	if (rv == EXIT_OK && stale.state.is_stale) {
 		return EXIT_NOQUORUM;

@@ -28,5 +28,6 @@
 #include <blixard/runner.h>
 #include <blixard/transfer.h>
 #include <blixard/txnfile.h>
+#include <blixard/vmadmin.h>
 
 #endif

@@ -51,6 +51,8 @@ ops_sources += files('base/json_text.c',
   'runner/runner.c', 'runner/runner_create.c', 'transfer/export.c', 'transfer/import.c',
   'transfer/import_file.c', 'transfer/replay.c', 'txn/txn_build.c', 'txn/txn_file.c')
 ops_sources += files('runner/gc_root.c')
+ops_sources += files('vm/addresses.c', 'vm/call.c', 'vm/describe.c', 'vm/disks.c', 'vm/import.c', 'vm/origin.c',
+  'vm/target.c', 'vm/upgrade.c')
 ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh',
     'runner/run.sh', 'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
   output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)

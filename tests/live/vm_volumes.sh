@@ -134,13 +134,33 @@ for name in l-qemu twin; do until_true 20 is_recorded "$name" n2; done
 expect 0 "" vm stop l-qemu --wait
 expect 0 "" import l-qemu --home n1
 expect 1 "is outdated there" vm start l-qemu --wait
+expect 5 "is outdated there" vm copy-disks l-qemu --to n3
 expect 0 "" import l-qemu --home n2
-expect 0 "" vm stop l-alioth --wait
-expect 0 "" vm rm l-alioth
-expect 0 "n2 has a newer image of l-alioth than n1" import l-alioth
-[[ $(import l-alioth --node n2 --home n2 2>&1; via=2 import l-alioth 2>&1) != *newer* ]] || fail "n2 has the newest"
 rm "$dir/h2/microvms/l-qemu/var.img"
 expect 1 "var.img does not exist there" vm start l-qemu --wait
+
+echo "-- they stay outdated after the VM was removed"
+expect 0 "" vm stop l-alioth --wait
+expect 0 "" vm rm l-alioth
+expect 0 "runs only on n2" import l-alioth
+expect 0 "yes" vm can-run l-alioth --node n2
+expect 0 "ran last on n2" import l-alioth --home n3
+expect 1 "is empty there" vm start l-alioth --wait
+expect 0 "" vm rm l-alioth
+expect 0 "" vm define l-alioth --disk var.img --disk data --home n1
+expect 1 "a move has left it behind" vm start l-alioth --wait
+expect 0 "" vm rm l-alioth
+
+echo "-- a restart by systemd does not create a lost volume again"
+until_true 20 is_recorded old n2
+mkdir -p "$dir/h2/units/microvm@old.service.d"
+printf '[Service]\nRestartSec=10ms\n' >"$dir/h2/units/microvm@old.service.d/test.conf"
+host_in 2 systemctl daemon-reload
+rm "$dir/h2/microvms/old/var.img"
+signal_unit 2 KILL microvm@old.service
+lacks_volume() { [[ $(vm_field old detail) == *"var.img does not exist"* ]]; }
+until_true 60 lacks_volume
+[ ! -e "$dir/h2/microvms/old/var.img" ] || fail "the volume was created again"
 
 echo "-- a failover starts no guest without its state"
 host_kill 2
@@ -150,6 +170,8 @@ for name in "${roaming[@]}"; do
 done
 is_refused() { [[ $(vm_field twin detail) =~ "is another file"|"does not exist" ]]; }
 until_true 30 is_refused
+expect 0 "n2 does not answer" import l-alioth
+expect 1 "a move has left it behind" vm start l-alioth --force --wait
 for name in "${tied[@]}" twin; do has_booted "$name" 2 || fail "$name has booted again"; done
 for ledger in "$ledgers"/*; do
 	awk '$2 != ++n[$1] { exit 1 }' "$ledger" || fail "a guest has lost its state: $ledger: $(cat "$ledger")"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which values of a VM's record reach the guest. That depends on the runner. */
-#include "cli.h"
-#include "vms.h"
+#include "ops/vm/addresses.h"
 
 #include <strings.h>
 
@@ -32,8 +30,8 @@ static const char *own_mac(const json_t *runner, size_t i)
 
 static bool is_wanted(const json_t *network, const struct value *value)
 {
-	return status_text(network, value->pool)[0] != '\0' ||
-	       status_text(network, value->key)[0] != '\0' ||
+	return blx__field_string(network, value->pool)[0] != '\0' ||
+	       blx__field_string(network, value->key)[0] != '\0' ||
 	       json_integer_value(json_object_get(network, value->key)) != 0;
 }
 
@@ -41,8 +39,8 @@ static bool is_wanted(const json_t *network, const struct value *value)
 static bool is_ignored(
 	const json_t *runner, const json_t *network, size_t i, const struct value *value)
 {
-	bool takes = status_flag(runner, "addresses");
-	const char *mac = status_text(network, "mac");
+	bool takes = json_is_true(json_object_get(runner, "addresses"));
+	const char *mac = blx__field_string(network, "mac");
 
 	if (!is_wanted(network, value)) {
 		return false;
@@ -67,14 +65,15 @@ static bool is_cid_ignored(const json_t *runner, const json_t *vm)
 
 	return !may_read_all(runner) &&
 	       (cid != 0 ? cid != json_integer_value(json_object_get(runner, "vsock_cid"))
-			 : status_text(vm, "cid_pool")[0] != '\0');
+			 : blx__field_string(vm, "cid_pool")[0] != '\0');
 }
 
 /* What a stored definition has already is no reason to refuse its new runner. Nor is an interface
  * too many for a runner that reads the record, which scripts for earlier releases may pass. */
-static int check_networks(const struct ctx *ctx, const json_t *runner, const json_t *networks)
+static int check_networks(const struct vm_call *call, const json_t *fields, const json_t *runner,
+	const json_t *networks, blx_error *error)
 {
-	bool is_refused = opt_text(&ctx->args, "interface") != NULL && !may_read_all(runner);
+	bool is_refused = json_object_get(fields, "networks") != NULL && !may_read_all(runner);
 
 	for (size_t i = 0; i < json_array_size(networks); i++) {
 		for (const struct value *value = values; value < values + VALUES_COUNT; value++) {
@@ -86,32 +85,35 @@ static int check_networks(const struct ctx *ctx, const json_t *runner, const jso
 				continue;
 			}
 			if (is_refused) {
-				return fail_usage(ctx,
+				return blx__error_set(error, BLX_EINVAL,
 					"--interface: the %s of interface %zu has no effect with "
 					"this runner: %s",
 					value->key, i, remedy);
 			}
-			hint(ctx, "the %s of interface %zu has no effect with this runner: %s",
+			blx__vm_notice(call,
+				"the %s of interface %zu has no effect with this runner: %s",
 				value->key, i, remedy);
 		}
 	}
-	return EXIT_OK;
+	return 0;
 }
 
-int vm_addresses_check(const struct ctx *ctx, const json_t *runner, const blx_record *record)
+int blx__vm_addresses_check(const struct vm_call *call, const json_t *fields, const json_t *runner,
+	const blx_record *record, blx_error *error)
 {
-	json_t *vm = record_whole(record);
+	json_t *vm = blx__vm_get_json(record, NULL);
 	int rv;
 
 	if (vm == NULL) {
-		return fail_with(ctx, BLX_ENOMEM, "check the addresses");
+		return blx__vm_no_memory(error);
 	}
-	rv = check_networks(ctx, runner, json_object_get(vm, "networks"));
-	if (rv == EXIT_OK && is_cid_ignored(runner, vm) &&
-		(opt_text(&ctx->args, "vsock-cid") != NULL ||
-			opt_text(&ctx->args, "cid-pool") != NULL)) {
-		rv = fail_usage(ctx, "--vsock-cid and --cid-pool have no effect with this runner: "
-				     "set microvm.vsock.cid");
+	rv = check_networks(call, fields, runner, json_object_get(vm, "networks"), error);
+	if (rv == 0 && is_cid_ignored(runner, vm) &&
+		(json_object_get(fields, "vsock_cid") != NULL ||
+			json_object_get(fields, "cid_pool") != NULL)) {
+		rv = blx__error_set(error, BLX_EINVAL,
+			"--vsock-cid and --cid-pool have no effect with this runner: "
+			"set microvm.vsock.cid");
 	}
 	json_decref(vm);
 	return rv;
@@ -131,7 +133,7 @@ static void correct_network(const json_t *runner, json_t *network, size_t i, jso
 	}
 }
 
-void vm_addresses_correct(json_t *vm)
+void blx__vm_addresses_correct(json_t *vm)
 {
 	const json_t *runner = json_object_get(vm, "runner");
 	const json_t *networks = json_object_get(vm, "networks");
