@@ -11,9 +11,9 @@ void blx__mark_finish(struct blx__mark *mark)
 	size_t i;
 
 	for (i = 0; i < mark->count; i++) {
-		blx__tree_unref(mark->leaves[i]);
+		blx__tree_unref(mark->subtrees[i]);
 	}
-	blx__free(mark->leaves);
+	blx__free(mark->subtrees);
 	*mark = (struct blx__mark){0};
 }
 
@@ -38,6 +38,17 @@ static struct blx__tree *part_of(const struct blx__tree *leaf, unsigned first, u
 	return part;
 }
 
+/* Takes over the reference, which is NULL after a lack of memory. False: out of memory. */
+static bool add_subtree(struct blx__mark *mark, struct blx__tree *subtree)
+{
+	if (subtree == NULL || !BLX__ARRAY_RESERVE(mark->subtrees, mark->count, mark->room, 16)) {
+		blx__tree_unref(subtree);
+		return false;
+	}
+	mark->subtrees[mark->count++] = subtree;
+	return true;
+}
+
 /* Adds up to *left items below the node. at is the way to the first one; NULL: the first of the
  * node. Counting saves reading any key. False: out of memory. */
 static bool gather(
@@ -47,14 +58,13 @@ static bool gather(
 
 	if (node->leaf) {
 		unsigned count = node->count - i < *left ? node->count - i : (unsigned)*left;
-		bool fits = BLX__ARRAY_RESERVE(mark->leaves, mark->count, mark->room, 16);
-		struct blx__tree *part = fits ? part_of(node, i, count) : NULL;
 
-		if (part != NULL) {
-			mark->leaves[mark->count++] = part;
-			*left -= count;
-		}
-		return part != NULL;
+		*left -= count;
+		return add_subtree(mark, part_of(node, i, count));
+	}
+	if (at == NULL && node->items <= *left) {
+		*left -= node->items;
+		return add_subtree(mark, blx__tree_ref((struct blx__tree *)(uintptr_t)node));
 	}
 	for (; *left != 0 && i < node->count; i++) {
 		if (!gather(mark, node->children[i], at != NULL ? at + 1 : NULL, left)) {
@@ -83,24 +93,55 @@ static bool set(
 
 /* ---- comparing two marks -------------------------------------------------------- */
 
+/* Level 0 has the subtrees of a mark, and each further level the children of a node. */
 struct walk {
-	const struct blx__mark *mark;
-	size_t leaf;
-	unsigned at;
+	struct {
+		struct blx__tree *const *next;
+		size_t left;
+	} levels[BLX__TREE_DEPTH_MAX + 1];
+	unsigned depth;
+	unsigned at; /* in a leaf */
 };
 
 /* NULL: the walk has ended. */
-static const struct blx__tree *leaf_of(const struct walk *walk)
+static const struct blx__tree *node_of(const struct walk *walk)
 {
-	return walk->leaf < walk->mark->count ? walk->mark->leaves[walk->leaf] : NULL;
+	return walk->levels[walk->depth].left > 0 ? *walk->levels[walk->depth].next : NULL;
+}
+
+static void skip_node(struct walk *walk)
+{
+	while (--walk->levels[walk->depth].left == 0 && walk->depth > 0) {
+		walk->depth--;
+	}
+	walk->levels[walk->depth].next++;
+	walk->at = 0;
+}
+
+static void enter_node(struct walk *walk)
+{
+	const struct blx__tree *node = node_of(walk);
+
+	PRE(walk->depth < BLX__TREE_DEPTH_MAX && node->count > 0);
+
+	walk->depth++;
+	walk->levels[walk->depth].next = node->children;
+	walk->levels[walk->depth].left = node->count;
 }
 
 static void step(struct walk *walk)
 {
-	if (++walk->at == leaf_of(walk)->count) {
-		walk->leaf++;
-		walk->at = 0;
+	if (++walk->at == node_of(walk)->count) {
+		skip_node(walk);
 	}
+}
+
+/* Returns the number of items below an inner node; 0: the walk is at none. */
+static uint64_t inner_items(const struct walk *walk)
+{
+	const struct blx__tree *node = node_of(walk);
+
+	return node != NULL && !node->leaf ? node->items : 0;
 }
 
 /* NULL comes last. */
@@ -115,8 +156,8 @@ static int order_of(const struct blx__item *a, const struct blx__item *b)
 /* Passes the lowest key that is left. */
 static int compare_key(struct walk *old, struct walk *now, blx__mark_fn fn, void *data)
 {
-	const struct blx__item *was = leaf_of(old) != NULL ? leaf_of(old)->keys[old->at] : NULL;
-	const struct blx__item *is = leaf_of(now) != NULL ? leaf_of(now)->keys[now->at] : NULL;
+	const struct blx__item *was = node_of(old) != NULL ? node_of(old)->keys[old->at] : NULL;
+	const struct blx__item *is = node_of(now) != NULL ? node_of(now)->keys[now->at] : NULL;
 	int order = order_of(was, is);
 
 	if (order <= 0) {
@@ -139,15 +180,18 @@ int blx__mark_grow(struct blx__mark *mark, const struct blx__tree *tree, const c
 {
 	uint64_t items_max = more == BLX__MARK_ALL ? more : mark->items + more;
 	struct blx__mark moved = {0};
-	struct walk old = {.mark = mark};
-	struct walk now = {.mark = &moved};
 	int rv = set(&moved, tree, dir, items_max) ? 0 : BLX_ENOMEM;
+	struct walk old = {.levels = {{mark->subtrees, mark->count}}};
+	struct walk now = {.levels = {{moved.subtrees, moved.count}}};
 
-	while (rv == 0 && (leaf_of(&old) != NULL || leaf_of(&now) != NULL)) {
-		if (leaf_of(&old) == leaf_of(&now)) {
+	while (rv == 0 && (node_of(&old) != NULL || node_of(&now) != NULL)) {
+		if (node_of(&old) == node_of(&now)) {
 			INVARIANT(old.at == 0 && now.at == 0);
-			old.leaf++;
-			now.leaf++;
+			skip_node(&old);
+			skip_node(&now);
+		} else if (inner_items(&old) + inner_items(&now) > 0) {
+			/* The larger node may contain the other. */
+			enter_node(inner_items(&old) > inner_items(&now) ? &old : &now);
 		} else {
 			rv = compare_key(&old, &now, fn, data);
 		}

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A mark remembers the items below one directory of a tree, and finds what another tree has changed
- * there. It holds references to the leaves of the directory. A leaf with a second reference is
- * never changed in place, so a leaf that both trees have needs no look at its items.
+ * there. It holds references to the largest subtrees that lie inside the directory. A node with a
+ * second reference is never changed in place, so a comparison skips each subtree that both trees
+ * have. Its cost depends on the number of changes and on the depth of the tree.
  *
  * A pin of the whole tree would do the same. But it would keep all deleted values of the store
  * alive, and make puts copy their paths everywhere. Pure.
@@ -14,10 +15,10 @@
 
 /* A zeroed mark is that of an empty directory. */
 struct blx__mark {
-	struct blx__tree **leaves; /* owned references, in order; no leaf is empty */
+	struct blx__tree **subtrees; /* owned references, in order; none is empty */
 	size_t count;
 	size_t room;
-	uint64_t items;  /* in the leaves */
+	uint64_t items;  /* in the subtrees */
 	bool is_partial; /* the directory has more, behind these */
 };
 

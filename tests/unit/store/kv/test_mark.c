@@ -113,6 +113,22 @@ Test(mark, a_mark_keeps_no_value_of_another_directory_alive)
 	blx__mark_finish(&mark);
 }
 
+Test(mark, a_mark_of_a_large_directory_has_few_references)
+{
+	uint8_t key[4] = "d";
+
+	cr_assert_eq(blx__tree_create(&tree), 0);
+	for (unsigned i = 0; i < 200 * 200; i++) {
+		key[2] = (uint8_t)(1 + i / 200);
+		key[3] = (uint8_t)(1 + i % 200);
+		(void)put((const char *)key, sizeof key, 0);
+	}
+	cr_assert_eq(blx__mark_move(&mark, tree, "d", report, NULL), 0);
+	cr_assert_lt(mark.count, 200);
+	blx__mark_finish(&mark);
+	blx__tree_unref(tree);
+}
+
 Test(mark, a_directory_is_read_in_portions_while_it_changes)
 {
 	unsigned i;
