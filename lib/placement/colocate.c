@@ -78,26 +78,18 @@ static int make_plans(blx_place_model *model, struct trial *trial)
 static void settle(
 	const struct trial *trial, struct blx__plan_node *node, struct blx__plan_use *uses)
 {
-	size_t own = trial->colocate->count;
-	size_t count = own;
-
-	memcpy(uses, trial->uses, own * sizeof *uses);
-	for (size_t i = 0; i < node->uses_count; i++) {
-		const struct blx__plan_use *use = &node->uses[i];
-		size_t k = 0;
-
-		while (k < own && uses[k].name != use->name) {
-			k++;
-		}
-		if (k < own) {
-			node->cpu_used -= use->cpu;
-			node->memory_used -= use->memory;
-		} else {
-			uses[count++] = *use;
-		}
+	if (node->uses_count > 0) {
+		memcpy(uses, node->uses, node->uses_count * sizeof *uses);
 	}
 	node->uses = uses;
-	node->uses_count = count;
+	node->uses_room = node->uses_count + trial->colocate->count;
+	for (size_t i = 0; i < trial->colocate->count; i++) {
+		struct blx__plan_use *use = blx__plan_use_make(node, trial->uses[i].name);
+
+		node->cpu_used -= use->cpu;
+		node->memory_used -= use->memory;
+		*use = trial->uses[i];
+	}
 }
 
 static void explain(

@@ -190,7 +190,22 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 		       &node->taints);
 }
 
-int blx__model_set_node(blx_place_model *model, const char *name, const struct blx__host *info)
+static void move_uses(struct blx__plan_node *from, struct blx__plan_node *to)
+{
+	to->cpu_used = from->cpu_used;
+	to->memory_used = from->memory_used;
+	to->uses = from->uses;
+	to->uses_count = from->uses_count;
+	to->uses_room = from->uses_room;
+	to->asks = from->asks;
+	to->asks_count = from->asks_count;
+	from->uses = NULL;
+	from->asks = NULL;
+	from->asks_count = 0;
+}
+
+int blx__model_set_node(
+	blx_place_model *model, const char *name, const struct blx__host *info, bool keeps_uses)
 {
 	struct blx__plan_node node = {0};
 	bool there;
@@ -203,6 +218,9 @@ int blx__model_set_node(blx_place_model *model, const char *name, const struct b
 	}
 	at = node_at(model, name, &there);
 	if (there) {
+		if (keeps_uses) {
+			move_uses(&model->nodes[at], &node);
+		}
 		node_finish(&model->nodes[at]);
 	} else {
 		INVARIANT(at <= model->nodes_count);
@@ -235,7 +253,7 @@ int blx__model_add_node(blx_place_model *model, const char *name, const struct b
 		return BLX_EINVAL;
 	}
 	model->follows = false;
-	return blx__model_set_node(model, name, info);
+	return blx__model_set_node(model, name, info, false);
 }
 
 int blx_place_model_remove_node(blx_place_model *model, const char *name)
@@ -249,34 +267,47 @@ int blx_place_model_remove_node(blx_place_model *model, const char *name)
 
 /* ---- uses ----------------------------------------------------------------------- */
 
-struct blx__plan_use *blx__plan_use_append(struct blx__plan_node *node, blx__word name)
+/* Returns the index of the use, or the index at which it would be inserted. */
+static size_t use_at(const struct blx__plan_node *node, blx__word name)
 {
-	INVARIANT(node->uses_count <= node->uses_room);
+	size_t low = 0;
+	size_t high = node->uses_count;
 
-	if (!BLX__ARRAY_RESERVE(node->uses, node->uses_count, node->uses_room, 4)) {
-		return NULL;
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+
+		if (node->uses[middle].name < name) {
+			low = middle + 1;
+		} else {
+			high = middle;
+		}
 	}
-	node->uses[node->uses_count] = (struct blx__plan_use){.name = name};
-	return &node->uses[node->uses_count++];
+	return low;
 }
 
 struct blx__plan_use *blx__plan_use_of(const struct blx__plan_node *node, blx__word name)
 {
-	size_t i;
+	size_t at = use_at(node, name);
 
-	for (i = 0; i < node->uses_count; i++) {
-		if (node->uses[i].name == name) {
-			return &node->uses[i];
-		}
-	}
-	return NULL;
+	return at < node->uses_count && node->uses[at].name == name ? &node->uses[at] : NULL;
 }
 
-static struct blx__plan_use *use_make(struct blx__plan_node *node, blx__word name)
+struct blx__plan_use *blx__plan_use_make(struct blx__plan_node *node, blx__word name)
 {
-	struct blx__plan_use *use = blx__plan_use_of(node, name);
+	size_t at = use_at(node, name);
 
-	return use != NULL ? use : blx__plan_use_append(node, name);
+	INVARIANT(node->uses_count <= node->uses_room);
+
+	if (at < node->uses_count && node->uses[at].name == name) {
+		return &node->uses[at];
+	}
+	if (!BLX__ARRAY_RESERVE(node->uses, node->uses_count, node->uses_room, 4)) {
+		return NULL;
+	}
+	memmove(&node->uses[at + 1], &node->uses[at],
+		(node->uses_count++ - at) * sizeof *node->uses);
+	node->uses[at] = (struct blx__plan_use){.name = name};
+	return &node->uses[at];
 }
 
 bool blx__plan_constraint_words(struct blx__words *words, const struct blx__constraint *from,
@@ -392,7 +423,7 @@ static int use_add(
 	blx_place_model *model, struct blx__plan_node *node, const struct blx__place_use *from)
 {
 	blx__word name = blx__word_of(&model->words, from->name);
-	struct blx__plan_use *use = name != 0 ? use_make(node, name) : NULL;
+	struct blx__plan_use *use = name != 0 ? blx__plan_use_make(node, name) : NULL;
 	int64_t cpu;
 	int64_t memory;
 

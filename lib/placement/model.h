@@ -82,7 +82,7 @@ struct blx__plan_node {
 	size_t drivers_count;
 	blx__word *taints; /* owned */
 	size_t taints_count;
-	struct blx__plan_use *uses; /* owned */
+	struct blx__plan_use *uses; /* owned; sorted by the words of their names */
 	size_t uses_count;
 	size_t uses_room;
 	struct blx__plan_ask *asks; /* owned; of those uses that ask something */
@@ -151,6 +151,11 @@ int blx__model_add_use(blx_place_model *model, const char *node, const struct bl
 /* Converts a constraint back to texts. */
 void blx__plan_constraint_text(const struct blx__words *words,
 	const struct blx__plan_constraint *from, struct blx__constraint *to);
+
+/* Returns the use of that name, or NULL. */
+struct blx__plan_use *blx__plan_use_of(const struct blx__plan_node *node, blx__word name);
+/* The same, but adds an empty use if the node has none of that name. NULL: out of memory. */
+struct blx__plan_use *blx__plan_use_make(struct blx__plan_node *node, blx__word name);
 
 /* Returns the requirements of the use of that name, or NULL. */
 struct blx__plan_ask *blx__plan_ask_of(const struct blx__plan_node *node, blx__word name);

@@ -137,7 +137,7 @@ static int take_node(
 		(void)blx__model_drop_node(model, name);
 		return 0;
 	}
-	if (blx__model_set_node(model, name, record) != 0) {
+	if (blx__model_set_node(model, name, record, true) != 0) {
 		return BLX_ENOMEM;
 	}
 	node = blx__model_node(model, name);
@@ -145,7 +145,7 @@ static int take_node(
 	/* A member could not claim the record while a service may run there (record/on_node.h). */
 	node->unmanned = record->lease == 0 || (model->gives_services && record->member == 0);
 	node->capacity_revision = model->names[node->name].capacity_revision;
-	return blx__sources_fill(model, node);
+	return node->uses_count == 0 ? blx__sources_fill(model, node) : 0;
 }
 
 /* record NULL: the store has no valid one. */

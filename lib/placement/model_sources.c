@@ -98,7 +98,7 @@ static int add_use(const blx_place_model *model, struct blx__plan_node *node, bl
 	if (reserved == &none && service == &none && vm == &none) {
 		return 0;
 	}
-	use = blx__plan_use_append(node, name);
+	use = blx__plan_use_make(node, name);
 	if (use == NULL) {
 		return BLX_ENOMEM;
 	}
@@ -111,7 +111,6 @@ static int add_use(const blx_place_model *model, struct blx__plan_node *node, bl
 	return add_ask(node, name, service, vm);
 }
 
-/* No answer depends on the order of the uses. */
 static void remove_use(struct blx__plan_node *node, blx__word name)
 {
 	struct blx__plan_use *use = blx__plan_use_of(node, name);
@@ -120,7 +119,8 @@ static void remove_use(struct blx__plan_node *node, blx__word name)
 	if (use != NULL) {
 		node->cpu_used -= use->cpu;
 		node->memory_used -= use->memory;
-		*use = node->uses[--node->uses_count];
+		node->uses_count--;
+		memmove(use, use + 1, (size_t)(node->uses + node->uses_count - use) * sizeof *use);
 	}
 	if (ask != NULL) {
 		blx__free(ask->constraints);
@@ -192,7 +192,9 @@ int blx__sources_set(blx_place_model *model, blx__word name, int kind, struct bl
 	}
 	if (old != NULL) {
 		unlink_source(model, old);
-		rv = rv != 0 ? rv : blx__sources_recount(model, old->node, name);
+		if (rv == 0 && (source == NULL || source->node != old->node)) {
+			rv = blx__sources_recount(model, old->node, name);
+		}
 		blx__free(old);
 	}
 	return rv;

@@ -59,8 +59,9 @@ static size_t count_on(const struct blx__plan_node *node, const struct blx__plan
 	size_t count = 0;
 	size_t i;
 
-	for (i = 0; i < node->uses_count; i++) {
-		count += is_among(node->uses[i].name, asked->values, asked->values_count);
+	for (i = 0; i < asked->values_count; i++) {
+		count += !is_among(asked->values[i], asked->values, i) &&
+			 blx__plan_use_of(node, asked->values[i]) != NULL;
 	}
 	return count;
 }
@@ -143,16 +144,11 @@ static bool repels(const blx_place_plan *plan, const struct blx__plan_node *node
 void blx__plan_left_for(const blx_place_plan *plan, const struct blx__plan_node *node,
 	int64_t *ret_cpu, int64_t *ret_memory)
 {
-	size_t i;
+	const struct blx__plan_use *own =
+		plan->name != 0 ? blx__plan_use_of(node, plan->name) : NULL;
 
-	*ret_cpu = node->cpu - node->cpu_used;
-	*ret_memory = node->memory - node->memory_used;
-	for (i = 0; plan->name != 0 && i < node->uses_count; i++) {
-		if (node->uses[i].name == plan->name) {
-			*ret_cpu += node->uses[i].cpu;
-			*ret_memory += node->uses[i].memory;
-		}
-	}
+	*ret_cpu = node->cpu - node->cpu_used + (own != NULL ? own->cpu : 0);
+	*ret_memory = node->memory - node->memory_used + (own != NULL ? own->memory : 0);
 }
 
 static uint64_t bit(bool set, unsigned number)
