@@ -19,7 +19,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__fold', 'blx__plan_is_halted', 'blx__scene_has_outlived',
   'blx__readiness_note',
   'blx__copies_can_spare', 'blx__deployment_add_version',
-  'blx__stay_awaits_host', 'blx__plan_stay', 'blx__agent_wish_of', 'blx__stay_waiver_of',
+  'blx__stay_awaits_host', 'blx__plan_stay', 'blx__stay_is_settled', 'blx__agent_wish_of', 'blx__stay_waiver_of',
   'blx__colocation_begin',
   'blx__plan_run',
   'blx__service_is_ready', 'blx__stay_keeps_unit',

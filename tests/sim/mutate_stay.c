@@ -13,6 +13,15 @@ bool __wrap_blx__stay_awaits_host(const struct blx__scene_service *service)
 	return sim_mutations.which != SIM_MUTATE_NO_WAIVER && __real_blx__stay_awaits_host(service);
 }
 
+__typeof__(blx__stay_is_settled) __real_blx__stay_is_settled, __wrap_blx__stay_is_settled;
+
+/* The fault below acts on a service that a pass would skip. */
+bool __wrap_blx__stay_is_settled(const struct blx__scene_service *service)
+{
+	return sim_mutations.which != SIM_MUTATE_DROP_WAIVER &&
+	       __real_blx__stay_is_settled(service);
+}
+
 bool __real_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves);
 bool __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
@@ -34,7 +43,7 @@ bool __wrap_blx__plan_stay(struct blx__scene *scene, const struct blx__scene_ser
 		blx__hand_drop(&hand);
 	}
 	if (sim_mutations.which == SIM_MUTATE_NO_MAINTENANCE) {
-		scene->services[service - scene->services].is_suspended = false;
+		blx__scene_entry_of(service)->is_suspended = false;
 	}
 	return __real_blx__plan_stay(scene, service, moves);
 }

@@ -57,7 +57,7 @@ void __wrap_blx__plan_migrations(struct blx__scene *scene, struct blx__moves *mo
 	size_t i;
 
 	for (i = 0; sim_mutations.which == SIM_MUTATE_UNSENT && i < scene->migrations_count; i++) {
-		scene->migrations[i].record.sent = 1;
+		scene->migrations[i]->record.sent = 1;
 	}
 	__real_blx__plan_migrations(scene, moves);
 }

@@ -50,8 +50,8 @@ static void add_deployments(const struct blx__reconcile *reconcile, struct blx__
 	size_t failed = 0;
 
 	for (size_t i = 0; i < scene->deployments_count; i++) {
-		missing += scene->deployments[i].missing;
-		failed += scene->deployments[i].has_failed;
+		missing += scene->deployments[i]->missing;
+		failed += scene->deployments[i]->has_failed;
 	}
 	blx__metric_begin(out, BLX__GAUGE, "deployment_copies_missing",
 		"Copies of deployments that are to run, but are not ready. Only on the leader.");
@@ -69,7 +69,7 @@ static void add_deployments(const struct blx__reconcile *reconcile, struct blx__
 /* The scene is current only on the leader. */
 static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics *out)
 {
-	const struct blx__scene_job *jobs = reconcile->scene.jobs;
+	struct blx__scene_job *const *jobs = reconcile->scene.jobs;
 	bool leads = reconcile->term != 0 && reconcile->term != BLX__RECONCILE_REMOTE;
 	size_t count = leads && reconcile->is_prepared ? reconcile->scene.jobs_count : 0;
 
@@ -77,12 +77,12 @@ static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics
 		"1: the last ended run of the job of that name has failed, has timed out or was "
 		"lost. Only on the leader.");
 	for (size_t i = 0; i < count; i++) {
-		blx__metric_value(out, BLX__LABELS("name", jobs[i].name), jobs[i].has_failed);
+		blx__metric_value(out, BLX__LABELS("name", jobs[i]->name), jobs[i]->has_failed);
 	}
 	blx__metric_begin(out, BLX__GAUGE, "job_last_success_timestamp_seconds",
 		"When a run of the job of that name last succeeded; 0: never. Only on the leader.");
 	for (size_t i = 0; i < count; i++) {
-		blx__metric_value(out, BLX__LABELS("name", jobs[i].name), jobs[i].succeeded_at);
+		blx__metric_value(out, BLX__LABELS("name", jobs[i]->name), jobs[i]->succeeded_at);
 	}
 }
 
@@ -125,10 +125,10 @@ static void add_services(const struct blx__reconcile *reconcile, struct blx__met
 	int64_t counts[TALLIES] = {0};
 
 	for (size_t i = 0; leads && i < scene->services_count; i++) {
-		count_service(&scene->services[i], counts);
+		count_service(scene->services[i], counts);
 		for (size_t k = 0; k < sizeof causes / sizeof causes[0]; k++) {
-			waiting[k] += scene->services[i].reason == causes[k].reason &&
-				      scene->services[i].wanted == BLX_SERVICE_RUNNING;
+			waiting[k] += scene->services[i]->reason == causes[k].reason &&
+				      scene->services[i]->wanted == BLX_SERVICE_RUNNING;
 		}
 	}
 	blx__metric_begin(out, BLX__GAUGE, "services_waiting",

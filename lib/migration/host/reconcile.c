@@ -170,7 +170,7 @@ static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 	}
 	for (; count > 0 && reconcile->under_way < BLX__RECONCILE_MAX; count--) {
 		size_t i = reconcile->next_node < scene->nodes_count ? reconcile->next_node : 0;
-		const struct blx__scene_node *node = &scene->nodes[i];
+		const struct blx__scene_node *node = scene->nodes[i];
 		struct blx__node_heard heard = heard_of(reconcile, node);
 
 		reconcile->next_node = i + 1;

@@ -2,7 +2,8 @@
 /*
  * The deciders of the leader. In each look it asks all of them. A decider adds moves for what it
  * finds in the scene. A new decider is a file with its function, a declaration here, and a line
- * in blx__plan_all(). Pure.
+ * in blx__plan_all(). It visits the entries that are due, so settled.c must not call an entry
+ * settled that it would act on. Pure.
  */
 #ifndef BLX_PLAN_DECIDERS_H
 #define BLX_PLAN_DECIDERS_H

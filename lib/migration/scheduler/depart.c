@@ -98,10 +98,9 @@ static bool is_abandoned(struct blx__scene *scene, const char *name)
 static void settle(struct blx__scene *scene, struct blx__moves *moves)
 {
 	struct blx__hand hand;
-	size_t i;
+	const struct blx__scene_service *service;
 
-	for (i = 0; i < scene->services_count && !blx__moves_full(moves); i++) {
-		const struct blx__scene_service *service = &scene->services[i];
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
 		const char *node = service->seen_node;
 
 		if (!service->moved && !service->shared && service->migration[0] == '\0' &&
@@ -121,11 +120,10 @@ static void settle(struct blx__scene *scene, struct blx__moves *moves)
  * stopped. Without it, the longest lease would count. */
 static bool is_needed(struct blx__scene *scene, const char *node)
 {
+	const struct blx__scene_service *service;
 	size_t i;
 
-	for (i = 0; i < scene->services_count; i++) {
-		const struct blx__scene_service *service = &scene->services[i];
-
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, true) {
 		if (strcmp(service->owner, node) == 0 ||
 			(strcmp(service->seen_node, node) == 0 && service->owner[0] == '\0' &&
 				!service->shared && !blx__scene_has_ended(service))) {
@@ -134,13 +132,13 @@ static bool is_needed(struct blx__scene *scene, const char *node)
 	}
 	/* The scene may lack a step of another group, but it has the use that the step wrote. */
 	for (i = 0; i < scene->uses_count; i++) {
-		if (strcmp(scene->uses[i].host, node) == 0) {
+		if (strcmp(scene->uses[i]->host, node) == 0) {
 			return true;
 		}
 	}
 	for (i = 0; i < scene->migrations_count; i++) {
-		if (strcmp(scene->migrations[i].record.from, node) == 0 ||
-			strcmp(scene->migrations[i].record.to, node) == 0) {
+		if (strcmp(scene->migrations[i]->record.from, node) == 0 ||
+			strcmp(scene->migrations[i]->record.to, node) == 0) {
 			return true;
 		}
 	}
@@ -216,8 +214,8 @@ void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves)
 
 	settle(scene, moves);
 	for (i = 0; scene->has_leavers && i < scene->nodes_count && !blx__moves_full(moves); i++) {
-		if (scene->nodes[i].gone && !scene->share.is_remote) {
-			look_at(scene, &scene->nodes[i], moves);
+		if (scene->nodes[i]->gone && !scene->share.is_remote) {
+			look_at(scene, scene->nodes[i], moves);
 		}
 	}
 }

@@ -32,7 +32,7 @@ static bool went_wrong(const struct blx__scene *scene, const struct blx__scene_s
 	size_t i;
 
 	for (i = 0; i < scene->migrated_count; i++) {
-		struct blx__scene_migrated *migrated = &scene->migrated[i];
+		struct blx__scene_migrated *migrated = scene->migrated[i];
 
 		if (!migrated->failed || !blx__colocation_has(scene, service, migrated->service) ||
 			scene->time_ns - migrated->ended_at >= AGAIN_AFTER_NS) {
@@ -109,7 +109,7 @@ static size_t leaving(const struct blx__scene *scene, const char *node)
 	size_t i;
 
 	for (i = 0; i < scene->migrations_count; i++) {
-		count += strcmp(scene->migrations[i].record.from, node) == 0;
+		count += strcmp(scene->migrations[i]->record.from, node) == 0;
 	}
 	return count;
 }
@@ -119,12 +119,12 @@ static const struct blx__scene_service *next_to_leave(
 	const struct blx__scene *scene, const char *node, const struct blx__scene_service *last)
 {
 	const struct blx__scene_service *next = NULL;
-	size_t i;
+	const struct blx__scene_service *service;
 
-	for (i = 0; i < scene->services_count; i++) {
-		const struct blx__scene_service *service = &scene->services[i];
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, true) {
 		bool behind = last == NULL || service->priority < last->priority ||
-			      (service->priority == last->priority && service > last);
+			      (service->priority == last->priority &&
+				      strcmp(service->name, last->name) > 0);
 
 		if (behind && can_migrate(service) && strcmp(service->owner, node) == 0 &&
 			!blx__colocation_is_migrating(scene, service) &&
@@ -142,7 +142,7 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
 	size_t i;
 
 	for (i = 0; scene->has_leavers && i < scene->nodes_count; i++) {
-		const struct blx__scene_node *node = &scene->nodes[i];
+		const struct blx__scene_node *node = scene->nodes[i];
 		size_t count;
 
 		if (!node->draining || node->maintenance || node->health == BLX_HEALTH_FAILED) {
@@ -167,12 +167,16 @@ static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_se
 		UINT64_C(1) << BLX__REASON_STATUS | UINT64_C(1) << BLX__REASON_HEALTH |
 		UINT64_C(1) << BLX__REASON_UNMANNED | UINT64_C(1) << BLX__REASON_UNIT |
 		UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY;
+	const blx_place_model *model = blx__scene_model(scene);
+	const struct blx__plan_node *node =
+		model != NULL ? blx__model_node(model, service->owner) : NULL;
 	uint64_t reasons = 0;
 	struct blx__hand hand;
 
 	PRE(service->owner[0] != '\0');
 
-	if (!blx__hand_begin(&hand, scene, service->name)) {
+	if ((!service->has_constraints && node != NULL && node->taints_count == 0) ||
+		!blx__hand_begin(&hand, scene, service->name)) {
 		return false;
 	}
 	reasons = blx__hand_reasons(&hand, service->owner);
@@ -216,10 +220,10 @@ static bool relocate(struct blx__scene *scene, struct blx__moves *moves,
 void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t left = CHECKED_MAX;
-	size_t i;
+	const struct blx__scene_service *service;
 
-	for (i = 0; i < scene->services_count && left > 0 && !blx__moves_full(moves); i++) {
-		const struct blx__scene_service *service = &scene->services[i];
+	BLX__FOREACH_DUE (
+		service, scene, BLX__SCENE_SERVICES, left > 0 && !blx__moves_full(moves)) {
 		const struct blx__scene_service *partner =
 			service->partner[0] != '\0' ? blx__scene_service_of(scene, service->partner)
 						    : NULL;
@@ -240,7 +244,7 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 	}
 	for (; left > 0; left--) {
 		const struct blx__scene_service *service =
-			&scene->services[scene->next_checked++ % scene->services_count];
+			scene->services[scene->next_checked++ % scene->services_count];
 
 		if (service->seen != BLX_SERVICE_UNKNOWN && is_movable(scene, service) &&
 			(blx__colocation_is_astray(scene, service) ||

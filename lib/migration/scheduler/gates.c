@@ -121,7 +121,7 @@ bool blx__gates_owner_lacks_unit(struct blx__scene *scene, const struct blx__sce
 		return false;
 	}
 	if (service->waits_since == 0) {
-		scene->services[service - scene->services].waits_since = scene->mono_ns;
+		blx__scene_entry_of(service)->waits_since = scene->mono_ns;
 	}
 	if (scene->mono_ns - service->waits_since < FAILURE_SHOWN_NS) {
 		return false;
@@ -230,21 +230,19 @@ static bool is_concerned(const struct blx__scene_service *service)
 
 void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 {
+	const struct blx__roll *services = &scene->rolls[BLX__SCENE_SERVICES];
+	struct blx__scene_service *service;
 	size_t left = EXPLAINED_MAX;
-	size_t i;
+	size_t passed = 0;
 
-	for (i = 0; scene->has_unit_reports && i < scene->services_count && left > 0; i++) {
-		/* In turn, or records that are right already would use up each pass. */
-		size_t at = (scene->next_explained + i) % scene->services_count;
-		struct blx__scene_service *service = &scene->services[at];
+	/* In turn, or records that are right already would use up each pass. */
+	while (scene->has_unit_reports && scene->has_model && left > 0 && !blx__moves_full(moves) &&
+		(service = blx__roll_next_due(services, scene->next_explained, &passed)) != NULL) {
 		struct blx__why why;
 		bool has_why;
 
 		if (!is_concerned(service)) {
 			continue;
-		}
-		if (blx__moves_full(moves) || blx__scene_model(scene) == NULL) {
-			break;
 		}
 		has_why = service->owner[0] != '\0'  ? false
 			  : service->gate_token != 0 ? explain_wait(scene, service, &why)
@@ -254,5 +252,5 @@ void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 			left--;
 		}
 	}
-	scene->next_explained += i;
+	scene->next_explained += passed;
 }

@@ -378,7 +378,7 @@ void blx__hand_remember(struct blx__hand *hand, const char *id, const struct blx
 		scene->migrated_count - scene->migrated_gone + scene->migrated_new >
 			BLX__MIGRATED_MAX) {
 		blx__hand_delete(
-			hand, BLX_RECORD_MIGRATED, scene->migrated[scene->migrated_gone].id);
+			hand, BLX_RECORD_MIGRATED, scene->migrated[scene->migrated_gone]->id);
 		scene->migrated_gone++;
 	}
 }

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "migration/scheduler/gates.h"
 #include "migration/scheduler/service.h"
+#include "migration/scheduler/settled.h"
 #include "store/kv/path.h"
 
 #include <string.h>
@@ -45,9 +46,9 @@ static bool is_misnamed(const struct blx__scene_service *service)
 	       (service->state != state_of(service) || strcmp(service->node, service->owner) != 0);
 }
 
-static bool is_misplaced(const struct blx__scene *scene, const struct blx__scene_service *service)
+static bool is_misplaced(const struct blx__scene_service *service)
 {
-	const struct blx__scene_placement *placement = blx__scene_placement_of(scene, service);
+	const struct blx__scene_placement *placement = service->placement;
 
 	if (placement == NULL || service->node[0] == '\0') {
 		return placement != NULL || service->node[0] != '\0';
@@ -55,6 +56,11 @@ static bool is_misplaced(const struct blx__scene *scene, const struct blx__scene
 	return strcmp(placement->node, service->node) != 0 ||
 	       strcmp(placement->migration, service->migration) != 0 ||
 	       placement->epoch != service->epoch;
+}
+
+bool blx__heal_is_settled(const struct blx__scene_service *service)
+{
+	return !is_adopted(service) && !is_misnamed(service) && !is_misplaced(service);
 }
 
 /* The group of a sharded service could not check its node and its unit when it was adopted. And the
@@ -173,14 +179,12 @@ static void forget_departed(struct blx__scene *scene, const struct blx__scene_se
 
 void blx__plan_words(struct blx__scene *scene, struct blx__moves *moves)
 {
-	size_t i;
+	const struct blx__scene_service *service;
 
-	for (i = 0; i < scene->services_count && !blx__moves_full(moves); i++) {
-		const struct blx__scene_service *service = &scene->services[i];
-
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
 		if (blx__scene_is_managed(service) && !service->moved &&
 			service->migration[0] == '\0' &&
-			(is_misnamed(service) || is_misplaced(scene, service))) {
+			(is_misnamed(service) || is_misplaced(service))) {
 			put_right(scene, service, moves);
 		} else if (!service->moved && service->left_count > 0 &&
 			   scene->has_member != NULL) {
@@ -212,19 +216,11 @@ static bool is_unreadable(struct blx__scene *scene, const char *name)
 
 void blx__plan_orphans(struct blx__scene *scene, struct blx__moves *moves)
 {
-	size_t next = 0; /* both lists are sorted by name */
-	size_t i;
+	const struct blx__scene_placement *placement;
 
-	for (i = 0; i < scene->placements_count && !blx__moves_full(moves); i++) {
-		const struct blx__scene_placement *placement = &scene->placements[i];
-		int order = -1;
-
-		while (next < scene->services_count && order < 0) {
-			order = strcmp(scene->services[next].name, placement->name);
-			next += order <= 0;
-		}
+	BLX__FOREACH_DUE (placement, scene, BLX__SCENE_PLACEMENTS, !blx__moves_full(moves)) {
 		/* Clients may keep placements without a token for services of their own. */
-		if (order != 0 && placement->epoch > 0 &&
+		if (blx__scene_service_of(scene, placement->name) == NULL && placement->epoch > 0 &&
 			blx__scene_holds(scene, placement->name) &&
 			!is_unreadable(scene, placement->name)) {
 			delete_placement(scene, placement, moves);

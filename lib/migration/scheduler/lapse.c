@@ -16,6 +16,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "migration/scheduler/deciders.h"
+#include "migration/scheduler/settled.h"
 
 #include <string.h>
 
@@ -31,6 +32,12 @@ static int64_t lease_ms_of(const struct blx__scene_node *node)
 	return node->lease_ms > 0 ? node->lease_ms : BLX__LEASE_MAX_MS;
 }
 
+bool blx__lapse_is_silent(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return scene->kept_ago(node->name, scene->data) >=
+	       blx__fence_ns(lease_ms_of(node), 0, scene->margin_ns);
+}
+
 /* Returns whether any node has been silent for long enough. */
 static bool find_silent(const struct blx__scene *scene, struct lapse *lapses)
 {
@@ -38,11 +45,10 @@ static bool find_silent(const struct blx__scene *scene, struct lapse *lapses)
 	size_t i;
 
 	for (i = 0; i < scene->nodes_count; i++) {
-		const struct blx__scene_node *node = &scene->nodes[i];
-		int64_t ago_ns = scene->kept_ago(node->name, scene->data);
+		const struct blx__scene_node *node = scene->nodes[i];
 
-		if (ago_ns >= blx__fence_ns(lease_ms_of(node), 0, scene->margin_ns)) {
-			lapses[i].ago_ns = ago_ns;
+		if (blx__lapse_is_silent(scene, node)) {
+			lapses[i].ago_ns = scene->kept_ago(node->name, scene->data);
 			any = true;
 		}
 	}
@@ -53,7 +59,7 @@ static void note_service(const struct blx__scene *scene, const struct blx__scene
 	struct lapse *lapses)
 {
 	const struct blx__scene_node *node = blx__scene_last_node_of(scene, service);
-	struct lapse *lapse = node != NULL ? &lapses[node - scene->nodes] : NULL;
+	struct lapse *lapse = node != NULL ? &lapses[node->index] : NULL;
 	bool is_owned = service->owner[0] != '\0';
 
 	if (lapse == NULL || lapse->ago_ns == 0 || service->shared ||
@@ -98,6 +104,7 @@ static void fence(struct blx__scene *scene, const struct blx__scene_node *node, 
 void blx__plan_lapses(struct blx__scene *scene, struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct lapse *lapses = NULL;
+	const struct blx__scene_service *service;
 	size_t i;
 
 	if (!scene->share.is_sharded || scene->share.is_remote) {
@@ -107,12 +114,12 @@ void blx__plan_lapses(struct blx__scene *scene, struct blx__moves *moves)
 	if (lapses == NULL || !find_silent(scene, lapses)) {
 		return;
 	}
-	for (i = 0; i < scene->services_count; i++) {
-		note_service(scene, &scene->services[i], lapses);
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, true) {
+		note_service(scene, service, lapses);
 	}
 	for (i = 0; i < scene->nodes_count && !blx__moves_full(moves); i++) {
 		if (lapses[i].is_due) {
-			fence(scene, &scene->nodes[i], lapses[i].stop_ms, moves);
+			fence(scene, scene->nodes[i], lapses[i].stop_ms, moves);
 		}
 	}
 }

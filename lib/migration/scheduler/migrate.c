@@ -516,9 +516,9 @@ void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
 
 	for (i = 0; i < scene->migrations_count && !blx__moves_full(moves); i++) {
 		struct blx__migration_step step = {.scene = scene,
-			.seen = &scene->migrations[i],
+			.seen = scene->migrations[i],
 			.service =
-				blx__scene_service_of(scene, scene->migrations[i].record.service),
+				blx__scene_service_of(scene, scene->migrations[i]->record.service),
 			.moves = moves};
 
 		if (blx__scene_holds(scene, step.seen->record.service)) {

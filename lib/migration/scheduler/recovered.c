@@ -15,11 +15,12 @@ void blx__plan_recovered(struct blx__scene *scene, struct blx__moves *moves)
 	struct blx__hand hand;
 	size_t i;
 
-	if (!scene->recovered || scene->share.is_remote) {
+	if (!scene->recovered || scene->share.is_remote ||
+		!blx__scene_has_outlived(scene, stop_ms)) {
 		return;
 	}
 	for (i = 0; i < scene->services_count; i++) {
-		const struct blx__scene_service *service = &scene->services[i];
+		const struct blx__scene_service *service = scene->services[i];
 
 		if (!service->shared && service->stop_agreed > stop_ms) {
 			stop_ms = service->stop_agreed;

@@ -5,6 +5,7 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "migration/scheduler/health.h"
+#include "migration/scheduler/queue.h"
 #include "migration/scheduler/scene_entries.h"
 #include "migration/scheduler/stay.h"
 #include "store/kv/path.h"
@@ -24,7 +25,9 @@ void blx__scene_finish(struct blx__scene *scene)
 	size_t i;
 
 	blx_place_model_free(scene->model);
-	blx__free(scene->units);
+	for (i = 0; i < BLX__SCENE_INDEXES; i++) {
+		blx__table_finish(&scene->indexes[i]);
+	}
 	for (i = 0; i < BLX__SCENE_ROLLS; i++) {
 		blx__roll_finish(&scene->rolls[i]);
 	}
@@ -36,37 +39,17 @@ void blx__scene_finish(struct blx__scene *scene)
 /* Forgets the moves of the last look. They may have failed. */
 static void forget(struct blx__scene *scene)
 {
-	bool has_colocations =
-		blx__setting_of(scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_COLOCATION;
-	struct blx__scene_service **link = &scene->colocated;
 	size_t i;
 
 	scene->has_model = false;
-	blx__free(scene->units);
-	scene->units = NULL;
-	for (i = 0; i < scene->services_count; i++) {
-		struct blx__scene_service *service = &scene->services[i];
-
-		if (service->share_version != scene->share.version) {
-			service->share_version = scene->share.version;
-			service->is_foreign = !blx__scene_holds(scene, service->name);
-		}
-		service->moved = service->is_foreign;
-		if (service->has_colocation && has_colocations) {
-			service->is_planned = false;
-			*link = service;
-			link = &service->next_colocated;
-		}
-	}
-	*link = NULL;
 	scene->has_fences = false;
 	scene->has_leavers = false;
-	if (!scene->has_taken && scene->rolls[NODES].counted == 0) {
+	if (!scene->has_taken && scene->rolls[BLX__SCENE_NODES].counted == 0) {
 		return; /* a pass over 10,000 nodes takes half a millisecond */
 	}
 	scene->has_taken = false;
 	for (i = 0; i < scene->nodes_count; i++) {
-		struct blx__scene_node *node = &scene->nodes[i];
+		struct blx__scene_node *node = scene->nodes[i];
 
 		node->taken = false;
 		scene->has_fences = scene->has_fences || node->lease_epoch != 0;
@@ -77,35 +60,27 @@ static void forget(struct blx__scene *scene)
 static int take_changes(struct blx__scene *scene, const struct blx__tree *tree, uint64_t more)
 {
 	struct blx__roll *rolls = scene->rolls;
-	size_t i;
-	int rv = 0;
+	int rv = blx__queue_take_changes(scene, tree, more);
 
-	for (i = 0; rv == 0 && i < BLX__SCENE_ROLLS; i++) {
-		rv = blx__roll_grow(&rolls[i], &blx__scene_kinds[i], tree, more);
-	}
-	scene->services = rolls[SERVICES].list;
-	scene->services_count = rolls[SERVICES].count;
-	scene->placements = rolls[PLACEMENTS].list;
-	scene->placements_count = rolls[PLACEMENTS].count;
-	scene->nodes = rolls[NODES].list;
-	scene->nodes_count = rolls[NODES].count;
-	scene->migrations = rolls[MIGRATIONS].list;
-	scene->migrations_count = rolls[MIGRATIONS].count;
-	scene->migrated = rolls[MIGRATED].list;
-	scene->migrated_count = rolls[MIGRATED].count;
-	scene->vms = rolls[VMS].list;
-	scene->vms_count = rolls[VMS].count;
-	scene->reservations = rolls[RESERVATIONS].list;
-	scene->reservations_count = rolls[RESERVATIONS].count;
-	scene->uses = rolls[USES].list;
-	scene->uses_count = rolls[USES].count;
-	scene->claims = rolls[CLAIMS].list;
-	scene->claims_count = rolls[CLAIMS].count;
-	scene->jobs = rolls[JOBS].list;
-	scene->jobs_count = rolls[JOBS].count;
-	scene->deployments = rolls[DEPLOYMENTS].list;
-	scene->deployments_count = rolls[DEPLOYMENTS].count;
-	scene->copies_count = rolls[SERVICES].counted;
+	scene->services = (void *)rolls[BLX__SCENE_SERVICES].list;
+	scene->services_count = rolls[BLX__SCENE_SERVICES].count;
+	scene->nodes = (void *)rolls[BLX__SCENE_NODES].list;
+	scene->nodes_count = rolls[BLX__SCENE_NODES].count;
+	scene->migrations = (void *)rolls[BLX__SCENE_MIGRATIONS].list;
+	scene->migrations_count = rolls[BLX__SCENE_MIGRATIONS].count;
+	scene->migrated = (void *)rolls[BLX__SCENE_MIGRATED].list;
+	scene->migrated_count = rolls[BLX__SCENE_MIGRATED].count;
+	scene->vms = (void *)rolls[BLX__SCENE_VMS].list;
+	scene->vms_count = rolls[BLX__SCENE_VMS].count;
+	scene->uses = (void *)rolls[BLX__SCENE_USES].list;
+	scene->uses_count = rolls[BLX__SCENE_USES].count;
+	scene->claims = (void *)rolls[BLX__SCENE_CLAIMS].list;
+	scene->claims_count = rolls[BLX__SCENE_CLAIMS].count;
+	scene->jobs = (void *)rolls[BLX__SCENE_JOBS].list;
+	scene->jobs_count = rolls[BLX__SCENE_JOBS].count;
+	scene->deployments = (void *)rolls[BLX__SCENE_DEPLOYMENTS].list;
+	scene->deployments_count = rolls[BLX__SCENE_DEPLOYMENTS].count;
+	scene->copies_count = rolls[BLX__SCENE_SERVICES].counted;
 	return rv;
 }
 
@@ -129,10 +104,15 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 				   BLX__RECOVER_FENCE_LEN) != NULL;
 	scene->has_unit_reports = blx__unit_reports_are_allowed(tree);
 	scene->has_waivers = blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_STAY;
+	scene->has_colocations =
+		blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_COLOCATION;
 	scene->limits = blx__health_limits_of(tree);
 	scene->drain_parallel = (size_t)blx__setting_of(tree, BLX__SETTING_DRAIN_PARALLEL);
 	rv = take_changes(scene, tree, BLX__MARK_ALL);
 	forget(scene);
+	if (rv == 0) {
+		blx__queue_refresh(scene);
+	}
 	return rv;
 }
 
@@ -149,7 +129,7 @@ static void drop_outdated(struct blx__scene *scene, uint64_t revision)
 
 bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision)
 {
-	const char *dir = blx__scene_kinds[SERVICES].dir;
+	const char *dir = blx__scene_kinds[BLX__SCENE_SERVICES].dir;
 
 	if (blx__tree_count_at(tree, (const uint8_t *)dir, strlen(dir)) <= BLX__SCENE_PORTION) {
 		return true;
@@ -163,7 +143,7 @@ bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, 
 	scene->revision = 0; /* of no look */
 	return take_changes(scene, tree, BLX__SCENE_PORTION) != 0 ||
 	       blx__model_grow(scene->model, tree, revision, BLX__SCENE_PORTION) != 0 ||
-	       !scene->rolls[SERVICES].mark.is_partial;
+	       !scene->rolls[BLX__SCENE_SERVICES].mark.is_partial;
 }
 
 /* ---- lookups -------------------------------------------------------------------- */
@@ -171,78 +151,64 @@ bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, 
 const struct blx__scene_service *blx__scene_service_of(
 	const struct blx__scene *scene, const char *name)
 {
-	return blx__roll_find(
-		scene->services, scene->services_count, sizeof *scene->services, name);
+	return blx__roll_find(&scene->rolls[BLX__SCENE_SERVICES], name);
 }
 
 void blx__scene_moved(struct blx__scene *scene, const char *name)
 {
-	struct blx__scene_service *service = blx__roll_find(
-		scene->services, scene->services_count, sizeof *scene->services, name);
+	struct blx__scene_service *service =
+		blx__roll_find(&scene->rolls[BLX__SCENE_SERVICES], name);
 
 	if (service != NULL) {
 		service->moved = true;
+		blx__roll_wake(&scene->rolls[BLX__SCENE_SERVICES], service);
 	}
 }
 
 struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name)
 {
-	return blx__roll_find(scene->nodes, scene->nodes_count, sizeof *scene->nodes, name);
+	return blx__roll_find(&scene->rolls[BLX__SCENE_NODES], name);
 }
 
 const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, const char *name)
 {
-	const struct blx__scene_vm *vm =
-		blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, name);
+	const struct blx__scene_vm *vm = blx__roll_find(&scene->rolls[BLX__SCENE_VMS], name);
 
 	return vm != NULL && vm->is_managed ? vm : NULL;
 }
 
 /* Tries the index *hint before it searches, and corrects the hint. */
-static const void *find_again(
-	const struct blx__scene *scene, int kind, const char *name, size_t *hint)
+static const struct blx__scene_node *find_again(
+	const struct blx__scene *scene, const char *name, size_t *hint)
 {
-	const struct blx__roll *roll = &scene->rolls[kind];
-	size_t size = blx__scene_kinds[kind].size;
-	char *list = roll->list;
-	char *found;
-
-	if (*hint < roll->count && strcmp(list + *hint * size, name) == 0) {
-		return list + *hint * size;
+	if (*hint < scene->nodes_count && strcmp(scene->nodes[*hint]->name, name) == 0) {
+		return scene->nodes[*hint];
 	}
-	found = blx__roll_find(list, roll->count, size, name);
-	*hint = found != NULL ? (size_t)(found - list) / size : 0;
-	return found;
+	*hint = blx__roll_seek(&scene->rolls[BLX__SCENE_NODES], name);
+	return *hint < scene->nodes_count && strcmp(scene->nodes[*hint]->name, name) == 0
+		       ? scene->nodes[*hint]
+		       : NULL;
 }
 
 const struct blx__scene_node *blx__scene_owner_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	struct blx__scene_service *entry = &scene->services[service - scene->services];
+	struct blx__scene_service *entry = blx__scene_entry_of(service);
 
-	return find_again(scene, NODES, entry->owner, &entry->owner_hint);
+	return find_again(scene, entry->owner, &entry->owner_hint);
 }
 
 const struct blx__scene_node *blx__scene_last_node_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	struct blx__scene_service *entry = &scene->services[service - scene->services];
+	struct blx__scene_service *entry = blx__scene_entry_of(service);
 
-	return find_again(scene, NODES, entry->seen_node, &entry->last_hint);
-}
-
-const struct blx__scene_placement *blx__scene_placement_of(
-	const struct blx__scene *scene, const struct blx__scene_service *service)
-{
-	struct blx__scene_service *entry = &scene->services[service - scene->services];
-
-	return find_again(scene, PLACEMENTS, entry->name, &entry->placement_hint);
+	return find_again(scene, entry->seen_node, &entry->last_hint);
 }
 
 bool blx__scene_has_migration(const struct blx__scene *scene, const char *id)
 {
-	return blx__roll_find(scene->migrations, scene->migrations_count, sizeof *scene->migrations,
-		       id) != NULL;
+	return blx__roll_find(&scene->rolls[BLX__SCENE_MIGRATIONS], id) != NULL;
 }
 
 int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, void *ret_record,
@@ -388,9 +354,9 @@ static void note_lost(struct blx__scene *scene, blx_place_model *model)
 		const char *name = blx__word_text(&model->words, model->nodes[i].name);
 		/* Both lists are read from one tree, and sorted by name. But jansson can report a
 		 * lack of memory as invalid text, and one list then lacks a node. */
-		bool is_same = i < scene->nodes_count && strcmp(scene->nodes[i].name, name) == 0;
+		bool is_same = i < scene->nodes_count && strcmp(scene->nodes[i]->name, name) == 0;
 
-		model->nodes[i].lost = is_same ? !can_get(scene, &scene->nodes[i])
+		model->nodes[i].lost = is_same ? !can_get(scene, scene->nodes[i])
 					       : !blx__scene_can_get(scene, name);
 	}
 }

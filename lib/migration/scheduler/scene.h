@@ -2,12 +2,14 @@
 /*
  * The services, nodes and migrations as the leader sees them in one look. The scene has what
  * the planners need, read from one tree, and how long ago each node renewed its lease. Records
- * that have not changed since the last look are not decoded again. Pure.
+ * that have not changed since the last look are not decoded again, and the deciders visit only the
+ * entries that are due (queue.h). Pure.
  */
 #ifndef BLX_PLAN_SCENE_H
 #define BLX_PLAN_SCENE_H
 
 #include "core/base/error.h"
+#include "core/base/table.h"
 #include "migration/scheduler/health.h"
 #include "migration/scheduler/roll.h"
 #include "placement/model.h"
@@ -21,6 +23,17 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* The fields by which the scene finds entries, beside their names. */
+enum blx__scene_index {
+	BLX__SERVICES_BY_OWNER,
+	BLX__SERVICES_BY_PARTNER,
+	BLX__SERVICES_BY_COLOCATION,
+	BLX__SERVICES_BY_UNIT,
+	BLX__USES_BY_UNIT,
+	BLX__CLAIMS_BY_VM,
+	BLX__SCENE_INDEXES
+};
 
 /* The parts of a service's record that decisions need. The whole record is read only to change
  * it. */
@@ -67,6 +80,7 @@ struct blx__scene_service {
 	uint32_t share_version; /* for which is_foreign was found; 0: none */
 	bool is_foreign;        /* another member decides */
 	bool moved;             /* a move of this look changes the service, or it is foreign */
+	bool has_constraints;
 	bool has_colocation;
 	bool is_planned; /* then: this look requests a migration of the colocation */
 	char node[BLX_NAME_SIZE];
@@ -80,12 +94,16 @@ struct blx__scene_service {
 	int64_t copy_seen_ns;    /* by mono_ns, with this record; 0: not yet */
 	char copy_node[BLX_NAME_SIZE]; /* that it is pinned to */
 	char colocation[BLX_NAME_SIZE];
-	size_t size;                               /* of its record */
-	struct blx__scene_service *next_colocated; /* of any colocation; borrowed, for this look */
+	size_t size;                                  /* of its record */
+	const struct blx__scene_placement *placement; /* of its name, like the next; NULL: none */
+	const struct blx__scene_use *use;
+	struct blx__table_link by_owner;
+	struct blx__table_link by_partner;
+	struct blx__table_link by_colocation;
+	struct blx__table_link by_unit;
 	/* The indexes at which the last searches ended. They may be outdated. */
 	size_t owner_hint;
 	size_t last_hint;
-	size_t placement_hint;
 };
 
 struct blx__scene_node {
@@ -99,6 +117,10 @@ struct blx__scene_node {
 	bool gone;
 	bool claimed; /* its member has written the record */
 	bool taken;   /* a move of this look already places something there */
+	/* These three are of this look, if the scene has a service. */
+	bool is_lost;
+	bool is_steady; /* nothing about it makes its services due */
+	size_t index;   /* in the list */
 	int64_t lease_epoch;
 	int64_t lease_ms; /* 0: unknown; the longest lease counts */
 	int64_t drain_deadline;
@@ -162,10 +184,11 @@ struct blx__scene_reservation {
 struct blx__scene_deployment {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
-	uint64_t digest;     /* of its copies and of the nodes, at the last decision */
-	int64_t recheck_ns;  /* until then, only another digest needs a decision */
-	int64_t progress_ns; /* from when the deadline of its rollout counts; 0: it does not */
-	size_t healthy_max;  /* the most copies of the target that were healthy so far */
+	uint64_t digest;        /* of its copies and of the nodes, at the last decision */
+	uint64_t copies_digest; /* of its copies now; 0: unknown */
+	int64_t recheck_ns;     /* until then, only another digest needs a decision */
+	int64_t progress_ns;    /* from when the deadline of its rollout counts; 0: it does not */
+	size_t healthy_max;     /* the most copies of the target that were healthy so far */
 	/* As of the last decision, for the metrics. */
 	size_t missing;  /* copies that are to run, but are not ready */
 	bool has_failed; /* the last version of an operator */
@@ -188,6 +211,7 @@ struct blx__scene_use {
 	uint64_t digest;
 	uint32_t unit_hash;
 	char host[BLX_NAME_SIZE];
+	struct blx__table_link by_unit;
 };
 
 /* scheduler/vm/claims.h */
@@ -197,6 +221,7 @@ struct blx__scene_claim {
 	bool has_condition;
 	char vm[BLX_NAME_SIZE];
 	uint64_t agrees_with; /* a revision of its VM that lists the claim; 0: none */
+	struct blx__table_link by_vm;
 };
 
 /*
@@ -214,7 +239,20 @@ struct blx__scene_share {
 	void *data;
 };
 
-#define BLX__SCENE_ROLLS 11
+enum blx__scene_roll {
+	BLX__SCENE_SERVICES,
+	BLX__SCENE_PLACEMENTS,
+	BLX__SCENE_NODES,
+	BLX__SCENE_MIGRATIONS,
+	BLX__SCENE_MIGRATED,
+	BLX__SCENE_VMS,
+	BLX__SCENE_USES,
+	BLX__SCENE_CLAIMS,
+	BLX__SCENE_DEPLOYMENTS,
+	BLX__SCENE_JOBS,
+	BLX__SCENE_RESERVATIONS,
+	BLX__SCENE_ROLLS
+};
 
 struct blx__scene {
 	/* of this look, borrowed until the next */
@@ -229,32 +267,29 @@ struct blx__scene {
 	blx_place_model *model; /* owned; NULL: not needed yet */
 	bool has_model;         /* the model is that of this look */
 	struct blx__roll rolls[BLX__SCENE_ROLLS];
+	struct blx__table indexes[BLX__SCENE_INDEXES];
+	uint64_t settled_under; /* the share and the cluster version of the last look */
+	int64_t jobs_due_at;    /* no settled job is due before this time */
 	/* the lists of the rolls, borrowed */
-	struct blx__scene_service *services; /* sorted by name */
+	struct blx__scene_service **services; /* sorted by name */
 	size_t services_count;
-	struct blx__scene_placement *placements;
-	size_t placements_count;
-	struct blx__scene_node *nodes;
+	struct blx__scene_node **nodes;
 	size_t nodes_count;
-	struct blx__scene_migration *migrations;
+	struct blx__scene_migration **migrations;
 	size_t migrations_count;
-	struct blx__scene_vm *vms;
+	struct blx__scene_vm **vms;
 	size_t vms_count;
-	struct blx__scene_reservation *reservations;
-	size_t reservations_count;
-	struct blx__scene_use *uses;
+	struct blx__scene_use **uses;
 	size_t uses_count;
-	struct blx__scene_claim *claims;
+	struct blx__scene_claim **claims;
 	size_t claims_count;
-	struct blx__scene_job *jobs;
+	struct blx__scene_job **jobs;
 	size_t jobs_count;
 	size_t next_job; /* counts those that were looked at */
-	struct blx__scene_deployment *deployments;
+	struct blx__scene_deployment **deployments;
 	size_t deployments_count;
-	size_t copies_count;                  /* among the services */
-	struct blx__scene_service *colocated; /* the first with a colocation; NULL: none counts */
-	uint32_t *units; /* owned; of this look, for scheduler/uses.c; NULL: not needed yet */
-	struct blx__scene_migrated *migrated; /* oldest first */
+	size_t copies_count;                   /* among the services */
+	struct blx__scene_migrated **migrated; /* oldest first */
 	size_t migrated_count;
 	size_t migrated_gone; /* how many of these the moves of this look delete */
 	size_t migrated_new;  /* how many the moves of this look add */
@@ -267,6 +302,7 @@ struct blx__scene {
 	size_t drain_parallel;
 	bool has_unit_reports;  /* the cluster version allows them */
 	bool has_waivers;       /* likewise */
+	bool has_colocations;   /* likewise */
 	size_t next_explained;  /* index of the service at which scheduler/gates.c continues */
 	size_t next_checked;    /* index of the next service whose constraints are checked */
 	size_t next_deployment; /* index of the next one to decide for */
@@ -289,6 +325,25 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
  * to decode. Until that look, the scene must not be used for decisions. */
 bool blx__scene_prepare(struct blx__scene *scene, const struct blx__tree *tree, uint64_t revision);
 
+/* Returns the due entry with that number, in the order of their names. NULL: there are fewer. */
+static inline void *blx__scene_due(
+	const struct blx__scene *scene, enum blx__scene_roll roll, size_t i)
+{
+	return i < scene->rolls[roll].due_count ? scene->rolls[roll].due[i] : NULL;
+}
+
+/* Sets the variable `entry` to each due entry of a roll, for as long as the condition holds. */
+#define BLX__FOREACH_DUE(entry, scene, roll, condition)                                            \
+	for (size_t due_at = 0;                                                                    \
+		(condition) && ((entry) = blx__scene_due(scene, roll, due_at)) != NULL; due_at++)
+
+/* Returns the entry for writing, so that a decider can note something in it. */
+static inline struct blx__scene_service *blx__scene_entry_of(
+	const struct blx__scene_service *service)
+{
+	return (struct blx__scene_service *)service;
+}
+
 /* Returns NULL if there is no such service. */
 const struct blx__scene_service *blx__scene_service_of(
 	const struct blx__scene *scene, const char *name);
@@ -302,8 +357,6 @@ const struct blx__scene_node *blx__scene_owner_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service);
 /* The same for the node that has the service, or had it last. */
 const struct blx__scene_node *blx__scene_last_node_of(
-	const struct blx__scene *scene, const struct blx__scene_service *service);
-const struct blx__scene_placement *blx__scene_placement_of(
 	const struct blx__scene *scene, const struct blx__scene_service *service);
 bool blx__scene_has_migration(const struct blx__scene *scene, const char *id);
 
@@ -367,7 +420,15 @@ static inline bool blx__scene_has_ended(const struct blx__scene_service *service
 static inline bool blx__scene_is_colocated(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	return scene->colocated != NULL && service->has_colocation;
+	return scene->has_colocations && service->has_colocation;
+}
+
+/* True if the stored use (record/use.h) is the one that follows from the service's record. */
+static inline bool blx__scene_use_is_right(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return (service->use != NULL ? service->use->digest : 0) ==
+	       (scene->share.is_sharded ? service->use_digest : 0);
 }
 
 static inline bool blx__scene_may_move(

@@ -65,6 +65,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->node_maintenance = from->node_maintenance != 0;
 	to->waiver = (uint8_t)from->waiver;
 	to->obstacles = (uint8_t)blx__service_obstacles(from);
+	to->has_constraints = from->constraints_count > 0;
 	to->is_job = blx__service_is_job(from);
 	to->has_ports = from->ports_count > 0;
 	to->has_address = from->address[0] != '\0';
@@ -330,17 +331,21 @@ static int take_job(const struct blx__item *item, void *entry)
 }
 
 const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS] = {
-	[SERVICES] = {":services", sizeof(struct blx__scene_service), take_service, is_copy},
-	[PLACEMENTS] = {":placement", sizeof(struct blx__scene_placement), take_placement},
-	[NODES] = {":nodes", sizeof(struct blx__scene_node), take_node, is_unusual},
-	[MIGRATIONS] = {":migrations", sizeof(struct blx__scene_migration), take_migration},
-	[MIGRATED] = {":migrated", sizeof(struct blx__scene_migrated), take_migrated},
-	[VMS] = {":vms", sizeof(struct blx__scene_vm), take_vm},
-	[RESERVATIONS] = {":reservations", sizeof(struct blx__scene_reservation), take_reservation},
-	[USES] = {BLX__USES_DIR, sizeof(struct blx__scene_use), take_use},
-	[CLAIMS] = {":claims", sizeof(struct blx__scene_claim), take_claim},
-	[JOBS] = {BLX__JOBS_DIR, sizeof(struct blx__scene_job), take_job},
-	[DEPLOYMENTS] = {BLX__DEPLOYMENTS_DIR, sizeof(struct blx__scene_deployment),
+	[BLX__SCENE_SERVICES] = {":services", sizeof(struct blx__scene_service), take_service,
+		is_copy},
+	[BLX__SCENE_PLACEMENTS] = {":placement", sizeof(struct blx__scene_placement),
+		take_placement},
+	[BLX__SCENE_NODES] = {":nodes", sizeof(struct blx__scene_node), take_node, is_unusual},
+	[BLX__SCENE_MIGRATIONS] = {":migrations", sizeof(struct blx__scene_migration),
+		take_migration},
+	[BLX__SCENE_MIGRATED] = {":migrated", sizeof(struct blx__scene_migrated), take_migrated},
+	[BLX__SCENE_VMS] = {":vms", sizeof(struct blx__scene_vm), take_vm},
+	[BLX__SCENE_RESERVATIONS] = {":reservations", sizeof(struct blx__scene_reservation),
+		take_reservation},
+	[BLX__SCENE_USES] = {BLX__USES_DIR, sizeof(struct blx__scene_use), take_use},
+	[BLX__SCENE_CLAIMS] = {":claims", sizeof(struct blx__scene_claim), take_claim},
+	[BLX__SCENE_JOBS] = {BLX__JOBS_DIR, sizeof(struct blx__scene_job), take_job},
+	[BLX__SCENE_DEPLOYMENTS] = {BLX__DEPLOYMENTS_DIR, sizeof(struct blx__scene_deployment),
 		take_deployment},
 };
 

@@ -6,20 +6,6 @@
 
 #include "migration/scheduler/scene.h"
 
-enum {
-	SERVICES,
-	PLACEMENTS,
-	NODES,
-	MIGRATIONS,
-	MIGRATED,
-	VMS,
-	USES,
-	CLAIMS,
-	DEPLOYMENTS,
-	JOBS,
-	RESERVATIONS
-};
-
 extern const struct blx__roll_kind blx__scene_kinds[BLX__SCENE_ROLLS];
 
 #endif

@@ -149,7 +149,6 @@ struct need {
 struct needs {
 	struct need *list; /* owned */
 	size_t count;
-	bool *lost; /* owned; for each node of the scene. Asking for each service takes too long. */
 };
 
 static void needs_add(struct needs *needs, const struct blx__scene_service *service,
@@ -246,7 +245,7 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		if (service->needs_agreement) {
 			agree_on_stop_timeout(scene, service, moves);
 		}
-	} else if (node == NULL || needs->lost[node - scene->nodes]) {
+	} else if (node == NULL || node->is_lost) {
 		if (service->is_unfenced) { /* no lease ends that copy, so a first start follows */
 			revoke(scene, service, moves, BLX_REASON_NONE, "");
 		} else if (blx__scene_is_fenced(scene, service, service->owner)) {
@@ -297,28 +296,20 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 
 void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves)
 {
-	struct needs needs = {.list = blx__calloc(scene->services_count + 1, sizeof *needs.list),
-		.lost = blx__calloc(scene->nodes_count + 1, sizeof *needs.lost)};
-	size_t i;
+	size_t count = scene->rolls[BLX__SCENE_SERVICES].due_count;
+	struct needs needs = {.list = blx__calloc(count + 1, sizeof *needs.list)};
+	const struct blx__scene_service *service;
 
-	if (needs.list == NULL || needs.lost == NULL) {
-		blx__free(needs.list);
-		blx__free(needs.lost);
+	if (needs.list == NULL) {
 		return;
 	}
-	for (i = 0; scene->services_count > 0 && i < scene->nodes_count; i++) {
-		needs.lost[i] = blx__scene_node_is_lost(scene, &scene->nodes[i]);
-	}
-	for (i = 0; i < scene->services_count && !blx__moves_full(moves); i++) {
-		const struct blx__scene_service *service = &scene->services[i];
-
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
 		if (blx__scene_is_managed(service) && !service->moved &&
 			!blx__plan_heal(scene, service, moves) && service->migration[0] == '\0') {
 			look_at(scene, service, moves, &needs);
 		}
 	}
-	INVARIANT(needs.count <= scene->services_count);
+	INVARIANT(needs.count <= count);
 	place_all(scene, &needs, moves);
 	blx__free(needs.list);
-	blx__free(needs.lost);
 }

@@ -49,6 +49,14 @@ static void explain(struct blx__hand *hand, bool waits)
 	}
 }
 
+bool blx__stay_is_settled(const struct blx__scene_service *service)
+{
+	return !service->is_suspended && !service->node_maintenance &&
+	       service->reason != BLX_REASON_NODE_SILENT &&
+	       service->waiver != BLX_WAIVER_HOST_OFF && !blx__stay_is_untraced(service) &&
+	       !(service->waiver == BLX_WAIVER_NONE && service->awaits_host);
+}
+
 bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves)
 {

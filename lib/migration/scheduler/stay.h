@@ -24,6 +24,9 @@ bool blx__stay_is_untraced(const struct blx__scene_service *service);
 bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves);
 
+/* Returns true if blx__plan_stay() has nothing to do while the owner is steady (settled.h). */
+bool blx__stay_is_settled(const struct blx__scene_service *service);
+
 /* Returns false if blx__plan_stay() has nothing to do. node is the owner's; NULL: none. */
 static inline bool blx__stay_concerns(
 	const struct blx__scene_service *service, const struct blx__scene_node *node)

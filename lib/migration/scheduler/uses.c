@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "migration/scheduler/deciders.h"
+#include "migration/scheduler/queue.h"
 #include "store/kv/path.h"
 #include "store/record/copy.h"
 #include "store/record/unit_of.h"
@@ -20,7 +21,7 @@
 
 static const struct blx__scene_use *use_named(const struct blx__scene *scene, const char *name)
 {
-	return blx__roll_find(scene->uses, scene->uses_count, sizeof *scene->uses, name);
+	return blx__roll_find(&scene->rolls[BLX__SCENE_USES], name);
 }
 
 /* Needs no guard: each step that writes a use depends on the record of its service. */
@@ -64,24 +65,6 @@ void blx__hand_use(struct blx__hand *hand)
 
 /* ---- units ---------------------------------------------------------------------- */
 
-/* Lists the hashes of the units of all services, then those of all uses. NULL: out of memory. */
-static const uint32_t *units_of(struct blx__scene *scene)
-{
-	size_t i;
-
-	if (scene->units == NULL) {
-		scene->units = blx__calloc(
-			scene->services_count + scene->uses_count + 1, sizeof *scene->units);
-		for (i = 0; scene->units != NULL && i < scene->services_count; i++) {
-			scene->units[i] = scene->services[i].unit_hash;
-		}
-		for (i = 0; scene->units != NULL && i < scene->uses_count; i++) {
-			scene->units[scene->services_count + i] = scene->uses[i].unit_hash;
-		}
-	}
-	return scene->units;
-}
-
 /* Sets the unit that the service names, also if it does not have it. */
 static int read_service(
 	const struct blx__scene *scene, const char *name, struct blx__service_use *ret_use)
@@ -120,39 +103,51 @@ static bool is_sibling(const struct blx__hand *hand, const char *name)
 	       (other == NULL || other->copy_digest != 0);
 }
 
+/* Returns whether the service or the use of that name, as read() finds it, names the unit. */
+static bool is_rival(struct blx__hand *hand, const char *unit, const char *name,
+	int (*read)(const struct blx__scene *, const char *, struct blx__service_use *))
+{
+	struct blx__service_use use;
+
+	if (strcmp(name, hand->name) == 0 || is_sibling(hand, name)) {
+		return false;
+	}
+	blx__hand_note(hand, read(hand->scene, name, &use));
+	return hand->code == 0 && strcmp(use.unit, unit) == 0 &&
+	       blx__manager_may_be(use.manager, hand->service->manager);
+}
+
+/* name may be NULL. */
+static const char *first_of(const char *name, const char *other)
+{
+	return name != NULL && strcmp(name, other) < 0 ? name : other;
+}
+
 /* Returns the name of another service that may have the unit. NULL: there is none. Services from
  * before the rule may not have a use yet, so their own records count, too. Sets *ret_is_contested
  * if another service names the unit at all. */
 static const char *find_holder(struct blx__hand *hand, const char *unit, bool *ret_is_contested)
 {
-	struct blx__scene *scene = hand->scene;
-	const uint32_t *units = units_of(scene);
 	uint32_t hash = blx__use_unit_hash(unit);
-	size_t count = scene->services_count;
-	size_t i;
+	const struct blx__scene_service *service;
+	const struct blx__scene_use *use;
+	const char *holder = NULL;
 
-	blx__hand_note(hand, units == NULL ? BLX_ENOMEM : 0);
-	for (i = 0; units != NULL && i < count + scene->uses_count; i++) {
-		const char *name;
-		struct blx__service_use use;
-
-		if (units[i] != hash) {
-			continue;
-		}
-		name = i < count ? scene->services[i].name : scene->uses[i - count].name;
-		if (strcmp(name, hand->name) == 0 || is_sibling(hand, name)) {
-			continue;
-		}
-		blx__hand_note(hand, (i < count ? read_service : read_use)(scene, name, &use));
-		if (hand->code == 0 && strcmp(use.unit, unit) == 0 &&
-			blx__manager_may_be(use.manager, hand->service->manager)) {
+	BLX__FOREACH_INDEXED (service, hand->scene, BLX__SERVICES_BY_UNIT, hash) {
+		if (is_rival(hand, unit, service->name, read_service)) {
 			*ret_is_contested = true;
-			if (i >= count || scene->services[i].has_unit) {
-				return name;
-			}
+			holder = service->has_unit ? first_of(holder, service->name) : holder;
 		}
 	}
-	return NULL;
+	if (holder != NULL) {
+		return holder;
+	}
+	BLX__FOREACH_INDEXED (use, hand->scene, BLX__USES_BY_UNIT, hash) {
+		if (is_rival(hand, unit, use->name, read_use)) {
+			holder = first_of(holder, use->name);
+		}
+	}
+	return holder;
 }
 
 /* Makes the step fail if another one has taken this unit since the scene was read. */
@@ -217,36 +212,29 @@ static void correct(
 	blx__hand_drop(&hand);
 }
 
-static void look_at(struct blx__scene *scene, const struct blx__scene_service *service,
-	const struct blx__scene_use *use, struct blx__moves *moves)
-{
-	if (service == NULL) {
-		if (blx__scene_holds(scene, use->name)) {
-			correct(scene, use->name, 0, moves);
-		}
-	} else if (!service->moved && (use != NULL ? use->digest : 0) !=
-					      (scene->share.is_sharded ? service->use_digest : 0)) {
-		correct(scene, service->name, service->revision, moves);
-	}
-}
-
 void blx__plan_uses(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t i = 0;
 	size_t k = 0;
 
-	if (!scene->share.is_sharded && scene->uses_count == 0) {
-		return;
-	}
-	while ((i < scene->services_count || k < scene->uses_count) && !blx__moves_full(moves)) {
-		int order = i == scene->services_count ? 1
-			    : k == scene->uses_count
-				    ? -1
-				    : strcmp(scene->services[i].name, scene->uses[k].name);
+	while ((scene->share.is_sharded || scene->uses_count > 0) && !blx__moves_full(moves)) {
+		const struct blx__scene_service *service =
+			blx__scene_due(scene, BLX__SCENE_SERVICES, i);
+		const struct blx__scene_use *use = blx__scene_due(scene, BLX__SCENE_USES, k);
 
-		look_at(scene, order <= 0 ? &scene->services[i] : NULL,
-			order >= 0 ? &scene->uses[k] : NULL, moves);
-		i += order <= 0;
-		k += order >= 0;
+		if (use != NULL && (service == NULL || strcmp(use->name, service->name) < 0)) {
+			if (blx__scene_service_of(scene, use->name) == NULL &&
+				blx__scene_holds(scene, use->name)) {
+				correct(scene, use->name, 0, moves);
+			}
+			k++;
+		} else if (service != NULL) {
+			if (!service->moved && !blx__scene_use_is_right(scene, service)) {
+				correct(scene, service->name, service->revision, moves);
+			}
+			i++;
+		} else {
+			return;
+		}
 	}
 }

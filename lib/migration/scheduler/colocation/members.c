@@ -3,22 +3,32 @@
 
 #include "core/base/assert.h"
 #include "core/base/texts.h"
+#include "migration/scheduler/queue.h"
 #include "placement/colocate.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define FOREACH_OF(other, scene, service)                                                          \
-	for (struct blx__scene_service * (other) = next_of((scene)->colocated, service);           \
-		(other) != NULL; (other) = next_of((other)->next_colocated, service))
+	for (struct blx__scene_service * (other) = next_of(scene, service, ""); (other) != NULL;   \
+		(other) = next_of(scene, service, (other)->name))
 
+/* Returns the member of the service's colocation whose name follows the given one. */
 static struct blx__scene_service *next_of(
-	struct blx__scene_service *other, const struct blx__scene_service *service)
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *after)
 {
-	while (other != NULL && strcmp(other->colocation, service->colocation) != 0) {
-		other = other->next_colocated;
+	struct blx__scene_service *next = NULL;
+	struct blx__scene_service *other;
+
+	BLX__FOREACH_INDEXED (
+		other, scene, BLX__SERVICES_BY_COLOCATION, blx__index_key(service->colocation)) {
+		if (other->has_colocation && strcmp(other->colocation, service->colocation) == 0 &&
+			strcmp(other->name, after) > 0 &&
+			(next == NULL || strcmp(other->name, next->name) < 0)) {
+			next = other;
+		}
 	}
-	return other;
+	return next;
 }
 
 /* ---- in the scene --------------------------------------------------------------- */
@@ -37,7 +47,7 @@ bool blx__colocation_is_migrating(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	for (size_t i = 0; i < scene->migrations_count; i++) {
-		if (blx__colocation_has(scene, service, scene->migrations[i].record.service)) {
+		if (blx__colocation_has(scene, service, scene->migrations[i]->record.service)) {
 			return true;
 		}
 	}
@@ -49,6 +59,7 @@ void blx__colocation_note_planned(
 {
 	FOREACH_OF (other, scene, service) {
 		other->is_planned = true;
+		blx__roll_wake(&scene->rolls[BLX__SCENE_SERVICES], other);
 	}
 }
 
@@ -119,7 +130,8 @@ bool blx__colocation_begin(struct blx__colocation *colocation, struct blx__scene
 	PRE(blx__scene_is_colocated(scene, service));
 
 	FOREACH_OF (other, scene, service) {
-		if (other == service || count + (other < service) < BLX__COLOCATION_MAX) {
+		if (other == service ||
+			count + (strcmp(other->name, service->name) < 0) < BLX__COLOCATION_MAX) {
 			entries[count++] = other;
 		}
 	}

@@ -4,6 +4,7 @@
 
 #include "core/base/mem.h"
 #include "migration/scheduler/deciders.h"
+#include "migration/scheduler/queue.h"
 #include "store/kv/path.h"
 #include "store/record/copy.h"
 
@@ -20,32 +21,16 @@
 
 /* The services whose names begin like those of a deployment's copies. */
 struct range {
-	struct blx__scene_service *first;
+	struct blx__scene_service **first;
 	size_t count;
 };
 
 static struct range range_of(const struct blx__scene *scene, const char *name)
 {
-	size_t len = strlen(name);
-	size_t low = 0;
-	size_t high = scene->services_count;
+	size_t first;
+	size_t count = blx__scene_find_copies(scene, name, &first);
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-		const char *service = scene->services[middle].name;
-		int order = strncmp(service, name, len);
-
-		if (order < 0 || (order == 0 && (unsigned char)service[len] < '.')) {
-			low = middle + 1;
-		} else {
-			high = middle;
-		}
-	}
-	while (high < scene->services_count &&
-		blx__copy_name_is_of(scene->services[high].name, name)) {
-		high++;
-	}
-	return (struct range){high > low ? &scene->services[low] : NULL, high - low};
+	return (struct range){count > 0 ? &scene->services[first] : NULL, count};
 }
 
 static uint64_t mix(uint64_t digest, uint64_t number)
@@ -59,29 +44,28 @@ static uint64_t digest_of_nodes(const struct blx__scene *scene)
 	uint64_t digest = 1;
 
 	for (size_t i = 0; i < scene->nodes_count; i++) {
-		const struct blx__scene_node *node = &scene->nodes[i];
+		const struct blx__scene_node *node = scene->nodes[i];
 
 		digest = mix(digest, 2 * node->revision + blx__scene_node_is_lost(scene, node));
 	}
 	return digest;
 }
 
-/* Starts the clock of each copy whose record is new. Returns the number of copies. */
-static size_t note_copies(const struct blx__scene *scene, struct range range, uint64_t *digest)
+/* Starts the clock of each copy whose record is new. Returns a digest of the copies. */
+static uint64_t note_copies(const struct blx__scene *scene, struct range range)
 {
-	size_t count = 0;
+	uint64_t digest = 1;
 
 	for (size_t i = 0; i < range.count; i++) {
-		struct blx__scene_service *service = &range.first[i];
+		struct blx__scene_service *service = range.first[i];
 
 		if (service->copy_digest != 0) {
 			service->copy_seen_ns =
 				service->copy_seen_ns != 0 ? service->copy_seen_ns : scene->mono_ns;
-			*digest = mix(*digest, service->revision);
-			count++;
+			digest = mix(digest, service->revision);
 		}
 	}
-	return count;
+	return digest;
 }
 
 /* ---- one deployment ------------------------------------------------------------- */
@@ -166,8 +150,8 @@ static bool decide(struct blx__scene *scene, struct blx__moves *moves, const cha
 	copies->record.update = blx__update_defaults;
 	copies->list = blx__calloc(range.count + 1, sizeof *copies->list);
 	for (size_t i = 0; copies->list != NULL && i < range.count; i++) {
-		if (range.first[i].copy_digest != 0) {
-			copies->list[copies->count++].service = &range.first[i];
+		if (range.first[i]->copy_digest != 0) {
+			copies->list[copies->count++].service = range.first[i];
 		}
 	}
 	if (copies->list != NULL && (entry == NULL || read_record(copies)) &&
@@ -188,20 +172,17 @@ static bool decide(struct blx__scene *scene, struct blx__moves *moves, const cha
 
 static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
 {
+	const struct blx__scene_service *service;
 	char name[BLX_NAME_SIZE] = "";
-	uint64_t digest = 0;
 
-	for (size_t i = 0; i < scene->services_count && !blx__moves_full(moves); i++) {
-		const struct blx__scene_service *service = &scene->services[i];
-
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
 		if (service->copy_digest == 0 || blx__copy_name_is_of(service->name, name)) {
 			continue;
 		}
 		memcpy(name, service->name, sizeof name);
 		name[strcspn(name, ".")] = '\0';
-		if (blx__roll_find(scene->deployments, scene->deployments_count,
-			    sizeof *scene->deployments, name) == NULL) {
-			(void)note_copies(scene, range_of(scene, name), &digest);
+		if (blx__scene_deployment_of(scene, service) == NULL) {
+			(void)note_copies(scene, range_of(scene, name));
 			(void)decide(scene, moves, name, NULL);
 		}
 	}
@@ -211,7 +192,6 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t first = scene->next_deployment;
 	size_t left = DECIDED_MAX;
-	size_t copies = 0;
 	uint64_t nodes;
 
 	if (scene->deployments_count + scene->copies_count == 0 ||
@@ -226,10 +206,13 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 	nodes = digest_of_nodes(scene);
 	for (size_t i = 0; i < scene->deployments_count; i++) {
 		size_t at = (first + i) % scene->deployments_count;
-		struct blx__scene_deployment *entry = &scene->deployments[at];
-		uint64_t digest = nodes;
+		struct blx__scene_deployment *entry = scene->deployments[at];
+		uint64_t digest;
 
-		copies += note_copies(scene, range_of(scene, entry->name), &digest);
+		if (entry->copies_digest == 0) {
+			entry->copies_digest = note_copies(scene, range_of(scene, entry->name));
+		}
+		digest = mix(nodes, entry->copies_digest);
 		if (left > 0 && !blx__moves_full(moves) &&
 			(digest != entry->digest || scene->mono_ns >= entry->recheck_ns)) {
 			left--;
@@ -240,7 +223,5 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 						    : 0;
 		}
 	}
-	if (copies < scene->copies_count) {
-		end_orphans(scene, moves);
-	}
+	end_orphans(scene, moves);
 }

@@ -14,6 +14,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "migration/scheduler/deciders.h"
+#include "migration/scheduler/settled.h"
 #include "store/kv/path.h"
 #include "store/record/job.h"
 #include "store/record/replace.h"
@@ -308,25 +309,32 @@ static void decide(struct step *step, const char *name, bool has_service, struct
 	blx__free(job->extra);
 }
 
+bool blx__job_is_settled(const struct blx__scene *scene, const struct blx__scene_job *job,
+	const struct blx__scene_service *service)
+{
+	return !job->is_busy && (job->next_at == 0 || job->next_at > scene->time_ns) &&
+	       !(service != NULL && service->is_job && service->wanted == BLX_SERVICE_RUNNING);
+}
+
 static bool is_due(const struct blx__scene *scene, const struct blx__scene_job *job,
 	const struct blx__scene_service *service)
 {
-	if (service != NULL ? service->moved : !blx__scene_holds(scene, job->name)) {
-		return false;
-	}
-	return job->is_busy || (job->next_at != 0 && job->next_at <= scene->time_ns) ||
-	       (service != NULL && service->is_job && service->wanted == BLX_SERVICE_RUNNING);
+	return (service != NULL ? !service->moved : blx__scene_holds(scene, job->name)) &&
+	       !blx__job_is_settled(scene, job, service);
 }
 
 void blx__plan_jobs(struct blx__scene *scene, struct blx__moves *moves)
 {
+	const struct blx__roll *jobs = &scene->rolls[BLX__SCENE_JOBS];
+	const struct blx__scene_job *job;
+	size_t passed = 0;
+
 	if (scene->jobs_count == 0 || !blx__jobs_are_allowed(scene->tree)) {
 		return;
 	}
 	/* Half of the moves stay for the services, however many jobs are due. */
-	for (size_t i = 0; i < scene->jobs_count && moves->count < BLX__MOVES_MAX / 2; i++) {
-		const struct blx__scene_job *job =
-			&scene->jobs[scene->next_job++ % scene->jobs_count];
+	while (moves->count < BLX__MOVES_MAX / 2 &&
+		(job = blx__roll_next_due(jobs, scene->next_job, &passed)) != NULL) {
 		const struct blx__scene_service *service = blx__scene_service_of(scene, job->name);
 		struct step *step =
 			is_due(scene, job, service) ? blx__calloc(1, sizeof *step) : NULL;
@@ -337,4 +345,5 @@ void blx__plan_jobs(struct blx__scene *scene, struct blx__moves *moves)
 			blx__free(step);
 		}
 	}
+	scene->next_job += passed;
 }

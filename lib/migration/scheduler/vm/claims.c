@@ -148,14 +148,14 @@ static bool is_taken(const struct blx__claims *taken, const struct blx__value *v
 static bool is_ending(const struct blx__scene *scene, const struct blx__scene_claim *claim)
 {
 	return claim != NULL && !claim->has_condition &&
-	       blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, claim->vm) == NULL;
+	       blx__roll_find(&scene->rolls[BLX__SCENE_VMS], claim->vm) == NULL;
 }
 
 static bool is_any_ending(const struct blx__scene *scene)
 {
 	size_t i = 0;
 
-	while (i < scene->claims_count && !is_ending(scene, &scene->claims[i])) {
+	while (i < scene->claims_count && !is_ending(scene, scene->claims[i])) {
 		i++;
 	}
 	return i < scene->claims_count;
@@ -186,9 +186,9 @@ static int is_described(const struct blx__scene *scene, const struct blx__value 
 	size_t i;
 
 	for (i = 0; rv == 0 && i < scene->vms_count; i++) {
-		if (!scene->vms[i].is_managed && scene->vms[i].has_values) {
+		if (!scene->vms[i]->is_managed && scene->vms[i]->has_values) {
 			rv = blx__scene_read(
-				scene, BLX_RECORD_VM, scene->vms[i].name, vm, &revision);
+				scene, BLX_RECORD_VM, scene->vms[i]->name, vm, &revision);
 			rv = rv != 0 ? BLX_ENOMEM : has_value(vm, slots_count(vm), value);
 			blx__free(vm->extra);
 		}
@@ -317,8 +317,7 @@ void blx__claims_undo(struct blx__vm *vm)
 
 static bool is_orphan(const struct blx__scene *scene, const char *name)
 {
-	return is_ending(scene,
-		blx__roll_find(scene->claims, scene->claims_count, sizeof *scene->claims, name));
+	return is_ending(scene, blx__roll_find(&scene->rolls[BLX__SCENE_CLAIMS], name));
 }
 
 static int check(const struct blx__scene *scene, const struct blx__claims *taken, const char *name,
@@ -502,10 +501,9 @@ static void free_unless_listed(
 
 void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves)
 {
-	size_t i;
+	struct blx__scene_claim *claim;
 
-	for (i = 0; i < scene->claims_count && !blx__moves_full(moves); i++) {
-		struct blx__scene_claim *claim = &scene->claims[i];
+	BLX__FOREACH_DUE (claim, scene, BLX__SCENE_CLAIMS, !blx__moves_full(moves)) {
 		const struct blx__scene_vm *vm;
 
 		if (claim->has_condition) {
@@ -514,7 +512,7 @@ void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves)
 			}
 			continue;
 		}
-		vm = blx__roll_find(scene->vms, scene->vms_count, sizeof *scene->vms, claim->vm);
+		vm = blx__roll_find(&scene->rolls[BLX__SCENE_VMS], claim->vm);
 		if ((vm == NULL || vm->revision != claim->agrees_with) &&
 			blx__scene_holds(scene, claim->vm)) {
 			free_unless_listed(scene, claim, moves);

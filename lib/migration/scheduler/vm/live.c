@@ -23,7 +23,7 @@ const char *blx__live_why_futile(
 		return NULL;
 	}
 	for (size_t i = 0; i < scene->migrated_count; i++) { /* the oldest comes first */
-		const struct blx__scene_migrated *ended = &scene->migrated[i];
+		const struct blx__scene_migrated *ended = scene->migrated[i];
 
 		if (strcmp(ended->service, migration->service) == 0 &&
 			scene->time_ns - ended->ended_at < COPY_FAILURES_NS) {

@@ -8,6 +8,7 @@
  * migration, which replaces the VM's own.
  */
 #include "migration/scheduler/deciders.h"
+#include "migration/scheduler/settled.h"
 
 #include <string.h>
 
@@ -60,31 +61,51 @@ static void reserve(struct blx__scene *scene, const struct blx__scene_service *s
 	blx__hand_drop(&hand);
 }
 
+bool blx__reservation_is_settled(
+	const struct blx__scene_reservation *stored, const struct blx__scene_service *service)
+{
+	return !stored->is_of_vm || (service != NULL && is_on_node(service));
+}
+
+bool blx__vm_reservation_is_settled(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const struct blx__scene_reservation *stored =
+		blx__roll_find(&scene->rolls[BLX__SCENE_RESERVATIONS], service->name);
+
+	/* A leader of an earlier version would refuse to migrate a VM with a reservation. */
+	if (!scene->has_unit_reports || service->owner[0] == '\0' || !is_on_node(service) ||
+		(stored != NULL && !stored->is_of_vm)) {
+		return true;
+	}
+	return stored != NULL && strcmp(stored->node, service->node) == 0 &&
+	       (stored->is_bound || service->seen != BLX_SERVICE_RUNNING) &&
+	       stored->cpu == service->cpu && stored->memory == service->memory;
+}
+
 /* A start is always seen as Pending first, however quickly the guest boots. */
 static void follow(struct blx__scene *scene, const struct blx__scene_vm *vm,
 	const struct blx__scene_service *service, struct blx__moves *moves)
 {
-	const struct blx__scene_reservation *stored = blx__roll_find(scene->reservations,
-		scene->reservations_count, sizeof *scene->reservations, vm->name);
+	const struct blx__scene_reservation *stored =
+		blx__roll_find(&scene->rolls[BLX__SCENE_RESERVATIONS], vm->name);
 	const struct blx__scene_node *node = blx__scene_owner_of(scene, service);
 	bool is_there = stored != NULL && strcmp(stored->node, service->node) == 0;
 	bool runs = service->seen == BLX_SERVICE_RUNNING;
 	bool is_bound = is_there ? stored->is_bound || runs : runs && vm->is_running;
 
 	/* scheduler/depart.c ends the reservations of a node that is gone. */
-	if ((stored != NULL && !stored->is_of_vm) || node == NULL || node->gone) {
-		return;
-	}
-	if (!is_there || stored->is_bound != is_bound || stored->cpu != service->cpu ||
-		stored->memory != service->memory) {
+	if (node != NULL && !node->gone) {
 		reserve(scene, service, is_bound, stored != NULL ? stored->revision : 0, moves);
 	}
 }
 
 void blx__plan_reservations(struct blx__scene *scene, struct blx__moves *moves)
 {
-	for (size_t i = 0; i < scene->reservations_count && !blx__moves_full(moves); i++) {
-		const struct blx__scene_reservation *stored = &scene->reservations[i];
+	const struct blx__scene_reservation *stored;
+	const struct blx__scene_vm *vm;
+
+	BLX__FOREACH_DUE (stored, scene, BLX__SCENE_RESERVATIONS, !blx__moves_full(moves)) {
 		const struct blx__scene_service *service =
 			stored->is_of_vm ? blx__scene_service_of(scene, stored->name) : NULL;
 
@@ -93,14 +114,11 @@ void blx__plan_reservations(struct blx__scene *scene, struct blx__moves *moves)
 			release(scene, stored, service, moves);
 		}
 	}
-	/* A leader of an earlier version would refuse to migrate a VM with a reservation. */
-	for (size_t i = 0;
-		scene->has_unit_reports && i < scene->vms_count && !blx__moves_full(moves); i++) {
-		const struct blx__scene_vm *vm = &scene->vms[i];
+	BLX__FOREACH_DUE (vm, scene, BLX__SCENE_VMS, !blx__moves_full(moves)) {
 		const struct blx__scene_service *service = blx__scene_service_of(scene, vm->name);
 
-		if (service != NULL && is_to_decide(service) && service->owner[0] != '\0' &&
-			is_on_node(service)) {
+		if (service != NULL && is_to_decide(service) &&
+			!blx__vm_reservation_is_settled(scene, service)) {
 			follow(scene, vm, service, moves);
 		}
 	}

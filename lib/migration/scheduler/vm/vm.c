@@ -352,15 +352,15 @@ static bool has_step(struct step **step)
 void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves)
 {
 	BLX__CLEANUP_FREE struct step *step = NULL;
-	size_t i;
+	struct blx__scene_vm *vm;
+	const struct blx__scene_service *service;
 
-	for (i = 0; i < scene->vms_count && !blx__moves_full(moves); i++) {
-		struct blx__scene_vm *vm = &scene->vms[i];
-		const struct blx__scene_service *service = blx__scene_service_of(scene, vm->name);
-		bool is_due = service == NULL
-				      ? blx__scene_holds(scene, vm->name)
-				      : !service->moved && service->revision != vm->agrees_with;
+	BLX__FOREACH_DUE (vm, scene, BLX__SCENE_VMS, !blx__moves_full(moves)) {
+		bool is_due;
 
+		service = blx__scene_service_of(scene, vm->name);
+		is_due = service == NULL ? blx__scene_holds(scene, vm->name)
+					 : !service->moved && service->revision != vm->agrees_with;
 		if (vm->is_managed && is_due && has_step(&step)) {
 			if (step_begin(step, scene, vm->name) && follow(step, moves)) {
 				vm->agrees_with = step->service_revision;
@@ -368,9 +368,7 @@ void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves)
 			step_finish(step);
 		}
 	}
-	for (i = 0; i < scene->services_count && !blx__moves_full(moves); i++) {
-		const struct blx__scene_service *service = &scene->services[i];
-
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
 		if (service->vm && !service->moved &&
 			blx__scene_vm_of(scene, service->name) == NULL && has_step(&step)) {
 			if (step_begin(step, scene, service->name)) {

@@ -576,8 +576,8 @@ Test(moves, a_drained_node_sends_the_highest_priority_first)
 	cr_assert_eq(world.scene.migrations_count, 0);
 	look();
 	cr_assert_eq(world.scene.migrations_count, 2);
-	cr_assert_str_eq(world.scene.migrations[0].record.service, "top");
-	cr_assert_str_eq(world.scene.migrations[1].record.service, "low");
+	cr_assert_str_eq(world.scene.migrations[0]->record.service, "top");
+	cr_assert_str_eq(world.scene.migrations[1]->record.service, "low");
 	end();
 }
 
@@ -770,8 +770,8 @@ Test(moves, what_is_out_of_place_is_moved)
 	looks(2);
 
 	cr_assert_eq(world.scene.migrations_count, 1);
-	cr_assert_str_eq(world.scene.migrations[0].record.reason, "rebalance");
-	cr_assert_str_eq(world.scene.migrations[0].record.to, "b");
+	cr_assert_str_eq(world.scene.migrations[0]->record.reason, "rebalance");
+	cr_assert_str_eq(world.scene.migrations[0]->record.to, "b");
 	end();
 }
 

@@ -2,6 +2,7 @@
 /* A scene and a model that follow the changes of a tree equal those that read it from the start. */
 #include "churn.h"
 #include "migration/scheduler/deciders.h"
+#include "migration/scheduler/queue.h"
 #include "support/scarce.h"
 #include "support/test.h"
 
@@ -94,6 +95,7 @@ static void compare(void)
 	blx__scene_init(&fresh);
 	fresh.next_checked = kept.next_checked;
 	cr_assert(look(&fresh));
+	blx__queue_fill(&fresh);
 	for (i = 0; i < BLX__SCENE_ROLLS; i++) {
 		cr_assert_eq(kept.rolls[i].count, fresh.rolls[i].count);
 		cr_assert_eq(kept.rolls[i].counted, fresh.rolls[i].counted);
