@@ -21,6 +21,9 @@ lib_test_support = static_library('blx-test-support', files('support/desk.c', 's
 member_libs = blixard_layers + [lib_test_support]
 member_deps = [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_threads]
 
+# For programs with plan/oracle.c.
+oracle_link_args = ['-Wl,--wrap=blx__scene_look,--wrap=blx__scene_finish,--wrap=blx__moves_finish']
+
 subdir('unit')
 subdir('compat')
 if with_sim

@@ -33,7 +33,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
-sim_link_args = kept_db_link_args
+sim_link_args = kept_db_link_args + oracle_link_args
 foreach name : sim_taps
   sim_link_args += '-Wl,--wrap=' + name
 endforeach
@@ -58,7 +58,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
     'colocator.c', 'mutate_stay.c', 'stayer.c',
     'region_services.c', 'trespassers.c',
-    'watchers.c', 'wish.c', 'workload.c', '../support/script.c'),
+    'watchers.c', 'wish.c', 'workload.c', '../plan/oracle.c', '../support/script.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
   c_args: cc.get_supported_arguments('-mstringop-strategy=libcall'),

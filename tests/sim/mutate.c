@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "mutate.h"
 
+#include "../plan/oracle.h"
 #include "author.h"
 #include "cluster/group/impl.h"
 #include "migration/host/agent_impl.h"
@@ -58,6 +59,7 @@ bool sim_mutations_parse(const char *text)
 	size_t i;
 
 	sim_mutations.text = text;
+	oracle_is_off = true;
 	if (strncmp(text, "cure:", 5) == 0) {
 		sim_mutations.which = SIM_MUTATE_CURE;
 		sim_mutations.cures = UINT64_C(1) << strtoul(text + 5, NULL, 10);
