@@ -3,7 +3,8 @@
  * A model of transactions over groups: lib/cluster/shard/commit.h and sweep.h. Two groups have one key
  * each. Two transactions read both keys and add one to each. The first has two attempts, which
  * may overlap, as when a client repeats its write at another member. The second has one attempt,
- * with either group as its home.
+ * with either group as its home. Or it follows the first attempt in a batch; it then overwrites
+ * both keys with the number of its commit.
  *
  *	tests/models/commit.sh           checks all states, and that each mutant fails
  *	COPIED=3 tests/models/commit.sh  lets a late copy of every PREPARE make a part
@@ -49,7 +50,9 @@
  *	   serial order that agrees with real time.
  *	6. The reply is stored with the decision, in one command. So one attempt commits at most.
  *	7. ASK always has an answer, and no step waits for a lock. So a lock ends once its group and
- *	   the home both have a leader.
+ *	   the home both have a leader. A leader that queues a command only delays a message.
+ *	8. The attempts of a batch share locks, but only the first one reads. They commit in their
+ *	   order and without a gap, and each group applies their parts in that order. So 5 holds.
  *
  * MUTANT removes one rule of the protocol; the check must then fail:
  *	1  the decision is not replicated, so a new leader lacks it
@@ -64,10 +67,13 @@
  *	10 the home commits after the deadline
  *	11 the home ignores the locks on its own key
  *	12 ASK waits for a decision of the coordinator
+ *	13 the home commits an attempt of a batch without the one before
+ *	14 a part of a batch is committed before the earlier one
+ *	15 a coordinator sends DECIDE before the whole batch has voted
  * REACH asserts that an event never happens; the check must fail, which shows that it does:
  *	1  both transactions commit           2  the retry of a committed write is aborted
  *	3  a commit is forgotten              4  a late PREPARE follows the end of a commit
- *	5  the sweep finishes a commit
+ *	5  the sweep finishes a commit        6  one FINISH commits two parts
  */
 #ifndef MUTANT
 #define MUTANT 0
@@ -87,7 +93,12 @@
 #define TXN(a)   (a / 2)
 #define HOME(a)  (TXN(a) * second_home)
 #define OTHER(a) (1 - HOME(a))
-#define LOCK(a)  (a + 1)
+#define LOCK(a)  (1 << a)
+
+/* A batch has the attempts 0 and 2. Its deadlines may pass apart, which only adds behaviours. */
+#define FOLLOWS(a)    (is_batch && a == 2)
+#define SHARED(a)     (FOLLOWS(a) -> LOCK(0) : 0)
+#define MAY_DECIDE(a) (!is_batch || a == 1 || phase[2 - a] != PREPARING || mutant == 15)
 
 /* phase of the coordinator */
 #define PREPARING 0
@@ -105,9 +116,10 @@
 byte mutant = MUTANT;
 byte reach = REACH;
 bit second_home;
+bit is_batch;
 
 byte value[2];
-byte lock[2];
+byte lock[2]; /* a bit for each attempt */
 bit replied[2];
 byte commits;
 
@@ -131,20 +143,33 @@ inline prepare(a)
 	assert(!(reach == 4 && decision[a] == COMMIT));
 	tickets[a]++;
 	part[a] = tickets[a];
-	found[a] = value[OTHER(a)];
-	lock[OTHER(a)] = (mutant == 2 -> 0 : LOCK(a))
+	found[a] = (FOLLOWS(a) -> 0 : value[OTHER(a)]);
+	lock[OTHER(a)] = (mutant == 2 -> 0 : lock[OTHER(a)] | LOCK(a))
 }
 
 /* Forgets the commands for the ticket of the part, which can have no effect any more. */
+inline end_part(e, result)
+{
+	assert(result != COMMIT || (decision[e] == COMMIT && part[e] == named[e]));
+	value[OTHER(e)] = (result == COMMIT -> found[e] + 1 : value[OTHER(e)]);
+	lock[OTHER(e)] = lock[OTHER(e)] & ~LOCK(e);
+	finishes[e] = finishes[e] & ~(FINISH(part[e], ABORT) | FINISH(part[e], COMMIT));
+	found[e] = 0;
+	part[e] = 0
+}
+
+/* A part of attempt 0 is the older one, because the lock of attempt 2 would have refused it. */
 inline finish(a, ticket, how)
 {
 	if
 	:: part[a] != 0 && (ticket == part[a] || ticket == 0) ->
-		value[OTHER(a)] = (how == COMMIT -> found[a] + 1 : value[OTHER(a)]);
-		lock[OTHER(a)] = 0;
-		finishes[a] = finishes[a] & ~(FINISH(part[a], ABORT) | FINISH(part[a], COMMIT));
-		found[a] = 0;
-		part[a] = 0
+		if
+		:: FOLLOWS(a) && how == COMMIT && part[0] != 0 && mutant != 14 ->
+			assert(!(reach == 6));
+			end_part(0, COMMIT)
+		:: else
+		fi;
+		end_part(a, how)
 	:: else
 	fi
 }
@@ -162,6 +187,7 @@ inline send_finish(a, ticket)
 inline commit(a)
 {
 	assert(!replied[TXN(a)]);
+	found[a] = (FOLLOWS(a) -> commits : found[a]);
 	assert(value[HOME(a)] == commits && part[a] == named[a] && found[a] == commits);
 	value[HOME(a)]++;
 	commits++;
@@ -175,7 +201,8 @@ inline decide(a)
 	if
 	:: decision[a] == NONE && (!is_late[a] || mutant == 10) ->
 		if
-		:: (replied[TXN(a)] && mutant != 8) || (lock[HOME(a)] != 0 && mutant != 11) ->
+		:: (replied[TXN(a)] && mutant != 8) || (lock[HOME(a)] != 0 && mutant != 11) ||
+		   (FOLLOWS(a) && decision[0] != COMMIT && mutant != 13) ->
 			assert(!(reach == 2 && replied[TXN(a)]));
 			decision[a] = (mutant == 9 -> NONE : ABORT)
 		:: else -> commit(a)
@@ -213,10 +240,10 @@ inline step(a)
 
 	/* Commands arrive. A PREPARE that meets a lock, or its own part, changes nothing. */
 	:: d_step {
-		part[a] == 0 && tickets[a] < TICKETS(a) && lock[OTHER(a)] == 0 ->
+		part[a] == 0 && tickets[a] < TICKETS(a) && (lock[OTHER(a)] & ~SHARED(a)) == 0 ->
 		prepare(a)
 	}
-	:: d_step { phase[a] == DECIDING -> decide(a); send_finish(a, named[a]) }
+	:: d_step { phase[a] == DECIDING && MAY_DECIDE(a) -> decide(a); send_finish(a, named[a]) }
 	:: d_step { finishes[a] & FINISH(0, ABORT) -> finish(a, 0, ABORT) }
 	:: d_step { finishes[a] & FINISH(part[a], ABORT) -> finish(a, part[a], ABORT) }
 	:: d_step { finishes[a] & FINISH(part[a], COMMIT) -> finish(a, part[a], COMMIT) }
@@ -274,8 +301,9 @@ init
 	c_code { now.mutant = atoi(getenv("MUTANT")); now.reach = atoi(getenv("REACH")); };
 #endif
 	if
-	:: second_home = 0
-	:: second_home = 1
+	:: mutant < 13 && reach < 6 -> second_home = 0
+	:: mutant < 13 && reach < 6 -> second_home = 1
+	:: is_batch = 1
 	fi;
 	do
 	:: step(0)

@@ -24,8 +24,8 @@ expect() { # MUTANT REACH TEXT
 	}
 }
 
-for i in {1..12}; do expect "$i" 0 "pan:1: assertion violated"; done
-for i in {1..5}; do expect 0 "$i" "pan:1: assertion violated.*reach==$i"; done
+for i in {1..15}; do expect "$i" 0 "pan:1: assertion violated"; done
+for i in {1..6}; do expect 0 "$i" "pan:1: assertion violated.*reach==$i"; done
 expect 0 0 "errors: 0"
 if grep "Search not completed\|too small" out; then
 	exit 1

@@ -24,7 +24,7 @@ const char *sim_group_counter_name(unsigned i)
 {
 	static const char *const names[SIM_GROUP_COUNTERS] = {"deals", "audits", "lists", "cuts",
 		"watches", "events", "compacted watches", "unknown", "commits over groups",
-		"aborts", "questions to homes", "moves", "accounts moved", "changes of replicas",
+		"batched commits", "aborts", "questions to homes", "moves", "accounts moved", "changes of replicas",
 		"aimed faults", "sleeps", "outages", "fences", "owners in other groups", "lags"};
 
 	return names[i];
@@ -140,7 +140,7 @@ static void see_value(struct sim_groups *groups, struct blx__machine *machine, u
 	}
 }
 
-static void see_accounts(struct sim_groups *groups, struct blx__machine *machine)
+void sim_groups_see_accounts(struct sim_groups *groups, struct blx__machine *machine)
 {
 	unsigned writable = 0;
 	unsigned i;
@@ -307,6 +307,7 @@ static void see_verb(
 		blx__ruling_get(reply->body, reply->body_len, &ruling)) {
 		groups->counters[ruling.verdict != BLX__VERDICT_ABORT ? SIM_COUNT_COMMITS
 								      : SIM_COUNT_ABORTS]++;
+		groups->counters[SIM_COUNT_BATCHED] += ruling.verdict != BLX__VERDICT_ABORT && command.attempt.position > 0;
 	}
 	sim_tell(groups->cluster->world, sim_env_current()->host.name,
 		"applies %s in group %u: code %d, attempt %04x, verdict %u (%d), move %llu",
@@ -326,7 +327,7 @@ void sim_groups_see(
 	if (reply->command != NULL && reply->command->kind == BLX__COMMAND_LEDGER) {
 		see_verb(groups, machine, reply);
 	}
-	see_accounts(groups, machine);
+	sim_groups_see_accounts(groups, machine);
 	sim_truth_see(groups, machine);
 	sim_trespassers_see(&groups->trespassers, machine);
 	groups->revisions[machine->group] = machine->meta.revision;

@@ -27,6 +27,7 @@ enum sim_group_counter {
 	SIM_COUNT_COMPACTED,
 	SIM_COUNT_UNKNOWN,
 	SIM_COUNT_COMMITS,
+	SIM_COUNT_BATCHED,
 	SIM_COUNT_ABORTS,
 	SIM_COUNT_RESOLVED,
 	SIM_COUNT_MOVES,
@@ -134,6 +135,8 @@ void sim_groups_destroy(struct sim_groups *groups); /* NULL is allowed */
 /* The machine is the first that has applied a command. */
 void sim_groups_see(
 	struct sim_groups *groups, struct blx__machine *machine, const struct blx__reply *reply);
+/* The same within a command, after a part. */
+void sim_groups_see_accounts(struct sim_groups *groups, struct blx__machine *machine);
 
 /* The running member leads a group besides the system group. */
 void sim_groups_see_leader(struct sim_groups *groups, struct blx__replica *replica);

@@ -35,6 +35,7 @@ struct sim_mutations sim_mutations;
 
 static struct sim_cluster *tapped;
 static unsigned taps_trailing;
+static bool is_first;
 static bool is_applying;
 
 static const char *const names[] = {"none", "stale-read", "early-ack", "lying-disk", "apply-twice",
@@ -83,6 +84,11 @@ void sim_taps_set(struct sim_cluster *cluster, unsigned trailing)
 struct sim_cluster *sim_taps_cluster(void)
 {
 	return tapped;
+}
+
+bool sim_taps_applying_first(void)
+{
+	return is_applying && is_first;
 }
 
 bool sim_taps_applying(void)
@@ -206,6 +212,7 @@ int __wrap_blx__machine_apply(struct blx__machine *machine, uint64_t index, uint
 		rv = 0;
 	} else {
 		is_applying = true;
+		is_first = tap.first;
 		rv = __real_blx__machine_apply(machine, index, term, data, len, on_reply, &tap);
 		is_applying = false;
 	}

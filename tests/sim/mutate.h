@@ -129,5 +129,7 @@ struct sim_cluster *sim_taps_cluster(void);
 
 /* Returns whether an entry is being applied. */
 bool sim_taps_applying(void);
+/* The same, and no replica has applied the entry before. */
+bool sim_taps_applying_first(void);
 
 #endif

@@ -60,6 +60,23 @@ bool __wrap_blx__errand_command(
 	return __real_blx__errand_command(opts, command);
 }
 
+int __real_blx__machine_change(struct blx__machine *machine, const struct blx__txn_reader *txn,
+	int read_code, struct blx__reply *ret_reply);
+int __wrap_blx__machine_change(struct blx__machine *machine, const struct blx__txn_reader *txn,
+	int read_code, struct blx__reply *ret_reply);
+
+/* One FINISH may apply several parts to the same account. */
+int __wrap_blx__machine_change(struct blx__machine *machine, const struct blx__txn_reader *txn,
+	int read_code, struct blx__reply *ret_reply)
+{
+	int rv = __real_blx__machine_change(machine, txn, read_code, ret_reply);
+
+	if (rv == 0 && sim_taps_applying_first() && sim_taps_cluster()->groups != NULL) {
+		sim_groups_see_accounts(sim_taps_cluster()->groups, machine);
+	}
+	return rv;
+}
+
 /* ---- commits ---- */
 
 int __real_blx__ledger_put(

@@ -278,6 +278,35 @@ static bool is_finished(const struct sim_teller *teller)
 	return teller->is_served && world_of(teller)->now_ns > until_ns;
 }
 
+static void begin_session(struct sim_teller *teller, struct sim_member *member)
+{
+	teller->session = blx__rng_u64(&teller->guest.rng) | 1;
+	teller->born_ms = blx__node_time_ms(member->node);
+	teller->seq = 0;
+}
+
+/* Sends several deals that overwrite the same accounts, so that the member makes a batch. The
+ * teller waits only for the last one. Only odd deals have no delete. */
+static void rush(struct sim_teller *teller, struct sim_member *member)
+{
+	unsigned writes = deal_of(teller)->writes;
+
+	if (deal_of(teller)->reads != 0 || __builtin_popcount(writes) < 2 || teller->deal % 2 == 0 ||
+		teller->groups->calm_ns != 0) {
+		return;
+	}
+	for (uint64_t left = sim_between(&teller->guest.rng, 2, 5); left > 0; left--) {
+		begin_session(teller, member);
+		teller->seq = 1;
+		ask(teller, member);
+		do {
+			begin(teller);
+		} while (teller->deal % 2 == 0);
+		plan_write(teller, writes, 0);
+	}
+	begin_session(teller, member);
+}
+
 static void on_turn(struct sim_guest *guest, struct sim_member *member)
 {
 	struct sim_teller *teller = teller_of(guest);
@@ -287,11 +316,10 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 	}
 	if (teller->deal == 0) {
 		plan_deal(teller);
+		rush(teller, member);
 	}
 	if (teller->attempts == 0 && (teller->session == 0 || sim_chance(&guest->rng, 20))) {
-		teller->session = blx__rng_u64(&guest->rng) | 1;
-		teller->born_ms = blx__node_time_ms(member->node);
-		teller->seq = 0;
+		begin_session(teller, member);
 	}
 	teller->seq += teller->attempts == 0 && teller->kind == SIM_DEAL_TXN;
 	ask(teller, member);

@@ -42,7 +42,8 @@ static void lead_write(struct blx__node *node, struct blx__request *request)
 {
 	struct blx__replica *replica = replica_of(node, request);
 
-	if (request->group == BLX__SYSTEM_GROUP || blx__precedence_admits(replica, request)) {
+	if (request->group == BLX__SYSTEM_GROUP ||
+		blx__wait_queue_admits(&replica->wait_queue, request)) {
 		blx__group_propose(replica->group, request);
 	}
 }

@@ -14,9 +14,10 @@
  *	ARRIVE  waits until the source of the slots has passed its last change to them.
  *
  * A key's changes keep their order. A part is released between its PREPARE and its FINISH, where
- * its locks keep out all other changes of its keys. It may thus overtake only writes that were
- * concurrent with it. A group changes a key only after its arrival, which follows all changes at
- * the source. The copies and purges of a move are in no lane.
+ * its locks keep out all other changes of its keys, but for those of its batch, whose DECIDEs have
+ * the same order. It may thus overtake only writes that were concurrent with it. A group changes a
+ *key only after its arrival, which follows all changes at the source. The copies and purges of a
+ *move are in no lane.
  *
  * Each event waits only for events that happened before it. So the earliest one that is not passed
  * can always go, once the groups have finished its parts and the lanes were read after that. If it

@@ -2,7 +2,9 @@
 #include "cluster/shard/commit.h"
 
 #include "cluster/group/group.h"
+#include "cluster/group/version.h"
 #include "cluster/group/voter_clocks.h"
+#include "cluster/shard/commit_impl.h"
 #include "cluster/shard/errand.h"
 #include "cluster/shard/replica.h"
 #include "cluster/shard/route.h"
@@ -15,39 +17,11 @@
 /* The deadline of an attempt, in election timeouts. Its parts are resolved before that. */
 #define DEADLINE_TIMEOUTS 3
 
-/* A group other than the home. */
-struct part {
-	uint8_t group;
-	bool may_be_prepared;
-	uint64_t ticket;
-	uint8_t *vote; /* owned; the findings point into it */
-};
+/* More parts than this are prepared at once in any case, or their rounds might miss the deadline. */
+#define ORDERED_PARTS_MAX 3
 
-/* An attempt. It outlives its request if that ends first. */
-struct commit {
-	struct blx__shards *shards;
-	struct blx__request *request; /* borrowed; NULL: it has ended */
-	struct blx__command write;    /* its body is that of the request */
-	struct blx__txn_reader txn;
-	struct blx__attempt attempt;
-	uint64_t version; /* of the map */
-	uint64_t digest;
-	bool was_sent; /* an earlier attempt may have committed */
-
-	unsigned waiting;  /* for votes, and for the confirmation of the home */
-	bool is_confirmed; /* the home has had a majority since the attempt began */
-	bool is_deciding;  /* DECIDE may be applied, so only the home can abort */
-	unsigned count;
-	struct part *parts;                /* owned */
-	struct blx__findings *findings;    /* owned; by the number of the group */
-	struct blx__write_reply vetoes[2]; /* borrowed from the votes */
-
-	bool is_ahead;
-	struct blx__span anchor; /* a key of the home, in the request */
-	uint8_t anchor_group;
-	unsigned lines;
-	uint8_t groups[BLX_TXN_OPS_MAX]; /* of each line */
-};
+/* Only the learner knows the retries of a delegated write, which counts as having this many. */
+#define DELEGATED_RETRIES 5
 
 static void forget(const struct blx__holder *holder, struct blx__request *request)
 {
@@ -71,6 +45,10 @@ static void commit_free(struct commit *commit)
 	}
 	blx__free(commit->parts);
 	blx__free(commit->findings);
+	if (commit->queue != NULL) {
+		blx__list_remove(&commit->link);
+		blx__commit_queue_advance(commit->queue);
+	}
 	blx__free(commit);
 }
 
@@ -291,14 +269,14 @@ static int send_rest(struct commit *commit, struct blx__buf bytes[5])
 		       : BLX_ENOMEM;
 }
 
-static void decide(struct commit *commit)
+static bool decide(struct commit *commit)
 {
 	struct blx__buf bytes[5] = {{0}};
 	unsigned i;
 	int rv;
 
 	PRE(commit->waiting == 0 && !commit->is_deciding);
-	PRE(commit->is_confirmed || commit->count == 0);
+	PRE(commit->is_confirmed || commit->count == 0 || commit->attempt.position > 0);
 
 	rv = send_rest(commit, bytes);
 	for (i = 0; i < 5; i++) {
@@ -308,13 +286,24 @@ static void decide(struct commit *commit)
 		commit->is_deciding = true;
 		commit->request->maybe_applied = true;
 		commit->request->group = commit->attempt.home;
-		return;
+		return true;
 	}
 	refuse_with(commit, rv,
 		rv == BLX_ETOOBIG
 			? "its paths are in several groups, so its gets may return at most 2 MiB"
 			: blx_strerror(rv));
 	abort_parts(commit);
+	return false;
+}
+
+bool blx__commit_conclude(struct commit *commit, bool may_commit)
+{
+	if (may_commit && commit->request != NULL) {
+		return decide(commit);
+	}
+	refuse_with(commit, BLX__ELOCKED, "an earlier attempt of its batch has failed");
+	abort_parts(commit);
+	return false;
 }
 
 /* ---- 1. prepare ------------------------------------------------------------------- */
@@ -368,18 +357,33 @@ static void count_answer(struct commit *commit)
 		if (commit->request != NULL) {
 			note_awaited(commit);
 		}
-	} else if (commit->request != NULL) {
-		decide(commit);
+	} else if (commit->queue != NULL) {
+		blx__commit_queue_voted(commit->queue);
 	} else {
-		abort_parts(commit);
+		(void)blx__commit_conclude(commit, true);
 	}
 }
+
+static void refuse_unsent(struct commit *commit)
+{
+	if (blx__group_is_ending(commit->shards->system)) {
+		refuse_with(commit, BLX_ECANCELED, "the member is stopping");
+	} else {
+		refuse_with(commit, BLX_ENOMEM, "out of memory");
+	}
+}
+
+static bool prepare(struct commit *commit, unsigned i);
 
 static void on_vote(const struct blx__response *response, void *data, uint64_t i)
 {
 	struct commit *commit = data;
 
 	take_vote(commit, &commit->parts[i], response);
+	if (commit->attempt.is_ordered && commit->request != NULL && i + 1 < commit->count &&
+		!prepare(commit, (unsigned)i + 1)) {
+		refuse_unsent(commit);
+	}
 	count_answer(commit);
 }
 
@@ -541,30 +545,59 @@ static bool ends_without_quorum(struct commit *commit)
 	return false;
 }
 
-static void prepare_all(struct commit *commit)
+/* Gives the attempt its id and deadline, and says how its steps wait for locks. */
+static void name_attempt(struct commit *commit)
 {
 	struct blx__group *system = commit->shards->system;
-	int64_t time_ms =
-		blx__voter_clocks_time_ms(system) + commit->shards->ahead_ms[commit->attempt.home];
+	struct blx__attempt *attempt = &commit->attempt;
+	int64_t time_ms = blx__voter_clocks_time_ms(system) + commit->shards->ahead_ms[attempt->home];
+	bool is_delegated = (commit->request->flags & BLX__CALL_DELEGATED) != 0;
+
+	attempt->id = blx__random_u64(blx__group_env(system)) >> 1 | 1; /* a batch counts up */
+	attempt->deadline_ms = (uint64_t)((time_ms > 0 ? time_ms : 0) + span_ms(system));
+	if (blx__group_version(system) >= BLX__FORMAT_CONTENTION) {
+		attempt->retries = is_delegated ? DELEGATED_RETRIES : commit->request->tries;
+		attempt->is_ordered = commit->count == 1 ||
+			(commit->count <= ORDERED_PARTS_MAX && (commit->request->tries > 0 || commit->has_waited));
+	}
+}
+
+static void prepare_all(struct commit *commit)
+{
+	unsigned count = commit->attempt.is_ordered ? 1 : commit->count;
 	unsigned i = 0;
 
-	commit->digest = blx__command_digest(&commit->write);
-	commit->attempt.id = blx__random_u64(blx__group_env(system)) | 1;
-	commit->attempt.deadline_ms = (uint64_t)((time_ms > 0 ? time_ms : 0) + span_ms(system));
-	if (commit->count == 0) {
-		decide(commit);
-		return;
-	}
 	note_awaited(commit);
-	while (i < commit->count && prepare(commit, i)) {
+	while (i < count && prepare(commit, i)) {
 		i++;
 	}
-	if (i < commit->count || !confirm_home(commit)) {
-		refuse_with(commit, BLX_ENOMEM, "out of memory");
+	if (i < count || (commit->attempt.position == 0 && !confirm_home(commit))) {
+		refuse_unsent(commit);
 	}
+}
+
+bool blx__commit_prepare(struct commit *commit, const struct blx__attempt *before)
+{
+	if (commit->request == NULL || ends_without_quorum(commit)) {
+		commit_free(commit);
+		return false;
+	}
+	commit->digest = blx__command_digest(&commit->write);
+	if (before != NULL) {
+		PRE(before->home == commit->attempt.home);
+		commit->attempt = blx__attempt_after(before);
+	} else {
+		name_attempt(commit);
+	}
+	if (commit->count == 0) {
+		return decide(commit);
+	}
+	prepare_all(commit);
 	if (commit->waiting == 0) {
 		commit_free(commit);
+		return false;
 	}
+	return true;
 }
 
 void blx__commit_begin(struct blx__shards *shards, struct blx__request *request, bool is_ahead)
@@ -589,9 +622,8 @@ void blx__commit_begin(struct blx__shards *shards, struct blx__request *request,
 	}
 	if (rv != 0) {
 		blx__request_fail(request, rv, "%s", why.message);
-	} else if (!ends_without_quorum(commit)) {
-		prepare_all(commit);
-		return;
+		commit_free(commit);
+	} else if (!blx__commit_queue_takes(commit)) {
+		(void)blx__commit_prepare(commit, NULL);
 	}
-	commit_free(commit);
 }

@@ -7,7 +7,8 @@
  * One group is the home: the system group if it has a key, otherwise that of the least key.
  *
  *	1. PREPARE, in each other group: it locks the keys of its part, and returns what the part
- *	   would do. It never waits. A lock in the way refuses the attempt, which is repeated.
+ *	   would do. A lock in the way refuses the attempt, which is repeated. To avoid that, the
+ *	   leader queues the command before it logs it (shard/wait_queue.h).
  *	2. DECIDE, in the home: it applies the rest as an ordinary write, under the write's session.
  *	   The same command stores the verdict. This is the moment at which the whole takes effect.
  *	3. FINISH, in each other group: it applies the chosen branch, and unlocks.
@@ -32,6 +33,17 @@
  * group must hold all keys that the attempt gives it, and the system group becomes the home only
  * after its key has arrived (route.c). A write of the deciders has no session, and is not repeated
  * once it may have been applied.
+ *
+ * A lock passes from one attempt to the next in two rounds of raft. So the coordinator collects the
+ * transactions that only put the same keys outside their home, and starts them as a batch: attempts
+ * with one home, one deadline and consecutive ids. They share their locks by these rules:
+ *
+ *	a. A part passes the locks of earlier attempts of its batch only if it overwrites existing
+ *	   values, in shard keys without conditions. Earlier puts cannot change what it finds.
+ *	b. The home commits an attempt only if it has committed the one before.
+ *	c. A group that commits a part first commits the earlier parts of the batch, as b allows.
+ *	d. No DECIDE is sent before all attempts have their votes. So a part that is older than a
+ *	   committed one is no late copy, and c takes only such parts.
  */
 #ifndef BLX_SHARD_COMMIT_H
 #define BLX_SHARD_COMMIT_H

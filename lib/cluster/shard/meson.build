@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_shard = static_library('blx-shard',
   files(
-    'beat.c', 'calm.c', 'commit.c', 'errand.c', 'integrity.c', 'leading.c', 'life.c', 'metrics.c',
-    'mover.c', 'planner.c', 'precedence.c', 'read/barrier.c', 'read/cut.c', 'read/cut_pins.c',
+    'beat.c', 'calm.c', 'commit.c', 'commit_batch.c', 'errand.c', 'integrity.c', 'leading.c',
+    'life.c', 'metrics.c',
+    'mover.c', 'planner.c', 'read/barrier.c', 'read/cut.c', 'read/cut_pins.c',
     'read/fan.c', 'read/gather.c', 'read/gather_view.c', 'read/list_merge.c', 'read/position.c',
     'read/route_read.c', 'replica.c', 'route.c', 'run.c', 'scheduling.c', 'shards.c', 'status.c',
-    'status_locked.c', 'status_text.c', 'sweep.c', 'tend.c'),
+    'status_locked.c', 'status_text.c', 'sweep.c', 'tend.c', 'wait_queue.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -14,6 +14,7 @@ void blx__replica_init(
 	replica->watches.map = &shards->map;
 	blx__refresh_init(&replica->refresh, group);
 	blx__mover_init(replica);
+	blx__wait_queue_init(&replica->wait_queue, group);
 }
 
 int blx__replica_begin_machine(struct blx__replica *replica)
@@ -54,6 +55,7 @@ bool blx__replica_is_idle(const struct blx__replica *replica)
 
 void blx__replica_finish(struct blx__replica *replica)
 {
+	blx__wait_queue_clear(&replica->wait_queue);
 	blx__group_finish(replica->group);
 	blx__watches_finish(&replica->watches);
 	blx__refresh_finish(&replica->refresh);

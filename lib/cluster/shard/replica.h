@@ -18,8 +18,8 @@
 #include "cluster/serve/list.h"
 #include "cluster/serve/refresh.h"
 #include "cluster/serve/watches.h"
+#include "cluster/shard/wait_queue.h"
 #include "cluster/shard/mover.h"
-#include "cluster/shard/precedence.h"
 #include "cluster/shard/shards.h"
 #include "cluster/shard/sweep.h"
 #include "cluster/shard/tend.h"
@@ -47,7 +47,7 @@ struct blx__replica {
 	struct blx__mover mover;
 	struct blx__sweep sweep;
 	struct blx__tend tend;
-	struct blx__precedence precedence;
+	struct blx__wait_queue wait_queue;
 	struct blx__list touched; /* in the list of that name */
 
 	/* It runs, votes and has caught up, so local reads use it. ANY THREAD. */

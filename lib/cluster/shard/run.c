@@ -35,6 +35,7 @@ void blx__shards_finish(struct blx__shards *shards)
 {
 	blx__gathers_finish(shards);
 	blx__life_free(shards);
+	blx__table_finish(&shards->commit_queues);
 	blx__catalog_finish(&shards->catalog);
 	blx__free(shards->map);
 	blx__rwlock_finish(&shards->lock);
@@ -163,6 +164,7 @@ static void poll_replica(struct blx__replica *replica)
 	blx__watches_poll(&replica->watches);
 	blx__group_check_reads(group);
 	poll_parts(replica);
+	blx__wait_queue_poll(&replica->wait_queue);
 	if (changed) {
 		blx__group_publish_role(group);
 		atomic_store(&replica->is_readable,

@@ -97,6 +97,7 @@ struct blx__shards {
 
 	/* shard/commit.h: by how much the time of each group was ahead of this member's. */
 	int64_t ahead_ms[BLX__GROUPS_MAX];
+	struct blx__table commit_queues; /* shard/commit_batch.c */
 
 	struct blx__leading leading;
 

@@ -114,8 +114,8 @@ int blx__machine_settle(struct blx__machine *machine);
 
 /* Returns BLX__EMOVED, BLX__ELOCKED, or BLX_EINVAL with machine->refusal, unless this group may
  * apply the transaction now. The locks of attempt own do not count. */
-int blx__machine_check_custody(
-	struct blx__machine *machine, const struct blx__txn_reader *txn, uint64_t own);
+int blx__machine_check_custody(struct blx__machine *machine, const struct blx__txn_reader *txn,
+	const struct blx__attempt *own);
 
 /* Checks the rules for records (machine/rules.h). */
 int blx__machine_check_rules(

@@ -139,7 +139,7 @@ int blx__machine_revision_up(struct blx__machine *machine)
 
 struct custody {
 	struct blx__machine *machine;
-	uint64_t own;
+	const struct blx__attempt *own;
 };
 
 static int check_line(void *data, const struct blx__txn_line *line)
@@ -169,8 +169,8 @@ static int check_line(void *data, const struct blx__txn_line *line)
 	return blx__ledger_is_locked(machine->ledger, &question) ? BLX__ELOCKED : 0;
 }
 
-int blx__machine_check_custody(
-	struct blx__machine *machine, const struct blx__txn_reader *txn, uint64_t own)
+int blx__machine_check_custody(struct blx__machine *machine, const struct blx__txn_reader *txn,
+	const struct blx__attempt *own)
 {
 	struct custody custody = {.machine = machine, .own = own};
 
@@ -405,7 +405,7 @@ int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__comma
 	int rv;
 
 	blx__error_clear(&machine->refusal);
-	rv = read_code == 0 ? blx__machine_check_custody(machine, reader, 0) : 0;
+	rv = read_code == 0 ? blx__machine_check_custody(machine, reader, NULL) : 0;
 	if (rv == 0 && read_code == 0 && machine->region.role != BLX__REGION_PRIMARY) {
 		rv = blx__region_check_write(&machine->region, machine->version, command->body,
 			command->body_len, &machine->refusal);

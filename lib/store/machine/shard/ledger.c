@@ -114,11 +114,26 @@ void blx__ledger_map(const struct blx__tree *ledger, struct blx__shard_map *ret_
 
 /* ---- attempts ------------------------------------------------------------------- */
 
+/* In the byte of the home: three more bytes follow. */
+#define ATTEMPT_EXTENDED 0x80
+
+_Static_assert(BLX__GROUPS_MAX == ATTEMPT_EXTENDED, "the other bits are the number of a group");
+
+static bool is_extended(const struct blx__attempt *attempt)
+{
+	return attempt->position > 0 || attempt->retries > 0 || attempt->is_ordered;
+}
+
 void blx__attempt_put(struct blx__buf *buf, const struct blx__attempt *attempt)
 {
 	blx__put_u64(buf, attempt->id);
 	blx__put_u64(buf, attempt->deadline_ms);
-	blx__put_u8(buf, attempt->home);
+	blx__put_u8(buf, (uint8_t)(attempt->home | (is_extended(attempt) ? ATTEMPT_EXTENDED : 0)));
+	if (is_extended(attempt)) {
+		blx__put_u8(buf, attempt->position);
+		blx__put_u8(buf, attempt->retries);
+		blx__put_u8(buf, attempt->is_ordered);
+	}
 }
 
 struct blx__attempt blx__attempt_get(struct blx__reader *reader)
@@ -127,7 +142,14 @@ struct blx__attempt blx__attempt_get(struct blx__reader *reader)
 
 	attempt.deadline_ms = blx__get_u64(reader);
 	attempt.home = blx__get_u8(reader);
-	reader->failed = reader->failed || attempt.id == 0 || attempt.home >= BLX__GROUPS_MAX;
+	if (attempt.home >= ATTEMPT_EXTENDED) {
+		attempt.home -= ATTEMPT_EXTENDED;
+		attempt.position = blx__get_u8(reader);
+		attempt.retries = blx__get_u8(reader);
+		attempt.is_ordered = blx__get_bool(reader);
+		reader->failed = reader->failed || !is_extended(&attempt);
+	}
+	reader->failed = reader->failed || attempt.id <= attempt.position;
 	return attempt;
 }
 
@@ -220,6 +242,11 @@ void blx__lock_put(struct blx__buf *buf, const struct blx__lock *lock)
 	blx__put_u8(buf, lock->is_exclusive);
 }
 
+static bool is_own(const struct blx__attempt *own, uint64_t id)
+{
+	return own != NULL && id >= blx__attempt_first_id(own) && id <= own->id;
+}
+
 bool blx__ledger_is_locked(
 	const struct blx__tree *ledger, const struct blx__lock_question *question)
 {
@@ -230,7 +257,7 @@ bool blx__ledger_is_locked(
 	for (; item != NULL; item = blx__ledger_next(&cursor, key)) {
 		const uint8_t *lock = blx__item_value(item);
 
-		if (blx__ledger_number(item, 1) != question->own &&
+		if (!is_own(question->own, blx__ledger_number(item, 1)) &&
 			blx__load_u64(lock) <= question->ticket_max &&
 			(question->is_writer || lock[LOCK_LEN - 1] != 0)) {
 			return true;

@@ -73,7 +73,30 @@ struct blx__attempt {
 	uint64_t id;          /* random */
 	uint64_t deadline_ms; /* by the time of its home, which commits nothing after it */
 	uint8_t home;         /* the group that decides */
+
+	/* These are zero before cluster version BLX__FORMAT_CONTENTION. */
+	uint8_t position; /* in its batch (shard/commit.h); less than id */
+	uint8_t retries;  /* with the next one only for shard/lock_queue.h */
+	bool is_ordered;  /* it prepares its groups one by one, in ascending order */
 };
+
+#define BLX__FORMAT_CONTENTION 4
+
+/* Returns the id of the first attempt of its batch. */
+static inline uint64_t blx__attempt_first_id(const struct blx__attempt *attempt)
+{
+	return attempt->id - attempt->position;
+}
+
+/* Returns the next attempt of its batch. */
+static inline struct blx__attempt blx__attempt_after(const struct blx__attempt *attempt)
+{
+	struct blx__attempt next = *attempt;
+
+	next.id++;
+	next.position++;
+	return next;
+}
 
 void blx__attempt_put(struct blx__buf *buf, const struct blx__attempt *attempt);
 struct blx__attempt blx__attempt_get(struct blx__reader *reader);
@@ -123,12 +146,12 @@ struct blx__lock {
 void blx__lock_put(struct blx__buf *buf, const struct blx__lock *lock);
 
 /* Returns whether a lock with a ticket up to this one keeps a reader from <prefix>/<x>, or a
- * writer. The locks of attempt own do not count. */
+ * writer. The locks of attempt own, and of the earlier ones of its batch, do not count. */
 struct blx__lock_question {
 	uint64_t hash; /* blx__prefix_lock() */
 	bool is_writer;
 	uint64_t ticket_max;
-	uint64_t own; /* 0: none */
+	const struct blx__attempt *own; /* borrowed; NULL: none */
 };
 bool blx__ledger_is_locked(
 	const struct blx__tree *ledger, const struct blx__lock_question *question);

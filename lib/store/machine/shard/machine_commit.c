@@ -3,6 +3,7 @@
  */
 #include "core/base/assert.h"
 #include "store/machine/machine_impl.h"
+#include "store/machine/shard/batch_rules.h"
 
 #include <string.h>
 
@@ -211,7 +212,9 @@ static int store_part(struct blx__machine *machine, const struct blx__command *w
 		.session = write->session,
 		.seq = write->seq,
 		.part = command->txn,
-		.more_bytes = trial->more_bytes,
+		/* An earlier part of its batch may shrink the values first. */
+		.more_bytes = command->attempt.position > 0 ? (uint32_t)command->txn.len
+							    : trial->more_bytes,
 		.more_keys = trial->more_keys};
 	struct blx__buf value;
 	int rv;
@@ -246,7 +249,9 @@ static int check_part(struct blx__machine *machine, const struct blx__ledger_com
 	if (blx__keeps_behind(&machine->keeps)) {
 		return BLX__ELOCKED;
 	}
-	return blx__machine_check_custody(machine, ret_part, command->attempt.id);
+	rv = blx__machine_check_custody(machine, ret_part, &command->attempt);
+	return rv == 0 && command->attempt.position > 0 ? blx__batch_check_part(machine, ret_part)
+							: rv;
 }
 
 static int prepare(struct blx__machine *machine, const struct blx__command *write,
@@ -312,13 +317,33 @@ static int apply_branch(struct blx__machine *machine, const struct blx__prepared
 	return rv;
 }
 
+static int end_part(struct blx__machine *machine, struct blx__prepared prepared, uint8_t verdict)
+{
+	struct locking locking = {.machine = machine, .id = prepared.attempt.id};
+	struct blx__ledger_key key = blx__ledger_key1(BLX__LEDGER_PREPARED, locking.id);
+	struct blx__txn_reader part;
+	int rv = blx__txn_read(prepared.part.data, prepared.part.len, false, &part, NULL);
+
+	INVARIANT(rv == 0); /* it was read before it was stored */
+	if (verdict == BLX__VERDICT_THEN || verdict == BLX__VERDICT_ELSE) {
+		uint64_t before = machine->meta.revision;
+
+		rv = apply_branch(machine, &prepared, &part,
+			verdict == BLX__VERDICT_THEN ? BLX__THEN : BLX__ELSE);
+		report(machine, &prepared.attempt, before,
+			(struct blx__machine_mark){
+				.kind = BLX__MARK_FINISH, .since = prepared.ticket});
+	}
+	rv = rv != 0 ? rv : blx__txn_visit(&part, unlock_line, &locking);
+	return rv != 0 ? rv : blx__ledger_delete(&machine->ledger, key);
+}
+
 static int finish_part(struct blx__machine *machine, uint64_t id, uint64_t ticket, uint8_t verdict)
 {
-	struct blx__ledger_key key = blx__ledger_key1(BLX__LEDGER_PREPARED, id);
-	struct blx__item *item = blx__ledger_get(machine->ledger, key);
-	struct locking locking = {.machine = machine, .id = id};
+	const struct blx__item *item =
+		blx__ledger_get(machine->ledger, blx__ledger_key1(BLX__LEDGER_PREPARED, id));
 	struct blx__prepared prepared;
-	struct blx__txn_reader part;
+	struct blx__prepared next;
 	int rv;
 
 	if (item == NULL) {
@@ -328,18 +353,13 @@ static int finish_part(struct blx__machine *machine, uint64_t id, uint64_t ticke
 	if (ticket != prepared.ticket && (ticket != 0 || verdict != BLX__VERDICT_ABORT)) {
 		return 0;
 	}
-	rv = blx__txn_read(prepared.part.data, prepared.part.len, false, &part, NULL);
-	INVARIANT(rv == 0); /* it was read before it was stored */
-	if (verdict == BLX__VERDICT_THEN || verdict == BLX__VERDICT_ELSE) {
-		uint64_t before = machine->meta.revision;
-
-		rv = apply_branch(machine, &prepared, &part,
-			verdict == BLX__VERDICT_THEN ? BLX__THEN : BLX__ELSE);
-		report(machine, &prepared.attempt, before,
-			(struct blx__machine_mark){.kind = BLX__MARK_FINISH, .since = ticket});
-	}
-	rv = rv != 0 ? rv : blx__txn_visit(&part, unlock_line, &locking);
-	return rv != 0 ? rv : blx__ledger_delete(&machine->ledger, key);
+	do {
+		next = verdict == BLX__VERDICT_THEN
+			       ? blx__batch_first_part(machine->ledger, &prepared)
+			       : prepared;
+		rv = end_part(machine, next, verdict);
+	} while (rv == 0 && next.attempt.id != id);
+	return rv;
 }
 
 static int finish(struct blx__machine *machine, struct blx__span list)
@@ -408,7 +428,10 @@ static int check_home(const struct blx__machine *machine, const struct blx__ledg
 			return BLX__EMOVED;
 		}
 	}
-	return blx__ledger_is_gated(machine->ledger) ? BLX__ELOCKED : 0;
+	return blx__ledger_is_gated(machine->ledger) ||
+			       !blx__batch_is_in_turn(machine->ledger, command->attempt)
+		       ? BLX__ELOCKED
+		       : 0;
 }
 
 /* Applies the rest, and stores the verdict in the same step. A refusal is stored too. Otherwise a

@@ -210,7 +210,7 @@ static int stop_at_foreign(void *data, const struct blx__txn_line *line)
 }
 
 /* The group will apply the part at a revision that nobody knows yet. Here it gets the least one
- * possible. Its keys are locked until then, so they never have another value at that revision. */
+ * possible. Its keys are locked until then, so no guard finds another value at that revision. */
 static int apply_part(
 	struct merge *merge, struct source *source, struct blx__span bytes, int branch)
 {
@@ -266,7 +266,7 @@ static int finish_part(
 				 verdict == BLX__VERDICT_THEN ? BLX__THEN : BLX__ELSE);
 }
 
-/* The order does not matter, because the locks of parts keep them apart. */
+/* Only the parts of a batch can write the same key, and their ids give their order. */
 static int finish_parts(struct merge *merge, struct source *source)
 {
 	struct blx__ledger_key all = blx__ledger_key(BLX__LEDGER_PREPARED);

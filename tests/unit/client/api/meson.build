@@ -27,7 +27,7 @@ test('unit-api-watch',
     dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
 foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'region',
-  'root', 'save', 'shard_abuse',
+  'root', 'save', 'shard_abuse', 'shard_contention',
   'shard_read', 'shard_services', 'shard_watch', 'sql', 'texts', 'ttl', 'view', 'watch_call',
   'watch_initial']
   test('unit-api-' + name.replace('_', '-'),

@@ -16,7 +16,8 @@ machine_tests = {
   'rights': [],
   'rules': [],
   'sessions': [],
-  'shard_map': ['test_machine_commit.c', 'test_machine_move.c', 'test_merge.c', 'groups.c',
+  'shard_map': ['test_machine_batch.c', 'test_machine_commit.c',
+    'test_machine_move.c', 'test_merge.c', 'groups.c',
     'test_catalog.c', 'test_services.c', 'test_claims.c', 'test_region.c'],
   'subjects': [],
 }

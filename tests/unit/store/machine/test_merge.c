@@ -173,6 +173,22 @@ Test(merge, leaves_out_a_late_copy_of_a_committed_part, SHARDED)
 	EXPECT("b=1 c=2");
 }
 
+Test(merge, applies_the_parts_of_a_batch_in_order, SHARDED)
+{
+	struct attempt *first = attempt_of(1, "b=1 c=1");
+	struct attempt *second = attempt_of(2, "b=2 c=2");
+
+	second->attempt = blx__attempt_after(&first->attempt);
+	cr_assert_eq(group_write(2, 0, "c=0"), 0);
+	cr_assert_eq(attempt_prepare(first, 2), 0);
+	cr_assert_eq(attempt_prepare(second, 2), 0);
+
+	cr_assert_eq(attempt_decide(first), BLX__VERDICT_THEN);
+	EXPECT("b=1 c=1");
+	cr_assert_eq(attempt_decide(second), BLX__VERDICT_THEN);
+	EXPECT("b=2 c=2");
+}
+
 Test(merge, a_prepared_value_gets_no_revision_of_another_value, SHARDED)
 {
 	static const uint8_t key[] = {'s', BLX__KEY_SEPARATOR, 'c'};
