@@ -446,56 +446,6 @@ static bool prepare(struct commit *commit, unsigned i)
 
 /* ---- the beginning ---------------------------------------------------------------- */
 
-static int note_line(void *data, const struct blx__txn_line *line)
-{
-	struct commit *commit = data;
-	unsigned group = blx__shard_map_group(
-		commit->shards->map, line->key, line->key_len, commit->is_ahead);
-	bool is_first = commit->lines == 0;
-
-	commit->groups[commit->lines++] = (uint8_t)group;
-	if (is_first || (commit->anchor_group != BLX__SYSTEM_GROUP &&
-				(group == BLX__SYSTEM_GROUP ||
-					blx__key_compare(line->key, line->key_len,
-						commit->anchor.data, commit->anchor.len) < 0))) {
-		commit->anchor = (struct blx__span){line->key, line->key_len};
-		commit->anchor_group = (uint8_t)group;
-	}
-	return 0;
-}
-
-/* Finds the home and the other groups. BLX_ENOMEM. */
-static int divide(struct commit *commit)
-{
-	bool has_part[BLX__GROUPS_MAX] = {false};
-	unsigned greatest = 0;
-	unsigned count = 0;
-	unsigned i;
-
-	(void)blx__txn_visit(&commit->txn, note_line, commit);
-	commit->attempt.home = commit->anchor_group;
-	for (i = 0; i < commit->lines; i++) {
-		unsigned group = commit->groups[i];
-
-		count += group != commit->attempt.home && !has_part[group];
-		has_part[group] = group != commit->attempt.home;
-		greatest = group > greatest ? group : greatest;
-	}
-	INVARIANT((count > 0 || blx__commit_is_of_deciders(commit->request)) &&
-		  !has_part[BLX__SYSTEM_GROUP]);
-	commit->parts = blx__calloc(count + 1, sizeof *commit->parts);
-	commit->findings = blx__calloc(greatest + 1, sizeof *commit->findings);
-	if (commit->parts == NULL || commit->findings == NULL) {
-		return BLX_ENOMEM;
-	}
-	for (i = 1; i <= greatest; i++) {
-		if (has_part[i]) {
-			commit->parts[commit->count++].group = (uint8_t)i;
-		}
-	}
-	return 0;
-}
-
 /* Refuses what would take locks in vain. Each group checks its part again. */
 static int check(struct commit *commit, blx_error *error)
 {
@@ -617,7 +567,7 @@ void blx__commit_begin(struct blx__shards *shards, struct blx__request *request,
 	commit->is_ahead = is_ahead;
 	blx__request_hold(request, BLX__REQUEST_WORKING, &request->desk->working, &holder, commit);
 	rv = check(commit, &why);
-	if (rv == 0 && divide(commit) != 0) {
+	if (rv == 0 && blx__commit_divide(commit) != 0) {
 		rv = blx__error_set(&why, BLX_ENOMEM, "out of memory");
 	}
 	if (rv != 0) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What commit.c and commit_batch.c share. */
+/* What the files of the coordinator share. */
 #ifndef BLX_SHARD_COMMIT_IMPL_H
 #define BLX_SHARD_COMMIT_IMPL_H
 
@@ -52,6 +52,11 @@ bool blx__commit_prepare(struct commit *commit, const struct blx__attempt *befor
 
 /* Begins step 2, after all votes. Returns false if it has aborted and freed the attempt instead. */
 bool blx__commit_conclude(struct commit *commit, bool may_commit);
+
+/* ---- commit_divide.c ---- */
+
+/* Finds the home and the other groups. BLX_ENOMEM. */
+int blx__commit_divide(struct commit *commit);
 
 /* ---- commit_batch.c ---- */
 
