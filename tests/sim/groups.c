@@ -24,8 +24,9 @@ const char *sim_group_counter_name(unsigned i)
 {
 	static const char *const names[SIM_GROUP_COUNTERS] = {"deals", "audits", "lists", "cuts",
 		"watches", "events", "compacted watches", "unknown", "commits over groups",
-		"batched commits", "aborts", "questions to homes", "moves", "accounts moved", "changes of replicas",
-		"aimed faults", "sleeps", "outages", "fences", "owners in other groups", "lags"};
+		"batched commits", "aborts", "questions to homes", "moves", "accounts moved",
+		"changes of replicas", "aimed faults", "sleeps", "outages", "fences",
+		"owners in other groups", "lags"};
 
 	return names[i];
 }
@@ -307,7 +308,8 @@ static void see_verb(
 		blx__ruling_get(reply->body, reply->body_len, &ruling)) {
 		groups->counters[ruling.verdict != BLX__VERDICT_ABORT ? SIM_COUNT_COMMITS
 								      : SIM_COUNT_ABORTS]++;
-		groups->counters[SIM_COUNT_BATCHED] += ruling.verdict != BLX__VERDICT_ABORT && command.attempt.position > 0;
+		groups->counters[SIM_COUNT_BATCHED] +=
+			ruling.verdict != BLX__VERDICT_ABORT && command.attempt.position > 0;
 	}
 	sim_tell(groups->cluster->world, sim_env_current()->host.name,
 		"applies %s in group %u: code %d, attempt %04x, verdict %u (%d), move %llu",

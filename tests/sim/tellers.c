@@ -291,8 +291,8 @@ static void rush(struct sim_teller *teller, struct sim_member *member)
 {
 	unsigned writes = deal_of(teller)->writes;
 
-	if (deal_of(teller)->reads != 0 || __builtin_popcount(writes) < 2 || teller->deal % 2 == 0 ||
-		teller->groups->calm_ns != 0) {
+	if (deal_of(teller)->reads != 0 || __builtin_popcount(writes) < 2 ||
+		teller->deal % 2 == 0 || teller->groups->calm_ns != 0) {
 		return;
 	}
 	for (uint64_t left = sim_between(&teller->guest.rng, 2, 5); left > 0; left--) {

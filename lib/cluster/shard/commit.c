@@ -17,7 +17,8 @@
 /* The deadline of an attempt, in election timeouts. Its parts are resolved before that. */
 #define DEADLINE_TIMEOUTS 3
 
-/* More parts than this are prepared at once in any case, or their rounds might miss the deadline. */
+/* More parts than this are prepared at once in any case, or their rounds might miss the deadline.
+ */
 #define ORDERED_PARTS_MAX 3
 
 /* Only the learner knows the retries of a delegated write, which counts as having this many. */
@@ -500,7 +501,8 @@ static void name_attempt(struct commit *commit)
 {
 	struct blx__group *system = commit->shards->system;
 	struct blx__attempt *attempt = &commit->attempt;
-	int64_t time_ms = blx__voter_clocks_time_ms(system) + commit->shards->ahead_ms[attempt->home];
+	int64_t time_ms =
+		blx__voter_clocks_time_ms(system) + commit->shards->ahead_ms[attempt->home];
 	bool is_delegated = (commit->request->flags & BLX__CALL_DELEGATED) != 0;
 
 	attempt->id = blx__random_u64(blx__group_env(system)) >> 1 | 1; /* a batch counts up */
@@ -508,7 +510,8 @@ static void name_attempt(struct commit *commit)
 	if (blx__group_version(system) >= BLX__FORMAT_CONTENTION) {
 		attempt->retries = is_delegated ? DELEGATED_RETRIES : commit->request->tries;
 		attempt->is_ordered = commit->count == 1 ||
-			(commit->count <= ORDERED_PARTS_MAX && (commit->request->tries > 0 || commit->has_waited));
+				      (commit->count <= ORDERED_PARTS_MAX &&
+					      (commit->request->tries > 0 || commit->has_waited));
 	}
 }
 

@@ -339,7 +339,8 @@ static int scan_line(void *data, const struct blx__txn_line *line)
 	struct scan *scan = data;
 
 	scan->lines++;
-	scan->meets_lock |= blx__table_find(&scan->queue->locks, hash_of(scan->queue, line)) != NULL;
+	scan->meets_lock |=
+		blx__table_find(&scan->queue->locks, hash_of(scan->queue, line)) != NULL;
 	return 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -547,4 +548,50 @@ Test(region, a_follower_of_shards_resumes_or_gets_a_cut, .init = begin, .fini = 
 	}
 	cr_assert_eq(revision_of(&b, one_path_in(&a, "/s", 2, 0, path)), 0);
 	catch_up(&b, &a);
+}
+
+static void on_overwritten(int code, const blx_error *error, blx_txn_result *result, void *data)
+{
+	(void)error;
+	cr_expect_eq(code, 0);
+	blx_txn_result_free(result);
+	(void)sem_post(data);
+}
+
+Test(region, a_follower_gets_the_last_overwrite_of_each_batch, .init = begin, .fini = end)
+{
+	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
+	char paths[2][ONE_PATH_SIZE];
+	blx_txn *txn = NULL;
+	sem_t done;
+
+	opts.timeout_ms = ONE_LONG_MS;
+	one_shard(&a, "/s", "1,2");
+	cr_assert_eq(sem_init(&done, 0, 0), 0);
+	cr_assert_eq(blx_txn_create(&txn), 0);
+	for (unsigned i = 0; i < 2; i++) {
+		cr_assert_eq(
+			blx_txn_put(txn, one_path_in(&a, "/s", 1 + i, 0, paths[i]), "1", 1), 0);
+	}
+	follow(&b, &a);
+	for (unsigned round = 0; round < 3; round++) {
+		unsigned left;
+
+		for (left = 0; left < 20; left++) {
+			OK(&a, blx_txn_commit_async(a.client, txn, &opts, on_overwritten, &done,
+				       NULL, &a.error));
+		}
+		while (left > 0) {
+			left -= sem_wait(&done) == 0;
+		}
+		for (unsigned i = 0; i < 2; i++) {
+			char below[2 * ONE_PATH_SIZE + 8];
+
+			(void)snprintf(below, sizeof below, "%s/end", paths[i]);
+			one_put(&a, below, "1"); /* waits for the locks */
+			catch_up(&b, &a);
+			cr_assert_eq(revision_of(&b, paths[i]), revision_of(&a, paths[i]));
+		}
+	}
+	blx_txn_free(txn);
 }

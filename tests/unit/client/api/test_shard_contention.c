@@ -87,7 +87,8 @@ static void start_writers(struct blx__post *post)
 
 	opts.timeout_ms = ONE_LONG_MS;
 	for (unsigned i = 0; i < WRITERS; i++) {
-		int rv = blx_txn_commit_async(one.client, txns[i % 2], &opts, on_commit, NULL, NULL, NULL);
+		int rv = blx_txn_commit_async(
+			one.client, txns[i % 2], &opts, on_commit, NULL, NULL, NULL);
 
 		if (rv != 0) {
 			on_commit(rv, NULL, NULL, NULL);
@@ -106,7 +107,9 @@ static blx_txn *put_into(const char *groups, bool is_guarded)
 		cr_assert_eq(blx_txn_if_exists(txn, paths[2]), 0);
 	}
 	for (; *groups != '\0'; groups++) {
-		cr_assert_eq(blx_txn_put(txn, *groups == '0' ? "/home" : paths[*groups - '0'], "1", 1), 0);
+		cr_assert_eq(
+			blx_txn_put(txn, *groups == '0' ? "/home" : paths[*groups - '0'], "1", 1),
+			0);
 	}
 	return txn;
 }
