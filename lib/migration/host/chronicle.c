@@ -86,6 +86,13 @@ void blx__chronicle_begin(struct blx__chronicle *chronicle)
 	blx__catalog_observe(blx__group_info(chronicle->group)->catalog, &observer);
 }
 
+/* Decoding both records costs too much for a line that would be left out. */
+static bool skip_at_limit(struct blx__chronicle *chronicle)
+{
+	return chronicle->changes.told == BLX__LOG_LIMIT_LINES &&
+	       !blx__log_limit_allows(&chronicle->changes, chronicle->group);
+}
+
 void blx__chronicle_poll(struct blx__chronicle *chronicle)
 {
 	const char *own = blx__group_own_name(chronicle->group);
@@ -93,8 +100,9 @@ void blx__chronicle_poll(struct blx__chronicle *chronicle)
 	unsigned i;
 
 	for (i = 0; i < chronicle->count; i++) {
-		if (blx__told_change(
-			    chronicle->list[i].old_item, chronicle->list[i].new_item, &told) &&
+		if (!skip_at_limit(chronicle) &&
+			blx__told_change(
+				chronicle->list[i].old_item, chronicle->list[i].new_item, &told) &&
 			blx__log_limit_allows(&chronicle->changes, chronicle->group)) {
 			blx__log_event(told.is_of_node
 					       ? BLX__LOGGED(NODE, own, .peer = told.name)
