@@ -25,6 +25,7 @@ void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops,
 	*agent = (struct blx__agent){.ops = ops, .data = data, .units = units};
 	(void)snprintf(agent->node, sizeof agent->node, "%s", node);
 	blx__list_init(&agent->entries);
+	blx__agent_index_init(&agent->index);
 	agent->begun_ns = ops->mono_ns(data);
 }
 
@@ -54,6 +55,7 @@ static void entry_destroy(struct blx__agent_entry *entry)
 		entry->agent->units->ops->unwatch(entry->agent->units, &entry->watch);
 	}
 	blx__list_remove(&entry->link);
+	blx__agent_index_remove(entry);
 	INVARIANT(entry->agent->count > 0);
 	entry->agent->count--;
 	entry->agent->units_due = true;
@@ -72,6 +74,7 @@ void blx__agent_finish(struct blx__agent *agent)
 		entry->watching = false; /* the table is closed and needs no unwatch */
 		entry_destroy(entry);
 	}
+	blx__agent_index_finish(&agent->index);
 	blx__mark_finish(&agent->mark);
 	blx__free(agent->answers);
 	blx__free(agent->report.stored);
@@ -88,21 +91,8 @@ void blx__agent_lease(struct blx__agent *agent, uint64_t until_ns)
 
 /* ---- entries -------------------------------------------------------------------- */
 
-/* Returns whether the entry's key is between those of its neighbours. seek() relies on it. */
-static bool is_in_order(const struct blx__agent_entry *entry)
-{
-	const struct blx__list *head = &entry->agent->entries;
-	const struct blx__agent_entry *left = entry_of(entry->link.prev);
-	const struct blx__agent_entry *right = entry_of(entry->link.next);
-
-	return (&left->link == head || blx__key_compare(left->key, left->key_len, entry->key,
-					       entry->key_len) < 0) &&
-	       (&right->link == head || blx__key_compare(entry->key, entry->key_len, right->key,
-						right->key_len) < 0);
-}
-
 struct blx__agent_entry *blx__agent_entry_create(
-	struct blx__agent *agent, const uint8_t *key, size_t key_len, struct blx__list *before)
+	struct blx__agent *agent, const uint8_t *key, size_t key_len)
 {
 	struct blx__agent_entry *entry;
 	char name[BLX__PATH_TEXT_SIZE];
@@ -118,14 +108,17 @@ struct blx__agent_entry *blx__agent_entry_create(
 	entry->agent = agent;
 	memcpy(entry->key, key, key_len);
 	entry->key_len = key_len;
+	if (!blx__agent_index_add(entry)) {
+		blx__free(entry);
+		return NULL;
+	}
 	entry->restarts = -1;
 	entry->may_be_held = true;
 	entry->driver = &blx__driver_unit;
 	memcpy(entry->service, name, strlen(name));
 	blx__agent_watch_init(entry);
 	blx__list_init(&entry->link);
-	blx__list_insert_before(before, &entry->link);
-	POST(is_in_order(entry));
+	blx__list_push_back(&agent->entries, &entry->link);
 	agent->count++;
 	agent->units_due = true;
 	return entry;
@@ -197,6 +190,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	/* Images never go back, but a follower may get the records of another history. */
 	PRE(revision >= entry->revision || agent->stands_down);
 
+	blx__agent_wake(entry);
 	if (entry->revision != revision) {
 		agent->hold_due = true;
 	}
@@ -250,26 +244,6 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	blx__agent_watch_unit(entry, service);
 }
 
-/* A walk through the entries, along with the changed records. */
-struct walk {
-	struct blx__agent *agent;
-	struct blx__list *at; /* the first entry that is not before the last key */
-};
-
-/* Returns the entry of a key, or NULL. The walk is then where the entry would be inserted. */
-static struct blx__agent_entry *seek(struct walk *walk, const uint8_t *key, size_t key_len)
-{
-	for (; walk->at != &walk->agent->entries; walk->at = walk->at->next) {
-		struct blx__agent_entry *entry = entry_of(walk->at);
-		int order = blx__key_compare(entry->key, entry->key_len, key, key_len);
-
-		if (order >= 0) {
-			return order == 0 ? entry : NULL;
-		}
-	}
-	return NULL;
-}
-
 static bool is_name(const uint8_t *key, size_t key_len)
 {
 	char name[BLX__PATH_TEXT_SIZE];
@@ -280,7 +254,7 @@ static bool is_name(const uint8_t *key, size_t key_len)
 
 /* entry NULL: the service has none so far. Fails with BLX_ENOMEM. */
 static int take(
-	const struct walk *walk, const struct blx__item *item, struct blx__agent_entry *entry)
+	struct blx__agent *agent, const struct blx__item *item, struct blx__agent_entry *entry)
 {
 	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
 	const uint8_t *key = blx__item_key(item) + DIR_LEN;
@@ -293,12 +267,12 @@ static int take(
 	if (rv != 0) {
 		return rv == BLX_ENOMEM ? rv : 0;
 	}
-	blx__agent_wish_of(service, walk->agent->node, &wish);
+	blx__agent_wish_of(service, agent->node, &wish);
 	if (entry == NULL && is_name(key, key_len) &&
-		(concerns(&wish) ? blx__agent_admit(walk->agent, &wish)
+		(concerns(&wish) ? blx__agent_admit(agent, &wish)
 				 : wish.wanted != BLX_SERVICE_UNKNOWN && !wish.is_workload &&
-					   blx__agent_may_observe(walk->agent))) {
-		entry = blx__agent_entry_create(walk->agent, key, key_len, walk->at);
+					   blx__agent_may_observe(agent))) {
+		entry = blx__agent_entry_create(agent, key, key_len);
 		rv = entry != NULL ? 0 : BLX_ENOMEM;
 	}
 	if (entry != NULL) {
@@ -316,15 +290,14 @@ static bool is_service(const struct blx__item *item)
 
 static int on_item(const struct blx__item *item, bool is_removed, void *data)
 {
-	struct walk *walk = data;
-	const struct blx__agent *agent = walk->agent;
+	struct blx__agent *agent = data;
 	struct blx__agent_entry *entry;
 
 	if (!is_service(item) ||
 		blx__agent_doubts(agent, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN)) {
 		return 0;
 	}
-	entry = seek(walk, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN);
+	entry = blx__agent_find(agent, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN);
 	if (is_removed) {
 		if (entry != NULL) {
 			blx__agent_entry_lost(entry);
@@ -335,23 +308,23 @@ static int on_item(const struct blx__item *item, bool is_removed, void *data)
 			  : !blx__agent_may_admit(agent, item)) {
 		return 0;
 	}
-	return take(walk, item, entry);
+	return take(agent, item, entry);
 }
 
 /* Takes the records that have changed since the last look. Returns false if memory was lacking;
  * the next call then takes all. */
 static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
 {
-	struct walk walk = {.agent = agent, .at = agent->entries.next};
 	bool is_anew = agent->mark.count == 0;
-	int rv = blx__mark_move(&agent->mark, tree, services_dir, on_item, &walk);
-	struct blx__list *at;
+	int rv = blx__mark_move(&agent->mark, tree, services_dir, on_item, agent);
+	struct blx__agent_entry *entry;
 
+	if (is_anew || rv != 0) {
+		blx__agent_wake_all(agent);
+	}
 	/* The mark reports no removal of a record that it never had. A question may have seen one
 	 * between two looks. */
-	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		struct blx__agent_entry *entry = entry_of(at);
-
+	blx__agent_foreach_awake (entry, agent) {
 		if (entry->revision != 0 && !entry->is_doubted &&
 			(is_anew || rv != 0 || entry->asked) &&
 			item_of(tree, entry->key, entry->key_len) == NULL) {
@@ -361,26 +334,52 @@ static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
 	return rv == 0;
 }
 
-/* Frees the entries that are not needed any more. What this run has started must have stopped,
- * unless its record is gone: then it was a stray. */
+/* What this run has started must have stopped, unless its record is gone: then it was a stray. */
+static bool may_free(const struct blx__agent_entry *entry)
+{
+	return !entry->stray && !entry->inherited && !entry->asked &&
+	       (entry->set_up == 0 || entry->revision == 0) && !blx__agent_is_busy(entry) &&
+	       (entry->relevant ? blx__agent_evict(entry) : !blx__agent_keeps_observing(entry));
+}
+
+/* The report on units has only entries that are awake. */
+static bool is_reported(const struct blx__agent_entry *entry)
+{
+	return entry->gate_token != 0 || blx__agent_unit_fault(entry) != BLX__UNIT_FAULT_NONE;
+}
+
+/* Only the number of entries decides whether a dormant one goes. */
+static void sweep_dormant(struct blx__list *list)
+{
+	while (!blx__list_empty(list)) {
+		struct blx__agent_entry *entry =
+			blx__container_of(list->next, struct blx__agent_entry, dormant);
+
+		if (!may_free(entry)) {
+			break;
+		}
+		entry_destroy(entry);
+	}
+}
+
+/* Frees the entries that are not needed any more, and lets idle ones sleep. */
 static void sweep(struct blx__agent *agent)
 {
 	uint64_t now = agent->ops->mono_ns(agent->data); /* not before a question of this look */
-	struct blx__list *at = agent->entries.next;
+	struct blx__agent_entry *entry;
+	size_t kept = 0;
 
-	while (at != &agent->entries) {
-		struct blx__agent_entry *entry = entry_of(at);
-
-		at = at->next;
+	sweep_dormant(&agent->index.observing);
+	sweep_dormant(&agent->index.gating);
+	blx__agent_foreach_awake (entry, agent) {
 		entry->asked = entry->asked && now - entry->asked_ns < ASKED_NS;
-		if (!entry->stray && !entry->inherited && !entry->asked &&
-			(entry->set_up == 0 || entry->revision == 0) &&
-			!blx__agent_is_busy(entry) &&
-			(entry->relevant ? blx__agent_evict(entry)
-					 : !blx__agent_keeps_observing(entry))) {
+		if (may_free(entry)) {
 			entry_destroy(entry);
+		} else if (is_reported(entry) || !blx__agent_try_sleep(entry)) {
+			agent->index.awake[kept++] = entry;
 		}
 	}
+	agent->index.awake_count = kept;
 }
 
 struct blx__agent_entry *blx__agent_ask(
@@ -390,7 +389,6 @@ struct blx__agent_entry *blx__agent_ask(
 	struct blx__agent_entry *entry = NULL;
 	const struct blx__item *item;
 	struct blx__service *service;
-	struct blx__list *at;
 	size_t key_len;
 
 	if (strlen(name) >= BLX_NAME_SIZE ||
@@ -398,19 +396,11 @@ struct blx__agent_entry *blx__agent_ask(
 		blx__agent_doubts(agent, key, key_len)) {
 		return NULL;
 	}
-	for (at = agent->entries.next; at != &agent->entries && entry == NULL; at = at->next) {
-		int order =
-			blx__key_compare(entry_of(at)->key, entry_of(at)->key_len, key, key_len);
-
-		if (order > 0) {
-			break;
-		}
-		entry = order == 0 ? entry_of(at) : NULL;
-	}
+	entry = blx__agent_find(agent, key, key_len);
 	item = item_of(tree, key, key_len);
 	service = item != NULL ? decode(item) : NULL;
 	if (service != NULL && entry == NULL) {
-		entry = blx__agent_entry_create(agent, key, key_len, at);
+		entry = blx__agent_entry_create(agent, key, key_len);
 	}
 	if (service != NULL && entry != NULL) {
 		entry->asked = true;
@@ -454,18 +444,18 @@ void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, 
 
 /* ---- the regular run ------------------------------------------------------------- */
 
-/* Takes the next step for each entry. */
+/* Takes the next step for each entry that is awake. */
 static void act(struct blx__agent *agent, const struct blx__tree *tree)
 {
-	struct blx__list *at;
+	struct blx__agent_entry *entry;
 
 	PRE(!agent->holding);
 
-	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		entry_of(at)->driver->resume(entry_of(at));
-		blx__agent_step(entry_of(at), tree);
-		if (entry_of(at)->driver->report != NULL) {
-			entry_of(at)->driver->report(entry_of(at), tree);
+	blx__agent_foreach_awake (entry, agent) {
+		entry->driver->resume(entry);
+		blx__agent_step(entry, tree);
+		if (entry->driver->report != NULL) {
+			entry->driver->report(entry, tree);
 		}
 	}
 	blx__agent_migrate(agent, tree);

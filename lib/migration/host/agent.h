@@ -13,6 +13,7 @@
 
 #include "core/base/list.h"
 #include "core/base/metric.h"
+#include "core/base/table.h"
 #include "migration/scheduler/agent.h"
 #include "migration/scheduler/job/guard_time.h"
 #include "migration/scheduler/readiness.h"
@@ -25,6 +26,7 @@
 #include <stdint.h>
 
 struct blx__agent_answer;
+struct blx__agent_entry;
 struct blx__driver;
 struct blx__prober;
 struct blx__vmm;
@@ -52,6 +54,18 @@ struct blx__agent_shards {
 	bool has_doubts;  /* some records are not confirmed */
 	uint64_t changes; /* grows with each change of the image */
 	uint64_t shifts;  /* grows whenever is_confirmed() may answer differently */
+};
+
+/* See agent_index.c. Each entry is in awake, gating or observing. */
+struct blx__agent_index {
+	struct blx__table by_key;
+	struct blx__table by_unit;
+	struct blx__agent_entry **awake; /* owned; has capacity for all entries */
+	size_t awake_count;
+	size_t awake_cap;
+	bool is_sorted;             /* awake, by key */
+	struct blx__list gating;    /* dormant entries of exclusive services */
+	struct blx__list observing; /* the other dormant entries */
 };
 
 struct blx__agent_ops {
@@ -84,8 +98,9 @@ struct blx__agent {
 	struct blx__prober *prober; /* owned; NULL: not needed yet */
 	struct blx__agent_answer *answers; /* likewise; of agent_order.c */
 	char node[BLX_NAME_SIZE];
-	struct blx__list entries; /* struct entry, by name */
+	struct blx__list entries; /* owned */
 	size_t count;
+	struct blx__agent_index index;
 	struct blx__mark mark;           /* the services at the last look */
 	bool lacks_foreign;              /* an exclusive service of another host has no entry */
 	bool has_losers;                 /* several entries name one unit */

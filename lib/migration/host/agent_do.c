@@ -354,7 +354,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 
 void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 {
-	struct blx__list *at;
+	struct blx__agent_entry *entry;
 
 	PRE(number != 0);
 	PRE(number <= agent->number);
@@ -362,10 +362,7 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 	agent->under_way--;
 	agent->answering = agent->answering == number ? 0 : agent->answering;
 	agent->report.number = agent->report.number == number ? 0 : agent->report.number;
-	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		struct blx__agent_entry *entry =
-			blx__container_of(at, struct blx__agent_entry, link);
-
+	blx__agent_foreach_awake (entry, agent) {
 		INVARIANT(entry->report <= agent->number);
 		if (entry->report == number) {
 			entry->report = 0;
@@ -486,7 +483,7 @@ static void plan(const struct blx__agent_view *seen, const struct blx__tree *tre
 		     has_host_reports(tree);
 
 	view.wish = &wish;
-	view.paused = has_host_reports(tree) ? view.paused : NULL;
+	view.paused = view.paused != NULL && has_host_reports(tree) ? view.paused : NULL;
 	view.awaits_leader = waits && !wish.migrating;
 	wish.restart = waits ? wish.restarted : wish.restart;
 	blx__plan_agent(&view, ret_step);

@@ -36,9 +36,9 @@ void blx__agent_note_held(struct blx__agent *agent, const blx_error *error)
 void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const blx_error *error))
 {
 	struct blx__hold hold = {.until_ns = agent->lease_until_ns, .done = done, .data = agent};
-	struct blx__hold_unit *units = blx__calloc(agent->count + 1, sizeof *units);
+	struct blx__hold_unit *units = blx__calloc(agent->index.awake_count + 1, sizeof *units);
 	blx_error error = BLX_ERROR_INIT;
-	struct blx__list *at;
+	struct blx__agent_entry *entry;
 
 	PRE(!agent->holding);
 	PRE(agent->lease_until_ns != 0 || agent->stands_down); /* without a lease nothing may run */
@@ -49,14 +49,11 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 	if (units == NULL) {
 		return;
 	}
-	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		struct blx__agent_entry *entry =
-			blx__container_of(at, struct blx__agent_entry, link);
-
+	blx__agent_foreach_awake (entry, agent) {
 		entry->is_held = is_to_be_held(entry);
 		if (entry->is_held) {
 			entry->may_be_held = true;
-			INVARIANT(hold.count < agent->count);
+			INVARIANT(hold.count < agent->index.awake_count);
 			units[hold.count++] = (struct blx__hold_unit){.manager = entry->manager,
 				.unit = entry->unit,
 				.epoch = (uint64_t)(entry->wish.receiving

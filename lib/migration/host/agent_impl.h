@@ -53,6 +53,9 @@ struct blx__agent_survey {
 /* A service and its unit. */
 struct blx__agent_entry {
 	struct blx__list link;
+	struct blx__list dormant; /* in no list while the entry is awake */
+	struct blx__table_link by_key;
+	struct blx__table_link by_unit;
 	struct blx__agent *agent; /* borrowed */
 	char service[BLX_NAME_SIZE];
 	size_t key_len;
@@ -192,12 +195,41 @@ static inline bool blx__agent_is_exclusive(const struct blx__agent_wish *wish)
 }
 
 struct blx__agent_entry *blx__agent_entry_create(
-	struct blx__agent *agent, const uint8_t *key, size_t key_len, struct blx__list *before);
+	struct blx__agent *agent, const uint8_t *key, size_t key_len);
 
 /* A removed service may have left the unit that this service names. If the cluster has never run
  * this one, nothing in its record makes a host stop the unit. Its entry then remembers to do so.
  * The same holds for a shared service whose record has forgotten this host. */
 void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name);
+
+/* ---- agent_index.c ---- */
+
+void blx__agent_index_init(struct blx__agent_index *index);
+void blx__agent_index_finish(struct blx__agent_index *index);
+
+/* The entry has its key, and is then awake. False: out of memory. */
+bool blx__agent_index_add(struct blx__agent_entry *entry);
+/* The caller takes the entry out of index.awake. */
+void blx__agent_index_remove(struct blx__agent_entry *entry);
+
+/* Returns the entry of a key below :services, or NULL. */
+struct blx__agent_entry *blx__agent_find(
+	const struct blx__agent *agent, const uint8_t *key, size_t key_len);
+
+void blx__agent_set_unit(struct blx__agent_entry *entry, const char *manager, const char *unit);
+
+/* Call with each change of an entry that may be dormant. */
+void blx__agent_wake(struct blx__agent_entry *entry);
+void blx__agent_wake_all(struct blx__agent *agent);
+
+/* Returns whether the entry is dormant now. The caller then takes it out of index.awake. */
+bool blx__agent_try_sleep(struct blx__agent_entry *entry);
+
+/* Visits the entries that are awake by key, and then those that wake meanwhile. A loop that wakes
+ * entries must not contain another loop. */
+#define blx__agent_foreach_awake(entry, agent)                                                     \
+	for (size_t at_ = 0; ((entry) = blx__agent_awake_at(agent, at_)) != NULL; at_++)
+struct blx__agent_entry *blx__agent_awake_at(struct blx__agent *agent, size_t position);
 
 /* ---- agent_hold.c ---- */
 

@@ -162,18 +162,16 @@ static size_t bytes_of(const char *service)
 	return bytes;
 }
 
-static void draft_add(struct draft *draft, const struct blx__agent *agent, enum rank wanted)
+static void draft_add(struct draft *draft, struct blx__agent *agent, enum rank wanted)
 {
 	struct blx__unit_report *report = draft->report;
 	/* Gates always get half of the room, or a first start could wait for ever. */
 	size_t share = wanted == RANK_GIVEN_FAULT ? 2 : 1;
-	const struct blx__list *at;
+	struct blx__agent_entry *entry;
 	struct blx__unit_row row;
 
 	memset(&row, 0, sizeof row);
-	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		const struct blx__agent_entry *entry =
-			blx__container_of(at, struct blx__agent_entry, link);
+	blx__agent_foreach_awake (entry, agent) {
 		enum rank rank = row_of(entry, &row);
 
 		draft->ranks |= 1U << rank;
@@ -186,7 +184,7 @@ static void draft_add(struct draft *draft, const struct blx__agent *agent, enum 
 	}
 }
 
-static void report_fill(const struct blx__agent *agent, struct blx__unit_report *report)
+static void report_fill(struct blx__agent *agent, struct blx__unit_report *report)
 {
 	struct draft draft = {.report = report, .ranks = 1};
 	unsigned rank;

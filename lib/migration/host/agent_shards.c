@@ -36,6 +36,7 @@ static void doubt_again(struct blx__agent *agent)
 
 		entry->is_doubted = blx__agent_doubts(agent, entry->key, entry->key_len);
 	}
+	blx__agent_wake_all(agent);
 	blx__mark_finish(&agent->mark); /* it has passed the records that were in doubt */
 	agent->hold_due = true;
 	agent->units_due = true;

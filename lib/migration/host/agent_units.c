@@ -32,6 +32,7 @@ static struct blx__agent_wish no_wish(int64_t stop_ms)
 
 void blx__agent_entry_lost(struct blx__agent_entry *entry)
 {
+	blx__agent_wake(entry);
 	if (entry->revision != 0) {
 		entry->stray = (entry->relevant || entry->inherited) && entry->watching;
 		entry->inherited = false;
@@ -47,17 +48,6 @@ struct find {
 	struct blx__agent *agent;
 	const struct blx__tree *tree;
 };
-
-/* Returns the position after the last stray without a name. */
-static struct blx__list *first_service(struct blx__agent *agent)
-{
-	struct blx__list *at = agent->entries.next;
-
-	while (at != &agent->entries && entry_of(at)->key[0] == BLX__KEY_SEPARATOR) {
-		at = at->next;
-	}
-	return at;
-}
 
 /* Leaves a unit to the service that names it. Returns the result of blx__unit_holder(). */
 static int leave_to_holder(struct blx__agent *agent, const struct blx__tree *tree,
@@ -102,7 +92,7 @@ static void on_found(void *data, const char *manager, const char *unit)
 	key[1] = (uint8_t)(agent->strays >> 16);
 	key[2] = (uint8_t)(agent->strays >> 8);
 	key[3] = (uint8_t)agent->strays;
-	entry = blx__agent_entry_create(agent, key, sizeof key, first_service(agent));
+	entry = blx__agent_entry_create(agent, key, sizeof key);
 	if (entry == NULL) {
 		return;
 	}
@@ -112,8 +102,7 @@ static void on_found(void *data, const char *manager, const char *unit)
 		(void)snprintf(entry->service, sizeof entry->service, "%.*s",
 			(int)sizeof entry->service - 1, unit);
 	}
-	(void)snprintf(entry->unit, sizeof entry->unit, "%s", unit);
-	(void)snprintf(entry->manager, sizeof entry->manager, "%s", manager);
+	blx__agent_set_unit(entry, manager, unit);
 	entry->wish = no_wish(BLX__STOP_TIMEOUT_MS);
 	entry->stray = true;
 	blx__agent_watch(entry);
@@ -134,11 +123,9 @@ static bool has_stopped(const struct blx__agent_entry *entry)
 
 static void settle_strays(struct blx__agent *agent, const struct blx__tree *tree, bool due)
 {
-	struct blx__list *at;
+	struct blx__agent_entry *entry;
 
-	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
-		struct blx__agent_entry *entry = entry_of(at);
-
+	blx__agent_foreach_awake (entry, agent) {
 		if (!entry->watching || has_stopped(entry)) {
 			entry->stray = false;
 			entry->inherited = false;
@@ -238,17 +225,17 @@ static bool set_loser(struct blx__agent_entry *entry, const struct blx__agent_en
 
 static bool settle_losers(struct blx__agent *agent)
 {
-	struct blx__agent_entry **list = blx__calloc(agent->count + 1, sizeof *list);
-	struct blx__list *at;
+	struct blx__agent_entry **list = blx__calloc(agent->index.awake_count + 1, sizeof *list);
+	struct blx__agent_entry *entry;
 	size_t count = 0;
 	size_t first = 0;
 	bool all = list != NULL;
 	size_t i;
 
-	for (at = agent->entries.next; all && at != &agent->entries; at = at->next) {
-		if (entry_of(at)->revision != 0) {
-			INVARIANT(count < agent->count);
-			list[count++] = entry_of(at);
+	blx__agent_foreach_awake (entry, agent) {
+		if (all && entry->revision != 0) {
+			INVARIANT(count < agent->index.awake_count);
+			list[count++] = entry;
 		}
 	}
 	if (all && count > 1) {
@@ -268,11 +255,9 @@ static bool settle_losers(struct blx__agent *agent)
 
 const struct blx__agent_entry *blx__agent_winner_of(const struct blx__agent_entry *loser)
 {
-	struct blx__list *at;
+	struct blx__agent_entry *entry;
 
-	blx__list_foreach (at, &loser->agent->entries) {
-		const struct blx__agent_entry *entry = entry_of(at);
-
+	blx__agent_foreach_awake (entry, loser->agent) {
 		if (!entry->loser && entry->revision != 0 &&
 			is_unit(entry, loser->manager, loser->unit)) {
 			return entry;

@@ -56,6 +56,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 
 	PRE(entry->watching);
 
+	blx__agent_wake(entry);
 	entry->changed_ns = agent->ops->mono_ns(agent->data);
 	if (blx__agent_is_answered(entry)) {
 		entry->silent_ns = entry->changed_ns;
@@ -109,6 +110,7 @@ static void on_refused(struct blx__unit_watch *watch, const blx_error *error)
 	PRE(entry->watching);
 	PRE(error->code != 0);
 
+	blx__agent_wake(entry);
 	entry->refused = *error;
 	entry->refused_ns = agent->ops->mono_ns(agent->data);
 	agent->units->ops->unwatch(agent->units, watch);
@@ -170,12 +172,9 @@ void blx__agent_forget(struct blx__agent_entry *entry)
  * status proves a stop. */
 void blx__agent_note_gates_closed(struct blx__agent *agent)
 {
-	struct blx__list *at;
+	struct blx__agent_entry *entry;
 
-	blx__list_foreach (at, &agent->entries) {
-		struct blx__agent_entry *entry =
-			blx__container_of(at, struct blx__agent_entry, link);
-
+	blx__agent_foreach_awake (entry, agent) {
 		if (entry->may_be_held && !entry->is_held && !entry->wish.shared &&
 			entry->wish.here) {
 			blx__agent_forget(entry);
@@ -253,8 +252,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	if (!is_same_unit) {
 		entry->restarts = -1;
 	}
-	(void)snprintf(entry->unit, sizeof entry->unit, "%s", unit);
-	(void)snprintf(entry->manager, sizeof entry->manager, "%s", service->manager);
+	blx__agent_set_unit(entry, service->manager, unit);
 	if (!entry->watches_former) {
 		(void)snprintf(entry->program, sizeof entry->program, "%s", program);
 		memcpy(entry->address, service->address, sizeof entry->address);
@@ -289,9 +287,9 @@ static void watch_next(struct blx__agent_entry *entry, const struct blx__tree *t
 
 void blx__agent_watch_next(struct blx__agent *agent, const struct blx__tree *tree)
 {
-	struct blx__list *at;
+	struct blx__agent_entry *entry;
 
-	blx__list_foreach (at, &agent->entries) {
-		watch_next(blx__container_of(at, struct blx__agent_entry, link), tree);
+	blx__agent_foreach_awake (entry, agent) {
+		watch_next(entry, tree);
 	}
 }

@@ -11,7 +11,7 @@ if dep_curl.found()
 endif
 lib_host = static_library('blx-host',
   files(
-    'agent.c', 'agent_do.c', 'agent_hold.c', 'agent_report.c', 'agent_room.c', 'agent_shards.c',
+    'agent.c', 'agent_do.c', 'agent_hold.c', 'agent_index.c', 'agent_report.c', 'agent_room.c', 'agent_shards.c',
     'agent_inputs.c',
     'agent_units.c', 'agent_watch.c', 'chronicle.c', 'driver_unit.c', 'hosts.c', 'measures.c',
     'overseer.c', 'reconcile.c', 'record.c', 'shutdown.c', 'shutdown_delay.c', 'steward.c',

@@ -113,7 +113,7 @@ void blx__shutdown_init(struct blx__shutdown *shutdown, struct blx__agent *agent
 void blx__shutdown_watch(struct blx__shutdown *shutdown)
 {
 	struct blx__agent *agent = shutdown->agent;
-	struct blx__list *at;
+	struct blx__agent_entry *entry;
 
 	if (!shutdown->target.is_watched) {
 		probe_watch(&shutdown->target);
@@ -122,9 +122,9 @@ void blx__shutdown_watch(struct blx__shutdown *shutdown)
 		blx__log(BLX__LOG_INFO, "agent", "%s: the host shuts down", agent->node);
 	}
 	agent->shuts_down = !shutdown->target.is_down;
-	blx__list_foreach (at, &agent->entries) {
-		if (entry_of(at)->manager[0] != '\0') {
-			user_watch(shutdown, entry_of(at));
+	blx__agent_foreach_awake (entry, agent) {
+		if (entry->manager[0] != '\0') {
+			user_watch(shutdown, entry);
 		}
 	}
 }

@@ -775,3 +775,63 @@ Test(agent_acts, only_the_record_itself_says_whether_it_is_shared, .init = begin
 	cr_assert_eq(host.agent.count, 1);
 	cr_assert_str_eq(fake.watch->unit, "b.service");
 }
+
+/* ---- dormant entries ------------------------------------------------------------- */
+
+static void begin_dormant(void)
+{
+	begin();
+	put_web("B");
+	look();
+	cr_assert_eq(host.agent.index.awake_count, 1, "the unit may run here");
+	tell(BLX_UNIT_INACTIVE);
+	look();
+	cr_assert_eq(host.agent.index.awake_count, 0);
+	cr_assert(fake.watch->gated);
+}
+
+Test(dormant, a_unit_that_comes_up_is_stopped, .init = begin_dormant, .fini = end)
+{
+	tell(BLX_UNIT_ACTIVE);
+	look();
+	cr_assert_not_null(fake.call);
+	cr_assert_eq(fake.call->verb, BLX_UNIT_STOP);
+}
+
+Test(dormant, a_service_that_moves_here_is_held_and_started, .init = begin_dormant, .fini = end)
+{
+	put_web("A");
+	look();
+	cr_assert_eq(fake.held, 1);
+	cr_assert_not_null(fake.call);
+	cr_assert_eq(fake.call->verb, BLX_UNIT_START);
+}
+
+Test(dormant, a_removed_service_loses_its_watch, .init = begin_dormant, .fini = end)
+{
+	feed_delete_tree(&fleet.feed, "/:services/web");
+	look();
+	cr_assert_null(fake.watch);
+}
+
+Test(dormant, the_unit_is_not_left_to_a_younger_service, .init = begin_dormant, .fini = end)
+{
+	fake.others = true;
+	put("/:services/also", "web.service", "A");
+	look();
+	cr_assert_eq(fake.held, 0);
+	put("/:services/other", NULL, "B"); /* the units are settled again */
+	look();
+	cr_assert_eq(fake.held, 0);
+}
+
+Test(dormant, an_entry_makes_room_for_a_service_of_this_host, .init = begin_dormant, .fini = end)
+{
+	put_foreign(BLX__AGENT_FOREIGN_MAX);
+	look();
+	cr_assert_not_null(fake.watch);
+	put("/:services/own", NULL, "A");
+	look();
+	cr_assert_null(fake.watch);
+	cr_assert_eq(host.agent.count, BLX__AGENT_FOREIGN_MAX);
+}
