@@ -32,9 +32,12 @@ def add_puts(bench, put, libraft):
 def run(bench):
     where = bench.path("data")
     os.mkdir(where)
-    libraft = bench.program("bench-baseline", where, bench.ms)
+    programs = [("bench-baseline", where, bench.ms), ("bench-members", where, bench.ms, bench.keys)]
+    found = {words[0]: bench.program(*words)
+             for words in (programs if bench.round % 2 else reversed(programs))}
+    libraft = found["bench-baseline"]
     bench.add("the disk: write of 4 KiB with O_DSYNC", "us p50", libraft[0]["p50_us"])
-    for line in bench.program("bench-members", where, bench.ms, bench.keys):
+    for line in found["bench-members"]:
         if line["what"] == "put":
             add_puts(bench, line, libraft)
         else:
