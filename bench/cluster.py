@@ -36,6 +36,7 @@ def until(fact, what, seconds=START_S):
 class Cluster:
     """What both kinds have in common. A subclass knows how a member is made, started and asked."""
     names = ("a", "b", "c")
+    load_flags = ()  # tell bench-load which store it is
 
     def __init__(self, where, network=None):
         """network: gives each member a host of its own; else all are at 127.0.0.1."""
@@ -105,10 +106,11 @@ class Cluster:
     def follower(self):
         return self.followers()[0]
 
-    def cpu_us(self):
-        """Processor time of all members, by their clocks: /proc counts only in steps of 10 ms."""
+    def cpu_us(self, *names):
+        """CPU time of these members or all, by their clocks: /proc counts only in steps of 10 ms."""
+        processes = [self.processes[name] for name in names or self.processes]
         return sum(time.clock_gettime_ns(~process.pid << 3 | 2)  # as clock_getcpuclockid() has it
-                   for process in self.processes.values()) / 1000
+                   for process in processes) / 1000
 
     def written_mb(self):
         """What all members have written to the disk."""
@@ -163,10 +165,13 @@ class Blixard(Cluster):
         return self.on(self.leader(), "--timeout", "20s", "token", "create", "--name", name,
                        "--role", role).strip()
 
+    def add_learner(self, name, port):
+        self.run("cluster", "join", "--data-dir", self.path(name), "--timeout", "20s",
+                 "--address", f"127.0.0.1:{port}", "--token", self.token(name, "learner"))
+
     def join(self, name):
         """Adds a learner, and waits until it has all data."""
-        self.run("cluster", "join", "--data-dir", self.path(name), "--timeout", "20s",
-                 "--address", f"127.0.0.1:{free_port()}", "--token", self.token(name, "learner"))
+        self.add_learner(name, free_port())
         self.start(name)
         until(lambda: self.status(name).get("caught_up"), f"{name} with all data")
 
@@ -213,6 +218,7 @@ class PlainBlixard(Blixard):
 class Etcd(Cluster):
     """A cluster of etcd with its defaults, without encryption."""
     title = "etcd"
+    load_flags = ("--etcd",)
 
     def __init__(self, where, network=None):
         super().__init__(where, network)

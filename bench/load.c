@@ -35,6 +35,7 @@ static int usage(void)
 		"  --writers N      operations at once (64)\n"
 		"  --connections N  (8, or one for each writer if these are fewer)\n"
 		"  --size BYTES     of a value (256)\n"
+		"  --stamp          each value differs, because it begins with the time\n"
 		"  --keys N         that are written and read (10000)\n"
 		"  --prefix PATH    of these keys (/bench)\n"
 		"  --reads PERCENT  of the operations (0)\n"
@@ -54,7 +55,10 @@ static int usage(void)
 		"  --idle-watches N of other keys (0)\n"
 		"  --credentials F  for addresses of TLS\n"
 		"  --wait           when connected, print an empty line and wait for input\n"
-		"  --etcd           the cluster is one of etcd\n");
+		"  --etcd           the cluster is one of etcd\n"
+		"  --dqlite         the address is the leader of dqlite; puts need --connections "
+		"1\n"
+		"  --dqlite-batched likewise, and all waiting puts share a transaction\n");
 	return 2;
 }
 
@@ -144,6 +148,9 @@ static int parse(struct options *options, int argc, char **argv)
 		{"fill", no_argument, NULL, 'f'},
 		{"wait", no_argument, NULL, 'w'},
 		{"etcd", no_argument, NULL, 'e'},
+		{"dqlite", no_argument, NULL, 'd'},
+		{"dqlite-batched", no_argument, NULL, 'b'},
+		{"stamp", no_argument, NULL, 's'},
 		{NULL, 0, NULL, 0},
 	};
 	int rv = 0;
@@ -163,6 +170,10 @@ static int parse(struct options *options, int argc, char **argv)
 			options->loop.fill = true;
 		} else if (c == 'w') {
 			options->waits = true;
+		} else if (c == 's') {
+			options->loop.stamp = true;
+		} else if (c == 'd' || c == 'b') {
+			options->loop.api = c == 'd' ? &bench_dqlite : &bench_dqlite_batched;
 		} else if (c == 'e') {
 			rv = take_etcd(&options->loop);
 		} else {
@@ -193,11 +204,12 @@ static bool settle(struct options *options, int addresses)
 	loop->rate = (unsigned)numbers->rate;
 	loop->every_ms = loop->rate > 0 ? 1 : (unsigned)numbers->every_ms;
 	loop->timeout_ms = (unsigned)numbers->timeout_ms;
-	loop->stamp = numbers->watches > 0;
+	loop->stamp = loop->stamp || numbers->watches > 0;
 	return addresses > 0 && numbers->watch_connections > 0 && loop->writers > 0 &&
 	       loop->keys > 0 && loop->reads <= 100 && loop->ms > 0 && strlen(loop->prefix) < 24 &&
 	       loop->hot <= 100 && loop->puts <= BENCH_PUTS_MAX &&
 	       (loop->puts == 0 || loop->api->put_all != NULL) &&
+	       (numbers->watches + numbers->idle_watches == 0 || loop->api->watch != NULL) &&
 	       (!loop->stamp || loop->size >= sizeof(uint64_t));
 }
 

@@ -42,6 +42,8 @@ struct bench_api {
 };
 
 extern const struct bench_api bench_blixard; /* a connection is a blx_client */
+extern const struct bench_api bench_dqlite;  /* without watches, like the next */
+extern const struct bench_api bench_dqlite_batched;
 #ifdef BENCH_ETCD
 extern const struct bench_api bench_etcd;
 #endif

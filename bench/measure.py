@@ -17,6 +17,7 @@ class Bench:
     def __init__(self, options, build, report):
         self.where, self.build, self.report = options.dir, build, report
         self.ms, self.keys = options.time, options.keys
+        self.services, self.members = options.services, options.members
         self.section = None
         self.round = 0
         self.etcd_absence = self.why_no_etcd()
@@ -65,7 +66,7 @@ class Bench:
     def load_words(self, cluster, at, options):
         """The arguments of bench-load. Names of options have "_" for "-"; True is a flag. The
         option credentials makes the connections those of TLS."""
-        words = ["--etcd"] if cluster.title == "etcd" else []
+        words = list(cluster.load_flags)
         for name, value in {"ms": self.ms, **options}.items():
             words.append("--" + name.replace("_", "-"))
             if value is not True:

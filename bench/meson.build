@@ -20,7 +20,15 @@ bench_link = executable('bench-link', files('../tests/live/rig/link.c'))
 blixard_bench = executable('blixard-bench', files('record.c'),
   dependencies: [dep_blixard, dep_jansson, dep_threads])
 
-# The same load for this store and, if libnghttp2 is there, for etcd.
+bench_host = executable('bench-host', files('host.c', 'fake_units.c'),
+  include_directories: [inc_public, inc_lib], link_with: blixard_layers, dependencies: blixard_deps)
+
+dep_dqlite = dependency('dqlite', required: false)
+if dep_dqlite.found()
+  executable('bench-dqlite', files('dqlite_node.c'), dependencies: dep_dqlite)
+endif
+
+# The same load for this store, for dqlite and, if libnghttp2 is there, for etcd.
 dep_nghttp2 = dependency('libnghttp2', required: false)
 etcd_files = []
 etcd_args = []
@@ -28,7 +36,8 @@ if dep_nghttp2.found()
   etcd_files += files('etcd.c', 'etcd_events.c', 'grpc.c')
   etcd_args += '-DBENCH_ETCD'
 endif
-bench_load = executable('bench-load', files('load.c', 'watchers.c'), loop_files, etcd_files, c_args: etcd_args,
+bench_load = executable('bench-load', files('load.c', 'watchers.c', 'dqlite.c', 'dqlite_wire.c'),
+  loop_files, etcd_files, c_args: etcd_args,
   dependencies: [dep_blixard_client, dep_nghttp2, dep_threads])
 bench_bulk = executable('bench-bulk', files('bulk.c'), loop_files,
   dependencies: [dep_blixard_client, dep_threads])

@@ -27,6 +27,7 @@ else
 fi
 others=(! -name "$other" ! -name glib.c) # the headers of GLib fit one target only
 [ -f /usr/include/nghttp2/nghttp2.h ] || others+=(! -name 'etcd*.c' ! -name grpc.c)
+[ -f /usr/include/dqlite.h ] || others+=(! -name dqlite_node.c)
 find "${folders[@]}" -name '*.c' "${others[@]}" -print0 |
 	xargs -0 -n 1 -P "$(nproc)" "${command[@]}" -S -O0 -o /dev/null -std=gnu11 -D_GNU_SOURCE \
 	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' -Iinclude -Ilib -Itests -I"$3/cli" -I"$3/lib" -Wall -Wextra \

@@ -31,6 +31,11 @@ python3 -c 'import sys, xml.dom.minidom; xml.dom.minidom.parse(sys.argv[1])' \
 [ -z "$(ls "$dir/data")" ] || fail "it left $(ls "$dir/data")"
 echo "ok $(tail -n 1 "$dir/out")"
 
+echo "-- services start and fail over, and dqlite is compared if it was built"
+measure -s 40 -m 4 services dqlite || fail "bench/run: $(cat "$dir/err")"
+figure services "40 services, 4 members: a host is killed"
+[ ! -e "$BLX_BENCH_BUILD/bench/bench-dqlite" ] || figure dqlite "put 256 B, 512 writers, batched"
+
 echo "-- a section that fails, fails the run; the others measure"
 mkdir -p "$dir/broken/bench"
 printf '#!/bin/sh\necho no luck >&2\nexit 1\n' >"$dir/broken/bench/bench-store"

@@ -7,5 +7,7 @@ foreach name : ['loop', 'etcd_events']
       dependencies: [dep_criterion, dep_threads]),
     suite: 'unit')
 endforeach
-test('unit-bench-report', find_program('python3'), args: [files('test_report.py'), bench_dir],
-  suite: 'unit')
+foreach name : ['report', 'journals', 'page']
+  test('unit-bench-' + name, find_program('python3'), args: [files('test_' + name + '.py'), bench_dir],
+    suite: 'unit')
+endforeach
