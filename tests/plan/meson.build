@@ -67,6 +67,9 @@ plan_scale = executable('plan-scale', files('crowd.c', 'scale.c'), link_whole: p
 test('plan-scale', plan_scale, suite: 'unit', timeout: 120)
 test('plan-scale-sharded', plan_scale, args: ['300', '6', '3'], suite: 'unit', timeout: 120)
 
+test('plan-backlog', executable('plan-backlog', files('backlog.c'), link_whole: plan_fleet, kwargs: plan_args),
+  suite: 'unit')
+
 plan_queues = executable('plan-queues', files('oracle.c', 'queues.c', 'solo.c'),
   link_whole: fixtures['feed'], link_args: oracle_link_args, kwargs: plan_args)
 test('plan-queues', plan_queues, suite: 'unit', timeout: 120)

@@ -17,6 +17,11 @@
 #define LOOK_NS BLX__NS_PER_S
 /* Interval after a change; more changes may follow. */
 #define SOON_NS UINT64_C(20000000)
+/* The same while at least BACKLOG_MIN services wait for their turn: BACKLOG_NS, and VISIT_NS for
+ * each node and each due service. */
+#define BACKLOG_MIN 16
+#define BACKLOG_NS  UINT64_C(2000000)
+#define VISIT_NS    UINT64_C(2000)
 /* A run that comes soon checks the health of at least this many nodes. */
 #define NODES_MIN 1024
 
@@ -46,6 +51,17 @@ void blx__reconcile_stir(struct blx__reconcile *reconcile)
 	reconcile->stirred = true;
 }
 
+/* Returns the interval after a change. A run gives a node only one service, so with SOON_NS the
+ * emptiest node would get 50 a second. The interval grows with the cost of a run. */
+static uint64_t soon_ns(const struct blx__reconcile *reconcile)
+{
+	const struct blx__scene *scene = &reconcile->scene;
+	uint64_t ns = BACKLOG_NS +
+		      VISIT_NS * (scene->rolls[BLX__SCENE_SERVICES].due_count + scene->nodes_count);
+
+	return scene->backlog >= BACKLOG_MIN && ns < SOON_NS ? ns : SOON_NS;
+}
+
 uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile)
 {
 	uint64_t passed_ns;
@@ -54,7 +70,7 @@ uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile)
 		return 0;
 	}
 	passed_ns = reconcile->ops->mono_ns(reconcile->data) - reconcile->looked_ns;
-	return passed_ns < SOON_NS ? SOON_NS - passed_ns : SOON_NS;
+	return passed_ns < soon_ns(reconcile) ? soon_ns(reconcile) - passed_ns : soon_ns(reconcile);
 }
 
 void blx__reconcile_ended(struct blx__reconcile *reconcile, int code)
@@ -266,7 +282,8 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	passed_ns = now - reconcile->looked_ns;
 	/* Do not decide again while transactions are under way. */
 	if (term == 0 || reconcile->under_way > 0 ||
-		passed_ns < (reconcile->stirred ? SOON_NS : LOOK_NS) || !prepare(reconcile)) {
+		passed_ns < (reconcile->stirred ? soon_ns(reconcile) : LOOK_NS) ||
+		!prepare(reconcile)) {
 		return;
 	}
 	reconcile->looked_ns = now;

@@ -46,14 +46,37 @@ static const char *cause_of(const struct blx__plan_node *node, const struct blx_
 	return row->active ? "the unit is still active there" : NULL;
 }
 
-static struct wait wait_of(const blx_place_model *model, const struct blx__scene_service *service)
+static const struct blx__scene_gates *gates_of(struct blx__scene *scene)
 {
+	static const struct blx__unit_row inactive;
+	const blx_place_model *model = scene->model;
+	struct blx__scene_gates *gates = &scene->gates;
+
+	if (!gates->is_known) {
+		*gates = (struct blx__scene_gates){.is_known = true,
+			.has_causes = model->active_reports > 0,
+			.first = model->nodes_count};
+		for (size_t i = model->nodes_count; i-- > 0;) {
+			if (must_confirm(model, &model->nodes[i])) {
+				gates->first = i;
+				gates->has_causes |= cause_of(&model->nodes[i], &inactive) != NULL;
+			}
+		}
+	}
+	return gates;
+}
+
+/* Stops counting at count_max, because thousands of services may wait. */
+static struct wait wait_of(
+	struct blx__scene *scene, const struct blx__scene_service *service, size_t count_max)
+{
+	const blx_place_model *model = scene->model;
 	struct wait wait = {.count = 0};
 	size_t i;
 
 	PRE(service->gate_token != 0);
 
-	for (i = 0; i < model->nodes_count; i++) {
+	for (i = gates_of(scene)->first; i < model->nodes_count && wait.count < count_max; i++) {
 		const struct blx__plan_node *node = &model->nodes[i];
 		struct blx__unit_row row = blx__model_unit_row(model, node, service->name);
 
@@ -76,7 +99,7 @@ bool blx__gates_are_confirmed(struct blx__scene *scene, const struct blx__scene_
 		return true;
 	}
 	model = blx__scene_model(scene);
-	return model != NULL && wait_of(model, service).count == 0;
+	return model != NULL && wait_of(scene, service, 1).count == 0;
 }
 
 enum blx__adoption blx__gates_judge_adoption(
@@ -138,14 +161,19 @@ bool blx__gates_owner_lacks_unit(struct blx__scene *scene, const struct blx__sce
 static bool explain_wait(
 	struct blx__scene *scene, struct blx__scene_service *service, struct blx__why *ret_why)
 {
-	struct wait wait = wait_of(scene->model, service);
 	char others[48] = "";
+	struct wait wait;
+	bool is_short;
 
 	if (service->waits_since == 0) {
 		service->waits_since = scene->mono_ns;
 	}
-	if (wait.count == 0 ||
-		(wait.cause == NULL && scene->mono_ns - service->waits_since < QUIET_NS)) {
+	is_short = scene->mono_ns - service->waits_since < QUIET_NS;
+	if (is_short && !gates_of(scene)->has_causes) {
+		return false;
+	}
+	wait = wait_of(scene, service, SIZE_MAX);
+	if (wait.count == 0 || (wait.cause == NULL && is_short)) {
 		return false;
 	}
 	if (wait.count > 1) {

@@ -42,6 +42,8 @@ static void forget(struct blx__scene *scene)
 	size_t i;
 
 	scene->has_model = false;
+	scene->backlog = 0;
+	scene->gates.is_known = false;
 	scene->has_fences = false;
 	scene->has_leavers = false;
 	if (!scene->has_taken && scene->rolls[BLX__SCENE_NODES].counted == 0) {

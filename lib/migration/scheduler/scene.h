@@ -239,6 +239,13 @@ struct blx__scene_share {
 	void *data;
 };
 
+/* What scheduler/gates.c finds out about the nodes, once in a look. */
+struct blx__scene_gates {
+	bool is_known;
+	bool has_causes; /* false: no wait has a known cause */
+	size_t first;    /* index of the model's first node that must confirm gates */
+};
+
 enum blx__scene_roll {
 	BLX__SCENE_SERVICES,
 	BLX__SCENE_PLACEMENTS,
@@ -293,6 +300,10 @@ struct blx__scene {
 	size_t migrated_count;
 	size_t migrated_gone; /* how many of these the moves of this look delete */
 	size_t migrated_new;  /* how many the moves of this look add */
+	/* The services behind the last one that this look has placed. 0 if one before it has found
+	 * no node, because such attempts make each look slow. */
+	size_t backlog;
+	struct blx__scene_gates gates;
 	int64_t margin_ns;
 	bool has_fences;  /* some node has a lease_epoch */
 	bool has_taken;   /* some node is taken */
@@ -423,7 +434,7 @@ static inline bool blx__scene_is_colocated(
 	return scene->has_colocations && service->has_colocation;
 }
 
-/* True if the stored use (record/use.h) is the one that follows from the service's record. */
+/* True if the stored use (record/use.h) agrees with the service's record. */
 static inline bool blx__scene_use_is_right(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {

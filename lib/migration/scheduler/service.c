@@ -210,6 +210,9 @@ static void place_all(struct blx__scene *scene, struct needs *needs, struct blx_
 		INVARIANT(!need.service->moved); /* one move of a service at a time */
 		outcome = give(scene, need.service, moves, need.from, need.avoid);
 
+		if (outcome == BLX__PLACED_GIVEN) {
+			scene->backlog = unplaced == 0 ? needs->count : 0;
+		}
 		if (outcome == BLX__PLACED_LATER || (outcome == BLX__PLACED_GIVEN && waited)) {
 			return;
 		}
