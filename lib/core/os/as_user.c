@@ -2,8 +2,8 @@
 #include "core/os/as_user.h"
 
 #include "core/base/assert.h"
-#include "core/base/time.h"
 #include "core/os/fd.h"
+#include "core/os/monotonic.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +18,6 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 /* A user whose directory has blocked a caller is not tried again for this time, so that
@@ -129,14 +128,6 @@ static _Noreturn void child(const struct job *job, int to, pid_t parent)
 
 /* ---- the caller ----------------------------------------------------------------- */
 
-static int64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / BLX__NS_PER_MS;
-}
-
 static int take_answer(int from, int *ret_fd)
 {
 	struct packet packet;
@@ -157,13 +148,13 @@ static int take_answer(int from, int *ret_fd)
 static int wait_answer(int from, int *ret_fd)
 {
 	struct pollfd wait = {.fd = from, .events = POLLIN};
-	int64_t until = now_ms() + BLX__AS_USER_MS;
+	int64_t until = blx__monotonic_ms() + BLX__AS_USER_MS;
 	int64_t left = BLX__AS_USER_MS;
 	int rv;
 
 	do {
 		rv = poll(&wait, 1, (int)left);
-		left = until - now_ms();
+		left = until - blx__monotonic_ms();
 	} while (rv < 0 && errno == EINTR && left > 0);
 	return rv > 0 ? take_answer(from, ret_fd) : -ETIMEDOUT;
 }
@@ -207,13 +198,13 @@ int blx__as_user(long uid, const char *home, blx__as_user_fn *fn, void *data, in
 
 	PRE(uid >= 0);
 
-	if (atomic_load(&stuck_uid) == uid && now_ms() < atomic_load(&stuck_until_ms)) {
+	if (atomic_load(&stuck_uid) == uid && blx__monotonic_ms() < atomic_load(&stuck_until_ms)) {
 		return -ETIMEDOUT;
 	}
 	rv = run(&job, &fd);
 	if (rv == -ETIMEDOUT) {
 		atomic_store(&stuck_uid, uid);
-		atomic_store(&stuck_until_ms, now_ms() + STUCK_S * 1000);
+		atomic_store(&stuck_until_ms, blx__monotonic_ms() + STUCK_S * 1000);
 	}
 	if (ret_fd != NULL) {
 		*ret_fd = fd;

@@ -3,12 +3,11 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/base/time.h"
+#include "core/os/process.h"
 
 #include <signal.h>
 #include <stddef.h>
 #include <sys/mman.h>
-#include <time.h>
 
 #ifdef __GLIBC__
 
@@ -30,14 +29,6 @@ struct blx__fiber {
 };
 
 static _Thread_local struct blx__fiber *running;
-
-static uint64_t now_ns(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * BLX__NS_PER_S + (uint64_t)now.tv_nsec;
-}
 
 /* Never returns, so that one context serves all functions. */
 static void fiber_main(void)
@@ -108,7 +99,7 @@ bool blx__fiber_run(
 
 	fiber->run = run;
 	fiber->data = data;
-	fiber->until_ns = now_ns() + slice_ns;
+	fiber->until_ns = blx__client_now_ns() + slice_ns;
 	running = fiber;
 	(void)swapcontext(&fiber->caller, &fiber->own);
 	running = before;
@@ -119,7 +110,7 @@ void blx__fiber_yield(void)
 {
 	struct blx__fiber *fiber = running;
 
-	if (fiber != NULL && now_ns() >= fiber->until_ns) {
+	if (fiber != NULL && blx__client_now_ns() >= fiber->until_ns) {
 		(void)swapcontext(&fiber->own, &fiber->caller);
 	}
 }

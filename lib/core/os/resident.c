@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/resident.h"
 
-#include "core/base/time.h"
 #include "core/os/text_file.h"
+#include "core/os/monotonic.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
 
 /* Returns the second number of the file, or -1. */
@@ -34,24 +33,17 @@ static int64_t resident_bytes(void)
 	return (int64_t)usage.ru_maxrss * 1024;
 }
 
-static int64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / (int64_t)BLX__NS_PER_MS;
-}
-
 void blx__resident_init(struct blx__resident *resident)
 {
 	int64_t bytes = resident_bytes();
 
-	*resident = (struct blx__resident){.begin = bytes, .latest = bytes, .latest_ms = now_ms()};
+	*resident = (struct blx__resident){
+		.begin = bytes, .latest = bytes, .latest_ms = blx__monotonic_ms()};
 }
 
 int64_t blx__resident_growth(struct blx__resident *resident)
 {
-	int64_t now = now_ms();
+	int64_t now = blx__monotonic_ms();
 
 	if (now != resident->latest_ms) {
 		resident->latest = resident_bytes();

@@ -2,6 +2,7 @@
 #include "core/os/shell.h"
 
 #include "core/os/fd.h"
+#include "core/os/monotonic.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define POLL_MS   50
@@ -28,14 +28,6 @@ struct child {
 	char tail[120]; /* the end of the output */
 	size_t tail_len;
 };
-
-static int64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static void close_fd(int *fd)
 {
@@ -146,7 +138,7 @@ static int read_status(struct child *child, blx_error *error)
 /* The outer shell lives until the status pipe can be read, so its pid is not that of another. */
 static int await_end(struct child *child, const struct blx__shell_opts *opts, blx_error *error)
 {
-	int64_t until = now_ms() + opts->limit_ms;
+	int64_t until = blx__monotonic_ms() + opts->limit_ms;
 
 	for (;;) {
 		struct pollfd fds[] = {{.fd = child->output[0], .events = POLLIN},
@@ -161,7 +153,7 @@ static int await_end(struct child *child, const struct blx__shell_opts *opts, bl
 			return read_status(child, error);
 		}
 		is_canceled = atomic_load(opts->cancel);
-		if (is_canceled || now_ms() >= until) {
+		if (is_canceled || blx__monotonic_ms() >= until) {
 			(void)kill(-child->pid, SIGKILL);
 			return is_canceled ? blx__error_set(error, BLX_ECANCELED,
 						     "the command was canceled")
