@@ -4,10 +4,12 @@
 #define BLX_CLI_H
 
 #include "ctx.h"
+#include "each.h"
 #include "input.h"
 #include "out.h"
 #include "progress.h"
 #include "records.h"
+#include "run.h"
 #include "status.h"
 #include "stopper.h"
 #include "../lib/ops/base/utc.h"

@@ -4,18 +4,16 @@
 
 #define DIRECTORY "/:acl"
 
-/* Writes the path of a rule. Returns 0 or the exit code. */
-static int path_of(const struct ctx *ctx, char *ret_path, size_t size)
+/* Returns the path of a rule. */
+static const char *path_of(const struct ctx *ctx)
 {
 	const char *name = ctx->args.words[0];
 
-	if (name[0] == '\0' || strchr(name, '/') != NULL || strlen(name) >= BLX_NAME_SIZE) {
-		return fail_usage(ctx,
-			"rule \"%.80s\": the name must have 1 to %d bytes and no \"/\"", name,
-			BLX_NAME_SIZE - 1);
-	}
-	(void)snprintf(ret_path, size, DIRECTORY "/%s", name);
-	return 0;
+	REFUSE_IF(ctx,
+		name[0] == '\0' || strchr(name, '/') != NULL || strlen(name) >= BLX_NAME_SIZE,
+		"rule \"%.80s\": the name must have 1 to %d bytes and no \"/\"", name,
+		BLX_NAME_SIZE - 1);
+	return ctx_format(ctx, DIRECTORY "/%s", name);
 }
 
 /* ---- set, rm ------------------------------------------------------------------------ */
@@ -30,55 +28,26 @@ static const char *right_of(const char *word)
 	return blx_parse_name(word, rights, &i, NULL) == 0 ? rights[i] : word;
 }
 
-static json_t *rights_json(const json_t *words)
-{
-	json_t *rights = json_array();
-
-	for (size_t i = 0; i < json_array_size(words); i++) {
-		rights = out_json_append(
-			rights, json_string(right_of(json_string_value(json_array_get(words, i)))));
-	}
-	return rights;
-}
-
-static char *rule_text(const struct ctx *ctx, const json_t *rights)
-{
-	json_t *rule = json_pack("{s:s, s:s, s:o}", "subject", ctx->args.words[1], "pattern",
-		ctx->args.words[2], "rights", rights_json(rights));
-	char *text;
-
-	if (rule != NULL && opt_flag(&ctx->args, "deny")) {
-		(void)json_object_set_new(rule, "deny", json_true());
-	}
-	text = json_dumps(rule, JSON_COMPACT);
-	json_decref(rule);
-	return text;
-}
-
 static int acl_set(struct ctx *ctx)
 {
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	char path[BLX_PATH_LEN_MAX + 1];
-	uint64_t revision = 0;
-	json_t *rights = NULL;
-	char *text;
-	int rv = path_of(ctx, path, sizeof path);
+	const char *path = path_of(ctx);
+	json_t *rights = arg_items(ctx, "the rights", ctx->args.words[3]);
+	json_t *rule = KEEP(ctx, json_pack("{s:s, s:s, s:O, s:o*}", "subject", ctx->args.words[1],
+					 "pattern", ctx->args.words[2], "rights", rights, "deny",
+					 opt_flag(&ctx->args, "deny") ? json_true() : NULL));
+	const char *text;
 
-	rv = rv != 0 ? rv : ctx_items(ctx, "the rights", ctx->args.words[3], &rights);
-	rv = rv != 0 ? rv : ctx_connect(ctx);
-	text = rv == 0 ? rule_text(ctx, rights) : NULL;
-	json_decref(rights);
-	if (rv != 0) {
-		return rv;
+	FOREACH_ITEM (right, rights) {
+		must_have_memory(ctx,
+			json_string_set(right, right_of(json_string_value(right))) == 0,
+			"read the rights");
 	}
-	if (text == NULL) {
+	ctx_connect(ctx);
+	if (rule == NULL) {
 		return fail_with(ctx, BLX_EINVAL, "a rule must be UTF-8 text");
 	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	rv = blx_put(ctx->client, path, text, strlen(text), &opts, &revision, &error);
-	free(text);
-	return rv == 0 ? out_revision(ctx, path, revision) : fail(ctx, &error);
+	text = ctx_dump(ctx, rule);
+	return out_revision(ctx, path, ctx_put(ctx, path, text, strlen(text)));
 }
 
 static const struct opt opts_acl_set[] = {
@@ -96,12 +65,9 @@ const struct verb verb_acl_set = {"acl", "set", "NAME SUBJECT PATTERN RIGHT[,...
 
 static int acl_rm(struct ctx *ctx)
 {
-	char path[BLX_PATH_LEN_MAX + 1];
-	uint64_t revision = 0;
-	int rv = path_of(ctx, path, sizeof path);
+	const char *path = path_of(ctx);
 
-	rv = rv != 0 ? rv : ctx_delete(ctx, path, &revision);
-	return rv != 0 ? rv : out_revision(ctx, path, revision);
+	return out_revision(ctx, path, ctx_delete(ctx, path));
 }
 
 const struct verb verb_acl_rm = {
@@ -127,31 +93,18 @@ static void add_effect(struct out_table *table, const json_t *deny)
 	out_table_add(table, json_is_true(deny) ? "deny" : "allow");
 }
 
-static int print_rules(const struct ctx *ctx, const json_t *rules)
+static int acl_ls(struct ctx *ctx)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
 		{"DOES", "deny", add_effect}, {"SUBJECT", "subject"},
 		{"RIGHTS", "rights", status_add_names}, {"PATTERN", "pattern"}, {0}};
+	const blx_list *list = ctx_list(ctx, DIRECTORY);
+	json_t *rules = json_array();
 
-	return status_print_rows(ctx, rules, columns);
-}
-
-static int acl_ls(struct ctx *ctx)
-{
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	blx_list *list = NULL;
-	json_t *rules;
-	int rv = ctx_list(ctx, DIRECTORY, &list);
-
-	if (rv != 0) {
-		return rv;
-	}
-	rules = json_array();
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+	FOREACH_ENTRY (entry, list) {
 		rules = out_json_append(rules, rule_json(&entry));
 	}
-	blx_list_free(list);
-	return out_show(ctx, rules, print_rules);
+	return status_show_rows(ctx, rules, NULL, columns);
 }
 
 const struct verb verb_acl_ls = {"acl", "ls", "", 0, 0, VERB_MEMBER,
@@ -184,17 +137,10 @@ static int acl_test(struct ctx *ctx)
 {
 	const char *const *words = ctx->args.words;
 	blx_acl_verdict verdict = BLX_ACL_VERDICT_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	blx_read_opts opts;
-	int rv;
 
-	opts = ctx_read_opts(ctx);
-	if (blx_acl_test(ctx->client, words[0], right_of(words[1]), words[2], &opts, &verdict,
-		    &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = print_verdict(ctx, &verdict);
-	return rv == EXIT_OK && !verdict.allowed ? EXIT_FAILED : rv;
+	must(ctx, blx_acl_test(ctx->client, words[0], right_of(words[1]), words[2], READ_OPTS(ctx),
+			  &verdict, ctx->error));
+	return exit_unless(print_verdict(ctx, &verdict), verdict.allowed);
 }
 
 const struct verb verb_acl_test = {"acl", "test", "SUBJECT RIGHT PATH", 3, 3, VERB_CONNECTED,

@@ -1,46 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* apply: applies the services, VMs and settings in files. */
-#include "ctx.h"
-#include "input.h"
+#include "cli.h"
 #include "plan_print.h"
-#include "stopper.h"
 
 #include <blixard/apply.h>
-#include <string.h>
 
 /* Keeps the first error in *first, and goes on to find those of the other files. */
-static int add_file(const struct ctx *ctx, blx_apply *apply, const char *name, blx_error *first)
+static void add_file(const struct ctx *ctx, blx_apply *apply, const char *name, blx_error *first)
 {
 	blx_error *error = first->code == 0 ? first : NULL;
-	struct input input = {0};
-	int rv;
 
-	if (strcmp(name, "-") != 0) {
-		(void)blx_apply_add_path(apply, name, error);
-		return EXIT_OK;
-	}
-	rv = input_text(ctx, name, BLX_APPLY_FILE_MAX, &input);
-	if (rv == EXIT_OK) {
+	if (strcmp(name, "-") == 0) {
+		struct input input = input_text(ctx, name, BLX_APPLY_FILE_MAX);
+
 		(void)blx_apply_add_text(apply, input_name(name), input.bytes, input.len, error);
+	} else {
+		(void)blx_apply_add_path(apply, name, error);
 	}
-	input_finish(&input);
-	return rv;
-}
-
-static int add_files(const struct ctx *ctx, blx_apply *apply, blx_error *error)
-{
-	const struct opt_args *args = &ctx->args;
-	int rv = EXIT_OK;
-
-	for (size_t i = 0; rv == EXIT_OK && i < args->given_count; i++) {
-		if (strcmp(args->given[i].opt->name, "file") == 0) {
-			rv = add_file(ctx, apply, args->given[i].value, error);
-		}
-	}
-	for (size_t i = 0; rv == EXIT_OK && i < args->words_count; i++) {
-		rv = add_file(ctx, apply, args->words[i], error);
-	}
-	return rv;
 }
 
 struct job {
@@ -56,62 +32,57 @@ static int job_run(blx_client *client, void *data, blx_error *error)
 }
 
 /* A signal cancels the run, so that the command can still say which changes are applied. */
-static int run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
+static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 {
 	struct job job = {apply, BLX_APPLY_OPTS_INIT};
-	int rv;
 
 	ctx_restart(ctx);
-	rv = ctx_connect_stoppable(ctx);
+	ctx_connect_stoppable(ctx);
 	job.opts.timeout_ms = ctx_left_ms(ctx);
 	job.opts.dry_run = opt_flag(&ctx->args, "dry-run");
 	job.opts.prune = opt_flag(&ctx->args, "prune");
 	job.opts.plan = opt_text(&ctx->args, "plan");
 	job.opts.atomic = opt_flag(&ctx->args, "atomic");
-	if (rv == EXIT_OK) {
-		(void)stopper_run(ctx->client, job_run, &job, error);
-	}
-	return rv;
+	(void)stopper_run(ctx->client, job_run, &job, error);
 }
 
-static int check_usage(const struct ctx *ctx)
+static void check_usage(const struct ctx *ctx)
 {
 	const char *plan = opt_text(&ctx->args, "plan");
+	bool is_check = opt_flag(&ctx->args, "check");
 
-	if (!opt_flag(&ctx->args, "file") && ctx->args.words_count == 0) {
-		return fail_usage(ctx, "needs a FILE or a directory, or - for standard input");
-	}
-	if (plan != NULL && opt_flag(&ctx->args, "check")) {
-		return fail_usage(ctx, "--plan needs the cluster, and --check does not ask it");
-	}
-	if (opt_flag(&ctx->args, "strict") && !opt_flag(&ctx->args, "check") &&
-		!opt_flag(&ctx->args, "dry-run")) {
-		return fail_usage(ctx, "--strict needs --check or --dry-run");
-	}
-	if (plan != NULL && strlen(plan) != BLX_APPLY_PLAN_SIZE - 1) {
-		return fail_usage(
-			ctx, "--plan \"%.40s\": must be an id that --dry-run prints", plan);
-	}
-	return EXIT_OK;
+	REFUSE_IF(ctx, !opt_flag(&ctx->args, "file") && ctx->args.words_count == 0,
+		"needs a FILE or a directory, or - for standard input");
+	REFUSE_IF(ctx, plan != NULL && is_check,
+		"--plan needs the cluster, and --check does not ask it");
+	REFUSE_IF(ctx,
+		opt_flag(&ctx->args, "strict") && !is_check && !opt_flag(&ctx->args, "dry-run"),
+		"--strict needs --check or --dry-run");
+	REFUSE_IF(ctx, plan != NULL && strlen(plan) != BLX_APPLY_PLAN_SIZE - 1,
+		"--plan \"%.40s\": must be an id that --dry-run prints", plan);
 }
 
 static int apply_run(struct ctx *ctx)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_apply *apply = NULL;
-	int rv = check_usage(ctx);
+	int rv;
 
-	if (rv == EXIT_OK && blx_apply_create("{}", 2, &apply, &error) != 0) {
-		return fail(ctx, &error);
+	check_usage(ctx);
+	must(ctx, blx_apply_create("{}", 2, &apply, ctx->error));
+	KEEP(ctx, apply);
+	FOREACH_VALUE (name, ctx, "file") {
+		add_file(ctx, apply, name, &error);
 	}
-	rv = rv != EXIT_OK ? rv : add_files(ctx, apply, &error);
-	if (rv == EXIT_OK && opt_flag(&ctx->args, "check")) {
+	for (size_t i = 0; i < ctx->args.words_count; i++) {
+		add_file(ctx, apply, ctx->args.words[i], &error);
+	}
+	if (opt_flag(&ctx->args, "check")) {
 		(void)blx_apply_check(apply, &error);
-	} else if (rv == EXIT_OK && error.code == 0) {
-		rv = run_stoppable(ctx, apply, &error);
+	} else if (error.code == 0) {
+		run_stoppable(ctx, apply, &error);
 	}
-	rv = rv != EXIT_OK ? rv : plan_print(ctx, apply, &error);
-	blx_apply_free(apply);
+	rv = plan_print(ctx, apply, &error);
 	return error.code == BLX_ECANCELED && stopper_signal() != 0
 		       ? EXIT_BY_SIGNAL + stopper_signal()
 		       : rv;

@@ -2,16 +2,8 @@
 #include "plan_print.h"
 
 #include "colour.h"
-#include "ctx.h"
+#include "cli.h"
 #include "diff.h"
-#include "out.h"
-
-#include <string.h>
-
-static const char *text_at(const json_t *object, const char *field)
-{
-	return json_string_value(json_object_get(object, field));
-}
 
 static size_t number_at(const json_t *object, const char *field)
 {
@@ -28,48 +20,41 @@ static size_t print_problems(const struct ctx *ctx, const json_t *problems)
 {
 	size_t errors = 0;
 
-	for (size_t i = 0; i < json_array_size(problems); i++) {
-		const json_t *problem = json_array_get(problems, i);
-		const char *file = text_at(problem, "file");
-		char line[32] = "";
+	FOREACH_ITEM (problem, problems) {
+		const char *file = json_string_value(json_object_get(problem, "file"));
+		size_t line = number_at(problem, "line");
 
-		if (number_at(problem, "line") > 0) {
-			(void)snprintf(line, sizeof line, ":%zu", number_at(problem, "line"));
-		}
-		hint(ctx, "%s%s: %s: %s", file != NULL ? file : "blixard", line,
-			text_at(problem, "severity"), text_at(problem, "message"));
-		errors += strcmp(text_at(problem, "severity"), "error") == 0;
+		hint(ctx, "%s%s%.0zu: %s: %s", file != NULL ? file : "blixard", line > 0 ? ":" : "",
+			line, status_text(problem, "severity"), status_text(problem, "message"));
+		errors += status_is(problem, "severity", "error");
 	}
 	return errors;
 }
 
 void plan_print_problems(const struct ctx *ctx, blx_apply *apply)
 {
-	json_t *problems = json_loads(blx_apply_problems(apply), 0, NULL);
-
-	(void)print_problems(ctx, problems);
-	json_decref(problems);
+	(void)print_problems(ctx, KEEP(ctx, json_loads(blx_apply_problems(apply), 0, NULL)));
 }
 
 /* Returns whether the change leaves a gated unit behind. */
 static bool print_change(const json_t *change)
 {
-	bool adds = strcmp(text_at(change, "action"), "add") == 0;
-	bool removes = strcmp(text_at(change, "action"), "remove") == 0;
+	bool adds = strcmp(status_text(change, "action"), "add") == 0;
+	bool removes = strcmp(status_text(change, "action"), "remove") == 0;
 	json_t *fields = json_object_get(change, "fields");
 
 	colour_set(stdout, adds ? COLOUR_GOOD : (removes ? COLOUR_BAD : COLOUR_WARN));
-	printf("%c %s ", adds ? '+' : (removes ? '-' : '~'), text_at(change, "kind"));
-	out_text(stdout, text_at(change, "name"));
+	printf("%c %s ", adds ? '+' : (removes ? '-' : '~'), status_text(change, "kind"));
+	out_text(stdout, status_text(change, "name"));
 	colour_set(stdout, COLOUR_NONE);
-	if (strcmp(text_at(change, "kind"), "setting") == 0) {
+	if (strcmp(status_text(change, "kind"), "setting") == 0) {
 		printf(": ");
 		diff_print_field(stdout, json_object_get(fields, "value"));
 		return false;
 	}
 	printf("\n");
 	diff_print_fields(stdout, fields);
-	return removes && strcmp(text_at(change, "kind"), "deployment") != 0;
+	return removes && strcmp(status_text(change, "kind"), "deployment") != 0;
 }
 
 static void print_stopped(const json_t *plan)
@@ -83,7 +68,7 @@ static void print_stopped(const json_t *plan)
 		json_array_size(changes));
 	if (unknown > 0) {
 		out_printf("the next %zu, from %s %s on, are either all applied or none of them\n",
-			unknown, text_at(next, "kind"), text_at(next, "name"));
+			unknown, status_text(next, "kind"), status_text(next, "name"));
 	}
 	printf("%zu are not applied; to apply the rest, run the command again without --plan\n",
 		json_array_size(changes) - applied - unknown);
@@ -106,11 +91,11 @@ static void print_summary(const json_t *plan, size_t count)
 			transactions > 1 ? "up to" : "at", revision);
 	} else {
 		printf("%zu change%s, not applied; to apply exactly this, use --plan %s\n", count,
-			plural(count), text_at(plan, "plan"));
+			plural(count), status_text(plan, "plan"));
 	}
 }
 
-static int print_plan(const struct ctx *ctx, const json_t *plan)
+static void print_plan(const struct ctx *ctx, const json_t *plan)
 {
 	const json_t *changes = json_object_get(plan, "changes");
 	size_t applied = number_at(plan, "changes_applied");
@@ -130,16 +115,13 @@ static int print_plan(const struct ctx *ctx, const json_t *plan)
 		hint(ctx, "the units of pruned services and VMs stay gated; to give one back to "
 			  "the hosts: blixard svc release UNIT");
 	}
-	return EXIT_OK;
 }
 
-static int print_checked(const struct ctx *ctx, const json_t *plan)
+static void print_checked(const struct ctx *ctx, const json_t *plan)
 {
 	size_t count = json_array_size(json_object_get(plan, "changes"));
 
-	(void)ctx;
 	printf("no errors in %zu definition%s\n", count, plural(count));
-	return EXIT_OK;
 }
 
 /* Turns the refusal of a dry run into warnings. Returns false if out of memory. */
@@ -154,11 +136,11 @@ static bool excuse(json_t *problems, const blx_error *error)
 	for (size_t i = 0; rv == 0 && i < json_array_size(problems); i++) {
 		json_t *problem = json_array_get(problems, i);
 
-		if (strcmp(text_at(problem, "severity"), "error") == 0) {
+		if (strcmp(status_text(problem, "severity"), "error") == 0) {
 			rv = json_object_update_new(
 				problem, json_pack("{s:s, s:s+}", "severity", "warning", "message",
 						 "the real run would be refused: ",
-						 text_at(problem, "message")));
+						 status_text(problem, "message")));
 		}
 	}
 	return rv == 0;

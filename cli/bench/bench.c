@@ -9,130 +9,98 @@
 /* With fewer operations, the 99th percentile means little. */
 #define ENOUGH 100
 
-/* The member that gets the load. */
-struct load_member {
-	char name[BLX_NAME_SIZE];
-	bool leads;
-};
-
-static void warn_of_absent(const struct ctx *ctx, const json_t *status)
+/* Returns the status of the member that gets the load. */
+static const json_t *load_connect(struct ctx *ctx, const blx_bench_opts *load)
 {
-	const json_t *members = json_object_get(status, "members");
-	size_t i;
+	const json_t *status;
 
-	for (i = 0; i < json_array_size(members); i++) {
-		const json_t *member = json_array_get(members, i);
-
+	ctx->writes_max = load->writers;
+	ctx_connect_stoppable(ctx);
+	status = status_get(ctx);
+	FOREACH_ITEM (member, json_object_get(status, "members")) {
 		if (status_is(member, "role", "voter") &&
 			json_is_false(json_object_get(member, "connected"))) {
 			hint(ctx, "%s does not reach the voter %s, so the figures are without it",
 				status_text(status, "name"), status_text(member, "name"));
 		}
 	}
+	return status;
 }
 
-static int load_connect(struct ctx *ctx, const blx_bench_opts *load, struct load_member *ret_member)
+static blx_bench_result load_run(struct ctx *ctx, blx_bench_opts *load)
 {
-	json_t *status;
+	blx_bench_result result = BLX_BENCH_RESULT_INIT;
 	int rv;
 
-	ctx->writes_max = load->writers;
-	rv = ctx_connect_stoppable(ctx);
-	rv = rv != EXIT_OK ? rv : status_get(ctx, &status);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	(void)snprintf(
-		ret_member->name, sizeof ret_member->name, "%s", status_text(status, "name"));
-	ret_member->leads = strcmp(ret_member->name, status_text(status, "leader")) == 0;
-	warn_of_absent(ctx, status);
-	json_decref(status);
-	return EXIT_OK;
-}
-
-static int load_run(struct ctx *ctx, blx_bench_opts *load, blx_bench_result *ret_result)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv;
-
-	*ret_result = (blx_bench_result)BLX_BENCH_RESULT_INIT;
 	load->timeout_ms = ctx->timeout_ms;
 	progress_begin(ctx);
-	rv = blx_bench_run(ctx->client, load, stopper_fd(), ret_result, &error);
+	rv = blx_bench_run(ctx->client, load, stopper_fd(), &result, ctx->error);
 	progress_end();
 	if (rv != 0) {
-		rv = stopper_signal() != 0 ? EXIT_BY_SIGNAL + stopper_signal() : fail(ctx, &error);
+		rv = stopper_signal() != 0 ? EXIT_BY_SIGNAL + stopper_signal()
+					   : fail(ctx, ctx->error);
 	}
-	if (ret_result->left[0] != '\0') {
+	if (result.left[0] != '\0') {
 		hint(ctx, "its values may be left; remove them with \"blixard kv rm -r %s\"",
-			ret_result->left);
+			result.left);
 	}
-	return rv;
+	if (rv != EXIT_OK) {
+		quit(ctx, rv);
+	}
+	return result;
 }
 
 /* ---- bench ---------------------------------------------------------------------- */
 
-static int tell(const struct ctx *ctx, const blx_bench_opts *load, const struct load_member *member,
+static int tell(const struct ctx *ctx, const blx_bench_opts *load, const json_t *status,
 	const blx_bench_result *result)
 {
+	const char *name = status_text(status, "name");
+	bool leads = status_is(status, "leader", name);
 	const char *what = load->reads ? "get" : "put";
 	double per_s = (double)result->done * 1e6 / (double)result->took_us;
 
 	if (ctx->json) {
 		return out_json(ctx,
 			json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:f, s:I, s:I, s:I}",
-				"operation", what, "member", member->name, "leads", member->leads,
-				"writers", (json_int_t)load->writers, "bytes",
-				(json_int_t)load->value_len, "duration_ms",
-				(json_int_t)load->duration_ms, "done", (json_int_t)result->done,
-				"per_s", per_s, "p50_us", (json_int_t)result->p50_us, "p99_us",
-				(json_int_t)result->p99_us, "max_us", (json_int_t)result->max_us));
+				"operation", what, "member", name, "leads", leads, "writers",
+				(json_int_t)load->writers, "bytes", (json_int_t)load->value_len,
+				"duration_ms", (json_int_t)load->duration_ms, "done",
+				(json_int_t)result->done, "per_s", per_s, "p50_us",
+				(json_int_t)result->p50_us, "p99_us", (json_int_t)result->p99_us,
+				"max_us", (json_int_t)result->max_us));
 	}
-	printf("%.0f %ss/s at %s (%s), %llu at a time, %llu bytes each\n", per_s, what,
-		member->name, member->leads ? "the leader" : "not the leader",
-		(unsigned long long)load->writers, (unsigned long long)load->value_len);
+	printf("%.0f %ss/s at %s (%s), %llu at a time, %llu bytes each\n", per_s, what, name,
+		leads ? "the leader" : "not the leader", (unsigned long long)load->writers,
+		(unsigned long long)load->value_len);
 	printf("half within %.2f ms, 99 %% within %.2f ms, all %llu within %.2f ms\n",
 		result->p50_us / 1000.0, result->p99_us / 1000.0, (unsigned long long)result->done,
 		result->max_us / 1000.0);
 	return EXIT_OK;
 }
 
-static int options(struct ctx *ctx, blx_bench_opts *load)
+static blx_bench_opts options(struct ctx *ctx)
 {
-	uint64_t size = 256;
-	uint64_t fitting;
-	uint64_t writers;
+	uint64_t size = arg_quantity(ctx, "size", BLX_QUANTITY_BYTES, 0, BLX_VALUE_LEN_MAX, 256);
+	uint64_t fitting = size > 0 ? BLX_BENCH_BYTES_MAX / size : BLX_BENCH_WRITERS_MAX;
+	uint64_t writers = arg_number(
+		ctx, "writers", 1, BLX_BENCH_WRITERS_MAX, fitting < WRITERS ? fitting : WRITERS);
 
-	if (ctx_quantity(ctx, "size", BLX_QUANTITY_BYTES, 0, BLX_VALUE_LEN_MAX, &size) != 0) {
-		return EXIT_USAGE;
-	}
-	fitting = size > 0 ? BLX_BENCH_BYTES_MAX / size : BLX_BENCH_WRITERS_MAX;
-	writers = fitting < WRITERS ? fitting : WRITERS;
-	if (ctx_number(ctx, "writers", 1, BLX_BENCH_WRITERS_MAX, &writers) != 0) {
-		return EXIT_USAGE;
-	}
-	if (writers > fitting) {
-		return fail_usage(ctx,
-			"--writers %" PRIu64 ": at most %" PRIu64 " with values of %" PRIu64
-			" bytes",
-			writers, fitting, size);
-	}
-	load->writers = (uint32_t)writers;
-	load->value_len = (uint32_t)size;
-	return ctx_duration(ctx, "duration", 1, &load->duration_ms);
+	REFUSE_IF(ctx, writers > fitting,
+		"--writers %" PRIu64 ": at most %" PRIu64 " with values of %" PRIu64 " bytes",
+		writers, fitting, size);
+	return (blx_bench_opts){sizeof(blx_bench_opts), .writers = (uint32_t)writers,
+		.value_len = (uint32_t)size, .duration_ms = arg_duration(ctx, "duration", 1, 5000),
+		.reads = opt_flag(&ctx->args, "reads")};
 }
 
 static int bench(struct ctx *ctx)
 {
-	blx_bench_opts load = {
-		.size = sizeof load, .duration_ms = 5000, .reads = opt_flag(&ctx->args, "reads")};
-	struct load_member member;
-	blx_bench_result result;
-	int rv = options(ctx, &load);
+	blx_bench_opts load = options(ctx);
+	const json_t *status = load_connect(ctx, &load);
+	blx_bench_result result = load_run(ctx, &load);
 
-	rv = rv != EXIT_OK ? rv : load_connect(ctx, &load, &member);
-	rv = rv != EXIT_OK ? rv : load_run(ctx, &load, &result);
-	return rv != EXIT_OK ? rv : tell(ctx, &load, &member, &result);
+	return tell(ctx, &load, status, &result);
 }
 
 static const struct opt opts_bench[] = {
@@ -172,15 +140,6 @@ static void add_verdict(struct out_table *table, const json_t *is_ok)
 	out_table_add(table, json_is_true(is_ok) ? "ok" : "slow");
 }
 
-static int print_checks(const struct ctx *ctx, const json_t *root)
-{
-	static const struct status_column columns[] = {{"CHECK", "name"},
-		{"P50 MS", "p50_us", add_ms}, {"P99 MS", "p99_us", add_ms},
-		{"LIMIT MS", "limit_us", add_ms}, {"RESULT", "ok", add_verdict}, {0}};
-
-	return status_print_rows(ctx, json_object_get(root, "checks"), columns);
-}
-
 static json_t *check_json(const struct check *check)
 {
 	const blx_bench_result *result = &check->result;
@@ -193,6 +152,9 @@ static json_t *check_json(const struct check *check)
 
 static int tell_checks(const struct ctx *ctx, const struct check *checks, size_t count)
 {
+	static const struct status_column columns[] = {{"CHECK", "name"},
+		{"P50 MS", "p50_us", add_ms}, {"P99 MS", "p99_us", add_ms},
+		{"LIMIT MS", "limit_us", add_ms}, {"RESULT", "ok", add_verdict}, {0}};
 	json_t *list = json_array();
 	size_t slow = 0;
 	size_t i;
@@ -202,7 +164,8 @@ static int tell_checks(const struct ctx *ctx, const struct check *checks, size_t
 		slow += !is_ok(&checks[i]);
 		list = out_json_append(list, check_json(&checks[i]));
 	}
-	rv = out_show(ctx, json_pack("{s:b, s:o}", "ok", slow == 0, "checks", list), print_checks);
+	rv = status_show_rows(
+		ctx, json_pack("{s:b, s:o}", "ok", slow == 0, "checks", list), "checks", columns);
 	for (i = 0; i < count; i++) {
 		if (!is_ok(&checks[i])) {
 			hint(ctx, "slow %s: %s", checks[i].name, checks[i].remedy);
@@ -215,22 +178,17 @@ static int tell_checks(const struct ctx *ctx, const struct check *checks, size_t
 }
 
 /* Sets result->size only if the options name a disk. */
-static int measure_disk(const struct ctx *ctx, uint32_t duration_ms, blx_bench_result *result)
+static void measure_disk(const struct ctx *ctx, uint32_t duration_ms, blx_bench_result *result)
 {
 	const char *given = opt_text(&ctx->args, "data-dir");
-	blx_error error = BLX_ERROR_INIT;
 
-	if (given != NULL && given[0] == '\0') {
-		return fail_usage(ctx, "--data-dir must not be empty");
-	}
+	REFUSE_IF(ctx, given != NULL && given[0] == '\0', "--data-dir must not be empty");
 	if (given == NULL && !opt_flag(&ctx->args, "disk-only")) {
 		hint(ctx, "the disk of this host is not checked; name it with --data-dir");
-		return EXIT_OK;
+		return;
 	}
 	result->size = sizeof *result;
-	return blx_bench_disk(ctx_data_dir(ctx), duration_ms, result, &error) == 0
-		       ? EXIT_OK
-		       : fail_with(ctx, error.code, "%s", error.message);
+	must_locally(ctx, blx_bench_disk(ctx_data_dir(ctx), duration_ms, result, ctx->error));
 }
 
 static int check_perf(struct ctx *ctx)
@@ -244,22 +202,17 @@ static int check_perf(struct ctx *ctx)
 			"--data-dir"},
 	};
 	blx_bench_opts load = {sizeof load, .writers = 1, .value_len = 256,
-		.duration_ms = CHECK_DURATION_MS, .reads = 1};
-	struct load_member member;
-	int rv = ctx_duration(ctx, "duration", 1, &load.duration_ms);
+		.duration_ms = arg_duration(ctx, "duration", 1, CHECK_DURATION_MS), .reads = 1};
 
-	rv = rv != EXIT_OK ? rv : measure_disk(ctx, load.duration_ms, &checks[0].result);
-	if (rv != EXIT_OK || opt_flag(&ctx->args, "disk-only")) {
-		return rv != EXIT_OK ? rv : tell_checks(ctx, checks, 1);
+	measure_disk(ctx, load.duration_ms, &checks[0].result);
+	if (opt_flag(&ctx->args, "disk-only")) {
+		return tell_checks(ctx, checks, 1);
 	}
 	ctx_restart(ctx); /* the disk has taken its time */
-	rv = load_connect(ctx, &load, &member);
-	rv = rv != EXIT_OK ? rv : load_run(ctx, &load, &checks[1].result);
+	(void)load_connect(ctx, &load);
+	checks[1].result = load_run(ctx, &load);
 	load.reads = 0;
-	rv = rv != EXIT_OK ? rv : load_run(ctx, &load, &checks[2].result);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
+	checks[2].result = load_run(ctx, &load);
 	return checks[0].result.size != 0 ? tell_checks(ctx, checks, 3)
 					  : tell_checks(ctx, checks + 1, 2);
 }

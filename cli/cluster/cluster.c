@@ -19,7 +19,6 @@ static void print_autopilot(const json_t *status)
 {
 	const json_t *pilot = json_object_get(status, "autopilot");
 	const json_t *members = json_object_get(pilot, "members");
-	size_t i;
 
 	if (pilot == NULL) {
 		return;
@@ -27,34 +26,25 @@ static void print_autopilot(const json_t *status)
 	printf("\nautopilot: wants %lld voters%s\n",
 		(long long)json_integer_value(json_object_get(pilot, "voters")),
 		json_is_array(members) ? "" : "; the status of the leader has its decisions");
-	for (i = 0; i < json_array_size(members); i++) {
-		print_verdict(json_array_get(members, i));
+	FOREACH_ITEM (member, members) {
+		print_verdict(member);
 	}
 }
 
-static int print_status(const struct ctx *ctx, const json_t *status)
+static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	int rv = status_print_fields(ctx, status);
-
-	if (rv == EXIT_OK) {
-		printf("\n");
-		rv = status_print_members(ctx, status);
-	}
-	if (rv == EXIT_OK) {
-		shards_print_summary(status);
-		regions_print_summary(ctx, status);
-		print_autopilot(status);
-		rv = status_print_stalls(ctx, status);
-	}
-	return rv;
+	status_print_fields(status);
+	printf("\n");
+	status_print_members(ctx, status);
+	shards_print_summary(status);
+	regions_print_summary(ctx, status);
+	print_autopilot(status);
+	status_print_stalls(ctx, status);
 }
 
 static int cluster_status(struct ctx *ctx)
 {
-	json_t *status;
-	int rv = status_get(ctx, &status);
-
-	return rv != 0 ? rv : out_show(ctx, status, print_status);
+	return out_show(ctx, json_incref(status_get(ctx)), print_status);
 }
 
 const struct verb verb_cluster_status = {"cluster", "status", "", 0, 0, VERB_CONNECTED,
@@ -63,17 +53,12 @@ const struct verb verb_cluster_status = {"cluster", "status", "", 0, 0, VERB_CON
 
 static int cluster_members(struct ctx *ctx)
 {
-	json_t *status;
-	int rv = status_get(ctx, &status);
+	const json_t *status = status_get(ctx);
 
-	if (rv == 0) {
-		rv = out_show(ctx,
-			json_pack("{s:O?, s:O}", "leader", json_object_get(status, "leader"),
-				"members", json_object_get(status, "members")),
-			status_print_members);
-		json_decref(status);
-	}
-	return rv;
+	return out_show(ctx,
+		json_pack("{s:O?, s:O}", "leader", json_object_get(status, "leader"), "members",
+			json_object_get(status, "members")),
+		status_print_members);
 }
 
 const struct verb verb_cluster_members = {"cluster", "members", "", 0, 0, VERB_CONNECTED,
@@ -101,11 +86,9 @@ static int print_done(const struct ctx *ctx, const char *done, const char *name)
 		"done: %s%s%s\n", done, name != NULL ? " " : "", name != NULL ? name : "");
 }
 
-static int change(struct ctx *ctx, verb_call call)
+static int print_changed(struct ctx *ctx)
 {
-	int rv = ctx_call(ctx, call);
-
-	return rv != 0 ? rv : print_done(ctx, ctx->verb->name, ctx->args.words[0]);
+	return print_done(ctx, ctx->verb->name, ctx->args.words[0]);
 }
 
 static bool is_forced(const struct ctx *ctx)
@@ -113,47 +96,36 @@ static bool is_forced(const struct ctx *ctx)
 	return opt_flag(&ctx->args, "force");
 }
 
-static int cluster_transfer(struct ctx *ctx)
-{
-	return change(ctx, blx_leader_transfer);
-}
-
 const struct verb verb_cluster_transfer = {"cluster", "transfer", "[NAME]", 0, 1, VERB_CONNECTED,
 	.summary = "transfer leadership to a voter, or to the best one",
 	.notes = "If leader.prefer puts another zone first, leadership returns there after\n"
 		 "leader.stable_after.\n",
-	.run = cluster_transfer};
-
-static int cluster_promote(struct ctx *ctx)
-{
-	return change(ctx, blx_member_promote);
-}
+	.call = blx_leader_transfer, .run = print_changed};
 
 const struct verb verb_cluster_promote = {"cluster", "promote", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "make a learner a voter", .notes = "Waits until the learner has caught up.\n",
-	.run = cluster_promote};
+	.call = blx_member_promote, .run = print_changed};
 
 /* The groups of shards follow the change afterwards. */
 static void hint_replicas(struct ctx *ctx)
 {
 	blx_config config = BLX_CONFIG_INIT;
-	json_t *status = NULL;
 
-	if (status_read(ctx->client, ctx_left_ms(ctx), &status, NULL) == 0 &&
-		json_object_get(status, "shards") != NULL &&
+	if (json_object_get(status_try(ctx), "shards") != NULL &&
 		blx_config_get(ctx->client, NULL, &config, NULL) == 0 &&
 		config.groups_learners == 0) {
 		hint(ctx, "its replicas move to other members now; keep it running until \"blixard "
 			  "shard status --wait\" returns");
 	}
-	json_decref(status);
 }
 
 static int cluster_demote(struct ctx *ctx)
 {
-	int rv = change(ctx, is_forced(ctx) ? blx_member_force_demote : blx_member_demote);
+	int rv;
 
-	if (rv == EXIT_OK && !ctx->json) {
+	ctx_call(ctx, is_forced(ctx) ? blx_member_force_demote : blx_member_demote);
+	rv = print_changed(ctx);
+	if (!ctx->json) {
 		hint_replicas(ctx);
 	}
 	return rv;
@@ -172,7 +144,8 @@ const struct verb verb_cluster_demote = {"cluster", "demote", "NAME", 1, 1, VERB
 
 static int cluster_remove(struct ctx *ctx)
 {
-	return change(ctx, is_forced(ctx) ? blx_member_force_remove : blx_member_remove);
+	ctx_call(ctx, is_forced(ctx) ? blx_member_force_remove : blx_member_remove);
+	return print_changed(ctx);
 }
 
 const struct verb verb_cluster_remove = {"cluster", "remove", "NAME", 1, 1, VERB_MEMBER,
@@ -183,14 +156,9 @@ const struct verb verb_cluster_remove = {"cluster", "remove", "NAME", 1, 1, VERB
 
 static int node_set_address(struct ctx *ctx)
 {
-	const char *name = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
-
-	if (blx_member_set_address(
-		    ctx->client, name, ctx->args.words[1], ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return print_done(ctx, ctx->verb->name, name);
+	must(ctx, blx_member_set_address(ctx->client, ctx->args.words[0], ctx->args.words[1],
+			  ctx_left_ms(ctx), ctx->error));
+	return print_changed(ctx);
 }
 
 const struct verb verb_node_set_address = {"node", "set-address", "NAME HOST:PORT", 2, 2,
@@ -201,13 +169,9 @@ const struct verb verb_node_set_address = {"node", "set-address", "NAME HOST:POR
 
 static int node_rotate_key(struct ctx *ctx)
 {
-	uint32_t timeout_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx_left_ms(ctx) : 0;
-	blx_error error = BLX_ERROR_INIT;
 	char pin[BLX_PIN_SIZE];
 
-	if (blx_member_rotate_key(ctx->client, pin, timeout_ms, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_member_rotate_key(ctx->client, pin, ctx_left_or(ctx, 0), ctx->error));
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:s}", "pin", pin));
 	}
@@ -242,23 +206,20 @@ static int cluster_leave(struct ctx *ctx)
 {
 	struct leaving leaving = {.step = -1};
 	blx_leave_opts opts = {sizeof opts, 0, ctx_left_ms(ctx), is_forced(ctx), on_step, &leaving};
-	blx_error error = BLX_ERROR_INIT;
 	int rv;
 
-	if (!opts.force && ctx_duration(ctx, "deadline", 1, &opts.drain_ms) != 0) {
-		return EXIT_USAGE;
-	}
+	opts.drain_ms = opts.force ? 0 : arg_duration(ctx, "deadline", 1, 0);
 	progress_begin(ctx);
-	rv = blx_member_leave(ctx->client, &opts, &error);
+	rv = blx_member_leave(ctx->client, &opts, ctx->error);
 	progress_end();
 	if (rv == BLX_ETIMEOUT && leaving.step == BLX_LEAVE_DRAIN) {
 		return fail_with(ctx, rv,
 			"%s; %s is still a member and the drain continues. Try again, or end the "
 			"drain with \"blixard node undrain %s\", or use --force: the remaining "
 			"services then move when the host lease has expired",
-			error.message, leaving.name, leaving.name);
+			ctx->error->message, leaving.name, leaving.name);
 	}
-	return rv == 0 ? print_done(ctx, "leave", leaving.name) : fail(ctx, &error);
+	return rv == 0 ? print_done(ctx, "leave", leaving.name) : fail(ctx, ctx->error);
 }
 
 static const struct opt opts_leave[] = {

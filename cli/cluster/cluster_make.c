@@ -4,7 +4,6 @@
 #include "cli.h"
 #include "tokens.h"
 
-#include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,9 +22,11 @@ static const char *cluster_name(const struct ctx *ctx)
 	return name != NULL ? name : CLUSTER_NAME;
 }
 
-static int need(const struct ctx *ctx, const char *option)
+/* Returns the value of an option that must be given. */
+static const char *need(const struct ctx *ctx, const char *option)
 {
-	return opt_text(&ctx->args, option) != NULL ? 0 : fail_usage(ctx, "needs --%s", option);
+	REFUSE_IF(ctx, !opt_flag(&ctx->args, option), "needs --%s", option);
+	return opt_text(&ctx->args, option);
 }
 
 static uint32_t transport_flags(const struct ctx *ctx)
@@ -36,73 +37,36 @@ static uint32_t transport_flags(const struct ctx *ctx)
 
 /* The members of a new cluster, from --member and the arguments. */
 struct members {
-	blx_member *members; /* owned, with their texts */
+	blx_member *members; /* of the run, with their texts */
 	size_t count;
 };
 
-static void members_finish(struct members *members)
+/* The name holds a copy of the whole text, split at '=' and '#'. */
+static blx_member member_of(const struct ctx *ctx, const char *text)
 {
-	size_t i;
+	char *rest = ctx_format(ctx, "%s", text);
+	blx_member member = {.name = strsep(&rest, "=")};
 
-	for (i = 0; i < members->count; i++) {
-		free((void *)(uintptr_t)members->members[i].name);
-	}
-	free(members->members);
-	*members = (struct members){0};
+	REFUSE_IF(ctx, rest == NULL || member.name[0] == '\0' || rest[0] == '\0',
+		"member \"%s\": must be NAME=HOST:PORT[#PIN]", text);
+	member.address = strsep(&rest, "#");
+	member.pin = rest;
+	return member;
 }
 
-/* Adds a member. name holds a copy of the whole text, split at '=' and '#'. */
-static int members_add(const struct ctx *ctx, struct members *members, const char *text)
+static struct members members_read(const struct ctx *ctx)
 {
-	char *name = strdup(text);
-	char *equals = name != NULL ? strchr(name, '=') : NULL;
-	char *hash = equals != NULL ? strchr(equals, '#') : NULL;
+	size_t max = ctx->args.given_count + ctx->args.words_count + 1;
+	struct members all = {ctx_alloc(ctx, max * sizeof(blx_member))};
 
-	if (name == NULL) {
-		return fail_with(ctx, BLX_ENOMEM, "read the members");
+	FOREACH_VALUE (text, ctx, "member") {
+		all.members[all.count++] = member_of(ctx, text);
 	}
-	if (equals == NULL || equals == name || equals[1] == '\0') {
-		free(name);
-		return fail_usage(ctx, "member \"%s\": must be NAME=HOST:PORT[#PIN]", text);
+	for (size_t i = 0; i < ctx->args.words_count; i++) {
+		all.members[all.count++] = member_of(ctx, ctx->args.words[i]);
 	}
-	*equals = '\0';
-	if (hash != NULL) {
-		*hash = '\0';
-	}
-	members->members[members->count++] =
-		(blx_member){name, equals + 1, hash != NULL ? hash + 1 : NULL};
-	return 0;
-}
-
-/* Returns 0, or the exit code after printing the error. */
-static int members_read(const struct ctx *ctx, struct members *ret_members)
-{
-	const struct opt_args *args = &ctx->args;
-	struct members members = {0};
-	int rv = 0;
-	size_t i;
-
-	members.members = calloc(args->given_count + args->words_count + 1, sizeof(blx_member));
-	if (members.members == NULL) {
-		return fail_with(ctx, BLX_ENOMEM, "read the members");
-	}
-	for (i = 0; rv == 0 && i < args->given_count; i++) {
-		if (strcmp(args->given[i].opt->name, "member") == 0) {
-			rv = members_add(ctx, &members, args->given[i].value);
-		}
-	}
-	for (i = 0; rv == 0 && i < args->words_count; i++) {
-		rv = members_add(ctx, &members, args->words[i]);
-	}
-	if (rv == 0 && members.count == 0) {
-		rv = fail_usage(ctx, "needs --member NAME=HOST:PORT, once for each voter");
-	}
-	if (rv != 0) {
-		members_finish(&members);
-		return rv;
-	}
-	*ret_members = members;
-	return 0;
+	REFUSE_IF(ctx, all.count == 0, "needs --member NAME=HOST:PORT, once for each voter");
+	return all;
 }
 
 /* An operator who forgets runuser leaves files that the member's user cannot read. */
@@ -140,75 +104,60 @@ static int print_init(const struct ctx *ctx, const blx_init_opts *opts)
 	return EXIT_OK;
 }
 
-static int print_bundles(const struct ctx *ctx, const blx_bundle_opts *opts)
+static int init_bundles(struct ctx *ctx)
 {
-	int rv = out_result(ctx,
-		json_pack("{s:n, s:s, s:o}", "name", "cluster", opts->cluster, "data_dir",
-			out_json_text(opts->dir)),
-		"wrote a bundle for each of %zu members to %s\n", opts->members_count, opts->dir);
+	blx_bundle_opts opts = BLX_BUNDLE_OPTS_INIT;
+	struct members all = members_read(ctx);
+	int rv;
 
+	opts.dir = opt_text(&ctx->args, "bundle");
+	opts.cluster = cluster_name(ctx);
+	opts.members = all.members;
+	opts.members_count = all.count;
+	opts.flags = transport_flags(ctx);
+	must(ctx, blx_cluster_bundle(&opts, ctx->error));
+	rv = out_result(ctx,
+		json_pack("{s:n, s:s, s:o}", "name", "cluster", opts.cluster, "data_dir",
+			out_json_text(opts.dir)),
+		"wrote a bundle for each of %zu members to %s\n", all.count, opts.dir);
 	hint(ctx, "next, on each host: blixard cluster init --from NAME.bundle; keep the files "
 		  "secret, because with one anybody can pose as a member");
 	return rv;
 }
 
-static int init_bundles(struct ctx *ctx, const struct members *members)
-{
-	blx_bundle_opts opts = BLX_BUNDLE_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-
-	opts.dir = opt_text(&ctx->args, "bundle");
-	opts.cluster = cluster_name(ctx);
-	opts.members = members->members;
-	opts.members_count = members->count;
-	opts.flags = transport_flags(ctx);
-	return blx_cluster_bundle(&opts, &error) == 0 ? print_bundles(ctx, &opts)
-						      : fail(ctx, &error);
-}
-
-static int init_one(struct ctx *ctx, const struct members *members)
+static int init_one(struct ctx *ctx)
 {
 	blx_init_opts opts = BLX_INIT_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
 
 	opts.data_dir = ctx_data_dir(ctx);
 	opts.name = opt_text(&ctx->args, "name");
 	opts.from = opt_text(&ctx->args, "from");
 	opts.flags = transport_flags(ctx);
 	if (opts.from == NULL) {
-		opts.name = opts.name != NULL || members->count != 1 ? opts.name
-								     : members->members[0].name;
+		struct members all = members_read(ctx);
+
+		opts.name = opts.name != NULL || all.count > 1 ? need(ctx, "name")
+							       : all.members[0].name;
 		opts.cluster = cluster_name(ctx);
-		opts.members = members->members;
-		opts.members_count = members->count;
+		opts.members = all.members;
+		opts.members_count = all.count;
 	}
-	return blx_cluster_init(&opts, &error) == 0 ? print_init(ctx, &opts) : fail(ctx, &error);
+	must(ctx, blx_cluster_init(&opts, ctx->error));
+	return print_init(ctx, &opts);
 }
 
 static int cluster_init(struct ctx *ctx)
 {
-	bool bundles = opt_text(&ctx->args, "bundle") != NULL;
-	struct members members = {0};
-	int rv = 0;
+	bool bundles = opt_flag(&ctx->args, "bundle");
+	bool has_members = ctx->args.words_count > 0 || opt_flag(&ctx->args, "member");
 
-	if (bundles && (opt_text(&ctx->args, "name") != NULL ||
-			       opt_text(&ctx->args, "data-dir") != NULL)) {
-		return fail_usage(ctx, "--bundle DIR writes a file for each member, and makes no "
-				       "data directory: leave out --name and --data-dir");
-	}
-	if (opt_text(&ctx->args, "from") == NULL) {
-		rv = members_read(ctx, &members);
-	} else if (bundles || ctx->args.words_count > 0 || opt_text(&ctx->args, "member") != NULL) {
-		rv = fail_usage(ctx, "--from FILE has the members; give no others");
-	}
-	if (rv == 0 && !bundles && members.count > 1) {
-		rv = need(ctx, "name");
-	}
-	if (rv == 0) {
-		rv = bundles ? init_bundles(ctx, &members) : init_one(ctx, &members);
-	}
-	members_finish(&members);
-	return rv;
+	REFUSE_IF(ctx,
+		bundles && (opt_flag(&ctx->args, "name") || opt_flag(&ctx->args, "data-dir")),
+		"--bundle DIR writes a file for each member, and makes no data directory: leave "
+		"out --name and --data-dir");
+	REFUSE_IF(ctx, opt_flag(&ctx->args, "from") && (bundles || has_members),
+		"--from FILE has the members; give no others");
+	return bundles ? init_bundles(ctx) : init_one(ctx);
 }
 
 static const struct opt opts_init[] = {
@@ -237,12 +186,9 @@ const struct verb verb_cluster_init = {"cluster", "init", "[NAME=HOST:PORT#PIN .
 static int node_key(struct ctx *ctx)
 {
 	const char *dir = ctx_data_dir(ctx);
-	blx_error error = BLX_ERROR_INIT;
 	char pin[BLX_PIN_SIZE];
 
-	if (blx_node_key(dir, pin, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_node_key(dir, pin, ctx->error));
 	return out_result(ctx, json_pack("{s:s, s:o}", "pin", pin, "data_dir", out_json_text(dir)),
 		"%s\n", pin);
 }
@@ -257,18 +203,10 @@ const struct verb verb_node_key = {"node", "key", "", 0, 0, 0,
 static int cluster_set_addresses(struct ctx *ctx)
 {
 	const char *dir = ctx_data_dir(ctx);
-	blx_error error = BLX_ERROR_INIT;
-	struct members members;
-	int rv = members_read(ctx, &members);
+	struct members all = members_read(ctx);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx_cluster_set_addresses(dir, members.members, members.count, &error);
-	members_finish(&members);
-	if (rv != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_cluster_set_addresses(dir, all.members, all.count, ctx->error));
 	rv = out_result(
 		ctx, json_pack("{s:o}", "data_dir", out_json_text(dir)), "done: set-addresses\n");
 	hint(ctx, "do the same on the other hosts, adapt any \"listen\" option, and start the "
@@ -286,10 +224,7 @@ const struct verb verb_cluster_set_addresses = {"cluster", "set-addresses", "NAM
 /* A cluster sends its secret only over an encrypted connection. */
 static void hint_secret(const struct ctx *ctx, const char *data_dir)
 {
-	char key[PATH_MAX];
-
-	(void)snprintf(key, sizeof key, "%s/key.pem", data_dir);
-	if (access(key, F_OK) != 0) {
+	if (access(ctx_format(ctx, "%s/key.pem", data_dir), F_OK) != 0) {
 		hint(ctx,
 			"this member does not encrypt: copy the file \"secret\" from another "
 			"member to %s",
@@ -298,24 +233,18 @@ static void hint_secret(const struct ctx *ctx, const char *data_dir)
 }
 
 /* Returns the name that the token has given the member. NULL: the directory cannot be read. */
-static json_t *joined_name(const char *data_dir)
+static json_t *joined_name(const struct ctx *ctx, const char *data_dir)
 {
-	char path[PATH_MAX];
-	json_t *identity;
-	json_t *name;
+	json_t *identity = json_load_file(ctx_format(ctx, "%s/member.json", data_dir), 0, NULL);
 
-	(void)snprintf(path, sizeof path, "%s/member.json", data_dir);
-	identity = json_load_file(path, 0, NULL);
-	name = json_incref(json_object_get(identity, "name"));
-	json_decref(identity);
-	return name;
+	return json_incref(json_object_get(KEEP(ctx, identity), "name"));
 }
 
 static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 {
 	if (ctx->json) {
 		return out_json(
-			ctx, json_pack("{s:o*, s:s, s:o}", "name", joined_name(opts->data_dir),
+			ctx, json_pack("{s:o*, s:s, s:o}", "name", joined_name(ctx, opts->data_dir),
 				     "role", "learner", "data_dir", out_json_text(opts->data_dir)));
 	}
 	out_printf("joined, in %s\n", opts->data_dir);
@@ -325,37 +254,22 @@ static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 	return EXIT_OK;
 }
 
-/* With these options, anybody who reached a member of release 2efc159 could join it. */
-static int refuse_tokenless(const struct ctx *ctx)
+static int cluster_join(struct ctx *ctx)
 {
 	const char *name = opt_text(&ctx->args, "name");
+	blx_join_opts opts = BLX_JOIN_OPTS_INIT;
 
-	if (name == NULL && !opt_flag(&ctx->args, "via")) {
-		return 0;
-	}
-	return fail_usage(ctx,
+	/* With these options, anybody who reached a member of release 2efc159 could join it. */
+	REFUSE_IF(ctx, name != NULL || opt_flag(&ctx->args, "via"),
 		"a token replaces --name and --via; run \"blixard token create --name %.64s --role "
 		"learner\" at a member, and give its output to --token",
 		name != NULL ? name : "NAME");
-}
-
-static int cluster_join(struct ctx *ctx)
-{
-	blx_join_opts opts = BLX_JOIN_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	char token[TOKEN_SIZE];
-	int rv = refuse_tokenless(ctx);
-
-	rv = rv == 0 ? need(ctx, "address") : rv;
-	rv = rv == 0 ? token_take(ctx, token) : rv;
-	if (rv != 0) {
-		return rv;
-	}
 	opts.data_dir = ctx_data_dir(ctx);
-	opts.address = opt_text(&ctx->args, "address");
-	opts.token = token;
+	opts.address = need(ctx, "address");
+	opts.token = token_take(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	return blx_cluster_join(&opts, &error) == 0 ? print_join(ctx, &opts) : fail(ctx, &error);
+	must(ctx, blx_cluster_join(&opts, ctx->error));
+	return print_join(ctx, &opts);
 }
 
 static const struct opt opts_join[] = {
@@ -392,80 +306,48 @@ static int print_plan(const struct ctx *ctx, const char *plan, bool done)
 	return EXIT_FAILED;
 }
 
-static int recover_members(struct ctx *ctx, const struct members *members)
+static int recover_cluster(struct ctx *ctx)
 {
 	blx_recover_opts opts = BLX_RECOVER_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	const char *from[BLX_RECOVER_MORE_MAX + 2] = {
-		NULL}; /* one too many, for the error of the library */
+	const char *from[BLX_RECOVER_MORE_MAX + 2]; /* one too many, for the error of the library */
+	struct members all;
 	char *plan = NULL;
-	int rv;
+	int code;
 
-	opts.more_count =
-		(uint32_t)opt_values(&ctx->args, "from", from, BLX_RECOVER_MORE_MAX + 2) - 1;
+	(void)need(ctx, "from");
+	opts.more_count = (uint32_t)opt_values(&ctx->args, "from", from, COUNT(from)) - 1;
 	opts.from = from[0];
 	opts.more = from + 1;
 	opts.accept_loss = opt_flag(&ctx->args, "accept-loss");
 	opts.data_dir = ctx_data_dir(ctx);
-	opts.name = opt_text(&ctx->args, "name");
+	opts.name = need(ctx, "name");
 	opts.cluster = cluster_name(ctx);
-	opts.members = members->members;
-	opts.members_count = members->count;
+	all = members_read(ctx);
+	opts.members = all.members;
+	opts.members_count = all.count;
 	opts.confirmed = opt_flag(&ctx->args, "i-understand");
 	opts.flags = transport_flags(ctx) |
 		     (opt_flag(&ctx->args, "skip-damage") ? BLX_RECOVER_SKIP_DAMAGE : 0);
-	if (blx_cluster_recover(&opts, &plan, &error) != 0) {
-		/* A directory in place of a file also gives BLX_EIO, and is no "disk error". */
-		return error.code == BLX_EIO ? fail_with(ctx, BLX_EIO, "%s", error.message)
-					     : fail(ctx, &error);
-	}
-	rv = print_plan(ctx, plan != NULL ? plan : "", opts.confirmed != 0);
-	blx_free(plan);
-	return rv;
+	code = blx_cluster_recover(&opts, &plan, ctx->error);
+	/* A directory in place of a file also gives BLX_EIO, and is no "disk error". */
+	(code == BLX_EIO ? must_locally : must)(ctx, code);
+	return print_plan(ctx, plan != NULL ? KEEP(ctx, plan) : "", opts.confirmed != 0);
 }
 
 static int recover_group(struct ctx *ctx)
 {
 	static const char *const others[] = {"from", "name", "member", "cluster"};
 	bool is_confirmed = opt_flag(&ctx->args, "i-understand");
-	blx_error error = BLX_ERROR_INIT;
 	char *plan = NULL;
-	uint64_t group;
-	size_t i;
-	int rv;
+	uint32_t group;
 
-	for (i = 0; i < sizeof others / sizeof others[0]; i++) {
-		if (opt_text(&ctx->args, others[i]) != NULL) {
-			return fail_usage(ctx,
-				"--group changes the member in --data-dir, and takes no --%s",
-				others[i]);
-		}
+	for (size_t i = 0; i < COUNT(others); i++) {
+		REFUSE_IF(ctx, opt_flag(&ctx->args, others[i]),
+			"--group changes the member in --data-dir, and takes no --%s", others[i]);
 	}
-	if (ctx_number(ctx, "group", 0, UINT32_MAX, &group) != 0) {
-		return EXIT_USAGE;
-	}
-	if (blx_shard_recover(ctx_data_dir(ctx), (uint32_t)group, is_confirmed, &plan, &error) !=
-		0) {
-		return fail(ctx, &error);
-	}
-	rv = print_plan(ctx, plan, is_confirmed);
-	blx_free(plan);
-	return rv;
-}
-
-static int recover_cluster(struct ctx *ctx)
-{
-	struct members members;
-	int rv = need(ctx, "from");
-
-	rv = rv == 0 ? need(ctx, "name") : rv;
-	rv = rv == 0 ? members_read(ctx, &members) : rv;
-	if (rv != 0) {
-		return rv;
-	}
-	rv = recover_members(ctx, &members);
-	members_finish(&members);
-	return rv;
+	group = (uint32_t)arg_number(ctx, "group", 0, UINT32_MAX, 0);
+	must(ctx, blx_shard_recover(ctx_data_dir(ctx), group, is_confirmed, &plan, ctx->error));
+	return print_plan(ctx, KEEP(ctx, plan), is_confirmed);
 }
 
 static int recover(struct ctx *ctx)

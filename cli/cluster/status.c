@@ -7,48 +7,45 @@
 /* A long turn often consists of shorter parts, which name its cause. */
 #define STALL_PART_MS 5.0
 
-int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json)
+json_t *status_parse(const struct ctx *ctx, const char *text)
 {
 	json_error_t error;
-	json_t *json = json_loads(text, 0, &error);
+	json_t *json = KEEP(ctx, json_loads(text, 0, &error));
 
 	if (!json_is_object(json)) {
-		json_decref(json);
-		return fail_with(
-			ctx, BLX_EPROTO, "the answer is not a JSON object: %s", error.text);
+		quit(ctx, fail_with(ctx, BLX_EPROTO, "the answer is not a JSON object: %s",
+				  error.text));
 	}
-	*ret_json = json;
-	return 0;
+	return json;
 }
 
 json_t *status_take(char *text)
 {
-	json_t *json = text != NULL ? json_loads(text, 0, NULL) : NULL;
+	json_t *json = text != NULL ? json_loads(text, JSON_DECODE_ANY, NULL) : NULL;
 
 	blx_free(text);
 	return json;
 }
 
-int status_read(blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error)
+json_t *status_try(const struct ctx *ctx)
 {
 	char *text = NULL;
-	int rv = blx_status(client, timeout_ms, &text, error);
+	int code = blx_status(ctx->client, ctx_left_ms(ctx), &text, ctx->error);
+	json_t *status = status_take(text);
 
-	*ret_status = status_take(text);
-	if (rv == 0 && *ret_status == NULL && error != NULL) {
-		*error = (blx_error){
-			sizeof *error, BLX_EPROTO, .message = "the status cannot be read as JSON"};
+	if (code == 0 && status == NULL) {
+		*ctx->error = (blx_error){sizeof(blx_error), BLX_EPROTO,
+			.message = "the status cannot be read as JSON"};
 	}
-	return rv == 0 && *ret_status == NULL ? BLX_EPROTO : rv;
+	return KEEP(ctx, status);
 }
 
-int status_get(const struct ctx *ctx, json_t **ret_status)
+json_t *status_get(const struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
+	json_t *status = status_try(ctx);
 
-	return status_read(ctx->client, ctx_left_ms(ctx), ret_status, &error) == 0
-		       ? 0
-		       : fail(ctx, &error);
+	must(ctx, status == NULL);
+	return status;
 }
 
 const char *status_text(const json_t *status, const char *key)
@@ -71,21 +68,22 @@ void status_add_cell(struct out_table *table, const json_t *value)
 	}
 }
 
-int status_print_fields(const struct ctx *ctx, const json_t *status)
+void status_print_fields(const json_t *status)
 {
-	struct out_table table;
-	const char *key;
-	json_t *value;
+	struct out_table table = {.columns = 2};
 
-	out_table_init(&table, 2);
-	json_object_foreach((json_t *)(uintptr_t)status, key, value)
-	{
+	FOREACH_FIELD (key, value, status) {
 		if (!json_is_object(value) && !json_is_array(value)) {
 			out_table_add(&table, key);
 			status_add_cell(&table, value);
 		}
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
+}
+
+void status_add_text(struct out_table *table, const json_t *text)
+{
+	out_table_add(table, json_is_string(text) ? json_string_value(text) : "");
 }
 
 void status_add_names(struct out_table *table, const json_t *names)
@@ -103,22 +101,30 @@ void status_add_names(struct out_table *table, const json_t *names)
 	out_table_add(table, i > 0 ? text : "-");
 }
 
-int status_print_rows(
-	const struct ctx *ctx, const json_t *rows, const struct status_column *columns)
+int status_show_rows(
+	const struct ctx *ctx, json_t *root, const char *key, const struct status_column *columns)
 {
-	struct out_table table;
+	if (KEEP(ctx, root) == NULL || ctx->json) {
+		return out_json(ctx, json_incref(root));
+	}
+	status_print_rows(key != NULL ? json_object_get(root, key) : root, columns);
+	return EXIT_OK;
+}
 
-	out_table_init(&table, 0);
+void status_print_rows(const json_t *rows, const struct status_column *columns)
+{
+	struct out_table table = {0};
+
 	for (; columns[table.columns].head != NULL; table.columns++) {
 		out_table_add(&table, columns[table.columns].head);
 	}
-	for (size_t i = 0; i < json_array_size(rows); i++) {
+	FOREACH_ITEM (row, rows) {
 		for (const struct status_column *at = columns; at->head != NULL; at++) {
 			(at->add != NULL ? at->add : status_add_cell)(
-				&table, json_object_get(json_array_get(rows, i), at->key));
+				&table, at->key != NULL ? json_object_get(row, at->key) : row);
 		}
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
 static void add_member(struct out_table *table, const json_t *member, const char *leader)
@@ -134,49 +140,21 @@ static void add_member(struct out_table *table, const json_t *member, const char
 	}
 }
 
-static json_int_t trip_us(const json_t *member)
-{
-	return json_integer_value(json_object_get(member, "round_trip_us"));
-}
-
-static bool has_far_member(const json_t *members)
+void status_print_members(const struct ctx *ctx, const json_t *status)
 {
 	enum { FAR_US = 5000 }; /* as in lib/cluster/net/trips.h */
-	size_t i;
+	struct out_table table = out_table_of("NAME", "ID", "ADDRESS", "ROLE", "CONNECTED", "MATCH",
+		"VERSION", "ZONE", "ROUND TRIP", NULL);
 
-	for (i = 0; i < json_array_size(members); i++) {
-		if (trip_us(json_array_get(members, i)) >= FAR_US) {
-			return true;
-		}
+	table.hides_last = true;
+	FOREACH_ITEM (member, json_object_get(status, "members")) {
+		double trip_us = status_number(member, "round_trip_us");
+
+		add_member(&table, member, status_text(status, "leader"));
+		out_table_addf(&table, trip_us != 0 ? "%.1f ms" : "-", trip_us / 1000);
+		table.hides_last = table.hides_last && trip_us < FAR_US;
 	}
-	return false;
-}
-
-static void add_trip(struct out_table *table, const json_t *member)
-{
-	char text[32];
-
-	(void)snprintf(text, sizeof text, "%.1f ms", (double)trip_us(member) / 1000);
-	out_table_add(table, trip_us(member) != 0 ? text : "-");
-}
-
-int status_print_members(const struct ctx *ctx, const json_t *status)
-{
-	static const char *const heads[] = {"NAME", "ID", "ADDRESS", "ROLE", "CONNECTED", "MATCH",
-		"VERSION", "ZONE", "ROUND TRIP"};
-	const json_t *members = json_object_get(status, "members");
-	struct out_table table;
-	bool has_trips = has_far_member(members);
-	size_t i;
-
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0] - !has_trips);
-	for (i = 0; i < json_array_size(members); i++) {
-		add_member(&table, json_array_get(members, i), status_text(status, "leader"));
-		if (has_trips) {
-			add_trip(&table, json_array_get(members, i));
-		}
-	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
 static void add_stall(struct out_table *table, const json_t *stall)
@@ -190,33 +168,22 @@ static void add_stall(struct out_table *table, const json_t *stall)
 	out_table_addf(table, "%.1f ms", status_number(stall, "longest_cpu_ms"));
 }
 
-static double longest_ms_of(const json_t *stall)
+void status_print_stalls(const struct ctx *ctx, const json_t *status)
 {
-	return status_number(stall, "longest_ms");
-}
-
-int status_print_stalls(const struct ctx *ctx, const json_t *status)
-{
-	char first[BLX_NAME_SIZE + sizeof " EVENT LOOP STALLS"];
-	const char *const heads[] = {first, "OVER 1 MS", "LONGEST", "AT", "LONGEST CPU"};
-	const json_t *stalls = json_object_get(status, "loop_stalls");
-	struct out_table table;
+	const char *first = ctx_format(ctx, "%s EVENT LOOP STALLS", status_text(status, "name"));
+	struct out_table table =
+		out_table_of(first, "OVER 1 MS", "LONGEST", "AT", "LONGEST CPU", NULL);
 	bool any = false;
-	size_t i;
 
-	for (i = 0; i < json_array_size(stalls); i++) {
-		any = any || longest_ms_of(json_array_get(stalls, i)) >= STALL_LONG_MS;
-	}
-	if (!any) {
-		return EXIT_OK;
-	}
-	(void)snprintf(first, sizeof first, "%s EVENT LOOP STALLS", status_text(status, "name"));
-	printf("\n");
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (i = 0; i < json_array_size(stalls); i++) {
-		if (longest_ms_of(json_array_get(stalls, i)) >= STALL_PART_MS) {
-			add_stall(&table, json_array_get(stalls, i));
+	FOREACH_ITEM (stall, json_object_get(status, "loop_stalls")) {
+		any = any || status_number(stall, "longest_ms") >= STALL_LONG_MS;
+		if (status_number(stall, "longest_ms") >= STALL_PART_MS) {
+			add_stall(&table, stall);
 		}
 	}
-	return out_table_finish(ctx, &table);
+	if (any) {
+		printf("\n");
+		out_table_print(&table);
+	}
+	out_table_discard(&table);
 }

@@ -11,14 +11,14 @@
 struct ctx;
 struct out_table;
 
-/* Reads the member's status, which the caller releases. Returns 0 or the library's code. */
-int status_read(blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error);
-/* Does the same, but prints the error and returns the exit code. */
-int status_get(const struct ctx *ctx, json_t **ret_status);
+/* Reads the member's status, which the run owns. NULL: ctx->error says why. */
+json_t *status_try(const struct ctx *ctx);
+/* The same, but quits after an error. */
+json_t *status_get(const struct ctx *ctx);
 /* Parses a result of the library, and frees it. NULL: text is NULL, or no memory. */
 json_t *status_take(char *text);
-/* Parses JSON text of the library. The caller releases the result. Returns 0 or the exit code. */
-int status_parse(const struct ctx *ctx, const char *text, json_t **ret_json);
+/* Parses a JSON object of the library, or quits. The run owns the result. */
+json_t *status_parse(const struct ctx *ctx, const char *text);
 
 /* Returns a text field, or "" if it is null or absent. Borrowed from the status. */
 const char *status_text(const json_t *status, const char *key);
@@ -45,20 +45,24 @@ void status_add_cell(struct out_table *table, const json_t *value);
 /* A column of a table whose rows are JSON objects. */
 struct status_column {
 	const char *head; /* NULL ends the columns */
-	const char *key;
+	const char *key;  /* NULL: add gets the whole row */
 	void (*add)(struct out_table *table, const json_t *value); /* NULL: status_add_cell() */
 };
 
 /* Prints a row for each object of the array. */
-int status_print_rows(
-	const struct ctx *ctx, const json_t *rows, const struct status_column *columns);
+void status_print_rows(const json_t *rows, const struct status_column *columns);
+/* out_show() for a table. The rows are the field key of root; NULL: root itself. */
+int status_show_rows(
+	const struct ctx *ctx, json_t *root, const char *key, const struct status_column *columns);
+/* Adds a string, and an empty cell for anything else. */
+void status_add_text(struct out_table *table, const json_t *text);
 /* Adds an array of strings as "a,b", or "-" if it is empty. */
 void status_add_names(struct out_table *table, const json_t *names);
 
 /* Prints the fields that are neither objects nor arrays, one per line. */
-int status_print_fields(const struct ctx *ctx, const json_t *status);
-int status_print_members(const struct ctx *ctx, const json_t *status);
+void status_print_fields(const json_t *status);
+void status_print_members(const struct ctx *ctx, const json_t *status);
 /* Prints the work that stalled the member's loop, if any. */
-int status_print_stalls(const struct ctx *ctx, const json_t *status);
+void status_print_stalls(const struct ctx *ctx, const json_t *status);
 
 #endif

@@ -5,12 +5,7 @@
 
 #include <stddef.h>
 
-struct ctx;
-
 /* Returns NULL after the last one. */
 const char *settings_name(size_t i);
-/* Prints a hint for a name that no member acts on. A program may use it, or it is a typing
- * error. */
-void settings_hint_unknown(const struct ctx *ctx, const char *name);
 
 #endif

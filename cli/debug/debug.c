@@ -2,36 +2,22 @@
 /* debug rpc. */
 #include "cli.h"
 
-#include <unistd.h>
-
 static int debug_rpc(struct ctx *ctx)
 {
-	const char *text = ctx->args.words_count > 2 ? ctx->args.words[2] : "";
-	blx_call_opts opts = BLX_CALL_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
+	blx_call_opts opts = {
+		sizeof opts, .timeout_ms = ctx_left_ms(ctx), .id = opt_text(&ctx->args, "id")};
+	const char *text = arg_word(ctx, 2, "");
 	void *answer = NULL;
 	size_t len = 0;
-	int rv = 0;
 
-	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.id = opt_text(&ctx->args, "id");
-	if (blx_call(ctx->client, ctx->args.words[0], ctx->args.words[1], text, strlen(text), &opts,
-		    &answer, &len, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_call(ctx->client, ctx->args.words[0], ctx->args.words[1], text, strlen(text),
+			  &opts, &answer, &len, ctx->error));
+	KEEP(ctx, (char *)answer);
 	if (ctx->json) {
-		rv = out_json(ctx, out_json_add_value(json_object(), answer, len));
-	} else {
-		if (isatty(STDOUT_FILENO)) {
-			out_printable(
-				stdout, answer, len); /* escape control bytes for the terminal */
-		} else {
-			(void)fwrite(answer, 1, len, stdout);
-		}
-		(void)putchar('\n');
+		return out_json(ctx, out_json_add_value(json_object(), answer, len));
 	}
-	blx_free(answer);
-	return rv;
+	out_value(answer, len, "\n");
+	return EXIT_OK;
 }
 
 static const struct opt opts_rpc[] = {

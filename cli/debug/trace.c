@@ -28,19 +28,16 @@ static void add_after(struct out_table *table, const json_t *after_us)
 	out_table_addf(table, "%.3f ms", json_number_value(after_us) / 1000);
 }
 
-static int print(const struct ctx *ctx, const json_t *trace)
+static void print(const struct ctx *ctx, const json_t *trace)
 {
 	static const struct status_column columns[] = {{"AFTER", "after_us", add_after},
 		{"MEMBER", "member"}, {"STEP", "step"}, {"WHAT", "text"}, {0}};
-	const char *member;
-	json_t *why;
 
-	json_object_foreach(json_object_get(trace, "missing"), member, why)
-	{
+	FOREACH_FIELD (member, why, json_object_get(trace, "missing")) {
 		hint(ctx, "steps of %s are missing: %s", member, json_string_value(why));
 	}
 	printf("request %s\n", status_text(trace, "request"));
-	return status_print_rows(ctx, json_object_get(trace, "steps"), columns);
+	status_print_rows(json_object_get(trace, "steps"), columns);
 }
 
 static int show(const struct ctx *ctx, const char *id)
@@ -79,24 +76,13 @@ static int trace_put(const struct ctx *ctx, const char *path, const struct input
 
 static int debug_trace(struct ctx *ctx)
 {
-	bool has_value = ctx->args.words_count > 2;
-	struct input value = {0};
-	int rv;
+	struct input value;
 
-	if (strcmp(ctx->args.words[0], "put") != 0) {
-		return fail_usage(ctx, "\"%.40s\": only \"put\" can be traced", ctx->args.words[0]);
-	}
-	rv = has_value ? input_value(ctx, ctx->args.words[2], &value) : EXIT_OK;
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	ctx_restart(ctx);
-	rv = ctx_connect(ctx);
-	if (rv == EXIT_OK) {
-		rv = trace_put(ctx, ctx->args.words[1], has_value ? &value : NULL);
-	}
-	input_finish(&value);
-	return rv;
+	REFUSE_IF(ctx, strcmp(ctx->args.words[0], "put") != 0,
+		"\"%.40s\": only \"put\" can be traced", ctx->args.words[0]);
+	value = input_value(ctx, arg_word(ctx, 2, ""));
+	ctx_connect(ctx);
+	return trace_put(ctx, ctx->args.words[1], ctx->args.words_count > 2 ? &value : NULL);
 }
 
 const struct verb verb_debug_trace = {"debug", "trace", "put PATH [VALUE|-]", 2, 3, VERB_MEMBER,

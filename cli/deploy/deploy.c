@@ -10,28 +10,18 @@
 
 /* ---- waiting -------------------------------------------------------------------- */
 
-static int wait_for(struct ctx *ctx, uint64_t version)
+static void wait_for(struct ctx *ctx, uint64_t version)
 {
-	blx_error error = BLX_ERROR_INIT;
-	int code;
-
 	progress_begin(ctx);
-	code = blx_deployment_wait(ctx->client, ctx->args.words[0], version,
-		opt_flag(&ctx->args, "timeout") ? ctx_left_ms(ctx) : WAIT_MS, &error);
+	must(ctx, blx_deployment_wait(ctx->client, ctx->args.words[0], version,
+			  ctx_left_or(ctx, WAIT_MS), ctx->error));
 	progress_end();
-	return code == 0 ? EXIT_OK : fail(ctx, &error);
-}
-
-static int wait_if_asked(struct ctx *ctx, uint64_t version)
-{
-	return opt_flag(&ctx->args, "wait") ? wait_for(ctx, version) : EXIT_OK;
 }
 
 static int deploy_wait(struct ctx *ctx)
 {
-	int rv = wait_for(ctx, 0);
-
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	wait_for(ctx, 0);
+	return out_done(ctx);
 }
 
 const struct verb verb_deploy_wait = {"deploy", "wait", "NAME", 1, 1, VERB_CONNECTED | VERB_LONG,
@@ -67,31 +57,26 @@ static const struct opt opts_rollout[] = {OPT_ROLLOUT, {0}};
 typedef int (*define_call)(blx_client *client, const char *name, const char *text,
 	uint32_t timeout_ms, uint64_t *ret_version, char **ret_diff, blx_error *error);
 
-/* Takes ownership of fields. heading NULL: what changes is not printed. */
-static int write_fields(struct ctx *ctx, define_call call, json_t *fields, const char *heading)
+/* heading NULL: what changes is not printed. */
+static int write_fields(
+	struct ctx *ctx, define_call call, const json_t *fields, const char *heading)
 {
-	char *text = json_dumps(fields, JSON_COMPACT);
-	blx_error error = BLX_ERROR_INIT;
+	const char *text = ctx_dump(ctx, fields);
 	uint64_t version = 0;
-	char *diff = NULL;
-	int rv = text != NULL ? ctx_connect(ctx) : fail_with(ctx, BLX_ENOMEM, "read the options");
+	json_t *diff;
 
-	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], text, ctx_left_ms(ctx), &version,
-				     &diff, &error) != 0) {
-		rv = fail(ctx, &error);
+	ctx_connect(ctx);
+	diff = KEEP(
+		ctx, must_answer(ctx, call(ctx->client, ctx->args.words[0], text, ctx_left_ms(ctx),
+					      &version, ctx->answer, ctx->error)));
+	if (heading != NULL && !ctx->json) {
+		(void)diff_done(ctx, heading, json_incref(diff));
 	}
-	if (rv == EXIT_OK && heading != NULL && !ctx->json) {
-		rv = diff_done(ctx, heading, diff);
+	if (opt_flag(&ctx->args, "wait")) {
+		wait_for(ctx, version);
 	}
-	rv = rv != EXIT_OK ? rv : wait_if_asked(ctx, version);
-	if (rv == EXIT_OK && ctx->json) {
-		rv = out_json(ctx, json_pack("{s:I, s:o}", "version", (json_int_t)version,
-					   "changes", json_loads(diff, 0, NULL)));
-	}
-	blx_free(diff);
-	free(text);
-	json_decref(fields);
-	return rv;
+	return out_result(ctx,
+		json_pack("{s:I, s:O}", "version", (json_int_t)version, "changes", diff), "%s", "");
 }
 
 /* The library parses the values. Takes and returns fields; NULL: out of memory. */
@@ -99,12 +84,11 @@ static json_t *add_own_options(const struct ctx *ctx, json_t *fields)
 {
 	static const char *const names[] = {"parallel", "min_healthy", "canaries", "auto_promote",
 		"healthy_for", "deadline", "shutdown_delay", "revert"};
-	char option[DEFINITION_OPTION_SIZE];
 	json_t *update = json_object();
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		update = out_json_add_text(update, names[i],
-			opt_text(&ctx->args, definition_option(names[i], option)));
+		update = out_json_add_text(
+			update, names[i], opt_text(&ctx->args, definition_option(ctx, names[i])));
 	}
 	fields = out_json_add_text(fields, "copies", opt_text(&ctx->args, "copies"));
 	if (update != NULL && json_object_size(update) == 0) {
@@ -116,20 +100,16 @@ static json_t *add_own_options(const struct ctx *ctx, json_t *fields)
 
 static int deploy_define(struct ctx *ctx)
 {
-	blx_record *service = NULL;
-	int rv = opt_flag(&ctx->args, "copies")
-			 ? definition_of_service(ctx, &service)
-			 : fail_usage(ctx, "needs --copies N or --copies each-node");
+	const blx_record *service;
+	json_t *fields;
 
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	if (rv == EXIT_OK) {
-		unknown_warn(ctx, service);
-		rv = write_fields(ctx, blx_deployment_define,
-			add_own_options(ctx, definition_fields(service)),
-			"replaced the whole definition (\"deploy set\" changes single fields)");
-	}
-	blx_record_free(service);
-	return rv;
+	REFUSE_IF(ctx, !opt_flag(&ctx->args, "copies"), "needs --copies N or --copies each-node");
+	service = definition_of_service(ctx);
+	ctx_connect(ctx);
+	unknown_warn(ctx, service);
+	fields = KEEP(ctx, add_own_options(ctx, json_incref(definition_fields(ctx, service))));
+	return write_fields(ctx, blx_deployment_define, fields,
+		"replaced the whole definition (\"deploy set\" changes single fields)");
 }
 
 static const struct opt opts_define[] = {OPTS_DEPLOY, {0}};
@@ -146,15 +126,10 @@ const struct verb verb_deploy_define = {"deploy", "define", "NAME [-- PROGRAM [A
 
 static int deploy_set(struct ctx *ctx)
 {
-	blx_record *service = NULL;
-	json_t *changes = NULL;
-	int rv = definition_of_service(ctx, &service);
+	const blx_record *service = definition_of_service(ctx);
+	json_t *changes = definition_changes(ctx, service, add_own_options(ctx, json_object()));
 
-	rv = rv != EXIT_OK ? rv
-			   : definition_changes(
-				     ctx, service, add_own_options(ctx, json_object()), &changes);
-	blx_record_free(service);
-	return rv != EXIT_OK ? rv : write_fields(ctx, blx_deployment_set, changes, "changed");
+	return write_fields(ctx, blx_deployment_set, changes, "changed");
 }
 
 static const struct opt opts_set[] = {OPTS_DEPLOY, OPTS_SET, {0}};
@@ -165,49 +140,40 @@ const struct verb verb_deploy_set = {"deploy", "set", "NAME [-- PROGRAM [ARGUMEN
 	.notes = "For example: deploy set app --wait -- /opt/app/v2/serve\n", .opts = opts_set,
 	.run = deploy_set};
 
-static int set_one(struct ctx *ctx, const char *field, const char *value)
-{
-	return write_fields(
-		ctx, blx_deployment_set, out_json_add_text(json_object(), field, value), NULL);
-}
-
 static int deploy_scale(struct ctx *ctx)
 {
-	return set_one(ctx, "copies", ctx->args.words[1]);
+	json_t *fields = out_json_add_text(json_object(), "copies", ctx->args.words[1]);
+
+	return write_fields(ctx, blx_deployment_set, KEEP(ctx, fields), NULL);
 }
 
 const struct verb verb_deploy_scale = {"deploy", "scale", "NAME N|each-node", 2, 2,
 	VERB_MEMBER | VERB_LONG, .summary = "change the number of copies", .opts = opts_rollout,
 	.run = deploy_scale};
 
-static int deploy_start(struct ctx *ctx)
+static int set_wanted(struct ctx *ctx)
 {
-	return set_one(ctx, "wanted", "Running");
+	json_t *fields = out_json_add_text(json_object(), "wanted", ctx->verb->data);
+
+	return write_fields(ctx, blx_deployment_set, KEEP(ctx, fields), NULL);
 }
 
 const struct verb verb_deploy_start = {"deploy", "start", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
 	.summary = "start the copies of a stopped deployment", .opts = opts_rollout,
-	.run = deploy_start};
-
-static int deploy_stop(struct ctx *ctx)
-{
-	return set_one(ctx, "wanted", "Stopped");
-}
+	.run = set_wanted, .data = "Running"};
 
 const struct verb verb_deploy_stop = {"deploy", "stop", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "stop all copies of a deployment", .opts = opts_rollout, .run = deploy_stop};
+	.summary = "stop all copies of a deployment", .opts = opts_rollout, .run = set_wanted,
+	.data = "Stopped"};
 
 const struct verb verb_deploy_rm = {"deploy", "rm", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "remove a stopped deployment and its versions", .call = blx_deployment_remove};
 
 /* ---- rollouts ------------------------------------------------------------------- */
 
-static int steer(struct ctx *ctx, verb_call call)
+static int wait_if_asked(struct ctx *ctx)
 {
-	int rv = ctx_call(ctx, call);
-
-	rv = rv != EXIT_OK ? rv : wait_if_asked(ctx, 0);
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	return opt_flag(&ctx->args, "wait") ? deploy_wait(ctx) : out_done(ctx);
 }
 
 const struct verb verb_deploy_pause = {"deploy", "pause", "NAME", 1, 1, VERB_MEMBER,
@@ -216,37 +182,22 @@ const struct verb verb_deploy_pause = {"deploy", "pause", "NAME", 1, 1, VERB_MEM
 const struct verb verb_deploy_resume = {"deploy", "resume", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "continue a paused rollout", .call = blx_rollout_resume};
 
-static int deploy_promote(struct ctx *ctx)
-{
-	return steer(ctx, blx_rollout_promote);
-}
-
 const struct verb verb_deploy_promote = {"deploy", "promote", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
 	.summary = "let a version go beyond its canaries", .opts = opts_rollout,
-	.run = deploy_promote};
-
-static int deploy_restart(struct ctx *ctx)
-{
-	return steer(ctx, blx_rollout_restart);
-}
+	.call = blx_rollout_promote, .run = wait_if_asked};
 
 const struct verb verb_deploy_restart = {"deploy", "restart", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
 	.summary = "replace all copies, a few at a time", .opts = opts_rollout,
-	.run = deploy_restart};
+	.call = blx_rollout_restart, .run = wait_if_asked};
 
 static int deploy_rollback(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	uint64_t version = 0;
-	int rv = ctx_number(ctx, "to", 1, INT64_MAX, &version);
+	uint64_t version = arg_number(ctx, "to", 1, INT64_MAX, 0);
 
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	if (rv == EXIT_OK && blx_rollout_rollback(ctx->client, ctx->args.words[0], version,
-				     ctx_left_ms(ctx), &error) != 0) {
-		rv = fail(ctx, &error);
-	}
-	rv = rv != EXIT_OK ? rv : wait_if_asked(ctx, 0);
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	ctx_connect(ctx);
+	must(ctx, blx_rollout_rollback(
+			  ctx->client, ctx->args.words[0], version, ctx_left_ms(ctx), ctx->error));
+	return wait_if_asked(ctx);
 }
 
 static const struct opt opts_rollback[] = {

@@ -9,23 +9,12 @@ static int64_t number_of(const json_t *object, const char *field)
 }
 
 /* Reads the status of the first argument, or of all deployments. */
-static int read_status(struct ctx *ctx, json_t **ret_root, struct stale *ret_stale)
+static json_t *read_status(struct ctx *ctx, struct stale *ret_stale)
 {
-	blx_error error = BLX_ERROR_INIT;
-	blx_read_opts opts;
-	char *text = NULL;
-
 	stale_check(ctx, "/:deployments", ret_stale);
 	stale_warn(ctx, ret_stale);
-	opts = ctx_read_opts(ctx);
-	if (blx_deployment_status(ctx->client,
-		    ctx->args.words_count > 0 ? ctx->args.words[0] : NULL, &opts, &text,
-		    &error) != 0) {
-		return fail(ctx, &error);
-	}
-	*ret_root = json_loads(text, 0, NULL);
-	blx_free(text);
-	return EXIT_OK;
+	return must_answer(ctx, blx_deployment_status(ctx->client, arg_word(ctx, 0, NULL),
+					READ_OPTS(ctx), ctx->answer, ctx->error));
 }
 
 static void add_copies(struct out_table *table, const json_t *status)
@@ -39,67 +28,34 @@ static void add_copies(struct out_table *table, const json_t *status)
 	}
 }
 
-static int print_list(const struct ctx *ctx, const json_t *root)
-{
-	static const char *const heads[] = {
-		"NAME", "COPIES", "READY", "UPDATED", "VERSION", "ROLLOUT"};
-	const json_t *list = json_object_get(root, "deployments");
-	struct out_table table;
-
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const json_t *status = json_array_get(list, i);
-
-		out_table_add(&table, status_text(status, "name"));
-		add_copies(&table, status);
-		out_table_add_number(&table, (uint64_t)number_of(status, "ready"));
-		out_table_add_number(&table, (uint64_t)number_of(status, "updated"));
-		out_table_add_number(&table, (uint64_t)number_of(status, "version"));
-		out_table_add(&table, status_text(status, "rollout"));
-	}
-	return out_table_finish(ctx, &table);
-}
-
 static int deploy_ls(struct ctx *ctx)
 {
-	json_t *list = NULL;
+	static const struct status_column columns[] = {{"NAME", "name"},
+		{"COPIES", NULL, add_copies}, {"READY", "ready"}, {"UPDATED", "updated"},
+		{"VERSION", "version"}, {"ROLLOUT", "rollout"}, {0}};
 	struct stale stale;
-	int rv = read_status(ctx, &list, &stale);
+	json_t *root = json_pack("{s:o}", "deployments", read_status(ctx, &stale));
 
-	return rv != EXIT_OK ? rv
-			     : out_show(ctx, json_pack("{s:o}", "deployments", list), print_list);
+	return status_show_rows(ctx, root, "deployments", columns);
 }
 
 const struct verb verb_deploy_ls = {"deploy", "ls", "", 0, 0, VERB_CONNECTED,
 	.summary = "list the deployments", .opts = opts_consistent, .run = deploy_ls};
 
-static int print_copies(const struct ctx *ctx, const json_t *list)
+static void add_ready(struct out_table *table, const json_t *copy)
 {
-	static const char *const heads[] = {"COPY", "NODE", "VERSION", "STATE", "READY", "DETAIL"};
-	struct out_table table;
+	const char *ready = status_flag(copy, "ready") ? "yes" : "no";
 
-	out_printf("\n");
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const json_t *copy = json_array_get(list, i);
-		const char *ready = json_is_true(json_object_get(copy, "ready")) ? "yes" : "no";
-
-		out_table_add(&table, status_text(copy, "name"));
-		out_table_add(&table, status_text(copy, "node"));
-		out_table_add_number(&table, (uint64_t)number_of(copy, "version"));
-		out_table_add(&table, status_text(copy, "state"));
-		out_table_add(&table,
-			json_is_true(json_object_get(copy, "withdrawn")) ? "withdrawn" : ready);
-		out_table_add(&table, status_text(copy, "detail"));
-	}
-	return out_table_finish(ctx, &table);
+	out_table_add(table, status_flag(copy, "withdrawn") ? "withdrawn" : ready);
 }
 
-static int print_status(const struct ctx *ctx, const json_t *status)
+static void print_status(const struct ctx *ctx, const json_t *status)
 {
+	static const struct status_column columns[] = {{"COPY", "name"},
+		{"NODE", "node", status_add_text}, {"VERSION", "version"}, {"STATE", "state"},
+		{"READY", NULL, add_ready}, {"DETAIL", "detail", status_add_text}, {0}};
 	const json_t *copies = json_object_get(status, "copies");
 	struct out_table table;
-	int rv;
 
 	out_table_init(&table, 2);
 	out_table_add_field(&table, "rollout", status_text(status, "rollout"));
@@ -111,22 +67,20 @@ static int print_status(const struct ctx *ctx, const json_t *status)
 	out_table_add_number(&table, (uint64_t)number_of(status, "ready"));
 	out_table_add_field(&table, "waiting", status_text(status, "detail"));
 	out_table_add_field(&table, "last failure", status_text(status, "failure"));
-	rv = out_table_finish(ctx, &table);
-	return rv == EXIT_OK && json_array_size(copies) > 0 ? print_copies(ctx, copies) : rv;
+	out_table_print(&table);
+	if (json_array_size(copies) > 0) {
+		printf("\n");
+		status_print_rows(copies, columns);
+	}
 }
 
 static int deploy_status(struct ctx *ctx)
 {
-	json_t *status = NULL;
 	struct stale stale;
-	int rv = read_status(ctx, &status, &stale);
-	bool is_settled = json_is_true(json_object_get(status, "settled"));
+	json_t *status = read_status(ctx, &stale);
+	int rv = out_show(ctx, status, print_status);
 
-	rv = rv != EXIT_OK ? rv : out_show(ctx, status, print_status);
-	if (rv == EXIT_OK && stale.state.is_stale) {
-		return EXIT_NOQUORUM;
-	}
-	return rv == EXIT_OK && !is_settled ? EXIT_FAILED : rv;
+	return stale_exit_code(&stale, rv, status_flag(status, "settled"));
 }
 
 const struct verb verb_deploy_status = {"deploy", "status", "NAME", 1, 1, VERB_CONNECTED,
@@ -135,16 +89,12 @@ const struct verb verb_deploy_status = {"deploy", "status", "NAME", 1, 1, VERB_C
 		 "has no leader, so the state is stale.\n",
 	.opts = opts_consistent, .run = deploy_status};
 
-static int print_history(const struct ctx *ctx, const json_t *root)
+static void print_history(const struct ctx *ctx, const json_t *root)
 {
-	static const char *const heads[] = {
-		"VERSION", "CREATED", "CAUSE", "STATE", "SERVICE", "DETAIL"};
-	const json_t *list = json_object_get(root, "versions");
-	struct out_table table;
+	struct out_table table =
+		out_table_of("VERSION", "CREATED", "CAUSE", "STATE", "SERVICE", "DETAIL", NULL);
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const json_t *version = json_array_get(list, i);
+	FOREACH_ITEM (version, json_object_get(root, "versions")) {
 		char *service = json_dumps(json_object_get(version, "service"), JSON_COMPACT);
 
 		out_table_add_number(&table, (uint64_t)number_of(version, "version"));
@@ -160,22 +110,15 @@ static int print_history(const struct ctx *ctx, const json_t *root)
 		out_table_add(&table, status_text(version, "detail"));
 		free(service);
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
 static int deploy_history(struct ctx *ctx)
 {
-	json_t *status = NULL;
 	struct stale stale;
-	int rv = read_status(ctx, &status, &stale);
+	json_t *versions = json_object_get(KEEP(ctx, read_status(ctx, &stale)), "versions");
 
-	if (rv == EXIT_OK) {
-		rv = out_show(ctx,
-			json_pack("{s:O}", "versions", json_object_get(status, "versions")),
-			print_history);
-	}
-	json_decref(status);
-	return rv;
+	return out_show(ctx, json_pack("{s:O}", "versions", versions), print_history);
 }
 
 const struct verb verb_deploy_history = {"deploy", "history", "NAME", 1, 1, VERB_CONNECTED,

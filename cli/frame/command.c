@@ -2,10 +2,7 @@
 #include "command.h"
 
 #include "help.h"
-#include "out.h"
-
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
 
 /* The state of reading a command line from left to right. */
 struct line {
@@ -121,29 +118,19 @@ static void print_help(const struct line *line, FILE *to)
 }
 
 /* Checks that need the whole command line. */
-static int check_line(const struct ctx *ctx)
+static void check_line(const struct ctx *ctx)
 {
 	const struct verb *verb = ctx->verb;
-	size_t i;
+	const char *meant = suggest_arguments(verb);
 
-	for (i = 0; i < ctx->args.given_count; i++) {
-		if (!verb_takes(verb, ctx->args.given[i].opt)) {
-			return fail_usage(
-				ctx, "--%s does not apply here", ctx->args.given[i].opt->name);
-		}
+	for (size_t i = 0; i < ctx->args.given_count; i++) {
+		REFUSE_IF(ctx, !verb_takes(verb, ctx->args.given[i].opt),
+			"--%s does not apply here", ctx->args.given[i].opt->name);
 	}
-	if (ctx->args.words_count < verb->words_min) {
-		return fail_usage(ctx, "needs %s", verb->words);
-	}
-	if (ctx->args.words_count > verb->words_max) {
-		const char *meant = suggest_arguments(verb);
-
-		return fail_usage(ctx, "one argument too many: \"%s\"%s%s%s",
-			ctx->args.words[verb->words_max],
-			meant != NULL ? "; did you mean \"blixard " : "",
-			meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
-	}
-	return 0;
+	REFUSE_IF(ctx, ctx->args.words_count < verb->words_min, "needs %s", verb->words);
+	REFUSE_IF(ctx, ctx->args.words_count > verb->words_max, "one argument too many: \"%s\"%s",
+		ctx->args.words[verb->words_max],
+		meant != NULL ? ctx_format(ctx, "; did you mean \"blixard %s\"?", meant) : "");
 }
 
 /* Returns whether -o json is given anywhere, so that errors of the command line are JSON too. */
@@ -167,13 +154,16 @@ static bool wants_json(int argc, char **argv)
 static int run_verb(struct ctx *ctx)
 {
 	const struct verb *verb = ctx->verb;
-	int rv = (verb->flags & VERB_CONNECTED) == VERB_CONNECTED ? ctx_connect(ctx) : 0;
 
-	if (rv != 0 || verb->call == NULL) {
-		return rv != 0 ? rv : verb->run(ctx);
+	check_line(ctx);
+	ctx_settle(ctx);
+	if ((verb->flags & VERB_CONNECTED) == VERB_CONNECTED) {
+		ctx_connect(ctx);
 	}
-	rv = ctx_call(ctx, verb->call);
-	return rv != 0 ? rv : out_done(ctx);
+	if (verb->call != NULL) {
+		ctx_call(ctx, verb->call);
+	}
+	return verb->run != NULL ? verb->run(ctx) : out_done(ctx);
 }
 
 /* systemctl takes the name of the unit. */
@@ -196,7 +186,6 @@ static void hint_deployment(const struct ctx *ctx)
 		.size = sizeof opts, .consistency = BLX_READ_LOCAL, .timeout_ms = ctx->timeout_ms};
 	const char *noun = ctx->verb->noun;
 	char path[BLX_PATH_LEN_MAX + 1];
-	blx_value *value = NULL;
 	const char *name;
 
 	if (ctx->client == NULL || ctx->json || ctx->args.words_count == 0 ||
@@ -206,13 +195,12 @@ static void hint_deployment(const struct ctx *ctx)
 	}
 	name = ctx->args.words[0];
 	(void)snprintf(path, sizeof path, "/:deployments/%s", name);
-	if (blx_get(ctx->client, path, &opts, &value, NULL, NULL) == 0) {
+	if (ctx_probe(ctx, path, &opts) == 0) {
 		hint(ctx,
 			"blixard: %s is a deployment; see \"blixard deploy status %s\", or name a "
 			"copy such as %s.1",
 			name, name, name);
 	}
-	blx_value_free(value);
 }
 
 static int run(struct ctx *ctx, int argc, char **argv)
@@ -239,11 +227,7 @@ static int run(struct ctx *ctx, int argc, char **argv)
 		print_help(&line, stderr);
 		return EXIT_USAGE;
 	}
-	rv = check_line(ctx);
-	if (rv == 0) {
-		rv = ctx_settle(ctx);
-	}
-	rv = rv != 0 ? rv : run_verb(ctx);
+	rv = run_protected(ctx, run_verb);
 	if (rv == EXIT_NOTFOUND) {
 		hint_unit(ctx);
 		hint_deployment(ctx);

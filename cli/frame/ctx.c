@@ -3,18 +3,11 @@
 
 #include "colour.h"
 #include "dev.h"
-#include "out.h"
-#include "progress.h"
+#include "cli.h"
 #include "../../lib/core/base/redact.h"
-#include "stopper.h"
 
-#include <errno.h>
-#include <jansson.h>
 #include <poll.h>
 #include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -76,35 +69,31 @@ static void take_address(struct ctx *ctx)
 }
 
 /* Leaves the format in lower case for the verbs that look at the option. */
-static int take_format(struct ctx *ctx)
+static void take_format(struct ctx *ctx)
 {
 	bool draws = (ctx->verb->flags & VERB_DRAWS) != 0;
 	const char *third = strcmp(ctx->verb->noun, "dump") == 0 ? "yaml" : NULL;
 	const char *const formats[] = {
 		"table", "json", draws ? "svg" : third, draws ? "html" : NULL, NULL};
-	int format;
-	int rv = ctx_name(ctx, "output", formats, &format);
+	int format = arg_name(ctx, "--output", opt_text(&ctx->args, "output"), formats);
 
 	for (size_t i = 0; i < ctx->args.given_count; i++) {
 		if (strcmp(ctx->args.given[i].opt->name, "output") == 0) {
 			ctx->args.given[i].value = formats[format];
 		}
 	}
-	ctx->json = rv == EXIT_OK ? format == 1 : ctx->json;
-	return rv;
+	ctx->json = format == 1;
 }
 
-int ctx_settle(struct ctx *ctx)
+void ctx_settle(struct ctx *ctx)
 {
-	ctx->timeout_ms = BLX_TIMEOUT_DEFAULT_MS;
-	if (take_format(ctx) != 0 || ctx_duration_or_ms(ctx, "timeout", 1, &ctx->timeout_ms) != 0) {
-		return EXIT_USAGE;
-	}
+	take_format(ctx);
+	ctx->timeout_ms = arg_duration_or_ms(ctx, "timeout", 1, BLX_TIMEOUT_DEFAULT_MS);
 	ctx_restart(ctx);
 	take_address(ctx);
-	return opt_flag(&ctx->args, "dev") && (ctx->verb->flags & VERB_MEMBER) != 0
-		       ? dev_check_client(ctx)
-		       : 0;
+	if (opt_flag(&ctx->args, "dev") && (ctx->verb->flags & VERB_MEMBER) != 0) {
+		dev_check_client(ctx);
+	}
 }
 
 void ctx_restart(struct ctx *ctx)
@@ -117,6 +106,19 @@ uint32_t ctx_left_ms(const struct ctx *ctx)
 	int64_t left = ctx->deadline_ms - ctx_now_ms();
 
 	return left > 0 ? (uint32_t)left : 1;
+}
+
+uint32_t ctx_left_or(const struct ctx *ctx, uint32_t usual_ms)
+{
+	return opt_flag(&ctx->args, "timeout") ? ctx_left_ms(ctx) : usual_ms;
+}
+
+void ctx_default_timeout(struct ctx *ctx, uint32_t timeout_ms)
+{
+	if (!opt_flag(&ctx->args, "timeout")) {
+		ctx->timeout_ms = timeout_ms;
+		ctx_restart(ctx);
+	}
 }
 
 const char *ctx_data_dir(const struct ctx *ctx)
@@ -206,34 +208,30 @@ static int wait_connected(
 	}
 }
 
-int ctx_connect(struct ctx *ctx)
+void ctx_connect(struct ctx *ctx)
 {
 	blx_client_opts opts = ctx_client_opts(ctx);
-	blx_error error = BLX_ERROR_INIT;
 	char text[ADDRESS_SIZE];
 	const char *address = ctx->socket != ctx->credentials ? text : NULL;
 	bool waits = opt_flag(&ctx->args, "wait-ready") || (ctx->verb->flags & VERB_READY) != 0;
-	int rv = address != NULL ? address_of(ctx, text) : 0;
+	blx_client *client = ctx->shared;
 
-	if (rv == 0 && address == NULL && (ctx->verb->flags & VERB_HERE) != 0) {
-		rv = fail_usage(ctx, "which member? Name it with --socket tls://HOST:PORT");
+	if (ctx->client != NULL) {
+		return;
 	}
-	if (rv != 0) {
-		return rv;
+	if (address != NULL && address_of(ctx, text) != 0) {
+		quit(ctx, EXIT_USAGE);
 	}
-	ctx->client = ctx->shared;
-	if (ctx->client == NULL) {
-		rv = waits ? wait_connected(ctx, address, &ctx->client, &error)
-			   : blx_client_open(address, &opts, &ctx->client, &error);
+	REFUSE_IF(ctx, address == NULL && (ctx->verb->flags & VERB_HERE) != 0,
+		"which member? Name it with --socket tls://HOST:PORT");
+	if (client == NULL && (waits ? wait_connected(ctx, address, &client, ctx->error)
+				     : blx_client_open(address, &opts, &client, ctx->error)) != 0) {
+		quit(ctx, fail_connect(ctx, ctx->error));
 	}
-	if (rv != 0) {
-		ctx->client = NULL;
-		return fail_connect(ctx, &error);
+	ctx->client = client;
+	if (waits) {
+		must(ctx, blx_ready_wait(client, ctx_left_ms(ctx), ctx->error));
 	}
-	if (waits && blx_ready_wait(ctx->client, ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return 0;
 }
 
 void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
@@ -255,67 +253,68 @@ void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
 	}
 }
 
-int ctx_connect_stoppable(struct ctx *ctx)
+void ctx_connect_stoppable(struct ctx *ctx)
 {
-	int rv = stopper_start(ctx);
-
-	return rv != 0 ? rv : ctx_connect(ctx);
+	stopper_start(ctx);
+	ctx_connect(ctx);
 }
 
-blx_read_opts ctx_read_opts(const struct ctx *ctx)
+int ctx_consistency(const struct ctx *ctx)
 {
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	return opt_flag(&ctx->args, "consistent") ? BLX_READ_LINEARIZABLE : BLX_READ_LOCAL;
+}
 
+uint64_t ctx_put(struct ctx *ctx, const char *path, const void *value, size_t len)
+{
+	uint64_t revision = 0;
+
+	ctx_connect(ctx);
+	must(ctx, blx_put(ctx->client, path, value, len, WRITE_OPTS(ctx), &revision, ctx->error));
+	return revision;
+}
+
+uint64_t ctx_delete(struct ctx *ctx, const char *path)
+{
+	uint64_t revision = 0;
+
+	ctx_connect(ctx);
+	must(ctx, blx_delete(ctx->client, path, WRITE_OPTS(ctx), &revision, ctx->error));
+	return revision;
+}
+
+void ctx_call(struct ctx *ctx, verb_call call)
+{
+	ctx_connect(ctx);
+	must(ctx, call(ctx->client, arg_word(ctx, 0, NULL), ctx_left_ms(ctx), ctx->error));
+}
+
+int ctx_probe(const struct ctx *ctx, const char *path, const blx_read_opts *opts)
+{
+	blx_value *value = NULL;
+	int code = blx_get(ctx->client, path, opts, &value, NULL, NULL);
+
+	blx_value_free(value);
+	return code;
+}
+
+blx_record *ctx_record(const struct ctx *ctx, int kind, const char *name, const blx_read_opts *opts)
+{
+	blx_record *record = NULL;
+
+	(void)blx_record_get(ctx->client, kind, name, opts, &record, ctx->error);
+	return KEEP(ctx, record);
+}
+
+blx_list *ctx_list(struct ctx *ctx, const char *path)
+{
+	blx_list_opts opts = {sizeof opts, .consistency = ctx_consistency(ctx)};
+	blx_list *list = NULL;
+
+	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.consistency =
-		opt_flag(&ctx->args, "consistent") ? BLX_READ_LINEARIZABLE : BLX_READ_LOCAL;
-	return opts;
-}
-
-blx_write_opts ctx_write_opts(const struct ctx *ctx)
-{
-	return (blx_write_opts){.size = sizeof(blx_write_opts), .timeout_ms = ctx_left_ms(ctx)};
-}
-
-int ctx_delete(struct ctx *ctx, const char *path, uint64_t *ret_revision)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
-	blx_write_opts opts = ctx_write_opts(ctx);
-
-	return rv != 0 || blx_delete(ctx->client, path, &opts, ret_revision, &error) == 0
-		       ? rv
-		       : fail(ctx, &error);
-}
-
-int ctx_call(struct ctx *ctx, verb_call call)
-{
-	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx->client != NULL ? 0 : ctx_connect(ctx);
-
-	return rv != 0 || call(ctx->client, name, ctx_left_ms(ctx), &error) == 0
-		       ? rv
-		       : fail(ctx, &error);
-}
-
-int ctx_list(struct ctx *ctx, const char *path, blx_list **ret_list)
-{
-	blx_list_opts opts = BLX_LIST_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
-
-	if (rv != 0) {
-		return rv;
-	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.consistency = ctx_read_opts(ctx).consistency;
-	rv = blx_list_children(ctx->client, path, &opts, ret_list, &error);
-	if (rv != 0) {
-		return fail(ctx, &error);
-	}
-	hint_age(ctx, blx_list_age_ms(*ret_list));
-	return 0;
+	must(ctx, blx_list_children(ctx->client, path, &opts, &list, ctx->error));
+	hint_age(ctx, blx_list_age_ms(list));
+	return KEEP(ctx, list);
 }
 
 /* After a write through a follower, the next command there must read that write. This limits the
@@ -577,28 +576,20 @@ static void print_help_at(const struct ctx *ctx)
 
 int fail_usage(const struct ctx *ctx, const char *format, ...)
 {
-	blx_error error = BLX_ERROR_INIT;
-	struct said said = {.count = 0};
+	blx_error error = {sizeof error, .code = BLX_EINVAL};
 	char message[MESSAGE_SIZE];
 	va_list args;
 
 	if (ctx->is_quiet) {
 		return EXIT_USAGE;
 	}
-	error.code = BLX_EINVAL;
 	va_start(args, format);
 	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
-	blx__redact_tokens(message);
-	if (ctx->json) {
-		print_json(&error, message, NULL);
-		return EXIT_USAGE;
+	(void)print_failure(ctx, &error, NULL, message, NULL);
+	if (!ctx->json) {
+		print_help_at(ctx);
 	}
-	print_program();
-	print_where(ctx, &said, stderr);
-	print_once(&said, message, stderr);
-	fprintf(stderr, "\n");
-	print_help_at(ctx);
 	return EXIT_USAGE;
 }
 

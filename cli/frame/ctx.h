@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The context of one run of a verb: its arguments, output format and connection. The fail
  * functions print the error and return the exit code, so that a verb ends with "return
- * fail(...)". */
+ * fail(...)". The ctx and arg functions print their errors and quit, and the run owns their
+ * results: see run.h. */
 #ifndef BLX_CLI_CTX_H
 #define BLX_CLI_CTX_H
 
@@ -27,77 +28,97 @@ struct ctx {
 	blx_client
 		*shared; /* borrowed: the connection of the shell that runs the verb; NULL: none */
 	bool is_quiet;   /* print no errors of the command line */
+	/* These three belong to run_protected(). */
+	struct run *run;
+	blx_error *error; /* for the public calls of the verb's thread */
+	char **answer;    /* for must_answer() */
 };
 
 #define CTX_DAY_MS 86400000U
 
-/* Reads --output, --socket, --credentials and --timeout. Returns 0 or the exit code. */
-int ctx_settle(struct ctx *ctx);
+/* Reads --output, --socket, --credentials and --timeout. */
+void ctx_settle(struct ctx *ctx);
 /* Restarts the timeout, after a wait that it does not cover. */
 void ctx_restart(struct ctx *ctx);
 /* Returns the options for a connection, with the time left. */
 blx_client_opts ctx_client_opts(const struct ctx *ctx);
-/* Connects to the member. Returns 0, or the exit code after printing the error. */
-int ctx_connect(struct ctx *ctx);
+/* Connects to the member, unless it is connected. */
+void ctx_connect(struct ctx *ctx);
 /* Connects for a line that is not run, within a timeout of its own. Prints nothing. The client
  * stays NULL if that fails. */
 void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms);
 /* ctx_connect() for a verb that cleans up after a signal (stopper.h). */
-int ctx_connect_stoppable(struct ctx *ctx);
-/* Returns the options for a read: with the time left, and linearizable with --consistent. */
-blx_read_opts ctx_read_opts(const struct ctx *ctx);
-/* Returns the options for a write, with the time left. */
-blx_write_opts ctx_write_opts(const struct ctx *ctx);
+void ctx_connect_stoppable(struct ctx *ctx);
 
-/* Connects, and deletes a value. ret_revision may be NULL. Returns 0 or the exit code. */
-int ctx_delete(struct ctx *ctx, const char *path, uint64_t *ret_revision);
-/* Connects, and makes the call with the first argument, or NULL. Returns 0 or the exit code. */
-int ctx_call(struct ctx *ctx, verb_call call);
-/* Connects and lists the children of a path; with --consistent by a linearizable read. Returns 0
- * and a list, or the exit code after printing the error. */
-int ctx_list(struct ctx *ctx, const char *path, blx_list **ret_list);
+/* Returns BLX_READ_LINEARIZABLE with --consistent, and otherwise BLX_READ_LOCAL. */
+int ctx_consistency(const struct ctx *ctx);
+/* Pointers to options with the time left. They last until the end of the block. */
+#define READ_AS(ctx, how)                                                                          \
+	(&(blx_read_opts){                                                                         \
+		sizeof(blx_read_opts), .timeout_ms = ctx_left_ms(ctx), .consistency = (how)})
+#define READ_OPTS(ctx)   READ_AS(ctx, ctx_consistency(ctx))
+#define READ_LATEST(ctx) READ_AS(ctx, BLX_READ_LINEARIZABLE)
+#define WRITE_OPTS(ctx)  (&(blx_write_opts){sizeof(blx_write_opts), .timeout_ms = ctx_left_ms(ctx)})
+
+/* These connect, write or delete a value, and return the revision. */
+uint64_t ctx_put(struct ctx *ctx, const char *path, const void *value, size_t len);
+uint64_t ctx_delete(struct ctx *ctx, const char *path);
+/* Connects, and makes the call with the first argument, or NULL. */
+void ctx_call(struct ctx *ctx, verb_call call);
+/* Connects and lists the children of a path; with --consistent by a linearizable read. */
+blx_list *ctx_list(struct ctx *ctx, const char *path);
+/* Returns the code of blx_get(), and does not quit. */
+int ctx_probe(const struct ctx *ctx, const char *path, const blx_read_opts *opts);
+/* Reads a record. NULL: ctx->error says why. */
+blx_record *ctx_record(
+	const struct ctx *ctx, int kind, const char *name, const blx_read_opts *opts);
 void ctx_finish(struct ctx *ctx);
 
 /* Returns the time of the monotonic clock. */
 int64_t ctx_now_ms(void);
 /* Returns the rest of the timeout. It is at least 1, because 0 means the default. */
 uint32_t ctx_left_ms(const struct ctx *ctx);
+/* The same if --timeout is given, and otherwise usual_ms. */
+uint32_t ctx_left_or(const struct ctx *ctx, uint32_t usual_ms);
+/* Without --timeout, restarts the timeout with this one. */
+void ctx_default_timeout(struct ctx *ctx, uint32_t timeout_ms);
 /* Returns --data-dir, else BLIXARD_DATA_DIR, else the default. */
 const char *ctx_data_dir(const struct ctx *ctx);
 
-/*
- * These read values by blixard/parse.h. Each prints the error or the warning, and returns 0 or the
- * exit code. label names the value in messages, and may be empty. Those with an option leave the
- * result as it is if the option was not given. The caller owns the JSON that it gets.
- */
-int ctx_parse(const struct ctx *ctx, const char *label, const char *text, int kind, uint64_t min,
-	uint64_t max, uint64_t *ret_value);
-int ctx_quantity(const struct ctx *ctx, const char *option, int kind, uint64_t min, uint64_t max,
-	uint64_t *ret_value);
-int ctx_number(const struct ctx *ctx, const char *option, uint64_t min, uint64_t max,
-	uint64_t *ret_number);
+/* Returns argument number i, or usual if there are fewer. */
+const char *arg_word(const struct ctx *ctx, size_t i, const char *usual);
+/* Refuses the two options together. */
+void arg_exclude(const struct ctx *ctx, const char *one, const char *other);
+
+/* These read values by blixard/parse.h, and print its warnings. label names the value in messages,
+ * and may be empty. usual is the result for an option that is not given. */
+uint64_t arg_parse(const struct ctx *ctx, const char *label, const char *text, int kind,
+	uint64_t min, uint64_t max);
+uint64_t arg_quantity(const struct ctx *ctx, const char *option, int kind, uint64_t min,
+	uint64_t max, uint64_t usual);
+uint64_t arg_number(
+	const struct ctx *ctx, const char *option, uint64_t min, uint64_t max, uint64_t usual);
 /* Up to a day. The unit is required: people would mean seconds without it, programs milliseconds.
  */
-int ctx_duration(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t *ms);
+uint32_t arg_duration(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t usual);
 /* For the options that also take milliseconds without a unit, as scripts for 2efc159 give them. */
-int ctx_duration_or_ms(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t *ms);
-/* The first of the names is the default. */
-int ctx_name(const struct ctx *ctx, const char *option, const char *const *names, int *ret_index);
+uint32_t arg_duration_or_ms(
+	const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t usual);
+/* Returns the index among the names. text NULL: the first. */
+int arg_name(const struct ctx *ctx, const char *label, const char *text, const char *const *names);
 /* "a, b" as a list, and "a=1, b=2" as an object of strings. */
-int ctx_items(const struct ctx *ctx, const char *label, const char *text, json_t **ret_list);
-int ctx_pairs(const struct ctx *ctx, const char *label, const char *text, json_t **ret_object);
+json_t *arg_items(const struct ctx *ctx, const char *label, const char *text);
+json_t *arg_pairs(const struct ctx *ctx, const char *label, const char *text);
 /* The value of a field of that kind of record. */
-int ctx_field(const struct ctx *ctx, const char *label, int kind, const char *field,
-	const char *text, json_t **ret_value);
-int ctx_set_field(const struct ctx *ctx, const char *label, blx_record *record, const char *field,
+json_t *arg_field(
+	const struct ctx *ctx, const char *label, int kind, const char *field, const char *text);
+void arg_set_field(const struct ctx *ctx, const char *label, blx_record *record, const char *field,
 	const char *text);
-/* Report the result of a parser that the caller has called. warning may be NULL. json is freed. */
-int ctx_parsed(
-	const struct ctx *ctx, const char *label, const char *warning, const blx_error *error);
-int ctx_parsed_json(const struct ctx *ctx, const char *label, char *json, const char *warning,
-	const blx_error *error, json_t **ret_value);
+/* must() and must_answer() for a parser that the caller has called. warning may be NULL. */
+void arg_parsed(const struct ctx *ctx, const char *label, const char *warning, int code);
+json_t *arg_parsed_json(const struct ctx *ctx, const char *label, const char *warning, int code);
 
-/* Prints an error of the library. Returns the exit code. */
+/* Prints an error of the library. */
 int fail(const struct ctx *ctx, const blx_error *error);
 /* fail() for a verb with --wait. Names --timeout if its default has ended the wait. */
 int fail_wait(const struct ctx *ctx, const blx_error *error);

@@ -1,147 +1,108 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the values of options and arguments by blixard/parse.h, and prints what is wrong. */
-#include "ctx.h"
+#include "cli.h"
 
-#include <stdio.h>
-#include <string.h>
-
-#define LABEL_SIZE 64
-
-static const char *label_of(const char *option, char ret_label[LABEL_SIZE])
+const char *arg_word(const struct ctx *ctx, size_t i, const char *usual)
 {
-	(void)snprintf(ret_label, LABEL_SIZE, "--%s", option);
-	return ret_label;
+	return i < ctx->args.words_count ? ctx->args.words[i] : usual;
 }
 
-int ctx_parsed(
-	const struct ctx *ctx, const char *label, const char *warning, const blx_error *error)
+void arg_exclude(const struct ctx *ctx, const char *one, const char *other)
+{
+	REFUSE_IF(ctx, opt_flag(&ctx->args, one) && opt_flag(&ctx->args, other),
+		"--%s and --%s exclude each other", one, other);
+}
+
+void arg_parsed(const struct ctx *ctx, const char *label, const char *warning, int code)
 {
 	const char *space = label[0] != '\0' ? " " : "";
 
-	if (error->code == BLX_ENOMEM) {
-		return fail(ctx, error);
-	}
-	if (error->code != 0) {
-		return fail_usage(ctx, "%s%s%s", label, space, error->message);
-	}
+	REFUSE_IF(
+		ctx, code != 0 && code != BLX_ENOMEM, "%s%s%s", label, space, ctx->error->message);
+	must(ctx, code);
 	if (warning != NULL && warning[0] != '\0') {
 		hint(ctx, "blixard: warning: %s%s%s", label, space, warning);
 	}
-	return EXIT_OK;
 }
 
-int ctx_parsed_json(const struct ctx *ctx, const char *label, char *json, const char *warning,
-	const blx_error *error, json_t **ret_value)
+json_t *arg_parsed_json(const struct ctx *ctx, const char *label, const char *warning, int code)
 {
-	int rv = ctx_parsed(ctx, label, warning, error);
-
-	*ret_value = rv == EXIT_OK ? json_loads(json, JSON_DECODE_ANY, NULL) : NULL;
-	blx_free(json);
-	return rv == EXIT_OK && *ret_value == NULL ? fail_with(ctx, BLX_ENOMEM, "read %s", label)
-						   : rv;
+	arg_parsed(ctx, label, warning, code);
+	return KEEP(ctx, must_answer(ctx, code));
 }
 
-int ctx_parse(const struct ctx *ctx, const char *label, const char *text, int kind, uint64_t min,
-	uint64_t max, uint64_t *ret_value)
+uint64_t arg_parse(const struct ctx *ctx, const char *label, const char *text, int kind,
+	uint64_t min, uint64_t max)
 {
 	/* These say their unit in their name, or are often small. */
 	bool is_plain = strstr(label, "-ms") != NULL || kind == BLX_QUANTITY_BYTES;
 	char warning[BLX_ERROR_MESSAGE_SIZE];
-	blx_error error = BLX_ERROR_INIT;
+	uint64_t value = 0;
 
-	(void)blx_parse_quantity(text, kind, min, max, ret_value, warning, &error);
-	return ctx_parsed(ctx, label, is_plain ? NULL : warning, &error);
+	arg_parsed(ctx, label, is_plain ? NULL : warning,
+		blx_parse_quantity(text, kind, min, max, &value, warning, ctx->error));
+	return value;
 }
 
-int ctx_quantity(const struct ctx *ctx, const char *option, int kind, uint64_t min, uint64_t max,
-	uint64_t *ret_value)
+uint64_t arg_quantity(const struct ctx *ctx, const char *option, int kind, uint64_t min,
+	uint64_t max, uint64_t usual)
 {
 	const char *text = opt_text(&ctx->args, option);
-	char label[LABEL_SIZE];
 
-	return text != NULL
-		       ? ctx_parse(ctx, label_of(option, label), text, kind, min, max, ret_value)
-		       : EXIT_OK;
+	return text != NULL ? arg_parse(ctx, ctx_format(ctx, "--%s", option), text, kind, min, max)
+			    : usual;
 }
 
-int ctx_number(
-	const struct ctx *ctx, const char *option, uint64_t min, uint64_t max, uint64_t *ret_number)
+uint64_t arg_number(
+	const struct ctx *ctx, const char *option, uint64_t min, uint64_t max, uint64_t usual)
 {
-	return ctx_quantity(ctx, option, BLX_QUANTITY_COUNT, min, max, ret_number);
+	return arg_quantity(ctx, option, BLX_QUANTITY_COUNT, min, max, usual);
 }
 
-static int take_ms(
-	const struct ctx *ctx, const char *option, int kind, uint32_t min_ms, uint32_t *ms)
+uint32_t arg_duration(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t usual)
 {
-	uint64_t value = *ms;
-	int rv = ctx_quantity(ctx, option, kind, min_ms, CTX_DAY_MS, &value);
-
-	*ms = (uint32_t)value;
-	return rv;
+	return (uint32_t)arg_quantity(
+		ctx, option, BLX_QUANTITY_DURATION, min_ms, CTX_DAY_MS, usual);
 }
 
-int ctx_duration(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t *ms)
+uint32_t arg_duration_or_ms(
+	const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t usual)
 {
-	return take_ms(ctx, option, BLX_QUANTITY_DURATION, min_ms, ms);
+	return (uint32_t)arg_quantity(ctx, option, BLX_QUANTITY_MS, min_ms, CTX_DAY_MS, usual);
 }
 
-int ctx_duration_or_ms(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t *ms)
+int arg_name(const struct ctx *ctx, const char *label, const char *text, const char *const *names)
 {
-	return take_ms(ctx, option, BLX_QUANTITY_MS, min_ms, ms);
-}
-
-int ctx_name(const struct ctx *ctx, const char *option, const char *const *names, int *ret_index)
-{
-	const char *text = opt_text(&ctx->args, option);
-	blx_error error = BLX_ERROR_INIT;
-	char label[LABEL_SIZE];
 	size_t index = 0;
 
 	if (text != NULL) {
-		(void)blx_parse_name(text, names, &index, &error);
+		arg_parsed(ctx, label, NULL, blx_parse_name(text, names, &index, ctx->error));
 	}
-	*ret_index = (int)index;
-	return ctx_parsed(ctx, label_of(option, label), NULL, &error);
+	return (int)index;
 }
 
-int ctx_items(const struct ctx *ctx, const char *label, const char *text, json_t **ret_list)
+json_t *arg_items(const struct ctx *ctx, const char *label, const char *text)
 {
-	blx_error error = BLX_ERROR_INIT;
-	char *json = NULL;
-
-	(void)blx_parse_list(text, &json, &error);
-	return ctx_parsed_json(ctx, label, json, NULL, &error, ret_list);
+	return arg_parsed_json(ctx, label, NULL, blx_parse_list(text, ctx->answer, ctx->error));
 }
 
-int ctx_field(const struct ctx *ctx, const char *label, int kind, const char *field,
-	const char *text, json_t **ret_value)
+json_t *arg_field(
+	const struct ctx *ctx, const char *label, int kind, const char *field, const char *text)
 {
 	char warning[BLX_ERROR_MESSAGE_SIZE];
-	blx_error error = BLX_ERROR_INIT;
-	char *json = NULL;
 
-	(void)blx_parse_field(kind, field, text, &json, warning, &error);
-	return ctx_parsed_json(ctx, label, json, warning, &error, ret_value);
+	return arg_parsed_json(ctx, label, warning,
+		blx_parse_field(kind, field, text, ctx->answer, warning, ctx->error));
 }
 
-int ctx_pairs(const struct ctx *ctx, const char *label, const char *text, json_t **ret_object)
+json_t *arg_pairs(const struct ctx *ctx, const char *label, const char *text)
 {
-	return ctx_field(ctx, label, BLX_RECORD_HOST, "labels", text, ret_object);
+	return arg_field(ctx, label, BLX_RECORD_HOST, "labels", text);
 }
 
-int ctx_set_field(const struct ctx *ctx, const char *label, blx_record *record, const char *field,
+void arg_set_field(const struct ctx *ctx, const char *label, blx_record *record, const char *field,
 	const char *text)
 {
-	char warning[BLX_ERROR_MESSAGE_SIZE];
-	blx_error error = BLX_ERROR_INIT;
-	char *json = NULL;
-	int rv;
-
-	(void)blx_parse_field(blx_record_kind_of(record), field, text, &json, warning, &error);
-	rv = ctx_parsed(ctx, label, warning, &error);
-	if (rv == EXIT_OK && blx_record_set_json(record, field, json, &error) != 0) {
-		rv = fail(ctx, &error);
-	}
-	blx_free(json);
-	return rv;
+	record_set(
+		ctx, record, field, arg_field(ctx, label, blx_record_kind_of(record), field, text));
 }

@@ -18,4 +18,10 @@ enum exit_code {
  * repeat writes that were not applied, and must not repeat this one. */
 int exit_code_of(int code, int outcome);
 
+/* For a verb that answers a question: turns EXIT_OK into EXIT_FAILED if the answer is no. */
+static inline int exit_unless(int exit_code, int is_yes)
+{
+	return exit_code == EXIT_OK && !is_yes ? EXIT_FAILED : exit_code;
+}
+
 #endif

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "help.h"
 
-#include "ctx.h"
-
-#include <stdlib.h>
-#include <string.h>
+#include "cli.h"
 
 #define COLUMN 38
 
@@ -74,6 +71,23 @@ void help_noun(FILE *to, const char *noun)
 	}
 }
 
+/* Returns option number i of the verb: its own, then the common ones. NULL: it has fewer. */
+static const struct opt *opt_at(const struct verb *verb, size_t i)
+{
+	for (const struct opt *opt = verb->opts; opt != NULL && opt->name != NULL; opt++) {
+		if (i-- == 0) {
+			return opt;
+		}
+	}
+	for (const struct opt *opt = verb_opts_common; opt->name != NULL; opt++) {
+		if (verb_takes(verb, opt) &&
+			opt_find(verb->opts, opt->name, strlen(opt->name)) == NULL && i-- == 0) {
+			return opt;
+		}
+	}
+	return NULL;
+}
+
 void help_verb(FILE *to, const struct verb *verb)
 {
 	const struct opt *opt;
@@ -85,41 +99,24 @@ void help_verb(FILE *to, const struct verb *verb)
 		fprintf(to, "%s", verb->notes);
 	}
 	fprintf(to, "\n");
-	for (opt = verb->opts; opt != NULL && opt->name != NULL; opt++) {
+	for (size_t i = 0; (opt = opt_at(verb, i)) != NULL; i++) {
 		print_opt(to, opt);
-	}
-	for (opt = verb_opts_common; opt->name != NULL; opt++) {
-		if (verb_takes(verb, opt) &&
-			opt_find(verb->opts, opt->name, strlen(opt->name)) == NULL) {
-			print_opt(to, opt);
-		}
 	}
 }
 
 /* ---- as JSON -------------------------------------------------------------------- */
-
-static void add_opt(json_t *opts, const struct opt *opt)
-{
-	char letter[2] = {opt->letter, '\0'};
-
-	(void)json_array_append_new(opts, json_pack("{s:s, s:s?, s:s?, s:s}", "name", opt->name,
-						  "letter", opt->letter != 0 ? letter : NULL,
-						  "argument", opt->arg, "summary", opt->help));
-}
 
 static json_t *opts_json(const struct verb *verb)
 {
 	json_t *opts = json_array();
 	const struct opt *opt;
 
-	for (opt = verb->opts; opt != NULL && opt->name != NULL; opt++) {
-		add_opt(opts, opt);
-	}
-	for (opt = verb_opts_common; opt->name != NULL; opt++) {
-		if (verb_takes(verb, opt) &&
-			opt_find(verb->opts, opt->name, strlen(opt->name)) == NULL) {
-			add_opt(opts, opt);
-		}
+	for (size_t i = 0; (opt = opt_at(verb, i)) != NULL; i++) {
+		char letter[2] = {opt->letter, '\0'};
+
+		opts = out_json_append(opts, json_pack("{s:s, s:s?, s:s?, s:s}", "name", opt->name,
+						     "letter", opt->letter != 0 ? letter : NULL,
+						     "argument", opt->arg, "summary", opt->help));
 	}
 	return opts;
 }

@@ -9,19 +9,17 @@
 struct ctx;
 
 struct input {
-	const char *bytes;
+	const char *bytes; /* of the run, or of the arguments */
 	size_t len;
-	char *owned; /* owned copy of the bytes; NULL: they are borrowed from the arguments */
-	blx_reader *reader; /* owned; has the bytes of a text file */
 };
 
 /* Reads the text of a file, or of standard input ("-"), of at most max bytes. The result is UTF-8
- * with LF, and ends with a NUL. Returns 0 or the exit code. */
-int input_text(const struct ctx *ctx, const char *name, size_t max, struct input *ret_input);
+ * with LF, and ends with a NUL. */
+struct input input_text(const struct ctx *ctx, const char *name, size_t max);
 /* Returns the name of that input for messages. */
 const char *input_name(const char *name);
-/* Returns the argument itself, or the bytes of standard input if the argument is "-" or NULL. */
-int input_value(const struct ctx *ctx, const char *word, struct input *ret_input);
-void input_finish(struct input *input);
+/* Returns the argument itself, or the bytes of standard input if the argument is "-" or NULL. Then
+ * restarts the timeout, because typing may take longer. */
+struct input input_value(struct ctx *ctx, const char *word);
 
 #endif

@@ -207,14 +207,25 @@ bool opt_flag(const struct opt_args *args, const char *name)
 	return find_given(args, name) != NULL;
 }
 
+const char *opt_next(const struct opt_args *args, const char *name, size_t *at)
+{
+	while (*at < args->given_count) {
+		const struct opt_given *given = &args->given[(*at)++];
+
+		if (strcmp(given->opt->name, name) == 0) {
+			return given->value;
+		}
+	}
+	return NULL;
+}
+
 size_t opt_values(const struct opt_args *args, const char *name, const char **values, size_t max)
 {
 	size_t count = 0;
+	size_t at = 0;
 
-	for (size_t i = 0; i < args->given_count && count < max; i++) {
-		if (strcmp(args->given[i].opt->name, name) == 0) {
-			values[count++] = args->given[i].value;
-		}
+	while (count < max && (values[count] = opt_next(args, name, &at)) != NULL) {
+		count++;
 	}
 	return count;
 }

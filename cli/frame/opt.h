@@ -49,6 +49,8 @@ int opt_take(struct opt_args *args, int argc, char **argv, int *i, const struct 
 /* Returns the last given value, or NULL if the option was not given. */
 const char *opt_text(const struct opt_args *args, const char *name);
 bool opt_flag(const struct opt_args *args, const char *name);
+/* Returns the next value of an option from *at on, and moves *at past it. NULL: no more. */
+const char *opt_next(const struct opt_args *args, const char *name, size_t *at);
 /* Finds the first max values of an option that may be repeated. Returns their number. */
 size_t opt_values(const struct opt_args *args, const char *name, const char **values, size_t max);
 

@@ -2,17 +2,13 @@
 #include "out.h"
 
 #include "colour.h"
-#include "ctx.h"
-#include "progress.h"
+#include "cli.h"
 #include "../../lib/core/base/redact.h"
 
 #include <blixard/text.h>
-#include <errno.h>
-#include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
+#include <unistd.h>
 
 /* A function has lost output for lack of memory. */
 static bool is_truncated;
@@ -68,16 +64,13 @@ int out_result(const struct ctx *ctx, json_t *root, const char *format, ...)
 	return EXIT_OK;
 }
 
-int out_show(const struct ctx *ctx, json_t *root, int (*print)(const struct ctx *, const json_t *))
+int out_show(const struct ctx *ctx, json_t *root, void (*print)(const struct ctx *, const json_t *))
 {
-	int rv;
-
-	if (ctx->json || root == NULL) {
-		return out_json(ctx, root);
+	if (KEEP(ctx, root) == NULL || ctx->json) {
+		return out_json(ctx, json_incref(root));
 	}
-	rv = print(ctx, root);
-	json_decref(root);
-	return rv;
+	print(ctx, root);
+	return EXIT_OK;
 }
 
 int out_revision(const struct ctx *ctx, const char *path, uint64_t revision)
@@ -147,6 +140,17 @@ void out_printable(FILE *to, const void *bytes, size_t len)
 	free(whole);
 }
 
+void out_value(const void *bytes, size_t len, const char *end)
+{
+	if (isatty(STDOUT_FILENO)) {
+		out_printable(stdout, bytes, len);
+		end = "\n";
+	} else {
+		(void)fwrite(bytes, 1, len, stdout);
+	}
+	(void)fputs(end, stdout);
+}
+
 void out_text(FILE *to, const char *text)
 {
 	out_printable(to, text, strlen(text));
@@ -200,9 +204,14 @@ static json_t *unless_failed(int rv, json_t *root)
 	return root;
 }
 
+/* The name may be invalid UTF-8. */
 json_t *out_json_add(json_t *object, const char *name, json_t *value)
 {
-	return unless_failed(out_json_set(object, name, value), object);
+	json_t *key = out_json_text(name);
+	int rv = json_object_set_new(object, json_string_value(key), value);
+
+	json_decref(key);
+	return unless_failed(rv, object);
 }
 
 json_t *out_json_append(json_t *array, json_t *value)
@@ -241,20 +250,6 @@ json_t *out_json_revisions(json_t *object, const blx_list *list)
 					   (json_int_t)revision));
 	}
 	return out_json_add(object, "revisions", revisions);
-}
-
-int out_json_set(json_t *object, const char *name, json_t *value)
-{
-	json_t *key = out_json_text(name);
-	int rv = -1;
-
-	if (key == NULL) {
-		json_decref(value);
-		return -1;
-	}
-	rv = json_object_set_new(object, json_string_value(key), value);
-	json_decref(key);
-	return rv;
 }
 
 int out_json_value(json_t *object, const void *bytes, size_t len)
@@ -307,18 +302,11 @@ static void add_taken(struct out_table *table, char *text)
 
 void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len)
 {
-	char *text = NULL;
-	size_t size = 0;
-	FILE *to = open_memstream(&text, &size);
+	size_t size = blx_text_escape(bytes, len, NULL, 0) + 1;
+	char *text = malloc(size);
 
-	if (to == NULL) {
-		table->failed = true;
-		return;
-	}
-	out_printable(to, bytes, len);
-	if (fclose(to) != 0) {
-		free(text);
-		text = NULL;
+	if (text != NULL) {
+		(void)blx_text_escape(bytes, len, text, size);
 	}
 	add_taken(table, text);
 }
@@ -328,14 +316,18 @@ void out_table_add(struct out_table *table, const char *text)
 	out_table_add_bytes(table, text, strlen(text));
 }
 
-void out_table_begin(struct out_table *table, const char *const *heads, size_t columns)
+struct out_table out_table_of(const char *head, ...)
 {
-	size_t i;
+	struct out_table table = {0};
+	va_list heads;
 
-	out_table_init(table, columns);
-	for (i = 0; i < columns; i++) {
-		out_table_add(table, heads[i]);
+	va_start(heads, head);
+	for (; head != NULL; head = va_arg(heads, const char *)) {
+		out_table_add(&table, head);
+		table.columns++;
 	}
+	va_end(heads);
+	return table;
 }
 
 void out_table_addf(struct out_table *table, const char *format, ...)
@@ -422,11 +414,13 @@ static bool print_table(FILE *to, const struct out_table *table)
 	}
 	for (i = 0; i < table->count; i++) {
 		size_t column = i % table->columns;
-		bool last = column + 1 == table->columns;
+		bool last = column + 1 + table->hides_last == table->columns;
 		int pad = last ? 0 : (int)(widths[column] - width_of(table->cells[i]) + 2);
 
-		colour_print(to, colour_of_cell(table, i), table->cells[i]);
-		fprintf(to, "%*s%s", pad, "", last ? "\n" : "");
+		if (column + table->hides_last < table->columns) {
+			colour_print(to, colour_of_cell(table, i), table->cells[i]);
+			fprintf(to, "%*s%s", pad, "", last ? "\n" : "");
+		}
 	}
 	free(widths);
 	return true;
@@ -451,9 +445,18 @@ bool out_table_write(FILE *to, struct out_table *table)
 	return is_printed;
 }
 
-int out_table_finish(const struct ctx *ctx, struct out_table *table)
+void out_table_print(struct out_table *table)
 {
-	return out_table_write(stdout, table)
-		       ? EXIT_OK
-		       : fail_with(ctx, BLX_ENOMEM, "create the output table");
+	is_truncated |= !out_table_write(stdout, table);
+}
+
+int out_either(const struct ctx *ctx, json_t *root, struct out_table *table)
+{
+	if (ctx->json) {
+		out_table_discard(table);
+		return out_json(ctx, root);
+	}
+	json_decref(root);
+	out_table_print(table);
+	return EXIT_OK;
 }

@@ -15,9 +15,10 @@ struct ctx;
 
 /* Prints a line of JSON. Takes ownership of root. NULL counts as out of memory. */
 int out_json(const struct ctx *ctx, json_t *root);
-/* Prints root as JSON, or else by print. Takes ownership of root, like out_json(). */
-int out_show(const struct ctx *ctx, json_t *root, int (*print)(const struct ctx *, const json_t *));
-/* The same for a result whose text is one out_printf(). */
+/* Prints root as JSON, or else by print. The run then owns root. */
+int out_show(
+	const struct ctx *ctx, json_t *root, void (*print)(const struct ctx *, const json_t *));
+/* out_json(), or else one out_printf(). */
 __attribute__((format(printf, 3, 4))) int out_result(
 	const struct ctx *ctx, json_t *root, const char *format, ...);
 /* Prints like printf(), but escapes like out_printable(), except a newline that ends the format. */
@@ -32,6 +33,9 @@ int out_finish(const struct ctx *ctx, int exit_code);
 /* Prints bytes as text on one line, escaped by blx_text_escape(). */
 void out_printable(FILE *to, const void *bytes, size_t len);
 
+/* Prints a value and a newline: escaped at a terminal, and otherwise exactly, followed by end. */
+void out_value(const void *bytes, size_t len, const char *end);
+
 /* Returns whether text contains part, to avoid printing it twice. Use it for wording only:
  * behaviour depends on codes. */
 bool out_says(const char *text, const char *part);
@@ -43,9 +47,7 @@ void out_lines(FILE *to, const char *text);
 
 /* Returns the text as a JSON string, with invalid UTF-8 as %XX, like in a path. */
 json_t *out_json_text(const char *text);
-/* Sets a field whose name may be invalid UTF-8. Takes ownership of value. Returns -1 if out of
- * memory. */
-int out_json_set(json_t *object, const char *name, json_t *value);
+
 /* Sets "value", or "value_base64" if the bytes are not UTF-8. Returns -1 if out of memory. */
 int out_json_value(json_t *object, const void *bytes, size_t len);
 
@@ -66,12 +68,13 @@ struct out_table {
 	char **cells; /* owned */
 	size_t count;
 	size_t room;
-	bool failed; /* out of memory */
+	bool failed;     /* out of memory */
+	bool hides_last; /* the last column is not printed */
 };
 
 void out_table_init(struct out_table *table, size_t columns);
-/* The same, with a first row of heads. */
-void out_table_begin(struct out_table *table, const char *const *heads, size_t columns);
+/* Returns a table with a first row of heads, which end with NULL. */
+__attribute__((sentinel)) struct out_table out_table_of(const char *head, ...);
 /* Copies text into the next cell. */
 void out_table_add(struct out_table *table, const char *text);
 void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len);
@@ -82,9 +85,12 @@ __attribute__((format(printf, 2, 3))) void out_table_addf(
 void out_table_add_field(struct out_table *table, const char *name, const char *text);
 /* Frees the table without printing it. */
 void out_table_discard(struct out_table *table);
-/* Prints and frees the table. Returns the exit code. */
-int out_table_finish(const struct ctx *ctx, struct out_table *table);
+/* Prints and frees the table. out_finish() reports a lack of memory. */
+void out_table_print(struct out_table *table);
 /* The same to any stream. False: out of memory. */
 bool out_table_write(FILE *to, struct out_table *table);
+
+/* Prints root as JSON, or else the table, and frees both. */
+int out_either(const struct ctx *ctx, json_t *root, struct out_table *table);
 
 #endif

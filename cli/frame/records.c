@@ -2,14 +2,8 @@
 /* ls and show of services, nodes, placements, reservations, machines and migrations. */
 #include "records.h"
 
-#include "ctx.h"
-#include "out.h"
+#include "cli.h"
 #include "stale.h"
-#include "status.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define COLUMNS_MAX 8
 
@@ -118,22 +112,15 @@ static json_t *entry_json(const struct ctx *ctx, int kind, const struct record_m
 	return root;
 }
 
-static bool is_text(const json_t *root, const char *key, const char *text)
-{
-	const char *value = json_string_value(json_object_get(root, key));
-
-	return value != NULL && strcmp(value, text) == 0;
-}
-
 /* Returns what the column NOTE says of a record. */
 static const char *note_of(const json_t *root)
 {
 	bool is_pending = status_flag(root, "restart_pending");
 
-	if (is_text(root, "state", "Running") && is_text(root, "reason", "GuestPaused")) {
+	if (status_is(root, "state", "Running") && status_is(root, "reason", "GuestPaused")) {
 		return "paused";
 	}
-	if (is_text(root, "state", "Running") && json_is_false(json_object_get(root, "ready"))) {
+	if (status_is(root, "state", "Running") && json_is_false(json_object_get(root, "ready"))) {
 		return is_pending ? "not ready, restart pending" : "not ready";
 	}
 	return is_pending                           ? "restart pending"
@@ -141,22 +128,16 @@ static const char *note_of(const json_t *root)
 						    : "";
 }
 
-static void add_heads(struct out_table *table, const char *const *column, bool has_notes)
+/* The head of "cpu_free" is "CPU-FREE". */
+static void add_head(const struct ctx *ctx, struct out_table *table, const char *field)
 {
-	out_table_add(table, "NAME");
-	for (; *column != NULL; column++) {
-		char head[32];
-		char *at;
+	char *head = ctx_format(ctx, "%s", field);
 
-		(void)snprintf(head, sizeof head, "%s", *column);
-		for (at = head; *at != '\0'; at++) {
-			*at = *at == '_' ? '-' : (char)(*at >= 'a' && *at <= 'z' ? *at - 32 : *at);
-		}
-		out_table_add(table, head);
+	for (char *at = head; *at != '\0'; at++) {
+		*at = *at == '_' ? '-' : (char)(*at - 'a' + 'A');
 	}
-	if (has_notes) {
-		out_table_add(table, "NOTE");
-	}
+	out_table_add(table, head);
+	table->columns++;
 }
 
 /* A workload has no unit, so that column names its driver. */
@@ -170,63 +151,43 @@ static void show_driver(json_t *root)
 	}
 }
 
-/* Fills the table. Returns false if a record has a note, and the table has no column for it. */
-static bool fill_table(const struct ctx *ctx, struct out_table *table, int kind,
-	const struct record_more *more, const blx_list *list, bool has_notes)
+/* The column NOTE is there only if a record needs it. */
+static void print_table(
+	const struct ctx *ctx, int kind, const struct record_more *more, const blx_list *list)
 {
-	blx_list_entry entry = {.size = sizeof entry};
-	bool fits = true;
-	size_t count = 0;
-	size_t i;
+	struct out_table table = out_table_of("NAME", NULL);
+	const char *const *field;
 
-	while (kinds[kind].columns[count] != NULL) {
-		count++;
+	for (field = kinds[kind].columns; *field != NULL; field++) {
+		add_head(ctx, &table, *field);
 	}
-	out_table_init(table, 1 + count + has_notes);
-	add_heads(table, kinds[kind].columns, has_notes);
-	for (i = 0; fits && blx_list_at(list, i, &entry) == 0; i++) {
+	add_head(ctx, &table, "note");
+	table.hides_last = true;
+	FOREACH_ENTRY (entry, list) {
 		json_t *root;
-		size_t k;
 
 		if (!entry.has_value) {
 			continue;
 		}
 		root = entry_json(ctx, kind, more, &entry);
 		show_driver(root);
-		out_table_add(table, entry.name);
-		for (k = 0; k < count; k++) {
-			add_cell(table, json_object_get(root, kinds[kind].columns[k]));
+		out_table_add(&table, entry.name);
+		for (field = kinds[kind].columns; *field != NULL; field++) {
+			add_cell(&table, json_object_get(root, *field));
 		}
-		if (has_notes) {
-			out_table_add(table, note_of(root));
-		}
-		fits = has_notes || note_of(root)[0] == '\0';
+		out_table_add(&table, note_of(root));
+		table.hides_last = table.hides_last && note_of(root)[0] == '\0';
 		json_decref(root);
 	}
-	return fits;
-}
-
-/* The column NOTE is there only if a record needs it. */
-static int print_table(
-	const struct ctx *ctx, int kind, const struct record_more *more, const blx_list *list)
-{
-	struct out_table table;
-
-	if (!fill_table(ctx, &table, kind, more, list, false)) {
-		out_table_discard(&table);
-		(void)fill_table(ctx, &table, kind, more, list, true);
-	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
 static int print_json(const struct ctx *ctx, int kind, const struct record_more *more,
 	const blx_list *list, const struct stale *stale)
 {
-	blx_list_entry entry = {.size = sizeof entry};
 	json_t *root = json_object();
-	size_t i;
 
-	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+	FOREACH_ENTRY (entry, list) {
 		if (entry.has_value) {
 			root = out_json_add(root, entry.name,
 				stale_add(ctx, stale, entry_json(ctx, kind, more, &entry)));
@@ -237,24 +198,17 @@ static int print_json(const struct ctx *ctx, int kind, const struct record_more 
 
 bool record_warn_elsewhere(struct ctx *ctx)
 {
-	json_t *status;
-	const char *role;
-	bool is_elsewhere;
+	const char *role = json_string_value(
+		json_object_get(json_object_get(status_try(ctx), "region"), "role"));
 
-	(void)status_read(ctx->client, ctx_left_ms(ctx), &status, NULL);
-	role = json_string_value(json_object_get(json_object_get(status, "region"), "role"));
-	is_elsewhere = role != NULL && strcmp(role, "primary") != 0;
-	if (is_elsewhere) {
-		hint(ctx, "blixard: %s",
-			strcmp(role, "follower") == 0 ? "this cluster is a follower and runs "
-							"nothing; states and nodes are "
-							"those of its primary"
-						      : "this cluster is demoted and stops "
-							"everything; states and nodes are "
-							"those of before");
+	if (role == NULL || strcmp(role, "primary") == 0) {
+		return false;
 	}
-	json_decref(status);
-	return is_elsewhere;
+	hint(ctx, "blixard: this cluster is %s",
+		strcmp(role, "follower") == 0
+			? "a follower and runs nothing; states and nodes are those of its primary"
+			: "demoted and stops everything; states and nodes are those of before");
+	return true;
 }
 
 static bool says_what_runs(int kind)
@@ -271,105 +225,89 @@ static void warn_of_kind(struct ctx *ctx, int kind)
 }
 
 /* Connects, and warns if records that say what runs are stale. path: as for stale_check(). */
-static int begin_read(struct ctx *ctx, int kind, const char *path, struct stale *ret_stale)
+static struct stale begin_read(struct ctx *ctx, int kind, const char *path)
 {
-	int rv = ctx_connect(ctx);
+	struct stale stale = {.state = BLX_STALENESS_INIT};
 
-	*ret_stale = (struct stale){.state = BLX_STALENESS_INIT};
-	if (rv == EXIT_OK && (says_what_runs(kind) || kind == BLX_RECORD_HOST)) {
-		stale_check(ctx, path, ret_stale);
-		stale_warn(ctx, ret_stale);
+	ctx_connect(ctx);
+	if (says_what_runs(kind) || kind == BLX_RECORD_HOST) {
+		stale_check(ctx, path, &stale);
+		stale_warn(ctx, &stale);
 	}
-	return rv;
+	return stale;
 }
 
 int record_ls(struct ctx *ctx, int kind, const struct record_more *more)
 {
-	blx_list *list = NULL;
-	struct stale stale;
-	int rv = begin_read(ctx, kind, NULL, &stale);
+	struct stale stale = begin_read(ctx, kind, NULL);
+	const blx_list *list = ctx_list(ctx, kinds[kind].dir);
 
-	rv = rv != 0 ? rv : ctx_list(ctx, kinds[kind].dir, &list);
-	if (rv != 0) {
-		return rv;
-	}
 	warn_of_kind(ctx, kind);
-	rv = more != NULL ? more->begin(ctx, more->data) : 0;
-	if (rv == 0) {
-		rv = ctx->json ? print_json(ctx, kind, more, list, &stale)
-			       : print_table(ctx, kind, more, list);
+	if (more != NULL) {
+		more->begin(ctx, more->data);
 	}
-	blx_list_free(list);
-	return rv;
+	if (ctx->json) {
+		return print_json(ctx, kind, more, list, &stale);
+	}
+	print_table(ctx, kind, more, list);
+	return EXIT_OK;
 }
 
 /* Prints one line per field. */
-static int print_fields(const struct ctx *ctx, const json_t *root)
+static void print_fields(const json_t *root)
 {
-	struct out_table table;
-	const char *key;
-	json_t *value;
+	struct out_table table = {.columns = 2};
 
-	out_table_init(&table, 2);
-	json_object_foreach((json_t *)(uintptr_t)root, key, value)
-	{
+	FOREACH_FIELD (key, value, root) {
 		out_table_add(&table, key);
 		add_cell(&table, value);
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
-int record_path(const struct ctx *ctx, int kind, char ret_path[BLX_PATH_LEN_MAX + 1])
+json_t *record_get(const struct ctx *ctx, const blx_record *record, const char *field)
+{
+	return KEEP(ctx, must_answer(ctx, blx_record_json(record, field, ctx->answer, ctx->error)));
+}
+
+void record_set(const struct ctx *ctx, blx_record *record, const char *field, const json_t *value)
+{
+	must(ctx, blx_record_set_json(record, field, ctx_dump(ctx, value), ctx->error));
+}
+
+const char *record_path(const struct ctx *ctx, int kind)
 {
 	const char *name = ctx->args.words[0];
+	const char *path = ctx_format(ctx, "%s/%s", kinds[kind].dir, name);
 
-	if (name[0] == '\0' || strchr(name, '/') != NULL ||
-		snprintf(ret_path, BLX_PATH_LEN_MAX + 1, "%s/%s", kinds[kind].dir, name) >
-			BLX_PATH_LEN_MAX) {
-		return fail_usage(ctx, "\"%.80s\": must be a name, without \"/\"", name);
-	}
-	return EXIT_OK;
+	REFUSE_IF(ctx,
+		name[0] == '\0' || strchr(name, '/') != NULL || strlen(path) > BLX_PATH_LEN_MAX,
+		"\"%.80s\": must be a name, without \"/\"", name);
+	return path;
 }
 
 int record_show(struct ctx *ctx, int kind, const struct record_more *more)
 {
-	const char *name = ctx->args.words[0];
-	char path[BLX_PATH_LEN_MAX + 1];
-	blx_error error = BLX_ERROR_INIT;
-	blx_read_opts opts;
-	struct stale stale;
+	const char *path = record_path(ctx, kind);
+	struct stale stale = begin_read(ctx, kind, path);
 	blx_value *value;
 	json_t *root;
-	int rv;
 
-	rv = record_path(ctx, kind, path);
-	if (rv == 0) {
-		rv = begin_read(ctx, kind, path, &stale);
-	}
-	if (rv != 0) {
-		return rv;
-	}
-	opts = ctx_read_opts(ctx);
-	if (blx_get(ctx->client, path, &opts, &value, NULL, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_get(ctx->client, path, READ_OPTS(ctx), &value, NULL, ctx->error));
+	KEEP(ctx, value);
 	warn_of_kind(ctx, kind);
-	root = shown_json(ctx, kind, blx_value_data(value), blx_value_len(value));
-	blx_value_free(value);
+	root = KEEP(ctx, shown_json(ctx, kind, blx_value_data(value), blx_value_len(value)));
 	if (more != NULL && json_is_object(root)) {
-		rv = more->begin != NULL ? more->begin(ctx, more->data) : 0;
-		if (rv != 0) {
-			json_decref(root);
-			return rv;
+		if (more->begin != NULL) {
+			more->begin(ctx, more->data);
 		}
-		more->fill(name, root, more->data);
+		more->fill(ctx->args.words[0], root, more->data);
 	}
 	if (ctx->json) {
-		return out_json(ctx, stale_add(ctx, &stale, root));
+		return out_json(ctx, json_incref(stale_add(ctx, &stale, root)));
 	}
-	rv = print_fields(ctx, root);
-	json_decref(root);
-	return rv;
+	print_fields(root);
+	return EXIT_OK;
 }
 
 int record_verb_ls(struct ctx *ctx)

@@ -15,21 +15,24 @@ json_t *record_whole(const blx_record *record);
 /* The same for a service, with the computed field "restart_pending". */
 json_t *record_service_json(const blx_record *service);
 
-/* Returns the options of a service call: the rest of the timeout, --wait, and a progress
- * callback. */
+/* Connects, and returns the options of a service call: the rest of the timeout, --wait, and a
+ * progress callback. */
 blx_service_opts svc_opts_of(struct ctx *ctx);
 
 /* Migrates the service or VM of the first argument to --to. how may be NULL. */
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how);
 
-/* Finds the path of the record that the first argument names. Returns 0, or the exit code after
- * printing the error. */
-int record_path(const struct ctx *ctx, int kind, char ret_path[BLX_PATH_LEN_MAX + 1]);
+/* Returns the path of the record that the first argument names. */
+const char *record_path(const struct ctx *ctx, int kind);
+/* Returns a field of a record, or with NULL all of them. The run owns the result. */
+json_t *record_get(const struct ctx *ctx, const blx_record *record, const char *field);
+/* Sets a field of a record, or quits. */
+void record_set(const struct ctx *ctx, blx_record *record, const char *field, const json_t *value);
 
 /* Adds computed fields to records: begin reads their data once, fill adds them to each record. For
  * record_show(), begin may be NULL. */
 struct record_more {
-	int (*begin)(struct ctx *ctx, void *data);
+	void (*begin)(struct ctx *ctx, void *data);
 	void (*fill)(const char *name, json_t *root, void *data);
 	void *data;
 };

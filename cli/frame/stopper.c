@@ -34,7 +34,7 @@ static void *run(void *data)
 	_exit(EXIT_BY_SIGNAL + (send_byte(asked_by) ? wait_signal() : asked_by));
 }
 
-int stopper_start(const struct ctx *ctx)
+void stopper_start(const struct ctx *ctx)
 {
 	pthread_t thread;
 	int rv = pipe2(ends, O_CLOEXEC) == 0 ? 0 : errno;
@@ -45,7 +45,9 @@ int stopper_start(const struct ctx *ctx)
 	rv = rv != 0 ? rv : pthread_sigmask(SIG_BLOCK, &signals, NULL);
 	rv = rv != 0 ? rv : pthread_create(&thread, NULL, run, NULL);
 	rv = rv != 0 ? rv : pthread_detach(thread); /* it runs until the process ends */
-	return rv == 0 ? 0 : fail_with(ctx, BLX_EBUSY, "wait for signals: %s", strerror(rv));
+	if (rv != 0) {
+		quit(ctx, fail_with(ctx, BLX_EBUSY, "wait for signals: %s", strerror(rv)));
+	}
 }
 
 int stopper_signal(void)

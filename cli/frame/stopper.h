@@ -12,8 +12,8 @@ struct ctx;
 /* The exit code of a process that a signal ended, without the number of the signal. */
 #define EXIT_BY_SIGNAL 128
 
-/* Starts the thread. Returns 0, or the exit code after printing the error. */
-int stopper_start(const struct ctx *ctx);
+/* Starts the thread. */
+void stopper_start(const struct ctx *ctx);
 /* Returns the signal that asked the process to stop, or 0. */
 int stopper_signal(void);
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the command that the word of another tool, or a mistyped word, means. */
+#include "each.h"
 #include "help.h"
 #include "near.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
 /* The words of other tools, and ours. A row counts only where the table of verbs has ours, and
  * lacks theirs. */

@@ -36,8 +36,9 @@ struct verb {
 	const char *notes;           /* more text for its help; may be NULL */
 	const struct opt *opts;      /* its own options; may be NULL */
 	int (*run)(struct ctx *ctx); /* returns the exit code */
-	verb_call call; /* in place of run: the verb is this call, and prints nothing else */
-	int record;     /* enum blx_record_kind, if run serves several kinds */
+	verb_call call;              /* precedes run; without run, the verb prints nothing else */
+	const void *data;            /* for a function that serves several verbs */
+	int record;                  /* enum blx_record_kind, if run serves several kinds */
 };
 
 #define VERB_WORDS_ANY ((size_t)-1)

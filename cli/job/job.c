@@ -9,7 +9,7 @@
 /* ---- runs ----------------------------------------------------------------------- */
 
 /* Without --timeout a wait takes as long as the run. */
-static int wait_for(struct ctx *ctx, uint64_t run, blx_error *error)
+static int wait_for(struct ctx *ctx, uint64_t run)
 {
 	bool has_timeout = opt_flag(&ctx->args, "timeout");
 	int code;
@@ -17,7 +17,7 @@ static int wait_for(struct ctx *ctx, uint64_t run, blx_error *error)
 	progress_begin(ctx);
 	do {
 		code = blx_job_wait(ctx->client, ctx->args.words[0], run,
-			has_timeout ? ctx_left_ms(ctx) : CTX_DAY_MS, error);
+			ctx_left_or(ctx, CTX_DAY_MS), ctx->error);
 	} while (code == BLX_ETIMEOUT && !has_timeout);
 	progress_end();
 	return code;
@@ -25,15 +25,11 @@ static int wait_for(struct ctx *ctx, uint64_t run, blx_error *error)
 
 static int job_wait(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	uint64_t run = 0;
-	int rv = ctx_number(ctx, "run", 1, INT64_MAX, &run);
+	uint64_t run = arg_number(ctx, "run", 1, INT64_MAX, 0);
 
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	return wait_for(ctx, run, &error) == 0 ? out_done(ctx) : fail(ctx, &error);
+	ctx_connect(ctx);
+	must(ctx, wait_for(ctx, run));
+	return out_done(ctx);
 }
 
 static const struct opt opts_one_run[] = {
@@ -45,12 +41,11 @@ const struct verb verb_job_wait = {"job", "wait", "NAME", 1, 1, VERB_MEMBER | VE
 
 static int job_run(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
 	uint64_t run = 0;
 
-	if (blx_job_run(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &run, &error) != 0 ||
-		(opt_flag(&ctx->args, "wait") && wait_for(ctx, run, &error) != 0)) {
-		return fail(ctx, &error);
+	must(ctx, blx_job_run(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &run, ctx->error));
+	if (opt_flag(&ctx->args, "wait")) {
+		must(ctx, wait_for(ctx, run));
 	}
 	return out_result(ctx, json_pack("{s:I}", "run", (json_int_t)run), "%" PRIu64 "\n", run);
 }
@@ -62,21 +57,17 @@ const struct verb verb_job_run = {"job", "run", "NAME", 1, 1, VERB_CONNECTED | V
 	.notes = "Exit 1, with --wait: the run has not succeeded.\n", .opts = opts_run,
 	.run = job_run};
 
-static int job_stop(struct ctx *ctx)
+static int wait_stopped(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_call(ctx, blx_job_stop);
-	int code = rv == EXIT_OK && opt_flag(&ctx->args, "wait") ? wait_for(ctx, 0, &error) : 0;
+	int code = opt_flag(&ctx->args, "wait") ? wait_for(ctx, 0) : 0;
 
-	if (code != 0 && code != BLX_EFAILED && code != BLX_ENOENT) {
-		return fail(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	must(ctx, code == BLX_EFAILED || code == BLX_ENOENT ? 0 : code);
+	return out_done(ctx);
 }
 
 const struct verb verb_job_stop = {"job", "stop", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
 	.summary = "stop the active and the queued run of a job", .opts = opts_run,
-	.run = job_stop};
+	.call = blx_job_stop, .run = wait_stopped};
 
 const struct verb verb_job_suspend = {"job", "suspend", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "let the calendar start no runs until \"job resume\"", .call = blx_job_suspend};
@@ -86,14 +77,13 @@ const struct verb verb_job_resume = {"job", "resume", "NAME", 1, 1, VERB_MEMBER,
 
 /* ---- definitions ---------------------------------------------------------------- */
 
-/* The library parses the values. Returns the text for free(); NULL: out of memory. */
-static char *definition_of(const struct ctx *ctx, const blx_record *service)
+/* The library parses the values. */
+static const char *definition_of(const struct ctx *ctx, const blx_record *service)
 {
 	static const char *const options[][2] = {{"calendar", "calendar"},
 		{"run-timeout", "timeout"}, {"overlap", "overlap"}, {"missed", "missed"},
 		{"history", "history"}};
-	json_t *fields = definition_fields(service);
-	char *text;
+	json_t *fields = json_incref(definition_fields(ctx, service));
 
 	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
 		fields = out_json_add_text(
@@ -102,35 +92,19 @@ static char *definition_of(const struct ctx *ctx, const blx_record *service)
 	if (opt_flag(&ctx->args, "suspended")) {
 		fields = out_json_add(fields, "suspended", json_true());
 	}
-	text = json_dumps(fields, JSON_COMPACT);
-	json_decref(fields);
-	return text;
+	return ctx_dump(ctx, KEEP(ctx, fields));
 }
 
 static int job_define(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	blx_record *service = NULL;
-	char *text = NULL;
-	char *diff = NULL;
-	int rv = definition_of_service(ctx, &service);
+	const blx_record *service = definition_of_service(ctx);
+	int code;
 
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	if (rv == EXIT_OK) {
-		unknown_warn(ctx, service);
-		text = definition_of(ctx, service);
-		rv = text != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the options");
-	}
-	if (rv == EXIT_OK) {
-		rv = blx_job_define(ctx->client, ctx->args.words[0], text, ctx_left_ms(ctx), &diff,
-			     &error) == 0
-			     ? diff_done(ctx, "replaced the whole definition", diff)
-			     : fail(ctx, &error);
-	}
-	blx_free(diff);
-	free(text);
-	blx_record_free(service);
-	return rv;
+	ctx_connect(ctx);
+	unknown_warn(ctx, service);
+	code = blx_job_define(ctx->client, ctx->args.words[0], definition_of(ctx, service),
+		ctx_left_ms(ctx), ctx->answer, ctx->error);
+	return diff_done(ctx, "replaced the whole definition", must_answer(ctx, code));
 }
 
 static const struct opt opts_define[] = {
@@ -161,23 +135,14 @@ const struct verb verb_job_rm = {"job", "rm", "NAME", 1, 1, VERB_MEMBER,
 
 /* ---- showing -------------------------------------------------------------------- */
 
-static int job_read(struct ctx *ctx, json_t **ret_status)
+static json_t *job_read(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	blx_read_opts opts;
 	struct stale stale;
-	char *text = NULL;
 
 	stale_check(ctx, "/:jobs", &stale);
 	stale_warn(ctx, &stale);
-	opts = ctx_read_opts(ctx);
-	if (blx_job_status(ctx->client, ctx->args.words_count > 0 ? ctx->args.words[0] : NULL,
-		    &opts, &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	*ret_status = json_loads(text, 0, NULL);
-	blx_free(text);
-	return *ret_status != NULL ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "read the status");
+	return must_answer(ctx, blx_job_status(ctx->client, arg_word(ctx, 0, NULL), READ_OPTS(ctx),
+					ctx->answer, ctx->error));
 }
 
 static const char *next_of(const json_t *job)
@@ -186,66 +151,40 @@ static const char *next_of(const json_t *job)
 							       : status_text(job, "next_at");
 }
 
-static int print_jobs(const struct ctx *ctx, const json_t *root)
+static void add_next(struct out_table *table, const json_t *job)
 {
-	static const char *const heads[] = {"NAME", "CALENDAR", "NEXT", "LAST RUN", "LAST SUCCESS"};
-	const json_t *jobs = json_object_get(root, "jobs");
-	struct out_table table;
+	out_table_add(table, next_of(job));
+}
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (size_t i = 0; i < json_array_size(jobs); i++) {
-		const json_t *job = json_array_get(jobs, i);
-		const json_t *runs = json_object_get(job, "runs");
-
-		out_table_add(&table, status_text(job, "name"));
-		out_table_add(&table, status_text(job, "calendar"));
-		out_table_add(&table, next_of(job));
-		out_table_add(&table,
-			status_text(json_array_get(runs, json_array_size(runs) - 1), "state"));
-		out_table_add(&table, status_text(job, "succeeded_at"));
-	}
-	return out_table_finish(ctx, &table);
+static void add_last_run(struct out_table *table, const json_t *runs)
+{
+	out_table_add(table, status_text(json_array_get(runs, json_array_size(runs) - 1), "state"));
 }
 
 static int job_ls(struct ctx *ctx)
 {
-	json_t *jobs = NULL;
-	int rv = job_read(ctx, &jobs);
+	static const struct status_column columns[] = {{"NAME", "name"},
+		{"CALENDAR", "calendar", status_add_text}, {"NEXT", NULL, add_next},
+		{"LAST RUN", "runs", add_last_run},
+		{"LAST SUCCESS", "succeeded_at", status_add_text}, {0}};
 
-	return rv != EXIT_OK ? rv : out_show(ctx, json_pack("{s:o}", "jobs", jobs), print_jobs);
+	return status_show_rows(ctx, json_pack("{s:o}", "jobs", job_read(ctx)), "jobs", columns);
 }
 
 const struct verb verb_job_ls = {"job", "ls", "", 0, 0, VERB_CONNECTED, .summary = "list the jobs",
 	.opts = opts_consistent, .run = job_ls};
 
-static int print_runs(const struct ctx *ctx, const json_t *runs)
-{
-	static const char *const heads[] = {"RUN", "STATE", "STARTED", "ENDED", "NODE", "DETAIL"};
-	static const char *const fields[] = {"state", "started_at", "ended_at", "node", "detail"};
-	struct out_table table;
+static const struct status_column run_columns[] = {{"RUN", "number"}, {"STATE", "state"},
+	{"STARTED", "started_at", status_add_text}, {"ENDED", "ended_at", status_add_text},
+	{"NODE", "node", status_add_text}, {"DETAIL", "detail", status_add_text}, {0}};
 
-	printf("\n");
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (size_t i = 0; i < json_array_size(runs); i++) {
-		const json_t *run = json_array_get(runs, i);
-
-		out_table_add_number(
-			&table, (uint64_t)json_integer_value(json_object_get(run, "number")));
-		for (size_t k = 0; k < sizeof fields / sizeof fields[0]; k++) {
-			out_table_add(&table, status_text(run, fields[k]));
-		}
-	}
-	return out_table_finish(ctx, &table);
-}
-
-static int print_job(const struct ctx *ctx, const json_t *job)
+static void print_job(const struct ctx *ctx, const json_t *job)
 {
 	long long timeout = json_integer_value(json_object_get(job, "timeout"));
 	long long skipped = json_integer_value(json_object_get(job, "skipped"));
 	char duration[BLX_QUANTITY_SIZE] = "none";
 	const json_t *runs = json_object_get(job, "runs");
 	struct out_table table;
-	int rv;
 
 	if (timeout > 0) {
 		(void)blx_format_quantity((uint64_t)timeout, BLX_QUANTITY_DURATION, duration);
@@ -261,16 +200,16 @@ static int print_job(const struct ctx *ctx, const json_t *job)
 		out_table_add(&table, "skipped");
 		out_table_addf(&table, "%lld, last at %s", skipped, status_text(job, "skipped_at"));
 	}
-	rv = out_table_finish(ctx, &table);
-	return rv == EXIT_OK && json_array_size(runs) > 0 ? print_runs(ctx, runs) : rv;
+	out_table_print(&table);
+	if (json_array_size(runs) > 0) {
+		printf("\n");
+		status_print_rows(runs, run_columns);
+	}
 }
 
 static int job_status(struct ctx *ctx)
 {
-	json_t *job = NULL;
-	int rv = job_read(ctx, &job);
-
-	return rv != EXIT_OK ? rv : out_show(ctx, job, print_job);
+	return out_show(ctx, job_read(ctx), print_job);
 }
 
 const struct verb verb_job_status = {"job", "status", "NAME", 1, 1, VERB_CONNECTED,
@@ -300,20 +239,16 @@ static int print_entry(const void *bytes, size_t len, int is_note, void *data)
 
 static int job_logs(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
+	uint64_t run = arg_number(ctx, "run", 1, INT64_MAX, 0);
 	struct stale stale;
-	uint64_t run = 0;
-	int rv = ctx_number(ctx, "run", 1, INT64_MAX, &run);
+	int rv;
 
-	rv = rv != EXIT_OK ? rv : ctx_connect_stoppable(ctx);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
+	ctx_connect_stoppable(ctx);
 	stale_check(ctx, "/:jobs", &stale);
 	stale_warn(ctx, &stale);
 	rv = blx_job_logs_read(ctx->client, ctx->args.words[0], run, ctx->json ? BLX_LOGS_JSON : 0,
-		ctx->timeout_ms, stopper_fd(), print_entry, ctx, &error);
-	return rv == 0 ? EXIT_OK : fail(ctx, &error);
+		ctx->timeout_ms, stopper_fd(), print_entry, ctx, ctx->error);
+	return rv == 0 ? EXIT_OK : fail(ctx, ctx->error);
 }
 
 const struct verb verb_job_logs = {"job", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,

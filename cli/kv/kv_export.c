@@ -9,21 +9,21 @@
 
 static int print_values(const struct ctx *ctx, blx_export *values)
 {
-	blx_error error = BLX_ERROR_INIT;
 	const char *line = NULL;
 	uint64_t count = 0;
 
 	if (isatty(STDOUT_FILENO)) {
 		progress_end(); /* the lines would run into the bar */
 	}
-	while (!ferror(stdout) && blx_export_next(values, &line, &error) == 0 && line != NULL) {
+	while (!ferror(stdout)) {
+		must(ctx, blx_export_next(values, &line, ctx->error));
+		if (line == NULL) {
+			break;
+		}
 		progress_set(count++, blx_export_total(values), "values");
 		printf("%s\n", line);
 	}
 	progress_end();
-	if (error.code != 0) {
-		return fail(ctx, &error);
-	}
 	if (ferror(stdout) || fflush(stdout) != 0) {
 		return EXIT_FAILED; /* out_finish() says why */
 	}
@@ -38,29 +38,16 @@ static int print_values(const struct ctx *ctx, blx_export *values)
 
 static int kv_export(struct ctx *ctx)
 {
-	const char *path = ctx->args.words_count > 0 ? ctx->args.words[0] : "/";
-	blx_error error = BLX_ERROR_INIT;
+	const char *path = arg_word(ctx, 0, "/");
 	blx_export *values = NULL;
-	int rv;
 
-	if (path[0] != '/' || strlen(path) > BLX_PATH_LEN_MAX) {
-		return fail_usage(
-			ctx, "a path begins with /, and has at most %d bytes", BLX_PATH_LEN_MAX);
-	}
-	rv = ctx_connect(ctx);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	if (opt_text(&ctx->args, "timeout") == NULL) {
-		ctx->timeout_ms = EXPORT_MS;
-		ctx_restart(ctx);
-	}
+	REFUSE_IF(ctx, path[0] != '/' || strlen(path) > BLX_PATH_LEN_MAX,
+		"a path begins with /, and has at most %d bytes", BLX_PATH_LEN_MAX);
+	ctx_connect(ctx);
+	ctx_default_timeout(ctx, EXPORT_MS);
 	progress_begin(ctx);
-	rv = blx_export_open(ctx->client, path, ctx_left_ms(ctx), &values, &error) == 0
-		     ? print_values(ctx, values)
-		     : fail(ctx, &error);
-	blx_export_free(values);
-	return rv;
+	must(ctx, blx_export_open(ctx->client, path, ctx_left_ms(ctx), &values, ctx->error));
+	return print_values(ctx, KEEP(ctx, values));
 }
 
 const struct verb verb_kv_export = {"kv", "export", "[PATH]", 0, 1, VERB_MEMBER | VERB_LONG,

@@ -65,8 +65,9 @@ static void hint_losses(const struct ctx *ctx, const blx_import_status *status)
 }
 
 /* Lists the keys that cannot be imported. */
-static int skip_invalid(const struct ctx *ctx, blx_import *import, json_t **skipped)
+static json_t *skip_invalid(const struct ctx *ctx, blx_import *import)
 {
+	json_t *skipped = json_array();
 	blx_error error = {.size = sizeof error, .outcome = BLX_OUTCOME_NOT_APPLIED};
 	const char *first = NULL;
 	const char *cause;
@@ -75,39 +76,38 @@ static int skip_invalid(const struct ctx *ctx, blx_import *import, json_t **skip
 
 	for (; blx_import_skip(import, &cause, &code) == 0; count++) {
 		hint(ctx, "blixard: cannot import %s", cause);
-		*skipped = out_json_append(*skipped, out_json_text(cause));
+		skipped = out_json_append(skipped, out_json_text(cause));
 		first = count == 0 ? cause : first;
 		error.code = count == 0 ? code : error.code;
 	}
+	KEEP(ctx, skipped);
 	if (count == 0 || opt_flag(&ctx->args, "skip-invalid")) {
-		return EXIT_OK;
+		return skipped;
 	}
 	(void)snprintf(error.message, sizeof error.message,
 		"%.160s; invalid keys: %zu; --skip-invalid imports the others", first, count);
-	return fail(ctx, &error);
+	quit(ctx, fail(ctx, &error));
 }
 
 static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 {
 	blx_import_status status = BLX_IMPORT_STATUS_INIT;
 	bool is_dry = opt_flag(&ctx->args, "dry-run");
-	blx_error error = BLX_ERROR_INIT;
+	int rv = EXIT_OK;
 	int printed;
-	int rv;
 
 	(void)blx_import_status_get(import, &status, NULL);
 	hint_losses(ctx, &status);
 	ctx_restart(ctx);
-	rv = is_dry ? EXIT_OK : ctx_connect(ctx);
-	if (rv != EXIT_OK) {
-		return rv;
+	if (!is_dry) {
+		ctx_connect(ctx);
 	}
 	while (!is_dry && rv == EXIT_OK && status.written < status.entries) {
 		progress_set(status.written, status.entries, "values");
 		ctx_restart(ctx);
-		rv = blx_import_write(ctx->client, import, ctx_left_ms(ctx), &error) == 0
-			     ? EXIT_OK
-			     : fail(ctx, &error);
+		if (blx_import_write(ctx->client, import, ctx_left_ms(ctx), ctx->error) != 0) {
+			rv = fail(ctx, ctx->error);
+		}
 		(void)blx_import_status_get(import, &status, NULL);
 	}
 	progress_end();
@@ -117,30 +117,17 @@ static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 
 static int kv_import(struct ctx *ctx)
 {
-	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : "-";
 	const char *prefix = opt_text(&ctx->args, "prefix");
-	blx_error error = BLX_ERROR_INIT;
 	blx_import *import = NULL;
 	struct input input;
-	json_t *skipped;
-	int rv;
 
-	if (prefix != NULL && (prefix[0] != '/' || strlen(prefix) >= BLX_PATH_LEN_MAX)) {
-		return fail_usage(ctx, "--prefix \"%.80s\": must be a path, such as /old", prefix);
-	}
-	rv = input_text(ctx, name, INPUT_MAX, &input);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
+	REFUSE_IF(ctx, prefix != NULL && (prefix[0] != '/' || strlen(prefix) >= BLX_PATH_LEN_MAX),
+		"--prefix \"%.80s\": must be a path, such as /old", prefix);
+	input = input_text(ctx, arg_word(ctx, 0, "-"), INPUT_MAX);
 	progress_begin(ctx);
-	rv = blx_import_create(input.bytes, input.len, prefix, &import, &error);
-	input_finish(&input);
-	skipped = json_array();
-	rv = rv == 0 ? skip_invalid(ctx, import, &skipped) : fail(ctx, &error);
-	rv = rv == EXIT_OK ? write_all(ctx, import, skipped) : rv;
-	json_decref(skipped);
-	blx_import_free(import);
-	return rv;
+	must(ctx, blx_import_create(input.bytes, input.len, prefix, &import, ctx->error));
+	run_release(ctx); /* the input may be large */
+	return write_all(ctx, import, skip_invalid(ctx, KEEP(ctx, import)));
 }
 
 static const struct opt opts_import[] = {

@@ -3,31 +3,19 @@
 #include "cli.h"
 #include "kv_read.h"
 
-#include <limits.h>
-#include <unistd.h>
-
 /* "/services" and "/:services" are different paths that are easily confused. If the first does
  * not exist but the second does, hint at the second. */
 static void hint_twin(const struct ctx *ctx, const char *path)
 {
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	char twin[BLX_PATH_LEN_MAX + 2];
-	blx_value *value = NULL;
+	size_t len = strlen(path);
+	const char *twin;
 	int code;
 
-	if (ctx->json || path[0] != '/' || path[1] == ':' || path[1] == '\0' ||
-		strlen(path) >= BLX_PATH_LEN_MAX) {
+	if (ctx->json || path[0] != '/' || path[1] == ':' || len == 1 || len >= BLX_PATH_LEN_MAX) {
 		return;
 	}
-	(void)snprintf(twin, sizeof twin, "/:%s", path + 1);
-	if (twin[strlen(twin) - 1] == '/') {
-		twin[strlen(twin) - 1] = '\0';
-	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	code = blx_get(ctx->client, twin, &opts, &value, NULL, NULL);
-	if (code == BLX_OK) {
-		blx_value_free(value);
-	}
+	twin = ctx_format(ctx, "/:%.*s", (int)len - 1 - (path[len - 1] == '/'), path + 1);
+	code = ctx_probe(ctx, twin, READ_AS(ctx, BLX_READ_LOCAL));
 	if (code == BLX_OK || code == BLX_ENOVALUE) {
 		hint(ctx, "blixard: did you mean %s? System paths begin with \"/:\"", twin);
 	}
@@ -57,10 +45,9 @@ static json_t *entry_json(
 static json_t *entries_json(
 	const char *name, const blx_list *list, bool with_values, bool with_children)
 {
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	json_t *entries = json_array();
 
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+	FOREACH_ENTRY (entry, list) {
 		entries = out_json_append(
 			entries, entry_json(name, &entry, with_values, with_children));
 	}
@@ -86,29 +73,17 @@ static json_t *values_json(const blx_list *list)
 	return out_json_revisions(root, list);
 }
 
-static void print_names(const blx_list *list)
-{
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		out_printf("%s%s\n", entry.name, entry.has_value ? "" : "/");
-	}
-}
-
 /* name is the title of the first column. slash marks entries without a value. */
-static int print_values(
-	const struct ctx *ctx, const blx_list *list, const char *name, const char *slash)
+static void print_values(const blx_list *list, const char *name, const char *slash)
 {
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	struct out_table table;
+	struct out_table table = out_table_of(name, "REVISION", "VALUE", NULL);
 
-	out_table_begin(&table, (const char *[]){name, "REVISION", "VALUE"}, 3);
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+	FOREACH_ENTRY (entry, list) {
 		out_table_addf(&table, "%s%s", entry.name, entry.has_value ? "" : slash);
 		out_table_addf(&table, entry.has_value ? "%" PRIu64 : "-", entry.revision);
 		out_table_add_bytes(&table, entry.value, entry.value_len);
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
 /* ---- get --------------------------------------------------------------------- */
@@ -144,14 +119,8 @@ static int print_value(const struct ctx *ctx, const blx_value *value, const blx_
 	if (ctx->json) {
 		return out_json(ctx, kv_value_json(ctx->args.words[0], value, info));
 	}
-	if (isatty(STDOUT_FILENO)) {
-		/* Escape control bytes for a terminal; programs get the exact bytes. */
-		out_printable(stdout, blx_value_data(value), blx_value_len(value));
-		printf("\n");
-	} else {
-		(void)fwrite(blx_value_data(value), 1, blx_value_len(value), stdout);
-		printf("%s", ctx->shared != NULL ? "\n" : ""); /* the next line's output follows */
-	}
+	/* In a shell, the next line's output follows. */
+	out_value(blx_value_data(value), blx_value_len(value), ctx->shared != NULL ? "\n" : "");
 	if (opt_flag(&ctx->args, "rev-info")) {
 		kv_print_rev_info(value, info);
 	}
@@ -160,83 +129,55 @@ static int print_value(const struct ctx *ctx, const blx_value *value, const blx_
 
 static int get_many(struct ctx *ctx, const blx_read_opts *opts)
 {
-	blx_error error = BLX_ERROR_INIT;
 	blx_list *list = NULL;
-	int rv;
 
-	if (blx_get_many(ctx->client, ctx->args.words, ctx->args.words_count, opts, &list,
-		    &error) != 0) {
-		return fail(ctx, &error);
+	must(ctx, blx_get_many(ctx->client, ctx->args.words, ctx->args.words_count, opts, &list,
+			  ctx->error));
+	KEEP(ctx, list);
+	if (ctx->json) {
+		return out_json(ctx, values_json(list));
 	}
-	rv = ctx->json ? out_json(ctx, values_json(list)) : print_values(ctx, list, "PATH", "");
+	print_values(list, "PATH", "");
 	hint_age(ctx, blx_list_age_ms(list));
-	blx_list_free(list);
-	return rv;
+	return EXIT_OK;
 }
 
-static int get_opts(const struct ctx *ctx, blx_read_opts *opts)
+blx_read_opts kv_get_begin(struct ctx *ctx)
 {
-	uint64_t max_age_ms = 0;
+	blx_read_opts opts = {sizeof opts, .consistency = ctx_consistency(ctx)};
+	int modes = opt_flag(&ctx->args, "consistent") + opt_flag(&ctx->args, "local") +
+		    opt_flag(&ctx->args, "max-age-ms");
 
-	if (opt_flag(&ctx->args, "consistent") + opt_flag(&ctx->args, "local") +
-			(opt_text(&ctx->args, "max-age-ms") != NULL) >
-		1) {
-		return fail_usage(ctx, "--consistent, --local and --max-age-ms exclude each other");
-	}
-	if (opt_flag(&ctx->args, "rev-info") && ctx->args.words_count > 1) {
-		return fail_usage(ctx, "--rev-info is for one path");
-	}
-	if (ctx_quantity(ctx, "max-age-ms", BLX_QUANTITY_MS, 1, UINT32_MAX, &max_age_ms) != 0 ||
-		ctx_number(ctx, "min-revision", 1, UINT64_MAX, &opts->min_revision) != 0) {
-		return EXIT_USAGE;
-	}
-	opts->max_age_ms = (uint32_t)max_age_ms;
-	return 0;
-}
-
-int kv_get_begin(struct ctx *ctx, blx_read_opts *ret_opts)
-{
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	int rv = get_opts(ctx, &opts);
-
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
-	}
-	if (rv != 0) {
-		return rv;
-	}
+	REFUSE_IF(ctx, modes > 1, "--consistent, --local and --max-age-ms exclude each other");
+	REFUSE_IF(ctx, opt_flag(&ctx->args, "rev-info") && ctx->args.words_count > 1,
+		"--rev-info is for one path");
+	opts.max_age_ms =
+		(uint32_t)arg_quantity(ctx, "max-age-ms", BLX_QUANTITY_MS, 1, UINT32_MAX, 0);
+	opts.min_revision = arg_number(ctx, "min-revision", 1, UINT64_MAX, 0);
+	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.consistency = ctx_read_opts(ctx).consistency;
-	*ret_opts = opts;
-	return 0;
+	return opts;
 }
 
 int kv_get(struct ctx *ctx)
 {
-	const char *path = ctx->args.words[0];
+	blx_read_opts opts = kv_get_begin(ctx);
 	blx_read_info info = BLX_READ_INFO_INIT;
-	blx_error error = BLX_ERROR_INIT;
 	blx_value *value = NULL;
-	blx_read_opts opts;
-	int rv = kv_get_begin(ctx, &opts);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
 	if (ctx->args.words_count > 1) {
 		return get_many(ctx, &opts);
 	}
-	rv = blx_get(ctx->client, path, &opts, &value, &info, &error);
-	if (rv != 0) {
-		rv = fail(ctx, &error);
-		if (error.code == BLX_ENOENT) {
-			hint_twin(ctx, path);
+	if (blx_get(ctx->client, ctx->args.words[0], &opts, &value, &info, ctx->error) != 0) {
+		rv = fail(ctx, ctx->error);
+		if (ctx->error->code == BLX_ENOENT) {
+			hint_twin(ctx, ctx->args.words[0]);
 		}
 		return rv;
 	}
-	rv = print_value(ctx, value, &info);
+	rv = print_value(ctx, KEEP(ctx, value), &info);
 	hint_age(ctx, info.age_ms);
-	blx_value_free(value);
 	return rv;
 }
 
@@ -253,15 +194,16 @@ static int print_list(const struct ctx *ctx, const char *path, const blx_list *l
 {
 	bool values = opt_flag(&ctx->args, "values");
 	blx_list_entry last = BLX_LIST_ENTRY_INIT;
-	int rv = EXIT_OK;
 
 	if (ctx->json) {
 		return out_json(ctx, list_json(path, list, values, opt_flag(&ctx->args, "tree")));
 	}
 	if (values) {
-		rv = print_values(ctx, list, "NAME", "/");
+		print_values(list, "NAME", "/");
 	} else {
-		print_names(list);
+		FOREACH_ENTRY (entry, list) {
+			out_printf("%s%s\n", entry.name, entry.has_value ? "" : "/");
+		}
 	}
 	if (blx_list_count(list) == 0) {
 		hint_twin(ctx, path);
@@ -269,42 +211,30 @@ static int print_list(const struct ctx *ctx, const char *path, const blx_list *l
 		(void)blx_list_at(list, blx_list_count(list) - 1, &last);
 		hint(ctx, "more: --after %s", last.name);
 	}
-	return rv;
+	hint_age(ctx, blx_list_age_ms(list));
+	return EXIT_OK;
 }
 
-int kv_list_begin(struct ctx *ctx, blx_list_opts *opts)
+blx_list_opts kv_list_begin(struct ctx *ctx)
 {
-	uint64_t limit = 0;
-	int rv = ctx_number(ctx, "limit", 1, UINT32_MAX, &limit);
+	uint32_t limit = (uint32_t)arg_number(ctx, "limit", 1, UINT32_MAX, 0);
 
-	rv = rv != 0 ? rv : ctx_connect(ctx);
-	opts->limit = (uint32_t)limit;
-	opts->after = opt_text(&ctx->args, "after");
-	opts->timeout_ms = ctx_left_ms(ctx);
-	opts->consistency = ctx_read_opts(ctx).consistency;
-	return rv;
+	ctx_connect(ctx);
+	return (blx_list_opts){sizeof(blx_list_opts), .limit = limit,
+		.after = opt_text(&ctx->args, "after"), .timeout_ms = ctx_left_ms(ctx),
+		.consistency = ctx_consistency(ctx)};
 }
 
 int kv_ls(struct ctx *ctx)
 {
-	const char *path = ctx->args.words_count > 0 ? ctx->args.words[0] : "/";
-	blx_list_opts opts = BLX_LIST_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
+	const char *path = arg_word(ctx, 0, "/");
+	blx_list_opts opts = kv_list_begin(ctx);
 	blx_list *list = NULL;
-	int rv = kv_list_begin(ctx, &opts);
 
-	if (rv != 0) {
-		return rv;
-	}
 	opts.flags = (opt_flag(&ctx->args, "values") ? 0u : (uint32_t)BLX_LIST_NO_VALUES) |
 		     (opt_flag(&ctx->args, "tree") ? (uint32_t)BLX_LIST_TREE : 0u);
-	if (blx_list_children(ctx->client, path, &opts, &list, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = print_list(ctx, path, list);
-	hint_age(ctx, blx_list_age_ms(list));
-	blx_list_free(list);
-	return rv;
+	must(ctx, blx_list_children(ctx->client, path, &opts, &list, ctx->error));
+	return print_list(ctx, path, KEEP(ctx, list));
 }
 
 const struct verb verb_kv_ls = {"kv", "ls", "[PATH]", 0, 1, VERB_MEMBER,

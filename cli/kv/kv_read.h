@@ -9,15 +9,14 @@ int kv_get(struct ctx *ctx);
 int kv_ls(struct ctx *ctx);
 int kv_rm(struct ctx *ctx);
 
-/* Reads the options of "kv get" and connects. Returns 0, or the exit code after printing the
- * error. */
-int kv_get_begin(struct ctx *ctx, blx_read_opts *ret_opts);
+/* Reads the options of "kv get" and connects. */
+blx_read_opts kv_get_begin(struct ctx *ctx);
 /* Returns the value with its path and revisions. NULL: out of memory. */
 json_t *kv_value_json(const char *path, const blx_value *value, const blx_read_info *info);
 /* Prints the line of --rev-info. */
 void kv_print_rev_info(const blx_value *value, const blx_read_info *info);
 
-/* Connects, and sets opts from --limit, --after and --consistent. Returns 0 or the exit code. */
-int kv_list_begin(struct ctx *ctx, blx_list_opts *opts);
+/* Connects, and returns the options of --limit, --after and --consistent. */
+blx_list_opts kv_list_begin(struct ctx *ctx);
 
 #endif

@@ -24,17 +24,12 @@ static json_t *op_json(const char *keyword, const char *path, const blx_txn_op_r
 		out_json_text(path), "existed", true, "revision", (json_int_t)op->revision,
 		"create_revision", (json_int_t)op->create_revision, "version",
 		(json_int_t)op->version);
-	if (out_json_value(root, op->value, op->value_len) != 0) {
-		json_decref(root);
-		return NULL;
-	}
-	return root;
+	return out_json_add_value(root, op->value, op->value_len);
 }
 
 static void print_op(const char *keyword, const char *path, const blx_txn_op_result *op)
 {
-	printf("%s ", keyword);
-	out_text(stdout, path);
+	out_printf("%s %s", keyword, path);
 	if (strncmp(keyword, "put", 3) == 0) {
 		printf(" %s\n", op->existed ? "replaced" : "created");
 	} else if (strcmp(keyword, "rm") == 0) {
@@ -68,9 +63,8 @@ static int print_result(
 		i++) {
 		if (!ctx->json) {
 			print_op(keyword, path, &op);
-		} else if (json_array_append_new(ops, op_json(keyword, path, &op)) != 0) {
-			json_decref(ops);
-			return out_json(ctx, NULL);
+		} else {
+			ops = out_json_append(ops, op_json(keyword, path, &op));
 		}
 	}
 	return !ctx->json ? EXIT_OK
@@ -82,34 +76,20 @@ static int print_result(
 
 static int kv_txn(struct ctx *ctx)
 {
-	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : "-";
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
+	const char *name = arg_word(ctx, 0, "-");
+	struct input input = input_text(ctx, name, FILE_SIZE_MAX);
 	blx_txn_result *result = NULL;
 	blx_txnfile *file = NULL;
-	struct input input;
-	int rv = input_text(ctx, name, FILE_SIZE_MAX, &input);
+	int rv = blx_txnfile_create(input.bytes, input.len, &file, ctx->error);
 
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx_txnfile_create(input.bytes, input.len, &file, &error);
-	input_finish(&input);
-	if (rv != 0) {
-		return rv != BLX_EINVAL
-			       ? fail(ctx, &error)
-			       : fail_usage(ctx, "%s: %s", input_name(name), error.message);
-	}
+	REFUSE_IF(ctx, rv == BLX_EINVAL, "%s: %s", input_name(name), ctx->error->message);
+	must(ctx, rv);
+	KEEP(ctx, file);
 	ctx_restart(ctx);
-	rv = ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
-	if (rv == 0) {
-		rv = blx_txnfile_commit(ctx->client, file, &opts, &result, &error) == 0
-			     ? print_result(ctx, file, result)
-			     : fail(ctx, &error);
-	}
+	ctx_connect(ctx);
+	must(ctx, blx_txnfile_commit(ctx->client, file, WRITE_OPTS(ctx), &result, ctx->error));
+	rv = print_result(ctx, file, result);
 	blx_txn_result_free(result);
-	blx_txnfile_free(file);
 	return rv;
 }
 

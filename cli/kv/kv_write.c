@@ -11,68 +11,58 @@
 #define OPT_VALUE_TTL {"ttl", 0, "TIME", "remove the value after this time, 100ms to 24h"}
 /* clang-format on */
 
-/* Reads --lease and --ttl. Returns 0 or the exit code. */
-static int binding_options(const struct ctx *ctx, blx_write_opts *ret_opts)
+/* Reads --lease, --ttl and the value, and connects. */
+static struct input write_begin(struct ctx *ctx, blx_write_opts *opts)
 {
 	const char *lease = opt_text(&ctx->args, "lease");
-	const char *ttl = opt_text(&ctx->args, "ttl");
+	const char *word = arg_word(ctx, 1, "-");
+	struct input value;
 
-	if (lease != NULL && ttl != NULL) {
-		return fail_usage(ctx, "--lease and --ttl exclude each other");
-	}
-	if (lease != NULL && !lease_parse_id(lease, &ret_opts->lease_id)) {
-		return fail_usage(ctx, "--lease \"%.40s\": must be 16 hexadecimal digits", lease);
-	}
-	return ctx_duration(ctx, "ttl", BLX_LEASE_TTL_MIN_MS, &ret_opts->ttl_ms);
-}
-
-static int put(struct ctx *ctx, const struct input *value, blx_write_opts *opts)
-{
-	const char *path = ctx->args.words[0];
-	bool if_absent = opt_flag(&ctx->args, "if-absent");
-	blx_error error = BLX_ERROR_INIT;
-	blx_value *met = NULL;
-	uint64_t revision = 0;
-	int rv;
-
-	opts->timeout_ms = ctx_left_ms(ctx);
-	opts->ret_current = if_absent ? &met : NULL;
-	rv = (if_absent ? blx_put_if_absent : blx_put)(
-		ctx->client, path, value->bytes, value->len, opts, &revision, &error);
-	rv = rv == 0 ? out_revision(ctx, path, revision) : fail_met(ctx, &error, met);
-	blx_value_free(met);
-	return rv;
-}
-
-/* Reads the options and the value, and connects. Returns 0 or the exit code. */
-static int write_begin(struct ctx *ctx, blx_write_opts *opts, struct input *ret_value)
-{
-	const char *word = ctx->args.words_count > 1 ? ctx->args.words[1] : NULL;
-	int rv = binding_options(ctx, opts);
-
+	arg_exclude(ctx, "lease", "ttl");
+	REFUSE_IF(ctx, lease != NULL && !lease_parse_id(lease, &opts->lease_id),
+		"--lease \"%.40s\": must be 16 hexadecimal digits", lease);
+	opts->ttl_ms = arg_duration(ctx, "ttl", BLX_LEASE_TTL_MIN_MS, 0);
 	/* Consul and curl read the file. */
-	if (rv == 0 && word != NULL && word[0] == '@' && access(word + 1, F_OK) == 0) {
+	if (word[0] == '@' && access(word + 1, F_OK) == 0) {
 		hint(ctx,
 			"blixard: warning: the value is \"%s\" itself; for the content of the "
-			"file, "
-			"write - <%s",
+			"file, write - <%s",
 			word, word + 1);
 	}
-	/* Read the value before the timeout starts: typing may take longer. */
-	rv = rv != 0 ? rv : input_value(ctx, word, ret_value);
-	ctx_restart(ctx);
-	return rv != 0 ? rv : ctx_connect(ctx);
+	value = input_value(ctx, word);
+	ctx_connect(ctx);
+	opts->timeout_ms = ctx_left_ms(ctx);
+	return value;
 }
 
+/* Writes under the condition that the options name, if any. */
 static int kv_put(struct ctx *ctx)
 {
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	struct input value = {0};
-	int rv = write_begin(ctx, &opts, &value);
+	uint64_t expect_revision = arg_number(ctx, "rev", 0, UINT64_MAX, 0);
+	const char *expect = opt_text(&ctx->args, "expect");
+	const char *path = ctx->args.words[0];
+	blx_value *met = NULL;
+	blx_write_opts opts = {sizeof opts, .ret_current = &met};
+	struct input value = write_begin(ctx, &opts);
+	uint64_t revision = 0;
+	int code;
 
-	rv = rv != 0 ? rv : put(ctx, &value, &opts);
-	input_finish(&value);
-	return rv;
+	if (expect != NULL) {
+		code = blx_cas(ctx->client, path, expect, strlen(expect), value.bytes, value.len,
+			&opts, &revision, ctx->error);
+	} else if (opt_flag(&ctx->args, "rev")) {
+		code = blx_cas_revision(ctx->client, path, expect_revision, value.bytes, value.len,
+			&opts, &revision, ctx->error);
+	} else if (opt_flag(&ctx->args, "if-absent")) {
+		code = blx_put_if_absent(
+			ctx->client, path, value.bytes, value.len, &opts, &revision, ctx->error);
+	} else {
+		opts.ret_current = NULL;
+		code = blx_put(
+			ctx->client, path, value.bytes, value.len, &opts, &revision, ctx->error);
+	}
+	KEEP(ctx, met);
+	return code == 0 ? out_revision(ctx, path, revision) : fail_met(ctx, ctx->error, met);
 }
 
 static const struct opt opts_put[] = {
@@ -87,45 +77,11 @@ const struct verb verb_kv_put = {"kv", "put", "PATH [VALUE|-]", 1, 2, VERB_MEMBE
 	.notes = "Without VALUE, or with -, the value is read from standard input.\n",
 	.opts = opts_put, .run = kv_put};
 
-static int cas(struct ctx *ctx, const char *expect, uint64_t expect_revision,
-	const struct input *value, blx_write_opts *opts)
-{
-	const char *path = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
-	blx_value *met = NULL;
-	uint64_t revision = 0;
-	int rv;
-
-	opts->timeout_ms = ctx_left_ms(ctx);
-	opts->ret_current = &met;
-	if (expect != NULL) {
-		rv = blx_cas(ctx->client, path, expect, strlen(expect), value->bytes, value->len,
-			opts, &revision, &error);
-	} else {
-		rv = blx_cas_revision(ctx->client, path, expect_revision, value->bytes, value->len,
-			opts, &revision, &error);
-	}
-	rv = rv == 0 ? out_revision(ctx, ctx->args.words[0], revision) : fail_met(ctx, &error, met);
-	blx_value_free(met);
-	return rv;
-}
-
 static int kv_cas(struct ctx *ctx)
 {
-	const char *expect = opt_text(&ctx->args, "expect");
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	uint64_t expect_revision = 0;
-	struct input value = {0};
-	int rv;
-
-	if ((expect != NULL) == opt_flag(&ctx->args, "rev")) {
-		return fail_usage(ctx, "needs one of --expect VALUE and --rev N");
-	}
-	rv = ctx_number(ctx, "rev", 0, UINT64_MAX, &expect_revision);
-	rv = rv != 0 ? rv : write_begin(ctx, &opts, &value);
-	rv = rv != 0 ? rv : cas(ctx, expect, expect_revision, &value, &opts);
-	input_finish(&value);
-	return rv;
+	REFUSE_IF(ctx, opt_flag(&ctx->args, "expect") == opt_flag(&ctx->args, "rev"),
+		"needs one of --expect VALUE and --rev N");
+	return kv_put(ctx);
 }
 
 static const struct opt opts_cas[] = {
@@ -146,7 +102,6 @@ static bool is_sharded(const struct ctx *ctx, const char *path)
 {
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
 	blx_list *list = NULL;
-	bool is;
 
 	if (path[strspn(path, "/")] == '\0') {
 		return false; /* the root has the cluster's own records, and the rules of shards */
@@ -155,51 +110,33 @@ static bool is_sharded(const struct ctx *ctx, const char *path)
 	opts.limit = 1;
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.consistency = BLX_READ_LINEARIZABLE;
-	is = blx_list_children(ctx->client, path, &opts, &list, NULL) == 0 &&
-	     blx_list_revisions_count(list) > 0;
-	blx_list_free(list);
-	return is;
-}
-
-static bool has_only_children(const struct ctx *ctx, const char *path)
-{
-	blx_read_opts opts = {.size = sizeof opts,
-		.timeout_ms = ctx_left_ms(ctx),
-		.consistency = BLX_READ_LINEARIZABLE};
-	blx_value *value = NULL;
-	int rv = blx_get(ctx->client, path, &opts, &value, NULL, NULL);
-
-	blx_value_free(value);
-	return rv == BLX_ENOVALUE;
+	return blx_list_children(ctx->client, path, &opts, &list, NULL) == 0 &&
+	       blx_list_revisions_count(KEEP(ctx, list)) > 0;
 }
 
 int kv_rm(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
+	const char *path = ctx->args.words[0];
 	bool tree = opt_flag(&ctx->args, "recursive");
+	blx_write_opts opts = {sizeof opts, .flags = tree ? (uint32_t)BLX_DELETE_TREE : 0u};
 	uint64_t revision = 0;
-	int rv = ctx_connect(ctx);
-	blx_write_opts opts = ctx_write_opts(ctx);
+	int rv;
 
-	if (rv != 0) {
-		return rv;
-	}
-	opts.flags = tree ? (uint32_t)BLX_DELETE_TREE : 0u;
-	rv = blx_delete(ctx->client, ctx->args.words[0], &opts, &revision, &error);
-	if (tree &&
-		(rv == BLX_ETOOBIG || (rv == BLX_EINVAL && is_sharded(ctx, ctx->args.words[0])))) {
-		hint(ctx, "blixard: %s %s; removing it in parts", ctx->args.words[0],
+	ctx_connect(ctx);
+	opts.timeout_ms = ctx_left_ms(ctx);
+	rv = blx_delete(ctx->client, path, &opts, &revision, ctx->error);
+	if (tree && (rv == BLX_ETOOBIG || (rv == BLX_EINVAL && is_sharded(ctx, path)))) {
+		hint(ctx, "blixard: %s %s; removing it in parts", path,
 			rv == BLX_ETOOBIG ? "has more keys than one transaction may remove"
 					  : "is in several groups");
 		rv = blx_delete_in_parts(
-			ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &revision, &error);
+			ctx->client, path, ctx_left_ms(ctx), &revision, ctx->error);
 	}
-	if (!tree && rv == BLX_ENOENT && has_only_children(ctx, ctx->args.words[0])) {
-		(void)snprintf(error.message, sizeof error.message,
-			"delete %.160s: no value there, only children; -r removes them",
-			ctx->args.words[0]);
+	if (!tree && rv == BLX_ENOENT && ctx_probe(ctx, path, READ_LATEST(ctx)) == BLX_ENOVALUE) {
+		(void)snprintf(ctx->error->message, sizeof ctx->error->message,
+			"delete %.160s: no value there, only children; -r removes them", path);
 	}
-	return rv == 0 ? out_revision(ctx, ctx->args.words[0], revision) : fail(ctx, &error);
+	return rv == 0 ? out_revision(ctx, path, revision) : fail(ctx, ctx->error);
 }
 
 static const struct opt opts_rm[] = {

@@ -19,54 +19,34 @@ bool lease_parse_id(const char *text, uint64_t *ret_id)
 	return *ret_id != 0;
 }
 
-int lease_options(const struct ctx *ctx, struct lease_options *ret_options)
+blx_lease_opts lease_options(const struct ctx *ctx)
 {
-	const char *holder = opt_text(&ctx->args, "holder");
+	blx_lease_opts opts = {sizeof opts, .holder = opt_text(&ctx->args, "holder")};
 	char host[HOST_NAME_MAX + 1] = "";
 
-	*ret_options = (struct lease_options){0};
-	if (ctx_duration_or_ms(ctx, "ttl", BLX_LEASE_TTL_MIN_MS, &ret_options->ttl_ms) != 0) {
-		return EXIT_USAGE;
-	}
-	if (holder == NULL) {
+	opts.ttl_ms = arg_duration_or_ms(ctx, "ttl", BLX_LEASE_TTL_MIN_MS, 0);
+	if (opts.holder == NULL) {
 		(void)gethostname(host, sizeof host - 1);
-		(void)snprintf(ret_options->holder, sizeof ret_options->holder, "%.64s:%ld", host,
-			(long)getpid());
-	} else if ((size_t)snprintf(ret_options->holder, sizeof ret_options->holder, "%s",
-			   holder) >= sizeof ret_options->holder) {
-		return fail_usage(ctx, "--holder: at most %d bytes", BLX_LEASE_HOLDER_LEN_MAX);
+		opts.holder = ctx_format(ctx, "%.64s:%ld", host, (long)getpid());
 	}
-	return 0;
+	REFUSE_IF(ctx, strlen(opts.holder) > BLX_LEASE_HOLDER_LEN_MAX, "--holder: at most %d bytes",
+		BLX_LEASE_HOLDER_LEN_MAX);
+	return opts;
 }
 
 /* ---- one of them ---------------------------------------------------------------- */
 
-static int print_id(const struct ctx *ctx, uint64_t id)
-{
-	char text[ID_DIGITS + 1];
-
-	(void)snprintf(text, sizeof text, "%016" PRIx64, id);
-	return out_result(ctx, json_pack("{s:s}", "lease", text), "%s\n", text);
-}
-
 static int lease_grant(struct ctx *ctx)
 {
-	struct lease_options options;
-	blx_error error = BLX_ERROR_INIT;
+	blx_lease_opts opts = lease_options(ctx);
+	const char *text;
 	uint64_t id;
-	int rv = lease_options(ctx, &options);
 
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
-	}
-	if (rv != 0) {
-		return rv;
-	}
-	if (blx_lease_grant(ctx->client, options.ttl_ms, options.holder, ctx_left_ms(ctx), &id,
-		    &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return print_id(ctx, id);
+	ctx_connect(ctx);
+	must(ctx, blx_lease_grant(ctx->client, opts.ttl_ms, opts.holder, ctx_left_ms(ctx), &id,
+			  ctx->error));
+	text = ctx_format(ctx, "%016" PRIx64, id);
+	return out_result(ctx, json_pack("{s:s}", "lease", text), "%s\n", text);
 }
 
 static const struct opt opts_grant[] = {OPT_TTL, OPT_HOLDER, {0}};
@@ -79,21 +59,12 @@ const struct verb verb_lease_grant = {"lease", "grant", "", 0, 0, VERB_MEMBER,
 static int with_id(struct ctx *ctx,
 	int (*call)(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_error *error))
 {
-	blx_error error = BLX_ERROR_INIT;
 	uint64_t id;
-	int rv;
 
-	if (!lease_parse_id(ctx->args.words[0], &id)) {
-		return fail_usage(ctx, "\"%.40s\": must be a lease id of 16 hexadecimal digits",
-			ctx->args.words[0]);
-	}
-	rv = ctx_connect(ctx);
-	if (rv != 0) {
-		return rv;
-	}
-	if (call(ctx->client, id, ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
+	REFUSE_IF(ctx, !lease_parse_id(ctx->args.words[0], &id),
+		"\"%.40s\": must be a lease id of 16 hexadecimal digits", ctx->args.words[0]);
+	ctx_connect(ctx);
+	must(ctx, call(ctx->client, id, ctx_left_ms(ctx), ctx->error));
 	return out_done(ctx);
 }
 
@@ -122,49 +93,22 @@ static json_t *record_of(const blx_list_entry *entry)
 	return json_is_object(root) ? root : json_object();
 }
 
-static json_t *leases_json(const blx_list *list)
+static int lease_ls(struct ctx *ctx)
 {
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	const blx_list *list = ctx_list(ctx, DIRECTORY);
+	struct out_table table = out_table_of("LEASE", "TTL-MS", "REVISION", "HOLDER", NULL);
 	json_t *root = json_array();
 
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		root = out_json_append(
-			root, out_json_add_text(record_of(&entry), "lease", entry.name));
-	}
-	return root;
-}
-
-static int print_leases(const struct ctx *ctx, const blx_list *list)
-{
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	struct out_table table;
-
-	if (ctx->json) {
-		return out_json(ctx, leases_json(list));
-	}
-	out_table_begin(&table, (const char *[]){"LEASE", "TTL-MS", "REVISION", "HOLDER"}, 4);
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+	FOREACH_ENTRY (entry, list) {
 		json_t *record = record_of(&entry);
 
 		out_table_add(&table, entry.name);
 		out_table_add_number(&table, (uint64_t)status_number(record, "ttl_ms"));
 		out_table_add_number(&table, entry.revision);
 		out_table_add(&table, status_text(record, "holder"));
-		json_decref(record);
+		root = out_json_append(root, out_json_add_text(record, "lease", entry.name));
 	}
-	return out_table_finish(ctx, &table);
-}
-
-static int lease_ls(struct ctx *ctx)
-{
-	blx_list *list = NULL;
-	int rv = ctx_list(ctx, DIRECTORY, &list);
-
-	if (rv == 0) {
-		rv = print_leases(ctx, list);
-		blx_list_free(list);
-	}
-	return rv;
+	return out_either(ctx, root, &table);
 }
 
 const struct verb verb_lease_ls = {

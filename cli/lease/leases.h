@@ -10,13 +10,8 @@
 
 struct ctx;
 
-struct lease_options {
-	uint32_t ttl_ms; /* 0: default */
-	char holder[BLX_LEASE_HOLDER_LEN_MAX + 1];
-};
-
-/* Reads --ttl and --holder. Returns 0 or the exit code. */
-int lease_options(const struct ctx *ctx, struct lease_options *ret_options);
+/* Reads --ttl and --holder. */
+blx_lease_opts lease_options(const struct ctx *ctx);
 
 /* Parses a lease id: 16 hexadecimal digits, not all 0. */
 bool lease_parse_id(const char *text, uint64_t *ret_id);

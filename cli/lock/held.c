@@ -8,15 +8,13 @@
 
 static int run(const struct ctx *ctx, blx_lock *lock, uint32_t ttl_ms, const char *const *argv)
 {
-	blx_error error = BLX_ERROR_INIT;
 	int status = 0;
 
 	(void)fflush(stdout);
 	(void)signal(SIGCHLD, SIG_DFL); /* it may be ignored by inheritance */
-	return blx_command_run_locked(lock, ttl_ms, argv, BLX_COMMAND_SUBREAPER, stopper_fd(),
-		       &status, &error) == 0
-		       ? status
-		       : fail_with(ctx, error.code, "%s", error.message);
+	must_locally(ctx, blx_command_run_locked(lock, ttl_ms, argv, BLX_COMMAND_SUBREAPER,
+				  stopper_fd(), &status, ctx->error));
+	return status;
 }
 
 /* Stays elected, without a command, until a signal or until the election is lost. */
@@ -43,44 +41,36 @@ static int stay(const struct ctx *ctx, blx_lock *lock)
 		blx_lock_path(lock));
 }
 
-/* Reads the options, and connects. opts borrows from lease. */
-static int begin(struct ctx *ctx, struct lease_options *lease, blx_lease_opts *opts)
+/* Reads the options, and connects. */
+static blx_lease_opts begin(struct ctx *ctx)
 {
-	int rv = lease_options(ctx, lease);
+	blx_lease_opts opts = lease_options(ctx);
 
-	*opts = (blx_lease_opts){sizeof *opts, lease->ttl_ms, BLX_FOREVER, lease->holder};
-	opts->flags = opt_flag(&ctx->args, "fair") ? BLX_LOCK_FAIR : 0;
-	rv = rv != 0 ? rv : ctx_duration_or_ms(ctx, "wait", 1, &opts->timeout_ms);
-	return rv != 0 ? rv : ctx_connect(ctx);
+	opts.flags = opt_flag(&ctx->args, "fair") ? BLX_LOCK_FAIR : 0;
+	opts.timeout_ms = arg_duration_or_ms(ctx, "wait", 1, BLX_FOREVER);
+	ctx_connect(ctx);
+	return opts;
 }
 
 /* A signal ends the attempt, and leaves no lease behind. argv may be empty. */
 static int hold(struct ctx *ctx, const char *value, const char *const *argv)
 {
 	const char *name = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
-	struct lease_options lease;
+	blx_lease_opts opts = begin(ctx);
 	blx_lock *lock = NULL;
-	blx_lease_opts opts;
-	int rv = begin(ctx, &lease, &opts);
+	int code;
 
-	rv = rv != 0 ? rv : stopper_start(ctx);
-	if (rv != 0) {
-		return rv;
-	}
+	stopper_start(ctx);
 	opts.stop_fd = stopper_fd();
-	rv = value == NULL
-		     ? blx_lock_acquire(ctx->client, name, &opts, &lock, &error)
-		     : blx_elect(ctx->client, name, value, strlen(value), &opts, &lock, &error);
+	code = value == NULL ? blx_lock_acquire(ctx->client, name, &opts, &lock, ctx->error)
+			     : blx_elect(ctx->client, name, value, strlen(value), &opts, &lock,
+				       ctx->error);
+	KEEP(ctx, lock);
 	if (stopper_signal() != 0) {
-		rv = EXIT_BY_SIGNAL + stopper_signal();
-	} else if (rv != 0) {
-		rv = fail(ctx, &error);
-	} else {
-		rv = argv[0] != NULL ? run(ctx, lock, opts.ttl_ms, argv) : stay(ctx, lock);
+		return EXIT_BY_SIGNAL + stopper_signal();
 	}
-	blx_lock_free(lock);
-	return rv;
+	must(ctx, code);
+	return argv[0] != NULL ? run(ctx, lock, opts.ttl_ms, argv) : stay(ctx, lock);
 }
 
 static int lock(struct ctx *ctx)
@@ -109,42 +99,26 @@ const struct verb verb_lock = {"lock", NULL, "NAME COMMAND [ARGUMENT ...]", 2, V
 
 /* ---- elections ------------------------------------------------------------------ */
 
-static int print_elected(const struct ctx *ctx, const char *name)
-{
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	blx_value *value;
-	json_t *root;
-	int rv;
-
-	opts.timeout_ms = ctx_left_ms(ctx);
-	if (blx_elected(ctx->client, name, &opts, &value, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	if (ctx->json) {
-		root = json_pack("{s:I}", "fence", (json_int_t)blx_value_create_revision(value));
-		rv = out_json(
-			ctx, out_json_add_value(root, blx_value_data(value), blx_value_len(value)));
-	} else {
-		out_printable(stdout, blx_value_data(value), blx_value_len(value));
-		printf("\n");
-		rv = EXIT_OK;
-	}
-	blx_value_free(value);
-	return rv;
-}
-
 static int elect(struct ctx *ctx)
 {
-	struct lease_options lease;
-	blx_lease_opts opts;
-	int rv;
+	blx_value *value;
 
 	if (ctx->args.words_count > 1) {
 		return hold(ctx, ctx->args.words[1], ctx->args.words + 2);
 	}
-	rv = begin(ctx, &lease, &opts);
-	return rv != 0 ? rv : print_elected(ctx, ctx->args.words[0]);
+	(void)begin(ctx);
+	must(ctx, blx_elected(ctx->client, ctx->args.words[0], READ_OPTS(ctx), &value, ctx->error));
+	KEEP(ctx, value);
+	if (ctx->json) {
+		json_t *root =
+			json_pack("{s:I}", "fence", (json_int_t)blx_value_create_revision(value));
+
+		return out_json(
+			ctx, out_json_add_value(root, blx_value_data(value), blx_value_len(value)));
+	}
+	out_printable(stdout, blx_value_data(value), blx_value_len(value));
+	printf("\n");
+	return EXIT_OK;
 }
 
 const struct verb verb_elect = {"elect", NULL, "NAME [VALUE [COMMAND [ARGUMENT ...]]]", 1,

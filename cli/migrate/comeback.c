@@ -8,46 +8,37 @@
 typedef int (*moves_call)(blx_client *client, const char *node, int is_dry_run,
 	const blx_service_opts *opts, char **ret_moves, blx_error *error);
 
-static int print_moves(const struct ctx *ctx, const json_t *moves)
+static void print_moves(const struct ctx *ctx, const json_t *moves)
 {
 	static const struct status_column columns[] = {{"SERVICE", "service"}, {"FROM", "from"},
 		{"TO", "to"}, {"STATE", "state"}, {"DETAIL", "detail"}, {0}};
 
 	if (json_array_size(moves) == 0) {
 		out_printf("nothing to move\n");
-		return EXIT_OK;
+	} else {
+		status_print_rows(moves, columns);
 	}
-	return status_print_rows(ctx, moves, columns);
 }
 
 static int move_services(struct ctx *ctx, moves_call call)
 {
 	bool is_dry_run = opt_flag(&ctx->args, "dry-run");
-	blx_error error = BLX_ERROR_INIT;
 	blx_service_opts opts;
 	bool is_whole = true;
-	char *text = NULL;
 	json_t *moves;
-	int rv = ctx_connect(ctx);
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	if (!is_dry_run && opt_text(&ctx->args, "timeout") == NULL) {
-		ctx->timeout_ms = MOVES_MS;
-		ctx_restart(ctx);
+	ctx_connect(ctx);
+	if (!is_dry_run) {
+		ctx_default_timeout(ctx, MOVES_MS);
 	}
 	opts = svc_opts_of(ctx);
-	if (call(ctx->client, ctx->args.words[0], is_dry_run, &opts, &text, &error) != 0) {
-		return fail_wait(ctx, &error);
-	}
+	moves = must_answer(ctx,
+		call(ctx->client, ctx->args.words[0], is_dry_run, &opts, ctx->answer, ctx->error));
 	progress_end();
-	moves = status_take(text);
-	for (size_t i = 0; i < json_array_size(moves); i++) {
-		is_whole = is_whole && status_text(json_array_get(moves, i), "detail")[0] == '\0';
+	FOREACH_ITEM (move, moves) {
+		is_whole = is_whole && status_is(move, "detail", "");
 	}
-	rv = out_show(ctx, moves, print_moves);
-	return rv == EXIT_OK && !is_whole ? EXIT_FAILED : rv;
+	return exit_unless(out_show(ctx, moves, print_moves), is_whole);
 }
 
 static const struct opt opts_moves[] = {

@@ -3,23 +3,16 @@
 #include "cli.h"
 #include "vms.h"
 
-#include <time.h>
-
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 {
-	blx_service_opts opts;
 	const char *to = opt_text(&ctx->args, "to");
 	char id[BLX_ID_SIZE] = "";
-	blx_error error = BLX_ERROR_INIT;
-	int rv = to != NULL ? ctx_connect(ctx) : fail_usage(ctx, "needs --to NODE");
+	blx_service_opts opts;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
+	REFUSE_IF(ctx, to == NULL, "needs --to NODE");
 	opts = svc_opts_of(ctx);
-	if (blx_vm_migrate(ctx->client, ctx->args.words[0], to, how, &opts, id, &error) != 0) {
-		return fail_wait(ctx, &error);
-	}
+	must_wait(ctx,
+		blx_vm_migrate(ctx->client, ctx->args.words[0], to, how, &opts, id, ctx->error));
 	progress_end();
 	return out_result(ctx, json_pack("{s:s}", "id", id), "%s\n", id);
 }
@@ -43,18 +36,13 @@ const struct verb verb_svc_migrate = {"svc", "migrate", "NAME", 1, 1, VERB_MEMBE
 
 static int svc_reassign(struct ctx *ctx)
 {
-	blx_service_opts opts;
 	const char *from = opt_text(&ctx->args, "from");
-	blx_error error = BLX_ERROR_INIT;
-	int rv = from != NULL ? ctx_connect(ctx) : fail_usage(ctx, "needs --from NODE");
+	blx_service_opts opts;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
+	REFUSE_IF(ctx, from == NULL, "needs --from NODE");
 	opts = svc_opts_of(ctx);
-	if (blx_service_reassign(ctx->client, ctx->args.words[0], from, &opts, &error) != 0) {
-		return fail_wait(ctx, &error);
-	}
+	must_wait(ctx,
+		blx_service_reassign(ctx->client, ctx->args.words[0], from, &opts, ctx->error));
 	return out_done(ctx);
 }
 
@@ -74,13 +62,11 @@ const struct verb verb_svc_reassign = {"svc", "reassign", "NAME", 1, 1, VERB_MEM
 
 static int failover(struct ctx *ctx)
 {
-	int rv;
-
 	if (opt_flag(&ctx->args, "dry-run")) {
 		return place_without(ctx, BLX_PLACE_LEAST_ALLOCATED, false);
 	}
-	rv = ctx_call(ctx, blx_host_failover);
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	ctx_call(ctx, blx_host_failover);
+	return out_done(ctx);
 }
 
 static const struct opt opts_failover[] = {
@@ -101,45 +87,29 @@ const struct verb verb_failover = {"failover", NULL, "NODE", 1, 1, VERB_MEMBER,
 
 static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 {
-	blx_error error = BLX_ERROR_INIT;
 	int rv;
 
-	if (deadline_ms > 0 && opt_text(&ctx->args, "timeout") == NULL) {
-		ctx->timeout_ms = deadline_ms + AFTER_DEADLINE_MS;
-		ctx_restart(ctx);
+	if (deadline_ms > 0) {
+		ctx_default_timeout(ctx, deadline_ms + AFTER_DEADLINE_MS);
 	}
 	progress_begin(ctx);
-	rv = blx_host_drain_wait(ctx->client, node, ctx_left_ms(ctx), &error);
-	progress_end();
-	if (rv == 0) {
-		return EXIT_OK;
+	if (blx_host_drain_wait(ctx->client, node, ctx_left_ms(ctx), ctx->error) == 0) {
+		return out_done(ctx);
 	}
-	rv = fail_wait(ctx, &error);
+	rv = fail_wait(ctx, ctx->error);
 	hint(ctx, "the drain has begun; \"blixard node undrain %s\" ends it", node);
 	return rv;
 }
 
 static int node_drain(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	uint32_t deadline_ms = 0;
-	int rv;
+	uint32_t deadline_ms = arg_duration_or_ms(ctx, "deadline", 1, 0);
+	const char *node = ctx->args.words[0];
 
-	if (ctx_duration_or_ms(ctx, "deadline", 1, &deadline_ms) != 0) {
-		return EXIT_USAGE;
-	}
-	rv = ctx_connect(ctx);
-	if (rv == EXIT_OK && blx_host_drain(ctx->client, ctx->args.words[0], deadline_ms,
-				     ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	if (rv == EXIT_OK) {
-		vm_hint_ties_at(ctx, ctx->args.words[0]);
-	}
-	if (rv == EXIT_OK && opt_flag(&ctx->args, "wait")) {
-		rv = wait_empty(ctx, ctx->args.words[0], deadline_ms);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	ctx_connect(ctx);
+	must(ctx, blx_host_drain(ctx->client, node, deadline_ms, ctx_left_ms(ctx), ctx->error));
+	vm_hint_ties_at(ctx, node);
+	return opt_flag(&ctx->args, "wait") ? wait_empty(ctx, node, deadline_ms) : out_done(ctx);
 }
 
 static const struct opt opts_drain[] = {

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "dev.h"
 
-#include <errno.h>
+#include "cli.h"
+
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -32,14 +30,12 @@ const char *dev_socket(void)
 }
 
 /* This also finds a path that path_of() has cut off. */
-static int check_length(const struct ctx *ctx)
+static void check_length(const struct ctx *ctx)
 {
 	struct sockaddr_un address;
 
-	if (strlen(dev_socket()) < sizeof address.sun_path) {
-		return 0;
-	}
-	return fail_usage(ctx, "--dev: TMPDIR is too long for a socket; set a shorter one");
+	REFUSE_IF(ctx, strlen(dev_socket()) >= sizeof address.sun_path,
+		"--dev: TMPDIR is too long for a socket; set a shorter one");
 }
 
 /* Anybody can create a name in /tmp. */
@@ -54,51 +50,40 @@ bool dev_is_foreign(void)
 		       (status.st_mode & (S_IRWXG | S_IRWXO)) != 0);
 }
 
-static int fail_foreign(const struct ctx *ctx)
-{
-	char dir[DEV_PATH_SIZE];
-
-	path_of("", dir);
-	return fail_with(ctx, BLX_EPERM,
-		"%s is not a private directory of this user; remove it, or set another TMPDIR",
-		dir);
-}
-
-int dev_check_client(const struct ctx *ctx)
+void dev_check_client(const struct ctx *ctx)
 {
 	static const char *const others[] = {"socket", "credentials", "other-credentials"};
-	int rv = check_length(ctx);
-	size_t i;
+	char dir[DEV_PATH_SIZE];
 
-	for (i = 0; rv == 0 && i < sizeof others / sizeof others[0]; i++) {
-		if (opt_flag(&ctx->args, others[i])) {
-			rv = fail_usage(ctx, "--dev and --%s select different members; give one",
-				others[i]);
-		}
+	check_length(ctx);
+	for (size_t i = 0; i < COUNT(others); i++) {
+		REFUSE_IF(ctx, opt_flag(&ctx->args, others[i]),
+			"--dev and --%s select different members; give one", others[i]);
 	}
-	return rv == 0 && dev_is_foreign() ? fail_foreign(ctx) : rv;
+	if (dev_is_foreign()) {
+		path_of("", dir);
+		quit(ctx, fail_with(ctx, BLX_EPERM,
+				  "%s is not a private directory of this user; remove it, or set "
+				  "another TMPDIR",
+				  dir));
+	}
 }
 
-static int check_options(const struct ctx *ctx)
+static void check_options(const struct ctx *ctx)
 {
-	size_t count = sizeof harmless / sizeof harmless[0];
-	size_t i;
-	size_t k;
-
-	for (i = 0; i < ctx->args.given_count; i++) {
+	for (size_t i = 0; i < ctx->args.given_count; i++) {
 		const char *name = ctx->args.given[i].opt->name;
+		size_t k = 0;
 
-		for (k = 0; k < count && strcmp(harmless[k], name) != 0; k++) {
+		while (k < COUNT(harmless) && strcmp(harmless[k], name) != 0) {
+			k++;
 		}
-		if (k == count) {
-			return fail_usage(ctx,
-				"--dev excludes --%s, because a development member has a temporary "
-				"directory, listens on loopback and runs no services; leave out "
-				"one of the two",
-				name);
-		}
+		REFUSE_IF(ctx, k == COUNT(harmless),
+			"--dev excludes --%s, because a development member has a temporary "
+			"directory, listens on loopback and runs no services; leave out one of the "
+			"two",
+			name);
 	}
-	return 0;
 }
 
 static void on_hangup(int number)
@@ -121,13 +106,12 @@ static void defer_signals(void)
 	}
 }
 
-int dev_prepare(const struct ctx *ctx, char ret_dir[DEV_PATH_SIZE])
+void dev_prepare(const struct ctx *ctx, char ret_dir[DEV_PATH_SIZE])
 {
-	int rv = check_options(ctx);
-
+	check_options(ctx);
+	check_length(ctx);
 	path_of("", ret_dir);
 	defer_signals();
-	return rv == 0 ? check_length(ctx) : rv;
 }
 
 void dev_greet(const struct ctx *ctx)

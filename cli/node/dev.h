@@ -13,12 +13,11 @@ const char *dev_socket(void);
 /* Returns whether the directory of that socket exists, and another user could have made it. */
 bool dev_is_foreign(void);
 /* For a client with --dev: refuses options that select another member, and a directory that another
- * user could have made. Returns 0, or the exit code after printing the error. */
-int dev_check_client(const struct ctx *ctx);
+ * user could have made. */
+void dev_check_client(const struct ctx *ctx);
 
-/* For the member: checks the options, finds its directory, and defers signals. Returns 0, or the
- * exit code after printing the error. */
-int dev_prepare(const struct ctx *ctx, char ret_dir[DEV_PATH_SIZE]);
+/* For the member: checks the options, finds its directory, and defers signals. */
+void dev_prepare(const struct ctx *ctx, char ret_dir[DEV_PATH_SIZE]);
 /* Prints the commands to type next. */
 void dev_greet(const struct ctx *ctx);
 

@@ -9,13 +9,10 @@
 
 static int delay_shutdown(struct ctx *ctx)
 {
-	uint32_t ms = 0;
-	int rv = ctx_duration(ctx, "sleep", 1, &ms);
+	uint32_t ms = arg_duration(ctx, "sleep", 1, 0);
 
-	if (rv == 0) {
-		(void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, NULL);
-	}
-	return rv;
+	(void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, NULL);
+	return EXIT_OK;
 }
 
 /* Ends when the host lease expires, or on SIGTERM; systemd then stops the bound units. With
@@ -23,7 +20,6 @@ static int delay_shutdown(struct ctx *ctx)
 static int guard(struct ctx *ctx)
 {
 	const char *unit = opt_text(&ctx->args, "address-of");
-	blx_error error = BLX_ERROR_INIT;
 	sigset_t stop;
 	int fd;
 	int rv;
@@ -32,9 +28,9 @@ static int guard(struct ctx *ctx)
 		return delay_shutdown(ctx);
 	}
 	if (opt_flag(&ctx->args, "kill")) {
-		rv = blx_guard_kill(
-			opt_text(&ctx->args, "run-dir"), opt_text(&ctx->args, "manager"), &error);
-		return rv != 0 ? fail(ctx, &error) : EXIT_OK;
+		rv = blx_guard_kill(opt_text(&ctx->args, "run-dir"),
+			opt_text(&ctx->args, "manager"), ctx->error);
+		return rv != 0 ? fail(ctx, ctx->error) : EXIT_OK;
 	}
 	blx_daemon_log_start(BLX_LOG_WARN);
 	(void)sigemptyset(&stop);
@@ -42,16 +38,16 @@ static int guard(struct ctx *ctx)
 	(void)sigaddset(&stop, SIGINT);
 	(void)sigprocmask(SIG_BLOCK, &stop, NULL);
 	fd = signalfd(-1, &stop, SFD_CLOEXEC);
-	rv = unit != NULL ? blx_guard_address(opt_text(&ctx->args, "run-dir"), unit, fd, &error)
-			  : blx_guard_run(opt_text(&ctx->args, "run-dir"), fd, &error);
+	rv = unit != NULL ? blx_guard_address(opt_text(&ctx->args, "run-dir"), unit, fd, ctx->error)
+			  : blx_guard_run(opt_text(&ctx->args, "run-dir"), fd, ctx->error);
 	if (fd >= 0) {
 		(void)close(fd);
 	}
 	if (rv != 0 && unit != NULL) { /* after this exit code systemd does not restart it */
-		(void)fail(ctx, &error);
+		(void)fail(ctx, ctx->error);
 		return EXIT_FAILED;
 	}
-	return rv != 0 ? fail(ctx, &error) : EXIT_OK;
+	return rv != 0 ? fail(ctx, ctx->error) : EXIT_OK;
 }
 
 static const struct opt opts_guard[] = {
@@ -71,11 +67,9 @@ const struct verb verb_guard = {"guard", NULL, "", 0, 0, 0,
 /* Exit code 1 means no. Systemd then skips the start without marking the unit as failed. */
 static int gate(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-
 	if (blx_gate_check(opt_text(&ctx->args, "run-dir"), opt_text(&ctx->args, "manager"),
-		    ctx->args.words[0], NULL, &error) != 0) {
-		(void)fail(ctx, &error);
+		    ctx->args.words[0], NULL, ctx->error) != 0) {
+		(void)fail(ctx, ctx->error);
 		return EXIT_FAILED;
 	}
 	return EXIT_OK;

@@ -74,30 +74,25 @@ static void add_settings(const struct opt_args *args, const char **settings)
 static int run(const struct ctx *ctx, blx_daemon_opts opts, const char *settings[SETTINGS_SIZE])
 {
 	char own_path[PATH_MAX] = ""; /* this command is also the guard and the gate */
-	blx_error error = BLX_ERROR_INIT;
 	blx_daemon *daemon = NULL;
-	int rv;
+	int code;
 
 	add_settings(&ctx->args, settings);
 	opts.settings = settings;
 	opts.guard_command =
 		readlink("/proc/self/exe", own_path, sizeof own_path - 1) > 0 ? own_path : NULL;
 	opts.flags |= BLX_DAEMON_TRIM;
-	if (blx_daemon_create(&opts, &daemon, &error) != 0) {
-		return error.code == BLX_EINVAL
-			       ? fail_usage(ctx, "%s", error.message)
-			       : fail_with(ctx, error.code, "%s%s", error.message,
-					 opts.temporary_dir != NULL ? ", or set another TMPDIR"
-								    : "");
+	if (blx_daemon_create(&opts, &daemon, ctx->error) != 0) {
+		REFUSE_IF(ctx, ctx->error->code == BLX_EINVAL, "%s", ctx->error->message);
+		return fail_with(ctx, ctx->error->code, "%s%s", ctx->error->message,
+			opts.temporary_dir != NULL ? ", or set another TMPDIR" : "");
 	}
-	rv = stopper_start(ctx);
-	if (rv == 0 && blx_daemon_run(daemon, stopper_fd(), &error) != 0) {
-		/* BLX_ENOSYS: an option needs a feature that this build lacks. */
-		rv = error.code == BLX_ENOSYS ? EXIT_USAGE
-					      : exit_code_of(error.code, error.outcome);
-	}
-	blx_daemon_free(daemon);
-	return rv;
+	KEEP(ctx, daemon);
+	stopper_start(ctx);
+	code = blx_daemon_run(daemon, stopper_fd(), ctx->error);
+	run_release(ctx); /* while the options of the daemon exist */
+	/* BLX_ENOSYS: an option needs a feature that this build lacks. */
+	return code == BLX_ENOSYS ? EXIT_USAGE : exit_code_of(code, ctx->error->outcome);
 }
 
 static void on_ready(blx_node *node, void *data)
@@ -115,9 +110,9 @@ static int run_dev(struct ctx *ctx)
 		.on_ready = on_ready,
 		.data = ctx,
 		.temporary_dir = dir};
-	int rv = dev_prepare(ctx, dir);
 
-	return rv != 0 ? rv : run(ctx, opts, settings);
+	dev_prepare(ctx, dir);
+	return run(ctx, opts, settings);
 }
 
 static int node_run(struct ctx *ctx)

@@ -4,62 +4,38 @@
 
 /* ---- label, set ----------------------------------------------------------------- */
 
-/* Adds one word to the changes of blx_host_set(). Returns 0 or the exit code. */
-typedef int (*take_word)(const struct ctx *ctx, json_t *changes, const char *word);
+/* Adds one word to the changes of blx_host_set(). */
+typedef void (*take_word)(const struct ctx *ctx, json_t *changes, const char *word);
 
 /* Takes ownership of changes. */
 static int change_node(struct ctx *ctx, json_t *changes, take_word take)
 {
-	blx_error error = BLX_ERROR_INIT;
-	char *text;
-	int rv = EXIT_OK;
-
-	for (size_t i = 1; rv == EXIT_OK && i < ctx->args.words_count; i++) {
-		rv = take(ctx, changes, ctx->args.words[i]);
+	KEEP(ctx, changes);
+	for (size_t i = 1; i < ctx->args.words_count; i++) {
+		take(ctx, changes, ctx->args.words[i]);
 	}
-	text = json_dumps(changes, JSON_COMPACT);
-	json_decref(changes);
-	if (rv == EXIT_OK && text == NULL) {
-		rv = fail_with(ctx, BLX_ENOMEM, "change the node");
-	} else if (rv == EXIT_OK) {
-		rv = blx_host_set(
-			     ctx->client, ctx->args.words[0], text, ctx_left_ms(ctx), &error) == 0
-			     ? out_done(ctx)
-			     : fail(ctx, &error);
-	}
-	free(text);
-	return rv;
+	must(ctx, blx_host_set(ctx->client, ctx->args.words[0], ctx_dump(ctx, changes),
+			  ctx_left_ms(ctx), ctx->error));
+	return out_done(ctx);
 }
 
 /* "KEY=" removes a label, and so does "KEY-". */
-static int take_label(const struct ctx *ctx, json_t *changes, const char *word)
+static void take_label(const struct ctx *ctx, json_t *changes, const char *word)
 {
-	char removal[BLX_NAME_SIZE + 1];
+	json_t *labels = json_object_get(changes, "labels");
 	size_t len = strlen(word);
-	json_t *pairs = NULL;
-	const char *key;
-	json_t *value;
-	int rv;
+	json_t *pairs;
 
-	if (len > 1 && len < sizeof removal && word[len - 1] == '-' && strchr(word, '=') == NULL) {
-		(void)snprintf(removal, sizeof removal, "%.*s=", (int)len - 1, word);
-		word = removal;
+	if (len > 1 && len <= BLX_NAME_SIZE && word[len - 1] == '-' && strchr(word, '=') == NULL) {
+		word = ctx_format(ctx, "%.*s=", (int)len - 1, word);
 	}
-	rv = ctx_pairs(ctx, "", word, &pairs);
-	if (rv == EXIT_OK && json_object_size(pairs) == 0) {
-		rv = fail_usage(ctx, "\"%.80s\": must be KEY=VALUE", word);
-	}
-	json_object_foreach(pairs, key, value)
-	{
+	pairs = arg_pairs(ctx, "", word);
+	REFUSE_IF(ctx, json_object_size(pairs) == 0, "\"%.80s\": must be KEY=VALUE", word);
+	FOREACH_FIELD (key, value, pairs) {
 		bool is_empty = json_is_string(value) && json_string_length(value) == 0;
 
-		if (json_object_set(json_object_get(changes, "labels"), key,
-			    is_empty ? json_null() : value) != 0) {
-			rv = fail_with(ctx, BLX_ENOMEM, "change the node");
-		}
+		ctx_set(ctx, labels, key, is_empty ? json_null() : value);
 	}
-	json_decref(pairs);
-	return rv;
 }
 
 static int node_label(struct ctx *ctx)
@@ -71,37 +47,28 @@ const struct verb verb_node_label = {"node", "label", "NAME KEY=VALUE [...]", 2,
 	VERB_CONNECTED,
 	.summary = "set labels of a node, or remove them with KEY=", .run = node_label};
 
-static int take_field(const struct ctx *ctx, json_t *changes, const char *word)
+static void take_field(const struct ctx *ctx, json_t *changes, const char *word)
 {
 	enum { CPU, MEMORY, CAPABILITIES };
 	static const char *const fields[] = {
 		"cpu", "memory", "capabilities", "taints", "zone", NULL};
 	const char *equals = strchr(word, '=');
-	blx_error error = BLX_ERROR_INIT;
 	json_t *value = json_null();
 	char name[BLX_NAME_SIZE];
-	uint64_t amount = 0;
-	size_t i;
-	int rv = EXIT_OK;
+	int i;
 
-	if (equals == NULL) {
-		return fail_usage(ctx, "\"%.80s\": must be FIELD=VALUE", word);
-	}
+	REFUSE_IF(ctx, equals == NULL, "\"%.80s\": must be FIELD=VALUE", word);
 	(void)snprintf(name, sizeof name, "%.*s", (int)(equals - word), word);
-	if (blx_parse_name(name, fields, &i, &error) != 0) {
-		return ctx_parsed(ctx, "the field", NULL, &error);
-	}
+	i = arg_name(ctx, "the field", name, fields);
 	if (i <= MEMORY && equals[1] != '\0') {
-		rv = ctx_parse(ctx, fields[i], equals + 1,
-			i == CPU ? BLX_QUANTITY_MILLICPUS : BLX_QUANTITY_MIB, 0, INT32_MAX,
-			&amount);
-		value = json_integer((json_int_t)amount);
+		uint64_t amount = arg_parse(ctx, fields[i], equals + 1,
+			i == CPU ? BLX_QUANTITY_MILLICPUS : BLX_QUANTITY_MIB, 0, INT32_MAX);
+
+		value = KEEP(ctx, json_integer((json_int_t)amount));
 	} else if (i > CAPABILITIES || equals[1] != '\0') {
-		rv = ctx_field(ctx, fields[i], BLX_RECORD_HOST, fields[i], equals + 1, &value);
+		value = arg_field(ctx, fields[i], BLX_RECORD_HOST, fields[i], equals + 1);
 	}
-	return json_object_set_new(changes, fields[i], value) == 0 || rv != EXIT_OK
-		       ? rv
-		       : fail_with(ctx, BLX_ENOMEM, "change the node");
+	ctx_set(ctx, changes, fields[i], value);
 }
 
 static int node_set(struct ctx *ctx)
@@ -124,11 +91,8 @@ static int node_rebuild(struct ctx *ctx)
 {
 	const char *dir = ctx_data_dir(ctx);
 	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REBUILD_FORCE : 0;
-	blx_error error = BLX_ERROR_INIT;
 
-	if (blx_node_rebuild(dir, flags, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_node_rebuild(dir, flags, ctx->error));
 	return out_result(ctx, json_pack("{s:o}", "data_dir", out_json_text(dir)),
 		"emptied: start the member, and it fetches its data from the others\n");
 }
@@ -147,32 +111,22 @@ const struct verb verb_node_rebuild = {"node", "rebuild", "", 0, 0, 0,
 
 /* ---- health --------------------------------------------------------------------- */
 
-static int print_health(const struct ctx *ctx, const json_t *root)
+static void print_health(const struct ctx *ctx, const json_t *root)
 {
 	static const struct status_column columns[] = {{"MEMBER", "name"}, {"HEALTH", "health"},
 		{"VOTER", "voter"}, {"HEARD-MS-AGO", "heard_ms_ago"}, {0}};
-	int rv = status_print_rows(ctx, json_object_get(root, "members"), columns);
 
+	status_print_rows(json_object_get(root, "members"), columns);
 	out_printf("%s; voters that may still fail: %d\n", status_text(root, "health"),
 		(int)status_number(root, "quorum_margin"));
-	return rv;
 }
 
 static int health(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
-	json_t *root;
-	bool healthy;
-	int rv;
+	json_t *root = must_answer(
+		ctx, blx_health_get(ctx->client, ctx_left_ms(ctx), ctx->answer, ctx->error));
 
-	if (blx_health_get(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	root = status_take(text);
-	healthy = status_is(root, "health", "Healthy");
-	rv = out_show(ctx, root, print_health);
-	return rv == EXIT_OK && !healthy ? EXIT_FAILED : rv;
+	return exit_unless(out_show(ctx, root, print_health), status_is(root, "health", "Healthy"));
 }
 
 const struct verb verb_health = {"health", NULL, "", 0, 0, VERB_CONNECTED,

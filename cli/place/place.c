@@ -6,96 +6,76 @@
 
 /* ---- the request ---------------------------------------------------------------- */
 
-static int strategy_of(const struct ctx *ctx, int *ret_strategy)
+static int strategy_of(const struct ctx *ctx)
 {
 	static const char *const strategies[] = {"least-allocated", "bin-pack", "first-fit", NULL};
 
-	return ctx_name(ctx, "strategy", strategies, ret_strategy);
+	return arg_name(ctx, "--strategy", opt_text(&ctx->args, "strategy"), strategies);
 }
 
-/* The request borrows *ret_constraints, which the caller frees with free(). */
-static int request_of(const struct ctx *ctx, blx_place_request *request, char **ret_constraints)
+static blx_place_request request_of(const struct ctx *ctx)
 {
-	uint64_t cpu = 0;
-	uint64_t memory = 0;
-	int rv;
+	blx_place_request request = BLX_PLACE_REQUEST_INIT;
 
-	if (ctx_quantity(ctx, "cpu", BLX_QUANTITY_MILLICPUS, 0, INT32_MAX, &cpu) != 0 ||
-		ctx_quantity(ctx, "memory", BLX_QUANTITY_MIB, 0, INT32_MAX, &memory) != 0) {
-		return EXIT_USAGE;
-	}
-	rv = strategy_of(ctx, &request->strategy);
-	request->cpu = (int64_t)cpu;
-	request->memory = (int64_t)memory;
-	request->name = opt_text(&ctx->args, "name");
-	request->group = opt_text(&ctx->args, "group");
-	if (rv == 0) {
-		rv = constraints_of(ctx, ret_constraints);
-		request->constraints = *ret_constraints;
-	}
-	return rv;
+	request.cpu = (int64_t)arg_quantity(ctx, "cpu", BLX_QUANTITY_MILLICPUS, 0, INT32_MAX, 0);
+	request.memory = (int64_t)arg_quantity(ctx, "memory", BLX_QUANTITY_MIB, 0, INT32_MAX, 0);
+	request.strategy = strategy_of(ctx);
+	request.name = opt_text(&ctx->args, "name");
+	request.group = opt_text(&ctx->args, "group");
+	request.constraints = ctx_dump(ctx, constraints_of(ctx));
+	return request;
 }
 
 /* ---- the plan ------------------------------------------------------------------- */
 
-static int read_model(struct ctx *ctx, blx_place_model **ret_model, blx_error *error)
+static blx_place_model *read_model(struct ctx *ctx)
 {
-	blx_read_opts opts = ctx_read_opts(ctx);
+	blx_place_model *model = NULL;
 
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	return blx_place_model_read(ctx->client, &opts, ret_model, error);
+	ctx_connect(ctx);
+	must(ctx, blx_place_model_read(ctx->client, READ_LATEST(ctx), &model, ctx->error));
+	return KEEP(ctx, model);
 }
 
 /* The plan follows the options. If the stored definition of --name cannot be placed at all, that
  * plan must not look like an answer for it. */
 static void hint_definition(struct ctx *ctx, const char *name)
 {
-	blx_read_opts opts = ctx_read_opts(ctx);
-	blx_error error = BLX_ERROR_INIT;
-	blx_record *service = NULL;
+	const blx_record *service =
+		name != NULL ? ctx_record(ctx, BLX_RECORD_SERVICE, name, READ_OPTS(ctx)) : NULL;
 
-	if (name != NULL &&
-		blx_record_get(ctx->client, BLX_RECORD_SERVICE, name, &opts, &service, NULL) == 0 &&
-		blx_definition_check(service, name, &error) == BLX_EINVAL) {
+	if (service != NULL && blx_definition_check(service, name, ctx->error) == BLX_EINVAL) {
 		hint(ctx, "blixard: this plan is for the options only; no node fits the stored %s",
-			error.message);
+			ctx->error->message);
 	}
-	blx_record_free(service);
 }
 
-static int remove_nodes(const struct ctx *ctx, blx_place_model *model, const char *text)
+static void remove_nodes(const struct ctx *ctx, blx_place_model *model, const char *text)
 {
-	json_t *names = NULL;
-	int rv = ctx_items(ctx, "--without", text, &names);
-
-	for (size_t i = 0; rv == EXIT_OK && i < json_array_size(names); i++) {
-		const char *name = json_string_value(json_array_get(names, i));
-
-		if (blx_place_model_remove_node(model, name) != 0) {
-			rv = fail_with(ctx, BLX_ENOENT, "there is no node %s", name);
+	FOREACH_ITEM (name, arg_items(ctx, "--without", text)) {
+		if (blx_place_model_remove_node(model, json_string_value(name)) != 0) {
+			quit(ctx, fail_with(ctx, BLX_ENOENT, "there is no node %s",
+					  json_string_value(name)));
 		}
 	}
-	json_decref(names);
-	return rv;
 }
 
-/* Reads the model, removes the nodes of --without, and plans. Returns 0 even if no node fits. */
-static int plan_of(struct ctx *ctx, const blx_place_request *request, blx_place_model **ret_model,
-	blx_place_plan **ret_plan, blx_error *error)
+/* Reads the model, removes the nodes of --without, and plans. If no node fits, ctx->error has the
+ * reason. */
+static const blx_place_plan *plan_of(struct ctx *ctx)
 {
-	int rv = read_model(ctx, ret_model, error) == 0 ? EXIT_OK : fail(ctx, error);
+	blx_place_request request = request_of(ctx);
+	blx_place_model *model = read_model(ctx);
+	blx_place_plan *plan = NULL;
+	int code;
 
-	for (size_t i = 0; rv == EXIT_OK && i < ctx->args.given_count; i++) {
-		if (strcmp(ctx->args.given[i].opt->name, "without") == 0) {
-			rv = remove_nodes(ctx, *ret_model, ctx->args.given[i].value);
-		}
+	FOREACH_VALUE (text, ctx, "without") {
+		remove_nodes(ctx, model, text);
 	}
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	hint_definition(ctx, request->name);
-	rv = blx_place(*ret_model, request, ret_plan, error);
-	return rv == 0 || rv == BLX_ENOPLACE ? 0 : fail(ctx, error);
+	hint_definition(ctx, request.name);
+	code = blx_place(model, &request, &plan, ctx->error);
+	must(ctx, code == BLX_ENOPLACE ? 0 : code);
+	return KEEP(ctx, plan);
 }
 
 static json_t *verdict_json(const blx_place_plan *plan, size_t i)
@@ -112,20 +92,6 @@ static json_t *verdict_json(const blx_place_plan *plan, size_t i)
 	}
 	return json_pack("{s:s, s:b, s:I, s:o}", "node", verdict.node, "fits", verdict.fits,
 		"score", (json_int_t)verdict.score, "reasons", reasons);
-}
-
-static int print_plan_json(const struct ctx *ctx, const blx_place_plan *plan, bool explain)
-{
-	const char *node = blx_place_plan_node(plan);
-	json_t *nodes = json_array();
-	size_t i;
-
-	for (i = 0; explain && i < blx_place_plan_count(plan); i++) {
-		(void)json_array_append_new(nodes, verdict_json(plan, i));
-	}
-	return out_json(
-		ctx, json_pack("{s:o, s:o}", "node", node != NULL ? json_string(node) : json_null(),
-			     "nodes", nodes));
 }
 
 static void print_reasons(const blx_place_plan *plan, size_t i)
@@ -166,14 +132,19 @@ static void print_nearest(const blx_place_plan *plan)
 	}
 }
 
-static int show_plan(
-	const struct ctx *ctx, const blx_place_plan *plan, bool explain, const blx_error *error)
+static int show_plan(struct ctx *ctx, bool explain)
 {
+	const blx_place_plan *plan = plan_of(ctx);
 	const char *node = blx_place_plan_node(plan);
 	size_t i;
 
 	if (ctx->json) {
-		(void)print_plan_json(ctx, plan, explain);
+		json_t *nodes = json_array();
+
+		for (i = 0; explain && i < blx_place_plan_count(plan); i++) {
+			nodes = out_json_append(nodes, verdict_json(plan, i));
+		}
+		(void)out_json(ctx, json_pack("{s:s?, s:o}", "node", node, "nodes", nodes));
 		return node != NULL ? EXIT_OK : EXIT_CONFLICT;
 	}
 	for (i = 0; explain && i < blx_place_plan_count(plan); i++) {
@@ -181,7 +152,7 @@ static int show_plan(
 	}
 	if (node == NULL) {
 		print_nearest(plan);
-		return fail(ctx, error);
+		return fail(ctx, ctx->error);
 	}
 	if (!explain) {
 		out_printf("%s\n", node);
@@ -189,67 +160,9 @@ static int show_plan(
 	return EXIT_OK;
 }
 
-static int show_node(const struct ctx *ctx, const blx_place_plan *plan, const blx_error *error)
-{
-	return show_plan(ctx, plan, false, error);
-}
-
-static int show_all(const struct ctx *ctx, const blx_place_plan *plan, const blx_error *error)
-{
-	return show_plan(ctx, plan, true, error);
-}
-
-static int show_why_not(const struct ctx *ctx, const blx_place_plan *plan, const blx_error *error)
-{
-	const char *name = ctx->args.words[0];
-	blx_place_verdict verdict = {.size = sizeof verdict};
-	size_t i;
-
-	(void)error;
-	for (i = 0; blx_place_plan_at(plan, i, &verdict) == 0; i++) {
-		if (strcmp(verdict.node, name) != 0) {
-			continue;
-		}
-		if (ctx->json) {
-			(void)out_json(ctx, verdict_json(plan, i));
-		} else {
-			print_verdict(plan, i);
-		}
-		return verdict.fits ? EXIT_OK : EXIT_CONFLICT;
-	}
-	return fail_with(ctx, BLX_ENOENT, "there is no node %s", name);
-}
-
-/* error: the reason if no node fits. */
-typedef int (*plan_show)(const struct ctx *ctx, const blx_place_plan *plan, const blx_error *error);
-
-static int plan(struct ctx *ctx, plan_show show)
-{
-	blx_error error = BLX_ERROR_INIT;
-	blx_place_model *model = NULL;
-	blx_place_plan *made = NULL;
-	blx_place_request request = BLX_PLACE_REQUEST_INIT;
-	char *constraints = NULL;
-	int rv = request_of(ctx, &request, &constraints);
-
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
-	}
-	if (rv == 0) {
-		rv = plan_of(ctx, &request, &model, &made, &error);
-	}
-	if (rv == 0) {
-		rv = show(ctx, made, &error);
-	}
-	blx_place_plan_free(made);
-	blx_place_model_free(model);
-	free(constraints);
-	return rv;
-}
-
 static int place_plan(struct ctx *ctx)
 {
-	return plan(ctx, show_node);
+	return show_plan(ctx, false);
 }
 
 static const struct opt opts_place[] = {
@@ -270,7 +183,7 @@ const struct verb verb_place_plan = {"place", "plan", "", 0, 0, VERB_MEMBER,
 
 static int place_explain(struct ctx *ctx)
 {
-	return plan(ctx, show_all);
+	return show_plan(ctx, true);
 }
 
 const struct verb verb_place_explain = {"place", "explain", "", 0, 0, VERB_MEMBER,
@@ -280,7 +193,21 @@ const struct verb verb_place_explain = {"place", "explain", "", 0, 0, VERB_MEMBE
 
 static int place_why_not(struct ctx *ctx)
 {
-	return plan(ctx, show_why_not);
+	const blx_place_plan *plan = plan_of(ctx);
+	blx_place_verdict verdict = {.size = sizeof verdict};
+
+	for (size_t i = 0; blx_place_plan_at(plan, i, &verdict) == 0; i++) {
+		if (strcmp(verdict.node, ctx->args.words[0]) != 0) {
+			continue;
+		}
+		if (ctx->json) {
+			(void)out_json(ctx, verdict_json(plan, i));
+		} else {
+			print_verdict(plan, i);
+		}
+		return verdict.fits ? EXIT_OK : EXIT_CONFLICT;
+	}
+	return fail_with(ctx, BLX_ENOENT, "there is no node %s", ctx->args.words[0]);
 }
 
 const struct verb verb_place_why_not = {"place", "why-not", "NODE", 1, 1, VERB_MEMBER,
@@ -313,79 +240,46 @@ static json_t *moves_json(const blx_place_moves *moves, bool all)
 	return list;
 }
 
-static const char *why_text(const json_t *move)
+static void add_target(struct out_table *table, const json_t *to)
 {
-	if (status_text(move, "why")[0] != '\0') {
-		return status_text(move, "why");
-	}
-	return status_text(move, "to")[0] != '\0' && !status_flag(move, "moves")
-		       ? "fits, but the cluster does not move it"
-		       : "";
+	out_table_add(table, json_string_length(to) > 0 ? json_string_value(to) : "nowhere");
 }
 
-static int print_moves(const struct ctx *ctx, const json_t *moves)
+static void add_why(struct out_table *table, const json_t *move)
 {
-	struct out_table table;
-	char why[2 * BLX_PLACE_REASON_SIZE + BLX_NAME_SIZE];
+	const char *nearest = status_text(move, "nearest");
+	const char *why = status_text(move, "why");
 
-	out_table_begin(&table, (const char *[]){"NAME", "FROM", "TO", "WHY"}, 4);
-	for (size_t i = 0; i < json_array_size(moves); i++) {
-		const json_t *move = json_array_get(moves, i);
-		const char *nearest = status_text(move, "nearest");
-		const char *to = status_text(move, "to");
-
-		(void)snprintf(why, sizeof why, "%s%s%s", nearest, nearest[0] != '\0' ? " " : "",
-			why_text(move));
-		out_table_add(&table, status_text(move, "name"));
-		out_table_add(&table, status_text(move, "from"));
-		out_table_add(&table, to[0] != '\0' ? to : "nowhere");
-		out_table_add(&table, why);
+	if (why[0] == '\0' && !status_is(move, "to", "") && !status_flag(move, "moves")) {
+		why = "fits, but the cluster does not move it";
 	}
-	return out_table_finish(ctx, &table);
-}
-
-/* Takes ownership of moves. */
-static int show_moves(struct ctx *ctx, const blx_place_model *model, json_t *moves)
-{
-	bool homeless = false;
-	int rv;
-
-	vm_check_moves(ctx, model, moves);
-	rv = ctx->json ? out_json(ctx, json_incref(moves)) : print_moves(ctx, moves);
-	for (size_t i = 0; i < json_array_size(moves); i++) {
-		homeless = homeless || status_text(json_array_get(moves, i), "to")[0] == '\0';
-	}
-	json_decref(moves);
-	return rv == EXIT_OK && homeless ? EXIT_CONFLICT : rv;
+	out_table_addf(table, "%s%s%s", nearest, nearest[0] != '\0' ? " " : "", why);
 }
 
 int place_without(struct ctx *ctx, int strategy, bool all)
 {
-	blx_error error = BLX_ERROR_INIT;
-	blx_place_model *model = NULL;
-	blx_place_moves *moves = NULL;
-	int rv = ctx_connect(ctx);
+	static const struct status_column columns[] = {{"NAME", "name"}, {"FROM", "from"},
+		{"TO", "to", add_target}, {"WHY", NULL, add_why}, {0}};
+	blx_place_model *model = read_model(ctx);
+	blx_place_moves *found = NULL;
+	json_t *moves;
+	int rv;
 
-	if (rv != 0) {
-		return rv;
+	must(ctx, blx_place_what_if(model, ctx->args.words, ctx->args.words_count, strategy, &found,
+			  ctx->error));
+	moves = moves_json(found, all);
+	blx_place_moves_free(found);
+	vm_check_moves(ctx, model, moves);
+	rv = status_show_rows(ctx, moves, NULL, columns);
+	FOREACH_ITEM (move, moves) {
+		rv = rv == EXIT_OK && status_is(move, "to", "") ? EXIT_CONFLICT : rv;
 	}
-	rv = read_model(ctx, &model, &error);
-	if (rv == 0) {
-		rv = blx_place_what_if(
-			model, ctx->args.words, ctx->args.words_count, strategy, &moves, &error);
-	}
-	rv = rv == 0 ? show_moves(ctx, model, moves_json(moves, all)) : fail(ctx, &error);
-	blx_place_moves_free(moves);
-	blx_place_model_free(model);
 	return rv;
 }
 
 static int place_what_if(struct ctx *ctx)
 {
-	int strategy;
-	int rv = strategy_of(ctx, &strategy);
-
-	return rv != 0 ? rv : place_without(ctx, strategy, true);
+	return place_without(ctx, strategy_of(ctx), true);
 }
 
 static const struct opt opts_what_if[] = {

@@ -30,78 +30,59 @@ static void add_row(struct out_table *table, const json_t *entry)
 	}
 }
 
-/* Prints the list of a page as JSON, or adds it to the table. Returns 0 or the exit code. */
-static int show(const struct ctx *ctx, struct out_table *table, const json_t *list, bool is_kept)
+/* Prints the list of a page as JSON, or adds it to the table. */
+static void show(const struct ctx *ctx, struct out_table *table, const json_t *list, bool is_kept)
 {
-	int rv = 0;
-	size_t i;
-
-	for (i = 0; rv == 0 && i < json_array_size(list); i++) {
-		json_t *entry = json_array_get(list, i);
-
-		if (json_object_set_new(entry, "kept", json_boolean(is_kept)) != 0) {
-			rv = fail_with(ctx, BLX_ENOMEM, "out of memory");
-		} else if (ctx->json) {
-			rv = out_json(ctx, json_incref(entry));
-		} else {
+	FOREACH_ITEM (entry, list) {
+		ctx_set(ctx, entry, "kept", json_boolean(is_kept));
+		if (!ctx->json) {
 			add_row(table, entry);
+		} else if (out_json(ctx, json_incref(entry)) != EXIT_OK) {
+			quit(ctx, EXIT_FAILED);
 		}
 	}
-	return rv;
 }
 
-/* Replaces the page by the next one; NULL by the first. Returns 0 or the exit code. */
-static int turn_page(struct ctx *ctx, json_t **page)
+/* Frees the page, and returns the next one; after NULL the first. NULL: the error is printed. */
+static json_t *turn_page(struct ctx *ctx, json_t *page, int *ret_exit_code)
 {
-	blx_error error = BLX_ERROR_INIT;
-	char *text;
-	int rv;
+	int code;
 
 	ctx_restart(ctx);
-	if (blx_region_diff(ctx->client, json_string_value(json_object_get(*page, "next")),
-		    ctx_left_ms(ctx), &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	json_decref(*page);
-	*page = NULL;
-	rv = status_parse(ctx, text, page);
-	blx_free(text);
-	return rv;
+	code = blx_region_diff(ctx->client, json_string_value(json_object_get(page, "next")),
+		ctx_left_ms(ctx), ctx->answer, ctx->error);
+	json_decref(page);
+	*ret_exit_code = code == 0 ? EXIT_OK : fail(ctx, ctx->error);
+	return code == 0 ? must_answer(ctx, code) : NULL;
 }
 
 static int region_diff(struct ctx *ctx)
 {
-	static const char *const heads[] = {"FATE", "PATH", "REVISION", "VALUE"};
 	struct out_table table;
-	json_t *page = NULL;
-	int written;
-	int rv = ctx_connect(ctx);
+	int rv;
+	json_t *page = turn_page(ctx, NULL, &rv);
 
-	rv = rv != 0 ? rv : turn_page(ctx, &page);
-	if (rv != 0) {
+	if (page == NULL) {
 		return rv;
 	}
 	if (!status_flag(page, "exact")) {
 		hint(ctx, "the state at which the clusters parted is not fully known, so this "
 			  "lists all that may be lost; check each line");
 	}
-	if (!ctx->json) {
-		out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	}
-	while (rv == 0) {
-		rv = show(ctx, &table, json_object_get(page, "lost"), false);
-		rv = rv != 0 ? rv : show(ctx, &table, json_object_get(page, "kept"), true);
-		if (rv != 0 || !json_is_string(json_object_get(page, "next"))) {
+	table = out_table_of("FATE", "PATH", "REVISION", "VALUE", NULL);
+	for (;; page = turn_page(ctx, page, &rv)) {
+		show(ctx, &table, json_object_get(page, "lost"), false);
+		show(ctx, &table, json_object_get(page, "kept"), true);
+		if (!json_is_string(json_object_get(page, "next"))) {
 			break;
 		}
-		rv = turn_page(ctx, &page);
 	}
 	json_decref(page);
-	written = ctx->json ? 0 : out_table_finish(ctx, &table);
-	return rv != 0 ? rv : written;
+	(ctx->json ? out_table_discard : out_table_print)(&table);
+	return rv;
 }
 
-const struct verb verb_region_diff = {"region", "diff", "", 0, 0, VERB_MEMBER,
+const struct verb verb_region_diff = {"region", "diff", "", 0, 0, VERB_CONNECTED,
 	.summary = "list the writes that the new primary lacks",
 	.notes = "For a follower in the state \"diverged\". -o json prints whole values, as the "
 		 "input\n"
@@ -113,59 +94,44 @@ const struct verb verb_region_diff = {"region", "diff", "", 0, 0, VERB_MEMBER,
 static int replay_all(struct ctx *ctx, blx_replay *replay)
 {
 	static const char *const results[] = {"applied", "present", "conflict", "skipped"};
-	blx_error error = BLX_ERROR_INIT;
 	const char *path = NULL;
 	unsigned conflicts = 0;
 	int result = 0;
-	int rv;
+	int rv = EXIT_OK;
 
 	ctx_restart(ctx);
-	rv = ctx_connect(ctx);
-	while (rv == 0) {
+	ctx_connect(ctx);
+	while (rv == EXIT_OK) {
 		ctx_restart(ctx);
-		if (blx_replay_next(
-			    ctx->client, replay, ctx_left_ms(ctx), &path, &result, &error) != 0) {
-			return fail(ctx, &error);
-		}
+		must(ctx, blx_replay_next(ctx->client, replay, ctx_left_ms(ctx), &path, &result,
+				  ctx->error));
 		if (path == NULL) {
 			break;
 		}
 		conflicts += result == BLX_REPLAY_CONFLICT;
-		if (ctx->json) {
-			rv = out_json(ctx,
-				json_pack("{s:s, s:s}", "path", path, "result", results[result]));
-		} else {
-			printf("%-9s", results[result]);
-			out_text(stdout, path);
-			printf("\n");
-		}
+		rv = out_result(ctx,
+			json_pack("{s:s, s:s}", "path", path, "result", results[result]),
+			"%-9s%s\n", results[result], path);
 	}
-	return rv != 0 || conflicts == 0 ? rv
-					 : fail_with(ctx, BLX_ECONFLICT,
-						   "this cluster has changed %u of the paths, or "
-						   "may have; --force overwrites them",
-						   conflicts);
+	if (rv != EXIT_OK || conflicts == 0) {
+		return rv;
+	}
+	return fail_with(ctx, BLX_ECONFLICT,
+		"this cluster has changed %u of the paths, or may have; --force overwrites them",
+		conflicts);
 }
 
 static int region_replay(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
+	struct input input = input_text(ctx, ctx->args.words[0], FILE_SIZE_MAX);
 	blx_replay *replay = NULL;
-	struct input input;
-	int rv = input_text(ctx, ctx->args.words[0], FILE_SIZE_MAX, &input);
+	int code = blx_replay_create(
+		input.bytes, input.len, opt_flag(&ctx->args, "force"), &replay, ctx->error);
 
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx_replay_create(
-		input.bytes, input.len, opt_flag(&ctx->args, "force"), &replay, &error);
-	input_finish(&input);
-	if (rv != 0) {
-		return rv == BLX_EINVAL ? fail_usage(ctx, "%s", error.message) : fail(ctx, &error);
-	}
-	rv = replay_all(ctx, replay);
-	blx_replay_free(replay);
-	return rv;
+	run_release(ctx); /* the input may be large */
+	REFUSE_IF(ctx, code == BLX_EINVAL, "%s", ctx->error->message);
+	must(ctx, code);
+	return replay_all(ctx, KEEP(ctx, replay));
 }
 
 static const struct opt opts_region_replay[] = {

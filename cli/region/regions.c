@@ -20,47 +20,34 @@ static json_t *read_briefly(const struct ctx *ctx)
 	char *text = NULL;
 
 	(void)blx_region_status(ctx->client, SUMMARY_MS, &text, NULL);
-	return status_take(text);
+	return KEEP(ctx, status_take(text));
 }
 
-/* With --wait, waits until the region has nothing left to do. Returns 0 or the exit code. */
-static int settle(struct ctx *ctx)
+/* With --wait, waits until the region has nothing left to do. */
+static void settle(struct ctx *ctx)
 {
-	uint32_t wait_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx_left_ms(ctx) : WAIT_MS;
-	blx_error error = BLX_ERROR_INIT;
-
-	if (!opt_flag(&ctx->args, "wait")) {
-		return 0;
+	if (opt_flag(&ctx->args, "wait")) {
+		progress_begin(ctx);
+		must(ctx, blx_region_wait(ctx->client, ctx_left_or(ctx, WAIT_MS), ctx->timeout_ms,
+				  ctx->error));
+		progress_end();
+		ctx_restart(ctx);
 	}
-	progress_begin(ctx);
-	if (blx_region_wait(ctx->client, wait_ms, ctx->timeout_ms, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	progress_end();
-	ctx_restart(ctx);
-	return 0;
 }
 
 /* ---- orders ----------------------------------------------------------------------- */
 
 /* Ends a verb whose order had this result. */
-static int finish(struct ctx *ctx, int code, const blx_error *error)
+static int finish(struct ctx *ctx, int code)
 {
-	int rv = code == 0 ? settle(ctx) : fail(ctx, error);
-
-	return rv != 0 ? rv : out_done(ctx);
-}
-
-static int order(struct ctx *ctx, int (*give)(blx_client *, uint32_t, blx_error *))
-{
-	blx_error error = BLX_ERROR_INIT;
-
-	return finish(ctx, give(ctx->client, ctx_left_ms(ctx), &error), &error);
+	must(ctx, code);
+	settle(ctx);
+	return out_done(ctx);
 }
 
 static int region_pause(struct ctx *ctx)
 {
-	return order(ctx, blx_region_pause);
+	return finish(ctx, blx_region_pause(ctx->client, ctx_left_ms(ctx), ctx->error));
 }
 
 const struct verb verb_region_pause = {"region", "pause", "", 0, 0, VERB_CONNECTED,
@@ -68,7 +55,7 @@ const struct verb verb_region_pause = {"region", "pause", "", 0, 0, VERB_CONNECT
 
 static int region_resume(struct ctx *ctx)
 {
-	return order(ctx, blx_region_resume);
+	return finish(ctx, blx_region_resume(ctx->client, ctx_left_ms(ctx), ctx->error));
 }
 
 static const struct opt opts_region_wait[] = {OPT_REGION_WAIT, {0}};
@@ -79,28 +66,24 @@ const struct verb verb_region_resume = {"region", "resume", "", 0, 0, VERB_CONNE
 
 static bool has_state(struct ctx *ctx, const char *state)
 {
-	json_t *status = read_briefly(ctx);
-	bool has = status_is(status, "state", state);
-
-	json_decref(status);
-	return has;
+	return status_is(read_briefly(ctx), "state", state);
 }
 
 /* Slots take as long to move back as the store is large, so only --timeout limits that. */
 static int region_demote(struct ctx *ctx)
 {
 	int64_t until_ms = ctx_now_ms() + (opt_text(&ctx->args, "timeout") != NULL ? 0 : WAIT_MS);
-	blx_error error = BLX_ERROR_INIT;
 	int rv;
 
 	progress_begin(ctx);
-	while ((rv = blx_region_demote(ctx->client, ctx_left_ms(ctx), &error)) == BLX_ETIMEOUT &&
+	while ((rv = blx_region_demote(ctx->client, ctx_left_ms(ctx), ctx->error)) ==
+			BLX_ETIMEOUT &&
 		ctx_now_ms() < until_ms &&
 		(has_state(ctx, "folding") || has_state(ctx, "read-only"))) {
 		ctx_restart(ctx);
 	}
 	progress_end();
-	return finish(ctx, rv, &error);
+	return finish(ctx, rv);
 }
 
 const struct verb verb_region_demote = {"region", "demote", "", 0, 0, VERB_CONNECTED,
@@ -109,7 +92,7 @@ const struct verb verb_region_demote = {"region", "demote", "", 0, 0, VERB_CONNE
 
 static int region_accept(struct ctx *ctx)
 {
-	return order(ctx, blx_region_accept);
+	return finish(ctx, blx_region_accept(ctx->client, ctx_left_ms(ctx), ctx->error));
 }
 
 const struct verb verb_region_accept = {"region", "accept", "", 0, 0, VERB_CONNECTED,
@@ -118,10 +101,8 @@ const struct verb verb_region_accept = {"region", "accept", "", 0, 0, VERB_CONNE
 
 static int region_follow(struct ctx *ctx)
 {
-	uint32_t flags = opt_flag(&ctx->args, "discard") ? BLX_REGION_DISCARD : 0;
-	int rv = regions_follow_source(ctx, flags);
-
-	return rv != 0 ? rv : finish(ctx, 0, NULL);
+	regions_follow_source(ctx, opt_flag(&ctx->args, "discard") ? BLX_REGION_DISCARD : 0);
+	return finish(ctx, 0);
 }
 
 static const struct opt opts_region_follow[] = {
@@ -142,17 +123,16 @@ const struct verb verb_region_follow = {"region", "follow", "SOURCE|-", 1, 1, VE
 static int region_promote(struct ctx *ctx)
 {
 	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REGION_FORCE : 0;
-	blx_error error = BLX_ERROR_INIT;
 	int rv;
 
 	progress_begin(ctx);
-	rv = blx_region_promote(ctx->client, flags, ctx_left_ms(ctx), &error);
+	rv = blx_region_promote(ctx->client, flags, ctx_left_ms(ctx), ctx->error);
 	progress_end();
 	if (rv == 0 && flags != 0 && !opt_flag(&ctx->args, "wait") && has_state(ctx, "fencing")) {
 		hint(ctx, "blixard: the old primary may take writes until it is fenced; \"blixard "
 			  "region status --wait\" waits for that");
 	}
-	return finish(ctx, rv, &error);
+	return finish(ctx, rv);
 }
 
 static const struct opt opts_region_promote[] = {
@@ -177,15 +157,11 @@ static void add_position(struct out_table *table, const json_t *position)
 		status_number(position, "epoch"));
 }
 
-static int print_status(const struct ctx *ctx, const json_t *status)
+static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	struct out_table table;
-	const char *key;
-	json_t *value;
+	struct out_table table = {.columns = 2};
 
-	out_table_init(&table, 2);
-	json_object_foreach((json_t *)(uintptr_t)status, key, value)
-	{
+	FOREACH_FIELD (key, value, status) {
 		if (json_is_array(value)) {
 			continue; /* the error names the unfenced groups */
 		}
@@ -196,19 +172,16 @@ static int print_status(const struct ctx *ctx, const json_t *status)
 			status_add_cell(&table, value);
 		}
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
 static int region_status(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
-	int rv = settle(ctx);
-
-	if (rv == 0 && blx_region_status(ctx->client, ctx_left_ms(ctx), &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv != 0 ? rv : out_show(ctx, status_take(text), print_status);
+	settle(ctx);
+	return out_show(ctx,
+		must_answer(ctx,
+			blx_region_status(ctx->client, ctx_left_ms(ctx), ctx->answer, ctx->error)),
+		print_status);
 }
 
 const struct verb verb_region_status = {"region", "status", "", 0, 0, VERB_CONNECTED,
@@ -235,5 +208,4 @@ void regions_print_summary(const struct ctx *ctx, const json_t *status)
 		out_printf(": %s", status_text(region, "error"));
 	}
 	printf("\n");
-	json_decref(region);
 }

@@ -11,7 +11,7 @@ struct ctx;
 /* Prints a line about the region, if the status of the member has one. */
 void regions_print_summary(const struct ctx *ctx, const json_t *status);
 
-/* Calls blx_region_follow() with the first word; "-" reads it. Returns 0 or the exit code. */
-int regions_follow_source(struct ctx *ctx, uint32_t flags);
+/* Calls blx_region_follow() with the first word; "-" reads it. */
+void regions_follow_source(struct ctx *ctx, uint32_t flags);
 
 #endif

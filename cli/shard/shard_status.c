@@ -6,24 +6,13 @@
 /* Room for every second slot of a rule. */
 #define CELL_SIZE 4096
 
-/* Connects, waits and reads the status. Returns 0 or the exit code. */
-static int ask(struct ctx *ctx, json_t **ret_status)
+/* Connects, waits and reads the status. */
+static json_t *ask(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	blx_read_opts opts;
-	char *text = NULL;
-	int rv = ctx_connect(ctx);
-
-	rv = rv != 0 ? rv : shards_wait(ctx);
-	if (rv != 0) {
-		return rv;
-	}
-	opts = ctx_read_opts(ctx);
-	if (blx_shard_status(ctx->client, &opts, &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	*ret_status = status_take(text);
-	return *ret_status != NULL ? 0 : fail_with(ctx, BLX_EPROTO, "the answer is not JSON");
+	ctx_connect(ctx);
+	shards_wait(ctx);
+	return must_answer(
+		ctx, blx_shard_status(ctx->client, READ_OPTS(ctx), ctx->answer, ctx->error));
 }
 
 /* ---- cells ---------------------------------------------------------------------- */
@@ -72,25 +61,14 @@ static void add_count(struct out_table *table, const json_t *list)
 	out_table_add_number(table, json_array_size(list));
 }
 
-static int print_rules(const struct ctx *ctx, const json_t *rules)
-{
-	static const struct status_column columns[] = {{"RULE", "name"}, {"PREFIX", "prefix"},
-		{"SLOTS", "slots"}, {"GROUPS", "groups", add_groups},
-		{"PINNED", "pinned", add_count}, {0}};
+static const struct status_column rule_columns[] = {{"RULE", "name"}, {"PREFIX", "prefix"},
+	{"SLOTS", "slots"}, {"GROUPS", "groups", add_groups}, {"PINNED", "pinned", add_count}, {0}};
 
-	return status_print_rows(ctx, rules, columns);
-}
-
-static int print_groups(const struct ctx *ctx, const json_t *groups)
-{
-	static const struct status_column columns[] = {{"GROUP", "group"}, {"SLOTS", "slots"},
-		{"LEADER", "leader"}, {"VOTERS", "voters", status_add_names},
-		{"LEARNERS", "learners", status_add_names}, {"TERM", "term"},
-		{"REVISION", "revision"}, {"KEYS", "keys"}, {"BYTES", "bytes"}, {"LOAD", "load"},
-		{"LOCKS", "locks"}, {"ASLEEP", "asleep"}, {0}};
-
-	return status_print_rows(ctx, groups, columns);
-}
+static const struct status_column group_columns[] = {{"GROUP", "group"}, {"SLOTS", "slots"},
+	{"LEADER", "leader"}, {"VOTERS", "voters", status_add_names},
+	{"LEARNERS", "learners", status_add_names}, {"TERM", "term"}, {"REVISION", "revision"},
+	{"KEYS", "keys"}, {"BYTES", "bytes"}, {"LOAD", "load"}, {"LOCKS", "locks"},
+	{"ASLEEP", "asleep"}, {0}};
 
 static void print_findings(const char *kind, const json_t *list)
 {
@@ -102,11 +80,7 @@ static void print_findings(const char *kind, const json_t *list)
 /* Explains the leaders of the groups that have preferred zones. */
 static void print_leaders(const json_t *groups)
 {
-	const json_t *group;
-	size_t i;
-
-	json_array_foreach(groups, i, group)
-	{
+	FOREACH_ITEM (group, groups) {
 		if (json_is_string(json_object_get(group, "leader_prefer"))) {
 			out_printf("leader of group %.0f: %s\n", status_number(group, "group"),
 				status_text(group, "leader_why"));
@@ -132,29 +106,20 @@ static void print_state(const json_t *status)
 	print_findings("warning", json_object_get(status, "warnings"));
 }
 
-static int print_status(const struct ctx *ctx, const json_t *status)
+static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	const json_t *rules = json_object_get(status, "rules");
-	int rv = EXIT_OK;
-
 	print_state(status);
-	if (json_array_size(rules) > 0) {
+	if (json_array_size(json_object_get(status, "rules")) > 0) {
 		printf("\n");
-		rv = print_rules(ctx, rules);
+		status_print_rows(json_object_get(status, "rules"), rule_columns);
 	}
-	if (rv == EXIT_OK) {
-		printf("\n");
-		rv = print_groups(ctx, json_object_get(status, "groups"));
-	}
-	return rv;
+	printf("\n");
+	status_print_rows(json_object_get(status, "groups"), group_columns);
 }
 
 static int shard_status(struct ctx *ctx)
 {
-	json_t *status = NULL;
-	int rv = ask(ctx, &status);
-
-	return rv != 0 ? rv : out_show(ctx, status, print_status);
+	return out_show(ctx, ask(ctx), print_status);
 }
 
 static const struct opt opts_shard_status[] = {OPT_SETTLE, OPT_CONSISTENT, {0}};
@@ -201,40 +166,26 @@ static void add_slots(struct out_table *table, const json_t *rule, unsigned grou
 	}
 }
 
-static int print_map(const struct ctx *ctx, const json_t *rules)
+static void print_map(const struct ctx *ctx, const json_t *map)
 {
-	static const char *const heads[] = {"RULE", "PREFIX", "GROUP", "COUNT", "SLOTS"};
-	struct out_table table;
-	unsigned group;
-	size_t i;
+	struct out_table table = out_table_of("RULE", "PREFIX", "GROUP", "COUNT", "SLOTS", NULL);
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (i = 0; i < json_array_size(rules); i++) {
-		for (group = 0; group <= BLX_SHARD_GROUP_MAX; group++) {
-			add_slots(&table, json_array_get(rules, i), group);
+	FOREACH_ITEM (rule, json_object_get(map, "rules")) {
+		for (unsigned group = 0; group <= BLX_SHARD_GROUP_MAX; group++) {
+			add_slots(&table, rule, group);
 		}
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
 static int shard_map(struct ctx *ctx)
 {
-	json_t *status;
-	int rv = ask(ctx, &status);
+	const json_t *status = KEEP(ctx, ask(ctx));
+	json_t *map = json_pack("{s:O, s:O, s:O}", "map_version",
+		json_object_get(status, "map_version"), "rules", json_object_get(status, "rules"),
+		"move", json_object_get(status, "move"));
 
-	if (rv != 0) {
-		return rv;
-	}
-	if (ctx->json) {
-		rv = out_json(ctx, json_pack("{s:O, s:O, s:O}", "map_version",
-					   json_object_get(status, "map_version"), "rules",
-					   json_object_get(status, "rules"), "move",
-					   json_object_get(status, "move")));
-	} else {
-		rv = print_map(ctx, json_object_get(status, "rules"));
-	}
-	json_decref(status);
-	return rv;
+	return out_show(ctx, map, print_map);
 }
 
 const struct verb verb_shard_map = {"shard", "map", "", 0, 0, VERB_MEMBER,

@@ -11,31 +11,20 @@
 /* How long --wait waits without --timeout. */
 #define WAIT_MS 600000
 
-int shards_wait(struct ctx *ctx)
+void shards_wait(struct ctx *ctx)
 {
-	bool has_timeout = opt_text(&ctx->args, "timeout") != NULL;
-	blx_error error = BLX_ERROR_INIT;
-
-	if (!opt_flag(&ctx->args, "wait")) {
-		return 0;
+	if (opt_flag(&ctx->args, "wait")) {
+		progress_begin(ctx);
+		must(ctx, blx_shard_wait(ctx->client, ctx_left_or(ctx, WAIT_MS), ctx->error));
+		progress_end();
+		ctx_restart(ctx);
 	}
-	progress_begin(ctx);
-	if (blx_shard_wait(ctx->client, has_timeout ? ctx_left_ms(ctx) : WAIT_MS, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	progress_end();
-	ctx_restart(ctx);
-	return 0;
 }
 
-/* Ends a verb that has changed a rule with this result. */
-static int finish(struct ctx *ctx, int code, const blx_error *error)
+/* Ends a verb that has changed a rule. */
+static int finish(struct ctx *ctx)
 {
-	int rv = code == 0 ? shards_wait(ctx) : fail(ctx, error);
-
-	if (rv != 0) {
-		return rv;
-	}
+	shards_wait(ctx);
 	if (!opt_flag(&ctx->args, "wait")) {
 		hint(ctx, "the slots move now; see \"blixard shard status\"");
 	}
@@ -83,53 +72,34 @@ static bool parse_numbers(const char *text, struct groups *groups)
 	return text[-1] == '\0';
 }
 
-/* Reads --groups or --numbers, and connects. Returns 0 or the exit code. */
-static int begin(struct ctx *ctx, struct groups *ret_groups)
+/* Reads --groups or --numbers, and connects. */
+static void begin(struct ctx *ctx, struct groups *ret_groups)
 {
 	const char *numbers = opt_text(&ctx->args, "numbers");
-	uint64_t count = 0;
-	int rv;
 
-	if (ctx_number(ctx, "groups", 1, BLX_SHARD_GROUP_MAX, &count) != 0) {
-		return EXIT_USAGE;
-	}
-	if (numbers != NULL && count != 0) {
-		return fail_usage(ctx, "--groups and --numbers exclude each other");
-	}
 	blx_shard_opts_init(&ret_groups->opts);
-	ret_groups->opts.groups = (uint32_t)count;
-	if (numbers != NULL && !parse_numbers(numbers, ret_groups)) {
-		return fail_usage(ctx,
-			"--numbers \"%.40s\": must be numbers from 1 to %d, such as 1,4-6", numbers,
-			BLX_SHARD_GROUP_MAX);
-	}
-	rv = ctx_connect(ctx);
+	ret_groups->opts.groups = (uint32_t)arg_number(ctx, "groups", 1, BLX_SHARD_GROUP_MAX, 0);
+	arg_exclude(ctx, "groups", "numbers");
+	REFUSE_IF(ctx, numbers != NULL && !parse_numbers(numbers, ret_groups),
+		"--numbers \"%.40s\": must be numbers from 1 to %d, such as 1,4-6", numbers,
+		BLX_SHARD_GROUP_MAX);
+	ctx_connect(ctx);
 	ret_groups->opts.timeout_ms = ctx_left_ms(ctx);
-	return rv;
 }
 
 /* ---- rules ---------------------------------------------------------------------- */
 
 static int shard_add(struct ctx *ctx)
 {
-	const char *const *words = ctx->args.words;
-	blx_error error = BLX_ERROR_INIT;
+	uint32_t slots = (uint32_t)arg_number(ctx, "slots", 1, BLX_SHARD_SLOTS_MAX, 0);
 	struct groups groups;
-	uint64_t slots = 0;
-	int rv;
 
-	if (ctx_number(ctx, "slots", 1, BLX_SHARD_SLOTS_MAX, &slots) != 0) {
-		return EXIT_USAGE;
-	}
-	if (opt_text(&ctx->args, "groups") == NULL && opt_text(&ctx->args, "numbers") == NULL) {
-		return fail_usage(ctx, "needs --groups or --numbers");
-	}
-	rv = begin(ctx, &groups);
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx_shard_add(ctx->client, words[0], words[1], (uint32_t)slots, &groups.opts, &error);
-	return finish(ctx, rv, &error);
+	REFUSE_IF(ctx, !opt_flag(&ctx->args, "groups") && !opt_flag(&ctx->args, "numbers"),
+		"needs --groups or --numbers");
+	begin(ctx, &groups);
+	must(ctx, blx_shard_add(ctx->client, ctx->args.words[0], ctx->args.words[1], slots,
+			  &groups.opts, ctx->error));
+	return finish(ctx);
 }
 
 static const struct opt opts_shard_add[] = {
@@ -151,15 +121,11 @@ const struct verb verb_shard_add = {"shard", "add", "NAME PREFIX", 2, 2, VERB_ME
 
 static int shard_rebalance(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
 	struct groups groups;
-	int rv = begin(ctx, &groups);
 
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx_shard_rebalance(ctx->client, ctx->args.words[0], &groups.opts, &error);
-	return finish(ctx, rv, &error);
+	begin(ctx, &groups);
+	must(ctx, blx_shard_rebalance(ctx->client, ctx->args.words[0], &groups.opts, ctx->error));
+	return finish(ctx);
 }
 
 static const struct opt opts_shard_rebalance[] = {OPT_GROUPS, OPT_NUMBERS, OPT_SETTLE, {0}};
@@ -172,22 +138,13 @@ const struct verb verb_shard_rebalance = {"shard", "rebalance", "NAME", 1, 1, VE
 static int shard_move(struct ctx *ctx)
 {
 	const char *const *words = ctx->args.words;
-	blx_error error = BLX_ERROR_INIT;
-	uint64_t slot;
-	uint64_t group;
-	int rv;
+	uint64_t slot = arg_parse(ctx, "SLOT", words[1], BLX_QUANTITY_COUNT, 0, UINT32_MAX);
+	uint64_t group = arg_parse(ctx, "GROUP", words[2], BLX_QUANTITY_COUNT, 0, UINT32_MAX);
 
-	if (ctx_parse(ctx, "SLOT", words[1], BLX_QUANTITY_COUNT, 0, UINT32_MAX, &slot) != 0 ||
-		ctx_parse(ctx, "GROUP", words[2], BLX_QUANTITY_COUNT, 0, UINT32_MAX, &group) != 0) {
-		return EXIT_USAGE;
-	}
-	rv = ctx_connect(ctx);
-	if (rv != 0) {
-		return rv;
-	}
-	rv = blx_shard_move(
-		ctx->client, words[0], (uint32_t)slot, (uint32_t)group, ctx_left_ms(ctx), &error);
-	return finish(ctx, rv, &error);
+	ctx_connect(ctx);
+	must(ctx, blx_shard_move(ctx->client, words[0], (uint32_t)slot, (uint32_t)group,
+			  ctx_left_ms(ctx), ctx->error));
+	return finish(ctx);
 }
 
 static const struct opt opts_shard_wait[] = {OPT_SETTLE, {0}};
@@ -197,18 +154,9 @@ const struct verb verb_shard_move = {"shard", "move", "NAME SLOT GROUP", 3, 3, V
 	.notes = "Another slot may leave that group in exchange.\n", .opts = opts_shard_wait,
 	.run = shard_move};
 
-static int shard_rm(struct ctx *ctx)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int rv;
-
-	rv = blx_shard_remove(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &error);
-	return finish(ctx, rv, &error);
-}
-
 const struct verb verb_shard_rm = {"shard", "rm", "NAME", 1, 1, VERB_CONNECTED,
 	.summary = "remove a rule; its keys move back to group 0", .opts = opts_shard_wait,
-	.run = shard_rm};
+	.call = blx_shard_remove, .run = finish};
 
 /* ---- paths ---------------------------------------------------------------------- */
 
@@ -226,13 +174,8 @@ static int kv_locate(struct ctx *ctx)
 {
 	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
 	const char *path = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
-	blx_read_opts opts;
 
-	opts = ctx_read_opts(ctx);
-	if (blx_shard_locate(ctx->client, path, &opts, &at, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_shard_locate(ctx->client, path, READ_OPTS(ctx), &at, ctx->error));
 	if (ctx->json) {
 		return out_json(ctx, location_json(path, &at));
 	}

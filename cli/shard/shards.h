@@ -7,8 +7,8 @@
 
 struct ctx;
 
-/* With --wait, waits until the shards are settled. Returns 0 or the exit code. */
-int shards_wait(struct ctx *ctx);
+/* With --wait, waits until the shards are settled. */
+void shards_wait(struct ctx *ctx);
 
 /* Prints a line about the shards from the status of a member, if it has any. */
 void shards_print_summary(const json_t *status);

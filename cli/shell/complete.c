@@ -5,9 +5,7 @@
 #include "offer.h"
 #include "words.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "cli.h"
 
 /* The name of an argument in a usage line, such as "NAME" or "table|json". */
 #define PLACE_SIZE 64
@@ -168,11 +166,8 @@ static void offer_at(struct offer *offer, const struct glance *glance)
 static json_t *answer_of(const struct offer *offer, const char *whole, char quote)
 {
 	json_t *list = json_array();
-	const char *word;
-	json_t *summary;
 
-	json_object_foreach(offer->found, word, summary)
-	{
+	FOREACH_FIELD (word, summary, offer->found) {
 		const char *rest = word + strlen(offer->typed);
 		char *escaped = words_escape(rest, quote);
 

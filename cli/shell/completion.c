@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* completion bash, zsh, fish, line. The scripts know no verbs: they ask "completion line". */
 #include "complete.h"
-#include "out.h"
+#include "cli.h"
 
 #include <signal.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -14,38 +12,28 @@
 /* The limit of the whole answer. It leaves the shell time to start and to read this process. */
 #define ANSWER_MS 160
 
-static int print_script(const struct ctx *ctx, const unsigned char *script)
+static int print_script(struct ctx *ctx)
 {
+	const char *script = ctx->verb->data;
+
 	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s}", "script", (const char *)script));
+		return out_json(ctx, json_pack("{s:s}", "script", script));
 	}
-	(void)fputs((const char *)script, stdout);
+	(void)fputs(script, stdout);
 	return EXIT_OK;
 }
 
-static int completion_bash(struct ctx *ctx)
-{
-	return print_script(ctx, file_blixard_bash);
-}
-
 const struct verb verb_completion_bash = {"completion", "bash", "", 0, 0, 0,
-	.summary = "print the completion script for bash", .run = completion_bash};
-
-static int completion_zsh(struct ctx *ctx)
-{
-	return print_script(ctx, file_blixard_zsh);
-}
+	.summary = "print the completion script for bash", .run = print_script,
+	.data = file_blixard_bash};
 
 const struct verb verb_completion_zsh = {"completion", "zsh", "", 0, 0, 0,
-	.summary = "print the completion script for zsh", .run = completion_zsh};
-
-static int completion_fish(struct ctx *ctx)
-{
-	return print_script(ctx, file_blixard_fish);
-}
+	.summary = "print the completion script for zsh", .run = print_script,
+	.data = file_blixard_zsh};
 
 const struct verb verb_completion_fish = {"completion", "fish", "", 0, 0, 0,
-	.summary = "print the completion script for fish", .run = completion_fish};
+	.summary = "print the completion script for fish", .run = print_script,
+	.data = file_blixard_fish};
 
 /* Timeouts do not cover everything: the lookup of a host's name may block. */
 static void on_late(int number)
@@ -61,17 +49,12 @@ static void limit_time(suseconds_t ms)
 	(void)setitimer(ITIMER_REAL, &timer, NULL);
 }
 
-static void print_answer(const json_t *answer)
+static void print_answer(const struct ctx *ctx, const json_t *answer)
 {
-	json_t *one;
-	size_t i;
-
-	printf("%s\n", json_is_true(json_object_get(answer, "files")) ? "files" : "words");
-	json_array_foreach(json_object_get(answer, "words"), i, one)
-	{
-		printf("%s\t%s\t%s\n", json_string_value(json_object_get(one, "word")),
-			json_string_value(json_object_get(one, "rest")),
-			json_string_value(json_object_get(one, "summary")));
+	printf("%s\n", status_flag(answer, "files") ? "files" : "words");
+	FOREACH_ITEM (one, json_object_get(answer, "words")) {
+		printf("%s\t%s\t%s\n", status_text(one, "word"), status_text(one, "rest"),
+			status_text(one, "summary"));
 	}
 }
 
@@ -83,12 +66,7 @@ static int completion_line(struct ctx *ctx)
 	limit_time(ANSWER_MS);
 	answer = complete_line(ctx->args.words[0], NULL);
 	limit_time(0);
-	if (ctx->json || answer == NULL) {
-		return out_json(ctx, answer);
-	}
-	print_answer(answer);
-	json_decref(answer);
-	return EXIT_OK;
+	return out_show(ctx, answer, print_answer);
 }
 
 const struct verb verb_completion_line = {"completion", "line", "LINE", 1, 1, 0,

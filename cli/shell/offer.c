@@ -2,10 +2,7 @@
 #include "offer.h"
 
 #include "settings.h"
-#include "status.h"
-
-#include <stdio.h>
-#include <string.h>
+#include "cli.h"
 
 /* More names help nobody, and take time. */
 #define NAMES_MAX 500
@@ -81,10 +78,8 @@ static void offer_children(
 	struct offer *offer, const char *directory, const char *start, bool as_paths)
 {
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	char word[2 * BLX_PATH_LEN_MAX] = "";
 	blx_list *list = NULL;
-	size_t i;
 
 	if (client_of(offer) == NULL) {
 		return;
@@ -99,7 +94,7 @@ static void offer_children(
 	if (blx_list_children(offer->ctx->client, directory, &opts, &list, NULL) != 0) {
 		return;
 	}
-	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+	FOREACH_ENTRY (entry, list) {
 		(void)snprintf(word, sizeof word, "%s%s", as_paths ? directory : "", entry.name);
 		offer_entry(offer, word, &entry, as_paths);
 	}
@@ -132,20 +127,16 @@ void offer_names(struct offer *offer, const char *directory)
 
 void offer_members(struct offer *offer)
 {
+	char *text = NULL;
 	json_t *status;
-	json_t *member;
-	size_t i;
 
-	if (client_of(offer) == NULL ||
-		status_read(offer->ctx->client, ctx_left_ms(offer->ctx), &status, NULL) != 0) {
-		return;
+	if (client_of(offer) != NULL) {
+		(void)blx_status(offer->ctx->client, ctx_left_ms(offer->ctx), &text, NULL);
 	}
-	json_array_foreach(json_object_get(status, "members"), i, member)
-	{
-		const char *name = json_string_value(json_object_get(member, "name"));
-
-		if (name != NULL) {
-			offer_word(offer, name, "");
+	status = status_take(text);
+	FOREACH_ITEM (member, json_object_get(status, "members")) {
+		if (json_is_string(json_object_get(member, "name"))) {
+			offer_word(offer, status_text(member, "name"), "");
 		}
 	}
 	json_decref(status);

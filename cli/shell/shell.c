@@ -2,17 +2,13 @@
 /* shell: runs lines of commands over one connection. */
 #include "command.h"
 #include "editor.h"
-#include "stopper.h"
+#include "cli.h"
 #include "words.h"
 
 #include <blixard/text.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 

@@ -22,14 +22,13 @@ static int snapshot_save(struct ctx *ctx)
 {
 	const char *path = ctx->args.words[0];
 	bool is_stale = opt_flag(&ctx->args, "stale");
-	blx_error error = BLX_ERROR_INIT;
 	int rv;
 
 	progress_begin(ctx);
 	rv = (is_stale ? blx_snapshot_save_stale : blx_snapshot_save)(
-		ctx->client, path, ctx_left_ms(ctx), &error);
+		ctx->client, path, ctx_left_ms(ctx), ctx->error);
 	if (rv != 0) {
-		int status = fail(ctx, &error);
+		int status = fail(ctx, ctx->error);
 
 		if (!is_stale && (rv == BLX_ENOQUORUM || rv == BLX_EREMOVED)) {
 			hint(ctx, "--stale saves what this member has, however old it is");
@@ -54,12 +53,9 @@ const struct verb verb_snapshot_save = {"snapshot", "save", "FILE", 1, 1,
 static int snapshot_verify(struct ctx *ctx)
 {
 	const char *path = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
 
 	progress_begin(ctx);
-	if (blx_snapshot_verify(path, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_snapshot_verify(path, ctx->error));
 	progress_end();
 	warn_if_not_current(ctx, path);
 	return out_result(ctx, json_pack("{s:o, s:b}", "file", out_json_text(path), "ok", true),
@@ -69,25 +65,21 @@ static int snapshot_verify(struct ctx *ctx)
 const struct verb verb_snapshot_verify = {"snapshot", "verify", "FILE", 1, 1, 0,
 	.summary = "verify a snapshot file completely", .run = snapshot_verify};
 
-static int print_info(const struct ctx *ctx, const json_t *info)
+static void print_info(const struct ctx *ctx, const json_t *info)
 {
-	int rv = status_print_fields(ctx, info);
-
-	if (rv == EXIT_OK && json_array_size(json_object_get(info, "members")) > 0) {
+	status_print_fields(info);
+	if (json_array_size(json_object_get(info, "members")) > 0) {
 		printf("\n");
-		rv = status_print_members(ctx, info);
+		status_print_members(ctx, info);
 	}
-	return rv;
 }
 
 static int snapshot_inspect(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
+	json_t *info =
+		must_answer(ctx, blx_snapshot_inspect(ctx->args.words[0], ctx->answer, ctx->error));
 
-	return blx_snapshot_inspect(ctx->args.words[0], &text, &error) == 0
-		       ? out_show(ctx, status_take(text), print_info)
-		       : fail(ctx, &error);
+	return out_show(ctx, info, print_info);
 }
 
 const struct verb verb_snapshot_inspect = {"snapshot", "inspect", "FILE", 1, 1, 0,

@@ -78,48 +78,28 @@ static int print_table(const struct ctx *ctx, blx_sql *sql)
 			add_cell(&table, sql, i);
 		}
 	}
-	return out_table_finish(ctx, &table);
-}
-
-static int query(struct ctx *ctx, const char *text)
-{
-	blx_sql_opts opts = BLX_SQL_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	blx_sql *sql;
-	int rv = ctx_connect(ctx);
-
-	if (rv != 0) {
-		return rv;
-	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.consistency = ctx_read_opts(ctx).consistency;
-	opts.params = ctx->args.words + 1;
-	opts.params_count = ctx->args.words_count > 1 ? ctx->args.words_count - 1 : 0;
-	if (blx_sql_query(ctx->client, text, &opts, &sql, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = ctx->json ? print_json(ctx, sql) : print_table(ctx, sql);
-	hint_age(ctx, blx_sql_age_ms(sql));
-	blx_sql_free(sql);
-	return rv;
+	out_table_print(&table);
+	return EXIT_OK;
 }
 
 static int sql(struct ctx *ctx)
 {
+	blx_sql_opts opts = {sizeof opts, .consistency = ctx_consistency(ctx),
+		.params = ctx->args.words + 1, .params_count = ctx->args.words_count - 1};
 	const char *text = ctx->args.words[0];
-	struct input input;
+	blx_sql *rows;
 	int rv;
 
-	if (strcmp(text, "-") != 0) {
-		return query(ctx, text);
+	if (strcmp(text, "-") == 0) {
+		text = input_text(ctx, "-", BLX_SQL_TEXT_MAX).bytes;
+		ctx_restart(ctx);
 	}
-	rv = input_text(ctx, "-", BLX_SQL_TEXT_MAX, &input);
-	if (rv != 0) {
-		return rv;
-	}
-	ctx_restart(ctx);
-	rv = query(ctx, input.bytes);
-	input_finish(&input);
+	ctx_connect(ctx);
+	opts.timeout_ms = ctx_left_ms(ctx);
+	must(ctx, blx_sql_query(ctx->client, text, &opts, &rows, ctx->error));
+	rv = ctx->json ? print_json(ctx, rows) : print_table(ctx, rows);
+	hint_age(ctx, blx_sql_age_ms(rows));
+	blx_sql_free(rows);
 	return rv;
 }
 

@@ -7,24 +7,19 @@
 /* "status" shows this many findings, so that it fits on a screen. */
 #define SHOWN_MAX 8
 
-/* Returns 0, or the exit code after printing the error. ret_members may be NULL. */
-static int overview_get(struct ctx *ctx, json_t **ret_overview, json_t **ret_members)
+/* The run owns the results. ret_members may be NULL. */
+static json_t *overview_get(struct ctx *ctx, json_t **ret_members)
 {
 	blx_doctor_opts opts = {.size = sizeof opts, .flags = BLX_DOCTOR_UNIT_FILES};
-	blx_error error = BLX_ERROR_INIT;
 	blx_report *report = NULL;
-	int rv;
 
 	opts.timeout_ms = ctx_left_ms(ctx);
-	if (blx_doctor_run(ctx->client, &opts, &report, &error) != 0) {
-		return fail(ctx, &error);
+	must(ctx, blx_doctor_run(ctx->client, &opts, &report, ctx->error));
+	KEEP(ctx, report);
+	if (ret_members != NULL) {
+		*ret_members = KEEP(ctx, json_loads(blx_report_members_json(report), 0, NULL));
 	}
-	rv = status_parse(ctx, blx_report_json(report), ret_overview);
-	if (rv == EXIT_OK && ret_members != NULL) {
-		*ret_members = json_loads(blx_report_members_json(report), 0, NULL);
-	}
-	blx_report_free(report);
-	return rv;
+	return status_parse(ctx, blx_report_json(report));
 }
 
 static void print_findings(const json_t *findings, size_t max, bool with_remedies)
@@ -55,22 +50,15 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 
 static int doctor(struct ctx *ctx)
 {
-	json_t *overview = NULL;
-	json_t *findings;
-	bool is_well;
-	int rv = overview_get(ctx, &overview, NULL);
+	json_t *findings = json_object_get(overview_get(ctx, NULL), "findings");
+	bool is_well = json_array_size(findings) == 0;
+	int rv = EXIT_OK;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	findings = json_object_get(overview, "findings");
-	is_well = json_array_size(findings) == 0;
 	if (ctx->json) {
 		rv = out_json(ctx, json_pack("{s:b, s:O}", "ok", is_well, "findings", findings));
 	} else {
 		print_findings(findings, SIZE_MAX, true);
 	}
-	json_decref(overview);
 	return is_well ? rv : EXIT_FAILED;
 }
 
@@ -105,24 +93,17 @@ static void print_totals(const json_t *overview)
 
 static int status_show(struct ctx *ctx)
 {
-	json_t *overview = NULL;
 	json_t *members = NULL;
-	int rv = overview_get(ctx, &overview, ctx->json ? NULL : &members);
+	json_t *overview = overview_get(ctx, ctx->json ? NULL : &members);
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
 	if (ctx->json) {
-		return out_json(ctx, overview);
+		return out_json(ctx, json_incref(overview));
 	}
 	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
 	print_totals(overview);
-	rv = board_print_rows(stdout, members)
-		     ? status_print_stalls(ctx, overview)
-		     : fail_with(ctx, BLX_ENOMEM, "create the output table");
-	json_decref(members);
-	json_decref(overview);
-	return rv;
+	must_have_memory(ctx, board_print_rows(stdout, members), "create the output table");
+	status_print_stalls(ctx, overview);
+	return EXIT_OK;
 }
 
 const struct verb verb_status = {"status", NULL, "", 0, 0, VERB_CONNECTED,

@@ -4,14 +4,10 @@
 
 static int metrics_show(struct ctx *ctx)
 {
-	const char *member = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
-	blx_error error = BLX_ERROR_INIT;
 	char *text;
 
-	if ((ctx->json ? blx_metrics_json : blx_metrics_text)(
-		    ctx->client, member, ctx_left_ms(ctx), &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, (ctx->json ? blx_metrics_json : blx_metrics_text)(ctx->client,
+			  arg_word(ctx, 0, NULL), ctx_left_ms(ctx), &text, ctx->error));
 	if (ctx->json) {
 		puts(text);
 		blx_metrics_json_free(text);

@@ -2,14 +2,13 @@
 /* Reads the constraint options, which "place" and "svc define" share. */
 #include "constraints.h"
 
-#include <jansson.h>
-#include <string.h>
+#include "cli.h"
 
 struct option {
 	const char *name;
 	const char *kind;
 	/* Appends the constraints of the option's value. */
-	int (*take)(
+	void (*take)(
 		const struct ctx *ctx, const struct option *option, const char *text, json_t *list);
 };
 
@@ -27,108 +26,72 @@ const char *constraints_opposite(const char *kind)
 	return NULL;
 }
 
-static int added(const struct ctx *ctx, int rv)
-{
-	return rv == 0 ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "constraints");
-}
-
-static int take_names(
+static void take_names(
 	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
 {
-	json_t *names = NULL;
-	int rv = ctx_items(ctx, option->name, text, &names);
+	json_t *names = arg_items(ctx, option->name, text);
 
-	if (rv == EXIT_OK && json_array_size(names) == 0) {
-		rv = fail_usage(ctx, "%s \"%.60s\": must be NAME[,NAME ...]", option->name, text);
-	}
-	rv = rv != EXIT_OK ? rv
-			   : added(ctx, json_array_append_new(
-						list, json_pack("{s:s, s:O}", "kind", option->kind,
-							      "values", names)));
-	json_decref(names);
-	return rv;
+	REFUSE_IF(ctx, json_array_size(names) == 0, "%s \"%.60s\": must be NAME[,NAME ...]",
+		option->name, text);
+	ctx_append_new(ctx, list, json_pack("{s:s, s:O}", "kind", option->kind, "values", names));
 }
 
 /* --remove takes any name, so that a stored one can be removed. A question about a placement
  * stores nothing, so it has its answer for any name. */
-static int take_nodes(
+static void take_nodes(
 	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
 {
 	static const char allowed[] =
 		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
 	size_t at = json_array_size(list);
-	int rv = take_names(ctx, option, text, list);
-	const json_t *names = json_object_get(json_array_get(list, at), "values");
 
-	for (size_t i = 0; i < json_array_size(names) && !opt_flag(&ctx->args, "remove"); i++) {
-		const char *name = json_string_value(json_array_get(names, i));
-		char fault[BLX_ERROR_MESSAGE_SIZE];
+	take_names(ctx, option, text, list);
+	FOREACH_ITEM (value, json_object_get(json_array_get(list, at), "values")) {
+		const char *name = json_string_value(value);
 
-		if (name[strspn(name, allowed)] == '\0') {
-			continue;
+		if (name[strspn(name, allowed)] != '\0' && !opt_flag(&ctx->args, "remove")) {
+			const char *fault = ctx_format(ctx,
+				"%s \"%.60s\": the name of a node consists of a-z A-Z 0-9 - _ .",
+				option->name, name);
+
+			REFUSE_IF(ctx, strcmp(ctx->verb->noun, "place") != 0, "%s", fault);
+			hint(ctx, "blixard: warning: %s", fault);
 		}
-		(void)snprintf(fault, sizeof fault,
-			"%s \"%.60s\": the name of a node consists of a-z A-Z 0-9 - _ .",
-			option->name, name);
-		if (strcmp(ctx->verb->noun, "place") != 0) {
-			return fail_usage(ctx, "%s", fault);
-		}
-		hint(ctx, "blixard: warning: %s", fault);
 	}
-	return rv;
 }
 
 /* --not-label negates each term. */
-static int take_selector(
+static void take_selector(
 	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
 {
-	bool negates = strcmp(option->kind, "label-not-in") == 0;
-	blx_error error = BLX_ERROR_INIT;
-	json_t *terms = NULL;
-	char *json = NULL;
-	int rv;
+	json_t *terms = arg_parsed_json(
+		ctx, option->name, NULL, blx_parse_selector(text, ctx->answer, ctx->error));
 
-	(void)blx_parse_selector(text, &json, &error);
-	rv = ctx_parsed_json(ctx, option->name, json, NULL, &error, &terms);
-	if (rv == EXIT_OK && json_array_size(terms) == 0) {
-		rv = fail_usage(ctx, "%s needs a selector, such as disk=ssd", option->name);
+	REFUSE_IF(ctx, json_array_size(terms) == 0, "%s needs a selector, such as disk=ssd",
+		option->name);
+	FOREACH_ITEM (term, terms) {
+		if (strcmp(option->kind, "label-not-in") == 0) {
+			ctx_set(ctx, term, "kind",
+				KEEP(ctx, json_string(constraints_opposite(
+						  status_text(term, "kind")))));
+		}
+		ctx_append_new(ctx, list, json_incref(term));
 	}
-	for (size_t i = 0; rv == EXIT_OK && negates && i < json_array_size(terms); i++) {
-		json_t *kind = json_object_get(json_array_get(terms, i), "kind");
-
-		rv = added(
-			ctx, json_string_set(kind, constraints_opposite(json_string_value(kind))));
-	}
-	rv = rv != EXIT_OK ? rv : added(ctx, json_array_extend(list, terms));
-	json_decref(terms);
-	return rv;
 }
 
-static int take_limits(
+static void take_limits(
 	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
 {
-	json_t *pairs = NULL;
-	const char *key;
-	json_t *value;
-	int rv = strchr(text, '=') != NULL && text[0] != '{'
-			 ? ctx_pairs(ctx, option->name, text, &pairs)
-			 : fail_usage(ctx, "%s \"%.60s\": must be KEY=N", option->name, text);
+	REFUSE_IF(ctx, strchr(text, '=') == NULL || text[0] == '{', "%s \"%.60s\": must be KEY=N",
+		option->name, text);
+	FOREACH_FIELD (key, value, arg_pairs(ctx, option->name, text)) {
+		json_int_t limit = (json_int_t)arg_parse(ctx, option->name,
+			json_string_value(value), BLX_QUANTITY_COUNT, 1, INT32_MAX);
 
-	json_object_foreach(pairs, key, value)
-	{
-		uint64_t limit = 0;
-
-		rv = rv != EXIT_OK ? rv
-				   : ctx_parse(ctx, option->name, json_string_value(value),
-					     BLX_QUANTITY_COUNT, 1, INT32_MAX, &limit);
-		rv = rv != EXIT_OK
-			     ? rv
-			     : added(ctx, json_array_append_new(list,
-						  json_pack("{s:s, s:s, s:I}", "kind", option->kind,
-							  "key", key, "limit", (json_int_t)limit)));
+		ctx_append_new(ctx, list,
+			json_pack("{s:s, s:s, s:I}", "kind", option->kind, "key", key, "limit",
+				limit));
 	}
-	json_decref(pairs);
-	return rv;
 }
 
 static const struct option options[] = {
@@ -164,24 +127,16 @@ const char *constraints_kind_of(const char *option)
 	return found != NULL ? found->kind : NULL;
 }
 
-int constraints_of(const struct ctx *ctx, char **ret_json)
+json_t *constraints_of(const struct ctx *ctx)
 {
-	json_t *list = json_array();
-	char *json;
-	size_t i;
-	int rv = EXIT_OK;
+	json_t *list = KEEP(ctx, json_array());
 
-	for (i = 0; rv == EXIT_OK && i < ctx->args.given_count; i++) {
+	for (size_t i = 0; i < ctx->args.given_count; i++) {
 		const struct option *option = option_of(ctx->args.given[i].opt->name);
 
-		rv = option != NULL ? option->take(ctx, option, ctx->args.given[i].value, list)
-				    : EXIT_OK;
+		if (option != NULL) {
+			option->take(ctx, option, ctx->args.given[i].value, list);
+		}
 	}
-	json = rv == EXIT_OK ? json_dumps(list, JSON_COMPACT) : NULL;
-	json_decref(list);
-	if (rv == EXIT_OK && json == NULL) {
-		return fail_with(ctx, BLX_ENOMEM, "constraints");
-	}
-	*ret_json = json;
-	return rv;
+	return list;
 }

@@ -4,9 +4,8 @@
 
 #include "ctx.h"
 
-/* Returns the constraints of the command line as JSON, to be freed with free(). Returns 0, or the
- * exit code after printing the error. */
-int constraints_of(const struct ctx *ctx, char **ret_json);
+/* Returns the constraints of the command line, which the run owns. */
+json_t *constraints_of(const struct ctx *ctx);
 
 /* Returns the kind of constraint that the option makes, such as "not-node" for "not-on". NULL: the
  * option is not about constraints. */

@@ -2,21 +2,16 @@
 #include "diff.h"
 
 #include "colour.h"
-#include "out.h"
-
-#include <stdlib.h>
+#include "cli.h"
 
 /* Removes the empty fields from the items of a list, such as "networks". */
 static void drop_empty(json_t *list)
 {
 	const char *name;
 	json_t *field;
-	json_t *item;
 	void *next;
-	size_t i;
 
-	json_array_foreach(list, i, item)
-	{
+	FOREACH_ITEM (item, list) {
 		json_object_foreach_safe(item, next, name, field)
 		{
 			if (json_string_length(field) == 0 && json_array_size(field) == 0 &&
@@ -58,20 +53,14 @@ void diff_print_field(FILE *to, const json_t *field)
 
 void diff_print_fields(FILE *to, json_t *fields)
 {
-	const char *name;
-	json_t *field;
-
-	json_object_foreach(fields, name, field)
-	{
+	FOREACH_FIELD (name, field, fields) {
 		fprintf(to, "    %s: ", name);
 		diff_print_field(to, field);
 	}
 }
 
-int diff_done(const struct ctx *ctx, const char *heading, const char *text)
+int diff_done(const struct ctx *ctx, const char *heading, json_t *fields)
 {
-	json_t *fields = json_loads(text, 0, NULL);
-
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:s, s:o, s:o}", "done", ctx->verb->name, "name",
 					     out_json_text(ctx->args.words[0]), "changes", fields));

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc endpoints and svc render. */
-#include "ctx.h"
-#include "out.h"
-#include "stopper.h"
+#include "cli.h"
 
-static json_t *json_of(const blx_endpoints *all)
+static int print(const struct ctx *ctx, const blx_endpoints *all)
 {
+	struct out_table table =
+		out_table_of("INSTANCE", "NODE", "ADDRESS", "PORT", "PORT NAME", NULL);
 	blx_endpoint one = BLX_ENDPOINT_INIT;
 	json_t *rows = json_array();
 
@@ -14,28 +14,13 @@ static json_t *json_of(const blx_endpoints *all)
 			json_pack("{s:s, s:s, s:s, s:s, s:s, s:i}", "service", one.service,
 				"instance", one.instance, "node", one.node, "address", one.address,
 				"port_name", one.port_name, "port", (int)one.port));
-	}
-	return json_pack("{s:o}", "endpoints", rows);
-}
-
-static int print(const struct ctx *ctx, const blx_endpoints *all)
-{
-	static const char *const heads[] = {"INSTANCE", "NODE", "ADDRESS", "PORT", "PORT NAME"};
-	blx_endpoint one = BLX_ENDPOINT_INIT;
-	struct out_table table;
-
-	if (ctx->json) {
-		return out_json(ctx, json_of(all));
-	}
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	for (size_t i = 0; blx_endpoints_at(all, i, &one) == 0; i++) {
 		out_table_add(&table, one.instance);
 		out_table_add(&table, one.node);
 		out_table_add(&table, one.address);
 		out_table_addf(&table, "%.0u%s", (unsigned)one.port, one.port != 0 ? "" : "-");
 		out_table_add(&table, one.port != 0 ? one.port_name : "-");
 	}
-	return out_table_finish(ctx, &table);
+	return out_either(ctx, json_pack("{s:o}", "endpoints", rows), &table);
 }
 
 static int on_endpoints(const blx_endpoints *all, void *data)
@@ -50,18 +35,11 @@ static int list(struct ctx *ctx)
 	bool watches = opt_flag(&ctx->args, "watch");
 	blx_error error = BLX_ERROR_INIT;
 	blx_endpoints *all = NULL;
-	blx_read_opts opts;
 	int rv;
 
-	if (watches && opt_flag(&ctx->args, "consistent")) {
-		return fail_usage(ctx, "--watch and --consistent exclude each other");
-	}
-	rv = watches ? ctx_connect_stoppable(ctx) : ctx_connect(ctx);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	opts = ctx_read_opts(ctx);
-	rv = blx_endpoints_get(ctx->client, name, port_name, &opts, &all, &error);
+	arg_exclude(ctx, "watch", "consistent");
+	(watches ? ctx_connect_stoppable : ctx_connect)(ctx);
+	rv = blx_endpoints_get(ctx->client, name, port_name, READ_OPTS(ctx), &all, &error);
 	if (rv == 0 && name == NULL && port_name != NULL && blx_endpoints_count(all) == 0) {
 		hint(ctx, "blixard: warning: no ready service has a port \"%s\"", port_name);
 	}
@@ -106,24 +84,17 @@ static void on_render(const blx_error *error, void *data)
 
 static int render(struct ctx *ctx)
 {
-	const char *argv[64] = {NULL};
 	blx_render_opts opts = {.size = sizeof opts,
 		.template_file = ctx->args.words[0],
 		.file = ctx->args.words[1],
-		.argv = ctx->args.words_count > 2 ? argv : NULL,
+		.argv = ctx->args.words_count > 2 ? ctx->args.words + 2 : NULL,
 		.flags = opt_flag(&ctx->args, "watch") ? BLX_RENDER_WATCH : 0,
 		.on_render = on_render,
 		.data = ctx};
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect_stoppable(ctx);
 
-	for (size_t i = 2; i < ctx->args.words_count; i++) {
-		argv[i - 2] = ctx->args.words[i];
-	}
-	if (rv == EXIT_OK && blx_endpoints_render(ctx->client, &opts, stopper_fd(), &error) != 0) {
-		rv = fail(ctx, &error);
-	}
-	return rv;
+	ctx_connect_stoppable(ctx);
+	must(ctx, blx_endpoints_render(ctx->client, &opts, stopper_fd(), ctx->error));
+	return EXIT_OK;
 }
 
 static const struct opt opts_render[] = {

@@ -11,24 +11,16 @@ static int run_journalctl(
 {
 	bool is_user = strcmp(manager, "user") == 0;
 	bool is_other = strncmp(manager, "user:", 5) == 0;
-	char unit[BLX_UNIT_NAME_SIZE + 32];
-	char uid[BLX_NAME_SIZE + 8];
-	char lines[16];
-	const char *argv[] = {"journalctl", "-n", lines, "--no-pager", "-o",
-		ctx->json ? "json" : "short", unit, NULL, NULL, NULL};
+	/* --user-unit selects units of the calling user only. */
+	const char *match = is_other ? "_SYSTEMD_USER_UNIT" : is_user ? "--user-unit" : "--unit";
+	const char *argv[] = {"journalctl", "-n", ctx_format(ctx, "%u", (unsigned)opts->lines),
+		"--no-pager", "-o", ctx->json ? "json" : "short",
+		ctx_format(ctx, "%s=%s", match, name), NULL, NULL, NULL};
 	size_t argc = 7;
 	sigset_t none;
 
-	(void)snprintf(lines, sizeof lines, "%u", (unsigned)opts->lines);
-	/* --user-unit selects units of the calling user only. */
-	(void)snprintf(unit, sizeof unit, "%s%s",
-		is_other  ? "_SYSTEMD_USER_UNIT="
-		: is_user ? "--user-unit="
-			  : "--unit=",
-		name);
 	if (is_other) {
-		(void)snprintf(uid, sizeof uid, "_UID=%s", manager + 5);
-		argv[argc++] = uid;
+		argv[argc++] = ctx_format(ctx, "_UID=%s", manager + 5);
 	}
 	if ((opts->flags & BLX_LOGS_FOLLOW) != 0) {
 		argv[argc++] = "-f";
@@ -42,47 +34,35 @@ static int run_journalctl(
 
 static bool is_this_host(const struct ctx *ctx, const char *node)
 {
-	json_t *status;
-	bool is;
+	const json_t *status = ctx->credentials == NULL ? status_try(ctx) : NULL;
 
-	if (ctx->credentials != NULL ||
-		status_read(ctx->client, ctx->timeout_ms, &status, NULL) != 0) {
-		return false;
-	}
-	is = status_is(status, "name", node);
-	json_decref(status);
-	return is;
+	return status != NULL && status_is(status, "name", node);
 }
 
 /* The node has no helper. If it is this host, the user may be able to read the journal. */
-static int print_here(const struct ctx *ctx, const blx_logs_opts *opts, const blx_error *no_helper)
+static int print_here(const struct ctx *ctx, const blx_logs_opts *opts, blx_error no_helper)
 {
+	const blx_record *record =
+		ctx_record(ctx, ctx->verb->record, ctx->args.words[0], READ_OPTS(ctx));
 	bool is_vm = ctx->verb->record == BLX_RECORD_VM;
-	blx_read_opts how = {.size = sizeof how, .timeout_ms = ctx->timeout_ms};
 	const char *node = opts->node;
-	char unit[BLX_UNIT_NAME_SIZE];
-	blx_record *record;
-	int rv;
 
-	if (blx_record_get(
-		    ctx->client, ctx->verb->record, ctx->args.words[0], &how, &record, NULL) != 0) {
-		return fail(ctx, no_helper);
+	if (record == NULL) {
+		return fail(ctx, &no_helper);
 	}
 	node = node != NULL ? node : blx_record_text(record, is_vm ? "host_node" : "node");
 	if (node[0] == '\0' && !is_vm) {
 		node = blx_record_text(record, "seen_node");
 	}
 	if (!is_this_host(ctx, node)) {
-		rv = fail(ctx, no_helper);
-	} else if (is_vm) {
-		(void)snprintf(unit, sizeof unit, "microvm@%s.service", ctx->args.words[0]);
-		rv = run_journalctl(ctx, opts, unit, "");
-	} else {
-		rv = run_journalctl(ctx, opts, blx_record_text(record, "unit"),
-			blx_record_text(record, "manager"));
+		return fail(ctx, &no_helper);
 	}
-	blx_record_free(record);
-	return rv;
+	if (is_vm) {
+		return run_journalctl(
+			ctx, opts, ctx_format(ctx, "microvm@%s.service", ctx->args.words[0]), "");
+	}
+	return run_journalctl(
+		ctx, opts, blx_record_text(record, "unit"), blx_record_text(record, "manager"));
 }
 
 struct output {
@@ -110,22 +90,17 @@ static int print_logs(struct ctx *ctx)
 			 (ctx->json ? BLX_LOGS_JSON : 0u),
 		.timeout_ms = ctx->timeout_ms};
 	struct output output = {.ctx = ctx};
-	blx_error error = BLX_ERROR_INIT;
-	uint64_t lines = 100;
-	int rv = ctx_number(ctx, "lines", 0, INT32_MAX, &lines);
+	int rv;
 
-	/* A killed command would leave its channel open. */
-	rv = rv != 0 ? rv : ctx_connect_stoppable(ctx);
-	if (rv != 0) {
-		return rv;
-	}
-	opts.lines = (uint32_t)lines;
+	opts.lines = (uint32_t)arg_number(ctx, "lines", 0, INT32_MAX, 100);
+	ctx_connect_stoppable(ctx); /* a killed command would leave its channel open */
 	rv = blx_logs_read(ctx->client, ctx->verb->record, ctx->args.words[0], &opts, stopper_fd(),
-		on_bytes, &output, &error);
+		on_bytes, &output, ctx->error);
 	if (rv == BLX_ENOSYS && !output.has_begun) {
-		return print_here(ctx, &opts, &error);
+		ctx_restart(ctx);
+		return print_here(ctx, &opts, *ctx->error);
 	}
-	return rv != 0 ? fail(ctx, &error) : EXIT_OK;
+	return rv != 0 ? fail(ctx, ctx->error) : EXIT_OK;
 }
 
 static const struct opt opts_logs[] = {

@@ -2,71 +2,45 @@
 /* svc rm, vm rm and svc release: they take a unit away from the cluster. */
 #include "cli.h"
 
-/* The unit that keeps its gate after a removal. */
-struct gated {
-	char unit[BLX_UNIT_NAME_SIZE]; /* empty: there is none */
-	char manager[BLX_NAME_SIZE];
-};
-
 /* Lists the members that are nodes, which are those that blx_service_release() asks. */
-static void list_nodes(const struct ctx *ctx, char *text, size_t size)
+static const char *list_nodes(const struct ctx *ctx)
 {
-	blx_read_opts opts = ctx_read_opts(ctx);
-	json_t *status = NULL;
-	const json_t *member;
-	size_t i;
+	const json_t *status = status_try(ctx);
+	const char *text = status != NULL ? "" : "all nodes";
 
-	(void)status_read(ctx->client, ctx_left_ms(ctx), &status, NULL);
-	(void)snprintf(text, size, "%s", status != NULL ? "" : "all nodes");
-	json_array_foreach(json_object_get(status, "members"), i, member)
-	{
+	FOREACH_ITEM (member, json_object_get(status, "members")) {
 		const char *name = status_text(member, "name");
-		blx_record *node = NULL;
-		size_t len = strlen(text);
 
-		if (blx_record_get(ctx->client, BLX_RECORD_HOST, name, &opts, &node, NULL) !=
-			BLX_ENOENT) {
-			(void)snprintf(text + len, size - len, "%s%s", len > 0 ? ", " : "", name);
+		if (ctx_record(ctx, BLX_RECORD_HOST, name, READ_OPTS(ctx)) != NULL ||
+			ctx->error->code != BLX_ENOENT) {
+			text = ctx_format(ctx, "%s%s%s", text, text[0] != '\0' ? ", " : "", name);
 		}
-		blx_record_free(node);
 	}
-	json_decref(status);
-}
-
-/* Any valid name can be released, so only this line shows a wrong one. */
-static void say_released(const struct ctx *ctx, const char *name, const char *node)
-{
-	const char *suffix = strrchr(name, '.');
-	char nodes[1024] = "";
-
-	if (node == NULL && !ctx->json) {
-		list_nodes(ctx, nodes, sizeof nodes);
-	}
-	hint(ctx, "released %s%s on %s", name,
-		suffix != NULL && strcmp(suffix, ".service") == 0 ? "" : ".service",
-		node != NULL       ? node
-		: nodes[0] != '\0' ? nodes
-				   : "no node: the cluster has none");
+	return text[0] != '\0' ? text : "no node: the cluster has none";
 }
 
 static int release(struct ctx *ctx, const char *name, const char *manager)
 {
 	const char *node = opt_text(&ctx->args, "node");
-	blx_error error = BLX_ERROR_INIT;
+	const char *suffix = strrchr(name, '.');
 
 	progress_begin(ctx);
-	if (blx_service_release(ctx->client, name, manager, node, ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
+	if (blx_service_release(ctx->client, name, manager, node, ctx_left_ms(ctx), ctx->error) !=
+		0) {
+		return fail(ctx, ctx->error);
 	}
-	say_released(ctx, name, node);
-	return EXIT_OK;
+	/* Any valid name can be released, so only this line shows a wrong one. */
+	if (!ctx->json) {
+		hint(ctx, "released %s%s on %.1023s", name,
+			suffix != NULL && strcmp(suffix, ".service") == 0 ? "" : ".service",
+			node != NULL ? node : list_nodes(ctx));
+	}
+	return out_done(ctx);
 }
 
 static int svc_release(struct ctx *ctx)
 {
-	int rv = release(ctx, ctx->args.words[0], opt_text(&ctx->args, "manager"));
-
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	return release(ctx, ctx->args.words[0], opt_text(&ctx->args, "manager"));
 }
 
 static const struct opt opts_release[] = {
@@ -83,82 +57,72 @@ const struct verb verb_svc_release = {"svc", "release", "NAME|UNIT", 1, 1, VERB_
 		 "answered; repeat the command when they are back.\n",
 	.opts = opts_release, .run = svc_release};
 
-/* Follows a removal. */
-static int release_or_hint(struct ctx *ctx, const struct gated *gated)
+/* The unit keeps its gate after the removal; NULL: there is none. */
+static int remove_by(struct ctx *ctx, verb_call call, const char *unit, const char *manager)
 {
+	const char *option = manager[0] != '\0' ? " --manager " : "";
 	const char *name = ctx->args.words[0];
-	const char *option = gated->manager[0] != '\0' ? " --manager " : "";
 	int rv;
 
-	if (gated->unit[0] == '\0') {
+	if (call(ctx->client, name, ctx_left_ms(ctx), ctx->error) != 0) {
+		rv = fail(ctx, ctx->error);
+		if (ctx->error->code == BLX_ENOENT && opt_flag(&ctx->args, "release")) {
+			hint(ctx, "if it is removed already, release its unit: blixard svc release "
+				  "UNIT");
+		}
+		return rv;
+	}
+	if (unit == NULL) {
 		return out_done(ctx);
 	}
 	if (!opt_flag(&ctx->args, "release")) {
 		hint(ctx,
 			"%s is removed. If it was ever started, %s stays gated and cannot start; "
 			"to give it back to the hosts: blixard svc release %s%s%s",
-			name, gated->unit, gated->unit, option, gated->manager);
+			name, unit, unit, option, manager);
 		return out_done(ctx);
 	}
-	rv = release(ctx, gated->unit, gated->manager);
+	rv = release(ctx, unit, manager);
 	if (rv != EXIT_OK) {
 		hint(ctx,
 			"%s is removed, but the release is not complete. Once the cause is gone, "
 			"finish it with: blixard svc release %s%s%s",
-			name, gated->unit, option, gated->manager);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
-}
-
-static int fail_removal(const struct ctx *ctx, const blx_error *error)
-{
-	int rv = fail(ctx, error);
-
-	if (error->code == BLX_ENOENT && opt_flag(&ctx->args, "release")) {
-		hint(ctx, "if it is removed already, release its unit: blixard svc release UNIT");
+			name, unit, option, manager);
 	}
 	return rv;
 }
 
 /* A shared service has a gate only if it was exclusive before, which its record does not tell. So
  * it gets no hint, but --release covers it. */
-static void take_gated(const struct ctx *ctx, const blx_record *service, struct gated *gated)
+static const char *gated_unit(const struct ctx *ctx, const blx_record *service)
 {
 	const char *unit = blx_record_text(service, "unit");
 	const char *suffix = strrchr(unit, '.');
 
-	if (suffix == NULL) {
-		(void)snprintf(gated->unit, sizeof gated->unit, "%s.service", ctx->args.words[0]);
-	} else if (strcmp(suffix, ".service") == 0) {
-		(void)snprintf(gated->unit, sizeof gated->unit, "%s", unit);
-	}
 	if ((blx_record_integer(service, "shared") && !opt_flag(&ctx->args, "release")) ||
 		strncmp(blx_record_text(service, "manager"), "driver:", strlen("driver:")) == 0) {
-		gated->unit[0] = '\0';
+		return NULL;
 	}
-	(void)snprintf(
-		gated->manager, sizeof gated->manager, "%s", blx_record_text(service, "manager"));
+	if (suffix == NULL) {
+		return ctx_format(ctx, "%s.service", ctx->args.words[0]);
+	}
+	return strcmp(suffix, ".service") == 0 ? unit : NULL;
 }
 
 static int svc_rm(struct ctx *ctx)
 {
-	const char *name = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
-	struct gated gated = {.unit = ""};
-	blx_record *service = NULL;
-	blx_read_opts opts = ctx_read_opts(ctx);
+	bool releases = opt_flag(&ctx->args, "release");
+	const blx_record *service = ctx_record(ctx, BLX_RECORD_SERVICE, ctx->args.words[0],
+		releases ? READ_LATEST(ctx) : READ_OPTS(ctx));
 
-	/* Only --release depends on this read. Otherwise the removal reports what is wrong. */
-	opts.consistency = opt_flag(&ctx->args, "release") ? BLX_READ_LINEARIZABLE : BLX_READ_LOCAL;
-	if (blx_record_get(ctx->client, BLX_RECORD_SERVICE, name, &opts, &service, &error) == 0) {
-		take_gated(ctx, service, &gated);
-		blx_record_free(service);
-	} else if (opt_flag(&ctx->args, "release") && error.code != BLX_ENOENT) {
-		return fail(ctx, &error);
+	if (service != NULL) {
+		return remove_by(ctx, blx_service_remove, gated_unit(ctx, service),
+			blx_record_text(service, "manager"));
 	}
-	return blx_service_remove(ctx->client, name, ctx_left_ms(ctx), &error) == 0
-		       ? release_or_hint(ctx, &gated)
-		       : fail_removal(ctx, &error);
+	/* Only --release depends on this read. Otherwise the removal reports what is wrong. */
+	return releases && ctx->error->code != BLX_ENOENT
+		       ? fail(ctx, ctx->error)
+		       : remove_by(ctx, blx_service_remove, NULL, "");
 }
 
 static const struct opt opts_svc_rm[] = {
@@ -173,14 +137,8 @@ const struct verb verb_svc_rm = {"svc", "rm", "NAME", 1, 1, VERB_CONNECTED,
 
 static int vm_rm(struct ctx *ctx)
 {
-	const char *name = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
-	struct gated gated = {.manager = ""};
-
-	(void)snprintf(gated.unit, sizeof gated.unit, "microvm@%s.service", name);
-	return blx_vm_remove(ctx->client, name, ctx_left_ms(ctx), &error) == 0
-		       ? release_or_hint(ctx, &gated)
-		       : fail_removal(ctx, &error);
+	return remove_by(
+		ctx, blx_vm_remove, ctx_format(ctx, "microvm@%s.service", ctx->args.words[0]), "");
 }
 
 const struct verb verb_vm_rm = {"vm", "rm", "NAME", 1, 1, VERB_CONNECTED,

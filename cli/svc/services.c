@@ -28,26 +28,14 @@ static void warn_of_slips(const struct ctx *ctx, const blx_record *service)
 
 static int svc_define(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	blx_record *service = NULL;
-	char *diff = NULL;
-	int rv = definition_of_service(ctx, &service);
+	blx_record *service = definition_of_service(ctx);
+	int rv;
 
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	if (rv == EXIT_OK) {
-		rv = blx_service_replace(ctx->client, ctx->args.words[0], service, ctx_left_ms(ctx),
-			     &diff, &error) == 0
-			     ? diff_done(ctx,
-				       "replaced the whole definition (\"svc set\" changes single "
-				       "fields)",
-				       diff)
-			     : fail(ctx, &error);
-	}
-	if (rv == EXIT_OK) {
-		warn_of_slips(ctx, service);
-	}
-	blx_free(diff);
-	blx_record_free(service);
+	ctx_connect(ctx);
+	rv = diff_done(ctx, "replaced the whole definition (\"svc set\" changes single fields)",
+		must_answer(ctx, blx_service_replace(ctx->client, ctx->args.words[0], service,
+					 ctx_left_ms(ctx), ctx->answer, ctx->error)));
+	warn_of_slips(ctx, service);
 	return rv;
 }
 
@@ -65,21 +53,15 @@ const struct verb verb_svc_define = {"svc", "define", "NAME [-- PROGRAM [ARGUMEN
 static int svc_adopt(struct ctx *ctx)
 {
 	const char *node = opt_text(&ctx->args, "node");
-	blx_error error = BLX_ERROR_INIT;
-	blx_record *service = NULL;
-	int rv = node != NULL ? definition_of_service(ctx, &service)
-			      : fail_usage(ctx, "needs --node NODE");
+	blx_record *service;
 
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	if (rv == EXIT_OK && blx_service_adopt(ctx->client, ctx->args.words[0], service, node,
-				     ctx_left_ms(ctx), &error) != 0) {
-		rv = fail(ctx, &error);
-	}
-	if (rv == EXIT_OK) {
-		warn_of_slips(ctx, service);
-	}
-	blx_record_free(service);
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	REFUSE_IF(ctx, node == NULL, "needs --node NODE");
+	service = definition_of_service(ctx);
+	ctx_connect(ctx);
+	must(ctx, blx_service_adopt(ctx->client, ctx->args.words[0], service, node,
+			  ctx_left_ms(ctx), ctx->error));
+	warn_of_slips(ctx, service);
+	return out_done(ctx);
 }
 
 static const struct opt opts_adopt[] = {
@@ -153,6 +135,7 @@ blx_service_opts svc_opts_of(struct ctx *ctx)
 {
 	blx_service_opts opts = BLX_SERVICE_OPTS_INIT;
 
+	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.wait = opt_flag(&ctx->args, "wait");
 	opts.on_progress = on_progress;
@@ -164,23 +147,19 @@ blx_service_opts svc_opts_of(struct ctx *ctx)
 typedef int (*service_call)(
 	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error);
 
-static int perform(struct ctx *ctx, service_call call, const char *node)
+static int perform(struct ctx *ctx, service_call call)
 {
-	blx_error error = BLX_ERROR_INIT;
-	int rv = ctx_connect(ctx);
 	blx_service_opts opts = svc_opts_of(ctx);
 
-	opts.node = node;
-	opts.force = call == blx_service_start && opt_flag(&ctx->args, "force");
-	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
-		return fail_wait(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	opts.node = opt_text(&ctx->args, "node");
+	opts.force = opt_flag(&ctx->args, "force");
+	must_wait(ctx, call(ctx->client, ctx->args.words[0], &opts, ctx->error));
+	return out_done(ctx);
 }
 
 static int svc_start(struct ctx *ctx)
 {
-	return perform(ctx, blx_service_start, opt_text(&ctx->args, "node"));
+	return perform(ctx, blx_service_start);
 }
 
 static const struct opt opts_start[] = {
@@ -195,7 +174,7 @@ const struct verb verb_svc_start = {"svc", "start", "NAME", 1, 1, VERB_MEMBER,
 
 static int svc_stop(struct ctx *ctx)
 {
-	return perform(ctx, blx_service_stop, NULL);
+	return perform(ctx, blx_service_stop);
 }
 
 const struct verb verb_svc_stop = {"svc", "stop", "NAME", 1, 1, VERB_MEMBER,
@@ -203,7 +182,7 @@ const struct verb verb_svc_stop = {"svc", "stop", "NAME", 1, 1, VERB_MEMBER,
 
 static int svc_restart(struct ctx *ctx)
 {
-	return perform(ctx, blx_service_restart, NULL);
+	return perform(ctx, blx_service_restart);
 }
 
 const struct verb verb_svc_restart = {"svc", "restart", "NAME", 1, 1, VERB_MEMBER,
@@ -213,46 +192,37 @@ const struct verb verb_svc_restart = {"svc", "restart", "NAME", 1, 1, VERB_MEMBE
 /* ---- questions ------------------------------------------------------------------ */
 
 /* blx_record_get() does not return the age of the replica, so this reads once more. */
-static int fail_absent(struct ctx *ctx, const char *name, const blx_read_opts *opts)
+static int fail_absent(struct ctx *ctx, const char *path)
 {
 	blx_read_info info = BLX_READ_INFO_INIT;
-	char path[BLX_PATH_LEN_MAX + 1];
 	blx_value *value = NULL;
 
-	if (opts->consistency == BLX_READ_LOCAL) {
-		(void)snprintf(path, sizeof path, "/:services/%s", name);
-		(void)blx_get(ctx->client, path, opts, &value, &info, NULL);
+	if (ctx_consistency(ctx) == BLX_READ_LOCAL) {
+		(void)blx_get(ctx->client, path, READ_OPTS(ctx), &value, &info, NULL);
 		blx_value_free(value);
 	}
-	return fail_with(ctx, BLX_ENOENT, "Service not found: %.64s%s", name,
+	return fail_with(ctx, BLX_ENOENT, "Service not found: %.64s%s", ctx->args.words[0],
 		info.age_ms == UINT64_MAX ? "; the member has heard no leader since it started, "
 					    "and may lack the service"
 					  : "");
 }
 
-/* Reads the record of the service. Returns 0, or the exit code after printing the error. */
-static int read_service(struct ctx *ctx, blx_record **ret_service, struct stale *ret_stale)
+/* Reads the record of the service. */
+static const blx_record *read_service(struct ctx *ctx, struct stale *ret_stale)
 {
-	const char *name = ctx->args.words[0];
-	blx_error error = BLX_ERROR_INIT;
-	blx_read_opts opts;
-	char path[BLX_PATH_LEN_MAX + 1];
-	int rv = ctx_connect(ctx);
+	const char *path = ctx_format(ctx, "/:services/%s", ctx->args.words[0]);
+	const blx_record *service;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	(void)snprintf(path, sizeof path, "/:services/%s", name);
+	ctx_connect(ctx);
 	stale_check(ctx, path, ret_stale);
-	opts = ctx_read_opts(ctx);
-	if (blx_record_get(ctx->client, BLX_RECORD_SERVICE, name, &opts, ret_service, &error) ==
-		0) {
-		return EXIT_OK;
+	service = ctx_record(ctx, BLX_RECORD_SERVICE, ctx->args.words[0], READ_OPTS(ctx));
+	if (service != NULL) {
+		return service;
 	}
 	if (ret_stale->state.age_ms != UINT64_MAX) { /* fail_absent() says that */
 		stale_warn(ctx, ret_stale);
 	}
-	return error.code == BLX_ENOENT ? fail_absent(ctx, name, &opts) : fail(ctx, &error);
+	quit(ctx, ctx->error->code == BLX_ENOENT ? fail_absent(ctx, path) : fail(ctx, ctx->error));
 }
 
 static const char *stay_text(const blx_record *service)
@@ -269,16 +239,14 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 {
 	const char *owner = blx_record_text(service, "owner");
 	int64_t failures = blx_record_integer(service, "failures");
-	blx_error error = BLX_ERROR_INIT;
-	struct out_table table;
+	struct out_table table = {.columns = 2};
 	int is_pending = 0;
 	int is_ready = 0;
 	char text[64];
 
 	(void)blx_service_is_ready(service, &is_ready, NULL);
 	(void)blx_service_is_restart_pending(service, &is_pending, NULL);
-	(void)blx_definition_check(service, ctx->args.words[0], &error);
-	out_table_init(&table, 2);
+	(void)blx_definition_check(service, ctx->args.words[0], ctx->error);
 	out_table_add_field(&table, "state", blx_record_text(service, "state"));
 	out_table_add_field(&table, "ready", is_ready ? "yes" : "no");
 	out_table_add_field(&table, "wanted", blx_record_text(service, "wanted"));
@@ -306,40 +274,32 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 		is_pending
 			? "restart pending: it runs with an older one; \"svc restart\" applies it"
 			: "");
-	out_table_add_field(&table, "cannot be placed", error.message);
+	out_table_add_field(&table, "cannot be placed", ctx->error->message);
 	out_table_add_field(&table, "stale", stale->text);
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
+	return EXIT_OK;
 }
 
 /* Returns exit code 1 if the service is not in the wanted state in this cluster, and 3 if the
  * member cannot know its state. */
 static int svc_status(struct ctx *ctx)
 {
-	blx_record *service = NULL;
-	char left[LEFT_SIZE];
 	struct stale stale;
-	bool well;
-	int rv = read_service(ctx, &service, &stale);
+	const blx_record *service = read_service(ctx, &stale);
+	char left[LEFT_SIZE];
+	bool well = !record_warn_elsewhere(ctx) &&
+		    blx_record_integer(service, "wanted") == blx_record_integer(service, "state") &&
+		    blx_record_integer(service, "reason") != BLX_REASON_CHECK_FAILED;
+	int rv = ctx->json ? out_json(ctx, stale_add(ctx, &stale, record_service_json(service)))
+			   : print_status(ctx, service, &stale);
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	well = !record_warn_elsewhere(ctx) &&
-	       blx_record_integer(service, "wanted") == blx_record_integer(service, "state") &&
-	       blx_record_integer(service, "reason") != BLX_REASON_CHECK_FAILED;
-	rv = ctx->json ? out_json(ctx, stale_add(ctx, &stale, record_service_json(service)))
-		       : print_status(ctx, service, &stale);
 	say_left(service, "", left);
 	if (left[0] != '\0') {
 		(void)fflush(stdout); /* the note follows the table */
 		hint(ctx, "blixard: %s %s: its stop there is not confirmed", ctx->args.words[0],
 			left);
 	}
-	blx_record_free(service);
-	if (rv == EXIT_OK && stale.state.is_stale) {
-		return EXIT_NOQUORUM;
-	}
-	return rv == EXIT_OK && !well ? EXIT_FAILED : rv;
+	return stale_exit_code(&stale, rv, well);
 }
 
 const struct verb verb_svc_status = {"svc", "status", "NAME", 1, 1, VERB_MEMBER,
@@ -348,60 +308,47 @@ const struct verb verb_svc_status = {"svc", "status", "NAME", 1, 1, VERB_MEMBER,
 		 "member has no leader, so the state is stale.\n",
 	.opts = opts_consistent, .run = svc_status};
 
-static int print_is(const struct ctx *ctx, const char *node, bool is)
-{
-	int rv = ctx->json ? out_json(ctx,
-				     json_pack("{s:o, s:b}", "node", out_json_text(node), "is", is))
-			   : EXIT_OK;
+#define ANSWER_NO (-1)
 
-	return rv == EXIT_OK && !is ? EXIT_FAILED : rv;
+static int ask_is_on(struct ctx *ctx)
+{
+	const char *node = opt_text(&ctx->args, "is");
+	int is = 0;
+	int rv;
+
+	ctx_connect(ctx);
+	must(ctx, blx_service_is_on(ctx->client, ctx->args.words[0], node, ctx_left_ms(ctx), &is,
+			  ctx->error));
+	rv = out_result(
+		ctx, json_pack("{s:o, s:b}", "node", out_json_text(node), "is", is), "%s", "");
+	return rv == EXIT_OK && !is ? ANSWER_NO : rv;
 }
 
-/* Answers whether the service is on the node. Exit code 1 means no. */
-static int owner_is(struct ctx *ctx, const char *node)
+/* Answers whether the service is on the node. Exit code 1 means no, so no error may have it. */
+static int owner_is(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	int is = 0;
-	int rv = ctx_connect(ctx);
+	int rv = run_protected(ctx, ask_is_on);
 
-	if (rv == EXIT_OK && blx_service_is_on(ctx->client, ctx->args.words[0], node,
-				     ctx_left_ms(ctx), &is, &error) != 0) {
-		rv = fail(ctx, &error);
-	}
-	if (rv != EXIT_OK) {
-		return rv == EXIT_FAILED ? EXIT_UNKNOWN : rv;
-	}
-	return print_is(ctx, node, is != 0);
+	return rv == ANSWER_NO ? EXIT_FAILED : rv == EXIT_FAILED ? EXIT_UNKNOWN : rv;
 }
 
 static int svc_owner(struct ctx *ctx)
 {
-	const char *is = opt_text(&ctx->args, "is");
-	blx_record *service = NULL;
+	const blx_record *service;
 	struct stale stale;
 	const char *node;
-	int rv;
+	json_t *root;
 
-	if (is != NULL) {
-		return owner_is(ctx, is);
+	if (opt_flag(&ctx->args, "is")) {
+		return owner_is(ctx);
 	}
-	rv = read_service(ctx, &service, &stale);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
+	service = read_service(ctx, &stale);
 	(void)record_warn_elsewhere(ctx);
 	stale_warn(ctx, &stale);
 	node = blx_record_text(service, "node");
-	if (ctx->json) {
-		rv = out_json(
-			ctx, stale_add(ctx, &stale,
-				     json_pack("{s:s, s:I}", "node", node, "epoch",
-					     (json_int_t)blx_record_integer(service, "epoch"))));
-	} else {
-		out_printf("%s\n", node);
-	}
-	blx_record_free(service);
-	return rv;
+	root = json_pack("{s:s, s:I}", "node", node, "epoch",
+		(json_int_t)blx_record_integer(service, "epoch"));
+	return out_result(ctx, stale_add(ctx, &stale, root), "%s\n", node);
 }
 
 static const struct opt opts_owner[] = {
@@ -416,19 +363,16 @@ const struct verb verb_svc_owner = {"svc", "owner", "NAME", 1, 1, VERB_MEMBER,
 static int svc_can_run(struct ctx *ctx)
 {
 	const char *node = opt_text(&ctx->args, "node");
-	blx_error error = BLX_ERROR_INIT;
 	char *text = NULL;
+	int rv = EXIT_OK;
 	int code;
-	int rv = node != NULL ? ctx_connect(ctx) : fail_usage(ctx, "needs --node NODE");
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
+	REFUSE_IF(ctx, node == NULL, "needs --node NODE");
+	ctx_connect(ctx);
 	code = blx_service_can_run(
-		ctx->client, ctx->args.words[0], node, ctx_left_ms(ctx), &text, &error);
-	if (code != 0 && code != BLX_ENOPLACE) {
-		return fail(ctx, &error);
-	}
+		ctx->client, ctx->args.words[0], node, ctx_left_ms(ctx), &text, ctx->error);
+	KEEP(ctx, text);
+	must(ctx, code == BLX_ENOPLACE ? 0 : code);
 	if (ctx->json) {
 		rv = out_json(ctx, json_pack("{s:b, s:s}", "can", code == 0, "reasons",
 					   code != 0 && text != NULL ? text : ""));
@@ -438,8 +382,7 @@ static int svc_can_run(struct ctx *ctx)
 	if (code != 0) {
 		vm_hint_tie(ctx, node);
 	}
-	blx_free(text);
-	return rv == EXIT_OK && code != 0 ? EXIT_FAILED : rv;
+	return exit_unless(rv, code == 0);
 }
 
 static const struct opt opts_can_run[] = {

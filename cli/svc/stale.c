@@ -53,3 +53,9 @@ json_t *stale_add(const struct ctx *ctx, const struct stale *stale, json_t *reco
 	}
 	return record;
 }
+
+int stale_exit_code(const struct stale *stale, int exit_code, bool is_well)
+{
+	return exit_code == EXIT_OK && stale->state.is_stale ? EXIT_NOQUORUM
+							     : exit_unless(exit_code, is_well);
+}

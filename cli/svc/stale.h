@@ -18,4 +18,7 @@ void stale_warn(const struct ctx *ctx, const struct stale *stale);
 /* Adds the key "stale" to the JSON output for a stale record. Returns the record. */
 json_t *stale_add(const struct ctx *ctx, const struct stale *stale, json_t *record);
 
+/* exit_unless() for a verb that shows a state, but EXIT_NOQUORUM if that state is stale. */
+int stale_exit_code(const struct stale *stale, int exit_code, bool is_well);
+
 #endif

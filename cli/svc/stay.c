@@ -8,19 +8,11 @@ typedef int (*maintenance_call)(
 static int set_maintenance(struct ctx *ctx, maintenance_call call)
 {
 	static const char *const states[] = {"off", "on", NULL};
-	blx_error error = BLX_ERROR_INIT;
-	size_t is_on;
-	int rv;
+	int is_on = arg_name(ctx, "maintenance", ctx->args.words[1], states);
 
-	if (blx_parse_name(ctx->args.words[1], states, &is_on, &error) != 0) {
-		return ctx_parsed(ctx, "maintenance", NULL, &error);
-	}
-	rv = ctx_connect(ctx);
-	if (rv == EXIT_OK &&
-		call(ctx->client, ctx->args.words[0], (int)is_on, ctx_left_ms(ctx), &error) != 0) {
-		return fail(ctx, &error);
-	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	ctx_connect(ctx);
+	must(ctx, call(ctx->client, ctx->args.words[0], is_on, ctx_left_ms(ctx), ctx->error));
+	return out_done(ctx);
 }
 
 static int svc_maintenance(struct ctx *ctx)

@@ -7,23 +7,18 @@
 #define TRIES_MAX 16
 
 /* Reads the record and its revision. */
-static int read_service(
-	struct ctx *ctx, const char *path, json_t **ret_root, uint64_t *ret_revision)
+static json_t *read_service(struct ctx *ctx, const char *path, uint64_t *ret_revision)
 {
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
 	blx_value *value;
+	json_t *root;
 
-	opts.timeout_ms = ctx_left_ms(ctx);
-	if (blx_get_consistent(ctx->client, path, &opts, &value, NULL, &error) != 0) {
-		return fail(ctx, &error);
+	must(ctx, blx_get_consistent(ctx->client, path, READ_OPTS(ctx), &value, NULL, ctx->error));
+	*ret_revision = blx_value_revision(KEEP(ctx, value));
+	root = KEEP(ctx, json_loadb(blx_value_data(value), blx_value_len(value), 0, NULL));
+	if (!json_is_object(root)) {
+		quit(ctx, fail_with(ctx, BLX_EINVAL, "%s: the value is not a JSON object", path));
 	}
-	*ret_root = json_loadb(blx_value_data(value), blx_value_len(value), 0, NULL);
-	*ret_revision = blx_value_revision(value);
-	blx_value_free(value);
-	return json_is_object(*ret_root)
-		       ? EXIT_OK
-		       : fail_with(ctx, BLX_EINVAL, "%s: the value is not a JSON object", path);
+	return root;
 }
 
 /* What the command line expects and sets. Both are objects of fields. */
@@ -32,21 +27,16 @@ struct wish {
 	json_t *changes;
 };
 
-static int take_expected(
+static void take_expected(
 	const struct ctx *ctx, json_t *expected, const char *label, const char *field)
 {
 	const char *text = opt_text(&ctx->args, label + strlen("--"));
-	json_t *value = NULL;
-	int rv = text != NULL && text[0] != '\0'
-			 ? ctx_field(ctx, label, BLX_RECORD_SERVICE, field, text, &value)
-			 : EXIT_OK;
 
-	if (rv == EXIT_OK && text != NULL &&
-		json_object_set_new(expected, field, value != NULL ? value : json_string("")) !=
-			0) {
-		return fail_with(ctx, BLX_ENOMEM, "read %s", label);
+	if (text != NULL) {
+		ctx_set(ctx, expected, field,
+			text[0] != '\0' ? arg_field(ctx, label, BLX_RECORD_SERVICE, field, text)
+					: KEEP(ctx, json_string("")));
 	}
-	return rv;
 }
 
 /* Returns the value as JSON if it is JSON, and otherwise as a string. NULL: it is not UTF-8. */
@@ -93,57 +83,36 @@ static bool is_word(const char *name)
 
 /* Reads the value of a known field in any spelling. An unknown field is stored literally, unless
  * its name is mistyped. */
-static int value_of(const struct ctx *ctx, const char *field, const char *text, json_t **ret_value)
+static json_t *value_of(const struct ctx *ctx, const char *field, const char *text)
 {
 	char warning[BLX_ERROR_MESSAGE_SIZE];
-	blx_error error = BLX_ERROR_INIT;
-	char *json = NULL;
 	int code;
 
 	if (opt_flag(&ctx->args, "force")) {
-		*ret_value = literal_of(text);
-		return EXIT_OK;
+		return KEEP(ctx, literal_of(text));
 	}
-	code = blx_parse_field(BLX_RECORD_SERVICE, field, text, &json, warning, &error);
+	code = blx_parse_field(BLX_RECORD_SERVICE, field, text, ctx->answer, warning, ctx->error);
 	if (code == BLX_ENOENT || (code == BLX_EINVAL && !is_field(field) && is_word(field))) {
-		hint(ctx, "blixard: warning: members ignore the %s", error.message);
+		hint(ctx, "blixard: warning: members ignore the %s", ctx->error->message);
 	} else if (code != 0 && !is_field(field)) {
-		return fail_usage(ctx, "%s (--force stores it)", error.message);
+		quit(ctx, fail_usage(ctx, "%s (--force stores it)", ctx->error->message));
 	} else if (text[0] != '"' && strcmp(text, "null") != 0) {
-		return ctx_parsed_json(ctx, field, json, warning, &error, ret_value);
+		return arg_parsed_json(ctx, field, warning, code);
+	} else if (code == 0) {
+		json_decref(must_answer(ctx, code));
 	}
-	blx_free(json);
-	*ret_value = literal_of(text);
-	return EXIT_OK;
+	return KEEP(ctx, literal_of(text));
 }
 
-static int take_change(const struct ctx *ctx, json_t *changes, const char *word)
+static void take_change(const struct ctx *ctx, json_t *changes, const char *word)
 {
-	const char *equals = strchr(word, '=');
-	char field[64];
-	json_t *value = NULL;
-	int rv;
+	char *text = ctx_format(ctx, "%s", word);
+	const char *field = strsep(&text, "=");
 
-	if (equals == NULL || equals == word || (size_t)(equals - word) >= sizeof field) {
-		return fail_usage(ctx, "\"%.80s\": must be FIELD=VALUE", word);
-	}
-	memcpy(field, word, (size_t)(equals - word));
-	field[equals - word] = '\0';
-	rv = value_of(ctx, field, equals + 1, &value);
-	return rv != EXIT_OK || json_object_set_new(changes, field, value) == 0
-		       ? rv
-		       : fail_usage(ctx, "\"%.80s\": must be UTF-8", word);
-}
-
-static int take_wish(const struct ctx *ctx, struct wish *wish)
-{
-	int rv = take_expected(ctx, wish->expected, "--expect-state", "state");
-
-	rv = rv != EXIT_OK ? rv : take_expected(ctx, wish->expected, "--expect-node", "node");
-	for (size_t i = 1; rv == EXIT_OK && i < ctx->args.words_count; i++) {
-		rv = take_change(ctx, wish->changes, ctx->args.words[i]);
-	}
-	return rv;
+	REFUSE_IF(ctx, text == NULL || field[0] == '\0' || strlen(field) >= 64,
+		"\"%.80s\": must be FIELD=VALUE", word);
+	REFUSE_IF(ctx, json_object_set(changes, field, value_of(ctx, field, text)) != 0,
+		"\"%.80s\": must be UTF-8", word);
 }
 
 /* Updates the timestamp if the state or the node changes. */
@@ -159,82 +128,47 @@ static void stamp(json_t *root, const json_t *before)
 		root, "timestamp", json_string(blx__utc_text(blx__utc_now_ms(), text)));
 }
 
-static int change(const struct ctx *ctx, const struct wish *wish, json_t *root)
+/* Returns the changed record. */
+static const char *change(const struct ctx *ctx, const struct wish *wish, json_t *root)
 {
-	const char *field;
-	json_t *expected;
-	json_t *before;
-	int rv;
+	const json_t *before = KEEP(ctx, json_copy(root));
 
-	json_object_foreach(wish->expected, field, expected)
-	{
-		if (strcmp(status_text(root, field), json_string_value(expected)) != 0) {
-			return fail_with(ctx, BLX_ECONFLICT, "%s is \"%s\", not \"%s\"", field,
-				status_text(root, field), json_string_value(expected));
+	FOREACH_FIELD (field, expected, wish->expected) {
+		if (!status_is(root, field, json_string_value(expected))) {
+			quit(ctx, fail_with(ctx, BLX_ECONFLICT, "%s is \"%s\", not \"%s\"", field,
+					  status_text(root, field), json_string_value(expected)));
 		}
 	}
-	before = json_copy(root);
-	rv = json_object_update(root, wish->changes);
+	must_have_memory(ctx, json_object_update(root, wish->changes) == 0, "change the record");
 	stamp(root, before);
-	json_decref(before);
-	return rv == 0 ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "change the record");
-}
-
-/* Reads, changes and writes the record once. *ret_code is the result of the write; BLX_ECONFLICT
- * means that the record has changed since the read. */
-static int cas_once(struct ctx *ctx, const char *path, const struct wish *wish, int *ret_code,
-	uint64_t *ret_revision)
-{
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	json_t *root = NULL;
-	uint64_t revision = 0;
-	char *text = NULL;
-	int rv = read_service(ctx, path, &root, &revision);
-
-	if (rv == EXIT_OK) {
-		rv = change(ctx, wish, root);
-	}
-	if (rv == EXIT_OK && (text = json_dumps(root, JSON_COMPACT)) == NULL) {
-		rv = fail_with(ctx, BLX_ENOMEM, "write the record");
-	}
-	if (rv == EXIT_OK) {
-		opts.timeout_ms = ctx_left_ms(ctx);
-		*ret_code = blx_cas_revision(ctx->client, path, revision, text, strlen(text), &opts,
-			ret_revision, &error);
-		if (*ret_code != 0 && *ret_code != BLX_ECONFLICT) {
-			rv = fail(ctx, &error);
-		}
-	}
-	free(text);
-	json_decref(root);
-	return rv;
+	return ctx_dump(ctx, root);
 }
 
 static int svc_cas(struct ctx *ctx)
 {
-	char path[BLX_PATH_LEN_MAX + 1];
-	uint64_t revision = 0;
-	int code = BLX_ECONFLICT;
-	struct wish wish;
-	int tries;
-	int rv;
+	const char *path = record_path(ctx, BLX_RECORD_SERVICE);
+	struct wish wish = {KEEP(ctx, json_object()), KEEP(ctx, json_object())};
 
-	wish = (struct wish){json_object(), json_object()};
-	rv = record_path(ctx, BLX_RECORD_SERVICE, path);
-	rv = rv != EXIT_OK ? rv : take_wish(ctx, &wish);
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	for (tries = 0; rv == EXIT_OK && code == BLX_ECONFLICT && tries < TRIES_MAX; tries++) {
-		rv = cas_once(ctx, path, &wish, &code, &revision);
+	take_expected(ctx, wish.expected, "--expect-state", "state");
+	take_expected(ctx, wish.expected, "--expect-node", "node");
+	for (size_t i = 1; i < ctx->args.words_count; i++) {
+		take_change(ctx, wish.changes, ctx->args.words[i]);
 	}
-	json_decref(wish.expected);
-	json_decref(wish.changes);
-	if (rv == EXIT_OK && code == BLX_ECONFLICT) {
-		rv = fail_with(ctx, code,
-			"%s: too many concurrent changes; nothing was changed, try again",
-			ctx->args.words[0]);
+	ctx_connect(ctx);
+	for (int tries = 0; tries < TRIES_MAX; tries++) {
+		uint64_t revision = 0;
+		const char *text = change(ctx, &wish, read_service(ctx, path, &revision));
+		int code = blx_cas_revision(ctx->client, path, revision, text, strlen(text),
+			WRITE_OPTS(ctx), &revision, ctx->error);
+
+		if (code != BLX_ECONFLICT) { /* otherwise the record has changed since the read */
+			return code == 0 ? out_revision(ctx, path, revision)
+					 : fail(ctx, ctx->error);
+		}
 	}
-	return rv == EXIT_OK ? out_revision(ctx, path, revision) : rv;
+	return fail_with(ctx, BLX_ECONFLICT,
+		"%s: too many concurrent changes; nothing was changed, try again",
+		ctx->args.words[0]);
 }
 
 static const struct opt opts_svc_cas[] = {

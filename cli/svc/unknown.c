@@ -5,14 +5,8 @@
 
 static bool is_absent(const struct ctx *ctx, int kind, const char *name)
 {
-	blx_read_opts opts = ctx_read_opts(ctx);
-	blx_record *record = NULL;
-	int rv;
-
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	rv = blx_record_get(ctx->client, kind, name, &opts, &record, NULL);
-	blx_record_free(record);
-	return rv == BLX_ENOENT;
+	return ctx_record(ctx, kind, name, READ_LATEST(ctx)) == NULL &&
+	       ctx->error->code == BLX_ENOENT;
 }
 
 /* For placement, a VM or a reservation is on a node as a service is. */
@@ -43,18 +37,9 @@ static void warn_of(const struct ctx *ctx, const json_t *constraint, const char 
 
 void unknown_warn(const struct ctx *ctx, const blx_record *record)
 {
-	json_t *root = ctx->json ? NULL : record_whole(record);
-	const json_t *constraint;
-	const json_t *value;
-	size_t i;
-	size_t k;
-
-	json_array_foreach(json_object_get(root, "constraints"), i, constraint)
-	{
-		json_array_foreach(json_object_get(constraint, "values"), k, value)
-		{
+	FOREACH_ITEM (constraint, ctx->json ? NULL : record_get(ctx, record, "constraints")) {
+		FOREACH_ITEM (value, json_object_get(constraint, "values")) {
 			warn_of(ctx, constraint, json_string_value(value));
 		}
 	}
-	json_decref(root);
 }

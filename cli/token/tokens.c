@@ -4,30 +4,21 @@
 #include "cli.h"
 #include "tokens.h"
 
-int token_read(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
-{
-	struct input input;
-	int rv = input_text(ctx, "-", (size_t)2 * TOKEN_SIZE, &input);
+#define TOKEN_SIZE 4096
 
-	if (rv == 0) {
-		(void)snprintf(ret_token, TOKEN_SIZE, "%s", input.bytes);
-		input_finish(&input);
-	}
-	return rv;
+const char *token_read(const struct ctx *ctx)
+{
+	return ctx_format(
+		ctx, "%.*s", TOKEN_SIZE - 1, input_text(ctx, "-", (size_t)2 * TOKEN_SIZE).bytes);
 }
 
-int token_take(const struct ctx *ctx, char ret_token[TOKEN_SIZE])
+const char *token_take(const struct ctx *ctx)
 {
 	const char *text = opt_text(&ctx->args, "token");
 
-	if (text == NULL) {
-		return fail_usage(ctx, "needs --token");
-	}
-	if (strcmp(text, "-") == 0) {
-		return token_read(ctx, ret_token);
-	}
-	(void)snprintf(ret_token, TOKEN_SIZE, "%s", text);
-	return 0;
+	REFUSE_IF(ctx, text == NULL, "needs --token");
+	return strcmp(text, "-") == 0 ? token_read(ctx)
+				      : ctx_format(ctx, "%.*s", TOKEN_SIZE - 1, text);
 }
 
 static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const char *token)
@@ -53,41 +44,25 @@ static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const 
 
 int token_make(struct ctx *ctx, blx_token_opts *opts)
 {
-	uint64_t ttl_ms = 0;
-	blx_error error = BLX_ERROR_INIT;
 	char *token = NULL;
-	int rv;
 
-	if (ctx_quantity(ctx, "ttl", BLX_QUANTITY_DURATION, 1000, UINT64_C(7) * CTX_DAY_MS,
-		    &ttl_ms) != 0) {
-		return EXIT_USAGE;
-	}
-	opts->ttl_ms = (uint32_t)ttl_ms;
-	rv = ctx_connect(ctx);
-	if (rv != 0) {
-		return rv;
-	}
+	opts->ttl_ms = (uint32_t)arg_quantity(
+		ctx, "ttl", BLX_QUANTITY_DURATION, 1000, UINT64_C(7) * CTX_DAY_MS, 0);
+	ctx_connect(ctx);
 	opts->timeout_ms = ctx_left_ms(ctx);
-	if (blx_token_create(ctx->client, opts, &token, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = print_token(ctx, opts, token);
-	blx_free(token);
-	return rv;
+	must(ctx, blx_token_create(ctx->client, opts, &token, ctx->error));
+	return print_token(ctx, opts, KEEP(ctx, token));
 }
 
 static int token_create(struct ctx *ctx)
 {
 	static const char *const roles[] = {"voter", "learner", "client", NULL};
 	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
-	int rv;
 
 	opts.name = opt_text(&ctx->args, "name");
-	if (opts.name == NULL) {
-		return fail_usage(ctx, "needs --name");
-	}
-	rv = ctx_name(ctx, "role", roles, &opts.role);
-	return rv != 0 ? rv : token_make(ctx, &opts);
+	REFUSE_IF(ctx, opts.name == NULL, "needs --name");
+	opts.role = arg_name(ctx, "--role", opt_text(&ctx->args, "role"), roles);
+	return token_make(ctx, &opts);
 }
 
 static const struct opt opts_token[] = {
@@ -105,29 +80,15 @@ const struct verb verb_token_create = {"token", "create", "", 0, 0, VERB_MEMBER,
 static int client_enroll(struct ctx *ctx)
 {
 	blx_enroll_opts opts = BLX_ENROLL_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	char token[TOKEN_SIZE];
-	int rv;
 
-	if (ctx->credentials == NULL) {
-		return fail_usage(ctx, "needs --credentials");
-	}
-	rv = token_take(ctx, token);
-	if (rv != 0) {
-		return rv;
-	}
-	opts.token = token;
+	REFUSE_IF(ctx, ctx->credentials == NULL, "needs --credentials");
+	opts.token = token_take(ctx);
 	opts.credentials = ctx->credentials;
 	opts.timeout_ms = ctx_left_ms(ctx);
-	if (blx_client_enroll(&opts, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	if (ctx->json) {
-		return out_json(
-			ctx, json_pack("{s:o}", "credentials", out_json_text(opts.credentials)));
-	}
+	must(ctx, blx_client_enroll(&opts, ctx->error));
 	hint(ctx, "next: blixard --credentials %s cluster status", opts.credentials);
-	return EXIT_OK;
+	return out_result(
+		ctx, json_pack("{s:o}", "credentials", out_json_text(opts.credentials)), "%s", "");
 }
 
 static const struct opt opts_enroll[] = {
@@ -142,31 +103,22 @@ const struct verb verb_client_enroll = {"client", "enroll", "", 0, 0, VERB_TIMEO
 		 "If this command fails, repeat it with the same file.\n",
 	.opts = opts_enroll, .run = client_enroll};
 
-int tokens_remove_below(struct ctx *ctx, const char *dir)
+int tokens_remove_below(struct ctx *ctx)
 {
-	char path[128];
-	int rv = (size_t)snprintf(path, sizeof path, "%s/%s", dir, ctx->args.words[0]) < sizeof path
-			 ? ctx_delete(ctx, path, NULL)
-			 : fail_usage(ctx, "\"%.40s...\": too long", ctx->args.words[0]);
+	const char *path =
+		ctx_format(ctx, "%s/%s", (const char *)ctx->verb->data, ctx->args.words[0]);
 
-	return rv != 0 ? rv : out_done(ctx);
+	REFUSE_IF(ctx, strlen(path) >= 128, "\"%.40s...\": too long", ctx->args.words[0]);
+	(void)ctx_delete(ctx, path);
+	return out_done(ctx);
 }
 
-static int token_rm(struct ctx *ctx)
-{
-	return tokens_remove_below(ctx, "/:tokens");
-}
-
-const struct verb verb_token_rm = {
-	"token", "rm", "NAME", 1, 1, VERB_MEMBER, .summary = "remove a token", .run = token_rm};
-
-static int client_rm(struct ctx *ctx)
-{
-	return tokens_remove_below(ctx, "/:clients");
-}
+const struct verb verb_token_rm = {"token", "rm", "NAME", 1, 1, VERB_MEMBER,
+	.summary = "remove a token", .run = tokens_remove_below, .data = "/:tokens"};
 
 const struct verb verb_client_rm = {"client", "rm", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "revoke the access of a remote client", .run = client_rm};
+	.summary = "revoke the access of a remote client", .run = tokens_remove_below,
+	.data = "/:clients"};
 
 const struct verb verb_token_ls = {"token", "ls", "", 0, 0, VERB_MEMBER,
 	.summary = "list the unused tokens", .opts = opts_consistent, .run = record_verb_ls,

@@ -7,19 +7,17 @@
 
 struct ctx;
 
-#define TOKEN_SIZE 4096
-
-/* Copies the token. "-" reads it from standard input, because other users of the host can see the
- * arguments. Returns 0 or the exit code. */
-int token_take(const struct ctx *ctx, char ret_token[TOKEN_SIZE]);
+/* Returns --token. "-" reads it from standard input, because other users of the host can see the
+ * arguments. */
+const char *token_take(const struct ctx *ctx);
 
 /* Reads it from standard input. */
-int token_read(const struct ctx *ctx, char ret_token[TOKEN_SIZE]);
+const char *token_read(const struct ctx *ctx);
 
 /* Makes a token with this name and role, and with the option --ttl, and prints it. */
 int token_make(struct ctx *ctx, blx_token_opts *opts);
 
-/* Deletes the child of the directory that the first word names. */
-int tokens_remove_below(struct ctx *ctx, const char *dir);
+/* Deletes the child that the first word names. The data of the verb is the directory. */
+int tokens_remove_below(struct ctx *ctx);
 
 #endif

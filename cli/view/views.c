@@ -9,23 +9,15 @@ static int view_declare(struct ctx *ctx)
 {
 	blx_view_declare_opts opts = BLX_VIEW_DECLARE_OPTS_INIT;
 	const char *sums[BLX_VIEW_SUMS_MAX + 1];
-	blx_error error = BLX_ERROR_INIT;
-	int rv;
 
-	opts.sums_count = opt_values(&ctx->args, "sum", sums, BLX_VIEW_SUMS_MAX + 1);
-	if (opts.sums_count > BLX_VIEW_SUMS_MAX) {
-		return fail_usage(ctx, "--sum: at most %d times", BLX_VIEW_SUMS_MAX);
-	}
+	opts.sums_count = opt_values(&ctx->args, "sum", sums, COUNT(sums));
+	REFUSE_IF(ctx, opts.sums_count > BLX_VIEW_SUMS_MAX, "--sum: at most %d times",
+		BLX_VIEW_SUMS_MAX);
 	opts.sums = sums;
-	rv = ctx_connect(ctx);
-	if (rv != 0) {
-		return rv;
-	}
+	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	if (blx_view_declare(ctx->client, ctx->args.words[0], ctx->args.words[1],
-		    opt_text(&ctx->args, "by"), &opts, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	must(ctx, blx_view_declare(ctx->client, ctx->args.words[0], ctx->args.words[1],
+			  opt_text(&ctx->args, "by"), &opts, ctx->error));
 	return out_done(ctx);
 }
 
@@ -75,9 +67,8 @@ static json_t *entry_json(const blx_list_entry *entry, bool group)
 static json_t *view_json(const blx_list *list, bool group)
 {
 	json_t *entries = json_array();
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+	FOREACH_ENTRY (entry, list) {
 		entries = out_json_append(entries, entry_json(&entry, group));
 	}
 	return out_json_revisions(
@@ -114,14 +105,10 @@ static int print_view(const struct ctx *ctx, const blx_list *list, bool group)
 		return out_json(ctx, view_json(list, group));
 	}
 	sums = !group && blx_list_at(list, 0, &entry) == 0 ? entry.sums_count : 0;
-	out_table_init(&table, group ? 3 : 2 + sums);
-	out_table_add(&table, group ? "PATH" : "GROUP");
-	out_table_add(&table, group ? "REVISION" : "COUNT");
-	for (i = 0; i < sums; i++) {
+	table = group ? out_table_of("PATH", "REVISION", "VALUE", NULL)
+		      : out_table_of("GROUP", "COUNT", NULL);
+	for (i = 0; i < sums; i++, table.columns++) {
 		out_table_add(&table, "SUM(INTEGERS)");
-	}
-	if (group) {
-		out_table_add(&table, "VALUE");
 	}
 	for (i = 0; i < blx_list_count(list); i++) {
 		(void)blx_list_at(list, i, &entry);
@@ -130,30 +117,22 @@ static int print_view(const struct ctx *ctx, const blx_list *list, bool group)
 	if (blx_list_more(list)) {
 		hint(ctx, "more: --after %s", entry.name);
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
+	hint_age(ctx, blx_list_age_ms(list));
+	return EXIT_OK;
 }
 
 static int view_get(struct ctx *ctx)
 {
-	bool group = ctx->args.words_count > 1;
-	blx_list_opts opts = BLX_LIST_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
+	const char *name = ctx->args.words[0];
+	const char *group = arg_word(ctx, 1, NULL);
+	blx_list_opts opts = kv_list_begin(ctx);
 	blx_list *list;
-	int rv = kv_list_begin(ctx, &opts);
 
-	if (rv != 0) {
-		return rv;
-	}
-	rv = group ? blx_view_values(ctx->client, ctx->args.words[0], ctx->args.words[1], &opts,
-			     &list, &error)
-		   : blx_view_groups(ctx->client, ctx->args.words[0], &opts, &list, &error);
-	if (rv != 0) {
-		return fail(ctx, &error);
-	}
-	rv = print_view(ctx, list, group);
-	hint_age(ctx, blx_list_age_ms(list));
-	blx_list_free(list);
-	return rv;
+	must(ctx, group != NULL
+			  ? blx_view_values(ctx->client, name, group, &opts, &list, ctx->error)
+			  : blx_view_groups(ctx->client, name, &opts, &list, ctx->error));
+	return print_view(ctx, KEEP(ctx, list), group != NULL);
 }
 
 static const struct opt opts_view[] = {

@@ -135,25 +135,20 @@ static int exchange_raw(struct console *console, const struct termios *before, b
 static int vm_console(struct ctx *ctx)
 {
 	struct console console = {.ctx = ctx, .input_error = BLX_ERROR_INIT};
-	blx_error error = BLX_ERROR_INIT;
 	struct termios before;
-	int rv = ctx_connect_stoppable(ctx);
+	int rv;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	if (blx_vm_console_open(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &console.channel,
-		    &error) != 0) {
-		return fail(ctx, &error);
-	}
+	ctx_connect_stoppable(ctx);
+	must(ctx, blx_vm_console_open(ctx->client, ctx->args.words[0], ctx_left_ms(ctx),
+			  &console.channel, ctx->error));
 	console.is_terminal = tcgetattr(STDIN_FILENO, &before) == 0;
-	rv = console.is_terminal ? exchange_raw(&console, &before, &error)
-				 : exchange(&console, &error);
+	rv = console.is_terminal ? exchange_raw(&console, &before, ctx->error)
+				 : exchange(&console, ctx->error);
 	blx_channel_free(console.channel);
 	if (rv > 0) {
 		hint(ctx, "the console has closed: the VM has stopped or moved");
 	}
-	return rv < 0 ? fail(ctx, &error) : EXIT_OK;
+	return rv < 0 ? fail(ctx, ctx->error) : EXIT_OK;
 }
 
 const struct verb verb_vm_console = {"vm", "console", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,

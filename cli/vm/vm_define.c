@@ -8,110 +8,71 @@
 
 /* ---- lists ---------------------------------------------------------------------- */
 
-static int network_set(const struct ctx *ctx, json_t *network, const char *key, const char *text)
+static json_t *network_of(const struct ctx *ctx, const char *text)
 {
-	char field[sizeof "networks." + BLX_NAME_SIZE];
-	json_t *value = NULL;
-	int rv;
+	json_t *network = KEEP(ctx, json_object());
 
-	(void)snprintf(field, sizeof field, "networks.%s", key);
-	if (strchr(field, '-') != NULL) {
-		*strchr(field, '-') = '_';
+	FOREACH_FIELD (key, value, arg_pairs(ctx, "--interface", text)) {
+		char *field = ctx_format(ctx, "networks.%.*s", BLX_NAME_SIZE, key);
+		const char *typed = json_string_value(value);
+
+		if (strchr(field, '-') != NULL) {
+			*strchr(field, '-') = '_';
+		}
+		REFUSE_IF(ctx, typed == NULL || strchr(typed, ',') != NULL,
+			"--interface: must be KEY=VALUE[,KEY=VALUE ...]");
+		ctx_set(ctx, network, strchr(field, '.') + 1,
+			arg_field(ctx, "--interface:", BLX_RECORD_VM, field, typed));
 	}
-	if (text == NULL || strchr(text, ',') != NULL) {
-		return fail_usage(ctx, "--interface: must be KEY=VALUE[,KEY=VALUE ...]");
-	}
-	rv = ctx_field(ctx, "--interface:", BLX_RECORD_VM, field, text, &value);
-	return rv != EXIT_OK || json_object_set_new(network, strchr(field, '.') + 1, value) == 0
-		       ? rv
-		       : fail_with(ctx, BLX_ENOMEM, "networks");
+	return network;
 }
 
-static int network_of(const struct ctx *ctx, const char *text, json_t **ret_item)
-{
-	json_t *pairs = NULL;
-	const char *key;
-	json_t *value;
-	int rv = ctx_pairs(ctx, "--interface", text, &pairs);
-
-	*ret_item = json_object();
-	json_object_foreach(pairs, key, value)
-	{
-		rv = rv != EXIT_OK ? rv
-				   : network_set(ctx, *ret_item, key, json_string_value(value));
-	}
-	json_decref(pairs);
-	return rv;
-}
-
-static int disk_of(const struct ctx *ctx, const char *text, json_t **ret_item)
+static json_t *disk_of(const struct ctx *ctx, const char *text)
 {
 	static const char *const kinds[] = {"local", "shared", "scratch", NULL};
 	const char *comma = strrchr(text, ',');
 	json_t *path = json_stringn(text, comma != NULL ? (size_t)(comma - text) : strlen(text));
 	size_t kind = 0;
 
-	if (json_string_length(path) == 0 ||
-		(comma != NULL && blx_parse_name(comma + 1, kinds, &kind, NULL) != 0)) {
-		json_decref(path);
-		return fail_usage(
-			ctx, "--disk \"%.80s\": must be PATH[,shared|local|scratch]", text);
-	}
-	*ret_item = kind == 2 ? path : json_pack("{s:o, s:b}", "path", path, "shared", kind == 1);
-	return EXIT_OK;
+	REFUSE_IF(ctx,
+		json_string_length(KEEP(ctx, path)) == 0 ||
+			(comma != NULL && blx_parse_name(comma + 1, kinds, &kind, NULL) != 0),
+		"--disk \"%.80s\": must be PATH[,shared|local|scratch]", text);
+	return kind == 2 ? path
+			 : KEEP(ctx, json_pack("{s:O, s:b}", "path", path, "shared", kind == 1));
 }
 
 /* Each --interface and --disk gives one item of a list. */
-static int add_item(const struct ctx *ctx, const struct opt_given *given, json_t *fields)
+static void add_item(const struct ctx *ctx, json_t *fields, const char *field, json_t *item)
 {
-	const char *field = "networks";
-	json_t *item = NULL;
-	int rv;
-
-	if (strcmp(given->opt->name, "interface") == 0) {
-		rv = network_of(ctx, given->value, &item);
-	} else if (strcmp(given->opt->name, "disk") == 0) {
-		rv = disk_of(ctx, given->value, &item);
-		field = json_is_string(item) ? "scratch" : "disks";
-	} else {
-		return EXIT_OK;
-	}
 	if (json_object_get(fields, field) == NULL) {
 		(void)json_object_set_new(fields, field, json_array());
 	}
-	return json_array_append_new(json_object_get(fields, field), item) == 0 || rv != EXIT_OK
-		       ? rv
-		       : fail_with(ctx, BLX_ENOMEM, "%s", field);
+	ctx_append_new(ctx, json_object_get(fields, field), json_incref(item));
 }
 
 /* ---- a definition --------------------------------------------------------------- */
 
-/* Returns the fields that options have set, for free(). vm has those that are no lists. */
-static int given_fields(const struct ctx *ctx, const blx_record *vm, char **ret_text)
+/* Returns the fields that options have set. vm has those that are no lists. */
+static const char *given_fields(const struct ctx *ctx, const blx_record *vm)
 {
-	json_t *fields = definition_defaults(BLX_RECORD_VM);
-	json_t *whole = record_whole(vm);
-	bool is_whole = json_object_update_existing(fields, whole) == 0;
-	char option[DEFINITION_OPTION_SIZE];
-	int rv = EXIT_OK;
-	const char *field;
-	json_t *value;
+	json_t *fields = definition_fields(ctx, vm);
 
-	json_object_foreach(whole, field, value)
-	{
+	FOREACH_FIELD (field, value, record_get(ctx, vm, NULL)) {
 		if (json_array_size(value) == 0 &&
-			!opt_flag(&ctx->args, definition_option(field, option))) {
+			!opt_flag(&ctx->args, definition_option(ctx, field))) {
 			(void)json_object_del(fields, field);
 		}
 	}
-	for (size_t i = 0; rv == EXIT_OK && i < ctx->args.given_count; i++) {
-		rv = add_item(ctx, &ctx->args.given[i], fields);
+	FOREACH_VALUE (text, ctx, "interface") {
+		add_item(ctx, fields, "networks", network_of(ctx, text));
 	}
-	*ret_text = is_whole ? json_dumps(fields, JSON_COMPACT) : NULL;
-	json_decref(fields);
-	json_decref(whole);
-	return rv != EXIT_OK || *ret_text != NULL ? rv
-						  : fail_with(ctx, BLX_ENOMEM, "read the options");
+	FOREACH_VALUE (text, ctx, "disk") {
+		json_t *disk = disk_of(ctx, text);
+
+		add_item(ctx, fields, json_is_string(disk) ? "scratch" : "disks", disk);
+	}
+	return ctx_dump(ctx, fields);
 }
 
 static void on_notice(const char *text, void *data)
@@ -126,33 +87,28 @@ static int send_fields(struct ctx *ctx, const char *fields, bool is_import)
 		opt_text(&ctx->args, "copies"), on_notice, ctx};
 	const char *heading =
 		is_import || opts.copies != NULL ? "changed" : "replaced the whole definition";
-	blx_error error = BLX_ERROR_INIT;
 	char *diff = NULL;
 	int rv = (is_import ? blx_vm_import : blx_vm_declare)(
-		ctx->client, ctx->args.words[0], &opts, &diff, &error);
+		ctx->client, ctx->args.words[0], &opts, &diff, ctx->error);
 
-	rv = rv == 0 ? diff_done(ctx, heading, diff) : fail(ctx, &error);
+	rv = rv == 0 ? diff_done(ctx, heading, json_loads(diff, 0, NULL)) : fail(ctx, ctx->error);
 	blx_vm_json_free(diff);
 	return rv;
 }
 
 static int define(struct ctx *ctx, bool is_import)
 {
-	blx_record *vm = NULL;
-	char *fields = NULL;
-	int rv = ctx_connect(ctx);
+	blx_record *vm = definition_create(ctx, BLX_RECORD_VM);
+	int rv;
 
-	rv = rv != EXIT_OK ? rv : definition_create(ctx, BLX_RECORD_VM, &vm);
-	rv = rv != EXIT_OK ? rv : definition_options(ctx, vm);
-	rv = rv != EXIT_OK ? rv : given_fields(ctx, vm, &fields);
-	rv = rv != EXIT_OK ? rv : send_fields(ctx, fields, is_import);
+	ctx_connect(ctx);
+	definition_options(ctx, vm);
+	rv = send_fields(ctx, given_fields(ctx, vm), is_import);
 	if (rv == EXIT_OK && !opt_flag(&ctx->args, "copies")) {
 		ctx_restart(ctx);
 		unknown_warn(ctx, vm);
 		vm_hint_tie(ctx, "");
 	}
-	free(fields);
-	blx_record_free(vm);
 	return rv;
 }
 

@@ -17,25 +17,19 @@ static void hint_tie(
 
 void vm_hint_tie(struct ctx *ctx, const char *asked)
 {
-	blx_read_opts opts = ctx_read_opts(ctx);
-	blx_record *vm = NULL;
+	const blx_record *vm = ctx_record(ctx, BLX_RECORD_VM, ctx->args.words[0], READ_LATEST(ctx));
 
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	if (blx_record_get(ctx->client, BLX_RECORD_VM, ctx->args.words[0], &opts, &vm, NULL) == 0) {
+	if (vm != NULL) {
 		hint_tie(ctx, ctx->args.words[0], vm, asked);
 	}
-	blx_record_free(vm);
 }
 
 void vm_hint_ties_at(struct ctx *ctx, const char *node)
 {
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	blx_list *list = NULL;
 
-	if (blx_list_children(ctx->client, "/:vms", NULL, &list, NULL) != 0) {
-		return;
-	}
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+	(void)blx_list_children(ctx->client, "/:vms", NULL, &list, NULL);
+	FOREACH_ENTRY (entry, list) {
 		blx_record *vm = NULL;
 
 		if (blx_record_create(BLX_RECORD_VM, entry.value, entry.value_len, &vm, NULL) ==
@@ -50,8 +44,7 @@ void vm_hint_ties_at(struct ctx *ctx, const char *node)
 
 void vm_check_moves(struct ctx *ctx, const blx_place_model *model, json_t *moves)
 {
-	for (size_t i = 0; i < json_array_size(moves); i++) {
-		json_t *move = json_array_get(moves, i);
+	FOREACH_ITEM (move, moves) {
 		blx_vm_site to = BLX_VM_SITE_INIT;
 
 		if (!status_flag(move, "moves") || status_text(move, "to")[0] == '\0' ||

@@ -9,21 +9,12 @@
 
 static int vm_balloon(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	uint64_t size;
-	int rv;
+	uint64_t size = arg_parse(ctx, "SIZE", ctx->args.words[1], BLX_QUANTITY_MIB, 0, INT32_MAX);
 
-	if (ctx_parse(ctx, "SIZE", ctx->args.words[1], BLX_QUANTITY_MIB, 0, INT32_MAX, &size) !=
-		0) {
-		return EXIT_USAGE;
-	}
-	rv = ctx_connect(ctx);
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	rv = blx_vm_balloon(
-		ctx->client, ctx->args.words[0], (uint32_t)size, ctx_left_ms(ctx), &error);
-	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
+	ctx_connect(ctx);
+	must(ctx, blx_vm_balloon(ctx->client, ctx->args.words[0], (uint32_t)size, ctx_left_ms(ctx),
+			  ctx->error));
+	return out_done(ctx);
 }
 
 const struct verb verb_vm_balloon = {"vm", "balloon", "NAME SIZE", 2, 2, VERB_MEMBER,
@@ -59,19 +50,16 @@ static int vm_copy_disks(struct ctx *ctx)
 	struct progress progress = {.ctx = ctx, .told_ms = ctx_now_ms()};
 	blx_copy_disks_opts opts = BLX_COPY_DISKS_OPTS_INIT;
 	const char *to = opt_text(&ctx->args, "to");
-	blx_error error = BLX_ERROR_INIT;
-	int rv = to != NULL ? ctx_connect(ctx) : fail_usage(ctx, "--to is required");
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
+	REFUSE_IF(ctx, to == NULL, "--to is required");
+	ctx_connect(ctx);
 	opts.flags = opt_flag(&ctx->args, "replace") ? BLX_COPY_DISKS_REPLACE : 0;
 	opts.timeout_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx->timeout_ms : 0;
 	opts.progress = on_progress;
 	opts.data = &progress;
 	progress_begin(ctx);
-	rv = blx_vm_copy_disks(ctx->client, ctx->args.words[0], to, &opts, &error);
-	return rv == 0 ? out_done(ctx) : fail(ctx, &error);
+	must(ctx, blx_vm_copy_disks(ctx->client, ctx->args.words[0], to, &opts, ctx->error));
+	return out_done(ctx);
 }
 
 static const struct opt opts_copy_disks[] = {

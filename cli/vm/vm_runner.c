@@ -7,25 +7,19 @@
 /* One more than the library takes, so that it refuses too many. */
 #define DEVICES_MAX 9
 
-static int print_runner(const struct ctx *ctx, const blx_runner *runner, const blx_error *error)
+/* Follows the call that has made the runner, or has set ctx->error. */
+static int print_runner(const struct ctx *ctx, const blx_runner *runner)
 {
-	if (error->code != 0) {
-		return error->code == BLX_EINVAL
-			       ? fail_usage(ctx, "%s", error->message)
-			       : fail_with(ctx, error->code, "%s", error->message);
-	}
+	REFUSE_IF(ctx, ctx->error->code == BLX_EINVAL, "%s", ctx->error->message);
+	must_locally(ctx, ctx->error->code);
 	if (runner->is_foreign) {
 		hint(ctx, "another user owns the machines, so only the units of microvm.nix start "
 			  "them");
 	}
-	if (ctx->json) {
-		return out_json(ctx,
-			json_pack("{s:s, s:o, s:o}", "name", runner->name, "hash",
-				out_json_text(runner->hash), "dir", out_json_text(runner->home)));
-	}
-	out_text(stdout, runner->hash);
-	(void)putchar('\n');
-	return EXIT_OK;
+	return out_result(ctx,
+		json_pack("{s:s, s:o, s:o}", "name", runner->name, "hash",
+			out_json_text(runner->hash), "dir", out_json_text(runner->home)),
+		"%s\n", runner->hash);
 }
 
 static int vm_create(struct ctx *ctx)
@@ -38,21 +32,14 @@ static int vm_create(struct ctx *ctx)
 		opt_values(&ctx->args, "image", images, DEVICES_MAX), networks,
 		opt_values(&ctx->args, "net", networks, DEVICES_MAX)};
 	blx_runner runner = BLX_RUNNER_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	uint64_t memory = 0;
-	uint64_t cpu = 0;
 	mode_t mask;
 
-	if (ctx_quantity(ctx, "memory", BLX_QUANTITY_MIB, 32, 1 << 22, &memory) != 0 ||
-		ctx_quantity(ctx, "cpu", BLX_QUANTITY_MILLICPUS, 1, 255000, &cpu) != 0) {
-		return EXIT_USAGE;
-	}
-	opts.memory = (uint32_t)memory;
-	opts.cpu = (uint32_t)cpu;
+	opts.memory = (uint32_t)arg_quantity(ctx, "memory", BLX_QUANTITY_MIB, 32, 1 << 22, 0);
+	opts.cpu = (uint32_t)arg_quantity(ctx, "cpu", BLX_QUANTITY_MILLICPUS, 1, 255000, 0);
 	mask = umask(022); /* the directory of all machines must be readable */
-	(void)blx_runner_create(ctx->args.words[0], &opts, &runner, &error);
+	(void)blx_runner_create(ctx->args.words[0], &opts, &runner, ctx->error);
 	(void)umask(mask);
-	return print_runner(ctx, &runner, &error);
+	return print_runner(ctx, &runner);
 }
 
 static const struct opt opts_runner_create[] = {
@@ -80,23 +67,19 @@ static int vm_import_runner(struct ctx *ctx)
 	const char *name = opt_text(&ctx->args, "name");
 	blx_runner found = BLX_RUNNER_INIT;
 	blx_runner runner = BLX_RUNNER_INIT;
-	blx_error error = BLX_ERROR_INIT;
 	mode_t mask;
 
-	if (blx_runner_check(ctx->args.words[0], &found, &error) != 0) {
-		return fail_with(ctx, error.code, "%s", error.message);
-	}
-	if (name == NULL && found.name[0] == '\0') {
-		return fail_usage(ctx, "the runner does not name its machine; use --name");
-	}
+	must_locally(ctx, blx_runner_check(ctx->args.words[0], &found, ctx->error));
+	REFUSE_IF(ctx, name == NULL && found.name[0] == '\0',
+		"the runner does not name its machine; use --name");
 	if (!found.can_shut_down) {
 		hint(ctx, "the runner has no bin/microvm-shutdown, so a stop cuts the power");
 	}
 	mask = umask(022);
 	(void)blx_runner_import(name != NULL ? name : found.name, ctx->args.words[0],
-		opt_text(&ctx->args, "dir"), &runner, &error);
+		opt_text(&ctx->args, "dir"), &runner, ctx->error);
 	(void)umask(mask);
-	return print_runner(ctx, &runner, &error);
+	return print_runner(ctx, &runner);
 }
 
 static const struct opt opts_runner_import[] = {

@@ -4,7 +4,7 @@
 
 struct steps {
 	const struct ctx *ctx; /* borrowed */
-	json_t *done;          /* owned: by name, what was changed or would be */
+	json_t *done;          /* of the run: by name, what was changed or would be */
 };
 
 static void on_step(const char *name, const char *hash, int restarts, void *data)
@@ -25,7 +25,7 @@ static void on_notice(const char *text, void *data)
 
 static int vm_upgrade(struct ctx *ctx)
 {
-	struct steps steps = {.ctx = ctx};
+	struct steps steps = {ctx, KEEP(ctx, json_object())};
 	blx_vm_upgrade_opts opts = {.size = sizeof opts,
 		.timeout_ms = ctx->timeout_ms,
 		.wait_ms = opt_flag(&ctx->args, "timeout") ? ctx->timeout_ms : 0,
@@ -36,21 +36,11 @@ static int vm_upgrade(struct ctx *ctx)
 		.on_step = on_step,
 		.on_notice = on_notice,
 		.data = &steps};
-	blx_error error = BLX_ERROR_INIT;
-	uint64_t parallel = 1;
-	int rv = ctx_number(ctx, "parallel", 1, BLX_VM_UPGRADE_PARALLEL_MAX, &parallel);
 
-	rv = rv != EXIT_OK ? rv : ctx_connect(ctx);
-	opts.parallel = (uint32_t)parallel;
-	steps.done = json_object();
-	if (rv == EXIT_OK && blx_vm_upgrade(ctx->client, &opts, &error) != 0) {
-		rv = fail(ctx, &error);
-	}
-	if (rv == EXIT_OK && ctx->json) {
-		rv = out_json(ctx, json_incref(steps.done));
-	}
-	json_decref(steps.done);
-	return rv;
+	opts.parallel = (uint32_t)arg_number(ctx, "parallel", 1, BLX_VM_UPGRADE_PARALLEL_MAX, 1);
+	ctx_connect(ctx);
+	must(ctx, blx_vm_upgrade(ctx->client, &opts, ctx->error));
+	return ctx->json ? out_json(ctx, json_incref(steps.done)) : EXIT_OK;
 }
 
 static const struct opt opts_upgrade[] = {

@@ -23,10 +23,9 @@ static void on_progress(const char *name, const blx_record *vm, void *data)
 static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *name,
 					    const blx_vm_opts *opts, blx_error *error))
 {
-	blx_error error = BLX_ERROR_INIT;
 	blx_vm_opts opts = BLX_VM_OPTS_INIT;
-	int rv = ctx_connect(ctx);
 
+	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
 	opts.wait = opt_flag(&ctx->args, "wait");
 	opts.node = opt_text(&ctx->args, "node");
@@ -34,13 +33,11 @@ static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *
 	opts.on_progress = on_progress;
 	opts.data = ctx;
 	progress_begin(ctx);
-	if (rv == EXIT_OK && call(ctx->client, ctx->args.words[0], &opts, &error) != 0) {
-		return fail_wait(ctx, &error);
-	}
-	if (rv == EXIT_OK && opts.wait && call == blx_vm_stop) {
+	must_wait(ctx, call(ctx->client, ctx->args.words[0], &opts, ctx->error));
+	if (opts.wait && call == blx_vm_stop) {
 		progress_line(ctx, "%s: Stopped", ctx->args.words[0]);
 	}
-	return rv == EXIT_OK ? out_done(ctx) : rv;
+	return out_done(ctx);
 }
 
 static int vm_start(struct ctx *ctx)
@@ -81,48 +78,32 @@ const struct verb verb_vm_restart = {"vm", "restart", "NAME", 1, 1, VERB_MEMBER,
 /* ---- migrate -------------------------------------------------------------------- */
 
 /* A number without a unit counts MiB a second. */
-static int take_bandwidth(const struct ctx *ctx, uint64_t *ret_rate)
+static uint64_t take_bandwidth(const struct ctx *ctx)
 {
 	const char *text = opt_text(&ctx->args, "bandwidth");
+	uint64_t count;
 
-	if (text != NULL && blx_parse_quantity(text, BLX_QUANTITY_COUNT, 0, UINT64_MAX, ret_rate,
+	if (text != NULL && blx_parse_quantity(text, BLX_QUANTITY_COUNT, 0, UINT64_MAX, &count,
 				    NULL, NULL) == 0) {
-		int rv = ctx_number(ctx, "bandwidth", 1, MIB, ret_rate);
-
-		*ret_rate *= MIB;
-		return rv;
+		return arg_number(ctx, "bandwidth", 1, MIB, 0) * MIB;
 	}
-	return ctx_quantity(
-		ctx, "bandwidth", BLX_QUANTITY_RATE, MIB, (uint64_t)MIB * MIB, ret_rate);
-}
-
-static int take_how(const struct ctx *ctx, blx_vm_migrate_opts *how)
-{
-	bool is_live = opt_flag(&ctx->args, "live");
-	bool is_cold = opt_flag(&ctx->args, "cold");
-	int rv;
-
-	if (is_live && is_cold) {
-		return fail_usage(ctx, "--live and --cold exclude each other");
-	}
-	if (take_bandwidth(ctx, &how->bandwidth) != 0) {
-		return EXIT_USAGE;
-	}
-	how->mode = is_live   ? BLX_MIGRATION_LIVE
-		    : is_cold ? BLX_MIGRATION_COLD
-			      : BLX_MIGRATION_AUTO;
-	how->copy_disks = opt_flag(&ctx->args, "copy-disks");
-	how->replace_disks = opt_flag(&ctx->args, "replace");
-	rv = ctx_duration(ctx, "downtime", 1, &how->downtime_ms);
-	return rv == EXIT_OK ? ctx_duration(ctx, "copy-timeout", 1, &how->copy_timeout_ms) : rv;
+	return arg_quantity(ctx, "bandwidth", BLX_QUANTITY_RATE, MIB, MIB * MIB, 0);
 }
 
 static int vm_migrate(struct ctx *ctx)
 {
 	blx_vm_migrate_opts how = BLX_VM_MIGRATE_OPTS_INIT;
-	int rv = take_how(ctx, &how);
 
-	return rv == EXIT_OK ? migrate_by(ctx, &how) : rv;
+	arg_exclude(ctx, "live", "cold");
+	how.bandwidth = take_bandwidth(ctx);
+	how.mode = opt_flag(&ctx->args, "live")   ? BLX_MIGRATION_LIVE
+		   : opt_flag(&ctx->args, "cold") ? BLX_MIGRATION_COLD
+						  : BLX_MIGRATION_AUTO;
+	how.copy_disks = opt_flag(&ctx->args, "copy-disks");
+	how.replace_disks = opt_flag(&ctx->args, "replace");
+	how.downtime_ms = arg_duration(ctx, "downtime", 1, 0);
+	how.copy_timeout_ms = arg_duration(ctx, "copy-timeout", 1, 0);
+	return migrate_by(ctx, &how);
 }
 
 static const struct opt opts_vm_migrate[] = {
@@ -264,48 +245,34 @@ static int print_status(
 	}
 	add_runner_lines(&table, vm);
 	out_table_add_field(&table, "stale", stale->text);
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
+	return EXIT_OK;
 }
 
 /* Returns exit code 1 if the VM is not in the wanted state, and 3 if the member cannot know. */
 static int vm_status(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	blx_record *record = NULL;
-	int rv = ctx_connect(ctx);
-	char path[BLX_PATH_LEN_MAX + 1];
-	blx_read_opts opts;
 	blx_vm_site tie = BLX_VM_SITE_INIT;
+	blx_record *record = NULL;
 	struct stale stale;
-	json_t *vm;
 	bool is_well;
+	json_t *vm;
+	int rv;
 
-	if (rv != EXIT_OK) {
-		return rv;
-	}
-	(void)snprintf(path, sizeof path, "/:vms/%s", ctx->args.words[0]);
-	stale_check(ctx, path, &stale);
-	opts = ctx_read_opts(ctx);
-	if (blx_record_get(
-		    ctx->client, BLX_RECORD_VM, ctx->args.words[0], &opts, &record, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	vm = describe(ctx, ctx->args.words[0], record);
+	ctx_connect(ctx);
+	stale_check(ctx, ctx_format(ctx, "/:vms/%s", ctx->args.words[0]), &stale);
+	must(ctx, blx_record_get(ctx->client, BLX_RECORD_VM, ctx->args.words[0], READ_OPTS(ctx),
+			  &record, ctx->error));
+	vm = describe(ctx, ctx->args.words[0], KEEP(ctx, record));
+	must_have_memory(ctx, vm != NULL, "read the record");
 	(void)blx_vm_find_tie(record, &tie, NULL);
-	blx_record_free(record);
-	if (vm == NULL) {
-		return fail_with(ctx, BLX_ENOMEM, "read the record");
-	}
 	is_well = !record_warn_elsewhere(ctx) && !status_is(vm, "reason", "CheckFailed") &&
 		  !is_paused(vm) &&
 		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
 	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
 		       : print_status(ctx, vm, &tie, &stale);
 	json_decref(vm);
-	if (rv == EXIT_OK && stale.state.is_stale) {
-		return EXIT_NOQUORUM;
-	}
-	return rv == EXIT_OK && !is_well ? EXIT_FAILED : rv;
+	return stale_exit_code(&stale, rv, is_well);
 }
 
 const struct verb verb_vm_status = {"vm", "status", "NAME", 1, 1, VERB_MEMBER,

@@ -18,14 +18,9 @@ static void print_value(const json_t *value)
 void changes_print(const json_t *changes, bool is_new)
 {
 	const char *separator = ":";
-	const char *field;
-	json_t *change;
 
-	json_object_foreach((json_t *)(uintptr_t)changes, field, change)
-	{
-		printf("%s ", separator);
-		out_printable(stdout, field, strlen(field));
-		printf(" ");
+	FOREACH_FIELD (field, change, changes) {
+		out_printf("%s %s ", separator, field);
 		if (!is_new) {
 			print_value(json_object_get(change, "from"));
 			printf(" -> ");

@@ -38,13 +38,12 @@ static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event,
 {
 	bool is_audit = opt_flag(&ctx->args, "audit");
 	char position[BLX_WATCH_POSITION_SIZE];
-	blx_error error = BLX_ERROR_INIT;
 	char *text = NULL;
 	json_t *change;
-	int rv = (is_audit ? blx_history_audit : blx_history_record)(event, &text, &error);
+	int rv = (is_audit ? blx_history_audit : blx_history_record)(event, &text, ctx->error);
 
 	if (rv != 0) {
-		return rv == BLX_ENOENT ? EXIT_OK : fail(ctx, &error);
+		return rv == BLX_ENOENT ? EXIT_OK : fail(ctx, ctx->error);
 	}
 	++*seen;
 	change = json_loads(text, 0, NULL);
@@ -69,59 +68,35 @@ static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event,
 /* ---- all of them ---------------------------------------------------------------- */
 
 /* Reads the next event. Discarded changes are an error, because "events" has no line for them. */
-static int next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
+static void next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
 {
-	int rv = watch_next(ctx, watch, event);
-
-	if (rv == EXIT_OK && event->kind == BLX_EVENT_COMPACTED && event->group != 0) {
-		return watch_next(ctx, watch, event); /* its error names the group */
+	watch_next(ctx, watch, event);
+	if (event->kind == BLX_EVENT_COMPACTED && event->group != 0) {
+		watch_next(ctx, watch, event); /* its error names the group */
+	} else if (event->kind == BLX_EVENT_COMPACTED) {
+		quit(ctx, fail_with(ctx, BLX_ECOMPACTED,
+				  "%s: up to revision %" PRIu64
+				  "; read the current records (\"blixard node ls\" and so on), "
+				  "then resume with --from %" PRIu64,
+				  blx_strerror(BLX_ECOMPACTED), event->revision,
+				  event->revision + 1));
 	}
-	if (rv == EXIT_OK && event->kind == BLX_EVENT_COMPACTED) {
-		return fail_with(ctx, BLX_ECOMPACTED,
-			"%s: up to revision %" PRIu64 "; read the current records (\"blixard node "
-			"ls\" and so on), then resume with --from %" PRIu64,
-			blx_strerror(BLX_ECOMPACTED), event->revision, event->revision + 1);
-	}
-	return rv;
 }
 
-static int show_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
+static int events(struct ctx *ctx)
 {
+	uint64_t count = arg_number(ctx, "count", 1, UINT64_MAX, 0);
+	blx_watch *watch = opt_flag(&ctx->args, "audit")
+				   ? watch_open(ctx, "/**", BLX_WATCH_AUDIT | BLX_WATCH_NO_VALUES)
+				   : watch_open(ctx, PATTERN, BLX_WATCH_PREV_VALUE);
 	blx_event event = BLX_EVENT_INIT;
 	uint64_t seen = 0;
 	int rv = EXIT_OK;
 
 	while (rv == EXIT_OK && (count == 0 || seen < count)) {
-		rv = next(ctx, watch, &event);
-		rv = rv != EXIT_OK ? rv : show(ctx, watch, &event, &seen);
+		next(ctx, watch, &event);
+		rv = show(ctx, watch, &event, &seen);
 	}
-	return rv;
-}
-
-static int events(struct ctx *ctx)
-{
-	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
-	bool is_audit = opt_flag(&ctx->args, "audit");
-	uint64_t count = 0;
-	blx_watch *watch;
-	int rv;
-
-	if (ctx_number(ctx, "count", 1, UINT64_MAX, &count) != 0) {
-		return EXIT_USAGE;
-	}
-	rv = watch_from(ctx, &opts);
-	rv = rv != 0 ? rv : ctx_connect(ctx);
-	if (rv != 0) {
-		return rv;
-	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.flags = is_audit ? BLX_WATCH_AUDIT | BLX_WATCH_NO_VALUES : BLX_WATCH_PREV_VALUE;
-	if (blx_watch_open(ctx->client, is_audit ? "/**" : PATTERN, &opts, &watch, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = show_all(ctx, watch, count);
-	blx_watch_free(watch);
 	return rv;
 }
 

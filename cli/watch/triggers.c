@@ -23,60 +23,42 @@ static json_t *trigger_json(const blx_list_entry *entry, const blx_value *lock)
 	return root;
 }
 
-static int add_trigger(struct ctx *ctx, json_t *root, const blx_list_entry *entry)
+/* NULL: the trigger has no consumer. */
+static const blx_value *lock_of(struct ctx *ctx, const char *name)
 {
-	blx_read_opts opts = ctx_read_opts(ctx);
-	blx_error error = BLX_ERROR_INIT;
-	char path[BLX_PATH_LEN_MAX + 32];
+	const char *path = ctx_format(ctx, "/:locks/trigger:%s", name);
 	blx_value *lock = NULL;
-	int rv;
+	int code = blx_get(ctx->client, path, READ_OPTS(ctx), &lock, NULL, ctx->error);
 
-	(void)snprintf(path, sizeof path, "/:locks/trigger:%s", entry->name);
-	rv = blx_get(ctx->client, path, &opts, &lock, NULL, &error);
-	if (rv != 0 && rv != BLX_ENOENT && rv != BLX_ENOVALUE) {
-		return fail(ctx, &error);
-	}
-	rv = out_json_set(root, entry->name, trigger_json(entry, lock));
-	blx_value_free(lock);
-	return rv == 0 ? EXIT_OK : fail_with(ctx, BLX_ENOMEM, "out of memory");
+	must(ctx, code == BLX_ENOENT || code == BLX_ENOVALUE ? 0 : code);
+	return KEEP(ctx, lock);
 }
 
-static int print_triggers(const struct ctx *ctx, json_t *root)
+static void print_triggers(const struct ctx *ctx, const json_t *root)
 {
-	static const char *const heads[] = {"NAME", "PATTERN", "ACKED", "GAPS", "CONSUMER"};
-	struct out_table table;
-	const char *name;
-	json_t *trigger;
+	struct out_table table = out_table_of("NAME", "PATTERN", "ACKED", "GAPS", "CONSUMER", NULL);
 
-	out_table_begin(&table, heads, sizeof heads / sizeof heads[0]);
-	json_object_foreach(root, name, trigger)
-	{
+	FOREACH_FIELD (name, trigger, root) {
 		out_table_add(&table, name);
 		status_add_cell(&table, json_object_get(trigger, "pattern"));
 		status_add_cell(&table, json_object_get(trigger, "acked"));
 		status_add_cell(&table, json_object_get(trigger, "gaps"));
 		status_add_cell(&table, json_object_get(trigger, "consumer"));
 	}
-	return out_table_finish(ctx, &table);
+	out_table_print(&table);
 }
 
 static int trigger_ls(struct ctx *ctx)
 {
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	blx_list *list = NULL;
-	int rv = ctx_list(ctx, "/:triggers", &list);
-	json_t *root = json_object();
-	size_t i;
+	json_t *root = KEEP(ctx, json_object());
 
-	for (i = 0; rv == EXIT_OK && blx_list_at(list, i, &entry) == 0; i++) {
-		rv = entry.has_value ? add_trigger(ctx, root, &entry) : EXIT_OK;
+	FOREACH_ENTRY (entry, ctx_list(ctx, "/:triggers")) {
+		if (entry.has_value) {
+			ctx_set(ctx, root, json_string_value(KEEP(ctx, out_json_text(entry.name))),
+				KEEP(ctx, trigger_json(&entry, lock_of(ctx, entry.name))));
+		}
 	}
-	if (rv == EXIT_OK) {
-		rv = ctx->json ? out_json(ctx, json_incref(root)) : print_triggers(ctx, root);
-	}
-	json_decref(root);
-	blx_list_free(list);
-	return rv;
+	return out_show(ctx, json_incref(root), print_triggers);
 }
 
 const struct verb verb_trigger_ls = {"trigger", "ls", "", 0, 0, VERB_MEMBER,

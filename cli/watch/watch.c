@@ -27,19 +27,19 @@ static bool is_change(const blx_event *event)
 
 /* ---- positions ------------------------------------------------------------------- */
 
-int watch_from(const struct ctx *ctx, blx_watch_opts *opts)
+static blx_watch_opts opts_from(const struct ctx *ctx)
 {
 	const char *from = opt_text(&ctx->args, "from");
-	blx_error error = BLX_ERROR_INIT;
+	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
 
 	if (from != NULL && strchr(from, ':') != NULL) {
-		opts->from_position = from;
+		opts.from_position = from;
 	} else if (from != NULL && blx_parse_quantity(from, BLX_QUANTITY_COUNT, 1, UINT64_MAX,
-					   &opts->from_revision, NULL, &error) != 0) {
-		return fail_usage(
-			ctx, "--from %s, or a position that --position has printed", error.message);
+					   &opts.from_revision, NULL, ctx->error) != 0) {
+		quit(ctx, fail_usage(ctx, "--from %s, or a position that --position has printed",
+				  ctx->error->message));
 	}
-	return 0;
+	return opts;
 }
 
 /* The text is empty while the watch reports its present values. */
@@ -164,15 +164,6 @@ static int run_child(
 		       : fail_with(ctx, error.code, "%s", error.message);
 }
 
-static int run_for(
-	const struct ctx *ctx, blx_watch *watch, const blx_event *event, const char *before)
-{
-	int status = 0;
-	int rv = run_child(ctx, watch, event, &status);
-
-	return rv != 0 || status == 0 ? rv : fail_run(ctx, event, status, before);
-}
-
 /* ---- with acknowledgements ---------------------------------------------------------- */
 
 struct handler {
@@ -225,28 +216,25 @@ static int consume(blx_client *client, void *data, blx_error *error)
 static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
 {
 	struct handler handler = {.ctx = ctx, .opts = BLX_TRIGGER_OPTS_INIT, .left = count};
-	blx_error error = BLX_ERROR_INIT;
-	struct lease_options lease;
+	blx_watch_opts from = opts_from(ctx);
+	blx_lease_opts lease;
 	int rv;
 
-	if (opt_text(&ctx->args, "from") != NULL || opt_flag(&ctx->args, "position")) {
-		return fail_usage(
-			ctx, "--ack keeps the position itself, and takes no --from or --position");
-	}
-	rv = lease_options(ctx, &lease);
-	rv = rv != 0 ? rv : ctx_connect_stoppable(ctx);
-	if (rv != 0) {
-		return rv;
-	}
+	REFUSE_IF(ctx,
+		from.from_revision != 0 || from.from_position != NULL ||
+			opt_flag(&ctx->args, "position"),
+		"--ack keeps the position itself, and takes no --from or --position");
+	lease = lease_options(ctx);
+	ctx_connect_stoppable(ctx);
 	handler.opts.flags = flags;
 	handler.opts.ttl_ms = lease.ttl_ms;
 	handler.opts.holder = lease.holder;
-	rv = stopper_run(ctx->client, consume, &handler, &error);
+	rv = stopper_run(ctx->client, consume, &handler, ctx->error);
 	if (handler.exit_code != EXIT_OK) {
 		return handler.exit_code;
 	}
 	return rv == 0 || (rv == BLX_ECANCELED && stopper_signal() != 0) ? EXIT_OK
-									 : fail(ctx, &error);
+									 : fail(ctx, ctx->error);
 }
 
 /* ---- both ----------------------------------------------------------------------------
@@ -257,23 +245,37 @@ static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event,
 	char text[BLX_WATCH_POSITION_SIZE];
 
 	if (opt_flag(&ctx->args, "exec") && is_change(event)) {
-		return run_for(ctx, watch, event, before);
+		int status = 0;
+		int rv = run_child(ctx, watch, event, &status);
+
+		return rv != 0 || status == 0 ? rv : fail_run(ctx, event, status, before);
 	}
 	return print_event(ctx, event, watch_position(ctx, watch, text));
 }
 
-int watch_next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
+blx_watch *watch_open(struct ctx *ctx, const char *pattern, uint32_t flags)
 {
-	blx_error error = BLX_ERROR_INIT;
-	int rv = blx_watch_next(watch, 0, event, &error);
+	blx_watch_opts opts = opts_from(ctx);
+	blx_watch *watch;
 
-	if (rv == BLX_ETIMEOUT) {
+	ctx_connect(ctx);
+	opts.flags = flags;
+	opts.timeout_ms = ctx_left_ms(ctx);
+	must(ctx, blx_watch_open(ctx->client, pattern, &opts, &watch, ctx->error));
+	return KEEP(ctx, watch);
+}
+
+void watch_next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
+{
+	int code = blx_watch_next(watch, 0, event, ctx->error);
+
+	if (code == BLX_ETIMEOUT) {
 		if (fflush(stdout) != 0) {
-			return EXIT_FAILED; /* out_finish() reports it */
+			quit(ctx, EXIT_FAILED); /* out_finish() reports it */
 		}
-		rv = blx_watch_next(watch, BLX_FOREVER, event, &error);
+		code = blx_watch_next(watch, BLX_FOREVER, event, ctx->error);
 	}
-	return rv == 0 ? EXIT_OK : fail(ctx, &error);
+	must(ctx, code);
 }
 
 static int watch_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
@@ -287,89 +289,54 @@ static int watch_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
 		if (opt_flag(&ctx->args, "exec")) {
 			(void)position_of(watch, before);
 		}
-		rv = watch_next(ctx, watch, &event);
-		if (rv == EXIT_OK) {
-			seen += is_change(&event);
-			rv = show(ctx, watch, &event, before);
-		}
+		watch_next(ctx, watch, &event);
+		seen += is_change(&event);
+		rv = show(ctx, watch, &event, before);
 	}
 	return rv;
 }
 
-static int watch_opts(const struct ctx *ctx, blx_watch_opts *opts, uint64_t *count)
+static uint32_t flags_of(const struct ctx *ctx)
 {
-	bool exec = opt_flag(&ctx->args, "exec");
-
-	if (exec && ctx->args.words_count < 2) {
-		return fail_usage(ctx, "--exec needs a command after the pattern");
-	}
-	if (!exec && ctx->args.words_count > 1) {
-		return fail_usage(ctx, "one argument too many: \"%s\"", ctx->args.words[1]);
-	}
-	if (opt_text(&ctx->args, "ack") == NULL &&
-		(opt_text(&ctx->args, "ttl") != NULL || opt_text(&ctx->args, "holder") != NULL)) {
-		return fail_usage(ctx, "--ttl and --holder need --ack");
-	}
-	if (ctx_number(ctx, "count", 1, UINT64_MAX, count) != 0) {
-		return EXIT_USAGE;
-	}
-	if (opt_flag(&ctx->args, "prev")) {
-		opts->flags |= BLX_WATCH_PREV_VALUE;
-	}
-	if (opt_flag(&ctx->args, "no-values")) {
-		opts->flags |= BLX_WATCH_NO_VALUES;
-	}
-	if (opt_flag(&ctx->args, "initial")) {
-		opts->flags |= BLX_WATCH_INITIAL;
-		if (opt_text(&ctx->args, "from") != NULL) {
-			return fail_usage(ctx,
-				"--initial begins with the present values, and takes no --from");
-		}
-	}
-	return watch_from(ctx, opts);
+	REFUSE_IF(ctx, opt_flag(&ctx->args, "initial") && opt_flag(&ctx->args, "from"),
+		"--initial begins with the present values, and takes no --from");
+	return (opt_flag(&ctx->args, "prev") ? BLX_WATCH_PREV_VALUE : 0u) |
+	       (opt_flag(&ctx->args, "no-values") ? BLX_WATCH_NO_VALUES : 0u) |
+	       (opt_flag(&ctx->args, "initial") ? BLX_WATCH_INITIAL : 0u);
 }
 
 /* Other tools watch a prefix, so say that the path of a directory does not. */
 static void hint_children(const struct ctx *ctx, const char *pattern)
 {
-	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
-	blx_value *value = NULL;
-
 	if (strchr(pattern, '*') == NULL &&
-		blx_get(ctx->client, pattern, &opts, &value, NULL, NULL) == BLX_ENOVALUE) {
+		ctx_probe(ctx, pattern, READ_OPTS(ctx)) == BLX_ENOVALUE) {
 		hint(ctx,
 			"blixard: %s has only children, which this does not watch; did you mean "
 			"'%s%s**'?",
 			pattern, pattern, strchr(pattern, '\0')[-1] == '/' ? "" : "/");
 	}
-	blx_value_free(value);
 }
 
 static int watch(struct ctx *ctx)
 {
-	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
-	blx_error error = BLX_ERROR_INIT;
+	bool exec = opt_flag(&ctx->args, "exec");
+	bool acks = opt_flag(&ctx->args, "ack");
 	blx_watch *handle;
-	uint64_t count = 0;
-	int rv = watch_opts(ctx, &opts, &count);
+	uint64_t count;
 
-	if (rv == 0 && opt_text(&ctx->args, "ack") != NULL) {
-		return watch_acked(ctx, opts.flags, count);
+	REFUSE_IF(
+		ctx, exec && ctx->args.words_count < 2, "--exec needs a command after the pattern");
+	REFUSE_IF(ctx, !exec && ctx->args.words_count > 1, "one argument too many: \"%s\"",
+		ctx->args.words[1]);
+	REFUSE_IF(ctx, !acks && (opt_flag(&ctx->args, "ttl") || opt_flag(&ctx->args, "holder")),
+		"--ttl and --holder need --ack");
+	count = arg_number(ctx, "count", 1, UINT64_MAX, 0);
+	if (acks) {
+		return watch_acked(ctx, flags_of(ctx), count);
 	}
-	if (rv == 0) {
-		rv = ctx_connect(ctx);
-	}
-	if (rv != 0) {
-		return rv;
-	}
-	opts.timeout_ms = ctx_left_ms(ctx);
-	if (blx_watch_open(ctx->client, ctx->args.words[0], &opts, &handle, &error) != 0) {
-		return fail(ctx, &error);
-	}
+	handle = watch_open(ctx, ctx->args.words[0], flags_of(ctx));
 	hint_children(ctx, ctx->args.words[0]);
-	rv = watch_all(ctx, handle, count);
-	blx_watch_free(handle);
-	return rv;
+	return watch_all(ctx, handle, count);
 }
 
 static const struct opt opts_watch[] = {

@@ -9,12 +9,11 @@
 
 struct ctx;
 
-/* Waits for the next event without a limit. Flushes standard output before it waits. Returns 0,
- * or the exit code after printing the error. */
-int watch_next(const struct ctx *ctx, blx_watch *watch, blx_event *event);
+/* Waits for the next event without a limit. Flushes standard output before it waits. */
+void watch_next(const struct ctx *ctx, blx_watch *watch, blx_event *event);
 
-/* Reads --from into opts, which then borrows from the arguments. Returns 0, or the exit code. */
-int watch_from(const struct ctx *ctx, blx_watch_opts *opts);
+/* Reads --from, connects, and opens a watch, which the run owns. */
+blx_watch *watch_open(struct ctx *ctx, const char *pattern, uint32_t flags);
 
 /* Returns ret_text with the position of the watch, or NULL without --position. */
 const char *watch_position(

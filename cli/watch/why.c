@@ -13,11 +13,7 @@ static void print_field(const char *before, const json_t *change, const char *fi
 
 static void print_changes(const json_t *changes)
 {
-	size_t i;
-
-	for (i = 0; i < json_array_size(changes); i++) {
-		const json_t *change = json_array_get(changes, i);
-
+	FOREACH_ITEM (change, changes) {
 		printf("revision %.0f", status_number(change, "revision"));
 		print_field(", ", change, "time");
 		print_field(", by ", change, "subject");
@@ -55,22 +51,16 @@ static int print(const struct ctx *ctx, json_t *history, uint64_t count)
 
 static int why_show(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
-	json_t *history = NULL;
-	uint64_t count = 20;
+	uint64_t count = arg_number(ctx, "count", 1, 10000, 20);
 	char *text = NULL;
-	int rv = ctx_number(ctx, "count", 1, 10000, &count);
+	json_t *history;
 
-	rv = rv != 0 ? rv : ctx_connect(ctx);
-	if (rv == 0 && blx_history_get(ctx->client, ctx->args.words[0], count, ctx_left_ms(ctx),
-			       &text, &error) != 0) {
-		return fail(ctx, &error);
-	}
-	rv = rv != 0 ? rv : status_parse(ctx, text, &history);
-	rv = rv != 0 ? rv : print(ctx, history, count);
-	json_decref(history);
+	ctx_connect(ctx);
+	must(ctx, blx_history_get(ctx->client, ctx->args.words[0], count, ctx_left_ms(ctx), &text,
+			  ctx->error));
+	history = status_parse(ctx, text);
 	blx_history_free(text);
-	return rv;
+	return print(ctx, history, count);
 }
 
 static const struct opt opts_why[] = {

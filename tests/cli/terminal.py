@@ -141,6 +141,16 @@ class Terminals(WithMember):
             self.blixard("shell", stdin=f"{line}\nkv put /x 1\n", code=2)
         self.blixard("kv", "get", "/x", code=4)
 
+    def test_an_error_ends_its_verb_and_leaves_nothing_for_the_next_line(self) -> None:
+        lines = ["svc define half --env A=1 --spread zone=x", "config set host.lease never",
+                 "svc owner a/b --is first", "svc show half", "kv get /app/web/port -o json"]
+        done = self.blixard("shell", "--keep-going", stdin="\n".join(lines), code=2)
+        alone = "".join(self.blixard(*line.split(), code=None).err for line in lines)
+        self.assertEqual([line for line in done.err.splitlines() if "shell: line" not in line],
+                         alone.splitlines())
+        self.assertIn("line 4 has exit code 4", done.err)
+        self.assertIn('"value":"80"', done.out)
+
     def test_ctrl_c_ends_a_command_and_not_the_shell(self):
         with Terminal([BLIXARD, "shell"], self.env) as terminal:
             terminal.until("blixard> ")
