@@ -125,6 +125,10 @@ static void begin_round(void)
 	change_share();
 	solo_put_running("a", 0);
 	solo_put_running("b", 0);
+	if (below(2) == 0) { /* it starts, or the check of its constraints would move it anyway */
+		solo_patch("services", "b",
+			"'seen':'Unknown','constraints':[{'kind':'together-with','values':['a']}]");
+	}
 	solo_put_stopped("stopped");
 	solo_put_stopped("job");
 	solo_put("jobs", "job", "{'calendar':'*:*:0/7'}");
