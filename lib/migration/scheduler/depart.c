@@ -115,6 +115,17 @@ static void settle(struct blx__scene *scene, struct blx__moves *moves)
 	}
 }
 
+/* A target that has not answered has got nothing. If it counted, a client that keeps asking for the
+ * migration would keep the node from its new member. */
+static bool is_needed_by(const struct blx__migration *migration, const char *node)
+{
+	bool is_unanswered = migration->state == BLX_MIGRATION_PREPARING &&
+			     migration->answer_reason == BLX_REASON_NONE;
+
+	return strcmp(migration->from, node) == 0 ||
+	       (strcmp(migration->to, node) == 0 && !is_unanswered);
+}
+
 /* True if a service may still run on the node or is to return there. The record is then still
  * needed: its lease length tells when services have stopped that the host did not report as
  * stopped. Without it, the longest lease would count. */
@@ -137,8 +148,7 @@ static bool is_needed(struct blx__scene *scene, const char *node)
 		}
 	}
 	for (i = 0; i < scene->migrations_count; i++) {
-		if (strcmp(scene->migrations[i]->record.from, node) == 0 ||
-			strcmp(scene->migrations[i]->record.to, node) == 0) {
+		if (is_needed_by(&scene->migrations[i]->record, node)) {
 			return true;
 		}
 	}

@@ -822,3 +822,17 @@ Test(moves, service_of_an_unclaimed_node_counts_as_stopped_after_the_longest_fen
 	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"seen\":\"Stopped\""));
 	end();
 }
+
+Test(moves, repeated_migrations_to_a_replaced_node_do_not_keep_its_new_member_out, .init = begin,
+	.fini = end)
+{
+	put(BLX_RECORD_HOST, "b",
+		"{\"status\":\"Failed\",\"lease\":1000,\"member\":1,\"gone\":true}");
+	for (char id[] = "m0"; id[1] < '3'; id[1]++) {
+		put(BLX_RECORD_MIGRATION, id,
+			"{\"service\":\"web\",\"from\":\"a\",\"to\":\"b\",\"state\":"
+			"\"Preparing\"}");
+		look();
+	}
+	cr_assert(!has(BLX_RECORD_HOST, "b", "gone"), "%s", value_of(BLX_RECORD_HOST, "b"));
+}
