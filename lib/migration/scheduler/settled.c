@@ -2,7 +2,7 @@
 #include "migration/scheduler/settled.h"
 
 #include "migration/scheduler/assign.h"
-#include "migration/scheduler/queue.h"
+#include "migration/scheduler/scene_index.h"
 #include "migration/scheduler/stay.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/texts.h"
-#include "migration/scheduler/queue.h"
+#include "migration/scheduler/scene_index.h"
 #include "placement/colocate.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 
 #include "core/base/mem.h"
 #include "migration/scheduler/deciders.h"
-#include "migration/scheduler/queue.h"
+#include "migration/scheduler/scene_index.h"
 #include "store/kv/path.h"
 #include "store/record/copy.h"
 
