@@ -61,14 +61,16 @@ CIRCLES = {
         "one connection with its functions and its table",
     frozenset("core/base/text core/base/text_word".split()):
         "one reader: it splits a line into words, and a wrong word is an error of that line",
-    frozenset("cluster/shard/life cluster/shard/run".split()):
-        "a poll starts the replicas that the map names, and a replica is polled at its start",
+    frozenset("cluster/shard/life cluster/shard/replica cluster/shard/run cluster/shard/wait_queue".split()):
+        "a poll starts the replicas that the map names, and a replica is polled at its start "
+        "and when a wait for a lock times out",
     frozenset("cluster/shard/beat cluster/shard/calm".split()):
         "a beat with news ends the calm, and so does a beat that is overdue",
     frozenset("client/handle/near client/handle/remote_conn client/handle/remote_reply".split()):
         "one handle: its connection asks for the next address, and a probe or a reply ends that connection",
-    frozenset("cluster/shard/commit cluster/shard/route".split()):
-        "one request: its route begins a commit over groups, which fails it if a group has no quorum",
+    frozenset("cluster/shard/commit cluster/shard/commit_batch cluster/shard/route".split()):
+        "one request: its route begins a commit over groups, which fails it if a group has no quorum; "
+        "a commit may join a batch, which then prepares and concludes it",
     frozenset("cluster/member/dispatch cluster/member/expire cluster/member/node".split()):
         "one member: its events lead to requests, which lead to events",
     frozenset("systemd/units/unit_address systemd/units/unit_allow systemd/units/unit_bus systemd/units/unit_call "
