@@ -25,7 +25,7 @@ foreach name : [
     'colocation-rollback',
     'contradiction', 'crash', 'drain', 'drain-nowhere-to-go', 'failover',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
-    'first-start', 'first-start-changed', 'unit-missing', 'long-name', 'migration',
+    'first-start', 'first-start-changed', 'unit-changed', 'unit-missing', 'long-name', 'migration',
     'migration-aborted', 'migration-shared',
     'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'rebalance',
     'reboot', 'recovery', 'rejoined-host',

@@ -236,12 +236,13 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	entry->created = item->create_revision;
 	entry->stray = false;
 	entry->relevant = concerns(&entry->wish);
-	entry->was_given = entry->was_given || entry->wish.owned;
 	entry->gate_token =
 		entry->wish.owned || service->owner[0] == '\0'
 			? blx__gate_token(entry->service, service, item->create_revision)
 			: 0;
 	blx__agent_watch_unit(entry, service);
+	/* Only now, because a former unit that was only observed must run on. */
+	entry->was_given = entry->was_given || entry->wish.owned;
 }
 
 static bool is_name(const uint8_t *key, size_t key_len)

@@ -520,6 +520,16 @@ static bool plan_job(struct blx__agent_entry *entry, const struct blx__agent_vie
 	return true;
 }
 
+/* A host that lags can get a service again, with another unit, before it is done with the former
+ * one. The state of that unit is not the service's, so nothing is reported. */
+static void stop_former_unit(struct blx__agent_entry *entry, const struct blx__agent_view *view)
+{
+	if (view->confirmed && view->may_stop && !entry->stop.busy &&
+		blx__agent_is_answered(entry) && !blx__agent_is_down(entry)) {
+		stop(entry, view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP);
+	}
+}
+
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent_view view;
@@ -538,6 +548,10 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		entry->inputs.is_known = false;
 	}
 	view_of(entry, &view);
+	if (entry->has_former_unit && blx__agent_wish_is_to_run(&entry->wish)) {
+		stop_former_unit(entry, &view);
+		return;
+	}
 	blx__agent_check_observe(entry, tree, &view);
 	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
 		!view.is_unbound && !blx__agent_is_up(&entry->status)) {

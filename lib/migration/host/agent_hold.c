@@ -10,7 +10,8 @@
 static bool is_to_be_held(const struct blx__agent_entry *entry)
 {
 	return entry->watching && entry->refused.code == 0 && !entry->wish.shared &&
-	       entry->revision != 0 && !entry->is_doubted && !blx__agent_is_fenced(entry) &&
+	       entry->revision != 0 && !entry->has_former_unit && !entry->is_doubted &&
+	       !blx__agent_is_fenced(entry) &&
 	       (entry->wish.receiving ||
 		       (blx__agent_wish_is_to_run(&entry->wish) && !entry->wish.sending &&
 			       entry->driver->is_prepared(entry)));

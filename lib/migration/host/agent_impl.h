@@ -74,9 +74,10 @@ struct blx__agent_entry {
 	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
 	bool relevant;                   /* the record concerns this node */
 	bool was_given;                  /* this host has owned the service in this run */
-	bool watches_former; /* the record names another unit or program, but this one runs */
-	int64_t gate_token;  /* to report for the first start; 0: none */
-	bool asked;          /* a migration or a client asks about it */
+	bool watches_former;  /* the record names another unit or program, but this one runs */
+	bool has_former_unit; /* it names another unit, so this one must not start */
+	int64_t gate_token;   /* to report for the first start; 0: none */
+	bool asked;           /* a migration or a client asks about it */
 	uint64_t asked_ns;
 
 	bool is_held; /* by the last hold, which may not have taken effect yet */

@@ -224,6 +224,17 @@ static bool is_watched(const struct blx__agent_entry *entry, bool is_same_unit)
 		       (entry->refused.code == 0 && (blx__agent_is_busy(entry) || must_end)));
 }
 
+/* What the former unit did says nothing about the next one. */
+static void forget_run(struct blx__agent_entry *entry)
+{
+	entry->restarts = -1;
+	entry->ran = false;
+	entry->crashed = false;
+	entry->started_with = 0;
+	entry->agent->hold_due = true;
+	blx__agent_check_end(entry);
+}
+
 void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__service *service)
 {
 	struct blx__agent *agent = entry->agent;
@@ -241,8 +252,10 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	entry->watches_former = !is_same_unit || strcmp(program, entry->program) != 0 ||
 				strcmp(service->address, entry->address) != 0;
 	if (is_watched(entry, !entry->watches_former)) {
+		entry->has_former_unit = !is_same_unit;
 		return;
 	}
+	entry->has_former_unit = false;
 	/* The host's list may forbid the next program. The running one must still be stopped. */
 	entry->watches_former = entry->watches_former && is_same_unit && entry->set_up != 0 &&
 				entry->refused.code == 0;
@@ -250,7 +263,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 		agent->units->ops->unwatch(agent->units, &entry->watch);
 	}
 	if (!is_same_unit) {
-		entry->restarts = -1;
+		forget_run(entry);
 	}
 	blx__agent_set_unit(entry, service->manager, unit);
 	if (!entry->watches_former) {
@@ -259,6 +272,15 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	}
 	agent->units_due = true;
 	blx__agent_watch(entry);
+}
+
+/* On the owner, the next start brings a new program or address, but no new unit. */
+static bool is_done_with_former(const struct blx__agent_entry *entry)
+{
+	if (entry->has_former_unit) {
+		return blx__agent_is_down(entry) || entry->refused.code != 0;
+	}
+	return entry->watches_former && blx__agent_is_down(entry) && !entry->wish.owned;
 }
 
 static void watch_next(struct blx__agent_entry *entry, const struct blx__tree *tree)
@@ -270,8 +292,7 @@ static void watch_next(struct blx__agent_entry *entry, const struct blx__tree *t
 		blx__agent_forget(entry);
 		entry->agent->hold_due = true;
 	}
-	if (!entry->watches_former || !blx__agent_is_down(entry) || blx__agent_is_busy(entry) ||
-		entry->wish.owned) {
+	if (!is_done_with_former(entry) || blx__agent_is_busy(entry)) {
 		return;
 	}
 	/* The former program has ended. No step could note that, as the new watch drops the state.
