@@ -48,9 +48,10 @@ db_runs 1
 [ "$(grep -c 'service db is not ready' "$dir/h1.log")" = 1 ] || fail "not one line about the pause"
 
 echo "-- a target's QEMU exits at once; an image that a mirror was replacing is no copy"
-host_in 2 sh -ec "yes | head -c 4M >$db; chown microvm $db; chmod 400 $db"
-expect 1 "exit status 1" vm migrate db --to n2 --copy-disks --replace --wait
-host_in 2 chmod 600 $db
+host_in 2 sh -ec "yes | head -c 4M >$db; chown microvm $db"
+mkdir "$dir/h2/microvms/db/console.sock"
+expect 1 "ended right after the start" vm migrate db --to n2 --copy-disks --replace --wait
+rmdir "$dir/h2/microvms/db/console.sock"
 expect 1 "could not be copied" vm migrate db --to n2 --copy-disks --replace --bandwidth 1 --copy-timeout 8s --wait
 expect 0 "" vm stop db --wait
 expect 0 "" vm import db --home n2
@@ -79,7 +80,7 @@ expect 0 "Running on n1" vm start web --node n1 --wait
 vm migrate web --to n2 --live --wait >"$dir/moved" 2>&1 &
 mover=$!
 pids+=("$mover")
-host_on 1 watch '/:migrations/*' >"$dir/events" &
+"$BLIXARD" --socket "$dir/h1/sock" watch '/:migrations/*' >"$dir/events" &
 pids+=($!)
 until_true 60 grep -q '"received"' "$dir/events"
 signal_unit 2 STOP blixard.service
