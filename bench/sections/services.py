@@ -79,6 +79,9 @@ def start_all(bench: Any, hosts: Hosts, title: str) -> None:
     bench.add(what, "s", time.monotonic() - began)
     bench.add(what, "s of CPU, the leader", (hosts.cpu_us(leader) - leader_cpu_us) / 1e6)
     bench.add(what, "s of CPU, mean of the members", (hosts.cpu_us() - cpu_us) / 1e6 / bench.members)
+    status = json.loads(hosts.on(leader, "--timeout", "60s", "cluster", "status", "-o", "json"))
+    bench.add(f"{title}: longest stall of the leader's loop", "ms of CPU",
+              max((stall["longest_cpu_ms"] for stall in status.get("loop_stalls", [])), default=0))
     bench.add(f"{title}: memory of the largest member", "MB", max(map(hosts.resident_mb, hosts.processes)))
 
 
