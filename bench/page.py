@@ -63,8 +63,9 @@ SECTIONS = {
         "The whole orchestrator",
         "Each member is a process with raft, its log on the disk, and TLS on loopback. Three are voters. "
         "**Only systemd is fake**: a unit starts at once. The services are exclusive and have a command "
-        "line, and the settings are the defaults, so a failover begins after 30 s. All members share the "
-        "CPUs. The run fails if a service starts while it could still run on another host.",
+        "line, and the settings are the defaults, so a failover begins 30 s after the host's last "
+        "lease renewal. All members share the CPUs. "
+        "The run fails if a service starts while it could still run on another host.",
         options="-r 1 -t 1000 -s 10000 -m 50"),
     "watches": Section(
         "Watches",
