@@ -54,7 +54,8 @@ SECTIONS = {
         options="-r 5 -t 1000 -k 1000000"),
     "sharding": Section(
         "Shards",
-        "All groups share the same three members and one disk, so these rows show only what shards cost."),
+        "All groups share the same three members and one disk, so these rows show only what shards cost. "
+        "A round takes five turns.", options="-r 1 -t 1000"),
     "lag": Section(
         "A follower cluster",
         "The link has a round trip of 80 ms, and loses 0.1 % of its packets. The lag is the time from "
