@@ -68,16 +68,16 @@ static const struct volume *volume_of(
 	return NULL;
 }
 
-int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_disks)
+int disks_read_usable(struct vm *vm, const struct runner *runner, struct disks *ret_disks)
 {
 	const json_t *list = json_object_get(vm->request->body, "disks");
-	struct disks disks = {.count = json_array_size(list)};
+	struct disks disks = {0};
 
-	if ((list != NULL && !json_is_array(list)) || disks.count > DISKS_MAX) {
+	if ((list != NULL && !json_is_array(list)) || json_array_size(list) > DISKS_MAX) {
 		return request_fail(vm->request, BLX_EINVAL,
 			"read request: \"disks\" must be a list of at most %d", DISKS_MAX);
 	}
-	for (size_t i = 0; i < disks.count; i++) {
+	for (size_t i = 0; i < json_array_size(list); i++) {
 		const char *path;
 		const char *below;
 		int shared = 0;
@@ -91,12 +91,10 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
 				? NULL
 				: disk_short_path(vm, path);
 		if (below != NULL && !is_below(below)) {
-			return request_fail(vm->request, BLX_EPERM,
-				"disk %.90s: neither an image below the VM's directory nor a drive "
-				"or share of its runner; write the path as the runner does",
-				path);
+			disks.foreign = path;
+			continue;
 		}
-		disks.at[i] = (struct disk){.path = path,
+		disks.at[disks.count++] = (struct disk){.path = path,
 			.below = below,
 			.volume = volume_of(vm, runner, path),
 			.is_shared = shared};
@@ -104,6 +102,19 @@ int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_dis
 	}
 	*ret_disks = disks;
 	return 0;
+}
+
+int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_disks)
+{
+	int rv = disks_read_usable(vm, runner, ret_disks);
+
+	if (rv == 0 && ret_disks->foreign != NULL) {
+		return request_fail(vm->request, BLX_EPERM,
+			"disk %.90s: neither an image below the VM's directory nor a drive "
+			"or share of its runner; write the path as the runner does",
+			ret_disks->foreign);
+	}
+	return rv;
 }
 
 /* Other VMs may share a drive that is read-only. Another format can name any file as its base. And

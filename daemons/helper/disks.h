@@ -22,10 +22,14 @@ struct disks {
 	struct disk at[DISKS_MAX];
 	size_t count;
 	size_t local_count;
+	const char *foreign; /* a path that disks_read_usable() has left out; NULL: none */
 };
 
 /* BLX_EPERM: a disk is neither below the VM's directory nor named by the runner. */
 int disks_read(struct vm *vm, const struct runner *runner, struct disks *ret_disks);
+
+/* Leaves such disks out instead. */
+int disks_read_usable(struct vm *vm, const struct runner *runner, struct disks *ret_disks);
 
 /*
  * These return a descriptor, or -1 and errno. A guest may write to a share below the VM's

@@ -143,7 +143,9 @@ static int inspect(struct vm *vm, const struct runner *runner)
 	char sizes[DISKS_SIZES_MAX + 1] = "";
 	char key[PSK_PUBLIC_SIZE];
 	struct disks disks;
-	int rv = disks_read(vm, runner, &disks);
+	/* An import needs the answer to correct a definition that does not fit the runner. */
+	int rv = storage_is_survey(vm) ? disks_read(vm, runner, &disks)
+				       : disks_read_usable(vm, runner, &disks);
 
 	if (rv == 0) {
 		rv = storage_describe(vm, runner, &disks);

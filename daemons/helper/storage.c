@@ -284,6 +284,12 @@ int storage_describe(struct vm *vm, const struct runner *runner, const struct di
 		.to_create = json_array()};
 	bool has_rest = storage_is_scratch(vm, DISK_REST);
 
+	if (disks->foreign != NULL) {
+		say(verdict.refusal,
+			"its runner has no disk %.90s: name the disks as the runner does "
+			"(vm import --disk)",
+			disks->foreign);
+	}
 	for (size_t i = 0; i < disks->count; i++) {
 		const struct disk *disk = &disks->at[i];
 

@@ -245,7 +245,10 @@ class Ties(Storage):
         self.check_stays("-hda", ".")
         self.assertEqual(self.refusal([], FIRST), "")
         self.ask("inspect", disks=[{"path": "/srv/a.img", "shared": True}])
-        self.ask("inspect", "BLX_EPERM", disks=[{"path": "/srv/a.img"}])
+        self.ask("prepare", "BLX_EPERM", disks=[{"path": "/srv/a.img"}])
+        found = self.ask("inspect", disks=[{"path": "/srv/a.img"}])
+        self.assertIn("has no disk /srv/a.img", found["refusal"])
+        self.assertEqual((found["missing"], found["sizes"]), ("", ""))
 
 
 unittest.main()
