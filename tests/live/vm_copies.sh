@@ -70,6 +70,7 @@ echo "-- a new runner with a further volume leaves the guest alone"
 mock web more 1 "${nic[@]}" --volume new.img
 expect 5 "lacks the disk new.img" vm upgrade web --dry-run
 expect 5 "stays as it is" vm upgrade web
+expect 5 "stays as it is" vm upgrade web --no-restart
 [[ $(vm_field web 'state + " " + .config_hash') == "Running v1-"* ]] || fail "web has changed"
 mock web v1 1
 

@@ -131,7 +131,7 @@ static int redefine(const struct vm_call *call, blx_record *vm, const char *hash
 		       : blx_vm_define(call->client, call->name, vm, blx__vm_left_ms(call), error);
 }
 
-/* A restart that the host refuses would leave the VM Failed. */
+/* A restart that the host refuses would leave the VM Failed, now or after a crash. */
 static int check_disks(const char *name, const json_t *runner, blx_error *error)
 {
 	const char *refusal = blx__field_string(runner, "refusal");
@@ -170,7 +170,7 @@ static int take_runner(
 		json_object_get(upgrade->done, name) != NULL) {
 		return 0;
 	}
-	rv = restarts && !is_copy ? check_disks(name, runner, error) : 0;
+	rv = booted[0] != '\0' && !is_copy ? check_disks(name, runner, error) : 0;
 	if (rv == 0 && json_object_set_new(upgrade->done, name, json_true()) != 0) {
 		rv = blx__vm_no_memory(error);
 	}
