@@ -87,6 +87,13 @@ until_true 30 has_storage mute
 expect 0 "" vm stop mute --wait
 expect 1 "var.img does not exist there" vm start mute --node n2 --wait
 
+echo "-- an import corrects a wrong path, and says that a renamed volume would be empty"
+expect 0 "no writable disk ./var.img" import mute --disk ./var.img,shared
+expect 1 "its runner has no disk ./var.img" vm start mute --node n1 --wait
+expect 0 "" import mute --disk var.img,shared
+mock mute qemu --volume new.img --version bbbb
+expect 0 "new.img does not exist on n1: the next start creates it" import mute --disk new.img
+
 echo "-- a namesake of a shared disk is refused"
 until_true 20 is_recorded twin
 boots twin 1

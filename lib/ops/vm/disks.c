@@ -111,10 +111,29 @@ static void add_runner(struct lists *lists, const json_t *runner)
 	}
 }
 
-int blx__vm_disks_merge(const char *name, const json_t *fields, const json_t *runner,
+/* A runner that is not understood may use any path. */
+static void warn_unused(const struct vm_call *call, const struct lists *lists, const json_t *runner)
+{
+	if (!blx__field_is(runner, "unknown", "")) {
+		return;
+	}
+	for (size_t i = 0; i < json_array_size(lists->disks); i++) {
+		const char *path = path_of(json_array_get(lists->disks, i));
+
+		if (!has(lists, json_object_get(runner, "runner_disks"), path) &&
+			!has(lists, json_object_get(runner, "runner_shares"), path)) {
+			blx__vm_notice(call,
+				"warning: the runner has no writable disk %s; to drop it, "
+				"name the right disks with --disk",
+				path);
+		}
+	}
+}
+
+int blx__vm_disks_merge(const struct vm_call *call, const json_t *fields, const json_t *runner,
 	blx_record *vm, blx_error *error)
 {
-	struct lists lists = {.name = name,
+	struct lists lists = {.name = call->name,
 		.disks = blx__vm_get_json(vm, "disks"),
 		.scratch = blx__vm_get_json(vm, "scratch"),
 		.stored = blx__vm_get_json(vm, "disks"),
@@ -124,6 +143,7 @@ int blx__vm_disks_merge(const char *name, const json_t *fields, const json_t *ru
 	add_given(&lists, fields);
 	if (runner != NULL) {
 		add_runner(&lists, runner);
+		warn_unused(call, &lists, runner);
 	}
 	rv = lists.failed || lists.stored == NULL ? blx__vm_no_memory(error) : 0;
 	rv = rv != 0 ? rv : blx__vm_set_json(vm, "disks", lists.disks, error);

@@ -8,7 +8,7 @@
 
 /* Merges "disks" and "scratch" of fields into the record. Adds the other volumes of the runner,
  * which may be NULL, unless the VM runs. */
-int blx__vm_disks_merge(const char *name, const json_t *fields, const json_t *runner,
+int blx__vm_disks_merge(const struct vm_call *call, const json_t *fields, const json_t *runner,
 	blx_record *vm, blx_error *error);
 
 /* Returns the path of a local disk in the list, preferably "."; "": there is none. */

@@ -100,8 +100,8 @@ static int take_fields(const struct import *import, blx_error *error)
 			&import->call, import->fields, import->runner, import->vm, error);
 	}
 	return rv != 0 ? rv
-		       : blx__vm_disks_merge(import->call.name, import->fields, import->runner,
-				 import->vm, error);
+		       : blx__vm_disks_merge(
+				 &import->call, import->fields, import->runner, import->vm, error);
 }
 
 /* ---- copies ----------------------------------------------------------------------- */
@@ -212,6 +212,9 @@ static int identify_disks(const struct import *import, blx_error *error)
 		return rv;
 	}
 	if (has_started(import)) {
+		if (blx__vm_is_stopped(import->vm)) {
+			blx__vm_origin_warn_empty(&import->call, node);
+		}
 		return 0;
 	}
 	rv = blx__vm_origin_record(&import->call, import->answers, node, import->storage, error);

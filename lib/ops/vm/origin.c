@@ -99,11 +99,37 @@ static int write_storage(const struct vm_call *call, const json_t *storage, blx_
 	return rv;
 }
 
+static void warn_absent(const struct vm_call *call, const char *node, const json_t *runner)
+{
+	const json_t *absent = json_object_get(runner, "to_create");
+
+	for (size_t i = 0; i < json_array_size(absent); i++) {
+		blx__vm_notice(call, "%s does not exist on %s: the next start creates it, empty",
+			json_string_value(json_array_get(absent, i)), node);
+	}
+}
+
+void blx__vm_origin_warn_empty(const struct vm_call *call, const char *node)
+{
+	struct vm_call brief = *call;
+	json_t *runner = NULL;
+
+	brief.deadline_ms = blx__timeout_begin(ASK_MS);
+	if (blx__vm_ask_runner(&brief, node, &runner, NULL) != 0) {
+		blx__vm_notice(call, "warning: the disks on %s could not be checked", node);
+	} else if (!blx__field_is(runner, "missing", "")) {
+		blx__vm_notice(call, "warning: %s does not exist on %s",
+			blx__field_string(runner, "missing"), node);
+	} else {
+		warn_absent(call, node, runner);
+	}
+	json_decref(runner);
+}
+
 /* Without is_last, the record says that these disks exist, and that a node has newer ones. */
 static int record_disks(const struct vm_call *call, const char *node, const json_t *runner,
 	bool is_last, blx_error *error)
 {
-	const json_t *absent = json_object_get(runner, "to_create");
 	json_t *ids = json_object_get(runner, "ids");
 	json_t *storage = json_pack("{s:b, s:s, s:O*}", "tracked", 1, "node",
 		is_last && json_array_size(ids) > 0 ? node : "", "ids", ids);
@@ -113,9 +139,8 @@ static int record_disks(const struct vm_call *call, const char *node, const json
 		rv = write_storage(call, storage, error);
 	}
 	json_decref(storage);
-	for (size_t i = 0; rv == 0 && i < json_array_size(absent); i++) {
-		blx__vm_notice(call, "%s does not exist on %s: the next start creates it, empty",
-			json_string_value(json_array_get(absent, i)), node);
+	if (rv == 0) {
+		warn_absent(call, node, runner);
 	}
 	return rv;
 }

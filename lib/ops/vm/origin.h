@@ -26,6 +26,9 @@ int blx__vm_origin_record(const struct vm_call *call, json_t *answers, const cha
 int blx__vm_origin_accept(
 	const struct vm_call *call, const char *node, const json_t *runner, blx_error *error);
 
+/* For a guest that has run: names the disks that the node lacks, as after a volume was renamed. */
+void blx__vm_origin_warn_empty(const struct vm_call *call, const char *node);
+
 /* For a guest that the cluster has never run: warns of nodes with a newer image than the home's. */
 void blx__vm_origin_warn_newer(const struct vm_call *call, json_t *answers, const char *home);
 
