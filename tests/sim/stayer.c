@@ -38,8 +38,9 @@ static bool is_lost(const struct sim_member *host)
 static bool is_gone(const struct sim_member *member, const char *name)
 {
 	struct blx__host *node = sim_alloc(sizeof *node);
-	bool is = sim_record_read(member, BLX_RECORD_HOST, name, node) != 0 ? node->gone
-									    : name[0] != '\0';
+	bool is = sim_record_read(member, BLX_RECORD_HOST, name, node) != 0
+			  ? node->gone || node->member == 0
+			  : name[0] != '\0';
 
 	free(node);
 	return is;

@@ -229,7 +229,9 @@ static int check_silent(struct order *order, const char *name, blx_error *error)
 		return rv;
 	}
 	order->is_known = true;
-	answers = node->health == BLX_HEALTH_HEALTHY && node->status != BLX_HOST_FAILED;
+	/* The health of an unclaimed record is that of a new member, on another host. */
+	answers = node->member != 0 && node->health == BLX_HEALTH_HEALTHY &&
+		  node->status != BLX_HOST_FAILED;
 	blx__record_clear(BLX_RECORD_HOST, node);
 	return answers ? blx__error_set(error, BLX_ECONFLICT,
 				 "%.64s is Healthy, so it is not off; if it has just been switched "
