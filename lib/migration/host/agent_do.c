@@ -556,6 +556,9 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
 		!view.is_unbound && !blx__agent_is_up(&entry->status)) {
 		entry->lapsed = true;
+		/* Another program may start the unit first. Only our start brings its address back.
+		 */
+		entry->set_up = entry->address[0] != '\0' ? 0 : entry->set_up;
 	}
 	if (!plan_job(entry, &view, tree, &step)) {
 		plan(&view, tree, &step);

@@ -337,6 +337,24 @@ Test(agent_acts, the_stop_of_a_replaced_command_is_reported, .init = begin, .fin
 	cr_assert_eq(submitted.count, 1);
 }
 
+Test(agent_acts, a_unit_started_by_hand_after_a_lapse_gets_its_address, .init = begin, .fini = end)
+{
+	feed_put(&fleet.feed, "/:services/web",
+		"{\"state\":\"Starting\",\"node\":\"A\",\"owner\":\"A\",\"seen_node\":\"A\","
+		"\"wanted\":\"Running\",\"epoch\":7,\"address\":\"10.0.0.50/24\"}");
+	look();
+	tell(BLX_UNIT_INACTIVE);
+	look();
+	call_ends(BLX_UNIT_START);
+	fleet.now_ns += 20 * S;
+	tell(BLX_UNIT_INACTIVE);
+	blx__agent_look(&host.agent);
+	look();
+	tell(BLX_UNIT_ACTIVE);
+	look();
+	call_ends(BLX_UNIT_START);
+}
+
 /* By a driver that has to ask somebody else. */
 Test(agent_acts, what_turns_out_to_be_refused_is_only_seen, .init = begin, .fini = end)
 {
