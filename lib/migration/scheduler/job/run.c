@@ -2,10 +2,14 @@
 #include "migration/scheduler/job/run.h"
 
 #include "core/base/assert.h"
+#include "core/base/time.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* The guard kills a unit twice its stop timeout after the lease. The news may take this long. */
+#define KILL_SLACK_MS 1000
 
 /* ---- the state of the unit ------------------------------------------------------ */
 
@@ -94,7 +98,7 @@ static void judge_down(const struct blx__agent_view *view, struct blx__run_memor
 			"the guard may have stopped it: its host was suspended, or the guard had "
 			"not "
 			"got the lease");
-	} else if (has_run) {
+	} else if (has_run && (memory->is_vouched || view->wish->is_workload)) {
 		conclude(memory, BLX__JOB_SUCCEEDED, "");
 	} else {
 		conclude(memory, BLX__JOB_LOST,
@@ -118,6 +122,7 @@ static void observe(const struct blx__agent_view *view, struct blx__run_memory *
 		judge_down(view, memory);
 	} else if (has_process(status) && view->licensed) {
 		memory->has_seen_process = true;
+		memory->is_vouched = memory->is_vouched || memory->is_stop_overdue;
 	}
 }
 
@@ -207,6 +212,14 @@ void blx__run_note_guard(struct blx__run_memory *memory, const struct blx__agent
 		(memory->may_be_stopped ||
 			(memory->guard_until_ns != 0 && now_ns >= memory->guard_until_ns));
 	memory->guard_until_ns = until_ns;
+	if (memory->first_held_ns == 0 && !memory->is_guard_in_doubt) {
+		memory->first_held_ns = now_ns;
+	}
+	memory->is_stop_overdue =
+		memory->first_held_ns != 0 &&
+		now_ns >= memory->first_held_ns +
+				  (uint64_t)((2 * wish->stop_ms + KILL_SLACK_MS) * BLX__NS_PER_MS);
+	memory->is_vouched = memory->is_vouched || memory->claims > 0;
 }
 
 bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,

@@ -22,6 +22,10 @@ struct blx__run_memory {
 	bool is_guard_in_doubt;  /* the guard may stop the unit now (job/guard_time.h) */
 	bool may_be_stopped;     /* that has been so at some time since the start */
 	uint64_t guard_until_ns; /* at the last decision */
+	/* The lease of an earlier process may have expired, and the stop may still be pending. */
+	bool is_vouched;        /* this process has claimed the run, or has seen it outlast that */
+	bool is_stop_overdue;   /* the guard would have ended the unit by now */
+	uint64_t first_held_ns; /* 0: no hold so far */
 	/* How the unit has ended. A later stop erases that from the unit's status. */
 	int outcome; /* enum blx__job_state; 0: not known */
 	int64_t exit_status;

@@ -111,6 +111,12 @@ Test(job_guard, a_lease_that_the_guard_has_not_got_does_not_count)
 	cr_assert_eq(decide(BLX_UNIT_INACTIVE), BLX__JOB_LOST);
 }
 
+Test(job_guard, a_run_that_ends_right_after_a_restart_of_the_member_is_lost)
+{
+	run_for(1);
+	cr_assert_eq(decide(BLX_UNIT_INACTIVE), BLX__JOB_LOST);
+}
+
 Test(job_guard, a_failure_stays_a_failure)
 {
 	run_for(1);
