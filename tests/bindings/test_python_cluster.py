@@ -144,12 +144,14 @@ class Workloads(unittest.TestCase):
         jobs = client.jobs
         jobs.define("sum", ["/bin/true"], calendar="2199-01-01", run_timeout="1ms", memory="1024GiB")
         jobs.suspend("sum")
+        hint = '; see "blixard job status sum"'
+        self.assertRaisesRegex(blixard.NotFound, "no run has been on a node" + hint, jobs.logs, "sum")
         with self.assertRaisesRegex(blixard.Failed, "run 1 is TimedOut"):
             jobs.wait("sum", jobs.run("sum"), timeout=WAIT_S)
         job = jobs.list()["sum"]
         self.assertEqual((job.suspended, job.runs[0].state, job.runs[0].exit_status), (True, "TimedOut", None))
-        self.assertRaisesRegex(blixard.NotFound, "run 1 has been on no node", jobs.logs, "sum", 1)
-        self.assertRaisesRegex(blixard.NotFound, "no run 7", jobs.logs, "sum", 7)
+        self.assertRaisesRegex(blixard.NotFound, "run 1 has been on no node" + hint, jobs.logs, "sum", 1)
+        self.assertRaisesRegex(blixard.NotFound, "no run 7 in its history" + hint, jobs.logs, "sum", 7)
         jobs.resume("sum")
         jobs.stop("sum")
         self.assertEqual(jobs.get("sum").fields["next_at"], "2199-01-01T00:00:00.000Z")

@@ -15,7 +15,9 @@
 #define SLACK_MS 30000
 
 /* The text of an entry is at most this much longer than its JSON. */
-#define ADDED_MAX 128
+#define ADDED_MAX  128
+
+#define SEE_STATUS "; see \"blixard job status %s\""
 
 struct filter {
 	int64_t from_us;
@@ -151,15 +153,18 @@ static int filter_aim(struct filter *filter, const json_t *job, uint64_t number,
 
 	opts->node = blx__field_string(run, "node");
 	if (run == NULL && number == 0) {
-		return blx__error_set(error, BLX_ENOENT, "job %s: no run has been on a node", name);
+		return blx__error_set(error, BLX_ENOENT,
+			"job %s: no run has been on a node" SEE_STATUS, name, name);
 	}
 	if (run == NULL) {
 		return blx__error_set(error, BLX_ENOENT,
-			"job %s has no run %" PRIu64 " in its history", name, number);
+			"job %s has no run %" PRIu64 " in its history" SEE_STATUS, name, number,
+			name);
 	}
 	if (opts->node[0] == '\0') {
 		return blx__error_set(error, BLX_ENOENT,
-			"job %s: run %" PRIu64 " has been on no node", name, number);
+			"job %s: run %" PRIu64 " has been on no node" SEE_STATUS, name, number,
+			name);
 	}
 	if (age_ms < (int64_t)UINT32_MAX - SLACK_MS) {
 		opts->age_ms = (uint32_t)(age_ms > 0 ? age_ms : 0) + SLACK_MS;
