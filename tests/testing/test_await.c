@@ -244,3 +244,13 @@ Test(await, a_timeout_comes_at_the_deadline_and_says_what_is_left, .init = begin
 	cr_assert_geq(now_ms() - began_ms, 1234);
 	cr_assert_leq(now_ms() - began_ms, 1250);
 }
+
+Test(await, a_drain_names_the_maintenance_that_holds_it_up, .init = begin, .fini = end)
+{
+	OK(call_start(client, &error));
+	OK(blx_service_set_maintenance(client, "web", 1, LONG_MS, &error));
+	waiter.opts.timeout_ms = 2000;
+	cr_assert_eq(call_drain(client, &error), BLX_ETIMEOUT);
+	cr_assert_not_null(
+		strstr(error.message, "web (Running, in maintenance)"), "%s", error.message);
+}

@@ -6,6 +6,7 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
+#include "store/record/waiver.h"
 
 #include <blixard/blixard.h>
 #include <stdbool.h>
@@ -34,8 +35,10 @@ static void left_add(struct left *left, const char *name, const struct blx__serv
 	size_t len = strlen(left->text);
 
 	left->count++;
-	(void)snprintf(left->text + len, sizeof left->text - len, "%s%s (%s)", len > 0 ? ", " : "",
-		name, blx__record_name(BLX_RECORD_SERVICE, "state", service->state));
+	(void)snprintf(left->text + len, sizeof left->text - len, "%s%s (%s%s)",
+		len > 0 ? ", " : "", name,
+		blx__record_name(BLX_RECORD_SERVICE, "state", service->state),
+		blx__service_is_suspended(service) ? ", in maintenance" : "");
 }
 
 /* The node is not empty before each of its services has left, so it is enough to watch one. */
