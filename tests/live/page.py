@@ -135,6 +135,7 @@ for version, check in (("1000", "/bin/true"), ("2000", "/bin/false")):
 visit("Deployments", "app")
 shows("Progressing Version 2 Updated 1 of 3", "Rollout")
 shows(r"app\.\d 2 \w+ no n\d", "Copies")
+shows("every=500ms", "Rollout")
 picture("page-deployment")
 press("Roll back", "#view")
 shows(r"1 \(Complete\): /bin/sleep 1000")

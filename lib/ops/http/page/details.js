@@ -75,8 +75,11 @@ const buttons = ({session, kind, name}, actions = Object.keys(ACTIONS[kind])) =>
 const runs = service => service.command?.join(" ") || service.unit || "";
 const json = (title, value) =>
 	h("details", {}, h("summary", {}, title), pre(JSON.stringify(value, null, 2)));
-const check = ({check: fields}) =>
-	pairs(Object.fromEntries(Object.entries(fields ?? {}).filter(([, value]) => value && String(value))));
+const CHECK_DURATIONS = ["every", "timeout", "grace", "restart_after", "watchdog"];
+const exactDuration = ms => ms % 1000 ? `${ms}ms` : `${ms / 1000}s`;
+const check = ({check: fields}) => pairs(Object.fromEntries(Object.entries(fields ?? {})
+	.filter(([, value]) => value && String(value))
+	.map(([key, value]) => [key, CHECK_DURATIONS.includes(key) ? exactDuration(value) : value])));
 
 const stateFacts = record => ({
 	State: markState(record.state, record.state !== record.wanted && record.wanted !== "Unknown"),
