@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/os/fd.h"
+#include "core/os/unlink.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -288,7 +289,7 @@ static int posix_rename(
 static int posix_remove(const struct blx__files *files, const char *path, blx_error *error)
 {
 	(void)files;
-	return unlink(path) == 0 ? 0 : fail(error, "remove", path, errno);
+	return blx__unlink_gradually(path) == 0 ? 0 : fail(error, "remove", path, errno);
 }
 
 static int posix_make_dir(const struct blx__files *files, const char *path, blx_error *error)

@@ -24,7 +24,7 @@ foreach name : ['fallocate', 'fallocate64', 'fdatasync', 'ftruncate', 'ftruncate
 endforeach
 test('unit-sys-files-faults',
   executable('test-sys-files-faults',
-    files('test_files_faults.c', 'system.c'),
+    files('test_files_faults.c', 'test_unlink.c', 'system.c'),
     link_whole: fixtures['scratch'],
     include_directories: [inc_public, inc_lib, inc_tests],
     link_with: [lib_units, lib_os, lib_record, lib_base, lib_test_support], link_args: sys_wraps,

@@ -7,6 +7,7 @@
 #include <sys/types.h>
 
 static unsigned times_left[SYSTEM_CALLS];
+static unsigned counts[SYSTEM_CALLS];
 static int errnums[SYSTEM_CALLS];
 static size_t transfer_max = SIZE_MAX;
 
@@ -21,8 +22,14 @@ void system_shorten(size_t max)
 	transfer_max = max;
 }
 
+unsigned system_count(enum system_call call)
+{
+	return counts[call];
+}
+
 static bool fails(enum system_call call)
 {
+	counts[call]++;
 	if (times_left[call] == 0) {
 		return false;
 	}

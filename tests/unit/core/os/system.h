@@ -23,4 +23,7 @@ void system_fail(enum system_call call, unsigned times, int errnum);
 /* A call transfers at most max bytes; SIZE_MAX: as many as the system does. */
 void system_shorten(size_t max);
 
+/* Returns how often the call was made. */
+unsigned system_count(enum system_call call);
+
 #endif
