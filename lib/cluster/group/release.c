@@ -64,6 +64,18 @@ void blx__release_soon(struct blx__group *group, void (*release)(void *garbage),
 	}
 }
 
+static void image_free(void *image)
+{
+	blx__image_unref(image);
+}
+
+void blx__release_image(struct blx__group *group, struct blx__image *image)
+{
+	if (image != NULL) {
+		blx__release_soon(group, image_free, image);
+	}
+}
+
 void blx__prepare_memory(struct blx__group *group)
 {
 	/* Behind a snapshot the chunk would come seconds too late. */

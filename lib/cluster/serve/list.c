@@ -2,6 +2,7 @@
 #include "cluster/serve/list.h"
 
 #include "cluster/group/group.h"
+#include "cluster/group/release.h"
 #include "core/base/assert.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
@@ -348,7 +349,7 @@ static void cursor_release(struct blx__lists *lists, size_t i)
 {
 	PRE(i < BLX__LIST_CURSORS_MAX);
 
-	blx__image_unref(lists->cursors[i].image);
+	blx__release_image(lists->group, lists->cursors[i].image);
 	lists->cursors[i].image = NULL;
 	lists->cursors[i].id = 0;
 }

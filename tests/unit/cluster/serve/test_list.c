@@ -464,6 +464,7 @@ Test(list, entries_cut_short_are_refused)
 
 /* What list.c needs of a member. */
 struct member {
+	struct blx__work *submitted;
 	struct blx__group group;
 	struct blx__lists lists;
 	struct blx__env env;
@@ -507,7 +508,14 @@ static uint64_t member_random(struct blx__env *env)
 	return ++((struct member *)env->impl)->random;
 }
 
-static const struct blx__env_ops member_ops = {.mono_ns = member_mono, .random_u64 = member_random};
+static void member_submit(struct blx__env *env, enum blx__queue queue, struct blx__work *work)
+{
+	cr_assert_eq(queue, BLX__QUEUE_WORK);
+	((struct member *)env->impl)->submitted = work;
+}
+
+static const struct blx__env_ops member_ops = {
+	.mono_ns = member_mono, .random_u64 = member_random, .submit = member_submit};
 static struct member member;
 
 static void begin(void)
@@ -621,6 +629,17 @@ Test(pages, a_long_list_is_given_in_pages_of_one_revision, .init = begin, .fini 
 	cr_assert_eq(second.head.cursor, 0);
 	cr_assert_eq(second.head.revision, first.head.revision);
 	cr_assert_eq(ask_next(&first).code, BLX_ESESSION, "the last page has been read");
+}
+
+Test(pages, a_worker_frees_the_image_of_a_long_list, .init = begin, .fini = end)
+{
+	struct asked first = ask(&(struct blx__list_spec){0});
+
+	member.group.info.raft_started = true;
+	cr_assert_eq(ask_next(&first).code, 0);
+	cr_assert_not_null(member.submitted);
+	member.submitted->run(member.submitted);
+	member.submitted->done(member.submitted);
 }
 
 Test(pages, a_limit_leaves_no_image_behind, .init = begin, .fini = end)
