@@ -29,13 +29,13 @@ const struct blx__db_table blx__db_tables[BLX__DB_TABLES_COUNT] = {
 
 /*
  * Measured with 10^6 rows of 256 bytes: a page size of 16 KiB writes and checks in about half
- * the time of 4 KiB, and 64 KiB is hardly faster. The cache size limits the memory that writing
- * an image takes. SQLite syncs nothing, because the file counts only once it is complete and
- * has its final name.
+ * the time of 4 KiB, and 64 KiB is hardly faster. Rows arrive nearly in order, so a small cache
+ * suffices, and a page is written while the CPU still has it cached. SQLite syncs nothing, because
+ * the file counts only once it is complete and has its final name.
  */
 static const char settings_write[] = "PRAGMA page_size=16384;"
 				     "PRAGMA encoding='UTF-8';"
-				     "PRAGMA cache_size=-16384;"
+				     "PRAGMA cache_size=-512;"
 				     "PRAGMA locking_mode=EXCLUSIVE;"
 				     "PRAGMA journal_mode=OFF;"
 				     "PRAGMA synchronous=OFF;"
