@@ -46,6 +46,10 @@ static struct blx__tree *node_copy(const struct blx__tree *from)
 	if (node == NULL) {
 		return NULL;
 	}
+	/* An atomic increment waits for its cache miss before the next one begins. */
+	for (i = 0; i < from->count; i++) {
+		blx__prefetch(from->leaf ? &from->keys[i]->refs : &from->children[i]->refs, 1);
+	}
 	node->count = from->count;
 	node->skip = from->skip;
 	node->latest = from->latest;
