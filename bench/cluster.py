@@ -199,8 +199,8 @@ class Blixard(Cluster):
         return True
 
     def save_snapshot(self, name):
+        """The file stays until the cluster ends, because its removal would stall the disk."""
         self.on(name, "--timeout", "600s", "snapshot", "save", self.path("saved.db"))
-        os.remove(self.path("saved.db"))
 
     def address(self, name):
         return "unix:" + self.path(name + ".sock")
@@ -260,7 +260,6 @@ class Etcd(Cluster):
                                          data=b"{}")
         with urllib.request.urlopen(request) as answer, open(self.path("saved"), "wb") as file:
             shutil.copyfileobj(answer, file)
-        os.remove(self.path("saved"))
 
     def address(self, name):
         return f"{self.hosts[name]}:{self.ports[name][0]}"

@@ -242,13 +242,16 @@ static void close_all(const struct bench_api *api, void **connections, unsigned 
 }
 
 /* Runs the loop. *ret_seconds: from its start until the watches are done, or are given up. */
-static int run_watched(const struct bench_loop *loop, const struct bench_watchers *watchers,
+static int run_watched(const struct options *options, const struct bench_watchers *watchers,
 	struct bench_figures *ret_figures, double *ret_seconds)
 {
+	const struct bench_loop *loop = &options->loop;
+	/* A follower's last events are its latest, so they must count. */
+	bool awaits = loop->fill || (options->watch_at != NULL && loop->reads == 0);
 	uint64_t began = bench_ns();
 	int rv = bench_loop_run(loop, ret_figures);
 
-	if (rv == 0 && loop->fill && !bench_watchers_wait(watchers, ret_figures->done_all)) {
+	if (rv == 0 && awaits && !bench_watchers_wait(watchers, ret_figures->done_all)) {
 		fprintf(stderr, "bench-load: a watch still lacks events a minute after the load\n");
 		rv = -1;
 	}
@@ -286,7 +289,7 @@ static int run(
 		(void)fflush(stdout);
 		(void)getchar();
 	}
-	rv = run_watched(loop, busy, ret_figures, &seconds);
+	rv = run_watched(options, busy, ret_figures, &seconds);
 	bench_watchers_close(busy, ret_heard);
 	bench_watchers_close(idle, &nothing);
 	ret_heard->failed += nothing.failed;

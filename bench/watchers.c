@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Times that a watch keeps. It counts all events. */
+/* Times that a watch keeps, as a sample of the whole run. It counts all events. */
 #define TIMES   10000
 
 #define WAIT_NS UINT64_C(60000000000)
@@ -18,6 +18,7 @@ struct watcher {
 	void *watch; /* owned */
 	_Atomic uint64_t events;
 	atomic_bool has_failed;
+	unsigned seed;
 	uint32_t *late_us; /* owned; NULL before the first event */
 };
 
@@ -27,9 +28,18 @@ struct bench_watchers {
 	unsigned count;
 };
 
+/* Reservoir sampling (Vitter, 1985). A place from TIMES on means that the time is not kept. */
+static uint64_t sample_place(struct watcher *watcher)
+{
+	uint64_t events = watcher->events;
+
+	return events < TIMES ? events : (uint64_t)rand_r(&watcher->seed) % (events + 1);
+}
+
 static void on_event(const void *value, void *data)
 {
 	struct watcher *watcher = data;
+	uint64_t place = sample_place(watcher);
 	uint64_t put_ns;
 
 	if (value == NULL) {
@@ -40,9 +50,8 @@ static void on_event(const void *value, void *data)
 	if (watcher->late_us == NULL) {
 		watcher->late_us = malloc(TIMES * sizeof *watcher->late_us);
 	}
-	if (watcher->late_us != NULL) {
-		watcher->late_us[watcher->events % TIMES] =
-			(uint32_t)((bench_ns() - put_ns) / 1000);
+	if (watcher->late_us != NULL && place < TIMES) {
+		watcher->late_us[place] = (uint32_t)((bench_ns() - put_ns) / 1000);
 	}
 	watcher->events++;
 }

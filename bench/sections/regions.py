@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """a follower cluster behind a link of 80 ms and 0.1 % loss; only as root"""
+import contextlib
 import json
 import os
 import subprocess
@@ -91,13 +92,26 @@ def promotions(bench, regions, primary, follower):
     bench.add("forced promotion", "ms", region(primary, "promote", "--force") * 1000)
 
 
-def run(bench):
+def can_run():
     if os.geteuid() != 0 or not os.path.exists("/dev/net/tun"):
         print("bench: regions needs root and /dev/net/tun", file=sys.stderr)
-        return
+        return False
+    return True
+
+
+@contextlib.contextmanager
+def paired(bench):
+    """The link, and a cluster at each of its ends."""
     with Regions(bench, Follower.names, LINK, CONGESTION) as regions, \
             bench.cluster(network=regions) as primary, \
             Follower(bench.path("follower"), bench.build, (), regions) as follower:
+        yield regions, primary, follower
+
+
+def run(bench):
+    if not can_run():
+        return
+    with paired(bench) as (regions, primary, follower):
         bench.load(primary, fill=True, keys=bench.keys)
         token = primary.on(primary.leader(), "region", "token").strip()
         bench.add(f"first image of {bench.keys} keys", "ms",
