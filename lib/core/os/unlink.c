@@ -31,7 +31,7 @@ static int open_if_large(const char *path)
 	return blx__fd_open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0);
 }
 
-/* Somebody may be copying a backup, and must get all of it. The kernel grants a write lease only
+/* A user may be copying a backup, and must get all of it. The kernel grants a write lease only
  * for a file that is open nowhere else. It announces a further open by SIGIO, which would end the
  * program, whereas SIGURG is ignored by default. */
 static bool is_only_descriptor(int fd)
