@@ -120,6 +120,7 @@ int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret
 	while (blx__delivery_next(&reader, &input)) {
 		if (input.kind < BLX__INPUT_ENV || input.kind > BLX__INPUT_FILE ||
 			++counts[input.kind] > kinds[input.kind].max ||
+			/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each has a rule */
 			!kinds[input.kind].rule->name.ok(input.name) ||
 			!kinds[input.kind].rule->value.ok(input.text)) {
 			return BLX_EPROTO;
