@@ -203,6 +203,8 @@ if plain
   test('sim-sharded-regressions', blixard_sim,
     args: ['--groups', '--services', '--seeds-file', files('regressions-sharded')], suite: 'sim',
     timeout: 300)
+  test('sim-site-regressions', blixard_sim,
+    args: ['--site', '--seeds-file', files('regressions-site')], suite: 'sim', timeout: 300)
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
   test('sim-regions-regressions', blixard_sim,

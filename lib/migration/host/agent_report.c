@@ -125,11 +125,15 @@ static void confirm_adoption(const struct blx__agent_entry *entry, struct blx__u
 /* Returns the rank of the entry's row; RANKS: it has none. Leaves the name out. */
 static enum rank row_of(const struct blx__agent_entry *entry, struct blx__unit_row *ret_row)
 {
-	if (entry->revision == 0 || entry->is_doubted || entry->watches_former) {
+	bool is_adopted = entry->gate_token != 0 && entry->wish.owned;
+	/* On the owner, only a start brings a new program or address. It waits for this row. */
+	bool is_stale = is_adopted ? entry->has_former_unit : entry->watches_former;
+
+	if (entry->revision == 0 || entry->is_doubted || is_stale) {
 		return RANKS;
 	}
 	ret_row->fault = blx__agent_unit_fault(entry);
-	if (entry->gate_token != 0 && entry->wish.owned) {
+	if (is_adopted) {
 		confirm_adoption(entry, ret_row);
 	} else {
 		ret_row->gate = entry->gate_token != 0 && is_secured(entry) ? entry->gate_token : 0;
