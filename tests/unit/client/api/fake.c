@@ -4,6 +4,7 @@
 #include "store/watch/position.h"
 #include "support/test.h"
 
+#include "cluster/group/release.h"
 #include "core/base/rng.h"
 #include "store/machine/command.h"
 
@@ -54,6 +55,12 @@ uint64_t blx__group_age_ms(struct blx__group *group)
 {
 	(void)group;
 	return 7;
+}
+
+void blx__release_image(struct blx__group *group, struct blx__image *image)
+{
+	(void)group;
+	blx__image_unref(image);
 }
 
 static uint64_t env_mono_ns(struct blx__env *env)
