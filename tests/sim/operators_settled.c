@@ -69,6 +69,22 @@ static bool may_wait(const struct sim_member *member, const struct blx__service 
 	return may;
 }
 
+/* Two groups of shards can each accept a service with one address. The second must then wait, and
+ * name the service that has it. */
+static bool awaits_address(const struct sim_member *member, const struct blx__service *service)
+{
+	struct blx__service *holder = calloc(1, sizeof *holder);
+	char name[BLX_NAME_SIZE];
+	bool awaits =
+		member->cluster->plan->has_sharded_services && service->owner[0] == '\0' &&
+		sscanf(service->detail, "its address belongs to service %63[^:]", name) == 1 &&
+		sim_record_read(member, BLX_RECORD_SERVICE, name, holder) != 0 &&
+		holder->owner[0] != '\0' && strcmp(holder->address, service->address) == 0;
+
+	free(holder);
+	return awaits;
+}
+
 /* An owner may keep the address of a service that waits for its restart. */
 static bool address_done(const struct sim_cluster *cluster, const struct blx__service *service,
 	unsigned unit, char *why, size_t size)
@@ -99,7 +115,8 @@ static bool service_done(struct sim_operators *operators, const struct sim_membe
 	bool wanted = revision != 0 && service->wanted == BLX_SERVICE_RUNNING;
 	bool done;
 
-	if (wanted && (!can_run_anywhere(member, unit) || may_wait(member, service))) {
+	if (wanted && (!can_run_anywhere(member, unit) || may_wait(member, service) ||
+			      awaits_address(member, service))) {
 		done = running == 0;
 	} else if (wanted) {
 		running += is_foreign_at_owner(operators->cluster, service, unit);
