@@ -120,9 +120,13 @@ def recover(home, name, port, sources):
 
 
 def check_follower(primary, follower, old):
+    """An upgraded follower rewrites its record of the pair when it hears the primary, so it opens alone."""
+    primary.stop()
     follower.start()
     follower.wait_ready()
     compare_items(follower, old["follower"], False)
+    primary.start()
+    primary.wait_for_quorum()
     primary("kv", "put", "/followed", "1")
     until("the follower follows", lambda: follower("kv", "get", "/followed"))
     follower("kv", "put", "/own", "1", codes=(7,))
