@@ -221,11 +221,6 @@ static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsign
 	return 0;
 }
 
-static void image_free(void *image)
-{
-	blx__image_unref(image);
-}
-
 static int restore_image(struct blx__group *group, struct blx__image *image, blx_error *error)
 {
 	const char *before = blx__env_does(group->info.env, "install");
@@ -233,7 +228,7 @@ static int restore_image(struct blx__group *group, struct blx__image *image, blx
 	int rv = blx__machine_restore(group->info.machine, image);
 
 	blx__image_unref(image);
-	blx__release_later(group, image_free, old);
+	blx__release_image_later(group, old);
 	(void)blx__env_does(group->info.env, before);
 	return rv != 0 ? blx__error_set(error, rv, "restore: %s", blx_strerror(rv)) : 0;
 }

@@ -76,6 +76,11 @@ void blx__release_image(struct blx__group *group, struct blx__image *image)
 	}
 }
 
+void blx__release_image_later(struct blx__group *group, struct blx__image *image)
+{
+	blx__release_later(group, image_free, image);
+}
+
 void blx__prepare_memory(struct blx__group *group)
 {
 	/* Behind a snapshot the chunk would come seconds too late. */

@@ -19,6 +19,9 @@ void blx__release_soon(struct blx__group *group, void (*release)(void *garbage),
  * millions of deleted values. NULL is allowed. */
 void blx__release_image(struct blx__group *group, struct blx__image *image);
 
+/* Drops a reference by blx__release_later(), however much waits. */
+void blx__release_image_later(struct blx__group *group, struct blx__image *image);
+
 /* Has a worker map the next chunk of base/pool, if the store will soon need it. */
 void blx__prepare_memory(struct blx__group *group);
 

@@ -50,15 +50,10 @@ void blx__feed_init(struct blx__feed *feed, struct blx__replica *system, struct 
 
 /* ---- the images of a follower ----------------------------------------------------- */
 
-static void image_free(void *image)
-{
-	blx__image_unref(image);
-}
-
 static void release(struct blx__feed *feed, struct blx__image **image)
 {
 	if (*image != NULL) {
-		blx__release_later(group_of(feed), image_free, *image);
+		blx__release_image_later(group_of(feed), *image);
 		*image = NULL;
 	}
 }

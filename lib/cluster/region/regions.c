@@ -17,15 +17,10 @@ void blx__regions_init(
 	blx__greeter_init(&regions->greeter, system->group);
 }
 
-static void image_free(void *image)
-{
-	blx__image_unref(image);
-}
-
 static void release_before(struct blx__regions *regions)
 {
 	if (regions->before != NULL) {
-		blx__release_later(regions->pull.system->group, image_free, regions->before);
+		blx__release_image_later(regions->pull.system->group, regions->before);
 		regions->before = NULL;
 	}
 }

@@ -248,11 +248,6 @@ static struct query_work *work_create(
 	return work;
 }
 
-static void release(void *image)
-{
-	blx__image_unref(image);
-}
-
 static void forget(const struct blx__holder *holder, struct blx__request *request)
 {
 	struct query_work *work = request->place;
@@ -266,7 +261,7 @@ static void forget(const struct blx__holder *holder, struct blx__request *reques
 		blx__list_remove(&work->link);
 		work->queries->count--;
 		/* This may be the last reference to the image of a cut. */
-		blx__release_later(work->queries->group, release, work->image);
+		blx__release_image_later(work->queries->group, work->image);
 		work->image = NULL;
 		work_free(work);
 	}
@@ -305,7 +300,7 @@ static void share_cut(struct blx__queries *queries, struct blx__image *image)
 		struct query_work *work = work_of(link);
 
 		if (link != queries->works.next && work->has_cut && work->image != image) {
-			blx__release_later(queries->group, release, work->image);
+			blx__release_image_later(queries->group, work->image);
 			work->image = blx__image_ref(image);
 			blx__permit_end(&work->permit);
 			blx__permit_begin(

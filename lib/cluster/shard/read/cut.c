@@ -337,11 +337,6 @@ static void merge_run(struct blx__work *work)
 	}
 }
 
-static void release(void *image)
-{
-	blx__image_unref(image);
-}
-
 static void hand_out(struct blx__cuts *cuts, struct blx__image *image)
 {
 	struct blx__list *link;
@@ -352,7 +347,7 @@ static void hand_out(struct blx__cuts *cuts, struct blx__image *image)
 		blx__request_release(request);
 		cuts->cb(request, image, cuts->data);
 	}
-	blx__release_later(system_of(cuts), release, image);
+	blx__release_image_later(system_of(cuts), image);
 }
 
 static void on_merged(struct blx__work *work)

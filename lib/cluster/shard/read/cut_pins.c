@@ -54,15 +54,10 @@ static struct blx__image *take(struct blx__cut_pins *pins, struct pin *pin)
 	return image;
 }
 
-static void release(void *image)
-{
-	blx__image_unref(image);
-}
-
 /* The image may be the last reference to a large state. */
 static void drop(struct blx__cut_pins *pins, struct pin *pin)
 {
-	blx__release_later(pins->system, release, take(pins, pin));
+	blx__release_image_later(pins->system, take(pins, pin));
 }
 
 /* Frees the body. */
