@@ -42,7 +42,7 @@ struct blx__wal_keeper {
 	bool blocked;        /* no space: no segment is made until the log clears this */
 	bool stuck;          /* not even space to recycle or remove a segment */
 	bool excess;         /* the log exceeds its limit on disk */
-	uint64_t free_bytes; /* of the disk, when a segment was last made or tried */
+	uint64_t free_bytes; /* of the disk, if this step has measured it; otherwise 0 */
 	bool making;         /* next is being made and has its temporary name */
 	size_t fill_at;
 	size_t fill_end;

@@ -11,6 +11,10 @@
 #define RESERVE_PART 4
 #define RESERVE_MAX  ((uint64_t)1024 * 1024)
 
+/* Another program may have taken this much since the free space was measured. Entries that were
+ * admitted in vain block the log, and the member can then neither vote nor stand for election. */
+#define FREE_MARGIN (UINT64_C(256) << 20)
+
 /* Applies until a limit is set. */
 #define LIMIT_SEGMENTS 10
 
@@ -87,6 +91,7 @@ bool blx__wal_keep_plan(struct blx__wal *wal)
 	wal->keeper.current = wal->current;
 	wal->keeper.needed = wal->needed;
 	wal->keeper.want = wal->want;
+	wal->keeper.free_bytes = 0;
 	wal->keeper.excess = disk_bytes(wal) > limit_of(wal) + wal->slack;
 	return blx__wal_keeper_plan(&wal->keeper);
 }
@@ -201,10 +206,10 @@ int blx__wal_admit(struct blx__wal *wal, size_t n, size_t bytes, enum blx__wal_t
 	if (wal->full || (wal->too_large != 0 && whole >= wal->too_large)) {
 		return BLX_ENOSPC;
 	}
-	if (wal->oldest < wal->needed && whole <= wal->keeper.segment_size) {
+	if (wal->oldest < wal->needed && whole + wal->pending_size <= wal->keeper.segment_size) {
 		return 0; /* a segment that is no longer needed will be recycled */
 	}
-	if (wal->free_bytes / 4 > whole + wal->keeper.segment_size) {
+	if (wal->free_bytes > FREE_MARGIN + 4 * (whole + wal->keeper.segment_size)) {
 		return 0;
 	}
 	if (wal->want < whole) {

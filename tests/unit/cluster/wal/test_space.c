@@ -71,6 +71,53 @@ Test(space, what_was_admitted_is_written_on_a_full_disk, .init = begin, .fini = 
 	world_close(world);
 }
 
+/* Appends what is admitted before the disk does anything, as a follower that catches up. A vote
+ * must not wait behind those entries. */
+static void check_burst_is_written(size_t len)
+{
+	for (unsigned i = 0; i < 40 && admit(len) == 0; i++) {
+		world_append(world, 0, 1, len);
+	}
+	world_hard_state(world, 0, 1, 1);
+	fake_run(&world->fake);
+	cr_assert_eq(world->acked, world->count);
+	world_close(world);
+}
+
+Test(space, a_small_disk_may_have_filled_since_it_was_measured, .init = begin, .fini = end)
+{
+	fake_run(&world->fake);
+	fill_disk();
+	blx__wal_set_free(world->wal, UINT64_C(16) << 20);
+	check_burst_is_written(2 * world->segment_size);
+}
+
+/* Leaves a segment to recycle, and the next one ready. */
+static void compact_and_fill_disk(void)
+{
+	for (unsigned i = 0; i < 3; i++) {
+		world_append(world, 0, 1, world->segment_size / 2);
+		fake_run(&world->fake);
+	}
+	world_snapshot(world, 0, 3, 3);
+	fake_run(&world->fake);
+	fill_disk();
+}
+
+Test(space, a_segment_to_recycle_is_promised_once, .init = begin, .fini = end)
+{
+	compact_and_fill_disk();
+	check_burst_is_written(world->segment_size / 4);
+}
+
+Test(space, recycling_brings_no_old_measurement_back, .init = begin, .fini = end)
+{
+	compact_and_fill_disk();
+	world_append(world, 0, 1, world->segment_size / 2);
+	fake_run(&world->fake);
+	check_burst_is_written(2 * world->segment_size);
+}
+
 /* "free some space, it goes on by itself then" */
 Test(space, it_goes_on_by_itself_when_there_is_room, .init = begin, .fini = end)
 {
