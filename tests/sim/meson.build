@@ -328,7 +328,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'lease-transfer', 'kept-lease', 'kept-lease-paused',
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
   'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
-  'forged-leader', 'unknown-voter', 'long-log', 'sleeping-group', 'spreading-watch',
+  'forged-leader', 'unknown-voter', 'long-log', 'full-majority', 'sleeping-group', 'spreading-watch',
   'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')

@@ -15,6 +15,13 @@ static const char *do_watermark(struct sim_stage *stage, struct sim_member *memb
 	return "";
 }
 
+/* Another program takes all free space. */
+static const char *do_fill(struct sim_stage *stage, struct sim_member *member)
+{
+	sim_disk_fill(&member->env.disk);
+	return "";
+}
+
 static const char *do_image(struct sim_stage *stage, struct sim_member *member)
 {
 	sim_image_take(member);
@@ -127,7 +134,7 @@ static const struct {
 	const char *(*cb)(struct sim_stage *stage, struct sim_member *member);
 } verbs[] = {{"watermark", do_watermark}, {"image", do_image}, {"restore", do_restore},
 	{"doom", do_doom}, {"spoil", do_spoil}, {"rebuild", do_rebuild}, {"force", do_force},
-	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}};
+	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

@@ -12,10 +12,11 @@
 #include <stdio.h>
 
 /* In election timeouts: how long the leader commits nothing before it gives way; for how long
- * it gives way; the minimum pause before it does so again. */
-#define STUCK_TIMEOUTS 2
-#define MUTE_TIMEOUTS  3
-#define MUTE_PAUSES    8
+ * it gives way, at least and at most; the minimum time from one beginning to the next. */
+#define STUCK_TIMEOUTS    2
+#define MUTE_TIMEOUTS     3
+#define MUTE_TIMEOUTS_MAX 12
+#define MUTE_PAUSES       8
 
 /* Returns the connected voter that is not full and has most of the log. 0: none. */
 static uint64_t successor(struct blx__disk *disk)
@@ -110,6 +111,19 @@ static bool others_may_lead(const struct blx__disk *disk)
 	return blx__members_majority(blx__group_members(disk->group), is_connected, disk->group);
 }
 
+/* Stays mute until the next leader commits. With its longer log this member would win a slow
+ * election, and could then not even confirm a read. The time is limited, because the others may
+ * not reach each other. */
+static void prolong_mute(struct blx__disk *disk, uint64_t now)
+{
+	struct blx__group *group = disk->group;
+	uint64_t limit = (MUTE_TIMEOUTS_MAX - MUTE_TIMEOUTS) * blx__group_timeout_ns(group);
+
+	if (disk->mute_ns != 0 && now - disk->mute_ns < limit && others_may_lead(disk)) {
+		blx__guard_mute(group->guard, MUTE_TIMEOUTS * group->info.opts.election_timeout_ms);
+	}
+}
+
 /* Gives way to another leader if this one is stuck. Entries that a majority has no space for
  * are never committed, and neither is a delete after them that would free space. The logs of
  * the majority do not contain those entries, so another member can lead and accept deletes.
@@ -121,9 +135,11 @@ void blx__disk_give_way(struct blx__disk *disk, uint64_t now)
 	uint64_t timeout = blx__group_timeout_ns(group);
 	char names[256];
 
-	if (committed != disk->stuck_at) {
+	if (committed != disk->stuck_at && disk->mute_ns != 0) {
 		disk->mute_ns = 0;
+		blx__guard_mute(group->guard, 1); /* the new leader may hand leadership back */
 	}
+	prolong_mute(disk, now);
 	if (blx__raft_state(group->info.raft) != BLX__RAFT_LEADER || committed != disk->stuck_at ||
 		blx__raft_last(group->info.raft) == committed) {
 		disk->stuck_at = committed;
