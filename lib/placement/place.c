@@ -164,6 +164,16 @@ static int64_t share_left(int64_t left, int64_t of)
 	return of > 0 ? left * 100000 / of : 0;
 }
 
+/* What a use takes from the score of a request that reserves nothing: more than any share. Such a
+ * request changes no share, so the same node would win each time. */
+#define USE_PENALTY 1000000
+
+static int64_t count_other_uses(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	return (int64_t)node->uses_count -
+	       (plan->name != 0 && blx__plan_use_of(node, plan->name) != NULL);
+}
+
 int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	const struct blx__place_request *request = &plan->request;
@@ -178,7 +188,13 @@ int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node 
 	share = (share_left(cpu - request->cpu, node->cpu) +
 			share_left(memory - request->memory, node->memory)) /
 		2;
-	return request->strategy == BLX_PLACE_BIN_PACK ? -share : share;
+	if (request->strategy == BLX_PLACE_BIN_PACK) {
+		return -share;
+	}
+	if (request->cpu == 0 && request->memory == 0) {
+		return share - USE_PENALTY * count_other_uses(plan, node);
+	}
+	return share;
 }
 
 int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node *node)

@@ -12,7 +12,7 @@ when host c is back
 # The operator names the wrong node. That is a first start, which waits for the real copy.
 given the unit of db was started by hand on b
 given db does not stop on b
-given db is defined wanted Running state Unknown owner a node a seen_node a
+given db is defined wanted Running state Unknown owner a node a seen_node a cpu 1
 then db says waits for b within 3 s
 then db runs nowhere but on b for 10 s
 when db is repaired on b

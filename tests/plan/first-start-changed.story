@@ -8,7 +8,7 @@ given db runs on b
 then host a reports no unit
 given the setting version is 4
 when host a is cut off
-then old runs on b within 40 s
+then old runs on c within 40 s
 
 # Another unit has no gates yet, so its start is a first one.
 when an operator stops db

@@ -7,5 +7,5 @@ given db is to run
 given web is to run shared true
 then web runs on a within 3 s
 then db runs nowhere for 84 s
-then db runs on a within 6 s
+then db runs on b within 6 s
 then the recovery is over within 2 s

@@ -160,6 +160,23 @@ Test(place, where_most_is_left_and_of_equals_the_first_by_name, .init = begin, .
 	cr_assert_str_eq(place(), "a", "it does not fit on b");
 }
 
+Test(place, what_reserves_nothing_goes_where_the_fewest_run, .init = begin, .fini = end)
+{
+	node("a", 4000, 4096, "");
+	node("b", 4000, 4096, "");
+	use("a", "db", NULL, 1000, 1024);
+	cr_assert_str_eq(place(), "b");
+	use("b", "x", NULL, 0, 0);
+	cr_assert_str_eq(place(), "b", "as many run there, and more is free");
+	use("b", "y", NULL, 0, 0);
+	cr_assert_str_eq(place(), "a");
+	request.name = "y";
+	cr_assert_str_eq(place(), "b", "it does not count itself");
+	request.name = NULL;
+	request.memory = 1;
+	cr_assert_str_eq(place(), "b");
+}
+
 Test(place, every_reason_is_told, .init = begin, .fini = end)
 {
 	struct blx__host info = info_of(1000, 512, "!gpu !old");
