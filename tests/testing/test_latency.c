@@ -32,6 +32,24 @@ Test(latency, a_follower_outside_the_majority_applies_an_entry_once_it_has_store
 	}
 }
 
+Test(latency, a_follower_applies_the_last_write_of_a_burst)
+{
+	blx_client *writer = rig_open(rig_leader());
+	blx_client *reader = rig_open(rig_leader() % 3 + 1);
+
+	for (char path[] = "/a"; path[1] < 'f'; path[1]++) {
+		blx_value *value = NULL;
+
+		for (int i = 0; i < 100; i++) {
+			OK(rig_put(writer, "/burst", "x"));
+		}
+		OK(rig_put(writer, path, "x"));
+		rig_sleep(30);
+		OK(blx_get(reader, path, NULL, &value, NULL, &error));
+		blx_value_free(value);
+	}
+}
+
 static int start(const blx_workload *workload, blx_error *why, void *data)
 {
 	return 0;

@@ -153,6 +153,9 @@ void blx__group_propose(struct blx__group *group, struct blx__request *request)
 	if (group->info.system != NULL) {
 		blx__io_wake(group->io);
 	}
+	if ((request->flags & BLX__CALL_FORWARDED) != 0) {
+		blx__io_hurry_notices(group->io);
+	}
 	proposals->queued_count++;
 	proposals->queued_bytes += request->body_len;
 	blx__request_hold(

@@ -46,6 +46,9 @@ static bool answered_by_lease(struct blx__reads *reads, struct blx__request *req
 
 void blx__reads_add(struct blx__reads *reads, struct blx__request *request)
 {
+	if ((request->flags & BLX__CALL_FORWARDED) != 0) {
+		blx__io_hurry_notices(reads->group->io);
+	}
 	if (answered_by_lease(reads, request)) {
 		return;
 	}

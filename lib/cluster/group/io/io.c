@@ -142,7 +142,11 @@ static void deliver_entries(struct blx__io *io, struct raft_message *message, ra
 	struct blx__raft *raft = io->group->info.raft;
 	uint64_t last = blx__raft_last(raft);
 
+	io->is_notice = message->append_entries.n_entries == 0 &&
+			args->leader_commit > blx__raft_committed(raft) &&
+			args->prev_log_index > blx__raft_committed(raft);
 	blx__io_deliver(io, message, from);
+	io->is_notice = false;
 	if (io->closed || io->group->info.closing || blx__raft_last(raft) <= last ||
 		args->leader_commit <= blx__raft_committed(raft) ||
 		args->prev_log_index <= blx__raft_committed(raft)) {
@@ -317,6 +321,7 @@ static void io_close(struct raft_io *raft_io, raft_io_close_cb cb)
 	blx__timer_stop(io->group->info.env, &io->tick);
 	blx__timer_stop(io->group->info.env, &io->refuse_timer);
 	blx__timer_stop(io->group->info.env, &io->pace.timer);
+	blx__timer_stop(io->group->info.env, &io->notice_timer);
 	blx__env_post(io->group->info.env, &io->close_post);
 }
 
@@ -336,6 +341,7 @@ int blx__io_create(struct blx__group *group, struct blx__io **ret_io)
 	blx__timer_init(&io->tick, on_tick, io);
 	blx__timer_init(&io->refuse_timer, blx__io_install_refuse, io);
 	blx__timer_init(&io->pace.timer, blx__io_pace_slice, io);
+	blx__timer_init(&io->notice_timer, blx__io_notices_overdue, io);
 	blx__post_init(&io->sent_post, blx__io_sent_run, io);
 	blx__post_init(&io->notice_post, blx__io_notices_run, io);
 	blx__post_init(&io->gets_post, blx__io_gets_run, io);

@@ -93,9 +93,12 @@ int blx__io_command(struct blx__io *io, uint64_t index, const struct raft_buffer
 /* Keeps the image for raft's next snapshot_put. Takes ownership. */
 void blx__io_image_give(struct blx__io *io, struct blx__image *image);
 
-/* Reports a new commit index to the followers at once instead of with the next heartbeat.
+/* Reports a new commit index to the followers without waiting for the next heartbeat.
  * Call after the index moved without an append that carries it. */
 void blx__io_commit_notice(struct blx__io *io);
+
+/* A follower has forwarded a request, so its callers may wait for a notice (notices.h). */
+void blx__io_hurry_notices(struct blx__io *io);
 
 /* Returns why the last load failed. Code 0: it did not fail. */
 const blx_error *blx__io_load_error(const struct blx__io *io);

@@ -8,6 +8,7 @@
 #include "store/machine/image.h"
 #include "cluster/group/flow.h"
 #include "cluster/group/io/io.h"
+#include "cluster/group/notices.h"
 #include "cluster/raft/members.h"
 #include "cluster/group/io/io_meta.h"
 #include "cluster/raft/libraft.h"
@@ -86,7 +87,10 @@ struct blx__io {
 		raft_index offered;
 		struct blx__flow flow;
 	} told[BLX__MEMBERS_MAX];
+	struct blx__notices notices;
 	struct blx__post notice_post;
+	struct blx__timer notice_timer;
+	bool is_notice; /* raft handles a request that brings nothing but a new commit index */
 
 	struct blx__shed shed;
 	raft_index known_commit;     /* as the log told at the start */
@@ -136,6 +140,7 @@ bool blx__io_take_answer(
 void blx__io_sent_run(struct blx__post *post);
 void blx__io_sent_free(struct blx__io *io);
 void blx__io_notices_run(struct blx__post *post);
+void blx__io_notices_overdue(struct blx__timer *timer);
 
 /* In io_reread.c. Frees the data of old commands. */
 void blx__io_shed(struct blx__io *io);

@@ -362,12 +362,29 @@ static int send_append_entries(struct blx__io *io, const struct raft_message *me
 	if (rv == BLX_ECONNECT && told != NULL) {
 		blx__flow_reset(&told->flow);
 	}
+	if (args->n_entries > 0 && io->notices.is_open) {
+		blx__notices_on_entries(&io->notices, blx__group_now_ns(io->group));
+	}
 	if (rv == 0) {
 		told_set(io, message->server_id, args);
 		blx__group_trace(io->group, BLX__TRACE_SENT, message->server_id,
 			args->prev_log_index + 1, args->prev_log_index + args->n_entries);
 	}
 	return rv;
+}
+
+/* The leader sends a notice for an answer that it has got, so it needs no repetition. A request
+ * that only looks like a notice is a heartbeat, and answers to those are further apart. */
+static bool is_answer_wanted(struct blx__io *io, const struct raft_append_entries_result *result)
+{
+	uint64_t heartbeat_ns = (uint64_t)io->group->info.opts.heartbeat_ms * BLX__NS_PER_MS;
+
+	if (io->is_answer_dropped) {
+		return false;
+	}
+	return result->rejected != 0 ||
+	       blx__notices_ack(&io->notices, result->term, result->last_log_index,
+		       blx__group_now_ns(io->group), io->is_notice ? heartbeat_ns / 2 : 0);
 }
 
 int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
@@ -392,7 +409,8 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
 	}
 	if (message->type == RAFT_IO_APPEND_ENTRIES) {
 		rv = send_append_entries(io, message);
-	} else if (message->type != RAFT_IO_APPEND_ENTRIES_RESULT || !io->is_answer_dropped) {
+	} else if (message->type != RAFT_IO_APPEND_ENTRIES_RESULT ||
+		   is_answer_wanted(io, &message->append_entries_result)) {
 		rv = send_frame(io, message);
 	}
 	req->cb = cb;
@@ -431,18 +449,51 @@ static void notice_one(struct blx__io *io, const struct blx__member *member)
 	(void)send_append_entries(io, &message);
 }
 
+/* Returns whether the notices wait for the next entry. A timer then sends those that remain. */
+static bool defer_notices(struct blx__io *io)
+{
+	struct blx__env *env = io->group->info.env;
+	uint64_t now = blx__group_now_ns(io->group);
+	uint64_t until = blx__notices_due(&io->notices, now);
+
+	return until != 0 && env->ops->timer_start(env, &io->notice_timer, until - now) == 0;
+}
+
+static void notice_all(struct blx__io *io)
+{
+	const struct blx__members *members = blx__group_members(io->group);
+
+	for (unsigned i = 0; i < members->count; i++) {
+		notice_one(io, &members->list[i]);
+	}
+}
+
+static bool has_followers(const struct blx__io *io)
+{
+	return !io->closed && blx__group_is_leader(io->group) &&
+	       blx__group_members(io->group)->count > 1;
+}
+
 void blx__io_notices_run(struct blx__post *post)
 {
 	struct blx__io *io = post->data;
-	const struct blx__members *members;
-	unsigned i;
 
-	if (!blx__group_is_leader(io->group)) {
-		return;
+	if (has_followers(io) && !defer_notices(io)) {
+		notice_all(io);
 	}
-	members = blx__group_members(io->group);
-	for (i = 0; i < members->count; i++) {
-		notice_one(io, &members->list[i]);
+}
+
+void blx__io_notices_overdue(struct blx__timer *timer)
+{
+	if (has_followers(timer->data)) {
+		notice_all(timer->data);
+	}
+}
+
+void blx__io_hurry_notices(struct blx__io *io)
+{
+	if (blx__notices_hurry(&io->notices)) {
+		blx__io_commit_notice(io);
 	}
 }
 

@@ -176,6 +176,20 @@ Test(io, raft_learns_of_a_commit_while_it_writes_the_next_entry, .init = begin, 
 	cr_assert_eq(world.answers, 2, "the leader's own heartbeats are answered");
 }
 
+Test(io, a_notice_of_a_commit_gets_no_second_answer, .init = begin, .fini = end)
+{
+	receive(10, 1, 9);
+	world.group.info.opts.heartbeat_ms = 100;
+	receive(11, 0, 11);
+	cr_assert_eq(world.got_count, 2);
+	cr_assert_eq(world.answers, 1);
+
+	world.committed = 11;
+	receive(11, 0, 11);
+	cr_assert_eq(world.answers, 2, "a heartbeat is answered");
+	world.group.info.opts.heartbeat_ms = 0;
+}
+
 Test(io, other_requests_reach_raft_once, .init = begin, .fini = end)
 {
 	receive(10, 0, 10); /* nothing to write */

@@ -114,6 +114,10 @@ void blx__guard_poll(struct blx__guard *guard)
 	world.polls++;
 }
 
+void blx__io_hurry_notices(struct blx__io *io)
+{
+}
+
 void blx__io_wake(struct blx__io *io)
 {
 	(void)io;
