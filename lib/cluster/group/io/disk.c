@@ -42,6 +42,9 @@
 /* The log keeps more than its limit only while this many times the limit is free. */
 #define SLACK_FREE_TIMES 16
 
+/* After deletes the limit falls to about a third in this time. */
+#define SHRINK_MS 60000
+
 /* A member that has just installed a snapshot may not know the others yet when it has space again.
  * A leader that was not told would refuse writes for good, so this is repeated. */
 #define TELL_TIMES 5
@@ -104,7 +107,8 @@ static uint64_t larger(uint64_t a, uint64_t b)
 static uint64_t limit_of(const struct blx__disk *own, uint64_t state_bytes)
 {
 	const struct blx__disk *disk = shared(own);
-	uint64_t limit = larger(2 * larger(state_bytes, disk->shared_bytes), disk->base);
+	uint64_t bytes = larger(state_bytes, larger(disk->shared_bytes, disk->recent_bytes));
+	uint64_t limit = larger(2 * bytes, disk->base);
 
 	INVARIANT(disk->base <= disk->cap);
 
@@ -314,19 +318,37 @@ bool blx__disk_idle(const struct blx__disk *disk)
 	return !disk->looking;
 }
 
+/* The log may take more than it needs, as long as writes continue and the disk has much space. */
+static bool may_spend(const struct blx__disk *disk, uint64_t limit)
+{
+	return !disk->low && !disk->full && disk->free_bytes / SLACK_FREE_TIMES >= limit &&
+	       !disk->group->quiet.is;
+}
+
 /* Under load the log exceeds its limit during each snapshot. It keeps those segments for the next
- * time, as long as writes continue and the disk has much space. */
+ * time. */
 static uint64_t slack_of(const struct blx__disk *disk, uint64_t limit)
 {
-	bool has_space = !disk->low && !disk->full && disk->free_bytes / SLACK_FREE_TIMES >= limit;
+	return may_spend(disk, limit) ? (LATE_TIMES - 1) * limit : 0;
+}
 
-	return has_space && !disk->group->quiet.is ? (LATE_TIMES - 1) * limit : 0;
+/* A limit that fell with each delete would start a snapshot of keys that are about to go, make
+ * writes wait for that snapshot, and remove many segments in a row. */
+static void follow_state(struct blx__disk *disk, uint64_t state, uint64_t now)
+{
+	uint64_t kept = may_spend(disk, limit_of(disk, state)) ? disk->recent_bytes : 0;
+	uint64_t passed_ms = (now - disk->recent_ns) / BLX__NS_PER_MS;
+
+	kept = kept * SHRINK_MS / (SHRINK_MS + passed_ms);
+	disk->recent_bytes = larger(kept, larger(state, disk->shared_bytes));
+	disk->recent_ns = now;
 }
 
 static void look(struct blx__disk *disk, uint64_t now)
 {
 	uint64_t state = state_bytes(disk);
 
+	follow_state(disk, state, now);
 	blx__wal_set_limit(disk->group->info.wal, limit_of(disk, state));
 	blx__wal_set_slack(disk->group->info.wal, slack_of(disk, limit_of(disk, state)));
 	if (disk->looking || (disk->looked_ns != 0 &&

@@ -57,6 +57,10 @@ struct blx__disk {
 	uint64_t shared_bytes;
 	uint64_t largest_bytes;
 
+	/* Of the system group: the size of the states, which falls only slowly after deletes. */
+	uint64_t recent_bytes;
+	uint64_t recent_ns;
+
 	bool full;
 	size_t denied; /* size of the entry that was last refused for lack of space; 0: none */
 	uint64_t denied_ns;
