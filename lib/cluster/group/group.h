@@ -222,6 +222,15 @@ void blx__group_read(struct blx__group *group, struct blx__request *request);
 void blx__group_change(struct blx__group *system, struct blx__request *request);
 void blx__group_join(struct blx__group *system, struct blx__request *request);
 
+enum blx__writes {
+	BLX__WRITES_NONE,
+	BLX__WRITES_FEW,      /* a small entry could be proposed, and none is under way */
+	BLX__WRITES_PROPOSED, /* an entry is under way, and the next one would be small */
+	BLX__WRITES_URGENT    /* the next entry is large, or has a long way to the majority */
+};
+
+enum blx__writes blx__group_writes(const struct blx__group *group);
+
 /* Writes share an entry, and reads a round. So call these when all of a turn have come in. */
 void blx__group_pump_writes(struct blx__group *group);
 void blx__group_pump_reads(struct blx__group *group);

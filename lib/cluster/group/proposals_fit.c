@@ -148,6 +148,21 @@ static bool has_half(const struct blx__proposals *proposals)
 	return twice >= proposals->writers || twice >= BLX__BATCH_COMMANDS_MAX;
 }
 
+enum blx__writes blx__group_writes(const struct blx__group *group)
+{
+	const struct blx__proposals *proposals = &group->proposals;
+	bool is_large = 2 * proposals->queued_count >= BLX__BATCH_COMMANDS_MAX ||
+			2 * proposals->queued_bytes >= BLX__BATCH_BYTES_MAX;
+
+	if (proposals->queued_count > 0 && (is_large || proposals->trip_ns != 0)) {
+		return BLX__WRITES_URGENT;
+	}
+	if (proposals->batches_count > 0) {
+		return BLX__WRITES_PROPOSED;
+	}
+	return proposals->queued_count > 0 ? BLX__WRITES_FEW : BLX__WRITES_NONE;
+}
+
 bool blx__proposals_have_capacity(const struct blx__proposals *proposals)
 {
 	unsigned count = proposals->batches_count;

@@ -17,6 +17,7 @@
 static void on_pump_post(struct blx__post *post)
 {
 	blx__shards_pump(post->data);
+	blx__rounds_poll(post->data);
 }
 
 void blx__shards_init(struct blx__shards *shards)
@@ -28,6 +29,7 @@ void blx__shards_init(struct blx__shards *shards)
 	blx__list_init(&shards->gathers);
 	blx__post_init(&shards->pump_post, on_pump_post, shards);
 	blx__beat_init(shards);
+	blx__rounds_init(shards);
 	blx__route_init(shards);
 }
 
@@ -173,7 +175,7 @@ static void poll_replica(struct blx__replica *replica)
 		replica->shards->wake_waiting(replica);
 	}
 	blx__group_pump_reads(group);
-	blx__group_pump_writes(group);
+	blx__rounds_pump(replica);
 	blx__planner_poll(replica->shards);
 	if (blx__catalog_is_sharded(catalog) && (changed || catalog->has_changed)) {
 		catalog->has_changed = false;
@@ -360,4 +362,5 @@ void blx__shards_fail_requests(struct blx__shards *shards, int code, const char 
 		}
 	}
 	blx__route_fail(shards, code, text);
+	blx__rounds_stop(shards);
 }

@@ -10,6 +10,7 @@
 #include "cluster/plan/report.h"
 #include "cluster/raft/members.h"
 #include "cluster/shard/leading.h"
+#include "cluster/shard/rounds.h"
 #include "core/base/rwlock.h"
 #include "store/machine/quota.h"
 #include "store/machine/shard/catalog.h"
@@ -72,6 +73,7 @@ struct blx__shards {
 	struct blx__shards_settings settings;
 	struct blx__list touched; /* replicas that have got requests in this turn */
 	struct blx__post pump_post;
+	struct blx__rounds rounds;
 
 	/* shard/beat.h */
 	struct blx__group_report reports[BLX__GROUPS_MAX];
