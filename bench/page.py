@@ -50,7 +50,8 @@ SECTIONS = {
         "All three members are killed and started. The time ends when each answers a linearizable read."),
     "large": Section(
         "A large store",
-        "Each value has 256 bytes. A single writer shows the longest wait that other work causes.",
+        "Each value has 256 bytes. The overwrites last from the end of one snapshot to the end of a later one. "
+        "A single writer shows the longest wait that other work causes.",
         options="-r 5 -t 1000 -k 1000000"),
     "sharding": Section(
         "Shards",

@@ -21,12 +21,33 @@ def settle(cluster: Blixard) -> None:
     until(lambda: not glob.glob(cluster.path("*/snapshots/*.tmp")), "the end of all snapshots")
 
 
-def overwrite(bench: Bench, cluster: Blixard, keys: int, ms: int) -> dict[str, float]:
+def await_snapshots(cluster: Blixard, count: int) -> None:
+    """Waits until the first member has completed so many further snapshots."""
+    pattern = cluster.path(f"{cluster.names[0]}/snapshots/*.db")
+    seen = set(glob.glob(pattern))
+    wanted = len(seen) + count
+
+    def has_all() -> bool:
+        time.sleep(0.05)  # the members need the CPUs
+        seen.update(glob.glob(pattern))
+        return len(seen) >= wanted
+
+    until(has_all, "the next snapshot", 600)
+
+
+def overwrite(bench: Bench, cluster: Blixard, keys: int, cycles: int) -> dict[str, float]:
+    """Measures whole cycles from one snapshot to the next. A load of a fixed time would consist of
+    a large snapshot, or miss it."""
     bulk(bench, cluster, keys, "fill")
-    settle(cluster)
-    figures: dict[str, float] = bench.load(cluster, keys=keys, prefix=FILLED, ms=ms)
-    figures["written"] = figures["written_mb"] * 1e6
-    return figures
+    at = [cluster.leader()]
+    with bench.beside(cluster, at, keys=keys, prefix=FILLED):
+        await_snapshots(cluster, 1)
+    cpu_us, written_mb = cluster.cpu_us(), cluster.written_mb()
+    with bench.beside(cluster, at, keys=keys, prefix=FILLED) as figures:
+        await_snapshots(cluster, cycles)
+    return {"per_s": figures["per_s"], "max_us": figures["max_us"],
+            "cpu_us": (cluster.cpu_us() - cpu_us) / figures["done_all"],
+            "written": (cluster.written_mb() - written_mb) * 1e6 / figures["done_all"]}
 
 
 def longest_wait_ms(bench: Bench, cluster: Blixard, work: Callable[[], object]) -> float:
@@ -50,9 +71,8 @@ def add_waits(bench: Bench, cluster: Blixard) -> None:
 
 def run(bench: Bench) -> None:
     with bench.cluster() as cluster:
-        small = overwrite(bench, cluster, SMALL_KEYS, bench.ms)
-        # The snapshots of a large store are rare, and a short load could miss them.
-        large = overwrite(bench, cluster, bench.keys, 5 * bench.ms)
+        small = overwrite(bench, cluster, SMALL_KEYS, 3)
+        large = overwrite(bench, cluster, bench.keys, 1)
         for field, unit in (("per_s", "per s"), ("cpu_us", "us CPU a put"),
                             ("written", "B written a put"), ("max_us", "us max")):
             bench.add(f"overwrites among {bench.keys:,} keys, 64 writers", unit, large[field],
