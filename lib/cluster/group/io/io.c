@@ -142,6 +142,8 @@ static void deliver_entries(struct blx__io *io, struct raft_message *message, ra
 	struct blx__raft *raft = io->group->info.raft;
 	uint64_t last = blx__raft_last(raft);
 
+	io->heard_term = args->term;
+	io->heard_commit = args->leader_commit;
 	io->is_notice = message->append_entries.n_entries == 0 &&
 			args->leader_commit > blx__raft_committed(raft) &&
 			args->prev_log_index > blx__raft_committed(raft);

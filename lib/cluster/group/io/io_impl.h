@@ -62,6 +62,11 @@ struct blx__io {
 	struct blx__post sent_post;
 	bool is_answer_dropped; /* raft handles a heartbeat that the leader did not send */
 
+	/* Of the last AppendEntries. raft may take this index only after it has written the
+	 * entries. */
+	raft_term heard_term;
+	raft_index heard_commit;
+
 	/* What a leader has called committed, and raft learns in slices (io_pace.c). */
 	struct blx__io_pace {
 		raft_id leader;

@@ -69,6 +69,10 @@ static uint64_t commit_with(const struct blx__io *io, uint64_t index, uint64_t t
 		blx__group_version(group) < BLX__FORMAT_COMMIT) {
 		return 0;
 	}
+	/* Up to an entry of a leader's term, this log is that leader's (Raft 5.3). */
+	if (term == io->heard_term && io->heard_commit > commit) {
+		commit = io->heard_commit;
+	}
 	return commit < index ? commit : index;
 }
 

@@ -221,3 +221,11 @@ Test(io, a_write_tells_only_what_is_committed_of_the_log_on_disk, .init = begin,
 	cr_assert_eq(commit_written(20, 3, BLX__FORMAT_COMMIT), 0, "raft has replaced them");
 	cr_assert_eq(commit_written(8, 2, BLX__FORMAT_COMMIT - 1), 0);
 }
+
+Test(io, a_write_tells_the_commit_index_of_the_leader_of_its_term, .init = begin, .fini = end)
+{
+	receive(9, 0, 9);
+	cr_assert_eq(commit_written(8, 2, BLX__FORMAT_COMMIT), 8, "that leader has term 1");
+	world.io->heard_term = 2;
+	cr_assert_eq(commit_written(8, 2, BLX__FORMAT_COMMIT), 9);
+}
