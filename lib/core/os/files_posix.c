@@ -288,8 +288,7 @@ static int posix_rename(
 
 static int posix_remove(const struct blx__files *files, const char *path, blx_error *error)
 {
-	(void)files;
-	return blx__unlink_gradually(path) == 0 ? 0 : fail(error, "remove", path, errno);
+	return blx__unlink_gradually(files, path) == 0 ? 0 : fail(error, "remove", path, errno);
 }
 
 static int posix_make_dir(const struct blx__files *files, const char *path, blx_error *error)

@@ -41,17 +41,11 @@ static bool is_only_descriptor(int fd)
 }
 
 /* A power cut must not bring the name back with a part of the content. */
-static bool sync_parent(const char *path)
+static bool sync_parent(const struct blx__files *files, const char *path)
 {
 	BLX__CLEANUP_FREE char *copy = blx__strdup(path);
-	int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC;
-	int fd = copy != NULL ? blx__fd_open(dirname(copy), flags, 0) : -1;
-	bool is_synced = fd >= 0 && fsync(fd) == 0;
 
-	if (fd >= 0) {
-		(void)close(fd);
-	}
-	return is_synced;
+	return copy != NULL && files->ops->sync_dir(files, dirname(copy), NULL) == 0;
 }
 
 /* Without the syncs, a journal would free the blocks of all steps in one commit. After a failure,
@@ -66,7 +60,7 @@ static void truncate_in_steps(int fd, off_t size)
 	}
 }
 
-int blx__unlink_gradually(const char *path)
+int blx__unlink_gradually(const struct blx__files *files, const char *path)
 {
 	int fd = open_if_large(path);
 	int rv = unlink(path);
@@ -77,7 +71,7 @@ int blx__unlink_gradually(const char *path)
 		return rv;
 	}
 	if (fstat(fd, &info) == 0 && info.st_nlink == 0 && is_only_descriptor(fd) &&
-		sync_parent(path)) {
+		sync_parent(files, path)) {
 		truncate_in_steps(fd, info.st_size);
 	}
 	(void)close(fd);

@@ -7,9 +7,11 @@
 #ifndef BLX_SYS_UNLINK_H
 #define BLX_SYS_UNLINK_H
 
+#include "core/os/files.h"
+
 /* Like unlink(), and the name is gone before the content changes. The blocks of a large file are
  * then freed in steps, unless the file has another name or is open anywhere. Calls
- * blx__fiber_yield() between the steps. */
-int blx__unlink_gradually(const char *path);
+ * blx__fiber_yield() between the steps. files syncs the directory. */
+int blx__unlink_gradually(const struct blx__files *files, const char *path);
 
 #endif
