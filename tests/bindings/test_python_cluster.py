@@ -3,10 +3,12 @@
 """test_python_cluster.py WHEEL LIBRARY [TEST...]: workloads, VMs, placement, members, views, triggers, the log."""
 import asyncio
 import contextlib
+import http.client
 import json
 import os
 import pathlib
 import queue
+import socket
 import subprocess
 import sys
 import tempfile
@@ -283,6 +285,86 @@ class Definitions(unittest.TestCase):
                           fields={"colocation": "front"})
         self.assertRaises(TypeError, client.services.update, "shop", after="db")
         client.services.remove("shop")
+
+    def start_with_port(self, name):
+        client.services.define_workload(name, "picky", ports={"http": 80})
+        self.addCleanup(client.services.remove, name)
+        self.addCleanup(client.services.stop, name, wait=True, timeout=WAIT_S)
+        client.services.start(name, node="n1", wait=True, timeout=WAIT_S)
+
+    def test_endpoints_are_rendered(self):
+        template, file, copy = (pathlib.Path(work, name) for name in ("template", "rendered", "copy"))
+        template.write_text("{{range shown}}")
+        self.assertRaises(blixard.Invalid, client.render_endpoints, template, file)
+        template.write_text("{{range shown}}{{endpoint}}{{else}}none{{end}}")
+        client.render_endpoints(template, file, ["cp", str(file), str(copy)])
+        self.assertEqual(copy.read_text().strip(), "none")
+        results = queue.Queue()
+        with ThreadPoolExecutor() as pool, blixard.connect(ADDRESS) as other:
+            watch = pool.submit(other.render_endpoints, template, file, watch=True, on_render=results.put)
+            self.assertIsNone(results.get(timeout=WAIT_S))
+            self.start_with_port("shown")
+            until(lambda: file.read_text().strip() == "127.0.0.1:80")
+        self.assertRaises(blixard.Closed, watch.result)
+
+        async def fail_and_cancel():
+            failures = queue.Queue()
+            async with aio.connect(ADDRESS) as own:
+                task = asyncio.ensure_future(
+                    own.render_endpoints(template, file, ["false"], watch=True, on_render=failures.put))
+                self.assertIsInstance(await asyncio.to_thread(failures.get, timeout=WAIT_S), blixard.Error)
+                task.cancel()
+                await asyncio.wait([task])
+
+        asyncio.run(asyncio.wait_for(fail_and_cancel(), WAIT_S))
+
+    def skip_unless_built(self, serve):
+        with self.assertRaises(blixard.Error) as refusal:
+            serve("nowhere")
+        if refusal.exception.code == blixard.ffi.BLX_ENOSYS:
+            self.skipTest(str(refusal.exception))
+        self.assertIsInstance(refusal.exception, blixard.Invalid)
+
+    def test_prometheus_finds_the_targets(self):
+        def check_targets():
+            with contextlib.closing(http.client.HTTPConnection(at, timeout=WAIT_S)) as asker:
+                asker.request("GET", "/api/targets", headers={"Authorization": "Bearer " + "t" * 16})
+                self.assertIn(["127.0.0.1:80"], [one["targets"] for one in json.load(asker.getresponse())])
+
+        async def serve():
+            async with aio.connect(ADDRESS) as own, own.serve_http(at, tokens=tokens):
+                check_targets()
+
+        self.skip_unless_built(client.serve_http)
+        at, tokens = address(), pathlib.Path(work, "tokens")
+        tokens.touch(0o600)
+        tokens.write_text("t" * 16 + "\n")
+        self.start_with_port("scraped")
+        with client.serve_http(at, tokens=tokens):
+            check_targets()
+        asyncio.run(serve())
+
+    def test_dns_answers_until_it_or_its_client_is_closed(self):
+        def check_answer():
+            with socket.socket(type=socket.SOCK_DGRAM) as asker:
+                asker.settimeout(WAIT_S)
+                asker.sendto(b"id\0\0\0\1" + bytes(6) + b"\5named\7service\7blixard\0\0\1\0\1",
+                             ("127.0.0.1", int(at.split(":")[1])))
+                self.assertIn(socket.inet_aton("127.0.0.1"), asker.recv(512))
+
+        async def serve():
+            async with aio.connect(ADDRESS) as own, own.serve_dns(at):
+                check_answer()
+
+        self.skip_unless_built(client.serve_dns)
+        at = address()
+        self.start_with_port("named")
+        with client.serve_dns(at):
+            check_answer()
+            self.assertRaises(blixard.Error, client.serve_dns, at)
+        with blixard.connect(ADDRESS) as other:
+            other.serve_dns(at)
+        asyncio.run(serve())
 
     def test_endpoints_are_read_and_watched(self):
         self.assertRaises(blixard.NotFound, client.endpoints, "found")

@@ -5,7 +5,7 @@ connect() and Node block, and blixard.aio has both for asyncio. blixard.ffi is t
 """
 from . import ffi
 from ._convert import Cpu, Duration, Memory
-from .client import Client, EndpointWatch, Lease, Lock, Trigger, Watch, connect
+from .client import Client, EndpointWatch, Lease, Lock, Server, Trigger, Watch, connect
 from .deployments import Copy, Deployment, Rollout
 from .discovery import Endpoint
 from .errors import (Busy, Changing, Closed, Compacted, Conflict, Denied, Error, Exists, Failed,
@@ -27,7 +27,7 @@ from .workloads import Driver, TaskDriver, ThreadDriver, Workload
 
 __version__ = ffi.BLX_VERSION_STRING
 __all__ = [
-    "Check", "Endpoint", "EndpointWatch", "Job", "JobRun",
+    "Check", "Server", "Endpoint", "EndpointWatch", "Job", "JobRun",
     "Busy", "CanRun", "Capacity", "Change", "Changing", "Client", "Closed", "Compacted", "Conflict",
     "Consistency", "Constraint", "Cpu", "Demand", "Denied", "Disk", "Driver", "Duration", "Entry",
     "Error", "Event", "EventKind", "Exists", "Failed", "Forked", "Health", "Host", "HostStatus",

@@ -39,7 +39,8 @@ from .views import Views
 from .vms import Vms
 from .workloads import AnyDriver
 
-__all__ = ["Client", "EndpointWatch", "Lease", "Lock", "Node", "Opening", "Trigger", "Watch", "connect"]
+__all__ = ["Client", "EndpointWatch", "Lease", "Lock", "Node", "Opening", "Server", "Trigger", "Watch",
+           "connect"]
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -180,6 +181,19 @@ class EndpointWatch(AsyncEvents[discovery.Endpoints]):
             await _result(self._follower.ended)
 
 
+class Server(AbstractAsyncContextManager["Server"]):
+    """As blixard.Server."""
+
+    def __init__(self, handle: Handle) -> None:
+        self._handle = handle
+
+    async def close(self) -> None:
+        await _close(self._handle)
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
 class _Releasing(Held):
     _ended: asyncio.Event | None = None
 
@@ -258,6 +272,7 @@ class Client:
     health = _awaiting(_requests.health)
     call = _awaiting(_requests.call)
     endpoints = _awaiting(discovery.endpoints)
+    render_endpoints = _awaiting(discovery.render_endpoints)
     remove_trigger = _awaiting(_trigger.remove_trigger)
 
     async def wait_ready(self, *, timeout: Duration | None = None) -> None:
@@ -312,6 +327,21 @@ class Client:
         """As blixard.Client.watch_endpoints()."""
         async def begin() -> EndpointWatch:
             return EndpointWatch(discovery.Follower(self._handle, name, port))
+
+        return Opening(begin)
+
+    def serve_dns(self, address: str) -> Opening[Server]:
+        """As blixard.Client.serve_dns()."""
+        async def begin() -> Server:
+            return Server(discovery.start_dns(self._handle, address))
+
+        return Opening(begin)
+
+    def serve_http(self, address: str, *, tokens: File | None = None,
+                   key: File | None = None) -> Opening[Server]:
+        """As blixard.Client.serve_http()."""
+        async def begin() -> Server:
+            return Server(discovery.start_http(self._handle, address, tokens, key))
 
         return Opening(begin)
 

@@ -108,6 +108,19 @@ class EndpointWatch(Events[discovery.Endpoints]):
         concurrent.futures.wait([self._follower.ended])
 
 
+class Server(AbstractContextManager["Server"]):
+    """Answers DNS or HTTP on threads of the library, until it or its client is closed."""
+
+    def __init__(self, handle: Handle) -> None:
+        self._handle = handle
+
+    def close(self) -> None:
+        self._handle.close()
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
 class _Releasing(Held):
     def wait_lost(self, timeout: Duration = math.inf) -> bool:
         """Waits until it is lost or released. False: it is still held after the timeout."""
@@ -144,7 +157,7 @@ class Lock(HeldLock, _Releasing):
 
 def _blocking(make: Callable[P, Request[T]]) -> Callable[Concatenate["Client", P], T]:
     def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return make(*args, **kwargs).wait(self._handle)
+        return self._perform(make(*args, **kwargs))
 
     _requests.as_method(method, make)
     return method
@@ -185,6 +198,7 @@ class Client:
     health = _blocking(_requests.health)
     call = _blocking(_requests.call)
     endpoints = _blocking(discovery.endpoints)
+    render_endpoints = _blocking(discovery.render_endpoints)
     remove_trigger = _blocking(_trigger.remove_trigger)
 
     def wait_ready(self, *, timeout: Duration | None = None) -> None:
@@ -221,6 +235,16 @@ class Client:
     def watch_endpoints(self, name: str | None = None, *, port: str | None = None) -> EndpointWatch:
         """Follows endpoints(), also without a quorum. An unknown name has none. Returns at once."""
         return EndpointWatch(discovery.Follower(self._handle, name, port))
+
+    def serve_dns(self, address: str) -> Server:
+        """Serves the zone service.blixard at "IP:PORT", by UDP and TCP, also without a quorum. It
+        answers anybody, with the rights of this client."""
+        return Server(discovery.start_dns(self._handle, address))
+
+    def serve_http(self, address: str, *, tokens: File | None = None, key: File | None = None) -> Server:
+        """Serves Prometheus' service discovery, the metrics, the probes and the web page.
+        include/blixard/http.h describes the address and the two files."""
+        return Server(discovery.start_http(self._handle, address, tokens, key))
 
     def lease(self, ttl: Duration | None = None, *, holder: str | None = None,
               timeout: Duration | None = None) -> Lease:

@@ -2,15 +2,16 @@
 """The ready endpoints of services. include/blixard/discovery.h has the rules."""
 import ctypes
 import threading
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass
 from typing import Any
 
 from . import _pending, ffi
-from ._convert import Duration, ms, optional, string
+from ._convert import Duration, File, ms, optional, string, text, texts, words
 from ._handle import Handle
 from ._requests import Request
-from .errors import Closed, Outcome, checked
+from .errors import Closed, Error, Outcome, checked, error_of
 from .ffi import lib
 from .results import Consistency
 
@@ -56,6 +57,41 @@ def endpoints(name: str | None = None, *, port: str | None = None,
             lib.blx_endpoints_free(found)
 
     return Request(run)
+
+
+def render_endpoints(template: File, file: File, command: Sequence[str] | None = None, *,
+                     watch: bool = False,
+                     on_render: Callable[[Error | None], object] | None = None) -> Request[None]:
+    """Fills a template file with endpoints. If the result differs from file, it replaces that and
+    runs the command.
+
+    With watch, it keeps the file up to date and retries after failures, until it is interrupted or
+    canceled, or the client is closed. on_render gets the error of each attempt, or None, on a
+    thread of the library."""
+    def report(error: Any, _: object) -> None:
+        if on_render:
+            on_render(error_of(error[0].code, error[0]) if error[0].code else None)
+
+    opts = ffi.blx_render_opts(
+        template_file=optional(template), file=optional(file),
+        argv=None if command is None else texts([*words(command), None]),
+        flags=ffi.BLX_RENDER_WATCH if watch else 0, on_render=ffi.blx_render_cb(report))
+    return Request(lambda client: checked(lib.blx_endpoints_render, client, opts, -1), waits=True)
+
+
+def start_dns(client: Handle, address: str) -> Handle:
+    server = ctypes.c_void_p()
+    with client.hold() as pointer:
+        checked(lib.blx_dns_start, pointer, ffi.blx_dns_opts(address=text(address)), server)
+        return Handle("DNS server", server.value, lib.blx_dns_free, client)
+
+
+def start_http(client: Handle, address: str, tokens: File | None, key: File | None) -> Handle:
+    opts = ffi.blx_http_opts(address=text(address), tokens_file=optional(tokens), key_file=optional(key))
+    server = ctypes.c_void_p()
+    with client.hold() as pointer:
+        checked(lib.blx_http_start, pointer, opts, server)
+        return Handle("HTTP server", server.value, lib.blx_http_free, client)
 
 
 class Follower:
