@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/api/txn_result.h"
 
+#include "client/api/refusal.h"
 #include "client/api/write.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
@@ -103,8 +104,10 @@ int blx__txn_result_get(const struct blx__response *response, bool has_else,
 		}
 		return BLX_ECONFLICT;
 	}
-	return blx__error_set_write(error, response->code, response->outcome, "transaction: %.*s",
+	(void)blx__error_set_write(error, response->code, response->outcome, "transaction: %.*s",
 		(int)response->message_len, response->message != NULL ? response->message : "");
+	blx__refusal_reword(error, NULL, response->message, response->message_len);
+	return response->code;
 }
 
 void blx_txn_op_result_init(blx_txn_op_result *op)

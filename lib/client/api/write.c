@@ -2,6 +2,7 @@
 #include "client/api/write.h"
 
 #include "client/api/bind.h"
+#include "client/api/refusal.h"
 #include "client/handle/client.h"
 #include "client/handle/root.h"
 #include "core/base/error.h"
@@ -335,13 +336,17 @@ static int verdict(enum blx__line_kind kind, const char *path, const struct blx_
 		return verdict_conflict(kind, path, response->revision, error);
 	}
 	if (code != 0) {
-		return blx__error_set_write(error, code, response->outcome, "%s %s: %.*s",
+		(void)blx__error_set_write(error, code, response->outcome, "%s %s: %.*s",
 			verb_of(kind), path, (int)response->message_len,
 			response->message != NULL ? response->message : "");
+		blx__refusal_reword(error, path, response->message, response->message_len);
+		return code;
 	}
 	if (kind == BLX__LINE_DELETE && !removed(response->body, response->body_len)) {
-		return blx__error_set_write(error, BLX_ENOENT, BLX_OUTCOME_NOT_APPLIED,
+		(void)blx__error_set_write(error, BLX_ENOENT, BLX_OUTCOME_NOT_APPLIED,
 			"delete %s: nothing there", path);
+		blx__refusal_reword_absent(error, path);
+		return BLX_ENOENT;
 	}
 	return 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/kit/load.h"
 
+#include "client/api/refusal.h"
 #include "core/base/mem.h"
 #include "store/record/fields.h"
 
@@ -17,6 +18,9 @@ int blx__record_load(blx_client *client, int kind, const char *name, const blx_r
 	rv = blx__record_path(kind, name, path, error);
 	if (rv == 0) {
 		rv = blx_get(client, path, opts, &value, NULL, error);
+	}
+	if (rv == BLX_ENOENT) {
+		blx__refusal_reword_absent(error, path);
 	}
 	if (rv != 0) {
 		return rv;
