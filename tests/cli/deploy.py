@@ -66,6 +66,35 @@ class Deploying(WithMember):
             self.assertIn('"blixard deploy status app"', self.blixard("svc", *words.split(), code=4).err)
         self.assertNotIn("deploy", self.blixard("svc", "status", "ap", code=4).err)
 
+    def test_more_healthy_copies_than_copies_are_refused(self):
+        define = "deploy define app --copies 2 --min-healthy".split()
+        self.assertIn("min_healthy is 3, but copies is 2", self.blixard(*define, "3", code=2).err)
+        self.apply("services: {app: {copies: 2, update: {min_healthy: 3}}}", code=2)
+        self.blixard(*define, "2")
+        self.blixard("deploy", "set", "app", "--copies", "1", code=2)
+        self.blixard("deploy", "set", "app", "--copies", "0")
+
+    def test_a_stored_minimum_above_the_copies_stays_valid(self):
+        self.blixard(*"deploy define app --copies 0 --min-healthy 3".split())
+        record = json.loads(self.blixard("kv", "get", "/:deployments/app").out)
+        self.blixard("kv", "put", "/:deployments/app", json.dumps({**record, "copies": 2}))
+        self.blixard("deploy", "set", "app", "--memory", "1G")
+        self.assertEqual(self.changes(self.blixard("dump").out), [])
+
+    def test_refusals_name_the_object_and_not_its_path(self):
+        self.apply(SITE)
+        for words, code, text in (
+                ("svc define twin --unit redis-server.service", 5, "service twin: its unit belongs to service db"),
+                ("svc set db --after db", 2, 'service db: "after" has a cycle'),
+                ("deploy define db --copies 1", 5, "deployment db: a service has this name"),
+                ("secret rm absent", 4, "there is no secret absent"),
+                ("vm status absent", 4, "there is no VM absent"),
+                ("vm rm absent", 4, "there is no VM absent")):
+            refusal = self.blixard(*words.split(), code=code).err
+            self.assertIn(text, refusal)
+            self.assertNotRegex(refusal, "/:|transaction")
+        self.assertIn("service twin: its unit", self.apply("services: {twin: {unit: redis-server.service}}", code=5).err)
+
     def test_why_finds_a_deployment_by_its_name(self):
         self.apply(SITE)
         self.assertEqual({change["path"] for change in self.json("why", "app")["changes"]}, {"/:deployments/app"})
