@@ -3,6 +3,7 @@
 
 #include "core/base/opts.h"
 #include "ops/base/json.h"
+#include "ops/base/pager.h"
 #include "ops/base/status.h"
 #include "ops/base/timeout.h"
 
@@ -83,11 +84,26 @@ void blx__resolver_finish(struct resolver *resolver)
 	resolver->status = NULL;
 }
 
-static int member_host(struct search *search, const char *name, char ret_host[ENDPOINT_HOST_SIZE])
+const char *blx__node_host(const char *name, const json_t *labels, const json_t *status,
+	char ret_host[ENDPOINT_HOST_SIZE])
+{
+	const json_t *members = json_object_get(status, "members");
+
+	(void)snprintf(
+		ret_host, ENDPOINT_HOST_SIZE, "%s", blx__field_string(labels, ADDRESS_LABEL));
+	for (size_t i = 0; ret_host[0] == '\0' && i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (blx__field_is(member, "name", name)) {
+			(void)blx__host_split(blx__field_string(member, "address"), ret_host);
+		}
+	}
+	return ret_host[strspn(ret_host, HOST_CHARS)] == '\0' ? ret_host : "";
+}
+
+static int status_refresh(struct search *search)
 {
 	struct resolver *resolver = search->resolver;
-	json_t *member;
-	size_t i;
 	int rv = 0;
 
 	if (resolver->status == NULL ||
@@ -96,12 +112,6 @@ static int member_host(struct search *search, const char *name, char ret_host[EN
 		rv = blx__status_read(resolver->client, read_opts(search)->timeout_ms,
 			&resolver->status, search->error);
 		resolver->status_ms = blx__timeout_clock_ms();
-	}
-	json_array_foreach(json_object_get(resolver->status, "members"), i, member)
-	{
-		if (blx__field_is(member, "name", name)) {
-			(void)blx__host_split(blx__field_string(member, "address"), ret_host);
-		}
 	}
 	return rv;
 }
@@ -112,18 +122,18 @@ static int node_read(struct search *search, const char *name, const blx_record *
 	char host[ENDPOINT_HOST_SIZE];
 	int rv = labels != NULL ? 0 : fail_memory(search->error);
 
-	(void)snprintf(host, sizeof host, "%s", blx__field_string(labels, ADDRESS_LABEL));
-	json_decref(labels);
-	if (rv == 0 && host[0] == '\0') {
-		rv = member_host(search, name, host);
+	if (rv == 0 && blx__field_string(labels, ADDRESS_LABEL)[0] == '\0') {
+		rv = status_refresh(search);
 	}
 	if (rv == 0 &&
 		json_object_set_new(search->nodes, name,
 			json_pack("{s:s, s:b}", "address",
-				host[strspn(host, HOST_CHARS)] == '\0' ? host : "", "is_healthy",
+				blx__node_host(name, labels, search->resolver->status, host),
+				"is_healthy",
 				blx_record_integer(node, "health") == BLX_HEALTH_HEALTHY)) != 0) {
 		rv = fail_memory(search->error);
 	}
+	json_decref(labels);
 	return rv;
 }
 
@@ -238,14 +248,24 @@ static int ports_check(const struct search *search, const char *name)
 		name, search->port_name, known[0] != '\0' ? known : "no ports");
 }
 
+/* Goes by the last report even of a silent host, where a service that stays may well run. */
+static int is_reported_ready(blx_record *record, int *ret_is, blx_error *error)
+{
+	int rv = blx_record_integer(record, "reason") == BLX_REASON_NODE_SILENT
+			 ? blx_record_set_integer(record, "reason", BLX_REASON_NONE, error)
+			 : 0;
+
+	return rv != 0 ? rv : blx_service_is_ready(record, ret_is, error);
+}
+
 static int instance_add(
-	struct search *search, const char *instance, const blx_record *record, bool needs_ports)
+	struct search *search, const char *instance, blx_record *record, bool needs_ports)
 {
 	const char *port_name;
 	json_t *ports;
 	json_t *port;
 	int is_ready = 0;
-	int rv = blx_service_is_ready(record, &is_ready, search->error);
+	int rv = is_reported_ready(record, &is_ready, search->error);
 
 	rv = rv != 0 ? rv : ports_note(search, record);
 	if (rv != 0 || !is_ready) {
@@ -274,8 +294,7 @@ static int entry_add(struct search *search, const char *deployment, const blx_li
 	blx_record *record = NULL;
 	int rv = 0;
 
-	if (entry->value == NULL || (deployment == NULL && memmem(entry->value, entry->value_len,
-								   "ports", 5) == NULL)) {
+	if (deployment == NULL && !blx__entry_may_have(entry, "ports")) {
 		return 0;
 	}
 	if (blx_record_create(BLX_RECORD_SERVICE, entry->value, entry->value_len, &record, NULL) ==
@@ -291,48 +310,31 @@ static int entry_add(struct search *search, const char *deployment, const blx_li
 	return rv;
 }
 
-static int page_read(struct search *search, const char *after, blx_list **ret_page)
-{
-	const blx_read_opts *read = read_opts(search);
-	blx_list_opts opts = {.size = sizeof opts,
-		.timeout_ms = read->timeout_ms,
-		.consistency = read->consistency,
-		.min_revision = read->min_revision,
-		.max_age_ms = read->max_age_ms,
-		.limit = PAGE_ENTRIES,
-		.after = after[0] != '\0' ? after : NULL};
-
-	return blx_list_children(
-		search->resolver->client, "/:services", &opts, ret_page, search->error);
-}
-
 /* The names of copies begin with "DEPLOYMENT.", so they are neighbours in the list. */
 static int list_add(struct search *search, const char *deployment, bool *ret_is_found)
 {
 	char prefix[BLX_NAME_SIZE + 1] = "";
-	blx_list_entry entry = {.size = sizeof entry, .name = prefix};
-	blx_list *page = NULL;
-	bool has_more = true;
+	const blx_read_opts *read = read_opts(search);
+	struct pager pager = {.client = search->resolver->client,
+		.dir = "/:services",
+		.opts = {.size = sizeof pager.opts,
+			.timeout_ms = read->timeout_ms,
+			.consistency = read->consistency,
+			.min_revision = read->min_revision,
+			.max_age_ms = read->max_age_ms,
+			.limit = PAGE_ENTRIES}};
 	int rv = 0;
 
 	if (deployment != NULL) {
 		(void)snprintf(prefix, sizeof prefix, "%s.", deployment);
+		pager.opts.after = prefix;
 	}
-	while (rv == 0 && has_more) {
-		blx_list *last = page; /* it has entry.name */
-
-		page = NULL;
-		rv = page_read(search, entry.name, &page);
-		blx_list_free(last);
-		for (size_t i = 0; rv == 0 && has_more && i < blx_list_count(page); i++) {
-			(void)blx_list_at(page, i, &entry);
-			has_more = strncmp(entry.name, prefix, strlen(prefix)) == 0;
-			rv = has_more ? entry_add(search, deployment, &entry, ret_is_found) : 0;
-		}
-		has_more = has_more && rv == 0 && blx_list_more(page) && blx_list_count(page) > 0;
+	while (rv == 0 && blx__pager_next(&pager, search->error) &&
+		strncmp(pager.entry.name, prefix, strlen(prefix)) == 0) {
+		rv = entry_add(search, deployment, &pager.entry, ret_is_found);
+		pager.opts.timeout_ms = read_opts(search)->timeout_ms;
 	}
-	blx_list_free(page);
-	return rv;
+	return blx__pager_finish(&pager, rv);
 }
 
 static bool is_deployment(struct search *search, const char *name)

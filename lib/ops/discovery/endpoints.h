@@ -41,6 +41,11 @@ const char *blx__endpoint_text(const blx_endpoint *endpoint, char ret_text[ENDPO
 /* Splits "HOST:PORT" or "[IPv6]:PORT". Returns the port, which is borrowed; NULL: there is none. */
 const char *blx__host_split(const char *address, char ret_host[ENDPOINT_HOST_SIZE]);
 
+/* Returns the address of a node's services, from its labels or the members in the status. Empty: it
+ * has no valid one. */
+const char *blx__node_host(const char *name, const json_t *labels, const json_t *status,
+	char ret_host[ENDPOINT_HOST_SIZE]);
+
 /* Returns the list as Prometheus' HTTP service discovery takes it. NULL: out of memory. */
 json_t *blx__endpoints_targets(const blx_endpoints *endpoints);
 

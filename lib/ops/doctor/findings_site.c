@@ -2,35 +2,35 @@
 #include "ops/doctor/findings_site.h"
 
 #include "ops/base/json.h"
+#include "ops/doctor/summary.h"
 
 #include <stdint.h>
 
 /* A service that is not ready has a finding of its own. Nothing else says that all copies are. */
 void blx__findings_check_endpoints(struct exam *exam)
 {
-	json_t *served = json_copy(json_object_get(exam->survey, "served"));
+	const json_t *served = json_object_get(exam->survey, "served");
+	json_t *named = json_object();
 	const char *name;
 	json_t *service;
 
 	json_object_foreach(
 		served != NULL ? json_object_get(exam->survey, "services") : NULL, name, service)
 	{
-		const char *deployment = blx__field_string(service, "copy_of");
-		const json_t *status =
-			json_object_get(json_object_get(exam->survey, "deployments"), deployment);
-		const char *own = status != NULL ? deployment : name;
-		bool is_ready = json_is_true(json_object_get(service, "is_ready"));
+		char buffer[BLX_NAME_SIZE];
+		const char *own = blx__summary_served_name(name, service, buffer);
+		const json_t *has_endpoint = json_object_get(served, own);
 
-		if (json_object_size(json_object_get(service, "ports")) == 0 ||
+		if (json_is_true(has_endpoint) || json_object_get(service, "has_ports") == NULL ||
 			!blx__field_is(service, "wanted", "Running") ||
 			json_is_true(json_object_get(service, "withdrawn")) ||
-			json_object_get(served, own) != NULL) {
+			json_object_get(named, own) != NULL) {
 			continue;
 		}
-		if (status != NULL && blx__field_number(status, "ready") < 1) {
+		if (own != name && has_endpoint == NULL) {
 			blx__exam_add(exam, CRITICAL, NO_READY_COPY,
 				"the deployment %s has no endpoint: no copy is ready", own);
-		} else if (is_ready) {
+		} else if (json_is_true(json_object_get(service, "is_ready"))) {
 			blx__exam_add(exam, WARNING, NO_NODE_ADDRESS,
 				"%s is ready, but has no endpoint: its node %s has no valid "
 				"address",
@@ -38,9 +38,9 @@ void blx__findings_check_endpoints(struct exam *exam)
 		} else {
 			continue;
 		}
-		(void)json_object_set_new(served, own, json_false());
+		(void)json_object_set_new(named, own, json_true());
 	}
-	json_decref(served);
+	json_decref(named);
 }
 
 void blx__findings_check_lacks(struct exam *exam, const char *node, const json_t *answer)

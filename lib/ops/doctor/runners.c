@@ -85,7 +85,7 @@ static void check_owner(struct exam *exam, const char *name, const char *node, c
 void blx__findings_check_runners(struct exam *exam, const char *name, const json_t *service)
 {
 	const char *owner = blx__field_string(service, "owner");
-	bool is_copy = blx__field_string(service, "copy_of")[0] != '\0';
+	bool is_copy = json_is_true(json_object_get(service, "is_copy"));
 	const char *differs = NULL;
 	size_t others = 0;
 	size_t able = 0;

@@ -3,10 +3,14 @@
 
 #include "core/base/error.h"
 #include "ops/base/json.h"
+#include "ops/base/pager.h"
 #include "ops/base/utc.h"
 
 #define PAGE_MS      1000
 #define PAGE_ENTRIES 1024
+
+/* A summary is compared with this many of its node. */
+#define RECENT_MAX 8
 
 /* The fields of a summary, by their types. Each list ends with NULL. */
 struct fields {
@@ -19,12 +23,11 @@ struct fields {
 
 static const struct fields for_findings = {
 	.strings = {"state", "wanted", "node", "owner", "seen_node", "reason", "detail",
-		"readiness", "waiver", "migration", "colocation", "copy_of", "address",
-		"failed_at"},
+		"readiness", "waiver", "migration", "colocation", "address", "failed_at"},
 	.numbers = {"failures", "stop_agreed"},
 	.flags = {"shared", "vm", "withdrawn", "maintenance"},
 	.lists = {"constraints", "left"},
-	.objects = {"ports", "secrets", "files"}};
+	.objects = {"secrets", "files"}};
 
 static const struct fields for_host = {.strings = {"manager", "unit", "group", "address"},
 	.lists = {"constraints"},
@@ -34,7 +37,7 @@ struct reader {
 	enum summary_use use;
 	int64_t now_ms;
 	json_t *services; /* borrowed */
-	json_t *last;     /* owned; the last summary of each node */
+	json_t *last;     /* owned; for each node, a list of its last different summaries */
 	json_t *draft;    /* owned; turned into each summary in turn, which mostly changes little */
 	bool has_failed;
 };
@@ -93,8 +96,6 @@ static void copy_json(
 static void copy_fields(struct reader *reader, const struct fields *fields,
 	const blx_list_entry *entry, const blx_record *record)
 {
-	/* JSON can spell a name differently only with a backslash. */
-	bool has_escapes = memchr(entry->value, '\\', entry->value_len) != NULL;
 	const char *const *name;
 
 	for (name = fields->strings; *name != NULL; name++) {
@@ -110,17 +111,12 @@ static void copy_fields(struct reader *reader, const struct fields *fields,
 		copy_json(reader, record, *name, blx_record_count(record, *name) > 0);
 	}
 	for (name = fields->objects; *name != NULL; name++) {
-		copy_json(reader, record, *name,
-			has_escapes || memmem(entry->value, entry->value_len, *name,
-					       strlen(*name)) != NULL);
+		copy_json(reader, record, *name, blx__entry_may_have(entry, *name));
 	}
 }
 
-static void derive_fields(struct reader *reader, const char *name, const blx_record *record)
+static void derive_verdicts(struct reader *reader, const char *name, const blx_record *record)
 {
-	bool has_age = reader->use == SUMMARY_FOR_PANELS ||
-		       !blx__field_is(reader->draft, "state", blx_record_text(record, "wanted"));
-	int64_t since_ns = has_age ? blx_record_integer(record, "timestamp") : 0;
 	blx_error error = BLX_ERROR_INIT;
 	bool is_invalid = blx_record_count(record, "constraints") > 0 &&
 			  blx_definition_check(record, name, &error) == BLX_EINVAL;
@@ -130,6 +126,44 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 	set_flag(reader, "restart_pending",
 		blx_service_is_restart_pending(record, &is, NULL) == 0 && is);
 	set_string(reader, "definition_error", is_invalid ? error.message : NULL);
+}
+
+void blx__summary_add_verdicts(json_t *service, const char *name, const blx_record *record)
+{
+	derive_verdicts(&(struct reader){.draft = service}, name, record);
+}
+
+static bool has_string(const blx_record *record, const char *name)
+{
+	const char *string = blx_record_text(record, name);
+
+	return string != NULL && string[0] != '\0';
+}
+
+static bool has_ports(const blx_list_entry *entry, const blx_record *record)
+{
+	char *text = NULL;
+	bool has = blx__entry_may_have(entry, "ports") &&
+		   blx_record_json(record, "ports", &text, NULL) == 0 &&
+		   strncmp(text, "{\"", 2) == 0;
+
+	blx_free(text);
+	return has;
+}
+
+/* Flags stand for values that would make most summaries differ. */
+static void derive_fields(
+	struct reader *reader, const blx_list_entry *entry, const blx_record *record)
+{
+	bool has_age = reader->use == SUMMARY_FOR_PANELS ||
+		       !blx__field_is(reader->draft, "state", blx_record_text(record, "wanted"));
+	int64_t since_ns = has_age ? blx_record_integer(record, "timestamp") : 0;
+	bool is_vm = json_object_get(reader->draft, "vm") != NULL;
+
+	derive_verdicts(reader, entry->name, record);
+	set_flag(reader, "is_copy", has_string(record, "copy_of"));
+	set_flag(reader, "has_ports", has_ports(entry, record));
+	set_flag(reader, "has_guest_address", is_vm && has_string(record, "guest_address"));
 	set_number(reader, "epoch", blx_record_integer(record, "epoch") > 0); /* was ever started */
 	set_number(reader, "state_ms", since_ns != 0 ? reader->now_ms - since_ns / 1000000 : 0);
 }
@@ -140,13 +174,21 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 static json_t *share_draft(struct reader *reader)
 {
 	const char *node = blx__field_string(reader->draft, "node");
-	json_t *summary = json_object_get(reader->last, node);
+	json_t *recent = json_object_get(reader->last, node);
+	json_t *summary;
 
-	if (json_equal(summary, reader->draft)) {
-		return json_incref(summary);
+	for (size_t i = 0; (summary = json_array_get(recent, i)) != NULL; i++) {
+		if (json_equal(summary, reader->draft)) {
+			return json_incref(summary);
+		}
+	}
+	if (recent == NULL) {
+		(void)json_object_set_new(reader->last, node, json_array());
+		recent = json_object_get(reader->last, node);
 	}
 	summary = json_copy(reader->draft);
-	(void)json_object_set(reader->last, node, summary);
+	(void)json_array_insert(recent, 0, summary);
+	(void)json_array_remove(recent, RECENT_MAX);
 	return summary;
 }
 
@@ -154,16 +196,15 @@ static json_t *share_draft(struct reader *reader)
 static void add_entry(struct reader *reader, const blx_list_entry *entry)
 {
 	blx_record *record = NULL;
-	int rv = entry->value != NULL ? blx_record_create(BLX_RECORD_SERVICE, entry->value,
-						entry->value_len, &record, NULL)
-				      : BLX_EINVAL;
+	int rv = blx_record_create(
+		BLX_RECORD_SERVICE, entry->value, entry->value_len, &record, NULL);
 
 	if (rv == 0 && reader->use == SUMMARY_FOR_HOST) {
 		copy_fields(reader, &for_host, entry, record);
 		set_flag(reader, "has_command", blx_record_count(record, "command") > 0);
 	} else if (rv == 0) {
 		copy_fields(reader, &for_findings, entry, record);
-		derive_fields(reader, entry->name, record);
+		derive_fields(reader, entry, record);
 	}
 	if (rv == BLX_ENOMEM || (rv == 0 && blx__field_set(reader->services, entry->name,
 						    share_draft(reader)) != 0)) {
@@ -177,27 +218,35 @@ int blx__summaries_read(
 {
 	struct reader reader = {
 		.use = use, .services = services, .last = json_object(), .draft = json_object()};
-	blx_list_opts opts = {.size = sizeof opts, .timeout_ms = PAGE_MS, .limit = PAGE_ENTRIES};
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	blx_list *page = NULL;
+	struct pager pager = {.client = client,
+		.dir = "/:services",
+		.opts = {.size = sizeof pager.opts, .timeout_ms = PAGE_MS, .limit = PAGE_ENTRIES}};
 	int rv;
 
-	do {
-		blx_list *before = page; /* it has opts.after */
-
-		page = NULL;
-		rv = blx_list_children(client, "/:services", &opts, &page, error);
-		blx_list_free(before);
-		reader.now_ms = blx__utc_now_ms();
-		for (size_t i = 0; rv == 0 && blx_list_at(page, i, &entry) == 0; i++) {
-			add_entry(&reader, &entry);
-			opts.after = entry.name;
+	while (blx__pager_next(&pager, error)) {
+		if (pager.next == 1 || reader.now_ms == 0) { /* equal times give equal summaries */
+			reader.now_ms = blx__utc_now_ms();
 		}
-	} while (rv == 0 && blx_list_more(page) && blx_list_count(page) > 0);
-	blx_list_free(page);
+		add_entry(&reader, &pager.entry);
+	}
+	rv = blx__pager_finish(&pager, 0);
 	json_decref(reader.last);
 	json_decref(reader.draft);
 	return rv == 0 && reader.has_failed
 		       ? blx__error_set(error, BLX_ENOMEM, "read the services: out of memory")
 		       : rv;
+}
+
+const char *blx__summary_served_name(
+	const char *name, const json_t *summary, char ret_name[BLX_NAME_SIZE])
+{
+	const char *dot = strrchr(name, '.');
+
+	if (dot == NULL || dot - name >= BLX_NAME_SIZE ||
+		json_object_get(summary, "is_copy") == NULL) {
+		return name;
+	}
+	memcpy(ret_name, name, (size_t)(dot - name));
+	ret_name[dot - name] = '\0';
+	return ret_name;
 }

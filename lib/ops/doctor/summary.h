@@ -20,4 +20,11 @@ enum summary_use {
 int blx__summaries_read(
 	blx_client *client, enum summary_use use, json_t *services, blx_error *error);
 
+/* Adds is_ready, restart_pending and definition_error to an object, as a summary has them. */
+void blx__summary_add_verdicts(json_t *service, const char *name, const blx_record *record);
+
+/* Returns the name that clients look up: that of a copy's deployment, and otherwise name itself. */
+const char *blx__summary_served_name(
+	const char *name, const json_t *summary, char ret_name[BLX_NAME_SIZE]);
+
 #endif

@@ -6,10 +6,10 @@
 #include "ops/doctor/scrape.h"
 #include "ops/base/status.h"
 #include "ops/doctor/sources.h"
+#include "ops/doctor/survey_site.h"
 #include "ops/doctor/unmet.h"
 #include "ops/base/utc.h"
 
-#include <blixard/discovery.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -80,25 +80,6 @@ static void add_members(blx_client *client, const json_t *status, json_t *survey
 	}
 }
 
-static void add_definition(const char *name, const blx_record *service, json_t *root)
-{
-	blx_error error = BLX_ERROR_INIT;
-	int is_pending = 0;
-	int is_ready = 0;
-
-	if (blx_service_is_ready(service, &is_ready, NULL) == 0 && is_ready) {
-		(void)json_object_set_new(root, "is_ready", json_true());
-	}
-	if (blx_service_is_restart_pending(service, &is_pending, NULL) == 0 && is_pending) {
-		(void)json_object_set_new(root, "restart_pending", json_true());
-	}
-	if (blx_record_count(service, "constraints") > 0 &&
-		blx_definition_check(service, name, &error) == BLX_EINVAL) {
-		(void)json_object_set_new(
-			root, "definition_error", blx__json_escaped(error.message));
-	}
-}
-
 /* Returns the record with all its fields; NULL if it is none. */
 static json_t *record_json(int kind, const blx_list_entry *entry)
 {
@@ -116,7 +97,7 @@ static json_t *record_json(int kind, const blx_list_entry *entry)
 		blx_free(text);
 	}
 	if (kind == BLX_RECORD_SERVICE) {
-		add_definition(entry->name, record, root);
+		blx__summary_add_verdicts(root, entry->name, record);
 	}
 	since_ns = blx_record_integer(record, kind == BLX_RECORD_MIGRATION  ? "state_at"
 					      : kind == BLX_RECORD_MIGRATED ? "ended_at"
@@ -149,13 +130,18 @@ int blx__survey_records(
 }
 
 /* dir: "/:" and the name of the field. */
+static void mark_unread(json_t *survey, const char *dir, const blx_error *error)
+{
+	add_unseen(survey, "", dir, error->message);
+	(void)json_object_set_new(survey, dir + 2, json_null());
+}
+
 static void add_records(blx_client *client, int kind, const char *dir, json_t *survey)
 {
 	blx_error error = BLX_ERROR_INIT;
 
 	if (blx__survey_records(client, kind, dir, json_object_get(survey, dir + 2), &error) != 0) {
-		add_unseen(survey, "", dir, error.message);
-		(void)json_object_set_new(survey, dir + 2, json_null());
+		mark_unread(survey, dir, &error);
 	}
 }
 
@@ -164,8 +150,7 @@ static void add_services(blx_client *client, enum summary_use use, json_t *surve
 	blx_error error = BLX_ERROR_INIT;
 
 	if (blx__summaries_read(client, use, json_object_get(survey, "services"), &error) != 0) {
-		add_unseen(survey, "", "/:services", error.message);
-		(void)json_object_set_new(survey, "services", json_null());
+		mark_unread(survey, "/:services", &error);
 	}
 }
 
@@ -294,22 +279,11 @@ static void add_migrated(blx_client *client, json_t *survey)
 static void add_deployments(blx_client *client, const blx_read_opts *opts, json_t *survey)
 {
 	blx_error error = BLX_ERROR_INIT;
-	json_t *by_name = json_object();
-	char *text = NULL;
-	int rv = blx_deployment_status(client, NULL, opts, &text, &error);
-	json_t *list = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+	int rv = blx__survey_add_deployments(client, opts, survey, &error);
 
 	if (rv != 0 && rv != BLX_EPERM && json_is_object(json_object_get(survey, "services"))) {
 		add_unseen(survey, "", "/:deployments", error.message);
 	}
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		json_t *status = json_array_get(list, i);
-
-		(void)json_object_set(by_name, blx__field_string(status, "name"), status);
-	}
-	(void)json_object_set_new(survey, "deployments", by_name);
-	json_decref(list);
-	blx_free(text);
 }
 
 /* Likewise. */
@@ -325,39 +299,6 @@ static void add_jobs(blx_client *client, const blx_read_opts *opts, json_t *surv
 		add_unseen(survey, "", "/:jobs", error.message);
 	}
 	blx_free(text);
-}
-
-static bool has_ports(const json_t *survey)
-{
-	const char *name;
-	json_t *service;
-
-	json_object_foreach(json_object_get(survey, "services"), name, service)
-	{
-		if (json_object_size(json_object_get(service, "ports")) > 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Other findings explain why the endpoints cannot be read. */
-static void add_served(blx_client *client, const blx_read_opts *opts, json_t *survey)
-{
-	blx_endpoint endpoint = BLX_ENDPOINT_INIT;
-	blx_endpoints *endpoints;
-	json_t *served;
-
-	if (!has_ports(survey) ||
-		blx_endpoints_get(client, NULL, NULL, opts, &endpoints, NULL) != 0) {
-		return;
-	}
-	served = json_object();
-	for (size_t i = 0; blx_endpoints_at(endpoints, i, &endpoint) == 0; i++) {
-		(void)json_object_set_new(served, endpoint.service, json_true());
-	}
-	(void)json_object_set_new(survey, "served", served);
-	blx_endpoints_free(endpoints);
 }
 
 static bool has_vms(const json_t *survey)
@@ -396,7 +337,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, enum summary_use u
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
 	blx__survey_mark_sources(client, &opts, survey);
-	add_served(client, &opts, survey);
+	blx__survey_add_served(survey);
 	add_migrated(client, survey);
 	add_deployments(client, &opts, survey);
 	add_jobs(client, &opts, survey);

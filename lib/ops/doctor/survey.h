@@ -11,11 +11,13 @@
  *	               by name: the record, and in state_ms how long it has had its state;
  *	               null if they could not be read
  *	               A service is only a summary (summary.h). It may also have is_ready,
+ *	               is_copy, has_ports, has_guest_address,
  *	               restart_pending, definition_error, unmet and missing_source
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	vms            likewise, if a service is a VM's, or no voter has a scheduler
  *	jobs           of blx_job_status()
- *	served         if a service has ports: true for each name that has a ready endpoint
+ *	served         by name with ports and a ready instance: whether it has an endpoint
+ *	deployments    by name: of blx_deployment_status(), only those that may be in trouble
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting

@@ -88,21 +88,22 @@ Test(findings, a_deployment_is_named_until_its_failed_version_is_reverted)
 	assert_finds(DEPLOYMENT("'rollout': 'Stopped', 'ready': 0"), "");
 }
 
-#define PORTS "'ports': {'http': 80}, 'wanted': 'Running', 'state': 'Running'"
+#define PORTS "'has_ports': true, 'wanted': 'Running', 'state': 'Running'"
 
 Test(findings, a_name_without_an_endpoint_is_named_once)
 {
 	static const char *const cases[][2] = {
 		{"{'served': {'s': true}, 'services': {'s': {'is_ready': true, " PORTS "}}}", ""},
-		{"{'served': {}, 'services': {'s': {'is_ready': true, " PORTS "}}}", "endpoints"},
+		{"{'served': {'s': false}, 'services': {'s': {'is_ready': true, " PORTS "}}}",
+			"endpoints"},
 		{"{'services': {'s': {'is_ready': true, " PORTS "}}}", ""},
 		{"{'served': {}, 'services': {'s': {'readiness': 'NotReady', " PORTS "}}}",
 			"not-ready"},
 		{"{'served': {}, 'deployments': {'d': {'ready': 0}}, 'services': {"
-		 "'d.1': {'copy_of': 'd', " PORTS "}, 'd.2': {'copy_of': 'd', " PORTS "}}}",
+		 "'d.1': {'is_copy': true, " PORTS "}, 'd.2': {'is_copy': true, " PORTS "}}}",
 			"endpoints!"},
 		{"{'served': {'d': true}, 'deployments': {'d': {'ready': 1}}, 'services': {"
-		 "'d.1': {'copy_of': 'd', " PORTS "}}}",
+		 "'d.1': {'is_copy': true, " PORTS "}}}",
 			""}};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

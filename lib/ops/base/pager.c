@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/base/pager.h"
+
+#include <string.h>
+
+static bool turn_page(struct pager *pager, blx_error *error)
+{
+	blx_list *last = pager->page; /* it has opts.after */
+
+	if (last != NULL && !blx_list_more(last)) {
+		return false;
+	}
+	pager->page = NULL;
+	pager->next = 0;
+	pager->code =
+		blx_list_children(pager->client, pager->dir, &pager->opts, &pager->page, error);
+	blx_list_free(last);
+	return pager->code == 0 && blx_list_count(pager->page) > 0;
+}
+
+bool blx__pager_next(struct pager *pager, blx_error *error)
+{
+	pager->entry.size = sizeof pager->entry;
+	while (pager->next < blx_list_count(pager->page) || turn_page(pager, error)) {
+		(void)blx_list_at(pager->page, pager->next++, &pager->entry);
+		pager->opts.after = pager->entry.name;
+		if (pager->entry.value != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* JSON can spell a word differently only with a backslash. */
+bool blx__entry_may_have(const blx_list_entry *entry, const char *word)
+{
+	return memmem(entry->value, entry->value_len, word, strlen(word)) != NULL ||
+	       memchr(entry->value, '\\', entry->value_len) != NULL;
+}
+
+int blx__pager_finish(struct pager *pager, int code)
+{
+	blx_list_free(pager->page);
+	pager->page = NULL;
+	return pager->code != 0 ? pager->code : code;
+}
