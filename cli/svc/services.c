@@ -289,7 +289,8 @@ static int svc_status(struct ctx *ctx)
 	char left[LEFT_SIZE];
 	bool well = !record_warn_elsewhere(ctx) &&
 		    blx_record_integer(service, "wanted") == blx_record_integer(service, "state") &&
-		    blx_record_integer(service, "reason") != BLX_REASON_CHECK_FAILED;
+		    blx_record_integer(service, "reason") != BLX_REASON_CHECK_FAILED &&
+		    blx_record_integer(service, "reason") != BLX_REASON_NODE_SILENT;
 	int rv = ctx->json ? out_json(ctx, stale_add(ctx, &stale, record_service_json(service)))
 			   : print_status(ctx, service, &stale);
 
@@ -304,8 +305,9 @@ static int svc_status(struct ctx *ctx)
 
 const struct verb verb_svc_status = {"svc", "status", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "show the state of a service and its reason",
-	.notes = "Exit 1: the service is not in the wanted state, or fails its check. Exit 3: the\n"
-		 "member has no leader, so the state is stale.\n",
+	.notes = "Exit 1: the service is not in the wanted state, fails its check, or is on a "
+		 "silent\n"
+		 "host. Exit 3: the member has no leader, so the state is stale.\n",
 	.opts = opts_consistent, .run = svc_status};
 
 #define ANSWER_NO (-1)

@@ -267,7 +267,7 @@ static int vm_status(struct ctx *ctx)
 	must_have_memory(ctx, vm != NULL, "read the record");
 	(void)blx_vm_find_tie(record, &tie, NULL);
 	is_well = !record_warn_elsewhere(ctx) && !status_is(vm, "reason", "CheckFailed") &&
-		  !is_paused(vm) &&
+		  !status_is(vm, "reason", "NodeSilent") && !is_paused(vm) &&
 		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
 	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
 		       : print_status(ctx, vm, &tie, &stale);

@@ -74,6 +74,9 @@ net_mend 3
 until_true 60 svc_runs 2 web 'n2|n3'
 diagnosed "the service db waits for n1" b
 diagnosed "blixard node confirm-off" b
+expect 1 "its silent host" b svc status db
+[ "$(b svc status db -o json | jq .ready)" = false ] || fail "db is ready on a silent host"
+expect 0 n1 b svc endpoints db # it may well run there
 for name in db cmd; do b svc set "$name" --without-quorum failover; done
 all_run db cmd held born
 is db owner n1 || fail "$(b svc show db)"

@@ -22,6 +22,12 @@ static int no_memory(int kind, blx_error *error)
 
 /* ---- from and to structs --------------------------------------------------------------- */
 
+/* A service that stays keeps the last report of a silent host. */
+static bool is_known_ready(const struct blx__service *service)
+{
+	return blx__service_is_ready(service) && service->reason != BLX_REASON_NODE_SILENT;
+}
+
 int blx__record_wrap(
 	int kind, const void *from, uint64_t revision, blx_record **ret_record, blx_error *error)
 {
@@ -33,7 +39,7 @@ int blx__record_wrap(
 	}
 	record->kind = kind;
 	record->revision = revision;
-	record->is_ready = kind == BLX_RECORD_SERVICE && blx__service_is_ready(from);
+	record->is_ready = kind == BLX_RECORD_SERVICE && is_known_ready(from);
 	record->is_restart_pending =
 		kind == BLX_RECORD_SERVICE && blx__service_is_restart_pending(from);
 	record->root = blx__record_write(blx__record_of(kind), from, &why);
