@@ -15,7 +15,8 @@ dep_criterion = declare_dependency(dependencies: dependency('criterion'),
 lib_test_support = static_library('blx-test-support', files('support/desk.c', 'support/dirs.c', 'support/manual_loop.c',
     'support/pipe_net.c', 'support/port.c', 'support/rules.c', 'support/scarce.c',
     'support/script.c', 'support/seed.c', 'support/test.c'),
-  include_directories: [inc_tests, inc_lib, inc_public], dependencies: [dep_criterion, dep_jansson])
+  include_directories: [inc_tests, inc_lib, inc_public], link_with: lib_sim,
+  dependencies: [dep_criterion, dep_jansson])
 
 # What a test needs that makes whole members, or parts of one.
 member_libs = blixard_layers + [lib_test_support]

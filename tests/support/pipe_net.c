@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/pipe_net.h"
 
-#include "core/base/assert.h"
-#include "core/base/error.h"
-#include "core/base/mem.h"
+#include "sim/world/conn.h"
+#include "sim/world/memory.h"
 #include "support/test.h"
 
 #include <stddef.h>
@@ -11,32 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct blx__stream {
-	struct blx__list link;
-	struct pipe_net *net;
-	struct blx__stream *other; /* NULL: not there yet, or gone */
-	const struct blx__stream_cbs *cbs;
-	void *data;
-	char address[128];
-	bool dialling;
-	bool closing;
-	bool ended; /* the other end is gone */
-	bool paused;
-	const uint8_t *out; /* borrowed: being written */
-	size_t out_len;
-	uint8_t *in; /* owned: arrived, not read */
-	size_t in_len;
-	size_t in_cap;
-	int status;
-	const char *text;
-};
+/* By the network's clock. It dwarfs all other delays, so all connections advance in step. */
+#define LATENCY_NS SIM_S
 
-struct blx__listener {
+struct write {
 	struct blx__list link;
-	struct pipe_net *net;
-	char address[128];
-	blx__accept_cb cb;
-	void *data;
+	struct blx__stream *stream; /* borrowed */
+	const uint8_t *bytes;       /* borrowed until on_written */
+	size_t len;
 };
 
 /* ---- jobs ---- */
@@ -63,257 +44,138 @@ static void on_submit(struct blx__env *env, enum blx__queue queue, struct blx__w
 
 /* ---- streams ---- */
 
-static struct blx__stream *stream_create(struct pipe_net *net, const char *address)
+static struct pipe_net *net_of(struct sim_net *sim)
 {
-	struct blx__stream *stream = calloc(1, sizeof *stream);
-
-	cr_assert_not_null(stream);
-	stream->net = net;
-	(void)snprintf(stream->address, sizeof stream->address, "%s", address);
-	blx__list_push_back(&net->streams, &stream->link);
-	net->streams_count++;
-	return stream;
-}
-
-static void stream_end(struct blx__stream *stream, int status, const char *text)
-{
-	if (!stream->closing) {
-		stream->closing = true;
-		stream->status = status;
-		stream->text = text;
-	}
-}
-
-static int on_listen(struct blx__net *table, const char *address, blx__accept_cb cb, void *data,
-	struct blx__listener **ret_listener, blx_error *error)
-{
-	struct pipe_net *net = table->impl;
-	struct blx__listener *listener;
-	struct blx__list *link;
-
-	blx__list_foreach (link, &net->listeners) {
-		listener = blx__container_of(link, struct blx__listener, link);
-		if (strcmp(listener->address, address) == 0) {
-			return blx__error_set(error, BLX_EINUSE, "listen at %s: taken", address);
-		}
-	}
-	listener = calloc(1, sizeof *listener);
-	cr_assert_not_null(listener);
-	listener->net = net;
-	listener->cb = cb;
-	listener->data = data;
-	(void)snprintf(listener->address, sizeof listener->address, "%s", address);
-	blx__list_push_back(&net->listeners, &listener->link);
-	*ret_listener = listener;
-	return 0;
-}
-
-static const char *on_listener_address(struct blx__listener *listener)
-{
-	return listener->address;
-}
-
-static void on_listener_close(struct blx__listener *listener)
-{
-	blx__list_remove(&listener->link);
-	free(listener);
+	return blx__container_of(sim, struct pipe_net, sim);
 }
 
 static int on_connect(struct blx__net *table, const char *address,
 	const struct blx__channel *channel, const struct blx__stream_cbs *cbs, void *data,
 	struct blx__stream **ret_stream, blx_error *error)
 {
-	struct blx__stream *stream;
+	const struct blx__net_ops *ops = ((struct sim_host *)table->impl)->table.ops;
 
 	cr_assert_null(channel, "the streams of this net are plain");
 	if (strchr(address, ':') == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "%s: not an address", address);
 	}
-	stream = stream_create(table->impl, address);
-	stream->cbs = cbs;
-	stream->data = data;
-	stream->dialling = true;
-	*ret_stream = stream;
+	/* The host dials itself, and the address chooses among its listeners. */
+	cr_assert_eq(ops->connect(table, "10.0.0.1:1", NULL, cbs, data, ret_stream, error), 0);
+	free((*ret_stream)->conn->address);
+	(*ret_stream)->conn->address = sim_text(address);
 	return 0;
 }
 
-static void on_accept(struct blx__stream *stream, const struct blx__stream_cbs *cbs, void *data)
-{
-	stream->cbs = cbs;
-	stream->data = data;
-}
-
+/* There is no send buffer: a stream that closes before on_written loses the rest. */
 static void on_write(struct blx__stream *stream, const uint8_t *bytes, size_t len)
 {
-	cr_assert_null(stream->out, "one write at a time");
-	cr_assert_gt(len, 0);
-	stream->net->writes++;
-	stream->out = bytes;
-	stream->out_len = len;
-}
+	struct pipe_net *net = net_of(stream->conn->net);
+	struct write *write = sim_alloc(sizeof *write);
+	struct blx__list *link;
 
-static void on_read_pause(struct blx__stream *stream, bool pause)
-{
-	stream->paused = pause;
+	blx__list_foreach (link, &net->pending) {
+		cr_assert(blx__container_of(link, struct write, link)->stream != stream,
+			"one write at a time");
+	}
+	cr_assert(stream->connected && len > 0);
+	*write = (struct write){.stream = stream, .bytes = bytes, .len = len};
+	blx__list_push_back(&net->pending, &write->link);
+	net->writes++;
 }
 
 static void on_far_end(struct blx__stream *stream, struct blx__far_end *ret_far_end)
 {
+	const struct pipe_net *net = net_of(stream->conn->net);
+
 	*ret_far_end = (struct blx__far_end){.kind = BLX__FAR_UNKNOWN};
-	if (strncmp(stream->address, "unix:", 5) == 0) {
+	if (strncmp(stream->conn->address, "unix:", 5) == 0) {
 		ret_far_end->kind = BLX__FAR_USER;
-		ret_far_end->uid = stream->net->uid;
-	} else if (stream->net->from != NULL) {
-		(void)snprintf(
-			ret_far_end->address, sizeof ret_far_end->address, "%s", stream->net->from);
+		ret_far_end->uid = net->uid;
+	} else if (net->from != NULL) {
+		(void)snprintf(ret_far_end->address, sizeof ret_far_end->address, "%s", net->from);
 	}
 }
 
-static void on_set_trust(struct blx__net *table, const struct blx__trust *trust)
+/* The network frees a stream in its close event, so the stream's write ends there. */
+static bool on_enter(struct sim_host *host, struct sim_event *event)
 {
+	struct blx__list *link;
+	struct blx__list *tmp;
+
+	blx__list_foreach_safe (link, tmp, &net_of(host->net)->pending) {
+		struct write *write = blx__container_of(link, struct write, link);
+
+		if (event == &write->stream->close_event) {
+			blx__list_remove(link);
+			free(write);
+		}
+	}
+	return true;
 }
 
-static void on_close(struct blx__stream *stream)
+static void on_leave(struct sim_host *host)
 {
-	stream_end(stream, BLX_ECANCELED, "closed");
 }
-
-static const struct blx__net_ops net_ops = {
-	.listen = on_listen,
-	.listener_address = on_listener_address,
-	.set_trust = on_set_trust,
-	.listener_close = on_listener_close,
-	.connect = on_connect,
-	.accept = on_accept,
-	.write = on_write,
-	.read_pause = on_read_pause,
-	.far_end = on_far_end,
-	.close = on_close,
-};
 
 /* ---- what moves ---- */
 
-static size_t piece_of(struct pipe_net *net, size_t len)
+static size_t piece_of(struct sim_net *sim, size_t len)
 {
+	struct pipe_net *net = net_of(sim);
 	size_t most = net->piece_max == 0 || net->piece_max > len ? len : net->piece_max;
 
 	return net->piece_max == 0 ? len : 1 + (size_t)blx__rng_below(&net->loop.rng, most);
 }
 
-static void gone(struct blx__stream *stream)
+static void send_piece(struct pipe_net *net, struct write *write)
 {
-	blx__list_remove(&stream->link);
-	stream->net->streams_count--;
-	if (stream->other != NULL) {
-		stream->other->ended = true;
-		stream->other->other = NULL;
+	size_t len = piece_of(&net->sim, write->len);
+	uint8_t *piece = memcpy(sim_resize(NULL, len), write->bytes, len);
+
+	if (net->tap != NULL) {
+		net->tap(piece, len, net->tap_data);
 	}
-	if (stream->cbs != NULL) {
-		stream->cbs->on_close(stream, stream->status, stream->text, stream->data);
-	}
-	free(stream->in);
-	free(stream);
-}
-
-static void dial(struct blx__stream *stream)
-{
-	struct pipe_net *net = stream->net;
-	struct blx__list *link;
-
-	stream->dialling = false;
-	blx__list_foreach (link, &net->listeners) {
-		struct blx__listener *listener =
-			blx__container_of(link, struct blx__listener, link);
-
-		if (strcmp(listener->address, stream->address) == 0) {
-			stream->other = stream_create(net, stream->address);
-			stream->other->other = stream;
-			listener->cb(listener, stream->other, listener->data);
-			stream->cbs->on_connect(stream, stream->data);
-			return;
-		}
-	}
-	stream_end(stream, BLX__ENOBODY, "connect: nobody listens");
-}
-
-static void move_out(struct blx__stream *stream)
-{
-	struct blx__stream *to = stream->other;
-	size_t len = piece_of(stream->net, stream->out_len);
-
-	if (to != NULL && !to->closing) {
-		if (to->in_len + len > to->in_cap) {
-			to->in_cap = (to->in_len + len) * 2;
-			to->in = realloc(to->in, to->in_cap);
-			cr_assert_not_null(to->in);
-		}
-		memcpy(to->in + to->in_len, stream->out, len);
-		if (stream->net->tap != NULL) {
-			stream->net->tap(to->in + to->in_len, len, stream->net->tap_data);
-		}
-		to->in_len += len;
-	}
-	stream->out += len;
-	stream->out_len -= len;
-	if (stream->out_len == 0) {
-		stream->out = NULL;
-		stream->cbs->on_written(stream, stream->data);
-	}
-}
-
-static void move_in(struct blx__stream *stream)
-{
-	size_t len = piece_of(stream->net, stream->in_len);
-	uint8_t *piece = malloc(len); /* of its very length: reading on is noticed */
-
-	cr_assert_not_null(piece);
-	memcpy(piece, stream->in, len);
-	memmove(stream->in, stream->in + len, stream->in_len - len);
-	stream->in_len -= len;
-	stream->cbs->on_read(stream, piece, len, stream->data);
+	sim_pipe_put(&write->stream->conn->pipes[1 - write->stream->side], CHUNK_DATA, piece, len);
 	free(piece);
+	write->bytes += len;
+	write->len -= len;
 }
 
-static bool can_read(const struct blx__stream *stream)
+static bool writes_step(struct pipe_net *net)
 {
-	return stream->cbs != NULL && !stream->paused && !stream->net->cut;
-}
+	struct write *write;
 
-/* False: there is nothing to do for this one. */
-static bool stream_step(struct blx__stream *stream)
-{
-	struct pipe_net *net = stream->net;
-
-	if (stream->closing) {
-		gone(stream);
-	} else if (stream->dialling && !net->cut) {
-		dial(stream);
-	} else if (stream->out_len > 0 && !net->cut && !net->stalled) {
-		move_out(stream);
-	} else if (stream->in_len > 0 && can_read(stream)) {
-		move_in(stream);
-	} else if (stream->ended && stream->in_len == 0 && can_read(stream)) {
-		stream_end(stream, BLX_OK, "closed by the peer");
-	} else {
+	if (net->cut || net->stalled || blx__list_empty(&net->pending)) {
 		return false;
+	}
+	write = blx__container_of(blx__list_pop_front(&net->pending), struct write, link);
+	if (!write->stream->closing) {
+		send_piece(net, write);
+	}
+	if (write->len > 0) {
+		blx__list_push_back(&net->pending, &write->link);
+	} else {
+		write->stream->cbs->on_written(write->stream, write->stream->data);
+		free(write);
 	}
 	return true;
 }
 
-/* They take turns. */
+/* While the link is cut, streams still close, but the retries of the network would never end. */
+static bool events_step(struct pipe_net *net)
+{
+	if (net->cut != net->sim.links[0][0].cut) {
+		sim_net_cut(&net->sim, 0, 0, net->cut);
+	}
+	return net->world.events.count > 0 &&
+	       sim_world_step(&net->world, net->cut ? net->world.now_ns + SIM_US : UINT64_MAX);
+}
+
 static bool streams_step(struct pipe_net *net)
 {
-	unsigned count = net->streams_count;
-
-	while (count-- > 0) {
-		struct blx__list *link = blx__list_pop_front(&net->streams);
-
-		blx__list_push_back(&net->streams, link);
-		if (stream_step(blx__container_of(link, struct blx__stream, link))) {
-			return true;
-		}
-	}
-	return false;
+	cr_assert_not(net->world.failed, "%s", net->world.failure);
+	net->writes_next = !net->writes_next;
+	return (net->writes_next && writes_step(net)) || events_step(net) || writes_step(net);
 }
 
 static bool posts_step(struct pipe_net *net)
@@ -354,17 +216,42 @@ void pipe_net_pass(struct pipe_net *net, uint64_t ms)
 	net->loop.now_ns = until;
 }
 
-void pipe_net_break(struct pipe_net *net)
+unsigned pipe_net_streams(const struct pipe_net *net)
 {
 	struct blx__list *link;
+	unsigned count = 0;
 
-	blx__list_foreach (link, &net->streams) {
-		stream_end(
-			blx__container_of(link, struct blx__stream, link), BLX_ECONNECT, "reset");
+	blx__list_foreach (link, &net->sim.conns) {
+		const struct conn *conn = blx__container_of(link, struct conn, link);
+
+		count += conn->ends[0] != NULL && conn->ends[1] != NULL ? 2 : 1;
 	}
+	return count;
+}
+
+void pipe_net_break(struct pipe_net *net)
+{
+	sim_net_reset(&net->sim, 0, 0);
 }
 
 /* ---- the whole ---- */
+
+static void network_init(struct pipe_net *net, uint64_t seed)
+{
+	struct sim_event first = {0};
+
+	sim_world_init(&net->world, seed, NULL);
+	/* Allocates the queue of events, before a test makes allocations fail. */
+	sim_event_at(&net->world, &first, 0);
+	sim_event_cancel(&net->world, &first);
+	sim_net_init(&net->sim, &net->world);
+	net->sim.links[0][0].latency_ns = LATENCY_NS;
+	net->sim.give_up_ns = UINT64_MAX / 4;
+	net->sim.read_len = piece_of;
+	sim_host_init(&net->host, &net->sim, 0, "the test");
+	net->host.enter = on_enter;
+	net->host.leave = on_leave;
+}
 
 void pipe_net_init(struct pipe_net *net, uint64_t seed)
 {
@@ -372,17 +259,22 @@ void pipe_net_init(struct pipe_net *net, uint64_t seed)
 	manual_loop_init(&net->loop, seed, &net->env);
 	net->loop.now_ns = 1000000000;
 	net->loop.ops.submit = on_submit;
-	net->net = (struct blx__net){.ops = &net_ops, .impl = net};
+	network_init(net, seed);
+	net->ops = *net->host.table.ops;
+	net->ops.connect = on_connect;
+	net->ops.write = on_write;
+	net->ops.far_end = on_far_end;
+	net->ops.trip_ns = NULL;
+	net->net = (struct blx__net){.ops = &net->ops, .impl = &net->host};
 	net->env.net = &net->net;
-	blx__list_init(&net->streams);
-	blx__list_init(&net->listeners);
+	blx__list_init(&net->pending);
 }
 
 void pipe_net_finish(struct pipe_net *net)
 {
 	pipe_net_run(net);
-	cr_assert(blx__list_empty(&net->streams), "a stream is left");
-	cr_assert(blx__list_empty(&net->listeners), "a listener is left");
+	cr_assert(sim_host_idle(&net->host), "a stream or a listener is left");
 	cr_assert_eq(net->loop.timers.count, 0, "a timer is left");
+	sim_world_finish(&net->world);
 	manual_loop_finish(&net->loop);
 }

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A net of streams in memory, on a manual loop. Bytes move when the test runs it, in pieces of any
- * size; every piece is handed over in memory of exactly its length. Streams that the test opens
- * through the table itself play a peer of any manners.
- *
- * sim/world/net.h cannot replace it: that models links between hosts, on which bytes take a random
- * time, and this one models single calls of a socket, which take none.
+ * One host of the simulator's network (sim/world/net.h), which has every address, on a manual loop.
+ * Bytes move when the test runs it, in pieces of any size. The network has a clock of its own, so
+ * for the code under test that takes no time. Streams that the test opens through the table itself
+ * play a peer.
  */
 #ifndef BLX_TESTS_PIPE_NET_H
 #define BLX_TESTS_PIPE_NET_H
 
-#include "core/os/stream.h"
+#include "sim/world/net.h"
 #include "support/manual_loop.h"
 
 #include <stdbool.h>
@@ -20,15 +18,19 @@ struct pipe_net {
 	struct blx__env env; /* what is tested gets this */
 	struct blx__net net;
 	struct manual_loop loop;
-	struct blx__list streams;
-	struct blx__list listeners;
+	struct blx__net_ops ops;
+	struct sim_world world;
+	struct sim_net sim;
+	struct sim_host host;
+	struct blx__list pending; /* writes that the network has not taken in full */
+	bool writes_next;         /* writes and the network's events take turns */
+
 	size_t piece_max; /* 0: as much as there is; else pieces of 1 to so many bytes */
 	bool cut;         /* nothing arrives */
 	bool stalled;     /* what is written is not taken */
 	uint32_t uid;     /* at the other end of unix streams */
 	const char *from; /* the address at the other end of TCP streams; NULL: unknown */
 	unsigned writes;  /* that were asked for */
-	unsigned streams_count;
 	/* Sees all bytes on their way, and may change them. NULL: nobody does. */
 	void (*tap)(uint8_t *bytes, size_t len, void *data);
 	void *tap_data;
@@ -45,6 +47,9 @@ void pipe_net_run(struct pipe_net *net);
 
 /* Runs, with so much time passing. */
 void pipe_net_pass(struct pipe_net *net, uint64_t ms);
+
+/* Counts the open ends of all connections. */
+unsigned pipe_net_streams(const struct pipe_net *net);
 
 /* All connections that stand break. */
 void pipe_net_break(struct pipe_net *net);

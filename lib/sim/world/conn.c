@@ -211,11 +211,36 @@ static void arrive_data(struct blx__stream *stream, struct pipe *pipe, struct ch
 	}
 }
 
+/* The read may span several writes. Its buffer has no spare byte, so sanitizers see an overrun. */
+static void arrive_chosen(struct blx__stream *stream, struct pipe *pipe, const struct chunk *first)
+{
+	size_t len = pipe->conn->net->read_len(pipe->conn->net, pipe->bytes - first->at);
+	uint8_t *bytes = sim_resize(NULL, len);
+
+	for (size_t at = 0; at < len;) {
+		struct chunk *chunk = blx__container_of(pipe->chunks.next, struct chunk, link);
+		size_t n = chunk->len - chunk->at < len - at ? chunk->len - chunk->at : len - at;
+
+		memcpy(bytes + at, chunk->bytes + chunk->at, n);
+		at += n;
+		chunk->at += n;
+		if (chunk->at == chunk->len) {
+			pipe_drop(pipe, chunk);
+		}
+	}
+	stream->cbs->on_read(stream, bytes, len, stream->data);
+	free(bytes);
+}
+
 static void arrive(struct blx__stream *stream, struct pipe *pipe, struct chunk *chunk)
 {
 	switch (chunk->kind) {
 	case CHUNK_DATA:
-		arrive_data(stream, pipe, chunk);
+		if (pipe->conn->net->read_len != NULL) {
+			arrive_chosen(stream, pipe, chunk);
+		} else {
+			arrive_data(stream, pipe, chunk);
+		}
 		break;
 	case CHUNK_CONNECTED:
 		pipe_drop(pipe, chunk);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * One connection of the virtual network: its two ends, and the bytes on their way between them.
- * Only world/net.c uses it, which has the hosts, their listeners and the links.
+ * world/net.c has the hosts, their listeners and the links.
  */
 #ifndef BLX_SIM_CONN_H
 #define BLX_SIM_CONN_H

@@ -44,6 +44,9 @@ struct sim_net {
 	uint64_t messages;   /* counters */
 	uint64_t bytes;
 	uint64_t resets;
+	/* Chooses how many of the len bytes in flight one read gets, at least 1. NULL: a read gets
+	 * one write, or by chance a part of it. */
+	size_t (*read_len)(struct sim_net *net, size_t len);
 };
 
 /* What the network needs to know of a host; inside of what a host is. */

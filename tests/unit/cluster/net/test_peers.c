@@ -56,7 +56,7 @@ PEERS_TEST(all_members_of_a_configuration_find_each_other_by_one_connection_each
 	cr_assert(connected(1, 2));
 	cr_assert(connected(1, 3));
 	cr_assert(connected(2, 3));
-	cr_assert_eq(net.streams_count, 2 * 3);
+	cr_assert_eq(pipe_net_streams(&net), 2 * 3);
 	cr_assert_eq(members[1].lost[2], 0);
 	cr_assert_gt(blx__peers_heard_ns(members[1].peers, 2), 0);
 	cr_assert_eq(blx__peers_heard_ns(members[1].peers, 9), 0);
@@ -82,7 +82,7 @@ PEERS_TEST(when_both_dial_at_once_the_connection_of_the_larger_id_stays)
 	cr_assert(connected(1, 2));
 	cr_assert(connected(1, 3));
 	cr_assert(connected(2, 3));
-	cr_assert_eq(net.streams_count, 2 * 3);
+	cr_assert_eq(pipe_net_streams(&net), 2 * 3);
 	cr_assert_eq(blx__peers_send(members[2].peers, 1, BLX__KIND_RAFT, "x", 1), 0);
 	cr_assert_eq(blx__peers_send(members[1].peers, 2, BLX__KIND_RAFT, "x", 1), 0);
 	pipe_net_run(&net);
