@@ -13,7 +13,7 @@ dep_criterion = declare_dependency(dependencies: dependency('criterion'),
   link_args: meson.is_cross_build() ? [] : cc.get_supported_link_arguments('-fuse-ld=gold'))
 
 lib_test_support = static_library('blx-test-support', files('support/desk.c', 'support/dirs.c', 'support/manual_loop.c',
-    'support/pipe_net.c', 'support/port.c', 'support/rules.c', 'support/scarce.c',
+    'support/faulty_files.c', 'support/pipe_net.c', 'support/port.c', 'support/rules.c', 'support/scarce.c',
     'support/script.c', 'support/seed.c', 'support/test.c'),
   include_directories: [inc_tests, inc_lib, inc_public], link_with: lib_sim,
   dependencies: [dep_criterion, dep_jansson])

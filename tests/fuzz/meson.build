@@ -6,7 +6,7 @@ fuzz_names = ['agentd', 'applyfile',
   'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql',
   'text', 'token', 'txnfile', 'value', 'wal', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',
-  '../support/manual_loop.c', '../unit/cluster/wal/fake.c',
+  '../support/faulty_files.c', '../support/manual_loop.c', '../unit/cluster/wal/fake.c',
   '../../cli/shell/words.c', '../../daemons/helper/facts.c',
   '../../daemons/helper/facts_command.c', '../../daemons/helper/script.c')
 foreach name : fuzz_names

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Disks that are full or fail, memory that runs out, and calls that are canceled. */
+#include "support/faulty_files.h"
 #include "support/test.h"
 
 #include "images.h"
@@ -17,125 +18,23 @@
 
 /* The host's files, of which the calls_left-th call fails with code, and all after it. */
 struct faulty {
-	struct blx__files files;
+	struct faulty_files disk;
 	int calls_left;
 	int code;
-	int reads_left; /* canceling_read() only */
 };
 
-static bool fails(const struct blx__files *files, blx_error *error)
+static int fail_when_due(enum file_call call, const char *path, void *data)
 {
-	struct faulty *faulty = files->impl;
+	struct faulty *faulty = data;
 
-	if (faulty->calls_left > 0) {
-		faulty->calls_left--;
-		return false;
-	}
-	(void)blx__error_set(error, faulty->code, "made to fail");
-	return true;
-}
-
-static int code_of(const struct blx__files *files)
-{
-	return ((const struct faulty *)files->impl)->code;
-}
-
-static int faulty_open(const struct blx__files *files, const char *path, unsigned flags,
-	struct blx__file **ret_file, blx_error *error)
-{
-	struct faulty *faulty = files->impl;
-	int rv;
-
-	if (fails(files, error)) {
-		return faulty->code;
-	}
-	rv = blx__files_posix.ops->open(&blx__files_posix, path, flags, ret_file, error);
-	if (rv == BLX_OK) {
-		(*ret_file)->files = files;
-	}
-	return rv;
-}
-
-static void faulty_close(struct blx__file *file)
-{
-	file->files = &blx__files_posix;
-	blx__files_posix.ops->close(file);
-}
-
-static int faulty_write(
-	struct blx__file *file, const void *data, size_t len, uint64_t offset, blx_error *error)
-{
-	return fails(file->files, error)
-		       ? code_of(file->files)
-		       : blx__files_posix.ops->write(file, data, len, offset, error);
-}
-
-static int faulty_read(struct blx__file *file, void *data, size_t len, uint64_t offset,
-	size_t *ret_len, blx_error *error)
-{
-	return fails(file->files, error)
-		       ? code_of(file->files)
-		       : blx__files_posix.ops->read(file, data, len, offset, ret_len, error);
-}
-
-static int faulty_sync(struct blx__file *file, blx_error *error)
-{
-	return fails(file->files, error) ? code_of(file->files)
-					 : blx__files_posix.ops->sync(file, error);
-}
-
-static int faulty_truncate(struct blx__file *file, uint64_t size, blx_error *error)
-{
-	return fails(file->files, error) ? code_of(file->files)
-					 : blx__files_posix.ops->truncate(file, size, error);
-}
-
-static int faulty_size(struct blx__file *file, uint64_t *ret_size, blx_error *error)
-{
-	return fails(file->files, error) ? code_of(file->files)
-					 : blx__files_posix.ops->size(file, ret_size, error);
-}
-
-static int faulty_rename(
-	const struct blx__files *files, const char *from, const char *to, blx_error *error)
-{
-	return fails(files, error)
-		       ? code_of(files)
-		       : blx__files_posix.ops->rename(&blx__files_posix, from, to, error);
-}
-
-static int faulty_remove(const struct blx__files *files, const char *path, blx_error *error)
-{
 	/* Removing works on a disk that is full or no longer writes data. */
-	return blx__files_posix.ops->remove(&blx__files_posix, path, error);
+	return call == CALL_REMOVE || faulty->calls_left-- > 0 ? 0 : faulty->code;
 }
-
-static int faulty_sync_dir(const struct blx__files *files, const char *path, blx_error *error)
-{
-	return fails(files, error) ? code_of(files)
-				   : blx__files_posix.ops->sync_dir(&blx__files_posix, path, error);
-}
-
-static const struct blx__files_ops faulty_ops = {
-	.open = faulty_open,
-	.close = faulty_close,
-	.write = faulty_write,
-	.read = faulty_read,
-	.sync = faulty_sync,
-	.truncate = faulty_truncate,
-	.size = faulty_size,
-	.rename = faulty_rename,
-	.remove = faulty_remove,
-	.sync_dir = faulty_sync_dir,
-};
 
 static void faulty_init(struct faulty *faulty, int calls, int code)
 {
-	*faulty = (struct faulty){
-		.files = {.ops = &faulty_ops, .impl = faulty},
-		.calls_left = calls,
-		.code = code,
-	};
+	*faulty = (struct faulty){.calls_left = calls, .code = code};
+	faulty_files_init(&faulty->disk, &blx__files_posix, fail_when_due, faulty);
 }
 
 /* Writes to an empty directory with the k-th call failing, for each k until it succeeds.
@@ -149,7 +48,7 @@ static void write_with_each_call_failing(int code)
 	saved_init(&s, images_regular(2000, 100));
 	for (calls = 0; rv != BLX_OK; calls++) {
 		struct faulty faulty;
-		struct blx__snapshot_ctl ctl = {.files = &faulty.files};
+		struct blx__snapshot_ctl ctl = {.files = &faulty.disk.files};
 		blx_error error = BLX_ERROR_INIT;
 		bool was_last;
 
@@ -176,21 +75,21 @@ static int straying_sync(struct blx__file *file, blx_error *error)
 {
 	if (strays_left > 0) {
 		strays_left--;
-		cr_assert_eq(faulty_write(file, "a stray line\n", 13, stray_offset, error), 0);
+		cr_assert_eq(blx__files_posix.ops->write(
+				     file, "a stray line\n", 13, stray_offset, error),
+			0);
 	}
-	return faulty_sync(file, error);
+	return blx__files_posix.ops->sync(file, error);
 }
 
 static int write_with_strays(struct saved *s, int strays, uint64_t offset, blx_error *error)
 {
-	struct blx__files_ops ops = faulty_ops;
-	struct faulty faulty;
-	struct blx__snapshot_ctl ctl = {.files = &faulty.files};
+	struct blx__files_ops ops = *blx__files_posix.ops;
+	struct blx__files files = {.ops = &ops};
+	struct blx__snapshot_ctl ctl = {.files = &files};
 	int rv;
 
-	faulty_init(&faulty, 1000000, BLX_EIO);
 	ops.sync = straying_sync;
-	faulty.files.ops = &ops;
 	strays_left = strays;
 	stray_offset = offset;
 	rv = saved_write(s, &ctl, NULL, error);
@@ -249,7 +148,7 @@ Test(faults, a_load_from_a_disk_that_fails_is_told_from_damage)
 	saved_init(&s, images_regular(2000, 100));
 	for (calls = 0; rv != BLX_OK; calls++) {
 		struct faulty faulty;
-		struct blx__snapshot_ctl ctl = {.files = &faulty.files};
+		struct blx__snapshot_ctl ctl = {.files = &faulty.disk.files};
 		struct blx__image *image;
 
 		faulty_init(&faulty, calls, BLX_EIO);
@@ -365,34 +264,30 @@ Test(faults, a_load_that_is_canceled_gives_nothing)
 }
 
 /* The cancel is set by the disk when so many calls were made: it hits every stage. */
-static int canceling_read(struct blx__file *file, void *data, size_t len, uint64_t offset,
-	size_t *ret_len, blx_error *error)
+static int cancel_when_due(enum file_call call, const char *path, void *data)
 {
-	struct faulty *faulty = file->files->impl;
+	int *reads_left = data;
 
-	if (faulty->reads_left-- == 0) {
+	if (call == CALL_READ && (*reads_left)-- == 0) {
 		atomic_store(&cancel, true);
 	}
-	return blx__files_posix.ops->read(file, data, len, offset, ret_len, error);
+	return 0;
 }
 
 Test(faults, a_load_can_be_canceled_at_each_read)
 {
-	struct blx__files_ops ops = faulty_ops;
 	struct saved s;
 	int calls;
 	int rv = BLX_ECANCELED;
 
-	ops.read = canceling_read;
 	saved_init(&s, images_regular(1000, 1000));
 	for (calls = 1; rv != BLX_OK; calls++) {
-		struct faulty faulty;
+		struct faulty_files faulty;
 		struct blx__snapshot_ctl ctl = {.files = &faulty.files, .cancel = &cancel};
 		struct blx__image *image;
+		int reads_left = calls;
 
-		faulty_init(&faulty, 1000000, BLX_EIO);
-		faulty.files.ops = &ops;
-		faulty.reads_left = calls;
+		faulty_files_init(&faulty, &blx__files_posix, cancel_when_due, &reads_left);
 		atomic_store(&cancel, false);
 		rv = blx__snapshot_load(s.path, &ctl, &image, NULL, NULL);
 		cr_assert(rv == BLX_OK || rv == BLX_ECANCELED, "read %d: %d", calls, rv);

@@ -7,12 +7,7 @@
 
 #include <stdlib.h>
 
-static const struct blx__files_ops *sim_ops; /* borrowed; the same for all disks */
-
-static struct fake *fake_of(const struct blx__files *files)
-{
-	return blx__container_of(files->impl, struct fake, disk);
-}
+#define READS (CALL_READ | CALL_SIZE | CALL_LIST)
 
 static struct sim_inode *inode_of(const struct fake *fake, const char *path)
 {
@@ -21,124 +16,42 @@ static struct sim_inode *inode_of(const struct fake *fake, const char *path)
 
 /* ---- faults -------------------------------------------------------------- */
 
-/* Turns the result of a call into an error if the power has failed. */
-static int end_call(const struct blx__files *files, int rv, const char *path, blx_error *error)
-{
-	return fake_of(files)->crashed ? blx__error_set(error, BLX_EIO, "%s: power lost", path)
-				       : rv;
-}
-
 /* Returns 0 if the call reaches the disk. That includes the call in which the power fails. */
-static int begin_call(
-	const struct blx__files *files, bool changes, const char *path, blx_error *error)
+static int count_call(struct fake *fake, bool changes)
 {
-	struct fake *fake = fake_of(files);
-
 	if (fake->crashed || (!changes && !fake->counts_reads)) {
-		return end_call(files, 0, path, error);
+		return fake->crashed ? BLX_EIO : 0;
 	}
 	if (++fake->ops == fake->fail_at) {
-		return blx__error_set(error, fake->fail_code, "%s: injected", path);
+		return fake->fail_code;
 	}
 	fake->crashed = fake->ops == fake->crash_at;
 	return 0;
 }
 
-/* The call in which the power fails takes effect, but a sync does not. */
-#define CHANGE(files, path, call)                                                                  \
-	int rv = begin_call(files, true, path, error);                                             \
-	return rv != 0 ? rv : end_call(files, sim_ops->call, path, error)
-#define SYNC(files, path, call)                                                                    \
-	int rv = end_call(files, begin_call(files, true, path, error), path, error);               \
-	return rv != 0 ? rv : sim_ops->call
-#define READ(files, path, call)                                                                    \
-	int rv = begin_call(files, false, path, error);                                            \
-	return rv != 0 ? rv : sim_ops->call
-
-static int on_open(const struct blx__files *files, const char *path, unsigned flags,
-	struct blx__file **ret_file, blx_error *error)
+/* The call in which the power fails takes effect, but makes nothing durable. */
+static int before_call(enum file_call call, const char *path, void *data)
 {
-	bool creates = (flags & BLX__OPEN_CREATE) != 0 && inode_of(fake_of(files), path) == NULL;
-	struct blx__file *file = NULL;
-	int rv = begin_call(files, false, path, error);
+	struct fake *fake = data;
+	int rv = count_call(fake, (call & (READS | CALL_OPEN | CALL_CREATE)) == 0);
 
-	if (rv == 0 && creates) {
-		rv = begin_call(files, true, path, error);
-	}
-	if (rv == 0) {
-		rv = end_call(files, sim_ops->open(files, path, flags, &file, error), path, error);
-	}
-	if (rv == 0) {
-		*ret_file = file;
-	} else if (file != NULL) {
-		sim_ops->close(file);
-	}
-	return rv;
-}
-
-static int on_write(
-	struct blx__file *file, const void *data, size_t len, uint64_t offset, blx_error *error)
-{
-	struct fake *fake = fake_of(file->files);
-	uint64_t syncs = fake->disk.syncs;
-	int rv = begin_call(file->files, true, file->path, error);
-
-	if (rv != 0) {
-		return rv;
+	if (rv == 0 && call == CALL_CREATE && inode_of(fake, path) == NULL) {
+		rv = count_call(fake, true);
 	}
 	fake->disk.lying = fake->crashed;
-	rv = sim_ops->write(file, data, len, offset, error);
-	POST(!fake->world.failed); /* the write was not aligned */
-	fake->writes += fake->disk.syncs - syncs;
-	return end_call(file->files, rv, file->path, error);
+	fake->syncs = fake->disk.syncs;
+	return fake->crashed && (call == CALL_SYNC || call == CALL_SYNC_DIR) ? BLX_EIO : rv;
 }
 
-static int on_allocate(struct blx__file *file, uint64_t size, blx_error *error)
+static int after_call(enum file_call call, const char *path, void *data)
 {
-	CHANGE(file->files, file->path, allocate(file, size, error));
-}
+	struct fake *fake = data;
 
-static int on_truncate(struct blx__file *file, uint64_t size, blx_error *error)
-{
-	CHANGE(file->files, file->path, truncate(file, size, error));
-}
-
-static int on_rename(
-	const struct blx__files *files, const char *from, const char *to, blx_error *error)
-{
-	CHANGE(files, from, rename(files, from, to, error));
-}
-
-static int on_remove(const struct blx__files *files, const char *path, blx_error *error)
-{
-	CHANGE(files, path, remove(files, path, error));
-}
-
-static int on_sync(struct blx__file *file, blx_error *error)
-{
-	SYNC(file->files, file->path, sync(file, error));
-}
-
-static int on_sync_dir(const struct blx__files *files, const char *path, blx_error *error)
-{
-	SYNC(files, path, sync_dir(files, path, error));
-}
-
-static int on_read(struct blx__file *file, void *data, size_t len, uint64_t offset, size_t *ret_len,
-	blx_error *error)
-{
-	READ(file->files, file->path, read(file, data, len, offset, ret_len, error));
-}
-
-static int on_size(struct blx__file *file, uint64_t *ret_size, blx_error *error)
-{
-	READ(file->files, file->path, size(file, ret_size, error));
-}
-
-static int on_list(const struct blx__files *files, const char *path,
-	void (*cb)(const char *name, void *data), void *data, blx_error *error)
-{
-	READ(files, path, list(files, path, cb, data, error));
+	POST(!fake->world.failed); /* a write was not aligned */
+	if (call == CALL_WRITE) {
+		fake->writes += fake->disk.syncs - fake->syncs;
+	}
+	return fake->crashed && (call & READS) == 0 ? BLX_EIO : 0;
 }
 
 void fake_fail_any(struct fake *fake, unsigned k)
@@ -191,7 +104,7 @@ void fake_flip(struct fake *fake, const char *path, size_t offset, unsigned bits
 
 bool fake_remove(struct fake *fake, const char *path)
 {
-	return sim_ops->remove(&fake->disk.files, path, NULL) == 0;
+	return fake->disk.files.ops->remove(&fake->disk.files, path, NULL) == 0;
 }
 
 uint64_t fake_used(const struct fake *fake)
@@ -221,31 +134,17 @@ void fake_advance_ms(struct fake *fake, uint64_t ms)
 
 void fake_init(struct fake *fake, uint64_t seed)
 {
-	static struct blx__files_ops ops;
-
 	*fake = (struct fake){0};
 	manual_loop_init(&fake->loop, seed, &fake->env);
 	sim_world_init(&fake->world, seed, NULL);
 	sim_disk_init(&fake->disk, &fake->world, "the test", 0);
 	fake->disk.open = true;
 	fake->disk.varies_tears = true;
-	sim_ops = fake->disk.files.ops;
-	(void)sim_ops->make_dir(&fake->disk.files, FAKE_DIR, NULL);
+	(void)fake->disk.files.ops->make_dir(&fake->disk.files, FAKE_DIR, NULL);
 	sim_inode_sync_names(fake->disk.root);
-	ops = *sim_ops;
-	ops.open = on_open;
-	ops.write = on_write;
-	ops.allocate = on_allocate;
-	ops.truncate = on_truncate;
-	ops.rename = on_rename;
-	ops.remove = on_remove;
-	ops.sync = on_sync;
-	ops.sync_dir = on_sync_dir;
-	ops.read = on_read;
-	ops.size = on_size;
-	ops.list = on_list;
-	fake->disk.files.ops = &ops;
-	fake->env.files = &fake->disk.files;
+	faulty_files_init(&fake->faulty, &fake->disk.files, before_call, fake);
+	fake->faulty.after = after_call;
+	fake->env.files = &fake->faulty.files;
 }
 
 void fake_finish(struct fake *fake)

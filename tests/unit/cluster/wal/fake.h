@@ -7,6 +7,7 @@
 #define BLX_TESTS_WAL_FAKE_H
 
 #include "sim/world/disk.h"
+#include "support/faulty_files.h"
 #include "support/manual_loop.h"
 
 /* A new disk has this directory. */
@@ -17,6 +18,8 @@ struct fake {
 	struct manual_loop loop;
 	struct sim_world world;
 	struct sim_disk disk;
+	struct faulty_files faulty;
+	uint64_t syncs;    /* of the disk, before the current call */
 	uint64_t ops;      /* calls that change the disk */
 	uint64_t writes;   /* durable writes among them */
 	uint64_t crash_at; /* the power fails in that call, which may be half done; 0: never */

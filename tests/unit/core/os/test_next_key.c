@@ -4,6 +4,7 @@
 #include "core/os/private_file.h"
 #include "core/os/tls/keys.h"
 #include "scratch.h"
+#include "support/faulty_files.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -41,45 +42,21 @@ static bool uses(const struct blx__pin *pin)
 
 /* ---- a process that is killed ---- */
 
-static struct blx__files_ops mortal_ops;
-static const struct blx__files mortal = {.ops = &mortal_ops};
+static struct faulty_files mortal;
 static unsigned steps_left; /* before it is killed */
 
-static bool lives(void)
+static int take_step(enum file_call call, const char *path, void *data)
 {
+	if ((call & (CALL_WRITE | CALL_RENAME | CALL_REMOVE | CALL_SYNC_DIR)) == 0) {
+		return 0;
+	}
 	steps_left -= steps_left > 0;
-	return steps_left > 0;
-}
-
-static int mortal_write(
-	struct blx__file *file, const void *data, size_t len, uint64_t offset, blx_error *why)
-{
-	return lives() ? posix->ops->write(file, data, len, offset, why) : BLX_EIO;
-}
-
-static int mortal_rename(
-	const struct blx__files *files, const char *from, const char *to, blx_error *why)
-{
-	return lives() ? posix->ops->rename(files, from, to, why) : BLX_EIO;
-}
-
-static int mortal_remove(const struct blx__files *files, const char *path, blx_error *why)
-{
-	return lives() ? posix->ops->remove(files, path, why) : BLX_EIO;
-}
-
-static int mortal_sync_dir(const struct blx__files *files, const char *path, blx_error *why)
-{
-	return lives() ? posix->ops->sync_dir(files, path, why) : BLX_EIO;
+	return steps_left > 0 ? 0 : BLX_EIO;
 }
 
 static void live_for(unsigned steps)
 {
-	mortal_ops = *posix->ops;
-	mortal_ops.write = mortal_write;
-	mortal_ops.rename = mortal_rename;
-	mortal_ops.remove = mortal_remove;
-	mortal_ops.sync_dir = mortal_sync_dir;
+	faulty_files_init(&mortal, posix, take_step, NULL);
 	steps_left = steps;
 }
 
@@ -122,7 +99,7 @@ NEXT_TEST(crash_during_the_installation_leaves_one_of_both_keys)
 	for (steps = 1; rv != 0; steps++) {
 		cr_assert_lt(steps, 20);
 		live_for(steps);
-		rv = blx__next_key_install(&mortal, dir, NULL);
+		rv = blx__next_key_install(&mortal.files, dir, NULL);
 		cr_assert(uses(&old) || uses(&next), "killed at step %u", steps);
 	}
 	cr_assert_gt(steps, 3);
