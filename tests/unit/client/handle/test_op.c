@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Canceling asynchronous calls, with a desk and a loop that the test plays. */
+#include "support/manual_loop.h"
 #include "support/test.h"
 
 #include "client/handle/client.h"
@@ -11,7 +12,7 @@ static struct {
 	struct blx__env env;
 	struct blx__desk desk;
 	blx_client client;
-	struct blx__list posts;
+	struct manual_loop loop;
 	unsigned done;
 	int code;
 	int outcome;
@@ -20,56 +21,9 @@ static struct {
 
 /* ---- the loop and the member ---- */
 
-static uint64_t env_mono(struct blx__env *env)
-{
-	(void)env;
-	return 1;
-}
-
-static uint64_t env_random(struct blx__env *env)
-{
-	(void)env;
-	return 7;
-}
-
-static int env_timer_start(struct blx__env *env, struct blx__timer *timer, uint64_t delay_ns)
-{
-	(void)env;
-	(void)timer;
-	(void)delay_ns;
-	return 0;
-}
-
-static void env_timer_stop(struct blx__env *env, struct blx__timer *timer)
-{
-	(void)env;
-	(void)timer;
-}
-
-static void env_post(struct blx__env *env, struct blx__post *post)
-{
-	(void)env;
-	if (!post->queued) {
-		post->queued = true;
-		blx__list_push_back(&world.posts, &post->link);
-	}
-}
-
-static const struct blx__env_ops env_ops = {.mono_ns = env_mono,
-	.random_u64 = env_random,
-	.timer_start = env_timer_start,
-	.timer_stop = env_timer_stop,
-	.post = env_post};
-
 static void loop_run(void)
 {
-	struct blx__list *link;
-
-	while ((link = blx__list_pop_front(&world.posts)) != NULL) {
-		struct blx__post *post = blx__container_of(link, struct blx__post, link);
-
-		post->queued = false;
-		post->cb(post);
+	while (manual_loop_step(&world.loop)) {
 	}
 }
 
@@ -113,8 +67,8 @@ static const struct blx__client_ops client_ops = {.submit = submit, .time_ms = t
 static void begin(void)
 {
 	memset(&world, 0, sizeof world);
-	blx__list_init(&world.posts);
-	world.env.ops = &env_ops;
+	manual_loop_init(&world.loop, 1, &world.env);
+	world.loop.now_ns = 1;
 	blx__desk_init(&world.desk, &desk_ops, &world.env, "n1");
 	blx__desk_open(&world.desk);
 	cr_assert_eq(blx__client_init(&world.client, &client_ops, &world.desk, 0, NULL), 0);
@@ -125,6 +79,7 @@ static void end(void)
 	loop_run();
 	blx__client_finish(&world.client);
 	blx__desk_finish(&world.desk);
+	manual_loop_finish(&world.loop);
 }
 
 /* ---- calls ---- */

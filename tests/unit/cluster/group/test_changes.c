@@ -2,6 +2,7 @@
 /* Changes of the membership with a raft that is played by the test: it takes them and does nothing
  * until the test says so. */
 #include "support/desk.h"
+#include "support/manual_loop.h"
 #include "support/test.h"
 
 #include "cluster/group/distance.h"
@@ -21,7 +22,7 @@ static struct {
 	struct blx__desk desk;
 	struct blx__env env;
 	struct blx__net net; /* without a key */
-	uint64_t now_ns;
+	struct manual_loop loop;
 	bool connected;                /* the learner is */
 	blx__raft_change_cb change_cb; /* of the change that raft has */
 	void *change_data;
@@ -189,20 +190,6 @@ uint64_t blx__group_leader(struct blx__group *group)
 	return world.leader;
 }
 
-static uint64_t env_mono_ns(struct blx__env *env)
-{
-	(void)env;
-	return world.now_ns;
-}
-
-static void env_timer_stop(struct blx__env *env, struct blx__timer *timer)
-{
-	(void)env;
-	(void)timer;
-}
-
-static const struct blx__env_ops env_ops = {.mono_ns = env_mono_ns, .timer_stop = env_timer_stop};
-
 /* ---- steps ---------------------------------------------------------------------- */
 
 static void on_done(struct blx__request *asked, const struct blx__response *response)
@@ -219,9 +206,9 @@ static void on_done(struct blx__request *asked, const struct blx__response *resp
 static void begin(void)
 {
 	memset(&world, 0, sizeof world);
-	world.env.ops = &env_ops;
+	manual_loop_init(&world.loop, 1, &world.env);
 	world.env.net = &world.net;
-	world.now_ns = 1;
+	world.loop.now_ns = 1;
 	world.connected = true;
 	world.leader = 1;
 	world.identity.id = 1;
@@ -240,13 +227,14 @@ static void begin(void)
 static void end(void)
 {
 	blx__desk_finish(&world.desk);
+	manual_loop_finish(&world.loop);
 }
 
 static void ask_by(struct blx__request *asked, uint8_t op, const char *body, size_t len)
 {
 	*asked = (struct blx__request){.op = op,
 		.timeout_ms = TIMEOUT_MS,
-		.since_ns = world.now_ns,
+		.since_ns = world.loop.now_ns,
 		.body = (const uint8_t *)body,
 		.body_len = len,
 		.done = on_done,
@@ -356,7 +344,7 @@ Test(changes, a_promotion_names_the_learner_that_is_not_connected, .init = begin
 {
 	world.connected = false;
 	ask_about(BLX__OP_PROMOTE, "n3");
-	world.now_ns += (uint64_t)TIMEOUT_MS / 2 * 1000000;
+	world.loop.now_ns += (uint64_t)TIMEOUT_MS / 2 * 1000000;
 	blx__changes_add(&world.group.changes, &request);
 	cr_assert_eq(done, 1);
 	cr_assert_eq(code, BLX_ECONNECT);

@@ -4,6 +4,7 @@
  * there at once, and writes of the leader are applied when the test says so.
  */
 #include "support/desk.h"
+#include "support/manual_loop.h"
 #include "support/test.h"
 
 #include "unit/store/machine/entries.h"
@@ -30,7 +31,7 @@ static struct {
 	struct blx__env env;
 	struct blx__net net;
 	struct entries entries;
-	uint64_t mono_ns;
+	struct manual_loop loop;
 	bool has_run;    /* the new member has */
 	bool is_elected; /* just now: no entry of the leader's term is committed */
 	struct {
@@ -189,27 +190,13 @@ void blx__peers_put_keys(const struct blx__peers *peers, struct blx__buf *buf)
 	blx__buf_append(buf, "keys", 4);
 }
 
-static uint64_t env_mono_ns(struct blx__env *env)
-{
-	(void)env;
-	return world.mono_ns;
-}
-
-static void env_timer_stop(struct blx__env *env, struct blx__timer *timer)
-{
-	(void)env;
-	(void)timer;
-}
-
-static const struct blx__env_ops env_ops = {.mono_ns = env_mono_ns, .timer_stop = env_timer_stop};
-
 /* ---- steps -------------------------------------------------------------------------- */
 
 static void begin(void)
 {
 	memset(&world, 0, sizeof world);
 	memset(&joiner, 0, sizeof joiner);
-	world.env.ops = &env_ops;
+	manual_loop_init(&world.loop, 1, &world.env);
 	world.env.net = &world.net;
 	world.identity.id = 1;
 	memcpy(world.identity.cluster_id, cluster_id, sizeof cluster_id);
@@ -236,6 +223,7 @@ static void end(void)
 	blx__buf_finish(&world.write.body);
 	blx__desk_finish(&world.desk);
 	entries_finish(&world.entries);
+	manual_loop_finish(&world.loop);
 }
 
 static void seed_of(const char *name, uint8_t ret_seed[BLX__SEED_LEN])
@@ -341,7 +329,7 @@ static void ticks(unsigned count)
 {
 	for (; count > 0; count--) {
 		apply_write();
-		world.mono_ns += 2000000000;
+		world.loop.now_ns += 2000000000;
 		blx__joins_tick(&world.group.joins);
 	}
 	apply_write();

@@ -5,6 +5,7 @@
 #include "cluster/group/impl.h"
 #include "cluster/serve/forward.h"
 #include "support/desk.h"
+#include "support/manual_loop.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -18,7 +19,7 @@ static struct blx__group group;
 static struct blx__env env;
 static struct blx__desk desk;
 static struct blx__functions functions;
-static struct blx__post *posted;
+static struct manual_loop loop;
 static unsigned runs; /* of the functions */
 static char body[64]; /* of the last answer */
 
@@ -31,27 +32,6 @@ bool blx__forward_to(struct blx__group *of, struct blx__request *request, const 
 	(void)name;
 	return false; /* all calls are for this member */
 }
-
-static uint64_t mono_ns(struct blx__env *of)
-{
-	(void)of;
-	return 1;
-}
-
-static void timer_stop(struct blx__env *of, struct blx__timer *timer)
-{
-	(void)of;
-	(void)timer;
-}
-
-static void post(struct blx__env *of, struct blx__post *what)
-{
-	(void)of;
-	posted = what;
-}
-
-static const struct blx__env_ops env_ops = {
-	.mono_ns = mono_ns, .timer_stop = timer_stop, .post = post};
 
 /* ---- functions and calls --------------------------------------------------------------- */
 
@@ -69,9 +49,9 @@ static void begin(void)
 	static char disks[] = "disks";
 	static char keys[] = "keys";
 
-	env = (struct blx__env){.ops = &env_ops};
+	manual_loop_init(&loop, 1, &env);
+	loop.now_ns = 1;
 	group = (struct blx__group){.info = {.env = &env, .identity = &identity}};
-	posted = NULL;
 	runs = 0;
 	blx__desk_init(&desk, &idle_desk_ops, &env, "n1");
 	cr_assert_eq(blx__functions_init(&functions, &group), 0);
@@ -83,6 +63,7 @@ static void end(void)
 {
 	blx__functions_finish(&functions);
 	blx__desk_finish(&desk);
+	manual_loop_finish(&loop);
 }
 
 static void on_done(struct blx__request *request, const struct blx__response *response)
@@ -106,12 +87,9 @@ static const char *call(const struct blx__subject *subject, const char *function
 	request.body = call.data;
 	request.body_len = call.len;
 	blx__list_init(&request.link);
-	posted = NULL;
 	body[0] = '\0';
 	blx__functions_add(&functions, &request);
-	if (posted != NULL) {
-		posted->cb(posted);
-	}
+	(void)manual_loop_step(&loop);
 	blx__buf_finish(&call);
 	return body;
 }
