@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Calls that wait for a record: how soon they return, and how many requests they make. */
-#include "support/test.h"
+#include "rig.h"
 
 #include <blixard/blixard.h>
 #include <blixard/testcluster.h>
@@ -9,13 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OK(call) cr_assert_eq((call), 0, "%s", error.message)
-
 /* What no test waits for unless it fails. */
 #define LONG_MS 30000
 
-static blx_error error = BLX_ERROR_INIT;
-static blx_testcluster *cluster;
 static blx_client *client; /* at a follower */
 static uint32_t leader;
 static bool is_held; /* no start or stop finishes */

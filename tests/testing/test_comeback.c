@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Restores and shares, with workloads that start and stop at once. */
-#include "support/test.h"
+#include "rig.h"
 
 #include <blixard/blixard.h>
 #include <blixard/testcluster.h>
 #include <stdio.h>
 #include <string.h>
 
-#define OK(call) cr_assert_eq((call), 0, "%s", error.message)
-#define MEMBERS  3
+#define MEMBERS 3
 
-static blx_error error = BLX_ERROR_INIT;
-static blx_testcluster *cluster;
 static blx_client *client;
 static const blx_service_opts waits = {.size = sizeof waits, .wait = 1, .timeout_ms = 60000};
 static int counts[MEMBERS + 1]; /* of the workloads at each member */

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Calls that wait for a service, at a member whose replica lags. */
-#include "support/test.h"
+#include "rig.h"
 
 #include <blixard/blixard.h>
 #include <blixard/service.h>
 #include <blixard/testcluster.h>
-
-#define OK(call) cr_assert_eq((call), 0, "%s", error.message)
-
-static blx_error error = BLX_ERROR_INIT;
-static blx_testcluster *cluster;
 
 static void end(void)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "support/test.h"
+#include "rig.h"
 
 #include <blixard/blixard.h>
 #include <blixard/testcluster.h>
@@ -12,23 +12,11 @@
 #include <string.h>
 #include <time.h>
 
-#define ALL      BLX_TESTCLUSTER_ALL
-#define VIRTUAL  BLX_TESTCLUSTER_VIRTUAL_TIME
-#define REAL     0
+#define ALL     BLX_TESTCLUSTER_ALL
+#define VIRTUAL BLX_TESTCLUSTER_VIRTUAL_TIME
+#define REAL    0
 
-#define OK(call) cr_assert_eq((call), 0, "%s", error.message)
-
-static blx_error error = BLX_ERROR_INIT;
-static blx_testcluster *cluster;
 static blx_client *client;
-
-static blx_client *open_at(uint32_t member)
-{
-	blx_client *opened = NULL;
-
-	OK(blx_testcluster_client(cluster, member, NULL, &opened, &error));
-	return opened;
-}
 
 static void begin(uint32_t flags, uint32_t members, uint64_t seed)
 {
@@ -39,13 +27,7 @@ static void begin(uint32_t flags, uint32_t members, uint64_t seed)
 	opts.members = members;
 	opts.seed = seed;
 	OK(blx_testcluster_create(&opts, &cluster, &error));
-	client = open_at(ALL);
-}
-
-static void end(void)
-{
-	blx_testcluster_free(cluster);
-	cluster = NULL;
+	client = rig_open(ALL);
 }
 
 static int put(blx_client *through, const char *path)
@@ -60,22 +42,6 @@ static int get(blx_client *through, const char *path)
 
 	blx_value_free(value);
 	return rv;
-}
-
-static uint32_t leader(void)
-{
-	uint32_t member = 0;
-
-	OK(blx_testcluster_leader(cluster, 30000, &member, &error));
-	return member;
-}
-
-static uint64_t now_ms(void)
-{
-	uint64_t ms = 0;
-
-	OK(blx_testcluster_now_ms(cluster, &ms, &error));
-	return ms;
 }
 
 static unsigned count_entries(const char *path)
@@ -105,7 +71,7 @@ Test(testcluster, many_are_made_written_to_and_freed)
 		for (long i = 0; i < rounds; i++) {
 			begin(flags, 3, (uint64_t)i);
 			OK(put(client, "/a"));
-			end();
+			rig_end();
 		}
 		if (text != NULL) {
 			printf("%ld in %s time: %.2f s of CPU\n", rounds,
@@ -122,9 +88,9 @@ Test(testcluster, each_size_works_without_a_descriptor)
 	for (uint32_t members = 1; members <= BLX_TESTCLUSTER_MEMBERS_MAX; members++) {
 		begin(members % 2, members, 0);
 		OK(put(client, "/a"));
-		OK(get(open_at(members), "/a"));
+		OK(get(rig_open(members), "/a"));
 		cr_assert_eq(count_entries("/proc/self/fd"), before);
-		end();
+		rig_end();
 	}
 }
 
@@ -135,11 +101,11 @@ static uint64_t fingerprint(uint64_t seed)
 
 	begin(VIRTUAL, 3, seed);
 	OK(blx_lease_hold(client, NULL, &lease, &error));
-	OK(blx_testcluster_kill(cluster, leader(), &error));
+	OK(blx_testcluster_kill(cluster, rig_leader(), &error));
 	OK(put(client, "/a"));
-	sum = blx_lease_id(lease) + now_ms() * 8 + leader();
+	sum = blx_lease_id(lease) + rig_now_ms() * 8 + rig_leader();
 	blx_lease_free(lease);
-	end();
+	rig_end();
 	return sum;
 }
 
@@ -160,7 +126,7 @@ static void *use_from_outside(void *data)
 	return NULL;
 }
 
-Test(testcluster, virtual_time_refuses_other_threads_and_other_clusters, .fini = end)
+Test(testcluster, virtual_time_refuses_other_threads_and_other_clusters, .fini = rig_end)
 {
 	blx_testcluster *second = NULL;
 	blx_client *real = NULL;
@@ -178,7 +144,7 @@ Test(testcluster, virtual_time_refuses_other_threads_and_other_clusters, .fini =
 	OK(put(client, "/a"));
 }
 
-Test(testcluster, wrong_arguments_are_refused, .fini = end)
+Test(testcluster, wrong_arguments_are_refused, .fini = rig_end)
 {
 	blx_testcluster_opts opts = BLX_TESTCLUSTER_OPTS_INIT;
 	blx_client_opts zoned = BLX_CLIENT_OPTS_INIT;
@@ -200,18 +166,18 @@ Test(testcluster, wrong_arguments_are_refused, .fini = end)
 
 /* ---- faults ---- */
 
-Test(testcluster, a_member_that_is_cut_off_has_no_quorum_until_healed, .fini = end)
+Test(testcluster, a_member_that_is_cut_off_has_no_quorum_until_healed, .fini = rig_end)
 {
 	blx_client *lonely;
 	uint32_t first;
 
 	begin(VIRTUAL, 3, 0);
-	first = leader();
-	lonely = open_at(first);
+	first = rig_leader();
+	lonely = rig_open(first);
 
 	OK(blx_testcluster_cut(cluster, first, ALL, &error));
-	cr_assert(leader() != first);
-	OK(put(open_at(leader()), "/a"));
+	cr_assert(rig_leader() != first);
+	OK(put(rig_open(rig_leader()), "/a"));
 	cr_assert_eq(get(lonely, "/a"), BLX_ENOQUORUM);
 
 	OK(blx_testcluster_heal(cluster, &error));
@@ -219,7 +185,7 @@ Test(testcluster, a_member_that_is_cut_off_has_no_quorum_until_healed, .fini = e
 	OK(get(lonely, "/a"));
 }
 
-Test(testcluster, a_cut_between_two_members_leaves_no_leader, .fini = end)
+Test(testcluster, a_cut_between_two_members_leaves_no_leader, .fini = rig_end)
 {
 	uint32_t member;
 
@@ -228,15 +194,15 @@ Test(testcluster, a_cut_between_two_members_leaves_no_leader, .fini = end)
 	cr_assert_eq(blx_testcluster_leader(cluster, 1000, &member, &error), BLX_ENOQUORUM);
 }
 
-Test(testcluster, a_pause_and_a_stall_delay_a_write_by_their_time, .fini = end)
+Test(testcluster, a_pause_and_a_stall_delay_a_write_by_their_time, .fini = rig_end)
 {
 	begin(VIRTUAL, 1, 0);
 	OK(blx_testcluster_pause(cluster, 1, 700, &error));
 	OK(put(client, "/a"));
-	cr_assert(now_ms() >= 700 && now_ms() < 800);
+	cr_assert(rig_now_ms() >= 700 && rig_now_ms() < 800);
 	OK(blx_testcluster_disk_stall(cluster, 1, 100, &error));
 	OK(put(client, "/a"));
-	cr_assert(now_ms() >= 800);
+	cr_assert(rig_now_ms() >= 800);
 }
 
 Test(testcluster, acknowledged_writes_survive_a_loss_of_all_power)
@@ -251,7 +217,7 @@ Test(testcluster, acknowledged_writes_survive_a_loss_of_all_power)
 		OK(blx_testcluster_restart(cluster, ALL, &error));
 		OK(blx_ready_wait(client, 30000, &error));
 		OK(get(client, "/a"));
-		end();
+		rig_end();
 	}
 }
 
@@ -263,15 +229,15 @@ Test(testcluster, a_handle_moves_on_when_its_member_is_killed)
 		begin(flags, 3, 0);
 		OK(blx_testcluster_kill(cluster, 1, &error));
 		cr_assert_eq(blx_testcluster_client(cluster, 1, NULL, &none, &error), BLX_ECONNECT);
-		(void)leader();
+		(void)rig_leader();
 		OK(put(client, "/a"));
 		OK(blx_testcluster_restart(cluster, 1, &error));
-		OK(get(open_at(1), "/a"));
-		end();
+		OK(get(rig_open(1), "/a"));
+		rig_end();
 	}
 }
 
-Test(testcluster, a_member_stops_at_an_error_of_its_disk_and_restarts, .fini = end)
+Test(testcluster, a_member_stops_at_an_error_of_its_disk_and_restarts, .fini = rig_end)
 {
 	begin(VIRTUAL, 1, 0);
 	OK(put(client, "/a"));
@@ -285,7 +251,7 @@ Test(testcluster, a_member_stops_at_an_error_of_its_disk_and_restarts, .fini = e
 	OK(get(client, "/a"));
 }
 
-Test(testcluster, a_full_disk_refuses_writes_until_it_is_healthy, .fini = end)
+Test(testcluster, a_full_disk_refuses_writes_until_it_is_healthy, .fini = rig_end)
 {
 	static char large[200 * 1024];
 	int rv = 0;
@@ -314,7 +280,7 @@ Test(testcluster, watches_sql_and_the_cache_work_in_both_times)
 		blx_sql *sql = NULL;
 
 		begin(flags, 3, 0);
-		OK(blx_watch_open(open_at(2), "/a", NULL, &watch, &error));
+		OK(blx_watch_open(rig_open(2), "/a", NULL, &watch, &error));
 		OK(blx_cache_open(client, "/a", NULL, &cache, &error));
 		cr_assert_eq(blx_watch_next(watch, 10, &event, &error), BLX_ETIMEOUT);
 		OK(put(client, "/a"));
@@ -328,11 +294,11 @@ Test(testcluster, watches_sql_and_the_cache_work_in_both_times)
 		blx_value_free(value);
 		blx_cache_free(cache);
 		blx_watch_free(watch);
-		end();
+		rig_end();
 	}
 }
 
-Test(testcluster, a_lock_is_renewed_in_virtual_time_and_lost_without_a_quorum, .fini = end)
+Test(testcluster, a_lock_is_renewed_in_virtual_time_and_lost_without_a_quorum, .fini = rig_end)
 {
 	blx_lease_opts opts = BLX_LEASE_OPTS_INIT;
 	blx_lock *second = NULL;
@@ -343,11 +309,11 @@ Test(testcluster, a_lock_is_renewed_in_virtual_time_and_lost_without_a_quorum, .
 	opts.timeout_ms = 10000;
 	OK(blx_lock_acquire(client, "l", &opts, &lock, &error));
 
-	cr_assert_eq(blx_lock_acquire(open_at(2), "l", &opts, &second, &error), BLX_ETIMEOUT);
-	cr_assert(now_ms() >= 9900 && blx_lock_left_ms(lock) > 0);
+	cr_assert_eq(blx_lock_acquire(rig_open(2), "l", &opts, &second, &error), BLX_ETIMEOUT);
+	cr_assert(rig_now_ms() >= 9900 && blx_lock_left_ms(lock) > 0);
 
 	OK(blx_testcluster_cut(cluster, 1, ALL, &error));
-	OK(blx_lock_acquire(open_at(2), "l", &opts, &second, &error));
+	OK(blx_lock_acquire(rig_open(2), "l", &opts, &second, &error));
 	cr_assert_eq(blx_lock_left_ms(lock), 0);
 	blx_lock_free(second);
 	blx_lock_free(lock);
@@ -391,7 +357,7 @@ Test(testcluster, async_functions_may_block_and_callbacks_may_not)
 		cr_assert_eq(call.code, BLX_EEXIST);
 		cr_assert_eq(call.blocking_code, BLX_EINVAL);
 		cr_assert_eq(call.fault_code, BLX_EINVAL);
-		end();
+		rig_end();
 	}
 }
 
@@ -423,7 +389,7 @@ static void *write_to_own_cluster(void *data)
 	return NULL;
 }
 
-Test(testcluster, threads_share_a_cluster_in_real_time_or_have_their_own, .fini = end)
+Test(testcluster, threads_share_a_cluster_in_real_time_or_have_their_own, .fini = rig_end)
 {
 	blx_value *value = NULL;
 	pthread_t threads[4];

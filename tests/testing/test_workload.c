@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A workload of the program's own driver, in a test cluster and in the simulator. */
-#include "support/test.h"
+#include "rig.h"
 
 #include <blixard/blixard.h>
 #include <blixard/sim.h>
@@ -9,8 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define OK(call) cr_assert_eq((call), 0, "%s", error.message)
-#define MEMBERS  3
+#define MEMBERS 3
 
 static struct host {
 	const blx_workload *run; /* NULL: none */
@@ -26,8 +25,6 @@ static struct host {
 static uint64_t last_token;
 static unsigned owners;
 static const char *fault;
-static blx_error error = BLX_ERROR_INIT;
-static blx_testcluster *cluster;
 static blx_client *client;
 static const blx_service_opts waits = {.size = sizeof waits, .wait = 1, .timeout_ms = 20000};
 

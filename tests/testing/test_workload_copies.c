@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Copies, rollouts and the start order of a program's own workloads, in a test cluster. */
-#include "support/test.h"
+#include "rig.h"
 
 #include <blixard/blixard.h>
 #include <blixard/testcluster.h>
@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define OK(call) cr_assert_eq((call), 0, "%s", error.message)
 #define MEMBERS  3
 #define RUNS_MAX 16
 #define WAIT_MS  60000
@@ -24,8 +23,6 @@ static struct run {
 static uint32_t members[MEMBERS + 1] = {0, 1, 2, 3};
 static const char *loading = "hang"; /* the argument of the runs that are not ready */
 static unsigned fewest_ready;        /* after any stop */
-static blx_error error = BLX_ERROR_INIT;
-static blx_testcluster *cluster;
 static blx_client *client;
 
 static struct run *run_of(const blx_workload *workload)

@@ -90,3 +90,13 @@ void raft_sim_elect(struct raft_sim *sim, raft_id id)
 	INVARIANT(raft_sim_run_until_leader(sim, id, 5000));
 	raft_sim_run(sim, 300);
 }
+
+enum raft_sim_outcome raft_sim_write(struct raft_sim *sim, uint64_t value, uint64_t ms)
+{
+	if (raft_sim_leader(sim) == 0) {
+		return RAFT_SIM_STUCK;
+	}
+	raft_sim_propose(sim, raft_sim_leader(sim), value);
+	raft_sim_run(sim, ms);
+	return raft_sim_is_acked(sim, value) ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+}

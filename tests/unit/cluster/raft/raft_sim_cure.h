@@ -38,4 +38,7 @@ enum raft_sim_outcome raft_sim_try(raft_sim_scenario scenario, uint64_t without)
  * never stand for election. */
 void raft_sim_elect(struct raft_sim *sim, raft_id id);
 
+/* RAFT_SIM_STUCK unless there is a leader, which acknowledges the value within ms. */
+enum raft_sim_outcome raft_sim_write(struct raft_sim *sim, uint64_t value, uint64_t ms);
+
 #endif

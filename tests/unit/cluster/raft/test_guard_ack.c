@@ -36,12 +36,7 @@ static enum raft_sim_outcome leftovers(struct raft_sim *sim)
 	raft_sim_expire(sim, 1, 1000, 1700);
 	raft_sim_expire(sim, 3, 1300, 1000);
 	raft_sim_run(sim, 20000);
-	if (raft_sim_leader(sim) == 0) {
-		return RAFT_SIM_STUCK;
-	}
-	raft_sim_propose(sim, raft_sim_leader(sim), 'P');
-	raft_sim_run(sim, 1000);
-	return raft_sim_is_acked(sim, 'P') ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+	return raft_sim_write(sim, 'P', 1000);
 }
 
 Test(guard_ack, entries_that_were_not_compared_are_not_acknowledged)

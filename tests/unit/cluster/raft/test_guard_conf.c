@@ -183,12 +183,7 @@ static enum raft_sim_outcome demotion_lost_of_two(struct raft_sim *sim)
 	sim->member[1].election_ms = 1500;
 	raft_sim_start(sim, 1);
 	raft_sim_run(sim, 20000);
-	if (raft_sim_leader(sim) == 0) {
-		return RAFT_SIM_STUCK;
-	}
-	raft_sim_propose(sim, raft_sim_leader(sim), 'A');
-	raft_sim_run(sim, 1000);
-	return raft_sim_is_acked(sim, 'A') ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+	return raft_sim_write(sim, 'A', 1000);
 }
 
 Test(guard_conf, of_two_voters_the_demoted_one_is_needed_until_the_other_has_it_on_disk)
@@ -212,12 +207,7 @@ static enum raft_sim_outcome demotion_lost_of_four(struct raft_sim *sim)
 	raft_sim_expire(sim, 3, 1200, 2500);
 	raft_sim_expire(sim, 4, 1200, 2500);
 	raft_sim_run(sim, 20000);
-	if (raft_sim_leader(sim) == 0) {
-		return RAFT_SIM_STUCK;
-	}
-	raft_sim_propose(sim, raft_sim_leader(sim), 'A');
-	raft_sim_run(sim, 1000);
-	return raft_sim_is_acked(sim, 'A') ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+	return raft_sim_write(sim, 'A', 1000);
 }
 
 Test(guard_conf, of_four_voters_the_demoted_one_is_needed_until_a_majority_has_it)
@@ -257,12 +247,7 @@ static enum raft_sim_outcome promotion_overtaken(struct raft_sim *sim)
 		raft_sim_start(sim, id);
 	}
 	raft_sim_run(sim, 20000);
-	if (raft_sim_leader(sim) == 0) {
-		return RAFT_SIM_STUCK;
-	}
-	raft_sim_propose(sim, raft_sim_leader(sim), 'A');
-	raft_sim_run(sim, 1000);
-	return raft_sim_is_acked(sim, 'A') ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+	return raft_sim_write(sim, 'A', 1000);
 }
 
 Test(guard_conf, a_learner_is_needed_by_a_voter_that_alone_has_its_promotion)

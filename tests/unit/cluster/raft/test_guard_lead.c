@@ -55,12 +55,7 @@ static enum raft_sim_outcome figure_8(struct raft_sim *sim)
 	raft_sim_expire(sim, 2, 1000, 1700);
 	raft_sim_expire(sim, 3, 1300, 1000);
 	raft_sim_run(sim, 20000);
-	if (raft_sim_leader(sim) == 0) {
-		return RAFT_SIM_STUCK;
-	}
-	raft_sim_propose(sim, raft_sim_leader(sim), 'C');
-	raft_sim_run(sim, 1000);
-	return raft_sim_is_acked(sim, 'C') ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+	return raft_sim_write(sim, 'C', 1000);
 }
 
 Test(guard_lead, an_entry_of_an_older_term_is_not_committed_by_counting)

@@ -204,12 +204,7 @@ static enum raft_sim_outcome promotion_unheard_of_four(struct raft_sim *sim)
 	raft_sim_start(sim, 1);
 	raft_sim_expire(sim, 2, 1200, 1900);
 	raft_sim_run(sim, 20000);
-	if (raft_sim_leader(sim) == 0) {
-		return RAFT_SIM_STUCK;
-	}
-	raft_sim_propose(sim, raft_sim_leader(sim), 'A');
-	raft_sim_run(sim, 1000);
-	return raft_sim_is_acked(sim, 'A') ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+	return raft_sim_write(sim, 'A', 1000);
 }
 
 Test(guard_vote, a_fourth_voter_is_counted_on_before_it_knows)

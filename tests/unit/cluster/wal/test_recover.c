@@ -3,25 +3,10 @@
 #include "core/base/crc32c.h"
 #include "core/base/codec.h"
 #include "sim/world/inode.h"
-#include "unit/cluster/wal/world.h"
+#include "unit/cluster/wal/empty_log.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-static struct world *world;
-
-static void begin(void)
-{
-	world = malloc(sizeof *world);
-	world_init(world, 1);
-	world_create(world);
-}
-
-static void end(void)
-{
-	world_finish(world);
-	free(world);
-}
 
 /* The process is killed: what was written stays as it is, and the mark is behind. */
 static void killed(void)

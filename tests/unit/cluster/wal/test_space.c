@@ -1,25 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the log takes on disk, and what it does when the disk is full. */
-#include "unit/cluster/wal/world.h"
+#include "unit/cluster/wal/empty_log.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-static struct world *world;
-
-static void begin(void)
-{
-	world = malloc(sizeof *world);
-	world_init(world, 1);
-	world_create(world);
-}
-
-static void end(void)
-{
-	world_finish(world);
-	free(world);
-}
 
 static int admit(size_t len)
 {

@@ -1,28 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests, batches, segments, and what happens when the disk does not go along. */
 #include "core/base/mem.h"
-#include "unit/cluster/wal/world.h"
+#include "unit/cluster/wal/empty_log.h"
 #include "support/scarce.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-static struct world *world;
-
-static void begin(void)
-{
-	world = malloc(sizeof *world);
-	world_init(world, 1);
-	world_create(world);
-}
-
-static void end(void)
-{
-	world_finish(world);
-	free(world);
-}
 
 Test(wal, what_waits_for_one_write_goes_out_with_the_next, .init = begin, .fini = end)
 {
