@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "lincheck.h"
 
+#include "core/base/mix.h"
 #include "sim/world/memory.h"
 
 #include <stdlib.h>
@@ -160,13 +161,6 @@ static int entry_compare(const void *a, const void *b)
 	return x->op < y->op ? -1 : x->op > y->op;
 }
 
-static uint64_t scatter(uint64_t x)
-{
-	x = (x ^ (x >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	x = (x ^ (x >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return x ^ (x >> 31);
-}
-
 static size_t entries_fill(struct search *search, const struct sim_history *history)
 {
 	size_t count = 0;
@@ -202,8 +196,8 @@ static void entries_link(struct search *search, const struct sim_history *histor
 		last = entry;
 		if (entry->call) {
 			calls[number] = entry;
-			entry->mark[0] = scatter(number * 2 + 1);
-			entry->mark[1] = scatter(number * 2 + 2) * 31;
+			entry->mark[0] = blx__mix64(number * 2 + 1);
+			entry->mark[1] = blx__mix64(number * 2 + 2) * 31;
 		} else {
 			calls[number]->match = entry;
 		}
