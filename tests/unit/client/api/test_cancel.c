@@ -9,6 +9,7 @@
 #include "client/handle/task.h"
 #include "one.h"
 #include "support/test.h"
+#include "core/os/monotonic.h"
 
 #include <sched.h>
 #include <semaphore.h>
@@ -34,14 +35,6 @@ struct run {
 	int outcome;
 	char message[BLX_ERROR_MESSAGE_SIZE];
 };
-
-static uint64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 static void wait_for(sem_t *sem)
 {
@@ -90,7 +83,7 @@ static bool has_promised_outcome(const struct call *call, bool before, int outco
 static void cancel_one(const struct call *call, bool before)
 {
 	struct run run = {.call = call};
-	uint64_t since;
+	int64_t since;
 
 	(void)sem_init(&run.go, 0, 0);
 	(void)sem_init(&run.ended, 0, 0);
@@ -103,7 +96,7 @@ static void cancel_one(const struct call *call, bool before)
 	while (!before && !has_ended(&run) && !blx__task_waits(run.op)) {
 		(void)sched_yield();
 	}
-	since = now_ms();
+	since = blx__monotonic_ms();
 	blx_op_cancel(run.op);
 	wait_for(&run.ended);
 	blx_op_free(run.op);
@@ -115,9 +108,9 @@ static void cancel_one(const struct call *call, bool before)
 			run.message);
 		faults++;
 	}
-	if (now_ms() - since > QUICK_MS) {
+	if (blx__monotonic_ms() - since > QUICK_MS) {
 		(void)fprintf(stderr, "%s: ended %llu ms after it was canceled\n", call->name,
-			(unsigned long long)(now_ms() - since));
+			(unsigned long long)(blx__monotonic_ms() - since));
 		faults++;
 	}
 	if (!has_promised_outcome(call, before, run.outcome)) {

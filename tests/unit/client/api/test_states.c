@@ -8,6 +8,7 @@
 
 #include "one.h"
 #include "support/test.h"
+#include "core/os/monotonic.h"
 
 #include <semaphore.h>
 #include <signal.h>
@@ -32,14 +33,6 @@ static struct env env;
 static blx_error error;
 static const char *volatile calling;
 static int faults;
-
-static uint64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 /* ---- one call ---------------------------------------------------------------------- */
 
@@ -83,7 +76,7 @@ static bool is_clear(void)
 
 static int make(const struct call *call)
 {
-	uint64_t since = now_ms();
+	int64_t since = blx__monotonic_ms();
 	size_t size = sizeof error;
 	int rv;
 
@@ -92,8 +85,9 @@ static int make(const struct call *call)
 	env.error = &error;
 	calling = call->name;
 	rv = call->make(&env);
-	if (now_ms() - since > LATE_MS) {
-		fault(call, "returned after %llu ms", (unsigned long long)(now_ms() - since));
+	if (blx__monotonic_ms() - since > LATE_MS) {
+		fault(call, "returned after %llu ms",
+			(unsigned long long)(blx__monotonic_ms() - since));
 	}
 	if (call->calls_back && rv == 0) {
 		(void)atomic_fetch_add(&env.taken, 1);

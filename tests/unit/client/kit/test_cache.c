@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "one.h"
 #include "support/test.h"
+#include "core/os/monotonic.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -179,15 +180,7 @@ static atomic_bool stop;
 
 #define TTL_MS 50
 
-static uint64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
-static uint64_t acked_ms[100000];
+static int64_t acked_ms[100000];
 
 /* What was acknowledged longer ago than the time to live, must be seen. */
 static void *read_on(void *data)
@@ -195,7 +188,7 @@ static void *read_on(void *data)
 	unsigned *wrong = data;
 
 	while (!atomic_load(&stop)) {
-		uint64_t began = now_ms();
+		int64_t began = blx__monotonic_ms();
 		unsigned last = atomic_load(&written);
 		blx_value *value;
 		unsigned seen;
@@ -219,7 +212,7 @@ Test(cache, no_reader_sees_what_is_older_than_its_time, .init = begin_remote, .f
 {
 	unsigned wrong[4] = {0};
 	pthread_t readers[4];
-	uint64_t until = now_ms() + 2000;
+	int64_t until = blx__monotonic_ms() + 2000;
 	char text[16];
 	unsigned i;
 
@@ -228,10 +221,10 @@ Test(cache, no_reader_sees_what_is_older_than_its_time, .init = begin_remote, .f
 	for (i = 0; i < 4; i++) {
 		cr_assert_eq(pthread_create(&readers[i], NULL, read_on, &wrong[i]), 0);
 	}
-	for (i = 1; i < 100000 && (i <= ENOUGH || now_ms() < until); i++) {
+	for (i = 1; i < 100000 && (i <= ENOUGH || blx__monotonic_ms() < until); i++) {
 		(void)snprintf(text, sizeof text, "%08u", i);
 		(void)one_put(&one, "/app/n", text);
-		acked_ms[i] = now_ms();
+		acked_ms[i] = blx__monotonic_ms();
 		atomic_store(&written, i);
 	}
 	atomic_store(&stop, true);

@@ -6,6 +6,7 @@
 #include "cluster/embed/node.h"
 #include "one.h"
 #include "support/test.h"
+#include "core/os/monotonic.h"
 
 #include <dirent.h>
 #include <poll.h>
@@ -20,14 +21,6 @@
 #include <unistd.h>
 
 static struct one one;
-
-static uint64_t now_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 static void begin(void)
 {
@@ -130,7 +123,7 @@ static void *put_shortly(void *data)
 
 Test(life, a_deadline_holds_where_the_host_does_not_process, .init = begin_host, .fini = end)
 {
-	uint64_t since = now_ms();
+	int64_t since = blx__monotonic_ms();
 	pthread_t thread;
 	int code = 0;
 
@@ -138,7 +131,7 @@ Test(life, a_deadline_holds_where_the_host_does_not_process, .init = begin_host,
 	cr_assert_eq(pthread_join(thread, NULL), 0);
 	cr_assert_eq(code, BLX_ETIMEOUT);
 	cr_assert_eq(one.error.outcome, BLX_OUTCOME_NOT_APPLIED);
-	cr_assert_lt(now_ms() - since, 5000);
+	cr_assert_lt(blx__monotonic_ms() - since, 5000);
 }
 
 static void count(int code, const blx_error *error, uint64_t revision, void *data)
@@ -242,7 +235,7 @@ static void on_stopped(int code, const blx_error *error, void *data)
 Test(life, an_asynchronous_stop_ends_after_the_functions_and_blocks_no_turn, .init = begin_host,
 	.fini = end)
 {
-	uint64_t since = now_ms();
+	int64_t since = blx__monotonic_ms();
 	struct stop stop;
 
 	stop_init(&stop);
@@ -250,7 +243,7 @@ Test(life, an_asynchronous_stop_ends_after_the_functions_and_blocks_no_turn, .in
 	cr_assert_eq(blx_node_stop_async(one.node, 0, NULL, NULL, NULL), BLX_EINVAL);
 	cr_assert_eq(blx_node_stop_async(one.node, ONE_LONG_MS, on_stopped, &stop, NULL), 0);
 	cr_assert_eq(blx_node_stop_async(one.node, 0, on_stopped, &stop, NULL), BLX_EINVAL);
-	while (now_ms() - since < 200) {
+	while (blx__monotonic_ms() - since < 200) {
 		cr_assert_eq(process_once(), 0);
 	}
 	cr_assert_eq(stop.calls, 0);
@@ -267,7 +260,7 @@ Test(life, an_asynchronous_stop_reports_a_function_that_hangs_and_the_free_does_
 	.init = begin_host)
 {
 	static struct stop stop; /* the function outlives the test */
-	uint64_t since;
+	int64_t since;
 
 	stop_init(&stop);
 	cr_assert_eq(blx_async(one.client, wait_for_release, on_released, &stop, NULL, NULL), 0);
@@ -275,9 +268,9 @@ Test(life, an_asynchronous_stop_reports_a_function_that_hangs_and_the_free_does_
 	while (process_once() == 0) {
 	}
 	cr_assert_eq(stop.code, BLX_ETIMEOUT);
-	since = now_ms();
+	since = blx__monotonic_ms();
 	blx_node_free(one.node);
-	cr_assert_lt(now_ms() - since, 4000); /* a wait would take the default of 5 s */
+	cr_assert_lt(blx__monotonic_ms() - since, 4000); /* a wait would take the default of 5 s */
 	dirs_finish(&one.dirs);
 }
 
@@ -462,7 +455,7 @@ static void stick_disk(struct blx__post *post)
 Test(life, a_disk_that_does_not_answer_holds_no_stop)
 {
 	atomic_int told = 0;
-	uint64_t since;
+	int64_t since;
 
 	one_init(&one, false);
 	(void)sem_init(&released, 0, 0);
@@ -470,9 +463,9 @@ Test(life, a_disk_that_does_not_answer_holds_no_stop)
 	blx__post_init(&stick_post, stick_disk, one.node);
 	blx__env_post(one.node->env, &stick_post);
 	cr_assert_eq(blx_put_async(one.client, "/a", "2", 1, NULL, count, &told, NULL, NULL), 0);
-	since = now_ms();
+	since = blx__monotonic_ms();
 	cr_assert_eq(blx_node_stop(one.node, 300, &one.error), BLX_ETIMEOUT);
-	cr_assert_lt(now_ms() - since, 300 + 700);
+	cr_assert_lt(blx__monotonic_ms() - since, 300 + 700);
 	cr_assert(strstr(one.error.message, "writes to the disk") != NULL, "%s", one.error.message);
 	cr_assert_eq(atomic_load(&told), 1);
 	cr_assert_eq(blx_put(one.client, "/a", "3", 1, NULL, NULL, &one.error), BLX_EUNAVAILABLE);
@@ -592,7 +585,7 @@ static void *call_it(void *data)
 Test(life, a_callback_that_does_not_return_holds_no_stop_and_no_call)
 {
 	pthread_t thread;
-	uint64_t since;
+	int64_t since;
 	int code = 0;
 
 	one_init(&one, false);
@@ -604,9 +597,9 @@ Test(life, a_callback_that_does_not_return_holds_no_stop_and_no_call)
 	(void)sem_wait(&called);
 	cr_assert_eq(pthread_join(thread, NULL), 0);
 	cr_assert_eq(code, BLX_ETIMEOUT);
-	since = now_ms();
+	since = blx__monotonic_ms();
 	cr_assert_eq(blx_node_stop(one.node, 200, &one.error), BLX_ETIMEOUT);
-	cr_assert_lt(now_ms() - since, 200 + 1000);
+	cr_assert_lt(blx__monotonic_ms() - since, 200 + 1000);
 	blx_node_free(one.node);
 	(void)sem_post(&released);
 	one.node = NULL;
