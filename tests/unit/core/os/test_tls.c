@@ -443,15 +443,21 @@ TLS_TEST(changed_byte_ends_the_stream)
 
 TLS_TEST(noise_ends_the_stream_without_a_word_to_the_owner)
 {
-	uint8_t noise[300] = {0x16, 0x03, 0x01};
+	/* The noise may hold the header of a second record. The zeros behind it complete that. */
+	enum { NOISE_LEN = 300, RECORD_MAX = 18 * 1024 };
+	uint8_t noise[NOISE_LEN + RECORD_MAX] = {0x16, 0x03, 0x01};
 	unsigned round;
 	size_t i;
 
 	for (round = 0; round < 200; round++) {
-		for (i = 3; i < sizeof noise; i++) {
+		for (i = 3; i < NOISE_LEN; i++) {
 			noise[i] = (uint8_t)blx__rng_u64(&pipe_net.loop.rng);
 		}
 		noise[3] = 0; /* the length of a record that is complete */
+		if (round == 0) {
+			memcpy(noise + 4, "\x01\x53\x82\x03\x10\x0d\x3c",
+				7); /* has such a header */
+		}
 		connect_to(ADDRESS, NULL);
 		write_to(&dials, noise, sizeof noise);
 		pipe_net_run(&pipe_net);
