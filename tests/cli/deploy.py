@@ -93,7 +93,8 @@ class Deploying(WithMember):
             refusal = self.blixard(*words.split(), code=code).err
             self.assertIn(text, refusal)
             self.assertNotRegex(refusal, "/:|transaction")
-        self.assertIn("service twin: its unit", self.apply("services: {twin: {unit: redis-server.service}}", code=5).err)
+        self.assertIn("service twin: its unit",
+                      self.apply("services: {twin: {unit: redis-server.service}}", code=5).err)
 
     def test_why_finds_a_deployment_by_its_name(self):
         self.apply(SITE)

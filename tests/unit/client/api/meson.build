@@ -4,7 +4,7 @@
 api_fake = static_library('blx-test-fake',
   files('fake.c', '../../../../lib/store/request/list.c', '../../../../lib/cluster/serve/list.c',
     '../../../../lib/client/api/bind.c', '../../../../lib/client/api/store.c',
-    '../../../../lib/client/api/read.c', '../../../../lib/client/api/write.c', '../../../../lib/client/api/txn.c',
+    '../../../../lib/client/api/read.c', '../../../../lib/client/api/refusal.c', '../../../../lib/client/api/write.c', '../../../../lib/client/api/txn.c',
     '../../../../lib/client/api/txn_result.c', '../../../../lib/client/api/list.c', '../../../../lib/client/api/list_read.c', '../../../../lib/client/handle/client.c',
     '../../../../lib/client/handle/op.c', '../../../../lib/core/os/cancel.c', '../../../../lib/client/handle/task.c',
     '../../../../lib/core/os/process.c', '../../../../lib/client/handle/root.c',
