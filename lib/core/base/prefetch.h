@@ -14,6 +14,7 @@ static inline void blx__prefetch(const void *from, size_t len)
 {
 	size_t at;
 
+#pragma GCC unroll 16
 	for (at = 0; at < len; at += BLX__CACHE_LINE) {
 		__builtin_prefetch((const void *)((uintptr_t)from + at));
 	}
@@ -25,9 +26,10 @@ static inline void blx__prefetch(const void *from, size_t len)
 static inline void blx__prefetch_ahead(const void *record, size_t len)
 {
 	const size_t ahead = 32 * BLX__CACHE_LINE;
+	size_t at;
 
-	if (len < ahead) {
-		blx__prefetch((const void *)((uintptr_t)record + ahead), len);
+	for (at = 0; len < ahead && at < len; at += BLX__CACHE_LINE) {
+		blx__prefetch((const void *)((uintptr_t)record + ahead + at), 1);
 	}
 }
 

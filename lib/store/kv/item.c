@@ -84,23 +84,34 @@ static inline uint64_t mix(uint64_t a, uint64_t b)
 	return low ^ high;
 }
 
-static uint64_t hash_bytes(uint64_t hash, const uint8_t *data, size_t len)
+/* Returns the len bytes before end as a number, at most 8. It loads the whole word before end. */
+static inline uint64_t load_tail(const uint8_t *end, size_t len)
 {
-	uint8_t last[16] = {0};
-
-	hash = mix(hash ^ MIX_B, (uint64_t)len ^ MIX_C);
-	while (len > 16) {
-		hash = mix(blx__load_u64(data) ^ MIX_A ^ hash, blx__load_u64(data + 8) ^ MIX_B);
-		data += 16;
-		len -= 16;
-	}
-	if (len > 0) {
-		memcpy(last, data, len);
-	}
-	return mix(blx__load_u64(last) ^ MIX_A ^ hash, blx__load_u64(last + 8) ^ MIX_C);
+	return len > 0 ? blx__load_u64(end - 8) >> (64 - 8 * len) : 0;
 }
 
-uint64_t blx__item_hash(const struct blx__item *item)
+_Static_assert(offsetof(struct blx__item, bytes) - offsetof(struct blx__item, refs) >=
+		       8 + sizeof(uint32_t),
+	"load_tail() stays in the item, and behind what other threads change");
+
+/* data is in the bytes of an item. The last block is padded with zeros. */
+static inline uint64_t hash_bytes(uint64_t hash, const uint8_t *data, size_t len)
+{
+	const uint8_t *end = data + len;
+	uint64_t low;
+	uint64_t high;
+
+	hash = mix(hash ^ MIX_B, (uint64_t)len ^ MIX_C);
+#pragma GCC unroll 4
+	for (; len > 16; data += 16, len -= 16) {
+		hash = mix(blx__load_u64(data) ^ MIX_A ^ hash, blx__load_u64(data + 8) ^ MIX_B);
+	}
+	low = len > 8 ? blx__load_u64(data) : load_tail(end, len);
+	high = len > 8 ? load_tail(end, len - 8) : 0;
+	return mix(low ^ MIX_A ^ hash, high ^ MIX_C);
+}
+
+__attribute__((flatten)) uint64_t blx__item_hash(const struct blx__item *item)
 {
 	uint64_t hash = mix(item->create_revision ^ MIX_A, item->mod_revision ^ MIX_B);
 

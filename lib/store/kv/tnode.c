@@ -24,7 +24,7 @@ struct blx__tree *blx__tnode_create(bool leaf)
 		node->items = 0;
 		node->bytes = 0;
 		node->hash = 0;
-		memset(node->tags, 0, sizeof node->tags); /* a search reads unused ones, too */
+		memset(node->tags, 0xff, sizeof node->tags);
 	}
 	return node;
 }
@@ -68,22 +68,25 @@ static struct blx__tree *node_copy(const struct blx__tree *from)
 	return node;
 }
 
-int blx__tnode_own(struct blx__tree **slot)
+int blx__tnode_unshare(struct blx__tree **slot)
 {
-	struct blx__tree *copy;
+	struct blx__tree *copy = node_copy(*slot);
 
-	/* Acquire: the thread that dropped the last other reference has finished reading the
-	 * node. */
-	if (atomic_load_explicit(&(*slot)->refs, memory_order_acquire) == 1) {
-		return 0;
-	}
-	copy = node_copy(*slot);
 	if (copy == NULL) {
 		return BLX_ENOMEM;
 	}
 	blx__tree_unref(*slot);
 	*slot = copy;
 	return 0;
+}
+
+void blx__tnode_truncate(struct blx__tree *node, unsigned count)
+{
+	PRE(count <= node->count);
+
+	while (node->count > count) {
+		node->tags[--node->count] = UINT64_MAX;
+	}
 }
 
 /* Returns the 8 bytes of the key from skip on as a number, with zeros behind the end of the key.
@@ -201,7 +204,7 @@ void blx__tnode_shut(struct blx__tree *node, unsigned i)
 		memmove(&node->children[i], &node->children[i + 1],
 			behind * sizeof node->children[0]);
 	}
-	node->count--;
+	blx__tnode_truncate(node, node->count - 1u);
 }
 
 void blx__tnode_prefetch(const struct blx__tree *leaf)
@@ -225,32 +228,30 @@ void blx__tnode_prefetch(const struct blx__tree *leaf)
 static inline unsigned tags_below(const struct blx__tree *node, uint64_t tag)
 {
 	enum { PART = 4 };
-	unsigned count = node->count;
-	unsigned first = 0;
-	unsigned below = 0;
-	unsigned i;
+	size_t first = 0;
+	size_t below = 0;
+	size_t i;
 
 #pragma GCC unroll 8
 	for (i = PART - 1; i < BLX__TREE_FANOUT - 1; i += PART) {
-		first += (i < count) & (node->tags[i] < tag);
+		first += node->tags[i] < tag;
 	}
 	first *= PART;
 #pragma GCC unroll 8
 	for (i = 0; i < PART; i++) {
-		below += (first + i < count) & (node->tags[first + i] < tag);
+		below += node->tags[first + i] < tag;
 	}
-	return first + below;
+	POST(first + below <= node->count);
+	return (unsigned)(first + below);
 }
 
-unsigned blx__tnode_find_alike(
-	const struct blx__tree *node, const uint8_t *key, size_t key_len, bool *ret_found)
+/* Searches among the keys that have the same tag as the key at low. */
+__attribute__((noinline)) static unsigned find_in_run(const struct blx__tree *node, unsigned low,
+	const uint8_t *key, size_t key_len, bool *ret_found)
 {
-	uint64_t tag = tag_of(key, key_len, node->skip);
-	unsigned low = tags_below(node, tag);
-	unsigned high = low;
+	unsigned high = low + 1;
 
-	*ret_found = false;
-	while (high < node->count && node->tags[high] == tag) {
+	while (high < node->count && node->tags[high] == node->tags[low]) {
 		high++;
 	}
 	while (low < high) { /* keys with equal tags may differ */
@@ -271,6 +272,23 @@ unsigned blx__tnode_find_alike(
 		}
 	}
 	return low;
+}
+
+static inline unsigned find_tagged(const struct blx__tree *node, uint64_t tag, const uint8_t *key,
+	size_t key_len, bool *ret_found)
+{
+	unsigned low = tags_below(node, tag);
+
+	*ret_found = false;
+	return low < node->count && node->tags[low] == tag
+		       ? find_in_run(node, low, key, key_len, ret_found)
+		       : low;
+}
+
+unsigned blx__tnode_find_alike(
+	const struct blx__tree *node, const uint8_t *key, size_t key_len, bool *ret_found)
+{
+	return find_tagged(node, tag_of(key, key_len, node->skip), key, key_len, ret_found);
 }
 
 const struct blx__item *blx__tnode_guess(
@@ -300,7 +318,7 @@ static int prefix_order(const struct blx__tree *node, const struct blx__tree_sea
 	return order < 0 ? -1 : 1;
 }
 
-unsigned blx__tnode_find(
+__attribute__((flatten)) unsigned blx__tnode_find(
 	const struct blx__tree *node, const struct blx__tree_search *search, bool *ret_found)
 {
 	int order = node->count > 0 ? prefix_order(node, search) : -1;
@@ -312,9 +330,11 @@ unsigned blx__tnode_find(
 	return blx__tnode_find_alike(node, search->key, search->key_len, ret_found);
 }
 
-unsigned blx__tnode_child(const struct blx__tree *node, struct blx__tree_search *search)
+__attribute__((flatten)) unsigned blx__tnode_child(
+	const struct blx__tree *node, struct blx__tree_search *search)
 {
 	int order = prefix_order(node, search);
+	uint64_t tag = tag_of(search->key, search->key_len, node->skip);
 	uint64_t differing;
 	bool equal;
 	unsigned i;
@@ -325,9 +345,9 @@ unsigned blx__tnode_child(const struct blx__tree *node, struct blx__tree_search 
 		search->shared = 0;
 		return order < 0 ? 0 : node->count - 1u;
 	}
-	i = blx__tnode_find_alike(node, search->key, search->key_len, &equal);
+	i = find_tagged(node, tag, search->key, search->key_len, &equal);
 	i -= !equal && i > 0;
-	differing = node->tags[i] ^ tag_of(search->key, search->key_len, node->skip);
+	differing = node->tags[i] ^ tag;
 	search->shared = node->skip + (differing != 0 ? (size_t)__builtin_clzll(differing) / 8 : 8);
 	return i;
 }

@@ -33,7 +33,7 @@ struct blx__tree {
 	uint64_t items; /* sums over everything below the node */
 	uint64_t bytes;
 	uint64_t hash;
-	uint64_t tags[BLX__TREE_FANOUT];
+	uint64_t tags[BLX__TREE_FANOUT]; /* UINT64_MAX from count on: a search reads those too */
 	struct blx__item *keys[BLX__TREE_FANOUT]; /* leaf: owned; inner: borrowed from children */
 	struct blx__tree *children[];             /* inner: owned; none in a leaf */
 };
@@ -43,8 +43,21 @@ struct blx__tree *blx__tnode_create(bool leaf);
 /* Frees the node alone, whatever it refers to. NULL is allowed. */
 void blx__tnode_free(struct blx__tree *node);
 
+/* Replaces *slot by a copy. BLX_ENOMEM. */
+int blx__tnode_unshare(struct blx__tree **slot);
+
 /* Makes *slot a node that may be changed. Copies it if it is shared. BLX_ENOMEM. */
-int blx__tnode_own(struct blx__tree **slot);
+static inline int blx__tnode_own(struct blx__tree **slot)
+{
+	/* Acquire: the thread that dropped the last other reference has finished reading the
+	 * node. */
+	return atomic_load_explicit(&(*slot)->refs, memory_order_acquire) == 1
+		       ? 0
+		       : blx__tnode_unshare(slot);
+}
+
+/* The only way to lower the count. The caller handles the references of the dropped entries. */
+void blx__tnode_truncate(struct blx__tree *node, unsigned count);
 
 /* Begins to load the items of a leaf into the cache. They lie all over memory, and loading them at
  * once takes little longer than loading one. Call it before a visit to each of them. */

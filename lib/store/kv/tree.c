@@ -193,7 +193,7 @@ static int split_child(struct blx__tree *parent, unsigned i, const struct blx__t
 	}
 	blx__tnode_resum(high);
 	INVARIANT(low->items > high->items);
-	low->count = (uint16_t)kept;
+	blx__tnode_truncate(low, kept);
 	low->items -= high->items;
 	low->bytes -= high->bytes;
 	low->hash -= high->hash;
@@ -273,30 +273,27 @@ static int way_down(
 static void way_sum_up(
 	const struct blx__tree_way *way, const struct blx__item *old, const struct blx__item *item)
 {
-	unsigned level = way->depth + 1;
+	uint64_t old_bytes = old != NULL ? blx__item_bytes(old) : 0;
+	uint64_t more_bytes = blx__item_bytes(item) - old_bytes; /* may wrap around */
+	uint64_t more_hash = item->hash - (old != NULL ? old->hash : 0);
+	size_t depth = way->depth;
+	size_t level;
 
-	while (level-- > 0) {
+	for (level = 0; level <= depth; level++) {
 		struct blx__tree *node = way->nodes[level];
-		unsigned i = way->at[level];
 
-		if (old != NULL) {
-			INVARIANT(blx__item_bytes(old) <= node->bytes);
-		}
+		INVARIANT(old_bytes <= node->bytes);
 		node->items += old == NULL;
-		node->bytes += blx__item_bytes(item);
-		node->hash += item->hash;
-		if (old != NULL) {
-			node->bytes -= blx__item_bytes(old);
-			node->hash -= old->hash;
-		}
+		node->bytes += more_bytes;
+		node->hash += more_hash;
 		INVARIANT(node->items >= node->count); /* no child is empty */
-		if (level < way->depth && node->keys[i] != node->children[i]->keys[0]) {
-			bool same_key = old != NULL && node->keys[i] == old;
+	}
+	for (level = depth; level > 0 && way->at[level] == 0; level--) {
+		struct blx__tree *parent = way->nodes[level - 1];
 
-			node->keys[i] = node->children[i]->keys[0];
-			if (!same_key) {
-				blx__tnode_retag_one(node, i);
-			}
+		parent->keys[way->at[level - 1]] = way->nodes[level]->keys[0];
+		if (old == NULL) {
+			blx__tnode_retag_one(parent, way->at[level - 1]);
 		}
 	}
 }

@@ -203,7 +203,7 @@ static void leaf_cut(struct blx__tree *leaf, const struct range *range)
 			blx__item_unref(leaf->keys[i]);
 		}
 	}
-	leaf->count = (uint16_t)kept;
+	blx__tnode_truncate(leaf, kept);
 }
 
 static int cut(struct blx__tree **slot, const struct range *range);
