@@ -46,6 +46,16 @@ void blx__effort_add_line(struct blx__effort *effort, const struct blx__txn_line
 	}
 }
 
+__attribute__((flatten)) void blx__effort_of_put(
+	const uint8_t *key, size_t key_len, size_t value_len, struct blx__effort *ret_effort)
+{
+	struct blx__txn_line put = {
+		.kind = BLX__TXN_PUT, .key = key, .key_len = key_len, .value_len = value_len};
+
+	*ret_effort = (struct blx__effort){0};
+	blx__effort_add_line(ret_effort, &put);
+}
+
 /* ---- reads ------------------------------------------------------------------------ */
 
 static uint64_t min(uint64_t a, uint64_t b)

@@ -2,6 +2,7 @@
 #include "store/kv/path.h"
 
 #include "core/base/assert.h"
+#include "core/base/codec.h"
 #include "core/base/hex.h"
 
 #include <stdio.h>
@@ -370,9 +371,39 @@ static bool is_well_formed(const uint8_t *key, size_t key_len)
 	return depth <= BLX_PATH_DEPTH_MAX;
 }
 
+/* Returns whether the 8 bytes have an escape, or two separators in a row. */
+static inline bool has_unusual_bytes(const uint8_t *bytes)
+{
+	const uint64_t ones = UINT64_C(0x0101010101010101);
+	uint64_t word = blx__load_u64(bytes);
+	/* The top bit of each byte that is 0 or 1. */
+	uint64_t low = ~(((word & 0x7e * ones) + 0x7e * ones) | word) & 0x80 * ones;
+
+	return (low & (word << 7 | low << 8)) != 0;
+}
+
+/* Checks the usual key by words: it has no escapes, and is too short to be too deep. Returns false
+ * for any other key, valid or not. */
+static bool is_usual(const uint8_t *key, size_t key_len)
+{
+	size_t at;
+
+	if (key_len < 8 || key_len > 2 * BLX_PATH_DEPTH_MAX || key[0] == BLX__KEY_SEPARATOR ||
+		key[key_len - 1] == BLX__KEY_SEPARATOR) {
+		return false;
+	}
+	for (at = 0; at < key_len - 8; at += 7) { /* each pair of bytes is in some word */
+		if (has_unusual_bytes(key + at)) {
+			return false;
+		}
+	}
+	return !has_unusual_bytes(key + key_len - 8);
+}
+
 bool blx__key_valid(const uint8_t *key, size_t key_len)
 {
-	if (key_len > BLX__KEY_LEN_MAX || !is_well_formed(key, key_len)) {
+	if (key_len > BLX__KEY_LEN_MAX ||
+		!(is_usual(key, key_len) || is_well_formed(key, key_len))) {
 		return false;
 	}
 	/* A byte takes at most three characters, so only a long key can have too long a path. */

@@ -21,6 +21,10 @@
 /* The most that is beside the lines. */
 #define HEAD_MAX 16
 
+/* What surrounds the only line of a transaction: no guard and one operation, and no else. */
+static const uint8_t sole_head[] = {FORMAT, 0, 1};
+static const uint8_t sole_tail[] = {false, 0};
+
 /* What a kind is, and what a line of it has beside the key. */
 enum { GUARD = 1, OP = 2, VALUE = 4, NUMBER = 8 };
 
@@ -178,14 +182,15 @@ size_t blx__txn_op_capacity(const struct blx__txn_line *op)
 	return HEAD_MAX + line_room(op);
 }
 
-void blx__txn_encode_op(const struct blx__txn_line *op, struct blx__buf *buf)
+__attribute__((flatten)) void blx__txn_encode_op(
+	const struct blx__txn_line *op, struct blx__buf *buf)
 {
 	PRE(blx__txn_is_op(op->kind));
 	PRE(op->value_len <= BLX_VALUE_LEN_MAX && op->keep_len <= BLX_KEEP_BYTES_MAX);
 
-	blx__buf_append(buf, (const uint8_t[]){FORMAT, 0, 1}, 3); /* no guard, one operation */
+	blx__buf_append(buf, sole_head, sizeof sole_head);
 	line_put(buf, op);
-	blx__buf_append(buf, (const uint8_t[]){false, 0}, 2); /* no else */
+	blx__buf_append(buf, sole_tail, sizeof sole_tail);
 }
 
 /* ---- reading --------------------------------------------------------------------- */
@@ -365,9 +370,58 @@ __attribute__((flatten)) static int txn_read(const void *data, size_t len, enum 
 	return 0;
 }
 
+/* Reads the usual transaction, which is one put of a user's short key, with the same result as
+ * txn_read(). Returns false for any other, valid or not. */
+static inline bool read_sole_put(const uint8_t *data, size_t len, struct blx__txn_reader *txn)
+{
+	const size_t key_at = sizeof sole_head + 2; /* after the kind and the key's length */
+	const uint8_t *key;
+	struct blx__varint value_len;
+	size_t key_len;
+	size_t left;
+
+	if (len < key_at || memcmp(data, sole_head, sizeof sole_head) != 0 ||
+		data[key_at - 2] != BLX__TXN_PUT ||
+		memcmp(data + len - sizeof sole_tail, sole_tail, sizeof sole_tail) != 0) {
+		return false;
+	}
+	key = data + key_at;
+	key_len = data[key_at - 1];
+	if (key_len == 0 || key_len >= 0x80 || len <= key_at + key_len + sizeof sole_tail ||
+		blx__key_is_system(key, key_len)) {
+		return false;
+	}
+	left = len - key_at - key_len - sizeof sole_tail;
+	value_len = blx__varint_decode(key + key_len, left);
+	if (value_len.len == 0 || value_len.value != left - value_len.len ||
+		value_len.value > BLX_VALUE_LEN_MAX) {
+		return false;
+	}
+	txn->data = data;
+	txn->len = len;
+	txn->guards = (struct blx__txn_section){.at = sizeof sole_head - 1};
+	txn->ops = (struct blx__txn_section){.count = 1, .at = sizeof sole_head};
+	txn->else_ops = (struct blx__txn_section){.at = len};
+	txn->last_op = (struct blx__txn_line){.kind = BLX__TXN_PUT,
+		.key = key,
+		.key_len = key_len,
+		.value = key + key_len + value_len.len,
+		.value_len = (size_t)value_len.value};
+	txn->has_else = false;
+	txn->is_v1 = false;
+	blx__effort_of_put(key, key_len, (size_t)value_len.value, &txn->ops.effort);
+	return blx__key_valid(key, key_len);
+}
+
+_Static_assert(BLX__TXN_LINE_OVERHEAD + BLX__KEY_LEN_MAX + BLX_VALUE_LEN_MAX <= BLX_TXN_BYTES_MAX,
+	"one put is never too long");
+
 int blx__txn_read(
 	const void *data, size_t len, bool deep, struct blx__txn_reader *txn, blx_error *error)
 {
+	if (read_sole_put(data, len, txn)) {
+		return 0;
+	}
 	return txn_read(data, len, deep ? CHECK_DEEP : CHECK_SHALLOW, txn, error);
 }
 

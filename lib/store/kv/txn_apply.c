@@ -39,11 +39,15 @@ static struct blx__txn_line next_line(struct blx__reader *reader)
 
 static void result_head(struct blx__buf *result, const struct blx__txn_result_head *head)
 {
-	blx__put_u8(result, head->succeeded);
-	blx__put_varint(result, head->count);
+	uint8_t *at = blx__buf_prepare(result, 1 + BLX__VARINT_LEN_MAX);
+
+	if (at != NULL) {
+		*at = head->succeeded;
+		blx__buf_commit(result, blx__store_varint(at + 1, head->count));
+	}
 }
 
-static void tell(struct apply *apply, struct blx__item *old_item, struct blx__item *new_item)
+static inline void tell(struct apply *apply, struct blx__item *old_item, struct blx__item *new_item)
 {
 	PRE(old_item != NULL || new_item != NULL);
 	if (old_item != NULL && new_item != NULL) { /* both are at one key */
@@ -304,12 +308,41 @@ static int branch_do(struct apply *apply, const struct blx__txn_reader *txn, boo
 	result_head(apply->result,
 		&(struct blx__txn_result_head){.succeeded = succeeded, .count = section->count});
 	for (i = 0; rv == 0 && i < section->count; i++) {
-		struct blx__txn_line op =
-			succeeded && i + 1 == section->count ? txn->last_op : next_line(&reader);
+		const struct blx__txn_line *op = &txn->last_op;
+		struct blx__txn_line line;
 
-		rv = op_do(apply, &op);
+		if (!succeeded || i + 1 < section->count) {
+			line = next_line(&reader);
+			op = &line;
+		}
+		rv = op_do(apply, op);
 	}
 	return rv != 0 ? rv : blx__buf_ok(apply->result) ? 0 : BLX_ENOMEM;
+}
+
+/* Sets the code of the outcome if the transaction takes no branch. */
+static int branch_choose(struct apply *apply, const struct blx__txn_reader *txn, bool *ret_held)
+{
+	struct blx__reader reader = section_reader(txn, &txn->guards);
+	struct blx__txn_verdict verdict;
+	struct blx__meter meter;
+	int rv;
+
+	blx__meter_init(&meter, BLX_TXN_FIELDS_READ_MAX);
+	meter.is_v1 = txn->is_v1;
+	rv = blx__txn_guards_hold(*apply->tree, &reader, txn->guards.count, &meter, &verdict);
+	if (rv != 0) {
+		return rv;
+	}
+	if (verdict.too_much) {
+		return too_big(apply, "its guards on fields read more than 256 KiB of values");
+	}
+	apply->outcome->conflict_revision = verdict.conflict_revision;
+	if (!verdict.held && !txn->has_else) {
+		apply->outcome->code = BLX_ECONFLICT;
+	}
+	*ret_held = verdict.held;
+	return 0;
 }
 
 int blx__txn_apply_read(const struct blx__txn_target *target, const struct blx__txn_reader *txn,
@@ -321,32 +354,14 @@ int blx__txn_apply_read(const struct blx__txn_target *target, const struct blx__
 		.result = result,
 		.changes = target->changes,
 		.is_v1 = txn->is_v1};
-	struct blx__reader reader = section_reader(txn, &txn->guards);
-	struct blx__txn_verdict verdict;
-	struct blx__meter meter;
+	bool held = true;
 	int rv;
 
 	PRE(target->revision > 0); /* 0 means absent */
 
 	*ret_outcome = (struct blx__txn_outcome){0};
-	if (txn->guards.count == 0) {
-		return branch_do(&apply, txn, true);
-	}
-	blx__meter_init(&meter, BLX_TXN_FIELDS_READ_MAX);
-	meter.is_v1 = txn->is_v1;
-	rv = blx__txn_guards_hold(*target->tree, &reader, txn->guards.count, &meter, &verdict);
-	if (rv != 0) {
-		return rv;
-	}
-	if (verdict.too_much) {
-		return too_big(&apply, "its guards on fields read more than 256 KiB of values");
-	}
-	ret_outcome->conflict_revision = verdict.conflict_revision;
-	if (!verdict.held && !txn->has_else) {
-		ret_outcome->code = BLX_ECONFLICT;
-		return 0;
-	}
-	return branch_do(&apply, txn, verdict.held);
+	rv = txn->guards.count > 0 ? branch_choose(&apply, txn, &held) : 0;
+	return rv != 0 || ret_outcome->code != 0 ? rv : branch_do(&apply, txn, held);
 }
 
 int blx__txn_apply_to(const struct blx__txn_target *target, const void *data, size_t len,

@@ -21,6 +21,11 @@ struct blx__txn_cost {
 	bool is_v1;        /* bytes has no bound */
 };
 
+/* ---- effort.c ---- */
+
+void blx__effort_of_put(
+	const uint8_t *key, size_t key_len, size_t value_len, struct blx__effort *ret_effort);
+
 /* ---- txn_guard.c ---- */
 
 /* Checks the form of a guard, and the total cost of all guards so far. BLX_EINVAL. */

@@ -82,33 +82,39 @@ void blx__command_of_own(const struct blx__txn *txn, struct blx__buf *buf)
 /* Like blx__txn_line_get(), this makes its result from single variables. */
 int blx__command_decode(const void *data, size_t len, struct blx__command *ret_command)
 {
-	struct blx__reader reader = blx__reader_of(data, len);
-	uint8_t kind = blx__get_u8(&reader);
-	uint64_t session = blx__get_u64(&reader);
-	uint64_t born_ms = session != 0 ? blx__get_u64(&reader) : 0;
-	uint64_t seq = session != 0 ? blx__get_u64(&reader) : 0;
-	uint64_t acked = session != 0 ? blx__get_u64(&reader) : 0;
+	enum { SESSION_AT = 1, BORN_AT = 9, SEQ_AT = 17, ACKED_AT = 25, NUMBERS_END = 33 };
+	const uint8_t *bytes = data;
+	uint64_t session = len >= BORN_AT ? blx__load_u64(bytes + SESSION_AT) : 0;
+	struct blx__reader reader = {
+		.data = bytes, .len = len, .at = session != 0 ? NUMBERS_END : BORN_AT};
+	uint64_t born_ms = 0;
+	uint64_t seq = 0;
+	uint64_t acked = 0;
 	struct blx__ext ext;
 	int rv;
 
-	if (len > 0 && (kind < BLX__COMMAND_TXN || kind > BLX__COMMAND_LEDGER)) {
+	if (len > 0 && (bytes[0] < BLX__COMMAND_TXN || bytes[0] > BLX__COMMAND_LEDGER)) {
 		return BLX_EVERSION;
 	}
-	rv = blx__ext_get(&reader, BLX__FORMAT_COMMAND, &ext);
+	rv = len > reader.at ? blx__ext_get(&reader, BLX__FORMAT_COMMAND, &ext) : BLX_EPROTO;
 	if (rv != 0) {
 		return rv;
 	}
-	if (born_ms > INT64_MAX ||
-		(session != 0 && (seq == 0 || seq == UINT64_MAX || acked > seq))) {
-		return BLX_EPROTO;
+	if (session != 0) {
+		born_ms = blx__load_u64(bytes + BORN_AT);
+		seq = blx__load_u64(bytes + SEQ_AT);
+		acked = blx__load_u64(bytes + ACKED_AT);
+		if (born_ms > INT64_MAX || seq == 0 || seq == UINT64_MAX || acked > seq) {
+			return BLX_EPROTO;
+		}
 	}
-	*ret_command = (struct blx__command){.kind = kind,
+	*ret_command = (struct blx__command){.kind = bytes[0],
 		.session = session,
 		.session_born_ms = born_ms,
 		.seq = seq,
 		.acked = acked,
 		.ext = {.data = ext.data, .len = ext.len},
-		.body = (const uint8_t *)data + reader.at,
+		.body = bytes + reader.at,
 		.body_len = blx__reader_left(&reader)};
 	return 0;
 }
@@ -239,7 +245,7 @@ int blx__command_check(const void *data, size_t len, blx_error *error)
 	return check(data, len, &first, &system, error);
 }
 
-int blx__command_check_first(
+__attribute__((flatten)) int blx__command_check_first(
 	const void *data, size_t len, struct blx__command_first *first, blx_error *error)
 {
 	const struct blx__command *command = &first->command;

@@ -50,7 +50,7 @@ static bool command_parse(const uint8_t *bytes, size_t len, struct blx__parsed_c
 	return parsed->txn.code == 0 || !blx__txn_is_later(command->body, command->body_len);
 }
 
-int blx__parsed_next(struct blx__parsed *parsed)
+__attribute__((flatten)) int blx__parsed_next(struct blx__parsed *parsed)
 {
 	const uint8_t *bytes;
 	size_t len;

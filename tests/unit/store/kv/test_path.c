@@ -420,3 +420,32 @@ Test(path, escapes_count_towards_the_length_of_a_key)
 	cr_assert(blx__key_valid(bytes, 1020));
 	cr_assert_not(blx__key_valid(bytes, 1021));
 }
+
+/* Keys below 8 bytes are checked by bytes, and longer ones by words. */
+Test(path, two_bytes_are_as_valid_in_a_long_key_as_in_a_short_one)
+{
+	static const uint8_t bytes[] = {0, 1, 2, 3, 0x7f, 0x80, 0x81, 0xff};
+	uint8_t key[2 * BLX_PATH_DEPTH_MAX + 1];
+
+	for (size_t len = 8; len <= sizeof key; len++) {
+		for (size_t at = 0; at + 2 <= len; at++) {
+			size_t from = at > 0 ? at - 1 : 0;
+			size_t to = at + 2 < len ? at + 3 : len;
+			bool agree = true;
+
+			memset(key, 'k', len);
+			for (size_t pair = 0; pair < sizeof bytes * sizeof bytes; pair++) {
+				key[at] = bytes[pair / sizeof bytes];
+				key[at + 1] = bytes[pair % sizeof bytes];
+				agree = agree && blx__key_valid(key, len) ==
+							 blx__key_valid(key + from, to - from);
+			}
+			cr_assert(agree, "byte %zu of %zu", at, len);
+		}
+	}
+	for (size_t at = 0; at < sizeof key; at++) {
+		key[at] = at % 2 == 0 ? 'k' : BLX__KEY_SEPARATOR;
+	}
+	cr_assert(blx__key_valid(key, sizeof key - 2));
+	cr_assert(!blx__key_valid(key, sizeof key)); /* too deep */
+}

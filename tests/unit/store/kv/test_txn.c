@@ -409,3 +409,59 @@ Test(txn, one_operation_has_the_same_bytes_by_either_way, .init = begin, .fini =
 	blx__buf_finish(&built);
 	blx__buf_finish(&direct);
 }
+
+static bool is_same_section(const struct blx__txn_section *a, const struct blx__txn_section *b)
+{
+	return a->count == b->count && a->at == b->at && a->system == b->system &&
+	       a->records == b->records && a->effort.ns == b->effort.ns &&
+	       a->effort.value_max == b->effort.value_max && a->effort.puts == b->effort.puts &&
+	       a->effort.lines == b->effort.lines && a->effort.reads == b->effort.reads;
+}
+
+/* The reader for format 1 has no shortcut, and differs only in bounds that are not reached here. */
+static bool readers_agree(const uint8_t *data, size_t len)
+{
+	struct blx__txn_reader a;
+	struct blx__txn_reader b;
+	int code = blx__txn_read(data, len, false, &a, NULL);
+
+	if (code != blx__txn_read_v1(data, len, &b)) {
+		return false;
+	}
+	return code != 0 ||
+	       (a.has_else == b.has_else && is_same_section(&a.guards, &b.guards) &&
+		       is_same_section(&a.ops, &b.ops) &&
+		       is_same_section(&a.else_ops, &b.else_ops) &&
+		       a.last_op.kind == b.last_op.kind && a.last_op.key == b.last_op.key &&
+		       a.last_op.key_len == b.last_op.key_len &&
+		       a.last_op.value == b.last_op.value &&
+		       a.last_op.value_len == b.last_op.value_len);
+}
+
+Test(sole_put, reads_like_any_transaction_whichever_byte_is_changed_or_cut_off)
+{
+	static const size_t lens[][2] = {{0, 1}, {1, 0}, {9, 127}, {127, 128}, {128, 3}};
+	uint8_t bytes[128];
+
+	memset(bytes, 'k', sizeof bytes);
+	for (size_t i = 0; i < sizeof lens / sizeof lens[0]; i++) {
+		struct blx__txn_line op = {.kind = BLX__TXN_PUT,
+			.key = bytes,
+			.key_len = lens[i][0],
+			.value = bytes,
+			.value_len = lens[i][1]};
+		struct blx__buf buf = {0};
+
+		blx__txn_encode_op(&op, &buf);
+		for (size_t at = 0; at < buf.len; at++) {
+			bool agree = readers_agree(buf.data, at);
+
+			for (unsigned step = 0; step < 256; step++) {
+				buf.data[at]++;
+				agree = agree && readers_agree(buf.data, buf.len);
+			}
+			cr_assert(agree, "case %zu, byte %zu", i, at);
+		}
+		blx__buf_finish(&buf);
+	}
+}
