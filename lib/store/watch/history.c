@@ -2,15 +2,13 @@
 #include "store/watch/history.h"
 
 #include "core/base/assert.h"
+#include "core/base/deque.h"
 #include "core/base/mem.h"
 #include "core/base/prefetch.h"
 #include "store/watch/marks.h"
 
 #include <blixard/txn.h>
 #include <string.h>
-
-/* The initial size of the ring, a power of two. The ring doubles when it is full. */
-#define PLACES_MIN 64
 
 /* Dropping this much takes about a millisecond. */
 #define SHRINK_BYTES (4 * 1024 * 1024)
@@ -46,11 +44,7 @@ struct blx__history {
 	uint64_t last;
 	uint64_t last_system;
 
-	/* A ring, in ascending order of revisions. */
-	struct entry *places; /* owned */
-	size_t places_count;  /* 0 or a power of two */
-	size_t first;
-	size_t count;
+	struct blx__deque entries; /* in ascending order of revisions */
 
 	struct who *last_who; /* owned reference; of the latest transaction */
 
@@ -123,8 +117,9 @@ static void entry_finish(struct entry *entry)
 		}
 		change_drop(&changes[i]);
 	}
-	blx__free(entry->changes);
-	*entry = (struct entry){0};
+	if (entry->changes != NULL) {
+		blx__free(entry->changes);
+	}
 }
 
 static size_t item_bytes(const struct blx__item *item)
@@ -132,11 +127,21 @@ static size_t item_bytes(const struct blx__item *item)
 	return item != NULL ? sizeof *item + (size_t)blx__item_bytes(item) : 0;
 }
 
+/* open_begin() and the first change set the other fields. */
+static void open_reset(struct blx__history *history)
+{
+	history->open.who = NULL;
+	history->open.changes = NULL;
+	history->open.count = 0;
+	history->open.system = false;
+	history->open_room = 0;
+	history->open_lost = false;
+}
+
 static void open_finish(struct blx__history *history)
 {
 	entry_finish(&history->open);
-	history->open_room = 0;
-	history->open_lost = false;
+	open_reset(history);
 }
 
 static bool open_make_room(struct blx__history *history)
@@ -157,13 +162,11 @@ static bool open_make_room(struct blx__history *history)
 	return true;
 }
 
-/* ---- the ring ------------------------------------------------------------------ */
+/* ---- the queue ----------------------------------------------------------------- */
 
 static struct entry *place(const struct blx__history *history, size_t i)
 {
-	PRE(i < history->places_count);
-
-	return &history->places[(history->first + i) & (history->places_count - 1)];
+	return blx__deque_at(&history->entries, i, sizeof(struct entry));
 }
 
 static void entry_destroy(void *entry)
@@ -188,64 +191,36 @@ static void entry_release(const struct blx__history *history, struct entry *entr
 	entry_finish(entry);
 }
 
-static void forget_first(struct blx__history *history)
+__attribute__((flatten)) static void forget_first(struct blx__history *history)
 {
 	struct entry *entry = place(history, 0);
 
-	INVARIANT(history->count > 0);
+	INVARIANT(history->entries.count > 0);
 	INVARIANT(entry->bytes <= history->bytes);
 
-	if (history->count > 2 * AHEAD) {
+	if (history->entries.count > 2 * AHEAD) {
 		blx__prefetch(place(history, 2 * AHEAD), sizeof *entry);
 		prefetch(&place(history, AHEAD)->first);
 	}
 	history->bytes -= entry->bytes;
 	history->floor = entry->revision;
 	entry_release(history, entry);
-	history->first = (history->first + 1) & (history->places_count - 1);
-	history->count--;
+	blx__deque_pop(&history->entries);
 }
 
 static void forget_all(struct blx__history *history)
 {
-	while (history->count > 0) {
+	while (history->entries.count > 0) {
 		forget_first(history);
 	}
 	history->floor = history->last;
 	POST(history->bytes == 0);
 }
 
-/* A large ring grows in place, so only the entries that had wrapped around are copied. */
-static bool ring_make_room(struct blx__history *history)
-{
-	size_t before = history->places_count;
-	size_t more = before == 0 ? PLACES_MIN : 2 * before;
-	size_t first = history->first;
-	struct entry *places;
-
-	if (history->count < before) {
-		return true;
-	}
-	places = blx__realloc(history->places, more * sizeof *places);
-	if (places == NULL) {
-		return false;
-	}
-	if (first <= before / 2) {
-		memcpy(places + before, places, first * sizeof *places);
-	} else {
-		memcpy(places + before + first, places + first, (before - first) * sizeof *places);
-		history->first += before;
-	}
-	history->places = places;
-	history->places_count = more;
-	return true;
-}
-
-/* Moves the open transaction into the ring, and drops the oldest ones to make room. */
-static void ring_push(struct blx__history *history)
+/* Moves the open transaction into the queue, and drops the oldest ones to make room. */
+static void open_push(struct blx__history *history)
 {
 	PRE(history->open.bytes <= history->bytes_max);
-	PRE(history->count < history->places_count);
 	PRE(history->open.who != NULL); /* blx__history_by() returns its subject */
 
 	while (history->bytes + history->open.bytes > history->bytes_max) {
@@ -255,12 +230,10 @@ static void ring_push(struct blx__history *history)
 	if (history->open.system) {
 		history->last_system = history->last;
 	}
-	*place(history, history->count) = history->open;
-	history->count++;
+	*(struct entry *)blx__deque_push(&history->entries, sizeof(struct entry)) = history->open;
 	history->bytes += history->open.bytes;
 	POST(history->bytes <= history->bytes_max);
-	history->open = (struct entry){0};
-	history->open_room = 0;
+	open_reset(history);
 }
 
 /* ---- the observer of the state machine -------------------------------------------- */
@@ -369,12 +342,12 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 	if (history->open.count == 0 && !history->open_lost) {
 		return; /* a move has used the revision */
 	}
-	if (history->open_lost || !ring_make_room(history)) {
+	if (history->open_lost || !blx__deque_reserve(&history->entries, sizeof(struct entry))) {
 		forget_all(history);
 		open_finish(history);
 		return;
 	}
-	ring_push(history);
+	open_push(history);
 }
 
 /* The floor rises to the move, because a reader must not pass it unawares. */
@@ -382,7 +355,7 @@ static void forget_move(struct blx__history *history)
 {
 	const struct blx__history_move *oldest = &history->moves[0];
 
-	while (history->count > 0 && place(history, 0)->revision < oldest->revision) {
+	while (history->entries.count > 0 && place(history, 0)->revision < oldest->revision) {
 		forget_first(history);
 	}
 	if (history->floor < oldest->revision) {
@@ -481,7 +454,7 @@ void blx__history_destroy(struct blx__history *history)
 	who_unref(history->last_who);
 	blx__marks_reset(&history->marks, 0);
 	blx__free(history->moves);
-	blx__free(history->places);
+	blx__deque_finish(&history->entries);
 	blx__free(history);
 }
 
@@ -499,7 +472,7 @@ void blx__history_set_stamp(struct blx__history *history, uint64_t (*cb)(void *d
 
 uint64_t blx__history_floor(const struct blx__history *history)
 {
-	INVARIANT(history->count <= history->last - history->floor);
+	INVARIANT(history->entries.count <= history->last - history->floor);
 
 	return history->floor;
 }
@@ -524,8 +497,8 @@ static size_t count_below(const struct blx__history *history, uint64_t revision)
 {
 	uint64_t newer =
 		history->last - revision + 1; /* at most; exactly, unless slots have moved */
-	size_t low = newer < history->count ? history->count - (size_t)newer : 0;
-	size_t high = history->count;
+	size_t low = newer < history->entries.count ? history->entries.count - (size_t)newer : 0;
+	size_t high = history->entries.count;
 
 	PRE(revision > history->floor);
 	PRE(revision <= history->last);
@@ -553,7 +526,7 @@ uint64_t blx__history_next(const struct blx__history *history, uint64_t revision
 		return revision;
 	}
 	i = count_below(history, revision);
-	return i < history->count ? place(history, i)->revision : history->last + 1;
+	return i < history->entries.count ? place(history, i)->revision : history->last + 1;
 }
 
 static struct entry *entry_at(const struct blx__history *history, uint64_t revision)

@@ -40,7 +40,7 @@ Test(history, every_change_of_a_transaction_in_order, .init = begin, .fini = end
 	cr_assert_str_eq(feed_text(&feed, 2), "/b=1 /a=2<0 /b=3<1 /a<2");
 }
 
-/* Large transactions move the start of the ring, and small ones then make it grow. */
+/* Large transactions move the start of the queue, and small ones then make it grow. */
 Test(history, a_ring_that_has_wrapped_keeps_its_order_when_it_grows)
 {
 	static char large[4096];
