@@ -73,7 +73,7 @@ int blx__wal_header_get(
 }
 
 /* Writes the head of the next record and the zeros after its payload. The caller fills in
- * the payload before seal_record(). */
+ * the start of the payload before seal_record(). */
 static uint8_t *open_record(struct blx__wal_encoder *encoder, enum blx__wal_type type,
 	unsigned group, size_t payload_len)
 {
@@ -93,11 +93,17 @@ static uint8_t *open_record(struct blx__wal_encoder *encoder, enum blx__wal_type
 	return at;
 }
 
-static void seal_record(struct blx__wal_encoder *encoder, uint8_t *at, size_t payload_len)
+/* Appends rest to the filled bytes of the payload, and stores the checksum. */
+static void seal_record(
+	struct blx__wal_encoder *encoder, uint8_t *at, size_t filled, struct blx__wal_part rest)
 {
-	size_t size = blx__wal_record_size(payload_len);
+	size_t size = blx__wal_record_size(filled + rest.len);
+	size_t rest_at = BLX__WAL_RECORD_HEAD + filled;
+	size_t padding_at = rest_at + rest.len;
+	uint32_t crc = blx__crc32c(encoder->chain, at + 4, rest_at - 4);
 
-	encoder->chain = blx__crc32c(encoder->chain, at + 4, size - 4);
+	crc = blx__crc32c_copy(crc, at + rest_at, rest.data, rest.len);
+	encoder->chain = blx__crc32c(crc, at + padding_at, size - padding_at);
 	blx__store_u32(at, encoder->chain);
 	encoder->len += size;
 }
@@ -118,7 +124,7 @@ void blx__wal_put_batch(struct blx__wal_encoder *encoder, const struct blx__wal_
 	blx__store_u64(payload + 16, head->salt);
 	blx__store_u32(payload + 24, head->records);
 	blx__store_u32(payload + 28, blx__crc32c(0, at + 4, BLX__WAL_BATCH_HEAD - 8));
-	seal_record(encoder, at, BLX__WAL_BATCH_LEN);
+	seal_record(encoder, at, BLX__WAL_BATCH_LEN, (struct blx__wal_part){.len = 0});
 }
 
 void blx__wal_put_record(struct blx__wal_encoder *encoder, enum blx__wal_type type, unsigned group,
@@ -132,10 +138,7 @@ void blx__wal_put_record(struct blx__wal_encoder *encoder, enum blx__wal_type ty
 	at = open_record(encoder, type, group, fixed.len + rest.len);
 
 	memcpy(at + BLX__WAL_RECORD_HEAD, fixed.data, fixed.len);
-	if (rest.len > 0) {
-		memcpy(at + BLX__WAL_RECORD_HEAD + fixed.len, rest.data, rest.len);
-	}
-	seal_record(encoder, at, fixed.len + rest.len);
+	seal_record(encoder, at, fixed.len, rest);
 	encoder->lsn++;
 }
 

@@ -59,19 +59,29 @@ uint32_t blx__crc32c_portable(uint32_t crc, const void *data, size_t len)
 #ifdef WITH_INSTRUCTION
 WITH_INSTRUCTION static uint32_t add_bytes(uint64_t crc, const uint8_t *p, size_t len)
 {
-	for (; len >= 32; len -= 32, p += 32) {
+	size_t blocks;
+
+	for (blocks = len / 32; blocks > 0; blocks--, p += 32) {
 		crc = ADD_WORD(ADD_WORD(crc, p), p + 8);
 		crc = ADD_WORD(ADD_WORD(crc, p + 16), p + 24);
 	}
-	for (; len >= 8; len -= 8, p += 8) {
-		crc = ADD_WORD(crc, p);
+	if ((len & 16) != 0) {
+		crc = ADD_WORD(ADD_WORD(crc, p), p + 8);
+		p += 16;
 	}
-	if (len >= 4) {
+	if ((len & 8) != 0) {
+		crc = ADD_WORD(crc, p);
+		p += 8;
+	}
+	if ((len & 4) != 0) {
 		crc = ADD_HALF(crc, p);
-		len -= 4;
 		p += 4;
 	}
-	for (; len > 0; len--, p++) {
+	if ((len & 2) != 0) {
+		crc = ADD_BYTE(ADD_BYTE(crc, p), p + 1);
+		p += 2;
+	}
+	if ((len & 1) != 0) {
 		crc = ADD_BYTE(crc, p);
 	}
 	return (uint32_t)crc;
@@ -105,23 +115,44 @@ static uint32_t skip_lane(uint64_t crc)
 }
 
 /* A CRC is linear: the CRC of two lanes is that of the first lane followed by zeros, XOR that of
- * the second lane begun at 0. */
+ * the second lane begun at 0. Unless to is NULL, the lanes are copied there while the processor
+ * waits for the sums. */
+WITH_INSTRUCTION __attribute__((always_inline)) static inline uint32_t add_three(
+	uint64_t crc, uint8_t *to, const uint8_t *p)
+{
+	uint64_t second = 0;
+	uint64_t third = 0;
+	size_t i;
+
+#pragma GCC unroll 4
+	for (i = 0; i < LANE; i += 16) {
+		crc = ADD_WORD(ADD_WORD(crc, p + i), p + i + 8);
+		second = ADD_WORD(ADD_WORD(second, p + LANE + i), p + LANE + i + 8);
+		third = ADD_WORD(ADD_WORD(third, p + 2 * LANE + i), p + 2 * LANE + i + 8);
+		if (to != NULL) {
+			memcpy(to + 3 * i, p + 3 * i, 48);
+		}
+	}
+	return skip_lane(skip_lane(crc) ^ second) ^ (uint32_t)third;
+}
+
 WITH_INSTRUCTION static uint32_t add_lanes(uint64_t crc, const uint8_t *p, size_t len)
 {
 	(void)pthread_once(&skips_once, skips_fill);
 	for (; len >= 3 * LANE; len -= 3 * LANE, p += 3 * LANE) {
-		uint64_t second = 0;
-		uint64_t third = 0;
-		size_t i;
-
-#pragma GCC unroll 8
-		for (i = 0; i < LANE; i += 8) {
-			crc = ADD_WORD(crc, p + i);
-			second = ADD_WORD(second, p + LANE + i);
-			third = ADD_WORD(third, p + 2 * LANE + i);
-		}
-		crc = skip_lane(skip_lane(crc) ^ second) ^ third;
+		crc = add_three(crc, NULL, p);
 	}
+	return add_bytes(crc, p, len);
+}
+
+WITH_INSTRUCTION static uint32_t copy_lanes(uint64_t crc, uint8_t *to, const uint8_t *p, size_t len)
+{
+	(void)pthread_once(&skips_once, skips_fill);
+	for (; len >= 3 * LANE; len -= 3 * LANE, p += 3 * LANE, to += 3 * LANE) {
+		PRE(to != NULL);
+		crc = add_three(crc, to, p);
+	}
+	memcpy(to, p, len);
 	return add_bytes(crc, p, len);
 }
 
@@ -138,3 +169,17 @@ uint32_t blx__crc32c(uint32_t crc, const void *data, size_t len)
 	return blx__crc32c_portable(crc, data, len);
 }
 #endif
+
+uint32_t blx__crc32c_copy(uint32_t crc, void *to, const void *data, size_t len)
+{
+	if (len == 0) {
+		return crc; /* data may be NULL */
+	}
+#ifdef WITH_INSTRUCTION
+	if (len >= 3 * LANE && HAS_INSTRUCTION()) {
+		return ~copy_lanes(~crc, to, data, len);
+	}
+#endif
+	memcpy(to, data, len);
+	return blx__crc32c(crc, data, len);
+}

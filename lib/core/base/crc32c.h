@@ -10,7 +10,10 @@
  * b. */
 uint32_t blx__crc32c(uint32_t crc, const void *data, size_t len);
 
-/* The same without the instruction, for the test that compares both. */
+/* Also copies the data, in the same pass over it. The two ranges must not overlap. */
+uint32_t blx__crc32c_copy(uint32_t crc, void *to, const void *data, size_t len);
+
+/* blx__crc32c() without the instruction, for the test that compares both. */
 uint32_t blx__crc32c_portable(uint32_t crc, const void *data, size_t len);
 
 #endif

@@ -115,7 +115,10 @@ Test(crc32c, known_value_and_both_ways_agree)
 	}
 	for (i = 0; i < sizeof data; i++) {
 		uint32_t whole = blx__crc32c(0, data, i);
+		uint8_t copy[sizeof data + 1] = {0};
 
+		cr_assert_eq(blx__crc32c_copy(7, copy + 1, data, i), blx__crc32c(7, data, i));
+		cr_assert(memcmp(copy + 1, data, i) == 0 && copy[0] == 0 && copy[i + 1] == 0);
 		cr_assert_eq(whole, blx__crc32c_portable(0, data, i));
 		cr_assert_eq(
 			whole, blx__crc32c(blx__crc32c(0, data, i / 3), data + i / 3, i - i / 3));
