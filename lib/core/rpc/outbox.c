@@ -8,7 +8,7 @@
 /* A buffer that has grown larger than this is freed when it is empty. */
 #define BUFFER_KEPT ((size_t)1024 * 1024)
 
-struct blx__payload *blx__payload_create(struct blx__buf *buf)
+struct blx__payload *blx__payload_create(struct blx__buf *buf, uint16_t kind, uint64_t id)
 {
 	struct blx__payload *payload = blx__buf_ok(buf) ? blx__malloc(sizeof *payload) : NULL;
 
@@ -17,8 +17,13 @@ struct blx__payload *blx__payload_create(struct blx__buf *buf)
 		return NULL;
 	}
 	payload->refs = 1;
-	payload->bytes = blx__buf_take(buf, &payload->len);
+	PRE(buf->len >= BLX__FRAME_HEADER_SIZE);
+	payload->frame = blx__buf_take(buf, &payload->len);
+	payload->bytes = payload->frame + BLX__FRAME_HEADER_SIZE;
+	payload->len -= BLX__FRAME_HEADER_SIZE;
 	payload->crc = blx__crc32c(0, payload->bytes, payload->len);
+	blx__frame_header_make(payload->frame,
+		&(struct blx__frame){.kind = kind, .id = id, .len = payload->len}, payload->crc);
 	return payload;
 }
 
@@ -29,7 +34,7 @@ void blx__payload_unref(struct blx__payload *payload)
 	}
 	PRE(payload->refs > 0);
 	if (--payload->refs == 0) {
-		blx__free(payload->bytes);
+		blx__free(payload->frame);
 		blx__free(payload);
 	}
 }
@@ -39,6 +44,8 @@ void blx__outbox_reset(struct blx__outbox *outbox)
 	while (outbox->shares_count > 0) {
 		blx__payload_unref(outbox->shares[--outbox->shares_count].payload);
 	}
+	blx__payload_unref(outbox->sole);
+	outbox->sole = NULL;
 	outbox->len = 0;
 	if (outbox->copied.cap > BUFFER_KEPT) {
 		blx__buf_finish(&outbox->copied);
@@ -52,44 +59,87 @@ void blx__outbox_finish(struct blx__outbox *outbox)
 	blx__buf_finish(&outbox->copied);
 }
 
-static uint32_t crc_of(const struct blx__frame *frame, const void *rest, size_t rest_len)
+/* Returns the place for len more copied bytes, behind all frames. NULL: out of memory. */
+static inline uint8_t *copied_prepare(struct blx__outbox *outbox, size_t len)
 {
-	if (frame->shared == NULL) {
-		uint32_t crc = blx__crc32c(0, frame->payload, frame->len);
+	uint8_t *at =
+		blx__buf_prepare(&outbox->copied, len + (outbox->sole != NULL ? outbox->len : 0));
 
-		return rest_len > 0 ? blx__crc32c(crc, rest, rest_len) : crc;
+	if (at == NULL) {
+		outbox->copied.failed =
+			false; /* its frames are whole, and there may be memory later */
+	} else if (outbox->sole != NULL) {
+		at = mempcpy(at, outbox->sole->frame, outbox->len);
+		blx__payload_unref(outbox->sole);
+		outbox->sole = NULL;
 	}
-	PRE(frame->payload == frame->shared->bytes && frame->len == frame->shared->len);
-	PRE(rest_len == 0);
-	return frame->shared->crc;
+	return at;
+}
+
+/* Adds a frame whose checksum is known. */
+static bool add_shared(struct blx__outbox *outbox, const struct blx__frame *frame)
+{
+	struct blx__payload *payload = frame->shared;
+	bool shares = frame->len >= BLX__OUTBOX_SHARED_MIN &&
+		      outbox->shares_count < BLX__OUTBOX_SHARES_MAX;
+	uint8_t header[BLX__FRAME_HEADER_SIZE];
+	uint8_t *at;
+
+	PRE(frame->payload == payload->bytes && frame->len == payload->len);
+
+	blx__frame_header_make(header, frame, payload->crc);
+	if (!shares && outbox->len == 0 && memcmp(header, payload->frame, sizeof header) == 0) {
+		payload->refs++;
+		outbox->sole = payload;
+		return true;
+	}
+	at = copied_prepare(outbox, sizeof header + (shares ? 0 : frame->len));
+	if (at == NULL) {
+		return false;
+	}
+	at = mempcpy(at, header, sizeof header);
+	blx__buf_commit(&outbox->copied, shares ? at : mempcpy(at, frame->payload, frame->len));
+	if (shares) {
+		payload->refs++;
+		outbox->shares[outbox->shares_count++] =
+			(struct blx__outbox_share){.at = outbox->copied.len, .payload = payload};
+	}
+	return true;
+}
+
+static bool add_copied(struct blx__outbox *outbox, const struct blx__frame *frame, const void *rest,
+	size_t rest_len)
+{
+	struct blx__frame whole = {
+		.kind = frame->kind, .id = frame->id, .len = frame->len + rest_len};
+	uint8_t *header = copied_prepare(outbox, BLX__FRAME_HEADER_SIZE + whole.len);
+	uint8_t *payload;
+	uint32_t crc;
+
+	if (header == NULL) {
+		return false;
+	}
+	payload = header + BLX__FRAME_HEADER_SIZE;
+	crc = blx__crc32c_copy(0, payload, frame->payload, frame->len);
+	if (rest_len > 0) {
+		crc = blx__crc32c_copy(crc, payload + frame->len, rest, rest_len);
+	}
+	blx__frame_header_make(header, &whole, crc);
+	blx__buf_commit(&outbox->copied, payload + whole.len);
+	return true;
 }
 
 bool blx__outbox_add(struct blx__outbox *outbox, const struct blx__frame *frame, const void *rest,
 	size_t rest_len)
 {
-	struct blx__frame whole = {
-		.kind = frame->kind, .id = frame->id, .len = frame->len + rest_len};
-	bool shares = frame->shared != NULL && frame->len >= BLX__OUTBOX_SHARED_MIN &&
-		      outbox->shares_count < BLX__OUTBOX_SHARES_MAX;
-	struct blx__buf *copied = &outbox->copied;
-	uint8_t header[BLX__FRAME_HEADER_SIZE];
+	PRE(frame->shared == NULL || rest_len == 0);
 
-	if (!blx__buf_reserve(copied, sizeof header + (shares ? 0 : whole.len))) {
-		copied->failed = false; /* its frames are whole, and there may be memory later */
+	if (!(frame->shared != NULL ? add_shared(outbox, frame)
+				    : add_copied(outbox, frame, rest, rest_len))) {
 		return false;
 	}
-	blx__frame_header_make(header, &whole, crc_of(frame, rest, rest_len));
-	blx__buf_append(copied, header, sizeof header);
-	if (shares) {
-		frame->shared->refs++;
-		outbox->shares[outbox->shares_count++] =
-			(struct blx__outbox_share){.at = copied->len, .payload = frame->shared};
-	} else {
-		blx__buf_append(copied, frame->payload, frame->len);
-		blx__buf_append(copied, rest, rest_len);
-	}
-	outbox->len += sizeof header + whole.len;
-	POST(blx__buf_ok(copied));
+	outbox->len += BLX__FRAME_HEADER_SIZE + frame->len + rest_len;
+	POST(blx__buf_ok(&outbox->copied));
 	return true;
 }
 
@@ -100,6 +150,10 @@ const uint8_t *blx__outbox_at(const struct blx__outbox *outbox, size_t offset, s
 
 	PRE(offset < outbox->len);
 
+	if (outbox->sole != NULL) {
+		*ret_len = outbox->len - offset;
+		return outbox->sole->frame + offset;
+	}
 	for (; share < end && offset >= share->at; share++) {
 		if (offset - share->at < share->payload->len) {
 			*ret_len = share->payload->len - (offset - share->at);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Turns frames into the bytes of a stream. Frames are copied, except for large payloads that
- * several connections share. All zero is an empty outbox. Owned by a connection; loop thread only.
+ * several connections share, and for a shared frame that stays alone. All zero is an empty outbox.
+ * Owned by a connection; loop thread only.
  */
 #ifndef BLX_RPC_OUTBOX_H
 #define BLX_RPC_OUTBOX_H
@@ -20,16 +21,20 @@ struct blx__payload {
 	unsigned refs;
 	uint32_t crc;
 	size_t len;
-	uint8_t *bytes; /* owned */
+	uint8_t *frame; /* owned: the header, and then the bytes */
+	const uint8_t *bytes;
 };
 
-/* Takes over the memory of the buffer, and leaves it empty. NULL: out of memory, now or when the
- * buffer was filled. */
-struct blx__payload *blx__payload_create(struct blx__buf *buf);
+/* Takes over the memory of the buffer, and leaves it empty. The payload follows
+ * BLX__FRAME_HEADER_SIZE unused bytes there. NULL: out of memory, now or when the buffer was
+ * filled. */
+struct blx__payload *blx__payload_create(struct blx__buf *buf, uint16_t kind, uint64_t id);
 void blx__payload_unref(struct blx__payload *payload); /* NULL is allowed */
 
 struct blx__outbox {
 	size_t len; /* of all frames */
+	struct blx__payload
+		*sole; /* owned reference to the only frame, or NULL; the next frame copies it */
 	struct blx__buf copied;
 	struct blx__outbox_share {
 		size_t at;                    /* it comes before this byte of copied */

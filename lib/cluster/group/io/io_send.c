@@ -83,9 +83,12 @@ static struct blx__payload *encode_entries(
 		return last->payload;
 	}
 	encoded_drop(io);
-	blx__buf_init_sized(&buf, blx__wire_entries_len(args, first, count));
+	blx__buf_init_sized(
+		&buf, BLX__FRAME_HEADER_SIZE + blx__wire_entries_len(args, first, count));
+	(void)blx__buf_grow(&buf, BLX__FRAME_HEADER_SIZE);
 	(void)blx__wire_put(&buf, message, first, count); /* the buffer shows a failure */
-	*last = (struct blx__io_encoded){.payload = blx__payload_create(&buf),
+	*last = (struct blx__io_encoded){
+		.payload = blx__payload_create(&buf, BLX__KIND_RAFT, io->group->info.number),
 		.term = args->term,
 		.prev_index = args->prev_log_index + first,
 		.commit = args->leader_commit,

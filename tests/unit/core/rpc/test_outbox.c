@@ -8,6 +8,7 @@ static struct blx__payload *payload_of(struct blx__rng *rng, size_t len)
 {
 	struct blx__buf buf;
 
+	len += BLX__FRAME_HEADER_SIZE;
 	blx__buf_init(&buf);
 	while (buf.len < len) {
 		uint64_t word = blx__rng_u64(rng);
@@ -15,7 +16,7 @@ static struct blx__payload *payload_of(struct blx__rng *rng, size_t len)
 		blx__buf_append(&buf, &word, sizeof word);
 	}
 	buf.len = len;
-	return blx__payload_create(&buf);
+	return blx__payload_create(&buf, BLX__FRAME_KIND_FIRST, 0);
 }
 
 static void add(struct blx__outbox *outbox, struct blx__payload *payload, bool shared)
@@ -88,4 +89,31 @@ Test(outbox, shared_payloads_give_the_bytes_that_copied_ones_give)
 	}
 	blx__outbox_finish(&sharing);
 	blx__outbox_finish(&copying);
+}
+
+Test(outbox, small_shared_frame_is_copied_only_when_another_frame_follows)
+{
+	struct blx__outbox sharing = {0};
+	struct blx__outbox copying = {0};
+	struct blx__payload *payload;
+	struct blx__rng rng;
+	unsigned count;
+	size_t len;
+
+	blx__rng_init(&rng, 3);
+	payload = payload_of(&rng, 2000);
+	for (count = 1; count <= 3; count++) {
+		add(&sharing, payload, count != 2);
+		add(&copying, payload, false);
+		cr_assert_eq(blx__outbox_at(&sharing, 0, &len) == payload->frame, count == 1);
+		cr_assert_eq(len, sharing.len); /* one write sends all */
+		assert_reads_as(&rng, &sharing, &copying.copied);
+	}
+	blx__outbox_reset(&sharing);
+	add(&sharing, payload, true);
+	cr_assert_eq(payload->refs, 2);
+	blx__outbox_finish(&sharing);
+	blx__outbox_finish(&copying);
+	cr_assert_eq(payload->refs, 1);
+	blx__payload_unref(payload);
 }
