@@ -163,19 +163,12 @@ static int add_look(struct blx__txn *txn, const struct write *write, const struc
 	return rv == 0 ? blx__binding_add_look(txn, &write->binding) : rv;
 }
 
-static int encode(const struct blx__line *line, struct write *write, const struct blx__txn_line *at)
+__attribute__((noinline)) static int encode(
+	const struct blx__line *line, struct write *write, const struct blx__txn_line *at)
 {
 	struct blx__txn txn;
 	int rv;
 
-	if (line->kind == BLX__LINE_PUT && !write->terms.has_else && write->binding.ttl_ms == 0) {
-		write->plain = (struct blx__txn_line){.kind = BLX__TXN_PUT,
-			.key = at->key,
-			.key_len = at->key_len,
-			.value = line->value,
-			.value_len = line->len};
-		return 0;
-	}
 	blx__txn_init(&txn);
 	rv = add_guard(&txn, line, at);
 	if (rv == 0) {
@@ -227,12 +220,12 @@ static int write_init(const blx_client *client, const struct blx__line *line,
 	const blx_write_opts *user_opts, struct write *write, uint8_t key[BLX__KEY_LEN_MAX],
 	blx_error *error)
 {
-	struct blx__txn_line at = {.key = key};
+	size_t key_len = 0;
 	int rv;
 
 	*write = (struct write){.path = line->path};
 	blx__buf_init(&write->body);
-	rv = take_opts(line, user_opts, write, error);
+	rv = user_opts != NULL ? take_opts(line, user_opts, write, error) : 0;
 	if (rv != 0) {
 		return rv;
 	}
@@ -248,7 +241,7 @@ static int write_init(const blx_client *client, const struct blx__line *line,
 		return blx__error_set_write(error, BLX_EINVAL, BLX_OUTCOME_NOT_APPLIED,
 			"%s: client must not be NULL", verb_of(line->kind));
 	}
-	rv = parse_path(client, line, key, &at.key_len, error);
+	rv = parse_path(client, line, key, &key_len, error);
 	if (rv == 0) {
 		rv = check_value(line, line->value, line->len, error);
 	}
@@ -258,7 +251,15 @@ static int write_init(const blx_client *client, const struct blx__line *line,
 	if (rv != 0) {
 		return rv;
 	}
-	rv = encode(line, write, &at);
+	if (line->kind == BLX__LINE_PUT && !write->terms.has_else && write->binding.ttl_ms == 0) {
+		write->plain = (struct blx__txn_line){.kind = BLX__TXN_PUT,
+			.key = key,
+			.key_len = key_len,
+			.value = line->value,
+			.value_len = line->len};
+		return 0;
+	}
+	rv = encode(line, write, &(struct blx__txn_line){.key = key, .key_len = key_len});
 	return rv == 0 ? 0
 		       : blx__error_set_write(error, rv, BLX_OUTCOME_NOT_APPLIED, "%s %s: %s",
 				 verb_of(line->kind), line->path, blx_strerror(rv));
@@ -518,8 +519,8 @@ static void pending_fill(void *state, const void *data)
 	memcpy(pending->path, start->write->path, start->path_size);
 }
 
-int blx__line_start(blx_client *client, const struct blx__line *line, const blx_write_opts *opts,
-	blx_write_cb cb, void *data, blx_op **ret_op, blx_error *error)
+__attribute__((flatten)) int blx__line_start(blx_client *client, const struct blx__line *line,
+	const blx_write_opts *opts, blx_write_cb cb, void *data, blx_op **ret_op, blx_error *error)
 {
 	struct blx__ask ask = {.op = BLX__OP_WRITE, .ret_op = ret_op};
 	struct write write;

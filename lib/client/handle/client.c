@@ -527,8 +527,8 @@ static int write_start(blx_client *client, const struct blx__ask *ask, blx__clie
 	return pending_submit(pending, ask->ret_op, error);
 }
 
-int blx__client_write_start(blx_client *client, const struct blx__ask *from, blx__client_cb cb,
-	void *data, blx_error *error)
+__attribute__((flatten)) int blx__client_write_start(blx_client *client,
+	const struct blx__ask *from, blx__client_cb cb, void *data, blx_error *error)
 {
 	struct blx__ask ask;
 	int rv = ask_open(from, &ask, error);

@@ -21,7 +21,7 @@ void blx__session_finish(struct blx__session *session)
 	(void)pthread_mutex_destroy(&session->lock);
 }
 
-static void session_open(struct blx__session *session, int64_t time_ms)
+__attribute__((noinline)) static void session_open(struct blx__session *session, int64_t time_ms)
 {
 	struct blx__rng rng;
 
@@ -117,8 +117,8 @@ void blx__sessions_finish(struct blx__sessions *sessions)
 	blx__free(sessions->all);
 }
 
-bool blx__sessions_begin(struct blx__sessions *sessions, uint64_t now_ns, int64_t time_ms,
-	struct blx__session_slot *ret_slot)
+__attribute__((flatten)) bool blx__sessions_begin(struct blx__sessions *sessions, uint64_t now_ns,
+	int64_t time_ms, struct blx__session_slot *ret_slot)
 {
 	bool begun = false;
 	unsigned i;
@@ -135,7 +135,8 @@ bool blx__sessions_begin(struct blx__sessions *sessions, uint64_t now_ns, int64_
 	return begun;
 }
 
-void blx__sessions_end(struct blx__sessions *sessions, const struct blx__session_slot *slot)
+__attribute__((flatten)) void blx__sessions_end(
+	struct blx__sessions *sessions, const struct blx__session_slot *slot)
 {
 	unsigned before = atomic_fetch_sub(&sessions->writes, 1);
 

@@ -307,7 +307,7 @@ static int subject_of_peer(struct blx__server *server, uint64_t from,
 static struct call *call_create(struct blx__server *server, struct guest *guest, uint64_t from,
 	const struct blx__frame *frame, int *ret_code)
 {
-	struct blx__subject subject = {0};
+	struct blx__subject of_peer;
 	struct blx__reader reader = blx__reader_of(frame->payload, frame->len);
 	struct blx__call_head head;
 	struct call *call;
@@ -317,10 +317,9 @@ static struct call *call_create(struct blx__server *server, struct guest *guest,
 	if (*ret_code == 0 && head.group >= BLX__GROUPS_MAX) {
 		*ret_code = BLX_EVERSION;
 	}
-	if (guest != NULL) {
-		subject = guest->subject;
-	} else if (*ret_code == 0) {
-		*ret_code = subject_of_peer(server, from, &head, &subject);
+	if (guest == NULL && *ret_code == 0) {
+		of_peer = (struct blx__subject){0};
+		*ret_code = subject_of_peer(server, from, &head, &of_peer);
 	}
 	if (*ret_code != 0) {
 		return NULL;
@@ -346,8 +345,8 @@ static struct call *call_create(struct blx__server *server, struct guest *guest,
 		.body = call->body,
 		.body_len = len,
 		.done = on_call_done,
-		.data = call,
-		.subject = subject};
+		.data = call};
+	call->request.subject = *(guest != NULL ? &guest->subject : &of_peer);
 	if (guest != NULL && head.op == BLX__OP_WATCH) {
 		call->request.part_bytes = blx__call_parts_get(&head.ext);
 	}
@@ -416,7 +415,7 @@ void blx__guest_on_frame(struct blx__conn *conn, const struct blx__frame *frame,
 {
 	struct guest *guest = data;
 	struct blx__server *server = guest->server;
-	blx_error why = BLX_ERROR_INIT;
+	blx_error why;
 	struct call *call;
 	int code;
 
@@ -455,6 +454,7 @@ void blx__guest_on_frame(struct blx__conn *conn, const struct blx__frame *frame,
 		blx__free(call);
 		return;
 	}
+	blx__error_clear(&why);
 	if (blx__account_begin(&server->accounts, &call->request, &why) != 0) {
 		refuse_call(guest, frame->id, why.code, why.message);
 		blx__free(call);

@@ -26,8 +26,9 @@ uint64_t blx__format_items(enum blx__format_place place, uint32_t version)
 
 	PRE(place < BLX__FORMAT_PLACES);
 
-	for (i = 0; i < version && i < BLX__FORMAT; i++) {
-		known |= items[i][place];
+#pragma GCC unroll 16
+	for (i = 0; i < BLX__FORMAT; i++) {
+		known |= i < version ? items[i][place] : 0;
 	}
 	return known;
 }

@@ -52,7 +52,8 @@ void blx__machine_take_change(
 	}
 }
 
-static bool on_changed(void *data, struct blx__item *old_item, struct blx__item *new_item)
+__attribute__((flatten)) static bool on_changed(
+	void *data, struct blx__item *old_item, struct blx__item *new_item)
 {
 	struct blx__machine *machine = data;
 	struct blx__machine_change change = {.old_item = old_item,
@@ -95,7 +96,7 @@ static uint64_t replies_max(const struct blx__quota *quota)
 	return quota->bytes > BLX__REPLIES_BYTES_MIN ? quota->bytes : BLX__REPLIES_BYTES_MIN;
 }
 
-int blx__machine_read_settings(struct blx__machine *machine)
+__attribute__((noinline)) int blx__machine_read_settings(struct blx__machine *machine)
 {
 	int rv;
 
@@ -107,7 +108,7 @@ int blx__machine_read_settings(struct blx__machine *machine)
 	return rv != 0 ? rv : blx__callers_limit(&machine->callers, replies_max(&machine->quota));
 }
 
-int blx__machine_store_holdings(struct blx__machine *machine)
+__attribute__((noinline)) int blx__machine_store_holdings(struct blx__machine *machine)
 {
 	struct blx__buf value;
 
@@ -185,7 +186,7 @@ static uint64_t lesser_limit(uint64_t a, uint64_t b)
 	return a != 0 && (b == 0 || a < b) ? a : b;
 }
 
-static struct blx__quota held_by_parts(const struct blx__tree *ledger)
+__attribute__((noinline)) static struct blx__quota held_by_parts(const struct blx__tree *ledger)
 {
 	struct blx__ledger_key key = blx__ledger_key(BLX__LEDGER_PREPARED);
 	struct blx__quota held = {0};
@@ -209,8 +210,11 @@ int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size
 	struct blx__quota held = {0};
 	int rv;
 
+	if (quota.bytes == 0 && quota.keys == 0) {
+		return 0;
+	}
 	/* The system group is the home of its transactions, and so has no parts. */
-	if (machine->group != BLX__SYSTEM_GROUP && (quota.bytes != 0 || quota.keys != 0)) {
+	if (machine->group != BLX__SYSTEM_GROUP) {
 		held = held_by_parts(machine->ledger);
 	}
 	rv = blx__quota_admits(&quota, &held, machine->tree, machine->meta.revision + 1, txn, len);
@@ -225,7 +229,7 @@ int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size
 }
 
 /* Only the system group has access rules. The leader of another has checked the rights. */
-int blx__machine_check_rules(
+__attribute__((noinline)) int blx__machine_check_rules(
 	struct blx__machine *machine, const struct blx__command *command, blx_error *error)
 {
 	const struct blx__subject *subject = &machine->subjects->now;
@@ -252,7 +256,8 @@ int blx__machine_check_rules(
 }
 
 /* Returns the code with which another group has refused the branch that the transaction takes. */
-static int check_vetoes(struct blx__machine *machine, const struct blx__command *command)
+__attribute__((noinline)) static int check_vetoes(
+	struct blx__machine *machine, const struct blx__command *command)
 {
 	struct blx__tree *tree = blx__tree_ref(machine->tree);
 	struct blx__txn_outcome outcome;
@@ -377,7 +382,7 @@ int blx__machine_settle(struct blx__machine *machine)
 }
 
 /* Makes the reply that of the whole transaction, before the session stores it. */
-static int join(struct blx__machine *machine, struct blx__reply *reply)
+__attribute__((noinline)) static int join(struct blx__machine *machine, struct blx__reply *reply)
 {
 	struct blx__buf own = machine->result;
 
@@ -428,8 +433,9 @@ int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__comma
 		       : rv;
 }
 
-int blx__machine_apply_write(struct blx__machine *machine, const struct blx__command *command,
-	const struct blx__parsed_txn *txn, struct blx__reply *ret_reply, bool *ret_is_new)
+__attribute__((flatten)) int blx__machine_apply_write(struct blx__machine *machine,
+	const struct blx__command *command, const struct blx__parsed_txn *txn,
+	struct blx__reply *ret_reply, bool *ret_is_new)
 {
 	struct blx__callers_now now = blx__machine_now(machine);
 	enum blx__callers_verdict verdict = BLX__CALLERS_REFUSED;

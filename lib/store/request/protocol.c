@@ -106,19 +106,25 @@ int blx__response_outcome(const struct blx__response *response, bool sent_before
 
 void blx__response_put(struct blx__buf *buf, const struct blx__response *response)
 {
+	enum { OUTCOME_AT = 4, REVISION_AT = 5, MESSAGE_AT = 13 };
+	bool is_marked = response->code != 0 && response->for_all_copies;
+	const uint8_t *body = is_marked ? &for_all_copies : response->body;
+	size_t body_len = is_marked ? sizeof for_all_copies : response->body_len;
+	uint8_t *at = blx__buf_prepare(
+		buf, MESSAGE_AT + 2 * BLX__VARINT_LEN_MAX + response->message_len + body_len);
+
 	PRE(response->code <= 0);
 	PRE(response->outcome >= BLX_OUTCOME_NONE);
 	PRE(response->outcome <= BLX_OUTCOME_UNKNOWN);
 
-	blx__put_u32(buf, (uint32_t)-response->code);
-	blx__put_u8(buf, (uint8_t)response->outcome);
-	blx__put_u64(buf, response->revision);
-	blx__put_bytes(buf, response->message, response->message_len);
-	if (response->code != 0 && response->for_all_copies) {
-		blx__put_bytes(buf, &for_all_copies, sizeof for_all_copies);
-	} else {
-		blx__put_bytes(buf, response->body, response->body_len);
+	if (at == NULL) {
+		return;
 	}
+	blx__store_u32(at, (uint32_t)-response->code);
+	at[OUTCOME_AT] = (uint8_t)response->outcome;
+	blx__store_u64(at + REVISION_AT, response->revision);
+	at = blx__store_bytes(at + MESSAGE_AT, response->message, response->message_len);
+	blx__buf_commit(buf, blx__store_bytes(at, body, body_len));
 }
 
 int blx__response_get(const void *data, size_t len, struct blx__response *ret_response)

@@ -36,8 +36,9 @@ uint32_t blx__request_left_ms(const struct blx__request *request)
 	return gone < request->timeout_ms ? (uint32_t)(request->timeout_ms - gone) : 0;
 }
 
-void blx__request_hold(struct blx__request *request, enum blx__request_state state,
-	struct blx__list *list, const struct blx__holder *holder, void *place)
+__attribute__((flatten)) void blx__request_hold(struct blx__request *request,
+	enum blx__request_state state, struct blx__list *list, const struct blx__holder *holder,
+	void *place)
 {
 	PRE(holder != NULL && holder->forget != NULL);
 
@@ -92,7 +93,8 @@ static void deadline_stop(struct blx__desk *desk, struct blx__request *request)
 	}
 }
 
-void blx__request_finish(struct blx__request *request, const struct blx__response *response)
+__attribute__((flatten)) void blx__request_finish(
+	struct blx__request *request, const struct blx__response *response)
 {
 	struct blx__desk *desk = request->desk;
 
@@ -283,7 +285,7 @@ static enum blx__desk_state intake_splice(struct blx__desk *desk, struct blx__li
 	return state;
 }
 
-static void on_intake(struct blx__post *post)
+__attribute__((flatten)) static void on_intake(struct blx__post *post)
 {
 	struct blx__desk *desk = post->data;
 	uint64_t now_ns = blx__mono_ns(desk->env);

@@ -16,8 +16,15 @@
 
 static bool on_changed(void *data, uint64_t revision, const struct blx__machine_change *change)
 {
+	struct blx__views *views = data;
+	const struct blx__item *item =
+		change->new_item != NULL ? change->new_item : change->old_item;
+
 	(void)revision;
-	return blx__views_note(data, change->old_item, change->new_item);
+	if (views->count == 0 && !blx__key_is_system(blx__item_key(item), item->key_len)) {
+		return true; /* it declares no view either */
+	}
+	return blx__views_note(views, change->old_item, change->new_item);
 }
 
 static void on_committed(void *data, uint64_t revision, const struct blx__tree *tree)

@@ -416,7 +416,7 @@ int blx__callers_record(struct blx__callers *callers, uint32_t slot,
 	}
 	rv = blx__caller_keep(caller, command->seq, blx__command_digest(command), reply);
 	recount(callers, before);
-	return rv != 0 ? rv : forget_replies(callers);
+	return rv != 0 || callers->bytes <= callers->bytes_max ? rv : forget_replies(callers);
 }
 
 int blx__callers_limit(struct blx__callers *callers, uint64_t bytes_max)
