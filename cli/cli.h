@@ -3,6 +3,7 @@
 #ifndef BLX_CLI_H
 #define BLX_CLI_H
 
+#include "colour.h"
 #include "ctx.h"
 #include "each.h"
 #include "input.h"

@@ -7,35 +7,27 @@ cli_core = files('frame/exit.c', 'frame/opt.c',
   'shell/words.c')
 
 completion_scripts = files('shell/blixard.bash', 'shell/blixard.zsh', 'shell/blixard.fish')
-cli_shell = [files('shell/complete.c', 'shell/offer.c', 'shell/shell.c', dep_edit.found() ? 'shell/editor.c' : 'shell/editor_none.c'),
+cli_shell = [files(dep_edit.found() ? 'shell/editor.c' : 'shell/editor_none.c'),
   custom_target('completion', input: completion_scripts,
     output: 'completion.inc', command: [embed, '@INPUT@'], capture: true)]
 
-cli_verbs = files('acl/acl.c', 'bench/bench.c',
-  'cluster/cluster.c', 'cluster/cluster_make.c', 'cluster/status.c',
-  'debug/debug.c', 'debug/trace.c', 'frame/colour.c', 'frame/command.c',
-  'frame/ctx.c', 'frame/ctx_value.c', 'frame/help.c', 'frame/input.c', 'frame/out.c', 'frame/progress.c',
-  'frame/run.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/verb.c', 'kv/kv_read.c',
-  'kv/kv_txn.c', 'kv/kv_write.c', 'lease/leases.c', 'lock/held.c',
-  'main.c', 'migrate/comeback.c', 'migrate/moves.c', 'node/dev.c', 'node/guard.c',
-  'node/node_list.c', 'node/node_run.c', 'node/nodes.c',
-  'place/place.c', 'place/reservation.c', 'pool/pools.c', 'region/region_pairs.c', 'region/regions.c',
-  'shard/shard_status.c', 'shard/shards.c', 'shell/completion.c', 'snapshot/snapshot.c',
-  'sql/sql.c', 'svc/logs.c', 'svc/service_rm.c', 'svc/services.c', 'svc/stale.c', 'svc/stay.c', 'svc/svc.c',
-  'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_host.c', 'vm/vms.c',
+cli_verbs = files(
+  'acl/acl.c', 'apply/apply.c', 'apply/dump.c', 'apply/plan_print.c', 'bench/bench.c', 'cluster/cluster.c',
+  'cluster/cluster_make.c', 'cluster/status.c', 'config/settings.c', 'debug/debug.c', 'debug/timeline_show.c',
+  'debug/trace.c', 'deploy/deploy.c', 'deploy/deploy_status.c', 'frame/colour.c', 'frame/command.c',
+  'frame/ctx.c', 'frame/ctx_value.c', 'frame/fail.c', 'frame/help.c', 'frame/input.c', 'frame/out.c',
+  'frame/progress.c', 'frame/records.c', 'frame/run.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/table.c',
+  'frame/verb.c', 'job/job.c', 'kv/kv_export.c', 'kv/kv_import.c', 'kv/kv_read.c', 'kv/kv_txn.c',
+  'kv/kv_write.c', 'lease/leases.c', 'lock/held.c', 'main.c', 'migrate/comeback.c', 'migrate/moves.c',
+  'node/dev.c', 'node/guard.c', 'node/node_list.c', 'node/node_run.c', 'node/nodes.c', 'place/place.c',
+  'place/reservation.c', 'pool/pools.c', 'region/region_diff.c', 'region/region_pairs.c', 'region/regions.c',
+  'secret/secrets.c', 'shard/shard_status.c', 'shard/shards.c', 'shell/complete.c', 'shell/completion.c',
+  'shell/offer.c', 'shell/shell.c', 'snapshot/snapshot.c', 'sql/sql.c', 'status/board.c', 'status/doctor.c',
+  'status/metrics.c', 'status/top.c', 'svc/constraints.c', 'svc/definition.c', 'svc/diff.c',
+  'svc/endpoints.c', 'svc/logs.c', 'svc/service_rm.c', 'svc/service_set.c', 'svc/services.c', 'svc/stale.c',
+  'svc/stay.c', 'svc/svc.c', 'svc/unknown.c', 'token/tokens.c', 'view/views.c', 'vm/console.c',
+  'vm/vm_define.c', 'vm/vm_hints.c', 'vm/vm_host.c', 'vm/vm_runner.c', 'vm/vm_upgrade.c', 'vm/vms.c',
   'watch/changes.c', 'watch/events.c', 'watch/triggers.c', 'watch/watch.c', 'watch/why.c')
-
-cli_verbs += files('debug/timeline_show.c',
-  'status/board.c', 'status/doctor.c', 'status/metrics.c', 'status/top.c')
-
-cli_verbs += files('svc/endpoints.c')
-cli_verbs += files('secret/secrets.c')
-cli_verbs += files('apply/apply.c', 'apply/dump.c', 'apply/plan_print.c')
-cli_verbs += files('svc/constraints.c', 'svc/definition.c', 'svc/diff.c', 'kv/kv_export.c',
-  'kv/kv_import.c', 'frame/records.c', 'region/region_diff.c', 'svc/service_set.c', 'config/settings.c', 'svc/unknown.c',
-  'vm/vm_define.c', 'vm/vm_hints.c', 'vm/vm_runner.c')
-cli_verbs += files('deploy/deploy.c', 'deploy/deploy_status.c', 'vm/vm_upgrade.c')
-cli_verbs += files('job/job.c')
 
 blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),

@@ -73,6 +73,22 @@ int out_show(const struct ctx *ctx, json_t *root, void (*print)(const struct ctx
 	return EXIT_OK;
 }
 
+void out_table_print(struct out_table *table)
+{
+	is_truncated |= !out_table_write(stdout, table);
+}
+
+int out_either(const struct ctx *ctx, json_t *root, struct out_table *table)
+{
+	if (ctx->json) {
+		out_table_discard(table);
+		return out_json(ctx, root);
+	}
+	json_decref(root);
+	out_table_print(table);
+	return EXIT_OK;
+}
+
 int out_revision(const struct ctx *ctx, const char *path, uint64_t revision)
 {
 	return out_result(ctx,
@@ -269,194 +285,4 @@ int out_json_value(json_t *object, const void *bytes, size_t len)
 	rv = json_object_set_new(object, "value_base64", json_string(text));
 	free(text);
 	return rv;
-}
-
-/* ---- tables -------------------------------------------------------------------- */
-
-void out_table_init(struct out_table *table, size_t columns)
-{
-	*table = (struct out_table){.columns = columns};
-}
-
-/* Adds a cell and takes ownership of text. NULL counts as out of memory. */
-static void add_taken(struct out_table *table, char *text)
-{
-	if (text != NULL && table->count == table->room) {
-		size_t room = table->room > 0 ? 2 * table->room : 64;
-		char **cells = reallocarray(table->cells, room, sizeof *cells);
-
-		if (cells == NULL) {
-			free(text);
-			text = NULL;
-		} else {
-			table->cells = cells;
-			table->room = room;
-		}
-	}
-	if (text == NULL) {
-		table->failed = true;
-		return;
-	}
-	table->cells[table->count++] = text;
-}
-
-void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len)
-{
-	size_t size = blx_text_escape(bytes, len, NULL, 0) + 1;
-	char *text = malloc(size);
-
-	if (text != NULL) {
-		(void)blx_text_escape(bytes, len, text, size);
-	}
-	add_taken(table, text);
-}
-
-void out_table_add(struct out_table *table, const char *text)
-{
-	out_table_add_bytes(table, text, strlen(text));
-}
-
-struct out_table out_table_of(const char *head, ...)
-{
-	struct out_table table = {0};
-	va_list heads;
-
-	va_start(heads, head);
-	for (; head != NULL; head = va_arg(heads, const char *)) {
-		out_table_add(&table, head);
-		table.columns++;
-	}
-	va_end(heads);
-	return table;
-}
-
-void out_table_addf(struct out_table *table, const char *format, ...)
-{
-	va_list args;
-	char *text;
-
-	va_start(args, format);
-	if (vasprintf(&text, format, args) < 0) {
-		table->failed = true;
-	} else {
-		out_table_add(table, text);
-		free(text);
-	}
-	va_end(args);
-}
-
-void out_table_add_field(struct out_table *table, const char *name, const char *text)
-{
-	if (text[0] != '\0') {
-		out_table_add(table, name);
-		out_table_add(table, text);
-	}
-}
-
-void out_table_add_number(struct out_table *table, uint64_t number)
-{
-	out_table_addf(table, "%" PRIu64, number);
-}
-
-/* Returns the width in characters: continuation bytes of UTF-8 do not count. */
-static size_t width_of(const char *text)
-{
-	size_t width = 0;
-
-	for (; *text != '\0'; text++) {
-		width += ((unsigned char)*text & 0xc0) != 0x80;
-	}
-	return width;
-}
-
-static size_t column_width(const struct out_table *table, size_t column)
-{
-	size_t width = 0;
-	size_t i;
-
-	for (i = column; i < table->count; i += table->columns) {
-		size_t w = width_of(table->cells[i]);
-
-		width = w > width ? w : width;
-	}
-	return width;
-}
-
-/* A state has a colour if its column or its row is named so. */
-static enum colour colour_of_cell(const struct out_table *table, size_t i)
-{
-	static const char *const names[] = {"state", "status", "health"};
-	const char *name = table->cells[i % table->columns];
-	size_t k;
-
-	if (table->columns == 2 && i % 2 == 1) {
-		name = table->cells[i - 1];
-	}
-	for (k = 0; k < sizeof names / sizeof names[0]; k++) {
-		if (strcasecmp(name, names[k]) == 0) {
-			return colour_of_state(table->cells[i]);
-		}
-	}
-	return COLOUR_NONE;
-}
-
-static bool print_table(FILE *to, const struct out_table *table)
-{
-	size_t *widths = calloc(table->columns, sizeof *widths);
-	size_t i;
-
-	if (table->failed || widths == NULL) {
-		free(widths);
-		return false;
-	}
-	for (i = 0; i < table->columns; i++) {
-		widths[i] = column_width(table, i);
-	}
-	for (i = 0; i < table->count; i++) {
-		size_t column = i % table->columns;
-		bool last = column + 1 + table->hides_last == table->columns;
-		int pad = last ? 0 : (int)(widths[column] - width_of(table->cells[i]) + 2);
-
-		if (column + table->hides_last < table->columns) {
-			colour_print(to, colour_of_cell(table, i), table->cells[i]);
-			fprintf(to, "%*s%s", pad, "", last ? "\n" : "");
-		}
-	}
-	free(widths);
-	return true;
-}
-
-void out_table_discard(struct out_table *table)
-{
-	size_t i;
-
-	for (i = 0; i < table->count; i++) {
-		free(table->cells[i]);
-	}
-	free(table->cells);
-	*table = (struct out_table){0};
-}
-
-bool out_table_write(FILE *to, struct out_table *table)
-{
-	bool is_printed = print_table(to, table);
-
-	out_table_discard(table);
-	return is_printed;
-}
-
-void out_table_print(struct out_table *table)
-{
-	is_truncated |= !out_table_write(stdout, table);
-}
-
-int out_either(const struct ctx *ctx, json_t *root, struct out_table *table)
-{
-	if (ctx->json) {
-		out_table_discard(table);
-		return out_json(ctx, root);
-	}
-	json_decref(root);
-	out_table_print(table);
-	return EXIT_OK;
 }

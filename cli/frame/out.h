@@ -93,4 +93,27 @@ bool out_table_write(FILE *to, struct out_table *table);
 /* Prints root as JSON, or else the table, and frees both. */
 int out_either(const struct ctx *ctx, json_t *root, struct out_table *table);
 
+/* Adds a text, a number or a truth value to the table, and "-" for anything else. */
+void status_add_cell(struct out_table *table, const json_t *value);
+
+/* A column of a table whose rows are JSON objects. */
+struct status_column {
+	const char *head; /* NULL ends the columns */
+	const char *key;  /* NULL: add gets the whole row */
+	void (*add)(struct out_table *table, const json_t *value); /* NULL: status_add_cell() */
+};
+
+/* Prints a row for each object of the array. */
+void status_print_rows(const json_t *rows, const struct status_column *columns);
+/* out_show() for a table. The rows are the field key of root; NULL: root itself. */
+int status_show_rows(
+	const struct ctx *ctx, json_t *root, const char *key, const struct status_column *columns);
+/* Adds a string, and an empty cell for anything else. */
+void status_add_text(struct out_table *table, const json_t *text);
+/* Adds an array of strings as "a,b", or "-" if it is empty. */
+void status_add_names(struct out_table *table, const json_t *names);
+
+/* Prints the fields that are neither objects nor arrays, one per line. */
+void status_print_fields(const json_t *status);
+
 #endif
