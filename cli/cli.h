@@ -3,12 +3,9 @@
 #ifndef BLX_CLI_H
 #define BLX_CLI_H
 
-#include "colour.h"
+#include "out.h"
 #include "ctx.h"
 #include "each.h"
-#include "input.h"
-#include "out.h"
-#include "progress.h"
 #include "records.h"
 #include "run.h"
 #include "status.h"

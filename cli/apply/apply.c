@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* apply: applies the services, VMs and settings in files. */
+/* apply: applies the services, VMs and settings in files. dump: prints such a file. */
 #include "cli.h"
 #include "plan_print.h"
-
-#include <blixard/apply.h>
 
 /* Keeps the first error in *first, and goes on to find those of the other files. */
 static void add_file(const struct ctx *ctx, blx_apply *apply, const char *name, blx_error *first)
@@ -111,3 +109,24 @@ const struct verb verb_apply = {"apply", NULL, "[FILE ...]", 0, VERB_WORDS_ANY,
 		 "one transaction; beyond that, only each service changes atomically. Exit 5: the\n"
 		 "difference is no longer that of the plan, or something must be stopped first.\n",
 	.opts = opts_apply, .run = apply_run};
+
+/* ---- dump ---- */
+
+static int dump_run(struct ctx *ctx)
+{
+	blx_apply *apply = NULL;
+	const char *text = NULL;
+
+	must(ctx, blx_apply_create("{}", 2, &apply, ctx->error));
+	must(ctx,
+		blx_apply_add_cluster(KEEP(ctx, apply), ctx->client, ctx_left_ms(ctx), ctx->error));
+	must(ctx, blx_apply_format(
+			  apply, ctx->json ? BLX_APPLY_JSON : BLX_APPLY_YAML, &text, ctx->error));
+	plan_print_problems(ctx, apply);
+	return ctx->json ? out_json(ctx, json_loads(text, 0, NULL)) : fputs(text, stdout) < 0;
+}
+
+const struct verb verb_dump = {"dump", NULL, "", 0, 0, VERB_CONNECTED,
+	.summary = "print the services, VMs and settings as a file for apply",
+	.notes = "The file is YAML, or JSON with -o json. Applying it changes nothing.\n",
+	.run = dump_run};

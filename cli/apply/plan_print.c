@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "plan_print.h"
 
-#include "colour.h"
 #include "cli.h"
-#include "diff.h"
+#include "definition.h"
 
 static size_t number_at(const json_t *object, const char *field)
 {

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* config get, set, unset, ls: the values below /:config. */
-#include "settings.h"
-
 #include "cli.h"
 #include "kv_read.h"
 
@@ -19,7 +17,7 @@ static blx_setting setting_at(const blx_config *config, size_t i)
 	return setting;
 }
 
-const char *settings_name(size_t i)
+static const char *settings_name(size_t i)
 {
 	return setting_at(NULL, i).name;
 }

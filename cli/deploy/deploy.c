@@ -2,8 +2,6 @@
 /* The verbs that change a deployment, and wait for it. */
 #include "cli.h"
 #include "definition.h"
-#include "diff.h"
-#include "unknown.h"
 
 /* The default timeout of a wait. A rollout takes update.healthy_for for each batch of copies. */
 #define WAIT_MS (30 * 60 * 1000U)

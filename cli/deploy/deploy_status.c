@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* deploy ls, status and history. */
 #include "cli.h"
-#include "stale.h"
 
 static int64_t number_of(const json_t *object, const char *field)
 {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "colour.h"
+#include "cli.h"
 
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 bool colour_is_terminal(FILE *to)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "command.h"
 
-#include "help.h"
 #include "cli.h"
 
 /* The state of reading a command line from left to right. */

@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "ctx.h"
-
 #include "dev.h"
 #include "cli.h"
 

@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "input.h"
-
 #include "cli.h"
 
 #include <fcntl.h>

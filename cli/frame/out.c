@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "out.h"
-
-#include "colour.h"
 #include "cli.h"
 #include "../../lib/core/base/redact.h"
 
-#include <blixard/text.h>
 #include <openssl/evp.h>
 #include <stdarg.h>
 #include <unistd.h>

@@ -116,4 +116,40 @@ void status_add_names(struct out_table *table, const json_t *names);
 /* Prints the fields that are neither objects nor arrays, one per line. */
 void status_print_fields(const json_t *status);
 
+/* ---- colour.c ---- */
+
+/* Colours for terminals. A colour only stresses what the text says anyway. */
+
+enum colour { COLOUR_NONE, COLOUR_GOOD, COLOUR_WARN, COLOUR_BAD };
+
+/* Returns whether the stream is a terminal that understands escape sequences. */
+bool colour_is_terminal(FILE *to);
+/* Sets the colour of the next text; COLOUR_NONE ends it. Prints nothing unless the stream is such a
+ * terminal, nor if NO_COLOR is set and not empty (no-color.org). */
+void colour_set(FILE *to, enum colour colour);
+/* Prints the text in a colour. The text must have no control bytes. */
+void colour_print(FILE *to, enum colour colour, const char *text);
+/* Returns the colour of a state, a health or a severity, such as "Failed". */
+enum colour colour_of_state(const char *state);
+
+/* ---- progress.c ---- */
+
+/* The progress bar: one line on standard error. It appears after a second, only on a terminal and
+ * not with -o json. A thread draws it, because the verb may wait in the library meanwhile. The
+ * process has one bar. */
+
+/* Starts the clock, unless it runs already. The bar has no end until progress_set() gives one. */
+void progress_begin(const struct ctx *ctx);
+/* total 0: unknown. unit is a constant, such as "MiB". Safe from any thread. */
+void progress_set(uint64_t done, uint64_t total, const char *unit);
+/* Prints a line as hint() does, unless it equals the previous one since progress_begin(). */
+__attribute__((format(printf, 2, 3))) void progress_line(
+	const struct ctx *ctx, const char *format, ...);
+/* Erases the bar for good. Call it before other output. Errors and out_done() do. */
+void progress_end(void);
+
+/* Erases the bar, and keeps it away until progress_release(), for a line in between. */
+void progress_hold(void);
+void progress_release(void);
+
 #endif

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ls and show of services, nodes, placements, reservations, machines and migrations. */
-#include "records.h"
-
 #include "cli.h"
-#include "stale.h"
 
 #define COLUMNS_MAX 8
 

@@ -3,12 +3,7 @@
 #ifndef BLX_CLI_RECORDS_H
 #define BLX_CLI_RECORDS_H
 
-#include <blixard/vm.h>
-#include <jansson.h>
-#include <stdbool.h>
-#include <stddef.h>
-
-struct ctx;
+#include "ctx.h"
 
 /* Returns a record with all its fields as JSON. NULL: out of memory. */
 json_t *record_whole(const blx_record *record);
@@ -51,5 +46,25 @@ bool record_warn_elsewhere(struct ctx *ctx);
 /* Connects, and prints where the workloads of the nodes in the arguments would go; with all, also
  * those that the leader does not move by itself. Returns EXIT_CONFLICT if one fits on no node. */
 int place_without(struct ctx *ctx, int strategy, bool all);
+
+/* ---- stale.c ---- */
+
+/* Tells the operator that the member's records may not say what runs. */
+
+struct stale {
+	blx_staleness state;
+	char text[200]; /* empty: the replica is current */
+};
+
+/* Call on a connection, before a local read of the path; NULL: of a list. After an error the
+ * replica counts as current, because the read reports that error itself. */
+void stale_check(struct ctx *ctx, const char *path, struct stale *ret_stale);
+/* Prints the text on standard error. */
+void stale_warn(const struct ctx *ctx, const struct stale *stale);
+/* Adds the key "stale" to the JSON output for a stale record. Returns the record. */
+json_t *stale_add(const struct ctx *ctx, const struct stale *stale, json_t *record);
+
+/* exit_unless() for a verb that shows a state, but EXIT_NOQUORUM if that state is stale. */
+int stale_exit_code(const struct stale *stale, int exit_code, bool is_well);
 
 #endif

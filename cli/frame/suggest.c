@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the command that the word of another tool, or a mistyped word, means. */
 #include "each.h"
-#include "help.h"
+#include "command.h"
 #include "near.h"
 
 #include <stdio.h>

@@ -2,9 +2,6 @@
 /* The verbs that define, run and show jobs. */
 #include "cli.h"
 #include "definition.h"
-#include "diff.h"
-#include "stale.h"
-#include "unknown.h"
 
 /* ---- runs ----------------------------------------------------------------------- */
 

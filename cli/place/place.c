@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* place plan, explain, why-not, what-if: they change nothing. */
 #include "cli.h"
-#include "constraints.h"
+#include "definition.h"
 #include "vms.h"
 
 /* ---- the request ---------------------------------------------------------------- */

@@ -2,7 +2,6 @@
 #include "complete.h"
 
 #include "command.h"
-#include "offer.h"
 #include "words.h"
 
 #include "cli.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "offer.h"
+#include "complete.h"
 
-#include "settings.h"
 #include "cli.h"
 
 /* More names help nobody, and take time. */
@@ -144,9 +143,9 @@ void offer_members(struct offer *offer)
 
 void offer_settings(struct offer *offer)
 {
-	size_t i;
+	blx_setting setting = BLX_SETTING_INIT;
 
-	for (i = 0; settings_name(i) != NULL; i++) {
-		offer_word(offer, settings_name(i), "");
+	for (size_t i = 0; blx_setting_at(NULL, i, &setting, NULL) == 0; i++) {
+		offer_word(offer, setting.name, "");
 	}
 }

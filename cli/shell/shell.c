@@ -5,7 +5,6 @@
 #include "cli.h"
 #include "words.h"
 
-#include <blixard/text.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>

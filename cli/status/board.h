@@ -21,4 +21,12 @@ bool board_print_rows(FILE *to, const json_t *panel);
 /* Prints the summary, and the panel with this number, from 1; 0: all. False: out of memory. */
 bool board_print(FILE *to, const json_t *board, size_t only);
 
+/* ---- screen.c ---- */
+
+/* Shows boards on the whole terminal. */
+
+/* Begins with *board, and replaces it with new ones until the user quits. Returns NULL, or why it
+ * cannot use the terminal. */
+const char *screen_run(blx_client *client, blx_dashboard *dashboard, json_t **board);
+
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* doctor, status. */
 #include "board.h"
-#include "colour.h"
 #include "cli.h"
 
 /* "status" shows this many findings, so that it fits on a screen. */

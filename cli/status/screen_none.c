@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "screen.h"
+#include "board.h"
 
 const char *screen_run(blx_client *client, blx_dashboard *dashboard, json_t **board)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* top. */
 #include "cli.h"
-#include "screen.h"
+#include "board.h"
 
 #include <unistd.h>
 

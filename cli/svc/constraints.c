@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the constraint options, which "place" and "svc define" share. */
-#include "constraints.h"
+#include "definition.h"
 
 #include "cli.h"
 

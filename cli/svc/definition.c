@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "definition.h"
 
-#include "constraints.h"
 #include "cli.h"
 
 json_t *definition_defaults(const struct ctx *ctx, int kind)

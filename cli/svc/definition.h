@@ -29,4 +29,38 @@ json_t *definition_fields(const struct ctx *ctx, const blx_record *service);
  * definition_of_service(). Takes ownership of others, an object of further changes. */
 json_t *definition_changes(const struct ctx *ctx, const blx_record *service, json_t *others);
 
+/* ---- constraints.c ---- */
+
+/* Returns the constraints of the command line, which the run owns. */
+json_t *constraints_of(const struct ctx *ctx);
+
+/* Returns the kind of constraint that the option makes, such as "not-node" for "not-on". NULL: the
+ * option is not about constraints. */
+const char *constraints_kind_of(const char *option);
+
+/* Returns the negation of a kind of constraint on a label. NULL: it is another kind. */
+const char *constraints_opposite(const char *kind);
+
+/* ---- diff.c ---- */
+
+/* Prints what has changed in a definition: an object of {"from", "to"} by field. */
+
+/* Prints "FROM -> TO" and a newline. A side that is null is left out. */
+void diff_print_field(FILE *to, const json_t *field);
+/* Prints an indented line for each field. */
+void diff_print_fields(FILE *to, json_t *fields);
+
+/* Ends a verb that has changed the definition of its first argument: as out_done(), with the answer
+ * of blx_service_replace() as "changes". Without JSON, prints the heading and the changes, if there
+ * are any, on standard error. Takes ownership of fields. */
+int diff_done(const struct ctx *ctx, const char *heading, json_t *fields);
+
+/* ---- unknown.c ---- */
+
+/* Finds names in constraints that no node, service or VM has. A name counts as unknown only if the
+ * member says that its record does not exist. */
+
+/* Warns of each unknown name in the constraints of a service or VM. Needs a connection. */
+void unknown_warn(const struct ctx *ctx, const blx_record *record);
+
 #endif

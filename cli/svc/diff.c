@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "diff.h"
+#include "definition.h"
 
-#include "colour.h"
 #include "cli.h"
 
 /* Removes the empty fields from the items of a list, such as "networks". */

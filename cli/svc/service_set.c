@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc set: turns its options into the changes of blx_service_set(). */
-#include "constraints.h"
 #include "definition.h"
-#include "diff.h"
 #include "cli.h"
-#include "unknown.h"
 
 /* given has the options, as "svc define" reads them. */
 static void take_fields(const struct ctx *ctx, json_t *given, json_t *changes)

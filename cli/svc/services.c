@@ -2,9 +2,6 @@
 /* svc define, adopt, start, stop, restart, status, owner, can-run. */
 #include "cli.h"
 #include "definition.h"
-#include "diff.h"
-#include "stale.h"
-#include "unknown.h"
 #include "vms.h"
 
 /* ---- define, adopt -------------------------------------------------------------- */

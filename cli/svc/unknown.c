@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "unknown.h"
+#include "definition.h"
 
 #include "cli.h"
 

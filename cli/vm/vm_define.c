@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* vm define and import. */
 #include "definition.h"
-#include "diff.h"
 #include "cli.h"
-#include "unknown.h"
 #include "vms.h"
 
 /* ---- lists ---------------------------------------------------------------------- */

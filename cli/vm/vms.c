@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* vm start, stop, restart, migrate, status and show. */
 #include "cli.h"
-#include "stale.h"
 
 /* The record is shown also if its node does not answer. */
 #define INSPECT_TIMEOUT_MS 2000

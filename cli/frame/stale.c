@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli.h"
-#include "stale.h"
 
 static const char *as_of(const blx_staleness *state, char text[UTC_SIZE])
 {
