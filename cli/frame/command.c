@@ -6,7 +6,6 @@
 /* The state of reading a command line from left to right. */
 struct line {
 	struct ctx *ctx;
-	const char *noun;
 	bool ended; /* "--" was seen */
 	bool help;
 	bool has_help_word; /* "help" stood before the noun */
@@ -52,30 +51,24 @@ static int take_word(struct line *line, const char *word, const char *next)
 {
 	struct ctx *ctx = line->ctx;
 
-	if (line->noun == NULL && strcmp(word, "help") == 0) {
+	if (ctx->noun == NULL && strcmp(word, "help") == 0) {
 		line->has_help_word = true;
 		return 0;
 	}
-	if (ctx->verb == NULL) {
-		word = suggest_alias(line->noun, word);
-	}
-	if (line->noun == NULL) {
-		if (verb_first(word) == NULL) {
-			return unknown_word(ctx, NULL, word, next);
-		}
-		line->noun = word;
-		ctx->noun = word;
-		ctx->verb = verb_find(word, NULL);
+	if (ctx->verb != NULL) {
+		ctx->args.words[ctx->args.words_count++] = word;
 		return 0;
 	}
-	if (ctx->verb == NULL) {
-		ctx->verb = verb_find(line->noun, word);
-		if (ctx->verb == NULL) {
-			return unknown_word(ctx, line->noun, word, next);
-		}
-		return 0;
+	word = suggest_alias(ctx->noun, word);
+	if (ctx->noun != NULL) {
+		ctx->verb = verb_find(ctx->noun, word);
+		return ctx->verb != NULL ? 0 : unknown_word(ctx, ctx->noun, word, next);
 	}
-	ctx->args.words[ctx->args.words_count++] = word;
+	if (verb_first(word) == NULL) {
+		return unknown_word(ctx, NULL, word, next);
+	}
+	ctx->noun = word;
+	ctx->verb = verb_find(word, NULL);
 	return 0;
 }
 
@@ -89,7 +82,7 @@ static int read_line(struct line *line, int argc, char **argv)
 		if (!line->ended && strcmp(argv[i], "--") == 0) {
 			line->ended = true;
 			i++;
-		} else if (!line->ended && line->noun == NULL &&
+		} else if (!line->ended && line->ctx->noun == NULL &&
 			   strcmp(argv[i], "--version") == 0) {
 			rv = take_word(line, "version", NULL);
 			i++;
@@ -103,17 +96,6 @@ static int read_line(struct line *line, int argc, char **argv)
 	}
 	line->help = line->help || line->has_help_word;
 	return rv;
-}
-
-static void print_help(const struct line *line, FILE *to)
-{
-	if (line->ctx->verb != NULL) {
-		help_verb(to, line->ctx->verb);
-	} else if (line->noun != NULL) {
-		help_noun(to, line->noun);
-	} else {
-		help_all(to);
-	}
 }
 
 /* Checks that need the whole command line. */
@@ -212,18 +194,18 @@ static int run(struct ctx *ctx, int argc, char **argv)
 		return rv;
 	}
 	if (line.help && ctx->json) {
-		return out_json(ctx, help_json(line.noun, ctx->verb));
+		return out_json(ctx, help_json(ctx->noun, ctx->verb));
 	}
 	if (line.help) {
-		print_help(&line, stdout);
+		help_print(stdout, ctx->noun, ctx->verb);
 		return EXIT_OK;
 	}
 	if (ctx->verb == NULL && ctx->json) {
 		return fail_usage(
-			ctx, "needs a %s", line.noun != NULL ? "verb" : "noun and a verb");
+			ctx, "needs a %s", ctx->noun != NULL ? "verb" : "noun and a verb");
 	}
 	if (ctx->verb == NULL) {
-		print_help(&line, stderr);
+		help_print(stderr, ctx->noun, ctx->verb);
 		return EXIT_USAGE;
 	}
 	rv = run_protected(ctx, run_verb);

@@ -22,16 +22,12 @@ int command_glance(size_t count, char **words, struct glance *ret_glance);
 
 /* ---- help.c ---- */
 
-/* Prints the help of the command, a noun or a verb from the table of verbs. */
-
-void help_all(FILE *to);
-/* The verbs of one noun. */
-void help_noun(FILE *to, const char *noun);
-void help_verb(FILE *to, const struct verb *verb);
-
-/* The same as JSON, for one verb, the verbs of a noun, or all verbs if both are NULL. Returns
- * NULL if out of memory. */
+/* Prints the help of one verb, of the verbs of a noun, or of all verbs if both are NULL. */
+void help_print(FILE *to, const char *noun, const struct verb *verb);
+/* The same as JSON. Returns NULL if out of memory. */
 json_t *help_json(const char *noun, const struct verb *verb);
+
+/* ---- suggest.c ---- */
 
 #define SUGGEST_SIZE 128
 

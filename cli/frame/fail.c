@@ -81,8 +81,7 @@ static void print_where(const struct ctx *ctx, struct said *said, FILE *to)
 	if (verb == NULL) {
 		return;
 	}
-	fprintf(to, "%s%s%s", verb->noun, verb->name != NULL ? " " : "",
-		verb->name != NULL ? verb->name : "");
+	fprintf(to, "%s", VERB_TITLE(verb));
 	remember(said, verb->noun, strlen(verb->noun));
 	if (verb->name != NULL) {
 		remember(said, verb->name, strlen(verb->name));
@@ -234,14 +233,9 @@ int fail_with(const struct ctx *ctx, int code, const char *format, ...)
 
 static void print_help_at(const struct ctx *ctx)
 {
-	fprintf(stderr, "try: blixard");
-	if (ctx->verb != NULL) {
-		fprintf(stderr, " %s%s%s", ctx->verb->noun, ctx->verb->name != NULL ? " " : "",
-			ctx->verb->name != NULL ? ctx->verb->name : "");
-	} else if (ctx->noun != NULL) {
-		fprintf(stderr, " %s", ctx->noun);
-	}
-	fprintf(stderr, " --help\n");
+	const char *title = ctx->verb != NULL ? VERB_TITLE(ctx->verb) : ctx->noun;
+
+	hint(ctx, "try: blixard %s%s--help", title != NULL ? title : "", title != NULL ? " " : "");
 }
 
 int fail_usage(const struct ctx *ctx, const char *format, ...)
@@ -257,9 +251,7 @@ int fail_usage(const struct ctx *ctx, const char *format, ...)
 	(void)vsnprintf(message, sizeof message, format, args);
 	va_end(args);
 	(void)print_failure(ctx, &error, NULL, message, NULL);
-	if (!ctx->json) {
-		print_help_at(ctx);
-	}
+	print_help_at(ctx);
 	return EXIT_USAGE;
 }
 

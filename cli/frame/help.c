@@ -5,6 +5,10 @@
 
 #define COLUMN 38
 
+static const char usage[] =
+	"usage: blixard NOUN VERB [ARGUMENT ...] [OPTION ...]\n"
+	"Run a member of a cluster that agrees on paths and values, and talk to one.\n";
+
 static const char exit_codes[] =
 	"Exit codes: 0 success; 1 failure, or the answer is no; 2 wrong usage; 3 no quorum;\n"
 	"4 not found; 5 conflict; 6 timeout, or the write may have been applied; 7 not\n"
@@ -19,13 +23,18 @@ static void print_row(FILE *to, const char *left, const char *right)
 	}
 }
 
-static void print_verb(FILE *to, const struct verb *verb)
+/* noun NULL: all verbs. */
+static void print_verbs(FILE *to, const char *noun)
 {
+	const struct verb *verb;
 	char left[128];
 
-	(void)snprintf(left, sizeof left, "%s%s%s %s", verb->noun, verb->name != NULL ? " " : "",
-		verb->name != NULL ? verb->name : "", verb->words);
-	print_row(to, left, verb->summary);
+	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
+		if (noun == NULL || strcmp(verb->noun, noun) == 0) {
+			(void)snprintf(left, sizeof left, "%s %s", VERB_TITLE(verb), verb->words);
+			print_row(to, left, verb->summary);
+		}
+	}
 }
 
 static void print_opt(FILE *to, const struct opt *opt)
@@ -41,66 +50,31 @@ static void print_opt(FILE *to, const struct opt *opt)
 	print_row(to, left, opt->help);
 }
 
-void help_all(FILE *to)
-{
-	const struct verb *verb;
-	const struct opt *opt;
-
-	fprintf(to,
-		"usage: blixard NOUN VERB [ARGUMENT ...] [OPTION ...]\n"
-		"Run a member of a cluster that agrees on paths and values, and talk to one.\n\n");
-	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
-		print_verb(to, verb);
-	}
-	fprintf(to, "\nOptions, before or after the arguments; -- ends them:\n");
-	for (opt = verb_opts_common; opt->name != NULL; opt++) {
-		print_opt(to, opt);
-	}
-	fprintf(to, "\n%s", exit_codes);
-}
-
-void help_noun(FILE *to, const char *noun)
-{
-	const struct verb *verb;
-
-	fprintf(to, "usage: blixard %s VERB [ARGUMENT ...] [OPTION ...]\n\n", noun);
-	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
-		if (strcmp(verb->noun, noun) == 0) {
-			print_verb(to, verb);
-		}
-	}
-}
-
-/* Returns option number i of the verb: its own, then the common ones. NULL: it has fewer. */
-static const struct opt *opt_at(const struct verb *verb, size_t i)
-{
-	for (const struct opt *opt = verb->opts; opt != NULL && opt->name != NULL; opt++) {
-		if (i-- == 0) {
-			return opt;
-		}
-	}
-	for (const struct opt *opt = verb_opts_common; opt->name != NULL; opt++) {
-		if (verb_takes(verb, opt) &&
-			opt_find(verb->opts, opt->name, strlen(opt->name)) == NULL && i-- == 0) {
-			return opt;
-		}
-	}
-	return NULL;
-}
-
-void help_verb(FILE *to, const struct verb *verb)
+static void print_opts(FILE *to, const struct verb *verb)
 {
 	const struct opt *opt;
 
-	fprintf(to, "usage: blixard %s%s%s%s%s [OPTION ...]\n%s.\n", verb->noun,
-		verb->name != NULL ? " " : "", verb->name != NULL ? verb->name : "",
-		verb->words[0] != '\0' ? " " : "", verb->words, verb->summary);
-	if (verb->notes != NULL) {
-		fprintf(to, "%s", verb->notes);
-	}
-	fprintf(to, "\n");
-	for (size_t i = 0; (opt = opt_at(verb, i)) != NULL; i++) {
+	for (size_t i = 0; (opt = verb_opt_at(verb, i)) != NULL; i++) {
 		print_opt(to, opt);
+	}
+}
+
+void help_print(FILE *to, const char *noun, const struct verb *verb)
+{
+	if (verb != NULL) {
+		fprintf(to, "usage: blixard %s%s%s [OPTION ...]\n%s.\n%s\n", VERB_TITLE(verb),
+			verb->words[0] != '\0' ? " " : "", verb->words, verb->summary,
+			verb->notes != NULL ? verb->notes : "");
+		print_opts(to, verb);
+	} else if (noun != NULL) {
+		fprintf(to, "usage: blixard %s VERB [ARGUMENT ...] [OPTION ...]\n\n", noun);
+		print_verbs(to, noun);
+	} else {
+		fprintf(to, "%s\n", usage);
+		print_verbs(to, NULL);
+		fprintf(to, "\nOptions, before or after the arguments; -- ends them:\n");
+		print_opts(to, NULL);
+		fprintf(to, "\n%s", exit_codes);
 	}
 }
 
@@ -111,7 +85,7 @@ static json_t *opts_json(const struct verb *verb)
 	json_t *opts = json_array();
 	const struct opt *opt;
 
-	for (size_t i = 0; (opt = opt_at(verb, i)) != NULL; i++) {
+	for (size_t i = 0; (opt = verb_opt_at(verb, i)) != NULL; i++) {
 		char letter[2] = {opt->letter, '\0'};
 
 		opts = out_json_append(opts, json_pack("{s:s, s:s?, s:s?, s:s}", "name", opt->name,

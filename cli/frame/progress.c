@@ -55,9 +55,8 @@ static void draw(int64_t ms)
 		(void)snprintf(count, sizeof count, "%" PRIu64 " of %" PRIu64 " %s, ", bar.done,
 			bar.total, bar.unit);
 	}
-	(void)snprintf(line, sizeof line, "%s%s%s [%s] %s%" PRId64 "s", bar.verb->noun,
-		bar.verb->name != NULL ? " " : "", bar.verb->name != NULL ? bar.verb->name : "",
-		marks, count, ms / 1000);
+	(void)snprintf(line, sizeof line, "%s [%s] %s%" PRId64 "s", VERB_TITLE(bar.verb), marks,
+		count, ms / 1000);
 	(void)ioctl(STDERR_FILENO, TIOCGWINSZ, &size);
 	fprintf(stderr, "\r%.*s\033[K", size.ws_col > 0 ? size.ws_col - 1 : 79, line);
 	bar.is_drawn = true;

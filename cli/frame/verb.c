@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "verb.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define VERB(name) extern const struct verb verb_##name;
@@ -85,4 +86,41 @@ bool verb_takes(const struct verb *verb, const struct opt *opt)
 		return (verb->flags & (VERB_MEMBER | VERB_TIMEOUT)) != 0;
 	}
 	return true;
+}
+
+static const struct opt *own_opts(const struct verb *verb)
+{
+	return verb != NULL ? verb->opts : NULL;
+}
+
+const struct opt *verb_opt_find(const struct verb *verb, const char *name, size_t len)
+{
+	const struct opt *opt = opt_find(own_opts(verb), name, len);
+
+	return opt != NULL ? opt : opt_find(verb_opts_common, name, len);
+}
+
+const struct opt *verb_opt_at(const struct verb *verb, size_t i)
+{
+	for (const struct opt *opt = own_opts(verb); opt != NULL && opt->name != NULL; opt++) {
+		if (i-- == 0) {
+			return opt;
+		}
+	}
+	for (const struct opt *opt = verb_opts_common; opt->name != NULL; opt++) {
+		if ((verb == NULL || verb_takes(verb, opt)) &&
+			verb_opt_find(verb, opt->name, strlen(opt->name)) == opt && i-- == 0) {
+			return opt;
+		}
+	}
+	return NULL;
+}
+
+const char *verb_title(const struct verb *verb, char ret_title[BLX_NAME_SIZE])
+{
+	if (verb->name == NULL) {
+		return verb->noun;
+	}
+	(void)snprintf(ret_title, BLX_NAME_SIZE, "%s %s", verb->noun, verb->name);
+	return ret_title;
 }

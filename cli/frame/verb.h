@@ -6,7 +6,7 @@
 
 #include "verb_opts.h"
 
-#include <blixard/client.h>
+#include <blixard/blixard.h>
 
 struct ctx;
 
@@ -56,5 +56,15 @@ const struct verb *verb_find(const char *noun, const char *name);
 const struct verb *verb_first(const char *noun);
 /* Returns whether the verb takes this option of the common table. */
 bool verb_takes(const struct verb *verb, const struct opt *opt);
+
+/* Returns option number i of the verb: its own, then the common ones that it takes. NULL: it has
+ * fewer. Without a verb, all common options count. */
+const struct opt *verb_opt_at(const struct verb *verb, size_t i);
+/* Finds an option among those of the verb, which may be NULL, and then among all common ones. */
+const struct opt *verb_opt_find(const struct verb *verb, const char *name, size_t len);
+
+/* Formats "kv put" or "status". The string lasts until the end of the block. */
+#define VERB_TITLE(verb) verb_title(verb, (char[BLX_NAME_SIZE]){0})
+const char *verb_title(const struct verb *verb, char ret_title[BLX_NAME_SIZE]);
 
 #endif

@@ -9,35 +9,28 @@
 /* The name of an argument in a usage line, such as "NAME" or "table|json". */
 #define PLACE_SIZE 64
 
-static void offer_nouns(struct offer *offer)
-{
-	const struct verb *verb;
-
-	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
-		offer_word(offer, verb->noun, verb->name == NULL ? verb->summary : "");
-	}
-}
-
+/* noun NULL: offers the nouns. */
 static void offer_verbs(struct offer *offer, const char *noun)
 {
 	const struct verb *verb;
 
 	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
-		if (strcmp(verb->noun, noun) == 0) {
+		if (noun == NULL) {
+			offer_word(offer, verb->noun, verb->name == NULL ? verb->summary : "");
+		} else if (strcmp(verb->noun, noun) == 0) {
 			offer_word(offer, verb->name, verb->summary);
 		}
 	}
 }
 
-static void offer_options(struct offer *offer, const struct verb *verb, const struct opt *opt)
+static void offer_options(struct offer *offer, const struct verb *verb)
 {
+	const struct opt *opt;
 	char word[PLACE_SIZE];
 
-	for (; opt != NULL && opt->name != NULL; opt++) {
-		if (verb == NULL || verb_takes(verb, opt)) {
-			(void)snprintf(word, sizeof word, "--%s", opt->name);
-			offer_word(offer, word, opt->help);
-		}
+	for (size_t i = 0; (opt = verb_opt_at(verb, i)) != NULL; i++) {
+		(void)snprintf(word, sizeof word, "--%s", opt->name);
+		offer_word(offer, word, opt->help);
 	}
 }
 
@@ -129,9 +122,8 @@ static void offer_joined(struct offer *offer, const struct verb *verb)
 {
 	const char *name = offer->typed + 2;
 	size_t len = strcspn(name, "=");
-	const struct opt *opt = opt_find(verb != NULL ? verb->opts : NULL, name, len);
+	const struct opt *opt = verb_opt_find(verb, name, len);
 
-	opt = opt != NULL ? opt : opt_find(verb_opts_common, name, len);
 	if (opt != NULL && opt->arg != NULL) {
 		offer->typed = name + len + 1;
 		offer_place(offer, opt->arg, true);
@@ -148,10 +140,7 @@ static void offer_at(struct offer *offer, const struct glance *glance)
 	} else if (!glance->ended && strncmp(typed, "--", 2) == 0 && strchr(typed, '=') != NULL) {
 		offer_joined(offer, ctx->verb);
 	} else if (!glance->ended && typed[0] == '-') {
-		offer_options(offer, ctx->verb, ctx->verb != NULL ? ctx->verb->opts : NULL);
-		offer_options(offer, ctx->verb, verb_opts_common);
-	} else if (ctx->noun == NULL) {
-		offer_nouns(offer);
+		offer_options(offer, ctx->verb);
 	} else if (ctx->verb == NULL) {
 		offer_verbs(offer, ctx->noun);
 	} else {
