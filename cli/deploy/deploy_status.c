@@ -10,8 +10,7 @@ static int64_t number_of(const json_t *object, const char *field)
 /* Reads the status of the first argument, or of all deployments. */
 static json_t *read_status(struct ctx *ctx, struct stale *ret_stale)
 {
-	stale_check(ctx, "/:deployments", ret_stale);
-	stale_warn(ctx, ret_stale);
+	*ret_stale = stale_report(ctx, "/:deployments");
 	return must_answer(ctx, blx_deployment_status(ctx->client, arg_word(ctx, 0, NULL),
 					READ_OPTS(ctx), ctx->answer, ctx->error));
 }

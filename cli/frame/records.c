@@ -35,7 +35,7 @@ static json_t *record_json(int kind, const void *value, size_t len)
 	return root;
 }
 
-json_t *record_whole(const blx_record *record)
+static json_t *record_whole(const blx_record *record)
 {
 	char *text = NULL;
 
@@ -98,13 +98,14 @@ static void add_cell(struct out_table *table, const json_t *json)
 	}
 }
 
-static json_t *entry_json(const struct ctx *ctx, int kind, const struct record_more *more,
-	const blx_list_entry *entry)
+/* shown_json() with the computed fields of the verb. data is from begin_output(). */
+static json_t *entry_json(const struct ctx *ctx, const blx_list_entry *entry, const void *data)
 {
-	json_t *root = shown_json(ctx, kind, entry->value, entry->value_len);
+	const struct record_more *more = ctx->verb->data;
+	json_t *root = shown_json(ctx, ctx->verb->record, entry->value, entry->value_len);
 
 	if (more != NULL && json_is_object(root)) {
-		more->fill(entry->name, root, more->data);
+		more->fill(ctx, entry->name, root, data);
 	}
 	return root;
 }
@@ -149,13 +150,12 @@ static void show_driver(json_t *root)
 }
 
 /* The column NOTE is there only if a record needs it. */
-static void print_table(
-	const struct ctx *ctx, int kind, const struct record_more *more, const blx_list *list)
+static void print_table(const struct ctx *ctx, const blx_list *list, const void *data)
 {
 	struct out_table table = out_table_of("NAME", NULL);
 	const char *const *field;
 
-	for (field = kinds[kind].columns; *field != NULL; field++) {
+	for (field = kinds[ctx->verb->record].columns; *field != NULL; field++) {
 		add_head(ctx, &table, *field);
 	}
 	add_head(ctx, &table, "note");
@@ -166,10 +166,10 @@ static void print_table(
 		if (!entry.has_value) {
 			continue;
 		}
-		root = entry_json(ctx, kind, more, &entry);
+		root = entry_json(ctx, &entry, data);
 		show_driver(root);
 		out_table_add(&table, entry.name);
-		for (field = kinds[kind].columns; *field != NULL; field++) {
+		for (field = kinds[ctx->verb->record].columns; *field != NULL; field++) {
 			add_cell(&table, json_object_get(root, *field));
 		}
 		out_table_add(&table, note_of(root));
@@ -179,15 +179,15 @@ static void print_table(
 	out_table_print(&table);
 }
 
-static int print_json(const struct ctx *ctx, int kind, const struct record_more *more,
-	const blx_list *list, const struct stale *stale)
+static int print_json(
+	const struct ctx *ctx, const blx_list *list, const void *data, const struct stale *stale)
 {
 	json_t *root = json_object();
 
 	FOREACH_ENTRY (entry, list) {
 		if (entry.has_value) {
 			root = out_json_add(root, entry.name,
-				stale_add(ctx, stale, entry_json(ctx, kind, more, &entry)));
+				stale_add(ctx, stale, entry_json(ctx, &entry, data)));
 		}
 	}
 	return out_json(ctx, root);
@@ -214,44 +214,40 @@ static bool says_what_runs(int kind)
 	       kind == BLX_RECORD_PLACEMENT || kind == BLX_RECORD_MIGRATION;
 }
 
-static void warn_of_kind(struct ctx *ctx, int kind)
-{
-	if (!ctx->json && says_what_runs(kind)) {
-		(void)record_warn_elsewhere(ctx);
-	}
-}
-
 /* Connects, and warns if records that say what runs are stale. path: as for stale_check(). */
 static struct stale begin_read(struct ctx *ctx, int kind, const char *path)
 {
-	struct stale stale = {.state = BLX_STALENESS_INIT};
-
 	ctx_connect(ctx);
-	if (says_what_runs(kind) || kind == BLX_RECORD_HOST) {
-		stale_check(ctx, path, &stale);
-		stale_warn(ctx, &stale);
-	}
-	return stale;
+	return says_what_runs(kind) || kind == BLX_RECORD_HOST ? stale_report(ctx, path)
+							       : (struct stale){0};
 }
 
-int record_ls(struct ctx *ctx, int kind, const struct record_more *more)
+/* Follows a successful read. Returns the data for the computed fields. */
+static const void *begin_output(struct ctx *ctx)
 {
-	struct stale stale = begin_read(ctx, kind, NULL);
-	const blx_list *list = ctx_list(ctx, kinds[kind].dir);
+	const struct record_more *more = ctx->verb->data;
 
-	warn_of_kind(ctx, kind);
-	if (more != NULL) {
-		more->begin(ctx, more->data);
+	if (!ctx->json && says_what_runs(ctx->verb->record)) {
+		(void)record_warn_elsewhere(ctx);
 	}
+	return more != NULL && more->begin != NULL ? more->begin(ctx) : NULL;
+}
+
+int record_verb_ls(struct ctx *ctx)
+{
+	struct stale stale = begin_read(ctx, ctx->verb->record, NULL);
+	const blx_list *list = ctx_list(ctx, kinds[ctx->verb->record].dir);
+	const void *data = begin_output(ctx);
+
 	if (ctx->json) {
-		return print_json(ctx, kind, more, list, &stale);
+		return print_json(ctx, list, data, &stale);
 	}
-	print_table(ctx, kind, more, list);
+	print_table(ctx, list, data);
 	return EXIT_OK;
 }
 
 /* Prints one line per field. */
-static void print_fields(const json_t *root)
+static void print_fields(const struct ctx *ctx, const json_t *root)
 {
 	struct out_table table = {.columns = 2};
 
@@ -283,36 +279,17 @@ const char *record_path(const struct ctx *ctx, int kind)
 	return path;
 }
 
-int record_show(struct ctx *ctx, int kind, const struct record_more *more)
+int record_verb_show(struct ctx *ctx)
 {
-	const char *path = record_path(ctx, kind);
-	struct stale stale = begin_read(ctx, kind, path);
+	const char *path = record_path(ctx, ctx->verb->record);
+	struct stale stale = begin_read(ctx, ctx->verb->record, path);
+	blx_list_entry entry = {.name = ctx->args.words[0]};
 	blx_value *value;
 	json_t *root;
 
 	must(ctx, blx_get(ctx->client, path, READ_OPTS(ctx), &value, NULL, ctx->error));
-	KEEP(ctx, value);
-	warn_of_kind(ctx, kind);
-	root = KEEP(ctx, shown_json(ctx, kind, blx_value_data(value), blx_value_len(value)));
-	if (more != NULL && json_is_object(root)) {
-		if (more->begin != NULL) {
-			more->begin(ctx, more->data);
-		}
-		more->fill(ctx->args.words[0], root, more->data);
-	}
-	if (ctx->json) {
-		return out_json(ctx, json_incref(stale_add(ctx, &stale, root)));
-	}
-	print_fields(root);
-	return EXIT_OK;
-}
-
-int record_verb_ls(struct ctx *ctx)
-{
-	return record_ls(ctx, ctx->verb->record, NULL);
-}
-
-int record_verb_show(struct ctx *ctx)
-{
-	return record_show(ctx, ctx->verb->record, NULL);
+	entry.value = blx_value_data(KEEP(ctx, value));
+	entry.value_len = blx_value_len(value);
+	root = stale_add(ctx, &stale, entry_json(ctx, &entry, begin_output(ctx)));
+	return root != NULL || ctx->json ? out_show(ctx, root, print_fields) : EXIT_OK;
 }

@@ -5,9 +5,7 @@
 
 #include "ctx.h"
 
-/* Returns a record with all its fields as JSON. NULL: out of memory. */
-json_t *record_whole(const blx_record *record);
-/* The same for a service, with the computed field "restart_pending". */
+/* Returns all fields of a service, with "ready" and "restart_pending". NULL: out of memory. */
 json_t *record_service_json(const blx_record *service);
 
 /* Connects, and returns the options of a service call: the rest of the timeout, --wait, and a
@@ -24,18 +22,15 @@ json_t *record_get(const struct ctx *ctx, const blx_record *record, const char *
 /* Sets a field of a record, or quits. */
 void record_set(const struct ctx *ctx, blx_record *record, const char *field, const json_t *value);
 
-/* Adds computed fields to records: begin reads their data once, fill adds them to each record. For
- * record_show(), begin may be NULL. */
+/* Adds computed fields to records: begin, which may be NULL, reads their data once, and fill adds
+ * them to each record. */
 struct record_more {
-	void (*begin)(struct ctx *ctx, void *data);
-	void (*fill)(const char *name, json_t *root, void *data);
-	void *data;
+	const void *(*begin)(struct ctx *ctx);
+	void (*fill)(const struct ctx *ctx, const char *name, json_t *root, const void *data);
 };
 
-/* List all records of a kind, or show the record named by the first argument. more may be NULL. */
-int record_ls(struct ctx *ctx, int kind, const struct record_more *more);
-int record_show(struct ctx *ctx, int kind, const struct record_more *more);
-/* The same as functions of verbs, for the kind in their field "record". */
+/* Functions of verbs that list all records, or show that of the first argument. The verb's field
+ * "record" is the kind, and its "data" is a struct record_more or NULL. */
 int record_verb_ls(struct ctx *ctx);
 int record_verb_show(struct ctx *ctx);
 
@@ -58,7 +53,9 @@ struct stale {
 
 /* Call on a connection, before a local read of the path; NULL: of a list. After an error the
  * replica counts as current, because the read reports that error itself. */
-void stale_check(struct ctx *ctx, const char *path, struct stale *ret_stale);
+struct stale stale_check(const struct ctx *ctx, const char *path);
+/* The same, followed by stale_warn(). */
+struct stale stale_report(const struct ctx *ctx, const char *path);
 /* Prints the text on standard error. */
 void stale_warn(const struct ctx *ctx, const struct stale *stale);
 /* Adds the key "stale" to the JSON output for a stale record. Returns the record. */

@@ -8,28 +8,37 @@ static const char *as_of(const blx_staleness *state, char text[UTC_SIZE])
 		       : NULL;
 }
 
-void stale_check(struct ctx *ctx, const char *path, struct stale *ret_stale)
+struct stale stale_check(const struct ctx *ctx, const char *path)
 {
-	blx_staleness *state = &ret_stale->state;
+	struct stale stale = {.state = BLX_STALENESS_INIT};
+	blx_staleness *state = &stale.state;
 	char when[80] = "before the member started";
 	char time[UTC_SIZE];
 
-	*ret_stale = (struct stale){.state = BLX_STALENESS_INIT};
 	if (opt_flag(&ctx->args, "consistent") ||
 		blx_staleness_get(ctx->client, path, ctx_left_ms(ctx) / 2 + 1, state, NULL) != 0 ||
 		!state->is_stale) {
-		return;
+		return stale;
 	}
 	if (as_of(state, time) != NULL) {
 		(void)snprintf(
 			when, sizeof when, "%s (%" PRIu64 " s ago)", time, state->age_ms / 1000);
 	}
-	(void)snprintf(ret_stale->text, sizeof ret_stale->text, "%s, as of %s%s",
+	(void)snprintf(stale.text, sizeof stale.text, "%s, as of %s%s",
 		state->has_leader ? "this replica lags behind the leader" : "no leader", when,
 		state->host_lease_expired
 			? "; this host's lease has expired, so it has stopped its "
 			  "exclusive services, unless they stay"
 			: "");
+	return stale;
+}
+
+struct stale stale_report(const struct ctx *ctx, const char *path)
+{
+	struct stale stale = stale_check(ctx, path);
+
+	stale_warn(ctx, &stale);
+	return stale;
 }
 
 void stale_warn(const struct ctx *ctx, const struct stale *stale)

@@ -134,10 +134,7 @@ const struct verb verb_job_rm = {"job", "rm", "NAME", 1, 1, VERB_MEMBER,
 
 static json_t *job_read(struct ctx *ctx)
 {
-	struct stale stale;
-
-	stale_check(ctx, "/:jobs", &stale);
-	stale_warn(ctx, &stale);
+	(void)stale_report(ctx, "/:jobs");
 	return must_answer(ctx, blx_job_status(ctx->client, arg_word(ctx, 0, NULL), READ_OPTS(ctx),
 					ctx->answer, ctx->error));
 }
@@ -237,12 +234,10 @@ static int print_entry(const void *bytes, size_t len, int is_note, void *data)
 static int job_logs(struct ctx *ctx)
 {
 	uint64_t run = arg_number(ctx, "run", 1, INT64_MAX, 0);
-	struct stale stale;
 	int rv;
 
 	ctx_connect_stoppable(ctx);
-	stale_check(ctx, "/:jobs", &stale);
-	stale_warn(ctx, &stale);
+	(void)stale_report(ctx, "/:jobs");
 	rv = blx_job_logs_read(ctx->client, ctx->args.words[0], run, ctx->json ? BLX_LOGS_JSON : 0,
 		ctx->timeout_ms, stopper_fd(), print_entry, ctx, ctx->error);
 	return rv == 0 ? EXIT_OK : fail(ctx, ctx->error);

@@ -7,9 +7,9 @@ struct more {
 	json_t *members;        /* of the run */
 };
 
-static void more_begin(struct ctx *ctx, void *data)
+static const void *more_begin(struct ctx *ctx)
 {
-	struct more *more = data;
+	struct more *more = ctx_alloc(ctx, sizeof *more);
 	int rv = blx_place_model_read(ctx->client, READ_OPTS(ctx), &more->model, ctx->error);
 
 	/* The model has all services. It may be too big, and with shards it needs a quorum in each
@@ -21,6 +21,7 @@ static void more_begin(struct ctx *ctx, void *data)
 	}
 	KEEP(ctx, more->model);
 	more->members = json_object_get(status_get(ctx), "members");
+	return more;
 }
 
 static void fill_free(const char *name, json_t *root, const blx_place_model *model)
@@ -40,7 +41,7 @@ static void fill_free(const char *name, json_t *root, const blx_place_model *mod
 	}
 }
 
-static void fill(const char *name, json_t *root, void *data)
+static void fill(const struct ctx *ctx, const char *name, json_t *root, const void *data)
 {
 	const struct more *more = data;
 
@@ -56,22 +57,12 @@ static void fill(const char *name, json_t *root, void *data)
 	}
 }
 
-static int node_ls(struct ctx *ctx)
-{
-	struct more more = {0};
-
-	return record_ls(ctx, BLX_RECORD_HOST, &(struct record_more){more_begin, fill, &more});
-}
+static const struct record_more computed = {more_begin, fill};
 
 const struct verb verb_node_ls = {"node", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the nodes",
-	.opts = opts_consistent, .run = node_ls};
-
-static int node_show(struct ctx *ctx)
-{
-	struct more more = {0};
-
-	return record_show(ctx, BLX_RECORD_HOST, &(struct record_more){more_begin, fill, &more});
-}
+	.opts = opts_consistent, .run = record_verb_ls, .record = BLX_RECORD_HOST,
+	.data = &computed};
 
 const struct verb verb_node_show = {"node", "show", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "show the record of a node", .opts = opts_consistent, .run = node_show};
+	.summary = "show the record of a node", .opts = opts_consistent, .run = record_verb_show,
+	.record = BLX_RECORD_HOST, .data = &computed};

@@ -211,7 +211,7 @@ static const blx_record *read_service(struct ctx *ctx, struct stale *ret_stale)
 	const blx_record *service;
 
 	ctx_connect(ctx);
-	stale_check(ctx, path, ret_stale);
+	*ret_stale = stale_check(ctx, path);
 	service = ctx_record(ctx, BLX_RECORD_SERVICE, ctx->args.words[0], READ_OPTS(ctx));
 	if (service != NULL) {
 		return service;

@@ -128,7 +128,7 @@ const struct verb verb_vm_migrate = {"vm", "migrate", "NAME", 1, 1, VERB_MEMBER,
 /* ---- status and show ------------------------------------------------------------ */
 
 /* NULL: out of memory. */
-static json_t *describe(struct ctx *ctx, const char *name, const blx_record *record)
+static json_t *describe(const struct ctx *ctx, const char *name, const blx_record *record)
 {
 	uint32_t left_ms = ctx_left_ms(ctx);
 	char *text = NULL;
@@ -145,14 +145,14 @@ static json_t *describe(struct ctx *ctx, const char *name, const blx_record *rec
 	return vm;
 }
 
-static void add_runner(const char *name, json_t *shown, void *data)
+static void add_runner(const struct ctx *ctx, const char *name, json_t *shown, const void *data)
 {
 	char *text = json_dumps(shown, JSON_COMPACT);
 	blx_record *record = NULL;
 
 	if (text != NULL &&
 		blx_record_create(BLX_RECORD_VM, text, strlen(text), &record, NULL) == 0) {
-		json_t *vm = describe(data, name, record);
+		json_t *vm = describe(ctx, name, record);
 
 		(void)json_object_set(
 			shown, "restart_pending", json_object_get(vm, "restart_pending"));
@@ -163,16 +163,10 @@ static void add_runner(const char *name, json_t *shown, void *data)
 	free(text);
 }
 
-static int vm_show(struct ctx *ctx)
-{
-	struct record_more more = {.fill = add_runner, .data = ctx};
-
-	return record_show(ctx, BLX_RECORD_VM, &more);
-}
-
 const struct verb verb_vm_show = {"vm", "show", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "show the record of a VM, and its runner", .opts = opts_consistent,
-	.run = vm_show};
+	.run = record_verb_show, .record = BLX_RECORD_VM,
+	.data = &(const struct record_more){.fill = add_runner}};
 
 static void add_runner_lines(struct out_table *table, const json_t *vm)
 {
@@ -253,13 +247,11 @@ static int vm_status(struct ctx *ctx)
 {
 	blx_vm_site tie = BLX_VM_SITE_INIT;
 	blx_record *record = NULL;
-	struct stale stale;
+	struct stale stale = stale_check(ctx, ctx_format(ctx, "/:vms/%s", ctx->args.words[0]));
 	bool is_well;
 	json_t *vm;
 	int rv;
 
-	ctx_connect(ctx);
-	stale_check(ctx, ctx_format(ctx, "/:vms/%s", ctx->args.words[0]), &stale);
 	must(ctx, blx_record_get(ctx->client, BLX_RECORD_VM, ctx->args.words[0], READ_OPTS(ctx),
 			  &record, ctx->error));
 	vm = describe(ctx, ctx->args.words[0], KEEP(ctx, record));
@@ -274,7 +266,7 @@ static int vm_status(struct ctx *ctx)
 	return stale_exit_code(&stale, rv, is_well);
 }
 
-const struct verb verb_vm_status = {"vm", "status", "NAME", 1, 1, VERB_MEMBER,
+const struct verb verb_vm_status = {"vm", "status", "NAME", 1, 1, VERB_CONNECTED,
 	.summary = "show the state of a VM and its reason",
 	.notes = "Exit 1: the VM is not in the wanted state, is paused, or fails its check.\n"
 		 "Exit 3: the member has no leader, so the state is stale.\n",
