@@ -41,7 +41,10 @@ struct verb {
 	int record;                  /* enum blx_record_kind, if run serves several kinds */
 };
 
-#define VERB_WORDS_ANY ((size_t)-1)
+/* The data of verbs that differ only in their public call: a pointer to a constant of that type. */
+#define VERB_CALL(type, function) (&(const type){function})
+
+#define VERB_WORDS_ANY            ((size_t)-1)
 
 /* Ends with NULL. */
 extern const struct verb *const verbs[];

@@ -56,33 +56,27 @@ const struct verb verb_lease_grant = {"lease", "grant", "", 0, 0, VERB_MEMBER,
 	.notes = "The lease expires after --ttl unless \"lease keep\" renews it.\n",
 	.opts = opts_grant, .run = lease_grant};
 
-static int with_id(struct ctx *ctx,
-	int (*call)(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_error *error))
+typedef int (*lease_call)(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_error *error);
+
+static int with_id(struct ctx *ctx)
 {
+	const lease_call *call = ctx->verb->data;
 	uint64_t id;
 
 	REFUSE_IF(ctx, !lease_parse_id(ctx->args.words[0], &id),
 		"\"%.40s\": must be a lease id of 16 hexadecimal digits", ctx->args.words[0]);
 	ctx_connect(ctx);
-	must(ctx, call(ctx->client, id, ctx_left_ms(ctx), ctx->error));
+	must(ctx, (*call)(ctx->client, id, ctx_left_ms(ctx), ctx->error));
 	return out_done(ctx);
 }
 
-static int lease_keep(struct ctx *ctx)
-{
-	return with_id(ctx, blx_lease_renew);
-}
-
 const struct verb verb_lease_keep = {"lease", "keep", "ID", 1, 1, VERB_MEMBER,
-	.summary = "renew a lease once", .run = lease_keep};
-
-static int lease_revoke(struct ctx *ctx)
-{
-	return with_id(ctx, blx_lease_revoke);
-}
+	.summary = "renew a lease once", .run = with_id,
+	.data = VERB_CALL(lease_call, blx_lease_renew)};
 
 const struct verb verb_lease_revoke = {"lease", "revoke", "ID", 1, 1, VERB_MEMBER,
-	.summary = "end a lease and remove the values bound to it", .run = lease_revoke};
+	.summary = "end a lease and remove the values bound to it", .run = with_id,
+	.data = VERB_CALL(lease_call, blx_lease_revoke)};
 
 /* ---- all of them ---------------------------------------------------------------- */
 

@@ -20,8 +20,9 @@ static void print_moves(const struct ctx *ctx, const json_t *moves)
 	}
 }
 
-static int move_services(struct ctx *ctx, moves_call call)
+static int move_services(struct ctx *ctx)
 {
+	const moves_call *call = ctx->verb->data;
 	bool is_dry_run = opt_flag(&ctx->args, "dry-run");
 	blx_service_opts opts;
 	bool is_whole = true;
@@ -32,8 +33,8 @@ static int move_services(struct ctx *ctx, moves_call call)
 		ctx_default_timeout(ctx, MOVES_MS);
 	}
 	opts = svc_opts_of(ctx);
-	moves = must_answer(ctx,
-		call(ctx->client, ctx->args.words[0], is_dry_run, &opts, ctx->answer, ctx->error));
+	moves = must_answer(ctx, (*call)(ctx->client, ctx->args.words[0], is_dry_run, &opts,
+					 ctx->answer, ctx->error));
 	progress_end();
 	FOREACH_ITEM (move, moves) {
 		is_whole = is_whole && status_is(move, "detail", "");
@@ -46,25 +47,15 @@ static const struct opt opts_moves[] = {
 	{0},
 };
 
-static int node_restore(struct ctx *ctx)
-{
-	return move_services(ctx, blx_host_restore);
-}
-
 const struct verb verb_node_restore = {"node", "restore", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "end a drain, and bring back the services that had to leave",
 	.notes = "Migrates them one at a time (10m without --timeout). Exit 1: some have not\n"
 		 "returned.\n",
-	.opts = opts_moves, .run = node_restore};
-
-static int node_fill(struct ctx *ctx)
-{
-	return move_services(ctx, blx_host_fill);
-}
+	.opts = opts_moves, .run = move_services, .data = VERB_CALL(moves_call, blx_host_restore)};
 
 const struct verb verb_node_fill = {"node", "fill", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "give a node its share of the running services",
 	.notes = "Migrates services from the fullest nodes, one at a time (10m without\n"
 		 "--timeout), while the node stays no fuller than those. Exit 1: a move has "
 		 "failed.\n",
-	.opts = opts_moves, .run = node_fill};
+	.opts = opts_moves, .run = move_services, .data = VERB_CALL(moves_call, blx_host_fill)};

@@ -144,19 +144,15 @@ blx_service_opts svc_opts_of(struct ctx *ctx)
 typedef int (*service_call)(
 	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error);
 
-static int perform(struct ctx *ctx, service_call call)
+static int perform(struct ctx *ctx)
 {
+	const service_call *call = ctx->verb->data;
 	blx_service_opts opts = svc_opts_of(ctx);
 
 	opts.node = opt_text(&ctx->args, "node");
 	opts.force = opt_flag(&ctx->args, "force");
-	must_wait(ctx, call(ctx->client, ctx->args.words[0], &opts, ctx->error));
+	must_wait(ctx, (*call)(ctx->client, ctx->args.words[0], &opts, ctx->error));
 	return out_done(ctx);
-}
-
-static int svc_start(struct ctx *ctx)
-{
-	return perform(ctx, blx_service_start);
 }
 
 static const struct opt opts_start[] = {
@@ -167,24 +163,17 @@ static const struct opt opts_start[] = {
 };
 
 const struct verb verb_svc_start = {"svc", "start", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "start a service", .opts = opts_start, .run = svc_start};
-
-static int svc_stop(struct ctx *ctx)
-{
-	return perform(ctx, blx_service_stop);
-}
+	.summary = "start a service", .opts = opts_start, .run = perform,
+	.data = VERB_CALL(service_call, blx_service_start)};
 
 const struct verb verb_svc_stop = {"svc", "stop", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "stop a service", .opts = opts_wait, .run = svc_stop};
-
-static int svc_restart(struct ctx *ctx)
-{
-	return perform(ctx, blx_service_restart);
-}
+	.summary = "stop a service", .opts = opts_wait, .run = perform,
+	.data = VERB_CALL(service_call, blx_service_stop)};
 
 const struct verb verb_svc_restart = {"svc", "restart", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "restart a service on the same node",
-	.notes = "It starts with its current definition.\n", .opts = opts_wait, .run = svc_restart};
+	.notes = "It starts with its current definition.\n", .opts = opts_wait, .run = perform,
+	.data = VERB_CALL(service_call, blx_service_restart)};
 
 /* ---- questions ------------------------------------------------------------------ */
 

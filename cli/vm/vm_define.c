@@ -78,8 +78,9 @@ static void on_notice(const char *text, void *data)
 	hint(data, "%s", text);
 }
 
-static int send_fields(struct ctx *ctx, const char *fields, bool is_import)
+static int send_fields(struct ctx *ctx, const char *fields)
 {
+	bool is_import = strcmp(ctx->verb->name, "import") == 0;
 	blx_vm_import_opts opts = {sizeof opts, ctx_left_ms(ctx),
 		opt_flag(&ctx->args, "accept-disks"), opt_text(&ctx->args, "node"), fields,
 		opt_text(&ctx->args, "copies"), on_notice, ctx};
@@ -94,25 +95,20 @@ static int send_fields(struct ctx *ctx, const char *fields, bool is_import)
 	return rv;
 }
 
-static int define(struct ctx *ctx, bool is_import)
+static int define(struct ctx *ctx)
 {
 	blx_record *vm = definition_create(ctx, BLX_RECORD_VM);
 	int rv;
 
 	ctx_connect(ctx);
 	definition_options(ctx, vm);
-	rv = send_fields(ctx, given_fields(ctx, vm), is_import);
+	rv = send_fields(ctx, given_fields(ctx, vm));
 	if (rv == EXIT_OK && !opt_flag(&ctx->args, "copies")) {
 		ctx_restart(ctx);
 		unknown_warn(ctx, vm);
 		vm_hint_tie(ctx, "");
 	}
 	return rv;
-}
-
-static int vm_define(struct ctx *ctx)
-{
-	return define(ctx, false);
 }
 
 static const struct opt opts_vm_define[] = {OPTS_VM, {0}};
@@ -123,12 +119,7 @@ const struct verb verb_vm_define = {"vm", "define", "NAME", 1, 1, VERB_MEMBER,
 		"A new VM is stopped. Each node that may run it needs its runner. The keys of an\n"
 		"interface are address, mac, vlan, tap, address-pool, mac-pool and vlan-pool.\n"
 		"Every option that is not given returns to its default; what changes is printed.\n",
-	.opts = opts_vm_define, .run = vm_define};
-
-static int vm_import(struct ctx *ctx)
-{
-	return define(ctx, true);
-}
+	.opts = opts_vm_define, .run = define};
 
 static const struct opt opts_vm_import[] = {
 	{"node", 0, "NODE", "the node that has the runner (that of the asked member)"},
@@ -141,4 +132,4 @@ const struct verb verb_vm_import = {"vm", "import", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "define a VM from its runner on a node",
 	.notes = "Takes the hash of the runner, and what it says of processors, memory, disks and\n"
 		 "shares. Options come before that. The rest of an existing definition stays.\n",
-	.opts = opts_vm_import, .run = vm_import};
+	.opts = opts_vm_import, .run = define};

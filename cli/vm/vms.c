@@ -19,9 +19,12 @@ static void on_progress(const char *name, const blx_record *vm, void *data)
 	}
 }
 
-static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *name,
-					    const blx_vm_opts *opts, blx_error *error))
+typedef int (*vm_call)(
+	blx_client *client, const char *name, const blx_vm_opts *opts, blx_error *error);
+
+static int perform(struct ctx *ctx)
 {
+	const vm_call *call = ctx->verb->data;
 	blx_vm_opts opts = BLX_VM_OPTS_INIT;
 
 	ctx_connect(ctx);
@@ -32,16 +35,11 @@ static int perform(struct ctx *ctx, int (*call)(blx_client *client, const char *
 	opts.on_progress = on_progress;
 	opts.data = ctx;
 	progress_begin(ctx);
-	must_wait(ctx, call(ctx->client, ctx->args.words[0], &opts, ctx->error));
-	if (opts.wait && call == blx_vm_stop) {
+	must_wait(ctx, (*call)(ctx->client, ctx->args.words[0], &opts, ctx->error));
+	if (opts.wait && *call == blx_vm_stop) {
 		progress_line(ctx, "%s: Stopped", ctx->args.words[0]);
 	}
 	return out_done(ctx);
-}
-
-static int vm_start(struct ctx *ctx)
-{
-	return perform(ctx, blx_vm_start);
 }
 
 static const struct opt opts_vm_start[] = {
@@ -54,25 +52,15 @@ static const struct opt opts_vm_start[] = {
 const struct verb verb_vm_start = {"vm", "start", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "start a VM",
 	.notes = "Exit 5: it is started already, or no node has capacity.\n", .opts = opts_vm_start,
-	.run = vm_start};
-
-static int vm_stop(struct ctx *ctx)
-{
-	return perform(ctx, blx_vm_stop);
-}
+	.run = perform, .data = VERB_CALL(vm_call, blx_vm_start)};
 
 const struct verb verb_vm_stop = {"vm", "stop", "NAME", 1, 1, VERB_MEMBER,
 	.summary = "shut a VM down, or kill it after its stop timeout", .opts = opts_wait,
-	.run = vm_stop};
-
-static int vm_restart(struct ctx *ctx)
-{
-	return perform(ctx, blx_vm_restart);
-}
+	.run = perform, .data = VERB_CALL(vm_call, blx_vm_stop)};
 
 const struct verb verb_vm_restart = {"vm", "restart", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "shut a VM down, and boot its current runner", .opts = opts_wait,
-	.run = vm_restart};
+	.summary = "shut a VM down, and boot its current runner", .opts = opts_wait, .run = perform,
+	.data = VERB_CALL(vm_call, blx_vm_restart)};
 
 /* ---- migrate -------------------------------------------------------------------- */
 
