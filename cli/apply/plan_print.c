@@ -4,11 +4,6 @@
 #include "cli.h"
 #include "definition.h"
 
-static size_t number_at(const json_t *object, const char *field)
-{
-	return (size_t)json_integer_value(json_object_get(object, field));
-}
-
 static const char *plural(size_t count)
 {
 	return count != 1 ? "s" : "";
@@ -21,7 +16,7 @@ static size_t print_problems(const struct ctx *ctx, const json_t *problems)
 
 	FOREACH_ITEM (problem, problems) {
 		const char *file = json_string_value(json_object_get(problem, "file"));
-		size_t line = number_at(problem, "line");
+		size_t line = (size_t)status_integer(problem, "line");
 
 		hint(ctx, "%s%s%.0zu: %s: %s", file != NULL ? file : "blixard", line > 0 ? ":" : "",
 			line, status_text(problem, "severity"), status_text(problem, "message"));
@@ -59,8 +54,8 @@ static bool print_change(const json_t *change)
 static void print_stopped(const json_t *plan)
 {
 	const json_t *changes = json_object_get(plan, "changes");
-	size_t applied = number_at(plan, "changes_applied");
-	size_t unknown = number_at(plan, "changes_unknown");
+	size_t applied = (size_t)status_integer(plan, "changes_applied");
+	size_t unknown = (size_t)status_integer(plan, "changes_unknown");
 	const json_t *next = json_array_get(changes, applied);
 
 	printf("applied %zu of %zu changes, which are listed above\n", applied,
@@ -75,8 +70,8 @@ static void print_stopped(const json_t *plan)
 
 static void print_summary(const json_t *plan, size_t count)
 {
-	size_t transactions = number_at(plan, "transactions");
-	long long revision = json_integer_value(json_object_get(plan, "revision"));
+	size_t transactions = (size_t)status_integer(plan, "transactions");
+	long long revision = status_integer(plan, "revision");
 
 	if (transactions > 1) {
 		printf("%zu transactions: each service, VM and setting changes atomically, but the "
@@ -97,9 +92,10 @@ static void print_summary(const json_t *plan, size_t count)
 static void print_plan(const struct ctx *ctx, const json_t *plan)
 {
 	const json_t *changes = json_object_get(plan, "changes");
-	size_t applied = number_at(plan, "changes_applied");
+	size_t applied = (size_t)status_integer(plan, "changes_applied");
 	size_t count = json_array_size(changes);
-	bool has_stopped = applied < count && applied + number_at(plan, "changes_unknown") > 0;
+	bool has_stopped =
+		applied < count && applied + (size_t)status_integer(plan, "changes_unknown") > 0;
 	bool leaves_gates = false;
 
 	for (size_t i = 0; i < (has_stopped ? applied : count); i++) {

@@ -23,8 +23,7 @@ static void print_autopilot(const json_t *status)
 	if (pilot == NULL) {
 		return;
 	}
-	printf("\nautopilot: wants %lld voters%s\n",
-		(long long)json_integer_value(json_object_get(pilot, "voters")),
+	printf("\nautopilot: wants %lld voters%s\n", status_integer(pilot, "voters"),
 		json_is_array(members) ? "" : "; the status of the leader has its decisions");
 	FOREACH_ITEM (member, members) {
 		print_verdict(member);

@@ -55,30 +55,24 @@ const char *status_text(const json_t *status, const char *key)
 	return text != NULL ? text : "";
 }
 
-static void add_member(struct out_table *table, const json_t *member, const char *leader)
+void status_print_members(const struct ctx *ctx, const json_t *status)
 {
 	static const char *const keys[] = {
 		"id", "address", "role", "connected", "match_index", "format", "zone"};
-	const char *name = status_text(member, "name");
-
-	out_table_addf(
-		table, "%s%s", name, name[0] != '\0' && strcmp(name, leader) == 0 ? "*" : "");
-	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-		status_add_cell(table, json_object_get(member, keys[i]));
-	}
-}
-
-void status_print_members(const struct ctx *ctx, const json_t *status)
-{
 	enum { FAR_US = 5000 }; /* as in lib/cluster/net/trips.h */
 	struct out_table table = out_table_of("NAME", "ID", "ADDRESS", "ROLE", "CONNECTED", "MATCH",
 		"VERSION", "ZONE", "ROUND TRIP", NULL);
 
 	table.hides_last = true;
 	FOREACH_ITEM (member, json_object_get(status, "members")) {
+		const char *name = status_text(member, "name");
+		bool leads = name[0] != '\0' && status_is(status, "leader", name);
 		double trip_us = status_number(member, "round_trip_us");
 
-		add_member(&table, member, status_text(status, "leader"));
+		out_table_addf(&table, "%s%s", name, leads ? "*" : "");
+		for (size_t i = 0; i < COUNT(keys); i++) {
+			status_add_cell(&table, json_object_get(member, keys[i]));
+		}
 		out_table_addf(&table, trip_us != 0 ? "%.1f ms" : "-", trip_us / 1000);
 		table.hides_last = table.hides_last && trip_us < FAR_US;
 	}

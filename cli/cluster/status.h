@@ -32,6 +32,11 @@ static inline bool status_flag(const json_t *status, const char *key)
 	return json_is_true(json_object_get(status, key));
 }
 
+static inline long long status_integer(const json_t *status, const char *key)
+{
+	return json_integer_value(json_object_get(status, key));
+}
+
 /* Returns a number field, or 0 if it is null or absent. */
 static inline double status_number(const json_t *status, const char *key)
 {

@@ -2,11 +2,6 @@
 /* deploy ls, status and history. */
 #include "cli.h"
 
-static int64_t number_of(const json_t *object, const char *field)
-{
-	return json_integer_value(json_object_get(object, field));
-}
-
 /* Reads the status of the first argument, or of all deployments. */
 static json_t *read_status(struct ctx *ctx, struct stale *ret_stale)
 {
@@ -17,13 +12,7 @@ static json_t *read_status(struct ctx *ctx, struct stale *ret_stale)
 
 static void add_copies(struct out_table *table, const json_t *status)
 {
-	const json_t *copies = json_object_get(json_object_get(status, "definition"), "copies");
-
-	if (json_is_string(copies)) {
-		out_table_add(table, json_string_value(copies));
-	} else {
-		out_table_add_number(table, (uint64_t)json_integer_value(copies));
-	}
+	status_add_cell(table, json_object_get(json_object_get(status, "definition"), "copies"));
 }
 
 static int deploy_ls(struct ctx *ctx)
@@ -53,16 +42,15 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 		{"NODE", "node", status_add_text}, {"VERSION", "version"}, {"STATE", "state"},
 		{"READY", NULL, add_ready}, {"DETAIL", "detail", status_add_text}, {0}};
 	const json_t *copies = json_object_get(status, "copies");
-	struct out_table table;
+	struct out_table table = {.columns = 2};
 
-	out_table_init(&table, 2);
 	out_table_add_field(&table, "rollout", status_text(status, "rollout"));
 	out_table_add(&table, "version");
-	out_table_add_number(&table, (uint64_t)number_of(status, "version"));
+	out_table_add_number(&table, (uint64_t)status_integer(status, "version"));
 	out_table_add(&table, "copies");
 	add_copies(&table, status);
 	out_table_add(&table, "ready");
-	out_table_add_number(&table, (uint64_t)number_of(status, "ready"));
+	out_table_add_number(&table, (uint64_t)status_integer(status, "ready"));
 	out_table_add_field(&table, "waiting", status_text(status, "detail"));
 	out_table_add_field(&table, "last failure", status_text(status, "failure"));
 	out_table_print(&table);
@@ -87,36 +75,24 @@ const struct verb verb_deploy_status = {"deploy", "status", "NAME", 1, 1, VERB_C
 		 "has no leader, so the state is stale.\n",
 	.opts = opts_consistent, .run = deploy_status};
 
-static void print_history(const struct ctx *ctx, const json_t *root)
+static void add_cause(struct out_table *table, const json_t *version)
 {
-	struct out_table table =
-		out_table_of("VERSION", "CREATED", "CAUSE", "STATE", "SERVICE", "DETAIL", NULL);
+	long long from = status_integer(version, "from");
 
-	FOREACH_ITEM (version, json_object_get(root, "versions")) {
-		char *service = json_dumps(json_object_get(version, "service"), JSON_COMPACT);
-
-		out_table_add_number(&table, (uint64_t)number_of(version, "version"));
-		out_table_add(&table, status_text(version, "created_at"));
-		if (number_of(version, "from") != 0) {
-			out_table_addf(&table, "%s (as %" PRId64 ")", status_text(version, "cause"),
-				number_of(version, "from"));
-		} else {
-			out_table_add(&table, status_text(version, "cause"));
-		}
-		out_table_add(&table, status_text(version, "state"));
-		out_table_add(&table, service != NULL ? service : "");
-		out_table_add(&table, status_text(version, "detail"));
-		free(service);
-	}
-	out_table_print(&table);
+	out_table_addf(
+		table, from != 0 ? "%s (as %lld)" : "%s", status_text(version, "cause"), from);
 }
 
 static int deploy_history(struct ctx *ctx)
 {
+	static const struct status_column columns[] = {{"VERSION", "version"},
+		{"CREATED", "created_at", status_add_text}, {"CAUSE", NULL, add_cause},
+		{"STATE", "state"}, {"SERVICE", "service", status_add_json},
+		{"DETAIL", "detail", status_add_text}, {0}};
 	struct stale stale;
 	json_t *versions = json_object_get(KEEP(ctx, read_status(ctx, &stale)), "versions");
 
-	return out_show(ctx, json_pack("{s:O}", "versions", versions), print_history);
+	return status_show_rows(ctx, json_pack("{s:O}", "versions", versions), "versions", columns);
 }
 
 const struct verb verb_deploy_history = {"deploy", "history", "NAME", 1, 1, VERB_CONNECTED,

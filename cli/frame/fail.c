@@ -137,15 +137,15 @@ static void print_once(struct said *said, const char *message, FILE *to)
 
 static void print_json(const blx_error *error, const char *message, const blx_value *met)
 {
-	json_t *root = json_pack("{s:{s:i, s:s, s:o, s:s, s:I}}", "error", "code", error->code,
-		"name", blx_err_name(error->code), "message", out_json_text(message), "outcome",
+	json_t *root = json_pack("{s:i, s:s, s:o, s:s, s:I}", "code", error->code, "name",
+		blx_err_name(error->code), "message", out_json_text(message), "outcome",
 		outcome_name(error->outcome), "revision", (json_int_t)error->revision);
 	char *text;
 
-	if (root != NULL && met != NULL) {
-		(void)out_json_value(
-			json_object_get(root, "error"), blx_value_data(met), blx_value_len(met));
+	if (met != NULL) {
+		root = out_json_add_value(root, blx_value_data(met), blx_value_len(met));
 	}
+	root = json_pack("{s:o}", "error", root);
 	text = root != NULL ? json_dumps(root, JSON_COMPACT) : NULL;
 
 	/* Without memory, print the code only. */

@@ -181,26 +181,15 @@ void out_lines(FILE *to, const char *text)
 
 json_t *out_json_text(const char *text)
 {
-	size_t len = strlen(text);
-	char *escaped;
-	size_t used = 0;
-	size_t i;
 	json_t *json = json_string(text); /* jansson refuses invalid UTF-8 */
+	char *escaped = json == NULL ? malloc(3 * strlen(text) + 1) : NULL;
+	size_t used = 0;
 
-	if (json != NULL) {
+	if (escaped == NULL) {
 		return json;
 	}
-	escaped = malloc(3 * len + 1);
-	if (escaped == NULL) {
-		return NULL;
-	}
-	for (i = 0; i < len; i++) {
-		if ((unsigned char)text[i] < 0x80) {
-			escaped[used++] = text[i];
-		} else {
-			used += (size_t)snprintf(
-				escaped + used, 4, "%%%02X", (unsigned)(unsigned char)text[i]);
-		}
+	for (const unsigned char *at = (const unsigned char *)text; *at != '\0'; at++) {
+		used += (size_t)snprintf(escaped + used, 4, *at < 0x80 ? "%c" : "%%%02X", *at);
 	}
 	json = json_stringn(escaped, used);
 	free(escaped);
@@ -233,7 +222,16 @@ json_t *out_json_append(json_t *array, json_t *value)
 
 json_t *out_json_add_value(json_t *object, const void *bytes, size_t len)
 {
-	return unless_failed(out_json_value(object, bytes, len), object);
+	json_t *string = json_stringn(len > 0 ? bytes : "", len);
+	char *base64 = string == NULL ? malloc((len + 2) / 3 * 4 + 1) : NULL;
+	const char *key = string != NULL ? "value" : "value_base64";
+
+	if (base64 != NULL) {
+		(void)EVP_EncodeBlock((unsigned char *)base64, bytes, (int)len);
+		string = json_string(base64);
+		free(base64);
+	}
+	return unless_failed(json_object_set_new(object, key, string), object);
 }
 
 json_t *out_json_add_text(json_t *object, const char *name, const char *text)
@@ -262,23 +260,4 @@ json_t *out_json_revisions(json_t *object, const blx_list *list)
 					   (json_int_t)revision));
 	}
 	return out_json_add(object, "revisions", revisions);
-}
-
-int out_json_value(json_t *object, const void *bytes, size_t len)
-{
-	json_t *string = json_stringn(len > 0 ? bytes : "", len);
-	char *text;
-	int rv;
-
-	if (string != NULL) {
-		return json_object_set_new(object, "value", string);
-	}
-	text = malloc((len + 2) / 3 * 4 + 1);
-	if (text == NULL) {
-		return -1;
-	}
-	(void)EVP_EncodeBlock((unsigned char *)text, bytes, (int)len);
-	rv = json_object_set_new(object, "value_base64", json_string(text));
-	free(text);
-	return rv;
 }

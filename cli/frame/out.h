@@ -48,14 +48,12 @@ void out_lines(FILE *to, const char *text);
 /* Returns the text as a JSON string, with invalid UTF-8 as %XX, like in a path. */
 json_t *out_json_text(const char *text);
 
-/* Sets "value", or "value_base64" if the bytes are not UTF-8. Returns -1 if out of memory. */
-int out_json_value(json_t *object, const void *bytes, size_t len);
-
 /* These take ownership of their JSON arguments, and return the first one. NULL, as an argument or
  * as the result, means out of memory. So a chain of them needs no checks before out_json(). */
 json_t *out_json_append(json_t *array, json_t *value);
 json_t *out_json_add(json_t *object, const char *name, json_t *value);
 json_t *out_json_add_number(json_t *object, const char *name, uint64_t number);
+/* Adds "value", or "value_base64" if the bytes are not UTF-8. */
 json_t *out_json_add_value(json_t *object, const void *bytes, size_t len);
 /* Adds nothing if text is NULL. */
 json_t *out_json_add_text(json_t *object, const char *name, const char *text);
@@ -72,7 +70,6 @@ struct out_table {
 	bool hides_last; /* the last column is not printed */
 };
 
-void out_table_init(struct out_table *table, size_t columns);
 /* Returns a table with a first row of heads, which end with NULL. */
 __attribute__((sentinel)) struct out_table out_table_of(const char *head, ...);
 /* Copies text into the next cell. */
@@ -110,6 +107,8 @@ int status_show_rows(
 	const struct ctx *ctx, json_t *root, const char *key, const struct status_column *columns);
 /* Adds a string, and an empty cell for anything else. */
 void status_add_text(struct out_table *table, const json_t *text);
+/* Adds a string as it is, an empty cell for null, and anything else as JSON. */
+void status_add_json(struct out_table *table, const json_t *value);
 /* Adds an array of strings as "a,b", or "-" if it is empty. */
 void status_add_names(struct out_table *table, const json_t *names);
 

@@ -83,21 +83,6 @@ static json_t *shown_json(const struct ctx *ctx, int kind, const void *value, si
 	return root;
 }
 
-static void add_cell(struct out_table *table, const json_t *json)
-{
-	char *text;
-
-	if (json_is_string(json)) {
-		out_table_add(table, json_string_value(json));
-	} else {
-		text = json != NULL && !json_is_null(json)
-			       ? json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT)
-			       : NULL;
-		out_table_add(table, text != NULL ? text : "");
-		free(text);
-	}
-}
-
 /* shown_json() with the computed fields of the verb. data is from begin_output(). */
 static json_t *entry_json(const struct ctx *ctx, const blx_list_entry *entry, const void *data)
 {
@@ -170,7 +155,7 @@ static void print_table(const struct ctx *ctx, const blx_list *list, const void 
 		show_driver(root);
 		out_table_add(&table, entry.name);
 		for (field = kinds[ctx->verb->record].columns; *field != NULL; field++) {
-			add_cell(&table, json_object_get(root, *field));
+			status_add_json(&table, json_object_get(root, *field));
 		}
 		out_table_add(&table, note_of(root));
 		table.hides_last = table.hides_last && note_of(root)[0] == '\0';
@@ -253,7 +238,7 @@ static void print_fields(const struct ctx *ctx, const json_t *root)
 
 	FOREACH_FIELD (key, value, root) {
 		out_table_add(&table, key);
-		add_cell(&table, value);
+		status_add_json(&table, value);
 	}
 	out_table_print(&table);
 }

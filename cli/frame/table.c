@@ -4,11 +4,6 @@
 
 #include <stdarg.h>
 
-void out_table_init(struct out_table *table, size_t columns)
-{
-	*table = (struct out_table){.columns = columns};
-}
-
 /* Adds a cell and takes ownership of text. NULL counts as out of memory. */
 static void add_taken(struct out_table *table, char *text)
 {
@@ -189,6 +184,20 @@ void status_add_cell(struct out_table *table, const json_t *value)
 	} else {
 		out_table_add(table, "-");
 	}
+}
+
+void status_add_json(struct out_table *table, const json_t *value)
+{
+	char *text = json_is_string(value) || json_is_null(value)
+			     ? NULL
+			     : json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
+
+	if (text != NULL) {
+		out_table_add(table, text);
+	} else {
+		status_add_text(table, value);
+	}
+	free(text);
 }
 
 void status_add_text(struct out_table *table, const json_t *text)

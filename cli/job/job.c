@@ -174,16 +174,15 @@ static const struct status_column run_columns[] = {{"RUN", "number"}, {"STATE", 
 
 static void print_job(const struct ctx *ctx, const json_t *job)
 {
-	long long timeout = json_integer_value(json_object_get(job, "timeout"));
-	long long skipped = json_integer_value(json_object_get(job, "skipped"));
+	long long timeout = status_integer(job, "timeout");
+	long long skipped = status_integer(job, "skipped");
 	char duration[BLX_QUANTITY_SIZE] = "none";
 	const json_t *runs = json_object_get(job, "runs");
-	struct out_table table;
+	struct out_table table = {.columns = 2};
 
 	if (timeout > 0) {
 		(void)blx_format_quantity((uint64_t)timeout, BLX_QUANTITY_DURATION, duration);
 	}
-	out_table_init(&table, 2);
 	out_table_add_field(&table, "calendar", status_text(job, "calendar"));
 	out_table_add_field(&table, "next", next_of(job));
 	out_table_add_field(&table, "timeout", duration);

@@ -88,81 +88,66 @@ static json_t *verdict_json(const blx_place_plan *plan, size_t i)
 	(void)blx_place_plan_at(plan, i, &verdict);
 	for (k = 0; k < verdict.reasons; k++) {
 		(void)blx_place_plan_reason(plan, i, k, text);
-		(void)json_array_append_new(reasons, json_string(text));
+		(void)json_array_append_new(reasons, out_json_text(text));
 	}
 	return json_pack("{s:s, s:b, s:I, s:o}", "node", verdict.node, "fits", verdict.fits,
 		"score", (json_int_t)verdict.score, "reasons", reasons);
 }
 
-static void print_reasons(const blx_place_plan *plan, size_t i)
+/* Returns the verdict on each node. The run owns them. */
+static json_t *verdicts_of(const struct ctx *ctx, const blx_place_plan *plan)
 {
-	char text[BLX_PLACE_REASON_SIZE];
-	size_t k;
+	json_t *verdicts = KEEP(ctx, json_array());
 
-	for (k = 0; blx_place_plan_reason(plan, i, k, text) == 0; k++) {
-		out_printf("    %s\n", text);
+	for (size_t i = 0; i < blx_place_plan_count(plan); i++) {
+		ctx_append_new(ctx, verdicts, verdict_json(plan, i));
+	}
+	return verdicts;
+}
+
+static void print_reasons(const json_t *verdict)
+{
+	FOREACH_ITEM (reason, json_object_get(verdict, "reasons")) {
+		out_printf("    %s\n", json_string_value(reason));
 	}
 }
 
-static void print_verdict(const blx_place_plan *plan, size_t i)
+static void print_verdict(const json_t *verdict, const char *chosen)
 {
-	blx_place_verdict verdict = {.size = sizeof verdict};
-	const char *chosen = blx_place_plan_node(plan);
+	const char *node = status_text(verdict, "node");
 
-	(void)blx_place_plan_at(plan, i, &verdict);
-	if (!verdict.fits) {
-		out_printf("%s: does not fit\n", verdict.node);
+	if (!status_flag(verdict, "fits")) {
+		out_printf("%s: does not fit\n", node);
 	} else {
-		out_printf("%s: fits, score %" PRId64 "%s\n", verdict.node, verdict.score,
-			chosen != NULL && strcmp(chosen, verdict.node) == 0 ? ", chosen" : "");
+		out_printf("%s: fits, score %lld%s\n", node, status_integer(verdict, "score"),
+			chosen != NULL && strcmp(chosen, node) == 0 ? ", chosen" : "");
 	}
-	print_reasons(plan, i);
-}
-
-/* Prints the node with the fewest reasons against it. */
-static void print_nearest(const blx_place_plan *plan)
-{
-	blx_place_verdict verdict = {.size = sizeof verdict};
-	int64_t nearest = blx_place_plan_nearest(plan);
-
-	if (nearest >= 0) {
-		(void)blx_place_plan_at(plan, (size_t)nearest, &verdict);
-		out_printf("fewest reasons against %s:\n", verdict.node);
-		print_reasons(plan, (size_t)nearest);
-	}
-}
-
-static int show_plan(struct ctx *ctx, bool explain)
-{
-	const blx_place_plan *plan = plan_of(ctx);
-	const char *node = blx_place_plan_node(plan);
-	size_t i;
-
-	if (ctx->json) {
-		json_t *nodes = json_array();
-
-		for (i = 0; explain && i < blx_place_plan_count(plan); i++) {
-			nodes = out_json_append(nodes, verdict_json(plan, i));
-		}
-		(void)out_json(ctx, json_pack("{s:s?, s:o}", "node", node, "nodes", nodes));
-		return node != NULL ? EXIT_OK : EXIT_CONFLICT;
-	}
-	for (i = 0; explain && i < blx_place_plan_count(plan); i++) {
-		print_verdict(plan, i);
-	}
-	if (node == NULL) {
-		print_nearest(plan);
-		return fail(ctx, ctx->error);
-	}
-	if (!explain) {
-		out_printf("%s\n", node);
-	}
-	return EXIT_OK;
+	print_reasons(verdict);
 }
 
 static int place_plan(struct ctx *ctx)
 {
-	return show_plan(ctx, false);
+	bool explains = strcmp(ctx->verb->name, "explain") == 0;
+	const blx_place_plan *plan = plan_of(ctx);
+	const char *node = blx_place_plan_node(plan);
+	json_t *verdicts = verdicts_of(ctx, plan);
+	json_t *shown = explains ? verdicts : KEEP(ctx, json_array());
+	const json_t *nearest = json_array_get(verdicts, (size_t)blx_place_plan_nearest(plan));
+
+	if (ctx->json) {
+		(void)out_json(ctx, json_pack("{s:s?, s:O}", "node", node, "nodes", shown));
+		return node != NULL ? EXIT_OK : EXIT_CONFLICT;
+	}
+	FOREACH_ITEM (verdict, shown) {
+		print_verdict(verdict, node);
+	}
+	if (node == NULL && nearest != NULL) {
+		out_printf("fewest reasons against %s:\n", status_text(nearest, "node"));
+		print_reasons(nearest);
+	} else if (node != NULL && !explains) {
+		out_printf("%s\n", node);
+	}
+	return node != NULL ? EXIT_OK : fail(ctx, ctx->error);
 }
 
 static const struct opt opts_place[] = {
@@ -181,31 +166,24 @@ const struct verb verb_place_plan = {"place", "plan", "", 0, 0, VERB_MEMBER,
 	.summary = "show which node would be chosen",
 	.notes = "Changes nothing. Exit 5: no node fits.\n", .opts = opts_place, .run = place_plan};
 
-static int place_explain(struct ctx *ctx)
-{
-	return show_plan(ctx, true);
-}
-
 const struct verb verb_place_explain = {"place", "explain", "", 0, 0, VERB_MEMBER,
 	.summary = "show which node would be chosen, and why not the others",
-	.notes = "Changes nothing. Exit 5: no node fits.\n", .opts = opts_place,
-	.run = place_explain};
+	.notes = "Changes nothing. Exit 5: no node fits.\n", .opts = opts_place, .run = place_plan};
 
 static int place_why_not(struct ctx *ctx)
 {
 	const blx_place_plan *plan = plan_of(ctx);
-	blx_place_verdict verdict = {.size = sizeof verdict};
 
-	for (size_t i = 0; blx_place_plan_at(plan, i, &verdict) == 0; i++) {
-		if (strcmp(verdict.node, ctx->args.words[0]) != 0) {
+	FOREACH_ITEM (verdict, verdicts_of(ctx, plan)) {
+		if (!status_is(verdict, "node", ctx->args.words[0])) {
 			continue;
 		}
 		if (ctx->json) {
-			(void)out_json(ctx, verdict_json(plan, i));
+			(void)out_json(ctx, json_incref(verdict));
 		} else {
-			print_verdict(plan, i);
+			print_verdict(verdict, blx_place_plan_node(plan));
 		}
-		return verdict.fits ? EXIT_OK : EXIT_CONFLICT;
+		return status_flag(verdict, "fits") ? EXIT_OK : EXIT_CONFLICT;
 	}
 	return fail_with(ctx, BLX_ENOENT, "there is no node %s", ctx->args.words[0]);
 }

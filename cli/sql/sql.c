@@ -66,10 +66,9 @@ static void add_cell(struct out_table *table, const blx_sql *sql, size_t column)
 
 static int print_table(const struct ctx *ctx, blx_sql *sql)
 {
-	struct out_table table;
+	struct out_table table = {.columns = blx_sql_columns(sql)};
 	size_t i;
 
-	out_table_init(&table, blx_sql_columns(sql));
 	for (i = 0; i < blx_sql_columns(sql); i++) {
 		out_table_add(&table, blx_sql_name(sql, i));
 	}

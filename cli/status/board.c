@@ -35,19 +35,18 @@ bool board_print_rows(FILE *to, const json_t *panel)
 {
 	const json_t *heads = json_object_get(panel, "heads");
 	const json_t *rows = json_object_get(panel, "rows");
-	size_t columns = json_array_size(heads);
-	struct out_table table;
-	size_t i;
+	struct out_table table = {.columns = json_array_size(heads)};
 
 	if (json_array_size(rows) == 0) {
 		return panel != NULL;
 	}
-	out_table_init(&table, columns);
-	for (i = 0; i < columns; i++) {
-		out_table_add(&table, json_string_value(json_array_get(heads, i)));
+	FOREACH_ITEM (head, heads) {
+		status_add_text(&table, head);
 	}
-	for (i = 0; columns > 0 && i < json_array_size(rows) * columns; i++) {
-		add_cell(&table, json_array_get(json_array_get(rows, i / columns), i % columns));
+	FOREACH_ITEM (row, rows) {
+		for (size_t i = 0; i < table.columns; i++) {
+			add_cell(&table, json_array_get(row, i));
+		}
 	}
 	return out_table_write(to, &table);
 }

@@ -32,8 +32,7 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 		colour_set(stdout, colour_of_state(status_text(finding, "severity")));
 		printf("%-8s  ", status_text(finding, "severity"));
 		colour_set(stdout, COLOUR_NONE);
-		out_text(stdout, status_text(finding, "text"));
-		printf("\n");
+		out_printf("%s\n", status_text(finding, "text"));
 		if (with_remedies) {
 			printf("%-8s  %s\n", "", status_text(finding, "remedy"));
 		}

@@ -201,10 +201,9 @@ static int print_status(
 {
 	const json_t *networks = json_object_get(vm, "networks");
 	const json_t *ignored = json_object_get(vm, "ignored");
-	struct out_table table;
+	struct out_table table = {.columns = 2};
 	size_t i;
 
-	out_table_init(&table, 2);
 	out_table_add_field(&table, "state", is_paused(vm) ? "Paused" : status_text(vm, "state"));
 	out_table_add_field(&table, "wanted", status_text(vm, "wanted"));
 	out_table_add_field(&table, "node", status_text(vm, "host_node"));

@@ -16,8 +16,7 @@ static json_t *trigger_json(const blx_list_entry *entry, const blx_value *lock)
 	root = json_pack("{s:s?, s:s?, s:I, s:I, s:o?}", "pattern",
 		json_string_value(json_object_get(mark, "pattern")), "position",
 		json_string_value(json_object_get(mark, "position")), "acked",
-		json_integer_value(json_object_get(mark, "acked")), "gaps",
-		json_integer_value(json_object_get(mark, "gaps")), "consumer",
+		status_integer(mark, "acked"), "gaps", status_integer(mark, "gaps"), "consumer",
 		lock != NULL ? out_json_text(holder) : NULL);
 	json_decref(mark);
 	return root;
