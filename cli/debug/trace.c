@@ -3,24 +3,18 @@
 #include "cli.h"
 
 /* Writes what the path has, so that a trace loses no data, not even that of another writer. */
-static int put_again(
-	blx_client *client, const char *path, const blx_write_opts *opts, blx_error *error)
+static int put_again(const struct ctx *ctx, const char *path, const blx_write_opts *opts)
 {
-	blx_read_opts how = {.size = sizeof how,
-		.timeout_ms = opts->timeout_ms,
-		.consistency = BLX_READ_LINEARIZABLE};
-	blx_value *value;
-	int rv = blx_get(client, path, &how, &value, NULL, error);
+	blx_value *value = NULL;
+	int rv = blx_get(ctx->client, path, READ_LATEST(ctx), &value, NULL, ctx->error);
 
 	if (rv == BLX_ENOENT || rv == BLX_ENOVALUE) {
-		return blx_put_if_absent(client, path, "", 0, opts, NULL, error);
+		return blx_put_if_absent(ctx->client, path, "", 0, opts, NULL, ctx->error);
 	}
-	if (rv == 0) {
-		rv = blx_cas_revision(client, path, blx_value_revision(value),
-			blx_value_data(value), blx_value_len(value), opts, NULL, error);
-		blx_value_free(value);
-	}
-	return rv;
+	must(ctx, rv);
+	KEEP(ctx, value);
+	return blx_cas_revision(ctx->client, path, blx_value_revision(value), blx_value_data(value),
+		blx_value_len(value), opts, NULL, ctx->error);
 }
 
 static void add_after(struct out_table *table, const json_t *after_us)
@@ -60,18 +54,17 @@ static int trace_put(const struct ctx *ctx, const char *path, const struct input
 		.timeout_ms = ctx_left_ms(ctx),
 		.flags = BLX_WRITE_TRACE,
 		.ret_request = id};
-	blx_error error = BLX_ERROR_INIT;
-	int rv = value != NULL
-			 ? blx_put(ctx->client, path, value->bytes, value->len, &opts, NULL, &error)
-			 : put_again(ctx->client, path, &opts, &error);
+	int rv = value != NULL ? blx_put(ctx->client, path, value->bytes, value->len, &opts, NULL,
+					 ctx->error)
+			       : put_again(ctx, path, &opts);
 
 	if (rv == 0) {
 		return show(ctx, id);
 	}
-	if (error.outcome == BLX_OUTCOME_UNKNOWN && !ctx->json) {
+	if (ctx->error->outcome == BLX_OUTCOME_UNKNOWN && !ctx->json) {
 		(void)show(ctx, id); /* the failure of the write decides the exit code */
 	}
-	return fail(ctx, &error);
+	return fail(ctx, ctx->error);
 }
 
 static int debug_trace(struct ctx *ctx)

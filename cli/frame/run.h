@@ -37,6 +37,8 @@ void must_have_memory(const struct ctx *ctx, bool has_memory, const char *operat
 	X(json_t, json_decref) \
 	X(blx_apply, blx_apply_free) \
 	X(blx_daemon, blx_daemon_free) \
+	X(blx_dashboard, blx_dashboard_free) \
+	X(blx_endpoints, blx_endpoints_free) \
 	X(blx_export, blx_export_free) \
 	X(blx_import, blx_import_free) \
 	X(blx_list, blx_list_free) \

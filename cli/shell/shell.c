@@ -78,39 +78,24 @@ static int spawn(const struct ctx *ctx, char **argv)
 /* The inherited options come first, so that those of the line override them. */
 static int run_command(const struct ctx *ctx, const struct ctx *line, const struct words *words)
 {
-	char **argv = calloc(ctx->args.given_count + words->count + 2, sizeof *argv);
-	char program[] = "blixard";
-	size_t inherited;
-	size_t argc = 1;
-	int rv = 0;
+	char **argv = ctx_alloc(ctx, (ctx->args.given_count + words->count + 2) * sizeof *argv);
+	size_t argc = 0;
+	int rv;
 
-	if (argv == NULL) {
-		return fail_with(ctx, BLX_ENOMEM, "read the line");
-	}
-	argv[0] = program;
-	for (size_t i = 0; rv >= 0 && i < ctx->args.given_count; i++) {
+	argv[argc++] = ctx_format(ctx, "blixard");
+	for (size_t i = 0; i < ctx->args.given_count; i++) {
 		const struct opt_given *given = &ctx->args.given[i];
 
 		if (inherits(line, given->opt)) {
-			rv = asprintf(&argv[argc], "--%s%s%s", given->opt->name,
+			argv[argc++] = ctx_format(ctx, "--%s%s%s", given->opt->name,
 				given->value != NULL ? "=" : "",
 				given->value != NULL ? given->value : "");
-			argc += rv >= 0;
 		}
 	}
-	inherited = argc;
 	memcpy(argv + argc, words->at, words->count * sizeof *argv);
 	argc += words->count;
-	if (rv < 0) {
-		rv = fail_with(ctx, BLX_ENOMEM, "read the line");
-	} else {
-		rv = needs_process(line) ? spawn(ctx, argv)
-					 : command_run((int)argc, argv, ctx->client);
-	}
-	while (--inherited > 0) {
-		free(argv[inherited]);
-	}
-	free(argv);
+	rv = needs_process(line) ? spawn(ctx, argv) : command_run((int)argc, argv, ctx->client);
+	run_release(ctx); /* a shell may run for long */
 	return rv;
 }
 

@@ -25,18 +25,15 @@ static int show(const struct ctx *ctx, blx_dashboard *dashboard, json_t **board)
 
 static int top_show(struct ctx *ctx)
 {
-	blx_error error = BLX_ERROR_INIT;
 	blx_dashboard *dashboard = NULL;
 	json_t *board = NULL;
 	int rv;
 
-	rv = blx_dashboard_create(&dashboard, &error) == 0 &&
-			     board_take(dashboard, ctx->client, ctx_left_ms(ctx), &board, &error) ==
-				     0
-		     ? show(ctx, dashboard, &board)
-		     : fail(ctx, &error);
+	must(ctx, blx_dashboard_create(&dashboard, ctx->error));
+	KEEP(ctx, dashboard);
+	must(ctx, board_take(dashboard, ctx->client, ctx_left_ms(ctx), &board, ctx->error));
+	rv = show(ctx, dashboard, &board);
 	json_decref(board);
-	blx_dashboard_free(dashboard);
 	return rv;
 }
 

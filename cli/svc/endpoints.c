@@ -30,30 +30,30 @@ static int on_endpoints(const blx_endpoints *all, void *data)
 
 static int list(struct ctx *ctx)
 {
-	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : NULL;
+	const char *name = arg_word(ctx, 0, NULL);
 	const char *port_name = opt_text(&ctx->args, "port");
 	bool watches = opt_flag(&ctx->args, "watch");
-	blx_error error = BLX_ERROR_INIT;
 	blx_endpoints *all = NULL;
 	int rv;
 
 	arg_exclude(ctx, "watch", "consistent");
 	(watches ? ctx_connect_stoppable : ctx_connect)(ctx);
-	rv = blx_endpoints_get(ctx->client, name, port_name, READ_OPTS(ctx), &all, &error);
+	rv = blx_endpoints_get(ctx->client, name, port_name, READ_OPTS(ctx), &all, ctx->error);
+	KEEP(ctx, all);
 	if (rv == 0 && name == NULL && port_name != NULL && blx_endpoints_count(all) == 0) {
 		hint(ctx, "blixard: warning: no ready service has a port \"%s\"", port_name);
 	}
-	if (watches && rv == BLX_ENOENT) {
-		hint(ctx, "blixard: warning: %s", error.message); /* it may be defined later */
+	if (watches && rv == BLX_ENOENT) { /* it may be defined later */
+		hint(ctx, "blixard: warning: %s", ctx->error->message);
+	} else {
+		must(ctx, rv);
 	}
-	if (watches && (rv == 0 || rv == BLX_ENOENT)) {
-		blx_error_init(&error);
-		rv = blx_endpoints_watch(
-			ctx->client, name, port_name, stopper_fd(), on_endpoints, ctx, &error);
+	if (!watches) {
+		return print(ctx, all);
 	}
-	rv = rv != 0 ? fail(ctx, &error) : watches ? EXIT_OK : print(ctx, all);
-	blx_endpoints_free(all);
-	return rv;
+	must(ctx, blx_endpoints_watch(ctx->client, name, port_name, stopper_fd(), on_endpoints, ctx,
+			  ctx->error));
+	return EXIT_OK;
 }
 
 static const struct opt opts_endpoints[] = {
