@@ -3,30 +3,6 @@
  * changes of other fields are kept. */
 #include "cli.h"
 
-/* The number of attempts if others change the record at the same time. */
-#define TRIES_MAX 16
-
-/* Reads the record and its revision. */
-static json_t *read_service(struct ctx *ctx, const char *path, uint64_t *ret_revision)
-{
-	blx_value *value;
-	json_t *root;
-
-	must(ctx, blx_get_consistent(ctx->client, path, READ_OPTS(ctx), &value, NULL, ctx->error));
-	*ret_revision = blx_value_revision(KEEP(ctx, value));
-	root = KEEP(ctx, json_loadb(blx_value_data(value), blx_value_len(value), 0, NULL));
-	if (!json_is_object(root)) {
-		quit(ctx, fail_with(ctx, BLX_EINVAL, "%s: the value is not a JSON object", path));
-	}
-	return root;
-}
-
-/* What the command line expects and sets. Both are objects of fields. */
-struct wish {
-	json_t *expected;
-	json_t *changes;
-};
-
 static void take_expected(
 	const struct ctx *ctx, json_t *expected, const char *label, const char *field)
 {
@@ -115,60 +91,22 @@ static void take_change(const struct ctx *ctx, json_t *changes, const char *word
 		"\"%.80s\": must be UTF-8", word);
 }
 
-/* Updates the timestamp if the state or the node changes. */
-static void stamp(json_t *root, const json_t *before)
-{
-	char text[UTC_SIZE];
-
-	if (json_equal(json_object_get(root, "state"), json_object_get(before, "state")) &&
-		json_equal(json_object_get(root, "node"), json_object_get(before, "node"))) {
-		return;
-	}
-	(void)json_object_set_new(
-		root, "timestamp", json_string(blx__utc_text(blx__utc_now_ms(), text)));
-}
-
-/* Returns the changed record. */
-static const char *change(const struct ctx *ctx, const struct wish *wish, json_t *root)
-{
-	const json_t *before = KEEP(ctx, json_copy(root));
-
-	FOREACH_FIELD (field, expected, wish->expected) {
-		if (!status_is(root, field, json_string_value(expected))) {
-			quit(ctx, fail_with(ctx, BLX_ECONFLICT, "%s is \"%s\", not \"%s\"", field,
-					  status_text(root, field), json_string_value(expected)));
-		}
-	}
-	must_have_memory(ctx, json_object_update(root, wish->changes) == 0, "change the record");
-	stamp(root, before);
-	return ctx_dump(ctx, root);
-}
-
 static int svc_cas(struct ctx *ctx)
 {
 	const char *path = record_path(ctx, BLX_RECORD_SERVICE);
-	struct wish wish = {KEEP(ctx, json_object()), KEEP(ctx, json_object())};
+	json_t *expected = KEEP(ctx, json_object());
+	json_t *changes = KEEP(ctx, json_object());
+	uint64_t revision = 0;
 
-	take_expected(ctx, wish.expected, "--expect-state", "state");
-	take_expected(ctx, wish.expected, "--expect-node", "node");
+	take_expected(ctx, expected, "--expect-state", "state");
+	take_expected(ctx, expected, "--expect-node", "node");
 	for (size_t i = 1; i < ctx->args.words_count; i++) {
-		take_change(ctx, wish.changes, ctx->args.words[i]);
+		take_change(ctx, changes, ctx->args.words[i]);
 	}
 	ctx_connect(ctx);
-	for (int tries = 0; tries < TRIES_MAX; tries++) {
-		uint64_t revision = 0;
-		const char *text = change(ctx, &wish, read_service(ctx, path, &revision));
-		int code = blx_cas_revision(ctx->client, path, revision, text, strlen(text),
-			WRITE_OPTS(ctx), &revision, ctx->error);
-
-		if (code != BLX_ECONFLICT) { /* otherwise the record has changed since the read */
-			return code == 0 ? out_revision(ctx, path, revision)
-					 : fail(ctx, ctx->error);
-		}
-	}
-	return fail_with(ctx, BLX_ECONFLICT,
-		"%s: too many concurrent changes; nothing was changed, try again",
-		ctx->args.words[0]);
+	must(ctx, blx_service_patch(ctx->client, ctx->args.words[0], ctx_dump(ctx, expected),
+			  ctx_dump(ctx, changes), ctx_left_ms(ctx), &revision, ctx->error));
+	return out_revision(ctx, path, revision);
 }
 
 static const struct opt opts_svc_cas[] = {

@@ -67,6 +67,22 @@ BLX_API int blx_host_set(blx_client *client, const char *node, const char *chang
 	uint32_t timeout_ms, blx_error *error);
 
 /*
+ * Sets fields of a service's record if it is as expected. Unlike blx_record_cas(), it keeps all
+ * other fields, also those that change at the same time. To change a definition, use
+ * blx_service_set() instead.
+ *
+ * expect is a JSON object of strings, such as {"state": "Stopped", "node": ""}, or NULL. A field
+ * that is not stored counts as "". changes is a JSON object, and may have fields of the program's
+ * own. The call also sets "timestamp" if "state" or "node" changes or is not stored.
+ * *ret_revision is that of the write; ret_revision may be NULL.
+ *
+ * BLX_ECONFLICT: a field is not as expected, or the record changed during each of 16 attempts.
+ * BLX_ENOENT: no such service. BLX_EINVAL: an argument or the changed record is invalid.
+ */
+BLX_API int blx_service_patch(blx_client *client, const char *name, const char *expect,
+	const char *changes, uint32_t timeout_ms, uint64_t *ret_revision, blx_error *error);
+
+/*
  * Removes a path and all below it, in transactions of 1000 keys. Use it where BLX_DELETE_TREE fails
  * because the subtree is too large, or in several groups of shards. Readers may see a part of the
  * subtree, and a failure leaves a part. *ret_revision is that of the last removal, or 0 without

@@ -4,6 +4,7 @@
 #include "unit/client/api/one.h"
 
 #include <blixard/blixard-ops.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -175,6 +176,62 @@ Test(calls, a_member_that_is_no_node_has_only_a_zone)
 	cr_assert_eq(set("a", "{\"zone\": \"eu\", \"cpu\": 1}"), BLX_ENOENT);
 	cr_assert_eq(set("a", "{\"zone\": \"eu\"}"), 0, "%s", error.message);
 	one_wait_for(&one, "/:zones/a", "eu");
+}
+
+static int patch(const char *name, const char *expect, const char *changes)
+{
+	return blx_service_patch(one.client, name, expect, changes, ONE_LONG_MS, NULL, &error);
+}
+
+static bool web_has(const char *part)
+{
+	blx_value *value = NULL;
+	bool is_found;
+
+	cr_assert_eq(blx_get(one.client, "/:services/web", NULL, &value, NULL, NULL), 0);
+	is_found = memmem(blx_value_data(value), blx_value_len(value), part, strlen(part)) != NULL;
+	blx_value_free(value);
+	return is_found;
+}
+
+Test(calls, a_patch_of_a_service_needs_the_expected_fields_and_keeps_the_others)
+{
+	one_put(&one, "/:services/web", "{\"state\":\"Stopped\",\"node\":\"\",\"mine\":1}");
+	cr_assert_eq(patch("web", "{\"state\":\"Running\"}", "{\"mine\":2}"), BLX_ECONFLICT);
+	cr_assert_eq(patch("web", "{\"node\":\"\"}", "{\"cpu\":5}"), 0, "%s", error.message);
+	cr_assert(web_has("\"mine\":1,\"cpu\":5") && !web_has("timestamp"));
+	cr_assert_eq(patch("web", NULL, "{\"state\":\"Starting\"}"), 0, "%s", error.message);
+	cr_assert(web_has("timestamp"));
+	cr_assert_eq(patch("web", "{\"cpu\":5}", "{}"), BLX_EINVAL);
+	cr_assert_eq(patch("web", NULL, "{\"cpu\":\"many\"}"), BLX_EINVAL);
+	cr_assert_eq(patch("web", NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(patch("web/x", NULL, "{}"), BLX_EINVAL);
+	cr_assert_eq(patch("db", NULL, "{}"), BLX_ENOENT);
+}
+
+/* Returns NULL after a failure. */
+static void *patch_web(void *changes)
+{
+	int rv = blx_service_patch(one.client, "web", NULL, changes, ONE_LONG_MS, NULL, NULL);
+
+	return rv == 0 ? changes : NULL;
+}
+
+Test(calls, concurrent_patches_of_a_service_lose_no_field)
+{
+	char changes[][16] = {"{\"x0\":1}", "{\"x1\":1}", "{\"x2\":1}"};
+	pthread_t threads[3];
+	void *result;
+
+	one_put(&one, "/:services/web", "{}");
+	for (int i = 0; i < 3; i++) {
+		cr_assert_eq(pthread_create(&threads[i], NULL, patch_web, changes[i]), 0);
+	}
+	for (int i = 0; i < 3; i++) {
+		cr_assert_eq(pthread_join(threads[i], &result), 0);
+		cr_assert_not_null(result);
+	}
+	cr_assert(web_has("x0") && web_has("x1") && web_has("x2"));
 }
 
 Test(calls, a_subtree_is_removed_in_parts_and_its_neighbour_stays)
