@@ -60,12 +60,8 @@ int stopper_fd(void)
 	return ends[0];
 }
 
-void stopper_wake(void)
-{
-	(void)send_byte(0);
-}
-
-void stopper_wait(void)
+/* Waits for a byte in the pipe, and takes it. */
+static void stopper_wait(void)
 {
 	char byte;
 
@@ -94,7 +90,7 @@ static void on_ended(int code, const blx_error *error, void *data)
 	*call->error = *error;
 	call->error->code = code;
 	atomic_store(&call->has_ended, true);
-	stopper_wake();
+	(void)send_byte(0);
 }
 
 int stopper_run(blx_client *client, blx_async_fn fn, void *data, blx_error *error)

@@ -19,10 +19,6 @@ int stopper_signal(void);
 
 /* Returns the reading end of a pipe, which gets the number of the first signal as one byte. */
 int stopper_fd(void);
-/* Writes the byte 0 to that pipe. Safe from any thread. */
-void stopper_wake(void);
-/* Waits for a byte in the pipe, and takes it. */
-void stopper_wait(void);
 
 /* Runs fn by blx_async(), and returns its result. A signal cancels it. */
 int stopper_run(blx_client *client, blx_async_fn fn, void *data, blx_error *error);

@@ -7,6 +7,7 @@
 #ifndef BLIXARD_VMADMIN_H
 #define BLIXARD_VMADMIN_H
 
+#include <blixard/channel.h>
 #include <blixard/client.h>
 #include <blixard/error.h>
 #include <blixard/placement.h>
@@ -127,6 +128,34 @@ BLX_API void blx_vm_upgrade_opts_init(blx_vm_upgrade_opts *opts);
  * BLX_EFAILED, BLX_ETIMEOUT: of a restart.
  */
 BLX_API int blx_vm_upgrade(blx_client *client, const blx_vm_upgrade_opts *opts, blx_error *error);
+
+typedef struct blx_vm_console_opts {
+	size_t size;
+	int input_fd;        /* what is read from it goes to the guest; 0 is standard input */
+	int escape;          /* a byte of the input that ends the call, and is not sent; 0: none */
+	uint32_t timeout_ms; /* how long the node may be unreachable */
+	/* Gets the output of the guest. A result other than 0 ends the call. */
+	int (*on_output)(const void *bytes, size_t len, void *data);
+	void *data;
+} blx_vm_console_opts;
+
+#define BLX_VM_CONSOLE_OPTS_INIT                                                                   \
+	{                                                                                          \
+		sizeof(blx_vm_console_opts), 0, 0, 0, NULL, NULL                                   \
+	}
+BLX_API void blx_vm_console_opts_init(blx_vm_console_opts *opts);
+
+/*
+ * Relays a channel of blx_vm_console_open() in both directions, for example to a terminal or a
+ * socket. A second thread sends the input. The call changes no terminal mode, and closes nothing.
+ *
+ * It returns 0 after the escape byte, when the descriptor stop_fd is readable (-1: none), or when
+ * the input has ended and the guest has been silent for a second. It also returns 0 when the VM has
+ * closed the console, and only then *ret_closed is 1. ret_closed may be NULL. The errors are those
+ * of channel.h.
+ */
+BLX_API int blx_vm_console_relay(blx_channel *channel, const blx_vm_console_opts *opts, int stop_fd,
+	int *ret_closed, blx_error *error);
 
 #ifdef __cplusplus
 }

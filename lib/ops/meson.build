@@ -53,7 +53,7 @@ ops_sources += files('base/json_text.c',
   'transfer/import_file.c', 'transfer/replay.c', 'txn/txn_build.c', 'txn/txn_file.c')
 ops_sources += files('runner/gc_root.c')
 ops_sources += files('vm/addresses.c', 'vm/call.c', 'vm/describe.c', 'vm/disks.c', 'vm/import.c', 'vm/origin.c',
-  'vm/target.c', 'vm/upgrade.c')
+  'vm/console.c', 'vm/target.c', 'vm/upgrade.c')
 ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner/incoming.sh',
     'runner/run.sh', 'runner/shutdown.sh', 'runner/tap_down.sh', 'runner/tap_up.sh'),
   output: 'runner.inc', command: [embed, '@INPUT@'], capture: true)

@@ -24,3 +24,11 @@ test('unit-ops-vm',
     link_args: ['-Wl,--wrap=blx_vm_inspect,--wrap=blx_service_can_run'],
     link_whole: fixtures['one'], link_with: [lib_ops] + member_libs),
   suite: 'unit', timeout: 120)
+
+test('unit-ops-console',
+  executable('test-ops-console', files('test_console.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    dependencies: [member_deps, ops_deps, dep_criterion],
+    link_args: ['-Wl,--wrap=blx_channel_read,--wrap=blx_channel_write'],
+    link_with: [lib_ops] + member_libs),
+  suite: 'unit')
