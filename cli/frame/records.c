@@ -103,6 +103,10 @@ static const char *note_of(const json_t *root)
 	if (status_is(root, "state", "Running") && status_is(root, "reason", "GuestPaused")) {
 		return "paused";
 	}
+	if (status_is(root, "wanted", "Running") &&
+		status_is(root, "reason", "DependencyPending")) {
+		return status_text(root, "detail");
+	}
 	if (status_is(root, "state", "Running") && json_is_false(json_object_get(root, "ready"))) {
 		return is_pending ? "not ready, restart pending" : "not ready";
 	}

@@ -88,6 +88,7 @@ b svc define front --after web -- /bin/sleep infinity
 expect 2 "web after front after web" b svc set web --after front
 b svc start front --node n3
 expect_soon 1 "waits for web, which is stopped" b svc status front
+expect 0 "waits for web, which is stopped" b svc ls
 b svc start web --node n2
 expect 0 "" b svc start front --wait
 is web ready true || fail "$(b svc show web)"
