@@ -66,18 +66,9 @@ class Deploying(WithMember):
             self.assertIn('"blixard deploy status app"', self.blixard("svc", *words.split(), code=4).err)
         self.assertNotIn("deploy", self.blixard("svc", "status", "ap", code=4).err)
 
-    def test_more_healthy_copies_than_copies_are_refused(self):
-        define = "deploy define app --copies 2 --min-healthy".split()
-        self.assertIn("min_healthy is 3, but copies is 2", self.blixard(*define, "3", code=2).err)
-        self.apply("services: {app: {copies: 2, update: {min_healthy: 3}}}", code=2)
-        self.blixard(*define, "2")
-        self.blixard("deploy", "set", "app", "--copies", "1", code=2)
-        self.blixard("deploy", "set", "app", "--copies", "0")
-
-    def test_a_stored_minimum_above_the_copies_stays_valid(self):
-        self.blixard(*"deploy define app --copies 0 --min-healthy 3".split())
-        record = json.loads(self.blixard("kv", "get", "/:deployments/app").out)
-        self.blixard("kv", "put", "/:deployments/app", json.dumps({**record, "copies": 2}))
+    def test_a_minimum_above_the_copies_is_valid(self):
+        self.blixard(*"deploy define app --copies 3 --min-healthy 3".split())
+        self.blixard("deploy", "set", "app", "--copies", "2")
         self.blixard("deploy", "set", "app", "--memory", "1G")
         self.assertEqual(self.changes(self.blixard("dump").out), [])
 

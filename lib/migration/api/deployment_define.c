@@ -135,24 +135,6 @@ static int take_update(json_t *record, json_t *given, blx_error *error)
 	return rv;
 }
 
-/* A stored definition may have a greater minimum, and stays valid until either number changes. */
-static int check_min_healthy(const struct blx__deployment_edit *edit, blx_error *error)
-{
-	const struct blx__deployment *before = &edit->before;
-	json_int_t copies = json_integer_value(json_object_get(edit->after, "copies"));
-	json_int_t minimum = json_integer_value(
-		json_object_get(json_object_get(edit->after, "update"), "min_healthy"));
-
-	if (copies <= 0 || minimum <= copies ||
-		(before->root != NULL && before->copies == copies &&
-			before->update.min_healthy == minimum)) {
-		return 0;
-	}
-	return blx__error_set(error, BLX_EINVAL,
-		"min_healthy is %lld, but copies is %lld; lower min_healthy, or add copies",
-		minimum, copies);
-}
-
 /* Moves the fields that are not those of a service from given to the record. */
 static int take_own_fields(json_t *record, json_t *given, blx_error *error)
 {
@@ -327,7 +309,6 @@ static int take_text(struct blx__deployment_edit *edit, bool is_whole, blx_error
 		(void)json_object_del(edit->after, "update");
 	}
 	rv = rv != 0 ? rv : take_own_fields(edit->after, given, error);
-	rv = rv != 0 ? rv : check_min_healthy(edit, error);
 	if (rv == 0) {
 		rv = take_template(edit,
 			is_whole ? NULL : blx__deployment_target(&edit->before)->template, given,
