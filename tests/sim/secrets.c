@@ -12,12 +12,26 @@
 
 static const struct blx__files_ops *disk_ops;
 
+/* memmem() is slow on the zeros that fill most writes. */
+static bool has_plain_text(const char *data, size_t len)
+{
+	const char *end = data + len;
+
+	for (; (data = memchr(data, PLAIN_TEXT[0], (size_t)(end - data))) != NULL; data++) {
+		if ((size_t)(end - data) >= strlen(PLAIN_TEXT) &&
+			memcmp(data, PLAIN_TEXT, strlen(PLAIN_TEXT)) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static int on_write(
 	struct blx__file *file, const void *data, size_t len, uint64_t offset, blx_error *error)
 {
 	struct sim_disk *disk = file->files->impl;
 
-	if (memmem(data, len, PLAIN_TEXT, strlen(PLAIN_TEXT)) != NULL) {
+	if (has_plain_text(data, len)) {
 		sim_fail(disk->world, "%s writes the plain text of a secret to %s", disk->who,
 			file->path);
 	}
