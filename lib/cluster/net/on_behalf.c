@@ -4,7 +4,7 @@
 #include "store/request/pair.h"
 #include "store/request/protocol.h"
 
-#include <stdio.h>
+#include <string.h>
 
 bool blx__on_behalf(const struct blx__member *from, const struct blx__ext *ext,
 	struct blx__subject *ret_subject)
@@ -24,9 +24,9 @@ bool blx__on_behalf(const struct blx__member *from, const struct blx__ext *ext,
 	subject.is_admin =
 		subject.is_admin && subject.kind == BLX__SUBJECT_USER && from->role == BLX__VOTER;
 	/* A voter that coordinates a write for a learner names that learner. */
-	if (from == NULL || from->role != BLX__VOTER || subject.member[0] == '\0') {
-		(void)snprintf(subject.member, sizeof subject.member, "%s",
-			from != NULL ? from->name : "");
+	if (from != NULL && (from->role != BLX__VOTER || subject.member[0] == '\0')) {
+		memset(subject.member, 0, sizeof subject.member);
+		memcpy(subject.member, from->name, strnlen(from->name, sizeof subject.member - 1));
 	}
 	*ret_subject = subject;
 	return true;

@@ -37,19 +37,22 @@ void blx__subject_put(struct blx__buf *buf, const struct blx__subject *subject)
 	blx__put_text(buf, subject->address);
 }
 
-static void text_get(struct blx__reader *reader, char *ret_text, size_t size)
+/* Most strings of a subject are empty. */
+static inline void text_get(struct blx__reader *reader, char *ret_text, size_t size)
 {
 	size_t len;
 	const uint8_t *text = blx__get_bytes(reader, size - 1, &len);
 
 	PRE(size > 0);
 
-	if (text == NULL || memchr(text, '\0', len) != NULL) {
+	if (text == NULL || (len > 0 && memchr(text, '\0', len) != NULL)) {
 		reader->failed = true;
 		return;
 	}
 	INVARIANT(len < size); /* what is behind it stays zero */
-	memcpy(ret_text, text, len);
+	if (len > 0) {
+		memcpy(ret_text, text, len);
+	}
 }
 
 static uint32_t u32_get(struct blx__reader *reader)
@@ -82,22 +85,36 @@ struct blx__subject blx__subject_get(struct blx__reader *reader)
 	return blx__reader_ok(reader) ? subject : (struct blx__subject){0};
 }
 
+static void decimal_write(char *to, uint32_t number)
+{
+	for (uint32_t rest = number; rest >= 10; rest /= 10) {
+		to++;
+	}
+	to[1] = '\0';
+	do {
+		*to-- = (char)('0' + number % 10);
+		number /= 10;
+	} while (number > 0);
+}
+
+/* Without snprintf(), because each member needs this for each subject of an entry. */
 const char *blx__subject_text(
 	const struct blx__subject *subject, char ret_text[BLX__SUBJECT_TEXT_SIZE])
 {
+	size_t len = strnlen(subject->name, sizeof subject->name - 1);
+
 	switch (subject->kind) {
 	case BLX__SUBJECT_MEMBER:
-		(void)snprintf(ret_text, BLX__SUBJECT_TEXT_SIZE, "member:%s", subject->name);
+		*(char *)mempcpy(stpcpy(ret_text, "member:"), subject->name, len) = '\0';
 		break;
 	case BLX__SUBJECT_USER:
-		(void)snprintf(ret_text, BLX__SUBJECT_TEXT_SIZE, "uid:%u", (unsigned)subject->uid);
+		decimal_write(stpcpy(ret_text, "uid:"), subject->uid);
 		break;
 	case BLX__SUBJECT_CLIENT:
-		(void)snprintf(ret_text, BLX__SUBJECT_TEXT_SIZE, "client:%s", subject->name);
+		*(char *)mempcpy(stpcpy(ret_text, "client:"), subject->name, len) = '\0';
 		break;
 	default:
-		(void)snprintf(ret_text, BLX__SUBJECT_TEXT_SIZE, "%s",
-			subject->kind == BLX__SUBJECT_SYSTEM ? "system" : "unknown");
+		(void)stpcpy(ret_text, subject->kind == BLX__SUBJECT_SYSTEM ? "system" : "unknown");
 		break;
 	}
 	return ret_text;

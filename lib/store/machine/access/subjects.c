@@ -90,9 +90,15 @@ bool blx__subjects_of(
 void blx__subjects_next(struct blx__subjects *subjects)
 {
 	if (subjects->left == 0) {
+		struct blx__subject next;
+
 		subjects->left = blx__get_varint(&subjects->reader);
-		subjects->now = blx__subject_get(&subjects->reader);
-		subjects->number = blx__subject_number(&subjects->now);
+		next = blx__subject_get(&subjects->reader);
+		/* Runs often differ only in where they come from. */
+		if (!blx__subject_equal(&next, &subjects->now)) {
+			subjects->number = blx__subject_number(&next);
+		}
+		subjects->now = next;
 		INVARIANT(blx__reader_ok(&subjects->reader)); /* blx__subjects_of() checked it */
 	}
 	INVARIANT(subjects->left > 0); /* no run is empty */

@@ -57,8 +57,8 @@ Test(subject, has_a_text_for_rules_and_people)
 
 Test(subject, text_can_be_read_again)
 {
-	static const char *const good[] = {
-		"system", "uid:0", "uid:1000", "client:alice", "client:a:b", "member:n1"};
+	static const char *const good[] = {"system", "uid:0", "uid:9", "uid:10", "uid:1000",
+		"uid:4294967294", "client:alice", "client:a:b", "member:n1"};
 	static const char *const bad[] = {"", "alice", "uid:", "uid:x", "uid:-1", "uid:1x",
 		"uid:4294967295", "gid:1", "client:"};
 	char text[BLX__SUBJECT_TEXT_SIZE];

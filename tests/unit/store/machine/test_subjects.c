@@ -115,6 +115,29 @@ Test(subjects, in_a_row_the_same_subject_is_written_once, .init = begin, .fini =
 	cr_assert_eq(world.items.len, one);
 }
 
+/* Sessions store the number, so it must not depend on the subject before. */
+Test(subjects, each_has_its_own_number, .init = begin, .fini = end)
+{
+	static const struct blx__subject unknown;
+	static const struct blx__subject root = {.kind = BLX__SUBJECT_USER};
+	static const struct blx__subject root_at_n2 = {.kind = BLX__SUBJECT_USER, .member = "n2"};
+	static const struct blx__subject user = {.kind = BLX__SUBJECT_USER, .uid = 1};
+	const struct blx__subject *of[] = {
+		&unknown, &root, &root_at_n2, &user, &alice, &bob, &unknown, &bob};
+	unsigned count = sizeof of / sizeof of[0];
+	struct blx__subjects subjects;
+
+	write_subjects(of, count);
+	cr_assert(blx__subjects_of(
+		&(struct blx__ext){.data = world.items.data, .len = world.items.len}, count,
+		&subjects));
+	for (unsigned i = 0; i < count; i++) {
+		blx__subjects_next(&subjects);
+		cr_assert(blx__subject_identical(&subjects.now, of[i]), "%u", i);
+		cr_assert_eq(subjects.number, blx__subject_number(of[i]), "%u", i);
+	}
+}
+
 Test(subjects, are_unknown_in_entries_of_older_members, .init = begin, .fini = end)
 {
 	apply(2);
