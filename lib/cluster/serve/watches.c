@@ -373,7 +373,7 @@ void blx__watches_poll(struct blx__watches *watches)
 	if (watches->is_stalled && !was_stalled) {
 		end_waits(watches);
 	}
-	if (!watches->resting) {
+	if (!watches->resting && !blx__watch_index_is_idle(&watches->index)) {
 		pass_on(watches);
 	}
 }
