@@ -521,8 +521,12 @@ int blx__txn_each_op(const void *txn, size_t len, bool is_else, blx__op_visit *v
 
 int blx__txn_visit(const struct blx__txn_reader *txn, blx__op_visit *visit, void *data)
 {
-	int rv = section_each(txn, &txn->guards, visit, data);
+	int rv;
 
+	if (txn->guards.count == 0 && txn->ops.count == 1 && txn->else_ops.count == 0) {
+		return visit(data, &txn->last_op);
+	}
+	rv = section_each(txn, &txn->guards, visit, data);
 	if (rv == 0) {
 		rv = section_each(txn, &txn->ops, visit, data);
 	}

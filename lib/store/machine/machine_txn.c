@@ -163,8 +163,9 @@ static int check_line(void *data, const struct blx__txn_line *line)
 		BLX__CUSTODY_HELD) {
 		return BLX__EMOVED;
 	}
-	if (machine->group == BLX__SYSTEM_GROUP) {
-		return 0; /* it prepares nothing */
+	/* The system group prepares nothing. */
+	if (machine->group == BLX__SYSTEM_GROUP || !blx__ledger_has_locks(machine->ledger)) {
+		return 0;
 	}
 	question.hash = blx__holdings_lock(holdings, line->key, line->key_len);
 	return blx__ledger_is_locked(machine->ledger, &question) ? BLX__ELOCKED : 0;

@@ -65,7 +65,7 @@ unsigned blx__holdings_find(const struct blx__holdings *holdings, const uint8_t 
 	unsigned i = 0;
 
 	while (i < holdings->count &&
-		blx__prefix_shard_len(&holdings->slices[i].prefix, key, len) == 0) {
+		blx__prefix_dir_len(&holdings->slices[i].prefix, key, len) == 0) {
 		i++;
 	}
 	return i;
@@ -206,11 +206,13 @@ static int crosses(const uint8_t *key, size_t key_len, bool children, void *data
 
 static bool has_crossing(const struct blx__prefix *prefix, const struct blx__txn_line *put)
 {
-	struct bound bound = {.prefix = prefix,
-		.key = put->key,
-		.shard_len = blx__prefix_shard_len(prefix, put->key, put->key_len)};
+	struct bound bound = {.prefix = prefix, .key = put->key};
 
-	return put->keep_len > 0 && blx__keep_each(put->keep, put->keep_len, crosses, &bound) != 0;
+	if (put->keep_len == 0) {
+		return false;
+	}
+	bound.shard_len = blx__prefix_shard_len(prefix, put->key, put->key_len);
+	return blx__keep_each(put->keep, put->keep_len, crosses, &bound) != 0;
 }
 
 int blx__prefix_check_line(

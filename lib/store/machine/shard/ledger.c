@@ -266,6 +266,13 @@ bool blx__ledger_is_locked(
 	return false;
 }
 
+bool blx__ledger_has_locks(const struct blx__tree *ledger)
+{
+	struct blx__cursor cursor;
+
+	return blx__ledger_first(&cursor, ledger, blx__ledger_key(BLX__LEDGER_LOCK)) != NULL;
+}
+
 bool blx__ledger_has_prepared(const struct blx__tree *ledger, uint64_t ticket_max)
 {
 	struct blx__ledger_key key = blx__ledger_key(BLX__LEDGER_PREPARED);

@@ -156,6 +156,9 @@ struct blx__lock_question {
 bool blx__ledger_is_locked(
 	const struct blx__tree *ledger, const struct blx__lock_question *question);
 
+/* Returns whether any key is locked. Most writes then need not hash theirs. */
+bool blx__ledger_has_locks(const struct blx__tree *ledger);
+
 /* Returns whether a part is prepared whose ticket is not greater. */
 bool blx__ledger_has_prepared(const struct blx__tree *ledger, uint64_t ticket_max);
 

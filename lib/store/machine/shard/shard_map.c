@@ -219,7 +219,7 @@ const struct blx__map_shard *blx__shard_map_find(
 	unsigned i;
 
 	for (i = 0; i < map->count; i++) {
-		if (blx__prefix_shard_len(&map->shards[i].prefix, key, len) != 0) {
+		if (blx__prefix_dir_len(&map->shards[i].prefix, key, len) != 0) {
 			return &map->shards[i];
 		}
 	}
