@@ -442,6 +442,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.is_unbound = entry->watching && entry->watch.stays,
 		.is_held = agent->held && entry->is_held,
 		.shuts_down = agent->shuts_down,
+		.may_shut_down = entry->may_shut_down,
 		.settled = now - entry->changed_ns >= SETTLE_NS,
 		.gate_is_due = entry->watch.gated && !entry->watch.is_gate_pending &&
 			       !entry->may_be_held && now - entry->changed_ns < GATE_NS,

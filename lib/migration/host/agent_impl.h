@@ -121,7 +121,9 @@ struct blx__agent_entry {
 	struct blx__agent_after *after; /* owned; NULL: no start has needed it */
 
 	struct blx__run_memory run; /* of a job */
-	bool reports_claim;         /* the report in flight claims a run */
+	/* The status is newer than what host/shutdown has read, so shuts_down may be outdated. */
+	bool may_shut_down;
+	bool reports_claim; /* the report in flight claims a run */
 
 	/* Of a VM. */
 	int vm_fault;         /* enum blx__unit_fault, by its last boot or a later inspection */

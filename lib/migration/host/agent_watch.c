@@ -70,6 +70,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 	}
 	check_name(entry, status);
 	entry->status = *status;
+	entry->may_shut_down = agent->watches_shutdown;
 	entry->known = true;
 	entry->is_tidy = entry->is_tidy && blx__agent_is_down(entry);
 	agent->ops->wake(agent->data);

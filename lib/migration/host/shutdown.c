@@ -39,6 +39,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 
 	probe->is_answered = true;
 	if (status->active != BLX_UNIT_LOST) {
+		probe->read_ns = probe->watched_ns;
 		probe->is_down = !status->job && (status->active == BLX_UNIT_INACTIVE ||
 							 status->active == BLX_UNIT_HAS_FAILED);
 		probe->was_up = probe->was_up || blx__agent_is_up(status);
@@ -61,12 +62,14 @@ static void probe_init(
 /* A new watch gives a status that is not older than this call. */
 static void probe_watch(struct blx__shutdown_probe *probe)
 {
-	struct blx__units *units = probe->shutdown->agent->units;
+	const struct blx__agent *agent = probe->shutdown->agent;
+	struct blx__units *units = agent->units;
 	blx_error error = BLX_ERROR_INIT;
 
 	if (probe->is_watched) {
 		units->ops->unwatch(units, &probe->watch);
 	}
+	probe->watched_ns = agent->ops->mono_ns(agent->data);
 	probe->is_answered = false;
 	probe->is_watched = units->ops->watch(units, &probe->watch, &error) == 0;
 }
@@ -104,9 +107,31 @@ static void user_watch(struct blx__shutdown *shutdown, struct blx__agent_entry *
 		shutdown->agent->shuts_down && probe != NULL && probe->was_up && probe->is_down;
 }
 
+/* An installed unit that a shutdown has stopped looks like one that has succeeded, and its status
+ * may arrive before the target's. systemd queues both jobs at once, so a read of the target that
+ * begins after the unit's end shows the shutdown. */
+static void check_end_of_run(struct blx__shutdown *shutdown, struct blx__agent_entry *entry)
+{
+	const struct blx__agent *agent = shutdown->agent;
+	struct blx__shutdown_probe *target = &shutdown->target;
+	bool has_ended = entry->run.claims == 0 && !entry->start.busy && blx__agent_is_down(entry);
+	/* A user's manager may be the only one that this member can reach. */
+	bool is_unreadable =
+		!target->is_watched ||
+		(entry->manager[0] != '\0' && target->is_answered && target->read_ns == 0);
+
+	if (is_unreadable || entry->wish.is_workload || target->read_ns > entry->changed_ns) {
+		entry->may_shut_down = false;
+	} else if (has_ended && target->is_answered && target->watched_ns <= entry->changed_ns &&
+		   agent->ops->mono_ns(agent->data) > entry->changed_ns) {
+		probe_watch(target);
+	}
+}
+
 void blx__shutdown_init(struct blx__shutdown *shutdown, struct blx__agent *agent)
 {
 	shutdown->agent = agent;
+	agent->watches_shutdown = true;
 	probe_init(&shutdown->target, shutdown, TARGET);
 }
 
@@ -125,6 +150,9 @@ void blx__shutdown_watch(struct blx__shutdown *shutdown)
 	blx__agent_foreach_awake (entry, agent) {
 		if (entry->manager[0] != '\0') {
 			user_watch(shutdown, entry);
+		}
+		if (entry->may_shut_down && entry->wish.job_state == BLX__JOB_CLAIMED) {
+			check_end_of_run(shutdown, entry);
 		}
 	}
 }

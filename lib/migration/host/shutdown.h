@@ -28,9 +28,11 @@ struct blx__shutdown_probe {
 	char manager[BLX__MANAGER_SIZE]; /* that the unit runs, if it is user@UID.service */
 	char unit[BLX__MANAGER_SIZE + sizeof ".service"];
 	bool is_watched;
-	bool is_answered; /* since the watch began */
-	bool is_down;     /* inactive and without a job, by the last answer */
-	bool was_up;      /* by any answer */
+	uint64_t watched_ns; /* when the watch began */
+	uint64_t read_ns;    /* the last answer is not older than this; 0: none so far */
+	bool is_answered;    /* since the watch began, if only by the loss of the manager */
+	bool is_down;        /* inactive and without a job, by the last answer */
+	bool was_up;         /* by any answer */
 };
 
 struct blx__shutdown {

@@ -86,8 +86,9 @@ struct blx__agent_view {
 	bool is_held;     /* the last hold has the unit, and has taken effect */
 	bool stands_down; /* the cluster is not the primary: stop the unit, and report nothing */
 	bool shuts_down;  /* the host does, so systemd stops the unit and refuses starts */
-	bool settled;     /* the unit's state has been stable for a moment */
-	bool gate_is_due; /* the gate is loaded and closed, and may still answer a start */
+	bool may_shut_down; /* the status is newer than shuts_down */
+	bool settled;       /* the unit's state has been stable for a moment */
+	bool gate_is_due;   /* the gate is loaded and closed, and may still answer a start */
 	bool ran;      /* the unit was started here or seen running, and its end was not reported */
 	bool lapsed;   /* the unit was stopped because the host lease had expired */
 	bool proven;   /* the unit has run long enough to report it as running */

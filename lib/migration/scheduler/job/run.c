@@ -67,7 +67,7 @@ static bool is_inconclusive(const blx_error *error)
 
 /* systemd forgets a unit that has ended without a failure, and it counts SIGTERM as no failure. The
  * unit of a command remains after its exit, so one that is gone was stopped. An installed unit has
- * succeeded if nothing is known to have stopped it. */
+ * succeeded if nothing is known to have stopped it, by news that is not older than its end. */
 static void judge_down(const struct blx__agent_view *view, struct blx__run_memory *memory)
 {
 	const blx_unit_status *status = view->status;
@@ -87,7 +87,7 @@ static void judge_down(const struct blx__agent_view *view, struct blx__run_memor
 		memory->exit_status = exit_status_of(status);
 		conclude(memory, BLX__JOB_FAILED,
 			status->cause[0] != '\0' ? status->cause : "it failed");
-	} else if (!view->settled || view->doubts_failure) {
+	} else if (!view->settled || view->doubts_failure || view->may_shut_down) {
 		return;
 	} else if (!is_inconclusive(view->failed) && !is_canceled) {
 		conclude(memory, BLX__JOB_FAILED, view->failed->message);

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['agent', 'crash', 'hosts', 'vmm_socket']
+foreach name : ['agent', 'crash', 'hosts', 'shutdown', 'vmm_socket']
   test('unit-host-' + name,
     executable('test-host-' + name, files('test_' + name + '.c'),
-      link_whole: [fixtures['feed']] + (name in ['agent', 'crash'] ? [fixtures['fleet']] : []),
+      link_whole: [fixtures['feed']] + (name in ['agent', 'crash', 'shutdown'] ? [fixtures['fleet']] : []),
       include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../store/watch')],
       link_with: member_libs, dependencies: member_deps),
     suite: 'unit', timeout: 120)
