@@ -99,6 +99,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 	INVARIANT(call == &entry->start);
 
 	agent->measures.denied += error->code == BLX_ESKIPPED;
+	entry->may_lack_address = entry->may_lack_address || error->code != 0;
 	if (!call->was_up || (error->code == 0 && unit->verb == BLX_UNIT_RESTART)) {
 		entry->started_with = blx__service_command_digest(call->service);
 		entry->inputs.started = call->sources_digest;
@@ -228,6 +229,8 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;
 	entry->lapsed = false;
+	entry->has_address = call->setup.address != NULL;
+	entry->may_lack_address = false;
 	entry->revivals = entry->wish.stays && !blx__agent_covers(entry) ? entry->revivals + 1 : 0;
 	if (entry->revivals > 0) { /* no report counts these failures */
 		entry->retry_ns = entry->agent->ops->mono_ns(entry->agent->data) +
@@ -456,6 +459,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 			   : entry->start.busy ? entry->start.unit.verb
 					       : 0,
 		.set_up = entry->set_up,
+		.may_lack_address = entry->has_address && entry->may_lack_address,
 		.restarted = entry->restarted,
 		.crash = entry->crashed ? entry->crash : NULL,
 		.said_restarts = entry->said_restarts,
@@ -557,9 +561,6 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
 		!view.is_unbound && !blx__agent_is_up(&entry->status)) {
 		entry->lapsed = true;
-		/* Another program may start the unit first. Only our start brings its address back.
-		 */
-		entry->set_up = entry->address[0] != '\0' ? 0 : entry->set_up;
 	}
 	if (!plan_job(entry, &view, tree, &step)) {
 		plan(&view, tree, &step);

@@ -18,12 +18,27 @@ static bool is_to_be_held(const struct blx__agent_entry *entry)
 			       entry->driver->is_prepared(entry)));
 }
 
+/* Call before the guard's time is extended. A unit that stays needs no lease to pass its gate. */
+static void note_lapse(struct blx__agent *agent)
+{
+	uint64_t now = agent->ops->mono_ns(agent->data) + agent->ops->suspended_ns(agent->data);
+	struct blx__agent_entry *entry;
+
+	if (now < blx__guard_time_until_ns(&agent->guard_time)) {
+		return;
+	}
+	blx__agent_foreach_awake (entry, agent) {
+		entry->may_lack_address = entry->may_lack_address || !entry->watch.stays;
+	}
+}
+
 void blx__agent_note_held(struct blx__agent *agent, const blx_error *error)
 {
 	agent->held = error->code == 0;
 	if (!agent->held) {
 		agent->hold_due = true;
 	} else {
+		note_lapse(agent);
 		blx__guard_time_note(&agent->guard_time, agent->hold_until_ns,
 			agent->ops->mono_ns(agent->data), agent->ops->suspended_ns(agent->data));
 		blx__agent_note_gates_closed(agent);
@@ -53,6 +68,7 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 	}
 	blx__agent_foreach_awake (entry, agent) {
 		entry->is_held = is_to_be_held(entry);
+		entry->may_lack_address = entry->may_lack_address || !entry->is_held;
 		if (entry->is_held) {
 			entry->may_be_held = true;
 			INVARIANT(hold.count < agent->index.awake_count);

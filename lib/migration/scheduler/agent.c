@@ -212,11 +212,17 @@ static bool is_set_up(const struct blx__agent_view *view)
 	return view->set_up == view->wish->epoch;
 }
 
-/* A unit that already runs is started, too, because the start binds it to the guard. */
+static bool is_to_be_restarted(const struct blx__agent_view *view)
+{
+	return is_set_up(view) &&
+	       view->wish->restart > larger(view->wish->restarted, view->restarted);
+}
+
+/* A unit that already runs is started, too, because the start binds it to the guard and adds its
+ * floating address. */
 static bool is_to_be_started(const struct blx__agent_view *view)
 {
-	return !is_set_up(view) ||
-	       view->wish->restart > larger(view->wish->restarted, view->restarted);
+	return !is_set_up(view) || view->may_lack_address || is_to_be_restarted(view);
 }
 
 /* Limits the reports of crashes to the rate at which the host itself would restart the unit.
@@ -265,9 +271,9 @@ static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *
 	if (is_to_be_given_up(view)) {
 		step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
 	} else if (is_to_be_started(view)) {
-		step->verb = !view->may_try    ? 0
-			     : is_set_up(view) ? BLX_UNIT_RESTART
-					       : BLX_UNIT_START;
+		step->verb = !view->may_try             ? 0
+			     : is_to_be_restarted(view) ? BLX_UNIT_RESTART
+							: BLX_UNIT_START;
 	} else if (view->is_dead && !wish->is_suspended) {
 		revive(view, step);
 	} else if (wish->restart > wish->restarted ||

@@ -337,22 +337,80 @@ Test(agent_acts, the_stop_of_a_replaced_command_is_reported, .init = begin, .fin
 	cr_assert_eq(submitted.count, 1);
 }
 
-Test(agent_acts, a_unit_started_by_hand_after_a_lapse_gets_its_address, .init = begin, .fini = end)
+/* owner "": the service is to leave. */
+static void put_with_address(const char *owner)
 {
-	feed_put(&fleet.feed, "/:services/web",
-		"{\"state\":\"Starting\",\"node\":\"A\",\"owner\":\"A\",\"seen_node\":\"A\","
-		"\"wanted\":\"Running\",\"epoch\":7,\"address\":\"10.0.0.50/24\"}");
+	char text[256];
+
+	(void)snprintf(text, sizeof text,
+		"{\"state\":\"Starting\",\"node\":\"A\",\"owner\":\"%s\",\"seen_node\":\"A\","
+		"\"wanted\":\"Running\",\"epoch\":7,\"address\":\"10.0.0.50/24\"}",
+		owner);
+	feed_put(&fleet.feed, "/:services/web", text);
 	look();
+}
+
+static void begin_with_address(void)
+{
+	begin();
+	put_with_address("A");
 	tell(BLX_UNIT_INACTIVE);
 	look();
 	call_ends(BLX_UNIT_START);
+}
+
+static void assert_one_start(void)
+{
+	tell(BLX_UNIT_ACTIVE);
+	look();
+	call_ends(BLX_UNIT_START);
+	tell(BLX_UNIT_ACTIVE);
+	fleet.now_ns += S;
+	look();
+	cr_assert_null(fake.call);
+}
+
+TestSuite(address, .init = begin_with_address, .fini = end);
+
+Test(address, a_unit_started_by_hand_after_a_lapse_gets_it)
+{
 	fleet.now_ns += 20 * S;
 	tell(BLX_UNIT_INACTIVE);
 	blx__agent_look(&host.agent);
 	look();
+	assert_one_start();
+}
+
+Test(address, it_returns_after_a_lapse_that_the_member_has_slept_through)
+{
+	fleet.now_ns += 20 * S;
+	look();
+	assert_one_start();
+}
+
+/* The keeper ends when the gate closes. The stop of the unit cannot follow without the bus. */
+Test(address, it_returns_after_a_migration_that_has_not_stopped_the_unit)
+{
+	tell(BLX_UNIT_LOST);
+	put_with_address("");
+	put_with_address("A");
+	assert_one_start();
+}
+
+Test(address, a_start_that_fails_to_restore_it_is_repeated)
+{
+	blx_error lost = {.code = BLX_ECONNECT};
+	struct blx__unit_call *call;
+
+	fleet.now_ns += 20 * S;
 	tell(BLX_UNIT_ACTIVE);
 	look();
-	call_ends(BLX_UNIT_START);
+	call = fake.call;
+	cr_assert_not_null(call);
+	fake.call = NULL;
+	call->done(call, &lost);
+	fleet.now_ns += S;
+	assert_one_start();
 }
 
 /* By a driver that has to ask somebody else. */
