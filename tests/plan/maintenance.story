@@ -43,3 +43,15 @@ when the maintenance of a ends
 then db runs on a within 5 s
 then web runs on a within 5 s
 then the waiver of db is None within 10 s
+
+# The maintenance of a node ends with its record.
+when an operator stops db
+then db is Stopped within 3 s
+when the maintenance of a begins
+when 2 s pass
+when web crashes
+when host a is cut off
+when host a is removed from the cluster
+then web runs nowhere for 30 s
+when a client deletes /:nodes/a
+then web runs on b within 3 s

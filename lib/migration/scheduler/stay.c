@@ -62,7 +62,9 @@ bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 {
 	bool is_owned = service->owner[0] != '\0';
 	const struct blx__scene_node *node = is_owned ? blx__scene_owner_of(scene, service) : NULL;
-	bool in_maintenance = node != NULL ? node->maintenance : service->node_maintenance;
+	/* Nobody could end the maintenance of a node whose record was deleted. */
+	bool in_maintenance =
+		is_owned ? node != NULL && node->maintenance : service->node_maintenance;
 	bool is_off = is_owned && service->waiver == BLX_WAIVER_HOST_OFF;
 	bool lacks_waiver = is_owned && service->waiver == BLX_WAIVER_NONE && service->awaits_host;
 	bool waits = is_waiting(scene, service);
@@ -75,6 +77,9 @@ bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 	}
 	if (!blx__hand_begin(&hand, scene, service->name)) {
 		return true;
+	}
+	if (is_owned && node == NULL) {
+		blx__hand_rely_on_view(&hand, service->owner);
 	}
 	hand.service->node_maintenance = in_maintenance;
 	if (blx__stay_is_untraced(service)) {
