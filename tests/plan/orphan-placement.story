@@ -9,3 +9,11 @@ when a client puts {"node":"a","epoch":7} at /:placement/web
 when a client deletes /:services/web
 then web has no placement within 2 s
 then mine has a placement for 3 s
+
+# A refused adoption has no token, so its placement would pass for a client's own.
+given host b
+when host b is cut off
+when a client puts {"node":"a"} at /:placement/db
+given db is defined wanted Running state Unknown owner a node a seen_node a
+then db says waits for b within 3 s
+then db has no placement for 2 s

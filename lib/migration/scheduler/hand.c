@@ -343,7 +343,9 @@ void blx__hand_place(struct blx__hand *hand)
 	struct blx__placement placement;
 	uint64_t revision;
 
-	if (service->node[0] == '\0') {
+	/* A refused adoption leaves a node, but no token. Such a placement would pass for a
+	 * client's own, and outlast its service. */
+	if (service->node[0] == '\0' || service->epoch == 0) {
 		blx__hand_delete(hand, BLX_RECORD_PLACEMENT, hand->name);
 		return;
 	}

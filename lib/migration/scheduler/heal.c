@@ -51,7 +51,7 @@ static bool is_misplaced(const struct blx__scene_service *service)
 	const struct blx__scene_placement *placement = service->placement;
 
 	if (placement == NULL || service->node[0] == '\0') {
-		return placement != NULL || service->node[0] != '\0';
+		return placement != NULL || (service->node[0] != '\0' && service->epoch > 0);
 	}
 	return strcmp(placement->node, service->node) != 0 ||
 	       strcmp(placement->migration, service->migration) != 0 ||
