@@ -411,6 +411,18 @@ static bool force_start(struct sim_operators *operators, const struct sim_member
 	return is_due;
 }
 
+/* The commands wait for the end of a migration. A request at each turn would be a load, under which
+ * a target that lags cannot catch up, and would queue more migrations than a run has time for. */
+static bool awaits_migration(const struct sim_member *member)
+{
+	static const char *const dirs[] = {":migrations", NULL};
+	const struct sim_member *leader = sim_cluster_leader(member->cluster);
+	char why[64];
+
+	return leader == NULL || !sim_dirs_are_empty(leader, dirs, why, sizeof why) ||
+	       !sim_dirs_are_empty(member, dirs, why, sizeof why);
+}
+
 static bool repair(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
 {
 	struct sim_operators *operators = op->operators;
@@ -431,7 +443,8 @@ static bool repair(struct sim_operator *op, const struct sim_member *member, str
 	if (sim_colocator_conclude(&operators->colocator, member, txn)) {
 		return true;
 	}
-	if (sim_finale_choose_move(&operators->finale, member, service)) {
+	if (sim_finale_choose_move(&operators->finale, member, service) &&
+		!awaits_migration(member)) {
 		return migrate(op, member, service, operators->finale.target->name, txn);
 	}
 	return (plan->copies && sim_deployer_conclude(&operators->deployer, member, txn)) ||
