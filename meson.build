@@ -67,6 +67,7 @@ subdir('include')
 subdir('lib')
 if is_alone
   subdir('bindings')
+  subdir('docs/commands')
   subdir('compat')
   subdir('data/cmake')
 endif

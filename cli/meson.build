@@ -28,7 +28,10 @@ cli_verbs = files(
   'vm/console.c', 'vm/vm_define.c', 'vm/vm_hints.c', 'vm/vm_host.c', 'vm/vm_runner.c', 'vm/vm_upgrade.c',
   'vm/vms.c', 'watch/changes.c', 'watch/events.c', 'watch/triggers.c', 'watch/watch.c', 'watch/why.c')
 
-blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell,
+cli_table = custom_target('verb-table', output: 'verb_table.c', capture: true,
+  command: [python3, command_reader], depend_files: command_sources)
+
+blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_table,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),
   include_directories: inc_cli,
   dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_jansson, dep_openssl, dep_threads],

@@ -4,14 +4,16 @@ reference_examples = files('../examples/reference/async.c', '../examples/referen
   '../examples/reference/service.c', '../examples/reference/store.c')
 reference_sources = [reference_examples, files('tools/blocks.py', 'tools/reference.py')]
 
-# Section 3 is made from the headers, and parts of 5 and 7 from the guides.
-made_manual = custom_target('manual', input: api_json, output: ['man3', 'man5', 'man7'],
+# Section 1 is made from commands/, 3 from the headers, and parts of 5 and 7 from the guides.
+made_manual = custom_target('manual', input: api_json, output: ['man1', 'man3', 'man5', 'man7'],
   command: [python3, files('tools/man.py'), meson.project_source_root(), '@INPUT@', '@OUTDIR@'],
-  depend_files: [reference_sources, files('consistency.md', 'format-disk.md', 'format-wire.md',
-    'migration.md', 'overview.md', 'security.md', 'services.md', 'tls.md', 'access.md',
+  depend_files: [reference_sources, command_sources,
+    files('consistency.md', 'format-disk.md', 'format-wire.md', 'migration.md',
+    'overview.md', 'security.md', 'services.md', 'tls.md', 'access.md',
     'privileges.md', 'glossary.md')],
   build_by_default: get_option('man') or with_tests, install: get_option('man'),
-  install_dir: [get_option('mandir'), get_option('mandir'), get_option('mandir')],
+  install_dir: [with_cli ? get_option('mandir') : false, get_option('mandir'), get_option('mandir'),
+    get_option('mandir')],
   install_tag: 'man')
 
 if get_option('man') and with_cli
@@ -23,7 +25,8 @@ endif
 
 if get_option('docs') and with_cli
   install_subdir('../docs', install_dir: get_option('datadir') / 'doc' / 'blixard',
-    strip_directory: true, exclude_directories: ['man', 'tools'], exclude_files: ['meson.build'])
+    strip_directory: true, exclude_directories: ['man', 'tools'],
+    exclude_files: ['meson.build', 'commands/meson.build'])
 endif
 
 # Only on request: ninja docs/html.

@@ -28,7 +28,7 @@ static const char *right_of(const char *word)
 	return blx_parse_name(word, rights, &i, NULL) == 0 ? rights[i] : word;
 }
 
-static int acl_set(struct ctx *ctx)
+VERB(acl_set, VERB_MEMBER)
 {
 	const char *path = path_of(ctx);
 	json_t *rights = arg_items(ctx, "the rights", ctx->args.words[3]);
@@ -50,28 +50,12 @@ static int acl_set(struct ctx *ctx)
 	return out_revision(ctx, path, ctx_put(ctx, path, text, strlen(text)));
 }
 
-static const struct opt opts_acl_set[] = {
-	{"deny", 0, NULL, "forbid the rights, whatever other rules allow"},
-	{0},
-};
-
-const struct verb verb_acl_set = {"acl", "set", "NAME SUBJECT PATTERN RIGHT[,...]", 4, 4,
-	VERB_MEMBER, .summary = "create or replace an access rule",
-	.notes = "SUBJECT is uid:NUMBER, client:NAME or member:NAME, one of these with * for all,\n"
-		 "or just *. The rights are read, list, write, watch, svc, vm, node and admin.\n"
-		 "Rules apply after \"blixard config set acl.enabled 1\". What no rule allows is\n"
-		 "denied then. Root and the user of the member are never bound.\n",
-	.opts = opts_acl_set, .run = acl_set};
-
-static int acl_rm(struct ctx *ctx)
+VERB(acl_rm, VERB_MEMBER)
 {
 	const char *path = path_of(ctx);
 
 	return out_revision(ctx, path, ctx_delete(ctx, path));
 }
-
-const struct verb verb_acl_rm = {
-	"acl", "rm", "NAME", 1, 1, VERB_MEMBER, .summary = "remove an access rule", .run = acl_rm};
 
 /* ---- ls ----------------------------------------------------------------------------- */
 
@@ -93,7 +77,7 @@ static void add_effect(struct out_table *table, const json_t *deny)
 	out_table_add(table, json_is_true(deny) ? "deny" : "allow");
 }
 
-static int acl_ls(struct ctx *ctx)
+VERB(acl_ls, VERB_MEMBER)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
 		{"DOES", "deny", add_effect}, {"SUBJECT", "subject"},
@@ -106,9 +90,6 @@ static int acl_ls(struct ctx *ctx)
 	}
 	return status_show_rows(ctx, rules, NULL, columns);
 }
-
-const struct verb verb_acl_ls = {"acl", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the access rules", .opts = opts_consistent, .run = acl_ls};
 
 /* ---- test --------------------------------------------------------------------------- */
 
@@ -133,7 +114,7 @@ static int print_verdict(const struct ctx *ctx, const blx_acl_verdict *verdict)
 	return out_finish(ctx, EXIT_OK);
 }
 
-static int acl_test(struct ctx *ctx)
+VERB(acl_test, VERB_CONNECTED)
 {
 	const char *const *words = ctx->args.words;
 	blx_acl_verdict verdict = BLX_ACL_VERDICT_INIT;
@@ -142,8 +123,3 @@ static int acl_test(struct ctx *ctx)
 			  &verdict, ctx->error));
 	return exit_unless(print_verdict(ctx, &verdict), verdict.allowed);
 }
-
-const struct verb verb_acl_test = {"acl", "test", "SUBJECT RIGHT PATH", 3, 3, VERB_CONNECTED,
-	.summary = "say whether the rules allow it, and which one decides",
-	.notes = "Exit 1: it is denied. Also works before the rules are enabled.\n",
-	.opts = opts_consistent, .run = acl_test};

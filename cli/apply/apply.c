@@ -60,7 +60,7 @@ static void check_usage(const struct ctx *ctx)
 		"--plan \"%.40s\": must be an id that --dry-run prints", plan);
 }
 
-static int apply_run(struct ctx *ctx)
+VERB(apply, VERB_MEMBER | VERB_LONG)
 {
 	blx_error error = BLX_ERROR_INIT;
 	blx_apply *apply = NULL;
@@ -86,33 +86,9 @@ static int apply_run(struct ctx *ctx)
 		       : rv;
 }
 
-static const struct opt opts_apply[] = {
-	{"file", 'f', "FILE|-", "the same as an argument; may be repeated"},
-	{"check", 0, NULL, "only check the files, without a cluster"},
-	{"dry-run", 0, NULL,
-		"change nothing; check, and print the difference and the id of this plan"},
-	{"strict", 0, NULL, "with --check or --dry-run: fail on warnings, and on missing rights"},
-	{"plan", 0, "ID", "apply only if the difference is still that of this --dry-run"},
-	{"prune", 0, NULL, "in each section of the files, remove what they do not name"},
-	{"atomic", 0, NULL, "fail if one transaction cannot hold the difference"},
-	{0},
-};
-
-const struct verb verb_apply = {"apply", NULL, "[FILE ...]", 0, VERB_WORDS_ANY,
-	VERB_MEMBER | VERB_LONG, .summary = "apply the services, VMs and settings in files",
-	.notes = "A FILE is YAML or JSON, a directory of such files, or - for standard input:\n"
-		 "  services:\n"
-		 "    web: {wanted: running, command: [/usr/bin/web], cpu: 0.5, memory: 512MiB}\n"
-		 "  settings:\n"
-		 "    host.lease: 8s\n"
-		 "A field that the file lacks returns to its default. Up to some 400 changes are\n"
-		 "one transaction; beyond that, only each service changes atomically. Exit 5: the\n"
-		 "difference is no longer that of the plan, or something must be stopped first.\n",
-	.opts = opts_apply, .run = apply_run};
-
 /* ---- dump ---- */
 
-static int dump_run(struct ctx *ctx)
+VERB(dump, VERB_CONNECTED)
 {
 	blx_apply *apply = NULL;
 	const char *text = NULL;
@@ -125,8 +101,3 @@ static int dump_run(struct ctx *ctx)
 	plan_print_problems(ctx, apply);
 	return ctx->json ? out_json(ctx, json_loads(text, 0, NULL)) : fputs(text, stdout) < 0;
 }
-
-const struct verb verb_dump = {"dump", NULL, "", 0, 0, VERB_CONNECTED,
-	.summary = "print the services, VMs and settings as a file for apply",
-	.notes = "The file is YAML, or JSON with -o json. Applying it changes nothing.\n",
-	.run = dump_run};

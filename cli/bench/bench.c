@@ -94,7 +94,7 @@ static blx_bench_opts options(struct ctx *ctx)
 		.reads = opt_flag(&ctx->args, "reads")};
 }
 
-static int bench(struct ctx *ctx)
+VERB(bench, VERB_MEMBER | VERB_LONG)
 {
 	blx_bench_opts load = options(ctx);
 	const json_t *status = load_connect(ctx, &load);
@@ -102,20 +102,6 @@ static int bench(struct ctx *ctx)
 
 	return tell(ctx, &load, status, &result);
 }
-
-static const struct opt opts_bench[] = {
-	{"writers", 0, "N", "number of writes in flight (64; fewer for large values)"},
-	{"size", 0, "BYTES", "length of each value (256)"},
-	{"duration", 0, "TIME", "duration of the run (5s)"},
-	{"reads", 0, NULL, "measure linearizable reads instead of writes"},
-	{0},
-};
-
-const struct verb verb_bench = {"bench", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
-	.summary = "measure how fast the cluster writes or reads",
-	.notes = "Loads the cluster, so \"doctor\" may then report a surge. --timeout limits each\n"
-		 "operation. The values are below /blixard-bench, and are removed at the end.\n",
-	.opts = opts_bench, .run = bench};
 
 /* ---- check perf ----------------------------------------------------------------- */
 
@@ -191,7 +177,7 @@ static void measure_disk(const struct ctx *ctx, uint32_t duration_ms, blx_bench_
 	must_locally(ctx, blx_bench_disk(ctx_data_dir(ctx), duration_ms, result, ctx->error));
 }
 
-static int check_perf(struct ctx *ctx)
+VERB(check_perf, VERB_MEMBER | VERB_LONG)
 {
 	struct check checks[] = {
 		{"disk", "see what else writes to the disk of this host"},
@@ -216,17 +202,3 @@ static int check_perf(struct ctx *ctx)
 	return checks[0].result.size != 0 ? tell_checks(ctx, checks, 3)
 					  : tell_checks(ctx, checks + 1, 2);
 }
-
-static const struct opt opts_check[] = {
-	{"duration", 0, "TIME", "how long each part takes (3s)"},
-	{"data-dir", 0, "DIR", "also check the disk of this directory"},
-	{"disk-only", 0, NULL, "check only the disk, which needs no member"},
-	{0},
-};
-
-const struct verb verb_check_perf = {"check", "perf", "", 0, 0, VERB_MEMBER | VERB_LONG,
-	.summary = "check that disks and network are fast enough",
-	.notes = "Writes and reads one value at a time, below /blixard-bench. An operation in a\n"
-		 "hundred may take longer than the limit. Exit 1: more of them do.\n"
-		 "--timeout limits each operation.\n",
-	.opts = opts_check, .run = check_perf};

@@ -41,16 +41,12 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	status_print_stalls(ctx, status);
 }
 
-static int cluster_status(struct ctx *ctx)
+VERB(cluster_status, VERB_CONNECTED)
 {
 	return out_show(ctx, json_incref(status_get(ctx)), print_status);
 }
 
-const struct verb verb_cluster_status = {"cluster", "status", "", 0, 0, VERB_CONNECTED,
-	.summary = "show the state of the member and its cluster",
-	.notes = "Works without a quorum.\n", .run = cluster_status};
-
-static int cluster_members(struct ctx *ctx)
+VERB(cluster_members, VERB_CONNECTED)
 {
 	const json_t *status = status_get(ctx);
 
@@ -60,20 +56,10 @@ static int cluster_members(struct ctx *ctx)
 		status_print_members);
 }
 
-const struct verb verb_cluster_members = {"cluster", "members", "", 0, 0, VERB_CONNECTED,
-	.summary = "list the members", .run = cluster_members};
-
-static int cluster_wait(struct ctx *ctx)
+VERB(cluster_wait, VERB_CONNECTED | VERB_LONG | VERB_READY)
 {
 	return out_result(ctx, json_pack("{s:b}", "ready", 1), "ready\n");
 }
-
-const struct verb verb_cluster_wait = {"cluster", "wait", "", 0, 0,
-	VERB_CONNECTED | VERB_LONG | VERB_READY,
-	.summary = "wait until the member can read and write",
-	.notes = "Waits, for at most --timeout, for the member's socket and for a leader that a\n"
-		 "majority confirms.\n",
-	.run = cluster_wait};
 
 /* ---- changes -------------------------------------------------------------------- */
 
@@ -95,15 +81,8 @@ static bool is_forced(const struct ctx *ctx)
 	return opt_flag(&ctx->args, "force");
 }
 
-const struct verb verb_cluster_transfer = {"cluster", "transfer", "[NAME]", 0, 1, VERB_CONNECTED,
-	.summary = "transfer leadership to a voter, or to the best one",
-	.notes = "If leader.prefer puts another zone first, leadership returns there after\n"
-		 "leader.stable_after.\n",
-	.call = blx_leader_transfer, .run = print_changed};
-
-const struct verb verb_cluster_promote = {"cluster", "promote", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "make a learner a voter", .notes = "Waits until the learner has caught up.\n",
-	.call = blx_member_promote, .run = print_changed};
+VERB_BY(cluster_transfer, print_changed, VERB_CONNECTED, .call = blx_leader_transfer);
+VERB_BY(cluster_promote, print_changed, VERB_MEMBER, .call = blx_member_promote);
 
 /* The groups of shards follow the change afterwards. */
 static void hint_replicas(struct ctx *ctx)
@@ -118,7 +97,7 @@ static void hint_replicas(struct ctx *ctx)
 	}
 }
 
-static int cluster_demote(struct ctx *ctx)
+VERB(cluster_demote, VERB_MEMBER)
 {
 	int rv;
 
@@ -130,43 +109,20 @@ static int cluster_demote(struct ctx *ctx)
 	return rv;
 }
 
-static const struct opt opts_unvote[] = {
-	{"force", 0, NULL, "even if no majority of the remaining voters is available"},
-	{0},
-};
-
-const struct verb verb_cluster_demote = {"cluster", "demote", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "make a voter a learner",
-	.notes =
-		"Its replicas of shards then move to other members, unless groups.learners is 1.\n",
-	.opts = opts_unvote, .run = cluster_demote};
-
-static int cluster_remove(struct ctx *ctx)
+VERB(cluster_remove, VERB_MEMBER)
 {
 	ctx_call(ctx, is_forced(ctx) ? blx_member_force_remove : blx_member_remove);
 	return print_changed(ctx);
 }
 
-const struct verb verb_cluster_remove = {"cluster", "remove", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "remove a member permanently",
-	.notes = "If the member still runs, use \"cluster leave\" instead. Its replicas of shards\n"
-		 "move away first. Exit 5: that takes longer than --timeout; repeat the command.\n",
-	.opts = opts_unvote, .run = cluster_remove};
-
-static int node_set_address(struct ctx *ctx)
+VERB(node_set_address, VERB_CONNECTED)
 {
 	must(ctx, blx_member_set_address(ctx->client, ctx->args.words[0], ctx->args.words[1],
 			  ctx_left_ms(ctx), ctx->error));
 	return print_changed(ctx);
 }
 
-const struct verb verb_node_set_address = {"node", "set-address", "NAME HOST:PORT", 2, 2,
-	VERB_CONNECTED, .summary = "change the address at which the others reach a member",
-	.notes =
-		"The member itself listens where its own options say: see \"node run --listen\".\n",
-	.run = node_set_address};
-
-static int node_rotate_key(struct ctx *ctx)
+VERB(node_rotate_key, VERB_CONNECTED | VERB_HERE)
 {
 	char pin[BLX_PIN_SIZE];
 
@@ -178,13 +134,6 @@ static int node_rotate_key(struct ctx *ctx)
 	hint(ctx, "the member uses this key now, and the previous one is refused");
 	return EXIT_OK;
 }
-
-const struct verb verb_node_rotate_key = {"node", "rotate-key", "", 0, 0,
-	VERB_CONNECTED | VERB_HERE, .summary = "replace the key of this member while it runs",
-	.notes = "Prints the pin of the new key when the previous one is no longer accepted. All\n"
-		 "members must be connected. Waits up to 30s unless --timeout says otherwise; the\n"
-		 "rotation continues after that, and the same command waits for its end.\n",
-	.run = node_rotate_key};
 
 /* ---- leaving -------------------------------------------------------------------- */
 
@@ -201,7 +150,7 @@ static void on_step(int step, const char *name, void *data)
 	(void)snprintf(leaving->name, sizeof leaving->name, "%s", name);
 }
 
-static int cluster_leave(struct ctx *ctx)
+VERB(cluster_leave, VERB_CONNECTED | VERB_HERE)
 {
 	struct leaving leaving = {.step = -1};
 	blx_leave_opts opts = {sizeof opts, 0, ctx_left_ms(ctx), is_forced(ctx), on_step, &leaving};
@@ -220,15 +169,3 @@ static int cluster_leave(struct ctx *ctx)
 	}
 	return rv == 0 ? print_done(ctx, "leave", leaving.name) : fail(ctx, ctx->error);
 }
-
-static const struct opt opts_leave[] = {
-	{"deadline", 0, "DURATION", "time for its services to move (1m)"},
-	{"force", 0, NULL, "leave without a drain, and even if the majority is lost"},
-	{0},
-};
-
-const struct verb verb_cluster_leave = {"cluster", "leave", "", 0, 0, VERB_CONNECTED | VERB_HERE,
-	.summary = "remove the member at --socket permanently",
-	.notes = "Its services first move to other nodes. If some cannot, the member stays in the\n"
-		 "cluster.\n",
-	.opts = opts_leave, .run = cluster_leave};

@@ -7,12 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* clang-format off */
-#define OPT_MEMBER \
-	{"member", 0, "NAME=HOST:PORT#PIN", "a voter; may be repeated, or follow as arguments"}
-#define OPT_INSECURE {"insecure-transport", 0, NULL, "the members have no keys and do not encrypt"}
-/* clang-format on */
-
 #define CLUSTER_NAME "blixard"
 
 static const char *cluster_name(const struct ctx *ctx)
@@ -146,7 +140,7 @@ static int init_one(struct ctx *ctx)
 	return print_init(ctx, &opts);
 }
 
-static int cluster_init(struct ctx *ctx)
+VERB(cluster_init, 0)
 {
 	bool bundles = opt_flag(&ctx->args, "bundle");
 	bool has_members = ctx->args.words_count > 0 || opt_flag(&ctx->args, "member");
@@ -160,30 +154,9 @@ static int cluster_init(struct ctx *ctx)
 	return bundles ? init_bundles(ctx) : init_one(ctx);
 }
 
-static const struct opt opts_init[] = {
-	OPT_DATA_DIR,
-	{"name", 0, "NAME", "name of this member, one of --member (the only one)"},
-	{"cluster", 0, "NAME", "name of the cluster (blixard)"},
-	OPT_MEMBER,
-	{"bundle", 0, "DIR", "write a file with the keys of each member, for --from"},
-	{"from", 0, "FILE", "a file of --bundle; it is removed when the member is complete"},
-	OPT_INSECURE,
-	{0},
-};
-
-const struct verb verb_cluster_init = {"cluster", "init", "[NAME=HOST:PORT#PIN ...]", 0,
-	VERB_WORDS_ANY, 0, .summary = "bootstrap a cluster: create a member's data directory",
-	.notes = "A sole member needs no #PIN. For several, make a file for each with --bundle "
-		 "DIR,\n"
-		 "without pins, and run \"cluster init --from FILE\" on its host. Or run it on "
-		 "every\n"
-		 "host with the same list, which has the pins from \"node key\". Then run the\n"
-		 "members.\n",
-	.opts = opts_init, .run = cluster_init};
-
 /* ---- the key of a member ---------------------------------------------------------- */
 
-static int node_key(struct ctx *ctx)
+VERB(node_key, 0)
 {
 	const char *dir = ctx_data_dir(ctx);
 	char pin[BLX_PIN_SIZE];
@@ -193,14 +166,7 @@ static int node_key(struct ctx *ctx)
 		"%s\n", pin);
 }
 
-static const struct opt opts_key[] = {OPT_DATA_DIR, {0}};
-
-const struct verb verb_node_key = {"node", "key", "", 0, 0, 0,
-	.summary = "print the pin of a member's key, and make the key if needed",
-	.notes = "The pin goes into the list of members for \"cluster init\".\n", .opts = opts_key,
-	.run = node_key};
-
-static int cluster_set_addresses(struct ctx *ctx)
+VERB(cluster_set_addresses, 0)
 {
 	const char *dir = ctx_data_dir(ctx);
 	struct members all = members_read(ctx);
@@ -213,11 +179,6 @@ static int cluster_set_addresses(struct ctx *ctx)
 		  "members");
 	return rv;
 }
-
-const struct verb verb_cluster_set_addresses = {"cluster", "set-addresses", "NAME=HOST:PORT [...]",
-	1, VERB_WORDS_ANY, 0, .summary = "give a stopped member the new addresses of all members",
-	.notes = "Run it with the same list on each host, then start the members.\n",
-	.opts = opts_key, .run = cluster_set_addresses};
 
 /* ---- join --------------------------------------------------------------------- */
 
@@ -254,7 +215,7 @@ static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 	return EXIT_OK;
 }
 
-static int cluster_join(struct ctx *ctx)
+VERB(cluster_join, VERB_TIMEOUT)
 {
 	const char *name = opt_text(&ctx->args, "name");
 	blx_join_opts opts = BLX_JOIN_OPTS_INIT;
@@ -271,21 +232,6 @@ static int cluster_join(struct ctx *ctx)
 	must(ctx, blx_cluster_join(&opts, ctx->error));
 	return print_join(ctx, &opts);
 }
-
-static const struct opt opts_join[] = {
-	OPT_DATA_DIR,
-	{"token", 0, "TOKEN|-", "a token by \"token create\"; -: read it from standard input"},
-	{"address", 0, "HOST:PORT", "address of the new member for the others"},
-	{"name", 0, "NAME", "refused: the token has the name"},
-	{"via", 0, "HOST:PORT", "refused: the token has the addresses of members"},
-	{0},
-};
-
-const struct verb verb_cluster_join = {"cluster", "join", "", 0, 0, VERB_TIMEOUT,
-	.summary = "join a running cluster",
-	.notes = "The token has the name of the new member. Then run the member. If this command\n"
-		 "fails, repeat it with the same data directory.\n",
-	.opts = opts_join, .run = cluster_join};
 
 /* ---- recover ------------------------------------------------------------------- */
 
@@ -350,34 +296,7 @@ static int recover_group(struct ctx *ctx)
 	return print_plan(ctx, KEEP(ctx, plan), is_confirmed);
 }
 
-static int recover(struct ctx *ctx)
+VERB(recover, 0)
 {
 	return opt_text(&ctx->args, "group") != NULL ? recover_group(ctx) : recover_cluster(ctx);
 }
-
-static const struct opt opts_recover[] = {
-	{"from", 0, "FILE|DIR",
-		"a snapshot file, or the directory of a stopped member; repeatable"},
-	OPT_DATA_DIR,
-	{"name", 0, "NAME", "name of this member, one of --member"},
-	{"cluster", 0, "NAME", "name of the new cluster (blixard)"},
-	OPT_MEMBER,
-	OPT_INSECURE,
-	{"i-understand", 0, NULL, "recover; without this option only the plan is printed"},
-	{"accept-loss", 0, NULL, "recover even if the plan lists missing data"},
-	{"group", 0, "N", "recover only this group of shards, at the stopped member in --data-dir"},
-	{"skip-damage", 0, NULL, "also apply the log entries that follow lost ones"},
-	{0},
-};
-
-const struct verb verb_recover = {"recover", NULL, "[NAME=HOST:PORT#PIN ...]", 0, VERB_WORDS_ANY, 0,
-	.summary = "bootstrap a new cluster after the loss of a majority",
-	.notes = "All other members of the old cluster must be off, and stay off. If a majority "
-		 "of\n"
-		 "them runs, both clusters accept writes and run each service.\n"
-		 "Works offline. Data that only the lost members had is lost. The new cluster has\n"
-		 "a new id and refuses members of the old one. Give --from for each member that\n"
-		 "is left: with shards, no member needs to have all groups.\n"
-		 "--group recovers one group of shards instead, while the others run. First run\n"
-		 "\"cluster remove --force\" for its lost voters, and stop one that is left.\n",
-	.opts = opts_recover, .run = recover};

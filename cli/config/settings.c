@@ -112,7 +112,7 @@ static int get_stored(struct ctx *ctx)
 }
 
 /* Prints the effective value, also of a setting that is not set. */
-static int config_get(struct ctx *ctx)
+VERB(config_get, VERB_MEMBER)
 {
 	const char *path = ctx_format(ctx, DIRECTORY "/%s", ctx->args.words[0]);
 	blx_config config = BLX_CONFIG_INIT;
@@ -139,9 +139,6 @@ static int config_get(struct ctx *ctx)
 	return EXIT_OK;
 }
 
-const struct verb verb_config_get = {"config", "get", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "print a setting of the cluster", .opts = opts_get, .run = config_get};
-
 /* Returns the value to store. */
 static struct input parse_setting(const struct ctx *ctx, const char *name, struct input typed)
 {
@@ -162,7 +159,7 @@ static struct input parse_setting(const struct ctx *ctx, const char *name, struc
 	return (struct input){KEEP(ctx, value), strlen(value)};
 }
 
-static int config_set(struct ctx *ctx)
+VERB(config_set, VERB_MEMBER)
 {
 	const char *name = use_path(ctx);
 	const char *path = ctx->args.words[0];
@@ -172,27 +169,11 @@ static int config_set(struct ctx *ctx)
 	return out_revision(ctx, path, ctx_put(ctx, path, value.bytes, value.len));
 }
 
-static const struct opt opts_set[] = {
-	{"force", 0, NULL,
-		"store the name and the value as typed, such as those of a newer release"},
-	{0},
-};
-
-const struct verb verb_config_set = {"config", "set", "NAME VALUE", 2, 2, VERB_MEMBER,
-	.summary = "change a setting of the cluster",
-	.notes = "VALUE is like 90s, 1h30m, 1GiB, on, or eu/a,us. Each member uses the new value "
-		 "as\n"
-		 "soon as it has applied the change.\n",
-	.opts = opts_set, .run = config_set};
-
-static int config_unset(struct ctx *ctx)
+VERB(config_unset, VERB_MEMBER)
 {
 	(void)use_path(ctx);
 	return kv_rm(ctx);
 }
-
-const struct verb verb_config_unset = {"config", "unset", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "return a setting to its default", .run = config_unset};
 
 /* ---- ls ---------------------------------------------------------------------- */
 
@@ -225,7 +206,7 @@ static void add_setting(
 }
 
 /* Prints the settings that are set, then the defaults of the others. */
-static int config_ls(struct ctx *ctx)
+VERB(config_ls, VERB_MEMBER)
 {
 	const blx_list *list = ctx_list(ctx, DIRECTORY);
 	blx_config config = BLX_CONFIG_INIT;
@@ -249,6 +230,3 @@ static int config_ls(struct ctx *ctx)
 	}
 	return out_either(ctx, root, &table);
 }
-
-const struct verb verb_config_ls = {"config", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the settings and their meaning", .run = config_ls};

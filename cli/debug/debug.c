@@ -2,7 +2,7 @@
 /* debug rpc. */
 #include "cli.h"
 
-static int debug_rpc(struct ctx *ctx)
+VERB(debug_rpc, VERB_CONNECTED)
 {
 	blx_call_opts opts = {
 		sizeof opts, .timeout_ms = ctx_left_ms(ctx), .id = opt_text(&ctx->args, "id")};
@@ -19,13 +19,3 @@ static int debug_rpc(struct ctx *ctx)
 	out_value(answer, len, "\n");
 	return EXIT_OK;
 }
-
-static const struct opt opts_rpc[] = {
-	{"id", 0, "ID", "id of the call; a repeated call does not run twice"},
-	{0},
-};
-
-const struct verb verb_debug_rpc = {"debug", "rpc", "MEMBER FUNCTION [TEXT]", 2, 3, VERB_CONNECTED,
-	.summary = "call a function that a program serves at its member",
-	.notes = "Prints the answer. Every member serves \"ping\".\n", .opts = opts_rpc,
-	.run = debug_rpc};

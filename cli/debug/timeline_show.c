@@ -55,7 +55,7 @@ static void print(const struct ctx *ctx, blx_timeline *timeline)
 	}
 }
 
-static int debug_timeline(struct ctx *ctx)
+VERB(debug_timeline, VERB_MEMBER | VERB_DRAWS)
 {
 	uint64_t ago_ms =
 		arg_quantity(ctx, "since", BLX_QUANTITY_DURATION, 1, UINT64_C(365) * CTX_DAY_MS, 0);
@@ -78,15 +78,3 @@ static int debug_timeline(struct ctx *ctx)
 	print(ctx, timeline);
 	return EXIT_OK;
 }
-
-static const struct opt opts_timeline[] = {
-	{"from", 0, "DIR,...", "read these data directories, and ask no member"},
-	{"since", 0, "DURATION", "only events that are at most this old"},
-	{0},
-};
-
-const struct verb verb_debug_timeline = {"debug", "timeline", "", 0, 0, VERB_MEMBER | VERB_DRAWS,
-	.summary = "show what happened on all members, in order",
-	.notes = "Merges the black boxes of the members, by their clocks. Needs no quorum.\n"
-		 "-o svg and -o html draw who led, voted, and lost a connection.\n",
-	.opts = opts_timeline, .run = debug_timeline};

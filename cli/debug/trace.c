@@ -67,7 +67,7 @@ static int trace_put(const struct ctx *ctx, const char *path, const struct input
 	return fail(ctx, ctx->error);
 }
 
-static int debug_trace(struct ctx *ctx)
+VERB(debug_trace, VERB_MEMBER)
 {
 	struct input value;
 
@@ -77,8 +77,3 @@ static int debug_trace(struct ctx *ctx)
 	ctx_connect(ctx);
 	return trace_put(ctx, ctx->args.words[1], ctx->args.words_count > 2 ? &value : NULL);
 }
-
-const struct verb verb_debug_trace = {"debug", "trace", "put PATH [VALUE|-]", 2, 3, VERB_MEMBER,
-	.summary = "write a value, and show each step of the write with its time",
-	.notes = "Without VALUE, it writes the present value again, or an empty one.\n",
-	.run = debug_trace};

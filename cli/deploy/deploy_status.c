@@ -15,7 +15,7 @@ static void add_copies(struct out_table *table, const json_t *status)
 	status_add_cell(table, json_object_get(json_object_get(status, "definition"), "copies"));
 }
 
-static int deploy_ls(struct ctx *ctx)
+VERB(deploy_ls, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
 		{"COPIES", NULL, add_copies}, {"READY", "ready"}, {"UPDATED", "updated"},
@@ -25,9 +25,6 @@ static int deploy_ls(struct ctx *ctx)
 
 	return status_show_rows(ctx, root, "deployments", columns);
 }
-
-const struct verb verb_deploy_ls = {"deploy", "ls", "", 0, 0, VERB_CONNECTED,
-	.summary = "list the deployments", .opts = opts_consistent, .run = deploy_ls};
 
 static void add_ready(struct out_table *table, const json_t *copy)
 {
@@ -60,7 +57,7 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	}
 }
 
-static int deploy_status(struct ctx *ctx)
+VERB(deploy_status, VERB_CONNECTED)
 {
 	struct stale stale;
 	json_t *status = read_status(ctx, &stale);
@@ -68,12 +65,6 @@ static int deploy_status(struct ctx *ctx)
 
 	return stale_exit_code(&stale, rv, status_flag(status, "settled"));
 }
-
-const struct verb verb_deploy_status = {"deploy", "status", "NAME", 1, 1, VERB_CONNECTED,
-	.summary = "show the rollout and the copies of a deployment",
-	.notes = "Exit 1: not all copies are ready and of the current version. Exit 3: the member\n"
-		 "has no leader, so the state is stale.\n",
-	.opts = opts_consistent, .run = deploy_status};
 
 static void add_cause(struct out_table *table, const json_t *version)
 {
@@ -83,7 +74,7 @@ static void add_cause(struct out_table *table, const json_t *version)
 		table, from != 0 ? "%s (as %lld)" : "%s", status_text(version, "cause"), from);
 }
 
-static int deploy_history(struct ctx *ctx)
+VERB(deploy_history, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"VERSION", "version"},
 		{"CREATED", "created_at", status_add_text}, {"CAUSE", NULL, add_cause},
@@ -94,7 +85,3 @@ static int deploy_history(struct ctx *ctx)
 
 	return status_show_rows(ctx, json_pack("{s:O}", "versions", versions), "versions", columns);
 }
-
-const struct verb verb_deploy_history = {"deploy", "history", "NAME", 1, 1, VERB_CONNECTED,
-	.summary = "list the last versions of a deployment", .opts = opts_consistent,
-	.run = deploy_history};

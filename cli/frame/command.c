@@ -19,7 +19,7 @@ static int take_option(struct line *line, int argc, char **argv, int *i)
 	const char *meant;
 	int rv;
 
-	if (line->ctx->verb != NULL && line->ctx->verb->opts != NULL) {
+	if (line->ctx->verb != NULL) {
 		tables[0] = line->ctx->verb->opts;
 		tables[1] = verb_opts_common;
 	}
@@ -138,13 +138,13 @@ static int run_verb(struct ctx *ctx)
 
 	check_line(ctx);
 	ctx_settle(ctx);
-	if ((verb->flags & VERB_CONNECTED) == VERB_CONNECTED) {
+	if ((verb->code->flags & VERB_CONNECTED) == VERB_CONNECTED) {
 		ctx_connect(ctx);
 	}
-	if (verb->call != NULL) {
-		ctx_call(ctx, verb->call);
+	if (verb->code->call != NULL) {
+		ctx_call(ctx, verb->code->call);
 	}
-	return verb->run != NULL ? verb->run(ctx) : out_done(ctx);
+	return verb->code->run != NULL ? verb->code->run(ctx) : out_done(ctx);
 }
 
 /* systemctl takes the name of the unit. */
@@ -216,14 +216,11 @@ static int run(struct ctx *ctx, int argc, char **argv)
 	return rv;
 }
 
-static int version(struct ctx *ctx)
+VERB(version, 0)
 {
 	return out_result(
 		ctx, json_pack("{s:s}", "version", blx_version()), "blixard %s\n", blx_version());
 }
-
-const struct verb verb_version = {
-	"version", NULL, "", 0, 0, 0, .summary = "print the version", .run = version};
 
 int command_run(int argc, char **argv, blx_client *shared)
 {

@@ -58,7 +58,7 @@ static void take_address(struct ctx *ctx)
 /* Leaves the format in lower case for the verbs that look at the option. */
 static void take_format(struct ctx *ctx)
 {
-	bool draws = (ctx->verb->flags & VERB_DRAWS) != 0;
+	bool draws = (ctx->verb->code->flags & VERB_DRAWS) != 0;
 	const char *third = strcmp(ctx->verb->noun, "dump") == 0 ? "yaml" : NULL;
 	const char *const formats[] = {
 		"table", "json", draws ? "svg" : third, draws ? "html" : NULL, NULL};
@@ -78,7 +78,7 @@ void ctx_settle(struct ctx *ctx)
 	ctx->timeout_ms = arg_duration_or_ms(ctx, "timeout", 1, BLX_TIMEOUT_DEFAULT_MS);
 	ctx_restart(ctx);
 	take_address(ctx);
-	if (opt_flag(&ctx->args, "dev") && (ctx->verb->flags & VERB_MEMBER) != 0) {
+	if (opt_flag(&ctx->args, "dev") && (ctx->verb->code->flags & VERB_MEMBER) != 0) {
 		dev_check_client(ctx);
 	}
 }
@@ -162,7 +162,7 @@ blx_client_opts ctx_client_opts(const struct ctx *ctx)
 	opts.credentials = ctx->credentials;
 	opts.other_credentials = opt_text(&ctx->args, "other-credentials");
 	opts.zone = text_or(opt_text(&ctx->args, "zone"), text_or(getenv("BLIXARD_ZONE"), NULL));
-	opts.only_address = ctx->verb != NULL && (ctx->verb->flags & VERB_HERE) != 0;
+	opts.only_address = ctx->verb != NULL && (ctx->verb->code->flags & VERB_HERE) != 0;
 	return opts;
 }
 
@@ -200,7 +200,8 @@ void ctx_connect(struct ctx *ctx)
 	blx_client_opts opts = ctx_client_opts(ctx);
 	char text[ADDRESS_SIZE];
 	const char *address = ctx->socket != ctx->credentials ? text : NULL;
-	bool waits = opt_flag(&ctx->args, "wait-ready") || (ctx->verb->flags & VERB_READY) != 0;
+	bool waits =
+		opt_flag(&ctx->args, "wait-ready") || (ctx->verb->code->flags & VERB_READY) != 0;
 	blx_client *client = ctx->shared;
 
 	if (ctx->client != NULL) {
@@ -209,7 +210,7 @@ void ctx_connect(struct ctx *ctx)
 	if (address != NULL && address_of(ctx, text) != 0) {
 		quit(ctx, EXIT_USAGE);
 	}
-	REFUSE_IF(ctx, address == NULL && (ctx->verb->flags & VERB_HERE) != 0,
+	REFUSE_IF(ctx, address == NULL && (ctx->verb->code->flags & VERB_HERE) != 0,
 		"which member? Name it with --socket tls://HOST:PORT");
 	if (client == NULL && (waits ? wait_connected(ctx, address, &client, ctx->error)
 				     : blx_client_open(address, &opts, &client, ctx->error)) != 0) {

@@ -67,7 +67,7 @@ static void remember(struct said *said, const char *part, size_t len)
 /* Returns whether the first argument alone is what the verb is about. */
 static bool has_object(const struct ctx *ctx)
 {
-	if ((ctx->verb->flags & VERB_SAME) != 0) {
+	if ((ctx->verb->code->flags & VERB_SAME) != 0) {
 		return ctx->args.words_count == 1;
 	}
 	return ctx->args.words_count > 0 && ctx->verb->words_max != VERB_WORDS_ANY;

@@ -63,8 +63,7 @@ void help_print(FILE *to, const char *noun, const struct verb *verb)
 {
 	if (verb != NULL) {
 		fprintf(to, "usage: blixard %s%s%s [OPTION ...]\n%s.\n%s\n", VERB_TITLE(verb),
-			verb->words[0] != '\0' ? " " : "", verb->words, verb->summary,
-			verb->notes != NULL ? verb->notes : "");
+			verb->words[0] != '\0' ? " " : "", verb->words, verb->summary, verb->notes);
 		print_opts(to, verb);
 	} else if (noun != NULL) {
 		fprintf(to, "usage: blixard %s VERB [ARGUMENT ...] [OPTION ...]\n\n", noun);

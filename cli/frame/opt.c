@@ -81,7 +81,6 @@ static void unknown_long(
 
 /* getopt_long() returns this plus the index of a long option. It is above all characters. */
 #define LONG_BASE 0x200000
-#define OPTS_MAX  64
 
 /* The tables in the forms that getopt_long() takes. */
 struct syntax {

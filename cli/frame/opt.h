@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define OPTS_MAX       64 /* of one verb, with the common ones */
 #define OPT_UNKNOWN    (-2)
 #define OPT_FAULT_SIZE 320
 

@@ -86,8 +86,8 @@ static json_t *shown_json(const struct ctx *ctx, int kind, const void *value, si
 /* shown_json() with the computed fields of the verb. data is from begin_output(). */
 static json_t *entry_json(const struct ctx *ctx, const blx_list_entry *entry, const void *data)
 {
-	const struct record_more *more = ctx->verb->data;
-	json_t *root = shown_json(ctx, ctx->verb->record, entry->value, entry->value_len);
+	const struct record_more *more = ctx->verb->code->data;
+	json_t *root = shown_json(ctx, ctx->verb->code->record, entry->value, entry->value_len);
 
 	if (more != NULL && json_is_object(root)) {
 		more->fill(ctx, entry->name, root, data);
@@ -144,7 +144,7 @@ static void print_table(const struct ctx *ctx, const blx_list *list, const void 
 	struct out_table table = out_table_of("NAME", NULL);
 	const char *const *field;
 
-	for (field = kinds[ctx->verb->record].columns; *field != NULL; field++) {
+	for (field = kinds[ctx->verb->code->record].columns; *field != NULL; field++) {
 		add_head(ctx, &table, *field);
 	}
 	add_head(ctx, &table, "note");
@@ -158,7 +158,7 @@ static void print_table(const struct ctx *ctx, const blx_list *list, const void 
 		root = entry_json(ctx, &entry, data);
 		show_driver(root);
 		out_table_add(&table, entry.name);
-		for (field = kinds[ctx->verb->record].columns; *field != NULL; field++) {
+		for (field = kinds[ctx->verb->code->record].columns; *field != NULL; field++) {
 			status_add_json(&table, json_object_get(root, *field));
 		}
 		out_table_add(&table, note_of(root));
@@ -214,9 +214,9 @@ static struct stale begin_read(struct ctx *ctx, int kind, const char *path)
 /* Follows a successful read. Returns the data for the computed fields. */
 static const void *begin_output(struct ctx *ctx)
 {
-	const struct record_more *more = ctx->verb->data;
+	const struct record_more *more = ctx->verb->code->data;
 
-	if (!ctx->json && says_what_runs(ctx->verb->record)) {
+	if (!ctx->json && says_what_runs(ctx->verb->code->record)) {
 		(void)record_warn_elsewhere(ctx);
 	}
 	return more != NULL && more->begin != NULL ? more->begin(ctx) : NULL;
@@ -224,8 +224,8 @@ static const void *begin_output(struct ctx *ctx)
 
 int record_verb_ls(struct ctx *ctx)
 {
-	struct stale stale = begin_read(ctx, ctx->verb->record, NULL);
-	const blx_list *list = ctx_list(ctx, kinds[ctx->verb->record].dir);
+	struct stale stale = begin_read(ctx, ctx->verb->code->record, NULL);
+	const blx_list *list = ctx_list(ctx, kinds[ctx->verb->code->record].dir);
 	const void *data = begin_output(ctx);
 
 	if (ctx->json) {
@@ -270,8 +270,8 @@ const char *record_path(const struct ctx *ctx, int kind)
 
 int record_verb_show(struct ctx *ctx)
 {
-	const char *path = record_path(ctx, ctx->verb->record);
-	struct stale stale = begin_read(ctx, ctx->verb->record, path);
+	const char *path = record_path(ctx, ctx->verb->code->record);
+	struct stale stale = begin_read(ctx, ctx->verb->code->record, path);
 	blx_list_entry entry = {.name = ctx->args.words[0]};
 	blx_value *value;
 	json_t *root;

@@ -4,15 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define VERB(name) extern const struct verb verb_##name;
-#include "verbs.def"
-#undef VERB
-
-#define VERB(name) &verb_##name,
-const struct verb *const verbs[] = {
-#include "verbs.def" /* NOLINT(readability-duplicate-include): with another VERB() */
-	NULL};
-
 const struct opt verb_opts_common[] = {
 	{"output", 'o', "table|json", "output format of results and errors (table)"},
 	{"socket", 0, "PATH", "the member's socket (BLIXARD_SOCKET, /run/blixard/blixard.sock)"},
@@ -26,28 +17,6 @@ const struct opt verb_opts_common[] = {
 	{"help", 'h', NULL, "print this help"},
 	{0},
 };
-
-const struct opt opts_consistent[] = {OPT_CONSISTENT, {0}};
-
-const struct opt opts_get[] = {
-	OPT_CONSISTENT,
-	{"max-age-ms", 0, "N", "read a value that is at most N milliseconds old"},
-	{"local", 0, NULL, "read this member's replica, which may be outdated (default)"},
-	{"rev-info", 0, NULL, "print revisions on standard error"},
-	{"min-revision", 0, "N", "wait until the member has this revision of the store"},
-	{0},
-};
-
-const struct opt opts_ls[] = {
-	{"tree", 'r', NULL, "list everything below the path, not only the children"},
-	{"values", 0, NULL, "show revisions and values"},
-	{"limit", 0, "N", "list at most N; prints the --after for the next page"},
-	{"after", 0, "NAME", "begin after this name"},
-	OPT_CONSISTENT,
-	{0},
-};
-
-const struct opt opts_wait[] = {OPT_WAIT, {0}};
 
 const struct verb *verb_find(const char *noun, const char *name)
 {
@@ -80,10 +49,10 @@ bool verb_takes(const struct verb *verb, const struct opt *opt)
 	if (strcmp(opt->name, "socket") == 0 || strcmp(opt->name, "credentials") == 0 ||
 		strcmp(opt->name, "other-credentials") == 0 || strcmp(opt->name, "zone") == 0 ||
 		strcmp(opt->name, "wait-ready") == 0 || strcmp(opt->name, "dev") == 0) {
-		return (verb->flags & VERB_MEMBER) != 0;
+		return (verb->code->flags & VERB_MEMBER) != 0;
 	}
 	if (strcmp(opt->name, "timeout") == 0) {
-		return (verb->flags & (VERB_MEMBER | VERB_TIMEOUT)) != 0;
+		return (verb->code->flags & (VERB_MEMBER | VERB_TIMEOUT)) != 0;
 	}
 	return true;
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A verb is declared once, beside its function, and has a line in verbs.def. Parsing, help and
- * completion know only these declarations. */
+/* A verb is declared once, with its arguments, options and help, on the page of its noun in
+ * docs/commands. The build makes the table of these. Parsing, help and completion know only
+ * that table. */
 #ifndef BLX_CLI_VERB_H
 #define BLX_CLI_VERB_H
 
-#include "verb_opts.h"
+#include "opt.h"
 
 #include <blixard/blixard.h>
 
@@ -25,26 +26,39 @@ enum verb_flags {
 typedef int (*verb_call)(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
+struct verb_code {
+	int (*run)(struct ctx *ctx); /* returns the exit code; NULL: out_done() */
+	unsigned flags;              /* enum verb_flags */
+	verb_call call;              /* precedes run */
+	const void *data;            /* for a function that serves several verbs */
+	int record;                  /* enum blx_record_kind, if run serves several kinds */
+};
+
+/* Gives the verb "kv put", here kv_put, its function, its flags and further fields. */
+#define VERB_BY(name, run, ...) const struct verb_code verb_##name = {run, __VA_ARGS__}
+/* The same as the head of the verb's own function, whose parameter is ctx. */
+#define VERB(name, ...)                                                                            \
+	static int name(struct ctx *ctx);                                                          \
+	VERB_BY(name, name, __VA_ARGS__);                                                          \
+	static int name(struct ctx *ctx)
+/* For a verb that is only a verb_call. */
+#define VERB_CALLS(name, function) VERB_BY(name, NULL, VERB_MEMBER, function)
+/* The data of verbs that differ only in their public call: a pointer to a constant of that type. */
+#define VERB_DATA(type, function) (&(const type){function})
+
+#define VERB_WORDS_ANY            ((size_t)-1)
+
 struct verb {
 	const char *noun;
 	const char *name;  /* NULL: the noun is the verb */
 	const char *words; /* the arguments, as the usage line shows them */
 	size_t words_min;
 	size_t words_max;
-	unsigned flags; /* enum verb_flags */
 	const char *summary;
-	const char *notes;           /* more text for its help; may be NULL */
-	const struct opt *opts;      /* its own options; may be NULL */
-	int (*run)(struct ctx *ctx); /* returns the exit code */
-	verb_call call;              /* precedes run; without run, the verb prints nothing else */
-	const void *data;            /* for a function that serves several verbs */
-	int record;                  /* enum blx_record_kind, if run serves several kinds */
+	const char *notes;      /* more lines for its help */
+	const struct opt *opts; /* its own options */
+	const struct verb_code *code;
 };
-
-/* The data of verbs that differ only in their public call: a pointer to a constant of that type. */
-#define VERB_CALL(type, function) (&(const type){function})
-
-#define VERB_WORDS_ANY            ((size_t)-1)
 
 /* Ends with NULL. */
 extern const struct verb *const verbs[];

@@ -20,7 +20,7 @@ static int wait_for(struct ctx *ctx, uint64_t run)
 	return code;
 }
 
-static int job_wait(struct ctx *ctx)
+VERB(job_wait, VERB_MEMBER | VERB_LONG)
 {
 	uint64_t run = arg_number(ctx, "run", 1, INT64_MAX, 0);
 
@@ -29,14 +29,7 @@ static int job_wait(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-static const struct opt opts_one_run[] = {
-	{"run", 0, "N", "the number of the run (the latest)"}, {0}};
-
-const struct verb verb_job_wait = {"job", "wait", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "wait for the end of a run (for ever without --timeout)",
-	.notes = "Exit 1: the run has not succeeded.\n", .opts = opts_one_run, .run = job_wait};
-
-static int job_run(struct ctx *ctx)
+VERB(job_run, VERB_CONNECTED | VERB_LONG)
 {
 	uint64_t run = 0;
 
@@ -47,14 +40,7 @@ static int job_run(struct ctx *ctx)
 	return out_result(ctx, json_pack("{s:I}", "run", (json_int_t)run), "%" PRIu64 "\n", run);
 }
 
-static const struct opt opts_run[] = {{"wait", 0, NULL, "wait for the end of the run"}, {0}};
-
-const struct verb verb_job_run = {"job", "run", "NAME", 1, 1, VERB_CONNECTED | VERB_LONG,
-	.summary = "run a job now, or after its active run, and print the number of the run",
-	.notes = "Exit 1, with --wait: the run has not succeeded.\n", .opts = opts_run,
-	.run = job_run};
-
-static int wait_stopped(struct ctx *ctx)
+VERB(job_stop, VERB_MEMBER | VERB_LONG, .call = blx_job_stop)
 {
 	int code = opt_flag(&ctx->args, "wait") ? wait_for(ctx, 0) : 0;
 
@@ -62,15 +48,8 @@ static int wait_stopped(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-const struct verb verb_job_stop = {"job", "stop", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "stop the active and the queued run of a job", .opts = opts_run,
-	.call = blx_job_stop, .run = wait_stopped};
-
-const struct verb verb_job_suspend = {"job", "suspend", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "let the calendar start no runs until \"job resume\"", .call = blx_job_suspend};
-
-const struct verb verb_job_resume = {"job", "resume", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "follow the calendar again, from now on", .call = blx_job_resume};
+VERB_CALLS(job_suspend, blx_job_suspend);
+VERB_CALLS(job_resume, blx_job_resume);
 
 /* ---- definitions ---------------------------------------------------------------- */
 
@@ -92,7 +71,7 @@ static const char *definition_of(const struct ctx *ctx, const blx_record *servic
 	return ctx_dump(ctx, KEEP(ctx, fields));
 }
 
-static int job_define(struct ctx *ctx)
+VERB(job_define, VERB_MEMBER)
 {
 	const blx_record *service = definition_of_service(ctx);
 	int code;
@@ -104,31 +83,7 @@ static int job_define(struct ctx *ctx)
 	return diff_done(ctx, "replaced the whole definition", must_answer(ctx, code));
 }
 
-static const struct opt opts_define[] = {
-	{"calendar", 0, "EVENT",
-		"when it runs, as in systemd.time(7); in UTC unless it names a zone"},
-	{"run-timeout", 0, "DURATION", "a run is stopped after this long (never)"},
-	{"overlap", 0, "skip|queue|replace", "what a due time does during a run (skip)"},
-	{"missed", 0, "run|skip", "what follows from due times that were missed (one run)"},
-	{"history", 0, "N", "ended runs that are kept (10)"},
-	{"suspended", 0, NULL, "only \"job run\" starts it"},
-	{"unit", 0, "UNIT", "the unit of the service manager (NAME.service)"},
-	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"},
-	OPTS_SERVICE,
-	{0},
-};
-
-const struct verb verb_job_define = {"job", "define", "NAME [-- PROGRAM [ARGUMENT ...]]", 1,
-	VERB_WORDS_ANY, VERB_MEMBER, .summary = "define a job, or replace its whole definition",
-	.notes =
-		"Without --calendar it runs once, now. For example:\n"
-		"job define backup --calendar \"Mon..Fri 03:00\" --run-timeout 1h -- /opt/backup\n",
-	.opts = opts_define, .run = job_define};
-
-const struct verb verb_job_rm = {"job", "rm", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "remove a job between two runs, with its history",
-	.notes = "An installed unit stays gated until \"svc release UNIT\".\n",
-	.call = blx_job_remove};
+VERB_CALLS(job_rm, blx_job_remove);
 
 /* ---- showing -------------------------------------------------------------------- */
 
@@ -155,7 +110,7 @@ static void add_last_run(struct out_table *table, const json_t *runs)
 	out_table_add(table, status_text(json_array_get(runs, json_array_size(runs) - 1), "state"));
 }
 
-static int job_ls(struct ctx *ctx)
+VERB(job_ls, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
 		{"CALENDAR", "calendar", status_add_text}, {"NEXT", NULL, add_next},
@@ -164,9 +119,6 @@ static int job_ls(struct ctx *ctx)
 
 	return status_show_rows(ctx, json_pack("{s:o}", "jobs", job_read(ctx)), "jobs", columns);
 }
-
-const struct verb verb_job_ls = {"job", "ls", "", 0, 0, VERB_CONNECTED, .summary = "list the jobs",
-	.opts = opts_consistent, .run = job_ls};
 
 static const struct status_column run_columns[] = {{"RUN", "number"}, {"STATE", "state"},
 	{"STARTED", "started_at", status_add_text}, {"ENDED", "ended_at", status_add_text},
@@ -200,15 +152,10 @@ static void print_job(const struct ctx *ctx, const json_t *job)
 	}
 }
 
-static int job_status(struct ctx *ctx)
+VERB(job_status, VERB_CONNECTED)
 {
 	return out_show(ctx, job_read(ctx), print_job);
 }
-
-const struct verb verb_job_status = {"job", "status", "NAME", 1, 1, VERB_CONNECTED,
-	.summary = "show the calendar and the last runs of a job",
-	.notes = "\"svc show NAME\" shows what it runs.\n", .opts = opts_consistent,
-	.run = job_status};
 
 /* ---- logs ----------------------------------------------------------------------- */
 
@@ -230,7 +177,7 @@ static int print_entry(const void *bytes, size_t len, int is_note, void *data)
 	return ferror(stdout) != 0;
 }
 
-static int job_logs(struct ctx *ctx)
+VERB(job_logs, VERB_MEMBER | VERB_LONG)
 {
 	uint64_t run = arg_number(ctx, "run", 1, INT64_MAX, 0);
 	int rv;
@@ -241,8 +188,3 @@ static int job_logs(struct ctx *ctx)
 		ctx->timeout_ms, stopper_fd(), print_entry, ctx, ctx->error);
 	return rv == 0 ? EXIT_OK : fail(ctx, ctx->error);
 }
-
-const struct verb verb_job_logs = {"job", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "print the journal of one run, from its node",
-	.notes = "\"svc logs NAME --follow\" follows the runs from node to node.\n",
-	.opts = opts_one_run, .run = job_logs};

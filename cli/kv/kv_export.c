@@ -36,7 +36,7 @@ static int print_values(const struct ctx *ctx, blx_export *values)
 	return EXIT_OK;
 }
 
-static int kv_export(struct ctx *ctx)
+VERB(kv_export, VERB_MEMBER | VERB_LONG)
 {
 	const char *path = arg_word(ctx, 0, "/");
 	blx_export *values = NULL;
@@ -49,12 +49,3 @@ static int kv_export(struct ctx *ctx)
 	must(ctx, blx_export_open(ctx->client, path, ctx_left_ms(ctx), &values, ctx->error));
 	return print_values(ctx, KEEP(ctx, values));
 }
-
-const struct verb verb_kv_export = {"kv", "export", "[PATH]", 0, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "print all values at and below a path, as JSON lines",
-	.notes = "The values are of one revision, or of one consistent cut of the shards. The "
-		 "whole\n"
-		 "store leaves out the system's paths below /: unless PATH names them. Takes up "
-		 "to\n"
-		 "1m unless --timeout says otherwise.\n",
-	.run = kv_export};

@@ -115,7 +115,7 @@ static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 	return rv != EXIT_OK ? rv : printed;
 }
 
-static int kv_import(struct ctx *ctx)
+VERB(kv_import, VERB_MEMBER | VERB_LONG)
 {
 	const char *prefix = opt_text(&ctx->args, "prefix");
 	blx_import *import = NULL;
@@ -129,20 +129,3 @@ static int kv_import(struct ctx *ctx)
 	run_release(ctx); /* the input may be large */
 	return write_all(ctx, import, skip_invalid(ctx, KEEP(ctx, import)));
 }
-
-static const struct opt opts_import[] = {
-	{"prefix", 0, "PREFIX", "put the values below this path"},
-	{"skip-invalid", 0, NULL, "list the keys that cannot be imported, and import the others"},
-	{"dry-run", 0, NULL, "only check the input"},
-	{0},
-};
-
-const struct verb verb_kv_import = {"kv", "import", "[FILE|-]", 0, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "import the values of an export from blixard, etcd or Consul",
-	.notes = "Reads the output of \"kv export\", \"etcdctl get --prefix -w json\" or \"consul "
-		 "kv\n"
-		 "export\". Checks all of it first. Then writes it in batches, and overwrites "
-		 "existing\n"
-		 "values. If a batch fails, it prints what was written. --timeout limits each "
-		 "batch.\n",
-	.opts = opts_import, .run = kv_import};

@@ -181,12 +181,7 @@ int kv_get(struct ctx *ctx)
 	return rv;
 }
 
-const struct verb verb_kv_get = {"kv", "get", "PATH ...", 1, VERB_WORDS_ANY,
-	VERB_MEMBER | VERB_SAME, .summary = "write a value to standard output",
-	.notes = "With several paths: a table of their values, all at one revision. Paths without "
-		 "a\n"
-		 "value have the revision \"-\".\n",
-	.opts = opts_get, .run = kv_get};
+VERB_BY(kv_get, kv_get, VERB_MEMBER | VERB_SAME);
 
 /* ---- ls ---------------------------------------------------------------------- */
 
@@ -237,5 +232,4 @@ int kv_ls(struct ctx *ctx)
 	return print_list(ctx, path, KEEP(ctx, list));
 }
 
-const struct verb verb_kv_ls = {"kv", "ls", "[PATH]", 0, 1, VERB_MEMBER,
-	.summary = "list the children of a path", .opts = opts_ls, .run = kv_ls};
+VERB_BY(kv_ls, kv_ls, VERB_MEMBER);

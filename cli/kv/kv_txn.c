@@ -74,7 +74,7 @@ static int print_result(
 					    ops));
 }
 
-static int kv_txn(struct ctx *ctx)
+VERB(kv_txn, VERB_MEMBER)
 {
 	const char *name = arg_word(ctx, 0, "-");
 	struct input input = input_text(ctx, name, FILE_SIZE_MAX);
@@ -92,20 +92,3 @@ static int kv_txn(struct ctx *ctx)
 	blx_txn_result_free(result);
 	return rv;
 }
-
-const struct verb verb_kv_txn = {"kv", "txn", "[FILE|-]", 0, 1, VERB_MEMBER,
-	.summary = "commit a transaction",
-	.notes = "Guards and operations, one per line, applied as one change or not at all:\n"
-		 "  if-absent PATH        put PATH VALUE\n"
-		 "  if-exists PATH        rm PATH\n"
-		 "  if-value PATH VALUE   rm-tree PATH\n"
-		 "  if-rev PATH N         get PATH\n"
-		 "  if-version PATH N     the value was written N times\n"
-		 "  if-fields PATH JSON   the value is a JSON object with these fields\n"
-		 "  if-children PATH N    the path has N children; also if-fewer, if-more\n"
-		 "  put-while PATH VALUE  the value lives while the guards up to its \"end\" hold\n"
-		 "  any, all, none        the guards up to the next \"end\" count as one\n"
-		 "  else                  the operations after it apply if a guard does not hold\n"
-		 "Write an argument with spaces as a JSON string, or as 'two words'. # begins a\n"
-		 "comment. Exit 5: a guard does not hold, and there is no else.\n",
-	.run = kv_txn};

@@ -6,11 +6,6 @@
 
 #include <unistd.h>
 
-/* clang-format off */
-#define OPT_LEASE {"lease", 0, "ID", "remove the value when this lease ends"}
-#define OPT_VALUE_TTL {"ttl", 0, "TIME", "remove the value after this time, 100ms to 24h"}
-/* clang-format on */
-
 /* Reads --lease, --ttl and the value, and connects. */
 static struct input write_begin(struct ctx *ctx, blx_write_opts *opts)
 {
@@ -36,7 +31,7 @@ static struct input write_begin(struct ctx *ctx, blx_write_opts *opts)
 }
 
 /* Writes under the condition that the options name, if any. */
-static int kv_put(struct ctx *ctx)
+VERB(kv_put, VERB_MEMBER)
 {
 	uint64_t expect_revision = arg_number(ctx, "rev", 0, UINT64_MAX, 0);
 	const char *expect = opt_text(&ctx->args, "expect");
@@ -65,37 +60,12 @@ static int kv_put(struct ctx *ctx)
 	return code == 0 ? out_revision(ctx, path, revision) : fail_met(ctx, ctx->error, met);
 }
 
-static const struct opt opts_put[] = {
-	{"if-absent", 0, NULL, "exit 5 if the path has a value"},
-	OPT_LEASE,
-	OPT_VALUE_TTL,
-	{0},
-};
-
-const struct verb verb_kv_put = {"kv", "put", "PATH [VALUE|-]", 1, 2, VERB_MEMBER,
-	.summary = "set a value",
-	.notes = "Without VALUE, or with -, the value is read from standard input.\n",
-	.opts = opts_put, .run = kv_put};
-
-static int kv_cas(struct ctx *ctx)
+VERB(kv_cas, VERB_MEMBER)
 {
 	REFUSE_IF(ctx, opt_flag(&ctx->args, "expect") == opt_flag(&ctx->args, "rev"),
 		"needs one of --expect VALUE and --rev N");
 	return kv_put(ctx);
 }
-
-static const struct opt opts_cas[] = {
-	{"expect", 0, "VALUE", "the expected value"},
-	{"rev", 0, "N", "the expected revision of the last change; 0: no value"},
-	OPT_LEASE,
-	OPT_VALUE_TTL,
-	{0},
-};
-
-const struct verb verb_kv_cas = {"kv", "cas", "PATH NEW|-", 2, 2, VERB_MEMBER,
-	.summary = "set a value if the current one is as expected",
-	.notes = "Needs one of --expect and --rev. Exit 5: another value or revision.\n",
-	.opts = opts_cas, .run = kv_cas};
 
 /* Returns whether the subtree is in several groups, and is to be removed in parts. */
 static bool is_sharded(const struct ctx *ctx, const char *path)
@@ -139,10 +109,4 @@ int kv_rm(struct ctx *ctx)
 	return rv == 0 ? out_revision(ctx, path, revision) : fail(ctx, ctx->error);
 }
 
-static const struct opt opts_rm[] = {
-	{"recursive", 'r', NULL, "also remove everything below the path"},
-	{0},
-};
-
-const struct verb verb_kv_rm = {"kv", "rm", "PATH", 1, 1, VERB_MEMBER, .summary = "remove a value",
-	.opts = opts_rm, .run = kv_rm};
+VERB_BY(kv_rm, kv_rm, VERB_MEMBER);

@@ -36,7 +36,7 @@ blx_lease_opts lease_options(const struct ctx *ctx)
 
 /* ---- one of them ---------------------------------------------------------------- */
 
-static int lease_grant(struct ctx *ctx)
+VERB(lease_grant, VERB_MEMBER)
 {
 	blx_lease_opts opts = lease_options(ctx);
 	const char *text;
@@ -49,18 +49,11 @@ static int lease_grant(struct ctx *ctx)
 	return out_result(ctx, json_pack("{s:s}", "lease", text), "%s\n", text);
 }
 
-static const struct opt opts_grant[] = {OPT_TTL, OPT_HOLDER, {0}};
-
-const struct verb verb_lease_grant = {"lease", "grant", "", 0, 0, VERB_MEMBER,
-	.summary = "create a lease and print its id",
-	.notes = "The lease expires after --ttl unless \"lease keep\" renews it.\n",
-	.opts = opts_grant, .run = lease_grant};
-
 typedef int (*lease_call)(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_error *error);
 
 static int with_id(struct ctx *ctx)
 {
-	const lease_call *call = ctx->verb->data;
+	const lease_call *call = ctx->verb->code->data;
 	uint64_t id;
 
 	REFUSE_IF(ctx, !lease_parse_id(ctx->args.words[0], &id),
@@ -70,13 +63,8 @@ static int with_id(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-const struct verb verb_lease_keep = {"lease", "keep", "ID", 1, 1, VERB_MEMBER,
-	.summary = "renew a lease once", .run = with_id,
-	.data = VERB_CALL(lease_call, blx_lease_renew)};
-
-const struct verb verb_lease_revoke = {"lease", "revoke", "ID", 1, 1, VERB_MEMBER,
-	.summary = "end a lease and remove the values bound to it", .run = with_id,
-	.data = VERB_CALL(lease_call, blx_lease_revoke)};
+VERB_BY(lease_keep, with_id, VERB_MEMBER, .data = VERB_DATA(lease_call, blx_lease_renew));
+VERB_BY(lease_revoke, with_id, VERB_MEMBER, .data = VERB_DATA(lease_call, blx_lease_revoke));
 
 /* ---- all of them ---------------------------------------------------------------- */
 
@@ -87,7 +75,7 @@ static json_t *record_of(const blx_list_entry *entry)
 	return json_is_object(root) ? root : json_object();
 }
 
-static int lease_ls(struct ctx *ctx)
+VERB(lease_ls, VERB_MEMBER)
 {
 	const blx_list *list = ctx_list(ctx, DIRECTORY);
 	struct out_table table = out_table_of("LEASE", "TTL-MS", "REVISION", "HOLDER", NULL);
@@ -104,6 +92,3 @@ static int lease_ls(struct ctx *ctx)
 	}
 	return out_either(ctx, root, &table);
 }
-
-const struct verb verb_lease_ls = {
-	"lease", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the leases", .run = lease_ls};

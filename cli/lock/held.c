@@ -73,33 +73,14 @@ static int hold(struct ctx *ctx, const char *value, const char *const *argv)
 	return argv[0] != NULL ? run(ctx, lock, opts.ttl_ms, argv) : stay(ctx, lock);
 }
 
-static int lock(struct ctx *ctx)
+VERB(lock, VERB_MEMBER | VERB_LONG)
 {
 	return hold(ctx, NULL, ctx->args.words + 1);
 }
 
-static const struct opt opts_held[] = {
-	OPT_TTL,
-	OPT_HOLDER,
-	{"wait", 0, "TIME", "wait at most this long, then exit 6 (no limit)"},
-	{"fair", 0, NULL, "wait in a queue: first come, first served"},
-	{0},
-};
-
-const struct verb verb_lock = {"lock", NULL, "NAME COMMAND [ARGUMENT ...]", 2, VERB_WORDS_ANY,
-	VERB_MEMBER | VERB_LONG, .summary = "run a command while holding a lock",
-	.notes = "Write -- before a command with options of its own. The command finds the "
-		 "fencing\n"
-		 "token in BLX_FENCE and the path of the lock in BLX_LOCK_PATH. In a transaction,\n"
-		 "\"if-rev $BLX_LOCK_PATH $BLX_FENCE\" refuses writes that come too late. If the\n"
-		 "lock is lost, the command receives SIGTERM, and SIGKILL 5 s later. The exit "
-		 "code\n"
-		 "is that of the command. --timeout applies to the connection only.\n",
-	.opts = opts_held, .run = lock};
-
 /* ---- elections ------------------------------------------------------------------ */
 
-static int elect(struct ctx *ctx)
+VERB(elect, VERB_MEMBER | VERB_LONG)
 {
 	blx_value *value;
 
@@ -120,11 +101,3 @@ static int elect(struct ctx *ctx)
 	printf("\n");
 	return EXIT_OK;
 }
-
-const struct verb verb_elect = {"elect", NULL, "NAME [VALUE [COMMAND [ARGUMENT ...]]]", 1,
-	VERB_WORDS_ANY, VERB_MEMBER | VERB_LONG,
-	.summary = "take part in an election, or print the winner",
-	.notes = "With VALUE it waits until it is elected, then runs the command like \"lock\".\n"
-		 "Without a command it prints the fencing token and stays elected until SIGTERM.\n"
-		 "Without VALUE it prints the value of the current winner. Exit 4: no winner.\n",
-	.opts = opts_held, .run = elect};

@@ -22,7 +22,7 @@ static void print_moves(const struct ctx *ctx, const json_t *moves)
 
 static int move_services(struct ctx *ctx)
 {
-	const moves_call *call = ctx->verb->data;
+	const moves_call *call = ctx->verb->code->data;
 	bool is_dry_run = opt_flag(&ctx->args, "dry-run");
 	blx_service_opts opts;
 	bool is_whole = true;
@@ -42,20 +42,5 @@ static int move_services(struct ctx *ctx)
 	return exit_unless(out_show(ctx, moves, print_moves), is_whole);
 }
 
-static const struct opt opts_moves[] = {
-	{"dry-run", 0, NULL, "change nothing; print which services would move"},
-	{0},
-};
-
-const struct verb verb_node_restore = {"node", "restore", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "end a drain, and bring back the services that had to leave",
-	.notes = "Migrates them one at a time (10m without --timeout). Exit 1: some have not\n"
-		 "returned.\n",
-	.opts = opts_moves, .run = move_services, .data = VERB_CALL(moves_call, blx_host_restore)};
-
-const struct verb verb_node_fill = {"node", "fill", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "give a node its share of the running services",
-	.notes = "Migrates services from the fullest nodes, one at a time (10m without\n"
-		 "--timeout), while the node stays no fuller than those. Exit 1: a move has "
-		 "failed.\n",
-	.opts = opts_moves, .run = move_services, .data = VERB_CALL(moves_call, blx_host_fill)};
+VERB_BY(node_restore, move_services, VERB_MEMBER, .data = VERB_DATA(moves_call, blx_host_restore));
+VERB_BY(node_fill, move_services, VERB_MEMBER, .data = VERB_DATA(moves_call, blx_host_fill));

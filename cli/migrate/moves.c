@@ -17,24 +17,12 @@ int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 	return out_result(ctx, json_pack("{s:s}", "id", id), "%s\n", id);
 }
 
-static int svc_migrate(struct ctx *ctx)
+VERB(svc_migrate, VERB_MEMBER)
 {
 	return migrate_by(ctx, NULL);
 }
 
-static const struct opt opts_migrate[] = {
-	{"to", 0, "NODE", "the target node"},
-	OPT_WAIT,
-	{0},
-};
-
-const struct verb verb_svc_migrate = {"svc", "migrate", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "move a service to another node",
-	.notes = "Stops it on its current node and starts it on the target. If that fails, the\n"
-		 "service returns to its old node.\n",
-	.opts = opts_migrate, .run = svc_migrate};
-
-static int svc_reassign(struct ctx *ctx)
+VERB(svc_reassign, VERB_MEMBER)
 {
 	const char *from = opt_text(&ctx->args, "from");
 	blx_service_opts opts;
@@ -46,21 +34,9 @@ static int svc_reassign(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-static const struct opt opts_reassign[] = {
-	{"from", 0, "NODE", "the node that has failed"},
-	OPT_WAIT,
-	{0},
-};
-
-const struct verb verb_svc_reassign = {"svc", "reassign", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "move a service away from a failed node",
-	.notes = "Another node is chosen at once. It starts the service as soon as the old node\n"
-		 "cannot be running it any more.\n",
-	.opts = opts_reassign, .run = svc_reassign};
-
 /* ---- failover ------------------------------------------------------------------- */
 
-static int failover(struct ctx *ctx)
+VERB(failover, VERB_MEMBER)
 {
 	if (opt_flag(&ctx->args, "dry-run")) {
 		return place_without(ctx, BLX_PLACE_LEAST_ALLOCATED, false);
@@ -68,17 +44,6 @@ static int failover(struct ctx *ctx)
 	ctx_call(ctx, blx_host_failover);
 	return out_done(ctx);
 }
-
-static const struct opt opts_failover[] = {
-	{"dry-run", 0, NULL, "change nothing; print where each service would go"},
-	{0},
-};
-
-const struct verb verb_failover = {"failover", NULL, "NODE", 1, 1, VERB_MEMBER,
-	.summary = "declare a node dead and move its services",
-	.notes = "The services move as soon as the node cannot be running them any more. \"node\n"
-		 "undrain\" reverts this.\n",
-	.opts = opts_failover, .run = failover};
 
 /* ---- drain ---------------------------------------------------------------------- */
 
@@ -101,7 +66,7 @@ static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 	return rv;
 }
 
-static int node_drain(struct ctx *ctx)
+VERB(node_drain, VERB_MEMBER)
 {
 	uint32_t deadline_ms = arg_duration_or_ms(ctx, "deadline", 1, 0);
 	const char *node = ctx->args.words[0];
@@ -112,33 +77,8 @@ static int node_drain(struct ctx *ctx)
 	return opt_flag(&ctx->args, "wait") ? wait_empty(ctx, node, deadline_ms) : out_done(ctx);
 }
 
-static const struct opt opts_drain[] = {
-	{"deadline", 0, "DURATION", "stop services that remain after this time (no deadline)"},
-	{"wait", 0, NULL, "wait until the node is empty"},
-	{0},
-};
-
-const struct verb verb_node_drain = {"node", "drain", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "migrate all services away from a node",
-	.notes = "The node accepts no new services. The highest priority moves first, then by\n"
-		 "name; /:config/drain.parallel limits simultaneous migrations. Services that fit\n"
-		 "on no other node stay.\n",
-	.opts = opts_drain, .run = node_drain};
-
-const struct verb verb_node_undrain = {"node", "undrain", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "accept services again, after a drain or a failover", .call = blx_host_undrain};
-
-const struct verb verb_migrate_ls = {"migrate", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the migrations in progress", .opts = opts_consistent,
-	.run = record_verb_ls, .record = BLX_RECORD_MIGRATION};
-
-const struct verb verb_migrate_show = {"migrate", "show", "ID", 1, 1, VERB_MEMBER,
-	.summary = "show the progress of a migration", .opts = opts_consistent,
-	.run = record_verb_show, .record = BLX_RECORD_MIGRATION};
-
-const struct verb verb_migrate_abort = {"migrate", "abort", "ID", 1, 1, VERB_MEMBER,
-	.summary = "roll a migration back", .call = blx_migration_abort};
-
-const struct verb verb_migrate_history = {"migrate", "history", "", 0, 0, VERB_MEMBER,
-	.summary = "list the latest completed migrations", .opts = opts_consistent,
-	.run = record_verb_ls, .record = BLX_RECORD_MIGRATED};
+VERB_CALLS(node_undrain, blx_host_undrain);
+VERB_BY(migrate_ls, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_MIGRATION);
+VERB_BY(migrate_show, record_verb_show, VERB_MEMBER, .record = BLX_RECORD_MIGRATION);
+VERB_CALLS(migrate_abort, blx_migration_abort);
+VERB_BY(migrate_history, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_MIGRATED);

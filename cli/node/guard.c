@@ -17,7 +17,7 @@ static int delay_shutdown(struct ctx *ctx)
 
 /* Ends when the host lease expires, or on SIGTERM; systemd then stops the bound units. With
  * --kill it is the last command of the guard's unit and kills bound units that still run. */
-static int guard(struct ctx *ctx)
+VERB(guard, 0)
 {
 	const char *unit = opt_text(&ctx->args, "address-of");
 	sigset_t stop;
@@ -50,22 +50,8 @@ static int guard(struct ctx *ctx)
 	return rv != 0 ? fail(ctx, ctx->error) : EXIT_OK;
 }
 
-static const struct opt opts_guard[] = {
-	OPT_RUN_DIR,
-	{"kill", 0, NULL, "kill bound units that exceed their stop timeout"},
-	{"address-of", 0, "UNIT", "keep the floating address of this unit instead"},
-	{"sleep", 0, "DURATION", "only wait this long, to delay the stop of copies"},
-	{"manager", 0, "user|user:UID", "service manager of the units (the system's)"},
-	{0},
-};
-
-const struct verb verb_guard = {"guard", NULL, "", 0, 0, 0,
-	.summary = "end when the host lease expires",
-	.notes = "Run by systemd, not by hand. Exclusive units are bound to it.\n",
-	.opts = opts_guard, .run = guard};
-
 /* Exit code 1 means no. Systemd then skips the start without marking the unit as failed. */
-static int gate(struct ctx *ctx)
+VERB(gate, 0)
 {
 	if (blx_gate_check(opt_text(&ctx->args, "run-dir"), opt_text(&ctx->args, "manager"),
 		    ctx->args.words[0], NULL, ctx->error) != 0) {
@@ -74,14 +60,3 @@ static int gate(struct ctx *ctx)
 	}
 	return EXIT_OK;
 }
-
-static const struct opt opts_gate[] = {
-	OPT_RUN_DIR,
-	{"manager", 0, "user|user:UID", "service manager of the unit (the system's)"},
-	{0},
-};
-
-const struct verb verb_gate = {"gate", NULL, "UNIT", 1, 1, 0,
-	.summary = "check whether an exclusive unit may start on this host",
-	.notes = "Run by systemd at each start of the unit. Exit 1: no.\n", .opts = opts_gate,
-	.run = gate};

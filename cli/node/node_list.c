@@ -59,10 +59,5 @@ static void fill(const struct ctx *ctx, const char *name, json_t *root, const vo
 
 static const struct record_more computed = {more_begin, fill};
 
-const struct verb verb_node_ls = {"node", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the nodes",
-	.opts = opts_consistent, .run = record_verb_ls, .record = BLX_RECORD_HOST,
-	.data = &computed};
-
-const struct verb verb_node_show = {"node", "show", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "show the record of a node", .opts = opts_consistent, .run = record_verb_show,
-	.record = BLX_RECORD_HOST, .data = &computed};
+VERB_BY(node_ls, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_HOST, .data = &computed);
+VERB_BY(node_show, record_verb_show, VERB_MEMBER, .record = BLX_RECORD_HOST, .data = &computed);

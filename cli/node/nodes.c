@@ -38,14 +38,10 @@ static void take_label(const struct ctx *ctx, json_t *changes, const char *word)
 	}
 }
 
-static int node_label(struct ctx *ctx)
+VERB(node_label, VERB_CONNECTED)
 {
 	return change_node(ctx, json_pack("{s:{}}", "labels"), take_label);
 }
-
-const struct verb verb_node_label = {"node", "label", "NAME KEY=VALUE [...]", 2, VERB_WORDS_ANY,
-	VERB_CONNECTED,
-	.summary = "set labels of a node, or remove them with KEY=", .run = node_label};
 
 static void take_field(const struct ctx *ctx, json_t *changes, const char *word)
 {
@@ -71,23 +67,14 @@ static void take_field(const struct ctx *ctx, json_t *changes, const char *word)
 	ctx_set(ctx, changes, fields[i], value);
 }
 
-static int node_set(struct ctx *ctx)
+VERB(node_set, VERB_CONNECTED)
 {
 	return change_node(ctx, json_object(), take_field);
 }
 
-const struct verb verb_node_set = {"node", "set", "NAME FIELD=VALUE [...]", 2, VERB_WORDS_ANY,
-	VERB_CONNECTED, .summary = "set cpu, memory, capabilities, taints or zone of a node",
-	.notes = "cpu, memory and capabilities override the values of the host until they are set\n"
-		 "to nothing (cpu=). For example: cpu=2.0 memory=16GiB taints=gpu,old.\n"
-		 "Any member can have a zone, also one that is no node: zone=REGION/ZONE. A "
-		 "member\n"
-		 "that runs with --zone restores that one.\n",
-	.run = node_set};
-
 /* ---- rebuild -------------------------------------------------------------------- */
 
-static int node_rebuild(struct ctx *ctx)
+VERB(node_rebuild, 0)
 {
 	const char *dir = ctx_data_dir(ctx);
 	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REBUILD_FORCE : 0;
@@ -96,18 +83,6 @@ static int node_rebuild(struct ctx *ctx)
 	return out_result(ctx, json_pack("{s:o}", "data_dir", out_json_text(dir)),
 		"emptied: start the member, and it fetches its data from the others\n");
 }
-
-static const struct opt opts_rebuild[] = {
-	OPT_DATA_DIR,
-	{"force", 0, NULL, "empty all its replicas, also if none has diverged"},
-	{0},
-};
-
-const struct verb verb_node_rebuild = {"node", "rebuild", "", 0, 0, 0,
-	.summary = "empty the diverged replica of a stopped member",
-	.notes = "At its next start, the member fetches the data from the others. It keeps its\n"
-		 "name and its keys. Copy its data directory first if you want the old data.\n",
-	.opts = opts_rebuild, .run = node_rebuild};
 
 /* ---- health --------------------------------------------------------------------- */
 
@@ -121,14 +96,10 @@ static void print_health(const struct ctx *ctx, const json_t *root)
 		(int)status_number(root, "quorum_margin"));
 }
 
-static int health(struct ctx *ctx)
+VERB(health, VERB_CONNECTED)
 {
 	json_t *root = must_answer(
 		ctx, blx_health_get(ctx->client, ctx_left_ms(ctx), ctx->answer, ctx->error));
 
 	return exit_unless(out_show(ctx, root, print_health), status_is(root, "health", "Healthy"));
 }
-
-const struct verb verb_health = {"health", NULL, "", 0, 0, VERB_CONNECTED,
-	.summary = "show the health of the members",
-	.notes = "Exit 1: the worst voter is not Healthy.\n", .run = health};

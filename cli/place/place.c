@@ -125,7 +125,7 @@ static void print_verdict(const json_t *verdict, const char *chosen)
 	print_reasons(verdict);
 }
 
-static int place_plan(struct ctx *ctx)
+VERB(place_plan, VERB_MEMBER)
 {
 	bool explains = strcmp(ctx->verb->name, "explain") == 0;
 	const blx_place_plan *plan = plan_of(ctx);
@@ -150,27 +150,9 @@ static int place_plan(struct ctx *ctx)
 	return node != NULL ? EXIT_OK : fail(ctx, ctx->error);
 }
 
-static const struct opt opts_place[] = {
-	{"cpu", 0, "CPUS", "CPU: 0.5, 2.0 or 500m; a whole number counts millicores"},
-	{"memory", 0, "SIZE", "memory: 512M or 1.5GiB; a bare number counts MiB"},
-	{"name", 0, "NAME", "service or machine to place; its current use does not count"},
-	{"group", 0, "NAME", "group, for --spread and --max-per-node"},
-	{"strategy", 0, "least-allocated|bin-pack|first-fit",
-		"how to choose among nodes that fit (least-allocated)"},
-	OPTS_CONSTRAINTS,
-	{"without", 0, "NODE[,NODE ...]", "plan as if these nodes did not exist"},
-	{0},
-};
+VERB_BY(place_explain, place_plan, VERB_MEMBER);
 
-const struct verb verb_place_plan = {"place", "plan", "", 0, 0, VERB_MEMBER,
-	.summary = "show which node would be chosen",
-	.notes = "Changes nothing. Exit 5: no node fits.\n", .opts = opts_place, .run = place_plan};
-
-const struct verb verb_place_explain = {"place", "explain", "", 0, 0, VERB_MEMBER,
-	.summary = "show which node would be chosen, and why not the others",
-	.notes = "Changes nothing. Exit 5: no node fits.\n", .opts = opts_place, .run = place_plan};
-
-static int place_why_not(struct ctx *ctx)
+VERB(place_why_not, VERB_MEMBER)
 {
 	const blx_place_plan *plan = plan_of(ctx);
 
@@ -187,11 +169,6 @@ static int place_why_not(struct ctx *ctx)
 	}
 	return fail_with(ctx, BLX_ENOENT, "there is no node %s", ctx->args.words[0]);
 }
-
-const struct verb verb_place_why_not = {"place", "why-not", "NODE", 1, 1, VERB_MEMBER,
-	.summary = "show every reason against one node",
-	.notes = "Changes nothing. Exit 5: the node does not fit.\n", .opts = opts_place,
-	.run = place_why_not};
 
 /* ---- what if -------------------------------------------------------------------- */
 
@@ -255,26 +232,10 @@ int place_without(struct ctx *ctx, int strategy, bool all)
 	return rv;
 }
 
-static int place_what_if(struct ctx *ctx)
+VERB(place_what_if, VERB_MEMBER | VERB_SAME)
 {
 	return place_without(ctx, strategy_of(ctx), true);
 }
 
-static const struct opt opts_what_if[] = {
-	{"strategy", 0, "least-allocated|bin-pack|first-fit",
-		"how to choose among nodes that fit (least-allocated)"},
-	{0},
-};
-
-const struct verb verb_place_what_if = {"place", "what-if", "NODE ...", 1, VERB_WORDS_ANY,
-	VERB_MEMBER | VERB_SAME, .summary = "show where the workloads of these nodes would move",
-	.notes = "Changes nothing. Exit 5: something fits on no node.\n", .opts = opts_what_if,
-	.run = place_what_if};
-
-const struct verb verb_place_ls = {"place", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the placements", .opts = opts_consistent, .run = record_verb_ls,
-	.record = BLX_RECORD_PLACEMENT};
-
-const struct verb verb_place_show = {"place", "show", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "show the placement of a service", .opts = opts_consistent,
-	.run = record_verb_show, .record = BLX_RECORD_PLACEMENT};
+VERB_BY(place_ls, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_PLACEMENT);
+VERB_BY(place_show, record_verb_show, VERB_MEMBER, .record = BLX_RECORD_PLACEMENT);

@@ -2,7 +2,7 @@
 /* pool set, ls and rm. */
 #include "cli.h"
 
-static int pool_set(struct ctx *ctx)
+VERB(pool_set, VERB_MEMBER)
 {
 	static const char *const fields[] = {"kind", "first", "last"};
 	blx_record *pool = NULL;
@@ -18,18 +18,10 @@ static int pool_set(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-const struct verb verb_pool_set = {"pool", "set", "NAME ip|mac|vlan|cid FIRST LAST", 4, 4,
-	VERB_MEMBER, .summary = "define a range of addresses for VMs",
-	.notes = "For example: pool set lan ip 10.0.0.10/24 10.0.0.200\n", .run = pool_set};
-
-static int pool_rm(struct ctx *ctx)
+VERB(pool_rm, VERB_MEMBER)
 {
 	(void)ctx_delete(ctx, record_path(ctx, BLX_RECORD_POOL));
 	return out_done(ctx);
 }
 
-const struct verb verb_pool_rm = {"pool", "rm", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "remove a pool; VMs keep their addresses", .run = pool_rm};
-
-const struct verb verb_pool_ls = {"pool", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the pools",
-	.opts = opts_consistent, .run = record_verb_ls, .record = BLX_RECORD_POOL};
+VERB_BY(pool_ls, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_POOL);

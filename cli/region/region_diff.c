@@ -56,7 +56,7 @@ static json_t *turn_page(struct ctx *ctx, json_t *page, int *ret_exit_code)
 	return code == 0 ? must_answer(ctx, code) : NULL;
 }
 
-static int region_diff(struct ctx *ctx)
+VERB(region_diff, VERB_CONNECTED)
 {
 	struct out_table table;
 	int rv;
@@ -81,13 +81,6 @@ static int region_diff(struct ctx *ctx)
 	(ctx->json ? out_table_discard : out_table_print)(&table);
 	return rv;
 }
-
-const struct verb verb_region_diff = {"region", "diff", "", 0, 0, VERB_CONNECTED,
-	.summary = "list the writes that the new primary lacks",
-	.notes = "For a follower in the state \"diverged\". -o json prints whole values, as the "
-		 "input\n"
-		 "of \"region replay\". Exit 5: the state is another.\n",
-	.run = region_diff};
 
 /* ---- replay ----------------------------------------------------------------------- */
 
@@ -121,7 +114,7 @@ static int replay_all(struct ctx *ctx, blx_replay *replay)
 		conflicts);
 }
 
-static int region_replay(struct ctx *ctx)
+VERB(region_replay, VERB_MEMBER | VERB_LONG)
 {
 	struct input input = input_text(ctx, ctx->args.words[0], FILE_SIZE_MAX);
 	blx_replay *replay = NULL;
@@ -133,17 +126,3 @@ static int region_replay(struct ctx *ctx)
 	must(ctx, code);
 	return replay_all(ctx, KEEP(ctx, replay));
 }
-
-static const struct opt opts_region_replay[] = {
-	{"force", 0, NULL, "also overwrite what this cluster has changed"},
-	{0},
-};
-
-const struct verb verb_region_replay = {"region", "replay", "FILE|-", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "apply lost writes at the new primary",
-	.notes = "FILE is from \"region diff -o json\". Each line is one write. Records below /: "
-		 "and\n"
-		 "values with conditions are skipped. Exit 5: this cluster has changed some of "
-		 "the\n"
-		 "paths since its promotion; these keep their values.\n",
-	.opts = opts_region_replay, .run = region_replay};

@@ -8,7 +8,7 @@
 
 #define DIR "/:pairs"
 
-static int region_token(struct ctx *ctx)
+VERB(region_token, VERB_MEMBER)
 {
 	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
 	unsigned number;
@@ -21,16 +21,6 @@ static int region_token(struct ctx *ctx)
 	return token_make(ctx, &opts);
 }
 
-static const struct opt opts_region_token[] = {
-	{"ttl", 0, "TIME", "how long the token can be used (15m)"},
-	{0},
-};
-
-const struct verb verb_region_token = {"region", "token", "", 0, 0, VERB_MEMBER,
-	.summary = "print a token that pairs another cluster",
-	.notes = "It works once. That cluster can then read all data, and demote this one.\n",
-	.opts = opts_region_token, .run = region_token};
-
 void regions_follow_source(struct ctx *ctx, uint32_t flags)
 {
 	const char *source =
@@ -40,14 +30,11 @@ void regions_follow_source(struct ctx *ctx, uint32_t flags)
 	must(ctx, blx_region_follow(ctx->client, source, flags, ctx_left_ms(ctx), ctx->error));
 }
 
-static int region_pair(struct ctx *ctx)
+VERB(region_pair, VERB_MEMBER)
 {
 	regions_follow_source(ctx, BLX_REGION_ONLY_PAIR);
 	return out_done(ctx);
 }
-
-const struct verb verb_region_pair = {"region", "pair", "TOKEN|-", 1, 1, VERB_MEMBER,
-	.summary = "pair with a cluster, without following it", .run = region_pair};
 
 static void print_pairs(const struct ctx *ctx, const json_t *root)
 {
@@ -65,7 +52,7 @@ static void print_pairs(const struct ctx *ctx, const json_t *root)
 }
 
 /* Leaves out values that are no JSON, as members do. */
-static int region_pairs(struct ctx *ctx)
+VERB(region_pairs, VERB_MEMBER)
 {
 	const blx_list *list = ctx_list(ctx, DIR);
 	json_t *pairs = json_array();
@@ -78,8 +65,4 @@ static int region_pairs(struct ctx *ctx)
 	return out_show(ctx, json_pack("{s:o}", "pairs", pairs), print_pairs);
 }
 
-const struct verb verb_region_pairs = {"region", "pairs", "", 0, 0, VERB_MEMBER,
-	.summary = "list the paired clusters", .run = region_pairs};
-
-const struct verb verb_region_unpair = {"region", "unpair", "ID", 1, 1, VERB_MEMBER,
-	.summary = "refuse a paired cluster from now on", .run = tokens_remove_below, .data = DIR};
+VERB_BY(region_unpair, tokens_remove_below, VERB_MEMBER, .data = DIR);

@@ -3,11 +3,6 @@
 #include "cli.h"
 #include "regions.h"
 
-/* clang-format off */
-#define OPT_REGION_WAIT \
-	{"wait", 0, NULL, "wait until the region is settled, and a follower is current"}
-/* clang-format on */
-
 /* How long --wait waits without --timeout. */
 #define WAIT_MS 600000
 
@@ -45,24 +40,15 @@ static int finish(struct ctx *ctx, int code)
 	return out_done(ctx);
 }
 
-static int region_pause(struct ctx *ctx)
+VERB(region_pause, VERB_CONNECTED)
 {
 	return finish(ctx, blx_region_pause(ctx->client, ctx_left_ms(ctx), ctx->error));
 }
 
-const struct verb verb_region_pause = {"region", "pause", "", 0, 0, VERB_CONNECTED,
-	.summary = "stop applying the changes of the source", .run = region_pause};
-
-static int region_resume(struct ctx *ctx)
+VERB(region_resume, VERB_CONNECTED)
 {
 	return finish(ctx, blx_region_resume(ctx->client, ctx_left_ms(ctx), ctx->error));
 }
-
-static const struct opt opts_region_wait[] = {OPT_REGION_WAIT, {0}};
-
-const struct verb verb_region_resume = {"region", "resume", "", 0, 0, VERB_CONNECTED,
-	.summary = "apply the changes of the source again", .opts = opts_region_wait,
-	.run = region_resume};
 
 static bool has_state(struct ctx *ctx, const char *state)
 {
@@ -70,7 +56,7 @@ static bool has_state(struct ctx *ctx, const char *state)
 }
 
 /* Slots take as long to move back as the store is large, so only --timeout limits that. */
-static int region_demote(struct ctx *ctx)
+VERB(region_demote, VERB_CONNECTED)
 {
 	int64_t until_ms = ctx_now_ms() + (opt_text(&ctx->args, "timeout") != NULL ? 0 : WAIT_MS);
 	int rv;
@@ -86,41 +72,18 @@ static int region_demote(struct ctx *ctx)
 	return finish(ctx, rv);
 }
 
-const struct verb verb_region_demote = {"region", "demote", "", 0, 0, VERB_CONNECTED,
-	.summary = "make this cluster refuse writes", .opts = opts_region_wait,
-	.run = region_demote};
-
-static int region_accept(struct ctx *ctx)
+VERB(region_accept, VERB_CONNECTED)
 {
 	return finish(ctx, blx_region_accept(ctx->client, ctx_left_ms(ctx), ctx->error));
 }
 
-const struct verb verb_region_accept = {"region", "accept", "", 0, 0, VERB_CONNECTED,
-	.summary = "drop the writes of \"region diff\", and follow", .opts = opts_region_wait,
-	.run = region_accept};
-
-static int region_follow(struct ctx *ctx)
+VERB(region_follow, VERB_MEMBER)
 {
 	regions_follow_source(ctx, opt_flag(&ctx->args, "discard") ? BLX_REGION_DISCARD : 0);
 	return finish(ctx, 0);
 }
 
-static const struct opt opts_region_follow[] = {
-	{"discard", 0, NULL, "drop the writes that the source lacks, without showing them"},
-	OPT_REGION_WAIT,
-	{0},
-};
-
-const struct verb verb_region_follow = {"region", "follow", "SOURCE|-", 1, 1, VERB_MEMBER,
-	.summary = "make this cluster a read-only copy of another one",
-	.notes = "SOURCE is a token of \"region token\", which - reads from standard input. For a\n"
-		 "paired cluster it is cluster:ID, or a list of tls://HOST:PORT. A cluster\n"
-		 "with data must be demoted first. If it has writes that the source lacks, it "
-		 "stops\n"
-		 "in the state \"diverged\", and drops nothing.\n",
-	.opts = opts_region_follow, .run = region_follow};
-
-static int region_promote(struct ctx *ctx)
+VERB(region_promote, VERB_CONNECTED)
 {
 	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REGION_FORCE : 0;
 	int rv;
@@ -134,18 +97,6 @@ static int region_promote(struct ctx *ctx)
 	}
 	return finish(ctx, rv);
 }
-
-static const struct opt opts_region_promote[] = {
-	{"force", 0, NULL, "do not wait for the source; its last writes stay there"},
-	OPT_REGION_WAIT,
-	{0},
-};
-
-const struct verb verb_region_promote = {"region", "promote", "", 0, 0, VERB_CONNECTED,
-	.summary = "make this cluster the primary",
-	.notes = "Demotes the source and takes its last changes, so no write is lost. Exit 6: the\n"
-		 "switchover goes on. --force is for a source that is lost.\n",
-	.opts = opts_region_promote, .run = region_promote};
 
 /* ---- status ----------------------------------------------------------------------- */
 
@@ -175,7 +126,7 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	out_table_print(&table);
 }
 
-static int region_status(struct ctx *ctx)
+VERB(region_status, VERB_CONNECTED)
 {
 	settle(ctx);
 	return out_show(ctx,
@@ -183,11 +134,6 @@ static int region_status(struct ctx *ctx)
 			blx_region_status(ctx->client, ctx_left_ms(ctx), ctx->answer, ctx->error)),
 		print_status);
 }
-
-const struct verb verb_region_status = {"region", "status", "", 0, 0, VERB_CONNECTED,
-	.summary = "show the role of this cluster, and its lag",
-	.notes = "With --wait, exit 5: the state is diverged, paused or conflict.\n",
-	.opts = opts_region_wait, .run = region_status};
 
 void regions_print_summary(const struct ctx *ctx, const json_t *status)
 {

@@ -2,7 +2,7 @@
 /* secret put, ls, rm, keygen and use-key. */
 #include "cli.h"
 
-static int secret_put(struct ctx *ctx)
+VERB(secret_put, VERB_MEMBER)
 {
 	struct input value = input_value(ctx, NULL);
 	const char *name = ctx->args.words[0];
@@ -16,18 +16,12 @@ static int secret_put(struct ctx *ctx)
 		"%" PRIu64 "\n", version);
 }
 
-const struct verb verb_secret_put = {"secret", "put", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "encrypt standard input as a secret, and print its version",
-	.notes = "The bytes are taken as they are, with a final newline: use printf, not echo.\n"
-		 "Give the secret to a service by \"svc set SERVICE --secret CREDENTIAL=NAME\".\n",
-	.run = secret_put};
-
 static void add_key(struct out_table *table, const json_t *key)
 {
 	out_table_addf(table, "%.8s", json_string_value(key));
 }
 
-static int secret_ls(struct ctx *ctx)
+VERB(secret_ls, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"NAME", "name"}, {"VERSION", "version"},
 		{"UPDATED", "updated_at"}, {"KEY", "key", add_key}, {0}};
@@ -37,15 +31,9 @@ static int secret_ls(struct ctx *ctx)
 	return status_show_rows(ctx, json_pack("{s:o}", "secrets", all), "secrets", columns);
 }
 
-const struct verb verb_secret_ls = {"secret", "ls", "", 0, 0, VERB_CONNECTED,
-	.summary = "list the names and versions of the secrets", .opts = opts_consistent,
-	.run = secret_ls};
+VERB_CALLS(secret_rm, blx_secret_remove);
 
-const struct verb verb_secret_rm = {"secret", "rm", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "remove a secret; services that name it cannot start again",
-	.call = blx_secret_remove};
-
-static int secret_keygen(struct ctx *ctx)
+VERB(secret_keygen, 0)
 {
 	const char *file = arg_word(ctx, 0, BLX_SECRET_KEY_FILE);
 	char *public = NULL;
@@ -61,14 +49,7 @@ static int secret_keygen(struct ctx *ctx)
 	return rv;
 }
 
-const struct verb verb_secret_keygen = {"secret", "keygen", "[FILE]", 0, 1, 0,
-	.summary = "add a new private key to a file, and print its public key",
-	.notes =
-		"FILE is " BLX_SECRET_KEY_FILE " by default. Keep a copy apart from your backups:\n"
-		"without it, the secrets in a backup are lost.\n",
-	.run = secret_keygen};
-
-static int secret_use_key(struct ctx *ctx)
+VERB(secret_use_key, VERB_CONNECTED)
 {
 	const char *file = arg_word(ctx, 0, BLX_SECRET_KEY_FILE);
 	size_t count = 0;
@@ -77,10 +58,3 @@ static int secret_use_key(struct ctx *ctx)
 	return out_result(ctx, json_pack("{s:I}", "encrypted", (json_int_t)count),
 		"the cluster uses the key; secrets encrypted again: %zu\n", count);
 }
-
-const struct verb verb_secret_use_key = {"secret", "use-key", "[FILE]", 0, 1, VERB_CONNECTED,
-	.summary = "encrypt all secrets, now and later, for the last key of a file",
-	.notes = "FILE is " BLX_SECRET_KEY_FILE
-		 " by default. Copy it to the hosts first. No service\n"
-		 "restarts. After a failure, run the command again.\n",
-	.run = secret_use_key};

@@ -117,16 +117,10 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	status_print_rows(json_object_get(status, "groups"), group_columns);
 }
 
-static int shard_status(struct ctx *ctx)
+VERB(shard_status, VERB_MEMBER)
 {
 	return out_show(ctx, ask(ctx), print_status);
 }
-
-static const struct opt opts_shard_status[] = {OPT_SETTLE, OPT_CONSISTENT, {0}};
-
-const struct verb verb_shard_status = {"shard", "status", "", 0, 0, VERB_MEMBER,
-	.summary = "show the groups, and what is pending and why",
-	.notes = "Works without a quorum.\n", .opts = opts_shard_status, .run = shard_status};
 
 void shards_print_summary(const json_t *status)
 {
@@ -178,7 +172,7 @@ static void print_map(const struct ctx *ctx, const json_t *map)
 	out_table_print(&table);
 }
 
-static int shard_map(struct ctx *ctx)
+VERB(shard_map, VERB_MEMBER)
 {
 	const json_t *status = KEEP(ctx, ask(ctx));
 	json_t *map = json_pack("{s:O, s:O, s:O}", "map_version",
@@ -187,7 +181,3 @@ static int shard_map(struct ctx *ctx)
 
 	return out_show(ctx, map, print_map);
 }
-
-const struct verb verb_shard_map = {"shard", "map", "", 0, 0, VERB_MEMBER,
-	.summary = "show which group has each slot", .notes = "Works without a quorum.\n",
-	.opts = opts_shard_status, .run = shard_map};

@@ -3,11 +3,6 @@
 #include "cli.h"
 #include "shards.h"
 
-/* clang-format off */
-#define OPT_GROUPS {"groups", 0, "N", "how many groups hold the slots"}
-#define OPT_NUMBERS {"numbers", 0, "LIST", "which groups hold them, such as 1,4-6"}
-/* clang-format on */
-
 /* How long --wait waits without --timeout. */
 #define WAIT_MS 600000
 
@@ -89,7 +84,7 @@ static void begin(struct ctx *ctx, struct groups *ret_groups)
 
 /* ---- rules ---------------------------------------------------------------------- */
 
-static int shard_add(struct ctx *ctx)
+VERB(shard_add, VERB_MEMBER)
 {
 	uint32_t slots = (uint32_t)arg_number(ctx, "slots", 1, BLX_SHARD_SLOTS_MAX, 0);
 	struct groups groups;
@@ -102,24 +97,7 @@ static int shard_add(struct ctx *ctx)
 	return finish(ctx);
 }
 
-static const struct opt opts_shard_add[] = {
-	OPT_GROUPS,
-	OPT_NUMBERS,
-	{"slots", 0, "N", "how many slots there are; cannot be changed later (256)"},
-	OPT_SETTLE,
-	{0},
-};
-
-const struct verb verb_shard_add = {"shard", "add", "NAME PREFIX", 2, 2, VERB_MEMBER,
-	.summary = "spread the keys below a prefix over several groups",
-	.notes = "Needs --groups or --numbers. The component below PREFIX chooses the slot, so "
-		 "all\n"
-		 "at and below PREFIX/x is in one group. Existing keys move while they are in "
-		 "use.\n"
-		 "Exit 5: another rule has this name.\n",
-	.opts = opts_shard_add, .run = shard_add};
-
-static int shard_rebalance(struct ctx *ctx)
+VERB(shard_rebalance, VERB_MEMBER)
 {
 	struct groups groups;
 
@@ -128,14 +106,7 @@ static int shard_rebalance(struct ctx *ctx)
 	return finish(ctx);
 }
 
-static const struct opt opts_shard_rebalance[] = {OPT_GROUPS, OPT_NUMBERS, OPT_SETTLE, {0}};
-
-const struct verb verb_shard_rebalance = {"shard", "rebalance", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "change the groups of a rule, and spread its slots evenly",
-	.notes = "As few slots move as possible. Ends the pins of \"shard move\".\n",
-	.opts = opts_shard_rebalance, .run = shard_rebalance};
-
-static int shard_move(struct ctx *ctx)
+VERB(shard_move, VERB_MEMBER)
 {
 	const char *const *words = ctx->args.words;
 	uint64_t slot = arg_parse(ctx, "SLOT", words[1], BLX_QUANTITY_COUNT, 0, UINT32_MAX);
@@ -147,16 +118,7 @@ static int shard_move(struct ctx *ctx)
 	return finish(ctx);
 }
 
-static const struct opt opts_shard_wait[] = {OPT_SETTLE, {0}};
-
-const struct verb verb_shard_move = {"shard", "move", "NAME SLOT GROUP", 3, 3, VERB_MEMBER,
-	.summary = "pin a slot to a group of its rule",
-	.notes = "Another slot may leave that group in exchange.\n", .opts = opts_shard_wait,
-	.run = shard_move};
-
-const struct verb verb_shard_rm = {"shard", "rm", "NAME", 1, 1, VERB_CONNECTED,
-	.summary = "remove a rule; its keys move back to group 0", .opts = opts_shard_wait,
-	.call = blx_shard_remove, .run = finish};
+VERB_BY(shard_rm, finish, VERB_CONNECTED, .call = blx_shard_remove);
 
 /* ---- paths ---------------------------------------------------------------------- */
 
@@ -170,7 +132,7 @@ static json_t *location_json(const char *path, const blx_shard_location *at)
 		(json_int_t)at->map_version);
 }
 
-static int kv_locate(struct ctx *ctx)
+VERB(kv_locate, VERB_CONNECTED)
 {
 	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
 	const char *path = ctx->args.words[0];
@@ -190,7 +152,3 @@ static int kv_locate(struct ctx *ctx)
 	printf("\n");
 	return EXIT_OK;
 }
-
-const struct verb verb_kv_locate = {"kv", "locate", "PATH", 1, 1, VERB_CONNECTED,
-	.summary = "print the slot, group and leader of a path", .opts = opts_consistent,
-	.run = kv_locate};

@@ -14,7 +14,7 @@
 
 static int print_script(struct ctx *ctx)
 {
-	const char *script = ctx->verb->data;
+	const char *script = ctx->verb->code->data;
 
 	if (ctx->json) {
 		return out_json(ctx, json_pack("{s:s}", "script", script));
@@ -23,17 +23,9 @@ static int print_script(struct ctx *ctx)
 	return EXIT_OK;
 }
 
-const struct verb verb_completion_bash = {"completion", "bash", "", 0, 0, 0,
-	.summary = "print the completion script for bash", .run = print_script,
-	.data = file_blixard_bash};
-
-const struct verb verb_completion_zsh = {"completion", "zsh", "", 0, 0, 0,
-	.summary = "print the completion script for zsh", .run = print_script,
-	.data = file_blixard_zsh};
-
-const struct verb verb_completion_fish = {"completion", "fish", "", 0, 0, 0,
-	.summary = "print the completion script for fish", .run = print_script,
-	.data = file_blixard_fish};
+VERB_BY(completion_bash, print_script, 0, .data = file_blixard_bash);
+VERB_BY(completion_zsh, print_script, 0, .data = file_blixard_zsh);
+VERB_BY(completion_fish, print_script, 0, .data = file_blixard_fish);
 
 /* Timeouts do not cover everything: the lookup of a host's name may block. */
 static void on_late(int number)
@@ -58,7 +50,7 @@ static void print_answer(const struct ctx *ctx, const json_t *answer)
 	}
 }
 
-static int completion_line(struct ctx *ctx)
+VERB(completion_line, 0)
 {
 	json_t *answer;
 
@@ -68,12 +60,3 @@ static int completion_line(struct ctx *ctx)
 	limit_time(0);
 	return out_show(ctx, answer, print_answer);
 }
-
-const struct verb verb_completion_line = {"completion", "line", "LINE", 1, 1, 0,
-	.summary = "print the words that complete a command line",
-	.notes = "Run by the completion scripts. The first line is \"files\" if the name of a "
-		 "file\n"
-		 "fits, else \"words\". Each other line has a word, its quoted rest and a "
-		 "summary,\n"
-		 "with tabs between them. Exit 6: no answer came within 160 ms.\n",
-	.run = completion_line};

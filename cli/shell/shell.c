@@ -32,7 +32,7 @@ static bool names_member(const struct ctx *line)
 static bool needs_process(const struct ctx *line)
 {
 	return line->verb != NULL &&
-	       ((line->verb->flags & (VERB_MEMBER | VERB_HERE | VERB_LONG)) != VERB_MEMBER ||
+	       ((line->verb->code->flags & (VERB_MEMBER | VERB_HERE | VERB_LONG)) != VERB_MEMBER ||
 		       names_member(line) || opt_flag(&line->args, "other-credentials") ||
 		       opt_flag(&line->args, "zone") || opt_flag(&line->args, "wait") ||
 		       opt_flag(&line->args, "wait-ready"));
@@ -41,7 +41,7 @@ static bool needs_process(const struct ctx *line)
 /* A line inherits each common option that its verb takes, unless it names another member. */
 static bool inherits(const struct ctx *line, const struct opt *opt)
 {
-	unsigned flags = line->verb != NULL ? line->verb->flags : 0;
+	unsigned flags = line->verb != NULL ? line->verb->code->flags : 0;
 
 	if (opt != opt_find(verb_opts_common, opt->name, strlen(opt->name))) {
 		return false;
@@ -212,7 +212,7 @@ static int run_script(struct shell *shell, blx_reader *script)
 	return first;
 }
 
-static int shell_run(struct ctx *ctx)
+VERB(shell, VERB_CONNECTED)
 {
 	struct shell state = {.ctx = ctx};
 	blx_error error = BLX_ERROR_INIT;
@@ -234,16 +234,3 @@ static int shell_run(struct ctx *ctx)
 	(void)close(fd);
 	return rv;
 }
-
-static const struct opt opts_shell[] = {
-	{"keep-going", 0, NULL, "from a pipe: also run the lines after one that fails"},
-	{0},
-};
-
-const struct verb verb_shell = {"shell", NULL, "", 0, 0, VERB_CONNECTED,
-	.summary = "run many commands over one connection",
-	.notes = "Each line is a command without \"blixard\", quoted as in sh; nothing is "
-		 "expanded.\n"
-		 "The options of the shell are the defaults of each line. From a pipe it stops at\n"
-		 "the first line that fails, with the exit code of that line.\n",
-	.opts = opts_shell, .run = shell_run};

@@ -18,7 +18,7 @@ static void warn_if_not_current(const struct ctx *ctx, const char *path)
 	json_decref(info);
 }
 
-static int snapshot_save(struct ctx *ctx)
+VERB(snapshot_save, VERB_CONNECTED | VERB_LONG)
 {
 	const char *path = ctx->args.words[0];
 	bool is_stale = opt_flag(&ctx->args, "stale");
@@ -41,16 +41,7 @@ static int snapshot_save(struct ctx *ctx)
 		ctx, json_pack("{s:o}", "saved", out_json_text(path)), "saved %s\n", path);
 }
 
-static const struct opt opts_save[] = {
-	{"stale", 0, NULL, "need no quorum: save what this member has, however old it is"},
-	{0},
-};
-
-const struct verb verb_snapshot_save = {"snapshot", "save", "FILE", 1, 1,
-	VERB_CONNECTED | VERB_LONG, .summary = "save a backup that a majority has confirmed",
-	.opts = opts_save, .run = snapshot_save};
-
-static int snapshot_verify(struct ctx *ctx)
+VERB(snapshot_verify, 0)
 {
 	const char *path = ctx->args.words[0];
 
@@ -62,9 +53,6 @@ static int snapshot_verify(struct ctx *ctx)
 		"%s: ok\n", path);
 }
 
-const struct verb verb_snapshot_verify = {"snapshot", "verify", "FILE", 1, 1, 0,
-	.summary = "verify a snapshot file completely", .run = snapshot_verify};
-
 static void print_info(const struct ctx *ctx, const json_t *info)
 {
 	status_print_fields(info);
@@ -74,13 +62,10 @@ static void print_info(const struct ctx *ctx, const json_t *info)
 	}
 }
 
-static int snapshot_inspect(struct ctx *ctx)
+VERB(snapshot_inspect, 0)
 {
 	json_t *info =
 		must_answer(ctx, blx_snapshot_inspect(ctx->args.words[0], ctx->answer, ctx->error));
 
 	return out_show(ctx, info, print_info);
 }
-
-const struct verb verb_snapshot_inspect = {"snapshot", "inspect", "FILE", 1, 1, 0,
-	.summary = "print the metadata of a snapshot file", .run = snapshot_inspect};

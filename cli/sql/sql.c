@@ -81,7 +81,7 @@ static int print_table(const struct ctx *ctx, blx_sql *sql)
 	return EXIT_OK;
 }
 
-static int sql(struct ctx *ctx)
+VERB(sql, VERB_MEMBER)
 {
 	blx_sql_opts opts = {sizeof opts, .consistency = ctx_consistency(ctx),
 		.params = ctx->args.words + 1, .params_count = ctx->args.words_count - 1};
@@ -101,11 +101,3 @@ static int sql(struct ctx *ctx)
 	blx_sql_free(rows);
 	return rv;
 }
-
-const struct verb verb_sql = {"sql", NULL, "STATEMENT|- [PARAMETER ...]", 1, VERB_WORDS_ANY,
-	VERB_MEMBER, .summary = "read the store with SQL",
-	.notes =
-		"One SELECT over kv(path, value, create_revision, revision, version), at one\n"
-		"revision. The PARAMETERs are the strings for ?1, ?2 and so on. With -o json each\n"
-		"row is one line.\n",
-	.opts = opts_consistent, .run = sql};

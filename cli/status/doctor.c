@@ -46,7 +46,7 @@ static void print_findings(const json_t *findings, size_t max, bool with_remedie
 	}
 }
 
-static int doctor(struct ctx *ctx)
+VERB(doctor, VERB_CONNECTED)
 {
 	json_t *findings = json_object_get(overview_get(ctx, NULL), "findings");
 	bool is_well = json_array_size(findings) == 0;
@@ -59,12 +59,6 @@ static int doctor(struct ctx *ctx)
 	}
 	return is_well ? rv : EXIT_FAILED;
 }
-
-const struct verb verb_doctor = {"doctor", NULL, "", 0, 0, VERB_CONNECTED,
-	.summary = "find what is wrong, and say what to do",
-	.notes = "Examines all members that the asked one reaches, also without a quorum.\n"
-		 "Exit 1: it has found something.\n",
-	.run = doctor};
 
 /* ---- status ---- */
 
@@ -89,7 +83,7 @@ static void print_totals(const json_t *overview)
 	printf("\n\n");
 }
 
-static int status_show(struct ctx *ctx)
+VERB(status, VERB_CONNECTED)
 {
 	json_t *members = NULL;
 	json_t *overview = overview_get(ctx, ctx->json ? NULL : &members);
@@ -103,7 +97,3 @@ static int status_show(struct ctx *ctx)
 	status_print_stalls(ctx, overview);
 	return EXIT_OK;
 }
-
-const struct verb verb_status = {"status", NULL, "", 0, 0, VERB_CONNECTED,
-	.summary = "show what is wrong, and the state of all members",
-	.notes = "Works without a quorum.\n", .run = status_show};

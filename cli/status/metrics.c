@@ -2,7 +2,7 @@
 /* metrics. */
 #include "cli.h"
 
-static int metrics_show(struct ctx *ctx)
+VERB(metrics, VERB_CONNECTED)
 {
 	char *text;
 
@@ -17,6 +17,3 @@ static int metrics_show(struct ctx *ctx)
 	}
 	return EXIT_OK;
 }
-
-const struct verb verb_metrics = {"metrics", NULL, "[MEMBER]", 0, 1, VERB_CONNECTED,
-	.summary = "print the metrics of a member, for Prometheus", .run = metrics_show};

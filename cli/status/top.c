@@ -23,7 +23,7 @@ static int show(const struct ctx *ctx, blx_dashboard *dashboard, json_t **board)
 		       : fail_with(ctx, BLX_ENOMEM, "create the output table");
 }
 
-static int top_show(struct ctx *ctx)
+VERB(top, VERB_CONNECTED | VERB_LONG)
 {
 	blx_dashboard *dashboard = NULL;
 	json_t *board = NULL;
@@ -36,8 +36,3 @@ static int top_show(struct ctx *ctx)
 	json_decref(board);
 	return rv;
 }
-
-const struct verb verb_top = {"top", NULL, "", 0, 0, VERB_CONNECTED | VERB_LONG,
-	.summary = "follow members, nodes, services and events",
-	.notes = "Updates the terminal every second; q quits. To a pipe it prints once.\n",
-	.run = top_show};

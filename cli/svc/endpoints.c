@@ -28,7 +28,7 @@ static int on_endpoints(const blx_endpoints *all, void *data)
 	return print(data, all) != EXIT_OK || fflush(stdout) != 0;
 }
 
-static int list(struct ctx *ctx)
+VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
 {
 	const char *name = arg_word(ctx, 0, NULL);
 	const char *port_name = opt_text(&ctx->args, "port");
@@ -56,18 +56,6 @@ static int list(struct ctx *ctx)
 	return EXIT_OK;
 }
 
-static const struct opt opts_endpoints[] = {
-	{"port", 0, "NAME", "only the port of this name"},
-	{"watch", 0, NULL, "print the list again after each change"},
-	OPT_CONSISTENT,
-	{0},
-};
-
-const struct verb verb_svc_endpoints = {"svc", "endpoints", "[NAME]", 0, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "list the addresses and ports of ready services or copies",
-	.notes = "NAME is a service or a deployment. Without it: all services that have ports.\n",
-	.opts = opts_endpoints, .run = list};
-
 static void on_render(const blx_error *error, void *data)
 {
 	const struct ctx *ctx = data;
@@ -82,7 +70,7 @@ static void on_render(const blx_error *error, void *data)
 	}
 }
 
-static int render(struct ctx *ctx)
+VERB(svc_render, VERB_MEMBER | VERB_LONG)
 {
 	blx_render_opts opts = {.size = sizeof opts,
 		.template_file = ctx->args.words[0],
@@ -96,15 +84,3 @@ static int render(struct ctx *ctx)
 	must(ctx, blx_endpoints_render(ctx->client, &opts, stopper_fd(), ctx->error));
 	return EXIT_OK;
 }
-
-static const struct opt opts_render[] = {
-	{"watch", 0, NULL, "keep the file up to date"},
-	{0},
-};
-
-const struct verb verb_svc_render = {"svc", "render", "TEMPLATE FILE [-- PROGRAM [ARGUMENT ...]]",
-	2, 64, VERB_MEMBER | VERB_LONG,
-	.summary = "write a file from the endpoints of services, and reload its reader",
-	.notes = "The program runs after each change of the file. A template has text such as:\n"
-		 "  {{range app http}}server {{endpoint}};{{else}}# none{{end}}\n",
-	.opts = opts_render, .run = render};

@@ -43,8 +43,8 @@ static bool is_this_host(const struct ctx *ctx, const char *node)
 static int print_here(const struct ctx *ctx, const blx_logs_opts *opts, blx_error no_helper)
 {
 	const blx_record *record =
-		ctx_record(ctx, ctx->verb->record, ctx->args.words[0], READ_OPTS(ctx));
-	bool is_vm = ctx->verb->record == BLX_RECORD_VM;
+		ctx_record(ctx, ctx->verb->code->record, ctx->args.words[0], READ_OPTS(ctx));
+	bool is_vm = ctx->verb->code->record == BLX_RECORD_VM;
 	const char *node = opts->node;
 
 	if (record == NULL) {
@@ -94,8 +94,8 @@ static int print_logs(struct ctx *ctx)
 
 	opts.lines = (uint32_t)arg_number(ctx, "lines", 0, INT32_MAX, 100);
 	ctx_connect_stoppable(ctx); /* a killed command would leave its channel open */
-	rv = blx_logs_read(ctx->client, ctx->verb->record, ctx->args.words[0], &opts, stopper_fd(),
-		on_bytes, &output, ctx->error);
+	rv = blx_logs_read(ctx->client, ctx->verb->code->record, ctx->args.words[0], &opts,
+		stopper_fd(), on_bytes, &output, ctx->error);
 	if (rv == BLX_ENOSYS && !output.has_begun) {
 		ctx_restart(ctx);
 		return print_here(ctx, &opts, *ctx->error);
@@ -103,17 +103,5 @@ static int print_logs(struct ctx *ctx)
 	return rv != 0 ? fail(ctx, ctx->error) : EXIT_OK;
 }
 
-static const struct opt opts_logs[] = {
-	{"follow", 'f', NULL, "keep printing new entries, also from the next node"},
-	{"lines", 'n', "N", "print the last N entries first (100)"},
-	{"node", 0, "NODE", "read the journal of this node only"},
-	{0},
-};
-
-const struct verb verb_svc_logs = {"svc", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "print the journal of a service, from its node", .opts = opts_logs,
-	.run = print_logs, .record = BLX_RECORD_SERVICE};
-
-const struct verb verb_vm_logs = {"vm", "logs", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "print the journal of a VM, from its node", .opts = opts_logs, .run = print_logs,
-	.record = BLX_RECORD_VM};
+VERB_BY(svc_logs, print_logs, VERB_MEMBER | VERB_LONG, .record = BLX_RECORD_SERVICE);
+VERB_BY(vm_logs, print_logs, VERB_MEMBER | VERB_LONG, .record = BLX_RECORD_VM);

@@ -38,24 +38,10 @@ static int release(struct ctx *ctx, const char *name, const char *manager)
 	return out_done(ctx);
 }
 
-static int svc_release(struct ctx *ctx)
+VERB(svc_release, VERB_CONNECTED)
 {
 	return release(ctx, ctx->args.words[0], opt_text(&ctx->args, "manager"));
 }
-
-static const struct opt opts_release[] = {
-	{"manager", 0, "user|user:UID", "the unit's service manager (the system's)"},
-	{"node", 0, "NODE", "release it on this node only"},
-	{0},
-};
-
-const struct verb verb_svc_release = {"svc", "release", "NAME|UNIT", 1, 1, VERB_CONNECTED,
-	.summary = "give the unit of a removed service back to the hosts",
-	.notes = "The opposite of \"svc adopt\": each node removes the unit's gate. NAME stands "
-		 "for\n"
-		 "NAME.service. Exit 5: a service has the unit. Exit 6: the named nodes have not\n"
-		 "answered; repeat the command when they are back.\n",
-	.opts = opts_release, .run = svc_release};
 
 /* The unit keeps its gate after the removal; NULL: there is none. */
 static int remove_by(struct ctx *ctx, verb_call call, const char *unit, const char *manager)
@@ -109,7 +95,7 @@ static const char *gated_unit(const struct ctx *ctx, const blx_record *service)
 	return strcmp(suffix, ".service") == 0 ? unit : NULL;
 }
 
-static int svc_rm(struct ctx *ctx)
+VERB(svc_rm, VERB_CONNECTED)
 {
 	bool releases = opt_flag(&ctx->args, "release");
 	const blx_record *service = ctx_record(ctx, BLX_RECORD_SERVICE, ctx->args.words[0],
@@ -125,23 +111,8 @@ static int svc_rm(struct ctx *ctx)
 		       : remove_by(ctx, blx_service_remove, NULL, "");
 }
 
-static const struct opt opts_svc_rm[] = {
-	{"release", 0, NULL, "also give its unit back to the hosts, as \"svc release\" does"},
-	{0},
-};
-
-const struct verb verb_svc_rm = {"svc", "rm", "NAME", 1, 1, VERB_CONNECTED,
-	.summary = "remove a stopped service",
-	.notes = "Its unit stays gated, and starts on no host until it is released.\n",
-	.opts = opts_svc_rm, .run = svc_rm};
-
-static int vm_rm(struct ctx *ctx)
+VERB(vm_rm, VERB_CONNECTED)
 {
 	return remove_by(
 		ctx, blx_vm_remove, ctx_format(ctx, "microvm@%s.service", ctx->args.words[0]), "");
 }
-
-const struct verb verb_vm_rm = {"vm", "rm", "NAME", 1, 1, VERB_CONNECTED,
-	.summary = "remove a stopped VM, and free its addresses",
-	.notes = "Its runner and its disks stay on the nodes, and its unit stays gated.\n",
-	.opts = opts_svc_rm, .run = vm_rm};

@@ -142,7 +142,7 @@ json_t *definition_changes(const struct ctx *ctx, const blx_record *service, jso
 	return changes;
 }
 
-static int svc_set(struct ctx *ctx)
+VERB(svc_set, VERB_MEMBER)
 {
 	const blx_record *service = definition_of_service(ctx);
 	const char *changes = ctx_dump(ctx, definition_changes(ctx, service, json_object()));
@@ -157,17 +157,3 @@ static int svc_set(struct ctx *ctx)
 	}
 	return rv;
 }
-
-static const struct opt opts_set[] = {OPTS_DEFINE, OPTS_SET, {0}};
-
-const struct verb verb_svc_set = {"svc", "set", "NAME [-- PROGRAM [ARGUMENT ...]]", 1,
-	VERB_WORDS_ANY, VERB_MEMBER,
-	.summary = "change single fields of a definition, and keep the others",
-	.notes = "A constraint replaces those of its option and key, unless --add or --remove is\n"
-		 "given: \"svc set web --add --not-on n2\". A command or stop timeout applies "
-		 "from\n"
-		 "the next start or \"svc restart\"; until then \"svc status\" says \"restart\n"
-		 "pending\". Resources and constraints count from the next placement.\n"
-		 "--env, --secret and --file keep the other entries; \"--reset env.PORT\" removes "
-		 "one.\n",
-	.opts = opts_set, .run = svc_set};

@@ -23,7 +23,7 @@ static void warn_of_slips(const struct ctx *ctx, const blx_record *service)
 	unknown_warn(ctx, service);
 }
 
-static int svc_define(struct ctx *ctx)
+VERB(svc_define, VERB_MEMBER)
 {
 	blx_record *service = definition_of_service(ctx);
 	int rv;
@@ -36,18 +36,7 @@ static int svc_define(struct ctx *ctx)
 	return rv;
 }
 
-static const struct opt opts_define[] = {OPTS_DEFINE, {0}};
-
-const struct verb verb_svc_define = {"svc", "define", "NAME [-- PROGRAM [ARGUMENT ...]]", 1,
-	VERB_WORDS_ANY, VERB_MEMBER, .summary = "define a service, or replace its whole definition",
-	.notes = "A new service is stopped. It runs a unit that is installed on the nodes, or a\n"
-		 "PROGRAM with an absolute path. Every option that is not given returns to its\n"
-		 "default; what changes is printed. \"svc set\" changes single fields. A command "
-		 "or\n"
-		 "stop timeout applies from the next start or \"svc restart\".\n",
-	.opts = opts_define, .run = svc_define};
-
-static int svc_adopt(struct ctx *ctx)
+VERB(svc_adopt, VERB_MEMBER)
 {
 	const char *node = opt_text(&ctx->args, "node");
 	blx_record *service;
@@ -60,16 +49,6 @@ static int svc_adopt(struct ctx *ctx)
 	warn_of_slips(ctx, service);
 	return out_done(ctx);
 }
-
-static const struct opt opts_adopt[] = {
-	{"node", 0, "NODE", "the node on which the unit runs"},
-	OPTS_DEFINE,
-	{0},
-};
-
-const struct verb verb_svc_adopt = {"svc", "adopt", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "control a unit that already runs, without restarting it", .opts = opts_adopt,
-	.run = svc_adopt};
 
 /* ---- start, stop, restart ------------------------------------------------------- */
 
@@ -146,7 +125,7 @@ typedef int (*service_call)(
 
 static int perform(struct ctx *ctx)
 {
-	const service_call *call = ctx->verb->data;
+	const service_call *call = ctx->verb->code->data;
 	blx_service_opts opts = svc_opts_of(ctx);
 
 	opts.node = opt_text(&ctx->args, "node");
@@ -155,25 +134,9 @@ static int perform(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-static const struct opt opts_start[] = {
-	{"node", 0, "NODE", "start it on this node only"},
-	{"force", 0, NULL, "do not wait until all nodes have gated the unit; it may run twice"},
-	OPT_WAIT,
-	{0},
-};
-
-const struct verb verb_svc_start = {"svc", "start", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "start a service", .opts = opts_start, .run = perform,
-	.data = VERB_CALL(service_call, blx_service_start)};
-
-const struct verb verb_svc_stop = {"svc", "stop", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "stop a service", .opts = opts_wait, .run = perform,
-	.data = VERB_CALL(service_call, blx_service_stop)};
-
-const struct verb verb_svc_restart = {"svc", "restart", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "restart a service on the same node",
-	.notes = "It starts with its current definition.\n", .opts = opts_wait, .run = perform,
-	.data = VERB_CALL(service_call, blx_service_restart)};
+VERB_BY(svc_start, perform, VERB_MEMBER, .data = VERB_DATA(service_call, blx_service_start));
+VERB_BY(svc_stop, perform, VERB_MEMBER, .data = VERB_DATA(service_call, blx_service_stop));
+VERB_BY(svc_restart, perform, VERB_MEMBER, .data = VERB_DATA(service_call, blx_service_restart));
 
 /* ---- questions ------------------------------------------------------------------ */
 
@@ -268,7 +231,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 
 /* Returns exit code 1 if the service is not in the wanted state in this cluster, and 3 if the
  * member cannot know its state. */
-static int svc_status(struct ctx *ctx)
+VERB(svc_status, VERB_MEMBER)
 {
 	struct stale stale;
 	const blx_record *service = read_service(ctx, &stale);
@@ -288,13 +251,6 @@ static int svc_status(struct ctx *ctx)
 	}
 	return stale_exit_code(&stale, rv, well);
 }
-
-const struct verb verb_svc_status = {"svc", "status", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "show the state of a service and its reason",
-	.notes = "Exit 1: the service is not in the wanted state, fails its check, or is on a "
-		 "silent\n"
-		 "host. Exit 3: the member has no leader, so the state is stale.\n",
-	.opts = opts_consistent, .run = svc_status};
 
 #define ANSWER_NO (-1)
 
@@ -320,7 +276,7 @@ static int owner_is(struct ctx *ctx)
 	return rv == ANSWER_NO ? EXIT_FAILED : rv == EXIT_FAILED ? EXIT_UNKNOWN : rv;
 }
 
-static int svc_owner(struct ctx *ctx)
+VERB(svc_owner, VERB_MEMBER)
 {
 	const blx_record *service;
 	struct stale stale;
@@ -339,16 +295,7 @@ static int svc_owner(struct ctx *ctx)
 	return out_result(ctx, stale_add(ctx, &stale, root), "%s\n", node);
 }
 
-static const struct opt opts_owner[] = {
-	{"is", 0, "NODE", "exit 0 if the service is on NODE, 1 if not, else unknown"},
-	OPT_CONSISTENT,
-	{0},
-};
-
-const struct verb verb_svc_owner = {"svc", "owner", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "print the node of a service", .opts = opts_owner, .run = svc_owner};
-
-static int svc_can_run(struct ctx *ctx)
+VERB(svc_can_run, VERB_MEMBER)
 {
 	const char *node = opt_text(&ctx->args, "node");
 	char *text = NULL;
@@ -373,24 +320,6 @@ static int svc_can_run(struct ctx *ctx)
 	return exit_unless(rv, code == 0);
 }
 
-static const struct opt opts_can_run[] = {
-	{"node", 0, "NODE", "the node to check"},
-	{0},
-};
-
-const struct verb verb_svc_can_run = {"svc", "can-run", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "check whether a node could run a service",
-	.notes = "Exit 1: no; each reason is on its own line.\n", .opts = opts_can_run,
-	.run = svc_can_run};
-
-const struct verb verb_svc_ls = {"svc", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the services",
-	.opts = opts_consistent, .run = record_verb_ls, .record = BLX_RECORD_SERVICE};
-
-const struct verb verb_svc_show = {"svc", "show", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "show the record of a service", .opts = opts_consistent, .run = record_verb_show,
-	.record = BLX_RECORD_SERVICE};
-
-const struct verb verb_vm_can_run = {"vm", "can-run", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "check whether a node could run a VM",
-	.notes = "Exit 1: no; each reason is on its own line.\n", .opts = opts_can_run,
-	.run = svc_can_run};
+VERB_BY(svc_ls, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_SERVICE);
+VERB_BY(svc_show, record_verb_show, VERB_MEMBER, .record = BLX_RECORD_SERVICE);
+VERB_BY(vm_can_run, svc_can_run, VERB_MEMBER);

@@ -91,7 +91,7 @@ static void take_change(const struct ctx *ctx, json_t *changes, const char *word
 		"\"%.80s\": must be UTF-8", word);
 }
 
-static int svc_cas(struct ctx *ctx)
+VERB(svc_cas, VERB_MEMBER)
 {
 	const char *path = record_path(ctx, BLX_RECORD_SERVICE);
 	json_t *expected = KEEP(ctx, json_object());
@@ -108,17 +108,3 @@ static int svc_cas(struct ctx *ctx)
 			  ctx_dump(ctx, changes), ctx_left_ms(ctx), &revision, ctx->error));
 	return out_revision(ctx, path, revision);
 }
-
-static const struct opt opts_svc_cas[] = {
-	{"expect-state", 0, "STATE", "the expected state: Running, Stopped, Failed and so on"},
-	{"expect-node", 0, "NODE", "the expected node; empty: on no node"},
-	{"force", 0, NULL, "store fields and values as typed, such as those of a newer release"},
-	{0},
-};
-
-const struct verb verb_svc_cas = {"svc", "cas", "NAME FIELD=VALUE [...]", 2, VERB_WORDS_ANY,
-	VERB_MEMBER, .summary = "set fields of a service's record if it is as expected",
-	.notes = "All other fields keep their values. VALUE is JSON, or as for an option: "
-		 "memory=1GiB.\n"
-		 "Exit 5: the state or the node is not the expected one.\n",
-	.opts = opts_svc_cas, .run = svc_cas};

@@ -54,7 +54,7 @@ int token_make(struct ctx *ctx, blx_token_opts *opts)
 	return print_token(ctx, opts, KEEP(ctx, token));
 }
 
-static int token_create(struct ctx *ctx)
+VERB(token_create, VERB_MEMBER)
 {
 	static const char *const roles[] = {"voter", "learner", "client", NULL};
 	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
@@ -65,19 +65,7 @@ static int token_create(struct ctx *ctx)
 	return token_make(ctx, &opts);
 }
 
-static const struct opt opts_token[] = {
-	{"name", 0, "NAME", "name of the new member or client"},
-	{"role", 0, "voter|learner|client", "role of the new member or client (voter)"},
-	{"ttl", 0, "TIME", "how long the token can be used, up to 7d (15m)"},
-	{0},
-};
-
-const struct verb verb_token_create = {"token", "create", "", 0, 0, VERB_MEMBER,
-	.summary = "create a token with which one member can join",
-	.notes = "Prints one word. Keep it secret until it is used. It works once.\n",
-	.opts = opts_token, .run = token_create};
-
-static int client_enroll(struct ctx *ctx)
+VERB(client_enroll, VERB_TIMEOUT)
 {
 	blx_enroll_opts opts = BLX_ENROLL_OPTS_INIT;
 
@@ -91,39 +79,17 @@ static int client_enroll(struct ctx *ctx)
 		ctx, json_pack("{s:o}", "credentials", out_json_text(opts.credentials)), "%s", "");
 }
 
-static const struct opt opts_enroll[] = {
-	{"token", 0, "TOKEN|-", "a token by \"token create\"; -: read it from standard input"},
-	{"credentials", 0, "FILE", "the credentials file to create"},
-	{0},
-};
-
-const struct verb verb_client_enroll = {"client", "enroll", "", 0, 0, VERB_TIMEOUT,
-	.summary = "make this host a client of a cluster on other hosts",
-	.notes = "The token is for the role client. Then use --credentials FILE with other verbs.\n"
-		 "If this command fails, repeat it with the same file.\n",
-	.opts = opts_enroll, .run = client_enroll};
-
 int tokens_remove_below(struct ctx *ctx)
 {
 	const char *path =
-		ctx_format(ctx, "%s/%s", (const char *)ctx->verb->data, ctx->args.words[0]);
+		ctx_format(ctx, "%s/%s", (const char *)ctx->verb->code->data, ctx->args.words[0]);
 
 	REFUSE_IF(ctx, strlen(path) >= 128, "\"%.40s...\": too long", ctx->args.words[0]);
 	(void)ctx_delete(ctx, path);
 	return out_done(ctx);
 }
 
-const struct verb verb_token_rm = {"token", "rm", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "remove a token", .run = tokens_remove_below, .data = "/:tokens"};
-
-const struct verb verb_client_rm = {"client", "rm", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "revoke the access of a remote client", .run = tokens_remove_below,
-	.data = "/:clients"};
-
-const struct verb verb_token_ls = {"token", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the unused tokens", .opts = opts_consistent, .run = record_verb_ls,
-	.record = BLX_RECORD_TOKEN};
-
-const struct verb verb_client_ls = {"client", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the remote clients", .opts = opts_consistent, .run = record_verb_ls,
-	.record = BLX_RECORD_CLIENT};
+VERB_BY(token_rm, tokens_remove_below, VERB_MEMBER, .data = "/:tokens");
+VERB_BY(client_rm, tokens_remove_below, VERB_MEMBER, .data = "/:clients");
+VERB_BY(token_ls, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_TOKEN);
+VERB_BY(client_ls, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_CLIENT);

@@ -5,7 +5,7 @@
 
 #define DIRECTORY "/:views"
 
-static int view_declare(struct ctx *ctx)
+VERB(view_declare, VERB_MEMBER)
 {
 	blx_view_declare_opts opts = BLX_VIEW_DECLARE_OPTS_INIT;
 	const char *sums[BLX_VIEW_SUMS_MAX + 1];
@@ -21,28 +21,11 @@ static int view_declare(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-static const struct opt opts_declare[] = {
-	{"by", 0, "FIELD", "group by this field; a.b: the field b of the object a"},
-	{"sum", 0, "FIELD", "sum the integers of this field in each group; may be repeated"},
-	{0},
-};
-
-const struct verb verb_view_declare = {"view", "declare", "NAME PATTERN", 2, 2, VERB_MEMBER,
-	.summary = "create an index of the values that match",
-	.notes = "Groups the values by a field, with counts and sums. Every member updates the\n"
-		 "index as it applies writes. Only integers are summed: 1.5, 2.0 and \"3\" count "
-		 "as\n"
-		 "0. Store cents instead of fractions, or use total() in \"blixard sql\".\n",
-	.opts = opts_declare, .run = view_declare};
-
-static int view_ls(struct ctx *ctx)
+VERB(view_ls, VERB_MEMBER)
 {
 	ctx->args.words[ctx->args.words_count++] = DIRECTORY; /* noun and verb have left space */
 	return kv_ls(ctx);
 }
-
-const struct verb verb_view_ls = {"view", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the views",
-	.opts = opts_ls, .run = view_ls};
 
 /* ---- get ------------------------------------------------------------------------ */
 
@@ -122,7 +105,7 @@ static int print_view(const struct ctx *ctx, const blx_list *list, bool group)
 	return EXIT_OK;
 }
 
-static int view_get(struct ctx *ctx)
+VERB(view_get, VERB_MEMBER)
 {
 	const char *name = ctx->args.words[0];
 	const char *group = arg_word(ctx, 1, NULL);
@@ -135,16 +118,4 @@ static int view_get(struct ctx *ctx)
 	return print_view(ctx, KEEP(ctx, list), group != NULL);
 }
 
-static const struct opt opts_view[] = {
-	{"limit", 0, "N", "list at most N"},
-	{"after", 0, "NAME", "begin after this group or path"},
-	OPT_CONSISTENT,
-	{0},
-};
-
-const struct verb verb_view_get = {"view", "get", "NAME [GROUP]", 1, 2, VERB_MEMBER,
-	.summary = "print the groups of a view, or the values of one group", .opts = opts_view,
-	.run = view_get};
-
-const struct verb verb_view_rm = {
-	"view", "rm", "NAME", 1, 1, VERB_MEMBER, .summary = "remove a view", .call = blx_view_drop};
+VERB_CALLS(view_rm, blx_view_drop);

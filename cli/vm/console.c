@@ -22,7 +22,7 @@ static void enter_raw_mode(const struct ctx *ctx, const blx_channel *channel, st
 	}
 }
 
-static int vm_console(struct ctx *ctx)
+VERB(vm_console, VERB_MEMBER | VERB_LONG)
 {
 	blx_vm_console_opts opts = {sizeof opts, .input_fd = STDIN_FILENO,
 		.timeout_ms = ctx->timeout_ms, .on_output = on_output};
@@ -51,9 +51,3 @@ static int vm_console(struct ctx *ctx)
 	}
 	return EXIT_OK;
 }
-
-const struct verb verb_vm_console = {"vm", "console", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "connect to the serial console of a VM",
-	.notes = "Ctrl-] leaves. With input from a pipe, it leaves when the input has ended and\n"
-		 "the guest has been silent for a second. A newer console ends this one.\n",
-	.run = vm_console};

@@ -111,25 +111,5 @@ static int define(struct ctx *ctx)
 	return rv;
 }
 
-static const struct opt opts_vm_define[] = {OPTS_VM, {0}};
-
-const struct verb verb_vm_define = {"vm", "define", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "define a VM, or replace its definition",
-	.notes =
-		"A new VM is stopped. Each node that may run it needs its runner. The keys of an\n"
-		"interface are address, mac, vlan, tap, address-pool, mac-pool and vlan-pool.\n"
-		"Every option that is not given returns to its default; what changes is printed.\n",
-	.opts = opts_vm_define, .run = define};
-
-static const struct opt opts_vm_import[] = {
-	{"node", 0, "NODE", "the node that has the runner (that of the asked member)"},
-	{"accept-disks", 0, NULL, "use the disks that its home or that node has now"},
-	OPTS_VM,
-	{0},
-};
-
-const struct verb verb_vm_import = {"vm", "import", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "define a VM from its runner on a node",
-	.notes = "Takes the hash of the runner, and what it says of processors, memory, disks and\n"
-		 "shares. Options come before that. The rest of an existing definition stays.\n",
-	.opts = opts_vm_import, .run = define};
+VERB_BY(vm_define, define, VERB_MEMBER);
+VERB_BY(vm_import, define, VERB_MEMBER);

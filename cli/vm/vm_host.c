@@ -7,7 +7,7 @@
 /* Interval between two lines of progress. */
 #define PROGRESS_MS 2000
 
-static int vm_balloon(struct ctx *ctx)
+VERB(vm_balloon, VERB_MEMBER)
 {
 	uint64_t size = arg_parse(ctx, "SIZE", ctx->args.words[1], BLX_QUANTITY_MIB, 0, INT32_MAX);
 
@@ -16,12 +16,6 @@ static int vm_balloon(struct ctx *ctx)
 			  ctx->error));
 	return out_done(ctx);
 }
-
-const struct verb verb_vm_balloon = {"vm", "balloon", "NAME SIZE", 2, 2, VERB_MEMBER,
-	.summary = "set the memory balloon of a VM",
-	.notes =
-		"SIZE is the memory that the guest is to have: 512M, 1.5GiB, or a number of MiB.\n",
-	.run = vm_balloon};
 
 struct progress {
 	const struct ctx *ctx; /* borrowed */
@@ -45,7 +39,7 @@ static void on_progress(const char *path, uint64_t done, uint64_t size, uint64_t
 	}
 }
 
-static int vm_copy_disks(struct ctx *ctx)
+VERB(vm_copy_disks, VERB_MEMBER | VERB_LONG)
 {
 	struct progress progress = {.ctx = ctx, .told_ms = ctx_now_ms()};
 	blx_copy_disks_opts opts = BLX_COPY_DISKS_OPTS_INIT;
@@ -61,15 +55,3 @@ static int vm_copy_disks(struct ctx *ctx)
 	must(ctx, blx_vm_copy_disks(ctx->client, ctx->args.words[0], to, &opts, ctx->error));
 	return out_done(ctx);
 }
-
-static const struct opt opts_copy_disks[] = {
-	{"to", 0, "NODE", "the new home"},
-	{"replace", 0, NULL, "replace different images that the node has"},
-	{0},
-};
-
-const struct verb verb_vm_copy_disks = {"vm", "copy-disks", "NAME", 1, 1, VERB_MEMBER | VERB_LONG,
-	.summary = "copy the local disks of a stopped VM to a new home",
-	.notes = "Repeat the command to resume a copy. The images at the old home stay. --timeout\n"
-		 "limits each step, not the whole copy (1m).\n",
-	.opts = opts_copy_disks, .run = vm_copy_disks};

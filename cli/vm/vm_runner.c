@@ -22,7 +22,7 @@ static int print_runner(const struct ctx *ctx, const blx_runner *runner)
 		"%s\n", runner->hash);
 }
 
-static int vm_create(struct ctx *ctx)
+VERB(vm_create, 0)
 {
 	const char *images[DEVICES_MAX];
 	const char *networks[DEVICES_MAX];
@@ -42,27 +42,7 @@ static int vm_create(struct ctx *ctx)
 	return print_runner(ctx, &runner);
 }
 
-static const struct opt opts_runner_create[] = {
-	{"kernel", 0, "FILE", "a Linux kernel for x86-64"},
-	{"initrd", 0, "FILE", "initial RAM disk"},
-	{"append", 0, "TEXT", "extra arguments for the kernel's command line"},
-	{"memory", 0, "SIZE", "memory; a bare number counts MiB (512MiB)"},
-	{"cpu", 0, "CPUS", "CPU, such as 2.0 or 1500m; the guest gets whole cores (1.0)"},
-	{"image", 0, "PATH", "a raw disk, relative to the machine's directory; may be repeated"},
-	{"net", 0, "user|tap[:BRIDGE]", "a network interface; may be repeated"},
-	{"notify", 0, NULL, "the guest reports when it is ready"},
-	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
-	{0},
-};
-
-const struct verb verb_vm_create = {"vm", "create", "NAME", 1, 1, 0,
-	.summary = "make a runner for a VM on this host, for QEMU",
-	.notes = "Needs no cluster. Prints the hash of the runner. The same command gives the "
-		 "same\n"
-		 "hash on every host. A running VM uses the new runner from its next start.\n",
-	.opts = opts_runner_create, .run = vm_create};
-
-static int vm_import_runner(struct ctx *ctx)
+VERB(vm_import_runner, 0)
 {
 	const char *name = opt_text(&ctx->args, "name");
 	blx_runner found = BLX_RUNNER_INIT;
@@ -81,14 +61,3 @@ static int vm_import_runner(struct ctx *ctx)
 	(void)umask(mask);
 	return print_runner(ctx, &runner);
 }
-
-static const struct opt opts_runner_import[] = {
-	{"name", 0, "NAME", "name of the machine (from the name of a runner of microvm.nix)"},
-	{"dir", 0, "DIR", "where the machines are (/var/lib/microvms)"},
-	{0},
-};
-
-const struct verb verb_vm_import_runner = {"vm", "import-runner", "DIR", 1, 1, 0,
-	.summary = "use a runner of microvm.nix on this host",
-	.notes = "Needs no cluster. Checks the runner, links to it, and prints its hash.\n",
-	.opts = opts_runner_import, .run = vm_import_runner};

@@ -23,7 +23,7 @@ static void on_notice(const char *text, void *data)
 	hint(((struct steps *)data)->ctx, "%s", text);
 }
 
-static int vm_upgrade(struct ctx *ctx)
+VERB(vm_upgrade, VERB_MEMBER | VERB_LONG | VERB_SAME)
 {
 	struct steps steps = {ctx, KEEP(ctx, json_object())};
 	blx_vm_upgrade_opts opts = {.size = sizeof opts,
@@ -42,17 +42,3 @@ static int vm_upgrade(struct ctx *ctx)
 	must(ctx, blx_vm_upgrade(ctx->client, &opts, ctx->error));
 	return ctx->json ? out_json(ctx, json_incref(steps.done)) : EXIT_OK;
 }
-
-static const struct opt opts_upgrade[] = {
-	{"parallel", 0, "N", "VMs that restart at a time (1)"},
-	{"no-restart", 0, NULL, "only let the definitions name the new runners"},
-	{"dry-run", 0, NULL, "change nothing; print what would be done"},
-	{0},
-};
-
-const struct verb verb_vm_upgrade = {"vm", "upgrade", "[NAME ...]", 0, VERB_WORDS_ANY,
-	VERB_MEMBER | VERB_LONG | VERB_SAME,
-	.summary = "restart VMs onto their new runners, a few at a time",
-	.notes = "Without a name, takes all VMs. Each one must run and pass its check before the\n"
-		 "next restarts. --timeout limits each step (10m, or 30m for a deployment).\n",
-	.opts = opts_upgrade, .run = vm_upgrade};

@@ -24,7 +24,7 @@ typedef int (*vm_call)(
 
 static int perform(struct ctx *ctx)
 {
-	const vm_call *call = ctx->verb->data;
+	const vm_call *call = ctx->verb->code->data;
 	blx_vm_opts opts = BLX_VM_OPTS_INIT;
 
 	ctx_connect(ctx);
@@ -42,25 +42,9 @@ static int perform(struct ctx *ctx)
 	return out_done(ctx);
 }
 
-static const struct opt opts_vm_start[] = {
-	{"node", 0, "NODE", "start it on this node only"},
-	{"force", 0, NULL, "ignore the runner's hash, and nodes that have not gated the unit"},
-	OPT_WAIT,
-	{0},
-};
-
-const struct verb verb_vm_start = {"vm", "start", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "start a VM",
-	.notes = "Exit 5: it is started already, or no node has capacity.\n", .opts = opts_vm_start,
-	.run = perform, .data = VERB_CALL(vm_call, blx_vm_start)};
-
-const struct verb verb_vm_stop = {"vm", "stop", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "shut a VM down, or kill it after its stop timeout", .opts = opts_wait,
-	.run = perform, .data = VERB_CALL(vm_call, blx_vm_stop)};
-
-const struct verb verb_vm_restart = {"vm", "restart", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "shut a VM down, and boot its current runner", .opts = opts_wait, .run = perform,
-	.data = VERB_CALL(vm_call, blx_vm_restart)};
+VERB_BY(vm_start, perform, VERB_MEMBER, .data = VERB_DATA(vm_call, blx_vm_start));
+VERB_BY(vm_stop, perform, VERB_MEMBER, .data = VERB_DATA(vm_call, blx_vm_stop));
+VERB_BY(vm_restart, perform, VERB_MEMBER, .data = VERB_DATA(vm_call, blx_vm_restart));
 
 /* ---- migrate -------------------------------------------------------------------- */
 
@@ -77,7 +61,7 @@ static uint64_t take_bandwidth(const struct ctx *ctx)
 	return arg_quantity(ctx, "bandwidth", BLX_QUANTITY_RATE, MIB, MIB * MIB, 0);
 }
 
-static int vm_migrate(struct ctx *ctx)
+VERB(vm_migrate, VERB_MEMBER)
 {
 	blx_vm_migrate_opts how = BLX_VM_MIGRATE_OPTS_INIT;
 
@@ -92,26 +76,6 @@ static int vm_migrate(struct ctx *ctx)
 	how.copy_timeout_ms = arg_duration(ctx, "copy-timeout", 1, 0);
 	return migrate_by(ctx, &how);
 }
-
-static const struct opt opts_vm_migrate[] = {
-	{"to", 0, "NODE", "the target node"},
-	{"live", 0, NULL, "fail unless the guest can keep running"},
-	{"cold", 0, NULL, "shut the guest down, and boot it on the target"},
-	{"copy-disks", 0, NULL, "also copy the local disks, while the guest runs"},
-	{"replace", 0, NULL, "let --copy-disks overwrite images on the target"},
-	{"bandwidth", 0, "RATE", "copy at most this fast; a bare number counts MiB/s (no limit)"},
-	{"downtime", 0, "TIME", "how long the guest may pause for the last of its memory (300ms)"},
-	{"copy-timeout", 0, "TIME", "roll back if the copy takes longer (10m)"},
-	OPT_WAIT,
-	{0},
-};
-
-const struct verb verb_vm_migrate = {"vm", "migrate", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "move a VM to another node",
-	.notes = "The guest keeps running if both nodes can copy it. Otherwise it shuts down, and\n"
-		 "boots on the target. Exit 1: the move has failed, or a live one has lost the "
-		 "guest.\n",
-	.opts = opts_vm_migrate, .run = vm_migrate};
 
 /* ---- status and show ------------------------------------------------------------ */
 
@@ -151,10 +115,8 @@ static void add_runner(const struct ctx *ctx, const char *name, json_t *shown, c
 	free(text);
 }
 
-const struct verb verb_vm_show = {"vm", "show", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "show the record of a VM, and its runner", .opts = opts_consistent,
-	.run = record_verb_show, .record = BLX_RECORD_VM,
-	.data = &(const struct record_more){.fill = add_runner}};
+VERB_BY(vm_show, record_verb_show, VERB_MEMBER, .record = BLX_RECORD_VM,
+	.data = &(const struct record_more){.fill = add_runner});
 
 static void add_runner_lines(struct out_table *table, const json_t *vm)
 {
@@ -230,7 +192,7 @@ static int print_status(
 }
 
 /* Returns exit code 1 if the VM is not in the wanted state, and 3 if the member cannot know. */
-static int vm_status(struct ctx *ctx)
+VERB(vm_status, VERB_CONNECTED)
 {
 	blx_vm_site tie = BLX_VM_SITE_INIT;
 	blx_record *record = NULL;
@@ -253,11 +215,4 @@ static int vm_status(struct ctx *ctx)
 	return stale_exit_code(&stale, rv, is_well);
 }
 
-const struct verb verb_vm_status = {"vm", "status", "NAME", 1, 1, VERB_CONNECTED,
-	.summary = "show the state of a VM and its reason",
-	.notes = "Exit 1: the VM is not in the wanted state, is paused, or fails its check.\n"
-		 "Exit 3: the member has no leader, so the state is stale.\n",
-	.opts = opts_consistent, .run = vm_status};
-
-const struct verb verb_vm_ls = {"vm", "ls", "", 0, 0, VERB_MEMBER, .summary = "list the VMs",
-	.opts = opts_consistent, .run = record_verb_ls, .record = BLX_RECORD_VM};
+VERB_BY(vm_ls, record_verb_ls, VERB_MEMBER, .record = BLX_RECORD_VM);

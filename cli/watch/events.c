@@ -83,7 +83,7 @@ static void next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
 	}
 }
 
-static int events(struct ctx *ctx)
+VERB(events, VERB_MEMBER | VERB_LONG)
 {
 	uint64_t count = arg_number(ctx, "count", 1, UINT64_MAX, 0);
 	blx_watch *watch = opt_flag(&ctx->args, "audit")
@@ -99,19 +99,3 @@ static int events(struct ctx *ctx)
 	}
 	return rv;
 }
-
-static const struct opt opts_events[] = {
-	OPT_FROM,
-	{"count", 0, "N", "end after N changes"},
-	{"audit", 0, NULL, "print who changed what, of all paths, and refused requests"},
-	{"position", 0, NULL, "add the position after each event, for --from"},
-	{0},
-};
-
-const struct verb verb_events = {"events", NULL, "", 0, 0, VERB_MEMBER | VERB_LONG,
-	.summary = "print changes to the records of nodes, services and so on",
-	.notes = "Prints them field by field, until it is stopped. Exit 1: changes that it needs\n"
-		 "were discarded. --audit takes the right \"admin\" to everything, and also "
-		 "prints\n"
-		 "the latest requests that this member refused.\n",
-	.opts = opts_events, .run = events};

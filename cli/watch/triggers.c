@@ -47,7 +47,7 @@ static void print_triggers(const struct ctx *ctx, const json_t *root)
 	out_table_print(&table);
 }
 
-static int trigger_ls(struct ctx *ctx)
+VERB(trigger_ls, VERB_MEMBER)
 {
 	json_t *root = KEEP(ctx, json_object());
 
@@ -60,10 +60,4 @@ static int trigger_ls(struct ctx *ctx)
 	return out_show(ctx, json_incref(root), print_triggers);
 }
 
-const struct verb verb_trigger_ls = {"trigger", "ls", "", 0, 0, VERB_MEMBER,
-	.summary = "list the triggers that \"watch --ack\" has made", .opts = opts_consistent,
-	.run = trigger_ls};
-
-const struct verb verb_trigger_rm = {"trigger", "rm", "NAME", 1, 1, VERB_MEMBER,
-	.summary = "remove a trigger", .notes = "It is refused while a consumer runs.\n",
-	.call = blx_trigger_remove};
+VERB_CALLS(trigger_rm, blx_trigger_remove);

@@ -317,7 +317,7 @@ static void hint_children(const struct ctx *ctx, const char *pattern)
 	}
 }
 
-static int watch(struct ctx *ctx)
+VERB(watch, VERB_MEMBER | VERB_LONG)
 {
 	bool exec = opt_flag(&ctx->args, "exec");
 	bool acks = opt_flag(&ctx->args, "ack");
@@ -338,34 +338,3 @@ static int watch(struct ctx *ctx)
 	hint_children(ctx, ctx->args.words[0]);
 	return watch_all(ctx, handle, count);
 }
-
-static const struct opt opts_watch[] = {
-	OPT_FROM,
-	{"initial", 0, NULL, "begin with a put for each present value"},
-	{"prev", 0, NULL, "add the previous value"},
-	{"no-values", 0, NULL, "omit the values"},
-	{"position", 0, NULL, "add the position after each event, for --from"},
-	{"count", 0, "N", "end after N changes"},
-	{"exec", 0, NULL, "run COMMAND for each change, one at a time"},
-	{"ack", 0, "NAME", "deliver at least once, as the trigger of this name"},
-	OPT_TTL,
-	OPT_HOLDER,
-	{0},
-};
-
-const struct verb verb_watch = {"watch", NULL, "PATTERN [COMMAND [ARGUMENT ...]]", 1,
-	VERB_WORDS_ANY, VERB_MEMBER | VERB_LONG,
-	.summary = "print each change that matches, once and in order",
-	.notes = "In PATTERN, * matches any bytes within one component, and the component ** any\n"
-		 "number of components. The command of --exec finds BLX_EVENT (put, delete),\n"
-		 "BLX_PATH, BLX_REVISION and BLX_PREV_REVISION in its environment and the value "
-		 "on\n"
-		 "its standard input; write -- before a command with options of its own. If the\n"
-		 "command fails, the watch ends. --timeout applies to the connection only. Exit "
-		 "1:\n"
-		 "changes that the watch needs were discarded. A watch over several groups of\n"
-		 "shards resumes only from a position: see --position, and BLX_POSITION.\n"
-		 "With --ack the cluster keeps the position: a change comes again until the "
-		 "command\n"
-		 "has succeeded for it. Other watches with that name wait, and take over.\n",
-	.opts = opts_watch, .run = watch};

@@ -49,7 +49,7 @@ static int print(const struct ctx *ctx, json_t *history, uint64_t count)
 	return EXIT_OK;
 }
 
-static int why_show(struct ctx *ctx)
+VERB(why, VERB_MEMBER)
 {
 	uint64_t count = arg_number(ctx, "count", 1, 10000, 20);
 	char *text = NULL;
@@ -62,14 +62,3 @@ static int why_show(struct ctx *ctx)
 	blx_history_free(text);
 	return print(ctx, history, count);
 }
-
-static const struct opt opts_why[] = {
-	{"count", 0, "N", "show the last N changes (default 20)"},
-	{0},
-};
-
-const struct verb verb_why = {"why", NULL, "PATH|SERVICE", 1, 1, VERB_MEMBER,
-	.summary = "show who has changed a path or a service, and when",
-	.notes = "Reads the changes that the member keeps for watches. Needs the right \"admin\".\n"
-		 "Exit 4: it keeps none of this path or service.\n",
-	.opts = opts_why, .run = why_show};

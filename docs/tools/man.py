@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """man.py SOURCE_ROOT API_JSON OUT: writes the manual pages that are made from other texts.
 
-OUT/man3 is made from the headers. OUT/man5 and OUT/man7 are made from the guides.
+OUT/man1 is made from docs/commands, OUT/man3 from the headers, and OUT/man5 and OUT/man7 from the
+guides.
 """
 import pathlib
 import re
@@ -11,6 +12,7 @@ import sys
 
 sys.dont_write_bytecode = True
 import blocks
+import commands
 import reference
 
 GUIDES = {
@@ -28,7 +30,7 @@ GUIDES = {
     "format-disk.md": ("blixard-disk", "5", "the files of a member"),
     "format-wire.md": ("blixard-wire", "5", "the protocol of members and clients"),
 }
-MANUALS = {"3": "Library Functions", "5": "File Formats", "7": "Overviews"}
+MANUALS = {"1": "User Commands", "3": "Library Functions", "5": "File Formats", "7": "Overviews"}
 DOC_DIR = "/usr/share/doc/blixard"
 
 
@@ -179,11 +181,33 @@ def write_header(out, ref, header):
           body + see_also([("libblixard", "3"), ("blixard", "7")]))
 
 
+def verb_blocks(verb):
+    """What "--help" prints. Indented notes keep their layout."""
+    yield "subsection", f"blixard {verb.usage}"
+    yield "text", f"{verb.summary[0].upper()}{verb.summary[1:]}."
+    yield from blocks.of_comment(verb.notes)
+    for option in verb.options:
+        if option.like is None:
+            yield "term", f"`{option.spelling}`", option.text
+    for like in dict.fromkeys(option.like for option in verb.options if option.like):
+        yield "text", f"Takes the options of `{like}`."
+
+
+def write_commands(out):
+    for page in commands.read():
+        body = [("section", "Description")] * (not page.parts[0].startswith("#"))
+        for part in page.parts:
+            body += blocks.of_markdown(part) if isinstance(part, str) else verb_blocks(part)
+        body += [("section", "See also"), ("text", ", ".join(["`blixard`(1)", *page.see_also]))]
+        write(out, [page.name], "1", page.summary, body)
+
+
 def main(root, api_json, out):
     root, out = pathlib.Path(root), pathlib.Path(out)
     for section in MANUALS:
         shutil.rmtree(out / f"man{section}", ignore_errors=True)
         (out / f"man{section}").mkdir(parents=True)
+    write_commands(out)
     ref = reference.Reference(root, api_json)
     for group in ref.groups():
         write_functions(out, ref, group)

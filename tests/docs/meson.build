@@ -4,7 +4,9 @@ docs_examples = executable('docs-examples', files('examples.c'), reference_examp
   include_directories: include_directories('../../examples/reference'),
   dependencies: [dep_blixard_ops, dep_threads])
 
-test('docs-verbs', python3, args: [files('verbs.py'), docs_root, blixard_exe], suite: 'docs')
+test('docs-verbs', python3,
+  args: [files('verbs.py'), docs_root, meson.project_build_root() / 'docs', blixard_exe],
+  depends: made_manual, suite: 'docs')
 test('docs-functions', python3,
   args: [files('functions.py'), docs_root, api_json, docs_examples,
     with_sim ? lib_blixard_sim : link_blixard, link_blixard_ops],

@@ -23,6 +23,7 @@ api = json.loads(api_json.read_text())
 verbs = json.loads(subprocess.check_output([sys.argv[4], "--help", "-o", "json"]))["verbs"]
 pages = {path.name: path for path in [*docs.glob("man/man?/*"), *made.glob("man?/*")]}
 guides = sorted([*docs.glob("*.md"), *docs.glob("design/*.md")])
+commands = sorted(docs.glob("commands/*.md"))
 
 
 def plain(path):
@@ -139,6 +140,6 @@ def pictures():
 
 
 common.finish([*manual(), *warnings(), *index(), *sizes(), *pictures(),
-               *(fault for path in [*guides, root / "ARCHITECTURE.md", root / "README.md",
-                                    root / "CHANGELOG.md"]
+               *(fault for path in [*guides, *commands, root / "ARCHITECTURE.md",
+                                    root / "README.md", root / "CHANGELOG.md"]
                  for check in (names, links, blocks) for fault in check(path))])

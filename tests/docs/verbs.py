@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""verbs.py SOURCE_ROOT BLIXARD: the manual describes every verb and option of the command.
+"""verbs.py SOURCE_ROOT MADE_PAGES BLIXARD: the manual describes every verb and option.
 
-A verb is on the page of its noun. An option is there, or on blixard(1), or on a page that the entry
-of the verb refers to.
+A verb is on a page that blixard(1) lists. An option is in the entry of the verb, in an entry that
+it refers to, or on blixard(1).
 """
 import json
 import pathlib
@@ -11,47 +11,39 @@ import re
 import subprocess
 import sys
 
-root = pathlib.Path(sys.argv[1])
-manual = root / "docs/man"
+root, made = map(pathlib.Path, sys.argv[1:3])
 
 
 def plain(path):
-    text = path.read_text()
-    if text.startswith(".so "):
-        return plain(manual / text.split()[1])
-    return re.sub(r'\\f[BIRP]|"', "", text).replace("\\-", "-")
+    return re.sub(r'\\f[BIRP]|\\&|"', "", path.read_text()).replace("\\-", "-")
 
 
-def referred(entry):
-    """Options may be described on another page of a command or a file. Section 7 is generated."""
-    return "".join(plain(manual / f"man{section}/{name}.{section}")
-                   for name, section in re.findall(r"(blixard-[a-z]+) \(([1-68])\)", entry))
+def entry_of(manual, name):
+    """Returns the entry with those that it refers to; "" if it is missing."""
+    found = re.search(rf"(?ms)^\.SS blixard {name}(?![a-z-]).*?^\.S[HS]", manual)
+    entry = found[0] if found else ""
+    return entry + "".join(entry_of(manual, other)
+                           for other in re.findall(r"Takes the options of (.*)\.", entry))
 
 
 def faults(verbs):
-    front = plain(manual / "man1/blixard.1")
+    front = plain(root / "docs/man/man1/blixard.1")
     common = front[front.index(".SH COMMON OPTIONS"):front.index(".SH NOUNS")]
+    pages = sorted(made.glob("man1/*.1"))
+    yield from (f"blixard.1: NOUNS lacks {page.stem}(1)" for page in pages
+                if f"{page.stem} (1)" not in front)
+    manual = "".join(map(plain, pages))
     for verb in verbs:
-        noun = verb["noun"]
-        name = " ".join(filter(None, ["blixard", noun, verb["verb"]]))
-        path = manual / f"man1/blixard-{noun}.1"
-        if not path.exists():
-            yield f"{path}: is missing"
-            continue
-        if f"blixard-{noun} (1)" not in front:
-            yield f"blixard.1: NOUNS lacks blixard-{noun}(1)"
-        page = plain(path)
-        entries = [entry for entry in re.split(r"\n\.(?:TP|SH)\b", page)
-                   if re.search(rf"(?m)^\.BI? +(.*, +)?{name}(?![a-z-])", entry)]
-        if not entries:
-            yield f"{path}: has no entry for {name}"
-        known = common + page + referred("".join(entries))
+        name = " ".join(filter(None, [verb["noun"], verb["verb"]]))
+        entry = entry_of(manual, name)
+        if not entry:
+            yield f"the manual has no entry for {name}"
         for option in verb["options"]:
-            if not re.search(rf"--{option['name']}(?![a-z-])", known):
-                yield f"{path}: does not describe {name} --{option['name']}"
+            if not re.search(rf"--{option['name']}(?![a-z-])", common + entry):
+                yield f"the manual does not describe {name} --{option['name']}"
 
 
-table = subprocess.run([sys.argv[2], "--help", "-o", "json"], check=True, stdout=subprocess.PIPE)
+table = subprocess.run([sys.argv[3], "--help", "-o", "json"], check=True, stdout=subprocess.PIPE)
 found = sorted(set(faults(json.loads(table.stdout)["verbs"])))
 print("\n".join(found))
 sys.exit(bool(found))

@@ -29,7 +29,7 @@ import tempfile
 
 FILES_MAX = 3
 COMMAND_FILES_MAX = 2
-COPIED = ("cli", "include", "lib", "tests/support", "tests/unit")
+COPIED = ("cli", "docs/commands", "docs/tools", "include", "lib", "tests/support", "tests/unit")
 
 
 def fail(text):
@@ -174,8 +174,14 @@ def make_command(build, touched):
     """Builds the command, and returns its path."""
     program = os.path.join(build.tree, "blixard")
     words = shlex.split(ninja(build.build, "commands", "-s", "cli/blixard"))
+    table = os.path.join(build.tree, "verb_table.c")
+    with open(table, "wb") as file:
+        subprocess.run([sys.executable, os.path.join(build.tree, "docs/tools/commands.py")],
+                       check=True, stdout=file)
     for at, word in enumerate(words):
-        if build.deps.get(word, set()) & touched:
+        if word.endswith("verb_table.c.o"):
+            words[at] = build.compile(word, table)
+        elif build.deps.get(word, set()) & touched:
             source = build.name(build.commands[word][-1])
             words[at] = build.compile(word, os.path.join(build.tree, source))
     words[words.index("-o") + 1] = program
