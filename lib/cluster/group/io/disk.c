@@ -491,7 +491,7 @@ void blx__disk_tick(struct blx__disk *disk)
 
 	blx__disk_poll(disk);
 	if (snapshot_is_late(disk) && blx__group_is_leader(disk->group)) {
-		(void)blx__disk_hands_over(disk);
+		blx__disk_on_late(disk, now);
 	}
 	if (disk->group->info.system != NULL) {
 		blx__disk_give_way(disk, now);

@@ -81,7 +81,8 @@ struct blx__disk {
 	/* when this leader last gave way because of that; 0: not since the last commit */
 	uint64_t mute_ns;
 	uint64_t mute_pause_ns;
-	uint64_t transfer_ns; /* when leadership was last transferred for lack of space */
+	uint64_t transfer_ns;   /* when leadership was last transferred for lack of space */
+	uint64_t late_pause_ns; /* from then until the next transfer for a late snapshot */
 
 	/* The regular check of the disk, on a worker. */
 	struct blx__work work;
@@ -156,6 +157,8 @@ bool blx__disk_is_full(struct blx__group *group, uint64_t id);
 
 /* Tries to transfer leadership to a voter with space. Returns whether a transfer is under way. */
 bool blx__disk_hands_over(struct blx__disk *disk);
+/* The leader's snapshot is late. Transfers leadership, with growing pauses if that recurs. */
+void blx__disk_on_late(struct blx__disk *disk, uint64_t now);
 /* Falls silent for a while if a majority has no space for this leader's entries. */
 void blx__disk_give_way(struct blx__disk *disk, uint64_t now);
 

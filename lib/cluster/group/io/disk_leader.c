@@ -18,6 +18,13 @@
 #define MUTE_TIMEOUTS_MAX 12
 #define MUTE_PAUSES       8
 
+/* In election timeouts: the pause after a transfer; the longest pause after transfers for late
+ * snapshots; how long after the end of a pause the next one is the shortest again. */
+#define TRANSFER_TIMEOUTS    4
+#define LATE_TIMEOUTS_MAX    1024
+#define LATE_FORGET_TIMEOUTS 256
+#define LATE_PAUSE_GROWTH    4
+
 /* Returns the connected voter that is not full and has most of the log. 0: none. */
 static uint64_t successor(struct blx__disk *disk)
 {
@@ -46,7 +53,7 @@ bool blx__disk_hands_over(struct blx__disk *disk)
 {
 	struct blx__group *group = disk->group;
 	uint64_t now = blx__group_now_ns(group);
-	uint64_t pause = (uint64_t)group->info.opts.election_timeout_ms * 4 * BLX__NS_PER_MS;
+	uint64_t pause = TRANSFER_TIMEOUTS * blx__group_timeout_ns(group);
 	uint64_t id;
 
 	if (blx__raft_transferring(group->info.raft)) {
@@ -64,6 +71,25 @@ bool blx__disk_hands_over(struct blx__disk *disk)
 	blx__log(BLX__LOG_WARN, "node", "%s hands leadership over, as its disk is %s",
 		group->info.identity->name, disk->full ? "full" : "slow");
 	return true;
+}
+
+/* Under a load that no member keeps up with, leadership would circle for ever. Each new leader
+ * restarts the fences, so no service would fail over. */
+void blx__disk_on_late(struct blx__disk *disk, uint64_t now)
+{
+	uint64_t timeout = blx__group_timeout_ns(disk->group);
+	uint64_t since = now - disk->transfer_ns;
+	uint64_t pause = disk->late_pause_ns;
+
+	if (since < pause || blx__raft_transferring(disk->group->info.raft) ||
+		!blx__disk_hands_over(disk)) {
+		return;
+	}
+	if (pause == 0 || since - pause >= LATE_FORGET_TIMEOUTS * timeout) {
+		disk->late_pause_ns = TRANSFER_TIMEOUTS * timeout;
+	} else if (pause < LATE_TIMEOUTS_MAX * timeout) {
+		disk->late_pause_ns = pause * LATE_PAUSE_GROWTH;
+	}
 }
 
 static bool has_space(const struct blx__member *member, void *data)
