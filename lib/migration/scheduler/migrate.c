@@ -510,19 +510,27 @@ static void look_at(struct blx__migration_step *step)
 	}
 }
 
-void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
+/* Each step rewrites the record of its service, so a second one for that service would fail. Many
+ * requests for one service would thus use up the moves of each pass, and starve later deciders. */
+static void step_each(struct blx__scene *scene, struct blx__moves *moves, bool is_preparing)
 {
-	size_t i;
-
-	for (i = 0; i < scene->migrations_count && !blx__moves_full(moves); i++) {
+	for (size_t i = 0; i < scene->migrations_count && !blx__moves_full(moves); i++) {
 		struct blx__migration_step step = {.scene = scene,
 			.seen = scene->migrations[i],
 			.service =
 				blx__scene_service_of(scene, scene->migrations[i]->record.service),
 			.moves = moves};
 
-		if (blx__scene_holds(scene, step.seen->record.service)) {
+		if ((step.seen->record.state == BLX_MIGRATION_PREPARING) == is_preparing &&
+			(step.service == NULL || !step.service->moved) &&
+			blx__scene_holds(scene, step.seen->record.service)) {
 			look_at(&step);
 		}
 	}
+}
+
+void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves)
+{
+	step_each(scene, moves, false); /* first, because their services may be down */
+	step_each(scene, moves, true);
 }

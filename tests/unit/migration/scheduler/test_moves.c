@@ -836,3 +836,39 @@ Test(moves, repeated_migrations_to_a_replaced_node_do_not_keep_its_new_member_ou
 	}
 	cr_assert(!has(BLX_RECORD_HOST, "b", "gone"), "%s", value_of(BLX_RECORD_HOST, "b"));
 }
+
+/* apply() also checks that no move of a pass fails because of another. */
+Test(moves, many_requests_for_one_service_do_not_starve_other_deciders, .init = begin, .fini = end)
+{
+	put(BLX_RECORD_SERVICE, "web", RUNS_ON_A);
+	put(BLX_RECORD_HOST, "b",
+		"{\"status\":\"Failed\",\"lease\":1000,\"member\":1,\"gone\":true}");
+	for (unsigned i = 0; i < 2 * BLX__MOVES_MAX; i++) {
+		char id[16];
+
+		(void)snprintf(id, sizeof id, "m%03u", i);
+		put(BLX_RECORD_MIGRATION, id, MIGRATION "}");
+	}
+	put(BLX_RECORD_SERVICE, "db",
+		"{\"state\":\"Stopped\",\"node\":\"\",\"wanted\":\"Running\"}");
+
+	look();
+
+	cr_assert(has(BLX_RECORD_MIGRATED, "m000", "it does not answer"));
+	cr_assert(has(BLX_RECORD_SERVICE, "db", "\"owner\""));
+	cr_assert(!has(BLX_RECORD_HOST, "b", "gone"));
+}
+
+Test(moves, migration_in_progress_comes_before_requests_for_its_service, .init = begin, .fini = end)
+{
+	put(BLX_RECORD_SERVICE, "web", RUNS_ON_A);
+	put(BLX_RECORD_MIGRATION, "m", MIGRATION ",\"answer_reason\":\"Accepted\"}");
+	look();
+	seen("web", BLX_SERVICE_STOPPED);
+	put(BLX_RECORD_MIGRATION, "earlier", MIGRATION "}");
+
+	look();
+	cr_assert(has(BLX_RECORD_MIGRATION, "m", "Starting"));
+	look();
+	cr_assert(has(BLX_RECORD_MIGRATED, "earlier", "StateChanged"));
+}
