@@ -71,13 +71,16 @@ static void remember_failover(struct blx__hand *hand, const char *from, const ch
 	blx__hand_remember(hand, id, &record);
 }
 
-/* True if the service has lost its node without a stop, because that node cannot have it. */
+/* True if the service has lost its node without a stop, because that node cannot have it. A drain
+ * or a shutdown that took the service may be over before the service gets another node. */
 static bool is_displaced(struct blx__scene *scene, const struct blx__scene_service *service)
 {
 	const struct blx__scene_node *node = blx__scene_last_node_of(scene, service);
 
 	return !blx__scene_is_retired(service) && service->seen_node[0] != '\0' &&
-	       (blx__scene_node_is_lost(scene, node) || node->draining || node->shutting_down);
+	       (service->reason == BLX_REASON_NODE_DRAINED ||
+		       blx__scene_node_is_lost(scene, node) || node->draining ||
+		       node->shutting_down);
 }
 
 bool blx__hand_assign(

@@ -872,3 +872,32 @@ Test(moves, migration_in_progress_comes_before_requests_for_its_service, .init =
 	look();
 	cr_assert(has(BLX_RECORD_MIGRATED, "earlier", "StateChanged"));
 }
+
+static void begin_with_version_4(void)
+{
+	begin();
+	cr_assert_eq(blx__tree_put(&world.tree,
+			     blx__item_create((const uint8_t *)BLX__SETTING_VERSION_KEY,
+				     BLX__SETTING_VERSION_KEY_LEN, "4", 1)),
+		0);
+}
+
+#define HOST "{\"status\":\"Active\",\"cpu\":4000,\"memory\":4000,\"lease\":1000,\"member\":1"
+
+Test(moves, service_remembers_a_drained_node_although_the_drain_has_ended,
+	.init = begin_with_version_4, .fini = end)
+{
+	put(BLX_RECORD_SERVICE, "web",
+		"{\"state\":\"Stopped\",\"node\":\"b\",\"wanted\":\"Running\",\"shared\":true,"
+		"\"epoch\":4,\"owner\":\"b\",\"seen_node\":\"b\",\"seen\":\"Stopped\"}");
+	put(BLX_RECORD_HOST, "b", HOST ",\"draining\":true}");
+	look();
+	cr_assert(has(BLX_RECORD_SERVICE, "web", "NodeDrained"));
+
+	put(BLX_RECORD_HOST, "b", HOST "}");
+	seen("web", BLX_SERVICE_STOPPED);
+	look();
+
+	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"owner\":\"a\""));
+	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"moved_from\":\"b\""));
+}
