@@ -19,7 +19,7 @@ static struct {
 	struct blx__tree *tree;
 	uint64_t revision;
 	int64_t now;
-	int64_t kept_ago[3]; /* of a, b, c */
+	int64_t kept_ago[4]; /* of a, b, c, d */
 	int64_t leads_ago;
 	char removed; /* the node that is of no member any more */
 	struct blx__scene scene;
@@ -900,4 +900,21 @@ Test(moves, service_remembers_a_drained_node_although_the_drain_has_ended,
 
 	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"owner\":\"a\""));
 	cr_assert(has(BLX_RECORD_SERVICE, "web", "\"moved_from\":\"b\""));
+}
+
+Test(moves, unbound_service_still_waits_when_a_node_in_maintenance_has_no_record,
+	.init = begin_with_version_4, .fini = end)
+{
+	put(BLX_RECORD_SERVICE, "db",
+		"{\"state\":\"Running\",\"node\":\"d\",\"wanted\":\"Running\",\"epoch\":4,"
+		"\"owner\":\"d\",\"seen_node\":\"d\",\"seen\":\"Running\","
+		"\"node_maintenance\":true,\"waiver\":\"InEffect\"}");
+	world.removed = 'd';
+	world.kept_ago[3] = 1000 * S;
+
+	looks(5);
+
+	cr_assert(!has(BLX_RECORD_SERVICE, "db", "node_maintenance"));
+	cr_assert(has(BLX_RECORD_SERVICE, "db", "\"owner\":\"d\""));
+	cr_assert(has(BLX_RECORD_SERVICE, "db", "its silent host may still run it"));
 }
