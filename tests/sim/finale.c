@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "finale.h"
 
+#include "cluster/member/impl.h"
 #include "comeback.h"
 #include "meddler.h"
 #include "operators.h"
@@ -146,6 +147,19 @@ static bool lacks_service(const struct sim_finale *finale, const struct sim_memb
 
 /* ---- the whole ------------------------------------------------------------------ */
 
+/* The host of a former member may still have a process, until the fence. But it is no node: nobody
+ * can drain it, and no service returns to it. */
+static bool is_node(const struct sim_member *host, const struct sim_member *leader)
+{
+	struct blx__host *info = sim_alloc(sizeof *info);
+	uint64_t id = blx__group_member_id(leader->node->group, host->name);
+	bool is = id != 0 && sim_record_read(leader, BLX_RECORD_HOST, host->name, info) != 0 &&
+		  (uint64_t)info->member == id;
+
+	free(info);
+	return is;
+}
+
 bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader)
 {
 	struct sim_cluster *cluster = leader->cluster;
@@ -158,8 +172,11 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 	}
 	finale->stage = SIM_FINALE_OVER;
 	for (i = 0; i < SIM_SERVICES && finale->host == NULL; i++) {
+		struct sim_member *host;
+
 		finale->unit = (unsigned)((plan->seed + i) % SIM_SERVICES);
-		finale->host = host_of(cluster, finale->unit);
+		host = host_of(cluster, finale->unit);
+		finale->host = host != NULL && is_node(host, leader) ? host : NULL;
 	}
 	if (finale->host == NULL || plan->upgrade ||
 		cluster->world->now_ns > (plan->site ? 2 : 1) * BEGIN_UNTIL_NS) {
