@@ -2,21 +2,22 @@
 /*
  * Decodes the JSON of a record. Most of that work would be jansson's tree, so a record in the
  * encoder's form is scanned straight into its struct: known fields with valid values, in the order
- * of the table. The scan refuses nothing. It leaves any other input to blx__record_read().
+ * of the table, and sorted names. The scan refuses nothing. It leaves any other input to
+ * blx__record_read().
  */
 #include "store/kv/json.h"
 #include "store/kv/json_scan.h"
+#include "store/record/dict.h"
 #include "store/record/fields.h"
+#include "store/record/ports.h"
 
 #include <string.h>
 
-#define WORD_SIZE  64 /* for the name of a field or of an enum value, or a time */
+#define WORD_SIZE  64 /* for the name of an enum value, or a time */
 #define DIGITS_MAX 18 /* these always fit into 63 bits */
 
 struct decoder {
-	const struct blx__record *record;
 	struct blx__json_scan scan;
-	char *base; /* borrowed; the struct */
 	bool nomem;
 };
 
@@ -82,8 +83,86 @@ static bool scan_strings(
 	return !scan->bad;
 }
 
-/* Objects have rules of their own, which work on jansson's tree. */
-static bool scan_nested(struct decoder *decoder, const struct blx__field *field)
+/* The name must sort after the last one, so it is no duplicate. */
+static bool scan_next_name(struct blx__json_scan *scan, const char *last, char *to, size_t size)
+{
+	struct blx__json_text text = {.out = to, .room = size - 1};
+
+	return blx__json_name(scan, &text) && text.len <= text.room && strcmp(last, to) < 0;
+}
+
+static bool scan_ports(struct blx__json_scan *scan, struct blx__port *ports, size_t *count)
+{
+	bool more;
+
+	if (blx__json_next(scan) != '{') {
+		return false;
+	}
+	for (; blx__json_enter(scan, '}', *count, &more) && more; ++*count) {
+		struct blx__port *port = &ports[*count];
+		int64_t number;
+
+		if (*count == BLX__PORTS_MAX ||
+			!scan_next_name(scan, *count > 0 ? port[-1].name : "", port->name,
+				sizeof port->name) ||
+			!blx__port_name_ok(port->name) || !scan_integer(scan, &number) ||
+			number < 1 || number > UINT16_MAX) {
+			return false;
+		}
+		port->number = (uint16_t)number;
+	}
+	return !scan->bad;
+}
+
+static bool scan_dict(struct blx__json_scan *scan, const struct blx__field *field, char *to)
+{
+	const char *end = to + field->size - 1; /* the last byte ends the dictionary */
+	const char *last = "";
+	bool more;
+
+	if (blx__json_next(scan) != '{') {
+		return false;
+	}
+	for (size_t i = 0; blx__json_enter(scan, '}', i, &more) && more; i++) {
+		if (i == (size_t)field->max || to == end ||
+			!scan_next_name(scan, last, to, (size_t)(end - to)) ||
+			!field->dict->name.ok(to)) {
+			return false;
+		}
+		last = to;
+		to += strlen(to) + 1;
+		if (to == end || !scan_string(scan, to, (size_t)(end - to)) ||
+			!field->dict->value.ok(to)) {
+			return false;
+		}
+		to += strlen(to) + 1;
+	}
+	return !scan->bad;
+}
+
+static bool scan_object(struct decoder *decoder, const struct blx__record *record, char *base);
+
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the tables are nested */
+static bool scan_objects(
+	struct decoder *decoder, const struct blx__field *field, char *to, size_t *count)
+{
+	bool more;
+
+	if (blx__json_next(&decoder->scan) != '[') {
+		return false;
+	}
+	for (; blx__json_enter(&decoder->scan, ']', *count, &more) && more; ++*count) {
+		if (*count == (size_t)field->max ||
+			!scan_object(decoder, field->of, to + *count * field->size)) {
+			return false;
+		}
+	}
+	return !decoder->scan.bad;
+}
+
+/* The keys of a map are in any order, so jansson finds duplicates. */
+static bool scan_map(struct decoder *decoder, const struct blx__record *record,
+	const struct blx__field *field, char *base)
 {
 	const char *begin = decoder->scan.at;
 	json_t *json;
@@ -94,15 +173,18 @@ static bool scan_nested(struct decoder *decoder, const struct blx__field *field)
 	}
 	json = blx__json_parse(
 		begin, (size_t)(decoder->scan.at - begin), JSON_REJECT_DUPLICATES, &decoder->nomem);
-	is_read = json != NULL && blx__field_read(decoder->record, field, json, decoder->base) == 0;
+	is_read = json != NULL && blx__field_read(record, field, json, base) == 0;
 	json_decref(json);
 	return is_read;
 }
 
-static bool scan_value(struct decoder *decoder, const struct blx__field *field)
+/* NOLINTNEXTLINE(misc-no-recursion): likewise */
+static bool scan_value(struct decoder *decoder, const struct blx__record *record,
+	const struct blx__field *field, char *base)
 {
 	struct blx__json_scan *scan = &decoder->scan;
-	void *to = decoder->base + field->at;
+	void *count = base + field->count_at;
+	void *to = base + field->at;
 
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
@@ -116,50 +198,69 @@ static bool scan_value(struct decoder *decoder, const struct blx__field *field)
 	case BLX__FIELD_TIME:
 		return scan_time(scan, to);
 	case BLX__FIELD_TEXTS:
-		return scan_strings(scan, field, to, (void *)(decoder->base + field->count_at));
+		return scan_strings(scan, field, to, count);
+	case BLX__FIELD_PORTS:
+		return scan_ports(scan, to, count);
+	case BLX__FIELD_DICT:
+		return scan_dict(scan, field, to);
+	case BLX__FIELD_OBJECT:
+		return scan_object(decoder, field->of, to);
+	case BLX__FIELD_OBJECTS:
+		return scan_objects(decoder, field, to, count);
 	default:
-		return scan_nested(decoder, field);
+		return scan_map(decoder, record, field, base);
 	}
 }
 
-static bool scan_record(struct decoder *decoder)
+/* Skips "name": if the input continues with exactly that. */
+static bool skip_name(struct blx__json_scan *scan, const char *name)
 {
-	/* The fields after the last one read. So a repeated field is not found. */
-	struct blx__record rest = *decoder->record;
+	const char *at = scan->at + 1;
+
+	while (at < scan->end && *name != '\0' && *at == *name) {
+		at++;
+		name++;
+	}
+	if (*name != '\0' || scan->end - at < 2 || *scan->at != '"' || at[0] != '"' ||
+		at[1] != ':') {
+		return false;
+	}
+	scan->at = at + 2;
+	return true;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): likewise */
+static bool scan_object(struct decoder *decoder, const struct blx__record *record, char *base)
+{
+	const struct blx__field *end = record->fields + record->count;
+	const struct blx__field *field = record->fields; /* only ascends, so none repeats */
 	struct blx__json_scan *scan = &decoder->scan;
 	bool more;
 
 	if (blx__json_next(scan) != '{') {
 		return false;
 	}
-	for (size_t i = 0; blx__json_enter(scan, '}', i, &more) && more; i++) {
-		char name[WORD_SIZE];
-		struct blx__json_text text = {.out = name, .room = sizeof name - 1};
-		const struct blx__field *field =
-			blx__json_name(scan, &text) && text.len <= text.room
-				? blx__field_find(&rest, name)
-				: NULL;
-
-		if (field == NULL || !scan_value(decoder, field) ||
-			blx__field_check(decoder->record, field, decoder->base, NULL) != 0) {
+	for (size_t i = 0; blx__json_enter(scan, '}', i, &more) && more; i++, field++) {
+		while (field < end && !skip_name(scan, field->name)) {
+			field++;
+		}
+		if (field == end || !scan_value(decoder, record, field, base) ||
+			blx__field_check(record, field, base, NULL) != 0) {
 			return false;
 		}
-		rest.count -= (size_t)(field + 1 - rest.fields);
-		rest.fields = field + 1;
 	}
-	return blx__json_done(scan);
+	return !scan->bad;
 }
 
 int blx__record_decode(
 	const struct blx__record *record, const void *text, size_t len, void *to, blx_error *error)
 {
-	struct decoder decoder = {
-		.record = record, .scan = blx__json_scan_of(len > 0 ? text : "", len), .base = to};
+	struct decoder decoder = {.scan = blx__json_scan_of(len > 0 ? text : "", len)};
 	json_t *root = NULL;
 	int rv;
 
 	memset(to, 0, record->size);
-	if (scan_record(&decoder)) {
+	if (scan_object(&decoder, record, to) && blx__json_done(&decoder.scan)) {
 		return 0;
 	}
 	if (!decoder.nomem) {

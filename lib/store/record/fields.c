@@ -21,7 +21,7 @@ const struct blx__field *blx__field_find(const struct blx__record *record, const
 	size_t i;
 
 	for (i = 0; i < record->count; i++) {
-		if (record->fields[i].name[0] == name[0] &&
+		if (record->fields[i].name[0] == name[0] && record->fields[i].name[1] == name[1] &&
 			strcmp(record->fields[i].name, name) == 0) {
 			return &record->fields[i];
 		}

@@ -12,7 +12,11 @@
 
 static const char service[] =
 	"{\"state\":\"Running\",\"node\":\"n1\",\"timestamp\":\"2026-01-31T12:00:00.000Z\","
-	"\"unit\":\"a.service\",\"shared\":true,\"priority\":-10,\"command\":[\"/a\",\"\\u00e9\"]}";
+	"\"unit\":\"a.service\",\"shared\":true,\"priority\":-10,"
+	"\"constraints\":[{\"kind\":\"node\",\"values\":[\"n1\"]},{\"kind\":\"spread\",\"limit\":1}"
+	"],"
+	"\"command\":[\"/a\",\"\\u00e9\"],\"env\":{\"e\":\"\",\"x\":\"1\"},"
+	"\"ports\":{\"e\":80,\"x\":65535},\"check\":{\"tcp\":\"e\",\"rise\":2}}";
 
 static char *take_extra(const struct blx__record *table, char *record)
 {
@@ -75,6 +79,56 @@ static void assert_limits_agree(int kind, const struct blx__field *field)
 	}
 }
 
+static void assert_counts_agree(
+	int kind, const struct blx__field *field, const char *brackets, const char *item)
+{
+	for (int count = (int)field->max; count <= field->max + 1; count++) {
+		char value[4096] = {brackets[0]};
+		char *end = value + 1;
+
+		for (int i = 0; i < count; i++) {
+			end += brackets[0] == '{' ? sprintf(end, "\"a%03d\":", i) : 0;
+			end = stpcpy(stpcpy(end, item), i + 1 < count ? "," : brackets + 1);
+		}
+		assert_field_agrees(kind, field->name, value);
+	}
+}
+
+/* The last name, and then the last value, cross the end of the field. */
+static void assert_dict_sizes_agree(int kind, const struct blx__field *field)
+{
+	const char *prefix = strcmp(field->name, "files") == 0 ? "/:files/" : "";
+	int len = (int)field->size / 10 - 4 - (int)strlen(prefix);
+
+	for (int last = len - 16; last <= len + 16; last++) {
+		char value[8192] = "{";
+		char *end = value + 1;
+
+		for (int i = 0; i < 10; i++) {
+			end += sprintf(
+				end, "\"a%d\":\"%s%0*d\",", i, prefix, i < 9 ? len : last, 0);
+		}
+		(void)sprintf(end, "\"bb\":\"%sb\"}", prefix);
+		assert_field_agrees(kind, field->name, value);
+	}
+}
+
+Test(decode, objects_and_their_lists_agree_at_their_limits)
+{
+	const struct blx__record *table = blx__record_of(BLX_RECORD_SERVICE);
+	static const char *const dicts[] = {"env", "secrets", "files"};
+
+	assert_counts_agree(BLX_RECORD_SERVICE, blx__field_find(table, "ports"), "{}", "1");
+	assert_counts_agree(BLX_RECORD_SERVICE, blx__field_find(table, "constraints"), "[]", "{}");
+	for (size_t i = 0; i < sizeof dicts / sizeof dicts[0]; i++) {
+		const struct blx__field *field = blx__field_find(table, dicts[i]);
+
+		assert_counts_agree(
+			BLX_RECORD_SERVICE, field, "{}", i < 2 ? "\"a\"" : "\"/:files/a\"");
+		assert_dict_sizes_agree(BLX_RECORD_SERVICE, field);
+	}
+}
+
 Test(decode, each_field_agrees_for_values_of_every_type_and_at_its_limits)
 {
 	static const char *const values[] = {"null", "true", "false", "0", "-0", "01", "-1", "1.0",
@@ -82,7 +136,12 @@ Test(decode, each_field_agrees_for_values_of_every_type_and_at_its_limits)
 		"\"a b/\"", "\"Running\"", "\"Running\\u0000\"", "\"\\ud800\"", "\"\xff\"",
 		"\"10.0.0.1/24\"", "\"2026-02-28T00:00:00Z\"", "\"2026-02-30T00:00:00Z\"", "[]",
 		"[\"a\",]", "[1]", "[{}]", "[{\"kind\":\"node\"}]", "{}", "{\"a\":\"b\"}",
-		"{\"http\":80}", "{\"a\":1,\"a\":1}"};
+		"{\"http\":80}", "{\"a\":1,\"a\":1}", "{\"b\":1,\"a\":2}", "{\"a\":0}",
+		"{\"a\":65536}", "{\"\":1}", "{\"a23456789012345\":1}", "{\"a234567890123456\":1}",
+		"{\"a\\u0000\":1}", "{\"b\":\"c\",\"a\":\"c\"}", "{\"a\":\"c\",\"a\":\"c\"}",
+		"{\"a\":\"\\u0000\"}", "{\"a\":\"/:files/a\"}", "{\"rise\":1001}",
+		"{\"rise\":1,\"tcp\":\"a\"}", "[{\"kind\":\"node\",\"kind\":\"node\"}]",
+		"[{\"kind\":\"node\",\"a\":1}]"};
 
 	for (int kind = 0; kind < BLX_RECORD_KINDS; kind++) {
 		const struct blx__record *table = blx__record_of(kind);
