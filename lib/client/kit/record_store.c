@@ -105,7 +105,7 @@ static int encode(const blx_record *record, char **ret_text, blx_error *error)
 	if (from == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "%s: out of memory", table->what);
 	}
-	rv = blx__record_read(table, record->root, from, error);
+	rv = blx__record_unwrap(record, record->kind, from, error);
 	if (rv == 0) {
 		rv = blx__record_dump(record->kind, from, ret_text, error);
 		blx__record_clear(record->kind, from);
@@ -146,6 +146,11 @@ int blx_record_put(blx_client *client, const char *name, blx_record *record,
 
 /* ---- comparing before writing ------------------------------------------------------------- */
 
+static int no_memory(const struct write *write, blx_error *error)
+{
+	return blx__error_set(error, BLX_ENOMEM, "%s: out of memory", write->path);
+}
+
 static int put_at(const struct write *write, uint64_t revision, blx_error *error)
 {
 	return blx_cas_revision(write->client, write->path, revision, write->text,
@@ -153,15 +158,15 @@ static int put_at(const struct write *write, uint64_t revision, blx_error *error
 }
 
 /* Returns the name of a field of expect that the record has with another value; NULL: none. */
-static const char *difference(const blx_record *there, const blx_record *expect, json_t *fields)
+static const char *difference(const json_t *there, const json_t *expect, json_t *fields)
 {
 	const char *field;
 	json_t *value;
 
 	json_object_foreach(fields, field, value)
 	{
-		const json_t *found = json_object_get(there->root, field); /* NULL: the default */
-		const json_t *wanted = json_object_get(expect->root, field);
+		const json_t *found = json_object_get(there, field); /* NULL: the default */
+		const json_t *wanted = json_object_get(expect, field);
 
 		if (found != wanted && !json_equal(found, wanted)) {
 			return field;
@@ -172,11 +177,12 @@ static const char *difference(const blx_record *there, const blx_record *expect,
 
 /* Makes one attempt. BLX_ECONFLICT with *ret_again: the record was changed meanwhile, perhaps
  * only in fields that are not compared. */
-static int cas_once(const struct write *write, const blx_record *expect, json_t *fields,
+static int cas_once(const struct write *write, const json_t *expect, json_t *fields,
 	bool *ret_again, blx_error *error)
 {
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	blx_record *there;
+	json_t *found;
 	const char *field;
 	uint64_t revision;
 	int rv;
@@ -189,8 +195,13 @@ static int cas_once(const struct write *write, const blx_record *expect, json_t 
 		return rv;
 	}
 	revision = there->revision;
-	field = difference(there, expect, fields);
+	found = blx__packed_write(there->packed);
 	blx_record_free(there);
+	if (found == NULL) {
+		return no_memory(write, error);
+	}
+	field = difference(found, expect, fields);
+	json_decref(found);
 	if (field != NULL) {
 		(void)blx__error_set(error, BLX_ECONFLICT,
 			"%s: \"%s\" has another value in revision %llu", write->path, field,
@@ -209,15 +220,17 @@ static int cas_fields(
 	struct write *write, const blx_record *expect, json_t *fields, blx_error *error)
 {
 	uint64_t until_ns = blx__until_ns(write->opts.timeout_ms);
-	bool again = true;
-	int rv = 0;
+	json_t *wanted = blx__packed_write(expect->packed);
+	bool again = wanted != NULL;
+	int rv = again ? 0 : no_memory(write, error);
 	int tries;
 
 	for (tries = 0; again && tries < CAS_TRIES_MAX; tries++) {
 		write->opts.timeout_ms = blx__left_ms(until_ns);
-		rv = cas_once(write, expect, fields, &again, error);
+		rv = cas_once(write, wanted, fields, &again, error);
 		again = again && blx__client_now_ns() < until_ns;
 	}
+	json_decref(wanted);
 	return rv;
 }
 

@@ -25,12 +25,17 @@ static int no_memory(blx_error *error)
 
 /* ---- questions about a record ---------------------------------------------------- */
 
+static const char *noun_of(int kind, const char *name)
+{
+	return name == NULL ? "invalid" : kind == BLX_RECORD_VM ? "VM" : "service";
+}
+
 int blx__definition_constraints_check(
 	int kind, const char *name, const void *record, blx_error *error)
 {
 	const struct blx__service *service = record;
 	const struct blx__vm *vm = record;
-	const char *what = name == NULL ? "invalid" : kind == BLX_RECORD_VM ? "VM" : "service";
+	const char *what = noun_of(kind, name);
 
 	return kind == BLX_RECORD_VM ? blx__constraints_check(what, name, vm->constraints,
 					       vm->constraints_count, error)
@@ -43,18 +48,15 @@ int blx_definition_check(const blx_record *record, const char *name, blx_error *
 	BLX__ENTER(error);
 
 	int kind = blx_record_kind_of(record) == BLX_RECORD_VM ? BLX_RECORD_VM : BLX_RECORD_SERVICE;
-	BLX__CLEANUP_FREE void *parsed = blx__calloc(1, blx__record_of(kind)->size);
-	int rv;
+	const struct blx__constraint *constraints;
+	size_t count;
 
-	if (parsed == NULL) {
-		return no_memory(error);
+	if (blx__record_expect(record, kind, error) != 0) {
+		return BLX_EINVAL;
 	}
-	rv = blx__record_unwrap(record, kind, parsed, error);
-	if (rv == 0) {
-		rv = blx__definition_constraints_check(kind, name, parsed, error);
-		blx__record_clear(kind, parsed);
-	}
-	return rv;
+	constraints = blx__packed_value(
+		record->packed, blx__field_find(blx__record_of(kind), "constraints"), &count);
+	return blx__constraints_check(noun_of(kind, name), name, constraints, count, error);
 }
 
 static int answer(const blx_record *service, bool is, int *ret_is, blx_error *error)

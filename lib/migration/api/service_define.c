@@ -197,8 +197,8 @@ static int take_record(
 		rv = definition->driver != NULL ? take_driver(definition, error) : 0;
 	}
 	if (rv == 0 && record != NULL) {
-		rv = blx__record_check_added(
-			blx__record_of(BLX_RECORD_SERVICE), record->root, error);
+		rv = blx__record_check_added(blx__record_of(BLX_RECORD_SERVICE),
+			blx__packed_unknown(record->packed), error);
 	}
 	return rv != 0 ? rv : check_definition(name, from, error);
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Encodes the struct of a record as JSON, by its table of fields. */
+#include "store/record/encode.h"
+
 #include "core/base/assert.h"
 #include "store/kv/json.h"
 #include "store/record/dict.h"
-#include "store/record/fields.h"
 #include "store/record/ports.h"
 #include "store/record/structs.h"
 
@@ -63,11 +64,8 @@ static json_t *write_time(int64_t ns)
 	return json_string(text);
 }
 
-json_t *blx__field_write(const struct blx__field *field, const void *base)
+json_t *blx__field_write_value(const struct blx__field *field, const void *from, size_t count)
 {
-	const void *from = at(base, field->at);
-	size_t count = field->count_at != 0 ? *(const size_t *)at(base, field->count_at) : 0;
-
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
 		return json_string(from);
@@ -95,7 +93,12 @@ json_t *blx__field_write(const struct blx__field *field, const void *base)
 	IMPOSSIBLE("a field of no known type");
 }
 
-static bool has_default(const struct blx__field *field, const void *base)
+json_t *blx__field_write(const struct blx__field *field, const void *base)
+{
+	return blx__field_write_value(field, at(base, field->at), blx__field_count(field, base));
+}
+
+bool blx__field_has_default(const struct blx__field *field, const void *base)
 {
 	switch (field->type) {
 	case BLX__FIELD_TEXT:
@@ -109,7 +112,7 @@ static bool has_default(const struct blx__field *field, const void *base)
 		return *(const int64_t *)at(base, field->at) == 0;
 	case BLX__FIELD_OBJECT:
 		for (size_t i = 0; i < field->of->count; i++) {
-			if (!has_default(&field->of->fields[i], at(base, field->at))) {
+			if (!blx__field_has_default(&field->of->fields[i], at(base, field->at))) {
 				return false;
 			}
 		}
@@ -146,7 +149,7 @@ json_t *blx__record_write(const struct blx__record *record, const void *from, bl
 		const struct blx__field *field = &record->fields[i];
 
 		rv = blx__field_check(record, field, from, error);
-		if (rv == 0 && (field->always || !has_default(field, from)) &&
+		if (rv == 0 && (field->always || !blx__field_has_default(field, from)) &&
 			json_object_set_new(root, field->name, blx__field_write(field, from)) !=
 				0) {
 			rv = blx__error_set(error, BLX_EINVAL,

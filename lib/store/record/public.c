@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A record in memory: a JSON object, without most fields that have their default. The tables of
- * record/ check each change: the changed object is read into the kind's struct and written again.
+ * A record in memory (record/packed.h). The tables of record/ check each change: the record is
+ * written as a JSON object, and the changed object is read into the kind's struct and packed again.
  */
 #include "store/record/public.h"
 
@@ -10,10 +10,13 @@
 #include "store/kv/json.h"
 #include "store/record/definition.h"
 #include "store/record/fields.h"
+#include "store/record/print.h"
 #include "store/record/ready.h"
 #include "store/record/value.h"
 
 #include <string.h>
+
+#define PRINTED_SIZE 1024
 
 static int no_memory(int kind, blx_error *error)
 {
@@ -28,28 +31,39 @@ static bool is_known_ready(const struct blx__service *service)
 	return blx__service_is_ready(service) && service->reason != BLX_REASON_NODE_SILENT;
 }
 
+/* from must be valid, as a struct is that was just decoded. */
+static int pack(
+	int kind, const void *from, uint64_t revision, blx_record **ret_record, blx_error *error)
+{
+	struct blx__packed *packed = blx__packed_create(blx__record_of(kind), from);
+	blx_record *record = packed != NULL ? blx__malloc(sizeof *record) : NULL;
+	bool is_service = kind == BLX_RECORD_SERVICE;
+
+	if (record == NULL) {
+		blx__packed_destroy(packed);
+		return no_memory(kind, error);
+	}
+	*record = (blx_record){.kind = kind,
+		.revision = revision,
+		.packed = packed,
+		.is_ready = is_service && is_known_ready(from),
+		.is_restart_pending = is_service && blx__service_is_restart_pending(from)};
+	*ret_record = record;
+	return 0;
+}
+
 int blx__record_wrap(
 	int kind, const void *from, uint64_t revision, blx_record **ret_record, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
-	blx_record *record = blx__calloc(1, sizeof *record);
+	json_t *checked = blx__record_write(blx__record_of(kind), from, &why);
 
-	if (record == NULL) {
-		return no_memory(kind, error);
-	}
-	record->kind = kind;
-	record->revision = revision;
-	record->is_ready = kind == BLX_RECORD_SERVICE && is_known_ready(from);
-	record->is_restart_pending =
-		kind == BLX_RECORD_SERVICE && blx__service_is_restart_pending(from);
-	record->root = blx__record_write(blx__record_of(kind), from, &why);
-	if (record->root == NULL) {
-		blx__free(record);
+	if (checked == NULL) {
 		blx__error_copy(error, &why);
 		return why.code;
 	}
-	*ret_record = record;
-	return 0;
+	json_decref(checked);
+	return pack(kind, from, revision, ret_record, error);
 }
 
 int blx__record_expect(const blx_record *record, int kind, blx_error *error)
@@ -66,7 +80,7 @@ int blx__record_unwrap(const blx_record *record, int kind, void *to, blx_error *
 {
 	int rv = blx__record_expect(record, kind, error);
 
-	return rv != 0 ? rv : blx__record_read(blx__record_of(kind), record->root, to, error);
+	return rv != 0 || blx__packed_read(record->packed, to) == 0 ? rv : no_memory(kind, error);
 }
 
 /* ---- making and freeing ----------------------------------------------------------------- */
@@ -94,7 +108,10 @@ int blx_record_create(
 		rv = blx__record_parse(kind, json, len, record, error);
 	}
 	if (rv == 0) {
-		rv = blx__record_wrap(kind, record, 0, ret_record, error);
+		/* The plain form of a placement may have any bytes. */
+		rv = kind == BLX_RECORD_PLACEMENT
+			     ? blx__record_wrap(kind, record, 0, ret_record, error)
+			     : pack(kind, record, 0, ret_record, error);
 		blx__free(*(char **)((char *)record + table->extra_at)); /* too large to clear */
 	}
 	return rv;
@@ -103,7 +120,7 @@ int blx_record_create(
 void blx_record_free(blx_record *record)
 {
 	if (record != NULL) {
-		json_decref(record->root);
+		blx__packed_destroy(record->packed);
 		blx__free(record);
 	}
 }
@@ -139,92 +156,112 @@ int blx_record_kind_at(const char *path, const char **ret_name)
 
 /* ---- reading fields --------------------------------------------------------------------- */
 
-/* NULL: the field has its default, or the record has no such field. */
-static json_t *value_of(const blx_record *record, const char *field)
-{
-	return record != NULL && field != NULL ? json_object_get(record->root, field) : NULL;
-}
+/* What a record has under a name. With neither value nor unknown, a field has its default. */
+struct found {
+	const struct blx__field *field; /* NULL: the record's kind has no such field */
+	const void *value;              /* of blx__packed_value(), like the next */
+	size_t count;
+	json_t *unknown; /* also of an added field, to which an earlier release gave any value */
+};
 
-/* NULL: the record's kind has no such field. */
-static const struct blx__field *field_of(const blx_record *record, const char *name)
+static struct found find(const blx_record *record, const char *name)
 {
-	return record != NULL && name != NULL ? blx__field_find(blx__record_of(record->kind), name)
-					      : NULL;
+	struct found found = {.field = NULL};
+	const json_t *unknown;
+
+	if (record == NULL || name == NULL) {
+		return found;
+	}
+	found.field = blx__field_find(blx__record_of(record->kind), name);
+	if (found.field != NULL) {
+		found.value = blx__packed_value(record->packed, found.field, &found.count);
+	}
+	unknown = found.value == NULL ? blx__packed_unknown(record->packed) : NULL;
+	found.unknown = unknown != NULL ? json_object_get(unknown, name) : NULL;
+	return found;
 }
 
 const char *blx_record_text(const blx_record *record, const char *name)
 {
-	const json_t *value = value_of(record, name);
-	const struct blx__field *field = value == NULL ? field_of(record, name) : NULL;
+	struct found found = find(record, name);
+	const struct blx__packed_time *time = found.value;
 
-	if (field == NULL) {
-		return json_string_value(value);
+	if (found.field == NULL || found.unknown != NULL) {
+		return json_string_value(found.unknown);
 	}
-	if (field->type == BLX__FIELD_ENUM) {
-		return field->names[0];
+	switch (found.field->type) {
+	case BLX__FIELD_TEXT:
+		return found.value != NULL ? found.value : "";
+	case BLX__FIELD_ENUM:
+		return found.field->names[found.value != NULL ? *(const int *)found.value : 0];
+	case BLX__FIELD_TIME:
+		return time != NULL ? time->string : "";
+	default:
+		return NULL;
 	}
-	return field->type == BLX__FIELD_TEXT || field->type == BLX__FIELD_TIME ? "" : NULL;
 }
 
 int64_t blx_record_integer(const blx_record *record, const char *name)
 {
-	const json_t *value = value_of(record, name);
-	const char *string = json_string_value(value);
-	const struct blx__field *field;
-	int64_t number;
+	struct found found = find(record, name);
 
-	if (json_is_integer(value)) {
-		return json_integer_value(value);
+	if (json_is_boolean(found.unknown)) {
+		return json_is_true(found.unknown);
 	}
-	if (json_is_boolean(value)) {
-		return json_is_true(value);
+	if (found.field == NULL || found.unknown != NULL) {
+		return json_is_integer(found.unknown) ? json_integer_value(found.unknown)
+						      : INT64_MIN;
 	}
-	field = field_of(record, name);
-	if (field == NULL || (value != NULL && string == NULL)) {
-		return INT64_MIN;
-	}
-	switch (field->type) { /* an added field may have any value, from an earlier release */
+	switch (found.field->type) {
 	case BLX__FIELD_BOOL:
-	case BLX__FIELD_INTEGER:
-		return string == NULL ? 0 : INT64_MIN;
 	case BLX__FIELD_ENUM:
-		number = string == NULL ? 0 : blx__field_enum(field, string);
-		return number >= 0 ? number : INT64_MIN;
+		return found.value != NULL ? *(const int *)found.value : 0;
+	case BLX__FIELD_INTEGER:
 	case BLX__FIELD_TIME:
-		return blx__time_parse(string == NULL ? "" : string, &number) ? number : INT64_MIN;
+		return found.value != NULL ? *(const int64_t *)found.value : 0;
 	default:
 		return INT64_MIN;
 	}
 }
 
-size_t blx_record_count(const blx_record *record, const char *field)
+size_t blx_record_count(const blx_record *record, const char *name)
 {
-	return json_array_size(value_of(record, field));
+	struct found found = find(record, name);
+	bool is_list = found.value != NULL && (found.field->type == BLX__FIELD_TEXTS ||
+						      found.field->type == BLX__FIELD_OBJECTS);
+
+	return is_list ? found.count : json_array_size(found.unknown);
 }
 
-const char *blx_record_item(const blx_record *record, const char *field, size_t i)
+const char *blx_record_item(const blx_record *record, const char *name, size_t i)
 {
-	return json_string_value(json_array_get(value_of(record, field), i));
+	struct found found = find(record, name);
+
+	return i < found.count && found.field->type == BLX__FIELD_TEXTS
+		       ? (const char *)found.value + i * found.field->size
+		       : json_string_value(json_array_get(found.unknown, i));
 }
 
 /* Returns a new reference to a field, or to the record if name is NULL, with all defaults in it.
  * NULL: out of memory. */
-static json_t *with_defaults(const blx_record *record, const char *name)
+static json_t *with_defaults(const blx_record *record, const char *name, const struct found *found)
 {
 	const struct blx__record *table = blx__record_of(record->kind);
-	const struct blx__field *field = field_of(record, name);
-	json_t *value = value_of(record, name);
 	BLX__CLEANUP_FREE void *decoded = NULL;
 	json_t *whole;
+	json_t *value;
 
-	if (value != NULL && (field == NULL || field->type != BLX__FIELD_OBJECTS)) {
-		return json_incref(value);
+	if (found->unknown != NULL) {
+		return json_incref(found->unknown);
+	}
+	if (found->value != NULL && found->field->type != BLX__FIELD_OBJECTS) {
+		return blx__packed_write_field(record->packed, found->field);
 	}
 	decoded = blx__calloc(1, table->size);
-	if (decoded != NULL && value == NULL && field != NULL) {
-		return blx__field_write(field, decoded);
+	if (decoded != NULL && found->value == NULL && found->field != NULL) {
+		return blx__field_write(found->field, decoded);
 	}
-	if (decoded == NULL || blx__record_read(table, record->root, decoded, NULL) != 0) {
+	if (decoded == NULL || blx__packed_read(record->packed, decoded) != 0) {
 		return NULL;
 	}
 	whole = blx__record_write_whole(table, decoded, NULL);
@@ -234,24 +271,41 @@ static json_t *with_defaults(const blx_record *record, const char *name)
 	return value;
 }
 
+/* NULL: out of memory. */
+static char *print(const blx_record *record, const char *name, const struct found *found)
+{
+	static const int64_t zero; /* the default of each type that blx__field_print() takes */
+	char printed[PRINTED_SIZE];
+	json_t *value;
+	char *text;
+
+	if (found->field != NULL && found->unknown == NULL &&
+		blx__field_print(found->field, found->value != NULL ? found->value : &zero,
+			found->count, printed, sizeof printed)) {
+		return blx__strdup(printed);
+	}
+	value = with_defaults(record, name, found);
+	text = blx__json_text(value, JSON_COMPACT | JSON_ENCODE_ANY);
+	json_decref(value);
+	return text;
+}
+
 int blx_record_json(const blx_record *record, const char *field, char **ret_json, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	json_t *value;
+	struct found found = find(record, field);
 	char *text;
 
 	if (record == NULL || ret_json == NULL) {
 		return blx__error_set(
 			error, BLX_EINVAL, "record: record and ret_json must not be NULL");
 	}
-	if (field != NULL && value_of(record, field) == NULL && field_of(record, field) == NULL) {
+	if (field != NULL && found.field == NULL && found.unknown == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "%s: there is no field \"%.80s\"",
 			blx__record_of(record->kind)->what, field);
 	}
-	value = with_defaults(record, field);
-	text = blx__json_text(value, JSON_COMPACT | JSON_ENCODE_ANY);
-	json_decref(value);
+	text = print(record, field, &found);
 	if (text == NULL) {
 		return no_memory(record->kind, error);
 	}
@@ -267,7 +321,7 @@ static int apply(blx_record *record, json_t *changes, blx_error *error)
 {
 	const struct blx__record *table = blx__record_of(record->kind);
 	BLX__CLEANUP_FREE void *checked = blx__calloc(1, table->size);
-	json_t *root = changes != NULL ? json_copy(record->root) : NULL;
+	json_t *root = changes != NULL ? blx__packed_write(record->packed) : NULL;
 	blx_record *changed = NULL;
 	int rv;
 
@@ -279,11 +333,11 @@ static int apply(blx_record *record, json_t *changes, blx_error *error)
 	json_decref(changes);
 	json_decref(root);
 	if (rv == 0) {
-		rv = blx__record_wrap(record->kind, checked, record->revision, &changed, error);
+		rv = pack(record->kind, checked, record->revision, &changed, error);
 		blx__record_clear(record->kind, checked);
 	}
 	if (rv == 0) {
-		json_decref(record->root);
+		blx__packed_destroy(record->packed);
 		*record = *changed;
 		blx__free(changed);
 	}

@@ -4,6 +4,7 @@
 #define BLX_KIT_RECORD_H
 
 #include "core/base/error.h"
+#include "store/record/packed.h"
 #include "store/record/structs.h"
 
 #include <jansson.h>
@@ -11,9 +12,9 @@
 
 struct blx_record {
 	int kind;
-	uint64_t revision; /* last read or written; 0: none */
-	json_t *root;      /* owned; as blx__record_write() returns it */
-	/* Of a service. Lists ask for these, and reading root into a struct again would be slow. */
+	uint64_t revision;          /* last read or written; 0: none */
+	struct blx__packed *packed; /* owned */
+	/* Of a service. Lists ask for these, and filling a struct again would be slow. */
 	bool is_ready;
 	bool is_restart_pending;
 };

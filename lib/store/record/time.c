@@ -4,7 +4,6 @@
 #include "store/record/date.h"
 #include "store/record/fields.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* Converts days since 1970 to a date of the civil calendar, and back. Years are counted from
@@ -45,20 +44,34 @@ int64_t blx__date_days(const struct blx__date *date)
 	       ERA_TO_1970;
 }
 
+/* Writes exactly this number of digits, then the character behind. */
+static char *number_format(char *to, int64_t number, int digits, char behind)
+{
+	for (int i = digits - 1; i >= 0; i--, number /= 10) {
+		to[i] = (char)('0' + number % 10);
+	}
+	to[digits] = behind;
+	return to + digits + 1;
+}
+
 void blx__time_format(int64_t ns, char ret_text[BLX__TIME_SIZE])
 {
 	int64_t seconds = ns / BLX__NS_PER_S;
 	int64_t of_day = seconds % BLX__S_PER_DAY;
-	struct blx__date date;
+	char *to = ret_text;
 
-	ret_text[0] = '\0';
 	if (ns > 0) {
-		date = blx__date_of(seconds / BLX__S_PER_DAY);
-		(void)snprintf(ret_text, BLX__TIME_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ",
-			(int)date.year, (int)date.month, (int)date.day, (int)(of_day / 3600),
-			(int)(of_day / 60 % 60), (int)(of_day % 60),
-			(int)(ns % BLX__NS_PER_S / BLX__NS_PER_MS));
+		struct blx__date date = blx__date_of(seconds / BLX__S_PER_DAY);
+
+		to = number_format(to, date.year, 4, '-');
+		to = number_format(to, date.month, 2, '-');
+		to = number_format(to, date.day, 2, 'T');
+		to = number_format(to, of_day / 3600, 2, ':');
+		to = number_format(to, of_day / 60 % 60, 2, ':');
+		to = number_format(to, of_day % 60, 2, '.');
+		to = number_format(to, ns % BLX__NS_PER_S / BLX__NS_PER_MS, 3, 'Z');
 	}
+	*to = '\0';
 }
 
 /* Parses exactly this number of digits, then the character behind (0: none). */
