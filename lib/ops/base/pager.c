@@ -38,6 +38,25 @@ bool blx__entry_may_have(const blx_list_entry *entry, const char *word)
 	       memchr(entry->value, '\\', entry->value_len) != NULL;
 }
 
+bool blx__entry_has_field(const blx_list_entry *entry, const char *start)
+{
+	const char *json = entry->value;
+	const char *found = memmem(json, entry->value_len, start, strlen(start));
+	bool is_in_string = false;
+	int depth = 0;
+
+	for (; found != NULL && json < found; json++) {
+		if (*json == '"') {
+			is_in_string = !is_in_string;
+		} else if (is_in_string) {
+			json += *json == '\\';
+		} else {
+			depth += (*json == '{') - (*json == '}');
+		}
+	}
+	return found != NULL && !is_in_string && depth == 1;
+}
+
 int blx__pager_finish(struct pager *pager, int code)
 {
 	blx_list_free(pager->page);

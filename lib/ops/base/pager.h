@@ -23,6 +23,10 @@ bool blx__pager_next(struct pager *pager, blx_error *error);
 /* Returns whether the entry's JSON may have this word, without parsing it. */
 bool blx__entry_may_have(const blx_list_entry *entry, const char *word);
 
+/* Returns whether these bytes, such as "a":[ first occur as a field of the entry's object itself,
+ * and not within a value. */
+bool blx__entry_has_field(const blx_list_entry *entry, const char *start);
+
 /* Returns the code of the read that has failed, or else code. */
 int blx__pager_finish(struct pager *pager, int code);
 

@@ -560,6 +560,8 @@ static void check_migration(struct exam *exam, const char *id, const json_t *mig
 
 /* ---- all ---- */
 
+#define CLEAN_SLOTS 1021 /* a prime, as addresses are aligned */
+
 static void check_each(struct exam *exam, const char *field,
 	void (*check)(struct exam *exam, const char *name, const json_t *value))
 {
@@ -568,6 +570,27 @@ static void check_each(struct exam *exam, const char *field,
 
 	for (at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
 		check(exam, json_object_iter_key(at), json_object_iter_value(at));
+	}
+}
+
+/* For a check that needs the name only to word a finding. Most services share a few summaries
+ * (summary.h), so it skips a summary that has had no finding. */
+static void check_summaries(struct exam *exam,
+	void (*check)(struct exam *exam, const char *name, const json_t *service))
+{
+	const json_t *clean[CLEAN_SLOTS] = {NULL};
+	const char *name;
+	json_t *service;
+
+	json_object_foreach(json_object_get(exam->survey, "services"), name, service)
+	{
+		const json_t **slot = &clean[(uintptr_t)service % CLEAN_SLOTS];
+		size_t found = json_array_size(exam->list);
+
+		if (*slot != service) {
+			check(exam, name, service);
+			*slot = json_array_size(exam->list) == found ? service : NULL;
+		}
 	}
 }
 
@@ -600,9 +623,9 @@ static void check_services(struct exam *exam)
 
 	if (runs_them) {
 		blx__findings_check_modules(exam);
-		check_each(exam, "services", check_service);
-		check_each(exam, "services", blx__findings_check_definition);
-		check_each(exam, "services", blx__findings_check_left);
+		check_summaries(exam, check_service);
+		check_summaries(exam, blx__findings_check_definition);
+		check_summaries(exam, blx__findings_check_left);
 		blx__findings_check_colocations(exam);
 		check_each(exam, "services", blx__findings_check_runners);
 		for (size_t i = 0; i < json_array_size(jobs); i++) {
@@ -612,7 +635,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "deployments", blx__findings_check_deployment);
 		blx__findings_check_endpoints(exam);
 		check_each(exam, "units", blx__findings_check_lacks);
-		check_each(exam, "services", blx__findings_check_stay);
+		check_summaries(exam, blx__findings_check_stay);
 		check_each(exam, "vms", blx__findings_check_storage);
 		check_each(exam, "nodes", blx__findings_check_maintenance);
 	}

@@ -6,11 +6,17 @@
 #include "ops/base/pager.h"
 #include "ops/base/utc.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
 #define PAGE_MS      1000
 #define PAGE_ENTRIES 1024
 
-/* A summary is compared with this many of its node. */
-#define RECENT_MAX 8
+/* If more summaries than this differ, the reader forgets them and begins again. */
+#define KNOWN_MAX 4096
+
+/* Ends each value in a key. UTF-8 never has this byte. */
+#define SEPARATOR "\xff"
 
 /* The fields of a summary, by their types. Each list ends with NULL. */
 struct fields {
@@ -29,72 +35,108 @@ static const struct fields for_findings = {
 	.lists = {"constraints", "left"},
 	.objects = {"secrets", "files"}};
 
-static const struct fields for_host = {.strings = {"manager", "unit", "group", "address"},
-	.lists = {"constraints"},
-	.objects = {"secrets"}};
+static const struct fields for_host = {
+	.strings = {"group", "address"}, .lists = {"constraints"}, .objects = {"secrets"}};
 
+/* The same steps give a summary's key and, if that is new, the summary. */
 struct reader {
 	enum summary_use use;
 	int64_t now_ms;
 	json_t *services; /* borrowed */
-	json_t *last;     /* owned; for each node, a list of its last different summaries */
-	json_t *draft;    /* owned; turned into each summary in turn, which mostly changes little */
+	json_t *known;    /* owned; summaries by their keys */
+	json_t *draft;    /* borrowed; gets the values. NULL: the key gets them */
+	char *key;        /* owned; all values in their order, also the empty ones */
+	size_t key_len;
+	size_t key_size;
 	bool has_failed;
 };
 
 /* ---- one summary ---------------------------------------------------------------- */
 
-/* Takes value, which is NULL if memory ran out. */
-static void set_value(struct reader *reader, const char *name, json_t *value)
+static void extend_key(struct reader *reader, const char *value)
 {
-	if (json_object_set_new_nocheck(reader->draft, name, value) != 0) {
+	size_t len = strlen(value);
+	size_t needed = reader->key_len + len + sizeof SEPARATOR;
+
+	if (needed > reader->key_size) {
+		char *key = realloc(reader->key, 2 * needed);
+
+		if (key == NULL) {
+			reader->has_failed = true;
+			return;
+		}
+		reader->key = key;
+		reader->key_size = 2 * needed;
+	}
+	memcpy(reader->key + reader->key_len, value, len);
+	memcpy(reader->key + reader->key_len + len, SEPARATOR, sizeof SEPARATOR);
+	reader->key_len += len + 1;
+}
+
+static json_t *parse(const char *json)
+{
+	return json_loads(json, JSON_DECODE_ANY, NULL);
+}
+
+/* A summary leaves out a value that is empty or NULL. */
+static void set_value(
+	struct reader *reader, const char *name, const char *value, json_t *(*make)(const char *))
+{
+	value = value != NULL ? value : "";
+	if (reader->draft == NULL) {
+		extend_key(reader, value);
+	} else if (value[0] == '\0') {
+		(void)json_object_del(reader->draft, name);
+	} else if (json_object_set_new_nocheck(reader->draft, name, make(value)) != 0) {
 		reader->has_failed = true;
 	}
 }
 
 static void set_string(struct reader *reader, const char *name, const char *string)
 {
-	if (string == NULL || string[0] == '\0') {
-		(void)json_object_del(reader->draft, name);
-	} else if (!blx__field_is(reader->draft, name, string)) {
-		set_value(reader, name, blx__json_escaped(string));
-	}
+	set_value(reader, name, string, blx__json_escaped);
 }
 
 static void set_number(struct reader *reader, const char *name, int64_t number)
 {
-	if (number == 0) {
-		(void)json_object_del(reader->draft, name);
-	} else if (json_integer_value(json_object_get(reader->draft, name)) != number) {
-		set_value(reader, name, json_integer(number));
+	char digits[24] = "";
+
+	if (number != 0) {
+		(void)snprintf(digits, sizeof digits, "%lld", (long long)number);
 	}
+	set_value(reader, name, digits, parse);
 }
 
 static void set_flag(struct reader *reader, const char *name, bool is_set)
 {
-	if (is_set) {
-		set_value(reader, name, json_true());
-	} else {
-		(void)json_object_del(reader->draft, name);
+	set_value(reader, name, is_set ? "true" : NULL, parse);
+}
+
+/* Returns NULL for an empty object. Free the result with blx_free(). */
+static char *json_of(struct reader *reader, const blx_record *record, const char *name)
+{
+	char *json = NULL;
+
+	if (blx_record_json(record, name, &json, NULL) != 0) {
+		reader->has_failed = true;
+	} else if (strcmp(json, "{}") == 0) {
+		blx_free(json);
+		return NULL;
 	}
+	return json;
 }
 
 static void copy_json(
-	struct reader *reader, const blx_record *record, const char *name, bool is_set)
+	struct reader *reader, const blx_record *record, const char *name, bool may_be_set)
 {
-	char *text = NULL;
+	char *json = may_be_set ? json_of(reader, record, name) : NULL;
 
-	if (is_set) {
-		(void)blx_record_json(record, name, &text, NULL);
-		set_value(reader, name, json_loads(text, JSON_DECODE_ANY, NULL));
-		blx_free(text);
-	} else {
-		(void)json_object_del(reader->draft, name);
-	}
+	set_value(reader, name, json, parse);
+	blx_free(json);
 }
 
-static void copy_fields(struct reader *reader, const struct fields *fields,
-	const blx_list_entry *entry, const blx_record *record)
+static void copy_fields(
+	struct reader *reader, const struct fields *fields, const blx_record *record)
 {
 	const char *const *name;
 
@@ -111,7 +153,7 @@ static void copy_fields(struct reader *reader, const struct fields *fields,
 		copy_json(reader, record, *name, blx_record_count(record, *name) > 0);
 	}
 	for (name = fields->objects; *name != NULL; name++) {
-		copy_json(reader, record, *name, blx__entry_may_have(entry, *name));
+		copy_json(reader, record, *name, true);
 	}
 }
 
@@ -130,7 +172,9 @@ static void derive_verdicts(struct reader *reader, const char *name, const blx_r
 
 void blx__summary_add_verdicts(json_t *service, const char *name, const blx_record *record)
 {
-	derive_verdicts(&(struct reader){.draft = service}, name, record);
+	if (service != NULL) {
+		derive_verdicts(&(struct reader){.draft = service}, name, record);
+	}
 }
 
 static bool has_string(const blx_record *record, const char *name)
@@ -140,56 +184,76 @@ static bool has_string(const blx_record *record, const char *name)
 	return string != NULL && string[0] != '\0';
 }
 
-static bool has_ports(const blx_list_entry *entry, const blx_record *record)
+static bool has_ports(struct reader *reader, const blx_record *record)
 {
-	char *text = NULL;
-	bool has = blx__entry_may_have(entry, "ports") &&
-		   blx_record_json(record, "ports", &text, NULL) == 0 &&
-		   strncmp(text, "{\"", 2) == 0;
+	char *json = json_of(reader, record, "ports");
+	bool has = json != NULL && json[0] == '{';
 
-	blx_free(text);
+	blx_free(json);
 	return has;
 }
 
 /* Flags stand for values that would make most summaries differ. */
-static void derive_fields(
-	struct reader *reader, const blx_list_entry *entry, const blx_record *record)
+static void derive_fields(struct reader *reader, const char *name, const blx_record *record)
 {
 	bool has_age = reader->use == SUMMARY_FOR_PANELS ||
-		       !blx__field_is(reader->draft, "state", blx_record_text(record, "wanted"));
+		       blx_record_integer(record, "state") != blx_record_integer(record, "wanted");
 	int64_t since_ns = has_age ? blx_record_integer(record, "timestamp") : 0;
-	bool is_vm = json_object_get(reader->draft, "vm") != NULL;
+	bool is_vm = blx_record_integer(record, "vm") == 1;
 
-	derive_verdicts(reader, entry->name, record);
 	set_flag(reader, "is_copy", has_string(record, "copy_of"));
-	set_flag(reader, "has_ports", has_ports(entry, record));
+	set_flag(reader, "has_ports", has_ports(reader, record));
 	set_flag(reader, "has_guest_address", is_vm && has_string(record, "guest_address"));
-	set_number(reader, "epoch", blx_record_integer(record, "epoch") > 0); /* was ever started */
+	/* Whether it was ever started. */
+	set_value(reader, "epoch", blx_record_integer(record, "epoch") > 0 ? "1" : NULL, parse);
 	set_number(reader, "state_ms", since_ns != 0 ? reader->now_ms - since_ns / 1000000 : 0);
+	derive_verdicts(reader, name, record); /* last, as the name may have any bytes */
+}
+
+static void summarize(struct reader *reader, const char *name, const blx_record *record)
+{
+	if (reader->use == SUMMARY_FOR_HOST) {
+		bool has_command = blx_record_count(record, "command") > 0;
+
+		copy_fields(reader, &for_host, record);
+		set_flag(reader, "has_command", has_command);
+		set_string(
+			reader, "manager", has_command ? NULL : blx_record_text(record, "manager"));
+		set_string(reader, "unit", has_command ? NULL : blx_record_text(record, "unit"));
+	} else {
+		copy_fields(reader, &for_findings, record);
+		derive_fields(reader, name, record);
+	}
 }
 
 /* ---- all summaries -------------------------------------------------------------- */
 
-/* Returns a new reference to an object that equals the draft; NULL: out of memory. */
-static json_t *share_draft(struct reader *reader)
+/* Returns a new reference to the summary; NULL: out of memory. */
+static json_t *share_summary(struct reader *reader, const char *name, const blx_record *record)
 {
-	const char *node = blx__field_string(reader->draft, "node");
-	json_t *recent = json_object_get(reader->last, node);
 	json_t *summary;
 
-	for (size_t i = 0; (summary = json_array_get(recent, i)) != NULL; i++) {
-		if (json_equal(summary, reader->draft)) {
-			return json_incref(summary);
-		}
+	reader->draft = NULL;
+	reader->key_len = 0;
+	summarize(reader, name, record);
+	summary = json_object_get(reader->known, reader->key);
+	if (summary != NULL) {
+		return json_incref(summary);
 	}
-	if (recent == NULL) {
-		(void)json_object_set_new(reader->last, node, json_array());
-		recent = json_object_get(reader->last, node);
+	if (json_object_size(reader->known) == KNOWN_MAX) {
+		(void)json_object_clear(reader->known);
 	}
-	summary = json_copy(reader->draft);
-	(void)json_array_insert(recent, 0, summary);
-	(void)json_array_remove(recent, RECENT_MAX);
+	reader->draft = summary = json_object();
+	summarize(reader, name, record);
+	(void)json_object_set_nocheck(reader->known, reader->key, summary);
 	return summary;
+}
+
+/* A host examines installed units, and what secrets and floating addresses need. */
+static bool may_concern_host(const blx_list_entry *entry)
+{
+	return !blx__entry_has_field(entry, "\"command\":[\"") ||
+	       blx__entry_may_have(entry, "secrets") || blx__entry_may_have(entry, "address");
 }
 
 /* Leaves out a value that is no record. */
@@ -199,15 +263,9 @@ static void add_entry(struct reader *reader, const blx_list_entry *entry)
 	int rv = blx_record_create(
 		BLX_RECORD_SERVICE, entry->value, entry->value_len, &record, NULL);
 
-	if (rv == 0 && reader->use == SUMMARY_FOR_HOST) {
-		copy_fields(reader, &for_host, entry, record);
-		set_flag(reader, "has_command", blx_record_count(record, "command") > 0);
-	} else if (rv == 0) {
-		copy_fields(reader, &for_findings, entry, record);
-		derive_fields(reader, entry, record);
-	}
-	if (rv == BLX_ENOMEM || (rv == 0 && blx__field_set(reader->services, entry->name,
-						    share_draft(reader)) != 0)) {
+	if (rv == BLX_ENOMEM ||
+		(rv == 0 && blx__field_set(reader->services, entry->name,
+				    share_summary(reader, entry->name, record)) != 0)) {
 		reader->has_failed = true;
 	}
 	blx_record_free(record);
@@ -216,8 +274,7 @@ static void add_entry(struct reader *reader, const blx_list_entry *entry)
 int blx__summaries_read(
 	blx_client *client, enum summary_use use, json_t *services, blx_error *error)
 {
-	struct reader reader = {
-		.use = use, .services = services, .last = json_object(), .draft = json_object()};
+	struct reader reader = {.use = use, .services = services, .known = json_object()};
 	struct pager pager = {.client = client,
 		.dir = "/:services",
 		.opts = {.size = sizeof pager.opts, .timeout_ms = PAGE_MS, .limit = PAGE_ENTRIES}};
@@ -227,11 +284,13 @@ int blx__summaries_read(
 		if (pager.next == 1 || reader.now_ms == 0) { /* equal times give equal summaries */
 			reader.now_ms = blx__utc_now_ms();
 		}
-		add_entry(&reader, &pager.entry);
+		if (use != SUMMARY_FOR_HOST || may_concern_host(&pager.entry)) {
+			add_entry(&reader, &pager.entry);
+		}
 	}
 	rv = blx__pager_finish(&pager, 0);
-	json_decref(reader.last);
-	json_decref(reader.draft);
+	json_decref(reader.known);
+	free(reader.key);
 	return rv == 0 && reader.has_failed
 		       ? blx__error_set(error, BLX_ENOMEM, "read the services: out of memory")
 		       : rv;

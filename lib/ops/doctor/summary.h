@@ -13,7 +13,7 @@
 enum summary_use {
 	SUMMARY_FOR_FINDINGS, /* only a service that is not as wanted has state_ms */
 	SUMMARY_FOR_PANELS,   /* every service has state_ms */
-	SUMMARY_FOR_HOST      /* what a host needs to examine itself */
+	SUMMARY_FOR_HOST      /* what a host needs to examine itself, so not every service */
 };
 
 /* Adds the summaries to an object, by the names of the services. */
