@@ -1,60 +1,160 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""doctor.py BLIXARD: bounds the instructions and the heap that "status" takes for each service."""
+"""Bounds the instructions and the heap that "status" takes for each service.
+
+doctor.py BLIXARD SITE                 the test; SITE is the program of site.c
+doctor.py BLIXARD SITE --times COUNT   CPU time and peak memory with COUNT services, as medians of five runs
+
+The records have the fields that the leader and the agents of real hosts write.
+"""
+import contextlib
 import json
 import os
 import re
+import statistics
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-FEW, MANY = 100, 2100  # three pages of the list
-BOUNDS = {'instructions': (10000, 70000), 'bytes of heap': (50, 700)}
+BLIXARD, SITE = sys.argv[1:3]
+COUNT = 2100  # three pages of the list
+NODES = 100
+COPIES = 5  # of a deployment
 
 
-def blixard(*words, tool=()):
-    return subprocess.run([*tool, sys.argv[1], '--dev', '--timeout', '60s', *words],
-                          capture_output=True, text=True, check=True)
+def node_of(i):
+    return f'n{i % NODES}'
 
 
-def measure(folder, count):
-    services = {f's{i:05}': {'command': ['/bin/sleep', str(i)], 'memory': '16MiB'} for i in range(count)}
-    services[f's{count - 2:05}']['secrets'] = {'password': 'absent'}
-    (folder / 'site.json').write_text(json.dumps({'services': services}))
-    blixard('apply', '-f', folder / 'site.json')
+def time_of(i):
+    return f'2026-01-31T12:{i // 1000 % 60:02}:{i % 60:02}.{i % 1000:03}Z'
 
-    status = json.loads(blixard('status', '-o', 'json').stdout)
+
+def reported(i):
+    node = node_of(i)
+    return {'state': 'Running', 'wanted': 'Running', 'node': node, 'owner': node, 'timestamp': time_of(i),
+            'epoch': 1000 + i, 'stop_agreed': 5000, 'gate_digest': 230254715457954 + i,
+            'seen': 'Running', 'seen_node': node, 'seen_at': time_of(i + 1)}
+
+
+def stopped(i):
+    yield f'/:services/s{i:05}', {'state': 'Stopped', 'wanted': 'Stopped', 'timestamp': time_of(i),
+                                  'unit': f's{i:05}.service', 'command': ['/bin/sleep', str(i)], 'memory': 16}
+
+
+def running(i):
+    for path, service in stopped(i):
+        yield path, {**service, 'cpu': 10, **reported(i)}
+
+
+def copy(i):
+    deployment, port = f'd{i // COPIES:05}', 8000 + i // COPIES
+    name = f'{deployment}.{i % COPIES + 1}'
+    template = {'command': ['/usr/bin/python3', '-m', 'http.server', str(port)], 'memory': 16,
+                'ports': {'http': port}, 'check': {'http': '/'}, 'env': {'MODE': 'production'}}
+    if i % COPIES == 0:
+        yield f'/:deployments/{deployment}', {'copies': COPIES, 'wanted': 'Running', 'versions': [
+            {'version': 1, 'state': 'Complete', 'cause': 'Define', 'created_at': time_of(i), 'template': template}]}
+    yield f'/:services/{name}', {
+        **template, **reported(i), 'unit': f'{name}.service', 'shared': True, 'group': deployment,
+        'readiness': 'Ready', 'constraints': [{'kind': 'node', 'values': [node_of(i)]}],
+        'copy_of': deployment, 'copy_digest': 246901242179325 + port}
+
+
+# The most instructions and bytes of heap. A tenth of that is the least, or something was not counted. Most of
+# the heap is for pages of the list, and does not grow beyond COUNT.
+KINDS = {'stopped service': (stopped, 42000, 500), 'running service': (running, 52000, 1200),
+         'running copy': (copy, 74000, 1800)}
+
+
+class Site:
+    def __init__(self, member, folder):
+        self.member, self.folder = member, folder
+
+    def store(self, records=()):
+        """Returns the member's CPU time so far."""
+        for path, value in records:
+            print(path, json.dumps(value, separators=(',', ':')), file=self.member.stdin)
+        print(file=self.member.stdin, flush=True)
+        return float(self.member.stdout.readline())
+
+    def run(self, *words, tool=()):
+        done = subprocess.run([*tool, BLIXARD, '--socket', self.folder / 'socket', '--timeout', '60s', *words],
+                              capture_output=True, text=True, check=False)
+        assert 'no voter has the module' in done.stdout, done  # site.c has no scheduler
+        return done
+
+
+def records_of(make, count):
+    for i in range(NODES):
+        yield f'/:nodes/{node_of(i)}', {'status': 'Active', 'health': 'Healthy', 'cpu': 2000, 'memory': 24102,
+                                        'lease': 10000, 'labels': {'service-address': f'192.0.2.{i + 1}'}}
+    for i in range(count):
+        for path, record in make(i):
+            is_faulty = i == count - 2 and path.startswith('/:services/')
+            yield path, {**record, 'secrets': {'password': 'absent'}} if is_faulty else record
+
+
+@contextlib.contextmanager
+def site_with(make, count):
+    with tempfile.TemporaryDirectory(prefix='blixard-cost.') as folder, \
+            subprocess.Popen([SITE, f'{folder}/data', f'{folder}/socket'], stdin=subprocess.PIPE,
+                             stdout=subprocess.PIPE, text=True) as member:
+        site = Site(member, Path(folder))
+        site.store(records_of(make, count))
+        if count > 0:
+            check_status(json.loads(site.run('status', '-o', 'json').stdout), make, count)
+        yield site
+
+
+def check_status(status, make, count):
     assert status['services']['defined'] == count, status
-    found = [finding['text'].split()[2] for finding in status['findings'] if 'no secret absent' in finding['text']]
-    assert found == [f's{count - 2:05}'], status
-
-    counted = blixard('status', tool=['valgrind', '--tool=cachegrind', '--cache-sim=no',
-                                      '--cachegrind-out-file=/dev/null'])
-    assert f'{count} defined' in counted.stdout, counted.stdout
-    blixard('status', tool=['valgrind', '--tool=massif', '--depth=1', f'--massif-out-file={folder}/heap'])
-    return (int(re.search(r'I\s+refs:\s+([\d,]+)', counted.stderr)[1].replace(',', '')),
-            max(map(int, re.findall(r'mem_heap_B=(\d+)', (folder / 'heap').read_text()))))
+    assert status['services']['running'] == (0 if make is stopped else count), status
+    faulty = list(make(count - 2))[-1][0].split('/')[-1]
+    checks = 'input', 'restart-pending', 'endpoints', 'constraint', 'definition', 'service', 'unseen'
+    found = [finding['text'] for finding in status['findings'] if finding['check'] in checks]
+    assert found == [f'the service {faulty} cannot start or fail over: there is no secret absent'], found[:5]
 
 
-def main():
-    os.environ.pop('MALLOC_PERTURB_', None)  # filling memory would be counted
-    # Valgrind counts each byte of a "rep stosb", which only some CPUs use.
-    os.environ['GLIBC_TUNABLES'] = 'glibc.cpu.x86_rep_stosb_threshold=1000000'
-    with tempfile.TemporaryDirectory(prefix='blixard-cost.') as folder:
-        os.environ.update(TMPDIR=folder)  # for the member's socket
-        with subprocess.Popen([sys.argv[1], 'node', 'run', '--dev'], stdout=subprocess.DEVNULL) as member:
-            try:
-                blixard('kv', 'put', '/ready', '1', '--wait-ready')
-                few, many = measure(Path(folder), FEW), measure(Path(folder), MANY)
-            finally:
-                member.terminate()
+def count_costs(make, count):
+    with site_with(make, count) as site:
+        counted = site.run('status', tool=['valgrind', '--tool=cachegrind', '--cache-sim=no',
+                                           '--cachegrind-out-file=/dev/null'])
+        assert f'{count} defined' in counted.stdout or count == 0, counted.stdout
+        site.run('status', tool=['valgrind', '--tool=massif', '--depth=1', f'--massif-out-file={site.folder}/heap'])
+        return (int(re.search(r'I\s+refs:\s+([\d,]+)', counted.stderr)[1].replace(',', '')),
+                max(map(int, re.findall(r'mem_heap_B=(\d+)', (site.folder / 'heap').read_text()))))
+
+
+def check_bounds():
+    # Valgrind counts each byte of a "rep stosb" or "rep movsb", which only some CPUs use.
+    os.environ['GLIBC_TUNABLES'] = ':'.join(f'glibc.cpu.x86_rep_{op}_threshold=1000000' for op in ('stosb', 'movsb'))
+    empty = count_costs(stopped, 0)
     failed = False
-    for (what, (least, most)), low, high in zip(BOUNDS.items(), few, many):
-        cost = (high - low) / (MANY - FEW)
-        failed |= not least <= cost <= most
-        print(f'{cost:.0f} {what} for each service; from {least} to {most}')
-    sys.exit(failed)
+    for kind, (make, *bounds) in KINDS.items():
+        costs = count_costs(make, COUNT)
+        for what, most, low, high in zip(('instructions', 'bytes of heap'), bounds, empty, costs):
+            cost = (high - low) / COUNT
+            failed |= not most / 10 <= cost <= most
+            print(f'{cost:.0f} {what} for each {kind}; at most {most}')
+    return failed
 
 
-main()
+def time_once(site, verb):
+    before = site.store()
+    seconds, kib = site.run(verb, tool=[SITE, '--']).stdout.split()[-2:]
+    return float(seconds), int(kib) * 1024 / 1e6, site.store() - before
+
+
+def print_times(count):
+    for kind, (make, *_) in KINDS.items():
+        with site_with(make, count) as site:
+            for verb in 'status', 'doctor':
+                seconds, mb, member = map(statistics.median, zip(*(time_once(site, verb) for _ in range(5))))
+                print(f'{count} x {kind}: {verb} {seconds:.3f} s and {mb:.1f} MB; the member {member:.3f} s')
+
+
+if __name__ == '__main__':
+    os.environ.pop('MALLOC_PERTURB_', None)  # filling memory would be counted
+    sys.exit(print_times(int(sys.argv[4])) if sys.argv[3:4] == ['--times'] else check_bounds())

@@ -5,6 +5,9 @@ cost_puts = executable('cost-puts', files('puts.c', '../support/port.c'),
 if get_option('optimization') == '2'
   test('cost', find_program('cost.py'), args: cost_puts, suite: 'cost', is_parallel: false, timeout: 240)
   if with_cli
-    test('cost-doctor', find_program('doctor.py'), args: blixard_exe, suite: 'cost', timeout: 240)
+    cost_site = executable('cost-site', files('site.c', '../support/port.c'),
+      include_directories: [inc_public, inc_lib, inc_tests], link_with: blixard_layers + [lib_ops],
+      dependencies: ops_deps + [dep_raft, dep_uv, dep_systemd])
+    test('cost-doctor', find_program('doctor.py'), args: [blixard_exe, cost_site], suite: 'cost', timeout: 240)
   endif
 endif
