@@ -250,6 +250,9 @@ static void stop(struct blx__agent_entry *entry, int verb)
 
 	*call = (struct blx__agent_call){.is_racing = entry->start.busy || entry->move != NULL};
 	call->unit.done = on_stopped;
+	if (entry->wish.job_state == BLX__JOB_CLAIMED && entry->run.claims == 0) {
+		entry->run.is_stop_sent = true;
+	}
 	entry->agent->measures.kills += verb == BLX_UNIT_KILL;
 	call_begin(entry, call, verb, (uint32_t)(2 * entry->wish.stop_ms + STOP_SLACK_MS));
 	(verb == BLX_UNIT_KILL ? entry->driver->kill : entry->driver->stop)(call);

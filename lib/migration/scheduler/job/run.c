@@ -91,6 +91,9 @@ static void judge_down(const struct blx__agent_view *view, struct blx__run_memor
 		return;
 	} else if (!is_inconclusive(view->failed) && !is_canceled) {
 		conclude(memory, BLX__JOB_FAILED, view->failed->message);
+	} else if (memory->is_stop_sent) {
+		conclude(memory, BLX__JOB_LOST,
+			"its member has stopped it, because the host could not hold its lease");
 	} else if (is_canceled || (has_run && view->wish->transient)) {
 		conclude(memory, BLX__JOB_LOST, "it was stopped, but not by the cluster");
 	} else if (has_run && memory->may_be_stopped) {

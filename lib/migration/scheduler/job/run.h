@@ -17,6 +17,7 @@ struct blx__run_memory {
 	int64_t epoch;
 	unsigned claims; /* that it has submitted, and that were not refused; 0 after the start */
 	bool has_seen_process;
+	bool is_stop_sent;       /* this process has asked for a stop since the start */
 	bool has_lapsed;         /* the host lease has expired since the start */
 	uint64_t lease_until_ns; /* at the last decision */
 	bool is_guard_in_doubt;  /* the guard may stop the unit now (job/guard_time.h) */

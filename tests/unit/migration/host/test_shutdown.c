@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The end of a job's installed unit, while the news of a shutdown may still be on its way. */
+/* The end of a job's installed unit, which a shutdown or the member itself may have stopped. */
 #include "migration/host/shutdown.h"
 
 #include "core/base/format.h"
@@ -18,6 +18,7 @@ static struct {
 	struct blx__unit_watch *target;
 	unsigned target_watches;
 	struct blx__unit_call *call;
+	int hold_code;
 } fake;
 
 static void fake_call(struct blx__units *units, struct blx__unit_call *call)
@@ -40,11 +41,17 @@ static void fake_unwatch(struct blx__units *units, struct blx__unit_watch *watch
 {
 }
 
+static int fake_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
+{
+	error->code = fake.hold_code;
+	return fake.hold_code;
+}
+
 static const struct blx__units_ops fake_ops = {.call = fake_call,
 	.found = fleet_found,
 	.watch = fake_watch,
 	.unwatch = fake_unwatch,
-	.hold = fleet_hold};
+	.hold = fake_hold};
 
 static void tell(struct blx__unit_watch *watch, int active, bool has_job)
 {
@@ -66,7 +73,7 @@ static int step(void)
 }
 
 /* target: the first status of shutdown.target. */
-static void run_and_end(const char *manager, int target)
+static void run(const char *manager, int target)
 {
 	blx_error none = BLX_ERROR_INIT;
 	char text[256];
@@ -89,6 +96,11 @@ static void run_and_end(const char *manager, int target)
 	fake.call->done(fake.call, &none);
 	tell(fake.unit, BLX_UNIT_ACTIVE, false);
 	(void)step();
+}
+
+static void run_and_end(const char *manager, int target)
+{
+	run(manager, target);
 	tell(fake.unit, BLX_UNIT_INACTIVE, false);
 }
 
@@ -133,4 +145,21 @@ Test(end_of_run, a_member_that_reaches_only_its_users_manager_does_not_wait)
 {
 	run_and_end("user", BLX_UNIT_LOST);
 	cr_assert_eq(step(), BLX__JOB_SUCCEEDED);
+}
+
+/* The lease and the guard's time last throughout. */
+Test(end_of_run, it_is_lost_if_the_member_has_stopped_it_for_a_failed_hold)
+{
+	blx_error none = BLX_ERROR_INIT;
+
+	run("", BLX_UNIT_INACTIVE);
+	fake.hold_code = BLX_EIO;
+	(void)step();
+	cr_assert_eq(fake.call->verb, BLX_UNIT_STOP);
+	fake.hold_code = 0;
+	fake.call->done(fake.call, &none);
+	tell(fake.unit, BLX_UNIT_INACTIVE, false);
+	(void)step();
+	tell(fake.target, BLX_UNIT_INACTIVE, false);
+	cr_assert_eq(step(), BLX__JOB_LOST);
 }
