@@ -77,6 +77,9 @@ static bool is_displaced(struct blx__scene *scene, const struct blx__scene_servi
 {
 	const struct blx__scene_node *node = blx__scene_last_node_of(scene, service);
 
+	if (blx__scene_is_stranded(service)) {
+		return true;
+	}
 	return !blx__scene_is_retired(service) && service->seen_node[0] != '\0' &&
 	       (service->reason == BLX_REASON_NODE_DRAINED ||
 		       blx__scene_node_is_lost(scene, node) || node->draining ||
@@ -86,13 +89,15 @@ static bool is_displaced(struct blx__scene *scene, const struct blx__scene_servi
 bool blx__hand_assign(
 	struct blx__hand *hand, const struct blx__scene_service *service, const char *node)
 {
+	bool is_start = blx__scene_is_retired(service) && !blx__scene_is_stranded(service);
+
 	if (!take_room(hand, node)) {
 		return false;
 	}
 	blx__service_give(hand->service, node, blx__hand_revision(hand));
 	blx__hand_stamp(hand);
-	blx__comeback_note(hand, blx__scene_is_retired(service) ? "" : service->seen_node,
-		is_displaced(hand->scene, service));
+	blx__comeback_note(
+		hand, is_start ? "" : service->seen_node, is_displaced(hand->scene, service));
 	blx__service_set(hand->service, BLX_SERVICE_STARTING, node, hand->scene->time_ns);
 	blx__hand_place(hand);
 	if (service->owner[0] != '\0') {
@@ -113,6 +118,23 @@ static enum blx__placed nowhere_of(const struct blx__service *service)
 	return BLX__PLACED_NOWHERE;
 }
 
+/* The record is about to lose its node, and with it the difference to a service that was stopped.
+ */
+static void note_origin(const struct blx__hand *hand)
+{
+	const struct blx__scene_service *entry = blx__scene_service_of(hand->scene, hand->name);
+	char *origin = hand->service->moved_from;
+
+	if (!hand->scene->has_waivers) {
+		return; /* older members lack the field */
+	}
+	if (!is_displaced(hand->scene, entry)) {
+		memset(origin, 0, sizeof hand->service->moved_from);
+	} else if (origin[0] == '\0') {
+		memcpy(origin, entry->seen_node, sizeof hand->service->moved_from);
+	}
+}
+
 enum blx__placed blx__hand_no_place(struct blx__hand *hand, struct blx__moves *moves,
 	const struct blx__why *why, const char *from)
 {
@@ -124,6 +146,7 @@ enum blx__placed blx__hand_no_place(struct blx__hand *hand, struct blx__moves *m
 		blx__hand_drop(hand); /* the record already says so */
 		return placed;
 	}
+	note_origin(hand);
 	if (from != NULL) {
 		PRE(strcmp(service->owner, from) == 0);
 		blx__service_revoke(service);

@@ -24,6 +24,12 @@ static inline bool blx__scene_is_retired(const struct blx__scene_service *servic
 	       blx__scene_is_down(service) && service->reason != BLX_REASON_NODE_SILENT;
 }
 
+/* True if the service had to leave a node, and has found no other. It may look retired. */
+static inline bool blx__scene_is_stranded(const struct blx__scene_service *service)
+{
+	return service->is_displaced && service->reason == BLX_REASON_NO_PLACE;
+}
+
 /* True if the service fails too often on its node. After as many failures on another node, it
  * stays for twice as long each time: more moves would not help it, and each move is written to
  * the store. */

@@ -35,7 +35,7 @@ static void retire(struct blx__scene *scene, const struct blx__scene_service *se
 			hand.service->seen = BLX_SERVICE_STOPPED;
 			hand.service->seen_at = scene->time_ns;
 		}
-		if (service->reason == BLX_REASON_NODE_SILENT) {
+		if (service->reason == BLX_REASON_NODE_SILENT || blx__scene_is_stranded(service)) {
 			(void)blx__service_explain(hand.service, BLX_REASON_NONE, "");
 		}
 		hand.service->waiver = BLX_WAIVER_NONE;
@@ -287,7 +287,8 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 			(void)blx__plan_stay(scene, service, moves);
 		}
 	} else if (service->wanted == BLX_SERVICE_STOPPED) {
-		if (!blx__scene_is_retired(service) && blx__scene_has_stopped(scene, service)) {
+		if ((!blx__scene_is_retired(service) || blx__scene_is_stranded(service)) &&
+			blx__scene_has_stopped(scene, service)) {
 			retire(scene, service, moves);
 		}
 	} else if (!(service->vm && service->reason == BLX_REASON_NO_ADDRESS) && /* record/copy.c */

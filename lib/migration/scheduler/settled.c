@@ -45,7 +45,7 @@ static bool unowned_is_settled(const struct blx__scene_service *service)
 		return blx__scene_is_down(service);
 	}
 	return service->wanted == BLX_SERVICE_STOPPED && blx__scene_is_retired(service) &&
-	       service->reason != BLX_REASON_UNIT_ACTIVE &&
+	       !blx__scene_is_stranded(service) && service->reason != BLX_REASON_UNIT_ACTIVE &&
 	       service->reason != BLX_REASON_GATE_PENDING && blx__heal_is_settled(service) &&
 	       !blx__stay_is_untraced(service);
 }
