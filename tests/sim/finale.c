@@ -195,12 +195,30 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 	return finale->stage != SIM_FINALE_OVER;
 }
 
+static bool is_removed(const struct sim_member *host, const struct sim_member *leader)
+{
+	return host != NULL && blx__group_member_id(leader->node->group, host->name) == 0;
+}
+
+/* A removal that was requested during the faults may take effect after the finale has begun. No
+ * service can move to a former member, or roll back to it. */
+static void end_if_removed(struct sim_finale *finale, const struct sim_member *leader)
+{
+	if (finale->stage != SIM_FINALE_OVER && finale->stage != SIM_FINALE_SHUTDOWN &&
+		(is_removed(finale->host, leader) || is_removed(finale->target, leader))) {
+		sim_tell(leader->cluster->world, NULL, "the finale has lost a member, and ends");
+		leader->cluster->copies.failing_on[finale->unit] = 0;
+		finale->stage = SIM_FINALE_OVER;
+	}
+}
+
 bool sim_finale_is_busy(
 	struct sim_finale *finale, const struct sim_member *leader, char *ret_why, size_t size)
 {
 	const struct sim_plan *plan = leader->cluster->plan;
 	unsigned i;
 
+	end_if_removed(finale, leader);
 	if (finale->stage == SIM_FINALE_SHUTDOWN &&
 		sim_manager_shuts_down(&finale->host->manager)) {
 		(void)snprintf(
