@@ -91,6 +91,10 @@ BLX_API int blx_service_is_restart_pending(
  * check or has none, and is not about to be stopped or restarted. */
 BLX_API int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *error);
 
+/* Checks the same by the last report of the service's host, and sets *ret_is. The answer differs
+ * only for a service that waits for a silent host (stay.h), where it may well still run. */
+BLX_API int blx_service_is_reported_ready(const blx_record *service, int *ret_is, blx_error *error);
+
 /* Puts a unit that already runs on the node under the cluster's control, without restarting
  * it. The service is defined as by blx_service_define(), in state Running. BLX_EEXIST: a
  * service of that name exists. BLX_ENOENT: no such node. BLX_EINVAL: the node's record is not that

@@ -83,7 +83,18 @@ int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *erro
 {
 	BLX__ENTER(error);
 
-	return answer(service, service != NULL && service->is_ready, ret_is, error);
+	/* A service that stays keeps the last report of a silent host. */
+	return answer(service,
+		service != NULL && service->is_reported_ready &&
+			blx_record_integer(service, "reason") != BLX_REASON_NODE_SILENT,
+		ret_is, error);
+}
+
+int blx_service_is_reported_ready(const blx_record *service, int *ret_is, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return answer(service, service != NULL && service->is_reported_ready, ret_is, error);
 }
 
 /* ---- the difference -------------------------------------------------------------- */

@@ -248,24 +248,14 @@ static int ports_check(const struct search *search, const char *name)
 		name, search->port_name, known[0] != '\0' ? known : "no ports");
 }
 
-/* Goes by the last report even of a silent host, where a service that stays may well run. */
-static int is_reported_ready(blx_record *record, int *ret_is, blx_error *error)
-{
-	int rv = blx_record_integer(record, "reason") == BLX_REASON_NODE_SILENT
-			 ? blx_record_set_integer(record, "reason", BLX_REASON_NONE, error)
-			 : 0;
-
-	return rv != 0 ? rv : blx_service_is_ready(record, ret_is, error);
-}
-
 static int instance_add(
-	struct search *search, const char *instance, blx_record *record, bool needs_ports)
+	struct search *search, const char *instance, const blx_record *record, bool needs_ports)
 {
 	const char *port_name;
 	json_t *ports;
 	json_t *port;
 	int is_ready = 0;
-	int rv = is_reported_ready(record, &is_ready, search->error);
+	int rv = blx_service_is_reported_ready(record, &is_ready, search->error);
 
 	rv = rv != 0 ? rv : ports_note(search, record);
 	if (rv != 0 || !is_ready) {

@@ -25,12 +25,6 @@ static int no_memory(int kind, blx_error *error)
 
 /* ---- from and to structs --------------------------------------------------------------- */
 
-/* A service that stays keeps the last report of a silent host. */
-static bool is_known_ready(const struct blx__service *service)
-{
-	return blx__service_is_ready(service) && service->reason != BLX_REASON_NODE_SILENT;
-}
-
 /* from must be valid, as a struct is that was just decoded. */
 static int pack(
 	int kind, const void *from, uint64_t revision, blx_record **ret_record, blx_error *error)
@@ -46,7 +40,7 @@ static int pack(
 	*record = (blx_record){.kind = kind,
 		.revision = revision,
 		.packed = packed,
-		.is_ready = is_service && is_known_ready(from),
+		.is_reported_ready = is_service && blx__service_is_ready(from),
 		.is_restart_pending = is_service && blx__service_is_restart_pending(from)};
 	*ret_record = record;
 	return 0;

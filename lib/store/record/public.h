@@ -15,7 +15,7 @@ struct blx_record {
 	uint64_t revision;          /* last read or written; 0: none */
 	struct blx__packed *packed; /* owned */
 	/* Of a service. Lists ask for these, and filling a struct again would be slow. */
-	bool is_ready;
+	bool is_reported_ready;
 	bool is_restart_pending;
 };
 

@@ -185,6 +185,24 @@ Test(definition, check_names_the_incomplete_constraint, .init = begin, .fini = e
 	}
 }
 
+Test(definition, a_service_on_a_silent_host_is_only_reported_ready, .init = begin, .fini = end)
+{
+	blx_record *web =
+		record_of(BLX_RECORD_SERVICE, "{'node': 'a', 'owner': 'a', 'wanted': 'Running', "
+					      "'state': 'Running', 'seen': 'Running'}");
+	int is = 0;
+
+	cr_assert(blx_service_is_ready(web, &is, NULL) == 0 && is);
+	cr_assert(blx_service_is_reported_ready(web, &is, NULL) == 0 && is);
+	cr_assert_eq(blx_record_set_text(web, "reason", "NodeSilent", NULL), 0);
+	cr_assert(blx_service_is_ready(web, &is, NULL) == 0 && !is);
+	cr_assert(blx_service_is_reported_ready(web, &is, NULL) == 0 && is);
+	cr_assert_eq(blx_record_set_text(web, "readiness", "NotReady", NULL), 0);
+	cr_assert(blx_service_is_reported_ready(web, &is, NULL) == 0 && !is);
+	cr_assert_eq(blx_service_is_reported_ready(NULL, &is, NULL), BLX_EINVAL);
+	blx_record_free(web);
+}
+
 Test(definition, restart_is_pending_after_a_new_stop_timeout, .init = begin, .fini = end)
 {
 	blx_record *web = record_of(BLX_RECORD_SERVICE,
