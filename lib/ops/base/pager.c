@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/base/pager.h"
 
+#include "ops/base/timeout.h"
+
 #include <string.h>
 
 static bool turn_page(struct pager *pager, blx_error *error)
@@ -9,6 +11,9 @@ static bool turn_page(struct pager *pager, blx_error *error)
 
 	if (last != NULL && !blx_list_more(last)) {
 		return false;
+	}
+	if (pager->deadline_ms != 0) {
+		pager->opts.timeout_ms = blx__timeout_left(pager->deadline_ms);
 	}
 	pager->page = NULL;
 	pager->next = 0;

@@ -6,11 +6,12 @@
 #include <blixard/store.h>
 #include <stdbool.h>
 
-/* Set the first three fields, and leave the others zero. */
+/* Set the first four fields, and leave the others zero. */
 struct pager {
 	blx_client *client;   /* borrowed */
 	const char *dir;      /* borrowed */
 	blx_list_opts opts;   /* for the next page */
+	int64_t deadline_ms;  /* of base/timeout.h, for all pages; 0: each has opts.timeout_ms */
 	blx_list_entry entry; /* valid until the next call */
 	blx_list *page;       /* owned */
 	size_t next;

@@ -304,15 +304,15 @@ static int entry_add(struct search *search, const char *deployment, const blx_li
 static int list_add(struct search *search, const char *deployment, bool *ret_is_found)
 {
 	char prefix[BLX_NAME_SIZE + 1] = "";
-	const blx_read_opts *read = read_opts(search);
+	const blx_read_opts *read = &search->opts;
 	struct pager pager = {.client = search->resolver->client,
 		.dir = "/:services",
 		.opts = {.size = sizeof pager.opts,
-			.timeout_ms = read->timeout_ms,
 			.consistency = read->consistency,
 			.min_revision = read->min_revision,
 			.max_age_ms = read->max_age_ms,
-			.limit = PAGE_ENTRIES}};
+			.limit = PAGE_ENTRIES},
+		.deadline_ms = search->deadline_ms};
 	int rv = 0;
 
 	if (deployment != NULL) {
@@ -322,7 +322,6 @@ static int list_add(struct search *search, const char *deployment, bool *ret_is_
 	while (rv == 0 && blx__pager_next(&pager, search->error) &&
 		strncmp(pager.entry.name, prefix, strlen(prefix)) == 0) {
 		rv = entry_add(search, deployment, &pager.entry, ret_is_found);
-		pager.opts.timeout_ms = read_opts(search)->timeout_ms;
 	}
 	return blx__pager_finish(&pager, rv);
 }
