@@ -2,7 +2,6 @@
 /* Tries transactions on a private tree, in the order of the checks of a leader and its machine. */
 #include <blixard/definition.h>
 
-#include "client/api/refusal.h"
 #include "client/api/txn.h"
 #include "core/base/format.h"
 #include "core/base/mem.h"
@@ -145,11 +144,7 @@ static int checker_admit(blx_checker *checker, const struct blx__buf *txn, blx_e
 			"the store would exceed quota.bytes or quota.keys; raise the setting "
 			"first");
 	}
-	rv = rv != 0 ? rv : blx__rules_admit(&rules, error);
-	if (rv != 0 && error != NULL) {
-		blx__refusal_reword(error, NULL, error->message, strlen(error->message));
-	}
-	return rv;
+	return rv != 0 ? rv : blx__rules_admit(&rules, error);
 }
 
 static int checker_apply(blx_checker *checker, const struct blx__buf *txn, blx_error *error)

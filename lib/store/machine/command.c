@@ -14,6 +14,7 @@
 #include "core/base/codec.h"
 #include "core/base/time.h"
 #include "core/base/table.h"
+#include "store/record/label.h"
 #include "store/record/lease_record.h"
 #include "store/machine/shard/ledger_command.h"
 #include "store/machine/shard/shard_rule.h"
@@ -147,8 +148,8 @@ static int check_depth(const struct blx__txn_line *put, blx_error *error)
 		return 0;
 	}
 	return blx__error_set(error, BLX_EINVAL,
-		"put %.100s: a record may be nested at most %d levels deep", path,
-		BLX__JSON_TREE_DEPTH_MAX);
+		"%.100s: a record may be nested at most %d levels deep",
+		blx__key_label(put->key, put->key_len, path), BLX__JSON_TREE_DEPTH_MAX);
 }
 
 /* Refuses invalid values for the records that members act on. */

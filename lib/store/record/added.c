@@ -10,6 +10,7 @@
 #include "store/record/fields.h"
 #include "store/record/inputs.h"
 #include "store/record/job.h"
+#include "store/record/label.h"
 #include "store/record/structs.h"
 
 #include <string.h>
@@ -105,13 +106,13 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 		const char *name = later_name_within(&record->fields[i], root, version);
 
 		if (name != NULL) {
-			(void)blx__path_format(put->key, put->key_len, path);
+			(void)blx__key_label(put->key, put->key_len, path);
 			rv = blx__error_set(error, BLX_EVERSION,
 				"%.80s: some members are too old for the value \"%s\" of \"%s\"; "
 				"upgrade all members",
 				path, name, record->fields[i].name);
 		} else if (has_later_object(record, &record->fields[i], root, version)) {
-			(void)blx__path_format(put->key, put->key_len, path);
+			(void)blx__key_label(put->key, put->key_len, path);
 			rv = blx__error_set(error, BLX_EVERSION,
 				"%.80s: some members are too old for \"%s\"; upgrade all members",
 				path, record->fields[i].name);

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
+#include "store/record/label.h"
 #include "store/record/on_node.h"
 #include "store/record/same.h"
 #include "store/record/structs.h"
@@ -25,7 +26,7 @@ static int refuse(const struct blx__item *item, const char *node, blx_error *err
 {
 	char path[BLX__PATH_TEXT_SIZE];
 
-	(void)blx__path_format(blx__item_key(item), item->key_len, path);
+	(void)blx__key_label(blx__item_key(item), item->key_len, path);
 	return blx__error_set(error, BLX_EPERM,
 		"%.80s: node %.63s may write only its own record, and what it has seen of its "
 		"services",

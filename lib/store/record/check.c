@@ -7,6 +7,7 @@
 #include "store/kv/path.h"
 #include "store/kv/txn.h"
 #include "store/record/fields.h"
+#include "store/record/label.h"
 #include "store/record/pool.h"
 #include "store/record/structs.h"
 
@@ -66,7 +67,7 @@ static int check_value(int kind, const struct blx__txn_line *line, blx_error *er
 	if (rv == 0) {
 		return 0;
 	}
-	(void)blx__path_format(line->key, line->key_len, path);
+	(void)blx__key_label(line->key, line->key_len, path);
 	return blx__error_set(error, rv, "%.80s: %.200s", path, why.message);
 }
 

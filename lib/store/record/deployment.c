@@ -9,6 +9,7 @@
 #include "store/record/copy.h"
 #include "store/record/definition.h"
 #include "store/record/driver_name.h"
+#include "store/record/label.h"
 #include "store/record/settings.h"
 #include "store/record/unit_of.h"
 #include "store/record/vm.h"
@@ -510,5 +511,7 @@ int blx__deployment_put_check(const struct blx__txn_line *put, blx_error *error)
 	name += name[0] == '/';
 	rv = blx__deployment_name_check(name, &why);
 	rv = rv != 0 ? rv : check_record(name, put, &why);
-	return rv == 0 ? 0 : blx__error_set(error, rv, "%.80s: %.300s", path, why.message);
+	return rv == 0 ? 0
+		       : blx__error_set(error, rv, "%.80s: %.300s",
+				 blx__key_label(put->key, put->key_len, path), why.message);
 }

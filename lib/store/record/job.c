@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
+#include "store/record/label.h"
 #include "store/record/settings.h"
 
 #include <stdio.h>
@@ -161,7 +162,7 @@ int blx__job_put_check(const struct blx__txn_line *put, blx_error *error)
 	if (rv == 0) {
 		return 0;
 	}
-	(void)blx__path_format(put->key, put->key_len, path);
+	(void)blx__key_label(put->key, put->key_len, path);
 	return blx__error_set(error, rv, "%.80s: %.300s", path, why.message);
 }
 

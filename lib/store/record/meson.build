@@ -9,7 +9,7 @@ lib_record = static_library('blx-record',
     'copy.c', 'deployment.c', 'movable.c', 'ready.c', 'rule_copy.c',
     'health_check.c', 'ports.c', 'start_order.c',
     'address.c', 'net.c', 'rule_address.c', 'rule_colocation.c', 'scan.c',
-    'decode.c', 'delivery.c', 'dict.c', 'encode.c', 'inputs.c', 'packed.c', 'print.c', 'secret.c',
+    'decode.c', 'delivery.c', 'dict.c', 'encode.c', 'inputs.c', 'label.c', 'packed.c', 'print.c', 'secret.c',
     'calendar.c', 'job.c', 'rule_job.c', 'time_zone.c',
     'driver_name.c', 'field_text.c', 'lists.c', 'setting_text.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_jansson], pic: true, install: false)

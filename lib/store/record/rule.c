@@ -9,6 +9,7 @@
 #include "store/record/definition.h"
 #include "store/record/deployment.h"
 #include "store/record/fields.h"
+#include "store/record/label.h"
 #include "store/record/on_node.h"
 #include "store/record/same.h"
 #include "store/record/settings.h"
@@ -61,7 +62,7 @@ int blx__rule_refuse(const struct change *change, int code, const char *why)
 
 	PRE(code != 0);
 
-	(void)blx__path_format(blx__item_key(change->item), change->item->key_len, path);
+	(void)blx__key_label(blx__item_key(change->item), change->item->key_len, path);
 	return blx__error_set(change->error, code, "%.80s: %.300s", path, why);
 }
 

@@ -4,6 +4,7 @@
 #include "core/base/base64.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
+#include "store/record/label.h"
 
 #include <string.h>
 
@@ -108,5 +109,7 @@ int blx__secret_put_check(const struct blx__txn_line *put, blx_error *error)
 	rv = name[0] == '/' && blx__secret_name_ok(name + 1)
 		     ? blx__secret_decode(put->value, put->value_len, &secret, &why)
 		     : blx__error_set(&why, BLX_EINVAL, "needs " BLX__SECRET_NAME_MUST_BE);
-	return rv == 0 ? 0 : blx__error_set(error, rv, "%.80s: %.200s", path, why.message);
+	return rv == 0 ? 0
+		       : blx__error_set(error, rv, "%.80s: %.200s",
+				 blx__key_label(put->key, put->key_len, path), why.message);
 }

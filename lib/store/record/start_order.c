@@ -7,6 +7,7 @@
 #include "store/kv/path.h"
 #include "store/record/deployment.h"
 #include "store/record/job.h"
+#include "store/record/label.h"
 #include "store/record/ready.h"
 
 #include <blixard/txn.h>
@@ -284,11 +285,20 @@ static int check_line(struct search *search, const struct blx__txn_line *line)
 	json_t *after = after_next(search, line->key, line->key_len);
 	bool is_new = json_array_size(after) > 0 && !json_equal(before, after);
 	char name[BLX__PATH_TEXT_SIZE];
+	int rv;
 
 	json_decref(before);
 	json_decref(after);
 	(void)blx__path_format_name(line->key + at, line->key_len - at, name);
-	return is_new ? visit(search, name) : 0;
+	rv = is_new ? visit(search, name) : 0;
+	if (rv == BLX_EINVAL && search->error != NULL) {
+		blx_error why = BLX_ERROR_INIT;
+
+		blx__error_copy(&why, search->error);
+		(void)blx__error_set(search->error, rv, "%.80s: %.400s",
+			blx__key_label(line->key, line->key_len, name), why.message);
+	}
+	return rv;
 }
 
 static int take_line(void *data, const struct blx__txn_line *line)

@@ -8,6 +8,7 @@
 #include "store/kv/txn.h"
 #include "store/record/acl.h"
 #include "store/record/fields.h"
+#include "store/record/label.h"
 #include "store/record/names.h"
 #include "store/record/settings.h"
 #include "store/record/start_order.h"
@@ -202,8 +203,8 @@ static int refuse(
 
 	PRE(claim->line != NULL); /* only a VM of the transaction is refused */
 
-	(void)blx__path_format(claim->line->key, claim->line->key_len, path);
-	(void)blx__path_format(key, key_len, other);
+	(void)blx__key_label(claim->line->key, claim->line->key_len, path);
+	(void)blx__key_label(key, key_len, other);
 	return blx__error_set(all->error, BLX_ECONFLICT, "%.80s: its %s is in use by %.80s", path,
 		claim->kind == CLAIM_IP ? "IP address" : "MAC address", other);
 }

@@ -139,7 +139,7 @@ Test(rules, what_a_host_has_cannot_be_removed_by_any_verb, .init = begin, .fini 
 	for (i = 0; i < sizeof held / sizeof held[0]; i++) {
 		own("/:services/web", held[i]);
 		cr_assert_eq(delete (BLX__TXN_DELETE, "/:services/web"), BLX_EPERM, "%zu", i);
-		cr_assert_not_null(strstr(error.message, "/:services/web: a host has it"));
+		cr_assert_not_null(strstr(error.message, "service web: a host has it"));
 		cr_assert_eq(delete (BLX__TXN_DELETE_TREE, "/:services/web"), BLX_EPERM);
 		cr_assert_eq(delete (BLX__TXN_DELETE_TREE, "/:services"), BLX_EPERM);
 		cr_assert_eq(delete (BLX__TXN_DELETE_TREE, "/"), BLX_EPERM);

@@ -457,7 +457,7 @@ Test(records, what_is_put_at_its_path_must_be_one)
 {
 	cr_assert_eq(check_put("/:services/web", "{\"state\":\"Running\",\"mem\":5}"), 0);
 	cr_assert_eq(check_put("/:services/web", "running"), BLX_EINVAL);
-	cr_assert_not_null(strstr(error.message, "/:services/web: a service"));
+	cr_assert_not_null(strstr(error.message, "service web: a service"));
 	cr_assert_eq(check_put("/:services/web/notes", "running"), 0);
 	cr_assert_eq(check_put("/services/web", "running"), 0);
 	cr_assert_eq(check_put("/:placement/web", "n1"), 0, "a name is enough");

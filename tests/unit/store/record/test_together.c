@@ -101,8 +101,8 @@ Test(together, no_address_is_of_two_machines, .init = begin, .fini = end)
 	cr_assert_eq(put_vm("a", IP("10.0.0.5/24") "," MAC("02:00:00:00:00:01")), 0);
 	cr_assert_eq(put_vm("b", IP("10.0.0.6/24") "," MAC("02:00:00:00:00:02")), 0);
 	cr_assert_eq(put_vm("c", IP("10.0.0.5/24")), BLX_ECONFLICT);
-	cr_assert_not_null(strstr(error.message, "/:vms/c"), "%s", error.message);
-	cr_assert_not_null(strstr(error.message, "/:vms/a"), "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "VM c"), "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "VM a"), "%s", error.message);
 	cr_assert_eq(put_vm("c", IP("10.0.0.5/16")), BLX_ECONFLICT, "another prefix");
 	cr_assert_eq(put_vm("c", IP("10.0.0.5")), BLX_ECONFLICT);
 	cr_assert_eq(put_vm("c", IP("::ffff:10.0.0.5/96")), BLX_ECONFLICT);
