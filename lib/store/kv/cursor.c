@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
 #include "core/base/prefetch.h"
-#include "store/kv/tnode.h"
+#include "store/kv/tnode_search.h"
 
 static const struct blx__tree *node_at(const struct blx__cursor *cursor, unsigned level)
 {

@@ -3,7 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/prefetch.h"
-#include "store/kv/tnode.h"
+#include "store/kv/tnode_search.h"
 
 void blx__preload_init(struct blx__preload *preload, const struct blx__tree *tree)
 {

@@ -63,33 +63,6 @@ void blx__tnode_truncate(struct blx__tree *node, unsigned count);
  * once takes little longer than loading one. Call it before a visit to each of them. */
 void blx__tnode_prefetch(const struct blx__tree *leaf);
 
-/* A search on its way down from the root. The first shared bytes of the key are known to be
- * those of the next node's first key, as far as both have them. A search begins with 0. Each
- * node passes what its tags tell to its child, which so needs to read none of its keys. */
-struct blx__tree_search {
-	const uint8_t *key;
-	size_t key_len;
-	size_t shared;
-};
-
-/* Returns the first place in a leaf whose key is not less than the one searched for.
- * *ret_found: the key there is equal. */
-unsigned blx__tnode_find(
-	const struct blx__tree *node, const struct blx__tree_search *search, bool *ret_found);
-
-/* Like blx__tnode_find() for a key that has the prefix of the node's keys. Any other key is
- * not found either, but the place is then meaningless. */
-unsigned blx__tnode_find_alike(
-	const struct blx__tree *node, const uint8_t *key, size_t key_len, bool *ret_found);
-
-/* Returns the item that a search will probably read, and reads no item. The leaf is not empty. */
-const struct blx__item *blx__tnode_guess(
-	const struct blx__tree *leaf, const struct blx__tree_search *search);
-
-/* Returns the place of the last key that is not greater, or 0 if all are. In an inner node this
- * is the child in which the key belongs, and the search is prepared for it. */
-unsigned blx__tnode_child(const struct blx__tree *node, struct blx__tree_search *search);
-
 /* Recomputes skip and all tags. Call it after keys were changed. */
 void blx__tnode_retag(struct blx__tree *node);
 

@@ -2,7 +2,7 @@
 /* Removes items from a tree. All leaves stay equally deep. No node except the root is empty. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "store/kv/tnode.h"
+#include "store/kv/tnode_search.h"
 
 #include <string.h>
 

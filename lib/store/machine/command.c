@@ -16,6 +16,7 @@
 #include "core/base/table.h"
 #include "store/record/label.h"
 #include "store/record/lease_record.h"
+#include "store/machine/command_read.h"
 #include "store/machine/shard/ledger_command.h"
 #include "store/machine/shard/shard_rule.h"
 #include "store/machine/view_record.h"
@@ -80,44 +81,9 @@ void blx__command_of_own(const struct blx__txn *txn, struct blx__buf *buf)
 	encode_bare(BLX__COMMAND_OWN, txn, buf);
 }
 
-/* Like blx__txn_line_get(), this makes its result from single variables. */
 int blx__command_decode(const void *data, size_t len, struct blx__command *ret_command)
 {
-	enum { SESSION_AT = 1, BORN_AT = 9, SEQ_AT = 17, ACKED_AT = 25, NUMBERS_END = 33 };
-	const uint8_t *bytes = data;
-	uint64_t session = len >= BORN_AT ? blx__load_u64(bytes + SESSION_AT) : 0;
-	struct blx__reader reader = {
-		.data = bytes, .len = len, .at = session != 0 ? NUMBERS_END : BORN_AT};
-	uint64_t born_ms = 0;
-	uint64_t seq = 0;
-	uint64_t acked = 0;
-	struct blx__ext ext;
-	int rv;
-
-	if (len > 0 && (bytes[0] < BLX__COMMAND_TXN || bytes[0] > BLX__COMMAND_LEDGER)) {
-		return BLX_EVERSION;
-	}
-	rv = len > reader.at ? blx__ext_get(&reader, BLX__FORMAT_COMMAND, &ext) : BLX_EPROTO;
-	if (rv != 0) {
-		return rv;
-	}
-	if (session != 0) {
-		born_ms = blx__load_u64(bytes + BORN_AT);
-		seq = blx__load_u64(bytes + SEQ_AT);
-		acked = blx__load_u64(bytes + ACKED_AT);
-		if (born_ms > INT64_MAX || seq == 0 || seq == UINT64_MAX || acked > seq) {
-			return BLX_EPROTO;
-		}
-	}
-	*ret_command = (struct blx__command){.kind = bytes[0],
-		.session = session,
-		.session_born_ms = born_ms,
-		.seq = seq,
-		.acked = acked,
-		.ext = {.data = ext.data, .len = ext.len},
-		.body = bytes + reader.at,
-		.body_len = blx__reader_left(&reader)};
-	return 0;
+	return blx__command_decode_inline(data, len, ret_command);
 }
 
 /* Tenants, locks and elections have the values of their users, which are not parsed. */
@@ -385,24 +351,10 @@ int blx__entry_read(const void *data, size_t len, struct blx__entry *ret_entry)
 
 bool blx__entry_next(struct blx__entry *entry, const uint8_t **ret_command, size_t *ret_len)
 {
-	size_t room = (size_t)(entry->end - entry->at);
-	size_t len;
-
-	INVARIANT(entry->at <= entry->end);
-
-	if (entry->left == 0 || room < 4) {
-		return false;
-	}
-	len = blx__load_u32(entry->at);
-	if (len > room - 4) {
-		entry->left = 0;
+	if (!blx__entry_next_bytes(entry, ret_command, ret_len)) {
 		return false;
 	}
 	blx__subjects_next(&entry->subjects);
-	*ret_command = entry->at + 4;
-	*ret_len = len;
-	entry->at += 4 + len;
-	entry->left--;
 	return true;
 }
 
