@@ -12,13 +12,7 @@
 void blx__session_init(struct blx__session *session, uint64_t seed)
 {
 	memset(session, 0, sizeof *session);
-	(void)pthread_mutex_init(&session->lock, NULL);
 	session->seed = seed;
-}
-
-void blx__session_finish(struct blx__session *session)
-{
-	(void)pthread_mutex_destroy(&session->lock);
 }
 
 __attribute__((noinline)) static void session_open(struct blx__session *session, int64_t time_ms)
@@ -41,7 +35,7 @@ bool blx__session_begin(struct blx__session *session, uint64_t now_ns, int64_t t
 {
 	bool room;
 
-	(void)pthread_mutex_lock(&session->lock);
+	blx__mutex_lock(&session->lock);
 	if (session->id == 0 || time_ms - session->born_ms > BLX__SESSION_AGE_MS ||
 		(session->first == session->next &&
 			now_ns - session->used_ns > BLX__SESSION_IDLE_MS * BLX__NS_PER_MS)) {
@@ -57,13 +51,13 @@ bool blx__session_begin(struct blx__session *session, uint64_t now_ns, int64_t t
 		session->next++;
 		session->used_ns = now_ns;
 	}
-	(void)pthread_mutex_unlock(&session->lock);
+	blx__mutex_unlock(&session->lock);
 	return room;
 }
 
 void blx__session_end(struct blx__session *session, const struct blx__session_slot *slot)
 {
-	(void)pthread_mutex_lock(&session->lock);
+	blx__mutex_lock(&session->lock);
 	if (slot->id == session->id) {
 		INVARIANT(slot->seq >= session->first && slot->seq < session->next);
 		INVARIANT(session->next - session->first <= BLX__SESSION_CALLS_MAX);
@@ -73,16 +67,16 @@ void blx__session_end(struct blx__session *session, const struct blx__session_sl
 			session->first++;
 		}
 	}
-	(void)pthread_mutex_unlock(&session->lock);
+	blx__mutex_unlock(&session->lock);
 }
 
 void blx__session_renew(struct blx__session *session, uint64_t id)
 {
-	(void)pthread_mutex_lock(&session->lock);
+	blx__mutex_lock(&session->lock);
 	if (session->id == id) {
 		session->id = 0;
 	}
-	(void)pthread_mutex_unlock(&session->lock);
+	blx__mutex_unlock(&session->lock);
 }
 
 /* ---- the sessions of a handle ------------------------------------------------------ */
@@ -109,11 +103,6 @@ int blx__sessions_init(struct blx__sessions *sessions, unsigned writes_max, uint
 
 void blx__sessions_finish(struct blx__sessions *sessions)
 {
-	unsigned i;
-
-	for (i = 0; i < sessions->count; i++) {
-		blx__session_finish(&sessions->all[i]);
-	}
 	blx__free(sessions->all);
 }
 

@@ -11,7 +11,8 @@
 #define BLX_CLIENT_SESSION_H
 
 #include <blixard/client.h>
-#include <pthread.h>
+#include "core/base/mutex.h"
+
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -28,7 +29,7 @@
 #define BLX__SESSION_AGE_MS (30 * 60 * 1000)
 
 struct blx__session {
-	pthread_mutex_t lock; /* for all fields */
+	struct blx__mutex lock; /* for all fields */
 	uint64_t seed;
 	uint64_t id; /* 0: none yet */
 	int64_t born_ms;
@@ -48,7 +49,6 @@ struct blx__session_slot {
 };
 
 void blx__session_init(struct blx__session *session, uint64_t seed);
-void blx__session_finish(struct blx__session *session);
 
 /* Starts a write. Returns false if too many are under way. now_ns is monotonic time, time_ms
  * cluster time. */

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/list.h"
 #include "core/base/mem.h"
+#include "core/base/mutex.h"
 
 #include <pthread.h>
 #include <stdint.h>
@@ -33,9 +34,6 @@
 #define RESERVE_SLABS (2 * SLABS)
 #define RESERVE_PART  8
 
-/* The mutex is held for some nanoseconds, and sleeping for it takes microseconds. */
-#define SPINS 64
-
 struct slab {
 	struct blx__list link; /* in pool.partial, unless it is full */
 	void *freed;           /* an object that begins with the pointer to the next one */
@@ -59,33 +57,27 @@ struct chunk {
 #define HEAD ((sizeof(struct chunk) + 63) / 64 * 64)
 
 static struct {
-	pthread_mutex_t mutex;
+	struct blx__mutex mutex;
 	struct blx__list partial[BLX__POOL_SIZE_MAX / STEP + 1]; /* slabs with room, by size */
 	struct blx__list warm;
 	struct blx__list cold;
 	size_t used_slabs;
 	size_t warm_slabs;
 	bool is_preparing;
-} pool = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+} pool;
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
+static atomic_bool is_ready; /* pool_init() has run */
 static bool is_used = IS_DEFAULT;
 
-static void lock(void)
+static inline void lock(void)
 {
-	unsigned i;
-
-	for (i = 0; i < SPINS; i++) {
-		if (pthread_mutex_trylock(&pool.mutex) == 0) {
-			return;
-		}
-	}
-	(void)pthread_mutex_lock(&pool.mutex);
+	blx__mutex_lock(&pool.mutex);
 }
 
-static void unlock(void)
+static inline void unlock(void)
 {
-	(void)pthread_mutex_unlock(&pool.mutex);
+	blx__mutex_unlock(&pool.mutex);
 }
 
 static void pool_init(void)
@@ -98,6 +90,7 @@ static void pool_init(void)
 	blx__list_init(&pool.warm);
 	blx__list_init(&pool.cold);
 	(void)pthread_atfork(lock, unlock, unlock);
+	atomic_store_explicit(&is_ready, true, memory_order_release);
 }
 
 /* ---- chunks ---------------------------------------------------------------------- */
@@ -247,7 +240,17 @@ static bool slab_begin(size_t size)
 	return true;
 }
 
-static void slab_end(struct slab *slab)
+/* Adds a slab to the empty list of those with room. Returns false if the system has no memory. */
+__attribute__((noinline)) static bool slab_add(size_t size)
+{
+	const struct blx__list *partial = &pool.partial[size / STEP];
+
+	while (blx__list_empty(partial) && (slab_begin(size) || grow())) {
+	}
+	return !blx__list_empty(partial);
+}
+
+__attribute__((noinline)) static void slab_end(struct slab *slab)
 {
 	struct chunk *chunk = chunk_of(slab);
 
@@ -262,7 +265,7 @@ static void slab_end(struct slab *slab)
 	}
 }
 
-static bool slab_is_full(const struct slab *slab)
+static inline bool slab_is_full(const struct slab *slab)
 {
 	return slab->freed == NULL && slab->fresh + slab->size > slab->end;
 }
@@ -297,13 +300,13 @@ void *blx__pool_alloc(size_t size, bool *ret_pooled)
 	if (!*ret_pooled) {
 		return blx__malloc(size);
 	}
-	(void)pthread_once(&once, pool_init);
+	if (!atomic_load_explicit(&is_ready, memory_order_acquire)) {
+		(void)pthread_once(&once, pool_init);
+	}
 	size = (size + STEP - 1) / STEP * STEP;
 	partial = &pool.partial[size / STEP];
 	lock();
-	while (blx__list_empty(partial) && (slab_begin(size) || grow())) {
-	}
-	if (!blx__list_empty(partial)) {
+	if (!blx__list_empty(partial) || slab_add(size)) {
 		object = slab_take(blx__container_of(partial->next, struct slab, link));
 	}
 	unlock();

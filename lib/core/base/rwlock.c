@@ -12,7 +12,6 @@ void blx__rwlock_init(struct blx__rwlock *lock)
 	unsigned i;
 
 	*lock = (struct blx__rwlock){.open = 0};
-	(void)pthread_mutex_init(&lock->mutex, NULL);
 	for (i = 0; i < BLX__RWLOCK_SLOTS; i++) {
 		(void)pthread_mutex_init(&lock->slots[i].mutex, NULL);
 	}
@@ -22,15 +21,13 @@ void blx__rwlock_finish(struct blx__rwlock *lock)
 {
 	unsigned i;
 
-	(void)pthread_mutex_destroy(&lock->mutex);
 	for (i = 0; i < BLX__RWLOCK_SLOTS; i++) {
 		(void)pthread_mutex_destroy(&lock->slots[i].mutex);
 	}
 }
 
-void blx__rwlock_write_begin(struct blx__rwlock *lock)
+void blx__rwlock_close_slots(struct blx__rwlock *lock)
 {
-	(void)pthread_mutex_lock(&lock->mutex);
 	for (; lock->open != 0; lock->open &= lock->open - 1) {
 		struct blx__rwlock_slot *slot = &lock->slots[__builtin_ctz(lock->open)];
 
@@ -39,13 +36,6 @@ void blx__rwlock_write_begin(struct blx__rwlock *lock)
 		slot->is_open = false;
 		(void)pthread_mutex_unlock(&slot->mutex);
 	}
-}
-
-void blx__rwlock_write_end(struct blx__rwlock *lock)
-{
-	PRE(lock->open == 0);
-
-	(void)pthread_mutex_unlock(&lock->mutex);
 }
 
 /* Threads get slots in turn, so that the threads of a pool have different ones. */
@@ -68,11 +58,11 @@ struct blx__rwlock_slot *blx__rwlock_read_begin(struct blx__rwlock *lock)
 	(void)pthread_mutex_lock(&slot->mutex);
 	if (!slot->is_open) {
 		(void)pthread_mutex_unlock(&slot->mutex); /* for the order of the mutexes */
-		(void)pthread_mutex_lock(&lock->mutex);
+		blx__mutex_lock(&lock->mutex);
 		(void)pthread_mutex_lock(&slot->mutex);
 		slot->is_open = true;
 		lock->open |= UINT32_C(1) << i;
-		(void)pthread_mutex_unlock(&lock->mutex);
+		blx__mutex_unlock(&lock->mutex);
 	}
 	return slot;
 }

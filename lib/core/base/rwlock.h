@@ -12,6 +12,8 @@
 #ifndef BLX_BASE_RWLOCK_H
 #define BLX_BASE_RWLOCK_H
 
+#include "core/base/assert.h"
+#include "core/base/mutex.h"
 #include "core/base/prefetch.h"
 
 #include <pthread.h>
@@ -28,8 +30,8 @@ struct blx__rwlock_slot {
 };
 
 struct blx__rwlock {
-	pthread_mutex_t mutex; /* of writers; taken before that of a slot */
-	uint32_t open;         /* under the mutex; a bit for each open slot */
+	struct blx__mutex mutex; /* of writers; taken before that of a slot */
+	uint32_t open;           /* under the mutex; a bit for each open slot */
 	uint8_t gap[BLX__CACHE_LINE];
 	struct blx__rwlock_slot slots[BLX__RWLOCK_SLOTS];
 };
@@ -37,8 +39,23 @@ struct blx__rwlock {
 void blx__rwlock_init(struct blx__rwlock *lock);
 void blx__rwlock_finish(struct blx__rwlock *lock);
 
-void blx__rwlock_write_begin(struct blx__rwlock *lock);
-void blx__rwlock_write_end(struct blx__rwlock *lock);
+/* For blx__rwlock_write_begin(). */
+void blx__rwlock_close_slots(struct blx__rwlock *lock);
+
+static inline void blx__rwlock_write_begin(struct blx__rwlock *lock)
+{
+	blx__mutex_lock(&lock->mutex);
+	if (lock->open != 0) {
+		blx__rwlock_close_slots(lock);
+	}
+}
+
+static inline void blx__rwlock_write_end(struct blx__rwlock *lock)
+{
+	PRE(lock->open == 0);
+
+	blx__mutex_unlock(&lock->mutex);
+}
 
 /* Returns the slot to pass to blx__rwlock_read_end(). */
 struct blx__rwlock_slot *blx__rwlock_read_begin(struct blx__rwlock *lock);

@@ -162,9 +162,9 @@ void blx__request_cancel(struct blx__request *request, const char *why)
 	PRE(request->state != BLX__REQUEST_DONE);
 	if (request->state == BLX__REQUEST_NEW) {
 		/* The request may still be in the intake, to which other threads append. */
-		(void)pthread_mutex_lock(&desk->lock);
+		blx__mutex_lock(&desk->lock);
 		blx__list_remove(&request->link);
-		(void)pthread_mutex_unlock(&desk->lock);
+		blx__mutex_unlock(&desk->lock);
 		blx__timer_init(&request->timer, on_deadline, request);
 	}
 	blx__request_fail(request, BLX_ECANCELED, "%s", why);
@@ -278,10 +278,10 @@ static enum blx__desk_state intake_splice(struct blx__desk *desk, struct blx__li
 	enum blx__desk_state state;
 
 	blx__list_init(taken);
-	(void)pthread_mutex_lock(&desk->lock);
+	blx__mutex_lock(&desk->lock);
 	blx__list_splice(taken, &desk->intake);
 	state = desk->state;
-	(void)pthread_mutex_unlock(&desk->lock);
+	blx__mutex_unlock(&desk->lock);
 	return state;
 }
 
@@ -310,7 +310,6 @@ void blx__desk_init(struct blx__desk *desk, const struct blx__desk_ops *ops, str
 	PRE(ops->dispatch != NULL && ops->dispatched != NULL && ops->expire != NULL);
 
 	*desk = (struct blx__desk){.ops = ops, .env = env, .name = name};
-	(void)pthread_mutex_init(&desk->lock, NULL);
 	blx__list_init(&desk->intake);
 	blx__list_init(&desk->delayed);
 	blx__list_init(&desk->waiting);
@@ -326,16 +325,14 @@ void blx__desk_finish(struct blx__desk *desk)
 {
 	PRE(blx__list_empty(&desk->intake)); /* nobody would answer them */
 	PRE(blx__list_empty(&desk->delayed));
-
-	(void)pthread_mutex_destroy(&desk->lock);
 }
 
 void blx__desk_open(struct blx__desk *desk)
 {
-	(void)pthread_mutex_lock(&desk->lock);
+	blx__mutex_lock(&desk->lock);
 	PRE(desk->state == BLX__DESK_NOT_BEGUN); /* a closed desk stays closed */
 	desk->state = BLX__DESK_OPEN;
-	(void)pthread_mutex_unlock(&desk->lock);
+	blx__mutex_unlock(&desk->lock);
 }
 
 void blx__desk_close(struct blx__desk *desk)
@@ -343,9 +340,9 @@ void blx__desk_close(struct blx__desk *desk)
 	struct blx__list taken;
 	struct blx__list *link;
 
-	(void)pthread_mutex_lock(&desk->lock);
+	blx__mutex_lock(&desk->lock);
 	desk->state = BLX__DESK_CLOSED;
-	(void)pthread_mutex_unlock(&desk->lock);
+	blx__mutex_unlock(&desk->lock);
 	(void)intake_splice(desk, &taken);
 	while ((link = blx__list_pop_front(&taken)) != NULL) {
 		struct blx__request *request = request_of(link);
@@ -397,9 +394,9 @@ static void intake_add(struct blx__desk *desk, struct blx__request *request)
 void blx__request_submit(struct blx__desk *desk, struct blx__request *request)
 {
 	request_reset(desk, request);
-	(void)pthread_mutex_lock(&desk->lock);
+	blx__mutex_lock(&desk->lock);
 	intake_add(desk, request);
-	(void)pthread_mutex_unlock(&desk->lock);
+	blx__mutex_unlock(&desk->lock);
 }
 
 static int told_closed(
@@ -417,9 +414,9 @@ int blx__desk_check(struct blx__desk *desk, blx_error *error)
 {
 	enum blx__desk_state state;
 
-	(void)pthread_mutex_lock(&desk->lock);
+	blx__mutex_lock(&desk->lock);
 	state = desk->state;
-	(void)pthread_mutex_unlock(&desk->lock);
+	blx__mutex_unlock(&desk->lock);
 	return state == BLX__DESK_OPEN ? 0 : told_closed(desk, state, BLX_OUTCOME_NONE, error);
 }
 
@@ -428,12 +425,12 @@ int blx__request_offer(struct blx__desk *desk, struct blx__request *request, blx
 	enum blx__desk_state state;
 
 	request_reset(desk, request);
-	(void)pthread_mutex_lock(&desk->lock);
+	blx__mutex_lock(&desk->lock);
 	state = desk->state;
 	if (state == BLX__DESK_OPEN) {
 		intake_add(desk, request);
 	}
-	(void)pthread_mutex_unlock(&desk->lock);
+	blx__mutex_unlock(&desk->lock);
 	if (state == BLX__DESK_OPEN) {
 		return 0;
 	}
@@ -446,7 +443,7 @@ bool blx__request_withdraw(struct blx__desk *desk, struct blx__request *request)
 	struct blx__list *link;
 	bool found = false;
 
-	(void)pthread_mutex_lock(&desk->lock);
+	blx__mutex_lock(&desk->lock);
 	blx__list_foreach (link, &desk->intake) {
 		found = found || link == &request->link;
 	}
@@ -454,6 +451,6 @@ bool blx__request_withdraw(struct blx__desk *desk, struct blx__request *request)
 		INVARIANT(request->state == BLX__REQUEST_NEW);
 		blx__list_remove(&request->link);
 	}
-	(void)pthread_mutex_unlock(&desk->lock);
+	blx__mutex_unlock(&desk->lock);
 	return found;
 }

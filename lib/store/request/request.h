@@ -24,6 +24,7 @@
 #include "core/base/error.h"
 #include "core/base/groups.h"
 #include "core/base/list.h"
+#include "core/base/mutex.h"
 #include "core/base/table.h"
 #include "store/request/protocol.h"
 #include "core/base/subject.h"
@@ -151,9 +152,9 @@ struct blx__desk_ops {
 
 struct blx__desk {
 	const struct blx__desk_ops *ops;
-	struct blx__env *env; /* borrowed */
-	const char *name;     /* borrowed; the member's name or address, for messages */
-	pthread_mutex_t lock; /* protects intake and state */
+	struct blx__env *env;   /* borrowed */
+	const char *name;       /* borrowed; the member's name or address, for messages */
+	struct blx__mutex lock; /* protects intake and state */
 	struct blx__list intake;
 	enum blx__desk_state state;
 	struct blx__post post;

@@ -10,12 +10,7 @@ static void begin(void)
 	blx__session_init(&session, 7);
 }
 
-static void end(void)
-{
-	blx__session_finish(&session);
-}
-
-Test(session, numbers_grow_and_acked_is_all_that_ended_in_a_row, .init = begin, .fini = end)
+Test(session, numbers_grow_and_acked_is_all_that_ended_in_a_row, .init = begin)
 {
 	struct blx__session_slot slots[4];
 	struct blx__session_slot last;
@@ -36,7 +31,7 @@ Test(session, numbers_grow_and_acked_is_all_that_ended_in_a_row, .init = begin, 
 	cr_assert_eq(last.id, slots[0].id);
 }
 
-Test(session, too_many_at_once_are_refused_until_one_ends, .init = begin, .fini = end)
+Test(session, too_many_at_once_are_refused_until_one_ends, .init = begin)
 {
 	struct blx__session_slot first;
 	struct blx__session_slot slot;
@@ -52,7 +47,7 @@ Test(session, too_many_at_once_are_refused_until_one_ends, .init = begin, .fini 
 	cr_assert(blx__session_begin(&session, 1, 0, &slot));
 }
 
-Test(session, an_idle_one_is_left_before_the_machine_forgets_it, .init = begin, .fini = end)
+Test(session, an_idle_one_is_left_before_the_machine_forgets_it, .init = begin)
 {
 	uint64_t later = BLX__SESSION_IDLE_MS * UINT64_C(1000000) + 2;
 	struct blx__session_slot old;
@@ -66,7 +61,7 @@ Test(session, an_idle_one_is_left_before_the_machine_forgets_it, .init = begin, 
 	cr_assert_eq(new.born_ms, 99);
 }
 
-Test(session, one_in_use_is_not_left_however_long_a_write_takes, .init = begin, .fini = end)
+Test(session, one_in_use_is_not_left_however_long_a_write_takes, .init = begin)
 {
 	uint64_t later = BLX__SESSION_IDLE_MS * UINT64_C(2000000);
 	struct blx__session_slot old;
@@ -77,8 +72,7 @@ Test(session, one_in_use_is_not_left_however_long_a_write_takes, .init = begin, 
 	cr_assert_eq(next.id, old.id);
 }
 
-Test(session, a_renewed_one_is_another_and_late_ends_of_the_old_do_nothing, .init = begin,
-	.fini = end)
+Test(session, a_renewed_one_is_another_and_late_ends_of_the_old_do_nothing, .init = begin)
 {
 	struct blx__session_slot old;
 	struct blx__session_slot new;
