@@ -94,6 +94,10 @@ int blx__inner_get_refuse(struct raft_io_snapshot_get *req, int status);
 
 /* ---- messages ---- */
 
+/* Returns whether raft copies the entries of an AppendEntries before its callback returns. It then
+ * frees only their array and their batch, so their data may be anywhere. */
+bool blx__inner_copies_entries(void);
+
 /* Whether the answer is for a pre-vote, as the numbers of the wire (raft/wire.c). */
 enum { BLX__PRE_VOTE_UNKNOWN, BLX__PRE_VOTE_YES, BLX__PRE_VOTE_NO };
 int blx__inner_pre_vote(const struct raft_request_vote_result *result);

@@ -163,6 +163,11 @@ int blx__inner_get_refuse(struct raft_io_snapshot_get *req, int status)
 
 /* ---- messages -------------------------------------------------------------------- */
 
+bool blx__inner_copies_entries(void)
+{
+	return true; /* replicationAppend() */
+}
+
 int blx__inner_pre_vote(const struct raft_request_vote_result *result)
 {
 	return (int)result->pre_vote;

@@ -303,6 +303,11 @@ int blx__inner_get_refuse(struct raft_io_snapshot_get *req, int status)
 
 /* ---- messages -------------------------------------------------------------------- */
 
+bool blx__inner_copies_entries(void)
+{
+	return false;
+}
+
 int blx__inner_pre_vote(const struct raft_request_vote_result *result)
 {
 	if (result->version < PRE_VOTE_VERSION) {

@@ -5,6 +5,7 @@
 #include "cluster/raft/inner.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
+#include "core/base/crc32c.h"
 #include "core/base/error.h"
 
 #include <string.h>
@@ -45,14 +46,43 @@ size_t blx__wire_entries_len(const struct raft_append_entries *args, unsigned fi
 	return len;
 }
 
-static void put_append_entries(struct blx__buf *buf, const struct raft_append_entries *args,
+/* The CRC-32C of the bytes of a message before an offset in its buffer. */
+struct sum {
+	uint32_t crc;
+	size_t end;
+};
+
+static void sum_up(struct sum *sum, const struct blx__buf *buf)
+{
+	if (blx__buf_ok(buf)) {
+		sum->crc = blx__crc32c(sum->crc, buf->data + sum->end, buf->len - sum->end);
+		sum->end = buf->len;
+	}
+}
+
+/* Reads the data once for the copy and the sum. */
+static void put_summed(struct blx__buf *buf, const struct raft_buffer *data, struct sum *sum)
+{
+	uint8_t *at = blx__buf_prepare(buf, data->len);
+
+	if (at != NULL) {
+		sum_up(sum, buf);
+		sum->crc = blx__crc32c_copy(sum->crc, at, data->base, data->len);
+		blx__buf_commit(buf, at + data->len);
+		sum->end = buf->len;
+	}
+}
+
+uint32_t blx__wire_put_entries(struct blx__buf *buf, const struct raft_append_entries *args,
 	unsigned first, unsigned count)
 {
+	struct sum sum = {.end = buf->len};
 	raft_term prev_term = first > 0 ? args->entries[first - 1].term : args->prev_log_term;
 	unsigned i;
 
 	PRE(first + count <= args->n_entries);
 
+	blx__put_u8(buf, RAFT_IO_APPEND_ENTRIES);
 	blx__put_u64(buf, args->term);
 	blx__put_u64(buf, args->prev_log_index + first);
 	blx__put_u64(buf, prev_term);
@@ -65,8 +95,10 @@ static void put_append_entries(struct blx__buf *buf, const struct raft_append_en
 		blx__put_u64(buf, entry->term);
 		blx__put_u8(buf, (uint8_t)entry->type);
 		blx__put_u32(buf, (uint32_t)entry->buf.len);
-		blx__buf_append(buf, entry->buf.base, entry->buf.len);
+		put_summed(buf, &entry->buf, &sum);
 	}
+	sum_up(&sum, buf);
+	return sum.crc;
 }
 
 static void put_append_entries_result(
@@ -127,11 +159,12 @@ int blx__wire_put(
 {
 	int rv = 0;
 
+	if (message->type == RAFT_IO_APPEND_ENTRIES) {
+		(void)blx__wire_put_entries(buf, &message->append_entries, first, count);
+		return blx__buf_ok(buf) ? 0 : BLX_ENOMEM;
+	}
 	blx__put_u8(buf, (uint8_t)message->type);
 	switch (message->type) {
-	case RAFT_IO_APPEND_ENTRIES:
-		put_append_entries(buf, &message->append_entries, first, count);
-		break;
 	case RAFT_IO_APPEND_ENTRIES_RESULT:
 		put_append_entries_result(buf, &message->append_entries_result);
 		break;
@@ -153,8 +186,15 @@ int blx__wire_put(
 	return rv != 0 ? rv : blx__buf_ok(buf) ? 0 : BLX_ENOMEM;
 }
 
-/* Checks that the entries are well formed, and adds up their bytes. */
-static bool entries_measure(struct blx__reader reader, uint32_t count, size_t *ret_bytes)
+/* The bytes of a message are not aligned, and libraft reads the other types by words. */
+static bool is_borrowed(unsigned type, bool may_borrow)
+{
+	return may_borrow && type == RAFT_COMMAND;
+}
+
+/* Checks that the entries are well formed, and adds up the bytes to copy. */
+static bool entries_measure(
+	struct blx__reader reader, uint32_t count, bool may_borrow, size_t *ret_bytes)
 {
 	size_t bytes = 0;
 	uint32_t i;
@@ -170,32 +210,38 @@ static bool entries_measure(struct blx__reader reader, uint32_t count, size_t *r
 			type < RAFT_COMMAND || type > RAFT_CHANGE) {
 			return false;
 		}
-		bytes += len;
+		bytes += is_borrowed(type, may_borrow) ? 0 : len;
 	}
 	*ret_bytes = bytes;
 	return blx__reader_done(&reader);
 }
 
-static void entries_fill(
-	struct blx__reader *reader, struct raft_entry *entries, uint32_t count, uint8_t *batch)
+static void entries_fill(struct blx__reader *reader, struct raft_entry *entries, uint32_t count,
+	bool may_borrow, uint8_t *batch)
 {
 	uint8_t *at = batch;
 	uint32_t i;
 
 	for (i = 0; i < count; i++) {
 		struct raft_entry *entry = &entries[i];
+		const uint8_t *data;
 
 		entry->term = blx__get_u64(reader);
 		entry->type = blx__get_u8(reader);
 		entry->buf.len = blx__get_u32(reader);
-		entry->buf.base = at;
 		entry->batch = batch;
-		memcpy(at, blx__get_raw(reader, entry->buf.len), entry->buf.len);
-		at += entry->buf.len;
+		data = blx__get_raw(reader, entry->buf.len);
+		if (is_borrowed(entry->type, may_borrow)) {
+			entry->buf.base = (void *)(uintptr_t)data;
+		} else {
+			entry->buf.base = memcpy(at, data, entry->buf.len);
+			at += entry->buf.len;
+		}
 	}
 }
 
-static int get_append_entries(struct blx__reader *reader, struct raft_append_entries *args)
+static int get_append_entries(
+	struct blx__reader *reader, bool may_borrow, struct raft_append_entries *args)
 {
 	uint32_t count;
 	size_t bytes;
@@ -207,7 +253,7 @@ static int get_append_entries(struct blx__reader *reader, struct raft_append_ent
 	args->leader_commit = blx__get_u64(reader);
 	count = blx__get_u32(reader);
 	if (!blx__reader_ok(reader) || count > ENTRIES_MAX ||
-		!entries_measure(*reader, count, &bytes)) {
+		!entries_measure(*reader, count, may_borrow, &bytes)) {
 		return BLX_EPROTO;
 	}
 	args->entries = NULL;
@@ -216,13 +262,13 @@ static int get_append_entries(struct blx__reader *reader, struct raft_append_ent
 		return 0;
 	}
 	args->entries = raft_calloc(count, sizeof *args->entries);
-	batch = raft_malloc(bytes);
+	batch = raft_malloc(bytes > 0 ? bytes : 1); /* libraft expects a batch */
 	if (args->entries == NULL || batch == NULL) {
 		raft_free(args->entries);
 		raft_free(batch);
 		return BLX_ENOMEM;
 	}
-	entries_fill(reader, args->entries, count, batch);
+	entries_fill(reader, args->entries, count, may_borrow, batch);
 	INVARIANT(blx__reader_done(reader)); /* as entries_measure() found it */
 	return 0;
 }
@@ -283,7 +329,8 @@ static int get_request_vote_result(
 	return 0;
 }
 
-int blx__wire_get(const void *data, size_t len, struct raft_message *ret_message)
+static int get_message(
+	const void *data, size_t len, bool may_borrow, struct raft_message *ret_message)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	struct raft_message message = {0};
@@ -292,7 +339,7 @@ int blx__wire_get(const void *data, size_t len, struct raft_message *ret_message
 	message.type = blx__get_u8(&reader);
 	switch (message.type) {
 	case RAFT_IO_APPEND_ENTRIES:
-		rv = get_append_entries(&reader, &message.append_entries);
+		rv = get_append_entries(&reader, may_borrow, &message.append_entries);
 		break;
 	case RAFT_IO_APPEND_ENTRIES_RESULT:
 		message.append_entries_result.term = blx__get_u64(&reader);
@@ -326,6 +373,16 @@ int blx__wire_get(const void *data, size_t len, struct raft_message *ret_message
 	}
 	*ret_message = message;
 	return 0;
+}
+
+int blx__wire_get(const void *data, size_t len, struct raft_message *ret_message)
+{
+	return get_message(data, len, false, ret_message);
+}
+
+int blx__wire_borrow(const void *data, size_t len, struct raft_message *ret_message)
+{
+	return get_message(data, len, blx__inner_copies_entries(), ret_message);
 }
 
 bool blx__wire_refuses_pre_vote(const struct raft_message *message)

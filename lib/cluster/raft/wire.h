@@ -28,12 +28,21 @@ size_t blx__wire_entries_len(
 int blx__wire_put(
 	struct blx__buf *buf, const struct raft_message *message, unsigned first, unsigned count);
 
+/* The same for an AppendEntries. Returns the CRC-32C of what it has appended. The buffer shows a
+ * failure. */
+uint32_t blx__wire_put_entries(struct blx__buf *buf, const struct raft_append_entries *args,
+	unsigned first, unsigned count);
+
 /*
  * Decodes a message. Allocates with raft_malloc, as libraft expects of a received message; the
  * entries of an AppendEntries are one array and one batch. Fails with BLX_EPROTO if the message
  * is malformed, or BLX_ENOMEM.
  */
 int blx__wire_get(const void *data, size_t len, struct raft_message *ret_message);
+
+/* The same for a message that raft gets while data is valid, unless it is an InstallSnapshot. If
+ * libraft copies entries anyway, the commands borrow from data. */
+int blx__wire_borrow(const void *data, size_t len, struct raft_message *ret_message);
 
 /* Returns whether a decoded message refuses a pre-vote. */
 bool blx__wire_refuses_pre_vote(const struct raft_message *message);

@@ -8,7 +8,8 @@
 /* A buffer that has grown larger than this is freed when it is empty. */
 #define BUFFER_KEPT ((size_t)1024 * 1024)
 
-struct blx__payload *blx__payload_create(struct blx__buf *buf, uint16_t kind, uint64_t id)
+struct blx__payload *blx__payload_create(
+	struct blx__buf *buf, uint32_t crc, uint16_t kind, uint64_t id)
 {
 	struct blx__payload *payload = blx__buf_ok(buf) ? blx__malloc(sizeof *payload) : NULL;
 
@@ -21,7 +22,7 @@ struct blx__payload *blx__payload_create(struct blx__buf *buf, uint16_t kind, ui
 	payload->frame = blx__buf_take(buf, &payload->len);
 	payload->bytes = payload->frame + BLX__FRAME_HEADER_SIZE;
 	payload->len -= BLX__FRAME_HEADER_SIZE;
-	payload->crc = blx__crc32c(0, payload->bytes, payload->len);
+	payload->crc = crc;
 	blx__frame_header_make(payload->frame,
 		&(struct blx__frame){.kind = kind, .id = id, .len = payload->len}, payload->crc);
 	return payload;

@@ -26,9 +26,10 @@ struct blx__payload {
 };
 
 /* Takes over the memory of the buffer, and leaves it empty. The payload follows
- * BLX__FRAME_HEADER_SIZE unused bytes there. NULL: out of memory, now or when the buffer was
- * filled. */
-struct blx__payload *blx__payload_create(struct blx__buf *buf, uint16_t kind, uint64_t id);
+ * BLX__FRAME_HEADER_SIZE unused bytes there, and crc is its CRC-32C. NULL: out of memory, now or
+ * when the buffer was filled. */
+struct blx__payload *blx__payload_create(
+	struct blx__buf *buf, uint32_t crc, uint16_t kind, uint64_t id);
 void blx__payload_unref(struct blx__payload *payload); /* NULL is allowed */
 
 struct blx__outbox {

@@ -221,7 +221,7 @@ void blx__io_on_frame(struct blx__io *io, uint64_t from, const struct blx__frame
 	if (io->closed || !io->started) {
 		return;
 	}
-	rv = blx__wire_get(frame->payload, frame->len, &message);
+	rv = blx__wire_borrow(frame->payload, frame->len, &message);
 	if (rv == BLX_ENOMEM) {
 		return; /* the sender repeats it */
 	}

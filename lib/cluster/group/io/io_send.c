@@ -76,6 +76,7 @@ static struct blx__payload *encode_entries(
 	const struct raft_append_entries *args = &message->append_entries;
 	struct blx__io_encoded *last = &io->encoded;
 	struct blx__buf buf;
+	uint32_t crc;
 
 	if (last->payload != NULL && last->term == args->term &&
 		last->prev_index == args->prev_log_index + first && last->count == count &&
@@ -86,9 +87,9 @@ static struct blx__payload *encode_entries(
 	blx__buf_init_sized(
 		&buf, BLX__FRAME_HEADER_SIZE + blx__wire_entries_len(args, first, count));
 	(void)blx__buf_grow(&buf, BLX__FRAME_HEADER_SIZE);
-	(void)blx__wire_put(&buf, message, first, count); /* the buffer shows a failure */
+	crc = blx__wire_put_entries(&buf, args, first, count);
 	*last = (struct blx__io_encoded){
-		.payload = blx__payload_create(&buf, BLX__KIND_RAFT, io->group->info.number),
+		.payload = blx__payload_create(&buf, crc, BLX__KIND_RAFT, io->group->info.number),
 		.term = args->term,
 		.prev_index = args->prev_log_index + first,
 		.commit = args->leader_commit,

@@ -380,7 +380,7 @@ static void message_arrives(struct event *event)
 	if (member->sim->cut[event->from][member->id]) {
 		return;
 	}
-	INVARIANT(blx__wire_get(event->data, event->len, &message) == 0);
+	INVARIANT(blx__wire_borrow(event->data, event->len, &message) == 0);
 	if (member->fetches && message.type == RAFT_IO_INSTALL_SNAPSHOT) {
 		blx__wire_free(&message);
 		return;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/seed.h"
+#include "cluster/raft/inner.h"
+#include "core/base/crc32c.h"
 #include "support/test.h"
 
 #include "cluster/raft/wire.h"
@@ -57,6 +59,56 @@ Test(wire, append_entries_comes_back_in_one_batch)
 	}
 	blx__wire_free(&in);
 	blx__buf_finish(&buf);
+}
+
+Test(wire, only_commands_are_borrowed_and_only_if_raft_copies_them)
+{
+	static uint8_t bytes[3][16] = {{1}, {2}, {3}};
+	struct raft_entry mixed[] = {{.term = 5, .type = RAFT_COMMAND, .buf = {bytes[0], 16}},
+		{.term = 5, .type = RAFT_BARRIER, .buf = {bytes[1], 8}},
+		{.term = 5, .type = RAFT_COMMAND, .buf = {bytes[2], 16}}};
+	struct raft_message out = append_entries();
+	struct raft_message in;
+	struct blx__buf buf;
+	unsigned i;
+
+	out.append_entries.entries = mixed;
+	blx__buf_init(&buf);
+	cr_assert_eq(blx__wire_put(&buf, &out, 0, 3), 0);
+	cr_assert_eq(blx__wire_borrow(buf.data, buf.len, &in), 0);
+
+	for (i = 0; i < 3; i++) {
+		const struct raft_entry *entry = &in.append_entries.entries[i];
+		bool is_inside = (uintptr_t)entry->buf.base - (uintptr_t)buf.data < buf.len;
+
+		cr_assert_eq(is_inside, entry->type == RAFT_COMMAND && blx__inner_copies_entries());
+		cr_assert_not_null(entry->batch);
+		cr_assert_eq(entry->buf.len, mixed[i].buf.len);
+		cr_assert_arr_eq(entry->buf.base, bytes[i], entry->buf.len);
+	}
+	blx__wire_free(&in);
+	blx__buf_finish(&buf);
+}
+
+Test(wire, the_sum_of_entries_covers_the_whole_message_and_nothing_before_it)
+{
+	static uint8_t large[5000] = {[7] = 1, [2000] = 2, [4999] = 3};
+	struct raft_entry two[] = {{.term = 5, .type = RAFT_COMMAND, .buf = {large, sizeof large}},
+		{.term = 5, .type = RAFT_COMMAND, .buf = {large, 16}}};
+	struct raft_append_entries args = {.term = 5, .entries = two, .n_entries = 2};
+	unsigned count;
+
+	for (count = 0; count <= 2; count++) {
+		struct blx__buf buf;
+		uint32_t crc;
+
+		blx__buf_init(&buf);
+		blx__buf_append(&buf, "head", 4);
+		crc = blx__wire_put_entries(&buf, &args, 0, count);
+		cr_assert_eq(buf.len - 4, blx__wire_entries_len(&args, 0, count));
+		cr_assert_eq(crc, blx__crc32c_portable(0, buf.data + 4, buf.len - 4));
+		blx__buf_finish(&buf);
+	}
 }
 
 Test(wire, a_later_piece_continues_from_the_entry_before_it)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/rpc/outbox.h"
 
+#include "core/base/crc32c.h"
 #include "core/base/rng.h"
 #include "support/test.h"
 
@@ -16,7 +17,9 @@ static struct blx__payload *payload_of(struct blx__rng *rng, size_t len)
 		blx__buf_append(&buf, &word, sizeof word);
 	}
 	buf.len = len;
-	return blx__payload_create(&buf, BLX__FRAME_KIND_FIRST, 0);
+	return blx__payload_create(&buf,
+		blx__crc32c(0, buf.data + BLX__FRAME_HEADER_SIZE, len - BLX__FRAME_HEADER_SIZE),
+		BLX__FRAME_KIND_FIRST, 0);
 }
 
 static void add(struct blx__outbox *outbox, struct blx__payload *payload, bool shared)
