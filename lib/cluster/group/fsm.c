@@ -50,17 +50,16 @@ static uint64_t entries_since_snapshot(const struct blx__group *group)
 
 static bool snapshot_is_due(struct blx__group *group)
 {
-	struct blx__machine_stats stats;
+	uint64_t bytes = blx__tree_bytes(blx__machine_inside(group->info.machine).tree);
 
-	blx__machine_stats_get(group->info.machine, &stats);
 	if (blx__disk_snapshot_waits(&group->disk)) {
 		return false;
 	}
-	if (group->snapshot_wanted || blx__disk_snapshot_due(&group->disk, stats.bytes)) {
+	if (group->snapshot_wanted || blx__disk_snapshot_due(&group->disk, bytes)) {
 		return true;
 	}
 	return entries_since_snapshot(group) >= group->info.opts.snapshot_entries &&
-	       group->log_bytes >= stats.bytes / COUNT_STATE_PART;
+	       group->log_bytes >= bytes / COUNT_STATE_PART;
 }
 
 /* libraft applies entries as soon as it knows that they are committed. The first one therefore

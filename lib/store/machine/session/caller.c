@@ -7,7 +7,6 @@
 #include "core/base/ext.h"
 #include "core/base/mem.h"
 #include "core/base/mix.h"
-#include "store/machine/session/caller_v1.h"
 
 #include <stdatomic.h>
 #include <string.h>
@@ -138,9 +137,24 @@ static uint64_t kept_hash(const struct blx__kept_reply *kept)
 		hash ^ (uint64_t)(uint32_t)kept->code << 32 ^ crc ^ (uint64_t)kept->len << 16);
 }
 
+void blx__caller_hash_replies(struct blx__caller *caller)
+{
+	INVARIANT(caller->unhashed <= caller->replies_count);
+
+	for (; caller->unhashed > 0; caller->unhashed--) {
+		struct blx__kept_reply *kept =
+			kept_at(caller, caller->replies_count - caller->unhashed);
+
+		kept->hash = kept_hash(kept);
+		caller->replies_hash += kept->hash;
+	}
+}
+
 uint64_t blx__caller_hash(const struct blx__caller *caller)
 {
 	uint64_t hash = blx__mix64(caller->id);
+
+	PRE(caller->unhashed == 0);
 
 	hash = blx__mix64(hash ^ (uint64_t)caller->born_ms);
 	hash = blx__mix64(hash ^ (uint64_t)caller->used_ms);
@@ -151,20 +165,16 @@ uint64_t blx__caller_hash(const struct blx__caller *caller)
 	       caller->replies_hash;
 }
 
-uint64_t blx__caller_bytes(const struct blx__caller *caller)
-{
-	if (caller->subject == BLX__CALLER_V1_SUBJECT) {
-		return 0; /* the first release evicted no replies */
-	}
-	return (uint64_t)caller->replies_count * BLX__REPLY_OVERHEAD + caller->bodies;
-}
-
 static void forget_first(struct blx__caller *caller)
 {
 	struct blx__kept_reply *kept = kept_at(caller, 0);
 
 	INVARIANT(caller->replies_count > 0);
-	caller->replies_hash -= kept->hash;
+	if (caller->unhashed == caller->replies_count) {
+		caller->unhashed--;
+	} else {
+		caller->replies_hash -= kept->hash;
+	}
 	if (kept->len > BLX__CALLER_INLINE) {
 		INVARIANT(caller->bodies >= kept->len);
 		caller->bodies -= kept->len;
@@ -200,16 +210,12 @@ void blx__caller_forget(struct blx__caller *caller)
 	}
 }
 
-/* Returns the number of replies with lower numbers. Most commands arrive in ascending order,
- * so the last reply is compared first. */
+/* Returns the number of replies with lower numbers. */
 static inline uint32_t count_below(const struct blx__caller *caller, uint64_t seq)
 {
 	uint32_t low = 0;
 	uint32_t high = caller->replies_count;
 
-	if (high > 0 && kept_at(caller, high - 1)->seq < seq) {
-		return high;
-	}
 	while (low < high) {
 		uint32_t mid = (low + high) / 2;
 
@@ -222,7 +228,7 @@ static inline uint32_t count_below(const struct blx__caller *caller, uint64_t se
 	return low;
 }
 
-const struct blx__kept_reply *blx__caller_find(const struct blx__caller *caller, uint64_t seq)
+const struct blx__kept_reply *blx__caller_search(const struct blx__caller *caller, uint64_t seq)
 {
 	uint32_t i = count_below(caller, seq);
 
@@ -231,14 +237,11 @@ const struct blx__kept_reply *blx__caller_find(const struct blx__caller *caller,
 }
 
 /* Makes room for one reply after the last. At least half of the array stays in use. */
-static int make_room(struct blx__caller *caller)
+__attribute__((noinline)) static int make_room(struct blx__caller *caller)
 {
 	uint32_t room = caller->replies_room;
 	struct blx__kept_reply *grown;
 
-	if (caller->replies_first + caller->replies_count < room) {
-		return 0;
-	}
 	if (caller->replies_first > room / 2) {
 		memmove(caller->replies, kept_at(caller, 0),
 			caller->replies_count * sizeof *caller->replies);
@@ -255,54 +258,71 @@ static int make_room(struct blx__caller *caller)
 	return 0;
 }
 
-static void insert(struct blx__caller *caller, const struct blx__kept_reply *kept)
+/* Moves the last reply, which others have overtaken, to its place. */
+__attribute__((noinline)) static void sort_last(struct blx__caller *caller)
 {
-	uint32_t at = count_below(caller, kept->seq);
-	struct blx__kept_reply *place = kept_at(caller, at);
+	struct blx__kept_reply *place;
+	struct blx__kept_reply last;
+	uint32_t at;
 
-	PRE(caller->replies_first + caller->replies_count < caller->replies_room);
-	INVARIANT(at == caller->replies_count || place->seq != kept->seq);
+	blx__caller_hash_replies(caller); /* the unhashed ones must be the last ones */
+	last = *kept_at(caller, --caller->replies_count);
+	at = count_below(caller, last.seq);
+	place = kept_at(caller, at);
+	INVARIANT(at < caller->replies_count && last.seq < place->seq);
 	if (at > 0) {
-		INVARIANT(kept_at(caller, at - 1)->seq < kept->seq);
+		INVARIANT(kept_at(caller, at - 1)->seq < last.seq);
 	}
-	if (at < caller->replies_count) {
-		memmove(place + 1, place, (caller->replies_count - at) * sizeof *place);
-	}
-	*place = *kept;
-	caller->replies_count++;
-	caller->replies_hash += kept->hash;
-	caller->bodies += kept->len > BLX__CALLER_INLINE ? kept->len : 0;
+	memmove(place + 1, place, (caller->replies_count++ - at) * sizeof *place);
+	*place = last;
 }
 
-int blx__caller_keep(
+int blx__caller_keep_unhashed(
 	struct blx__caller *caller, uint64_t seq, uint64_t command, const struct blx__reply *reply)
 {
-	struct blx__kept_reply kept = {.seq = seq,
-		.command = command,
-		.revision = reply->revision,
-		.code = reply->code,
-		.len = reply->body_len <= BLX__REPLY_KEPT_MAX ? (uint32_t)reply->body_len : 0};
+	uint32_t len = reply->body_len <= BLX__REPLY_KEPT_MAX ? (uint32_t)reply->body_len : 0;
+	struct blx__kept_reply *kept;
 
 	PRE(seq >= caller->acked && seq - caller->acked < BLX__SESSION_REPLIES_MAX);
 
-	if (make_room(caller) != 0) {
+	if (caller->replies_first + caller->replies_count == caller->replies_room &&
+		make_room(caller) != 0) {
 		return BLX_ENOMEM;
 	}
-	if (kept.len > BLX__CALLER_INLINE) {
-		kept.body = blx__memdup(reply->body, kept.len);
-		if (kept.body == NULL) {
+	INVARIANT(caller->replies_first + caller->replies_count < caller->replies_room);
+	kept = kept_at(caller, caller->replies_count);
+	*kept = (struct blx__kept_reply){.seq = seq,
+		.command = command,
+		.revision = reply->revision,
+		.code = reply->code,
+		.len = len};
+	if (len > BLX__CALLER_INLINE) {
+		kept->body = blx__memdup(reply->body, len);
+		if (kept->body == NULL) {
 			return BLX_ENOMEM;
 		}
-	} else if (kept.len > 0) {
-		memcpy(kept.inside, reply->body, kept.len);
+		caller->bodies += len;
+	} else if (len > 0) {
+		memcpy(kept->inside, reply->body, len);
 	}
-	kept.hash = kept_hash(&kept);
-	insert(caller, &kept);
+	caller->unhashed++;
+	if (caller->replies_count++ > 0 && kept[-1].seq >= seq) {
+		sort_last(caller);
+	}
 	while (caller->bodies > BLX__SESSION_REPLIES_BYTES) {
 		blx__caller_ack(caller, kept_at(caller, 0)->seq + 1);
 	}
 	POST(caller->replies_count <= BLX__SESSION_REPLIES_MAX);
 	return 0;
+}
+
+int blx__caller_keep(
+	struct blx__caller *caller, uint64_t seq, uint64_t command, const struct blx__reply *reply)
+{
+	int rv = blx__caller_keep_unhashed(caller, seq, command, reply);
+
+	blx__caller_hash_replies(caller);
+	return rv;
 }
 
 int blx__caller_merge(struct blx__caller *caller, const struct blx__caller *from)

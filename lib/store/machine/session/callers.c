@@ -19,6 +19,7 @@
 const struct blx__callers_set *blx__callers_flush(struct blx__callers *callers)
 {
 	if (callers->current != NULL) {
+		blx__caller_hash_replies(callers->current);
 		callers->set.hash += blx__caller_hash(callers->current);
 		callers->current = NULL;
 	}
@@ -55,7 +56,7 @@ static void count_in(struct blx__callers *callers, uint32_t slot)
 }
 
 /* The session must be one that no image shares. */
-static void make_current(struct blx__callers *callers, uint32_t slot)
+__attribute__((noinline)) static void make_current(struct blx__callers *callers, uint32_t slot)
 {
 	struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
 
@@ -293,8 +294,8 @@ static bool is_foreign(const struct blx__caller *caller, uint64_t subject)
 
 /* Makes the command's session the current one, and creates it if it is new. BLX_ESESSION: the
  * command may not use it. BLX_ENOMEM. */
-static int switch_session(struct blx__callers *callers, const struct blx__command *command,
-	const struct blx__callers_now *now)
+__attribute__((noinline)) static int switch_session(struct blx__callers *callers,
+	const struct blx__command *command, const struct blx__callers_now *now)
 {
 	uint32_t slot = blx__callers_index_find(callers, command->session);
 	struct blx__caller *caller;
@@ -377,7 +378,7 @@ enum blx__callers_verdict blx__callers_peek(const struct blx__callers *callers,
 }
 
 /* Evicts the replies of the least recently used sessions until the rest is within the limit. */
-static int forget_replies(struct blx__callers *callers)
+__attribute__((noinline)) static int forget_replies(struct blx__callers *callers)
 {
 	int rv = 0;
 
@@ -403,18 +404,22 @@ static int forget_replies(struct blx__callers *callers)
 int blx__callers_record(struct blx__callers *callers, uint32_t slot,
 	const struct blx__command *command, const struct blx__reply *reply)
 {
-	struct blx__caller *caller = blx__callers_set_at(&callers->set, slot);
-	uint64_t before = blx__caller_bytes(caller);
+	uint64_t digest = blx__command_digest(command);
+	struct blx__caller *caller;
+	uint64_t before;
 	int rv;
 
+	/* The command may have lowered the limit for replies. */
+	if (callers->current == NULL || callers->used.newest != slot) {
+		make_current(callers, slot);
+	}
+	caller = callers->current;
 	PRE(caller->id == command->session);
 	/* blx__callers_begin() has copied the session if an image shared it. */
 	PRE(atomic_load_explicit(&caller->refs, memory_order_relaxed) == 1);
 
-	if (caller != callers->current) { /* the command has lowered the limit for replies */
-		make_current(callers, slot);
-	}
-	rv = blx__caller_keep(caller, command->seq, blx__command_digest(command), reply);
+	before = blx__caller_bytes(caller);
+	rv = blx__caller_keep_unhashed(caller, command->seq, digest, reply);
 	recount(callers, before);
 	return rv != 0 || callers->bytes <= callers->bytes_max ? rv : forget_replies(callers);
 }

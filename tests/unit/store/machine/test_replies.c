@@ -173,6 +173,39 @@ Test(replies, many_small_ones_count_as_well, .init = begin, .fini = end)
 	cr_assert_eq(send(201, 1, 4), BLX__CALLERS_KNOWN);
 }
 
+/* Numbers mostly ascend. Each tenth overtakes the two before it. */
+static uint64_t shuffled(uint64_t i)
+{
+	return i % 10 == 1 ? i + 2 : i % 10 == 2 || i % 10 == 3 ? i - 1 : i;
+}
+
+Test(replies, have_the_same_hash_whenever_it_is_computed)
+{
+	struct blx__caller *eager = blx__caller_create(9, TIME);
+	struct blx__caller *lazy = blx__caller_create(9, TIME);
+	uint64_t i;
+
+	for (i = 1; i <= 2000; i++) {
+		struct blx__reply reply = {.revision = i,
+			.body = (const uint8_t *)"0123456789012345678901234",
+			.body_len = i % 26};
+
+		cr_assert_eq(blx__caller_keep(eager, shuffled(i), 7 * i, &reply), 0);
+		cr_assert_eq(blx__caller_keep_unhashed(lazy, shuffled(i), 7 * i, &reply), 0);
+		if (i % 10 > 3 && i % 7 == 0) { /* of hashed replies, of unhashed ones, or of all */
+			blx__caller_ack(eager, i + 1 - i % 6);
+			blx__caller_ack(lazy, i + 1 - i % 6);
+		}
+		if (i % 13 == 0) {
+			blx__caller_hash_replies(lazy);
+			cr_assert_eq(
+				blx__caller_hash(lazy), blx__caller_hash(eager), "at %d", (int)i);
+		}
+	}
+	blx__caller_unref(eager);
+	blx__caller_unref(lazy);
+}
+
 Test(replies, come_and_go_in_any_order, .init = begin, .fini = end)
 {
 	struct blx__caller *caller = blx__caller_create(9, TIME);
