@@ -90,23 +90,18 @@ __attribute__((noinline, unused)) static unsigned find_in_run(const struct blx__
 	return low;
 }
 
-static inline unsigned find_tagged(const struct blx__tree *node, uint64_t tag, const uint8_t *key,
-	size_t key_len, bool *ret_found)
+/* Like blx__tnode_find() for a key that has the prefix of the node's keys. Any other key is
+ * not found either, but the place is then meaningless. */
+static inline unsigned blx__tnode_find_alike(
+	const struct blx__tree *node, const uint8_t *key, size_t key_len, bool *ret_found)
 {
+	uint64_t tag = tag_of(key, key_len, node->skip);
 	unsigned low = tags_below(node, tag);
 
 	*ret_found = false;
 	return low < node->count && node->tags[low] == tag
 		       ? find_in_run(node, low, key, key_len, ret_found)
 		       : low;
-}
-
-/* Like blx__tnode_find() for a key that has the prefix of the node's keys. Any other key is
- * not found either, but the place is then meaningless. */
-static inline unsigned blx__tnode_find_alike(
-	const struct blx__tree *node, const uint8_t *key, size_t key_len, bool *ret_found)
-{
-	return find_tagged(node, tag_of(key, key_len, node->skip), key, key_len, ret_found);
 }
 
 /* Returns the item that a search will probably read, and reads no item. The leaf is not empty. */
@@ -137,6 +132,25 @@ static inline int prefix_order(const struct blx__tree *node, const struct blx__t
 	return order < 0 ? -1 : 1;
 }
 
+/* Searches a key that is known to have the prefix of the node's keys. If the tag has
+ * all the rest of the key, a key of the same tag and length is the same key. */
+static inline unsigned find_prefixed(const struct blx__tree *node, uint64_t tag,
+	const struct blx__tree_search *search, bool *ret_found)
+{
+	unsigned low = tags_below(node, tag);
+
+	*ret_found = false;
+	if (low == node->count || node->tags[low] != tag) {
+		return low;
+	}
+	if (search->key_len <= node->skip + sizeof tag &&
+		node->keys[low]->key_len == search->key_len) {
+		*ret_found = true;
+		return low;
+	}
+	return find_in_run(node, low, search->key, search->key_len, ret_found);
+}
+
 /* Returns the first place in a leaf whose key is not less than the one searched for.
  * *ret_found: the key there is equal. */
 static inline unsigned blx__tnode_find(
@@ -148,7 +162,8 @@ static inline unsigned blx__tnode_find(
 		*ret_found = false;
 		return order < 0 ? 0 : node->count;
 	}
-	return blx__tnode_find_alike(node, search->key, search->key_len, ret_found);
+	return find_prefixed(
+		node, tag_of(search->key, search->key_len, node->skip), search, ret_found);
 }
 
 /* Returns the place of the last key that is not greater, or 0 if all are. In an inner node this
@@ -168,7 +183,7 @@ static inline unsigned blx__tnode_child(
 		search->shared = 0;
 		return order < 0 ? 0 : node->count - 1u;
 	}
-	i = find_tagged(node, tag, search->key, search->key_len, &equal);
+	i = find_prefixed(node, tag, search, &equal);
 	i -= !equal && i > 0;
 	differing = node->tags[i] ^ tag;
 	search->shared = node->skip + (differing != 0 ? (size_t)__builtin_clzll(differing) / 8 : 8);

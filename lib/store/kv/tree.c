@@ -77,7 +77,8 @@ static inline const struct blx__tree *child_fetched(const struct blx__tree *node
 	return child;
 }
 
-struct blx__item *blx__tree_get(const struct blx__tree *tree, const uint8_t *key, size_t key_len)
+__attribute__((flatten)) struct blx__item *blx__tree_get(
+	const struct blx__tree *tree, const uint8_t *key, size_t key_len)
 {
 	struct blx__tree_search search = {.key = key, .key_len = key_len};
 	bool found;
@@ -155,9 +156,9 @@ bool blx__tree_has_below(const struct blx__tree *tree, const uint8_t *key, size_
 /* Returns how many entries a full node keeps when it is split for the key. Keys that are put in
  * order, one behind the other, would leave half-full nodes behind. If this key follows the latest
  * one, the node is therefore split between it and the next. */
-static unsigned kept_by_split(const struct blx__tree *node, const struct blx__tree_search *search)
+static unsigned kept_by_split(const struct blx__tree *node, struct blx__tree_search search)
 {
-	struct blx__tree_search again = {.key = search->key, .key_len = search->key_len};
+	struct blx__tree_search again = {.key = search.key, .key_len = search.key_len};
 	unsigned before = blx__tnode_child(node, &again);
 
 	PRE(node->count == BLX__TREE_FANOUT);
@@ -169,7 +170,8 @@ static unsigned kept_by_split(const struct blx__tree *node, const struct blx__tr
 }
 
 /* Moves the last entries of a full child into a new child. The parent must have room. */
-static int split_child(struct blx__tree *parent, unsigned i, const struct blx__tree_search *search)
+__attribute__((noinline)) static int split_child(
+	struct blx__tree *parent, unsigned i, struct blx__tree_search search)
 {
 	struct blx__tree *low = parent->children[i];
 	struct blx__tree *high = blx__tnode_create(low->leaf);
@@ -207,7 +209,8 @@ static int split_child(struct blx__tree *parent, unsigned i, const struct blx__t
 	return 0;
 }
 
-static int split_root(struct blx__tree **tree, const struct blx__tree_search *search)
+__attribute__((noinline)) static int split_root(
+	struct blx__tree **tree, struct blx__tree_search search)
 {
 	struct blx__tree *root = blx__tnode_create(false);
 	int rv;
@@ -241,7 +244,7 @@ static int way_down(
 	int rv = blx__tnode_own(tree);
 
 	if (rv == 0 && (*tree)->count == BLX__TREE_FANOUT) {
-		rv = split_root(tree, search);
+		rv = split_root(tree, *search);
 	}
 	node = *tree;
 	way->depth = 0;
@@ -251,7 +254,7 @@ static int way_down(
 		blx__prefetch(node->children[i], sizeof *node);
 		rv = blx__tnode_own(&node->children[i]);
 		if (rv == 0 && node->children[i]->count == BLX__TREE_FANOUT) {
-			rv = split_child(node, i, search);
+			rv = split_child(node, i, *search);
 			search->shared = 0; /* the same node again */
 			i = rv == 0 ? blx__tnode_child(node, search) : i;
 		}
@@ -275,6 +278,7 @@ static void way_sum_up(
 {
 	uint64_t old_bytes = old != NULL ? blx__item_bytes(old) : 0;
 	uint64_t more_bytes = blx__item_bytes(item) - old_bytes; /* may wrap around */
+	uint64_t more_items = old == NULL;
 	uint64_t more_hash = item->hash - (old != NULL ? old->hash : 0);
 	size_t depth = way->depth;
 	size_t level;
@@ -283,7 +287,7 @@ static void way_sum_up(
 		struct blx__tree *node = way->nodes[level];
 
 		INVARIANT(old_bytes <= node->bytes);
-		node->items += old == NULL;
+		node->items += more_items;
 		node->bytes += more_bytes;
 		node->hash += more_hash;
 		INVARIANT(node->items >= node->count); /* no child is empty */
@@ -309,8 +313,8 @@ static void order_check(const struct blx__tree *leaf, unsigned i)
 	}
 }
 
-int blx__tree_slot_find(struct blx__tree **tree, const uint8_t *key, size_t key_len,
-	struct blx__tree_slot *ret_slot)
+__attribute__((flatten)) int blx__tree_slot_find(struct blx__tree **tree, const uint8_t *key,
+	size_t key_len, struct blx__tree_slot *ret_slot)
 {
 	struct blx__tree_search search = {.key = key, .key_len = key_len};
 	struct blx__tree_way *way = &ret_slot->way;
