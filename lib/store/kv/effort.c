@@ -5,14 +5,12 @@
 #include "store/kv/txn_impl.h"
 
 /* Nanoseconds, measured by applying each kind alone and rounded up. */
-#define LINE         500
-#define BYTES_PER_NS 2  /* of keys and values that are put or compared */
-#define RECORD_BYTE  14 /* a record is checked field by field */
-#define ASKED_BYTE   40 /* of fields asked for: parsed twice */
-#define JSON_BYTE    4  /* of values that guards on fields read */
-#define GET_BYTE     1  /* copied into the result and from there into the response */
-#define CHILD        20
-#define REMOVAL      200
+#define RECORD_BYTE 14 /* a record is checked field by field */
+#define ASKED_BYTE  40 /* of fields asked for: parsed twice */
+#define JSON_BYTE   4  /* of values that guards on fields read */
+#define GET_BYTE    1  /* copied into the result and from there into the response */
+#define CHILD       20
+#define REMOVAL     200
 
 static bool has_json(uint8_t kind)
 {
@@ -31,7 +29,7 @@ void blx__effort_add_line(struct blx__effort *effort, const struct blx__txn_line
 
 	PRE(line->value_len <= BLX_VALUE_LEN_MAX); /* or value_max would be cut off */
 
-	effort->ns += LINE + (line->key_len + line->value_len) / BYTES_PER_NS + asked * ASKED_BYTE;
+	effort->ns += blx__effort_line_ns(line) + asked * ASKED_BYTE;
 	effort->reads = effort->reads || is_read(line->kind);
 	effort->lines++;
 	if (line->kind != BLX__TXN_PUT && line->kind != BLX__TXN_PUT_WHILE) {
@@ -44,16 +42,6 @@ void blx__effort_add_line(struct blx__effort *effort, const struct blx__txn_line
 	if (blx__key_is_system(line->key, line->key_len)) {
 		effort->ns += line->value_len * RECORD_BYTE;
 	}
-}
-
-__attribute__((flatten)) void blx__effort_of_put(
-	const uint8_t *key, size_t key_len, size_t value_len, struct blx__effort *ret_effort)
-{
-	struct blx__txn_line put = {
-		.kind = BLX__TXN_PUT, .key = key, .key_len = key_len, .value_len = value_len};
-
-	*ret_effort = (struct blx__effort){0};
-	blx__effort_add_line(ret_effort, &put);
 }
 
 /* ---- reads ------------------------------------------------------------------------ */

@@ -88,15 +88,11 @@ static size_t line_room(const struct blx__txn_line *line)
 	return BLX__TXN_LINE_OVERHEAD + line->key_len + line->value_len + line->keep_len;
 }
 
-static void line_put(struct blx__buf *buf, const struct blx__txn_line *line)
+/* Writes the line, and returns the place behind it. */
+static uint8_t *line_store(uint8_t *at, const struct blx__txn_line *line)
 {
-	uint8_t *at = blx__buf_prepare(buf, line_room(line));
-
 	PRE(line->key_len <= BLX__KEY_LEN_MAX); /* readers refuse longer keys */
 
-	if (at == NULL) {
-		return;
-	}
 	*at++ = line->kind;
 	at = blx__store_bytes(at, line->key, line->key_len);
 	if (kind_has(line->kind, VALUE)) {
@@ -108,7 +104,16 @@ static void line_put(struct blx__buf *buf, const struct blx__txn_line *line)
 	if (line->kind == BLX__TXN_PUT_WHILE) {
 		at = blx__store_bytes(at, line->keep, line->keep_len);
 	}
-	blx__buf_commit(buf, at);
+	return at;
+}
+
+static void line_put(struct blx__buf *buf, const struct blx__txn_line *line)
+{
+	uint8_t *at = blx__buf_prepare(buf, line_room(line));
+
+	if (at != NULL) {
+		blx__buf_commit(buf, line_store(at, line));
+	}
 }
 
 static bool fits(const struct blx__txn *txn, const struct blx__txn_line *line)
@@ -185,12 +190,15 @@ size_t blx__txn_op_capacity(const struct blx__txn_line *op)
 __attribute__((flatten)) void blx__txn_encode_op(
 	const struct blx__txn_line *op, struct blx__buf *buf)
 {
+	uint8_t *at = blx__buf_prepare(buf, blx__txn_op_capacity(op));
+
 	PRE(blx__txn_is_op(op->kind));
 	PRE(op->value_len <= BLX_VALUE_LEN_MAX && op->keep_len <= BLX_KEEP_BYTES_MAX);
 
-	blx__buf_append(buf, sole_head, sizeof sole_head);
-	line_put(buf, op);
-	blx__buf_append(buf, sole_tail, sizeof sole_tail);
+	if (at != NULL) {
+		at = line_store(mempcpy(at, sole_head, sizeof sole_head), op);
+		blx__buf_commit(buf, mempcpy(at, sole_tail, sizeof sole_tail));
+	}
 }
 
 /* ---- reading --------------------------------------------------------------------- */
@@ -316,8 +324,8 @@ int blx__txn_section_get(struct blx__reader *reader, struct blx__txn_section *re
 }
 
 /* Flattened, so that the reader stays in registers and each section has a loop of its own. */
-__attribute__((flatten)) static int txn_read(const void *data, size_t len, enum check check,
-	struct blx__txn_reader *txn, blx_error *error)
+__attribute__((flatten, noinline)) static int txn_read(const void *data, size_t len,
+	enum check check, struct blx__txn_reader *txn, blx_error *error)
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	uint8_t format = blx__get_u8(&reader);
@@ -370,13 +378,29 @@ __attribute__((flatten)) static int txn_read(const void *data, size_t len, enum 
 	return 0;
 }
 
+/* Returns the length of the varint that counts the rest of the len bytes; 0 if it does not, or is
+ * longer than three bytes, which suffice for a value. Three bytes are readable. */
+static inline size_t rest_varint_len(const uint8_t *data, size_t len)
+{
+	size_t low = data[0] & 0x7fu;
+
+	if (data[0] < 0x80) {
+		return low + 1 == len ? 1 : 0;
+	}
+	if (data[1] < 0x80) {
+		return (low | (size_t)data[1] << 7) + 2 == len ? 2 : 0;
+	}
+	low |= (size_t)(data[1] & 0x7f) << 7;
+	return data[2] < 0x80 && (low | (size_t)data[2] << 14) + 3 == len ? 3 : 0;
+}
+
 /* Reads the usual transaction, which is one put of a user's short key, with the same result as
  * txn_read(). Returns false for any other, valid or not. */
 static inline bool read_sole_put(const uint8_t *data, size_t len, struct blx__txn_reader *txn)
 {
 	const size_t key_at = sizeof sole_head + 2; /* after the kind and the key's length */
 	const uint8_t *key;
-	struct blx__varint value_len;
+	size_t value_len;
 	size_t key_len;
 	size_t left;
 
@@ -392,9 +416,8 @@ static inline bool read_sole_put(const uint8_t *data, size_t len, struct blx__tx
 		return false;
 	}
 	left = len - key_at - key_len - sizeof sole_tail;
-	value_len = blx__varint_decode(key + key_len, left);
-	if (value_len.len == 0 || value_len.value != left - value_len.len ||
-		value_len.value > BLX_VALUE_LEN_MAX) {
+	value_len = left - rest_varint_len(key + key_len, left); /* the tail follows */
+	if (value_len == left || value_len > BLX_VALUE_LEN_MAX) {
 		return false;
 	}
 	txn->data = data;
@@ -405,11 +428,14 @@ static inline bool read_sole_put(const uint8_t *data, size_t len, struct blx__tx
 	txn->last_op = (struct blx__txn_line){.kind = BLX__TXN_PUT,
 		.key = key,
 		.key_len = key_len,
-		.value = key + key_len + value_len.len,
-		.value_len = (size_t)value_len.value};
+		.value = key + key_len + left - value_len,
+		.value_len = value_len};
 	txn->has_else = false;
 	txn->is_v1 = false;
-	blx__effort_of_put(key, key_len, (size_t)value_len.value, &txn->ops.effort);
+	txn->ops.effort = (struct blx__effort){.ns = blx__effort_line_ns(&txn->last_op),
+		.value_max = (uint32_t)value_len,
+		.puts = 1,
+		.lines = 1};
 	return blx__key_valid(key, key_len);
 }
 

@@ -47,6 +47,14 @@ static void result_head(struct blx__buf *result, const struct blx__txn_result_he
 	}
 }
 
+/* Begins the result of an operation. */
+static inline void result_op(struct blx__buf *result, uint8_t kind, uint8_t existed)
+{
+	const uint8_t bytes[] = {kind, existed};
+
+	blx__buf_append(result, bytes, sizeof bytes);
+}
+
 static inline void tell(struct apply *apply, struct blx__item *old_item, struct blx__item *new_item)
 {
 	PRE(old_item != NULL || new_item != NULL);
@@ -123,13 +131,13 @@ static int op_put(struct apply *apply, const struct blx__txn_line *op)
 	INVARIANT(item->create_revision > 0); /* 0 means absent */
 	blx__tree_slot_put(&slot, item);
 	apply->outcome->changed = true;
-	blx__put_u8(apply->result, old != NULL);
+	result_op(apply->result, op->kind, old != NULL);
 	tell(apply, old, item);
 	drop_old(old);
 	return 0;
 }
 
-static int op_delete(struct apply *apply, const struct blx__txn_line *op)
+__attribute__((noinline)) static int op_delete(struct apply *apply, const struct blx__txn_line *op)
 {
 	struct blx__item *held = hold_old(apply, blx__tree_get(*apply->tree, op->key, op->key_len));
 	bool found;
@@ -137,7 +145,7 @@ static int op_delete(struct apply *apply, const struct blx__txn_line *op)
 
 	if (rv == 0) {
 		apply->outcome->changed = apply->outcome->changed || found;
-		blx__put_u8(apply->result, found);
+		result_op(apply->result, op->kind, found);
 	}
 	if (rv == 0 && held != NULL) {
 		INVARIANT(found);
@@ -172,7 +180,8 @@ static void tell_tree(
 	}
 }
 
-static int op_delete_tree(struct apply *apply, const struct blx__txn_line *op)
+__attribute__((noinline)) static int op_delete_tree(
+	struct apply *apply, const struct blx__txn_line *op)
 {
 	struct blx__tree *before = apply->changes != NULL ? blx__tree_ref(*apply->tree) : NULL;
 	uint64_t count = 0;
@@ -182,7 +191,7 @@ static int op_delete_tree(struct apply *apply, const struct blx__txn_line *op)
 		/* removal_fits() has counted; operations before this one may have added some */
 		INVARIANT(apply->is_v1 || count <= BLX_TXN_REMOVED_MAX + BLX_TXN_OPS_MAX);
 		apply->outcome->changed = apply->outcome->changed || count > 0;
-		blx__put_u8(apply->result, count > 0);
+		result_op(apply->result, op->kind, count > 0);
 		blx__put_varint(apply->result, count);
 	}
 	if (rv == 0 && count > 0 && before != NULL) {
@@ -192,17 +201,17 @@ static int op_delete_tree(struct apply *apply, const struct blx__txn_line *op)
 	return rv;
 }
 
-static int op_get(struct apply *apply, const struct blx__txn_line *op)
+__attribute__((noinline)) static int op_get(struct apply *apply, const struct blx__txn_line *op)
 {
 	const struct blx__item *item = blx__tree_get(*apply->tree, op->key, op->key_len);
 
 	if (item == NULL) {
-		blx__put_u8(apply->result,
+		result_op(apply->result, op->kind,
 			blx__tree_has_below(*apply->tree, op->key, op->key_len) ? 2 : 0);
 		return 0;
 	}
 	INVARIANT(item->mod_revision <= apply->revision);
-	blx__put_u8(apply->result, 1);
+	result_op(apply->result, op->kind, 1);
 	blx__put_varint(apply->result, item->create_revision);
 	blx__put_varint(apply->result, item->mod_revision);
 	blx__put_varint(apply->result, item->version);
@@ -212,7 +221,6 @@ static int op_get(struct apply *apply, const struct blx__txn_line *op)
 
 static int op_do(struct apply *apply, const struct blx__txn_line *op)
 {
-	blx__put_u8(apply->result, op->kind);
 	switch (op->kind) {
 	case BLX__TXN_PUT:
 	case BLX__TXN_PUT_WHILE:
@@ -228,10 +236,24 @@ static int op_do(struct apply *apply, const struct blx__txn_line *op)
 	}
 }
 
+/* Does the next count operations of the reader. */
+__attribute__((flatten, noinline)) static int ops_do(
+	struct apply *apply, struct blx__reader reader, uint32_t count)
+{
+	int rv = 0;
+
+	for (; rv == 0 && count > 0; count--) {
+		struct blx__txn_line op = next_line(&reader);
+
+		rv = op_do(apply, &op);
+	}
+	return rv;
+}
+
 /* Checks, before any change, that the result cannot exceed its limit. Assumes that each get
  * may return the longest value put before it in the same transaction. */
-static bool answer_fits(struct apply *apply, const struct blx__txn_reader *txn,
-	const struct blx__txn_section *section)
+__attribute__((noinline)) static bool answer_fits(struct apply *apply,
+	const struct blx__txn_reader *txn, const struct blx__txn_section *section)
 {
 	struct blx__reader reader = section_reader(txn, section);
 	size_t put_max = 0;
@@ -256,8 +278,8 @@ static bool answer_fits(struct apply *apply, const struct blx__txn_reader *txn,
 }
 
 /* Limits the number of keys removed with their subtrees, because each is reported and freed. */
-static bool removal_fits(struct apply *apply, const struct blx__txn_reader *txn,
-	const struct blx__txn_section *section)
+__attribute__((noinline)) static bool removal_fits(struct apply *apply,
+	const struct blx__txn_reader *txn, const struct blx__txn_section *section)
 {
 	struct blx__reader reader = section_reader(txn, section);
 	uint64_t sum = 0;
@@ -288,8 +310,7 @@ static int too_big(struct apply *apply, const char *why)
 static int branch_do(struct apply *apply, const struct blx__txn_reader *txn, bool succeeded)
 {
 	const struct blx__txn_section *section = succeeded ? &txn->ops : &txn->else_ops;
-	struct blx__reader reader = section_reader(txn, section);
-	uint32_t i;
+	uint32_t parsed = succeeded && section->count > 0 ? 1 : 0; /* txn->last_op */
 	int rv = 0;
 
 	PRE(!apply->outcome->changed); /* it may still be refused */
@@ -307,21 +328,18 @@ static int branch_do(struct apply *apply, const struct blx__txn_reader *txn, boo
 	}
 	result_head(apply->result,
 		&(struct blx__txn_result_head){.succeeded = succeeded, .count = section->count});
-	for (i = 0; rv == 0 && i < section->count; i++) {
-		const struct blx__txn_line *op = &txn->last_op;
-		struct blx__txn_line line;
-
-		if (!succeeded || i + 1 < section->count) {
-			line = next_line(&reader);
-			op = &line;
-		}
-		rv = op_do(apply, op);
+	if (section->count > parsed) {
+		rv = ops_do(apply, section_reader(txn, section), section->count - parsed);
+	}
+	if (rv == 0 && parsed > 0) {
+		rv = op_do(apply, &txn->last_op);
 	}
 	return rv != 0 ? rv : blx__buf_ok(apply->result) ? 0 : BLX_ENOMEM;
 }
 
 /* Sets the code of the outcome if the transaction takes no branch. */
-static int branch_choose(struct apply *apply, const struct blx__txn_reader *txn, bool *ret_held)
+__attribute__((noinline)) static int branch_choose(
+	struct apply *apply, const struct blx__txn_reader *txn, bool *ret_held)
 {
 	struct blx__reader reader = section_reader(txn, &txn->guards);
 	struct blx__txn_verdict verdict;
@@ -345,8 +363,9 @@ static int branch_choose(struct apply *apply, const struct blx__txn_reader *txn,
 	return 0;
 }
 
-int blx__txn_apply_read(const struct blx__txn_target *target, const struct blx__txn_reader *txn,
-	struct blx__txn_outcome *ret_outcome, struct blx__buf *result)
+__attribute__((flatten)) int blx__txn_apply_read(const struct blx__txn_target *target,
+	const struct blx__txn_reader *txn, struct blx__txn_outcome *ret_outcome,
+	struct blx__buf *result)
 {
 	struct apply apply = {.tree = target->tree,
 		.revision = target->revision,

@@ -23,8 +23,14 @@ struct blx__txn_cost {
 
 /* ---- effort.c ---- */
 
-void blx__effort_of_put(
-	const uint8_t *key, size_t key_len, size_t value_len, struct blx__effort *ret_effort);
+/* Returns the time for any line, and for the bytes that it puts or compares. Measured like the
+ * times in effort.c. */
+static inline uint64_t blx__effort_line_ns(const struct blx__txn_line *line)
+{
+	enum { LINE = 500, BYTES_PER_NS = 2 };
+
+	return LINE + (line->key_len + line->value_len) / BYTES_PER_NS;
+}
 
 /* ---- txn_guard.c ---- */
 

@@ -290,15 +290,20 @@ void blx__entry_begin(struct blx__buf *buf, const struct blx__entry_header *head
 
 void blx__entry_add(struct blx__buf *buf, const void *command, size_t len)
 {
+	uint8_t *at;
+
 	PRE(len <= UINT32_MAX);
 
-	blx__put_u32(buf, (uint32_t)len);
-	blx__buf_append(buf, command, len);
-	if (blx__buf_ok(buf)) {
-		uint8_t *count = buf->data + COUNT_OFFSET;
-
-		INVARIANT(buf->len >= COUNT_OFFSET + 8 + len);
-		blx__store_u32(count, blx__load_u32(count) + 1);
+	at = blx__buf_prepare(buf, 4 + len);
+	if (at == NULL) {
+		return;
+	}
+	INVARIANT(buf->len >= COUNT_OFFSET + 4);
+	blx__store_u32(buf->data + COUNT_OFFSET, blx__load_u32(buf->data + COUNT_OFFSET) + 1);
+	blx__store_u32(at, (uint32_t)len);
+	blx__buf_commit(buf, at + 4 + len);
+	if (len > 0) {
+		memcpy(at + 4, command, len);
 	}
 }
 

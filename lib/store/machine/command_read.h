@@ -21,12 +21,17 @@ static inline int blx__command_decode_inline(
 	uint64_t seq = 0;
 	uint64_t acked = 0;
 	struct blx__ext ext;
-	int rv;
+	int rv = 0;
 
 	if (len > 0 && (bytes[0] < BLX__COMMAND_TXN || bytes[0] > BLX__COMMAND_LEDGER)) {
 		return BLX_EVERSION;
 	}
-	rv = len > reader.at ? blx__ext_get(&reader, BLX__FORMAT_COMMAND, &ext) : BLX_EPROTO;
+	if (len > reader.at && bytes[reader.at] == 0) { /* the usual extension is empty */
+		ext = (struct blx__ext){.data = bytes + ++reader.at};
+	} else {
+		rv = len > reader.at ? blx__ext_get(&reader, BLX__FORMAT_COMMAND, &ext)
+				     : BLX_EPROTO;
+	}
 	if (rv != 0) {
 		return rv;
 	}

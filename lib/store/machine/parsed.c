@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/prefetch.h"
 #include "store/kv/preload.h"
+#include "store/machine/command_read.h"
 #include "store/machine/region/region.h"
 #include "store/machine/shard/ledger_command.h"
 
@@ -17,7 +18,7 @@ void blx__parsed_finish(struct blx__parsed *parsed)
 	*parsed = (struct blx__parsed){.commands = NULL};
 }
 
-static bool ledger_is_later(const struct blx__command *command)
+__attribute__((noinline)) static bool ledger_is_later(const struct blx__command *command)
 {
 	struct blx__ledger_command ledger;
 	int rv = blx__ledger_command_get(command->body, command->body_len, &ledger);
@@ -37,7 +38,7 @@ static bool command_parse(const uint8_t *bytes, size_t len, struct blx__parsed_c
 	const struct blx__command *command = &parsed->command;
 
 	blx__prefetch_ahead(bytes, len);
-	parsed->code = blx__command_decode(bytes, len, &parsed->command);
+	parsed->code = blx__command_decode_inline(bytes, len, &parsed->command);
 	if (parsed->code != 0) {
 		return parsed->code != BLX_EVERSION;
 	}
@@ -56,7 +57,8 @@ __attribute__((flatten)) int blx__parsed_next(struct blx__parsed *parsed)
 	size_t len;
 
 	parsed->count = 0;
-	while (parsed->count < BLX__PARSED_MAX && blx__entry_next(&parsed->rest, &bytes, &len)) {
+	while (parsed->count < BLX__PARSED_MAX &&
+		blx__entry_next_bytes(&parsed->rest, &bytes, &len)) {
 		if (!BLX__ARRAY_RESERVE(parsed->commands, parsed->count, parsed->capacity, 4)) {
 			return BLX_ENOMEM;
 		}
@@ -73,7 +75,7 @@ static int check_rest(struct blx__entry rest)
 	const uint8_t *bytes;
 	size_t len;
 
-	while (blx__entry_next(&rest, &bytes, &len)) {
+	while (blx__entry_next_bytes(&rest, &bytes, &len)) {
 		if (!command_parse(bytes, len, &parsed)) {
 			return BLX_EVERSION;
 		}

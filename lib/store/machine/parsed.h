@@ -34,7 +34,7 @@ struct blx__parsed {
 	struct blx__parsed_command *commands; /* owned */
 	size_t count;
 	size_t capacity;
-	struct blx__entry rest; /* what follows these commands */
+	struct blx__entry rest; /* what follows these commands, but for its subjects */
 };
 
 void blx__parsed_finish(struct blx__parsed *parsed);
