@@ -38,6 +38,11 @@ static void put_subjects(struct blx__group *group, const struct blx__list *queue
 		struct blx__subject subject;
 
 		link = link->next;
+		if (i > 0 && blx__subject_identical(&request_of(link)->subject,
+				     &request_of(link->prev)->subject)) {
+			blx__subjects_repeat(&made);
+			continue;
+		}
 		subject = request_of(link)->subject;
 		if (subject.member[0] == '\0') {
 			memcpy(subject.member, group->info.identity->name, sizeof subject.member);

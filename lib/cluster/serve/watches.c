@@ -404,20 +404,27 @@ void blx__watches_stop(struct blx__watches *watches)
 
 /* ---- the observer of the state machine -------------------------------------------- */
 
-static bool on_changed(void *data, uint64_t revision, const struct blx__machine_change *change)
+__attribute__((noinline)) static bool mark_changed(
+	struct blx__watches *watches, uint64_t revision, const struct blx__machine_change *change)
 {
-	struct blx__watches *watches = data;
 	const struct blx__item *item =
 		change->new_item != NULL ? change->new_item : change->old_item;
 
-	if (watches->count == 0 || change->is_move) {
-		return false;
-	}
 	if (blx__rights_concern(item)) {
 		blx__watch_index_mark_all(&watches->index, revision); /* some may lose rights */
 	}
 	blx__watch_index_mark(&watches->index, blx__item_key(item), item->key_len, revision);
 	return true;
+}
+
+static bool on_changed(void *data, uint64_t revision, const struct blx__machine_change *change)
+{
+	struct blx__watches *watches = data;
+
+	if (watches->count == 0 || change->is_move) {
+		return false;
+	}
+	return mark_changed(watches, revision, change);
 }
 
 static void on_committed(void *data, uint64_t revision, const struct blx__tree *tree)

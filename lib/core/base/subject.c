@@ -196,11 +196,20 @@ static bool is_same(const char *a, const char *b)
 	return a[0] == b[0] && (a[0] == '\0' || strcmp(a, b) == 0);
 }
 
-bool blx__subject_identical(const struct blx__subject *a, const struct blx__subject *b)
+__attribute__((noinline)) static bool have_same_fields(
+	const struct blx__subject *a, const struct blx__subject *b)
 {
 	return a->kind == b->kind && a->is_admin == b->is_admin &&
 	       a->needs_rules == b->needs_rules && a->lacks_svc == b->lacks_svc &&
 	       a->lacks_vm == b->lacks_vm && a->uid == b->uid && a->pid == b->pid &&
 	       is_same(a->name, b->name) && is_same(a->member, b->member) &&
 	       is_same(a->address, b->address);
+}
+
+/* Most callers compare a subject with its copy. Other bytes may still be the same subject, because
+ * of padding and of what follows the end of a string. */
+bool blx__subject_identical(const struct blx__subject *a, const struct blx__subject *b)
+{
+	/* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): a difference decides nothing */
+	return memcmp(a, b, sizeof *a) == 0 || have_same_fields(a, b);
 }

@@ -57,6 +57,14 @@ struct blx__keeps {
 int blx__keeps_init(struct blx__keeps *keeps);
 void blx__keeps_finish(struct blx__keeps *keeps); /* a zeroed one is allowed */
 
+/* Returns whether blx__keeps_changed() may have work with this change. */
+static inline bool blx__keeps_concern(const struct blx__keeps *keeps,
+	const struct blx__item *old_item, const struct blx__item *new_item)
+{
+	return keeps->asked.count > 0 || (old_item != NULL && old_item->keep_len > 0) ||
+	       (new_item != NULL && new_item->keep_len > 0);
+}
+
 void blx__keeps_changed(
 	struct blx__keeps *keeps, struct blx__item *old_item, struct blx__item *new_item);
 

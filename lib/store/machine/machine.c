@@ -74,7 +74,7 @@ void blx__machine_set_group(struct blx__machine *machine, unsigned group)
 
 /* ---- applying --------------------------------------------------------------------- */
 
-static int ledger_apply(struct blx__machine *machine, const struct blx__command *outer,
+int blx__machine_apply_ledger(struct blx__machine *machine, const struct blx__command *outer,
 	struct blx__reply *ret_reply)
 {
 	struct blx__ledger_command command;
@@ -102,27 +102,6 @@ static int ledger_apply(struct blx__machine *machine, const struct blx__command 
 	return 0;
 }
 
-static int command_apply(struct blx__machine *machine, const struct blx__parsed_command *parsed,
-	uint32_t position, struct blx__reply *ret_reply)
-{
-	const struct blx__command *command = &parsed->command;
-	bool is_new;
-	int rv;
-
-	blx__machine_lock(machine);
-	machine->position = position;
-	if (command->kind == BLX__COMMAND_LEDGER) {
-		rv = ledger_apply(machine, command, ret_reply);
-	} else if (command->session != 0) {
-		rv = blx__machine_apply_write(machine, command, &parsed->txn, ret_reply, &is_new);
-	} else {
-		rv = blx__machine_apply_txn(machine, command, &parsed->txn, ret_reply);
-	}
-	blx__machine_unlock(machine);
-	ret_reply->command = command;
-	return rv;
-}
-
 static int entry_begin(struct blx__machine *machine, uint64_t index, uint64_t term, int64_t time_ms)
 {
 	int rv = 0;
@@ -145,33 +124,6 @@ static int entry_begin(struct blx__machine *machine, uint64_t index, uint64_t te
 static uint64_t leader_of(const struct blx__entry_header *header, uint64_t term)
 {
 	return (header->incarnation + 2 * term) | 1;
-}
-
-/* Applies the commands that were parsed. The subjects and the position move on with them. */
-static int parsed_apply(struct blx__machine *machine, struct blx__entry *entry, uint32_t *position,
-	blx__reply_cb cb, void *cb_data)
-{
-	size_t i;
-
-	/* Without the lock: only this thread changes the tree. */
-	blx__parsed_preload(&machine->parsed, machine->tree);
-	for (i = 0; i < machine->parsed.count; i++) {
-		const struct blx__parsed_command *parsed = &machine->parsed.commands[i];
-		struct blx__reply reply = {.code = parsed->code};
-		int rv = 0;
-
-		INVARIANT(*position < entry->header.count);
-		blx__subjects_next(&entry->subjects);
-		machine->subjects = &entry->subjects;
-		if (parsed->code == 0) {
-			rv = command_apply(machine, parsed, *position, &reply);
-		}
-		if (rv != 0) {
-			return rv;
-		}
-		cb(cb_data, &entry->header, (*position)++, &reply);
-	}
-	return 0;
 }
 
 int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t term,
@@ -203,7 +155,7 @@ int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t te
 		rv = blx__machine_note_leader(machine, leader_of(&entry.header, term));
 	}
 	while (rv == 0 && machine->parsed.count > 0) {
-		rv = parsed_apply(machine, &entry, &position, cb, cb_data);
+		rv = blx__machine_apply_parsed(machine, &entry, &position, cb, cb_data);
 		rv = rv != 0 ? rv : blx__parsed_next(&machine->parsed);
 	}
 	machine->subjects = NULL;
@@ -222,10 +174,15 @@ void blx__machine_observe(
 	blx__machine_lock(machine);
 	if (observer == NULL) {
 		machine->watchers_count = 0;
+		machine->watchers_of_all = 0;
+		machine->watchers_done = 0;
 	} else {
 		INVARIANT(machine->watchers_count < BLX__OBSERVERS_MAX);
 		PRE(observer->changed != NULL); /* both are called much later */
 		PRE(observer->committed != NULL);
+		if (!observer->only_system) {
+			machine->watchers_of_all |= 1u << machine->watchers_count;
+		}
 		machine->watchers[machine->watchers_count++] =
 			(struct blx__watcher){.observer = *observer};
 		observer->replaced(observer->data, machine->meta.revision, machine->tree);

@@ -96,6 +96,8 @@ struct blx__machine_change {
 				     * NULL: the transaction itself changed it */
 	size_t cause_len;
 	const struct blx__subject *subject; /* who asked for the transaction */
+	/* Changes of one machine with the same number have the same subject. 0: not known. */
+	uint64_t subject_run;
 	const struct blx__command *command; /* that has it */
 	int64_t time_ms;                    /* cluster time of its log entry */
 	/* The item is copied from another group, or purged. The group does not hold its key, so

@@ -20,7 +20,6 @@
 
 struct blx__watcher {
 	struct blx__machine_observer observer;
-	bool done; /* skips the remaining changes of this transaction */
 };
 
 struct blx__machine {
@@ -38,11 +37,15 @@ struct blx__machine {
 	bool settings_stale;               /* they changed: read them again; applying thread */
 	/* Who asked for the command being applied; borrowed from the entry, applying thread. */
 	const struct blx__subjects *subjects;
+	uint64_t subject_runs;              /* the last number given to one; applying thread */
 	const struct blx__command *command; /* being applied; borrowed, applying thread */
 	struct blx__buf result;             /* of the command being applied; applying thread */
 	blx_error refusal;                  /* why the command was refused; applying thread */
 	struct blx__watcher watchers[BLX__OBSERVERS_MAX]; /* applying thread */
 	unsigned watchers_count;
+	/* Sets of watchers, with a bit for each. Applying thread. */
+	unsigned watchers_of_all; /* those that want the changes of users' keys too */
+	unsigned watchers_done;   /* those that skip the remaining changes of this transaction */
 	struct blx__unit_filter units; /* applying thread */
 	struct blx__parsed parsed;     /* of the entry being applied; applying thread */
 
@@ -92,6 +95,15 @@ static inline struct blx__callers_now blx__machine_now(const struct blx__machine
 		.position = machine->position,
 		.subject = machine->subjects->number};
 }
+
+/* In machine_txn.c. Applies the commands that were parsed. The subjects and the position move on
+ * with them. Applying thread; takes the lock. BLX_ENOMEM. */
+int blx__machine_apply_parsed(struct blx__machine *machine, struct blx__entry *entry,
+	uint32_t *position, blx__reply_cb cb, void *cb_data);
+
+/* In machine.c. Applies a command of the ledger. Applying thread, under the lock. BLX_ENOMEM. */
+int blx__machine_apply_ledger(struct blx__machine *machine, const struct blx__command *outer,
+	struct blx__reply *ret_reply);
 
 /* The functions of the next six files run on the applying thread, under the lock. */
 

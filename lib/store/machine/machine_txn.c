@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Applies one transaction: its session, its admission, its changes and what follows from them. */
+/* Applies transactions: the session of each, its admission, its changes and what follows from them.
+ */
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "store/machine/machine_impl.h"
@@ -16,7 +17,7 @@ void blx__machine_take_change(
 {
 	struct blx__item *item = change->new_item != NULL ? change->new_item : change->old_item;
 	bool is_system;
-	unsigned i;
+	unsigned left;
 
 	PRE(item != NULL);
 	if (change->new_item != NULL && !change->is_move &&
@@ -29,7 +30,9 @@ void blx__machine_take_change(
 		blx__slice_has(&machine->holdings.move.slice, blx__item_key(item), item->key_len)) {
 		machine->holdings.frozen_revision = machine->meta.revision + 1;
 	}
-	blx__keeps_changed(&machine->keeps, change->old_item, change->new_item);
+	if (blx__keeps_concern(&machine->keeps, change->old_item, change->new_item)) {
+		blx__keeps_changed(&machine->keeps, change->old_item, change->new_item);
+	}
 	is_system = blx__key_is_system(blx__item_key(item), item->key_len);
 	if (is_system) {
 		machine->noted_leader = 0;
@@ -42,12 +45,13 @@ void blx__machine_take_change(
 		blx__rights_log_note(&machine->rights_log, change->old_item, change->new_item,
 			machine->meta.revision + 1);
 	}
-	for (i = 0; i < machine->watchers_count; i++) {
-		struct blx__watcher *watcher = &machine->watchers[i];
+	left = is_system ? (1u << machine->watchers_count) - 1 : machine->watchers_of_all;
+	for (left &= ~machine->watchers_done; left != 0; left &= left - 1) {
+		unsigned i = (unsigned)__builtin_ctz(left);
+		const struct blx__machine_observer *observer = &machine->watchers[i].observer;
 
-		if (!watcher->done && (is_system || !watcher->observer.only_system)) {
-			watcher->done = !watcher->observer.changed(
-				watcher->observer.data, machine->meta.revision + 1, change);
+		if (!observer->changed(observer->data, machine->meta.revision + 1, change)) {
+			machine->watchers_done |= 1u << i;
 		}
 	}
 }
@@ -59,6 +63,7 @@ __attribute__((flatten)) static bool on_changed(
 	struct blx__machine_change change = {.old_item = old_item,
 		.new_item = new_item,
 		.subject = &machine->subjects->now,
+		.subject_run = machine->subjects->run,
 		.command = machine->command,
 		.time_ms = machine->meta.time_ms};
 
@@ -119,16 +124,14 @@ __attribute__((noinline)) int blx__machine_store_holdings(struct blx__machine *m
 
 int blx__machine_revision_up(struct blx__machine *machine)
 {
-	unsigned i;
+	const struct blx__watcher *end = machine->watchers + machine->watchers_count;
+	const struct blx__watcher *watcher;
+	uint64_t revision = ++machine->meta.revision;
 
-	machine->meta.revision++;
-	for (i = 0; i < machine->watchers_count; i++) {
-		struct blx__watcher *watcher = &machine->watchers[i];
-
-		watcher->observer.committed(
-			watcher->observer.data, machine->meta.revision, machine->tree);
-		watcher->done = false;
+	for (watcher = machine->watchers; watcher != end; watcher++) {
+		watcher->observer.committed(watcher->observer.data, revision, machine->tree);
 	}
+	machine->watchers_done = 0;
 	if (has_frozen(machine) && machine->holdings.frozen_revision == machine->meta.revision &&
 		blx__machine_store_holdings(machine) != 0) {
 		return BLX_ENOMEM;
@@ -203,7 +206,8 @@ __attribute__((noinline)) static struct blx__quota held_by_parts(const struct bl
 	return held;
 }
 
-int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size_t len)
+__attribute__((noinline)) static int check_limits(
+	struct blx__machine *machine, const void *txn, size_t len)
 {
 	const struct blx__quota *part = &machine->holdings.limit;
 	struct blx__quota quota = {.bytes = lesser_limit(machine->quota.bytes, part->bytes),
@@ -211,9 +215,6 @@ int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size
 	struct blx__quota held = {0};
 	int rv;
 
-	if (quota.bytes == 0 && quota.keys == 0) {
-		return 0;
-	}
 	/* The system group is the home of its transactions, and so has no parts. */
 	if (machine->group != BLX__SYSTEM_GROUP) {
 		held = held_by_parts(machine->ledger);
@@ -227,6 +228,16 @@ int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size
 			machine->group);
 	}
 	return rv;
+}
+
+int blx__machine_check_quota(struct blx__machine *machine, const void *txn, size_t len)
+{
+	const struct blx__quota *whole = &machine->quota;
+	const struct blx__quota *part = &machine->holdings.limit;
+
+	return (whole->bytes | whole->keys | part->bytes | part->keys) != 0
+		       ? check_limits(machine, txn, len)
+		       : 0;
 }
 
 /* Only the system group has access rules. The leader of another has checked the rights. */
@@ -309,7 +320,7 @@ static int admit(struct blx__machine *machine, const struct blx__command *comman
 
 /* The limit is per log entry, not per transaction, because an entry applies many
  * transactions in one turn. */
-static int settle(struct blx__machine *machine)
+__attribute__((noinline)) static int settle(struct blx__machine *machine)
 {
 	uint64_t max = machine->group != BLX__SYSTEM_GROUP || machine->version >= BLX__FORMAT_GROUPS
 			       ? BLX__KEEPS_WORK_MAX_3
@@ -346,7 +357,8 @@ int blx__machine_change(struct blx__machine *machine, const struct blx__txn_read
 	struct blx__txn_outcome outcome;
 	int rv = txn_change(machine, txn, read_code, &outcome);
 
-	if (rv == 0 && machine->region.role == BLX__REGION_PRIMARY) {
+	if (rv == 0 && machine->region.role == BLX__REGION_PRIMARY &&
+		(machine->keeps.nomem || blx__keeps_behind(&machine->keeps))) {
 		rv = read_code == 0 && txn->is_v1 ? blx__keeps_settle_v1(&machine->keeps,
 							    &machine->tree, keep_remove, machine)
 						  : settle(machine);
@@ -434,9 +446,8 @@ int blx__machine_apply_txn(struct blx__machine *machine, const struct blx__comma
 		       : rv;
 }
 
-__attribute__((flatten)) int blx__machine_apply_write(struct blx__machine *machine,
-	const struct blx__command *command, const struct blx__parsed_txn *txn,
-	struct blx__reply *ret_reply, bool *ret_is_new)
+int blx__machine_apply_write(struct blx__machine *machine, const struct blx__command *command,
+	const struct blx__parsed_txn *txn, struct blx__reply *ret_reply, bool *ret_is_new)
 {
 	struct blx__callers_now now = blx__machine_now(machine);
 	enum blx__callers_verdict verdict = BLX__CALLERS_REFUSED;
@@ -455,4 +466,54 @@ __attribute__((flatten)) int blx__machine_apply_write(struct blx__machine *machi
 		return 0; /* a retry must be applied */
 	}
 	return rv != 0 ? rv : blx__callers_record(&machine->callers, slot, command, ret_reply);
+}
+
+static int command_apply(struct blx__machine *machine, const struct blx__parsed_command *parsed,
+	uint32_t position, struct blx__reply *ret_reply)
+{
+	const struct blx__command *command = &parsed->command;
+	bool is_new;
+	int rv;
+
+	blx__machine_lock(machine);
+	machine->position = position;
+	if (command->kind == BLX__COMMAND_LEDGER) {
+		rv = blx__machine_apply_ledger(machine, command, ret_reply);
+	} else if (command->session != 0) {
+		rv = blx__machine_apply_write(machine, command, &parsed->txn, ret_reply, &is_new);
+	} else {
+		rv = blx__machine_apply_txn(machine, command, &parsed->txn, ret_reply);
+	}
+	blx__machine_unlock(machine);
+	ret_reply->command = command;
+	return rv;
+}
+
+__attribute__((flatten)) int blx__machine_apply_parsed(struct blx__machine *machine,
+	struct blx__entry *entry, uint32_t *position, blx__reply_cb cb, void *cb_data)
+{
+	size_t i;
+
+	/* Without the lock: only this thread changes the tree. */
+	blx__parsed_preload(&machine->parsed, machine->tree);
+	for (i = 0; i < machine->parsed.count; i++) {
+		const struct blx__parsed_command *parsed = &machine->parsed.commands[i];
+		struct blx__reply reply = {.code = parsed->code};
+		int rv = 0;
+
+		INVARIANT(*position < entry->header.count);
+		if (*position == 0 || entry->subjects.left == 0) {
+			entry->subjects.run = ++machine->subject_runs;
+		}
+		blx__subjects_next(&entry->subjects);
+		machine->subjects = &entry->subjects;
+		if (parsed->code == 0) {
+			rv = command_apply(machine, parsed, *position, &reply);
+		}
+		if (rv != 0) {
+			return rv;
+		}
+		cb(cb_data, &entry->header, (*position)++, &reply);
+	}
+	return 0;
 }

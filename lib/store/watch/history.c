@@ -47,6 +47,7 @@ struct blx__history {
 	struct blx__deque entries; /* in ascending order of revisions */
 
 	struct who *last_who; /* owned reference; of the latest transaction */
+	uint64_t last_run;    /* its subject_run */
 
 	blx__history_release_cb *release; /* may be NULL */
 	void *release_data;
@@ -138,21 +139,17 @@ static void open_reset(struct blx__history *history)
 	history->open_lost = false;
 }
 
-static void open_finish(struct blx__history *history)
+__attribute__((noinline)) static void open_finish(struct blx__history *history)
 {
 	entry_finish(&history->open);
 	open_reset(history);
 }
 
-static bool open_make_room(struct blx__history *history)
+__attribute__((noinline)) static bool open_grow(struct blx__history *history)
 {
 	size_t room = history->open_room == 0 ? 4 : 2 * history->open_room;
-	struct blx__change *grown;
+	struct blx__change *grown = blx__realloc(history->open.changes, room * sizeof *grown);
 
-	if (history->open.count == 0 || history->open.count < history->open_room) {
-		return true;
-	}
-	grown = blx__realloc(history->open.changes, room * sizeof *grown);
 	if (grown == NULL) {
 		return false;
 	}
@@ -176,7 +173,8 @@ static void entry_destroy(void *entry)
 }
 
 /* Only the removal of subtrees makes more changes than a transaction has lines. */
-static void entry_release(const struct blx__history *history, struct entry *entry)
+__attribute__((noinline)) static void entry_release(
+	const struct blx__history *history, struct entry *entry)
 {
 	struct entry *garbage = NULL;
 
@@ -191,7 +189,7 @@ static void entry_release(const struct blx__history *history, struct entry *entr
 	entry_finish(entry);
 }
 
-__attribute__((flatten)) static void forget_first(struct blx__history *history)
+__attribute__((flatten, noinline)) static void forget_first(struct blx__history *history)
 {
 	struct entry *entry = place(history, 0);
 
@@ -204,7 +202,13 @@ __attribute__((flatten)) static void forget_first(struct blx__history *history)
 	}
 	history->bytes -= entry->bytes;
 	history->floor = entry->revision;
-	entry_release(history, entry);
+	if (entry->changes == NULL) {
+		INVARIANT(entry->count == 1);
+		who_unref(entry->who);
+		change_drop(&entry->first);
+	} else {
+		entry_release(history, entry);
+	}
 	blx__deque_pop(&history->entries);
 }
 
@@ -240,7 +244,8 @@ static void open_push(struct blx__history *history)
 
 /* Returns the cause as an item. Shares the item of the previous change if it is equal, because
  * one cause often removes many values in a row. */
-static struct blx__item *cause_of(struct entry *open, const struct blx__machine_change *change)
+__attribute__((noinline)) static struct blx__item *cause_of(
+	struct entry *open, const struct blx__machine_change *change)
 {
 	struct blx__item *last = open->count > 0 ? changes_of(open)[open->count - 1].cause : NULL;
 
@@ -272,17 +277,10 @@ static bool change_keep(
 	return true;
 }
 
-/* Stores the subject of the transaction that begins. False: out of memory. */
-static bool open_begin(struct blx__history *history, const struct blx__machine_change *change)
+/* Makes last_who that of the change. False: out of memory. */
+__attribute__((noinline)) static bool who_update(
+	struct blx__history *history, const struct blx__machine_change *change, uint64_t stamp)
 {
-	struct entry *open = &history->open;
-	uint64_t stamp = history->stamp != NULL ? history->stamp(history->stamp_data) : 0;
-
-	open->bytes = sizeof *open - sizeof open->first; /* each change counts for itself */
-	open->session = change->command->session;
-	open->seq = change->command->seq;
-	open->time_ms = change->time_ms;
-	open->is_part = change->command->digest != 0;
 	if (history->last_who == NULL || history->last_who->stamp != stamp ||
 		!blx__subject_identical(&history->last_who->subject, change->subject)) {
 		struct who *who = blx__malloc(sizeof *who);
@@ -293,21 +291,52 @@ static bool open_begin(struct blx__history *history, const struct blx__machine_c
 		*who = (struct who){.refs = 1, .stamp = stamp, .subject = *change->subject};
 		who_unref(history->last_who);
 		history->last_who = who;
-		open->bytes += sizeof *who;
+		history->open.bytes += sizeof *who;
+	}
+	history->last_run = change->subject_run;
+	return true;
+}
+
+/* Stores the subject of the transaction that begins. False: out of memory. */
+static bool open_begin(struct blx__history *history, const struct blx__machine_change *change)
+{
+	struct entry *open = &history->open;
+	uint64_t stamp = history->stamp != NULL ? history->stamp(history->stamp_data) : 0;
+	bool is_same = change->subject_run != 0 && change->subject_run == history->last_run &&
+		       history->last_who->stamp == stamp;
+
+	open->bytes = sizeof *open - sizeof open->first; /* each change counts for itself */
+	open->session = change->command->session;
+	open->seq = change->command->seq;
+	open->time_ms = change->time_ms;
+	open->is_part = change->command->digest != 0;
+	if (!is_same && !who_update(history, change, stamp)) {
+		return false;
 	}
 	open->who = history->last_who;
 	open->who->refs++;
 	return true;
 }
 
+/* Returns the place for a further change of the open transaction. NULL: out of memory. */
+static struct blx__change *open_next(
+	struct blx__history *history, const struct blx__machine_change *change)
+{
+	struct entry *open = &history->open;
+
+	if (open->count == 0) {
+		return open_begin(history, change) ? &open->first : NULL;
+	}
+	return open->count < history->open_room || open_grow(history) ? &open->changes[open->count]
+								      : NULL;
+}
+
 static bool on_changed(void *data, uint64_t revision, const struct blx__machine_change *change)
 {
 	struct blx__history *history = data;
 	struct entry *open = &history->open;
-	const struct blx__item *item =
-		change->new_item != NULL ? change->new_item : change->old_item;
-	size_t bytes = sizeof *open->changes + item_bytes(change->old_item) +
-		       item_bytes(change->new_item) + change->cause_len;
+	const struct blx__item *item;
+	struct blx__change *next;
 
 	PRE(revision > history->last);
 	PRE(change->old_item != NULL || change->new_item != NULL);
@@ -315,18 +344,16 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	if (change->is_move) {
 		return false;
 	}
-	if (open->count == 0 && !history->open_lost && !open_begin(history, change)) {
-		history->open_lost = true;
-	}
-	if (history->open_lost || open->bytes + bytes > history->bytes_max ||
-		!open_make_room(history) ||
-		!change_keep(open, change, &changes_of(open)[open->count])) {
+	next = history->open_lost ? NULL : open_next(history, change);
+	open->bytes += sizeof *next + item_bytes(change->old_item) + item_bytes(change->new_item) +
+		       change->cause_len;
+	if (next == NULL || open->bytes > history->bytes_max || !change_keep(open, change, next)) {
 		open_finish(history);
 		history->open_lost = true;
 		return false;
 	}
 	open->count++;
-	open->bytes += bytes;
+	item = next->new_item != NULL ? next->new_item : next->old_item;
 	open->system = open->system || blx__key_is_system(blx__item_key(item), item->key_len);
 	return true;
 }

@@ -27,6 +27,15 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	return blx__views_note(views, change->old_item, change->new_item);
 }
 
+__attribute__((noinline)) static void commit(
+	struct blx__views *views, uint64_t revision, const struct blx__tree *tree)
+{
+	(void)pthread_mutex_lock(&views->lock);
+	blx__views_settle(views, tree);
+	views->revision = revision;
+	(void)pthread_mutex_unlock(&views->lock);
+}
+
 static void on_committed(void *data, uint64_t revision, const struct blx__tree *tree)
 {
 	struct blx__views *views = data;
@@ -35,12 +44,9 @@ static void on_committed(void *data, uint64_t revision, const struct blx__tree *
 
 	if (views->count == 0 && !views->declared && !views->lost) {
 		atomic_store_explicit(&views->revision, revision, memory_order_release);
-		return;
+	} else {
+		commit(views, revision, tree);
 	}
-	(void)pthread_mutex_lock(&views->lock);
-	blx__views_settle(views, tree);
-	views->revision = revision;
-	(void)pthread_mutex_unlock(&views->lock);
 }
 
 static void on_replaced(void *data, uint64_t revision, const struct blx__tree *tree)

@@ -87,20 +87,11 @@ bool blx__subjects_of(
 	return is_sound(ret_subjects->reader, count);
 }
 
-void blx__subjects_next(struct blx__subjects *subjects)
+void blx__subjects_next_run(struct blx__subjects *subjects)
 {
-	if (subjects->left == 0) {
-		struct blx__subject next;
-
-		subjects->left = blx__get_varint(&subjects->reader);
-		next = blx__subject_get(&subjects->reader);
-		/* Runs often differ only in where they come from. */
-		if (!blx__subject_equal(&next, &subjects->now)) {
-			subjects->number = blx__subject_number(&next);
-		}
-		subjects->now = next;
-		INVARIANT(blx__reader_ok(&subjects->reader)); /* blx__subjects_of() checked it */
-	}
-	INVARIANT(subjects->left > 0); /* no run is empty */
-	subjects->left--;
+	subjects->left = blx__get_varint(&subjects->reader);
+	subjects->now = blx__subject_get(&subjects->reader);
+	subjects->number = blx__subject_number(&subjects->now);
+	INVARIANT(blx__reader_ok(&subjects->reader)); /* blx__subjects_of() checked it */
+	INVARIANT(subjects->left > 0);                /* no run is empty */
 }

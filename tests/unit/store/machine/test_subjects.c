@@ -13,6 +13,8 @@ static struct {
 	struct entries entries;
 	struct blx__buf items; /* the extension of the entry */
 	char seen[256];
+	uint64_t runs[16];
+	unsigned runs_count;
 } world;
 
 static bool on_changed(void *data, uint64_t revision, const struct blx__machine_change *change)
@@ -23,6 +25,7 @@ static bool on_changed(void *data, uint64_t revision, const struct blx__machine_
 	(void)revision;
 	strcat(world.seen, blx__subject_text(change->subject, text));
 	strcat(world.seen, " ");
+	world.runs[world.runs_count++ % 16] = change->subject_run;
 	return true;
 }
 
@@ -96,6 +99,23 @@ Test(subjects, each_change_is_told_with_who_asked_for_it, .init = begin, .fini =
 	apply(4);
 
 	cr_assert_str_eq(world.seen, "client:alice client:alice client:bob client:alice ");
+}
+
+Test(subjects, a_run_has_one_number_which_never_comes_again, .init = begin, .fini = end)
+{
+	const struct blx__subject *const subjects[] = {&alice, &alice, &bob};
+
+	write_subjects(subjects, 3);
+	apply(3);
+	apply(3);
+
+	cr_assert_eq(world.runs_count, 6);
+	cr_assert_neq(world.runs[0], 0);
+	cr_assert_eq(world.runs[1], world.runs[0]);
+	cr_assert_gt(world.runs[2], world.runs[1]);
+	cr_assert_gt(world.runs[3], world.runs[2]);
+	cr_assert_eq(world.runs[4], world.runs[3]);
+	cr_assert_gt(world.runs[5], world.runs[4]);
 }
 
 Test(subjects, in_a_row_the_same_subject_is_written_once, .init = begin, .fini = end)
