@@ -107,7 +107,7 @@ static int ask_open(const struct blx__ask *from, struct blx__ask *ret_ask, blx_e
 	return 0;
 }
 
-static void ask_close(struct blx__ask *ask)
+static void ask_close(const struct blx__ask *ask)
 {
 	if (ask->encoded != NULL) {
 		blx__buf_finish(ask->encoded);
@@ -530,17 +530,22 @@ static int write_start(blx_client *client, const struct blx__ask *ask, blx__clie
 __attribute__((flatten)) int blx__client_write_start(blx_client *client,
 	const struct blx__ask *from, blx__client_cb cb, void *data, blx_error *error)
 {
-	struct blx__ask ask;
-	int rv = ask_open(from, &ask, error);
+	const struct blx__ask *ask = from;
+	struct blx__ask opened;
+	int rv = 0;
 
+	if (from->encoded != NULL) {
+		rv = ask_open(from, &opened, error);
+		ask = &opened;
+	}
 	if (rv == 0) {
 		rv = not_forked(client, error);
 	}
 	if (rv == 0) {
-		rv = write_start(client, &ask, cb, data, error);
+		rv = write_start(client, ask, cb, data, error);
 	} else {
 		(void)told_outcome(rv, BLX__OP_WRITE, error);
 	}
-	ask_close(&ask);
+	ask_close(ask);
 	return rv;
 }

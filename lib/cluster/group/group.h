@@ -224,8 +224,8 @@ void blx__group_join(struct blx__group *system, struct blx__request *request);
 
 enum blx__writes {
 	BLX__WRITES_NONE,
-	BLX__WRITES_FEW,      /* a small entry could be proposed, and none is under way */
-	BLX__WRITES_PROPOSED, /* an entry is under way, and the next one would be small */
+	BLX__WRITES_FEW,      /* a small entry could be proposed, and none is in flight */
+	BLX__WRITES_PROPOSED, /* an entry is in flight, and the next one would be small */
 	BLX__WRITES_URGENT    /* the next entry is large, or has a long way to the majority */
 };
 

@@ -47,11 +47,11 @@ uint64_t blx__group_leader(struct blx__group *group)
 	if (!blx__group_is_running(group) || group->info.removed) {
 		return 0;
 	}
-	id = blx__raft_leader(group->info.raft);
-	if (id == 0 || id == group->info.identity->id) {
-		return blx__group_is_leader(group) ? group->info.identity->id : 0;
+	if (blx__raft_state(group->info.raft) == BLX__RAFT_LEADER) {
+		return group->info.identity->id;
 	}
-	return leader_is_heard(group) ? id : 0;
+	id = blx__raft_leader(group->info.raft);
+	return id != 0 && id != group->info.identity->id && leader_is_heard(group) ? id : 0;
 }
 
 static bool is_heard(const struct blx__member *member, void *data)

@@ -23,7 +23,7 @@ static void table_fill(void)
 	}
 }
 
-uint32_t blx__crc32c_portable(uint32_t crc, const void *data, size_t len)
+__attribute__((noinline)) uint32_t blx__crc32c_portable(uint32_t crc, const void *data, size_t len)
 {
 	const uint8_t *p = data;
 
@@ -136,7 +136,8 @@ WITH_INSTRUCTION __attribute__((always_inline)) static inline uint32_t add_three
 	return skip_lane(skip_lane(crc) ^ second) ^ (uint32_t)third;
 }
 
-WITH_INSTRUCTION static uint32_t add_lanes(uint64_t crc, const uint8_t *p, size_t len)
+WITH_INSTRUCTION __attribute__((noinline)) static uint32_t add_lanes(
+	uint64_t crc, const uint8_t *p, size_t len)
 {
 	(void)pthread_once(&skips_once, skips_fill);
 	for (; len >= 3 * LANE; len -= 3 * LANE, p += 3 * LANE) {

@@ -48,24 +48,16 @@ static int text_decode(const char *path, char *bytes, size_t len, blx_error *err
 				 error, rv == BLX_EINVAL ? BLX_ECORRUPT : rv, "%s", why.message);
 }
 
-static int text_read(const struct blx__files *files, const char *dir, const char *name,
-	unsigned flags, char **ret_text, blx_error *error)
+/* Closes the file. */
+static int text_take(const struct blx__files *files, struct blx__file *file, const char *path,
+	char **ret_text, blx_error *error)
 {
-	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", name);
 	char *text = blx__calloc(1, BLX__PRIVATE_LEN_MAX + 1);
-	struct blx__file *file;
 	size_t len = 0;
-	int rv;
+	int rv = text != NULL ? files->ops->read(file, text, BLX__PRIVATE_LEN_MAX, 0, &len, error)
+			      : blx__error_set(error, BLX_ENOMEM, "read %s: out of memory", path);
 
-	if (path == NULL || text == NULL) {
-		blx__free(text);
-		return blx__error_set(error, BLX_ENOMEM, "read %s/%s: out of memory", dir, name);
-	}
-	rv = files->ops->open(files, path, flags, &file, error);
-	if (rv == 0) {
-		rv = files->ops->read(file, text, BLX__PRIVATE_LEN_MAX, 0, &len, error);
-		files->ops->close(file);
-	}
+	files->ops->close(file);
 	rv = rv != 0 ? rv : text_decode(path, text, len, error);
 	if (rv != 0) {
 		blx__private_free(text);
@@ -73,6 +65,20 @@ static int text_read(const struct blx__files *files, const char *dir, const char
 	}
 	*ret_text = text;
 	return 0;
+}
+
+static int text_read(const struct blx__files *files, const char *dir, const char *name,
+	unsigned flags, char **ret_text, blx_error *error)
+{
+	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", name);
+	struct blx__file *file;
+	int rv;
+
+	if (path == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "read %s/%s: out of memory", dir, name);
+	}
+	rv = files->ops->open(files, path, flags, &file, error);
+	return rv != 0 ? rv : text_take(files, file, path, ret_text, error);
 }
 
 int blx__private_read(const struct blx__files *files, const char *dir, const char *name,

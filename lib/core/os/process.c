@@ -4,10 +4,12 @@
 #include "core/base/time.h"
 
 #include <stdatomic.h>
+#include <stdbool.h>
 
 /* Number of forks since the library was loaded. getpid() would detect a fork too, but it is a
  * system call and too slow for a local read. */
 static atomic_uint forks;
+static atomic_bool is_watched;
 static pthread_once_t forks_once = PTHREAD_ONCE_INIT;
 
 static void on_fork_child(void)
@@ -18,11 +20,14 @@ static void on_fork_child(void)
 static void forks_watch(void)
 {
 	(void)pthread_atfork(NULL, NULL, on_fork_child);
+	atomic_store_explicit(&is_watched, true, memory_order_release);
 }
 
 unsigned blx__forks(void)
 {
-	(void)pthread_once(&forks_once, forks_watch);
+	if (!atomic_load_explicit(&is_watched, memory_order_acquire)) {
+		(void)pthread_once(&forks_once, forks_watch);
+	}
 	return atomic_load_explicit(&forks, memory_order_relaxed);
 }
 
