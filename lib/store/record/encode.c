@@ -142,9 +142,13 @@ static int add_unknown(const struct blx__record *record, const void *from, json_
 json_t *blx__record_write(const struct blx__record *record, const void *from, blx_error *error)
 {
 	json_t *root = json_object();
-	int rv = root != NULL ? 0 : BLX_ENOMEM;
+	int rv = 0;
 	size_t i;
 
+	if (root == NULL) {
+		(void)blx__error_set(error, BLX_ENOMEM, "%s: out of memory", record->what);
+		return NULL;
+	}
 	for (i = 0; rv == 0 && i < record->count; i++) {
 		const struct blx__field *field = &record->fields[i];
 

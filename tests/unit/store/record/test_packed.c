@@ -163,3 +163,25 @@ Test(packed, a_plain_placement_must_be_utf8)
 	cr_assert_eq(
 		blx_record_create(BLX_RECORD_PLACEMENT, "n\xff", 2, &record, NULL), BLX_EINVAL);
 }
+
+static void *refuse(size_t size)
+{
+	return NULL;
+}
+
+Test(packed, a_struct_is_neither_wrapped_nor_dumped_without_memory)
+{
+	struct blx__placement placement = {.node = "n1"};
+	blx_record *record = NULL;
+	char *json = NULL;
+	int wrapped;
+	int dumped;
+
+	json_set_alloc_funcs(refuse, free);
+	wrapped = blx__record_wrap(BLX_RECORD_PLACEMENT, &placement, 0, &record, NULL);
+	dumped = blx__record_dump(BLX_RECORD_PLACEMENT, &placement, &json, NULL);
+	json_set_alloc_funcs(malloc, free);
+
+	cr_assert_eq(wrapped, BLX_ENOMEM);
+	cr_assert_eq(dumped, BLX_ENOMEM);
+}
