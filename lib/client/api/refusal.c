@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/api/refusal.h"
 
+#include "client/api/write.h"
 #include "store/record/label.h"
 
 #include <stdio.h>
@@ -14,13 +15,16 @@ static bool is_code_of_rule(int code)
 
 void blx__refusal_reword(blx_error *error, const char *path, const char *reason, size_t len)
 {
+	struct blx__response response = {.message = reason, .message_len = len};
 	const char *name = NULL;
 	const char *noun = blx__path_noun(path, &name);
 
 	if (error == NULL || len == 0 || blx_err_is_temporary(error->code)) {
 		return;
 	}
-	if (is_code_of_rule(error->code) && (noun != NULL || path == NULL)) {
+	response.code = error->code;
+	if (is_code_of_rule(error->code) && blx__is_of_rule(&response) &&
+		(noun != NULL || path == NULL)) {
 		(void)snprintf(error->message, sizeof error->message, "%.*s", (int)len, reason);
 	} else if (noun != NULL) {
 		(void)snprintf(error->message, sizeof error->message, "%s %.80s: %.*s", noun, name,

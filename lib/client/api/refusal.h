@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 /* Drops the operation from the message of a write to an object, or of a transaction (path NULL).
- * The member's reason, of len bytes, stands alone if the code is that of a rule. Otherwise it
+ * The member's reason, of len bytes, stands alone if a rule has worded it. Otherwise it
  * follows the object, if there is one. Does nothing for a temporary error. */
 void blx__refusal_reword(blx_error *error, const char *path, const char *reason, size_t len);
 

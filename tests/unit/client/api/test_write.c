@@ -376,6 +376,20 @@ Test(write, a_failure_names_the_path_and_keeps_its_outcome, .init = begin, .fini
 		error.message);
 }
 
+/* A session keeps only the code of a refusal, so the answer to a retry has no reason. */
+Test(write, a_refusal_without_a_reason_names_the_object, .init = begin, .fini = end)
+{
+	const char *plain = blx_strerror(BLX_EPERM);
+
+	fake.refusal = (struct blx__response){.code = BLX_EPERM,
+		.outcome = BLX_OUTCOME_NOT_APPLIED,
+		.message = plain,
+		.message_len = strlen(plain)};
+
+	cr_assert_eq(blx_delete(client, "/:services/web", NULL, NULL, &error), BLX_EPERM);
+	cr_assert_str_eq(error.message, "service web: permission denied");
+}
+
 static void on_unknown(int code, const blx_error *why, uint64_t revision, void *data)
 {
 	*(blx_error *)data = *why;
