@@ -24,10 +24,10 @@ LARGE = 16384  # bytes of a large value
 # What is counted with how many members, writers and idle watches, the size of a value, whether the
 # writers use a socket, and the least and the most that a put may cost.
 BOUNDS = [
-    ('instructions', 3, 64, 0, 256, False, 15000, 29000),
-    ('instructions', 1, 64, 0, 256, False, 6000, 9000),
-    ('instructions', 1, 64, 5000, 256, False, 6000, 10300),
-    ('instructions', 1, 64, 0, 256, True, 8000, 14000),
+    ('instructions', 3, 64, 0, 256, False, 13000, 23300),
+    ('instructions', 1, 64, 0, 256, False, 5000, 7500),
+    ('instructions', 1, 64, 5000, 256, False, 5000, 8900),
+    ('instructions', 1, 64, 0, 256, True, 7000, 11900),
     ('instructions', 1, 8, 0, LARGE, False, 30000, 110000),
     ('allocations', 1, 64, 0, 256, False, 0.05, 0.6),
     ('allocations', 1, 64, 0, 256, True, 0.05, 1),
