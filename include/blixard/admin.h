@@ -8,6 +8,7 @@
 
 #include <blixard/client.h>
 #include <blixard/error.h>
+#include <blixard/record.h>
 
 #include <stddef.h>
 #include <stdint.h>
@@ -81,6 +82,16 @@ BLX_API int blx_host_set(blx_client *client, const char *node, const char *chang
  */
 BLX_API int blx_service_patch(blx_client *client, const char *name, const char *expect,
 	const char *changes, uint32_t timeout_ms, uint64_t *ret_revision, blx_error *error);
+
+/*
+ * Checks whether a service or a VM is as wanted, and sets *ret_is. It is if its state is the wanted
+ * one, it does not fail its check, and its host is not silent. The record of a VM must also not say
+ * that the guest is paused. This is what the exit code of "svc status" and "vm status" says.
+ *
+ * The call does not block, and trusts the record: see blx_staleness_get() for the age of a local
+ * read. BLX_EINVAL: the record is of another kind.
+ */
+BLX_API int blx_service_is_as_wanted(const blx_record *record, int *ret_is, blx_error *error);
 
 /*
  * Removes a path and all below it, in transactions of 1000 keys. Use it where BLX_DELETE_TREE fails

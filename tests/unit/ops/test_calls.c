@@ -234,6 +234,40 @@ Test(calls, concurrent_patches_of_a_service_lose_no_field)
 	cr_assert(web_has("x0") && web_has("x1") && web_has("x2"));
 }
 
+/* Returns the answer, or a negative code. */
+static int is_as_wanted(int kind, const char *state, const char *reason)
+{
+	blx_record *record = NULL;
+	int is = -1;
+	int rv;
+
+	cr_assert_eq(blx_record_create(kind, NULL, 0, &record, NULL), 0);
+	if (state != NULL) {
+		cr_assert_eq(blx_record_set_text(record, "wanted", "Running", NULL), 0);
+		cr_assert_eq(blx_record_set_text(record, "state", state, NULL), 0);
+		cr_assert_eq(blx_record_set_text(record, "reason", reason, NULL), 0);
+	}
+	rv = blx_service_is_as_wanted(record, &is, &error);
+	blx_record_free(record);
+	return rv != 0 ? rv : is;
+}
+
+Test(calls, a_service_or_vm_is_as_wanted_only_in_that_state_and_without_a_fault)
+{
+	static const int kinds[] = {BLX_RECORD_SERVICE, BLX_RECORD_VM};
+
+	for (size_t i = 0; i < 2; i++) {
+		cr_assert_eq(is_as_wanted(kinds[i], "Running", "None"), 1);
+		cr_assert_eq(is_as_wanted(kinds[i], "Starting", "None"), 0);
+		cr_assert_eq(is_as_wanted(kinds[i], "Running", "CheckFailed"), 0);
+		cr_assert_eq(is_as_wanted(kinds[i], "Running", "NodeSilent"), 0);
+	}
+	cr_assert_eq(is_as_wanted(BLX_RECORD_VM, "Running", "GuestPaused"), 0);
+	cr_assert_eq(is_as_wanted(BLX_RECORD_SERVICE, "Running", "GuestPaused"), 1);
+	cr_assert_eq(is_as_wanted(BLX_RECORD_HOST, NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_service_is_as_wanted(NULL, &(int){0}, NULL), BLX_EINVAL);
+}
+
 Test(calls, a_subtree_is_removed_in_parts_and_its_neighbour_stays)
 {
 	blx_batch *batch = NULL;
