@@ -6,18 +6,22 @@
 #include "out.h"
 #include "ctx.h"
 #include "each.h"
+#include "nouns.h"
 #include "records.h"
 #include "run.h"
 #include "status.h"
-#include "stopper.h"
 #include "../lib/ops/base/utc.h"
 #include "verb.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #endif

@@ -1,32 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
 # The command sees the public headers only, and the inline functions of near.h, redact.h and utc.h.
-inc_cli = include_directories('.', '../lib/core/base/spelling', 'cluster', 'frame', 'kv', 'lease',
-  'node', 'region', 'shard', 'shell', 'svc', 'token', 'vm')
-cli_core = files('frame/exit.c', 'frame/opt.c',
-  'shell/words.c')
+inc_cli = include_directories('.', '../lib/core/base/spelling', 'cluster', 'frame', 'shell', 'svc')
+cli_core = files('frame/exit.c', 'frame/opt.c', 'frame/text.c', 'shell/words.c')
 
 completion_scripts = files('shell/blixard.bash', 'shell/blixard.zsh', 'shell/blixard.fish')
 cli_shell = [files(dep_edit.found() ? 'shell/editor.c' : 'shell/editor_none.c'),
   custom_target('completion', input: completion_scripts,
     output: 'completion.inc', command: [embed, '@INPUT@'], capture: true)]
 
-cli_verbs = files(
-  'acl/acl.c', 'apply/apply.c', 'apply/plan_print.c', 'bench/bench.c', 'cluster/cluster.c',
-  'cluster/cluster_make.c', 'cluster/status.c', 'config/settings.c', 'debug/debug.c', 'debug/timeline_show.c',
-  'debug/trace.c', 'deploy/deploy.c', 'deploy/deploy_status.c', 'frame/colour.c', 'frame/command.c',
-  'frame/ctx.c', 'frame/ctx_value.c', 'frame/fail.c', 'frame/help.c', 'frame/input.c', 'frame/out.c',
-  'frame/progress.c', 'frame/records.c', 'frame/run.c', 'frame/stale.c', 'frame/stopper.c', 'frame/suggest.c',
-  'frame/table.c', 'frame/verb.c', 'job/job.c', 'kv/kv_export.c', 'kv/kv_import.c', 'kv/kv_read.c',
-  'kv/kv_txn.c', 'kv/kv_write.c', 'lease/leases.c', 'lock/held.c', 'main.c', 'migrate/comeback.c',
-  'migrate/moves.c', 'node/dev.c', 'node/guard.c', 'node/node_list.c', 'node/node_run.c', 'node/nodes.c',
-  'place/place.c', 'place/reservation.c', 'pool/pools.c', 'region/region_diff.c', 'region/region_pairs.c',
-  'region/regions.c', 'secret/secrets.c', 'shard/shard_status.c', 'shard/shards.c', 'shell/complete.c',
-  'shell/completion.c', 'shell/offer.c', 'shell/shell.c', 'snapshot/snapshot.c', 'sql/sql.c',
-  'status/board.c', 'status/doctor.c', 'status/metrics.c', 'status/top.c', 'svc/constraints.c',
-  'svc/definition.c', 'svc/diff.c', 'svc/endpoints.c', 'svc/logs.c', 'svc/service_rm.c', 'svc/service_set.c',
-  'svc/services.c', 'svc/stay.c', 'svc/svc.c', 'svc/unknown.c', 'token/tokens.c', 'view/views.c',
-  'vm/console.c', 'vm/vm_define.c', 'vm/vm_hints.c', 'vm/vm_host.c', 'vm/vm_runner.c', 'vm/vm_upgrade.c',
-  'vm/vms.c', 'watch/changes.c', 'watch/events.c', 'watch/triggers.c', 'watch/watch.c', 'watch/why.c')
+cli_verbs = files('acl/acl.c', 'apply/apply.c', 'bench/bench.c', 'cluster/cluster.c', 'cluster/cluster_make.c',
+  'cluster/status.c', 'config/settings.c', 'debug/debug.c', 'debug/timeline_show.c', 'debug/trace.c',
+  'deploy/deploy.c', 'deploy/deploy_status.c', 'frame/colour.c', 'frame/command.c', 'frame/ctx.c',
+  'frame/ctx_value.c', 'frame/fail.c', 'frame/help.c', 'frame/input.c', 'frame/out.c', 'frame/progress.c',
+  'frame/records.c', 'frame/run.c', 'frame/stale.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/table.c',
+  'frame/verb.c', 'job/job.c', 'kv/kv_export.c', 'kv/kv_import.c', 'kv/kv_read.c', 'kv/kv_txn.c',
+  'kv/kv_write.c', 'lease/leases.c', 'lock/held.c', 'main.c', 'migrate/comeback.c', 'migrate/moves.c',
+  'node/dev.c', 'node/guard.c', 'node/node_list.c', 'node/node_run.c', 'node/nodes.c', 'place/place.c',
+  'place/reservation.c', 'pool/pools.c', 'region/region_diff.c', 'region/region_pairs.c', 'region/regions.c',
+  'secret/secrets.c', 'shard/shard_status.c', 'shard/shards.c', 'shell/complete.c', 'shell/completion.c',
+  'shell/offer.c', 'shell/shell.c', 'snapshot/snapshot.c', 'sql/sql.c', 'status/board.c', 'status/doctor.c',
+  'status/metrics.c', 'status/top.c', 'svc/constraints.c', 'svc/definition.c', 'svc/diff.c', 'svc/endpoints.c',
+  'svc/logs.c', 'svc/service_rm.c', 'svc/service_set.c', 'svc/services.c', 'svc/stay.c', 'svc/svc.c',
+  'svc/unknown.c', 'token/tokens.c', 'view/views.c', 'vm/console.c', 'vm/vm_define.c', 'vm/vm_hints.c',
+  'vm/vm_host.c', 'vm/vm_runner.c', 'vm/vm_upgrade.c', 'vm/vms.c', 'watch/events.c', 'watch/triggers.c',
+  'watch/watch.c', 'watch/why.c')
 
 cli_table = custom_target('verb-table', output: 'verb_table.c', capture: true,
   command: [python3, command_reader], depend_files: command_sources)

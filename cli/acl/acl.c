@@ -16,8 +16,6 @@ static const char *path_of(const struct ctx *ctx)
 	return ctx_format(ctx, DIRECTORY "/%s", name);
 }
 
-/* ---- set, rm ------------------------------------------------------------------------ */
-
 /* Returns the name of the right in lower case. The member judges other words. */
 static const char *right_of(const char *word)
 {
@@ -57,69 +55,29 @@ VERB(acl_rm, VERB_MEMBER)
 	return out_revision(ctx, path, ctx_delete(ctx, path));
 }
 
-/* ---- ls ----------------------------------------------------------------------------- */
-
-/* Returns the rule with its name; NULL: out of memory. */
-static json_t *rule_json(const blx_list_entry *entry)
-{
-	json_t *rule = json_loadb(entry->value, entry->value_len, 0, NULL);
-
-	if (!json_is_object(rule)) {
-		json_decref(rule);
-		rule = json_object(); /* written by an older member, which did not check it */
-	}
-	(void)json_object_set_new(rule, "name", out_json_text(entry->name));
-	return rule;
-}
-
-static void add_effect(struct out_table *table, const json_t *deny)
-{
-	out_table_add(table, json_is_true(deny) ? "deny" : "allow");
-}
-
 VERB(acl_ls, VERB_MEMBER)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
-		{"DOES", "deny", add_effect}, {"SUBJECT", "subject"},
-		{"RIGHTS", "rights", status_add_names}, {"PATTERN", "pattern"}, {0}};
-	const blx_list *list = ctx_list(ctx, DIRECTORY);
-	json_t *rules = json_array();
+		{"DOES", "[{?deny}deny|allow]"}, {"SUBJECT", "subject"}, {"RIGHTS", "[{rights}|-]"},
+		{"PATTERN", "pattern"}, {0}};
 
-	FOREACH_ENTRY (entry, list) {
-		rules = out_json_append(rules, rule_json(&entry));
-	}
-	return status_show_rows(ctx, rules, NULL, columns);
+	return status_show_rows(ctx, ctx_objects(ctx, DIRECTORY, "name"), NULL, columns);
 }
 
-/* ---- test --------------------------------------------------------------------------- */
-
-static int print_verdict(const struct ctx *ctx, const blx_acl_verdict *verdict)
+VERB(acl_test, VERB_MEMBER)
 {
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:b, s:s, s:o, s:b}", "allowed", verdict->allowed,
-					     "right", verdict->right, "rule",
-					     verdict->rule[0] != '\0' ? out_json_text(verdict->rule)
-								      : json_null(),
-					     "enabled", verdict->enabled));
-	}
-	printf("%s: ", verdict->allowed ? "allowed" : "denied");
-	if (verdict->rule[0] != '\0') {
-		out_printf("by rule %s", verdict->rule);
-	} else {
-		printf(verdict->allowed ? "administrators may do everything"
-					: "no rule allows \"%s\" there",
-			verdict->right);
-	}
-	printf("%s\n", verdict->enabled ? "" : " (the rules are not enabled: acl.enabled)");
-	return out_finish(ctx, EXIT_OK);
-}
-
-VERB(acl_test, VERB_CONNECTED)
-{
+	static const char line[] = "[{?allowed}allowed|denied]: "
+				   "[by rule {rule}"
+				   "|{?allowed}administrators may do everything"
+				   "|no rule allows \"{+right}\" there]"
+				   "[{!enabled} (the rules are not enabled: acl.enabled)]\n";
 	const char *const *words = ctx->args.words;
 	blx_acl_verdict verdict = BLX_ACL_VERDICT_INIT;
+	json_t *root;
 
-	must(ctx, blx_acl_test(ctx->client, words[0], right_of(words[1]), words[2], READ_OPTS(ctx),
-			  &verdict, ctx->error));
-	return exit_unless(print_verdict(ctx, &verdict), verdict.allowed);
+	CALL(ctx, blx_acl_test, words[0], right_of(words[1]), words[2], READ_OPTS(ctx), &verdict);
+	root = json_pack("{s:b, s:s, s:n, s:b}", "allowed", verdict.allowed, "right", verdict.right,
+		"rule", "enabled", verdict.enabled);
+	root = out_add_text(ctx, root, "rule", verdict.rule[0] != '\0' ? verdict.rule : NULL);
+	return exit_unless(out_say(ctx, root, line), verdict.allowed);
 }

@@ -1,7 +1,153 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* apply: applies the services, VMs and settings in files. dump: prints such a file. */
 #include "cli.h"
-#include "plan_print.h"
+#include "definition.h"
+
+/* Prints errors and warnings as compilers do. Returns the number of errors. */
+static size_t print_problems(const struct ctx *ctx, const json_t *problems)
+{
+	size_t errors = 0;
+
+	FOREACH_ITEM (problem, problems) {
+		hint_fill(ctx, problem, "[{+file}|blixard][:{line}]: {severity}: {message}");
+		errors += status_is(problem, "severity", "error");
+	}
+	return errors;
+}
+
+/* Returns whether the change leaves a gated unit behind. */
+static bool print_change(const json_t *change)
+{
+	bool adds = status_is(change, "action", "add");
+	bool removes = status_is(change, "action", "remove");
+	json_t *fields = json_object_get(change, "fields");
+
+	colour_set(stdout, adds ? COLOUR_GOOD : (removes ? COLOUR_BAD : COLOUR_WARN));
+	out_fill(change, "[{action=add}+|{action=remove}-|~] {kind} {name}");
+	colour_set(stdout, COLOUR_NONE);
+	if (status_is(change, "kind", "setting")) {
+		printf(": ");
+		diff_print_field(stdout, json_object_get(fields, "value"));
+		return false;
+	}
+	printf("\n");
+	diff_print_fields(stdout, fields);
+	return removes && !status_is(change, "kind", "deployment");
+}
+
+static void print_stopped(const json_t *plan)
+{
+	const json_t *changes = json_object_get(plan, "changes");
+	size_t applied = (size_t)status_integer(plan, "changes_applied");
+	size_t unknown = (size_t)status_integer(plan, "changes_unknown");
+	const json_t *next = json_array_get(changes, applied);
+
+	printf("applied %zu of %zu changes, which are listed above\n", applied,
+		json_array_size(changes));
+	if (unknown > 0) {
+		out_printf("the next %zu, from %s %s on, are either all applied or none of them\n",
+			unknown, status_text(next, "kind"), status_text(next, "name"));
+	}
+	printf("%zu are not applied; to apply the rest, run the command again without --plan\n",
+		json_array_size(changes) - applied - unknown);
+}
+
+static const char summary[] = "[{transactions=1}|{transactions} transactions: each service, VM and "
+			      "setting changes atomically, but the whole does not\n]"
+			      "[{!changes}no changes"
+			      "|applied {changes:count} change[{?changes.1}s] "
+			      "[{transactions=1}at|up to] revision {revision}"
+			      "|{changes:count} change[{?changes.1}s], not applied; to apply "
+			      "exactly this, use --plan [{plan}]]\n";
+
+static void print_plan(const struct ctx *ctx, const json_t *plan)
+{
+	const json_t *changes = json_object_get(plan, "changes");
+	size_t applied = (size_t)status_integer(plan, "changes_applied");
+	size_t count = json_array_size(changes);
+	bool has_stopped =
+		applied < count && applied + (size_t)status_integer(plan, "changes_unknown") > 0;
+	bool leaves_gates = false;
+
+	for (size_t i = 0; i < (has_stopped ? applied : count); i++) {
+		leaves_gates |= print_change(json_array_get(changes, i));
+	}
+	if (has_stopped) {
+		print_stopped(plan);
+	} else {
+		out_fill(plan, summary);
+	}
+	if (applied > 0 && leaves_gates) {
+		hint(ctx, "the units of pruned services and VMs stay gated; to give one back to "
+			  "the hosts: blixard svc release UNIT");
+	}
+}
+
+static void print_checked(const struct ctx *ctx, const json_t *plan)
+{
+	out_fill(plan, "no errors in {changes:count} definition[{?changes.1}s|{!changes}s]\n");
+}
+
+/* Turns the refusal of a dry run into warnings. Returns false if out of memory. */
+static bool excuse(json_t *problems, const blx_error *error)
+{
+	int rv = error->code == BLX_EREADONLY
+			 ? json_array_append_new(
+				   problems, json_pack("{s:s, s:n, s:n, s:s}", "severity", "error",
+						     "file", "line", "message", error->message))
+			 : 0;
+
+	for (size_t i = 0; rv == 0 && i < json_array_size(problems); i++) {
+		json_t *problem = json_array_get(problems, i);
+
+		if (status_is(problem, "severity", "error")) {
+			rv = json_object_update_new(
+				problem, json_pack("{s:s, s:s+}", "severity", "warning", "message",
+						 "the real run would be refused: ",
+						 status_text(problem, "message")));
+		}
+	}
+	return rv == 0;
+}
+
+/* Prints the problems, the result if there is one, and the error if it has a code. */
+static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *error)
+{
+	bool is_check = opt_flag(&ctx->args, "check");
+	bool is_strict = opt_flag(&ctx->args, "strict");
+	const char *text = blx_apply_result(apply);
+	json_t *result = text != NULL ? json_loads(text, 0, NULL) : NULL;
+	json_t *problems = result != NULL ? json_incref(json_object_get(result, "problems"))
+					  : json_loads(blx_apply_problems(apply), 0, NULL);
+	/* The reviewer of a plan often may only read, and someone else applies it. */
+	bool is_excused = result != NULL && opt_flag(&ctx->args, "dry-run") && !is_strict &&
+			  (error->code == BLX_EPERM || error->code == BLX_EREADONLY) &&
+			  excuse(problems, error);
+	size_t errors = print_problems(ctx, problems);
+	size_t warnings = json_array_size(problems) - errors;
+	int rv = EXIT_OK;
+
+	json_decref(problems);
+	if (text != NULL && (ctx->json || !is_check || error->code == 0)) {
+		rv = out_show(ctx, result, is_check ? print_checked : print_plan);
+	} else {
+		json_decref(result);
+	}
+	if (error->code == 0 || is_excused) {
+		return rv == EXIT_OK && is_strict && warnings > 0
+			       ? fail_with(ctx, BLX_EINVAL, "--strict allows no warnings")
+			       : rv;
+	}
+	if (errors == 0 || ctx->json) {
+		return fail(ctx, error);
+	}
+	hint(ctx, "blixard: apply: %s%s",
+		is_check ? "the files have errors" : "nothing was applied",
+		error->code == BLX_ENOENT ? "; each argument and each --file must be a file, a "
+					    "directory or -"
+					  : "");
+	return exit_code_of(error->code, error->outcome);
+}
 
 /* Keeps the first error in *first, and goes on to find those of the other files. */
 static void add_file(const struct ctx *ctx, blx_apply *apply, const char *name, blx_error *first)
@@ -32,15 +178,14 @@ static int job_run(blx_client *client, void *data, blx_error *error)
 /* A signal cancels the run, so that the command can still say which changes are applied. */
 static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 {
-	struct job job = {apply, BLX_APPLY_OPTS_INIT};
+	struct job job = {apply, {sizeof job.opts, .dry_run = opt_flag(&ctx->args, "dry-run"),
+					 .prune = opt_flag(&ctx->args, "prune"),
+					 .plan = opt_text(&ctx->args, "plan"),
+					 .atomic = opt_flag(&ctx->args, "atomic")}};
 
 	ctx_restart(ctx);
 	ctx_connect_stoppable(ctx);
 	job.opts.timeout_ms = ctx_left_ms(ctx);
-	job.opts.dry_run = opt_flag(&ctx->args, "dry-run");
-	job.opts.prune = opt_flag(&ctx->args, "prune");
-	job.opts.plan = opt_text(&ctx->args, "plan");
-	job.opts.atomic = opt_flag(&ctx->args, "atomic");
 	(void)stopper_run(ctx->client, job_run, &job, error);
 }
 
@@ -86,8 +231,6 @@ VERB(apply, VERB_MEMBER | VERB_LONG)
 		       : rv;
 }
 
-/* ---- dump ---- */
-
 VERB(dump, VERB_CONNECTED)
 {
 	blx_apply *apply = NULL;
@@ -98,6 +241,6 @@ VERB(dump, VERB_CONNECTED)
 		blx_apply_add_cluster(KEEP(ctx, apply), ctx->client, ctx_left_ms(ctx), ctx->error));
 	must(ctx, blx_apply_format(
 			  apply, ctx->json ? BLX_APPLY_JSON : BLX_APPLY_YAML, &text, ctx->error));
-	plan_print_problems(ctx, apply);
+	(void)print_problems(ctx, KEEP(ctx, json_loads(blx_apply_problems(apply), 0, NULL)));
 	return ctx->json ? out_json(ctx, json_loads(text, 0, NULL)) : fputs(text, stdout) < 0;
 }

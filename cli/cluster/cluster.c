@@ -2,42 +2,21 @@
 /* cluster status, members, transfer, promote, demote, remove, leave; node set-address,
  * rotate-key. */
 #include "cli.h"
-#include "regions.h"
-#include "shards.h"
-
-static void print_verdict(const json_t *member)
-{
-	out_printf("  %s %s", status_text(member, "name"), status_text(member, "text"));
-	if (json_is_string(json_object_get(member, "next"))) {
-		out_printf("; due to %s in %lld s", status_text(member, "next"),
-			((long long)status_number(member, "due_in_ms") + 999) / 1000);
-	}
-	printf("\n");
-}
-
-static void print_autopilot(const json_t *status)
-{
-	const json_t *pilot = json_object_get(status, "autopilot");
-	const json_t *members = json_object_get(pilot, "members");
-
-	if (pilot == NULL) {
-		return;
-	}
-	printf("\nautopilot: wants %lld voters%s\n", status_integer(pilot, "voters"),
-		json_is_array(members) ? "" : "; the status of the leader has its decisions");
-	FOREACH_ITEM (member, members) {
-		print_verdict(member);
-	}
-}
 
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	status_print_fields(status);
+	status_print_fields(status, NULL);
 	printf("\n");
 	status_print_members(ctx, status);
-	shards_print_summary(status);
+	out_fill(json_object_get(status, "shards"),
+		"[{?}\nshards: {#groups} groups, {#leaderless} without a leader; this member holds "
+		"{#replicas} and leads {#led}[{?moving}; slots are moving]\n]");
 	regions_print_summary(ctx, status);
-	print_autopilot(status);
+	out_fill(json_object_get(status, "autopilot"),
+		"[{?}\nautopilot: wants {#voters} voters[{+members:none}|; the status of the "
+		"leader has its decisions]\n]");
+	out_fill_each(json_object_get(json_object_get(status, "autopilot"), "members"),
+		"  {name} {text}[; due to {+next} in {#due_in_ms:s} s]\n");
 	status_print_stalls(ctx, status);
 }
 
@@ -58,7 +37,7 @@ VERB(cluster_members, VERB_CONNECTED)
 
 VERB(cluster_wait, VERB_CONNECTED | VERB_LONG | VERB_READY)
 {
-	return out_result(ctx, json_pack("{s:b}", "ready", 1), "ready\n");
+	return out_say(ctx, json_pack("{s:b}", "ready", 1), "ready\n");
 }
 
 /* ---- changes -------------------------------------------------------------------- */
@@ -117,22 +96,19 @@ VERB(cluster_remove, VERB_MEMBER)
 
 VERB(node_set_address, VERB_CONNECTED)
 {
-	must(ctx, blx_member_set_address(ctx->client, ctx->args.words[0], ctx->args.words[1],
-			  ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, blx_member_set_address, ctx->args.words[0], ctx->args.words[1], ctx_left_ms(ctx));
 	return print_changed(ctx);
 }
 
 VERB(node_rotate_key, VERB_CONNECTED | VERB_HERE)
 {
 	char pin[BLX_PIN_SIZE];
+	int rv;
 
-	must(ctx, blx_member_rotate_key(ctx->client, pin, ctx_left_or(ctx, 0), ctx->error));
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s}", "pin", pin));
-	}
-	printf("%s\n", pin);
+	CALL(ctx, blx_member_rotate_key, pin, ctx_left_or(ctx, 0));
+	rv = out_say(ctx, json_pack("{s:s}", "pin", pin), "{pin}\n");
 	hint(ctx, "the member uses this key now, and the previous one is refused");
-	return EXIT_OK;
+	return rv;
 }
 
 /* ---- leaving -------------------------------------------------------------------- */
@@ -158,7 +134,7 @@ VERB(cluster_leave, VERB_CONNECTED | VERB_HERE)
 
 	opts.drain_ms = opts.force ? 0 : arg_duration(ctx, "deadline", 1, 0);
 	progress_begin(ctx);
-	rv = blx_member_leave(ctx->client, &opts, ctx->error);
+	rv = TRY(ctx, blx_member_leave, &opts);
 	progress_end();
 	if (rv == BLX_ETIMEOUT && leaving.step == BLX_LEAVE_DRAIN) {
 		return fail_with(ctx, rv,

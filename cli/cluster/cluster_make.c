@@ -2,10 +2,8 @@
 /* cluster init, cluster join, node key, recover: they create a data directory, and need no running
  * member. */
 #include "cli.h"
-#include "tokens.h"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define CLUSTER_NAME "blixard"
 
@@ -14,13 +12,6 @@ static const char *cluster_name(const struct ctx *ctx)
 	const char *name = opt_text(&ctx->args, "cluster");
 
 	return name != NULL ? name : CLUSTER_NAME;
-}
-
-/* Returns the value of an option that must be given. */
-static const char *need(const struct ctx *ctx, const char *option)
-{
-	REFUSE_IF(ctx, !opt_flag(&ctx->args, option), "needs --%s", option);
-	return opt_text(&ctx->args, option);
 }
 
 static uint32_t transport_flags(const struct ctx *ctx)
@@ -81,34 +72,26 @@ static void hint_owner(const struct ctx *ctx, const char *data_dir)
 
 static int print_init(const struct ctx *ctx, const blx_init_opts *opts)
 {
-	if (ctx->json) {
-		return out_json(
-			ctx, json_pack("{s:s?, s:s?, s:o}", "name", opts->name, "cluster",
-				     opts->cluster, "data_dir", out_json_text(opts->data_dir)));
-	}
-	out_printf("initialised %s", opts->data_dir);
-	if (opts->name != NULL) {
-		out_printf(" as %s", opts->name);
-	}
-	if (opts->cluster != NULL) {
-		out_printf(" of %zu in cluster %s", opts->members_count, opts->cluster);
-	}
-	printf("\n");
+	json_t *root = json_pack("{s:s?, s:s?, s:o}", "name", opts->name, "cluster", opts->cluster,
+		"data_dir", out_json_text(opts->data_dir));
+	int rv = out_result(ctx, root, "initialised %s%s%s\n", opts->data_dir,
+		opts->name != NULL ? ctx_format(ctx, " as %s", opts->name) : "",
+		opts->cluster != NULL ? ctx_format(ctx, " of %zu in cluster %s",
+						opts->members_count, opts->cluster)
+				      : "");
+
 	hint_owner(ctx, opts->data_dir);
-	return EXIT_OK;
+	return rv;
 }
 
 static int init_bundles(struct ctx *ctx)
 {
-	blx_bundle_opts opts = BLX_BUNDLE_OPTS_INIT;
 	struct members all = members_read(ctx);
+	blx_bundle_opts opts = {sizeof opts, .dir = opt_text(&ctx->args, "bundle"),
+		.cluster = cluster_name(ctx), .members = all.members, .members_count = all.count,
+		.flags = transport_flags(ctx)};
 	int rv;
 
-	opts.dir = opt_text(&ctx->args, "bundle");
-	opts.cluster = cluster_name(ctx);
-	opts.members = all.members;
-	opts.members_count = all.count;
-	opts.flags = transport_flags(ctx);
 	must(ctx, blx_cluster_bundle(&opts, ctx->error));
 	rv = out_result(ctx,
 		json_pack("{s:n, s:s, s:o}", "name", "cluster", opts.cluster, "data_dir",
@@ -121,16 +104,14 @@ static int init_bundles(struct ctx *ctx)
 
 static int init_one(struct ctx *ctx)
 {
-	blx_init_opts opts = BLX_INIT_OPTS_INIT;
+	blx_init_opts opts = {sizeof opts, .data_dir = ctx_data_dir(ctx),
+		.name = opt_text(&ctx->args, "name"), .from = opt_text(&ctx->args, "from"),
+		.flags = transport_flags(ctx)};
 
-	opts.data_dir = ctx_data_dir(ctx);
-	opts.name = opt_text(&ctx->args, "name");
-	opts.from = opt_text(&ctx->args, "from");
-	opts.flags = transport_flags(ctx);
 	if (opts.from == NULL) {
 		struct members all = members_read(ctx);
 
-		opts.name = opts.name != NULL || all.count > 1 ? need(ctx, "name")
+		opts.name = opts.name != NULL || all.count > 1 ? arg_needed(ctx, "name", "")
 							       : all.members[0].name;
 		opts.cluster = cluster_name(ctx);
 		opts.members = all.members;
@@ -182,17 +163,6 @@ VERB(cluster_set_addresses, 0)
 
 /* ---- join --------------------------------------------------------------------- */
 
-/* A cluster sends its secret only over an encrypted connection. */
-static void hint_secret(const struct ctx *ctx, const char *data_dir)
-{
-	if (access(ctx_format(ctx, "%s/key.pem", data_dir), F_OK) != 0) {
-		hint(ctx,
-			"this member does not encrypt: copy the file \"secret\" from another "
-			"member to %s",
-			data_dir);
-	}
-}
-
 /* Returns the name that the token has given the member. NULL: the directory cannot be read. */
 static json_t *joined_name(const struct ctx *ctx, const char *data_dir)
 {
@@ -203,30 +173,34 @@ static json_t *joined_name(const struct ctx *ctx, const char *data_dir)
 
 static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 {
-	if (ctx->json) {
-		return out_json(
-			ctx, json_pack("{s:o*, s:s, s:o}", "name", joined_name(ctx, opts->data_dir),
-				     "role", "learner", "data_dir", out_json_text(opts->data_dir)));
-	}
-	out_printf("joined, in %s\n", opts->data_dir);
+	int rv = out_result(ctx,
+		json_pack("{s:o*, s:s, s:o}", "name", joined_name(ctx, opts->data_dir), "role",
+			"learner", "data_dir", out_json_text(opts->data_dir)),
+		"joined, in %s\n", opts->data_dir);
+
 	hint_owner(ctx, opts->data_dir);
-	hint_secret(ctx, opts->data_dir);
+	/* A cluster sends its secret only over an encrypted connection. */
+	if (access(ctx_format(ctx, "%s/key.pem", opts->data_dir), F_OK) != 0) {
+		hint(ctx,
+			"this member does not encrypt: copy the file \"secret\" from another "
+			"member to %s",
+			opts->data_dir);
+	}
 	hint(ctx, "next: blixard node run --data-dir %s", opts->data_dir);
-	return EXIT_OK;
+	return rv;
 }
 
 VERB(cluster_join, VERB_TIMEOUT)
 {
 	const char *name = opt_text(&ctx->args, "name");
-	blx_join_opts opts = BLX_JOIN_OPTS_INIT;
+	blx_join_opts opts = {sizeof opts, .data_dir = ctx_data_dir(ctx)};
 
 	/* With these options, anybody who reached a member of release 2efc159 could join it. */
 	REFUSE_IF(ctx, name != NULL || opt_flag(&ctx->args, "via"),
 		"a token replaces --name and --via; run \"blixard token create --name %.64s --role "
 		"learner\" at a member, and give its output to --token",
 		name != NULL ? name : "NAME");
-	opts.data_dir = ctx_data_dir(ctx);
-	opts.address = need(ctx, "address");
+	opts.address = arg_needed(ctx, "address", "");
 	opts.token = token_take(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
 	must(ctx, blx_cluster_join(&opts, ctx->error));
@@ -238,10 +212,9 @@ VERB(cluster_join, VERB_TIMEOUT)
 static int print_plan(const struct ctx *ctx, const char *plan, bool done)
 {
 	if (ctx->json) {
-		int rv = out_json(
-			ctx, json_pack("{s:o, s:b}", "plan", out_json_text(plan), "done", done));
-
-		return rv == EXIT_OK && !done ? EXIT_FAILED : rv;
+		return exit_unless(out_json(ctx, json_pack("{s:o, s:b}", "plan",
+							 out_json_text(plan), "done", done)),
+			done);
 	}
 	out_lines(stdout, plan);
 	if (done) {
@@ -254,26 +227,20 @@ static int print_plan(const struct ctx *ctx, const char *plan, bool done)
 
 static int recover_cluster(struct ctx *ctx)
 {
-	blx_recover_opts opts = BLX_RECOVER_OPTS_INIT;
-	const char *from[BLX_RECOVER_MORE_MAX + 2]; /* one too many, for the error of the library */
-	struct members all;
+	const char *from[BLX_RECOVER_MORE_MAX + 2] = {arg_needed(ctx, "from", "")};
+	const char *name = arg_needed(ctx, "name", "");
+	struct members all = members_read(ctx);
+	blx_recover_opts opts = {sizeof opts, .data_dir = ctx_data_dir(ctx), .name = name,
+		.cluster = cluster_name(ctx), .members = all.members, .members_count = all.count,
+		.more = from + 1, .accept_loss = opt_flag(&ctx->args, "accept-loss"),
+		.confirmed = opt_flag(&ctx->args, "i-understand"), .flags = transport_flags(ctx)};
 	char *plan = NULL;
 	int code;
 
-	(void)need(ctx, "from");
+	/* One too many, for the error of the library. */
 	opts.more_count = (uint32_t)opt_values(&ctx->args, "from", from, COUNT(from)) - 1;
 	opts.from = from[0];
-	opts.more = from + 1;
-	opts.accept_loss = opt_flag(&ctx->args, "accept-loss");
-	opts.data_dir = ctx_data_dir(ctx);
-	opts.name = need(ctx, "name");
-	opts.cluster = cluster_name(ctx);
-	all = members_read(ctx);
-	opts.members = all.members;
-	opts.members_count = all.count;
-	opts.confirmed = opt_flag(&ctx->args, "i-understand");
-	opts.flags = transport_flags(ctx) |
-		     (opt_flag(&ctx->args, "skip-damage") ? BLX_RECOVER_SKIP_DAMAGE : 0);
+	opts.flags |= opt_flag(&ctx->args, "skip-damage") ? BLX_RECOVER_SKIP_DAMAGE : 0;
 	code = blx_cluster_recover(&opts, &plan, ctx->error);
 	/* A directory in place of a file also gives BLX_EIO, and is no "disk error". */
 	(code == BLX_EIO ? must_locally : must)(ctx, code);

@@ -9,13 +9,9 @@
 
 json_t *status_parse(const struct ctx *ctx, const char *text)
 {
-	json_error_t error;
-	json_t *json = KEEP(ctx, json_loads(text, 0, &error));
+	json_t *json = KEEP(ctx, json_loads(text, 0, NULL));
 
-	if (!json_is_object(json)) {
-		quit(ctx, fail_with(ctx, BLX_EPROTO, "the answer is not a JSON object: %s",
-				  error.text));
-	}
+	must_have_memory(ctx, json != NULL, "read the answer");
 	return json;
 }
 
@@ -65,47 +61,32 @@ void status_print_members(const struct ctx *ctx, const json_t *status)
 
 	table.hides_last = true;
 	FOREACH_ITEM (member, json_object_get(status, "members")) {
-		const char *name = status_text(member, "name");
-		bool leads = name[0] != '\0' && status_is(status, "leader", name);
-		double trip_us = status_number(member, "round_trip_us");
+		bool leads = status_is(status, "leader", status_text(member, "name"));
 
-		out_table_addf(&table, "%s%s", name, leads ? "*" : "");
+		(void)out_table_fill(&table, member, leads ? "[{name}*]" : "{name}");
 		for (size_t i = 0; i < COUNT(keys); i++) {
-			status_add_cell(&table, json_object_get(member, keys[i]));
+			(void)out_table_fill(&table, member, keys[i]);
 		}
-		out_table_addf(&table, trip_us != 0 ? "%.1f ms" : "-", trip_us / 1000);
-		table.hides_last = table.hides_last && trip_us < FAR_US;
+		(void)out_table_fill(&table, member, "[{round_trip_us:ms1} ms|-]");
+		table.hides_last &= status_number(member, "round_trip_us") < FAR_US;
 	}
 	out_table_print(&table);
 }
 
-static void add_stall(struct out_table *table, const json_t *stall)
-{
-	char text[UTC_SIZE];
-
-	out_table_add(table, status_text(stall, "doing"));
-	status_add_cell(table, json_object_get(stall, "count"));
-	out_table_addf(table, "%.1f ms", status_number(stall, "longest_ms"));
-	out_table_add(table, blx__utc_text((int64_t)status_number(stall, "longest_at_ms"), text));
-	out_table_addf(table, "%.1f ms", status_number(stall, "longest_cpu_ms"));
-}
-
 void status_print_stalls(const struct ctx *ctx, const json_t *status)
 {
-	const char *first = ctx_format(ctx, "%s EVENT LOOP STALLS", status_text(status, "name"));
-	struct out_table table =
-		out_table_of(first, "OVER 1 MS", "LONGEST", "AT", "LONGEST CPU", NULL);
+	const struct status_column columns[] = {
+		{ctx_format(ctx, "%s EVENT LOOP STALLS", status_text(status, "name")), "{doing}"},
+		{"OVER 1 MS", "count"}, {"LONGEST", "{longest_ms:f1} ms"},
+		{"AT", "{longest_at_ms:utc}"}, {"LONGEST CPU", "{longest_cpu_ms:f1} ms"}, {0}};
+	json_t *shown = KEEP(ctx, json_array());
 	bool any = false;
 
 	FOREACH_ITEM (stall, json_object_get(status, "loop_stalls")) {
 		any = any || status_number(stall, "longest_ms") >= STALL_LONG_MS;
 		if (status_number(stall, "longest_ms") >= STALL_PART_MS) {
-			add_stall(&table, stall);
+			ctx_append_new(ctx, shown, json_incref(stall));
 		}
 	}
-	if (any) {
-		printf("\n");
-		out_table_print(&table);
-	}
-	out_table_discard(&table);
+	status_print_more(any ? shown : NULL, columns);
 }

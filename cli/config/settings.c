@@ -1,47 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* config get, set, unset, ls: the values below /:config. */
 #include "cli.h"
-#include "kv_read.h"
 
 #define DIRECTORY "/:config"
 
 /* A group may have its own list, with its number at the end of this name. */
 #define PREFER "leader.prefer"
 
-/* Returns a setting without a name after the last one. config may be NULL. */
-static blx_setting setting_at(const blx_config *config, size_t i)
+/* Returns a setting without a name if there is no such one. config may be NULL. */
+static blx_setting setting_of(const blx_config *config, const char *name)
 {
 	blx_setting setting = BLX_SETTING_INIT;
 
-	(void)blx_setting_at(config, i, &setting, NULL);
-	return setting;
-}
-
-static const char *settings_name(size_t i)
-{
-	return setting_at(NULL, i).name;
-}
-
-static size_t index_of(const char *name)
-{
-	size_t i = 0;
-
-	while (settings_name(i) != NULL && strcmp(settings_name(i), name) != 0) {
-		i++;
+	for (size_t i = 0; blx_setting_at(config, i, &setting, NULL) == 0; i++) {
+		if (strcmp(setting.name, name) == 0) {
+			return setting;
+		}
 	}
-	return i;
+	return (blx_setting)BLX_SETTING_INIT;
 }
 
 /* The lists of names follow the numbers, and have no default to show. */
-static bool is_number(size_t i)
+static bool is_number(blx_setting setting)
 {
-	return settings_name(i) != NULL && setting_at(NULL, i).kind != BLX_SETTING_NAMES;
+	return setting.name != NULL && setting.kind != BLX_SETTING_NAMES;
 }
 
 static const char *what_is(const char *name)
 {
-	return setting_at(
-		NULL, index_of(strncmp(name, PREFER, strlen(PREFER)) == 0 ? PREFER : name))
+	return setting_of(NULL, strncmp(name, PREFER, strlen(PREFER)) == 0 ? PREFER : name)
 		.description;
 }
 
@@ -50,42 +37,19 @@ static const char *what_is(const char *name)
 static const char *use_path(struct ctx *ctx)
 {
 	const char *name = ctx->args.words[0];
-	const char *path = ctx_format(ctx, DIRECTORY "/%s", name);
 
-	REFUSE_IF(ctx,
-		name[0] == '\0' || strchr(name, '/') != NULL || strlen(path) > BLX_PATH_LEN_MAX,
-		"\"%.80s\": a setting is a name without \"/\"", name);
-	ctx->args.words[0] = path;
+	ctx->args.words[0] = arg_path(ctx, DIRECTORY, "a setting is a name without \"/\"");
 	return name;
 }
 
 /* Formats the value as "config set" accepts it: 30s, 1500ms, 2. */
-static const char *effective_text(const struct ctx *ctx, const blx_config *config, size_t i)
+static const char *effective_text(const struct ctx *ctx, blx_setting setting)
 {
-	blx_setting setting = setting_at(config, i);
-
 	if (setting.kind != BLX_SETTING_DURATION) {
 		return ctx_format(ctx, "%" PRIu64, setting.value);
 	}
 	return setting.value % 1000 == 0 ? ctx_format(ctx, "%" PRIu64 "s", setting.value / 1000)
 					 : ctx_format(ctx, "%" PRIu64 "ms", setting.value);
-}
-
-/* The effective value, with the path and the revisions of the stored one. NULL: out of memory. */
-static json_t *setting_json(
-	const char *path, const char *effective, const blx_value *stored, const blx_read_info *info)
-{
-	json_t *root = json_pack("{s:s, s:s, s:b}", "name", path + sizeof DIRECTORY, "value",
-		effective, "set", stored != NULL);
-	json_t *more = stored != NULL ? kv_value_json(path, stored, info) : json_object();
-
-	(void)json_object_del(more, "value_base64");
-	if (json_object_update_missing(root, more) != 0) {
-		json_decref(root);
-		root = NULL;
-	}
-	json_decref(more);
-	return root;
 }
 
 /* Prints a hint for a name that no member acts on. A program may use it, or it is a typing error.
@@ -114,29 +78,32 @@ static int get_stored(struct ctx *ctx)
 /* Prints the effective value, also of a setting that is not set. */
 VERB(config_get, VERB_MEMBER)
 {
-	const char *path = ctx_format(ctx, DIRECTORY "/%s", ctx->args.words[0]);
+	const char *name = ctx->args.words[0];
+	const char *path = ctx_format(ctx, DIRECTORY "/%s", name);
 	blx_config config = BLX_CONFIG_INIT;
 	blx_read_info info = BLX_READ_INFO_INIT;
-	size_t i = index_of(ctx->args.words[0]);
 	blx_value *stored = NULL;
 	blx_read_opts opts;
+	json_t *root;
+	int rv;
 
-	if (!is_number(i)) {
+	if (!is_number(setting_of(NULL, name))) {
 		return get_stored(ctx);
 	}
 	opts = kv_get_begin(ctx);
-	must(ctx, blx_config_get(ctx->client, &opts, &config, ctx->error));
+	CALL(ctx, blx_config_get, &opts, &config);
 	(void)blx_get(ctx->client, path, NULL, &stored, &info, NULL); /* no value: not set */
 	KEEP(ctx, stored);
-	if (ctx->json) {
-		return out_json(
-			ctx, setting_json(path, effective_text(ctx, &config, i), stored, &info));
+	root = json_pack("{s:s, s:s, s:b}", "name", name, "value",
+		effective_text(ctx, setting_of(&config, name)), "set", stored != NULL);
+	if (stored != NULL) { /* with its path and revisions */
+		(void)json_object_update_missing(
+			root, KEEP(ctx, kv_value_json(path, stored, &info)));
+		(void)json_object_del(root, "value_base64");
 	}
-	out_printf("%s\n", effective_text(ctx, &config, i));
-	if (stored != NULL && opt_flag(&ctx->args, "rev-info")) {
-		kv_print_rev_info(stored, &info);
-	}
-	return EXIT_OK;
+	rv = out_say(ctx, json_incref(KEEP(ctx, root)), "{value}\n");
+	kv_hint_rev_info(ctx, root);
+	return rv;
 }
 
 /* Returns the value to store. */
@@ -175,58 +142,48 @@ VERB(config_unset, VERB_MEMBER)
 	return kv_rm(ctx);
 }
 
-/* ---- ls ---------------------------------------------------------------------- */
-
-static bool is_listed(const blx_list *list, const char *name)
-{
-	FOREACH_ENTRY (entry, list) {
-		if (strcmp(entry.name, name) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Adds a row, and name: {value, set}. Settings with and without a stored value have the same form.
- */
+/* Settings with and without a stored value have the same form. */
 static void add_setting(
-	struct out_table *table, json_t **root, const blx_list_entry *entry, bool is_set)
+	const struct ctx *ctx, json_t *root, const blx_list_entry *entry, bool is_set)
 {
-	const char *what = what_is(entry->name);
+	json_t *one = out_add_value(
+		ctx, json_pack("{s:b}", "set", is_set), entry->value, entry->value_len);
+	const char *name =
+		ctx->json ? json_string_value(KEEP(ctx, out_json_text(entry->name))) : entry->name;
 
-	out_table_add(table, entry->name);
-	out_table_add_bytes(table, entry->value, entry->value_len);
-	out_table_add(table, is_set ? "yes" : "no");
-	out_table_add(table, what != NULL ? what : "");
-	if (entry->has_value || !is_set) {
-		*root = out_json_add(*root, entry->name,
-			out_json_add_value(
-				json_pack("{s:b}", "set", is_set), entry->value, entry->value_len));
-	}
+	one = out_json_add_text(one, "meaning", ctx->json ? NULL : what_is(entry->name));
+	must_have_memory(
+		ctx, json_object_set_new_nocheck(root, name, one) == 0, "list the settings");
 }
 
 /* Prints the settings that are set, then the defaults of the others. */
 VERB(config_ls, VERB_MEMBER)
 {
+	static const struct status_column columns[] = {
+		{"NAME"}, {"VALUE", "{+value}"}, {"SET", "set"}, {"MEANING", "{meaning}"}, {0}};
 	const blx_list *list = ctx_list(ctx, DIRECTORY);
 	blx_config config = BLX_CONFIG_INIT;
-	struct out_table table;
-	json_t *root;
+	blx_setting setting = BLX_SETTING_INIT;
+	json_t *root = KEEP(ctx, json_object());
 
-	must(ctx, blx_config_get(ctx->client, READ_OPTS(ctx), &config, ctx->error));
-	table = out_table_of("NAME", "VALUE", "SET", "MEANING", NULL);
-	root = json_object();
+	CALL(ctx, blx_config_get, READ_OPTS(ctx), &config);
 	FOREACH_ENTRY (entry, list) {
-		add_setting(&table, &root, &entry, true);
+		add_setting(ctx, root, &entry, true);
 	}
-	for (size_t i = 0; is_number(i); i++) {
-		const char *text = effective_text(ctx, &config, i);
+	for (size_t i = 0; blx_setting_at(&config, i, &setting, NULL) == 0 && is_number(setting);
+		i++) {
+		const char *text = effective_text(ctx, setting);
 		blx_list_entry usual = {
-			.name = settings_name(i), .value = text, .value_len = strlen(text)};
+			.name = setting.name, .value = text, .value_len = strlen(text)};
 
-		if (!is_listed(list, usual.name)) {
-			add_setting(&table, &root, &usual, false);
+		if (json_object_get(root, usual.name) == NULL) {
+			add_setting(ctx, root, &usual, false);
 		}
 	}
-	return out_either(ctx, root, &table);
+	FOREACH_ENTRY (entry, list) {
+		if (ctx->json && !entry.has_value) { /* the table also shows directories */
+			(void)json_object_del(root, entry.name);
+		}
+	}
+	return status_show_rows(ctx, json_incref(root), NULL, columns);
 }

@@ -10,8 +10,8 @@ VERB(debug_rpc, VERB_CONNECTED)
 	void *answer = NULL;
 	size_t len = 0;
 
-	must(ctx, blx_call(ctx->client, ctx->args.words[0], ctx->args.words[1], text, strlen(text),
-			  &opts, &answer, &len, ctx->error));
+	CALL(ctx, blx_call, ctx->args.words[0], ctx->args.words[1], text, strlen(text), &opts,
+		&answer, &len);
 	KEEP(ctx, (char *)answer);
 	if (ctx->json) {
 		return out_json(ctx, out_json_add_value(json_object(), answer, len));

@@ -2,8 +2,6 @@
 /* debug timeline. */
 #include "cli.h"
 
-#include <limits.h>
-
 /* Only commas separate them, because the name of a directory may have blanks. */
 static void add_dirs(const struct ctx *ctx, blx_timeline *timeline, const char *from)
 {
@@ -21,14 +19,13 @@ static void add_dirs(const struct ctx *ctx, blx_timeline *timeline, const char *
 	}
 }
 
-static void add_time(struct out_table *table, const json_t *time_us)
+static void add_time(struct out_table *table, const json_t *event)
 {
-	char time[UTC_SIZE];
-
-	out_table_add(table, blx__utc_text(json_integer_value(time_us) / 1000, time));
+	out_table_add(
+		table, blx__utc_text(status_integer(event, "time_us") / 1000, (char[UTC_SIZE]){0}));
 }
 
-static const struct status_column columns[] = {{"TIME", "time_us", add_time}, {"MEMBER", "member"},
+static const struct status_column columns[] = {{"TIME", .add = add_time}, {"MEMBER", "member"},
 	{"LEVEL", "level"}, {"EVENT", "text"}, {0}};
 
 static void print(const struct ctx *ctx, blx_timeline *timeline)

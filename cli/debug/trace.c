@@ -17,20 +17,15 @@ static int put_again(const struct ctx *ctx, const char *path, const blx_write_op
 		blx_value_len(value), opts, NULL, ctx->error);
 }
 
-static void add_after(struct out_table *table, const json_t *after_us)
-{
-	out_table_addf(table, "%.3f ms", json_number_value(after_us) / 1000);
-}
-
 static void print(const struct ctx *ctx, const json_t *trace)
 {
-	static const struct status_column columns[] = {{"AFTER", "after_us", add_after},
+	static const struct status_column columns[] = {{"AFTER", "{after_us:ms3} ms"},
 		{"MEMBER", "member"}, {"STEP", "step"}, {"WHAT", "text"}, {0}};
 
 	FOREACH_FIELD (member, why, json_object_get(trace, "missing")) {
 		hint(ctx, "steps of %s are missing: %s", member, json_string_value(why));
 	}
-	printf("request %s\n", status_text(trace, "request"));
+	out_fill(trace, "request {request}\n");
 	status_print_rows(json_object_get(trace, "steps"), columns);
 }
 
@@ -46,18 +41,23 @@ static int show(const struct ctx *ctx, const char *id)
 	return rv;
 }
 
-/* value NULL: the present one. The steps of a write that got stuck show where it did. */
-static int trace_put(const struct ctx *ctx, const char *path, const struct input *value)
+/* The steps of a write that got stuck show where it did. */
+VERB(debug_trace, VERB_MEMBER)
 {
+	const char *path = ctx->args.words[1];
 	char id[BLX_REQUEST_SIZE] = "";
-	blx_write_opts opts = {.size = sizeof opts,
-		.timeout_ms = ctx_left_ms(ctx),
-		.flags = BLX_WRITE_TRACE,
-		.ret_request = id};
-	int rv = value != NULL ? blx_put(ctx->client, path, value->bytes, value->len, &opts, NULL,
-					 ctx->error)
-			       : put_again(ctx, path, &opts);
+	blx_write_opts opts = {sizeof opts, .flags = BLX_WRITE_TRACE, .ret_request = id};
+	struct input value;
+	int rv;
 
+	REFUSE_IF(ctx, strcmp(ctx->args.words[0], "put") != 0,
+		"\"%.40s\": only \"put\" can be traced", ctx->args.words[0]);
+	value = input_value(ctx, arg_word(ctx, 2, ""));
+	ctx_connect(ctx);
+	opts.timeout_ms = ctx_left_ms(ctx);
+	rv = ctx->args.words_count > 2
+		     ? TRY(ctx, blx_put, path, value.bytes, value.len, &opts, NULL)
+		     : put_again(ctx, path, &opts);
 	if (rv == 0) {
 		return show(ctx, id);
 	}
@@ -65,15 +65,4 @@ static int trace_put(const struct ctx *ctx, const char *path, const struct input
 		(void)show(ctx, id); /* the failure of the write decides the exit code */
 	}
 	return fail(ctx, ctx->error);
-}
-
-VERB(debug_trace, VERB_MEMBER)
-{
-	struct input value;
-
-	REFUSE_IF(ctx, strcmp(ctx->args.words[0], "put") != 0,
-		"\"%.40s\": only \"put\" can be traced", ctx->args.words[0]);
-	value = input_value(ctx, arg_word(ctx, 2, ""));
-	ctx_connect(ctx);
-	return trace_put(ctx, ctx->args.words[1], ctx->args.words_count > 2 ? &value : NULL);
 }

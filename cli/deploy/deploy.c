@@ -10,10 +10,7 @@
 
 static void wait_for(struct ctx *ctx, uint64_t version)
 {
-	progress_begin(ctx);
-	must(ctx, blx_deployment_wait(ctx->client, ctx->args.words[0], version,
-			  ctx_left_or(ctx, WAIT_MS), ctx->error));
-	progress_end();
+	CALL_SLOW(ctx, blx_deployment_wait, ctx->args.words[0], version, ctx_left_or(ctx, WAIT_MS));
 }
 
 VERB(deploy_wait, VERB_CONNECTED | VERB_LONG)
@@ -33,20 +30,17 @@ static int write_fields(
 {
 	const char *text = ctx_dump(ctx, fields);
 	uint64_t version = 0;
-	json_t *diff;
+	json_t *diff = KEEP(
+		ctx, CALL_JSON(ctx, call, ctx->args.words[0], text, ctx_left_ms(ctx), &version));
 
-	ctx_connect(ctx);
-	diff = KEEP(
-		ctx, must_answer(ctx, call(ctx->client, ctx->args.words[0], text, ctx_left_ms(ctx),
-					      &version, ctx->answer, ctx->error)));
 	if (heading != NULL && !ctx->json) {
 		(void)diff_done(ctx, heading, json_incref(diff));
 	}
 	if (opt_flag(&ctx->args, "wait")) {
 		wait_for(ctx, version);
 	}
-	return out_result(ctx,
-		json_pack("{s:I, s:O}", "version", (json_int_t)version, "changes", diff), "%s", "");
+	return out_say(
+		ctx, json_pack("{s:I, s:O}", "version", (json_int_t)version, "changes", diff), "");
 }
 
 /* The library parses the values. Takes and returns fields; NULL: out of memory. */
@@ -56,7 +50,7 @@ static json_t *add_own_options(const struct ctx *ctx, json_t *fields)
 		"healthy_for", "deadline", "shutdown_delay", "revert"};
 	json_t *update = json_object();
 
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+	for (size_t i = 0; i < COUNT(names); i++) {
 		update = out_json_add_text(
 			update, names[i], opt_text(&ctx->args, definition_option(ctx, names[i])));
 	}
@@ -73,7 +67,7 @@ VERB(deploy_define, VERB_MEMBER | VERB_LONG)
 	const blx_record *service;
 	json_t *fields;
 
-	REFUSE_IF(ctx, !opt_flag(&ctx->args, "copies"), "needs --copies N or --copies each-node");
+	(void)arg_needed(ctx, "copies", " N or --copies each-node");
 	service = definition_of_service(ctx);
 	ctx_connect(ctx);
 	unknown_warn(ctx, service);
@@ -124,8 +118,6 @@ VERB(deploy_rollback, VERB_MEMBER | VERB_LONG)
 {
 	uint64_t version = arg_number(ctx, "to", 1, INT64_MAX, 0);
 
-	ctx_connect(ctx);
-	must(ctx, blx_rollout_rollback(
-			  ctx->client, ctx->args.words[0], version, ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, blx_rollout_rollback, ctx->args.words[0], version, ctx_left_ms(ctx));
 	return wait_if_asked(ctx);
 }

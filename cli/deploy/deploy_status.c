@@ -6,19 +6,13 @@
 static json_t *read_status(struct ctx *ctx, struct stale *ret_stale)
 {
 	*ret_stale = stale_report(ctx, "/:deployments");
-	return must_answer(ctx, blx_deployment_status(ctx->client, arg_word(ctx, 0, NULL),
-					READ_OPTS(ctx), ctx->answer, ctx->error));
-}
-
-static void add_copies(struct out_table *table, const json_t *status)
-{
-	status_add_cell(table, json_object_get(json_object_get(status, "definition"), "copies"));
+	return CALL_JSON(ctx, blx_deployment_status, arg_word(ctx, 0, NULL), READ_OPTS(ctx));
 }
 
 VERB(deploy_ls, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
-		{"COPIES", NULL, add_copies}, {"READY", "ready"}, {"UPDATED", "updated"},
+		{"COPIES", "[{+definition.copies}|-]"}, {"READY", "ready"}, {"UPDATED", "updated"},
 		{"VERSION", "version"}, {"ROLLOUT", "rollout"}, {0}};
 	struct stale stale;
 	json_t *root = json_pack("{s:o}", "deployments", read_status(ctx, &stale));
@@ -26,35 +20,19 @@ VERB(deploy_ls, VERB_CONNECTED)
 	return status_show_rows(ctx, root, "deployments", columns);
 }
 
-static void add_ready(struct out_table *table, const json_t *copy)
-{
-	const char *ready = status_flag(copy, "ready") ? "yes" : "no";
-
-	out_table_add(table, status_flag(copy, "withdrawn") ? "withdrawn" : ready);
-}
-
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	static const struct status_column columns[] = {{"COPY", "name"},
-		{"NODE", "node", status_add_text}, {"VERSION", "version"}, {"STATE", "state"},
-		{"READY", NULL, add_ready}, {"DETAIL", "detail", status_add_text}, {0}};
-	const json_t *copies = json_object_get(status, "copies");
+	static const struct status_column fields[] = {{"rollout", "{rollout}"},
+		{"version", "{#version}"}, {"copies", "[{+definition.copies}|-]"},
+		{"ready", "{#ready}"}, {"waiting", "{detail}"}, {"last failure", "{failure}"}, {0}};
+	static const struct status_column columns[] = {{"COPY", "name"}, {"NODE", "{node}"},
+		{"VERSION", "version"}, {"STATE", "state"},
+		{"READY", "[{?withdrawn}withdrawn|{ready}|no]"}, {"DETAIL", "{detail}"}, {0}};
 	struct out_table table = {.columns = 2};
 
-	out_table_add_field(&table, "rollout", status_text(status, "rollout"));
-	out_table_add(&table, "version");
-	out_table_add_number(&table, (uint64_t)status_integer(status, "version"));
-	out_table_add(&table, "copies");
-	add_copies(&table, status);
-	out_table_add(&table, "ready");
-	out_table_add_number(&table, (uint64_t)status_integer(status, "ready"));
-	out_table_add_field(&table, "waiting", status_text(status, "detail"));
-	out_table_add_field(&table, "last failure", status_text(status, "failure"));
+	out_table_add_fields(&table, status, fields);
 	out_table_print(&table);
-	if (json_array_size(copies) > 0) {
-		printf("\n");
-		status_print_rows(copies, columns);
-	}
+	status_print_more(json_object_get(status, "copies"), columns);
 }
 
 VERB(deploy_status, VERB_CONNECTED)
@@ -66,20 +44,11 @@ VERB(deploy_status, VERB_CONNECTED)
 	return stale_exit_code(&stale, rv, status_flag(status, "settled"));
 }
 
-static void add_cause(struct out_table *table, const json_t *version)
-{
-	long long from = status_integer(version, "from");
-
-	out_table_addf(
-		table, from != 0 ? "%s (as %lld)" : "%s", status_text(version, "cause"), from);
-}
-
 VERB(deploy_history, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"VERSION", "version"},
-		{"CREATED", "created_at", status_add_text}, {"CAUSE", NULL, add_cause},
-		{"STATE", "state"}, {"SERVICE", "service", status_add_json},
-		{"DETAIL", "detail", status_add_text}, {0}};
+		{"CREATED", "{created_at}"}, {"CAUSE", "{cause}[ (as {from})]"}, {"STATE", "state"},
+		{"SERVICE", "{service:json}"}, {"DETAIL", "{detail}"}, {0}};
 	struct stale stale;
 	json_t *versions = json_object_get(KEEP(ctx, read_status(ctx, &stale)), "versions");
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli.h"
 
-#include <unistd.h>
-
 bool colour_is_terminal(FILE *to)
 {
 	const char *term = getenv("TERM");
@@ -34,19 +32,11 @@ void colour_print(FILE *to, enum colour colour, const char *text)
 
 enum colour colour_of_state(const char *state)
 {
-	static const struct {
-		const char *state;
-		enum colour colour;
-	} states[] = {{"Running", COLOUR_GOOD}, {"Healthy", COLOUR_GOOD}, {"Active", COLOUR_GOOD},
-		{"Starting", COLOUR_WARN}, {"Stopping", COLOUR_WARN}, {"Migrating", COLOUR_WARN},
-		{"Degraded", COLOUR_WARN}, {"Draining", COLOUR_WARN}, {"warning", COLOUR_WARN},
-		{"Failed", COLOUR_BAD}, {"RollingBack", COLOUR_BAD}, {"critical", COLOUR_BAD}};
-	size_t i;
-
-	for (i = 0; i < sizeof states / sizeof states[0]; i++) {
-		if (strcmp(states[i].state, state) == 0) {
-			return states[i].colour;
-		}
+	if (is_among(state, "Starting Stopping Migrating Degraded Draining warning")) {
+		return COLOUR_WARN;
 	}
-	return COLOUR_NONE;
+	if (is_among(state, "Failed RollingBack critical")) {
+		return COLOUR_BAD;
+	}
+	return is_among(state, "Running Healthy Active") ? COLOUR_GOOD : COLOUR_NONE;
 }

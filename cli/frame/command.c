@@ -9,30 +9,21 @@ struct line {
 	bool ended; /* "--" was seen */
 	bool help;
 	bool has_help_word; /* "help" stood before the noun */
-	int at;             /* the index of the word that was taken last */
 };
 
 static int take_option(struct line *line, int argc, char **argv, int *i)
 {
-	const struct opt *tables[3] = {verb_opts_common};
+	const struct verb *verb = line->ctx->verb;
+	const struct opt *tables[] = {verb != NULL ? verb->opts : NULL, verb_opts_common, NULL};
 	char fault[OPT_FAULT_SIZE];
-	const char *meant;
-	int rv;
+	int rv = opt_take(&line->ctx->args, argc, argv, i, tables + (verb == NULL), fault);
+	const char *meant = rv != 0 ? suggest_option(verb, argv[*i]) : NULL;
 
-	if (line->ctx->verb != NULL) {
-		tables[0] = line->ctx->verb->opts;
-		tables[1] = verb_opts_common;
-	}
-	rv = opt_take(&line->ctx->args, argc, argv, i, tables, fault);
-	if (rv == 0) {
-		return 0;
-	}
-	meant = suggest_option(line->ctx->verb, argv[*i]);
 	if (meant != NULL && (rv == OPT_UNKNOWN || strchr(argv[*i], '=') != NULL)) {
 		return fail_usage(
 			line->ctx, "unknown option %.100s; did you mean \"%s\"?", argv[*i], meant);
 	}
-	return fail_usage(line->ctx, "%s", fault);
+	return rv != 0 ? fail_usage(line->ctx, "%s", fault) : 0;
 }
 
 /* Reports an unknown noun, or an unknown verb of a noun, with a suggestion. */
@@ -74,11 +65,10 @@ static int take_word(struct line *line, const char *word, const char *next)
 
 static int read_line(struct line *line, int argc, char **argv)
 {
-	int i = line->at;
+	int i = 0;
 	int rv = 0;
 
 	while (rv == 0 && i < argc && !line->help) {
-		line->at = i;
 		if (!line->ended && strcmp(argv[i], "--") == 0) {
 			line->ended = true;
 			i++;
@@ -102,7 +92,7 @@ static int read_line(struct line *line, int argc, char **argv)
 static void check_line(const struct ctx *ctx)
 {
 	const struct verb *verb = ctx->verb;
-	const char *meant = suggest_arguments(verb);
+	const char *meant = suggest_option(verb, SUGGEST_ARGUMENT);
 
 	for (size_t i = 0; i < ctx->args.given_count; i++) {
 		REFUSE_IF(ctx, !verb_takes(verb, ctx->args.given[i].opt),
@@ -117,15 +107,10 @@ static void check_line(const struct ctx *ctx)
 /* Returns whether -o json is given anywhere, so that errors of the command line are JSON too. */
 static bool wants_json(int argc, char **argv)
 {
-	int i;
-
-	for (i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
-		if (strcmp(argv[i], "-ojson") == 0 || strcmp(argv[i], "-o=json") == 0 ||
-			strcmp(argv[i], "--output=json") == 0) {
-			return true;
-		}
-		if (i + 1 < argc && strcasecmp(argv[i + 1], "json") == 0 &&
-			(strcmp(argv[i], "-o") == 0 || strcmp(argv[i], "--output") == 0)) {
+	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+		if (is_among(argv[i], "-ojson -o=json --output=json") ||
+			(is_among(argv[i], "-o --output") && i + 1 < argc &&
+				strcasecmp(argv[i + 1], "json") == 0)) {
 			return true;
 		}
 	}
@@ -147,36 +132,23 @@ static int run_verb(struct ctx *ctx)
 	return verb->code->run != NULL ? verb->code->run(ctx) : out_done(ctx);
 }
 
-/* systemctl takes the name of the unit. */
-static void hint_unit(const struct ctx *ctx)
+/* The name of a service or VM was not found. */
+static void hint_name(const struct ctx *ctx, const char *name)
 {
-	const char *name = ctx->args.words_count > 0 ? ctx->args.words[0] : "";
+	blx_read_opts opts = {
+		.size = sizeof opts, .consistency = BLX_READ_LOCAL, .timeout_ms = ctx->timeout_ms};
 	const char *suffix = strrchr(name, '.');
+	char path[BLX_PATH_LEN_MAX + 1];
 
+	/* systemctl takes the name of the unit. */
 	if (strcmp(ctx->verb->noun, "svc") == 0 && strcmp(ctx->verb->words, "NAME") == 0 &&
 		suffix != NULL && strcmp(suffix, ".service") == 0) {
 		hint(ctx, "blixard: %s names a unit; did you mean the service \"%.*s\"?", name,
 			(int)(suffix - name), name);
 	}
-}
-
-/* A file has deployments among its services and VMs, but they have verbs of their own. */
-static void hint_deployment(const struct ctx *ctx)
-{
-	blx_read_opts opts = {
-		.size = sizeof opts, .consistency = BLX_READ_LOCAL, .timeout_ms = ctx->timeout_ms};
-	const char *noun = ctx->verb->noun;
-	char path[BLX_PATH_LEN_MAX + 1];
-	const char *name;
-
-	if (ctx->client == NULL || ctx->json || ctx->args.words_count == 0 ||
-		strncmp(ctx->verb->words, "NAME", 4) != 0 ||
-		(strcmp(noun, "svc") != 0 && strcmp(noun, "vm") != 0)) {
-		return;
-	}
-	name = ctx->args.words[0];
+	/* A file has deployments among its services and VMs, but they have verbs of their own. */
 	(void)snprintf(path, sizeof path, "/:deployments/%s", name);
-	if (ctx_probe(ctx, path, &opts) == 0) {
+	if (ctx->client != NULL && ctx_probe(ctx, path, &opts) == 0) {
 		hint(ctx,
 			"blixard: %s is a deployment; see \"blixard deploy status %s\", or name a "
 			"copy such as %s.1",
@@ -186,10 +158,9 @@ static void hint_deployment(const struct ctx *ctx)
 
 static int run(struct ctx *ctx, int argc, char **argv)
 {
-	struct line line = {.ctx = ctx, .at = 1};
-	int rv;
+	struct line line = {.ctx = ctx};
+	int rv = read_line(&line, argc - 1, argv + 1);
 
-	rv = read_line(&line, argc, argv);
 	if (rv != 0) {
 		return rv;
 	}
@@ -209,17 +180,16 @@ static int run(struct ctx *ctx, int argc, char **argv)
 		return EXIT_USAGE;
 	}
 	rv = run_protected(ctx, run_verb);
-	if (rv == EXIT_NOTFOUND) {
-		hint_unit(ctx);
-		hint_deployment(ctx);
+	if (rv == EXIT_NOTFOUND && !ctx->json && is_among(ctx->verb->noun, "svc vm") &&
+		strncmp(ctx->verb->words, "NAME", 4) == 0) {
+		hint_name(ctx, ctx->args.words[0]);
 	}
 	return rv;
 }
 
 VERB(version, 0)
 {
-	return out_result(
-		ctx, json_pack("{s:s}", "version", blx_version()), "blixard %s\n", blx_version());
+	return out_say(ctx, json_pack("{s:s}", "version", blx_version()), "blixard {version}\n");
 }
 
 int command_run(int argc, char **argv, blx_client *shared)
@@ -235,20 +205,6 @@ int command_run(int argc, char **argv, blx_client *shared)
 	return rv;
 }
 
-/* Returns the option that the word names, if that needs the next word as its value. */
-static const struct opt *wanting_value(const struct verb *verb, const char *word)
-{
-	const struct opt *tables[] = {verb != NULL ? verb->opts : NULL, verb_opts_common};
-	const struct opt *opt = NULL;
-	size_t i;
-
-	for (i = 0; opt == NULL && i < 2 && word[0] == '-' && word[1] != '\0'; i++) {
-		opt = word[1] == '-' ? opt_find(tables[i], word + 2, strlen(word + 2))
-				     : opt_find_letter(tables[i], word[2] == '\0' ? word[1] : 0);
-	}
-	return opt != NULL && opt->arg != NULL ? opt : NULL;
-}
-
 int command_glance(size_t count, char **words, struct glance *ret_glance)
 {
 	struct line line = {.ctx = &ret_glance->ctx};
@@ -257,12 +213,8 @@ int command_glance(size_t count, char **words, struct glance *ret_glance)
 	if (opt_args_init(&line.ctx->args, (int)count) != 0) {
 		return -1;
 	}
-	if (read_line(&line, (int)count, words) != 0) {
-		ret_glance->wanting = (size_t)line.at + 1 == count
-					      ? wanting_value(line.ctx->verb, words[line.at])
-					      : NULL;
-		ret_glance->is_wrong = ret_glance->wanting == NULL;
-	}
+	ret_glance->is_wrong =
+		read_line(&line, (int)count, words) != 0 && line.ctx->args.wanting == NULL;
 	ret_glance->ended = line.ended;
 	ret_glance->asks_help = line.help;
 	return 0;

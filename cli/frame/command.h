@@ -10,11 +10,10 @@ int command_run(int argc, char **argv, blx_client *shared);
 
 /* A command line that may be incomplete or wrong. */
 struct glance {
-	struct ctx ctx;            /* the noun, the verb and the arguments; prints no errors */
-	bool ended;                /* "--" was seen */
-	const struct opt *wanting; /* the last word is this option, without its value */
-	bool asks_help;            /* the verb would not run */
-	bool is_wrong;             /* the rest of the line was not read */
+	struct ctx ctx; /* the noun, the verb and the arguments; prints no errors */
+	bool ended;     /* "--" was seen */
+	bool asks_help; /* the verb would not run */
+	bool is_wrong;  /* the rest of the line was not read */
 };
 
 /* Reads the words, and runs nothing. Free it with ctx_finish(). Returns -1 if out of memory. */
@@ -41,7 +40,7 @@ bool suggest_command(
 /* Returns what does here what the option of another tool does there; NULL: no advice. verb may be
  * NULL. */
 const char *suggest_option(const struct verb *verb, const char *word);
-/* Likewise for an argument that the verb does not take. */
-const char *suggest_arguments(const struct verb *verb);
+/* In place of an option: an argument that the verb does not take, but other tools do. */
+#define SUGGEST_ARGUMENT "\t"
 
 #endif

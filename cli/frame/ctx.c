@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "dev.h"
 #include "cli.h"
 
 #include <poll.h>
 #include <time.h>
-#include <unistd.h>
 
 #define ADDRESS_SIZE   256
 #define ADDRESS_SCHEME "unix:"
@@ -124,15 +122,11 @@ static int address_of(const struct ctx *ctx, char address[ADDRESS_SIZE])
 		len = snprintf(address, ADDRESS_SIZE, "%s", ctx->socket);
 		return len < ADDRESS_SIZE ? 0 : fail_usage(ctx, "--socket: the list is too long");
 	}
-	if (ctx->socket[0] != '/' && getcwd(here, sizeof here) == NULL) {
-		return fail_usage(ctx, "--socket: the path is too long");
-	}
-	len = snprintf(address, ADDRESS_SIZE, ADDRESS_SCHEME "%s%s%s", here,
-		here[0] != '\0' ? "/" : "", ctx->socket);
-	if (len < 0 || len >= ADDRESS_SIZE) {
-		return fail_usage(ctx, "--socket: the path is too long");
-	}
-	return 0;
+	len = ctx->socket[0] == '/' || getcwd(here, sizeof here) != NULL
+		      ? snprintf(address, ADDRESS_SIZE, ADDRESS_SCHEME "%s%s%s", here,
+				here[0] != '\0' ? "/" : "", ctx->socket)
+		      : ADDRESS_SIZE;
+	return len < ADDRESS_SIZE ? 0 : fail_usage(ctx, "--socket: the path is too long");
 }
 
 static int fail_connect(const struct ctx *ctx, const blx_error *error)
@@ -153,17 +147,14 @@ static int fail_connect(const struct ctx *ctx, const blx_error *error)
 	return rv;
 }
 
-blx_client_opts ctx_client_opts(const struct ctx *ctx)
+static blx_client_opts ctx_client_opts(const struct ctx *ctx)
 {
-	blx_client_opts opts = BLX_CLIENT_OPTS_INIT;
-
-	opts.connect_timeout_ms = ctx_left_ms(ctx);
-	opts.writes_max = ctx->writes_max;
-	opts.credentials = ctx->credentials;
-	opts.other_credentials = opt_text(&ctx->args, "other-credentials");
-	opts.zone = text_or(opt_text(&ctx->args, "zone"), text_or(getenv("BLIXARD_ZONE"), NULL));
-	opts.only_address = ctx->verb != NULL && (ctx->verb->code->flags & VERB_HERE) != 0;
-	return opts;
+	return (blx_client_opts){sizeof(blx_client_opts), .connect_timeout_ms = ctx_left_ms(ctx),
+		.writes_max = ctx->writes_max, .credentials = ctx->credentials,
+		.other_credentials = opt_text(&ctx->args, "other-credentials"),
+		.zone = text_or(
+			opt_text(&ctx->args, "zone"), text_or(getenv("BLIXARD_ZONE"), NULL)),
+		.only_address = ctx->verb != NULL && (ctx->verb->code->flags & VERB_HERE) != 0};
 }
 
 /* The time between two attempts to connect. */
@@ -172,60 +163,54 @@ blx_client_opts ctx_client_opts(const struct ctx *ctx)
 /* On a busy host, an attempt with less time may time out although nobody listens. */
 #define ATTEMPT_MS 1000
 
-/* Retries while no process listens at the address, within the rest of the timeout. */
-static int wait_connected(
-	const struct ctx *ctx, const char *address, blx_client **ret_client, blx_error *error)
+/* With waits, retries while no process listens at the address, within the rest of the timeout. */
+static int open_client(struct ctx *ctx, const char *address, bool waits, blx_error *error)
 {
 	blx_error before = BLX_ERROR_INIT;
 
-	for (;;) {
+	for (ctx->client = ctx->shared; ctx->client == NULL; (void)poll(NULL, 0, RETRY_MS)) {
 		blx_client_opts opts = ctx_client_opts(ctx);
-		int rv = blx_client_open(address, &opts, ret_client, error);
+		int rv = blx_client_open(ctx->socket != ctx->credentials ? address : NULL, &opts,
+			&ctx->client, error);
 
 		if (rv == BLX_ETIMEOUT && before.code != 0 &&
 			opts.connect_timeout_ms < ATTEMPT_MS) {
 			*error = before; /* it has the cause */
 			return before.code;
 		}
-		if (!blx_err_is_temporary(rv) || ctx_left_ms(ctx) <= RETRY_MS) {
+		if (!waits || !blx_err_is_temporary(rv) || ctx_left_ms(ctx) <= RETRY_MS) {
 			return rv;
 		}
 		before = *error;
-		(void)poll(NULL, 0, RETRY_MS);
 	}
+	return 0;
 }
 
 void ctx_connect(struct ctx *ctx)
 {
-	blx_client_opts opts = ctx_client_opts(ctx);
-	char text[ADDRESS_SIZE];
-	const char *address = ctx->socket != ctx->credentials ? text : NULL;
 	bool waits =
 		opt_flag(&ctx->args, "wait-ready") || (ctx->verb->code->flags & VERB_READY) != 0;
-	blx_client *client = ctx->shared;
+	char address[ADDRESS_SIZE];
 
 	if (ctx->client != NULL) {
 		return;
 	}
-	if (address != NULL && address_of(ctx, text) != 0) {
+	if (ctx->socket != ctx->credentials && address_of(ctx, address) != 0) {
 		quit(ctx, EXIT_USAGE);
 	}
-	REFUSE_IF(ctx, address == NULL && (ctx->verb->code->flags & VERB_HERE) != 0,
+	REFUSE_IF(ctx, ctx->socket == ctx->credentials && (ctx->verb->code->flags & VERB_HERE) != 0,
 		"which member? Name it with --socket tls://HOST:PORT");
-	if (client == NULL && (waits ? wait_connected(ctx, address, &client, ctx->error)
-				     : blx_client_open(address, &opts, &client, ctx->error)) != 0) {
+	if (open_client(ctx, address, waits, ctx->error) != 0) {
 		quit(ctx, fail_connect(ctx, ctx->error));
 	}
-	ctx->client = client;
 	if (waits) {
-		must(ctx, blx_ready_wait(client, ctx_left_ms(ctx), ctx->error));
+		must(ctx, blx_ready_wait(ctx->client, ctx_left_ms(ctx), ctx->error));
 	}
 }
 
 void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
 {
 	char address[ADDRESS_SIZE];
-	blx_client_opts opts;
 
 	if (opt_flag(&ctx->args, "dev") && dev_is_foreign()) {
 		return;
@@ -233,11 +218,8 @@ void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
 	ctx->timeout_ms = timeout_ms;
 	ctx_restart(ctx);
 	take_address(ctx);
-	opts = ctx_client_opts(ctx);
-	ctx->client = ctx->shared;
-	if (ctx->client == NULL && address_of(ctx, address) == 0) {
-		(void)blx_client_open(ctx->socket != ctx->credentials ? address : NULL, &opts,
-			&ctx->client, NULL);
+	if (ctx->shared != NULL || address_of(ctx, address) == 0) {
+		(void)open_client(ctx, address, false, &(blx_error)BLX_ERROR_INIT);
 	}
 }
 
@@ -256,8 +238,7 @@ uint64_t ctx_put(struct ctx *ctx, const char *path, const void *value, size_t le
 {
 	uint64_t revision = 0;
 
-	ctx_connect(ctx);
-	must(ctx, blx_put(ctx->client, path, value, len, WRITE_OPTS(ctx), &revision, ctx->error));
+	CALL(ctx, blx_put, path, value, len, WRITE_OPTS(ctx), &revision);
 	return revision;
 }
 
@@ -265,15 +246,13 @@ uint64_t ctx_delete(struct ctx *ctx, const char *path)
 {
 	uint64_t revision = 0;
 
-	ctx_connect(ctx);
-	must(ctx, blx_delete(ctx->client, path, WRITE_OPTS(ctx), &revision, ctx->error));
+	CALL(ctx, blx_delete, path, WRITE_OPTS(ctx), &revision);
 	return revision;
 }
 
 void ctx_call(struct ctx *ctx, verb_call call)
 {
-	ctx_connect(ctx);
-	must(ctx, call(ctx->client, arg_word(ctx, 0, NULL), ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, call, arg_word(ctx, 0, NULL), ctx_left_ms(ctx));
 }
 
 int ctx_probe(const struct ctx *ctx, const char *path, const blx_read_opts *opts)
@@ -305,24 +284,34 @@ blx_list *ctx_list(struct ctx *ctx, const char *path)
 	return KEEP(ctx, list);
 }
 
+json_t *ctx_objects(struct ctx *ctx, const char *path, const char *key)
+{
+	const blx_list *list = ctx_list(ctx, path);
+	json_t *all = json_array();
+
+	FOREACH_ENTRY (entry, list) {
+		json_t *stored = KEEP(ctx, json_loadb(entry.value, entry.value_len, 0, NULL));
+		json_t *one = json_is_object(stored) ? json_incref(stored) : json_object();
+
+		one = ctx->json ? one : out_json_add_number(one, "revision", entry.revision);
+		all = out_json_append(all, out_json_add_text(one, key, entry.name));
+	}
+	return all;
+}
+
 /* After a write through a follower, the next command there must read that write. This limits the
  * wait for a follower that lags behind. */
 #define APPLIED_MS 1000
 
-static void wait_applied(blx_client *client)
-{
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-
-	opts.timeout_ms = APPLIED_MS;
-	opts.consistency = BLX_READ_OWN_WRITES;
-	(void)blx_barrier(client, &opts, NULL); /* the write has succeeded in any case */
-}
-
 void ctx_finish(struct ctx *ctx)
 {
+	blx_read_opts opts = {
+		sizeof opts, .timeout_ms = APPLIED_MS, .consistency = BLX_READ_OWN_WRITES};
+
 	progress_end();
 	if (ctx->client != NULL && !ctx->is_quiet && blx_client_written(ctx->client) > 0) {
-		wait_applied(ctx->client);
+		(void)blx_barrier(
+			ctx->client, &opts, NULL); /* the write has succeeded in any case */
 	}
 	if (ctx->client != ctx->shared) {
 		blx_client_free(ctx->client);

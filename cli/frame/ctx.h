@@ -40,14 +40,12 @@ struct ctx {
 void ctx_settle(struct ctx *ctx);
 /* Restarts the timeout, after a wait that it does not cover. */
 void ctx_restart(struct ctx *ctx);
-/* Returns the options for a connection, with the time left. */
-blx_client_opts ctx_client_opts(const struct ctx *ctx);
 /* Connects to the member, unless it is connected. */
 void ctx_connect(struct ctx *ctx);
 /* Connects for a line that is not run, within a timeout of its own. Prints nothing. The client
  * stays NULL if that fails. */
 void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms);
-/* ctx_connect() for a verb that cleans up after a signal (stopper.h). */
+/* ctx_connect() for a verb that cleans up after a signal (run.h). */
 void ctx_connect_stoppable(struct ctx *ctx);
 
 /* Returns BLX_READ_LINEARIZABLE with --consistent, and otherwise BLX_READ_LOCAL. */
@@ -67,6 +65,9 @@ uint64_t ctx_delete(struct ctx *ctx, const char *path);
 void ctx_call(struct ctx *ctx, verb_call call);
 /* Connects and lists the children of a path; with --consistent by a linearizable read. */
 blx_list *ctx_list(struct ctx *ctx, const char *path);
+/* Returns these children as JSON objects, each with its name under that key. A value that is no
+ * object counts as an empty one. For a table they also have "revision". NULL: out of memory. */
+json_t *ctx_objects(struct ctx *ctx, const char *path, const char *key);
 /* Returns the code of blx_get(), and does not quit. */
 int ctx_probe(const struct ctx *ctx, const char *path, const blx_read_opts *opts);
 /* Reads a record. NULL: ctx->error says why. */
@@ -87,6 +88,10 @@ const char *ctx_data_dir(const struct ctx *ctx);
 
 /* Returns argument number i, or usual if there are fewer. */
 const char *arg_word(const struct ctx *ctx, size_t i, const char *usual);
+/* Returns the value of an option that must be given. argument follows its name in the message. */
+const char *arg_needed(const struct ctx *ctx, const char *option, const char *argument);
+/* Returns the child of a directory that the first argument names. rule says what a name is. */
+const char *arg_path(const struct ctx *ctx, const char *directory, const char *rule);
 /* Refuses the two options together. */
 void arg_exclude(const struct ctx *ctx, const char *one, const char *other);
 
@@ -132,6 +137,8 @@ __attribute__((format(printf, 3, 4))) int fail_with(
 	const struct ctx *ctx, int code, const char *format, ...);
 /* Prints a line on standard error. Prints nothing with JSON. */
 __attribute__((format(printf, 2, 3))) void hint(const struct ctx *ctx, const char *format, ...);
+/* The same from a template (text.h), unless that gives no text. */
+void hint_fill(const struct ctx *ctx, const json_t *value, const char *template);
 /* Warns if the age of an answer is unknown. */
 void hint_age(const struct ctx *ctx, uint64_t age_ms);
 

@@ -7,6 +7,23 @@ const char *arg_word(const struct ctx *ctx, size_t i, const char *usual)
 	return i < ctx->args.words_count ? ctx->args.words[i] : usual;
 }
 
+const char *arg_needed(const struct ctx *ctx, const char *option, const char *argument)
+{
+	REFUSE_IF(ctx, !opt_flag(&ctx->args, option), "needs --%s%s", option, argument);
+	return opt_text(&ctx->args, option);
+}
+
+const char *arg_path(const struct ctx *ctx, const char *directory, const char *rule)
+{
+	const char *name = ctx->args.words[0];
+	const char *path = ctx_format(ctx, "%s/%s", directory, name);
+
+	REFUSE_IF(ctx,
+		name[0] == '\0' || strchr(name, '/') != NULL || strlen(path) > BLX_PATH_LEN_MAX,
+		"\"%.80s\": %s", name, rule);
+	return path;
+}
+
 void arg_exclude(const struct ctx *ctx, const char *one, const char *other)
 {
 	REFUSE_IF(ctx, opt_flag(&ctx->args, one) && opt_flag(&ctx->args, other),

@@ -3,65 +3,37 @@
 #include "cli.h"
 #include "../../lib/core/base/redact.h"
 
-#include <stdarg.h>
-
 /* The command's own messages may quote one of the library, and paths. */
 #define MESSAGE_SIZE (2 * 4096 + 2 * BLX_ERROR_MESSAGE_SIZE)
 
 /* The limit of one line. Longer text is cut. */
 #define HINT_SIZE 2048
 
-/* The limit of remembered parts: those of the message and of its prefix. */
-#define SAID_MAX 24
-
-static const char *outcome_name(int outcome)
-{
-	return outcome == BLX_OUTCOME_NOT_APPLIED
-		       ? "not-applied"
-		       : (outcome == BLX_OUTCOME_UNKNOWN ? "unknown" : "none");
-}
-
-static const char *outcome_note(int outcome)
-{
-	return outcome == BLX_OUTCOME_NOT_APPLIED
-		       ? " (not applied)"
-		       : (outcome == BLX_OUTCOME_UNKNOWN ? " (may have been applied)" : "");
-}
+/* In JSON, and after a message. */
+static const char *const outcomes[][2] = {[BLX_OUTCOME_NONE] = {"none", ""},
+	[BLX_OUTCOME_NOT_APPLIED] = {"not-applied", " (not applied)"},
+	[BLX_OUTCOME_UNKNOWN] = {"unknown", " (may have been applied)"}};
 
 /* ---- each thing once ------------------------------------------------------- */
 
 /* The library's messages name their object, and so does the command. A message is split at ": ",
- * and parts that were already printed are skipped. */
-struct said {
-	char both[128]; /* "VERB OBJECT", as the library writes it */
-	const char *parts[SAID_MAX];
-	size_t lens[SAID_MAX];
-	size_t count;
-};
-
-/* A part in quotes equals the same part without them. */
-static bool was_said(const struct said *said, const char *part, size_t len)
+ * and parts that were already printed are skipped. "said" is the set of these parts. */
+static void remember(json_t *said, const char *part)
 {
-	size_t i;
-
-	if (len > 2 && part[0] == '"' && part[len - 1] == '"') {
-		part++;
-		len -= 2;
+	if (part != NULL && part[0] != '\0') {
+		(void)json_object_set_nocheck(said, part, json_true());
 	}
-	for (i = 0; i < said->count; i++) {
-		if (said->lens[i] == len && memcmp(said->parts[i], part, len) == 0) {
-			return true;
-		}
-	}
-	return false;
 }
 
-static void remember(struct said *said, const char *part, size_t len)
+/* A part in quotes equals the same part without them. */
+static bool was_said(const json_t *said, const char *part)
 {
-	if (said->count < SAID_MAX && len > 0) {
-		said->parts[said->count] = part;
-		said->lens[said->count++] = len;
-	}
+	int len = (int)strlen(part);
+	int quoted = len > 2 && part[0] == '"' && part[len - 1] == '"';
+	char bare[MESSAGE_SIZE];
+
+	(void)snprintf(bare, sizeof bare, "%.*s", len - 2 * quoted, part + quoted);
+	return json_object_get(said, bare) != NULL;
 }
 
 /* Returns whether the first argument alone is what the verb is about. */
@@ -74,64 +46,44 @@ static bool has_object(const struct ctx *ctx)
 }
 
 /* Prints the prefix "kv put /x: ", as far as the verb and its object are known. */
-static void print_where(const struct ctx *ctx, struct said *said, FILE *to)
+static void print_where(const struct ctx *ctx, json_t *said)
 {
 	const struct verb *verb = ctx->verb;
+	char object[MESSAGE_SIZE];
 
-	if (verb == NULL) {
-		return;
-	}
-	fprintf(to, "%s", VERB_TITLE(verb));
-	remember(said, verb->noun, strlen(verb->noun));
-	if (verb->name != NULL) {
-		remember(said, verb->name, strlen(verb->name));
-	}
+	(void)fputs(VERB_TITLE(verb), stderr);
+	remember(said, verb->noun);
+	remember(said, verb->name);
 	if (has_object(ctx)) {
-		char object[MESSAGE_SIZE];
-
-		(void)snprintf(object, sizeof object, "%s", ctx->args.words[0]);
-		fprintf(to, " ");
-		blx__redact_tokens(object);
-		out_text(to, object);
-		remember(said, ctx->args.words[0], strlen(ctx->args.words[0]));
-		if (verb->name != NULL &&
-			(size_t)snprintf(said->both, sizeof said->both, "%s %s", verb->name,
-				ctx->args.words[0]) < sizeof said->both) {
-			remember(said, said->both, strlen(said->both));
+		remember(said, ctx->args.words[0]);
+		if (verb->name != NULL) { /* "VERB OBJECT", as the library writes it */
+			(void)snprintf(object, 128 + 1, "%s %s", verb->name, ctx->args.words[0]);
+			remember(said, strlen(object) < 128 ? object : NULL);
 		}
+		(void)snprintf(object, sizeof object, " %s", ctx->args.words[0]);
+		blx__redact_tokens(object);
+		out_text(stderr, object);
 	}
-	fprintf(to, ": ");
+	fprintf(stderr, ": ");
 }
 
-static void print_program(void)
-{
-	progress_end();
-	colour_print(stderr, COLOUR_BAD, "blixard:");
-	fprintf(stderr, " ");
-}
-
-static size_t part_len(const char *text)
-{
-	const char *end = strstr(text, ": ");
-
-	return end != NULL ? (size_t)(end - text) : strlen(text);
-}
-
-static void print_once(struct said *said, const char *message, FILE *to)
+/* Splits the text in place. */
+static void print_once(json_t *said, char *text)
 {
 	const char *between = "";
 
-	while (message[0] != '\0') {
-		size_t len = part_len(message);
+	for (char *part = text, *next; part[0] != '\0'; part = next) {
+		char *end = strstr(part, ": ");
 
-		if (!was_said(said, message, len)) {
-			fprintf(to, "%s", between);
-			out_printable(to, message, len);
-			remember(said, message, len);
+		end = end != NULL ? end : strchr(part, '\0');
+		next = *end != '\0' ? end + 2 : end;
+		*end = '\0';
+		if (!was_said(said, part)) {
+			(void)fputs(between, stderr);
+			out_text(stderr, part);
+			remember(said, part);
 			between = ": ";
 		}
-		message += len;
-		message += message[0] != '\0' ? 2 : 0;
 	}
 }
 
@@ -139,7 +91,7 @@ static void print_json(const blx_error *error, const char *message, const blx_va
 {
 	json_t *root = json_pack("{s:i, s:s, s:o, s:s, s:I}", "code", error->code, "name",
 		blx_err_name(error->code), "message", out_json_text(message), "outcome",
-		outcome_name(error->outcome), "revision", (json_int_t)error->revision);
+		outcomes[error->outcome][0], "revision", (json_int_t)error->revision);
 	char *text;
 
 	if (met != NULL) {
@@ -188,21 +140,27 @@ static void print_met(const blx_value *met)
 static int print_failure(const struct ctx *ctx, const blx_error *error, const char *kind,
 	char *message, const blx_value *met)
 {
-	struct said said = {.count = 0};
+	json_t *said;
 
 	blx__redact_tokens(message);
 	if (ctx->json) {
 		print_json(error, message, met);
 		return exit_code_of(error->code, error->outcome);
 	}
-	print_program();
-	print_where(ctx, &said, stderr);
+	said = json_object();
+	progress_end();
+	colour_print(stderr, COLOUR_BAD, "blixard:");
+	fprintf(stderr, " ");
+	if (ctx->verb != NULL) {
+		print_where(ctx, said);
+	}
 	/* Print the kind of failure unless the message contains it. */
 	if (kind != NULL && !out_says(message, kind)) {
 		fprintf(stderr, "%s%s", kind, message[0] != '\0' ? ": " : "");
 	}
-	print_once(&said, message, stderr);
-	fprintf(stderr, "%s\n", outcome_note(error->outcome));
+	print_once(said, message);
+	json_decref(said);
+	fprintf(stderr, "%s\n", outcomes[error->outcome][1]);
 	if (met != NULL) {
 		print_met(met);
 	}
@@ -218,58 +176,48 @@ int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met
 
 int fail_with(const struct ctx *ctx, int code, const char *format, ...)
 {
-	blx_error error = BLX_ERROR_INIT;
+	blx_error error = {sizeof error, .code = code};
 	char message[MESSAGE_SIZE];
-	va_list args;
 
-	error.code = code;
-	va_start(args, format);
-	(void)vsnprintf(message, sizeof message, format, args);
-	va_end(args);
+	FORMAT_INTO(message, format);
 	/* The command gives BLX_EIO to any failure of the system, so it need not be a disk's. */
 	return print_failure(
 		ctx, &error, code != BLX_EIO ? blx_strerror(code) : NULL, message, NULL);
 }
 
-static void print_help_at(const struct ctx *ctx)
-{
-	const char *title = ctx->verb != NULL ? VERB_TITLE(ctx->verb) : ctx->noun;
-
-	hint(ctx, "try: blixard %s%s--help", title != NULL ? title : "", title != NULL ? " " : "");
-}
-
 int fail_usage(const struct ctx *ctx, const char *format, ...)
 {
+	const char *title = ctx->verb != NULL ? VERB_TITLE(ctx->verb) : ctx->noun;
 	blx_error error = {sizeof error, .code = BLX_EINVAL};
 	char message[MESSAGE_SIZE];
-	va_list args;
 
 	if (ctx->is_quiet) {
 		return EXIT_USAGE;
 	}
-	va_start(args, format);
-	(void)vsnprintf(message, sizeof message, format, args);
-	va_end(args);
+	FORMAT_INTO(message, format);
 	(void)print_failure(ctx, &error, NULL, message, NULL);
-	print_help_at(ctx);
+	hint(ctx, "try: blixard %s%s--help", title != NULL ? title : "", title != NULL ? " " : "");
 	return EXIT_USAGE;
 }
 
 void hint(const struct ctx *ctx, const char *format, ...)
 {
 	char text[HINT_SIZE];
-	va_list args;
 
-	if (ctx->json) {
-		return;
+	if (!ctx->json) {
+		FORMAT_INTO(text, format);
+		progress_interrupt(text);
 	}
-	va_start(args, format);
-	(void)vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	progress_hold();
-	out_text(stderr, text);
-	fprintf(stderr, "\n");
-	progress_release();
+}
+
+void hint_fill(const struct ctx *ctx, const json_t *value, const char *template)
+{
+	char *text = out_filled(value, template);
+
+	if (text != NULL && text[0] != '\0') {
+		hint(ctx, "%s", text);
+	}
+	free(text);
 }
 
 void hint_age(const struct ctx *ctx, uint64_t age_ms)

@@ -37,25 +37,17 @@ static void print_verbs(FILE *to, const char *noun)
 	}
 }
 
-static void print_opt(FILE *to, const struct opt *opt)
-{
-	char left[128];
-	char letter[8] = "";
-
-	if (opt->letter != 0) {
-		(void)snprintf(letter, sizeof letter, "-%c, ", opt->letter);
-	}
-	(void)snprintf(left, sizeof left, "%s--%s%s%s", letter, opt->name,
-		opt->arg != NULL ? " " : "", opt->arg != NULL ? opt->arg : "");
-	print_row(to, left, opt->help);
-}
-
 static void print_opts(FILE *to, const struct verb *verb)
 {
 	const struct opt *opt;
+	char left[128];
 
 	for (size_t i = 0; (opt = verb_opt_at(verb, i)) != NULL; i++) {
-		print_opt(to, opt);
+		char letter[] = {'-', opt->letter, ',', ' ', '\0'};
+
+		(void)snprintf(left, sizeof left, "%s--%s%s%s", opt->letter != 0 ? letter : "",
+			opt->name, opt->arg != NULL ? " " : "", opt->arg != NULL ? opt->arg : "");
+		print_row(to, left, opt->help);
 	}
 }
 

@@ -2,7 +2,6 @@
 #include "cli.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 const char *input_name(const char *name)
 {

@@ -3,8 +3,6 @@
 
 #include "near.h"
 
-#include <assert.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,46 +28,36 @@ void opt_args_finish(struct opt_args *args)
 	*args = (struct opt_args){0};
 }
 
+/* Finds an option by its letter, or with 0 by its name. */
+static const struct opt *find(
+	const struct opt *const *tables, char letter, const char *name, size_t len)
+{
+	for (; *tables != NULL; tables++) {
+		for (const struct opt *opt = *tables; opt->name != NULL; opt++) {
+			if (letter != 0 ? opt->letter == letter
+					: strncmp(opt->name, name, len) == 0 &&
+						  opt->name[len] == '\0') {
+				return opt;
+			}
+		}
+	}
+	return NULL;
+}
+
 const struct opt *opt_find(const struct opt *table, const char *name, size_t len)
 {
-	for (; table != NULL && table->name != NULL; table++) {
-		if (strlen(table->name) == len && memcmp(table->name, name, len) == 0) {
-			return table;
-		}
-	}
-	return NULL;
-}
-
-const struct opt *opt_find_letter(const struct opt *table, char letter)
-{
-	for (; table != NULL && table->name != NULL; table++) {
-		if (letter != 0 && table->letter == letter) {
-			return table;
-		}
-	}
-	return NULL;
-}
-
-static const struct opt *find_long(const struct opt *const *tables, const char *name, size_t len)
-{
-	const struct opt *opt = NULL;
-
-	for (; opt == NULL && *tables != NULL; tables++) {
-		opt = opt_find(*tables, name, len);
-	}
-	return opt;
+	return find((const struct opt *const[]){table, NULL}, 0, name, len);
 }
 
 static void unknown_long(
 	const struct opt *const *tables, const char *name, size_t len, char fault[OPT_FAULT_SIZE])
 {
-	const struct opt *opt;
 	const char *meant;
 	struct near near;
 
 	near_begin(&near, name, len);
 	for (; *tables != NULL; tables++) {
-		for (opt = *tables; opt->name != NULL; opt++) {
+		for (const struct opt *opt = *tables; opt->name != NULL; opt++) {
 			near_try(&near, opt->name);
 		}
 	}
@@ -79,106 +67,54 @@ static void unknown_long(
 		meant != NULL ? meant : "", meant != NULL ? "?" : "");
 }
 
-/* getopt_long() returns this plus the index of a long option. It is above all characters. */
-#define LONG_BASE 0x200000
-
-/* The tables in the forms that getopt_long() takes. */
-struct syntax {
-	const struct opt *opts[OPTS_MAX];
-	struct option longs[OPTS_MAX + 1];
-	char letters[2 * OPTS_MAX + sizeof "+:"];
-	int count;
-};
-
-static void syntax_init(struct syntax *syntax, const struct opt *const *tables)
+/* Returns the option that a word names. Unlike getopt_long(), it refuses an abbreviation, which a
+ * later option could make ambiguous; several letters in one word; and a long name after one dash.
+ */
+static const struct opt *option_of(
+	const struct opt *const *tables, const char *word, char fault[OPT_FAULT_SIZE])
 {
-	char *letter = syntax->letters + strlen("+:");
+	size_t len = strcspn(word + 1, "=");
+	const struct opt *opt = word[1] == '-' ? find(tables, 0, word + 2, len - 1)
+					       : find(tables, word[1], NULL, 0);
 
-	*syntax = (struct syntax){.letters = "+:"};
-	for (; *tables != NULL; tables++) {
-		for (const struct opt *opt = *tables; opt->name != NULL; opt++) {
-			int at = syntax->count++;
-
-			assert(at < OPTS_MAX);
-			syntax->opts[at] = opt;
-			syntax->longs[at] = (struct option){opt->name,
-				opt->arg != NULL ? required_argument : no_argument, NULL,
-				LONG_BASE + at};
-			if (opt->letter != 0) {
-				*letter++ = opt->letter;
-				letter = stpcpy(letter, opt->arg != NULL ? ":" : "");
-			}
-		}
-	}
-}
-
-/* key is a result of getopt_long(). NULL: it names no option. */
-static const struct opt *syntax_find(const struct syntax *syntax, int key)
-{
-	for (int at = 0; key != 0 && at < syntax->count; at++) {
-		if (key == LONG_BASE + at || key == syntax->opts[at]->letter) {
-			return syntax->opts[at];
-		}
+	if (word[1] == '-' && opt == NULL) {
+		unknown_long(tables, word + 2, len - 1, fault);
+	} else if (word[1] != '-' && word[2] != '\0' && find(tables, 0, word + 1, len) != NULL) {
+		(void)snprintf(fault, OPT_FAULT_SIZE,
+			"unknown option %.100s; did you mean -%.100s?", word, word);
+	} else if (opt == NULL || (word[1] != '-' && opt->arg == NULL && word[2] != '\0')) {
+		(void)snprintf(fault, OPT_FAULT_SIZE,
+			"unknown option %s (write -- before an argument that begins with -)", word);
+	} else {
+		return opt;
 	}
 	return NULL;
 }
 
-/* Refuses what getopt_long() accepts beyond the documented forms: an abbreviation, which a later
- * option could make ambiguous; several letters in one word; and a long name after one dash. */
-static int check_spelling(const struct opt *const *tables, const char *word, const struct opt *opt,
-	char fault[OPT_FAULT_SIZE])
-{
-	size_t len = strcspn(word + 1, "=");
-
-	if (word[1] == '-') {
-		if (opt != NULL && strlen(opt->name) == len - 1) {
-			return 0;
-		}
-		unknown_long(tables, word + 2, len - 1, fault);
-	} else if (word[2] != '\0' && find_long(tables, word + 1, len) != NULL) {
-		(void)snprintf(fault, OPT_FAULT_SIZE,
-			"unknown option %.100s; did you mean -%.100s?", word, word);
-	} else if (opt == NULL || (opt->arg == NULL && word[2] != '\0')) {
-		(void)snprintf(fault, OPT_FAULT_SIZE,
-			"unknown option %s (write -- before an argument that begins with -)", word);
-	} else {
-		return 0;
-	}
-	return -1;
-}
-
-/* Each option gets a scan of its own, because the tables change when the verb has been read. */
 int opt_take(struct opt_args *args, int argc, char **argv, int *i, const struct opt *const *tables,
 	char fault[OPT_FAULT_SIZE])
 {
-	char *word = argv[*i];
-	char *line[] = {word, word, *i + 1 < argc ? argv[*i + 1] : NULL, NULL};
-	const struct opt *opt;
-	struct syntax syntax;
-	int key;
+	const char *word = argv[*i];
+	const struct opt *opt = option_of(tables, word, fault);
+	const char *rest = word[1] == '-' ? strchrnul(word, '=') : word + 2;
+	/* -o=json is as the commands in Go take it. */
+	const char *value = rest[0] != '\0' ? rest + (rest[0] == '=') : NULL;
 
-	assert(word[0] == '-' && word[1] != '\0');
-	syntax_init(&syntax, tables);
-	optind = 0; /* both glibc and musl then forget the previous scan */
-	key = getopt_long(line[2] != NULL ? 3 : 2, line, syntax.letters, syntax.longs, NULL);
-	opt = syntax_find(&syntax, key == '?' || key == ':' ? optopt : key);
-	if (check_spelling(tables, word, opt, fault) != 0) {
+	if (opt == NULL) {
 		return OPT_UNKNOWN;
 	}
-	if (key == '?') {
+	if (opt->arg == NULL && value != NULL) {
 		(void)snprintf(fault, OPT_FAULT_SIZE, "--%s takes no value", opt->name);
 		return -1;
 	}
-	if (key == ':') {
+	if (opt->arg != NULL && value == NULL && *i + 1 == argc) {
 		(void)snprintf(fault, OPT_FAULT_SIZE, "%s needs %s", word, opt->arg);
+		args->wanting = opt;
 		return -1;
 	}
-	if (opt->arg != NULL && optarg == word + 2 && word[2] == '=') {
-		optarg++; /* -o=json, as the commands in Go take it */
-	}
-	args->given[args->given_count++] =
-		(struct opt_given){opt, opt->arg != NULL ? optarg : NULL};
-	*i += optind - 1;
+	value = opt->arg != NULL && value == NULL ? argv[++*i] : value;
+	args->given[args->given_count++] = (struct opt_given){opt, value};
+	++*i;
 	return 0;
 }
 

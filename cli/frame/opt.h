@@ -9,7 +9,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define OPTS_MAX       64 /* of one verb, with the common ones */
 #define OPT_UNKNOWN    (-2)
 #define OPT_FAULT_SIZE 320
 
@@ -18,6 +17,7 @@ struct opt {
 	char letter;      /* 0: none */
 	const char *arg;  /* name of its argument; NULL: flag */
 	const char *help;
+	unsigned needs; /* a verb takes a common option if it has one of these flags; 0: any */
 };
 
 struct opt_given {
@@ -31,15 +31,15 @@ struct opt_args {
 	size_t given_count;
 	const char **words; /* the arguments that are not options */
 	size_t words_count;
+	const struct opt *wanting; /* the last word is this option, without its value */
 };
 
 /* Allocates room for argc options and words. Returns -1 if out of memory. */
 int opt_args_init(struct opt_args *args, int argc);
 void opt_args_finish(struct opt_args *args);
 
-/* Finds an option by name or by letter. A NULL table is empty. */
+/* Finds an option by name. A NULL table is empty. */
 const struct opt *opt_find(const struct opt *table, const char *name, size_t len);
-const struct opt *opt_find_letter(const struct opt *table, char letter);
 
 /* Takes the option at argv[*i], which begins with '-', from the first table that has it. Moves
  * *i past the option and its argument. Otherwise returns a fault, with OPT_UNKNOWN if no table has

@@ -3,11 +3,6 @@
 #include "../../lib/core/base/redact.h"
 
 #include <openssl/evp.h>
-#include <stdarg.h>
-#include <unistd.h>
-
-/* A function has lost output for lack of memory. */
-static bool is_truncated;
 
 int out_json(const struct ctx *ctx, json_t *root)
 {
@@ -29,7 +24,7 @@ static void print_formatted(const char *format, va_list args)
 	int len = vasprintf(&text, format, args);
 
 	if (len < 0) {
-		is_truncated = true;
+		out_is_truncated = true;
 		return;
 	}
 	out_printable(stdout, text, (size_t)len - ends_line);
@@ -69,58 +64,45 @@ int out_show(const struct ctx *ctx, json_t *root, void (*print)(const struct ctx
 	return EXIT_OK;
 }
 
-void out_table_print(struct out_table *table)
+int out_say(const struct ctx *ctx, json_t *root, const char *template)
 {
-	is_truncated |= !out_table_write(stdout, table);
-}
-
-int out_either(const struct ctx *ctx, json_t *root, struct out_table *table)
-{
-	if (ctx->json) {
-		out_table_discard(table);
+	if (root == NULL || ctx->json) {
 		return out_json(ctx, root);
 	}
+	out_fill(root, template);
 	json_decref(root);
-	out_table_print(table);
 	return EXIT_OK;
 }
 
 int out_revision(const struct ctx *ctx, const char *path, uint64_t revision)
 {
-	return out_result(ctx,
-		json_pack("{s:o, s:I}", "path", out_json_text(path), "revision",
-			(json_int_t)revision),
-		"revision %" PRIu64 "\n", revision);
+	json_t *root = out_json_add_text(json_object(), "path", path);
+
+	return out_say(
+		ctx, out_json_add_number(root, "revision", revision), "revision {revision}\n");
 }
 
 int out_done(const struct ctx *ctx)
 {
 	const struct verb *verb = ctx->verb;
-	json_t *name = json_null();
+	char *name = ctx->args.words_count > 0 ? ctx_format(ctx, "%s", ctx->args.words[0]) : NULL;
 
 	progress_end();
-	if (!ctx->json) {
-		return EXIT_OK;
+	if (name != NULL) {
+		blx__redact_tokens(name);
 	}
-	if (ctx->args.words_count > 0) {
-		char *word = strdup(ctx->args.words[0]);
-
-		if (word != NULL) {
-			blx__redact_tokens(word);
-		}
-		name = word != NULL ? out_json_text(word) : NULL;
-		free(word);
-	}
-	return out_json(ctx, json_pack("{s:s, s:o}", "done",
-				     verb->name != NULL ? verb->name : verb->noun, "name", name));
+	return out_say(ctx,
+		json_pack("{s:s, s:o}", "done", verb->name != NULL ? verb->name : verb->noun,
+			"name", name != NULL ? out_json_text(name) : json_null()),
+		"");
 }
 
 int out_finish(const struct ctx *ctx, int exit_code)
 {
 	bool failed = ferror(stdout) != 0;
 
-	if (is_truncated) {
-		is_truncated = false;
+	if (out_is_truncated) {
+		out_is_truncated = false;
 		return fail_with(ctx, BLX_ENOMEM, "create the output");
 	}
 	if (fflush(stdout) != 0 || failed) {
@@ -138,20 +120,6 @@ bool out_says(const char *text, const char *part)
 	return strstr(text, part) != NULL;
 }
 
-void out_printable(FILE *to, const void *bytes, size_t len)
-{
-	char shown[4096];
-	size_t size = blx_text_escape(bytes, len, shown, sizeof shown) + 1;
-	char *whole = size > sizeof shown ? malloc(size) : NULL;
-
-	if (whole != NULL) {
-		(void)blx_text_escape(bytes, len, whole, size);
-	}
-	is_truncated = is_truncated || (size > sizeof shown && whole == NULL);
-	(void)fputs(whole != NULL ? whole : shown, to);
-	free(whole);
-}
-
 void out_value(const void *bytes, size_t len, const char *end)
 {
 	if (isatty(STDOUT_FILENO)) {
@@ -161,22 +129,6 @@ void out_value(const void *bytes, size_t len, const char *end)
 		(void)fwrite(bytes, 1, len, stdout);
 	}
 	(void)fputs(end, stdout);
-}
-
-void out_text(FILE *to, const char *text)
-{
-	out_printable(to, text, strlen(text));
-}
-
-void out_lines(FILE *to, const char *text)
-{
-	while (text[0] != '\0') {
-		size_t len = strcspn(text, "\n");
-
-		out_printable(to, text, len);
-		(void)fputc('\n', to);
-		text += len + (text[len] == '\n');
-	}
 }
 
 json_t *out_json_text(const char *text)
@@ -194,6 +146,11 @@ json_t *out_json_text(const char *text)
 	json = json_stringn(escaped, used);
 	free(escaped);
 	return json;
+}
+
+json_t *out_json_or_null(const char *text)
+{
+	return text != NULL && text[0] != '\0' ? out_json_text(text) : json_null();
 }
 
 static json_t *unless_failed(int rv, json_t *root)
@@ -239,6 +196,19 @@ json_t *out_json_add_text(json_t *object, const char *name, const char *text)
 	return text != NULL ? out_json_add(object, name, out_json_text(text)) : object;
 }
 
+json_t *out_add_value(const struct ctx *ctx, json_t *object, const void *bytes, size_t len)
+{
+	return ctx->json ? out_json_add_value(object, bytes, len)
+			 : out_json_add(object, "value",
+				   json_stringn_nocheck(len > 0 ? bytes : "", len));
+}
+
+json_t *out_add_text(const struct ctx *ctx, json_t *object, const char *name, const char *text)
+{
+	return ctx->json || text == NULL ? out_json_add_text(object, name, text)
+					 : out_json_add(object, name, json_string_nocheck(text));
+}
+
 json_t *out_json_add_number(json_t *object, const char *name, uint64_t number)
 {
 	return out_json_add(object, name, json_integer((json_int_t)number));
@@ -246,18 +216,15 @@ json_t *out_json_add_number(json_t *object, const char *name, uint64_t number)
 
 json_t *out_json_revisions(json_t *object, const blx_list *list)
 {
-	json_t *revisions;
+	json_t *revisions = blx_list_revisions_count(list) > 0 ? json_array() : NULL;
 	uint64_t revision;
 	size_t group;
 
-	if (blx_list_revisions_count(list) == 0) {
-		return object;
-	}
-	revisions = json_array();
 	for (size_t i = 0; blx_list_revision_at(list, i, &group, &revision) == 0; i++) {
 		revisions = out_json_append(
 			revisions, json_pack("{s:I, s:I}", "group", (json_int_t)group, "revision",
 					   (json_int_t)revision));
 	}
-	return out_json_add(object, "revisions", revisions);
+	return blx_list_revisions_count(list) > 0 ? out_json_add(object, "revisions", revisions)
+						  : object;
 }

@@ -4,20 +4,29 @@
 #ifndef BLX_CLI_OUT_H
 #define BLX_CLI_OUT_H
 
+#include "text.h"
+
 #include <blixard/store.h>
-#include <jansson.h>
-#include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
 
 struct ctx;
+
+/* Formats the arguments of a function that takes "format, ..." into an array. */
+#define FORMAT_INTO(array, format)                                                                 \
+	do {                                                                                       \
+		va_list args;                                                                      \
+		va_start(args, format);                                                            \
+		(void)vsnprintf(array, sizeof(array), format, args);                               \
+		va_end(args);                                                                      \
+	} while (0)
 
 /* Prints a line of JSON. Takes ownership of root. NULL counts as out of memory. */
 int out_json(const struct ctx *ctx, json_t *root);
 /* Prints root as JSON, or else by print. The run then owns root. */
 int out_show(
 	const struct ctx *ctx, json_t *root, void (*print)(const struct ctx *, const json_t *));
+/* out_json(), or else out_fill(). */
+int out_say(const struct ctx *ctx, json_t *root, const char *template);
 /* out_json(), or else one out_printf(). */
 __attribute__((format(printf, 3, 4))) int out_result(
 	const struct ctx *ctx, json_t *root, const char *format, ...);
@@ -30,9 +39,6 @@ int out_done(const struct ctx *ctx);
 /* Flushes the output. Prints a message and returns exit code 1 if the write fails. */
 int out_finish(const struct ctx *ctx, int exit_code);
 
-/* Prints bytes as text on one line, escaped by blx_text_escape(). */
-void out_printable(FILE *to, const void *bytes, size_t len);
-
 /* Prints a value and a newline: escaped at a terminal, and otherwise exactly, followed by end. */
 void out_value(const void *bytes, size_t len, const char *end);
 
@@ -40,13 +46,10 @@ void out_value(const void *bytes, size_t len, const char *end);
  * behaviour depends on codes. */
 bool out_says(const char *text, const char *part);
 
-/* The same for text that ends with a NUL. */
-void out_text(FILE *to, const char *text);
-/* The same for text of several lines; keeps the newlines. */
-void out_lines(FILE *to, const char *text);
-
 /* Returns the text as a JSON string, with invalid UTF-8 as %XX, like in a path. */
 json_t *out_json_text(const char *text);
+/* The same, but null for NULL and for the empty string. */
+json_t *out_json_or_null(const char *text);
 
 /* These take ownership of their JSON arguments, and return the first one. NULL, as an argument or
  * as the result, means out of memory. So a chain of them needs no checks before out_json(). */
@@ -57,63 +60,58 @@ json_t *out_json_add_number(json_t *object, const char *name, uint64_t number);
 json_t *out_json_add_value(json_t *object, const void *bytes, size_t len);
 /* Adds nothing if text is NULL. */
 json_t *out_json_add_text(json_t *object, const char *name, const char *text);
+/* These two keep the bytes as they are unless the output is JSON, so that a template shows them. */
+json_t *out_add_value(const struct ctx *ctx, json_t *object, const void *bytes, size_t len);
+json_t *out_add_text(const struct ctx *ctx, json_t *object, const char *name, const char *text);
 /* Adds "revisions" if the list is merged from groups. */
 json_t *out_json_revisions(json_t *object, const blx_list *list);
+
+/* ---- table.c ---- */
 
 /* Rows of cells, printed in columns. */
 struct out_table {
 	size_t columns;
-	char **cells; /* owned */
-	size_t count;
-	size_t room;
-	bool failed;     /* out of memory */
+	json_t *cells;   /* owned: escaped strings */
 	bool hides_last; /* the last column is not printed */
+};
+
+/* A column of a table whose rows are JSON objects, or a row of a table of fields. */
+struct status_column {
+	const char *head; /* NULL ends the columns */
+	const char *cell; /* a template, or the key of a field that is "-" unless it is scalar */
+	void (*add)(struct out_table *table, const json_t *row); /* in place of cell */
 };
 
 /* Returns a table with a first row of heads, which end with NULL. */
 __attribute__((sentinel)) struct out_table out_table_of(const char *head, ...);
-/* Copies text into the next cell. */
+/* These copy text into the next cell. */
 void out_table_add(struct out_table *table, const char *text);
 void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len);
-void out_table_add_number(struct out_table *table, uint64_t number);
 __attribute__((format(printf, 2, 3))) void out_table_addf(
 	struct out_table *table, const char *format, ...);
-/* Adds a row of two cells, unless text is empty. */
+/* cell: as in struct status_column; the key "" is the row itself. Returns whether the cell has any
+ * text. */
+bool out_table_fill(struct out_table *table, const json_t *row, const char *cell);
+/* These add rows of two cells, and leave out those without text. */
 void out_table_add_field(struct out_table *table, const char *name, const char *text);
-/* Frees the table without printing it. */
-void out_table_discard(struct out_table *table);
-/* Prints and frees the table. out_finish() reports a lack of memory. */
+void out_table_add_fields(
+	struct out_table *table, const json_t *root, const struct status_column *fields);
+/* These print and free the table. */
 void out_table_print(struct out_table *table);
-/* The same to any stream. False: out of memory. */
-bool out_table_write(FILE *to, struct out_table *table);
+void out_table_write(FILE *to, struct out_table *table);
 
-/* Prints root as JSON, or else the table, and frees both. */
-int out_either(const struct ctx *ctx, json_t *root, struct out_table *table);
-
-/* Adds a text, a number or a truth value to the table, and "-" for anything else. */
-void status_add_cell(struct out_table *table, const json_t *value);
-
-/* A column of a table whose rows are JSON objects. */
-struct status_column {
-	const char *head; /* NULL ends the columns */
-	const char *key;  /* NULL: add gets the whole row */
-	void (*add)(struct out_table *table, const json_t *value); /* NULL: status_add_cell() */
-};
-
-/* Prints a row for each object of the array. */
+/* Returns a table with a row for each item of an array, or for each field of an object. A column
+ * without a cell has the name of that field. */
+struct out_table status_table(const json_t *rows, const struct status_column *columns);
 void status_print_rows(const json_t *rows, const struct status_column *columns);
+/* Prints an empty line and the table, unless it has no rows. */
+void status_print_more(const json_t *rows, const struct status_column *columns);
 /* out_show() for a table. The rows are the field key of root; NULL: root itself. */
 int status_show_rows(
 	const struct ctx *ctx, json_t *root, const char *key, const struct status_column *columns);
-/* Adds a string, and an empty cell for anything else. */
-void status_add_text(struct out_table *table, const json_t *text);
-/* Adds a string as it is, an empty cell for null, and anything else as JSON. */
-void status_add_json(struct out_table *table, const json_t *value);
-/* Adds an array of strings as "a,b", or "-" if it is empty. */
-void status_add_names(struct out_table *table, const json_t *names);
-
-/* Prints the fields that are neither objects nor arrays, one per line. */
-void status_print_fields(const json_t *status);
+/* Prints the fields that are no arrays, one per line. object is the template for those that are
+ * objects; NULL leaves them out. */
+void status_print_fields(const json_t *status, const char *object);
 
 /* ---- colour.c ---- */
 
@@ -146,9 +144,7 @@ __attribute__((format(printf, 2, 3))) void progress_line(
 	const struct ctx *ctx, const char *format, ...);
 /* Erases the bar for good. Call it before other output. Errors and out_done() do. */
 void progress_end(void);
-
-/* Erases the bar, and keeps it away until progress_release(), for a line in between. */
-void progress_hold(void);
-void progress_release(void);
+/* Prints a line on standard error, which the bar then follows. */
+void progress_interrupt(const char *line);
 
 #endif

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli.h"
 
+#include <poll.h>
 #include <pthread.h>
-#include <signal.h>
-#include <stdarg.h>
 #include <sys/ioctl.h>
-#include <time.h>
-#include <unistd.h>
 
 #define AFTER_MS 1000
 #define STEP_MS  100
@@ -17,8 +14,7 @@
 static pthread_mutex_t bar_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static struct {
-	pthread_t thread;
-	pthread_cond_t ended;
+	bool has_thread; /* it ends by itself, soon after the bar */
 	bool runs;
 	bool is_drawn;
 	const struct verb *verb;
@@ -80,51 +76,37 @@ static bool is_in_background(void)
 
 static void *run(void *data)
 {
-	int64_t next_ms = bar.begun_ms + AFTER_MS;
-
-	(void)data;
-	(void)pthread_mutex_lock(&bar_lock);
-	while (bar.runs) {
-		struct timespec until = {next_ms / 1000, next_ms % 1000 * 1000000};
-
-		if (pthread_cond_timedwait(&bar.ended, &bar_lock, &until) != 0 && bar.runs) {
-			if (!is_in_background()) {
-				draw(ctx_now_ms() - bar.begun_ms);
-			}
-			next_ms = ctx_now_ms() + STEP_MS;
+	for (bool runs = true; runs; (void)poll(NULL, 0, STEP_MS)) {
+		(void)pthread_mutex_lock(&bar_lock);
+		runs = bar.has_thread = bar.runs;
+		if (runs && ctx_now_ms() - bar.begun_ms >= AFTER_MS && !is_in_background()) {
+			draw(ctx_now_ms() - bar.begun_ms);
 		}
+		(void)pthread_mutex_unlock(&bar_lock);
 	}
-	(void)pthread_mutex_unlock(&bar_lock);
 	return NULL;
 }
 
 /* The thread takes no signals. Without a thread the verb works, and shows no bar. */
 static bool start_thread(void)
 {
-	pthread_condattr_t attr;
+	pthread_t thread;
 	sigset_t all;
 	sigset_t before;
 	int rv;
 
-	(void)pthread_condattr_init(&attr);
-	(void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	(void)pthread_cond_init(&bar.ended, &attr);
-	(void)pthread_condattr_destroy(&attr);
 	(void)sigfillset(&all);
 	(void)pthread_sigmask(SIG_SETMASK, &all, &before);
-	rv = pthread_create(&bar.thread, NULL, run, NULL);
+	rv = pthread_create(&thread, NULL, run, NULL);
 	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return rv == 0;
+	return rv == 0 && pthread_detach(thread) == 0;
 }
 
 void progress_line(const struct ctx *ctx, const char *format, ...)
 {
 	char line[sizeof last_line];
-	va_list args;
 
-	va_start(args, format);
-	(void)vsnprintf(line, sizeof line, format, args);
-	va_end(args);
+	FORMAT_INTO(line, format);
 	if (strcmp(line, last_line) != 0) {
 		memcpy(last_line, line, strlen(line) + 1);
 		hint(ctx, "%s", line);
@@ -139,7 +121,7 @@ void progress_begin(const struct ctx *ctx)
 		bar.verb = ctx->verb;
 		bar.begun_ms = ctx_now_ms();
 		bar.total = 0;
-		bar.runs = start_thread();
+		bar.runs = bar.has_thread = bar.has_thread || start_thread();
 	}
 	(void)pthread_mutex_unlock(&bar_lock);
 }
@@ -155,26 +137,17 @@ void progress_set(uint64_t done, uint64_t total, const char *unit)
 
 void progress_end(void)
 {
-	bool ran;
-
-	progress_hold();
-	ran = bar.runs;
+	(void)pthread_mutex_lock(&bar_lock);
+	erase();
 	bar.runs = false;
-	progress_release();
-	if (ran) {
-		(void)pthread_cond_signal(&bar.ended);
-		(void)pthread_join(bar.thread, NULL);
-		(void)pthread_cond_destroy(&bar.ended);
-	}
+	(void)pthread_mutex_unlock(&bar_lock);
 }
 
-void progress_hold(void)
+void progress_interrupt(const char *line)
 {
 	(void)pthread_mutex_lock(&bar_lock);
 	erase();
-}
-
-void progress_release(void)
-{
+	out_text(stderr, line);
+	fprintf(stderr, "\n");
 	(void)pthread_mutex_unlock(&bar_lock);
 }

@@ -35,7 +35,7 @@ static json_t *record_json(int kind, const void *value, size_t len)
 	return root;
 }
 
-static json_t *record_whole(const blx_record *record)
+json_t *record_whole(const blx_record *record)
 {
 	char *text = NULL;
 
@@ -43,17 +43,20 @@ static json_t *record_whole(const blx_record *record)
 	return status_take(text);
 }
 
+static bool ask(int (*question)(const blx_record *, int *, blx_error *), const blx_record *service)
+{
+	int answer = 0;
+
+	return question(service, &answer, NULL) == 0 && answer;
+}
+
 json_t *record_service_json(const blx_record *service)
 {
-	json_t *root = record_whole(service);
-	int is_pending = 0;
-	int is_ready = 0;
+	json_t *root = out_json_add(
+		record_whole(service), "ready", json_boolean(ask(blx_service_is_ready, service)));
 
-	(void)blx_service_is_ready(service, &is_ready, NULL);
-	(void)json_object_set_new(root, "ready", json_boolean(is_ready));
-	(void)blx_service_is_restart_pending(service, &is_pending, NULL);
-	(void)json_object_set_new(root, "restart_pending", json_boolean(is_pending));
-	return root;
+	return out_json_add(root, "restart_pending",
+		json_boolean(ask(blx_service_is_restart_pending, service)));
 }
 
 /* Returns the record to print: with -o json all fields, in a table only those that were written.
@@ -63,8 +66,6 @@ static json_t *shown_json(const struct ctx *ctx, int kind, const void *value, si
 	bool is_service = kind == BLX_RECORD_SERVICE;
 	blx_record *record = NULL;
 	json_t *root = NULL;
-	int is_pending = 0;
-	int is_ready = 0;
 
 	if (ctx->json && blx_record_create(kind, value, len, &record, NULL) == 0) {
 		root = is_service ? record_service_json(record) : record_whole(record);
@@ -72,10 +73,10 @@ static json_t *shown_json(const struct ctx *ctx, int kind, const void *value, si
 	root = root != NULL ? root : record_json(kind, value, len);
 	if (!ctx->json && is_service && json_object_get(root, "owner") != NULL &&
 		blx_record_create(kind, value, len, &record, NULL) == 0) {
-		if (blx_service_is_restart_pending(record, &is_pending, NULL) == 0 && is_pending) {
+		if (ask(blx_service_is_restart_pending, record)) {
 			(void)json_object_set_new(root, "restart_pending", json_true());
 		}
-		if (blx_service_is_ready(record, &is_ready, NULL) == 0 && !is_ready) {
+		if (!ask(blx_service_is_ready, record)) {
 			(void)json_object_set_new(root, "ready", json_false());
 		}
 	}
@@ -95,25 +96,12 @@ static json_t *entry_json(const struct ctx *ctx, const blx_list_entry *entry, co
 	return root;
 }
 
-/* Returns what the column NOTE says of a record. */
-static const char *note_of(const json_t *root)
-{
-	bool is_pending = status_flag(root, "restart_pending");
-
-	if (status_is(root, "state", "Running") && status_is(root, "reason", "GuestPaused")) {
-		return "paused";
-	}
-	if (status_is(root, "wanted", "Running") &&
-		status_is(root, "reason", "DependencyPending")) {
-		return status_text(root, "detail");
-	}
-	if (status_is(root, "state", "Running") && json_is_false(json_object_get(root, "ready"))) {
-		return is_pending ? "not ready, restart pending" : "not ready";
-	}
-	return is_pending                           ? "restart pending"
-	       : status_flag(root, "shutting_down") ? "shutting down"
-						    : "";
-}
+static const char note[] =
+	"[{state=Running}{reason=GuestPaused}paused"
+	"|{wanted=Running}{reason=DependencyPending}[{detail}]"
+	"|{state=Running}{ready=no}not ready[{?restart_pending}, restart pending]"
+	"|{?restart_pending}restart pending"
+	"|{?shutting_down}shutting down]";
 
 /* The head of "cpu_free" is "CPU-FREE". */
 static void add_head(const struct ctx *ctx, struct out_table *table, const char *field)
@@ -127,15 +115,9 @@ static void add_head(const struct ctx *ctx, struct out_table *table, const char 
 	table->columns++;
 }
 
-/* A workload has no unit, so that column names its driver. */
-static void show_driver(json_t *root)
+bool record_is_driven(const char *manager)
 {
-	json_t *manager = json_object_get(root, "manager");
-
-	if (json_is_string(manager) &&
-		strncmp(json_string_value(manager), "driver:", strlen("driver:")) == 0) {
-		(void)json_object_set(root, "unit", manager);
-	}
+	return strncmp(manager, "driver:", strlen("driver:")) == 0;
 }
 
 /* The column NOTE is there only if a record needs it. */
@@ -156,30 +138,17 @@ static void print_table(const struct ctx *ctx, const blx_list *list, const void 
 			continue;
 		}
 		root = entry_json(ctx, &entry, data);
-		show_driver(root);
+		if (record_is_driven(status_text(root, "manager"))) {
+			(void)json_object_set(root, "unit", json_object_get(root, "manager"));
+		}
 		out_table_add(&table, entry.name);
 		for (field = kinds[ctx->verb->code->record].columns; *field != NULL; field++) {
-			status_add_json(&table, json_object_get(root, *field));
+			(void)out_table_fill(&table, json_object_get(root, *field), "{:json}");
 		}
-		out_table_add(&table, note_of(root));
-		table.hides_last = table.hides_last && note_of(root)[0] == '\0';
+		table.hides_last &= !out_table_fill(&table, root, note);
 		json_decref(root);
 	}
 	out_table_print(&table);
-}
-
-static int print_json(
-	const struct ctx *ctx, const blx_list *list, const void *data, const struct stale *stale)
-{
-	json_t *root = json_object();
-
-	FOREACH_ENTRY (entry, list) {
-		if (entry.has_value) {
-			root = out_json_add(root, entry.name,
-				stale_add(ctx, stale, entry_json(ctx, &entry, data)));
-		}
-	}
-	return out_json(ctx, root);
 }
 
 bool record_warn_elsewhere(struct ctx *ctx)
@@ -195,6 +164,11 @@ bool record_warn_elsewhere(struct ctx *ctx)
 			? "a follower and runs nothing; states and nodes are those of its primary"
 			: "demoted and stops everything; states and nodes are those of before");
 	return true;
+}
+
+bool record_is_well(struct ctx *ctx, const blx_record *record)
+{
+	return !record_warn_elsewhere(ctx) && ask(blx_service_is_as_wanted, record);
 }
 
 static bool says_what_runs(int kind)
@@ -227,12 +201,19 @@ int record_verb_ls(struct ctx *ctx)
 	struct stale stale = begin_read(ctx, ctx->verb->code->record, NULL);
 	const blx_list *list = ctx_list(ctx, kinds[ctx->verb->code->record].dir);
 	const void *data = begin_output(ctx);
+	json_t *root = ctx->json ? json_object() : NULL;
 
-	if (ctx->json) {
-		return print_json(ctx, list, data, &stale);
+	if (!ctx->json) {
+		print_table(ctx, list, data);
+		return EXIT_OK;
 	}
-	print_table(ctx, list, data);
-	return EXIT_OK;
+	FOREACH_ENTRY (entry, list) {
+		if (entry.has_value) {
+			root = out_json_add(root, entry.name,
+				stale_add(ctx, &stale, entry_json(ctx, &entry, data)));
+		}
+	}
+	return out_json(ctx, root);
 }
 
 /* Prints one line per field. */
@@ -242,7 +223,7 @@ static void print_fields(const struct ctx *ctx, const json_t *root)
 
 	FOREACH_FIELD (key, value, root) {
 		out_table_add(&table, key);
-		status_add_json(&table, value);
+		(void)out_table_fill(&table, value, "{:json}");
 	}
 	out_table_print(&table);
 }
@@ -259,13 +240,7 @@ void record_set(const struct ctx *ctx, blx_record *record, const char *field, co
 
 const char *record_path(const struct ctx *ctx, int kind)
 {
-	const char *name = ctx->args.words[0];
-	const char *path = ctx_format(ctx, "%s/%s", kinds[kind].dir, name);
-
-	REFUSE_IF(ctx,
-		name[0] == '\0' || strchr(name, '/') != NULL || strlen(path) > BLX_PATH_LEN_MAX,
-		"\"%.80s\": must be a name, without \"/\"", name);
-	return path;
+	return arg_path(ctx, kinds[kind].dir, "must be a name, without \"/\"");
 }
 
 int record_verb_show(struct ctx *ctx)
@@ -276,7 +251,7 @@ int record_verb_show(struct ctx *ctx)
 	blx_value *value;
 	json_t *root;
 
-	must(ctx, blx_get(ctx->client, path, READ_OPTS(ctx), &value, NULL, ctx->error));
+	CALL(ctx, blx_get, path, READ_OPTS(ctx), &value, NULL);
 	entry.value = blx_value_data(KEEP(ctx, value));
 	entry.value_len = blx_value_len(value);
 	root = stale_add(ctx, &stale, entry_json(ctx, &entry, begin_output(ctx)));

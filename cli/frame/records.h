@@ -5,6 +5,8 @@
 
 #include "ctx.h"
 
+/* Returns all fields of a record. NULL: out of memory. */
+json_t *record_whole(const blx_record *record);
 /* Returns all fields of a service, with "ready" and "restart_pending". NULL: out of memory. */
 json_t *record_service_json(const blx_record *service);
 
@@ -15,6 +17,8 @@ blx_service_opts svc_opts_of(struct ctx *ctx);
 /* Migrates the service or VM of the first argument to --to. how may be NULL. */
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how);
 
+/* Returns whether a service with this manager is the workload of a driver, and has no unit. */
+bool record_is_driven(const char *manager);
 /* Returns the path of the record that the first argument names. */
 const char *record_path(const struct ctx *ctx, int kind);
 /* Returns a field of a record, or with NULL all of them. The run owns the result. */
@@ -37,6 +41,8 @@ int record_verb_show(struct ctx *ctx);
 /* Returns whether the cluster is not the primary, so that its records of services do not say what
  * runs here. Then also prints that. Needs a connection. */
 bool record_warn_elsewhere(struct ctx *ctx);
+/* Warns likewise, and returns whether the service or VM is as wanted in this cluster. */
+bool record_is_well(struct ctx *ctx, const blx_record *record);
 
 /* Connects, and prints where the workloads of the nodes in the arguments would go; with all, also
  * those that the leader does not move by itself. Returns EXIT_CONFLICT if one fits on no node. */

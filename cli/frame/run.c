@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <pthread.h>
 #include <setjmp.h>
-#include <stdarg.h>
 
 struct kept {
 	void *object; /* owned */

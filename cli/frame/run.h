@@ -27,6 +27,16 @@ void must_wait(const struct ctx *ctx, int code);
 void must_locally(const struct ctx *ctx, int code);
 /* must() for a call that also got ctx->answer. The caller owns the parsed answer. */
 json_t *must_answer(const struct ctx *ctx, int code);
+/* Connects, and returns the result of a public call. The client precedes its arguments, and
+ * ctx->error follows them. */
+#define TRY(ctx, function, ...)                                                                    \
+	(ctx_connect(ctx), (function)((ctx)->client, __VA_ARGS__, (ctx)->error))
+/* The same with must(); with a progress bar too; and with ctx->answer and must_answer(). */
+#define CALL(ctx, ...) must(ctx, TRY(ctx, __VA_ARGS__))
+#define CALL_SLOW(ctx, ...)                                                                        \
+	(ctx_connect(ctx), progress_begin(ctx), CALL(ctx, __VA_ARGS__), progress_end())
+#define CALL_JSON(ctx, ...) must_answer(ctx, TRY(ctx, __VA_ARGS__, (ctx)->answer))
+
 /* Quits unless the operation has got its memory. */
 void must_have_memory(const struct ctx *ctx, bool has_memory, const char *operation);
 
@@ -75,5 +85,23 @@ const char *ctx_dump(const struct ctx *ctx, const json_t *json);
 /* json_object_set() and json_array_append_new(), which quit if out of memory. */
 void ctx_set(const struct ctx *ctx, json_t *object, const char *key, json_t *value);
 void ctx_append_new(const struct ctx *ctx, json_t *array, json_t *value);
+
+/* ---- stopper.c ---- */
+
+/* Handles SIGTERM and SIGINT. The first signal asks the process to stop; the second ends it at
+ * once, even if other threads are blocked. A thread receives the signals. Start it before any
+ * other thread, so that all others inherit the blocked signals. */
+
+/* The exit code of a process that a signal ended, without the number of the signal. */
+#define EXIT_BY_SIGNAL 128
+
+/* Starts the thread. */
+void stopper_start(const struct ctx *ctx);
+/* Returns the signal that asked the process to stop, or 0. */
+int stopper_signal(void);
+/* Returns the reading end of a pipe, which gets the number of the first signal as one byte. */
+int stopper_fd(void);
+/* Runs fn by blx_async(), and returns its result. A signal cancels it. */
+int stopper_run(blx_client *client, blx_async_fn fn, void *data, blx_error *error);
 
 #endif

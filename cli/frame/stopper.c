@@ -3,9 +3,7 @@
 
 #include <fcntl.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
-#include <unistd.h>
 
 /* One set for the process, because signals are per process. */
 static sigset_t signals;
@@ -60,19 +58,10 @@ int stopper_fd(void)
 	return ends[0];
 }
 
-/* Waits for a byte in the pipe, and takes it. */
-static void stopper_wait(void)
-{
-	char byte;
-
-	while (read(ends[0], &byte, 1) < 0 && errno == EINTR) {
-	}
-}
-
 struct call {
 	blx_async_fn fn;
 	void *data;
-	blx_error *error;
+	blx_error result;
 	atomic_bool has_ended;
 };
 
@@ -87,28 +76,27 @@ static void on_ended(int code, const blx_error *error, void *data)
 {
 	struct call *call = data;
 
-	*call->error = *error;
-	call->error->code = code;
+	call->result = *error;
+	call->result.code = code;
 	atomic_store(&call->has_ended, true);
 	(void)send_byte(0);
 }
 
 int stopper_run(blx_client *client, blx_async_fn fn, void *data, blx_error *error)
 {
-	blx_error result = BLX_ERROR_INIT;
-	struct call call = {.fn = fn, .data = data, .error = &result};
+	struct call call = {.fn = fn, .data = data};
 	blx_op *op = NULL;
+	char byte;
 
 	if (blx_async(client, on_run, on_ended, &call, &op, error) != 0) {
 		return error->code;
 	}
 	while (!atomic_load(&call.has_ended)) {
-		stopper_wait();
-		if (stopper_signal() != 0) {
+		if (read(ends[0], &byte, 1) == 1 && stopper_signal() != 0) {
 			blx_op_cancel(op);
 		}
 	}
 	blx_op_free(op);
-	*error = result;
-	return result.code;
+	*error = call.result;
+	return error->code;
 }

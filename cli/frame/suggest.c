@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the command that the word of another tool, or a mistyped word, means. */
-#include "each.h"
+#include "cli.h"
 #include "command.h"
 #include "near.h"
-
-#include <stdio.h>
-#include <string.h>
 
 /* The words of other tools, and ours. A row counts only where the table of verbs has ours, and
  * lacks theirs. */
@@ -67,15 +64,10 @@ static const struct {
 	{"apply", NULL, " dry-run=client ", "--check"},
 	{"apply", NULL, " dry-run=server ", "--dry-run --strict"},
 	{"svc", "set", " shared=false shared=no no-shared ", "--reset shared"},
+	{"status", NULL, " " SUGGEST_ARGUMENT " ", "svc status NAME"},
+	{"lease", "grant", " " SUGGEST_ARGUMENT " ", "lease grant --ttl 60s"},
 	{NULL, NULL, " w write-out format json ", "-o json"},
 	{NULL, NULL, " endpoints ", "--socket tls://HOST:PORT --credentials FILE"}};
-
-/* Other tools take an argument here. */
-static const struct {
-	const char *noun;
-	const char *verb;
-	const char *meant;
-} arguments[] = {{"status", NULL, "svc status NAME"}, {"lease", "grant", "lease grant --ttl 60s"}};
 
 static bool is_known(const char *noun, const char *word)
 {
@@ -167,16 +159,6 @@ const char *suggest_option(const struct verb *verb, const char *word)
 			(options[i].noun == NULL ||
 				verb == verb_find(options[i].noun, options[i].verb))) {
 			return options[i].meant;
-		}
-	}
-	return NULL;
-}
-
-const char *suggest_arguments(const struct verb *verb)
-{
-	for (size_t i = 0; i < COUNT(arguments); i++) {
-		if (verb == verb_find(arguments[i].noun, arguments[i].verb)) {
-			return arguments[i].meant;
 		}
 	}
 	return NULL;

@@ -2,39 +2,15 @@
 /* Lays out tables, from single cells or from JSON objects. */
 #include "cli.h"
 
-#include <stdarg.h>
-
-/* Adds a cell and takes ownership of text. NULL counts as out of memory. */
-static void add_taken(struct out_table *table, char *text)
-{
-	if (text != NULL && table->count == table->room) {
-		size_t room = table->room > 0 ? 2 * table->room : 64;
-		char **cells = reallocarray(table->cells, room, sizeof *cells);
-
-		if (cells == NULL) {
-			free(text);
-			text = NULL;
-		} else {
-			table->cells = cells;
-			table->room = room;
-		}
-	}
-	if (text == NULL) {
-		table->failed = true;
-		return;
-	}
-	table->cells[table->count++] = text;
-}
+#include <sys/param.h>
 
 void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len)
 {
-	size_t size = blx_text_escape(bytes, len, NULL, 0) + 1;
-	char *text = malloc(size);
+	char *text = out_escaped(bytes, len);
 
-	if (text != NULL) {
-		(void)blx_text_escape(bytes, len, text, size);
-	}
-	add_taken(table, text);
+	table->cells = table->cells != NULL ? table->cells : json_array();
+	out_is_truncated |= json_array_append_new(table->cells, json_string_nocheck(text)) != 0;
+	free(text);
 }
 
 void out_table_add(struct out_table *table, const char *text)
@@ -58,17 +34,23 @@ struct out_table out_table_of(const char *head, ...)
 
 void out_table_addf(struct out_table *table, const char *format, ...)
 {
-	va_list args;
-	char *text;
+	char text[2 * BLX_PATH_LEN_MAX];
 
-	va_start(args, format);
-	if (vasprintf(&text, format, args) < 0) {
-		table->failed = true;
-	} else {
-		out_table_add(table, text);
-		free(text);
-	}
-	va_end(args);
+	FORMAT_INTO(text, format);
+	out_table_add(table, text);
+}
+
+bool out_table_fill(struct out_table *table, const json_t *row, const char *cell)
+{
+	const json_t *value = cell[0] != '\0' ? json_object_get(row, cell) : row;
+	bool is_scalar = json_is_string(value) || json_is_integer(value) || json_is_boolean(value);
+	char *text = strchr(cell, '{') != NULL ? out_filled(row, cell)
+					       : out_filled(value, is_scalar ? "{}" : "-");
+	bool has_text = text != NULL && text[0] != '\0';
+
+	out_table_add(table, has_text ? text : "");
+	free(text);
+	return has_text;
 }
 
 void out_table_add_field(struct out_table *table, const char *name, const char *text)
@@ -79,9 +61,20 @@ void out_table_add_field(struct out_table *table, const char *name, const char *
 	}
 }
 
-void out_table_add_number(struct out_table *table, uint64_t number)
+void out_table_add_fields(
+	struct out_table *table, const json_t *root, const struct status_column *fields)
 {
-	out_table_addf(table, "%" PRIu64, number);
+	for (; fields->head != NULL; fields++) {
+		char *text = out_filled(root, fields->cell);
+
+		out_table_add_field(table, fields->head, text != NULL ? text : "");
+		free(text);
+	}
+}
+
+static const char *cell_at(const struct out_table *table, size_t i)
+{
+	return json_string_value(json_array_get(table->cells, i));
 }
 
 /* Returns the width in characters: continuation bytes of UTF-8 do not count. */
@@ -95,145 +88,77 @@ static size_t width_of(const char *text)
 	return width;
 }
 
-static size_t column_width(const struct out_table *table, size_t column)
-{
-	size_t width = 0;
-	size_t i;
-
-	for (i = column; i < table->count; i += table->columns) {
-		size_t w = width_of(table->cells[i]);
-
-		width = w > width ? w : width;
-	}
-	return width;
-}
-
 /* A state has a colour if its column or its row is named so. */
 static enum colour colour_of_cell(const struct out_table *table, size_t i)
 {
-	static const char *const names[] = {"state", "status", "health"};
-	const char *name = table->cells[i % table->columns];
-	size_t k;
+	const char *name =
+		cell_at(table, table->columns == 2 && i % 2 == 1 ? i - 1 : i % table->columns);
+	bool is_state = strcasecmp(name, "state") == 0 || strcasecmp(name, "status") == 0 ||
+			strcasecmp(name, "health") == 0;
 
-	if (table->columns == 2 && i % 2 == 1) {
-		name = table->cells[i - 1];
-	}
-	for (k = 0; k < sizeof names / sizeof names[0]; k++) {
-		if (strcasecmp(name, names[k]) == 0) {
-			return colour_of_state(table->cells[i]);
-		}
-	}
-	return COLOUR_NONE;
+	return is_state ? colour_of_state(cell_at(table, i)) : COLOUR_NONE;
 }
 
-static bool print_table(FILE *to, const struct out_table *table)
+void out_table_write(FILE *to, struct out_table *table)
 {
-	size_t *widths = calloc(table->columns, sizeof *widths);
-	size_t i;
+	size_t *widths = table->columns > 0 ? calloc(table->columns, sizeof *widths) : NULL;
+	size_t count = widths != NULL && !out_is_truncated ? json_array_size(table->cells) : 0;
 
-	if (table->failed || widths == NULL) {
-		free(widths);
-		return false;
+	for (size_t i = 0; i < count; i++) {
+		size_t width = width_of(cell_at(table, i));
+
+		widths[i % table->columns] = MAX(widths[i % table->columns], width);
 	}
-	for (i = 0; i < table->columns; i++) {
-		widths[i] = column_width(table, i);
-	}
-	for (i = 0; i < table->count; i++) {
+	for (size_t i = 0; i < count; i++) {
 		size_t column = i % table->columns;
 		bool last = column + 1 + table->hides_last == table->columns;
-		int pad = last ? 0 : (int)(widths[column] - width_of(table->cells[i]) + 2);
+		int pad = last ? 0 : (int)(widths[column] - width_of(cell_at(table, i)) + 2);
 
 		if (column + table->hides_last < table->columns) {
-			colour_print(to, colour_of_cell(table, i), table->cells[i]);
+			colour_print(to, colour_of_cell(table, i), cell_at(table, i));
 			fprintf(to, "%*s%s", pad, "", last ? "\n" : "");
 		}
 	}
+	out_is_truncated |= widths == NULL && table->columns > 0;
 	free(widths);
-	return true;
+	json_decref(table->cells);
 }
 
-void out_table_discard(struct out_table *table)
+void out_table_print(struct out_table *table)
 {
-	size_t i;
-
-	for (i = 0; i < table->count; i++) {
-		free(table->cells[i]);
-	}
-	free(table->cells);
-	*table = (struct out_table){0};
-}
-
-bool out_table_write(FILE *to, struct out_table *table)
-{
-	bool is_printed = print_table(to, table);
-
-	out_table_discard(table);
-	return is_printed;
+	out_table_write(stdout, table);
 }
 
 /* ---- from JSON ---- */
 
-void status_add_cell(struct out_table *table, const json_t *value)
-{
-	if (json_is_string(value)) {
-		out_table_add_bytes(table, json_string_value(value), json_string_length(value));
-	} else if (json_is_integer(value)) {
-		out_table_add_number(table, (uint64_t)json_integer_value(value));
-	} else if (json_is_boolean(value)) {
-		out_table_add(table, json_is_true(value) ? "yes" : "no");
-	} else {
-		out_table_add(table, "-");
-	}
-}
-
-void status_add_json(struct out_table *table, const json_t *value)
-{
-	char *text = json_is_string(value) || json_is_null(value)
-			     ? NULL
-			     : json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
-
-	if (text != NULL) {
-		out_table_add(table, text);
-	} else {
-		status_add_text(table, value);
-	}
-	free(text);
-}
-
-void status_add_text(struct out_table *table, const json_t *text)
-{
-	out_table_add(table, json_is_string(text) ? json_string_value(text) : "");
-}
-
-void status_add_names(struct out_table *table, const json_t *names)
-{
-	char text[4096] = "";
-	size_t i;
-
-	for (i = 0; i < json_array_size(names); i++) {
-		const char *name = json_string_value(json_array_get(names, i));
-		size_t len = strlen(text);
-
-		(void)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? "," : "",
-			name != NULL ? name : "?");
-	}
-	out_table_add(table, i > 0 ? text : "-");
-}
-
-void status_print_fields(const json_t *status)
+void status_print_fields(const json_t *status, const char *object)
 {
 	struct out_table table = {.columns = 2};
 
 	FOREACH_FIELD (key, value, status) {
-		if (!json_is_object(value) && !json_is_array(value)) {
+		if (!json_is_array(value) && (object != NULL || !json_is_object(value))) {
 			out_table_add(&table, key);
-			status_add_cell(&table, value);
+			(void)out_table_fill(&table, value, json_is_object(value) ? object : "");
 		}
 	}
 	out_table_print(&table);
 }
 
-void status_print_rows(const json_t *rows, const struct status_column *columns)
+static void add_row(struct out_table *table, const char *name, const json_t *row,
+	const struct status_column *columns)
+{
+	for (; columns->head != NULL; columns++) {
+		if (columns->add != NULL) {
+			columns->add(table, row);
+		} else if (columns->cell != NULL) {
+			(void)out_table_fill(table, row, columns->cell);
+		} else {
+			out_table_add(table, name);
+		}
+	}
+}
+
+struct out_table status_table(const json_t *rows, const struct status_column *columns)
 {
 	struct out_table table = {0};
 
@@ -241,12 +166,27 @@ void status_print_rows(const json_t *rows, const struct status_column *columns)
 		out_table_add(&table, columns[table.columns].head);
 	}
 	FOREACH_ITEM (row, rows) {
-		for (const struct status_column *at = columns; at->head != NULL; at++) {
-			(at->add != NULL ? at->add : status_add_cell)(
-				&table, at->key != NULL ? json_object_get(row, at->key) : row);
-		}
+		add_row(&table, "", row, columns);
 	}
+	FOREACH_FIELD (name, row, rows) {
+		add_row(&table, name, row, columns);
+	}
+	return table;
+}
+
+void status_print_rows(const json_t *rows, const struct status_column *columns)
+{
+	struct out_table table = status_table(rows, columns);
+
 	out_table_print(&table);
+}
+
+void status_print_more(const json_t *rows, const struct status_column *columns)
+{
+	if (json_array_size(rows) > 0) {
+		printf("\n");
+		status_print_rows(rows, columns);
+	}
 }
 
 int status_show_rows(

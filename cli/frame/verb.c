@@ -6,14 +6,18 @@
 
 const struct opt verb_opts_common[] = {
 	{"output", 'o', "table|json", "output format of results and errors (table)"},
-	{"socket", 0, "PATH", "the member's socket (BLIXARD_SOCKET, /run/blixard/blixard.sock)"},
-	{"dev", 0, NULL, "connect to this user's member of \"node run --dev\""},
-	{"credentials", 0, "FILE",
-		"connect to remote members as this client (BLIXARD_CREDENTIALS)"},
-	{"other-credentials", 0, "FILE", "credentials for a second cluster; uses the primary"},
-	{"zone", 0, "ZONE", "prefer remote members near this zone (BLIXARD_ZONE)"},
-	{"timeout", 0, "TIME", "limit for the whole command: 5s, 500ms, 2m (5s)"},
-	{"wait-ready", 0, NULL, "first wait, within --timeout, until the member has a leader"},
+	{"socket", 0, "PATH", "the member's socket (BLIXARD_SOCKET, /run/blixard/blixard.sock)",
+		VERB_MEMBER},
+	{"dev", 0, NULL, "connect to this user's member of \"node run --dev\"", VERB_MEMBER},
+	{"credentials", 0, "FILE", "connect to remote members as this client (BLIXARD_CREDENTIALS)",
+		VERB_MEMBER},
+	{"other-credentials", 0, "FILE", "credentials for a second cluster; uses the primary",
+		VERB_MEMBER},
+	{"zone", 0, "ZONE", "prefer remote members near this zone (BLIXARD_ZONE)", VERB_MEMBER},
+	{"timeout", 0, "TIME", "limit for the whole command: 5s, 500ms, 2m (5s)",
+		VERB_MEMBER | VERB_TIMEOUT},
+	{"wait-ready", 0, NULL, "first wait, within --timeout, until the member has a leader",
+		VERB_MEMBER},
 	{"help", 'h', NULL, "print this help"},
 	{0},
 };
@@ -43,35 +47,21 @@ const struct verb *verb_first(const char *noun)
 
 bool verb_takes(const struct verb *verb, const struct opt *opt)
 {
-	if (opt_find(verb->opts, opt->name, strlen(opt->name)) != NULL) {
-		return true;
-	}
-	if (strcmp(opt->name, "socket") == 0 || strcmp(opt->name, "credentials") == 0 ||
-		strcmp(opt->name, "other-credentials") == 0 || strcmp(opt->name, "zone") == 0 ||
-		strcmp(opt->name, "wait-ready") == 0 || strcmp(opt->name, "dev") == 0) {
-		return (verb->code->flags & VERB_MEMBER) != 0;
-	}
-	if (strcmp(opt->name, "timeout") == 0) {
-		return (verb->code->flags & (VERB_MEMBER | VERB_TIMEOUT)) != 0;
-	}
-	return true;
-}
-
-static const struct opt *own_opts(const struct verb *verb)
-{
-	return verb != NULL ? verb->opts : NULL;
+	return opt->needs == 0 || (verb->code->flags & opt->needs) != 0 ||
+	       opt_find(verb->opts, opt->name, strlen(opt->name)) != NULL;
 }
 
 const struct opt *verb_opt_find(const struct verb *verb, const char *name, size_t len)
 {
-	const struct opt *opt = opt_find(own_opts(verb), name, len);
+	const struct opt *opt = opt_find(verb != NULL ? verb->opts : NULL, name, len);
 
 	return opt != NULL ? opt : opt_find(verb_opts_common, name, len);
 }
 
 const struct opt *verb_opt_at(const struct verb *verb, size_t i)
 {
-	for (const struct opt *opt = own_opts(verb); opt != NULL && opt->name != NULL; opt++) {
+	for (const struct opt *opt = verb != NULL ? verb->opts : NULL;
+		opt != NULL && opt->name != NULL; opt++) {
 		if (i-- == 0) {
 			return opt;
 		}

@@ -11,10 +11,11 @@ static int wait_for(struct ctx *ctx, uint64_t run)
 	bool has_timeout = opt_flag(&ctx->args, "timeout");
 	int code;
 
+	ctx_connect(ctx);
 	progress_begin(ctx);
 	do {
-		code = blx_job_wait(ctx->client, ctx->args.words[0], run,
-			ctx_left_or(ctx, CTX_DAY_MS), ctx->error);
+		code = TRY(
+			ctx, blx_job_wait, ctx->args.words[0], run, ctx_left_or(ctx, CTX_DAY_MS));
 	} while (code == BLX_ETIMEOUT && !has_timeout);
 	progress_end();
 	return code;
@@ -22,10 +23,7 @@ static int wait_for(struct ctx *ctx, uint64_t run)
 
 VERB(job_wait, VERB_MEMBER | VERB_LONG)
 {
-	uint64_t run = arg_number(ctx, "run", 1, INT64_MAX, 0);
-
-	ctx_connect(ctx);
-	must(ctx, wait_for(ctx, run));
+	must(ctx, wait_for(ctx, arg_number(ctx, "run", 1, INT64_MAX, 0)));
 	return out_done(ctx);
 }
 
@@ -33,11 +31,11 @@ VERB(job_run, VERB_CONNECTED | VERB_LONG)
 {
 	uint64_t run = 0;
 
-	must(ctx, blx_job_run(ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &run, ctx->error));
+	CALL(ctx, blx_job_run, ctx->args.words[0], ctx_left_ms(ctx), &run);
 	if (opt_flag(&ctx->args, "wait")) {
 		must(ctx, wait_for(ctx, run));
 	}
-	return out_result(ctx, json_pack("{s:I}", "run", (json_int_t)run), "%" PRIu64 "\n", run);
+	return out_say(ctx, json_pack("{s:I}", "run", (json_int_t)run), "{run}\n");
 }
 
 VERB(job_stop, VERB_MEMBER | VERB_LONG, .call = blx_job_stop)
@@ -61,7 +59,7 @@ static const char *definition_of(const struct ctx *ctx, const blx_record *servic
 		{"history", "history"}};
 	json_t *fields = json_incref(definition_fields(ctx, service));
 
-	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+	for (size_t i = 0; i < COUNT(options); i++) {
 		fields = out_json_add_text(
 			fields, options[i][1], opt_text(&ctx->args, options[i][0]));
 	}
@@ -74,13 +72,12 @@ static const char *definition_of(const struct ctx *ctx, const blx_record *servic
 VERB(job_define, VERB_MEMBER)
 {
 	const blx_record *service = definition_of_service(ctx);
-	int code;
 
 	ctx_connect(ctx);
 	unknown_warn(ctx, service);
-	code = blx_job_define(ctx->client, ctx->args.words[0], definition_of(ctx, service),
-		ctx_left_ms(ctx), ctx->answer, ctx->error);
-	return diff_done(ctx, "replaced the whole definition", must_answer(ctx, code));
+	return diff_done(ctx, "replaced the whole definition",
+		CALL_JSON(ctx, blx_job_define, ctx->args.words[0], definition_of(ctx, service),
+			ctx_left_ms(ctx)));
 }
 
 VERB_CALLS(job_rm, blx_job_remove);
@@ -90,66 +87,40 @@ VERB_CALLS(job_rm, blx_job_remove);
 static json_t *job_read(struct ctx *ctx)
 {
 	(void)stale_report(ctx, "/:jobs");
-	return must_answer(ctx, blx_job_status(ctx->client, arg_word(ctx, 0, NULL), READ_OPTS(ctx),
-					ctx->answer, ctx->error));
+	return CALL_JSON(ctx, blx_job_status, arg_word(ctx, 0, NULL), READ_OPTS(ctx));
 }
 
-static const char *next_of(const json_t *job)
-{
-	return json_is_true(json_object_get(job, "suspended")) ? "suspended"
-							       : status_text(job, "next_at");
-}
-
-static void add_next(struct out_table *table, const json_t *job)
-{
-	out_table_add(table, next_of(job));
-}
-
-static void add_last_run(struct out_table *table, const json_t *runs)
-{
-	out_table_add(table, status_text(json_array_get(runs, json_array_size(runs) - 1), "state"));
-}
+static const char next[] = "[{?suspended}suspended|{next_at}]";
 
 VERB(job_ls, VERB_CONNECTED)
 {
-	static const struct status_column columns[] = {{"NAME", "name"},
-		{"CALENDAR", "calendar", status_add_text}, {"NEXT", NULL, add_next},
-		{"LAST RUN", "runs", add_last_run},
-		{"LAST SUCCESS", "succeeded_at", status_add_text}, {0}};
+	static const struct status_column columns[] = {{"NAME", "name"}, {"CALENDAR", "{calendar}"},
+		{"NEXT", next}, {"LAST RUN", "{runs.-1.state}"}, {"LAST SUCCESS", "{succeeded_at}"},
+		{0}};
 
 	return status_show_rows(ctx, json_pack("{s:o}", "jobs", job_read(ctx)), "jobs", columns);
 }
 
 static const struct status_column run_columns[] = {{"RUN", "number"}, {"STATE", "state"},
-	{"STARTED", "started_at", status_add_text}, {"ENDED", "ended_at", status_add_text},
-	{"NODE", "node", status_add_text}, {"DETAIL", "detail", status_add_text}, {0}};
+	{"STARTED", "{started_at}"}, {"ENDED", "{ended_at}"}, {"NODE", "{node}"},
+	{"DETAIL", "{detail}"}, {0}};
 
 static void print_job(const struct ctx *ctx, const json_t *job)
 {
-	long long timeout = status_integer(job, "timeout");
-	long long skipped = status_integer(job, "skipped");
-	char duration[BLX_QUANTITY_SIZE] = "none";
-	const json_t *runs = json_object_get(job, "runs");
+	char timeout[BLX_QUANTITY_SIZE] = "none";
+	const struct status_column fields[] = {{"calendar", "{calendar}"}, {"next", next},
+		{"timeout", timeout}, {"overlap", "{overlap}"}, {"missed", "{missed}"},
+		{"last success", "{succeeded_at}"},
+		{"skipped", "[{skipped}, last at [{skipped_at}]]"}, {0}};
 	struct out_table table = {.columns = 2};
 
-	if (timeout > 0) {
-		(void)blx_format_quantity((uint64_t)timeout, BLX_QUANTITY_DURATION, duration);
+	if (status_integer(job, "timeout") > 0) {
+		(void)blx_format_quantity(
+			(uint64_t)status_integer(job, "timeout"), BLX_QUANTITY_DURATION, timeout);
 	}
-	out_table_add_field(&table, "calendar", status_text(job, "calendar"));
-	out_table_add_field(&table, "next", next_of(job));
-	out_table_add_field(&table, "timeout", duration);
-	out_table_add_field(&table, "overlap", status_text(job, "overlap"));
-	out_table_add_field(&table, "missed", status_text(job, "missed"));
-	out_table_add_field(&table, "last success", status_text(job, "succeeded_at"));
-	if (skipped > 0) {
-		out_table_add(&table, "skipped");
-		out_table_addf(&table, "%lld, last at %s", skipped, status_text(job, "skipped_at"));
-	}
+	out_table_add_fields(&table, job, fields);
 	out_table_print(&table);
-	if (json_array_size(runs) > 0) {
-		printf("\n");
-		status_print_rows(runs, run_columns);
-	}
+	status_print_more(json_object_get(job, "runs"), run_columns);
 }
 
 VERB(job_status, VERB_CONNECTED)
@@ -180,11 +151,10 @@ static int print_entry(const void *bytes, size_t len, int is_note, void *data)
 VERB(job_logs, VERB_MEMBER | VERB_LONG)
 {
 	uint64_t run = arg_number(ctx, "run", 1, INT64_MAX, 0);
-	int rv;
 
 	ctx_connect_stoppable(ctx);
 	(void)stale_report(ctx, "/:jobs");
-	rv = blx_job_logs_read(ctx->client, ctx->args.words[0], run, ctx->json ? BLX_LOGS_JSON : 0,
-		ctx->timeout_ms, stopper_fd(), print_entry, ctx, ctx->error);
-	return rv == 0 ? EXIT_OK : fail(ctx, ctx->error);
+	CALL(ctx, blx_job_logs_read, ctx->args.words[0], run, ctx->json ? BLX_LOGS_JSON : 0,
+		ctx->timeout_ms, stopper_fd(), print_entry, ctx);
+	return EXIT_OK;
 }

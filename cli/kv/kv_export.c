@@ -2,8 +2,6 @@
 /* kv export: prints the values at and below a path, as they were at one moment. */
 #include "cli.h"
 
-#include <unistd.h>
-
 /* The default of --timeout: a large store takes longer than other reads. */
 #define EXPORT_MS 60000
 
@@ -27,12 +25,9 @@ static int print_values(const struct ctx *ctx, blx_export *values)
 	if (ferror(stdout) || fflush(stdout) != 0) {
 		return EXIT_FAILED; /* out_finish() says why */
 	}
-	if (blx_export_revision(values) > 0) {
-		hint(ctx, "values exported: %" PRIu64 ", at revision %" PRIu64, count,
-			blx_export_revision(values));
-	} else {
-		hint(ctx, "values exported: %" PRIu64, count);
-	}
+	hint(ctx, "values exported: %" PRIu64 "%s%.0" PRIu64, count,
+		blx_export_revision(values) > 0 ? ", at revision " : "",
+		blx_export_revision(values));
 	return EXIT_OK;
 }
 
@@ -46,6 +41,6 @@ VERB(kv_export, VERB_MEMBER | VERB_LONG)
 	ctx_connect(ctx);
 	ctx_default_timeout(ctx, EXPORT_MS);
 	progress_begin(ctx);
-	must(ctx, blx_export_open(ctx->client, path, ctx_left_ms(ctx), &values, ctx->error));
+	CALL(ctx, blx_export_open, path, ctx_left_ms(ctx), &values);
 	return print_values(ctx, KEEP(ctx, values));
 }

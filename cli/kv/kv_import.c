@@ -4,44 +4,37 @@
 
 #define INPUT_MAX (1u << 30)
 
-static int print_result(const struct ctx *ctx, const blx_import_status *status, json_t *skipped)
+static json_t *status_json(const blx_import_status *status, json_t *skipped)
 {
-	if (ctx->json) {
-		return out_json(ctx,
-			json_pack("{s:I, s:I, s:I, s:o, s:I, s:I, s:I, s:I, s:I, s:O}", "entries",
-				(json_int_t)status->entries, "written", (json_int_t)status->written,
-				"unknown", (json_int_t)status->unknown, "next",
-				status->next_path != NULL ? out_json_text(status->next_path)
-							  : json_null(),
-				"folders", (json_int_t)status->folders, "leased",
-				(json_int_t)status->leased, "flagged", (json_int_t)status->flagged,
-				"kept", (json_int_t)status->kept, "escaped",
-				(json_int_t)status->escaped, "skipped", skipped));
-	}
-	if (opt_flag(&ctx->args, "dry-run")) {
-		printf("would write %zu value%s\n", status->entries,
-			status->entries == 1 ? "" : "s");
-	} else if (status->next_path == NULL) {
-		size_t count = status->written - status->kept;
-
-		printf("wrote %zu value%s\n", count, count == 1 ? "" : "s");
-	} else {
-		printf("wrote the first %zu of %zu values, all before ", status->written,
-			status->entries);
-		out_text(stdout, status->next_path);
-		printf(" in line %zu\n", status->next_line);
-	}
-	if (status->kept > 0) {
-		printf("kept %zu existing value%s\n", status->kept, status->kept == 1 ? "" : "s");
-	}
-	if (status->unknown > 0) {
-		printf("the next %zu may have been written, all or none\n", status->unknown);
-	}
-	return EXIT_OK;
+	return json_pack("{s:I, s:I, s:I, s:o, s:I, s:I, s:I, s:I, s:I, s:O}", "entries",
+		(json_int_t)status->entries, "written", (json_int_t)status->written, "unknown",
+		(json_int_t)status->unknown, "next", out_json_or_null(status->next_path), "folders",
+		(json_int_t)status->folders, "leased", (json_int_t)status->leased, "flagged",
+		(json_int_t)status->flagged, "kept", (json_int_t)status->kept, "escaped",
+		(json_int_t)status->escaped, "skipped", skipped);
 }
 
-static void hint_losses(const struct ctx *ctx, const blx_import_status *status)
+static int print_result(const struct ctx *ctx, const blx_import_status *status, json_t *skipped)
 {
+	bool is_dry = opt_flag(&ctx->args, "dry-run");
+	size_t count = is_dry ? status->entries : status->written - status->kept;
+
+	if (!ctx->json && (is_dry || status->next_path == NULL)) {
+		printf("%s %zu value%s\n", is_dry ? "would write" : "wrote", count,
+			count == 1 ? "" : "s");
+	} else if (!ctx->json) {
+		out_printf("wrote the first %zu of %zu values, all before %s in line %zu\n",
+			status->written, status->entries, status->next_path, status->next_line);
+	}
+	return out_say(ctx, status_json(status, skipped),
+		"[kept {kept} existing value[{kept=1}|s]\n]"
+		"[the next {unknown} may have been written, all or none\n]");
+}
+
+static void hint_losses(const struct ctx *ctx, const blx_import_status *status, json_t *skipped)
+{
+	const json_t *root = KEEP(ctx, status_json(status, skipped));
+
 	if (status->entries == 0 && status->invalid == 0) {
 		hint(ctx, "blixard: the input has no values; did its export fail?");
 	}
@@ -49,19 +42,10 @@ static void hint_losses(const struct ctx *ctx, const blx_import_status *status)
 		hint(ctx, "blixard: all values are empty, so existing values stay; was the export "
 			  "made with --keys-only?");
 	}
-	if (status->escaped > 0) {
-		hint(ctx, "blixard: keys with a / that becomes %%2F, as in a//b: %zu",
-			status->escaped);
-	}
-	if (status->folders > 0) {
-		hint(ctx, "blixard: empty folders are skipped: %zu", status->folders);
-	}
-	if (status->leased > 0) {
-		hint(ctx, "blixard: keys that had a lease become permanent: %zu", status->leased);
-	}
-	if (status->flagged > 0) {
-		hint(ctx, "blixard: keys that lose their flags: %zu", status->flagged);
-	}
+	hint_fill(ctx, root, "[blixard: keys with a / that becomes %2F, as in a//b: {escaped}]");
+	hint_fill(ctx, root, "[blixard: empty folders are skipped: {folders}]");
+	hint_fill(ctx, root, "[blixard: keys that had a lease become permanent: {leased}]");
+	hint_fill(ctx, root, "[blixard: keys that lose their flags: {flagged}]");
 }
 
 /* Lists the keys that cannot be imported. */
@@ -97,7 +81,7 @@ static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 	int printed;
 
 	(void)blx_import_status_get(import, &status, NULL);
-	hint_losses(ctx, &status);
+	hint_losses(ctx, &status, skipped);
 	ctx_restart(ctx);
 	if (!is_dry) {
 		ctx_connect(ctx);
@@ -105,7 +89,7 @@ static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 	while (!is_dry && rv == EXIT_OK && status.written < status.entries) {
 		progress_set(status.written, status.entries, "values");
 		ctx_restart(ctx);
-		if (blx_import_write(ctx->client, import, ctx_left_ms(ctx), ctx->error) != 0) {
+		if (TRY(ctx, blx_import_write, import, ctx_left_ms(ctx)) != 0) {
 			rv = fail(ctx, ctx->error);
 		}
 		(void)blx_import_status_get(import, &status, NULL);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv get, kv ls. */
 #include "cli.h"
-#include "kv_read.h"
 
 /* "/services" and "/:services" are different paths that are easily confused. If the first does
  * not exist but the second does, hint at the second. */
@@ -28,49 +27,25 @@ static json_t *age_json(uint64_t age_ms)
 	return age_ms == UINT64_MAX ? json_null() : json_integer((json_int_t)age_ms);
 }
 
-static json_t *entry_json(
-	const char *name, const blx_list_entry *entry, bool with_value, bool with_children)
-{
-	json_t *root = json_pack("{s:o, s:I, s:I, s:I, s:b, s:o*}", name,
-		out_json_text(entry->name), "revision", (json_int_t)entry->revision,
-		"create_revision", (json_int_t)entry->create_revision, "version",
-		(json_int_t)entry->version, "has_value", entry->has_value, "has_children",
-		with_children ? json_boolean(entry->has_children) : NULL);
-
-	return with_value && entry->has_value
-		       ? out_json_add_value(root, entry->value, entry->value_len)
-		       : root;
-}
-
-static json_t *entries_json(
-	const char *name, const blx_list *list, bool with_values, bool with_children)
+/* Adds the entries to root. name is the key of an entry's name. */
+static json_t *list_json(
+	json_t *root, const blx_list *list, const char *name, bool with_values, bool with_children)
 {
 	json_t *entries = json_array();
 
 	FOREACH_ENTRY (entry, list) {
+		json_t *one = json_pack("{s:o, s:I, s:I, s:I, s:b, s:o*}", name,
+			out_json_text(entry.name), "revision", (json_int_t)entry.revision,
+			"create_revision", (json_int_t)entry.create_revision, "version",
+			(json_int_t)entry.version, "has_value", entry.has_value, "has_children",
+			with_children ? json_boolean(entry.has_children) : NULL);
+
 		entries = out_json_append(
-			entries, entry_json(name, &entry, with_values, with_children));
+			entries, with_values && entry.has_value
+					 ? out_json_add_value(one, entry.value, entry.value_len)
+					 : one);
 	}
-	return entries;
-}
-
-static json_t *list_json(const char *path, const blx_list *list, bool with_values, bool tree)
-{
-	json_t *root = json_pack("{s:o, s:I, s:o, s:b, s:o}", "path", out_json_text(path),
-		"revision", (json_int_t)blx_list_revision(list), "age_ms",
-		age_json(blx_list_age_ms(list)), "more", blx_list_more(list), "entries",
-		entries_json("name", list, with_values, !tree));
-
-	return out_json_revisions(root, list);
-}
-
-static json_t *values_json(const blx_list *list)
-{
-	json_t *root = json_pack("{s:I, s:o, s:o}", "revision", (json_int_t)blx_list_revision(list),
-		"age_ms", age_json(blx_list_age_ms(list)), "entries",
-		entries_json("path", list, true, true));
-
-	return out_json_revisions(root, list);
+	return out_json_revisions(out_json_add(root, "entries", entries), list);
 }
 
 /* name is the title of the first column. slash marks entries without a value. */
@@ -100,30 +75,23 @@ json_t *kv_value_json(const char *path, const blx_value *value, const blx_read_i
 	return out_json_add(root, "age_ms", age_json(info->age_ms));
 }
 
-void kv_print_rev_info(const blx_value *value, const blx_read_info *info)
+void kv_hint_rev_info(const struct ctx *ctx, const json_t *value)
 {
-	char age[24] = "never";
-
-	if (info->age_ms != UINT64_MAX) {
-		(void)snprintf(age, sizeof age, "%" PRIu64, info->age_ms);
-	}
-	fprintf(stderr,
-		"revision %" PRIu64 " created %" PRIu64 " version %" PRIu64
-		" store-revision %" PRIu64 " age-ms %s\n",
-		blx_value_revision(value), blx_value_create_revision(value),
-		blx_value_version(value), info->revision, age);
+	hint_fill(ctx, opt_flag(&ctx->args, "rev-info") ? value : NULL,
+		"[revision {+revision} created {+create_revision} version {+version} "
+		"store-revision {+store_revision} age-ms [{+age_ms}|never]]");
 }
 
 static int print_value(const struct ctx *ctx, const blx_value *value, const blx_read_info *info)
 {
+	json_t *root = KEEP(ctx, kv_value_json(ctx->args.words[0], value, info));
+
 	if (ctx->json) {
-		return out_json(ctx, kv_value_json(ctx->args.words[0], value, info));
+		return out_json(ctx, json_incref(root));
 	}
 	/* In a shell, the next line's output follows. */
 	out_value(blx_value_data(value), blx_value_len(value), ctx->shared != NULL ? "\n" : "");
-	if (opt_flag(&ctx->args, "rev-info")) {
-		kv_print_rev_info(value, info);
-	}
+	kv_hint_rev_info(ctx, root);
 	return EXIT_OK;
 }
 
@@ -131,11 +99,14 @@ static int get_many(struct ctx *ctx, const blx_read_opts *opts)
 {
 	blx_list *list = NULL;
 
-	must(ctx, blx_get_many(ctx->client, ctx->args.words, ctx->args.words_count, opts, &list,
-			  ctx->error));
+	CALL(ctx, blx_get_many, ctx->args.words, ctx->args.words_count, opts, &list);
 	KEEP(ctx, list);
 	if (ctx->json) {
-		return out_json(ctx, values_json(list));
+		json_t *root =
+			json_pack("{s:I, s:o}", "revision", (json_int_t)blx_list_revision(list),
+				"age_ms", age_json(blx_list_age_ms(list)));
+
+		return out_json(ctx, list_json(root, list, "path", true, true));
 	}
 	print_values(list, "PATH", "");
 	hint_age(ctx, blx_list_age_ms(list));
@@ -169,7 +140,7 @@ int kv_get(struct ctx *ctx)
 	if (ctx->args.words_count > 1) {
 		return get_many(ctx, &opts);
 	}
-	if (blx_get(ctx->client, ctx->args.words[0], &opts, &value, &info, ctx->error) != 0) {
+	if (TRY(ctx, blx_get, ctx->args.words[0], &opts, &value, &info) != 0) {
 		rv = fail(ctx, ctx->error);
 		if (ctx->error->code == BLX_ENOENT) {
 			hint_twin(ctx, ctx->args.words[0]);
@@ -191,7 +162,12 @@ static int print_list(const struct ctx *ctx, const char *path, const blx_list *l
 	blx_list_entry last = BLX_LIST_ENTRY_INIT;
 
 	if (ctx->json) {
-		return out_json(ctx, list_json(path, list, values, opt_flag(&ctx->args, "tree")));
+		json_t *root = json_pack("{s:o, s:I, s:o, s:b}", "path", out_json_text(path),
+			"revision", (json_int_t)blx_list_revision(list), "age_ms",
+			age_json(blx_list_age_ms(list)), "more", blx_list_more(list));
+
+		return out_json(
+			ctx, list_json(root, list, "name", values, !opt_flag(&ctx->args, "tree")));
 	}
 	if (values) {
 		print_values(list, "NAME", "/");
@@ -228,7 +204,7 @@ int kv_ls(struct ctx *ctx)
 
 	opts.flags = (opt_flag(&ctx->args, "values") ? 0u : (uint32_t)BLX_LIST_NO_VALUES) |
 		     (opt_flag(&ctx->args, "tree") ? (uint32_t)BLX_LIST_TREE : 0u);
-	must(ctx, blx_list_children(ctx->client, path, &opts, &list, ctx->error));
+	CALL(ctx, blx_list_children, path, &opts, &list);
 	return print_list(ctx, path, KEEP(ctx, list));
 }
 

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv put, kv cas, kv rm. */
 #include "cli.h"
-#include "kv_read.h"
-#include "leases.h"
-
-#include <unistd.h>
 
 /* Reads --lease, --ttl and the value, and connects. */
 static struct input write_begin(struct ctx *ctx, blx_write_opts *opts)
@@ -43,18 +39,16 @@ VERB(kv_put, VERB_MEMBER)
 	int code;
 
 	if (expect != NULL) {
-		code = blx_cas(ctx->client, path, expect, strlen(expect), value.bytes, value.len,
-			&opts, &revision, ctx->error);
+		code = TRY(ctx, blx_cas, path, expect, strlen(expect), value.bytes, value.len,
+			&opts, &revision);
 	} else if (opt_flag(&ctx->args, "rev")) {
-		code = blx_cas_revision(ctx->client, path, expect_revision, value.bytes, value.len,
-			&opts, &revision, ctx->error);
+		code = TRY(ctx, blx_cas_revision, path, expect_revision, value.bytes, value.len,
+			&opts, &revision);
 	} else if (opt_flag(&ctx->args, "if-absent")) {
-		code = blx_put_if_absent(
-			ctx->client, path, value.bytes, value.len, &opts, &revision, ctx->error);
+		code = TRY(ctx, blx_put_if_absent, path, value.bytes, value.len, &opts, &revision);
 	} else {
 		opts.ret_current = NULL;
-		code = blx_put(
-			ctx->client, path, value.bytes, value.len, &opts, &revision, ctx->error);
+		code = TRY(ctx, blx_put, path, value.bytes, value.len, &opts, &revision);
 	}
 	KEEP(ctx, met);
 	return code == 0 ? out_revision(ctx, path, revision) : fail_met(ctx, ctx->error, met);
@@ -70,16 +64,13 @@ VERB(kv_cas, VERB_MEMBER)
 /* Returns whether the subtree is in several groups, and is to be removed in parts. */
 static bool is_sharded(const struct ctx *ctx, const char *path)
 {
-	blx_list_opts opts = BLX_LIST_OPTS_INIT;
+	blx_list_opts opts = {sizeof opts, .flags = BLX_LIST_NO_VALUES, .limit = 1,
+		.timeout_ms = ctx_left_ms(ctx), .consistency = BLX_READ_LINEARIZABLE};
 	blx_list *list = NULL;
 
 	if (path[strspn(path, "/")] == '\0') {
 		return false; /* the root has the cluster's own records, and the rules of shards */
 	}
-	opts.flags = BLX_LIST_NO_VALUES;
-	opts.limit = 1;
-	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.consistency = BLX_READ_LINEARIZABLE;
 	return blx_list_children(ctx->client, path, &opts, &list, NULL) == 0 &&
 	       blx_list_revisions_count(KEEP(ctx, list)) > 0;
 }
@@ -94,13 +85,12 @@ int kv_rm(struct ctx *ctx)
 
 	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	rv = blx_delete(ctx->client, path, &opts, &revision, ctx->error);
+	rv = TRY(ctx, blx_delete, path, &opts, &revision);
 	if (tree && (rv == BLX_ETOOBIG || (rv == BLX_EINVAL && is_sharded(ctx, path)))) {
 		hint(ctx, "blixard: %s %s; removing it in parts", path,
 			rv == BLX_ETOOBIG ? "has more keys than one transaction may remove"
 					  : "is in several groups");
-		rv = blx_delete_in_parts(
-			ctx->client, path, ctx_left_ms(ctx), &revision, ctx->error);
+		rv = TRY(ctx, blx_delete_in_parts, path, ctx_left_ms(ctx), &revision);
 	}
 	if (!tree && rv == BLX_ENOENT && ctx_probe(ctx, path, READ_LATEST(ctx)) == BLX_ENOVALUE) {
 		(void)snprintf(ctx->error->message, sizeof ctx->error->message,

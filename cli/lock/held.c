@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lock, elect: hold a lock or an election while a command runs, or until a signal. */
 #include "cli.h"
-#include "leases.h"
 
 #include <poll.h>
-#include <signal.h>
 
 static int run(const struct ctx *ctx, blx_lock *lock, uint32_t ttl_ms, const char *const *argv)
 {
@@ -22,14 +20,13 @@ static int stay(const struct ctx *ctx, blx_lock *lock)
 {
 	struct pollfd fds[] = {{.fd = blx_lock_fd(lock), .events = POLLIN},
 		{.fd = stopper_fd(), .events = POLLIN}};
-	uint64_t fence = blx_lock_fence(lock);
 
 	if (fds[0].fd < 0) {
 		return fail_with(
 			ctx, fds[0].fd, "%s: out of file descriptors", blx_lock_path(lock));
 	}
-	(void)out_result(
-		ctx, json_pack("{s:I}", "fence", (json_int_t)fence), "%" PRIu64 "\n", fence);
+	(void)out_say(
+		ctx, json_pack("{s:I}", "fence", (json_int_t)blx_lock_fence(lock)), "{fence}\n");
 	(void)fflush(stdout); /* out_finish() reports a failure */
 	while (poll(fds, 2, -1) < 0 && errno == EINTR) {
 	}
@@ -62,9 +59,8 @@ static int hold(struct ctx *ctx, const char *value, const char *const *argv)
 
 	stopper_start(ctx);
 	opts.stop_fd = stopper_fd();
-	code = value == NULL ? blx_lock_acquire(ctx->client, name, &opts, &lock, ctx->error)
-			     : blx_elect(ctx->client, name, value, strlen(value), &opts, &lock,
-				       ctx->error);
+	code = value == NULL ? TRY(ctx, blx_lock_acquire, name, &opts, &lock)
+			     : TRY(ctx, blx_elect, name, value, strlen(value), &opts, &lock);
 	KEEP(ctx, lock);
 	if (stopper_signal() != 0) {
 		return EXIT_BY_SIGNAL + stopper_signal();
@@ -78,26 +74,18 @@ VERB(lock, VERB_MEMBER | VERB_LONG)
 	return hold(ctx, NULL, ctx->args.words + 1);
 }
 
-/* ---- elections ------------------------------------------------------------------ */
-
 VERB(elect, VERB_MEMBER | VERB_LONG)
 {
 	blx_value *value;
+	json_t *root;
 
 	if (ctx->args.words_count > 1) {
 		return hold(ctx, ctx->args.words[1], ctx->args.words + 2);
 	}
 	(void)begin(ctx);
-	must(ctx, blx_elected(ctx->client, ctx->args.words[0], READ_OPTS(ctx), &value, ctx->error));
+	CALL(ctx, blx_elected, ctx->args.words[0], READ_OPTS(ctx), &value);
 	KEEP(ctx, value);
-	if (ctx->json) {
-		json_t *root =
-			json_pack("{s:I}", "fence", (json_int_t)blx_value_create_revision(value));
-
-		return out_json(
-			ctx, out_json_add_value(root, blx_value_data(value), blx_value_len(value)));
-	}
-	out_printable(stdout, blx_value_data(value), blx_value_len(value));
-	printf("\n");
-	return EXIT_OK;
+	root = json_pack("{s:I}", "fence", (json_int_t)blx_value_create_revision(value));
+	return out_say(ctx, out_add_value(ctx, root, blx_value_data(value), blx_value_len(value)),
+		"{+value}\n");
 }

@@ -33,8 +33,7 @@ static int move_services(struct ctx *ctx)
 		ctx_default_timeout(ctx, MOVES_MS);
 	}
 	opts = svc_opts_of(ctx);
-	moves = must_answer(ctx, (*call)(ctx->client, ctx->args.words[0], is_dry_run, &opts,
-					 ctx->answer, ctx->error));
+	moves = CALL_JSON(ctx, *call, ctx->args.words[0], is_dry_run, &opts);
 	progress_end();
 	FOREACH_ITEM (move, moves) {
 		is_whole = is_whole && status_is(move, "detail", "");

@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc migrate and reassign, migrate abort and history, failover, node drain and undrain. */
 #include "cli.h"
-#include "vms.h"
 
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 {
-	const char *to = opt_text(&ctx->args, "to");
+	const char *to = arg_needed(ctx, "to", " NODE");
 	char id[BLX_ID_SIZE] = "";
-	blx_service_opts opts;
+	blx_service_opts opts = svc_opts_of(ctx);
 
-	REFUSE_IF(ctx, to == NULL, "needs --to NODE");
-	opts = svc_opts_of(ctx);
-	must_wait(ctx,
-		blx_vm_migrate(ctx->client, ctx->args.words[0], to, how, &opts, id, ctx->error));
+	must_wait(ctx, TRY(ctx, blx_vm_migrate, ctx->args.words[0], to, how, &opts, id));
 	progress_end();
 	return out_result(ctx, json_pack("{s:s}", "id", id), "%s\n", id);
 }
@@ -24,17 +20,12 @@ VERB(svc_migrate, VERB_MEMBER)
 
 VERB(svc_reassign, VERB_MEMBER)
 {
-	const char *from = opt_text(&ctx->args, "from");
-	blx_service_opts opts;
+	const char *from = arg_needed(ctx, "from", " NODE");
+	blx_service_opts opts = svc_opts_of(ctx);
 
-	REFUSE_IF(ctx, from == NULL, "needs --from NODE");
-	opts = svc_opts_of(ctx);
-	must_wait(ctx,
-		blx_service_reassign(ctx->client, ctx->args.words[0], from, &opts, ctx->error));
+	must_wait(ctx, TRY(ctx, blx_service_reassign, ctx->args.words[0], from, &opts));
 	return out_done(ctx);
 }
-
-/* ---- failover ------------------------------------------------------------------- */
 
 VERB(failover, VERB_MEMBER)
 {
@@ -58,7 +49,7 @@ static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 		ctx_default_timeout(ctx, deadline_ms + AFTER_DEADLINE_MS);
 	}
 	progress_begin(ctx);
-	if (blx_host_drain_wait(ctx->client, node, ctx_left_ms(ctx), ctx->error) == 0) {
+	if (TRY(ctx, blx_host_drain_wait, node, ctx_left_ms(ctx)) == 0) {
 		return out_done(ctx);
 	}
 	rv = fail_wait(ctx, ctx->error);
@@ -71,8 +62,7 @@ VERB(node_drain, VERB_MEMBER)
 	uint32_t deadline_ms = arg_duration_or_ms(ctx, "deadline", 1, 0);
 	const char *node = ctx->args.words[0];
 
-	ctx_connect(ctx);
-	must(ctx, blx_host_drain(ctx->client, node, deadline_ms, ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, blx_host_drain, node, deadline_ms, ctx_left_ms(ctx));
 	vm_hint_ties_at(ctx, node);
 	return opt_flag(&ctx->args, "wait") ? wait_empty(ctx, node, deadline_ms) : out_done(ctx);
 }

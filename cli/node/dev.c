@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "dev.h"
-
 #include "cli.h"
 
-#include <signal.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 /* The options of "node run" that reach nothing of another member, and no other host. */
-static const char *const harmless[] = {"dev", "output", "log-level", "zone", "election-timeout-ms",
-	"heartbeat-ms", "log-bytes", "snapshot-bytes", "snapshot-entries", "segment-bytes",
-	"lease-reads", "exit-when-removed", "http", "http-tokens"};
+static const char harmless[] =
+	"dev output log-level zone election-timeout-ms heartbeat-ms log-bytes snapshot-bytes "
+	"snapshot-entries segment-bytes lease-reads exit-when-removed http http-tokens";
 
 static void path_of(const char *name, char ret_path[DEV_PATH_SIZE])
 {
@@ -73,12 +69,8 @@ static void check_options(const struct ctx *ctx)
 {
 	for (size_t i = 0; i < ctx->args.given_count; i++) {
 		const char *name = ctx->args.given[i].opt->name;
-		size_t k = 0;
 
-		while (k < COUNT(harmless) && strcmp(harmless[k], name) != 0) {
-			k++;
-		}
-		REFUSE_IF(ctx, k == COUNT(harmless),
+		REFUSE_IF(ctx, !is_among(name, harmless),
 			"--dev excludes --%s, because a development member has a temporary "
 			"directory, listens on loopback and runs no services; leave out one of the "
 			"two",

@@ -2,35 +2,28 @@
 /* The guard, to which exclusive units are bound, and the gate, which they ask at each start. */
 #include "cli.h"
 
-#include <signal.h>
 #include <sys/signalfd.h>
 #include <time.h>
-#include <unistd.h>
-
-static int delay_shutdown(struct ctx *ctx)
-{
-	uint32_t ms = arg_duration(ctx, "sleep", 1, 0);
-
-	(void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, NULL);
-	return EXIT_OK;
-}
 
 /* Ends when the host lease expires, or on SIGTERM; systemd then stops the bound units. With
  * --kill it is the last command of the guard's unit and kills bound units that still run. */
 VERB(guard, 0)
 {
 	const char *unit = opt_text(&ctx->args, "address-of");
+	const char *run_dir = opt_text(&ctx->args, "run-dir");
+	uint32_t sleep_ms = arg_duration(ctx, "sleep", 1, 0);
 	sigset_t stop;
 	int fd;
 	int rv;
 
-	if (opt_text(&ctx->args, "sleep") != NULL) {
-		return delay_shutdown(ctx);
+	if (sleep_ms != 0) { /* it delays a shutdown */
+		(void)nanosleep(
+			&(struct timespec){sleep_ms / 1000, sleep_ms % 1000 * 1000000L}, NULL);
+		return EXIT_OK;
 	}
 	if (opt_flag(&ctx->args, "kill")) {
-		rv = blx_guard_kill(opt_text(&ctx->args, "run-dir"),
-			opt_text(&ctx->args, "manager"), ctx->error);
-		return rv != 0 ? fail(ctx, ctx->error) : EXIT_OK;
+		must(ctx, blx_guard_kill(run_dir, opt_text(&ctx->args, "manager"), ctx->error));
+		return EXIT_OK;
 	}
 	blx_daemon_log_start(BLX_LOG_WARN);
 	(void)sigemptyset(&stop);
@@ -38,8 +31,8 @@ VERB(guard, 0)
 	(void)sigaddset(&stop, SIGINT);
 	(void)sigprocmask(SIG_BLOCK, &stop, NULL);
 	fd = signalfd(-1, &stop, SFD_CLOEXEC);
-	rv = unit != NULL ? blx_guard_address(opt_text(&ctx->args, "run-dir"), unit, fd, ctx->error)
-			  : blx_guard_run(opt_text(&ctx->args, "run-dir"), fd, ctx->error);
+	rv = unit != NULL ? blx_guard_address(run_dir, unit, fd, ctx->error)
+			  : blx_guard_run(run_dir, fd, ctx->error);
 	if (fd >= 0) {
 		(void)close(fd);
 	}

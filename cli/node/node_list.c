@@ -10,7 +10,7 @@ struct more {
 static const void *more_begin(struct ctx *ctx)
 {
 	struct more *more = ctx_alloc(ctx, sizeof *more);
-	int rv = blx_place_model_read(ctx->client, READ_OPTS(ctx), &more->model, ctx->error);
+	int rv = TRY(ctx, blx_place_model_read, READ_OPTS(ctx), &more->model);
 
 	/* The model has all services. It may be too big, and with shards it needs a quorum in each
 	 * group. An operator must see the nodes then, too. */
@@ -27,18 +27,16 @@ static const void *more_begin(struct ctx *ctx)
 static void fill_free(const char *name, json_t *root, const blx_place_model *model)
 {
 	blx_place_node node = {.size = sizeof node};
-	size_t i;
+	bool is_known = false;
 
-	(void)json_object_set_new(root, "cpu_free", json_null());
-	(void)json_object_set_new(root, "memory_free", json_null());
-	for (i = 0; model != NULL && blx_place_model_node_at(model, i, &node) == 0; i++) {
-		if (strcmp(node.name, name) == 0) {
-			(void)json_object_set_new(
-				root, "cpu_free", json_integer((json_int_t)node.cpu_free));
-			(void)json_object_set_new(
-				root, "memory_free", json_integer((json_int_t)node.memory_free));
-		}
+	for (size_t i = 0;
+		!is_known && model != NULL && blx_place_model_node_at(model, i, &node) == 0; i++) {
+		is_known = strcmp(node.name, name) == 0;
 	}
+	(void)json_object_set_new(
+		root, "cpu_free", is_known ? json_integer(node.cpu_free) : json_null());
+	(void)json_object_set_new(
+		root, "memory_free", is_known ? json_integer(node.memory_free) : json_null());
 }
 
 static void fill(const struct ctx *ctx, const char *name, json_t *root, const void *data)

@@ -1,52 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node run: runs a member until a signal stops it or it fails. */
 #include "cli.h"
-#include "dev.h"
 
-#include <limits.h>
-#include <unistd.h>
-
-/* For a key and a value of each option, the log level of a development member, and NULL. */
-#define SETTINGS_SIZE (2 * OPTS_MAX + 3)
-
-/* Appends the options that are keys of the configuration. */
-static void add_settings(const struct ctx *ctx, const char **settings)
+/* Returns the options that are keys of the configuration, as keys and values. */
+static const char **settings_of(const struct ctx *ctx, bool is_dev)
 {
-	while (*settings != NULL) {
-		settings++;
+	const char **settings = ctx_alloc(ctx, (2 * ctx->args.given_count + 3) * sizeof *settings);
+	const char **at = settings;
+
+	if (is_dev) {
+		*at++ = "log-level";
+		*at++ = "warn";
 	}
 	for (const struct opt *opt = ctx->verb->opts; opt->name != NULL; opt++) {
-		if (opt_flag(&ctx->args, opt->name) && strcmp(opt->name, "dev") != 0 &&
-			strcmp(opt->name, "config") != 0) {
-			*settings++ = opt->name;
-			*settings++ = opt->arg != NULL ? opt_text(&ctx->args, opt->name) : "yes";
+		if (opt_flag(&ctx->args, opt->name) && !is_among(opt->name, "dev config")) {
+			*at++ = opt->name;
+			*at++ = opt->arg != NULL ? opt_text(&ctx->args, opt->name) : "yes";
 		}
 	}
-}
-
-/* settings may begin with defaults. */
-static int run(const struct ctx *ctx, blx_daemon_opts opts, const char *settings[SETTINGS_SIZE])
-{
-	char own_path[PATH_MAX] = ""; /* this command is also the guard and the gate */
-	blx_daemon *daemon = NULL;
-	int code;
-
-	add_settings(ctx, settings);
-	opts.settings = settings;
-	opts.guard_command =
-		readlink("/proc/self/exe", own_path, sizeof own_path - 1) > 0 ? own_path : NULL;
-	opts.flags |= BLX_DAEMON_TRIM;
-	if (blx_daemon_create(&opts, &daemon, ctx->error) != 0) {
-		REFUSE_IF(ctx, ctx->error->code == BLX_EINVAL, "%s", ctx->error->message);
-		return fail_with(ctx, ctx->error->code, "%s%s", ctx->error->message,
-			opts.temporary_dir != NULL ? ", or set another TMPDIR" : "");
-	}
-	KEEP(ctx, daemon);
-	stopper_start(ctx);
-	code = blx_daemon_run(daemon, stopper_fd(), ctx->error);
-	run_release(ctx); /* while the options of the daemon exist */
-	/* BLX_ENOSYS: an option needs a feature that this build lacks. */
-	return code == BLX_ENOSYS ? EXIT_USAGE : exit_code_of(code, ctx->error->outcome);
+	return settings;
 }
 
 static void on_ready(blx_node *node, void *data)
@@ -54,25 +26,33 @@ static void on_ready(blx_node *node, void *data)
 	dev_greet(data);
 }
 
-/* The file and the environment describe the host's own member. */
-static int run_dev(struct ctx *ctx)
-{
-	const char *settings[SETTINGS_SIZE] = {"log-level", "warn"};
-	char dir[DEV_PATH_SIZE];
-	blx_daemon_opts opts = {.size = sizeof opts,
-		.flags = BLX_DAEMON_NO_ENVIRONMENT,
-		.on_ready = on_ready,
-		.data = ctx,
-		.temporary_dir = dir};
-
-	dev_prepare(ctx, dir);
-	return run(ctx, opts, settings);
-}
-
 VERB(node_run, 0)
 {
-	blx_daemon_opts opts = {.size = sizeof opts, .config_file = opt_text(&ctx->args, "config")};
-	const char *settings[SETTINGS_SIZE] = {NULL};
+	bool is_dev = opt_flag(&ctx->args, "dev");
+	blx_daemon_opts opts = {sizeof opts, .config_file = opt_text(&ctx->args, "config"),
+		.settings = settings_of(ctx, is_dev), .flags = BLX_DAEMON_TRIM, .data = ctx};
+	char own_path[PATH_MAX] = ""; /* this command is also the guard and the gate */
+	char dir[DEV_PATH_SIZE];
+	blx_daemon *daemon = NULL;
+	int code;
 
-	return opt_flag(&ctx->args, "dev") ? run_dev(ctx) : run(ctx, opts, settings);
+	if (is_dev) {
+		dev_prepare(ctx, dir);
+		opts.flags |= BLX_DAEMON_NO_ENVIRONMENT; /* that describes the host's own member */
+		opts.on_ready = on_ready;
+		opts.temporary_dir = dir;
+	}
+	opts.guard_command =
+		readlink("/proc/self/exe", own_path, sizeof own_path - 1) > 0 ? own_path : NULL;
+	if (blx_daemon_create(&opts, &daemon, ctx->error) != 0) {
+		REFUSE_IF(ctx, ctx->error->code == BLX_EINVAL, "%s", ctx->error->message);
+		return fail_with(ctx, ctx->error->code, "%s%s", ctx->error->message,
+			is_dev ? ", or set another TMPDIR" : "");
+	}
+	KEEP(ctx, daemon);
+	stopper_start(ctx);
+	code = blx_daemon_run(daemon, stopper_fd(), ctx->error);
+	run_release(ctx); /* while the options of the daemon exist */
+	/* BLX_ENOSYS: an option needs a feature that this build lacks. */
+	return code == BLX_ENOSYS ? EXIT_USAGE : exit_code_of(code, ctx->error->outcome);
 }

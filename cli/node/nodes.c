@@ -14,8 +14,7 @@ static int change_node(struct ctx *ctx, json_t *changes, take_word take)
 	for (size_t i = 1; i < ctx->args.words_count; i++) {
 		take(ctx, changes, ctx->args.words[i]);
 	}
-	must(ctx, blx_host_set(ctx->client, ctx->args.words[0], ctx_dump(ctx, changes),
-			  ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, blx_host_set, ctx->args.words[0], ctx_dump(ctx, changes), ctx_left_ms(ctx));
 	return out_done(ctx);
 }
 
@@ -72,8 +71,6 @@ VERB(node_set, VERB_CONNECTED)
 	return change_node(ctx, json_object(), take_field);
 }
 
-/* ---- rebuild -------------------------------------------------------------------- */
-
 VERB(node_rebuild, 0)
 {
 	const char *dir = ctx_data_dir(ctx);
@@ -92,14 +89,12 @@ static void print_health(const struct ctx *ctx, const json_t *root)
 		{"VOTER", "voter"}, {"HEARD-MS-AGO", "heard_ms_ago"}, {0}};
 
 	status_print_rows(json_object_get(root, "members"), columns);
-	out_printf("%s; voters that may still fail: %d\n", status_text(root, "health"),
-		(int)status_number(root, "quorum_margin"));
+	out_fill(root, "{health}; voters that may still fail: {#quorum_margin}\n");
 }
 
 VERB(health, VERB_CONNECTED)
 {
-	json_t *root = must_answer(
-		ctx, blx_health_get(ctx->client, ctx_left_ms(ctx), ctx->answer, ctx->error));
+	json_t *root = CALL_JSON(ctx, blx_health_get, ctx_left_ms(ctx));
 
 	return exit_unless(out_show(ctx, root, print_health), status_is(root, "health", "Healthy"));
 }

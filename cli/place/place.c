@@ -2,7 +2,6 @@
 /* place plan, explain, why-not, what-if: they change nothing. */
 #include "cli.h"
 #include "definition.h"
-#include "vms.h"
 
 /* ---- the request ---------------------------------------------------------------- */
 
@@ -32,8 +31,7 @@ static blx_place_model *read_model(struct ctx *ctx)
 {
 	blx_place_model *model = NULL;
 
-	ctx_connect(ctx);
-	must(ctx, blx_place_model_read(ctx->client, READ_LATEST(ctx), &model, ctx->error));
+	CALL(ctx, blx_place_model_read, READ_LATEST(ctx), &model);
 	return KEEP(ctx, model);
 }
 
@@ -83,10 +81,9 @@ static json_t *verdict_json(const blx_place_plan *plan, size_t i)
 	blx_place_verdict verdict = {.size = sizeof verdict};
 	char text[BLX_PLACE_REASON_SIZE];
 	json_t *reasons = json_array();
-	size_t k;
 
 	(void)blx_place_plan_at(plan, i, &verdict);
-	for (k = 0; k < verdict.reasons; k++) {
+	for (size_t k = 0; k < verdict.reasons; k++) {
 		(void)blx_place_plan_reason(plan, i, k, text);
 		(void)json_array_append_new(reasons, out_json_text(text));
 	}
@@ -105,24 +102,11 @@ static json_t *verdicts_of(const struct ctx *ctx, const blx_place_plan *plan)
 	return verdicts;
 }
 
-static void print_reasons(const json_t *verdict)
-{
-	FOREACH_ITEM (reason, json_object_get(verdict, "reasons")) {
-		out_printf("    %s\n", json_string_value(reason));
-	}
-}
-
 static void print_verdict(const json_t *verdict, const char *chosen)
 {
-	const char *node = status_text(verdict, "node");
-
-	if (!status_flag(verdict, "fits")) {
-		out_printf("%s: does not fit\n", node);
-	} else {
-		out_printf("%s: fits, score %lld%s\n", node, status_integer(verdict, "score"),
-			chosen != NULL && strcmp(chosen, node) == 0 ? ", chosen" : "");
-	}
-	print_reasons(verdict);
+	out_fill(verdict, "{node}: [{?fits}fits, score {+score:json}|does not fit]");
+	printf("%s\n", chosen != NULL && status_is(verdict, "node", chosen) ? ", chosen" : "");
+	out_fill_each(json_object_get(verdict, "reasons"), "    {}\n");
 }
 
 VERB(place_plan, VERB_MEMBER)
@@ -143,7 +127,7 @@ VERB(place_plan, VERB_MEMBER)
 	}
 	if (node == NULL && nearest != NULL) {
 		out_printf("fewest reasons against %s:\n", status_text(nearest, "node"));
-		print_reasons(nearest);
+		out_fill_each(json_object_get(nearest, "reasons"), "    {}\n");
 	} else if (node != NULL && !explains) {
 		out_printf("%s\n", node);
 	}
@@ -182,9 +166,8 @@ static json_t *moves_json(const blx_place_moves *moves, bool all)
 {
 	blx_place_move move = {.size = sizeof move};
 	json_t *list = json_array();
-	size_t i;
 
-	for (i = 0; blx_place_moves_at(moves, i, &move) == 0; i++) {
+	for (size_t i = 0; blx_place_moves_at(moves, i, &move) == 0; i++) {
 		if (is_shown(&move, all)) {
 			(void)json_array_append_new(list,
 				json_pack("{s:s, s:s, s:s?, s:b, s:s?, s:s?}", "name", move.name,
@@ -195,26 +178,12 @@ static json_t *moves_json(const blx_place_moves *moves, bool all)
 	return list;
 }
 
-static void add_target(struct out_table *table, const json_t *to)
-{
-	out_table_add(table, json_string_length(to) > 0 ? json_string_value(to) : "nowhere");
-}
-
-static void add_why(struct out_table *table, const json_t *move)
-{
-	const char *nearest = status_text(move, "nearest");
-	const char *why = status_text(move, "why");
-
-	if (why[0] == '\0' && !status_is(move, "to", "") && !status_flag(move, "moves")) {
-		why = "fits, but the cluster does not move it";
-	}
-	out_table_addf(table, "%s%s%s", nearest, nearest[0] != '\0' ? " " : "", why);
-}
-
 int place_without(struct ctx *ctx, int strategy, bool all)
 {
 	static const struct status_column columns[] = {{"NAME", "name"}, {"FROM", "from"},
-		{"TO", "to", add_target}, {"WHY", NULL, add_why}, {0}};
+		{"TO", "[{to}|nowhere]"},
+		{"WHY", "[{nearest} ][{why}|{?to}{!moves}fits, but the cluster does not move it]"},
+		{0}};
 	blx_place_model *model = read_model(ctx);
 	blx_place_moves *found = NULL;
 	json_t *moves;

@@ -12,9 +12,7 @@ VERB(pool_set, VERB_MEMBER)
 	for (size_t i = 0; i < COUNT(fields); i++) {
 		arg_set_field(ctx, fields[i], pool, fields[i], ctx->args.words[1 + i]);
 	}
-	ctx_connect(ctx);
-	must(ctx,
-		blx_record_put(ctx->client, ctx->args.words[0], pool, WRITE_OPTS(ctx), ctx->error));
+	CALL(ctx, blx_record_put, ctx->args.words[0], pool, WRITE_OPTS(ctx));
 	return out_done(ctx);
 }
 

@@ -14,19 +14,15 @@ static void add_row(struct out_table *table, const json_t *entry)
 	const json_t *value = json_object_get(entry, "value");
 	size_t len = json_string_length(value);
 
-	out_table_add(table, status_flag(entry, "kept")         ? "kept"
-			     : status_flag(entry, "uncertain")  ? "unknown"
-			     : status_flag(entry, "superseded") ? "superseded"
-								: "lost");
-	status_add_cell(table, json_object_get(entry, "path"));
-	status_add_cell(table, json_object_get(entry, "revision"));
+	(void)out_table_fill(
+		table, entry, "[{?kept}kept|{?uncertain}unknown|{?superseded}superseded|lost]");
+	(void)out_table_fill(table, entry, "path");
+	(void)out_table_fill(table, entry, "revision");
 	if (value != NULL) {
 		out_table_add_bytes(
 			table, json_string_value(value), len < SHOWN_BYTES ? len : SHOWN_BYTES);
 	} else {
-		out_table_add(table, status_flag(entry, "removed") ? "(removed)"
-				     : status_flag(entry, "kept")  ? "-"
-								   : "(binary)");
+		(void)out_table_fill(table, entry, "[{?removed}(removed)|{?kept}-|(binary)]");
 	}
 }
 
@@ -49,8 +45,8 @@ static json_t *turn_page(struct ctx *ctx, json_t *page, int *ret_exit_code)
 	int code;
 
 	ctx_restart(ctx);
-	code = blx_region_diff(ctx->client, json_string_value(json_object_get(page, "next")),
-		ctx_left_ms(ctx), ctx->answer, ctx->error);
+	code = TRY(ctx, blx_region_diff, json_string_value(json_object_get(page, "next")),
+		ctx_left_ms(ctx), ctx->answer);
 	json_decref(page);
 	*ret_exit_code = code == 0 ? EXIT_OK : fail(ctx, ctx->error);
 	return code == 0 ? must_answer(ctx, code) : NULL;
@@ -58,7 +54,7 @@ static json_t *turn_page(struct ctx *ctx, json_t *page, int *ret_exit_code)
 
 VERB(region_diff, VERB_CONNECTED)
 {
-	struct out_table table;
+	struct out_table table = {0};
 	int rv;
 	json_t *page = turn_page(ctx, NULL, &rv);
 
@@ -69,7 +65,9 @@ VERB(region_diff, VERB_CONNECTED)
 		hint(ctx, "the state at which the clusters parted is not fully known, so this "
 			  "lists all that may be lost; check each line");
 	}
-	table = out_table_of("FATE", "PATH", "REVISION", "VALUE", NULL);
+	if (!ctx->json) {
+		table = out_table_of("FATE", "PATH", "REVISION", "VALUE", NULL);
+	}
 	for (;; page = turn_page(ctx, page, &rv)) {
 		show(ctx, &table, json_object_get(page, "lost"), false);
 		show(ctx, &table, json_object_get(page, "kept"), true);
@@ -78,7 +76,7 @@ VERB(region_diff, VERB_CONNECTED)
 		}
 	}
 	json_decref(page);
-	(ctx->json ? out_table_discard : out_table_print)(&table);
+	out_table_print(&table);
 	return rv;
 }
 
@@ -92,12 +90,9 @@ static int replay_all(struct ctx *ctx, blx_replay *replay)
 	int result = 0;
 	int rv = EXIT_OK;
 
-	ctx_restart(ctx);
-	ctx_connect(ctx);
 	while (rv == EXIT_OK) {
 		ctx_restart(ctx);
-		must(ctx, blx_replay_next(ctx->client, replay, ctx_left_ms(ctx), &path, &result,
-				  ctx->error));
+		CALL(ctx, blx_replay_next, replay, ctx_left_ms(ctx), &path, &result);
 		if (path == NULL) {
 			break;
 		}

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* region token, pair, pairs, unpair: the clusters that this one trusts. */
 #include "cli.h"
-#include "regions.h"
-#include "tokens.h"
 
 #include <sys/random.h>
 
@@ -26,8 +24,7 @@ void regions_follow_source(struct ctx *ctx, uint32_t flags)
 	const char *source =
 		strcmp(ctx->args.words[0], "-") == 0 ? token_read(ctx) : ctx->args.words[0];
 
-	ctx_connect(ctx);
-	must(ctx, blx_region_follow(ctx->client, source, flags, ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, blx_region_follow, source, flags, ctx_left_ms(ctx));
 }
 
 VERB(region_pair, VERB_MEMBER)
@@ -42,10 +39,10 @@ static void print_pairs(const struct ctx *ctx, const json_t *root)
 
 	FOREACH_ITEM (pair, json_object_get(root, "pairs")) {
 		FOREACH_ITEM (member, json_object_get(pair, "members")) {
-			status_add_cell(&table, json_object_get(pair, "cluster_id"));
-			status_add_cell(&table, json_object_get(pair, "cluster"));
-			status_add_cell(&table, json_object_get(member, "address"));
-			status_add_cell(&table, json_array_get(json_object_get(member, "pins"), 0));
+			(void)out_table_fill(&table, pair, "cluster_id");
+			(void)out_table_fill(&table, pair, "cluster");
+			(void)out_table_fill(&table, member, "address");
+			(void)out_table_fill(&table, member, "[{+pins.0}|-]");
 		}
 	}
 	out_table_print(&table);

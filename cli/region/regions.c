@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* region follow, status, pause, resume, promote, demote, accept. */
 #include "cli.h"
-#include "regions.h"
 
 /* How long --wait waits without --timeout. */
 #define WAIT_MS 600000
@@ -22,10 +21,7 @@ static json_t *read_briefly(const struct ctx *ctx)
 static void settle(struct ctx *ctx)
 {
 	if (opt_flag(&ctx->args, "wait")) {
-		progress_begin(ctx);
-		must(ctx, blx_region_wait(ctx->client, ctx_left_or(ctx, WAIT_MS), ctx->timeout_ms,
-				  ctx->error));
-		progress_end();
+		CALL_SLOW(ctx, blx_region_wait, ctx_left_or(ctx, WAIT_MS), ctx->timeout_ms);
 		ctx_restart(ctx);
 	}
 }
@@ -40,19 +36,22 @@ static int finish(struct ctx *ctx, int code)
 	return out_done(ctx);
 }
 
-VERB(region_pause, VERB_CONNECTED)
+typedef int (*order_call)(blx_client *client, uint32_t timeout_ms, blx_error *error);
+
+static int order(struct ctx *ctx)
 {
-	return finish(ctx, blx_region_pause(ctx->client, ctx_left_ms(ctx), ctx->error));
+	const order_call *call = ctx->verb->code->data;
+
+	return finish(ctx, TRY(ctx, *call, ctx_left_ms(ctx)));
 }
 
-VERB(region_resume, VERB_CONNECTED)
-{
-	return finish(ctx, blx_region_resume(ctx->client, ctx_left_ms(ctx), ctx->error));
-}
+VERB_BY(region_pause, order, VERB_MEMBER, .data = VERB_DATA(order_call, blx_region_pause));
+VERB_BY(region_resume, order, VERB_MEMBER, .data = VERB_DATA(order_call, blx_region_resume));
+VERB_BY(region_accept, order, VERB_MEMBER, .data = VERB_DATA(order_call, blx_region_accept));
 
-static bool has_state(struct ctx *ctx, const char *state)
+static bool has_state(struct ctx *ctx, const char *states)
 {
-	return status_is(read_briefly(ctx), "state", state);
+	return is_among(status_text(read_briefly(ctx), "state"), states);
 }
 
 /* Slots take as long to move back as the store is large, so only --timeout limits that. */
@@ -62,19 +61,12 @@ VERB(region_demote, VERB_CONNECTED)
 	int rv;
 
 	progress_begin(ctx);
-	while ((rv = blx_region_demote(ctx->client, ctx_left_ms(ctx), ctx->error)) ==
-			BLX_ETIMEOUT &&
-		ctx_now_ms() < until_ms &&
-		(has_state(ctx, "folding") || has_state(ctx, "read-only"))) {
+	while ((rv = TRY(ctx, blx_region_demote, ctx_left_ms(ctx))) == BLX_ETIMEOUT &&
+		ctx_now_ms() < until_ms && has_state(ctx, "folding read-only")) {
 		ctx_restart(ctx);
 	}
 	progress_end();
 	return finish(ctx, rv);
-}
-
-VERB(region_accept, VERB_CONNECTED)
-{
-	return finish(ctx, blx_region_accept(ctx->client, ctx_left_ms(ctx), ctx->error));
 }
 
 VERB(region_follow, VERB_MEMBER)
@@ -86,72 +78,35 @@ VERB(region_follow, VERB_MEMBER)
 VERB(region_promote, VERB_CONNECTED)
 {
 	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REGION_FORCE : 0;
-	int rv;
 
-	progress_begin(ctx);
-	rv = blx_region_promote(ctx->client, flags, ctx_left_ms(ctx), ctx->error);
-	progress_end();
-	if (rv == 0 && flags != 0 && !opt_flag(&ctx->args, "wait") && has_state(ctx, "fencing")) {
+	CALL_SLOW(ctx, blx_region_promote, flags, ctx_left_ms(ctx));
+	if (flags != 0 && !opt_flag(&ctx->args, "wait") && has_state(ctx, "fencing")) {
 		hint(ctx, "blixard: the old primary may take writes until it is fenced; \"blixard "
 			  "region status --wait\" waits for that");
 	}
-	return finish(ctx, rv);
+	return finish(ctx, 0);
 }
 
 /* ---- status ----------------------------------------------------------------------- */
 
-static void add_position(struct out_table *table, const json_t *position)
-{
-	out_table_addf(table, "%s %.0f of cluster %s, epoch %.0f",
-		status_flag(position, "cut") ? "a cut at revision" : "revision",
-		status_number(position, "revision"), status_text(position, "cluster"),
-		status_number(position, "epoch"));
-}
-
+/* The objects are positions. The error names the unfenced groups, which are a list. */
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	struct out_table table = {.columns = 2};
-
-	FOREACH_FIELD (key, value, status) {
-		if (json_is_array(value)) {
-			continue; /* the error names the unfenced groups */
-		}
-		out_table_add(&table, key);
-		if (json_object_get(value, "revision") != NULL) {
-			add_position(&table, value);
-		} else {
-			status_add_cell(&table, value);
-		}
-	}
-	out_table_print(&table);
+	status_print_fields(status, "[{+revision:none}[{?cut}a cut at ]revision {#revision} of "
+				    "cluster [{cluster}], epoch {#epoch}|-]");
 }
 
 VERB(region_status, VERB_CONNECTED)
 {
 	settle(ctx);
-	return out_show(ctx,
-		must_answer(ctx,
-			blx_region_status(ctx->client, ctx_left_ms(ctx), ctx->answer, ctx->error)),
-		print_status);
+	return out_show(ctx, CALL_JSON(ctx, blx_region_status, ctx_left_ms(ctx)), print_status);
 }
 
 void regions_print_summary(const struct ctx *ctx, const json_t *status)
 {
-	const json_t *own = json_object_get(status, "region");
-	json_t *region;
-
-	if (own == NULL) {
-		return;
+	if (json_object_get(status, "region") != NULL) {
+		out_fill(status, "\nregion: {region.role}, epoch {#region.epoch}, ");
+		out_fill(read_briefly(ctx), "[{?}[{state}]|the leader does not answer][, lag "
+					    "{+lag_ms} ms][: {error}]\n");
 	}
-	region = read_briefly(ctx);
-	printf("\nregion: %s, epoch %.0f, %s", status_text(own, "role"),
-		status_number(own, "epoch"),
-		region != NULL ? status_text(region, "state") : "the leader does not answer");
-	if (json_is_integer(json_object_get(region, "lag_ms"))) {
-		printf(", lag %.0f ms", status_number(region, "lag_ms"));
-	}
-	if (status_text(region, "error")[0] != '\0') {
-		out_printf(": %s", status_text(region, "error"));
-	}
-	printf("\n");
 }

@@ -8,25 +8,22 @@ VERB(secret_put, VERB_MEMBER)
 	const char *name = ctx->args.words[0];
 	uint64_t version = 0;
 
-	ctx_connect(ctx);
-	must(ctx, blx_secret_put(ctx->client, name, value.bytes, value.len, ctx_left_ms(ctx),
-			  &version, ctx->error));
+	CALL(ctx, blx_secret_put, name, value.bytes, value.len, ctx_left_ms(ctx), &version);
 	return out_result(ctx,
 		json_pack("{s:s, s:I}", "name", name, "version", (json_int_t)version),
 		"%" PRIu64 "\n", version);
 }
 
-static void add_key(struct out_table *table, const json_t *key)
+static void add_key(struct out_table *table, const json_t *secret)
 {
-	out_table_addf(table, "%.8s", json_string_value(key));
+	out_table_addf(table, "%.8s", status_text(secret, "key"));
 }
 
 VERB(secret_ls, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"NAME", "name"}, {"VERSION", "version"},
-		{"UPDATED", "updated_at"}, {"KEY", "key", add_key}, {0}};
-	json_t *all = must_answer(
-		ctx, blx_secret_list(ctx->client, READ_OPTS(ctx), ctx->answer, ctx->error));
+		{"UPDATED", "updated_at"}, {"KEY", .add = add_key}, {0}};
+	json_t *all = CALL_JSON(ctx, blx_secret_list, READ_OPTS(ctx));
 
 	return status_show_rows(ctx, json_pack("{s:o}", "secrets", all), "secrets", columns);
 }
@@ -54,7 +51,7 @@ VERB(secret_use_key, VERB_CONNECTED)
 	const char *file = arg_word(ctx, 0, BLX_SECRET_KEY_FILE);
 	size_t count = 0;
 
-	must(ctx, blx_secret_key_use(ctx->client, file, ctx_left_ms(ctx), &count, ctx->error));
+	CALL(ctx, blx_secret_key_use, file, ctx_left_ms(ctx), &count);
 	return out_result(ctx, json_pack("{s:I}", "encrypted", (json_int_t)count),
 		"the cluster uses the key; secrets encrypted again: %zu\n", count);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shard status, map. */
 #include "cli.h"
-#include "shards.h"
 
 /* Room for every second slot of a rule. */
 #define CELL_SIZE 4096
@@ -11,8 +10,7 @@ static json_t *ask(struct ctx *ctx)
 {
 	ctx_connect(ctx);
 	shards_wait(ctx);
-	return must_answer(
-		ctx, blx_shard_status(ctx->client, READ_OPTS(ctx), ctx->answer, ctx->error));
+	return CALL_JSON(ctx, blx_shard_status, READ_OPTS(ctx));
 }
 
 /* ---- cells ---------------------------------------------------------------------- */
@@ -46,73 +44,34 @@ static void note(bool has[BLX_SHARD_SLOTS_MAX], json_int_t number)
 
 /* ---- status --------------------------------------------------------------------- */
 
-static void add_groups(struct out_table *table, const json_t *groups)
+static void add_groups(struct out_table *table, const json_t *rule)
 {
 	bool has[BLX_SHARD_SLOTS_MAX] = {false};
 
-	for (size_t i = 0; i < json_array_size(groups); i++) {
-		note(has, json_integer_value(json_array_get(groups, i)));
+	FOREACH_ITEM (group, json_object_get(rule, "groups")) {
+		note(has, json_integer_value(group));
 	}
 	add_ranges(table, has);
 }
 
-static void add_count(struct out_table *table, const json_t *list)
-{
-	out_table_add_number(table, json_array_size(list));
-}
-
 static const struct status_column rule_columns[] = {{"RULE", "name"}, {"PREFIX", "prefix"},
-	{"SLOTS", "slots"}, {"GROUPS", "groups", add_groups}, {"PINNED", "pinned", add_count}, {0}};
+	{"SLOTS", "slots"}, {"GROUPS", .add = add_groups}, {"PINNED", "{pinned:count}"}, {0}};
 
 static const struct status_column group_columns[] = {{"GROUP", "group"}, {"SLOTS", "slots"},
-	{"LEADER", "leader"}, {"VOTERS", "voters", status_add_names},
-	{"LEARNERS", "learners", status_add_names}, {"TERM", "term"}, {"REVISION", "revision"},
-	{"KEYS", "keys"}, {"BYTES", "bytes"}, {"LOAD", "load"}, {"LOCKS", "locks"},
-	{"ASLEEP", "asleep"}, {0}};
-
-static void print_findings(const char *kind, const json_t *list)
-{
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		out_printf("%s: %s\n", kind, status_text(json_array_get(list, i), "text"));
-	}
-}
-
-/* Explains the leaders of the groups that have preferred zones. */
-static void print_leaders(const json_t *groups)
-{
-	FOREACH_ITEM (group, groups) {
-		if (json_is_string(json_object_get(group, "leader_prefer"))) {
-			out_printf("leader of group %.0f: %s\n", status_number(group, "group"),
-				status_text(group, "leader_why"));
-		}
-	}
-}
-
-static void print_state(const json_t *status)
-{
-	const json_t *move = json_object_get(status, "move");
-
-	printf("map version %.0f, %s\n", status_number(status, "map_version"),
-		status_flag(status, "settled") ? "settled" : "not settled");
-	if (json_is_object(move)) {
-		out_printf("moving: %zu slots of %s",
-			json_array_size(json_object_get(move, "slots")),
-			status_text(move, "prefix"));
-		printf(" from group %.0f to group %.0f\n", status_number(move, "from"),
-			status_number(move, "to"));
-	}
-	print_leaders(json_object_get(status, "groups"));
-	print_findings("pending", json_object_get(status, "pending"));
-	print_findings("warning", json_object_get(status, "warnings"));
-}
+	{"LEADER", "leader"}, {"VOTERS", "[{voters}|-]"}, {"LEARNERS", "[{learners}|-]"},
+	{"TERM", "term"}, {"REVISION", "revision"}, {"KEYS", "keys"}, {"BYTES", "bytes"},
+	{"LOAD", "load"}, {"LOCKS", "locks"}, {"ASLEEP", "asleep"}, {0}};
 
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	print_state(status);
-	if (json_array_size(json_object_get(status, "rules")) > 0) {
-		printf("\n");
-		status_print_rows(json_object_get(status, "rules"), rule_columns);
-	}
+	out_fill(status, "map version {#map_version}, [{!settled}not ]settled\n");
+	out_fill(json_object_get(status, "move"), "[{?}moving: {#slots:count} slots of [{prefix}] "
+						  "from group {#from} to group {#to}\n]");
+	out_fill_each(json_object_get(status, "groups"),
+		"[{+leader_prefer:none}leader of group {#group}: [{leader_why}]\n]");
+	out_fill_each(json_object_get(status, "pending"), "pending: {text}\n");
+	out_fill_each(json_object_get(status, "warnings"), "warning: {text}\n");
+	status_print_more(json_object_get(status, "rules"), rule_columns);
 	printf("\n");
 	status_print_rows(json_object_get(status, "groups"), group_columns);
 }
@@ -120,19 +79,6 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 VERB(shard_status, VERB_MEMBER)
 {
 	return out_show(ctx, ask(ctx), print_status);
-}
-
-void shards_print_summary(const json_t *status)
-{
-	const json_t *shards = json_object_get(status, "shards");
-
-	if (shards != NULL) {
-		printf("\nshards: %.0f groups, %.0f without a leader; this member holds %.0f and "
-		       "leads %.0f%s\n",
-			status_number(shards, "groups"), status_number(shards, "leaderless"),
-			status_number(shards, "replicas"), status_number(shards, "led"),
-			status_flag(shards, "moving") ? "; slots are moving" : "");
-	}
 }
 
 /* ---- map ------------------------------------------------------------------------ */
@@ -143,19 +89,18 @@ static void add_slots(struct out_table *table, const json_t *rule, unsigned grou
 	const json_t *owners = json_object_get(rule, "owners");
 	bool has[BLX_SHARD_SLOTS_MAX] = {false};
 	unsigned count = 0;
-	size_t i;
 
-	for (i = 0; i < json_array_size(owners); i++) {
+	for (size_t i = 0; i < json_array_size(owners); i++) {
 		if (json_integer_value(json_array_get(owners, i)) == group) {
 			note(has, (json_int_t)i);
 			count++;
 		}
 	}
 	if (count > 0) {
-		status_add_cell(table, json_object_get(rule, "name"));
-		status_add_cell(table, json_object_get(rule, "prefix"));
-		out_table_add_number(table, group);
-		out_table_add_number(table, count);
+		(void)out_table_fill(table, rule, "name");
+		(void)out_table_fill(table, rule, "prefix");
+		out_table_addf(table, "%u", group);
+		out_table_addf(table, "%u", count);
 		add_ranges(table, has);
 	}
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shard add, rebalance, move, rm: the rules below /:shards. kv locate. */
 #include "cli.h"
-#include "shards.h"
 
 /* How long --wait waits without --timeout. */
 #define WAIT_MS 600000
@@ -9,9 +8,7 @@
 void shards_wait(struct ctx *ctx)
 {
 	if (opt_flag(&ctx->args, "wait")) {
-		progress_begin(ctx);
-		must(ctx, blx_shard_wait(ctx->client, ctx_left_or(ctx, WAIT_MS), ctx->error));
-		progress_end();
+		CALL_SLOW(ctx, blx_shard_wait, ctx_left_or(ctx, WAIT_MS));
 		ctx_restart(ctx);
 	}
 }
@@ -92,8 +89,7 @@ VERB(shard_add, VERB_MEMBER)
 	REFUSE_IF(ctx, !opt_flag(&ctx->args, "groups") && !opt_flag(&ctx->args, "numbers"),
 		"needs --groups or --numbers");
 	begin(ctx, &groups);
-	must(ctx, blx_shard_add(ctx->client, ctx->args.words[0], ctx->args.words[1], slots,
-			  &groups.opts, ctx->error));
+	CALL(ctx, blx_shard_add, ctx->args.words[0], ctx->args.words[1], slots, &groups.opts);
 	return finish(ctx);
 }
 
@@ -102,7 +98,7 @@ VERB(shard_rebalance, VERB_MEMBER)
 	struct groups groups;
 
 	begin(ctx, &groups);
-	must(ctx, blx_shard_rebalance(ctx->client, ctx->args.words[0], &groups.opts, ctx->error));
+	CALL(ctx, blx_shard_rebalance, ctx->args.words[0], &groups.opts);
 	return finish(ctx);
 }
 
@@ -112,43 +108,27 @@ VERB(shard_move, VERB_MEMBER)
 	uint64_t slot = arg_parse(ctx, "SLOT", words[1], BLX_QUANTITY_COUNT, 0, UINT32_MAX);
 	uint64_t group = arg_parse(ctx, "GROUP", words[2], BLX_QUANTITY_COUNT, 0, UINT32_MAX);
 
-	ctx_connect(ctx);
-	must(ctx, blx_shard_move(ctx->client, words[0], (uint32_t)slot, (uint32_t)group,
-			  ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, blx_shard_move, words[0], (uint32_t)slot, (uint32_t)group, ctx_left_ms(ctx));
 	return finish(ctx);
 }
 
 VERB_BY(shard_rm, finish, VERB_CONNECTED, .call = blx_shard_remove);
 
-/* ---- paths ---------------------------------------------------------------------- */
-
-static json_t *location_json(const char *path, const blx_shard_location *at)
-{
-	return json_pack("{s:o, s:o, s:i, s:o, s:o, s:I}", "path", out_json_text(path), "slot",
-		at->slots != 0 ? json_integer(at->slot) : json_null(), "group", (int)at->group,
-		"moving_to",
-		at->next_group != at->group ? json_integer(at->next_group) : json_null(), "leader",
-		at->leader[0] != '\0' ? out_json_text(at->leader) : json_null(), "map_version",
-		(json_int_t)at->map_version);
-}
-
 VERB(kv_locate, VERB_CONNECTED)
 {
 	blx_shard_location at = BLX_SHARD_LOCATION_INIT;
 	const char *path = ctx->args.words[0];
+	bool moves;
 
-	must(ctx, blx_shard_locate(ctx->client, path, READ_OPTS(ctx), &at, ctx->error));
-	if (ctx->json) {
-		return out_json(ctx, location_json(path, &at));
-	}
-	if (at.slots != 0) {
-		printf("slot %u of %u, ", at.slot, at.slots);
-	}
-	out_printf("group %u, %s%s", at.group, at.leader[0] != '\0' ? "leader " : "no leader",
-		at.leader);
-	if (at.next_group != at.group) {
-		printf(", moving to group %u", at.next_group);
-	}
-	printf("\n");
-	return EXIT_OK;
+	CALL(ctx, blx_shard_locate, path, READ_OPTS(ctx), &at);
+	moves = at.next_group != at.group;
+	return out_result(ctx,
+		json_pack("{s:o, s:o, s:i, s:o, s:o, s:I}", "path", out_json_text(path), "slot",
+			at.slots != 0 ? json_integer(at.slot) : json_null(), "group", (int)at.group,
+			"moving_to", moves ? json_integer(at.next_group) : json_null(), "leader",
+			out_json_or_null(at.leader), "map_version", (json_int_t)at.map_version),
+		"%sgroup %u, %s%s%s\n",
+		at.slots != 0 ? ctx_format(ctx, "slot %u of %u, ", at.slot, at.slots) : "",
+		at.group, at.leader[0] != '\0' ? "leader " : "no leader", at.leader,
+		moves ? ctx_format(ctx, ", moving to group %u", at.next_group) : "");
 }

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "complete.h"
-
-#include "command.h"
-#include "words.h"
-
-#include "cli.h"
+#include "shell.h"
 
 /* The name of an argument in a usage line, such as "NAME" or "table|json". */
 #define PLACE_SIZE 64
@@ -46,33 +41,27 @@ static void offer_named(struct offer *offer, const char *noun)
 		{"place", "/:placement"}, {"reservation", "/:reservations"},
 		{"migrate", "/:migrations"}, {"lease", "/:leases"}, {"secret", "/:secrets"},
 		{"job", "/:jobs"}};
-	size_t i;
 
 	if (strcmp(noun, "config") == 0) {
 		offer_settings(offer);
 	}
-	if (strcmp(noun, "cluster") == 0 || strcmp(noun, "node") == 0) {
+	if (is_among(noun, "cluster node")) {
 		offer_members(offer);
 	}
-	for (i = 0; i < sizeof directories / sizeof directories[0]; i++) {
+	for (size_t i = 0; i < sizeof directories / sizeof directories[0]; i++) {
 		if (strcmp(directories[i][0], noun) == 0) {
 			offer_names(offer, directories[i][1]);
 		}
 	}
 }
 
-static bool is_among(const char *word, const char *a, const char *b)
-{
-	return strcmp(word, a) == 0 || strcmp(word, b) == 0;
-}
-
 /* The usage lines name each kind of argument alike. Only PATH differs: that of an option is a file.
  * A word in lower case stands for itself. */
 static void offer_kind(struct offer *offer, const char *kind, bool of_option)
 {
-	if (is_among(kind, "FILE", "DIR") || (of_option && strcmp(kind, "PATH") == 0)) {
+	if (is_among(kind, "FILE DIR") || (of_option && strcmp(kind, "PATH") == 0)) {
 		offer->files = true;
-	} else if (is_among(kind, "PATH", "PATTERN") || strcmp(kind, "PREFIX") == 0) {
+	} else if (is_among(kind, "PATH PATTERN PREFIX")) {
 		offer_paths(offer);
 	} else if (strcmp(kind, "NODE") == 0) {
 		offer_names(offer, "/:nodes");
@@ -80,7 +69,7 @@ static void offer_kind(struct offer *offer, const char *kind, bool of_option)
 		offer_members(offer);
 	} else if (strcmp(kind, "SERVICE") == 0) {
 		offer_names(offer, "/:services");
-	} else if (!of_option && is_among(kind, "NAME", "ID")) {
+	} else if (!of_option && is_among(kind, "NAME ID")) {
 		offer_named(offer, offer->ctx->noun);
 	} else if (kind[0] >= 'a' && kind[strspn(kind, "abcdefghijklmnopqrstuvwxyz-")] == '\0') {
 		offer_word(offer, kind, "");
@@ -135,8 +124,8 @@ static void offer_at(struct offer *offer, const struct glance *glance)
 	const struct ctx *ctx = &glance->ctx;
 	const char *typed = offer->typed;
 
-	if (glance->wanting != NULL) {
-		offer_place(offer, glance->wanting->arg, true);
+	if (ctx->args.wanting != NULL) {
+		offer_place(offer, ctx->args.wanting->arg, true);
 	} else if (!glance->ended && strncmp(typed, "--", 2) == 0 && strchr(typed, '=') != NULL) {
 		offer_joined(offer, ctx->verb);
 	} else if (!glance->ended && typed[0] == '-') {

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* completion bash, zsh, fish, line. The scripts know no verbs: they ask "completion line". */
-#include "complete.h"
-#include "cli.h"
+#include "shell.h"
 
-#include <signal.h>
 #include <sys/time.h>
-#include <unistd.h>
 
 #include "completion.inc"
 
@@ -16,11 +13,8 @@ static int print_script(struct ctx *ctx)
 {
 	const char *script = ctx->verb->code->data;
 
-	if (ctx->json) {
-		return out_json(ctx, json_pack("{s:s}", "script", script));
-	}
-	(void)fputs(script, stdout);
-	return EXIT_OK;
+	return ctx->json ? out_json(ctx, json_pack("{s:s}", "script", script))
+			 : fputs(script, stdout) < 0;
 }
 
 VERB_BY(completion_bash, print_script, 0, .data = file_blixard_bash);
@@ -30,7 +24,6 @@ VERB_BY(completion_fish, print_script, 0, .data = file_blixard_fish);
 /* Timeouts do not cover everything: the lookup of a host's name may block. */
 static void on_late(int number)
 {
-	(void)number;
 	_exit(EXIT_UNKNOWN);
 }
 
@@ -43,11 +36,8 @@ static void limit_time(suseconds_t ms)
 
 static void print_answer(const struct ctx *ctx, const json_t *answer)
 {
-	printf("%s\n", status_flag(answer, "files") ? "files" : "words");
-	FOREACH_ITEM (one, json_object_get(answer, "words")) {
-		printf("%s\t%s\t%s\n", status_text(one, "word"), status_text(one, "rest"),
-			status_text(one, "summary"));
-	}
+	out_fill(answer, "[{?files}files|words]\n");
+	out_fill_each(json_object_get(answer, "words"), "{word}\t{rest}\t{summary}\n");
 }
 
 VERB(completion_line, 0)

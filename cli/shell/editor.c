@@ -1,15 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "editor.h"
+#include "shell.h"
 
-#include "complete.h"
-#include "words.h"
-
-#include <errno.h>
 #include <histedit.h>
-#include <limits.h>
 #include <locale.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define HISTORY_LINES 1000
 #define COLUMNS       80
@@ -33,9 +26,8 @@ static size_t common_len(const json_t *words)
 {
 	const char *first = field_at(words, 0, "rest");
 	size_t len = strlen(first);
-	size_t i;
 
-	for (i = 1; i < json_array_size(words); i++) {
+	for (size_t i = 1; i < json_array_size(words); i++) {
 		const char *other = field_at(words, i, "rest");
 		size_t same = 0;
 
@@ -53,9 +45,8 @@ static size_t common_len(const json_t *words)
 static void list(const json_t *words)
 {
 	size_t column = COLUMNS;
-	size_t i;
 
-	for (i = 0; i < json_array_size(words); i++) {
+	for (size_t i = 0; i < json_array_size(words); i++) {
 		const char *word = field_at(words, i, "word");
 
 		if (column + strlen(word) >= COLUMNS) {
@@ -96,7 +87,6 @@ static unsigned char on_tab(EditLine *line, int key)
 	struct editor *editor = NULL;
 	struct words typed;
 
-	(void)key;
 	(void)el_get(line, EL_CLIENTDATA, &editor);
 	if (before != NULL && words_split(before, &typed) == 0) {
 		json_t *answer = complete_line(before, editor->client);
@@ -114,7 +104,6 @@ static unsigned char on_tab(EditLine *line, int key)
 
 static const char *prompt(EditLine *line)
 {
-	(void)line;
 	return EDITOR_PROMPT;
 }
 

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "editor.h"
-
-#include <errno.h>
-#include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include "shell.h"
 
 struct editor {
 	char *line; /* owned */
@@ -13,7 +8,6 @@ struct editor {
 
 struct editor *editor_create(blx_client *client)
 {
-	(void)client;
 	return calloc(1, sizeof(struct editor));
 }
 

@@ -1,25 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "complete.h"
-
-#include "cli.h"
+#include "shell.h"
 
 /* More names help nobody, and take time. */
 #define NAMES_MAX 500
-
-/* Paths may have C1 controls, which terminals obey, and characters that change the direction. */
-static bool has_control(const char *word)
-{
-	return blx_text_escape(word, strlen(word), NULL, 0) != strlen(word);
-}
 
 static bool fits(const struct offer *offer, const char *word)
 {
 	return strncmp(word, offer->typed, strlen(offer->typed)) == 0;
 }
 
+/* Paths may have C1 controls, which terminals obey, and characters that change the direction. */
 void offer_word(struct offer *offer, const char *word, const char *summary)
 {
-	if (fits(offer, word) && !has_control(word) &&
+	if (fits(offer, word) && blx_text_escape(word, strlen(word), NULL, 0) == strlen(word) &&
 		json_object_get(offer->found, word) == NULL) {
 		(void)json_object_set_new(offer->found, word, json_string(summary));
 	}
@@ -56,15 +49,14 @@ static void offer_entry(
 /* A list can only begin after a name, so the typed name itself needs a read of its own. */
 static void offer_exact(struct offer *offer, const char *directory, const char *start, bool slash)
 {
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
 	char text[2 * BLX_PATH_LEN_MAX];
 	const char *path = text;
 	blx_list *list = NULL;
 
 	(void)snprintf(text, sizeof text, "%s%s%s", directory, slash ? "" : "/", start);
-	opts.timeout_ms = ctx_left_ms(offer->ctx);
-	if (blx_get_many(offer->ctx->client, &path, 1, &opts, &list, NULL) == 0 &&
+	if (blx_get_many(offer->ctx->client, &path, 1, READ_AS(offer->ctx, BLX_READ_LOCAL), &list,
+		    NULL) == 0 &&
 		blx_list_at(list, 0, &entry) == 0) {
 		offer_entry(offer, offer->typed, &entry, slash);
 	}
@@ -76,7 +68,7 @@ static void offer_exact(struct offer *offer, const char *directory, const char *
 static void offer_children(
 	struct offer *offer, const char *directory, const char *start, bool as_paths)
 {
-	blx_list_opts opts = BLX_LIST_OPTS_INIT;
+	blx_list_opts opts = {sizeof opts, .flags = BLX_LIST_NO_VALUES, .limit = NAMES_MAX};
 	char word[2 * BLX_PATH_LEN_MAX] = "";
 	blx_list *list = NULL;
 
@@ -88,8 +80,6 @@ static void offer_children(
 		opts.after = start;
 	}
 	opts.timeout_ms = ctx_left_ms(offer->ctx);
-	opts.flags = BLX_LIST_NO_VALUES;
-	opts.limit = NAMES_MAX;
 	if (blx_list_children(offer->ctx->client, directory, &opts, &list, NULL) != 0) {
 		return;
 	}

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shell: runs lines of commands over one connection. */
-#include "command.h"
-#include "editor.h"
-#include "cli.h"
-#include "words.h"
+#include "shell.h"
 
 #include <fcntl.h>
-#include <signal.h>
 #include <spawn.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 /* A value of the largest size, with each byte quoted. */
 #define LINE_LEN_MAX (8U << 20)
@@ -46,11 +41,8 @@ static bool inherits(const struct ctx *line, const struct opt *opt)
 	if (opt != opt_find(verb_opts_common, opt->name, strlen(opt->name))) {
 		return false;
 	}
-	if (strcmp(opt->name, "output") == 0) {
-		return true;
-	}
-	if (strcmp(opt->name, "timeout") == 0) {
-		return (flags & (VERB_MEMBER | VERB_TIMEOUT)) != 0;
+	if (opt->needs != VERB_MEMBER) { /* --output and --timeout */
+		return opt->needs == 0 || (flags & opt->needs) != 0;
 	}
 	if (strcmp(opt->name, "wait-ready") == 0 && !needs_process(line)) {
 		return false; /* the connection of the shell has waited */
@@ -104,7 +96,7 @@ static int run_words(struct shell *shell, const struct words *words)
 	struct glance glance;
 	int rv;
 
-	if (strcmp(words->at[0], "exit") == 0 || strcmp(words->at[0], "quit") == 0) {
+	if (is_among(words->at[0], "exit quit")) {
 		shell->has_ended = words->count == 1;
 		return shell->has_ended ? EXIT_OK
 					: fail_usage(shell->ctx, "exit takes no argument");
@@ -141,7 +133,6 @@ static int run_line(struct shell *shell, const char *line)
 
 static void on_interrupt(int number)
 {
-	(void)number;
 }
 
 static int run_terminal(struct shell *shell)
@@ -215,7 +206,6 @@ static int run_script(struct shell *shell, blx_reader *script)
 VERB(shell, VERB_CONNECTED)
 {
 	struct shell state = {.ctx = ctx};
-	blx_error error = BLX_ERROR_INIT;
 	blx_reader *script = NULL;
 	int rv;
 	int fd;
@@ -227,9 +217,9 @@ VERB(shell, VERB_CONNECTED)
 	if (fd < 0) {
 		return fail_with(ctx, BLX_EIO, "read standard input: %s", strerror(errno));
 	}
-	rv = blx_reader_open(fd, "standard input", LINE_LEN_MAX, &script, &error) == 0
+	rv = blx_reader_open(fd, "standard input", LINE_LEN_MAX, &script, ctx->error) == 0
 		     ? run_script(&state, script)
-		     : fail(ctx, &error);
+		     : fail(ctx, ctx->error);
 	blx_reader_free(script);
 	(void)close(fd);
 	return rv;

@@ -7,14 +7,11 @@ static void warn_if_not_current(const struct ctx *ctx, const char *path)
 {
 	char *text = NULL;
 	json_t *info = blx_snapshot_inspect(path, &text, NULL) == 0 ? status_take(text) : NULL;
-	const char *consistency = status_text(info, "consistency");
 
-	if (strcmp(consistency, "stale") == 0) {
-		hint(ctx, "warning: this backup is stale: no majority has confirmed it");
-	} else if (strcmp(consistency, "not_primary") == 0) {
-		hint(ctx, "warning: this backup is of a cluster that is not the primary, and may "
-			  "lack the primary's latest writes");
-	}
+	hint_fill(ctx, info,
+		"[{consistency=stale}warning: this backup is stale: no majority has confirmed it"
+		"|{consistency=not_primary}warning: this backup is of a cluster that is not the "
+		"primary, and may lack the primary's latest writes]");
 	json_decref(info);
 }
 
@@ -55,7 +52,7 @@ VERB(snapshot_verify, 0)
 
 static void print_info(const struct ctx *ctx, const json_t *info)
 {
-	status_print_fields(info);
+	status_print_fields(info, NULL);
 	if (json_array_size(json_object_get(info, "members")) > 0) {
 		printf("\n");
 		status_print_members(ctx, info);

@@ -2,26 +2,24 @@
 /* sql: runs one read-only statement. */
 #include "cli.h"
 
-/* Bytes become an object, so that they cannot be mistaken for a string. */
+/* Bytes, and text that is not UTF-8, become an object, so that they cannot be mistaken for a
+ * string. */
 static json_t *value_json(const blx_sql *sql, size_t column)
 {
 	size_t len;
 	const void *bytes = blx_sql_bytes(sql, column, &len);
-	json_t *root;
+	int type = blx_sql_type(sql, column);
+	json_t *root = type == BLX_SQL_TEXT ? json_stringn(len > 0 ? bytes : "", len) : NULL;
 
-	switch (blx_sql_type(sql, column)) {
+	switch (type) {
 	case BLX_SQL_INTEGER:
 		return json_integer(blx_sql_integer(sql, column));
 	case BLX_SQL_REAL:
 		root = json_real(blx_sql_real(sql, column));
 		return root != NULL ? root : json_null(); /* JSON has no infinity */
 	case BLX_SQL_TEXT:
-		root = json_stringn(len > 0 ? bytes : "", len);
-		return root != NULL ? root
-				    : out_json_add_value(json_object(), bytes,
-					      len); /* the text is not UTF-8 */
 	case BLX_SQL_BLOB:
-		return out_json_add_value(json_object(), bytes, len);
+		return root != NULL ? root : out_json_add_value(json_object(), bytes, len);
 	default:
 		return json_null();
 	}
@@ -48,32 +46,25 @@ static void add_cell(struct out_table *table, const blx_sql *sql, size_t column)
 	size_t len;
 	const void *bytes = blx_sql_bytes(sql, column, &len);
 
-	switch (blx_sql_type(sql, column)) {
-	case BLX_SQL_INTEGER:
+	if (blx_sql_type(sql, column) == BLX_SQL_INTEGER) {
 		out_table_addf(table, "%" PRId64, blx_sql_integer(sql, column));
-		break;
-	case BLX_SQL_REAL:
+	} else if (blx_sql_type(sql, column) == BLX_SQL_REAL) {
 		out_table_addf(table, "%.15g", blx_sql_real(sql, column));
-		break;
-	case BLX_SQL_NULL:
-		out_table_add(table, "");
-		break;
-	default:
-		out_table_add_bytes(table, bytes, len);
-		break;
+	} else {
+		out_table_add_bytes(
+			table, bytes, blx_sql_type(sql, column) != BLX_SQL_NULL ? len : 0);
 	}
 }
 
 static int print_table(const struct ctx *ctx, blx_sql *sql)
 {
 	struct out_table table = {.columns = blx_sql_columns(sql)};
-	size_t i;
 
-	for (i = 0; i < blx_sql_columns(sql); i++) {
+	for (size_t i = 0; i < blx_sql_columns(sql); i++) {
 		out_table_add(&table, blx_sql_name(sql, i));
 	}
 	while (blx_sql_next(sql) == 1) {
-		for (i = 0; i < blx_sql_columns(sql); i++) {
+		for (size_t i = 0; i < blx_sql_columns(sql); i++) {
 			add_cell(&table, sql, i);
 		}
 	}
@@ -95,7 +86,7 @@ VERB(sql, VERB_MEMBER)
 	}
 	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	must(ctx, blx_sql_query(ctx->client, text, &opts, &rows, ctx->error));
+	CALL(ctx, blx_sql_query, text, &opts, &rows);
 	rv = ctx->json ? print_json(ctx, rows) : print_table(ctx, rows);
 	hint_age(ctx, blx_sql_age_ms(rows));
 	blx_sql_free(rows);

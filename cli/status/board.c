@@ -31,45 +31,33 @@ static void add_cell(struct out_table *table, const json_t *cell)
 		table, json_object_get(cell, "part") != NULL ? bar : status_text(cell, "text"));
 }
 
-bool board_print_rows(FILE *to, const json_t *panel)
+void board_print_rows(FILE *to, const json_t *panel)
 {
 	const json_t *heads = json_object_get(panel, "heads");
 	const json_t *rows = json_object_get(panel, "rows");
 	struct out_table table = {.columns = json_array_size(heads)};
 
-	if (json_array_size(rows) == 0) {
-		return panel != NULL;
-	}
-	FOREACH_ITEM (head, heads) {
-		status_add_text(&table, head);
+	FOREACH_ITEM (head, json_array_size(rows) > 0 ? heads : NULL) {
+		(void)out_table_fill(&table, head, "{}");
 	}
 	FOREACH_ITEM (row, rows) {
 		for (size_t i = 0; i < table.columns; i++) {
 			add_cell(&table, json_array_get(row, i));
 		}
 	}
-	return out_table_write(to, &table);
+	out_table_write(to, &table);
 }
 
-bool board_print(FILE *to, const json_t *board, size_t only)
+void board_print(FILE *to, const json_t *board, size_t only)
 {
-	const json_t *panels = json_object_get(board, "panels");
-	bool is_printed = true;
-	size_t i;
+	size_t number = 0;
 
-	out_text(to, status_text(board, "title"));
-	fprintf(to, "\n");
-	out_text(to, status_text(board, "summary"));
-	fprintf(to, "\n");
-	for (i = 0; is_printed && i < json_array_size(panels); i++) {
-		const json_t *panel = json_array_get(panels, i);
-		const char *note = status_text(panel, "note");
-
-		if (only == 0 || only == i + 1) {
-			fprintf(to, "\n%zu %s%s%s\n", i + 1, status_text(panel, "title"),
-				note[0] != '\0' ? ": " : "", note);
-			is_printed = board_print_rows(to, panel);
+	out_fill_to(to, board, "{title}\n{summary}\n");
+	FOREACH_ITEM (panel, json_object_get(board, "panels")) {
+		if (++number == only || only == 0) {
+			fprintf(to, "\n%zu ", number);
+			out_fill_to(to, panel, "{title}[: {note}]\n");
+			board_print_rows(to, panel);
 		}
 	}
-	return is_printed;
 }

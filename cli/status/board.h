@@ -15,11 +15,11 @@
 int board_take(blx_dashboard *dashboard, blx_client *client, uint32_t timeout_ms,
 	json_t **ret_board, blx_error *error);
 
-/* Prints the table of a panel. False: out of memory. */
-bool board_print_rows(FILE *to, const json_t *panel);
+/* Prints the table of a panel. */
+void board_print_rows(FILE *to, const json_t *panel);
 
-/* Prints the summary, and the panel with this number, from 1; 0: all. False: out of memory. */
-bool board_print(FILE *to, const json_t *board, size_t only);
+/* Prints the summary, and the panel with this number, from 1; 0: all. */
+void board_print(FILE *to, const json_t *board, size_t only);
 
 /* ---- screen.c ---- */
 

@@ -13,7 +13,7 @@ static json_t *overview_get(struct ctx *ctx, json_t **ret_members)
 	blx_report *report = NULL;
 
 	opts.timeout_ms = ctx_left_ms(ctx);
-	must(ctx, blx_doctor_run(ctx->client, &opts, &report, ctx->error));
+	CALL(ctx, blx_doctor_run, &opts, &report);
 	KEEP(ctx, report);
 	if (ret_members != NULL) {
 		*ret_members = KEEP(ctx, json_loads(blx_report_members_json(report), 0, NULL));
@@ -24,9 +24,8 @@ static json_t *overview_get(struct ctx *ctx, json_t **ret_members)
 static void print_findings(const json_t *findings, size_t max, bool with_remedies)
 {
 	size_t count = json_array_size(findings);
-	size_t i;
 
-	for (i = 0; i < count && i < max; i++) {
+	for (size_t i = 0; i < count && i < max; i++) {
 		const json_t *finding = json_array_get(findings, i);
 
 		colour_set(stdout, colour_of_state(status_text(finding, "severity")));
@@ -60,28 +59,11 @@ VERB(doctor, VERB_CONNECTED)
 	return is_well ? rv : EXIT_FAILED;
 }
 
-/* ---- status ---- */
-
-static void print_totals(const json_t *overview)
-{
-	const json_t *services = json_object_get(overview, "services");
-
-	printf("\ncluster   ");
-	out_text(stdout, status_text(overview, "cluster"));
-	printf(", term %.0f, as seen by ", status_number(overview, "term"));
-	out_text(stdout, status_text(overview, "name"));
-	printf("\nstore     revision %.0f", status_number(overview, "revision"));
-	if (json_is_number(json_object_get(overview, "keys"))) {
-		printf(", keys %.0f, bytes %.0f", status_number(overview, "keys"),
-			status_number(overview, "bytes"));
-	}
-	if (status_number(services, "defined") > 0) {
-		printf("\nservices  %.0f defined, %.0f wanted, %.0f running, %.0f migrating",
-			status_number(services, "defined"), status_number(services, "wanted"),
-			status_number(services, "running"), status_number(services, "migrating"));
-	}
-	printf("\n\n");
-}
+static const char totals[] =
+	"\ncluster   {cluster}, term {#term}, as seen by {name}"
+	"\nstore     revision {#revision}[{+keys:none}, keys {#keys}, bytes {#bytes}]"
+	"[\nservices  {services.defined} defined, {#services.wanted} wanted, {#services.running} "
+	"running, {#services.migrating} migrating]\n\n";
 
 VERB(status, VERB_CONNECTED)
 {
@@ -92,8 +74,8 @@ VERB(status, VERB_CONNECTED)
 		return out_json(ctx, json_incref(overview));
 	}
 	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
-	print_totals(overview);
-	must_have_memory(ctx, board_print_rows(stdout, members), "create the output table");
+	out_fill(overview, totals);
+	board_print_rows(stdout, members);
 	status_print_stalls(ctx, overview);
 	return EXIT_OK;
 }

@@ -6,7 +6,6 @@
 #include <curses.h>
 #include <locale.h>
 #include <poll.h>
-#include <unistd.h>
 
 #define KEYS "q quit  0 all  1-6, Tab one panel  arrows, PgUp, PgDn scroll  p pause"
 
@@ -58,10 +57,12 @@ static void draw(struct view *view, const json_t *board)
 	char *text = NULL;
 	size_t len;
 	FILE *to = open_memstream(&text, &len);
-	bool is_printed = to != NULL && board_print(to, board, view->only);
 
+	if (to != NULL) {
+		board_print(to, board, view->only);
+	}
 	(void)erase();
-	if (to != NULL && fclose(to) == 0 && is_printed) {
+	if (to != NULL && fclose(to) == 0) {
 		draw_lines(view, text);
 	}
 	free(text);

@@ -3,36 +3,26 @@
 #include "cli.h"
 #include "board.h"
 
-#include <unistd.h>
-
-static int show(const struct ctx *ctx, blx_dashboard *dashboard, json_t **board)
-{
-	if (ctx->json) {
-		return out_json(ctx, json_incref(*board));
-	}
-	if (isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)) {
-		const char *why = screen_run(ctx->client, dashboard, board);
-
-		if (why == NULL) {
-			return EXIT_OK;
-		}
-		hint(ctx, "the screen is not updated: %s", why);
-	}
-	return board_print(stdout, *board, 0)
-		       ? EXIT_OK
-		       : fail_with(ctx, BLX_ENOMEM, "create the output table");
-}
-
 VERB(top, VERB_CONNECTED | VERB_LONG)
 {
+	bool is_terminal = !ctx->json && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
 	blx_dashboard *dashboard = NULL;
 	json_t *board = NULL;
-	int rv;
+	const char *why;
 
 	must(ctx, blx_dashboard_create(&dashboard, ctx->error));
-	KEEP(ctx, dashboard);
-	must(ctx, board_take(dashboard, ctx->client, ctx_left_ms(ctx), &board, ctx->error));
-	rv = show(ctx, dashboard, &board);
+	must(ctx, board_take(
+			  KEEP(ctx, dashboard), ctx->client, ctx_left_ms(ctx), &board, ctx->error));
+	if (ctx->json) {
+		return out_json(ctx, board);
+	}
+	why = is_terminal ? screen_run(ctx->client, dashboard, &board) : NULL;
+	if (why != NULL) {
+		hint(ctx, "the screen is not updated: %s", why);
+	}
+	if (why != NULL || !is_terminal) {
+		board_print(stdout, board, 0);
+	}
 	json_decref(board);
-	return rv;
+	return EXIT_OK;
 }

@@ -18,7 +18,7 @@ static const char *const opposites[][2] = {
 
 const char *constraints_opposite(const char *kind)
 {
-	for (size_t i = 0; i < 2 * sizeof opposites / sizeof opposites[0]; i++) {
+	for (size_t i = 0; i < 2 * COUNT(opposites); i++) {
 		if (strcmp(opposites[i / 2][i % 2], kind) == 0) {
 			return opposites[i / 2][1 - i % 2];
 		}
@@ -110,9 +110,7 @@ static const struct option options[] = {
 /* Returns NULL if the option is not about constraints. */
 static const struct option *option_of(const char *name)
 {
-	size_t i;
-
-	for (i = 0; i < sizeof options / sizeof options[0]; i++) {
+	for (size_t i = 0; i < COUNT(options); i++) {
 		if (strcmp(options[i].name + strlen("--"), name) == 0) {
 			return &options[i];
 		}

@@ -12,7 +12,7 @@ json_t *definition_defaults(const struct ctx *ctx, int kind)
 const char *definition_option(const struct ctx *ctx, const char *field)
 {
 	/* Each use of these options gives one entry. */
-	bool is_plural = strcmp(field, "secrets") == 0 || strcmp(field, "files") == 0;
+	bool is_plural = is_among(field, "secrets files");
 	char *option = ctx_format(ctx, "%.*s", (int)strlen(field) - is_plural, field);
 
 	for (char *at = strchr(option, '_'); at != NULL; at = strchr(at, '_')) {
@@ -57,16 +57,13 @@ static void set_field(
 	const char *label = ctx_format(ctx, "--%s", option);
 	const char *text = opt_text(&ctx->args, option);
 
-	if ((json_is_array(usual) && strcmp(field, "enforce") != 0 &&
-		    strcmp(field, "after") != 0) ||
+	if ((json_is_array(usual) && !is_among(field, "enforce after")) ||
 		!opt_flag(&ctx->args, option)) {
 		return;
 	}
-	if (strcmp(field, "after") == 0 || strcmp(field, "ports") == 0 ||
-		strcmp(field, "check") == 0) {
+	if (is_among(field, "after ports check")) {
 		arg_set_field(ctx, label, record, field, join_values(ctx, option));
-	} else if (strcmp(field, "env") == 0 || strcmp(field, "secrets") == 0 ||
-		   strcmp(field, "files") == 0) {
+	} else if (is_among(field, "env secrets files")) {
 		record_set(ctx, record, field, entries_of(ctx, option));
 	} else {
 		arg_set_field(ctx, label, record, field, text != NULL ? text : "true");

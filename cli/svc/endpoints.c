@@ -4,8 +4,9 @@
 
 static int print(const struct ctx *ctx, const blx_endpoints *all)
 {
-	struct out_table table =
-		out_table_of("INSTANCE", "NODE", "ADDRESS", "PORT", "PORT NAME", NULL);
+	static const struct status_column columns[] = {{"INSTANCE", "instance"}, {"NODE", "node"},
+		{"ADDRESS", "address"}, {"PORT", "[{port}|-]"},
+		{"PORT NAME", "[{?port}{+port_name}|-]"}, {0}};
 	blx_endpoint one = BLX_ENDPOINT_INIT;
 	json_t *rows = json_array();
 
@@ -14,13 +15,13 @@ static int print(const struct ctx *ctx, const blx_endpoints *all)
 			json_pack("{s:s, s:s, s:s, s:s, s:s, s:i}", "service", one.service,
 				"instance", one.instance, "node", one.node, "address", one.address,
 				"port_name", one.port_name, "port", (int)one.port));
-		out_table_add(&table, one.instance);
-		out_table_add(&table, one.node);
-		out_table_add(&table, one.address);
-		out_table_addf(&table, "%.0u%s", (unsigned)one.port, one.port != 0 ? "" : "-");
-		out_table_add(&table, one.port != 0 ? one.port_name : "-");
 	}
-	return out_either(ctx, json_pack("{s:o}", "endpoints", rows), &table);
+	if (ctx->json || rows == NULL) {
+		return out_json(ctx, json_pack("{s:o}", "endpoints", rows));
+	}
+	status_print_rows(rows, columns);
+	json_decref(rows); /* a watch must not keep */
+	return EXIT_OK;
 }
 
 static int on_endpoints(const blx_endpoints *all, void *data)
@@ -38,7 +39,7 @@ VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
 
 	arg_exclude(ctx, "watch", "consistent");
 	(watches ? ctx_connect_stoppable : ctx_connect)(ctx);
-	rv = blx_endpoints_get(ctx->client, name, port_name, READ_OPTS(ctx), &all, ctx->error);
+	rv = TRY(ctx, blx_endpoints_get, name, port_name, READ_OPTS(ctx), &all);
 	KEEP(ctx, all);
 	if (rv == 0 && name == NULL && port_name != NULL && blx_endpoints_count(all) == 0) {
 		hint(ctx, "blixard: warning: no ready service has a port \"%s\"", port_name);
@@ -51,8 +52,7 @@ VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
 	if (!watches) {
 		return print(ctx, all);
 	}
-	must(ctx, blx_endpoints_watch(ctx->client, name, port_name, stopper_fd(), on_endpoints, ctx,
-			  ctx->error));
+	CALL(ctx, blx_endpoints_watch, name, port_name, stopper_fd(), on_endpoints, ctx);
 	return EXIT_OK;
 }
 
@@ -81,6 +81,6 @@ VERB(svc_render, VERB_MEMBER | VERB_LONG)
 		.data = ctx};
 
 	ctx_connect_stoppable(ctx);
-	must(ctx, blx_endpoints_render(ctx->client, &opts, stopper_fd(), ctx->error));
+	CALL(ctx, blx_endpoints_render, &opts, stopper_fd());
 	return EXIT_OK;
 }

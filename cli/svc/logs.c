@@ -2,9 +2,6 @@
 /* svc logs, vm logs: print the journal of a unit from its node, and follow it to the next node. */
 #include "cli.h"
 
-#include <signal.h>
-#include <unistd.h>
-
 /* Replaces this process. */
 static int run_journalctl(
 	const struct ctx *ctx, const blx_logs_opts *opts, const char *name, const char *manager)
@@ -94,8 +91,8 @@ static int print_logs(struct ctx *ctx)
 
 	opts.lines = (uint32_t)arg_number(ctx, "lines", 0, INT32_MAX, 100);
 	ctx_connect_stoppable(ctx); /* a killed command would leave its channel open */
-	rv = blx_logs_read(ctx->client, ctx->verb->code->record, ctx->args.words[0], &opts,
-		stopper_fd(), on_bytes, &output, ctx->error);
+	rv = TRY(ctx, blx_logs_read, ctx->verb->code->record, ctx->args.words[0], &opts,
+		stopper_fd(), on_bytes, &output);
 	if (rv == BLX_ENOSYS && !output.has_begun) {
 		ctx_restart(ctx);
 		return print_here(ctx, &opts, *ctx->error);

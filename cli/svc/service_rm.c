@@ -25,8 +25,7 @@ static int release(struct ctx *ctx, const char *name, const char *manager)
 	const char *suffix = strrchr(name, '.');
 
 	progress_begin(ctx);
-	if (blx_service_release(ctx->client, name, manager, node, ctx_left_ms(ctx), ctx->error) !=
-		0) {
+	if (TRY(ctx, blx_service_release, name, manager, node, ctx_left_ms(ctx)) != 0) {
 		return fail(ctx, ctx->error);
 	}
 	/* Any valid name can be released, so only this line shows a wrong one. */
@@ -86,7 +85,7 @@ static const char *gated_unit(const struct ctx *ctx, const blx_record *service)
 	const char *suffix = strrchr(unit, '.');
 
 	if ((blx_record_integer(service, "shared") && !opt_flag(&ctx->args, "release")) ||
-		strncmp(blx_record_text(service, "manager"), "driver:", strlen("driver:")) == 0) {
+		record_is_driven(blx_record_text(service, "manager"))) {
 		return NULL;
 	}
 	if (suffix == NULL) {

@@ -69,7 +69,7 @@ static const char *dict_of(const struct ctx *ctx, const char *name)
 	static const char *const fields[] = {"env", "secrets", "files"};
 	size_t len = strcspn(name, ".");
 
-	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+	for (size_t i = 0; i < COUNT(fields); i++) {
 		if (len >= strlen(definition_option(ctx, fields[i])) &&
 			strncmp(name, fields[i], len) == 0) {
 			return fields[i];
@@ -148,10 +148,8 @@ VERB(svc_set, VERB_MEMBER)
 	const char *changes = ctx_dump(ctx, definition_changes(ctx, service, json_object()));
 	int rv;
 
-	ctx_connect(ctx);
 	rv = diff_done(ctx, "changed",
-		must_answer(ctx, blx_service_set(ctx->client, ctx->args.words[0], changes,
-					 ctx_left_ms(ctx), ctx->answer, ctx->error)));
+		CALL_JSON(ctx, blx_service_set, ctx->args.words[0], changes, ctx_left_ms(ctx)));
 	if (!opt_flag(&ctx->args, "remove")) {
 		unknown_warn(ctx, service);
 	}

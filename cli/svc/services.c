@@ -2,7 +2,6 @@
 /* svc define, adopt, start, stop, restart, status, owner, can-run. */
 #include "cli.h"
 #include "definition.h"
-#include "vms.h"
 
 /* ---- define, adopt -------------------------------------------------------------- */
 
@@ -28,24 +27,18 @@ VERB(svc_define, VERB_MEMBER)
 	blx_record *service = definition_of_service(ctx);
 	int rv;
 
-	ctx_connect(ctx);
 	rv = diff_done(ctx, "replaced the whole definition (\"svc set\" changes single fields)",
-		must_answer(ctx, blx_service_replace(ctx->client, ctx->args.words[0], service,
-					 ctx_left_ms(ctx), ctx->answer, ctx->error)));
+		CALL_JSON(ctx, blx_service_replace, ctx->args.words[0], service, ctx_left_ms(ctx)));
 	warn_of_slips(ctx, service);
 	return rv;
 }
 
 VERB(svc_adopt, VERB_MEMBER)
 {
-	const char *node = opt_text(&ctx->args, "node");
-	blx_record *service;
+	const char *node = arg_needed(ctx, "node", " NODE");
+	blx_record *service = definition_of_service(ctx);
 
-	REFUSE_IF(ctx, node == NULL, "needs --node NODE");
-	service = definition_of_service(ctx);
-	ctx_connect(ctx);
-	must(ctx, blx_service_adopt(ctx->client, ctx->args.words[0], service, node,
-			  ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, blx_service_adopt, ctx->args.words[0], service, node, ctx_left_ms(ctx));
 	warn_of_slips(ctx, service);
 	return out_done(ctx);
 }
@@ -71,53 +64,29 @@ static void hint_migration(const struct ctx *ctx, const char *name, const blx_re
 		blx_record_text(migration, "from"), blx_record_text(migration, "to"), more);
 }
 
-/* A record names at most 8 such nodes. */
-#define LEFT_SIZE (8 * (BLX_NAME_SIZE + 2) + 32)
-
-/* Names the nodes that have not confirmed the stop of a shared service, after the prefix. The text
- * is empty if there are none. */
-static void say_left(const blx_record *service, const char *prefix, char ret_text[LEFT_SIZE])
-{
-	size_t i;
-
-	ret_text[0] = '\0';
-	for (i = 0; i < blx_record_count(service, "left"); i++) {
-		size_t len = strlen(ret_text);
-
-		(void)snprintf(ret_text + len, LEFT_SIZE - len, "%s%s%s", i == 0 ? prefix : "",
-			i == 0 ? "may still run on " : ", ", blx_record_item(service, "left", i));
-	}
-}
-
+/* "left" has the nodes that have not confirmed the stop of a shared service. */
 static void on_progress(
 	const char *name, const blx_record *service, const blx_record *migration, void *data)
 {
-	const struct ctx *ctx = data;
-	const char *node = blx_record_text(service, "node");
-	const char *detail = blx_record_text(service, "detail");
-	char left[LEFT_SIZE];
+	json_t *root = record_whole(service);
+	char *text =
+		out_filled(root, "{state}[ on {node}][: {detail}][; may still run on {left:list}]");
 
-	say_left(service, "; ", left);
 	if (migration != NULL) {
-		hint_migration(ctx, name, migration);
-	} else {
-		progress_line(ctx, "%s: %s%s%s%s%s%s", name, blx_record_text(service, "state"),
-			node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail,
-			left);
+		hint_migration(data, name, migration);
+	} else if (text != NULL) {
+		progress_line(data, "%s: %s", name, text);
 	}
+	free(text);
+	json_decref(root);
 }
 
 blx_service_opts svc_opts_of(struct ctx *ctx)
 {
-	blx_service_opts opts = BLX_SERVICE_OPTS_INIT;
-
 	ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.wait = opt_flag(&ctx->args, "wait");
-	opts.on_progress = on_progress;
-	opts.data = ctx;
 	progress_begin(ctx);
-	return opts;
+	return (blx_service_opts){sizeof(blx_service_opts), .timeout_ms = ctx_left_ms(ctx),
+		.wait = opt_flag(&ctx->args, "wait"), .on_progress = on_progress, .data = ctx};
 }
 
 typedef int (*service_call)(
@@ -174,55 +143,26 @@ static const blx_record *read_service(struct ctx *ctx, struct stale *ret_stale)
 	quit(ctx, ctx->error->code == BLX_ENOENT ? fail_absent(ctx, path) : fail(ctx, ctx->error));
 }
 
-static const char *stay_text(const blx_record *service)
+static int print_status(const struct ctx *ctx, const blx_record *service, const json_t *root,
+	const struct stale *stale)
 {
-	if (blx_record_integer(service, "waiver") == BLX_WAIVER_IN_EFFECT) {
-		return "stay";
-	}
-	return blx_record_integer(service, "without_quorum") == BLX_WITHOUT_QUORUM_STAY
-		       ? "stay, once a host has confirmed it"
-		       : "";
-}
-
-static int print_status(const struct ctx *ctx, const blx_record *service, const struct stale *stale)
-{
-	const char *owner = blx_record_text(service, "owner");
-	int64_t failures = blx_record_integer(service, "failures");
+	const struct status_column fields[] = {{"state", "{state}"}, {"ready", "{ready}"},
+		{"wanted", "{wanted}"}, {"node", "{node}"},
+		{"unit", record_is_driven(status_text(root, "manager")) ? "" : "{unit}"},
+		{"manager", "{manager}"}, {"owner", "[{owner}|none]"}, {"fencing token", "{epoch}"},
+		{"colocation", "{colocation}"},
+		{"without quorum", "[{waiver=InEffect}stay|{without_quorum=stay}stay, once a host "
+				   "has confirmed it]"},
+		{"maintenance", "[{?maintenance}on|{?node_maintenance}of its node]"},
+		{"unit state", "{seen}"}, {"reported by", "{seen_node}"},
+		{"migration", "{migration}"}, {"failures", "[{failures}]"}, {"detail", "{detail}"},
+		{"definition", "[{?restart_pending}restart pending: it runs with an older one; "
+			       "\"svc restart\" applies it]"},
+		{0}};
 	struct out_table table = {.columns = 2};
-	int is_pending = 0;
-	int is_ready = 0;
-	char text[64];
 
-	(void)blx_service_is_ready(service, &is_ready, NULL);
-	(void)blx_service_is_restart_pending(service, &is_pending, NULL);
 	(void)blx_definition_check(service, ctx->args.words[0], ctx->error);
-	out_table_add_field(&table, "state", blx_record_text(service, "state"));
-	out_table_add_field(&table, "ready", is_ready ? "yes" : "no");
-	out_table_add_field(&table, "wanted", blx_record_text(service, "wanted"));
-	out_table_add_field(&table, "node", blx_record_text(service, "node"));
-	if (strncmp(blx_record_text(service, "manager"), "driver:", strlen("driver:")) != 0) {
-		out_table_add_field(&table, "unit", blx_record_text(service, "unit"));
-	}
-	out_table_add_field(&table, "manager", blx_record_text(service, "manager"));
-	out_table_add_field(&table, "owner", owner[0] != '\0' ? owner : "none");
-	(void)snprintf(text, sizeof text, "%" PRId64, blx_record_integer(service, "epoch"));
-	out_table_add_field(&table, "fencing token", text);
-	out_table_add_field(&table, "colocation", blx_record_text(service, "colocation"));
-	out_table_add_field(&table, "without quorum", stay_text(service));
-	out_table_add_field(&table, "maintenance",
-		blx_record_integer(service, "maintenance")        ? "on"
-		: blx_record_integer(service, "node_maintenance") ? "of its node"
-								  : "");
-	out_table_add_field(&table, "unit state", blx_record_text(service, "seen"));
-	out_table_add_field(&table, "reported by", blx_record_text(service, "seen_node"));
-	out_table_add_field(&table, "migration", blx_record_text(service, "migration"));
-	(void)snprintf(text, sizeof text, "%" PRId64, failures);
-	out_table_add_field(&table, "failures", failures > 0 ? text : "");
-	out_table_add_field(&table, "detail", blx_record_text(service, "detail"));
-	out_table_add_field(&table, "definition",
-		is_pending
-			? "restart pending: it runs with an older one; \"svc restart\" applies it"
-			: "");
+	out_table_add_fields(&table, root, fields);
 	out_table_add_field(&table, "cannot be placed", ctx->error->message);
 	out_table_add_field(&table, "stale", stale->text);
 	out_table_print(&table);
@@ -235,19 +175,17 @@ VERB(svc_status, VERB_MEMBER)
 {
 	struct stale stale;
 	const blx_record *service = read_service(ctx, &stale);
-	char left[LEFT_SIZE];
-	bool well = !record_warn_elsewhere(ctx) &&
-		    blx_record_integer(service, "wanted") == blx_record_integer(service, "state") &&
-		    blx_record_integer(service, "reason") != BLX_REASON_CHECK_FAILED &&
-		    blx_record_integer(service, "reason") != BLX_REASON_NODE_SILENT;
-	int rv = ctx->json ? out_json(ctx, stale_add(ctx, &stale, record_service_json(service)))
-			   : print_status(ctx, service, &stale);
+	json_t *root = KEEP(ctx, stale_add(ctx, &stale, record_service_json(service)));
+	bool well = record_is_well(ctx, service);
+	int rv = ctx->json ? out_json(ctx, json_incref(root))
+			   : print_status(ctx, service, root, &stale);
 
-	say_left(service, "", left);
-	if (left[0] != '\0') {
+	if (blx_record_count(service, "left") > 0) {
 		(void)fflush(stdout); /* the note follows the table */
-		hint(ctx, "blixard: %s %s: its stop there is not confirmed", ctx->args.words[0],
-			left);
+		hint_fill(ctx,
+			KEEP(ctx, json_pack("[o, O]", out_json_text(ctx->args.words[0]), root)),
+			"blixard: {0} may still run on {1.left:list}: its stop there is not "
+			"confirmed");
 	}
 	return stale_exit_code(&stale, rv, well);
 }
@@ -260,11 +198,8 @@ static int ask_is_on(struct ctx *ctx)
 	int is = 0;
 	int rv;
 
-	ctx_connect(ctx);
-	must(ctx, blx_service_is_on(ctx->client, ctx->args.words[0], node, ctx_left_ms(ctx), &is,
-			  ctx->error));
-	rv = out_result(
-		ctx, json_pack("{s:o, s:b}", "node", out_json_text(node), "is", is), "%s", "");
+	CALL(ctx, blx_service_is_on, ctx->args.words[0], node, ctx_left_ms(ctx), &is);
+	rv = out_say(ctx, json_pack("{s:o, s:b}", "node", out_json_text(node), "is", is), "");
 	return rv == EXIT_OK && !is ? ANSWER_NO : rv;
 }
 
@@ -280,7 +215,6 @@ VERB(svc_owner, VERB_MEMBER)
 {
 	const blx_record *service;
 	struct stale stale;
-	const char *node;
 	json_t *root;
 
 	if (opt_flag(&ctx->args, "is")) {
@@ -289,23 +223,18 @@ VERB(svc_owner, VERB_MEMBER)
 	service = read_service(ctx, &stale);
 	(void)record_warn_elsewhere(ctx);
 	stale_warn(ctx, &stale);
-	node = blx_record_text(service, "node");
-	root = json_pack("{s:s, s:I}", "node", node, "epoch",
+	root = json_pack("{s:s, s:I}", "node", blx_record_text(service, "node"), "epoch",
 		(json_int_t)blx_record_integer(service, "epoch"));
-	return out_result(ctx, stale_add(ctx, &stale, root), "%s\n", node);
+	return out_say(ctx, stale_add(ctx, &stale, root), "{node}\n");
 }
 
 VERB(svc_can_run, VERB_MEMBER)
 {
-	const char *node = opt_text(&ctx->args, "node");
+	const char *node = arg_needed(ctx, "node", " NODE");
 	char *text = NULL;
+	int code = TRY(ctx, blx_service_can_run, ctx->args.words[0], node, ctx_left_ms(ctx), &text);
 	int rv = EXIT_OK;
-	int code;
 
-	REFUSE_IF(ctx, node == NULL, "needs --node NODE");
-	ctx_connect(ctx);
-	code = blx_service_can_run(
-		ctx->client, ctx->args.words[0], node, ctx_left_ms(ctx), &text, ctx->error);
 	KEEP(ctx, text);
 	must(ctx, code == BLX_ENOPLACE ? 0 : code);
 	if (ctx->json) {

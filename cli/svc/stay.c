@@ -11,8 +11,7 @@ static int set_maintenance(struct ctx *ctx)
 	static const char *const states[] = {"off", "on", NULL};
 	int is_on = arg_name(ctx, "maintenance", ctx->args.words[1], states);
 
-	ctx_connect(ctx);
-	must(ctx, (*call)(ctx->client, ctx->args.words[0], is_on, ctx_left_ms(ctx), ctx->error));
+	CALL(ctx, *call, ctx->args.words[0], is_on, ctx_left_ms(ctx));
 	return out_done(ctx);
 }
 

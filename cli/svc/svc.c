@@ -39,22 +39,17 @@ static bool is_field(const char *name)
  * have stored for years: a plural, a singular, a numbered name, or another English word. */
 static bool is_word(const char *name)
 {
-	static const char *const words[] = {"stage", "shard", "share", "shares", "managed"};
 	size_t len = strlen(name);
 	char stem[BLX_NAME_SIZE];
 	char plural[BLX_NAME_SIZE + 1];
 
-	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-		if (strcmp(name, words[i]) == 0) {
-			return true;
-		}
-	}
-	if (strcmp(name, "cpus") == 0 || strcmp(name, "constraint") == 0) {
+	if (is_among(name, "cpus constraint")) {
 		return false; /* these mean the field */
 	}
 	(void)snprintf(stem, sizeof stem, "%.*s", (int)len - 1, name);
 	(void)snprintf(plural, sizeof plural, "%.63ss", name);
-	return is_field(plural) || (strchr("s0123456789", name[len - 1]) != NULL && is_field(stem));
+	return is_among(name, "stage shard share shares managed") || is_field(plural) ||
+	       (strchr("s0123456789", name[len - 1]) != NULL && is_field(stem));
 }
 
 /* Reads the value of a known field in any spelling. An unknown field is stored literally, unless
@@ -103,8 +98,7 @@ VERB(svc_cas, VERB_MEMBER)
 	for (size_t i = 1; i < ctx->args.words_count; i++) {
 		take_change(ctx, changes, ctx->args.words[i]);
 	}
-	ctx_connect(ctx);
-	must(ctx, blx_service_patch(ctx->client, ctx->args.words[0], ctx_dump(ctx, expected),
-			  ctx_dump(ctx, changes), ctx_left_ms(ctx), &revision, ctx->error));
+	CALL(ctx, blx_service_patch, ctx->args.words[0], ctx_dump(ctx, expected),
+		ctx_dump(ctx, changes), ctx_left_ms(ctx), &revision);
 	return out_revision(ctx, path, revision);
 }

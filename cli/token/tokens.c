@@ -2,7 +2,6 @@
 /* token create, ls, rm: invitations to the cluster. client enroll, ls, rm: clients of other hosts.
  */
 #include "cli.h"
-#include "tokens.h"
 
 #define TOKEN_SIZE 4096
 
@@ -14,20 +13,18 @@ const char *token_read(const struct ctx *ctx)
 
 const char *token_take(const struct ctx *ctx)
 {
-	const char *text = opt_text(&ctx->args, "token");
+	const char *text = arg_needed(ctx, "token", "");
 
-	REFUSE_IF(ctx, text == NULL, "needs --token");
 	return strcmp(text, "-") == 0 ? token_read(ctx)
 				      : ctx_format(ctx, "%.*s", TOKEN_SIZE - 1, text);
 }
 
 static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const char *token)
 {
-	if (ctx->json) {
-		return out_json(ctx,
-			json_pack("{s:o, s:s}", "name", out_json_text(opts->name), "token", token));
-	}
-	printf("%s\n", token);
+	int rv = out_say(ctx,
+		json_pack("{s:o, s:s}", "name", out_json_text(opts->name), "token", token),
+		"{token}\n");
+
 	if (opts->role == BLX_TOKEN_CLIENT) {
 		hint(ctx, "next, on the client's host: blixard client enroll --token - "
 			  "--credentials FILE");
@@ -39,7 +36,7 @@ static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const 
 			"HOST:PORT",
 			opts->name);
 	}
-	return EXIT_OK;
+	return rv;
 }
 
 int token_make(struct ctx *ctx, blx_token_opts *opts)
@@ -50,28 +47,25 @@ int token_make(struct ctx *ctx, blx_token_opts *opts)
 		ctx, "ttl", BLX_QUANTITY_DURATION, 1000, UINT64_C(7) * CTX_DAY_MS, 0);
 	ctx_connect(ctx);
 	opts->timeout_ms = ctx_left_ms(ctx);
-	must(ctx, blx_token_create(ctx->client, opts, &token, ctx->error));
+	CALL(ctx, blx_token_create, opts, &token);
 	return print_token(ctx, opts, KEEP(ctx, token));
 }
 
 VERB(token_create, VERB_MEMBER)
 {
 	static const char *const roles[] = {"voter", "learner", "client", NULL};
-	blx_token_opts opts = BLX_TOKEN_OPTS_INIT;
+	blx_token_opts opts = {sizeof opts, .name = arg_needed(ctx, "name", "")};
 
-	opts.name = opt_text(&ctx->args, "name");
-	REFUSE_IF(ctx, opts.name == NULL, "needs --name");
 	opts.role = arg_name(ctx, "--role", opt_text(&ctx->args, "role"), roles);
 	return token_make(ctx, &opts);
 }
 
 VERB(client_enroll, VERB_TIMEOUT)
 {
-	blx_enroll_opts opts = BLX_ENROLL_OPTS_INIT;
+	blx_enroll_opts opts = {sizeof opts, .credentials = ctx->credentials};
 
 	REFUSE_IF(ctx, ctx->credentials == NULL, "needs --credentials");
 	opts.token = token_take(ctx);
-	opts.credentials = ctx->credentials;
 	opts.timeout_ms = ctx_left_ms(ctx);
 	must(ctx, blx_client_enroll(&opts, ctx->error));
 	hint(ctx, "next: blixard --credentials %s cluster status", opts.credentials);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* view declare, get, ls, rm. */
 #include "cli.h"
-#include "kv_read.h"
 
 #define DIRECTORY "/:views"
 
@@ -16,8 +15,8 @@ VERB(view_declare, VERB_MEMBER)
 	opts.sums = sums;
 	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	must(ctx, blx_view_declare(ctx->client, ctx->args.words[0], ctx->args.words[1],
-			  opt_text(&ctx->args, "by"), &opts, ctx->error));
+	CALL(ctx, blx_view_declare, ctx->args.words[0], ctx->args.words[1],
+		opt_text(&ctx->args, "by"), &opts);
 	return out_done(ctx);
 }
 
@@ -29,9 +28,9 @@ VERB(view_ls, VERB_MEMBER)
 
 /* ---- get ------------------------------------------------------------------------ */
 
-static json_t *entry_json(const blx_list_entry *entry, bool group)
+static json_t *entry_json(const struct ctx *ctx, const blx_list_entry *entry, bool group)
 {
-	json_t *root = out_json_add_text(json_object(), group ? "path" : "group", entry->name);
+	json_t *root = out_add_text(ctx, json_object(), group ? "path" : "group", entry->name);
 
 	if (group) {
 		root = out_json_add_number(root, "revision", entry->revision);
@@ -43,16 +42,16 @@ static json_t *entry_json(const blx_list_entry *entry, bool group)
 		}
 		root = out_json_add(out_json_add_number(root, "count", entry->count), "sums", sums);
 	}
-	return entry->value != NULL ? out_json_add_value(root, entry->value, entry->value_len)
+	return entry->value != NULL ? out_add_value(ctx, root, entry->value, entry->value_len)
 				    : root;
 }
 
-static json_t *view_json(const blx_list *list, bool group)
+static json_t *view_json(const struct ctx *ctx, const blx_list *list, bool group)
 {
 	json_t *entries = json_array();
 
 	FOREACH_ENTRY (entry, list) {
-		entries = out_json_append(entries, entry_json(&entry, group));
+		entries = out_json_append(entries, entry_json(ctx, &entry, group));
 	}
 	return out_json_revisions(
 		json_pack("{s:I, s:I, s:b, s:o}", "revision", (json_int_t)blx_list_revision(list),
@@ -61,48 +60,25 @@ static json_t *view_json(const blx_list *list, bool group)
 		list);
 }
 
-static void row(struct out_table *table, const blx_list_entry *entry, bool group, size_t sums)
-{
-	size_t i;
-
-	out_table_add(table, entry->name);
-	if (group) {
-		out_table_add_number(table, entry->revision);
-		out_table_add_bytes(table, entry->value, entry->value_len);
-		return;
-	}
-	out_table_add_number(table, entry->count);
-	for (i = 0; i < sums; i++) {
-		out_table_addf(table, "%" PRId64, entry->sums[i]);
-	}
-}
-
 static int print_view(const struct ctx *ctx, const blx_list *list, bool group)
 {
-	blx_list_entry entry = {.size = sizeof entry};
-	struct out_table table;
-	size_t sums;
-	size_t i;
+	static const struct status_column values[] = {
+		{"PATH", "path"}, {"REVISION", "revision"}, {"VALUE", "{+value}"}, {0}};
+	struct status_column groups[BLX_VIEW_SUMS_MAX + 3] = {
+		{"GROUP", "group"}, {"COUNT", "count"}};
+	blx_list_entry first = BLX_LIST_ENTRY_INIT;
+	json_t *root = KEEP(ctx, view_json(ctx, list, group));
+	int rv;
 
-	if (ctx->json) {
-		return out_json(ctx, view_json(list, group));
+	(void)blx_list_at(list, 0, &first);
+	for (size_t i = 0; i < first.sums_count; i++) {
+		groups[2 + i] = (struct status_column){
+			"SUM(INTEGERS)", ctx_format(ctx, "{sums.%zu:json}", i)};
 	}
-	sums = !group && blx_list_at(list, 0, &entry) == 0 ? entry.sums_count : 0;
-	table = group ? out_table_of("PATH", "REVISION", "VALUE", NULL)
-		      : out_table_of("GROUP", "COUNT", NULL);
-	for (i = 0; i < sums; i++, table.columns++) {
-		out_table_add(&table, "SUM(INTEGERS)");
-	}
-	for (i = 0; i < blx_list_count(list); i++) {
-		(void)blx_list_at(list, i, &entry);
-		row(&table, &entry, group, sums);
-	}
-	if (blx_list_more(list)) {
-		hint(ctx, "more: --after %s", entry.name);
-	}
-	out_table_print(&table);
+	hint_fill(ctx, root, "[{?more}more: --after [{entries.-1.path}][{entries.-1.group}]]");
+	rv = status_show_rows(ctx, json_incref(root), "entries", group ? values : groups);
 	hint_age(ctx, blx_list_age_ms(list));
-	return EXIT_OK;
+	return rv;
 }
 
 VERB(view_get, VERB_MEMBER)
@@ -112,9 +88,8 @@ VERB(view_get, VERB_MEMBER)
 	blx_list_opts opts = kv_list_begin(ctx);
 	blx_list *list;
 
-	must(ctx, group != NULL
-			  ? blx_view_values(ctx->client, name, group, &opts, &list, ctx->error)
-			  : blx_view_groups(ctx->client, name, &opts, &list, ctx->error));
+	must(ctx, group != NULL ? TRY(ctx, blx_view_values, name, group, &opts, &list)
+				: TRY(ctx, blx_view_groups, name, &opts, &list));
 	return print_view(ctx, KEEP(ctx, list), group != NULL);
 }
 

@@ -3,7 +3,6 @@
 #include "cli.h"
 
 #include <termios.h>
-#include <unistd.h>
 
 #define ESCAPE_KEY 0x1d /* Ctrl-] */
 
@@ -33,8 +32,7 @@ VERB(vm_console, VERB_MEMBER | VERB_LONG)
 	int code;
 
 	ctx_connect_stoppable(ctx);
-	must(ctx, blx_vm_console_open(
-			  ctx->client, ctx->args.words[0], ctx_left_ms(ctx), &channel, ctx->error));
+	CALL(ctx, blx_vm_console_open, ctx->args.words[0], ctx_left_ms(ctx), &channel);
 	if (is_terminal) {
 		opts.escape = ESCAPE_KEY;
 		enter_raw_mode(ctx, channel, before);

@@ -2,7 +2,6 @@
 /* vm define and import. */
 #include "definition.h"
 #include "cli.h"
-#include "vms.h"
 
 /* ---- lists ---------------------------------------------------------------------- */
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the verbs for services and nodes print about VMs. */
 #include "cli.h"
-#include "vms.h"
 
 static void hint_tie(
 	const struct ctx *ctx, const char *name, const blx_record *vm, const char *asked)

@@ -11,9 +11,7 @@ VERB(vm_balloon, VERB_MEMBER)
 {
 	uint64_t size = arg_parse(ctx, "SIZE", ctx->args.words[1], BLX_QUANTITY_MIB, 0, INT32_MAX);
 
-	ctx_connect(ctx);
-	must(ctx, blx_vm_balloon(ctx->client, ctx->args.words[0], (uint32_t)size, ctx_left_ms(ctx),
-			  ctx->error));
+	CALL(ctx, blx_vm_balloon, ctx->args.words[0], (uint32_t)size, ctx_left_ms(ctx));
 	return out_done(ctx);
 }
 
@@ -42,16 +40,13 @@ static void on_progress(const char *path, uint64_t done, uint64_t size, uint64_t
 VERB(vm_copy_disks, VERB_MEMBER | VERB_LONG)
 {
 	struct progress progress = {.ctx = ctx, .told_ms = ctx_now_ms()};
-	blx_copy_disks_opts opts = BLX_COPY_DISKS_OPTS_INIT;
+	blx_copy_disks_opts opts = {sizeof opts,
+		.flags = opt_flag(&ctx->args, "replace") ? BLX_COPY_DISKS_REPLACE : 0,
+		.timeout_ms = opt_flag(&ctx->args, "timeout") ? ctx->timeout_ms : 0,
+		.progress = on_progress, .data = &progress};
 	const char *to = opt_text(&ctx->args, "to");
 
 	REFUSE_IF(ctx, to == NULL, "--to is required");
-	ctx_connect(ctx);
-	opts.flags = opt_flag(&ctx->args, "replace") ? BLX_COPY_DISKS_REPLACE : 0;
-	opts.timeout_ms = opt_text(&ctx->args, "timeout") != NULL ? ctx->timeout_ms : 0;
-	opts.progress = on_progress;
-	opts.data = &progress;
-	progress_begin(ctx);
-	must(ctx, blx_vm_copy_disks(ctx->client, ctx->args.words[0], to, &opts, ctx->error));
+	CALL_SLOW(ctx, blx_vm_copy_disks, ctx->args.words[0], to, &opts);
 	return out_done(ctx);
 }

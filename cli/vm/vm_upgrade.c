@@ -38,7 +38,6 @@ VERB(vm_upgrade, VERB_MEMBER | VERB_LONG | VERB_SAME)
 		.data = &steps};
 
 	opts.parallel = (uint32_t)arg_number(ctx, "parallel", 1, BLX_VM_UPGRADE_PARALLEL_MAX, 1);
-	ctx_connect(ctx);
-	must(ctx, blx_vm_upgrade(ctx->client, &opts, ctx->error));
+	CALL(ctx, blx_vm_upgrade, &opts);
 	return ctx->json ? out_json(ctx, json_incref(steps.done)) : EXIT_OK;
 }

@@ -25,15 +25,12 @@ typedef int (*vm_call)(
 static int perform(struct ctx *ctx)
 {
 	const vm_call *call = ctx->verb->code->data;
-	blx_vm_opts opts = BLX_VM_OPTS_INIT;
+	blx_vm_opts opts = {sizeof opts, .wait = opt_flag(&ctx->args, "wait"),
+		.node = opt_text(&ctx->args, "node"), .force = opt_flag(&ctx->args, "force"),
+		.on_progress = on_progress, .data = ctx};
 
 	ctx_connect(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	opts.wait = opt_flag(&ctx->args, "wait");
-	opts.node = opt_text(&ctx->args, "node");
-	opts.force = opt_flag(&ctx->args, "force");
-	opts.on_progress = on_progress;
-	opts.data = ctx;
 	progress_begin(ctx);
 	must_wait(ctx, (*call)(ctx->client, ctx->args.words[0], &opts, ctx->error));
 	if (opts.wait && *call == blx_vm_stop) {
@@ -121,69 +118,50 @@ VERB_BY(vm_show, record_verb_show, VERB_MEMBER, .record = BLX_RECORD_VM,
 static void add_runner_lines(struct out_table *table, const json_t *vm)
 {
 	const json_t *runner = json_object_get(vm, "runner");
-	const char *hash = status_text(vm, "config_hash");
-	const char *cold = status_text(runner, "cold");
+	bool is_other = !status_is(vm, "config_hash", "") &&
+			!status_is(vm, "config_hash", status_text(runner, "hash"));
+	const struct status_column fields[] = {{"hypervisor", "{runner.hypervisor}"},
+		{"runner", "{runner.hash}"},
+		{"", is_other ? "not the runner of its definition: it needs \"vm import\", or \"vm "
+				"start --force\""
+			      : ""},
+		{"", "[{?restart_pending}restart pending: the guest runs on an older one]"},
+		{"stops", "by a [{?runner.shutdown}shutdown|kill]"},
+		{"not understood", "{runner.unknown}"}, {"cannot start", "{runner.refusal}"},
+		{"moves", "[{?runner.tie}not until its disks are declared"
+			  "|{?home}{?runner.cold}only while stopped, by \"vm copy-disks\""
+			  "|{?home}only with its disks, by \"vm migrate --copy-disks\""
+			  "|{!runner.cold}live]"},
+		{"moves cold", "[{!runner.tie}{!home}{runner.cold}]"}, {0}};
 
-	if (runner == NULL) {
-		return;
+	if (runner != NULL) {
+		out_table_add_fields(table, vm, fields);
 	}
-	out_table_add_field(table, "hypervisor", status_text(runner, "hypervisor"));
-	out_table_add_field(table, "runner", status_text(runner, "hash"));
-	if (hash[0] != '\0' && strcmp(hash, status_text(runner, "hash")) != 0) {
-		out_table_add_field(table, "",
-			"not the runner of its definition: it needs \"vm import\", or \"vm start "
-			"--force\"");
-	}
-	if (status_flag(vm, "restart_pending")) {
-		out_table_add_field(table, "", "restart pending: the guest runs on an older one");
-	}
-	out_table_add_field(
-		table, "stops", status_flag(runner, "shutdown") ? "by a shutdown" : "by a kill");
-	out_table_add_field(table, "not understood", status_text(runner, "unknown"));
-	out_table_add_field(table, "cannot start", status_text(runner, "refusal"));
-	if (status_text(runner, "tie")[0] != '\0') {
-		out_table_add_field(table, "moves", "not until its disks are declared");
-	} else if (status_text(vm, "home")[0] != '\0') {
-		out_table_add_field(table, "moves",
-			cold[0] != '\0' ? "only while stopped, by \"vm copy-disks\""
-					: "only with its disks, by \"vm migrate --copy-disks\"");
-	} else {
-		out_table_add_field(table, cold[0] != '\0' ? "moves cold" : "moves",
-			cold[0] != '\0' ? cold : "live");
-	}
-}
-
-static bool is_paused(const json_t *vm)
-{
-	return status_is(vm, "state", "Running") && status_is(vm, "reason", "GuestPaused");
 }
 
 static int print_status(
 	const struct ctx *ctx, const json_t *vm, const blx_vm_site *tie, const struct stale *stale)
 {
-	const json_t *networks = json_object_get(vm, "networks");
-	const json_t *ignored = json_object_get(vm, "ignored");
+	static const struct status_column fields[] = {
+		{"state", "[{state=Running}{reason=GuestPaused}Paused|{state}]"},
+		{"wanted", "{wanted}"}, {"node", "{host_node}"}, {"detail", "{detail}"},
+		{"started by", "{started_by}"}, {0}};
 	struct out_table table = {.columns = 2};
-	size_t i;
+	const char *name = "runner ignores";
 
-	out_table_add_field(&table, "state", is_paused(vm) ? "Paused" : status_text(vm, "state"));
-	out_table_add_field(&table, "wanted", status_text(vm, "wanted"));
-	out_table_add_field(&table, "node", status_text(vm, "host_node"));
-	out_table_add_field(&table, "detail", status_text(vm, "detail"));
-	out_table_add_field(&table, "started by", status_text(vm, "started_by"));
+	out_table_add_fields(&table, vm, fields);
 	if (tie->node[0] != '\0') {
 		out_table_add_field(&table, "disks on", tie->node);
 		out_table_add_field(&table, "tied because", tie->why);
 		out_table_add_field(&table, "to free it", tie->hint);
 	}
-	for (i = 0; i < json_array_size(networks); i++) {
-		out_table_add_field(
-			&table, "address", status_text(json_array_get(networks, i), "address"));
-		out_table_add_field(&table, "mac", status_text(json_array_get(networks, i), "mac"));
+	FOREACH_ITEM (network, json_object_get(vm, "networks")) {
+		out_table_add_field(&table, "address", status_text(network, "address"));
+		out_table_add_field(&table, "mac", status_text(network, "mac"));
 	}
-	for (i = 0; i < json_array_size(ignored); i++) {
-		out_table_add_field(&table, i == 0 ? "runner ignores" : "",
-			json_string_value(json_array_get(ignored, i)));
+	FOREACH_ITEM (ignored, json_object_get(vm, "ignored")) {
+		out_table_add_field(&table, name, json_string_value(ignored));
+		name = "";
 	}
 	add_runner_lines(&table, vm);
 	out_table_add_field(&table, "stale", stale->text);
@@ -201,14 +179,11 @@ VERB(vm_status, VERB_CONNECTED)
 	json_t *vm;
 	int rv;
 
-	must(ctx, blx_record_get(ctx->client, BLX_RECORD_VM, ctx->args.words[0], READ_OPTS(ctx),
-			  &record, ctx->error));
+	CALL(ctx, blx_record_get, BLX_RECORD_VM, ctx->args.words[0], READ_OPTS(ctx), &record);
 	vm = describe(ctx, ctx->args.words[0], KEEP(ctx, record));
 	must_have_memory(ctx, vm != NULL, "read the record");
 	(void)blx_vm_find_tie(record, &tie, NULL);
-	is_well = !record_warn_elsewhere(ctx) && !status_is(vm, "reason", "CheckFailed") &&
-		  !status_is(vm, "reason", "NodeSilent") && !is_paused(vm) &&
-		  strcmp(status_text(vm, "state"), status_text(vm, "wanted")) == 0;
+	is_well = record_is_well(ctx, record);
 	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
 		       : print_status(ctx, vm, &tie, &stale);
 	json_decref(vm);

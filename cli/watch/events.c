@@ -2,42 +2,20 @@
 /* events: prints changes to the records of nodes, services and so on, field by field, or for an
  * audit who changed what. */
 #include "cli.h"
-#include "watch.h"
 
 /* The system's namespace has one directory for each kind of record. The name of a secret may have
  * slashes. */
 #define PATTERN "/:*/*/**"
 
-/* ---- one event ------------------------------------------------------------------ */
-
-static void print_record(const blx_event *event, const json_t *change)
-{
-	out_printf("%s %s %s", status_text(change, "record"), status_text(change, "name"),
-		status_text(change, "event"));
-	if (event->kind == BLX_EVENT_PUT) {
-		changes_print(json_object_get(change, "changes"), event->prev_value == NULL);
-	}
-}
-
-static void print_audit(const blx_event *event, const json_t *change)
-{
-	if (event->time_ms != 0) { /* members of an older version do not report it */
-		printf("%s ", status_text(change, "time"));
-	}
-	out_printf("%s at %s%s %s", event->subject,
-		event->origin[0] != '\0' ? event->origin : "an unknown place",
-		event->kind == BLX_EVENT_REFUSED ? " was refused" : "",
-		status_text(change, "operation"));
-	if (event->path != NULL) {
-		out_printf(" %s", event->path);
-	}
-}
+/* Members of an older version do not report the time. */
+static const char audit[] =
+	"[{position} ]{revision} [{time} ]{subject} at [{origin}|an unknown place]"
+	"[{!allowed} was refused] {operation}[ {path}][ because of {cause}][: {reason}]\n";
 
 /* Prints the event if it is of interest, and then counts it. */
 static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, uint64_t *seen)
 {
 	bool is_audit = opt_flag(&ctx->args, "audit");
-	char position[BLX_WATCH_POSITION_SIZE];
 	char *text = NULL;
 	json_t *change;
 	int rv = (is_audit ? blx_history_audit : blx_history_record)(event, &text, ctx->error);
@@ -46,21 +24,21 @@ static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event,
 		return rv == BLX_ENOENT ? EXIT_OK : fail(ctx, ctx->error);
 	}
 	++*seen;
-	change = json_loads(text, 0, NULL);
+	change = watch_json_place(ctx, json_loads(text, 0, NULL), watch, event);
 	blx_history_free(text);
-	if (ctx->json || change == NULL) {
-		return out_json(
-			ctx, watch_json_place(change, event, watch_position(ctx, watch, position)));
+	if (!ctx->json) { /* the JSON has invalid UTF-8 in another form */
+		change = out_add_text(ctx, change, "path", event->path);
+		change = out_add_text(ctx, change, "cause", event->cause);
+		change = out_add_text(ctx, change, "reason", event->refusal);
 	}
-	watch_print_place(event, watch_position(ctx, watch, position));
-	(is_audit ? print_audit : print_record)(event, change);
-	if (event->cause != NULL) {
-		out_printf(" because of %s", event->cause);
+	if (ctx->json || is_audit || change == NULL) {
+		return out_say(ctx, change, audit);
 	}
-	if (event->refusal != NULL) {
-		out_printf(": %s", event->refusal);
+	out_fill(change, "[{position} ]{revision} {record} {name} {event}");
+	if (event->kind == BLX_EVENT_PUT) {
+		changes_print(json_object_get(change, "changes"), event->prev_value == NULL);
 	}
-	printf("\n");
+	out_fill(change, "[ because of {cause}]\n");
 	json_decref(change);
 	return EXIT_OK;
 }

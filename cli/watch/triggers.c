@@ -27,28 +27,16 @@ static const blx_value *lock_of(struct ctx *ctx, const char *name)
 {
 	const char *path = ctx_format(ctx, "/:locks/trigger:%s", name);
 	blx_value *lock = NULL;
-	int code = blx_get(ctx->client, path, READ_OPTS(ctx), &lock, NULL, ctx->error);
+	int code = TRY(ctx, blx_get, path, READ_OPTS(ctx), &lock, NULL);
 
 	must(ctx, code == BLX_ENOENT || code == BLX_ENOVALUE ? 0 : code);
 	return KEEP(ctx, lock);
 }
 
-static void print_triggers(const struct ctx *ctx, const json_t *root)
-{
-	struct out_table table = out_table_of("NAME", "PATTERN", "ACKED", "GAPS", "CONSUMER", NULL);
-
-	FOREACH_FIELD (name, trigger, root) {
-		out_table_add(&table, name);
-		status_add_cell(&table, json_object_get(trigger, "pattern"));
-		status_add_cell(&table, json_object_get(trigger, "acked"));
-		status_add_cell(&table, json_object_get(trigger, "gaps"));
-		status_add_cell(&table, json_object_get(trigger, "consumer"));
-	}
-	out_table_print(&table);
-}
-
 VERB(trigger_ls, VERB_MEMBER)
 {
+	static const struct status_column columns[] = {{"NAME"}, {"PATTERN", "pattern"},
+		{"ACKED", "acked"}, {"GAPS", "gaps"}, {"CONSUMER", "consumer"}, {0}};
 	json_t *root = KEEP(ctx, json_object());
 
 	FOREACH_ENTRY (entry, ctx_list(ctx, "/:triggers")) {
@@ -57,7 +45,7 @@ VERB(trigger_ls, VERB_MEMBER)
 				KEEP(ctx, trigger_json(&entry, lock_of(ctx, entry.name))));
 		}
 	}
-	return out_show(ctx, json_incref(root), print_triggers);
+	return status_show_rows(ctx, json_incref(root), NULL, columns);
 }
 
 VERB_CALLS(trigger_rm, blx_trigger_remove);

@@ -1,23 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* watch: prints a line for each event, or runs a program for it. */
 #include "cli.h"
-#include "leases.h"
-#include "watch.h"
 
 static const char *kind_text(const blx_event *event)
 {
-	switch (event->kind) {
-	case BLX_EVENT_PUT:
-		return "put";
-	case BLX_EVENT_DELETE:
-		return "delete";
-	case BLX_EVENT_COMPACTED:
-		return "compacted";
-	case BLX_EVENT_SYNCED:
-		return "synced";
-	default:
-		return "progress";
-	}
+	static const char *const kinds[] = {[BLX_EVENT_PUT] = "put",
+		[BLX_EVENT_DELETE] = "delete",
+		[BLX_EVENT_COMPACTED] = "compacted",
+		[BLX_EVENT_SYNCED] = "synced"};
+
+	return (size_t)event->kind < COUNT(kinds) && kinds[event->kind] != NULL ? kinds[event->kind]
+										: "progress";
 }
 
 static bool is_change(const blx_event *event)
@@ -50,30 +43,31 @@ static const char *position_of(blx_watch *watch, char ret_text[BLX_WATCH_POSITIO
 	return ret_text;
 }
 
-const char *watch_position(
-	const struct ctx *ctx, blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE])
+json_t *watch_json_place(
+	const struct ctx *ctx, json_t *root, blx_watch *watch, const blx_event *event)
 {
-	if (!opt_flag(&ctx->args, "position")) {
-		return NULL;
-	}
-	if (position_of(watch, ret_text)[0] == '\0') {
-		return ctx->json ? NULL : "-";
-	}
-	return ret_text;
-}
+	char position[BLX_WATCH_POSITION_SIZE];
 
-json_t *watch_json_place(json_t *root, const blx_event *event, const char *position)
-{
 	root = event->group != 0 ? out_json_add_number(root, "group", event->group) : root;
-	return out_json_add_text(root, "position", position);
+	if (!opt_flag(&ctx->args, "position")) {
+		return root;
+	}
+	return out_add_text(ctx, root, "position",
+		position_of(watch, position)[0] != '\0' ? position
+		: ctx->json                             ? NULL
+							: "-");
 }
 
-void watch_print_place(const blx_event *event, const char *position)
+void changes_print(const json_t *changes, bool is_new)
 {
-	if (position != NULL) {
-		printf("%s ", position);
+	const char *separator = ":";
+
+	FOREACH_FIELD (field, change, changes) {
+		out_printf("%s %s ", separator, field);
+		out_fill(change,
+			is_new ? "[{+to:json}|none]" : "[{+from:json}|none] -> [{+to:json}|none]");
+		separator = ",";
 	}
-	printf("%" PRIu64 " ", event->revision);
 }
 
 /* ---- a line for each ------------------------------------------------------------ */
@@ -102,29 +96,31 @@ static json_t *event_json(const blx_event *event)
 	return out_json_add_text(root, "request", event->request);
 }
 
-static int print_event(const struct ctx *ctx, const blx_event *event, const char *position)
+static void print_part(const char *before, const void *bytes, size_t len, const char *after)
 {
+	if (bytes != NULL) {
+		(void)fputs(before, stdout);
+		out_printable(stdout, bytes, len);
+		(void)fputs(after, stdout);
+	}
+}
+
+/* A line from the JSON would take five times as long. */
+static int print_event(const struct ctx *ctx, blx_watch *watch, const blx_event *event)
+{
+	char position[BLX_WATCH_POSITION_SIZE];
+
 	if (ctx->json) {
-		return out_json(ctx, watch_json_place(event_json(event), event, position));
+		return out_json(ctx, watch_json_place(ctx, event_json(event), watch, event));
 	}
-	watch_print_place(event, position);
-	printf("%s", kind_text(event));
-	if (event->path != NULL) {
-		out_printf(" %s", event->path);
+	if (opt_flag(&ctx->args, "position")) {
+		printf("%s ", position_of(watch, position)[0] != '\0' ? position : "-");
 	}
-	if (event->value != NULL) {
-		printf(" ");
-		out_printable(stdout, event->value, event->value_len);
-	}
-	if (event->prev_value != NULL) {
-		printf(" (was ");
-		out_printable(stdout, event->prev_value, event->prev_value_len);
-		printf(")");
-	}
-	if (event->cause != NULL) {
-		out_printf(" (because of %s)", event->cause);
-	}
-	printf("\n");
+	printf("%" PRIu64 " %s", event->revision, kind_text(event));
+	print_part(" ", event->path, event->path != NULL ? strlen(event->path) : 0, "");
+	print_part(" ", event->value, event->value_len, "");
+	print_part(" (was ", event->prev_value, event->prev_value_len, ")");
+	out_printf(event->cause != NULL ? " (because of %s)\n" : "\n", event->cause);
 	return EXIT_OK;
 }
 
@@ -179,7 +175,7 @@ static int handle_event(const struct ctx *ctx, const blx_event *event)
 	int rv;
 
 	if (!opt_flag(&ctx->args, "exec")) {
-		rv = print_event(ctx, event, NULL);
+		rv = print_event(ctx, NULL, event);
 		return rv == EXIT_OK && fflush(stdout) != 0 ? EXIT_FAILED : rv;
 	}
 	rv = run_child(ctx, NULL, event, &status);
@@ -215,7 +211,7 @@ static int consume(blx_client *client, void *data, blx_error *error)
 /* After a signal the handler may finish. The lock is then released for the next consumer. */
 static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
 {
-	struct handler handler = {.ctx = ctx, .opts = BLX_TRIGGER_OPTS_INIT, .left = count};
+	struct handler handler = {.ctx = ctx, .left = count};
 	blx_watch_opts from = opts_from(ctx);
 	blx_lease_opts lease;
 	int rv;
@@ -226,9 +222,8 @@ static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
 		"--ack keeps the position itself, and takes no --from or --position");
 	lease = lease_options(ctx);
 	ctx_connect_stoppable(ctx);
-	handler.opts.flags = flags;
-	handler.opts.ttl_ms = lease.ttl_ms;
-	handler.opts.holder = lease.holder;
+	handler.opts = (blx_trigger_opts){sizeof handler.opts, .flags = flags,
+		.ttl_ms = lease.ttl_ms, .holder = lease.holder};
 	rv = stopper_run(ctx->client, consume, &handler, ctx->error);
 	if (handler.exit_code != EXIT_OK) {
 		return handler.exit_code;
@@ -242,15 +237,13 @@ static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
 
 static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, const char *before)
 {
-	char text[BLX_WATCH_POSITION_SIZE];
-
 	if (opt_flag(&ctx->args, "exec") && is_change(event)) {
 		int status = 0;
 		int rv = run_child(ctx, watch, event, &status);
 
 		return rv != 0 || status == 0 ? rv : fail_run(ctx, event, status, before);
 	}
-	return print_event(ctx, event, watch_position(ctx, watch, text));
+	return print_event(ctx, watch, event);
 }
 
 blx_watch *watch_open(struct ctx *ctx, const char *pattern, uint32_t flags)
@@ -261,7 +254,7 @@ blx_watch *watch_open(struct ctx *ctx, const char *pattern, uint32_t flags)
 	ctx_connect(ctx);
 	opts.flags = flags;
 	opts.timeout_ms = ctx_left_ms(ctx);
-	must(ctx, blx_watch_open(ctx->client, pattern, &opts, &watch, ctx->error));
+	CALL(ctx, blx_watch_open, pattern, &opts, &watch);
 	return KEEP(ctx, watch);
 }
 

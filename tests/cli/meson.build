@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_cli_core = static_library('cli-core', objects: blixard_exe.extract_objects(cli_core))
-foreach name : ['exit', 'near', 'opt', 'words']
+foreach name : ['exit', 'near', 'opt', 'template', 'words']
   test('cli-' + name.replace('_', '-'),
     executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'),
       include_directories: [inc_tests, inc_cli],

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the words that complete a command line: from the table of verbs, and from the cluster. */
-#ifndef BLX_COMPLETE_H
-#define BLX_COMPLETE_H
+/* The parts of the shell. complete.c finds the words that complete a command line: from the table
+ * of verbs, and from the cluster. */
+#ifndef BLX_CLI_SHELL_H
+#define BLX_CLI_SHELL_H
 
-#include "ctx.h"
-
-#include <jansson.h>
+#include "cli.h"
+#include "command.h"
+#include "words.h"
 
 /*
  * Returns {"files": BOOLEAN, "words": [{"word", "rest", "summary"}]} for the end of the line, or
@@ -39,5 +40,20 @@ void offer_paths(struct offer *offer);
 void offer_names(struct offer *offer, const char *directory);
 void offer_members(struct offer *offer);
 void offer_settings(struct offer *offer);
+
+/* ---- editor.c ---- */
+
+/* Reads the lines of a shell at a terminal. With libedit (editor.c) they have history and
+ * completion; without it (editor_none.c) the terminal edits them. */
+struct editor;
+
+#define EDITOR_PROMPT "blixard> "
+
+/* client is borrowed, for completion. Returns NULL if out of memory. */
+struct editor *editor_create(blx_client *client);
+void editor_destroy(struct editor *editor);
+/* Returns the next line, borrowed until the next call; an empty one after Ctrl-C. NULL: the input
+ * has ended. */
+const char *editor_read(struct editor *editor);
 
 #endif

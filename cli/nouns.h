@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the verbs of a noun offer to those in other files. */
+#ifndef BLX_CLI_NOUNS_H
+#define BLX_CLI_NOUNS_H
+
+#include "ctx.h"
+
+/* ---- kv ---- */
+
+int kv_get(struct ctx *ctx);
+int kv_ls(struct ctx *ctx);
+int kv_rm(struct ctx *ctx);
+/* Reads the options of "kv get" and connects. */
+blx_read_opts kv_get_begin(struct ctx *ctx);
+/* Returns the value with its path and revisions. NULL: out of memory. */
+json_t *kv_value_json(const char *path, const blx_value *value, const blx_read_info *info);
+/* With --rev-info, prints the revisions of such a value, if it has them. */
+void kv_hint_rev_info(const struct ctx *ctx, const json_t *value);
+/* Connects, and returns the options of --limit, --after and --consistent. */
+blx_list_opts kv_list_begin(struct ctx *ctx);
+
+/* ---- lease ---- */
+
+/* Reads --ttl and --holder. */
+blx_lease_opts lease_options(const struct ctx *ctx);
+/* Parses a lease id: 16 hexadecimal digits, not all 0. */
+bool lease_parse_id(const char *text, uint64_t *ret_id);
+
+/* ---- node/dev.c ---- */
+
+/* The development member of "node run --dev": a cluster of one in a temporary directory. The name
+ * of the directory depends only on the user and on TMPDIR, so other commands with --dev find it. */
+#define DEV_PATH_SIZE 128
+
+/* Returns the socket of this user's development member. The string is static. */
+const char *dev_socket(void);
+/* Returns whether the directory of that socket exists, and another user could have made it. */
+bool dev_is_foreign(void);
+/* For a client with --dev: refuses options that select another member, and a directory that another
+ * user could have made. */
+void dev_check_client(const struct ctx *ctx);
+/* For the member: checks the options, finds its directory, and defers signals. */
+void dev_prepare(const struct ctx *ctx, char ret_dir[DEV_PATH_SIZE]);
+/* Prints the commands to type next. */
+void dev_greet(const struct ctx *ctx);
+
+/* ---- region ---- */
+
+/* Prints a line about the region, if the status of the member has one. */
+void regions_print_summary(const struct ctx *ctx, const json_t *status);
+/* Calls blx_region_follow() with the first word; "-" reads it. */
+void regions_follow_source(struct ctx *ctx, uint32_t flags);
+
+/* ---- shard ---- */
+
+/* With --wait, waits until the shards are settled. */
+void shards_wait(struct ctx *ctx);
+
+/* ---- token ---- */
+
+/* Returns --token. "-" reads it from standard input, because other users of the host can see the
+ * arguments. */
+const char *token_take(const struct ctx *ctx);
+/* Reads it from standard input. */
+const char *token_read(const struct ctx *ctx);
+/* Makes a token with this name and role, and with the option --ttl, and prints it. */
+int token_make(struct ctx *ctx, blx_token_opts *opts);
+/* Deletes the child that the first word names. The data of the verb is the directory. */
+int tokens_remove_below(struct ctx *ctx);
+
+/* ---- vm ---- */
+
+/* Asks the hosts whether they could boot the VMs among the moves of "place what-if", and corrects
+ * the moves. The model is as those have left it. */
+void vm_check_moves(struct ctx *ctx, const blx_place_model *model, json_t *moves);
+/* These print what ties the VM of the first argument, unless to the asked node; and what ties each
+ * VM on a node. */
+void vm_hint_tie(struct ctx *ctx, const char *asked);
+void vm_hint_ties_at(struct ctx *ctx, const char *node);
+
+/* ---- watch ---- */
+
+/* Reads --from, connects, and opens a watch, which the run owns. */
+blx_watch *watch_open(struct ctx *ctx, const char *pattern, uint32_t flags);
+/* Waits for the next event without a limit. Flushes standard output before it waits. */
+void watch_next(const struct ctx *ctx, blx_watch *watch, blx_event *event);
+/* Adds the group unless it is 0, and with --position that of the watch. Returns root. */
+json_t *watch_json_place(
+	const struct ctx *ctx, json_t *root, blx_watch *watch, const blx_event *event);
+/* Continues a line: ": FIELD FROM -> TO, ...". A new record has no FROM. */
+void changes_print(const json_t *changes, bool is_new);
+
+#endif
