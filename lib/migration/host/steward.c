@@ -181,8 +181,8 @@ static bool read_setting(struct blx__steward *steward)
 		blx__image_unref(image);
 	}
 	lease_ns = lease_ns > min_ns ? lease_ns : min_ns;
-	steward->set_ns = lease_ns < max_ns ? lease_ns : max_ns;
-	POST(steward->set_ns > 0);
+	steward->length.set_ns = lease_ns < max_ns ? lease_ns : max_ns;
+	POST(steward->length.set_ns > 0);
 	return image != NULL;
 }
 
@@ -194,10 +194,10 @@ static void read_told(struct blx__steward *steward)
 	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
 	uint64_t revision;
 
-	steward->told_ns = 0;
+	steward->length.recorded_ns = 0;
 	if (info != NULL && blx__hosts_record(steward->group, own->name, info, &revision)) {
 		if (info->member == (int64_t)own->id) {
-			steward->told_ns = (uint64_t)info->lease * BLX__NS_PER_MS;
+			steward->length.recorded_ns = (uint64_t)info->lease * BLX__NS_PER_MS;
 		}
 		blx__free(info->extra);
 	}
@@ -210,22 +210,7 @@ static void read_lease(struct blx__steward *steward)
 		bool is_set = read_setting(steward);
 
 		read_told(steward);
-		steward->lease_due = !is_set || steward->told_ns == 0;
-	}
-}
-
-static uint64_t longer(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
-/* Notes leases that are longer than the configured length. They stay valid for a while. */
-static void note_longer(struct blx__steward *steward)
-{
-	if (steward->granted_ns > steward->set_ns) {
-		steward->longer_ns = longer(steward->longer_ns, steward->granted_ns);
-		steward->longer_until_ns =
-			longer(steward->longer_until_ns, steward->granted_until_ns);
+		steward->lease_due = !is_set || steward->length.recorded_ns == 0;
 	}
 }
 
@@ -245,8 +230,8 @@ static uint64_t told_before(const struct blx__steward *steward)
 	struct blx__image *image;
 	bool may_run = true;
 
-	if (steward->told_ns != 0) {
-		return steward->told_ns;
+	if (steward->length.recorded_ns != 0) {
+		return steward->length.recorded_ns;
 	}
 	if (blx__machine_region(blx__group_machine(steward->group))->role == BLX__REGION_FOLLOWER) {
 		return 0; /* the records name nodes of its source */
@@ -260,17 +245,8 @@ static uint64_t told_before(const struct blx__steward *steward)
 	return may_run ? BLX__LEASE_MAX_MS * BLX__NS_PER_MS : 0;
 }
 
-/* Returns whether the latest lease is no longer than the configured length. Until then, units may
- * still be stopping after a longer one. */
-static bool has_short_lease(const struct blx__steward *steward)
-{
-	return steward->granted_ns != 0 && steward->granted_ns <= steward->set_ns;
-}
-
 int64_t blx__steward_lease_ms(struct blx__steward *steward)
 {
-	bool asked = (steward->keeping && !steward->is_reporting) || steward->confirmed;
-	uint64_t before_ns;
 	uint64_t lease_ns;
 
 	if (steward->units == NULL || blx__workloads_hide_host(steward->workloads,
@@ -278,26 +254,9 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward)
 		return 0;
 	}
 	read_lease(steward);
-	note_longer(steward);
-	before_ns = told_before(steward);
-	if (!steward->lowered) {
-		steward->longer_until_ns =
-			longer(steward->longer_until_ns, steward->agent.begun_ns + before_ns);
-	}
-	/* The record must never name a shorter lease than one that is still valid. */
-	lease_ns = longer(before_ns, steward->longer_ns);
-	lease_ns = longer(lease_ns, asked ? steward->sent_lease_ns : 0);
-	if (lease_ns > steward->set_ns &&
-		(!has_short_lease(steward) ||
-			blx__group_now_ns(steward->group) < steward->longer_until_ns ||
-			(asked && steward->sent_lease_ns > steward->set_ns))) {
-		return (int64_t)(lease_ns / BLX__NS_PER_MS);
-	}
-	steward->lowered = steward->lowered || lease_ns > steward->set_ns;
-	if (blx__group_now_ns(steward->group) < steward->granted_until_ns) {
-		POST(steward->granted_ns <= steward->set_ns);
-	}
-	return (int64_t)(steward->set_ns / BLX__NS_PER_MS);
+	lease_ns = blx__lease_length_to_record(
+		&steward->length, told_before(steward), steward->agent.begun_ns);
+	return (int64_t)(lease_ns / BLX__NS_PER_MS);
 }
 
 /* Uses the renewed lease when the replica has reached the leader's revision. */
@@ -308,18 +267,14 @@ static void take_effect(struct blx__steward *steward)
 		return;
 	}
 	INVARIANT(!steward->keeping); /* sent_ns is that of the confirmed renewal */
-	INVARIANT(steward->sent_lease_ns > 0);
 	steward->confirmed = false;
 	/* No revision shows that slots were frozen, so only a read confirms sharded ones. */
 	if (!blx__catalog_is_sharded(blx__group_info(steward->group)->catalog)) {
 		blx__catalog_confirm(blx__group_info(steward->group)->catalog, BLX__SYSTEM_GROUP);
 	}
-	read_lease(steward);
-	note_longer(steward);
 	steward->lapses += blx__steward_has_lapsed(steward);
-	steward->granted_ns = steward->sent_lease_ns;
-	steward->granted_until_ns = steward->sent_ns + steward->sent_lease_ns;
-	blx__agent_lease(&steward->agent, steward->granted_until_ns);
+	blx__lease_length_grant(&steward->length, steward->sent_ns);
+	blx__agent_lease(&steward->agent, steward->sent_ns + steward->length.granted_ns);
 	steward->agent_due = true;
 }
 
@@ -343,6 +298,8 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 		steward->confirmed = true;
 		steward->confirmed_revision = response->revision;
 		take_effect(steward);
+	} else {
+		steward->length.requested_ns = 0;
 	}
 }
 
@@ -374,17 +331,18 @@ static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, bool is_r
 	steward->is_reporting = is_report;
 	/* only one renewal at a time, or their times would be mixed up */
 	steward->confirmed = false;
+	steward->length.requested_ns = 0;
 	return true;
 }
 
 static void keep(struct blx__steward *steward, uint64_t lease_ns)
 {
 	PRE(lease_ns != 0);
-	PRE(lease_ns <= steward->told_ns); /* other hosts wait no longer than that */
+	PRE(lease_ns <= steward->length.recorded_ns); /* other hosts wait no longer than that */
 
 	if (prepare(steward, lease_ns / 2, false)) {
 		steward->sent_ns = blx__group_now_ns(steward->group);
-		steward->sent_lease_ns = lease_ns;
+		steward->length.requested_ns = lease_ns;
 		blx__group_submit(steward->group, &steward->keep);
 	}
 }
@@ -409,9 +367,10 @@ static void renew(struct blx__steward *steward)
 	PRE(steward->units != NULL);
 
 	read_lease(steward);
-	lease_ns = steward->told_ns < steward->set_ns ? steward->told_ns : steward->set_ns;
+	lease_ns = blx__lease_length_next(&steward->length);
 	due = now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
-	      (!steward->confirmed && steward->granted_until_ns < now + lease_ns / 2);
+	      (!steward->confirmed &&
+		      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2);
 	steward->agent.lease_ns = lease_ns;
 	if (lease_ns != 0 && due && !steward->keeping &&
 		!(steward->confirmed && now - steward->sent_ns < lease_ns / 2)) {

@@ -4,8 +4,7 @@
  * host/agent under the lease, and answers questions about its units. Loop thread only.
  *
  * The leader must know how long to wait for a lease to expire, so the record of the node
- * contains the length. A longer lease is written there before it is used. A shorter one is
- * used first, and written when all longer leases have expired.
+ * contains the length (host/lease_length.h).
  *
  * Unless the cluster is the primary, the host gets no lease. It stops its units, and then tells
  * the leader so again and again, because a leader keeps that only in memory (scheduler/halt.h).
@@ -14,6 +13,7 @@
 #define BLX_HOST_STEWARD_H
 
 #include "migration/host/agent.h"
+#include "migration/host/lease_length.h"
 #include "migration/host/shutdown.h"
 #include "core/base/buf.h"
 #include "store/machine/machine.h"
@@ -34,32 +34,22 @@ struct blx__steward {
 	struct blx__post wake;
 
 	/* The host lease. */
-	uint64_t set_ns; /* configured length */
-	/* length in the node's record, which other members rely on; 0: none yet */
-	uint64_t told_ns;
+	struct blx__lease_length length;
 	struct blx__request keep;
 	struct blx__buf body; /* of keep */
 	bool keeping;         /* a renewal is under way */
 	bool is_reporting;    /* that request only says that this host is halted */
 	uint64_t reported_ns;
 	uint64_t sent_ns;
-	uint64_t sent_lease_ns;
 	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */
 	uint64_t confirmed_revision;
-	uint64_t granted_ns; /* length of the last lease; below, when it expires */
-	uint64_t granted_until_ns;
 	uint64_t lapses; /* leases that had expired when the next one came */
-	/* length of the longest lease that exceeds the configured length */
-	uint64_t longer_ns;
-	uint64_t longer_until_ns; /* when the last of those expires */
-	/* the lease that the record named when this run began has expired */
-	bool lowered;
 
 	/* Services, nodes or migrations have changed since the agent, or the leader, last
 	 * checked. */
 	bool agent_due;
 	bool leader_due;
-	bool lease_due; /* set_ns and told_ns must be read again */
+	bool lease_due; /* the setting and the record must be read again */
 	/* Of the catalog, as in struct blx__agent_shards. */
 	uint64_t changes;
 	uint64_t shifts;
