@@ -21,6 +21,13 @@ lib_test_support = static_library('blx-test-support', files('support/desk.c', 's
 # What a test needs that makes whole members, or parts of one.
 member_libs = blixard_layers + [lib_test_support]
 member_deps = [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_threads]
+member_args = {'include_directories': [inc_public, inc_lib, inc_tests], 'link_with': member_libs,
+  'dependencies': member_deps}
+# A test of pure layers names those that it links.
+pure_args = {'include_directories': [inc_public, inc_lib, inc_tests],
+  'dependencies': [dep_criterion, dep_jansson, dep_threads]}
+scheduler_args = pure_args + {'link_with': [lib_scheduler, lib_placement, lib_plan, lib_machine,
+  lib_record, lib_store, lib_base, lib_test_support]}
 
 # For programs with plan/oracle.c.
 oracle_link_args = ['-Wl,--wrap=blx__scene_look,--wrap=blx__scene_finish,--wrap=blx__moves_finish']

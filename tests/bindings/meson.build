@@ -29,11 +29,11 @@ test('bindings-python-types', find_program('types.sh'),
 bindings_dir = meson.project_source_root() / 'bindings'
 library_dir = meson.project_build_root() / 'lib'
 with_member = find_program('with_member.sh')
-member_args = [blixard_exe, link_blixard_client]
+command_and_client = [blixard_exe, link_blixard_client]
 
 foreach language : ['python', 'node', 'rust', 'go', 'lua']
   test('bindings-installed-' + language, with_member,
-    args: [member_args, python3.full_path(), files('installed.py'), language, meson.project_build_root()],
+    args: [command_and_client, python3.full_path(), files('installed.py'), language, meson.project_build_root()],
     depends: [link_blixard, api_json, with_sim ? lib_blixard_sim : []],
     suite: language == 'python' ? 'bindings' : ['bindings', 'all'], timeout: 300)
 endforeach
@@ -62,15 +62,15 @@ if luajit.found()
   lua_dirs = [bindings_dir / 'lua', meson.project_build_root() / 'bindings']
   interpreters += ['--', 'lua', luajit.full_path(), files('interpreter.lua'), lua_dirs]
   interpreter_depends += lua_api
-  test('bindings-lua', with_member, args: [member_args, luajit.full_path(), files('handles.lua'), lua_dirs],
+  test('bindings-lua', with_member, args: [command_and_client, luajit.full_path(), files('handles.lua'), lua_dirs],
     depends: lua_api, suite: ['bindings', 'all'], timeout: 120)
 endif
 
 node = [files('node.sh'), api_json]
 interpreters += ['--', 'node', node, files('interpreter.js')]
-test('bindings-node', with_member, args: [member_args, node, files('handles.js')],
+test('bindings-node', with_member, args: [command_and_client, node, files('handles.js')],
   suite: ['bindings', 'all'], timeout: 120)
-test('bindings-node-waiting', with_member, args: [member_args, node, files('waiting.js')],
+test('bindings-node-waiting', with_member, args: [command_and_client, node, files('waiting.js')],
   suite: ['bindings', 'all'], is_parallel: false, timeout: 180)
 
 go = find_program('go', required: false)
@@ -83,9 +83,9 @@ if go.found() and not meson.is_cross_build()
     depends: [api_json, link_blixard_client], build_by_default: false)
   interpreters += ['--', 'go', go_programs[0]]
   test('bindings-go', with_member,
-    args: [member_args, 'sh', '-c', '"$0" "$BLIXARD_ADDRESS" | grep "^hello from Go"', go_programs[1]],
+    args: [command_and_client, 'sh', '-c', '"$0" "$BLIXARD_ADDRESS" | grep "^hello from Go"', go_programs[1]],
     suite: ['bindings', 'all'], timeout: 120)
-  test('bindings-go-context', with_member, args: [member_args, go_programs[2]],
+  test('bindings-go-context', with_member, args: [command_and_client, go_programs[2]],
     suite: ['bindings', 'all'], timeout: 120)
 endif
 

@@ -12,12 +12,10 @@ endforeach
 
 plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'oracle.c', 'regions.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
-plan_args = {'include_directories': [inc_public, inc_lib, inc_tests], 'link_with': member_libs,
-  'dependencies': member_deps}
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
 plan_story = executable('plan-story', files('colocation.c', 'facts.c', 'jobs.c', 'plans.c', 'story.c'),
-  link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: plan_args)
+  link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 foreach name : [
     'address', 'adoption', 'beside', 'companion',
     'check', 'check-migration', 'check-restart', 'order',
@@ -55,27 +53,27 @@ foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'ro
 endforeach
 
 plan_operator = executable('plan-operator', files('operator.c'),
-  link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: plan_args)
+  link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 test('plan-operator', plan_operator, suite: 'unit')
 
 plan_rollouts = executable('plan-rollouts', files('rollouts.c'),
-  link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: plan_args)
+  link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 test('plan-rollouts', plan_rollouts, suite: 'unit', timeout: 120)
 
 # With no arguments it is small. CONTRIBUTING.md has the full size.
-plan_scale = executable('plan-scale', files('crowd.c', 'scale.c'), link_whole: plan_fleet, kwargs: plan_args)
+plan_scale = executable('plan-scale', files('crowd.c', 'scale.c'), link_whole: plan_fleet, kwargs: member_args)
 test('plan-scale', plan_scale, suite: 'unit', timeout: 120)
 test('plan-scale-sharded', plan_scale, args: ['300', '6', '3'], suite: 'unit', timeout: 120)
 
-test('plan-backlog', executable('plan-backlog', files('backlog.c'), link_whole: plan_fleet, kwargs: plan_args),
+test('plan-backlog', executable('plan-backlog', files('backlog.c'), link_whole: plan_fleet, kwargs: member_args),
   suite: 'unit')
 
 plan_queues = executable('plan-queues', files('oracle.c', 'queues.c', 'solo.c'),
-  link_whole: fixtures['feed'], link_args: oracle_link_args, kwargs: plan_args)
+  link_whole: fixtures['feed'], link_args: oracle_link_args, kwargs: member_args)
 test('plan-queues', plan_queues, suite: 'unit', timeout: 120)
 
 # The bounds are for the usual optimisation.
 if get_option('b_sanitize') == 'none' and get_option('optimization') == '2' and cc.has_header('valgrind/callgrind.h')
-  plan_pass = executable('plan-pass', files('pass.c', 'solo.c'), link_whole: fixtures['feed'], kwargs: plan_args)
+  plan_pass = executable('plan-pass', files('pass.c', 'solo.c'), link_whole: fixtures['feed'], kwargs: member_args)
   test('plan-pass', find_program('pass.py'), args: plan_pass, suite: 'cost', timeout: 240)
 endif

@@ -27,6 +27,8 @@ foreach name, sources : {
   fixtures += {name: static_library('blx-fixture-' + name, sources,
     include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)}
 endforeach
+one_args = member_args + {'link_whole': fixtures['one'],
+  'include_directories': [inc_public, inc_lib, inc_tests, include_directories('client/api')]}
 
 foreach folder : folders
   subdir(folder)

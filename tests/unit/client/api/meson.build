@@ -21,10 +21,7 @@ foreach name : ['write', 'read', 'txn', 'list']
     suite: 'unit')
 endforeach
 test('unit-api-watch',
-  executable('test-api-watch', files('test_watch.c'),
-    include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: member_libs,
-    dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+  executable('test-api-watch', files('test_watch.c'), kwargs: member_args),
   suite: 'unit', timeout: 120)
 foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'region',
   'root', 'save', 'shard_abuse', 'shard_contention',
@@ -32,35 +29,20 @@ foreach name : ['async', 'call', 'channel', 'enroll', 'log', 'memory', 'region',
   'watch_initial']
   test('unit-api-' + name.replace('_', '-'),
     executable('test-api-' + name, files('test_' + name + '.c'),
-      link_whole: fixtures['one'],
-      include_directories: [inc_public, inc_lib, inc_tests],
-      c_args: dep_systemd.found() ? '-DWITH_SYSTEMD' : [],
-      link_with: member_libs,
-      dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+      c_args: dep_systemd.found() ? '-DWITH_SYSTEMD' : [], kwargs: one_args),
     suite: 'unit', timeout: 120)
 endforeach
 test('unit-api-pair',
   executable('test-api-pair', files('pair_rig.c', 'test_pair.c', 'test_pair_client.c'),
-    link_whole: fixtures['one'],
-    include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: member_libs,
-    dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+    kwargs: one_args),
   suite: 'unit', timeout: 120)
 test('unit-api-cut',
   executable('test-api-cut', files('test_cut.c'),
-    link_whole: fixtures['one'],
-    include_directories: [inc_public, inc_lib, inc_tests],
-    link_args: '-Wl,--wrap=blx__errand_command,--wrap=blx__cut_pins_add',
-    link_with: member_libs,
-    dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+    link_args: '-Wl,--wrap=blx__errand_command,--wrap=blx__cut_pins_add', kwargs: one_args),
   suite: 'unit', timeout: 120)
 test('unit-api-watch-start',
   executable('test-api-watch-start', files('test_watch_start.c'),
-    link_whole: fixtures['one'],
-    include_directories: [inc_public, inc_lib, inc_tests],
-    link_args: '-Wl,--wrap=blx__client_call,--wrap=blx__watches_add',
-    link_with: member_libs,
-    dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+    link_args: '-Wl,--wrap=blx__client_call,--wrap=blx__watches_add', kwargs: one_args),
   suite: 'unit', timeout: 120)
 # Every public function in every state: the table is written from the headers.
 states_table = custom_target('states_table.c', output: 'states_table.c',
@@ -71,9 +53,6 @@ states_table = custom_target('states_table.c', output: 'states_table.c',
 foreach name : ['states', 'cancel']
   test('unit-api-' + name,
     executable('test-api-' + name, files('test_' + name + '.c', 'states.c'), states_table,
-      link_whole: fixtures['one'],
-      include_directories: [inc_public, inc_lib, inc_tests, include_directories('.')],
-      link_with: member_libs,
-      dependencies: [dep_criterion, dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_threads]),
+      kwargs: one_args),
     suite: 'unit', timeout: 120)
 endforeach

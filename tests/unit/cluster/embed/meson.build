@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : ['agentd', 'backup', 'founding', 'life', 'offline', 'rotation', 'signals']
   test('unit-embed-' + name,
-    executable('test-embed-' + name, files('test_' + name + '.c'), link_whole: fixtures['one'],
-      include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../client/api')],
-      link_with: member_libs,
-      dependencies: member_deps),
+    executable('test-embed-' + name, files('test_' + name + '.c'), kwargs: one_args),
     suite: 'unit', timeout: 120)
 endforeach

@@ -2,16 +2,12 @@
 foreach name : ['behind', 'changes', 'flow', 'io_pace', 'join_step', 'lost_key', 'members', 'notices',
   'proposals', 'read_lease', 'rotate_step', 'space', 'update']
   test('unit-group-' + name,
-    executable('test-group-' + name, files('test_' + name + '.c'),
-      include_directories: [inc_public, inc_lib, inc_tests],
-      link_with: member_libs, dependencies: member_deps),
+    executable('test-group-' + name, files('test_' + name + '.c'), kwargs: member_args),
     suite: 'unit', timeout: 120)
 endforeach
 test('unit-group-joins',
-  executable('test-group-joins', files('test_joins.c'),
-    link_whole: fixtures['entries'],
-    include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: member_libs, dependencies: member_deps),
+  executable('test-group-joins', files('test_joins.c'), link_whole: fixtures['entries'],
+    kwargs: member_args),
   suite: 'unit', timeout: 120)
 io_link_args = []
 foreach name : ['raft_last', 'raft_committed', 'raft_term', 'suspect', 'io_believes',
@@ -19,7 +15,5 @@ foreach name : ['raft_last', 'raft_committed', 'raft_term', 'suspect', 'io_belie
   io_link_args += '-Wl,--wrap=blx__' + name
 endforeach
 test('unit-group-io',
-  executable('test-group-io', files('test_io.c'),
-    include_directories: [inc_public, inc_lib, inc_tests],
-    link_args: io_link_args, link_with: member_libs, dependencies: member_deps),
+  executable('test-group-io', files('test_io.c'), link_args: io_link_args, kwargs: member_args),
   suite: 'unit', timeout: 120)

@@ -3,10 +3,8 @@ foreach name : ['identity', 'keyring', 'on_behalf', 'peers', 'peers_keys', 'refu
   'server_in', 'server_input']
   test('unit-net-' + name.replace('_', '-'),
     executable('test-net-' + name,
-      files('test_' + name + '.c') + (name.startswith('peers') ? files('trio.c') : []) +
-        (name.startswith('server') ? files('doors.c') : []),
-      include_directories: [inc_public, inc_lib, inc_tests],
-      link_with: member_libs, dependencies: member_deps),
+      files('test_' + name + '.c') + (name.startswith('peers') ? files('trio.c') : []) + (name.startswith('server') ? files('doors.c') : []),
+      kwargs: member_args),
     suite: 'unit', timeout: 120)
 endforeach
 test('unit-net-clients',

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 test('unit-plan-shards',
-  executable('test-plan-shards', files('test_pilot.c', 'test_prefer.c', 'test_shards.c', 'test_slots.c'),
-    include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: [lib_scheduler, lib_placement, lib_plan, lib_machine, lib_record, lib_store, lib_base,
-      lib_test_support],
-    dependencies: [dep_criterion, dep_jansson, dep_threads]),
+  executable('test-plan-shards',
+    files('test_pilot.c', 'test_prefer.c', 'test_shards.c', 'test_slots.c'), kwargs: scheduler_args),
   suite: 'unit', timeout: 120)

@@ -2,8 +2,6 @@
 foreach name : ['channels', 'functions', 'list', 'permit', 'queries', 'turns', 'watches']
   test('unit-serve-' + name,
     executable('test-serve-' + name, files('test_' + name + '.c'),
-      link_whole: name in ['functions', 'list', 'turns'] ? [] : fixtures['serve'],
-      include_directories: [inc_public, inc_lib, inc_tests],
-      link_with: member_libs, dependencies: member_deps),
+      link_whole: name in ['functions', 'list', 'turns'] ? [] : fixtures['serve'], kwargs: member_args),
     suite: 'unit', timeout: 120)
 endforeach

@@ -9,7 +9,5 @@ foreach name : ['agent', 'crash', 'hosts', 'lease_length', 'shutdown', 'vmm_sock
 endforeach
 test('unit-host-prober',
   executable('test-host-prober', files('test_prober.c'),
-    c_args: '-DHAS_CURL=@0@'.format(dep_curl.found().to_int()),
-    include_directories: [inc_public, inc_lib, inc_tests],
-    link_with: member_libs, dependencies: member_deps),
+    c_args: '-DHAS_CURL=@0@'.format(dep_curl.found().to_int()), kwargs: member_args),
   suite: 'unit', timeout: 120)

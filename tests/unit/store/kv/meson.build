@@ -4,8 +4,6 @@ foreach name, extra : {'effort': [], 'guards': [], 'json': [], 'mark': [], 'path
   'txn_move': [], 'txn_model': ['oracle.c']}
   test('unit-store-' + name.replace('_', '-'),
     executable('test-store-' + name.replace('_', '-'), files('test_' + name + '.c', extra),
-      include_directories: [inc_public, inc_lib, inc_tests],
-      link_with: [lib_store, lib_base, lib_test_support],
-      dependencies: [dep_criterion, dep_jansson, dep_threads]),
+      link_with: [lib_store, lib_base, lib_test_support], kwargs: pure_args),
     suite: 'unit', timeout: 120)
 endforeach

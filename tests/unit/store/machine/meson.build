@@ -28,7 +28,6 @@ foreach name, extra : machine_tests
   test('unit-machine-' + name,
     executable('test-machine-' + name, files('test_' + name + '.c', extra),
       link_with: [fixtures['entries'], lib_machine, lib_record, lib_store, lib_base, lib_test_support],
-      include_directories: [inc_public, inc_lib, inc_tests],
-      dependencies: [dep_criterion, dep_jansson, dep_threads]),
+      kwargs: pure_args),
     suite: 'unit', timeout: 120)
 endforeach

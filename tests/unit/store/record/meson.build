@@ -3,8 +3,6 @@ foreach name : ['acl', 'added', 'field_text', 'health_check', 'delivery', 'lists
     'calendar', 'decode', 'packed', 'setting_text', 'settings', 'together', 'unit_filter', 'vm_storage']
   test('unit-record-' + name,
     executable('test-record-' + name, files('test_' + name + '.c'),
-      include_directories: [inc_public, inc_lib, inc_tests],
-      link_with: [lib_record, lib_store, lib_base, lib_test_support],
-      dependencies: [dep_criterion, dep_jansson, dep_threads]),
+      link_with: [lib_record, lib_store, lib_base, lib_test_support], kwargs: pure_args),
     suite: 'unit')
 endforeach

@@ -2,14 +2,13 @@
 foreach name : ['denials', 'groups', 'history', 'index', 'leases', 'shape', 'stream', 'views']
   test('unit-watch-' + name,
     executable('test-watch-' + name, files('test_' + name + '.c'), link_whole: fixtures['feed'],
-      include_directories: [inc_public, inc_lib, inc_tests],
       link_with: [lib_watch, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
-      dependencies: [dep_criterion, dep_jansson, dep_threads]),
+      kwargs: pure_args),
     suite: 'unit', timeout: 120)
 endforeach
 test('unit-watch-gaps',
-  executable('test-watch-gaps', files('test_gaps.c', '../machine/groups.c'), link_whole: fixtures['entries'],
-    include_directories: [inc_public, inc_lib, inc_tests],
+  executable('test-watch-gaps', files('test_gaps.c', '../machine/groups.c'),
+    link_whole: fixtures['entries'],
     link_with: [lib_watch, lib_machine, lib_record, lib_store, lib_base, lib_test_support],
-    dependencies: [dep_criterion, dep_jansson, dep_threads]),
+    kwargs: pure_args),
   suite: 'unit', timeout: 120)
