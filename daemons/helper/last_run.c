@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "last_run.h"
 
+#include "core/base/clock.h"
 #include "files.h"
 #include "identity.h"
 #include "storage.h"
@@ -10,7 +11,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #define LAST_RUN_FILE "blixard-last-run"
@@ -63,20 +63,13 @@ static bool add_disks(
 	return is_whole;
 }
 
-static json_int_t wall_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	return (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 int last_run_write(struct vm *vm, const struct runner *runner, const struct disks *disks)
 {
 	bool is_mirror = json_is_true(json_object_get(vm->request->body, "mirror"));
 	json_t *before = storage_is_survey(vm) ? last_run_read() : NULL;
 	json_t *known = json_object_get(before, "disks");
-	json_t *run = json_pack("{s:I,s:o}", "time_ms", is_mirror ? 0 : wall_ms(), "disks",
+	json_t *run = json_pack("{s:I,s:o}", "time_ms",
+		is_mirror ? 0 : blx__read_clock_ms(CLOCK_REALTIME), "disks",
 		json_is_object(known) ? json_incref(known) : json_object());
 	bool is_whole =
 		run != NULL && add_disks(vm, &runner->facts, disks, json_object_get(run, "disks"));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "logs.h"
 
-#include "core/base/time.h"
+#include "core/base/clock.h"
 #include "store/record/names.h"
 #include "systemd/units/unit_list.h"
 
@@ -14,7 +14,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define WORDS_MAX 12
@@ -89,12 +88,9 @@ static int add_unit(struct request *request, const char *dir, struct command *co
 /* The request has an age and no time, because the clocks of hosts differ. */
 static void add_since(struct command *command, int64_t age_ms)
 {
-	struct timespec now;
+	int64_t ms = blx__read_clock_ms(CLOCK_REALTIME);
 	char text[32];
-	int64_t ms;
 
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / (int64_t)BLX__NS_PER_MS;
 	ms = ms > age_ms ? ms - age_ms : 0;
 	(void)snprintf(text, sizeof text, "%" PRId64 ".%03d", ms / 1000, (int)(ms % 1000));
 	add(command, "--since=@", text);

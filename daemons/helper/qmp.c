@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "qmp.h"
 
+#include "core/base/clock.h"
 #include "core/base/mem.h"
 
 #include <errno.h>
@@ -10,7 +11,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #define INPUT_MAX (1 << 20)
@@ -18,10 +18,7 @@
 
 int64_t now_ms(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	return blx__read_clock_ms(CLOCK_MONOTONIC);
 }
 
 const char *text_of(const json_t *object, const char *field)

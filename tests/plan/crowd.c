@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "crowd.h"
 
+#include "core/base/clock.h"
 #include "store/kv/slots.h"
 #include "unit/migration/host/fleet.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define TURNS    50 /* of the leader in a second */
 #define LEASE_MS 5000
@@ -66,10 +66,7 @@ static unsigned number_of(const char *name)
 /* Leaves out the time to apply writes. A member does that in other turns. */
 static uint64_t cpu_ns(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-	return (uint64_t)now.tv_sec * CROWD_S + (uint64_t)now.tv_nsec - world.applied_ns;
+	return (uint64_t)blx__read_clock_ns(CLOCK_THREAD_CPUTIME_ID) - world.applied_ns;
 }
 
 static uint64_t charge(struct crowd_cost *cost, uint64_t began_ns)

@@ -6,10 +6,10 @@
 #include "solo.h"
 
 #include "core/base/assert.h"
+#include "core/base/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 #include <valgrind/callgrind.h>
 
 #define ROUNDS 5
@@ -21,10 +21,7 @@ static const char *const titles[CHANGES] = {"nothing has changed", "a service is
 
 static double cpu_ms(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-	return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
+	return (double)blx__read_clock_ns(CLOCK_THREAD_CPUTIME_ID) / 1e6;
 }
 
 static void settle(void)

@@ -3,6 +3,7 @@
 
 #include "client/handle/client.h"
 #include "client/kit/load.h"
+#include "core/base/clock.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/texts.h"
@@ -14,7 +15,6 @@
 #include <blixard/store.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #define TRIES_MAX 64
 
@@ -33,10 +33,7 @@ uint32_t blx__left_ms(uint64_t until_ns)
 
 int64_t blx__wall_ns(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * BLX__NS_PER_S + now.tv_nsec;
+	return blx__read_clock_ns(CLOCK_REALTIME);
 }
 
 int blx__error_prefix(blx_error *error, const char *prefix)

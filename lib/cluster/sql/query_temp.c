@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/sql/query_impl.h"
 #include "core/base/assert.h"
+#include "core/base/clock.h"
 #include "core/base/mem.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 /* The smallest size of a file's buffer. */
 #define GROW_MIN     65536
@@ -222,11 +222,8 @@ static int on_full_pathname(sqlite3_vfs *vfs, const char *name, int size, char *
  * This one therefore borrows none. */
 static int on_current_time_ms(sqlite3_vfs *vfs, sqlite3_int64 *ret_julian_ms)
 {
-	struct timespec now;
-
 	(void)vfs;
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	*ret_julian_ms = EPOCH_JULIAN_MS + (sqlite3_int64)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	*ret_julian_ms = EPOCH_JULIAN_MS + blx__read_clock_ms(CLOCK_REALTIME);
 	return SQLITE_OK;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/process.h"
 
+#include "core/base/clock.h"
 #include "core/base/time.h"
 
 #include <stdatomic.h>
@@ -33,10 +34,7 @@ unsigned blx__forks(void)
 
 uint64_t blx__client_now_ns(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * BLX__NS_PER_S + (uint64_t)now.tv_nsec;
+	return (uint64_t)blx__read_clock_ns(CLOCK_MONOTONIC);
 }
 
 struct timespec blx__deadline(uint64_t at_ns)

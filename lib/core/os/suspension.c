@@ -1,22 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/suspension.h"
 
-#include "core/base/time.h"
-
-#include <time.h>
+#include "core/base/clock.h"
 
 /* The distance of the two clocks is measured this exactly, unless the thread is preempted in
  * each attempt. */
 #define OFFSET_ERROR_NS 100000
 #define OFFSET_ATTEMPTS 100
-
-static uint64_t clock_ns(clockid_t clock)
-{
-	struct timespec now;
-
-	(void)clock_gettime(clock, &now);
-	return (uint64_t)now.tv_sec * BLX__NS_PER_S + (uint64_t)now.tv_nsec;
-}
 
 int64_t blx__boot_offset_ns(void)
 {
@@ -25,9 +15,10 @@ int64_t blx__boot_offset_ns(void)
 	uint64_t boot;
 
 	do {
-		mono = clock_ns(CLOCK_MONOTONIC);
-		boot = clock_ns(CLOCK_BOOTTIME);
-	} while (clock_ns(CLOCK_MONOTONIC) - mono > OFFSET_ERROR_NS && --attempts > 0);
+		mono = (uint64_t)blx__read_clock_ns(CLOCK_MONOTONIC);
+		boot = (uint64_t)blx__read_clock_ns(CLOCK_BOOTTIME);
+	} while ((uint64_t)blx__read_clock_ns(CLOCK_MONOTONIC) - mono > OFFSET_ERROR_NS &&
+		 --attempts > 0);
 	return (int64_t)(boot - mono);
 }
 

@@ -2,6 +2,7 @@
 #include "core/os/uv_env.h"
 
 #include "core/base/assert.h"
+#include "core/base/clock.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "core/os/files.h"
@@ -32,11 +33,8 @@ static uint64_t uv_mono_ns(struct blx__env *env)
 
 static int64_t uv_wall_ms(struct blx__env *env)
 {
-	struct timespec now;
-
 	(void)env;
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / BLX__NS_PER_MS;
+	return blx__read_clock_ms(CLOCK_REALTIME);
 }
 
 static uint64_t uv_random_u64(struct blx__env *env)

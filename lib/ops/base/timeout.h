@@ -3,16 +3,14 @@
 #ifndef BLX_OPS_BASE_TIMEOUT_H
 #define BLX_OPS_BASE_TIMEOUT_H
 
+#include "core/base/clock.h"
+
 #include <blixard/client.h>
 #include <stdint.h>
-#include <time.h>
 
 static inline int64_t blx__timeout_clock_ms(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	return blx__read_clock_ms(CLOCK_MONOTONIC);
 }
 
 /* Returns the deadline. */

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/bench/times.h"
 
+#include "core/base/clock.h"
+
 #include <stdlib.h>
-#include <time.h>
 
 uint64_t blx__times_now_us(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+	return (uint64_t)blx__read_clock_ns(CLOCK_MONOTONIC) / 1000;
 }
 
 static int compare_times(const void *a, const void *b)

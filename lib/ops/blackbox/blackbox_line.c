@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/blackbox/blackbox_line.h"
 
+#include "core/base/clock.h"
+
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define BEGINNING "{\"number\":"
 
@@ -13,10 +14,7 @@
 
 static json_int_t clock_us(clockid_t clock)
 {
-	struct timespec now;
-
-	(void)clock_gettime(clock, &now);
-	return (json_int_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+	return blx__read_clock_ns(clock) / 1000;
 }
 
 /* A message may have any bytes, and may be cut anywhere. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sim/testing/pacer.h"
 
+#include "core/base/clock.h"
 #include "core/os/process.h"
 #include "core/base/assert.h"
 #include "core/os/thread.h"
@@ -38,10 +39,7 @@ static uint64_t on_mono_ns(struct blx__env *env)
 
 int64_t blx__pacer_wall_ms(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / (long)SIM_MS;
+	return blx__read_clock_ms(CLOCK_REALTIME);
 }
 
 static int64_t on_wall_ms(struct blx__env *env)

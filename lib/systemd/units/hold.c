@@ -10,9 +10,9 @@
 #include "systemd/units/hold.h"
 
 #include "core/base/buf.h"
+#include "core/base/clock.h"
 #include "core/base/mem.h"
 #include "core/base/suspension_rule.h"
-#include "core/base/time.h"
 #include "core/os/fd.h"
 #include "core/os/suspension.h"
 #include "core/os/text_file.h"
@@ -24,7 +24,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define HOLD "hold"
@@ -43,22 +42,14 @@ struct head {
 
 /* ---- clocks --------------------------------------------------------------------- */
 
-static uint64_t clock_ns(clockid_t clock)
-{
-	struct timespec now;
-
-	(void)clock_gettime(clock, &now);
-	return (uint64_t)now.tv_sec * BLX__NS_PER_S + (uint64_t)now.tv_nsec;
-}
-
 uint64_t blx__hold_now_ns(void)
 {
-	return clock_ns(CLOCK_MONOTONIC);
+	return (uint64_t)blx__read_clock_ns(CLOCK_MONOTONIC);
 }
 
 uint64_t blx__hold_boot_ns(void)
 {
-	return clock_ns(CLOCK_BOOTTIME);
+	return (uint64_t)blx__read_clock_ns(CLOCK_BOOTTIME);
 }
 
 /* Adds without wrapping. 0 means that nothing is held, and stays 0. */

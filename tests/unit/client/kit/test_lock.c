@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The loss of a lock, stopped waits and the queue: in the member's process, by its socket and by
  * TLS. tests/testing/test_lock.c has faults and seeded schedules. */
+#include "core/base/clock.h"
 #include "one.h"
 #include "support/test.h"
 
@@ -12,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <time.h>
 #include <unistd.h>
 
 #define OK(call) cr_assert_eq((call), 0, "%s", one.error.message)
@@ -118,10 +118,7 @@ static void check_lost(blx_lock *lock)
 
 static double now_us(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (double)now.tv_sec * 1e6 + (double)now.tv_nsec / 1e3;
+	return (double)blx__read_clock_ns(CLOCK_MONOTONIC) / 1e3;
 }
 
 static int compare_doubles(const void *a, const void *b)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* As root it is another user that is become; as anybody else it is this one. */
+#include "core/base/clock.h"
 #include "core/base/mem.h"
 #include "core/os/as_user.h"
 #include "core/os/text_file.h"
@@ -15,7 +16,6 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define OTHER 65534
@@ -157,10 +157,7 @@ static int hang(int home_fd, void *data, int *ret_fd)
 
 static double now_s(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+	return (double)blx__read_clock_ns(CLOCK_MONOTONIC) / 1e9;
 }
 
 Test(as_user, who_keeps_it_waiting_is_left_after_a_second, .init = begin, .fini = end,
