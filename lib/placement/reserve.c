@@ -47,30 +47,13 @@ int blx__reserve_put_while(struct blx__txn *txn, const struct blx__key *key, con
 {
 	struct blx__txn_line exists = {
 		.kind = BLX__TXN_IF_EXISTS, .key = other->bytes, .key_len = other->len};
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT_WHILE,
-		.key = key->bytes,
+	struct blx__txn_line put = {.key = key->bytes,
 		.key_len = key->len,
 		.value = (const uint8_t *)value,
 		.value_len = strlen(value)};
-	struct blx__txn conditions;
-	struct blx__buf keep;
-	int rv;
+	int rv = blx__txn_add(txn, &exists);
 
-	blx__txn_init(&conditions);
-	blx__buf_init(&keep);
-	rv = blx__txn_add(&conditions, &exists);
-	if (rv == 0) {
-		rv = blx__txn_add(txn, &exists);
-	}
-	blx__keep_encode(&conditions, &keep);
-	line.keep = keep.data;
-	line.keep_len = keep.len;
-	if (rv == 0) {
-		rv = blx__buf_ok(&keep) ? blx__txn_add(txn, &line) : BLX_ENOMEM;
-	}
-	blx__buf_finish(&keep);
-	blx__txn_finish(&conditions);
-	return rv;
+	return rv != 0 ? rv : blx__keep_add_put(txn, &put, other->bytes, other->len);
 }
 
 static int add_leased(

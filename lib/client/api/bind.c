@@ -59,34 +59,6 @@ int blx__binding_add_look(struct blx__txn *txn, const struct blx__binding *bindi
 	return binding->lease_id != 0 ? lease_add(txn, BLX__TXN_GET, binding->lease_id) : 0;
 }
 
-/* Adds a put of a value that lives while the key exists. */
-static int put_while(
-	struct blx__txn *txn, const struct blx__txn_line *put, const uint8_t *key, size_t key_len)
-{
-	struct blx__txn_line exists = {.kind = BLX__TXN_IF_EXISTS, .key = key, .key_len = key_len};
-	struct blx__txn_line line = *put;
-	struct blx__txn conditions;
-	struct blx__buf keep;
-	int rv;
-
-	blx__txn_init(&conditions);
-	blx__buf_init(&keep);
-	rv = blx__txn_add(&conditions, &exists);
-	if (rv == 0) {
-		blx__keep_encode(&conditions, &keep);
-		rv = blx__buf_ok(&keep) ? 0 : BLX_ENOMEM;
-	}
-	if (rv == 0) {
-		line.kind = BLX__TXN_PUT_WHILE;
-		line.keep = keep.data;
-		line.keep_len = keep.len;
-		rv = blx__txn_add(txn, &line);
-	}
-	blx__buf_finish(&keep);
-	blx__txn_finish(&conditions);
-	return rv;
-}
-
 /* Grants the lease for the value's time to live, or renews it. */
 static int lease_put(struct blx__txn *txn, const struct blx__txn_line *put,
 	const uint8_t key[BLX__LEASE_KEY_LEN], uint32_t ttl_ms)
@@ -98,7 +70,7 @@ static int lease_put(struct blx__txn *txn, const struct blx__txn_line *put,
 		.value = (const uint8_t *)record,
 		.value_len = (size_t)len};
 
-	return put_while(txn, &lease, put->key, put->key_len);
+	return blx__keep_add_put(txn, &lease, put->key, put->key_len);
 }
 
 int blx__binding_add_put(
@@ -118,5 +90,5 @@ int blx__binding_add_put(
 	} else {
 		return blx__txn_add(txn, put);
 	}
-	return rv == 0 ? put_while(txn, put, key, sizeof key) : rv;
+	return rv == 0 ? blx__keep_add_put(txn, put, key, sizeof key) : rv;
 }

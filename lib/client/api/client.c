@@ -67,22 +67,11 @@ void blx_client_free(blx_client *client)
 static int text_of(blx_client *client, const struct blx__ask *ask, const char *what,
 	char **ret_text, blx_error *error)
 {
-	struct blx__answer answer;
-	int rv;
-
 	if (client == NULL || ret_text == NULL) {
 		return blx__error_set(error, BLX_EINVAL,
 			"%s: client and the place for the result must not be NULL", what);
 	}
-	rv = blx__client_call(client, ask, &answer, error);
-	if (rv == 0) {
-		*ret_text = blx__strndup((const char *)answer.body, answer.body_len);
-		if (*ret_text == NULL) {
-			rv = blx__error_set(error, BLX_ENOMEM, "%s: out of memory", what);
-		}
-	}
-	blx__answer_finish(&answer);
-	return rv;
+	return blx__client_call_text(client, ask, what, ret_text, error);
 }
 
 int blx_status(blx_client *client, uint32_t timeout_ms, char **ret_json, blx_error *error)

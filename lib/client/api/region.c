@@ -113,22 +113,6 @@ int blx_region_accept(blx_client *client, uint32_t timeout_ms, blx_error *error)
 		(struct blx__region_command){.verb = BLX__REGION_ACCEPT}, timeout_ms, error);
 }
 
-static int ask_json(
-	blx_client *client, const struct blx__ask *ask, char **ret_json, blx_error *error)
-{
-	struct blx__answer answer;
-	int rv = blx__client_call(client, ask, &answer, error);
-
-	if (rv == 0) {
-		*ret_json = blx__strndup((const char *)answer.body, answer.body_len);
-		if (*ret_json == NULL) {
-			rv = blx__error_set(error, BLX_ENOMEM, "%s: out of memory", ask->what);
-		}
-	}
-	blx__answer_finish(&answer);
-	return rv;
-}
-
 int blx_region_status(blx_client *client, uint32_t timeout_ms, char **ret_json, blx_error *error)
 {
 	BLX__ENTER(error);
@@ -140,7 +124,7 @@ int blx_region_status(blx_client *client, uint32_t timeout_ms, char **ret_json, 
 		return blx__error_set(
 			error, BLX_EINVAL, "region status: client and ret_json must not be NULL");
 	}
-	return ask_json(client, &ask, ret_json, error);
+	return blx__client_call_text(client, &ask, ask.what, ret_json, error);
 }
 
 int blx_region_diff(blx_client *client, const char *path, uint32_t timeout_ms, char **ret_json,
@@ -167,5 +151,5 @@ int blx_region_diff(blx_client *client, const char *path, uint32_t timeout_ms, c
 	}
 	blx__fresh_put(&body, &(struct blx__fresh){.mode = BLX__FRESH_CONFIRMED});
 	blx__put_bytes(&body, key.bytes, key.len);
-	return ask_json(client, &ask, ret_json, error);
+	return blx__client_call_text(client, &ask, ask.what, ret_json, error);
 }

@@ -24,10 +24,8 @@ int blx_shard_status(
 
 	struct blx__buf body;
 	struct blx__ask ask = {.op = BLX__OP_SHARDS, .encoded = &body, .what = "shard status"};
-	struct blx__answer answer;
 	struct blx__fresh fresh;
 	blx_read_opts opts;
-	int rv;
 
 	if (client == NULL || ret_json == NULL) {
 		return blx__error_set(
@@ -40,15 +38,7 @@ int blx_shard_status(
 	ask.timeout_ms = opts.timeout_ms;
 	blx__buf_init(&body);
 	blx__fresh_put(&body, &fresh);
-	rv = blx__client_call(client, &ask, &answer, error);
-	if (rv == 0) {
-		*ret_json = blx__strndup((const char *)answer.body, answer.body_len);
-		if (*ret_json == NULL) {
-			rv = blx__error_set(error, BLX_ENOMEM, "shard status: out of memory");
-		}
-	}
-	blx__answer_finish(&answer);
-	return rv;
+	return blx__client_call_text(client, &ask, ask.what, ret_json, error);
 }
 
 static int take_location(

@@ -10,6 +10,7 @@
  */
 #include "client/api/watch_impl.h"
 
+#include "core/base/array.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
@@ -75,27 +76,11 @@ static void values_finish(struct values *values)
 	blx__free((void *)values->at);
 }
 
-static bool values_reserve(struct values *values)
-{
-	size_t capacity = values->capacity * 2 + 16;
-	void *at;
-
-	if (values->count < values->capacity) {
-		return true;
-	}
-	at = blx__realloc((void *)values->at, capacity * sizeof(struct value *));
-	if (at != NULL) {
-		values->at = (struct value **)at;
-		values->capacity = capacity;
-	}
-	return at != NULL;
-}
-
 static int values_add(struct values *values, const struct blx__key *key, const blx_event *event)
 {
 	size_t len = event->value != NULL ? event->value_len : 0;
-	struct value *value =
-		values_reserve(values) ? blx__malloc(sizeof *value + key->len + len) : NULL;
+	bool has_room = BLX__ARRAY_RESERVE(values->at, values->count, values->capacity, 16);
+	struct value *value = has_room ? blx__malloc(sizeof *value + key->len + len) : NULL;
 
 	if (value == NULL) {
 		return BLX_ENOMEM;

@@ -138,6 +138,22 @@ int blx__client_call(blx_client *client, const struct blx__ask *from,
 	return rv;
 }
 
+int blx__client_call_text(blx_client *client, const struct blx__ask *ask, const char *what,
+	char **ret_text, blx_error *error)
+{
+	struct blx__answer answer;
+	int rv = blx__client_call(client, ask, &answer, error);
+
+	if (rv == 0) {
+		*ret_text = blx__strndup((const char *)answer.body, answer.body_len);
+		if (*ret_text == NULL) {
+			rv = blx__error_set(error, BLX_ENOMEM, "%s: out of memory", what);
+		}
+	}
+	blx__answer_finish(&answer);
+	return rv;
+}
+
 /* ---- asynchronous calls ---------------------------------------------------------- */
 
 struct pending {

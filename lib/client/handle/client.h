@@ -166,6 +166,10 @@ struct blx__ask {
 int blx__client_call(blx_client *client, const struct blx__ask *ask, struct blx__answer *ret_answer,
 	blx_error *error);
 
+/* Like blx__client_call(), for an answer that is a text. what begins the message of BLX_ENOMEM. */
+int blx__client_call_text(blx_client *client, const struct blx__ask *ask, const char *what,
+	char **ret_text, blx_error *error);
+
 /* Sends the request. Calls cb once, later. If this returns an error, cb is never called. */
 typedef void (*blx__client_cb)(const struct blx__response *response, void *data);
 int blx__client_start(blx_client *client, const struct blx__ask *ask, blx__client_cb cb, void *data,

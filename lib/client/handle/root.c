@@ -38,8 +38,7 @@ int blx__root_allows(const blx_client *client, uint8_t op, blx_error *error)
 
 bool blx__root_has(const struct blx__key *root, const uint8_t *key, size_t len)
 {
-	return len >= root->len && memcmp(key, root->bytes, root->len) == 0 &&
-	       (root->len == 0 || len == root->len || key[root->len] == BLX__KEY_SEPARATOR);
+	return blx__key_is_within(key, len, root->bytes, root->len);
 }
 
 /* Returns whether the key belongs to the whole cluster and to no root. Locks, elections and

@@ -46,13 +46,7 @@ __attribute__((format(printf, 4, 5))) static void log_step(const struct blx__gro
 /* Others could fill the logs of all members. */
 static bool may_trace(struct blx__group *group, const struct blx__subject *subject)
 {
-	struct blx__permit permit;
-	bool may;
-
-	blx__permit_begin(group->info.machine, subject, &permit);
-	may = blx__pass_allows_below(&permit.pass, BLX__RIGHT_ADMIN, NULL, 0);
-	blx__permit_end(&permit);
-	return may;
+	return blx__machine_is_admin(group->info.machine, subject);
 }
 
 int blx__trace_receive(struct blx__group *group, const struct blx__request *request,

@@ -72,7 +72,6 @@ static json_t *health_json(struct blx__node *node, const struct blx__health_limi
 void blx__node_answer_health(struct blx__node *node, struct blx__request *request)
 {
 	struct blx__image *image = blx__machine_pin(blx__group_machine(node->group));
-	struct blx__response response = {.code = 0};
 	struct blx__health_limits limits;
 	json_t *root = NULL;
 	char *text;
@@ -84,12 +83,6 @@ void blx__node_answer_health(struct blx__node *node, struct blx__request *reques
 	}
 	text = blx__json_text(root, JSON_COMPACT);
 	json_decref(root);
-	if (text == NULL) {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-		return;
-	}
-	response.body = (const uint8_t *)text;
-	response.body_len = strlen(text);
-	blx__request_finish(request, &response);
+	blx__request_finish_text(request, text);
 	blx__free(text);
 }

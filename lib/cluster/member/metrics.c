@@ -187,12 +187,6 @@ void blx__node_answer_metrics(struct blx__node *node, struct blx__request *reque
 		return;
 	}
 	add_all(node, &out);
-	if (blx__buf_ok(&out.text)) {
-		blx__request_finish(request,
-			&(struct blx__response){.body = out.text.data, .body_len = out.text.len});
-	} else {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-	}
-	blx__buf_finish(&out.text);
+	blx__request_finish_buf(request, 0, &out.text);
 	blx__echoes_ask(node->peers);
 }

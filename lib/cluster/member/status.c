@@ -323,13 +323,7 @@ static char *status_text(struct blx__node *node, bool all)
 
 static bool is_for_administrator(struct blx__node *node, const struct blx__request *request)
 {
-	struct blx__permit permit;
-	bool is;
-
-	blx__permit_begin(blx__group_machine(node->group), &request->subject, &permit);
-	is = blx__pass_allows_below(&permit.pass, BLX__RIGHT_ADMIN, NULL, 0);
-	blx__permit_end(&permit);
-	return is;
+	return blx__machine_is_admin(blx__group_machine(node->group), &request->subject);
 }
 
 /* Returns the status for subjects that are not administrators. It is reused for a while, because
@@ -346,28 +340,15 @@ static const char *kept_text(struct blx__node *node)
 	return node->status;
 }
 
-static void answer(struct blx__request *request, const char *text)
-{
-	struct blx__response response = {.code = 0};
-
-	if (text == NULL) {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-		return;
-	}
-	response.body = (const uint8_t *)text;
-	response.body_len = strlen(text);
-	blx__request_finish(request, &response);
-}
-
 void blx__node_answer_status(struct blx__node *node, struct blx__request *request)
 {
 	char *text;
 
 	if (!is_for_administrator(node, request)) {
-		answer(request, kept_text(node));
+		blx__request_finish_text(request, kept_text(node));
 		return;
 	}
 	text = status_text(node, true);
-	answer(request, text);
+	blx__request_finish_text(request, text);
 	blx__free(text);
 }

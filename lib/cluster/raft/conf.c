@@ -159,11 +159,16 @@ const struct raft_server *blx__conf_find(const struct raft_configuration *conf, 
 	return NULL;
 }
 
-bool blx__conf_sole_voter(const struct raft_configuration *conf, raft_id id)
+bool blx__conf_is_voter(const struct raft_configuration *conf, raft_id id)
 {
 	const struct raft_server *server = blx__conf_find(conf, id);
 
-	return server != NULL && server->role == RAFT_VOTER && blx__conf_voters(conf) == 1;
+	return server != NULL && server->role == RAFT_VOTER;
+}
+
+bool blx__conf_sole_voter(const struct raft_configuration *conf, raft_id id)
+{
+	return blx__conf_is_voter(conf, id) && blx__conf_voters(conf) == 1;
 }
 
 void blx__conf_history_init(struct blx__conf_history *history)

@@ -37,6 +37,7 @@ unsigned blx__conf_voters(const struct raft_configuration *conf);
 
 /* Returns NULL if no server has that id. */
 const struct raft_server *blx__conf_find(const struct raft_configuration *conf, raft_id id);
+bool blx__conf_is_voter(const struct raft_configuration *conf, raft_id id);
 
 /* True if the server is the only voter. */
 bool blx__conf_sole_voter(const struct raft_configuration *conf, raft_id id);

@@ -112,13 +112,6 @@ static void lead_result(struct blx__guard *guard, struct raft_message *message)
 
 /* ---- contact ------------------------------------------------------------- */
 
-static bool is_voter(const struct raft *raft, raft_id id)
-{
-	const struct raft_server *server = blx__conf_find(&raft->configuration, id);
-
-	return server != NULL && server->role == RAFT_VOTER;
-}
-
 static bool has_answered(const struct blx__guard *guard, raft_id id)
 {
 	unsigned i;
@@ -137,7 +130,7 @@ static unsigned voters_answered(const struct blx__guard *guard)
 	unsigned i;
 
 	for (i = 0; i < guard->answered_count; i++) {
-		count += is_voter(guard->raft, guard->answered[i]);
+		count += blx__conf_is_voter(&guard->raft->configuration, guard->answered[i]);
 	}
 	return count;
 }
@@ -162,7 +155,7 @@ static void note_answer(struct blx__guard *guard, raft_id from)
 		guard->answered[guard->answered_count++] = from;
 	}
 	/* The leader counts itself if it is a voter. */
-	if (voters_answered(guard) + is_voter(raft, raft->id) > half) {
+	if (voters_answered(guard) + blx__conf_is_voter(&raft->configuration, raft->id) > half) {
 		guard->answered_count = 0;
 		raft->election_timer_start = guard->inner->time(guard->inner);
 	}

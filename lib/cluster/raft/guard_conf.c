@@ -180,13 +180,6 @@ void blx__guard_conf_rollback(struct blx__guard *guard, raft_index conflict)
 	guard->stats.rollbacks++;
 }
 
-static bool is_voter(const struct raft_configuration *conf, raft_id id)
-{
-	const struct raft_server *server = blx__conf_find(conf, id);
-
-	return server != NULL && server->role == RAFT_VOTER;
-}
-
 /* Returns the index of the first entry that the member must not get yet. 0: it may get all. */
 static raft_index first_withheld(const struct blx__guard *guard, raft_id id)
 {
@@ -195,7 +188,7 @@ static raft_index first_withheld(const struct blx__guard *guard, raft_id id)
 	uint64_t ignored;
 	uint64_t index;
 
-	if (is_voter(&raft->configuration, id)) {
+	if (blx__conf_is_voter(&raft->configuration, id)) {
 		return 0;
 	}
 	if (blx__guard_term_of(guard, raft->commit_index) != raft->current_term) {
@@ -205,7 +198,7 @@ static raft_index first_withheld(const struct blx__guard *guard, raft_id id)
 		return 0;
 	}
 	committed = blx__guard_committed_conf(guard, &ignored);
-	return committed != NULL && is_voter(committed, id) ? index : 0;
+	return committed != NULL && blx__conf_is_voter(committed, id) ? index : 0;
 }
 
 void blx__guard_conf_withhold(const struct blx__guard *guard, struct raft_message *message)

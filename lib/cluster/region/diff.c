@@ -125,7 +125,7 @@ void blx__regions_answer_diff(struct blx__regions *regions, struct blx__request 
 	struct blx__key key;
 
 	(void)blx__fresh_get(&reader);
-	blx__feed_key_get(&reader, &key);
+	(void)blx__key_get(&reader, &key);
 	if (!blx__reader_done(&reader)) {
 		blx__request_fail(request, BLX_EPROTO, "region diff: the request is malformed");
 	} else if ((blx__machine_region(machine)->flags & BLX__REGION_HELD) == 0) {

@@ -64,7 +64,7 @@ static void answer_fence(struct blx__orders *orders, struct blx__request *reques
 	}
 	head.is_halted = orders->is_halted != NULL && orders->is_halted(orders->data);
 	blx__feed_head_put(&body, &head);
-	blx__fan_answer(request, 0, &body);
+	blx__request_finish_buf(request, 0, &body);
 }
 
 static void on_applied(const struct blx__response *response, void *data, uint64_t tag)

@@ -23,7 +23,7 @@ void blx__round_answer_lane(struct blx__replica *replica, struct blx__request *r
 		return;
 	}
 	blx__lane_answer(&body, head, replica->number, replica->watches.history, &ask);
-	blx__fan_answer(request, 0, &body);
+	blx__request_finish_buf(request, 0, &body);
 }
 
 uint64_t blx__round_hint(const struct blx__shards *shards)

@@ -4,15 +4,6 @@
 #include "core/base/fresh.h"
 #include "store/machine/machine.h"
 
-void blx__feed_key_get(struct blx__reader *reader, struct blx__key *ret_key)
-{
-	const uint8_t *bytes = blx__get_bytes(reader, BLX__KEY_LEN_MAX, &ret_key->len);
-
-	if (bytes != NULL) {
-		memcpy(ret_key->bytes, bytes, ret_key->len);
-	}
-}
-
 void blx__feed_ask_put(struct blx__buf *buf, const struct blx__feed_ask *ask)
 {
 	blx__fresh_put(buf, &(struct blx__fresh){.mode = BLX__FRESH_CONFIRMED});
@@ -45,7 +36,7 @@ bool blx__feed_ask_get(const void *data, size_t len, struct blx__feed_ask *ret_a
 	number = blx__get_varint(&reader);
 	ret_ask->cursor.piece = ret_ask->cursor.run != 0 ? number : 0;
 	ret_ask->stamp = ret_ask->cursor.run != 0 ? 0 : number;
-	blx__feed_key_get(&reader, &ret_ask->cursor.next);
+	(void)blx__key_get(&reader, &ret_ask->cursor.next);
 	ret_ask->chain = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
 	ret_ask->number = ret_ask->chain != 0 ? blx__get_varint(&reader) : 0;
 	return blx__reader_done(&reader) && fresh.mode == BLX__FRESH_CONFIRMED;
@@ -101,7 +92,7 @@ void blx__feed_head_get(struct blx__reader *reader, struct blx__feed_head *ret_h
 	ret_head->early_ms = blx__get_varint(reader);
 	ret_head->is_end = blx__get_bool(reader);
 	ret_head->is_halted = blx__get_bool(reader);
-	blx__feed_key_get(reader, &ret_head->next);
+	(void)blx__key_get(reader, &ret_head->next);
 	reader->failed = reader->failed || ret_head->role > BLX__REGION_FOLLOWER ||
 			 ret_head->revision > INT64_MAX || ret_head->waited_ms > UINT32_MAX ||
 			 ret_head->early_ms > UINT32_MAX;

@@ -56,6 +56,4 @@ struct blx__feed_head blx__feed_head_of(const struct blx__machine *machine);
 void blx__feed_head_put(struct blx__buf *buf, const struct blx__feed_head *head);
 void blx__feed_head_get(struct blx__reader *reader, struct blx__feed_head *ret_head);
 
-void blx__feed_key_get(struct blx__reader *reader, struct blx__key *ret_key);
-
 #endif

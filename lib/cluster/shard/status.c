@@ -246,13 +246,7 @@ static json_t *status_json(const struct blx__shards_look *look)
 
 static bool is_for_admin(const struct blx__shards *shards, const struct blx__request *request)
 {
-	struct blx__permit permit;
-	bool is;
-
-	blx__permit_begin(blx__group_machine(shards->system), &request->subject, &permit);
-	is = blx__pass_allows_below(&permit.pass, BLX__RIGHT_ADMIN, NULL, 0);
-	blx__permit_end(&permit);
-	return is;
+	return blx__machine_is_admin(blx__group_machine(shards->system), &request->subject);
 }
 
 /* Returns false if out of memory. Free all and map in any case. */
@@ -301,12 +295,7 @@ void blx__shards_answer_status(struct blx__shards *shards, struct blx__request *
 		blx__free(look->all);
 		blx__free(look->map);
 	}
-	if (text == NULL) {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-		return;
-	}
-	blx__request_finish(request,
-		&(struct blx__response){.body = (const uint8_t *)text, .body_len = strlen(text)});
+	blx__request_finish_text(request, text);
 }
 
 static uint64_t leader_of(const struct blx__shards *shards, unsigned group)
@@ -351,13 +340,7 @@ void blx__shards_answer_locate(struct blx__shards *shards, struct blx__request *
 	location = location_of(shards, &get);
 	blx__buf_init(&body);
 	blx__location_put(&body, &location);
-	if (blx__buf_ok(&body)) {
-		blx__request_finish(
-			request, &(struct blx__response){.body = body.data, .body_len = body.len});
-	} else {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-	}
-	blx__buf_finish(&body);
+	blx__request_finish_buf(request, 0, &body);
 }
 
 json_t *blx__shards_summary(const struct blx__shards *shards)

@@ -48,11 +48,6 @@ static void add_row(json_t *panel, json_t *row)
 
 /* ---- cells ---- */
 
-static bool field_is(const json_t *object, const char *field, const char *text)
-{
-	return strcmp(blx__field_string(object, field), text) == 0;
-}
-
 static json_t *cell(const char *text)
 {
 	return json_pack("{s:s}", "text", text[0] != '\0' ? text : "-");
@@ -127,8 +122,8 @@ json_t *blx__panel_problems(const json_t *overview)
 
 static json_t *member_row(const json_t *member)
 {
-	bool is_bad =
-		field_is(member, "state", "unreachable") || field_is(member, "state", "no-leader");
+	bool is_bad = blx__field_is(member, "state", "unreachable") ||
+		      blx__field_is(member, "state", "no-leader");
 
 	return json_pack("[oooooooo]", field_cell(member, "name"), field_cell(member, "role"),
 		judged_cell(member, "state", is_bad), amount_cell(member, "lag", 1, ""),
@@ -166,7 +161,7 @@ static json_t *node_row(const char *name, const json_t *record, const blx_place_
 		}
 	}
 	return json_pack("[ooooo]", cell(name),
-		judged_cell(record, "health", !field_is(record, "health", "Healthy")),
+		judged_cell(record, "health", !blx__field_is(record, "health", "Healthy")),
 		field_cell(record, "status"), bar_cell(use.cpu, use.cpu_free, 1000, ""),
 		bar_cell(use.memory, use.memory_free, 1024, " GiB"));
 }
@@ -188,7 +183,7 @@ json_t *blx__panel_nodes(const json_t *survey, const blx_place_model *model)
 
 static bool is_as_wanted(const json_t *service)
 {
-	return field_is(service, "state", blx__field_string(service, "wanted"));
+	return blx__field_is(service, "state", blx__field_string(service, "wanted"));
 }
 
 /* Compares iterators. What is not as wanted comes first, so that it is never cut off. */
@@ -243,7 +238,7 @@ json_t *blx__panel_services(const json_t *survey)
 
 static json_t *migration_row(const json_t *migration)
 {
-	bool has_failed = !field_is(migration, "error", "");
+	bool has_failed = !blx__field_is(migration, "error", "");
 
 	return json_pack("[oooooo]", field_cell(migration, "service"),
 		field_cell(migration, "from"), field_cell(migration, "to"),
@@ -275,11 +270,11 @@ json_t *blx__panel_events(const json_t *timeline)
 	for (i = 0; i < count && i < PANEL_EVENTS_MAX; i++) {
 		const json_t *event = json_array_get(events, count - 1 - i);
 
-		add_row(panel,
-			json_pack("[ooo]",
-				cell(blx__utc_text(timeline_time_us(event) / 1000, time)),
-				field_cell(event, "member"),
-				judged_cell(event, "text", !field_is(event, "level", "info"))));
+		add_row(panel, json_pack("[ooo]",
+				       cell(blx__utc_text(timeline_time_us(event) / 1000, time)),
+				       field_cell(event, "member"),
+				       judged_cell(event, "text",
+					       !blx__field_is(event, "level", "info"))));
 	}
 	if (timeline == NULL) {
 		set_note(panel, "Only administrators see events.");

@@ -10,6 +10,33 @@ void blx__keep_encode(const struct blx__txn *guards, struct blx__buf *buf)
 	blx__buf_append(buf, guards->guards.data, guards->guards.len);
 }
 
+int blx__keep_add_put(
+	struct blx__txn *txn, const struct blx__txn_line *put, const uint8_t *key, size_t key_len)
+{
+	struct blx__txn_line exists = {.kind = BLX__TXN_IF_EXISTS, .key = key, .key_len = key_len};
+	struct blx__txn_line line = *put;
+	struct blx__txn conditions;
+	struct blx__buf keep;
+	int rv;
+
+	blx__txn_init(&conditions);
+	blx__buf_init(&keep);
+	rv = blx__txn_add(&conditions, &exists);
+	if (rv == 0) {
+		blx__keep_encode(&conditions, &keep);
+		rv = blx__buf_ok(&keep) ? 0 : BLX_ENOMEM;
+	}
+	if (rv == 0) {
+		line.kind = BLX__TXN_PUT_WHILE;
+		line.keep = keep.data;
+		line.keep_len = keep.len;
+		rv = blx__txn_add(txn, &line);
+	}
+	blx__buf_finish(&keep);
+	blx__txn_finish(&conditions);
+	return rv;
+}
+
 int blx__keep_check(const void *keep, size_t len, bool deep, blx_error *error)
 {
 	struct blx__reader reader = blx__reader_of(keep, len);

@@ -19,6 +19,10 @@
 /* Encodes the guards of a transaction under construction. Check blx__buf_ok() afterwards. */
 void blx__keep_encode(const struct blx__txn *guards, struct blx__buf *buf);
 
+/* Adds the put as a value that lives while the key exists. Returns the codes of blx__txn_add(). */
+int blx__keep_add_put(
+	struct blx__txn *txn, const struct blx__txn_line *put, const uint8_t *key, size_t key_len);
+
 /* Checks the conditions against the limits of <blixard/txn.h>. deep: also checks the JSON in
  * them. Returns the codes of blx__txn_check(). The functions below require conditions that
  * passed this check. */

@@ -440,3 +440,14 @@ int blx__key_child(const char *what, const char *dir, const char *name, struct b
 	}
 	return blx__path_parse(path, strlen(path), ret_key->bytes, &ret_key->len, NULL, error);
 }
+
+bool blx__key_get(struct blx__reader *reader, struct blx__key *ret_key)
+{
+	const uint8_t *bytes = blx__get_bytes(reader, BLX__KEY_LEN_MAX, &ret_key->len);
+
+	if (bytes == NULL) {
+		return false;
+	}
+	memcpy(ret_key->bytes, bytes, ret_key->len);
+	return true;
+}

@@ -19,6 +19,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #define BLX__KEY_LEN_MAX BLX_PATH_LEN_MAX
 
@@ -62,6 +63,10 @@ struct blx__key {
 int blx__key_child(const char *what, const char *dir, const char *name, struct blx__key *ret_key,
 	blx_error *error);
 
+/* Reads what blx__put_bytes() wrote of a key. After a failure, the key is empty. */
+struct blx__reader;
+bool blx__key_get(struct blx__reader *reader, struct blx__key *ret_key);
+
 /* Wildcards in a pattern's key. Each follows a byte 1. ANY_BYTES stands for any bytes within
  * a component, ANY_DEPTH for any number of components. */
 #define BLX__KEY_ANY_BYTES   3
@@ -78,6 +83,14 @@ bool blx__key_valid(const uint8_t *key, size_t key_len);
 
 /* Compares keys as bytes. A key sorts before longer keys that begin with it. */
 int blx__key_compare(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len);
+
+/* Returns whether the key is at or below dir. */
+static inline bool blx__key_is_within(
+	const uint8_t *key, size_t key_len, const void *dir, size_t dir_len)
+{
+	return key_len >= dir_len && memcmp(key, dir, dir_len) == 0 &&
+	       (dir_len == 0 || key_len == dir_len || key[dir_len] == BLX__KEY_SEPARATOR);
+}
 
 /* Returns whether the key belongs to the system's own namespace, "/:...". */
 static inline bool blx__key_is_system(const uint8_t *key, size_t key_len)

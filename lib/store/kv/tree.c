@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
 #include "core/base/prefetch.h"
+#include "store/kv/path.h"
 #include "store/kv/tnode_search.h"
 
 #include <string.h>
@@ -91,6 +92,16 @@ __attribute__((flatten)) struct blx__item *blx__tree_get(
 	 * whole key of the item. */
 	i = blx__tnode_find_alike(tree, key, key_len, &found);
 	return found ? tree->keys[i] : NULL;
+}
+
+const struct blx__item *blx__tree_child(
+	const struct blx__tree *tree, const char *dir, const char *name)
+{
+	struct blx__key key;
+
+	return blx__key_child(dir, dir, name, &key, NULL) == 0
+		       ? blx__tree_get(tree, key.bytes, key.len)
+		       : NULL;
 }
 
 /* Returns how many items have a lower key. */

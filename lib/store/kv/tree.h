@@ -79,6 +79,13 @@ static inline bool blx__item_begins(const struct blx__item *item, const void *pr
 	       (len == 0 || memcmp(item->bytes, prefix, len) == 0);
 }
 
+/* Returns false if either item is NULL. */
+static inline bool blx__item_has_same_value(const struct blx__item *a, const struct blx__item *b)
+{
+	return a != NULL && b != NULL && a->value_len == b->value_len &&
+	       memcmp(blx__item_value(a), blx__item_value(b), a->value_len) == 0;
+}
+
 /* Returns how much the item adds to blx__tree_bytes(). */
 static inline uint64_t blx__item_bytes(const struct blx__item *item)
 {
@@ -102,6 +109,10 @@ uint64_t blx__tree_hash(const struct blx__tree *tree);
 
 /* Returns the item, borrowed from the tree. NULL: the key has no value. */
 struct blx__item *blx__tree_get(const struct blx__tree *tree, const uint8_t *key, size_t key_len);
+
+/* Returns the item at /dir/name. NULL: there is none, or blx__key_child() refuses the name. */
+const struct blx__item *blx__tree_child(
+	const struct blx__tree *tree, const char *dir, const char *name);
 
 /* Returns the number of items at the key and below it. Costs one walk down the tree, not a
  * scan. */

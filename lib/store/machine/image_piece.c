@@ -10,17 +10,6 @@
 /* A piece is a list of entries, each after one of these bytes. */
 enum entry { ENTRY_ITEM = 1, ENTRY_LEDGER = 2, ENTRY_NEXT = 3 /* a place; the last entry */ };
 
-static void key_get(struct blx__reader *reader, struct blx__key *ret_key)
-{
-	const uint8_t *bytes = blx__get_bytes(reader, BLX__KEY_LEN_MAX, &ret_key->len);
-
-	if (bytes != NULL) {
-		memcpy(ret_key->bytes, bytes, ret_key->len);
-	} else {
-		ret_key->len = 0;
-	}
-}
-
 void blx__image_place_put(struct blx__buf *buf, const struct blx__image_place *place)
 {
 	blx__put_u8(buf, place->stage);
@@ -30,7 +19,7 @@ void blx__image_place_put(struct blx__buf *buf, const struct blx__image_place *p
 void blx__image_place_get(struct blx__reader *reader, struct blx__image_place *ret_place)
 {
 	ret_place->stage = blx__get_u8(reader);
-	key_get(reader, &ret_place->key);
+	(void)blx__key_get(reader, &ret_place->key);
 	reader->failed = reader->failed || ret_place->stage > BLX__IMAGE_END;
 }
 
@@ -86,7 +75,7 @@ static int take_ledger(struct blx__image_builder *builder, struct blx__reader *r
 	const uint8_t *value;
 	size_t len;
 
-	key_get(reader, &key);
+	(void)blx__key_get(reader, &key);
 	value = blx__get_bytes(reader, reader->len, &len);
 	return blx__reader_ok(reader)
 		       ? blx__image_builder_add_due(builder, BLX__KEEPS_MAPS, &key, value, len)

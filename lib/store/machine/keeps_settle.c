@@ -62,17 +62,6 @@ static uint64_t work_of(const struct settle *settle)
 
 /* ---- rounds ---------------------------------------------------------------------- */
 
-static bool key_get(struct blx__reader *reader, struct blx__key *key)
-{
-	const uint8_t *bytes = blx__get_bytes(reader, BLX__KEY_LEN_MAX, &key->len);
-
-	if (bytes == NULL) {
-		return false;
-	}
-	memcpy(key->bytes, bytes, key->len);
-	return true;
-}
-
 static bool round_get(const struct blx__item *item, struct round *round)
 {
 	struct blx__reader reader =
@@ -80,8 +69,8 @@ static bool round_get(const struct blx__item *item, struct round *round)
 
 	*round = (struct round){.flags = blx__get_u8(&reader)};
 	return round->flags <= (ROUND_FROM | ROUND_UNTIL | ROUND_WRAPPED) &&
-	       ((round->flags & ROUND_FROM) == 0 || key_get(&reader, &round->from)) &&
-	       ((round->flags & ROUND_UNTIL) == 0 || key_get(&reader, &round->until)) &&
+	       ((round->flags & ROUND_FROM) == 0 || blx__key_get(&reader, &round->from)) &&
+	       ((round->flags & ROUND_UNTIL) == 0 || blx__key_get(&reader, &round->until)) &&
 	       blx__reader_done(&reader);
 }
 

@@ -195,6 +195,9 @@ void blx__permit_begin(struct blx__machine *machine, const struct blx__subject *
 	struct blx__permit *ret_permit);
 void blx__permit_end(struct blx__permit *permit);
 
+/* Returns whether the subject has the right "admin" on the whole tree. */
+bool blx__machine_is_admin(struct blx__machine *machine, const struct blx__subject *subject);
+
 /* As blx__rights_log_lost(). */
 struct blx__rights_look;
 uint64_t blx__machine_rights_lost(

@@ -99,10 +99,7 @@ bool blx__deployments_are_allowed(const struct blx__tree *tree)
 
 bool blx__deployment_key_is(const uint8_t *key, size_t key_len)
 {
-	size_t len = strlen(BLX__DEPLOYMENTS_DIR);
-
-	return key_len >= len && memcmp(key, BLX__DEPLOYMENTS_DIR, len) == 0 &&
-	       (key_len == len || key[len] == BLX__KEY_SEPARATOR);
+	return blx__key_is_within(key, key_len, BLX__DEPLOYMENTS_DIR, strlen(BLX__DEPLOYMENTS_DIR));
 }
 
 int blx__deployment_name_check(const char *name, blx_error *error)

@@ -151,11 +151,8 @@ int blx__inputs_check(const char *name, const struct blx__service *service, blx_
 
 bool blx__source_key_is(const uint8_t *key, size_t key_len)
 {
-	size_t len = strlen(BLX__FILES_DIR);
-
 	return blx__secret_key_is(key, key_len) ||
-	       (key_len >= len && memcmp(key, BLX__FILES_DIR, len) == 0 &&
-		       (key_len == len || key[len] == BLX__KEY_SEPARATOR));
+	       blx__key_is_within(key, key_len, BLX__FILES_DIR, strlen(BLX__FILES_DIR));
 }
 
 /* ---- sources -------------------------------------------------------------------- */

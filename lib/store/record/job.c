@@ -90,10 +90,7 @@ bool blx__jobs_are_allowed(const struct blx__tree *tree)
 
 bool blx__job_key_is(const uint8_t *key, size_t key_len)
 {
-	size_t len = strlen(BLX__JOBS_DIR);
-
-	return key_len >= len && memcmp(key, BLX__JOBS_DIR, len) == 0 &&
-	       (key_len == len || key[len] == BLX__KEY_SEPARATOR);
+	return blx__key_is_within(key, key_len, BLX__JOBS_DIR, strlen(BLX__JOBS_DIR));
 }
 
 static int check_calendar(const struct blx__job *job, blx_error *error)

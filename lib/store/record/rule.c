@@ -29,13 +29,6 @@ static const struct {
 	{BLX__UNITS_DIR, 6}, {BLX__DEPLOYMENTS_DIR, 12},
 	{BLX__SETTING_VERSION_KEY, BLX__SETTING_VERSION_KEY_LEN}};
 
-/* Returns whether key is at or below with. */
-static bool begins(const uint8_t *key, size_t key_len, const void *with, size_t with_len)
-{
-	return key_len >= with_len && memcmp(key, with, with_len) == 0 &&
-	       (with_len == 0 || key_len == with_len || key[with_len] == BLX__KEY_SEPARATOR);
-}
-
 bool blx__rule_concerns(const struct blx__txn_line *op)
 {
 	size_t i;
@@ -45,7 +38,7 @@ bool blx__rule_concerns(const struct blx__txn_line *op)
 		size_t len = places[i].len;
 
 		if (op->kind != BLX__TXN_GET &&
-			(begins(op->key, op->key_len, key, len) ||
+			(blx__key_is_within(op->key, op->key_len, key, len) ||
 				(op->kind == BLX__TXN_DELETE_TREE && op->key_len <= len &&
 					memcmp(key, op->key, op->key_len) == 0))) {
 			return true;
@@ -173,12 +166,7 @@ bool blx__service_state_follows(int from, int to)
 
 const struct blx__item *blx__rule_item_of(const struct change *change, int kind, const char *name)
 {
-	const struct blx__record *of = blx__record_of(kind);
-	struct blx__key key;
-
-	return blx__key_child(of->what, of->dir, name, &key, NULL) == 0
-		       ? blx__tree_get(change->tree, key.bytes, key.len)
-		       : NULL;
+	return blx__tree_child(change->tree, blx__record_of(kind)->dir, name);
 }
 
 static bool is_node(const struct change *change, const char *name)

@@ -12,10 +12,7 @@
 
 static bool is_deployment(const struct change *change)
 {
-	struct blx__key key;
-
-	return blx__key_child("a service", BLX__DEPLOYMENTS_DIR, change->name, &key, NULL) == 0 &&
-	       blx__tree_get(change->tree, key.bytes, key.len) != NULL;
+	return blx__tree_child(change->tree, BLX__DEPLOYMENTS_DIR, change->name) != NULL;
 }
 
 int blx__rule_check_copy(const struct change *change, const struct blx__service *before,

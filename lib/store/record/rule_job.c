@@ -7,10 +7,7 @@
 
 static bool has_job(const struct change *change)
 {
-	struct blx__key key;
-
-	return blx__key_child("a job", BLX__JOBS_DIR, change->name, &key, NULL) == 0 &&
-	       blx__tree_get(change->tree, key.bytes, key.len) != NULL;
+	return blx__tree_child(change->tree, BLX__JOBS_DIR, change->name) != NULL;
 }
 
 /* Returns why the change is refused; NULL: it is not. */

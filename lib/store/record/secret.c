@@ -43,10 +43,7 @@ bool blx__secret_name_ok(const char *name)
 
 static bool is_at_or_below(const uint8_t *key, size_t key_len, const char *dir)
 {
-	size_t len = strlen(dir);
-
-	return key_len >= len && memcmp(key, dir, len) == 0 &&
-	       (key_len == len || key[len] == BLX__KEY_SEPARATOR);
+	return blx__key_is_within(key, key_len, dir, strlen(dir));
 }
 
 bool blx__secret_key_is(const uint8_t *key, size_t key_len)

@@ -17,16 +17,6 @@
 #define SERVICES_DIR ":services"
 #define VMS_DIR      ":vms"
 
-static const struct blx__item *item_of(
-	const struct blx__tree *tree, const char *dir, const char *name)
-{
-	struct blx__key key;
-
-	return blx__key_child("after", dir, name, &key, NULL) == 0
-		       ? blx__tree_get(tree, key.bytes, key.len)
-		       : NULL;
-}
-
 /* ---- whether a dependency is ready ---------------------------------------------- */
 
 static bool decode(int kind, const struct blx__item *item, void *ret_record)
@@ -40,7 +30,7 @@ static bool is_healthy(const struct blx__tree *tree, const char *name)
 {
 	BLX__CLEANUP_FREE struct blx__host *node = blx__malloc(sizeof *node);
 
-	if (!decode(BLX_RECORD_HOST, item_of(tree, ":nodes", name), node)) {
+	if (!decode(BLX_RECORD_HOST, blx__tree_child(tree, ":nodes", name), node)) {
 		return false;
 	}
 	blx__free(node->extra);
@@ -86,14 +76,14 @@ static enum blx__dependency state_of_job(const struct blx__job *job)
 
 static enum blx__dependency state_of_instances(const struct blx__tree *tree, const char *name)
 {
-	enum blx__dependency best = state_of(tree, item_of(tree, SERVICES_DIR, name), NULL);
+	enum blx__dependency best = state_of(tree, blx__tree_child(tree, SERVICES_DIR, name), NULL);
 	char prefix[BLX_NAME_SIZE + 1];
 	struct blx__cursor cursor;
 	const struct blx__item *item;
 	struct blx__key key;
 
 	(void)snprintf(prefix, sizeof prefix, "%.*s.", BLX_NAME_SIZE - 1, name);
-	if (item_of(tree, BLX__DEPLOYMENTS_DIR, name) == NULL ||
+	if (blx__tree_child(tree, BLX__DEPLOYMENTS_DIR, name) == NULL ||
 		blx__key_child("after", SERVICES_DIR, prefix, &key, NULL) != 0) {
 		return best;
 	}
@@ -110,7 +100,7 @@ static enum blx__dependency state_of_instances(const struct blx__tree *tree, con
 
 enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const char *name)
 {
-	const struct blx__item *item = item_of(tree, BLX__JOBS_DIR, name);
+	const struct blx__item *item = blx__tree_child(tree, BLX__JOBS_DIR, name);
 	BLX__CLEANUP_FREE struct blx__job *job = item != NULL ? blx__malloc(sizeof *job) : NULL;
 
 	if (item == NULL) {

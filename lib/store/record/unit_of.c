@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
+#include "store/record/on_node.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -49,15 +50,12 @@ bool blx__manager_may_be(const char *a, const char *b)
 	return blx__manager_is(a, b) || strcmp(a, "user") == 0 || strcmp(b, "user") == 0;
 }
 
-/* Skips decoding a record that cannot have the unit. JSON can write a text differently only
- * with a backslash. */
+/* Skips decoding a record that cannot have the unit. */
 static bool may_be(const struct blx__item *item, const char *name, const char *unit)
 {
-	const uint8_t *value = blx__item_value(item);
 	size_t len = strlen(name);
 
-	return memmem(value, item->value_len, unit, strlen(unit)) != NULL ||
-	       memchr(value, '\\', item->value_len) != NULL ||
+	return blx__record_may_name(item, unit) ||
 	       (strncmp(unit, name, len) == 0 && strcmp(unit + len, ".service") == 0);
 }
 

@@ -77,16 +77,6 @@ enum blx__distance blx__zone_distance(const char *a, const char *b)
 	return strcmp(a, b) == 0 ? BLX__SAME_ZONE : BLX__SAME_REGION;
 }
 
-static const struct blx__item *child_of(
-	const struct blx__tree *tree, const char *dir, const char *name)
-{
-	struct blx__key key;
-
-	return blx__key_child("a member", dir, name, &key, NULL) == 0
-		       ? blx__tree_get(tree, key.bytes, key.len)
-		       : NULL;
-}
-
 static int zone_of_node(const struct blx__item *item, char ret_zone[BLX_NAME_SIZE])
 {
 	BLX__CLEANUP_FREE struct blx__host *host = blx__malloc(sizeof *host);
@@ -103,14 +93,15 @@ static int zone_of_node(const struct blx__item *item, char ret_zone[BLX_NAME_SIZ
 
 int blx__zone_of(const struct blx__tree *tree, const char *name, char ret_zone[BLX_NAME_SIZE])
 {
-	const struct blx__item *item = child_of(tree, blx__record_of(BLX_RECORD_HOST)->dir, name);
+	const struct blx__item *item =
+		blx__tree_child(tree, blx__record_of(BLX_RECORD_HOST)->dir, name);
 	size_t len;
 
 	ret_zone[0] = '\0';
 	if (item != NULL && zone_of_node(item, ret_zone) != 0) {
 		return BLX_ENOMEM;
 	}
-	item = ret_zone[0] == '\0' ? child_of(tree, BLX__ZONES_DIR, name) : NULL;
+	item = ret_zone[0] == '\0' ? blx__tree_child(tree, BLX__ZONES_DIR, name) : NULL;
 	len = item != NULL ? trimmed(blx__item_value(item), item->value_len) : 0;
 	if (len > 0 && is_zone((const char *)blx__item_value(item), len)) {
 		memcpy(ret_zone, blx__item_value(item), len);

@@ -27,17 +27,37 @@ _Static_assert(3 + BLX__JOIN_CLUSTER_LEN + 2 + BLX__JOIN_NAME_SIZE + BLX__SEED_L
 		       LEN_MAX,
 	"every invitation fits into its text");
 
+void blx__pins_put(struct blx__buf *buf, const struct blx__pins *pins)
+{
+	PRE(pins->count <= BLX__PINS_MAX);
+	blx__put_u8(buf, (uint8_t)pins->count);
+	for (unsigned i = 0; i < pins->count; i++) {
+		blx__buf_append(buf, pins->list[i].bytes, BLX__PIN_LEN);
+	}
+}
+
+bool blx__pins_get(struct blx__reader *reader, struct blx__pins *ret_pins)
+{
+	unsigned count = blx__get_u8(reader);
+
+	if (count > BLX__PINS_MAX) {
+		return false;
+	}
+	for (ret_pins->count = 0; ret_pins->count < count; ret_pins->count++) {
+		const uint8_t *pin = blx__get_raw(reader, BLX__PIN_LEN);
+
+		if (pin == NULL) {
+			return false;
+		}
+		memcpy(ret_pins->list[ret_pins->count].bytes, pin, BLX__PIN_LEN);
+	}
+	return true;
+}
+
 void blx__host_put(struct blx__buf *buf, const struct blx__host_at *host)
 {
-	unsigned i;
-
-	PRE(host->pins.count <= BLX__PINS_MAX);
-
 	blx__put_text(buf, host->address);
-	blx__put_u8(buf, (uint8_t)host->pins.count);
-	for (i = 0; i < host->pins.count; i++) {
-		blx__buf_append(buf, host->pins.list[i].bytes, BLX__PIN_LEN);
-	}
+	blx__pins_put(buf, &host->pins);
 }
 
 static void invite_put(struct blx__buf *buf, const struct blx__invite *invite)
@@ -81,20 +101,10 @@ int blx__invite_text(const struct blx__invite *invite, char ret_text[BLX__INVITE
 bool blx__host_get(struct blx__reader *reader, struct blx__host_at *ret_host)
 {
 	struct blx__host_at host = {.pins = {.count = 0}};
-	unsigned count;
 
 	blx__get_text_into(reader, host.address, sizeof host.address);
-	count = blx__get_u8(reader);
-	if (count > BLX__PINS_MAX) {
+	if (!blx__pins_get(reader, &host.pins)) {
 		return false;
-	}
-	for (; host.pins.count < count; host.pins.count++) {
-		const uint8_t *pin = blx__get_raw(reader, BLX__PIN_LEN);
-
-		if (pin == NULL) {
-			return false;
-		}
-		memcpy(host.pins.list[host.pins.count].bytes, pin, BLX__PIN_LEN);
 	}
 	*ret_host = host;
 	return blx__reader_ok(reader);

@@ -51,4 +51,8 @@ bool blx__invite_is_meant(const char *text);
  * BLX_EVERSION: from a newer version. */
 int blx__invite_parse(const char *text, struct blx__invite *ret_invite);
 
+/* The pins of a host alone. The second one returns false if they are malformed. */
+void blx__pins_put(struct blx__buf *buf, const struct blx__pins *pins);
+bool blx__pins_get(struct blx__reader *reader, struct blx__pins *ret_pins);
+
 #endif

@@ -139,6 +139,28 @@ void blx__request_fail(struct blx__request *request, int code, const char *forma
 	blx__request_finish(request, &response);
 }
 
+void blx__request_finish_text(struct blx__request *request, const char *text)
+{
+	if (text == NULL) {
+		blx__request_fail(request, BLX_ENOMEM, "out of memory");
+		return;
+	}
+	blx__request_finish(request,
+		&(struct blx__response){.body = (const uint8_t *)text, .body_len = strlen(text)});
+}
+
+void blx__request_finish_buf(struct blx__request *request, int code, struct blx__buf *body)
+{
+	if (blx__buf_ok(body)) {
+		blx__request_finish(
+			request, &(struct blx__response){
+					 .code = code, .body = body->data, .body_len = body->len});
+	} else {
+		blx__request_fail(request, BLX_ENOMEM, "out of memory");
+	}
+	blx__buf_finish(body);
+}
+
 void blx__requests_fail(struct blx__list *list, int code, const char *text)
 {
 	while (!blx__list_empty(list)) {

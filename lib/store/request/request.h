@@ -205,6 +205,11 @@ bool blx__request_withdraw(struct blx__desk *desk, struct blx__request *request)
 /* Loop thread. Ends the request with this answer and calls done. */
 void blx__request_finish(struct blx__request *request, const struct blx__response *response);
 
+/* These end the request with a body, or with BLX_ENOMEM if the text is NULL or the buffer has
+ * failed. The second one frees the buffer. */
+void blx__request_finish_text(struct blx__request *request, const char *text);
+void blx__request_finish_buf(struct blx__request *request, int code, struct blx__buf *body);
+
 /* Ends the request with an error. The outcome of a write depends on maybe_applied. */
 __attribute__((format(printf, 3, 4))) void blx__request_fail(
 	struct blx__request *request, int code, const char *format, ...);

@@ -25,30 +25,6 @@
 #define LATE_FORGET_TIMEOUTS 256
 #define LATE_PAUSE_GROWTH    4
 
-/* Returns the connected voter that is not full and has most of the log. 0: none. */
-static uint64_t successor(struct blx__disk *disk)
-{
-	struct blx__group *group = disk->group;
-	const struct blx__members *members = blx__group_members(group);
-	uint64_t match = 0;
-	uint64_t id = 0;
-	unsigned i;
-
-	for (i = 0; i < members->count; i++) {
-		const struct blx__member *member = &members->list[i];
-		uint64_t has = blx__raft_match(group->info.raft, member->id);
-
-		if (member->id != group->info.identity->id && member->role == BLX__VOTER &&
-			blx__peers_connected(group->info.peers, member->id) &&
-			!blx__disk_is_full(disk->group, member->id) && has > match) {
-			match = has;
-			id = member->id;
-		}
-	}
-	POST(id != group->info.identity->id);
-	return id;
-}
-
 bool blx__disk_hands_over(struct blx__disk *disk)
 {
 	struct blx__group *group = disk->group;
@@ -62,7 +38,7 @@ bool blx__disk_hands_over(struct blx__disk *disk)
 	if (disk->transfer_ns != 0 && now - disk->transfer_ns < pause) {
 		return false; /* the last transfer failed */
 	}
-	id = successor(disk);
+	id = blx__changes_best_voter(disk->group, blx__disk_is_full);
 	if (id == 0 || !blx__guard_may_change(group->guard) ||
 		blx__changes_transfer_begin(group, id) != 0) {
 		return false;

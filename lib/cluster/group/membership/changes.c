@@ -373,9 +373,8 @@ void blx__changes_make(
 
 /* ---- leadership ------------------------------------------------------- */
 
-/* Returns the connected voter with the longest log; 0: none. libraft would also choose a voter that
- * is down, and choose it again after each timeout. */
-static uint64_t best_voter(struct blx__group *group)
+uint64_t blx__changes_best_voter(
+	struct blx__group *group, bool (*is_unfit)(struct blx__group *group, uint64_t id))
 {
 	const struct blx__members *members = blx__group_members(group);
 	uint64_t match = 0;
@@ -387,11 +386,13 @@ static uint64_t best_voter(struct blx__group *group)
 		uint64_t has = blx__raft_match(group->info.raft, member->id);
 
 		if (member->id != group->info.identity->id && member->role == BLX__VOTER &&
-			has > match && blx__peers_connected(group->info.peers, member->id)) {
+			has > match && blx__peers_connected(group->info.peers, member->id) &&
+			(is_unfit == NULL || !is_unfit(group, member->id))) {
 			match = has;
 			id = member->id;
 		}
 	}
+	POST(id != group->info.identity->id);
 	return id;
 }
 
@@ -403,7 +404,8 @@ int blx__changes_transfer_begin(struct blx__group *group, uint64_t id)
 		return BLX_EBUSY;
 	}
 	blx__read_lease_bar(&group->read_lease);
-	rv = blx__raft_transfer(group->info.raft, id != 0 ? id : best_voter(group));
+	rv = blx__raft_transfer(
+		group->info.raft, id != 0 ? id : blx__changes_best_voter(group, NULL));
 	if (rv != 0) {
 		return rv == RAFT_NOTLEADER ? BLX_ENOTLEADER : BLX_EINVAL;
 	}

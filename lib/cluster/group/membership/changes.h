@@ -76,4 +76,10 @@ void blx__changes_poll(struct blx__changes *changes);
  * or a BLX_E… code. */
 int blx__changes_transfer_begin(struct blx__group *group, uint64_t id);
 
+/* Returns the connected voter with the longest log; 0: none. libraft would also choose a voter that
+ * is down, and choose it again after each timeout. is_unfit may be NULL.
+ */
+uint64_t blx__changes_best_voter(
+	struct blx__group *group, bool (*is_unfit)(struct blx__group *group, uint64_t id));
+
 #endif

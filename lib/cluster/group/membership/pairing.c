@@ -24,12 +24,7 @@ static void answer(struct blx__group *group, struct blx__request *request)
 		return; /* the members are changing; the next tick comes here again */
 	}
 	text = blx__pair_text(&own);
-	if (text == NULL) {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-		return;
-	}
-	blx__request_finish(request,
-		&(struct blx__response){.body = (const uint8_t *)text, .body_len = strlen(text)});
+	blx__request_finish_text(request, text);
 }
 
 /* Returns whether the stored pair came of the same token, for the same voters. */

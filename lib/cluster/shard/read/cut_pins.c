@@ -60,18 +60,6 @@ static void drop(struct blx__cut_pins *pins, struct pin *pin)
 	blx__release_image_later(pins->system, take(pins, pin));
 }
 
-/* Frees the body. */
-static void answer(struct blx__request *request, struct blx__buf *body)
-{
-	if (blx__buf_ok(body)) {
-		blx__request_finish(request,
-			&(struct blx__response){.body = body->data, .body_len = body->len});
-	} else {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-	}
-	blx__buf_finish(body);
-}
-
 void blx__pinned_put(struct blx__buf *buf, const struct blx__pinned *pinned)
 {
 	blx__put_text(buf, pinned->member);
@@ -157,7 +145,7 @@ void blx__cut_pins_add(
 	if (!blx__reader_done(&reader) || fresh.mode != BLX__FRESH_CONFIRMED) {
 		blx__request_fail(request, BLX_EPROTO, "the request for a pin is malformed");
 	} else if (!is_wanted) {
-		answer(request, &body);
+		blx__request_finish_buf(request, 0, &body);
 	} else if (pins->count == BLX__CUT_PINS_MAX) {
 		blx__request_fail(request, BLX_EBUSY, "%s has pinned %d images already",
 			blx__group_own_name(group), BLX__CUT_PINS_MAX);
@@ -165,7 +153,7 @@ void blx__cut_pins_add(
 		blx__request_fail(request, BLX_ENOMEM, "out of memory");
 	} else {
 		pinned_put(&body, blx__group_own_name(group), pin);
-		answer(request, &body);
+		blx__request_finish_buf(request, 0, &body);
 	}
 }
 
@@ -197,7 +185,7 @@ void blx__cut_pins_read(struct blx__cut_pins *pins, struct blx__request *request
 	} else {
 		touch(pins, pin);
 	}
-	answer(request, &body);
+	blx__request_finish_buf(request, 0, &body);
 }
 
 struct blx__image *blx__cut_pins_take(struct blx__cut_pins *pins, uint64_t token)

@@ -145,15 +145,3 @@ void blx__fan_wait(struct blx__fan *fan)
 		fan->request->group = (uint8_t)fan->parts[i].group; /* named if it times out */
 	}
 }
-
-void blx__fan_answer(struct blx__request *request, int code, struct blx__buf *body)
-{
-	if (blx__buf_ok(body)) {
-		blx__request_finish(
-			request, &(struct blx__response){
-					 .code = code, .body = body->data, .body_len = body->len});
-	} else {
-		blx__request_fail(request, BLX_ENOMEM, "out of memory");
-	}
-	blx__buf_finish(body);
-}

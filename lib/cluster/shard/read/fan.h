@@ -56,7 +56,4 @@ void blx__fan_wait(struct blx__fan *fan);
 /* Gives up the request, so that the caller can end it. */
 struct blx__request *blx__fan_release(struct blx__fan *fan);
 
-/* Ends a request with this body, or for lack of memory. Frees the body. */
-void blx__fan_answer(struct blx__request *request, int code, struct blx__buf *body);
-
 #endif

@@ -166,7 +166,7 @@ static void answer_get(struct gather *gather)
 				    .value_len = entry.value_len});
 	request = blx__fan_release(&gather->merge.fan);
 	gather_end(gather);
-	blx__fan_answer(request,
+	blx__request_finish_buf(request,
 		entry.has_value ? 0 : (entry.has_children ? BLX_ENOVALUE : BLX_ENOENT), &body);
 }
 
@@ -200,7 +200,7 @@ static void answer_page(struct gather *gather, bool more)
 	if (!goes_on) {
 		gather_end(gather);
 	}
-	blx__fan_answer(request, 0, &body);
+	blx__request_finish_buf(request, 0, &body);
 }
 
 /* ---- making a page ---------------------------------------------------------------- */

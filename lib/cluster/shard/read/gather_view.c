@@ -219,7 +219,7 @@ static void on_answered(struct blx__fan *fan)
 	}
 	on_abandoned(fan);
 	if (rv == 0) {
-		blx__fan_answer(request, 0, &body);
+		blx__request_finish_buf(request, 0, &body);
 	} else if (rv == BLX_ETOOBIG) {
 		blx__request_fail(request, rv,
 			"its values are sharded, so it can list at most %d groups and 4 MiB; read "

@@ -63,12 +63,7 @@ static void next(struct blx__vm_job *job);
 
 static const struct blx__item *item_of(const struct blx__tree *tree, const char *name)
 {
-	const struct blx__record *of = blx__record_of(BLX_RECORD_VM);
-	struct blx__key key;
-
-	return blx__key_child(of->what, of->dir, name, &key, NULL) == 0
-		       ? blx__tree_get(tree, key.bytes, key.len)
-		       : NULL;
+	return blx__tree_child(tree, blx__record_of(BLX_RECORD_VM)->dir, name);
 }
 
 static int read_vm(const struct blx__tree *tree, const char *name, struct blx__vm_job *job)

@@ -52,6 +52,17 @@ void blx__permit_end(struct blx__permit *permit)
 	blx__rights_unref(permit->rights);
 }
 
+bool blx__machine_is_admin(struct blx__machine *machine, const struct blx__subject *subject)
+{
+	struct blx__permit permit;
+	bool is;
+
+	blx__permit_begin(machine, subject, &permit);
+	is = blx__pass_allows_below(&permit.pass, BLX__RIGHT_ADMIN, NULL, 0);
+	blx__permit_end(&permit);
+	return is;
+}
+
 uint64_t blx__machine_rights_lost(struct blx__machine *machine, const struct blx__rights_look *look)
 {
 	uint64_t revision;

@@ -42,12 +42,6 @@ static void note_setting(struct blx__rights_log *log, uint64_t revision)
 	add(log, &rule, false, revision);
 }
 
-static bool same_value(const struct blx__item *a, const struct blx__item *b)
-{
-	return a != NULL && b != NULL && a->value_len == b->value_len &&
-	       memcmp(blx__item_value(a), blx__item_value(b), a->value_len) == 0;
-}
-
 void blx__rights_log_note(struct blx__rights_log *log, const struct blx__item *old_item,
 	const struct blx__item *new_item, uint64_t revision)
 {
@@ -59,7 +53,7 @@ void blx__rights_log_note(struct blx__rights_log *log, const struct blx__item *o
 
 	PRE(item != NULL);
 
-	if (same_value(old_item, new_item)) {
+	if (blx__item_has_same_value(old_item, new_item)) {
 		return;
 	}
 	if (!blx__item_begins(item, BLX__ACL_DIR, BLX__ACL_DIR_LEN)) {

@@ -258,17 +258,11 @@ bool blx__fork_is_exact(const struct blx__fork *fork)
 
 /* ---- the fate of a key ------------------------------------------------------------ */
 
-static bool has_same_value(const struct blx__item *a, const struct blx__item *b)
-{
-	return a != NULL && b != NULL && a->value_len == b->value_len &&
-	       memcmp(blx__item_value(a), blx__item_value(b), a->value_len) == 0;
-}
-
 /* The cluster has changed the key. existed: the common state has it. */
 static enum blx__fate fate_of_change(
 	const struct blx__fork *fork, const struct blx__item *const items[2], bool existed)
 {
-	if (has_same_value(items[0], items[1])) {
+	if (blx__item_has_same_value(items[0], items[1])) {
 		return BLX__FATE_KEPT;
 	}
 	return (items[1] != NULL ? items[1]->mod_revision >= fork->since : existed)
@@ -307,7 +301,7 @@ static enum blx__fate fate_by_base(
 	if (own != NULL ? own->mod_revision <= before : before == 0) {
 		return BLX__FATE_NONE;
 	}
-	if (fork->is_ahead || has_same_value(own, items[1]) ||
+	if (fork->is_ahead || blx__item_has_same_value(own, items[1]) ||
 		(own != NULL && (before != 0 || own->mod_revision > fork->shared))) {
 		return fate_of_change(fork, items, before != 0);
 	}
@@ -318,7 +312,8 @@ static enum blx__fate fate_without_fork(
 	const struct blx__fork *fork, const struct blx__item *const items[2])
 {
 	if (items[0] != NULL) {
-		return has_same_value(items[0], items[1]) ? BLX__FATE_NONE : BLX__FATE_UNKNOWN;
+		return blx__item_has_same_value(items[0], items[1]) ? BLX__FATE_NONE
+								    : BLX__FATE_UNKNOWN;
 	}
 	return items[1]->create_revision <= fork->seen &&
 			       (fork->since == 0 || items[1]->create_revision < fork->since)
@@ -342,7 +337,7 @@ enum blx__fate blx__fork_fate(const struct blx__fork *fork, const struct blx__it
 	}
 	switch (fork->kind) {
 	case BLX__FORK_FOREIGN:
-		return items[0] == NULL || has_same_value(items[0], items[1])
+		return items[0] == NULL || blx__item_has_same_value(items[0], items[1])
 			       ? BLX__FATE_NONE
 			       : fate_of_change(fork, items, false);
 	case BLX__FORK_REVISION:

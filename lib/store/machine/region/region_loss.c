@@ -53,12 +53,6 @@ bool blx__tree_pair_peek(const struct blx__tree_pair *pair, struct blx__key *ret
 	return item != NULL;
 }
 
-static bool has_same_value(const struct blx__item *a, const struct blx__item *b)
-{
-	return b != NULL && a->value_len == b->value_len &&
-	       memcmp(blx__item_value(a), blx__item_value(b), a->value_len) == 0;
-}
-
 /* Positions of different families say nothing about each other. A cluster that changes its family
  * may use the number of an epoch again. */
 static bool is_related(const struct blx__region *region)
@@ -98,7 +92,7 @@ static bool is_lost(const struct blx__region *region, const struct blx__item *co
 	if (items[0] == NULL) {
 		return may_have_removed(region) && items[1]->mod_revision < origin->revision;
 	}
-	return items[0]->mod_revision > shared && !has_same_value(items[0], items[1]);
+	return items[0]->mod_revision > shared && !blx__item_has_same_value(items[0], items[1]);
 }
 
 /* Returns whether the cluster has only followed the old history, and not beyond the fork. A source
