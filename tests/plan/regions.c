@@ -14,19 +14,8 @@
 
 static void order(struct blx__region_command command)
 {
-	struct blx__buf bytes = {0};
-	struct blx__buf body = {0};
-	int rv;
+	int rv = feed_order(&fleet.feed, &command);
 
-	command.generation = blx__machine_region(fleet.feed.machine)->generation;
-	blx__region_command_put(&bytes, &command);
-	blx__ledger_command_put(&body, &(struct blx__ledger_command){.verb = BLX__VERB_REGION,
-					       .bytes = {bytes.data, bytes.len}});
-	rv = feed_command(&fleet.feed,
-		&(struct blx__command){
-			.kind = BLX__COMMAND_LEDGER, .body = body.data, .body_len = body.len});
-	blx__buf_finish(&bytes);
-	blx__buf_finish(&body);
 	if (rv != 0) {
 		fprintf(stderr, "verb %u of the region fails with %d\n", command.verb, rv);
 		exit(1);

@@ -10,6 +10,7 @@
 #include "store/machine/command.h"
 #include "support/port.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -191,14 +192,6 @@ void one_wait_for(struct one *one, const char *path, const char *text)
 
 /* ---- shards ---- */
 
-static struct blx__key key_of(const char *path)
-{
-	struct blx__key key;
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
-	return key;
-}
-
 /* The rule of "/a/b" is at "/:shards/a-b". */
 static void rule_path(const char *prefix, char ret_path[ONE_PATH_SIZE])
 {
@@ -237,7 +230,7 @@ static bool is_at_goal(
 	struct blx__key key;
 
 	(void)snprintf(child, sizeof child, "%s/x", prefix);
-	key = key_of(child);
+	key = key_at(child);
 	shard = map != NULL ? blx__shard_map_find(map, key.bytes, key.len) : NULL;
 	if (shard == NULL || rule == NULL) {
 		return shard == NULL && rule == NULL;
@@ -284,7 +277,7 @@ void one_shard(struct one *one, const char *prefix, const char *groups)
 unsigned one_group_of(struct one *one, const char *path)
 {
 	struct blx__shards *shards = blx__node_shards(one->node->node);
-	struct blx__key key = key_of(path);
+	struct blx__key key = key_at(path);
 	struct blx__rwlock_slot *slot = blx__rwlock_read_begin(&shards->lock);
 	unsigned group = shards->map != NULL
 				 ? blx__shard_map_group(shards->map, key.bytes, key.len, false)
@@ -329,16 +322,11 @@ int one_own_txn(struct one *one, blx_client *client, const struct blx__txn *txn)
 
 int one_own_ask(struct one *one, blx_client *client, const char *path, const char *value)
 {
-	struct blx__txn_line line = {
-		.kind = BLX__TXN_PUT, .value = (const uint8_t *)value, .value_len = strlen(value)};
-	uint8_t key[BLX__KEY_LEN_MAX];
 	struct blx__txn txn;
 	int rv;
 
 	blx__txn_init(&txn);
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	line.key = key;
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
+	txn_add(&txn, BLX__TXN_PUT, path, value);
 	rv = one_own_txn(one, client, &txn);
 	blx__txn_finish(&txn);
 	return rv;

@@ -9,6 +9,7 @@
 #include "store/kv/path.h"
 #include "support/port.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <pthread.h>
 #include <semaphore.h>
@@ -206,19 +207,12 @@ static void send_own_put(struct blx__post *post)
 		.timeout_ms = ONE_LONG_MS,
 		.subject = &forged,
 		.cb = on_answer};
-	struct blx__key key;
 	struct blx__buf body = {0};
 	struct blx__txn txn;
 
 	(void)post;
-	(void)blx__path_parse(
-		paths[deed.group], strlen(paths[deed.group]), key.bytes, &key.len, NULL, NULL);
 	blx__txn_init(&txn);
-	(void)blx__txn_add(&txn, &(struct blx__txn_line){.kind = BLX__TXN_PUT,
-					 .key = key.bytes,
-					 .key_len = key.len,
-					 .value = (const uint8_t *)"eu",
-					 .value_len = 2});
+	txn_add(&txn, BLX__TXN_PUT, paths[deed.group], "eu");
 	blx__command_of_own(&txn, &body);
 	blx__txn_finish(&txn);
 	if (!blx__errand_start(&opts, BLX__OP_WRITE, &body)) {

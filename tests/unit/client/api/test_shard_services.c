@@ -7,6 +7,7 @@
 #include "cluster/shard/errand.h"
 #include "cluster/shard/replica.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <semaphore.h>
 #include <stdio.h>
@@ -108,21 +109,10 @@ static void as_alice(struct blx__post *post)
 	}
 }
 
-static void add_put(const char *path, const char *value)
-{
-	struct blx__txn_line line = {
-		.kind = BLX__TXN_PUT, .value = (const uint8_t *)value, .value_len = strlen(value)};
-	uint8_t key[BLX__KEY_LEN_MAX];
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	line.key = key;
-	cr_assert_eq(blx__txn_add(&deed.txn, &line), 0);
-}
-
 /* Commits this put, and those that were added before. Returns the code. */
 static int puts_as(void (*who)(struct blx__post *post), const char *path, const char *value)
 {
-	add_put(path, value);
+	txn_add(&deed.txn, BLX__TXN_PUT, path, value);
 	deed.group = one_group_of(&one, path);
 	cr_assert_eq(sem_init(&deed.done, 0, 0), 0);
 	blx__post_init(&deed.post, who, NULL);
@@ -130,8 +120,7 @@ static int puts_as(void (*who)(struct blx__post *post), const char *path, const 
 	while (sem_wait(&deed.done) != 0) {
 	}
 	cr_assert_eq(sem_destroy(&deed.done), 0);
-	blx__txn_finish(&deed.txn);
-	blx__txn_init(&deed.txn);
+	txn_reset(&deed.txn);
 	return deed.code;
 }
 
@@ -170,8 +159,8 @@ Test(shard_services, no_client_removes_a_node_on_which_a_service_may_run, .init 
 Test(shard_services, only_the_deciders_write_anything_in_any_group, .init = begin, .fini = end)
 {
 	shard();
-	add_put("/plain", "1");
-	add_put(paths[2], STOPPED(",\"epoch\":2"));
+	txn_add(&deed.txn, BLX__TXN_PUT, "/plain", "1");
+	txn_add(&deed.txn, BLX__TXN_PUT, paths[2], STOPPED(",\"epoch\":2"));
 
 	cr_assert_eq(
 		puts_as(as_deciders, paths[1], STOPPED(",\"epoch\":1,\"seen_node\":\"a\"")), 0);

@@ -234,30 +234,10 @@ static void seed_of(const char *name, uint8_t ret_seed[BLX__SEED_LEN])
 
 static void put(const char *dir, const char *name, const char *value)
 {
-	char key[80];
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
-		.key = (const uint8_t *)key,
-		.key_len = strlen(dir) + 1 + strlen(name),
-		.value = (const uint8_t *)value,
-		.value_len = strlen(value)};
-	struct blx__command command = {.kind = BLX__COMMAND_OWN}; /* as the system does */
-	struct blx__buf body;
-	struct blx__txn txn;
+	char path[80];
 
-	(void)strcpy(key, dir);
-	(void)strcpy(key + strlen(dir) + 1, name);
-	blx__txn_init(&txn);
-	blx__buf_init(&body);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, &body);
-	command.body = body.data;
-	command.body_len = body.len;
-	entries_begin(&world.entries);
-	entries_add(&world.entries, &command);
-	cr_assert_eq(entries_end(&world.entries), 0);
-	cr_assert_eq(world.entries.replies[0].code, 0);
-	blx__txn_finish(&txn);
-	blx__buf_finish(&body);
+	(void)snprintf(path, sizeof path, "/%s/%s", dir, name);
+	cr_assert_eq(entries_put_own(&world.entries, path, value), 0);
 }
 
 static void put_token(const char *name, const struct blx__token *token)

@@ -2,6 +2,7 @@
 /* The group commit with a raft that is played by the test: it keeps what it is given. */
 #include "support/desk.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include "store/machine/command.h"
 #include "cluster/group/impl.h"
@@ -267,20 +268,15 @@ static void end(void)
 static void command_of(const struct blx__txn_line *line)
 {
 	struct blx__command made = {.kind = BLX__COMMAND_TXN};
-	struct blx__txn txn;
-	struct blx__buf bytes;
+	struct blx__buf bytes = {0};
 
-	blx__txn_init(&txn);
-	blx__buf_init(&bytes);
-	cr_assert_eq(blx__txn_add(&txn, line), 0);
-	blx__txn_encode(&txn, &bytes);
+	line_encode(line, &bytes);
 	made.body = bytes.data;
 	made.body_len = bytes.len;
 	blx__buf_reset(&command);
 	blx__command_encode(&made, &command);
 	cr_assert(blx__buf_ok(&command));
 	blx__buf_finish(&bytes);
-	blx__txn_finish(&txn);
 }
 
 /* A put of a value of that length, as a command of a session of its own. */

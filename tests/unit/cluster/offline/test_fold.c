@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "store/machine/keeps.h"
 #include "store/machine/shard/ledger.h"
+#include "support/txns.h"
 
 #include <string.h>
 
@@ -111,16 +112,12 @@ static void add_part(struct blx__image_builder *builder, uint64_t ticket)
 		.attempt = {.id = 7, .deadline_ms = DEADLINE_MS}, .ticket = ticket};
 	struct blx__buf value = {0};
 	struct blx__buf part = {0};
-	struct blx__txn txn;
 
-	blx__txn_init(&txn);
-	cr_assert_eq(blx__txn_add(&txn, &put), 0);
-	blx__txn_encode(&txn, &part);
+	line_encode(&put, &part);
 	prepared.part = (struct blx__span){part.data, part.len};
 	blx__prepared_put(&value, &prepared);
 	add(builder, blx__ledger_key1(BLX__LEDGER_PREPARED, 7), &value);
 	blx__buf_finish(&part);
-	blx__txn_finish(&txn);
 }
 
 /* Group BLX__GROUPS_MAX is the backup. */

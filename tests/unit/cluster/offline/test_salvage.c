@@ -12,6 +12,7 @@
 #include "store/kv/keep.h"
 #include "store/kv/txn.h"
 #include "cluster/wal/wal.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -313,12 +314,10 @@ static struct blx__image *image_of(const char *const list[][2], size_t count)
 
 static bool says(const struct blx__image *image, const char *path, const char *part)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
-	size_t len;
+	struct blx__key key = key_at(path);
 	const struct blx__item *item;
 
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &len, NULL, NULL), 0);
-	item = blx__tree_get(blx__image_tree(image), key, len);
+	item = blx__tree_get(blx__image_tree(image), key.bytes, key.len);
 	return item != NULL &&
 	       memmem(blx__item_value(item), blx__item_value_len(item), part, strlen(part)) != NULL;
 }

@@ -12,6 +12,7 @@
 #include "support/desk.h"
 #include "support/test.h"
 #include "store/watch/views_wire.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -103,10 +104,9 @@ static int ask(uint8_t op, const struct blx__buf *body)
 static int get(const char *path)
 {
 	struct blx__get spec = {0};
-	struct blx__key key;
+	struct blx__key key = key_at(path);
 	struct blx__buf body;
 
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
 	spec.key = key.bytes;
 	spec.key_len = key.len;
 	blx__buf_init(&body);

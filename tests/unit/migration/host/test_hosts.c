@@ -239,20 +239,7 @@ Test(hosts, nothing_is_taken_that_there_is_no_place_to_note, .init = begin, .fin
 
 static void order(uint8_t verb)
 {
-	struct blx__buf bytes = {0};
-	struct blx__buf body = {0};
-
-	blx__region_command_put(
-		&bytes, &(struct blx__region_command){.verb = verb,
-				.generation = blx__machine_region(world.feed.machine)->generation});
-	blx__ledger_command_put(&body, &(struct blx__ledger_command){.verb = BLX__VERB_REGION,
-					       .bytes = {bytes.data, bytes.len}});
-	cr_assert_eq(feed_command(&world.feed, &(struct blx__command){.kind = BLX__COMMAND_LEDGER,
-						       .body = body.data,
-						       .body_len = body.len}),
-		0);
-	blx__buf_finish(&bytes);
-	blx__buf_finish(&body);
+	cr_assert_eq(feed_order(&world.feed, &(struct blx__region_command){.verb = verb}), 0);
 }
 
 Test(hosts, a_demoted_cluster_renews_no_lease_and_believes_no_old_report, .init = begin,

@@ -7,6 +7,7 @@
 #include "store/record/fields.h"
 #include "store/record/replace.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -78,19 +79,8 @@ static void get(int kind, const char *name, void *record)
 
 static void apply(const struct blx__move *move)
 {
-	struct blx__txn_outcome outcome;
-	struct blx__buf body;
-	struct blx__buf result;
-
-	blx__buf_init(&body);
-	blx__buf_init(&result);
-	blx__txn_encode(&move->txn, &body);
-	cr_assert_eq(blx__txn_apply(
-			     &world.tree, body.data, body.len, ++world.revision, &outcome, &result),
-		0);
-	cr_assert_eq(outcome.code, 0, "seed %llu", (unsigned long long)world.seed);
-	blx__buf_finish(&body);
-	blx__buf_finish(&result);
+	cr_assert_eq(tree_apply(&world.tree, &move->txn, ++world.revision), 0, "seed %llu",
+		(unsigned long long)world.seed);
 }
 
 static void look(void)

@@ -5,6 +5,7 @@
 #include "store/record/fields.h"
 #include "store/kv/path.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -183,23 +184,11 @@ static uint64_t kept_ns(const char *name, void *data)
 
 static bool submit(const struct blx__txn *txn, const char *from, void *data)
 {
-	struct blx__txn_outcome outcome;
-	struct blx__buf result;
-	struct blx__buf body;
-
 	(void)from;
 	(void)data;
-	blx__buf_init(&body);
-	blx__buf_init(&result);
-	blx__txn_encode(txn, &body);
 	if (!world.lose) {
-		cr_assert_eq(blx__txn_apply(&world.tree, body.data, body.len, ++world.revision,
-				     &outcome, &result),
-			0);
-		cr_assert_eq(outcome.code, 0);
+		cr_assert_eq(tree_apply(&world.tree, txn, ++world.revision), 0);
 	}
-	blx__buf_finish(&result);
-	blx__buf_finish(&body);
 	world.pending++;
 	world.submits++;
 	return true;

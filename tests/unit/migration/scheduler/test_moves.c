@@ -5,6 +5,7 @@
 #include "store/record/fields.h"
 #include "store/record/recover.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -112,22 +113,11 @@ static void end(void)
 
 static void apply(const struct blx__move *move)
 {
-	struct blx__txn_outcome outcome;
-	struct blx__buf body;
-	struct blx__buf result;
-
-	blx__buf_init(&body);
-	blx__buf_init(&result);
-	blx__txn_encode(&move->txn, &body);
-	cr_assert_eq(blx__txn_apply(
-			     &world.tree, body.data, body.len, ++world.revision, &outcome, &result),
-		0);
-	cr_assert_eq(outcome.code, world.cleared != NULL ? BLX_ECONFLICT : 0);
+	cr_assert_eq(tree_apply(&world.tree, &move->txn, ++world.revision),
+		world.cleared != NULL ? BLX_ECONFLICT : 0);
 	if (move->from[0] != '\0') {
 		memcpy(world.from, move->from, sizeof world.from);
 	}
-	blx__buf_finish(&body);
-	blx__buf_finish(&result);
 }
 
 static void look(void)

@@ -5,6 +5,7 @@
 #include "migration/scheduler/queue.h"
 #include "support/scarce.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,12 +32,9 @@ static void end(void)
 static void apply(struct churn_change change)
 {
 	struct blx__item *item;
-	struct blx__key key;
+	struct blx__key key = key_at(change.path);
 	bool found;
 
-	cr_assert_eq(
-		blx__path_parse(change.path, strlen(change.path), key.bytes, &key.len, NULL, NULL),
-		0);
 	revision++;
 	if (change.value[0] == '\0') {
 		cr_assert_eq(blx__tree_delete(&tree, key.bytes, key.len, &found), 0);

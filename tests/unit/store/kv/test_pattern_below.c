@@ -2,6 +2,7 @@
 /* What a pattern says of a whole subtree, against matching each path of a small world. */
 #include "store/kv/pattern.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -117,12 +118,10 @@ Test(pattern_below, agrees_with_matching_each_path, .init = paths_make)
 static bool covers(const char *text, const char *dir)
 {
 	struct blx__pattern pattern;
-	uint8_t key[BLX__KEY_LEN_MAX];
-	size_t len;
+	struct blx__key key = key_at(dir);
 
 	cr_assert_eq(blx__pattern_parse(text, strlen(text), &pattern, NULL), 0);
-	cr_assert_eq(blx__path_parse(dir, strlen(dir), key, &len, NULL, NULL), 0);
-	return blx__pattern_covers(&pattern, key, len);
+	return blx__pattern_covers(&pattern, key.bytes, key.len);
 }
 
 Test(pattern_below, a_subtree_is_covered_by_what_ends_with_any_depth)

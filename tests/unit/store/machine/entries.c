@@ -3,6 +3,7 @@
 
 #include "core/base/crc32c.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -37,13 +38,8 @@ void entries_body(
 		.key_len = strlen(key),
 		.value = value,
 		.value_len = len};
-	struct blx__txn txn;
 
-	blx__txn_init(&txn);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, body);
-	cr_assert(blx__buf_ok(body));
-	blx__txn_finish(&txn);
+	line_encode(&line, body);
 }
 
 void entries_begin(struct entries *entries)
@@ -99,6 +95,39 @@ int entries_end(struct entries *entries)
 	entries->index++;
 	return blx__machine_apply(entries->machine, entries->index, 1, entries->entry.data,
 		entries->entry.len, on_reply, entries);
+}
+
+void entries_add_txn(
+	struct entries *entries, struct blx__command command, const struct blx__txn *txn)
+{
+	struct blx__buf body = {0};
+
+	blx__txn_encode(txn, &body);
+	command.body = body.data;
+	command.body_len = body.len;
+	entries_add(entries, &command);
+	blx__buf_finish(&body);
+}
+
+const struct entries_reply *entries_commit(
+	struct entries *entries, struct blx__command command, const struct blx__txn *txn)
+{
+	entries_begin(entries);
+	entries_add_txn(entries, command, txn);
+	cr_assert_eq(entries_end(entries), 0);
+	return &entries->replies[0];
+}
+
+int entries_put_own(struct entries *entries, const char *path, const char *value)
+{
+	struct blx__txn txn;
+	int code;
+
+	blx__txn_init(&txn);
+	txn_add(&txn, BLX__TXN_PUT, path, value);
+	code = entries_commit(entries, (struct blx__command){.kind = BLX__COMMAND_OWN}, &txn)->code;
+	blx__txn_finish(&txn);
+	return code;
 }
 
 static const struct entries_reply *apply_one(

@@ -46,6 +46,15 @@ void entries_begin(struct entries *entries);
 void entries_add(struct entries *entries, const struct blx__command *command);
 int entries_end(struct entries *entries);
 
+/* Adds the command with the transaction as its body. */
+void entries_add_txn(
+	struct entries *entries, struct blx__command command, const struct blx__txn *txn);
+/* Applies an entry of that command alone. */
+const struct entries_reply *entries_commit(
+	struct entries *entries, struct blx__command command, const struct blx__txn *txn);
+/* Writes as a member does. Returns the code of the reply. */
+int entries_put_own(struct entries *entries, const char *path, const char *value);
+
 /* An entry of one put, of no session, or of one that was born when the test began. */
 const struct entries_reply *entries_put(
 	struct entries *entries, const char *key, const char *value);

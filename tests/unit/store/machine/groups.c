@@ -5,6 +5,7 @@
 #include "store/kv/keep.h"
 #include "store/machine/shard/cargo.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -165,12 +166,10 @@ static int apply_ledger(unsigned group, uint64_t seq, const struct blx__ledger_c
 
 static struct blx__key key_of(const char *name, size_t len)
 {
-	struct blx__key key;
 	char path[64];
 
 	(void)snprintf(path, sizeof path, "%s%.*s", name[0] == '/' ? "" : "/s/", (int)len, name);
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
-	return key;
+	return key_at(path);
 }
 
 static void keep_put(struct blx__buf *keep, const char *name)

@@ -7,6 +7,7 @@
 #include "store/kv/path.h"
 #include "store/machine/session/openings.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -19,22 +20,9 @@ static const struct blx__subject system_ = {.kind = BLX__SUBJECT_SYSTEM};
 static struct entries e;
 static struct blx__txn txn;
 
-static void line_put(struct blx__txn *to, uint8_t kind, const char *path, const char *value)
-{
-	struct blx__txn_line line = {.kind = kind,
-		.value = (const uint8_t *)value,
-		.value_len = value ? strlen(value) : 0};
-	struct blx__key key;
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
-	line.key = key.bytes;
-	line.key_len = key.len;
-	cr_assert_eq(blx__txn_add(to, &line), 0);
-}
-
 static void line(uint8_t kind, const char *path, const char *value)
 {
-	line_put(&txn, kind, path, value);
+	txn_add(&txn, kind, path, value);
 }
 
 /* Applies the lines so far for the subject, as a client's command or a member's own. */
@@ -42,19 +30,10 @@ static int commit(const struct blx__subject *subject)
 {
 	bool own = subject->kind == BLX__SUBJECT_SYSTEM || subject->kind == BLX__SUBJECT_MEMBER;
 	struct blx__command command = {.kind = own ? BLX__COMMAND_OWN : BLX__COMMAND_TXN};
-	struct blx__buf body;
 
-	blx__buf_init(&body);
-	blx__txn_encode(&txn, &body);
-	command.body = body.data;
-	command.body_len = body.len;
 	e.subject = subject;
-	entries_begin(&e);
-	entries_add(&e, &command);
-	cr_assert_eq(entries_end(&e), 0);
-	blx__buf_finish(&body);
-	blx__txn_finish(&txn);
-	blx__txn_init(&txn);
+	(void)entries_commit(&e, command, &txn);
+	txn_reset(&txn);
 	return e.replies[0].code;
 }
 
@@ -107,19 +86,14 @@ static int one(uint8_t kind, const char *path)
 
 static int put_while(const char *path, const char *condition, uint8_t kind)
 {
-	struct blx__txn_line op = {.kind = BLX__TXN_PUT_WHILE, .value = (const uint8_t *)"1"};
+	struct blx__key key = key_at(path);
+	struct blx__txn_line op = line_at(BLX__TXN_PUT_WHILE, &key, "1");
+	struct blx__buf keep = {0};
 	struct blx__txn guards;
-	struct blx__key key;
-	struct blx__buf keep;
 
 	blx__txn_init(&guards);
-	blx__buf_init(&keep);
-	line_put(&guards, kind, condition, NULL);
+	txn_add(&guards, kind, condition, NULL);
 	blx__keep_encode(&guards, &keep);
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
-	op.key = key.bytes;
-	op.key_len = key.len;
-	op.value_len = 1;
 	op.keep = keep.data;
 	op.keep_len = keep.len;
 	cr_assert_eq(blx__txn_add(&txn, &op), 0);

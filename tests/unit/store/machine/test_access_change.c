@@ -5,6 +5,7 @@
 #include "store/machine/command.h"
 #include "store/machine/shard/ledger_command.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <string.h>
 
@@ -14,14 +15,10 @@ static void add_line(struct blx__buf *entry, uint8_t kind, const char *path, boo
 		.kind = is_decision ? BLX__COMMAND_LEDGER : BLX__COMMAND_TXN};
 	struct blx__buf bytes = {0};
 	struct blx__buf body = {0};
-	struct blx__key key;
-	struct blx__txn txn;
+	struct blx__key key = key_at(path);
+	struct blx__txn_line line = line_at(kind, &key, NULL);
 
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
-	blx__txn_init(&txn);
-	blx__txn_add(
-		&txn, &(struct blx__txn_line){.kind = kind, .key = key.bytes, .key_len = key.len});
-	blx__txn_encode(&txn, &body);
+	line_encode(&line, &body);
 	blx__command_encode(&command, &bytes);
 	if (is_decision) {
 		blx__ledger_command_put(
@@ -32,7 +29,6 @@ static void add_line(struct blx__buf *entry, uint8_t kind, const char *path, boo
 		blx__buf_append(&bytes, body.data, body.len);
 	}
 	blx__entry_add(entry, bytes.data, bytes.len);
-	blx__txn_finish(&txn);
 	blx__buf_finish(&bytes);
 	blx__buf_finish(&body);
 }

@@ -115,18 +115,9 @@ static void put_while(const char *key)
 static const char *commit_to(struct entries *entries)
 {
 	struct blx__command command = {.kind = BLX__COMMAND_TXN};
-	struct blx__buf body;
 
-	blx__buf_init(&body);
-	blx__txn_encode(&txn, &body);
-	command.body = body.data;
-	command.body_len = body.len;
 	told[0] = '\0';
-	entries_begin(entries);
-	entries_add(entries, &command);
-	cr_assert_eq(entries_end(entries), 0);
-	cr_assert_eq(entries->replies[0].code, 0);
-	blx__buf_finish(&body);
+	cr_assert_eq(entries_commit(entries, command, &txn)->code, 0);
 	return told;
 }
 

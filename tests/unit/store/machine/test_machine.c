@@ -10,6 +10,7 @@
 #include "support/seed.h"
 #include "support/scarce.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -497,23 +498,12 @@ static void write_both(uint64_t seq)
 		.session_born_ms = ENTRIES_TIME_MS,
 		.seq = seq,
 		.acked = seq};
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT, .key_len = 1};
 	struct blx__txn txn;
-	struct blx__buf body;
 
 	blx__txn_init(&txn);
-	blx__buf_init(&body);
-	line.key = (const uint8_t *)"a";
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	line.key = (const uint8_t *)"z";
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, &body);
-	command.body = body.data;
-	command.body_len = body.len;
-	entries_begin(&e);
-	entries_add(&e, &command);
-	cr_assert_eq(entries_end(&e), 0);
-	blx__buf_finish(&body);
+	txn_add(&txn, BLX__TXN_PUT, "/a", NULL);
+	txn_add(&txn, BLX__TXN_PUT, "/z", NULL);
+	(void)entries_commit(&e, command, &txn);
 	blx__txn_finish(&txn);
 }
 

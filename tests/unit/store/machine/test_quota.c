@@ -35,17 +35,8 @@ static struct entries_reply commit(const struct blx__txn *txn, uint64_t seq)
 		.session = seq != 0 ? 9 : 0,
 		.session_born_ms = ENTRIES_TIME_MS,
 		.seq = seq};
-	struct blx__buf body;
 
-	blx__buf_init(&body);
-	blx__txn_encode(txn, &body);
-	command.body = body.data;
-	command.body_len = body.len;
-	entries_begin(&e);
-	entries_add(&e, &command);
-	cr_assert_eq(entries_end(&e), 0);
-	blx__buf_finish(&body);
-	return e.replies[0];
+	return *entries_commit(&e, command, txn);
 }
 
 static void line(

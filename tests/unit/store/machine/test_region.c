@@ -6,6 +6,7 @@
 #include "store/machine/shard/cargo.h"
 #include "store/machine/shard/ledger_command.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 
@@ -65,12 +66,10 @@ static struct blx__region_position at(uint64_t revision)
 
 static struct blx__key key_of(const char *name)
 {
-	struct blx__key key;
 	char path[64];
 
 	(void)snprintf(path, sizeof path, "/%s", name);
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
-	return key;
+	return key_at(path);
 }
 
 /* Runs the command with one item, of this revision. is_diff makes a transaction an amendment. */
@@ -404,26 +403,10 @@ Test(region, a_fork_in_another_family_shares_nothing, .init = begin, .fini = end
 
 static int put_own(const char *name, const char *value)
 {
-	struct blx__key key = key_of(name);
-	struct blx__txn_line put = {.kind = BLX__TXN_PUT,
-		.key = key.bytes,
-		.key_len = key.len,
-		.value = (const uint8_t *)value,
-		.value_len = strlen(value)};
-	struct blx__buf body = {0};
-	struct blx__txn txn;
+	char path[64];
 
-	blx__txn_init(&txn);
-	cr_assert_eq(blx__txn_add(&txn, &put), 0);
-	blx__txn_encode(&txn, &body);
-	entries_begin(&one);
-	entries_add(
-		&one, &(struct blx__command){
-			      .kind = BLX__COMMAND_OWN, .body = body.data, .body_len = body.len});
-	cr_assert_eq(entries_end(&one), 0);
-	blx__txn_finish(&txn);
-	blx__buf_finish(&body);
-	return one.replies[0].code;
+	(void)snprintf(path, sizeof path, "/%s", name);
+	return entries_put_own(&one, path, value);
 }
 
 static bool has(const char *name)

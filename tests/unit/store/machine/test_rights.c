@@ -3,6 +3,7 @@
 
 #include "store/machine/access/rights_log.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -58,18 +59,10 @@ static struct blx__subject client(const char *name)
 	return subject;
 }
 
-static struct blx__key key_of(const char *path)
-{
-	struct blx__key key;
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
-	return key;
-}
-
 static bool may(struct blx__subject subject, unsigned wanted, const char *path)
 {
 	struct blx__pass pass = blx__pass_of(rights, &subject);
-	struct blx__key key = key_of(path);
+	struct blx__key key = key_at(path);
 
 	return blx__pass_allows(&pass, wanted, key.bytes, key.len);
 }
@@ -77,7 +70,7 @@ static bool may(struct blx__subject subject, unsigned wanted, const char *path)
 static bool may_below(struct blx__subject subject, unsigned wanted, const char *path)
 {
 	struct blx__pass pass = blx__pass_of(rights, &subject);
-	struct blx__key key = key_of(path);
+	struct blx__key key = key_at(path);
 
 	return blx__pass_allows_below(&pass, wanted, key.bytes, key.len);
 }
@@ -221,7 +214,7 @@ Test(rights, of_a_subtree_take_one_rule_for_all_and_no_denial_in_it, .init = beg
 static const char *decides(struct blx__subject subject, enum blx__right right, const char *path)
 {
 	struct blx__pass pass = blx__pass_of(rights, &subject);
-	struct blx__key key = key_of(path);
+	struct blx__key key = key_at(path);
 	static char text[80];
 	bool allows;
 	const char *name = blx__pass_decides(&pass, right, key.bytes, key.len, &allows);
@@ -450,7 +443,7 @@ Test(rights_log, what_it_forgot_counts_as_lost, .init = begin_log, .fini = end)
 Test(rights, a_rule_does_not_show_what_was_before_it, .init = begin_log, .fini = end)
 {
 	struct blx__subject alice = client("alice");
-	struct blx__key key = key_of("/app/x");
+	struct blx__key key = key_at("/app/x");
 	struct blx__pass pass;
 
 	change_rule("a", "client:alice", "/app/**", SEES);

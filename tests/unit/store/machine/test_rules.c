@@ -9,6 +9,7 @@
 #include "store/record/rule.h"
 #include "support/scarce.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -45,14 +46,7 @@ static void end(void)
 
 static void add(int kind, const char *path, const char *value)
 {
-	struct blx__txn_line line = {.kind = (uint8_t)kind,
-		.value = (const uint8_t *)value,
-		.value_len = value != NULL ? strlen(value) : 0};
-	uint8_t key[BLX__KEY_LEN_MAX];
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	line.key = key;
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
+	txn_add(&txn, kind, path, value);
 }
 
 static int admit(const struct blx__buf *body)
@@ -71,28 +65,19 @@ static int admit(const struct blx__buf *body)
 /* What was added, as a client's; or as a member's, and done. */
 static int commit(bool own)
 {
-	struct blx__txn_outcome outcome;
-	struct blx__buf body;
-	struct blx__buf result;
+	struct blx__buf body = {0};
 	int rv = 0;
 
-	blx__buf_init(&body);
-	blx__buf_init(&result);
-	blx__txn_encode(&txn, &body);
 	blx_error_init(&error);
 	if (own) {
-		cr_assert_eq(
-			blx__txn_apply(&tree, body.data, body.len, ++revision, &outcome, &result),
-			0);
-		cr_assert_eq(outcome.code, 0);
+		cr_assert_eq(tree_apply(&tree, &txn, ++revision), 0);
 	} else {
+		blx__txn_encode(&txn, &body);
 		rv = admit(&body);
 	}
 	cr_assert_eq(error.code, rv);
 	blx__buf_finish(&body);
-	blx__buf_finish(&result);
-	blx__txn_finish(&txn);
-	blx__txn_init(&txn);
+	txn_reset(&txn);
 	return rv;
 }
 
@@ -500,8 +485,7 @@ static void put_scarce(const char *path, const char *value, int expected)
 	}
 	cr_assert_gt(k, 3);
 	blx__buf_finish(&body);
-	blx__txn_finish(&txn);
-	blx__txn_init(&txn);
+	txn_reset(&txn);
 }
 
 /* Members that have memory would decide otherwise, and the replicas would differ. */

@@ -78,18 +78,12 @@ static void add_if_absent(const char *key, uint64_t seq)
 		.session = 5,
 		.session_born_ms = ENTRIES_TIME_MS,
 		.seq = seq};
-	struct blx__buf body;
 	struct blx__txn txn;
 
 	blx__txn_init(&txn);
-	blx__buf_init(&body);
 	cr_assert_eq(blx__txn_add(&txn, &guard), 0);
 	cr_assert_eq(blx__txn_add(&txn, &put), 0);
-	blx__txn_encode(&txn, &body);
-	command.body = body.data;
-	command.body_len = body.len;
-	entries_add(&e, &command);
-	blx__buf_finish(&body);
+	entries_add_txn(&e, command, &txn);
 	blx__txn_finish(&txn);
 }
 

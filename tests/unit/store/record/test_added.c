@@ -8,10 +8,11 @@
 #include "store/record/rule.h"
 #include "store/record/structs.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <string.h>
 
-static uint8_t key[BLX__KEY_LEN_MAX];
+static struct blx__key key;
 static struct blx__tree *tree;
 static uint64_t revision;
 
@@ -27,32 +28,14 @@ static void end(void)
 
 static struct blx__txn_line line_of(const char *path, const char *value)
 {
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
-		.key = key,
-		.value = (const uint8_t *)value,
-		.value_len = strlen(value)};
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	return line;
+	key = key_at(path);
+	return line_at(BLX__TXN_PUT, &key, value);
 }
 
 /* Returns the item, which the tree owns. */
 static const struct blx__item *put(const char *path, const char *value)
 {
-	struct blx__txn_line line = line_of(path, value);
-	struct blx__txn_outcome outcome;
-	struct blx__buf body = {0};
-	struct blx__buf result = {0};
-	struct blx__txn txn;
-
-	blx__txn_init(&txn);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, &body);
-	cr_assert_eq(blx__txn_apply(&tree, body.data, body.len, ++revision, &outcome, &result), 0);
-	blx__txn_finish(&txn);
-	blx__buf_finish(&body);
-	blx__buf_finish(&result);
-	return blx__tree_get(tree, key, line.key_len);
+	return tree_write(&tree, path, value, ++revision);
 }
 
 /* A leader of version 2 logs such a write. Its replica refuses it for the epoch. */

@@ -4,6 +4,7 @@
 
 #include "store/record/added.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 static struct blx__delivery delivery;
 
@@ -51,13 +52,9 @@ Test(delivery, the_number_of_secrets_is_limited)
 
 static int put_at(uint32_t version, const char *path, const char *value)
 {
-	struct blx__txn_line line = {
-		.kind = BLX__TXN_PUT, .value = (const uint8_t *)value, .value_len = strlen(value)};
-	struct blx__key key;
+	struct blx__key key = key_at(path);
+	struct blx__txn_line line = line_at(BLX__TXN_PUT, &key, value);
 
-	cr_assert_eq(blx__path_parse(path, strlen(path), key.bytes, &key.len, NULL, NULL), 0);
-	line.key = key.bytes;
-	line.key_len = key.len;
 	return blx__added_check_put(&line, version, NULL);
 }
 

@@ -5,6 +5,7 @@
 #include "store/record/on_node.h"
 #include "store/record/unit_of.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,27 +26,7 @@ static void end(void)
 
 static void put_service(const char *value)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
-		.key = key,
-		.value = (const uint8_t *)value,
-		.value_len = strlen(value)};
-	static const char path[] = "/:services/web";
-	struct blx__txn_outcome outcome;
-	struct blx__buf body;
-	struct blx__buf result;
-	struct blx__txn txn;
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	blx__txn_init(&txn);
-	blx__buf_init(&body);
-	blx__buf_init(&result);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, &body);
-	cr_assert_eq(blx__txn_apply(&tree, body.data, body.len, ++revision, &outcome, &result), 0);
-	blx__buf_finish(&result);
-	blx__buf_finish(&body);
-	blx__txn_finish(&txn);
+	(void)tree_write(&tree, "/:services/web", value, ++revision);
 }
 
 static bool may_run(const char *node)

@@ -8,6 +8,7 @@
 #include "store/record/structs.h"
 #include "support/seed.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -432,25 +433,11 @@ Test(records, whatever_is_in_it_comes_back)
 
 static int check_put(const char *path, const char *value)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
-		.key = key,
-		.value = (const uint8_t *)value,
-		.value_len = strlen(value)};
-	struct blx__txn txn;
-	struct blx__buf body;
-	int rv;
+	struct blx__key key = key_at(path);
+	struct blx__txn_line line = line_at(BLX__TXN_PUT, &key, value);
 
 	blx_error_init(&error);
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	blx__txn_init(&txn);
-	blx__buf_init(&body);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, &body);
-	rv = blx__txn_check_puts(body.data, body.len, blx__record_put_check, &error);
-	blx__buf_finish(&body);
-	blx__txn_finish(&txn);
-	return rv;
+	return line_check(&line, blx__record_put_check, &error);
 }
 
 Test(records, what_is_put_at_its_path_must_be_one)

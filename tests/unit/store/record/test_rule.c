@@ -7,6 +7,7 @@
 #include "store/record/recover.h"
 #include "store/record/rule.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -27,25 +28,7 @@ static void end(void)
 /* Returns the item, which the tree owns. */
 static const struct blx__item *put(const char *path, const char *value)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
-	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
-		.key = key,
-		.value = (const uint8_t *)value,
-		.value_len = strlen(value)};
-	struct blx__txn_outcome outcome;
-	struct blx__buf body = {0};
-	struct blx__buf result = {0};
-	struct blx__txn txn;
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	blx__txn_init(&txn);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, &body);
-	cr_assert_eq(blx__txn_apply(&tree, body.data, body.len, ++revision, &outcome, &result), 0);
-	blx__txn_finish(&txn);
-	blx__buf_finish(&body);
-	blx__buf_finish(&result);
-	return blx__tree_get(tree, key, line.key_len);
+	return tree_write(&tree, path, value, ++revision);
 }
 
 Test(rule, a_client_writes_no_report_from_version_4_on, .init = begin, .fini = end)

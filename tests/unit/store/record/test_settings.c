@@ -3,6 +3,7 @@
 #include "store/kv/txn.h"
 #include "store/record/zone.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <string.h>
 
@@ -49,20 +50,11 @@ static int check(int kind, const char *key, size_t key_len, const char *text)
 		.value = (const uint8_t *)text,
 		.value_len = strlen(text)};
 	blx_error error = BLX_ERROR_INIT;
-	struct blx__txn txn;
-	struct blx__buf body;
-	int rv;
+	int rv = line_check(&line, blx__setting_put_check, &error);
 
-	blx__txn_init(&txn);
-	blx__buf_init(&body);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, &body);
-	rv = blx__txn_check_puts(body.data, body.len, blx__setting_put_check, &error);
 	if (rv != 0) {
 		cr_assert_not_null(strstr(error.message, "/:config/"), "%s", error.message);
 	}
-	blx__buf_finish(&body);
-	blx__txn_finish(&txn);
 	return rv;
 }
 

@@ -5,6 +5,7 @@
 #include "store/record/start_order.h"
 #include "store/record/together.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,40 +34,25 @@ static void end(void)
 /* value NULL: it is deleted. */
 static void add(const char *path, const char *value)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
-	struct blx__txn_line line = {.kind = value != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE,
-		.key = key,
-		.value = (const uint8_t *)value,
-		.value_len = value != NULL ? strlen(value) : 0};
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
+	txn_add(&txn, value != NULL ? BLX__TXN_PUT : BLX__TXN_DELETE, path, value);
 }
 
 /* Of what was added since the last; what is right is done. */
 static int check(void)
 {
-	struct blx__txn_outcome outcome;
-	struct blx__buf body;
-	struct blx__buf result;
+	struct blx__buf body = {0};
 	int rv;
 
 	blx_error_init(&error);
-	blx__buf_init(&body);
-	blx__buf_init(&result);
 	blx__txn_encode(&txn, &body);
 	rv = blx__together_check(body.data, body.len, tree, LEASE_MIN_NS, &error);
 	cr_assert(rv == 0 || error.message[0] != '\0');
 	cr_assert(rv == 0 || blx__together_concerns(body.data, body.len));
 	if (rv == 0) {
-		cr_assert_eq(
-			blx__txn_apply(&tree, body.data, body.len, ++revision, &outcome, &result),
-			0);
+		(void)tree_apply(&tree, &txn, ++revision);
 	}
-	blx__buf_finish(&result);
 	blx__buf_finish(&body);
-	blx__txn_finish(&txn);
-	blx__txn_init(&txn);
+	txn_reset(&txn);
 	return rv;
 }
 

@@ -2,7 +2,10 @@
 #include "feed.h"
 
 #include "store/machine/access/subjects.h"
+#include "store/machine/region/region.h"
+#include "store/machine/shard/ledger_command.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -31,14 +34,7 @@ void feed_finish(struct feed *feed)
 
 void feed_line(struct feed *feed, uint8_t kind, const char *path, const char *value)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
-	struct blx__txn_line line = {.kind = kind,
-		.key = key,
-		.value = (const uint8_t *)value,
-		.value_len = value != NULL ? strlen(value) : 0};
-
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &line.key_len, NULL, NULL), 0);
-	cr_assert_eq(blx__txn_add(&feed->txn, &line), 0);
+	txn_add(&feed->txn, kind, path, value);
 }
 
 static void on_reply(void *data, const struct blx__entry_header *header, unsigned position,
@@ -102,12 +98,30 @@ int feed_command(struct feed *feed, const struct blx__command *command)
 	return apply(feed, bytes);
 }
 
+int feed_order(struct feed *feed, const struct blx__region_command *order)
+{
+	struct blx__region_command command = *order;
+	struct blx__buf bytes = {0};
+	struct blx__buf body = {0};
+	int rv;
+
+	command.generation = blx__machine_region(feed->machine)->generation;
+	blx__region_command_put(&bytes, &command);
+	blx__ledger_command_put(&body, &(struct blx__ledger_command){.verb = BLX__VERB_REGION,
+					       .bytes = {bytes.data, bytes.len}});
+	rv = feed_command(feed,
+		&(struct blx__command){
+			.kind = BLX__COMMAND_LEDGER, .body = body.data, .body_len = body.len});
+	blx__buf_finish(&bytes);
+	blx__buf_finish(&body);
+	return rv;
+}
+
 int feed_commit(struct feed *feed)
 {
 	int code = feed_apply(feed, &feed->txn);
 
-	blx__txn_finish(&feed->txn);
-	blx__txn_init(&feed->txn);
+	txn_reset(&feed->txn);
 	return code;
 }
 

@@ -33,6 +33,10 @@ int feed_apply(struct feed *feed, const struct blx__txn *txn);
 struct blx__command;
 int feed_command(struct feed *feed, const struct blx__command *command);
 
+/* Likewise, of an order to the region. It gets the present generation. */
+struct blx__region_command;
+int feed_order(struct feed *feed, const struct blx__region_command *order);
+
 /* A transaction of one line. */
 void feed_put(struct feed *feed, const char *path, const char *value);
 void feed_delete_tree(struct feed *feed, const char *path);

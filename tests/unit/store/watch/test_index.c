@@ -6,6 +6,7 @@
 #include "support/scarce.h"
 #include "support/seed.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,11 +67,9 @@ static void audit(unsigned i)
 
 static void change(const char *path, uint64_t revision)
 {
-	uint8_t key[BLX__KEY_LEN_MAX];
-	size_t len;
+	struct blx__key key = key_at(path);
 
-	cr_assert_eq(blx__path_parse(path, strlen(path), key, &len, NULL, NULL), 0);
-	blx__watch_index_mark(&waiting, key, len, revision);
+	blx__watch_index_mark(&waiting, key.bytes, key.len, revision);
 }
 
 static struct watch *next(uint64_t *ret_since)

@@ -7,6 +7,7 @@
 #include "support/scarce.h"
 #include "support/seed.h"
 #include "support/test.h"
+#include "support/txns.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -213,24 +214,15 @@ Test(views, of_too_many_the_last_are_not_kept, .init = begin, .fini = end)
 
 static int check(const char *record)
 {
-	struct blx__txn txn;
-	struct blx__buf body;
 	struct blx__txn_line line = {.kind = BLX__TXN_PUT,
 		.key = (const uint8_t *)":views\0v",
 		.key_len = 8,
 		.value = (const uint8_t *)record,
 		.value_len = strlen(record)};
 	blx_error error = BLX_ERROR_INIT;
-	int rv;
+	int rv = line_check(&line, blx__view_put_check, &error);
 
-	blx__txn_init(&txn);
-	blx__buf_init(&body);
-	cr_assert_eq(blx__txn_add(&txn, &line), 0);
-	blx__txn_encode(&txn, &body);
-	rv = blx__txn_check_puts(body.data, body.len, blx__view_put_check, &error);
 	cr_assert((rv != 0) == (error.message[0] != '\0'));
-	blx__buf_finish(&body);
-	blx__txn_finish(&txn);
 	return rv;
 }
 
