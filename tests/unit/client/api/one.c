@@ -12,6 +12,7 @@
 #include "support/test.h"
 #include "support/txns.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -36,6 +37,15 @@ void one_stop(struct one *one)
 		blx_node_free(one->node);
 		one->node = NULL;
 	}
+}
+
+int one_process(struct one *one)
+{
+	struct pollfd fd = {.fd = blx_node_fd(one->node), .events = POLLIN};
+	int timeout = blx_node_timeout_ms(one->node);
+
+	(void)poll(&fd, 1, timeout < 0 || timeout > 100 ? 100 : timeout);
+	return blx_node_process(one->node);
 }
 
 void one_found_plain(struct one *one, const blx_member *members, size_t count)
@@ -146,6 +156,16 @@ uint64_t one_put(struct one *one, const char *path, const char *value)
 		blx_put(one->client, path, value, strlen(value), &opts, &revision, &one->error), 0,
 		"%s", one->error.message);
 	return revision;
+}
+
+void one_allow(struct one *one, const char *path, const char *pattern, const char *rights)
+{
+	char rule[256];
+
+	(void)snprintf(rule, sizeof rule,
+		"{\"subject\":\"client:alice\",\"pattern\":\"%s\",\"rights\":[%s]}", pattern,
+		rights);
+	(void)one_put(one, path, rule);
 }
 
 void one_wait_for_version(struct one *one)

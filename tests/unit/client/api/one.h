@@ -42,10 +42,16 @@ void one_found_plain(struct one *one, const blx_member *members, size_t count);
 void one_start(struct one *one);
 void one_stop(struct one *one);
 
+/* Takes one turn of a member that has no thread of its own. Returns blx_node_process(). */
+int one_process(struct one *one);
+
 /* Enrolls a client of that name, and opens its handle, which the caller frees. */
 blx_client *one_open_client(struct one *one, const char *name);
 
 uint64_t one_put(struct one *one, const char *path, const char *value);
+
+/* Writes an access rule for the client "alice". rights: as in JSON, without the brackets. */
+void one_allow(struct one *one, const char *path, const char *pattern, const char *rights);
 
 /* Watches the path until its value contains the text. Counts values of before, too. */
 void one_wait_for(struct one *one, const char *path, const char *text);

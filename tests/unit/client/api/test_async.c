@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Functions of the program on threads of the library: blx_async(). */
 #include "client/handle/task.h"
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <poll.h>
@@ -11,8 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-
-static struct one one;
 
 /* One call of blx_async() and what became of it. */
 struct run {
@@ -71,21 +69,6 @@ static void wait_until_it_waits(struct run *run)
 	while (!blx__task_waits(run->op)) {
 		(void)sched_yield();
 	}
-}
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
 }
 
 /* ---- running ------------------------------------------------------------------------ */
@@ -483,15 +466,6 @@ Test(async, function_cannot_end_what_waits_for_it, .init = begin_remote, .fini =
 
 /* ---- the host's loop --------------------------------------------------------------- */
 
-static int process_once(void)
-{
-	struct pollfd fd = {.fd = blx_node_fd(one.node), .events = POLLIN};
-	int timeout = blx_node_timeout_ms(one.node);
-
-	(void)poll(&fd, 1, timeout < 0 || timeout > 100 ? 100 : timeout);
-	return blx_node_process(one.node);
-}
-
 Test(async, host_with_a_loop_of_its_own_gets_the_callback_there, .fini = end)
 {
 	blx_node_opts opts = BLX_NODE_OPTS_INIT;
@@ -509,7 +483,7 @@ Test(async, host_with_a_loop_of_its_own_gets_the_callback_there, .fini = end)
 	cr_assert_eq(blx_node_start(one.node, &one.error), 0, "%s", one.error.message);
 	start(&run, put_two);
 	while (atomic_load(&run.told) == 0) {
-		(void)process_once();
+		(void)one_process(&one);
 	}
 	cr_assert_eq(run.code, 0, "%s", run.message);
 	cr_assert_eq(run.second, 0);

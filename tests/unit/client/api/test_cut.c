@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* SQL and backups over shards, by the public calls. */
-#include "one.h"
+#include "one_fixture.h"
 
 #include "cluster/embed/node.h"
 #include "cluster/shard/errand.h"
@@ -23,23 +23,6 @@
 #define TELLERS  3
 
 #define ALL      "FROM kv WHERE path GLOB '/acct/*'"
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static const char *account(unsigned i, char ret_path[ONE_PATH_SIZE])
 {

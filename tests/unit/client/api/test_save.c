@@ -4,27 +4,15 @@
 
 #include "client/handle/client.h"
 #include "cluster/serve/images.h"
-#include "one.h"
+#include "one_fixture.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, true);
-}
-
 static void begin_lonely(void)
 {
 	one_init_lonely(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
 }
 
 static int save(unsigned number)
@@ -46,7 +34,7 @@ static int make_unread(void)
 	return rv;
 }
 
-Test(save, any_number_can_follow_each_other, .init = begin, .fini = end)
+Test(save, any_number_can_follow_each_other, .init = begin_remote, .fini = end)
 {
 	unsigned i;
 
@@ -55,7 +43,7 @@ Test(save, any_number_can_follow_each_other, .init = begin, .fini = end)
 	}
 }
 
-Test(save, a_file_that_was_not_read_to_its_end_stays, .init = begin, .fini = end)
+Test(save, a_file_that_was_not_read_to_its_end_stays, .init = begin_remote, .fini = end)
 {
 	unsigned i;
 
@@ -67,7 +55,7 @@ Test(save, a_file_that_was_not_read_to_its_end_stays, .init = begin, .fini = end
 	cr_assert_neq(access(dirs_path(&one.dirs, "1.db.part"), F_OK), 0);
 }
 
-Test(save, a_wrong_path_blocks_no_later_save, .init = begin, .fini = end)
+Test(save, a_wrong_path_blocks_no_later_save, .init = begin_remote, .fini = end)
 {
 	unsigned i;
 
@@ -90,7 +78,7 @@ static bool is_marked(const char *name, const char *consistency)
 	return is;
 }
 
-Test(save, the_file_says_whether_a_majority_has_confirmed_it, .init = begin, .fini = end)
+Test(save, the_file_says_whether_a_majority_has_confirmed_it, .init = begin_remote, .fini = end)
 {
 	cr_assert_eq(save(0), 0);
 	cr_assert(is_marked("0.db", "\"confirmed\""));
@@ -111,7 +99,7 @@ Test(save, without_a_quorum_only_a_stale_one_is_made, .init = begin_lonely, .fin
 	cr_assert_eq(blx_snapshot_save_stale(one.client, dirs_path(&one.dirs, "0.db"), 0, NULL), 0);
 }
 
-Test(save, the_part_of_a_killed_save_is_replaced, .init = begin, .fini = end)
+Test(save, the_part_of_a_killed_save_is_replaced, .init = begin_remote, .fini = end)
 {
 	const struct blx__files *files = &blx__files_posix;
 	struct blx__file *part;

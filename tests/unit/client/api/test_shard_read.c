@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads of keys that are in several groups: in this process, and by the socket. */
 #include "client/handle/client.h"
-#include "one.h"
+#include "one_fixture.h"
 #include "store/request/list.h"
 #include "support/test.h"
 
@@ -13,23 +13,6 @@
 /* Values of this size fill more than one merged page, and several of each group. */
 #define MANY      600
 #define LARGE_LEN 2048
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static blx_list_opts opts_of(int consistency, uint32_t flags)
 {

@@ -176,18 +176,6 @@ Test(shard_services, only_the_deciders_write_anything_in_any_group, .init = begi
 		0);
 }
 
-static void allow(const char *name, const char *pattern, const char *rights)
-{
-	char path[64];
-	char rule[256];
-
-	(void)snprintf(path, sizeof path, "/:acl/%s", name);
-	(void)snprintf(rule, sizeof rule,
-		"{\"subject\":\"client:alice\",\"pattern\":\"%s\",\"rights\":[%s]}", pattern,
-		rights);
-	(void)one_put(&one, path, rule);
-}
-
 Test(shard_services, the_rights_to_services_and_vms_hold_in_each_group, .init = begin, .fini = end)
 {
 	static const char migration[] =
@@ -196,14 +184,14 @@ Test(shard_services, the_rights_to_services_and_vms_hold_in_each_group, .init = 
 	shard();
 	cr_assert_eq(put(paths[1], STOPPED("")), 0);
 	one_own_put(&one, "/:vms/alice", STOPPED(""));
-	allow("all", "/:*/**", "\"write\"");
+	one_allow(&one, "/:acl/all", "/:*/**", "\"write\"");
 	(void)one_put(&one, "/:config/acl.enabled", "1");
 
 	cr_assert_eq(puts_as(as_alice, paths[1], STOPPED(",\"cpu\":1")), 0);
 	cr_assert_eq(puts_as(as_alice, paths[1], STOPPED(",\"unit\":\"u.service\"")), BLX_EPERM);
 	cr_assert_eq(puts_as(as_alice, paths[2], STOPPED("")), BLX_EPERM);
 	cr_assert_eq(puts_as(as_alice, "/:migrations/m66774a5c", migration), BLX_EPERM);
-	allow("more", "/:*/**", "\"svc\",\"vm\"");
+	one_allow(&one, "/:acl/more", "/:*/**", "\"svc\",\"vm\"");
 	cr_assert_eq(puts_as(as_alice, paths[2], STOPPED("")), 0);
 	cr_assert_eq(puts_as(as_alice, "/:migrations/m66774a5c", migration), 0);
 }

@@ -633,13 +633,7 @@ Test(shard_watch, a_cache_follows_the_keys_of_each_group, .init = begin, .fini =
 
 static void allow(const char *name, const char *pattern)
 {
-	char rule[256];
-
-	(void)snprintf(rule, sizeof rule,
-		"{\"subject\":\"client:alice\",\"pattern\":\"%s\",\"rights\":[\"read\",\"list\","
-		"\"watch\"]}",
-		pattern);
-	(void)one_put(&one, name, rule);
+	one_allow(&one, name, pattern, "\"read\",\"list\",\"watch\"");
 }
 
 static void begin_with_alice(void)

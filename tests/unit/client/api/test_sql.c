@@ -1,27 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* SQL by the public calls: in this process, and elsewhere. */
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <semaphore.h>
 #include <string.h>
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static const char endless[] = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) "
 			      "SELECT count(*) FROM n";

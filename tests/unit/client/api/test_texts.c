@@ -2,7 +2,7 @@
 /* The texts that are part of the interface: their exact words, and that calls give them, once. */
 #include "core/base/texts.h"
 
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -10,18 +10,6 @@
 #include <unistd.h>
 
 #define SHORT_MS 1500
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 Test(texts, their_words_are_exact)
 {

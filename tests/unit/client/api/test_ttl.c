@@ -3,29 +3,12 @@
 #include "support/test.h"
 
 #include "client/handle/client.h"
-#include "one.h"
+#include "one_fixture.h"
 
 #include <semaphore.h>
 #include <string.h>
 
 #define TTL_MS 400
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static void put(const char *path, uint32_t ttl_ms)
 {

@@ -1,29 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Views by the public calls: in this process, and elsewhere. */
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <inttypes.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static const char *text_of(blx_list *list)
 {

@@ -3,7 +3,7 @@
  * Where a watch of all groups starts if replicas lag. A script gives the answers to the requests of
  * the open. In each script, move 5 has brought slots from group 0 to group 1.
  */
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include "client/handle/client.h"
@@ -33,20 +33,9 @@ struct step {
 	uint64_t lost;
 };
 
-static struct one one;
 static const struct step *script; /* NULL: the member answers */
 static size_t steps_left;
 static atomic_bool is_map_old;
-
-static void begin(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static void answer_with(const struct step *step, uint8_t start, struct blx__answer *answer)
 {
@@ -142,7 +131,8 @@ static void expect(const struct step *steps, size_t count, const uint64_t revisi
 	cr_assert_eq(steps_left, 0);
 }
 
-Test(watch_start, a_replica_without_a_map_does_not_hide_an_arrival, .init = begin, .fini = end)
+Test(watch_start, a_replica_without_a_map_does_not_hide_an_arrival, .init = begin_remote,
+	.fini = end)
 {
 	static const struct step steps[] = {{0, .next = 20, .founded = BOTH},
 		{0, .next = 20, .founded = BOTH},
@@ -157,7 +147,7 @@ Test(watch_start, a_replica_without_a_map_does_not_hide_an_arrival, .init = begi
 	expect(steps, COUNT(steps), (uint64_t[]){30, 40, 11});
 }
 
-Test(watch_start, the_groups_of_the_first_answer_are_asked, .init = begin, .fini = end)
+Test(watch_start, the_groups_of_the_first_answer_are_asked, .init = begin_remote, .fini = end)
 {
 	static const struct step steps[] = {{0, .next = 30, .done = 5, .founded = BOTH},
 		{0, .next = 9}, {1, .next = 40, .done = 5, .arrived = 5}, {2, .next = 10},
@@ -168,7 +158,7 @@ Test(watch_start, the_groups_of_the_first_answer_are_asked, .init = begin, .fini
 }
 
 /* Group 2 has no part in the move, so its replica never shows that it does not lack it. */
-Test(watch_start, a_forgotten_move_confirms_each_group_once, .init = begin, .fini = end)
+Test(watch_start, a_forgotten_move_confirms_each_group_once, .init = begin_remote, .fini = end)
 {
 	static const struct step steps[] = {{0, .next = 20, .founded = BOTH}, {0, .next = 20},
 		{1, .next = 40, .done = 5, .lost = 5}, {2, .confirm = 5, .next = 10},
@@ -178,7 +168,7 @@ Test(watch_start, a_forgotten_move_confirms_each_group_once, .init = begin, .fin
 	expect(steps, COUNT(steps), (uint64_t[]){30, 40, 10});
 }
 
-Test(watch_start, no_group_needs_a_quorum_if_all_moves_are_known, .init = begin, .fini = end)
+Test(watch_start, no_group_needs_a_quorum_if_all_moves_are_known, .init = begin_remote, .fini = end)
 {
 	static const struct step steps[] = {{0, .next = 30, .done = 5, .founded = BOTH},
 		{0, .next = 30, .done = 5}, {1, .next = 40, .done = 5, .arrived = 5},
@@ -187,7 +177,8 @@ Test(watch_start, no_group_needs_a_quorum_if_all_moves_are_known, .init = begin,
 	expect(steps, COUNT(steps), (uint64_t[]){30, 40, 10});
 }
 
-Test(watch_start, the_system_group_names_all_groups_before_its_start, .init = begin, .fini = end)
+Test(watch_start, the_system_group_names_all_groups_before_its_start, .init = begin_remote,
+	.fini = end)
 {
 	char path[ONE_PATH_SIZE];
 	uint64_t revision;

@@ -181,30 +181,20 @@ Test(lock, a_lease_has_a_descriptor_too, .init = begin, .fini = end)
 	cr_assert_eq(blx_lock_fd(NULL), BLX_EINVAL);
 }
 
-static void allow(const char *path, const char *pattern, const char *rights)
-{
-	char rule[256];
-
-	(void)snprintf(rule, sizeof rule,
-		"{\"subject\":\"client:alice\",\"pattern\":\"%s\",\"rights\":[%s]}", pattern,
-		rights);
-	one_put(&one, path, rule);
-}
-
 Test(lock, a_fair_waiter_is_told_which_right_it_lacks, .init = begin, .fini = end)
 {
 	blx_lease_opts opts = opts_of(BLX_LOCK_FAIR);
 	blx_lock *holder = acquire(one.client);
 	blx_lock *lock;
 
-	allow("/:acl/leases", "/:leases/*", "\"read\",\"write\"");
-	allow("/:acl/lock", LOCK "/**", "\"read\",\"write\",\"watch\"");
+	one_allow(&one, "/:acl/leases", "/:leases/*", "\"read\",\"write\"");
+	one_allow(&one, "/:acl/lock", LOCK "/**", "\"read\",\"write\",\"watch\"");
 	one_put(&one, "/:config/acl.enabled", "1");
 	cr_assert_eq(blx_lock_acquire(ways[2], "l", &opts, &lock, &one.error), BLX_EPERM);
 	cr_assert_not_null(strstr(one.error.message, "\"list\""), "%s", one.error.message);
 	cr_assert_eq(count_below(LOCK), 0);
 
-	allow("/:acl/lock", LOCK "/**", "\"read\",\"write\",\"watch\",\"list\"");
+	one_allow(&one, "/:acl/lock", LOCK "/**", "\"read\",\"write\",\"watch\",\"list\"");
 	opts.timeout_ms = 300;
 	cr_assert_eq(blx_lock_acquire(ways[2], "l", &opts, &lock, &one.error), BLX_ETIMEOUT, "%s",
 		one.error.message);
@@ -216,8 +206,8 @@ Test(lock, a_holder_without_the_right_to_watch_learns_at_a_renewal, .init = begi
 	blx_lease_opts opts = opts_of(0);
 	blx_lock *lock;
 
-	allow("/:acl/leases", "/:leases/*", "\"read\",\"write\"");
-	allow("/:acl/lock", LOCK, "\"read\",\"write\"");
+	one_allow(&one, "/:acl/leases", "/:leases/*", "\"read\",\"write\"");
+	one_allow(&one, "/:acl/lock", LOCK, "\"read\",\"write\"");
 	one_put(&one, "/:config/acl.enabled", "1");
 	opts.ttl_ms = 3000;
 	OK(blx_lock_acquire(ways[2], "l", &opts, &lock, &one.error));

@@ -1,28 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Waits for a member that starts: by the handle in this process and by its socket. */
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <pthread.h>
 
 #define SHORT_MS 200
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 Test(ready, a_member_that_serves_is_ready, .init = begin, .fini = end)
 {

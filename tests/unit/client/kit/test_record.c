@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Records as programs have them: in memory, and in the store. */
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -224,23 +224,6 @@ Test(record, nodes_and_constraints_are_placed_by)
 }
 
 /* ---- in the store ------------------------------------------------------------------------- */
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static blx_record *get(int kind, const char *name)
 {

@@ -1,22 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The calls of shard.h, on a cluster of one member. */
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <stdio.h>
 #include <string.h>
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static blx_shard_opts groups(uint32_t count, const uint32_t *numbers)
 {
@@ -54,7 +42,7 @@ static blx_shard_location locate(const char *path)
 	return at;
 }
 
-Test(shard, a_path_is_located_where_its_slot_has_moved, .init = begin, .fini = end)
+Test(shard, a_path_is_located_where_its_slot_has_moved, .init = begin_remote, .fini = end)
 {
 	blx_shard_location at = locate("/acct/alice/x");
 
@@ -71,7 +59,7 @@ Test(shard, a_path_is_located_where_its_slot_has_moved, .init = begin, .fini = e
 	cr_assert_eq(locate("/acct/alice/x").slots, 0);
 }
 
-Test(shard, a_change_keeps_the_lowest_groups_and_unknown_fields, .init = begin, .fini = end)
+Test(shard, a_change_keeps_the_lowest_groups_and_unknown_fields, .init = begin_remote, .fini = end)
 {
 	(void)one_put(&one, "/:shards/s",
 		"{\"prefix\":\"/s\",\"groups\":[2,5],\"later\":1,\"pinned\":{\"0\":5}}");
@@ -85,7 +73,7 @@ Test(shard, a_change_keeps_the_lowest_groups_and_unknown_fields, .init = begin, 
 	cr_assert_eq(rebalance("t", groups(1, NULL)), BLX_ENOENT);
 }
 
-Test(shard, rules_that_conflict_are_refused, .init = begin, .fini = end)
+Test(shard, rules_that_conflict_are_refused, .init = begin_remote, .fini = end)
 {
 	char prefix[16];
 	int i;

@@ -4,7 +4,7 @@
  * That every function bears every state is in test_states.c.
  */
 #include "cluster/embed/node.h"
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 #include "core/os/monotonic.h"
 
@@ -19,18 +19,6 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 /* ---- modules ----------------------------------------------------------------- */
 
@@ -87,20 +75,11 @@ static void begin_host(void)
 	one.client = blx_node_client(one.node);
 }
 
-static int process_once(void)
-{
-	struct pollfd fd = {.fd = blx_node_fd(one.node), .events = POLLIN};
-	int timeout = blx_node_timeout_ms(one.node);
-
-	(void)poll(&fd, 1, timeout < 0 || timeout > 100 ? 100 : timeout);
-	return blx_node_process(one.node);
-}
-
 Test(life, a_blocking_call_of_the_thread_that_started_the_loop_is_refused, .init = begin_host,
 	.fini = end)
 {
 	cr_assert_eq(blx_put(one.client, "/a", "1", 1, NULL, NULL, &one.error), BLX_EINVAL);
-	cr_assert_eq(process_once(), 0);
+	cr_assert_eq(one_process(&one), 0);
 	cr_assert_eq(blx_put(one.client, "/a", "1", 1, NULL, NULL, &one.error), BLX_EINVAL);
 }
 
@@ -108,7 +87,7 @@ Test(life, a_member_without_services_hands_nothing_over, .init = begin_host, .fi
 {
 	cr_assert_eq(blx_node_hand_over(NULL, &one.error), BLX_EINVAL);
 	cr_assert_eq(blx_node_hand_over(one.node, &one.error), 0);
-	cr_assert_eq(process_once(), 0); /* it still runs */
+	cr_assert_eq(one_process(&one), 0); /* it still runs */
 }
 
 static void *put_shortly(void *data)
@@ -159,7 +138,7 @@ Test(life, a_call_that_is_canceled_ends_in_the_hosts_loop, .init = begin_host, .
 	blx_op_free(op);
 	cr_assert_eq(code, 1);
 	while (code == 1) {
-		(void)process_once();
+		(void)one_process(&one);
 	}
 	cr_assert_eq(code, BLX_ECANCELED);
 }
@@ -185,7 +164,7 @@ Test(life, a_stop_that_was_begun_is_driven_by_the_hosts_loop, .init = begin_host
 			     &one.error),
 		0, "%s", one.error.message);
 	do {
-		rv = process_once();
+		rv = one_process(&one);
 	} while (rv == 0);
 	cr_assert_eq(begun, 0);
 	cr_assert_eq(rv, BLX_NODE_ENDED);
@@ -244,11 +223,11 @@ Test(life, an_asynchronous_stop_ends_after_the_functions_and_blocks_no_turn, .in
 	cr_assert_eq(blx_node_stop_async(one.node, ONE_LONG_MS, on_stopped, &stop, NULL), 0);
 	cr_assert_eq(blx_node_stop_async(one.node, 0, on_stopped, &stop, NULL), BLX_EINVAL);
 	while (blx__monotonic_ms() - since < 200) {
-		cr_assert_eq(process_once(), 0);
+		cr_assert_eq(one_process(&one), 0);
 	}
 	cr_assert_eq(stop.calls, 0);
 	(void)sem_post(&stop.release);
-	while (process_once() == 0) {
+	while (one_process(&one) == 0) {
 		cr_assert_eq(stop.calls, 0);
 	}
 	cr_assert_eq(stop.calls, 1);
@@ -265,7 +244,7 @@ Test(life, an_asynchronous_stop_reports_a_function_that_hangs_and_the_free_does_
 	stop_init(&stop);
 	cr_assert_eq(blx_async(one.client, wait_for_release, on_released, &stop, NULL, NULL), 0);
 	cr_assert_eq(blx_node_stop_async(one.node, 100, on_stopped, &stop, NULL), 0);
-	while (process_once() == 0) {
+	while (one_process(&one) == 0) {
 	}
 	cr_assert_eq(stop.code, BLX_ETIMEOUT);
 	since = blx__monotonic_ms();
@@ -300,7 +279,7 @@ static void *host(void *data)
 	int *rv = data;
 
 	do {
-		*rv = process_once();
+		*rv = one_process(&one);
 	} while (*rv == 0 && !atomic_load(&host_over));
 	return NULL;
 }

@@ -4,24 +4,13 @@
 
 #include "core/os/private_file.h"
 #include "core/os/tls/next_key.h"
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <stdio.h>
 #include <string.h>
 
 static const struct blx__files *const files = &blx__files_posix;
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 #define ROTATION_TEST(name) Test(rotation, name, .init = begin, .fini = end, .timeout = 120)
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Signals belong to the host program: no thread of the library receives one. */
 #include "client/handle/task.h"
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <dirent.h>
@@ -11,18 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 /* Returns the signals that a thread of this process blocks; bit 0 is signal 1. */
 static unsigned long long blocked_by(const char *thread)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reservations by the public calls. */
-#include "one.h"
+#include "one_fixture.h"
 #include "support/test.h"
 
 #include <pthread.h>
@@ -9,23 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-static struct one one;
-
-static void begin(void)
-{
-	one_init(&one, false);
-}
-
-static void begin_remote(void)
-{
-	one_init(&one, true);
-}
-
-static void end(void)
-{
-	one_finish(&one);
-}
 
 static void add_node(const char *name, int cpu, int memory)
 {
