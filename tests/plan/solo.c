@@ -5,6 +5,7 @@
 #include "core/base/format.h"
 #include "core/base/time.h"
 #include "migration/scheduler/deciders.h"
+#include "support/quoted.h"
 #include "unit/store/watch/feed.h"
 
 #include <jansson.h>
@@ -17,13 +18,6 @@
 struct solo solo;
 
 static struct feed feed;
-
-static void requote(char *text)
-{
-	while ((text = strchr(text, '\'')) != NULL) {
-		*text = '"';
-	}
-}
 
 static void write_value(const char *dir, const char *name, const char *value)
 {
@@ -45,7 +39,7 @@ void solo_put(const char *dir, const char *name, const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(value, sizeof value, format, args);
 	va_end(args);
-	requote(value);
+	swap_quotes(value, '\'', '"');
 	write_value(dir, name, value);
 }
 
@@ -62,7 +56,7 @@ void solo_patch(const char *dir, const char *name, const char *fields)
 
 	blx__image_unref(image);
 	(void)snprintf(text, sizeof text, "{%s}", fields);
-	requote(text);
+	swap_quotes(text, '\'', '"');
 	rv = json_object_update_new(record, json_loads(text, 0, NULL));
 	len = json_dumpb(record, text, sizeof text, JSON_COMPACT);
 	POST(rv == 0 && len < sizeof text);

@@ -3,6 +3,7 @@
 #include "ops/doctor/findings.h"
 
 #include "ops/doctor/scrape.h"
+#include "support/quoted.h"
 #include "support/test.h"
 #include "ops/doctor/survey.h"
 
@@ -27,14 +28,7 @@ static const char healthy_metrics[] = "blixard_member_info{version=\"1\"} 1\n"
 /* The text has ' for ". */
 static json_t *json_of(const char *text)
 {
-	char copy[1024];
-	char *at;
-
-	(void)snprintf(copy, sizeof copy, "%s", text);
-	while ((at = strchr(copy, '\'')) != NULL) {
-		*at = '"';
-	}
-	return json_loads(copy, 0, NULL);
+	return json_loads(quoted(text), 0, NULL);
 }
 
 static json_t *survey_with(const char *member, const char *sample, const char *change)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/plan.h"
 
+#include "support/quoted.h"
 #include "support/test.h"
 
 #include <blixard/blixard.h>
@@ -16,13 +17,6 @@
 	"'failures_max':3,'home':'n1','disks':[{'path':'a'}],'vsock_cid':4,'cid_pool':'c',"        \
 	"'networks':[{'address':'10.0.0.5/24','address_pool':'lan'}]}}}}"
 #define VM_FIELDS "'disks':[{'path':'a'}],'cid_pool':'c','networks':[{'address_pool':'lan'}]"
-
-static void swap_quotes(char *text, char from, char to)
-{
-	for (text = strchr(text, from); text != NULL; text = strchr(text, from)) {
-		*text = to;
-	}
-}
 
 static struct stored stored_of(const char *quoted)
 {

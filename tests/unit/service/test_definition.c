@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Changes of definitions, their differences, and the calls that follow a removal. */
 #include "one.h"
+#include "support/quoted.h"
 #include "support/test.h"
 
 #include <blixard/blixard.h>
@@ -10,22 +11,9 @@
 
 static struct one one;
 
-/* The text has ' for ". The result is valid until the next call. */
-static const char *json_of(const char *text)
-{
-	static char copy[1024];
-	char *at;
-
-	(void)snprintf(copy, sizeof copy, "%s", text);
-	while ((at = strchr(copy, '\'')) != NULL) {
-		*at = '"';
-	}
-	return copy;
-}
-
 static blx_record *record_of(int kind, const char *text)
 {
-	const char *json = json_of(text);
+	const char *json = quoted(text);
 	blx_record *record = NULL;
 
 	cr_assert_eq(blx_record_create(kind, json, strlen(json), &record, &one.error), 0, "%s",
@@ -41,7 +29,7 @@ static void replaces(int kind, const char *name, const char *text, const char *e
 	cr_assert_eq((kind == BLX_RECORD_VM ? blx_vm_replace : blx_service_replace)(
 			     one.client, name, record, ONE_LONG_MS, &diff, &one.error),
 		0, "%s", one.error.message);
-	cr_assert_str_eq(diff, json_of(expected));
+	cr_assert_str_eq(diff, quoted(expected));
 	blx_free(diff);
 	blx_record_free(record);
 }
@@ -59,7 +47,7 @@ static void end(void)
 
 static int set(const char *changes)
 {
-	return blx_service_set(one.client, "web", json_of(changes), ONE_LONG_MS, NULL, &one.error);
+	return blx_service_set(one.client, "web", quoted(changes), ONE_LONG_MS, NULL, &one.error);
 }
 
 static void has(const char *field, const char *expected)
@@ -69,7 +57,7 @@ static void has(const char *field, const char *expected)
 
 	cr_assert_eq(blx_record_get(one.client, BLX_RECORD_SERVICE, "web", NULL, &web, NULL), 0);
 	cr_assert_eq(blx_record_json(web, field, &json, NULL), 0);
-	cr_assert_str_eq(json, json_of(expected));
+	cr_assert_str_eq(json, quoted(expected));
 	blx_free(json);
 	blx_record_free(web);
 }

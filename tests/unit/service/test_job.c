@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Jobs by the client's calls. The member leads, but is no host, so no run gets a node. */
 #include "one.h"
+#include "support/quoted.h"
 #include "support/test.h"
 
 #include <jansson.h>
@@ -25,12 +26,12 @@ TestSuite(job, .init = begin, .fini = end);
 
 static int define(const char *text)
 {
-	return blx_job_define(one.client, "sum", one_quoted(text), ONE_LONG_MS, NULL, &one.error);
+	return blx_job_define(one.client, "sum", quoted(text), ONE_LONG_MS, NULL, &one.error);
 }
 
 static int put(const char *path, const char *text)
 {
-	const char *json = one_quoted(text);
+	const char *json = quoted(text);
 
 	return blx_put(one.client, path, json, strlen(json), NULL, NULL, &one.error);
 }
@@ -41,7 +42,7 @@ static bool shows(const char *part)
 	bool has;
 
 	one_says(&one, blx_job_status(one.client, "sum", NULL, &text, &one.error), 0, "");
-	has = strstr(text, one_quoted(part)) != NULL;
+	has = strstr(text, quoted(part)) != NULL;
 	blx_free(text);
 	return has;
 }
@@ -63,11 +64,11 @@ Test(job, a_definition_takes_typed_values_and_reports_its_difference)
 	cr_assert(shows("'next_at':'2199-01-01T00:00:00.000Z','runs':[]"));
 	one_says(&one,
 		blx_job_define(one.client, "sum",
-			one_quoted("{'calendar': '2199-01-01', 'timeout': 3600000, 'cpu': 5}"),
+			quoted("{'calendar': '2199-01-01', 'timeout': 3600000, 'cpu': 5}"),
 			ONE_LONG_MS, &diff, &one.error),
 		0, "");
-	cr_assert_str_eq(diff,
-		one_quoted("{'cpu':{'from':0,'to':5},'overlap':{'from':'queue','to':'skip'}}"));
+	cr_assert_str_eq(
+		diff, quoted("{'cpu':{'from':0,'to':5},'overlap':{'from':'queue','to':'skip'}}"));
 	blx_free(diff);
 }
 
@@ -169,8 +170,8 @@ Test(job, a_transaction_defines_one_if_it_is_still_absent)
 		blx_txn_define_job(
 			txn, "sum", "{\"suspended\": true}", NULL, NULL, &change, &one.error),
 		0, "");
-	cr_assert_not_null(strstr(change, one_quoted("'action':'add','kind':'job','name':'sum'")),
-		"%s", change);
+	cr_assert_not_null(
+		strstr(change, quoted("'action':'add','kind':'job','name':'sum'")), "%s", change);
 	one_says(&one, blx_txn_commit(one.client, txn, NULL, NULL, &one.error), 0, "");
 	one_says(&one, blx_txn_commit(one.client, txn, NULL, NULL, &one.error), BLX_ECONFLICT, "");
 	blx_txn_free(txn);

@@ -3,6 +3,7 @@
 #include "core/os/tls/seal.h"
 #include "one.h"
 #include "store/record/secret.h"
+#include "support/quoted.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -206,21 +207,9 @@ Test(secret, a_key_file_is_private_and_no_other_file_is_overwritten, .init = beg
 
 /* ---- definitions ---------------------------------------------------------------- */
 
-/* The text has ' for ". The result is valid until the next call. */
-static const char *json_of(const char *text)
-{
-	static char copy[8192];
-
-	(void)snprintf(copy, sizeof copy, "%s", text);
-	for (char *at = strchr(copy, '\''); at != NULL; at = strchr(at, '\'')) {
-		*at = '"';
-	}
-	return copy;
-}
-
 static int define(const char *text)
 {
-	const char *json = json_of(text);
+	const char *json = quoted(text);
 	blx_record *record = NULL;
 	int rv = blx_record_create(BLX_RECORD_SERVICE, json, strlen(json), &record, &one.error);
 
@@ -231,7 +220,7 @@ static int define(const char *text)
 
 static int set(const char *changes)
 {
-	return blx_service_set(one.client, "web", json_of(changes), ONE_LONG_MS, NULL, &one.error);
+	return blx_service_set(one.client, "web", quoted(changes), ONE_LONG_MS, NULL, &one.error);
 }
 
 static void has_env(const char *expected)
@@ -241,7 +230,7 @@ static void has_env(const char *expected)
 
 	cr_assert_eq(blx_record_get(one.client, BLX_RECORD_SERVICE, "web", NULL, &web, NULL), 0);
 	cr_assert_eq(blx_record_json(web, "env", &json, NULL), 0);
-	cr_assert_str_eq(json, json_of(expected));
+	cr_assert_str_eq(json, quoted(expected));
 	blx_free(json);
 	blx_record_free(web);
 }
@@ -279,10 +268,10 @@ Test(inputs, no_way_to_define_drops_an_invalid_value, .init = begin, .fini = end
 		(void)snprintf(copies, sizeof copies, "{'copies': 0, %s", invalid[i] + 1);
 		cr_assert_eq(define(invalid[i]), BLX_EINVAL, "%s", invalid[i]);
 		cr_assert_eq(set(invalid[i]), BLX_EINVAL, "%s", invalid[i]);
-		cr_assert_eq(blx_txn_define(txn, BLX_RECORD_SERVICE, "db", json_of(invalid[i]),
-				     NULL, NULL, NULL),
+		cr_assert_eq(blx_txn_define(txn, BLX_RECORD_SERVICE, "db", quoted(invalid[i]), NULL,
+				     NULL, NULL),
 			BLX_EINVAL, "%s", invalid[i]);
-		cr_assert_eq(blx_deployment_define(one.client, "app", json_of(copies), ONE_LONG_MS,
+		cr_assert_eq(blx_deployment_define(one.client, "app", quoted(copies), ONE_LONG_MS,
 				     NULL, NULL, NULL),
 			BLX_EINVAL, "%s", copies);
 	}

@@ -4,6 +4,7 @@
 #include "client/kit/load.h"
 #include "core/base/mem.h"
 #include "one.h"
+#include "support/quoted.h"
 #include "support/test.h"
 
 #include <blixard/region.h>
@@ -567,19 +568,19 @@ Test(service, one_that_stays_on_a_node_without_a_record_can_be_confirmed, .init 
 				      "'without_quorum':'stay','seen_node':'c'}";
 
 	one_wait_for_version(&one);
-	one_own_put(&one, "/:services/db", one_quoted(adopted));
+	one_own_put(&one, "/:services/db", quoted(adopted));
 	one_says(&one, blx_host_confirm_off(one.client, "d", ONE_LONG_MS, &one.error), BLX_ENOENT,
 		"no node d");
 	one_says(&one, blx_service_confirm_stopped(one.client, "db", ONE_LONG_MS, &one.error), 0,
 		"");
 	one_wait_for(&one, "/:services/db", "HostOff");
-	one_own_put(&one, "/:services/mail", one_quoted(adopted));
+	one_own_put(&one, "/:services/mail", quoted(adopted));
 	one_says(&one, blx_host_confirm_off(one.client, "c", ONE_LONG_MS, &one.error), 0, "");
 	one_wait_for(&one, "/:services/mail", "HostOff");
 
 	/* A new member of that name is heard, but may not claim the record yet. */
-	one_own_put(&one, "/:nodes/c", one_quoted("{'status':'Active','health':'Healthy'}"));
-	one_own_put(&one, "/:services/web", one_quoted(adopted));
+	one_own_put(&one, "/:nodes/c", quoted("{'status':'Active','health':'Healthy'}"));
+	one_own_put(&one, "/:services/web", quoted(adopted));
 	one_says(&one, blx_host_confirm_off(one.client, "c", ONE_LONG_MS, &one.error), 0, "");
 	one_wait_for(&one, "/:services/web", "HostOff");
 }

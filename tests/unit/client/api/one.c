@@ -182,17 +182,6 @@ void one_says(const struct one *one, int rv, int code, const char *text)
 	cr_assert(code == 0 || strstr(one->error.message, text) != NULL, "%s", one->error.message);
 }
 
-const char *one_quoted(const char *text)
-{
-	static char json[1024];
-
-	(void)snprintf(json, sizeof json, "%s", text);
-	for (char *at = strchr(json, '\''); at != NULL; at = strchr(at, '\'')) {
-		*at = '"';
-	}
-	return json;
-}
-
 void one_wait_for(struct one *one, const char *path, const char *text)
 {
 	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;

@@ -62,9 +62,6 @@ void one_wait_for_version(struct one *one);
 /* Asserts that rv is the code, and that the error of a failure contains the string. */
 void one_says(const struct one *one, int rv, int code, const char *text);
 
-/* Returns JSON that was written with ' for ". The next call overwrites it. */
-const char *one_quoted(const char *text);
-
 /* ---- shards ---- */
 
 #define ONE_SLOTS     16

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Deployments by the client's calls. The member leads, but is no host, so no copy ever runs. */
 #include "one.h"
+#include "support/quoted.h"
 #include "support/test.h"
 
 #include <jansson.h>
@@ -27,18 +28,18 @@ TestSuite(deployment, .init = begin, .fini = end);
 static int define(const char *name, const char *text)
 {
 	return blx_deployment_define(
-		one.client, name, one_quoted(text), ONE_LONG_MS, &version, NULL, &one.error);
+		one.client, name, quoted(text), ONE_LONG_MS, &version, NULL, &one.error);
 }
 
 static int set(const char *text)
 {
 	return blx_deployment_set(
-		one.client, "app", one_quoted(text), ONE_LONG_MS, &version, NULL, &one.error);
+		one.client, "app", quoted(text), ONE_LONG_MS, &version, NULL, &one.error);
 }
 
 static void is_json(const json_t *json, const char *text)
 {
-	json_t *wanted = json_loads(one_quoted(text), JSON_DECODE_ANY, NULL);
+	json_t *wanted = json_loads(quoted(text), JSON_DECODE_ANY, NULL);
 	char *got = json_dumps(json, JSON_COMPACT | JSON_ENCODE_ANY);
 
 	cr_assert(json_equal(json, wanted), "%s is not %s", got, text);
@@ -180,9 +181,9 @@ Test(deployment, copies_of_a_workload_are_exclusive_and_belong_to_the_leader)
 	(void)one_put(&one, "/:config/health.failed_after", "60m");
 	(void)one_put(&one, "/:config/health.degraded_after", "60m");
 	one_own_put(&one, "/:nodes/a",
-		one_quoted("{'status':'Active','health':'Healthy','lease':60000,'member':1,'"
-			   "drivers':['"
-			   "q']}"));
+		quoted("{'status':'Active','health':'Healthy','lease':60000,'member':1,'"
+		       "drivers':['"
+		       "q']}"));
 	one_says(&one, define("app", "{'copies': 2, 'manager': 'driver:q', 'command': ['x']}"), 0,
 		"");
 	one_wait_for(&one, "/:services/app.2", "\"owner\":\"a\"");

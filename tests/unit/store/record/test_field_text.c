@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/mem.h"
 #include "store/record/fields.h"
+#include "support/quoted.h"
 #include "support/seeded.h"
 #include "support/test.h"
 
@@ -23,9 +24,7 @@ static int parse(int kind, const char *field, const char *text)
 	int rv = blx_parse_field(kind, field, text, &json, NULL, &error);
 
 	(void)snprintf(out, sizeof out, "%s", rv == 0 ? json : error.message);
-	for (char *at = strchr(out, '"'); at != NULL; at = strchr(at, '"')) {
-		*at = '\'';
-	}
+	swap_quotes(out, '"', '\'');
 	blx__free(json);
 	return rv;
 }

@@ -8,23 +8,13 @@
 #include "store/record/definition.h"
 #include "store/record/fields.h"
 #include "store/record/ready.h"
+#include "support/quoted.h"
 #include "support/test.h"
 
 #include <blixard/parse.h>
 #include <string.h>
 
 static struct blx__service service;
-
-/* Texts have ' for ". */
-static const char *quoted(const char *text)
-{
-	static char json[1024];
-
-	for (size_t i = 0; i <= strlen(text); i++) {
-		json[i] = (char)(text[i] == '\'' ? '"' : text[i]);
-	}
-	return json;
-}
 
 static const struct blx__service *decoded(const char *text)
 {

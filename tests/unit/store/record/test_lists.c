@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/mem.h"
+#include "support/quoted.h"
 #include "support/seeded.h"
 #include "support/test.h"
 
@@ -24,9 +25,7 @@ static const char *result(parser parse, const char *text)
 
 	(void)snprintf(
 		out, sizeof out, "%s", parse(text, &json, &error) == 0 ? json : error.message);
-	for (char *at = strchr(out, '"'); at != NULL; at = strchr(at, '"')) {
-		*at = '\'';
-	}
+	swap_quotes(out, '"', '\'');
 	blx__free(json);
 	return out;
 }
