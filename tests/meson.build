@@ -14,7 +14,7 @@ dep_criterion = declare_dependency(dependencies: dependency('criterion'),
 
 lib_test_support = static_library('blx-test-support', files('support/desk.c', 'support/dirs.c', 'support/manual_loop.c',
     'support/faulty_files.c', 'support/pipe_net.c', 'support/port.c', 'support/rules.c', 'support/scarce.c',
-    'support/script.c', 'support/seed.c', 'support/test.c', 'support/txns.c'),
+    'support/scratch.c', 'support/script.c', 'support/seed.c', 'support/test.c', 'support/txns.c'),
   include_directories: [inc_tests, inc_lib, inc_public], link_with: lib_sim,
   dependencies: [dep_criterion, dep_jansson])
 

@@ -6,10 +6,8 @@
 #include "core/os/files.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -18,29 +16,13 @@ static uint64_t env_random(struct blx__env *env)
 	return ++((struct dirs *)env->impl)->random;
 }
 
-static uint64_t env_mono(struct blx__env *env)
-{
-	return ++((struct dirs *)env->impl)->random;
-}
-
-static const struct blx__env_ops env_ops = {.mono_ns = env_mono, .random_u64 = env_random};
+static const struct blx__env_ops env_ops = {.mono_ns = env_random, .random_u64 = env_random};
 
 void dirs_init(struct dirs *dirs)
 {
-	const char *tmp = getenv("TMPDIR");
-
 	memset(dirs, 0, sizeof *dirs);
-	(void)snprintf(dirs->root, sizeof dirs->root, "%s/blx-XXXXXX", tmp != NULL ? tmp : "/tmp");
-	cr_assert_not_null(mkdtemp(dirs->root));
+	scratch_make(dirs->root);
 	dirs->env = (struct blx__env){.ops = &env_ops, .files = &blx__files_posix, .impl = dirs};
-}
-
-static int remove_one(const char *path, const struct stat *info, int type, struct FTW *at)
-{
-	(void)info;
-	(void)type;
-	(void)at;
-	return remove(path);
 }
 
 void dirs_finish(struct dirs *dirs)
@@ -48,7 +30,7 @@ void dirs_finish(struct dirs *dirs)
 	unsigned tries = 0;
 
 	/* A member that was left to end by itself may remove its files, too. */
-	while (nftw(dirs->root, remove_one, 16, FTW_DEPTH | FTW_PHYS) != 0) {
+	while (scratch_remove(dirs->root) != 0) {
 		cr_assert(errno == ENOENT || errno == ENOTEMPTY, "%s", strerror(errno));
 		if (access(dirs->root, F_OK) != 0) {
 			break;

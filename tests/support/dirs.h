@@ -5,9 +5,10 @@
 #define BLX_TESTS_NODE_DIRS_H
 
 #include "core/os/env.h"
+#include "support/scratch.h"
 
 struct dirs {
-	char root[64];
+	char root[SCRATCH_SIZE];
 	char path[160]; /* of the last dirs_path() */
 	struct blx__env env;
 	uint64_t random;

@@ -20,7 +20,6 @@ foreach name, sources : {
     'feed': files('store/watch/feed.c'),
     'fleet': files('migration/host/fleet.c'),
     'one': files('client/api/one.c'),
-    'scratch': files('core/os/scratch.c'),
     'serve': files('cluster/serve/store.c'),
     'wal': files('cluster/wal/fake.c', 'cluster/wal/world.c'),
   }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-snapshot_fixture = static_library('blx-test-snapshot', files('images.c', 'saved.c', 'scratch.c'),
+snapshot_fixture = static_library('blx-test-snapshot', files('images.c', 'saved.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: [dep_criterion, dep_sqlite])
 foreach name : ['damage', 'db', 'dir', 'faults', 'load', 'manifest', 'memory', 'pieces', 'snapshot']
   test('unit-snapshot-' + name,

@@ -4,7 +4,7 @@
 #define BLX_TESTS_SNAPSHOT_SAVED_H
 
 #include "cluster/snapshot/snapshot.h"
-#include "scratch.h"
+#include "support/scratch.h"
 
 struct saved {
 	struct scratch scratch;

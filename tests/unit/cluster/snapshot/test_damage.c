@@ -4,9 +4,9 @@
 
 #include "images.h"
 #include "saved.h"
-#include "scratch.h"
 #include "core/base/crc32c.h"
 #include "core/base/rng.h"
+#include "support/scratch.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "scratch.h"
 #include "core/base/mem.h"
 #include "cluster/snapshot/dir.h"
+#include "support/scratch.h"
 
 Test(snapshot_dir, a_name_is_parsed_to_the_numbers_it_was_made_of)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Disks that are full or fail, memory that runs out, and calls that are canceled. */
 #include "support/faulty_files.h"
+#include "support/scratch.h"
 #include "support/test.h"
 
 #include "images.h"
 #include "saved.h"
-#include "scratch.h"
 #include "core/base/mem.h"
 
 #include <stdio.h>

@@ -4,8 +4,8 @@
 
 #include "images.h"
 #include "saved.h"
-#include "scratch.h"
 #include "core/base/mem.h"
+#include "support/scratch.h"
 
 #include <unistd.h>
 #include <sqlite3.h>

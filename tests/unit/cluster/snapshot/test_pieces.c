@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "scratch.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "cluster/snapshot/pieces.h"
+#include "support/scratch.h"
 
 /* Two full pieces and a bit. */
 #define SOURCE_LEN (2 * BLX__SNAPSHOT_PIECE_SIZE + 12345)

@@ -3,11 +3,11 @@
 
 #include "images.h"
 #include "saved.h"
-#include "scratch.h"
 #include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "cluster/snapshot/manifest.h"
 #include "cluster/snapshot/pieces.h"
+#include "support/scratch.h"
 
 #include <stdio.h>
 #include <sqlite3.h>

@@ -9,7 +9,6 @@ endif
 foreach name : sys_tests
   test('unit-sys-' + name,
     executable('test-sys-' + name, files('test_' + name + '.c'),
-      link_whole: fixtures['scratch'],
       include_directories: [inc_public, inc_lib, inc_tests],
       link_with: [lib_units, lib_os, lib_record, lib_base, lib_test_support],
       dependencies: [dep_criterion, dep_systemd, dep_uv, dep_openssl, dep_threads]),
@@ -25,7 +24,6 @@ endforeach
 test('unit-sys-files-faults',
   executable('test-sys-files-faults',
     files('test_files_faults.c', 'test_unlink.c', 'system.c'),
-    link_whole: fixtures['scratch'],
     include_directories: [inc_public, inc_lib, inc_tests],
     link_with: [lib_units, lib_os, lib_record, lib_base, lib_test_support], link_args: sys_wraps,
     dependencies: [dep_criterion, dep_uv, dep_openssl, dep_threads]),

@@ -4,7 +4,7 @@
 #include "core/base/mem.h"
 #include "core/os/as_user.h"
 #include "core/os/text_file.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 
 #include <errno.h>

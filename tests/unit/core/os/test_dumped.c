@@ -6,7 +6,7 @@
 #include "core/os/tls/keys.h"
 #include "core/os/tls/tls.h"
 #include "core/os/tls/tls_files.h"
-#include "scratch.h"
+#include "support/scratch.h"
 
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>

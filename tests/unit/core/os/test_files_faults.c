@@ -3,8 +3,8 @@
  */
 #include "core/os/files.h"
 
-#include "scratch.h"
 #include "support/scarce.h"
+#include "support/scratch.h"
 #include "support/test.h"
 #include "system.h"
 

@@ -2,7 +2,7 @@
 #include "core/os/tls/keys.h"
 
 #include "core/base/mem.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -3,8 +3,8 @@
 
 #include "core/os/private_file.h"
 #include "core/os/tls/keys.h"
-#include "scratch.h"
 #include "support/faulty_files.h"
+#include "support/scratch.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "core/base/mem.h"
 #include "core/os/address.h"
 #include "core/os/uv_env.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 
 #include <poll.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/mem.h"
 #include "core/os/text_file.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 
 #include <errno.h>

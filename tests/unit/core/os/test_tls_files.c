@@ -6,7 +6,7 @@
 #include "core/os/stream.h"
 #include "core/os/tls/keys.h"
 #include "core/os/uv_env.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 
 #include <poll.h>

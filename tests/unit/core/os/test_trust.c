@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/text_file.h"
 #include "core/os/trust.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : ['unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_gater']
   test('unit-sys-' + name,
-    executable('test-sys-' + name, files('test_' + name + '.c'), link_whole: fixtures['scratch'],
-      include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../core/os')],
+    executable('test-sys-' + name, files('test_' + name + '.c'),
+      include_directories: [inc_public, inc_lib, inc_tests],
       link_with: [lib_units, lib_os, lib_record, lib_store, lib_base, lib_test_support],
       dependencies: [dep_criterion, dep_jansson, dep_systemd, dep_uv, dep_openssl, dep_threads]),
     suite: 'unit', timeout: 120)

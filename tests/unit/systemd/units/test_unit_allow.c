@@ -2,7 +2,7 @@
 /* The list of a host, and what is never touched; no bus is there, and none is needed. */
 #include "core/os/text_file.h"
 #include "core/os/uv_env.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 #include "systemd/units/unit_impl.h"
 

@@ -5,7 +5,7 @@
  */
 #include "core/os/text_file.h"
 #include "core/os/uv_env.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_impl.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a gate needs for each state that systemd may report, with real files and no manager. */
 #include "core/os/uv_env.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 #include "systemd/units/unit_gater.h"
 

@@ -2,8 +2,7 @@
 foreach name : ['countdown', 'hold', 'kill']
   test('unit-sys-guard-' + name,
     executable('test-sys-guard-' + name, files('test_' + name + '.c'),
-      link_whole: fixtures['scratch'],
-      include_directories: [inc_public, inc_lib, inc_tests, include_directories('../../../core/os')],
+      include_directories: [inc_public, inc_lib, inc_tests],
       link_with: [lib_units, lib_os, lib_record, lib_store, lib_base, lib_test_support],
       dependencies: [dep_criterion, dep_jansson, dep_systemd, dep_uv, dep_openssl, dep_threads]),
     suite: 'unit', timeout: 120)

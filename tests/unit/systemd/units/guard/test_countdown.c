@@ -4,7 +4,7 @@
  * control groups. A group without cgroup.kill is one of an older kernel.
  */
 #include "core/os/text_file.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 #include "systemd/units/guard/cgroup.h"
 #include "systemd/units/guard/countdown.h"

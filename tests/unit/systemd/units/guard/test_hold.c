@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/text_file.h"
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/stay.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The last command of the guard, over a peer that plays systemd with two units. */
-#include "scratch.h"
+#include "support/scratch.h"
 #include "support/test.h"
 #include "systemd/units/hold.h"
 

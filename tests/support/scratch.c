@@ -1,45 +1,45 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "scratch.h"
+#include "support/scratch.h"
 
 #include "support/test.h"
 
 #include <dirent.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-void scratch_init(struct scratch *scratch)
+void scratch_make(char ret_path[SCRATCH_SIZE])
 {
-	*scratch = (struct scratch){.dir = "/tmp/blx-snapshot-XXXXXX"};
-	cr_assert_not_null(mkdtemp(scratch->dir));
+	const char *base = getenv("TMPDIR");
+
+	if (base == NULL || strlen(base) + sizeof "/blx-XXXXXX" > SCRATCH_SIZE) {
+		base = "/tmp";
+	}
+	(void)snprintf(ret_path, SCRATCH_SIZE, "%s/blx-XXXXXX", base);
+	cr_assert_not_null(mkdtemp(ret_path));
 }
 
-static size_t each_name(struct scratch *scratch, bool remove_it)
+static int remove_one(const char *path, const struct stat *info, int type, struct FTW *at)
 {
-	DIR *dir = opendir(scratch->dir);
-	struct dirent *entry;
-	size_t count = 0;
+	return remove(path);
+}
 
-	cr_assert_not_null(dir);
-	while ((entry = readdir(dir)) != NULL) {
-		if (entry->d_name[0] == '.') {
-			continue;
-		}
-		count++;
-		if (remove_it) {
-			(void)unlink(scratch_path(scratch, entry->d_name));
-		}
-	}
-	(void)closedir(dir);
-	return count;
+int scratch_remove(const char *path)
+{
+	return nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+}
+
+void scratch_init(struct scratch *scratch)
+{
+	scratch_make(scratch->dir);
 }
 
 void scratch_finish(struct scratch *scratch)
 {
-	(void)each_name(scratch, true);
-	(void)rmdir(scratch->dir);
+	(void)scratch_remove(scratch->dir);
 }
 
 const char *scratch_path(struct scratch *scratch, const char *name)
@@ -80,7 +80,16 @@ uint8_t *scratch_read(struct scratch *scratch, const char *name, size_t *ret_len
 
 size_t scratch_count(struct scratch *scratch)
 {
-	return each_name(scratch, false);
+	DIR *dir = opendir(scratch->dir);
+	struct dirent *entry;
+	size_t count = 0;
+
+	cr_assert_not_null(dir);
+	while ((entry = readdir(dir)) != NULL) {
+		count += entry->d_name[0] != '.';
+	}
+	(void)closedir(dir);
+	return count;
 }
 
 unsigned scratch_scale(void)

@@ -1,19 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A fresh directory for a test, and whole files in it. */
-#ifndef BLX_TESTS_SNAPSHOT_SCRATCH_H
-#define BLX_TESTS_SNAPSHOT_SCRATCH_H
+#ifndef BLX_TESTS_SUPPORT_SCRATCH_H
+#define BLX_TESTS_SUPPORT_SCRATCH_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#define SCRATCH_SIZE 64 /* a socket's path in it must fit its address */
+
+void scratch_make(char ret_path[SCRATCH_SIZE]);
+/* Removes the directory with all that is in it. Returns 0, or -1 with errno. */
+int scratch_remove(const char *path);
+
 struct scratch {
-	char dir[64];
+	char dir[SCRATCH_SIZE];
 	char path[160]; /* of the last scratch_path() */
 };
 
 void scratch_init(struct scratch *scratch);
-/* Removes it with all that is in it. */
 void scratch_finish(struct scratch *scratch);
 
 /* "dir/name", valid until the next call. */
