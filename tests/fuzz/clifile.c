@@ -109,32 +109,22 @@ static void run(const uint8_t *data, size_t len)
 	json_set_alloc_funcs(allocate, release);
 }
 
-static void seed_text(const char *name, enum reader reader, const char *text)
-{
-	struct blx__buf buf;
-
-	blx__buf_init(&buf);
-	blx__buf_append(&buf, &(uint8_t){(uint8_t)reader}, 1);
-	blx__buf_append(&buf, text, strlen(text));
-	fuzz_seed_buf(name, &buf);
-}
-
 static void seed(void)
 {
-	seed_text("export", IMPORT,
+	fuzz_seed_kind("export", IMPORT,
 		"\xef\xbb\xbf{\"path\":\"/a%FF\",\"value\":\"1\",\"revision\":3}\n"
 		"{\"path\":\"/b\",\"value_base64\":\"AP8=\"}\n");
-	seed_text("etcd", IMPORT,
+	fuzz_seed_kind("etcd", IMPORT,
 		"{\"header\":{},\"kvs\":[{\"key\":\"L2EvLmI=\",\"value\":\"eA==\",\"lease\":7},"
 		"{\"key\":\"ZC8=\"}],\"count\":2,\"more\":false}");
-	seed_text("consul", IMPORT_BELOW,
+	fuzz_seed_kind("consul", IMPORT_BELOW,
 		"[{\"key\":\":a/*%\",\"flags\":1,\"value\":\"eHl6\"},\n"
 		"{\"key\":\"b\",\"flags\":0,\"value\":\"\"}]");
-	seed_text("slashes", IMPORT,
+	fuzz_seed_kind("slashes", IMPORT,
 		"[{\"Key\":\"a//b\",\"Flags\":0,\"Value\":null},{\"Key\":\":c\",\"Flags\":0,"
 		"\"Value\":\"\"},{\"Key\":\"/a//b\",\"Flags\":0,\"Value\":null}]");
-	seed_text("words", SHELL, "kv put /a\\ b 'c \"d'\"e\\\"\\f!$\" '' # rest");
-	seed_text("open", SHELL, "kv get \"/a\\");
+	fuzz_seed_kind("words", SHELL, "kv put /a\\ b 'c \"d'\"e\\\"\\f!$\" '' # rest");
+	fuzz_seed_kind("open", SHELL, "kv get \"/a\\");
 }
 
 const struct fuzz_target fuzz_clifile = {

@@ -66,6 +66,9 @@ __attribute__((noreturn)) void fuzz_fail(const char *file, int line, const char 
 void fuzz_seed(const char *name, const void *data, size_t len);
 /* Takes the content of the buffer, and leaves it empty and without memory. */
 void fuzz_seed_buf(const char *name, struct blx__buf *buf);
+/* The first byte selects what the target does with the rest. */
+void fuzz_seed_kind(const char *name, unsigned kind, const char *text);
+void fuzz_seed_text(const char *name, const char *text);
 
 /* Writes the seeds of all targets below the directory. */
 void fuzz_seeds_write(const char *root);

@@ -152,11 +152,6 @@ static void run(const uint8_t *data, size_t len)
 	json_decref(value);
 }
 
-static void seed_text(const char *name, const char *text)
-{
-	fuzz_seed(name, text, strlen(text));
-}
-
 /* One level more than the scan accepts. */
 static void seed_deep(void)
 {
@@ -166,20 +161,22 @@ static void seed_deep(void)
 	memset(at, '[', BLX__JSON_DEPTH_MAX);
 	memset(at + BLX__JSON_DEPTH_MAX, ']', BLX__JSON_DEPTH_MAX);
 	at[2 * BLX__JSON_DEPTH_MAX] = '}';
-	seed_text("deep", text);
+	fuzz_seed_text("deep", text);
 }
 
 static void seed(void)
 {
 	seed_deep();
-	seed_text("twice", "{\"a\":1}\n{\"a\":1,\"a\":1}");
-	seed_text("array", "{\"a\":[1,{\"b\":null},[]]}\n{\"a\":[1,{\"b\":null},[]]}");
-	seed_text("escapes", "{\"\\u00e9\":\"\\ud834\\udd1e\\n\\u0000\"}\n"
-			     "{\"\xc3\xa9\":\"\xf0\x9d\x84\x9e\\n\\u0000\"}");
-	seed_text("nested", "{\"o\":{\"zone\":\"z1\"}}\n { \"n\" : 1, \"o\" : { \"zone\" : \"z1\" ,"
-			    "\"x\" : [ 1 , 2 ] } }");
-	seed_text("numbers", "{\"a\":1,\"b\":-1.5e3,\"c\":0}\n{\"a\":1.0,\"b\":-1500.0,\"c\":0}");
-	seed_text("words",
+	fuzz_seed_text("twice", "{\"a\":1}\n{\"a\":1,\"a\":1}");
+	fuzz_seed_text("array", "{\"a\":[1,{\"b\":null},[]]}\n{\"a\":[1,{\"b\":null},[]]}");
+	fuzz_seed_text("escapes", "{\"\\u00e9\":\"\\ud834\\udd1e\\n\\u0000\"}\n"
+				  "{\"\xc3\xa9\":\"\xf0\x9d\x84\x9e\\n\\u0000\"}");
+	fuzz_seed_text("nested",
+		"{\"o\":{\"zone\":\"z1\"}}\n { \"n\" : 1, \"o\" : { \"zone\" : \"z1\" ,"
+		"\"x\" : [ 1 , 2 ] } }");
+	fuzz_seed_text(
+		"numbers", "{\"a\":1,\"b\":-1.5e3,\"c\":0}\n{\"a\":1.0,\"b\":-1500.0,\"c\":0}");
+	fuzz_seed_text("words",
 		"{\"a\":true,\"b\":false,\"c\":null}\n{\"a\":true,\"b\":false,\"c\":null}");
 }
 

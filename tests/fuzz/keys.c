@@ -98,16 +98,6 @@ static void run(const uint8_t *data, size_t len)
 
 /* ---- seeds ---- */
 
-static void seed_text(const char *name, uint8_t kind, const char *text)
-{
-	struct blx__buf buf;
-
-	blx__buf_init(&buf);
-	blx__put_u8(&buf, kind);
-	blx__buf_append(&buf, text, strlen(text));
-	fuzz_seed_buf(name, &buf);
-}
-
 static void seed(void)
 {
 	static const char pin[] = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
@@ -117,16 +107,16 @@ static void seed(void)
 		"{\"format\": 1, \"cluster\": \"demo\", \"name\": \"a\", \"secret\": \"%s\", "
 		"\"members\": [{\"name\": \"a\", \"address\": \"10.0.0.1:7400\"}]}",
 		pin);
-	seed_text("bundle", BUNDLE, text);
+	fuzz_seed_kind("bundle", BUNDLE, text);
 	(void)snprintf(text, sizeof text,
 		"{\"format\": 1, \"cluster\": \"demo\", \"name\": \"a\", \"secret\": \"%s\", "
 		"\"key\": \"none\", \"members\": [{\"name\": \"a\", \"address\": "
 		"\"10.0.0.1:7400\", "
 		"\"pin\": \"%s\"}]}",
 		pin, pin);
-	seed_text("bundle-with-pins", BUNDLE, text);
+	fuzz_seed_kind("bundle-with-pins", BUNDLE, text);
 	(void)snprintf(text, sizeof text, "2 %s\n3 %s %s\n", pin, pin, pin);
-	seed_text("keyring", KEYRING, text);
+	fuzz_seed_kind("keyring", KEYRING, text);
 }
 
 const struct fuzz_target fuzz_keys = {.name = "keys", .run = run, .seed = seed, .len_max = 8192};

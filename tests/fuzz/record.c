@@ -204,11 +204,6 @@ static void run(const uint8_t *data, size_t len)
 
 /* ---- seeds ---- */
 
-static void seed_text(const char *name, const char *text)
-{
-	fuzz_seed(name, text, strlen(text));
-}
-
 static void seed_pools(void)
 {
 	static const struct {
@@ -230,40 +225,40 @@ static void seed_pools(void)
 		(void)snprintf(text, sizeof text,
 			"/:pools/p\n{\"kind\":\"%s\",\"first\":\"%s\",\"last\":\"%s\"}",
 			pools[i].kind, pools[i].first, pools[i].last);
-		seed_text(pools[i].name, text);
+		fuzz_seed_text(pools[i].name, text);
 	}
 }
 
 static void seed(void)
 {
 	seed_pools();
-	seed_text("deployment",
+	fuzz_seed_text("deployment",
 		"/:deployments/"
 		"app\n{\"copies\":3,\"wanted\":\"Running\",\"update\":{\"parallel\":2},"
 		"\"versions\":[{\"version\":1,\"state\":\"Complete\",\"template\":{\"unit\":\"a@."
 		"service\"}},"
 		"{\"version\":2,\"cause\":\"Restart\",\"template\":{\"command\":[\"/"
 		"a\"],\"restart\":2}}]}");
-	seed_text("acl-user", "/:acl/u\n{\"subject\":\"uid:1000\",\"pattern\":\"/**\","
-			      "\"rights\":[\"admin\"]}");
-	seed_text("token", "/:tokens/n4\n{\"role\":\"learner\",\"state\":\"Joining\",\"pin\":"
-			   "\"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\"}");
-	seed_text("acl", "/:acl/app\n{\"subject\":\"client:alice\",\"pattern\":\"/app/**\","
-			 "\"rights\":[\"read\",\"write\"],\"deny\":true}");
-	seed_text("host",
+	fuzz_seed_text("acl-user", "/:acl/u\n{\"subject\":\"uid:1000\",\"pattern\":\"/**\","
+				   "\"rights\":[\"admin\"]}");
+	fuzz_seed_text("token", "/:tokens/n4\n{\"role\":\"learner\",\"state\":\"Joining\",\"pin\":"
+				"\"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\"}");
+	fuzz_seed_text("acl", "/:acl/app\n{\"subject\":\"client:alice\",\"pattern\":\"/app/**\","
+			      "\"rights\":[\"read\",\"write\"],\"deny\":true}");
+	fuzz_seed_text("host",
 		"/:nodes/n1\n{\"status\":\"Draining\",\"capabilities\":[\"kvm\",\"nix\"],"
 		"\"last_heartbeat\":1795619045,\"health\":\"Degraded\",\"draining\":true,"
 		"\"cpu\":8000,\"memory\":16384,\"zone\":\"z1\",\"labels\":{\"disk\":\"ssd\"},"
 		"\"taints\":[\"gpu-only\"],\"lease\":10000}");
-	seed_text("lease", "/:leases/0123456789abcdef\n{\"ttl_ms\":5000,\"holder\":\"n1\"}");
-	seed_text("migration",
+	fuzz_seed_text("lease", "/:leases/0123456789abcdef\n{\"ttl_ms\":5000,\"holder\":\"n1\"}");
+	fuzz_seed_text("migration",
 		"/:migrations/web\n{\"state\":\"RollingBack\",\"source\":\"n1\",\"target\":\"n2\","
 		"\"reason\":\"NodeDrained\"}");
-	seed_text("placement", "/:placement/web\n{\"node\":\"n1\"}");
-	seed_text("placement-name", "/:placement/web\nn1");
-	seed_text("reservation",
+	fuzz_seed_text("placement", "/:placement/web\n{\"node\":\"n1\"}");
+	fuzz_seed_text("placement-name", "/:placement/web\nn1");
+	fuzz_seed_text("reservation",
 		"/:reservations/n1/web\n{\"state\":\"Bound\",\"cpu\":500,\"memory\":64}");
-	seed_text("service",
+	fuzz_seed_text("service",
 		"/:services/web\n{\"state\":\"Running\",\"node\":\"n1\","
 		"\"timestamp\":\"2026-11-25T15:04:05.678Z\",\"wanted\":\"Stopped\","
 		"\"unit\":\"web.service\",\"shared\":true,\"cpu\":500,\"memory\":64,"
@@ -271,11 +266,11 @@ static void seed(void)
 		"\"command\":[\"/bin/sleep\",\"9\"],\"left\":[\"n2\"],\"constraints\":["
 		"{\"kind\":\"label-in\",\"key\":\"disk\",\"values\":[\"ssd\",\"nvme\"]},"
 		"{\"kind\":\"max-per-node\",\"key\":\"g\",\"limit\":2}],\"later\":[1,null]}");
-	seed_text("setting", "/:config/health.failed_after\n30s\n");
-	seed_text("view",
+	fuzz_seed_text("setting", "/:config/health.failed_after\n30s\n");
+	fuzz_seed_text("view",
 		"/:views/by-zone\n{\"pattern\":\"/app/**\",\"by\":\"zone\",\"sum\":[\"cpu\","
 		"\"limits.memory\"]}");
-	seed_text("vm",
+	fuzz_seed_text("vm",
 		"/:vms/db\n{\"state\":\"Running\",\"node\":\"n1\",\"networks\":[{\"address\":"
 		"\"10.0.0.5/24\",\"vlan\":7,\"mac\":\"02:00:5e:10:00:01\",\"tap\":\"vm1\"},"
 		"{\"address\":\"fd00::5/64\"}]}");

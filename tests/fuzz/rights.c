@@ -221,17 +221,12 @@ static void run(const uint8_t *data, size_t len)
 	blx__tree_unref(tree);
 }
 
-static void seed_text(const char *name, const char *text)
-{
-	fuzz_seed(name, text, strlen(text));
-}
-
 static void seed(void)
 {
-	seed_text("none", "/app/x\n");
-	seed_text("allow", "/app/x\na+\x0f/app/**");
-	seed_text("deny", "/app/x\nc+\x0f/**\na-\x04/app/*");
-	seed_text("others", "/app/x/y\nu+\x04/**\n*+\x01/app/*\na+\x80/app/x/**");
+	fuzz_seed_text("none", "/app/x\n");
+	fuzz_seed_text("allow", "/app/x\na+\x0f/app/**");
+	fuzz_seed_text("deny", "/app/x\nc+\x0f/**\na-\x04/app/*");
+	fuzz_seed_text("others", "/app/x/y\nu+\x04/**\n*+\x01/app/*\na+\x80/app/x/**");
 }
 
 const struct fuzz_target fuzz_rights = {

@@ -58,16 +58,6 @@ static void run(const uint8_t *data, size_t len)
 	}
 }
 
-static void seed_text(const char *name, unsigned kind, const char *text)
-{
-	struct blx__buf buf;
-
-	blx__buf_init(&buf);
-	blx__put_u8(&buf, (uint8_t)kind);
-	blx__buf_append(&buf, text, strlen(text));
-	fuzz_seed_buf(name, &buf);
-}
-
 static void seed(void)
 {
 	static const char *const scripts[] = {
@@ -82,19 +72,19 @@ static void seed(void)
 		"exec /unbuffer stratovirt -drive file=a,readonly=on -object memory-backend-file",
 		"cd a\nexec alioth run --num-cpu 1 --blk path=a,readOnly=true --fs vu"};
 
-	seed_text("facts", FILE_OF_FACTS,
+	fuzz_seed_kind("facts", FILE_OF_FACTS,
 		"{\"version\":1,\"hypervisor\":\"qemu\",\"vcpu\":1,\"memory_mib\":2,\"volumes\":[{"
 		"\"image\":\"a\",\"format\":\"raw\",\"auto_create\":true}],\"shares\":[{\"source\":"
 		"\"b\",\"read_only\":false}],\"interfaces\":[{\"mac\":\"02:00\"}],\"complete\":"
 		"true,"
 		"\"abilities\":{\"live\":true}}");
-	seed_text("config", FIRECRACKER,
+	fuzz_seed_kind("config", FIRECRACKER,
 		"{\"drives\":[{\"path_on_host\":\"a\",\"is_read_only\":true}],\"network-"
 		"interfaces\":"
 		"[{\"guest_mac\":\"02\"}],\"machine-config\":{\"vcpu_count\":1,\"mem_size_mib\":2}"
 		"}");
 	for (unsigned i = 0; i < sizeof scripts / sizeof scripts[0]; i++) {
-		seed_text(hypervisors[i], SCRIPTS + i, scripts[i]);
+		fuzz_seed_kind(hypervisors[i], SCRIPTS + i, scripts[i]);
 	}
 }
 

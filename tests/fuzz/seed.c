@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes the seeds of the targets as files. */
+#include "core/base/codec.h"
 #include "fuzz.h"
 
 #include <errno.h>
@@ -55,4 +56,19 @@ void fuzz_seeds_write(const char *root)
 		seeds_dir = dir;
 		fuzz_targets[i]->seed();
 	}
+}
+
+void fuzz_seed_kind(const char *name, unsigned kind, const char *text)
+{
+	struct blx__buf buf;
+
+	blx__buf_init(&buf);
+	blx__put_u8(&buf, (uint8_t)kind);
+	blx__buf_append(&buf, text, strlen(text));
+	fuzz_seed_buf(name, &buf);
+}
+
+void fuzz_seed_text(const char *name, const char *text)
+{
+	fuzz_seed(name, text, strlen(text));
 }

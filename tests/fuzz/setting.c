@@ -107,23 +107,18 @@ static void run(const uint8_t *data, size_t len)
 	}
 }
 
-static void seed_text(const char *name, const char *text)
-{
-	fuzz_seed(name, text, strlen(text));
-}
-
 static void seed(void)
 {
-	seed_text("cluster",
+	fuzz_seed_text("cluster",
 		"health.degraded_after=5s\nhealth.failed_after=2m\nquota.bytes=10000000\n"
 		"quota.keys=0\nhost.lease=500ms\nfence.margin=1000\ndrain.parallel=2\nversion=1\n"
 		"other=anything\nquota.other=1\n");
-	seed_text("member",
+	fuzz_seed_text("member",
 		"# a member\ndata-dir = /var/lib/blixard\nsocket = none\n"
 		"listen = 127.0.0.1:7001\nelection-timeout-ms = 1000\nheartbeat-ms = 100\n"
 		"log-bytes = 1\nsnapshot-entries = 2\nsegment-bytes = 3\n"
 		"insecure-transport = no\nlease-reads = yes\nexit-when-removed = true\n");
-	seed_text("services",
+	fuzz_seed_text("services",
 		"services = 1\nrun-dir = /run/blixard\nunit-dir = /run/systemd/system\n"
 		"allow-units = /etc/blixard/allow\nmanager = system\nbus = unix:path=/run/bus\n"
 		"guard = /usr/bin/blixard\nlog-level = debug\n");

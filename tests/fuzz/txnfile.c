@@ -35,19 +35,16 @@ static void run(const uint8_t *data, size_t len)
 	blx__txn_file_finish(&file);
 }
 
-static void seed_text(const char *name, const char *text)
-{
-	fuzz_seed(name, text, strlen(text));
-}
-
 static void seed(void)
 {
-	seed_text("branches", "if-absent /a\nput /a 1\nelse\nget /a\nrm /b\nrm-tree /c\n");
-	seed_text("groups", "any\nif-exists /a\nall\nif-rev /b 7\nif-version /b 1\nend\nnone\n"
-			    "if-children /c 3\nif-fewer /c 4\nif-more /c 2\nend\nend\nput /d x\n");
-	seed_text("quoted", "# a comment\nif-value \"/a b\" \"two\\nlines\\u0000\"\n"
-			    "if-fields /a {\"n\":1}\n\tput /a \"\"  \r\n");
-	seed_text("while", "put-while /a 1\nif-exists /b\nany\nif-exists /c\nend\nend\nput /b 1\n");
+	fuzz_seed_text("branches", "if-absent /a\nput /a 1\nelse\nget /a\nrm /b\nrm-tree /c\n");
+	fuzz_seed_text("groups",
+		"any\nif-exists /a\nall\nif-rev /b 7\nif-version /b 1\nend\nnone\n"
+		"if-children /c 3\nif-fewer /c 4\nif-more /c 2\nend\nend\nput /d x\n");
+	fuzz_seed_text("quoted", "# a comment\nif-value \"/a b\" \"two\\nlines\\u0000\"\n"
+				 "if-fields /a {\"n\":1}\n\tput /a \"\"  \r\n");
+	fuzz_seed_text(
+		"while", "put-while /a 1\nif-exists /b\nany\nif-exists /c\nend\nend\nput /b 1\n");
 }
 
 const struct fuzz_target fuzz_txnfile = {
