@@ -222,11 +222,7 @@ struct blx__guard_stats {
 	uint64_t appends; /* requested by raft */
 	uint64_t writes;  /* passed to the inner raft_io, after merging */
 	uint64_t acks_lowered;
-	uint64_t commits_held; /* answers that could not move the commit index yet */
-	uint64_t trimmed;      /* AppendEntries that began below the commit index */
-	uint64_t withheld;     /* entries for which the log had no room */
-	uint64_t dropped;      /* messages that raft did not see */
-	uint64_t rollbacks;    /* of configurations */
+	uint64_t dropped; /* messages that raft did not see */
 };
 
 void blx__guard_stats_get(const struct blx__guard *guard, struct blx__guard_stats *ret_stats);

@@ -85,7 +85,6 @@ static raft_index index_to_ask(struct blx__guard *guard, raft_id from, raft_inde
 	}
 	if (index > raft->commit_index && blx__guard_cures(guard, BLX__CURE_OWN_TERM) &&
 		blx__guard_term_of(guard, index) != raft->current_term) {
-		guard->stats.commits_held++;
 		return raft->commit_index;
 	}
 	return index > raft->commit_index ? index : raft->commit_index;

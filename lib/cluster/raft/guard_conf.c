@@ -60,7 +60,6 @@ static int load_history(struct blx__guard *guard, const struct blx__guard_loaded
 
 	if (loaded->snapshot != NULL) {
 		known = loaded->snapshot->configuration_index;
-		guard->loaded_snapshot = loaded->snapshot->index;
 		rv = blx__conf_history_push(
 			&guard->history, known, &loaded->snapshot->configuration);
 	}
@@ -177,7 +176,6 @@ void blx__guard_conf_rollback(struct blx__guard *guard, raft_index conflict)
 	} else {
 		raft_configuration_close(&conf);
 	}
-	guard->stats.rollbacks++;
 }
 
 /* Returns the index of the first entry that the member must not get yet. 0: it may get all. */

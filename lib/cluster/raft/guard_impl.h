@@ -121,7 +121,6 @@ struct blx__guard {
 
 	/* guard_conf.c */
 	struct blx__conf_history history;
-	raft_index loaded_snapshot; /* index of the loaded snapshot; 0: none */
 
 	/* guard_install.c */
 	struct raft_message held; /* an InstallSnapshot that waits for the disk; owned */

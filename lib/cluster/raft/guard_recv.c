@@ -73,7 +73,6 @@ static void trim(struct blx__guard *guard, struct raft_append_entries *args)
 	drop_entries(args, commit - args->prev_log_index);
 	args->prev_log_index = commit;
 	args->prev_log_term = term;
-	guard->stats.trimmed++;
 }
 
 /* Returns how many entries, from the first on, the log has room for. Entries that are already
@@ -127,7 +126,6 @@ static void withhold(struct blx__guard *guard, struct raft_append_entries *args)
 	}
 	n = admitted(guard, args);
 	INVARIANT(n <= args->n_entries);
-	guard->stats.withheld += args->n_entries - n;
 	if (n == 0) {
 		drop_entries(args, args->n_entries);
 	}

@@ -20,7 +20,6 @@
 #define GAP_MS 50
 
 struct follower {
-	blx_client *client;
 	char pattern[BLX_NAME_SIZE + 16];
 	blx_watch *watch; /* NULL: it must be opened */
 };
@@ -51,7 +50,7 @@ int blx__endpoints_follow(blx_client *client, const char *name, int stop_fd, fol
 	void *data, blx_error *error)
 {
 	static const blx_watch_opts opts = {.size = sizeof opts, .flags = BLX_WATCH_NO_VALUES};
-	struct follower follower = {.client = client};
+	struct follower follower = {.watch = NULL};
 	blx_error why = BLX_ERROR_INIT;
 	bool has_passed = false;
 	int rv = 0;

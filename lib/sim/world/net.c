@@ -424,7 +424,6 @@ void sim_net_reset(struct sim_net *net, unsigned a, unsigned b)
 			    (conn->hosts[0] == b && conn->hosts[1] == a))) {
 			continue;
 		}
-		net->resets++;
 		for (side = 0; side < 2; side++) {
 			if (conn->ends[side] != NULL) {
 				sim_pipe_cut_short(net, &conn->pipes[side]);

@@ -43,7 +43,6 @@ struct sim_net {
 	bool tells_trips;    /* otherwise members take each other for near, as behind a proxy */
 	uint64_t messages;   /* counters */
 	uint64_t bytes;
-	uint64_t resets;
 	/* Chooses how many of the len bytes in flight one read gets, at least 1. NULL: a read gets
 	 * one write, or by chance a part of it. */
 	size_t (*read_len)(struct sim_net *net, size_t len);

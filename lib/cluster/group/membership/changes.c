@@ -409,7 +409,6 @@ int blx__changes_transfer_begin(struct blx__group *group, uint64_t id)
 	if (rv != 0) {
 		return rv == RAFT_NOTLEADER ? BLX_ENOTLEADER : BLX_EINVAL;
 	}
-	group->changes.transfer_began_ns = blx__group_now_ns(group);
 	return 0;
 }
 
