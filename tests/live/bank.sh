@@ -57,7 +57,7 @@ for round in $(seq "$rounds"); do
 	expect_soon 0 "" on "$witness" --timeout 30s shard move bank $((RANDOM % slots)) $((RANDOM % 8 + 1))
 	sleep "0.$(printf %03d $((RANDOM % 350)))" # so that the fault meets any step of the move
 	if [ $((round % 2)) = 1 ]; then
-		end "${victims[@]}"
+		crash "${victims[@]}"
 		try_cuts "$witness"
 		start "${victims[@]}"
 	else

@@ -26,8 +26,7 @@ works() {
 }
 # again NAME OPTION...: restarts the member.
 again() {
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}" || fail "$1 did not stop well"
+	stop "$1"
 	member "$@"
 	works "$1"
 }

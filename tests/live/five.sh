@@ -21,11 +21,6 @@ start() { # NAME...
 		pids+=($!)
 	done
 }
-end() { # NAME...
-	local name
-	for name in "$@"; do kill -9 "${pid_of[$name]}"; done
-	for name in "$@"; do wait "${pid_of[$name]}" 2>/dev/null || true; done
-}
 cut_off() { if $has_net; then net_cut "${1#n}"; else kill -STOP "${pid_of[$1]}"; fi; }
 mend() { if $has_net; then net_mend "${1#n}"; else kill -CONT "${pid_of[$1]}"; fi; }
 

@@ -95,10 +95,11 @@ member() {
 	pid_of[$name]=$pid
 }
 
-# stop NAME: ends the member gracefully.
+# stop NAME...: ends the members gracefully, at the same time.
 stop() {
-	kill "${pid_of[$1]}"
-	wait "${pid_of[$1]}" || fail "$1 did not stop well"
+	local name
+	for name in "$@"; do kill "${pid_of[$name]}"; done
+	for name in "$@"; do wait "${pid_of[$name]}" || fail "$name did not stop well"; done
 }
 
 # crash NAME...: kills the members at the same time.

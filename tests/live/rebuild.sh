@@ -12,11 +12,6 @@ up() { # NAME...
 	done
 	for name in "$@"; do until_true 20 on "$name" cluster status; done
 }
-down() { # NAME...
-	local name
-	for name in "$@"; do kill -9 "${pid_of[$name]}"; done
-	for name in "$@"; do wait "${pid_of[$name]}" 2>/dev/null || true; done
-}
 rebuild() { "$BLIXARD" node rebuild --data-dir "$dir/$1" "${@:2}"; }
 ask() { on "$1" --timeout 30s "${@:2}" >/dev/null; }
 is_quiet() { ! grep 'diverged\|went back\|differs' "$dir/$1.log"; }
@@ -28,7 +23,7 @@ found a b c
 up a b
 ready a
 ask a kv put /x secret
-down b
+crash b
 expect 1 "needs cluster version 4" rebuild b --force
 up b c
 settled a
@@ -41,13 +36,13 @@ ask a config set acl.enabled 1
 ask a kv put /x secret
 until_true 20 same_status a c revision
 expect 0 secret alice_reads c 20s
-down c
+crash c
 cp -a "$dir/c" "$dir/c.image"
 up c
 ask c client rm alice
 kill "${pid_of[c]}" # it completes its watermark
 wait "${pid_of[c]}"
-down a b
+crash a b
 rm -r "$dir/c"
 mv "$dir/c.image" "$dir/c"
 up c
@@ -59,7 +54,7 @@ echo "== the keys and addresses change, after more entries than one message take
 head -c 900000 /dev/urandom >"$dir/large"
 for i in {1..4}; do ask a kv put "/large$i" - <"$dir/large"; done
 for name in a b c; do ask "$name" node rotate-key; done
-down a b c
+crash a b c
 addresses=()
 for name in a b c; do addresses+=("$name=127.0.0.1:$(port)"); done
 for name in a b c; do
@@ -84,7 +79,7 @@ for name in a d; do
 	on "$name" metrics | grep -x 'blixard_snapshots_installed_total 0' || fail "$name got a snapshot"
 done
 for name in a b d; do is_quiet "$name" || fail "a false alarm at $name"; done
-down a b c d
+crash a b c d
 
 echo "== a replica of another group differs, and is rebuilt"
 # The learner forwards its reads of that group, so only its log shows what it has.
@@ -97,12 +92,12 @@ up learner # it has a replica of each group with services
 ask one shard add svc /:services --groups 1 --wait
 ask one svc define first
 until_true 20 learner_has first
-down one
+crash one
 cp -a "$dir/one" "$dir/one.image"
 up one
 ask one svc define lost
 until_true 20 learner_has lost
-down one learner
+crash one learner
 rm -r "$dir/one"
 mv "$dir/one.image" "$dir/one"
 up one

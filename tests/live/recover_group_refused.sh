@@ -11,11 +11,6 @@ run() {
 	done
 	for name in "$@"; do ready "$name"; done
 }
-stop() {
-	local name
-	for name in "$@"; do kill "${pid_of[$name]}"; done
-	for name in "$@"; do wait "${pid_of[$name]}"; done
-}
 shards() { on "$1" shard status -o json | jq -er "$2"; }
 recover() { "$BLIXARD" recover --group "$1" --data-dir "$dir/$2" "${@:3}"; }
 is_refused() { # GROUP NAME TEXT: and nothing is written

@@ -10,13 +10,6 @@ up() {
 		member "$name"
 	done
 }
-down() {
-	local name
-	for name in "$@"; do
-		kill -9 "${pid_of[$name]}"
-		wait "${pid_of[$name]}" 2>/dev/null || true
-	done
-}
 region_has() { on "$1" region status -o json | jq -e "$2"; } # MEMBER CONDITION
 says() { [[ $("${@:2}" 2>&1) == *"$1"* ]]; }                 # TEXT COMMAND...
 
@@ -31,7 +24,7 @@ on a region token | on z --timeout 30s region follow - --wait
 
 mapfile -t away < <(on a shard status -o json | jq -r '.groups[] | select(.group == 1) | .voters[:2][]')
 mapfile -t rest < <(printf '%s\n' a b c d e | grep -vx -e "${away[0]}" -e "${away[1]}")
-down "${away[@]}"
+crash "${away[@]}"
 
 echo "-- both clusters name the group that has not heard of the fence"
 open="group 1 of the demoted cluster may still take writes"
@@ -44,7 +37,7 @@ until_true 20 says "$open" on "${rest[0]}" --timeout 1s region demote
 until_true 20 says "$open" on "${rest[0]}" doctor
 
 echo "-- its voters take no write before they have heard group 0"
-down "${rest[@]}"
+crash "${rest[@]}"
 up "${away[@]}"
 until_true 30 says "may have become the primary" on "${away[0]}" --timeout 2s kv put /s/x old
 

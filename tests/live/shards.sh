@@ -224,7 +224,7 @@ for name in n1 n2; do
 	pids+=($!)
 done
 until_true 10 test -s "$dir/written.n1"
-end n5
+crash n5
 until_true 30 holds '.settled and all(.groups[1:][].voters; length == 3 and (index("n5") | not))'
 for name in n1 n2; do until_true 30 on "$name" kv ls --consistent /acct --limit 1; done
 touch "$dir/stop"
@@ -253,7 +253,7 @@ check 'all(.groups[1:][].voters; sort == ["n1", "n2", "n4"])'
 
 echo "-- a restart of all members keeps everything"
 before=$(shards -c .rules)
-end n1 n2 n3 n4
+crash n1 n2 n3 n4
 start n1 n2 n4
 until_true 30 b shard status --wait
 until_true 30 b kv ls --consistent /acct --limit 1

@@ -22,9 +22,6 @@ host_unit() {
 	printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h$i/units/web.service"
 }
 host_ready() { :; } # it opens no socket: what it says is in its log
-last() { # NAME: where the last word of any host has it
-	cat "$dir"/h?.log | grep "^$1:" | tail -n 1
-}
 is_said() { cat "$dir"/h?.log | grep -q "$1"; }
 runs() { # UNIT: on how many hosts
 	local i count=0

@@ -6,7 +6,6 @@
 #                             Ends the test as skipped if that cannot be had here.
 # link_set SETTING...         rtt=80 loss=0.1 rate=100; prints the counts of bytes and of drops
 # link_cut, link_heal         the regions cannot reach each other; they can again
-# host_cut HOST, host_mend HOST
 # ip_of HOST                  prints its address
 # in_host HOST COMMAND...     runs the command there
 # regions_found HOST...       as "found": one cluster, whose voters are named as their hosts
@@ -73,8 +72,6 @@ regions_up() {
 link_set() { "$LINK" set "$dir/link.sock" "$@"; }
 link_cut() { link_set cut=3 >/dev/null; }
 link_heal() { link_set cut=0 >/dev/null; }
-host_cut() { ip -n "$regions${1:0:1}" link set "p${1:1}" nomaster; }
-host_mend() { ip -n "$regions${1:0:1}" link set "p${1:1}" master br0; }
 
 regions_found() {
 	local name members=()

@@ -9,10 +9,6 @@ up() {
 		member "$name"
 	done
 }
-halt() {
-	for name; do kill "${pid_of[$name]}"; done
-	for name; do wait "${pid_of[$name]}"; done
-}
 give() { "$BLIXARD" cluster set-addresses --data-dir "$dir/$1" "${@:2}"; }
 lists() { status_is "$1" 'members | map("\(.name)=\(.address)") | join(" ")' "$2"; }
 
@@ -26,7 +22,7 @@ new=("a=${at[b]}" "b=127.0.0.1:$(port)" "c=127.0.0.1:$(port)")
 
 echo "-- only a stopped member takes them, and only a list that can work"
 expect 5 "another process runs a member" give a "${new[@]}"
-halt a b c
+stop a b c
 expect 2 "not in the list" give a "${new[@]:1}"
 expect 2 "given twice" give a "${new[@]}" "d=${at[b]}"
 expect 2 "one host" give a a=0.0.0.0:7400
@@ -44,7 +40,7 @@ for name in a b c; do
 done
 
 echo "-- the addresses outlast a restart without the file"
-halt a b c
+stop a b c
 up a b c
 until_true 30 on b kv put /k 3
 lists b "${new[*]}" || fail "the addresses have changed again"
