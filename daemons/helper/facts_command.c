@@ -5,7 +5,6 @@
  */
 #include "facts.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

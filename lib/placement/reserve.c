@@ -10,7 +10,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static int add(struct blx__txn *txn, uint8_t kind, const struct blx__key *key, uint64_t revision)

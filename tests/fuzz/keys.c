@@ -5,7 +5,6 @@
  */
 #include "cluster/net/keyring_file.h"
 #include "cluster/offline/bundle.h"
-#include "core/base/codec.h"
 #include "targets.h"
 
 #include <stdio.h>

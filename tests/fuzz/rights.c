@@ -12,7 +12,6 @@
 #include "store/machine/access/rights.h"
 
 #include <jansson.h>
-#include <stdio.h>
 #include <string.h>
 
 #define RULES_MAX 8

@@ -5,7 +5,6 @@
  */
 #include "../../daemons/helper/script.h"
 
-#include "core/base/codec.h"
 #include "core/base/mem.h"
 #include "targets.h"
 

@@ -3,10 +3,8 @@
 #include "cluster_impl.h"
 
 #include "migration/scheduler/halt.h"
-#include "store/machine/command.h"
 #include "store/machine/region/region.h"
 #include "store/machine/shard/cargo.h"
-#include "store/machine/shard/ledger_command.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 #include "rig.h"
 
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 
 #define ALL     BLX_TESTCLUSTER_ALL

@@ -5,7 +5,6 @@
 #include "client/api/region_pair.h"
 #include "client/handle/client.h"
 #include "core/base/fresh.h"
-#include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/machine/region/region.h"
 #include "store/request/op.h"

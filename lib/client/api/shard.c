@@ -4,7 +4,6 @@
 
 #include "client/api/read.h"
 #include "client/handle/root.h"
-#include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/request/locate.h"
 #include "store/request/op.h"

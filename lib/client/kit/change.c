@@ -10,7 +10,6 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
-#include "store/record/structs.h"
 
 #include <blixard/store.h>
 #include <stdio.h>

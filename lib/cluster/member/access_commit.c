@@ -6,7 +6,6 @@
 #include "cluster/net/clients.h"
 #include "cluster/shard/errand.h"
 #include "core/base/format.h"
-#include "core/base/time.h"
 
 static void on_written(const struct blx__response *response, void *data, uint64_t retry_ns)
 {

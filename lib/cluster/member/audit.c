@@ -2,7 +2,6 @@
 #include "cluster/member/audit.h"
 
 #include "cluster/group/group.h"
-#include "cluster/net/identity.h"
 #include "core/base/log_event.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"

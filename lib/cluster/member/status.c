@@ -2,7 +2,6 @@
 /* The member's status: the answer to BLX__OP_STATUS. */
 #include "cluster/group/stats.h"
 #include "cluster/member/impl.h"
-#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "cluster/group/version.h"

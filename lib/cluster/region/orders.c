@@ -3,7 +3,6 @@
 
 #include "cluster/region/fence.h"
 #include "cluster/region/propose.h"
-#include "cluster/shard/read/fan.h"
 #include "cluster/shard/replica.h"
 #include "core/base/assert.h"
 

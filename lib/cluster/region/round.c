@@ -3,7 +3,6 @@
 
 #include "cluster/region/pack.h"
 #include "cluster/shard/errand.h"
-#include "cluster/shard/read/fan.h"
 #include "cluster/shard/replica.h"
 #include "core/base/mem.h"
 

@@ -8,7 +8,6 @@
 #include "cluster/shard/status_text.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
-#include "store/machine/access/rights.h"
 #include "store/request/locate.h"
 
 #include <stdio.h>

@@ -5,7 +5,6 @@
 #include "core/base/clock.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
-#include "core/os/files.h"
 #include "core/os/thread.h"
 #include "core/os/tls/crypto.h"
 #include "core/os/uv_impl.h"

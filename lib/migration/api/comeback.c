@@ -6,7 +6,6 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "core/base/texts.h"
 #include "store/kv/json.h"
 
 #include <blixard/service.h>

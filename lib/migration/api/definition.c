@@ -9,7 +9,6 @@
 #include "store/kv/json.h"
 #include "store/record/definition.h"
 #include "store/record/fields.h"
-#include "store/record/ready.h"
 
 #include <blixard/service.h>
 #include <stdbool.h>

@@ -5,7 +5,6 @@
 #include "client/kit/change.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "store/kv/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>

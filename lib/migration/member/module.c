@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "migration/member/module.h"
 
-#include "core/base/list.h"
 #include "core/base/mem.h"
 #include "migration/host/measures.h"
 #include "migration/member/host.h"

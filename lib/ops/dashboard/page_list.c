@@ -4,7 +4,6 @@
 #include "core/base/error.h"
 #include "ops/dashboard/page_kind.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 

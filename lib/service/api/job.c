@@ -6,9 +6,7 @@
 #include "client/kit/change.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "store/record/value.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define TRIES_MAX 64

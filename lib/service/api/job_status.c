@@ -9,7 +9,6 @@
 #include "core/base/opts.h"
 #include "store/kv/json.h"
 #include "store/record/rule.h"
-#include "store/record/value.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 
 #include "cluster/group/group.h"
 #include "core/base/mem.h"
-#include "migration/host/driver.h"
 #include "service/host/release.h"
 #include "store/request/op.h"
 #include "systemd/units/drivers.h"

@@ -3,7 +3,6 @@
 
 #include "core/base/groups.h"
 #include "core/base/mem.h"
-#include "store/kv/path.h"
 #include "store/record/fields.h"
 #include "store/record/structs.h"
 

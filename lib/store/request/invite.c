@@ -6,7 +6,6 @@
 #include "core/base/buf.h"
 #include "core/base/codec.h"
 #include "core/base/crc32c.h"
-#include "core/base/error.h"
 #include "core/base/redact.h"
 
 #include <blixard/text.h>

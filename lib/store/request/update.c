@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/request/update.h"
 
-#include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "store/request/invite.h"
 

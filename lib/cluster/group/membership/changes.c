@@ -2,7 +2,6 @@
 #include "cluster/group/membership/changes.h"
 
 #include "core/base/assert.h"
-#include "core/base/log.h"
 #include "cluster/raft/guard_member.h"
 #include "cluster/group/distance.h"
 #include "cluster/group/impl.h"

@@ -6,7 +6,6 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "migration/scheduler/migrate.h"
-#include "store/kv/path.h"
 #include "store/record/copy.h"
 #include "store/record/fields.h"
 #include "store/record/unit_of.h"

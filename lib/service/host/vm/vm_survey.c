@@ -10,7 +10,6 @@
 #include "store/record/unit_report.h"
 #include "store/record/vm_storage.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* The least time between two inspections. A unit may be active before its runner has created the

@@ -3,7 +3,6 @@
 #include "one_fixture.h"
 #include "support/test.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static blx_error error = BLX_ERROR_INIT;

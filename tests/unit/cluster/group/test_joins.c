@@ -9,12 +9,9 @@
 
 #include "unit/store/machine/entries.h"
 #include "cluster/group/impl.h"
-#include "cluster/group/membership/join_step.h"
 #include "cluster/group/membership/tokens.h"
 #include "cluster/group/own_write.h"
 #include "store/record/fields.h"
-#include "store/record/replace.h"
-#include "store/request/invite.h"
 #include "store/request/join.h"
 
 #include <stdio.h>

@@ -2,7 +2,6 @@
 #include "support/test.h"
 
 #include "cluster/offline/fold.h"
-#include "core/base/mem.h"
 #include "store/machine/keeps.h"
 #include "store/machine/shard/ledger.h"
 #include "support/txns.h"

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/raft/libraft.h"
 #include "support/test.h"
 
-#include "core/base/mem.h"
-#include "cluster/raft/libraft.h"
 #include "support/dirs.h"
 #include "store/machine/command.h"
 #include "store/machine/machine.h"

@@ -2,9 +2,7 @@
 /* What each operation needs, on a member whose machine has access rules. */
 #include "cluster/serve/permit.h"
 
-#include "core/base/mem.h"
 #include "cluster/group/impl.h"
-#include "store/record/lease_record.h"
 #include "store/request/op.h"
 #include "store/request/update.h"
 #include "store/kv/path.h"

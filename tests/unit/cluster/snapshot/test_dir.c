@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "support/test.h"
 
-#include "core/base/mem.h"
 #include "cluster/snapshot/dir.h"
 #include "support/scratch.h"
 

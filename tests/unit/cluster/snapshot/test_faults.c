@@ -6,7 +6,6 @@
 
 #include "images.h"
 #include "saved.h"
-#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <signal.h>

@@ -3,7 +3,6 @@
 
 #include "images.h"
 #include "saved.h"
-#include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "cluster/snapshot/manifest.h"
 #include "cluster/snapshot/pieces.h"

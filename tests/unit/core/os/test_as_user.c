@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* As root it is another user that is become; as anybody else it is this one. */
 #include "core/base/clock.h"
-#include "core/base/mem.h"
 #include "core/os/as_user.h"
 #include "core/os/text_file.h"
 #include "support/scratch.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/tls/tls_files.h"
 
-#include "core/base/mem.h"
 #include "core/os/private_file.h"
 #include "core/os/stream.h"
 #include "core/os/tls/keys.h"

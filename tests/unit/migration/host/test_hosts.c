@@ -4,8 +4,6 @@
 
 #include "core/base/buf.h"
 #include "feed.h"
-#include "store/machine/shard/ledger_command.h"
-#include "store/machine/machine.h"
 #include "store/machine/region/region.h"
 #include "cluster/group/impl.h"
 #include "support/test.h"

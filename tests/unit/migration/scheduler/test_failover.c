@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is told before a node is given up is what is done then, in random clusters. */
-#include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "migration/scheduler/deciders.h"
-#include "placement/order.h"
 #include "store/record/fields.h"
-#include "store/record/replace.h"
 #include "support/test.h"
 #include "support/txns.h"
 

@@ -3,7 +3,6 @@
 #include "core/base/mem.h"
 #include "migration/scheduler/health.h"
 #include "store/record/fields.h"
-#include "store/kv/path.h"
 #include "support/test.h"
 #include "support/txns.h"
 

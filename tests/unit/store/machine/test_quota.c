@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/machine/quota.h"
 
 #include "core/base/rng.h"
 #include "entries.h"

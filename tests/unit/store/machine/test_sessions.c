@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/machine/session/callers.h"
 
-#include "core/base/codec.h"
 #include "core/base/rng.h"
 #include "entries.h"
 #include "store/machine/session/caller.h"
 #include "support/seed.h"
 #include "support/test.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

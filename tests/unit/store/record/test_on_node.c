@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may run services on a node, and who may write its record. */
-#include "store/kv/path.h"
-#include "store/kv/txn.h"
 #include "store/record/on_node.h"
 #include "store/record/unit_of.h"
 #include "support/test.h"
 #include "support/txns.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static struct blx__tree *tree;

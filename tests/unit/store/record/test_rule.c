@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may write the reports of hosts on their units, and the waiver of a service. */
-#include "store/kv/path.h"
 #include "core/base/mem.h"
 #include "store/record/added.h"
 #include "store/record/by_agent.h"

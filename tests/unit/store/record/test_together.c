@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is put against what is there: a tree that transactions make, and one that is checked. */
-#include "store/kv/path.h"
 #include "store/kv/txn.h"
 #include "store/record/start_order.h"
 #include "store/record/together.h"
@@ -8,7 +7,6 @@
 #include "support/txns.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define LEASE_MIN_NS UINT64_C(600000000)
