@@ -55,7 +55,7 @@ on "$listener" --timeout 20s kv put /plain 2 >/dev/null
 stop "${left[@]}"
 
 echo "-- wrong arguments"
-expect 2 "must be the number of a group" recover one "$of_values"
+expect 2 '--group "one": must be a number' recover one "$of_values"
 expect 2 "takes no --from" recover 1 "$of_values" --from "$dir/a"
 
 echo "-- a member that is no voter, and a group with services"
