@@ -6,27 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Opens what a crash left; the power may fail again meanwhile. */
-static void recover(struct world *world, struct blx__rng *rng, uint64_t seed)
-{
-	for (;;) {
-		blx_error error = BLX_ERROR_INIT;
-		int rv;
-
-		fake_crash(&world->fake, rng);
-		if (blx__rng_below(rng, 4) == 0) {
-			world->fake.crash_at = world->fake.ops + 1 + blx__rng_below(rng, 6);
-		}
-		rv = world_open(world, false, &error);
-		if (rv == 0) {
-			break;
-		}
-		cr_assert(world->fake.crashed, "seed %llu: %s", (unsigned long long)seed,
-			error.message);
-	}
-	world_check(world);
-}
-
 static void work(struct world *world, struct blx__rng *rng, unsigned requests)
 {
 	unsigned i;
@@ -60,7 +39,7 @@ static void lives(uint64_t seed, unsigned count)
 			world->fake.crashed = true; /* with requests under way */
 		}
 		world_close(world);
-		recover(world, &rng, seed);
+		world_recover(world, &rng, seed);
 	}
 	world->fake.crash_at = 0;
 	world_close(world);
@@ -97,7 +76,7 @@ Test(crash, at_each_call_of_one_run)
 		fake_run(&world->fake);
 		crashed = world->fake.crashed;
 		world_close(world);
-		recover(world, &rng, k);
+		world_recover(world, &rng, k);
 		world_close(world);
 		world_finish(world);
 		free(world);

@@ -342,24 +342,6 @@ static void work(struct blx__rng *rng, unsigned requests)
 	}
 }
 
-static void recover(struct blx__rng *rng, uint64_t seed)
-{
-	for (;;) {
-		blx_error error = BLX_ERROR_INIT;
-
-		fake_crash(&world->fake, rng);
-		if (blx__rng_below(rng, 4) == 0) {
-			world->fake.crash_at = world->fake.ops + 1 + blx__rng_below(rng, 6);
-		}
-		if (world_open(world, false, &error) == 0) {
-			break;
-		}
-		cr_assert(world->fake.crashed, "seed %llu: %s", (unsigned long long)seed,
-			error.message);
-	}
-	world_check(world);
-}
-
 Test(space, a_crash_at_any_call_on_a_disk_that_fills_and_empties_loses_nothing)
 {
 	uint64_t first = world_seed() != 0 ? world_seed() : 1;
@@ -381,7 +363,7 @@ Test(space, a_crash_at_any_call_on_a_disk_that_fills_and_empties_loses_nothing)
 				(unsigned long long)seed, world->fatal);
 			world->fake.crashed = true;
 			world_close(world);
-			recover(&rng, seed);
+			world_recover(world, &rng, seed);
 			world->fatals = 0;
 		}
 		fulls += world->fulls;

@@ -446,3 +446,23 @@ struct blx__wal_stats world_stats(const struct world *world)
 	blx__wal_stats_get(world->wal, &stats);
 	return stats;
 }
+
+void world_recover(struct world *world, struct blx__rng *rng, uint64_t seed)
+{
+	for (;;) {
+		blx_error error = BLX_ERROR_INIT;
+		int rv;
+
+		fake_crash(&world->fake, rng);
+		if (blx__rng_below(rng, 4) == 0) {
+			world->fake.crash_at = world->fake.ops + 1 + blx__rng_below(rng, 6);
+		}
+		rv = world_open(world, false, &error);
+		if (rv == 0) {
+			break;
+		}
+		cr_assert(world->fake.crashed, "seed %llu: %s", (unsigned long long)seed,
+			error.message);
+	}
+	world_check(world);
+}

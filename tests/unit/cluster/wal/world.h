@@ -102,4 +102,7 @@ void world_check_reads(const struct world *world);
 struct blx__wal_stats world_stats(const struct world *world);
 uint64_t world_seed(void);
 
+/* Opens what a crash left; the power may fail again meanwhile. */
+void world_recover(struct world *world, struct blx__rng *rng, uint64_t seed);
+
 #endif
