@@ -110,7 +110,7 @@ int blx__error_enter(blx_error *error)
 			"blx_error.size is %zu, but this library expects %zu: use BLX_ERROR_INIT",
 			error->size, sizeof *error);
 	}
-	blx__error_clear(error);
+	*error = (blx_error)BLX_ERROR_INIT;
 	return 0;
 }
 
