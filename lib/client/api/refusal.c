@@ -1,16 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/api/refusal.h"
 
-#include "client/api/write.h"
 #include "store/record/label.h"
+#include "store/request/request.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* The codes by which the rules for records and the access rules refuse. */
 static bool is_code_of_rule(int code)
 {
 	return code == BLX_EINVAL || code == BLX_EPERM || code == BLX_ECONFLICT ||
 	       code == BLX_EVERSION;
+}
+
+bool blx__is_of_rule(const struct blx__response *response)
+{
+	const char *plain = blx_strerror(response->code);
+
+	return response->message_len > 0 &&
+	       (response->message_len != strlen(plain) ||
+		       memcmp(response->message, plain, response->message_len) != 0);
 }
 
 void blx__refusal_reword(blx_error *error, const char *path, const char *reason, size_t len)

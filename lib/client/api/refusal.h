@@ -8,7 +8,14 @@
 #define BLX_API_REFUSAL_H
 
 #include <blixard/error.h>
+#include <stdbool.h>
 #include <stddef.h>
+
+struct blx__response;
+
+/* Returns whether the write was refused for another reason than its own guard. The message
+ * then names the reason. */
+bool blx__is_of_rule(const struct blx__response *response);
 
 /* Drops the operation from the message of a write to an object, or of a transaction (path NULL).
  * The member's reason, of len bytes, stands alone if a rule has worded it. Otherwise it

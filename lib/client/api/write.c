@@ -279,15 +279,6 @@ static void fill_ask(struct write *write, struct blx__ask *ask)
 
 /* ---- interpreting the reply ------------------------------------------------------ */
 
-bool blx__is_of_rule(const struct blx__response *response)
-{
-	const char *plain = blx_strerror(response->code);
-
-	return response->message_len > 0 &&
-	       (response->message_len != strlen(plain) ||
-		       memcmp(response->message, plain, response->message_len) != 0);
-}
-
 static int verdict_conflict(
 	enum blx__line_kind kind, const char *path, uint64_t revision, blx_error *error)
 {

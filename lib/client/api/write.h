@@ -38,8 +38,4 @@ int blx__line_write(blx_client *client, const struct blx__line *line, const blx_
 int blx__line_start(blx_client *client, const struct blx__line *line, const blx_write_opts *opts,
 	blx_write_cb cb, void *data, blx_op **ret_op, blx_error *error);
 
-/* Returns whether the write was refused for another reason than its own guard. The message
- * then names the reason. */
-bool blx__is_of_rule(const struct blx__response *response);
-
 #endif
