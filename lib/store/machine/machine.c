@@ -74,7 +74,7 @@ void blx__machine_set_group(struct blx__machine *machine, unsigned group)
 
 /* ---- applying --------------------------------------------------------------------- */
 
-int blx__machine_apply_ledger(struct blx__machine *machine, const struct blx__command *outer,
+static int ledger_apply(struct blx__machine *machine, const struct blx__command *outer,
 	struct blx__reply *ret_reply)
 {
 	struct blx__ledger_command command;
@@ -155,7 +155,8 @@ int blx__machine_apply(struct blx__machine *machine, uint64_t index, uint64_t te
 		rv = blx__machine_note_leader(machine, leader_of(&entry.header, term));
 	}
 	while (rv == 0 && machine->parsed.count > 0) {
-		rv = blx__machine_apply_parsed(machine, &entry, &position, cb, cb_data);
+		rv = blx__machine_apply_parsed(
+			machine, &entry, &position, ledger_apply, cb, cb_data);
 		rv = rv != 0 ? rv : blx__parsed_next(&machine->parsed);
 	}
 	machine->subjects = NULL;

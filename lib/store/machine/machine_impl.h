@@ -96,14 +96,14 @@ static inline struct blx__callers_now blx__machine_now(const struct blx__machine
 		.subject = machine->subjects->number};
 }
 
+/* Applies a command of the ledger. Applying thread, under the lock. BLX_ENOMEM. */
+typedef int blx__ledger_apply(struct blx__machine *machine, const struct blx__command *outer,
+	struct blx__reply *ret_reply);
+
 /* In machine_txn.c. Applies the commands that were parsed. The subjects and the position move on
  * with them. Applying thread; takes the lock. BLX_ENOMEM. */
 int blx__machine_apply_parsed(struct blx__machine *machine, struct blx__entry *entry,
-	uint32_t *position, blx__reply_cb cb, void *cb_data);
-
-/* In machine.c. Applies a command of the ledger. Applying thread, under the lock. BLX_ENOMEM. */
-int blx__machine_apply_ledger(struct blx__machine *machine, const struct blx__command *outer,
-	struct blx__reply *ret_reply);
+	uint32_t *position, blx__ledger_apply *ledger_apply, blx__reply_cb cb, void *cb_data);
 
 /* The functions of the next six files run on the applying thread, under the lock. */
 

@@ -469,7 +469,7 @@ int blx__machine_apply_write(struct blx__machine *machine, const struct blx__com
 }
 
 static int command_apply(struct blx__machine *machine, const struct blx__parsed_command *parsed,
-	uint32_t position, struct blx__reply *ret_reply)
+	uint32_t position, blx__ledger_apply *ledger_apply, struct blx__reply *ret_reply)
 {
 	const struct blx__command *command = &parsed->command;
 	bool is_new;
@@ -478,7 +478,7 @@ static int command_apply(struct blx__machine *machine, const struct blx__parsed_
 	blx__machine_lock(machine);
 	machine->position = position;
 	if (command->kind == BLX__COMMAND_LEDGER) {
-		rv = blx__machine_apply_ledger(machine, command, ret_reply);
+		rv = ledger_apply(machine, command, ret_reply);
 	} else if (command->session != 0) {
 		rv = blx__machine_apply_write(machine, command, &parsed->txn, ret_reply, &is_new);
 	} else {
@@ -490,7 +490,8 @@ static int command_apply(struct blx__machine *machine, const struct blx__parsed_
 }
 
 __attribute__((flatten)) int blx__machine_apply_parsed(struct blx__machine *machine,
-	struct blx__entry *entry, uint32_t *position, blx__reply_cb cb, void *cb_data)
+	struct blx__entry *entry, uint32_t *position, blx__ledger_apply *ledger_apply,
+	blx__reply_cb cb, void *cb_data)
 {
 	size_t i;
 
@@ -508,7 +509,7 @@ __attribute__((flatten)) int blx__machine_apply_parsed(struct blx__machine *mach
 		blx__subjects_next(&entry->subjects);
 		machine->subjects = &entry->subjects;
 		if (parsed->code == 0) {
-			rv = command_apply(machine, parsed, *position, &reply);
+			rv = command_apply(machine, parsed, *position, ledger_apply, &reply);
 		}
 		if (rv != 0) {
 			return rv;
