@@ -25,6 +25,21 @@ static void remember(json_t *said, const char *part)
 	}
 }
 
+/* Remembers "NOUN OBJECT" or "VERB OBJECT", as the library writes it. word may be NULL. */
+static void remember_object(json_t *said, const char *word, const char *object)
+{
+	static const char *const spelled[][2] = {
+		{"svc", "service"}, {"deploy", "deployment"}, {"vm", "VM"}, {"rm", "remove"}};
+	char part[128];
+
+	for (size_t i = 0; word != NULL && i < sizeof spelled / sizeof spelled[0]; i++) {
+		word = strcmp(word, spelled[i][0]) == 0 ? spelled[i][1] : word;
+	}
+	if (word != NULL && snprintf(part, sizeof part, "%s %s", word, object) < (int)sizeof part) {
+		remember(said, part);
+	}
+}
+
 /* A part in quotes equals the same part without them. */
 static bool was_said(const json_t *said, const char *part)
 {
@@ -56,10 +71,8 @@ static void print_where(const struct ctx *ctx, json_t *said)
 	remember(said, verb->name);
 	if (has_object(ctx)) {
 		remember(said, ctx->args.words[0]);
-		if (verb->name != NULL) { /* "VERB OBJECT", as the library writes it */
-			(void)snprintf(object, 128 + 1, "%s %s", verb->name, ctx->args.words[0]);
-			remember(said, strlen(object) < 128 ? object : NULL);
-		}
+		remember_object(said, verb->noun, ctx->args.words[0]);
+		remember_object(said, verb->name, ctx->args.words[0]);
 		(void)snprintf(object, sizeof object, " %s", ctx->args.words[0]);
 		blx__redact_tokens(object);
 		out_text(stderr, object);

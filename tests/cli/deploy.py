@@ -87,6 +87,16 @@ class Deploying(WithMember):
         self.assertIn("service twin: its unit",
                       self.apply("services: {twin: {unit: redis-server.service}}", code=5).err)
 
+    def test_refusals_name_the_object_once(self):
+        self.apply(SITE)
+        self.blixard("job", "define", "sum", "--calendar", "2199-01-01", "--", "/bin/true")
+        self.addCleanup(self.blixard, "job", "rm", "sum")
+        for words, code, text in (
+                ("deploy rm app", 5, "deploy rm app: conflict: it can only be removed while it is stopped; run"),
+                ("svc rm sum", 7, 'svc rm sum: permission denied: it belongs to a job: use "blixard job rm"'),
+                ("svc set db --after db", 2, "svc set: invalid argument: service db: ")):
+            self.assertIn(text, self.blixard(*words.split(), code=code).err)
+
     def test_why_finds_a_deployment_by_its_name(self):
         self.apply(SITE)
         self.assertEqual({change["path"] for change in self.json("why", "app")["changes"]}, {"/:deployments/app"})

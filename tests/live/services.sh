@@ -158,7 +158,8 @@ until_true 10 svc_runs "$asked" web "n[^${node#n}]"
 expect 0 "" host_on $asked node undrain "$node"
 
 echo "-- stopped, and forgotten"
-expect 5 "stop it first" host_on $asked svc rm web
+expect 5 "svc rm web: conflict: it is running, or its stop is not confirmed yet; stop it first" \
+	host_on $asked svc rm web
 expect 0 "" host_on $asked --timeout 20s svc stop web --wait
 for i in 1 2 3; do
 	[ "$(host_unit_is $i web.service)" != active ] || fail "it runs on n$i still"
