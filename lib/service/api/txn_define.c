@@ -174,9 +174,14 @@ static int define_service(struct change *change)
 		service->job_state = BLX__JOB_IDLE;
 	}
 	if (!blx__service_definition_take(change->name, from, change->exists, service)) {
-		return refuse(change, BLX_ECONFLICT,
-			"unit, manager and shared can only be changed while it is stopped; run "
-			"\"blixard svc stop --wait\" first");
+		return blx__error_set(change->error, BLX_ECONFLICT,
+			"%s %.64s: %s can only be changed while it is stopped; run "
+			"\"blixard svc stop --wait %.64s\" first",
+			change->noun, change->name,
+			strcmp(change->before.service.address, from->address) != 0
+				? "the address"
+				: "unit, manager and shared",
+			change->name);
 	}
 	if (from->wanted != BLX_SERVICE_UNKNOWN && from->wanted != service->wanted) {
 		blx__service_set_wanted(service, from->wanted);

@@ -7,6 +7,7 @@
 #include "support/quoted.h"
 #include "support/test.h"
 
+#include <blixard/definition.h>
 #include <blixard/region.h>
 #include <blixard/service.h>
 #include <blixard/txn.h>
@@ -131,6 +132,24 @@ static void refuses_another_unit(const char *name)
 	cr_assert_eq(define_as(name, "{\"shared\":true}"), BLX_ECONFLICT);
 	get(name);
 	cr_assert_str_eq(service.unit, "web.service");
+}
+
+Test(service, a_transaction_names_the_field_that_needs_a_stop, .init = begin, .fini = end)
+{
+	blx_define_opts opts = BLX_DEFINE_OPTS_INIT;
+	blx_txn *txn;
+
+	opts.stored = "{\"state\":\"Running\",\"node\":\"a\",\"owner\":\"a\","
+		      "\"unit\":\"web.service\"}";
+	cr_assert_eq(blx_txn_create(&txn), 0);
+	(void)blx_txn_define(txn, BLX_RECORD_SERVICE, "web", "{\"address\":\"10.0.0.5/24\"}", &opts,
+		NULL, &one.error);
+	says(BLX_ECONFLICT, "service web: the address can only be changed while it is stopped; "
+			    "run \"blixard svc stop --wait web\" first");
+	(void)blx_txn_define(
+		txn, BLX_RECORD_SERVICE, "web", "{\"shared\":true}", &opts, NULL, &one.error);
+	says(BLX_ECONFLICT, "service web: unit, manager and shared can only be changed");
+	blx_txn_free(txn);
 }
 
 static void goes_its_way(void)
