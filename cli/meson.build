@@ -26,7 +26,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'bench/bench.c', 'cluster/cluste
   'watch/watch.c', 'watch/why.c')
 
 cli_table = custom_target('verb-table', output: 'verb_table.c', capture: true,
-  command: [python3, command_reader], depend_files: command_sources)
+  command: [python3, command_reader], depend_files: [command_sources, cli_verbs])
 
 blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_table,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),

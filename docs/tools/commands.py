@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads the verbs of the command from docs/commands. The README there has the format.
 
-As a program, it prints their table (cli/frame/verb.h) as C.
+As a program, it prints their table (cli/frame/verb.h) as C. A mistake ends it with the file and
+the line.
 """
 from __future__ import annotations
 
@@ -9,12 +10,17 @@ import dataclasses
 import json
 import pathlib
 import re
+from typing import NoReturn
 
-FOLDER = pathlib.Path(__file__).resolve().parents[1] / "commands"
-VERB = re.compile(r"^### `(?P<usage>.+)`(?: \(at most (?P<max>\d+) arguments\))?\n"
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FOLDER = ROOT / "docs/commands"
+VERB = re.compile(r"^### `(?P<usage>[a-z].*)`(?: \(at most (?P<max>\d+) arguments\))?\n"
                   r"(?P<help>(?:> .*\n)+)(?P<options>(?:- .*\n)*)", re.M)
 OPTION = re.compile(r"- `(?P<spelling>(?:-(?P<letter>\w), )?--(?P<name>[a-z-]+)(?: (?P<arg>.+?))?)`"
                     r"(?:: (?P<text>.+))?")
+SET = re.compile(r"^## (?P<title>.+)\n\n(?P<options>(?:- .*\n)+)", re.M)
+# A block of code, or a line that looks like a part of a verb.
+STRAY = re.compile(r"^```(?s:.*?)^```|^(?P<line> *(?:#+ *`|>|[-*+] *(?:`?-|the options )))", re.M)
 
 
 @dataclasses.dataclass
@@ -37,6 +43,7 @@ class Verb:
     summary: str
     notes: str
     options: list[Option]
+    place: str  # "FILE:LINE"
 
 
 @dataclasses.dataclass
@@ -47,56 +54,126 @@ class Page:
     see_also: list[str]
 
 
+class Source:
+    """The text of a file, without a byte order mark, carriage returns and trailing blanks."""
+
+    def __init__(self, path: pathlib.Path) -> None:
+        self.name = path.relative_to(ROOT)
+        lines = path.read_text("utf-8-sig").splitlines()
+        self.text = "".join(line.rstrip() + "\n" for line in lines)
+
+    def place(self, at: int) -> str:
+        line = self.text.count("\n", 0, at) + 1
+        return f"{self.name}:{line}"
+
+    def fail(self, at: int, cause: str) -> NoReturn:
+        raise SystemExit(f"{self.place(at)}: {cause}")
+
+    def prose(self, start: int, end: int) -> str:
+        for match in STRAY.finditer(self.text, start, end):
+            if match["line"]:
+                self.fail(match.start(), 'this line belongs to no verb. A verb is "### `USAGE`", '
+                          'then "> summary", then its options, without empty lines between them')
+        return self.text[start:end]
+
+
 class Reader:
     """Knows the options that a list can refer to."""
 
-    def __init__(self, readme: pathlib.Path) -> None:
+    def __init__(self, readme: Source) -> None:
         self.named: dict[str, Option] = {}
         self.lists: dict[str, list[Option]] = {}
-        for title, items in re.findall(r"(?m)^## (.+)\n\n((?:- .*\n)+)", readme.read_text("utf-8")):
-            self.lists[f"the {title.lower()}"] = self.options(items)
+        end = 0
+        for match in SET.finditer(readme.text):
+            readme.prose(end, match.start())
+            self.lists[f"the {match['title'].lower()}"] = self.options(readme, match)
+            end = match.end()
+        readme.prose(end, len(readme.text))
 
-    def options(self, items: str) -> list[Option]:
-        found = []
-        for item in items.splitlines():
-            match = OPTION.fullmatch(item)
-            if match and match["text"]:
-                self.named[match["name"]] = Option(**match.groupdict())
-            try:
-                found += [self.named[match["name"]]] if match else self.lists[item[2:]]
-            except KeyError:
-                raise SystemExit(f'docs/commands: "{item}" names no known option') from None
+    def item(self, source: Source, at: int, item: str) -> list[Option]:
+        if item.startswith("- the "):
+            if item[2:] not in self.lists:
+                source.fail(at, f"{item[2:]} are not declared before this line")
+            return self.lists[item[2:]]
+        match = OPTION.fullmatch(item)
+        if not match:
+            source.fail(at, 'an option is written as "- `-x, --name ARGUMENT`: text"')
+        name = match["name"]
+        if match["text"]:
+            self.named[name] = Option(**match.groupdict())
+        elif name not in self.named:
+            source.fail(at, f"--{name} has no text, and is no shared or previous option")
+        elif match["spelling"] != f"--{name}":
+            source.fail(at, f"an option without a text is only its name: `--{name}`")
+        return [self.named[name]]
+
+    def options(self, source: Source, match: re.Match[str]) -> list[Option]:
+        found: list[Option] = []
+        at = match.start("options")
+        for item in match["options"].splitlines():
+            for option in self.item(source, at, item):
+                if any(option.name == other.name for other in found):
+                    source.fail(at, f"the list has --{option.name} twice")
+                if option.letter and any(option.letter == other.letter for other in found):
+                    source.fail(at, f"the list has -{option.letter} twice")
+                found.append(option)
+            at += len(item) + 1
+        if source.text[at:at + 1] not in ("", "\n"):
+            source.fail(at, 'expected an option or an empty line. An option is one line after "- "')
         return found
 
-    def verb(self, match: re.Match[str]) -> Verb:
+    def verb(self, source: Source, match: re.Match[str]) -> Verb:
         """The title of "debug trace put PATH" is "debug trace"; that of "lock NAME" is "lock"."""
         title, words = re.findall(r"^([a-z]+(?: [a-z-]+(?!\S))?) ?(.*)", match["usage"])[0]
         summary, _, notes = re.sub(r"(?m)^> ", "", match["help"]).partition("\n")
         required = re.sub(r"\[.*| \.\.\.", "", words).split()
         most = None if re.search(r"[ \[]\.\.\.", words) else len(words.split())
-        options = self.options(match["options"])
+        if f"the options of `{title}`" in self.lists:
+            source.fail(match.start(), f'"{title}" is declared twice')
+        options = self.options(source, match)
         self.lists[f"the options of `{title}`"] = [
             dataclasses.replace(option, like=title) for option in options]
         return Verb(match["usage"], title, words, len(required),
-                    int(match["max"]) if match["max"] else most, summary, notes, options)
+                    int(match["max"]) if match["max"] else most, summary, notes, options,
+                    source.place(match.start()))
 
-    def page(self, path: pathlib.Path) -> Page:
-        heading, _, text = path.read_text("utf-8").partition("\n\n")
-        name, _, summary = heading.removeprefix("# ").partition(": ")
-        text, _, see_also = text.partition("\nSee also ")
+    def page(self, source: Source) -> Page:
+        heading = re.match(r"# (blixard-[a-z-]+): (.+)\n\n", source.text)
+        if not heading:
+            source.fail(0, 'a page begins with "# blixard-NOUN: summary" and an empty line')
+        text, _, see_also = source.text.partition("\nSee also ")
+        if "\n\n" in see_also.strip():
+            source.fail(len(text) + 1, '"See also" must be the last paragraph')
         self.named = {option.name: option for option in self.lists["the shared options"]}
         parts: list[str | Verb] = []
-        end = 0
+        end = heading.end()
         for match in VERB.finditer(text):
-            parts += [text[end:match.start()], self.verb(match)]
+            parts += [source.prose(end, match.start()), self.verb(source, match)]
             end = match.end()
-        return Page(name, summary, [*parts, text[end:]], re.findall(r"`\S+`\(\w+\)", see_also))
+        return Page(heading[1], heading[2], [*parts, source.prose(end, len(text))],
+                    re.findall(r"`\S+`\(\w+\)", see_also))
 
 
 def read() -> list[Page]:
-    reader = Reader(FOLDER / "README.md")
+    reader = Reader(Source(FOLDER / "README.md"))
     names = re.findall(r"'([a-z-]+\.md)'", (FOLDER / "meson.build").read_text("utf-8"))
-    return [reader.page(FOLDER / name) for name in names]
+    for path in sorted(FOLDER.glob("[a-z]*.md")):
+        if path.name not in names:
+            Source(path).fail(0, "meson.build does not list this page")
+    return [reader.page(Source(FOLDER / name)) for name in names]
+
+
+def check_functions(verbs: dict[str, Verb]) -> None:
+    """The linker would report a verb without code, but not code without a verb."""
+    defined = set()
+    for source in map(Source, sorted(ROOT.glob("cli/**/[a-z]*.c"))):
+        for match in re.finditer(r"(?m)^VERB(?:_BY|_CALLS)?\(\s*(\w+)", source.text):
+            if match[1] not in verbs:
+                source.fail(match.start(), f"no page in docs/commands has the verb {match[1]}")
+            defined.add(match[1])
+    for name, verb in verbs.items():
+        if name not in defined:
+            raise SystemExit(f'{verb.place}: "{verb.title}" has no VERB({name}, ...) in cli/')
 
 
 def in_c(*values: str | int | None) -> str:
@@ -106,6 +183,7 @@ def in_c(*values: str | int | None) -> str:
 def print_table(pages: list[Page]) -> None:
     verbs = {re.sub("[ -]", "_", part.title): part
              for page in pages for part in page.parts if isinstance(part, Verb)}
+    check_functions(verbs)
     print('/* Made by docs/tools/commands.py. Do not edit. */\n#include "verb.h"')
     for name, verb in verbs.items():
         noun, _, word = verb.title.partition(" ")
