@@ -70,10 +70,14 @@ def check_page(work, prefix, libdir):
     for name in ("client.c", "consumer.c"):
         shutil.copy(root / "tests/consumer" / name, work)
     script = blocks(page, "sh") + "cc -o member consumer.c $(pkg-config --cflags --libs libblixard)"
+    # The page says that the last command also links libblixard-migration.
+    last = re.findall(r"(?ms)^cc -static -o static-member .*", blocks(page, "sh"))[0]
+    script += "\n" + last.replace("-store", "-migration").replace("-member", "-migration")
     run("bash", "-ec", script, cwd=work, PKG_CONFIG_PATH=str(libdir / "pkgconfig"))
     assert "libblixard.so.0" in loaded(work / "build/program")
     assert "libblixard" not in loaded(work / "mostly-static")
     assert loaded(work / "static-client") == loaded(work / "static-member") == ""
+    assert loaded(work / "static-migration") == ""
 
     def store(name, address):
         shutil.rmtree(data, ignore_errors=True)
