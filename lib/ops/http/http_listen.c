@@ -61,7 +61,7 @@ static int listen_unix(const char *path, const char **ret_why)
 	remove_stale(&address);
 	fd = listen_at((const struct sockaddr *)&address, sizeof address, ret_why);
 	if (fd >= 0) { /* as at a port, tokens decide */
-		(void)fchmodat(AT_FDCWD, path, 0666, AT_SYMLINK_NOFOLLOW);
+		(void)!fchmodat(AT_FDCWD, path, 0666, AT_SYMLINK_NOFOLLOW);
 	}
 	return fd;
 }
