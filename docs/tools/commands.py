@@ -118,7 +118,7 @@ class Reader:
                     source.fail(at, f"the list has -{option.letter} twice")
                 found.append(option)
             at += len(item) + 1
-        if source.text[at:at + 1] not in ("", "\n"):
+        if source.text[at:at + 1] not in ("", "\n", "#"):
             source.fail(at, 'expected an option or an empty line. An option is one line after "- "')
         return found
 

@@ -90,6 +90,7 @@ HARMLESS = {
     "a byte order mark": lambda text: "\ufeff" + text,
     "trailing blanks": lambda text: text.replace("\n", " \t\n"),
     "no final newline": lambda text: text.partition("\nSee also")[0].rstrip(),
+    "no empty line before a heading": lambda text: text.replace("\nA paragraph.", "## Notes"),
 }
 
 
