@@ -23,6 +23,8 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
   storms += {'debian': '--debian 40 1 pairs loaded restart queued'}
   test('live-packages', find_program('packages.sh'), env: debian_env,
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 600)
+  test('live-job_shutdown', find_program('job_shutdown.sh'), env: debian_env,
+    depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
   demo_postgres = find_program(meson.project_source_root() / 'scripts' / 'demo-postgres')
   test('live-postgres', demo_postgres, args: [meson.project_build_root(), '--quick'],
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 600)

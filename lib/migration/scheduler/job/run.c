@@ -11,6 +11,8 @@
 /* The guard kills a unit twice its stop timeout after the lease. The news may take this long. */
 #define KILL_SLACK_MS 1000
 
+#define SHUT_DOWN     "its host has shut down"
+
 /* ---- the state of the unit ------------------------------------------------------ */
 
 static bool is_known(const blx_unit_status *status)
@@ -81,10 +83,11 @@ static void judge_down(const struct blx__agent_view *view, struct blx__run_memor
 	if (memory->has_lapsed || view->shuts_down) {
 		conclude(memory, BLX__JOB_LOST,
 			view->shuts_down
-				? "its host has shut down"
+				? SHUT_DOWN
 				: "it was stopped because the lease of its host had expired");
 	} else if (has_failed) {
 		memory->exit_status = exit_status_of(status);
+		memory->may_be_of_shutdown = true;
 		conclude(memory, BLX__JOB_FAILED,
 			status->cause[0] != '\0' ? status->cause : "it failed");
 	} else if (!view->settled || view->doubts_failure || view->may_shut_down) {
@@ -127,6 +130,19 @@ static void observe(const struct blx__agent_view *view, struct blx__run_memory *
 		memory->has_seen_process = true;
 		memory->is_vouched = memory->is_vouched || memory->is_stop_overdue;
 	}
+}
+
+/* The signal of a shutdown fails a oneshot unit, and the host may learn of the shutdown a moment
+ * later. Returns whether the report of the failure must wait for that. */
+static bool awaits_shutdown(const struct blx__agent_view *view, struct blx__run_memory *memory)
+{
+	if (memory->may_be_of_shutdown && view->shuts_down) {
+		memory->exit_status = 0;
+		conclude(memory, BLX__JOB_LOST, SHUT_DOWN);
+	}
+	memory->may_be_of_shutdown = memory->may_be_of_shutdown && !view->shuts_down &&
+				     view->may_shut_down && is_down(view->status);
+	return memory->may_be_of_shutdown;
 }
 
 /* ---- steps ---------------------------------------------------------------------- */
@@ -240,6 +256,9 @@ bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
 		observe(view, memory);
 	}
 	if (is_claimed && memory->outcome != 0 && wish->here && view->licensed) {
+		if (awaits_shutdown(view, memory)) {
+			return true;
+		}
 		note(ret_step, memory->outcome,
 			memory->outcome == BLX__JOB_SUCCEEDED ? BLX_REASON_NONE
 			: memory->outcome == BLX__JOB_FAILED  ? BLX_REASON_UNIT_FAILED

@@ -28,7 +28,8 @@ struct blx__run_memory {
 	bool is_stop_overdue;   /* the guard would have ended the unit by now */
 	uint64_t first_held_ns; /* 0: no hold so far */
 	/* How the unit has ended. A later stop erases that from the unit's status. */
-	int outcome; /* enum blx__job_state; 0: not known */
+	int outcome;             /* enum blx__job_state; 0: not known */
+	bool may_be_of_shutdown; /* the unit has failed, and a shutdown is not excluded yet */
 	int64_t exit_status;
 	char detail[BLX__DETAIL_MAX];
 };

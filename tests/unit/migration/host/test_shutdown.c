@@ -121,6 +121,28 @@ Test(end_of_run, it_is_lost_if_the_shutdown_is_told_later)
 	cr_assert_eq(step(), BLX__JOB_LOST);
 }
 
+/* The signal of a shutdown fails a unit of the type oneshot. */
+Test(end_of_run, it_is_lost_if_the_shutdown_is_told_after_its_failure)
+{
+	run("", BLX_UNIT_INACTIVE);
+	tell(fake.unit, BLX_UNIT_HAS_FAILED, false);
+	cr_assert_eq(step(), BLX__JOB_CLAIMED);
+	tell(fake.target, BLX_UNIT_INACTIVE, true);
+	cr_assert_eq(step(), BLX__JOB_LOST);
+}
+
+Test(end_of_run, it_has_failed_although_the_unit_is_reset_before_the_target_is_read)
+{
+	run("", BLX_UNIT_INACTIVE);
+	tell(fake.unit, BLX_UNIT_HAS_FAILED, false);
+	(void)step();
+	tell(fake.unit, BLX_UNIT_INACTIVE, false);
+	tell(fake.target, BLX_UNIT_INACTIVE, false);
+	cr_assert_eq(step(), BLX__JOB_CLAIMED);
+	tell(fake.target, BLX_UNIT_INACTIVE, false);
+	cr_assert_eq(step(), BLX__JOB_FAILED);
+}
+
 Test(end_of_run, it_succeeds_after_one_new_read_of_the_target)
 {
 	run_and_end("", BLX_UNIT_INACTIVE);
