@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/command/supervisor.h"
 
+#include "core/base/backoff.h"
 #include "ops/base/timeout.h"
 #include "ops/command/process_tree.h"
 
@@ -38,11 +39,6 @@ struct report {
 	int end; /* enum supervisor_end */
 };
 
-static int next_interval(int interval_ms)
-{
-	return interval_ms < KILL_INTERVAL_MAX_MS / 2 ? 2 * interval_ms : KILL_INTERVAL_MAX_MS;
-}
-
 /* ---- the supervisor ------------------------------------------------------------- */
 
 struct supervision {
@@ -53,7 +49,7 @@ struct supervision {
 	bool is_running; /* the command's first process is not reaped yet */
 	struct supervisor_deadline deadline;
 	int64_t grace_end_ms; /* 0: SIGTERM is not sent yet */
-	int kill_interval_ms;
+	uint32_t kill_interval_ms;
 	struct report report;
 };
 
@@ -192,7 +188,7 @@ static int64_t enforce(struct supervision *run)
 		return kill_ms - now;
 	}
 	signal_all(run, SIGKILL);
-	run->kill_interval_ms = next_interval(run->kill_interval_ms);
+	(void)blx__backoff_next(&run->kill_interval_ms, KILL_INTERVAL_MAX_MS);
 	return run->kill_interval_ms;
 }
 
@@ -253,12 +249,11 @@ static bool receive_report(const struct supervisor *supervisor, struct report *r
 /* Kills what this process has inherited from a killed supervisor. */
 static void kill_orphans(const struct supervisor *supervisor, unsigned long long since)
 {
-	int interval_ms = KILL_INTERVAL_MIN_MS;
+	uint32_t interval_ms = KILL_INTERVAL_MIN_MS;
 	int count;
 
 	while ((count = blx__process_tree_signal(SIGKILL, since)) > 0) {
-		(void)poll(NULL, 0, interval_ms);
-		interval_ms = next_interval(interval_ms);
+		(void)poll(NULL, 0, (int)blx__backoff_next(&interval_ms, KILL_INTERVAL_MAX_MS));
 		while (waitpid(-1, NULL, WNOHANG | __WALL) > 0) {
 		}
 	}
