@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin.h"
 
+#include "cluster/group/version.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "store/machine/command.h"
@@ -326,4 +327,21 @@ bool sim_admin_ask(
 	admin->call = call;
 	submit(call, via);
 	return true;
+}
+
+void sim_admin_remove_version_blocker(struct sim_admin *admin)
+{
+	struct sim_cluster *cluster = admin->cluster;
+	struct sim_member *leader = sim_cluster_leader(cluster);
+	const char *name = leader != NULL ? blx__group_version_blocker(leader->node->group) : NULL;
+
+	for (unsigned i = 0; name != NULL && i < cluster->count; i++) {
+		struct sim_member *member = &cluster->members[i];
+
+		if (strcmp(member->name, name) == 0 &&
+			(member->state == SIM_MEMBER_GONE || member->state == SIM_MEMBER_NONE)) {
+			(void)sim_admin_ask(admin, leader, BLX__OP_REMOVE, member);
+			return;
+		}
+	}
 }

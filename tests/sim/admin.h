@@ -30,6 +30,10 @@ void sim_admin_finish(struct sim_admin *admin);
 bool sim_admin_ask(
 	struct sim_admin *admin, struct sim_member *via, uint8_t op, struct sim_member *target);
 
+/* Removes a member that keeps the cluster version from rising and will never start, as the refusals
+ * of writes advise. A failed join leaves such a member until its token expires. */
+void sim_admin_remove_version_blocker(struct sim_admin *admin);
+
 bool sim_admin_busy(const struct sim_admin *admin);
 
 /* The member's process ended: nobody will answer. */

@@ -177,6 +177,9 @@ static void run_quiet(struct run *run)
 	while (!run->world.failed) {
 		run_until(run, run->world.now_ns + 100 * SIM_MS, 0);
 		until = served + LIVE_NS;
+		if (run->world.now_ns > began + SERVED_NS / 2) {
+			sim_admin_remove_version_blocker(&run->admin);
+		}
 		if (!sim_stayer_done(&run->stayer, why, sizeof why) ||
 			!sim_operators_done(&run->operators, why, sizeof why) ||
 			!sim_vm_operators_done(&run->vm_operators, why, sizeof why)) {
