@@ -141,7 +141,8 @@ static bool awaits_shutdown(const struct blx__agent_view *view, struct blx__run_
 		conclude(memory, BLX__JOB_LOST, SHUT_DOWN);
 	}
 	memory->may_be_of_shutdown = memory->may_be_of_shutdown && !view->shuts_down &&
-				     view->may_shut_down && is_down(view->status);
+				     view->may_shut_down && is_known(view->status) &&
+				     is_down(view->status);
 	return memory->may_be_of_shutdown;
 }
 

@@ -143,6 +143,15 @@ Test(end_of_run, it_has_failed_although_the_unit_is_reset_before_the_target_is_r
 	cr_assert_eq(step(), BLX__JOB_FAILED);
 }
 
+Test(end_of_run, it_has_failed_if_the_status_is_forgotten_before_the_target_is_read)
+{
+	run("", BLX_UNIT_INACTIVE);
+	tell(fake.unit, BLX_UNIT_HAS_FAILED, false);
+	cr_assert_eq(step(), BLX__JOB_CLAIMED);
+	((struct blx__agent_entry *)fake.unit->data)->known = false;
+	cr_assert_eq(step(), BLX__JOB_FAILED);
+}
+
 Test(end_of_run, it_succeeds_after_one_new_read_of_the_target)
 {
 	run_and_end("", BLX_UNIT_INACTIVE);
