@@ -129,6 +129,7 @@ until_true 10 is_refused /plain
 expect 1 "quota.keys is $keys" b doctor
 expect 0 "" b config unset quota.keys
 until_true 10 b kv put "$two/more" x
+until_true 10 b kv put /more x # group 0 has a limit of its own, too
 
 if [ "$(id -u)" = 0 ]; then
 	echo "-- access rules hold in every group, and for a transaction over two"
