@@ -115,6 +115,7 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 		entry->restarted = call->restart;
 		entry->failed.code = 0;
 		entry->crashed = false;
+		entry->is_pending = false;
 		entry->ran = true; /* it may have ended already */
 	} else if (is_wanted(call) && (error->code != BLX_ECANCELED || was_taken(call))) {
 		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,

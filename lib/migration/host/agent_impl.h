@@ -100,6 +100,7 @@ struct blx__agent_entry {
 	bool ran;         /* the unit was up, and its end has not been reported */
 	bool lapsed;      /* it went down without a host lease, and was not started since */
 	int64_t restarts; /* restarts by systemd, including a pending one; -1: unknown */
+	bool is_pending;  /* such a restart was seen pending, after the last start was answered */
 	bool crashed;     /* restarts has grown and that is not reported yet */
 	char crash[sizeof(((blx_unit_status *)0)->cause)]; /* the cause; empty: unknown */
 	uint64_t silent_ns;                                /* since when the status is unknown */

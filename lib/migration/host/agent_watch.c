@@ -22,17 +22,19 @@ static bool has_come_up(const struct blx__agent_entry *entry, const blx_unit_sta
 }
 
 /* Detects restarts by systemd (Restart=), including one that is still pending. An explicit
- * start resets systemd's counter to 0. */
+ * start resets systemd's counter to 0, and its answer may come after the crash. So the counter
+ * alone does not show the first pending restart. */
 static void count_restarts(struct blx__agent_entry *entry, const blx_unit_status *status)
 {
 	bool waits = !status->job && strcmp(status->sub, "auto-restart") == 0;
 	int64_t restarts = (int64_t)status->restarts + waits;
 
-	if (entry->restarts >= 0 && restarts > entry->restarts) {
+	if (entry->restarts >= 0 && (restarts > entry->restarts || (waits && !entry->is_pending))) {
 		entry->crashed = true;
 		memcpy(entry->crash, status->cause, sizeof entry->crash);
 	}
 	entry->restarts = restarts;
+	entry->is_pending = waits;
 }
 
 /* Refuses aliases, so that two services cannot control one unit under two names. */

@@ -34,6 +34,8 @@ static struct {
 	bool is_transient; /* the unit is unloaded when it ends, whatever it came to */
 	uint64_t lives_ns; /* from its start to the crash */
 	bool is_restarted; /* by systemd, as soon as it has crashed */
+	bool is_waiting;   /* for such a restart, already when the start is answered */
+	bool tells_early;  /* the watch learns of a start before its answer */
 	unsigned starts;
 	unsigned moves;
 } world;
@@ -89,8 +91,16 @@ static void perform(struct host *host)
 		host->status.main_pid++;
 		host->status.restarts = 0;
 		set(host, BLX_UNIT_ACTIVE, BLX_UNIT_LOADED);
+		if (world.is_waiting) {
+			(void)strcpy(host->status.sub, "auto-restart");
+			(void)strcpy(host->status.cause, "exit status 1");
+			set(host, BLX_UNIT_ACTIVATING, BLX_UNIT_LOADED);
+		}
 	} else {
 		set(host, BLX_UNIT_INACTIVE, BLX_UNIT_LOADED);
+	}
+	if (world.tells_early && host->watch != NULL) {
+		host->watch->changed(host->watch, &host->status);
 	}
 	call->done(call, &error);
 }
@@ -298,6 +308,33 @@ Test(crash, one_that_systemd_starts_again_is_counted_and_moved)
 		cr_assert_leq(early, 60, "%zu: %u", i, (unsigned)early);
 		later = pass(HOUR);
 		cr_assert_leq(later, 70, "%zu: %u", i, (unsigned)later);
+		end();
+	}
+}
+
+/* The watch and the answer to the start race. An earlier run may have left a count of restarts,
+ * which the start resets. */
+Test(crash, one_right_after_the_start_is_reported_once_while_systemd_waits)
+{
+	unsigned i;
+	unsigned h;
+
+	for (i = 0; i < 2 * 3; i++) {
+		begin(false, 0, 0);
+		world.is_waiting = true;
+		world.tells_early = i % 2 == 1;
+		for (h = 0; h < HOSTS; h++) {
+			world.hosts[h].status.restarts = i / 2;
+		}
+		(void)pass(10 * S);
+		cr_assert_eq(world.starts, 1);
+		cr_assert_not_null(strstr(record_text(), "exit status 1; systemd starts it again"),
+			"%u: %s", i, record_text());
+		for (h = 0; h < HOSTS; h++) {
+			world.hosts[h].changed = true;
+		}
+		(void)pass(50 * S);
+		cr_assert_eq(number_of("failures"), 1, "%u", i);
 		end();
 	}
 }
