@@ -104,7 +104,7 @@ class Reader:
         elif name not in self.named:
             source.fail(at, f"--{name} has no text, and is no shared or previous option")
         elif match["spelling"] != f"--{name}":
-            source.fail(at, f"an option without a text is only its name: `--{name}`")
+            source.fail(at, f"an option without a description is only its name: `--{name}`")
         return [self.named[name]]
 
     def options(self, source: Source, match: re.Match[str]) -> list[Option]:
