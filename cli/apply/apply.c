@@ -35,11 +35,8 @@ static bool print_change(const json_t *change)
 	return removes && !status_is(change, "kind", "deployment");
 }
 
-static void print_stopped(const json_t *plan)
+static void print_stopped(const json_t *changes, size_t applied, size_t unknown)
 {
-	const json_t *changes = json_object_get(plan, "changes");
-	size_t applied = (size_t)status_integer(plan, "changes_applied");
-	size_t unknown = (size_t)status_integer(plan, "changes_unknown");
 	const json_t *next = json_array_get(changes, applied);
 
 	printf("applied %zu of %zu changes, which are listed above\n", applied,
@@ -65,15 +62,15 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 	const json_t *changes = json_object_get(plan, "changes");
 	size_t applied = (size_t)status_integer(plan, "changes_applied");
 	size_t count = json_array_size(changes);
-	bool has_stopped =
-		applied < count && applied + (size_t)status_integer(plan, "changes_unknown") > 0;
+	size_t unknown = (size_t)status_integer(plan, "changes_unknown");
+	bool has_stopped = applied < count && applied + unknown > 0;
 	bool leaves_gates = false;
 
 	for (size_t i = 0; i < (has_stopped ? applied : count); i++) {
 		leaves_gates |= print_change(json_array_get(changes, i));
 	}
 	if (has_stopped) {
-		print_stopped(plan);
+		print_stopped(changes, applied, unknown);
 	} else {
 		out_fill(plan, summary);
 	}

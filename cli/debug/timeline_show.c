@@ -62,8 +62,7 @@ VERB(debug_timeline, VERB_MEMBER | VERB_DRAWS)
 
 	opts.since_us = ago_ms != 0 ? (blx__utc_now_ms() - (int64_t)ago_ms) * 1000 : 0;
 	if (from == NULL) {
-		ctx_connect(ctx);
-		opts.timeout_ms = ctx_left_ms(ctx);
+		opts.timeout_ms = ctx_connect_left_ms(ctx);
 	}
 	must(ctx, blx_timeline_create(&opts, &timeline, ctx->error));
 	KEEP(ctx, timeline);

@@ -53,8 +53,7 @@ VERB(debug_trace, VERB_MEMBER)
 	REFUSE_IF(ctx, strcmp(ctx->args.words[0], "put") != 0,
 		"\"%.40s\": only \"put\" can be traced", ctx->args.words[0]);
 	value = input_value(ctx, arg_word(ctx, 2, ""));
-	ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	rv = ctx->args.words_count > 2
 		     ? TRY(ctx, blx_put, path, value.bytes, value.len, &opts, NULL)
 		     : put_again(ctx, path, &opts);

@@ -208,6 +208,12 @@ void ctx_connect(struct ctx *ctx)
 	}
 }
 
+uint32_t ctx_connect_left_ms(struct ctx *ctx)
+{
+	ctx_connect(ctx);
+	return ctx_left_ms(ctx);
+}
+
 void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
 {
 	char address[ADDRESS_SIZE];
@@ -277,8 +283,7 @@ blx_list *ctx_list(struct ctx *ctx, const char *path)
 	blx_list_opts opts = {sizeof opts, .consistency = ctx_consistency(ctx)};
 	blx_list *list = NULL;
 
-	ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	must(ctx, blx_list_children(ctx->client, path, &opts, &list, ctx->error));
 	hint_age(ctx, blx_list_age_ms(list));
 	return KEEP(ctx, list);

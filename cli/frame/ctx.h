@@ -42,6 +42,8 @@ void ctx_settle(struct ctx *ctx);
 void ctx_restart(struct ctx *ctx);
 /* Connects to the member, unless it is connected. */
 void ctx_connect(struct ctx *ctx);
+/* Also returns what is then left of the timeout. */
+uint32_t ctx_connect_left_ms(struct ctx *ctx);
 /* Connects for a line that is not run, within a timeout of its own. Prints nothing. The client
  * stays NULL if that fails. */
 void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms);

@@ -35,6 +35,9 @@ struct each {
 /* The values of an option that may be repeated. */
 #define FOREACH_VALUE(text, ctx, option) EACH(text##_at, &(ctx)->args) \
 	for (const char *text; (text = opt_next(text##_at.of, option, &text##_at.i)) != NULL;)
+
+#define FOREACH_VERB(one) \
+	for (const struct verb *one, *const *one##_at = verbs; (one = *one##_at++) != NULL;)
 /* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */
 

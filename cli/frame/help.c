@@ -26,10 +26,9 @@ static void print_row(FILE *to, const char *left, const char *right)
 /* noun NULL: all verbs. */
 static void print_verbs(FILE *to, const char *noun)
 {
-	const struct verb *verb;
 	char left[128];
 
-	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
+	FOREACH_VERB (verb) {
 		if (noun == NULL || strcmp(verb->noun, noun) == 0) {
 			(void)snprintf(left, sizeof left, "%s %s", VERB_TITLE(verb), verb->words);
 			print_row(to, left, verb->summary);
@@ -99,9 +98,8 @@ static json_t *verb_json(const struct verb *verb)
 json_t *help_json(const char *noun, const struct verb *only)
 {
 	json_t *list = json_array();
-	const struct verb *verb;
 
-	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
+	FOREACH_VERB (verb) {
 		if ((only == NULL || verb == only) &&
 			(noun == NULL || strcmp(verb->noun, noun) == 0)) {
 			(void)json_array_append_new(list, verb_json(verb));

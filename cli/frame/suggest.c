@@ -86,11 +86,10 @@ const char *suggest_alias(const char *noun, const char *word)
 
 static const char *nearest_to(const char *noun, const char *word)
 {
-	const struct verb *verb;
 	struct near near;
 
 	near_begin(&near, word, strlen(word));
-	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
+	FOREACH_VERB (verb) {
 		if (noun == NULL) {
 			near_try(&near, verb->noun);
 		} else if (strcmp(verb->noun, noun) == 0) {

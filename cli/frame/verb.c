@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "each.h"
 #include "verb.h"
 
 #include <stdio.h>
@@ -24,15 +25,13 @@ const struct opt verb_opts_common[] = {
 
 const struct verb *verb_find(const char *noun, const char *name)
 {
-	const struct verb *verb;
-
-	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
+	FOREACH_VERB (verb) {
 		if (strcmp(verb->noun, noun) == 0 &&
 			(verb->name == NULL || (name != NULL && strcmp(verb->name, name) == 0))) {
-			break;
+			return verb;
 		}
 	}
-	return verb;
+	return NULL;
 }
 
 const struct verb *verb_first(const char *noun)

@@ -125,8 +125,7 @@ blx_read_opts kv_get_begin(struct ctx *ctx)
 	opts.max_age_ms =
 		(uint32_t)arg_quantity(ctx, "max-age-ms", BLX_QUANTITY_MS, 1, UINT32_MAX, 0);
 	opts.min_revision = arg_number(ctx, "min-revision", 1, UINT64_MAX, 0);
-	ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	return opts;
 }
 

@@ -21,8 +21,7 @@ static struct input write_begin(struct ctx *ctx, blx_write_opts *opts)
 			word, word + 1);
 	}
 	value = input_value(ctx, word);
-	ctx_connect(ctx);
-	opts->timeout_ms = ctx_left_ms(ctx);
+	opts->timeout_ms = ctx_connect_left_ms(ctx);
 	return value;
 }
 
@@ -83,8 +82,7 @@ int kv_rm(struct ctx *ctx)
 	uint64_t revision = 0;
 	int rv;
 
-	ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	rv = TRY(ctx, blx_delete, path, &opts, &revision);
 	if (tree && (rv == BLX_ETOOBIG || (rv == BLX_EINVAL && is_sharded(ctx, path)))) {
 		hint(ctx, "blixard: %s %s; removing it in parts", path,

@@ -75,8 +75,7 @@ static void begin(struct ctx *ctx, struct groups *ret_groups)
 	REFUSE_IF(ctx, numbers != NULL && !parse_numbers(numbers, ret_groups),
 		"--numbers \"%.40s\": must be numbers from 1 to %d, such as 1,4-6", numbers,
 		BLX_SHARD_GROUP_MAX);
-	ctx_connect(ctx);
-	ret_groups->opts.timeout_ms = ctx_left_ms(ctx);
+	ret_groups->opts.timeout_ms = ctx_connect_left_ms(ctx);
 }
 
 /* ---- rules ---------------------------------------------------------------------- */

@@ -7,9 +7,7 @@
 /* noun NULL: offers the nouns. */
 static void offer_verbs(struct offer *offer, const char *noun)
 {
-	const struct verb *verb;
-
-	for (size_t at = 0; (verb = verbs[at]) != NULL; at++) {
+	FOREACH_VERB (verb) {
 		if (noun == NULL) {
 			offer_word(offer, verb->noun, verb->name == NULL ? verb->summary : "");
 		} else if (strcmp(verb->noun, noun) == 0) {

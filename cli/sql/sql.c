@@ -84,8 +84,7 @@ VERB(sql, VERB_MEMBER)
 		text = input_text(ctx, "-", BLX_SQL_TEXT_MAX).bytes;
 		ctx_restart(ctx);
 	}
-	ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	CALL(ctx, blx_sql_query, text, &opts, &rows);
 	rv = ctx->json ? print_json(ctx, rows) : print_table(ctx, rows);
 	hint_age(ctx, blx_sql_age_ms(rows));

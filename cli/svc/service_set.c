@@ -146,10 +146,9 @@ VERB(svc_set, VERB_MEMBER)
 {
 	const blx_record *service = definition_of_service(ctx);
 	const char *changes = ctx_dump(ctx, definition_changes(ctx, service, json_object()));
-	int rv;
-
-	rv = diff_done(ctx, "changed",
+	int rv = diff_done(ctx, "changed",
 		CALL_JSON(ctx, blx_service_set, ctx->args.words[0], changes, ctx_left_ms(ctx)));
+
 	if (!opt_flag(&ctx->args, "remove")) {
 		unknown_warn(ctx, service);
 	}

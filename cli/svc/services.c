@@ -25,10 +25,9 @@ static void warn_of_slips(const struct ctx *ctx, const blx_record *service)
 VERB(svc_define, VERB_MEMBER)
 {
 	blx_record *service = definition_of_service(ctx);
-	int rv;
-
-	rv = diff_done(ctx, "replaced the whole definition (\"svc set\" changes single fields)",
+	int rv = diff_done(ctx, "replaced the whole definition (\"svc set\" changes single fields)",
 		CALL_JSON(ctx, blx_service_replace, ctx->args.words[0], service, ctx_left_ms(ctx)));
+
 	warn_of_slips(ctx, service);
 	return rv;
 }

@@ -45,8 +45,7 @@ int token_make(struct ctx *ctx, blx_token_opts *opts)
 
 	opts->ttl_ms = (uint32_t)arg_quantity(
 		ctx, "ttl", BLX_QUANTITY_DURATION, 1000, UINT64_C(7) * CTX_DAY_MS, 0);
-	ctx_connect(ctx);
-	opts->timeout_ms = ctx_left_ms(ctx);
+	opts->timeout_ms = ctx_connect_left_ms(ctx);
 	CALL(ctx, blx_token_create, opts, &token);
 	return print_token(ctx, opts, KEEP(ctx, token));
 }

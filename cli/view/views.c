@@ -13,8 +13,7 @@ VERB(view_declare, VERB_MEMBER)
 	REFUSE_IF(ctx, opts.sums_count > BLX_VIEW_SUMS_MAX, "--sum: at most %d times",
 		BLX_VIEW_SUMS_MAX);
 	opts.sums = sums;
-	ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	CALL(ctx, blx_view_declare, ctx->args.words[0], ctx->args.words[1],
 		opt_text(&ctx->args, "by"), &opts);
 	return out_done(ctx);

@@ -29,8 +29,7 @@ static int perform(struct ctx *ctx)
 		.node = opt_text(&ctx->args, "node"), .force = opt_flag(&ctx->args, "force"),
 		.on_progress = on_progress, .data = ctx};
 
-	ctx_connect(ctx);
-	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	progress_begin(ctx);
 	must_wait(ctx, (*call)(ctx->client, ctx->args.words[0], &opts, ctx->error));
 	if (opts.wait && *call == blx_vm_stop) {

@@ -251,9 +251,8 @@ blx_watch *watch_open(struct ctx *ctx, const char *pattern, uint32_t flags)
 	blx_watch_opts opts = opts_from(ctx);
 	blx_watch *watch;
 
-	ctx_connect(ctx);
 	opts.flags = flags;
-	opts.timeout_ms = ctx_left_ms(ctx);
+	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	CALL(ctx, blx_watch_open, pattern, &opts, &watch);
 	return KEEP(ctx, watch);
 }
