@@ -78,7 +78,7 @@ static int say_left(
 		what, name, service->left[0]);
 }
 
-static int change_define(void *record, int exists, void *data, blx_error *error)
+static int take_definition(void *record, int exists, void *data, blx_error *error)
 {
 	struct definition *definition = data;
 	struct blx__service *service = record;
@@ -102,6 +102,20 @@ static int change_define(void *record, int exists, void *data, blx_error *error)
 	}
 	return blx__definition_diff(BLX_RECORD_SERVICE, exists ? before : service, service,
 		definition->wants_diff ? &definition->diff : NULL, error);
+}
+
+/* Only blx_service_set() may change the service of a job. */
+static int change_define(void *record, int exists, void *data, blx_error *error)
+{
+	const struct definition *definition = data;
+
+	if (exists && blx__service_is_job(record)) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"service %s: a job has this name: use \"blixard job define\" to "
+			"replace it, or give the service another name",
+			definition->name);
+	}
+	return take_definition(record, exists, data, error);
 }
 
 /* Without a unit, the unit is named after the service. */
@@ -270,7 +284,7 @@ static int change_set(void *record, int exists, void *data, blx_error *error)
 	}
 	rv = blx__definition_edit(service, definition->changes, definition->from, error);
 	rv = rv != 0 ? rv : check_definition(definition->name, definition->from, error);
-	return rv != 0 ? rv : change_define(record, exists, data, error);
+	return rv != 0 ? rv : take_definition(record, exists, data, error);
 }
 
 int blx_service_set(blx_client *client, const char *name, const char *changes, uint32_t timeout_ms,

@@ -159,6 +159,23 @@ Test(job, its_service_is_neither_started_nor_removed_alone)
 		0, "");
 }
 
+Test(job, the_definition_of_a_service_does_not_replace_it)
+{
+	blx_record *service = NULL;
+	blx_record *stored = NULL;
+
+	one_says(&one, define("{'suspended': true, 'command': ['/bin/true']}"), 0, "");
+	cr_assert_eq(blx_record_create(BLX_RECORD_SERVICE, "{}", 2, &service, NULL), 0);
+	one_says(&one, blx_service_define(one.client, "sum", service, ONE_LONG_MS, &one.error),
+		BLX_ECONFLICT, "a job has this name: use \"blixard job define\"");
+	one_says(&one,
+		blx_record_get(one.client, BLX_RECORD_SERVICE, "sum", NULL, &stored, &one.error), 0,
+		"");
+	cr_assert_eq(blx_record_count(stored, "command"), 1);
+	blx_record_free(stored);
+	blx_record_free(service);
+}
+
 Test(job, a_transaction_defines_one_if_it_is_still_absent)
 {
 	char *change = NULL;
