@@ -189,9 +189,8 @@ blx_list_opts kv_list_begin(struct ctx *ctx)
 {
 	uint32_t limit = (uint32_t)arg_number(ctx, "limit", 1, UINT32_MAX, 0);
 
-	ctx_connect(ctx);
 	return (blx_list_opts){sizeof(blx_list_opts), .limit = limit,
-		.after = opt_text(&ctx->args, "after"), .timeout_ms = ctx_left_ms(ctx),
+		.after = opt_text(&ctx->args, "after"), .timeout_ms = ctx_connect_left_ms(ctx),
 		.consistency = ctx_consistency(ctx)};
 }
 

@@ -40,6 +40,7 @@ VERB(failover, VERB_MEMBER)
 
 /* Without --timeout, the time that services get to stop after the deadline. */
 #define AFTER_DEADLINE_MS 60000
+#define REPORT_MS         5000 /* a long wait says after this time what is left */
 
 static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 {
@@ -49,6 +50,10 @@ static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 		ctx_default_timeout(ctx, deadline_ms + AFTER_DEADLINE_MS);
 	}
 	progress_begin(ctx);
+	if (ctx_left_ms(ctx) > 2 * REPORT_MS &&
+		TRY(ctx, blx_host_drain_wait, node, REPORT_MS) == BLX_ETIMEOUT) {
+		hint(ctx, "%s", ctx->error->message);
+	}
 	if (TRY(ctx, blx_host_drain_wait, node, ctx_left_ms(ctx)) == 0) {
 		return out_done(ctx);
 	}

@@ -33,8 +33,8 @@ extern "C" {
  * Stopped.
  *
  * Redefining a service does not disturb a running instance; the change applies from the
- * next start or restart. BLX_ECONFLICT: another service has the address; or unit, manager, shared
- * or address change while the service is not stopped.
+ * next start or restart. BLX_ECONFLICT: a job has the name; another service has the address; or
+ * unit, manager, shared or address change while the service is not stopped.
  */
 BLX_API int blx_service_define(blx_client *client, const char *name, const blx_record *service,
 	uint32_t timeout_ms, blx_error *error);
@@ -258,9 +258,9 @@ BLX_API int blx_host_drain(blx_client *client, const char *node, uint32_t deadli
 	uint32_t timeout_ms, blx_error *error);
 /*
  * Waits until the node is empty: no service is managed there, may run there or was last
- * seen there. BLX_ETIMEOUT: the message names the remaining services; the drain continues.
- * Call this before blx_member_remove() of a host. Otherwise its services must wait until
- * its host lease has expired.
+ * seen there. BLX_ETIMEOUT: the message names the remaining services, and why one of them has not
+ * left; the drain continues. Call this before blx_member_remove() of a host. Otherwise its services
+ * must wait until its host lease has expired.
  */
 BLX_API int blx_host_drain_wait(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error);

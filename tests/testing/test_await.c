@@ -14,7 +14,8 @@
 
 static blx_client *client; /* at a follower */
 static uint32_t leader;
-static bool is_held; /* no start or stop finishes */
+static bool is_held;     /* no start or stop finishes */
+static bool is_refusing; /* only n1 starts the workload */
 static bool is_stopping[4];
 
 /* The call under test, which runs on a thread of blx_async(). */
@@ -36,6 +37,10 @@ static uint64_t now_ms(void)
 
 static int start(const blx_workload *workload, blx_error *why, void *data)
 {
+	if (is_refusing && data != &is_stopping[1]) {
+		(void)snprintf(why->message, sizeof why->message, "no disk");
+		return BLX_EFAILED;
+	}
 	*(bool *)data = false;
 	return 0;
 }
@@ -249,4 +254,34 @@ Test(await, a_drain_names_the_maintenance_that_holds_it_up, .init = begin, .fini
 	cr_assert_eq(call_drain(client, &error), BLX_ETIMEOUT);
 	cr_assert_not_null(
 		strstr(error.message, "web (Running, in maintenance)"), "%s", error.message);
+}
+
+static void drain_says(const char *text)
+{
+	waiter.opts.timeout_ms = 5000;
+	cr_assert_eq(call_drain(client, &error), BLX_ETIMEOUT);
+	cr_assert_not_null(strstr(error.message, text), "%s", error.message);
+}
+
+Test(await, a_drain_says_why_no_other_node_fits, .init = begin, .fini = end)
+{
+	OK(call_start(client, &error));
+	OK(blx_host_drain(client, "n2", 0, 0, &error));
+	OK(blx_host_drain(client, "n3", 0, 0, &error));
+	drain_says("web (Running); the drain continues; web fits on no other node: n2 is Draining");
+}
+
+Test(await, a_drain_names_the_migration_that_it_waits_for, .init = begin, .fini = end)
+{
+	OK(call_start(client, &error));
+	is_held = true;
+	drain_says("web (Migrating); the drain continues; web: its migration to n2 is ");
+}
+
+Test(await, a_drain_says_why_a_migration_has_failed, .init = begin, .fini = end)
+{
+	OK(call_start(client, &error));
+	is_refusing = true;
+	drain_says("web: its last migration, to n2, has failed: ");
+	drain_says("no disk");
 }
