@@ -96,12 +96,15 @@ static json_t *entry_json(const struct ctx *ctx, const blx_list_entry *entry, co
 	return root;
 }
 
+#define MAINTENANCE "[{?maintenance}, in maintenance|{?node_maintenance}, node in maintenance]"
+
 static const char note[] =
-	"[{state=Running}{reason=GuestPaused}paused"
-	"|{wanted=Running}{reason=DependencyPending}[{detail}]"
-	"|{state=Running}{ready=no}not ready[{?restart_pending}, restart pending]"
-	"|{?restart_pending}restart pending"
-	"|{?shutting_down}shutting down]";
+	"[{state=Running}{reason=GuestPaused}paused" MAINTENANCE
+	"|{wanted=Running}{reason=DependencyPending}[{detail}]" MAINTENANCE
+	"|{state=Running}{ready=no}not ready[{?restart_pending}, restart pending]" MAINTENANCE
+	"|{?restart_pending}restart pending" MAINTENANCE
+	"|{?shutting_down}shutting down" MAINTENANCE
+	"|{?maintenance}in maintenance|{?node_maintenance}node in maintenance]";
 
 /* The head of "cpu_free" is "CPU-FREE". */
 static void add_head(const struct ctx *ctx, struct out_table *table, const char *field)

@@ -94,8 +94,24 @@ class Deploying(WithMember):
         for words, code, text in (
                 ("deploy rm app", 5, "deploy rm app: conflict: it can only be removed while it is stopped; run"),
                 ("svc rm sum", 7, 'svc rm sum: permission denied: it belongs to a job: use "blixard job rm"'),
+                ("secret put db", 2, "secret put db: invalid argument: the value must have"),
                 ("svc set db --after db", 2, "svc set: invalid argument: service db: ")):
             self.assertIn(text, self.blixard(*words.split(), code=code).err)
+        for text, noun in (("services: {x: {copies: 1, command: [serve]}}", "service"),
+                           ("services: {x: {copies: 1, manager: 'driver:d', env: {A: b}}}", "workload"),
+                           ("vms: {x: {copies: 1, check: {tcp: api}}}", "VM")):
+            self.assertIn(f"error: {noun} x: ", self.apply(text, "--check", code=2).err)
+
+    def test_the_list_of_nodes_shows_a_maintenance(self):
+        self.blixard("kv", "put", "/:nodes/n1", '{"maintenance": true}')
+        self.addCleanup(self.blixard, "kv", "rm", "/:nodes/n1")
+        self.assertRegex(self.blixard("node", "ls", "--consistent").out, r"(?m)^n1 .* in maintenance$")
+
+    def test_the_list_of_services_shows_a_maintenance(self):
+        self.blixard("svc", "define", "db")
+        self.assertNotIn("NOTE", self.blixard("svc", "ls", "--consistent").out)
+        self.blixard("svc", "maintenance", "db", "on", "--timeout", "1m")
+        self.assertRegex(self.blixard("svc", "ls", "--consistent").out, r"(?m)^db .* in maintenance$")
 
     def test_why_finds_a_deployment_by_its_name(self):
         self.apply(SITE)

@@ -148,6 +148,10 @@ int blx__deployment_edit_plan(
 		rv = edit->after != NULL ? edit->change(edit, &why) : no_memory(&why);
 	}
 	rv = rv != 0 ? rv : conclude(edit, &why);
+	if (rv != 0 && edit->is_named) {
+		blx__error_copy(error, &why);
+		return rv;
+	}
 	return rv == 0 ? 0
 		       : blx__error_set(
 				 error, rv, "deployment %s: %.400s", edit->name, why.message);

@@ -11,10 +11,11 @@
 struct blx__deployment_edit {
 	const char *name;
 	/* Changes after, or frees it and sets it to NULL to remove the record. Returns 0 or an
-	 * error code. The message need not name the deployment. */
+	 * error code. The message need not name the deployment; if it does, set is_named. */
 	int (*change)(struct blx__deployment_edit *edit, blx_error *error);
 	void *data; /* for change */
 	bool may_create;
+	bool is_named;
 
 	/* Set for change. */
 	struct blx__deployment before; /* its root is NULL if there is no record */

@@ -207,6 +207,7 @@ static int take_service(
 	size_t len = strlen(edit->name);
 	int rv = blx__service_unit_check(edit->name, service, error);
 
+	edit->is_named = rv != 0;
 	service->shared = 0; /* record/copy.c decides that */
 	if (service->command_count == 0 && strncmp(service->unit, edit->name, len) == 0 &&
 		strcmp(service->unit + len, ".service") == 0) {
@@ -226,7 +227,10 @@ static int edit_vm_template(
 		return no_memory(error);
 	}
 	rv = blx__definition_edit_vm(edit->name, template, given, vm, error);
-	rv = rv != 0 ? rv : blx__vm_check_probe(edit->name, vm, error);
+	if (rv == 0) {
+		rv = blx__vm_check_probe(edit->name, vm, error);
+		edit->is_named = rv != 0;
+	}
 	/* That is the default of a file and of the verbs, and means the same as 0. */
 	vm->failures_max = vm->failures_max != BLX__COPY_FAILURES_MAX ? vm->failures_max : 0;
 	return rv != 0 ? rv : take_record(edit, BLX_RECORD_VM, vm, error);

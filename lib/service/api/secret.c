@@ -144,7 +144,7 @@ static int prepare_put(struct sealing *sealing, const char *path, blx_error *err
 
 	if (rv == 0 && sealing->key.revision == 0) {
 		return blx__error_set(error, BLX_ENOENT,
-			"put secret %s: the cluster has no key for secrets; run \"blixard secret "
+			"secret %s: the cluster has no key for secrets; run \"blixard secret "
 			"keygen\", copy the file to the hosts, and run \"blixard secret use-key\"",
 			sealing->name);
 	}
@@ -176,8 +176,7 @@ int blx_secret_put(blx_client *client, const char *name, const void *value, size
 	}
 	if (value == NULL || len == 0 || len > BLX_SECRET_LEN_MAX) {
 		return blx__error_set(error, len > BLX_SECRET_LEN_MAX ? BLX_ETOOBIG : BLX_EINVAL,
-			"put secret %s: the value must have 1 to %d bytes", name,
-			BLX_SECRET_LEN_MAX);
+			"secret %s: the value must have 1 to %d bytes", name, BLX_SECRET_LEN_MAX);
 	}
 	sealing.secret = secret = blx__calloc(1, sizeof *secret);
 	if (secret == NULL) {
