@@ -68,7 +68,9 @@ static int remove_by(struct ctx *ctx, verb_call call, const char *unit, const ch
 		return out_done(ctx);
 	}
 	rv = release(ctx, unit, manager);
-	if (rv != EXIT_OK) {
+	if (rv == EXIT_USAGE) { /* a unit such as dbus.service, which no host gates */
+		hint(ctx, "%s is removed, and %s needs no release", name, unit);
+	} else if (rv != EXIT_OK) {
 		hint(ctx,
 			"%s is removed, but the release is not complete. Once the cause is gone, "
 			"finish it with: blixard svc release %s%s%s",

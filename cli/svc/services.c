@@ -39,6 +39,8 @@ VERB(svc_adopt, VERB_MEMBER)
 
 	CALL(ctx, blx_service_adopt, ctx->args.words[0], service, node, ctx_left_ms(ctx));
 	warn_of_slips(ctx, service);
+	hint(ctx, "unless it runs on %s, the cluster now starts it; see \"blixard svc status %s\"",
+		node, ctx->args.words[0]);
 	return out_done(ctx);
 }
 

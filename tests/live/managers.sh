@@ -129,7 +129,7 @@ host_in 2 systemctl start old.service
 pid_of_old() { host_in 2 systemctl show -P MainPID old.service; }
 old=$(pid_of_old)
 expect 4 "nowhere" host_on 1 svc adopt old --node nowhere
-expect 0 "" host_on 1 svc adopt old --node n2 --stop-timeout 300ms
+expect 0 "blixard svc status old" host_on 1 svc adopt old --node n2 --stop-timeout 300ms
 expect 5 "" host_on 1 svc adopt old --node n2
 until_true 20 svc_runs 1 old n2
 [ "$(pid_of_old)" = "$old" ] || fail "it was restarted"

@@ -90,6 +90,10 @@ for i in 2 3; do
 	is_refused "$i"
 done
 
+echo "-- no host gates a unit of its own, so its release is not advised"
+expect 0 "" b svc define dbus
+expect 2 "dbus is removed, and dbus.service needs no release" b svc rm dbus --release
+
 echo "-- rm --release does both"
 expect 0 "" b svc stop web --wait
 expect 0 "released u.service on n1, n2, n3" b svc rm web --release
