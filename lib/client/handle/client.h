@@ -166,7 +166,7 @@ struct blx__ask {
 int blx__client_call(blx_client *client, const struct blx__ask *ask, struct blx__answer *ret_answer,
 	blx_error *error);
 
-/* Like blx__client_call(), for an answer that is a string. what begins the message of BLX_ENOMEM. */
+/* Like blx__client_call(), for a string as the answer. what begins the message of BLX_ENOMEM. */
 int blx__client_call_text(blx_client *client, const struct blx__ask *ask, const char *what,
 	char **ret_text, blx_error *error);
 
