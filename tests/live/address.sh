@@ -92,7 +92,13 @@ for address in 10.80.0.1 fd80::1/64; do
 	host_on 1 svc set odd --address $address --not-on n2 >/dev/null
 	expect_soon 1 "n3 has no interface in the network of $address, so odd" host_on 1 doctor
 done
-! host_on 1 doctor | grep 'n2 has no interface\|so v[46] cannot' || fail "the doctor has a false finding"
+# n2 goes by its own replica, which may lack the constraint for a moment.
+names_only_true_lacks() {
+	local said
+	said=$(host_on 1 doctor) || true
+	[[ $said == *"n3 has no interface"* && $said != *@(n2 has no interface|so v[46] cannot)* ]]
+}
+soon 20 names_only_true_lacks || fail "the doctor has a false finding: $(host_on 1 doctor)"
 
 for name in v4 v6; do
 	echo "-- $name: the address is up before the service, and moves with it"

@@ -75,7 +75,7 @@ expect 0 "secret app/db added" blx events --from "$revision" --count 1
 blx kv put /:files/app/conf one
 refused "this host has no usable key for secrets"
 diagnosed "n2 has no key for secrets, so services such as cmd cannot start there" blx
-! blx doctor | grep "n[13] has no key" || fail "the doctor names a node that cmd cannot get"
+[[ $(blx doctor) != *n[13]" has no key"* ]] || fail "the doctor names a node that cmd cannot get"
 copy_key
 host_in 2 sh -c "mkdir -p /var/disk $run && mount --bind /var/disk $run"
 refused "secrets are never written to a disk"
