@@ -56,7 +56,7 @@ expect_soon 6 "GET /healthz at port 8080: status 500" host_on 1 --timeout 2s svc
 expect 0 "not ready" b svc ls
 expect 1 "status 500" b svc status web
 diagnosed "the service web is not ready" b
-expect 0 "blixard_host_services_not_ready 1" host_on 2 metrics
+expect_soon 0 "blixard_host_services_not_ready 1" host_on 2 metrics # from its own replica
 host_in 2 rm /run/sick
 expect 0 "" b svc start web --wait
 expect 0 "" b svc status web

@@ -126,7 +126,7 @@ until_true 20 variable N=1
 before=$(reloads)
 blx svc set stock --env N=2
 expect 0 "Running" blx svc restart stock --wait
-variable N=2 || fail "the new value has not arrived"
+until_true 20 variable N=2 # a simple unit is active before its process has its environment
 [ "$(reloads)" = "$before" ] || fail "a new value has reloaded systemd"
 blx svc stop stock --wait
 host_in 3 test ! -e $run/stock.service || fail "the stop has left the inputs"
@@ -139,7 +139,7 @@ blx deploy define app --copies 1 --on n3 --healthy-for 0 --shutdown-delay 0 "${i
 until_true 10 has_got app 3 "$second" one
 blx kv put /:files/app/conf two
 until_true 20 has_got app 3 "$second" two
-expect 0 "Inputs" blx deploy history app
+expect 0 "Inputs" blx deploy history app --consistent
 
 echo "-- the text of a secret is nowhere else"
 {
