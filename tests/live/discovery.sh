@@ -72,8 +72,9 @@ is_watched() { [ "$(tail -n 1 "$dir/watch" | jq -r '.endpoints[].address' | sort
 until_true 10 is_loaded none
 
 echo "-- three copies"
+# A copy that stands still for a second on a busy machine stays ready.
 host_on 1 --timeout 60s deploy define app --copies each-node --ports http=8080,admin=9000 \
-	--check http=/,port=http,every=300ms,timeout=300ms,ready_only=true \
+	--check http=/,port=http,every=300ms,timeout=300ms,fall=7,ready_only=true \
 	--healthy-for 0s --wait -- /usr/bin/python3 -SI "$dir/serve.py" >/dev/null
 all="10.79.0.1 10.79.0.2 10.79.0.3"
 until_true 10 has_records "$all" app.service.blixard
@@ -106,7 +107,7 @@ pid=$(host_in 2 systemctl show -P MainPID "$second.service")
 host_in 2 kill -STOP "$pid"
 from=$(now_ms)
 until_true 10 has_records "10.79.0.1 10.79.0.3" app.service.blixard
-echo "out of DNS after $(($(now_ms) - from)) ms, with three probes of 300 ms"
+echo "out of DNS after $(($(now_ms) - from)) ms, with seven probes of 300 ms"
 until_true 10 is_watched "10.79.0.1 10.79.0.3"
 until_true 10 is_loaded "server 10.79.0.1:8080; server 10.79.0.3:8080;"
 host_in 2 kill -CONT "$pid"

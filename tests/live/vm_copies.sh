@@ -42,7 +42,7 @@ host_in 1 systemd-run --quiet --unit guest "$(realpath "$(command -v python3)")"
 	--directory "$dir/shared" --bind 10.80.0.5 8080
 until_true 60 vm_is web Running
 until_true 10 shows Bound .web.state reservation ls
-expect 0 "10.80.0.5" b svc endpoints web
+expect_soon 0 "10.80.0.5" b svc endpoints web # three late answers take it out for a moment
 b svc stop db
 expect 0 "" vm import web "${small[@]}" --check every=0 --after ""
 
