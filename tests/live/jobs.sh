@@ -73,12 +73,15 @@ cat >"$dir/work" <<-SCRIPT
 SCRIPT
 job define work --calendar "*:*:0/${BLX_EVERY:-2}" --history 50 --stop-timeout 400ms -- /bin/sh "$dir/work"
 
-# Keeps a run from ending, so that the fault meets it.
+# Keeps a run from ending, so that the fault meets it. After its twelfth beat that may be too late.
 hold_run() {
 	local run
 	run=$(runs work '.[] | select(.state == "Running") | "\(.token) \(.node)"') || return
 	token=${run% *} host=$(number "${run#* }")
 	touch "$dir/hold.$token"
+	[ "$(grep -cx "beat $token" "$dir/beats")" -lt 12 ] && return
+	rm "$dir/hold.$token"
+	return 1
 }
 has_succeeded_after() { runs work "any(.state == \"Succeeded\" and .token > $1)"; }
 member_of() { host_in "$1" systemctl show -P MainPID blixard.service; }
