@@ -8,7 +8,8 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/hosts.sh
 . "$(dirname "$0")/hosts.sh"
 
-hosts_up --election-timeout-ms 300
+# shellcheck disable=SC2119 # the default settings
+hosts_up
 cp "$(dirname "$0")/deploy.py" "$dir/"
 python=$(realpath "$(command -v python3)")
 for i in 1 2 3; do

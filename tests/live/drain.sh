@@ -7,7 +7,8 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/hosts.sh"
 : "${BEAT:?the path of the beat program}"
 
-hosts_up --election-timeout-ms 300
+# shellcheck disable=SC2119 # the default settings
+hosts_up
 touch "$dir"/beats.{high,low,slow,stuck}
 for i in 1 2 3; do
 	for name in high low stuck; do

@@ -11,7 +11,8 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
 
-hosts_up --election-timeout-ms 300
+# shellcheck disable=SC2119 # the default settings
+hosts_up
 sleeper=/usr/bin/sleep
 root=$dir/root # with nothing in it but what sleep needs
 mkdir -p "$root"/{usr/bin,lib64,proc,sys,dev,run,tmp,var/tmp}

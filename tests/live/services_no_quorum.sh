@@ -6,7 +6,7 @@
 names=(a b c)
 found "${names[@]}"
 for name in "${names[@]}"; do
-	member "$name" --election-timeout-ms 300 --services --run-dir "$dir/run-$name"
+	member "$name" --services --run-dir "$dir/run-$name"
 done
 for name in "${names[@]}"; do until_true 20 on "$name" node show "$name"; done
 via=a
