@@ -196,8 +196,8 @@ typedef struct blx_node_opts {
 	uint32_t heartbeat_ms;        /* default: a tenth of the election timeout */
 	/* Maximum disk space for the log, or twice the size of the state if that is more.
 	 * The member writes a snapshot when the log has used half of it. Under heavy writing
-	 * the log may take twice as much. Default: 64 MiB, but on a small disk at most a
-	 * quarter of the disk, however large the state is. */
+	 * it may take twice as much, and five times while a member catches up, if space allows.
+	 * Default: 64 MiB, but at most a quarter of the disk, however large the state is. */
 	uint64_t log_bytes;
 	uint64_t snapshot_entries; /* log entries that trigger a snapshot; default 100000 */
 	/* Size of one log file. Default: an eighth of the log's disk space, from 256 KiB to

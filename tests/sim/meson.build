@@ -329,7 +329,8 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'grow-from-one', 'shrink-to-one', 'late-snapshot', 'spare-segments', 'quiet', 'upgrade', 'foreign-group', 'busy-hosts',
   'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
   'forged-leader', 'unknown-voter', 'long-log', 'full-majority', 'sleeping-group', 'spreading-watch',
-  'circling-leader', 'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider']
+  'circling-leader', 'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider',
+  'slow-install', 'endless-install']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

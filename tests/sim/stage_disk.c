@@ -4,6 +4,7 @@
 #include "cluster/group/impl.h"
 #include "cluster/member/impl.h"
 #include "restorer.h"
+#include "sim/world/inode.h"
 #include "store/machine/machine_impl.h"
 
 #include <string.h>
@@ -20,6 +21,51 @@ static const char *do_fill(struct sim_stage *stage, struct sim_member *member)
 {
 	sim_disk_fill(&member->env.disk);
 	return "";
+}
+
+/* Another program leaves three times the limit of the log. */
+static const char *do_crowd(struct sim_stage *stage, struct sim_member *member)
+{
+	sim_disk_fill(&member->env.disk);
+	member->env.disk.capacity += 3 * stage->plan.log_bytes;
+	return "";
+}
+
+/* Until it is started again, each step of writing or fetching a snapshot takes long. */
+static const char *do_slow(struct sim_stage *stage, struct sim_member *member)
+{
+	member->env.queues[BLX__QUEUE_WORK].pace = (struct sim_pace){70 * SIM_MS, 71 * SIM_MS};
+	return "";
+}
+
+static void scratch_file(const char *name, void *data)
+{
+	sim_inode_write(sim_inode_child(data, name), "scratch", 7, SIM_PAGE);
+}
+
+/* Damages its snapshots. */
+static const char *do_scratch(struct sim_stage *stage, struct sim_member *member)
+{
+	struct sim_inode *dir = sim_inode_find(member->env.disk.root, "/blixard/snapshots");
+
+	sim_inode_each_name(dir, scratch_file, dir);
+	return "";
+}
+
+static const char *do_installs(struct sim_stage *stage, struct sim_member *member)
+{
+	uint64_t count = blx__group_counters(member->node->group)->snapshots_installed;
+
+	return count == 0 ? "none" : count <= 2 ? "one or two" : "many";
+}
+
+/* Has it applied more entries since its snapshot than make the next one due? */
+static const char *do_overdue(struct sim_stage *stage, struct sim_member *member)
+{
+	const struct blx__raft *raft = blx__group_raft(member->node->group);
+	uint64_t entries = blx__raft_applied(raft) - blx__raft_snapshot_index(raft);
+
+	return entries > stage->plan.snapshot_entries ? "yes" : "no";
 }
 
 static const char *do_image(struct sim_stage *stage, struct sim_member *member)
@@ -134,7 +180,9 @@ static const struct {
 	const char *(*cb)(struct sim_stage *stage, struct sim_member *member);
 } verbs[] = {{"watermark", do_watermark}, {"image", do_image}, {"restore", do_restore},
 	{"doom", do_doom}, {"spoil", do_spoil}, {"rebuild", do_rebuild}, {"force", do_force},
-	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill}};
+	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill},
+	{"crowd", do_crowd}, {"slow", do_slow}, {"scratch", do_scratch}, {"installs", do_installs},
+	{"overdue", do_overdue}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

@@ -59,7 +59,8 @@ static bool snapshot_is_due(struct blx__group *group)
 		return true;
 	}
 	return entries_since_snapshot(group) >= group->info.opts.snapshot_entries &&
-	       group->log_bytes >= bytes / COUNT_STATE_PART;
+	       group->log_bytes >= bytes / COUNT_STATE_PART &&
+	       !blx__disk_snapshot_postponed(&group->disk);
 }
 
 /* libraft applies entries as soon as it knows that they are committed. The first one therefore

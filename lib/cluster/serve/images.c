@@ -2,6 +2,7 @@
 #include "cluster/serve/images.h"
 
 #include "cluster/group/group.h"
+#include "cluster/group/io/io_fetchers.h"
 #include "cluster/snapshot/dir.h"
 #include "cluster/snapshot/pieces.h"
 #include "cluster/snapshot/snapshot.h"
@@ -328,10 +329,15 @@ static uint64_t install_rate(const struct blx__group *group)
 		blx__group_inside(blx__group_system(group)).tree, BLX__SETTING_INSTALL_RATE);
 }
 
+/* Returns the id of the member that asks. 0: it is unknown. */
+static uint64_t asker_of(struct blx__group *group, const struct blx__request *request)
+{
+	return blx__group_member_id(blx__group_system(group), request->subject.member);
+}
+
 static bool is_limited(struct blx__group *group, const struct blx__request *request)
 {
-	const struct blx__member *member = blx__group_member(
-		group, blx__group_member_id(blx__group_system(group), request->subject.member));
+	const struct blx__member *member = blx__group_member(group, asker_of(group, request));
 
 	return request->op == BLX__OP_IMAGE_PIECE && (member == NULL || member->role != BLX__VOTER);
 }
@@ -392,6 +398,9 @@ void blx__images_add(struct blx__images *images, struct blx__request *request)
 		blx__free(path);
 		blx__group_defer(blx__group_system(images->group), request);
 		return;
+	}
+	if (request->op == BLX__OP_IMAGE_PIECE) {
+		blx__fetchers_note(images->group, asker_of(images->group, request), first, offset);
 	}
 	work = work_create(images, request, path);
 	if (work != NULL) {

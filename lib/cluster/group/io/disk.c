@@ -2,6 +2,7 @@
 #include "cluster/group/io/disk.h"
 
 #include "cluster/group/impl.h"
+#include "cluster/group/io/io_fetchers.h"
 #include "cluster/group/io/space.h"
 #include "core/base/assert.h"
 #include "core/base/log_event.h"
@@ -39,7 +40,11 @@
 /* While a snapshot is being written the log may take this many times its limit. */
 #define LATE_TIMES 2
 
-/* The log keeps more than its limit only while this many times the limit is free. */
+/* A snapshot is postponed until the log has grown by this many times its limit, or by this many
+ * times snapshot_entries. As much must be free, because the disk is checked only now and then. */
+#define POSTPONE_TIMES 4
+
+/* The log keeps unused segments beyond its limit only while this many times the limit is free. */
 #define SLACK_FREE_TIMES 16
 
 /* After deletes the limit falls to about a third in this time. */
@@ -153,6 +158,19 @@ bool blx__disk_snapshot_waits(const struct blx__disk *disk)
 	return disk->retry_ns != 0 && blx__group_now_ns(disk->group) < disk->retry_ns;
 }
 
+bool blx__disk_snapshot_postponed(const struct blx__disk *disk)
+{
+	struct blx__group *group = disk->group;
+	struct blx__wal_stats log = log_stats(disk);
+	uint64_t limit = limit_of(disk, state_bytes(disk));
+	uint64_t entries =
+		blx__raft_applied(group->info.raft) - blx__raft_snapshot_index(group->info.raft);
+
+	return blx__fetchers_need_log(group) && grown(disk, &log) / POSTPONE_TIMES < limit &&
+	       entries / POSTPONE_TIMES < group->info.opts.snapshot_entries &&
+	       shared(disk)->free_bytes / POSTPONE_TIMES >= limit;
+}
+
 bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
 {
 	struct blx__wal_stats log = log_stats(disk);
@@ -163,7 +181,9 @@ bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
 	if (log.segments > 1 && blx__wal_space(disk->group->info.wal, NULL) != 0) {
 		return true;
 	}
-	return grown(disk, &log) >= GROWN_MIN && grown(disk, &log) >= limit_of(disk, state) / part;
+	return grown(disk, &log) >= GROWN_MIN &&
+	       grown(disk, &log) >= limit_of(disk, state) / part &&
+	       !blx__disk_snapshot_postponed(disk);
 }
 
 void blx__disk_snapshot_begun(struct blx__disk *disk)

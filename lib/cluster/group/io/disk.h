@@ -15,6 +15,9 @@
  * leadership. If no other member can lead, writes wait. On a disk with much space, the log keeps
  * these segments for recycling until writing pauses.
  *
+ * A leader postpones its snapshot while a member catches up from the last one (io_fetchers.h). Its
+ * log may then grow by four times the limit, as long as that much is free.
+ *
  * All groups of a member share the log and its limit. Each takes a snapshot when the log has grown
  * by that much, whichever group wrote it. Only the system group looks at the disk and reports it.
  *
@@ -117,6 +120,9 @@ bool blx__disk_idle(const struct blx__disk *disk);
 
 /* Returns whether the log has grown enough to justify a snapshot of state_bytes. */
 bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state_bytes);
+/* Returns whether the next snapshot should wait for a member that catches up from the last one.
+ * blx__disk_snapshot_due() considers this. */
+bool blx__disk_snapshot_postponed(const struct blx__disk *disk);
 /* Returns true for a while after a snapshot failed for lack of space or memory. */
 bool blx__disk_snapshot_waits(const struct blx__disk *disk);
 void blx__disk_snapshot_begun(struct blx__disk *disk);

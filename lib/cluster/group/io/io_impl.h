@@ -90,6 +90,8 @@ struct blx__io {
 		raft_id id;
 		raft_index commit;
 		raft_index offered;
+		uint64_t fetched; /* the index of the last file that it got a piece of */
+		bool is_fetcher;  /* and has not caught up since (io_fetchers.h) */
 		struct blx__flow flow;
 	} told[BLX__MEMBERS_MAX];
 	struct blx__notices notices;
@@ -130,6 +132,9 @@ struct blx__io {
 
 /* In io_send.c. */
 
+/* Returns the follower's slot, or a free one. If all are in use, takes that of a former member.
+ * NULL: there is none either. */
+struct blx__io_told *blx__io_told_of(struct blx__io *io, raft_id id);
 /* Fails only when out of memory. libraft frees entries twice if the answer to an
  * AppendEntries cannot be sent, so a missing connection is reported through the callback. */
 int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,

@@ -112,9 +112,7 @@ static int send_entries(
 	return blx__peers_send_frame(io->group->info.peers, message->server_id, &frame);
 }
 
-/* Returns the follower's slot, or a free one. If all are in use, takes that of a former member.
- * NULL: there is none either. */
-static struct blx__io_told *told_of(struct blx__io *io, raft_id id)
+struct blx__io_told *blx__io_told_of(struct blx__io *io, raft_id id)
 {
 	size_t count = sizeof io->told / sizeof io->told[0];
 	size_t i;
@@ -139,7 +137,7 @@ static struct blx__io_told *told_of(struct blx__io *io, raft_id id)
 /* A follower commits only as far as the request shows that its log matches (Raft, figure 2). */
 static void told_set(struct blx__io *io, raft_id id, const struct raft_append_entries *args)
 {
-	struct blx__io_told *told = told_of(io, id);
+	struct blx__io_told *told = blx__io_told_of(io, id);
 	raft_index last = args->prev_log_index + args->n_entries;
 
 	if (told != NULL) {
@@ -149,7 +147,7 @@ static void told_set(struct blx__io *io, raft_id id, const struct raft_append_en
 
 static raft_index told_get(struct blx__io *io, raft_id id)
 {
-	const struct blx__io_told *told = told_of(io, id);
+	const struct blx__io_told *told = blx__io_told_of(io, id);
 
 	return told != NULL ? told->commit : 0;
 }
@@ -164,7 +162,7 @@ void blx__io_refusal_translate(struct blx__io *io, struct raft_message *message,
 		!blx__group_is_leader(io->group)) {
 		return;
 	}
-	told = told_of(io, from);
+	told = blx__io_told_of(io, from);
 	offered = blx__raft_offered(io->group->info.raft, from);
 	if (told != NULL && offered != 0 && result->rejected == told->offered) {
 		result->rejected = offered;
@@ -178,7 +176,7 @@ bool blx__io_take_answer(
 	struct blx__io *io, const struct raft_append_entries_result *result, raft_id from)
 {
 	struct blx__group *group = io->group;
-	struct blx__io_told *told = blx__group_is_leader(group) ? told_of(io, from) : NULL;
+	struct blx__io_told *told = blx__group_is_leader(group) ? blx__io_told_of(io, from) : NULL;
 	uint64_t now;
 
 	if (told != NULL && told->commit < result->last_log_index &&
@@ -353,7 +351,7 @@ static bool needs_flow(struct blx__io *io, raft_id id)
 static int send_append_entries(struct blx__io *io, const struct raft_message *message)
 {
 	const struct raft_append_entries *args = &message->append_entries;
-	struct blx__io_told *told = told_of(io, message->server_id);
+	struct blx__io_told *told = blx__io_told_of(io, message->server_id);
 	int rv;
 
 	if (told != NULL && args->n_entries > 0 &&
@@ -404,7 +402,7 @@ int blx__io_send(struct raft_io *raft_io, struct raft_io_send *req,
 		return RAFT_NOMEM;
 	}
 	if (message->type == RAFT_IO_INSTALL_SNAPSHOT) {
-		struct blx__io_told *told = told_of(io, message->server_id);
+		struct blx__io_told *told = blx__io_told_of(io, message->server_id);
 
 		if (told != NULL) {
 			told->offered = message->install_snapshot.last_index;
