@@ -62,7 +62,6 @@ host_on 1 svc define odd -- /bin/sleep infinity
 expect 1 "does not allow the command /bin/sleep" host_on 1 svc can-run odd --node n2
 host_on 1 svc rm odd
 host_on 1 svc define odd --manager user:65534
-host_on 2 svc show odd --consistent >/dev/null # n2 answers from its own replica
 expect 1 "does not allow units of user 65534" host_on 1 svc can-run odd --node n2
 expect 0 "" host_on 1 svc can-run web --node n2
 

@@ -285,3 +285,20 @@ Test(await, a_drain_says_why_a_migration_has_failed, .init = begin, .fini = end)
 	drain_says("web: its last migration, to n2, has failed: ");
 	drain_says("no disk");
 }
+
+Test(await, a_node_that_lags_does_not_judge_an_old_definition, .init = begin, .fini = end)
+{
+	uint32_t lagging = (leader + 1) % 3 + 1;
+	char node[] = {'n', (char)('0' + lagging), '\0'};
+	char *text = NULL;
+
+	OK(blx_service_can_run(client, "web", node, LONG_MS, &text, &error));
+	OK(blx_testcluster_cut(cluster, leader, lagging, &error));
+	OK(blx_service_set(client, "web", "{\"manager\":\"driver:absent\"}", 0, NULL, &error));
+	cr_assert_eq(blx_service_can_run(client, "web", node, 300, &text, &error), BLX_ETIMEOUT);
+	OK(blx_testcluster_heal(cluster, &error));
+	cr_assert_eq(
+		blx_service_can_run(client, "web", node, LONG_MS, &text, &error), BLX_ENOPLACE);
+	cr_assert_not_null(strstr(text, "absent"), "%s", text);
+	blx_free(text);
+}

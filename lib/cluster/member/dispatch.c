@@ -253,6 +253,9 @@ static struct blx__fresh fresh_of(const struct blx__request *request)
 	if (request->op == BLX__OP_SNAP_MAKE) {
 		return blx__saves_fresh(request);
 	}
+	if (request->op == BLX__OP_CAN_RUN) { /* the caller may just have changed the service */
+		return (struct blx__fresh){.mode = BLX__FRESH_CONFIRMED};
+	}
 	if (performers[request->op].is_fresh) {
 		fresh = blx__fresh_get(&reader);
 	}
