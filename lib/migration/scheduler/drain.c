@@ -20,6 +20,9 @@
 /* The wait after a failed migration. */
 #define AGAIN_AFTER_NS INT64_C(30000000000)
 
+/* How long a failed migration counts against its target. */
+#define SHUN_NS (3600 * BLX__NS_PER_S)
+
 static bool can_migrate(const struct blx__scene_service *service)
 {
 	return blx__scene_may_move(service, BLX__MOVE_PLANNED);
@@ -46,6 +49,49 @@ static bool went_wrong(const struct blx__scene *scene, const struct blx__scene_s
 		}
 	}
 	return false;
+}
+
+/* Returns when a planned migration of the service to the node last failed. 0: not recently. */
+static int64_t failed_at(
+	const struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+{
+	int64_t last = 0;
+
+	for (size_t i = 0; i < scene->migrated_count; i++) {
+		const struct blx__scene_migrated *migrated = scene->migrated[i];
+
+		if (migrated->failed && migrated->ended_at > last &&
+			scene->time_ns - migrated->ended_at < SHUN_NS &&
+			strcmp(migrated->to, node) == 0 &&
+			blx__colocation_has(scene, service, migrated->service)) {
+			last = migrated->ended_at;
+		}
+	}
+	return last;
+}
+
+/* Placement would choose the same broken target again, and each try stops the service. So the
+ * nodes that fit take turns after a failure. */
+static bool choose_target(struct blx__scene *scene, const struct blx__scene_service *service,
+	char ret_node[BLX_NAME_SIZE])
+{
+	int64_t oldest;
+
+	if (!blx__choose_other(scene, service, ret_node)) {
+		return false;
+	}
+	oldest = failed_at(scene, service, ret_node);
+	for (size_t i = 0; oldest != 0 && i < scene->nodes_count; i++) {
+		const char *node = scene->nodes[i]->name;
+		int64_t at = failed_at(scene, service, node);
+
+		if (at < oldest && strcmp(node, service->owner) != 0 &&
+			blx__is_alternative(scene, service, node)) {
+			(void)snprintf(ret_node, BLX_NAME_SIZE, "%s", node);
+			oldest = at;
+		}
+	}
+	return true;
 }
 
 /* An id starts with the time. The revision of the look and the index among its moves put those of
@@ -86,8 +132,7 @@ bool blx__plan_migration(struct blx__scene *scene, struct blx__moves *moves,
 	PRE(service->owner[0] != '\0');
 	PRE(service->migration[0] == '\0'); /* one at a time */
 
-	if (migration == NULL || blx__moves_full(moves) ||
-		!blx__choose_other(scene, service, node) ||
+	if (migration == NULL || blx__moves_full(moves) || !choose_target(scene, service, node) ||
 		!blx__hand_begin(&hand, scene, service->name)) {
 		return false;
 	}

@@ -145,6 +145,7 @@ struct blx__scene_migrated {
 	char id[BLX_NAME_SIZE];
 	uint64_t revision;
 	char service[BLX_NAME_SIZE];
+	char to[BLX_NAME_SIZE];
 	int64_t ended_at;
 	int64_t noticed_ns; /* by mono_ns, when it first delayed a migration; 0: not yet */
 	bool failed;        /* and the leader had planned it */

@@ -215,6 +215,7 @@ static int take_migrated(const struct blx__item *item, void *entry)
 
 	if (rv == 0) {
 		copy_name(migrated->service, record.service);
+		copy_name(migrated->to, record.to);
 		migrated->ended_at = record.ended_at;
 		migrated->copy_failed = record.error_reason == BLX_REASON_COPY_FAILED;
 		migrated->failed = record.error_reason != BLX_REASON_NONE &&

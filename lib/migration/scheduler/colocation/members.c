@@ -303,3 +303,29 @@ bool blx__choose_other(struct blx__scene *scene, const struct blx__scene_service
 	}
 	return found;
 }
+
+bool blx__is_alternative(
+	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+{
+	struct blx__colocation colocation;
+	char chosen[BLX_NAME_SIZE];
+	struct blx__why why;
+	struct blx__hand hand;
+	bool is = false;
+
+	if (!blx__scene_is_colocated(scene, service)) {
+		if (blx__hand_begin(&hand, scene, service->name)) {
+			const char *prefer = hand.service->prefer;
+
+			is = (prefer[0] == '\0' || strcmp(prefer, service->owner) == 0) &&
+			     blx__hand_reasons(&hand, node) == 0;
+			blx__hand_drop(&hand);
+		}
+	} else if (blx__colocation_begin(&colocation, scene, service)) {
+		is = fitting_owner(&colocation, service->owner) == NULL &&
+		     blx__colocation_fits(
+			     &colocation, (struct blx__colocation_fit){.only = node}, chosen, &why);
+		blx__colocation_drop(&colocation);
+	}
+	return is;
+}

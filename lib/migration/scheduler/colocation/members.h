@@ -84,4 +84,9 @@ bool blx__colocation_is_astray(struct blx__scene *scene, const struct blx__scene
 bool blx__choose_other(struct blx__scene *scene, const struct blx__scene_service *service,
 	char ret_node[BLX_NAME_SIZE]);
 
+/* True if the node could take the place of that choice: it fits, and neither a preferred node nor
+ * the rest of the colocation has decided the choice. */
+bool blx__is_alternative(
+	struct blx__scene *scene, const struct blx__scene_service *service, const char *node);
+
 #endif
