@@ -115,6 +115,11 @@ is_given_up() { # a newer systemd reports the limit as the result
 }
 soon 30 is_given_up || fail "limit: \"$(field 1 limit detail)\" after its start limit"
 until_tells waits "exit-code: exit status 1; systemd starts it again (Restart=)"
+pid_of_waits() { host_in 1 systemctl show -P ExecMainPID waits.service; }
+crashed=$(pid_of_waits)
+# The member may see the program run before it crashes again.
+host_on 1 --timeout 20s svc restart waits --wait || [ $? = 1 ] || fail "the restart has no outcome"
+[ "$(pid_of_waits)" != "$crashed" ] || fail "the restart has waited for RestartSec="
 until_tells needs "dependency"
 until_tells cond "a condition of the unit does not hold: ConditionPathExists=/none-such"
 until_tells pre "ExecStartPre=/bin/false: exit status 1"

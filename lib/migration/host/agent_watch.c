@@ -26,7 +26,7 @@ static bool has_come_up(const struct blx__agent_entry *entry, const blx_unit_sta
  * alone does not show the first pending restart. */
 static void count_restarts(struct blx__agent_entry *entry, const blx_unit_status *status)
 {
-	bool waits = !status->job && strcmp(status->sub, "auto-restart") == 0;
+	bool waits = blx__unit_awaits_restart(status);
 	int64_t restarts = (int64_t)status->restarts + waits;
 
 	if (entry->restarts >= 0 && (restarts > entry->restarts || (waits && !entry->is_pending))) {

@@ -119,6 +119,11 @@ static bool is_down(const blx_unit_status *status)
 	       (status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED);
 }
 
+bool blx__unit_awaits_restart(const blx_unit_status *status)
+{
+	return !status->job && strcmp(status->sub, "auto-restart") == 0;
+}
+
 /* ---- a service that should run -------------------------------------------------- */
 
 static void tell(struct blx__agent_step *step, int seen, int reason, const char *detail)
@@ -133,6 +138,12 @@ static void tell(struct blx__agent_step *step, int seen, int reason, const char 
 static const char *cause_of(const blx_unit_status *status)
 {
 	return status->cause[0] != '\0' ? status->cause : status->result;
+}
+
+/* A failure after a requested restart is its outcome, for which an operator may wait. */
+static bool has_restarted(const struct blx__agent_view *view)
+{
+	return view->restarted >= view->wish->restart;
 }
 
 /* Reports that the unit ran and has ended, although nobody here wanted that. */
@@ -164,6 +175,7 @@ static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step
 			"was stopped, but not by the cluster");
 	}
 	step->is_failure = true;
+	step->was_restarted = has_restarted(view);
 }
 
 /* Reports a failed start or restart. */
@@ -185,6 +197,7 @@ static void tell_crash(const struct blx__agent_view *view, struct blx__agent_ste
 	tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
 	step->is_failure = true;
 	step->says_restarts = true;
+	step->was_restarted = has_restarted(view);
 }
 
 /* Corrects the report of a crash after systemd has given the unit up, mostly at its start limit.
@@ -223,6 +236,14 @@ static bool is_to_be_restarted(const struct blx__agent_view *view)
 static bool is_to_be_started(const struct blx__agent_view *view)
 {
 	return !is_set_up(view) || view->may_lack_address || is_to_be_restarted(view);
+}
+
+/* An operator's restart does not wait for RestartSec=. A VM's driver restarts only a guest that
+ * runs. */
+static bool is_wait_to_be_ended(const struct blx__agent_view *view)
+{
+	return !view->wish->vm && view->may_try && blx__unit_awaits_restart(view->status) &&
+	       view->wish->restart > larger(view->wish->restarted, view->restarted);
 }
 
 /* Limits the reports of crashes to the rate at which the host itself would restart the unit.
@@ -298,6 +319,8 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 		tell_failed(view, step);
 	} else if (is_crash_to_be_told(view)) {
 		tell_crash(view, step);
+	} else if (is_wait_to_be_ended(view)) {
+		step->verb = BLX_UNIT_RESTART;
 	} else if (is_up(view->status)) {
 		keep_up(view, step);
 	} else if (is_down(view->status)) {

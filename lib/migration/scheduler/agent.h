@@ -69,6 +69,9 @@ void blx__agent_wish_stand_down(struct blx__agent_wish *wish);
 /* True if the service should run here, provided that the host lease is valid. */
 bool blx__agent_wish_is_to_run(const struct blx__agent_wish *wish);
 
+/* True if the unit has crashed, and systemd waits for RestartSec= to start it again. */
+bool blx__unit_awaits_restart(const blx_unit_status *status);
+
 /* The state of the host and of the unit. */
 struct blx__agent_view {
 	const struct blx__agent_wish *wish;

@@ -339,6 +339,40 @@ Test(crash, one_right_after_the_start_is_reported_once_while_systemd_waits)
 	}
 }
 
+static void ask_restart(void)
+{
+	char text[4096];
+
+	(void)snprintf(text, sizeof text, "{\"restart\":1,%s", record_text() + 1);
+	feed_put(&fleet.feed, "/:services/web", text);
+}
+
+Test(crash, a_restart_does_not_wait_for_systemd_and_its_crash_answers_it)
+{
+	begin(false, 0, 0);
+	world.is_waiting = true;
+	(void)pass(10 * S);
+	ask_restart();
+	(void)pass(10 * S);
+	cr_assert_eq(world.starts, 2);
+	cr_assert_eq(number_of("failures"), 2);
+	cr_assert_eq(number_of("restarted"), 1, "%s", record_text());
+	end();
+}
+
+Test(crash, a_failure_right_after_a_restart_answers_it)
+{
+	begin(false, HOUR, 0);
+	(void)pass(10 * S);
+	world.lives_ns = 0;
+	ask_restart();
+	while (number_of("failures") == 0) {
+		(void)pass(STEP);
+	}
+	cr_assert_eq(number_of("restarted"), 1, "%s", record_text());
+	end();
+}
+
 /* Restarts that follow each other closely clear the cause before the agent reads it. */
 Test(crash, the_report_is_corrected_once_when_systemd_gives_up)
 {
