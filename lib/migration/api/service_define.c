@@ -15,6 +15,7 @@
 #include "migration/api/definition.h"
 #include "store/kv/path.h"
 #include "store/record/address.h"
+#include "store/record/copy.h"
 #include "store/record/definition.h"
 #include "store/record/fields.h"
 #include "store/record/health_check.h"
@@ -78,6 +79,25 @@ static int say_left(
 		what, name, service->left[0]);
 }
 
+/* Refuses another unit or address for a service that may run. */
+static int say_in_use(const struct definition *definition, const struct blx__service *before,
+	const struct blx__service *after, blx_error *error)
+{
+	if (blx__service_is_copy(before)) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"%s %s: it is a copy of a deployment: use \"blixard deploy set\" instead",
+			definition->verb, definition->name);
+	}
+	if (blx__service_has_ended(before)) {
+		return say_left(definition->verb, definition->name, before, error);
+	}
+	return blx__error_set(error, BLX_ECONFLICT,
+		"%s %s: %s can only be changed while the service is stopped: stop it first",
+		definition->verb, definition->name,
+		strcmp(before->address, after->address) != 0 ? "the address"
+							     : "unit, manager and shared");
+}
+
 static int take_definition(void *record, int exists, void *data, blx_error *error)
 {
 	struct definition *definition = data;
@@ -90,15 +110,7 @@ static int take_definition(void *record, int exists, void *data, blx_error *erro
 	}
 	*before = *service;
 	if (!blx__service_definition_take(definition->name, definition->from, exists, service)) {
-		return blx__service_has_ended(before)
-			       ? say_left(definition->verb, definition->name, before, error)
-			       : blx__error_set(error, BLX_ECONFLICT,
-					 "%s %s: %s can only be changed "
-					 "while the service is stopped: stop it first",
-					 definition->verb, definition->name,
-					 strcmp(before->address, service->address) != 0
-						 ? "the address"
-						 : "unit, manager and shared");
+		return say_in_use(definition, before, service, error);
 	}
 	return blx__definition_diff(BLX_RECORD_SERVICE, exists ? before : service, service,
 		definition->wants_diff ? &definition->diff : NULL, error);
