@@ -268,7 +268,7 @@ Test(await, a_drain_says_why_no_other_node_fits, .init = begin, .fini = end)
 	OK(call_start(client, &error));
 	OK(blx_host_drain(client, "n2", 0, 0, &error));
 	OK(blx_host_drain(client, "n3", 0, 0, &error));
-	drain_says("web (Running); the drain continues; web fits on no other node: n2 is Draining");
+	drain_says("web (Running); the drain continues; web fits on no other node (n2 is Draining");
 }
 
 Test(await, a_drain_names_the_migration_that_it_waits_for, .init = begin, .fini = end)
@@ -282,7 +282,7 @@ Test(await, a_drain_says_why_a_migration_has_failed, .init = begin, .fini = end)
 {
 	OK(call_start(client, &error));
 	is_refusing = true;
-	drain_says("web: its last migration, to n2, has failed: ");
+	drain_says("web: its last migration, to n2: Migration failed: ");
 	drain_says("no disk");
 }
 

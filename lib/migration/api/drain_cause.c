@@ -62,7 +62,7 @@ static void explain_plan(struct cause *cause, const blx_place_plan *plan)
 			cause->name);
 	} else if (fewest > 0) {
 		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
-			"%.63s fits on no other node: %.63s %.100s", cause->name, nearest, reason);
+			"%.63s fits on no other node (%.63s %.100s)", cause->name, nearest, reason);
 	}
 }
 
@@ -106,8 +106,8 @@ static void explain_history(struct cause *cause)
 		is_found = strcmp(ended->service, cause->name) == 0;
 		if (is_found && ended->error_reason != BLX_REASON_NONE) {
 			(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
-				"%.63s: its last migration, to %.32s, has failed: %.120s",
-				cause->name, ended->to, ended->error);
+				"%.63s: its last migration, to %.32s: %.130s", cause->name,
+				ended->to, ended->error);
 		}
 		blx__record_clear(BLX_RECORD_MIGRATED, ended);
 	}
