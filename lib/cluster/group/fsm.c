@@ -9,6 +9,7 @@
  */
 #include "core/base/assert.h"
 #include "cluster/group/impl.h"
+#include "cluster/group/io/io_fetchers.h"
 #include "cluster/group/version.h"
 #include "cluster/group/release.h"
 #include "store/machine/access/access_change.h"
@@ -55,12 +56,12 @@ static bool snapshot_is_due(struct blx__group *group)
 	if (blx__disk_snapshot_waits(&group->disk)) {
 		return false;
 	}
-	if (group->snapshot_wanted || blx__disk_snapshot_due(&group->disk, bytes)) {
+	if (group->snapshot_wanted ||
+		(blx__disk_snapshot_due(&group->disk, bytes) && !blx__fetchers_postpone(group))) {
 		return true;
 	}
 	return entries_since_snapshot(group) >= group->info.opts.snapshot_entries &&
-	       group->log_bytes >= bytes / COUNT_STATE_PART &&
-	       !blx__disk_snapshot_postponed(&group->disk);
+	       group->log_bytes >= bytes / COUNT_STATE_PART && !blx__fetchers_postpone(group);
 }
 
 /* libraft applies entries as soon as it knows that they are committed. The first one therefore

@@ -2,6 +2,7 @@
 #include "cluster/group/quiet.h"
 
 #include "cluster/group/impl.h"
+#include "cluster/group/io/io_fetchers.h"
 #include "core/base/time.h"
 
 /* The log is quiet after this time. The leader waits longer before it makes all members take their
@@ -21,7 +22,7 @@ static bool is_due(struct blx__group *group)
 
 	blx__machine_stats_get(group->info.machine, &stats);
 	return group->disk.retry_ns == 0 && stats.index > blx__io_recorded_file(group->io) &&
-	       blx__disk_snapshot_due(&group->disk, stats.bytes);
+	       blx__disk_snapshot_due(&group->disk, stats.bytes) && !blx__fetchers_postpone(group);
 }
 
 void blx__quiet_tick(struct blx__group *group)
@@ -60,7 +61,7 @@ bool blx__quiet_wants_entry(struct blx__group *group, bool may_write)
 	}
 	if (!may_write || (group->info.system == NULL && group->quiet.is) ||
 		!blx__io_idle(group->io) || blx__disk_snapshot_waits(&group->disk) ||
-		!blx__disk_snapshot_due(&group->disk, 0)) {
+		!blx__disk_snapshot_due(&group->disk, 0) || blx__fetchers_postpone(group)) {
 		return false;
 	}
 	group->snapshot_wanted = true;

@@ -2,7 +2,6 @@
 #include "cluster/group/io/disk.h"
 
 #include "cluster/group/impl.h"
-#include "cluster/group/io/io_fetchers.h"
 #include "cluster/group/io/space.h"
 #include "core/base/assert.h"
 #include "core/base/log_event.h"
@@ -158,7 +157,7 @@ bool blx__disk_snapshot_waits(const struct blx__disk *disk)
 	return disk->retry_ns != 0 && blx__group_now_ns(disk->group) < disk->retry_ns;
 }
 
-bool blx__disk_snapshot_postponed(const struct blx__disk *disk)
+bool blx__disk_log_may_grow(const struct blx__disk *disk)
 {
 	struct blx__group *group = disk->group;
 	struct blx__wal_stats log = log_stats(disk);
@@ -166,9 +165,22 @@ bool blx__disk_snapshot_postponed(const struct blx__disk *disk)
 	uint64_t entries =
 		blx__raft_applied(group->info.raft) - blx__raft_snapshot_index(group->info.raft);
 
-	return blx__fetchers_need_log(group) && grown(disk, &log) / POSTPONE_TIMES < limit &&
+	return grown(disk, &log) / POSTPONE_TIMES < limit &&
 	       entries / POSTPONE_TIMES < group->info.opts.snapshot_entries &&
 	       shared(disk)->free_bytes / POSTPONE_TIMES >= limit;
+}
+
+/* With a single segment a snapshot would free nothing, because that segment is in use. */
+static bool is_urgent(const struct blx__disk *disk, const struct blx__wal_stats *log)
+{
+	return log->segments > 1 && blx__wal_space(disk->group->info.wal, NULL) != 0;
+}
+
+bool blx__disk_snapshot_urgent(const struct blx__disk *disk)
+{
+	struct blx__wal_stats log = log_stats(disk);
+
+	return is_urgent(disk, &log);
 }
 
 bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
@@ -176,14 +188,10 @@ bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
 	struct blx__wal_stats log = log_stats(disk);
 	uint64_t part = disk->group->quiet.is ? QUIET_PART : GROWN_PART;
 
-	/* With a single segment a snapshot would free nothing, because that segment is in
-	 * use. */
-	if (log.segments > 1 && blx__wal_space(disk->group->info.wal, NULL) != 0) {
+	if (is_urgent(disk, &log)) {
 		return true;
 	}
-	return grown(disk, &log) >= GROWN_MIN &&
-	       grown(disk, &log) >= limit_of(disk, state) / part &&
-	       !blx__disk_snapshot_postponed(disk);
+	return grown(disk, &log) >= GROWN_MIN && grown(disk, &log) >= limit_of(disk, state) / part;
 }
 
 void blx__disk_snapshot_begun(struct blx__disk *disk)

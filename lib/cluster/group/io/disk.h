@@ -120,9 +120,10 @@ bool blx__disk_idle(const struct blx__disk *disk);
 
 /* Returns whether the log has grown enough to justify a snapshot of state_bytes. */
 bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state_bytes);
-/* Returns whether the next snapshot should wait for a member that catches up from the last one.
- * blx__disk_snapshot_due() considers this. */
-bool blx__disk_snapshot_postponed(const struct blx__disk *disk);
+/* Returns whether it is due because the log has run out of space. */
+bool blx__disk_snapshot_urgent(const struct blx__disk *disk);
+/* Returns whether the log is within the bounds for a postponed snapshot. */
+bool blx__disk_log_may_grow(const struct blx__disk *disk);
 /* Returns true for a while after a snapshot failed for lack of space or memory. */
 bool blx__disk_snapshot_waits(const struct blx__disk *disk);
 void blx__disk_snapshot_begun(struct blx__disk *disk);

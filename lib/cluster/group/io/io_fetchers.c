@@ -42,7 +42,9 @@ static bool lags(struct blx__group *group, uint64_t id)
 	       blx__raft_match(raft, id) + kept_entries(group) < blx__raft_applied(raft);
 }
 
-bool blx__fetchers_need_log(struct blx__group *group)
+/* Returns whether a snapshot would now remove entries that a fetcher lacks, and can receive.
+ * Forgets the members that have caught up. */
+static bool need_log(struct blx__group *group)
 {
 	bool is_needed = false;
 
@@ -56,4 +58,10 @@ bool blx__fetchers_need_log(struct blx__group *group)
 		}
 	}
 	return is_needed;
+}
+
+bool blx__fetchers_postpone(struct blx__group *group)
+{
+	return !blx__disk_snapshot_urgent(&group->disk) && need_log(group) &&
+	       blx__disk_log_may_grow(&group->disk);
 }

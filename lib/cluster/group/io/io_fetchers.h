@@ -2,7 +2,7 @@
 /*
  * The members that catch up from this leader's snapshot. They need its file, and then all entries
  * since. A newer snapshot removes these entries, so under steady writes a slow member would fetch
- * one snapshot after the other. disk.c therefore postpones the next snapshot, within bounds.
+ * one snapshot after the other. The leader therefore postpones the next one, within bounds.
  */
 #ifndef BLX_GROUP_IO_FETCHERS_H
 #define BLX_GROUP_IO_FETCHERS_H
@@ -15,8 +15,7 @@ struct blx__group;
 /* The member gets a piece of the snapshot file with this index. An id of 0 is ignored. */
 void blx__fetchers_note(struct blx__group *group, uint64_t id, uint64_t index, uint64_t offset);
 
-/* Returns whether a snapshot would now remove entries that such a member lacks, and can receive.
- * Forgets the members that have caught up. */
-bool blx__fetchers_need_log(struct blx__group *group);
+/* Returns whether a snapshot that is due should wait for such a member. */
+bool blx__fetchers_postpone(struct blx__group *group);
 
 #endif
