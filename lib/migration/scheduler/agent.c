@@ -328,7 +328,9 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 			if (view->settled) {
 				tell_lost(view, step);
 			}
-		} else if (view->may_try) {
+		} else if (view->may_try && view->confirmed) {
+			/* A shared service needs no valid lease. But before the first one, the
+			 * record may be an old one, about a former member of this name. */
 			step->verb = BLX_UNIT_START;
 		} else if (view->said_restarts && view->settled &&
 			   view->status->active == BLX_UNIT_HAS_FAILED) {
@@ -364,8 +366,7 @@ static bool must_stop(const struct blx__agent_view *view)
 	if (view->inherited) {
 		return sure;
 	}
-	/* What this run has started is stopped also if the record no longer names this host. That
-	 * happens to a new member, which starts what an old snapshot says. */
+	/* What this run has started is stopped also if the record no longer names this host. */
 	return sure && (wish->epoch > 0 || wish->wants_gates) &&
 	       (!wish->shared || wish->here || wish->left || view->set_up != 0);
 }

@@ -63,6 +63,21 @@ Test(agent, without_a_lease_nothing_exclusive_is_started)
 	then(BLX_UNIT_START, 0);
 }
 
+Test(agent, before_the_first_lease_a_shared_one_is_neither_started_nor_stopped)
+{
+	given(BLX_UNIT_INACTIVE);
+	wish.shared = true;
+	view.licensed = view.confirmed = false;
+	view.alone = true;
+	when_decided();
+	then(0, 0);
+	status.active = BLX_UNIT_ACTIVE;
+	wish.seen = BLX_SERVICE_RUNNING;
+	view.set_up = 3;
+	when_decided();
+	then(0, 0);
+}
+
 Test(agent, what_runs_when_the_lease_is_over_is_stopped)
 {
 	given(BLX_UNIT_ACTIVE);
