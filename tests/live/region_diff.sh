@@ -31,6 +31,15 @@ pair() {
 	follow "$2" "$1" --wait
 }
 
+# catch_up FOLLOWER HEARTBEAT: waits for the writes so far, and for a later heartbeat than that.
+# Without one, a follower cannot tell that its source has lost writes to shards.
+catch_up() {
+	run "$1" region status --wait
+	[ "$mode" = plain ] || until_true 20 has_later_heartbeat "$1" "$2"
+}
+heartbeat_of() { on "$1" kv get /:timeline/shards 2>&1 | cksum || true; }
+has_later_heartbeat() { [ "$(heartbeat_of "$1")" != "$2" ]; }
+
 # diff_is MEMBER LINE...: it is diverged, with these lines of "FATE PATH".
 diff_is() {
 	local listed
@@ -79,12 +88,9 @@ crash b
 echo "-- a recovery from a backup that lacks only a deletion, and then a write"
 pair c d
 run c snapshot save "$dir/c.db"
-heartbeat_of() { on "$1" kv get /:timeline/shards 2>&1 | cksum || true; }
-has_later_heartbeat() { [ "$(heartbeat_of d)" != "$1" ]; }
 heartbeat=$(heartbeat_of c)
 run c kv rm /s/a
-run d region status --wait
-[ "$mode" = plain ] || until_true 20 has_later_heartbeat "$heartbeat"
+catch_up d "$heartbeat"
 crash c
 "$BLIXARD" recover --from "$dir/c.db" --data-dir "$dir/r" --name r --i-understand \
 	--member "r=127.0.0.1:$(port)" >/dev/null 2>&1
@@ -103,10 +109,11 @@ pair e f
 freeze "${pid_of[e]}"
 cp -a "$dir/e" "$dir/copy"
 kill -CONT "${pid_of[e]}"
+heartbeat=$(heartbeat_of e)
 run e kv put /s/first 1
 run e kv put /s/a first
 run e kv rm /s/b
-run f region status --wait
+catch_up f "$heartbeat"
 run f region pause
 crash e
 rm -r "$dir/e"
@@ -132,8 +139,9 @@ echo "-- the primary goes back again, and its follower is promoted"
 crash e
 cp -a "$dir/e" "$dir/copy"
 up e
+heartbeat=$(heartbeat_of e)
 run e kv put /s/forgotten 1
-run f region status --wait
+catch_up f "$heartbeat"
 crash e
 rm -r "$dir/e"
 mv "$dir/copy" "$dir/e"
