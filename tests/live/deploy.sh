@@ -55,8 +55,9 @@ expect 5 "a copy stays on its node" host_on 2 svc migrate app.1 --to n2
 report "a rollout of 3 copies"
 [ "$(grep '^answer' "$dir/requests" | tail -n 3 | sort -u)" = "answer v2" ] || fail "v1 still answers"
 
+# Without a check, the command would count as ready for as long as it runs.
 expect 1 "version 3 has failed: app.1 has failed 2 times" deploy set app --reset unit \
-	--failures-max 2 --wait -- /bin/sh -c 'exit 1'
+	--ports app=8080 --check tcp=app --failures-max 2 --wait -- /bin/sh -c 'sleep 0.5; exit 1'
 until_true 20 shows app '.rollout + " " + (.settled | tostring)' "Reverted true"
 report "a version that crashes"
 expect 0 "Revert (as 2)" deploy history app
