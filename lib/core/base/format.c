@@ -12,6 +12,7 @@ static const uint64_t items[BLX__FORMAT][BLX__FORMAT_PLACES] = {
 	{[BLX__FORMAT_ENTRY] = 1 << 1, [BLX__FORMAT_CALL] = 1 << 1, [BLX__FORMAT_SESSION] = 1 << 1},
 	{0}, /* version 3: a kind of command, and no items */
 	{0}, /* version 4: records, fields of records and an operation, and no items */
+	{0}, /* version 5: fields of records and rules for them, and no items */
 };
 
 uint32_t blx__format(void)

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 /* Increase this together with a new row of items in format.c. */
-#define BLX__FORMAT 4
+#define BLX__FORMAT 5
 
 /* The first version with several groups: machine/shard/ledger.h. */
 #define BLX__FORMAT_GROUPS 3
@@ -56,6 +56,19 @@
 
 /* The first version whose hosts record the volumes of VMs: record/vm_storage.h. */
 #define BLX__FORMAT_VOLUMES 4
+
+/* The first version whose hosts report what they lack for a service, such as its program. */
+#define BLX__FORMAT_FITNESS 5
+
+/* The first version whose checks probe what clients use: record/health_check.h. */
+#define BLX__FORMAT_PROBES 5
+
+/* The first version that asks for the right "svc" for each field that makes a host run something.
+ */
+#define BLX__FORMAT_RUN_RIGHTS 5
+
+/* The first version whose hosts report units that they cannot fence. */
+#define BLX__FORMAT_UNFENCEABLE 5
 
 /* The formats that have an extension. */
 enum blx__format_place {
