@@ -81,6 +81,17 @@ struct blx__unit_call {
 	void *impl;            /* private to the table */
 };
 
+/* What a host lacks for a unit, as bits. A unit that runs already is not stopped by any of them. */
+enum blx__unit_lack {
+	BLX__UNIT_LACKS_PROGRAM = 1, /* of its command, or of ExecStart=; so a start would fail */
+	BLX__UNIT_LACKS_USER = 2,    /* of the list's user=, or of User=; likewise */
+	/* No interface that is up and has a carrier is in the network of its floating address. */
+	BLX__UNIT_LACKS_CARRIER = 4,
+	BLX__UNIT_LACKS_ALL = 7
+};
+
+#define BLX__UNIT_LACK_TEXT_SIZE 160
+
 /* A watch on the state of a unit. The watcher owns the memory. */
 struct blx__unit_watch {
 	const char *manager;
@@ -102,6 +113,12 @@ struct blx__unit_watch {
 	/* Likewise, for a probe: the host's list allows the unit and its program, so a watch that
 	 * it refused can be tried again. */
 	bool is_allowed;
+	/* Likewise, unless it is a probe: enum blx__unit_lack. The table tells of a change within a
+	 * few seconds, and does not hide a short one. 0 also if the table cannot know. */
+	unsigned lacks;
+	/* Names what the lowest of these bits is about, as in "eth1 has no carrier". May be empty.
+	 */
+	char lack_text[BLX__UNIT_LACK_TEXT_SIZE];
 	/* Called soon after watch(), and after each change. status->active is BLX_UNIT_LOST
 	 * while the manager cannot be reached. status is borrowed until return. */
 	void (*changed)(struct blx__unit_watch *watch, const blx_unit_status *status);
