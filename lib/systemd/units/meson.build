@@ -15,6 +15,6 @@ else
   units_files = files('unit_none.c')
 endif
 lib_units = static_library('blx-units',
-  units_files,
+  units_files, 'list_choice.c',
   dependencies: [dep_jansson, dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

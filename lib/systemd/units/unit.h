@@ -56,6 +56,12 @@ struct blx__unit_setup {
  * list must allow the unit and that program. BLX_EFAILED: the program did not exit with 0. */
 #define BLX__UNIT_CHECK 65
 
+/* The verb of tidy(). It removes what the cluster's starts have left of a unit that is down: its
+ * inputs, its token, and its failed state. The gate stays. It succeeds if the cluster has left
+ * nothing, whatever the host's list says. BLX_EBUSY: the unit is not down, or the hold has it. A
+ * later operation on the unit cancels it. */
+#define BLX__UNIT_TIDY 66
+
 /* The SyslogIdentifier= of such programs, and the beginning of the names of their units. */
 #define BLX__CHECK_TAG "blixard-check"
 
@@ -177,6 +183,13 @@ struct blx__units_ops {
 	/* Calls cb for each unit that this process, or one before it, has held, and returns 0
 	 * after that. BLX_EBUSY: they are not known yet, ask again. */
 	int (*found)(struct blx__units *units, blx__units_found cb, void *data);
+	/* Like call(), for BLX__UNIT_TIDY. Returns false if the table cannot do that for this unit;
+	 * done() is then not called. NULL: its units leave nothing behind. */
+	bool (*tidy)(struct blx__units *units, struct blx__unit_call *call);
+	/* Returns what is wrong with the file of the host's list, with its name and line, and which
+	 * list is in force instead (units/list_choice.h). Empty: nothing. NULL: not known now. The
+	 * string is borrowed until the next call of the table. The function may be NULL. */
+	const char *(*list_fault)(struct blx__units *units);
 	/* Closes the table. Calls under way end with BLX_ECANCELED. Watches get no more
 	 * callbacks. Running units go on. cb is called when nothing of the table is left on
 	 * the loop. */
