@@ -85,8 +85,8 @@ BLX_API int blx_service_patch(blx_client *client, const char *name, const char *
 
 /*
  * Checks whether a service or a VM is as wanted, and sets *ret_is. It is if its state is the wanted
- * one, it does not fail its check, and its host is not silent. The record of a VM must also not say
- * that the guest is paused. This is what the exit code of "svc status" and "vm status" says.
+ * one, and its own record shows no fault, such as a failing check, a paused guest or a wait for a
+ * silent host. blx_service_verdict() also asks the record of its node.
  *
  * The call does not block, and trusts the record: see blx_staleness_get() for the age of a local
  * read. BLX_EINVAL: the record is of another kind.

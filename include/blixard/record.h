@@ -339,6 +339,26 @@ enum blx_readiness {
 	BLX_READINESS_NOT_READY = 2 /* "NotReady": detail says why */
 };
 
+/* Whether a service serves its clients. See blx_service_verdict(). */
+enum blx_verdict {
+	BLX_VERDICT_READY =
+		0, /* in JSON "Ready", and so on: it runs on a healthy node, and passes its check */
+	BLX_VERDICT_IDLE = 1, /* it is not to run, and does not */
+	/* It was ready at its last report and may still answer, but its node is not healthy, or
+	 * the replica is outdated. */
+	BLX_VERDICT_UNCONFIRMED = 2,
+	BLX_VERDICT_PENDING = 3, /* it starts, stops or moves, and no fault is known */
+	BLX_VERDICT_DOWN = 4     /* it does not serve, because of a fault */
+};
+
+#define BLX_CAUSE_SIZE 512 /* including the NUL */
+
+/* What the caller of blx_service_verdict() knows beside the records. */
+enum blx_verdict_flags {
+	BLX_VERDICT_OUTDATED = 1,     /* they are from a stale replica */
+	BLX_VERDICT_LEASE_EXPIRED = 2 /* the host lease of the service's node has expired */
+};
+
 enum blx_service_state {
 	BLX_SERVICE_UNKNOWN = 0, /* in JSON "Unknown", and so on */
 	BLX_SERVICE_RUNNING = 1,

@@ -87,8 +87,24 @@ BLX_API int blx_definition_check(const blx_record *record, const char *name, blx
 BLX_API int blx_service_is_restart_pending(
 	const blx_record *service, int *ret_is, blx_error *error);
 
-/* Checks whether the service may get requests, and sets *ret_is. It may if it runs, passes its
- * check or has none, and is not about to be stopped or restarted. */
+/*
+ * Says whether a service or a VM serves its clients, and if not, why. Sets *ret_verdict to an enum
+ * blx_verdict. The status, the lists, discovery, the page, the doctor and the metrics all give this
+ * answer; see docs/service-states.md. The call does not block.
+ *
+ * node is the record of the service's owner. Without an owner it is that of "seen_node", and for a
+ * VM that of "host_node". NULL: it is not known, and counts as healthy. flags has bits of enum
+ * blx_verdict_flags; blx_staleness_get() finds them out. The record of a VM does not show a
+ * migration, so prefer that of its service.
+ *
+ * ret_cause gets a sentence for people, which is empty only for BLX_VERDICT_READY. It may be NULL.
+ * BLX_EINVAL: a record is of another kind, or a flag is unknown.
+ */
+BLX_API int blx_service_verdict(const blx_record *service, const blx_record *node, uint32_t flags,
+	int *ret_verdict, char ret_cause[BLX_CAUSE_SIZE], blx_error *error);
+
+/* Checks whether the service's own record has the verdict Ready, and sets *ret_is. The record of a
+ * lost host says so until the service fails over; blx_service_verdict() also asks the node's. */
 BLX_API int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *error);
 
 /* Checks the same by the last report of the service's host, and sets *ret_is. The answer differs

@@ -11,7 +11,6 @@
 #include "store/record/definition.h"
 #include "store/record/fields.h"
 #include "store/record/print.h"
-#include "store/record/ready.h"
 #include "store/record/value.h"
 
 #include <string.h>
@@ -40,8 +39,11 @@ static int pack(
 	*record = (blx_record){.kind = kind,
 		.revision = revision,
 		.packed = packed,
-		.is_reported_ready = is_service && blx__service_is_ready(from),
+		.condition = blx__node_condition_of(kind == BLX_RECORD_HOST ? from : NULL),
 		.is_restart_pending = is_service && blx__service_is_restart_pending(from)};
+	if (is_service || kind == BLX_RECORD_VM) {
+		record->facts = is_service ? blx__service_facts_of(from) : blx__vm_facts_of(from);
+	}
 	*ret_record = record;
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include "core/base/error.h"
 #include "store/record/packed.h"
 #include "store/record/structs.h"
+#include "store/record/verdict.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -14,9 +15,10 @@ struct blx_record {
 	int kind;
 	uint64_t revision;          /* last read or written; 0: none */
 	struct blx__packed *packed; /* owned */
-	/* Of a service. Lists ask for these, and filling a struct again would be slow. */
-	bool is_reported_ready;
-	bool is_restart_pending;
+	/* Lists ask for these, and filling a struct again would be slow. */
+	struct blx__service_facts facts;    /* of a service or a VM */
+	enum blx__node_condition condition; /* of a node */
+	bool is_restart_pending;            /* of a service */
 };
 
 /* Creates a record from a struct. */

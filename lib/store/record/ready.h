@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether a service may get requests, and lets a rollout or a drain continue. Pure. */
+/* What the last report of its host says of a service. That host may be gone since, so whatever
+ * tells people or clients uses verdict.h. Pure. */
 #ifndef BLX_RECORD_READY_H
 #define BLX_RECORD_READY_H
 

@@ -8,7 +8,7 @@
 #include "store/record/deployment.h"
 #include "store/record/job.h"
 #include "store/record/label.h"
-#include "store/record/ready.h"
+#include "store/record/verdict.h"
 
 #include <blixard/txn.h>
 #include <stdio.h>
@@ -26,16 +26,19 @@ static bool decode(int kind, const struct blx__item *item, void *ret_record)
 		       ret_record, NULL) == 0;
 }
 
-static bool is_healthy(const struct blx__tree *tree, const char *name)
+static bool is_serving(const struct blx__tree *tree, const struct blx__service *service)
 {
-	BLX__CLEANUP_FREE struct blx__host *node = blx__malloc(sizeof *node);
+	BLX__CLEANUP_FREE struct blx__host *node = NULL;
 
-	if (!decode(BLX_RECORD_HOST, blx__tree_child(tree, ":nodes", name), node)) {
+	if (blx__service_verdict(service, NULL, 0, NULL) != BLX_VERDICT_READY) {
+		return false;
+	}
+	node = blx__malloc(sizeof *node);
+	if (!decode(BLX_RECORD_HOST, blx__tree_child(tree, ":nodes", service->owner), node)) {
 		return false;
 	}
 	blx__free(node->extra);
-	return node->health == BLX_HEALTH_HEALTHY && !node->evicted && !node->gone &&
-	       !node->shutting_down;
+	return blx__service_verdict(service, node, 0, NULL) == BLX_VERDICT_READY;
 }
 
 /* copy_of NULL: any service counts. */
@@ -54,9 +57,7 @@ static enum blx__dependency state_of(
 	if (service->wanted != BLX_SERVICE_RUNNING) {
 		return BLX__DEPENDENCY_STOPPED;
 	}
-	return blx__service_is_ready(service) && is_healthy(tree, service->owner)
-		       ? BLX__DEPENDENCY_READY
-		       : BLX__DEPENDENCY_NOT_READY;
+	return is_serving(tree, service) ? BLX__DEPENDENCY_READY : BLX__DEPENDENCY_NOT_READY;
 }
 
 /* Neither a run by the calendar nor its failure may keep a service from failing over. */

@@ -263,7 +263,7 @@ Test(calls, a_service_or_vm_is_as_wanted_only_in_that_state_and_without_a_fault)
 		cr_assert_eq(is_as_wanted(kinds[i], "Running", "NodeSilent"), 0);
 	}
 	cr_assert_eq(is_as_wanted(BLX_RECORD_VM, "Running", "GuestPaused"), 0);
-	cr_assert_eq(is_as_wanted(BLX_RECORD_SERVICE, "Running", "GuestPaused"), 1);
+	cr_assert_eq(is_as_wanted(BLX_RECORD_SERVICE, "Running", "GuestPaused"), 0);
 	cr_assert_eq(is_as_wanted(BLX_RECORD_HOST, NULL, NULL), BLX_EINVAL);
 	cr_assert_eq(blx_service_is_as_wanted(NULL, &(int){0}, NULL), BLX_EINVAL);
 }

@@ -8,3 +8,5 @@ foreach name, extra : {'deployment': [], 'place-model': ['../scheduler/churn.c']
       link_with: member_libs, dependencies: member_deps),
     suite: 'unit', timeout: 120)
 endforeach
+
+test('unit-verdict', executable('test-verdict', files('test_verdict.c'), kwargs: member_args), suite: 'unit')
