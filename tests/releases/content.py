@@ -37,10 +37,13 @@ def leases_and_conditions(member):
                "put-while /while/chain 1", "if-exists /while/cause", "end",
                "put-while /while/fields 1", 'if-fields /state "{\\"up\\":true}"', "end")
     member("lock", "released", "--", "true")
-    # The command kills the holder, so that the lock stays.
-    subprocess.run([member.command, "--socket", member.socket, "lock", "held", "--ttl", DAY, "--holder", "lock", "--",
-                    "sh", "-c", f'echo "$BLX_LOCK_PATH $BLX_FENCE" >{member.dir}.fence; kill -9 $PPID'], check=False)
-    member("kv", "put", "/fence", member.dir.with_suffix(".fence").read_text().strip())
+    fence = member.dir.with_suffix(".fence")
+    with subprocess.Popen([member.command, "--socket", member.socket, "lock", "held", "--ttl", DAY, "--holder", "lock",
+                           "--", "sh", "-c", f'echo "$BLX_LOCK_PATH $BLX_FENCE" >{fence}; exec cat'],
+                          stdin=subprocess.PIPE) as holder:
+        until("the lock is held", lambda: fence.exists() and fence.read_text().endswith("\n"))
+        holder.kill()  # so that the lock stays
+    member("kv", "put", "/fence", fence.read_text().strip())
     return ["lease ls"]
 
 
@@ -116,3 +119,29 @@ def shards(member):
           lambda: all(member.json("kv", "locate", f"/spread/{n}")["group"] != 0 for n in range(8)))
     member.txn(*(f"put /spread/{n} after" for n in range(4, 12)))
     return []
+
+
+SITE = {
+    "services": {
+        "db": {"unit": "db.service", "address": "10.0.0.50/24", "ports": {"redis": 6379}, "colocation": "data",
+               "check": {"tcp": "redis", "every": "2s"}, "secrets": {"password": "app/db"}},
+        "tool": {"command": ["/opt/tool", "a$b c"], "env": {"MODE": "50%"}, "files": {"config": "/:files/app/config"},
+                 "check": {"command": ["/opt/probe"]}, "without_quorum": "stay"},
+        "app": {"command": ["/opt/app/v1"], "copies": 0, "ports": {"http": 8080}, "check": {"http": "/healthz"},
+                "secrets": {"password": "app/db"}, "update": {"parallel": 2, "healthy_for": "5s"}},
+    },
+    "jobs": {"backup": {"command": ["/opt/backup"], "calendar": "2199-01-01 03:00 UTC", "timeout": "1h"}},
+}
+
+
+def site(member):
+    """What cluster version 4 has added: checks, inputs, secrets, deployments and jobs."""
+    key = member.dir.parent / "site.key"
+    run(member.command, "secret", "keygen", key)
+    member("secret", "use-key", key)
+    member("secret", "put", "app/db", stdin=b"hunter2")
+    member("kv", "put", "/:files/app/config", "port = 8080\n")
+    member("apply", "-", stdin=json.dumps(SITE).encode())
+    member("deploy", "wait", "app")
+    member("deploy", "set", "app", "--wait", "--", "/opt/app/v2")
+    return ["svc show db", "svc show tool", "deploy history app", "secret ls"]

@@ -66,13 +66,14 @@ def key_facts(command, verbs, work):
     """A member that accepts its configuration goes on to find that its data directory is missing."""
     missing = f"{work}/none"
     base = {"data-dir": missing, "socket": "none", "run-dir": missing}
-    samples = {None: ["no"], "N": ["100", "1048576"], "HOST:PORT": ["127.0.0.1:1"], "ZONE": ["z"]}
+    samples = {None: ["no"], "N": ["100", "1048576"], "HOST:PORT": ["127.0.0.1:1"], "ZONE": ["z"], "TIME": ["60m"]}
+    needed = {"http": {"http": "127.0.0.1:1"}, "backup": {"backup-dir": missing}}  # by the keys that begin so
     for option in verbs["node run"]["options"]:
         key = option["name"]
         if key in NO_KEYS:
             continue
         for value in choices_of(option) or samples.get(option["argument"], [missing]):
-            keys = {**base, **({"http": "127.0.0.1:1"} if key.startswith("http") else {}), key: value}
+            keys = {**base, **needed.get(key.split("-")[0], {}), key: value}
             Path(work, "conf").write_text("".join(f"{name} = {text}\n" for name, text in keys.items()))
             done = subprocess.run([command, "node", "run", "--config", f"{work}/conf"], capture_output=True,
                                   timeout=LONG_S, check=False)

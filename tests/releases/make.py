@@ -70,6 +70,10 @@ class Maker:
         a, _, _ = self.found({"a": SMALL_LOG + SNAPSHOTS, "b": SMALL_LOG, "c": SMALL_LOG + SNAPSHOTS})
         return a, self.fill(a) + content.shards(a)
 
+    def site(self):
+        (a,) = self.found({"a": SMALL_LOG + SNAPSHOTS})
+        return a, self.fill(a) + content.site(a)
+
     def follower(self):
         (a,) = self.found({"a": SMALL_LOG})
         (f,) = self.found({"f": SMALL_LOG + SNAPSHOTS})
@@ -116,7 +120,8 @@ def make(command, out, name):
                 member.kill()
         has_snapshot = any(Path(home).glob("*/snapshots/*.db"))
         assert has_snapshot != name.endswith("-log"), f"{name}: a snapshot: {has_snapshot}"
-        files = [member.name for member in maker.members] + ["saved.db"] + [p.name for p in Path(home).glob("*.cred")]
+        files = [member.name for member in maker.members] + ["saved.db"]
+        files += [path.name for pattern in ("*.cred", "*.key") for path in Path(home).glob(pattern)]
         subprocess.run(["tar", "-C", home, "--owner=0", "--group=0", "--sort=name",
                         "-I", "xz --lzma2=dict=32MiB,mf=hc4", "-cf", out / f"{name}.tar.xz", *files], check=True)
     (out / f"{name}.json").write_text(dump(report))
@@ -129,6 +134,8 @@ def main():
     names = ["one-log", "one-snapshot", "three-log", "three-snapshot"]
     if not Maker(command, out).is_first:
         names += ["shards", "follower"]
+    if "deploy define" in run(command, "--help"):
+        names += ["site"]
     out.mkdir(exist_ok=True)
     for name in sys.argv[3:] or names:
         make(command, out, name)

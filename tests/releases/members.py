@@ -96,8 +96,8 @@ class Member:
             raise RuntimeError(f"{self.name} has ended: {self.log.read_text()[-2000:]}")
         return run(self.command, "--socket", self.socket, "--timeout", "30s", *words, **how)
 
-    def json(self, *words):
-        return json.loads(self(*words, "-o", "json"))
+    def json(self, *words, **how):
+        return json.loads(self(*words, "-o", "json", **how))
 
     def txn(self, *lines, codes=(0,)):
         return self("kv", "txn", "-", stdin="\n".join(lines).encode(), codes=codes)

@@ -5,11 +5,13 @@ releases_fixtures = ['one-log', 'one-snapshot', 'three-log', 'three-snapshot']
 foreach release, names : {
   '2efc159': releases_fixtures,
   '3565d22b': releases_fixtures + ['shards', 'follower'],
+  'c63cb984': releases_fixtures + ['shards', 'follower', 'site'],
 }
   foreach fixture : names
     test('releases-@0@-@1@'.format(release, fixture), find_program('opens.py'),
       args: [release, fixture], env: releases_env, depends: blixard_exe,
-      suite: fixture == 'three-log' ? ['live', 'all'] : 'live', timeout: 240)
+      suite: fixture == 'three-log' or (release == 'c63cb984' and fixture.startswith('one-')) ?
+        ['live', 'all'] : 'live', timeout: 240)
   endforeach
 endforeach
 test('releases-newer', find_program('newer.py'), env: releases_env, depends: blixard_exe,
@@ -19,7 +21,7 @@ releases_library_dir = meson.project_build_root() / 'lib'
 releases_has_all_verbs = dep_systemd.found() and dep_http.found()
 releases_are_shared = get_option('default_library') != 'static'
 if releases_has_all_verbs
-  test('releases-interface', find_program('interface.py'), args: ['check', '2efc159', '3565d22b'],
+  test('releases-interface', find_program('interface.py'), args: ['check', '2efc159', '3565d22b', 'c63cb984'],
     env: releases_env, depends: blixard_exe, suite: 'live', timeout: 240)
 endif
 releases_parts = {'examples': [], 'python': link_blixard_client, 'loops': []}
@@ -29,31 +31,37 @@ endif
 if dep_systemd.found()
   releases_parts += {'tinyblix': []}
 endif
-foreach part, more : releases_are_shared ? releases_parts : {}
-  test('releases-programs-' + part, python3,
-    args: [files('programs.py'), part, '3565d22b', releases_library_dir, cc.cmd_array()], env: releases_env,
-    depends: [blixard_exe, link_blixard, more],
-    suite: part in ['examples', 'python'] ? 'live' : ['live', 'all'],
-    is_parallel: part not in ['languages', 'tinyblix'], timeout: 600)
+# The last release has the tests' plain names.
+releases_suffixes = {'c63cb984': '', '3565d22b': '-3565d22b'}
+foreach release, suffix : releases_suffixes
+  foreach part, more : releases_are_shared ? releases_parts : {}
+    test('releases-programs-' + part + suffix, python3,
+      args: [files('programs.py'), part, release, releases_library_dir, cc.cmd_array()], env: releases_env,
+      depends: [blixard_exe, link_blixard, link_blixard_ops, more],
+      suite: part in ['examples', 'python'] ? 'live' : ['live', 'all'],
+      is_parallel: part not in ['languages', 'tinyblix'], timeout: 600)
+  endforeach
 endforeach
 
 # These build a release first.
-if releases_has_all_verbs and releases_are_shared
-  test('releases-old-command', find_program('interface.py'),
-    args: ['old-command', '3565d22b', releases_library_dir], depends: link_blixard,
-    suite: ['live', 'all'], timeout: 900)
-endif
+foreach release, suffix : releases_suffixes
+  if releases_has_all_verbs and releases_are_shared
+    test('releases-old-command' + suffix, find_program('interface.py'),
+      args: ['old-command', release, releases_library_dir], depends: [link_blixard, link_blixard_ops],
+      suite: ['live', 'all'], timeout: 900)
+  endif
+  if with_bench
+    test('releases-mixed' + suffix, find_program('../live/mixed.sh'), args: [release],
+      env: releases_env + {'BLIXARD_BENCH': blixard_bench.full_path()},
+      depends: [blixard_exe, blixard_bench], suite: ['live', 'all'], is_parallel: false, timeout: 1200)
+  endif
+  if dep_systemd.found()
+    test('releases-services' + suffix, find_program('services.sh'), args: [release],
+      env: releases_env + {'BEAT': beat.full_path()}, depends: [blixard_exe, beat],
+      suite: ['live', 'all'], is_parallel: false, timeout: 1200)
+  endif
+endforeach
 test('releases-locks', find_program('../live/locks.sh'), args: '3565d22b', env: releases_env,
   depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
 test('releases-first', find_program('first.py'), env: releases_env, depends: blixard_exe,
   suite: ['live', 'all'], timeout: 900)
-if with_bench
-  test('releases-mixed', find_program('../live/mixed.sh'), args: ['3565d22b'],
-    env: releases_env + {'BLIXARD_BENCH': blixard_bench.full_path()},
-    depends: [blixard_exe, blixard_bench], suite: ['live', 'all'], is_parallel: false, timeout: 1200)
-endif
-if dep_systemd.found()
-  test('releases-services', find_program('services.sh'), args: ['3565d22b'],
-    env: releases_env + {'BEAT': beat.full_path()}, depends: [blixard_exe, beat],
-    suite: ['live', 'all'], is_parallel: false, timeout: 1200)
-endif

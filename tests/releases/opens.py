@@ -9,8 +9,10 @@ import os
 import subprocess
 import sys
 import tempfile
+from base64 import b64decode
 from pathlib import Path
 
+import content
 from members import Member, enter_own_network, run, until
 
 BLIXARD = os.environ["BLIXARD"]
@@ -19,6 +21,7 @@ RECOVERY = ("/:config/recovered", "/:recovery", "/:fork/")  # what a recovery ad
 TIMELINE = "/:timeline/"  # what the leaders of a paired cluster add after an upgrade
 # What the leader reports about a service, and a recovery resets.
 REPORTED = ("state", "detail", "reason", "timestamp")
+WAIVER = ("waiver",)  # a recovery cannot know where a service that stays is running
 
 
 def assert_within(old, new, where):
@@ -48,6 +51,9 @@ def compare_items(member, old, is_recovered):
         if was is None and (path.startswith(TIMELINE) or (is_recovered and path.startswith(RECOVERY))):
             continue
         where = f"{member.name}: {path}"
+        if path.startswith(TIMELINE) and was:  # each new leader appends its run
+            assert now and b64decode(now["value_base64"]).startswith(b64decode(was["value_base64"])), where
+            continue
         assert was and now and path.startswith("/:services/"), f"{where}: {now} instead of {was}"
         assert is_recovered or path == "/:services/wanted", f"{where}: {now} instead of {was}"
         assert now["create_revision"] == was["create_revision"] and now["revision"] > old["revision"], where
@@ -62,6 +68,8 @@ def compare(member, old, is_recovered=False):
             was = without(["revision"], was)
         elif question == "svc show wanted":
             was = without(REPORTED, was)
+        elif question == "svc show tool" and is_recovered:
+            was = without(REPORTED + WAIVER, was)
         assert_within(was, member.json(*question.split()), f"{member.name}: {question}")
 
 
@@ -97,6 +105,14 @@ def check_client(home):
     alice = ("--credentials", home / "alice.cred", "--timeout", "30s")
     assert run(BLIXARD, *alice, "kv", "get", "/values/thrice") == "2"
     run(BLIXARD, *alice, "kv", "get", "/fence", codes=(7,))
+
+
+def check_site(member, home):
+    """The file differs only in the deployment that was changed later, and the secret can still be decrypted."""
+    changes = member.json("apply", "-", stdin=json.dumps(content.SITE).encode())["changes"]
+    assert [change["name"] for change in changes] == ["app"], changes
+    run(BLIXARD, "secret", "keygen", home / "site.key")
+    member("secret", "use-key", home / "site.key")
 
 
 def check_replicas(members):
@@ -164,6 +180,8 @@ def check(home, old, running):
     if "follower" in old:
         running.append(Member(BLIXARD, home, "f"))
         check_follower(members[0], running[-1], old)
+    if (home / "site.key").exists():
+        check_site(members[0], home)
     check_behaviour(members[0], old)
     check_replicas(members)
 

@@ -55,7 +55,7 @@ def examples():
         assert says in run(build(name, f"examples/{name}.c"), f"{name}.data"), name
     assert "the other two go on" in run_cluster_example(build("cluster", "examples/cluster.c"))
     reference = build("reference", "-Iexamples/reference", "tests/docs/examples.c",
-                      *Path("examples/reference").glob("*.c"))
+                      *Path("examples/reference").glob("*.c"), f"-L{LIBRARIES}", "-lblixard-ops")
     os.mkdir("reference.data")
     printed = run(reference, Path("reference.data").resolve(), "127.0.0.1:7430", "127.0.0.1:7431")
     assert printed == Path("tests/docs/examples.txt").read_text(), "this differs from tests/docs/examples.txt"
