@@ -28,6 +28,7 @@ build() { # NAME SONAME
 	touch "$work/$1/build.ninja"
 	gcc -g -shared -fPIC -Wl,-soname="$2" -o "$work/$1/lib/libblixard.so" "$work/$1.c"
 	cp "$work/$1"/lib/libblixard{,-client}.so
+	cp "$work/$1"/lib/libblixard{,-ops}.so
 }
 
 # changed EXIT WHAT SED [SONAME]: what scripts/abi says about the library after that change.

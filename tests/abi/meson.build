@@ -5,7 +5,7 @@ test('abi-symbols', find_program('symbols.py'), args: meson.project_source_root(
 if host_machine.cpu_family() == 'x86_64' and cc.get_id() == 'gcc' and get_option('debug')
   test('abi-release', find_program('../../scripts/abi'),
     args: [meson.current_source_dir(), meson.project_build_root()],
-    depends: [link_blixard, link_blixard_client], suite: 'headers', timeout: 120)
+    depends: [link_blixard, link_blixard_client, link_blixard_ops], suite: 'headers', timeout: 120)
 endif
 test('abi-check', find_program('check.sh'), args: meson.project_source_root(), suite: 'headers',
   timeout: 120)

@@ -94,9 +94,9 @@ def first_size(struct, layout):
 
 def inits(ref, path):
     """Their entries promise the size, and zero in all other fields. None writes beyond the struct
-    of a program that was built with release 3565d22b."""
+    of a program that was built with the release that added the struct."""
     library = ctypes.CDLL(path)
-    sizes = (root / "tests/abi/sizes-3565d22b.txt").read_text()
+    sizes = "".join(file.read_text() for file in root.glob("tests/abi/sizes-*.txt"))
     released = dict(line.split() for line in sizes.splitlines())
     for struct in ref.api["structs"]:
         if struct["init"] and hasattr(library, struct["init"]):
