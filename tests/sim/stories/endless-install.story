@@ -46,7 +46,9 @@ ok
 > disk overdue A
 no
 
-# Not if the file is damaged, because only a newer one helps.
+# Not if the file is damaged, because only a newer one helps. A log that is quiet for some seconds may
+# get a further snapshot, which must precede the damage.
+> run 6000
 > disk scratch A
 > start C
 > run 4000
