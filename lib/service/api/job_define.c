@@ -174,6 +174,7 @@ static int take_own_fields(struct change *change, json_t *definition)
 	job->extra = change->before.extra;
 	job->history = job->history != BLX__JOB_HISTORY ? job->history : 0;
 	job->is_scheduled = job->is_scheduled && job->suspended >= change->before.suspended;
+	blx__calendar_respell(job->calendar);
 	return rv != 0 ? rv : take_calendar(change);
 }
 

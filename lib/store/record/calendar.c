@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/calendar.h"
 
+#include "core/base/assert.h"
 #include "store/record/date.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define YEAR_MAX      2199
-#define DAYS_BACK_MAX 28 /* all months have such a day */
+#define DAYS_BACK_MAX 28                   /* all months have such a day */
+#define JUMP_MAX      (3 * BLX__S_PER_DAY) /* more than the offsets of a zone can differ */
 #define NUMBER_MAX    INT64_C(10000000000)
 #define LETTERS       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
@@ -339,6 +341,24 @@ int blx__calendar_parse(const char *text, struct blx__calendar *ret_calendar, bl
 	return rv != 0 ? rv : parse_time(&parser);
 }
 
+void blx__calendar_respell(char text[BLX__CALENDAR_SIZE])
+{
+	static const char *const aliases[][2] = {{"biannually", "semiannually"},
+		{"bi-annually", "semiannually"}, {"anually", "annually"}};
+	const char *word = text + strspn(text, " ");
+	size_t len = strcspn(word, " ");
+	char usual[BLX__CALENDAR_SIZE];
+
+	for (size_t i = 0; i < sizeof aliases / sizeof aliases[0]; i++) {
+		if (len == strlen(aliases[i][0]) && begins(aliases[i][0], word, len) &&
+			snprintf(usual, sizeof usual, "%s%s", aliases[i][1], word + len) <
+				(int)sizeof usual) {
+			memcpy(text, usual, strlen(usual) + 1);
+			return;
+		}
+	}
+}
+
 /* ---- the next event ------------------------------------------------------------- */
 
 /* Returns the first matching second of a day from this one on; -1: there is none. */
@@ -391,14 +411,56 @@ static int64_t first_local(const struct blx__calendar *calendar, int64_t local)
 		       : day * BLX__S_PER_DAY + (day == today ? time : first_time(calendar, 0));
 }
 
+static bool has_all(const struct blx__calendar *calendar, int part)
+{
+	return calendar->values[part][0] == (UINT64_C(1) << (parts[part].max + 1)) - 1;
+}
+
+/* True if the calendar is an interval rather than a time of day, as a wildcard is in cron(8). */
+static bool is_interval(const struct blx__calendar *calendar)
+{
+	return has_all(calendar, BLX__CALENDAR_HOUR) || has_all(calendar, BLX__CALENDAR_MINUTE);
+}
+
+/* True if clocks that jump forward at change skip the event that was to come at utc. A calendar for
+ * every hour loses nothing by a jump of whole hours. */
+static bool is_skipped(const struct blx__calendar *calendar, const struct blx__time_zone *zone,
+	int64_t change, int64_t utc)
+{
+	int64_t jump =
+		blx__time_zone_offset(zone, change) - blx__time_zone_offset(zone, change - 1);
+
+	PRE(utc >= change);
+
+	return utc < change + jump && !(has_all(calendar, BLX__CALENDAR_HOUR) && jump % 3600 == 0);
+}
+
+/* Searches one period of a constant offset after the other. */
 int64_t blx__calendar_next(
 	const struct blx__calendar *calendar, const struct blx__time_zone *zone, int64_t after)
 {
-	int64_t local = after + blx__time_zone_offset(zone, after);
-	int64_t utc = 0;
+	int64_t period = after; /* any moment of it */
+	int64_t from = after + 1;
 
-	do {
-		local = first_local(calendar, local < 0 ? 0 : local + 1);
-	} while (local >= 0 && !(blx__time_zone_to_utc(zone, local, &utc) && utc > after));
-	return local >= 0 ? utc : 0;
+	for (;;) {
+		int64_t offset = blx__time_zone_offset(zone, period);
+		int64_t change = blx__time_zone_next_change(zone, period);
+		int64_t local = first_local(calendar, from + offset > 0 ? from + offset : 0);
+		int64_t utc = local - offset;
+
+		INVARIANT(from > after && from <= change);
+		if (local < 0 && change - from > JUMP_MAX) {
+			return 0;
+		}
+		if (local >= 0 && utc < change) {
+			if (is_interval(calendar) || !blx__time_zone_is_repeated(zone, utc)) {
+				return utc;
+			}
+			from = utc + 1;
+		} else if (local >= 0 && is_skipped(calendar, zone, change, utc)) {
+			return change;
+		} else {
+			period = from = change;
+		}
+	}
 }

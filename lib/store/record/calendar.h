@@ -39,8 +39,19 @@ struct blx__calendar {
 /* BLX_EINVAL. The message says what is wrong, and does not repeat the expression. */
 int blx__calendar_parse(const char *text, struct blx__calendar *ret_calendar, blx_error *error);
 
-/* Returns the first event after that time, both in seconds since 1970; 0: there is none. As in
- * systemd, a local time that clocks skip is no event, and one that they repeat is one event. */
+/* Replaces a rare spelling of a shorthand, such as "biannually", by the usual one. Records have
+ * only the usual ones, which every release reads. */
+void blx__calendar_respell(char text[BLX__CALENDAR_SIZE]);
+
+/*
+ * Returns the first event after that time, both in seconds since 1970; 0: there is none. Unlike in
+ * systemd, no event is lost when clocks change:
+ *
+ * - The local times that clocks skip are one event, at the change. A calendar for every hour keeps
+ *   its interval instead.
+ * - A local time that clocks repeat is one event, the first. A calendar for every hour or for every
+ *   minute has both.
+ */
 int64_t blx__calendar_next(
 	const struct blx__calendar *calendar, const struct blx__time_zone *zone, int64_t after);
 

@@ -113,17 +113,23 @@ int64_t blx__time_zone_offset(const struct blx__time_zone *zone, int64_t utc)
 	return zone->offsets[from < to ? utc >= from && utc < to : utc >= from || utc < to];
 }
 
-bool blx__time_zone_to_utc(const struct blx__time_zone *zone, int64_t local, int64_t *ret_utc)
+int64_t blx__time_zone_next_change(const struct blx__time_zone *zone, int64_t utc)
 {
-	int greater = zone->offsets[1] > zone->offsets[0];
+	int64_t year = blx__date_of(utc / BLX__S_PER_DAY).year;
+	int64_t next = INT64_MAX;
 
-	for (int i = 0; i < 2; i++) {
-		int64_t offset = zone->offsets[greater ^ i];
+	for (int i = 0; zone->leaves[0].month != 0 && i < 4; i++) {
+		int64_t change = end_of(zone, i % 2, year + i / 2);
 
-		if (blx__time_zone_offset(zone, local - offset) == offset) {
-			*ret_utc = local - offset;
-			return true;
-		}
+		next = change > utc && change < next ? change : next;
 	}
-	return false;
+	return next;
+}
+
+bool blx__time_zone_is_repeated(const struct blx__time_zone *zone, int64_t utc)
+{
+	int64_t greater = zone->offsets[zone->offsets[1] > zone->offsets[0]];
+	int64_t jump = greater - blx__time_zone_offset(zone, utc);
+
+	return jump > 0 && blx__time_zone_offset(zone, utc - jump) == greater;
 }

@@ -29,7 +29,10 @@ bool blx__time_zone_parse(const char *rule, struct blx__time_zone *ret_zone);
 
 int64_t blx__time_zone_offset(const struct blx__time_zone *zone, int64_t utc);
 
-/* Finds the first moment at which clocks show that local time. False: they skip it. */
-bool blx__time_zone_to_utc(const struct blx__time_zone *zone, int64_t local, int64_t *ret_utc);
+/* Returns the first change of the offset after that moment; INT64_MAX: there is none. */
+int64_t blx__time_zone_next_change(const struct blx__time_zone *zone, int64_t utc);
+
+/* Returns whether clocks show the local time of that moment for the second time. */
+bool blx__time_zone_is_repeated(const struct blx__time_zone *zone, int64_t utc);
 
 #endif

@@ -79,6 +79,13 @@ Test(job, a_calendar_takes_the_rule_of_its_time_zone_along)
 	cr_assert(shows("'next_at':'2199-07-01T12:00:00.000Z'"));
 }
 
+Test(job, a_rare_shorthand_is_stored_as_every_release_reads_it)
+{
+	one_says(&one, define("{'calendar': 'bi-annually Europe/Berlin'}"), 0, "");
+	cr_assert(shows("'calendar':'semiannually Europe/Berlin'"));
+	one_says(&one, put("/:jobs/sum", "{'calendar': 'biannually'}"), BLX_EINVAL, "weekday");
+}
+
 Test(job, bad_definitions_are_refused_with_their_cause)
 {
 	static const char *const cases[][2] = {{"[]", "JSON object"},
