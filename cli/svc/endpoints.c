@@ -56,13 +56,22 @@ VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
 	return EXIT_OK;
 }
 
+/* BLX_EIO is more often a command's failure than the disk's. */
+static int render_fail(const struct ctx *ctx, const blx_error *error)
+{
+	blx_error copy = *error;
+
+	return copy.code == BLX_EIO ? fail_with(ctx, BLX_EIO, "%s", copy.message)
+				    : fail(ctx, error);
+}
+
 static void on_render(const blx_error *error, void *data)
 {
 	const struct ctx *ctx = data;
 	const char *file = ctx->args.words[1];
 
 	if (error->code != 0) {
-		(void)fail(ctx, error);
+		(void)render_fail(ctx, error);
 	} else {
 		(void)out_result(
 			ctx, json_pack("{s:o}", "file", out_json_text(file)), "updated %s\n", file);
@@ -70,17 +79,38 @@ static void on_render(const blx_error *error, void *data)
 	}
 }
 
+static void on_notice(const char *text, void *data)
+{
+	hint(data, "blixard: warning: %s", text);
+}
+
 VERB(svc_render, VERB_MEMBER | VERB_LONG)
 {
+	const char *test = opt_text(&ctx->args, "test");
+	const char *const test_argv[] = {"/bin/sh", "-c", test, "sh", NULL};
 	blx_render_opts opts = {.size = sizeof opts,
 		.template_file = ctx->args.words[0],
 		.file = ctx->args.words[1],
 		.argv = ctx->args.words_count > 2 ? ctx->args.words + 2 : NULL,
 		.flags = opt_flag(&ctx->args, "watch") ? BLX_RENDER_WATCH : 0,
 		.on_render = on_render,
-		.data = ctx};
+		.data = ctx,
+		.test_argv = test != NULL ? test_argv : NULL,
+		.on_notice = on_notice,
+		.command_timeout_ms = arg_duration(ctx, "command-timeout", 1, 0),
+		.settle_ms = arg_duration(ctx, "settle", 1, 0)};
 
+	/* Such a test would judge the old file, or none. */
+	if (test != NULL && strstr(test, "$1") == NULL && strstr(test, "${1") == NULL &&
+		strstr(test, "$@") == NULL) {
+		return fail_usage(ctx, "--test must name the new file as $1, in single quotes: "
+				       "--test 'haproxy -c -f \"$1\"'");
+	}
+	if (opts.settle_ms != 0 && opts.flags == 0) {
+		return fail_usage(ctx, "--settle requires --watch");
+	}
 	ctx_connect_stoppable(ctx);
-	CALL(ctx, blx_endpoints_render, &opts, stopper_fd());
-	return EXIT_OK;
+	return TRY(ctx, blx_endpoints_render, &opts, stopper_fd()) == 0
+		       ? EXIT_OK
+		       : render_fail(ctx, ctx->error);
 }

@@ -80,9 +80,13 @@ BLX_API int blx_endpoints_watch(blx_client *client, const char *name, const char
 
 /* ---- files -------------------------------------------------------------------------------- */
 
-/* Gets the result of each attempt to update the file and to run the command. error is borrowed
- * until return, and has the code 0 after a success. */
+/* Gets the result of each attempt to test and update the file, and to run the command. error is
+ * borrowed until return, and has the code 0 after a success. */
 typedef void (*blx_render_cb)(const blx_error *error, void *data);
+
+/* Gets a warning for people when a range names a service or a port that does not exist: once, and
+ * again only if that has existed meanwhile. text is borrowed until return. */
+typedef void (*blx_render_notice_cb)(const char *text, void *data);
 
 enum blx_render_flags {
 	/* Keep the file up to date until stop_fd is readable. The command also runs at the start,
@@ -100,21 +104,33 @@ typedef struct blx_render_opts {
 	const char *const *argv;
 	uint32_t flags;          /* enum blx_render_flags */
 	blx_render_cb on_render; /* may be NULL */
-	void *data;              /* for on_render */
+	void *data;              /* for on_render and on_notice */
+	/* A command that tests the new file before it replaces the old one. The path of the new
+	 * file is appended to its arguments. If it fails, the old file stays. NULL: none. */
+	const char *const *test_argv;
+	blx_render_notice_cb on_notice; /* may be NULL */
+	/* After this long, a command or a test is killed with its children, and has failed. 0: 30
+	 * s. */
+	uint32_t command_timeout_ms;
+	/* A watch replaces the file when the result has not changed for this long, and at the
+	 * latest after four times as long. 0: 100 ms. */
+	uint32_t settle_ms;
 } blx_render_opts;
 
 #define BLX_RENDER_OPTS_INIT                                                                       \
 	{                                                                                          \
-		sizeof(blx_render_opts), NULL, NULL, NULL, 0, NULL, NULL                           \
+		sizeof(blx_render_opts), NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, 0, 0         \
 	}
 BLX_API void blx_render_opts_init(blx_render_opts *opts);
+#define blx_render_opts_init(opts) BLX_GROWN_INIT(blx_render_opts, BLX_RENDER_OPTS_INIT, opts)
 
 /*
  * Fills a template with endpoints, and replaces a file if the result differs from it. An unknown
- * name has no endpoints. stop_fd is as for blx_endpoints_watch().
+ * name has no endpoints. stop_fd is as for blx_endpoints_watch(); a command that runs then gets 2 s
+ * to end.
  *
  * BLX_EINVAL: the template is wrong; the message names the line. BLX_EIO: the file cannot be
- * written, or the command has failed.
+ * written, or the test or the command has failed.
  */
 BLX_API int blx_endpoints_render(
 	blx_client *client, const blx_render_opts *opts, int stop_fd, blx_error *error);

@@ -2,7 +2,8 @@
 ops_sources = files('base/json.c', 'base/pager.c', 'base/status.c')
 ops_sources += files('blackbox/blackbox.c', 'blackbox/blackbox_line.c', 'blackbox/recorder.c',
   'blackbox/timeline.c', 'blackbox/timeline_api.c', 'blackbox/timeline_draw.c')
-ops_sources += files('command/child.c', 'command/command.c', 'command/process_tree.c', 'command/supervisor.c')
+ops_sources += files('command/child.c', 'command/child_limit.c', 'command/command.c', 'command/process_tree.c',
+  'command/supervisor.c')
 ops_sources += files('logs/job_logs.c', 'logs/logs.c')
 ops_sources += files('bench/disk.c', 'bench/load.c', 'bench/times.c')
 ops_sources += files('admin/delete.c', 'admin/host_set.c', 'admin/leave.c', 'admin/region_wait.c',
@@ -20,6 +21,7 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
   'doctor/sources.c', 'doctor/unmet.c')
 ops_sources += files('discovery/dns_opts.c', 'discovery/endpoints.c', 'discovery/follow.c',
   'discovery/render.c', 'discovery/targets.c', 'discovery/template.c')
+ops_sources += files('discovery/draft.c')
 if dep_dns.found()
   ops_sources += files('discovery/dns.c', 'discovery/dns_answer.c', 'discovery/dns_cache.c')
 else

@@ -297,11 +297,20 @@ class Definitions(unittest.TestCase):
         template.write_text("{{range shown}}")
         self.assertRaises(blixard.Invalid, client.render_endpoints, template, file)
         template.write_text("{{range shown}}{{endpoint}}{{else}}none{{end}}")
-        client.render_endpoints(template, file, ["cp", str(file), str(copy)])
+        self.assertRaisesRegex(blixard.Error, "test of the new file", client.render_endpoints, template, file,
+                               test=["grep", "-q", "other"])
+        self.assertRaisesRegex(blixard.Error, "killed", client.render_endpoints, template, copy, ["sleep", "600"],
+                               command_timeout=0.05)
+        copy.unlink()
+        notices = []
+        client.render_endpoints(template, file, ["cp", str(file), str(copy)], test=["grep", "-q", "none"],
+                                on_notice=notices.append)
+        self.assertRegex("|".join(notices), "^[^|]*:1: there is no service or deployment shown$")
         self.assertEqual(copy.read_text().strip(), "none")
         results = queue.Queue()
         with ThreadPoolExecutor() as pool, blixard.connect(ADDRESS) as other:
-            watch = pool.submit(other.render_endpoints, template, file, watch=True, on_render=results.put)
+            watch = pool.submit(other.render_endpoints, template, file, watch=True, on_render=results.put,
+                                settle=0.01)
             self.assertIsNone(results.get(timeout=WAIT_S))
             self.start_with_port("shown")
             until(lambda: file.read_text().strip() == "127.0.0.1:80")

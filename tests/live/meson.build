@@ -76,6 +76,11 @@ if dep_dns.found() and dep_http.found()
   test('live-discovery', find_program('discovery.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', timeout: 240)
 endif
+if with_examples
+  test('live-render', find_program('render.sh'), suite: 'live', timeout: 240,
+    env: {'BLIXARD': blixard_exe.full_path(), 'TENANTS': examples['tenants'].full_path()},
+    depends: [blixard_exe, examples['tenants']])
+endif
 test('live-stay', find_program('stay.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)

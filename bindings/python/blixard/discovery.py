@@ -61,21 +61,35 @@ def endpoints(name: str | None = None, *, port: str | None = None,
 
 def render_endpoints(template: File, file: File, command: Sequence[str] | None = None, *,
                      watch: bool = False,
-                     on_render: Callable[[Error | None], object] | None = None) -> Request[None]:
+                     on_render: Callable[[Error | None], object] | None = None,
+                     test: Sequence[str] | None = None,
+                     on_notice: Callable[[str], object] | None = None,
+                     command_timeout: Duration | None = None,
+                     settle: Duration | None = None) -> Request[None]:
     """Fills a template file with endpoints. If the result differs from file, it replaces that and
-    runs the command.
+    runs the command. The command test must first accept the new file, whose path is appended to it.
+    Each is killed after command_timeout, by default 30 s. on_notice gets a warning for each service
+    or port that does not exist.
 
     With watch, it keeps the file up to date and retries after failures, until it is interrupted or
-    canceled, or the client is closed. on_render gets the error of each attempt, or None, on a
-    thread of the library."""
+    canceled, or the client is closed. An update waits until changes have paused for settle, by
+    default 0.1 s, and at most four times as long. on_render gets the error of each attempt, or None.
+    Both callbacks run on a thread of the library."""
     def report(error: Any, _: object) -> None:
         if on_render:
             on_render(error_of(error[0].code, error[0]) if error[0].code else None)
 
+    def notice(warning: Any, _: object) -> None:
+        if on_notice:
+            on_notice(string(warning))
+
     opts = ffi.blx_render_opts(
         template_file=optional(template), file=optional(file),
         argv=None if command is None else texts([*words(command), None]),
-        flags=ffi.BLX_RENDER_WATCH if watch else 0, on_render=ffi.blx_render_cb(report))
+        flags=ffi.BLX_RENDER_WATCH if watch else 0, on_render=ffi.blx_render_cb(report),
+        test_argv=None if test is None else texts([*words(test), None]),
+        on_notice=ffi.blx_render_notice_cb(notice),
+        command_timeout_ms=ms(command_timeout), settle_ms=ms(settle))
     return Request(lambda client: checked(lib.blx_endpoints_render, client, opts, -1), waits=True)
 
 

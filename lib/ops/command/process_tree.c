@@ -131,7 +131,7 @@ unsigned long long blx__process_start_time(pid_t pid)
 }
 
 /* Parents come first, so that a shell does not see its child end and run its next line. */
-int blx__process_tree_signal(int number, unsigned long long since)
+static int signal_below(pid_t root, int number, unsigned long long since)
 {
 	struct process_list list = {.items = NULL};
 	size_t count;
@@ -140,11 +140,28 @@ int blx__process_tree_signal(int number, unsigned long long since)
 		free(list.items);
 		return -1;
 	}
-	count = list_choose_children(&list, 0, getpid(), since);
+	count = list_choose_children(&list, 0, root, since);
 	for (size_t i = 0; i < count; i++) {
 		(void)kill(list.items[i].pid, number);
 		count = list_choose_children(&list, count, list.items[i].pid, 0);
 	}
 	free(list.items);
 	return (int)count;
+}
+
+int blx__process_tree_signal(int number, unsigned long long since)
+{
+	return signal_below(getpid(), number, since);
+}
+
+/* All are stopped first, so that none forks, or loses its parent, before it is found. */
+void blx__process_tree_kill(pid_t child, bool leads_group)
+{
+	(void)kill(leads_group ? -child : child, SIGSTOP);
+	(void)signal_below(child, SIGSTOP, 0);
+	(void)signal_below(child, SIGKILL, 0);
+	if (leads_group) {
+		(void)kill(-child, SIGKILL);
+	}
+	(void)kill(child, SIGKILL);
 }

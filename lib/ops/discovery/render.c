@@ -1,161 +1,270 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps a file in step with endpoints, and has its reader reload it. */
 #include "core/base/opts.h"
-#include "ops/command/child.h"
+#include "ops/base/timeout.h"
+#include "ops/command/child_limit.h"
+#include "ops/discovery/draft.h"
 #include "ops/discovery/endpoints.h"
 #include "ops/discovery/follow.h"
 #include "ops/discovery/template.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#define TEMPLATE_MAX ((size_t)1024 * 1024)
+#define TEMPLATE_MAX       ((size_t)1024 * 1024)
+#define COMMAND_TIMEOUT_MS 30000
+
+/* Steady change delays the file by SETTLE_TIMES * SETTLE_MS. That leaves the reload over half of a
+ * deployment's default shutdown delay of 1 s. */
+#define SETTLE_MS    100
+#define SETTLE_TIMES 4
+#define SAMPLE_MS    50
 
 struct renderer {
 	blx_render_opts opts;
+	int stop_fd;
 	struct resolver resolver;
 	struct template template;
+	json_t *warned;   /* owned; the set of warnings of the last whole fill */
+	json_t *warnings; /* owned; the same of this fill */
 	bool is_reload_due;
 	bool has_written; /* the file was right after some pass */
+	bool can_write;   /* some pass got that far, or as far as the test */
 };
 
-/* ---- the file ------------------------------------------------------------------- */
+struct content {
+	char *text; /* owned */
+	size_t len;
+};
 
-static bool file_has(const char *path, const char *text, size_t len)
+static bool watches(const struct renderer *renderer)
 {
-	FILE *file = fopen(path, "re");
-	size_t at = 0;
-	int byte;
-
-	if (file == NULL) {
-		return false;
-	}
-	while ((byte = getc(file)) != EOF && at < len && byte == (unsigned char)text[at]) {
-		at++;
-	}
-	(void)fclose(file);
-	return byte == EOF && at == len;
+	return (renderer->opts.flags & BLX_RENDER_WATCH) != 0;
 }
 
-/* old is NULL for a new file. Returns whether it has succeeded. */
-static bool file_write(const char *path, const struct stat *old, const char *text, size_t len)
-{
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, old != NULL ? 0600 : 0666);
-	FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
-	bool ok = file != NULL;
+/* ---- the content ---------------------------------------------------------------- */
 
-	if (ok && old != NULL) {
-		/* Only root can keep the owner. */
-		ok = (fchown(fd, old->st_uid, old->st_gid) == 0 ||
-			     fchown(fd, (uid_t)-1, old->st_gid) == 0 || errno == EPERM) &&
-		     fchmod(fd, old->st_mode & 0777) == 0;
-	}
-	ok = ok && fwrite(text, 1, len, file) == len && fflush(file) == 0 && fsync(fd) == 0;
-	if (file != NULL) {
-		(void)fclose(file);
-	} else if (fd >= 0) {
-		(void)close(fd);
-	}
-	return ok;
+static int resolve(void *data, const char *name, const char *port_name,
+	blx_endpoints **ret_endpoints, blx_error *error)
+{
+	static const blx_read_opts local = BLX_READ_OPTS_INIT;
+	struct renderer *renderer = data;
+
+	return blx__resolve(&renderer->resolver, name, port_name, &local, ret_endpoints, error);
 }
 
-/* A link stays, and its target is replaced. The temporary file is hidden, so that a pattern which
- * includes all files of the directory does not match it. */
-static int file_replace(const char *given, const char *text, size_t len, blx_error *error)
+static void warn(void *data, const char *text)
 {
-	char real[PATH_MAX];
-	const char *path = realpath(given, real) != NULL ? real : given;
-	const char *slash = strrchr(path, '/');
-	const char *name = slash != NULL ? slash + 1 : path;
-	char temporary[PATH_MAX + 32];
-	struct stat old;
-	bool exists = stat(path, &old) == 0;
-	int errnum;
+	struct renderer *renderer = data;
 
-	(void)snprintf(temporary, sizeof temporary, "%.*s.%s.%ld", (int)(name - path), path, name,
-		(long)getpid());
-	(void)unlink(temporary);
-	if (file_write(temporary, exists ? &old : NULL, text, len) &&
-		rename(temporary, path) == 0) {
+	(void)json_object_set_new_nocheck(renderer->warnings, text, json_null());
+}
+
+/* A warning is repeated only if its cause has gone and come back. */
+static void warnings_report(struct renderer *renderer)
+{
+	const blx_render_opts *opts = &renderer->opts;
+
+	for (void *at = json_object_iter(renderer->warnings); at != NULL;
+		at = json_object_iter_next(renderer->warnings, at)) {
+		const char *text = json_object_iter_key(at);
+
+		if (opts->on_notice != NULL && json_object_get(renderer->warned, text) == NULL) {
+			opts->on_notice(text, opts->data);
+		}
+	}
+	json_decref(renderer->warned);
+	renderer->warned = json_incref(renderer->warnings);
+}
+
+/* Free content->text also after a failure. */
+static int content_fill(struct renderer *renderer, struct content *content, blx_error *error)
+{
+	FILE *to = open_memstream(&content->text, &content->len);
+	bool is_whole;
+	int rv;
+
+	json_decref(renderer->warnings);
+	renderer->warnings = json_object();
+	rv = to != NULL ? blx__template_fill(&renderer->template, to, error) : 0;
+	is_whole = to != NULL && !ferror(to);
+	is_whole = to != NULL && fclose(to) == 0 && is_whole;
+	if (rv == 0 && !is_whole) {
+		(void)blx__error_set(
+			error, BLX_ENOMEM, "render %.200s: out of memory", renderer->opts.file);
+		return BLX_ENOMEM;
+	}
+	if (rv == 0) {
+		warnings_report(renderer);
+	}
+	return rv;
+}
+
+/* Fills the content again and again, until it stays the same. Only changes of the content count, so
+ * other services cannot delay the file. */
+static int content_settle(struct renderer *renderer, struct content *content, blx_error *error)
+{
+	struct pollfd stop = {.fd = renderer->stop_fd, .events = POLLIN};
+	int64_t settle_ms = renderer->opts.settle_ms;
+	int64_t latest_ms = blx__timeout_clock_ms() + SETTLE_TIMES * settle_ms;
+	int64_t quiet_ms = blx__timeout_clock_ms() + settle_ms;
+	int rv = 0;
+
+	while (rv == 0 && blx__timeout_clock_ms() < quiet_ms) {
+		uint32_t left_ms = blx__timeout_left(quiet_ms);
+		struct content next = {.text = NULL};
+
+		if (poll(&stop, 1, left_ms < SAMPLE_MS ? (int)left_ms : SAMPLE_MS) > 0) {
+			break;
+		}
+		rv = content_fill(renderer, &next, error);
+		if (rv == 0 && (next.len != content->len ||
+				       memcmp(next.text, content->text, next.len) != 0)) {
+			quiet_ms = blx__timeout_clock_ms() + settle_ms;
+			quiet_ms = quiet_ms < latest_ms ? quiet_ms : latest_ms;
+		}
+		free(content->text);
+		*content = next;
+	}
+	return rv;
+}
+
+/* ---- commands ------------------------------------------------------------------- */
+
+/* A failure reads "FILE STATE SUBJECT has ...". */
+static int command_run(const struct renderer *renderer, const char *const *argv, const char *state,
+	const char *subject, blx_error *error)
+{
+	uint32_t limit_ms = renderer->opts.command_timeout_ms;
+	char outcome[BLX_ERROR_MESSAGE_SIZE / 2];
+	int status = 0;
+	int rv = blx__child_run_limited(argv, limit_ms, renderer->stop_fd, &status);
+
+	if (rv == 0 && status == 0) {
 		return 0;
 	}
-	errnum = errno;
-	(void)unlink(temporary);
-	return blx__error_set(
-		error, blx__code_of_errno(errnum), "write %.200s: %s", given, strerror(errnum));
+	if (rv == 0) {
+		(void)snprintf(outcome, sizeof outcome, "has ended with status %d", status);
+	} else if (rv == -ETIMEDOUT) {
+		(void)snprintf(outcome, sizeof outcome,
+			"has not ended within its timeout of %u %s, and was killed",
+			limit_ms % 1000 == 0 ? limit_ms / 1000 : limit_ms,
+			limit_ms % 1000 == 0 ? "s" : "ms");
+	} else if (rv == -ECANCELED) {
+		(void)snprintf(
+			outcome, sizeof outcome, "was killed, because the rendering was stopped");
+	} else {
+		(void)snprintf(outcome, sizeof outcome, "cannot be run: %s", strerror(-rv));
+	}
+	return blx__error_set(error, BLX_EIO, "%.100s %s %.100s %s", renderer->opts.file, state,
+		subject, outcome);
+}
+
+static int draft_test(const struct renderer *renderer, const struct draft *draft, blx_error *error)
+{
+	const char *const *test = renderer->opts.test_argv;
+	const char **argv;
+	size_t count = 0;
+	int rv;
+
+	if (test == NULL) {
+		return 0;
+	}
+	while (test[count] != NULL) {
+		count++;
+	}
+	argv = (const char **)calloc(count + 2, sizeof *argv);
+	if (argv == NULL) {
+		return blx__error_set(
+			error, BLX_ENOMEM, "test %.200s: out of memory", draft->given);
+	}
+	memcpy((void *)argv, (const void *)test, count * sizeof *argv);
+	argv[count] = draft->path;
+	rv = command_run(
+		renderer, argv, "stays as it is, because", "the test of the new file", error);
+	free((void *)argv);
+	return rv;
+}
+
+static int reload(struct renderer *renderer, const char *state, blx_error *error)
+{
+	const char *const *argv = renderer->opts.argv;
+	int rv = argv != NULL ? command_run(renderer, argv, state, argv[0], error) : 0;
+
+	renderer->is_reload_due = rv != 0;
+	return rv;
 }
 
 /* ---- a pass --------------------------------------------------------------------- */
 
-static int reload(const struct renderer *renderer, blx_error *error)
+static int replace(struct renderer *renderer, const struct content *content, blx_error *error)
 {
-	static const char *const vars[] = {NULL};
-	struct child_spec spec = {.argv = renderer->opts.argv, .vars = vars};
-	int status = 0;
-	int rv = spec.argv != NULL ? blx__child_run(&spec, &status) : 0;
+	struct draft draft;
+	int rv = blx__draft_write(&draft, renderer->opts.file, content->text, content->len, error);
 
 	if (rv != 0) {
-		return blx__error_set(
-			error, BLX_EIO, "run %.200s: %s", spec.argv[0], strerror(-rv));
+		return rv;
 	}
-	return status == 0 ? 0
-			   : blx__error_set(error, BLX_EIO,
-				     "%.100s is up to date, but %.100s has ended with status %d",
-				     renderer->opts.file, spec.argv[0], status);
+	rv = draft_test(renderer, &draft, error);
+	if (rv != 0) {
+		blx__draft_discard(&draft);
+		renderer->can_write = true; /* other endpoints may pass the test */
+		return rv;
+	}
+	return blx__draft_commit(&draft, error);
 }
 
-static int update(struct renderer *renderer, const char *text, size_t len, blx_error *error)
+static void report(const struct renderer *renderer, const blx_error *result)
 {
-	const blx_render_opts *opts = &renderer->opts;
-	bool is_changed = !file_has(opts->file, text, len);
+	if (renderer->opts.on_render != NULL) {
+		renderer->opts.on_render(result, renderer->opts.data);
+	}
+}
+
+static int update(struct renderer *renderer, const struct content *content, blx_error *error)
+{
+	bool is_changed = !blx__file_has(renderer->opts.file, content->text, content->len);
 	blx_error why = BLX_ERROR_INIT;
-	int rv = is_changed ? file_replace(opts->file, text, len, &why) : 0;
+	int rv = is_changed ? replace(renderer, content, &why) : 0;
 
 	if (!is_changed && !renderer->is_reload_due) {
 		return 0;
 	}
 	if (rv == 0) {
-		renderer->has_written = true;
-		rv = reload(renderer, &why);
-		renderer->is_reload_due = rv != 0;
+		renderer->has_written = renderer->can_write = true;
+		rv = reload(renderer, "is up to date, but", &why);
+	} else if (renderer->has_written && renderer->is_reload_due) {
+		/* The reader still lacks the last good file. */
+		blx_error again = BLX_ERROR_INIT;
+
+		if (reload(renderer, "is outdated, and", &again) != 0) {
+			report(renderer, &again);
+		}
 	}
-	if (rv != 0 && (!renderer->has_written || (opts->flags & BLX_RENDER_WATCH) == 0)) {
+	if (rv != 0 && (!renderer->can_write || !watches(renderer))) {
 		blx__error_copy(error, &why);
 		return rv;
 	}
-	if (opts->on_render != NULL) {
-		opts->on_render(&why, opts->data);
-	}
+	report(renderer, &why);
 	return 0;
 }
 
+/* The first file is written at once, because its reader may wait for it. */
 static int render(void *data, blx_error *error)
 {
 	struct renderer *renderer = data;
-	char *text = NULL;
-	size_t len = 0;
-	FILE *to = open_memstream(&text, &len);
-	int rv = to != NULL ? blx__template_fill(&renderer->template, to, error) : 0;
-	bool is_whole = to != NULL && !ferror(to);
+	struct content content = {.text = NULL};
+	int rv = content_fill(renderer, &content, error);
 
-	is_whole = to != NULL && fclose(to) == 0 && is_whole;
-	if (rv == 0 && !is_whole) {
-		rv = blx__error_set(
-			error, BLX_ENOMEM, "render %.200s: out of memory", renderer->opts.file);
+	if (rv == 0 && renderer->has_written &&
+		!blx__file_has(renderer->opts.file, content.text, content.len)) {
+		rv = content_settle(renderer, &content, error);
 	}
-	rv = rv != 0 ? rv : update(renderer, text, len, error);
-	free(text);
+	rv = rv != 0 ? rv : update(renderer, &content, error);
+	free(content.text);
 	return rv;
-}
-
-static int resolve(void *data, const char *name, const char *port_name,
-	blx_endpoints **ret_endpoints, blx_error *error)
-{
-	return blx__resolve_any(data, name, port_name, ret_endpoints, error);
 }
 
 /* ---- the call ------------------------------------------------------------------- */
@@ -201,8 +310,8 @@ static int template_read(blx_reader *reader, char **ret_text, blx_error *error)
 int blx_endpoints_render(
 	blx_client *client, const blx_render_opts *opts, int stop_fd, blx_error *error)
 {
-	struct renderer renderer = {.resolver = {.client = client}};
-	const blx_render_opts *how = &renderer.opts;
+	struct renderer renderer = {.stop_fd = stop_fd, .resolver = {.client = client}};
+	blx_render_opts *how = &renderer.opts;
 	blx_reader *reader = NULL;
 	char *text = NULL;
 	int rv;
@@ -214,29 +323,33 @@ int blx_endpoints_render(
 		return BLX_EINVAL;
 	}
 	if (client == NULL || how->template_file == NULL || how->file == NULL ||
-		(how->argv != NULL && how->argv[0] == NULL)) {
+		(how->argv != NULL && how->argv[0] == NULL) ||
+		(how->test_argv != NULL && how->test_argv[0] == NULL)) {
 		return blx__error_set(error, BLX_EINVAL,
 			"render a file: client, template_file, file or the program is NULL");
 	}
+	how->command_timeout_ms =
+		how->command_timeout_ms != 0 ? how->command_timeout_ms : COMMAND_TIMEOUT_MS;
+	how->settle_ms = how->settle_ms != 0 ? how->settle_ms : SETTLE_MS;
 	rv = check_file(how, error);
 	rv = rv != 0 ? rv : blx_reader_load(how->template_file, TEMPLATE_MAX, &reader, error);
 	rv = rv != 0 ? rv : template_read(reader, &text, error);
-	renderer.template = (struct template){reader, text, resolve, &renderer.resolver};
-	if (rv == 0 && (how->flags & BLX_RENDER_WATCH) != 0) {
+	renderer.template = (struct template){reader, text, resolve, warn, &renderer};
+	if (rv == 0 && watches(&renderer)) {
 		renderer.is_reload_due = true;
 		rv = blx__endpoints_follow(client, NULL, stop_fd, render, &renderer, error);
 	} else if (rv == 0) {
 		rv = render(&renderer, error);
 	}
 	free(text);
+	json_decref(renderer.warned);
+	json_decref(renderer.warnings);
 	blx_reader_free(reader);
 	blx__resolver_finish(&renderer.resolver);
 	return rv;
 }
 
-void blx_render_opts_init(blx_render_opts *opts)
+void(blx_render_opts_init)(blx_render_opts *opts)
 {
-	if (opts != NULL) {
-		*opts = (blx_render_opts)BLX_RENDER_OPTS_INIT;
-	}
+	blx__opts_init_first(opts, offsetof(blx_render_opts, test_argv));
 }

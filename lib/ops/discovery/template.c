@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/discovery/template.h"
 
+#include "core/base/error.h"
 #include "ops/discovery/endpoints.h"
 
+#include <blixard/parse.h>
+#include <blixard/record.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -44,16 +47,106 @@ struct filler {
 	blx_error *error;
 };
 
-static int refuse(const struct filler *filler, const char *at, const char *cause, const char *word)
+static size_t line_of(const struct template *template, const char *at)
 {
 	size_t line = 1;
 
-	for (const char *c = filler->template->text; c < at; c++) {
+	for (const char *c = template->text; c < at; c++) {
 		line += *c == '\n';
 	}
-	(void)blx_reader_fail(filler->template->reader, line, cause, word,
+	return line;
+}
+
+static int refuse(const struct filler *filler, const char *at, const char *cause, const char *word)
+{
+	(void)blx_reader_fail(filler->template->reader, line_of(filler->template, at), cause, word,
 		word != NULL ? words : NULL, filler->error);
 	return BLX_EINVAL;
+}
+
+/* ---- names ---------------------------------------------------------------------- */
+
+/* Also the typographic ones, which come with text from a web page. */
+static bool has_quote(const char *word)
+{
+	static const char *const quotes[] = {
+		"\"", "'", "`", "\u2018", "\u2019", "\u201c", "\u201d"};
+
+	for (size_t i = 0; word != NULL && i < sizeof quotes / sizeof quotes[0]; i++) {
+		if (strstr(word, quotes[i]) != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Has the parser of definitions judge the name. */
+static bool is_port_name(const char *name)
+{
+	char ports[TAG_SIZE + sizeof "=1"];
+	char *json = NULL;
+	int rv;
+
+	(void)snprintf(ports, sizeof ports, "%s=1", name);
+	rv = strpbrk(name, "=,{") == NULL
+		     ? blx_parse_field(BLX_RECORD_SERVICE, "ports", ports, &json, NULL, NULL)
+		     : BLX_EINVAL;
+	blx_free(json);
+	return rv != BLX_EINVAL;
+}
+
+/* Refuses a range that could never have an endpoint. */
+static int range_check(const struct filler *filler, const struct tag *range)
+{
+	const char *port_name = range->port_name;
+	char cause[BLX_ERROR_MESSAGE_SIZE];
+
+	if (has_quote(range->name) || has_quote(port_name)) {
+		(void)snprintf(cause, sizeof cause,
+			"the names of a range take no quotes; write them as in {{range app http}}");
+	} else if (strlen(range->name) >= BLX_NAME_SIZE || strchr(range->name, '/') != NULL) {
+		(void)snprintf(cause, sizeof cause,
+			"no service can have the name \"%.80s\": a name has at most %d bytes, and "
+			"no slash",
+			range->name, BLX_NAME_SIZE - 1);
+	} else if (port_name != NULL && port_name[strspn(port_name, "0123456789")] == '\0') {
+		(void)snprintf(cause, sizeof cause,
+			"a range takes the name of a port, not its number; after --ports "
+			"http=%.10s, "
+			"write {{range %s http}}",
+			port_name, range->name);
+	} else if (port_name != NULL && !is_port_name(port_name)) {
+		(void)snprintf(cause, sizeof cause,
+			"no port can have the name \"%.40s\": a name has up to 15 of a-z, 0-9 and "
+			"inner "
+			"hyphens, such as http",
+			port_name);
+	} else {
+		return 0;
+	}
+	return refuse(filler, range->begin, cause, NULL);
+}
+
+/* Leaves *ret_endpoints as it is if the name or the port is unknown. */
+static int range_resolve(
+	const struct filler *filler, const struct tag *range, blx_endpoints **ret_endpoints)
+{
+	const struct template *template = filler->template;
+	blx_error warning = BLX_ERROR_INIT;
+	blx_error why = BLX_ERROR_INIT;
+	int rv = template->resolve(
+		template->data, range->name, range->port_name, ret_endpoints, &why);
+
+	if (rv == BLX_ENOENT) {
+		(void)blx_reader_fail(template->reader, line_of(template, range->begin),
+			why.message, NULL, NULL, &warning);
+		template->warn(template->data, warning.message);
+		return 0;
+	}
+	if (rv != 0) {
+		blx__error_copy(filler->error, &why);
+	}
+	return rv;
 }
 
 /* ---- tags ----------------------------------------------------------------------- */
@@ -181,13 +274,11 @@ static int block_fill(const struct filler *filler, const char *from, const blx_e
 static int range_fill(
 	const struct filler *filler, const struct tag *range, FILE *to, struct tag *end)
 {
-	const struct template *template = filler->template;
 	blx_endpoints *all = NULL;
-	int rv = block_fill(filler, range->next, &none, NULL, end);
+	int rv = range_check(filler, range);
 
-	rv = rv != 0 ? rv
-		     : template->resolve(
-			       template->data, range->name, range->port_name, &all, filler->error);
+	rv = rv != 0 ? rv : block_fill(filler, range->next, &none, NULL, end);
+	rv = rv != 0 ? rv : range_resolve(filler, range, &all);
 	for (size_t i = 0; rv == 0 && i < blx_endpoints_count(all); i++) {
 		blx_endpoint one = blx__endpoint_at(all, i);
 

@@ -19,9 +19,12 @@ struct template
 {
 	const blx_reader *reader; /* for messages */
 	const char *text;
-	/* The caller frees the list. port_name may be NULL. */
+	/* The caller frees the list. port_name may be NULL. BLX_ENOENT: the name or the port is
+	 * unknown, so the range has no endpoints. */
 	int (*resolve)(void *data, const char *name, const char *port_name,
 		blx_endpoints **ret_endpoints, blx_error *error);
+	/* Gets the line and the cause of each such range. */
+	void (*warn)(void *data, const char *text);
 	void *data;
 };
 

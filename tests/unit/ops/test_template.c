@@ -19,15 +19,26 @@ static int resolve(void *data, const char *name, const char *port_name,
 	bool has =
 		strcmp(name, "app") == 0 && (port_name == NULL || strcmp(port_name, "http") == 0);
 
-	*ret_endpoints = malloc(sizeof **ret_endpoints);
+	if (strcmp(name, "unknown") == 0) {
+		(void)snprintf(error->message, sizeof error->message, "there is no such service");
+		return BLX_ENOENT;
+	}
+	*ret_endpoints = calloc(1, sizeof **ret_endpoints);
 	(*ret_endpoints)->rows = json_loads(has ? rows : "[]", 0, NULL);
 	return 0;
+}
+
+static char warning[BLX_ERROR_MESSAGE_SIZE];
+
+static void warn(void *data, const char *text)
+{
+	(void)snprintf(warning, sizeof warning, "%s", text);
 }
 
 /* expected is the result, or a part of the message. */
 static void fill(const char *text, int code, const char *expected)
 {
-	struct template template = {.text = text, .resolve = resolve};
+	struct template template = {.text = text, .resolve = resolve, .warn = warn};
 	blx_error error = BLX_ERROR_INIT;
 	blx_reader *reader;
 	char *result;
@@ -90,4 +101,31 @@ Test(template, mistakes_name_their_line_even_where_no_endpoint_reaches_them)
 	fill("{{end x}}", BLX_EINVAL, "takes arguments");
 	fill("{{}}", BLX_EINVAL, "unknown tag");
 	fill("{{port\n}}", BLX_EINVAL, "lacks its }}");
+}
+
+Test(template, a_name_that_nothing_can_have_is_refused_with_the_remedy)
+{
+	static const char *const cases[][2] = {{"\"app\"", "no quotes"},
+		{"app 'http'", "no quotes"}, {"\u201capp\u201d", "no quotes"},
+		{"app 8080", "write {{range app http}}"}, {"app HTTP", "a-z"},
+		{"app http=80", "a-z"}, {"app http,admin", "a-z"}, {"app http:80", "a-z"},
+		{"app _http", "a-z"}, {"app -", "a-z"}, {"app sixteen-letters-", "up to 15"},
+		{"/:services/app", "no slash"},
+		{"a123456789b123456789c123456789d123456789e123456789f123456789g123", "63 bytes"}};
+	char text[128];
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		(void)snprintf(text, sizeof text, "\n{{range %s}}\n{{end}}", cases[i][0]);
+		fill(text, BLX_EINVAL, "t:2: ");
+		fill(text, BLX_EINVAL, cases[i][1]);
+	}
+	fill("{{range My_App@1.prod 9p-2}}{{end}}", 0, "");
+}
+
+Test(template, only_an_unknown_name_gives_a_warning)
+{
+	fill("{{range idle}}a{{else}}b{{end}}", 0, "b");
+	cr_assert_str_eq(warning, "");
+	fill("\n{{range unknown}}a{{else}}b{{end}}", 0, "\nb");
+	cr_assert_str_eq(warning, "t:2: there is no such service");
 }
