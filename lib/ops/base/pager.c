@@ -29,7 +29,8 @@ bool blx__pager_next(struct pager *pager, blx_error *error)
 	while (pager->next < blx_list_count(pager->page) || turn_page(pager, error)) {
 		(void)blx_list_at(pager->page, pager->next++, &pager->entry);
 		pager->opts.after = pager->entry.name;
-		if (pager->entry.value != NULL) {
+		if ((pager->opts.flags & BLX_LIST_NO_VALUES) != 0 ? pager->entry.has_value != 0
+								  : pager->entry.value != NULL) {
 			return true;
 		}
 	}

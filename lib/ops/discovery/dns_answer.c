@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/discovery/dns_answer.h"
 
+#include "ops/discovery/dns_names.h"
+
 #include <blixard/blixard.h>
 #include <ldns/ldns.h>
 #include <string.h>
 
-#define ZONE       "service.blixard."
-#define NAME_SIZE  256
-#define UDP_PLAIN  512
-#define UDP_MAX    1232 /* fits the least MTU of IPv6 */
-#define TCP_MAX    65535
-#define NAME_CHARS "abcdefghijklmnopqrstuvwxyz0123456789-_@."
+#define ZONE      "service.blixard."
+#define NAME_SIZE 256
+#define UDP_PLAIN 512
+#define UDP_MAX   1232 /* fits the least MTU of IPv6 */
+#define TCP_MAX   65535
 
 /* The least size of an address record. */
 #define RECORD_MIN 16
@@ -92,6 +93,15 @@ static void soa_add(struct reply *reply, ldns_pkt_section section)
 	record_add(
 		reply, section, zone, LDNS_RR_TYPE_SOA, fields, sizeof fields / sizeof(ldns_rdf *));
 	ldns_rdf_deep_free(zone);
+}
+
+/* Each member serves the zone itself, so the zone is its own server, as in RFC 6303, section 3. */
+static void ns_add(struct reply *reply)
+{
+	ldns_rdf *server = ldns_dname_new_frm_str(ZONE);
+
+	record_add(reply, LDNS_SECTION_ANSWER, ldns_rr_owner(reply->question), LDNS_RR_TYPE_NS,
+		&server, 1);
 }
 
 /* Returns false if the host's name cannot be resolved now. */
@@ -177,40 +187,58 @@ static void name_read(const ldns_rdf *owner, char ret_name[NAME_SIZE])
 			ret_name[len++] = '.';
 		} else {
 			ret_name[len++] =
-				(char)(byte != 0 && byte != '.' && strchr(NAME_CHARS, byte) ? byte
-											    : '?');
+				(char)(byte != 0 && byte != '.' && strchr(DNS_NAME_CHARS, byte)
+						? byte
+						: '?');
 		}
 	}
 	ret_name[len] = '\0';
 }
 
-/* Returns the text after a first label "_tcp" or "_udp"; NULL: the name has another. */
-static char *after_protocol(char *name)
+/* The record with the name in lower case comes before those with capitals. Sets *ret_endpoints to
+ * NULL if the name only has others below it. */
+static int name_find(
+	const struct dns_source *source, const char *name, const blx_endpoints **ret_endpoints)
 {
-	return strncmp(name, "_tcp.", 5) == 0 || strncmp(name, "_udp.", 5) == 0 ? name + 5 : NULL;
-}
-
-/* name is relative to the zone. A name that only has others below it must exist: RFC 8020. */
-static ldns_pkt_rcode name_answer(struct reply *reply, char *name)
-{
-	char *dot = strchr(name, '.');
-	const char *port_name = NULL;
-	const blx_endpoints *all;
+	const char *spelling = NULL;
 	int rv;
 
-	if (name[0] == '_' && dot != NULL && after_protocol(dot + 1) != NULL) {
-		*dot = '\0';
-		port_name = name + 1;
-		name = after_protocol(dot + 1);
-	} else if (after_protocol(name) != NULL) {
-		port_name = "";
-		name = after_protocol(name);
+	if (strlen(name) >= BLX_NAME_SIZE || strchr(name, '?') != NULL) {
+		return BLX_ENOENT;
 	}
-	rv = strlen(name) < BLX_NAME_SIZE && strchr(name, '?') == NULL
-		     ? reply->source->endpoints(reply->source->data, name, &all)
-		     : BLX_ENOENT;
-	if (rv == 0) {
+	rv = source->endpoints(source->data, name, ret_endpoints);
+	if (rv != BLX_ENOENT) {
+		return rv;
+	}
+	*ret_endpoints = NULL;
+	rv = source->spelling(source->data, name, &spelling);
+	return rv == 0 && spelling != NULL
+		       ? source->endpoints(source->data, spelling, ret_endpoints)
+		       : rv;
+}
+
+/* text is relative to the zone. A name that only has others below it must exist: RFC 8020. */
+static ldns_pkt_rcode name_answer(struct reply *reply, char *text)
+{
+	char *dot = strchr(text, '.');
+	const char *name = text;
+	const char *port_name = NULL;
+	const blx_endpoints *all = NULL;
+	int rv;
+
+	if (text[0] == '_' && dot != NULL && blx__dns_name_after_protocol(dot + 1) != NULL) {
+		*dot = '\0';
+		port_name = text + 1;
+		name = blx__dns_name_after_protocol(dot + 1);
+	} else if (blx__dns_name_after_protocol(text) != NULL) {
+		port_name = "";
+		name = blx__dns_name_after_protocol(text);
+	}
+	rv = name_find(reply->source, name, &all);
+	if (rv == 0 && all != NULL) {
 		endpoints_add(reply, all, port_name);
+	} else if (rv == 0 && port_name != NULL) {
+		rv = BLX_ENOENT; /* only a service has ports */
 	}
 	if (rv == 0 || (rv == BLX_ENOENT && name[strspn(name, "0123456789")] == '\0')) {
 		return LDNS_RCODE_NOERROR; /* a number is above the names of copies */
@@ -235,8 +263,10 @@ static ldns_pkt_rcode question_answer(struct reply *reply)
 	if (len > 0) {
 		name[len - 1] = '\0';
 		code = name_answer(reply, name);
-	} else if (type == LDNS_RR_TYPE_SOA) {
+	} else if (type == LDNS_RR_TYPE_SOA || type == LDNS_RR_TYPE_ANY) {
 		soa_add(reply, LDNS_SECTION_ANSWER);
+	} else if (type == LDNS_RR_TYPE_NS) {
+		ns_add(reply);
 	}
 	if (reply->has_failed || code == LDNS_RCODE_SERVFAIL) {
 		return LDNS_RCODE_SERVFAIL;
@@ -257,6 +287,7 @@ static ldns_pkt_rcode query_answer(struct reply *reply, const ldns_pkt *query, b
 
 	if (ldns_pkt_edns(query)) {
 		ldns_pkt_set_edns_udp_size(reply->packet, UDP_MAX);
+		ldns_pkt_set_edns_do(reply->packet, ldns_pkt_edns_do(query)); /* RFC 3225, 3 */
 	}
 	if (!is_tcp && offered > UDP_PLAIN) {
 		reply->size_max = offered < UDP_MAX ? offered : UDP_MAX;
@@ -332,6 +363,7 @@ uint8_t *blx__dns_answer(const struct dns_source *source, const uint8_t *query, 
 	ldns_pkt_set_qr(reply.packet, true);
 	ldns_pkt_set_opcode(reply.packet, LDNS_OPCODE_WIRE(query));
 	ldns_pkt_set_rd(reply.packet, LDNS_RD_WIRE(query));
+	ldns_pkt_set_cd(reply.packet, LDNS_CD_WIRE(query)); /* RFC 4035, 3.1.6 */
 	ldns_pkt_set_rcode(reply.packet, ldns_wire2pkt(&parsed, query, len) == LDNS_STATUS_OK
 						 ? query_answer(&reply, parsed, is_tcp)
 						 : LDNS_RCODE_FORMERR);

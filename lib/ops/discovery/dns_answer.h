@@ -5,7 +5,8 @@
  *	NAME		A, AAAA, and SRV for all ports
  *	_PORT._tcp.NAME	SRV for one port; _udp is the same
  *
- * The target of an SRV record is the name of the instance. No record may be cached.
+ * Names match in any case. The target of an SRV record is the name of the instance. No record may
+ *be cached.
  */
 #ifndef BLX_OPS_DISCOVERY_DNS_ANSWER_H
 #define BLX_OPS_DISCOVERY_DNS_ANSWER_H
@@ -18,6 +19,8 @@
 struct dns_source {
 	/* Lends the endpoints until its next call. BLX_ENOENT: there is no such name. */
 	int (*endpoints)(void *data, const char *name, const blx_endpoints **ret_endpoints);
+	/* For a name that no record has: as blx__dns_names_find(). */
+	int (*spelling)(void *data, const char *name, const char **ret_spelling);
 	/* Writes the address of a host in that family. BLX_ENOENT: it has none. */
 	int (*host)(void *data, const char *host, int family, uint8_t ret_ip[16]);
 	void *data;

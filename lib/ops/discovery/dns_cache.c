@@ -45,6 +45,13 @@ static int find_endpoints(void *data, const char *name, const blx_endpoints **re
 	return kept->code;
 }
 
+static int find_spelling(void *data, const char *name, const char **ret_spelling)
+{
+	struct dns_cache *cache = data;
+
+	return blx__dns_names_find(&cache->others, cache->resolver.client, name, ret_spelling);
+}
+
 static const char *key_of(int family)
 {
 	return family == AF_INET ? "4" : "6";
@@ -112,7 +119,10 @@ static int find_host(void *data, const char *host, int family, uint8_t ret_ip[16
 
 struct dns_source blx__dns_cache_source(struct dns_cache *cache)
 {
-	return (struct dns_source){.endpoints = find_endpoints, .host = find_host, .data = cache};
+	return (struct dns_source){.endpoints = find_endpoints,
+		.spelling = find_spelling,
+		.host = find_host,
+		.data = cache};
 }
 
 void blx__dns_cache_finish(struct dns_cache *cache)
@@ -120,6 +130,7 @@ void blx__dns_cache_finish(struct dns_cache *cache)
 	for (size_t i = 0; i < DNS_NAMES_KEPT; i++) {
 		blx_endpoints_free(cache->names[i].endpoints);
 	}
+	blx__dns_names_finish(&cache->others);
 	json_decref(cache->hosts);
 	blx__resolver_finish(&cache->resolver);
 }

@@ -5,6 +5,7 @@
 #define BLX_OPS_DISCOVERY_DNS_CACHE_H
 
 #include "ops/discovery/dns_answer.h"
+#include "ops/discovery/dns_names.h"
 
 #include <blixard/record.h>
 
@@ -21,6 +22,7 @@ struct dns_name {
 struct dns_cache {
 	struct resolver resolver;
 	struct dns_name names[DNS_NAMES_KEPT];
+	struct dns_names others;
 	json_t *hosts; /* owned; by host name: {"until_ms", "4", "6"} */
 };
 

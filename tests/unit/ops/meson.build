@@ -17,6 +17,13 @@ test('unit-ops-calls',
     link_whole: fixtures['one'], link_with: [lib_ops] + member_libs),
   suite: 'unit', timeout: 120)
 
+test('unit-ops-dns_names',
+  executable('test-ops-dns_names', files('test_dns_names.c'),
+    include_directories: [inc_public, inc_lib, inc_tests],
+    dependencies: [member_deps, ops_deps, dep_criterion],
+    link_whole: fixtures['one'], link_with: [lib_ops] + member_libs),
+  suite: 'unit', timeout: 120)
+
 test('unit-ops-vm',
   executable('test-ops-vm', files('test_vm.c'),
     include_directories: [inc_public, inc_lib, inc_tests],

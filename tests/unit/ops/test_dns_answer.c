@@ -33,12 +33,22 @@ static int find_endpoints(void *data, const char *name, const blx_endpoints **re
 					     : BLX_ENOENT;
 }
 
+/* "big" is the service "3-copies", and "prod" is a parent. */
+static int find_spelling(void *data, const char *name, const char **ret_spelling)
+{
+	*ret_spelling = strcmp(name, "big") == 0 ? "3-copies" : NULL;
+	return *ret_spelling != NULL || strcmp(name, "prod") == 0 ? 0
+	       : strcmp(name, "unlisted") == 0                    ? BLX_ETIMEOUT
+								  : BLX_ENOENT;
+}
+
 static int find_host(void *data, const char *host, int family, uint8_t ret_ip[16])
 {
 	return inet_pton(family, host, ret_ip) == 1 ? 0 : BLX_ENOENT;
 }
 
-static const struct dns_source source = {find_endpoints, find_host, NULL};
+static const struct dns_source source = {
+	.endpoints = find_endpoints, .spelling = find_spelling, .host = find_host};
 static ldns_pkt *answer;
 static size_t answer_len;
 
@@ -114,6 +124,40 @@ Test(dns, only_unknown_names_do_not_exist)
 	expect("other.service.blixard", LDNS_RR_TYPE_A, LDNS_RCODE_NXDOMAIN, 0);
 	expect("3-copies\\000.service.blixard", LDNS_RR_TYPE_A, LDNS_RCODE_NXDOMAIN, 0);
 	expect("broken.service.blixard", LDNS_RR_TYPE_A, LDNS_RCODE_SERVFAIL, 0);
+}
+
+Test(dns, a_name_without_a_record_may_be_another_spelling_or_a_parent)
+{
+	expect("bIg.service.blixard", LDNS_RR_TYPE_A, LDNS_RCODE_NOERROR, 2);
+	expect("_HTTP._tcp.big.service.blixard", LDNS_RR_TYPE_SRV, LDNS_RCODE_NOERROR, 3);
+	expect("prod.service.blixard", LDNS_RR_TYPE_A, LDNS_RCODE_NOERROR, 0);
+	cr_assert_eq(ldns_pkt_nscount(answer), 1);
+	expect("_tcp.prod.service.blixard", LDNS_RR_TYPE_A, LDNS_RCODE_NXDOMAIN, 0);
+	expect("unlisted.service.blixard", LDNS_RR_TYPE_A, LDNS_RCODE_SERVFAIL, 0);
+}
+
+Test(dns, only_the_zone_has_a_name_server)
+{
+	expect("service.blixard", LDNS_RR_TYPE_NS, LDNS_RCODE_NOERROR, 1);
+	cr_assert_eq(
+		ldns_rr_get_type(ldns_rr_list_rr(ldns_pkt_answer(answer), 0)), LDNS_RR_TYPE_NS);
+	expect("service.blixard", LDNS_RR_TYPE_ANY, LDNS_RCODE_NOERROR, 1);
+	expect("3-copies.service.blixard", LDNS_RR_TYPE_NS, LDNS_RCODE_NOERROR, 0);
+}
+
+Test(dns, an_answer_has_the_do_and_cd_bits_of_its_query)
+{
+	size_t len;
+	uint8_t *wire = query_of("3-copies.service.blixard", LDNS_RR_TYPE_A, 1232, &len);
+
+	for (int bits = 0; bits < 4; bits++) {
+		wire[3] = bits & 1 ? LDNS_CD_MASK : 0;
+		wire[len - 4] = bits & 2 ? 0x80 : 0; /* the flags of the OPT record */
+		cr_assert_eq(send_bytes(wire, len, false), LDNS_RCODE_NOERROR);
+		cr_assert_eq(ldns_pkt_cd(answer) + 2 * ldns_pkt_edns_do(answer), bits);
+		cr_assert(!ldns_pkt_ad(answer));
+	}
+	free(wire);
 }
 
 Test(dns, other_zones_and_transfers_are_refused)
