@@ -7,6 +7,7 @@
 
 extern const struct fuzz_target fuzz_agentd;    /* messages of blixard-agentd */
 extern const struct fuzz_target fuzz_applyfile; /* files of "apply" */
+extern const struct fuzz_target fuzz_calendar;  /* of jobs, and the rules of time zones */
 extern const struct fuzz_target fuzz_clifile;   /* input of "kv import", "apply" and "shell" */
 extern const struct fuzz_target fuzz_command;   /* entries of the log, applied to a machine */
 extern const struct fuzz_target fuzz_conn;      /* frames on a connection */
@@ -26,6 +27,7 @@ extern const struct fuzz_target fuzz_setting;   /* settings, and the file of "no
 extern const struct fuzz_target fuzz_shard;     /* beats, and pieces of moves and cuts */
 extern const struct fuzz_target fuzz_snapshot;  /* images as SQLite files */
 extern const struct fuzz_target fuzz_sql;       /* statements */
+extern const struct fuzz_target fuzz_template;  /* of "svc render" */
 extern const struct fuzz_target fuzz_text;      /* the reader of text */
 extern const struct fuzz_target fuzz_token;     /* what joiners have and send */
 extern const struct fuzz_target fuzz_txnfile;   /* files of "kv txn" */
