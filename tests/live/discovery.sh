@@ -97,6 +97,23 @@ until_true 10 is_watched "$all"
 until_true 10 is_loaded "server 10.79.0.1:8080; server 10.79.0.2:8080; server 10.79.0.3:8080;"
 [ "$(stat -c %a "$dir/app.conf")" = 640 ] || fail "the file has lost its mode"
 
+echo "-- names match in any case, and the names above them exist"
+host_on 1 svc define Api.Prod --ports http=8081 --on n2 -- /bin/sleep 1000 >/dev/null
+host_on 1 deploy define Shop --copies 1 --ports http=8082 --on n3 -- /bin/sleep 1000 >/dev/null
+host_on 1 --timeout 60s svc start Api.Prod --wait >/dev/null
+until_true 10 has_records 10.79.0.2 aPI.prod.service.blixard
+until_true 30 has_records 10.79.0.3 shop.service.blixard
+target=$(records SRV _http._tcp.SHOP.service.blixard)
+until_true 10 has_records 10.79.0.3 "${target##* }"
+expect 0 "status: NOERROR" ask prod.service.blixard
+expect 0 NXDOMAIN ask api.service.blixard
+expect 0 service.blixard. records NS service.blixard
+host_on 1 svc define API.prod --ports http=8083 -- /bin/sleep 1000 >/dev/null
+diagnosed "Api.Prod and API.prod differ only in case" host_on 1
+has_records 10.79.0.2 api.prod.service.blixard || fail "a new service has taken the name"
+host_on 1 --timeout 60s svc stop Api.Prod --wait >/dev/null
+host_on 1 --timeout 60s deploy stop Shop --wait >/dev/null
+
 echo "-- Prometheus scrapes them"
 expect 0 "Bearer" get http://127.0.0.1:8500/api/targets
 holds() { [[ $(get --data-urlencode "query=$1" http://127.0.0.1:9090/api/v1/query) == *'"result":[{'* ]]; }

@@ -33,7 +33,7 @@ foreach name : [
     'copies', 'copies-drain', 'copies-each-node', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-changed', 'maintenance', 'region-stay',
-    'job', 'job-after', 'job-hosts', 'job-policies', 'job-units',
+    'job', 'job-after', 'job-failing', 'job-hosts', 'job-policies', 'job-units',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-rollout', 'vm-new-runner',
     'vm-reservation', 'vm-disks', 'vm-forged',

@@ -74,8 +74,8 @@ static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics
 	size_t count = leads && reconcile->is_prepared ? reconcile->scene.jobs_count : 0;
 
 	blx__metric_begin(out, BLX__GAUGE, "job_is_failing",
-		"1: the last ended run of the job of that name has failed, has timed out or was "
-		"lost. Only on the leader.");
+		"1: a run of the job of that name has failed, has timed out or was lost, and no "
+		"later one has succeeded. Only on the leader.");
 	for (size_t i = 0; i < count; i++) {
 		blx__metric_value(out, BLX__LABELS("name", jobs[i]->name), jobs[i]->has_failed);
 	}

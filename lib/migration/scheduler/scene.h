@@ -200,7 +200,7 @@ struct blx__scene_job {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
 	bool is_busy;    /* it has a run that has not ended, or is not scheduled yet */
-	bool has_failed; /* its last ended run has failed, has timed out or was lost */
+	bool has_failed; /* blx__job_is_failing() */
 	int64_t next_at; /* its next due time; 0: none */
 	int64_t succeeded_at;
 };

@@ -318,14 +318,9 @@ static int take_job(const struct blx__item *item, void *entry)
 	blx__free(job->extra);
 	to->is_busy = !job->is_scheduled;
 	for (size_t i = 0; i < job->runs_count; i++) {
-		int state = job->runs[i].state;
-
-		to->is_busy |= state < BLX__RUN_SUCCEEDED;
-		if (state >= BLX__RUN_SUCCEEDED) {
-			to->has_failed = state == BLX__RUN_FAILED || state == BLX__RUN_TIMED_OUT ||
-					 state == BLX__RUN_LOST;
-		}
+		to->is_busy |= !blx__run_has_ended(&job->runs[i]);
 	}
+	to->has_failed = blx__job_is_failing(job);
 	to->next_at = blx__job_next(job);
 	to->succeeded_at = job->succeeded_at;
 	return blx__job_check(job, NULL);

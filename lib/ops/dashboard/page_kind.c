@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/dashboard/page_kind.h"
 
+#include "ops/doctor/findings_job.h"
 #include "core/base/error.h"
 
 /* A stored record may omit a field that has its default. */
@@ -38,22 +39,28 @@ static void flatten_deployment(json_t *item)
 		item, "copies", json_object_get(json_object_get(item, "definition"), "copies"));
 }
 
-/* The row has the fields of the last run. */
+/* The row has the fields of the last run. Its detail is that of an earlier failure which stands. */
 static void flatten_job(json_t *item)
 {
 	static const char *const fields[] = {"state", "node", "started_at", "detail"};
 	const json_t *runs = json_object_get(item, "runs");
 	const json_t *run = json_array_get(runs, json_array_size(runs) - 1);
+	const json_t *failed = blx__job_failed_run(item);
 
 	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
 		(void)json_object_set(item, fields[i], json_object_get(run, fields[i]));
+	}
+	if (failed != NULL && failed != run) {
+		(void)json_object_set_new(item, "detail",
+			json_sprintf("run %.0f is %s: %s", blx__field_number(failed, "number"),
+				blx__field_string(failed, "state"),
+				blx__field_string(failed, "detail")));
 	}
 }
 
 static bool has_failed(const json_t *job)
 {
-	return blx__field_is(job, "state", "Failed") || blx__field_is(job, "state", "TimedOut") ||
-	       blx__field_is(job, "state", "Lost");
+	return blx__job_failed_run(job) != NULL;
 }
 
 static const struct page_kind kinds[] = {

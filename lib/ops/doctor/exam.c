@@ -93,6 +93,8 @@ static const struct {
 	[NODE] = {"node",
 		"Check that host. The services of a Failed node move to others by themselves."},
 	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
+	[DNS_NAME] = {"dns-name", "If clients find it by DNS, define it under a name of its own, "
+				  "of letters, digits and \"-\"."},
 	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard svc logs NAME\"."},
 	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
 			    "\"blixard svc show NAME\" what it needs."},

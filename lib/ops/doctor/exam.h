@@ -49,6 +49,7 @@ enum check {
 	NODE,
 	SERVICE,
 	JOB,
+	DNS_NAME,
 	PLACE,
 	MIGRATION,
 	DRAIN,

@@ -5,7 +5,9 @@
 #include "ops/doctor/findings_backup.h"
 #include "ops/doctor/findings_colocation.h"
 #include "ops/doctor/findings_copies.h"
+#include "ops/doctor/findings_dns.h"
 #include "ops/doctor/findings_host.h"
+#include "ops/doctor/findings_job.h"
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
@@ -594,31 +596,10 @@ static void check_summaries(struct exam *exam,
 	}
 }
 
-/* A run that an operator has stopped, or that the next one has replaced, is as it was wanted. */
-static void check_job(struct exam *exam, const json_t *job)
-{
-	const json_t *runs = json_object_get(job, "runs");
-
-	for (size_t i = json_array_size(runs); i-- > 0;) {
-		const json_t *run = json_array_get(runs, i);
-
-		if (is(run, "state", "Failed") || is(run, "state", "TimedOut") ||
-			is(run, "state", "Lost")) {
-			blx__exam_add(exam, WARNING, JOB, "the last run of the job %s is %s: %s",
-				blx__field_string(job, "name"), blx__field_string(run, "state"),
-				blx__field_string(run, "detail"));
-		}
-		if (!is(run, "ended_at", "")) {
-			return;
-		}
-	}
-}
-
 /* Unless the cluster is the primary, the records tell of another cluster or of the past. */
 static void check_services(struct exam *exam)
 {
 	const json_t *region = json_object_get(exam->status, "region");
-	const json_t *jobs = json_object_get(exam->survey, "jobs");
 	bool runs_them = region == NULL || is(region, "role", "primary");
 
 	if (runs_them) {
@@ -628,9 +609,8 @@ static void check_services(struct exam *exam)
 		check_summaries(exam, blx__findings_check_left);
 		blx__findings_check_colocations(exam);
 		check_each(exam, "services", blx__findings_check_runners);
-		for (size_t i = 0; i < json_array_size(jobs); i++) {
-			check_job(exam, json_array_get(jobs, i));
-		}
+		blx__findings_check_jobs(exam);
+		blx__findings_check_dns(exam);
 		check_each(exam, "nodes", blx__findings_check_drain);
 		check_each(exam, "deployments", blx__findings_check_deployment);
 		blx__findings_check_endpoints(exam);

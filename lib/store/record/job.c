@@ -208,16 +208,43 @@ struct blx__run *blx__job_queued(struct blx__job *job)
 	return find_run(job, BLX__RUN_QUEUED, BLX__RUN_QUEUED);
 }
 
+/* Returns the index of the last failure that no success follows; runs_count: there is none. */
+static size_t standing_failure(const struct blx__job *job)
+{
+	for (size_t i = job->runs_count; i-- > 0 && job->runs[i].state != BLX__RUN_SUCCEEDED;) {
+		int state = job->runs[i].state;
+
+		if (state == BLX__RUN_FAILED || state == BLX__RUN_TIMED_OUT ||
+			state == BLX__RUN_LOST) {
+			return i;
+		}
+	}
+	return job->runs_count;
+}
+
+bool blx__job_is_failing(const struct blx__job *job)
+{
+	return standing_failure(job) < job->runs_count;
+}
+
+/* The failure is kept in addition to the history, because a run that has just ended must stay for
+ * those who wait for it. The longest history has no space for that, and loses its oldest other run.
+ */
 void blx__job_trim(struct blx__job *job)
 {
-	int64_t surplus = job->history > 0 ? -job->history : -BLX__JOB_HISTORY;
+	int64_t history = job->history > 0 ? job->history : BLX__JOB_HISTORY;
+	size_t failure = standing_failure(job);
+	int64_t surplus = -history;
 	size_t kept = 0;
 
 	for (size_t i = 0; i < job->runs_count; i++) {
 		surplus += blx__run_has_ended(&job->runs[i]);
 	}
 	for (size_t i = 0; i < job->runs_count; i++) {
-		if (!blx__run_has_ended(&job->runs[i]) || surplus-- <= 0) {
+		bool stays = i == failure || !blx__run_has_ended(&job->runs[i]);
+
+		surplus -= i == failure && history < BLX__JOB_HISTORY_MAX;
+		if (stays || surplus-- <= 0) {
 			memmove(&job->runs[kept++], &job->runs[i], sizeof job->runs[0]);
 		}
 	}

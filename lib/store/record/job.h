@@ -108,6 +108,9 @@ static inline bool blx__run_has_ended(const struct blx__run *run)
 	return run->state >= BLX__RUN_SUCCEEDED;
 }
 
+/* Returns whether a run has failed, has timed out or was lost, and no later one has succeeded. */
+bool blx__job_is_failing(const struct blx__job *job);
+
 /* These return NULL if there is no such run. */
 struct blx__run *blx__job_active(struct blx__job *job); /* Starting or Running */
 struct blx__run *blx__job_queued(struct blx__job *job);
@@ -115,7 +118,7 @@ struct blx__run *blx__job_queued(struct blx__job *job);
 /* Queues a run; none may be queued. Like blx__job_trim(), it invalidates pointers to runs. */
 struct blx__run *blx__job_queue(struct blx__job *job, int cause, int64_t due_at);
 
-/* Drops the oldest ended runs beyond the job's history. */
+/* Drops the oldest ended runs beyond the job's history, but not the one for which it is failing. */
 void blx__job_trim(struct blx__job *job);
 
 /* Asks for the end of a run, unless that was done before. A queued run ends at once. */

@@ -82,6 +82,51 @@ Test(findings, a_deployment_is_named_until_its_failed_version_is_reverted)
 	assert_finds(DEPLOYMENT("'rollout': 'Stopped', 'ready': 0"), "");
 }
 
+#define JOB_WITH(runs) survey_with("", "", "{'jobs': [{'name': 'a b', 'runs': [" runs "]}]}")
+#define RUN(state)     "{'number': 7, 'node': 'c', 'detail': 'why', 'state': '" state "'}"
+
+Test(findings, a_failed_job_is_named_until_a_later_run_succeeds)
+{
+	assert_finds(JOB_WITH(""), "");
+	assert_finds(JOB_WITH(RUN("Stopped")), "");
+	assert_finds(JOB_WITH(RUN("Succeeded") "," RUN("TimedOut")), "job");
+	assert_finds(JOB_WITH(RUN("Failed") "," RUN("Lost") "," RUN("Running")), "job");
+	assert_finds(JOB_WITH(RUN("Failed") "," RUN("Stopped") "," RUN("Replaced")), "job");
+	assert_finds(JOB_WITH(RUN("Failed") "," RUN("Succeeded") "," RUN("Stopped")), "");
+}
+
+Test(findings, a_failed_job_has_its_run_its_cause_and_commands_to_paste)
+{
+	json_t *survey = JOB_WITH(RUN("Failed"));
+	json_t *findings = blx__findings_of(survey);
+	const json_t *finding = json_array_get(findings, 0);
+
+	cr_assert_str_eq(
+		blx__field_string(finding, "text"), "run 7 of the job a b is Failed on c: why");
+	cr_assert_str_eq(blx__field_string(finding, "remedy"),
+		"See \"blixard job logs 'a b' --run 7\". Remove the cause, and run "
+		"\"blixard job run 'a b' --wait\".");
+	json_decref(findings);
+	json_decref(survey);
+}
+
+#define STOPPED       "'wanted': 'Stopped', 'state': 'Stopped'"
+#define IDLE          "{" STOPPED "}"
+#define SERVER        "{" STOPPED ", 'has_ports': true}"
+#define COPY          "{" STOPPED ", 'has_ports': true, 'is_copy': true}"
+#define SERVICES(all) survey_with("", "", "{'services': {" all "}}")
+
+Test(findings, a_name_with_ports_that_dns_cannot_serve_is_named)
+{
+	assert_finds(SERVICES("'MyApp': " SERVER ", '_a.b@1': " SERVER ", 'a b': " IDLE), "");
+	assert_finds(SERVICES("'a:b': " SERVER), "dns-name");
+	assert_finds(SERVICES("'a..b': " SERVER ", 'a.': " SERVER), "dns-name dns-name");
+	assert_finds(SERVICES("'_x._TCP.b': " SERVER), "dns-name");
+	assert_finds(SERVICES("'App': " SERVER ", 'app': " IDLE), "dns-name");
+	assert_finds(SERVICES("'App': " IDLE ", 'app': " SERVER), "");
+	assert_finds(SERVICES("'App.1': " COPY ", 'App.2': " COPY ", 'APP': " IDLE), "dns-name");
+}
+
 #define PORTS "'has_ports': true, 'wanted': 'Running', 'state': 'Running'"
 
 Test(findings, a_name_without_an_endpoint_is_named_once)

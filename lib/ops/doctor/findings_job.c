@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/doctor/findings_job.h"
+
+#include "ops/base/json.h"
+
+#include <blixard/record.h>
+#include <stdio.h>
+#include <string.h>
+
+#define PLAIN_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@:"
+#define WORD_SIZE   (4 * BLX_NAME_SIZE + 2)
+
+/* A run that was stopped or replaced proves nothing either way. */
+const json_t *blx__job_failed_run(const json_t *job)
+{
+	const json_t *runs = json_object_get(job, "runs");
+
+	for (size_t i = json_array_size(runs); i-- > 0;) {
+		const json_t *run = json_array_get(runs, i);
+
+		if (blx__field_is(run, "state", "Succeeded")) {
+			break;
+		}
+		if (blx__field_is(run, "state", "Failed") ||
+			blx__field_is(run, "state", "TimedOut") ||
+			blx__field_is(run, "state", "Lost")) {
+			return run;
+		}
+	}
+	return NULL;
+}
+
+/* Returns the name as one word of a shell. */
+static const char *word_of(const char *name, char ret_word[WORD_SIZE])
+{
+	char *end = ret_word;
+
+	if (name[strspn(name, PLAIN_CHARS)] == '\0' || strlen(name) >= BLX_NAME_SIZE) {
+		return name;
+	}
+	*end++ = '\'';
+	for (; *name != '\0'; name++) {
+		end = stpcpy(end, *name == '\'' ? "'\\''" : (const char[]){*name, '\0'});
+	}
+	memcpy(end, "'", sizeof "'");
+	return ret_word;
+}
+
+/* A run without a node has no log. */
+static json_t *remedy_of(const char *name, const json_t *run)
+{
+	char buffer[WORD_SIZE];
+	const char *word = word_of(name, buffer);
+
+	if (blx__field_is(run, "node", "")) {
+		return json_sprintf(
+			"No host has started it; see \"blixard job status %s\". Remove the "
+			"cause, and run \"blixard job run %s --wait\".",
+			word, word);
+	}
+	return json_sprintf(
+		"See \"blixard job logs %s --run %.0f\". %s \"blixard job run %s --wait\".", word,
+		blx__field_number(run, "number"),
+		blx__field_is(run, "state", "Lost") ? "It may have done its work. If not, run"
+		: blx__field_is(run, "state", "TimedOut")
+			? "Remove the cause or raise the job's timeout, and run"
+			: "Remove the cause, and run",
+		word);
+}
+
+static void check_job(struct exam *exam, const json_t *job)
+{
+	const json_t *run = blx__job_failed_run(job);
+	const char *name = blx__field_string(job, "name");
+	const char *node = blx__field_string(run, "node");
+	const char *detail = blx__field_string(run, "detail");
+
+	if (run == NULL) {
+		return;
+	}
+	blx__exam_add(exam, WARNING, JOB, "run %.0f of the job %s is %s%s%s%s%s",
+		blx__field_number(run, "number"), name, blx__field_string(run, "state"),
+		node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail);
+	if (!exam->failed) { /* a warning is the last finding */
+		exam->failed = json_object_set_new(
+				       json_array_get(exam->list, json_array_size(exam->list) - 1),
+				       "remedy", remedy_of(name, run)) != 0;
+	}
+}
+
+void blx__findings_check_jobs(struct exam *exam)
+{
+	const json_t *jobs = json_object_get(exam->survey, "jobs");
+
+	for (size_t i = 0; i < json_array_size(jobs); i++) {
+		check_job(exam, json_array_get(jobs, i));
+	}
+}
