@@ -104,6 +104,7 @@ static const char note[] =
 	"|{state=Running}{ready=no}not ready[{?restart_pending}, restart pending]" MAINTENANCE
 	"|{?restart_pending}restart pending" MAINTENANCE
 	"|{?shutting_down}shutting down" MAINTENANCE
+	"|{?lease_fault}no lease: {lease_fault}" MAINTENANCE
 	"|{?maintenance}in maintenance|{?node_maintenance}node in maintenance]";
 
 /* The head of "cpu_free" is "CPU-FREE". */

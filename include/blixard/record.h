@@ -155,6 +155,9 @@ enum blx_record_kind {
 	 *	evicted          boolean: an operator declared the node dead
 	 *	lease            ms that the host keeps running exclusive services without
 	 *	                 hearing from the leader
+	 *	lease_fault      why the host has no lease that it can use, for people; empty: it
+	 *	                 has one, or its health is Failed. Otherwise its health is Degraded,
+	 *	                 and it gets no services. Written by the leader
 	 *	lease_epoch      integer: increases when the leader fences the silent host of
 	 *	                 sharded services. The host runs none with a lower one
 	 *	fenced_stop      ms: the longest stop_agreed that this fence has waited for

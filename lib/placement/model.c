@@ -161,6 +161,7 @@ static bool node_fill(blx_place_model *model, struct blx__plan_node *node, const
 		.health = info->health,
 		.draining = info->draining != 0,
 		.shutting_down = info->shutting_down != 0,
+		.lacks_lease = info->lease_fault[0] != '\0',
 		.maintenance = info->maintenance != 0,
 		.evicted = info->evicted != 0,
 		.gone = info->gone != 0,

@@ -64,6 +64,7 @@ struct blx__plan_node {
 	int health;
 	bool draining;
 	bool shutting_down;
+	bool lacks_lease;
 	bool maintenance;
 	bool evicted;
 	bool gone;

@@ -224,7 +224,8 @@ uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_no
 
 	blx__plan_left_for(plan, node, &cpu, &memory);
 	reasons = bit(blx__plan_is_lost(node) || node->draining || node->shutting_down ||
-				  node->maintenance || node->status != BLX_HOST_ACTIVE,
+				  node->maintenance || node->lacks_lease ||
+				  node->status != BLX_HOST_ACTIVE,
 			  BLX__REASON_STATUS) |
 		  bit(node->unmanned || lacks_driver(plan, node), BLX__REASON_UNMANNED) |
 		  bit(node->health == BLX_HEALTH_FAILED, BLX__REASON_HEALTH) |

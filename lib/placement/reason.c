@@ -115,6 +115,9 @@ static const char *status_text(const struct blx__plan_node *node)
 	if (node->shutting_down) {
 		return "is shutting down, or has not booted since";
 	}
+	if (node->lacks_lease) {
+		return "has no host lease";
+	}
 	if (node->status == BLX_HOST_FAILED || node->health == BLX_HEALTH_FAILED) {
 		return "is Failed";
 	}

@@ -21,6 +21,7 @@ static struct fleet_host *find_host(const char *name)
 	static struct fleet_host host = {.member = 1};
 
 	host.heard_ns = fleet.now_ns;
+	host.kept_ns = fleet.now_ns;
 	return &host;
 }
 

@@ -590,6 +590,11 @@ void cluster_cut(const char *name, bool cut)
 	host->base.image = cut ? lag_pin(fleet.feed.machine, host->old, 0) : NULL;
 }
 
+void cluster_break_hold(const char *host, bool is_broken)
+{
+	known_host(host)->base.cannot_hold = is_broken;
+}
+
 void cluster_remove(const char *host)
 {
 	known_host(host)->base.member = 0;

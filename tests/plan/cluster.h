@@ -46,6 +46,8 @@ bool cluster_add_host(const char *name, const json_t *record);
 
 /* Nothing gets from or to the host any more, or everything does again. */
 void cluster_cut(const char *host, bool cut);
+/* Each hold of the host fails, or succeeds again. */
+void cluster_break_hold(const char *host, bool is_broken);
 /* The host's member is no longer in the cluster. */
 void cluster_remove(const char *host);
 /* The host becomes a new member, without a reboot. Its old record must be gone. */

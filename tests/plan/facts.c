@@ -290,6 +290,21 @@ static bool host_has_health(char **args)
 	return has_text(record_of("nodes", args[0]), "health", args[1]);
 }
 
+static bool host_has_status(char **args)
+{
+	return has_text(record_of("nodes", args[0]), "status", args[1]);
+}
+
+static bool host_lacks_lease(char **args)
+{
+	return contains(record_of("nodes", args[0]), "lease_fault", args + 1);
+}
+
+static bool host_has_lease(char **args)
+{
+	return has_text(record_of("nodes", args[0]), "lease_fault", "");
+}
+
 static bool host_has_no_record(char **args)
 {
 	json_t *record = record_of("nodes", args[0]);
@@ -419,6 +434,9 @@ const struct fact facts[] = {
 	{"the migration of * failed: ...", migration_failed},
 	{"the migration of * has *", migration_has}, /* a boolean field */
 	{"host * is *", host_has_health},
+	{"host * has the status *", host_has_status},
+	{"host * has no lease: ...", host_lacks_lease},
+	{"host * has a lease", host_has_lease},
 	{"host * has no record", host_has_no_record},
 	{"host * has a tap", host_has_tap},
 	{"host * has no tap", host_has_no_tap},

@@ -393,6 +393,16 @@ static void mend(char **args)
 	cluster_cut(args[0], false);
 }
 
+static void break_hold(char **args)
+{
+	cluster_break_hold(args[0], true);
+}
+
+static void mend_hold(char **args)
+{
+	cluster_break_hold(args[0], false);
+}
+
 static void remove_host(char **args)
 {
 	cluster_remove(args[0]);
@@ -626,6 +636,8 @@ static const struct script_command phrases[] = {
 	{"when the maintenance of * ends", end_maintenance},
 	{"when host * is cut off", cut},
 	{"when host * is back", mend},
+	{"when host * cannot write its hold", break_hold},
+	{"when host * can write its hold", mend_hold},
 	{"when host * is removed from the cluster", remove_host},
 	{"when host * joins again", rejoin},
 	{"when host * shuts down", shut_down},

@@ -126,6 +126,14 @@ static int judge(const blx_place_model *model, const char *name, const struct bl
 	return there ? 0 : blx__error_set(error, BLX_ENOENT, "there is no node %s", node);
 }
 
+/* The member of such a node may not be able to read the service, so the record must answer. */
+static bool lacks_lease(const blx_place_model *model, const char *name)
+{
+	const struct blx__plan_node *node = blx__model_node(model, name);
+
+	return node != NULL && node->lacks_lease;
+}
+
 /* Returns whether to ask the member again. It may not know the state of the unit yet, or its
  * replica may not have the service that this call has just read. */
 static bool is_to_come(int code)
@@ -230,7 +238,7 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 	if (rv == 0) {
 		rv = judge(model, name, service, node, &verdict.reasons, error);
 	}
-	if (rv == 0) {
+	if (rv == 0 && !lacks_lease(model, node)) {
 		rv = ask_member(client, until_ns, &verdict, error);
 	}
 	if (rv == 0 && verdict.reasons.len > 0) {

@@ -111,7 +111,11 @@ struct blx__agent {
 	uint64_t node_revision;
 	uint64_t number; /* of the last report */
 	struct blx__guard_time guard_time;
-	uint64_t hold_until_ns; /* of the last hold, which may be in flight */
+	uint64_t hold_until_ns;                 /* of the last hold, which may be in flight */
+	uint64_t held_until_ns;                 /* of the last hold that has taken effect */
+	char hold_error[BLX__LEASE_FAULT_SIZE]; /* the message for hold_code */
+	bool lacks_lease; /* by a fault of this host (host/lease_fault.h); set by host/steward */
+	bool has_fitness; /* the cluster version allows reports of what this host lacks */
 	uint64_t begun_ns;
 	uint64_t lease_ns;       /* length of this host's lease */
 	uint64_t lease_until_ns; /* 0: no lease so far */
@@ -149,6 +153,14 @@ void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops,
 /* Extends this host's lease to until_ns. The replica must be at least as recent as the
  * renewal. */
 void blx__agent_lease(struct blx__agent *agent, uint64_t until_ns);
+
+/* Returns whether the guard has not got the last lease, or the last hold has failed. The agent then
+ * tries again, also after that lease has expired. */
+static inline bool blx__agent_owes_hold(const struct blx__agent *agent)
+{
+	return agent->lease_until_ns != 0 &&
+	       (!agent->held || agent->held_until_ns < agent->lease_until_ns);
+}
 
 /* Call when the role of the cluster may have changed. Unless it is the primary, the agent closes
  * the gate, stops all units, and writes nothing. A promotion must change the record of each

@@ -6,6 +6,8 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 
+#include <stdio.h>
+
 /* The gate must not allow a unit that this host refuses to touch. It opens for a job's run only
  * after the claim, because systemd may still execute a late start of the run before. */
 static bool is_to_be_held(const struct blx__agent_entry *entry)
@@ -38,6 +40,7 @@ void blx__agent_note_held(struct blx__agent *agent, const blx_error *error)
 	if (!agent->held) {
 		agent->hold_due = true;
 	} else {
+		agent->held_until_ns = agent->hold_until_ns;
 		note_lapse(agent);
 		blx__guard_time_note(&agent->guard_time, agent->hold_until_ns,
 			agent->ops->mono_ns(agent->data), agent->ops->suspended_ns(agent->data));
@@ -48,6 +51,8 @@ void blx__agent_note_held(struct blx__agent *agent, const blx_error *error)
 			error->message);
 	}
 	agent->hold_code = error->code;
+	(void)snprintf(agent->hold_error, sizeof agent->hold_error, "%.*s",
+		(int)sizeof agent->hold_error - 1, agent->held ? "" : error->message);
 }
 
 void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const blx_error *error))

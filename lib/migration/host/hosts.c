@@ -5,10 +5,15 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "migration/host/lease_fault.h"
 #include "store/machine/region/region.h"
+#include "store/record/names.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* A host repeats its cause. One that has missed this many repetitions may be dead by now. */
+#define FAULT_REPEATS 5
 
 void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group)
 {
@@ -62,6 +67,17 @@ uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name)
 	const struct blx__host_kept *host = host_of(hosts, name, false);
 
 	return host != NULL ? host->kept_ns : 0;
+}
+
+const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name)
+{
+	const struct blx__host_kept *host = host_of(hosts, name, false);
+
+	return host != NULL && host->fault[0] != '\0' &&
+			       blx__group_now_ns(hosts->group) - host->fault_ns <
+				       FAULT_REPEATS * BLX__LEASE_FAULT_EVERY_NS
+		       ? host->fault
+		       : NULL;
 }
 
 /* ---- transactions that take something from a host -------------------------------- */
@@ -134,21 +150,51 @@ static bool refuse_unless_primary(struct blx__hosts *hosts, struct blx__request 
 
 /* ---- renewals -------------------------------------------------------------------- */
 
-/* *ret_halted_in is 0 for a renewal. */
-static bool host_of_request(const struct blx__request *request, char ret_name[BLX_NAME_SIZE],
-	uint64_t *ret_id, uint64_t *ret_halted_in)
+/* The body of a BLX__OP_HOST_KEEP. A renewal has neither of the last two fields. */
+struct message {
+	char name[BLX_NAME_SIZE];
+	uint64_t id;
+	uint64_t halted_in;
+	char fault[BLX__LEASE_FAULT_SIZE];
+};
+
+static bool message_decode(const struct blx__request *request, struct message *ret_message)
 {
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 	BLX__CLEANUP_FREE char *name = blx__get_text(&reader, BLX_NAME_SIZE - 1);
-	uint64_t id = blx__get_u64(&reader);
+	BLX__CLEANUP_FREE char *fault = NULL;
+	struct message message = {.id = blx__get_u64(&reader)};
 
-	*ret_halted_in = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
+	message.halted_in = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
+	if (blx__reader_left(&reader) > 0) {
+		fault = blx__get_text(&reader, sizeof message.fault - 1);
+		if (fault == NULL || fault[0] == '\0' || message.halted_in != 0) {
+			return false;
+		}
+		memcpy(message.fault, fault, strlen(fault));
+		blx__text_cut_whole(message.fault);
+	}
 	if (!blx__reader_done(&reader) || name == NULL || name[0] == '\0') {
 		return false;
 	}
-	memcpy(ret_name, name, strlen(name) + 1);
-	*ret_id = id;
+	memcpy(message.name, name, strlen(name));
+	*ret_message = message;
 	return true;
+}
+
+/* Takes a message that asks for no lease. False: it is a renewal. */
+static bool take_report(
+	struct blx__hosts *hosts, struct blx__host_kept *host, const struct message *message)
+{
+	if (message->halted_in != 0) {
+		host->halted_in = message->halted_in;
+		return true;
+	}
+	hosts->has_news =
+		hosts->has_news || host->kept_ns == 0 || strcmp(host->fault, message->fault) != 0;
+	memcpy(host->fault, message->fault, sizeof host->fault);
+	host->fault_ns = blx__group_now_ns(hosts->group);
+	return message->fault[0] != '\0';
 }
 
 /* Returns whether the record is that of this member's node and the node is not evicted. The
@@ -170,12 +216,11 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 {
 	struct blx__group *group = hosts->group;
 	struct blx__host_kept *host;
-	char name[BLX_NAME_SIZE];
-	uint64_t id;
-	uint64_t halted_in;
+	struct message message;
+	const char *name = message.name;
 	bool known;
 
-	if (!host_of_request(request, name, &id, &halted_in)) {
+	if (!message_decode(request, &message)) {
 		blx__request_fail(
 			request, BLX_EPROTO, "renew a host lease: the request is malformed");
 		return;
@@ -187,14 +232,13 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 			request->subject.name);
 		return;
 	}
-	if (halted_in == 0 && refuse_unless_primary(hosts, request)) {
+	if (message.halted_in == 0 && refuse_unless_primary(hosts, request)) {
 		return;
 	}
-	known = is_to_be_kept(group, name, id);
+	known = is_to_be_kept(group, name, message.id);
 	/* unknown hosts must not use up the list */
 	host = known ? host_of(hosts, name, true) : NULL;
-	if (host != NULL && halted_in != 0) {
-		host->halted_in = halted_in;
+	if (host != NULL && take_report(hosts, host, &message)) {
 		blx__request_finish(request, &(struct blx__response){.code = 0});
 		return;
 	}

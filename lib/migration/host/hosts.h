@@ -20,6 +20,9 @@
  *     report that they are halted. A report counts only in the generation of
  * machine/region/region.h that it names. Each demotion begins a new one.
  *
+ * A host that cannot use a lease asks for none (host/lease_fault.h). From cluster version 5 on, it
+ * sends the same request with the cause, which renews nothing.
+ *
  * Loop thread only.
  */
 #ifndef BLX_HOST_HOSTS_H
@@ -42,6 +45,8 @@ struct blx__host_kept {
 	unsigned taking;    /* transactions under way that take something from the host */
 	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
 	uint64_t settled;   /* this index must be applied before the next renewal */
+	char fault[BLX__LEASE_FAULT_SIZE]; /* told since the last renewal; empty: none */
+	uint64_t fault_ns;                 /* when it was told last */
 };
 
 struct blx__hosts {
@@ -49,6 +54,7 @@ struct blx__hosts {
 	uint64_t term;            /* the term that the list belongs to */
 	struct blx__host_kept list[BLX__HOSTS_MAX];
 	unsigned count;
+	bool has_news; /* the health of a node may have changed; the reader clears it */
 	/* This member has known since then that the cluster is no primary in this generation. */
 	uint64_t generation;
 	uint64_t generation_ns;
@@ -59,6 +65,10 @@ void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group);
 
 /* Returns when this leader last renewed the host's lease. 0: not yet. */
 uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name);
+
+/* Returns why the host has said lately that it cannot use a lease. NULL: it has not. The string is
+ * borrowed until the next call for these hosts. */
+const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name);
 
 /* Call before and after a transaction that takes something from the host. blx__hosts_take()
  * returns false if there is no space to note it; the transaction must then not begin. */

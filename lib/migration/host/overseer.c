@@ -64,6 +64,13 @@ static uint64_t op_kept_ns(const char *name, void *data)
 	return blx__hosts_kept_ns(overseer->hosts, name);
 }
 
+static const char *op_lease_fault(const char *name, void *data)
+{
+	struct blx__overseer *overseer = data;
+
+	return blx__hosts_lease_fault(overseer->hosts, name);
+}
+
 static void on_reconciled(int code, void *data, uint64_t number)
 {
 	struct blx__overseer *overseer = data;
@@ -203,6 +210,7 @@ static const struct blx__reconcile_ops ops = {
 	.pin = op_pin,
 	.member = op_member,
 	.kept_ns = op_kept_ns,
+	.lease_fault = op_lease_fault,
 	.submit = op_submit,
 	.share = op_share,
 	.route = op_route,
@@ -417,7 +425,8 @@ static void reconcile(struct blx__overseer *overseer)
 			blx__machine_region(blx__group_machine(group))->claim.epoch;
 	const char *before = blx__env_does(blx__group_env(group), "placement");
 
-	if (blx__steward_leader_take(overseer->steward)) {
+	if (blx__steward_leader_take(overseer->steward) || overseer->hosts->has_news) {
+		overseer->hosts->has_news = false;
 		blx__reconcile_stir(&overseer->reconcile);
 	}
 	if (!leads) {

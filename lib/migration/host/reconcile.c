@@ -2,6 +2,7 @@
 #include "migration/host/reconcile.h"
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "migration/scheduler/deciders.h"
@@ -124,6 +125,29 @@ static int64_t silence_ns_of(const struct blx__health_limits *limits, int health
 	return health == BLX_HEALTH_DEGRADED ? limits->degraded_ns : limits->failed_ns;
 }
 
+/* Returns why the host has no lease that it can use; NULL: it may have one. Before its first
+ * renewal with this leader, a healthy node gets the time of a lease, and no other node heals. */
+static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__scene_node *node)
+{
+	const struct blx__reconcile_ops *ops = reconcile->ops;
+	const char *told =
+		ops->lease_fault != NULL ? ops->lease_fault(node->name, reconcile->data) : NULL;
+	uint64_t kept_ns = ops->kept_ns(node->name, reconcile->data);
+	bool is_kept = kept_ns >= reconcile->since_ns;
+
+	node->seen_ns = node->seen_ns != 0 ? node->seen_ns : reconcile->looked_ns;
+	if (told != NULL) {
+		return told;
+	}
+	if (!is_kept && node->facts.health != BLX_HEALTH_HEALTHY) {
+		return BLX__LEASE_NOT_RENEWED;
+	}
+	return age_at(reconcile, reconcile->looked_ns, is_kept ? kept_ns : node->seen_ns) >=
+			       node->facts.lease * BLX__NS_PER_MS
+		       ? BLX__LEASE_NOT_RENEWED
+		       : NULL;
+}
+
 /* Returns what is known of the node's member. Nothing is heard of a member that was removed
  * or never existed.
  *
@@ -131,7 +155,7 @@ static int64_t silence_ns_of(const struct blx__health_limits *limits, int health
  * on. Otherwise each election would make a dead node Active. Only the record's health and status
  * follow from these ages: fences use kept_ago_ns(), which counts from the election. */
 static struct blx__node_heard heard_of(
-	struct blx__reconcile *reconcile, const struct blx__scene_node *node)
+	struct blx__reconcile *reconcile, struct blx__scene_node *node)
 {
 	uint64_t heard_ns = 0;
 	uint64_t member = reconcile->ops->member(node->name, &heard_ns, reconcile->data);
@@ -140,7 +164,8 @@ static struct blx__node_heard heard_of(
 		.gone = node->claimed && member != (uint64_t)node->facts.member,
 		.never = member == 0 || heard_ns == 0,
 		.age_ns = age_at(reconcile, reconcile->looked_ns, heard_ns),
-		.kept_ago_ns = kept_ago_ns(node->name, reconcile)};
+		.kept_ago_ns = kept_ago_ns(node->name, reconcile),
+		.lease_fault = lease_fault_of(reconcile, node)};
 
 	if (heard_ns < reconcile->since_ns && heard.age_ns < recorded_ns) {
 		heard.age_ns = recorded_ns;
@@ -173,6 +198,7 @@ static void change_node(
 static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 {
 	const struct blx__scene *scene = &reconcile->scene;
+	bool has_faults = blx__setting_of(scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FITNESS;
 	size_t count = scene->nodes_count;
 
 	PRE(reconcile->term != 0);
@@ -186,9 +212,10 @@ static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 	}
 	for (; count > 0 && reconcile->under_way < BLX__RECONCILE_MAX; count--) {
 		size_t i = reconcile->next_node < scene->nodes_count ? reconcile->next_node : 0;
-		const struct blx__scene_node *node = scene->nodes[i];
+		struct blx__scene_node *node = scene->nodes[i];
 		struct blx__node_heard heard = heard_of(reconcile, node);
 
+		heard.may_write_fault = has_faults;
 		reconcile->next_node = i + 1;
 		if (blx__health_is_due(&scene->limits, &heard, &node->facts)) {
 			change_node(reconcile, node->name, &heard);

@@ -29,6 +29,9 @@ struct blx__reconcile_ops {
 	uint64_t (*member)(const char *name, uint64_t *ret_heard_ns, void *data);
 	/* Returns when this leader last renewed the host's lease. 0: not yet. */
 	uint64_t (*kept_ns)(const char *name, void *data);
+	/* Returns why the host says that it cannot use a lease; NULL: it does not say so. The
+	 * function may be NULL. */
+	const char *(*lease_fault)(const char *name, void *data);
 	/* Submits a transaction; returns false if that fails. The transaction is encoded
 	 * before this returns. When it ends, blx__reconcile_ended() must be called. from is
 	 * the host that something is taken from, whose lease is not renewed until then;

@@ -361,19 +361,17 @@ static void report_halt(struct blx__steward *steward)
 static void renew(struct blx__steward *steward)
 {
 	uint64_t now = blx__group_now_ns(steward->group);
+	struct blx__lease_facts facts = blx__steward_lease_facts(steward);
 	uint64_t lease_ns;
 	bool due;
 
 	PRE(steward->units != NULL);
 
-	read_lease(steward);
 	lease_ns = blx__lease_length_next(&steward->length);
 	due = now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
-	      (!steward->confirmed &&
-		      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2);
+	      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2;
 	steward->agent.lease_ns = lease_ns;
-	if (lease_ns != 0 && due && !steward->keeping &&
-		!(steward->confirmed && now - steward->sent_ns < lease_ns / 2)) {
+	if (lease_ns != 0 && due && !steward->keeping && blx__lease_may_renew(&facts)) {
 		keep(steward, lease_ns);
 	}
 }
@@ -440,14 +438,20 @@ void blx__steward_poll(struct blx__steward *steward)
 void blx__steward_tick(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
+	bool has_primary;
 
 	if (steward->units == NULL || blx__group_info(group)->stopping) {
 		return;
 	}
-	if (blx__group_info(group)->caught_up && blx__group_has_leader(group) &&
-		blx__machine_is_primary(blx__group_machine(group))) {
+	has_primary =
+		blx__group_has_leader(group) && blx__machine_is_primary(blx__group_machine(group));
+	if (has_primary) {
+		read_lease(steward);
+	}
+	if (has_primary && blx__group_info(group)->caught_up) {
 		renew(steward);
 	}
+	blx__steward_note_fault(steward, has_primary);
 	steward->agent_due = true; /* the agent also depends on time */
 	blx__steward_poll(steward);
 	if (blx__group_info(group)->caught_up && blx__group_has_leader(group) &&
@@ -474,6 +478,10 @@ static void answer_can_run(
 	if (steward->units != NULL && !steward->agent.ending) {
 		follow_role(steward);
 		rv = blx__agent_can_run(&steward->agent, service, why);
+	}
+	if ((rv == 0 || rv == BLX_EBUSY) && steward->agent.lacks_lease) {
+		(void)snprintf(why, sizeof why, "has no host lease: %s", steward->fault.text);
+		rv = BLX_ENOPLACE;
 	}
 	if (rv != 0 && rv != BLX_ENOPLACE) {
 		blx__request_fail(request, rv, "check whether %s can run on %s: %s", service,
@@ -514,6 +522,7 @@ void blx__steward_init(struct blx__steward *steward, struct blx__group *group)
 {
 	*steward = (struct blx__steward){.group = group, .leader_due = true, .lease_due = true};
 	blx__buf_init(&steward->body);
+	blx__buf_init(&steward->fault.body);
 	blx__post_init(&steward->wake, on_wake, steward);
 }
 
@@ -550,7 +559,7 @@ void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void
 
 void blx__steward_finish(struct blx__steward *steward)
 {
-	PRE(!steward->keeping);
+	PRE(!steward->keeping && !steward->fault.is_telling);
 
 	if (steward->units != NULL) {
 		blx__agent_finish(&steward->agent);
@@ -560,4 +569,5 @@ void blx__steward_finish(struct blx__steward *steward)
 		blx__free(steward->workloads);
 	}
 	blx__buf_finish(&steward->body);
+	blx__buf_finish(&steward->fault.body);
 }

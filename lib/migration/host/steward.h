@@ -13,6 +13,7 @@
 #define BLX_HOST_STEWARD_H
 
 #include "migration/host/agent.h"
+#include "migration/host/lease_fault.h"
 #include "migration/host/lease_length.h"
 #include "migration/host/shutdown.h"
 #include "core/base/buf.h"
@@ -24,6 +25,15 @@
 #include <stdint.h>
 
 struct blx__group;
+
+/* Why this host cannot use a lease, and the request that tells the leader. */
+struct blx__steward_fault {
+	char text[BLX__LEASE_FAULT_SIZE]; /* empty: none */
+	struct blx__request request;
+	struct blx__buf body; /* of request */
+	bool is_telling;      /* request is in flight */
+	uint64_t told_ns;
+};
 
 struct blx__steward {
 	struct blx__group *group; /* borrowed */
@@ -44,6 +54,7 @@ struct blx__steward {
 	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */
 	uint64_t confirmed_revision;
 	uint64_t lapses; /* leases that had expired when the next one came */
+	struct blx__steward_fault fault;
 
 	/* Services, nodes or migrations have changed since the agent, or the leader, last
 	 * checked. */
@@ -83,6 +94,11 @@ int64_t blx__steward_lease_ms(struct blx__steward *steward);
 
 /* Returns whether this host has had a lease, and the last one has expired. */
 bool blx__steward_has_lapsed(const struct blx__steward *steward);
+
+/* In steward_fault.c. The facts borrow from the steward. */
+struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *steward);
+/* Call on each tick. has_primary: a leader is known, and the cluster is the primary. */
+void blx__steward_note_fault(struct blx__steward *steward, bool has_primary);
 
 /* Returns the value of shutting_down for the node's record. */
 bool blx__steward_shuts_down(const struct blx__steward *steward);

@@ -10,6 +10,7 @@
 #include "store/record/driver_name.h"
 #include "store/record/health_check.h"
 #include "store/record/on_node.h"
+#include "store/record/ready.h"
 #include "store/record/rule.h"
 #include "store/record/unit_report.h"
 #include "store/record/waiver.h"
@@ -43,6 +44,7 @@ void blx__agent_wish_of(
 		.here = strcmp(service->seen_node, node) == 0,
 		.left = blx__service_has_left(service, node),
 		.shared = service->shared != 0,
+		.is_ready = blx__service_is_ready(service),
 		.wants_gates = service->wanted == BLX_SERVICE_RUNNING && service->epoch == 0 &&
 			       service->owner[0] == '\0' && blx__service_needs_gates(service),
 		.transient = service->command_count > 0,
@@ -350,12 +352,22 @@ static void send_guest(const struct blx__agent_view *view, struct blx__agent_ste
 
 /* ---- a service that should not run ---------------------------------------------- */
 
+/* A shared service needs no lease. If the leader has taken it for the lack of one, this instance
+ * may be the only one that answers. */
+static bool awaits_replacement(const struct blx__agent_view *view)
+{
+	const struct blx__agent_wish *wish = view->wish;
+
+	return view->lacks_lease && !view->stands_down && !view->inherited && wish->shared &&
+	       !wish->owned && wish->wanted == BLX_SERVICE_RUNNING && !wish->is_ready && wish->left;
+}
+
 static bool must_stop(const struct blx__agent_view *view)
 {
 	const struct blx__agent_wish *wish = view->wish;
 	bool sure = view->confirmed || view->alone || view->stands_down;
 
-	if (blx__stay_keeps_unit(view)) {
+	if (blx__stay_keeps_unit(view) || awaits_replacement(view)) {
 		return false;
 	}
 	if (wish->owned) {

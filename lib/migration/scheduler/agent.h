@@ -24,6 +24,7 @@ struct blx__agent_wish {
 	bool here;  /* this host had the service last, and reports its state */
 	bool left;  /* the service was here before and is not known to have stopped */
 	bool shared;
+	bool is_ready;    /* on whichever node has it (record/ready.h) */
 	bool wants_gates; /* it is to start for the first time, so no other copy may run */
 	bool transient;   /* the service defines its unit by a command line */
 	int wanted;
@@ -78,6 +79,7 @@ struct blx__agent_view {
 	const blx_unit_status *status; /* NULL: not known yet */
 	bool inherited;                /* a removed service may have left the unit here */
 	bool licensed;                 /* the host lease is valid */
+	bool lacks_lease;              /* it is not, by a fault of this host */
 	/* The host lease was confirmed in this run. The record is therefore current, and whatever
 	 * starts units here knows which ones may run. */
 	bool confirmed;

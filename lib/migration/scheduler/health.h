@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Computes the health of nodes from the time since the leader last heard them, by its monotonic
- * clock: Healthy below degraded_after, Degraded below failed_after, else Failed. Only changes
- * are written to the store. Pure.
+ * clock: Healthy below degraded_after, Degraded below failed_after, else Failed. A host without a
+ * lease that it can use is never Healthy. Only changes are written to the store. Pure.
  */
 #ifndef BLX_PLAN_HEALTH_H
 #define BLX_PLAN_HEALTH_H
@@ -26,7 +26,12 @@ struct blx__node_heard {
 	bool never; /* never heard; the ages count from when it could have been */
 	int64_t age_ns;
 	int64_t kept_ago_ns;
+	const char *lease_fault; /* why it has no lease that it can use; NULL: it may have one */
+	bool may_write_fault;    /* the cluster version has that field */
 };
+
+/* The lease_fault of a host that has not told the leader a cause. */
+#define BLX__LEASE_NOT_RENEWED "it has not renewed its lease"
 
 /* The fields of a node's record that decide whether the leader must change it. */
 struct blx__health_facts {
@@ -34,6 +39,7 @@ struct blx__health_facts {
 	int64_t lease;
 	int status;
 	int health;
+	uint32_t lease_fault_sum; /* a checksum of that string; 0: it is empty */
 	bool gone;
 	bool evicted;
 	bool draining;

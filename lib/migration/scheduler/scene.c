@@ -195,6 +195,15 @@ bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__s
 						scene->kept_ago(node->name, scene->data));
 }
 
+/* A new leader counts from its election, so only the record tells it of an earlier failure. */
+bool blx__scene_node_only_lacks_lease(
+	const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return node != NULL && !node->evicted && !node->gone && !node->shutting_down &&
+	       node->health == BLX_HEALTH_DEGRADED &&
+	       (node->facts.status == BLX_HOST_FAILED || blx__scene_node_is_lost(scene, node));
+}
+
 static bool awaits_member(
 	const struct blx__scene *scene, const struct blx__scene_node *node, const char *name)
 {

@@ -125,6 +125,7 @@ struct blx__scene_node {
 	int64_t lease_ms; /* 0: unknown; the longest lease counts */
 	int64_t drain_deadline;
 	int64_t fenced_stop;
+	uint64_t seen_ns; /* since when this leader knows this record; 0: not noted yet */
 	struct blx__health_facts facts;
 };
 
@@ -461,6 +462,11 @@ static inline bool blx__scene_is_managed(const struct blx__scene_service *servic
 bool blx__scene_is_lost(struct blx__scene *scene, const char *node);
 /* The same for the entry of a node; NULL: it has none. */
 bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__scene_node *node);
+
+/* True if the node has failed only by its lease, and the leader still hears its member. Shared
+ * services there may still answer. NULL is allowed. */
+bool blx__scene_node_only_lacks_lease(
+	const struct blx__scene *scene, const struct blx__scene_node *node);
 
 /* True if the node is lost, or its host shuts down. */
 bool blx__scene_is_leaving(struct blx__scene *scene, const char *node);

@@ -231,6 +231,16 @@ static bool has_another_place(struct blx__scene *scene, const struct blx__scene_
 	return blx__choose_other(scene, service, node);
 }
 
+/* A shared service may still answer on a node that only lacks its lease. It stays there, unless
+ * another node can have it. The decider for deployments replaces a copy. */
+static bool keeps_answering(struct blx__scene *scene, const struct blx__scene_service *service,
+	const struct blx__scene_node *node)
+{
+	return service->shared && service->seen == BLX_SERVICE_RUNNING &&
+	       blx__scene_node_only_lacks_lease(scene, node) &&
+	       (service->copy_digest != 0 || !has_another_place(scene, service));
+}
+
 static void look_at_owned(struct blx__scene *scene, const struct blx__scene_service *service,
 	struct blx__moves *moves, struct needs *needs)
 {
@@ -248,7 +258,7 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		if (service->needs_agreement) {
 			agree_on_stop_timeout(scene, service, moves);
 		}
-	} else if (node == NULL || node->is_lost) {
+	} else if (node == NULL || (node->is_lost && !keeps_answering(scene, service, node))) {
 		if (service->is_unfenced) { /* no lease ends that copy, so a first start follows */
 			revoke(scene, service, moves, BLX_REASON_NONE, "");
 		} else if (blx__scene_is_fenced(scene, service, service->owner)) {

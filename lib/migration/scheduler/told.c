@@ -56,6 +56,10 @@ static bool tell_health(const struct pair *pair, int before, const struct blx__h
 		return tell(pair, "node %s is Healthy again: it was %s", pair->name,
 			health_text(before));
 	}
+	if (now->lease_fault[0] != '\0') {
+		return tell(pair, "node %s is %s, it was %s: %s", pair->name,
+			health_text(now->health), health_text(before), now->lease_fault);
+	}
 	if (now->last_heartbeat > 0) {
 		blx__time_format(now->last_heartbeat * BLX__NS_PER_S, heard);
 	}
@@ -74,6 +78,9 @@ static bool tell_node(
 	}
 	if (before->health != now->health) {
 		return tell_health(pair, before->health, now);
+	}
+	if (now->lease_fault[0] != '\0' && !is(before->lease_fault, now->lease_fault)) {
+		return tell(pair, "node %s has no lease: %s", pair->name, now->lease_fault);
 	}
 	if (before->maintenance != now->maintenance) {
 		return tell(pair, "node %s %s maintenance", pair->name,

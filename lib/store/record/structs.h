@@ -195,6 +195,8 @@ static inline int blx__service_is_job(const struct blx__service *service)
 	return service->job_state != BLX__JOB_NONE;
 }
 
+#define BLX__LEASE_FAULT_SIZE 160
+
 struct blx__host {
 	int status; /* enum blx_host_status */
 	size_t capabilities_count;
@@ -236,6 +238,8 @@ struct blx__host {
 	size_t drivers_count;
 	char drivers[BLX_DRIVERS_MAX][BLX_DRIVER_NAME_SIZE];
 	int drivers_only; /* 1: it runs no units */
+	/* Why the host has no lease that it can use; empty: it has one. Written by the leader. */
+	char lease_fault[BLX__LEASE_FAULT_SIZE];
 	char *extra;
 };
 

@@ -304,6 +304,7 @@ static const struct blx__field node_fields[] = {
 		.is_added = true,
 		.since = BLX__FORMAT_WORKLOADS},
 	ADDED(struct blx__host, drivers_only, BLX__FIELD_BOOL, 1, BLX__FORMAT_WORKLOADS),
+	ADDED(struct blx__host, lease_fault, BLX__FIELD_TEXT, 0, BLX__FORMAT_FITNESS),
 };
 
 static const struct blx__field use_fields[] = {

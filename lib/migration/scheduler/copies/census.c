@@ -140,6 +140,9 @@ static enum blx__copy_phase phase_of(const struct blx__copies *copies, const str
 	if (service->is_suspended && copy->node != BLX__NO_NODE) {
 		return BLX__COPY_STAYING;
 	}
+	if (copy->lacks_lease) {
+		return BLX__COPY_LEAVING;
+	}
 	if (node == NULL || (copy->fault != BLX__UNIT_FAULT_NONE && !service->is_ready)) {
 		return BLX__COPY_DEAD;
 	}
@@ -177,15 +180,18 @@ static void classify(struct blx__copies *copies, struct blx__copy *copy)
 {
 	const struct blx__scene_service *service = copy->service;
 	const struct blx__scene_node *node = blx__scene_node_of(copies->scene, service->copy_node);
+	bool only_lacks_lease = blx__scene_node_only_lacks_lease(copies->scene, node);
 
-	if (copy->node == BLX__NO_NODE ||
+	copy->lacks_lease = only_lacks_lease && copy->node != BLX__NO_NODE && service->shared &&
+			    service->is_ready;
+	if (copy->node == BLX__NO_NODE || only_lacks_lease ||
 		blx__scene_is_leaving(copies->scene, service->copy_node)) {
 		node = NULL;
 	}
 	copy->phase = phase_of(copies, copy, node);
-	copy->is_ready = service->is_ready && node != NULL;
+	copy->is_ready = service->is_ready && (node != NULL || copy->lacks_lease);
 	/* The record of a silent host still says Running. */
-	copy->is_healthy = copy->is_ready && node->health == BLX_HEALTH_HEALTHY &&
+	copy->is_healthy = copy->is_ready && node != NULL && node->health == BLX_HEALTH_HEALTHY &&
 			   blx__copy_is_older(copies, copy, copies->record.update.healthy_for);
 	if (blx__copy_is_active(copy)) {
 		count_active(copies, copy, 1);

@@ -119,6 +119,19 @@ static void scale_down(struct blx__copies *copies)
 
 /* ---- in the wrong place --------------------------------------------------------- */
 
+/* A copy whose node only lacks its lease goes when a replacement is healthy. Without one, it goes
+ * only for a drain, or as the last step of a rollout. */
+static bool awaits_replacement(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	bool ends_rollout = copy->role != BLX__TARGET && blx__rollout_is_on(copies) &&
+			    copies->updated == copies->staying;
+	bool is_replaced =
+		!copies->record.is_on_each_node && copies->healthy >= (size_t)copies->record.copies;
+
+	return copy->lacks_lease && !copies->model->nodes[copy->node].draining && !ends_rollout &&
+	       !is_replaced;
+}
+
 /* A leaving copy waits for its replacement. If none is coming, it goes as far as the minimum lets
  * it, but never as the last one. */
 static void evacuate(struct blx__copies *copies)
@@ -129,7 +142,7 @@ static void evacuate(struct blx__copies *copies)
 	for (size_t i = 0; copies->leaving > 0 && i < copies->count; i++) {
 		struct blx__copy *copy = &copies->list[i];
 
-		if (copy->phase != BLX__COPY_LEAVING) {
+		if (copy->phase != BLX__COPY_LEAVING || awaits_replacement(copies, copy)) {
 			continue;
 		}
 		if (blx__copies_can_spare(

@@ -46,7 +46,8 @@ struct blx__copy {
 	int fault; /* enum blx__unit_fault, as its host reports it */
 	bool is_ready;
 	bool is_healthy;
-	bool is_chosen; /* this look withdraws it */
+	bool lacks_lease; /* it is leaving because its node does, and may still answer */
+	bool is_chosen;   /* this look withdraws it */
 };
 
 struct blx__copies_node {

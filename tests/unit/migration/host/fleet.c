@@ -66,6 +66,9 @@ static void agent_wake(void *data)
 
 int fleet_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
 {
+	if (((struct fleet_host *)units)->cannot_hold) {
+		return blx__error_set(error, BLX_ENOSPC, "hold: no space");
+	}
 	((struct fleet_host *)units)->hold_until_ns = hold->until_ns;
 	return 0;
 }
@@ -90,14 +93,33 @@ void fleet_host_finish(struct fleet_host *host)
 	host->image = NULL;
 }
 
+static struct blx__lease_facts lease_facts(const struct fleet_host *host)
+{
+	return (struct blx__lease_facts){.has_lapsed = host->agent.hold_code != 0,
+		.owes_hold = blx__agent_owes_hold(&host->agent),
+		.hold_error = host->agent.hold_error};
+}
+
+/* As host/steward does. */
+static void renew(struct fleet_host *host)
+{
+	struct blx__lease_facts facts = lease_facts(host);
+
+	host->heard_ns = fleet.now_ns;
+	host->agent.lacks_lease = blx__lease_fault(&facts, host->fault);
+	if (blx__lease_may_renew(&facts)) {
+		host->kept_ns = fleet.now_ns;
+		blx__agent_lease(&host->agent, fleet.now_ns + fleet.lease_ns);
+	}
+}
+
 void fleet_host_step(struct fleet_host *host)
 {
 	if (host->image == NULL) {
 		blx__agent_stand_down(&host->agent, !blx__machine_is_primary(fleet.feed.machine));
 	}
 	if (host->image == NULL && host->member != 0 && !host->agent.stands_down) {
-		host->heard_ns = fleet.now_ns;
-		blx__agent_lease(&host->agent, fleet.now_ns + fleet.lease_ns);
+		renew(host);
 	}
 	blx__agent_look(&host->agent);
 	for (size_t i = 0; i < host->reports.len / sizeof(struct report); i++) {
@@ -123,7 +145,14 @@ static uint64_t leader_kept_ns(const char *name, void *data)
 {
 	const struct fleet_host *host = fleet.find(name);
 
-	return host != NULL && data == fleet.leaders ? host->heard_ns : 0;
+	return host != NULL && data == fleet.leaders ? host->kept_ns : 0;
+}
+
+static const char *leader_lease_fault(const char *name, void *data)
+{
+	const struct fleet_host *host = fleet.find(name);
+
+	return host != NULL && host->agent.lacks_lease ? host->fault : NULL;
 }
 
 static bool leader_route(const struct blx__txn *txn, void *data)
@@ -178,6 +207,7 @@ void fleet_init(uint64_t lease_ns)
 			.wall_ns = wall_ns,
 			.member = leader_member,
 			.kept_ns = leader_kept_ns,
+			.lease_fault = leader_lease_fault,
 			.submit = leader_submit,
 			.route = leader_route},
 		.apply = apply};

@@ -8,6 +8,7 @@
 #define BLX_TESTS_FLEET_H
 
 #include "migration/host/agent.h"
+#include "migration/host/lease_fault.h"
 #include "migration/host/reconcile.h"
 #include "unit/store/watch/feed.h"
 
@@ -18,11 +19,14 @@ struct fleet_host {
 	struct blx__units units; /* first */
 	struct blx__agent agent;
 	char name[BLX_NAME_SIZE];
-	uint64_t member;          /* 0: removed */
-	struct blx__image *image; /* owned; its replica while it is cut off, else NULL */
-	uint64_t heard_ns;        /* when the leader heard it, and renewed its lease */
-	uint64_t hold_until_ns;   /* of the last fleet_hold() */
-	struct blx__buf reports;  /* the results of its writes, until fleet_host_step() ends */
+	uint64_t member;                   /* 0: removed */
+	struct blx__image *image;          /* owned; its replica while it is cut off, else NULL */
+	uint64_t heard_ns;                 /* when the leader heard it */
+	uint64_t kept_ns;                  /* when the leader renewed its lease */
+	char fault[BLX__LEASE_FAULT_SIZE]; /* while agent.lacks_lease */
+	bool cannot_hold;                  /* fleet_hold() fails */
+	uint64_t hold_until_ns;            /* of the last fleet_hold() */
+	struct blx__buf reports; /* the results of its writes, until fleet_host_step() ends */
 };
 
 extern struct fleet {

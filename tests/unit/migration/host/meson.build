@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['agent', 'crash', 'hosts', 'lease_length', 'shutdown', 'vmm_socket']
+foreach name : ['agent', 'crash', 'hosts', 'lease_fault', 'lease_length', 'shutdown', 'vmm_socket']
   test('unit-host-' + name,
     executable('test-host-' + name, files('test_' + name + '.c'),
       link_whole: [fixtures['feed']] + (name in ['agent', 'crash', 'shutdown'] ? [fixtures['fleet']] : []),
