@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "store/record/ports.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -33,6 +34,27 @@ static void narrow_spreads(struct trial *trial, size_t at)
 	for (size_t i = 0; plan->group != 0 && i < plan->request.constraints_count; i++) {
 		plan->asked[i].limit -= plan->asked[i].kind == BLX__CONSTRAINT_SPREAD ? others : 0;
 	}
+}
+
+/* BLX_EINVAL: two requests need the same port, and why says so. */
+static int check_ports(struct blx__colocate *colocate)
+{
+	const struct blx__place_request *requests = colocate->requests;
+
+	for (size_t i = 0; i < colocate->count; i++) {
+		for (size_t k = 0; k < i; k++) {
+			unsigned port =
+				blx__host_ports_clash(&requests[k].ports, &requests[i].ports);
+
+			if (port != 0) {
+				(void)snprintf(colocate->why, sizeof colocate->why,
+					"%.63s and %.63s both declare port %u", requests[k].name,
+					requests[i].name, port);
+				return BLX_EINVAL;
+			}
+		}
+	}
+	return 0;
 }
 
 /* BLX_EINVAL: a request is invalid, and why says so. */
@@ -121,6 +143,7 @@ static void judge(struct trial *trial, const struct blx__plan_node *node, const 
 
 		distance += __builtin_popcountll(reasons) +
 			    ((reasons >> BLX__REASON_STATUS & 1) != 0 ? UINT16_MAX : 0);
+		score -= i > 0 ? blx__plan_port_penalty(trial->plans[i], node) : 0;
 		first_at = first != 0 ? first_at : i;
 		first = first != 0 ? first : reasons;
 	}
@@ -169,7 +192,8 @@ int blx__colocate(blx_place_model *model, struct blx__colocate *colocate)
 	(void)snprintf(colocate->why, sizeof colocate->why, "there is no %snode%s%.63s",
 		colocate->avoid != NULL ? "other " : "", colocate->only != NULL ? " " : "",
 		colocate->only != NULL ? colocate->only : "");
-	rv = make_plans(model, &trial);
+	rv = check_ports(colocate);
+	rv = rv != 0 ? rv : make_plans(model, &trial);
 	rv = rv != 0 ? rv : judge_all(model, &trial);
 	for (size_t i = 0; i < colocate->count; i++) {
 		blx_place_plan_free(trial.plans[i]);

@@ -198,6 +198,7 @@ static void move_uses(struct blx__plan_node *from, struct blx__plan_node *to)
 	to->uses = from->uses;
 	to->uses_count = from->uses_count;
 	to->uses_room = from->uses_room;
+	to->may_float = from->may_float;
 	to->asks = from->asks;
 	to->asks_count = from->asks_count;
 	from->uses = NULL;
@@ -378,6 +379,18 @@ struct blx__plan_ask *blx__plan_ask_make(struct blx__plan_node *node, blx__word 
 	return &grown[node->asks_count++];
 }
 
+bool blx__plan_ports_take(
+	struct blx__plan_node *node, blx__word name, const struct blx__host_ports *ports)
+{
+	struct blx__plan_ask *ask = ports->count > 0 ? blx__plan_ask_make(node, name) : NULL;
+
+	if (ask != NULL) {
+		ask->ports = *ports;
+		node->may_float = node->may_float || ports->is_floating;
+	}
+	return ask != NULL || ports->count == 0;
+}
+
 /* Stores the constraints of the latest record that has any. False: out of memory. */
 static bool ask_set(struct blx__words *words, struct blx__plan_node *node, blx__word name,
 	const struct blx__place_use *from)
@@ -429,7 +442,8 @@ static int use_add(
 	int64_t memory;
 
 	note_added(model, node->name, name);
-	if (use == NULL || !ask_set(&model->words, node, name, from)) {
+	if (use == NULL || !ask_set(&model->words, node, name, from) ||
+		!blx__plan_ports_take(node, name, &from->ports)) {
 		return BLX_ENOMEM;
 	}
 	if (from->group != NULL && from->group[0] != '\0') {

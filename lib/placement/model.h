@@ -37,7 +37,7 @@ struct blx__plan_use {
 };
 
 /* The requirements of a use. They are kept apart from the uses, because every request reads all
- * uses, but only what-if reads these. */
+ * uses, but only what-if and requests with ports read these. */
 struct blx__plan_ask {
 	blx__word name;                           /* of the use */
 	struct blx__plan_constraint *constraints; /* owned */
@@ -51,6 +51,7 @@ struct blx__plan_ask {
 	int64_t rank;         /* order.h */
 	int64_t cpu;          /* of the service alone */
 	int64_t memory;
+	struct blx__host_ports ports;
 };
 
 struct blx__plan_label {
@@ -71,6 +72,7 @@ struct blx__plan_node {
 	bool unmanned;     /* in the store, but its member runs no services */
 	bool drivers_only; /* its member runs workloads, but no units */
 	bool lost;         /* the leader treats the node as lost */
+	bool may_float;    /* false: no use has ports at a floating address */
 	int64_t cpu;
 	int64_t memory;
 	int64_t cpu_used; /* of all uses */
@@ -142,6 +144,7 @@ struct blx__place_use {
 	int64_t memory;
 	const struct blx__constraint *constraints;
 	size_t constraints_count;
+	struct blx__host_ports ports;
 };
 
 /* Add a node or a use to the model, as blx_place_model_add_node() and

@@ -13,6 +13,10 @@ struct blx__model_added {
 /* Finds or adds the requirements of a use. NULL: out of memory. */
 struct blx__plan_ask *blx__plan_ask_make(struct blx__plan_node *node, blx__word name);
 
+/* Notes the ports of a use, unless there are none. False: out of memory. */
+bool blx__plan_ports_take(
+	struct blx__plan_node *node, blx__word name, const struct blx__host_ports *ports);
+
 /* False: out of memory. */
 bool blx__plan_constraint_words(struct blx__words *words, const struct blx__constraint *from,
 	struct blx__plan_constraint *to);
@@ -49,6 +53,7 @@ struct blx__source {
 	blx__word driver;
 	blx__word colocation;
 	int64_t rank;
+	struct blx__host_ports ports;
 	size_t constraints_count;
 	struct blx__plan_constraint constraints[];
 };

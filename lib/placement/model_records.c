@@ -8,6 +8,7 @@
 #include "store/record/driver_name.h"
 #include "store/record/fields.h"
 #include "store/record/movable.h"
+#include "store/record/ports.h"
 #include "store/record/use.h"
 #include "store/record/vm.h"
 #include "store/record/waiver.h"
@@ -34,6 +35,7 @@ static void use_of(int kind, const void *record, const char **ret_node, struct b
 		use->group = service->group;
 		use->cpu = service->cpu;
 		use->memory = service->memory;
+		use->ports = blx__host_ports_of(service);
 		use->constraints = service->constraints;
 		use->constraints_count = service->constraints_count;
 	} else {
@@ -65,6 +67,7 @@ static struct blx__source *source_create(
 		.group = blx__word_of(&model->words, use->group),
 		.cpu = use->cpu,
 		.memory = use->memory};
+	source->ports = use->ports;
 	source->constraints_count = use->constraints_count;
 	ok = source->node != 0 && (source->use.group != 0 || use->group[0] == '\0');
 	for (i = 0; ok && i < use->constraints_count; i++) {
@@ -190,8 +193,10 @@ static int take_noted(blx_place_model *model, const char *name, const void *valu
 	}
 	if (use.node[0] != '\0') {
 		source = source_create(model, word, use.node,
-			&(struct blx__place_use){
-				.group = use.group, .cpu = use.cpu, .memory = use.memory});
+			&(struct blx__place_use){.group = use.group,
+				.cpu = use.cpu,
+				.memory = use.memory,
+				.ports = blx__host_ports_of_use(&use)});
 		if (source == NULL) {
 			return BLX_ENOMEM;
 		}

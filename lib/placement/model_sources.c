@@ -86,6 +86,20 @@ static int64_t merge(int64_t reserved, int64_t service, int64_t vm)
 	return larger(reserved, service + vm);
 }
 
+/* A reservation under the name of a service, as by its migration, keeps its ports free too. The
+ * use of a sharded service comes first, because the record may be older than the node's capacity.
+ */
+static const struct blx__host_ports *ports_of(const blx_place_model *model, blx__word name)
+{
+	const struct blx__source *noted = model->names[name].sources[BLX__SOURCE_USE];
+	const struct blx__source *service = model->names[name].sources[BLX__SOURCE_SERVICE];
+
+	if (noted != NULL && noted->ports.count > 0) {
+		return &noted->ports;
+	}
+	return service != NULL ? &service->ports : &none.ports;
+}
+
 static int add_use(const blx_place_model *model, struct blx__plan_node *node, blx__word name)
 {
 	const struct blx__source *reserved = source_on(model, node, name, BLX__SOURCE_RESERVATION);
@@ -108,7 +122,9 @@ static int add_use(const blx_place_model *model, struct blx__plan_node *node, bl
 		vm->use.memory);
 	node->cpu_used += use->cpu;
 	node->memory_used += use->memory;
-	return add_ask(node, name, service, vm);
+	return blx__plan_ports_take(node, name, ports_of(model, name))
+		       ? add_ask(node, name, service, vm)
+		       : BLX_ENOMEM;
 }
 
 static void remove_use(struct blx__plan_node *node, blx__word name)
@@ -178,9 +194,26 @@ static void unlink_source(blx_place_model *model, const struct blx__source *sour
 	}
 }
 
+/* The ports of a name count on each node that has one of its sources. */
+static int recount_others(blx_place_model *model, blx__word name, int but)
+{
+	int rv = 0;
+
+	for (int kind = 0; rv == 0 && kind < BLX__SOURCE_KINDS; kind++) {
+		const struct blx__source *source = model->names[name].sources[kind];
+
+		if (kind != but && source != NULL) {
+			rv = blx__sources_recount(model, source->node, name);
+		}
+	}
+	return rv;
+}
+
 int blx__sources_set(blx_place_model *model, blx__word name, int kind, struct blx__source *source)
 {
 	struct blx__source *old = model->names[name].sources[kind];
+	bool has_ports = (old != NULL && old->ports.count > 0) ||
+			 (source != NULL && source->ports.count > 0);
 	int rv = 0;
 
 	PRE(source == NULL || source->use.name == name);
@@ -197,5 +230,5 @@ int blx__sources_set(blx_place_model *model, blx__word name, int kind, struct bl
 		}
 		blx__free(old);
 	}
-	return rv;
+	return rv == 0 && has_ports ? recount_others(model, name, kind) : rv;
 }

@@ -11,6 +11,7 @@
 #include "placement/place.h"
 #include "store/record/definition.h"
 #include "store/record/driver_name.h"
+#include "store/record/ports.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -174,7 +175,7 @@ static int64_t count_other_uses(const blx_place_plan *plan, const struct blx__pl
 	       (plan->name != 0 && blx__plan_use_of(node, plan->name) != NULL);
 }
 
-int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node *node)
+static int64_t score_of_strategy(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	const struct blx__place_request *request = &plan->request;
 	int64_t cpu;
@@ -195,6 +196,12 @@ int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node 
 		return share - USE_PENALTY * count_other_uses(plan, node);
 	}
 	return share;
+}
+
+int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	return score_of_strategy(plan, node) -
+	       (plan->request.ports.count > 0 ? blx__plan_port_penalty(plan, node) : 0);
 }
 
 int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node *node)
@@ -231,6 +238,8 @@ uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_no
 		  bit(node->health == BLX_HEALTH_FAILED, BLX__REASON_HEALTH) |
 		  bit(request->cpu > cpu, BLX__REASON_CPU) |
 		  bit(request->memory > memory, BLX__REASON_MEMORY) |
+		  bit(request->ports.count > 0 && blx__plan_port_holder(plan, node) != NULL,
+			  BLX__REASON_PORT) |
 		  bit(repels(plan, node), BLX__REASON_TAINT) |
 		  bit(blx__plan_unit_fault(plan, node) != BLX__UNIT_FAULT_NONE, BLX__REASON_UNIT);
 	for (i = 0; i < request->constraints_count; i++) {
@@ -445,6 +454,7 @@ struct blx__place_request blx__place_request_of(
 		.group = service->group[0] != '\0' ? service->group : NULL,
 		.cpu = service->cpu,
 		.memory = service->memory,
+		.ports = blx__host_ports_of(service),
 		.constraints = service->constraints,
 		.constraints_count = service->constraints_count};
 }
@@ -456,7 +466,8 @@ int blx__model_add_request(
 		&(struct blx__place_use){.name = request->name,
 			.group = request->group,
 			.cpu = request->cpu,
-			.memory = request->memory});
+			.memory = request->memory,
+			.ports = request->ports});
 }
 
 int blx__place(const blx_place_model *model, const struct blx__place_request *request,

@@ -17,7 +17,8 @@ enum blx__plan_reason {
 	BLX__REASON_TAINT = 4,
 	BLX__REASON_UNMANNED = 5,
 	BLX__REASON_UNIT = 6,
-	BLX__REASON_CONSTRAINT = 7 /* of the first constraint */
+	BLX__REASON_PORT = 7,
+	BLX__REASON_CONSTRAINT = 8 /* of the first constraint */
 };
 
 /* A constraint of the request, whose texts are words. */
@@ -42,6 +43,7 @@ struct blx__place_request {
 	int strategy;
 	const struct blx__constraint *constraints;
 	size_t constraints_count;
+	struct blx__host_ports ports;
 	/* The hosts' reports on their units do not count. They may be some seconds old, so a caller
 	 * that asks the host itself sets this. */
 	bool ignores_units;
@@ -87,6 +89,13 @@ void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_no
 int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node *node);
 /* Returns why the node cannot run the unit of the request: enum blx__unit_fault. */
 int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node *node);
+/* Returns another use that has a port of the request at the node's address; NULL: there is none. */
+const struct blx__plan_ask *blx__plan_port_holder(
+	const blx_place_plan *plan, const struct blx__plan_node *node);
+/* Returns what the score loses if another use has a port of the request, and one of the two has a
+ * floating address. They can then share the node, but only if neither binds the wildcard address.
+ */
+int64_t blx__plan_port_penalty(const blx_place_plan *plan, const struct blx__plan_node *node);
 /* Returns the value of the label, or 0 if the node does not have it. */
 blx__word blx__plan_label_of(const struct blx__plan_node *node, blx__word key);
 /* True if a constraint of the request tolerates the taint. */

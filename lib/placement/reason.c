@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/opts.h"
 #include "placement/place.h"
+#include "store/record/ports.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -104,6 +105,18 @@ static void taints_text(
 	}
 }
 
+static void port_text(
+	const blx_place_plan *plan, const struct blx__plan_node *node, char *to, size_t size)
+{
+	const struct blx__plan_ask *holder = blx__plan_port_holder(plan, node);
+
+	PRE(holder != NULL);
+
+	(void)snprintf(to, size, "has port %u in use by %s",
+		(unsigned)blx__host_ports_common(&plan->request.ports, &holder->ports),
+		blx__word_text(&plan->model->words, holder->name));
+}
+
 static const char *status_text(const struct blx__plan_node *node)
 {
 	if (node->gone) {
@@ -158,6 +171,9 @@ void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_no
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE,
 			"has %lld MiB of memory left, %lld needed",
 			(long long)(memory > 0 ? memory : 0), (long long)plan->request.memory);
+		break;
+	case BLX__REASON_PORT:
+		port_text(plan, node, ret_text, BLX_PLACE_REASON_SIZE);
 		break;
 	case BLX__REASON_TAINT:
 		taints_text(plan, node, ret_text, BLX_PLACE_REASON_SIZE);

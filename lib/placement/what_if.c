@@ -154,6 +154,7 @@ static struct blx__place_request request_of(const blx_place_model *model, const 
 		.cpu = order_of(move).cpu,
 		.memory = order_of(move).memory,
 		.strategy = strategy,
+		.ports = move->ask.ports,
 		.constraints = constraints,
 		.constraints_count = move->ask.constraints_count};
 }

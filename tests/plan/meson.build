@@ -18,6 +18,7 @@ plan_story = executable('plan-story', files('colocation.c', 'facts.c', 'jobs.c',
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 foreach name : [
     'address', 'adoption', 'beside', 'companion',
+    'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
     'colocation-rollback',
@@ -49,7 +50,7 @@ foreach name : [
 endforeach
 # The leader of a shard does not see the renewals of hosts.
 test('plan-vm-live-source-lost', plan_story, args: [files('vm-live-source-lost.story')], suite: 'unit')
-foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room',
+foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room', 'ports-lag',
     'colocation-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach

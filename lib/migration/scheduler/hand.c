@@ -464,6 +464,7 @@ static blx_place_plan *plan_of(
 	blx_error error = BLX_ERROR_INIT;
 
 	request.ignores_units = ignores_units;
+	request.ports.count = hand->ignores_ports ? 0 : request.ports.count;
 	*ret_why = (struct blx__why){BLX_REASON_OUT_OF_MEMORY, "out of memory"};
 	if (model != NULL && blx__place(model, &request, &plan, &error) == BLX_EINVAL) {
 		ret_why->reason = BLX_REASON_NO_PLACE;

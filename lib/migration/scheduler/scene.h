@@ -74,7 +74,8 @@ struct blx__scene_service {
 	int64_t gate_digest_due; /* that the record should get; 0: none */
 	bool is_unfenced;        /* adopted, and its host has not reported it under the guard */
 	int64_t waits_since;     /* by mono_ns, with this record; 0: no wait has begun */
-	uint64_t use_digest;     /* of record/use.h, like the next */
+	uint64_t use_digest;     /* of record/use.h, like the next two */
+	uint32_t use_ports_digest;
 	uint32_t unit_hash;
 	bool has_unit;          /* it has had a token, and has not ended since */
 	uint32_t share_version; /* for which is_foreign was found; 0: none */
@@ -211,6 +212,7 @@ struct blx__scene_use {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
 	uint64_t digest;
+	uint32_t ports_digest;
 	uint32_t unit_hash;
 	char host[BLX_NAME_SIZE];
 	struct blx__table_link by_unit;
@@ -316,6 +318,7 @@ struct blx__scene {
 	bool has_unit_reports;  /* the cluster version allows them */
 	bool has_waivers;       /* likewise */
 	bool has_colocations;   /* likewise */
+	bool has_use_ports;     /* likewise */
 	size_t next_explained;  /* index of the service at which scheduler/gates.c continues */
 	size_t next_checked;    /* index of the next service whose constraints are checked */
 	size_t next_deployment; /* index of the next one to decide for */
@@ -440,8 +443,12 @@ static inline bool blx__scene_is_colocated(
 static inline bool blx__scene_use_is_right(
 	const struct blx__scene *scene, const struct blx__scene_service *service)
 {
-	return (service->use != NULL ? service->use->digest : 0) ==
-	       (scene->share.is_sharded ? service->use_digest : 0);
+	const struct blx__scene_use *use = service->use;
+
+	return (use != NULL ? use->digest : 0) ==
+		       (scene->share.is_sharded ? service->use_digest : 0) &&
+	       (use == NULL || !scene->has_use_ports ||
+		       use->ports_digest == service->use_ports_digest);
 }
 
 static inline bool blx__scene_may_move(

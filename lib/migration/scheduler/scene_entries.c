@@ -121,7 +121,9 @@ static void note_use(const struct blx__item *item, const struct blx__service *fr
 
 	(void)blx__path_format_name(blx__item_key(item) + at, item->key_len - at, name);
 	blx__use_of(name, from, &use);
+	blx__use_add_ports(&use, from);
 	to->use_digest = blx__use_digest(&use);
+	to->use_ports_digest = blx__use_ports_digest(&use);
 	blx__unit_of(name, from, use.unit);
 	to->unit_hash = blx__use_unit_hash(use.unit);
 	to->gate_token = blx__gate_token(name, from, item->create_revision);
@@ -271,6 +273,7 @@ static int take_use(const struct blx__item *item, void *entry)
 	blx__free(record.extra);
 	copy_name(use->host, record.host);
 	use->digest = blx__use_digest(&record);
+	use->ports_digest = blx__use_ports_digest(&record);
 	use->unit_hash = blx__use_unit_hash(record.unit);
 	return rv;
 }

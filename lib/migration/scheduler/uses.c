@@ -54,10 +54,14 @@ void blx__hand_use(struct blx__hand *hand)
 
 	if (is_sharded && hand->service != NULL) {
 		blx__use_of(hand->name, hand->service, &use);
+		if (hand->scene->has_use_ports) {
+			blx__use_add_ports(&use, hand->service);
+		}
 	}
 	digest = blx__use_digest(&use);
 	/* The scene may have an old use. It has the service as the step depends on it. */
 	if ((stored != NULL ? stored->digest : 0) != digest ||
+		(stored != NULL && stored->ports_digest != blx__use_ports_digest(&use)) ||
 		(is_sharded && (before == NULL || before->use_digest != digest))) {
 		write_use(hand, &use);
 	}

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/ports.h"
 
+#include "core/base/assert.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,6 +69,44 @@ uint16_t blx__service_port(const struct blx__service *service, const char *name)
 	for (size_t i = 0; i < service->ports_count; i++) {
 		if (strcmp(service->ports[i].name, name) == 0) {
 			return service->ports[i].number;
+		}
+	}
+	return 0;
+}
+
+static struct blx__host_ports host_ports_of(
+	const struct blx__port *ports, size_t count, bool is_floating)
+{
+	struct blx__host_ports set = {.count = (uint8_t)count, .is_floating = is_floating};
+
+	PRE(count <= BLX__PORTS_MAX);
+
+	for (size_t i = 0; i < count; i++) {
+		set.numbers[i] = ports[i].number;
+	}
+	return set;
+}
+
+struct blx__host_ports blx__host_ports_of(const struct blx__service *service)
+{
+	bool is_in_guest = service->vm && service->guest_address[0] != '\0';
+
+	return host_ports_of(service->ports, is_in_guest ? 0 : service->ports_count,
+		service->address[0] != '\0');
+}
+
+struct blx__host_ports blx__host_ports_of_use(const struct blx__service_use *use)
+{
+	return host_ports_of(use->ports, use->ports_count, use->floating != 0);
+}
+
+uint16_t blx__host_ports_common(const struct blx__host_ports *a, const struct blx__host_ports *b)
+{
+	for (size_t i = 0; i < a->count; i++) {
+		for (size_t k = 0; k < b->count; k++) {
+			if (a->numbers[i] == b->numbers[k]) {
+				return a->numbers[i];
+			}
 		}
 	}
 	return 0;

@@ -21,4 +21,19 @@ json_t *blx__ports_write(const struct blx__port *ports, size_t count);
 /* Returns the number of the service's port with that name; 0: it has none. */
 uint16_t blx__service_port(const struct blx__service *service, const char *name);
 
+/* Returns the ports that the service takes on its node. A guest with an address takes none. */
+struct blx__host_ports blx__host_ports_of(const struct blx__service *service);
+struct blx__host_ports blx__host_ports_of_use(const struct blx__service_use *use);
+
+/* Returns a number that is in both sets; 0: there is none. */
+uint16_t blx__host_ports_common(const struct blx__host_ports *a, const struct blx__host_ports *b);
+
+/* Returns a port that both need at the node's address, so that they cannot share a node; 0: there
+ * is none. */
+static inline uint16_t blx__host_ports_clash(
+	const struct blx__host_ports *a, const struct blx__host_ports *b)
+{
+	return a->is_floating || b->is_floating ? 0 : blx__host_ports_common(a, b);
+}
+
 #endif

@@ -74,6 +74,13 @@ struct blx__port {
 	uint16_t number;
 };
 
+/* The ports that a service takes on its node (record/ports.h). */
+struct blx__host_ports {
+	uint16_t numbers[BLX__PORTS_MAX];
+	uint8_t count;
+	uint8_t is_floating; /* 1: they are at an address of the service's own */
+};
+
 /* record/health_check.h. Times are in ms; 0 is the default, also of a threshold. */
 struct blx__check {
 	char tcp[BLX__PORT_NAME_SIZE];
@@ -252,6 +259,9 @@ struct blx__service_use {
 	char host[BLX_NAME_SIZE]; /* the node that may run the service; empty: none */
 	char unit[256];           /* empty: the service has ended, and another may take its unit */
 	char manager[24];
+	size_t ports_count; /* that it takes on the node */
+	struct blx__port ports[BLX__PORTS_MAX];
+	int floating; /* 1: they are at its floating address */
 	char *extra;
 };
 

@@ -121,16 +121,16 @@ static const struct blx__record check_record = {.what = "a check",
 	.fields = check_fields,
 	.count = COUNT(check_fields)};
 
+#define PORTS(of_, version)                                                                        \
+	{                                                                                          \
+		.name = "ports", .type = BLX__FIELD_PORTS, .at = offsetof(of_, ports),             \
+		.size = sizeof(struct blx__port), .count_at = offsetof(of_, ports_count),          \
+		.max = BLX__PORTS_MAX, .is_added = true, .since = (version)                        \
+	}
+
 /* The fields by which a service or a VM is ready, and waits for others to be. */
 #define READINESS(of_)                                                                             \
-	{.name = "ports",                                                                          \
-		.type = BLX__FIELD_PORTS,                                                          \
-		.at = offsetof(of_, ports),                                                        \
-		.size = sizeof(struct blx__port),                                                  \
-		.count_at = offsetof(of_, ports_count),                                            \
-		.max = BLX__PORTS_MAX,                                                             \
-		.is_added = true,                                                                  \
-		.since = BLX__FORMAT_CHECKS},                                                      \
+	PORTS(of_, BLX__FORMAT_CHECKS),                                                            \
 		{.name = "check",                                                                  \
 			.type = BLX__FIELD_OBJECT,                                                 \
 			.at = offsetof(of_, check),                                                \
@@ -315,6 +315,8 @@ static const struct blx__field use_fields[] = {
 	TEXT(struct blx__service_use, host),
 	TEXT(struct blx__service_use, unit),
 	TEXT(struct blx__service_use, manager),
+	PORTS(struct blx__service_use, BLX__FORMAT_PROBES),
+	ADDED(struct blx__service_use, floating, BLX__FIELD_BOOL, 1, BLX__FORMAT_PROBES),
 };
 
 const struct blx__record blx__use_record =

@@ -3,6 +3,7 @@
 
 #include "store/kv/path.h"
 #include "store/kv/slots.h"
+#include "store/record/ports.h"
 #include "store/record/rule.h"
 #include "store/record/unit_of.h"
 
@@ -47,6 +48,24 @@ uint64_t blx__use_digest(const struct blx__service_use *use)
 		parts[2 + i] = blx__shard_hash(texts[i], strlen(texts[i]));
 	}
 	return blx__shard_hash(parts, sizeof parts) | 1;
+}
+
+void blx__use_add_ports(struct blx__service_use *use, const struct blx__service *service)
+{
+	struct blx__host_ports ports = blx__host_ports_of(service);
+
+	if (use->node[0] != '\0' && ports.count > 0) {
+		use->ports_count = service->ports_count;
+		memcpy(use->ports, service->ports, sizeof use->ports);
+		use->floating = ports.is_floating;
+	}
+}
+
+uint32_t blx__use_ports_digest(const struct blx__service_use *use)
+{
+	struct blx__host_ports ports = blx__host_ports_of_use(use);
+
+	return ports.count > 0 ? (uint32_t)blx__shard_hash(&ports, sizeof ports) | 1 : 0;
 }
 
 uint32_t blx__use_unit_hash(const char *unit)

@@ -23,6 +23,12 @@ void blx__use_of(
 /* Returns a number that is equal for equal uses. 0: the use is zeroed. */
 uint64_t blx__use_digest(const struct blx__service_use *use);
 
+/* Adds the ports that the service takes to its use. They need cluster version 5. */
+void blx__use_add_ports(struct blx__service_use *use, const struct blx__service *service);
+
+/* Like blx__use_digest(), for the ports, which that omits. 0: the use has none. */
+uint32_t blx__use_ports_digest(const struct blx__service_use *use);
+
 /* Returns a number that is equal for equal units. 0: the unit is empty. */
 uint32_t blx__use_unit_hash(const char *unit);
 

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "placement/place.h"
 #include "store/record/copy.h"
+#include "store/record/ports.h"
 
 #include <string.h>
 
@@ -90,6 +91,7 @@ static uint64_t reasons_of(const struct blx__copies *copies, const struct blx__c
 	uint64_t reasons;
 
 	request.ignores_units = true;
+	request.ports = copies->ports[role];
 	reasons = blx__place_reasons(copies->model, &request, copy->service->copy_node);
 	return reasons != UINT64_MAX ? reasons : 0; /* out of memory: the copy stays */
 }
@@ -224,10 +226,33 @@ static bool locate(struct blx__copies *copies, struct blx__copy *copy)
 		return true;
 	}
 	use.group = copies->templates[copy->role].group;
+	use.ports = copies->ports[copy->role];
 	return blx__model_add_use(copies->model, service->copy_node, &use) == 0;
 }
 
 /* ---- all copies ----------------------------------------------------------------- */
+
+/* The template of a VM has no address yet, but its copies get one if it names a pool. False: out of
+ * memory. */
+static bool find_ports(struct blx__copies *copies, int role)
+{
+	BLX__CLEANUP_FREE struct blx__vm *vm = NULL;
+
+	copies->ports[role] = blx__host_ports_of(&copies->templates[role]);
+	if (!copies->templates[role].vm || copies->ports[role].count == 0) {
+		return true;
+	}
+	vm = blx__malloc(sizeof *vm);
+	if (vm == NULL || blx__deployment_vm(copies->versions[role], vm, NULL) != 0) {
+		return false;
+	}
+	for (size_t i = 0; i < vm->networks_count; i++) {
+		if (vm->networks[i].address_pool[0] != '\0') {
+			copies->ports[role].count = 0;
+		}
+	}
+	return true;
+}
 
 bool blx__copies_take_census(struct blx__copies *copies)
 {
@@ -239,6 +264,9 @@ bool blx__copies_take_census(struct blx__copies *copies)
 	}
 	copies->nodes = blx__calloc(copies->model->nodes_count + 1, sizeof *copies->nodes);
 	ok = copies->nodes != NULL && find_zones(copies);
+	for (int role = 0; ok && role < BLX__TEMPLATE_ROLES; role++) {
+		ok = copies->versions[role] == NULL || find_ports(copies, role);
+	}
 	for (size_t i = 0; ok && i < copies->model->nodes_count; i++) {
 		note_faults(copies, i);
 	}

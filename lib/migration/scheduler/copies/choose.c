@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "migration/scheduler/copies/copies.h"
 
+#include "core/base/texts.h"
 #include "placement/place.h"
 #include "store/record/copy.h"
 
@@ -61,6 +62,7 @@ size_t blx__copies_find_node(struct blx__copies *copies, int role, const struct 
 	size_t node = BLX__NO_NODE;
 
 	request.ignores_units = true;
+	request.ports = copies->ports[role];
 	if (replaced != NULL) {
 		blx__copies_count_on(copies, replaced->node, -1);
 	}
@@ -74,16 +76,47 @@ size_t blx__copies_find_node(struct blx__copies *copies, int role, const struct 
 	return node;
 }
 
+/* Names a node without a copy that would fit but for a port. False: there is none. */
+static bool explain_port(struct blx__copies *copies, int role)
+{
+	struct blx__place_request request = blx__place_request_of(NULL, &copies->templates[role]);
+	const blx_place_model *model = copies->model;
+	char reason[BLX_PLACE_REASON_SIZE];
+	blx_place_plan *plan = NULL;
+	bool is_found = false;
+
+	request.ignores_units = true;
+	request.ports = copies->ports[role];
+	(void)blx__place(model, &request, &plan, NULL);
+	for (size_t i = 0; plan != NULL && !is_found && i < model->nodes_count; i++) {
+		is_found = is_open(copies, role, i, NULL) &&
+			   blx__plan_reasons(plan, &model->nodes[i]) == UINT64_C(1)
+										<< BLX__REASON_PORT;
+		if (is_found) {
+			blx__plan_reason_text(plan, &model->nodes[i], BLX__REASON_PORT, reason);
+			copies->why.reason = BLX_REASON_NO_PLACE;
+			(void)snprintf(copies->why.text, sizeof copies->why.text,
+				BLX__TEXT_NO_SUITABLE_NODES ": %.63s %.128s",
+				blx__word_text(&model->words, model->nodes[i].name), reason);
+		}
+	}
+	blx_place_plan_free(plan);
+	return is_found;
+}
+
 void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 {
-	struct blx__hand hand = {
-		.scene = copies->scene, .service = &copies->templates[role], .ignores_units = true};
+	/* The deployment's own copies have its ports too, which is no cause to report. */
+	struct blx__hand hand = {.scene = copies->scene,
+		.service = &copies->templates[role],
+		.ignores_units = true,
+		.ignores_ports = true};
 	const char *text = "each node that fits has a copy already, or cannot run the unit";
 	char node[BLX_NAME_SIZE];
 	size_t i = 0;
 
 	copies->waits_for = BLX__WAITS_FOR_CAPACITY;
-	if (!blx__hand_choose(&hand, NULL, node, &copies->why)) {
+	if (explain_port(copies, role) || !blx__hand_choose(&hand, NULL, node, &copies->why)) {
 		return;
 	}
 	while (i < copies->model->nodes_count && copies->nodes[i].lacks_unit[role] == 0) {

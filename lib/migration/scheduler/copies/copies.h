@@ -72,7 +72,8 @@ struct blx__copies {
 
 	/* Set by the census. The steps of this look keep them up to date. */
 	blx_place_model *model;
-	struct blx__copies_node *nodes; /* owned; for each node of the model */
+	struct blx__host_ports ports[BLX__TEMPLATE_ROLES]; /* that a copy takes on its node */
+	struct blx__copies_node *nodes;                    /* owned; for each node of the model */
 	size_t staying;
 	size_t leaving;
 	size_t ending;   /* on usable nodes: each is replaced only when it is gone */

@@ -87,7 +87,8 @@ bool blx__copies_create(struct blx__copies *copies, int role, size_t node)
 	struct blx__place_use use = {.name = name,
 		.group = template->group,
 		.cpu = template->cpu,
-		.memory = template->memory};
+		.memory = template->memory,
+		.ports = copies->ports[role]};
 	size_t before = copies->moves->count;
 	struct blx__hand hand;
 
