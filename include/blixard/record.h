@@ -99,6 +99,11 @@ enum blx_record_kind {
 	 *	                 the unit, by the current owner or, without one, the previous
 	 *	readiness        enum blx_readiness: what its check or its driver says
 	 *	                 (see blx_service_is_ready())
+	 *	loopback_only    boolean: its check passes on its host, but not at the address that
+	 *	                 discovery gives out
+	 *	unreachable_ports
+	 *	                 list: the names of the ports at which it does not listen at that
+	 *	                 address. Discovery omits them
 	 *	restarted        value of restart that was last carried out
 	 *	started_with     integer: digest of the command that the unit was started with;
 	 *	                 0: unknown. It also covers env, secrets, files and enforce
@@ -334,6 +339,11 @@ enum blx_record_kind {
  *	grace            it is restarted if it is not Ready this long after its start; 30000
  *	restart_after    or if it then is NotReady for this long; 10000
  *	ready_only       boolean: the check never restarts it
+ *
+ * These two need cluster version 5:
+ *
+ *	loopback         boolean: probe 127.0.0.1 and ::1 instead of the published address
+ *	headers          JSON object: up to 8 headers of the GET, such as {"Host": "shop.example"}
  */
 
 enum blx_readiness {

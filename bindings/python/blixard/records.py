@@ -108,6 +108,8 @@ class Check:
     grace: Duration | None = None
     restart_after: Duration | None = None
     ready_only: bool | None = None
+    loopback: bool | None = None
+    headers: Mapping[str, str] | None = None
 
 
 @dataclass(frozen=True)

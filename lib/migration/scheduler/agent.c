@@ -10,6 +10,7 @@
 #include "store/record/driver_name.h"
 #include "store/record/health_check.h"
 #include "store/record/on_node.h"
+#include "store/record/ports.h"
 #include "store/record/ready.h"
 #include "store/record/rule.h"
 #include "store/record/unit_report.h"
@@ -68,6 +69,8 @@ void blx__agent_wish_of(
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),
 		.check_digest = blx__check_digest(service),
+		.ports_digest = blx__ports_digest(service),
+		.reach = {service->loopback_only != 0, blx__service_unreachable(service)},
 		.has_after = service->after_count > 0,
 		.awaits = blx__awaits_digest(service->reason, service->detail),
 		.readiness = service->readiness,
@@ -453,7 +456,11 @@ static void note_readiness(const struct blx__agent_view *view, struct blx__agent
 		step->is_readiness =
 			wish->seen == BLX_SERVICE_RUNNING && !step->is_note && !step->is_calm &&
 			(readiness != wish->readiness || is_unready != wish->said_unready ||
-				is_paused != wish->said_paused);
+				is_paused != wish->said_paused ||
+				!blx__reach_is_same(view->reach, wish->reach));
+	}
+	if (step->seen == BLX_SERVICE_RUNNING || step->is_readiness) {
+		step->reach = view->reach;
 	}
 	if (is_paused && (step->seen == BLX_SERVICE_RUNNING || step->is_readiness)) {
 		step->readiness = readiness;
@@ -543,6 +550,8 @@ void blx__agent_report(
 	}
 	if (step->is_readiness || step->seen != BLX_SERVICE_UNKNOWN) {
 		service->readiness = step->readiness;
+		service->loopback_only = step->reach.loopback_only;
+		blx__service_set_unreachable(service, step->reach.unreachable_ports);
 	}
 	if (step->is_note || step->is_readiness) {
 		(void)blx__service_explain(service, step->reason, step->detail);

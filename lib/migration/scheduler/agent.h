@@ -18,6 +18,17 @@
 /* The text beside BLX_REASON_MANAGER_SILENT. */
 #define BLX__AGENT_SILENT "its service manager does not answer"
 
+/* Where a service that runs does not answer: the fields of the same names in its record. */
+struct blx__reach {
+	bool loopback_only;
+	uint8_t unreachable_ports; /* a set, as in record/ports.h */
+};
+
+static inline bool blx__reach_is_same(struct blx__reach a, struct blx__reach b)
+{
+	return a.loopback_only == b.loopback_only && a.unreachable_ports == b.unreachable_ports;
+}
+
 /* The parts of a service's record that the host decides by. */
 struct blx__agent_wish {
 	bool owned; /* this host owns the service and may run it */
@@ -57,6 +68,8 @@ struct blx__agent_wish {
 	int readiness;        /* as the record says */
 	bool said_unready;    /* and it says why */
 	bool said_paused;
+	struct blx__reach reach;
+	uint32_t ports_digest; /* record/ports.h */
 	bool has_after;
 	int64_t awaits; /* digest of what the record says that its start waits for; 0: nothing */
 };
@@ -119,6 +132,7 @@ struct blx__agent_view {
 	const char *paused;      /* the detail for a guest that is paused; NULL: it is not */
 	bool is_dead;            /* by its check (scheduler/readiness.h) */
 	bool is_death_reported;
+	struct blx__reach reach;
 };
 
 struct blx__agent_step {
@@ -134,7 +148,8 @@ struct blx__agent_step {
 	int64_t job_exit;
 	bool is_readiness; /* report the next field, the reason and detail, and nothing else */
 	int readiness;     /* enum blx_readiness; also reported with seen */
-	int reason;        /* enum blx_reason; detail says the same for people */
+	struct blx__reach reach; /* reported with the readiness */
+	int reason;              /* enum blx_reason; detail says the same for people */
 	char detail[BLX__DETAIL_MAX];
 };
 

@@ -10,6 +10,7 @@
 #include "store/kv/path.h"
 #include "store/record/fields.h"
 #include "store/record/inputs.h"
+#include "store/record/ports.h"
 #include "store/record/recover.h"
 #include "store/record/replace.h"
 #include "store/record/waiver.h"
@@ -130,6 +131,8 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	blx__service_drop_copy(service);
 	service->seen = BLX_SERVICE_UNKNOWN;
 	service->readiness = BLX_READINESS_UNKNOWN;
+	service->loopback_only = 0;
+	blx__service_set_unreachable(service, 0);
 	service->epoch = blx__service_next_epoch(service, revision);
 	service->stop_agreed =
 		service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS;

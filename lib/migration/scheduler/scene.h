@@ -57,8 +57,9 @@ struct blx__scene_service {
 	uint8_t obstacles;    /* record/movable.h */
 	bool is_job;          /* record/job.h */
 	bool needs_agreement; /* a restart is due, with another stop timeout than the agreed one */
-	bool passes_check;    /* record/ready.h */
-	int32_t grace_ms;     /* of its check; 0: it has none */
+	uint8_t unreachable_ports; /* record/ports.h */
+	bool passes_check;         /* record/ready.h */
+	int32_t grace_ms;          /* of its check; 0: it has none */
 	int64_t priority;
 	int64_t stop_agreed;
 	size_t left_count;

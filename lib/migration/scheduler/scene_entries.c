@@ -9,6 +9,7 @@
 #include "store/record/fields.h"
 #include "store/record/health_check.h"
 #include "store/record/job.h"
+#include "store/record/ports.h"
 #include "store/record/ready.h"
 #include "store/record/rule.h"
 #include "store/record/unit_of.h"
@@ -75,6 +76,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->needs_agreement =
 		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
 	to->passes_check = blx__service_passes_check(from);
+	to->unreachable_ports = blx__service_unreachable(from);
 	to->grace_ms = 0;
 	if (blx__check_has_probe(&from->check)) {
 		to->grace_ms =

@@ -427,6 +427,13 @@ static json_t *value_read(
 		strcmp(field, "files") == 0) {
 		return inputs_read(reading, field, node);
 	}
+	if (strcmp(field, "headers") == 0) {
+		return node->kind == NODE_MAP ? strings_read(reading, field, node)
+					      : reading_say(reading, BLX_EINVAL, node, field,
+							"must be a mapping such as {Host: "
+							"shop.example}, but is %s",
+							blx__node_what(node));
+	}
 	if (json_is_object(shape)) {
 		return object_read(reading, field, shape, node);
 	}

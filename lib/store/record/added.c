@@ -69,6 +69,55 @@ static bool has_later_object(const struct blx__record *record, const struct blx_
 	       blx__field_check_added(record, field->name, value, NULL) == 0;
 }
 
+/* Returns the name of a field that the version lacks, within the object of an earlier field; NULL:
+ * there is none. Members of that version would ignore the whole object, whatever the value. */
+static const char *later_member(
+	const struct blx__field *field, const json_t *root, uint32_t version)
+{
+	const json_t *object = json_object_get(root, field->name);
+
+	for (size_t i = 0; field->type == BLX__FIELD_OBJECT && i < field->of->count; i++) {
+		const struct blx__field *member = &field->of->fields[i];
+
+		if (member->since > version && json_object_get(object, member->name) != NULL) {
+			return member->name;
+		}
+	}
+	return NULL;
+}
+
+static int check_members(const struct blx__txn_line *put, const struct blx__field *field,
+	const json_t *root, uint32_t version, blx_error *error)
+{
+	const char *name = later_member(field, root, version);
+	char path[BLX__PATH_TEXT_SIZE];
+
+	return name == NULL
+		       ? 0
+		       : blx__error_set(error, BLX_EVERSION,
+				 "%.80s: some members are too old for \"%s\" in \"%s\"; upgrade "
+				 "all members",
+				 blx__key_label(put->key, put->key_len, path), name, field->name);
+}
+
+/* The templates of a deployment have checks too. */
+static int check_templates(const struct blx__txn_line *put, uint32_t version, blx_error *error)
+{
+	const struct blx__field *check =
+		blx__field_find(blx__record_of(BLX_RECORD_SERVICE), "check");
+	bool nomem = false;
+	json_t *root = blx__json_parse(put->value, put->value_len, 0, &nomem);
+	const json_t *versions = json_object_get(root, "versions");
+	int rv = 0;
+
+	for (size_t i = 0; rv == 0 && i < json_array_size(versions); i++) {
+		rv = check_members(put, check,
+			json_object_get(json_array_get(versions, i), "template"), version, error);
+	}
+	json_decref(root);
+	return nomem ? blx__error_set(error, BLX_ENOMEM, "a deployment: out of memory") : rv;
+}
+
 int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_error *error)
 {
 	const uint8_t *own;
@@ -97,6 +146,10 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 		return blx__error_set(error, BLX_EVERSION,
 			"some members are too old for jobs; upgrade all members");
 	}
+	if (version < BLX__FORMAT_PROBES && put->kind == BLX__TXN_PUT &&
+		blx__deployment_key_is(put->key, put->key_len)) {
+		return check_templates(put, version, error);
+	}
 	if (kind < 0 || (put->kind != BLX__TXN_PUT && put->kind != BLX__TXN_PUT_WHILE)) {
 		return 0;
 	}
@@ -116,6 +169,8 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 			rv = blx__error_set(error, BLX_EVERSION,
 				"%.80s: some members are too old for \"%s\"; upgrade all members",
 				path, record->fields[i].name);
+		} else {
+			rv = check_members(put, &record->fields[i], root, version, error);
 		}
 	}
 	json_decref(root);

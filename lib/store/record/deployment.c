@@ -72,6 +72,12 @@ static const struct blx__field version_fields[] = {
 	FIELD(blx__version, created_at, TIME, ),
 	FIELD(blx__version, inputs_digest, INTEGER, .max = NUMBER_MAX),
 	FIELD(blx__version, promoted, BOOL, ),
+	{.name = "unreachable_ports",
+		.type = BLX__FIELD_TEXTS,
+		.at = offsetof(struct blx__version, unreachable_ports),
+		.size = BLX__PORT_NAME_SIZE,
+		.count_at = offsetof(struct blx__version, unreachable_ports_count),
+		.max = BLX__PORTS_MAX},
 	FIELD(blx__version, detail, TEXT, ),
 };
 

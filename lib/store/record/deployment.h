@@ -67,6 +67,8 @@ struct blx__version {
 	int64_t created_at;
 	int64_t inputs_digest; /* of the secrets and files that have caused it; 0: none */
 	int promoted;
+	size_t unreachable_ports_count; /* of its copies, as in their records */
+	char unreachable_ports[BLX__PORTS_MAX][BLX__PORT_NAME_SIZE];
 	char detail[BLX__DETAIL_MAX]; /* why it has failed */
 	json_t *json;                 /* borrowed from the record, like the next */
 	json_t *template;

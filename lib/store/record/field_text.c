@@ -185,6 +185,49 @@ static size_t pair_len(struct blx__span rest)
 	return len;
 }
 
+/* Adds "NAME: VALUE". Sets *headers to NULL if out of memory. */
+static int take_header(const char *text, json_t **headers, blx_error *error)
+{
+	size_t len = strcspn(text, ":");
+	const char *value = text[len] != '\0' ? text + len + 1 + strspn(text + len + 1, " ") : NULL;
+	char name[80];
+
+	(void)snprintf(name, sizeof name, "%.*s", (int)len, text);
+	if (value == NULL || json_object_get(*headers, name) != NULL) {
+		return blx__typed_refuse(error, blx__span_of(text), "%s",
+			value != NULL
+				? "is given twice"
+				: "must be like headers=[Host: shop.example, Accept: text/html]");
+	}
+	if (json_object_set_new_nocheck(*headers, name, json_string_nocheck(value)) != 0) {
+		json_decref(*headers);
+		*headers = NULL;
+	}
+	return 0;
+}
+
+/* One header, or a list of them. */
+static int parse_headers(const char *text, json_t **ret_value, blx_error *error)
+{
+	json_t *headers = json_object();
+	json_t *list = NULL;
+	int rv = 0;
+
+	if (text[0] == '[') {
+		rv = blx__list_parse(blx__span_of(text), &list, error);
+	} else {
+		list = json_array();
+		rv = json_array_append_new(list, json_string_nocheck(text)) == 0 ? 0 : BLX_ENOMEM;
+	}
+	for (size_t i = 0; rv == 0 && headers != NULL && i < json_array_size(list); i++) {
+		rv = take_header(json_string_value(json_array_get(list, i)), &headers, error);
+	}
+	*ret_value = rv == 0 && list != NULL ? json_incref(headers) : NULL;
+	json_decref(headers);
+	json_decref(list);
+	return rv == BLX_ENOMEM ? 0 : rv;
+}
+
 static int parse_member(const struct blx__field *field, const char *key, const char *text,
 	json_t **ret_value, char *ret_warning, blx_error *error)
 {
@@ -200,6 +243,9 @@ static int parse_member(const struct blx__field *field, const char *key, const c
 			error->code = BLX_EINVAL; /* an object keeps no unknown fields */
 		}
 		return BLX_EINVAL;
+	}
+	if (member->type == BLX__FIELD_DICT) {
+		return parse_headers(text, ret_value, error);
 	}
 	if (member->type != BLX__FIELD_TEXTS) {
 		return parse_value(member, text, ret_value, ret_warning, error);

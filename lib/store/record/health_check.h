@@ -5,6 +5,7 @@
 #define BLX_RECORD_HEALTH_CHECK_H
 
 #include "core/base/error.h"
+#include "store/record/dict.h"
 #include "store/record/names.h"
 #include "store/record/structs.h"
 
@@ -20,6 +21,7 @@
 
 extern const struct blx__text_rule blx__rule_check_port;
 extern const struct blx__text_rule blx__rule_check_path;
+extern const struct blx__dict_rule blx__rule_check_headers;
 
 /* A watchdog alone needs no probes: systemd keeps it. */
 static inline bool blx__check_has_probe(const struct blx__check *check)
@@ -33,6 +35,9 @@ void blx__check_fill_defaults(struct blx__check *check);
 
 /* Returns the port that a TCP or HTTP check connects to; 0: the service declares no such port. */
 uint16_t blx__check_port(const struct blx__service *service);
+
+/* Returns the value of the header Host, borrowed from the packed headers; NULL: there is none. */
+const char *blx__check_host(const char *headers);
 
 /* Returns a number that changes with the check and its port; 0: the service has no probes. */
 int64_t blx__check_digest(const struct blx__service *service);

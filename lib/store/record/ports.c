@@ -2,6 +2,7 @@
 #include "store/record/ports.h"
 
 #include "core/base/assert.h"
+#include "core/base/crc32c.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -72,6 +73,41 @@ uint16_t blx__service_port(const struct blx__service *service, const char *name)
 		}
 	}
 	return 0;
+}
+
+_Static_assert(BLX__PORTS_MAX <= 8, "a set of ports fits a byte");
+
+uint8_t blx__service_unreachable(const struct blx__service *service)
+{
+	unsigned set = 0;
+
+	for (size_t k = 0; k < service->unreachable_ports_count; k++) {
+		for (size_t i = 0; i < service->ports_count; i++) {
+			if (strcmp(service->ports[i].name, service->unreachable_ports[k]) == 0) {
+				set |= 1U << i;
+			}
+		}
+	}
+	return (uint8_t)set;
+}
+
+void blx__service_set_unreachable(struct blx__service *service, uint8_t set)
+{
+	memset(service->unreachable_ports, 0, sizeof service->unreachable_ports);
+	service->unreachable_ports_count = 0;
+	for (size_t i = 0; i < service->ports_count; i++) {
+		if ((set >> i & 1) != 0) {
+			memcpy(service->unreachable_ports[service->unreachable_ports_count++],
+				service->ports[i].name, BLX__PORT_NAME_SIZE);
+		}
+	}
+}
+
+uint32_t blx__ports_digest(const struct blx__service *service)
+{
+	size_t size = service->ports_count * sizeof service->ports[0];
+
+	return size > 0 ? blx__crc32c(0, service->ports, size) | 1 : 0;
 }
 
 static struct blx__host_ports host_ports_of(

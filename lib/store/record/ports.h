@@ -21,6 +21,13 @@ json_t *blx__ports_write(const struct blx__port *ports, size_t count);
 /* Returns the number of the service's port with that name; 0: it has none. */
 uint16_t blx__service_port(const struct blx__service *service, const char *name);
 
+/* Returns unreachable_ports as a set, with a bit for each index of the service's ports. */
+uint8_t blx__service_unreachable(const struct blx__service *service);
+void blx__service_set_unreachable(struct blx__service *service, uint8_t set);
+
+/* Returns a number that changes with the ports and their names; 0: the service has none. */
+uint32_t blx__ports_digest(const struct blx__service *service);
+
 /* Returns the ports that the service takes on its node. A guest with an address takes none. */
 struct blx__host_ports blx__host_ports_of(const struct blx__service *service);
 struct blx__host_ports blx__host_ports_of_use(const struct blx__service_use *use);

@@ -67,6 +67,8 @@ struct blx__constraint {
 #define BLX__PORTS_MAX       8
 #define BLX__PORT_NAME_SIZE  16
 #define BLX__CHECK_WORDS_MAX 8
+#define BLX__HEADERS_MAX     8
+#define BLX__HEADERS_SIZE    1024
 
 /* record/ports.h */
 struct blx__port {
@@ -97,6 +99,8 @@ struct blx__check {
 	int64_t restart_after;
 	int64_t watchdog;
 	int ready_only;
+	int loopback;
+	char headers[BLX__HEADERS_SIZE]; /* packed as in record/dict.h */
 };
 
 /* Of the service of a job (record/job.h), for its last run. The host writes those from Claimed on.
@@ -186,7 +190,11 @@ struct blx__service {
 	char seen_node[BLX_NAME_SIZE]; /* the reporting node; empty: the service never ran */
 	int seen;                      /* Unknown: no report yet */
 	int64_t seen_at;
-	int readiness;                /* enum blx_readiness; valid while seen is Running */
+	int readiness; /* enum blx_readiness; valid while seen is Running */
+	/* Likewise. Its check passes on this host, but not at the published address. */
+	int loopback_only;
+	size_t unreachable_ports_count; /* at which it does not listen there */
+	char unreachable_ports[BLX__PORTS_MAX][BLX__PORT_NAME_SIZE];
 	int64_t restarted;            /* value of restart that was last carried out */
 	int64_t started_with;         /* digest of the command that runs; 0: unknown */
 	int64_t failures;             /* halved for every 5 minutes that it runs */

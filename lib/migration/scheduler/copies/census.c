@@ -191,7 +191,8 @@ static void classify(struct blx__copies *copies, struct blx__copy *copy)
 		node = NULL;
 	}
 	copy->phase = phase_of(copies, copy, node);
-	copy->is_ready = service->is_ready && (node != NULL || copy->lacks_lease);
+	copy->is_ready = service->is_ready && (node != NULL || copy->lacks_lease) &&
+			 blx__copies_lost_port(copies, copy) == NULL;
 	/* The record of a silent host still says Running. */
 	copy->is_healthy = copy->is_ready && node != NULL && node->health == BLX_HEALTH_HEALTHY &&
 			   blx__copy_is_older(copies, copy, copies->record.update.healthy_for);

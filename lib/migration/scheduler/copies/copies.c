@@ -243,6 +243,7 @@ void blx__copies_decide(struct blx__copies *copies)
 		blx__deployment_set_wait(record, copies->waits_for, copies->why.text) != 0) {
 		return;
 	}
+	is_changed = (!is_idle && blx__copies_note_reach(copies)) || is_changed;
 	if ((!is_idle && (blx__rollout_judge(copies) || blx__rollout_follow_inputs(copies))) ||
 		is_changed) {
 		blx__copies_write_record(copies); /* last, because the other moves depend on it */

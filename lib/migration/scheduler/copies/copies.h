@@ -8,6 +8,7 @@
  *	choose.c       the node for a new copy
  *	copies.c       how many copies there are, and where
  *	rollout.c      which template they have, and whether a version has succeeded
+ *	reach.c        whether a version has lost a port that clients used
  *	inputs.c       whether a changed secret or file needs a new version
  *	steps.c        the transactions
  *
@@ -164,6 +165,15 @@ void blx__rollout_continue(struct blx__copies *copies);
 
 /* Completes, fails or reverts the target in the record. False: the record stays as it is. */
 bool blx__rollout_judge(struct blx__copies *copies);
+
+/* ---- reach.c ---- */
+
+/* Returns the name of a port at which the stable version has answered, and this copy of the target
+ * does not; NULL: there is none. */
+const char *blx__copies_lost_port(const struct blx__copies *copies, const struct blx__copy *copy);
+
+/* Notes the unreachable ports of the copies in their versions. False: the record stays as it is. */
+bool blx__copies_note_reach(struct blx__copies *copies);
 
 /* ---- inputs.c ---- */
 

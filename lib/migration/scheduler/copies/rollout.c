@@ -199,7 +199,16 @@ static void explain_overdue(const struct blx__copies *copies, char ret_why[BLX__
 {
 	for (size_t i = 0; i < copies->count; i++) {
 		const struct blx__copy *copy = &copies->list[i];
+		const char *port = blx__copies_lost_port(copies, copy);
 
+		if (copy->phase == BLX__COPY_STAYING && port != NULL) {
+			(void)snprintf(ret_why, BLX__DETAIL_MAX,
+				"%.63s does not listen on its port %.15s at the address of %.63s, "
+				"unlike "
+				"the last version: is it bound to loopback?",
+				copy->service->name, port, copy->service->copy_node);
+			return;
+		}
 		if (copy->phase == BLX__COPY_STAYING && copy->role == BLX__TARGET &&
 			!copy->is_healthy) {
 			(void)snprintf(ret_why, BLX__DETAIL_MAX,
