@@ -22,6 +22,10 @@ static blx_place_request request_of(const struct ctx *ctx)
 	request.name = opt_text(&ctx->args, "name");
 	request.group = opt_text(&ctx->args, "group");
 	request.constraints = ctx_dump(ctx, constraints_of(ctx));
+	if (opt_flag(&ctx->args, "ports")) {
+		request.ports = ctx_dump(ctx, arg_field(ctx, "--ports", BLX_RECORD_SERVICE, "ports",
+						      opt_text(&ctx->args, "ports")));
+	}
 	return request;
 }
 

@@ -129,11 +129,14 @@ typedef struct blx_place_request {
 	/* JSON (record.h), such as [{"kind": "spread", "key": "zone", "limit": 1}]. NULL:
 	 * none. This and all other pointers are borrowed until return. */
 	const char *constraints;
+	/* JSON, as of a service: {"http": 8080}. A node does not fit if a service has one of them
+	 * there. A reservation does not keep them free. NULL: none. */
+	const char *ports;
 } blx_place_request;
 
 #define BLX_PLACE_REQUEST_INIT                                                                     \
 	{                                                                                          \
-		sizeof(blx_place_request), NULL, NULL, 0, 0, 0, NULL                               \
+		sizeof(blx_place_request), NULL, NULL, 0, 0, 0, NULL, NULL                         \
 	}
 BLX_API void blx_place_request_init(blx_place_request *request);
 

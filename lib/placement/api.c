@@ -6,6 +6,7 @@
 #include "core/base/opts.h"
 #include "store/kv/json.h"
 #include "store/record/fields.h"
+#include "store/record/ports.h"
 #include "store/record/public.h"
 #include "store/record/value.h"
 
@@ -95,6 +96,27 @@ static int parse_constraints(const char *json,
 
 /* ---- requests --------------------------------------------------------------------------- */
 
+/* json NULL: none. */
+static int parse_ports(const char *json, struct blx__host_ports *ret_ports, blx_error *error)
+{
+	struct blx__service_use use = {.ports_count = 0};
+	bool nomem = false;
+	json_t *object =
+		json != NULL ? blx__json_parse(json, strlen(json), JSON_REJECT_DUPLICATES, &nomem)
+			     : NULL;
+	const char *must_be =
+		json != NULL ? blx__ports_read(object, use.ports, &use.ports_count) : NULL;
+
+	json_decref(object);
+	if (must_be != NULL) {
+		return nomem ? blx__error_set(error, BLX_ENOMEM, "place: out of memory")
+			     : blx__error_set(
+				       error, BLX_EINVAL, "place: ports must be %s", must_be);
+	}
+	*ret_ports = blx__host_ports_of_use(&use);
+	return 0;
+}
+
 int blx__place_ask_of(
 	const blx_place_request *from, struct blx__place_ask **ret_ask, blx_error *error)
 {
@@ -117,6 +139,7 @@ int blx__place_ask_of(
 		.constraints = ask->constraints};
 	rv = parse_constraints(
 		opts.constraints, ask->constraints, &ask->request.constraints_count, error);
+	rv = rv != 0 ? rv : parse_ports(opts.ports, &ask->request.ports, error);
 	if (rv != 0) {
 		blx__free(ask);
 		return rv;

@@ -26,6 +26,7 @@ when host c is cut off
 then blog runs on b within 60 s
 
 # A migration keeps the port on its target while the service stops at the source.
+when host c is back
 given host d
 given wiki does not stop on a
 when an operator migrates wiki to d
