@@ -45,7 +45,7 @@ expect 2 'not its number' b svc define web --ports http=80 --check tcp=80
 echo "-- a start waits until the service is ready, and its state shows why it is not"
 cat >"$dir/site.json" <<-JSON
 	{"services": {"web": {
-	  "command": ["$SERVE", "127.0.0.1", "8080", "/run/sick"], "ports": {"http": 8080},
+	  "command": ["$SERVE", "0.0.0.0", "8080", "/run/sick"], "ports": {"http": 8080},
 	  "check": {"http": "/healthz", "every": "500ms", "fall": 2, "grace": "1m", "restart_after": "500ms"}}}}
 JSON
 b apply "$dir/site.json"
@@ -116,10 +116,10 @@ until_true 10 is job ready true
 echo "-- healthy services write nothing"
 count=${BLX_CHECKED:-9} seconds=$((${BLX_CHECKED:-0} > 0 ? 20 : 3))
 for name in web db dog job front; do b svc stop "$name"; done
-for i in 1 2 3; do host_in "$i" systemd-run -q "$SERVE" 127.0.0.1 9090 /run/sick; done
 many() { # CHECK
-	jq -n --argjson count "$count" --argjson check "$1" '{services: [range($count) | {"s\(.)": {
-		wanted: "Running", shared: true, command: ["/bin/sleep", "infinity"], ports: {http: 9090}, check: $check,
+	jq -n --argjson count "$count" --argjson check "$1" --arg serve "$SERVE" '{services: [range($count) | {"s\(.)": {
+		wanted: "Running", shared: true, command: [$serve, "0.0.0.0", "\(10000 + .)", "/run/well"],
+		ports: {http: (10000 + .)}, check: $check,
 		constraints: [{kind: "node", values: ["n\(. % 3 + 1)"]}]}}] | add}' >"$dir/many.json"
 	host_on 1 --timeout 5m apply "$dir/many.json" >/dev/null
 	until_true 300 all_are_ready
@@ -165,8 +165,9 @@ if grep "service s[0-9]* is not ready" "$dir/h1.log"; then fail "a healthy servi
 echo "-- healthy copies write nothing either"
 deployments=$(((${BLX_COPIES:-6} + 2) / 3)) seconds=$((${BLX_COPIES:-0} > 0 ? 20 : 3))
 count=$((count + 3 * deployments))
-jq -n --argjson count $deployments --argjson is_many "${BLX_COPIES:-false}" '{services: [range($count) | {"d\(.)": {
-	copies: 3, command: ["/bin/sleep", "infinity"], ports: {http: 9090}, update: {healthy_for: "0s"},
+jq -n --argjson count $deployments --argjson is_many "${BLX_COPIES:-false}" --arg serve "$SERVE" '{services: [range($count) | {"d\(.)": {
+	copies: 3, command: [$serve, "0.0.0.0", "\(20000 + .)", "/run/well"], ports: {http: (20000 + .)},
+	update: {healthy_for: "0s"},
 	check: {http: "/healthz", every: (if $is_many then "5s" else "1s" end)}}}] | add}' >"$dir/many.json"
 host_on 1 --timeout 5m apply "$dir/many.json" >/dev/null
 until_true 600 all_are_ready

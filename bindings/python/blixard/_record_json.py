@@ -54,7 +54,8 @@ def inputs(env: Mapping[str, str | None] | None, secrets: Mapping[str, str | Non
 
 def check_json(check: Check) -> Json:
     durations = "watchdog", "every", "timeout", "grace", "restart_after"
-    return {name: ms(value) if name in durations else words(value) if name == "command" else value
+    return {name: ms(value) if name in durations else words(value) if name == "command"
+            else dict(value) if name == "headers" else value
             for name, value in set_fields(check).items()}
 
 

@@ -94,9 +94,11 @@ struct blx__agent {
 	/* Both borrowed; set them before the first look. NULL: this host runs no VMs. */
 	const struct blx__driver *vm_driver;
 	struct blx__vmm *vmm;
-	const char *own_address;    /* borrowed; the member's. NULL: no TCP and HTTP checks */
-	struct blx__prober *prober; /* owned; NULL: not needed yet */
-	struct blx__agent_answer *answers; /* likewise; of agent_order.c */
+	const char *own_address;         /* borrowed; the member's. NULL: no TCP and HTTP checks */
+	struct blx__prober *prober;      /* owned; NULL: not needed yet */
+	char published[BLX__DETAIL_MAX]; /* of agent_published.c, by that revision of the node */
+	uint64_t published_revision;
+	struct blx__agent_answer *answers; /* owned; of agent_order.c */
 	char node[BLX_NAME_SIZE];
 	struct blx__list entries; /* owned */
 	size_t count;

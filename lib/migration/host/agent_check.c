@@ -15,6 +15,11 @@
 /* How long systemd may take to start and to end a command, beyond the check's timeout. */
 #define COMMAND_SLACK_MS 10000
 
+/* The ports of a service without probes are inspected this often while its server may be starting.
+ */
+#define STARTING_EVERY_MS 500
+#define STARTING_NS       (30 * BLX__NS_PER_S)
+
 /* A probe by a command. It may outlive its check. */
 struct command {
 	struct blx__unit_call call;
@@ -30,7 +35,10 @@ struct command {
 };
 
 struct blx__agent_check {
-	int64_t digest;
+	int64_t digest; /* 0: the service has no probes, so only its ports are inspected */
+	uint32_t ports_digest;
+	size_t ports_count;
+	uint16_t ports[BLX__PORTS_MAX];
 	struct blx__check rules; /* with their defaults */
 	const char *fault;       /* of the rules; NULL: none */
 	uint16_t port;
@@ -41,7 +49,12 @@ struct blx__agent_check {
 	uint32_t restarts;
 	struct blx__readiness run;
 	struct blx__probe_memory memory;
-	int64_t failures; /* in the record, when the run was last alive */
+	bool has_result;
+	bool is_taken; /* these two as in the result of the last failure */
+	bool is_alive;
+	struct blx__reach reach;
+	int64_t narrowings; /* passes in a row that have reached less than that */
+	int64_t failures;   /* in the record, when the run was last alive */
 	/* At most one is in flight. */
 	struct blx__probe *probe; /* owned */
 	struct command *command;
@@ -55,7 +68,8 @@ static uint64_t now_ns(const struct blx__agent *agent)
 static void check_note(struct blx__agent *agent, struct blx__agent_check *check,
 	enum blx__probe_outcome outcome, const char *text)
 {
-	agent->measures.probes[outcome]++;
+	agent->measures.probes[outcome] += check->digest != 0;
+	check->has_result = true;
 	blx__readiness_note(&check->run, &check->rules, outcome, text, now_ns(agent));
 }
 
@@ -148,26 +162,50 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 	return true;
 }
 
+static void request_aim(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	struct blx__probe_request *request)
+{
+	const struct blx__agent_check *check = entry->check;
+
+	if (check->rules.loopback) {
+		request->place = BLX__PROBE_AT_LOOPBACK;
+	} else if (check->guest_address[0] != '\0') {
+		request->place = BLX__PROBE_AT_GUEST;
+		memcpy(request->address, check->guest_address, sizeof check->guest_address);
+	} else if (entry->watch.address != NULL) {
+		request->place = BLX__PROBE_AT_FLOATING;
+		memcpy(request->address, entry->address, sizeof entry->address);
+	} else {
+		request->place = BLX__PROBE_AT_NODE;
+		blx__agent_published_address(entry->agent, tree, request->address);
+	}
+	/* A unit without a main process only stands for others, which have its ports. */
+	if (!entry->wish.vm && !entry->wish.is_workload && entry->status.main_pid != 0) {
+		memcpy(request->unit, entry->status.id[0] != '\0' ? entry->status.id : entry->unit,
+			sizeof request->unit);
+	}
+}
+
 /* False: the host lacks memory, a descriptor or a thread. */
-static bool begin_request(const struct blx__agent_entry *entry, struct blx__agent_check *check)
+static bool begin_request(const struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent *agent = entry->agent;
+	struct blx__agent_check *check = entry->check;
 	const struct blx__check *rules = &check->rules;
-	struct blx__probe_request request = {.kind = BLX__PROBE_TCP,
+	struct blx__probe_request request = {
+		.kind = check->digest != 0 ? BLX__PROBE_TCP : BLX__PROBE_SOCKETS,
 		.port = check->port,
+		.ports_count = check->ports_count,
 		.timeout_ms = (uint32_t)rules->timeout,
 		.memory = check->memory};
 
-	if (check->guest_address[0] != '\0') {
-		memcpy(request.address, check->guest_address, sizeof request.address);
-		request.is_of_guest = true;
-	} else if (entry->watch.address != NULL) {
-		memcpy(request.address, entry->address, sizeof request.address);
-	}
-	if (rules->tcp[0] == '\0') {
+	request_aim(entry, tree, &request);
+	memcpy(request.ports, check->ports, sizeof request.ports);
+	if (rules->http[0] != '\0' || rules->https[0] != '\0') {
 		request.kind = rules->http[0] != '\0' ? BLX__PROBE_HTTP : BLX__PROBE_HTTPS;
 		memcpy(request.path, request.kind == BLX__PROBE_HTTP ? rules->http : rules->https,
 			sizeof request.path);
+		memcpy(request.headers, rules->headers, sizeof request.headers);
 	}
 	if (agent->prober == NULL) {
 		agent->prober = blx__prober_create(agent->own_address);
@@ -176,28 +214,64 @@ static bool begin_request(const struct blx__agent_entry *entry, struct blx__agen
 	return check->probe != NULL;
 }
 
-static void check_probe(struct blx__agent_entry *entry, struct blx__agent_check *check)
+/* Like readiness, a port of a ready service is lost only after "fall" probes. */
+static void check_note_reach(struct blx__agent_check *check, struct blx__reach reach)
 {
+	bool is_narrower = (reach.unreachable_ports & ~check->reach.unreachable_ports) != 0 ||
+			   (reach.loopback_only && !check->reach.loopback_only);
+
+	check->narrowings = is_narrower ? check->narrowings + 1 : 0;
+	if (!is_narrower || check->run.state != BLX_READINESS_READY ||
+		check->narrowings >= check->rules.fall) {
+		check->reach = reach;
+		check->narrowings = 0;
+	}
+}
+
+static void check_take_result(struct blx__agent *agent, struct blx__agent_check *check,
+	const struct blx__probe_result *result)
+{
+	check->memory = result->memory;
+	if (result->outcome == BLX__PROBE_PASSED) {
+		check_note_reach(check,
+			(struct blx__reach){result->loopback_only, result->unreachable_ports});
+	} else if (result->outcome == BLX__PROBE_FAILED) {
+		check->is_taken = result->is_taken;
+		check->is_alive = result->is_alive;
+	}
+	if (check->digest == 0) {
+		check->rules.every = now_ns(agent) - check->run.began_ns < STARTING_NS
+					     ? STARTING_EVERY_MS
+					     : BLX__CHECK_EVERY_MS;
+	}
+	check_note(agent, check, result->outcome, result->text);
+	if (check->digest == 0 && result->outcome == BLX__PROBE_FAILED) {
+		(void)snprintf(check->run.cause, sizeof check->run.cause, "%s", result->text);
+	}
+}
+
+static void check_probe(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__agent_check *check = entry->check;
 	const struct blx__probe_result *result =
 		check->probe != NULL ? blx__probe_result(check->probe) : NULL;
 	struct blx__agent *agent = entry->agent;
 	bool is_command = check->rules.command_count > 0;
 
 	if (result != NULL) {
-		check->memory = result->memory;
-		check_note(agent, check, result->outcome, result->text);
+		check_take_result(agent, check, result);
 		check_drop_probe(check);
 	}
 	if (check->probe != NULL || check->command != NULL ||
 		!blx__readiness_ask(&check->run, &check->rules, now_ns(agent))) {
 		return;
 	}
-	if (check->fault != NULL || entry->refused.code != 0) {
+	if (check->digest != 0 && (check->fault != NULL || entry->refused.code != 0)) {
 		check_note(agent, check, BLX__PROBE_IMPOSSIBLE,
 			check->fault != NULL ? check->fault : entry->refused.message);
 	} else if (!is_command && agent->own_address == NULL) {
 		check_note(agent, check, BLX__PROBE_IMPOSSIBLE, "the member has no threads");
-	} else if (!(is_command ? begin_command(entry, check) : begin_request(entry, check))) {
+	} else if (!(is_command ? begin_command(entry, check) : begin_request(entry, tree))) {
 		check_note(agent, check, BLX__PROBE_LOST, "");
 	}
 }
@@ -213,6 +287,36 @@ void blx__agent_check_end(struct blx__agent_entry *entry)
 	}
 }
 
+static void check_take_rules(struct blx__agent_check *check, const struct blx__service *service)
+{
+	check->rules = blx__check_has_probe(&service->check)
+			       ? service->check
+			       : (struct blx__check){.fall = 1, .ready_only = 1};
+	blx__check_fill_defaults(&check->rules);
+	check->fault = blx__check_fault(service);
+	check->port = blx__check_port(service);
+	check->ports_count = service->ports_count;
+	for (size_t i = 0; i < service->ports_count; i++) {
+		check->ports[i] = service->ports[i].number;
+	}
+	if (service->vm) {
+		memcpy(check->guest_address, service->guest_address, sizeof check->guest_address);
+	}
+}
+
+/* The inspection of ports has passed no check, and a check that was removed fails no more. */
+static int state_to_keep(const struct blx__agent_entry *entry, const struct blx__service *service)
+{
+	const struct blx__agent_check *last = entry->check;
+
+	if (last == NULL) {
+		return service->seen == BLX_SERVICE_RUNNING ? service->readiness
+							    : BLX_READINESS_UNKNOWN;
+	}
+	return (last->digest == 0) == (entry->wish.check_digest == 0) ? last->run.state
+								      : BLX_READINESS_UNKNOWN;
+}
+
 /* What the record or an earlier check says stays until the probes say otherwise. So neither a new
  * member nor a changed check takes a ready service out of use. False: try again. */
 static bool check_configure(struct blx__agent_entry *entry, const struct blx__tree *tree)
@@ -222,17 +326,12 @@ static bool check_configure(struct blx__agent_entry *entry, const struct blx__tr
 
 	if (check != NULL) {
 		check->digest = entry->wish.check_digest;
-		check->rules = service->check;
-		blx__check_fill_defaults(&check->rules);
-		check->fault = blx__check_fault(service);
-		check->port = blx__check_port(service);
-		if (service->vm) {
-			memcpy(check->guest_address, service->guest_address,
-				sizeof check->guest_address);
+		check->ports_digest = entry->wish.ports_digest;
+		check_take_rules(check, service);
+		check->run.state = state_to_keep(entry, service);
+		if (service->seen == BLX_SERVICE_RUNNING && check->rules.command_count == 0) {
+			check->reach = entry->wish.reach;
 		}
-		check->run.state = entry->check != NULL                   ? entry->check->run.state
-				   : service->seen == BLX_SERVICE_RUNNING ? service->readiness
-									  : BLX_READINESS_UNKNOWN;
 		blx__agent_check_end(entry);
 		entry->check = check;
 	}
@@ -259,14 +358,25 @@ static void check_follow_run(const struct blx__agent_entry *entry, struct blx__a
 		check_drop_probe(check);
 		check->has_run = false;
 		check->run.state = BLX_READINESS_UNKNOWN;
+		check->reach = (struct blx__reach){.loopback_only = false};
 	}
 	if (is_up && !check->has_run) {
 		blx__readiness_begin(&check->run, check->run.state, now_ns(entry->agent));
 		check->has_run = true;
 		check->main_pid = status->main_pid;
 		check->restarts = status->restarts;
-		check->memory = (struct blx__probe_memory){.address = 0};
+		check->memory = (struct blx__probe_memory){.has_reacted = false};
+		check->has_result = false;
 	}
+}
+
+/* A restart frees no port that another server has, but its failure may move the service. */
+static bool check_is_dead(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_check *check = entry->check;
+
+	return check->run.is_dead && !check->is_alive &&
+	       (!check->is_taken || entry->wish.has_failures_max);
 }
 
 static void observe_check(
@@ -274,23 +384,44 @@ static void observe_check(
 {
 	struct blx__agent_check *check = entry->check;
 
-	if ((check == NULL || check->digest != entry->wish.check_digest) &&
+	if ((check == NULL || check->digest != entry->wish.check_digest ||
+		    check->ports_digest != entry->wish.ports_digest) &&
 		(blx__setting_of(tree, BLX__SETTING_VERSION) < BLX__FORMAT_CHECKS ||
 			!check_configure(entry, tree))) {
 		view->readiness = entry->wish.seen == BLX_SERVICE_RUNNING ? entry->wish.readiness
 									  : view->readiness;
+		view->reach = entry->wish.reach;
 		return;
 	}
 	check = entry->check;
 	check_follow_run(entry, check);
 	if (check->has_run) {
-		check->failures = check->run.is_dead ? check->failures : entry->wish.failures;
-		check_probe(entry, check);
-		view->is_dead = check->run.is_dead;
+		check->failures = check_is_dead(entry) ? check->failures : entry->wish.failures;
+		check_probe(entry, tree);
+		view->is_dead = check_is_dead(entry);
 		view->is_death_reported = check->failures != entry->wish.failures;
 		view->unready = check->run.cause;
 	}
 	view->readiness = check->run.state;
+	if (check->digest == 0) { /* without a check, the report of Running says that it is ready */
+		view->proven = view->proven && (!check->has_run || check->has_result);
+		view->readiness = check->run.state == BLX_READINESS_NOT_READY
+					  ? BLX_READINESS_NOT_READY
+					  : BLX_READINESS_UNKNOWN;
+	}
+	if (!blx__reach_is_same(check->reach, view->reach) &&
+		blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_PROBES) {
+		view->reach = check->reach;
+	}
+}
+
+/* The owner of a socket can be known only for a unit. */
+static bool has_ports_to_inspect(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_wish *wish = &entry->wish;
+
+	return wish->ports_digest != 0 && !wish->vm && !wish->is_workload &&
+	       wish->job_state == BLX__JOB_NONE && entry->agent->own_address != NULL;
 }
 
 /* A driver's "not ready" counts also if a check passes. */
@@ -310,8 +441,8 @@ void blx__agent_check_observe(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view)
 {
 	/* The restart of a paused guest would lose what it could not write. */
-	if (entry->wish.check_digest != 0 && blx__agent_wish_is_to_run(&entry->wish) &&
-		view->paused == NULL) {
+	if ((entry->wish.check_digest != 0 || has_ports_to_inspect(entry)) &&
+		blx__agent_wish_is_to_run(&entry->wish) && view->paused == NULL) {
 		observe_check(entry, tree, view);
 	} else {
 		blx__agent_check_end(entry);

@@ -248,6 +248,12 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 /* Takes the result of a hold. */
 void blx__agent_note_held(struct blx__agent *agent, const blx_error *error);
 
+/* ---- agent_published.c ---- */
+
+/* Returns the address that discovery gives out for this node. It may be a name, or empty. */
+void blx__agent_published_address(
+	struct blx__agent *agent, const struct blx__tree *tree, char ret_address[BLX__DETAIL_MAX]);
+
 /* ---- agent_inputs.c ---- */
 
 /* Call after entry->wish was set from the record. */

@@ -61,6 +61,7 @@ void blx__agent_wish_of(
 		.has_new_stop_timeout = blx__service_has_new_stop_timeout(service),
 		.failures = service->failures,
 		.failed_at = service->failed_at,
+		.has_failures_max = service->failures_max > 0,
 		.migrating = service->migration[0] != '\0',
 		.vm = service->vm != 0,
 		.job_state = service->job_state,

@@ -50,6 +50,7 @@ struct blx__agent_wish {
 	bool has_new_stop_timeout;
 	int64_t failures;
 	int64_t failed_at;
+	bool has_failures_max;
 	int waiver;        /* these three as in record/waiver.h */
 	bool is_suspended; /* by maintenance, and this host owns it */
 	bool stays;        /* this host has a waiver, and is to use it */

@@ -8,6 +8,7 @@
 #include "store/record/deployment.h"
 #include "store/record/fields.h"
 #include "store/record/job.h"
+#include "store/record/ports.h"
 #include "store/record/ready.h"
 #include "store/record/structs.h"
 
@@ -184,6 +185,34 @@ static bool tell_service(
 	return before->readiness != now->readiness && tell_readiness(pair, before, now);
 }
 
+/* Appends to the line of another change, if there is one. */
+static bool tell_reach(const struct pair *pair, const struct blx__service *before,
+	const struct blx__service *now, bool is_told)
+{
+	bool has_more = (blx__service_unreachable(now) & ~blx__service_unreachable(before)) != 0;
+	size_t len;
+
+	if (!pair->is || !(has_more || (now->loopback_only && !before->loopback_only))) {
+		return is_told;
+	}
+	if (!is_told) {
+		(void)tell(pair, "service %s runs on %s", pair->name, now->seen_node);
+	}
+	len = strlen(pair->text);
+	if (now->unreachable_ports_count > 0) {
+		(void)snprintf(pair->text + len, BLX__TOLD_SIZE - len,
+			"; warning: it does not listen on its port %s%s at the published address, "
+			"so "
+			"discovery omits that",
+			now->unreachable_ports[0],
+			now->unreachable_ports_count > 1 ? " and others" : "");
+	} else {
+		(void)snprintf(pair->text + len, BLX__TOLD_SIZE - len,
+			"; warning: its check passes only on loopback");
+	}
+	return true;
+}
+
 /* ---- migrations ----------------------------------------------------------------- */
 
 static bool tell_migration(const struct pair *pair, const struct blx__migration *before,
@@ -246,7 +275,8 @@ static bool tell_any(
 {
 	return kind == BLX_RECORD_HOST ? tell_node(pair, &before->node, &now->node)
 	       : kind == BLX_RECORD_SERVICE
-		       ? tell_service(pair, &before->service, &now->service)
+		       ? tell_reach(pair, &before->service, &now->service,
+				 tell_service(pair, &before->service, &now->service))
 		       : tell_migration(pair, &before->migration, &now->migration);
 }
 

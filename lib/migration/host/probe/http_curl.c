@@ -5,6 +5,7 @@
 #include "core/os/address.h"
 #include "core/os/fd.h"
 #include "core/os/tls/openssl_gate.h"
+#include "store/record/health_check.h"
 
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>
@@ -28,6 +29,8 @@
 	F(easy_getinfo)                                                                            \
 	F(easy_strerror)                                                                           \
 	F(easy_cleanup)                                                                            \
+	F(slist_append)                                                                            \
+	F(slist_free_all)                                                                          \
 	F(multi_init)                                                                              \
 	F(multi_add_handle)                                                                        \
 	F(multi_remove_handle)                                                                     \
@@ -140,7 +143,7 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *data)
 	return get->body_len <= BODY_MAX ? count : 0;
 }
 
-/* The certificate names the service, and not loopback, so it cannot be verified. */
+/* The certificate may be from a private CA, or name another host, so it is not verified. */
 static bool set_options(const struct functions *curl, struct blx__http_get *get, const char *url)
 {
 #define SET(option, value) (curl->easy_setopt(get->easy, CURLOPT_##option, value) == CURLE_OK)
@@ -151,22 +154,57 @@ static bool set_options(const struct functions *curl, struct blx__http_get *get,
 	       SET(CAINFO, (char *)NULL) && SET(OPENSOCKETFUNCTION, on_open) &&
 	       SET(OPENSOCKETDATA, get) && SET(SOCKOPTFUNCTION, on_options) &&
 	       SET(CLOSESOCKETFUNCTION, on_close) && SET(WRITEFUNCTION, on_body) &&
-	       SET(WRITEDATA, get);
+	       SET(WRITEDATA, get) && SET(HTTPHEADER, get->headers) &&
+	       SET(CONNECT_TO, get->connect_to);
+}
+
+/* False: out of memory. */
+static bool list_append(const struct functions *curl, void **list, const char *line)
+{
+	struct curl_slist *longer = curl->slist_append(*list, line);
+
+	*list = longer != NULL ? longer : *list;
+	return longer != NULL;
+}
+
+/* The URL names the Host, for SNI and for relative redirects. libcurl must not resolve that. */
+static bool make_lists(const struct functions *curl, struct blx__http_get *get, const char *headers)
+{
+	char line[BLX__HEADERS_SIZE + sizeof ": "];
+	bool ok = true;
+
+	BLX__DICT_FOREACH (name, headers) {
+		(void)snprintf(line, sizeof line, "%s: %s", name, blx__dict_value(name));
+		ok = ok && list_append(curl, &get->headers, line);
+	}
+	(void)snprintf(line, sizeof line, "::%s", get->address);
+	return ok &&
+	       (blx__check_host(headers) == NULL || list_append(curl, &get->connect_to, line));
+}
+
+static void get_finish(const struct functions *curl, struct blx__http_get *get)
+{
+	curl->easy_cleanup(get->easy);
+	curl->slist_free_all(get->headers);
+	curl->slist_free_all(get->connect_to);
 }
 
 bool blx__http_get_begin(struct blx__http_client *client, struct blx__http_get *get,
-	const char *address, const struct blx__probe_request *request)
+	const char *path, const struct blx__probe_request *request)
 {
 	char url[sizeof "https://" + BLX__ADDRESS_TEXT_SIZE + sizeof request->path];
+	const char *host = blx__check_host(request->headers);
 
 	(void)snprintf(url, sizeof url, "%s://%s%s",
-		request->kind == BLX__PROBE_HTTPS ? "https" : "http", address, request->path);
+		request->kind == BLX__PROBE_HTTPS ? "https" : "http",
+		host != NULL ? host : get->address, path);
 	get->easy = client->curl.easy_init();
-	if (get->easy != NULL && set_options(&client->curl, get, url) &&
+	if (get->easy != NULL && make_lists(&client->curl, get, request->headers) &&
+		set_options(&client->curl, get, url) &&
 		client->curl.multi_add_handle(client->multi, get->easy) == CURLM_OK) {
 		return true;
 	}
-	client->curl.easy_cleanup(get->easy);
+	get_finish(&client->curl, get);
 	get->easy = NULL;
 	return false;
 }
@@ -177,7 +215,7 @@ void blx__http_get_end(struct blx__http_client *client, struct blx__http_get *ge
 
 	if (is_entered) {
 		(void)client->curl.multi_remove_handle(client->multi, get->easy);
-		client->curl.easy_cleanup(get->easy);
+		get_finish(&client->curl, get);
 	}
 	get->easy = NULL;
 }
@@ -195,11 +233,12 @@ int blx__http_client_work(struct blx__http_client *client)
 	return wait_ms >= 0 && wait_ms < WAIT_MAX_MS ? (int)wait_ms : WAIT_MAX_MS;
 }
 
-struct blx__http_get *blx__http_client_next(struct blx__http_client *client,
-	enum blx__probe_outcome *ret_outcome, char ret_text[BLX__PROBE_TEXT_SIZE])
+struct blx__http_get *blx__http_client_next(
+	struct blx__http_client *client, struct blx__http_answer *ret_answer)
 {
 	int left;
 	const CURLMsg *done = client->curl.multi_info_read(client->multi, &left);
+	char *location = NULL;
 	char *data = NULL;
 	long status = 0;
 	CURLcode code;
@@ -211,12 +250,13 @@ struct blx__http_get *blx__http_client_next(struct blx__http_client *client,
 	(void)client->curl.easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &data);
 	(void)client->curl.easy_getinfo(done->easy_handle, CURLINFO_RESPONSE_CODE, &status);
 	if (code == CURLE_OK || code == CURLE_WRITE_ERROR) { /* the latter: by on_body() */
-		*ret_outcome =
-			status >= 200 && status < 400 ? BLX__PROBE_PASSED : BLX__PROBE_FAILED;
-		(void)snprintf(ret_text, BLX__PROBE_TEXT_SIZE, "status %ld", status);
+		(void)client->curl.easy_getinfo(
+			done->easy_handle, CURLINFO_REDIRECT_URL, &location);
+		*ret_answer = (struct blx__http_answer){.status = status, .location = location};
+		(void)snprintf(ret_answer->text, sizeof ret_answer->text, "status %ld", status);
 	} else {
-		*ret_outcome = code == CURLE_OUT_OF_MEMORY ? BLX__PROBE_LOST : BLX__PROBE_FAILED;
-		(void)snprintf(ret_text, BLX__PROBE_TEXT_SIZE, "%s",
+		*ret_answer = (struct blx__http_answer){.is_lost = code == CURLE_OUT_OF_MEMORY};
+		(void)snprintf(ret_answer->text, sizeof ret_answer->text, "%s",
 			code == CURLE_UNSUPPORTED_PROTOCOL ? "the answer is not HTTP"
 							   : client->curl.easy_strerror(code));
 	}

@@ -16,7 +16,7 @@ void blx__http_client_destroy(struct blx__http_client *client)
 }
 
 bool blx__http_get_begin(struct blx__http_client *client, struct blx__http_get *get,
-	const char *address, const struct blx__probe_request *request)
+	const char *path, const struct blx__probe_request *request)
 {
 	IMPOSSIBLE("an HTTP client without libcurl");
 }
@@ -31,8 +31,8 @@ int blx__http_client_work(struct blx__http_client *client)
 	IMPOSSIBLE("an HTTP client without libcurl");
 }
 
-struct blx__http_get *blx__http_client_next(struct blx__http_client *client,
-	enum blx__probe_outcome *ret_outcome, char ret_text[BLX__PROBE_TEXT_SIZE])
+struct blx__http_get *blx__http_client_next(
+	struct blx__http_client *client, struct blx__http_answer *ret_answer)
 {
 	IMPOSSIBLE("an HTTP client without libcurl");
 }

@@ -1,30 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runs the TCP and HTTP probes of a host, side by side on a thread of its own. A probe connects
- * to this host: to loopback, the member's address or the service's floating one. Only that of a
- * guest leaves the host, and it passes no router. The agent
- * polls for results at its ticks, so a probe never wakes the loop. These functions are for the loop
- * thread.
+ * only to addresses of this host. Only that of a guest leaves the host, and it passes no router.
+ * The agent polls for results at its ticks, so a probe never wakes the loop. These functions are
+ * for the loop thread.
  */
 #ifndef BLX_HOST_PROBER_H
 #define BLX_HOST_PROBER_H
 
+#include "migration/host/probe/listeners.h"
 #include "migration/scheduler/readiness.h"
 
+#include <blixard/unit.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 /* Further probes wait, and their timeouts with them. */
-#define BLX__PROBES_MAX 256
+#define BLX__PROBES_MAX          256
+
+#define BLX__PROBE_REDIRECTS_MAX 5
+
+#define BLX__PROBE_TAKEN_FORMAT  "another server listens there: %s"
 
 struct blx__probe;
 struct blx__prober;
 
-enum blx__probe_kind { BLX__PROBE_TCP, BLX__PROBE_HTTP, BLX__PROBE_HTTPS };
+enum blx__probe_kind {
+	BLX__PROBE_TCP,
+	BLX__PROBE_HTTP,
+	BLX__PROBE_HTTPS,
+	BLX__PROBE_SOCKETS /* makes no connection, and only inspects the ports */
+};
+
+/* Whose address the request has. */
+enum blx__probe_place {
+	BLX__PROBE_AT_NODE, /* the only place from which a probe falls back to loopback */
+	BLX__PROBE_AT_FLOATING,
+	BLX__PROBE_AT_GUEST,
+	BLX__PROBE_AT_LOOPBACK /* it has none */
+};
 
 /* What earlier probes of the same run have found out. Zeroed: nothing. */
 struct blx__probe_memory {
-	unsigned address; /* index of the address of the last connection */
+	struct blx__owner_memory owners;
+	bool was_closed; /* the last pass found the port closed at the published address */
 	/* The kernel accepts connections for a server that hangs. So a TCP probe ends its side of
 	 * the connection, and waits for the server to write or close. A server that has done so
 	 * once must do so every time. */
@@ -34,16 +53,26 @@ struct blx__probe_memory {
 struct blx__probe_request {
 	enum blx__probe_kind kind;
 	uint16_t port;
-	char address[BLX__IP_TEXT_SIZE]; /* if it is set, no other one is tried */
-	bool is_of_guest;                /* the address is that of a VM; otherwise it is floating */
+	enum blx__probe_place place;
+	char address[BLX__DETAIL_MAX]; /* as discovery gives it out; that of a node may be a name */
+	char unit[BLX_UNIT_NAME_SIZE]; /* that must own the sockets; empty: anybody may */
+	size_t ports_count;            /* all that the service declares */
+	uint16_t ports[BLX__PORTS_MAX];
 	uint32_t timeout_ms;
 	char path[BLX__DETAIL_MAX];
+	char headers[BLX__HEADERS_SIZE]; /* as in a check */
 	struct blx__probe_memory memory;
 };
 
 struct blx__probe_result {
 	enum blx__probe_outcome outcome;
 	char text[BLX__PROBE_TEXT_SIZE];
+	/* Of a pass: as in the record of a service, with a bit for each of the request's ports. */
+	bool loopback_only;
+	uint8_t unreachable_ports;
+	/* Of a failure. */
+	bool is_taken; /* another server has the port */
+	bool is_alive; /* the path has answered, and only the target of its redirect has not */
 	struct blx__probe_memory memory;
 };
 

@@ -124,7 +124,7 @@ Test(prober, a_server_is_found_on_either_loopback_address)
 	char asked[1024];
 
 	cr_assert_eq(probe_answered(v6 >= 0 ? v6 : v4, "hello\n", asked), BLX__PROBE_PASSED);
-	cr_assert_eq(result.memory.address, v6 >= 0 ? 1U : 0U);
+	cr_assert_not(result.loopback_only, "no address is published");
 }
 
 Test(prober, more_probes_than_run_at_once_all_end)
@@ -158,7 +158,7 @@ Test(prober, a_probe_may_be_released_in_flight_or_after_the_prober)
 
 #if HAS_CURL
 
-Test(prober, the_status_decides_and_no_redirect_is_followed)
+Test(prober, the_status_decides_and_no_redirect_elsewhere_is_followed)
 {
 	static const struct {
 		const char *answer;
@@ -166,7 +166,8 @@ Test(prober, the_status_decides_and_no_redirect_is_followed)
 		const char *text;
 	} rows[] = {{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi", BLX__PROBE_PASSED, "200"},
 		{"HTTP/1.0 204 Fine\r\n\r\n", BLX__PROBE_PASSED, "204"},
-		{"HTTP/1.1 302 There\r\nLocation: /other\r\n\r\n", BLX__PROBE_PASSED, "302"},
+		{"HTTP/1.1 302 There\r\nLocation: http://other.invalid/\r\n\r\n", BLX__PROBE_PASSED,
+			"302"},
 		{"HTTP/1.1 404 No\r\n\r\n", BLX__PROBE_FAILED, "status 404"},
 		{"HTTP/1.1 503 No\r\n\r\n", BLX__PROBE_FAILED, "status 503"},
 		{"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhi", BLX__PROBE_FAILED, "GET /a"},
