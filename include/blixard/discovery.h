@@ -85,7 +85,8 @@ BLX_API int blx_endpoints_watch(blx_client *client, const char *name, const char
 typedef void (*blx_render_cb)(const blx_error *error, void *data);
 
 /* Gets a warning for people when a range names a service or a port that does not exist: once, and
- * again only if that has existed meanwhile. text is borrowed until return. */
+ * again only if that has existed meanwhile. A template without a range gets one too. text is
+ * borrowed until return. */
 typedef void (*blx_render_notice_cb)(const char *text, void *data);
 
 enum blx_render_flags {

@@ -112,3 +112,5 @@ echo '{{range apq http}}{{end}}' >"$dir/template"
 expect 0 "template:1: there is no service or deployment apq" render
 echo '{{range "app"}}{{end}}' >"$dir/template"
 expect 2 "template:1: the names of a range take no quotes" render
+echo '{{range app*}}{{end}}' >"$dir/template"
+expect 2 "template:1: /:services/app*" render

@@ -57,6 +57,14 @@ static size_t line_of(const struct template *template, const char *at)
 	return line;
 }
 
+static void warn(const struct template *template, const char *at, const char *cause)
+{
+	blx_error warning = BLX_ERROR_INIT;
+
+	(void)blx_reader_fail(template->reader, line_of(template, at), cause, NULL, NULL, &warning);
+	template->warn(template->data, warning.message);
+}
+
 static int refuse(const struct filler *filler, const char *at, const char *cause, const char *word)
 {
 	(void)blx_reader_fail(filler->template->reader, line_of(filler->template, at), cause, word,
@@ -132,16 +140,16 @@ static int range_resolve(
 	const struct filler *filler, const struct tag *range, blx_endpoints **ret_endpoints)
 {
 	const struct template *template = filler->template;
-	blx_error warning = BLX_ERROR_INIT;
 	blx_error why = BLX_ERROR_INIT;
 	int rv = template->resolve(
 		template->data, range->name, range->port_name, ret_endpoints, &why);
 
 	if (rv == BLX_ENOENT) {
-		(void)blx_reader_fail(template->reader, line_of(template, range->begin),
-			why.message, NULL, NULL, &warning);
-		template->warn(template->data, warning.message);
+		warn(template, range->begin, why.message);
 		return 0;
+	}
+	if (rv == BLX_EINVAL) { /* the name cannot be part of a path */
+		return refuse(filler, range->begin, why.message, NULL);
 	}
 	if (rv != 0) {
 		blx__error_copy(filler->error, &why);
@@ -309,6 +317,10 @@ int blx__template_fill(const struct template *template, FILE *to, blx_error *err
 		if (rv != 0) {
 			break;
 		}
+	}
+	if (rv == 0 && end.next == template->text) {
+		warn(template, template->text,
+			"the template has no {{range}}, so the file gets no endpoints");
 	}
 	return rv;
 }

@@ -23,7 +23,7 @@ struct template
 	 * unknown, so the range has no endpoints. */
 	int (*resolve)(void *data, const char *name, const char *port_name,
 		blx_endpoints **ret_endpoints, blx_error *error);
-	/* Gets the line and the cause of each such range. */
+	/* Gets the line and the cause of each such range. Also told if the text has no range. */
 	void (*warn)(void *data, const char *text);
 	void *data;
 };

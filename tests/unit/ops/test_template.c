@@ -122,10 +122,12 @@ Test(template, a_name_that_nothing_can_have_is_refused_with_the_remedy)
 	fill("{{range My_App@1.prod 9p-2}}{{end}}", 0, "");
 }
 
-Test(template, only_an_unknown_name_gives_a_warning)
+Test(template, only_an_unknown_name_or_no_range_at_all_gives_a_warning)
 {
 	fill("{{range idle}}a{{else}}b{{end}}", 0, "b");
 	cr_assert_str_eq(warning, "");
 	fill("\n{{range unknown}}a{{else}}b{{end}}", 0, "\nb");
 	cr_assert_str_eq(warning, "t:2: there is no such service");
+	fill("", 0, "");
+	cr_assert(strstr(warning, "has no {{range}}") != NULL, "%s", warning);
 }
