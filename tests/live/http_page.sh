@@ -161,6 +161,9 @@ gives "$viewer" 'show?kind=jobs&name=backup' '[.suspended, .runs[].cause]' '[fal
 acts 200 "" "$operator" 'kind=jobs&name=backup&action=stop'
 is_stopped() { [[ $(ask "$viewer" 'list?kind=jobs&search=state:stopped') == *backup* ]]; }
 until_true 20 is_stopped
+on a kv put /:jobs/sum '{"runs": [{"number": 1, "state": "Lost", "detail": "why"}, {"number": 2, "state": "Stopped"}]}'
+gives "$viewer" 'list?kind=jobs&search=sum' '.rows[] | [.attention, .state, .detail]' '[true,"Stopped","run 1 is Lost: why"]'
+on a kv rm /:jobs/sum
 
 echo "-- the access rules of a token's client apply"
 on a config set acl.enabled 1 >/dev/null

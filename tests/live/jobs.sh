@@ -40,6 +40,8 @@ expect 0 "" job wait shot
 expect 1 "exit status 3" job wait bad
 runs bad '.[0].exit_status == 3' >/dev/null || fail "the history lacks the exit status"
 expect 1 "is TimedOut" job wait slow
+is_failing() { [[ $(for i in 1 2 3; do host_on $i metrics; done) == *"job_is_failing{name=\"$1\"} 1"* ]]; }
+until_true 20 is_failing slow
 diagnosed "run 1 of the job bad is Failed on n" host_on 2
 diagnosed '"blixard job logs bad --run 1"' host_on 2
 expect 0 "no changes" host_on 2 apply "$dir/site.yaml"
