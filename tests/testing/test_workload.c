@@ -74,7 +74,8 @@ static int observe(const blx_workload *workload, blx_error *why, void *data)
 {
 	struct host *host = data;
 
-	if (host->polls > 0 && host->polls-- > 0) {
+	if (host->polls > 0) {
+		host->polls--;
 		return host->stops ? BLX_WORKLOAD_RUNNING : BLX_WORKLOAD_STARTING;
 	}
 	if (!host->stops && !host->has_crashed) {

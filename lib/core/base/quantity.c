@@ -80,8 +80,8 @@ static void append(
 	char fraction[] = {'.', (char)('0' + thousandths / 100),
 		(char)('0' + thousandths / 10 % 10), (char)('0' + thousandths % 10), '\0'};
 
-	for (size_t end = 4; end-- > 0 && (fraction[end] == '0' || fraction[end] == '.');) {
-		fraction[end] = '\0';
+	for (size_t end = 4; end > 0 && strchr("0.", fraction[end - 1]) != NULL; end--) {
+		fraction[end - 1] = '\0';
 	}
 	if (snprintf(text + len, BLX_QUANTITY_SIZE - len, "%" PRIu64 "%s%s", whole, fraction,
 		    unit) < 0) {

@@ -32,27 +32,27 @@ static bool is_in_store(const char *target)
 }
 
 /* Nix ignores the roots of machines that were removed, but leaves them in place. */
-static void prune_roots(DIR *roots)
+static void prune_roots(DIR *roots, int fd)
 {
 	const struct dirent *entry;
 
 	while ((entry = readdir(roots)) != NULL) {
 		char link[PATH_MAX] = "";
-		char *slash = readlinkat(dirfd(roots), entry->d_name, link, sizeof link - 1) > 0
+		char *slash = readlinkat(fd, entry->d_name, link, sizeof link - 1) > 0
 				      ? strrchr(link, '/')
 				      : NULL;
 
 		if (slash != NULL) {
 			slash[1] = '\0';
 			if (access(link, F_OK) != 0 && errno == ENOENT) {
-				(void)unlinkat(dirfd(roots), entry->d_name, 0);
+				(void)unlinkat(fd, entry->d_name, 0);
 			}
 		}
 	}
 }
 
 /* The digest tells machines of one name in different directories apart. */
-static bool add_root(DIR *roots, const char *home, const char *link)
+static bool add_root(int roots, const char *home, const char *link)
 {
 	char target[PATH_MAX + 16];
 	char name[NAME_MAX + 1];
@@ -65,21 +65,25 @@ static bool add_root(DIR *roots, const char *home, const char *link)
 	(void)snprintf(target, sizeof target, "%s/%s", home, link);
 	(void)snprintf(name, sizeof name, "%.100s-%02x%02x%02x%02x.%s", base_name(home), digest[0],
 		digest[1], digest[2], digest[3], link);
-	return symlinkat(target, dirfd(roots), name) == 0 || errno == EEXIST;
+	return symlinkat(target, roots, name) == 0 || errno == EEXIST;
 }
 
 static bool add_roots(const char *dir, const char *home)
 {
 	DIR *roots = mkdir(dir, 0755) == 0 || errno == EEXIST ? opendir(dir) : NULL;
-	bool is_done;
+	bool is_done = false;
 	int cause;
+	int fd;
 
 	if (roots == NULL) {
 		return false;
 	}
-	prune_roots(roots);
-	is_done = add_root(roots, home, "current") && add_root(roots, home, "booted") &&
-		  fsync(dirfd(roots)) == 0;
+	fd = dirfd(roots);
+	if (fd >= 0) {
+		prune_roots(roots, fd);
+		is_done = add_root(fd, home, "current") && add_root(fd, home, "booted") &&
+			  fsync(fd) == 0;
+	}
 	cause = errno;
 	(void)closedir(roots);
 	errno = cause;

@@ -59,9 +59,10 @@ static bool parse(const char *text, struct blx__address_state *state)
 
 	state->until_ns = strtoull(text, &at, 10);
 	state->stop_ms = (uint32_t)strtoul(at, &at, 10);
-	if (at == text || *at++ != ' ') {
+	if (at == text || *at != ' ') {
 		return false;
 	}
+	at++;
 	len = strcspn(at, "\n");
 	if (at[len] != '\n' || len >= sizeof state->address) {
 		return false;

@@ -72,6 +72,7 @@ Test(unlink, a_reader_keeps_the_whole_file, .init = begin, .fini = end)
 
 	make_sparse(path, LARGE);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
+	cr_assert(fd >= 0);
 	cr_assert_eq(remove_counting(), 0);
 	cr_assert_eq(lseek(fd, 0, SEEK_END), LARGE);
 	(void)close(fd);

@@ -36,6 +36,7 @@ static void begin(void)
 		(void)close(v6);
 		four.sin_port = 0;
 		v4 = socket(AF_INET, SOCK_STREAM, 0);
+		cr_assert(v4 >= 0);
 		cr_assert_eq(bind(v4, (struct sockaddr *)&four, sizeof four), 0);
 		cr_assert_eq(getsockname(v4, (struct sockaddr *)&four, &len), 0);
 		six.sin6_port = four.sin_port;
