@@ -7,6 +7,7 @@
  */
 #include "targets.h"
 
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/check.h"
@@ -98,7 +99,7 @@ static void check_change(
 	} else {
 		FUZZ_HOLDS(error.message[0] != '\0');
 	}
-	FUZZ_HOLDS(blx__rule_decides_run(old_item, new_item, true, &decides) == 0);
+	FUZZ_HOLDS(blx__rule_decides_run(old_item, new_item, BLX__FORMAT, &decides) == 0);
 	if (new_item != NULL) {
 		FUZZ_HOLDS(blx__rule_moved_vm(after, new_item, &vm) == 0);
 		FUZZ_HOLDS(

@@ -146,7 +146,7 @@ static int check_services(struct blx__group *group, struct blx__subject *subject
 	}
 	if (group->info.system != NULL) {
 		blx__permit_begin(group->info.system->info.machine, subject, &permit);
-		rv = blx__rules_note_rights(txn.data, txn.len, &permit.pass, subject);
+		rv = blx__rules_note_rights(&txn, &permit.pass, subject);
 		blx__permit_end(&permit);
 	}
 	rv = rv != 0 ? rv : blx__rules_admit_across(&txn, error);

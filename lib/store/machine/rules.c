@@ -12,8 +12,11 @@
 #include "store/record/deployment.h"
 #include "store/record/fields.h"
 #include "store/record/rule.h"
+#include "store/record/run_fields.h"
 #include "store/record/settings.h"
 #include "store/record/together.h"
+
+#include <string.h>
 
 struct trial {
 	const struct blx__rules_txn *txn;
@@ -55,7 +58,7 @@ static int try_it(struct trial *trial)
 
 /* ---- clients ----------------------------------------------------------------------- */
 
-static bool lacks(const struct trial *trial, enum blx__right right, const struct blx__item *item)
+static bool lacks(const struct trial *trial, enum blx__right right, const uint8_t *key, size_t len)
 {
 	const struct blx__subject *subject = trial->txn->subject;
 	const struct blx__pass *pass = trial->txn->pass;
@@ -63,31 +66,54 @@ static bool lacks(const struct trial *trial, enum blx__right right, const struct
 	if (pass == NULL) {
 		return right == BLX__RIGHT_SVC ? subject->lacks_svc : subject->lacks_vm;
 	}
-	return pass->is_bound && !blx__pass_allows(pass, right, blx__item_key(item), item->key_len);
+	return pass->is_bound && !blx__pass_allows(pass, right, key, len);
 }
 
-/* False in a shard group, which lacks the version. There its leader checks the inputs. */
-static bool knows_inputs(const struct trial *trial)
+/* A shard group lacks the version. There its leader checks what later versions have added. */
+static uint32_t version_of(const struct blx__tree *tree)
 {
-	return blx__setting_of(trial->txn->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_INPUTS;
+	return (uint32_t)blx__setting_of(tree, BLX__SETTING_VERSION);
+}
+
+/* A check runs beside the process, which keeps its secrets until it ends. So the secrets that a
+ * change removes count too. old_item may be NULL. */
+static int check_former_secrets(const struct blx__tree *tree, const struct blx__pass *pass,
+	const struct blx__subject *subject, const struct blx__item *old_item, blx_error *error)
+{
+	const uint8_t *name;
+	bool may_have = false;
+	size_t len;
+	int rv = 0;
+
+	if (old_item != NULL && version_of(tree) >= BLX__FORMAT_RUN_RIGHTS &&
+		blx__record_kind_of_key(blx__item_key(old_item), old_item->key_len, &name, &len) ==
+			BLX_RECORD_SERVICE) {
+		rv = blx__rule_may_have_secrets(old_item, &may_have);
+	}
+	return may_have ? blx__access_check_secrets(pass, subject, old_item, error) : rv;
 }
 
 static int check_sources(const struct trial *trial, const struct blx__item *old_item,
 	const struct blx__item *new_item)
 {
-	const struct blx__pass *pass = trial->txn->pass;
+	const struct blx__rules_txn *txn = trial->txn;
 	bool decides = false;
 	int rv;
 
-	if (new_item == NULL || pass == NULL || !pass->is_bound || !knows_inputs(trial)) {
+	if (new_item == NULL || txn->pass == NULL || !txn->pass->is_bound ||
+		version_of(txn->tree) < BLX__FORMAT_INPUTS) {
 		return 0;
 	}
-	rv = blx__rule_decides_run(old_item, new_item, true, &decides);
+	rv = blx__rule_decides_run(old_item, new_item, version_of(txn->tree), &decides);
 	decides = decides || blx__deployment_key_is(blx__item_key(new_item), new_item->key_len);
-	return rv != 0 || !decides
-		       ? rv
-		       : blx__access_check_sources(pass, trial->txn->subject,
-				 blx__item_value(new_item), new_item->value_len, trial->error);
+	if (rv != 0 || !decides) {
+		return rv;
+	}
+	rv = blx__access_check_sources(txn->pass, txn->subject, blx__item_value(new_item),
+		new_item->value_len, trial->error);
+	return rv != 0 ? rv
+		       : check_former_secrets(
+				 txn->tree, txn->pass, txn->subject, old_item, trial->error);
 }
 
 static int check_copies(const struct trial *trial, const struct blx__item *item)
@@ -99,20 +125,44 @@ static int check_copies(const struct trial *trial, const struct blx__item *item)
 		       : 0;
 }
 
+/* Finds where a record takes the right "svc": a VM at the service of its name. False: the key is of
+ * neither. */
+static bool find_service_key(const uint8_t *key, size_t key_len, struct blx__key *ret_key)
+{
+	static const char dir[] = ":services"; /* the NUL separates the components */
+	const uint8_t *name;
+	size_t len;
+	int kind = blx__record_kind_of_key(key, key_len, &name, &len);
+
+	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_VM) {
+		return false;
+	}
+	/* No service could have a longer name, so such a VM never runs. */
+	len = len < sizeof ret_key->bytes - sizeof dir ? len : sizeof ret_key->bytes - sizeof dir;
+	memcpy(ret_key->bytes, dir, sizeof dir);
+	memcpy(ret_key->bytes + sizeof dir, name, len);
+	ret_key->len = sizeof dir + len;
+	return true;
+}
+
 static int check_svc(const struct trial *trial, const struct blx__item *old_item,
 	const struct blx__item *new_item)
 {
 	const struct blx__item *item = new_item != NULL ? new_item : old_item;
 	bool decides = false;
-	int rv = lacks(trial, BLX__RIGHT_SVC, item)
-			 ? blx__rule_decides_run(old_item, new_item, knows_inputs(trial), &decides)
-			 : 0;
+	struct blx__key key;
+	int rv;
 
+	if (!find_service_key(blx__item_key(item), item->key_len, &key) ||
+		!lacks(trial, BLX__RIGHT_SVC, key.bytes, key.len)) {
+		return 0;
+	}
+	rv = blx__rule_decides_run(old_item, new_item, version_of(trial->txn->tree), &decides);
 	if (rv != 0 || !decides) {
 		return rv;
 	}
-	return blx__access_refuse(trial->txn->subject, BLX__RIGHT_SVC, blx__item_key(item),
-		item->key_len, trial->error);
+	return blx__access_refuse(
+		trial->txn->subject, BLX__RIGHT_SVC, key.bytes, key.len, trial->error);
 }
 
 /* A migration may shut a guest down or overwrite its disks, so it takes the right to its VM. */
@@ -122,7 +172,7 @@ static int check_created(const struct trial *trial, const struct blx__item *item
 	const struct blx__item *vm = NULL;
 	int rv = pass == NULL || pass->is_bound ? blx__rule_moved_vm(trial->after, item, &vm) : 0;
 
-	if (rv == 0 && vm != NULL && lacks(trial, BLX__RIGHT_VM, vm)) {
+	if (rv == 0 && vm != NULL && lacks(trial, BLX__RIGHT_VM, blx__item_key(vm), vm->key_len)) {
 		rv = blx__access_refuse(trial->txn->subject, BLX__RIGHT_VM, blx__item_key(vm),
 			vm->key_len, trial->error);
 	}
@@ -198,6 +248,7 @@ int blx__rules_admit_across(const struct blx__rules_txn *txn, blx_error *error)
 }
 
 struct noting {
+	const struct blx__tree *tree;
 	const struct blx__pass *pass;
 	struct blx__subject *subject;
 };
@@ -220,35 +271,72 @@ static int note_migration(const struct noting *noting, const struct blx__txn_lin
 	return rv == BLX_ENOMEM ? rv : 0;
 }
 
+static int note_service(const struct noting *noting, const struct blx__txn_line *put)
+{
+	int rv = blx__pass_allows(noting->pass, BLX__RIGHT_SVC, put->key, put->key_len)
+			 ? blx__access_check_sources(
+				   noting->pass, noting->subject, put->value, put->value_len, NULL)
+			 : BLX_EPERM;
+
+	rv = rv != 0 ? rv
+		     : check_former_secrets(noting->tree, noting->pass, noting->subject,
+			       blx__tree_get(noting->tree, put->key, put->key_len), NULL);
+	noting->subject->lacks_svc = noting->subject->lacks_svc || rv != 0;
+	return rv == BLX_ENOMEM ? rv : 0;
+}
+
+/* The field stands for the whole transaction. So only a VM that runs something on its host sets it.
+ */
+static int note_vm(const struct noting *noting, const struct blx__txn_line *put)
+{
+	BLX__CLEANUP_FREE struct blx__vm *vms = NULL;
+	struct blx__key key;
+	int rv;
+
+	if (version_of(noting->tree) < BLX__FORMAT_RUN_RIGHTS ||
+		!find_service_key(put->key, put->key_len, &key) ||
+		blx__pass_allows(noting->pass, BLX__RIGHT_SVC, key.bytes, key.len)) {
+		return 0;
+	}
+	vms = blx__calloc(2, sizeof *vms); /* the second stays empty */
+	rv = vms != NULL ? blx__record_decode(blx__record_of(BLX_RECORD_VM), put->value,
+				   put->value_len, vms, NULL)
+			 : BLX_ENOMEM;
+	if (rv == 0) {
+		noting->subject->lacks_svc =
+			noting->subject->lacks_svc ||
+			!blx__record_runs_same(BLX_RECORD_VM, &vms[0], &vms[1]);
+		blx__free(vms->extra);
+	}
+	return rv == BLX_ENOMEM ? rv : 0;
+}
+
 static int note_line(void *data, const struct blx__txn_line *line)
 {
-	const struct noting *noting = data;
 	const uint8_t *name;
 	size_t len;
 	int kind = line->kind == BLX__TXN_PUT || line->kind == BLX__TXN_PUT_WHILE
 			   ? blx__record_kind_of_key(line->key, line->key_len, &name, &len)
 			   : -1;
 
-	if (kind == BLX_RECORD_SERVICE &&
-		!blx__pass_allows(noting->pass, BLX__RIGHT_SVC, line->key, line->key_len)) {
-		noting->subject->lacks_svc = true;
+	switch (kind) {
+	case BLX_RECORD_SERVICE:
+		return note_service(data, line);
+	case BLX_RECORD_VM:
+		return note_vm(data, line);
+	case BLX_RECORD_MIGRATION:
+		return note_migration(data, line);
+	default:
+		return 0;
 	}
-	if (kind == BLX_RECORD_SERVICE && !noting->subject->lacks_svc) {
-		int rv = blx__access_check_sources(
-			noting->pass, noting->subject, line->value, line->value_len, NULL);
-
-		noting->subject->lacks_svc = rv != 0;
-		return rv == BLX_ENOMEM ? rv : 0;
-	}
-	return kind == BLX_RECORD_MIGRATION ? note_migration(noting, line) : 0;
 }
 
-int blx__rules_note_rights(
-	const void *txn, size_t len, const struct blx__pass *pass, struct blx__subject *subject)
+int blx__rules_note_rights(const struct blx__rules_txn *txn, const struct blx__pass *pass,
+	struct blx__subject *subject)
 {
-	struct noting noting = {.pass = pass, .subject = subject};
+	struct noting noting = {.tree = txn->tree, .pass = pass, .subject = subject};
 
-	return pass->is_bound ? blx__txn_each_line(txn, len, note_line, &noting) : 0;
+	return pass->is_bound ? blx__txn_each_line(txn->data, txn->len, note_line, &noting) : 0;
 }
 
 /* ---- shards ------------------------------------------------------------------------ */

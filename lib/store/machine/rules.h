@@ -38,10 +38,10 @@ int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error);
  * catalog. This is not part of applying, so two transactions at the same time may both pass. */
 int blx__rules_admit_across(const struct blx__rules_txn *txn, blx_error *error);
 
-/* Sets the fields of the subject that stand for its pass in a group without access rules.
- * BLX_ENOMEM. */
-int blx__rules_note_rights(
-	const void *txn, size_t len, const struct blx__pass *pass, struct blx__subject *subject);
+/* Sets the fields of the subject that stand for its pass in a group without access rules. The tree
+ * is the catalog. BLX_ENOMEM. */
+int blx__rules_note_rights(const struct blx__rules_txn *txn, const struct blx__pass *pass,
+	struct blx__subject *subject);
 
 /* Checks likewise that its shard rules do not conflict with others. Older members do not, so call
  * it only from the version that has groups. */

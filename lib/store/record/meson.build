@@ -3,7 +3,7 @@ lib_record = static_library('blx-record',
   files(
     'acl.c', 'added.c', 'by_agent.c', 'check.c', 'definition.c', 'exempt.c', 'fields.c',
     'health_limits.c', 'lease_record.c', 'names.c', 'on_node.c', 'pair_names.c', 'pool.c',
-    'promote.c', 'public.c', 'recover.c', 'replace.c', 'rule.c', 'rule_item.c', 'rule_waiver.c', 'same.c',
+    'promote.c', 'public.c', 'recover.c', 'replace.c', 'rule.c', 'rule_item.c', 'run_fields.c', 'rule_waiver.c', 'same.c',
     'settings.c', 'time.c', 'together.c', 'types.c', 'unit_filter.c', 'unit_of.c',
     'unit_report.c', 'use.c', 'value.c', 'vm.c', 'vm_storage.c', 'zone.c',
     'copy.c', 'deployment.c', 'movable.c', 'ready.c', 'rule_copy.c', 'verdict.c',

@@ -49,11 +49,14 @@ int blx__rule_check_within(const struct blx__tree *tree, const struct blx__item 
 int blx__rule_check_across(const struct blx__tree *tree, struct blx__unit_filter *units,
 	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error);
 
-/* Sets *ret_decides to whether the change decides what a service runs. That is so for a new
- * service, whose unit may be any unit of the host, and for a change of the unit, command, manager
- * or user. with_inputs: also of env, secrets or files. BLX_ENOMEM. */
+/* Sets *ret_decides to whether the change decides what a host runs, by the rules of that cluster
+ * version. That is so for a new service, whose unit may be any unit of the host, and for a change
+ * of a service or a VM in a field of record/run_fields.h. BLX_ENOMEM. */
 int blx__rule_decides_run(const struct blx__item *old_item, const struct blx__item *new_item,
-	bool with_inputs, bool *ret_decides);
+	uint32_t version, bool *ret_decides);
+
+/* Sets *ret_may to whether a process of the item's service may have its secrets now. BLX_ENOMEM. */
+int blx__rule_may_have_secrets(const struct blx__item *item, bool *ret_may);
 
 /* A VM's claims end when a transaction leaves no record of it. Refuses to create one that the same
  * transaction has removed. before: the tree before that transaction. */

@@ -2,38 +2,56 @@
 /* The questions of record/rule.h that rights and shards ask about one item. */
 #include "store/record/rule_impl.h"
 
+#include "core/base/format.h"
 #include "store/kv/slots.h"
 #include "store/record/fields.h"
+#include "store/record/run_fields.h"
 #include "store/record/same.h"
 
-int blx__rule_decides_run(const struct blx__item *old_item, const struct blx__item *new_item,
-	bool with_inputs, bool *ret_decides)
+/* The rules of earlier versions, by which their members and their logs are applied. */
+static bool runs_same_before(uint32_t version, const void *before, const void *after)
 {
+	static const char *const fields[] = {"unit", "command", "manager", NULL};
 	static const char *const inputs[] = {"env", "secrets", "files", "colocation", NULL};
 	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
-	static const char *const fields[] = {"unit", "command", "manager", "user", NULL};
+
+	return blx__record_same_in(of, before, after, fields) &&
+	       (version < BLX__FORMAT_INPUTS || blx__record_same_in(of, before, after, inputs));
+}
+
+int blx__rule_decides_run(const struct blx__item *old_item, const struct blx__item *new_item,
+	uint32_t version, bool *ret_decides)
+{
 	const struct blx__item *item = new_item != NULL ? new_item : old_item;
+	bool is_strict = version >= BLX__FORMAT_RUN_RIGHTS;
 	const uint8_t *own;
 	size_t own_len;
-	bool is_service = blx__record_kind_of_key(blx__item_key(item), item->key_len, &own,
-				  &own_len) == BLX_RECORD_SERVICE;
+	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &own, &own_len);
 	void *before = NULL;
 	void *after = NULL;
-	int rv = 0;
+	int rv;
 
-	*ret_decides = is_service && old_item == NULL;
-	if (is_service && old_item != NULL && new_item != NULL) {
-		rv = blx__rule_decode(BLX_RECORD_SERVICE, old_item, &before);
-		if (rv == 0) {
-			rv = blx__rule_decode(BLX_RECORD_SERVICE, new_item, &after);
-		}
-		*ret_decides =
-			rv == 0 &&
-			(!blx__record_same_in(of, before, after, fields) ||
-				(with_inputs && !blx__record_same_in(of, before, after, inputs)));
+	*ret_decides = kind == BLX_RECORD_SERVICE && old_item == NULL;
+	if (*ret_decides || new_item == NULL ||
+		(kind != BLX_RECORD_SERVICE && (kind != BLX_RECORD_VM || !is_strict))) {
+		return 0;
 	}
-	blx__rule_free(BLX_RECORD_SERVICE, before);
-	blx__rule_free(BLX_RECORD_SERVICE, after);
+	rv = blx__rule_decode(kind, old_item, &before);
+	rv = rv != 0 ? rv : blx__rule_decode(kind, new_item, &after);
+	*ret_decides = rv == 0 && !(is_strict ? blx__record_runs_same(kind, before, after)
+					      : runs_same_before(version, before, after));
+	blx__rule_free(kind, before);
+	blx__rule_free(kind, after);
+	return rv;
+}
+
+int blx__rule_may_have_secrets(const struct blx__item *item, bool *ret_may)
+{
+	void *service = NULL;
+	int rv = blx__rule_decode(BLX_RECORD_SERVICE, item, &service);
+
+	*ret_may = rv == 0 && !blx__service_is_at_rest(service);
+	blx__rule_free(BLX_RECORD_SERVICE, service);
 	return rv;
 }
 

@@ -32,7 +32,7 @@ static size_t size_of(const struct blx__field *field)
 }
 
 /* Decoding zeroes what it does not fill, so the bytes can be compared. */
-static bool same_field(const struct blx__field *field, const void *a, const void *b)
+bool blx__field_same(const struct blx__field *field, const void *a, const void *b)
 {
 	const char *x = a;
 	const char *y = b;
@@ -58,7 +58,8 @@ bool blx__record_same(
 	PRE(record->extra_at != 0);
 
 	for (i = 0; same && i < record->count; i++) {
-		same = has(except, record->fields[i].name) || same_field(&record->fields[i], a, b);
+		same = has(except, record->fields[i].name) ||
+		       blx__field_same(&record->fields[i], a, b);
 	}
 	return same;
 }
@@ -69,7 +70,7 @@ bool blx__record_same_in(
 	for (; *fields != NULL; fields++) {
 		const struct blx__field *field = blx__field_find(record, *fields);
 
-		if (field != NULL && !same_field(field, a, b)) {
+		if (field != NULL && !blx__field_same(field, a, b)) {
 			return false;
 		}
 	}

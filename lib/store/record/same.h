@@ -8,6 +8,9 @@
 
 #include <stdbool.h>
 
+/* Returns whether both have the same value in one field. */
+bool blx__field_same(const struct blx__field *field, const void *a, const void *b);
+
 /* Returns whether both have the same fields, apart from those in the list except, which ends with
  * NULL. Fields that this version does not know count as one. */
 bool blx__record_same(

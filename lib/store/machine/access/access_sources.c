@@ -58,3 +58,20 @@ int blx__access_check_sources(const struct blx__pass *pass, const struct blx__su
 	json_decref(root);
 	return rv;
 }
+
+static int check_secret(enum blx__input_kind kind, const struct blx__key *key, void *data)
+{
+	return kind == BLX__INPUT_SECRET ? need(data, BLX__RIGHT_SVC, key) : 0;
+}
+
+int blx__access_check_secrets(const struct blx__pass *pass, const struct blx__subject *subject,
+	const struct blx__item *service, blx_error *error)
+{
+	struct check check = {.pass = pass, .subject = subject, .error = error};
+	bool is_nomem = false;
+	json_t *root = blx__json_parse(blx__item_value(service), service->value_len, 0, &is_nomem);
+	int rv = is_nomem ? BLX_ENOMEM : blx__sources_each(root, check_secret, &check);
+
+	json_decref(root);
+	return rv;
+}

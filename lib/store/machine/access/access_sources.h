@@ -14,4 +14,8 @@
 int blx__access_check_sources(const struct blx__pass *pass, const struct blx__subject *subject,
 	const void *value, size_t len, blx_error *error);
 
+/* The same for only the secrets of a service. */
+int blx__access_check_secrets(const struct blx__pass *pass, const struct blx__subject *subject,
+	const struct blx__item *service, blx_error *error);
+
 #endif

@@ -277,6 +277,67 @@ Test(access, inputs_need_the_rights_to_their_sources, .init = begin, .fini = end
 	cr_assert_eq(put(&alice, "/:deployments/app", APP_OF(WITH_SECRET "}")), 0, "%s", e.why);
 }
 
+#define PROBE ",\"check\":{\"command\":[\"/opt/tool\"]"
+
+Test(access, the_command_of_a_check_needs_the_rights_of_a_command, .init = begin, .fini = end)
+{
+	cr_assert_eq(put(&system_, "/:config/version", "4"), 0);
+	allow("/:services/**", "\"read\",\"write\"");
+	cr_assert_eq(put(&root, "/:services/web", WITH_SECRET "}"), 0, "%s", e.why);
+	cr_assert_eq(
+		put(&alice, "/:services/web", WITH_SECRET PROBE "}}"), 0, "as old logs have it");
+
+	cr_assert_eq(put(&system_, "/:config/version", "5"), 0);
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET PROBE ",\"every\":500}}"), 0);
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET "}"), BLX_EPERM);
+	cr_assert_eq(put(&root, "/:services/web", WITH_SECRET "}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET ",\"check\":{\"tcp\":\"db\"}}"), 0);
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET PROBE "}}"), BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "/:services/web: client:alice has no right to \"svc\""));
+
+	allow_by("/:acl/a", "/:services/**", "\"svc\"");
+	allow_by("/:acl/b", "/:deployments/**", "\"svc\"");
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET PROBE "}}"), BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "/:secrets/app/db"), "%s", e.why);
+	cr_assert_eq(put(&alice, "/:deployments/app", APP_OF(WITH_SECRET PROBE "}}")), BLX_EPERM);
+	allow_by("/:acl/c", "/:secrets/app/**", "\"svc\"");
+	cr_assert_eq(put(&alice, "/:services/web", WITH_SECRET PROBE "}}"), 0, "%s", e.why);
+}
+
+#define HELD ",\"owner\":\"n1\",\"epoch\":1"
+
+Test(access, a_running_service_keeps_the_rights_of_its_secrets, .init = begin, .fini = end)
+{
+	cr_assert_eq(put(&system_, "/:config/version", "5"), 0);
+	allow("/:services/**", "\"read\",\"write\",\"svc\"");
+	cr_assert_eq(put(&system_, "/:services/web", WITH_SECRET HELD "}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:services/web", WEB HELD PROBE "}}"), BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "/:secrets/app/db"), "%s", e.why);
+	cr_assert_eq(put(&alice, "/:services/web", WEB HELD "}"), BLX_EPERM, "nor in two steps");
+
+	cr_assert_eq(put(&system_, "/:services/web", WITH_SECRET "}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:services/web", WEB PROBE "}}"), 0, "%s", e.why);
+}
+
+#define GUEST_WITH(fields) "{\"wanted\":\"Stopped\"" fields "}"
+
+Test(access, the_check_of_a_vm_runs_on_its_host_and_needs_svc, .init = begin, .fini = end)
+{
+	cr_assert_eq(put(&system_, "/:config/version", "4"), 0);
+	allow("/:vms/**", "\"read\",\"vm\"");
+	cr_assert_eq(put(&alice, "/:vms/old", GUEST_WITH(PROBE "}")), 0, "%s", e.why);
+
+	cr_assert_eq(put(&system_, "/:config/version", "5"), 0);
+	cr_assert_eq(
+		put(&alice, "/:vms/old", GUEST_WITH(PROBE "},\"priority\":1")), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:vms/web", GUEST_WITH(PROBE "}")), BLX_EPERM);
+	cr_assert_eq(put(&alice, "/:vms/web", GUEST_WITH("")), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:vms/web", GUEST_WITH(PROBE "}")), BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "/:services/web: client:alice has no right to \"svc\""));
+	allow_by("/:acl/a", "/:services/web", "\"svc\"");
+	cr_assert_eq(put(&alice, "/:vms/web", GUEST_WITH(PROBE "}")), 0, "%s", e.why);
+}
+
 Test(access, joining_a_colocation_needs_the_right_to_it, .init = begin, .fini = end)
 {
 	cr_assert_eq(put(&system_, "/:config/version", "4"), 0);
