@@ -55,7 +55,7 @@ modules = {
     'layers': [lib_placement], 'modules': ['core'], 'needs': ['jansson']},
   'systemd': {'about': 'Starts, stops and watches systemd units',
     'layers': [lib_units, lib_units_api], 'modules': ['core', 'os'],
-    'needs': ['libsystemd', 'libmnl', 'libuv']},
+    'needs': ['libsystemd', 'libmnl', 'libuv', 'jansson']},
   'store': {'about': 'A member of a cluster that replicates a store by Raft',
     'layers': [lib_rpc, lib_request, lib_machine, lib_watch, lib_plan, lib_client, lib_api, lib_kit,
       lib_wal, lib_snapshot, lib_sql, lib_raft, lib_net, lib_group, lib_serve, lib_shard,

@@ -8,11 +8,13 @@
 #include "ops/daemon/journal.h"
 #include "systemd/agentd/server.h"
 #include "systemd/units/drivers.h"
+#include "systemd/units/unit_list.h"
 
 #include <blixard/library.h>
 #include <blixard/node.h>
 #include <errno.h>
 #include <getopt.h>
+#include <limits.h>
 #include <pthread.h>
 #include <pwd.h>
 #include <signal.h>
@@ -29,6 +31,7 @@
 
 struct daemon {
 	struct blx__units_opts units;
+	char kept_file[PATH_MAX];
 	const char *socket;
 	const char *user;
 	struct blx__env *env;
@@ -239,10 +242,22 @@ static bool take_option(struct daemon *daemon, int option, int *ret_code)
 	}
 }
 
+/* The unit has a state directory. Without one, the copy does not outlast a reboot. */
+static void find_kept_file(struct daemon *daemon)
+{
+	const char *dir = getenv("STATE_DIRECTORY");
+
+	dir = dir != NULL && dir[0] == '/' ? dir : daemon->units.run_dir;
+	(void)snprintf(daemon->kept_file, sizeof daemon->kept_file, "%.*s/" BLX__KEPT_LIST_NAME,
+		(int)strcspn(dir, ":"), dir);
+	daemon->units.kept_file = daemon->kept_file;
+}
+
 int main(int argc, char **argv)
 {
 	struct daemon daemon = {.units = {.run_dir = RUN_DIR,
 					.allow_file = ALLOW_FILE,
+					.opens_without_list = true,
 					.guard_command = BLIXARD_COMMAND},
 		.socket = BLX_AGENTD_SOCKET,
 		.user = USER};
@@ -258,6 +273,7 @@ int main(int argc, char **argv)
 		(void)fprintf(stderr, "blixard-agentd: unexpected argument \"%s\"\n", argv[optind]);
 		return EXIT_USAGE;
 	}
+	find_kept_file(&daemon);
 	blx__journal_start(BLX_LOG_INFO);
 	return run(&daemon);
 }

@@ -72,7 +72,8 @@ static int add_unit(struct request *request, const char *dir, struct command *co
 		return rv;
 	}
 	(void)snprintf(list, sizeof list, "%s/blixard.units", dir);
-	rv = blx__unit_list_allows(list, manager, unit != NULL ? unit : "", &why);
+	rv = blx__unit_list_allows(list, strcmp(dir, "/etc") == 0 ? BLX__KEPT_LIST : NULL, manager,
+		unit != NULL ? unit : "", &why);
 	if (rv != 0) {
 		return request_fail(request, rv, "%s", why.message);
 	}

@@ -217,8 +217,9 @@ typedef struct blx_node_opts {
 	 * The host's list of allowed units and commands, in the format of
 	 * blx_units_opts.allow_file. The host touches no other unit and runs no other
 	 * command, whatever the cluster wants. The file and all directories above it must
-	 * belong to root or to this user, and must not be writable by others. NULL: allow
-	 * everything except the host's own units.
+	 * belong to root or to this user, and must not be writable by others. While the file
+	 * has a mistake, the last good list stays in force; data_dir has a copy of it. NULL:
+	 * allow everything except the host's own units.
 	 */
 	const char *allow_file;
 	const char *manager;     /* "system" or "user"; NULL: "system" */

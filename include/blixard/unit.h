@@ -32,8 +32,8 @@ typedef struct blx_units_opts {
 	const char *bus_address; /* "unix:path=..."; NULL: the default address */
 	/*
 	 * A file that lists the allowed units and commands. Its lines are "unit PATTERN"
-	 * (or PATTERN alone) and "command /PATTERN [user=NAME]", with patterns as for
-	 * fnmatch(); # begins a comment. With a file, blx_unit_run() runs only listed
+	 * (or PATTERN alone) and "command /PATTERN [user=NAME] [unit=PATTERN]", with patterns
+	 * as for fnmatch(); # begins a comment. With a file, blx_unit_run() runs only listed
 	 * programs, and the host's own units are refused with BLX_EINVAL. NULL: all units
 	 * except blixard-guard.service are allowed.
 	 */
@@ -201,6 +201,20 @@ BLX_API void blx_unit_files_init(blx_unit_files *files);
  * BLX_ECONNECT: the manager does not answer. BLX_ENOSYS: it is another user's. BLX_EINVAL. */
 BLX_API int blx_unit_files_get(
 	const blx_units_opts *opts, const char *unit, blx_unit_files *ret_files, blx_error *error);
+
+/*
+ * Checks a list of allowed units before it is installed. path "-" is standard input. services may
+ * be NULL, or a JSON object with the records of services by their names, as the store has them.
+ * Needs no service manager. Returns 0 also for a list that is not valid, and this JSON:
+ *
+ *   {"valid","problems":[{"severity","line","message"}],"forbidden":[{"service","line"}]}
+ *
+ * A problem is an "error" or a "warning"; line 0 is the whole file. "forbidden" has each line that
+ * one of the services needs, and that the list lacks; it is empty after an error in a line. Free
+ * *ret_json with blx_free(). BLX_ENOENT, BLX_EIO: the file cannot be read. BLX_EINVAL.
+ */
+BLX_API int blx_allow_list_check(
+	const char *path, const char *services, char **ret_json, blx_error *error);
 
 typedef struct blx_unit_watch blx_unit_watch;
 typedef void (*blx_unit_watch_cb)(const char *unit, const blx_unit_status *status, void *data);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # One program with all targets replays the committed inputs in every build. Another one adds
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
-fuzz_names = ['agentd', 'applyfile', 'calendar', 'template',
+fuzz_names = ['agentd', 'allow', 'applyfile', 'calendar', 'template',
   'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
   'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql',
   'text', 'token', 'txnfile', 'value', 'wal', 'wire']

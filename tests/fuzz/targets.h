@@ -6,6 +6,7 @@
 #include "fuzz.h"
 
 extern const struct fuzz_target fuzz_agentd;    /* messages of blixard-agentd */
+extern const struct fuzz_target fuzz_allow;     /* a host's list of allowed units */
 extern const struct fuzz_target fuzz_applyfile; /* files of "apply" */
 extern const struct fuzz_target fuzz_calendar;  /* of jobs, and the rules of time zones */
 extern const struct fuzz_target fuzz_clifile;   /* input of "kv import", "apply" and "shell" */

@@ -438,6 +438,9 @@ def of_files():
     json_run("cluster", "init", "--bundle", f"{DIR}/bundles", "n=127.0.0.1:1", "m=127.0.0.1:2")
     json_run("cluster", "init", "--from", f"{DIR}/bundles/m.bundle", "--data-dir", f"{DIR}/m")
     json_run("node", "key", "--data-dir", f"{DIR}/m")
+    with open(f"{DIR}/units", "w") as units:
+        units.write(f"unit web{ESC}\nunti web.service\n")
+    both("node", "check-list", f"{DIR}/units", code=1)
     json_run("cluster", "set-addresses", "--data-dir", f"{DIR}/m", "n=127.0.0.1:3", "m=127.0.0.1:4")
     both("node", "rebuild", "--force", "--data-dir", f"{DIR}/m", code=1, lines=0)
     text_run("node", "key", "--data-dir", f"{DIR}/key{ESC}")

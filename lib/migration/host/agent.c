@@ -25,6 +25,7 @@ void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops,
 	*agent = (struct blx__agent){.ops = ops, .data = data, .units = units};
 	(void)snprintf(agent->node, sizeof agent->node, "%s", node);
 	blx__list_init(&agent->entries);
+	blx__list_init(&agent->tidy.units);
 	blx__agent_index_init(&agent->index);
 	agent->begun_ns = ops->mono_ns(data);
 }
@@ -74,6 +75,7 @@ void blx__agent_finish(struct blx__agent *agent)
 		entry->watching = false; /* the table is closed and needs no unwatch */
 		entry_destroy(entry);
 	}
+	blx__agent_tidy_finish(agent);
 	blx__agent_index_finish(&agent->index);
 	blx__mark_finish(&agent->mark);
 	blx__free(agent->answers);
@@ -453,6 +455,9 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 	PRE(!agent->holding);
 
 	blx__agent_foreach_awake (entry, agent) {
+		if (blx__agent_wish_is_to_run(&entry->wish) || entry->wish.receiving) {
+			blx__agent_tidy_note(agent, entry->manager, entry->unit);
+		}
 		entry->driver->resume(entry);
 		blx__agent_step(entry, tree);
 		if (entry->driver->report != NULL) {
@@ -461,6 +466,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 	}
 	blx__agent_migrate(agent, tree);
 	blx__agent_report_units(agent, tree);
+	blx__agent_tidy(agent);
 }
 
 /* Acts at once, while the guard and the gate still have the current wishes. After another look the

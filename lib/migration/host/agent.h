@@ -48,6 +48,14 @@ struct blx__agent_report {
 	uint64_t number;                 /* of the write in flight; 0: none */
 };
 
+/* The units whose leftovers are still to be removed: agent_tidy.c. */
+struct blx__agent_tidy {
+	struct blx__list units; /* owned */
+	struct blx__table by_unit;
+	uint64_t scan_ns; /* earliest time of the next scan */
+	unsigned calls;   /* in flight */
+};
+
 /* Zeroed: services have not been sharded in this run. */
 struct blx__agent_shards {
 	bool is_sharded;  /* the image changes without its revision */
@@ -137,6 +145,7 @@ struct blx__agent {
 	uint64_t conflicts;      /* of its last writes, in a row */
 	uint64_t answering;      /* number of the write to a migration or VM in flight; 0: none */
 	struct blx__agent_report report;
+	struct blx__agent_tidy tidy;
 	struct blx__agent_measures {
 		uint64_t started;
 		uint64_t migrated; /* of these, for a migration */

@@ -55,6 +55,9 @@ struct blx__agent_check {
 	struct blx__reach reach;
 	int64_t narrowings; /* passes in a row that have reached less than that */
 	int64_t failures;   /* in the record, when the run was last alive */
+	/* A probe by these rules has passed in this run, or did before this member started. */
+	bool has_passed;
+	bool is_forbidden; /* by the host's list, since the last probe */
 	/* At most one is in flight. */
 	struct blx__probe *probe; /* owned */
 	struct command *command;
@@ -70,7 +73,25 @@ static void check_note(struct blx__agent *agent, struct blx__agent_check *check,
 {
 	agent->measures.probes[outcome] += check->digest != 0;
 	check->has_result = true;
+	check->has_passed = check->has_passed || outcome == BLX__PROBE_PASSED;
+	check->is_forbidden = check->is_forbidden && outcome == BLX__PROBE_LOST;
 	blx__readiness_note(&check->run, &check->rules, outcome, text, now_ns(agent));
+}
+
+/* A line that the host's list has lost says nothing about the service, so a ready one stays in
+ * use. The host reports that. */
+static void check_note_forbidden(
+	struct blx__agent *agent, struct blx__agent_check *check, const char *text)
+{
+	bool keeps = check->has_passed && check->run.state == BLX_READINESS_READY;
+
+	check_note(agent, check, keeps ? BLX__PROBE_LOST : BLX__PROBE_IMPOSSIBLE, text);
+	check->is_forbidden = keeps;
+}
+
+bool blx__agent_is_unchecked(const struct blx__agent_entry *entry)
+{
+	return entry->check != NULL && entry->check->has_run && entry->check->is_forbidden;
 }
 
 static void check_drop_probe(struct blx__agent_check *check)
@@ -119,8 +140,12 @@ static void on_command_done(struct blx__unit_call *call, const blx_error *error)
 			"%.120s has %s; see journalctl -t " BLX__CHECK_TAG, command->argv[0],
 			is_late ? "not succeeded in time" : "failed");
 		command->check->command = NULL;
-		check_note(agent, command->check, outcome_of(error->code),
-			error->code == BLX_EFAILED ? text : error->message);
+		if (error->code == BLX_EPERM) {
+			check_note_forbidden(agent, command->check, error->message);
+		} else {
+			check_note(agent, command->check, outcome_of(error->code),
+				error->code == BLX_EFAILED ? text : error->message);
+		}
 	}
 	blx__free(command);
 }
@@ -257,6 +282,9 @@ static void check_probe(struct blx__agent_entry *entry, const struct blx__tree *
 		check->probe != NULL ? blx__probe_result(check->probe) : NULL;
 	struct blx__agent *agent = entry->agent;
 	bool is_command = check->rules.command_count > 0;
+	/* A unit that the list has dropped since it became ready is still probed. */
+	bool is_refused = entry->refused.code != 0 &&
+			  !(entry->refused.code == BLX_EPERM && check->has_passed);
 
 	if (result != NULL) {
 		check_take_result(agent, check, result);
@@ -266,7 +294,7 @@ static void check_probe(struct blx__agent_entry *entry, const struct blx__tree *
 		!blx__readiness_ask(&check->run, &check->rules, now_ns(agent))) {
 		return;
 	}
-	if (check->digest != 0 && (check->fault != NULL || entry->refused.code != 0)) {
+	if (check->digest != 0 && (check->fault != NULL || is_refused)) {
 		check_note(agent, check, BLX__PROBE_IMPOSSIBLE,
 			check->fault != NULL ? check->fault : entry->refused.message);
 	} else if (!is_command && agent->own_address == NULL) {
@@ -329,6 +357,10 @@ static bool check_configure(struct blx__agent_entry *entry, const struct blx__tr
 		check->ports_digest = entry->wish.ports_digest;
 		check_take_rules(check, service);
 		check->run.state = state_to_keep(entry, service);
+		check->has_passed =
+			entry->check != NULL
+				? entry->check->has_passed && entry->check->digest == check->digest
+				: check->run.state == BLX_READINESS_READY;
 		if (service->seen == BLX_SERVICE_RUNNING && check->rules.command_count == 0) {
 			check->reach = entry->wish.reach;
 		}
@@ -357,6 +389,8 @@ static void check_follow_run(const struct blx__agent_entry *entry, struct blx__a
 						 status->restarts != check->restarts))) {
 		check_drop_probe(check);
 		check->has_run = false;
+		check->has_passed = false;
+		check->is_forbidden = false;
 		check->run.state = BLX_READINESS_UNKNOWN;
 		check->reach = (struct blx__reach){.loopback_only = false};
 	}
@@ -398,7 +432,8 @@ static void observe_check(
 	if (check->has_run) {
 		check->failures = check_is_dead(entry) ? check->failures : entry->wish.failures;
 		check_probe(entry, tree);
-		view->is_dead = check_is_dead(entry);
+		/* The host could not restart a unit that its list forbids. */
+		view->is_dead = check_is_dead(entry) && entry->refused.code == 0;
 		view->is_death_reported = check->failures != entry->wish.failures;
 		view->unready = check->run.cause;
 	}

@@ -269,6 +269,25 @@ bool blx__agent_inputs_are_unreported(
 void blx__agent_inputs_report(const struct blx__agent_entry *entry, const struct blx__tree *tree,
 	struct blx__service *service);
 
+/* ---- agent_list.c ---- */
+
+struct blx__unit_report;
+
+/* Fills the fields of a report that are about the host's list. */
+void blx__agent_list_report(
+	struct blx__agent *agent, const struct blx__tree *tree, struct blx__unit_report *report);
+/* Returns whether the stored report has the same. */
+bool blx__agent_list_is_stored(
+	const struct blx__agent *agent, const struct blx__unit_report *report);
+
+/* ---- agent_tidy.c ---- */
+
+/* Notes a unit that this host may start, or has started. */
+void blx__agent_tidy_note(struct blx__agent *agent, const char *manager, const char *unit);
+/* Has the leftovers removed of those that no service needs here. Call after a hold. */
+void blx__agent_tidy(struct blx__agent *agent);
+void blx__agent_tidy_finish(struct blx__agent *agent);
+
 /* ---- agent_room.c: more services than entries ---- */
 
 /* Returns whether the record names this host. */
@@ -362,6 +381,9 @@ void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *t
 /* Runs the probes that are due, and adds their verdict and the driver's to the view. */
 void blx__agent_check_observe(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_view *view);
+
+/* Returns whether the service counts as ready only because the list forbids its check. */
+bool blx__agent_is_unchecked(const struct blx__agent_entry *entry);
 
 void blx__agent_check_end(struct blx__agent_entry *entry);
 /* Ends all checks, and their thread. */

@@ -273,7 +273,8 @@ void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *t
 		return;
 	}
 	report_fill(agent, report);
-	if (!is_stored(agent, report)) {
+	blx__agent_list_report(agent, tree, report);
+	if (!is_stored(agent, report) || !blx__agent_list_is_stored(agent, report)) {
 		report_write(agent, report, &key);
 	}
 }

@@ -83,8 +83,11 @@ static void on_found(void *data, const char *manager, const char *unit)
 	uint8_t key[] = {BLX__KEY_SEPARATOR, 0, 0, 0};
 	struct blx__agent_entry *entry;
 
-	if (strlen(unit) >= sizeof entry->unit || strlen(manager) >= sizeof entry->manager ||
-		has_entry(agent, manager, unit) ||
+	if (strlen(unit) >= sizeof entry->unit || strlen(manager) >= sizeof entry->manager) {
+		return;
+	}
+	blx__agent_tidy_note(agent, manager, unit);
+	if (has_entry(agent, manager, unit) ||
 		leave_to_holder(agent, find->tree, manager, unit) != BLX_ENOENT) {
 		return;
 	}

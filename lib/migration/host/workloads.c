@@ -592,6 +592,20 @@ static int op_found(struct blx__units *units, blx__units_found cb, void *data)
 	return host != NULL ? host->ops->found(host, cb, data) : 0;
 }
 
+static bool op_tidy(struct blx__units *units, struct blx__unit_call *call)
+{
+	struct blx__units *host = host_units_for(units, call->manager);
+
+	return host != NULL && host->ops->tidy != NULL && host->ops->tidy(host, call);
+}
+
+static const char *op_list_fault(struct blx__units *units)
+{
+	struct blx__units *host = table_of(units)->host_units;
+
+	return host != NULL && host->ops->list_fault != NULL ? host->ops->list_fault(host) : "";
+}
+
 static void op_close(struct blx__units *units, void (*cb)(void *data), void *data)
 {
 	struct blx__workloads *table = table_of(units);
@@ -610,6 +624,8 @@ void blx__workloads_init(
 		.unwatch = op_unwatch,
 		.hold = op_hold,
 		.found = op_found,
+		.tidy = op_tidy,
+		.list_fault = op_list_fault,
 		.close = op_close};
 
 	*table = (struct blx__workloads){.units.ops = &ops,

@@ -160,6 +160,12 @@ static const struct {
 		"of the member writes that file again, if /etc/blixard.units allows the unit."},
 	[FORBIDDEN] = {"drop-in",
 		"Add the unit to /etc/blixard.units on that node, or remove the unit there."},
+	[LIST_BROKEN] = {"allow-list",
+		"Correct that file on that host; \"blixard node check-list\" there shows all its "
+		"mistakes. No change of the file takes effect until then."},
+	[LIST_FORBIDS] = {"allow-list",
+		"Run \"blixard node check-list\" on that host, and add the lines that it names. If "
+		"they were removed on purpose, stop the unit there by hand, or change the check."},
 	[UNIT_FILES] = {"unit-files",
 		"Compare \"systemctl cat UNIT\" on the nodes. Install the same files on all of "
 		"them, and run \"systemctl daemon-reload\"."},

@@ -8,6 +8,7 @@
 #include "ops/doctor/findings_dns.h"
 #include "ops/doctor/findings_host.h"
 #include "ops/doctor/findings_job.h"
+#include "ops/doctor/findings_list.h"
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
@@ -641,6 +642,7 @@ json_t *blx__findings_of(const json_t *survey)
 		check_cluster(&exam);
 		check_each(&exam, "metrics", check_member);
 		blx__findings_check_hosts(&exam);
+		blx__findings_check_lists(&exam);
 		check_each(&exam, "nodes", check_node);
 		check_services(&exam);
 	}

@@ -220,7 +220,7 @@ static void add_units(blx_client *client, const char *name, json_t *survey)
 	blx_free(text);
 }
 
-/* The reports only explain other findings, so it is no finding if they cannot be read. */
+/* A client with the right to the services need not have that to the reports. */
 static void add_reports(blx_client *client, json_t *survey)
 {
 	blx_list_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
@@ -251,7 +251,6 @@ void blx__survey_add_units(blx_client *client, json_t *survey)
 	if (json_object_size(json_object_get(survey, "services")) == 0) {
 		return;
 	}
-	add_reports(client, survey);
 	(void)json_object_set_new(survey, "units", json_object());
 	for (at = json_object_iter(answered); at != NULL;
 		at = json_object_iter_next(answered, at)) {
@@ -338,6 +337,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, enum summary_use u
 	blx__survey_mark_unmet(client, &opts, survey);
 	blx__survey_mark_sources(client, &opts, survey);
 	blx__survey_add_served(survey);
+	add_reports(client, survey);
 	add_migrated(client, survey);
 	add_deployments(client, &opts, survey);
 	add_jobs(client, &opts, survey);

@@ -5,7 +5,10 @@
 #include "service/member/module.h"
 #include "systemd/agentd/units.h"
 #include "systemd/units/drivers.h"
+#include "systemd/units/unit_list.h"
 
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -42,11 +45,13 @@ static int find_agentd(const blx_node_opts *opts, const char **ret_socket, blx_e
 static int create_units(
 	const blx_node_opts *opts, blx_node *node, struct blx__units **ret_units, blx_error *error)
 {
+	char kept_file[PATH_MAX];
 	struct blx__units_opts inner = {.address = opts->bus_address,
 		.manager = opts->manager,
 		.run_dir = opts->run_dir,
 		.unit_dir = opts->unit_dir,
 		.allow_file = opts->allow_file,
+		.kept_file = kept_file,
 		.guard_command = opts->guard_command};
 	const char *socket = NULL;
 	int rv = find_agentd(opts, &socket, error);
@@ -54,6 +59,7 @@ static int create_units(
 	if (rv != 0) {
 		return rv;
 	}
+	(void)snprintf(kept_file, sizeof kept_file, "%s/" BLX__KEPT_LIST_NAME, opts->data_dir);
 	return socket != NULL ? blx__agentd_units_create(node->env, socket, ret_units, error)
 			      : blx__units_create(node->env, &inner, ret_units, error);
 }

@@ -15,7 +15,7 @@
 #define HARMLESS_OF_CHECK                                                                          \
 	"check.tcp", "check.http", "check.https", "check.port", "check.watchdog", "check.every",   \
 		"check.timeout", "check.rise", "check.fall", "check.grace", "check.restart_after", \
-		"check.ready_only"
+		"check.ready_only", "check.loopback"
 
 static const char *const of_service[] = {
 	/* Whether, where and with which limits it runs. */
@@ -26,8 +26,9 @@ static const char *const of_service[] = {
 	"epoch", "inputs_digest", "inputs_changed", "owner", "migration", "stop_agreed",
 	"lease_epoch", "gate_digest", "waiver", "node_maintenance", "moved_from", "left", "vm",
 	"guest_address", "receiver", "receiver_epoch", "copy_of", "copy_digest", "withdrawn",
-	"job_state", "job_exit", "seen_node", "seen", "seen_at", "readiness", "restarted",
-	"started_with", "failures", "failed_at", "failures_before", "reason", "detail", NULL};
+	"job_state", "job_exit", "seen_node", "seen", "seen_at", "readiness", "loopback_only",
+	"unreachable_ports", "restarted", "started_with", "failures", "failed_at",
+	"failures_before", "reason", "detail", NULL};
 
 /* What runs inside of the guest takes the right "vm", as each field does. */
 static const char *const of_vm[] = {"state", "host_node", "config_hash", "cpu", "memory",

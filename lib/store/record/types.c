@@ -360,6 +360,15 @@ static const struct blx__record unit_row_record = {.what = "a unit",
 static const struct blx__field unit_report_fields[] = {
 	BOOL(struct blx__unit_report, full),
 	OBJECTS(struct blx__unit_report, units, &unit_row_record),
+	ADDED(struct blx__unit_report, list_fault, BLX__FIELD_TEXT, 0, BLX__FORMAT_FITNESS),
+	{.name = "unchecked",
+		.type = BLX__FIELD_TEXTS,
+		.at = offsetof(struct blx__unit_report, unchecked),
+		.size = BLX_NAME_SIZE,
+		.count_at = offsetof(struct blx__unit_report, unchecked_count),
+		.max = BLX__UNCHECKED_MAX,
+		.is_added = true,
+		.since = BLX__FORMAT_FITNESS},
 };
 
 const struct blx__record blx__unit_report_record =

@@ -23,6 +23,8 @@
 
 #define BLX__UNIT_REPORT_ROWS_MAX 512
 
+#define BLX__UNCHECKED_MAX        8
+
 #define BLX__GATE_DIGEST_STALE    1
 
 /* Why a host cannot run a unit. */
@@ -50,6 +52,11 @@ struct blx__unit_report {
 	int full; /* 1: the host has too many units to gate those of other hosts */
 	size_t units_count;
 	struct blx__unit_row units[BLX__UNIT_REPORT_ROWS_MAX];
+	/* From BLX__FORMAT_FITNESS on: what is wrong with the host's list of allowed units, and the
+	 * first of the services that count as ready because that list forbids their check. */
+	char list_fault[BLX__DETAIL_MAX];
+	size_t unchecked_count;
+	char unchecked[BLX__UNCHECKED_MAX][BLX_NAME_SIZE];
 	char *extra;
 };
 

@@ -18,6 +18,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	(void)conn;
 	dial->has_gates = (peer->features & BLX__AGENTD_GATES) != 0;
 	dial->has_inputs = (peer->features & BLX__AGENTD_INPUTS) != 0;
+	dial->has_lists = (peer->features & BLX__AGENTD_LISTS) != 0;
 	if (!dial->has_gates) {
 		blx__log(BLX__LOG_WARN, "agentd",
 			"blixard-agentd is older than the member and cannot confirm gates, so "
@@ -76,7 +77,7 @@ static void on_retry(struct blx__timer *timer)
 		.minor = BLX__HELLO_MINOR,
 		.role = BLX__ROLE_HOST,
 		.format = BLX__AGENTD_VERSION,
-		.features = BLX__AGENTD_GATES,
+		.features = BLX__AGENTD_GATES | BLX__AGENTD_LISTS,
 		.name = "member"};
 	struct blx__agentd_dial *dial = timer->data;
 	struct blx__dial to = {.address = dial->address, .hello = &hello};

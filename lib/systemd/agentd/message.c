@@ -230,6 +230,7 @@ static bool is_verb_valid(const struct blx__agentd_call *call, uint8_t flags)
 {
 	switch (call->unit.verb) {
 	case BLX__UNIT_RELEASE:
+	case BLX__UNIT_TIDY:
 		return flags == 0;
 	case BLX__UNIT_CHECK: /* without a limit, its program could run for ever */
 		return flags == CALL_SETUP && call->setup.argv != NULL &&

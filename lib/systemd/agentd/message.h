@@ -27,6 +27,9 @@
  * follow its status. */
 #define BLX__AGENTD_GATES (UINT64_C(1) << 32)
 
+/* A bit of both hellos. The sender knows BLX__UNIT_TIDY and BLX__AGENTD_LIST_FAULT. */
+#define BLX__AGENTD_LISTS (UINT64_C(1) << 44)
+
 /* A bit of the hello of blixard-agentd: it knows the inputs of a start. */
 #define BLX__AGENTD_INPUTS (UINT64_C(1) << 40)
 
@@ -39,11 +42,12 @@ enum blx__agentd_kind {
 	BLX__AGENTD_CALL = 18,
 	BLX__AGENTD_HOLD = 19,
 	/* of blixard-agentd */
-	BLX__AGENTD_FOUND = 32,   /* the units that were held here; the first message */
-	BLX__AGENTD_STATUS = 33,  /* of a watched unit */
-	BLX__AGENTD_REFUSED = 34, /* an error: this host does not allow the watched unit */
-	BLX__AGENTD_DONE = 35,    /* an error, or none: the call has ended */
-	BLX__AGENTD_HELD = 36     /* an error, or none: the hold has taken effect */
+	BLX__AGENTD_FOUND = 32,      /* the units that were held here; the first message */
+	BLX__AGENTD_STATUS = 33,     /* of a watched unit */
+	BLX__AGENTD_REFUSED = 34,    /* an error: this host does not allow the watched unit */
+	BLX__AGENTD_LIST_FAULT = 44, /* an error, or none: what is wrong with the host's list */
+	BLX__AGENTD_DONE = 35,       /* an error, or none: the call has ended */
+	BLX__AGENTD_HELD = 36        /* an error, or none: the hold has taken effect */
 };
 
 void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *watch);

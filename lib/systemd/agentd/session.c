@@ -10,6 +10,7 @@
 #include "store/record/settings.h"
 #include "systemd/agentd/message.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* A watch or a call of the member. */
@@ -29,6 +30,8 @@ struct blx__agentd_session {
 	struct blx__conn *conn; /* borrowed; NULL: gone */
 	bool has_gates;         /* the member has BLX__AGENTD_GATES */
 	struct blx__units *units;
+	bool has_lists;                          /* the member has BLX__AGENTD_LISTS */
+	char list_fault[BLX_ERROR_MESSAGE_SIZE]; /* as last sent */
 	struct blx__table items;
 	struct blx__table by_unit;
 	struct blx__buf out;
@@ -310,10 +313,32 @@ static void send_found(struct blx__agentd_session *session)
 	answer(session, BLX__AGENTD_FOUND, 0);
 }
 
+/* ---- the host's list ------------------------------------------------------------- */
+
+/* Follows each frame of the member, which renews its hold four times in a lease. */
+static void send_list_fault(struct blx__agentd_session *session, bool is_first)
+{
+	struct blx__units *units = session->units;
+	const char *fault = session->has_lists && units->ops->list_fault != NULL
+				    ? units->ops->list_fault(units)
+				    : NULL;
+	blx_error error = BLX_ERROR_INIT;
+
+	if (fault == NULL || (!is_first && strcmp(fault, session->list_fault) == 0)) {
+		return;
+	}
+	if (fault[0] != '\0') {
+		(void)blx__error_set(&error, BLX_EPERM, "%s", fault);
+	}
+	(void)snprintf(session->list_fault, sizeof session->list_fault, "%s", fault);
+	answer_error(session, BLX__AGENTD_LIST_FAULT, 0, &error);
+}
+
 /* ---- the session ---------------------------------------------------------------- */
 
 int blx__agentd_session_take(struct blx__agentd_session *session, const struct blx__frame *frame)
 {
+	send_list_fault(session, false);
 	switch (frame->kind) {
 	case BLX__AGENTD_WATCH:
 		return take_watch(session, frame);
@@ -390,7 +415,9 @@ void blx__agentd_session_begin(
 
 	session->conn = conn;
 	session->has_gates = (features & BLX__AGENTD_GATES) != 0;
+	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
 	send_found(session);
+	send_list_fault(session, true);
 }
 
 void blx__agentd_session_end(

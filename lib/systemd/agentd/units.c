@@ -33,6 +33,8 @@ struct far_units {
 	struct blx__post post;  /* reports what could not be reported at once */
 	struct blx__buf out;    /* the payload being written */
 	struct blx__buf found;  /* payload of BLX__AGENTD_FOUND; empty: it has not come */
+	blx_error list_fault;   /* of BLX__AGENTD_LIST_FAULT */
+	bool knows_list;        /* that has come on this connection */
 	uint64_t holding;       /* id of the hold under way; 0: none */
 	void (*held_cb)(void *data, const blx_error *error);
 	void *held_data;
@@ -270,6 +272,9 @@ static int on_frame(const struct blx__frame *frame, void *data)
 		return item != NULL && !is_watch ? on_done(far, item, frame) : BLX_EPROTO;
 	case BLX__AGENTD_HELD:
 		return on_held(far, frame);
+	case BLX__AGENTD_LIST_FAULT:
+		far->knows_list = true;
+		return blx__agentd_get_error(frame->payload, frame->len, &far->list_fault);
 	case BLX__AGENTD_FOUND:
 		return on_found(far, frame);
 	default:
@@ -287,6 +292,8 @@ static void on_open(void *data)
 	PRE(blx__list_empty(&far->calls)); /* they ended with the last connection */
 
 	blx__buf_reset(&far->found);
+	far->knows_list = !far->dial.has_lists;
+	far->list_fault = (blx_error)BLX_ERROR_INIT;
 	blx__list_splice(&far->watches, &far->untold);
 	blx__list_foreach (at, &far->watches) {
 		say_watch(far, item_of(at));
@@ -389,6 +396,24 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		put_call(far, call);
 		say(far, BLX__AGENTD_CALL, item->by_id.hash);
 	}
+}
+
+static bool op_tidy(struct blx__units *units, struct blx__unit_call *call)
+{
+	const struct far_units *far = far_of(units);
+
+	if (far->dial.is_open && !far->dial.has_lists) {
+		return false;
+	}
+	op_call(units, call);
+	return true;
+}
+
+static const char *op_list_fault(struct blx__units *units)
+{
+	const struct far_units *far = far_of(units);
+
+	return far->dial.is_open && far->knows_list ? far->list_fault.message : NULL;
 }
 
 static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error)
@@ -520,6 +545,8 @@ static const struct blx__units_ops ops = {.call = op_call,
 	.unwatch = op_unwatch,
 	.hold = op_hold,
 	.found = op_found,
+	.tidy = op_tidy,
+	.list_fault = op_list_fault,
 	.close = op_close,
 	.destroy = op_destroy};
 

@@ -17,6 +17,7 @@
 #include "store/record/names.h"
 #include "systemd/api/unit.h"
 #include "systemd/units/address/keeper.h"
+#include "systemd/units/allow_check.h"
 #include "systemd/units/drivers.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_files.h"
@@ -481,6 +482,16 @@ int blx_unit_files_get(const blx_units_opts *user_opts, const char *unit, blx_un
 		BLX__OUT(ret_files, &files);
 	}
 	return rv;
+}
+
+int blx_allow_list_check(const char *path, const char *services, char **ret_json, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return path != NULL && ret_json != NULL
+		       ? blx__allow_check(path, services, ret_json, error)
+		       : blx__error_set(error, BLX_EINVAL,
+				 "check a list of allowed units: path and ret_json are required");
 }
 
 /* ---- the guard and the gate ----------------------------------------------------- */

@@ -16,6 +16,10 @@ struct blx__units_opts {
 	const char *run_dir;    /* NULL: BLX_RUN_DIR */
 	const char *unit_dir;   /* for drop-ins of the default manager; NULL: the manager's own */
 	const char *allow_file; /* NULL: allows all units except this host's own */
+	/* Where the last good list is kept: an absolute path in a directory that exists. NULL: a
+	 * mistake in the list allows nothing. */
+	const char *kept_file;
+	bool opens_without_list; /* a list that cannot be used is reported, and is no error */
 	/* Path of the command that is both guard and gate. NULL: there is none, and
 	 * exclusive units do not run here. */
 	const char *guard_command;

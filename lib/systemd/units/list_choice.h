@@ -19,7 +19,7 @@ enum blx__list_choice {
 	BLX__LIST_NONE, /* nothing is allowed */
 	BLX__LIST_FILE, /* and the host keeps it from now on */
 	BLX__LIST_KEPT,
-	BLX__LIST_BOTH /* what either allows; the kept list is asked first */
+	BLX__LIST_BOTH /* what either allows; the file is asked first */
 };
 
 /* has_kept: the host has a last good list. */

@@ -130,13 +130,34 @@ static void on_post(struct blx__post *post)
 	}
 }
 
-/* The unit must always be allowed. Its program is checked only if it comes with the call. */
+/* The unit must always be allowed. Its program and its service are checked only if they come with
+ * the call. */
 static int allowed(struct blx__unit_bus *bus, struct blx__unit_call *call, blx_error *error)
 {
-	return call->setup != NULL && call->setup->argv != NULL
-		       ? blx__unit_command_allowed(bus, call->manager, call->unit,
-				 call->setup->argv[0], blx__unit_call_user(call), error)
-		       : blx__unit_allowed(bus, call->manager, call->unit, error);
+	const struct blx__unit_setup *setup = call->setup;
+	int rv = setup != NULL && setup->argv != NULL
+			 ? blx__unit_command_allowed(bus, call->manager, call->unit, setup->argv[0],
+				   blx__unit_call_user(call), error)
+			 : blx__unit_allowed(bus, call->manager, call->unit, error);
+
+	/* A revoked unit must not keep its secrets. */
+	if (rv == BLX_EPERM && call->verb == BLX__UNIT_TIDY &&
+		blx__unit_is_found(bus, blx__unit_manager_name(bus, call->manager), call->unit)) {
+		*error = (blx_error)BLX_ERROR_INIT;
+		return 0;
+	}
+	return rv != 0 || setup == NULL || setup->node == NULL
+		       ? rv
+		       : blx__unit_service_allowed(bus, call->unit, setup->service, error);
+}
+
+/* Returns whether a call that the list forbids has nothing to do anyway. */
+static bool is_needless(struct blx__unit_bus *bus, const struct blx__unit_call *call)
+{
+	return call->verb == BLX__UNIT_TIDY ||
+	       (call->verb == BLX__UNIT_RELEASE &&
+		       !blx__unit_gate_exists(
+			       bus, blx__unit_manager_name(bus, call->manager), call->unit));
 }
 
 static void op_call(struct blx__units *units, struct blx__unit_call *call)
@@ -158,15 +179,28 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 	}
 	if (bus->ending) {
 		blx__unit_call_refuse(bus, doing, BLX_ECANCELED, "the handle is closed");
-	} else if (call->verb == BLX__UNIT_RELEASE && error.code == BLX_EPERM &&
-		   !blx__unit_gate_exists(
-			   bus, blx__unit_manager_name(bus, call->manager), call->unit)) {
+	} else if (error.code == BLX_EPERM && is_needless(bus, call)) {
 		blx__unit_call_refuse(bus, doing, 0, NULL);
 	} else if (manager == NULL) {
 		blx__unit_call_refuse(bus, doing, error.code, error.message);
 	} else {
 		blx__unit_call_begin(manager, call);
 	}
+}
+
+static bool op_tidy(struct blx__units *units, struct blx__unit_call *call)
+{
+	PRE(call->verb == BLX__UNIT_TIDY);
+
+	op_call(units, call);
+	return true;
+}
+
+static const char *op_list_fault(struct blx__units *units)
+{
+	const struct blx__unit_notice *notice = bus_of(units)->notice;
+
+	return notice != NULL ? blx__unit_notice_list_fault(notice) : NULL;
 }
 
 static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error)
@@ -218,6 +252,7 @@ static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 	if (named == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "hold: out of memory");
 	}
+	blx__unit_allow_save(bus);
 	rv = hold_named(bus, hold, named, error);
 	if (rv == 0 && manager != NULL && hold->count == 0 &&
 		hold->until_ns > blx__mono_ns(bus->env)) {
@@ -310,14 +345,15 @@ static void op_destroy(struct blx__units *units)
 	blx__free(bus->manager);
 	blx__free(bus->run_dir);
 	blx__free(bus->unit_dir);
-	blx__free(bus->allow_file);
 	blx__free(bus->guard_command);
-	blx__free(bus->allow);
+	blx__allow_list_destroy(bus->allow);
 	blx__free(bus);
 }
 
 static const struct blx__units_ops ops = {.call = op_call,
 	.found = op_found,
+	.tidy = op_tidy,
+	.list_fault = op_list_fault,
 	.watch = op_watch,
 	.unwatch = op_unwatch,
 	.hold = op_hold,
@@ -346,7 +382,7 @@ static int make_dirs(struct blx__unit_bus *bus, blx_error *error)
 	if (rv == 0) {
 		rv = blx__hold_prepare(bus->run_dir, error);
 	}
-	return rv != 0 ? rv : blx__unit_allow_read(bus, error);
+	return rv;
 }
 
 int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opts,
@@ -372,11 +408,15 @@ int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opt
 	if (!copy(&bus->address, opts->address) || !copy(&bus->manager, opts->manager) ||
 		!copy(&bus->run_dir, opts->run_dir != NULL ? opts->run_dir : BLX_RUN_DIR) ||
 		!copy(&bus->unit_dir, opts->unit_dir) ||
-		!copy(&bus->allow_file, opts->allow_file) ||
+		(opts->allow_file != NULL && (bus->allow = blx__allow_list_create(opts->allow_file,
+						      opts->kept_file)) == NULL) ||
 		!copy(&bus->guard_command, opts->guard_command)) {
 		rv = blx__error_set(error, BLX_ENOMEM, "units: out of memory");
 	} else {
-		rv = opts->holds_nothing ? blx__unit_allow_read(bus, error) : make_dirs(bus, error);
+		rv = opts->holds_nothing ? 0 : make_dirs(bus, error);
+	}
+	if (rv == 0 && !opts->opens_without_list) {
+		rv = blx__unit_allow_read(bus, error);
 	}
 	if (rv == 0 && blx__unit_manager_of(bus, "", error) == NULL) {
 		rv = error != NULL && error->code != 0 ? error->code : BLX_EINVAL;
@@ -388,6 +428,7 @@ int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opt
 	if (!opts->holds_nothing && (bus->notice = blx__unit_notice_open(bus)) == NULL) {
 		blx__log(BLX__LOG_WARN, "unit", "follow changes of unit files: out of memory");
 	}
+	blx__unit_allow_save(bus);
 	*ret_units = &bus->units;
 	return 0;
 }

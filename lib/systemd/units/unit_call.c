@@ -15,6 +15,7 @@ static const char *verb_text(int verb)
 
 	return verb == BLX__UNIT_RELEASE ? "release"
 	       : verb == BLX__UNIT_CHECK ? "check"
+	       : verb == BLX__UNIT_TIDY  ? "clean up"
 					 : texts[verb];
 }
 
@@ -175,8 +176,8 @@ static bool acts_on(const struct blx__unit_call *call, const char *unit)
 	return call->verb != BLX__UNIT_CHECK && strcmp(call->unit, unit) == 0;
 }
 
-/* Makes room for the call. A stop cancels a start. In all other cases a unit has one
- * operation at a time. */
+/* Makes room for the call. A stop cancels a start, and any call cancels a cleanup. In all other
+ * cases a unit has one operation at a time. */
 static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit_call *call)
 {
 	bool stops = call->verb == BLX_UNIT_STOP || call->verb == BLX_UNIT_KILL;
@@ -189,6 +190,10 @@ static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit
 			      doing->call->verb == BLX_UNIT_RESTART;
 
 		if (doing->call == call || !acts_on(doing->call, call->unit)) {
+			continue;
+		}
+		if (doing->call->verb == BLX__UNIT_TIDY) {
+			blx__doing_fail(doing, BLX_ECANCELED, "canceled by another operation");
 			continue;
 		}
 		if (!stops || !starts) {
@@ -205,7 +210,10 @@ bool blx__unit_has_call(const struct blx__unit_manager *manager, const char *uni
 	struct blx__list *at;
 
 	blx__list_foreach (at, &manager->calls) {
-		if (acts_on(blx__container_of(at, struct blx__doing, link)->call, unit)) {
+		const struct blx__unit_call *call =
+			blx__container_of(at, struct blx__doing, link)->call;
+
+		if (call->verb != BLX__UNIT_TIDY && acts_on(call, unit)) {
 			return true;
 		}
 	}
@@ -239,7 +247,7 @@ struct blx__doing *blx__unit_call_make(struct blx__unit_call *call)
 
 	PRE(call->verb >= BLX_UNIT_START);
 	PRE(call->verb <= BLX_UNIT_KILL || call->verb == BLX__UNIT_RELEASE ||
-		call->verb == BLX__UNIT_CHECK);
+		call->verb == BLX__UNIT_CHECK || call->verb == BLX__UNIT_TIDY);
 	PRE(call->done != NULL); /* it is called much later */
 
 	doing = blx__calloc(1, sizeof *doing);

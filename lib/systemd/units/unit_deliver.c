@@ -55,7 +55,7 @@ static int check_delivery(const struct blx__doing *doing, blx_error *error)
 			"another user's manager takes env and enforce only for a command, and no "
 			"secrets or files");
 	}
-	return blx__unit_inputs_allowed(manager->owner, &doing->delivery, error);
+	return blx__unit_inputs_allowed(manager->owner, doing->call->unit, &doing->delivery, error);
 }
 
 /* A start without inputs removes those of an earlier start. */

@@ -112,6 +112,11 @@ void blx__doing_release(struct blx__doing *doing);
 /* Takes the next step after a reload. */
 void blx__doing_reload(struct blx__doing *doing);
 
+/* ---- unit_tidy.c ---- */
+
+/* The only step of BLX__UNIT_TIDY. */
+void blx__doing_tidy(struct blx__doing *doing);
+
 /* ---- unit_remake.c ---- */
 
 /* The steps "stop" and "forget". */

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the units that this host has held. Each has a file with its token, or an empty
- * one if it is shared. The files disappear with the run directory when the host restarts, and then
+/* Finds the units that this host has held. Each has a file with its token, an empty one if it
+ * is shared, or inputs. The files disappear with the run directory when the host restarts, and then
  * none of the units runs. */
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
 #include "store/record/names.h"
 #include "systemd/units/unit_gate_files.h"
+#include "systemd/units/unit_inputs.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -16,6 +17,8 @@
 #define TOKENS    "env"
 #define SHARED    "shared"
 #define PATH_SIZE 4096
+
+static const char *const dirs[] = {TOKENS, SHARED, BLX__INPUTS_DIR};
 
 struct find {
 	blx__units_found cb;
@@ -59,7 +62,6 @@ static void find_in(const struct find *find, int dir_fd, const char *manager, bo
 
 void blx__unit_found(struct blx__unit_bus *bus, blx__units_found cb, void *data)
 {
-	static const char *const dirs[] = {TOKENS, SHARED};
 	struct find find = {.cb = cb, .data = data};
 	char path[PATH_SIZE];
 	size_t i;
@@ -72,6 +74,19 @@ void blx__unit_found(struct blx__unit_bus *bus, blx__units_found cb, void *data)
 			find_in(&find, fd, "", true);
 		}
 	}
+}
+
+bool blx__unit_is_found(const struct blx__unit_bus *bus, const char *manager, const char *unit)
+{
+	bool is_found = false;
+	char path[PATH_SIZE];
+
+	for (size_t i = 0; !is_found && i < sizeof dirs / sizeof dirs[0]; i++) {
+		(void)snprintf(
+			path, sizeof path, "%s/%s/%s/%s", bus->run_dir, dirs[i], manager, unit);
+		is_found = access(path, F_OK) == 0;
+	}
+	return is_found;
 }
 
 static void path_of(const struct blx__unit_manager *manager, const char *dir, const char *unit,

@@ -10,6 +10,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/list.h"
+#include "systemd/units/allow_list.h"
 #include "systemd/units/bus.h"
 #include "systemd/units/drivers.h"
 #include "systemd/units/unit_cause.h"
@@ -42,14 +43,14 @@ struct blx__unit_bus {
 	char *manager;
 	char *run_dir;
 	char *unit_dir;
-	char *allow_file;
 	char *guard_command;
-	char *allow; /* the rules of allow_file, as unit_allow.c stores them */
-	struct stat allow_at;
-	bool is_strict;            /* this host's own units are never touched */
-	bool holds_nothing;        /* no cluster is involved */
-	bool is_user;              /* this process is not root */
-	struct blx__list managers; /* struct blx__unit_manager */
+	struct blx__allow_list *allow; /* owned; NULL: the host has no list */
+	bool is_saving;                /* another thread writes the last good list */
+	uint64_t save_again_ms;        /* after a failure of that; otherwise 0 */
+	bool is_strict;                /* this host's own units are never touched */
+	bool holds_nothing;            /* no cluster is involved */
+	bool is_user;                  /* this process is not root */
+	struct blx__list managers;     /* struct blx__unit_manager */
 	unsigned managers_count;
 	unsigned leaving; /* what must end before the table can: managers that nothing needs,
 			   * drop-ins that are being written */
@@ -102,13 +103,8 @@ bool blx__unit_address_lingers(const struct blx__unit_manager *manager, const ch
 
 /* ---- unit_allow.c ---- */
 
-#define BLX__USER_NAME_SIZE 64
-
-/* Reads the list again if it has changed. BLX_EPERM: the file cannot be read, other users
- * could have written it, or one of its lines is not valid. */
+/* Reads the list again if it has changed. BLX_EPERM: no list is in force. */
 int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error);
-/* Returns whether both results of stat() are of one file with one content. */
-bool blx__unit_is_same_file(const struct stat *a, const struct stat *b);
 /* BLX_EPERM, BLX_EINVAL. */
 int blx__unit_allowed(
 	struct blx__unit_bus *bus, const char *manager, const char *unit, blx_error *error);
@@ -121,8 +117,19 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 int blx__unit_address_allowed(
 	const struct blx__unit_bus *bus, const char *unit, const char *address, blx_error *error);
 
+/* Likewise: whether this service may start the unit, and a variable or a credential of the unit. */
+int blx__unit_service_allowed(
+	const struct blx__unit_bus *bus, const char *unit, const char *service, blx_error *error);
+int blx__unit_input_allowed(const struct blx__unit_bus *bus, const char *unit, bool is_env,
+	const char *name, blx_error *error);
+
 /* Returns whether unit is slice itself or a slice around it. a.slice contains a-b.slice. */
 bool blx__unit_is_above(const char *unit, const char *slice);
+
+/* ---- unit_keep.c ---- */
+
+/* Begins to save the last good list, if that is due. The work counts in bus->leaving. */
+void blx__unit_allow_save(struct blx__unit_bus *bus);
 
 /* ---- unit_drop_in.c ---- */
 
@@ -249,6 +256,8 @@ bool blx__unit_stays(const struct blx__unit_manager *manager, const char *unit);
 /* ---- unit_found.c ---- */
 
 void blx__unit_found(struct blx__unit_bus *bus, blx__units_found cb, void *data);
+/* Returns whether the unit is among them. manager is a name of blx__unit_manager_name(). */
+bool blx__unit_is_found(const struct blx__unit_bus *bus, const char *manager, const char *unit);
 /* Notes that the cluster starts the unit as a shared one, which no hold names. */
 int blx__unit_shared_set(
 	const struct blx__unit_manager *manager, const char *unit, blx_error *error);
@@ -266,6 +275,8 @@ struct blx__unit_notice;
 struct blx__unit_notice *blx__unit_notice_open(struct blx__unit_bus *bus);
 /* Counts in bus->leaving until it is freed. NULL is allowed. */
 void blx__unit_notice_close(struct blx__unit_notice *notice);
+/* Returns the fault of the list at the last notice, which an editor's steps do not reach. */
+const char *blx__unit_notice_list_fault(const struct blx__unit_notice *notice);
 /* Follows the directories of units of this manager. Call when it is connected or has reloaded. */
 void blx__unit_notice_manager(struct blx__unit_manager *manager);
 /* Returns whether a file or directory of this name is one of the unit or of its template. */

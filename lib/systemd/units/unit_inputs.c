@@ -17,8 +17,6 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#define INPUTS "inputs"
-
 struct secrets {
 	struct blx__seal_keys *keys; /* owned; NULL: not read yet */
 	char key_file[BLX__INPUTS_PATH_SIZE];
@@ -32,7 +30,7 @@ struct secrets {
 void blx__unit_inputs_dir(const struct blx__unit_manager *manager, const char *unit,
 	char ret_dir[BLX__INPUTS_PATH_SIZE])
 {
-	(void)snprintf(ret_dir, BLX__INPUTS_PATH_SIZE, "%s/" INPUTS "/%s%s%s",
+	(void)snprintf(ret_dir, BLX__INPUTS_PATH_SIZE, "%s/" BLX__INPUTS_DIR "/%s%s%s",
 		manager->owner->run_dir, manager->name, manager->name[0] != '\0' ? "/" : "", unit);
 }
 
@@ -197,7 +195,7 @@ static int open_dir(const struct blx__unit_manager *manager, const char *dir)
 	char top[BLX__INPUTS_PATH_SIZE];
 	int fd;
 
-	(void)snprintf(top, sizeof top, "%s/" INPUTS, manager->owner->run_dir);
+	(void)snprintf(top, sizeof top, "%s/" BLX__INPUTS_DIR, manager->owner->run_dir);
 	if ((mkdir(top, 0700) != 0 && errno != EEXIST) || chmod(top, 0700) != 0 ||
 		blx__dir_make(dir, NULL) != 0) {
 		return -errno;

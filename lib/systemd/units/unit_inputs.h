@@ -16,14 +16,16 @@
 
 #define BLX__INPUTS_PATH_SIZE 4096
 
+#define BLX__INPUTS_DIR       "inputs" /* below the run directory */
+
 /* In the unit's directory. No credential has such a name. */
 #define BLX__INPUTS_ENV_FILE ".env"
 
 /* ---- unit_allow.c ---- */
 
 /* Checks the names of the variables and credentials against the host's list. BLX_EPERM. */
-int blx__unit_inputs_allowed(
-	struct blx__unit_bus *bus, const struct blx__delivery *delivery, blx_error *error);
+int blx__unit_inputs_allowed(struct blx__unit_bus *bus, const char *unit,
+	const struct blx__delivery *delivery, blx_error *error);
 
 /* ---- unit_inputs.c: the files with the values ---- */
 

@@ -34,7 +34,8 @@ struct blx__unit_notice {
 	bool is_due;         /* the timer runs for a change */
 	sd_bus_slot *slot;   /* asks for the directories of units */
 	char **unit_path;    /* owned; those directories; NULL: not known */
-	struct stat list_at; /* as the watches were last checked against it */
+	uint64_t generation; /* of the list, as the watches were last checked against it */
+	blx_error fault;     /* likewise */
 };
 
 static int follow(const struct blx__unit_notice *notice, const char *path)
@@ -45,35 +46,54 @@ static int follow(const struct blx__unit_notice *notice, const char *path)
 /* ---- the host's list ------------------------------------------------------------ */
 
 /* The file is followed too, because it may be a link into another directory. */
-static void follow_list(const struct blx__unit_notice *notice, struct stat *ret_at)
+static void follow_list(const struct blx__unit_notice *notice, const char *file)
 {
-	const char *file = notice->bus->allow_file;
-	const char *slash = file != NULL ? strrchr(file, '/') : NULL;
+	const char *slash = strrchr(file, '/');
 	char dir[BLX__UNIT_DIR_SIZE];
 
-	memset(ret_at, 0, sizeof *ret_at);
-	if (file != NULL) {
-		(void)snprintf(dir, sizeof dir, "%.*s.",
-			slash != NULL ? (int)(slash - file) + 1 : 0, file);
-		(void)follow(notice, dir);
-		(void)follow(notice, file);
-		(void)stat(file, ret_at); /* zero stands for a missing file */
-	}
+	(void)snprintf(dir, sizeof dir, "%.*s.", slash != NULL ? (int)(slash - file) + 1 : 0, file);
+	(void)follow(notice, dir);
+	(void)follow(notice, file);
 }
 
+static void note_fault(struct blx__unit_notice *notice, const blx_error *fault)
+{
+	if (fault->code != 0 && notice->fault.code == 0) {
+		blx__log(BLX__LOG_ERROR, "units", "%s", fault->message);
+	} else if (fault->code == 0 && notice->fault.code != 0) {
+		blx__log(BLX__LOG_INFO, "units", "%s is in force again", notice->bus->allow->path);
+	}
+	notice->fault = *fault;
+}
+
+/* No event tells that a file has settled, or that a directory further up was repaired. */
 static void check_list(struct blx__unit_notice *notice)
 {
+	const struct blx__allow_list *list = notice->bus->allow;
 	struct blx__list *at;
-	struct stat now;
 
-	follow_list(notice, &now);
-	if (blx__unit_is_same_file(&now, &notice->list_at)) {
+	if (list == NULL) {
 		return;
 	}
-	notice->list_at = now;
+	follow_list(notice, list->path);
+	(void)blx__unit_allow_read(notice->bus, NULL);
+	note_fault(notice, &list->fault);
+	if (list->choice != BLX__LIST_FILE) {
+		(void)blx__timer_start_ms(notice->bus->env, &notice->timer,
+			list->choice == BLX__LIST_BOTH ? SETTLE_MS / 2 : POLL_MS);
+	}
+	if (notice->generation == list->generation) {
+		return;
+	}
+	notice->generation = list->generation;
 	blx__list_foreach (at, &notice->bus->managers) {
 		blx__unit_watches_check(blx__container_of(at, struct blx__unit_manager, link));
 	}
+}
+
+const char *blx__unit_notice_list_fault(const struct blx__unit_notice *notice)
+{
+	return notice->fault.code != 0 ? notice->fault.message : "";
 }
 
 /* ---- units ---------------------------------------------------------------------- */
@@ -259,7 +279,7 @@ struct blx__unit_notice *blx__unit_notice_open(struct blx__unit_bus *bus)
 			"fs.inotify.max_user_instances allows it",
 			strerror(errno));
 	}
-	follow_list(notice, &notice->list_at);
+	check_list(notice);
 	return notice;
 }
 

@@ -331,6 +331,10 @@ void blx__doing_step(struct blx__doing *doing)
 		step_check(doing, bus);
 		return;
 	}
+	if (doing->call->verb == BLX__UNIT_TIDY) {
+		blx__doing_tidy(doing);
+		return;
+	}
 	switch (doing->step) {
 	case STEP_GUARD:
 		step_guard(doing, bus);

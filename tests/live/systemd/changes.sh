@@ -90,8 +90,8 @@ until_true 20 can_run app2
 host_in 1 sed -i 's/app\*/app1/' /etc/blixard.units
 until_true 10 says app2 "does not allow it"
 echo "command is no path" | host_in 1 tee -a /etc/blixard.units >/dev/null
-until_true 10 says app1 "nothing is allowed"
 sleep 2 # nothing may happen
+can_run app1 >/dev/null || fail "the last good list is not in force"
 host_in 1 cp "$dir/units.list" /etc/blixard.units
 until_true 10 can_run app2
 until_true 10 can_run app1

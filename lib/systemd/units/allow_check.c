@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/allow_check.h"
+
+#include "core/os/trust.h"
+#include "store/kv/json.h"
+#include "store/record/driver_name.h"
+#include "store/record/names.h"
+#include "store/record/structs.h"
+#include "systemd/units/allow_rules.h"
+
+#include <blixard/text.h>
+#include <blixard/unit.h>
+#include <stdio.h>
+#include <string.h>
+
+#define INSTALLED_LIST "/etc/blixard.units"
+
+struct check {
+	struct blx__allow_rules rules;
+	json_t *problems; /* borrowed from the result, like the next */
+	json_t *forbidden;
+	bool is_valid;
+	bool has_failed; /* out of memory */
+};
+
+/* JSON takes only UTF-8, and a path or a line may have any bytes. */
+static json_t *json_escaped(const char *text)
+{
+	char escaped[4 * BLX_ERROR_MESSAGE_SIZE];
+
+	(void)blx_text_escape(
+		text, strnlen(text, BLX_ERROR_MESSAGE_SIZE - 1), escaped, sizeof escaped);
+	return json_string(escaped);
+}
+
+/* ---- the file ------------------------------------------------------------------- */
+
+static void on_problem(void *data, size_t line, bool is_error, const char *message)
+{
+	struct check *check = data;
+	json_t *problem = json_pack("{s:s, s:I, s:o}", "severity", is_error ? "error" : "warning",
+		"line", (json_int_t)line, "message", json_escaped(message));
+
+	check->is_valid = check->is_valid && !is_error;
+	check->has_failed =
+		json_array_append_new(check->problems, problem) != 0 || check->has_failed;
+}
+
+/* A draft may have any owner until it is installed. */
+static void check_owner(struct check *check, const char *path)
+{
+	blx_error why = BLX_ERROR_INIT;
+	char message[2 * BLX_ERROR_MESSAGE_SIZE];
+
+	if (strcmp(path, "-") != 0 && blx__path_trust(path, &why) == BLX_EPERM) {
+		(void)snprintf(message, sizeof message,
+			"%s, so a host would not use the list there", why.message);
+		on_problem(check, 0, strcmp(path, INSTALLED_LIST) == 0, message);
+	}
+}
+
+static int check_text(struct check *check, const char *path, blx_error *error)
+{
+	blx_error why = BLX_ERROR_INIT;
+	blx_reader *reader = NULL;
+	const char *text = "";
+	size_t len = 0;
+	int rv = blx_reader_load(path, BLX__ALLOW_LEN_MAX - 1, &reader, &why);
+
+	rv = rv != 0 ? rv : blx_reader_all(reader, &text, &len, &why);
+	if (rv == BLX_EINVAL || rv == BLX_ETOOBIG) {
+		on_problem(check, 0, true, why.message);
+	} else if (rv == 0) {
+		rv = blx__allow_rules_parse(text, len,
+			strcmp(path, "-") == 0 ? "standard input" : path, on_problem, check,
+			&check->rules, &why);
+	}
+	if (rv == 0 && text[strspn(text, " \t\n")] == '\0') {
+		on_problem(check, 0, false,
+			"the list is empty, so a host keeps its last good list; to allow nothing, "
+			"leave a comment in it");
+	}
+	blx_reader_free(reader);
+	if (rv == 0 || rv == BLX_EINVAL || rv == BLX_ETOOBIG) {
+		return 0;
+	}
+	blx__error_copy(error, &why);
+	return rv;
+}
+
+/* ---- the services --------------------------------------------------------------- */
+
+struct service {
+	const char *name;
+	const char *manager;
+	char unit[BLX_UNIT_NAME_SIZE];
+};
+
+static const char *string_of(const json_t *value)
+{
+	return json_is_string(value) ? json_string_value(value) : "";
+}
+
+static void forbid(
+	struct check *check, const struct service *service, const char *keyword, const char *name)
+{
+	const char *quote = strpbrk(name, " \t") != NULL ? "'" : "";
+	char line[BLX_ERROR_MESSAGE_SIZE];
+
+	(void)snprintf(line, sizeof line, "%s %s%.200s%s", keyword, quote, name, quote);
+	check->has_failed = json_array_append_new(check->forbidden,
+				    json_pack("{s:s, s:o}", "service", service->name, "line",
+					    json_escaped(line))) != 0 ||
+			    check->has_failed;
+}
+
+static void check_name(struct check *check, const struct service *service,
+	enum blx__allow_kind kind, const char *name)
+{
+	const char *wanted_by = kind == BLX__ALLOW_UNIT ? service->name : service->unit;
+
+	if (name[0] != '\0' &&
+		blx__allow_rules_find(&check->rules, kind, name, wanted_by) == NULL) {
+		forbid(check, service, blx__allow_keyword(kind), name);
+	}
+}
+
+static void check_keys(struct check *check, const struct service *service,
+	enum blx__allow_kind kind, json_t *object)
+{
+	for (void *at = json_object_iter(object); at != NULL;
+		at = json_object_iter_next(object, at)) {
+		check_name(check, service, kind, json_object_iter_key(at));
+	}
+}
+
+static void check_service(struct check *check, const char *name, const json_t *record)
+{
+	const json_t *probe = json_object_get(json_object_get(record, "check"), "command");
+	const char *program = string_of(json_array_get(json_object_get(record, "command"), 0));
+	const char *unit = string_of(json_object_get(record, "unit"));
+	const char *address = string_of(json_object_get(record, "address"));
+	struct service service = {name, string_of(json_object_get(record, "manager")), ""};
+	char text[BLX__IP_TEXT_SIZE];
+
+	if (blx__manager_driver(service.manager) != NULL) {
+		return;
+	}
+	(void)snprintf(service.unit, sizeof service.unit, "%s%s", unit[0] != '\0' ? unit : name,
+		unit[0] != '\0' ? "" : ".service");
+	check_name(check, &service, BLX__ALLOW_UNIT, service.unit);
+	if (blx__manager_uid(service.manager) >= 0) {
+		(void)snprintf(text, sizeof text, "%ld", blx__manager_uid(service.manager));
+		check_name(check, &service, BLX__ALLOW_USER, text);
+	}
+	check_name(check, &service, BLX__ALLOW_COMMAND, program);
+	if (strcmp(program, string_of(json_array_get(probe, 0))) != 0) {
+		check_name(
+			check, &service, BLX__ALLOW_COMMAND, string_of(json_array_get(probe, 0)));
+	}
+	/* With its prefix, the line would allow the whole network. */
+	(void)snprintf(text, sizeof text, "%.*s", (int)strcspn(address, "/"), address);
+	check_name(check, &service, BLX__ALLOW_ADDRESS, text);
+	check_keys(check, &service, BLX__ALLOW_ENV, json_object_get(record, "env"));
+	check_keys(check, &service, BLX__ALLOW_CREDENTIAL, json_object_get(record, "secrets"));
+	check_keys(check, &service, BLX__ALLOW_CREDENTIAL, json_object_get(record, "files"));
+}
+
+/* ---- both ----------------------------------------------------------------------- */
+
+static int check_all(struct check *check, const char *path, json_t *services, blx_error *error)
+{
+	int rv = check_text(check, path, error);
+	bool has_rules = check->is_valid;
+
+	if (rv != 0) {
+		return rv;
+	}
+	check_owner(check, path);
+	for (void *at = json_object_iter(services); has_rules && at != NULL;
+		at = json_object_iter_next(services, at)) {
+		check_service(check, json_object_iter_key(at), json_object_iter_value(at));
+	}
+	return 0;
+}
+
+int blx__allow_check(const char *path, const char *services, char **ret_json, blx_error *error)
+{
+	json_t *records = blx__json_loads(services != NULL ? services : "{}", 0);
+	json_t *root = json_pack("{s:b, s:[], s:[]}", "valid", 1, "problems", "forbidden");
+	struct check check = {.problems = json_object_get(root, "problems"),
+		.forbidden = json_object_get(root, "forbidden"),
+		.is_valid = true,
+		.has_failed = root == NULL};
+	char *text = NULL;
+	int rv = 0;
+
+	if (!check.has_failed) {
+		rv = json_is_object(records)
+			     ? check_all(&check, path, records, error)
+			     : blx__error_set(error, BLX_EINVAL,
+				       "check %.160s: services must be a JSON object", path);
+	}
+	if (rv == 0 && !check.has_failed &&
+		json_object_set_new(root, "valid", json_boolean(check.is_valid)) == 0) {
+		text = blx__json_text(root, JSON_COMPACT);
+	}
+	blx__allow_rules_finish(&check.rules);
+	json_decref(records);
+	json_decref(root);
+	if (text == NULL) {
+		return rv != 0 ? rv
+			       : blx__error_set(
+					 error, BLX_ENOMEM, "check %.160s: out of memory", path);
+	}
+	*ret_json = text;
+	return 0;
+}

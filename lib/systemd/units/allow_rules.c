@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/allow_rules.h"
+
+#include "core/base/array.h"
+#include "core/base/assert.h"
+#include "core/base/c_locale.h"
+#include "core/base/mem.h"
+#include "store/record/names.h"
+#include "store/record/net.h"
+
+#include <blixard/text.h>
+#include <ctype.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+
+#define PATTERN_MAX 1024
+
+/* By enum blx__allow_kind, like the next. */
+static const char *const keywords[] = {
+	"unit", "command", "user", "address", "env", "credential", NULL};
+
+static const struct {
+	const char *form;
+	const char *options[3]; /* the first is the scope */
+} kinds[] = {
+	{"\"unit PATTERN [service=PATTERN]\", such as unit web-*.service", {"service"}},
+	{"\"command /PATTERN [user=NAME] [unit=PATTERN]\", such as command /usr/lib/jobs/*",
+		{"unit", "user"}},
+	{"\"user UID [unit=PATTERN]\", such as user 1000", {"unit"}},
+	{"\"address IP[/PREFIX] [unit=PATTERN]\", such as address 10.0.0.48/28", {"unit"}},
+	{"\"env PATTERN [unit=PATTERN]\", such as env DB_*", {"unit"}},
+	{"\"credential PATTERN [unit=PATTERN]\", such as credential db-password", {"unit"}},
+};
+
+const char *blx__allow_keyword(enum blx__allow_kind kind)
+{
+	return keywords[kind];
+}
+
+/* In other locales, a range such as [a-z] may include capitals. */
+bool blx__allow_matches(const char *pattern, const char *name, int flags)
+{
+	BLX__C_LOCALE;
+
+	return fnmatch(pattern, name, flags) == 0;
+}
+
+/* ---- one line ------------------------------------------------------------------- */
+
+/* The strings are borrowed from the reader. */
+struct line {
+	enum blx__allow_kind kind;
+	const char *pattern; /* NULL: the line has no rule */
+	const char *user;
+	const char *scope;
+};
+
+static bool user_ok(const char *name)
+{
+	size_t i;
+
+	for (i = 0; name[i] != '\0'; i++) {
+		if ((unsigned char)name[i] >= 0x80 ||
+			(!isalnum((unsigned char)name[i]) && strchr("_.-", name[i]) == NULL)) {
+			return false;
+		}
+	}
+	return i > 0 && i < BLX__USER_NAME_SIZE && name[0] != '-';
+}
+
+static bool pattern_ok(enum blx__allow_kind kind, const char *pattern)
+{
+	struct blx__ip_net net;
+
+	if (pattern == NULL || pattern[0] == '\0' || strlen(pattern) >= PATTERN_MAX) {
+		return false;
+	}
+	switch (kind) {
+	case BLX__ALLOW_COMMAND:
+		return pattern[0] == '/';
+	case BLX__ALLOW_ADDRESS:
+		return blx__net_parse(pattern, &net);
+	case BLX__ALLOW_USER:
+		return strspn(pattern, "0123456789") == strlen(pattern);
+	default:
+		return true;
+	}
+}
+
+/* word: what is wrong. meant: the words that it may stand for. Both may be NULL. */
+static int line_refuse(const blx_reader *reader, const struct line *line, const char *word,
+	const char *const *meant, blx_error *error)
+{
+	char cause[160];
+
+	(void)snprintf(cause, sizeof cause, "the line must be %s%s", kinds[line->kind].form,
+		word != NULL ? "; it has" : "");
+	return blx_reader_fail(reader, 0, cause, word, meant, error);
+}
+
+static int line_take_option(
+	const blx_reader *reader, struct line *line, const char *word, blx_error *error)
+{
+	const char *const *options = kinds[line->kind].options;
+	size_t len = strcspn(word, "=");
+	const char *value = word + len + 1;
+	char name[32];
+
+	if (word[len] != '=') {
+		return line_refuse(reader, line, word, NULL, error);
+	}
+	(void)snprintf(name, sizeof name, "%.*s", len < sizeof name ? (int)len : 31, word);
+	if (strcmp(name, options[0]) == 0) {
+		/* Quotes count only around a whole word, so here they would match nothing. */
+		if (line->scope[0] != '\0' || !pattern_ok(BLX__ALLOW_UNIT, value) ||
+			strpbrk(value, "\"',") != NULL) {
+			return line_refuse(reader, line, word, NULL, error);
+		}
+		line->scope = value;
+	} else if (options[1] != NULL && strcmp(name, options[1]) == 0) {
+		if (line->user[0] != '\0' || !user_ok(value)) {
+			return line_refuse(reader, line, word, NULL, error);
+		}
+		line->user = value;
+	} else {
+		return line_refuse(reader, line, name, options, error);
+	}
+	return 0;
+}
+
+static int line_parse(blx_reader *reader, struct line *line, blx_error *error)
+{
+	const char *word = NULL;
+	size_t kind = 0;
+	int rv = blx_reader_word(reader, BLX_TEXT_WORD, &word, NULL, error);
+
+	*line = (struct line){.kind = BLX__ALLOW_UNIT, .pattern = word, .user = "", .scope = ""};
+	if (rv != 0 || word == NULL) {
+		return rv;
+	}
+	while (keywords[kind] != NULL && strcmp(keywords[kind], word) != 0) {
+		kind++;
+	}
+	if (keywords[kind] != NULL) {
+		line->kind = (enum blx__allow_kind)kind;
+		rv = blx_reader_word(reader, BLX_TEXT_ARGUMENT, &line->pattern, NULL, error);
+	}
+	rv = rv != 0 ? rv : blx_reader_word(reader, BLX_TEXT_WORD, &word, NULL, error);
+	if (rv == 0 && keywords[kind] == NULL && word != NULL) {
+		return blx_reader_fail(reader, 0,
+			"a line must be one pattern, or begin with unit, command, user, address, "
+			"env or credential, not",
+			line->pattern, keywords, error);
+	}
+	if (rv == 0 && !pattern_ok(line->kind, line->pattern)) {
+		return line_refuse(reader, line, line->pattern, NULL, error);
+	}
+	while (rv == 0 && word != NULL) {
+		rv = line_take_option(reader, line, word, error);
+		rv = rv != 0 ? rv : blx_reader_word(reader, BLX_TEXT_WORD, &word, NULL, error);
+	}
+	return rv;
+}
+
+/* Such a line is harmless, so the rest of the list stays in force. */
+static bool line_is_useless(const blx_reader *reader, const struct line *line, blx_error *warning)
+{
+	const char *unit = line->kind == BLX__ALLOW_UNIT ? line->pattern : line->scope;
+
+	return unit[0] != '\0' && strpbrk(unit, "*?[\\") == NULL && !blx__unit_name_ok(unit) &&
+	       blx_reader_fail(reader, 0,
+		       "one name with its suffix, such as web.service, is needed; no unit matches",
+		       unit, NULL, warning) != 0;
+}
+
+/* ---- all lines ------------------------------------------------------------------ */
+
+static int rules_add(struct blx__allow_rules *rules, const struct line *line)
+{
+	size_t pattern = strlen(line->pattern) + 1;
+	size_t user = strlen(line->user) + 1;
+	size_t scope = strlen(line->scope) + 1;
+	char *copy = BLX__ARRAY_RESERVE(rules->list, rules->count, rules->cap, 16)
+			     ? blx__malloc(pattern + user + scope)
+			     : NULL;
+
+	if (copy == NULL) {
+		return BLX_ENOMEM;
+	}
+	memcpy(copy, line->pattern, pattern);
+	memcpy(copy + pattern, line->user, user);
+	memcpy(copy + pattern + user, line->scope, scope);
+	rules->list[rules->count++] =
+		(struct blx__allow_rule){line->kind, copy, copy + pattern, copy + pattern + user};
+	return 0;
+}
+
+/* first: receives the first invalid line. Returns 0 also then. */
+static int rules_read(struct blx__allow_rules *rules, blx_reader *reader, blx__allow_problem_cb *cb,
+	void *data, blx_error *first)
+{
+	const char *text;
+	size_t number;
+	int rv = 0;
+
+	while (rv == 0 && blx_reader_line(reader, &text, &number, NULL) == 0 && text != NULL) {
+		blx_error why = BLX_ERROR_INIT;
+		struct line line;
+
+		rv = line_parse(reader, &line, &why);
+		if (rv == BLX_EINVAL) {
+			cb(data, number, true, why.message);
+			*first = first->code == 0 ? why : *first;
+			rv = 0;
+		} else if (rv == 0 && line.pattern != NULL) {
+			if (line_is_useless(reader, &line, &why)) {
+				cb(data, number, false, why.message);
+			}
+			rv = rules_add(rules, &line);
+		}
+	}
+	return rv;
+}
+
+int blx__allow_rules_parse(const void *text, size_t len, const char *name,
+	blx__allow_problem_cb *cb, void *data, struct blx__allow_rules *ret_rules, blx_error *error)
+{
+	struct blx__allow_rules rules = {.count = 0};
+	blx_error why = BLX_ERROR_INIT;
+	blx_reader *reader = NULL;
+	int rv = blx_reader_create(text, len, name, &reader, &why);
+
+	if (rv == BLX_EINVAL) {
+		cb(data, 0, true, why.message);
+	} else if (rv != 0 || rules_read(&rules, reader, cb, data, &why) != 0) {
+		(void)blx__error_set(&why, BLX_ENOMEM, "read %.200s: out of memory", name);
+	}
+	blx_reader_free(reader);
+	if (why.code != 0) {
+		blx__allow_rules_finish(&rules);
+		blx__error_copy(error, &why);
+		return why.code;
+	}
+	*ret_rules = rules;
+	return 0;
+}
+
+void blx__allow_rules_finish(struct blx__allow_rules *rules)
+{
+	for (size_t i = 0; i < rules->count; i++) {
+		blx__free(rules->list[i].pattern);
+	}
+	blx__free(rules->list);
+	*rules = (struct blx__allow_rules){.count = 0};
+}
+
+/* ---- queries -------------------------------------------------------------------- */
+
+static bool contains(const char *network, const char *address)
+{
+	struct blx__ip_net net;
+	struct blx__ip_net own;
+
+	return blx__net_parse(network, &net) && blx__net_parse(address, &own) &&
+	       blx__net_contains(&net, &own);
+}
+
+/* These choose the code of any program, also of the gate, which runs as root. */
+static bool is_loader_variable(const char *name)
+{
+	static const char *const patterns[] = {"LD_*", "GCONV_PATH", "GLIBC_TUNABLES", "LOCPATH",
+		"MALLOC_*", "NLSPATH", "OPENSSL_*", "SASL_PATH", "GNUTLS_*", "PATH", "ENV",
+		"BASH_ENV", "SHELLOPTS", "PS4", "IFS"};
+
+	for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
+		if (blx__allow_matches(patterns[i], name, 0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Accepts only normalized paths, so that a pattern means what it says. */
+static bool is_normal(const char *path)
+{
+	size_t len = strlen(path);
+
+	return path[0] == '/' && strstr(path, "//") == NULL && strstr(path, "/./") == NULL &&
+	       strstr(path, "/../") == NULL && path[len - 1] != '/' &&
+	       (len < 2 || strcmp(path + len - 2, "/.") != 0) &&
+	       (len < 3 || strcmp(path + len - 3, "/..") != 0);
+}
+
+static bool rule_allows(const struct blx__allow_rule *rule, const char *name)
+{
+	switch (rule->kind) {
+	case BLX__ALLOW_ADDRESS:
+		return contains(rule->pattern, name);
+	case BLX__ALLOW_COMMAND:
+		return is_normal(name) && blx__allow_matches(rule->pattern, name, FNM_PATHNAME);
+	case BLX__ALLOW_ENV:
+		return strcmp(rule->pattern, name) == 0 ||
+		       (blx__allow_matches(rule->pattern, name, 0) && !is_loader_variable(name));
+	default:
+		return blx__allow_matches(rule->pattern, name, 0);
+	}
+}
+
+const struct blx__allow_rule *blx__allow_rules_find(const struct blx__allow_rules *rules,
+	enum blx__allow_kind kind, const char *name, const char *wanted_by)
+{
+	PRE(wanted_by != NULL || kind == BLX__ALLOW_UNIT);
+
+	for (size_t i = 0; i < rules->count; i++) {
+		const struct blx__allow_rule *rule = &rules->list[i];
+
+		if (rule->kind == kind && rule_allows(rule, name) &&
+			(rule->scope[0] == '\0' || wanted_by == NULL ||
+				blx__allow_matches(rule->scope, wanted_by, 0))) {
+			return rule;
+		}
+	}
+	return NULL;
+}
+
+static bool rule_is(const struct blx__allow_rule *a, const struct blx__allow_rule *b)
+{
+	return a->kind == b->kind && strcmp(a->pattern, b->pattern) == 0 &&
+	       strcmp(a->user, b->user) == 0 && strcmp(a->scope, b->scope) == 0;
+}
+
+bool blx__allow_rules_extend(
+	const struct blx__allow_rules *rules, const struct blx__allow_rules *former)
+{
+	size_t found = 0;
+
+	for (size_t i = 0; i < rules->count && found < former->count; i++) {
+		found += rule_is(&rules->list[i], &former->list[found]);
+	}
+	return found == former->count;
+}

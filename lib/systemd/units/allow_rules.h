@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The rules of a host's list of allowed units. Each line is one of:
+ *
+ *	unit PATTERN [service=PATTERN], or PATTERN alone
+ *	command PATTERN [user=NAME] [unit=PATTERN]
+ *	user UID [unit=PATTERN]
+ *	address IP[/PREFIX] [unit=PATTERN]
+ *	env PATTERN [unit=PATTERN]
+ *	credential PATTERN [unit=PATTERN]
+ *
+ * The last option is the line's scope: the line counts only for such units, or services. Pure.
+ */
+#ifndef BLX_SYS_ALLOW_RULES_H
+#define BLX_SYS_ALLOW_RULES_H
+
+#include "core/base/error.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define BLX__ALLOW_LEN_MAX  ((size_t)1024 * 1024)
+#define BLX__USER_NAME_SIZE 64
+
+enum blx__allow_kind {
+	BLX__ALLOW_UNIT,
+	BLX__ALLOW_COMMAND,
+	BLX__ALLOW_USER,
+	BLX__ALLOW_ADDRESS,
+	BLX__ALLOW_ENV,
+	BLX__ALLOW_CREDENTIAL
+};
+
+struct blx__allow_rule {
+	enum blx__allow_kind kind;
+	char *pattern;     /* owned; the next two are in the same allocation */
+	const char *user;  /* empty: as the manager runs it */
+	const char *scope; /* empty: all */
+};
+
+/* Zeroed: no rules. */
+struct blx__allow_rules {
+	struct blx__allow_rule *list; /* owned */
+	size_t count;
+	size_t cap;
+};
+
+/* Receives what is wrong with a line. A line without an error is valid, but allows nothing. */
+typedef void blx__allow_problem_cb(void *data, size_t line, bool is_error, const char *message);
+
+/* Parses all lines. name is for messages. BLX_EINVAL: error has the first invalid line, and there
+ * are no rules. BLX_ENOMEM. */
+int blx__allow_rules_parse(const void *text, size_t len, const char *name,
+	blx__allow_problem_cb *cb, void *data, struct blx__allow_rules *ret_rules,
+	blx_error *error);
+void blx__allow_rules_finish(struct blx__allow_rules *rules);
+
+/* Returns the first line that allows the name: a unit, a program, a user's number, an address, a
+ * variable or a credential. wanted_by: the unit that wants it; for a unit, the service, or NULL if
+ * that is not known. NULL: no line does. */
+const struct blx__allow_rule *blx__allow_rules_find(const struct blx__allow_rules *rules,
+	enum blx__allow_kind kind, const char *name, const char *wanted_by);
+
+/* Returns whether rules has all lines of former, in their order. */
+bool blx__allow_rules_extend(
+	const struct blx__allow_rules *rules, const struct blx__allow_rules *former);
+
+/* Returns the first word of such a line. */
+const char *blx__allow_keyword(enum blx__allow_kind kind);
+
+/* fnmatch() in the C locale. */
+bool blx__allow_matches(const char *pattern, const char *name, int flags);
+
+#endif

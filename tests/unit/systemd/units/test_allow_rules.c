@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/allow_rules.h"
+
+#include "support/test.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct blx__allow_rules rules;
+static blx_error told;
+static char problems[128]; /* a letter and the line of each */
+
+static void on_problem(void *data, size_t line, bool is_error, const char *message)
+{
+	size_t len = strlen(problems);
+
+	(void)snprintf(problems + len, sizeof problems - len, "%c%zu", is_error ? 'E' : 'W', line);
+}
+
+static int parse(const char *text)
+{
+	blx__allow_rules_finish(&rules);
+	problems[0] = '\0';
+	return blx__allow_rules_parse(text, strlen(text), "list", on_problem, NULL, &rules, &told);
+}
+
+static void end(void)
+{
+	blx__allow_rules_finish(&rules);
+}
+
+static bool allows(enum blx__allow_kind kind, const char *name, const char *wanted_by)
+{
+	return blx__allow_rules_find(&rules, kind, name, wanted_by) != NULL;
+}
+
+static const char *user_of(const char *program, const char *unit)
+{
+	const struct blx__allow_rule *rule =
+		blx__allow_rules_find(&rules, BLX__ALLOW_COMMAND, program, unit);
+
+	return rule != NULL ? rule->user : "(forbidden)";
+}
+
+Test(allow_rules, a_line_with_a_unit_counts_only_for_such_units, .fini = end)
+{
+	cr_assert_eq(parse("command /opt/tool user=a unit=a-*.service\n"
+			   "command /opt/tool unit=b-*.service user=b\n"
+			   "command /opt/b/* user=b unit=b-*.service\n"
+			   "address 10.0.0.48/28 unit=b-lb.service\nuser 1000 unit=b-*\n"
+			   "env B_* unit=b-*\nenv PATH unit=b-*\ncredential pw unit=b-*\n"),
+		0, "%s", told.message);
+	cr_assert_str_eq(user_of("/opt/tool", "a-x.service"), "a");
+	cr_assert_str_eq(user_of("/opt/tool", "b-x.service"), "b");
+	cr_assert_str_eq(user_of("/opt/tool", "c.service"), "(forbidden)");
+	cr_assert_str_eq(user_of("/opt/b/serve", "a-x.service"), "(forbidden)");
+	for (int is_b = 0; is_b <= 1; is_b++) {
+		const char *unit = is_b ? "b-lb.service" : "a-lb.service";
+
+		cr_assert_eq(allows(BLX__ALLOW_ADDRESS, "10.0.0.50/24", unit), is_b);
+		cr_assert_eq(allows(BLX__ALLOW_USER, "1000", unit), is_b);
+		cr_assert_eq(allows(BLX__ALLOW_ENV, "B_X", unit), is_b);
+		cr_assert_eq(allows(BLX__ALLOW_ENV, "PATH", unit), is_b);
+		cr_assert_eq(allows(BLX__ALLOW_CREDENTIAL, "pw", unit), is_b);
+	}
+}
+
+Test(allow_rules, a_unit_with_a_service_is_only_for_such_services, .fini = end)
+{
+	cr_assert_eq(parse("unit b-*.service service=b-*\nunit pg.service service=b-db\n"), 0);
+	cr_assert(allows(BLX__ALLOW_UNIT, "b-web.1.service", "b-web.1"));
+	cr_assert(allows(BLX__ALLOW_UNIT, "pg.service", "b-db"));
+	cr_assert_not(allows(BLX__ALLOW_UNIT, "b-free.service", "a-peek"));
+	cr_assert(allows(BLX__ALLOW_UNIT, "b-free.service", NULL), "as for a watch or a stop");
+}
+
+Test(allow_rules, a_line_without_a_scope_counts_for_all, .fini = end)
+{
+	cr_assert_eq(parse("unit=a.service\ncommand /opt/unit=x\nenv *\nenv LD_*\n"), 0);
+	cr_assert_str_eq(user_of("/opt/unit=x", "any.service"), "");
+	cr_assert(allows(BLX__ALLOW_ENV, "A", "any.service"));
+	cr_assert_not(allows(BLX__ALLOW_ENV, "LD_PRELOAD", "any.service"));
+}
+
+/* A scope that were ignored would open the line to all units. */
+Test(allow_rules, a_mistake_in_an_option_is_an_error, .fini = end)
+{
+	static const char *const lines[] = {"env A unit=", "env A unit", "env A unit=a* unit=b*",
+		"env A unit = a*", "env A user=a", "env A service=a", "unit a* unit=a*",
+		"a* service=a", "env A unit=\"a*\"", "env A unit=a*,b*",
+		"command /a user=a user=b"};
+
+	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+		cr_assert_eq(parse(lines[i]), BLX_EINVAL, "%s", lines[i]);
+		cr_assert_eq(rules.count, 0);
+	}
+	cr_assert_eq(parse("command /opt/a units=a*"), BLX_EINVAL);
+	cr_assert_not_null(
+		strstr(told.message, "\"units\"; did you mean unit?"), "%s", told.message);
+}
+
+Test(allow_rules, each_wrong_line_is_told, .fini = end)
+{
+	cr_assert_eq(
+		parse("unit web\nunti a.service\n*\nenv A unit=web\ncommand sh\n"), BLX_EINVAL);
+	cr_assert_str_eq(problems, "W1E2W4E5");
+	cr_assert_not_null(strstr(told.message, "list:2: "), "%s", told.message);
+}
