@@ -17,6 +17,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define CAUSE_DOUBLINGS_MAX 10
+
 /* For units that never answer. systemd gives up much earlier, by the settings of the unit. */
 #define START_TIMEOUT_MS 600000
 /* Added to the time that a unit may take to stop. */
@@ -540,6 +542,24 @@ static void stop_former_unit(struct blx__agent_entry *entry, const struct blx__a
 	}
 }
 
+/* A cause may differ at each probe, so the pause between two reports of it doubles. */
+static bool may_renew_cause(struct blx__agent_entry *entry)
+{
+	uint64_t now_ns;
+
+	if (entry->wish.readiness != BLX_READINESS_NOT_READY) {
+		entry->causes = 0;
+		return false;
+	}
+	now_ns = entry->agent->ops->mono_ns(entry->agent->data);
+	if (entry->causes == 0 || entry->cause_sum != entry->wish.cause_sum) {
+		entry->cause_sum = entry->wish.cause_sum;
+		entry->cause_ns = now_ns;
+		entry->causes += entry->causes < CAUSE_DOUBLINGS_MAX;
+	}
+	return now_ns - entry->cause_ns >= (uint64_t)BLX__NS_PER_S << entry->causes;
+}
+
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent_view view;
@@ -563,6 +583,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		return;
 	}
 	blx__agent_check_observe(entry, tree, &view);
+	view.may_renew_cause = may_renew_cause(entry);
 	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
 		!view.is_unbound && !blx__agent_is_up(&entry->status)) {
 		entry->lapsed = true;

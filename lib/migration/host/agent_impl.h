@@ -122,6 +122,11 @@ struct blx__agent_entry {
 	bool says_restarts; /* it says that systemd starts the unit again */
 	bool said_restarts; /* the last report that was applied says so */
 
+	/* While the record says NotReady: its last cause, since when, and how many it has had. */
+	uint32_t cause_sum;
+	uint32_t causes;
+	uint64_t cause_ns;
+
 	struct blx__agent_check *check; /* owned; NULL: it has none, or is not to run here */
 	struct blx__agent_after *after; /* owned; NULL: no start has needed it */
 

@@ -2,6 +2,7 @@
 #include "migration/scheduler/agent.h"
 
 #include "core/base/assert.h"
+#include "core/base/crc32c.h"
 #include "core/base/time.h"
 #include "migration/scheduler/hand.h"
 #include "migration/scheduler/start_order.h"
@@ -36,6 +37,12 @@ static int64_t stop_ms_of(const struct blx__service *service)
 
 	return is_new && service->stop_timeout > 0 ? service->stop_timeout
 						   : blx__stop_agreed_ms(service);
+}
+
+/* The record may have cut off the end of a long cause. */
+static uint32_t sum_of_cause(const char *cause)
+{
+	return blx__crc32c(0, cause, strnlen(cause, BLX__DETAIL_MAX - sizeof(uint64_t)));
 }
 
 void blx__agent_wish_of(
@@ -76,6 +83,7 @@ void blx__agent_wish_of(
 		.awaits = blx__awaits_digest(service->reason, service->detail),
 		.readiness = service->readiness,
 		.said_unready = service->reason == BLX_REASON_CHECK_FAILED,
+		.cause_sum = sum_of_cause(service->detail),
 		.said_paused = service->reason == BLX_REASON_GUEST_PAUSED,
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
@@ -444,8 +452,16 @@ static void note_silence(const struct blx__agent_view *view, struct blx__agent_s
 
 /* ---- readiness ------------------------------------------------------------------ */
 
-/* Adds the readiness to a report of Running, or reports its change. While the readiness stays, a
- * new cause is not written. */
+static bool has_new_cause(const struct blx__agent_view *view)
+{
+	const char *cause = view->paused != NULL ? view->paused : view->unready;
+
+	return view->may_renew_cause && cause != NULL && cause[0] != '\0' &&
+	       (view->paused != NULL || view->readiness == BLX_READINESS_NOT_READY) &&
+	       sum_of_cause(cause) != view->wish->cause_sum;
+}
+
+/* Adds the readiness to a report of Running, or reports a change of it or of its cause. */
 static void note_readiness(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -457,7 +473,7 @@ static void note_readiness(const struct blx__agent_view *view, struct blx__agent
 		step->is_readiness =
 			wish->seen == BLX_SERVICE_RUNNING && !step->is_note && !step->is_calm &&
 			(readiness != wish->readiness || is_unready != wish->said_unready ||
-				is_paused != wish->said_paused ||
+				is_paused != wish->said_paused || has_new_cause(view) ||
 				!blx__reach_is_same(view->reach, wish->reach));
 	}
 	if (step->seen == BLX_SERVICE_RUNNING || step->is_readiness) {

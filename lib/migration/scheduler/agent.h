@@ -72,6 +72,7 @@ struct blx__agent_wish {
 	struct blx__reach reach;
 	uint32_t ports_digest; /* record/ports.h */
 	bool has_after;
+	uint32_t cause_sum; /* a checksum of the detail */
 	int64_t awaits; /* digest of what the record says that its start waits for; 0: nothing */
 };
 
@@ -134,6 +135,7 @@ struct blx__agent_view {
 	bool is_dead;            /* by its check (scheduler/readiness.h) */
 	bool is_death_reported;
 	struct blx__reach reach;
+	bool may_renew_cause; /* the record has had its cause for long enough */
 };
 
 struct blx__agent_step {
