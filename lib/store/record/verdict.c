@@ -200,7 +200,8 @@ static bool has_lost_lease(const struct blx__host *node)
 	int64_t silent_ms = node->timestamp / BLX__NS_PER_MS - node->last_heartbeat * 1000;
 
 	if (node->health != BLX_HEALTH_FAILED) {
-		return node->status == BLX_HOST_FAILED && !node->evicted;
+		return node->lease_fault[0] != '\0' ||
+		       (node->status == BLX_HOST_FAILED && !node->evicted);
 	}
 	return node->timestamp == 0 || silent_ms >= node->lease;
 }
@@ -273,20 +274,28 @@ static void append(char to[BLX_CAUSE_SIZE], const char *separator, const char *s
 		to + at, BLX_CAUSE_SIZE - at, "%s%.*s", at > 0 ? separator : "", (int)len, string);
 }
 
-static const char *trouble_of(const struct blx__host *node)
+static void append_trouble(
+	char to[BLX_CAUSE_SIZE], const char *separator, const struct blx__host *node)
 {
+	bool has_failed = node->health == BLX_HEALTH_FAILED || node->status == BLX_HOST_FAILED;
+	const char *trouble = has_failed ? "is Failed" : "is Degraded";
+	const char *why = "";
+
 	if (node->gone) {
-		return "was removed from the cluster";
+		trouble = "was removed from the cluster";
+	} else if (node->evicted) {
+		trouble = "was declared dead by an operator";
+	} else if (node->lease_fault[0] != '\0') {
+		why = node->lease_fault;
+	} else if (node->health != BLX_HEALTH_HEALTHY) {
+		why = "the leader does not hear it";
+	} else if (has_failed) {
+		why = "it has not renewed its lease";
+	} else {
+		trouble = "shuts down, or has not booted since";
 	}
-	if (node->evicted) {
-		return "was declared dead by an operator";
-	}
-	if (node->health == BLX_HEALTH_HEALTHY) {
-		return node->status == BLX_HOST_FAILED ? "is Failed: it does not renew its lease"
-						       : "shuts down, or has not booted since";
-	}
-	return node->health == BLX_HEALTH_DEGRADED ? "is Degraded: the leader does not hear it"
-						   : "is Failed: the leader does not hear it";
+	append(to, separator, trouble, strlen(trouble));
+	append(to, why[0] != '\0' ? ": " : "", why, strlen(why));
 }
 
 void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_facts service,
@@ -310,10 +319,8 @@ void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_fac
 		}
 	}
 	if (is_by_node && blx__node_condition_of(words->node) != BLX__NODE_SOUND) {
-		const char *trouble = trouble_of(words->node);
-
-		append(ret_cause, cause == BLX__BECAUSE_LEASE_EXPIRED ? "; that node " : " ",
-			trouble, strlen(trouble));
+		append_trouble(ret_cause,
+			cause == BLX__BECAUSE_LEASE_EXPIRED ? "; that node " : " ", words->node);
 	}
 	if (has_detail) {
 		append(ret_cause, "; ", words->detail, strlen(words->detail));

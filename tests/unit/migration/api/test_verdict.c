@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verdict on a service. tests/cli/verdict.py puts such cases to all that shows it. */
+/* The verdict on a service. tests/live/verdict.sh puts such cases to all that shows it. */
 #include "store/record/verdict.h"
 
 #include "store/record/fields.h"
@@ -56,6 +56,11 @@ static const struct {
 		"its node n1 is Degraded: the leader does not hear it"},
 
 	/* The node. */
+	{"{" RUNS "}", "{'health':'Degraded','lease_fault':'full'}", 0, BLX_VERDICT_DOWN,
+		"it has stopped, because the host lease of n1 has expired; that node is Degraded: "
+		"full"},
+	{"{" RUNS ",'shared':true}", "{'health':'Degraded','lease_fault':'full'}", 0,
+		BLX_VERDICT_UNCONFIRMED, "its node n1 is Degraded: full"},
 	{"{" RUNS "}", "{'health':'Degraded'}", 0, BLX_VERDICT_UNCONFIRMED,
 		"its node n1 is Degraded: the leader does not hear it"},
 	{"{" RUNS "}", "{'shutting_down':true}", 0, BLX_VERDICT_UNCONFIRMED,
