@@ -98,7 +98,7 @@ enum blx_record_kind {
 	 *	                 enum blx_service_state, node and time of the last report about
 	 *	                 the unit, by the current owner or, without one, the previous
 	 *	readiness        enum blx_readiness: what its check or its driver says
-	 *	                 (see blx_service_is_ready())
+	 *	                 (see blx_service_verdict())
 	 *	loopback_only    boolean: its check passes on its host, but not at the address that
 	 *	                 discovery gives out
 	 *	unreachable_ports

@@ -217,9 +217,9 @@ BLX_API void blx_staleness_init(blx_staleness *staleness);
 
 /*
  * Checks whether local reads of the asked member are stale. Call it before such a read. It needs no
- * quorum. If the replica is older than four election timeouts, or the host lease has expired, the
- * call tries a linearizable read, and the replica is stale if no leader answers. path chooses the
- * group if the cluster has shards; NULL: group 0.
+ * quorum. If the replica is older than four election timeouts, has not caught up since the start,
+ * or the host lease has expired, the call tries a linearizable read. The replica is stale if that
+ * fails. path chooses the group if the cluster has shards; NULL: group 0.
  */
 BLX_API int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 	blx_staleness *ret_staleness, blx_error *error);

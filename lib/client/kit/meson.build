@@ -3,6 +3,6 @@ lib_kit = static_library('blx-kit',
   files(
     'acl.c', 'await.c', 'cache.c', 'change.c', 'config.c', 'lease.c', 'load.c', 'lock.c',
     'lock_queue.c', 'lock_watch.c', 'ready.c', 'record_store.c', 'shard.c', 'status.c', 'stop.c',
-    'token.c', 'trigger.c', 'trigger_mark.c'),
+    'token.c', 'trigger.c', 'trigger_mark.c', 'verdict.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

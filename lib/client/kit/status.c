@@ -99,6 +99,7 @@ int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	json_t *status = NULL;
 	uint64_t limit_ms;
+	bool is_starting;
 	int rv;
 
 	if (client == NULL || ret_staleness == NULL) {
@@ -117,8 +118,10 @@ int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 		(void)probe(client, path, &opts, &info, NULL);
 		found.age_ms = info.age_ms > found.age_ms ? info.age_ms : found.age_ms;
 	}
+	/* A new leader is heard before it knows what is committed. */
+	is_starting = json_is_false(json_object_get(status, "caught_up"));
 	json_decref(status);
-	if (found.age_ms > limit_ms || found.host_lease_expired) {
+	if (found.age_ms > limit_ms || is_starting || found.host_lease_expired) {
 		rv = confirm(client, path, until_ns, &found, error);
 	}
 	if (rv == 0) {

@@ -4,11 +4,11 @@
 
 #include "client/kit/await.h"
 #include "client/kit/change.h"
+#include "client/kit/verdict.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
 #include "store/record/copy.h"
-#include "store/record/ready.h"
 #include "store/record/value.h"
 
 #include <inttypes.h>
@@ -19,14 +19,19 @@
 #define POLL_MS 200
 
 struct status {
+	struct blx__verdict_reader *verdicts; /* borrowed */
 	const char *name;
 	struct blx__deployment record;
 	struct blx__service service; /* scratch */
 	json_t *copies;              /* owned */
 	size_t active;               /* copies that are to run */
 	size_t ready;
-	size_t updated;           /* active, with the target's template */
-	size_t ending;            /* not active, and not stopped yet */
+	size_t unconfirmed;
+	size_t down;
+	size_t with_old_inputs;                         /* active */
+	char cause[BLX_NAME_SIZE + 2 + BLX_CAUSE_SIZE]; /* of a copy that is to run; empty: none */
+	size_t updated;                                 /* active, with the target's template */
+	size_t ending;                                  /* not active, and not stopped yet */
 	char busy[BLX_NAME_SIZE]; /* a copy that has yet to change; empty: none */
 	uint64_t busy_revision;
 	uint64_t revision; /* of the record */
@@ -39,9 +44,12 @@ static int no_memory(blx_error *error)
 
 static void status_finish(struct status *status)
 {
+	struct blx__verdict_reader *verdicts = status->verdicts;
+
 	blx__deployment_finish(&status->record);
 	json_decref(status->copies);
 	memset(status, 0, sizeof *status);
+	status->verdicts = verdicts;
 }
 
 /* ---- reading -------------------------------------------------------------------- */
@@ -57,17 +65,33 @@ static int64_t version_of(const struct blx__deployment *record, int64_t digest)
 	return 0;
 }
 
+/* Keeps the cause of the first copy that is down, or else of the first that is not ready. */
+static void note_unready(struct status *status, const char *name, int verdict, const char *cause)
+{
+	if (status->cause[0] == '\0' || (verdict == BLX_VERDICT_DOWN && status->down == 0)) {
+		(void)snprintf(status->cause, sizeof status->cause, "%s: %s", name, cause);
+	}
+	status->unconfirmed += verdict == BLX_VERDICT_UNCONFIRMED;
+	status->down += verdict == BLX_VERDICT_DOWN;
+}
+
 /* Returns -1 if out of memory. */
 static int add_copy(struct status *status, const blx_list_entry *entry)
 {
 	const struct blx__service *copy = &status->service;
 	bool is_active = copy->wanted == BLX_SERVICE_RUNNING && !copy->withdrawn;
 	bool is_ending = !is_active && (copy->node[0] != '\0' || copy->owner[0] != '\0');
-	bool is_ready = blx__service_is_ready(copy);
+	char cause[BLX_CAUSE_SIZE];
+	int verdict = blx__verdict_read(status->verdicts, copy, cause);
+	bool is_ready = verdict == BLX_VERDICT_READY;
 
+	if (is_active && !is_ready) {
+		note_unready(status, entry->name, verdict, cause);
+	}
 	status->active += is_active;
 	status->ending += is_ending;
 	status->ready += is_ready;
+	status->with_old_inputs += is_active && copy->inputs_changed;
 	status->updated +=
 		is_active && copy->copy_digest == blx__deployment_target(&status->record)->digest;
 	if (is_ending || (is_active && !is_ready)) {
@@ -75,12 +99,13 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 		status->busy_revision = entry->revision;
 	}
 	return json_array_append_new(status->copies,
-		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s}", "name", entry->name, "node",
-			blx__copy_node(copy), "version",
+		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s, s:s, s:s}", "name", entry->name,
+			"node", blx__copy_node(copy), "version",
 			(json_int_t)version_of(&status->record, copy->copy_digest), "state",
 			blx__record_name(BLX_RECORD_SERVICE, "state", copy->state), "ready",
 			is_ready, "withdrawn", !is_active, "failures", (json_int_t)copy->failures,
-			"detail", copy->detail));
+			"detail", copy->detail, "verdict", blx__verdict_name(verdict), "cause",
+			cause));
 }
 
 /* Sets after to the name of the last entry, or to "" if no copy can follow. */
@@ -218,13 +243,63 @@ static const char *rollout_of(const struct status *status)
 	return record->waits_for == BLX__WAITS_FOR_PROMOTION ? "AwaitingPromotion" : "Progressing";
 }
 
-/* Returns the target, or the version that the leader has reverted by it. */
-static const struct blx__version *last_of_operator(const struct blx__deployment *record)
+/* A revert keeps no contents of secrets and files. So if it is complete, and all copies have the
+ * current contents, these work, and the failure of other contents is over. */
+static bool has_outlived_failure(const struct status *status)
 {
+	const struct blx__version *target = blx__deployment_target(&status->record);
+
+	return target->cause == BLX__CAUSE_REVERT && status->record.versions_count > 1 &&
+	       target[-1].cause == BLX__CAUSE_INPUTS && target->state == BLX__VERSION_COMPLETE &&
+	       status->with_old_inputs == 0;
+}
+
+/* Returns the target, or the version that the leader has reverted by it. */
+static const struct blx__version *last_of_operator(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
 	const struct blx__version *target = blx__deployment_target(record);
 
-	return target->cause == BLX__CAUSE_REVERT && record->versions_count > 1 ? target - 1
-										: target;
+	return target->cause == BLX__CAUSE_REVERT && record->versions_count > 1 &&
+			       !has_outlived_failure(status)
+		       ? target - 1
+		       : target;
+}
+
+/* A deployment serves as well as its best copy. */
+static int verdict_of(const struct status *status)
+{
+	if (status->ready > 0) {
+		return BLX_VERDICT_READY;
+	}
+	if (blx__deployment_is_idle(&status->record)) {
+		return is_settled(status) ? BLX_VERDICT_IDLE : BLX_VERDICT_PENDING;
+	}
+	if (status->unconfirmed > 0) {
+		return BLX_VERDICT_UNCONFIRMED;
+	}
+	return status->down > 0 || (status->active == 0 && status->record.detail[0] != '\0')
+		       ? BLX_VERDICT_DOWN
+		       : BLX_VERDICT_PENDING;
+}
+
+/* Says why copies are not ready. Empty: all are. NULL: out of memory. */
+static json_t *cause_of(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
+	size_t least = record->is_on_each_node ? 1 : (size_t)record->copies;
+	size_t wanted = status->active > least ? status->active : least;
+
+	if (blx__deployment_is_idle(record)) {
+		return json_string(is_settled(status) ? "it is stopped" : "it is being stopped");
+	}
+	if (status->ready >= wanted) {
+		return json_string("");
+	}
+	return json_sprintf("%zu of %zu copies are ready; %s", status->ready, wanted,
+		status->cause[0] != '\0'    ? status->cause
+		: record->detail[0] != '\0' ? record->detail
+					    : "the leader has yet to add the others");
 }
 
 static json_t *version_json(const struct blx__version *version)
@@ -252,14 +327,15 @@ static json_t *status_json(const struct status *status)
 			return NULL;
 		}
 	}
-	return json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o}", "name",
-		status->name, "version", (json_int_t)target->version, "rollout", rollout_of(status),
-		"settled", is_settled(status), "ready", (json_int_t)status->ready, "updated",
-		(json_int_t)status->updated, "waits_for", blx__deployment_waits[record->waits_for],
-		"detail", record->detail, "failure",
-		target->detail[0] != '\0' ? target->detail : last_of_operator(record)->detail,
+	return json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o}",
+		"name", status->name, "version", (json_int_t)target->version, "rollout",
+		rollout_of(status), "settled", is_settled(status), "ready",
+		(json_int_t)status->ready, "updated", (json_int_t)status->updated, "waits_for",
+		blx__deployment_waits[record->waits_for], "detail", record->detail, "failure",
+		target->detail[0] != '\0' ? target->detail : last_of_operator(status)->detail,
 		"definition", blx__deployment_definition(record, target), "copies", status->copies,
-		"versions", versions);
+		"versions", versions, "verdict", blx__verdict_name(verdict_of(status)), "cause",
+		cause_of(status));
 }
 
 /* Leaves out a record that is not valid: the cluster does not act on it. */
@@ -297,6 +373,7 @@ int blx_deployment_status(blx_client *client, const char *name, const blx_read_o
 	BLX__ENTER(error);
 
 	BLX__CLEANUP_FREE struct status *status = blx__calloc(1, sizeof *status);
+	struct blx__verdict_reader verdicts = {.client = client};
 	json_t *root = NULL;
 	blx_read_opts read;
 	char *text;
@@ -312,17 +389,22 @@ int blx_deployment_status(blx_client *client, const char *name, const blx_read_o
 	if (status == NULL) {
 		return no_memory(error);
 	}
+	status->verdicts = &verdicts;
+	verdicts.until_ns = blx__until_ns(read.timeout_ms);
+	if (read.consistency != BLX_READ_LINEARIZABLE) {
+		blx__verdict_reader_check_replica(&verdicts);
+	}
 	if (name == NULL) {
 		root = json_array();
 		rv = describe_all(status, client, &read, root, error);
 	} else {
-		rv = read_status(
-			status, client, name, &read, blx__until_ns(read.timeout_ms), error);
+		rv = read_status(status, client, name, &read, verdicts.until_ns, error);
 		root = rv == 0 ? status_json(status) : NULL;
 	}
 	text = rv == 0 ? blx__json_text(root, JSON_COMPACT) : NULL;
 	json_decref(root);
 	status_finish(status);
+	blx__verdict_reader_finish(&verdicts);
 	if (text == NULL) {
 		return rv != 0 ? rv : no_memory(error);
 	}
@@ -334,7 +416,8 @@ int blx_deployment_status(blx_client *client, const char *name, const blx_read_o
 
 struct wait {
 	const char *name;
-	uint64_t version; /* 0: not known yet */
+	uint64_t version;   /* 0: not known yet */
+	bool is_for_latest; /* the caller has named no version */
 	struct status status;
 };
 
@@ -366,8 +449,9 @@ static int judge(struct wait *wait, blx_error *error)
 	const struct blx__version *version = blx__deployment_target(record);
 	bool is_idle = blx__deployment_is_idle(record);
 
-	if (wait->version == 0) {
-		wait->version = (uint64_t)(is_idle ? version : last_of_operator(record))->version;
+	if (wait->version == 0 || (wait->is_for_latest && has_outlived_failure(status) &&
+					  wait->version == (uint64_t)version[-1].version)) {
+		wait->version = (uint64_t)(is_idle ? version : last_of_operator(status))->version;
 	}
 	if (wait->version > (uint64_t)version->version) {
 		return blx__error_set(error, BLX_ENOENT, "deployment %s has no version %" PRIu64,
@@ -390,10 +474,10 @@ static int judge(struct wait *wait, blx_error *error)
 	}
 	(void)blx__error_set(error, BLX_ETIMEOUT,
 		"deployment %s: %s: of %zu copies, %zu are ready and %zu have version %" PRIu64
-		"%s%s",
+		"%s%s%s%s",
 		wait->name, rollout_of(status), status->active + status->ending, status->ready,
 		status->updated, wait->version, record->detail[0] != '\0' ? "; " : "",
-		record->detail);
+		record->detail, status->cause[0] != '\0' ? "; " : "", status->cause);
 	return BLX__AWAIT_PENDING;
 }
 
@@ -402,9 +486,12 @@ static int check(struct blx__await *await, blx_error *error)
 {
 	struct wait *wait = await->data;
 	struct status *status = &wait->status;
+	struct blx__verdict_reader verdicts = {
+		.client = await->client, .until_ns = await->until_ns};
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
 	int rv;
 
+	status->verdicts = &verdicts;
 	opts.consistency = BLX_READ_LINEARIZABLE;
 	rv = read_status(status, await->client, wait->name, &opts, await->until_ns, error);
 	rv = rv != 0 ? rv : judge(wait, error);
@@ -415,6 +502,8 @@ static int check(struct blx__await *await, blx_error *error)
 		await->revision = status->revision;
 	}
 	status_finish(status);
+	status->verdicts = NULL;
+	blx__verdict_reader_finish(&verdicts);
 	return rv;
 }
 
@@ -439,5 +528,6 @@ int blx_deployment_wait(blx_client *client, const char *name, uint64_t version, 
 	}
 	wait->name = name;
 	wait->version = version;
+	wait->is_for_latest = version == 0;
 	return blx__await(&await, error);
 }

@@ -2,11 +2,11 @@
 #include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
+#include "client/kit/verdict.h"
 #include "store/record/public.h"
 #include "migration/api/service.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
-#include "store/record/ready.h"
 #include "store/record/rule.h"
 
 #include <string.h>
@@ -20,25 +20,28 @@ struct look {
 	uint64_t migration_revision;
 	uint64_t told;    /* the sum of both revisions at the last report of progress */
 	bool is_repeated; /* an earlier check has read the service */
+	int verdict;      /* enum blx_verdict, if the service was read */
+	char cause[BLX_CAUSE_SIZE];
 };
 
 /* ---- waiting for a service ------------------------------------------------------- */
 
 static int judge_runs(
-	const struct blx__service_wait *wait, const struct blx__service *service, blx_error *error)
+	const struct blx__service_wait *wait, const struct look *look, blx_error *error)
 {
+	const struct blx__service *service = &look->service;
 	bool restarted = service->restarted >= wait->restart;
 
 	if (wait->from != NULL && strcmp(service->owner, wait->from) == 0) {
 		return BLX__AWAIT_PENDING; /* this replica does not have the change yet */
 	}
-	if (service->state == BLX_SERVICE_RUNNING && service->seen == BLX_SERVICE_RUNNING &&
-		restarted && blx__service_passes_check(service)) {
+	if (service->state == BLX_SERVICE_RUNNING && look->verdict == BLX_VERDICT_READY &&
+		restarted) {
 		return 0;
 	}
 	if (service->owner[0] != '\0' && service->seen == BLX_SERVICE_FAILED && restarted) {
 		return blx__error_set(error, BLX_EFAILED, "%s on %s: %s", wait->name,
-			service->owner, service->detail);
+			service->owner, look->cause);
 	}
 	if (service->owner[0] == '\0' && service->reason == BLX_REASON_NO_PLACE) {
 		return blx__error_set(error, BLX_ENOPLACE, "%s: %s", wait->name, service->detail);
@@ -152,12 +155,27 @@ static int read_all(blx_client *client, const struct blx__service_wait *wait, st
 	return rv;
 }
 
+/* Only the wait for a start depends on the node. The others spare that request. */
+static void read_verdict(blx_client *client, struct look *look)
+{
+	struct blx__verdict_reader reader = {.client = client, .until_ns = look->wait->until_ns};
+
+	look->cause[0] = '\0';
+	if (look->service_revision != 0) {
+		look->verdict =
+			look->wait->end == BLX__SERVICE_RUNS
+				? blx__verdict_read(&reader, &look->service, look->cause)
+				: blx__service_verdict(&look->service, NULL, 0, look->cause);
+	}
+	blx__verdict_reader_finish(&reader);
+}
+
 static int judge(blx_client *client, const struct blx__service_wait *wait, struct look *look,
 	blx_error *error)
 {
 	switch (wait->end) {
 	case BLX__SERVICE_RUNS:
-		return judge_runs(wait, &look->service, error);
+		return judge_runs(wait, look, error);
 	case BLX__SERVICE_RESTS:
 		return judge_rests(&look->service);
 	default:
@@ -188,11 +206,11 @@ static void tell(const struct blx__service_wait *wait, const struct look *look)
 	blx_record_free(migration);
 }
 
-/* Prepares the timeout, with the node's message if there is one. */
+/* Prepares the timeout, with the cause if the service is not ready. */
 static void set_late(
 	const struct blx__service_wait *wait, const struct look *look, blx_error *error)
 {
-	const char *detail = look->service_revision != 0 ? look->service.detail : "";
+	const char *detail = look->cause;
 
 	(void)blx__error_set(error, BLX_ETIMEOUT,
 		"%s: not finished in time%s%s; the attempt continues",
@@ -209,7 +227,10 @@ static int check(struct blx__await *await, blx_error *error)
 		look->told = look->service_revision + look->migration_revision;
 		tell(wait, look);
 	}
-	rv = rv != 0 ? rv : judge(await->client, wait, look, error);
+	if (rv == 0) {
+		read_verdict(await->client, look);
+		rv = judge(await->client, wait, look, error);
+	}
 	if (rv == BLX__AWAIT_PENDING) {
 		set_late(wait, look, error);
 	}

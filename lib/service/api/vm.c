@@ -5,6 +5,7 @@
 #include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
+#include "client/kit/verdict.h"
 #include "store/record/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
@@ -170,6 +171,9 @@ static int check(struct blx__await *await, blx_error *error)
 {
 	struct look *look = await->data;
 	const struct wish *wish = look->wish;
+	struct blx__verdict_reader reader = {.client = await->client, .until_ns = await->until_ns};
+	char cause[BLX_CAUSE_SIZE];
+	int verdict;
 	struct blx__vm *vm = &look->vm;
 	uint64_t revision;
 	int rv = blx__record_load_consistent(await->client, BLX_RECORD_VM, wish->name,
@@ -182,11 +186,16 @@ static int check(struct blx__await *await, blx_error *error)
 		tell(wish, vm, revision);
 	}
 	blx__await_record(await, BLX_RECORD_VM, wish->name, revision);
+	verdict = blx__verdict_read_vm(&reader, vm, cause);
+	blx__verdict_reader_finish(&reader);
 	rv = look->judge(wish, vm, error);
+	if (rv == 0 && vm->wanted == BLX_SERVICE_RUNNING && verdict != BLX_VERDICT_READY) {
+		rv = BLX__AWAIT_PENDING;
+	}
 	if (rv == BLX__AWAIT_PENDING) {
 		(void)blx__error_set(error, BLX_ETIMEOUT,
 			"%s: not finished in time%s%s; the attempt continues", wish->name,
-			vm->detail[0] != '\0' ? ": " : "", vm->detail);
+			cause[0] != '\0' ? ": " : "", cause);
 	}
 	blx__record_clear(BLX_RECORD_VM, vm);
 	return rv;
