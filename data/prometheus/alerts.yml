@@ -132,3 +132,18 @@ groups:
         expr: increase(blixard_service_failures_total[10m]) > 2
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has services that keep failing"}
+      - alert: BlixardServiceUnserved
+        expr: max without (cause) (blixard_service_is_unserved) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.name }} is to run, but has no ready instance"}
+      - alert: BlixardCopiesMissing
+        expr: blixard_deployment_copies_missing > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} sees copies of deployments that are not ready"}
+      - alert: BlixardReplicaOutdated
+        expr: blixard_replica_is_outdated == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has an outdated replica"}

@@ -246,3 +246,22 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="BlixardRegionSplit", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{labels: '{instance="old"}', value: 1}, {labels: '{instance="rival"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_service_is_unserved{name="starts", cause="starting"}', values: _x60 1}
+      - {series: 'blixard_service_is_unserved{name="db", cause="failed"}', values: 1x59 stale}
+      - {series: 'blixard_service_is_unserved{name="db", cause="starting"}', values: _x60 1}
+      - {series: 'blixard_deployment_copies_missing{instance="good"}', values: 0x55 1x4}
+      - {series: 'blixard_deployment_copies_missing{instance="bad"}', values: 1x60}
+      - {series: 'blixard_replica_is_outdated{instance="good"}', values: 0x59 1x0}
+      - {series: 'blixard_replica_is_outdated{instance="bad"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (name) (ALERTS{alertname="BlixardServiceUnserved", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{name="db"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="BlixardCopiesMissing", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="BlixardReplicaOutdated", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]

@@ -2,6 +2,7 @@
 #include "migration/host/measures.h"
 
 #include "cluster/group/group.h"
+#include "migration/host/measures_serving.h"
 #include "migration/host/steward.h"
 
 static void add_units(const struct blx__agent_measures *measures, struct blx__metrics *out)
@@ -50,7 +51,7 @@ static void add_deployments(const struct blx__reconcile *reconcile, struct blx__
 	size_t failed = 0;
 
 	for (size_t i = 0; i < scene->deployments_count; i++) {
-		missing += scene->deployments[i]->missing;
+		missing += leads ? blx__serving_count_missing(scene, scene->deployments[i]) : 0;
 		failed += scene->deployments[i]->has_failed;
 	}
 	blx__metric_begin(out, BLX__GAUGE, "deployment_copies_missing",
@@ -88,9 +89,11 @@ static void add_jobs(const struct blx__reconcile *reconcile, struct blx__metrics
 
 enum tally { UNSERVED_NAMES, UNSERVED_ADDRESSES, OUTDATED, SUSPENDED, DISPLACED, TALLIES };
 
-static void count_service(const struct blx__scene_service *service, int64_t counts[TALLIES])
+static void count_service(const struct blx__scene *scene, const struct blx__scene_service *service,
+	int64_t counts[TALLIES])
 {
-	bool is_missed = service->wanted == BLX_SERVICE_RUNNING && !service->is_ready;
+	bool is_missed = service->wanted == BLX_SERVICE_RUNNING &&
+			 blx__serving_cause(scene, service) != BLX__BECAUSE_READY;
 	bool is_plain = (service->obstacles & BLX__OBSTACLES_LASTING) == 0;
 
 	counts[UNSERVED_NAMES] += is_missed && is_plain && service->has_ports;
@@ -125,7 +128,7 @@ static void add_services(const struct blx__reconcile *reconcile, struct blx__met
 	int64_t counts[TALLIES] = {0};
 
 	for (size_t i = 0; leads && i < scene->services_count; i++) {
-		count_service(scene->services[i], counts);
+		count_service(scene, scene->services[i], counts);
 		for (size_t k = 0; k < sizeof causes / sizeof causes[0]; k++) {
 			waiting[k] += scene->services[i]->reason == causes[k].reason &&
 				      scene->services[i]->wanted == BLX_SERVICE_RUNNING;
@@ -143,6 +146,7 @@ static void add_services(const struct blx__reconcile *reconcile, struct blx__met
 			blx__metric_value(out, NULL, counts[k]);
 		}
 	}
+	blx__serving_metrics(leads ? scene : NULL, out);
 }
 
 void blx__host_metrics(const struct blx__overseer *overseer, struct blx__metrics *out)

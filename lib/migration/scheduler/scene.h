@@ -19,6 +19,7 @@
 #include "store/record/movable.h"
 #include "store/record/settings.h"
 #include "store/record/structs.h"
+#include "store/record/verdict.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -47,7 +48,8 @@ struct blx__scene_service {
 	bool vm;
 	bool is_ready; /* record/ready.h */
 	bool is_withdrawn;
-	bool has_ports; /* these three are for the metrics */
+	struct blx__service_facts facts; /* these four are for the metrics */
+	bool has_ports;
 	bool has_address;
 	bool is_displaced;
 	bool awaits_host; /* these four as in record/waiver.h */
@@ -117,8 +119,9 @@ struct blx__scene_node {
 	bool maintenance;
 	bool evicted;
 	bool gone;
-	bool claimed; /* its member has written the record */
-	bool taken;   /* a move of this look already places something there */
+	uint8_t condition; /* enum blx__node_condition */
+	bool claimed;      /* its member has written the record */
+	bool taken;        /* a move of this look already places something there */
 	/* These three are of this look, if the scene has a service. */
 	bool is_lost;
 	bool is_steady; /* nothing about it makes its services due */
@@ -194,7 +197,7 @@ struct blx__scene_deployment {
 	int64_t progress_ns;    /* from when the deadline of its rollout counts; 0: it does not */
 	size_t healthy_max;     /* the most copies of the target that were healthy so far */
 	/* As of the last decision, for the metrics. */
-	size_t missing;  /* copies that are to run, but are not ready */
+	size_t wanted;   /* copies that are to run */
 	bool has_failed; /* the last version of an operator */
 };
 

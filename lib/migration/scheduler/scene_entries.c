@@ -72,6 +72,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->has_address = from->address[0] != '\0';
 	to->is_displaced = from->moved_from[0] != '\0';
 	to->is_ready = blx__service_is_ready(from);
+	to->facts = blx__service_facts_of(from);
 	to->reason = from->reason;
 	to->needs_agreement =
 		from->restart > from->restarted && blx__service_has_new_stop_timeout(from);
@@ -184,6 +185,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	}
 	node->facts = blx__health_facts_of(record);
 	node->health = record->health;
+	node->condition = (uint8_t)blx__node_condition_of(record);
 	node->draining = record->draining != 0;
 	node->shutting_down = record->shutting_down != 0;
 	node->maintenance = record->maintenance != 0;

@@ -119,13 +119,10 @@ static void note_figures(const struct blx__copies *copies)
 {
 	const struct blx__deployment *record = &copies->record;
 	const struct blx__version *target = copies->versions[BLX__TARGET];
-	size_t missing =
+	size_t wanted =
 		record->is_on_each_node ? copies->staying + copies->ending : (size_t)record->copies;
 
-	for (size_t i = 0; i < copies->count && missing > 0; i++) {
-		missing -= copies->list[i].is_ready;
-	}
-	copies->entry->missing = target != NULL ? missing : 0;
+	copies->entry->wanted = target != NULL ? wanted : 0;
 	copies->entry->has_failed = target != NULL && (target->state == BLX__VERSION_FAILED ||
 							      target->cause == BLX__CAUSE_REVERT);
 }
