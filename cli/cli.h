@@ -11,6 +11,7 @@
 #include "run.h"
 #include "status.h"
 #include "../lib/ops/base/utc.h"
+#include "../lib/ops/base/verdicts.h"
 #include "verb.h"
 
 #include <errno.h>

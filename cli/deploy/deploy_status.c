@@ -2,6 +2,12 @@
 /* deploy ls, status and history. */
 #include "cli.h"
 
+/* A version stays Complete when copies fail later. */
+#define ROLLOUT                                                                                    \
+	"[{?stale}{rollout}|"                                                                      \
+	"{rollout=Complete}{?cause}Degraded|{rollout=Reverted}{?cause}Reverted, "                  \
+	"degraded|{rollout}]"
+
 /* Reads the status of the first argument, or of all deployments. */
 static json_t *read_status(struct ctx *ctx, struct stale *ret_stale)
 {
@@ -13,21 +19,26 @@ VERB(deploy_ls, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
 		{"COPIES", "[{+definition.copies}|-]"}, {"READY", "ready"}, {"UPDATED", "updated"},
-		{"VERSION", "version"}, {"ROLLOUT", "rollout"}, {0}};
+		{"VERSION", "version"}, {"ROLLOUT", ROLLOUT}, {0}};
 	struct stale stale;
 	json_t *root = json_pack("{s:o}", "deployments", read_status(ctx, &stale));
 
+	FOREACH_ITEM (status, json_object_get(root, "deployments")) {
+		(void)stale_add(ctx, &stale, status);
+	}
 	return status_show_rows(ctx, root, "deployments", columns);
 }
 
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	static const struct status_column fields[] = {{"rollout", "{rollout}"},
+	static const struct status_column fields[] = {{"rollout", ROLLOUT},
 		{"version", "{#version}"}, {"copies", "[{+definition.copies}|-]"},
-		{"ready", "{#ready}"}, {"waiting", "{detail}"}, {"last failure", "{failure}"}, {0}};
+		{"ready", "{#ready}"}, {"verdict", "{verdict}"}, {"cause", "{cause}"},
+		{"waiting", "{detail}"}, {"last failure", "{failure}"}, {0}};
 	static const struct status_column columns[] = {{"COPY", "name"}, {"NODE", "{node}"},
 		{"VERSION", "version"}, {"STATE", "state"},
-		{"READY", "[{?withdrawn}withdrawn|{ready}|no]"}, {"DETAIL", "{detail}"}, {0}};
+		{"READY", "[{?withdrawn}withdrawn|{ready}|no]"}, {"DETAIL", "[{cause}|{detail}]"},
+		{0}};
 	struct out_table table = {.columns = 2};
 
 	out_table_add_fields(&table, status, fields);
@@ -39,7 +50,7 @@ VERB(deploy_status, VERB_CONNECTED)
 {
 	struct stale stale;
 	json_t *status = read_status(ctx, &stale);
-	int rv = out_show(ctx, status, print_status);
+	int rv = out_show(ctx, stale_add(ctx, &stale, status), print_status);
 
 	return stale_exit_code(&stale, rv, status_flag(status, "settled"));
 }

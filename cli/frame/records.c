@@ -50,45 +50,72 @@ static bool ask(int (*question)(const blx_record *, int *, blx_error *), const b
 	return question(service, &answer, NULL) == 0 && answer;
 }
 
-json_t *record_service_json(const blx_record *service)
+static json_t *add_verdict(json_t *root, const struct verdict *verdict)
 {
-	json_t *root = out_json_add(
-		record_whole(service), "ready", json_boolean(ask(blx_service_is_ready, service)));
+	if (root != NULL && blx__verdicts_put(root, verdict) != 0) {
+		json_decref(root);
+		return NULL;
+	}
+	return root;
+}
+
+json_t *record_service_json(const blx_record *service, const struct verdict *verdict)
+{
+	json_t *root = out_json_add(add_verdict(record_whole(service), verdict), "ready",
+		json_boolean(verdict->verdict == BLX_VERDICT_READY));
 
 	return out_json_add(root, "restart_pending",
 		json_boolean(ask(blx_service_is_restart_pending, service)));
 }
 
+/* For a table: adds to the written fields only what is remarkable. */
+static void add_remarks(json_t *root, const blx_record *record, const struct verdict *verdict)
+{
+	if (ask(blx_service_is_restart_pending, record)) {
+		(void)json_object_set_new(root, "restart_pending", json_true());
+	}
+	if (!blx__verdicts_is_well(verdict->verdict)) {
+		(void)json_object_set_new(root, "ready", json_false());
+		(void)blx__verdicts_put(root, verdict);
+	}
+}
+
 /* Returns the record to print: with -o json all fields, in a table only those that were written.
  * Values that are not valid records are returned unchanged. */
-static json_t *shown_json(const struct ctx *ctx, int kind, const void *value, size_t len)
+static json_t *shown_json(
+	const struct ctx *ctx, struct verdicts *verdicts, const blx_list_entry *entry)
 {
-	bool is_service = kind == BLX_RECORD_SERVICE;
+	int kind = ctx->verb->code->record;
+	bool has_verdict = kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_VM;
+	struct verdict verdict;
 	blx_record *record = NULL;
 	json_t *root = NULL;
 
-	if (ctx->json && blx_record_create(kind, value, len, &record, NULL) == 0) {
-		root = is_service ? record_service_json(record) : record_whole(record);
+	if (ctx->json || has_verdict) {
+		(void)blx_record_create(kind, entry->value, entry->value_len, &record, NULL);
 	}
-	root = root != NULL ? root : record_json(kind, value, len);
-	if (!ctx->json && is_service && json_object_get(root, "owner") != NULL &&
-		blx_record_create(kind, value, len, &record, NULL) == 0) {
-		if (ask(blx_service_is_restart_pending, record)) {
-			(void)json_object_set_new(root, "restart_pending", json_true());
-		}
-		if (!ask(blx_service_is_ready, record)) {
-			(void)json_object_set_new(root, "ready", json_false());
-		}
+	if (record != NULL && has_verdict) {
+		blx__verdicts_ask(verdicts, entry->name, record, &verdict);
+	}
+	if (record != NULL && ctx->json) {
+		root = kind == BLX_RECORD_SERVICE ? record_service_json(record, &verdict)
+		       : has_verdict              ? add_verdict(record_whole(record), &verdict)
+						  : record_whole(record);
+	}
+	root = root != NULL ? root : record_json(kind, entry->value, entry->value_len);
+	if (record != NULL && !ctx->json) {
+		add_remarks(root, record, &verdict);
 	}
 	blx_record_free(record);
 	return root;
 }
 
 /* shown_json() with the computed fields of the verb. data is from begin_output(). */
-static json_t *entry_json(const struct ctx *ctx, const blx_list_entry *entry, const void *data)
+static json_t *entry_json(const struct ctx *ctx, struct verdicts *verdicts,
+	const blx_list_entry *entry, const void *data)
 {
 	const struct record_more *more = ctx->verb->code->data;
-	json_t *root = shown_json(ctx, ctx->verb->code->record, entry->value, entry->value_len);
+	json_t *root = shown_json(ctx, verdicts, entry);
 
 	if (more != NULL && json_is_object(root)) {
 		more->fill(ctx, entry->name, root, data);
@@ -99,9 +126,9 @@ static json_t *entry_json(const struct ctx *ctx, const blx_list_entry *entry, co
 #define MAINTENANCE "[{?maintenance}, in maintenance|{?node_maintenance}, node in maintenance]"
 
 static const char note[] =
-	"[{state=Running}{reason=GuestPaused}paused" MAINTENANCE
-	"|{wanted=Running}{reason=DependencyPending}[{detail}]" MAINTENANCE
+	"[{state=Running}{reason=GuestPaused}paused" MAINTENANCE "[: {cause}]"
 	"|{state=Running}{ready=no}not ready[{?restart_pending}, restart pending]" MAINTENANCE
+	"[: {cause}]|{ready=no}{cause}[{?restart_pending}, restart pending]" MAINTENANCE
 	"|{?restart_pending}restart pending" MAINTENANCE
 	"|{?shutting_down}shutting down" MAINTENANCE
 	"|{?lease_fault}no lease: {lease_fault}" MAINTENANCE
@@ -125,7 +152,8 @@ bool record_is_driven(const char *manager)
 }
 
 /* The column NOTE is there only if a record needs it. */
-static void print_table(const struct ctx *ctx, const blx_list *list, const void *data)
+static void print_table(
+	const struct ctx *ctx, struct verdicts *verdicts, const blx_list *list, const void *data)
 {
 	struct out_table table = out_table_of("NAME", NULL);
 	const char *const *field;
@@ -141,7 +169,7 @@ static void print_table(const struct ctx *ctx, const blx_list *list, const void 
 		if (!entry.has_value) {
 			continue;
 		}
-		root = entry_json(ctx, &entry, data);
+		root = entry_json(ctx, verdicts, &entry, data);
 		if (record_is_driven(status_text(root, "manager"))) {
 			(void)json_object_set(root, "unit", json_object_get(root, "manager"));
 		}
@@ -170,9 +198,25 @@ bool record_warn_elsewhere(struct ctx *ctx)
 	return true;
 }
 
-bool record_is_well(struct ctx *ctx, const blx_record *record)
+/* Finish the result with blx__verdicts_finish(). */
+static struct verdicts begin_verdicts(struct ctx *ctx, const struct stale *stale)
 {
-	return !record_warn_elsewhere(ctx) && ask(blx_service_is_as_wanted, record);
+	struct verdicts verdicts = {.client = ctx->client, .opts = *READ_OPTS(ctx)};
+
+	blx__verdicts_note(
+		&verdicts, &stale->state, stale->state.host_lease_expired ? status_try(ctx) : NULL);
+	return verdicts;
+}
+
+bool record_judge(struct ctx *ctx, const blx_record *record, const struct stale *stale,
+	struct verdict *ret_verdict)
+{
+	struct verdicts verdicts = begin_verdicts(ctx, stale);
+
+	blx__verdicts_ask(&verdicts, ctx->args.words[0], record, ret_verdict);
+	blx__verdicts_finish(&verdicts);
+	return !record_warn_elsewhere(ctx) && blx__verdicts_is_well(ret_verdict->verdict) &&
+	       strcmp(blx_record_text(record, "state"), blx_record_text(record, "wanted")) == 0;
 }
 
 static bool says_what_runs(int kind)
@@ -205,18 +249,21 @@ int record_verb_ls(struct ctx *ctx)
 	struct stale stale = begin_read(ctx, ctx->verb->code->record, NULL);
 	const blx_list *list = ctx_list(ctx, kinds[ctx->verb->code->record].dir);
 	const void *data = begin_output(ctx);
+	struct verdicts verdicts = begin_verdicts(ctx, &stale);
 	json_t *root = ctx->json ? json_object() : NULL;
 
 	if (!ctx->json) {
-		print_table(ctx, list, data);
+		print_table(ctx, &verdicts, list, data);
+		blx__verdicts_finish(&verdicts);
 		return EXIT_OK;
 	}
 	FOREACH_ENTRY (entry, list) {
 		if (entry.has_value) {
 			root = out_json_add(root, entry.name,
-				stale_add(ctx, &stale, entry_json(ctx, &entry, data)));
+				stale_add(ctx, &stale, entry_json(ctx, &verdicts, &entry, data)));
 		}
 	}
+	blx__verdicts_finish(&verdicts);
 	return out_json(ctx, root);
 }
 
@@ -252,12 +299,14 @@ int record_verb_show(struct ctx *ctx)
 	const char *path = record_path(ctx, ctx->verb->code->record);
 	struct stale stale = begin_read(ctx, ctx->verb->code->record, path);
 	blx_list_entry entry = {.name = ctx->args.words[0]};
+	struct verdicts verdicts = begin_verdicts(ctx, &stale);
 	blx_value *value;
 	json_t *root;
 
 	CALL(ctx, blx_get, path, READ_OPTS(ctx), &value, NULL);
 	entry.value = blx_value_data(KEEP(ctx, value));
 	entry.value_len = blx_value_len(value);
-	root = stale_add(ctx, &stale, entry_json(ctx, &entry, begin_output(ctx)));
+	root = stale_add(ctx, &stale, entry_json(ctx, &verdicts, &entry, begin_output(ctx)));
+	blx__verdicts_finish(&verdicts);
 	return root != NULL || ctx->json ? out_show(ctx, root, print_fields) : EXIT_OK;
 }

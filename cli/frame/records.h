@@ -5,10 +5,14 @@
 
 #include "ctx.h"
 
+struct stale;
+struct verdict;
+
 /* Returns all fields of a record. NULL: out of memory. */
 json_t *record_whole(const blx_record *record);
-/* Returns all fields of a service, with "ready" and "restart_pending". NULL: out of memory. */
-json_t *record_service_json(const blx_record *service);
+/* Returns all fields of a service, with "verdict", "cause", "ready" and "restart_pending". NULL:
+ * out of memory. */
+json_t *record_service_json(const blx_record *service, const struct verdict *verdict);
 
 /* Connects, and returns the options of a service call: the rest of the timeout, --wait, and a
  * progress callback. */
@@ -41,8 +45,10 @@ int record_verb_show(struct ctx *ctx);
 /* Returns whether the cluster is not the primary, so that its records of services do not say what
  * runs here. Then also prints that. Needs a connection. */
 bool record_warn_elsewhere(struct ctx *ctx);
-/* Warns likewise, and returns whether the service or VM is as wanted in this cluster. */
-bool record_is_well(struct ctx *ctx, const blx_record *record);
+/* Judges the service or VM of the first argument. Warns likewise, and returns whether it is as
+ * wanted in this cluster. */
+bool record_judge(struct ctx *ctx, const blx_record *record, const struct stale *stale,
+	struct verdict *ret_verdict);
 
 /* Connects, and prints where the workloads of the nodes in the arguments would go; with all, also
  * those that the leader does not move by itself. Returns EXIT_CONFLICT if one fits on no node. */

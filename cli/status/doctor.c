@@ -63,7 +63,7 @@ static const char totals[] =
 	"\ncluster   {cluster}, term {#term}, as seen by {name}"
 	"\nstore     revision {#revision}[{+keys:none}, keys {#keys}, bytes {#bytes}]"
 	"[\nservices  {services.defined} defined, {#services.wanted} wanted, {#services.running} "
-	"running, {#services.migrating} migrating]\n\n";
+	"running, {#services.migrating} migrating, {#services.ready} ready]\n\n";
 
 VERB(status, VERB_CONNECTED)
 {

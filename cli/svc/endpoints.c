@@ -2,7 +2,7 @@
 /* svc endpoints and svc render. */
 #include "cli.h"
 
-static int print(const struct ctx *ctx, const blx_endpoints *all)
+static int print(const struct ctx *ctx, const blx_endpoints *all, const struct stale *stale)
 {
 	static const struct status_column columns[] = {{"INSTANCE", "instance"}, {"NODE", "node"},
 		{"ADDRESS", "address"}, {"PORT", "[{port}|-]"},
@@ -17,7 +17,7 @@ static int print(const struct ctx *ctx, const blx_endpoints *all)
 				"port_name", one.port_name, "port", (int)one.port));
 	}
 	if (ctx->json || rows == NULL) {
-		return out_json(ctx, json_pack("{s:o}", "endpoints", rows));
+		return out_json(ctx, stale_add(ctx, stale, json_pack("{s:o}", "endpoints", rows)));
 	}
 	status_print_rows(rows, columns);
 	json_decref(rows); /* a watch must not keep */
@@ -26,7 +26,9 @@ static int print(const struct ctx *ctx, const blx_endpoints *all)
 
 static int on_endpoints(const blx_endpoints *all, void *data)
 {
-	return print(data, all) != EXIT_OK || fflush(stdout) != 0;
+	struct stale stale = stale_report(data, NULL);
+
+	return print(data, all, &stale) != EXIT_OK || fflush(stdout) != 0;
 }
 
 VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
@@ -35,10 +37,12 @@ VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
 	const char *port_name = opt_text(&ctx->args, "port");
 	bool watches = opt_flag(&ctx->args, "watch");
 	blx_endpoints *all = NULL;
+	struct stale stale;
 	int rv;
 
 	arg_exclude(ctx, "watch", "consistent");
 	(watches ? ctx_connect_stoppable : ctx_connect)(ctx);
+	stale = stale_report(ctx, NULL);
 	rv = TRY(ctx, blx_endpoints_get, name, port_name, READ_OPTS(ctx), &all);
 	KEEP(ctx, all);
 	if (rv == 0 && name == NULL && port_name != NULL && blx_endpoints_count(all) == 0) {
@@ -50,7 +54,7 @@ VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
 		must(ctx, rv);
 	}
 	if (!watches) {
-		return print(ctx, all);
+		return print(ctx, all, &stale);
 	}
 	CALL(ctx, blx_endpoints_watch, name, port_name, stopper_fd(), on_endpoints, ctx);
 	return EXIT_OK;

@@ -148,7 +148,8 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	const struct stale *stale)
 {
 	const struct status_column fields[] = {{"state", "{state}"}, {"ready", "{ready}"},
-		{"wanted", "{wanted}"}, {"node", "{node}"},
+		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"wanted", "{wanted}"},
+		{"node", "{node}"},
 		{"unit", record_is_driven(status_text(root, "manager")) ? "" : "{unit}"},
 		{"manager", "{manager}"}, {"owner", "[{owner}|none]"}, {"fencing token", "{epoch}"},
 		{"colocation", "{colocation}"},
@@ -156,9 +157,13 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 				   "has confirmed it]"},
 		{"maintenance", "[{?maintenance}on|{?node_maintenance}of its node]"},
 		{"unit state", "{seen}"}, {"reported by", "{seen_node}"},
-		{"migration", "{migration}"}, {"failures", "[{failures}]"}, {"detail", "{detail}"},
-		{"definition", "[{?restart_pending}restart pending: it runs with an older one; "
-			       "\"svc restart\" applies it]"},
+		{"migration", "{migration}"}, {"failures", "[{failures}]"},
+		{"detail", "[{verdict=Ready}{detail}|{verdict=Idle}{detail}]"},
+		{"definition",
+			"[{?restart_pending}{?copy_of}restart pending: it runs with an older "
+			"one, until a rollout replaces it"
+			"|{?restart_pending}restart pending: it runs with an older one; "
+			"\"svc restart\" applies it]"},
 		{0}};
 	struct out_table table = {.columns = 2};
 
@@ -170,14 +175,15 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	return EXIT_OK;
 }
 
-/* Returns exit code 1 if the service is not in the wanted state in this cluster, and 3 if the
- * member cannot know its state. */
+/* Returns exit code 1 if the service is not ready or stopped as wanted in this cluster, and 3 if
+ * the member cannot know its state. */
 VERB(svc_status, VERB_MEMBER)
 {
 	struct stale stale;
 	const blx_record *service = read_service(ctx, &stale);
-	json_t *root = KEEP(ctx, stale_add(ctx, &stale, record_service_json(service)));
-	bool well = record_is_well(ctx, service);
+	struct verdict verdict;
+	bool well = record_judge(ctx, service, &stale, &verdict);
+	json_t *root = KEEP(ctx, stale_add(ctx, &stale, record_service_json(service, &verdict)));
 	int rv = ctx->json ? out_json(ctx, json_incref(root))
 			   : print_status(ctx, service, root, &stale);
 

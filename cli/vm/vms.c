@@ -143,7 +143,9 @@ static int print_status(
 {
 	static const struct status_column fields[] = {
 		{"state", "[{state=Running}{reason=GuestPaused}Paused|{state}]"},
-		{"wanted", "{wanted}"}, {"node", "{host_node}"}, {"detail", "{detail}"},
+		{"wanted", "{wanted}"}, {"verdict", "{verdict}"}, {"cause", "{cause}"},
+		{"node", "{host_node}"},
+		{"detail", "[{verdict=Ready}{detail}|{verdict=Idle}{detail}]"},
 		{"started by", "{started_by}"}, {0}};
 	struct out_table table = {.columns = 2};
 	const char *name = "runner ignores";
@@ -174,6 +176,7 @@ VERB(vm_status, VERB_CONNECTED)
 	blx_vm_site tie = BLX_VM_SITE_INIT;
 	blx_record *record = NULL;
 	struct stale stale = stale_check(ctx, ctx_format(ctx, "/:vms/%s", ctx->args.words[0]));
+	struct verdict verdict;
 	bool is_well;
 	json_t *vm;
 	int rv;
@@ -182,7 +185,8 @@ VERB(vm_status, VERB_CONNECTED)
 	vm = describe(ctx, ctx->args.words[0], KEEP(ctx, record));
 	must_have_memory(ctx, vm != NULL, "read the record");
 	(void)blx_vm_find_tie(record, &tie, NULL);
-	is_well = record_is_well(ctx, record);
+	is_well = record_judge(ctx, record, &stale, &verdict);
+	(void)blx__verdicts_put(vm, &verdict);
 	rv = ctx->json ? out_json(ctx, json_incref(stale_add(ctx, &stale, vm)))
 		       : print_status(ctx, vm, &tie, &stale);
 	json_decref(vm);

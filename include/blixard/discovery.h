@@ -6,9 +6,12 @@
  * A name is that of a service, or of a deployment, whose copies are its instances. An instance has
  * an endpoint for each of its ports, or one with the port 0 if it has none. Its address is the
  * first of: its floating address, the label "service-address" of its node, and the host of that
- * node's member. Instances on nodes that are not healthy are left out, unless no other is ready.
+ * node's member. Instances whose verdict is Ready are listed (blx_service_verdict()), and if there
+ * is none, those that are Unconfirmed.
  *
  * By default all answers come from the replica of the client's member, and need no quorum.
+ * blx_staleness_get() tells whether that replica is outdated. Until the member has caught up after
+ * its start, a watch waits, and a single rendering fails with BLX_ENOQUORUM or BLX_EBUSY.
  */
 #ifndef BLIXARD_DISCOVERY_H
 #define BLIXARD_DISCOVERY_H

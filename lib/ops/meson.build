@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-ops_sources = files('base/json.c', 'base/pager.c', 'base/status.c')
+ops_sources = files('base/json.c', 'base/pager.c', 'base/status.c', 'base/verdicts.c')
 ops_sources += files('blackbox/blackbox.c', 'blackbox/blackbox_line.c', 'blackbox/recorder.c',
   'blackbox/timeline.c', 'blackbox/timeline_api.c', 'blackbox/timeline_draw.c')
 ops_sources += files('command/child.c', 'command/child_limit.c', 'command/command.c', 'command/process_tree.c',
@@ -19,7 +19,7 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
   'doctor/findings_colocation.c', 'doctor/findings_site.c', 'doctor/host_lacks.c',
   'doctor/findings_units.c', 'doctor/overview.c', 'doctor/report.c', 'doctor/scrape.c', 'doctor/survey.c',
   'doctor/summary.c', 'doctor/survey_site.c',
-  'doctor/sources.c', 'doctor/unmet.c')
+  'doctor/findings_serving.c', 'doctor/sources.c', 'doctor/unmet.c')
 ops_sources += files('discovery/dns_opts.c', 'discovery/endpoints.c', 'discovery/follow.c',
   'discovery/render.c', 'discovery/targets.c', 'discovery/template.c')
 ops_sources += files('discovery/dns_names.c', 'discovery/draft.c')

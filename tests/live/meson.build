@@ -73,6 +73,8 @@ if dep_mnl.found()
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
 endif
 if dep_dns.found() and dep_http.found()
+  test('live-verdict', find_program('verdict.sh'), env: live_env, depends: blixard_exe,
+    suite: 'live', timeout: 300)
   test('live-discovery', find_program('discovery.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', timeout: 240)
 endif

@@ -19,7 +19,7 @@ page_function blx__page_board;
 /* {"total", "matched", "rows"}, for kind, search, attention, offset and limit. Each word of search
  * is a part of the name or of a listed field, or is FIELD:VALUE. */
 page_function blx__page_list;
-/* The record or the status of kind and name. */
+/* The record or the status of kind and name; a service or a VM with "verdict" and "cause". */
 page_function blx__page_show;
 /* blx_shard_status(). */
 page_function blx__page_shards;

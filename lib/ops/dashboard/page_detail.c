@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One service, VM, node or the like: its record, where it fits, and its journal. */
 #include "core/base/error.h"
+#include "ops/base/verdicts.h"
 #include "ops/dashboard/page_kind.h"
 
 #include <blixard/logs.h>
@@ -19,14 +20,32 @@ static int read_record(
 	return blx_record_get(client, kind, name, &opts, ret_record, error);
 }
 
+static void add_verdict(blx_client *client, const char *name, const blx_record *record, json_t *to)
+{
+	struct verdicts verdicts;
+	struct verdict verdict;
+
+	(void)blx__verdicts_begin(&verdicts, client);
+	blx__verdicts_ask(&verdicts, name, record, &verdict);
+	(void)blx__verdicts_put(to, &verdict);
+	blx__verdicts_finish(&verdicts);
+}
+
 static int describe_record(
-	blx_client *client, int kind, const char *name, char **ret_text, blx_error *error)
+	blx_client *client, int kind, const char *name, json_t **ret_json, blx_error *error)
 {
 	blx_record *record = NULL;
+	char *text = NULL;
 	int rv = read_record(client, kind, name, &record, error);
 
 	if (rv == 0) {
-		rv = blx_record_json(record, NULL, ret_text, error);
+		rv = blx_record_json(record, NULL, &text, error);
+	}
+	if (rv == 0) {
+		*ret_json = blx__page_parse(text);
+	}
+	if (rv == 0 && (kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_VM)) {
+		add_verdict(client, name, record, *ret_json);
 	}
 	blx_record_free(record);
 	return rv;
@@ -36,10 +55,11 @@ static int describe_record(
 static void add_migration(blx_client *client, json_t *service)
 {
 	const char *id = blx__field_string(service, "migration");
-	char *text;
+	json_t *migration;
 
-	if (id[0] != '\0' && describe_record(client, BLX_RECORD_MIGRATION, id, &text, NULL) == 0) {
-		(void)json_object_set_new(service, "migrating", blx__page_parse(text));
+	if (id[0] != '\0' &&
+		describe_record(client, BLX_RECORD_MIGRATION, id, &migration, NULL) == 0) {
+		(void)json_object_set_new(service, "migrating", migration);
 	}
 }
 
@@ -54,10 +74,12 @@ int blx__page_show(blx_client *client, const json_t *query, json_t **ret_json, b
 	if (kind == NULL) {
 		return BLX_EINVAL;
 	}
-	rv = kind->dir != NULL ? describe_record(client, kind->record, name, &text, error)
+	rv = kind->dir != NULL ? describe_record(client, kind->record, name, ret_json, error)
 			       : kind->status(client, name, &opts, &text, error);
-	if (rv == 0) {
+	if (rv == 0 && kind->dir == NULL) {
 		*ret_json = blx__page_parse(text);
+	}
+	if (rv == 0) {
 		add_migration(client, *ret_json);
 	}
 	return rv;

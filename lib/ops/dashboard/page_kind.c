@@ -3,6 +3,7 @@
 
 #include "ops/doctor/findings_job.h"
 #include "core/base/error.h"
+#include "ops/base/verdicts.h"
 
 /* A stored record may omit a field that has its default. */
 static bool is_other(const json_t *item, const char *field, const char *fallback, const char *text)
@@ -12,13 +13,9 @@ static bool is_other(const json_t *item, const char *field, const char *fallback
 	return strcmp(value[0] != '\0' ? value : fallback, text) != 0;
 }
 
-/* Nothing is wanted of a record that the cluster does not run. */
-static bool is_not_as_wanted(const json_t *item)
+static bool is_unwell(const json_t *item)
 {
-	return (is_other(item, "wanted", "Unknown", "Unknown") &&
-		       is_other(item, "state", "Stopped", blx__field_string(item, "wanted"))) ||
-	       (blx__field_is(item, "state", "Running") &&
-		       blx__field_is(item, "readiness", "NotReady"));
+	return !blx__verdicts_object_is_well(item);
 }
 
 static bool is_unavailable(const json_t *node)
@@ -66,19 +63,21 @@ static bool has_failed(const json_t *job)
 static const struct page_kind kinds[] = {
 	{"services", "/:services", BLX_RECORD_SERVICE,
 		.fields = (const char *const[]){"state", "wanted", "node", "readiness", "unit",
-			"command", "group", "copy_of", "reason", "detail", "timestamp", NULL},
-		.needs_attention = is_not_as_wanted},
+			"command", "group", "copy_of", "reason", "detail", "timestamp", "verdict",
+			"cause", NULL},
+		.needs_attention = is_unwell},
 	{"vms", "/:vms", BLX_RECORD_VM,
 		.fields = (const char *const[]){"state", "wanted", "host_node", "cpu", "memory",
-			"networks", "group", "reason", "detail", "timestamp", NULL},
-		.needs_attention = is_not_as_wanted},
+			"networks", "group", "reason", "detail", "timestamp", "verdict", "cause",
+			NULL},
+		.needs_attention = is_unwell},
 	{"nodes", "/:nodes", BLX_RECORD_HOST,
 		.fields = (const char *const[]){"health", "status", "zone", "address", "labels",
 			"taints", "capabilities", "cpu", "memory", NULL},
 		.needs_attention = is_unavailable},
 	{"deployments", .status = blx_deployment_status, .flatten = flatten_deployment,
 		.fields = (const char *const[]){"rollout", "version", "copies", "ready", "updated",
-			"detail", "failure", NULL},
+			"detail", "failure", "verdict", "cause", NULL},
 		.needs_attention = is_unsettled},
 	{"jobs", .status = blx_job_status, .flatten = flatten_job,
 		.fields = (const char *const[]){"calendar", "suspended", "next_at", "state", "node",

@@ -19,6 +19,12 @@ struct page_kind {
 	bool (*needs_attention)(const json_t *item);
 };
 
+static inline bool blx__page_kind_has_verdict(const struct page_kind *kind)
+{
+	return kind->dir != NULL &&
+	       (kind->record == BLX_RECORD_SERVICE || kind->record == BLX_RECORD_VM);
+}
+
 /* Finds the parameter "kind" of the query. NULL: BLX_EINVAL. */
 const struct page_kind *blx__page_kind_of(const json_t *query, blx_error *error);
 

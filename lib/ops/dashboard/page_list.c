@@ -2,6 +2,7 @@
 /* Search and paging. Parsing is the main cost, so a record is parsed only if it is on the page, or
  * if its raw text could match. */
 #include "core/base/error.h"
+#include "ops/base/verdicts.h"
 #include "ops/dashboard/page_kind.h"
 
 #include <stdlib.h>
@@ -28,6 +29,7 @@ struct listing {
 	uint64_t total;
 	uint64_t matched;
 	json_t *rows; /* owned */
+	struct verdicts verdicts;
 };
 
 /* A colon after anything but a field is part of the text, as in an IPv6 address. */
@@ -96,6 +98,12 @@ static bool name_matches(const char *name, const struct term *term)
 	return term->field == NULL && strcasestr(name, term->text) != NULL;
 }
 
+/* No stored record has these two fields, so only a term that names one of them matches it. */
+static bool is_of_verdict(const char *field)
+{
+	return field != NULL && (strcmp(field, "verdict") == 0 || strcmp(field, "cause") == 0);
+}
+
 static bool item_matches(const struct listing *listing, const char *name, const json_t *item)
 {
 	for (size_t i = 0; i < listing->terms_count; i++) {
@@ -104,7 +112,8 @@ static bool item_matches(const struct listing *listing, const char *name, const 
 		bool is_found = name_matches(name, term);
 
 		for (; !is_found && *field != NULL; field++) {
-			is_found = (term->field == NULL || term->field == *field) &&
+			is_found = (term->field != NULL ? term->field == *field
+							: !is_of_verdict(*field)) &&
 				   value_matches(json_object_get(item, *field), term);
 		}
 		if (!is_found) {
@@ -147,16 +156,34 @@ static bool could_contain(const blx_list_entry *entry, const char *text)
 	return could;
 }
 
+/* Returns false if the filter for problems leaves the entry out. */
+static bool judge_entry(
+	struct listing *listing, const blx_list_entry *entry, struct verdict *ret_verdict)
+{
+	blx_record *record = NULL;
+
+	*ret_verdict = (struct verdict){BLX_VERDICT_IDLE, "its record is not valid"};
+	if (blx_record_create(
+		    listing->kind->record, entry->value, entry->value_len, &record, NULL) == 0) {
+		blx__verdicts_ask(&listing->verdicts, entry->name, record, ret_verdict);
+	}
+	blx_record_free(record);
+	return !listing->only_attention || !blx__verdicts_is_well(ret_verdict->verdict);
+}
+
 static void add_entry(struct listing *listing, const blx_list_entry *entry)
 {
 	bool is_certain = !listing->only_attention;
+	bool has_verdict = blx__page_kind_has_verdict(listing->kind);
+	struct verdict verdict;
 	json_t *item;
 
 	for (size_t i = 0; i < listing->terms_count; i++) {
 		if (name_matches(entry->name, &listing->terms[i])) {
 			continue;
 		}
-		if (!could_contain(entry, listing->terms[i].text)) {
+		if (!is_of_verdict(listing->terms[i].field) &&
+			!could_contain(entry, listing->terms[i].text)) {
 			return;
 		}
 		is_certain = false;
@@ -165,7 +192,13 @@ static void add_entry(struct listing *listing, const blx_list_entry *entry)
 		listing->matched++;
 		return;
 	}
+	if (has_verdict && !judge_entry(listing, entry, &verdict)) {
+		return;
+	}
 	item = json_loadb(entry->value, entry->value_len, 0, NULL);
+	if (has_verdict) {
+		(void)blx__verdicts_put(item, &verdict);
+	}
 	add_item(listing, entry->name, item);
 	json_decref(item);
 }
@@ -180,12 +213,16 @@ static int add_records(struct listing *listing, blx_client *client, blx_error *e
 	if (rv != 0) {
 		return rv;
 	}
+	if (blx__page_kind_has_verdict(listing->kind)) {
+		(void)blx__verdicts_begin(&listing->verdicts, client);
+	}
 	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
 		if (entry.value != NULL) {
 			listing->total++;
 			add_entry(listing, &entry);
 		}
 	}
+	blx__verdicts_finish(&listing->verdicts);
 	blx_list_free(list);
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include "ops/doctor/survey.h"
 #include "ops/blackbox/timeline.h"
 #include "ops/base/utc.h"
+#include "ops/base/verdicts.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -181,11 +182,6 @@ json_t *blx__panel_nodes(const json_t *survey, const blx_place_model *model)
 	return panel;
 }
 
-static bool is_as_wanted(const json_t *service)
-{
-	return blx__field_is(service, "state", blx__field_string(service, "wanted"));
-}
-
 /* Compares iterators. What is not as wanted comes first, so that it is never cut off. */
 static int compare_services(const void *a, const void *b)
 {
@@ -193,7 +189,7 @@ static int compare_services(const void *a, const void *b)
 	void *second = *(void *const *)b;
 	const json_t *one = json_object_iter_value(first);
 	const json_t *other = json_object_iter_value(second);
-	int order = is_as_wanted(one) - is_as_wanted(other);
+	int order = blx__verdicts_object_is_well(one) - blx__verdicts_object_is_well(other);
 
 	if (order == 0) {
 		order = strcmp(blx__field_string(one, "owner"), blx__field_string(other, "owner"));
@@ -205,8 +201,10 @@ static int compare_services(const void *a, const void *b)
 static json_t *service_row(const char *name, const json_t *service)
 {
 	return json_pack("[oooooo]", field_cell(service, "owner"), cell(name),
-		judged_cell(service, "state", !is_as_wanted(service)),
-		field_cell(service, "wanted"), age_cell(service), field_cell(service, "detail"));
+		judged_cell(service, "state", !blx__verdicts_object_is_well(service)),
+		field_cell(service, "wanted"), age_cell(service),
+		field_cell(
+			service, blx__field_is(service, "verdict", "Idle") ? "detail" : "cause"));
 }
 
 json_t *blx__panel_services(const json_t *survey)

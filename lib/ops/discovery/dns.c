@@ -278,7 +278,7 @@ int blx_dns_start(blx_client *client, const blx_dns_opts *opts, blx_dns **ret_dn
 	if (dns == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "dns %.100s: out of memory", how.address);
 	}
-	dns->cache.resolver.client = client;
+	dns->cache.resolver = (struct resolver){.client = client, .policy = REFUSE_IF_UNSURE};
 	dns->fds[STOP] = dns->fds[UDP] = dns->fds[TCP] = -1;
 	for (size_t i = 0; i < STREAMS_MAX; i++) {
 		dns->streams[i].fd = -1;

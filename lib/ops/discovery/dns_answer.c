@@ -218,6 +218,17 @@ static int name_find(
 }
 
 /* text is relative to the zone. A name that only has others below it must exist: RFC 8020. */
+/* Adds the extended error "Stale Answer" (RFC 8914), if the query has EDNS. */
+static void stale_mark(struct reply *reply)
+{
+	static const uint8_t option[] = {0, 15, 0, 2, 0, 3}; /* its code, its length, the error */
+
+	if (ldns_pkt_edns(reply->packet)) {
+		ldns_pkt_set_edns_data(reply->packet,
+			ldns_rdf_new_frm_data(LDNS_RDF_TYPE_UNKNOWN, sizeof option, option));
+	}
+}
+
 static ldns_pkt_rcode name_answer(struct reply *reply, char *text)
 {
 	char *dot = strchr(text, '.');
@@ -237,6 +248,9 @@ static ldns_pkt_rcode name_answer(struct reply *reply, char *text)
 	rv = name_find(reply->source, name, &all);
 	if (rv == 0 && all != NULL) {
 		endpoints_add(reply, all, port_name);
+		if (all->is_outdated) {
+			stale_mark(reply);
+		}
 	} else if (rv == 0 && port_name != NULL) {
 		rv = BLX_ENOENT; /* only a service has ports */
 	}

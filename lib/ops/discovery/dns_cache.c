@@ -48,8 +48,10 @@ static int find_endpoints(void *data, const char *name, const blx_endpoints **re
 static int find_spelling(void *data, const char *name, const char **ret_spelling)
 {
 	struct dns_cache *cache = data;
+	int rv = blx__dns_names_find(&cache->others, cache->resolver.client, name, ret_spelling);
 
-	return blx__dns_names_find(&cache->others, cache->resolver.client, name, ret_spelling);
+	/* An outdated replica does not know that a name is absent. */
+	return rv == BLX_ENOENT && cache->resolver.staleness.is_stale ? BLX_ENOQUORUM : rv;
 }
 
 static const char *key_of(int family)

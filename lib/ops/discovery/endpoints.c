@@ -6,12 +6,14 @@
 #include "ops/base/pager.h"
 #include "ops/base/status.h"
 #include "ops/base/timeout.h"
+#include "ops/base/verdicts.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #define STATUS_KEPT_MS 1000
+#define CHECK_MS       500 /* a replica that lags never confirms, so its check takes this long */
 #define PAGE_ENTRIES   128
 #define ADDRESS_LABEL  "service-address"
 #define DIGITS         "0123456789"
@@ -25,9 +27,11 @@ struct search {
 	blx_read_opts opts;
 	int64_t deadline_ms;
 	blx_error *error;
-	json_t *nodes; /* by name: {"address", "is_healthy"} */
+	struct verdicts verdicts;
+	bool is_unsynced;  /* a read has found a replica that was never current */
+	json_t *addresses; /* of the nodes, by name */
 	json_t *rows;
-	json_t *doubtful; /* the rows on nodes that are not healthy */
+	json_t *doubtful; /* the rows of instances whose verdict is Unconfirmed */
 	json_t *ports; /* of the instances, ready or not; NULL: none was read, or no port is asked
 			*/
 };
@@ -116,42 +120,100 @@ static int status_refresh(struct search *search)
 	return rv;
 }
 
-static int node_read(struct search *search, const char *name, const blx_record *node)
+/* Puts the address of a node into search->addresses, if the node has a record. */
+static int node_find(struct search *search, const char *name)
 {
-	json_t *labels = object_of(node, "labels");
+	const blx_record *node = blx__verdicts_node(&search->verdicts, name);
 	char host[ENDPOINT_HOST_SIZE];
-	int rv = labels != NULL ? 0 : fail_memory(search->error);
+	json_t *labels;
+	int rv;
 
+	if (node == NULL || json_object_get(search->addresses, name) != NULL) {
+		return 0;
+	}
+	labels = object_of(node, "labels");
+	rv = labels != NULL ? 0 : fail_memory(search->error);
 	if (rv == 0 && blx__field_string(labels, ADDRESS_LABEL)[0] == '\0') {
 		rv = status_refresh(search);
 	}
-	if (rv == 0 &&
-		json_object_set_new(search->nodes, name,
-			json_pack("{s:s, s:b}", "address",
-				blx__node_host(name, labels, search->resolver->status, host),
-				"is_healthy",
-				blx_record_integer(node, "health") == BLX_HEALTH_HEALTHY)) != 0) {
+	if (rv == 0 && json_object_set_new(search->addresses, name,
+			       json_string(blx__node_host(
+				       name, labels, search->resolver->status, host))) != 0) {
 		rv = fail_memory(search->error);
 	}
 	json_decref(labels);
 	return rv;
 }
 
-/* Unlike blx_record_get(), this does not ask the member for the last heartbeat of a node. Sets
- * *ret_record to NULL if there is no valid record. */
-static int record_get(
-	struct search *search, int kind, const char *dir, const char *name, blx_record **ret_record)
+/* ---- the replica ---------------------------------------------------------------- */
+
+/* After a failure of the check, its last result stands. */
+static int staleness_refresh(struct search *search)
 {
+	struct resolver *resolver = search->resolver;
+	uint32_t half_ms = read_opts(search)->timeout_ms / 2 + 1;
+	int rv = 0;
+
+	if (search->opts.consistency == BLX_READ_LINEARIZABLE) {
+		return 0;
+	}
+	if (blx__timeout_clock_ms() >= resolver->staleness_until_ms) {
+		resolver->staleness.size = sizeof resolver->staleness;
+		(void)blx_staleness_get(resolver->client, NULL,
+			half_ms < CHECK_MS ? half_ms : CHECK_MS, &resolver->staleness, NULL);
+		resolver->staleness_until_ms = blx__timeout_clock_ms() + STATUS_KEPT_MS;
+	}
+	if (resolver->staleness.host_lease_expired) {
+		rv = status_refresh(search);
+	}
+	blx__verdicts_note(&search->verdicts, &resolver->staleness, resolver->status);
+	return rv;
+}
+
+/* Applies the policy to the code and the rows of a search. */
+static int outdated_refuse(const struct search *search, int code)
+{
+	const struct resolver *resolver = search->resolver;
+	bool is_stale = resolver->staleness.is_stale;
+	bool is_empty = json_array_size(search->rows) + json_array_size(search->doubtful) == 0;
+	const char *why = NULL;
+
+	if (code != 0 && code != BLX_ENOENT) {
+		return code;
+	}
+	if (resolver->policy >= REFUSE_IF_UNSYNCED && search->is_unsynced) {
+		why = "it has not caught up with a leader since it started";
+	} else if (resolver->policy >= REFUSE_IF_LAGGING && is_stale &&
+		   resolver->staleness.has_leader) {
+		why = "it lags behind the leader";
+	} else if (resolver->policy >= REFUSE_IF_UNSURE && is_stale && code == 0 && is_empty) {
+		why = "it hears no leader";
+	}
+	return why == NULL
+		       ? code
+		       : blx__error_set(search->error,
+				 is_stale && resolver->staleness.has_leader ? BLX_EBUSY
+									    : BLX_ENOQUORUM,
+				 "find endpoints: the member's replica is outdated, because %s; "
+				 "ask another member",
+				 why);
+}
+
+/* Sets *ret_record to NULL if there is no valid record. */
+static int service_get(struct search *search, const char *name, blx_record **ret_record)
+{
+	blx_read_info info = BLX_READ_INFO_INIT;
 	blx_error why = BLX_ERROR_INIT;
 	char path[BLX_NAME_SIZE + 32];
 	blx_value *value = NULL;
 	int rv;
 
-	(void)snprintf(path, sizeof path, "%s/%s", dir, name);
+	(void)snprintf(path, sizeof path, "/:services/%s", name);
 	*ret_record = NULL;
-	rv = blx_get(search->resolver->client, path, read_opts(search), &value, NULL, &why);
-	if (rv == 0 && blx_record_create(kind, blx_value_data(value), blx_value_len(value),
-			       ret_record, NULL) == BLX_ENOMEM) {
+	rv = blx_get(search->resolver->client, path, read_opts(search), &value, &info, &why);
+	search->is_unsynced = info.age_ms == UINT64_MAX;
+	if (rv == 0 && blx_record_create(BLX_RECORD_SERVICE, blx_value_data(value),
+			       blx_value_len(value), ret_record, NULL) == BLX_ENOMEM) {
 		rv = fail_memory(&why);
 	}
 	blx_value_free(value);
@@ -159,19 +221,6 @@ static int record_get(
 		return 0;
 	}
 	blx__error_copy(search->error, &why);
-	return rv;
-}
-
-/* Puts the node into search->nodes, if it has a record. */
-static int node_find(struct search *search, const char *name)
-{
-	blx_record *node = NULL;
-	int rv = name[0] != '\0' && json_object_get(search->nodes, name) == NULL
-			 ? record_get(search, BLX_RECORD_HOST, "/:nodes", name, &node)
-			 : 0;
-
-	rv = rv != 0 || node == NULL ? rv : node_read(search, name, node);
-	blx_record_free(node);
 	return rv;
 }
 
@@ -190,20 +239,18 @@ static const char *service_of(const char *instance, const blx_record *record)
 }
 
 static int row_add(struct search *search, const char *instance, const blx_record *record,
-	const char *port_name, json_int_t port)
+	int verdict, const char *port_name, json_int_t port)
 {
 	const char *owner = string_of(record, "owner");
-	const json_t *node = json_object_get(search->nodes, owner);
 	const char *own = string_of(
 		record, blx_record_integer(record, "vm") != 0 ? "guest_address" : "address");
-	const char *address = own[0] != '\0' ? own : blx__field_string(node, "address");
-	bool is_healthy = json_is_true(json_object_get(node, "is_healthy"));
+	const char *address = own[0] != '\0' ? own : blx__field_string(search->addresses, owner);
 
 	if (address[0] == '\0' ||
 		(search->port_name != NULL && strcmp(port_name, search->port_name) != 0)) {
 		return 0;
 	}
-	return json_array_append_new(is_healthy ? search->rows : search->doubtful,
+	return json_array_append_new(verdict == BLX_VERDICT_READY ? search->rows : search->doubtful,
 		       json_pack("{s:o, s:o, s:s, s:s%, s:s, s:I}", "service",
 			       blx__json_escaped(service_of(instance, record)), "instance",
 			       blx__json_escaped(instance), "node", owner, "address", address,
@@ -248,17 +295,38 @@ static int ports_check(const struct search *search, const char *name)
 		name, search->port_name, known[0] != '\0' ? known : "no ports");
 }
 
+static int verdict_of(struct search *search, const blx_record *record)
+{
+	const struct resolver *resolver = search->resolver;
+	const blx_record *node;
+	uint32_t flags = 0;
+
+	search->verdicts.opts = *read_opts(search);
+	/* Without a quorum, no host has renewed its lease since the replica was last current. */
+	if (resolver->policy >= REFUSE_IF_UNSURE && resolver->staleness.is_stale) {
+		node = blx__verdicts_node(&search->verdicts, string_of(record, "owner"));
+		flags = node == NULL || resolver->staleness.age_ms >=
+						(uint64_t)blx_record_integer(node, "lease")
+				? BLX_VERDICT_LEASE_EXPIRED
+				: 0;
+	}
+	return blx__verdicts_of_record(&search->verdicts, record, flags, NULL);
+}
+
 static int instance_add(
 	struct search *search, const char *instance, const blx_record *record, bool needs_ports)
 {
 	const char *port_name;
 	json_t *ports;
 	json_t *port;
-	int is_ready = 0;
-	int rv = blx_service_is_reported_ready(record, &is_ready, search->error);
+	int verdict = verdict_of(search, record);
+	int rv = ports_note(search, record);
 
-	rv = rv != 0 ? rv : ports_note(search, record);
-	if (rv != 0 || !is_ready) {
+	if (rv == 0 && search->verdicts.error.code != 0) {
+		blx__error_copy(search->error, &search->verdicts.error);
+		return search->verdicts.error.code;
+	}
+	if (rv != 0 || (verdict != BLX_VERDICT_READY && verdict != BLX_VERDICT_UNCONFIRMED)) {
 		return rv;
 	}
 	ports = object_of(record, "ports");
@@ -267,11 +335,11 @@ static int instance_add(
 	json_object_foreach(ports, port_name, port)
 	{
 		rv = rv != 0 ? rv
-			     : row_add(search, instance, record, port_name,
+			     : row_add(search, instance, record, verdict, port_name,
 				       json_integer_value(port));
 	}
 	if (rv == 0 && json_object_size(ports) == 0 && !needs_ports) {
-		rv = row_add(search, instance, record, "", 0);
+		rv = row_add(search, instance, record, verdict, "", 0);
 	}
 	json_decref(ports);
 	return rv;
@@ -342,7 +410,7 @@ static int name_add(struct search *search, const char *name)
 {
 	blx_record *record = NULL;
 	bool is_found = false;
-	int rv = record_get(search, BLX_RECORD_SERVICE, "/:services", name, &record);
+	int rv = service_get(search, name, &record);
 
 	if (record != NULL) {
 		rv = instance_add(search, name, record, false);
@@ -370,8 +438,8 @@ static int by_instance(const void *a, const void *b)
 				    blx__field_string(right, "port_name"));
 }
 
-/* A node may only have lost its member, so its instances are better than none. Returns the rows to
- * keep; NULL: out of memory. */
+/* A node may only have lost its member, so unconfirmed instances are better than none. Returns the
+ * rows to keep; NULL: out of memory. */
 static json_t *rows_choose(const struct search *search)
 {
 	json_t **all = calloc(json_array_size(search->rows) + json_array_size(search->doubtful) + 1,
@@ -416,7 +484,7 @@ static int endpoints_create(json_t *rows, blx_endpoints **ret_endpoints, blx_err
 		json_decref(rows);
 		return fail_memory(error);
 	}
-	endpoints->rows = rows;
+	*endpoints = (blx_endpoints){.rows = rows};
 	*ret_endpoints = endpoints;
 	return 0;
 }
@@ -428,7 +496,8 @@ int blx__resolve(struct resolver *resolver, const char *name, const char *port_n
 		.port_name = port_name,
 		.opts = *opts,
 		.deadline_ms = blx__timeout_begin(opts->timeout_ms),
-		.error = error};
+		.error = error,
+		.verdicts = {.client = resolver->client}};
 	bool is_found;
 	int rv;
 
@@ -437,18 +506,26 @@ int blx__resolve(struct resolver *resolver, const char *name, const char *port_n
 		return blx__error_set(error, BLX_EINVAL,
 			"\"%.80s\": the name of a service has 1 to 63 bytes, and no slash", name);
 	}
-	search.nodes = json_object();
+	search.addresses = json_object();
 	search.rows = json_array();
 	search.doubtful = json_array();
-	if (search.nodes == NULL || search.rows == NULL || search.doubtful == NULL) {
-		rv = fail_memory(error);
-	} else {
+	rv = search.addresses != NULL && search.rows != NULL && search.doubtful != NULL
+		     ? staleness_refresh(&search)
+		     : fail_memory(error);
+	if (rv == 0) {
+		search.is_unsynced =
+			resolver->staleness.is_stale && resolver->staleness.age_ms == UINT64_MAX;
 		rv = name != NULL ? name_add(&search, name) : list_add(&search, NULL, &is_found);
 	}
 	rv = rv != 0 || name == NULL ? rv : ports_check(&search, name);
+	rv = outdated_refuse(&search, rv);
 	rv = rv != 0 ? rv : endpoints_create(rows_choose(&search), ret_endpoints, error);
+	if (rv == 0) {
+		(*ret_endpoints)->is_outdated = resolver->staleness.is_stale;
+	}
+	blx__verdicts_finish(&search.verdicts);
 	json_decref(search.ports);
-	json_decref(search.nodes);
+	json_decref(search.addresses);
 	json_decref(search.rows);
 	json_decref(search.doubtful);
 	return rv;
@@ -473,7 +550,7 @@ int blx__resolve_any(struct resolver *resolver, const char *name, const char *po
 int blx_endpoints_get(blx_client *client, const char *name, const char *port_name,
 	const blx_read_opts *opts, blx_endpoints **ret_endpoints, blx_error *error)
 {
-	struct resolver resolver = {.client = client};
+	struct resolver resolver = {.client = client, .policy = REFUSE_NEVER};
 	blx_read_opts how;
 	int rv;
 

@@ -4,6 +4,7 @@
 #define BLX_OPS_DISCOVERY_ENDPOINTS_H
 
 #include <blixard/discovery.h>
+#include <blixard/service.h>
 #include <jansson.h>
 #include <stdbool.h>
 
@@ -12,14 +13,31 @@
 
 struct blx_endpoints {
 	json_t *rows; /* owned; objects with the fields of blx_endpoint */
+	bool is_outdated;
 };
 
-/* Keeps the addresses of the members for a moment, because only the member's loop has them. One
- * thread. Begin with all other fields zero. */
+/* When an outdated replica makes a search fail: with BLX_ENOQUORUM, or with BLX_EBUSY if the member
+ * hears a leader. Each value includes those before it. docs/discovery.md has the reasons. */
+enum outdated_policy {
+	REFUSE_NEVER = -1,
+	/* It has not been current since the member started, so it is as old as the last snapshot.
+	 */
+	REFUSE_IF_UNSYNCED = 0,
+	REFUSE_IF_LAGGING, /* a leader goes on without it, so other members know better */
+	/* It has found the name, but no endpoint. What stops without a quorum, or moves away from a
+	 * partition, does not count. */
+	REFUSE_IF_UNSURE
+};
+
+/* Keeps the addresses of the members and the staleness of the replica for a moment, because only
+ * the member's loop has them. One thread. Set the first two fields, and leave the others zero. */
 struct resolver {
 	blx_client *client; /* borrowed */
-	json_t *status;     /* owned; NULL: not read yet */
+	enum outdated_policy policy;
+	json_t *status; /* owned; NULL: not read yet */
 	int64_t status_ms;
+	blx_staleness staleness; /* as of the last search */
+	int64_t staleness_until_ms;
 };
 
 void blx__resolver_finish(struct resolver *resolver);

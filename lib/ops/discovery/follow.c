@@ -63,7 +63,9 @@ int blx__endpoints_follow(blx_client *client, const char *name, int stop_fd, fol
 		}
 		rv = rv != 0 ? rv : pass(data, &why);
 		has_passed = has_passed || rv == 0;
-		if (rv < 0 && has_passed && blx_err_is_temporary(rv)) {
+		/* A member that starts together with the caller has yet to catch up. */
+		if (rv < 0 && (has_passed || rv == BLX_ENOQUORUM || rv == BLX_EBUSY) &&
+			blx_err_is_temporary(rv)) {
 			rv = 0;
 		}
 		if (rv == 0 && follower.watch == NULL) {

@@ -8,8 +8,8 @@
 /* Returns 0, 1 to end the call, or a code. */
 typedef int (*follow_pass)(void *data, blx_error *error);
 
-/* name is the only one that matters; NULL: any. Every failure of the first pass ends the call, but
- * of later passes only one that is not temporary. */
+/* name is the only one that matters; NULL: any. A failure of the first pass ends the call, unless
+ * it is BLX_ENOQUORUM or BLX_EBUSY. Of later passes only one that is not temporary does. */
 int blx__endpoints_follow(blx_client *client, const char *name, int stop_fd, follow_pass pass,
 	void *data, blx_error *error);
 

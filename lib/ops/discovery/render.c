@@ -46,20 +46,24 @@ static bool watches(const struct renderer *renderer)
 
 /* ---- the content ---------------------------------------------------------------- */
 
-static int resolve(void *data, const char *name, const char *port_name,
-	blx_endpoints **ret_endpoints, blx_error *error)
-{
-	static const blx_read_opts local = BLX_READ_OPTS_INIT;
-	struct renderer *renderer = data;
-
-	return blx__resolve(&renderer->resolver, name, port_name, &local, ret_endpoints, error);
-}
-
 static void warn(void *data, const char *text)
 {
 	struct renderer *renderer = data;
 
 	(void)json_object_set_new_nocheck(renderer->warnings, text, json_null());
+}
+
+static int resolve(void *data, const char *name, const char *port_name,
+	blx_endpoints **ret_endpoints, blx_error *error)
+{
+	static const blx_read_opts local = BLX_READ_OPTS_INIT;
+	struct renderer *renderer = data;
+	int rv = blx__resolve(&renderer->resolver, name, port_name, &local, ret_endpoints, error);
+
+	if (renderer->resolver.staleness.is_stale) {
+		warn(renderer, "the member's replica is outdated, so the endpoints may be too");
+	}
+	return rv;
 }
 
 /* A warning is repeated only if its cause has gone and come back. */

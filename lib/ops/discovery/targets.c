@@ -30,6 +30,10 @@ json_t *blx__endpoints_targets(const blx_endpoints *endpoints)
 			one.service, "__meta_blixard_instance", one.instance, "__meta_blixard_node",
 			one.node, "__meta_blixard_port_name", one.port_name);
 
+		if (endpoints->is_outdated) {
+			(void)json_object_set_new(json_object_get(group, "labels"),
+				"__meta_blixard_outdated", json_string("true"));
+		}
 		if (json_array_append_new(groups, group) != 0) {
 			json_decref(groups);
 			return NULL;

@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/exam.h"
 
+#include "ops/base/json.h"
+
 #include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define REMEDY_SIZE 1024
+#define PLAIN_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@:"
 
 static const struct {
 	const char *name;
@@ -13,7 +20,7 @@ static const struct {
 				    "run, and are lost for good, see \"blixard recover --help\"."},
 	[UNREACHABLE] = {"unreachable",
 		"Check its host, its log, its release and the network. Only if it does not run, "
-		"and is lost for good: \"blixard cluster remove NAME\"."},
+		"and is lost for good: \"blixard cluster remove NODE\"."},
 	[QUORUM] = {"quorum",
 		"Stop no voter until the missing ones are back, or until there are three."},
 	[GROUP_LEADER] = {"group-leader",
@@ -39,6 +46,9 @@ static const struct {
 					      "or raise election-timeout-ms on all members."},
 	[LAG] = {"lag",
 		"If this does not pass, check its disk, its log and the network to the leader."},
+	[OUTDATED] = {"outdated",
+		"Ask a member that hears the leader. Check this member's disk, its "
+		"log, and its network to the other voters."},
 	[CLOCK] = {"clock", "Synchronize the clocks (\"timedatectl\"). Tokens, certificates and "
 			    "times in records depend on them."},
 	[CLUSTER_TIME] = {"cluster-time",
@@ -106,6 +116,12 @@ static const struct {
 		"See \"blixard deploy status NAME\", and \"blixard deploy history NAME\"."},
 	[RESTART_PENDING] = {"restart-pending",
 		"Run \"blixard svc restart NAME\", or the change applies with the next failure."},
+	[RESTART_FAILS] = {"restart-pending",
+		"Do not restart it before its secrets and files exist: it would not start."},
+	[COPY_OUTDATED] = {"restart-pending",
+		"Leave it running: a rollout replaces it when new copies work. If they fail, "
+		"correct "
+		"the definition, secret or file. See \"blixard deploy status NAME\"."},
 	[NOT_READY] = {"not-ready",
 		"See \"blixard svc logs NAME\". If the check is wrong, correct it: "
 		"\"blixard svc set NAME --check ...\"."},
@@ -144,8 +160,9 @@ static const struct {
 	[UNCONFIRMED] = {"stay", "If this does not pass, restart an older blixard-agentd there, or "
 				 "run \"blixard svc restart NAME\"."},
 	[MAINTENANCE] = {"maintenance",
-		"When the work is done: \"blixard svc maintenance NAME off\", "
-		"or \"blixard node maintenance NODE off\"."},
+		"When the work is done: \"blixard svc maintenance NAME off\"."},
+	[NODE_MAINTENANCE] = {"maintenance",
+		"When the work is done: \"blixard node maintenance NODE off\"."},
 	[VM_UNDECLARED] = {"vm-disks", "Stop it, and declare its disks: \"blixard vm import "
 				       "NAME\". \"--disk PATH,scratch\" needs no stop."},
 	[VM_UNKNOWN] = {"vm-disks",
@@ -179,6 +196,56 @@ static const struct {
 		"that has caught up."},
 };
 
+const char *blx__exam_word(const char *name, char ret_word[EXAM_WORD_SIZE])
+{
+	char *end = ret_word;
+
+	if (name[strspn(name, PLAIN_CHARS)] == '\0' || strlen(name) >= BLX_NAME_SIZE) {
+		return name;
+	}
+	*end++ = '\'';
+	for (; *name != '\0'; name++) {
+		end = stpcpy(end, *name == '\'' ? "'\\''" : (const char[]){*name, '\0'});
+	}
+	memcpy(end, "'", sizeof "'");
+	return ret_word;
+}
+
+/* Returns the value of a word of a remedy; NULL: it is an ordinary word, or its value is unknown.
+ */
+static const char *value_of(const struct subject *subject, const char *word, size_t len)
+{
+	const char *const values[][2] = {{"NAME", subject->name}, {"NODE", subject->node},
+		{"UNIT", subject->unit}, {"ID", subject->id}};
+
+	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+		if (strlen(values[i][0]) == len && memcmp(values[i][0], word, len) == 0) {
+			return values[i][1] != NULL && values[i][1][0] != '\0' ? values[i][1]
+									       : NULL;
+		}
+	}
+	return NULL;
+}
+
+static json_t *remedy_of(const struct exam *exam, const char *rest)
+{
+	char remedy[REMEDY_SIZE] = "";
+	char word[EXAM_WORD_SIZE];
+
+	for (size_t at = 0; *rest != '\0' && at < sizeof remedy;) {
+		size_t len = strspn(rest, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+		const char *value = value_of(&exam->about, rest, len);
+
+		value = value != NULL ? value : value_of(&exam->scope, rest, len);
+		value = value != NULL ? blx__exam_word(value, word) : NULL;
+		len = len > 0 ? len : 1;
+		at += (size_t)snprintf(remedy + at, sizeof remedy - at, "%.*s",
+			(int)(value != NULL ? strlen(value) : len), value != NULL ? value : rest);
+		rest += len;
+	}
+	return blx__json_escaped(remedy);
+}
+
 void blx__exam_add(
 	struct exam *exam, enum severity severity, enum check check, const char *format, ...)
 {
@@ -187,9 +254,10 @@ void blx__exam_add(
 	json_t *finding;
 
 	va_start(args, format);
-	finding = json_pack("{s:s, s:s, s:o, s:s}", "severity",
+	finding = json_pack("{s:s, s:s, s:o, s:o}", "severity",
 		severity == CRITICAL ? "critical" : "warning", "check", checks[check].name, "text",
-		json_vsprintf(format, args), "remedy", checks[check].remedy);
+		json_vsprintf(format, args), "remedy", remedy_of(exam, checks[check].remedy));
 	va_end(args);
+	exam->about = (struct subject){0};
 	exam->failed = json_array_insert_new(exam->list, at, finding) != 0 || exam->failed;
 }

@@ -3,8 +3,11 @@
 #ifndef BLX_OPS_EXAM_H
 #define BLX_OPS_EXAM_H
 
+#include <blixard/record.h>
 #include <jansson.h>
 #include <stdbool.h>
+
+#define EXAM_WORD_SIZE (4 * BLX_NAME_SIZE + 2)
 
 enum check {
 	REMOVED,
@@ -22,6 +25,7 @@ enum check {
 	LINK,
 	LEADER_CHANGES,
 	LAG,
+	OUTDATED,
 	CLOCK,
 	CLUSTER_TIME,
 	LISTEN,
@@ -55,6 +59,8 @@ enum check {
 	DRAIN,
 	DEPLOYMENT,
 	RESTART_PENDING,
+	RESTART_FAILS,
+	COPY_OUTDATED,
 	NOT_READY,
 	PAUSED,
 	DEFINITION,
@@ -71,6 +77,7 @@ enum check {
 	UNTRACED,
 	UNCONFIRMED,
 	MAINTENANCE,
+	NODE_MAINTENANCE,
 	VM_UNDECLARED,
 	VM_UNKNOWN,
 	VM_LOCAL,
@@ -86,16 +93,29 @@ enum check {
 
 enum severity { CRITICAL, WARNING };
 
+/* What the words NAME, NODE, UNIT and ID of a remedy stand for. NULL: the word stays. */
+struct subject {
+	const char *name; /* of a service, a VM, a deployment or a job */
+	const char *node; /* or a member */
+	const char *unit;
+	const char *id; /* of a migration */
+};
+
 /* All but the list are borrowed from the survey. */
 struct exam {
 	const json_t *survey;
 	const json_t *status;
 	const json_t *metrics;
-	const char *own; /* the member that was asked */
+	const char *own;      /* the member that was asked */
+	struct subject scope; /* of all findings, while a loop checks one record */
+	struct subject about; /* of the next finding only; it comes first */
 	json_t *list;
 	size_t criticals;
 	bool failed;
 };
+
+/* Returns the name as one word of a shell. */
+const char *blx__exam_word(const char *name, char ret_word[EXAM_WORD_SIZE]);
 
 /* Adds a finding with the name and the remedy of its check. The critical ones come first. */
 __attribute__((format(printf, 4, 5))) void blx__exam_add(

@@ -56,7 +56,8 @@ static int examine(blx_client *client, void *data, blx_error *error)
 	const struct call *call = data;
 	json_t *services = json_object();
 	json_t *units = json_object();
-	int rv = blx__summaries_read(client, SUMMARY_FOR_HOST, services, error);
+	int rv = blx__summaries_read(
+		&(struct verdicts){.client = client}, SUMMARY_FOR_HOST, services, error);
 	blx_node_state state = BLX_NODE_STATE_INIT;
 	char *text;
 	void *at;

@@ -12,6 +12,7 @@
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
+#include "ops/doctor/findings_serving.h"
 #include "ops/doctor/findings_site.h"
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_storage.h"
@@ -34,8 +35,6 @@
 #define QUOTA_PART_MAX         0.9
 #define LAG_MAX                1000
 #define REGION_LAG_MAX_MS      30000
-#define FAILURES_MAX           2
-#define SERVICE_STATE_MAX_MS   120000
 #define MIGRATION_STATE_MAX_MS 20000
 
 /* A shorter time shows the log and the first snapshots grow to their usual size. */
@@ -110,6 +109,7 @@ static void check_absent(struct exam *exam, const json_t *member, const char *wh
 	while (at != NULL && !hears(exam, json_object_iter_key(at), name)) {
 		at = json_object_iter_next(others, at);
 	}
+	exam->about.node = name;
 	if (hears(exam, exam->own, name)) {
 		blx__exam_add(exam, WARNING, LINK,
 			"the %s %s runs, but does not answer %s in time: the link is slow or full",
@@ -287,6 +287,7 @@ static void check_cluster(struct exam *exam)
 	double election_s = blx__scrape_value(own, "election_timeout_seconds");
 	size_t i;
 
+	blx__findings_check_replica(exam);
 	check_quorum(exam);
 	check_shards(exam, json_object_get(exam->survey, "shards"));
 	check_region(exam, json_object_get(exam->survey, "region"));
@@ -395,6 +396,10 @@ static void check_progress(struct exam *exam, const char *name, const json_t *sc
 			exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
 	} else if (leader[0] != '\0' && blx__scrape_value(scrape, "is_caught_up") < 1) {
 		blx__exam_add(exam, WARNING, LAG, "%s has not caught up since its start", name);
+	} else if (leader[0] != '\0' && strcmp(name, exam->own) != 0 &&
+		   blx__scrape_value(scrape, "replica_is_outdated") > 0) {
+		blx__exam_add(exam, WARNING, LAG,
+			"the replica of %s is outdated, so it answers no DNS queries", name);
 	}
 	if (blx__scrape_value(scrape, "host_lease_left_seconds") <= 0) {
 		blx__exam_add(exam, CRITICAL, HOST_LEASE,
@@ -514,37 +519,6 @@ static void check_node(struct exam *exam, const char *name, const json_t *node)
 	}
 }
 
-/* A service without a detail is usually on its way to the wanted state. */
-static void check_service(struct exam *exam, const char *name, const json_t *service)
-{
-	const char *node = blx__field_string(service, "node");
-	const char *detail = blx__field_string(service, "detail");
-	bool is_wanted = is(service, "wanted", "Running");
-	double state_ms = blx__field_number(service, "state_ms");
-	double failures = blx__field_number(service, "failures");
-
-	if (is(service, "reason", "NoPlace") && json_object_get(service, "unmet") != NULL) {
-		return; /* blx__findings_check_definition() names the cause */
-	}
-	if (is_wanted && !is(service, "state", "Running") && detail[0] != '\0') {
-		blx__exam_add(exam, CRITICAL, is(service, "reason", "NoPlace") ? PLACE : SERVICE,
-			"the service %s does not run%s%s: %s", name, node[0] != '\0' ? " on " : "",
-			node, detail);
-	} else if (is(service, "reason", "StopFailed") || is(service, "reason", "ManagerSilent")) {
-		blx__exam_add(
-			exam, WARNING, SERVICE, "the service %s on %s: %s", name, node, detail);
-	} else if (is_wanted && !is(service, "state", "Running") &&
-		   state_ms > SERVICE_STATE_MAX_MS) {
-		blx__exam_add(exam, WARNING, SERVICE,
-			"the service %s should run, but has been %s for %.0f s", name,
-			blx__field_string(service, "state"), state_ms / 1000);
-	} else if (is_wanted && failures > FAILURES_MAX) {
-		blx__exam_add(exam, WARNING, SERVICE,
-			"the service %s on %s has lately failed %.0f times, last at %s", name, node,
-			failures, blx__field_string(service, "failed_at"));
-	}
-}
-
 static void check_migration(struct exam *exam, const char *id, const json_t *migration)
 {
 	double state_ms = blx__field_number(migration, "state_ms");
@@ -565,15 +539,28 @@ static void check_migration(struct exam *exam, const char *id, const json_t *mig
 
 #define CLEAN_SLOTS 1021 /* a prime, as addresses are aligned */
 
+/* Returns the word of a remedy that the keys of a field of the survey stand for. */
+static const char **word_of(struct subject *subject, const char *field)
+{
+	if (strcmp(field, "services") == 0 || strcmp(field, "vms") == 0 ||
+		strcmp(field, "deployments") == 0) {
+		return &subject->name;
+	}
+	return strcmp(field, "migrations") == 0 ? &subject->id : &subject->node;
+}
+
 static void check_each(struct exam *exam, const char *field,
 	void (*check)(struct exam *exam, const char *name, const json_t *value))
 {
 	json_t *object = json_object_get(exam->survey, field);
+	const char **word = word_of(&exam->scope, field);
 	void *at;
 
 	for (at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
-		check(exam, json_object_iter_key(at), json_object_iter_value(at));
+		*word = json_object_iter_key(at);
+		check(exam, *word, json_object_iter_value(at));
 	}
+	*word = NULL;
 }
 
 /* For a check that needs the name only to word a finding. Most services share a few summaries
@@ -591,10 +578,12 @@ static void check_summaries(struct exam *exam,
 		size_t found = json_array_size(exam->list);
 
 		if (*slot != service) {
+			exam->scope.name = name;
 			check(exam, name, service);
 			*slot = json_array_size(exam->list) == found ? service : NULL;
 		}
 	}
+	exam->scope.name = NULL;
 }
 
 /* Unless the cluster is the primary, the records tell of another cluster or of the past. */
@@ -605,7 +594,7 @@ static void check_services(struct exam *exam)
 
 	if (runs_them) {
 		blx__findings_check_modules(exam);
-		check_summaries(exam, check_service);
+		check_summaries(exam, blx__findings_check_service);
 		check_summaries(exam, blx__findings_check_definition);
 		check_summaries(exam, blx__findings_check_left);
 		blx__findings_check_colocations(exam);

@@ -25,6 +25,7 @@ static void check(struct exam *exam, const char *colocation, json_t *members)
 		const char *node = settled_node_of(service);
 
 		if (json_object_size(members) == 1) {
+			exam->about.name = name;
 			blx__exam_add(exam, WARNING, COLOCATION_ALONE,
 				"the service %s is the only one of the colocation %s", name,
 				colocation);
@@ -32,6 +33,7 @@ static void check(struct exam *exam, const char *colocation, json_t *members)
 			first = name;
 			home = node;
 		} else if (node[0] != '\0' && strcmp(node, home) != 0) {
+			exam->about = (struct subject){.name = name, .node = home};
 			blx__exam_add(exam, WARNING, COLOCATION_SPLIT,
 				"the colocation %s is split: %s is on %s, and %s is on %s",
 				colocation, first, home, name, node);

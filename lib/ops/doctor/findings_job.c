@@ -7,9 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PLAIN_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@:"
-#define WORD_SIZE   (4 * BLX_NAME_SIZE + 2)
-
 /* A run that was stopped or replaced proves nothing either way. */
 const json_t *blx__job_failed_run(const json_t *job)
 {
@@ -30,27 +27,11 @@ const json_t *blx__job_failed_run(const json_t *job)
 	return NULL;
 }
 
-/* Returns the name as one word of a shell. */
-static const char *word_of(const char *name, char ret_word[WORD_SIZE])
-{
-	char *end = ret_word;
-
-	if (name[strspn(name, PLAIN_CHARS)] == '\0' || strlen(name) >= BLX_NAME_SIZE) {
-		return name;
-	}
-	*end++ = '\'';
-	for (; *name != '\0'; name++) {
-		end = stpcpy(end, *name == '\'' ? "'\\''" : (const char[]){*name, '\0'});
-	}
-	memcpy(end, "'", sizeof "'");
-	return ret_word;
-}
-
 /* A run without a node has no log. */
 static json_t *remedy_of(const char *name, const json_t *run)
 {
-	char buffer[WORD_SIZE];
-	const char *word = word_of(name, buffer);
+	char buffer[EXAM_WORD_SIZE];
+	const char *word = blx__exam_word(name, buffer);
 
 	if (blx__field_is(run, "node", "")) {
 		return json_sprintf(

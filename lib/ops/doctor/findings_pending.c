@@ -63,18 +63,33 @@ void blx__findings_check_drain(struct exam *exam, const char *name, const json_t
 	}
 }
 
+/* A restart by hand could take away an instance that answers: a copy would get the very version or
+ * contents that its rollout holds back, and a service that lacks an input would not start. */
+static void check_restart(struct exam *exam, const char *name, const json_t *service)
+{
+	json_t *files = json_object_get(service, "files");
+	const char *file = json_string_value(json_object_iter_value(json_object_iter(files)));
+	char buffer[BLX_NAME_SIZE];
+	const char *deployment = blx__summary_served_name(name, service, buffer);
+
+	if (deployment != name) {
+		exam->about.name = deployment;
+		blx__exam_add(exam, WARNING, COPY_OUTDATED,
+			"restart pending: the copy %s runs with an older definition%s%s%s", name,
+			file != NULL ? ", or an older content of " : "", file != NULL ? file : "",
+			json_object_size(files) > 1 ? " or of another file" : "");
+	} else {
+		blx__exam_add(exam, WARNING,
+			json_object_get(service, "missing_source") != NULL ? RESTART_FAILS
+									   : RESTART_PENDING,
+			"restart pending: the service %s runs with an older definition", name);
+	}
+}
+
 void blx__findings_check_definition(struct exam *exam, const char *name, const json_t *service)
 {
 	if (json_is_true(json_object_get(service, "restart_pending"))) {
-		blx__exam_add(exam, WARNING, RESTART_PENDING,
-			"restart pending: the service %s runs with an older definition", name);
-	}
-	if (is(service, "state", "Running") && is(service, "reason", "GuestPaused")) {
-		blx__exam_add(exam, CRITICAL, PAUSED, "the VM %s on %s: %s", name,
-			blx__field_string(service, "node"), blx__field_string(service, "detail"));
-	} else if (is(service, "state", "Running") && is(service, "readiness", "NotReady")) {
-		blx__exam_add(exam, WARNING, NOT_READY, "the service %s is not ready: %s", name,
-			blx__field_string(service, "detail"));
+		check_restart(exam, name, service);
 	}
 	if (is(service, "reason", "UnitActive") && !is(service, "wanted", "Running")) {
 		blx__exam_add(exam, WARNING, SERVICE, "the service %s is stopped, but %s", name,
@@ -113,6 +128,7 @@ void blx__findings_check_left(struct exam *exam, const char *name, const json_t 
 		const json_t *node = json_object_get(nodes, json_string_value(left));
 
 		if (node != NULL && !is(node, "health", "Healthy")) {
+			exam->about.node = json_string_value(left);
 			blx__exam_add(exam, WARNING, LEFT,
 				"the service %s may still run on %s, which has not confirmed its "
 				"stop",

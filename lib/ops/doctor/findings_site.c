@@ -2,6 +2,7 @@
 #include "ops/doctor/findings_site.h"
 
 #include "ops/base/json.h"
+#include "ops/doctor/findings_serving.h"
 #include "ops/doctor/summary.h"
 
 #include <stdint.h>
@@ -21,16 +22,20 @@ void blx__findings_check_endpoints(struct exam *exam)
 		const char *own = blx__summary_served_name(name, service, buffer);
 		const json_t *has_endpoint = json_object_get(served, own);
 
-		if (json_is_true(has_endpoint) || json_object_get(service, "has_ports") == NULL ||
+		if (json_is_true(has_endpoint) || (own == name && has_endpoint == NULL) ||
+			blx__findings_is_only_outdated(exam, service) ||
 			!blx__field_is(service, "wanted", "Running") ||
 			json_is_true(json_object_get(service, "withdrawn")) ||
 			json_object_get(named, own) != NULL) {
 			continue;
 		}
-		if (own != name && has_endpoint == NULL) {
+		if (has_endpoint == NULL) {
+			exam->about.name = own;
 			blx__exam_add(exam, CRITICAL, NO_READY_COPY,
-				"the deployment %s has no endpoint: no copy is ready", own);
+				"the deployment %s does not serve: no copy is ready; %s: %s", own,
+				name, blx__field_string(service, "cause"));
 		} else if (json_is_true(json_object_get(service, "is_ready"))) {
+			exam->about.node = blx__field_string(service, "owner");
 			blx__exam_add(exam, WARNING, NO_NODE_ADDRESS,
 				"%s is ready, but has no endpoint: its node %s has no valid "
 				"address",
@@ -60,6 +65,7 @@ void blx__findings_check_lacks(struct exam *exam, const char *node, const json_t
 				node, name);
 		}
 		if (json_is_true(json_object_get(lacks, "lacks_interface"))) {
+			exam->about.name = name;
 			blx__exam_add(exam, WARNING, ADDRESS,
 				"%s has no interface in the network of %s, so %s cannot start "
 				"there",

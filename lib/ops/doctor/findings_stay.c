@@ -21,6 +21,7 @@ void blx__findings_check_stay(struct exam *exam, const char *name, const json_t 
 			"still run it",
 			name);
 	} else if (is(service, "reason", "NodeSilent") && !is(service, "waiver", "HostOff")) {
+		exam->about.node = node;
 		blx__exam_add(exam, CRITICAL, STAY,
 			"the service %s waits for %s, which is silent and may still run it", name,
 			node);
@@ -38,7 +39,7 @@ void blx__findings_check_stay(struct exam *exam, const char *name, const json_t 
 void blx__findings_check_maintenance(struct exam *exam, const char *name, const json_t *node)
 {
 	if (json_is_true(json_object_get(node, "maintenance"))) {
-		blx__exam_add(exam, WARNING, MAINTENANCE,
+		blx__exam_add(exam, WARNING, NODE_MAINTENANCE,
 			"the node %s is in maintenance: nothing restarts or moves its services",
 			name);
 	}

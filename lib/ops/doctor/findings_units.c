@@ -43,6 +43,7 @@ static void check_gate(struct exam *exam, const char *node, const char *name, co
 			"there and elsewhere at once",
 			node, unit);
 	} else if (!is_gated) {
+		exam->about.unit = unit;
 		blx__exam_add(exam, WARNING, DROP_IN,
 			"the drop-in of %s on %s is missing or changed: the unit can run there and "
 			"elsewhere at once",
@@ -73,6 +74,7 @@ void blx__findings_check_units(struct exam *exam, const char *name, const json_t
 		}
 		check_gate(exam, node, name, service, files);
 		if (json_is_true(json_object_get(files, "is_stale"))) {
+			exam->about.unit = blx__field_string(files, "unit");
 			blx__exam_add(exam, WARNING, UNIT_FILES,
 				"a file of %s on %s has changed or is gone, and systemd has not "
 				"noticed yet",
@@ -81,6 +83,7 @@ void blx__findings_check_units(struct exam *exam, const char *name, const json_t
 			first = node;
 			first_sum = sum;
 		} else if (sum > 0 && (sum < first_sum || sum > first_sum)) {
+			exam->about.unit = blx__field_string(files, "unit");
 			blx__exam_add(exam, WARNING, UNIT_FILES,
 				"the files of %s differ between %s and %s",
 				blx__field_string(files, "unit"), first, node);

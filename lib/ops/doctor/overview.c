@@ -121,11 +121,12 @@ json_t *blx__overview_of(const json_t *survey)
 	static const char *const copied[] = {
 		"name", "cluster", "leader", "term", "revision", "keys", "bytes", "loop_stalls"};
 	const json_t *status = json_object_get(survey, "status");
-	json_t *root = json_pack("{s:o, s:o, s:{s:I, s:I, s:I, s:I}}", "findings",
+	json_t *root = json_pack("{s:o, s:o, s:{s:I, s:I, s:I, s:I, s:I}}", "findings",
 		blx__findings_of(survey), "members", members_of(survey), "services", "defined",
 		(json_int_t)json_object_size(json_object_get(survey, "services")), "wanted",
 		services_with(survey, "wanted", "Running"), "running",
-		services_with(survey, "state", "Running"), "migrating",
+		services_with(survey, "state", "Running"), "ready",
+		services_with(survey, "verdict", "Ready"), "migrating",
 		(json_int_t)json_object_size(json_object_get(survey, "migrations")));
 	size_t i;
 

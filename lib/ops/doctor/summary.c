@@ -41,6 +41,7 @@ static const struct fields for_host = {
 /* The same steps give a summary's key and, if that is new, the summary. */
 struct reader {
 	enum summary_use use;
+	struct verdicts *verdicts; /* borrowed */
 	int64_t now_ms;
 	json_t *services; /* borrowed */
 	json_t *known;    /* owned; summaries by their keys */
@@ -162,18 +163,24 @@ static void derive_verdicts(struct reader *reader, const char *name, const blx_r
 	blx_error error = BLX_ERROR_INIT;
 	bool is_invalid = blx_record_count(record, "constraints") > 0 &&
 			  blx_definition_check(record, name, &error) == BLX_EINVAL;
+	char cause[BLX_CAUSE_SIZE];
+	int verdict = blx__verdicts_of_record(reader->verdicts, record, 0, cause);
 	int is = 0;
 
-	set_flag(reader, "is_ready", blx_service_is_ready(record, &is, NULL) == 0 && is);
+	set_string(reader, "verdict", blx__verdicts_name(verdict));
+	set_string(reader, "cause", cause);
+	set_flag(reader, "is_ready", verdict == BLX_VERDICT_READY);
 	set_flag(reader, "restart_pending",
 		blx_service_is_restart_pending(record, &is, NULL) == 0 && is);
 	set_string(reader, "definition_error", is_invalid ? error.message : NULL);
 }
 
-void blx__summary_add_verdicts(json_t *service, const char *name, const blx_record *record)
+void blx__summary_add_verdicts(
+	struct verdicts *verdicts, json_t *service, const char *name, const blx_record *record)
 {
 	if (service != NULL) {
-		derive_verdicts(&(struct reader){.draft = service}, name, record);
+		derive_verdicts(
+			&(struct reader){.verdicts = verdicts, .draft = service}, name, record);
 	}
 }
 
@@ -202,6 +209,7 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 	bool is_vm = blx_record_integer(record, "vm") == 1;
 
 	set_flag(reader, "is_copy", has_string(record, "copy_of"));
+	set_flag(reader, "is_job", has_age && blx_record_integer(record, "job_state") != 0);
 	set_flag(reader, "has_ports", has_ports(reader, record));
 	set_flag(reader, "has_guest_address", is_vm && has_string(record, "guest_address"));
 	/* Whether it was ever started. */
@@ -272,10 +280,11 @@ static void add_entry(struct reader *reader, const blx_list_entry *entry)
 }
 
 int blx__summaries_read(
-	blx_client *client, enum summary_use use, json_t *services, blx_error *error)
+	struct verdicts *verdicts, enum summary_use use, json_t *services, blx_error *error)
 {
-	struct reader reader = {.use = use, .services = services, .known = json_object()};
-	struct pager pager = {.client = client,
+	struct reader reader = {
+		.use = use, .verdicts = verdicts, .services = services, .known = json_object()};
+	struct pager pager = {.client = verdicts->client,
 		.dir = "/:services",
 		.opts = {.size = sizeof pager.opts, .timeout_ms = PAGE_MS, .limit = PAGE_ENTRIES}};
 	int rv;

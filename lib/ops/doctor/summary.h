@@ -7,6 +7,8 @@
 #ifndef BLX_OPS_SUMMARY_H
 #define BLX_OPS_SUMMARY_H
 
+#include "ops/base/verdicts.h"
+
 #include <blixard/blixard.h>
 #include <jansson.h>
 
@@ -16,12 +18,15 @@ enum summary_use {
 	SUMMARY_FOR_HOST      /* what a host needs to examine itself, so not every service */
 };
 
-/* Adds the summaries to an object, by the names of the services. */
+/* Adds the summaries to an object, by the names of the services. SUMMARY_FOR_HOST needs only the
+ * client of verdicts. */
 int blx__summaries_read(
-	blx_client *client, enum summary_use use, json_t *services, blx_error *error);
+	struct verdicts *verdicts, enum summary_use use, json_t *services, blx_error *error);
 
-/* Adds is_ready, restart_pending and definition_error to an object, as a summary has them. */
-void blx__summary_add_verdicts(json_t *service, const char *name, const blx_record *record);
+/* Adds verdict, cause, is_ready, restart_pending and definition_error to an object, as a summary
+ * has them. */
+void blx__summary_add_verdicts(
+	struct verdicts *verdicts, json_t *service, const char *name, const blx_record *record);
 
 /* Returns the name that clients look up: that of a copy's deployment, and otherwise name itself. */
 const char *blx__summary_served_name(

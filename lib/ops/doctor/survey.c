@@ -81,7 +81,7 @@ static void add_members(blx_client *client, const json_t *status, json_t *survey
 }
 
 /* Returns the record with all its fields; NULL if it is none. */
-static json_t *record_json(int kind, const blx_list_entry *entry)
+static json_t *record_json(struct verdicts *verdicts, int kind, const blx_list_entry *entry)
 {
 	blx_record *record;
 	json_t *root = NULL;
@@ -97,7 +97,7 @@ static json_t *record_json(int kind, const blx_list_entry *entry)
 		blx_free(text);
 	}
 	if (kind == BLX_RECORD_SERVICE) {
-		blx__summary_add_verdicts(root, entry->name, record);
+		blx__summary_add_verdicts(verdicts, root, entry->name, record);
 	}
 	since_ns = blx_record_integer(record, kind == BLX_RECORD_MIGRATION  ? "state_at"
 					      : kind == BLX_RECORD_MIGRATED ? "ended_at"
@@ -115,6 +115,7 @@ int blx__survey_records(
 {
 	blx_list_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	struct verdicts verdicts = {.client = client};
 	blx_list *list;
 	size_t i;
 	int rv = blx_list_children(client, dir, &opts, &list, error);
@@ -122,9 +123,13 @@ int blx__survey_records(
 	if (rv != 0) {
 		return rv;
 	}
-	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		(void)blx__field_set(records, entry.name, record_json(kind, &entry));
+	if (kind == BLX_RECORD_SERVICE) {
+		(void)blx__verdicts_begin(&verdicts, client);
 	}
+	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		(void)blx__field_set(records, entry.name, record_json(&verdicts, kind, &entry));
+	}
+	blx__verdicts_finish(&verdicts);
 	blx_list_free(list);
 	return 0;
 }
@@ -148,10 +153,18 @@ static void add_records(blx_client *client, int kind, const char *dir, json_t *s
 static void add_services(blx_client *client, enum summary_use use, json_t *survey)
 {
 	blx_error error = BLX_ERROR_INIT;
+	struct verdicts verdicts;
+	blx_staleness staleness = blx__verdicts_begin(&verdicts, client);
 
-	if (blx__summaries_read(client, use, json_object_get(survey, "services"), &error) != 0) {
+	if (staleness.is_stale) {
+		(void)json_object_set_new(survey, "outdated_ms",
+			staleness.age_ms != UINT64_MAX ? json_integer((json_int_t)staleness.age_ms)
+						       : json_null());
+	}
+	if (blx__summaries_read(&verdicts, use, json_object_get(survey, "services"), &error) != 0) {
 		mark_unread(survey, "/:services", &error);
 	}
+	blx__verdicts_finish(&verdicts);
 }
 
 static void add_settings(blx_client *client, json_t *survey)

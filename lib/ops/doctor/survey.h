@@ -10,13 +10,14 @@
  *	nodes, services, migrations
  *	               by name: the record, and in state_ms how long it has had its state;
  *	               null if they could not be read
- *	               A service is only a summary (summary.h). It may also have is_ready,
- *	               is_copy, has_ports, has_guest_address,
+ *	               A service is only a summary (summary.h). It has a verdict, and may also
+ *	               have cause, is_ready, is_job, is_copy, has_ports, has_guest_address,
  *	               restart_pending, definition_error, unmet and missing_source
+ *	outdated_ms    the age of the replica, if it is stale; null: it was never current
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	vms            likewise, if a service is a VM's, or no voter has a scheduler
  *	jobs           of blx_job_status()
- *	served         by name with ports and a ready instance: whether it has an endpoint
+ *	served         by name with a ready instance: whether it has an endpoint, or needs none
  *	deployments    by name: of blx_deployment_status(), only those that may be in trouble
  *	shards         of blx_shard_status(), if the cluster has shards
  *	region         of blx_region_status(), if the cluster has had a role among regions

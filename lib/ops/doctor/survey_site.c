@@ -45,12 +45,12 @@ void blx__survey_add_served(json_t *survey)
 	{
 		char buffer[BLX_NAME_SIZE];
 		const char *own = blx__summary_served_name(name, service, buffer);
+		bool has_ports = json_object_get(service, "has_ports") != NULL;
 
-		if (json_object_get(service, "has_ports") != NULL &&
-			json_object_get(service, "is_ready") != NULL &&
+		if ((has_ports || own != name) && json_object_get(service, "is_ready") != NULL &&
 			!json_is_true(json_object_get(served, own))) {
-			(void)json_object_set_new_nocheck(
-				served, own, json_boolean(has_address(service, addressed)));
+			(void)json_object_set_new_nocheck(served, own,
+				json_boolean(!has_ports || has_address(service, addressed)));
 		}
 	}
 	(void)json_object_set_new(survey, "served", served);

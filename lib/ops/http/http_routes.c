@@ -229,10 +229,14 @@ static struct http_answer answer_targets(
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	blx_error error = BLX_ERROR_INIT;
 	struct http_answer answer;
+	/* After an error, Prometheus keeps the targets that it has. */
+	struct resolver resolver = {.client = client, .policy = REFUSE_IF_LAGGING};
 	blx_endpoints *all;
+	int rv = blx__resolve(
+		&resolver, NULL, rest[0] == '/' ? rest + 1 : NULL, &opts, &all, &error);
 
-	if (blx_endpoints_get(
-		    client, NULL, rest[0] == '/' ? rest + 1 : NULL, &opts, &all, &error) != 0) {
+	blx__resolver_finish(&resolver);
+	if (rv != 0) {
 		return say_error(&error);
 	}
 	answer = say_json(blx__endpoints_targets(all));

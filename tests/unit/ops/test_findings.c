@@ -127,7 +127,9 @@ Test(findings, a_name_with_ports_that_dns_cannot_serve_is_named)
 	assert_finds(SERVICES("'App.1': " COPY ", 'App.2': " COPY ", 'APP': " IDLE), "dns-name");
 }
 
-#define PORTS "'has_ports': true, 'wanted': 'Running', 'state': 'Running'"
+#define DOWN    "'wanted': 'Running', 'verdict': 'Down'"
+#define PENDING "'wanted': 'Running', 'verdict': 'Pending', 'state': 'Starting'"
+#define PORTS   "'has_ports': true, 'wanted': 'Running', 'state': 'Running'"
 
 Test(findings, a_name_without_an_endpoint_is_named_once)
 {
@@ -136,10 +138,13 @@ Test(findings, a_name_without_an_endpoint_is_named_once)
 		{"{'served': {'s': false}, 'services': {'s': {'is_ready': true, " PORTS "}}}",
 			"endpoints"},
 		{"{'services': {'s': {'is_ready': true, " PORTS "}}}", ""},
-		{"{'served': {}, 'services': {'s': {'readiness': 'NotReady', " PORTS "}}}",
-			"not-ready"},
+		{"{'served': {}, 'services': {'s': {'verdict': 'Down', 'readiness': "
+		 "'NotReady', " PORTS "}}}",
+			"not-ready!"},
 		{"{'served': {}, 'deployments': {'d': {'ready': 0}}, 'services': {"
 		 "'d.1': {'is_copy': true, " PORTS "}, 'd.2': {'is_copy': true, " PORTS "}}}",
+			"endpoints!"},
+		{"{'served': {}, 'services': {'d.1': {'is_copy': true, 'wanted': 'Running'}}}",
 			"endpoints!"},
 		{"{'served': {'d': true}, 'deployments': {'d': {'ready': 1}}, 'services': {"
 		 "'d.1': {'is_copy': true, " PORTS "}}}",
@@ -289,14 +294,43 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 	"{'nodes': {'a': {'draining': true, 'state_ms': " #ms "}}, 'services': {'s': {'node': "    \
 	"'a'}}"
 
+Test(findings, what_does_not_serve_is_named_by_its_verdict)
+{
+	static const char *const cases[][2] = {
+		{"{'services': {'s': {" DOWN ", 'state': 'Running', 'readiness': 'NotReady'}}}",
+			"not-ready!"},
+		{"{'services': {'s.1': {" DOWN
+		 ", 'is_copy': true, 'state': 'Running', 'readiness': 'NotReady'}}}",
+			"not-ready"},
+		{"{'services': {'s': {" DOWN ", 'owner': 'a', 'state': 'Running', 'readiness': "
+		 "'NotReady'}}, 'nodes': {'a': {'health': 'Failed'}}}",
+			"service! node"},
+		{"{'services': {'s': {'wanted': 'Running', 'verdict': 'Unconfirmed'}}}",
+			"service!"},
+		{"{'services': {'s': {'wanted': 'Running', 'verdict': 'Unconfirmed'}}, "
+		 "'outdated_ms': 5000}",
+			"outdated!"},
+		{"{'services': {'s': {" DOWN ", 'state': 'Running', 'reason': 'GuestPaused'}}}",
+			"paused!"},
+		{"{'services': {'s.1': {" PENDING ", 'is_copy': true, 'state_ms': 130000}}}",
+			"service"},
+		{"{'services': {'s': {" PENDING "}}}", "service"},
+		{"{'services': {'s.1': {" PENDING ", 'is_copy': true}}}", ""},
+		{"{'services': {'s': {" PENDING ", 'is_job': true}}}", ""},
+		{"{'services': {'s': {" DOWN "}}}", "service!"},
+	};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		assert_finds(survey_with("", "", cases[i][0]), cases[i][1]);
+	}
+}
+
 Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 {
 	static const char *const cases[][2] = {
 		{"{}", ""},
 		{"{'services': {'s': {'missing_source': 'secret a'}}}", "input"},
 		{"{'services': {'s': {'restart_pending': true}}}", "restart-pending"},
-		{"{'services': {'s': {'state': 'Running', 'readiness': 'NotReady'}}}", "not-ready"},
-		{"{'services': {'s': {'state': 'Running', 'reason': 'GuestPaused'}}}", "paused!"},
 		{"{'services': {'s': {'definition_error': 'x'}}}", "definition"},
 		{"{'services': {'s': {'wanted': 'Stopped', 'reason': 'UnitActive'}}}", "service"},
 		{DRAINING(60000) "}", ""},
@@ -310,7 +344,6 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'silent': {'b': 'x'}, 'status': {'leader': null}}", "no-leader! unreachable"},
 		{"{'silent': {'b': 'x'}, 'status': {'state': 'removed'}}", "removed!"},
 		{"{'silent': {'b': 'x', 'c': 'x'}}", "no-leader! unreachable unreachable"},
-		{"{'services': {'s': {'wanted': 'Running', 'state_ms': 130000}}}", "service"},
 		{"{'unseen': ['x']}", "unseen"},
 		{"{'shards': {'pending': [{'reason': 'no-quorum', 'group': 2}]}}", "group-leader!"},
 		{"{'shards': {'pending': [{'reason': 'no-quorum', 'group': 0}]}}", ""},
@@ -333,13 +366,11 @@ Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
 		{"{'region': {'state': 'conflict', 'error': 'x'}}", "region-conflict!"},
 		{"{'region': {'role': 'demoted'}}", "region-demoted"},
 		{"{'status': {'region': {'role': 'follower'}},"
-		 " 'services': {'s': {'wanted': 'Running', 'detail': 'x'}}}",
+		 " 'services': {'s': {" DOWN "}}}",
 			""},
 		{"{'host_lease_ms': 1900}", "timeouts"},
 		{"{'nodes': {'a': {'health': 'Failed'}}}", "node"},
-		{"{'services': {'s': {'wanted': 'Running', 'state': 'Starting'}}}", ""},
 		{"{'services': {'s': {'wanted': 'Stopped', 'detail': 'x', 'failures': 9}}}", ""},
-		{"{'services': {'s': {'wanted': 'Running', 'detail': 'x'}}}", "service!"},
 		{"{'services': {'s': {'wanted': 'Running', 'failures': 3}}}", "service"},
 		{"{'services': {'s': {'reason': 'StopFailed'}}}", "service"},
 		{"{'migrations': {'m': {'state_ms': 5000}}}", ""},
@@ -407,9 +438,8 @@ Test(findings, an_unmet_constraint_and_an_unconfirmed_stop_are_found)
 	static const char *const cases[][2] = {
 		{"{'services': {'s': {'wanted': 'Running', 'state': 'Running', 'unmet': 'x'}}}",
 			"constraint"},
-		{"{'services': {'s': {'wanted': 'Running', 'reason': 'NoPlace', 'detail': 'x'}}}",
-			"place!"},
-		{"{'services': {'s': {'wanted': 'Running', 'reason': 'NoPlace', 'detail': 'x',"
+		{"{'services': {'s': {" DOWN ", 'reason': 'NoPlace', 'detail': 'x'}}}", "place!"},
+		{"{'services': {'s': {" DOWN ", 'reason': 'NoPlace', 'detail': 'x',"
 		 " 'unmet': 'x'}}}",
 			"constraint!"},
 		{"{'services': {'s': {'left': ['a']}}, 'nodes': {'a': {'health': 'Healthy'}}}", ""},
@@ -467,5 +497,33 @@ Test(findings, a_runner_that_is_not_the_defined_or_the_booted_one_is_found)
 			"{%s}}}}}",
 			cases[i][0], cases[i][1]);
 		assert_finds(survey_with("", "", text), cases[i][2]);
+	}
+}
+
+Test(findings, advice_has_real_names_and_restarts_nothing_that_could_fail)
+{
+	static const char *const cases[][2] = {
+		{"{'services': {'db': {'restart_pending': true}}}", "\"blixard svc restart db\""},
+		{"{'services': {'db': {'restart_pending': true, 'missing_source': 'secret a'}}}",
+			"Do not restart"},
+		{"{'services': {'app.2': {'restart_pending': true, 'is_copy': true}}}",
+			"\"blixard deploy status app\""},
+		{"{'services': {'db': {'reason': 'NodeSilent', 'seen_node': 'b'}}}",
+			"\"blixard node confirm-off b\""},
+		{"{'services': {'a b': {'maintenance': true}}}",
+			"\"blixard svc maintenance 'a b' off\""},
+		{"{'nodes': {'b': {'maintenance': true}}}", "\"blixard node maintenance b off\""},
+		{"{'migrations': {'m7': {'state_ms': 99000}}}", "\"blixard migrate abort m7\""},
+		{"{'silent': {'b': 'x'}}", "\"blixard cluster remove b\""}};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		json_t *survey = survey_with("", "", cases[i][0]);
+		json_t *findings = blx__findings_of(survey);
+		const char *remedy = blx__field_string(json_array_get(findings, 0), "remedy");
+
+		cr_expect_not_null(strstr(remedy, cases[i][1]), "%s", remedy);
+		cr_expect(i == 0 || strstr(remedy, "svc restart") == NULL, "%s", remedy);
+		json_decref(findings);
+		json_decref(survey);
 	}
 }

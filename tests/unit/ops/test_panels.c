@@ -23,9 +23,9 @@ Test(panels, a_service_in_trouble_comes_first_and_the_others_by_node)
 	for (i = 0; i <= 2 * PANEL_ROWS_MAX; i++) {
 		(void)snprintf(name, sizeof name, "s%04d", i);
 		json_object_set_new(json_object_get(survey, "services"), name,
-			json_pack("{ss, ss, ss, si}", "owner", i % 2 ? "a" : "b", "wanted",
-				"Running", "state", i == 1500 ? "Failed" : "Running", "state_ms",
-				i * 1000));
+			json_pack("{ss, ss, ss, si}", "owner", i % 2 ? "a" : "b", "state",
+				"Running", "verdict", i == 1500 ? "Unconfirmed" : "Ready",
+				"state_ms", i * 1000));
 	}
 	panel = blx__panel_services(survey);
 	cr_assert_str_eq(text_at(panel, 0, 1), "s1500");

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The view of one service, deployment, job, VM, node or shard group, and its actions.
 import {age, cpus, facts, h, href, link, mark, mib, note, number, pairs, panel, pre, section} from "./dom.js";
-import {COLUMNS, addresses, groupsOf, health, hostStatus, markState, nextRun, readiness} from "./lists.js";
+import {COLUMNS, addresses, groupsOf, health, hostStatus, markState, nextRun, readiness, verdict, why}
+	from "./lists.js";
 
 const NODE_ROWS = 20;
 
@@ -82,8 +83,8 @@ const check = ({check: fields}) => pairs(Object.fromEntries(Object.entries(field
 	.map(([key, value]) => [key, CHECK_DURATIONS.includes(key) ? exactDuration(value) : value])));
 
 const stateFacts = record => ({
-	State: markState(record.state, record.state !== record.wanted && record.wanted !== "Unknown"),
-	Wanted: record.wanted, For: age(record.timestamp), Why: mark(record.detail, "bad"),
+	State: markState(record.state, !["Ready", "Idle"].includes(record.verdict)),
+	Wanted: record.wanted, For: age(record.timestamp), Verdict: verdict(record), Why: mark(why(record), "bad"),
 	Node: link("nodes", record.node ?? record.host_node),
 });
 
@@ -190,13 +191,13 @@ async function deployment(view) {
 		section("Rollout", facts({
 			State: mark(status.rollout, status.failure ? "bad" : !status.settled && "warn"),
 			Version: status.version, Updated: progress("Updated", status.updated),
-			Ready: progress("Ready", status.ready), Why: status.detail,
+			Ready: progress("Ready", status.ready), Verdict: verdict(status), Why: why(status) || status.detail,
 			Failure: mark(status.failure, "bad"), Check: check(definition)})),
 		panel("Copies", {Copy: copy => link("services", copy.name), Version: copy => copy.version || "",
 			State: copy => copy.state,
 			Ready: copy => copy.withdrawn ? "withdrawn" : copy.ready ? mark("yes", "good") : mark("no", "bad"),
 			Node: copy => link("nodes", copy.node), Failures: copy => copy.failures,
-			Why: copy => copy.detail}, copies),
+			Why: why}, copies),
 		panel("Versions", {Version: one => one.version,
 			State: one => mark(one.state, one.state === "Failed" && "bad"),
 			Cause: one => one.cause + (one.from ? ` to ${one.from}` : ""), Age: one => age(one.created_at),

@@ -9,8 +9,11 @@ const PASSING = /^(Starting|Stopping|Migrating|Draining|Progressing|Paused|Await
 export const markState = (state, needsAttention) =>
 	mark(state, needsAttention && (PASSING.test(state) ? "warn" : "bad"));
 const flagged = field => row => markState(row[field], row.attention);
-export const readiness = ({state, readiness: result}) => state === "Running" &&
-	{Ready: mark("passes", "good"), NotReady: mark("fails", "bad")}[result];
+export const readiness = ({state, readiness: result, verdict: word}) => state === "Running" &&
+	{Ready: word === "Ready" && mark("passes", "good"), NotReady: mark("fails", "bad")}[result];
+const TONES = {Ready: "good", Unconfirmed: "warn", Pending: "warn", Down: "bad"};
+export const verdict = ({verdict: word}) => mark(word, TONES[word]);
+export const why = row => row.verdict === "Idle" ? row.detail : row.cause;
 export const health = ({health: text = "Healthy"}) => markState(text, text !== "Healthy");
 export const hostStatus = ({status = "Active"}) => markState(status, status !== "Active");
 export const nextRun = job => job.suspended ? mark("suspended", "warn") : job.next_at;
@@ -20,12 +23,12 @@ export const COLUMNS = {
 	services: {
 		Service: row => link("services", row.name), State: flagged("state"),
 		Wanted: row => row.wanted, Check: readiness, Node: row => link("nodes", row.node),
-		For: row => age(row.timestamp), Why: row => row.detail,
+		For: row => age(row.timestamp), Verdict: verdict, Why: why,
 	},
 	deployments: {
 		Deployment: row => link("deployments", row.name), Rollout: flagged("rollout"),
 		Version: row => row.version, Copies: row => row.copies, Ready: row => row.ready,
-		Updated: row => row.updated, Why: row => row.failure || row.detail,
+		Updated: row => row.updated, Verdict: verdict, Why: row => why(row) || row.failure || row.detail,
 	},
 	jobs: {
 		Job: row => link("jobs", row.name), Calendar: row => row.calendar, Next: nextRun,
@@ -36,7 +39,7 @@ export const COLUMNS = {
 		VM: row => link("vms", row.name), State: row => markState(row.state ?? "Stopped", row.attention),
 		Wanted: row => row.wanted, Node: row => link("nodes", row.host_node), CPUs: row => cpus(row.cpu),
 		Memory: row => mib(row.memory), Addresses: addresses, For: row => age(row.timestamp),
-		Why: row => row.detail,
+		Verdict: verdict, Why: why,
 	},
 	nodes: {
 		Node: row => link("nodes", row.name), Health: health, Status: hostStatus,

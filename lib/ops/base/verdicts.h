@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Gathers what blx_service_verdict() needs for many services: each node's record is read once.
+ * The command uses the inline functions too. One thread.
+ */
+#ifndef BLX_OPS_BASE_VERDICTS_H
+#define BLX_OPS_BASE_VERDICTS_H
+
+#include <blixard/blixard.h>
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Set the first two fields, and leave the others zero. */
+struct verdicts {
+	blx_client *client;         /* borrowed */
+	blx_read_opts opts;         /* for the records of nodes */
+	uint32_t flags;             /* enum blx_verdict_flags, for all services */
+	char lapsed[BLX_NAME_SIZE]; /* the asked member, if its host lease has expired */
+	json_t *indexes;            /* owned; into nodes, by name */
+	blx_record **nodes; /* owned, like each item; NULL: a node without a readable record */
+	size_t count;
+	blx_error error; /* of the first read that has failed */
+};
+
+struct verdict {
+	int verdict; /* enum blx_verdict */
+	char cause[BLX_CAUSE_SIZE];
+};
+
+/* Initializes them for local reads, and checks the replica. After a failure of that check, the
+ * replica counts as current. */
+blx_staleness blx__verdicts_begin(struct verdicts *verdicts, blx_client *client);
+
+static inline const char *blx__verdicts_name(int verdict)
+{
+	static const char *const names[] = {[BLX_VERDICT_READY] = "Ready",
+		[BLX_VERDICT_IDLE] = "Idle",
+		[BLX_VERDICT_UNCONFIRMED] = "Unconfirmed",
+		[BLX_VERDICT_PENDING] = "Pending",
+		[BLX_VERDICT_DOWN] = "Down"};
+
+	return names[verdict];
+}
+
+static inline bool blx__verdicts_is_well(int verdict)
+{
+	return verdict == BLX_VERDICT_READY || verdict == BLX_VERDICT_IDLE;
+}
+
+/* The same for an object that has a verdict. */
+static inline bool blx__verdicts_object_is_well(const json_t *object)
+{
+	const char *name = json_string_value(json_object_get(object, "verdict"));
+
+	return name == NULL || strcmp(name, blx__verdicts_name(BLX_VERDICT_READY)) == 0 ||
+	       strcmp(name, blx__verdicts_name(BLX_VERDICT_IDLE)) == 0;
+}
+
+/* Notes how current the replica is. status is that of the asked member. It is needed only if the
+ * host lease has expired, and may be NULL. */
+static inline void blx__verdicts_note(
+	struct verdicts *verdicts, const blx_staleness *staleness, const json_t *status)
+{
+	const char *name = json_string_value(json_object_get(status, "name"));
+
+	verdicts->flags = staleness->is_stale ? BLX_VERDICT_OUTDATED : 0;
+	(void)snprintf(verdicts->lapsed, sizeof verdicts->lapsed, "%s",
+		staleness->host_lease_expired && name != NULL ? name : "");
+}
+
+/* Returns NULL if there is no valid record. Unlike blx_record_get(), this does not ask the member
+ * for the last heartbeat of a node. */
+static inline blx_record *blx__verdicts_read(
+	struct verdicts *verdicts, int kind, const char *dir, const char *name)
+{
+	blx_error why = BLX_ERROR_INIT;
+	char path[BLX_NAME_SIZE + 32];
+	blx_record *record = NULL;
+	blx_value *value = NULL;
+	int rv;
+
+	(void)snprintf(path, sizeof path, "%s/%s", dir, name);
+	rv = blx_get(verdicts->client, path, &verdicts->opts, &value, NULL, &why);
+	if (rv == 0) {
+		rv = blx_record_create(
+			kind, blx_value_data(value), blx_value_len(value), &record, &why);
+	}
+	blx_value_free(value);
+	if (rv != 0 && rv != BLX_ENOENT && rv != BLX_ENOVALUE && rv != BLX_EINVAL &&
+		verdicts->error.code == 0) {
+		verdicts->error = why;
+	}
+	return record;
+}
+
+/* Returns the borrowed record of a node; NULL: it has none, or it cannot be read. */
+static inline const blx_record *blx__verdicts_node(struct verdicts *verdicts, const char *name)
+{
+	const json_t *index = json_object_get(verdicts->indexes, name);
+	blx_record **nodes;
+
+	if (index != NULL) {
+		return verdicts->nodes[json_integer_value(index)];
+	}
+	if (name[0] == '\0') {
+		return NULL;
+	}
+	verdicts->indexes = verdicts->indexes != NULL ? verdicts->indexes : json_object();
+	nodes = (blx_record **)realloc(
+		(void *)verdicts->nodes, (verdicts->count + 1) * sizeof(blx_record *));
+	verdicts->nodes = nodes != NULL ? nodes : verdicts->nodes;
+	if (nodes == NULL || json_object_set_new_nocheck(verdicts->indexes, name,
+				     json_integer((json_int_t)verdicts->count)) != 0) {
+		verdicts->error = (blx_error)BLX_ERROR_INIT;
+		verdicts->error.code = BLX_ENOMEM;
+		(void)snprintf(verdicts->error.message, sizeof verdicts->error.message,
+			"read a node: out of memory");
+		return NULL;
+	}
+	nodes[verdicts->count] = blx__verdicts_read(verdicts, BLX_RECORD_HOST, "/:nodes", name);
+	return nodes[verdicts->count++];
+}
+
+/* Returns the enum blx_verdict of this very record. flags are added to those of all services.
+ * ret_cause may be NULL. */
+static inline int blx__verdicts_of_record(struct verdicts *verdicts, const blx_record *record,
+	uint32_t flags, char ret_cause[BLX_CAUSE_SIZE])
+{
+	bool is_vm = blx_record_kind_of(record) == BLX_RECORD_VM;
+	const char *host = blx_record_text(record, is_vm ? "host_node" : "owner");
+	const blx_record *node;
+	int verdict = BLX_VERDICT_DOWN;
+
+	host = host[0] != '\0' || is_vm ? host : blx_record_text(record, "seen_node");
+	node = blx__verdicts_node(verdicts, host);
+	flags |= verdicts->flags;
+	if (host[0] != '\0' && strcmp(host, verdicts->lapsed) == 0) {
+		flags |= BLX_VERDICT_LEASE_EXPIRED;
+	}
+	if (blx_service_verdict(record, node, flags, &verdict, ret_cause, NULL) == BLX_ENOMEM) {
+		(void)blx_service_verdict(record, node, flags, &verdict, NULL, NULL);
+		(void)snprintf(ret_cause, BLX_CAUSE_SIZE, "out of memory");
+	}
+	return verdict;
+}
+
+/* Judges a service or a VM. A VM that is to run gets the verdict of its service. */
+static inline void blx__verdicts_ask(struct verdicts *verdicts, const char *name,
+	const blx_record *record, struct verdict *ret_verdict)
+{
+	blx_record *service =
+		blx_record_kind_of(record) == BLX_RECORD_VM &&
+				blx_record_integer(record, "wanted") == BLX_SERVICE_RUNNING
+			? blx__verdicts_read(verdicts, BLX_RECORD_SERVICE, "/:services", name)
+			: NULL;
+	bool is_derived = blx_record_integer(service, "vm") == 1 &&
+			  blx_record_integer(service, "wanted") == BLX_SERVICE_RUNNING;
+
+	ret_verdict->verdict = blx__verdicts_of_record(
+		verdicts, is_derived ? service : record, 0, ret_verdict->cause);
+	blx_record_free(service);
+}
+
+/* Sets the keys "verdict" and "cause" of an object. Returns -1 if out of memory. */
+static inline int blx__verdicts_put(json_t *object, const struct verdict *verdict)
+{
+	return json_object_set_new(
+		       object, "verdict", json_string(blx__verdicts_name(verdict->verdict))) |
+	       json_object_set_new(object, "cause", json_string(verdict->cause));
+}
+
+static inline void blx__verdicts_finish(struct verdicts *verdicts)
+{
+	for (size_t i = 0; i < verdicts->count; i++) {
+		blx_record_free(verdicts->nodes[i]);
+	}
+	free((void *)verdicts->nodes);
+	json_decref(verdicts->indexes);
+	verdicts->nodes = NULL;
+	verdicts->indexes = NULL;
+	verdicts->count = 0;
+}
+
+#endif
