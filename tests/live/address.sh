@@ -79,15 +79,15 @@ expect 2 "IPv4 or IPv6 address" host_on 1 svc define odd --address 10.79.0
 echo "-- a host takes no address that its list lacks, that it has already, or that is off its links"
 host_on 2 svc define odd --address 10.79.0.1 -- /bin/sleep infinity
 expect_soon 1 "does not allow the address 10.79.0.1" host_on 2 svc can-run odd --node n2
-refuses() { # ADDRESS TEXT
+refuses() { # ADDRESS TEXT, and the exit code and text of can-run
 	host_on 3 svc set odd --address "$1" >/dev/null
-	until_true 10 host_on 3 svc can-run odd --node n3
+	expect_soon "$3" "$4" host_on 3 svc can-run odd --node n3
 	expect 1 "$2" host_on 3 --timeout 20s svc start odd --node n3 --wait
 	host_on 3 --timeout 20s svc stop odd --wait >/dev/null
 }
-refuses 10.79.0.3 "already has the address 10.79.0.3"
+refuses 10.79.0.3 "already has the address 10.79.0.3" 0 yes
 [[ $(ip -n "${net}3" -o addr show to 10.79.0.3) == *"/24 "*"valid_lft forever"* ]] || fail "n3 has lost its address"
-refuses 10.80.0.1 "no interface in the network"
+refuses 10.80.0.1 "no interface in the network" 1 "no interface in the network"
 for address in 10.80.0.1 fd80::1/64; do
 	host_on 1 svc set odd --address $address --not-on n2 >/dev/null
 	expect_soon 1 "n3 has no interface in the network of $address, so odd" host_on 1 doctor

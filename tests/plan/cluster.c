@@ -165,7 +165,7 @@ static bool has_bad_file(const struct blx__unit_setup *setup)
 }
 
 /* The program /crash fails at its start, and /hang never gets beyond it. */
-static int start(struct unit *unit, const struct blx__unit_call *call)
+static int start(const struct host *host, struct unit *unit, const struct blx__unit_call *call)
 {
 	const char *program =
 		call->setup != NULL && call->setup->argv != NULL ? call->setup->argv[0] : "";
@@ -175,7 +175,10 @@ static int start(struct unit *unit, const struct blx__unit_call *call)
 	}
 	unit->has_tap = strncmp(unit->name, "microvm@", strlen("microvm@")) == 0;
 	if (unit->fault == CLUSTER_STARTS_NOT || strcmp(program, "/crash") == 0 ||
-		has_bad_file(call->setup)) {
+		has_bad_file(call->setup) ||
+		(program[0] != '\0' && strcmp(program, host->lacked_program) == 0 &&
+			(unit->status.active != BLX_UNIT_ACTIVE ||
+				call->verb == BLX_UNIT_RESTART))) {
 		set(unit, BLX_UNIT_HAS_FAILED);
 		return BLX_EFAILED;
 	}
@@ -206,14 +209,14 @@ static void probe(const struct unit *unit, blx_error *error)
 	}
 }
 
-static void perform(struct unit *unit, struct blx__unit_call *call)
+static void perform(const struct host *host, struct unit *unit, struct blx__unit_call *call)
 {
 	blx_error error = BLX_ERROR_INIT;
 
 	if (call->verb == BLX__UNIT_CHECK) {
 		probe(unit, &error);
 	} else if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
-		error.code = start(unit, call);
+		error.code = start(host, unit, call);
 	} else if (unit->fault == CLUSTER_STOPS_NOT) {
 		error.code = BLX_ETIMEOUT;
 	} else {
@@ -354,6 +357,15 @@ static void vmm_step(const struct host *host, struct unit *unit)
 
 /* ---- both ----------------------------------------------------------------------- */
 
+static unsigned lacks_of(const struct host *host, const struct blx__unit_watch *watch)
+{
+	bool lacks_program =
+		watch->program != NULL && strcmp(watch->program, host->lacked_program) == 0;
+
+	return (lacks_program ? BLX__UNIT_LACKS_PROGRAM : 0U) |
+	       (watch->address != NULL && host->lacks_carrier ? BLX__UNIT_LACKS_CARRIER : 0U);
+}
+
 static void units_step(struct host *host)
 {
 	unsigned i;
@@ -364,7 +376,7 @@ static void units_step(struct host *host)
 
 		if (unit->fault != CLUSTER_CALLS_WAIT) {
 			for (k = 0; k < unit->calls_count; k++) {
-				perform(unit, unit->calls[k]);
+				perform(host, unit, unit->calls[k]);
 			}
 			unit->calls_count = 0;
 		}
@@ -378,6 +390,7 @@ static void units_step(struct host *host)
 			unit->watch->is_gate_pending =
 				unit->watch->gated && unit->fault == CLUSTER_RELOADS_NOT;
 			unit->watch->stays = unit->stays;
+			unit->watch->lacks = lacks_of(host, unit->watch);
 			unit->watch->changed(unit->watch, &unit->status);
 		}
 	}
@@ -593,6 +606,25 @@ void cluster_cut(const char *name, bool cut)
 void cluster_break_hold(const char *host, bool is_broken)
 {
 	known_host(host)->base.cannot_hold = is_broken;
+}
+
+static void tell_again(struct host *host)
+{
+	for (unsigned i = 0; i < host->count; i++) {
+		host->list[i].changed = true;
+	}
+}
+
+void cluster_set_carrier(const char *host, bool has_carrier)
+{
+	known_host(host)->lacks_carrier = !has_carrier;
+	tell_again(known_host(host));
+}
+
+void cluster_remove_program(const char *host, const char *program)
+{
+	(void)snprintf(known_host(host)->lacked_program, BLX_NAME_SIZE, "%s", program);
+	tell_again(known_host(host));
 }
 
 void cluster_remove(const char *host)

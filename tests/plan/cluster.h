@@ -48,6 +48,10 @@ bool cluster_add_host(const char *name, const json_t *record);
 void cluster_cut(const char *host, bool cut);
 /* Each hold of the host fails, or succeeds again. */
 void cluster_break_hold(const char *host, bool is_broken);
+/* The link for all floating addresses of the host loses its carrier, or gets it back. */
+void cluster_set_carrier(const char *host, bool has_carrier);
+/* The host lacks this program from now on; "": none. */
+void cluster_remove_program(const char *host, const char *program);
 /* The host's member is no longer in the cluster. */
 void cluster_remove(const char *host);
 /* The host becomes a new member, without a reboot. Its old record must be gone. */

@@ -49,6 +49,8 @@ struct host {
 	struct blx__vmm vmm;
 	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
 	bool has_doubts;
+	bool lacks_carrier;
+	char lacked_program[BLX_NAME_SIZE]; /* empty: none */
 	struct unit list[UNITS_MAX];
 	unsigned count;
 };

@@ -403,6 +403,26 @@ static void mend_hold(char **args)
 	cluster_break_hold(args[0], false);
 }
 
+static void lose_carrier(char **args)
+{
+	cluster_set_carrier(args[0], false);
+}
+
+static void get_carrier(char **args)
+{
+	cluster_set_carrier(args[0], true);
+}
+
+static void remove_program(char **args)
+{
+	cluster_remove_program(args[0], args[1]);
+}
+
+static void install_programs(char **args)
+{
+	cluster_remove_program(args[0], "");
+}
+
 static void remove_host(char **args)
 {
 	cluster_remove(args[0]);
@@ -636,6 +656,10 @@ static const struct script_command phrases[] = {
 	{"when the maintenance of * ends", end_maintenance},
 	{"when host * is cut off", cut},
 	{"when host * is back", mend},
+	{"when host * loses its carrier", lose_carrier},
+	{"when host * gets its carrier", get_carrier},
+	{"when host * lacks the program *", remove_program},
+	{"when host * gets all programs", install_programs},
 	{"when host * cannot write its hold", break_hold},
 	{"when host * can write its hold", mend_hold},
 	{"when host * is removed from the cluster", remove_host},

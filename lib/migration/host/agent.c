@@ -2,10 +2,12 @@
 #include "migration/host/agent_impl.h"
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/fields.h"
+#include "store/record/settings.h"
 #include "store/record/unit_report.h"
 
 #include <stdio.h>
@@ -505,6 +507,11 @@ static bool take_image(struct blx__agent *agent, const struct blx__image *image)
 		return true;
 	}
 	INVARIANT(blx__image_meta(image)->revision >= agent->revision);
+	if (!agent->has_fitness && blx__setting_of(blx__image_tree(image), BLX__SETTING_VERSION) >=
+					   BLX__FORMAT_FITNESS) {
+		agent->has_fitness = true;
+		blx__agent_wake_all(agent);
+	}
 	ok = blx__agent_take_epoch(agent, blx__image_tree(image)) &&
 	     take_changes(agent, blx__image_tree(image));
 	agent->revision = ok ? blx__image_meta(image)->revision : 0;

@@ -107,13 +107,16 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 		entry->inputs.started = call->sources_digest;
 		entry->inputs.is_known = true;
 	}
+	/* A program that has failed is the unit's, too. The next watch finds out if it is missing.
+	 */
+	if ((error->code == 0 || error->code == BLX_EFAILED) &&
+		(!call->was_up || unit->verb == BLX_UNIT_RESTART)) {
+		memcpy(entry->program, call->service->command[0], sizeof entry->program);
+	}
 	if (error->code == 0) {
 		agent->measures.started++;
 		agent->measures.migrated += call->service->migration[0] != '\0';
 		entry->set_up = call->setup.stays == entry->wish.stays ? call->epoch : 0;
-		if (!call->was_up || unit->verb == BLX_UNIT_RESTART) {
-			memcpy(entry->program, call->service->command[0], sizeof entry->program);
-		}
 		entry->restarted = call->restart;
 		entry->failed.code = 0;
 		entry->crashed = false;
@@ -582,7 +585,9 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		stop_former_unit(entry, &view);
 		return;
 	}
-	blx__agent_check_observe(entry, tree, &view);
+	if (!blx__agent_observe_carrier(entry, &view)) {
+		blx__agent_check_observe(entry, tree, &view);
+	}
 	view.may_renew_cause = may_renew_cause(entry);
 	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
 		!view.is_unbound && !blx__agent_is_up(&entry->status)) {

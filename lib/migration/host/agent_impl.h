@@ -6,6 +6,7 @@
 
 #include "migration/host/agent.h"
 #include "migration/host/driver.h"
+#include "migration/scheduler/fitness.h"
 #include "migration/scheduler/job/run.h"
 #include "store/record/structs.h"
 
@@ -95,6 +96,7 @@ struct blx__agent_entry {
 	blx_unit_status status;
 	bool known;          /* status is valid */
 	bool has_no_manager; /* the host shuts down, and the unit's manager has ended */
+	struct blx__fitness fitness;
 	uint64_t changed_ns;
 	uint64_t up_ns;   /* since when the unit is up, or since its failures were last forgotten */
 	bool ran;         /* the unit was up, and its end has not been reported */
@@ -258,6 +260,21 @@ void blx__agent_note_held(struct blx__agent *agent, const blx_error *error);
 /* Returns the address that discovery gives out for this node. It may be a name, or empty. */
 void blx__agent_published_address(
 	struct blx__agent *agent, const struct blx__tree *tree, char ret_address[BLX__DETAIL_MAX]);
+
+/* ---- agent_fitness.c: what this host lacks for a unit ---- */
+
+/* Call with each status of the unit. */
+void blx__agent_fitness_note(struct blx__agent_entry *entry);
+
+/* Returns the enum blx__unit_fault that follows from it, for this host's report. */
+int blx__agent_fitness_fault(const struct blx__agent_entry *entry);
+
+/* Returns whether this host lacks something for the service right now, and writes what. */
+bool blx__agent_is_unfit(const struct blx__agent_entry *entry, char ret_why[BLX__DETAIL_MAX]);
+
+/* Returns whether no client can reach the service's address. The view then says so, and the check
+ * has ended: its failures would restart a service that is not at fault. */
+bool blx__agent_observe_carrier(struct blx__agent_entry *entry, struct blx__agent_view *view);
 
 /* ---- agent_inputs.c ---- */
 

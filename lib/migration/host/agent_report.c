@@ -60,9 +60,10 @@ int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 	case BLX_UNIT_BAD:
 		return BLX__UNIT_FAULT_INVALID;
 	case BLX_UNIT_NOT_FOUND:
-		return entry->wish.transient ? BLX__UNIT_FAULT_NONE : BLX__UNIT_FAULT_NOT_INSTALLED;
+		return entry->wish.transient ? blx__agent_fitness_fault(entry)
+					     : BLX__UNIT_FAULT_NOT_INSTALLED;
 	default:
-		return BLX__UNIT_FAULT_NONE;
+		return blx__agent_fitness_fault(entry);
 	}
 }
 

@@ -74,6 +74,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 	entry->status = *status;
 	entry->may_shut_down = agent->watches_shutdown;
 	entry->known = true;
+	blx__agent_fitness_note(entry);
 	entry->is_tidy = entry->is_tidy && blx__agent_is_down(entry);
 	agent->ops->wake(agent->data);
 }

@@ -111,7 +111,7 @@ static int can_run(
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s %s", entry->unit, why);
 		return BLX_ENOPLACE;
 	}
-	if (lacks_source(entry, tree, ret_why)) {
+	if (blx__agent_is_unfit(entry, ret_why) || lacks_source(entry, tree, ret_why)) {
 		return BLX_ENOPLACE;
 	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "yes");

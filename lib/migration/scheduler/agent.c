@@ -45,6 +45,16 @@ static uint32_t sum_of_cause(const char *cause)
 	return blx__crc32c(0, cause, strnlen(cause, BLX__DETAIL_MAX - sizeof(uint64_t)));
 }
 
+static bool has_companions(const struct blx__service *service)
+{
+	bool has = service->colocation[0] != '\0';
+
+	for (size_t i = 0; i < service->constraints_count; i++) {
+		has = has || service->constraints[i].kind == BLX__CONSTRAINT_TOGETHER_WITH;
+	}
+	return has;
+}
+
 void blx__agent_wish_of(
 	const struct blx__service *service, const char *node, struct blx__agent_wish *ret_wish)
 {
@@ -80,6 +90,7 @@ void blx__agent_wish_of(
 		.ports_digest = blx__ports_digest(service),
 		.reach = {service->loopback_only != 0, blx__service_unreachable(service)},
 		.has_after = service->after_count > 0,
+		.has_companions = has_companions(service),
 		.awaits = blx__awaits_digest(service->reason, service->detail),
 		.readiness = service->readiness,
 		.said_unready = service->reason == BLX_REASON_CHECK_FAILED,

@@ -27,6 +27,9 @@ void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves);
 /* Migrates services off drained nodes. */
 void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves);
 
+/* Migrates services whose host has no carrier for their address, if another host fits. */
+void blx__plan_carriers(struct blx__scene *scene, struct blx__moves *moves);
+
 /* Moves each service to the node of its partner ("together-with"), whatever its state. */
 void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves);
 
@@ -80,6 +83,7 @@ static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *mo
 	blx__plan_reservations(scene, moves);
 	blx__plan_vms(scene, moves);
 	if (!scene->share.is_remote) { /* their limits are for the whole cluster */
+		blx__plan_carriers(scene, moves);
 		blx__plan_drain(scene, moves);
 		blx__plan_companions(scene, moves);
 		blx__plan_rebalance(scene, moves);

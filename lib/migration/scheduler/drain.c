@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plans migrations that nobody requested individually: off drained nodes, and to nodes where
- * the constraints hold. */
+/* Plans migrations that nobody requested individually: off drained nodes and dead links, and to
+ * nodes where the constraints hold. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
@@ -297,6 +297,31 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 				is_out_of_place(scene, service)) &&
 			relocate(scene, moves, service)) {
 			return;
+		}
+	}
+}
+
+/* ---- addresses without a carrier -------------------------------------------------- */
+
+/* The owner also reports the service as not ready, which makes it due (settled.c). */
+static bool lacks_carrier(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const blx_place_model *model = blx__scene_model(scene);
+	const struct blx__plan_node *node =
+		model != NULL ? blx__model_node(model, service->owner) : NULL;
+
+	return node != NULL &&
+	       blx__model_unit_row(model, node, service->name).fault == BLX__UNIT_FAULT_NO_CARRIER;
+}
+
+void blx__plan_carriers(struct blx__scene *scene, struct blx__moves *moves)
+{
+	const struct blx__scene_service *service;
+
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
+		if (service->has_address && !service->passes_check && can_migrate(service) &&
+			lacks_carrier(scene, service) && is_movable(scene, service)) {
+			(void)blx__plan_migration(scene, moves, service, "no carrier");
 		}
 	}
 }

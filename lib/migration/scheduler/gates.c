@@ -40,7 +40,8 @@ static const char *cause_of(const struct blx__plan_node *node, const struct blx_
 	if (blx__plan_is_lost(node) || node->health != BLX_HEALTH_HEALTHY) {
 		return "the node does not answer";
 	}
-	if (row->active && row->fault != BLX__UNIT_FAULT_NONE) {
+	if (row->active && row->fault != BLX__UNIT_FAULT_NONE &&
+		row->fault < BLX__UNIT_FAULT_NO_PROGRAM) {
 		return "the unit runs there, but the node's list forbids the cluster to stop it";
 	}
 	return row->active ? "the unit is still active there" : NULL;

@@ -9,6 +9,7 @@ lib_scheduler = static_library('blx-scheduler',
     'colocation/members.c', 'colocation/migrate.c', 'colocation/place.c',
     'assign.c', 'migrate_step.c', 'queue.c', 'readiness.c', 'scene_index.c', 'scene_update.c', 'settled.c', 'start_order.c',
     'service.c', 'comeback.c', 'stay.c', 'stay_host.c', 'told.c', 'uses.c', 'vm/claims.c', 'vm/hand_vm.c', 'vm/vm.c',
+    'fitness.c',
     'vm/live.c', 'vm/reservations.c'),
   dependencies: [dep_jansson],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -134,9 +134,10 @@ static const struct {
 	[SECRET_KEY] = {"secret-key",
 		"Copy /etc/blixard.key to that host, or keep these services away from it. If "
 		"blixard-agentd has the key as a credential, create that file empty."},
-	[ADDRESS] = {"address", "Correct the address, or keep the service away from that host: "
-				"\"blixard svc set NAME "
-				"--add --not-on NODE\"."},
+	[ADDRESS] = {"address",
+		"Repair the link, correct the address, or keep the service away from that host: "
+		"\"blixard svc set NAME "
+		"--add --not-on NODE\"."},
 	[NO_READY_COPY] = {"endpoints",
 		"Clients find nothing to connect to. See \"blixard deploy status NAME\"."},
 	[NO_NODE_ADDRESS] = {"endpoints",

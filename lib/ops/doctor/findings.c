@@ -6,6 +6,7 @@
 #include "ops/doctor/findings_colocation.h"
 #include "ops/doctor/findings_copies.h"
 #include "ops/doctor/findings_dns.h"
+#include "ops/doctor/findings_fitness.h"
 #include "ops/doctor/findings_host.h"
 #include "ops/doctor/findings_job.h"
 #include "ops/doctor/findings_list.h"
@@ -605,6 +606,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "deployments", blx__findings_check_deployment);
 		blx__findings_check_endpoints(exam);
 		check_each(exam, "units", blx__findings_check_lacks);
+		check_each(exam, "reports", blx__findings_check_fitness);
 		check_summaries(exam, blx__findings_check_stay);
 		check_each(exam, "vms", blx__findings_check_storage);
 		check_each(exam, "nodes", blx__findings_check_maintenance);

@@ -118,7 +118,8 @@ struct node {
 	blx_place_model *model;
 };
 
-/* Returns whether the service's constraints allow this node, whatever it has free. */
+/* Returns whether the service's constraints allow this node, whatever it has free. name NULL: also
+ * whatever this host reports about the service's unit. */
 static bool may_get(struct node *node, const char *name, const json_t *service)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
@@ -159,10 +160,14 @@ void blx__host_lacks_add(blx_client *client, json_t *services, json_t *answer)
 		bool for_key =
 			has_no_key && json_object_size(json_object_get(service, "secrets")) > 0;
 		bool for_address = lacks_interface(blx__field_string(service, "address"));
+		bool has_address = blx__field_string(service, "address")[0] != '\0';
 
-		if ((for_key || for_address) && may_get(&node, name, service)) {
-			json_t *lacks = json_pack("{s:{s:b, s:b}}", name, "lacks_key", for_key,
-				"lacks_interface", for_address);
+		if ((for_key || has_address) &&
+			(may_get(&node, name, service) ||
+				(has_address && may_get(&node, NULL, service)))) {
+			json_t *lacks = json_pack("{s:{s:b, s:b, s:b}}", name, "lacks_key", for_key,
+				"lacks_interface", for_address, "has_interface",
+				has_address && !for_address);
 
 			(void)json_object_update_recursive(answer, lacks);
 			json_decref(lacks);

@@ -342,8 +342,8 @@ static const struct blx__field use_fields[] = {
 const struct blx__record blx__use_record =
 	RECORD("a use", BLX__USES_DIR, struct blx__service_use, use_fields);
 
-static const char *const unit_faults[] = {
-	"None", "NotInstalled", "Masked", "Invalid", "Forbidden", "Runner", "Disks", "Macs", NULL};
+static const char *const unit_faults[] = {"None", "NotInstalled", "Masked", "Invalid", "Forbidden",
+	"Runner", "Disks", "Macs", "NoProgram", "NoUser", "NoCarrier", "NoGuard", NULL};
 
 static const struct blx__field unit_row_fields[] = {
 	TEXT_ALWAYS(struct blx__unit_row, service),

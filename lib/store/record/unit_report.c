@@ -55,6 +55,14 @@ const char *blx__unit_fault_text(int fault)
 		return "does not have the disks of the VM's definition, or its runner has others";
 	case BLX__UNIT_FAULT_MACS:
 		return "has a runner that would give all copies the same MAC";
+	case BLX__UNIT_FAULT_NO_PROGRAM:
+		return "does not have the program";
+	case BLX__UNIT_FAULT_NO_USER:
+		return "does not have the user that runs the program";
+	case BLX__UNIT_FAULT_NO_CARRIER:
+		return "has no link with a carrier for the address";
+	case BLX__UNIT_FAULT_NO_GUARD:
+		return "cannot start its guard";
 	default:
 		IMPOSSIBLE("a fault of no known kind");
 	}

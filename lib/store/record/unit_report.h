@@ -37,7 +37,12 @@ enum blx__unit_fault {
 	/* Of a VM, once a boot has found them. The last two are only of its copies. */
 	BLX__UNIT_FAULT_RUNNER = 5,
 	BLX__UNIT_FAULT_DISKS = 6,
-	BLX__UNIT_FAULT_MACS = 7
+	BLX__UNIT_FAULT_MACS = 7,
+	/* From BLX__FORMAT_FITNESS on: the host has the unit, and lacks something that it needs. */
+	BLX__UNIT_FAULT_NO_PROGRAM = 8,
+	BLX__UNIT_FAULT_NO_USER = 9,
+	BLX__UNIT_FAULT_NO_CARRIER = 10,
+	BLX__UNIT_FAULT_NO_GUARD = 11
 };
 
 struct blx__unit_row {

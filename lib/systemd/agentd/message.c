@@ -395,6 +395,25 @@ int blx__agentd_get_status(
 	return 0;
 }
 
+void blx__agentd_put_lacking(struct blx__buf *buf, const struct blx__unit_watch *watch)
+{
+	blx__put_u32(buf, watch->lacks);
+	put_text(buf, watch->lack_text);
+}
+
+int blx__agentd_get_lacking(const void *data, size_t len, struct blx__agentd_lacking *ret_lacking)
+{
+	struct blx__reader reader = blx__reader_of(data, len);
+	struct blx__agentd_lacking lacking = {.lacks = blx__get_u32(&reader) & BLX__UNIT_LACKS_ALL};
+
+	copy_text(&reader, lacking.lack_text, sizeof lacking.lack_text);
+	if (!blx__reader_done(&reader)) {
+		return BLX_EPROTO;
+	}
+	*ret_lacking = lacking;
+	return 0;
+}
+
 void blx__agentd_put_error(struct blx__buf *buf, const blx_error *error)
 {
 	PRE(error->code <= 0);

@@ -33,6 +33,9 @@
 /* A bit of the hello of blixard-agentd: it knows the inputs of a start. */
 #define BLX__AGENTD_INPUTS (UINT64_C(1) << 40)
 
+/* A bit of the member's hello: it knows BLX__AGENTD_LACKING. */
+#define BLX__AGENTD_LACKS (UINT64_C(1) << 50)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {
@@ -46,6 +49,7 @@ enum blx__agentd_kind {
 	BLX__AGENTD_STATUS = 33,     /* of a watched unit */
 	BLX__AGENTD_REFUSED = 34,    /* an error: this host does not allow the watched unit */
 	BLX__AGENTD_LIST_FAULT = 44, /* an error, or none: what is wrong with the host's list */
+	BLX__AGENTD_LACKING = 50,    /* what the host lacks, for the watch's next status only */
 	BLX__AGENTD_DONE = 35,       /* an error, or none: the call has ended */
 	BLX__AGENTD_HELD = 36        /* an error, or none: the hold has taken effect */
 };
@@ -80,6 +84,16 @@ void blx__agentd_put_status(
 	struct blx__buf *buf, const blx_unit_status *status, const struct blx__unit_watch *watch);
 int blx__agentd_get_status(
 	const void *data, size_t len, blx_unit_status *ret_status, struct blx__unit_watch *watch);
+
+/* The fields of struct blx__unit_watch with these names. */
+struct blx__agentd_lacking {
+	unsigned lacks;
+	char lack_text[BLX__UNIT_LACK_TEXT_SIZE];
+};
+
+void blx__agentd_put_lacking(struct blx__buf *buf, const struct blx__unit_watch *watch);
+/* Drops the bits of a later release. */
+int blx__agentd_get_lacking(const void *data, size_t len, struct blx__agentd_lacking *ret_lacking);
 
 void blx__agentd_put_error(struct blx__buf *buf, const blx_error *error);
 int blx__agentd_get_error(const void *data, size_t len, blx_error *ret_error);

@@ -32,6 +32,7 @@ struct blx__agentd_session {
 	struct blx__units *units;
 	bool has_lists;                          /* the member has BLX__AGENTD_LISTS */
 	char list_fault[BLX_ERROR_MESSAGE_SIZE]; /* as last sent */
+	bool has_lacks;                          /* the member has BLX__AGENTD_LACKS */
 	struct blx__table items;
 	struct blx__table by_unit;
 	struct blx__buf out;
@@ -119,6 +120,10 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 {
 	struct item *item = watch->data;
 
+	if (item->session->has_lacks && watch->lacks != 0) {
+		blx__agentd_put_lacking(&item->session->out, watch);
+		answer(item->session, BLX__AGENTD_LACKING, item->by_id.hash);
+	}
 	blx__agentd_put_status(
 		&item->session->out, status, item->session->has_gates ? watch : NULL);
 	answer(item->session, BLX__AGENTD_STATUS, item->by_id.hash);
@@ -416,6 +421,7 @@ void blx__agentd_session_begin(
 	session->conn = conn;
 	session->has_gates = (features & BLX__AGENTD_GATES) != 0;
 	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
+	session->has_lacks = (features & BLX__AGENTD_LACKS) != 0;
 	send_found(session);
 	send_list_fault(session, true);
 }

@@ -8,13 +8,17 @@
 #include "store/record/names.h"
 #include "systemd/agentd/dial.h"
 #include "systemd/agentd/message.h"
+#include "systemd/units/carrier.h"
 
 #include <string.h>
 
 /* A watch, or a call that blixard-agentd has not answered. */
 struct item {
-	struct blx__list link;         /* in watches, calls or ended */
-	struct blx__table_link by_id;  /* its hash is the id of its frames */
+	struct blx__list link;              /* in watches, calls or ended */
+	struct blx__table_link by_id;       /* its hash is the id of its frames */
+	struct blx__agentd_lacking lacking; /* for the next status */
+	struct blx__carrier carrier;   /* blixard-agentd has no network, so the member follows it */
+	blx_unit_status status;        /* the last one */
 	struct blx__unit_watch *watch; /* borrowed; NULL: a call */
 	struct blx__unit_call *call;   /* borrowed; NULL: a watch */
 	blx_error error;               /* of a call that has ended */
@@ -86,6 +90,7 @@ static struct item *item_make(struct far_units *far, struct blx__list *list)
 
 static void item_free(struct far_units *far, struct item *item)
 {
+	blx__carrier_end(&item->carrier);
 	blx__table_remove(&far->items, &item->by_id);
 	blx__list_remove(&item->link);
 	blx__free(item);
@@ -105,6 +110,8 @@ static void set_unconfirmed(struct blx__unit_watch *watch)
 	watch->is_gate_volatile = false;
 	watch->stays = false;
 	watch->is_allowed = false;
+	watch->lacks = 0;
+	watch->lack_text[0] = '\0';
 }
 
 /* Reports that the state of a unit is unknown, or why this host does not allow it. */
@@ -129,6 +136,8 @@ static void tell_untold(struct far_units *far)
 
 	while ((link = blx__list_pop_front(&far->untold)) != NULL) {
 		blx__list_push_back(&far->watches, link);
+		item_of(link)->lacking.lacks = 0;
+		item_of(link)->status.active = BLX_UNIT_LOST;
 		tell_away(far, item_of(link)->watch);
 	}
 }
@@ -188,6 +197,29 @@ static void on_post(struct blx__post *post)
 
 /* ---- messages ------------------------------------------------------------------- */
 
+static void on_carrier(void *data)
+{
+	struct item *item = data;
+	blx_unit_status status = item->status;
+
+	if (status.active != BLX_UNIT_LOST) {
+		blx__carrier_tell(&item->carrier, &item->watch->lacks, item->watch->lack_text);
+		item->watch->changed(item->watch, &status);
+	}
+}
+
+static void take_lacking(struct item *item)
+{
+	struct blx__unit_watch *watch = item->watch;
+
+	if (item->lacking.lacks != 0) {
+		watch->lacks = item->lacking.lacks;
+		memcpy(watch->lack_text, item->lacking.lack_text, sizeof watch->lack_text);
+		item->lacking.lacks = 0;
+	}
+	blx__carrier_tell(&item->carrier, &watch->lacks, watch->lack_text);
+}
+
 static int on_status(const struct far_units *far, struct item *item, const struct blx__frame *frame)
 {
 	blx_unit_status status;
@@ -197,6 +229,8 @@ static int on_status(const struct far_units *far, struct item *item, const struc
 	rv = blx__agentd_get_status(
 		frame->payload, frame->len, &status, far->dial.has_gates ? item->watch : NULL);
 	if (rv == 0) {
+		item->status = status;
+		take_lacking(item);
 		item->watch->changed(item->watch, &status);
 	}
 	return rv;
@@ -266,6 +300,10 @@ static int on_frame(const struct blx__frame *frame, void *data)
 	switch (frame->kind) {
 	case BLX__AGENTD_STATUS:
 		return is_watch ? on_status(far, item, frame) : 0;
+	case BLX__AGENTD_LACKING:
+		return is_watch
+			       ? blx__agentd_get_lacking(frame->payload, frame->len, &item->lacking)
+			       : 0;
 	case BLX__AGENTD_REFUSED:
 		return is_watch ? on_refused(item, frame) : 0;
 	case BLX__AGENTD_DONE:
@@ -433,6 +471,8 @@ static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	}
 	item->watch = watch;
 	watch->impl = item;
+	blx__carrier_begin(&item->carrier, far->env, watch->is_probe ? NULL : watch->address,
+		on_carrier, item);
 	set_unconfirmed(watch);
 	if (far->dial.is_open) {
 		say_watch(far, item);

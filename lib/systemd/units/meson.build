@@ -10,12 +10,13 @@ if dep_systemd.found()
     'unit_deliver.c', 'unit_inputs.c', 'unit_inputs_settings.c',
     'unit_setup.c', 'unit_steps.c', 'unit_watch.c')
   units_files += files('allow_list.c', 'unit_keep.c', 'unit_tidy.c')
+  units_files += files('unit_lacks.c', 'unit_needs.c', 'unit_read_exec.c')
   subdir('guard')
   subdir('address')
 else
   units_files = files('unit_none.c')
 endif
 lib_units = static_library('blx-units',
-  units_files, 'allow_check.c', 'allow_rules.c', 'list_choice.c',
+  units_files, 'allow_check.c', 'allow_rules.c', 'carrier.c', 'list_choice.c', 'presence.c',
   dependencies: [dep_jansson, dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

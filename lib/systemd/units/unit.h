@@ -12,6 +12,7 @@
 
 #include "core/base/error.h"
 #include "core/base/list.h"
+#include "store/record/unit_lack.h"
 
 #include <blixard/unit.h>
 #include <stdbool.h>
@@ -85,15 +86,6 @@ struct blx__unit_call {
 	void *data;
 	struct blx__list link; /* private to the table */
 	void *impl;            /* private to the table */
-};
-
-/* What a host lacks for a unit, as bits. A unit that runs already is not stopped by any of them. */
-enum blx__unit_lack {
-	BLX__UNIT_LACKS_PROGRAM = 1, /* of its command, or of ExecStart=; so a start would fail */
-	BLX__UNIT_LACKS_USER = 2,    /* of the list's user=, or of User=; likewise */
-	/* No interface that is up and has a carrier is in the network of its floating address. */
-	BLX__UNIT_LACKS_CARRIER = 4,
-	BLX__UNIT_LACKS_ALL = 7
 };
 
 #define BLX__UNIT_LACK_TEXT_SIZE 160

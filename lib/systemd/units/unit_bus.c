@@ -10,6 +10,7 @@
 #include "systemd/units/hold.h"
 #include "systemd/units/stay.h"
 #include "systemd/units/unit_impl.h"
+#include "systemd/units/unit_needs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -315,6 +316,7 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 
 		blx__unit_calls_lost(manager, BLX_ECANCELED);
 		blx__unit_watches_end(manager);
+		blx__unit_guard_forget(manager);
 		bus->closing++;
 		blx__timer_stop(bus->env, &manager->idle);
 		blx__timer_stop(bus->env, &manager->resume);
@@ -323,6 +325,7 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 		blx__list_remove(&manager->link);
 		blx__free(manager);
 	}
+	blx__unit_needs_close(bus);
 	blx__timer_init(&bus->closed, on_closed_timer, bus);
 	(void)blx__timer_start_ms(bus->env, &bus->closed, 0);
 }

@@ -2,6 +2,7 @@
 /* The life of an operation on a unit: it begins, and ends with one call of its done(). */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "systemd/units/hold.h"
 #include "systemd/units/unit_doing.h"
 
 #include <stdarg.h>
@@ -78,10 +79,27 @@ void blx__unit_calls_resume(struct blx__timer *timer)
 
 /* ---- ending --------------------------------------------------------------------- */
 
+/* A guard also refuses to start when the hold has expired, which is no fault of it. */
+static bool has_guard_failed(const struct blx__doing *doing)
+{
+	const struct blx__unit_call *call = doing->call;
+	int code = doing->error.code;
+	uint64_t epoch;
+
+	return doing->step == STEP_GUARD && call->setup != NULL && call->setup->exclusive &&
+	       (code == BLX_EFAILED || code == BLX_EMASKED || code == BLX_EDEPENDENCY ||
+		       code == BLX_ESKIPPED) &&
+	       blx__hold_has(
+		       doing->manager->owner->run_dir, doing->manager->name, call->unit, &epoch);
+}
+
 void blx__doing_finish(struct blx__doing *doing)
 {
 	struct blx__unit_bus *bus = doing->manager->owner;
 
+	if (has_guard_failed(doing)) {
+		blx__unit_guard_note_failure(doing->manager);
+	}
 	doing->slot = sd_bus_slot_unref(doing->slot);
 	if (doing->reading) {
 		blx__unit_read_drop(&doing->read);

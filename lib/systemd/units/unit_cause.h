@@ -31,6 +31,15 @@ struct blx__unit_loaded {
 	uint64_t stop_us;    /* TimeoutStopUSec */
 };
 
+/* What a start of a unit needs from its host. */
+struct blx__unit_exec {
+	char program[256]; /* of the first ExecStart= that must succeed; empty: none, or too long */
+	char user[64];
+	bool is_user_dynamic;
+	bool has_own_files; /* its processes see other files than the host has */
+	bool is_prepared;   /* a command or another unit runs first, and may bring the program */
+};
+
 /* What systemd reports of the last run. Times are in us of the monotonic clock; 0: never. */
 struct blx__unit_facts {
 	char result[32]; /* "success"; empty: not a service */
@@ -64,6 +73,7 @@ struct blx__unit_facts {
 	bool leaves;
 	bool has_cgroup; /* if the unit is down, processes are left in it */
 	struct blx__unit_loaded loaded;
+	struct blx__unit_exec exec;
 };
 
 /* Describes an exit code or a signal: "exit status 203/EXEC: ...", "signal SEGV". */

@@ -59,6 +59,7 @@ struct blx__unit_bus {
 	struct blx__list gatings; /* changes of files that another thread makes */
 	bool has_warned_volatile;
 	struct blx__unit_notice *notice; /* owned; NULL: no cluster is involved */
+	struct blx__unit_needs *needs;   /* owned; NULL: none so far */
 	struct blx__post post;           /* reports the calls that have ended */
 	struct blx__list told;           /* calls that have ended */
 	struct blx__timer closed;
@@ -89,7 +90,12 @@ struct blx__unit_manager {
 	unsigned reading;         /* number of watches that are being read */
 	struct blx__timer resume; /* continues the calls that wait for their turn */
 	struct blx__unit_reloads reloads;
-	uint64_t guard_due_ms;  /* earliest time of the next blx__unit_guard_offer() */
+	uint64_t guard_due_ms; /* earliest time of the next blx__unit_guard_offer() */
+	struct {
+		bool has_failed; /* to start; then the other two are valid */
+		struct blx__timer retry;
+		sd_bus_slot *slot;
+	} guard;
 	struct blx__timer idle; /* runs while nothing needs the manager; then it is left */
 };
 
@@ -295,6 +301,7 @@ struct blx__unit_read {
 	sd_bus *bus;
 	blx_unit_status status;
 	struct blx__unit_facts facts;
+	bool wants_exec; /* set by the caller: also read facts.exec */
 	char **triggers; /* owned, may be NULL: the units that start this one; valid until cb
 			  * returns */
 	void (*cb)(struct blx__unit_read *read, const blx_unit_status *status);
@@ -303,6 +310,9 @@ struct blx__unit_read {
 
 void blx__unit_read_begin(struct blx__unit_read *read, sd_bus *bus, const char *unit);
 void blx__unit_read_drop(struct blx__unit_read *read);
+
+/* In unit_read_exec.c. Reads the message again from its beginning. exec must be zeroed. */
+void blx__unit_read_exec(struct blx__unit_exec *exec, sd_bus_message *m);
 
 /* Returns the enum blx_unit_load for a LoadState of systemd. */
 int blx__unit_load_of(const char *state);
@@ -361,6 +371,13 @@ void blx__unit_job_removed(struct blx__unit_manager *manager, const char *path, 
 int blx__unit_error(
 	const char *what, const char *unit, const sd_bus_error *from, int errnum, blx_error *error);
 
+/* ---- unit_lacks.c ---- */
+
+/* The guard has failed to start under a valid hold. The watches say so until a retry succeeds. */
+void blx__unit_guard_note_failure(struct blx__unit_manager *manager);
+/* Call before the manager is freed. */
+void blx__unit_guard_forget(struct blx__unit_manager *manager);
+
 /* ---- unit_manager.c ---- */
 
 /* Returns the name that the table uses for a manager: "" for the default one. */
@@ -407,6 +424,8 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path);
 /* The entry name of the directory id has changed. name NULL: anything may have. */
 void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const char *name);
+/* What the host lacks may have changed. Tells the watches of all managers later. */
+void blx__unit_watches_retell(struct blx__unit_bus *bus);
 /* The host's list has changed. */
 void blx__unit_watches_check(struct blx__unit_manager *manager);
 /* The gate is being removed, so the watches of the unit must not write it again. */

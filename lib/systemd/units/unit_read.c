@@ -411,10 +411,14 @@ static bool take_all(struct blx__unit_read *read, sd_bus_message *m)
 static int on_properties(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	struct blx__unit_read *read = data;
+	bool ok = !sd_bus_message_is_method_error(m, NULL) && take_all(read, m) &&
+		  read->status.active != BLX_UNIT_LOST;
 
 	(void)error;
-	end(read, !sd_bus_message_is_method_error(m, NULL) && take_all(read, m) &&
-			  read->status.active != BLX_UNIT_LOST);
+	if (ok && read->wants_exec && read->status.load == BLX_UNIT_LOADED) {
+		blx__unit_read_exec(&read->facts.exec, m);
+	}
+	end(read, ok);
 	return 0;
 }
 

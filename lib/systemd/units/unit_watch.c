@@ -6,6 +6,7 @@
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_gater.h"
+#include "systemd/units/unit_lacks.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -47,6 +48,7 @@ struct blx__watched {
 	bool has_leftovers;        /* the unit is down, and processes of it may run */
 	unsigned kills;            /* of these */
 	bool has_warned;           /* that the unit is not gated */
+	struct blx__unit_lacks lacks;
 	struct blx__unit_may may;
 	bool asks; /* whether this process may manage the unit is not known yet */
 };
@@ -71,8 +73,12 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 		watch->gated && (status->active == BLX_UNIT_LOST || watched->gater.is_pending ||
 					watched->is_ungated || watched->has_leftovers);
 
-	if (watched->is_refused) {
+	if (watched->is_refused || (!watched->told && status->active != BLX_UNIT_LOST &&
+					   blx__unit_lacks_are_pending(&watched->lacks))) {
 		return;
+	}
+	if (blx__unit_lacks_tell(&watched->lacks)) {
+		watched->status.size = 0; /* so that it differs */
 	}
 	if (watched->told && watch->is_allowed == watched->is_allowed &&
 		memcmp(&watched->status, status, sizeof *status) == 0 &&
@@ -284,7 +290,9 @@ static void read_next(struct blx__unit_manager *manager)
 		struct blx__watched *watched = blx__container_of(
 			blx__list_pop_front(&manager->unread), struct blx__watched, turn);
 
-		watched->read = (struct blx__unit_read){.cb = on_read, .data = watched};
+		watched->read = (struct blx__unit_read){.cb = on_read,
+			.data = watched,
+			.wants_exec = watched->watch->program == NULL};
 		watched->reading = true;
 		manager->reading++;
 		blx__timer_stop(manager->owner->env, &watched->retry);
@@ -351,6 +359,7 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 		return;
 	}
 	if (status != NULL) {
+		blx__unit_lacks_follow(&watched->lacks, &read->facts);
 		watched->stays = !read->facts.loaded.is_bound &&
 				 blx__unit_stays(watched->manager, watched->watch->unit);
 	}
@@ -373,6 +382,26 @@ void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path)
 
 		if (path == NULL || strcmp(watched->path, path) == 0) {
 			read_again(watched);
+		}
+	}
+}
+
+/* Only a new read gives a status that is still true. */
+static void on_lacks(void *data)
+{
+	read_again(data);
+}
+
+void blx__unit_watches_retell(struct blx__unit_bus *bus)
+{
+	struct blx__list *of;
+	struct blx__list *at;
+
+	blx__list_foreach (of, &bus->managers) {
+		blx__list_foreach (
+			at, &blx__container_of(of, struct blx__unit_manager, link)->watches) {
+			blx__unit_lacks_recheck(
+				&blx__container_of(at, struct blx__watched, link)->lacks);
 		}
 	}
 }
@@ -472,6 +501,9 @@ static void on_check(struct blx__timer *timer)
 		watched->is_refused = true;
 		read_drop(watched);
 		watch->refused(watch, &error); /* may end the watch */
+	} else if (watch->program != NULL) {   /* the list may name another user */
+		blx__unit_lacks_follow(&watched->lacks, NULL);
+		blx__unit_lacks_recheck(&watched->lacks);
 	}
 }
 
@@ -577,6 +609,7 @@ int blx__unit_watch_begin(
 	blx__timer_init(&watched->lost, on_lost, watched);
 	blx__list_init(&watched->link);
 	blx__list_push_back(&manager->watches, &watched->link);
+	blx__unit_lacks_begin(&watched->lacks, manager, watch, on_lacks, watched);
 	fence_set(watched);
 	if (blx__bus_get(manager->bus) != NULL) {
 		read_again(watched);
@@ -594,6 +627,7 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 		return;
 	}
 	fence_clear(watched);
+	blx__unit_lacks_end(&watched->lacks);
 	read_drop(watched);
 	blx__timer_stop(bus->env, &watched->lost);
 	blx__timer_stop(bus->env, &watched->touched);

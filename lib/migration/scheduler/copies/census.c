@@ -130,6 +130,15 @@ static bool is_second(const struct blx__copies *copies, const struct blx__copy *
 	return false;
 }
 
+/* A process that runs needs its program and its user no longer, also while its check fails. */
+static bool is_at_fault(const struct blx__copy *copy)
+{
+	if (copy->fault == BLX__UNIT_FAULT_NO_PROGRAM || copy->fault == BLX__UNIT_FAULT_NO_USER) {
+		return copy->service->seen != BLX_SERVICE_RUNNING;
+	}
+	return copy->fault != BLX__UNIT_FAULT_NONE && !copy->service->is_ready;
+}
+
 static enum blx__copy_phase phase_of(const struct blx__copies *copies, const struct blx__copy *copy,
 	const struct blx__scene_node *node)
 {
@@ -145,7 +154,7 @@ static enum blx__copy_phase phase_of(const struct blx__copies *copies, const str
 	if (copy->lacks_lease) {
 		return BLX__COPY_LEAVING;
 	}
-	if (node == NULL || (copy->fault != BLX__UNIT_FAULT_NONE && !service->is_ready)) {
+	if (node == NULL || is_at_fault(copy)) {
 		return BLX__COPY_DEAD;
 	}
 	if (service->owner[0] == '\0' && service->reason == BLX_REASON_NO_PLACE &&

@@ -167,7 +167,26 @@ static void add_detail(
 	blx__free(service->extra);
 }
 
-static bool has_crashed(const struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
+/* A host that lacks the program or the user says nothing about the version, unless all do. */
+static bool fault_fails_version(struct blx__copies *copies, int fault)
+{
+	if (fault != BLX__UNIT_FAULT_NO_PROGRAM && fault != BLX__UNIT_FAULT_NO_USER &&
+		fault != BLX__UNIT_FAULT_NO_GUARD) {
+		return fault != BLX__UNIT_FAULT_NONE;
+	}
+	for (size_t i = 0; i < copies->count; i++) {
+		const struct blx__copy *copy = &copies->list[i];
+
+		if (copy->phase == BLX__COPY_STAYING &&
+			copies->nodes[copy->node].lacks_unit[BLX__TARGET] == BLX__UNIT_FAULT_NONE) {
+			return false;
+		}
+	}
+	return copies->updated == 0 &&
+	       blx__copies_find_node(copies, BLX__TARGET, NULL) == BLX__NO_NODE;
+}
+
+static bool has_crashed(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
 	int64_t limit = copies->templates[BLX__TARGET].failures_max;
 
@@ -178,7 +197,7 @@ static bool has_crashed(const struct blx__copies *copies, char ret_why[BLX__DETA
 		if (copy->role != BLX__TARGET || copy->is_ready) {
 			continue;
 		}
-		if (copy->fault != BLX__UNIT_FAULT_NONE && is_on_trial(copies)) {
+		if (is_on_trial(copies) && fault_fails_version(copies, copy->fault)) {
 			(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s %s", service->copy_node,
 				blx__unit_fault_text(copy->fault));
 			return true;

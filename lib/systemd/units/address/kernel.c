@@ -89,6 +89,7 @@ int blx__address_link_find(const struct blx__ip_net *address, struct blx__addres
 	struct ifaddrs *all;
 	struct blx__ip_net own;
 	unsigned best = 0;
+	unsigned rank;
 
 	if (getifaddrs(&all) != 0) {
 		return -errno;
@@ -98,9 +99,11 @@ int blx__address_link_find(const struct blx__ip_net *address, struct blx__addres
 			continue;
 		}
 		link.has_address = memcmp(own.ip, address->ip, sizeof own.ip) == 0;
-		if (link.has_address ||
-			((at->ifa_flags & IFF_LOOPBACK) == 0 && rank_of(&own, address) > best)) {
-			best = rank_of(&own, address);
+		/* Of two interfaces in one network, the one with a carrier wins. */
+		rank = 2 * rank_of(&own, address);
+		rank += rank != 0 && (at->ifa_flags & IFF_RUNNING) != 0;
+		if (link.has_address || ((at->ifa_flags & IFF_LOOPBACK) == 0 && rank > best)) {
+			best = rank;
 			name = at->ifa_name;
 		}
 	}

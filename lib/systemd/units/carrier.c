@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/carrier.h"
+
+#include "core/os/fd.h"
+#include "store/record/net.h"
+
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#define ADDRESSES_MAX 512
+
+/* The interface that the keeper of the address has chosen, or would (address/kernel.c). */
+struct choice {
+	int fd;
+	struct blx__ip_net address;
+	unsigned rank; /* 0: there is none */
+	unsigned flags;
+	char name[IFNAMSIZ];
+};
+
+static unsigned rank_of(const struct blx__ip_net *own, const struct blx__ip_net *address)
+{
+	if (memcmp(own->ip, address->ip, sizeof own->ip) == 0) {
+		return UINT16_MAX;
+	}
+	if (blx__net_contains(own, address)) {
+		return 2 + own->bits;
+	}
+	return blx__net_contains(address, own) ? 1 : 0;
+}
+
+static void consider(struct choice *choice, const char *name, const struct blx__ip_net *own)
+{
+	unsigned rank = rank_of(own, &choice->address);
+	struct ifreq request = {.ifr_flags = 0};
+	unsigned flags;
+
+	(void)snprintf(request.ifr_name, sizeof request.ifr_name, "%.15s", name);
+	if (rank == 0 || ioctl(choice->fd, SIOCGIFFLAGS, &request) != 0) {
+		return;
+	}
+	flags = (unsigned short)request.ifr_flags;
+	rank = 2 * rank + ((flags & IFF_RUNNING) != 0);
+	if (rank > choice->rank && ((flags & IFF_LOOPBACK) == 0 || rank >= 2 * UINT16_MAX)) {
+		choice->rank = rank;
+		choice->flags = flags;
+		memcpy(choice->name, request.ifr_name, sizeof choice->name);
+	}
+}
+
+/* Returns false if the addresses of the host are not known. */
+static bool choose_ipv4(struct choice *choice)
+{
+	struct ifreq list[ADDRESSES_MAX];
+	struct ifconf all = {.ifc_len = sizeof list, .ifc_req = list};
+
+	if (ioctl(choice->fd, SIOCGIFCONF, &all) != 0 || (size_t)all.ifc_len >= sizeof list) {
+		return false;
+	}
+	for (size_t i = 0; i < (size_t)all.ifc_len / sizeof list[0]; i++) {
+		struct blx__ip_net own = choice->address;
+		struct sockaddr_in at;
+
+		memcpy(&at, &list[i].ifr_addr, sizeof at);
+		memcpy(own.ip + 12, &at.sin_addr, sizeof at.sin_addr);
+		if (ioctl(choice->fd, SIOCGIFNETMASK, &list[i]) == 0) {
+			memcpy(&at, &list[i].ifr_netmask, sizeof at);
+			own.bits = 96 + (unsigned)__builtin_popcount(at.sin_addr.s_addr);
+			consider(choice, list[i].ifr_name, &own);
+		}
+	}
+	return true;
+}
+
+/* A line has the address in 32 digits, the index, the prefix length, two more numbers, and the
+ * name of the interface. */
+static bool choose_ipv6(struct choice *choice)
+{
+	FILE *file = fopen("/proc/self/net/if_inet6", "re");
+	char line[128];
+
+	if (file == NULL) {
+		return false;
+	}
+	while (fgets(line, sizeof line, file) != NULL && strlen(line) > 32 && line[32] == ' ') {
+		struct blx__ip_net own = {.is_v4 = false};
+		char *rest;
+
+		for (size_t i = 0; i < sizeof own.ip; i++) {
+			own.ip[i] = (uint8_t)strtoul(
+				(char[]){line[2 * i], line[2 * i + 1], '\0'}, NULL, 16);
+		}
+		line[strcspn(line, "\n")] = '\0';
+		(void)strtoul(line + 32, &rest, 16);
+		own.bits = (unsigned)strtoul(rest, NULL, 16);
+		if (own.bits <= 128) {
+			consider(choice, strrchr(line, ' ') + 1, &own);
+		}
+	}
+	(void)fclose(file);
+	return true;
+}
+
+/* Leaves the string as it is if the answer is not known, as without a free descriptor. */
+static void examine(const char *address, char lack[BLX__UNIT_LACK_TEXT_SIZE])
+{
+	BLX__RESERVE_STDIO;
+	struct choice choice = {.fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+
+	if (choice.fd < 0) {
+		return;
+	}
+	if (blx__net_parse(address, &choice.address) &&
+		(choice.address.is_v4 ? choose_ipv4(&choice) : choose_ipv6(&choice))) {
+		memset(lack, 0, BLX__UNIT_LACK_TEXT_SIZE);
+		if (choice.rank == 0) {
+			(void)snprintf(lack, BLX__UNIT_LACK_TEXT_SIZE,
+				"this host has no interface in the network of %.60s", address);
+		} else if ((choice.flags & IFF_RUNNING) == 0) {
+			(void)snprintf(lack, BLX__UNIT_LACK_TEXT_SIZE, "%s, the link for %.60s, %s",
+				choice.name, address,
+				(choice.flags & IFF_UP) == 0 ? "is down" : "has no carrier");
+		}
+	}
+	(void)close(choice.fd);
+}
+
+static void on_poll(struct blx__timer *timer)
+{
+	struct blx__carrier *carrier = timer->data;
+	char before[sizeof carrier->lack];
+
+	memcpy(before, carrier->lack, sizeof before);
+	examine(carrier->address, carrier->lack);
+	(void)blx__timer_start_ms(carrier->env, &carrier->poll, BLX__CARRIER_POLL_MS);
+	if (strcmp(before, carrier->lack) != 0) {
+		carrier->changed(carrier->data); /* may end it */
+	}
+}
+
+void blx__carrier_begin(struct blx__carrier *carrier, struct blx__env *env, const char *address,
+	void (*changed)(void *data), void *data)
+{
+	*carrier = (struct blx__carrier){
+		.env = env, .address = address, .changed = changed, .data = data};
+	if (address != NULL) {
+		examine(address, carrier->lack);
+		blx__timer_init(&carrier->poll, on_poll, carrier);
+		(void)blx__timer_start_ms(env, &carrier->poll, BLX__CARRIER_POLL_MS);
+	}
+}
+
+void blx__carrier_end(struct blx__carrier *carrier)
+{
+	if (carrier->address != NULL) {
+		blx__timer_stop(carrier->env, &carrier->poll);
+		carrier->address = NULL;
+	}
+}
+
+void blx__carrier_tell(
+	const struct blx__carrier *carrier, unsigned *lacks, char text[BLX__UNIT_LACK_TEXT_SIZE])
+{
+	bool is_lacking = carrier->lack[0] != '\0';
+
+	if ((*lacks & (BLX__UNIT_LACKS_CARRIER - 1)) == 0 &&
+		(is_lacking || (*lacks & BLX__UNIT_LACKS_CARRIER) != 0)) {
+		memcpy(text, carrier->lack, sizeof carrier->lack);
+	}
+	*lacks = (*lacks & ~(unsigned)BLX__UNIT_LACKS_CARRIER) |
+		 (is_lacking ? BLX__UNIT_LACKS_CARRIER : 0U);
+}

@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/unit_lacks.h"
+
+#include "store/record/names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The longest wait of a first report for the worker. */
+#define WAIT_MS 500
+
+/* The pause between two tries to start a guard that has failed. A shorter one would reach
+ * its start limit. */
+#define GUARD_RETRY_MS 3000
+
+/* systemd.exec(5): the program could not be executed. */
+#define EXIT_EXEC 203
+
+/* ---- the guard ------------------------------------------------------------------ */
+
+/* Each request may be refused: the first if the unit is still loaded, the second if it is not. */
+static void guard_start(struct blx__unit_manager *manager, sd_bus *bus)
+{
+	sd_bus_message *m = blx__unit_guard_message(manager, bus);
+
+	if (m != NULL) {
+		(void)sd_bus_send(bus, m, NULL);
+	}
+	(void)sd_bus_message_unref(m);
+	(void)sd_bus_call_method_async(bus, NULL, BLX__SD_DEST, BLX__SD_PATH, BLX__SD_MANAGER,
+		"StartUnit", NULL, NULL, "ss", BLX__GUARD_UNIT, "replace");
+}
+
+static int on_guard_state(sd_bus_message *m, void *data, sd_bus_error *error)
+{
+	struct blx__unit_manager *manager = data;
+	sd_bus *bus = blx__bus_get(manager->bus);
+	const char *state = "";
+
+	manager->guard.slot = sd_bus_slot_unref(manager->guard.slot);
+	if (!sd_bus_message_is_method_error(m, NULL) &&
+		sd_bus_message_read(m, "v", "s", &state) > 0 && strcmp(state, "active") == 0) {
+		blx__unit_guard_forget(manager);
+		blx__unit_watches_retell(manager->owner);
+	} else if (bus != NULL) {
+		guard_start(manager, bus);
+	}
+	return 0;
+}
+
+/* The state shows the result of the last try. */
+static void on_guard_retry(struct blx__timer *timer)
+{
+	struct blx__unit_manager *manager = timer->data;
+	sd_bus *bus = blx__bus_get(manager->bus);
+
+	manager->guard.slot = sd_bus_slot_unref(manager->guard.slot);
+	if (bus != NULL) {
+		(void)sd_bus_call_method_async(bus, &manager->guard.slot, BLX__SD_DEST,
+			BLX__SD_PATH "/unit/blixard_2dguard_2eservice",
+			"org.freedesktop.DBus.Properties", "Get", on_guard_state, manager, "ss",
+			BLX__SD_UNIT, "ActiveState");
+	}
+	(void)blx__timer_start_ms(manager->owner->env, timer, GUARD_RETRY_MS);
+}
+
+void blx__unit_guard_note_failure(struct blx__unit_manager *manager)
+{
+	if (!manager->guard.has_failed && manager->owner->guard_command != NULL &&
+		!manager->owner->ending) {
+		manager->guard.has_failed = true;
+		blx__timer_init(&manager->guard.retry, on_guard_retry, manager);
+		(void)blx__timer_start_ms(
+			manager->owner->env, &manager->guard.retry, GUARD_RETRY_MS);
+		blx__unit_watches_retell(manager->owner);
+	}
+}
+
+void blx__unit_guard_forget(struct blx__unit_manager *manager)
+{
+	if (manager->guard.has_failed) {
+		manager->guard.has_failed = false;
+		manager->guard.slot = sd_bus_slot_unref(manager->guard.slot);
+		blx__timer_stop(manager->owner->env, &manager->guard.retry);
+	}
+}
+
+/* ---- the program and the user ----------------------------------------------------- */
+
+static void need_set(struct blx__unit_lacks *lacks, struct blx__unit_need **need, const char *name)
+{
+	struct blx__unit_need *before = *need;
+
+	*need = blx__unit_need_get(lacks->manager->owner, name, need == &lacks->program);
+	blx__unit_need_put(before);
+}
+
+/* Returns the program of an installed unit, or "" if its absence from the host proves nothing. */
+static const char *program_of(const struct blx__unit_facts *facts)
+{
+	const struct blx__unit_exec *exec = &facts->exec;
+
+	if (exec->has_own_files || (exec->is_prepared && !blx__path_is_packaged(exec->program) &&
+					   facts->main.status != EXIT_EXEC)) {
+		return "";
+	}
+	return exec->program;
+}
+
+void blx__unit_lacks_follow(struct blx__unit_lacks *lacks, const struct blx__unit_facts *facts)
+{
+	const struct blx__unit_watch *watch = lacks->watch;
+	char user[BLX__USER_NAME_SIZE] = "";
+
+	if (watch == NULL) {
+		return;
+	}
+	if (watch->program == NULL) {
+		need_set(lacks, &lacks->program, program_of(facts));
+		need_set(lacks, &lacks->user, facts->exec.is_user_dynamic ? "" : facts->exec.user);
+		return;
+	}
+	(void)blx__unit_command_allowed(
+		lacks->manager->owner, watch->manager, watch->unit, watch->program, user, NULL);
+	need_set(lacks, &lacks->program, watch->program);
+	need_set(lacks, &lacks->user, user);
+}
+
+/* ---- the results ---------------------------------------------------------------- */
+
+static bool is_lacking(const struct blx__unit_need *need)
+{
+	return need != NULL &&
+	       (need->presence == BLX__MISSING || need->presence == BLX__NOT_EXECUTABLE);
+}
+
+static unsigned results_of(const struct blx__unit_lacks *lacks, char text[BLX__UNIT_LACK_TEXT_SIZE])
+{
+	unsigned bits = (is_lacking(lacks->program) ? BLX__UNIT_LACKS_PROGRAM : 0U) |
+			(is_lacking(lacks->user) ? BLX__UNIT_LACKS_USER : 0U) |
+			(lacks->manager->guard.has_failed ? BLX__UNIT_LACKS_GUARD : 0U);
+
+	text[0] = '\0';
+	if (is_lacking(lacks->program)) {
+		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%.130s %s", lacks->program->name,
+			lacks->program->presence == BLX__MISSING ? "does not exist"
+								 : "is not executable");
+		blx__text_cut_whole(text);
+	} else if (is_lacking(lacks->user)) {
+		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", lacks->user->name);
+	} else if (bits != 0) {
+		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE,
+			"see \"journalctl -u " BLX__GUARD_UNIT "\"");
+	}
+	blx__carrier_tell(&lacks->carrier, &bits, text);
+	return bits;
+}
+
+bool blx__unit_lacks_tell(const struct blx__unit_lacks *lacks)
+{
+	struct blx__unit_watch *watch = lacks->watch;
+	char text[BLX__UNIT_LACK_TEXT_SIZE] = "";
+	unsigned bits = watch != NULL ? results_of(lacks, text) : 0;
+
+	if (watch == NULL || (bits == watch->lacks && strcmp(text, watch->lack_text) == 0)) {
+		return false;
+	}
+	watch->lacks = bits;
+	memcpy(watch->lack_text, text, sizeof text);
+	return true;
+}
+
+static bool is_unexamined(const struct blx__unit_lacks *lacks)
+{
+	return (lacks->program != NULL && !lacks->program->is_examined) ||
+	       (lacks->user != NULL && !lacks->user->is_examined);
+}
+
+bool blx__unit_lacks_are_pending(struct blx__unit_lacks *lacks)
+{
+	if (lacks->has_waited || !is_unexamined(lacks)) {
+		return false;
+	}
+	if (!lacks->is_waiting) {
+		lacks->is_waiting = blx__timer_start_ms(lacks->manager->owner->env, &lacks->timer,
+					    WAIT_MS) == 0;
+	}
+	return lacks->is_waiting;
+}
+
+void blx__unit_lacks_recheck(struct blx__unit_lacks *lacks)
+{
+	const struct blx__unit_watch *watch = lacks->watch;
+	char text[BLX__UNIT_LACK_TEXT_SIZE];
+
+	if (watch != NULL && (lacks->is_waiting ? !is_unexamined(lacks)
+						: results_of(lacks, text) != watch->lacks ||
+							  strcmp(text, watch->lack_text) != 0)) {
+		(void)blx__timer_start_ms(lacks->manager->owner->env, &lacks->timer, 0);
+	}
+}
+
+static void on_due(struct blx__timer *timer)
+{
+	struct blx__unit_lacks *lacks = timer->data;
+
+	lacks->has_waited = lacks->has_waited || lacks->is_waiting;
+	lacks->is_waiting = false;
+	lacks->due(lacks->data);
+}
+
+static void on_carrier(void *data)
+{
+	blx__unit_lacks_recheck(data);
+}
+
+void blx__unit_lacks_begin(struct blx__unit_lacks *lacks, struct blx__unit_manager *manager,
+	struct blx__unit_watch *watch, void (*due)(void *data), void *data)
+{
+	watch->lacks = 0;
+	watch->lack_text[0] = '\0';
+	if (watch->is_probe || manager->owner->holds_nothing) {
+		return;
+	}
+	*lacks = (struct blx__unit_lacks){
+		.manager = manager, .watch = watch, .due = due, .data = data};
+	blx__timer_init(&lacks->timer, on_due, lacks);
+	blx__carrier_begin(&lacks->carrier, manager->owner->env, watch->address, on_carrier, lacks);
+	if (watch->program != NULL) {
+		blx__unit_lacks_follow(lacks, NULL);
+	}
+}
+
+void blx__unit_lacks_end(struct blx__unit_lacks *lacks)
+{
+	if (lacks->watch != NULL) {
+		blx__timer_stop(lacks->manager->owner->env, &lacks->timer);
+		blx__carrier_end(&lacks->carrier);
+		blx__unit_need_put(lacks->program);
+		blx__unit_need_put(lacks->user);
+		*lacks = (struct blx__unit_lacks){.watch = NULL};
+	}
+}

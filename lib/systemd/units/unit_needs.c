@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/unit_needs.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/os/fd.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The pause between two rounds. It grows by 1 ms with each entry. */
+#define ROUND_MS 1000
+
+/* A user that exists is looked up only in each such round: its database may be on the network. */
+#define USER_ROUNDS 5
+
+struct blx__unit_needs {
+	struct blx__unit_bus *bus; /* borrowed */
+	struct blx__table by_name;
+	struct blx__list all;
+	struct blx__timer timer;
+	struct blx__work work;
+	struct blx__unit_need **round; /* owned; the worker's, with count. NULL: none in flight */
+	size_t count;
+	unsigned rounds;
+	bool has_new; /* some entry has not been examined, and is in no round */
+	bool is_closed;
+};
+
+static struct blx__unit_need *need_of(struct blx__list *link)
+{
+	return blx__container_of(link, struct blx__unit_need, link);
+}
+
+static void need_free(struct blx__unit_needs *needs, struct blx__unit_need *need)
+{
+	PRE(need->users == 0 && needs->round == NULL);
+
+	blx__table_remove(&needs->by_name, &need->by_name);
+	blx__list_remove(&need->link);
+	blx__free(need);
+}
+
+static void needs_free(struct blx__unit_needs *needs)
+{
+	while (!blx__list_empty(&needs->all)) {
+		need_free(needs, need_of(needs->all.next));
+	}
+	blx__table_finish(&needs->by_name);
+	blx__free(needs);
+}
+
+/* ---- rounds --------------------------------------------------------------------- */
+
+/* Free the result with free(). NULL: it cannot be read. */
+static char *read_mounts(void)
+{
+	BLX__RESERVE_STDIO;
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	char *text = NULL;
+	size_t size = 0;
+
+	if (file != NULL && (getdelim(&text, &size, '\0', file) <= 0 || ferror(file))) {
+		free(text);
+		text = NULL;
+	}
+	if (file != NULL) {
+		(void)fclose(file);
+	}
+	return text;
+}
+
+static void round_run(struct blx__work *work)
+{
+	const struct blx__unit_needs *needs = work->data;
+	char *mounts = read_mounts();
+
+	for (size_t i = 0; i < needs->count; i++) {
+		struct blx__unit_need *need = needs->round[i];
+
+		if (!need->is_program) {
+			need->found = blx__user_presence(need->name);
+		} else if (mounts != NULL) {
+			need->found = blx__program_presence(need->name, mounts);
+		}
+	}
+	free(mounts);
+}
+
+static void round_schedule(struct blx__unit_needs *needs)
+{
+	if (needs->round == NULL && needs->by_name.count > 0) {
+		(void)blx__timer_start_ms(needs->bus->env, &needs->timer,
+			needs->has_new ? 0 : ROUND_MS + needs->by_name.count);
+	}
+}
+
+static void round_done(struct blx__work *work)
+{
+	struct blx__unit_needs *needs = work->data;
+	struct blx__unit_bus *bus = needs->bus;
+	bool has_changed = false;
+
+	for (size_t i = 0; i < needs->count; i++) {
+		struct blx__unit_need *need = needs->round[i];
+
+		has_changed = has_changed || !need->is_examined || need->presence != need->found;
+		need->presence = need->found;
+		need->is_examined = true;
+	}
+	blx__free(needs->round);
+	needs->round = NULL;
+	if (needs->is_closed) {
+		needs_free(needs);
+	} else {
+		round_schedule(needs);
+		if (has_changed) {
+			blx__unit_watches_retell(bus);
+		}
+	}
+	blx__unit_bus_left(bus);
+}
+
+static void round_begin(struct blx__timer *timer)
+{
+	struct blx__unit_needs *needs = timer->data;
+	struct blx__unit_need **round = blx__calloc(needs->by_name.count, sizeof *round);
+	bool has_users = ++needs->rounds % USER_ROUNDS == 0;
+	struct blx__list *at;
+	struct blx__list *tmp;
+
+	PRE(needs->round == NULL);
+
+	needs->count = 0;
+	blx__list_foreach_safe (at, tmp, &needs->all) {
+		struct blx__unit_need *need = need_of(at);
+
+		if (need->users == 0 && !needs->has_new) {
+			need_free(needs, need);
+		} else if (round != NULL && (!needs->has_new || !need->is_examined) &&
+			   (need->is_program || has_users || need->presence != BLX__PRESENT)) {
+			round[needs->count++] = need;
+		}
+	}
+	needs->has_new = false;
+	if (needs->count == 0) {
+		blx__free(round);
+		round_schedule(needs);
+		return;
+	}
+	needs->round = round;
+	needs->bus->leaving++;
+	blx__env_submit(needs->bus->env, BLX__QUEUE_HOST, &needs->work);
+}
+
+/* ---- entries -------------------------------------------------------------------- */
+
+static struct blx__unit_needs *needs_of(struct blx__unit_bus *bus)
+{
+	struct blx__unit_needs *needs = bus->needs;
+
+	if (needs == NULL && (needs = blx__calloc(1, sizeof *needs)) != NULL) {
+		needs->bus = bus;
+		needs->work =
+			(struct blx__work){.run = round_run, .done = round_done, .data = needs};
+		blx__list_init(&needs->work.link);
+		blx__list_init(&needs->all);
+		blx__timer_init(&needs->timer, round_begin, needs);
+		bus->needs = needs;
+	}
+	return needs;
+}
+
+static struct blx__unit_need *need_make(
+	struct blx__unit_needs *needs, const char *name, bool is_program, uint64_t hash)
+{
+	struct blx__unit_need *need = blx__calloc(1, sizeof *need + strlen(name) + 1);
+
+	if (need == NULL || blx__table_add(&needs->by_name, &need->by_name, hash) != 0) {
+		blx__free(need);
+		return NULL;
+	}
+	memcpy(need->name, name, strlen(name) + 1);
+	need->is_program = is_program;
+	need->users = 1;
+	blx__list_init(&need->link);
+	blx__list_push_back(&needs->all, &need->link);
+	needs->has_new = true;
+	round_schedule(needs);
+	return need;
+}
+
+struct blx__unit_need *blx__unit_need_get(
+	struct blx__unit_bus *bus, const char *name, bool is_program)
+{
+	struct blx__unit_needs *needs = name[0] != '\0' && !bus->ending ? needs_of(bus) : NULL;
+	uint64_t hash = blx__table_hash(name, strlen(name));
+
+	if (needs == NULL) {
+		return NULL;
+	}
+	for (struct blx__table_link *at = blx__table_find(&needs->by_name, hash); at != NULL;
+		at = blx__table_find_next(at)) {
+		struct blx__unit_need *need = blx__container_of(at, struct blx__unit_need, by_name);
+
+		if (need->is_program == is_program && strcmp(need->name, name) == 0) {
+			need->users++;
+			return need;
+		}
+	}
+	return need_make(needs, name, is_program, hash);
+}
+
+void blx__unit_need_put(struct blx__unit_need *need)
+{
+	if (need != NULL) {
+		PRE(need->users > 0);
+		need->users--;
+	}
+}
+
+void blx__unit_needs_close(struct blx__unit_bus *bus)
+{
+	struct blx__unit_needs *needs = bus->needs;
+
+	if (needs == NULL) {
+		return;
+	}
+	bus->needs = NULL;
+	needs->is_closed = true;
+	blx__timer_stop(bus->env, &needs->timer);
+	if (needs->round == NULL) {
+		needs_free(needs);
+	}
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The programs and users that watched units need. A worker finds out once a second whether the host
+ * has them (units/presence.h), because neither the database of users nor a directory that does not
+ * exist can be watched. Units that need the same thing share its entry. Loop thread only.
+ */
+#ifndef BLX_SYS_UNIT_NEEDS_H
+#define BLX_SYS_UNIT_NEEDS_H
+
+#include "core/base/table.h"
+#include "systemd/units/presence.h"
+#include "systemd/units/unit_impl.h"
+
+struct blx__unit_need {
+	struct blx__table_link by_name;
+	struct blx__list link;
+	size_t users;     /* the watches that refer to it */
+	bool is_program;  /* otherwise a user */
+	bool is_examined; /* presence is valid */
+	enum blx__presence presence;
+	enum blx__presence found; /* the worker's */
+	char name[];
+};
+
+/* Returns the entry with one more user. NULL: the name is empty, or out of memory. */
+struct blx__unit_need *blx__unit_need_get(
+	struct blx__unit_bus *bus, const char *name, bool is_program);
+/* NULL is allowed. The entry stays until the next round, for a watch that is renewed. */
+void blx__unit_need_put(struct blx__unit_need *need);
+
+/* Call when all watches have ended. A round in flight counts in bus->leaving. */
+void blx__unit_needs_close(struct blx__unit_bus *bus);
+
+#endif
