@@ -139,6 +139,8 @@ in
     systemd.services.blixard = {
       wantedBy = [ "multi-user.target" ];
       unitConfig.ConditionPathExists = "${setting "data-dir" "/var/lib/blixard"}/member.json";
+      # systemd tests the condition once, so the disk must be mounted before.
+      unitConfig.RequiresMountsFor = [ (setting "data-dir" "/var/lib/blixard") ];
       restartTriggers = [ config.environment.etc."blixard.conf".source ];
       # One restart at the end of a switch. Otherwise it is down during the whole activation, and
       # the host's lease expires.

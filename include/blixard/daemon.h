@@ -72,6 +72,11 @@ BLX_API int blx_daemon_create(
  * the number of a signal, the call reads it for the log. It also returns 0 when the member is
  * removed and exit-when-removed is set.
  *
+ * With NOTIFY_SOCKET it first waits, without limit, until the data directory has a member and can
+ * be written, and the host has the addresses to listen at. A start that lacks disk space is
+ * repeated, with on_open and on_stop. Without NOTIFY_SOCKET it waits only for the member's own
+ * address, and only if standard error is no terminal.
+ *
  * The call takes over the log of the process, and logs its own failure. So call it before any other
  * member or client exists. It installs no signal handler.
  *

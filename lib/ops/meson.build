@@ -9,7 +9,7 @@ ops_sources += files('bench/disk.c', 'bench/load.c', 'bench/times.c')
 ops_sources += files('admin/delete.c', 'admin/host_set.c', 'admin/leave.c', 'admin/region_wait.c',
   'admin/as_wanted.c', 'admin/service_patch.c')
 ops_sources += files('history/event.c', 'history/search.c', 'history/trace.c')
-ops_sources += files('daemon/config.c', 'daemon/daemon.c', 'daemon/journal.c')
+ops_sources += files('daemon/await_host.c', 'daemon/config.c', 'daemon/daemon.c', 'daemon/journal.c')
 ops_sources += files('daemon/notify.c', 'daemon/recorder.c', 'daemon/temporary.c', 'daemon/trim.c', 'daemon/watchdog.c')
 ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/panels.c')
 ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
@@ -23,6 +23,7 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
 ops_sources += files('discovery/dns_opts.c', 'discovery/endpoints.c', 'discovery/follow.c',
   'discovery/render.c', 'discovery/targets.c', 'discovery/template.c')
 ops_sources += files('discovery/dns_names.c', 'discovery/draft.c')
+ops_sources += files('doctor/findings_fitness.c')
 ops_sources += files('doctor/findings_dns.c', 'doctor/findings_job.c')
 if dep_dns.found()
   ops_sources += files('discovery/dns.c', 'discovery/dns_answer.c', 'discovery/dns_cache.c')

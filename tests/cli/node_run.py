@@ -150,10 +150,52 @@ def log_lines(directory):
         assert line[4] == "-" and line[23] == "Z" and line.split()[1] in ("info", "warn"), line
 
 
+def told_status(member, text):
+    while not (text in (message := member.told()) and "EXTEND_TIMEOUT_USEC=" in message):
+        assert "READY=1" not in message, message
+
+
+def late_disk(directory):
+    """a member waits for a data directory that is not there yet, and says so once"""
+    os.mkdir(directory + "/disk")
+    found(directory + "/disk")
+    member = Member(directory)
+    told_status(member, "STATUS=waiting for its data")
+    told_status(member, "STATUS=waiting for its data")
+    os.rename(directory + "/disk/data", directory + "/data")
+    member.told_until("READY=1")
+    member.process.send_signal(signal.SIGTERM)
+    assert member.end_well().count("waiting for its data") == 1
+
+
+def foreign_address(directory):
+    """an address that the host lacks is awaited under systemd, and a typo elsewhere"""
+    found(directory)
+    for option in ("--listen", "--dns"):
+        member = Member(directory, arguments=[option, "192.0.2.1:7400"])
+        told_status(member, "STATUS=waiting for its address: this host does not have 192.0.2.1")
+        member.process.send_signal(signal.SIGTERM)
+        assert "stopping" in member.end_well()
+    env = {k: v for k, v in os.environ.items() if k != "NOTIFY_SOCKET"}
+    command = [BLIXARD, "node", "run", "--data-dir", directory + "/data", "--socket", "none"]
+    typed = subprocess.run(command + ["--listen", "192.0.2.1:7400"], env=env, timeout=PATIENCE_S,
+                           stderr=subprocess.PIPE, text=True)
+    assert typed.returncode == 1 and "does not have that address" in typed.stderr, typed
+
+    subprocess.run([BLIXARD, "cluster", "set-addresses", "--data-dir", directory + "/data",
+                    "n1=192.0.2.1:7400"], check=True, stdout=subprocess.DEVNULL)
+    terminal = os.openpty()
+    assert subprocess.run(command, env=env, stderr=terminal[1], timeout=PATIENCE_S).returncode == 1
+    with subprocess.Popen(command, env=env, stderr=subprocess.PIPE, text=True) as piped:
+        line = piped.stderr.readline()
+        piped.terminate()
+        assert "waiting for its address" in line and piped.wait(PATIENCE_S) == 0, line
+
+
 def main():
     failed = 0
     for test in (ready_then_stopping, abstract_name_and_interrupt, watchdog, no_watchdog,
-                 not_ready, log_lines):
+                 not_ready, log_lines, late_disk, foreign_address):
         directory = tempfile.mkdtemp(prefix="blx-")
         try:
             test(directory)

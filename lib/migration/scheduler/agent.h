@@ -72,7 +72,7 @@ struct blx__agent_wish {
 	struct blx__reach reach;
 	uint32_t ports_digest; /* record/ports.h */
 	bool has_after;
-	uint32_t cause_sum; /* a checksum of the detail */
+	uint32_t cause_sum;  /* a checksum of the detail */
 	bool has_companions; /* other services start on its host, and may bring its program */
 	int64_t awaits; /* digest of what the record says that its start waits for; 0: nothing */
 };

@@ -3,6 +3,7 @@
 #include "core/base/opts.h"
 #include "ops/base/stop.h"
 #include "ops/base/timeout.h"
+#include "ops/daemon/await_host.h"
 #include "ops/daemon/config.h"
 #include "ops/daemon/journal.h"
 #include "ops/daemon/notify.h"
@@ -365,6 +366,28 @@ static int run_member(struct run *run)
 	return rv;
 }
 
+/* The black box is in the data directory, so it is opened when the disk is there. */
+static int run_when_possible(struct run *run)
+{
+	while (blx__await_host(run->config, run->stop_fd)) {
+		int rv;
+
+		blx__recorder_start(run->config->data_dir);
+		rv = run_member(run);
+		blx__recorder_stop();
+		if (!blx__awaits_space(rv)) {
+			return rv;
+		}
+		run->node = NULL;
+		run->error = (blx_error)BLX_ERROR_INIT;
+		if (!blx__await_space(run->config, run->stop_fd)) {
+			break;
+		}
+	}
+	log_stop(run->stop_fd);
+	return 0;
+}
+
 int blx_daemon_run(blx_daemon *daemon, int stop_fd, blx_error *error)
 {
 	/* A member that has not stopped in time may still use it, and its descriptor. */
@@ -393,9 +416,7 @@ int blx_daemon_run(blx_daemon *daemon, int stop_fd, blx_error *error)
 		rv = blx__error_set(&run.error, BLX_EIO, "create an eventfd: %s", strerror(errno));
 		blx__journal(BLX_LOG_ERROR, "%s", run.error.message);
 	} else {
-		blx__recorder_start(daemon->config.data_dir);
-		rv = run_member(&run);
-		blx__recorder_stop();
+		rv = run_when_possible(&run);
 	}
 	blx__error_copy(error, &run.error);
 	return rv;

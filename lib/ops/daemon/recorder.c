@@ -17,6 +17,12 @@ static void on_log(int level, const char *component, const char *message,
 
 void blx__recorder_start(const char *data_dir)
 {
+	blx_blackbox *before = box; /* of a start that has failed, and whose member is freed */
+
+	box = NULL;
+	blx_blackbox_free(before);
+	blx_doctor_agent_free(agent);
+	agent = NULL;
 	(void)blx_blackbox_open(
 		data_dir, &box, NULL); /* blx__recorder_attach() reports a failure */
 	blx__journal_copy_to(on_log);
