@@ -104,6 +104,17 @@ static bool failure_again(struct blx__buf *buf, const void *data, size_t len)
 	return true;
 }
 
+/* It has the layout of an error, so the same inputs serve. */
+static void check_lacking(const uint8_t *data, size_t len)
+{
+	struct blx__agentd_lacking lacking;
+
+	if (blx__agentd_get_lacking(data, len, &lacking) == 0) {
+		FUZZ_HOLDS(lacking.lacks <= BLX__UNIT_LACKS_ALL);
+		FUZZ_HOLDS(memchr(lacking.lack_text, '\0', sizeof lacking.lack_text) != NULL);
+	}
+}
+
 static void run(const uint8_t *data, size_t len)
 {
 	static rewrite_fn *const rewrites[KINDS] = {
@@ -115,6 +126,7 @@ static void run(const uint8_t *data, size_t len)
 	if (len == 0) {
 		return;
 	}
+	check_lacking(data + 1, len - 1);
 	rewrite = rewrites[data[0] % KINDS];
 	blx__buf_init(&once);
 	blx__buf_init(&twice);

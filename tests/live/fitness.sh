@@ -117,6 +117,7 @@ lacks_lease() {
 	host_in 3 dd if=/dev/zero of=/var/disk/fill bs=64k 2>/dev/null || true
 	until_true 90 fill_disk
 	expect 0 "no lease: its disk is full" b node ls
+	expect_soon 1 ": its disk is full" b doctor
 	expect 1 "has no host lease" b svc can-run app1 --node n3
 	until_true 30 svc_runs 1 app1 'n1|n2'
 	until_true 10 node_is 3 '.health == "Degraded" and .status == "Failed"'

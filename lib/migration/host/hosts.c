@@ -151,50 +151,50 @@ static bool refuse_unless_primary(struct blx__hosts *hosts, struct blx__request 
 /* ---- renewals -------------------------------------------------------------------- */
 
 /* The body of a BLX__OP_HOST_KEEP. A renewal has neither of the last two fields. */
-struct message {
+struct body {
 	char name[BLX_NAME_SIZE];
 	uint64_t id;
 	uint64_t halted_in;
 	char fault[BLX__LEASE_FAULT_SIZE];
 };
 
-static bool message_decode(const struct blx__request *request, struct message *ret_message)
+static bool body_decode(const struct blx__request *request, struct body *ret_body)
 {
 	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
 	BLX__CLEANUP_FREE char *name = blx__get_text(&reader, BLX_NAME_SIZE - 1);
 	BLX__CLEANUP_FREE char *fault = NULL;
-	struct message message = {.id = blx__get_u64(&reader)};
+	struct body body = {.id = blx__get_u64(&reader)};
 
-	message.halted_in = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
+	body.halted_in = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
 	if (blx__reader_left(&reader) > 0) {
-		fault = blx__get_text(&reader, sizeof message.fault - 1);
-		if (fault == NULL || fault[0] == '\0' || message.halted_in != 0) {
+		fault = blx__get_text(&reader, sizeof body.fault - 1);
+		if (fault == NULL || fault[0] == '\0' || body.halted_in != 0) {
 			return false;
 		}
-		memcpy(message.fault, fault, strlen(fault));
-		blx__text_cut_whole(message.fault);
+		memcpy(body.fault, fault, strlen(fault));
+		blx__text_cut_whole(body.fault);
 	}
 	if (!blx__reader_done(&reader) || name == NULL || name[0] == '\0') {
 		return false;
 	}
-	memcpy(message.name, name, strlen(name));
-	*ret_message = message;
+	memcpy(body.name, name, strlen(name));
+	*ret_body = body;
 	return true;
 }
 
-/* Takes a message that asks for no lease. False: it is a renewal. */
+/* Takes a request that asks for no lease. False: it is a renewal. */
 static bool take_report(
-	struct blx__hosts *hosts, struct blx__host_kept *host, const struct message *message)
+	struct blx__hosts *hosts, struct blx__host_kept *host, const struct body *body)
 {
-	if (message->halted_in != 0) {
-		host->halted_in = message->halted_in;
+	if (body->halted_in != 0) {
+		host->halted_in = body->halted_in;
 		return true;
 	}
 	hosts->has_news =
-		hosts->has_news || host->kept_ns == 0 || strcmp(host->fault, message->fault) != 0;
-	memcpy(host->fault, message->fault, sizeof host->fault);
+		hosts->has_news || host->kept_ns == 0 || strcmp(host->fault, body->fault) != 0;
+	memcpy(host->fault, body->fault, sizeof host->fault);
 	host->fault_ns = blx__group_now_ns(hosts->group);
-	return message->fault[0] != '\0';
+	return body->fault[0] != '\0';
 }
 
 /* Returns whether the record is that of this member's node and the node is not evicted. The
@@ -216,11 +216,11 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 {
 	struct blx__group *group = hosts->group;
 	struct blx__host_kept *host;
-	struct message message;
-	const char *name = message.name;
+	struct body body;
+	const char *name = body.name;
 	bool known;
 
-	if (!message_decode(request, &message)) {
+	if (!body_decode(request, &body)) {
 		blx__request_fail(
 			request, BLX_EPROTO, "renew a host lease: the request is malformed");
 		return;
@@ -232,13 +232,13 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 			request->subject.name);
 		return;
 	}
-	if (message.halted_in == 0 && refuse_unless_primary(hosts, request)) {
+	if (body.halted_in == 0 && refuse_unless_primary(hosts, request)) {
 		return;
 	}
-	known = is_to_be_kept(group, name, message.id);
+	known = is_to_be_kept(group, name, body.id);
 	/* unknown hosts must not use up the list */
 	host = known ? host_of(hosts, name, true) : NULL;
-	if (host != NULL && take_report(hosts, host, &message)) {
+	if (host != NULL && take_report(hosts, host, &body)) {
 		blx__request_finish(request, &(struct blx__response){.code = 0});
 		return;
 	}

@@ -170,6 +170,9 @@ static struct blx__node_heard heard_of(
 	if (heard_ns < reconcile->since_ns && heard.age_ns < recorded_ns) {
 		heard.age_ns = recorded_ns;
 	}
+	if (heard.lease_fault != NULL && heard.age_ns >= reconcile->scene.limits.degraded_ns) {
+		heard.lease_fault = BLX__LEASE_NOT_HEARD;
+	}
 	if (node->facts.status == BLX_HOST_FAILED &&
 		reconcile->ops->kept_ns(node->name, reconcile->data) < reconcile->since_ns) {
 		heard.kept_ago_ns = INT64_MAX;

@@ -30,7 +30,8 @@ struct blx__node_heard {
 	bool may_write_fault;    /* the cluster version has that field */
 };
 
-/* The lease_fault of a host that has not told the leader a cause. */
+/* The lease_fault of a silent host, and of one that has not told the leader a cause. */
+#define BLX__LEASE_NOT_HEARD   "the leader does not hear it"
 #define BLX__LEASE_NOT_RENEWED "it has not renewed its lease"
 
 /* The fields of a node's record that decide whether the leader must change it. */

@@ -514,9 +514,11 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 static void check_node(struct exam *exam, const char *name, const json_t *node)
 {
 	if (is(node, "health", "Degraded") || is(node, "health", "Failed")) {
-		blx__exam_add(exam, WARNING, NODE,
-			"the node %s is %s since %s: the leader does not hear it", name,
-			blx__field_string(node, "health"), blx__field_string(node, "timestamp"));
+		const char *fault = blx__field_string(node, "lease_fault");
+
+		blx__exam_add(exam, WARNING, NODE, "the node %s is %s since %s: %s", name,
+			blx__field_string(node, "health"), blx__field_string(node, "timestamp"),
+			fault[0] != '\0' ? fault : "the leader does not hear it");
 	}
 }
 
