@@ -51,6 +51,7 @@ CIRCLES = {
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
     frozenset("migration/host/agent migration/host/agent_check migration/host/agent_do "
+              "migration/host/agent_list "
               "migration/host/agent_hold migration/host/agent_order migration/host/agent_report "
               "migration/host/agent_room migration/host/agent_units migration/host/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units",
@@ -77,7 +78,7 @@ CIRCLES = {
               "systemd/units/unit_deliver systemd/units/unit_gate systemd/units/unit_gater systemd/units/unit_manager "
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
               "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_stay systemd/units/unit_steps "
-              "systemd/units/unit_watch".split()):
+              "systemd/units/unit_keep systemd/units/unit_tidy systemd/units/unit_watch".split()):
         "one table of units: managers, watches, gates, calls, and what is allowed",
 }
 

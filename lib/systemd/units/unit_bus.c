@@ -431,6 +431,9 @@ int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opt
 	if (!opts->holds_nothing && (bus->notice = blx__unit_notice_open(bus)) == NULL) {
 		blx__log(BLX__LOG_WARN, "unit", "follow changes of unit files: out of memory");
 	}
+	if (!opts->holds_nothing) {
+		blx__unit_fence_sweep(bus);
+	}
 	blx__unit_allow_save(bus);
 	*ret_units = &bus->units;
 	return 0;

@@ -259,6 +259,12 @@ sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bu
 /* Returns whether the unit has the note of units/stay.h. */
 bool blx__unit_stays(const struct blx__unit_manager *manager, const char *unit);
 
+/* ---- unit_tidy.c ---- */
+
+/* Takes each unit of the default manager off the fence list that has no gate, and was never held
+ * here. Its service may have been removed while no process watched it. Call before any watch. */
+void blx__unit_fence_sweep(struct blx__unit_bus *bus);
+
 /* ---- unit_found.c ---- */
 
 void blx__unit_found(struct blx__unit_bus *bus, blx__units_found cb, void *data);

@@ -3,10 +3,16 @@
  * Removes what the cluster's starts have left of a unit that is down (BLX__UNIT_TIDY). The files by
  * which the unit is found go last, so that the next member repeats an operation that was cut off.
  */
+#include "core/os/fd.h"
+#include "store/record/names.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <unistd.h>
 
 /* Fails the operation if the gate would let the unit start, which needs its files. */
 static bool tidy_may_go_on(struct blx__doing *doing)
@@ -78,4 +84,29 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 void blx__doing_tidy(struct blx__doing *doing)
 {
 	blx__doing_read(doing, on_read);
+}
+
+void blx__unit_fence_sweep(struct blx__unit_bus *bus)
+{
+	char path[BLX__INPUTS_PATH_SIZE];
+	int fd = blx__fence_list_dir(bus->run_dir, bus->manager != NULL ? bus->manager : "system",
+			 path, sizeof path)
+			 ? blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)
+			 : -1;
+	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	const struct dirent *at;
+
+	if (dir == NULL) {
+		if (fd >= 0) {
+			(void)close(fd);
+		}
+		return;
+	}
+	while ((at = readdir(dir)) != NULL) {
+		if (blx__unit_name_ok(at->d_name) && !blx__unit_is_found(bus, "", at->d_name) &&
+			!blx__unit_gate_exists(bus, "", at->d_name)) {
+			blx__fence_list_clear(path, at->d_name);
+		}
+	}
+	(void)closedir(dir);
 }

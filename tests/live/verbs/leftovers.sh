@@ -72,11 +72,17 @@ for name in x-job x-crash x-shared x-installed; do clean $name.service; done
 echo "-- a removal while the member is down, of a unit that the list has forbidden meanwhile"
 b svc define x-lost "${with[@]}" -- /bin/sleep infinity
 b svc start x-lost --wait
+b svc define x-other --on n1 -- /bin/sleep infinity
+b svc start x-other --wait
+until_true 20 host_in 2 test -L /run/blixard-agentd/fence/system/x-other.service
 host_in 2 systemctl kill --signal KILL blixard.service
 host_in 2 systemctl kill --signal KILL x-lost.service
 b svc stop x-lost
+b svc stop x-other --wait
+b svc rm x-other
 until_true 90 b svc rm x-lost
 [ "$(secret_of x-lost)" = hunter2 ] || fail "nothing was left to remove"
 host_in 2 sed -i 's/x-\*/x-stays/' /etc/blixard.units
 host_in 2 systemctl start --no-block blixard.service
 clean x-lost.service
+clean x-other.service

@@ -483,6 +483,22 @@ Test(findings, a_missing_drop_in_is_blamed_on_the_allow_list_only_if_the_host_re
 	}
 }
 
+#define LISTS(node, report)                                                                        \
+	survey_with("", "",                                                                        \
+		"{'nodes': {'a': {}, 'b': {}}, 'reports': {'" node "': {" report "}},"             \
+		" 'services': {'s': {'owner': 'b', 'state': 'Running'}}}")
+
+Test(findings, a_list_that_is_broken_or_forbids_what_runs_is_critical)
+{
+	assert_finds(LISTS("a", "'list_fault': 'list:3: a typo'"), "allow-list!");
+	assert_finds(LISTS("removed", "'list_fault': 'list:3: a typo'"), "");
+	assert_finds(
+		LISTS("b", "'units': [{'service': 's', 'fault': 'Forbidden'}]"), "allow-list!");
+	assert_finds(LISTS("a", "'units': [{'service': 's', 'fault': 'Forbidden'}]"), "");
+	assert_finds(LISTS("b", "'unchecked': ['s']"), "allow-list!");
+	assert_finds(LISTS("a", "'unchecked': ['s', 7]"), "");
+}
+
 Test(findings, a_runner_that_is_not_the_defined_or_the_booted_one_is_found)
 {
 	static const char *const cases[][3] = {{"b", "'hash': '1'", ""},

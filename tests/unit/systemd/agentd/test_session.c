@@ -37,6 +37,7 @@ static struct {
 	uint64_t until_ns;
 	size_t held;
 	char held_unit[64];
+	const char *list_fault; /* NULL: none */
 } host;
 
 static int host_watch(struct blx__units *table, struct blx__unit_watch *watch, blx_error *error)
@@ -124,7 +125,13 @@ static void host_destroy(struct blx__units *table)
 	(void)table;
 }
 
+static const char *host_list_fault(struct blx__units *table)
+{
+	return host.list_fault != NULL ? host.list_fault : "";
+}
+
 static const struct blx__units_ops host_ops = {.call = host_call,
+	.list_fault = host_list_fault,
 	.watch = host_watch,
 	.unwatch = host_unwatch,
 	.hold = host_hold,
@@ -310,6 +317,36 @@ Test(agentd, a_unit_that_the_host_does_not_allow_is_refused, .init = begin, .fin
 	cr_assert_eq(member.refused.code, BLX_EPERM);
 	cr_assert_str_eq(member.refused.message, "sshd.service: not on the list");
 	units->ops->unwatch(units, &watch);
+}
+
+Test(agentd, a_fault_of_the_list_reaches_the_member_with_a_hold, .init = begin, .fini = end)
+{
+	static const char *const faults[] = {"list:3: a typo", "list is missing", ""};
+
+	cr_assert_str_eq(units->ops->list_fault(units), "");
+	for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+		host.list_fault = faults[i];
+		cr_assert_eq(hold_unit("web.service", S), BLX__HOLD_LATER);
+		pipe_net_run(&net);
+		cr_assert_str_eq(units->ops->list_fault(units), faults[i]);
+	}
+	stop_serving();
+	cr_assert_null(units->ops->list_fault(units));
+}
+
+Test(agentd, a_cleanup_is_passed_on, .init = begin, .fini = end)
+{
+	call = (struct blx__unit_call){.verb = BLX__UNIT_TIDY,
+		.manager = "",
+		.unit = "old.service",
+		.timeout_ms = 1000,
+		.done = on_done};
+	cr_assert(units->ops->tidy(units, &call));
+	pipe_net_run(&net);
+	cr_assert(host.call != NULL && host.call->verb == BLX__UNIT_TIDY);
+	call_ends(BLX_EBUSY);
+	pipe_net_run(&net);
+	cr_assert_eq(member.done.code, BLX_EBUSY);
 }
 
 Test(agentd, names_that_no_unit_has_are_refused_at_once, .init = begin, .fini = end)

@@ -196,6 +196,29 @@ Test(unit_allow, a_line_of_the_list_that_is_none_allows_nothing, .init = begin, 
 	}
 }
 
+Test(unit_allow, a_member_starts_with_its_last_good_list, .init = begin, .fini = end)
+{
+	char kept[sizeof list];
+	struct blx__units_opts opts = {
+		.address = address, .run_dir = dir, .allow_file = list, .kept_file = kept};
+	struct blx__units *units;
+
+	(void)snprintf(list, sizeof list, "%s/allow", dir);
+	(void)snprintf(kept, sizeof kept, "%s/kept", dir);
+	write_list("unti web.service\n");
+	cr_assert_eq(blx__units_create(env, &opts, &units, NULL), BLX_EPERM);
+	write_list("unit web.service\n");
+	cr_assert_eq(blx__units_create(env, &opts, &units, NULL), 0);
+	cr_assert_str_eq(units->ops->list_fault(units), "");
+	close_it(units);
+
+	write_list("unti web.service\n");
+	cr_assert_eq(blx__units_create(env, &opts, &units, NULL), 0);
+	cr_assert_eq(may(units, "", "web.service", NULL), 0);
+	cr_assert_not_null(strstr(units->ops->list_fault(units), "allow:1: "));
+	close_it(units);
+}
+
 /* To stop a slice stops what is in it, and in the slices below. */
 Test(unit_allow, a_slice_around_the_member_is_its_own)
 {
