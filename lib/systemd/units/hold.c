@@ -16,6 +16,7 @@
 #include "core/os/fd.h"
 #include "core/os/suspension.h"
 #include "core/os/text_file.h"
+#include "store/record/names.h"
 #include "systemd/units/stay.h"
 
 #include <errno.h>
@@ -236,6 +237,33 @@ bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, u
 		}
 	}
 	return false;
+}
+
+int blx__hold_each(const char *run_dir, blx__hold_unit_cb *cb, blx_error *error)
+{
+	BLX__CLEANUP_FREE char *text = NULL;
+	struct head head;
+	const char *first;
+	char path[4096];
+	char *rest;
+	int rv = 0;
+
+	text = path_of(run_dir, path, sizeof path) ? blx__file_read(path, O_NOFOLLOW, FILE_MAX)
+						   : NULL;
+	if (text == NULL || !head_parse(text, &head, &first)) {
+		return 0;
+	}
+	rest = text + (first - text);
+	while (rv == 0 && strsep(&rest, " ") != NULL) { /* skips the epoch */
+		const char *manager = strsep(&rest, " ");
+		const char *unit = strsep(&rest, "\n");
+
+		if (rest == NULL || !blx__unit_name_ok(unit)) {
+			break;
+		}
+		rv = cb(run_dir, blx__manager_name_ok(manager) ? manager : "", unit, error);
+	}
+	return rv;
 }
 
 /* ---- writing -------------------------------------------------------------------- */

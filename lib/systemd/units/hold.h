@@ -26,6 +26,12 @@ uint64_t blx__hold_until(const char *run_dir);
 /* Returns whether the file allows the unit to run. For one that stays, it does not expire. */
 bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, uint64_t *ret_epoch);
 
+/* Calls cb for each unit that the file lists, also if it has expired, until cb fails. Returns that
+ * code. manager is as in struct blx__hold_unit. */
+typedef int blx__hold_unit_cb(
+	const char *run_dir, const char *manager, const char *unit, blx_error *error);
+int blx__hold_each(const char *run_dir, blx__hold_unit_cb *cb, blx_error *error);
+
 /* A series of holds, each of which was written before the previous one had expired. Both times are
  * of blx__hold_boot_ns(). All zero before the first blx__hold_follow(). */
 struct blx__hold_term {

@@ -8,6 +8,7 @@
 #include "store/record/names.h"
 #include "systemd/units/drivers.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
 #include "systemd/units/unit_impl.h"
 #include "systemd/units/unit_needs.h"
@@ -239,7 +240,9 @@ static int hold_named(const struct blx__unit_bus *bus, const struct blx__hold *h
 	}
 	rv = blx__stay_expire(bus->run_dir, &named, error);
 	rv = rv != 0 ? rv : blx__unit_env_write(bus->run_dir, &named, error);
-	return rv == 0 ? blx__hold_write(bus->run_dir, &named, error) : rv;
+	rv = rv != 0 ? rv : blx__start_permits_revoke(bus->run_dir, &named, error);
+	rv = rv != 0 ? rv : blx__hold_write(bus->run_dir, &named, error);
+	return rv != 0 ? rv : blx__start_permits_grant(bus->run_dir, &named, error);
 }
 
 static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
@@ -384,6 +387,9 @@ static int make_dirs(struct blx__unit_bus *bus, blx_error *error)
 	}
 	if (rv == 0) {
 		rv = blx__hold_prepare(bus->run_dir, error);
+	}
+	if (rv == 0) {
+		rv = blx__start_permits_restore(bus->run_dir, error);
 	}
 	return rv;
 }

@@ -127,6 +127,10 @@ bool blx__unit_refusal(const struct blx__unit_facts *facts, char *ret_text, size
 	if (!facts->was_tried) {
 		return false;
 	}
+	if (facts->unmet && facts->lacked_permit) {
+		(void)snprintf(ret_text, size, "%s", BLX__GATE_REFUSED);
+		return true;
+	}
 	if (facts->unmet) {
 		(void)snprintf(ret_text, size, "a condition of the unit does not hold%s%s",
 			facts->condition[0] != '\0' ? ": " : "", facts->condition);

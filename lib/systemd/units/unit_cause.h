@@ -25,6 +25,7 @@ struct blx__unit_loaded {
 	bool has_drop_in;  /* the drop-in of the gate is among DropInPaths */
 	bool has_kill_drop_in;
 	bool is_bound;       /* to the guard */
+	bool needs_permit;   /* as a condition: units/start_permit.h */
 	bool requires_gate;  /* as a unit of its own */
 	uint32_t gate_sum;   /* blx__unit_gate_sum() of the gate as a command; 0: none */
 	uint32_t inputs_sum; /* of the drop-in of units/unit_inputs.h; 0: none */
@@ -59,6 +60,7 @@ struct blx__unit_facts {
 	char condition[96];
 	char has_condition[96]; /* the unit's first condition, whether it holds or not */
 	bool unmet;             /* some condition did not hold */
+	bool lacked_permit;     /* that one, which the two strings above leave out */
 	/* systemd checked the unit's conditions at a start. When a unit ends without a
 	 * failure, systemd unloads it. It then knows nothing of the unit, not even that it
 	 * ran. */
@@ -66,7 +68,8 @@ struct blx__unit_facts {
 	/* The unit has files, devices, a root directory or a user of its own. That applies
 	 * to each of its commands too, even with "+" in front. The gate may then be missing
 	 * there, or may not find what it reads. If the user does not exist, the gate does
-	 * not run, and systemd does not count that as a failure of the unit. */
+	 * not run, and systemd does not count that as a failure of the unit. Or the unit's
+	 * SuccessExitStatus= would take the gate's refusal for consent. */
 	bool walled;
 	/* The unit's KillMode= is "process" or "none": some of its processes go on when
 	 * systemd reports that it has stopped. */

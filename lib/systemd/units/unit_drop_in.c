@@ -2,6 +2,7 @@
 /* The text of the drop-in that binds a unit to the guard and has the gate asked at each start. */
 #include "core/base/buf.h"
 #include "core/base/crc32c.h"
+#include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
 #include "systemd/units/unit_impl.h"
 
@@ -81,24 +82,32 @@ void blx__unit_gate_unit_text(const struct blx__unit_manager *manager, struct bl
 	add_command(text, manager, "ExecStart=\":", 'i');
 }
 
+static void add_condition(struct blx__buf *text, const char *path)
+{
+	add(text, "ConditionPathExists=");
+	blx__unit_add_escaped(text, path, "", "");
+	add(text, "\n");
+}
+
 void blx__unit_stay_text(
 	const struct blx__unit_manager *manager, const char *unit, struct blx__buf *text)
 {
 	char path[BLX__STAY_PATH_SIZE];
 
 	blx__stay_path(manager->owner->run_dir, manager->name, unit, path);
-	add(text, "ConditionPathExists=");
-	blx__unit_add_escaped(text, path, "", "");
-	add(text, "\n");
+	add_condition(text, path);
 }
 
 void blx__unit_drop_in_text(const struct blx__unit_manager *manager, const char *unit,
 	const struct blx__unit_gate_form *form, struct blx__buf *text)
 {
+	char permit[BLX__START_PERMIT_PATH_SIZE];
 	char timeout[64];
 
 	add(text, "# Written by blixard: this unit runs where the cluster says, and nowhere else.\n"
 		  "[Unit]\n");
+	blx__start_permit_path(manager->owner->run_dir, manager->name, unit, permit);
+	add_condition(text, permit);
 	if (form->stays) {
 		blx__unit_stay_text(manager, unit, text);
 	} else {

@@ -27,7 +27,7 @@ static bool is_in_effect(const struct blx__unit_gater *gater, const struct blx__
 {
 	const struct blx__unit_bus *bus = gater->manager->owner;
 
-	return facts->loaded.is_bound != gater->form.stays &&
+	return facts->loaded.is_bound != gater->form.stays && facts->loaded.needs_permit &&
 	       (facts->walled ? facts->loaded.requires_gate
 			      : facts->loaded.gate_sum ==
 					blx__unit_gate_sum(bus->guard_command, bus->run_dir));

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
+#include "systemd/units/start_permit.h"
 #include "systemd/units/unit_inputs.h"
 
 #include <signal.h>
@@ -235,8 +236,9 @@ static int take_list(struct blx__unit_read *read, sd_bus_message *m, const char 
 
 /* Reads one entry of "Conditions": its type, whether it is one of several, whether it is
  * negated, its parameter and its result. */
-static int take_condition(struct blx__unit_facts *facts, sd_bus_message *m)
+static int take_condition(struct blx__unit_read *read, sd_bus_message *m)
 {
+	struct blx__unit_facts *facts = &read->facts;
 	const char *what;
 	const char *of;
 	char text[sizeof facts->condition];
@@ -246,6 +248,12 @@ static int take_condition(struct blx__unit_facts *facts, sd_bus_message *m)
 	int rv = sd_bus_message_read(m, "(sbbsi)", &what, &trigger, &negated, &of, &came_to);
 
 	if (rv <= 0) {
+		return rv;
+	}
+	if (strcmp(what, "ConditionPathExists") == 0 && !trigger && !negated &&
+		blx__start_permit_is_path(of, read->status.id)) { /* "Id" precedes "Conditions" */
+		facts->loaded.needs_permit = true;
+		facts->lacked_permit = came_to < 0;
 		return rv;
 	}
 	(void)snprintf(
@@ -313,7 +321,7 @@ static int take_conditions(struct blx__unit_read *read, sd_bus_message *m, const
 	(void)key;
 	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "(sbbsi)");
 	while (rv > 0) {
-		rv = take_condition(&read->facts, m);
+		rv = take_condition(read, m);
 	}
 	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
 	return rv < 0 ? rv : sd_bus_message_exit_container(m);
@@ -352,6 +360,25 @@ static int take_mounts(struct blx__unit_read *read, sd_bus_message *m, const cha
 	return rv < 0 ? rv : sd_bus_message_exit_container(m);
 }
 
+/* Reads "SuccessExitStatus": exit codes, then signals. It also applies to ExecCondition=, and the
+ * gate refuses by exit code 1. The permit does not cover that: from version 254 on, systemd tests
+ * no conditions at an automatic restart. */
+static int take_successes(struct blx__unit_read *read, sd_bus_message *m)
+{
+	int code;
+	int rv = sd_bus_message_enter_container(m, 'v', "(aiai)");
+
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'r', "aiai");
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "i");
+	while (rv > 0 && (rv = sd_bus_message_read(m, "i", &code)) > 0) {
+		read->facts.walled = read->facts.walled || code == 1;
+	}
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	rv = rv < 0 ? rv : sd_bus_message_skip(m, "ai");
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
 static int take_value(
 	struct blx__unit_read *read, sd_bus_message *m, const char *key, const char *type)
 {
@@ -376,6 +403,9 @@ static int take_value(
 
 	if (type[0] == 'a' && index_of(mounts, key) >= 0) {
 		return take_mounts(read, m, type);
+	}
+	if (strcmp(type, "(aiai)") == 0 && strcmp(key, "SuccessExitStatus") == 0) {
+		return take_successes(read, m);
 	}
 	for (i = 0; i < sizeof takes / sizeof takes[0]; i++) {
 		if (strcmp(takes[i].type, type) == 0) {

@@ -4,6 +4,7 @@
 #include "core/os/fd.h"
 #include "systemd/units/guard/list.h"
 #include "core/os/text_file.h"
+#include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
 #include "systemd/units/unit_inputs.h"
 
@@ -318,6 +319,12 @@ static int add_delay(const struct blx__unit_manager *manager, sd_bus_message *m,
 		       : 0;
 }
 
+static int add_condition(sd_bus_message *m, const char *path)
+{
+	return sd_bus_message_append(
+		m, "(sv)", "Conditions", "a(sbbs)", 1, "ConditionPathExists", 0, 0, path);
+}
+
 static int add_binding(
 	const struct blx__unit_manager *manager, sd_bus_message *m, const char *unit, bool stays)
 {
@@ -327,8 +334,7 @@ static int add_binding(
 		return sd_bus_message_append(m, "(sv)", "BindsTo", "as", 1, BLX__GUARD_UNIT);
 	}
 	blx__stay_path(manager->owner->run_dir, manager->name, unit, path);
-	return sd_bus_message_append(
-		m, "(sv)", "Conditions", "a(sbbs)", 1, "ConditionPathExists", 0, 0, path);
+	return add_condition(m, path);
 }
 
 static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const char *unit,
@@ -337,6 +343,7 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	const struct blx__unit_bus *owner = manager->owner;
 	const char *gate[] = {owner->guard_command, "gate", "--run-dir", owner->run_dir,
 		"--manager", manager->name, unit, NULL};
+	char permit[BLX__START_PERMIT_PATH_SIZE];
 	char epoch[64];
 	char node[TEXT_SIZE];
 	char service[TEXT_SIZE];
@@ -354,6 +361,8 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	 * ExecConditionEx, which has a flag for that, at each reload. */
 	rv = add_exec(m, "ExecCondition", gate);
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "PermissionsStartOnly", "b", 1);
+	blx__start_permit_path(owner->run_dir, manager->name, unit, permit);
+	rv = rv < 0 ? rv : add_condition(m, permit);
 	rv = rv < 0 ? rv : add_binding(manager, m, unit, setup->stays);
 	return rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "After", "as", 1, BLX__GUARD_UNIT);
 }

@@ -2,6 +2,10 @@
 # The guard against a systemd that is slow or does not answer.
 test('live-fence-units', find_program('units.sh'), env: live_env, depends: [blixard_exe, beat],
   suite: 'live', is_parallel: true, timeout: 240)
+foreach name : ['gate']
+  test('live-fence-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
+    suite: 'live', is_parallel: true, timeout: 300)
+endforeach
 foreach name, args : {
   'systemd': ['8', 'paused_init', 'paused_dbus', 'queued_reloads', 'renewed'],
   'guard': ['8', 'killed_guard', 'paused_guard', 'killed_killer', 'killed_both']}

@@ -97,7 +97,9 @@ static int add_unit(sd_bus_message *m)
 		"ConditionTimestampMonotonic", "t", script.tried, "LoadState", "s", script.load,
 		"ActiveState", "s", script.active, "SubState", "s", "x", "ConditionResult", "b",
 		(int)script.condition, "Job", "(uo)", 0u, "/", "Id", "s", script.id, "Conditions",
-		"a(sbbsi)", 1, "ConditionPathExists", 0, 0, "/x", script.condition ? 1 : -1);
+		"a(sbbsi)", strstr(loaded, "/permits/") != NULL ? 2 : 1, "ConditionPathExists", 0,
+		0, "/x", script.condition ? 1 : -1, "ConditionPathExists", 0, 0,
+		"/run/permits/web.service", 1);
 }
 
 /* With commands, which sd_bus_reply_method_return() cannot have. */

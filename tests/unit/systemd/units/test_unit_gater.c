@@ -74,6 +74,7 @@ static void load_gate(void)
 {
 	facts.loaded = (struct blx__unit_loaded){.has_drop_in = true,
 		.is_bound = true,
+		.needs_permit = true,
 		.gate_sum = blx__unit_gate_sum(GUARD, dir),
 		.stop_us = 700000};
 }

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/units/start_permit.h"
+
+#include "core/base/mem.h"
+#include "core/os/fd.h"
+#include "core/os/text_file.h"
+#include "store/record/names.h"
+#include "systemd/units/hold.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PERMITS "/permits/"
+
+void blx__start_permit_path(const char *run_dir, const char *manager, const char *unit,
+	char ret_path[BLX__START_PERMIT_PATH_SIZE])
+{
+	(void)snprintf(ret_path, BLX__START_PERMIT_PATH_SIZE, "%s" PERMITS "%s%s%s", run_dir,
+		manager, manager[0] != '\0' ? "/" : "", unit);
+}
+
+bool blx__start_permit_is_path(const char *path, const char *unit)
+{
+	const char *name = strrchr(path, '/');
+
+	return name != NULL && strcmp(name + 1, unit) == 0 && strstr(path, PERMITS) != NULL;
+}
+
+/* ---- granting ------------------------------------------------------------------- */
+
+static int permit_grant(
+	const char *run_dir, const char *manager, const char *unit, blx_error *error)
+{
+	char path[BLX__START_PERMIT_PATH_SIZE];
+	char dir[BLX__START_PERMIT_PATH_SIZE];
+	int rv;
+
+	blx__start_permit_path(run_dir, manager, unit, path);
+	if (access(path, F_OK) == 0) {
+		return 0;
+	}
+	blx__start_permit_path(run_dir, manager, "", dir);
+	rv = blx__dir_make(dir, error);
+	return rv != 0 ? rv : blx__file_replace(path, "", 0, error);
+}
+
+int blx__start_permits_grant(const char *run_dir, const struct blx__hold *hold, blx_error *error)
+{
+	int rv = 0;
+
+	for (size_t i = 0; rv == 0 && i < hold->count; i++) {
+		rv = permit_grant(run_dir, hold->units[i].manager, hold->units[i].unit, error);
+	}
+	return rv;
+}
+
+int blx__start_permits_restore(const char *run_dir, blx_error *error)
+{
+	return blx__hold_each(run_dir, permit_grant, error);
+}
+
+/* ---- revoking ------------------------------------------------------------------- */
+
+struct kept {
+	struct blx__hold_unit *units; /* borrowed; sorted */
+	size_t count;
+};
+
+static int unit_compare(const void *left, const void *right)
+{
+	const struct blx__hold_unit *a = left;
+	const struct blx__hold_unit *b = right;
+	int order = strcmp(a->manager, b->manager);
+
+	return order != 0 ? order : strcmp(a->unit, b->unit);
+}
+
+static int dir_revoke(
+	const struct kept *kept, int parent_fd, const char *name, const char *manager);
+
+static int entry_revoke(const struct kept *kept, int dir_fd, const char *name, const char *manager)
+{
+	struct blx__hold_unit key = {.manager = manager, .unit = name};
+
+	if (manager[0] == '\0' && blx__manager_name_ok(name)) {
+		return dir_revoke(kept, dir_fd, name, name);
+	}
+	if (!blx__unit_name_ok(name) ||
+		bsearch(&key, kept->units, kept->count, sizeof key, unit_compare) != NULL) {
+		return 0;
+	}
+	return unlinkat(dir_fd, name, 0) == 0 || errno == ENOENT ? 0 : -errno;
+}
+
+/* Returns 0 or a negative errno. */
+static int dir_revoke(const struct kept *kept, int parent_fd, const char *name, const char *manager)
+{
+	int fd = blx__fd_openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
+	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	const struct dirent *entry;
+	int rv = 0;
+
+	if (dir == NULL) {
+		rv = errno == ENOENT ? 0 : -errno;
+		if (fd >= 0) {
+			(void)close(fd);
+		}
+		return rv;
+	}
+	while (rv == 0 && (entry = readdir(dir)) != NULL) {
+		rv = entry_revoke(kept, fd, entry->d_name, manager);
+	}
+	(void)closedir(dir);
+	return rv;
+}
+
+int blx__start_permits_revoke(const char *run_dir, const struct blx__hold *hold, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__hold_unit *units =
+		blx__calloc(hold->count + 1, sizeof *units);
+	char dir[BLX__START_PERMIT_PATH_SIZE];
+	int rv = -ENOMEM;
+
+	blx__start_permit_path(run_dir, "", "", dir);
+	if (units != NULL) {
+		for (size_t i = 0; i < hold->count; i++) {
+			units[i] = hold->units[i];
+		}
+		qsort(units, hold->count, sizeof *units, unit_compare);
+		rv = dir_revoke(&(struct kept){units, hold->count}, AT_FDCWD, dir, "");
+	}
+	return rv == 0 ? 0
+		       : blx__error_set(error, blx__code_of_errno(-rv),
+				 "remove a permit in %.200s: %s", dir, strerror(-rv));
+}

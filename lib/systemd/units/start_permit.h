@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The permit of a unit: an empty file RUN_DIR/permits/UNIT, or permits/MANAGER/UNIT, that exists
+ * only while the hold lists the unit. It is a condition of each gated unit. systemd tests
+ * conditions in every job mode, and before it changes the unit's state or runs any of its commands.
+ *
+ * A permit does not expire. The unit's binding to the guard covers the time: systemd checks a
+ * BindsTo= with After= in every job mode, too.
+ */
+#ifndef BLX_SYS_START_PERMIT_H
+#define BLX_SYS_START_PERMIT_H
+
+#include "systemd/units/unit.h"
+
+#define BLX__START_PERMIT_PATH_SIZE 4096
+
+/* manager is a name of blx__unit_manager_name(). run_dir has passed blx__unit_gate_check(). */
+void blx__start_permit_path(const char *run_dir, const char *manager, const char *unit,
+	char ret_path[BLX__START_PERMIT_PATH_SIZE]);
+
+/* Returns whether path has the form of a permit of that unit, below any run directory. */
+bool blx__start_permit_is_path(const char *path, const char *unit);
+
+/* Removes the permits of all units that the hold lacks. Call before the hold is written. */
+int blx__start_permits_revoke(const char *run_dir, const struct blx__hold *hold, blx_error *error);
+
+/* Gives each unit of the hold its permit. Call after the hold is written. */
+int blx__start_permits_grant(const char *run_dir, const struct blx__hold *hold, blx_error *error);
+
+/* Gives each unit of the hold file its permit. The writer of that file may have known no permits,
+ * and its units must be able to restart before the next hold. */
+int blx__start_permits_restore(const char *run_dir, blx_error *error);
+
+#endif
