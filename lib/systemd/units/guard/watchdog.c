@@ -3,6 +3,7 @@
 
 #include "core/base/time.h"
 #include "core/os/fd.h"
+#include "core/os/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -40,23 +41,33 @@ static int read_timeout(int *ret_seconds, blx_error *error)
 	return 0;
 }
 
-/* Returns false if the kernel does not tell. */
+/* The IPMI driver is not part of the kernel's watchdog core, so only its parameters describe it. */
+#define IPMI_PARAMETERS "/sys/module/ipmi_watchdog/parameters/"
+
+#define ATTRIBUTE_SIZE  16
+
+/* Returns whether an attribute in sysfs begins with that value. */
+static bool attribute_is(const char *path, const char *value)
+{
+	char text[ATTRIBUTE_SIZE];
+
+	blx__kernel_file_read(path, text, sizeof text);
+	return strncmp(text, value, strlen(value)) == 0;
+}
+
+/* Returns false if the kernel does not tell. The IPMI driver can only be /dev/watchdog. If another
+ * driver has that device, this one cannot register, and refusing is the safe error. */
 static bool has_no_way_out(dev_t device)
 {
-	char path[64] = "/sys/class/watchdog/watchdog0/nowayout";
-	char flag = '0';
-	int fd;
+	char path[64];
 
-	if (device != FIRST_WATCHDOG) {
-		(void)snprintf(path, sizeof path, "/sys/dev/char/%u:%u/nowayout", major(device),
-			minor(device));
+	if (device == FIRST_WATCHDOG) {
+		return attribute_is("/sys/class/watchdog/watchdog0/nowayout", "1") ||
+		       attribute_is(IPMI_PARAMETERS "nowayout", "Y");
 	}
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0) {
-		flag = read(fd, &flag, 1) == 1 ? flag : '0';
-		(void)close(fd);
-	}
-	return flag == '1';
+	(void)snprintf(
+		path, sizeof path, "/sys/dev/char/%u:%u/nowayout", major(device), minor(device));
+	return attribute_is(path, "1");
 }
 
 static int refuse(const char *path, const char *why, blx_error *error)
@@ -91,12 +102,19 @@ static int configure(struct blx__watchdog *watchdog, const char *path, int wante
 {
 	struct watchdog_info info;
 	int seconds = wanted;
+	bool is_ipmi;
 
 	if (ioctl(watchdog->fd, WDIOC_GETSUPPORT, &info) != 0) {
 		blx__watchdog_close(watchdog); /* nothing is written to an unknown device */
 		return refuse(path, "not a watchdog; correct BLIXARD_WATCHDOG", error);
 	}
-	if ((info.options & WDIOF_MAGICCLOSE) == 0) {
+	/* Linux's drivers/char/ipmi/ipmi_watchdog.c has the magic close, but may not report it. */
+	is_ipmi = strncmp((const char *)info.identity, "IPMI", sizeof info.identity) == 0;
+	if (is_ipmi && attribute_is(IPMI_PARAMETERS "action", "none")) {
+		return refuse(path,
+			"it would not reset the host; load ipmi_watchdog with action=reset", error);
+	}
+	if (!is_ipmi && (info.options & WDIOF_MAGICCLOSE) == 0) {
 		return refuse(path, "it would stop when the guard dies; use another device", error);
 	}
 	/* The driver returns the timeout that it has chosen. */
@@ -106,6 +124,12 @@ static int configure(struct blx__watchdog *watchdog, const char *path, int wante
 			"guard: use the watchdog %.200s: it does not support a timeout of %d s; "
 			"change BLIXARD_WATCHDOG_SEC",
 			path, wanted);
+	}
+	/* The IPMI driver starts its timer at the first heartbeat, and not when it is opened. */
+	if (is_ipmi && ioctl(watchdog->fd, WDIOC_KEEPALIVE, 0) != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"guard: start the watchdog %.200s: %s; see the kernel's log", path,
+			strerror(errno));
 	}
 	watchdog->timeout_ns = (uint64_t)seconds * BLX__NS_PER_S;
 	return 0;
