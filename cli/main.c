@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The entry point: prepares the process, and runs the command line. */
 #include "command.h"
+#include "node/launch.h"
 
 #include <fcntl.h>
 #include <openssl/crypto.h>
@@ -36,6 +37,7 @@ static void hide_secrets(void)
 
 int main(int argc, char **argv)
 {
+	launch_if_asked(argc, argv);
 	hold_standard_fds();
 	(void)signal(SIGPIPE, SIG_IGN); /* a closed pipe is a write error */
 	hide_secrets();

@@ -18,6 +18,7 @@
 #include "store/record/copy.h"
 #include "store/record/definition.h"
 #include "store/record/fields.h"
+#include "store/record/unit_strings.h"
 #include "store/record/health_check.h"
 #include "store/record/inputs.h"
 #include "store/record/names.h"
@@ -161,6 +162,9 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 	if (service->manager[0] != '\0' && !blx__rule_service_manager.ok(service->manager)) {
 		return blx__error_set(error, BLX_EINVAL, "service %s: manager \"%.40s\" must be %s",
 			name, service->manager, blx__rule_service_manager.must_be);
+	}
+	if (!is_workload && blx__unit_strings_check(name, service, error) != 0) {
+		return BLX_EINVAL;
 	}
 	return blx__inputs_check(name, service, error);
 }

@@ -4,6 +4,7 @@
  * continues if its successor could not get its inputs.
  */
 #include "store/record/names.h"
+#include "systemd/units/unit_command.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 
@@ -58,6 +59,17 @@ static int check_delivery(const struct blx__doing *doing, blx_error *error)
 	return blx__unit_inputs_allowed(manager->owner, doing->call->unit, &doing->delivery, error);
 }
 
+bool blx__doing_check_strings(struct blx__doing *doing)
+{
+	const struct blx__unit_setup *setup = doing->call->setup;
+	blx_error error = BLX_ERROR_INIT;
+
+	if (setup != NULL && blx__unit_setup_check_strings(setup, &error) != 0) {
+		blx__doing_fail(doing, error.code, "%s", error.message);
+	}
+	return error.code == 0;
+}
+
 /* A start without inputs removes those of an earlier start. */
 static void deliver(struct blx__doing *doing)
 {
@@ -67,6 +79,9 @@ static void deliver(struct blx__doing *doing)
 	blx_error error = BLX_ERROR_INIT;
 	int rv = 0;
 
+	if (!blx__doing_check_strings(doing)) {
+		return;
+	}
 	if (has_inputs(doing)) {
 		rv = check_delivery(doing, &error);
 		rv = rv != 0 ? rv
@@ -117,7 +132,10 @@ void blx__doing_deliver(struct blx__doing *doing)
 
 	doing->restarts = call->verb == BLX_UNIT_RESTART;
 	if (!is_start_of_cluster(doing)) {
-		blx__doing_next(doing);
+		if ((call->verb != BLX_UNIT_START && !doing->restarts) ||
+			blx__doing_check_strings(doing)) {
+			blx__doing_next(doing);
+		}
 	} else if (has_inputs(doing) && blx__delivery_decode(call->setup->inputs,
 						call->setup->inputs_len, &doing->delivery) != 0) {
 		blx__doing_fail(doing, BLX_EPROTO, "the inputs of the service are malformed");

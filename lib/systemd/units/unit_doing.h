@@ -101,6 +101,9 @@ bool blx__doing_stops_address(const struct blx__doing *doing);
 
 /* ---- unit_deliver.c ---- */
 
+/* Returns false if the operation has failed, because systemd would refuse a word of the command or
+ * drop the variables. */
+bool blx__doing_check_strings(struct blx__doing *doing);
 /* The steps "deliver" and "load". */
 void blx__doing_deliver(struct blx__doing *doing);
 void blx__doing_load(struct blx__doing *doing);

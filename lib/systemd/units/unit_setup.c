@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "core/base/buf.h"
 #include "core/base/assert.h"
 #include "core/os/fd.h"
 #include "systemd/units/guard/list.h"
 #include "core/os/text_file.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
+#include "systemd/units/unit_command.h"
 #include "systemd/units/unit_inputs.h"
 
 #include <errno.h>
@@ -105,55 +105,6 @@ void blx__unit_fence_clear(const struct blx__unit_manager *manager, const char *
 
 /* ---- messages ------------------------------------------------------------------- */
 
-/* Adds a word literally. systemd would replace "$NAME" by a variable. */
-static int add_word(sd_bus_message *m, const char *word)
-{
-	struct blx__buf text;
-	int rv = -ENOMEM;
-
-	blx__buf_init(&text);
-	for (; *word != '\0'; word++) {
-		blx__buf_append(&text, "$$", *word == '$' ? 2 : 0);
-		blx__buf_append(&text, word, *word == '$' ? 0 : 1);
-	}
-	blx__buf_append(&text, "", 1);
-	if (blx__buf_ok(&text)) {
-		rv = sd_bus_message_append(m, "s", (const char *)text.data);
-	}
-	blx__buf_finish(&text);
-	return rv;
-}
-
-static int add_words(sd_bus_message *m, const char *const *argv)
-{
-	int rv = sd_bus_message_append(m, "s", argv[0]);
-	size_t i;
-
-	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'a', "s");
-	for (i = 0; rv >= 0 && argv[i] != NULL; i++) {
-		rv = add_word(m, argv[i]);
-	}
-	return rv < 0 ? rv : sd_bus_message_close_container(m);
-}
-
-/* Adds one command line as "Exec…". */
-static int add_exec(sd_bus_message *m, const char *name, const char *const *argv)
-{
-	int rv = sd_bus_message_open_container(m, 'r', "sv");
-	size_t i;
-
-	rv = rv < 0 ? rv : sd_bus_message_append(m, "s", name);
-	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'v', "a(sasb)");
-	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'a', "(sasb)");
-	rv = rv < 0 ? rv : sd_bus_message_open_container(m, 'r', "sasb");
-	rv = rv < 0 ? rv : add_words(m, argv);
-	rv = rv < 0 ? rv : sd_bus_message_append(m, "b", 0);
-	for (i = 0; rv >= 0 && i < 4; i++) {
-		rv = sd_bus_message_close_container(m);
-	}
-	return rv;
-}
-
 /* Replaces control characters, because systemd stores the description in a file of lines. */
 static int add_description(sd_bus_message *m, const char *description)
 {
@@ -198,8 +149,8 @@ sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bu
 
 	PRE(manager->owner->guard_command != NULL);
 
-	rv = rv < 0 ? rv : add_exec(m, "ExecStart", argv);
-	rv = rv < 0 ? rv : add_exec(m, "ExecStopPost", last);
+	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStart", argv);
+	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStopPost", last);
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Type", "s", "notify");
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "NotifyAccess", "s", "main");
 	rv = rv < 0 ? rv
@@ -230,7 +181,7 @@ sd_bus_message *blx__unit_keeper_message(struct blx__unit_manager *manager, sd_b
 	PRE(owner->guard_command != NULL);
 
 	(void)snprintf(option, sizeof option, "--address-of=%s", unit);
-	rv = rv < 0 ? rv : add_exec(m, "ExecStart", argv);
+	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStart", argv);
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Type", "s", "notify");
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "DefaultDependencies", "b", 0);
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "Restart", "s", "always");
@@ -298,7 +249,7 @@ void blx__unit_delay_offer(
 	(void)snprintf(option, sizeof option, "--sleep=%" PRIu32 "ms", setup->shutdown_delay_ms);
 	rv = begin(bus, name, "Lets clients leave the copies on this host at a shutdown",
 		"inactive-or-failed", &m);
-	rv = rv < 0 ? rv : add_exec(m, "ExecStop", argv);
+	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStop", argv);
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "Type", "s", "oneshot",
 			      "RemainAfterExit", "b", 1, "TimeoutStopUSec", "t", timeout_us);
@@ -359,7 +310,7 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	INVARIANT(owner->guard_command != NULL); /* without a gate it could run twice */
 	/* The gate runs without the unit's confinement, and not as its user. systemd 252 forgets
 	 * ExecConditionEx, which has a flag for that, at each reload. */
-	rv = add_exec(m, "ExecCondition", gate);
+	rv = blx__unit_exec_append(m, "ExecCondition", gate);
 	rv = rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "PermissionsStartOnly", "b", 1);
 	blx__start_permit_path(owner->run_dir, manager->name, unit, permit);
 	rv = rv < 0 ? rv : add_condition(m, permit);
@@ -387,7 +338,8 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 		setup->node != NULL ? "inactive" : "inactive-or-failed", &m);
 
 	rv = rv < 0 ? rv : add_type(m, setup);
-	rv = rv < 0 ? rv : add_exec(m, "ExecStart", setup->argv);
+	rv = rv < 0 ? rv
+		    : blx__unit_command_append(m, manager->owner->guard_command, setup->argv, true);
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
 	}
@@ -428,7 +380,9 @@ sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bu
 	(void)snprintf(unit, sizeof unit, BLX__CHECK_TAG "-%016" PRIx64 ".service",
 		blx__random_u64(manager->owner->env));
 	rv = begin(bus, unit, setup->service, "inactive-or-failed", &m);
-	rv = rv < 0 ? rv : add_exec(m, "ExecStart", setup->argv);
+	rv = rv < 0 ? rv
+		    : blx__unit_command_append(
+			      m, manager->owner->guard_command, setup->argv, false);
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "Type", "s", "oneshot",
 			      "TimeoutStartUSec", "t", (uint64_t)setup->stop_timeout_ms * 1000,

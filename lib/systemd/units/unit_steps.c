@@ -285,6 +285,9 @@ static void step_ask(struct blx__doing *doing)
 
 static void step_check(struct blx__doing *doing, sd_bus *bus)
 {
+	if (!blx__doing_check_strings(doing)) {
+		return;
+	}
 	blx__doing_send(doing,
 		blx__unit_check_message(doing->manager, bus, doing->call->setup, doing->user),
 		blx__doing_on_job);

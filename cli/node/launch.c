@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/launch.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* systemd's own exit status for a program that it cannot execute. */
+#define EXIT_EXEC 203
+
+static void word_decode(char *word)
+{
+	const char *from = word;
+
+	while (*from != '\0') {
+		if (from[0] == '^' && isxdigit((unsigned char)from[1]) &&
+			isxdigit((unsigned char)from[2])) {
+			*word++ = (char)strtol((char[]){from[1], from[2], '\0'}, NULL, 16);
+			from += 3;
+		} else {
+			*word++ = *from++;
+		}
+	}
+	*word = '\0';
+}
+
+/* Sets errno if not. A name without a slash is searched only when it is executed. */
+static bool is_program(const char *path)
+{
+	struct stat status;
+
+	if (strchr(path, '/') == NULL) {
+		return true;
+	}
+	if (access(path, X_OK) != 0 || stat(path, &status) != 0) {
+		return false;
+	}
+	errno = EACCES;
+	return S_ISREG(status.st_mode);
+}
+
+void launch_if_asked(int argc, char **argv)
+{
+	char **words;
+
+	if (argc < 4 || strcmp(argv[1], "guard") != 0 ||
+		(strcmp(argv[2], "--exec") != 0 && strcmp(argv[2], "--find") != 0)) {
+		return;
+	}
+	words = argv + 3;
+	for (char **word = words; *word != NULL; word++) {
+		word_decode(*word);
+	}
+	if (strcmp(argv[2], "--exec") == 0) {
+		(void)(strchr(words[0], '/') != NULL ? execv : execvp)(words[0], words);
+	} else if (is_program(words[0])) {
+		_exit(0);
+	}
+	(void)fprintf(stderr, "blixard: execute %s: %s\n", words[0], strerror(errno));
+	_exit(EXIT_EXEC);
+}
