@@ -80,6 +80,7 @@ void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 		{"assert", BLX_ESKIPPED, "assert: an assertion of the unit does not hold"},
 		{"unsupported", BLX_EINVAL, "not supported"},
 		{"collected", BLX_ECANCELED, "its unit is gone"},
+		{"frozen", BLX_ECONFLICT, "it is frozen; see \"systemctl thaw\""},
 		{"once", BLX_ECONFLICT, "it starts only once"},
 	};
 	size_t i;
