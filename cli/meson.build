@@ -16,7 +16,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'bench/bench.c', 'cluster/cluste
   'frame/verb.c', 'job/job.c', 'kv/kv_export.c', 'kv/kv_import.c', 'kv/kv_read.c', 'kv/kv_txn.c',
   'kv/kv_write.c', 'lease/leases.c', 'lock/held.c', 'main.c', 'migrate/comeback.c', 'migrate/moves.c',
   'node/check_list.c',
-  'node/dev.c', 'node/guard.c', 'node/launch.c',
+  'node/dev.c', 'node/guard.c', 'node/launch.c', 'svc/unfenceable.c',
   'node/node_list.c', 'node/node_run.c', 'node/nodes.c', 'place/place.c',
   'place/reservation.c', 'pool/pools.c', 'region/region_diff.c', 'region/region_pairs.c', 'region/regions.c',
   'secret/secrets.c', 'shard/shard_status.c', 'shard/shards.c', 'shell/complete.c', 'shell/completion.c',

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc define, adopt, start, stop, restart, status, owner, can-run. */
 #include "cli.h"
+#include "svc/unfenceable.h"
 #include "definition.h"
 
 /* ---- define, adopt -------------------------------------------------------------- */
@@ -101,6 +102,9 @@ static int perform(struct ctx *ctx)
 	opts.node = opt_text(&ctx->args, "node");
 	opts.force = opt_flag(&ctx->args, "force");
 	must_wait(ctx, (*call)(ctx->client, ctx->args.words[0], &opts, ctx->error));
+	if (*call != blx_service_stop) {
+		unfenceable_warn(ctx, ctx->args.words[0]);
+	}
 	return out_done(ctx);
 }
 
@@ -164,7 +168,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 			"one, until a rollout replaces it"
 			"|{?restart_pending}restart pending: it runs with an older one; "
 			"\"svc restart\" applies it]"},
-		{0}};
+		{"cannot be fenced", "{unfenceable}"}, {0}};
 	struct out_table table = {.columns = 2};
 
 	(void)blx_definition_check(service, ctx->args.words[0], ctx->error);
@@ -184,9 +188,11 @@ VERB(svc_status, VERB_MEMBER)
 	struct verdict verdict;
 	bool well = record_judge(ctx, service, &stale, &verdict);
 	json_t *root = KEEP(ctx, stale_add(ctx, &stale, record_service_json(service, &verdict)));
-	int rv = ctx->json ? out_json(ctx, json_incref(root))
-			   : print_status(ctx, service, root, &stale);
+	int rv;
 
+	unfenceable_add(ctx, ctx->args.words[0], root);
+	rv = ctx->json ? out_json(ctx, json_incref(root))
+		       : print_status(ctx, service, root, &stale);
 	if (blx_record_count(service, "left") > 0) {
 		(void)fflush(stdout); /* the note follows the table */
 		hint_fill(ctx,

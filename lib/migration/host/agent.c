@@ -350,7 +350,8 @@ static bool may_free(const struct blx__agent_entry *entry)
 /* The report on units has only entries that are awake. */
 static bool is_reported(const struct blx__agent_entry *entry)
 {
-	return entry->gate_token != 0 || blx__agent_unit_fault(entry) != BLX__UNIT_FAULT_NONE;
+	return entry->gate_token != 0 || blx__agent_unfenceable(entry)[0] != '\0' ||
+	       blx__agent_unit_fault(entry) != BLX__UNIT_FAULT_NONE;
 }
 
 /* Only the number of entries decides whether a dormant one goes. */

@@ -72,6 +72,7 @@ struct blx__agent_entry {
 	char manager[BLX__MANAGER_SIZE];
 	char unit[BLX_UNIT_NAME_SIZE];
 	char program[BLX__DETAIL_MAX];   /* from its command line; empty: an installed unit */
+	const char *escape;              /* blx__command_escape() of that command line */
 	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
 	bool relevant;                   /* the record concerns this node */
 	bool was_given;                  /* this host has owned the service in this run */
@@ -394,6 +395,9 @@ void blx__agent_settle_units(struct blx__agent *agent, const struct blx__tree *t
 
 /* Returns why this host cannot run the entry's unit: enum blx__unit_fault. */
 int blx__agent_unit_fault(const struct blx__agent_entry *entry);
+
+/* Returns why the unit of an exclusive service cannot be fenced, or "". */
+const char *blx__agent_unfenceable(const struct blx__agent_entry *entry);
 
 /* Writes this host's report on its units, if it has changed. */
 void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *tree);

@@ -3,12 +3,15 @@
 #include "migration/host/agent_impl.h"
 
 #include "core/base/assert.h"
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/replace.h"
+#include "store/record/settings.h"
 #include "store/record/unit_report.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* A user's service manager that does not answer for this long is not running on this host. */
@@ -65,6 +68,24 @@ int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 	default:
 		return blx__agent_fitness_fault(entry);
 	}
+}
+
+/* The units that a VM pulls in only prepare its host. */
+const char *blx__agent_unfenceable(const struct blx__agent_entry *entry)
+{
+	const struct blx__unit_row *row;
+
+	if (entry->wish.shared || entry->wish.vm || entry->revision == 0) {
+		return "";
+	}
+	if (entry->escape != NULL) {
+		return entry->escape;
+	}
+	if (entry->watching && !blx__agent_is_answered(entry)) {
+		row = stored_row(entry);
+		return row != NULL ? row->unfenceable : "";
+	}
+	return entry->watching ? entry->watch.unfenceable : "";
 }
 
 static bool lacks_manager(const struct blx__agent_entry *entry)
@@ -154,7 +175,8 @@ static enum rank row_of(const struct blx__agent_entry *entry, struct blx__unit_r
 struct draft {
 	struct blx__unit_report *report; /* borrowed */
 	size_t bytes;
-	unsigned ranks; /* a bit for each that some entry has */
+	bool has_unfenceable; /* the cluster version allows that field */
+	unsigned ranks;       /* a bit for each that some entry has */
 };
 
 static size_t bytes_of(const char *service)
@@ -165,6 +187,20 @@ static size_t bytes_of(const char *service)
 		bytes += (unsigned char)*service < ' ' || strchr("\"\\", *service) != NULL ? 6 : 1;
 	}
 	return bytes;
+}
+
+/* Fills all bytes of the field, because rows are compared as memory. */
+static enum rank add_unfenceable(
+	const struct blx__agent_entry *entry, enum rank rank, struct blx__unit_row *row)
+{
+	const char *text = entry->is_doubted ? "" : blx__agent_unfenceable(entry);
+
+	if (text[0] != '\0' && rank == RANKS) {
+		memset(row, 0, sizeof *row);
+	}
+	memset(row->unfenceable, 0, sizeof row->unfenceable);
+	(void)snprintf(row->unfenceable, sizeof row->unfenceable, "%s", text);
+	return text[0] != '\0' && rank == RANKS ? RANK_OTHER : rank;
 }
 
 static void draft_add(struct draft *draft, struct blx__agent *agent, enum rank wanted)
@@ -178,20 +214,28 @@ static void draft_add(struct draft *draft, struct blx__agent *agent, enum rank w
 	memset(&row, 0, sizeof row);
 	blx__agent_foreach_awake (entry, agent) {
 		enum rank rank = row_of(entry, &row);
+		size_t bytes;
 
+		rank = draft->has_unfenceable ? add_unfenceable(entry, rank, &row) : rank;
+		bytes = bytes_of(entry->service) +
+			(row.unfenceable[0] != '\0' ? bytes_of(row.unfenceable) : 0);
 		draft->ranks |= 1U << rank;
 		if (rank == wanted && report->units_count < BLX__UNIT_REPORT_ROWS_MAX / share &&
-			draft->bytes + bytes_of(entry->service) <= REPORT_BYTES_MAX / share) {
+			draft->bytes + bytes <= REPORT_BYTES_MAX / share) {
 			memcpy(row.service, entry->service, sizeof row.service);
 			report->units[report->units_count++] = row;
-			draft->bytes += bytes_of(entry->service);
+			draft->bytes += bytes;
 		}
 	}
 }
 
-static void report_fill(struct blx__agent *agent, struct blx__unit_report *report)
+static void report_fill(
+	struct blx__agent *agent, const struct blx__tree *tree, struct blx__unit_report *report)
 {
-	struct draft draft = {.report = report, .ranks = 1};
+	struct draft draft = {.report = report,
+		.ranks = 1,
+		.has_unfenceable =
+			blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_UNFENCEABLE};
 	unsigned rank;
 
 	report->full = agent->lacks_foreign;
@@ -273,7 +317,7 @@ void blx__agent_report_units(struct blx__agent *agent, const struct blx__tree *t
 	if (report == NULL) {
 		return;
 	}
-	report_fill(agent, report);
+	report_fill(agent, tree, report);
 	blx__agent_list_report(agent, tree, report);
 	if (!is_stored(agent, report) || !blx__agent_list_is_stored(agent, report)) {
 		report_write(agent, report, &key);

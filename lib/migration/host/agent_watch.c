@@ -5,6 +5,8 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "store/record/command_escape.h"
+#include "store/record/driver_name.h"
 #include "store/record/names.h"
 
 #include <stdio.h>
@@ -239,6 +241,16 @@ static void forget_run(struct blx__agent_entry *entry)
 	blx__agent_check_end(entry);
 }
 
+static const char *escape_of(const struct blx__service *service)
+{
+	const char *argv[BLX__WORDS_MAX + 1] = {NULL};
+
+	for (size_t i = 0; i < service->command_count; i++) {
+		argv[i] = service->command[i];
+	}
+	return blx__manager_driver(service->manager) == NULL ? blx__command_escape(argv) : NULL;
+}
+
 void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__service *service)
 {
 	struct blx__agent *agent = entry->agent;
@@ -251,6 +263,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 	} else {
 		(void)snprintf(unit, sizeof unit, "%s.service", entry->service);
 	}
+	entry->escape = escape_of(service);
 	is_same_unit =
 		strcmp(unit, entry->unit) == 0 && strcmp(service->manager, entry->manager) == 0;
 	entry->watches_former = !is_same_unit || strcmp(program, entry->program) != 0 ||

@@ -172,6 +172,10 @@ static const struct {
 	[VM_LOCAL] = {"vm-disks",
 		"While that node is up, move it by \"blixard vm migrate NAME --copy-disks\", or "
 		"stop it and run \"blixard vm copy-disks NAME\"."},
+	[UNFENCEABLE] = {"unfenceable",
+		"Change the unit or the command as the finding says, on every node. The service "
+		"keeps "
+		"running meanwhile. If copies may run side by side, define it with --shared."},
 	[DROP_IN] = {"drop-in",
 		"See \"systemctl cat UNIT\" there. Remove what overrides zz-blixard.conf. A "
 		"restart "

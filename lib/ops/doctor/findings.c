@@ -17,6 +17,7 @@
 #include "ops/doctor/findings_site.h"
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_storage.h"
+#include "ops/doctor/findings_unfenceable.h"
 #include "ops/doctor/findings_units.h"
 #include "ops/doctor/scrape.h"
 #include "ops/doctor/runners.h"
@@ -614,6 +615,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "nodes", blx__findings_check_maintenance);
 	}
 	check_each(exam, "services", blx__findings_check_units);
+	blx__findings_check_unfenceable(exam);
 	if (runs_them) {
 		check_each(exam, "migrations", check_migration);
 	}

@@ -350,6 +350,7 @@ static const struct blx__field unit_row_fields[] = {
 	INTEGER(struct blx__unit_row, gate, 0, COUNTER_MAX),
 	ENUM(struct blx__unit_row, fault, unit_faults, false),
 	BOOL(struct blx__unit_row, active),
+	TEXT(struct blx__unit_row, unfenceable),
 };
 
 static const struct blx__record unit_row_record = {.what = "a unit",

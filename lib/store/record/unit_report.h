@@ -51,6 +51,9 @@ struct blx__unit_row {
 	int64_t gate;
 	int fault;  /* enum blx__unit_fault */
 	int active; /* 1: the unit runs, although the host does not have the service */
+	/* From BLX__FORMAT_UNFENCEABLE on: what of the unit escapes the gate or the guard, and the
+	 * remedy. Empty: nothing. */
+	char unfenceable[BLX__DETAIL_MAX];
 };
 
 struct blx__unit_report {

@@ -77,7 +77,8 @@ static void on_retry(struct blx__timer *timer)
 		.minor = BLX__HELLO_MINOR,
 		.role = BLX__ROLE_HOST,
 		.format = BLX__AGENTD_VERSION,
-		.features = BLX__AGENTD_GATES | BLX__AGENTD_LISTS | BLX__AGENTD_LACKS,
+		.features = BLX__AGENTD_AUDITS | BLX__AGENTD_GATES | BLX__AGENTD_LISTS |
+			    BLX__AGENTD_LACKS,
 		.name = "member"};
 	struct blx__agentd_dial *dial = timer->data;
 	struct blx__dial to = {.address = dial->address, .hello = &hello};

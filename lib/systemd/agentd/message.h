@@ -36,6 +36,9 @@
 /* A bit of the member's hello: it knows BLX__AGENTD_LACKING. */
 #define BLX__AGENTD_LACKS (UINT64_C(1) << 50)
 
+/* A bit of the member's hello: it knows BLX__AGENTD_UNFENCEABLE. */
+#define BLX__AGENTD_AUDITS (UINT64_C(1) << 47)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {
@@ -45,6 +48,8 @@ enum blx__agentd_kind {
 	BLX__AGENTD_CALL = 18,
 	BLX__AGENTD_HOLD = 19,
 	/* of blixard-agentd */
+	/* An error, whose message is the watch's "unfenceable" for the next status only. */
+	BLX__AGENTD_UNFENCEABLE = 47,
 	BLX__AGENTD_FOUND = 32,      /* the units that were held here; the first message */
 	BLX__AGENTD_STATUS = 33,     /* of a watched unit */
 	BLX__AGENTD_REFUSED = 34,    /* an error: this host does not allow the watched unit */

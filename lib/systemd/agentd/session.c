@@ -28,6 +28,7 @@ struct item {
 struct blx__agentd_session {
 	struct blx__env *env;   /* borrowed */
 	struct blx__conn *conn; /* borrowed; NULL: gone */
+	bool has_audits;        /* the member has BLX__AGENTD_AUDITS */
 	bool has_gates;         /* the member has BLX__AGENTD_GATES */
 	struct blx__units *units;
 	bool has_lists;                          /* the member has BLX__AGENTD_LISTS */
@@ -116,6 +117,17 @@ static int item_make(
 
 /* ---- watches -------------------------------------------------------------------- */
 
+static void send_unfenceable(const struct item *item, const struct blx__unit_watch *watch)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	if (item->session->has_audits && watch->unfenceable[0] != '\0') {
+		(void)blx__error_set(&error, BLX_EINVAL, "%s", watch->unfenceable);
+		blx__agentd_put_error(&item->session->out, &error);
+		answer(item->session, BLX__AGENTD_UNFENCEABLE, item->by_id.hash);
+	}
+}
+
 static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *status)
 {
 	struct item *item = watch->data;
@@ -124,6 +136,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 		blx__agentd_put_lacking(&item->session->out, watch);
 		answer(item->session, BLX__AGENTD_LACKING, item->by_id.hash);
 	}
+	send_unfenceable(item, watch);
 	blx__agentd_put_status(
 		&item->session->out, status, item->session->has_gates ? watch : NULL);
 	answer(item->session, BLX__AGENTD_STATUS, item->by_id.hash);
@@ -419,6 +432,7 @@ void blx__agentd_session_begin(
 	PRE(session->conn == NULL);
 
 	session->conn = conn;
+	session->has_audits = (features & BLX__AGENTD_AUDITS) != 0;
 	session->has_gates = (features & BLX__AGENTD_GATES) != 0;
 	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
 	session->has_lacks = (features & BLX__AGENTD_LACKS) != 0;

@@ -10,6 +10,7 @@
 #include "systemd/agentd/message.h"
 #include "systemd/units/carrier.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* A watch, or a call that blixard-agentd has not answered. */
@@ -21,7 +22,7 @@ struct item {
 	blx_unit_status status;        /* the last one */
 	struct blx__unit_watch *watch; /* borrowed; NULL: a call */
 	struct blx__unit_call *call;   /* borrowed; NULL: a watch */
-	blx_error error;               /* of a call that has ended */
+	blx_error error; /* of a call that has ended; of a watch, BLX__AGENTD_UNFENCEABLE */
 };
 
 struct far_units {
@@ -226,6 +227,9 @@ static int on_status(const struct far_units *far, struct item *item, const struc
 	int rv;
 
 	set_unconfirmed(item->watch);
+	(void)snprintf(item->watch->unfenceable, sizeof item->watch->unfenceable, "%.255s",
+		item->error.message);
+	item->error.message[0] = '\0';
 	rv = blx__agentd_get_status(
 		frame->payload, frame->len, &status, far->dial.has_gates ? item->watch : NULL);
 	if (rv == 0) {
@@ -304,6 +308,9 @@ static int on_frame(const struct blx__frame *frame, void *data)
 		return is_watch
 			       ? blx__agentd_get_lacking(frame->payload, frame->len, &item->lacking)
 			       : 0;
+	case BLX__AGENTD_UNFENCEABLE:
+		return is_watch ? blx__agentd_get_error(frame->payload, frame->len, &item->error)
+				: 0;
 	case BLX__AGENTD_REFUSED:
 		return is_watch ? on_refused(item, frame) : 0;
 	case BLX__AGENTD_DONE:

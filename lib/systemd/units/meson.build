@@ -7,7 +7,7 @@ if dep_systemd.found()
     'unit_dirs.c', 'unit_drop_in.c', 'unit_error.c', 'unit_files.c', 'unit_found.c', 'unit_gate.c',
     'unit_gate_files.c', 'unit_gater.c', 'unit_manager.c', 'unit_may.c', 'unit_notice.c',
     'unit_outcome.c', 'unit_read.c', 'unit_release.c', 'unit_reload.c', 'unit_remake.c',
-    'start_permit.c', 'unit_command.c',
+    'start_permit.c', 'unit_audit.c', 'unit_command.c', 'unit_processes.c', 'unit_pulled.c',
     'unit_deliver.c', 'unit_inputs.c', 'unit_inputs_settings.c',
     'unit_setup.c', 'unit_steps.c', 'unit_watch.c')
   units_files += files('allow_list.c', 'unit_keep.c', 'unit_tidy.c')

@@ -90,6 +90,8 @@ struct blx__unit_call {
 
 #define BLX__UNIT_LACK_TEXT_SIZE 160
 
+#define BLX__UNFENCEABLE_SIZE    256
+
 /* A watch on the state of a unit. The watcher owns the memory. */
 struct blx__unit_watch {
 	const char *manager;
@@ -117,6 +119,9 @@ struct blx__unit_watch {
 	/* Names what the lowest of these bits is about, as in "eth1 has no carrier". May be empty.
 	 */
 	char lack_text[BLX__UNIT_LACK_TEXT_SIZE];
+	/* Likewise, if it is exclusive: what of the unit escapes the gate or the guard, and the
+	 * remedy. Empty: nothing is known to. */
+	char unfenceable[BLX__UNFENCEABLE_SIZE];
 	/* Called soon after watch(), and after each change. status->active is BLX_UNIT_LOST
 	 * while the manager cannot be reached. status is borrowed until return. */
 	void (*changed)(struct blx__unit_watch *watch, const blx_unit_status *status);

@@ -25,6 +25,7 @@ struct blx__unit_loaded {
 	bool has_drop_in;  /* the drop-in of the gate is among DropInPaths */
 	bool has_kill_drop_in;
 	bool is_bound;       /* to the guard */
+	bool pulls_in;       /* a unit of which blx__pulled_is_candidate() holds */
 	bool needs_permit;   /* as a condition: units/start_permit.h */
 	bool requires_gate;  /* as a unit of its own */
 	uint32_t gate_sum;   /* blx__unit_gate_sum() of the gate as a command; 0: none */
@@ -74,7 +75,8 @@ struct blx__unit_facts {
 	/* The unit's KillMode= is "process" or "none": some of its processes go on when
 	 * systemd reports that it has stopped. */
 	bool leaves;
-	bool has_cgroup; /* if the unit is down, processes are left in it */
+	const char *escape; /* blx__command_escape() of its ExecStart= */
+	bool has_cgroup;    /* if the unit is down, processes are left in it */
 	struct blx__unit_loaded loaded;
 	struct blx__unit_exec exec;
 };

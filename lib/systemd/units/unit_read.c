@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
+#include "store/record/command_escape.h"
 #include "systemd/units/start_permit.h"
+#include "systemd/units/unit_command.h"
 #include "systemd/units/unit_inputs.h"
+#include "systemd/units/unit_pulled.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -192,6 +195,9 @@ static void set_entry(struct blx__unit_loaded *loaded, const char *key, const ch
 {
 	const char *name = strrchr(entry, '/');
 
+	if (strcmp(key, "DropInPaths") != 0 && blx__pulled_is_candidate(entry)) {
+		loaded->pulls_in = true;
+	}
 	if (strcmp(key, "BindsTo") == 0) {
 		loaded->is_bound |= strcmp(entry, BLX__GUARD_UNIT) == 0;
 	} else if (strcmp(key, "Requires") == 0) {
@@ -220,7 +226,8 @@ static int take_entries(struct blx__unit_loaded *loaded, sd_bus_message *m, cons
 
 static int take_list(struct blx__unit_read *read, sd_bus_message *m, const char *key)
 {
-	static const char *const keys[] = {"BindsTo", "Requires", "DropInPaths", NULL};
+	static const char *const keys[] = {
+		"BindsTo", "Requires", "Wants", "Upholds", "DropInPaths", NULL};
 	int rv;
 
 	if (index_of(keys, key) >= 0) {
@@ -287,6 +294,7 @@ static int take_command(struct blx__unit_facts *facts, sd_bus_message *m, const 
 	const char *path = "";
 	const char *word;
 	bool is_gate = false;
+	bool is_finder = false;
 	uint32_t pid;
 	int i;
 	int rv = sd_bus_message_enter_container(m, 'r', "sasbttttuii");
@@ -299,6 +307,8 @@ static int take_command(struct blx__unit_facts *facts, sd_bus_message *m, const 
 	for (i = 0; rv > 0 && (rv = sd_bus_message_read(m, "s", &word)) > 0; i++) {
 		is_gate = is_gate || (i == 1 && strcmp(word, "gate") == 0 &&
 					     strcmp(key, "ExecCondition") == 0);
+		is_finder = is_finder || (i == 2 && strcmp(word, BLX__LAUNCHER_FIND) == 0 &&
+						 strcmp(key, "ExecStartPre") == 0);
 		if (is_gate && i == 3) {
 			facts->loaded.gate_sum = blx__unit_gate_sum(path, word);
 		}
@@ -311,6 +321,9 @@ static int take_command(struct blx__unit_facts *facts, sd_bus_message *m, const 
 		return rv;
 	}
 	set_helper(facts, key, path, is_gate, &ended);
+	if (is_finder && !blx__unit_exit_is_clean(&ended)) {
+		facts->main = ended; /* it speaks for the program: units/unit_command.h */
+	}
 	return 1;
 }
 
@@ -379,6 +392,28 @@ static int take_successes(struct blx__unit_read *read, sd_bus_message *m)
 	return rv < 0 ? rv : sd_bus_message_exit_container(m);
 }
 
+/* Reads "ExecStartEx". */
+static int take_escapes(struct blx__unit_read *read, sd_bus_message *m)
+{
+	int rv = sd_bus_message_enter_container(m, 'v', "a(sasasttttuii)");
+
+	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "(sasasttttuii)");
+	while (rv >= 0 && (rv = sd_bus_message_enter_container(m, 'r', "sasasttttuii")) > 0) {
+		char **words = NULL;
+
+		rv = sd_bus_message_skip(m, "s");
+		rv = rv < 0 ? rv : sd_bus_message_read_strv(m, &words);
+		if (words != NULL && read->facts.escape == NULL) {
+			read->facts.escape = blx__command_escape((const char *const *)words);
+		}
+		blx__bus_texts_free(words);
+		rv = rv < 0 ? rv : sd_bus_message_skip(m, "asttttuii");
+		rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	}
+	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
+	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
 static int take_value(
 	struct blx__unit_read *read, sd_bus_message *m, const char *key, const char *type)
 {
@@ -403,6 +438,9 @@ static int take_value(
 
 	if (type[0] == 'a' && index_of(mounts, key) >= 0) {
 		return take_mounts(read, m, type);
+	}
+	if (strcmp(type, "a(sasasttttuii)") == 0 && strcmp(key, "ExecStartEx") == 0) {
+		return take_escapes(read, m);
 	}
 	if (strcmp(type, "(aiai)") == 0 && strcmp(key, "SuccessExitStatus") == 0) {
 		return take_successes(read, m);

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/unit_audit.h"
 #include "systemd/units/unit_gater.h"
 #include "systemd/units/unit_lacks.h"
 
@@ -36,7 +37,8 @@ struct blx__watched {
 	struct blx__timer lost;  /* delays the report that the manager is lost */
 	struct blx__timer retry; /* reads again after a failure */
 	struct blx__unit_gater gater;
-	int dir_id;      /* of its drop-ins, for notices; -1: none */
+	struct blx__unit_audit audit; /* while it reads other units, so does the watch */
+	int dir_id;                   /* of its drop-ins, for notices; -1: none */
 	bool keeps_gate; /* it is not gated, but restores the gate that a start has written */
 	bool is_ungated; /* a shared start or a release has removed the gate */
 	struct blx__timer touched; /* checks the files again */
@@ -80,7 +82,8 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 	if (blx__unit_lacks_tell(&watched->lacks)) {
 		watched->status.size = 0; /* so that it differs */
 	}
-	if (watched->told && watch->is_allowed == watched->is_allowed &&
+	if (!blx__unit_audit_tell(&watched->audit, watch->unfenceable) && watched->told &&
+		watch->is_allowed == watched->is_allowed &&
 		memcmp(&watched->status, status, sizeof *status) == 0 &&
 		watch->is_gate_pending == is_pending && watch->stays == watched->stays &&
 		watch->is_gate_volatile == watched->gater.is_volatile) {
@@ -326,6 +329,7 @@ static void read_drop(struct blx__watched *watched)
 	blx__list_remove(&watched->turn);
 	blx__unit_may_drop(&watched->may);
 	blx__unit_gater_reset(&watched->gater);
+	blx__unit_audit_drop(&watched->audit);
 	blx__timer_stop(watched->manager->owner->env, &watched->retry);
 	if (watched->reading) {
 		blx__unit_read_drop(&watched->read);
@@ -349,15 +353,11 @@ static void on_may(struct blx__unit_may *may, const blx_error *error)
 	}
 }
 
-static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
+static void take_read(struct blx__watched *watched, const blx_unit_status *status)
 {
-	struct blx__watched *watched = read->data;
+	const struct blx__unit_read *read = &watched->read;
 	bool again = watched->again;
 
-	if (watched->asks && status != NULL) {
-		blx__unit_may_begin(&watched->may, read->bus, watched->path);
-		return;
-	}
 	if (status != NULL) {
 		blx__unit_lacks_follow(&watched->lacks, &read->facts);
 		watched->stays = !read->facts.loaded.is_bound &&
@@ -373,6 +373,35 @@ static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 	}
 }
 
+static void on_audited(struct blx__unit_audit *audit)
+{
+	struct blx__watched *watched = audit->data;
+	blx_unit_status status;
+
+	watched->again = watched->again || audit->is_doubted; /* the connection may be lost */
+	memcpy(&status, &watched->read.status, sizeof status);
+	take_read(watched, &status);
+}
+
+static void on_audit_due(struct blx__unit_audit *audit)
+{
+	read_again(audit->data);
+}
+
+static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
+{
+	struct blx__watched *watched = read->data;
+	const struct blx__unit_watch *watch = watched->watch;
+
+	read->triggers = NULL; /* freed on return, and the read may be dropped later */
+	if (watched->asks && status != NULL) {
+		blx__unit_may_begin(&watched->may, read->bus, watched->path);
+	} else if (status == NULL || !watch->exclusive || watch->is_probe ||
+		   !blx__unit_audit_begin(&watched->audit, read)) {
+		take_read(watched, status);
+	}
+}
+
 void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path)
 {
 	struct blx__list *at;
@@ -380,6 +409,7 @@ void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path)
 	blx__list_foreach (at, &manager->watches) {
 		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
 
+		watched->audit.is_doubted = watched->audit.is_doubted || path == NULL;
 		if (path == NULL || strcmp(watched->path, path) == 0) {
 			read_again(watched);
 		}
@@ -440,6 +470,7 @@ static void on_touched(struct blx__timer *timer)
 	struct blx__watched *watched = timer->data;
 
 	watched->dir_id = -1;
+	watched->audit.is_doubted = true;
 	blx__unit_gater_recheck(&watched->gater);
 	read_again(watched);
 }
@@ -593,7 +624,10 @@ int blx__unit_watch_begin(
 		.is_command = watch->program != NULL,
 		.cb = on_gater,
 		.data = watched};
+	blx__unit_audit_init(
+		&watched->audit, bus->env, watch->unit, on_audited, on_audit_due, watched);
 	watch->impl = watched;
+	watch->unfenceable[0] = '\0';
 	watch->is_gate_pending = watch->gated;
 	watch->is_gate_volatile = false;
 	watch->stays = false;

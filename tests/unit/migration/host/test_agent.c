@@ -110,6 +110,7 @@ static struct {
 	bool taken;
 	unsigned count;
 	uint64_t number;
+	bool has_unfenceable; /* some transaction has had that field of a report */
 } submitted;
 
 /* ---- the agent's own ------------------------------------------------------------ */
@@ -117,8 +118,8 @@ static struct {
 /* Nothing it reports is ever applied. */
 static bool op_submit(const struct blx__txn *txn, uint64_t number, void *data)
 {
-	(void)txn;
 	(void)data;
+	submitted.has_unfenceable |= memmem(txn->ops.data, txn->ops.len, "unfenceable", 11) != NULL;
 	submitted.count++;
 	submitted.number = number;
 	return submitted.taken;
@@ -551,6 +552,21 @@ Test(agent_acts, a_report_that_fails_is_not_made_again_at_once, .init = begin, .
 	look();
 	cr_assert_eq(submitted.count, 3);
 	blx__agent_ended(&host.agent, submitted.number, 0);
+}
+
+/* A member of version 4 could not read the report. */
+Test(agent_acts, an_unfenceable_unit_is_reported_from_version_5_on, .init = begin, .fini = end)
+{
+	feed_put(&fleet.feed, "/:config/version", "4");
+	put_web("B");
+	look();
+	(void)strcpy(fake.watch->unfenceable, "it pulls in db.service");
+	tell(BLX_UNIT_INACTIVE);
+	look();
+	cr_assert(!submitted.has_unfenceable);
+	feed_put(&fleet.feed, "/:config/version", "5");
+	look();
+	cr_assert(submitted.has_unfenceable);
 }
 
 /* ---- of no record, and of two ------------------------------------------------------- */

@@ -532,6 +532,20 @@ Test(agentd, one_member_is_served_at_a_time, .init = begin, .fini = end)
 	second->ops->destroy(second);
 }
 
+Test(agentd, why_a_unit_cannot_be_fenced_passes_until_it_ends, .init = begin, .fini = end)
+{
+	watch = (struct blx__unit_watch){
+		.manager = "", .unit = host.allowed, .changed = on_changed};
+	cr_assert_eq(units->ops->watch(units, &watch, NULL), 0);
+	pipe_net_run(&net);
+	memset(host.watches[0]->unfenceable, 'x', BLX__UNFENCEABLE_SIZE - 1);
+	host_tells(BLX_UNIT_ACTIVE);
+	cr_assert_str_eq(watch.unfenceable, host.watches[0]->unfenceable);
+	host.watches[0]->unfenceable[0] = '\0';
+	host_tells(BLX_UNIT_ACTIVE);
+	cr_assert_str_eq(watch.unfenceable, "");
+}
+
 Test(agentd, the_state_of_a_gate_and_a_release_pass, .init = begin, .fini = end)
 {
 	watch = (struct blx__unit_watch){

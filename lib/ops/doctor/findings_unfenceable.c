@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/doctor/findings_unfenceable.h"
+
+#include "ops/doctor/survey.h"
+
+/* told has the services that have a finding. Most causes are the same on every node. */
+static void check_report(struct exam *exam, const char *node, const json_t *report, json_t *told)
+{
+	const json_t *rows = json_object_get(report, "units");
+
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const char *name = blx__field_string(json_array_get(rows, i), "service");
+		const char *cause = blx__field_string(json_array_get(rows, i), "unfenceable");
+
+		if (cause[0] != '\0' && json_object_get(told, name) == NULL &&
+			json_object_get(json_object_get(exam->survey, "services"), name) != NULL) {
+			(void)json_object_set_new(told, name, json_true());
+			blx__exam_add(exam, CRITICAL, UNFENCEABLE,
+				"service %s cannot be fenced on %s, and may run twice: %s", name,
+				node, cause);
+		}
+	}
+}
+
+void blx__findings_check_unfenceable(struct exam *exam)
+{
+	json_t *reports = json_object_get(exam->survey, "reports");
+	json_t *told = json_object();
+
+	for (void *at = json_object_iter(reports); at != NULL;
+		at = json_object_iter_next(reports, at)) {
+		check_report(exam, json_object_iter_key(at), json_object_iter_value(at), told);
+	}
+	json_decref(told);
+}
