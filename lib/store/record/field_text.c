@@ -185,19 +185,24 @@ static size_t pair_len(struct blx__span rest)
 	return len;
 }
 
-/* Adds "NAME: VALUE". Sets *headers to NULL if out of memory. */
-static int take_header(const char *text, json_t **headers, blx_error *error)
+/* Adds the "NAME: VALUE" at *at of the list, which has made two items of it unless it was quoted.
+ * Sets *headers to NULL if out of memory. */
+static int take_header(const json_t *list, size_t *at, json_t **headers, blx_error *error)
 {
+	const char *text = json_string_value(json_array_get(list, (*at)++));
 	size_t len = strcspn(text, ":");
 	const char *value = text[len] != '\0' ? text + len + 1 + strspn(text + len + 1, " ") : NULL;
 	char name[80];
 
+	if (value != NULL && value[0] == '\0') {
+		value = json_string_value(json_array_get(list, (*at)++));
+	}
 	(void)snprintf(name, sizeof name, "%.*s", (int)len, text);
 	if (value == NULL || json_object_get(*headers, name) != NULL) {
 		return blx__typed_refuse(error, blx__span_of(text), "%s",
 			value != NULL
 				? "is given twice"
-				: "must be like headers=[Host: shop.example, Accept: text/html]");
+				: "must be like headers=[Host: shop.example, 'Accept: a, b']");
 	}
 	if (json_object_set_new_nocheck(*headers, name, json_string_nocheck(value)) != 0) {
 		json_decref(*headers);
@@ -219,8 +224,8 @@ static int parse_headers(const char *text, json_t **ret_value, blx_error *error)
 		list = json_array();
 		rv = json_array_append_new(list, json_string_nocheck(text)) == 0 ? 0 : BLX_ENOMEM;
 	}
-	for (size_t i = 0; rv == 0 && headers != NULL && i < json_array_size(list); i++) {
-		rv = take_header(json_string_value(json_array_get(list, i)), &headers, error);
+	for (size_t i = 0; rv == 0 && headers != NULL && i < json_array_size(list);) {
+		rv = take_header(list, &i, &headers, error);
 	}
 	*ret_value = rv == 0 && list != NULL ? json_incref(headers) : NULL;
 	json_decref(headers);

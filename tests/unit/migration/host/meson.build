@@ -7,6 +7,10 @@ foreach name : ['agent', 'crash', 'hosts', 'lease_fault', 'lease_length', 'shutd
       link_with: member_libs, dependencies: member_deps),
     suite: 'unit', timeout: 120)
 endforeach
+foreach name : ['owner', 'redirect']
+  test('unit-host-' + name, executable('test-host-' + name, files('test_' + name + '.c'), kwargs: member_args),
+    suite: 'unit')
+endforeach
 test('unit-host-prober',
   executable('test-host-prober', files('test_prober.c'),
     c_args: '-DHAS_CURL=@0@'.format(dep_curl.found().to_int()), kwargs: member_args),

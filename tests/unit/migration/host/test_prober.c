@@ -21,7 +21,8 @@ static struct blx__prober *prober;
 static struct blx__probe_request request;
 static struct blx__probe_result result;
 static int v4 = -1;
-static int v6 = -1; /* stays -1 on a host without IPv6 */
+static int published = -1; /* at 127.0.0.2 */
+static int v6 = -1;        /* stays -1 on a host without IPv6 */
 
 /* Takes the port on both addresses, so that no probe can reach another program. */
 static void begin(void)
@@ -56,6 +57,7 @@ static void begin(void)
 static void end(void)
 {
 	blx__prober_destroy(prober);
+	(void)close(published);
 	(void)close(v4);
 	(void)close(v6);
 }
@@ -93,6 +95,85 @@ static enum blx__probe_outcome probe_answered(
 	(void)dprintf(fd, "%s", answer);
 	(void)close(fd);
 	return await(probe);
+}
+
+/* Makes 127.0.0.2 the node's address. The probed port is the second that the service declares. */
+static void publish(void)
+{
+	struct sockaddr_in address = {.sin_family = AF_INET,
+		.sin_port = htons(request.port),
+		.sin_addr = {htonl(INADDR_LOOPBACK + 1)}};
+
+	published = socket(AF_INET, SOCK_STREAM, 0);
+	cr_assert_eq(bind(published, (struct sockaddr *)&address, sizeof address), 0);
+	(void)snprintf(request.address, sizeof request.address, "127.0.0.2");
+	request.ports_count = 2;
+	request.ports[1] = request.port;
+}
+
+Test(prober, the_published_address_comes_first)
+{
+	char asked[1024];
+
+	publish();
+	cr_assert_eq(listen(v4, 8), 0);
+	cr_assert_eq(probe_answered(published, "", asked), BLX__PROBE_PASSED);
+	cr_assert(!result.loopback_only && result.unreachable_ports == 0);
+	cr_assert_eq(poll(&(struct pollfd){.fd = v4, .events = POLLIN}, 1, 0), 0);
+}
+
+Test(prober, a_server_on_loopback_passes_but_its_port_is_unreachable)
+{
+	publish();
+	cr_assert_eq(listen(v4, 8), 0);
+	request.timeout_ms = SHORT_MS;
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_PASSED);
+	cr_assert(result.loopback_only && result.unreachable_ports == 2);
+
+	cr_assert_eq(listen(published, 8), 0);
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_PASSED);
+	cr_assert(!result.loopback_only && result.unreachable_ports == 0);
+}
+
+Test(prober, a_check_that_asks_for_loopback_gets_no_warning)
+{
+	char asked[1024];
+
+	publish();
+	request.place = BLX__PROBE_AT_LOOPBACK;
+	cr_assert_eq(listen(published, 8), 0);
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_FAILED);
+	cr_assert_eq(probe_answered(v4, "", asked), BLX__PROBE_PASSED);
+	cr_assert(!result.loopback_only && result.unreachable_ports == 0);
+}
+
+Test(prober, a_floating_address_has_no_fallback)
+{
+	publish();
+	request.place = BLX__PROBE_AT_FLOATING;
+	cr_assert_eq(listen(v4, 8), 0);
+	cr_assert_eq(probe_unanswered(), BLX__PROBE_FAILED);
+}
+
+Test(prober, a_wildcard_is_no_published_address)
+{
+	char asked[1024];
+
+	(void)snprintf(request.address, sizeof request.address, "0.0.0.0");
+	cr_assert_eq(probe_answered(v6 >= 0 ? v6 : v4, "", asked), BLX__PROBE_PASSED);
+	cr_assert_not(result.loopback_only);
+}
+
+/* The resolver takes this for 127.0.0.2 without asking a server. */
+Test(prober, an_address_that_is_a_name_is_resolved)
+{
+	publish();
+	(void)snprintf(request.address, sizeof request.address, "127.2");
+	cr_assert_eq(listen(published, 8), 0);
+	request.timeout_ms = SHORT_MS;
+	while (probe_unanswered() != BLX__PROBE_PASSED) { /* until the lookup has ended */
+	}
+	cr_assert_not(result.loopback_only);
 }
 
 Test(prober, a_port_without_a_listener_fails)
@@ -188,6 +269,95 @@ Test(prober, the_status_decides_and_no_redirect_elsewhere_is_followed)
 	cr_assert_eq(probe_unanswered(), BLX__PROBE_FAILED);
 }
 
+#define OK         "HTTP/1.1 200 OK\r\n\r\n"
+#define STATUS(n)  "HTTP/1.1 " #n " No\r\n\r\n"
+#define MOVED(url) "HTTP/1.1 301 There\r\nLocation: " url "\r\n\r\n"
+
+/* Answers one request, and returns it until the next call. */
+static const char *serve(int listener, const char *answer)
+{
+	static char asked[1024];
+	int fd = accept(listener, NULL, NULL);
+
+	memset(asked, 0, sizeof asked);
+	cr_assert_gt(read(fd, asked, sizeof asked - 1), 0);
+	(void)dprintf(fd, "%s", answer);
+	(void)close(fd);
+	return asked;
+}
+
+static struct blx__probe *begin_get(void)
+{
+	request.kind = BLX__PROBE_HTTP;
+	(void)snprintf(request.path, sizeof request.path, "/a/b");
+	cr_assert_eq(listen(v4, 8), 0);
+	return blx__probe_begin(prober, &request);
+}
+
+Test(prober, the_target_of_a_local_redirect_decides)
+{
+	static const struct {
+		const char *answer;
+		enum blx__probe_outcome outcome;
+		bool is_alive;
+	} rows[] = {{OK, BLX__PROBE_PASSED, true}, {STATUS(401), BLX__PROBE_PASSED, true},
+		{STATUS(404), BLX__PROBE_FAILED, true}, {STATUS(503), BLX__PROBE_FAILED, false}};
+
+	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+		struct blx__probe *probe = begin_get();
+
+		(void)serve(v4, MOVED("c?d"));
+		cr_assert_not_null(strstr(serve(v4, rows[i].answer), "GET /a/c?d HTTP/1.1"));
+		cr_assert_eq(await(probe), rows[i].outcome, "%s", result.text);
+		cr_assert_eq(result.is_alive, rows[i].is_alive, "%s", result.text);
+	}
+	cr_assert_not_null(
+		strstr(result.text, "redirected to /a/c?d: status 503"), "%s", result.text);
+}
+
+Test(prober, a_loop_of_redirects_ends)
+{
+	struct blx__probe *probe = begin_get();
+
+	for (int i = 0; i <= BLX__PROBE_REDIRECTS_MAX; i++) {
+		(void)serve(v4, MOVED("/a/b"));
+	}
+	cr_assert_eq(await(probe), BLX__PROBE_FAILED);
+	cr_assert_not_null(strstr(result.text, "too many redirects"), "%s", result.text);
+}
+
+Test(prober, the_headers_go_with_each_request)
+{
+	static const char headers[] = "Host\0shop.invalid\0X-Probe\0a b";
+	struct blx__probe *probe;
+	const char *asked;
+
+	memcpy(request.headers, headers, sizeof headers);
+	probe = begin_get();
+	cr_assert_not_null(
+		strstr(serve(v4, MOVED("http://shop.invalid/c")), "\r\nHost: shop.invalid\r\n"));
+	asked = serve(v4, OK);
+	cr_assert(strstr(asked, "GET /c ") && strstr(asked, "\r\nX-Probe: a b\r\n"), "%s", asked);
+	cr_assert_eq(await(probe), BLX__PROBE_PASSED, "%s", result.text);
+}
+
+Test(prober, a_path_that_only_loopback_may_get_leaves_the_port_reachable)
+{
+	struct blx__probe *probe;
+
+	publish();
+	cr_assert_eq(listen(published, 8), 0);
+	probe = begin_get();
+	(void)serve(published, STATUS(403));
+	(void)serve(v4, OK);
+	cr_assert_eq(await(probe), BLX__PROBE_PASSED, "%s", result.text);
+	cr_assert(result.loopback_only && result.unreachable_ports == 0);
+
+	probe = begin_get();
+	(void)serve(published, STATUS(503));
+	cr_assert_eq(await(probe), BLX__PROBE_FAILED, "an error of the server is final");
+}
+
 Test(prober, a_body_without_an_end_is_cut_off)
 {
 	static const char zeros[4096];
@@ -225,8 +395,9 @@ static SSL_CTX *make_server(void)
 	return server;
 }
 
-Test(prober, https_takes_any_certificate)
+Test(prober, https_takes_any_certificate_and_names_the_host)
 {
+	static const char headers[] = "host\0shop.invalid:8443";
 	static const char answer[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
 	SSL_CTX *server = make_server();
 	SSL *tls = SSL_new(server);
@@ -235,6 +406,7 @@ Test(prober, https_takes_any_certificate)
 	int fd;
 
 	request.kind = BLX__PROBE_HTTPS;
+	memcpy(request.headers, headers, sizeof headers);
 	request.path[0] = '/';
 	cr_assert_eq(listen(v4, 8), 0);
 	probe = blx__probe_begin(prober, &request);
@@ -244,6 +416,7 @@ Test(prober, https_takes_any_certificate)
 	cr_assert_gt(SSL_write(tls, answer, sizeof answer - 1), 0);
 	cr_assert_eq(await(probe), BLX__PROBE_PASSED, "%s", result.text);
 	cr_assert_eq(strstr(asked, "GET / HTTP/1.1"), asked);
+	cr_assert_str_eq(SSL_get_servername(tls, TLSEXT_NAMETYPE_host_name), "shop.invalid");
 	SSL_free(tls);
 	SSL_CTX_free(server);
 	(void)close(fd);

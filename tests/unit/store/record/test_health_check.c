@@ -45,6 +45,9 @@ Test(health_check, an_invalid_value_is_kept_by_the_store_and_refused_in_a_defini
 		"{'ports':{'sixteen-letters1':80}}", "{'check':'yes'}", "{'check':{'htp':'/'}}",
 		"{'check':{'http':'healthz'}}", "{'check':{'http':'/a b'}}",
 		"{'check':{'http':'/a\\r\\nb'}}", "{'check':{'tcp':80}}", "{'check':{'every':-1}}",
+		"{'check':{'headers':{'Host':'a\\r\\nB: c'}}}", "{'check':{'headers':{'A:':'b'}}}",
+		"{'check':{'headers':{'':'b'}}}", "{'check':{'headers':{'A':''}}}",
+		"{'check':{'headers':{'content-length':'1'}}}", "{'check':{'headers':['A: b']}}",
 		"{'readiness':'Maybe'}"};
 
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
@@ -66,6 +69,14 @@ Test(health_check, a_contradiction_is_named)
 		{"{'ports':{'a':1,'b':2},'check':{'http':'/'}}", "must name one"},
 		{"{'ports':{'a':1},'check':{'tcp':'a','http':'/'}}", "only one"},
 		{"{'ports':{'a':1},'check':{'tcp':'a','port':'a'}}", "belongs to http"},
+		{"{'check':{'command':['/a'],'loopback':true}}", "belongs to tcp"},
+		{"{'check':{'tcp':'a','headers':{'A':'b'}}}", "belongs to http"},
+		{"{'check':{'http':'/','headers':{'A':'b','a':'c'}}}", "same name"},
+		{"{'check':{'http':'/','headers':{'Host':'a/b'}}}", "must be a host"},
+		{"{'check':{'http':'/','headers':{'host':'a:65536'}}}", "must be a host"},
+		{"{'vm':true,'guest_address':'10.0.0.5/"
+		 "24','ports':{'a':1},'check':{'tcp':'a','loopback':true}}",
+			"of a guest"},
 		{"{'check':{'every':1000}}", "need one of"},
 		{"{'check':{'command':['true']}}", "absolute"},
 		{"{'check':{'command':['/a'],'every':99}}", "100ms"},
@@ -135,6 +146,42 @@ Test(health_check, a_cluster_with_older_members_refuses_it)
 	cr_assert_eq(put_at_version("{'check':{'of':'an old program'}}", 3), 0);
 }
 
+Test(health_check, version_4_refuses_the_later_fields_with_any_value)
+{
+	static const char *const texts[] = {"{'check':{'http':'/','headers':{'Host':'a'}}}",
+		"{'check':{'tcp':'a','loopback':false}}", "{'loopback_only':true}",
+		"{'unreachable_ports':['a']}"};
+	static const char key[] = ":deployments\0web";
+	static const char deployment[] = "{'versions':[{'template':{'check':{'loopback':true}}}]}";
+	struct blx__txn_line put = {.kind = BLX__TXN_PUT,
+		.key = (const uint8_t *)key,
+		.key_len = sizeof key - 1,
+		.value = (const uint8_t *)quoted(deployment),
+		.value_len = strlen(deployment)};
+
+	cr_assert_eq(blx__added_check_put(&put, 4, NULL), BLX_EVERSION);
+	cr_assert_eq(blx__added_check_put(&put, 5, NULL), 0);
+	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+		cr_assert_eq(put_at_version(texts[i], 4), BLX_EVERSION, "%s", texts[i]);
+		cr_assert_eq(put_at_version(texts[i], 5), 0, "%s", texts[i]);
+	}
+	cr_assert_eq(put_at_version("{'check':{'http':'/','every':200}}", 4), 0);
+}
+
+Test(health_check, the_later_fields_change_only_the_digests_of_checks_that_have_them)
+{
+	int64_t plain = blx__check_digest(decoded("{'ports':{'a':1},'check':{'http':'/'}}"));
+
+#if UINTPTR_MAX == UINT64_MAX && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+	cr_assert_eq(plain, INT64_C(408696821), "as release 0.2.0 computes it");
+#endif
+	cr_assert_neq(plain, blx__check_digest(decoded(
+				     "{'ports':{'a':1},'check':{'http':'/','loopback':true}}")));
+	cr_assert_neq(plain,
+		blx__check_digest(
+			decoded("{'ports':{'a':1},'check':{'http':'/','headers':{'A':'b'}}}")));
+}
+
 #define RUNS "'state':'Running','wanted':'Running','seen':'Running','owner':'a','node':'a'"
 
 Test(ready, a_service_is_ready_if_it_runs_and_nothing_speaks_against_it)
@@ -159,10 +206,15 @@ Test(health_check, it_is_typed_as_pairs)
 		{"check", "command=[/bin/a, --b=c, 'd],e'],fall=1",
 			"{'command':['/bin/a','--b=c','d],e'],'fall':1}"},
 		{"check", "command=/bin/a", "{'command':['/bin/a']}"}, {"check", "", "{}"},
-		{"check.restart_after", "1m", "60000"}, {"ports", "80", NULL},
-		{"ports", "a=1,a=2", NULL}, {"ports", "A=1", NULL}, {"ports", "a=70000", NULL},
-		{"check", "tcp", NULL}, {"check", "http=", NULL}, {"check", "colour=red", NULL},
-		{"check", "command=/bin/a b", NULL}, {"check", "http=/,,fall=1", NULL}};
+		{"check", "headers=Host:a:80,fall=1", "{'headers':{'Host':'a:80'},'fall':1}"},
+		{"check", "headers=[Host: a, 'Accept: b, c']",
+			"{'headers':{'Host':'a','Accept':'b, c'}}"},
+		{"check", "headers=Host", NULL}, {"check", "headers=[A: b, A: c]", NULL},
+		{"check", "headers=A b: c", NULL}, {"check.restart_after", "1m", "60000"},
+		{"ports", "80", NULL}, {"ports", "a=1,a=2", NULL}, {"ports", "A=1", NULL},
+		{"ports", "a=70000", NULL}, {"check", "tcp", NULL}, {"check", "http=", NULL},
+		{"check", "colour=red", NULL}, {"check", "command=/bin/a b", NULL},
+		{"check", "http=/,,fall=1", NULL}};
 
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		char *json = NULL;
