@@ -71,6 +71,7 @@ VERB(deploy_define, VERB_MEMBER | VERB_LONG)
 	service = definition_of_service(ctx);
 	ctx_connect(ctx);
 	unknown_warn(ctx, service);
+	ports_warn(ctx, service, opt_text(&ctx->args, "copies"));
 	fields = KEEP(ctx, add_own_options(ctx, json_incref(definition_fields(ctx, service))));
 	return write_fields(ctx, blx_deployment_define, fields,
 		"replaced the whole definition (\"deploy set\" changes single fields)");

@@ -55,6 +55,12 @@ void diff_print_fields(FILE *to, json_t *fields);
  * are any, on standard error. Takes ownership of fields. */
 int diff_done(const struct ctx *ctx, const char *heading, json_t *fields);
 
+/* ---- ports.c ---- */
+
+/* Warns if the ports of a service or VM are not free on enough nodes. copies is the value of
+ * --copies, or NULL. Needs a connection. */
+void ports_warn(const struct ctx *ctx, const blx_record *record, const char *copies);
+
 /* ---- unknown.c ---- */
 
 /* Finds names in constraints that no node, service or VM has. A name counts as unknown only if the

@@ -21,6 +21,7 @@ static void warn_of_slips(const struct ctx *ctx, const blx_record *service)
 			name, name, ctx->verb->name, (int)(suffix - name), name);
 	}
 	unknown_warn(ctx, service);
+	ports_warn(ctx, service, NULL);
 }
 
 VERB(svc_define, VERB_MEMBER)
@@ -163,6 +164,9 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 		{"unit state", "{seen}"}, {"reported by", "{seen_node}"},
 		{"migration", "{migration}"}, {"failures", "[{failures}]"},
 		{"detail", "[{verdict=Ready}{detail}|{verdict=Idle}{detail}]"},
+		{"warning", "[{?unreachable_ports}it does not listen at the published address, so "
+			    "discovery omits: {unreachable_ports:list}"
+			    "|{?loopback_only}its check passes only on loopback]"},
 		{"definition",
 			"[{?restart_pending}{?copy_of}restart pending: it runs with an older "
 			"one, until a rollout replaces it"

@@ -105,6 +105,7 @@ static int define(struct ctx *ctx)
 	if (rv == EXIT_OK && !opt_flag(&ctx->args, "copies")) {
 		ctx_restart(ctx);
 		unknown_warn(ctx, vm);
+		ports_warn(ctx, vm, opt_text(&ctx->args, "copies"));
 		vm_hint_tie(ctx, "");
 	}
 	return rv;

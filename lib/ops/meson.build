@@ -17,7 +17,7 @@ ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 
   'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_modules.c',
   'doctor/findings_pending.c', 'doctor/findings_stay.c', 'doctor/findings_storage.c',
   'doctor/findings_colocation.c', 'doctor/findings_site.c', 'doctor/host_lacks.c',
-  'doctor/findings_unfenceable.c',
+  'doctor/findings_ports.c', 'doctor/findings_unfenceable.c',
   'doctor/findings_units.c', 'doctor/overview.c', 'doctor/report.c', 'doctor/scrape.c', 'doctor/survey.c',
   'doctor/summary.c', 'doctor/survey_site.c',
   'doctor/findings_serving.c', 'doctor/sources.c', 'doctor/unmet.c')
@@ -47,7 +47,7 @@ endif
 ops_sources += files('apply/after.c', 'apply/copies.c', 'apply/jobs.c', 'doctor/findings_copies.c', 'doctor/runners.c')
 ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', 'apply/desired_path.c',
   'apply/dump.c', 'apply/plan.c', 'apply/problems.c', 'apply/run.c', 'apply/run_check.c',
-  'apply/run_names.c', 'apply/slips.c', 'apply/stored.c', 'apply/syntax.c',
+  'apply/run_names.c', 'apply/run_ports.c', 'apply/slips.c', 'apply/stored.c', 'apply/syntax.c',
   'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')
 if dep_yaml.found()
   ops_sources += files('apply/syntax_yaml.c', 'apply/yaml_write.c')

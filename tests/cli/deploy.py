@@ -55,6 +55,39 @@ class Deploying(WithMember):
         self.assertEqual(self.changes("services: {index: {manager: 'driver:tenants', command: [v1], copies: 3, "
                                       "after: [acme], without_quorum: stay, ports: {api: 81}, check: {tcp: api}}}"), [])
 
+    def test_the_verb_a_file_and_dump_agree_on_the_headers_of_a_check(self):
+        self.blixard("deploy", "define", "shop", "--copies", "0", "--ports", "http=80",
+                     "--check", "http=/,loopback,headers=[Host: shop.example, X-Try: 007]", "--", "/v1")
+        site = {"services": {"shop": {"command": ["/v1"], "copies": 0, "ports": {"http": 80}, "check": {
+            "http": "/", "loopback": True, "headers": {"Host": "shop.example", "X-Try": "007"}}}}}
+        jsonschema.validate(site, SCHEMA)
+        self.assertEqual(self.changes(json.dumps(site)), [])
+        dumped = self.blixard("dump").out
+        self.assertIn("shop.example", dumped)
+        self.assertEqual(self.changes(dumped), [])
+        self.apply(json.dumps({"vms": {"guest": {key: site["services"]["shop"][key] for key in ("ports", "check")}}}))
+        self.assertEqual(self.json("vm", "show", "guest")["check"], site["services"]["shop"]["check"])
+
+        site["services"]["shop"]["check"]["headers"]["Host"] = "a\r\nB: c"
+        self.assertIn("one line", self.apply(json.dumps(site), code=2).err)
+        self.assertRaises(jsonschema.ValidationError, jsonschema.validate, site, SCHEMA)
+
+    def test_a_file_is_warned_of_a_port_that_two_cannot_both_have(self):
+        def check(one, two, code):
+            services = {"one": {"ports": {"a": 80}, **one}, "two": {"ports": {"b": 80}, **two}}
+            return self.apply(json.dumps({"services": services}), "--check", "--strict", code=code).err
+
+        def on(*nodes):
+            return {"constraints": [{"kind": "node", "values": nodes}]}
+
+        self.assertIn("two declares port 80 too", check(on("n1"), on("n1"), 2))
+        self.assertIn("3 instances need it on 2 nodes", check(on("n1"), on("n1", "n2") | {"copies": 2}, 2))
+        self.assertIn("two declares port 80 too", check(on("n1"), {"copies": "each-node"}, 2))
+        self.assertIn("of its colocation", check({"colocation": "c"}, {"colocation": "c"}, 2))
+        check(on("n1"), on("n1", "n2"), 0)
+        check(on("n1"), on("n1") | {"address": "10.0.0.50/24"}, 0)
+        check(on("n1"), on("n1") | {"wanted": "stopped"}, 0)
+
     def test_a_job_is_refused_a_migration_before_it_begins(self):
         self.blixard("job", "define", "sum", "--calendar", "2199-01-01", "--", "/bin/true")
         self.addCleanup(self.blixard, "job", "rm", "sum")

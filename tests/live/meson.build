@@ -66,6 +66,9 @@ if dep_curl.found()
   test('live-checks', find_program('checks.sh'),
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'SERVE': serve.full_path()},
     depends: [blixard_exe, agentd_exe, serve], suite: 'live', is_parallel: false, timeout: 240)
+  test('live-ports', find_program('ports.sh'),
+    env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(), 'SERVE': serve.full_path()},
+    depends: [blixard_exe, agentd_exe, serve], suite: 'live', timeout: 240)
 endif
 if dep_mnl.found()
   foreach part : ['units', 'lease']

@@ -231,6 +231,9 @@ int blx__run(struct run *run)
 	if (run->client != NULL && (rv == 0 || (run->has_result && run->opts.dry_run))) {
 		blx__run_warn_of_names(run);
 	}
+	if (rv == 0) {
+		blx__run_warn_of_ports(run);
+	}
 	return rv != TRY_AGAIN ? rv
 			       : run_refuse(run, BLX_EBUSY,
 					 "the records keep changing, or access rules hide some of "

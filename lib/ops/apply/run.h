@@ -39,4 +39,7 @@ int blx__run_check(struct run *run, blx_error *error);
  * search. */
 void blx__run_warn_of_names(struct run *run);
 
+/* Warns of each changed definition whose ports are not free on enough nodes. */
+void blx__run_warn_of_ports(struct run *run);
+
 #endif

@@ -238,6 +238,17 @@ static const char *service_of(const char *instance, const blx_record *record)
 		       : instance;
 }
 
+/* Its host has found that the instance does not listen at the published address. */
+static bool is_unreachable(const blx_record *record, const char *port_name)
+{
+	for (size_t i = 0; i < blx_record_count(record, "unreachable_ports"); i++) {
+		if (strcmp(blx_record_item(record, "unreachable_ports", i), port_name) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static int row_add(struct search *search, const char *instance, const blx_record *record,
 	int verdict, const char *port_name, json_int_t port)
 {
@@ -246,7 +257,7 @@ static int row_add(struct search *search, const char *instance, const blx_record
 		record, blx_record_integer(record, "vm") != 0 ? "guest_address" : "address");
 	const char *address = own[0] != '\0' ? own : blx__field_string(search->addresses, owner);
 
-	if (address[0] == '\0' ||
+	if (address[0] == '\0' || is_unreachable(record, port_name) ||
 		(search->port_name != NULL && strcmp(port_name, search->port_name) != 0)) {
 		return 0;
 	}

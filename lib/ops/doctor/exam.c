@@ -145,6 +145,16 @@ static const struct {
 	[CONSTRAINT] = {"constraint",
 		"Add what is missing, or correct the name: \"blixard svc set NAME\" with --on or "
 		"--together-with. For a VM, repeat \"blixard vm define\"."},
+	[PORT_SHARED] = {"port",
+		"Both stay, but neither is placed beside the other again. Give one of them another "
+		"port, or move it with \"blixard svc migrate NAME --to NODE\"."},
+	[PORT_UNREACHABLE] = {"loopback",
+		"Let the server listen at that address, or at all addresses. If only this host is "
+		"to "
+		"reach the port, add \"loopback\" to the check, or do not declare the port."},
+	[CHECK_LOOPBACK] = {"loopback", "Give the check the headers that clients send, such as "
+					"Host. If the path is only for "
+					"this host, add \"loopback\" to the check."},
 	[COLOCATION_SPLIT] = {"colocation",
 		"The cluster joins it when one node fits all its services, and none is in "
 		"maintenance. \"blixard svc migrate NAME --to NODE\" says what is against a node."},

@@ -13,6 +13,7 @@
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
+#include "ops/doctor/findings_ports.h"
 #include "ops/doctor/findings_serving.h"
 #include "ops/doctor/findings_site.h"
 #include "ops/doctor/findings_stay.h"
@@ -601,6 +602,7 @@ static void check_services(struct exam *exam)
 		check_summaries(exam, blx__findings_check_service);
 		check_summaries(exam, blx__findings_check_definition);
 		check_summaries(exam, blx__findings_check_left);
+		check_summaries(exam, blx__findings_check_ports);
 		blx__findings_check_colocations(exam);
 		check_each(exam, "services", blx__findings_check_runners);
 		blx__findings_check_jobs(exam);

@@ -5,6 +5,7 @@
 #include "ops/base/json.h"
 #include "ops/base/pager.h"
 #include "ops/base/utc.h"
+#include "ops/doctor/findings_ports.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,8 +32,8 @@ static const struct fields for_findings = {
 	.strings = {"state", "wanted", "node", "owner", "seen_node", "reason", "detail",
 		"readiness", "waiver", "migration", "colocation", "address", "failed_at"},
 	.numbers = {"failures", "stop_agreed"},
-	.flags = {"shared", "vm", "withdrawn", "maintenance"},
-	.lists = {"constraints", "left"},
+	.flags = {"shared", "vm", "withdrawn", "maintenance", "loopback_only"},
+	.lists = {"constraints", "left", "unreachable_ports"},
 	.objects = {"secrets", "files"}};
 
 static const struct fields for_host = {
@@ -45,6 +46,7 @@ struct reader {
 	int64_t now_ms;
 	json_t *services; /* borrowed */
 	json_t *known;    /* owned; summaries by their keys */
+	json_t *ports;    /* owned; of blx__summary_note_ports() */
 	json_t *draft;    /* borrowed; gets the values. NULL: the key gets them */
 	char *key;        /* owned; all values in their order, also the empty ones */
 	size_t key_len;
@@ -273,7 +275,8 @@ static void add_entry(struct reader *reader, const blx_list_entry *entry)
 
 	if (rv == BLX_ENOMEM ||
 		(rv == 0 && blx__field_set(reader->services, entry->name,
-				    share_summary(reader, entry->name, record)) != 0)) {
+				    blx__summary_note_ports(reader->ports, entry,
+					    share_summary(reader, entry->name, record))) != 0)) {
 		reader->has_failed = true;
 	}
 	blx_record_free(record);
@@ -282,8 +285,11 @@ static void add_entry(struct reader *reader, const blx_list_entry *entry)
 int blx__summaries_read(
 	struct verdicts *verdicts, enum summary_use use, json_t *services, blx_error *error)
 {
-	struct reader reader = {
-		.use = use, .verdicts = verdicts, .services = services, .known = json_object()};
+	struct reader reader = {.use = use,
+		.verdicts = verdicts,
+		.services = services,
+		.known = json_object(),
+		.ports = json_object()};
 	struct pager pager = {.client = verdicts->client,
 		.dir = "/:services",
 		.opts = {.size = sizeof pager.opts, .timeout_ms = PAGE_MS, .limit = PAGE_ENTRIES}};
@@ -299,6 +305,7 @@ int blx__summaries_read(
 	}
 	rv = blx__pager_finish(&pager, 0);
 	json_decref(reader.known);
+	json_decref(reader.ports);
 	free(reader.key);
 	return rv == 0 && reader.has_failed
 		       ? blx__error_set(error, BLX_ENOMEM, "read the services: out of memory")
