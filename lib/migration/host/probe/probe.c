@@ -18,6 +18,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define ARRIVALS_KEPT_MS 1000
+
 /* ---- targets -------------------------------------------------------------------- */
 
 static void probe_add_target(struct blx__probe *probe, const union blx__endpoint *target)
@@ -41,17 +43,28 @@ static void probe_add_address(struct blx__probe *probe, const char *address)
 }
 
 /* An address that this host does not have leads here through NAT or a proxy. The member's address
- * stands for it then. */
+ * stands for it then, unless that is such an address too. */
+static void host_find_arrivals(struct blx__probe_host *host, const char *address)
+{
+	struct blx__endpoints *arrivals = &host->arrivals;
+
+	if (host->now_ms < host->arrivals_until_ms && strcmp(host->arrivals_of, address) == 0) {
+		return;
+	}
+	*arrivals = blx__published_find(&host->published, address, host->now_ms);
+	if (arrivals->count == 0 && host->member.any.sa_family != AF_UNSPEC &&
+		blx__endpoint_is_local(&host->member)) {
+		arrivals->list[arrivals->count++] = host->member;
+	}
+	(void)snprintf(host->arrivals_of, sizeof host->arrivals_of, "%s", address);
+	host->arrivals_until_ms = host->now_ms + ARRIVALS_KEPT_MS;
+}
+
 static void probe_aim_at_node(struct blx__probe_host *host, struct blx__probe *probe)
 {
-	struct blx__endpoints published =
-		blx__published_find(&host->published, probe->request.address, host->now_ms);
-
-	for (unsigned i = 0; i < published.count; i++) {
-		probe_add_target(probe, &published.list[i]);
-	}
-	if (published.count == 0 && host->member.any.sa_family != AF_UNSPEC) {
-		probe_add_target(probe, &host->member);
+	host_find_arrivals(host, probe->request.address);
+	for (unsigned i = 0; i < host->arrivals.count; i++) {
+		probe_add_target(probe, &host->arrivals.list[i]);
 	}
 }
 

@@ -16,6 +16,9 @@
 struct blx__probe_host {
 	union blx__endpoint member; /* AF_UNSPEC: the member's address is no IP address of a link */
 	struct blx__published published;
+	struct blx__endpoints arrivals; /* at which clients of the next address arrive */
+	char arrivals_of[BLX__DETAIL_MAX];
+	int64_t arrivals_until_ms;
 	struct blx__listeners listeners;
 	struct blx__http_client *http; /* owned; NULL: not needed yet */
 	size_t gets_count;

@@ -164,6 +164,19 @@ Test(prober, a_wildcard_is_no_published_address)
 	cr_assert_not(result.loopback_only);
 }
 
+/* A link-local address without an interface can be neither bound nor reached, on any host. */
+Test(prober, a_member_behind_nat_keeps_its_ports)
+{
+	char asked[1024];
+
+	blx__prober_destroy(prober);
+	prober = blx__prober_create("[fe80::1]:7000");
+	publish();
+	(void)snprintf(request.address, sizeof request.address, "fe80::1");
+	cr_assert_eq(probe_answered(v4, "", asked), BLX__PROBE_PASSED);
+	cr_assert(!result.loopback_only && result.unreachable_ports == 0);
+}
+
 /* The resolver takes this for 127.0.0.2 without asking a server. */
 Test(prober, an_address_that_is_a_name_is_resolved)
 {
