@@ -130,6 +130,7 @@ static const char note[] =
 	"|{state=Running}{ready=no}not ready[{?restart_pending}, restart pending]" MAINTENANCE
 	"[: {cause}]|{ready=no}{cause}[{?restart_pending}, restart pending]" MAINTENANCE
 	"|{?restart_pending}restart pending" MAINTENANCE
+	"|{?unreachable_ports}not published: {unreachable_ports:list}" MAINTENANCE
 	"|{?shutting_down}shutting down" MAINTENANCE
 	"|{?lease_fault}no lease: {lease_fault}" MAINTENANCE
 	"|{?maintenance}in maintenance|{?node_maintenance}node in maintenance]";

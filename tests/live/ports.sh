@@ -60,6 +60,7 @@ echo "-- a server on loopback keeps working, with a warning, and is not given ou
 expect 0 "" b svc start old --wait
 expect 0 "" b svc start front --wait
 expect 0 "does not listen at the published address" b svc status old
+expect 0 "not published: http" b svc ls
 diagnosed "the service old on n2 does not listen on its port http" b
 until_true 10 grep -q "service old .*warning: it does not listen" "$dir/h1.log"
 has_endpoints old "" || fail "$(b svc endpoints old)"
