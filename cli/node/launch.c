@@ -53,8 +53,8 @@ void launch_if_asked(int argc, char **argv)
 		return;
 	}
 	words = argv + 3;
-	for (char **word = words; *word != NULL; word++) {
-		word_decode(*word);
+	for (int i = 3; i < argc; i++) {
+		word_decode(argv[i]);
 	}
 	if (strcmp(argv[2], "--exec") == 0) {
 		(void)(strchr(words[0], '/') != NULL ? execv : execvp)(words[0], words);
