@@ -36,8 +36,11 @@ when a client sets restart of web to 1
 then web is not ready for 2 s
 then web is ready within 2 s
 
-# A check that the host cannot run restarts nothing.
+# A check that the host's list forbids leaves a ready process in use. The next one is not ready, and
+# is not restarted.
 when the check of web is forbidden on a
+then web is ready for 10 s
+when a client sets restart of web to 2
 then web says its check cannot run: it is not allowed within 2 s
 then web is not ready for 60 s
 then web has failed 0 times
