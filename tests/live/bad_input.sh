@@ -196,6 +196,17 @@ if [ "$(id -u)" -eq 0 ] && mkdir "$dir/small" && mount -t tmpfs -o size=12m tmpf
 	wait "$pid" || true
 	mount -o remount,ro "$dir/small"
 	expect 7 "$dir/small/f" "$BLIXARD" node run --data-dir "$dir/small/f" --socket "$dir/f.sock"
+
+	echo "-- under systemd, a start waits for it"
+	NOTIFY_SOCKET=$dir/notify "$BLIXARD" node run --data-dir "$dir/small/f" --socket "$dir/f.sock" \
+		--segment-bytes 1048576 2>"$dir/f-waits.log" &
+	pid=$!
+	pids+=("$pid")
+	until_true 20 grep "waiting for its disk: .* is read-only" "$dir/f-waits.log"
+	mount -o remount,rw "$dir/small"
+	until_true 30 on f kv put /k 1
+	kill "$pid"
+	wait "$pid"
 	umount "$dir/small"
 else
 	echo "skipped: a full disk needs root and mount"

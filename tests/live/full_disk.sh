@@ -196,8 +196,11 @@ done
 [ $starts -eq 100 ] || grep -q "free some space, and start solo again" "$dir/solo.log" ||
 	fail "it does not tell what to do"
 ! grep -q "solo lets another lead" "$dir/solo.log" || fail "there is no other"
+if [ $starts -lt 100 ]; then # under systemd it waits for the space
+	NOTIFY_SOCKET=$dir/notify run solo
+	until_true 20 grep "waiting for its disk: .* is full" "$dir/solo.log"
+fi
 empty solo
-kill -0 "${pid_of[solo]}" 2>/dev/null || run solo
 ready solo
 on solo --timeout 10s kv put /k 25 >/dev/null || fail "it does not go on"
 expect 0 25 on solo kv get /k --consistent
