@@ -78,6 +78,7 @@ CIRCLES = {
               "systemd/units/unit_deliver systemd/units/unit_gate systemd/units/unit_gater systemd/units/unit_manager "
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
               "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_stay systemd/units/unit_steps "
+              "systemd/units/unit_lacks systemd/units/unit_needs "
               "systemd/units/unit_keep systemd/units/unit_tidy systemd/units/unit_watch".split()):
         "one table of units: managers, watches, gates, calls, and what is allowed",
 }

@@ -585,7 +585,9 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 		stop_former_unit(entry, &view);
 		return;
 	}
-	if (!blx__agent_observe_carrier(entry, &view)) {
+	if (blx__agent_observe_carrier(entry, &view)) {
+		blx__agent_check_end(entry); /* or it restarts a service that is not at fault */
+	} else {
 		blx__agent_check_observe(entry, tree, &view);
 	}
 	view.may_renew_cause = may_renew_cause(entry);

@@ -80,7 +80,7 @@ bool blx__agent_is_unfit(const struct blx__agent_entry *entry, char ret_why[BLX_
 	return true;
 }
 
-bool blx__agent_observe_carrier(struct blx__agent_entry *entry, struct blx__agent_view *view)
+bool blx__agent_observe_carrier(const struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
 	const char *detail;
 
@@ -91,7 +91,6 @@ bool blx__agent_observe_carrier(struct blx__agent_entry *entry, struct blx__agen
 		return false;
 	}
 	detail = detail_of(entry, BLX__UNIT_FAULT_NO_CARRIER);
-	blx__agent_check_end(entry);
 	view->readiness = BLX_READINESS_NOT_READY;
 	view->unready = detail != NULL ? detail : "the link for its address has no carrier";
 	return true;

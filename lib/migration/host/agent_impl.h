@@ -273,9 +273,8 @@ int blx__agent_fitness_fault(const struct blx__agent_entry *entry);
 /* Returns whether this host lacks something for the service right now, and writes what. */
 bool blx__agent_is_unfit(const struct blx__agent_entry *entry, char ret_why[BLX__DETAIL_MAX]);
 
-/* Returns whether no client can reach the service's address. The view then says so, and the check
- * has ended: its failures would restart a service that is not at fault. */
-bool blx__agent_observe_carrier(struct blx__agent_entry *entry, struct blx__agent_view *view);
+/* Returns whether no client can reach the service's address. The view then says so. */
+bool blx__agent_observe_carrier(const struct blx__agent_entry *entry, struct blx__agent_view *view);
 
 /* ---- agent_inputs.c ---- */
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Whether a floating address has a link with a carrier on this host. The member's unit forbids
- * netlink, so this polls by ioctl(). blixard-agentd has no network, and cannot tell. Loop thread
- * only.
+ * Whether a floating address has a link with a carrier on this host. It polls by ioctl(), which
+ * also works in a sandbox without netlink. blixard-agentd has no network, and cannot tell. Loop
+ * thread only.
  */
 #ifndef BLX_SYS_CARRIER_H
 #define BLX_SYS_CARRIER_H

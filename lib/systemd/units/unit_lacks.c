@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/units/unit_lacks.h"
 
+#include "core/base/assert.h"
 #include "store/record/names.h"
 
 #include <stdio.h>
@@ -116,6 +117,7 @@ void blx__unit_lacks_follow(struct blx__unit_lacks *lacks, const struct blx__uni
 		return;
 	}
 	if (watch->program == NULL) {
+		PRE(facts != NULL);
 		need_set(lacks, &lacks->program, program_of(facts));
 		need_set(lacks, &lacks->user, facts->exec.is_user_dynamic ? "" : facts->exec.user);
 		return;
