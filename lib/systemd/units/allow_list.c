@@ -58,9 +58,11 @@ static int version_open(
 	struct blx__allow_version *version, const char *path, struct stat *ret_at, blx_error *error)
 {
 	int fd = blx__fd_open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY, 0);
-	int errnum = fd < 0 || fstat(fd, ret_at) != 0 ? errno : 0;
+	int errnum;
 
-	if (errnum == 0) {
+	if (fd < 0 || fstat(fd, ret_at) != 0) {
+		errnum = errno;
+	} else {
 		errnum = S_ISREG(ret_at->st_mode) && ret_at->st_size < (off_t)BLX__ALLOW_LEN_MAX
 				 ? version_read(version, fd, (size_t)ret_at->st_size)
 				 : EFBIG;
