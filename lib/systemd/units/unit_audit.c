@@ -19,12 +19,17 @@
 	"a process of it runs outside the unit's control group; avoid PAMName=, su and "           \
 	"systemd-run, and give Podman --cgroups=split"
 
+/* Never postpones a poll, because a unit may change its status all the time. */
 static void poll_later(struct blx__unit_audit *audit)
 {
-	if (audit->is_doubted || audit->pulled[0] != '\0' || audit->has_escaped) {
-		(void)blx__timer_start_ms(audit->env, &audit->timer, RECHECK_MS);
-	} else if (audit->main_pid != 0) {
-		(void)blx__timer_start_ms(audit->env, &audit->timer, audit->pause_ms);
+	bool rechecks = audit->is_doubted || audit->pulled[0] != '\0' || audit->has_escaped;
+	uint32_t pause_ms = rechecks ? RECHECK_MS : audit->pause_ms;
+	uint64_t due_ms = blx__mono_ms(audit->env) + pause_ms;
+
+	if ((rechecks || audit->main_pid != 0) &&
+		(audit->poll_due_ms == 0 || due_ms < audit->poll_due_ms)) {
+		audit->poll_due_ms = due_ms;
+		(void)blx__timer_start_ms(audit->env, &audit->timer, pause_ms);
 	}
 }
 
@@ -33,6 +38,7 @@ static void on_poll(struct blx__timer *timer)
 	struct blx__unit_audit *audit = timer->data;
 	bool had_escaped = audit->has_escaped;
 
+	audit->poll_due_ms = 0;
 	audit->has_escaped = blx__unit_has_escaped(audit->unit, audit->main_pid);
 	audit->pause_ms = audit->pause_ms < PAUSE_MAX_MS ? 2 * audit->pause_ms : PAUSE_MAX_MS;
 	audit->is_doubted = audit->is_doubted || audit->pulled[0] != '\0';
@@ -116,5 +122,6 @@ void blx__unit_audit_drop(struct blx__unit_audit *audit)
 	blx__pulled_drop(audit->search);
 	audit->search = NULL;
 	audit->is_doubted = true;
+	audit->poll_due_ms = 0;
 	blx__timer_stop(audit->env, &audit->timer);
 }

@@ -27,7 +27,8 @@ struct blx__unit_audit {
 	uint32_t main_pid;  /* 0 unless the unit is active */
 	bool has_escaped;
 	struct blx__timer timer;
-	uint32_t pause_ms; /* between two polls; grows while a run shows nothing */
+	uint64_t poll_due_ms; /* of the timer; 0: it does not run */
+	uint32_t pause_ms;    /* between two polls; grows while a run shows nothing */
 };
 
 void blx__unit_audit_init(struct blx__unit_audit *audit, struct blx__env *env, const char *unit,

@@ -24,14 +24,15 @@ printf '#!/bin/sh\nexec sleep infinity\n' >"$dir/podman"
 chmod 755 "$dir/podman"
 unit_write box "ExecStart=$dir/podman run --cgroups=no-conmon image"
 unit_write split "ExecStart=$dir/podman run --cgroups=split image" Delegate=yes KillMode=mixed
+# Its child leaves late, and its status changes all the time.
 cat >"$dir/leave" <<'END'
 #!/bin/sh
 mkdir -p /sys/fs/cgroup/outside
-sh -c 'echo $$ >/sys/fs/cgroup/outside/cgroup.procs; exec sleep infinity' &
-wait
+sh -c 'sleep 1; echo $$ >/sys/fs/cgroup/outside/cgroup.procs; exec sleep infinity' &
+while sleep 0.2; do systemd-notify --status=$((n = n + 1)); done
 END
 chmod 755 "$dir/leave"
-unit_write leaver "ExecStart=$dir/leave"
+unit_write leaver "ExecStart=$dir/leave" NotifyAccess=all
 unit_write fine "$sleeps" '[Unit]' 'RequiresMountsFor=/run/always /run/bound' \
 	'Wants=common.service sidecar.service fine.socket split.service none.service'
 mount_write always
