@@ -16,6 +16,7 @@ cat >"$dir/serve" <<-SCRIPT
 	#!/bin/sh
 	cd "\$CREDENTIALS_DIRECTORY" || exit
 	printf '%s|%s|%s' "\$ODD" "\$(cksum <password)" "\$(cat conf)" >"$dir/got/\$1.\$(hostname)"
+	! grep -qx bad conf || exit 1
 	exec sleep infinity
 SCRIPT
 chmod 755 "$dir/serve"
@@ -24,6 +25,7 @@ cat >"$dir/units.list" <<-LIST
 	unit cmd.service
 	unit stock.service
 	unit app.*.service
+	unit shop.*.service
 	command $dir/serve user=nobody
 	env *
 	credential password
@@ -140,6 +142,19 @@ until_true 10 has_got app 3 "$second" one
 blx kv put /:files/app/conf two
 until_true 20 has_got app 3 "$second" two
 expect 0 "Inputs" blx deploy history app --consistent
+
+echo "-- a bad file: the doctor spares the good copy, and the failure ends with the good file"
+blx kv put /:files/shop/conf good
+blx deploy define shop --copies 2 --healthy-for 2s --shutdown-delay 0 --failures-max 1 \
+	--file conf=/:files/shop/conf --wait -- "$dir/serve" shop
+blx kv put /:files/shop/conf bad
+expect_soon 0 Revert blx deploy history shop
+diagnosed "or an older content of /:files/shop/conf" blx
+[[ $(blx doctor) != *"svc restart shop"* ]] || fail "the doctor advises a restart with the bad file"
+blx kv put /:files/shop/conf good
+until_true 60 blx deploy wait shop
+blx deploy status shop -o json | jq -e '.failure == "" and .cause == ""'
+blx deploy stop shop
 
 echo "-- the text of a secret is nowhere else"
 {
