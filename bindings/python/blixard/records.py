@@ -180,7 +180,7 @@ class Service(_Placed):
     driver: str | None  #: of a workload
     shared: bool
     migration: str | None  #: the id of the migration in progress
-    ready: bool = False  #: it runs, and passes its check
+    ready: bool = False  #: by the last report of its host, which may be lost since
     address: str | None = None  #: its floating address
     ports: Mapping[str, int] = field(default_factory=dict, hash=False)
     after: tuple[str, ...] = ()

@@ -165,10 +165,15 @@ static void derive_verdicts(struct reader *reader, const char *name, const blx_r
 	blx_error error = BLX_ERROR_INIT;
 	bool is_invalid = blx_record_count(record, "constraints") > 0 &&
 			  blx_definition_check(record, name, &error) == BLX_EINVAL;
+	int verdict = blx__verdicts_of_record(reader->verdicts, record, 0, NULL);
 	char cause[BLX_CAUSE_SIZE];
-	int verdict = blx__verdicts_of_record(reader->verdicts, record, 0, cause);
 	int is = 0;
 
+	/* Only a whole record says why a service is Idle. Summaries spare that cost. */
+	cause[0] = '\0';
+	if (!blx__verdicts_is_well(verdict) || reader->known == NULL) {
+		(void)blx__verdicts_of_record(reader->verdicts, record, 0, cause);
+	}
 	set_string(reader, "verdict", blx__verdicts_name(verdict));
 	set_string(reader, "cause", cause);
 	set_flag(reader, "is_ready", verdict == BLX_VERDICT_READY);
