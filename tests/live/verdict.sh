@@ -30,10 +30,10 @@ ln -s ../small "$dir/h2/state"
 first_times=(host.lease=4s health.degraded_after=2s health.failed_after=1h)
 hosts_up_with 4000 --election-timeout-ms 500 --dns 127.0.0.1:8600 --http 127.0.0.1:8500 --http-tokens "$dir/token"
 
-at=1 # the member that is asked
-b() { host_on "$at" --timeout 60s "$@"; }
-quick() { host_on "$at" --timeout 2s "$@"; }
-in_net() { ip netns exec "$net$at" "$@"; }
+asked=1 # the member that is asked
+b() { host_on "$asked" --timeout 60s "$@"; }
+quick() { host_on "$asked" --timeout 2s "$@"; }
+in_net() { ip netns exec "$net$asked" "$@"; }
 get() { in_net curl -q --noproxy '*' -gsS -m 30 -H "Authorization: Bearer $(cat "$dir/token")" "http://127.0.0.1:8500$1"; }
 ask() { in_net dig -r +tries=1 +time=3 -p 8600 @127.0.0.1 "$1.service.blixard" "${@:2}"; }
 leads() { b cluster status -o json | jq -e '.leader == "n1"'; }
@@ -163,7 +163,7 @@ expect 0 "blixard_deployment_copies_missing 1" b metrics
 [ "$(ask app +short | sort | xargs)" = "10.79.0.1 10.79.0.2" ] || fail "$(ask app)"
 
 echo "-- n3 says that it is outdated, and answers DNS only for what needs no quorum"
-at=3
+asked=3
 until_true 30 has_verdicts "good Unconfirmed
 shared Unconfirmed
 exclusive Down"
@@ -191,7 +191,7 @@ expect 3 "has not caught up" b svc render "$dir/all.tmpl" "$dir/n3.conf"
 expect 0 SERVFAIL ask shared
 expect 0 "has not caught up" get /api/targets
 cmp "$dir/before.conf" "$dir/n3.conf"
-at=1
+asked=1
 b svc stop good --wait >/dev/null 2>&1
 net_mend 3
 lacks_good() { ! grep -qx good "$dir/n3.conf"; }
@@ -208,7 +208,7 @@ fills() { # writes use up the space that the log has reserved
 }
 until_true 60 fills
 b kv put /pad x >/dev/null
-at=2
+asked=2
 expect_soon 0 SERVFAIL ask shared
 expect 0 "lags behind the leader" get /api/targets
 expect 3 "lags behind the leader" quick svc status shared
