@@ -139,6 +139,8 @@ typedef struct blx_place_request {
 		sizeof(blx_place_request), NULL, NULL, 0, 0, 0, NULL, NULL                         \
 	}
 BLX_API void blx_place_request_init(blx_place_request *request);
+#define blx_place_request_init(request)                                                            \
+	BLX_GROWN_INIT(blx_place_request, BLX_PLACE_REQUEST_INIT, request)
 
 typedef struct blx_place_plan blx_place_plan;
 

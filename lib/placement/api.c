@@ -26,11 +26,9 @@ void blx_place_node_init(blx_place_node *node)
 	}
 }
 
-void blx_place_request_init(blx_place_request *request)
+void(blx_place_request_init)(blx_place_request *request)
 {
-	if (request != NULL) {
-		*request = (blx_place_request)BLX_PLACE_REQUEST_INIT;
-	}
+	blx__opts_init_first(request, offsetof(blx_place_request, ports));
 }
 
 void blx_place_verdict_init(blx_place_verdict *verdict)
