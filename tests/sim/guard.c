@@ -286,7 +286,7 @@ static int hold_result(struct sim_manager *manager, blx_error *error)
 
 	return guard->doubts > 0 && guard->asked_ns > mono_of(manager) &&
 			       guard->until_ns <= sim_manager_boot_ns(manager)
-		       ? blx__error_set(error, BLX_EPERM, "hold: the host was suspended")
+		       ? blx__error_set(error, BLX_EBUSY, "hold: the host was suspended")
 		       : 0;
 }
 

@@ -13,7 +13,7 @@ static bool is_behind(const struct blx__lease_facts *facts)
 
 bool blx__lease_may_renew(const struct blx__lease_facts *facts)
 {
-	return !is_behind(facts) && !facts->owes_hold;
+	return !is_behind(facts) && (!facts->owes_hold || facts->is_resuming);
 }
 
 bool blx__lease_fault(const struct blx__lease_facts *facts, char ret_text[BLX__LEASE_FAULT_SIZE])

@@ -24,6 +24,7 @@ struct blx__lease_facts {
 	bool is_outdated;     /* the replica has lacked committed entries for a lease or longer */
 	bool is_disk_full;    /* the log accepts no entries */
 	bool owes_hold;       /* the last lease has not reached the guard */
+	bool is_resuming;     /* it has, but after a suspension the guard needs further ones */
 	const char *hold_error; /* why the last hold has failed; empty: it has not */
 };
 

@@ -368,7 +368,7 @@ static void renew(struct blx__steward *steward)
 	PRE(steward->units != NULL);
 
 	lease_ns = blx__lease_length_next(&steward->length);
-	due = now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
+	due = facts.is_resuming || now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
 	      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2;
 	steward->agent.lease_ns = lease_ns;
 	if (lease_ns != 0 && due && !steward->keeping && blx__lease_may_renew(&facts)) {

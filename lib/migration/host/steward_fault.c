@@ -24,6 +24,16 @@ static bool has_lapsed(const struct blx__steward *steward, uint64_t lease_ns)
 	       blx__group_now_ns(steward->group) >= until_ns;
 }
 
+/* The guard counts only leases that end later than the last one. So renewals are of no use while a
+ * longer lease from before a change of the setting runs. */
+static bool is_resuming(const struct blx__steward *steward)
+{
+	const struct blx__agent *agent = &steward->agent;
+
+	return agent->hold_code == BLX_EBUSY && !agent->holding &&
+	       agent->hold_until_ns == steward->length.renewed_ns + steward->length.granted_ns;
+}
+
 struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
@@ -35,6 +45,7 @@ struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *stew
 			       blx__group_age_ms(group) >= lease_ns / BLX__NS_PER_MS,
 		.is_disk_full = blx__disk_is_full(group, blx__group_own_id(group)),
 		.owes_hold = blx__agent_owes_hold(&steward->agent),
+		.is_resuming = is_resuming(steward),
 		.hold_error = steward->agent.hold_error};
 }
 

@@ -333,7 +333,7 @@ int blx__hold_write(const char *run_dir, const struct blx__hold *hold, blx_error
 	rv = write_file(path, &head, hold, error);
 	if (rv == 0 && head.offsets.doubts > 0 && head.asked_ns > blx__hold_now_ns() &&
 		head_boot_until(&head) <= blx__hold_boot_ns()) {
-		return blx__error_set(error, BLX_EPERM,
+		return blx__error_set(error, BLX_EBUSY,
 			"hold: the host was suspended, and its lease may have expired meanwhile; "
 			"wait for the next renewals");
 	}

@@ -175,7 +175,8 @@ struct blx__units_ops {
 	/* Returns 0 if the hold has taken effect, or BLX__HOLD_LATER. Then the next hold must
 	 * wait for done(). Exclusive units run only while the guard runs. If the time is over
 	 * and no later hold has come, the guard ends and the units are stopped, whatever has
-	 * become of this process. */
+	 * become of this process. BLX_EBUSY: the host was suspended, and the guard distrusts the
+	 * next few leases (base/suspension_rule.h). */
 	int (*hold)(struct blx__units *units, const struct blx__hold *hold, blx_error *error);
 	/* Calls cb for each unit that this process, or one before it, has held, and returns 0
 	 * after that. BLX_EBUSY: they are not known yet, ask again. */

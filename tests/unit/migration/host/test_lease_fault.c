@@ -28,6 +28,18 @@ Test(lease_fault, a_renewal_must_take_effect_before_the_next_one)
 	cr_assert_str_eq(text, "its disk is full");
 }
 
+Test(lease_fault, a_host_that_was_suspended_renews_until_its_guard_trusts_a_lease)
+{
+	struct blx__lease_facts facts = {.has_lapsed = true, .owes_hold = true, .hold_error = ""};
+
+	cr_assert_not(blx__lease_may_renew(&facts));
+	facts.is_resuming = true;
+	cr_assert(blx__lease_may_renew(&facts));
+	cr_assert(blx__lease_fault(&facts, text), "it runs nothing meanwhile");
+	facts.awaits_revision = true;
+	cr_assert_not(blx__lease_may_renew(&facts));
+}
+
 Test(lease_fault, a_full_disk_alone_is_no_fault)
 {
 	struct blx__lease_facts facts = {.is_disk_full = true, .hold_error = ""};
