@@ -15,6 +15,9 @@
 
 /* A deployment at rest is still checked this often: other services may have freed capacity. */
 #define RECHECK_NS (5 * BLX__NS_PER_S)
+/* The same while a host lacks something for a copy. No record that the digests cover changes when
+ * that host is mended. */
+#define RECHECK_FAULT_NS BLX__NS_PER_S
 
 /* After such a pause between two looks, another member may have led. */
 #define PAUSE_NS (10 * BLX__NS_PER_S)
@@ -101,18 +104,21 @@ static bool read_record(struct blx__copies *copies)
 	return true;
 }
 
-/* True if only a change of some record can give the decider something to do. */
-static bool is_at_rest(const struct blx__copies *copies)
+/* Returns how long only a change of some record can give the decider something to do. */
+static int64_t rest_ns(const struct blx__copies *copies)
 {
+	int64_t ns = RECHECK_NS;
+
 	for (size_t i = 0; i < copies->count; i++) {
 		const struct blx__copy *copy = &copies->list[i];
 
 		if (blx__copy_is_active(copy) ? !copy->is_healthy
 					      : copy->service->wanted != BLX_SERVICE_STOPPED) {
-			return false;
+			return 0;
 		}
+		ns = copy->fault != BLX__UNIT_FAULT_NONE ? RECHECK_FAULT_NS : ns;
 	}
-	return !copies->is_blocked;
+	return copies->is_blocked ? 0 : ns;
 }
 
 static void note_figures(const struct blx__copies *copies)
@@ -127,18 +133,18 @@ static void note_figures(const struct blx__copies *copies)
 							      target->cause == BLX__CAUSE_REVERT);
 }
 
-/* entry NULL: the deployment was removed. Returns whether it is at rest. An unreadable record
+/* entry NULL: the deployment was removed. Returns how long it may rest. An unreadable record
  * leaves the copies as they are. */
-static bool decide(struct blx__scene *scene, struct blx__moves *moves, const char *name,
+static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const char *name,
 	struct blx__scene_deployment *entry)
 {
 	BLX__CLEANUP_FREE struct blx__copies *copies = blx__calloc(1, sizeof *copies);
 	struct range range = range_of(scene, name);
 	size_t before = moves->count;
-	bool is_quiet = false;
+	int64_t quiet_ns = 0;
 
 	if (copies == NULL) {
-		return false;
+		return 0;
 	}
 	copies->scene = scene;
 	copies->moves = moves;
@@ -157,12 +163,12 @@ static bool decide(struct blx__scene *scene, struct blx__moves *moves, const cha
 		if (entry != NULL) {
 			note_figures(copies);
 		}
-		is_quiet = moves->count == before && is_at_rest(copies);
+		quiet_ns = moves->count == before ? rest_ns(copies) : 0;
 	}
 	blx__deployment_finish(&copies->record);
 	blx__free(copies->nodes);
 	blx__free(copies->list);
-	return is_quiet;
+	return quiet_ns;
 }
 
 /* ---- all deployments ------------------------------------------------------------ */
@@ -215,9 +221,8 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 			left--;
 			scene->next_deployment = at + 1;
 			entry->digest = digest;
-			entry->recheck_ns = decide(scene, moves, entry->name, entry)
-						    ? scene->mono_ns + RECHECK_NS
-						    : 0;
+			entry->recheck_ns =
+				scene->mono_ns + decide(scene, moves, entry->name, entry);
 		}
 	}
 	end_orphans(scene, moves);
