@@ -5,6 +5,7 @@
 #include "sim/world/inode.h"
 #include "sim/world/memory.h"
 
+#include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,10 +53,18 @@ static int begin(struct sim_disk *disk, const char *what, const char *path, blx_
 	return 0;
 }
 
+static int read_only(const char *what, const char *path, blx_error *error)
+{
+	return refuse(error, blx__code_of_errno(EROFS), what, path, "Read-only file system");
+}
+
 static int begin_change(struct sim_disk *disk, const char *what, const char *path, blx_error *error)
 {
 	int rv = begin(disk, what, path, error);
 
+	if (rv == 0 && (disk->faults & SIM_DISK_READ_ONLY) != 0) {
+		return read_only(what, path, error);
+	}
 	if (rv == 0 && (disk->faults & SIM_DISK_WRITE_ERROR) != 0) {
 		disk->faults &= ~(unsigned)SIM_DISK_WRITE_ERROR;
 		sim_tell(disk->world, disk->who, "has an error of the disk: %s %s", what, path);
@@ -135,6 +144,10 @@ static int on_open(const struct blx__files *files, const char *path, unsigned fl
 	struct sim_handle *handle;
 	int rv = begin(disk, "open", path, error);
 
+	if (rv == 0 && (disk->faults & SIM_DISK_READ_ONLY) != 0 &&
+		(flags & (BLX__OPEN_WRITE | BLX__OPEN_CREATE)) != 0) {
+		rv = read_only("open", path, error);
+	}
 	if (rv == 0) {
 		rv = open_inode(disk, path, flags, &inode, error);
 	}

@@ -19,7 +19,8 @@
 enum sim_disk_faults {
 	SIM_DISK_WRITE_ERROR = 1, /* the next write or sync fails */
 	SIM_DISK_READ_ERROR = 2,  /* the next read fails */
-	SIM_DISK_FULL = 4         /* until cleared */
+	SIM_DISK_FULL = 4,        /* until cleared */
+	SIM_DISK_READ_ONLY = 8    /* likewise */
 };
 
 struct sim_inode;

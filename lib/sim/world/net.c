@@ -149,6 +149,10 @@ static int on_listen(struct blx__net *table, const char *address, blx__accept_cb
 	struct sim_host *host = host_of(table);
 	struct blx__listener *listener;
 
+	if (host->lacks_address && address[0] != 'u') {
+		return blx__error_set(error, BLX_EUNAVAILABLE,
+			"listen at %s: this host does not have that address", address);
+	}
 	if (find_listener(host, address) != NULL) {
 		return blx__error_set(error, BLX_EINUSE, "listen at %s: address in use", address);
 	}

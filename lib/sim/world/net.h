@@ -58,6 +58,7 @@ struct sim_host {
 	struct blx__list listeners;
 	struct blx__trust trust; /* of its process */
 	bool up;                 /* there is a kernel to answer */
+	bool lacks_address;      /* so far, and nothing can listen at it */
 	bool is_severed;         /* its process sends nothing any more */
 	/* What follows is done as the host's process, until leave; false: it is paused
 	 * now, and the event comes again. */
