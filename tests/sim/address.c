@@ -310,6 +310,12 @@ bool sim_address_lingers(const struct sim_unit *unit)
 	return true;
 }
 
+bool sim_address_keeper_hangs(const struct sim_unit *unit)
+{
+	return unit->address != NULL && !unit->address->is_alive &&
+	       sim_event_pending(&unit->address->turn) && unit->has_process;
+}
+
 void sim_address_lose(struct sim_unit *unit)
 {
 	struct sim_address *address = unit->address;

@@ -23,6 +23,9 @@ bool sim_address_remove(struct sim_unit *unit);
 /* Returns whether a unit without a process counts as stopping. Its watches are then told again. */
 bool sim_address_lingers(const struct sim_unit *unit);
 
+/* Returns whether the keeper should run, and does not. */
+bool sim_address_keeper_hangs(const struct sim_unit *unit);
+
 /* The host loses power. */
 void sim_address_lose(struct sim_unit *unit);
 

@@ -24,7 +24,7 @@
 
 #define HEALTHY_FOR_MS 100
 
-static const char key[] = BLX__DEPLOYMENTS_DIR "\0app";
+static const char key[] = BLX__DEPLOYMENTS_DIR "\0" SIM_DEPLOYMENT;
 #define KEY_LEN (sizeof key - 1)
 
 void sim_deployer_begin(struct sim_deployer *deployer, struct sim_cluster *cluster)
@@ -42,8 +42,7 @@ void sim_deployer_begin(struct sim_deployer *deployer, struct sim_cluster *clust
 
 /* ---- the record ----------------------------------------------------------------- */
 
-/* Returns the revision; 0: there is no record, and *ret_record is zeroed. */
-static uint64_t read_record(const struct sim_member *member, struct blx__deployment *ret_record)
+uint64_t sim_deployment_read(const struct sim_member *member, struct blx__deployment *ret_record)
 {
 	struct blx__image *image = sim_catalog_pin(member);
 	const struct blx__item *item =
@@ -161,7 +160,7 @@ bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
 	if (sim_chance(rng, 250)) {
 		return sim_change_node(rng, member, node, txn);
 	}
-	revision = read_record(member, &record);
+	revision = sim_deployment_read(member, &record);
 	if (revision == 0) {
 		record.root = root_create(deployer);
 	} else if (deployer->ready != 0 || sim_chance(rng, 100)) {
@@ -175,6 +174,21 @@ bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
 	return true;
 }
 
+bool sim_deployer_scale(const struct sim_member *member, unsigned copies, struct blx__txn *txn)
+{
+	struct blx__deployment record;
+	uint64_t revision = sim_deployment_read(member, &record);
+	bool is_due = revision != 0 && copies != (record.is_on_each_node ? 0 : record.copies);
+
+	if (is_due) {
+		(void)json_object_set_new(record.root, "copies",
+			copies > 0 ? json_integer(copies) : json_string(BLX__DEPLOYMENT_EACH_NODE));
+		put_record(record.root, revision, txn);
+	}
+	blx__deployment_finish(&record);
+	return is_due;
+}
+
 static int mark_of(const struct blx__version *version)
 {
 	return (int)json_integer_value(json_object_get(version->template, "priority"));
@@ -184,7 +198,7 @@ bool sim_deployer_conclude(
 	struct sim_deployer *deployer, const struct sim_member *member, struct blx__txn *txn)
 {
 	struct blx__deployment record;
-	uint64_t revision = read_record(member, &record);
+	uint64_t revision = sim_deployment_read(member, &record);
 	bool is_first = deployer->good == 0;
 	bool is_due = is_first ||
 		      (deployer->bad == 0 && revision != 0 &&
@@ -344,7 +358,7 @@ bool sim_deployer_done(
 	struct blx__deployment record;
 	bool is_reverted = false;
 
-	if (read_record(leader, &record) != 0 && deployer->bad != 0) {
+	if (sim_deployment_read(leader, &record) != 0 && deployer->bad != 0) {
 		const struct blx__version *target = blx__deployment_target(&record);
 
 		is_reverted = target->version == deployer->bad + 1 &&

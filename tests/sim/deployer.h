@@ -12,7 +12,10 @@
 #define SIM_DEPLOYER_H
 
 #include "cluster.h"
+#include "store/record/deployment.h"
 #include "store/watch/history.h"
+
+#define SIM_DEPLOYMENT "app"
 
 struct sim_deployer {
 	struct sim_cluster *cluster; /* borrowed */
@@ -33,6 +36,12 @@ bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
 	const struct sim_member *member, struct blx__txn *txn);
 bool sim_deployer_conclude(
 	struct sim_deployer *deployer, const struct sim_member *member, struct blx__txn *txn);
+
+/* copies 0: one on each node. Returns false if the deployment has that many. */
+bool sim_deployer_scale(const struct sim_member *member, unsigned copies, struct blx__txn *txn);
+
+/* Returns the revision; 0: there is no record, and *ret_record is zeroed. */
+uint64_t sim_deployment_read(const struct sim_member *member, struct blx__deployment *ret_record);
 
 /* Some member was the first to apply this. */
 void sim_deployer_see(struct sim_deployer *deployer, const struct blx__change *change);

@@ -8,6 +8,7 @@
 #include "shutdown.h"
 #include "sim/world/memory.h"
 #include "store/record/fields.h"
+#include "store/record/health_check.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,7 +68,7 @@ static void begin_failing(struct sim_finale *finale, const struct sim_member *le
 	struct blx__service *service = service_read(leader, finale->unit);
 
 	finale->target = other_host(finale->host, leader, finale->unit);
-	if (finale->target != NULL && service->check.command_count > 0 &&
+	if (finale->target != NULL && blx__check_has_probe(&service->check) &&
 		service->failures <= FAILURES_MAX && (!hangs || service->failures_max > 0)) {
 		const struct sim_member *host = hangs ? finale->host : finale->target;
 

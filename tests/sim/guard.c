@@ -185,6 +185,7 @@ static void unit_kill(struct sim_unit *unit)
 		return;
 	}
 	sim_unit_judge_stop(unit, "guard");
+	sim_unit_note_stop(unit, 0);
 	if (manager->copies->kind->kill(unit)) {
 		manager->copies->killed++;
 		sim_tell(sim_manager_world(manager), manager->env->host.name,

@@ -35,7 +35,7 @@ static unsigned fault_pick(struct sim_host_faults *faults, unsigned among)
 		return 0;
 	}
 	do {
-		i = (unsigned)blx__rng_below(&faults->rng, SIM_FAULTS);
+		i = (unsigned)blx__rng_below(&faults->rng, SIM_COMMON_FAULTS);
 	} while ((among & 1u << i) == 0);
 	faults->nemesis->count[i]++;
 	return 1u << i;

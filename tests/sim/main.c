@@ -12,6 +12,7 @@
 #include "operators.h"
 #include "sim/world/memory.h"
 #include "mutate.h"
+#include "outages.h"
 #include "piloted.h"
 #include "restorer.h"
 #include "runner.h"
@@ -94,7 +95,9 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 		plan->faults &= ~(unsigned)(SIM_FAULT_ENABLED | SIM_FAULT_MISSING);
 	}
 	plan->checks = wanted->checks;
-	if (wanted->site) {
+	if (!wanted->site) {
+		plan->faults &= ~(unsigned)SIM_FAULTS_OF_SITES;
+	} else {
 		/* Only the units of plain services are enabled or missing. */
 		plan->site = plan->calendar = plan->copies = plan->checks = plan->stay = true;
 		plan->starters = 0;
@@ -248,8 +251,12 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	for (i = 0; i < SIM_UPKEEP_COUNTERS; i++) {
 		total->upkeep[i] += outcome->upkeep[i];
 	}
+	for (i = 0; i < SIM_AVAILABILITY_COUNTERS; i++) {
+		total->availability[i] += outcome->availability[i];
+	}
 	for (i = 0; i < SIM_FAULTS; i++) {
 		total->faults[i] += outcome->faults[i];
+		total->drills[i] += outcome->drills[i];
 	}
 }
 
@@ -341,6 +348,25 @@ static void print_groups(const struct wanted *wanted)
 	}
 }
 
+static void print_availability(const struct wanted *wanted)
+{
+	const struct sim_outcome *total = &wanted->total;
+
+	for (unsigned i = 0; wanted->services && i < SIM_AVAILABILITY_COUNTERS; i++) {
+		printf("%" PRIu64 " %s%s", total->availability[i], sim_availability_counter_name(i),
+			i + 1 < SIM_AVAILABILITY_COUNTERS ? ", " : "\n");
+	}
+	if (wanted->site) {
+		printf("drills:");
+		for (unsigned i = 0; i < SIM_FAULTS; i++) {
+			if ((SIM_FAULTS_LASTING >> i & 1) != 0) {
+				printf(" %s %" PRIu64, sim_fault_name(i), total->drills[i]);
+			}
+		}
+		printf("\n");
+	}
+}
+
 static void print_total(const struct wanted *wanted, double took)
 {
 	const struct sim_outcome *total = &wanted->total;
@@ -398,6 +424,7 @@ static void print_total(const struct wanted *wanted, double took)
 		total->killed, total->reloads);
 	print_vms(wanted);
 	print_groups(wanted);
+	print_availability(wanted);
 	printf("faults:");
 	for (i = 0; i < SIM_FAULTS; i++) {
 		printf(" %s %llu", sim_fault_name(i), (unsigned long long)total->faults[i]);
@@ -501,6 +528,7 @@ static const char usage[] =
 	"                   transfer wipe ghost\n"
 	"                   and with services or VMs: reloads hang bus slow-stop suspend\n"
 	"                   shutdown enabled missing\n"
+	"                   and with --site: read-only carrier list program port late-address\n"
 	"  --chaos-ms N     how long there are faults\n"
 	"  --disk-bytes N   of each member's disk, which it must not fill by itself\n"
 	"  --steps M        events with faults at most\n"
@@ -521,7 +549,7 @@ static const char usage[] =
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
 	"  --checks         with --services: services hang, and have checks and a start order\n"
 	"  --site           --services with all of the last four, floating addresses, secrets,\n"
-	"                   and services that return to their nodes\n"
+	"                   services that return to their nodes, and drills with lasting faults\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -552,7 +580,8 @@ static const char usage[] =
 	"                   no-restart no-move hasty-arrival no-order\n"
 	"                   (with --services --checks)\n"
 	"                   lasting-address no-renewal no-origin no-share plain-secret\n"
-	"                   hasty-version (with --site)\n"
+	"                   hasty-version idle-lease heard-host any-carrier no-kept-list\n"
+	"                   (with --site)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"

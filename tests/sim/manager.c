@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* How often the real table polls the list, the programs and the links. */
+#define RESCAN_NS SIM_S
+
 static struct sim_manager *manager_of(struct blx__units *units)
 {
 	return (struct sim_manager *)units;
@@ -30,6 +33,35 @@ void sim_unit_tell_soon(struct sim_unit *unit)
 	}
 }
 
+static void lacks_describe(const struct sim_unit *unit, struct blx__unit_watch *watch)
+{
+	bool lacks_carrier = watch->address != NULL && unit->manager->lacks_carrier;
+
+	watch->lacks = watch->is_probe ? 0 : unit->lacks | lacks_carrier * BLX__UNIT_LACKS_CARRIER;
+	(void)snprintf(watch->lack_text, sizeof watch->lack_text, "%s",
+		watch->lacks == 0  ? ""
+		: unit->lacks != 0 ? "its program or its user is missing"
+				   : "eth1 has no carrier");
+}
+
+/* Returns false if the list in force allows all watches of the unit. */
+static bool refuse_one(struct sim_unit *unit)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	for (size_t i = 0; i < SIM_UNIT_WATCHES && unit->watches[i] != NULL; i++) {
+		struct blx__unit_watch *watch = unit->watches[i];
+
+		if (!sim_list_is_in_force(unit->manager) && !watch->is_probe &&
+			watch->refused != NULL) {
+			(void)blx__error_set(&error, BLX_EPERM, "%s: no list", watch->unit);
+			watch->refused(watch, &error);
+			return true;
+		}
+	}
+	return false;
+}
+
 static void on_tell(struct sim_event *event)
 {
 	struct sim_unit *unit = event->data;
@@ -42,6 +74,8 @@ static void on_tell(struct sim_event *event)
 		!sim_env_wake(manager->env, event)) {
 		return;
 	}
+	while (refuse_one(unit)) {
+	}
 	status.active = is_lost(manager) ? BLX_UNIT_LOST : unit->active;
 	if (unit == &manager->shutdown.target) {
 		status.load = BLX_UNIT_LOADED;
@@ -53,7 +87,8 @@ static void on_tell(struct sim_event *event)
 		struct blx__unit_watch *watch = unit->watches[i];
 
 		watch->is_gate_pending = watch->gated && !unit->loaded.exists;
-		watch->is_allowed = !unit->is_forbidden;
+		watch->is_allowed = !unit->is_forbidden && sim_list_is_in_force(manager);
+		lacks_describe(unit, watch);
 		watch->stays = unit->note != 0 && unit->loaded.stays;
 		watch->changed(watch, &status);
 	}
@@ -120,6 +155,15 @@ void sim_unit_settle(struct sim_unit *unit, int code)
 	unit->waits = NULL;
 	if (message != NULL) {
 		sim_message_reply(message, code);
+	}
+}
+
+void sim_unit_note_stop(struct sim_unit *unit, int verb)
+{
+	const struct sim_unit_observer *observer = &unit->manager->copies->observer;
+
+	if (observer->on_stop != NULL) {
+		observer->on_stop(unit, verb, observer->data);
 	}
 }
 
@@ -202,9 +246,13 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	if (call->verb == BLX_UNIT_STOP) {
 		sim_unit_judge_stop(&manager->list[number], "member");
 	}
-	if (is_lost(manager)) {
+	if (call->verb == BLX_UNIT_STOP || call->verb == BLX_UNIT_KILL ||
+		call->verb == BLX_UNIT_RESTART) {
+		sim_unit_note_stop(&manager->list[number], call->verb);
+	}
+	if (is_lost(manager) || !sim_list_is_in_force(manager)) {
 		message->is_local = true;
-		sim_message_reply(message, BLX_ECONNECT);
+		sim_message_reply(message, is_lost(manager) ? BLX_ECONNECT : BLX_EPERM);
 		return;
 	}
 	sim_event_after(sim_manager_world(manager), &message->timeout,
@@ -229,7 +277,8 @@ static int on_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	struct sim_unit *unit = unit_find(manager_of(units), watch->unit);
 	uint64_t stop_ns = watch->stop_timeout_ms * SIM_MS;
 
-	if (unit == NULL || (unit->is_forbidden && !watch->is_probe)) {
+	if (unit == NULL || (!watch->is_probe &&
+				    (unit->is_forbidden || !sim_list_is_in_force(unit->manager)))) {
 		return blx__error_set(error, BLX_EPERM, "%s: none of this host's", watch->unit);
 	}
 	INVARIANT(unit->watches[SIM_UNIT_WATCHES - 1] == NULL);
@@ -340,6 +389,7 @@ static const struct blx__units_ops ops = {.call = on_call,
 	.watch = on_watch,
 	.unwatch = on_unwatch,
 	.hold = sim_guard_hold,
+	.list_fault = sim_list_fault,
 	.close = on_close};
 
 void sim_manager_on_start(struct sim_manager *manager)
@@ -410,6 +460,12 @@ static void on_back(struct sim_event *event)
 		sim_unit_tell_soon(&manager->list[i]);
 	}
 	sim_unit_tell_soon(&manager->shutdown.target);
+}
+
+void sim_manager_rescan(struct sim_manager *manager)
+{
+	sim_event_after(sim_manager_world(manager), &manager->rescan,
+		sim_between(&manager->holds, SIM_MS, RESCAN_NS));
 }
 
 /* The bus is gone for a while: who waits is told so; what they asked for goes on. */
@@ -486,6 +542,7 @@ void sim_manager_init(struct sim_manager *manager, struct sim_env *env, struct s
 	sim_jobs_init(manager, number);
 	sim_event_init(&manager->chance, on_chance, manager);
 	sim_event_init(&manager->back, on_back, manager);
+	sim_event_init(&manager->rescan, on_back, manager);
 	sim_event_init(&manager->closed, on_closed, manager);
 	for (i = 0; i < manager->copies->count; i++) {
 		manager->list[i] = (struct sim_unit){
@@ -506,5 +563,6 @@ void sim_manager_finish(struct sim_manager *manager)
 	sim_manager_on_end(manager, true);
 	sim_event_cancel(sim_manager_world(manager), &manager->chance);
 	sim_event_cancel(sim_manager_world(manager), &manager->back);
+	sim_event_cancel(sim_manager_world(manager), &manager->rescan);
 	free(manager->list);
 }

@@ -11,6 +11,8 @@
  *	jobs.c           PID 1, whose reloads and hangs starve all jobs
  *	guard.c          the hold, the gate and the guard
  *	address.c        floating addresses
+ *	host_list.c      the list of allowed units
+ *	listeners.c      ports, and what answers at them
  *	service_unit.c   the units of plain services; vm_unit.c has those of VMs
  *
  * Who runs where is known to all of them: of an exclusive unit there may be one at a
@@ -28,16 +30,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Of these units, only runs with --site have more than the plain ones: for jobs, and for copies. */
-#define SIM_UNITS       12
+/* Of these units, only runs with --site have more than the plain ones: for jobs, for copies and
+ * for drills. */
+#define SIM_UNITS       14
 #define SIM_PLAIN_UNITS 6
 #define SIM_JOB_UNITS   SIM_PLAIN_UNITS
 #define SIM_COPY_UNITS  8
+#define SIM_DRILL_UNITS 12
 /* From that one on, the plain units run on one host each when the world begins, and no record is
  * theirs. */
 #define SIM_LEFT           4
 
 #define SIM_UNIT_NAME_SIZE 32
+
+/* The program of a unit listens at this port plus its number. */
+#define SIM_FIRST_PORT 8000
 
 struct sim_address;
 struct sim_manager;
@@ -107,6 +114,14 @@ struct sim_unit_kind {
 	void (*lose)(struct sim_unit *unit); /* the host loses power */
 };
 
+/* For the judge of availability.h. The functions may be NULL. */
+struct sim_unit_observer {
+	void (*on_change)(struct sim_unit *unit, void *data); /* before and after a new state */
+	/* The member asks for that verb. 0: the lease is over. */
+	void (*on_stop)(struct sim_unit *unit, int verb, void *data);
+	void *data;
+};
+
 /* Of each unit, over all hosts. */
 struct sim_copies {
 	struct sim_world *world;                     /* borrowed */
@@ -136,6 +151,8 @@ struct sim_copies {
 	 * must not start yet (readiness.h). */
 	unsigned failing_on[SIM_UNITS];
 	uint64_t waiting_epoch[SIM_UNITS];
+	uint64_t reassigned[SIM_UNITS]; /* the last revision that an operator has reassigned */
+	struct sim_unit_observer observer;
 	unsigned broken; /* a bit for each unit whose starts all fail */
 	unsigned count;  /* of units on each host */
 	void *data;      /* of the kind */
@@ -154,6 +171,7 @@ struct sim_unit {
 	struct sim_gate loading; /* as the reload in flight has read it */
 	struct sim_gate loaded; /* if it exists, the unit starts only where the hold file says so */
 	bool has_process;       /* of a plain service; PID 1 learns of its end later */
+	uint64_t began_ns;      /* of that process */
 	bool is_hung;           /* that process fails its checks from now on */
 	bool is_admitted;       /* its start has passed the gate, and has no process yet */
 	bool bound;             /* the copy that runs was started as an exclusive one */
@@ -172,14 +190,17 @@ struct sim_unit {
 	uint64_t leased_epoch; /* with which its record gives it to this host without a waiver; 0:
 				  none */
 	bool must_stay;        /* its record says so (stayer.h) */
-	bool is_missing;       /* the host has no such unit */
-	bool is_forbidden;     /* by the host's own list */
-	bool is_enabled;       /* by its package */
-	bool is_foreign;       /* the copy that runs was started without a gate, and by no member */
-	bool held;             /* the gate allows it */
-	bool env_incoming;     /* it will start as the target of a live migration */
-	bool next_held;        /* these three are in the hold on its way */
-	bool has_exited;       /* it is active without a process (RemainAfterExit=) */
+	uint64_t given_epoch;  /* of the last start that a member has asked for */
+	uint64_t probe_failed_ns; /* when a probe last failed */
+	unsigned lacks;           /* enum blx__unit_lack, but for the carrier */
+	bool is_missing;          /* the host has no such unit */
+	bool is_forbidden;        /* by the host's own list */
+	bool is_enabled;          /* by its package */
+	bool is_foreign;   /* the copy that runs was started without a gate, and by no member */
+	bool held;         /* the gate allows it */
+	bool env_incoming; /* it will start as the target of a live migration */
+	bool next_held;    /* these three are in the hold on its way */
+	bool has_exited;   /* it is active without a process (RemainAfterExit=) */
 	bool next_incoming;
 	uint64_t next_epoch;
 };
@@ -244,6 +265,10 @@ struct sim_manager {
 	struct sim_event closed;
 	void (*close_cb)(void *data);
 	void *close_data;
+	bool lacks_carrier; /* on the link of floating addresses */
+	bool has_broken_list;
+	unsigned foreign_port; /* of a server that is no unit; 0: there is none */
+	struct sim_event rescan;
 	bool calm; /* nothing happens by itself any more */
 	/* An operator removes the member, and so says that nothing shared runs on the host. */
 	bool written_off;
@@ -270,6 +295,15 @@ static inline bool sim_manager_shuts_down(const struct sim_manager *manager)
 void sim_manager_end_shared(struct sim_manager *manager);
 
 void sim_manager_calm(struct sim_manager *manager);
+
+/* The host's files or links have changed. The table notices that at its next poll. */
+void sim_manager_rescan(struct sim_manager *manager);
+
+/* ---- host_list.c ---- */
+
+/* Returns whether a list is in force. Without one, the host allows nothing. */
+bool sim_list_is_in_force(const struct sim_manager *manager);
+const char *sim_list_fault(struct blx__units *units);
 
 /* ---- jobs.c ---- */
 
@@ -326,6 +360,9 @@ void sim_unit_judge_binding(struct sim_unit *unit);
 /* Judges that the member or the guard ends the unit. */
 void sim_unit_judge_stop(struct sim_unit *unit, const char *who);
 
+/* Tells the observer of the copies. verb: as for its on_stop(). */
+void sim_unit_note_stop(struct sim_unit *unit, int verb);
+
 /* As a loss of power does. */
 void sim_unit_switch_off(struct sim_unit *unit);
 
@@ -362,6 +399,9 @@ static inline bool sim_unit_is_of_job(const struct sim_unit *unit)
 {
 	return (unit->manager->copies->of_jobs >> unit->number & 1) != 0;
 }
+
+/* Its process exits with an error, if it has one. */
+void sim_unit_exit(struct sim_unit *unit);
 
 /* As systemctl does with --now, but disabling ends only a foreign copy, and at once. */
 void sim_unit_enable(struct sim_unit *unit);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "meddler.h"
 
+#include "cluster.h"
 #include "store/record/fields.h"
 #include "store/record/rule.h"
 
@@ -71,6 +72,9 @@ static bool reassign(const struct sim_member *member, const char *name, struct b
 	bool may = revision != 0 && service->owner[0] != '\0' && service->migration[0] == '\0';
 
 	if (may) {
+		uint64_t *last = &member->cluster->copies.reassigned[sim_unit_number(name)];
+
+		*last = revision > *last ? revision : *last;
 		service->owner[0] = '\0';
 		service->seen = BLX_SERVICE_UNKNOWN;
 		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);

@@ -116,7 +116,7 @@ bool sim_member_join(struct sim_member *member, const struct blx__identity *iden
 	int rv;
 
 	/* An operator makes a member where there is room: one that cannot be made has no state. */
-	member->env.disk.faults &= ~(unsigned)SIM_DISK_FULL;
+	member->env.disk.faults &= ~(unsigned)(SIM_DISK_FULL | SIM_DISK_READ_ONLY);
 	member->env.disk.capacity = member->cluster->plan->disk_bytes;
 	sim_env_enter(&member->env, true);
 	rv = blx__found_joined(&member->env.env, DIR, identity, &error);
@@ -235,6 +235,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 	}
 	if (sim_plan_has_units(plan)) {
 		blx__service_use_units(service, &member->manager.units);
+		service->migration->steward.agent.own_address = member->address; /* listeners.h */
 	}
 	if (plan->vms > 0) {
 		service->migration->steward.agent.vmm =
@@ -297,6 +298,10 @@ static void refused(struct sim_member *member, int code, const blx_error *error)
 				error->message);
 		}
 		sim_member_start_after(member, 300 * SIM_MS);
+		return;
+	}
+	if (member->env.host.lacks_address || (member->env.disk.faults & SIM_DISK_READ_ONLY) != 0) {
+		sim_member_start_after(member, SIM_S);
 		return;
 	}
 	if (member->outdated) {

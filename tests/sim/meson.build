@@ -30,6 +30,8 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__hold_follow', 'blx__hold_has', 'blx__hold_now_ns', 'blx__hold_boot_ns',
   'blx__suspended_ns',
   'blx__hand_choose', 'blx__service_passes_check', 'blx__agent_start_may_wait',
+  'blx__prober_create', 'blx__prober_destroy', 'blx__probe_begin', 'blx__probe_result', 'blx__probe_release',
+  'blx__lease_may_renew', 'blx__health_unkept', 'blx__fitness_note', 'blx__list_choose',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
@@ -57,6 +59,8 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'mutate_disks.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c', 'stage_watch.c',
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
     'colocator.c', 'mutate_stay.c', 'stayer.c',
+    'availability.c', 'availability_harm.c', 'availability_recovery.c', 'availability_truth.c',
+    'conditions.c', 'drills.c', 'host_list.c', 'listeners.c', 'mutate_availability.c', 'outages.c',
     'region_services.c', 'trespassers.c',
     'watchers.c', 'wish.c', 'workload.c', '../plan/oracle.c', '../support/script.c'),
   include_directories: [inc_public, inc_lib],
@@ -216,6 +220,7 @@ endif
 # Each planted fault must be found, by the checker that is there for it. One that is found by one
 # run in a thousand is looked for where it was found. Of keep-always, whose window is one commit, no run
 # among thousands tells: unit-node-hosts does. NAME@WORD plants a fault again for another checker.
+quick_finds = ['no-kernel-kill', 'idle-lease', 'heard-host', 'any-carrier', 'no-kept-list']
 if plain
   foreach name, args : {
       'stale-read': ['linearizable', '1..2000'],
@@ -258,6 +263,10 @@ if plain
       'no-share': ['lacks its share', '16..300', '--site', '--faults=none'],
       'plain-secret': ['plain text', '1..30', '--site'],
       'hasty-version': ['counts as complete', '1..300', '--site'],
+      'idle-lease': ['truth: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
+      'heard-host': ['recovery: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
+      'any-carrier': ['truth: ', '1..30', '--site', '--faults=carrier', '--chaos-ms=3000'],
+      'no-kept-list': ['harm: ', '1..30', '--site', '--faults=list', '--chaos-ms=3000'],
       'no-maintenance': ['is taken from', '1..300', '--services', '--stay'],
       'no-maintenance@check': ['fails by its check', '1..300', '--services', '--checks', '--stay'],
       'no-stay': ['stops it', '1..300', '--services', '--stay'],
@@ -320,7 +329,7 @@ if plain
     endforeach
     test('sim-finds-' + name.replace(':', '-').replace('@', '-'), blixard_sim,
       args: ['--mutate', name.split('@')[0], '--found-by', args[0], '--seeds', args[1], '-j', '2'] + options,
-      suite: name == 'no-kernel-kill' ? 'sim' : ['sim', 'all'], timeout: 600)
+      suite: name in quick_finds ? 'sim' : ['sim', 'all'], timeout: 600)
   endforeach
 endif
 

@@ -53,7 +53,7 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"no-revert", "alone", "no-waiver", "drop-waiver", "self-waiver", "early-return",
 	"stale-note", "no-condition", "no-restart", "no-move", "hasty-arrival", "no-order",
 	"lasting-address", "no-renewal", "no-origin", "no-share", "plain-secret", "hasty-version",
-	"no-maintenance", "no-stay"};
+	"no-maintenance", "no-stay", "idle-lease", "heard-host", "any-carrier", "no-kept-list"};
 
 bool sim_mutations_parse(const char *text)
 {

@@ -2,6 +2,7 @@
 /* The planted faults of first starts and checks; see mutate.h. The guard has its own in guard.c. */
 #include "mutate.h"
 
+#include "member.h"
 #include "migration/scheduler/gates.h"
 #include "migration/scheduler/hand.h"
 #include "migration/scheduler/readiness.h"
@@ -29,6 +30,12 @@ void __wrap_blx__readiness_note(struct blx__readiness *run, const struct blx__ch
 void __wrap_blx__readiness_note(struct blx__readiness *run, const struct blx__check *check,
 	enum blx__probe_outcome outcome, const char *text, uint64_t now_ns)
 {
+	const struct sim_member *host =
+		blx__container_of(sim_env_current(), struct sim_member, env);
+
+	if (sim_mutations.which == SIM_MUTATE_NO_KEPT_LIST && host->manager.has_broken_list) {
+		outcome = BLX__PROBE_IMPOSSIBLE;
+	}
 	__real_blx__readiness_note(run, check, outcome, text, now_ns);
 	run->is_dead = run->is_dead && sim_mutations.which != SIM_MUTATE_NO_RESTART;
 }

@@ -156,6 +156,9 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	if (op->guest.cluster->plan->checks) {
 		sim_readiness_define(rng, service, (unsigned)sim_unit_number(name));
 	}
+	if (op->guest.cluster->plan->site) {
+		sim_readiness_define_port(rng, service, (unsigned)sim_unit_number(name));
+	}
 	sim_colocator_define(&op->operators->colocator, (unsigned)sim_unit_number(name), service);
 	/* Without a session, a transaction must stay in one group. */
 	if (!is_apart || op->defined % 3 != 1) {
@@ -560,6 +563,11 @@ void sim_operators_see(struct sim_operators *operators, const struct blx__change
 		sim_tell(operators->cluster->world, NULL, "  %.*s: %.*s", (int)len, name,
 			change->new_item != NULL ? (int)blx__item_value_len(item) : 4,
 			change->new_item != NULL ? (const char *)blx__item_value(item) : "gone");
+	}
+	if (blx__item_begins(item, BLX__UNITS_DIR, sizeof BLX__UNITS_DIR)) {
+		sim_tell(operators->cluster->world, NULL, "  the units of %c: %.*s",
+			blx__item_key(item)[item->key_len - 1], (int)blx__item_value_len(item),
+			(const char *)blx__item_value(item));
 	}
 	if (kind == BLX_RECORD_SERVICE && len == 2) {
 		see_service(operators,

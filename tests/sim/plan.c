@@ -11,7 +11,7 @@
 static const char *const names[SIM_FAULTS] = {"partition", "one-way", "isolate", "slow", "reset",
 	"kill", "power", "stop", "pause", "stall", "disk", "full", "clock", "members", "transfer",
 	"wipe", "ghost", "reloads", "hang", "bus", "slow-stop", "suspend", "shutdown", "enabled",
-	"missing"};
+	"missing", "read-only", "carrier", "list", "program", "port", "late-address"};
 
 const char *sim_fault_name(unsigned i)
 {

@@ -17,43 +17,52 @@ struct blx__image;
 
 /* What can be done to a cluster; bits of plan.faults. */
 enum sim_fault {
-	SIM_FAULT_PARTITION = 1 << 0,  /* two sides, both ways */
-	SIM_FAULT_ONE_WAY = 1 << 1,    /* some links, one way each */
-	SIM_FAULT_ISOLATE = 1 << 2,    /* one member */
-	SIM_FAULT_SLOW = 1 << 3,       /* links */
-	SIM_FAULT_RESET = 1 << 4,      /* connections */
-	SIM_FAULT_KILL = 1 << 5,       /* processes */
-	SIM_FAULT_POWER = 1 << 6,      /* hosts */
-	SIM_FAULT_STOP = 1 << 7,       /* in good order */
-	SIM_FAULT_PAUSE = 1 << 8,      /* processes */
-	SIM_FAULT_STALL = 1 << 9,      /* disks */
-	SIM_FAULT_DISK = 1 << 10,      /* errors of writes and reads */
-	SIM_FAULT_FULL = 1 << 11,      /* disks */
-	SIM_FAULT_CLOCK = 1 << 12,     /* rates, and jumps of the wall clock */
-	SIM_FAULT_MEMBERS = 1 << 13,   /* join, promote, demote, remove */
-	SIM_FAULT_TRANSFER = 1 << 14,  /* leadership */
-	SIM_FAULT_WIPE = 1 << 15,      /* a member's disk is lost, or rots */
-	SIM_FAULT_GHOST = 1 << 16,     /* a lost disk is replaced by one with the old identity */
-	SIM_FAULT_RELOADS = 1 << 17,   /* of systemd are slow, and another program queues them */
-	SIM_FAULT_HANG = 1 << 18,      /* of PID 1 */
-	SIM_FAULT_BUS = 1 << 19,       /* D-Bus is stopped */
-	SIM_FAULT_SLOW_STOP = 1 << 20, /* units ask for more time, or stop one after the other */
-	SIM_FAULT_SUSPEND = 1 << 21,   /* hosts, with their monotonic clocks */
-	SIM_FAULT_SHUTDOWN = 1 << 22,  /* hosts, cleanly */
-	SIM_FAULT_ENABLED = 1 << 23,   /* units run on several hosts before they are services */
-	SIM_FAULT_MISSING = 1 << 24,   /* some hosts lack a unit, or do not allow it */
-	SIM_FAULT_ALL = (1 << 25) - 1
+	SIM_FAULT_PARTITION = 1 << 0,     /* two sides, both ways */
+	SIM_FAULT_ONE_WAY = 1 << 1,       /* some links, one way each */
+	SIM_FAULT_ISOLATE = 1 << 2,       /* one member */
+	SIM_FAULT_SLOW = 1 << 3,          /* links */
+	SIM_FAULT_RESET = 1 << 4,         /* connections */
+	SIM_FAULT_KILL = 1 << 5,          /* processes */
+	SIM_FAULT_POWER = 1 << 6,         /* hosts */
+	SIM_FAULT_STOP = 1 << 7,          /* in good order */
+	SIM_FAULT_PAUSE = 1 << 8,         /* processes */
+	SIM_FAULT_STALL = 1 << 9,         /* disks */
+	SIM_FAULT_DISK = 1 << 10,         /* errors of writes and reads */
+	SIM_FAULT_FULL = 1 << 11,         /* disks */
+	SIM_FAULT_CLOCK = 1 << 12,        /* rates, and jumps of the wall clock */
+	SIM_FAULT_MEMBERS = 1 << 13,      /* join, promote, demote, remove */
+	SIM_FAULT_TRANSFER = 1 << 14,     /* leadership */
+	SIM_FAULT_WIPE = 1 << 15,         /* a member's disk is lost, or rots */
+	SIM_FAULT_GHOST = 1 << 16,        /* a lost disk is replaced by one with the old identity */
+	SIM_FAULT_RELOADS = 1 << 17,      /* of systemd are slow, and another program queues them */
+	SIM_FAULT_HANG = 1 << 18,         /* of PID 1 */
+	SIM_FAULT_BUS = 1 << 19,          /* D-Bus is stopped */
+	SIM_FAULT_SLOW_STOP = 1 << 20,    /* units ask for more time, or stop one after the other */
+	SIM_FAULT_SUSPEND = 1 << 21,      /* hosts, with their monotonic clocks */
+	SIM_FAULT_SHUTDOWN = 1 << 22,     /* hosts, cleanly */
+	SIM_FAULT_ENABLED = 1 << 23,      /* units run on several hosts before they are services */
+	SIM_FAULT_MISSING = 1 << 24,      /* some hosts lack a unit, or do not allow it */
+	SIM_FAULT_READ_ONLY = 1 << 25,    /* disks */
+	SIM_FAULT_CARRIER = 1 << 26,      /* is lost on the link of floating addresses */
+	SIM_FAULT_LIST = 1 << 27,         /* of allowed units has a mistake */
+	SIM_FAULT_PROGRAM = 1 << 28,      /* of a unit is missing, or its user */
+	SIM_FAULT_PORT = 1 << 29,         /* of a unit is taken by another server */
+	SIM_FAULT_LATE_ADDRESS = 1 << 30, /* of a host that boots */
+	SIM_FAULT_ALL = 0x7fffffff
 };
 
 /* These assume that all members are of one cluster. */
 #define SIM_FAULTS_OF_ONE                                                                          \
 	(SIM_FAULT_MEMBERS | SIM_FAULT_TRANSFER | SIM_FAULT_WIPE | SIM_FAULT_GHOST)
 
-#define SIM_FAULTS 25
+#define SIM_FAULTS 31
 
-/* The nemesis has the first ones, and host_faults.h and packages.h the others. */
+/* The nemesis has the first ones, and host_faults.h and packages.h the next. Only runs with
+ * --site have the last ones: outages.h. */
 #define SIM_NEMESIS_FAULTS  17
+#define SIM_COMMON_FAULTS   25
 #define SIM_FAULTS_OF_HOSTS (SIM_FAULT_ALL & ~((1u << SIM_NEMESIS_FAULTS) - 1))
+#define SIM_FAULTS_OF_SITES (SIM_FAULT_ALL & ~((1U << SIM_COMMON_FAULTS) - 1))
 
 #define SIM_GROUPS_MAX      16
 #define SIM_TELLERS_MAX     6

@@ -2,6 +2,7 @@
 #include "readiness.h"
 
 #include "meddler.h"
+#include "store/record/health_check.h"
 #include "store/record/ready.h"
 
 #include <stdio.h>
@@ -47,6 +48,18 @@ void sim_readiness_define(struct blx__rng *rng, struct blx__service *service, un
 	}
 }
 
+void sim_readiness_define_port(struct blx__rng *rng, struct blx__service *service, unsigned unit)
+{
+	service->ports_count = 1;
+	service->ports[0] =
+		(struct blx__port){.name = "main", .number = (uint16_t)(SIM_FIRST_PORT + unit)};
+	if (sim_chance(rng, 500)) {
+		service->check.command_count = 0;
+		memset(service->check.command, 0, sizeof service->check.command);
+		memcpy(service->check.tcp, service->ports[0].name, sizeof service->check.tcp);
+	}
+}
+
 /* A host goes by its own replica, which has at least the change that gave it the token. The changes
  * of several groups have no order, so with sharded services it may have any earlier state. */
 static void follow_order(struct sim_readiness *readiness, unsigned unit,
@@ -77,7 +90,8 @@ void sim_readiness_see(struct sim_readiness *readiness, unsigned unit,
 
 	follow_order(readiness, unit, before, after);
 	/* A member that replaces another has its name, but not its number. */
-	for (unsigned i = 0; arrives && after->check.command_count > 0 && i < cluster->count; i++) {
+	for (unsigned i = 0; arrives && blx__check_has_probe(&after->check) && i < cluster->count;
+		i++) {
 		const struct sim_member *host = &cluster->members[i];
 
 		if (strcmp(host->name, after->node) == 0 && host->manager.list[unit].has_process &&

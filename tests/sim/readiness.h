@@ -24,6 +24,9 @@ void sim_readiness_calm(struct sim_readiness *readiness);
 /* Gives the service of that unit its check and its order. */
 void sim_readiness_define(struct blx__rng *rng, struct blx__service *service, unsigned unit);
 
+/* Then declares its port, and may probe that instead of running a command. */
+void sim_readiness_define_port(struct blx__rng *rng, struct blx__service *service, unsigned unit);
+
 /* Some member was the first to apply this change of that unit's service. A record that does not
  * exist is zeroed. */
 void sim_readiness_see(struct sim_readiness *readiness, unsigned unit,

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "cluster.h"
+#include "drills.h"
 #include "grower.h"
 #include "host_faults.h"
 #include "impostor.h"
@@ -44,6 +45,9 @@ struct run {
 	struct sim_admin admin;
 	struct sim_nemesis nemesis;
 	struct sim_host_faults host_faults;
+	struct sim_outages outages;
+	struct sim_availability availability;
+	struct sim_drills drills;
 	struct sim_grower grower;
 	struct sim_piloted piloted;
 	struct sim_upgrader upgrader;
@@ -95,6 +99,7 @@ static void on_change(const struct blx__change *change, void *data)
 	sim_strangers_see(&run->strangers, change);
 	sim_operators_see(&run->operators, change);
 	sim_stayer_see(&run->stayer, change);
+	sim_availability_see(&run->availability, change);
 	sim_upgrader_see(&run->upgrader, change);
 	if (run->cluster.vms != NULL) {
 		sim_vms_see(run->cluster.vms, change);
@@ -180,7 +185,8 @@ static void run_quiet(struct run *run)
 		if (run->world.now_ns > began + SERVED_NS / 2) {
 			sim_admin_remove_version_blocker(&run->admin);
 		}
-		if (!sim_stayer_done(&run->stayer, why, sizeof why) ||
+		if (!sim_drills_done(&run->drills, why, sizeof why) ||
+			!sim_stayer_done(&run->stayer, why, sizeof why) ||
 			!sim_operators_done(&run->operators, why, sizeof why) ||
 			!sim_vm_operators_done(&run->vm_operators, why, sizeof why)) {
 			served = run->world.now_ns; /* and what they do is told to others */
@@ -257,6 +263,8 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	sim_guests_begin(&run->guests);
 	sim_nemesis_begin(&run->nemesis);
 	sim_host_faults_begin(&run->host_faults, &run->nemesis);
+	sim_outages_begin(&run->outages, &run->nemesis);
+	sim_availability_begin(&run->availability, &run->nemesis);
 	sim_grower_begin(&run->grower);
 	sim_piloted_begin(&run->piloted);
 	sim_upgrader_begin(&run->upgrader);
@@ -266,6 +274,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	run_until(run, plan->chaos_ns, plan->steps_max);
 	if (!run->world.failed) {
 		sim_host_faults_end(&run->host_faults);
+		sim_outages_end(&run->outages);
 		sim_nemesis_end(&run->nemesis);
 		sim_grower_end(&run->grower);
 		sim_upgrader_finish(&run->upgrader);
@@ -280,9 +289,11 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	if (!run->world.failed) {
 		run_quiet(run);
 	}
-	if (sim_upkeep_disturb(run->upkeep)) {
+	if (sim_upkeep_disturb(run->upkeep) ||
+		(!run->world.failed && sim_drills_begin(&run->drills))) {
 		run_quiet(run);
 	}
+	sim_availability_end(&run->availability);
 	if (!run->world.failed && run->cluster.groups != NULL) {
 		sim_groups_check_sleep(run->cluster.groups);
 		if (sim_groups_check_outage(run->cluster.groups)) {
@@ -327,6 +338,8 @@ static void run_regions(struct run *run, const struct sim_plan *plan)
 /* Adds those of the parts that only some runs have. */
 static void counters_of(const struct run *run, struct sim_outcome *ret)
 {
+	memcpy(ret->availability, run->availability.counters, sizeof ret->availability);
+	memcpy(ret->drills, run->drills.count, sizeof ret->drills);
 	if (run->cluster.vms != NULL) {
 		ret->vms = run->cluster.vms->counters;
 	}
@@ -433,6 +446,7 @@ static struct blx__image *run_one(
 	sim_operators_init(&run->operators, &run->guests);
 	sim_vm_operators_init(&run->vm_operators, &run->guests);
 	sim_stayer_init(&run->stayer, &run->guests);
+	sim_drills_init(&run->drills, &run->guests, &run->availability);
 	if (plan->near > 0) {
 		run->cluster.regions = sim_regions_create(&run->guests, &run->nemesis);
 	} else if (plan->groups > 0) {

@@ -6,6 +6,7 @@
 #ifndef SIM_RUN_H
 #define SIM_RUN_H
 
+#include "availability.h"
 #include "groups.h"
 #include "plan.h"
 #include "regions.h"
@@ -64,7 +65,9 @@ struct sim_outcome {
 	uint64_t groups[SIM_GROUP_COUNTERS];
 	uint64_t regions[SIM_REGION_COUNTERS];
 	uint64_t upkeep[SIM_UPKEEP_COUNTERS];
+	uint64_t availability[SIM_AVAILABILITY_COUNTERS];
 	uint64_t faults[SIM_FAULTS];
+	uint64_t drills[SIM_FAULTS];
 };
 
 /* story may be NULL. */

@@ -3,6 +3,7 @@
 #include "manager.h"
 
 #include "address.h"
+#include "listeners.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -67,6 +68,7 @@ static void copy_begins(struct sim_unit *unit)
 
 	copies->starts++;
 	unit->has_process = true;
+	unit->began_ns = copies->world->now_ns;
 	unit->is_hung = false;
 	if (!copies->is_excused[i]) {
 		judge_copy(unit);
@@ -93,6 +95,7 @@ static void describe(const struct sim_unit *unit, blx_unit_status *status)
 	bool is_unloaded = sim_unit_is_transient(unit->number) && unit->active == BLX_UNIT_INACTIVE;
 
 	(void)snprintf(status->sub, sizeof status->sub, "%s", unit->has_exited ? "exited" : "");
+	status->main_pid = unit->has_process ? (uint32_t)(unit->began_ns / SIM_US) | 1 : 0;
 	status->load = is_unloaded || unit->is_missing ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
 	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
 	if (status->active != BLX_UNIT_LOST && !sim_unit_is_active(unit) &&
@@ -101,17 +104,28 @@ static void describe(const struct sim_unit *unit, blx_unit_status *status)
 	}
 }
 
+static void note_change(struct sim_unit *unit)
+{
+	const struct sim_unit_observer *observer = &unit->manager->copies->observer;
+
+	if (observer->on_change != NULL) {
+		observer->on_change(unit, observer->data);
+	}
+}
+
 static void set_active(struct sim_unit *unit, int active)
 {
 	bool unloaded = active == BLX_UNIT_HAS_FAILED && sim_unit_is_transient(unit->number) &&
 			!sim_unit_is_of_job(unit);
 
+	note_change(unit);
 	unit->has_exited = false;
 	unit->active = unloaded ? BLX_UNIT_INACTIVE : active;
 	unit->is_admitted = false;
 	if (!sim_unit_is_active(unit)) {
 		(void)copy_ends(unit);
 	}
+	note_change(unit);
 	sim_tell(sim_manager_world(unit->manager), unit->manager->env->host.name,
 		"  u%u is %s, epoch %llu", unit->number, blx_unit_active_text(active),
 		(ull)unit->epoch);
@@ -159,7 +173,7 @@ static void spawn(struct sim_unit *unit)
 	struct sim_manager *manager = unit->manager;
 	uint64_t took_ns = sim_spread(&manager->rng, 1, 300) * SIM_MS;
 
-	if (sim_unit_is_frozen(unit)) {
+	if (sim_unit_is_frozen(unit) || unit->lacks != 0) {
 		set_active(unit, BLX_UNIT_HAS_FAILED);
 		sim_unit_settle(unit, BLX_EFAILED);
 		return;
@@ -292,6 +306,7 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 		return;
 	}
 	bind(unit, message->exclusive);
+	unit->given_epoch = message->epoch;
 	if (unit->active == BLX_UNIT_ACTIVE && message->verb == BLX_UNIT_START) {
 		sim_message_reply(message, 0); /* it is as it is to be */
 		return;
@@ -330,27 +345,10 @@ static void perform_stop(struct sim_unit *unit, struct sim_message *message)
 	}
 }
 
-/* A process hangs for good, or fails a single probe. */
-static void perform_check(struct sim_unit *unit, struct sim_message *message)
-{
-	struct sim_manager *manager = unit->manager;
-	bool passes = unit->has_process && (manager->calm || !sim_chance(&manager->hangs, 30));
-
-	if (unit->has_process && !unit->is_hung && !manager->calm &&
-		sim_chance(&manager->hangs, 20)) {
-		sim_tell(sim_manager_world(manager), manager->env->host.name, "  u%u hangs",
-			unit->number);
-		unit->is_hung = true;
-	}
-	passes = passes &&
-		 (manager->copies->failing_on[unit->number] >> manager->env->host.number & 1) == 0;
-	sim_message_reply(message, passes && !unit->is_hung ? 0 : BLX_EFAILED);
-}
-
 static void perform(struct sim_unit *unit, struct sim_message *message)
 {
 	if (message->verb == BLX__UNIT_CHECK) {
-		perform_check(unit, message);
+		sim_message_reply(message, sim_unit_passes_probe(unit) ? 0 : BLX_EFAILED);
 	} else if (message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART) {
 		perform_start(unit, message);
 	} else {
@@ -362,6 +360,7 @@ static void expire(struct sim_unit *unit)
 {
 	if (sim_unit_is_active(unit) && unit->bound && unit->active != BLX_UNIT_DEACTIVATING) {
 		unit->manager->copies->guarded++;
+		sim_unit_note_stop(unit, 0);
 		unit->again = false;
 		begin_stop(unit);
 	}
@@ -429,6 +428,14 @@ static bool kill_process(struct sim_unit *unit)
 	}
 	sim_event_after(sim_manager_world(unit->manager), &unit->next, SIM_MS);
 	return true;
+}
+
+void sim_unit_exit(struct sim_unit *unit)
+{
+	if (unit->active == BLX_UNIT_ACTIVE && unit->has_process) {
+		unit->manager->copies->crashed++;
+		set_active(unit, BLX_UNIT_HAS_FAILED);
+	}
 }
 
 static void lose(struct sim_unit *unit)

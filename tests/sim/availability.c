@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "availability.h"
+
+#include "cluster/member/impl.h"
+#include "listeners.h"
+#include "meddler.h"
+#include "sim/world/memory.h"
+#include "store/record/deployment.h"
+#include "store/record/health_check.h"
+#include "store/record/health_limits.h"
+#include "store/record/definition.h"
+#include "store/record/settings.h"
+#include "store/record/verdict.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define POLL_NS (200 * SIM_MS)
+
+static const char services_dir[] = ":services"; /* the NUL separates the components */
+
+const char *sim_availability_counter_name(unsigned i)
+{
+	static const char *const names[SIM_AVAILABILITY_COUNTERS] = {"claims of readiness judged",
+		"taken back in time", "causes of lasting faults", "recoveries",
+		"from a silent host", "from a disk", "from a carrier", "from a program or user",
+		"from a port", "stops with a reason", "takings with a reason",
+		"undisturbed instances found ready", "of these with a broken list"};
+
+	return names[i];
+}
+
+/* ---- hosts ---------------------------------------------------------------------- */
+
+struct sim_member *sim_host_named(struct sim_cluster *cluster, const char *name)
+{
+	for (unsigned i = cluster->count; i-- > 0;) {
+		if (strcmp(cluster->members[i].name, name) == 0) {
+			return &cluster->members[i];
+		}
+	}
+	return NULL;
+}
+
+static bool lacks_carrier(
+	const struct sim_availability *judge, const struct sim_member *host, unsigned unit)
+{
+	return host->manager.lacks_carrier && judge->addresses[unit][0] != '\0';
+}
+
+static bool lacks_program(const struct sim_unit *unit)
+{
+	return unit->lacks != 0 || unit->is_missing || unit->is_forbidden;
+}
+
+bool sim_host_suits(
+	const struct sim_availability *judge, const struct sim_member *host, unsigned unit)
+{
+	return !lacks_carrier(judge, host, unit) && !lacks_program(&host->manager.list[unit]);
+}
+
+enum sim_cause sim_cause_of(
+	const struct sim_availability *judge, struct sim_member *host, unsigned unit)
+{
+	enum sim_condition condition = judge->conditions.hosts[host->number].is;
+	const struct sim_unit *own = &host->manager.list[unit];
+
+	if (condition == SIM_HOST_SILENT || condition == SIM_HOST_DISKLESS) {
+		return condition == SIM_HOST_SILENT ? SIM_CAUSE_SILENT : SIM_CAUSE_DISK;
+	}
+	if (lacks_carrier(judge, host, unit)) {
+		return SIM_CAUSE_CARRIER;
+	}
+	if (!own->has_process && lacks_program(own)) {
+		return SIM_CAUSE_PROGRAM;
+	}
+	if (sim_unit_lacks_port(own)) {
+		return SIM_CAUSE_PORT;
+	}
+	return (own->has_process && own->is_hung) ||
+			       (judge->cluster->copies.failing_on[unit] >> host->number & 1) != 0
+		       ? SIM_CAUSE_HANG
+		       : SIM_CAUSE_EXIT;
+}
+
+const char *sim_cause_name(enum sim_cause cause)
+{
+	static const char *const names[SIM_CAUSES] = {"no process", "a process that hangs",
+		"a silent host", "a disk that takes no writes", "a link without a carrier",
+		"a missing program", "a port that another server has"};
+
+	return names[cause];
+}
+
+static void instance_note(struct sim_availability *judge, struct sim_unit *unit)
+{
+	unsigned host = unit->manager->env->host.number;
+	struct sim_instance *instance = &judge->instances[host][unit->number];
+	uint64_t now_ns = judge->cluster->world->now_ns;
+
+	if (sim_unit_answers(unit, judge->addresses[unit->number])) {
+		instance->answered_ns = now_ns;
+		instance->answering_ns =
+			instance->answering_ns != 0 ? instance->answering_ns : now_ns;
+	} else {
+		instance->answering_ns = 0;
+	}
+	if (!sim_host_suits(judge, &judge->cluster->members[host], unit->number)) {
+		instance->unfit_ns = now_ns;
+	}
+}
+
+static void on_unit_change(struct sim_unit *unit, void *data)
+{
+	instance_note(data, unit);
+}
+
+static void on_unit_stop(struct sim_unit *unit, int verb, void *data)
+{
+	sim_harm_judge_stop(data, unit, verb);
+}
+
+/* ---- times ---------------------------------------------------------------------- */
+
+uint64_t sim_check_ns(const struct blx__service *service)
+{
+	struct blx__check check = service->check;
+
+	blx__check_fill_defaults(&check);
+	return blx__check_has_probe(&check)
+		       ? (uint64_t)(check.fall * check.every + check.timeout) * SIM_MS
+		       : 0;
+}
+
+static uint64_t stop_ns_of(const struct blx__service *service)
+{
+	int64_t ms = service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS;
+
+	return sim_later_ns((uint64_t)ms, (uint64_t)service->stop_agreed) * SIM_MS;
+}
+
+uint64_t sim_failover_ns(const struct sim_times *times, const struct blx__service *service)
+{
+	uint64_t fence_ns = (times->lease_ns + 2 * stop_ns_of(service)) * 5 / 4 + times->margin_ns;
+
+	return sim_later_ns(times->failed_ns, fence_ns) + SIM_S;
+}
+
+/* The simulated manager needs none of the 5 s that a stop may take beyond its timeouts. */
+uint64_t sim_move_ns(const struct blx__service *service)
+{
+	return SIM_S + 2 * stop_ns_of(service);
+}
+
+bool sim_is_late(const struct sim_availability *judge, uint64_t since_ns, uint64_t bound_ns)
+{
+	return judge->cluster->world->now_ns > since_ns + bound_ns / 9 * 10 + POLL_NS;
+}
+
+/* A host may keep a longer lease than the setting asks for, until it has recorded the new one. */
+static void times_read(struct sim_times *times, const struct sim_member *leader)
+{
+	struct blx__image *image = sim_catalog_pin(leader);
+	const struct blx__tree *tree = blx__image_tree(image);
+	struct blx__health_limits limits = blx__health_limits_of(tree);
+
+	*times = (struct sim_times){.lease_ns = blx__setting_of(tree, BLX__SETTING_HOST_LEASE),
+		.degraded_ns = (uint64_t)limits.degraded_ns,
+		.failed_ns = (uint64_t)limits.failed_ns,
+		.margin_ns = blx__setting_of(tree, BLX__SETTING_FENCE_MARGIN)};
+	blx__image_unref(image);
+}
+
+/* ---- polls ---------------------------------------------------------------------- */
+
+/* The records of one poll. They are large, so each poll reuses them. */
+struct records {
+	struct blx__service service;
+	struct blx__host node;
+};
+
+static void claim_judge(struct sim_availability *judge, const struct sim_member *member,
+	const struct blx__item *item, struct records *records)
+{
+	struct blx__service *service = &records->service;
+	char name[BLX_NAME_SIZE];
+	char cause[BLX_CAUSE_SIZE];
+	struct sim_claim claim = {
+		.member = member, .name = name, .service = service, .cause = cause};
+	struct sim_times times = judge->times;
+
+	if (blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
+		    item->value_len, service, NULL) != 0 ||
+		blx__service_is_job(service) || sim_unit_number(service->unit) < 0) {
+		return;
+	}
+	(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - sizeof services_dir),
+		(const char *)blx__item_key(item) + sizeof services_dir);
+	claim.unit = (unsigned)sim_unit_number(service->unit);
+	claim.host = sim_host_named(judge->cluster, service->owner);
+	if (blx__service_host(service)[0] != '\0' &&
+		sim_record_read(
+			member, BLX_RECORD_HOST, blx__service_host(service), &records->node) != 0) {
+		claim.node = &records->node;
+		judge->times.lease_ns =
+			sim_later_ns(times.lease_ns, (uint64_t)records->node.lease * SIM_MS);
+	}
+	claim.verdict = blx__service_verdict(service, claim.node, 0, cause);
+	sim_truth_judge(judge, &claim);
+	if (member == judge->conditions.leader) {
+		sim_recovery_judge(judge, &claim);
+		sim_harm_judge_report(judge, &claim);
+	}
+	judge->times = times;
+}
+
+static void replica_judge(struct sim_availability *judge, const struct sim_member *member)
+{
+	static struct records records;
+	struct blx__image *image = sim_catalog_pin(member);
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__cursor_seek(&cursor, blx__image_tree(image),
+		(const uint8_t *)services_dir, sizeof services_dir);
+
+	for (; blx__item_begins(item, services_dir, sizeof services_dir);
+		item = blx__cursor_next(&cursor)) {
+		claim_judge(judge, member, item, &records);
+	}
+	blx__image_unref(image);
+}
+
+/* Asks the leader, and one other member in turn. */
+static void on_poll(struct sim_event *event)
+{
+	struct sim_availability *judge = event->data;
+	struct sim_cluster *cluster = judge->cluster;
+	const struct sim_member *other = &cluster->members[judge->polls++ % cluster->count];
+
+	sim_event_after(cluster->world, event, POLL_NS);
+	sim_conditions_update(&judge->conditions);
+	for (unsigned host = 0; host < cluster->count; host++) {
+		for (unsigned i = 0; i < cluster->copies.count; i++) {
+			instance_note(judge, &cluster->members[host].manager.list[i]);
+		}
+	}
+	sim_harm_poll(judge);
+	judge->is_truthful = judge->conditions.leader != NULL;
+	if (judge->conditions.leader == NULL) {
+		return;
+	}
+	times_read(&judge->times, judge->conditions.leader);
+	replica_judge(judge, judge->conditions.leader);
+	sim_recovery_judge_copies(judge);
+	if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost) {
+		replica_judge(judge, other);
+	}
+}
+
+bool sim_availability_is_settled(const struct sim_availability *judge)
+{
+	bool is = judge->is_truthful && judge->copies_gap.since_ns == 0;
+
+	for (unsigned i = 0; i < SIM_UNITS; i++) {
+		is = is && judge->gaps[i].since_ns == 0;
+	}
+	return is;
+}
+
+/* ---- changes -------------------------------------------------------------------- */
+
+static void see_service(
+	struct sim_availability *judge, const char *name, const struct blx__change *change)
+{
+	static struct blx__service both[2];
+	const struct blx__item *items[] = {change->old_item, change->new_item};
+	int unit;
+
+	for (size_t i = 0; i < 2; i++) {
+		if (items[i] == NULL || blx__record_decode(blx__record_of(BLX_RECORD_SERVICE),
+						blx__item_value(items[i]), items[i]->value_len,
+						&both[i], NULL) != 0) {
+			memset(&both[i], 0, sizeof both[i]);
+		}
+	}
+	unit = sim_unit_number(both[1].unit);
+	if (unit >= 0) {
+		memcpy(judge->addresses[unit], both[1].address, sizeof judge->addresses[unit]);
+	} else if (sim_unit_number(name) >= 0) {
+		judge->gaps[sim_unit_number(name)].since_ns = 0;
+	}
+	sim_harm_see_service(
+		judge, name, items[0] != NULL ? items[0]->mod_revision : 0, &both[0], &both[1]);
+}
+
+void sim_availability_see(struct sim_availability *judge, const struct blx__change *change)
+{
+	const struct blx__item *item =
+		change->new_item != NULL ? change->new_item : change->old_item;
+	char name[BLX_NAME_SIZE];
+	const uint8_t *key;
+	size_t len;
+	int kind;
+
+	if (judge->cluster == NULL) {
+		return;
+	}
+	if (blx__deployment_key_is(blx__item_key(item), item->key_len)) {
+		sim_harm_see_deployment(judge, item);
+		return;
+	}
+	kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &key, &len);
+	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_HOST) {
+		return;
+	}
+	(void)snprintf(name, sizeof name, "%.*s", (int)len, (const char *)key);
+	if (kind == BLX_RECORD_SERVICE) {
+		see_service(judge, name, change);
+	} else {
+		sim_harm_see_node(judge, name, change->new_item);
+	}
+}
+
+/* ---- the whole ------------------------------------------------------------------ */
+
+void sim_availability_begin(struct sim_availability *judge, const struct sim_nemesis *nemesis)
+{
+	struct sim_cluster *cluster = nemesis->cluster;
+
+	if (cluster->plan->operators == 0 || cluster->vms != NULL) {
+		return;
+	}
+	judge->cluster = cluster;
+	judge->conditions =
+		(struct sim_conditions){.cluster = cluster, .fault_counts = nemesis->count};
+	cluster->copies.observer = (struct sim_unit_observer){
+		.on_change = on_unit_change, .on_stop = on_unit_stop, .data = judge};
+	sim_event_init(&judge->poll, on_poll, judge);
+	sim_event_after(cluster->world, &judge->poll, POLL_NS);
+}
+
+void sim_availability_end(struct sim_availability *judge)
+{
+	if (judge->cluster != NULL) {
+		sim_event_cancel(judge->cluster->world, &judge->poll);
+		judge->cluster->copies.observer = (struct sim_unit_observer){.data = NULL};
+		judge->cluster = NULL;
+	}
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The judge that stands where a client stands. It asks the hosts which instances answer
+ * (listeners.h), and holds the cluster to the rules and the times of docs/availability.md. It reads
+ * records only for what operators want, and for what the cluster claims.
+ *
+ *	availability.c            the polls, and the times
+ *	availability_truth.c      what a member reports is what clients get
+ *	availability_recovery.c   a service answers again, also while its fault lasts
+ *	availability_harm.c       no instance that answers is taken away without a reason
+ *
+ * It judges every run of one cluster with plain services or copies.
+ */
+#ifndef SIM_AVAILABILITY_H
+#define SIM_AVAILABILITY_H
+
+#include "conditions.h"
+#include "nemesis.h"
+#include "store/watch/history.h"
+
+/* The row "report" of docs/availability.md, and the time to notice a lost carrier. */
+#define SIM_REPORT_NS  (2 * SIM_S)
+#define SIM_CARRIER_NS (5 * SIM_S)
+
+enum sim_availability_counter {
+	SIM_COUNT_CLAIMS,     /* of readiness, that were held against the hosts */
+	SIM_COUNT_CORRECTED,  /* claims that the cluster took back in time */
+	SIM_COUNT_CAUSES,     /* verdicts on a host with a lasting fault */
+	SIM_COUNT_RECOVERIES, /* on time; the next ones are among them */
+	SIM_COUNT_PAST_SILENT,
+	SIM_COUNT_PAST_DISK,
+	SIM_COUNT_PAST_CARRIER,
+	SIM_COUNT_PAST_PROGRAM,
+	SIM_COUNT_PAST_PORT,
+	SIM_COUNT_STOPS,     /* of instances that answered, each with a reason */
+	SIM_COUNT_TAKINGS,   /* likewise, by the leader */
+	SIM_COUNT_KEPT,      /* polls that found an undisturbed instance reported as ready */
+	SIM_COUNT_KEPT_LIST, /* of these, on a host with a broken list */
+	SIM_AVAILABILITY_COUNTERS
+};
+
+const char *sim_availability_counter_name(unsigned i);
+
+/* Why an instance does not answer: the rows of the table of events. */
+enum sim_cause {
+	SIM_CAUSE_EXIT,
+	SIM_CAUSE_HANG,
+	SIM_CAUSE_SILENT,
+	SIM_CAUSE_DISK,
+	SIM_CAUSE_CARRIER,
+	SIM_CAUSE_PROGRAM,
+	SIM_CAUSE_PORT,
+	SIM_CAUSES
+};
+
+/* A unit on a host. */
+struct sim_instance {
+	uint64_t answered_ns;  /* the last time; 0: never */
+	uint64_t answering_ns; /* since when, without a break; 0: it does not answer */
+	uint64_t unfit_ns;     /* when the host last lacked something for the unit */
+	bool is_misreported;   /* as ready, by the leader at the last poll */
+	uint64_t pending_ns;   /* since when the leader reports no cause for a lasting fault */
+	/* The service that is to run on here, and its token. Empty: none. */
+	char service[BLX_NAME_SIZE];
+	uint64_t epoch;
+	uint64_t settled_ns; /* since when its record says so */
+};
+
+/* A service or a deployment lacks an instance that it could have. */
+struct sim_gap {
+	uint64_t since_ns; /* 0: it does not */
+	unsigned causes;   /* a bit for each enum sim_cause */
+	uint64_t pause_ns; /* the longest that its records have asked for */
+	uint64_t lease_ns; /* likewise, of its hosts */
+	int64_t failures;  /* in its record at the last poll */
+	int64_t retries;   /* failures within the gap */
+	int64_t restart;
+};
+
+/* From the settings and the plan. */
+struct sim_times {
+	uint64_t lease_ns; /* or that of the owner of a claim, if it is longer */
+	uint64_t degraded_ns;
+	uint64_t failed_ns;
+	uint64_t margin_ns;
+};
+
+struct sim_availability {
+	struct sim_cluster *cluster; /* borrowed; NULL: this run is not judged */
+	struct sim_conditions conditions;
+	struct sim_times times;
+	struct sim_event poll;
+	unsigned polls;
+	struct sim_instance instances[SIM_HOSTS_MAX][SIM_UNITS];
+	char addresses[SIM_UNITS][BLX__IP_TEXT_SIZE]; /* floating, as defined last */
+	bool is_truthful; /* at the last poll, the leader's verdicts were what clients got */
+	/* Of availability_recovery.c. */
+	uint64_t calm_ns; /* from when on no unit fails by chance; 0: not known yet */
+	struct sim_gap gaps[SIM_UNITS];
+	struct sim_gap copies_gap;
+	/* Of availability_harm.c. */
+	uint64_t leaving_ns[SIM_HOSTS_MAX]; /* until when the node had to give up its services */
+	uint64_t known_ns[SIM_HOSTS_MAX];   /* its agent knows all changes before this */
+	uint64_t mark_ns[SIM_HOSTS_MAX];    /* likewise, when it has applied the next index */
+	uint64_t mark_index[SIM_HOSTS_MAX];
+	uint64_t rolling_ns; /* until when the deployment had a reason to withdraw copies */
+	uint64_t counters[SIM_AVAILABILITY_COUNTERS];
+};
+
+/* Call when the cluster exists. */
+void sim_availability_begin(struct sim_availability *judge, const struct sim_nemesis *nemesis);
+void sim_availability_end(struct sim_availability *judge);
+
+/* Some member was the first to apply this. */
+void sim_availability_see(struct sim_availability *judge, const struct blx__change *change);
+
+/* Returns whether, at the last poll, all that could answer did so, and the leader reported that. */
+bool sim_availability_is_settled(const struct sim_availability *judge);
+
+/* ---- for the rules -------------------------------------------------------------- */
+
+/* The record of a service or a copy, in the replica of a member. All is borrowed. */
+struct sim_claim {
+	const struct sim_member *member;
+	const char *name;
+	const struct blx__service *service;
+	const struct blx__host *node; /* of its owner; NULL: none */
+	unsigned unit;
+	struct sim_member *host; /* its owner; NULL: none */
+	int verdict;             /* enum blx_verdict */
+	const char *cause;
+};
+
+static inline uint64_t sim_later_ns(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* Returns the newest host with that name; NULL: none. */
+struct sim_member *sim_host_named(struct sim_cluster *cluster, const char *name);
+
+enum sim_cause sim_cause_of(
+	const struct sim_availability *judge, struct sim_member *host, unsigned unit);
+const char *sim_cause_name(enum sim_cause cause);
+
+/* Returns whether the host has all that the unit needs, as far as it can know before a start. */
+bool sim_host_suits(
+	const struct sim_availability *judge, const struct sim_member *host, unsigned unit);
+
+/* The rows of the same names. A clock may be a tenth too slow, which sim_is_late() allows for. */
+uint64_t sim_check_ns(const struct blx__service *service);
+uint64_t sim_failover_ns(const struct sim_times *times, const struct blx__service *service);
+uint64_t sim_move_ns(const struct blx__service *service);
+bool sim_is_late(const struct sim_availability *judge, uint64_t since_ns, uint64_t bound_ns);
+
+/* These three are called for each record: the first for any member, the others for the leader. */
+void sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim);
+void sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim);
+void sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim);
+
+/* Call at each poll, after the records. */
+void sim_recovery_judge_copies(struct sim_availability *judge);
+void sim_harm_poll(struct sim_availability *judge);
+
+/* verb 0: the guard or PID 1 stops the unit, because the lease is over. */
+void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb);
+
+/* A record that does not exist is zeroed. revision is that of before. */
+void sim_harm_see_service(struct sim_availability *judge, const char *name, uint64_t revision,
+	const struct blx__service *before, const struct blx__service *after);
+void sim_harm_see_node(
+	struct sim_availability *judge, const char *name, const struct blx__item *item);
+void sim_harm_see_deployment(struct sim_availability *judge, const struct blx__item *item);
+
+#endif

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The rule of no harm. See availability.h. An instance can be taken away in three ways: its host
+ * stops it, the leader takes its service from the host, or it is not reported as ready.
+ *
+ * A reason is a wish of an operator, or a fault that the host really has or just had. What the
+ * cluster has concluded, such as that a node has failed, is no reason.
+ */
+#include "availability.h"
+
+#include "cluster/member/impl.h"
+#include "listeners.h"
+#include "migration/scheduler/agent.h"
+#include "store/record/copy.h"
+#include "store/record/deployment.h"
+#include "store/record/health_check.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+/* In leaving_ns and rolling_ns: the reason still holds. */
+#define ONGOING UINT64_MAX
+
+typedef unsigned long long ull;
+
+static uint64_t now_of(const struct sim_availability *judge)
+{
+	return judge->cluster->world->now_ns;
+}
+
+/* Returns whether the cluster may still act on something that was true until then. */
+static bool is_recent(const struct sim_availability *judge, uint64_t until_ns, uint64_t for_ns)
+{
+	return until_ns == ONGOING || (until_ns != 0 && !sim_is_late(judge, until_ns, for_ns));
+}
+
+static void reason_set(const struct sim_availability *judge, uint64_t *until_ns, bool holds)
+{
+	*until_ns = holds ? ONGOING : *until_ns == ONGOING ? now_of(judge) : *until_ns;
+}
+
+static bool answers(const struct sim_availability *judge, struct sim_unit *unit)
+{
+	return sim_unit_answers(unit, judge->addresses[unit->number]) && !unit->is_foreign;
+}
+
+/* A host that had a fault may lose its lease, or count as failed, for a while after that. */
+static bool is_undisturbed(struct sim_availability *judge, unsigned host)
+{
+	uint64_t for_ns =
+		sim_later_ns(judge->times.lease_ns, judge->times.failed_ns) + SIM_REPORT_NS;
+
+	sim_conditions_update(&judge->conditions);
+	return sim_conditions_are_sound(&judge->conditions, host, for_ns) &&
+	       !is_recent(judge, judge->leaving_ns[host], for_ns);
+}
+
+/* ---- what a host stops ---------------------------------------------------------- */
+
+void sim_harm_poll(struct sim_availability *judge)
+{
+	struct sim_cluster *cluster = judge->cluster;
+
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct sim_member *host = &cluster->members[i];
+
+		if (cluster->groups != NULL) { /* the changes of several groups have no order */
+			if (sim_conditions_are_sound(&judge->conditions, i, SIM_REPORT_NS)) {
+				judge->known_ns[i] = now_of(judge) - SIM_REPORT_NS;
+			}
+		} else if (judge->conditions.hosts[i].is == SIM_HOST_SOUND &&
+			   !host->manager.holding.is_awaited &&
+			   blx__raft_applied(blx__group_raft(host->node->group)) >=
+				   judge->mark_index[i]) {
+			judge->known_ns[i] = judge->mark_ns[i];
+			judge->mark_ns[i] = now_of(judge);
+			judge->mark_index[i] = cluster->checks.logs[0].last_index;
+		}
+	}
+}
+
+static bool has_failed_check(struct sim_availability *judge, const struct sim_unit *unit)
+{
+	unsigned host = unit->manager->env->host.number;
+
+	return unit->probe_failed_ns >= unit->began_ns &&
+	       (is_recent(judge, unit->probe_failed_ns, SIM_REPORT_NS) ||
+		       !is_undisturbed(judge, host));
+}
+
+/* The guard takes a suspension off the next leases, however late these come. */
+static bool may_lose_lease(struct sim_availability *judge, const struct sim_manager *manager)
+{
+	return manager->guard.doubts > 0 || !is_undisturbed(judge, manager->env->host.number);
+}
+
+void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb)
+{
+	unsigned host = unit->manager->env->host.number;
+	const struct sim_instance *instance = &judge->instances[host][unit->number];
+
+	if (!answers(judge, unit) || sim_unit_is_of_job(unit)) {
+		return;
+	}
+	judge->counters[SIM_COUNT_STOPS]++;
+	if (instance->service[0] == '\0' || instance->epoch != unit->given_epoch ||
+		instance->settled_ns >= judge->known_ns[host]) {
+		return; /* sim_harm_see_service() has judged that change */
+	}
+	if (verb == BLX_UNIT_RESTART ? has_failed_check(judge, unit)
+				     : unit->bound && may_lose_lease(judge, unit->manager)) {
+		return;
+	}
+	sim_fail(judge->cluster->world, "harm: %s answers on %s, and %s without a reason",
+		instance->service, unit->manager->env->host.name,
+		verb == 0                  ? "loses its lease"
+		: verb == BLX_UNIT_RESTART ? "is restarted"
+					   : "is stopped");
+}
+
+/* ---- what the leader takes ------------------------------------------------------ */
+
+/* Returns whether the record lets its owner run the service on. */
+static bool is_settled(const struct blx__service *service)
+{
+	return service->owner[0] != '\0' && service->epoch > 0 &&
+	       service->wanted == BLX_SERVICE_RUNNING && service->restart <= service->restarted &&
+	       service->migration[0] == '\0' && !service->withdrawn;
+}
+
+/* The operators begin their ids with "m" and their number. */
+static bool is_by_operator(const struct sim_availability *judge, unsigned unit, uint64_t revision,
+	const struct blx__service *after)
+{
+	if (blx__service_is_copy(after) || after->unit[0] == '\0') {
+		return is_recent(judge, judge->rolling_ns, SIM_REPORT_NS);
+	}
+	return after->wanted != BLX_SERVICE_RUNNING || after->restart > after->restarted ||
+	       (after->migration[0] == 'm' && isdigit((unsigned char)after->migration[1])) ||
+	       judge->cluster->copies.reassigned[unit] == revision;
+}
+
+static void judge_taking(struct sim_availability *judge, const struct sim_member *host,
+	uint64_t revision, const struct blx__service *before, const struct blx__service *after)
+{
+	unsigned unit = (unsigned)sim_unit_number(before->unit);
+	const struct sim_instance *instance = &judge->instances[host->number][unit];
+	bool fails_too_often = before->seen == BLX_SERVICE_FAILED && before->failures_max > 0 &&
+			       before->failures >= before->failures_max;
+
+	judge->counters[SIM_COUNT_TAKINGS]++;
+	if (is_by_operator(judge, unit, revision, after) || fails_too_often ||
+		before->colocation[0] != '\0' ||
+		is_recent(judge, instance->unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS) ||
+		!is_undisturbed(judge, host->number)) {
+		return;
+	}
+	sim_fail(judge->cluster->world,
+		"harm: %s answers on %s, and is taken from there without a reason: %s",
+		instance->service, host->name, after->detail);
+}
+
+void sim_harm_see_service(struct sim_availability *judge, const char *name, uint64_t revision,
+	const struct blx__service *before, const struct blx__service *after)
+{
+	struct sim_member *from = sim_host_named(judge->cluster, before->owner);
+	struct sim_member *to = sim_host_named(judge->cluster, after->owner);
+	int unit = sim_unit_number(before->unit);
+	struct sim_instance *instance;
+
+	if (blx__service_is_job(before) || blx__service_is_job(after) ||
+		(is_settled(before) && is_settled(after) && from == to &&
+			before->epoch == after->epoch)) {
+		return;
+	}
+	instance = from != NULL && unit >= 0 ? &judge->instances[from->number][unit] : NULL;
+	if (instance != NULL && strcmp(instance->service, name) == 0) {
+		if ((from != to || !is_settled(after)) &&
+			answers(judge, &from->manager.list[unit])) {
+			judge_taking(judge, from, revision, before, after);
+		}
+		instance->service[0] = '\0';
+	}
+	unit = sim_unit_number(after->unit);
+	if (to != NULL && unit >= 0 && is_settled(after)) {
+		instance = &judge->instances[to->number][unit];
+		(void)snprintf(instance->service, sizeof instance->service, "%s", name);
+		instance->epoch = (uint64_t)after->epoch;
+		instance->settled_ns = now_of(judge);
+	}
+}
+
+void sim_harm_see_node(
+	struct sim_availability *judge, const char *name, const struct blx__item *item)
+{
+	static struct blx__host node;
+	const struct sim_member *host = sim_host_named(judge->cluster, name);
+
+	if (host != NULL) {
+		reason_set(judge, &judge->leaving_ns[host->number],
+			item == NULL ||
+				blx__record_decode(blx__record_of(BLX_RECORD_HOST),
+					blx__item_value(item), item->value_len, &node, NULL) != 0 ||
+				node.draining || node.evicted || node.gone);
+	}
+}
+
+/* With a number of copies, the leader may also spread them better. */
+void sim_harm_see_deployment(struct sim_availability *judge, const struct blx__item *item)
+{
+	struct blx__deployment record;
+
+	if (blx__deployment_decode(blx__item_value(item), item->value_len, &record, NULL) == 0) {
+		reason_set(judge, &judge->rolling_ns,
+			!record.is_on_each_node ||
+				blx__deployment_target(&record)->state != BLX__VERSION_COMPLETE);
+		blx__deployment_finish(&record);
+	}
+}
+
+/* ---- what is not reported as ready ---------------------------------------------- */
+
+/* After a failure, a host waits before it starts the unit, and again before it trusts the run. */
+static uint64_t trust_ns(const struct blx__service *service)
+{
+	struct blx__agent_wish wish = {.failures = service->failures};
+	struct blx__check check = service->check;
+	uint64_t ns = SIM_REPORT_NS;
+
+	blx__check_fill_defaults(&check);
+	ns += blx__check_has_probe(&check) ? (uint64_t)(check.rise * check.every) * SIM_MS : 0;
+	if (service->seen != BLX_SERVICE_RUNNING) {
+		ns += blx__agent_backoff_ns(service->failures) + blx__agent_proof_ns(&wish);
+	}
+	return ns;
+}
+
+void sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const struct sim_instance *instance;
+	const struct sim_unit *unit;
+	uint64_t since_ns;
+	unsigned host;
+
+	if (claim->host == NULL) {
+		return;
+	}
+	host = claim->host->number;
+	instance = &judge->instances[host][claim->unit];
+	unit = &claim->host->manager.list[claim->unit];
+	if (instance->answering_ns == 0 || strcmp(instance->service, claim->name) != 0 ||
+		judge->conditions.hosts[host].is != SIM_HOST_SOUND ||
+		judge->leaving_ns[host] == ONGOING || unit->is_forbidden) {
+		return;
+	}
+	if (claim->verdict == BLX_VERDICT_READY) {
+		judge->counters[SIM_COUNT_KEPT]++;
+		judge->counters[SIM_COUNT_KEPT_LIST] += claim->host->manager.has_broken_list;
+		return;
+	}
+	judge->is_truthful = judge->is_truthful && claim->service->seen != BLX_SERVICE_RUNNING;
+	since_ns = sim_later_ns(instance->answering_ns, instance->settled_ns);
+	since_ns = sim_later_ns(since_ns, unit->probe_failed_ns);
+	since_ns = sim_later_ns(since_ns, judge->leaving_ns[host]);
+	since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, host));
+	if (sim_is_late(judge, since_ns, trust_ns(claim->service))) {
+		sim_fail(judge->cluster->world,
+			"harm: %s answers on %s, but is not reported as ready within %llu ms: %s",
+			claim->name, claim->host->name, (ull)(trust_ns(claim->service) / SIM_MS),
+			claim->cause);
+	}
+}

@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rule of recovery. See availability.h. It holds from when no unit fails by chance any more. */
+#include "availability.h"
+
+#include "cluster/member/impl.h"
+#include "deployer.h"
+#include "meddler.h"
+#include "migration/scheduler/agent.h"
+#include "packages.h"
+#include "sim/world/memory.h"
+#include "store/record/copy.h"
+#include "store/record/deployment.h"
+#include "store/record/health_check.h"
+#include "store/record/ready.h"
+#include "store/record/verdict.h"
+#include "store/record/waiver.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A simulated start takes at most this long, after a reload of PID 1. */
+#define START_NS (SIM_S + SIM_REPORT_NS)
+
+/* A start that hangs, or a slow stop, may be left from the time of the faults. */
+#define AFTERMATH_NS (10 * SIM_S)
+
+typedef unsigned long long ull;
+
+/* ---- hosts that fit ------------------------------------------------------------- */
+
+static bool takes_work(const struct sim_availability *judge, const struct sim_member *host)
+{
+	static struct blx__host node;
+	const struct sim_member *leader = judge->conditions.leader;
+
+	return judge->conditions.hosts[host->number].is == SIM_HOST_SOUND &&
+	       sim_record_read(leader, BLX_RECORD_HOST, host->name, &node) != 0 &&
+	       (uint64_t)node.member == host->node->identity.id && !node.draining &&
+	       !node.evicted && !node.maintenance;
+}
+
+static unsigned count_fitting(const struct sim_availability *judge, unsigned unit)
+{
+	struct sim_cluster *cluster = judge->cluster;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < cluster->count; i++) {
+		struct sim_member *host = &cluster->members[i];
+		uint64_t unfit_ns = judge->instances[i][unit].unfit_ns;
+		/* A carrier that has just returned may flap. */
+		bool is_doubted = judge->addresses[unit][0] != '\0' && unfit_ns != 0 &&
+				  !sim_is_late(judge, unfit_ns, SIM_CARRIER_NS);
+
+		count += !is_doubted && sim_host_suits(judge, host, unit) &&
+			 sim_cause_of(judge, host, unit) == SIM_CAUSE_EXIT &&
+			 takes_work(judge, host);
+	}
+	return count;
+}
+
+static unsigned count_answering(const struct sim_availability *judge, unsigned unit)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		count += judge->instances[i][unit].answering_ns != 0;
+	}
+	return count;
+}
+
+/* ---- gaps ----------------------------------------------------------------------- */
+
+/* The column "the service answers again within", without the pause and the start. */
+static uint64_t delay_ns(
+	const struct sim_times *times, const struct blx__service *service, enum sim_cause cause)
+{
+	struct blx__check check = service->check;
+
+	blx__check_fill_defaults(&check);
+	switch (cause) {
+	case SIM_CAUSE_HANG:
+	case SIM_CAUSE_PORT:
+		return sim_check_ns(service) + sim_move_ns(service) +
+		       sim_later_ns((uint64_t)check.restart_after, (uint64_t)check.grace) * SIM_MS;
+	case SIM_CAUSE_SILENT:
+	case SIM_CAUSE_DISK:
+		return sim_failover_ns(times, service);
+	case SIM_CAUSE_CARRIER:
+		return SIM_CARRIER_NS + sim_move_ns(service);
+	default:
+		return sim_move_ns(service);
+	}
+}
+
+static void gap_close(struct sim_availability *judge, struct sim_gap *gap)
+{
+	for (unsigned i = SIM_CAUSE_SILENT; gap->since_ns != 0 && i < SIM_CAUSES; i++) {
+		judge->counters[SIM_COUNT_PAST_SILENT + i - SIM_CAUSE_SILENT] +=
+			gap->causes >> i & 1;
+	}
+	judge->counters[SIM_COUNT_RECOVERIES] += gap->since_ns != 0;
+	gap->since_ns = 0;
+}
+
+static void gap_open(const struct sim_availability *judge, struct sim_gap *gap)
+{
+	if (gap->since_ns == 0) {
+		*gap = (struct sim_gap){.since_ns = judge->cluster->world->now_ns, .failures = -1};
+	}
+}
+
+/* A service may wait for a host that no longer owns it. A new member may have taken its name. */
+static enum sim_cause cause_of(const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const char *name = blx__service_host(claim->service);
+	struct sim_member *host = sim_host_named(judge->cluster, name);
+
+	if (claim->node != NULL && (uint64_t)claim->node->member !=
+					   blx__group_member_id(claim->member->node->group, name)) {
+		return SIM_CAUSE_SILENT;
+	}
+	return host != NULL ? sim_cause_of(judge, host, claim->unit) : SIM_CAUSE_EXIT;
+}
+
+/* Each of the failures that a service may have on one host begins the times again. */
+static void gap_note(
+	const struct sim_availability *judge, struct sim_gap *gap, const struct sim_claim *claim)
+{
+	const struct blx__service *service = claim->service;
+	enum sim_cause cause = cause_of(judge, claim);
+
+	if (gap->failures >= 0 && service->failures > gap->failures &&
+		gap->retries++ <= service->failures_max) {
+		gap->since_ns = judge->cluster->world->now_ns;
+	}
+	gap->failures = service->failures;
+	gap->causes |= 1U << cause;
+	gap->lease_ns = sim_later_ns(gap->lease_ns, judge->times.lease_ns);
+	if (cause != SIM_CAUSE_SILENT && cause != SIM_CAUSE_DISK && cause != SIM_CAUSE_CARRIER &&
+		claim->host != NULL && service->failures > 0 &&
+		service->seen != BLX_SERVICE_UNKNOWN) {
+		gap->pause_ns =
+			sim_later_ns(gap->pause_ns, blx__agent_backoff_ns(service->failures));
+	}
+}
+
+static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap, const char *name,
+	const struct blx__service *service, const char *report)
+{
+	uint64_t since_ns = sim_later_ns(gap->since_ns, judge->calm_ns);
+	uint64_t bound_ns = gap->pause_ns + START_NS;
+	enum sim_cause worst = SIM_CAUSE_EXIT;
+	struct sim_times times = judge->times;
+
+	times.lease_ns = sim_later_ns(times.lease_ns, gap->lease_ns);
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, i));
+	}
+	for (unsigned i = SIM_CAUSE_HANG; i < SIM_CAUSES; i++) {
+		if ((gap->causes >> i & 1) != 0) {
+			worst = (enum sim_cause)i;
+			bound_ns += delay_ns(&times, service, worst);
+		}
+	}
+	bound_ns += worst == SIM_CAUSE_EXIT ? delay_ns(&times, service, worst) : 0;
+	if (sim_is_late(judge, since_ns, bound_ns)) {
+		sim_fail(judge->cluster->world,
+			"recovery: a healthy host fits %s, but it does not answer within %llu ms "
+			"after %s: %s",
+			name, (ull)(bound_ns / SIM_MS), sim_cause_name(worst), report);
+	}
+}
+
+/* ---- services ------------------------------------------------------------------- */
+
+static bool awaits_dependency(const struct sim_claim *claim)
+{
+	static struct blx__service first;
+	const struct blx__service *service = claim->service;
+
+	return service->after_count > 0 &&
+	       (sim_record_read(claim->member, BLX_RECORD_SERVICE, service->after[0], &first) ==
+			       0 ||
+		       !blx__service_is_ready(&first) ||
+		       service->reason == BLX_REASON_DEPENDENCY_PENDING);
+}
+
+static bool has_unsound_node(const struct sim_availability *judge)
+{
+	static struct blx__host node;
+	bool has = false;
+
+	for (unsigned i = 0; !has && i < judge->cluster->count; i++) {
+		has = judge->conditions.hosts[i].is != SIM_HOST_SOUND &&
+		      sim_record_read(judge->conditions.leader, BLX_RECORD_HOST,
+			      judge->cluster->members[i].name, &node) != 0;
+	}
+	return has;
+}
+
+/* Returns whether the documents let the service wait. */
+static bool may_wait(const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const struct blx__service *service = claim->service;
+	const struct sim_gap *gap = &judge->gaps[claim->unit];
+	enum sim_cause cause = cause_of(judge, claim);
+	bool flees = gap->since_ns != 0 && (gap->causes >> SIM_CAUSE_CARRIER & 1) != 0;
+	bool is_planned_migration = service->migration[0] != '\0' && !flees;
+
+	if (cause == SIM_CAUSE_HANG || cause == SIM_CAUSE_PORT) {
+		if (service->failures_max == 0 || !blx__check_has_probe(&service->check)) {
+			return true;
+		}
+	}
+	/* Two groups of shards can each accept a service with one address. */
+	if (judge->cluster->plan->has_sharded_services && service->address[0] != '\0' &&
+		claim->unit < SIM_DRILL_UNITS) {
+		return true;
+	}
+	return blx__service_is_suspended(service) || is_planned_migration ||
+	       service->colocation[0] != '\0' || awaits_dependency(claim) ||
+	       (blx__waiver_awaits_host(service) &&
+		       (cause == SIM_CAUSE_SILENT || cause == SIM_CAUSE_DISK)) ||
+	       (service->reason == BLX_REASON_GATE_PENDING && has_unsound_node(judge));
+}
+
+void sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const struct blx__service *service = claim->service;
+	struct sim_gap *gap = &judge->gaps[claim->unit];
+
+	if (judge->calm_ns == 0) {
+		return;
+	}
+	if (blx__service_is_copy(service)) {
+		if (judge->copies_gap.since_ns != 0 && claim->host != NULL &&
+			judge->instances[claim->host->number][claim->unit].answering_ns == 0) {
+			gap_note(judge, &judge->copies_gap, claim);
+		}
+	} else if (count_answering(judge, claim->unit) > 0) {
+		gap_close(judge, gap);
+	} else if (service->wanted != BLX_SERVICE_RUNNING ||
+		   (gap->since_ns != 0 && service->restart != gap->restart) ||
+		   count_fitting(judge, claim->unit) == 0 || may_wait(judge, claim)) {
+		gap->since_ns = 0;
+	} else {
+		gap_open(judge, gap);
+		gap->restart = service->restart;
+		gap_note(judge, gap, claim);
+		gap_judge(judge, gap, claim->name, service, claim->cause);
+	}
+}
+
+/* ---- copies --------------------------------------------------------------------- */
+
+/* The deployer judges rollouts, so this is about a version that is complete. */
+static void judge_deployment(struct sim_availability *judge, const struct blx__deployment *record)
+{
+	static struct blx__service template;
+	const struct blx__version *target = blx__deployment_target(record);
+	struct sim_gap *gap = &judge->copies_gap;
+	unsigned wanted;
+	unsigned unit;
+
+	if (target->state != BLX__VERSION_COMPLETE || record->paused ||
+		blx__deployment_template(SIM_DEPLOYMENT, target, &template, NULL) != 0) {
+		gap->since_ns = 0;
+		return;
+	}
+	unit = (unsigned)sim_unit_number(template.unit);
+	wanted = count_fitting(judge, unit);
+	if (!record->is_on_each_node && record->copies < wanted) {
+		wanted = (unsigned)record->copies;
+	}
+	if (count_answering(judge, unit) >= wanted) {
+		gap_close(judge, gap);
+	} else {
+		gap_open(judge, gap);
+		gap_judge(judge, gap, "a copy of " SIM_DEPLOYMENT, &template, record->detail);
+	}
+}
+
+void sim_recovery_judge_copies(struct sim_availability *judge)
+{
+	struct sim_cluster *cluster = judge->cluster;
+	struct blx__deployment record;
+
+	if (judge->calm_ns == 0 && cluster->members[0].manager.calm) {
+		judge->calm_ns = cluster->world->now_ns + AFTERMATH_NS;
+	}
+	if (judge->calm_ns != 0 && cluster->plan->copies &&
+		sim_deployment_read(judge->conditions.leader, &record) != 0) {
+		judge_deployment(judge, &record);
+		blx__deployment_finish(&record);
+	}
+}

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rule of truth. See availability.h. */
+#include "availability.h"
+
+#include "cluster/member/impl.h"
+#include "store/record/health_check.h"
+
+/* As in client/kit/status.c: a member with an older replica says that it is outdated. */
+#define CURRENT_ELECTIONS 4
+
+typedef unsigned long long ull;
+
+/* The column "the report is right within". */
+static uint64_t report_ns(
+	const struct sim_times *times, const struct blx__service *service, enum sim_cause cause)
+{
+	switch (cause) {
+	case SIM_CAUSE_HANG:
+	case SIM_CAUSE_PORT:
+		return sim_check_ns(service) + SIM_REPORT_NS;
+	case SIM_CAUSE_SILENT:
+		return times->degraded_ns + SIM_S + SIM_REPORT_NS;
+	case SIM_CAUSE_DISK:
+		return times->lease_ns + SIM_S + SIM_REPORT_NS;
+	case SIM_CAUSE_CARRIER:
+		return SIM_CARRIER_NS + SIM_REPORT_NS;
+	default:
+		return SIM_REPORT_NS;
+	}
+}
+
+/* Without a check, a service is ready while its process runs, also during a slow stop. */
+static bool is_invisible(const struct sim_claim *claim, enum sim_cause cause)
+{
+	return (cause == SIM_CAUSE_HANG || cause == SIM_CAUSE_EXIT) &&
+	       !blx__check_has_probe(&claim->service->check) &&
+	       claim->host->manager.list[claim->unit].has_process;
+}
+
+static void judge_ready(
+	struct sim_availability *judge, const struct sim_claim *claim, uint64_t since_ns)
+{
+	const struct sim_member *member = claim->member;
+	struct sim_instance *instance = &judge->instances[claim->host->number][claim->unit];
+	enum sim_cause cause = sim_cause_of(judge, claim->host, claim->unit);
+	uint64_t current_ms = CURRENT_ELECTIONS * (uint64_t)judge->cluster->plan->election_ms;
+	uint64_t bound_ns = report_ns(&judge->times, claim->service, cause);
+
+	if (blx__group_age_ms(member->node->group) > current_ms ||
+		!blx__group_info(member->node->group)->caught_up) {
+		return;
+	}
+	judge->counters[SIM_COUNT_CLAIMS]++;
+	if (is_invisible(claim, cause)) {
+		instance->answered_ns = judge->cluster->world->now_ns;
+	}
+	if (instance->answered_ns == judge->cluster->world->now_ns) {
+		return;
+	}
+	if (member == judge->conditions.leader) {
+		instance->is_misreported = true;
+		judge->is_truthful = false;
+	}
+	if (judge->conditions.hosts[member->number].is != SIM_HOST_SOUND) {
+		bound_ns += current_ms * SIM_MS;
+	}
+	since_ns = sim_later_ns(since_ns, judge->conditions.hosts[member->number].since_ns);
+	if (sim_is_late(judge, since_ns, bound_ns)) {
+		sim_fail(judge->cluster->world,
+			"truth: %s reports %s as ready on %s, but clients have got no answer for "
+			"more than %llu ms, because of %s",
+			member->name, claim->name, claim->host->name, (ull)(bound_ns / SIM_MS),
+			sim_cause_name(cause));
+	}
+}
+
+/* Pending says that no fault is known. A new run may take its grace to show one. */
+static void judge_cause(
+	struct sim_availability *judge, const struct sim_claim *claim, uint64_t since_ns)
+{
+	struct sim_instance *instance = &judge->instances[claim->host->number][claim->unit];
+	enum sim_cause cause = sim_cause_of(judge, claim->host, claim->unit);
+	const struct blx__service *service = claim->service;
+	struct blx__check check = service->check;
+	uint64_t bound_ns = report_ns(&judge->times, service, cause) + sim_move_ns(service);
+
+	blx__check_fill_defaults(&check);
+	bound_ns += blx__check_has_probe(&check) ? (uint64_t)check.grace * SIM_MS : 0;
+	judge->counters[SIM_COUNT_CORRECTED] += instance->is_misreported;
+	instance->is_misreported = false;
+	if (cause == SIM_CAUSE_EXIT || instance->answering_ns != 0 || service->withdrawn ||
+		service->wanted != BLX_SERVICE_RUNNING || service->migration[0] != '\0') {
+		instance->pending_ns = 0;
+	} else if (claim->cause[0] != '\0' && (claim->verdict == BLX_VERDICT_DOWN ||
+						      claim->verdict == BLX_VERDICT_UNCONFIRMED)) {
+		judge->counters[SIM_COUNT_CAUSES]++;
+		instance->pending_ns = 0;
+	} else if (instance->pending_ns == 0) {
+		instance->pending_ns = judge->cluster->world->now_ns;
+	} else if (sim_is_late(judge,
+			   sim_later_ns(sim_later_ns(since_ns, instance->pending_ns),
+				   instance->settled_ns),
+			   bound_ns)) {
+		sim_fail(judge->cluster->world,
+			"truth: %s does not answer on %s because of %s, but no fault is reported "
+			"within %llu ms: %s",
+			claim->name, claim->host->name, sim_cause_name(cause),
+			(ull)(bound_ns / SIM_MS), claim->cause);
+	}
+}
+
+void sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim)
+{
+	uint64_t since_ns;
+
+	if (claim->host == NULL) {
+		if (claim->verdict == BLX_VERDICT_READY) {
+			sim_fail(judge->cluster->world, "truth: %s reports %s as ready on no host",
+				claim->member->name, claim->name);
+		}
+		return;
+	}
+	since_ns = sim_later_ns(judge->instances[claim->host->number][claim->unit].answered_ns,
+		sim_conditions_since_ns(&judge->conditions, claim->host->number));
+	if (claim->verdict == BLX_VERDICT_READY) {
+		judge_ready(judge, claim, since_ns);
+	} else if (claim->member == judge->conditions.leader) {
+		judge_cause(judge, claim, since_ns);
+	}
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "listeners.h"
+
+#include "address.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "member.h"
+#include "migration/host/probe/prober.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool sim_unit_lacks_port(const struct sim_unit *unit)
+{
+	return unit->manager->foreign_port == SIM_FIRST_PORT + unit->number;
+}
+
+static bool is_working(const struct sim_unit *unit)
+{
+	const struct sim_manager *manager = unit->manager;
+
+	return unit->has_process && !unit->is_hung && !sim_unit_lacks_port(unit) &&
+	       (manager->copies->failing_on[unit->number] >> manager->env->host.number & 1) == 0;
+}
+
+bool sim_unit_answers(const struct sim_unit *unit, const char *address)
+{
+	const struct sim_manager *manager = unit->manager;
+
+	return unit->active == BLX_UNIT_ACTIVE && is_working(unit) &&
+	       manager->suspension.rate_ppm == 0 &&
+	       (address[0] == '\0' ||
+		       (!manager->lacks_carrier && strcmp(sim_address_of(unit), address) == 0));
+}
+
+bool sim_unit_passes_probe(struct sim_unit *unit)
+{
+	struct sim_manager *manager = unit->manager;
+	bool passes = unit->has_process && (manager->calm || !sim_chance(&manager->hangs, 30));
+
+	if (unit->has_process && !unit->is_hung && !manager->calm &&
+		sim_chance(&manager->hangs, 20)) {
+		sim_tell(sim_manager_world(manager), manager->env->host.name, "  u%u hangs",
+			unit->number);
+		unit->is_hung = true;
+	}
+	passes = passes && is_working(unit);
+	if (!passes) {
+		unit->probe_failed_ns = sim_manager_world(manager)->now_ns;
+	}
+	return passes;
+}
+
+/* ---- the prober ----------------------------------------------------------------- */
+
+struct blx__prober {
+	struct sim_manager *manager; /* borrowed */
+};
+
+struct blx__probe {
+	struct blx__probe_result result;
+};
+
+__typeof__(blx__prober_create) __wrap_blx__prober_create;
+__typeof__(blx__prober_destroy) __wrap_blx__prober_destroy;
+__typeof__(blx__probe_begin) __wrap_blx__probe_begin;
+__typeof__(blx__probe_result) __wrap_blx__probe_result;
+__typeof__(blx__probe_release) __wrap_blx__probe_release;
+
+struct blx__prober *__wrap_blx__prober_create(const char *own_address)
+{
+	struct blx__prober *prober = blx__calloc(1, sizeof *prober);
+
+	prober->manager = &blx__container_of(sim_env_current(), struct sim_member, env)->manager;
+	return prober;
+}
+
+void __wrap_blx__prober_destroy(struct blx__prober *prober)
+{
+	blx__free(prober);
+}
+
+/* The kernel delivers to an address that the host has, also without a carrier. */
+static bool has_address(const struct sim_manager *manager, const struct blx__probe_request *request)
+{
+	size_t len = strcspn(request->address, "/");
+	bool has = request->place != BLX__PROBE_AT_FLOATING;
+
+	for (unsigned i = 0; !has && i < manager->copies->count; i++) {
+		const char *up = sim_address_of(&manager->list[i]);
+
+		has = strncmp(up, request->address, len) == 0 && up[len] == '/';
+	}
+	return has;
+}
+
+/* Another server passes the probe, unless the request names the unit that must own the socket. */
+struct blx__probe *__wrap_blx__probe_begin(
+	struct blx__prober *prober, const struct blx__probe_request *request)
+{
+	struct sim_manager *manager = prober->manager;
+	struct blx__probe *probe = blx__calloc(1, sizeof *probe);
+	struct blx__probe_result *result = &probe->result;
+	uint16_t port = request->ports[0];
+	struct sim_unit *unit = &manager->list[port - SIM_FIRST_PORT];
+	bool is_foreign = sim_unit_lacks_port(unit);
+	bool passes;
+
+	PRE(request->ports_count == 1);
+
+	result->is_taken = is_foreign && request->unit[0] != '\0';
+	passes = !result->is_taken;
+	if (passes && request->kind != BLX__PROBE_SOCKETS) {
+		passes = has_address(manager, request) &&
+			 (is_foreign || sim_unit_passes_probe(unit));
+	}
+	if (!passes) {
+		unit->probe_failed_ns = sim_manager_world(manager)->now_ns;
+	}
+	result->outcome = passes ? BLX__PROBE_PASSED : BLX__PROBE_FAILED;
+	result->memory = request->memory;
+	(void)snprintf(result->text, sizeof result->text, "port %u: %s", (unsigned)port,
+		result->is_taken ? "another server listens there" : "no answer");
+	return probe;
+}
+
+const struct blx__probe_result *__wrap_blx__probe_result(const struct blx__probe *probe)
+{
+	return &probe->result;
+}
+
+void __wrap_blx__probe_release(struct blx__probe *probe)
+{
+	blx__free(probe);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * What answers on a simulated host. The program of a unit listens at its own port on all addresses.
+ * If the port is taken, the program runs on and tries again, so nothing but a probe shows that.
+ *
+ * The agent's TCP probes come here instead of going to the library's prober, which needs a thread
+ * and real sockets.
+ */
+#ifndef SIM_LISTENERS_H
+#define SIM_LISTENERS_H
+
+#include "manager.h"
+
+/* Returns whether another server has the unit's port on this host. */
+bool sim_unit_lacks_port(const struct sim_unit *unit);
+
+/* Returns whether a client gets an answer from this unit. address is a floating one; empty: the
+ * client asks the address of the host. */
+bool sim_unit_answers(const struct sim_unit *unit, const char *address);
+
+/* Returns whether a probe passes that reaches the unit's process. The process may hang for good
+ * from now on, or fail this one probe. */
+bool sim_unit_passes_probe(struct sim_unit *unit);
+
+#endif

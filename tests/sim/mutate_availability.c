@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The planted faults for the three rules of availability.h; see mutate.h. */
+#include "mutate.h"
+
+#include "migration/host/lease_fault.h"
+#include "migration/scheduler/fitness.h"
+#include "migration/scheduler/health.h"
+#include "systemd/units/list_choice.h"
+
+__typeof__(blx__lease_may_renew) __real_blx__lease_may_renew;
+__typeof__(blx__lease_may_renew) __wrap_blx__lease_may_renew;
+
+bool __wrap_blx__lease_may_renew(const struct blx__lease_facts *facts)
+{
+	return sim_mutations.which == SIM_MUTATE_IDLE_LEASE || __real_blx__lease_may_renew(facts);
+}
+
+__typeof__(blx__health_unkept) __real_blx__health_unkept;
+__typeof__(blx__health_unkept) __wrap_blx__health_unkept;
+
+/* Only the deciders call this from another file, so the node's record is still right. */
+bool __wrap_blx__health_unkept(
+	const struct blx__health_limits *limits, int64_t lease_ms, int64_t kept_ago_ns)
+{
+	return sim_mutations.which != SIM_MUTATE_HEARD_HOST &&
+	       __real_blx__health_unkept(limits, lease_ms, kept_ago_ns);
+}
+
+__typeof__(blx__fitness_note) __real_blx__fitness_note;
+__typeof__(blx__fitness_note) __wrap_blx__fitness_note;
+
+void __wrap_blx__fitness_note(struct blx__fitness *fitness, unsigned lacks, uint64_t now_ns)
+{
+	if (sim_mutations.which == SIM_MUTATE_ANY_CARRIER) {
+		lacks &= ~(unsigned)BLX__UNIT_LACKS_CARRIER;
+	}
+	__real_blx__fitness_note(fitness, lacks, now_ns);
+}
+
+__typeof__(blx__list_choose) __real_blx__list_choose;
+__typeof__(blx__list_choose) __wrap_blx__list_choose;
+
+enum blx__list_choice __wrap_blx__list_choose(enum blx__list_state file, bool has_kept)
+{
+	return __real_blx__list_choose(
+		file, has_kept && sim_mutations.which != SIM_MUTATE_NO_KEPT_LIST);
+}
