@@ -50,8 +50,8 @@ struct blx__agent_check {
 	struct blx__readiness run;
 	struct blx__probe_memory memory;
 	bool has_result;
-	bool is_taken; /* these two as in the result of the last failure */
-	bool is_alive;
+	bool is_blocked; /* by another server or a dead link, at the last failure */
+	bool is_alive;   /* as in the result of that failure */
 	struct blx__reach reach;
 	int64_t narrowings; /* passes in a row that have reached less than that */
 	int64_t failures;   /* in the record, when the run was last alive */
@@ -261,7 +261,7 @@ static void check_take_result(struct blx__agent *agent, struct blx__agent_check 
 		check_note_reach(check,
 			(struct blx__reach){result->loopback_only, result->unreachable_ports});
 	} else if (result->outcome == BLX__PROBE_FAILED) {
-		check->is_taken = result->is_taken;
+		check->is_blocked = result->is_taken || result->is_cut_off;
 		check->is_alive = result->is_alive;
 	}
 	if (check->digest == 0) {
@@ -404,13 +404,13 @@ static void check_follow_run(const struct blx__agent_entry *entry, struct blx__a
 	}
 }
 
-/* A restart frees no port that another server has, but its failure may move the service. */
+/* A restart frees no port and mends no link, but its failure may move the service. */
 static bool check_is_dead(const struct blx__agent_entry *entry)
 {
 	const struct blx__agent_check *check = entry->check;
 
 	return check->run.is_dead && !check->is_alive &&
-	       (!check->is_taken || entry->wish.has_failures_max);
+	       (!check->is_blocked || entry->wish.has_failures_max);
 }
 
 static void observe_check(

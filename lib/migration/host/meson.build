@@ -19,7 +19,7 @@ lib_host = static_library('blx-host',
     'steward_drivers.c', 'workloads.c',
     'agent_check.c', 'agent_published.c', 'agent_order.c',
     'probe/endpoint.c', 'probe/listeners.c', 'probe/owner.c', 'probe/probe.c', 'probe/probe_ports.c',
-    'probe/published.c', 'probe/redirect.c',
+    'probe/dead_links.c', 'probe/published.c', 'probe/redirect.c',
     'probe/prober.c', dep_curl.found() ? 'probe/http_curl.c' : 'probe/http_none.c'),
   dependencies: [dep_jansson, dep_threads] + curl_loader,
   include_directories: [inc_public, inc_lib], pic: true, install: false)

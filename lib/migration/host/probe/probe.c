@@ -292,6 +292,33 @@ static void probe_on_connected(struct blx__probe_host *host, struct blx__probe *
 	}
 }
 
+/* Ends the probe if the links of all published addresses of the node are dead. Without the link of
+ * its member's address a host can report nothing, and that of a floating address is followed by
+ * scheduler/fitness.h. */
+static bool probe_end_if_cut_off(struct blx__probe_host *host, struct blx__probe *probe)
+{
+	const char *link = NULL;
+	char cause[BLX__PROBE_TEXT_SIZE];
+
+	for (unsigned i = 0;
+		probe->request.place == BLX__PROBE_AT_NODE && i < probe->published_count; i++) {
+		link = blx__endpoint_is_same(&probe->targets[i], &host->member)
+			       ? NULL
+			       : blx__dead_links_find(
+					 &host->dead_links, &probe->targets[i], host->now_ms);
+		if (link == NULL) {
+			break;
+		}
+	}
+	if (link != NULL) {
+		(void)snprintf(cause, sizeof cause, "%.15s, the link for %.50s, has no carrier",
+			link, probe->request.address);
+		probe->result.is_cut_off = true;
+		blx__probe_end(host, probe, BLX__PROBE_FAILED, cause);
+	}
+	return link != NULL;
+}
+
 /* ---- events --------------------------------------------------------------------- */
 
 void blx__probe_start(struct blx__probe_host *host, struct blx__probe *probe)
@@ -301,6 +328,9 @@ void blx__probe_start(struct blx__probe_host *host, struct blx__probe *probe)
 	const char *why = NULL;
 
 	probe_aim(host, probe);
+	if (probe_end_if_cut_off(host, probe)) {
+		return;
+	}
 	if (kind == BLX__PROBE_SOCKETS) {
 		probe->result.is_taken = !blx__probe_inspect(host, probe, cause);
 		blx__probe_end(host, probe,

@@ -4,6 +4,7 @@
 #define BLX_HOST_PROBE_PROBE_H
 
 #include "core/base/list.h"
+#include "migration/host/probe/dead_links.h"
 #include "migration/host/probe/http.h"
 #include "migration/host/probe/published.h"
 
@@ -20,6 +21,7 @@ struct blx__probe_host {
 	char arrivals_of[BLX__DETAIL_MAX];
 	int64_t arrivals_until_ms;
 	struct blx__listeners listeners;
+	struct blx__dead_links dead_links;
 	struct blx__http_client *http; /* owned; NULL: not needed yet */
 	size_t gets_count;
 	int64_t now_ms; /* monotonic; the prober sets it before each call */

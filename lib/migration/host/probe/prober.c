@@ -159,6 +159,7 @@ static void *prober_run(void *data)
 	}
 	blx__listeners_finish(&prober->host.listeners);
 	blx__published_finish(&prober->host.published);
+	blx__dead_links_finish(&prober->host.dead_links);
 	blx__http_client_destroy(prober->host.http);
 	return NULL;
 }

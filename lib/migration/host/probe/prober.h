@@ -71,8 +71,9 @@ struct blx__probe_result {
 	bool loopback_only;
 	uint8_t unreachable_ports;
 	/* Of a failure. */
-	bool is_taken; /* another server has the port */
-	bool is_alive; /* the path has answered, and only the target of its redirect has not */
+	bool is_taken;   /* another server has the port */
+	bool is_cut_off; /* the link of the published address is dead */
+	bool is_alive;   /* the path has answered, and only the target of its redirect has not */
 	struct blx__probe_memory memory;
 };
 
