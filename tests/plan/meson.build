@@ -31,7 +31,7 @@ foreach name : [
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
-    'copies', 'copies-drain', 'copies-each-node', 'copies-maintenance', 'copies-ports', 'copies-units',
+    'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'carrier', 'program-missing', 'program-missing-copies', 'program-returns',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',

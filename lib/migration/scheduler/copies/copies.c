@@ -154,6 +154,37 @@ static void evacuate(struct blx__copies *copies)
 	}
 }
 
+/* Replaces a copy that has failed failures_max times, if a node without a copy fits. The
+ * replacement comes first, or it could get the same node. While a version is undecided, such
+ * failures count against the version instead (rollout.c). */
+static void leave_failing_nodes(struct blx__copies *copies)
+{
+	int64_t limit = copies->templates[BLX__TARGET].failures_max;
+
+	if (limit == 0 || copies->record.is_on_each_node || copies->record.paused ||
+		copies->versions[BLX__STABLE] != NULL ||
+		copies->versions[BLX__TARGET]->state == BLX__VERSION_PENDING ||
+		copies->staying != (size_t)copies->record.copies || copies->ending > 0) {
+		return;
+	}
+	for (size_t i = 0; i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+		size_t node;
+
+		if (copy->phase != BLX__COPY_STAYING || copy->service->is_suspended ||
+			copy->service->seen != BLX_SERVICE_FAILED ||
+			copy->service->failures < limit) {
+			continue;
+		}
+		node = blx__copies_find_node(copies, BLX__TARGET, NULL);
+		if (node != BLX__NO_NODE && copies->nodes[node].records == 0 &&
+			blx__copies_create(copies, BLX__TARGET, node)) {
+			blx__copies_choose(copies, copy);
+		}
+		return;
+	}
+}
+
 static struct blx__copy *find_most_crowded(struct blx__copies *copies)
 {
 	struct blx__copy *found = NULL;
@@ -203,6 +234,7 @@ static void run_copies(struct blx__copies *copies)
 
 	while (lacks_copy(copies) && create_one(copies)) {
 	}
+	leave_failing_nodes(copies);
 	if (blx__moves_full(copies->moves)) {
 		return; /* the counts lack some copies */
 	}
