@@ -15,7 +15,8 @@ static bool is_other(const json_t *item, const char *field, const char *fallback
 
 static bool is_unwell(const json_t *item)
 {
-	return !blx__verdicts_object_is_well(item);
+	return !blx__verdicts_object_is_well(item) ||
+	       json_array_size(json_object_get(item, "unreachable_ports")) > 0;
 }
 
 static bool is_unavailable(const json_t *node)
@@ -64,7 +65,7 @@ static const struct page_kind kinds[] = {
 	{"services", "/:services", BLX_RECORD_SERVICE,
 		.fields = (const char *const[]){"state", "wanted", "node", "readiness", "unit",
 			"command", "group", "copy_of", "reason", "detail", "timestamp", "verdict",
-			"cause", NULL},
+			"cause", "unreachable_ports", NULL},
 		.needs_attention = is_unwell},
 	{"vms", "/:vms", BLX_RECORD_VM,
 		.fields = (const char *const[]){"state", "wanted", "host_node", "cpu", "memory",

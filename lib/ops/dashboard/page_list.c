@@ -161,14 +161,18 @@ static bool judge_entry(
 	struct listing *listing, const blx_list_entry *entry, struct verdict *ret_verdict)
 {
 	blx_record *record = NULL;
+	bool lacks_port = false;
 
 	*ret_verdict = (struct verdict){BLX_VERDICT_IDLE, "its record is not valid"};
 	if (blx_record_create(
 		    listing->kind->record, entry->value, entry->value_len, &record, NULL) == 0) {
 		blx__verdicts_ask(&listing->verdicts, entry->name, record, ret_verdict);
+		lacks_port = listing->kind->record == BLX_RECORD_SERVICE &&
+			     blx_record_count(record, "unreachable_ports") > 0;
 	}
 	blx_record_free(record);
-	return !listing->only_attention || !blx__verdicts_is_well(ret_verdict->verdict);
+	return !listing->only_attention || lacks_port ||
+	       !blx__verdicts_is_well(ret_verdict->verdict);
 }
 
 static void add_entry(struct listing *listing, const blx_list_entry *entry)

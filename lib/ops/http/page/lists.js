@@ -13,7 +13,9 @@ export const readiness = ({state, readiness: result, verdict: word}) => state ==
 	{Ready: word === "Ready" && mark("passes", "good"), NotReady: mark("fails", "bad")}[result];
 const TONES = {Ready: "good", Unconfirmed: "warn", Pending: "warn", Down: "bad"};
 export const verdict = ({verdict: word}) => mark(word, TONES[word]);
-export const why = row => row.verdict === "Idle" ? row.detail : row.cause;
+const unpublished = ({unreachable_ports: ports}) => ports?.length ?
+	`it does not listen at the published address, so discovery omits: ${ports.join(", ")}` : undefined;
+export const why = row => row.verdict === "Idle" ? row.detail : row.cause || unpublished(row);
 export const health = ({health: text = "Healthy"}) => markState(text, text !== "Healthy");
 export const hostStatus = ({status = "Active"}) => markState(status, status !== "Active");
 export const nextRun = job => job.suspended ? mark("suspended", "warn") : job.next_at;
