@@ -4,6 +4,7 @@
 #include "cluster/member/impl.h"
 #include "listeners.h"
 #include "meddler.h"
+#include "mutate.h"
 #include "sim/world/memory.h"
 #include "store/record/deployment.h"
 #include "store/record/health_check.h"
@@ -23,10 +24,11 @@ static const char services_dir[] = ":services"; /* the NUL separates the compone
 const char *sim_availability_counter_name(unsigned i)
 {
 	static const char *const names[SIM_AVAILABILITY_COUNTERS] = {"claims of readiness judged",
-		"taken back in time", "causes of lasting faults", "recoveries",
-		"from a silent host", "from a disk", "from a carrier", "from a program or user",
-		"from a port", "stops with a reason", "takings with a reason",
-		"undisturbed instances found ready", "of these with a broken list"};
+		"taken back in time", "causes of lasting faults", "broken lists found reported",
+		"recoveries", "from a silent host", "from a disk", "from a carrier",
+		"from a program or user", "from a port", "stops with a reason",
+		"takings with a reason", "undisturbed instances found ready",
+		"of these with a broken list"};
 
 	return names[i];
 }
@@ -251,6 +253,7 @@ static void on_poll(struct sim_event *event)
 	}
 	times_read(&judge->times, judge->conditions.leader);
 	replica_judge(judge, judge->conditions.leader);
+	sim_truth_judge_lists(judge);
 	sim_recovery_judge_copies(judge);
 	if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost) {
 		replica_judge(judge, other);
@@ -323,11 +326,19 @@ void sim_availability_see(struct sim_availability *judge, const struct blx__chan
 
 /* ---- the whole ------------------------------------------------------------------ */
 
+/* A run ends at its first failure. Another planted fault has a judge of its own to prove. */
+static bool awaits_another_judge(void)
+{
+	return sim_mutations.which != SIM_MUTATE_NONE &&
+	       (sim_mutations.which < SIM_MUTATE_IDLE_LEASE ||
+		       sim_mutations.which > SIM_MUTATE_NO_KEPT_LIST);
+}
+
 void sim_availability_begin(struct sim_availability *judge, const struct sim_nemesis *nemesis)
 {
 	struct sim_cluster *cluster = nemesis->cluster;
 
-	if (cluster->plan->operators == 0 || cluster->vms != NULL) {
+	if (cluster->plan->operators == 0 || cluster->vms != NULL || awaits_another_judge()) {
 		return;
 	}
 	judge->cluster = cluster;

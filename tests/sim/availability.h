@@ -26,6 +26,7 @@ enum sim_availability_counter {
 	SIM_COUNT_CLAIMS,     /* of readiness, that were held against the hosts */
 	SIM_COUNT_CORRECTED,  /* claims that the cluster took back in time */
 	SIM_COUNT_CAUSES,     /* verdicts on a host with a lasting fault */
+	SIM_COUNT_MISTAKES,   /* polls that found a broken list in the report of its host */
 	SIM_COUNT_RECOVERIES, /* on time; the next ones are among them */
 	SIM_COUNT_PAST_SILENT,
 	SIM_COUNT_PAST_DISK,
@@ -94,6 +95,7 @@ struct sim_availability {
 	struct sim_instance instances[SIM_HOSTS_MAX][SIM_UNITS];
 	char addresses[SIM_UNITS][BLX__IP_TEXT_SIZE]; /* floating, as defined last */
 	bool is_truthful; /* at the last poll, the leader's verdicts were what clients got */
+	uint64_t good_list_ns[SIM_HOSTS_MAX]; /* when the host's list was last without a mistake */
 	/* Of availability_recovery.c. */
 	uint64_t calm_ns; /* from when on no unit fails by chance; 0: not known yet */
 	struct sim_gap gaps[SIM_UNITS];
@@ -159,6 +161,7 @@ void sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *
 void sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim);
 
 /* Call at each poll, after the records. */
+void sim_truth_judge_lists(struct sim_availability *judge);
 void sim_recovery_judge_copies(struct sim_availability *judge);
 void sim_harm_poll(struct sim_availability *judge);
 

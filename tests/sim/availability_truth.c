@@ -3,10 +3,15 @@
 #include "availability.h"
 
 #include "cluster/member/impl.h"
+#include "meddler.h"
+#include "store/kv/path.h"
 #include "store/record/health_check.h"
+#include "store/record/unit_report.h"
 
 /* As in client/kit/status.c: a member with an older replica says that it is outdated. */
 #define CURRENT_ELECTIONS 4
+
+#define LIST_NS           (5 * SIM_S)
 
 typedef unsigned long long ull;
 
@@ -126,5 +131,52 @@ void sim_truth_judge(struct sim_availability *judge, const struct sim_claim *cla
 		judge_ready(judge, claim, since_ns);
 	} else if (claim->member == judge->conditions.leader) {
 		judge_cause(judge, claim, since_ns);
+	}
+}
+
+/* ---- lists ---------------------------------------------------------------------- */
+
+/* The doctor's finding is this field of the host's report. */
+static bool reports_list(const struct sim_member *leader, const char *node)
+{
+	static struct blx__unit_report report;
+	struct blx__image *image = sim_catalog_pin(leader);
+	const struct blx__item *item = NULL;
+	struct blx__key key;
+	bool reports;
+
+	if (blx__key_child("a report", BLX__UNITS_DIR, node, &key, NULL) == 0) {
+		item = blx__tree_get(blx__image_tree(image), key.bytes, key.len);
+	}
+	reports = item != NULL &&
+		  blx__record_decode(&blx__unit_report_record, blx__item_value(item),
+			  item->value_len, &report, NULL) == 0 &&
+		  report.list_fault[0] != '\0';
+	blx__image_unref(image);
+	return reports;
+}
+
+void sim_truth_judge_lists(struct sim_availability *judge)
+{
+	struct sim_cluster *cluster = judge->cluster;
+
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct sim_member *host = &cluster->members[i];
+
+		if (!host->manager.has_broken_list ||
+			judge->conditions.hosts[i].is != SIM_HOST_SOUND) {
+			judge->good_list_ns[i] = cluster->world->now_ns;
+		} else if (reports_list(judge->conditions.leader, host->name)) {
+			judge->counters[SIM_COUNT_MISTAKES]++;
+		} else if (sim_is_late(judge,
+				   sim_later_ns(judge->good_list_ns[i],
+					   sim_conditions_since_ns(&judge->conditions, i)),
+				   LIST_NS)) {
+			sim_fail(cluster->world,
+				"truth: the list of %s has a mistake, which is not reported",
+				host->name);
+		} else {
+			judge->is_truthful = false;
+		}
 	}
 }

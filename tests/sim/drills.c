@@ -277,7 +277,7 @@ bool sim_drills_begin(struct sim_drills *drills)
 	struct sim_cluster *cluster = drills->guest.cluster;
 	struct blx__rng *rng = &drills->guest.rng;
 
-	if (cluster == NULL) {
+	if (cluster == NULL || drills->judge->cluster == NULL) {
 		return false;
 	}
 	drills->faults = cluster->plan->faults & SIM_FAULTS_LASTING;

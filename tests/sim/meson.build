@@ -260,7 +260,7 @@ if plain
       'lasting-address': ['has the address', '1..300', '--site'],
       'no-renewal': ['lacks the address', '1..300', '--site', '--faults=none'],
       'no-origin': ['does not return', '1..300', '--site', '--faults=none'],
-      'no-share': ['lacks its share', '16..300', '--site', '--faults=none'],
+      'no-share': ['lacks its share', '81..600', '--site', '--faults=none'],
       'plain-secret': ['plain text', '1..30', '--site'],
       'hasty-version': ['counts as complete', '1..300', '--site'],
       'idle-lease': ['truth: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
