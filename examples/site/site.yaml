@@ -16,10 +16,13 @@ services:
     secrets: {db-password: app/db}
     ports: {http: 8080}
     check: {http: /healthz, port: http, every: 1s, grace: 5s}
+    failures_max: 3                   # then a copy is tried on another host
     update: {parallel: 1, healthy_for: 10s, revert: true}
   web:
     unit: nginx.service               # Debian's own unit
     copies: each-node
+    ports: {www: 80}
+    check: {tcp: www, every: 2s}
 jobs:
   backup:
     command: [/opt/app/backup]

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash disable=SC2154 # dir is of lib.sh, and net and rig are of hosts.sh
 # examples/site on the hosts of hosts.sh, set up as docs/site.md says, and its client. To be read
-# after hosts.sh.
-floating=10.79.0.50
+# after hosts.sh and ../judge/judge.sh. Clients and services use a network of their own, apart from
+# that of the members.
+floating=10.80.0.50
 site=/srv/shared/site
 
 # The hosts do without PostgreSQL. They get libcurl, which the package recommends, and what
@@ -31,12 +32,27 @@ blixard() { # I ARGUMENT...: on host I; the output is shown only if it fails
 owner() { number "$(field 1 db node)"; }
 other() { echo $(($1 % 3 + 1)); }
 
+# How the judge tells who answers. nginx refuses TRACE by itself, whatever the application does.
+site_judge() {
+	judge_times 5000
+	judge_site 53 '{
+		"db": {"port": 6379, "address": "'$floating'", "answer": "run_id:(\\w{8})",
+			"request": "AUTH '"$(<"$dir/password")"'\r\nINFO server\r\nQUIT\r\n"},
+		"web": {"port": 80, "request": "TRACE / HTTP/1.0\r\n\r\n", "answer": "Server: (nginx\\S*)"},
+		"app": {"port": 8080, "request": "GET /healthz HTTP/1.0\r\n\r\n",
+			"answer": " 200 OK.*/opt/app/(?!blog)(\\w+)/serve on"},
+		"blog": {"port": 8080, "request": "GET /healthz HTTP/1.0\r\n\r\n",
+			"answer": " 200 OK.*/opt/app/(blog)/serve on"}}'
+}
+
 site_up() {
 	local i began
 	touch "$dir/units.list"
 	for i in 1 2 3; do site_disk "$i"; done
+	[ "$(id -u)" != 0 ] || disk_small 3
 	# shellcheck disable=SC2119 # the installed unit has the arguments
 	hosts_up
+	net_clients_up 3
 	began=$(now_ms)
 	host_in 1 systemctl restart redis-server
 	# shellcheck disable=SC2034 # for the reader of this file
@@ -45,19 +61,21 @@ site_up() {
 	cp -r "$rig/../../../examples/site" "$dir/shared/"
 	sed -i "s/10\.0\.0\.50/$floating/" "$dir"/shared/site/*
 	od -An -N16 -tx1 /dev/urandom | tr -d ' ' >"$dir/token"
-	host_in 1 sh -ec 'install -o blixard -m 600 /dev/stdin /etc/blixard.tokens
-		printf "http = 127.0.0.1:7480\nhttp-tokens = /etc/blixard.tokens\n" >>/etc/blixard.conf' <"$dir/token"
-	for i in 1 2 3; do host_in "$i" $site/prepare-host || fail "host $i cannot be prepared"; done
+	od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >"$dir/password"
+	for i in 1 2 3; do
+		host_in "$i" sh -ec 'install -o blixard -m 600 /dev/stdin /etc/blixard.tokens
+			printf "http = 127.0.0.1:7480\nhttp-tokens = /etc/blixard.tokens\n" >>/etc/blixard.conf' <"$dir/token"
+		host_in "$i" $site/prepare-host || fail "host $i cannot be prepared"
+	done
+	site_judge
 	host_in 1 blixard secret keygen &>/dev/null || fail "no key for secrets"
 	for i in 2 3; do host_in 1 tar -cC /etc blixard.key | host_in "$i" tar -xC /etc; done
 	blixard 1 secret use-key
-	od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >"$dir/password"
 	blixard 1 secret put app/db <"$dir/password"
 	blixard 1 secret put db/conf <<<"requirepass $(<"$dir/password")"
 	blixard 1 apply $site/site.yaml
 
-	ip -n "${net}sw" addr add 10.79.0.100/24 dev br0
-	ip netns exec "${net}sw" "$rig/../debian/site_client.py" "$dir/password" $floating 10.79.0.{1,2,3} \
+	ip netns exec "${net}100" "$rig/../debian/site_client.py" "$dir/password" $floating 10.80.0.{1,2,3} \
 		>"$dir/requests" &
 	client=$!
 	pids+=("$client")

@@ -17,10 +17,13 @@ It then tries the first address of the answer, and no other. Each request prints
 import asyncio
 import itertools
 import socket
-import struct
 import sys
 import time
 from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).parent.parent / "judge"))
+import names
 
 INTERVAL = 0.05
 DNS_TIMEOUT = 1
@@ -33,21 +36,13 @@ def now_ms():
 
 
 async def ask(server, name):
-    labels = b"".join(bytes([len(label)]) + label.encode() for label in f"{name}.service.blixard.".split("."))
-    query = struct.pack("!6H", 1, 0, 1, 0, 0, 0) + labels + struct.pack("!2H", 1, 1)
+    query = names.query_for(name)
     with socket.socket(type=socket.SOCK_DGRAM) as own:
         own.setblocking(False)
         own.connect((server, 53))
         own.send(query)
         answer = await asyncio.get_running_loop().sock_recv(own, 512)
-    if answer[3] & 15 == 2:
-        raise ConnectionError("SERVFAIL")
-    addresses, rest = [], answer[len(query):]
-    for _ in range(struct.unpack("!H", answer[6:8])[0]):
-        end = (2 if rest[0] >= 0xC0 else len(labels)) + 14
-        addresses.append(socket.inet_ntoa(rest[end - 4:end]))
-        rest = rest[end:]
-    return addresses
+    return names.addresses_in(answer, query)
 
 
 async def resolve(name, turn):
