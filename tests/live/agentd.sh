@@ -55,6 +55,13 @@ echo "# another text" >>"$dir/h3/units/web.service"
 host_in 3 systemctl daemon-reload
 diagnosed "the files of web.service differ between n1 and n3" host_on 1
 
+echo "-- it reports a unit that cannot be fenced"
+printf '[Unit]\nWants=plain.service\n' >>"$dir/h3/units/web.service"
+host_in 3 systemctl daemon-reload
+diagnosed "it pulls in plain.service, which has no gate" host_on 1
+sed -i '/^Wants=/d' "$dir/h3/units/web.service"
+host_in 3 systemctl daemon-reload
+
 echo "-- what the host's list does not allow is refused, and told before it is tried"
 host_on 1 svc define other
 expect 1 "other.service: this host does not allow it" host_on 1 svc can-run other --node n2

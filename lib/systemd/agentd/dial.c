@@ -19,6 +19,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	dial->has_gates = (peer->features & BLX__AGENTD_GATES) != 0;
 	dial->has_inputs = (peer->features & BLX__AGENTD_INPUTS) != 0;
 	dial->has_lists = (peer->features & BLX__AGENTD_LISTS) != 0;
+	dial->has_audits = (peer->features & BLX__AGENTD_AUDITS) != 0;
 	if (!dial->has_gates) {
 		blx__log(BLX__LOG_WARN, "agentd",
 			"blixard-agentd is older than the member and cannot confirm gates, so "

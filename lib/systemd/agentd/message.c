@@ -88,7 +88,8 @@ enum watch_flags {
 	WATCH_PROBE = 2,
 	WATCH_PROGRAM = 4,
 	WATCH_ADDRESS = 8,
-	WATCH_FLAGS = 15
+	WATCH_EXCLUSIVE = 16,
+	WATCH_FLAGS = 31
 };
 
 void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *watch)
@@ -99,6 +100,7 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 	put_text(buf, watch->unit);
 	blx__put_u8(buf,
 		(uint8_t)((watch->gated ? WATCH_GATED : 0) | (watch->is_probe ? WATCH_PROBE : 0) |
+			  (watch->exclusive ? WATCH_EXCLUSIVE : 0) |
 			  (watch->program != NULL ? WATCH_PROGRAM : 0) |
 			  (watch->address != NULL ? WATCH_ADDRESS : 0)));
 	blx__put_u32(buf, watch->stop_timeout_ms);
@@ -119,6 +121,7 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 	watch.unit = get_unit(&reader);
 	flags = blx__get_flags(&reader, WATCH_FLAGS);
 	watch.gated = (flags & WATCH_GATED) != 0;
+	watch.exclusive = (flags & WATCH_EXCLUSIVE) != 0;
 	watch.is_probe = (flags & WATCH_PROBE) != 0;
 	watch.stop_timeout_ms = blx__get_u32(&reader);
 	if ((flags & WATCH_PROGRAM) != 0) {

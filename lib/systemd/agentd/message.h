@@ -36,7 +36,7 @@
 /* A bit of the member's hello: it knows BLX__AGENTD_LACKING. */
 #define BLX__AGENTD_LACKS (UINT64_C(1) << 50)
 
-/* A bit of the member's hello: it knows BLX__AGENTD_UNFENCEABLE. */
+/* A bit of both hellos. The sender knows exclusive watches and BLX__AGENTD_UNFENCEABLE. */
 #define BLX__AGENTD_AUDITS (UINT64_C(1) << 47)
 
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.

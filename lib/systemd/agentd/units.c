@@ -69,6 +69,7 @@ static void say_watch(struct far_units *far, const struct item *item)
 	struct blx__unit_watch watch = *item->watch;
 
 	watch.address = far->dial.has_gates ? watch.address : NULL;
+	watch.exclusive = watch.exclusive && far->dial.has_audits;
 	blx__agentd_put_watch(&far->out, &watch);
 	say(far, BLX__AGENTD_WATCH, item->by_id.hash);
 }

@@ -535,9 +535,10 @@ Test(agentd, one_member_is_served_at_a_time, .init = begin, .fini = end)
 Test(agentd, why_a_unit_cannot_be_fenced_passes_until_it_ends, .init = begin, .fini = end)
 {
 	watch = (struct blx__unit_watch){
-		.manager = "", .unit = host.allowed, .changed = on_changed};
+		.manager = "", .unit = host.allowed, .exclusive = true, .changed = on_changed};
 	cr_assert_eq(units->ops->watch(units, &watch, NULL), 0);
 	pipe_net_run(&net);
+	cr_assert(host.watches[0]->exclusive, "the host audits only exclusive units");
 	memset(host.watches[0]->unfenceable, 'x', BLX__UNFENCEABLE_SIZE - 1);
 	host_tells(BLX_UNIT_ACTIVE);
 	cr_assert_str_eq(watch.unfenceable, host.watches[0]->unfenceable);
