@@ -25,7 +25,7 @@ static bool is_forbidden(const struct exam *exam, const char *node, const char *
 	return false;
 }
 
-/* A service that was never started has no drop-ins, and a shared one needs none. */
+/* Drop-ins are due from the first start on, which waits for them. A shared service needs none. */
 static void check_gate(struct exam *exam, const char *node, const char *name, const json_t *service,
 	const json_t *files)
 {
@@ -34,7 +34,8 @@ static void check_gate(struct exam *exam, const char *node, const char *name, co
 	double agreed_ms = blx__field_number(service, "stop_agreed");
 
 	if (json_is_true(json_object_get(service, "shared")) ||
-		blx__field_number(service, "epoch") < 1) {
+		(blx__field_number(service, "epoch") < 1 &&
+			!is(service, "reason", "GatePending"))) {
 		return;
 	}
 	if (!is_gated && is_forbidden(exam, node, name)) {

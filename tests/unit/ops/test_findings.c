@@ -411,6 +411,7 @@ Test(findings, the_files_of_a_unit_are_gated_and_the_same_on_all_nodes)
 		{"", ", 'is_gated': false", "drop-in"},
 		{", 'shared': true", ", 'is_gated': false", ""},
 		{", 'epoch': 0", ", 'is_gated': false", ""},
+		{", 'epoch': 0, 'reason': 'GatePending'", ", 'is_gated': false", "drop-in"},
 		{"", ", 'is_gated': false, 'load': 'not-found'", ""},
 		{"", ", 'checksum': 8", "unit-files"},
 		{"", ", 'checksum': 0", ""},
