@@ -59,6 +59,14 @@ echo "-- it reports a unit that cannot be fenced"
 printf '[Unit]\nWants=plain.service\n' >>"$dir/h3/units/web.service"
 host_in 3 systemctl daemon-reload
 diagnosed "it pulls in plain.service, which has no gate" host_on 1
+printf '[Unit]\nBindsTo=web.service\nConditionPathExists=/run/blixard/permits/web.service\n' \
+	>>"$dir/h3/units/plain.service"
+host_in 3 systemctl daemon-reload
+diagnosed "write ConditionPathExists=/run/blixard-agentd/permits/web.service" host_on 1
+sed -i 's|/run/blixard/|/run/blixard-agentd/|' "$dir/h3/units/plain.service"
+host_in 3 systemctl daemon-reload
+is_fenceable() { [[ $(host_on 1 svc status web) == *Running* && $(host_on 1 svc status web) != *"be fenced"* ]]; }
+until_true 30 is_fenceable
 sed -i '/^Wants=/d' "$dir/h3/units/web.service"
 host_in 3 systemctl daemon-reload
 

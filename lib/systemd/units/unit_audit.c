@@ -63,10 +63,11 @@ static void on_searched(void *data, const char *finding)
 	audit->searched(audit); /* may end the watch */
 }
 
-void blx__unit_audit_init(struct blx__unit_audit *audit, struct blx__env *env, const char *unit,
-	blx__unit_audit_cb *searched, blx__unit_audit_cb *due, void *data)
+void blx__unit_audit_init(struct blx__unit_audit *audit, const struct blx__unit_manager *manager,
+	const char *unit, blx__unit_audit_cb *searched, blx__unit_audit_cb *due, void *data)
 {
-	*audit = (struct blx__unit_audit){.env = env,
+	*audit = (struct blx__unit_audit){.manager = manager,
+		.env = manager->owner->env,
 		.unit = unit,
 		.searched = searched,
 		.due = due,
@@ -95,7 +96,8 @@ bool blx__unit_audit_begin(struct blx__unit_audit *audit, const struct blx__unit
 		audit->pulled[0] = '\0';
 		audit->is_doubted = false;
 	} else if (audit->is_doubted && blx__mono_ms(audit->env) >= audit->search_due_ms) {
-		audit->search = blx__pulled_search(read->bus, audit->unit, on_searched, audit);
+		audit->search = blx__pulled_search(
+			audit->manager, read->bus, audit->unit, on_searched, audit);
 		audit->is_doubted = audit->search == NULL;
 	}
 	poll_later(audit);

@@ -13,7 +13,8 @@ struct blx__unit_audit;
 typedef void blx__unit_audit_cb(struct blx__unit_audit *audit);
 
 struct blx__unit_audit {
-	struct blx__env *env; /* borrowed, like unit */
+	const struct blx__unit_manager *manager; /* borrowed, like env and unit */
+	struct blx__env *env;
 	const char *unit;
 	blx__unit_audit_cb *searched; /* the search that blx__unit_audit_begin() began has ended */
 	blx__unit_audit_cb *due;      /* read the unit again */
@@ -31,8 +32,8 @@ struct blx__unit_audit {
 	uint32_t pause_ms;    /* between two polls; grows while a run shows nothing */
 };
 
-void blx__unit_audit_init(struct blx__unit_audit *audit, struct blx__env *env, const char *unit,
-	blx__unit_audit_cb *searched, blx__unit_audit_cb *due, void *data);
+void blx__unit_audit_init(struct blx__unit_audit *audit, const struct blx__unit_manager *manager,
+	const char *unit, blx__unit_audit_cb *searched, blx__unit_audit_cb *due, void *data);
 
 /* Takes a successful read. Returns whether a search has begun, which reads other units. */
 bool blx__unit_audit_begin(struct blx__unit_audit *audit, const struct blx__unit_read *read);

@@ -15,6 +15,7 @@ struct blx__pulled {
 	sd_bus *bus; /* borrowed */
 	sd_bus_slot *slot;
 	char units[UNITS_MAX][BLX_UNIT_NAME_SIZE]; /* the first is the exclusive unit */
+	char permit[BLX__START_PERMIT_PATH_SIZE];  /* of that unit, on this host */
 	size_t count;
 	size_t at; /* the unit that is being read */
 	char finding[BLX__UNFENCEABLE_SIZE];
@@ -30,7 +31,8 @@ struct relation {
 	bool is_of_systemd;
 	bool is_gated;
 	bool is_bound;
-	bool is_later; /* ordered after the unit, or conditional on its permit */
+	bool is_later;         /* ordered after the unit, or conditional on its permit */
+	bool has_wrong_permit; /* a condition that never holds on this host */
 	bool is_part;
 	bool triggers;
 };
@@ -127,8 +129,11 @@ static int take_conditions(
 
 	while (rv > 0 && (rv = sd_bus_message_read(
 				  m, "(sbbsi)", &type, &trigger, &negated, &path, NULL)) > 0) {
-		relation->is_later |= strcmp(type, "ConditionPathExists") == 0 && !trigger &&
-				      !negated && blx__start_permit_is_path(path, search->units[0]);
+		if (strcmp(type, "ConditionPathExists") == 0 && !trigger && !negated &&
+			blx__start_permit_is_path(path, search->units[0])) {
+			relation->is_later = true;
+			relation->has_wrong_permit |= strcmp(path, search->permit) != 0;
+		}
 	}
 	return rv < 0 ? rv : sd_bus_message_exit_container(m);
 }
@@ -200,6 +205,16 @@ static void note_finding(struct blx__pulled *search, const char *unit, bool is_p
 	search->is_final = is_part;
 }
 
+/* systemd skips a dependency whose condition fails, and starts the unit all the same. */
+static void note_wrong_permit(struct blx__pulled *search, const char *unit)
+{
+	(void)snprintf(search->finding, sizeof search->finding,
+		"it starts without %.60s, whose condition names a wrong permit; write "
+		"ConditionPathExists=%.110s",
+		unit, search->permit);
+	search->is_final = true;
+}
+
 /* Returns whether the dependencies of the unit matter too. */
 static bool judge(struct blx__pulled *search, const struct relation *relation)
 {
@@ -209,6 +224,10 @@ static bool judge(struct blx__pulled *search, const struct relation *relation)
 	bool is_part = is_service && relation->is_part;
 	bool is_trigger = is_in((const char *const[]){"socket", "timer", "path", NULL}, type);
 
+	if (relation->has_wrong_permit) {
+		note_wrong_permit(search, unit);
+		return false;
+	}
 	if (!relation->is_loaded || relation->is_gated ||
 		(!is_part && (relation->is_of_host || relation->is_of_systemd))) {
 		return false;
@@ -263,14 +282,15 @@ static bool search_ask(struct blx__pulled *search)
 	return rv >= 0;
 }
 
-struct blx__pulled *blx__pulled_search(
-	sd_bus *bus, const char *unit, blx__pulled_cb *cb, void *data)
+struct blx__pulled *blx__pulled_search(const struct blx__unit_manager *manager, sd_bus *bus,
+	const char *unit, blx__pulled_cb *cb, void *data)
 {
 	struct blx__pulled *search = blx__calloc(1, sizeof *search);
 
 	if (search == NULL) {
 		return NULL;
 	}
+	blx__start_permit_path(manager->owner->run_dir, manager->name, unit, search->permit);
 	search->bus = bus;
 	search->cb = cb;
 	search->data = data;

@@ -24,8 +24,8 @@ typedef void blx__pulled_cb(void *data, const char *finding);
 bool blx__pulled_is_candidate(const char *name);
 
 /* Has one query in flight at a time. NULL: the search cannot begin. */
-struct blx__pulled *blx__pulled_search(
-	sd_bus *bus, const char *unit, blx__pulled_cb *cb, void *data);
+struct blx__pulled *blx__pulled_search(const struct blx__unit_manager *manager, sd_bus *bus,
+	const char *unit, blx__pulled_cb *cb, void *data);
 
 /* Ends the search without cb. NULL is allowed. */
 void blx__pulled_drop(struct blx__pulled *search);

@@ -625,7 +625,7 @@ int blx__unit_watch_begin(
 		.cb = on_gater,
 		.data = watched};
 	blx__unit_audit_init(
-		&watched->audit, bus->env, watch->unit, on_audited, on_audit_due, watched);
+		&watched->audit, manager, watch->unit, on_audited, on_audit_due, watched);
 	watch->impl = watched;
 	watch->unfenceable[0] = '\0';
 	watch->is_gate_pending = watch->gated;
