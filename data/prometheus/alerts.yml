@@ -147,3 +147,8 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has an outdated replica"}
+      - alert: BlixardJobFails
+        expr: max without (instance) (blixard_job_is_failing) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "the job {{ $labels.name }} has failed, and no later run has succeeded"}

@@ -265,3 +265,12 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="BlixardReplicaOutdated", alertstate="firing"})
         eval_time: 1h
         exp_samples: [{labels: '{instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'blixard_job_is_failing{name="mended", instance="a"}', values: 1x58 0x1}
+      - {series: 'blixard_job_is_failing{name="dump", instance="a"}', values: 1x59 stale}
+      - {series: 'blixard_job_is_failing{name="dump", instance="b"}', values: _x60 1}
+    promql_expr_test:
+      - expr: count by (name) (ALERTS{alertname="BlixardJobFails", alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{name="dump"}', value: 1}]
