@@ -36,6 +36,9 @@ static int write_fields(
 	if (heading != NULL && !ctx->json) {
 		(void)diff_done(ctx, heading, json_incref(diff));
 	}
+	if (call == blx_deployment_set && json_is_object(json_object_get(fields, "ports"))) {
+		ports_warn_of_deployment(ctx);
+	}
 	if (opt_flag(&ctx->args, "wait")) {
 		wait_for(ctx, version);
 	}

@@ -60,6 +60,9 @@ int diff_done(const struct ctx *ctx, const char *heading, json_t *fields);
 /* Warns if the ports of a service or VM are not free on enough nodes. copies is the value of
  * --copies, or NULL. Needs a connection. */
 void ports_warn(const struct ctx *ctx, const blx_record *record, const char *copies);
+/* The same for the stored definition of the first argument. */
+void ports_warn_of_service(const struct ctx *ctx);
+void ports_warn_of_deployment(const struct ctx *ctx);
 
 /* ---- unknown.c ---- */
 

@@ -19,18 +19,19 @@ static bool has_own_address(const json_t *fields)
 static const blx_place_plan *plan_of(
 	const struct ctx *ctx, const blx_place_model *model, const json_t *fields, bool has_ports)
 {
+	const json_t *constraints = json_object_get(fields, "constraints");
 	blx_place_request request = BLX_PLACE_REQUEST_INIT;
 	blx_place_plan *plan = NULL;
 
 	request.name = ctx->args.words[0];
-	request.constraints = ctx_dump(ctx, json_object_get(fields, "constraints"));
+	request.constraints = constraints != NULL ? ctx_dump(ctx, constraints) : NULL;
 	request.ports = has_ports ? ctx_dump(ctx, json_object_get(fields, "ports")) : NULL;
 	(void)blx_place(model, &request, &plan, NULL);
 	return plan != NULL ? KEEP(ctx, plan) : NULL;
 }
 
-/* Returns the copies that the deployment has now; NULL: none. They hand their ports over. */
-static const json_t *own_copies(const struct ctx *ctx)
+/* NULL: there is no such deployment. */
+static const json_t *deployment_status(const struct ctx *ctx)
 {
 	char *text = NULL;
 
@@ -38,7 +39,7 @@ static const json_t *own_copies(const struct ctx *ctx)
 		0) {
 		return NULL;
 	}
-	return json_object_get(KEEP(ctx, status_take(text)), "copies");
+	return KEEP(ctx, status_take(text));
 }
 
 static bool has_copy_on(const json_t *copies, const char *node)
@@ -55,7 +56,9 @@ static bool has_copy_on(const json_t *copies, const char *node)
 static void compare_plans(const struct ctx *ctx, const blx_place_plan *without,
 	const blx_place_plan *with, const char *copies)
 {
-	const json_t *own = copies != NULL ? own_copies(ctx) : NULL;
+	/* The copies that the deployment has now hand their ports over. */
+	const json_t *own =
+		copies != NULL ? json_object_get(deployment_status(ctx), "copies") : NULL;
 	blx_place_verdict verdict = BLX_PLACE_VERDICT_INIT;
 	char reason[BLX_PLACE_REASON_SIZE] = "";
 	const char *taken = NULL;
@@ -85,9 +88,8 @@ static void compare_plans(const struct ctx *ctx, const blx_place_plan *without,
 	}
 }
 
-void ports_warn(const struct ctx *ctx, const blx_record *record, const char *copies)
+static void warn_of_fields(const struct ctx *ctx, const json_t *fields, const char *copies)
 {
-	const json_t *fields = record_get(ctx, record, NULL);
 	const blx_place_plan *without;
 	const blx_place_plan *with;
 	blx_place_model *model = NULL;
@@ -103,4 +105,30 @@ void ports_warn(const struct ctx *ctx, const blx_record *record, const char *cop
 	if (without != NULL && with != NULL) {
 		compare_plans(ctx, without, with, copies);
 	}
+}
+
+void ports_warn(const struct ctx *ctx, const blx_record *record, const char *copies)
+{
+	warn_of_fields(ctx, record_get(ctx, record, NULL), copies);
+}
+
+void ports_warn_of_service(const struct ctx *ctx)
+{
+	blx_record *record = NULL;
+
+	if (blx_record_get(ctx->client, BLX_RECORD_SERVICE, ctx->args.words[0], READ_LATEST(ctx),
+		    &record, NULL) == 0) {
+		ports_warn(ctx, KEEP(ctx, record), NULL);
+	}
+}
+
+void ports_warn_of_deployment(const struct ctx *ctx)
+{
+	const json_t *fields = json_object_get(deployment_status(ctx), "definition");
+	const json_t *copies = json_object_get(fields, "copies");
+
+	warn_of_fields(ctx, fields,
+		json_is_integer(copies)
+			? ctx_format(ctx, "%lld", (long long)json_integer_value(copies))
+			: "each-node");
 }

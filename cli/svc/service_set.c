@@ -152,5 +152,8 @@ VERB(svc_set, VERB_MEMBER)
 	if (!opt_flag(&ctx->args, "remove")) {
 		unknown_warn(ctx, service);
 	}
+	if (opt_flag(&ctx->args, "ports")) {
+		ports_warn_of_service(ctx);
+	}
 	return rv;
 }
