@@ -206,9 +206,13 @@ int64_t blx__plan_score(const blx_place_plan *plan, const struct blx__plan_node 
 
 int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
-	return plan->service[0] != '\0'
-		       ? blx__model_unit_row(plan->model, node, plan->service).fault
-		       : BLX__UNIT_FAULT_NONE;
+	int fault = plan->service[0] != '\0'
+			    ? blx__model_unit_row(plan->model, node, plan->service).fault
+			    : BLX__UNIT_FAULT_NONE;
+
+	return fault == BLX__UNIT_FAULT_NO_PORT && plan->request.ignores_takers
+		       ? BLX__UNIT_FAULT_NONE
+		       : fault;
 }
 
 static bool lacks_driver(const blx_place_plan *plan, const struct blx__plan_node *node)

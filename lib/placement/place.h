@@ -47,6 +47,7 @@ struct blx__place_request {
 	/* The hosts' reports on their units do not count. They may be some seconds old, so a caller
 	 * that asks the host itself sets this. */
 	bool ignores_units;
+	bool ignores_takers; /* likewise, only the ports that other servers have */
 };
 
 struct blx_place_plan {

@@ -159,10 +159,12 @@ void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_no
 			plan->driver_name[0] != '\0' ? "has no driver " : "runs no services",
 			plan->driver_name);
 		break;
-	case BLX__REASON_UNIT:
-		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "%s",
-			blx__unit_fault_text(blx__plan_unit_fault(plan, node)));
+	case BLX__REASON_UNIT: {
+		struct blx__unit_row row = blx__model_unit_row(plan->model, node, plan->service);
+
+		blx__unit_row_explain(&row, ret_text, BLX_PLACE_REASON_SIZE);
 		break;
+	}
 	case BLX__REASON_CPU:
 		(void)snprintf(ret_text, BLX_PLACE_REASON_SIZE, "has %lld of cpu left, %lld needed",
 			(long long)(cpu > 0 ? cpu : 0), (long long)plan->request.cpu);

@@ -51,6 +51,8 @@ has_endpoints shop 10.79.0.1:8080 || fail "$(b svc endpoints shop)"
 expect 0 "n1 has port 8080 in use by shop, so no node fits" b svc define blog --on n1 --ports http=8080 -- /bin/sleep infinity
 expect 0 "not all copies get a node" b deploy define wide --copies 3 --manager driver:none --ports http=8080 -- v1
 b deploy stop wide >/dev/null
+expect 0 "n1 has port 8080 in use by shop, so no node fits" b svc set blog --ports web=8080
+expect 0 "not all copies get a node" b deploy set wide --ports web=8080
 expect 5 "has port 8080 in use by shop" b place why-not n1 --ports http=8080
 expect 1 "has port 8080 in use by shop" b svc can-run blog --node n1
 echo '{"services": {"wiki": {"copies": 3, "ports": {"http": 8080}}}}' >"$dir/wiki.json"
@@ -84,6 +86,50 @@ is checked ready false || fail "$(b svc show checked)"
 host_in 3 systemctl stop squatter.service
 until_true 20 is checked ready true
 [ "$(host_in 3 systemctl show -P MainPID checked.service)" = "$pid" ] || fail "checked was restarted"
+
+echo "-- a service and a copy leave a host whose port is taken, and use it again once it is free"
+is_ready_on() { is "$1" 'node + (.ready | tostring)' "$2true"; } # SERVICE NODE
+cannot_run() { (b svc can-run "$1" --node "$2" 2>&1 || true) | grep "has port $3 in use by another server: $4"; }
+squat() { # HOST ADDRESS PORT
+	# shellcheck disable=SC2046 # the words of a command
+	host_in "$1" systemd-run -q --unit "squat$3" $(serve "$2" "$3")
+}
+squat 1 0.0.0.0 7010
+squat 2 0.0.0.0 7010
+squat 2 0.0.0.0 7011
+squat 2 127.0.0.1 7012
+# shellcheck disable=SC2046 # likewise
+{
+	b svc define avoids --ports http=7010 -- $(serve 0.0.0.0 7010)
+	b svc define waits --on n2 --ports http=7011 --check "http=/,$quick" -- /bin/sleep infinity
+	b svc define crashes --on n2 --ports http=7012 -- $(serve 0.0.0.0 7012)
+} >/dev/null
+until_true 20 cannot_run avoids n1 7010 squat7010.service
+until_true 20 cannot_run avoids n2 7010 squat7010.service
+expect 0 "" b svc can-run crashes --node n2
+for name in avoids waits crashes; do b svc start "$name" >/dev/null; done
+until_true 30 is_ready_on avoids n3
+expect_soon 1 "another server listens there: squat7011.service" b svc status waits
+epoch=$(field 1 waits epoch)
+until_true 30 cannot_run waits n2 7011 squat7011.service
+until_true 30 cannot_run crashes n2 7012 squat7012.service
+is waits epoch "$epoch" || fail "it has moved without a host that fits: $(b svc show waits)"
+b svc set waits --reset constraints >/dev/null
+b svc set crashes --reset constraints >/dev/null
+has_left_n2() { [[ $(field 1 "$1" 'node + .state') = n[13]Running ]]; }
+until_true 30 has_left_n2 waits
+until_true 60 has_left_n2 crashes
+b svc stop waits --wait >/dev/null
+squat 2 0.0.0.0 7014
+# shellcheck disable=SC2046 # likewise
+b deploy define pair --copies 3 --ports http=7014 "${rolling[@]}" -- $(serve 0.0.0.0 7014) >/dev/null
+until_true 30 has_endpoints pair "10.79.0.1:7014 10.79.0.3:7014"
+names_taker() { (b deploy status pair || true) | grep "n2 has port 7014 in use by another server: squat7014.service"; }
+until_true 30 names_taker
+host_in 2 systemctl stop squat7010.service squat7014.service
+until_true 30 has_endpoints pair "10.79.0.1:7014 10.79.0.2:7014 10.79.0.3:7014"
+until_true 20 b svc can-run avoids --node n2
+is_ready_on avoids n3 || fail "$(b svc show avoids)"
 
 echo "-- socket activation and UDP are no other server"
 until_true 30 is lazy ready true

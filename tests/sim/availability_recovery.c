@@ -70,6 +70,12 @@ static unsigned count_answering(const struct sim_availability *judge, unsigned u
 
 /* ---- gaps ----------------------------------------------------------------------- */
 
+/* A command check does not know whose socket it reaches, so it only fails. */
+static enum sim_cause as_host_sees(const struct blx__service *service, enum sim_cause cause)
+{
+	return cause == SIM_CAUSE_PORT && service->check.command_count > 0 ? SIM_CAUSE_HANG : cause;
+}
+
 /* The column "the service answers again within", without the pause and the start. */
 static uint64_t delay_ns(
 	const struct sim_times *times, const struct blx__service *service, enum sim_cause cause)
@@ -77,9 +83,10 @@ static uint64_t delay_ns(
 	struct blx__check check = service->check;
 
 	blx__check_fill_defaults(&check);
-	switch (cause) {
-	case SIM_CAUSE_HANG:
+	switch (as_host_sees(service, cause)) {
 	case SIM_CAUSE_PORT:
+		return sim_check_ns(service) + SIM_REPORT_NS + sim_move_ns(service);
+	case SIM_CAUSE_HANG:
 		return sim_check_ns(service) + sim_move_ns(service) +
 		       sim_later_ns((uint64_t)check.restart_after, (uint64_t)check.grace) * SIM_MS;
 	case SIM_CAUSE_SILENT:
@@ -207,10 +214,9 @@ static bool may_wait(const struct sim_availability *judge, const struct sim_clai
 	bool flees = gap->since_ns != 0 && (gap->causes >> SIM_CAUSE_CARRIER & 1) != 0;
 	bool is_planned_migration = service->migration[0] != '\0' && !flees;
 
-	if (cause == SIM_CAUSE_HANG || cause == SIM_CAUSE_PORT) {
-		if (service->failures_max == 0 || !blx__check_has_probe(&service->check)) {
-			return true;
-		}
+	if (as_host_sees(service, cause) == SIM_CAUSE_HANG &&
+		(service->failures_max == 0 || !blx__check_has_probe(&service->check))) {
+		return true;
 	}
 	/* Two groups of shards can each accept a service with one address. */
 	if (judge->cluster->plan->has_sharded_services && service->address[0] != '\0' &&

@@ -94,11 +94,30 @@ static bool has_address(const struct sim_manager *manager, const struct blx__pro
 	return has;
 }
 
-/* Another server passes the probe, unless the request names the unit that must own the socket. */
-struct blx__probe *__wrap_blx__probe_begin(
-	struct blx__prober *prober, const struct blx__probe_request *request)
+/* The sockets of the units are left out, as those of owners that are not known would be. */
+static struct blx__probe *list_servers(const struct sim_manager *manager)
 {
-	struct sim_manager *manager = prober->manager;
+	struct blx__probe *probe = blx__calloc(1, sizeof *probe);
+	struct blx__servers *servers = blx__malloc(sizeof *servers);
+
+	servers->published = (struct blx__endpoints){
+		.list[0].v4 = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}},
+		.count = 1};
+	servers->count = manager->foreign_port != 0;
+	servers->list[0] =
+		(struct blx__server){.bound.v4 = {.sin_family = AF_INET,
+					     .sin_port = htons((uint16_t)manager->foreign_port)},
+			.cgroup_id = 2,
+			.name = "foreign.service"};
+	probe->result =
+		(struct blx__probe_result){.outcome = BLX__PROBE_PASSED, .servers = servers};
+	return probe;
+}
+
+/* Another server passes the probe, unless the request names the unit that must own the socket. */
+static struct blx__probe *probe_port(
+	struct sim_manager *manager, const struct blx__probe_request *request)
+{
 	struct blx__probe *probe = blx__calloc(1, sizeof *probe);
 	struct blx__probe_result *result = &probe->result;
 	uint16_t port = request->ports[0];
@@ -124,6 +143,13 @@ struct blx__probe *__wrap_blx__probe_begin(
 	return probe;
 }
 
+struct blx__probe *__wrap_blx__probe_begin(
+	struct blx__prober *prober, const struct blx__probe_request *request)
+{
+	return request->kind == BLX__PROBE_SERVERS ? list_servers(prober->manager)
+						   : probe_port(prober->manager, request);
+}
+
 const struct blx__probe_result *__wrap_blx__probe_result(const struct blx__probe *probe)
 {
 	return &probe->result;
@@ -131,5 +157,8 @@ const struct blx__probe_result *__wrap_blx__probe_result(const struct blx__probe
 
 void __wrap_blx__probe_release(struct blx__probe *probe)
 {
+	if (probe != NULL) {
+		blx__free(probe->result.servers);
+	}
 	blx__free(probe);
 }

@@ -54,6 +54,7 @@ static void entry_destroy(struct blx__agent_entry *entry)
 
 	entry->driver->end(entry);
 	blx__agent_check_end(entry);
+	blx__agent_ports_drop(entry);
 	if (entry->watching) {
 		entry->agent->units->ops->unwatch(entry->agent->units, &entry->watch);
 	}
@@ -204,6 +205,7 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	}
 	choose_driver(entry);
 	blx__agent_inputs_take(entry, service);
+	blx__agent_ports_take(entry, service);
 	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
 			entry->wish.lease_epoch != before.lease_epoch)) {
@@ -457,6 +459,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 
 	PRE(!agent->holding);
 
+	blx__agent_ports_follow(agent, tree);
 	blx__agent_foreach_awake (entry, agent) {
 		if (blx__agent_wish_is_to_run(&entry->wish) || entry->wish.receiving) {
 			blx__agent_tidy_note(agent, entry->manager, entry->unit);

@@ -28,6 +28,7 @@
 struct blx__agent_answer;
 struct blx__agent_entry;
 struct blx__driver;
+struct blx__probe;
 struct blx__prober;
 struct blx__vmm;
 
@@ -54,6 +55,16 @@ struct blx__agent_tidy {
 	struct blx__table by_unit;
 	uint64_t scan_ns; /* earliest time of the next scan */
 	unsigned calls;   /* in flight */
+};
+
+/* The lists of the sockets that listen on this host: agent_ports.c. */
+struct blx__agent_servers {
+	size_t users;                /* entries with ports */
+	struct blx__probe *previous; /* all three owned; NULL: none */
+	struct blx__probe *last;
+	struct blx__probe *next; /* in flight */
+	bool has_news;           /* the last has a socket that the previous lacks */
+	uint64_t due_ns;
 };
 
 /* Zeroed: services have not been sharded in this run. */
@@ -145,6 +156,7 @@ struct blx__agent {
 	uint64_t conflicts;      /* of its last writes, in a row */
 	uint64_t answering;      /* number of the write to a migration or VM in flight; 0: none */
 	struct blx__agent_report report;
+	struct blx__agent_servers servers;
 	struct blx__agent_tidy tidy;
 	struct blx__agent_measures {
 		uint64_t started;

@@ -94,6 +94,14 @@ bool blx__agent_is_unchecked(const struct blx__agent_entry *entry)
 	return entry->check != NULL && entry->check->has_run && entry->check->is_forbidden;
 }
 
+bool blx__agent_is_blocked(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_check *check = entry->check;
+
+	return check != NULL && check->has_run && check->has_result && check->is_blocked &&
+	       check->run.state != BLX_READINESS_READY;
+}
+
 static void check_drop_probe(struct blx__agent_check *check)
 {
 	blx__probe_release(check->probe);
@@ -494,6 +502,7 @@ void blx__agent_checks_end(struct blx__agent *agent)
 	blx__list_foreach (at, &agent->entries) {
 		blx__agent_check_end(blx__container_of(at, struct blx__agent_entry, link));
 	}
+	blx__agent_ports_end(agent);
 	blx__prober_destroy(agent->prober);
 	agent->prober = NULL;
 }

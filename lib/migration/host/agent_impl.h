@@ -9,6 +9,7 @@
 #include "migration/scheduler/fitness.h"
 #include "migration/scheduler/job/run.h"
 #include "store/record/structs.h"
+#include "store/record/unit_report.h"
 
 struct blx__agent_after;
 struct blx__agent_check;
@@ -49,6 +50,17 @@ struct blx__agent_survey {
 	uint64_t revision;       /* that the last job was given */
 	uint64_t again_ns;       /* when that revision may get another job */
 	uint64_t settled;        /* a revision that needs no job */
+};
+
+/* The ports of a service that another server may have. */
+struct blx__agent_ports {
+	size_t count; /* 0 also if the owner of their sockets cannot be known */
+	uint16_t numbers[BLX__PORTS_MAX];
+	uint16_t checked; /* 0: no probe connects to one */
+	bool is_on_loopback;
+	uint64_t blamed_ns; /* when it last failed here, beside a socket on one; 0: no blame */
+	uint16_t taken;     /* which keeps the service from this host; 0: none */
+	char taker[BLX__TAKER_SIZE];
 };
 
 /* A service and its unit. */
@@ -98,6 +110,7 @@ struct blx__agent_entry {
 	bool known;          /* status is valid */
 	bool has_no_manager; /* the host shuts down, and the unit's manager has ended */
 	struct blx__fitness fitness;
+	struct blx__agent_ports ports;
 	uint64_t changed_ns;
 	uint64_t up_ns;   /* since when the unit is up, or since its failures were last forgotten */
 	bool ran;         /* the unit was up, and its end has not been reported */
@@ -276,6 +289,26 @@ bool blx__agent_is_unfit(const struct blx__agent_entry *entry, char ret_why[BLX_
 /* Returns whether no client can reach the service's address. The view then says so. */
 bool blx__agent_observe_carrier(const struct blx__agent_entry *entry, struct blx__agent_view *view);
 
+/* ---- agent_ports.c: ports that other servers have ---- */
+
+/* Call after entry->wish was set from the record. */
+void blx__agent_ports_take(struct blx__agent_entry *entry, const struct blx__service *service);
+void blx__agent_ports_drop(struct blx__agent_entry *entry);
+
+/* Updates ports.taken of all entries. */
+void blx__agent_ports_follow(struct blx__agent *agent, const struct blx__tree *tree);
+/* Updates that of one. False: the first lists of the sockets are still to come. */
+bool blx__agent_ports_are_known(struct blx__agent_entry *entry);
+void blx__agent_ports_end(struct blx__agent *agent);
+
+static inline bool blx__agent_lacks_port(const struct blx__agent_entry *entry)
+{
+	return entry->ports.count > 0 && entry->ports.taken != 0;
+}
+
+/* Adds the port and its server to a row whose fault is set. Fills all bytes of these fields. */
+void blx__agent_row_name_taker(const struct blx__agent_entry *entry, struct blx__unit_row *row);
+
 /* ---- agent_inputs.c ---- */
 
 /* Call after entry->wish was set from the record. */
@@ -409,6 +442,9 @@ void blx__agent_check_observe(
 
 /* Returns whether the service counts as ready only because the list forbids its check. */
 bool blx__agent_is_unchecked(const struct blx__agent_entry *entry);
+
+/* Returns whether the unit runs, and is not ready because of another server or a dead link. */
+bool blx__agent_is_blocked(const struct blx__agent_entry *entry);
 
 void blx__agent_check_end(struct blx__agent_entry *entry);
 /* Ends all checks, and their thread. */

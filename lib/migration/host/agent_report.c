@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
+#include "store/record/names.h"
 #include "store/record/replace.h"
 #include "store/record/settings.h"
 #include "store/record/unit_report.h"
@@ -40,6 +41,42 @@ static const struct blx__unit_row *stored_row(const struct blx__agent_entry *ent
 		       : NULL;
 }
 
+/* A new member keeps what its predecessor has reported, until it has listed the sockets. */
+static int fitness_fault(const struct blx__agent_entry *entry)
+{
+	int fault = blx__agent_fitness_fault(entry);
+	const struct blx__unit_row *row;
+
+	if (fault != BLX__UNIT_FAULT_NONE || entry->ports.count == 0) {
+		return fault;
+	}
+	if (entry->agent->servers.previous != NULL) {
+		return blx__agent_lacks_port(entry) ? BLX__UNIT_FAULT_NO_PORT : fault;
+	}
+	row = stored_row(entry);
+	return row != NULL && row->fault == BLX__UNIT_FAULT_NO_PORT ? row->fault : fault;
+}
+
+void blx__agent_row_name_taker(const struct blx__agent_entry *entry, struct blx__unit_row *row)
+{
+	const struct blx__unit_row *stored;
+
+	row->port = 0;
+	memset(row->taker, 0, sizeof row->taker);
+	if (row->fault != BLX__UNIT_FAULT_NO_PORT) {
+		return;
+	}
+	stored = stored_row(entry);
+	if (blx__agent_lacks_port(entry)) {
+		row->port = entry->ports.taken;
+		(void)snprintf(row->taker, sizeof row->taker, "%s", entry->ports.taker);
+		blx__text_cut_whole(row->taker);
+	} else if (stored != NULL) {
+		row->port = stored->port;
+		memcpy(row->taker, stored->taker, sizeof row->taker);
+	}
+}
+
 int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 {
 	const struct blx__unit_row *row;
@@ -63,10 +100,9 @@ int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 	case BLX_UNIT_BAD:
 		return BLX__UNIT_FAULT_INVALID;
 	case BLX_UNIT_NOT_FOUND:
-		return entry->wish.transient ? blx__agent_fitness_fault(entry)
-					     : BLX__UNIT_FAULT_NOT_INSTALLED;
+		return entry->wish.transient ? fitness_fault(entry) : BLX__UNIT_FAULT_NOT_INSTALLED;
 	default:
-		return blx__agent_fitness_fault(entry);
+		return fitness_fault(entry);
 	}
 }
 
@@ -155,6 +191,7 @@ static enum rank row_of(const struct blx__agent_entry *entry, struct blx__unit_r
 		return RANKS;
 	}
 	ret_row->fault = blx__agent_unit_fault(entry);
+	blx__agent_row_name_taker(entry, ret_row);
 	if (is_adopted) {
 		confirm_adoption(entry, ret_row);
 	} else {
@@ -217,7 +254,7 @@ static void draft_add(struct draft *draft, struct blx__agent *agent, enum rank w
 		size_t bytes;
 
 		rank = draft->has_unfenceable ? add_unfenceable(entry, rank, &row) : rank;
-		bytes = bytes_of(entry->service) +
+		bytes = bytes_of(entry->service) + (row.port != 0 ? bytes_of(row.taker) : 0) +
 			(row.unfenceable[0] != '\0' ? bytes_of(row.unfenceable) : 0);
 		draft->ranks |= 1U << rank;
 		if (rank == wanted && report->units_count < BLX__UNIT_REPORT_ROWS_MAX / share &&

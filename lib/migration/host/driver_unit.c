@@ -87,6 +87,18 @@ static bool lacks_source(const struct blx__agent_entry *entry, const struct blx_
 	return error.code != 0;
 }
 
+static bool lacks_port(const struct blx__agent_entry *entry, char ret_why[BLX__DETAIL_MAX])
+{
+	struct blx__unit_row row = {.fault = BLX__UNIT_FAULT_NO_PORT};
+
+	if (!blx__agent_lacks_port(entry)) {
+		return false;
+	}
+	blx__agent_row_name_taker(entry, &row);
+	blx__unit_row_explain(&row, ret_why, BLX__DETAIL_MAX);
+	return true;
+}
+
 static int can_run(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, char ret_why[BLX__DETAIL_MAX])
 {
@@ -112,6 +124,13 @@ static int can_run(
 		return BLX_ENOPLACE;
 	}
 	if (blx__agent_is_unfit(entry, ret_why) || lacks_source(entry, tree, ret_why)) {
+		return BLX_ENOPLACE;
+	}
+	if (!blx__agent_ports_are_known(entry)) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "has not listed its sockets yet");
+		return BLX_EBUSY;
+	}
+	if (lacks_port(entry, ret_why)) {
 		return BLX_ENOPLACE;
 	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "yes");

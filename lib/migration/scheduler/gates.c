@@ -156,6 +156,35 @@ bool blx__gates_owner_lacks_unit(struct blx__scene *scene, const struct blx__sce
 	       blx__model_unit_row(model, node, service->name).fault != BLX__UNIT_FAULT_NONE;
 }
 
+bool blx__gates_owner_lacks_port(struct blx__scene *scene, const struct blx__scene_service *service,
+	char ret_detail[BLX__DETAIL_MAX])
+{
+	const blx_place_model *model;
+	const struct blx__plan_node *node;
+	struct blx__unit_row row;
+	char text[BLX__DETAIL_MAX / 2];
+
+	if (!service->has_ports || service->copy_digest != 0 ||
+		(service->seen == BLX_SERVICE_RUNNING
+				? service->passes_check
+				: !blx__gates_owner_lacks_unit(scene, service))) {
+		return false;
+	}
+	model = blx__scene_model(scene);
+	node = model != NULL ? blx__model_node(model, service->owner) : NULL;
+	if (node == NULL) {
+		return false;
+	}
+	row = blx__model_unit_row(model, node, service->name);
+	if (row.fault != BLX__UNIT_FAULT_NO_PORT) {
+		return false;
+	}
+	blx__unit_row_explain(&row, text, sizeof text);
+	(void)snprintf(ret_detail, BLX__DETAIL_MAX, "%.63s %s; moving to another node",
+		service->owner, text);
+	return true;
+}
+
 /* ---- explanations ---------------------------------------------------------------- */
 
 /* Returns false if there is nothing to say yet. */

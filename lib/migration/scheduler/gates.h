@@ -34,4 +34,9 @@ void blx__gates_stamp(
 bool blx__gates_owner_lacks_unit(
 	struct blx__scene *scene, const struct blx__scene_service *service);
 
+/* Returns whether the service has failed or runs without being ready, and its owner reports that
+ * another server has its port. Writes that as the cause of a move. */
+bool blx__gates_owner_lacks_port(struct blx__scene *scene, const struct blx__scene_service *service,
+	char ret_detail[BLX__DETAIL_MAX]);
+
 #endif

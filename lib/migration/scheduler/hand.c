@@ -467,6 +467,7 @@ static blx_place_plan *plan_of(
 	blx_error error = BLX_ERROR_INIT;
 
 	request.ignores_units = ignores_units;
+	request.ignores_takers = hand->ignores_takers;
 	request.ports.count = hand->ignores_ports ? 0 : request.ports.count;
 	*ret_why = (struct blx__why){BLX_REASON_OUT_OF_MEMORY, "out of memory"};
 	if (model != NULL && blx__place(model, &request, &plan, &error) == BLX_EINVAL) {

@@ -93,6 +93,7 @@ struct blx__hand {
 	struct blx__txn txn;
 	int code;           /* the first error */
 	bool ignores_units; /* for blx__hand_choose(), as in struct blx__place_request */
+	bool ignores_takers;
 	bool ignores_ports;
 };
 

@@ -48,12 +48,22 @@ static void retire(struct blx__scene *scene, const struct blx__scene_service *se
 
 /* ---- services that need a place ------------------------------------------------- */
 
+static bool choose_any(struct blx__hand *hand, const char *from, const char *avoid,
+	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
+{
+	return blx__hand_choose(hand, avoid, ret_node, ret_why) ||
+	       (from == NULL && avoid != NULL && blx__hand_choose(hand, NULL, ret_node, ret_why));
+}
+
 static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
 {
-	if (blx__hand_choose(hand, avoid, ret_node, ret_why) ||
-		(from == NULL && avoid != NULL &&
-			blx__hand_choose(hand, NULL, ret_node, ret_why))) {
+	if (choose_any(hand, from, avoid, ret_node, ret_why)) {
+		return true;
+	}
+	/* A host whose port another server has is the last resort: the service may use UDP. */
+	hand->ignores_takers = hand->service->ports_count > 0;
+	if (hand->ignores_takers && choose_any(hand, from, avoid, ret_node, ret_why)) {
 		return true;
 	}
 	/* An operator who starts a service may just have installed its unit, so one host tries. */
@@ -246,6 +256,7 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 {
 	const struct blx__scene_node *node = blx__scene_owner_of(scene, service);
 	bool wanted = service->wanted == BLX_SERVICE_RUNNING;
+	char detail[BLX__DETAIL_MAX];
 
 	PRE(service->migration[0] == '\0'); /* otherwise the migration decides */
 
@@ -270,6 +281,9 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_FAILED_TOO_OFTEN,
 			"failed too often: moving to another node");
+	} else if (blx__gates_owner_lacks_port(scene, service, detail) &&
+		   has_another_place(scene, service)) {
+		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE, detail);
 	} else if (blx__gates_owner_lacks_unit(scene, service) &&
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE,

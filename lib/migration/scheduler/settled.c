@@ -35,7 +35,8 @@ static bool owned_is_settled(
 	       service->lease_epoch >= node->lease_epoch && service->seen != BLX_SERVICE_FAILED &&
 	       !service->needs_agreement && strcmp(service->seen_node, service->owner) == 0 &&
 	       blx__heal_is_settled(service) && blx__stay_is_settled(service) &&
-	       (!service->has_address || service->passes_check) && is_with_partner(scene, service);
+	       (!(service->has_address || service->has_ports) || service->passes_check) &&
+	       is_with_partner(scene, service);
 }
 
 /* The service has stopped as requested, or the cluster does not run it. */

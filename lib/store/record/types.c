@@ -343,7 +343,7 @@ const struct blx__record blx__use_record =
 	RECORD("a use", BLX__USES_DIR, struct blx__service_use, use_fields);
 
 static const char *const unit_faults[] = {"None", "NotInstalled", "Masked", "Invalid", "Forbidden",
-	"Runner", "Disks", "Macs", "NoProgram", "NoUser", "NoCarrier", "NoGuard", NULL};
+	"Runner", "Disks", "Macs", "NoProgram", "NoUser", "NoCarrier", "NoGuard", "NoPort", NULL};
 
 static const struct blx__field unit_row_fields[] = {
 	TEXT_ALWAYS(struct blx__unit_row, service),
@@ -351,6 +351,8 @@ static const struct blx__field unit_row_fields[] = {
 	ENUM(struct blx__unit_row, fault, unit_faults, false),
 	BOOL(struct blx__unit_row, active),
 	TEXT(struct blx__unit_row, unfenceable),
+	INTEGER(struct blx__unit_row, port, 0, UINT16_MAX),
+	TEXT(struct blx__unit_row, taker),
 };
 
 static const struct blx__record unit_row_record = {.what = "a unit",

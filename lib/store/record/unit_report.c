@@ -63,8 +63,20 @@ const char *blx__unit_fault_text(int fault)
 		return "has no link with a carrier for the address";
 	case BLX__UNIT_FAULT_NO_GUARD:
 		return "cannot start its guard";
+	case BLX__UNIT_FAULT_NO_PORT:
+		return "has a port in use by another server";
 	default:
 		IMPOSSIBLE("a fault of no known kind");
+	}
+}
+
+void blx__unit_row_explain(const struct blx__unit_row *row, char *ret_text, size_t size)
+{
+	if (row->fault == BLX__UNIT_FAULT_NO_PORT && row->port != 0) {
+		(void)snprintf(ret_text, size, "has port %u in use by another server: %s",
+			(unsigned)row->port, row->taker);
+	} else {
+		(void)snprintf(ret_text, size, "%s", blx__unit_fault_text(row->fault));
 	}
 }
 

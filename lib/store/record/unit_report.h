@@ -25,6 +25,8 @@
 
 #define BLX__UNCHECKED_MAX        8
 
+#define BLX__TAKER_SIZE           64
+
 #define BLX__GATE_DIGEST_STALE    1
 
 /* Why a host cannot run a unit. */
@@ -42,7 +44,8 @@ enum blx__unit_fault {
 	BLX__UNIT_FAULT_NO_PROGRAM = 8,
 	BLX__UNIT_FAULT_NO_USER = 9,
 	BLX__UNIT_FAULT_NO_CARRIER = 10,
-	BLX__UNIT_FAULT_NO_GUARD = 11
+	BLX__UNIT_FAULT_NO_GUARD = 11,
+	BLX__UNIT_FAULT_NO_PORT = 12 /* another server has it */
 };
 
 struct blx__unit_row {
@@ -54,6 +57,9 @@ struct blx__unit_row {
 	/* From BLX__FORMAT_UNFENCEABLE on: what of the unit escapes the gate or the guard, and the
 	 * remedy. Empty: nothing. */
 	char unfenceable[BLX__DETAIL_MAX];
+	/* Of BLX__UNIT_FAULT_NO_PORT: the port, and the unit of the server that has it. */
+	int64_t port;
+	char taker[BLX__TAKER_SIZE];
 };
 
 struct blx__unit_report {
@@ -82,6 +88,8 @@ const struct blx__unit_row *blx__unit_rows_find(
 
 /* Returns the rest of a sentence that begins with a node, such as "does not have the unit". */
 const char *blx__unit_fault_text(int fault);
+/* Writes that for a row with a fault, with the details that the row has. */
+void blx__unit_row_explain(const struct blx__unit_row *row, char *ret_text, size_t size);
 
 /* Returns whether hosts other than its owner could start the service's unit, unless they gate it.
  * The unit of a command line exists only where the cluster starts it. */

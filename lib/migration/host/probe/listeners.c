@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "migration/host/probe/listeners.h"
 
+#include "core/base/mem.h"
 #include "core/os/fd.h"
 
 #include <linux/inet_diag.h>
@@ -16,12 +17,6 @@
 /* Netlink aligns messages and attributes alike. */
 #define ALIGNED(len) (((size_t)(len) + 3) & ~(size_t)3)
 
-struct listener {
-	union blx__endpoint bound;
-	bool is_v6_only;
-	uint64_t cgroup_id; /* 0: not known */
-};
-
 /* Counts the sockets of one port by their owners. */
 struct tally {
 	struct blx__listeners *listeners;
@@ -31,13 +26,14 @@ struct tally {
 	unsigned here[BLX__OWNER_OTHER + 1]; /* that get what is sent to the address */
 	unsigned elsewhere[BLX__OWNER_OTHER + 1];
 	char taker[BLX__OWNER_NAME_SIZE];
+	struct blx__servers *servers; /* gets the sockets instead; NULL: they are counted */
 };
 
 /* ---- one socket ----------------------------------------------------------------- */
 
-static struct listener listener_decode(const uint8_t *bytes, size_t len)
+static struct blx__server listener_decode(const uint8_t *bytes, size_t len)
 {
-	struct listener listener = {.cgroup_id = 0};
+	struct blx__server listener = {.cgroup_id = 0};
 	struct inet_diag_msg message;
 	struct in6_addr six;
 	struct nlattr attribute;
@@ -52,6 +48,7 @@ static struct listener listener_decode(const uint8_t *bytes, size_t len)
 		listener.bound.v6 =
 			(struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_addr = six};
 	}
+	listener.bound = blx__endpoint_at(listener.bound, ntohs(message.id.idiag_sport));
 	for (size_t at = ALIGNED(sizeof message); at + sizeof attribute <= len;
 		at += ALIGNED(attribute.nla_len)) {
 		const uint8_t *value = bytes + at + sizeof attribute;
@@ -69,15 +66,6 @@ static struct listener listener_decode(const uint8_t *bytes, size_t len)
 		}
 	}
 	return listener;
-}
-
-static bool listener_covers(const struct listener *listener, const union blx__endpoint *at)
-{
-	if (!blx__endpoint_is_wildcard(&listener->bound)) {
-		return blx__endpoint_is_same(&listener->bound, at);
-	}
-	return listener->bound.any.sa_family == at->any.sa_family ||
-	       (listener->bound.any.sa_family == AF_INET6 && !listener->is_v6_only);
 }
 
 static enum blx__owner tally_owner(struct tally *tally, uint64_t id)
@@ -101,11 +89,18 @@ static enum blx__owner tally_owner(struct tally *tally, uint64_t id)
 	return owner;
 }
 
-static void tally_add(struct tally *tally, struct listener listener)
+static void tally_add(struct tally *tally, struct blx__server listener)
 {
-	enum blx__owner owner = tally_owner(tally, listener.cgroup_id);
+	enum blx__owner owner;
 
-	if (!listener_covers(&listener, &tally->at)) {
+	if (tally->servers != NULL) {
+		if (tally->servers->count < BLX__SERVERS_MAX) {
+			tally->servers->list[tally->servers->count++] = listener;
+		}
+		return;
+	}
+	owner = tally_owner(tally, listener.cgroup_id);
+	if (!blx__server_covers(&listener, &tally->at)) {
 		tally->elsewhere[owner]++;
 		return;
 	}
@@ -181,7 +176,7 @@ static bool tally_look_up(struct tally *tally)
 	return tally_ask(tally, &request, false);
 }
 
-/* Visits each socket of the port. That scans a hash table of the kernel. */
+/* Visits each socket of the port, or all if that is 0. That scans a hash table of the kernel. */
 static bool tally_dump(struct tally *tally, uint8_t protocol)
 {
 	struct inet_diag_req_v2 request = {.sdiag_family = AF_INET,
@@ -202,7 +197,7 @@ void blx__listeners_init(struct blx__listeners *listeners)
 {
 	BLX__RESERVE_STDIO;
 
-	listeners->mount = blx__owner_mount();
+	*listeners = (struct blx__listeners){.mount = blx__owner_mount()};
 	listeners->fd =
 		listeners->mount != NULL
 			? blx__fd_raise(socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
@@ -215,6 +210,7 @@ void blx__listeners_finish(struct blx__listeners *listeners)
 	if (listeners->fd >= 0) {
 		(void)close(listeners->fd);
 	}
+	blx__free(listeners->named);
 }
 
 struct blx__listening blx__listeners_find(struct blx__listeners *listeners,
@@ -257,4 +253,55 @@ bool blx__listeners_may_use_udp(struct blx__listeners *listeners, uint16_t port,
 			       tally.here[BLX__OWNER_UNKNOWN] +
 			       tally.elsewhere[BLX__OWNER_UNKNOWN] >
 		       0;
+}
+
+/* ---- all sockets ---------------------------------------------------------------- */
+
+static const struct blx__server *find_cgroup(
+	const struct blx__server *list, size_t count, uint64_t cgroup_id)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (list[i].cgroup_id == cgroup_id) {
+			return &list[i];
+		}
+	}
+	return NULL;
+}
+
+/* Every systemd has an init.scope in the hierarchy in which it tracks its units. */
+static void name_owners(const struct blx__listeners *listeners, struct blx__servers *servers)
+{
+	for (size_t i = 0; i < servers->count; i++) {
+		struct blx__server *server = &servers->list[i];
+		const struct blx__server *known =
+			find_cgroup(listeners->named, listeners->named_count, server->cgroup_id);
+
+		known = known != NULL ? known : find_cgroup(servers->list, i, server->cgroup_id);
+		if (known != NULL) {
+			memcpy(server->name, known->name, sizeof server->name);
+		} else if (server->cgroup_id != 0) {
+			(void)blx__owner_find(
+				listeners->mount, server->cgroup_id, "init.scope", server->name);
+		}
+	}
+}
+
+void blx__listeners_list(struct blx__listeners *listeners, struct blx__servers *servers)
+{
+	struct tally tally = {
+		.listeners = listeners, .at.v4.sin_family = AF_INET, .servers = servers};
+
+	servers->count = 0;
+	if (listeners->fd < 0 || !tally_dump(&tally, IPPROTO_TCP)) {
+		servers->count = 0;
+		return;
+	}
+	blx__servers_sort(servers);
+	name_owners(listeners, servers);
+	blx__free(listeners->named);
+	listeners->named = blx__calloc(servers->count + 1, sizeof *listeners->named);
+	listeners->named_count = listeners->named != NULL ? servers->count : 0;
+	if (listeners->named != NULL) {
+		memcpy(listeners->named, servers->list, servers->count * sizeof servers->list[0]);
+	}
 }

@@ -8,10 +8,13 @@
 
 #include "migration/host/probe/endpoint.h"
 #include "migration/host/probe/owner.h"
+#include "migration/host/probe/servers.h"
 
 struct blx__listeners {
-	int fd;            /* -1: the host does not tell */
-	const char *mount; /* a constant */
+	int fd;                    /* -1: the host does not tell */
+	const char *mount;         /* a constant */
+	struct blx__server *named; /* owned; the last list, which saves searches for owners */
+	size_t named_count;
 };
 
 /* The owners that were searched for during one run of a unit. Ids are never reused; 0: none. */
@@ -40,5 +43,8 @@ struct blx__listening blx__listeners_find(struct blx__listeners *listeners,
 /* Returns whether a UDP socket with that port may be the unit's. */
 bool blx__listeners_may_use_udp(struct blx__listeners *listeners, uint16_t port, const char *unit,
 	struct blx__owner_memory *memory);
+
+/* Lists all sockets that listen for TCP; none if the host does not tell. */
+void blx__listeners_list(struct blx__listeners *listeners, struct blx__servers *servers);
 
 #endif

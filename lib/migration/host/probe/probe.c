@@ -7,6 +7,7 @@
 #include "migration/host/probe/probe.h"
 
 #include "core/base/assert.h"
+#include "core/base/mem.h"
 #include "core/os/address.h"
 #include "core/os/fd.h"
 #include "core/os/spare_fds.h"
@@ -321,6 +322,18 @@ static bool probe_end_if_cut_off(struct blx__probe_host *host, struct blx__probe
 
 /* ---- events --------------------------------------------------------------------- */
 
+static void probe_list_servers(struct blx__probe_host *host, struct blx__probe *probe)
+{
+	struct blx__servers *servers = blx__malloc(sizeof *servers);
+
+	if (servers != NULL) {
+		servers->published = host->arrivals;
+		blx__listeners_list(&host->listeners, servers);
+	}
+	probe->result.servers = servers;
+	blx__probe_end(host, probe, servers != NULL ? BLX__PROBE_PASSED : BLX__PROBE_LOST, "");
+}
+
 void blx__probe_start(struct blx__probe_host *host, struct blx__probe *probe)
 {
 	enum blx__probe_kind kind = probe->request.kind;
@@ -328,6 +341,10 @@ void blx__probe_start(struct blx__probe_host *host, struct blx__probe *probe)
 	const char *why = NULL;
 
 	probe_aim(host, probe);
+	if (kind == BLX__PROBE_SERVERS) {
+		probe_list_servers(host, probe);
+		return;
+	}
 	if (probe_end_if_cut_off(host, probe)) {
 		return;
 	}

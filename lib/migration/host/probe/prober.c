@@ -262,6 +262,7 @@ const struct blx__probe_result *blx__probe_result(const struct blx__probe *probe
 void blx__probe_release(struct blx__probe *probe)
 {
 	if (probe != NULL && atomic_fetch_sub(&probe->holders, 1) == 1) {
+		blx__free(probe->result.servers);
 		blx__free(probe);
 	}
 }

@@ -29,7 +29,8 @@ enum blx__probe_kind {
 	BLX__PROBE_TCP,
 	BLX__PROBE_HTTP,
 	BLX__PROBE_HTTPS,
-	BLX__PROBE_SOCKETS /* makes no connection, and only inspects the ports */
+	BLX__PROBE_SOCKETS, /* makes no connection, and only inspects the ports */
+	BLX__PROBE_SERVERS  /* likewise, and lists all that listen on the host */
 };
 
 /* Whose address the request has. */
@@ -75,6 +76,7 @@ struct blx__probe_result {
 	bool is_cut_off; /* the link of the published address is dead */
 	bool is_alive;   /* the path has answered, and only the target of its redirect has not */
 	struct blx__probe_memory memory;
+	struct blx__servers *servers; /* of BLX__PROBE_SERVERS; NULL: out of memory */
 };
 
 /* own_address is the member's; it is used if it is numeric. NULL: no memory, descriptor or thread.

@@ -63,9 +63,14 @@ static void note_faults(struct blx__copies *copies, size_t node)
 
 		if (role != BLX__TEMPLATE_ROLES) {
 			lacks[role] = row->fault;
+			if (role == BLX__TARGET || copies->nodes[node].cause == NULL) {
+				copies->nodes[node].cause = row;
+			}
 		}
 	}
 	if (copies->versions[BLX__STABLE] != NULL && lacks[BLX__TARGET] != lacks[BLX__STABLE] &&
+		lacks[BLX__TARGET] != BLX__UNIT_FAULT_NO_PORT && /* their ports may differ */
+		lacks[BLX__STABLE] != BLX__UNIT_FAULT_NO_PORT &&
 		blx__template_runs_same(
 			&copies->templates[BLX__TARGET], &copies->templates[BLX__STABLE])) {
 		lacks[BLX__TARGET] =

@@ -124,8 +124,10 @@ void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 	}
 	(void)snprintf(copies->why.text, sizeof copies->why.text, "%s", text);
 	if (i < copies->model->nodes_count) {
-		(void)snprintf(copies->why.text, sizeof copies->why.text, "%s: %s %s", text,
-			blx__word_text(&copies->model->words, copies->model->nodes[i].name),
-			blx__unit_fault_text(copies->nodes[i].lacks_unit[role]));
+		char lack[BLX__DETAIL_MAX / 2];
+
+		blx__unit_row_explain(copies->nodes[i].cause, lack, sizeof lack);
+		(void)snprintf(copies->why.text, sizeof copies->why.text, "%s: %.63s %.120s", text,
+			blx__word_text(&copies->model->words, copies->model->nodes[i].name), lack);
 	}
 }

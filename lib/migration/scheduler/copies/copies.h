@@ -56,6 +56,7 @@ struct blx__copies_node {
 	unsigned records;                    /* of copies in any phase */
 	size_t zone;                         /* the index of the first node in its zone */
 	unsigned zone_copies;                /* of that first node: the copies in the whole zone */
+	const struct blx__unit_row *cause;   /* borrowed; a row behind the next; NULL: none */
 	int lacks_unit[BLX__TEMPLATE_ROLES]; /* enum blx__unit_fault */
 };
 

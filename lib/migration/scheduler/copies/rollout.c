@@ -167,11 +167,12 @@ static void add_detail(
 	blx__free(service->extra);
 }
 
-/* A host that lacks the program or the user says nothing about the version, unless all do. */
+/* A host that lacks the program, the user or a port says nothing about the version, unless all do.
+ */
 static bool fault_fails_version(struct blx__copies *copies, int fault)
 {
 	if (fault != BLX__UNIT_FAULT_NO_PROGRAM && fault != BLX__UNIT_FAULT_NO_USER &&
-		fault != BLX__UNIT_FAULT_NO_GUARD) {
+		fault != BLX__UNIT_FAULT_NO_GUARD && fault != BLX__UNIT_FAULT_NO_PORT) {
 		return fault != BLX__UNIT_FAULT_NONE;
 	}
 	for (size_t i = 0; i < copies->count; i++) {
@@ -198,8 +199,13 @@ static bool has_crashed(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX
 			continue;
 		}
 		if (is_on_trial(copies) && fault_fails_version(copies, copy->fault)) {
-			(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s %s", service->copy_node,
-				blx__unit_fault_text(copy->fault));
+			struct blx__unit_row row = blx__model_unit_row(
+				copies->model, &copies->model->nodes[copy->node], service->name);
+			char text[BLX__DETAIL_MAX / 2];
+
+			blx__unit_row_explain(&row, text, sizeof text);
+			(void)snprintf(
+				ret_why, BLX__DETAIL_MAX, "%.63s %s", service->copy_node, text);
 			return true;
 		}
 		if (copy->phase == BLX__COPY_STAYING &&

@@ -7,7 +7,7 @@ foreach name : ['agent', 'crash', 'hosts', 'lease_fault', 'lease_length', 'shutd
       link_with: member_libs, dependencies: member_deps),
     suite: 'unit', timeout: 120)
 endforeach
-foreach name : ['owner', 'redirect']
+foreach name : ['owner', 'redirect', 'taken_ports']
   test('unit-host-' + name, executable('test-host-' + name, files('test_' + name + '.c'), kwargs: member_args),
     suite: 'unit')
 endforeach
