@@ -200,16 +200,30 @@ int blx__unit_address_allowed(
 		unit, address, bus->allow->path);
 }
 
+/* In a list that separates units, a line without unit= would allow the name to all of them. */
+static bool separates_units(const struct blx__allow_rules *rules)
+{
+	for (size_t i = 0; i < rules->count; i++) {
+		if (rules->list[i].scope[0] != '\0') {
+			return true;
+		}
+	}
+	return false;
+}
+
 int blx__unit_input_allowed(const struct blx__unit_bus *bus, const char *unit, bool is_env,
 	const char *name, blx_error *error)
 {
+	bool is_tied;
+
 	if (allows(bus, is_env ? BLX__ALLOW_ENV : BLX__ALLOW_CREDENTIAL, name, unit)) {
 		return 0;
 	}
+	is_tied = separates_units(&bus->allow->kept.rules);
 	return blx__error_set(error, BLX_EPERM,
-		"this host does not allow the %s %.64s; add the line \"%s %.64s\" to %s",
+		"this host does not allow the %s %.64s; add the line \"%s %.64s%s%.64s\" to %s",
 		is_env ? "variable" : "credential", name, is_env ? "env" : "credential", name,
-		bus->allow->path);
+		is_tied ? " unit=" : "", is_tied ? unit : "", bus->allow->path);
 }
 
 int blx__unit_inputs_allowed(struct blx__unit_bus *bus, const char *unit,

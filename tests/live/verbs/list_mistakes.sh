@@ -95,6 +95,9 @@ expect 1 "does not allow the command /usr/bin/id" b svc can-run a-id --node n2
 b svc define a-peek --on n2 --unit b-free.service -- /usr/bin/id
 expect 1 "only for other services than a-peek" b svc start a-peek --wait
 b svc stop a-peek
+b svc define b-env --on n2 --env MODE=1 -- /usr/bin/id
+expect 1 'add the line "env MODE unit=b-env.service"' b svc start b-env --wait
+b svc stop b-env
 
 echo "-- a typo over a reboot, and a host that never had a list"
 until_true 20 cmp "$dir/good" "$dir/h2/kept/last-good.units"
