@@ -51,7 +51,7 @@ CIRCLES = {
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
     frozenset("migration/host/agent migration/host/agent_check migration/host/agent_do "
-              "migration/host/agent_list "
+              "migration/host/agent_list migration/host/agent_migrate "
               "migration/host/agent_hold migration/host/agent_order migration/host/agent_report "
               "migration/host/agent_room migration/host/agent_units migration/host/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units",

@@ -456,6 +456,11 @@ void blx__agent_checks_end(struct blx__agent *agent);
 void blx__agent_keep_order(
 	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step);
 
+/* ---- agent_migrate.c ---- */
+
+/* Does the part of this node in each migration from or to it. */
+void blx__agent_migrate(struct blx__agent *agent, const struct blx__tree *tree);
+
 /* ---- agent_do.c ---- */
 
 /* Returns false during the pause after a failed write. */
@@ -463,9 +468,6 @@ bool blx__agent_may_write(const struct blx__agent *agent);
 
 /* Takes the next step for an entry. */
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree);
-
-/* Does the part of this node in each migration from or to it. */
-void blx__agent_migrate(struct blx__agent *agent, const struct blx__tree *tree);
 
 /* Returns the entry of a service for a question, creating it if necessary. NULL: no such
  * service, too many entries, or out of memory. */

@@ -12,7 +12,7 @@ endif
 lib_host = static_library('blx-host',
   files(
     'agent.c', 'agent_do.c', 'agent_hold.c', 'agent_index.c', 'agent_report.c', 'agent_room.c', 'agent_shards.c',
-    'agent_inputs.c', 'agent_list.c', 'agent_tidy.c',
+    'agent_inputs.c', 'agent_migrate.c', 'agent_list.c', 'agent_tidy.c',
     'agent_fitness.c', 'agent_ports.c', 'lease_fault.c', 'steward_fault.c',
     'agent_units.c', 'agent_watch.c', 'chronicle.c', 'driver_unit.c', 'hosts.c', 'lease_length.c', 'measures.c', 'measures_serving.c',
     'overseer.c', 'reconcile.c', 'record.c', 'shutdown.c', 'shutdown_delay.c', 'steward.c',

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_scheduler = static_library('blx-scheduler',
   files(
-    'address.c', 'agent.c', 'depart.c', 'drain.c', 'fence.c', 'gates.c', 'halt.c', 'hand.c', 'heal.c',
+    'address.c', 'agent.c', 'agent_record.c',
+    'depart.c', 'drain.c', 'fence.c', 'gates.c', 'halt.c', 'hand.c', 'heal.c',
     'health.c', 'lapse.c', 'migrate.c', 'recovered.c', 'roll.c', 'scene.c', 'scene_entries.c',
     'job/guard_time.c', 'job/job_told.c', 'job/jobs.c', 'job/run.c',
     'copies/census.c', 'copies/choose.c', 'copies/copies.c', 'copies/deployments.c',
