@@ -36,7 +36,7 @@ uint16_t blx__endpoint_port(const union blx__endpoint *endpoint)
 							: endpoint->v6.sin6_port);
 }
 
-union blx__endpoint blx__endpoint_at(union blx__endpoint endpoint, uint16_t port)
+union blx__endpoint blx__endpoint_with_port(union blx__endpoint endpoint, uint16_t port)
 {
 	if (endpoint.any.sa_family == AF_INET) {
 		endpoint.v4.sin_port = htons(port);
@@ -65,8 +65,8 @@ bool blx__endpoint_is_wildcard(const union blx__endpoint *endpoint)
 /* With ip_nonlocal_bind any address can be bound, but IPv4 has no route from a foreign one. */
 bool blx__endpoint_is_local(const union blx__endpoint *endpoint)
 {
-	union blx__endpoint from = blx__endpoint_at(*endpoint, 0);
-	union blx__endpoint to = blx__endpoint_at(*endpoint, 1);
+	union blx__endpoint from = blx__endpoint_with_port(*endpoint, 0);
+	union blx__endpoint to = blx__endpoint_with_port(*endpoint, 1);
 	bool is_local;
 	int fd;
 

@@ -18,7 +18,7 @@ bool blx__endpoint_parse(const char *address, union blx__endpoint *ret_endpoint)
 
 socklen_t blx__endpoint_len(const union blx__endpoint *endpoint);
 uint16_t blx__endpoint_port(const union blx__endpoint *endpoint);
-union blx__endpoint blx__endpoint_at(union blx__endpoint endpoint, uint16_t port);
+union blx__endpoint blx__endpoint_with_port(union blx__endpoint endpoint, uint16_t port);
 
 /* These ignore the port. */
 bool blx__endpoint_is_same(const union blx__endpoint *a, const union blx__endpoint *b);

@@ -48,7 +48,7 @@ static struct blx__server listener_decode(const uint8_t *bytes, size_t len)
 		listener.bound.v6 =
 			(struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_addr = six};
 	}
-	listener.bound = blx__endpoint_at(listener.bound, ntohs(message.id.idiag_sport));
+	listener.bound = blx__endpoint_with_port(listener.bound, ntohs(message.id.idiag_sport));
 	for (size_t at = ALIGNED(sizeof message); at + sizeof attribute <= len;
 		at += ALIGNED(attribute.nla_len)) {
 		const uint8_t *value = bytes + at + sizeof attribute;

@@ -31,7 +31,8 @@ static void probe_add_target(struct blx__probe *probe, const union blx__endpoint
 		}
 	}
 	INVARIANT(probe->targets_count < BLX__PROBE_TARGETS_MAX);
-	probe->targets[probe->targets_count++] = blx__endpoint_at(*target, probe->request.port);
+	probe->targets[probe->targets_count++] =
+		blx__endpoint_with_port(*target, probe->request.port);
 }
 
 static void probe_add_address(struct blx__probe *probe, const char *address)
@@ -173,7 +174,7 @@ static int limit_to_link(int fd, int family)
 static int probe_open(struct blx__probe *probe)
 {
 	const union blx__endpoint *to = probe_target(probe);
-	union blx__endpoint from = blx__endpoint_at(*to, 0);
+	union blx__endpoint from = blx__endpoint_with_port(*to, 0);
 	socklen_t len = blx__endpoint_len(to);
 	int fd = blx__fd_socket(to->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC);
 

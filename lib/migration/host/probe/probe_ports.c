@@ -13,7 +13,7 @@ static struct blx__listening port_inspect(
 	struct blx__listening worst = {.is_own = false};
 
 	for (unsigned i = 0; i < probe->published_count; i++) {
-		union blx__endpoint at = blx__endpoint_at(probe->targets[i], port);
+		union blx__endpoint at = blx__endpoint_with_port(probe->targets[i], port);
 		struct blx__listening found =
 			blx__listeners_find(&host->listeners, &at, probe->request.unit, owners);
 

@@ -49,7 +49,7 @@ static void listen_once(const char *address, uint16_t port, const char *unit)
 
 	*server = (struct blx__server){.cgroup_id = last_list.count};
 	cr_assert(blx__endpoint_parse(address, &server->bound));
-	server->bound = blx__endpoint_at(server->bound, port);
+	server->bound = blx__endpoint_with_port(server->bound, port);
 	(void)snprintf(server->name, sizeof server->name, "%s", unit);
 	blx__servers_sort(&last_list);
 }
