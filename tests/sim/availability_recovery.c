@@ -129,15 +129,18 @@ static enum sim_cause cause_of(const struct sim_availability *judge, const struc
 	return host != NULL ? sim_cause_of(judge, host, claim->unit) : SIM_CAUSE_EXIT;
 }
 
-/* Each of the failures that a service may have on one host begins the times again. */
+/* Each of the failures that a service may have on one host begins the times again. Each further
+ * move needs twice as many. */
 static void gap_note(
 	const struct sim_availability *judge, struct sim_gap *gap, const struct sim_claim *claim)
 {
 	const struct blx__service *service = claim->service;
 	enum sim_cause cause = cause_of(judge, claim);
+	int64_t allowed = service->failures_max > service->failures_before
+				  ? service->failures_max
+				  : service->failures_before;
 
-	if (gap->failures >= 0 && service->failures > gap->failures &&
-		gap->retries++ <= service->failures_max) {
+	if (gap->failures >= 0 && service->failures > gap->failures && gap->retries++ <= allowed) {
 		gap->since_ns = judge->cluster->world->now_ns;
 	}
 	gap->failures = service->failures;

@@ -288,6 +288,9 @@ bool sim_drills_begin(struct sim_drills *drills)
 		return false;
 	}
 	sim_tell(cluster->world, NULL, "the drills begin");
+	/* The finale may have left a host that fails a service. Its pauses would outlast the run.
+	 */
+	memset(cluster->copies.failing_on, 0, SIM_SERVICES * sizeof cluster->copies.failing_on[0]);
 	drills->left = DRILLS_MAX;
 	drills->copies =
 		sim_chance(rng, 500) && count_sound(drills) > 0 ? count_sound(drills) - 1 : 0;
