@@ -51,10 +51,12 @@ CIRCLES = {
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
     frozenset("migration/host/agent migration/host/agent_check migration/host/agent_do "
-              "migration/host/agent_list migration/host/agent_migrate "
+              "migration/host/agent_index migration/host/agent_list migration/host/agent_migrate "
+              "migration/host/agent_ports migration/host/agent_shards migration/host/driver_unit "
               "migration/host/agent_hold migration/host/agent_order migration/host/agent_report "
               "migration/host/agent_room migration/host/agent_units migration/host/agent_watch".split()):
-        "one agent: what it looks after, what it does and reports, and its units",
+        "one agent: what it looks after, what it does and reports, and its units; "
+        "the driver of units asks it which ports other servers have",
     frozenset("store/record/rule store/record/rule_address store/record/rule_copy store/record/rule_item "
               "store/record/rule_colocation store/record/rule_job store/record/rule_waiver".split()):
         "one set of rules: about a change, one item, addresses, copies, colocations, jobs and waivers",
