@@ -2,6 +2,7 @@
 #include "systemd/units/presence.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdbool.h>
@@ -11,6 +12,9 @@
 #include <unistd.h>
 
 #define LINKS_MAX 40
+
+/* execve(2): how much of the first line of a script Linux reads. */
+#define SCRIPT_LINE_MAX 255
 
 /* ---- mounts --------------------------------------------------------------------- */
 
@@ -125,7 +129,7 @@ static bool walk_follow(struct walk *walk)
 }
 
 /* Resolves the path name by name, because a link may lead to a mount that is off limits. */
-enum blx__presence blx__program_presence(const char *path, const char *mounts)
+static enum blx__presence file_presence(const char *path, const char *mounts)
 {
 	struct stat status = {.st_mode = S_IFDIR};
 	struct walk walk = {.done = ""};
@@ -148,8 +152,42 @@ enum blx__presence blx__program_presence(const char *path, const char *mounts)
 			return BLX__PRESENCE_UNKNOWN;
 		}
 	}
-	return S_ISREG(status.st_mode) && (status.st_mode & 0111) != 0 ? BLX__PRESENT
-								       : BLX__NOT_EXECUTABLE;
+	return S_ISREG(status.st_mode) && (status.st_mode & 0111) != 0 && status.st_size > 0
+		       ? BLX__PRESENT
+		       : BLX__NOT_EXECUTABLE;
+}
+
+/* Returns a part of line. NULL: the file is no script, or cannot be read. */
+static const char *interpreter_of(const char *path, char line[SCRIPT_LINE_MAX + 1])
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	ssize_t len = fd >= 0 ? read(fd, line, SCRIPT_LINE_MAX) : 0;
+	char *name;
+
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	if (len < 2 || memcmp(line, "#!", 2) != 0) {
+		return NULL;
+	}
+	line[len] = '\0';
+	name = line + 2 + strspn(line + 2, " \t");
+	name[strcspn(name, " \t\n")] = '\0';
+	return name;
+}
+
+enum blx__presence blx__program_presence(const char *path, const char *mounts)
+{
+	enum blx__presence presence = file_presence(path, mounts);
+	char line[SCRIPT_LINE_MAX + 1];
+	const char *interpreter = presence == BLX__PRESENT ? interpreter_of(path, line) : NULL;
+
+	if (interpreter == NULL) {
+		return presence;
+	}
+	presence = file_presence(interpreter, mounts);
+	return presence == BLX__MISSING || presence == BLX__NOT_EXECUTABLE ? BLX__NO_INTERPRETER
+									   : presence;
 }
 
 /* ---- users ---------------------------------------------------------------------- */

@@ -10,7 +10,8 @@ enum blx__presence {
 	BLX__PRESENCE_UNKNOWN,
 	BLX__PRESENT,
 	BLX__MISSING,
-	BLX__NOT_EXECUTABLE /* of a program */
+	BLX__NOT_EXECUTABLE, /* of a program */
+	BLX__NO_INTERPRETER  /* of a script: the program after its "#!" cannot be run */
 };
 
 /*

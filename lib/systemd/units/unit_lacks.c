@@ -132,8 +132,16 @@ void blx__unit_lacks_follow(struct blx__unit_lacks *lacks, const struct blx__uni
 
 static bool is_lacking(const struct blx__unit_need *need)
 {
-	return need != NULL &&
-	       (need->presence == BLX__MISSING || need->presence == BLX__NOT_EXECUTABLE);
+	return need != NULL && need->presence != BLX__PRESENT &&
+	       need->presence != BLX__PRESENCE_UNKNOWN;
+}
+
+static const char *fault_of_program(enum blx__presence presence)
+{
+	if (presence == BLX__NO_INTERPRETER) {
+		return "lacks the interpreter after its #!";
+	}
+	return presence == BLX__MISSING ? "does not exist" : "is not executable";
 }
 
 static unsigned results_of(const struct blx__unit_lacks *lacks, char text[BLX__UNIT_LACK_TEXT_SIZE])
@@ -144,9 +152,8 @@ static unsigned results_of(const struct blx__unit_lacks *lacks, char text[BLX__U
 
 	text[0] = '\0';
 	if (is_lacking(lacks->program)) {
-		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%.130s %s", lacks->program->name,
-			lacks->program->presence == BLX__MISSING ? "does not exist"
-								 : "is not executable");
+		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%.120s %s", lacks->program->name,
+			fault_of_program(lacks->program->presence));
 		blx__text_cut_whole(text);
 	} else if (is_lacking(lacks->user)) {
 		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", lacks->user->name);

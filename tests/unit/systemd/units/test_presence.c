@@ -5,11 +5,12 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 static char dir[] = "/tmp/blx presence-XXXXXX";
-static const char *const names[] = {"app", "text", "link", "far", "loop", "dangling"};
+static const char *const names[] = {"app", "text", "link", "far", "loop", "dangling", "script"};
 
 static const char *at(const char *name)
 {
@@ -19,10 +20,18 @@ static const char *at(const char *name)
 	return path;
 }
 
+static void make_program(const char *name, const char *content)
+{
+	int fd = open(at(name), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0700);
+
+	cr_assert_eq(write(fd, content, strlen(content)), (ssize_t)strlen(content));
+	cr_assert_eq(close(fd), 0);
+}
+
 static void make_files(void)
 {
 	cr_assert_not_null(mkdtemp(dir));
-	cr_assert_eq(close(open(at("app"), O_CREAT | O_WRONLY | O_CLOEXEC, 0700)), 0);
+	make_program("app", "\177ELF");
 	cr_assert_eq(close(open(at("text"), O_CREAT | O_WRONLY | O_CLOEXEC, 0600)), 0);
 	cr_assert_eq(symlink("./app", at("link")), 0);
 	cr_assert_eq(symlink("/nfs/bin", at("far")), 0);
@@ -51,6 +60,23 @@ Test(presence, a_program_is_a_file_that_can_be_executed)
 	cr_assert_eq(blx__program_presence(at("dangling"), ""), BLX__MISSING);
 	cr_assert_eq(blx__program_presence(at("loop"), ""), BLX__PRESENCE_UNKNOWN);
 	cr_assert_eq(blx__program_presence("app", ""), BLX__PRESENCE_UNKNOWN);
+}
+
+Test(presence, a_script_needs_its_interpreter)
+{
+	static const struct {
+		const char *content;
+		enum blx__presence presence;
+	} cases[] = {{"#!/bin/sh\n", BLX__PRESENT}, {"#! /bin/sh -e\n", BLX__PRESENT},
+		{"#!/bin/sh", BLX__PRESENT}, {"#!/no/such/sh\n", BLX__NO_INTERPRETER},
+		{"#!/bin/sh\r\n", BLX__NO_INTERPRETER}, {"#!/bin\n", BLX__NO_INTERPRETER},
+		{"#!sh\n", BLX__PRESENCE_UNKNOWN}, {"#", BLX__PRESENT}, {"", BLX__NOT_EXECUTABLE}};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		make_program("script", cases[i].content);
+		cr_assert_eq(blx__program_presence(at("script"), ""), cases[i].presence, "%s",
+			cases[i].content);
+	}
 }
 
 Test(presence, a_network_file_system_is_not_touched_even_through_a_link)
