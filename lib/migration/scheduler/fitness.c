@@ -9,6 +9,13 @@ void blx__fitness_note(struct blx__fitness *fitness, unsigned lacks, uint64_t no
 	PRE((lacks & ~(unsigned)BLX__UNIT_LACKS_ALL) == 0);
 
 	if (fitness->is_known && ((fitness->lacks ^ lacks) & BLX__UNIT_LACKS_CARRIER) != 0) {
+		uint64_t age_ns = now_ns - fitness->carrier_ns;
+
+		if ((lacks & BLX__UNIT_LACKS_CARRIER) == 0) {
+			fitness->lost_ns += fitness->carrier_ns != 0 ? age_ns : 0;
+		} else if (age_ns >= BLX__CARRIER_BACK_NS) {
+			fitness->lost_ns = 0;
+		}
 		fitness->carrier_ns = now_ns;
 	}
 	fitness->is_known = true;
@@ -37,7 +44,8 @@ int blx__fitness_fault(
 	uint64_t age_ns = fitness->carrier_ns != 0 ? now_ns - fitness->carrier_ns : UINT64_MAX;
 	unsigned lacks = fitness->lacks;
 
-	if (wish->owned && age_ns < BLX__CARRIER_LOST_NS) {
+	if (wish->owned && age_ns < BLX__CARRIER_LOST_NS &&
+		age_ns + fitness->lost_ns < BLX__CARRIER_LOST_NS) {
 		lacks &= ~(unsigned)BLX__UNIT_LACKS_CARRIER;
 	} else if (!wish->owned && age_ns < BLX__CARRIER_BACK_NS) {
 		lacks |= BLX__UNIT_LACKS_CARRIER;

@@ -4,7 +4,8 @@
  *
  * A carrier may flap, and all hosts may lose it together, as when their switch restarts. Neither
  * may move a service. So the owner reports a loss late and a return at once, and every other host
- * reports a loss at once and a return late.
+ * reports a loss at once and a return late. Losses that follow each other before that late report
+ * of a return add up, so a link that keeps flapping counts as dead.
  */
 #ifndef BLX_PLAN_FITNESS_H
 #define BLX_PLAN_FITNESS_H
@@ -21,6 +22,7 @@ struct blx__fitness {
 	bool is_known;
 	unsigned lacks;      /* enum blx__unit_lack */
 	uint64_t carrier_ns; /* when the carrier last came or went; 0: not since it is known */
+	uint64_t lost_ns;    /* the sum of the losses that have ended since it was last steady */
 };
 
 /* Takes what the table of units has told. */
