@@ -188,5 +188,18 @@ echo "-- a stop leaves nothing"
 expect 0 "" host_on 1 --timeout 20s svc stop v4 --wait
 ! has "$i" $v4 || fail "the address has outlasted the service"
 [ "$(keeper "$i" v4)" = 0 ] || fail "its keeper runs"
+
+echo "-- a service that its host's list forbids stays in use, and moves when it ends"
+until_true 60 host_on 1 svc status v6
+i=$(number "$(field 1 v6 node)")
+host_in "$i" sed -i '/^address fd79/d' /etc/blixard.units
+diagnosed "forbids the service v6" host_on 1
+expect 5 "the allow list of n$i forbids it" host_on "$i" --timeout 20s svc restart v6
+host_on 1 --timeout 20s svc migrate v6 --to "n$((i % 3 + 1))" --wait &>"$dir/refusal" && fail "it has moved"
+grep -q "forbids the cluster to stop it" "$dir/refusal" || fail "$(cat "$dir/refusal")"
+expect 0 "$v6" host_on 1 svc endpoints v6 --consistent
+host_in "$i" systemctl kill -s KILL v6.service
+until_true 30 svc_runs 1 v6 "n[^$i]"
+until_true 10 answers v6 "$(number "$(field 1 v6 node)")"
 for pid in "${judges[@]}"; do kill "$pid" || fail "a judge has ended early"; done
 ! grep twice "$dir"/v[46].log || fail "two hosts had an address at once"

@@ -32,7 +32,9 @@
 #include "migration/scheduler/deciders.h"
 #include "migration/scheduler/migrate_step.h"
 #include "migration/scheduler/vm/live.h"
+#include "placement/model.h"
 #include "store/record/names.h"
+#include "store/record/unit_report.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -179,6 +181,17 @@ static void choose_cold(struct blx__migration_step *step, const char *why)
 	}
 }
 
+/* The service would leave discovery, and wait for a stop that does not come. */
+static bool is_forbidden_at_source(struct blx__migration_step *step)
+{
+	const blx_place_model *model = blx__scene_model(step->scene);
+	const struct blx__plan_node *node =
+		model != NULL ? blx__model_node(model, step->seen->record.from) : NULL;
+
+	return node != NULL && blx__model_unit_row(model, node, step->service->name).fault ==
+				       BLX__UNIT_FAULT_FORBIDDEN;
+}
+
 static void look_at_preparing(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
@@ -207,6 +220,10 @@ static void look_at_preparing(struct blx__migration_step *step)
 		blx__migration_give_up(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": it cannot move live: ",
 			record->cold[0] != '\0' ? record->cold : "it is not a VM");
+	} else if (is_accepted && is_forbidden_at_source(step)) {
+		blx__migration_give_up(step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ",
+			"the allow list of its host forbids the cluster to stop it; run \"blixard "
+			"node check-list\" there");
 	} else if (why_cold != NULL) {
 		choose_cold(step, why_cold);
 	} else if (is_accepted && blx__scene_is_colocated(step->scene, step->service)) {

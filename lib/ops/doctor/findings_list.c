@@ -3,12 +3,16 @@
 
 #include "ops/doctor/survey.h"
 
-/* Returns whether the records agree that the service runs on that node. */
+/* Returns whether the service runs on that node. One that is to stop there has no owner. */
 static bool runs_on(const struct exam *exam, const char *name, const char *node)
 {
 	const json_t *service = json_object_get(json_object_get(exam->survey, "services"), name);
 
-	return blx__field_is(service, "owner", node) && blx__field_is(service, "state", "Running");
+	return (blx__field_is(service, "owner", node) &&
+		       blx__field_is(service, "state", "Running")) ||
+	       (blx__field_is(service, "seen_node", node) &&
+		       (blx__field_is(service, "state", "Stopping") ||
+			       blx__field_is(service, "state", "Migrating")));
 }
 
 static void check_services(struct exam *exam, const char *node, const json_t *report)

@@ -56,6 +56,18 @@ bool blx__unit_address_lingers(const struct blx__unit_manager *manager, const ch
 	       !blx__hold_has(manager->owner->run_dir, manager->name, unit, &epoch);
 }
 
+void blx__unit_address_drop(const struct blx__unit_manager *manager, const char *unit)
+{
+	sd_bus *bus = blx__bus_get(manager->bus);
+	char name[BLX_UNIT_NAME_SIZE];
+
+	(void)snprintf(name, sizeof name, BLX__ADDRESS_UNITS "%s", unit);
+	if (bus != NULL) {
+		(void)sd_bus_call_method_async(bus, NULL, BLX__SD_DEST, BLX__SD_PATH,
+			BLX__SD_MANAGER, "StopUnit", NULL, NULL, "ss", name, "replace");
+	}
+}
+
 /* ---- steps ---------------------------------------------------------------------- */
 
 static bool is_stop(const struct blx__doing *doing)

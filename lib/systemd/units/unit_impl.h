@@ -106,6 +106,8 @@ int blx__unit_address_check(const struct blx__unit_manager *manager, const char 
 	const char *address, blx_error *error);
 /* Returns whether the unit may not run here, and its address may still be up. */
 bool blx__unit_address_lingers(const struct blx__unit_manager *manager, const char *unit);
+/* Asks for the stop of the keeper, and does not wait. */
+void blx__unit_address_drop(const struct blx__unit_manager *manager, const char *unit);
 
 /* ---- unit_allow.c ---- */
 

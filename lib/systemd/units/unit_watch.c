@@ -62,6 +62,10 @@ static void add_address(struct blx__watched *watched, blx_unit_status *status)
 {
 	if ((status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED) &&
 		blx__unit_address_lingers(watched->manager, watched->watch->unit)) {
+		/* No stop will come for a unit that the list forbids. */
+		if (watched->was_forbidden && !watched->is_allowed && !status->job) {
+			blx__unit_address_drop(watched->manager, watched->watch->unit);
+		}
 		status->active = BLX_UNIT_DEACTIVATING;
 		memcpy(status->sub, "address", sizeof "address");
 		(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry, SETTLE_MS);

@@ -497,6 +497,11 @@ Test(findings, a_list_that_is_broken_or_forbids_what_runs_is_critical)
 		LISTS("b", "'units': [{'service': 's', 'fault': 'Forbidden'}]"), "allow-list!");
 	assert_finds(LISTS("a", "'units': [{'service': 's', 'fault': 'Forbidden'}]"), "");
 	assert_finds(LISTS("b", "'unchecked': ['s']"), "allow-list!");
+	assert_finds(survey_with("", "",
+			     "{'nodes': {'b': {}}, 'reports': {'b': {'units': [{'service': 's', "
+			     "'fault': 'Forbidden'}]}}, 'services': {'s': {'seen_node': 'b', "
+			     "'state': 'Migrating'}}}"),
+		"allow-list!");
 	assert_finds(LISTS("a", "'unchecked': ['s', 7]"), "");
 }
 
