@@ -7,12 +7,13 @@
 static bool runs_on(const struct exam *exam, const char *name, const char *node)
 {
 	const json_t *service = json_object_get(json_object_get(exam->survey, "services"), name);
+	bool runs = blx__field_is(service, "state", "Running");
 
-	return (blx__field_is(service, "owner", node) &&
-		       blx__field_is(service, "state", "Running")) ||
-	       (blx__field_is(service, "seen_node", node) &&
-		       (blx__field_is(service, "state", "Stopping") ||
-			       blx__field_is(service, "state", "Migrating")));
+	if (blx__field_is(service, "seen_node", node)) {
+		return runs || blx__field_is(service, "state", "Stopping") ||
+		       blx__field_is(service, "state", "Migrating");
+	}
+	return runs && blx__field_is(service, "owner", node);
 }
 
 static void check_services(struct exam *exam, const char *node, const json_t *report)

@@ -489,6 +489,12 @@ Test(findings, a_missing_drop_in_is_blamed_on_the_allow_list_only_if_the_host_re
 		"{'nodes': {'a': {}, 'b': {}}, 'reports': {'" node "': {" report "}},"             \
 		" 'services': {'s': {'owner': 'b', 'state': 'Running'}}}")
 
+#define LEAVES_B(state)                                                                            \
+	survey_with("", "",                                                                        \
+		"{'nodes': {'b': {}}, 'services': {'s': {'seen_node': 'b', 'state': '" state       \
+		"'}},"                                                                             \
+		" 'reports': {'b': {'units': [{'service': 's', 'fault': 'Forbidden'}]}}}")
+
 Test(findings, a_list_that_is_broken_or_forbids_what_runs_is_critical)
 {
 	assert_finds(LISTS("a", "'list_fault': 'list:3: a typo'"), "allow-list!");
@@ -497,11 +503,9 @@ Test(findings, a_list_that_is_broken_or_forbids_what_runs_is_critical)
 		LISTS("b", "'units': [{'service': 's', 'fault': 'Forbidden'}]"), "allow-list!");
 	assert_finds(LISTS("a", "'units': [{'service': 's', 'fault': 'Forbidden'}]"), "");
 	assert_finds(LISTS("b", "'unchecked': ['s']"), "allow-list!");
-	assert_finds(survey_with("", "",
-			     "{'nodes': {'b': {}}, 'reports': {'b': {'units': [{'service': 's', "
-			     "'fault': 'Forbidden'}]}}, 'services': {'s': {'seen_node': 'b', "
-			     "'state': 'Migrating'}}}"),
-		"allow-list!");
+	assert_finds(LEAVES_B("Running"), "allow-list!");
+	assert_finds(LEAVES_B("Migrating"), "allow-list!");
+	assert_finds(LEAVES_B("Stopped"), "");
 	assert_finds(LISTS("a", "'unchecked': ['s', 7]"), "");
 }
 
