@@ -138,6 +138,8 @@ static const struct {
 		"Repair the link, correct the address, or keep the service away from that host: "
 		"\"blixard svc set NAME "
 		"--add --not-on NODE\"."},
+	[NO_CARRIER] = {"address",
+		"Repair the link. Placement avoids that host until it has a carrier."},
 	[NO_READY_COPY] = {"endpoints",
 		"Clients find nothing to connect to. See \"blixard deploy status NAME\"."},
 	[NO_NODE_ADDRESS] = {"endpoints",

@@ -13,8 +13,7 @@ static void check_carrier(struct exam *exam, const char *node, const char *name)
 
 	if (is_owner ||
 		json_is_true(json_object_get(json_object_get(on_node, name), "has_interface"))) {
-		exam->about.name = name;
-		blx__exam_add(exam, is_owner ? CRITICAL : WARNING, ADDRESS,
+		blx__exam_add(exam, is_owner ? CRITICAL : WARNING, NO_CARRIER,
 			"%s has no link with a carrier for %s, so %s %s", node,
 			blx__field_string(service, "address"), name,
 			is_owner ? "cannot be reached" : "cannot move there");

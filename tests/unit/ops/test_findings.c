@@ -484,6 +484,20 @@ Test(findings, a_missing_drop_in_is_blamed_on_the_allow_list_only_if_the_host_re
 	}
 }
 
+/* After the restart of a switch, constraints against all its hosts would leave no node. */
+Test(findings, the_remedy_for_a_dead_link_adds_no_constraint)
+{
+	json_t *survey = survey_with("", "",
+		"{'nodes': {'b': {'health': 'Healthy'}}, 'services': {'s': {'owner': 'b'}},"
+		" 'reports': {'b': {'units': [{'service': 's', 'fault': 'NoCarrier'}]}}}");
+	json_t *findings = blx__findings_of(survey);
+
+	cr_assert_null(
+		strstr(blx__field_string(json_array_get(findings, 0), "remedy"), "--not-on"));
+	json_decref(findings);
+	assert_finds(survey, "address!");
+}
+
 #define LISTS(node, report)                                                                        \
 	survey_with("", "",                                                                        \
 		"{'nodes': {'a': {}, 'b': {}}, 'reports': {'" node "': {" report "}},"             \
