@@ -80,14 +80,22 @@ static bool has_erratic_manager(const struct sim_manager *manager, uint64_t last
 	return is;
 }
 
+/* No exclusive unit starts or is bound until the guard's countdown is over. The stops at its
+ * beginning are judged like any other. */
+static bool awaits_guard(struct sim_manager *manager)
+{
+	return sim_guard_is_ending(manager) &&
+	       sim_manager_boot_ns(manager) > manager->guard.ended_ns + SIM_S;
+}
+
 /* A connection that was cut ends only when TCP gives up, and the member then dials again. */
 static uint64_t reconnect_ns(const struct sim_plan *plan)
 {
 	return plan->give_up_ns + 2 * SIM_MS * plan->election_ms;
 }
 
-static void host_update(struct sim_conditions *conditions, const struct sim_member *host,
-	const struct sim_member *leader)
+static void host_update(
+	struct sim_conditions *conditions, struct sim_member *host, const struct sim_member *leader)
 {
 	struct sim_host_condition *condition = &conditions->hosts[host->number];
 	enum sim_condition is = condition_of_member(conditions, host, leader);
@@ -98,6 +106,9 @@ static void host_update(struct sim_conditions *conditions, const struct sim_memb
 	condition->has_sound_member = is == SIM_HOST_SOUND;
 	condition->incarnation = host->incarnation;
 	if (is != SIM_HOST_SILENT && has_erratic_manager(&host->manager, conditions->updated_ns)) {
+		is = SIM_HOST_ERRATIC;
+	}
+	if (is == SIM_HOST_SOUND && awaits_guard(&host->manager)) {
 		is = SIM_HOST_ERRATIC;
 	}
 	if (is_new) {
