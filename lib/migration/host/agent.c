@@ -208,7 +208,8 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	blx__agent_ports_take(entry, service);
 	if ((agent->shards.is_sharded || agent->has_losers) &&
 		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
-			entry->wish.lease_epoch != before.lease_epoch)) {
+			entry->wish.lease_epoch != before.lease_epoch ||
+			entry->wish.left != before.left)) {
 		agent->units_due = true;
 	}
 	if (entry->wish.owned && entry->wish.seen == BLX_SERVICE_RUNNING) {

@@ -150,6 +150,9 @@ static int rank_of(const struct blx__agent_entry *entry)
 	if (!entry->relevant && !entry->inherited && !entry->asked) {
 		return 3; /* it only observes the unit */
 	}
+	if (entry->wish.is_copy && entry->wish.left) {
+		return 1; /* it has ended only in its record, and a loser would count as stopped */
+	}
 	if (entry->wish.has_ended || entry->wish.epoch == 0) {
 		return 2;
 	}
