@@ -89,10 +89,23 @@ static bool has_failed_check(struct sim_availability *judge, const struct sim_un
 		       !is_undisturbed(judge, host));
 }
 
+/* A renewal takes effect only at a replica that has caught up. The log of a run may be so short
+ * that its writes wait for a snapshot, and a lease may be shorter than the lag that counts as a
+ * condition. */
+static bool lags_by_a_renewal(const struct sim_availability *judge, unsigned number)
+{
+	const struct sim_member *host = &judge->cluster->members[number];
+
+	return sim_member_is_up(host) &&
+	       blx__raft_applied(blx__group_raft(host->node->group)) < judge->mark_index[number] &&
+	       now_of(judge) - judge->mark_ns[number] >= judge->times.lease_ns / 4;
+}
+
 /* The guard takes a suspension off the next leases, however late these come. */
 static bool may_lose_lease(struct sim_availability *judge, const struct sim_manager *manager)
 {
-	return manager->guard.doubts > 0 || !is_undisturbed(judge, manager->env->host.number);
+	return manager->guard.doubts > 0 || lags_by_a_renewal(judge, manager->env->host.number) ||
+	       !is_undisturbed(judge, manager->env->host.number);
 }
 
 void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb)
