@@ -413,6 +413,8 @@ static const blx_unit_status inactive = {.size = sizeof inactive, .active = BLX_
  * if it is; otherwise another host would start a second instance. */
 static void view_refused(const struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
+	const struct blx__agent_wish *wish = &entry->wish;
+	bool awaits_answer = wish->seen != BLX_SERVICE_FAILED || wish->restart > wish->restarted;
 	bool is_down;
 
 	if (entry->refused.code == BLX_EINVAL || entry->refused.code == BLX_ECONFLICT) {
@@ -420,7 +422,7 @@ static void view_refused(const struct blx__agent_entry *entry, struct blx__agent
 	}
 	is_down = view->status != NULL && (view->status->active == BLX_UNIT_INACTIVE ||
 						  view->status->active == BLX_UNIT_HAS_FAILED);
-	view->failed = is_down && entry->wish.seen != BLX_SERVICE_FAILED ? &entry->refused : NULL;
+	view->failed = is_down && awaits_answer ? &entry->refused : NULL;
 	view->ran = false;
 	view->crash = NULL;
 	view->said_restarts = false;
