@@ -77,10 +77,25 @@ void blx__agent_row_name_taker(const struct blx__agent_entry *entry, struct blx_
 	}
 }
 
+/* A new watch must not cost two writes, so the stored fault stands until it answers. A loser gets
+ * no watch, and its fault ends with that of the entry that has the unit. */
+static int stored_fault(const struct blx__agent_entry *entry)
+{
+	const struct blx__unit_row *row = stored_row(entry);
+	const struct blx__agent_entry *winner;
+
+	if (row == NULL || row->fault == BLX__UNIT_FAULT_NONE) {
+		return BLX__UNIT_FAULT_NONE;
+	}
+	winner = entry->loser ? blx__agent_winner_of(entry) : NULL;
+	return winner != NULL && blx__agent_is_answered(winner) &&
+			       blx__agent_unit_fault(winner) == BLX__UNIT_FAULT_NONE
+		       ? BLX__UNIT_FAULT_NONE
+		       : row->fault;
+}
+
 int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 {
-	const struct blx__unit_row *row;
-
 	if (entry->refused.code == BLX_EPERM) {
 		return BLX__UNIT_FAULT_FORBIDDEN;
 	}
@@ -90,9 +105,8 @@ int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 	if (entry->wish.vm && entry->vm_fault != BLX__UNIT_FAULT_NONE) {
 		return entry->vm_fault;
 	}
-	if (!blx__agent_is_answered(entry)) { /* a new watch must not cost two writes */
-		row = stored_row(entry);
-		return row != NULL ? row->fault : BLX__UNIT_FAULT_NONE;
+	if (!blx__agent_is_answered(entry)) {
+		return stored_fault(entry);
 	}
 	switch (entry->status.load) {
 	case BLX_UNIT_MASKED:
