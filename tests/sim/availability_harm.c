@@ -8,8 +8,10 @@
  */
 #include "availability.h"
 
+#include "cluster/group/impl.h"
 #include "cluster/member/impl.h"
 #include "listeners.h"
+#include "migration/member/module.h"
 #include "migration/scheduler/agent.h"
 #include "store/record/copy.h"
 #include "store/record/deployment.h"
@@ -101,11 +103,31 @@ static bool lags_by_a_renewal(const struct sim_availability *judge, unsigned num
 	       now_of(judge) - judge->mark_ns[number] >= judge->times.lease_ns / 4;
 }
 
+/* The leader renews no lease until its transaction that takes a service from the host is applied
+ * (docs/design/fencing.md). Writes that wait for a snapshot may take longer than a short lease. */
+static bool awaits_leaders_write(const struct sim_availability *judge, const char *name)
+{
+	const struct sim_member *leader = judge->conditions.leader;
+	const struct blx__hosts *hosts;
+
+	if (leader == NULL || !sim_member_is_up(leader) || !leader->node->group->disk.late) {
+		return false;
+	}
+	hosts = &blx__migration_add(leader->node)->hosts;
+	for (unsigned i = 0; i < hosts->count; i++) {
+		if (strcmp(hosts->list[i].name, name) == 0) {
+			return hosts->list[i].taking > 0;
+		}
+	}
+	return false;
+}
+
 /* The guard takes a suspension off the next leases, however late these come. */
 static bool may_lose_lease(struct sim_availability *judge, const struct sim_manager *manager)
 {
 	return manager->guard.doubts > 0 || lags_by_a_renewal(judge, manager->env->host.number) ||
-	       !is_undisturbed(judge, manager->env->host.number);
+	       !is_undisturbed(judge, manager->env->host.number) ||
+	       awaits_leaders_write(judge, manager->env->host.name);
 }
 
 void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb)
