@@ -8,7 +8,6 @@
  */
 #include "availability.h"
 
-#include "cluster/group/impl.h"
 #include "cluster/member/impl.h"
 #include "listeners.h"
 #include "migration/member/module.h"
@@ -60,6 +59,25 @@ static bool is_undisturbed(struct sim_availability *judge, unsigned host)
 
 /* ---- what a host stops ---------------------------------------------------------- */
 
+/* The leader renews no lease until its transaction that takes a service from the host is applied
+ * (docs/design/fencing.md). Writes that wait for a snapshot may take longer than a short lease. */
+static bool awaits_leaders_write(const struct sim_availability *judge, const char *name)
+{
+	const struct sim_member *leader = judge->conditions.leader;
+	const struct blx__hosts *hosts;
+
+	if (leader == NULL || !sim_member_is_up(leader)) {
+		return false;
+	}
+	hosts = &blx__migration_add(leader->node)->hosts;
+	for (unsigned i = 0; i < hosts->count; i++) {
+		if (strcmp(hosts->list[i].name, name) == 0) {
+			return hosts->list[i].taking > 0;
+		}
+	}
+	return false;
+}
+
 void sim_harm_poll(struct sim_availability *judge)
 {
 	struct sim_cluster *cluster = judge->cluster;
@@ -67,6 +85,9 @@ void sim_harm_poll(struct sim_availability *judge)
 	for (unsigned i = 0; i < cluster->count; i++) {
 		const struct sim_member *host = &cluster->members[i];
 
+		if (awaits_leaders_write(judge, host->name)) {
+			judge->refused_ns[i] = now_of(judge);
+		}
 		if (cluster->groups != NULL) { /* the changes of several groups have no order */
 			if (sim_conditions_are_sound(&judge->conditions, i, SIM_REPORT_NS)) {
 				judge->known_ns[i] = now_of(judge) - SIM_REPORT_NS;
@@ -103,31 +124,13 @@ static bool lags_by_a_renewal(const struct sim_availability *judge, unsigned num
 	       now_of(judge) - judge->mark_ns[number] >= judge->times.lease_ns / 4;
 }
 
-/* The leader renews no lease until its transaction that takes a service from the host is applied
- * (docs/design/fencing.md). Writes that wait for a snapshot may take longer than a short lease. */
-static bool awaits_leaders_write(const struct sim_availability *judge, const char *name)
-{
-	const struct sim_member *leader = judge->conditions.leader;
-	const struct blx__hosts *hosts;
-
-	if (leader == NULL || !sim_member_is_up(leader) || !leader->node->group->disk.late) {
-		return false;
-	}
-	hosts = &blx__migration_add(leader->node)->hosts;
-	for (unsigned i = 0; i < hosts->count; i++) {
-		if (strcmp(hosts->list[i].name, name) == 0) {
-			return hosts->list[i].taking > 0;
-		}
-	}
-	return false;
-}
-
 /* The guard takes a suspension off the next leases, however late these come. */
 static bool may_lose_lease(struct sim_availability *judge, const struct sim_manager *manager)
 {
 	return manager->guard.doubts > 0 || lags_by_a_renewal(judge, manager->env->host.number) ||
 	       !is_undisturbed(judge, manager->env->host.number) ||
-	       awaits_leaders_write(judge, manager->env->host.name);
+	       is_recent(
+		       judge, judge->refused_ns[manager->env->host.number], judge->times.lease_ns);
 }
 
 void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb)
