@@ -54,7 +54,8 @@ static bool is_undisturbed(struct sim_availability *judge, unsigned host)
 
 	sim_conditions_update(&judge->conditions);
 	return sim_conditions_are_sound(&judge->conditions, host, for_ns) &&
-	       !is_recent(judge, judge->leaving_ns[host], for_ns);
+	       !is_recent(judge, judge->leaving_ns[host], for_ns) &&
+	       !is_recent(judge, judge->unrenewed_ns[host], for_ns);
 }
 
 /* ---- what a host stops ---------------------------------------------------------- */
@@ -78,6 +79,18 @@ static bool awaits_leaders_write(const struct sim_availability *judge, const cha
 	return false;
 }
 
+/* A renewal takes effect only at a replica that has caught up. The log of a run may be so short
+ * that its writes wait for a snapshot, and a lease may be shorter than the lag that counts as a
+ * condition. */
+static bool lags_by_a_renewal(const struct sim_availability *judge, unsigned number)
+{
+	const struct sim_member *host = &judge->cluster->members[number];
+
+	return sim_member_is_up(host) &&
+	       blx__raft_applied(blx__group_raft(host->node->group)) < judge->mark_index[number] &&
+	       now_of(judge) - judge->mark_ns[number] >= judge->times.lease_ns / 4;
+}
+
 void sim_harm_poll(struct sim_availability *judge)
 {
 	struct sim_cluster *cluster = judge->cluster;
@@ -85,8 +98,8 @@ void sim_harm_poll(struct sim_availability *judge)
 	for (unsigned i = 0; i < cluster->count; i++) {
 		const struct sim_member *host = &cluster->members[i];
 
-		if (awaits_leaders_write(judge, host->name)) {
-			judge->refused_ns[i] = now_of(judge);
+		if (awaits_leaders_write(judge, host->name) || lags_by_a_renewal(judge, i)) {
+			judge->unrenewed_ns[i] = now_of(judge);
 		}
 		if (cluster->groups != NULL) { /* the changes of several groups have no order */
 			if (sim_conditions_are_sound(&judge->conditions, i, SIM_REPORT_NS)) {
@@ -112,25 +125,11 @@ static bool has_failed_check(struct sim_availability *judge, const struct sim_un
 		       !is_undisturbed(judge, host));
 }
 
-/* A renewal takes effect only at a replica that has caught up. The log of a run may be so short
- * that its writes wait for a snapshot, and a lease may be shorter than the lag that counts as a
- * condition. */
-static bool lags_by_a_renewal(const struct sim_availability *judge, unsigned number)
-{
-	const struct sim_member *host = &judge->cluster->members[number];
-
-	return sim_member_is_up(host) &&
-	       blx__raft_applied(blx__group_raft(host->node->group)) < judge->mark_index[number] &&
-	       now_of(judge) - judge->mark_ns[number] >= judge->times.lease_ns / 4;
-}
-
 /* The guard takes a suspension off the next leases, however late these come. */
 static bool may_lose_lease(struct sim_availability *judge, const struct sim_manager *manager)
 {
 	return manager->guard.doubts > 0 || lags_by_a_renewal(judge, manager->env->host.number) ||
-	       !is_undisturbed(judge, manager->env->host.number) ||
-	       is_recent(
-		       judge, judge->refused_ns[manager->env->host.number], judge->times.lease_ns);
+	       !is_undisturbed(judge, manager->env->host.number);
 }
 
 void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb)
@@ -301,6 +300,7 @@ void sim_harm_judge_report(struct sim_availability *judge, const struct sim_clai
 	since_ns = sim_later_ns(instance->answering_ns, instance->settled_ns);
 	since_ns = sim_later_ns(since_ns, unit->probe_failed_ns);
 	since_ns = sim_later_ns(since_ns, judge->leaving_ns[host]);
+	since_ns = sim_later_ns(since_ns, judge->unrenewed_ns[host]);
 	since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, host));
 	if (sim_is_late(judge, since_ns, trust_ns(claim->service))) {
 		sim_fail(judge->cluster->world,
