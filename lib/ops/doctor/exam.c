@@ -100,6 +100,10 @@ static const struct {
 				    "run a voter with \"blixard node run\"."},
 	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "
 				      "and that of blixard-agentd."},
+	[LEASE_DISK_FULL] = {"host-lease",
+		"Free space on the disk of its data directory. It then gets a lease by itself."},
+	[LEASE_LAG] = {"host-lease", "Its replica must catch up. Check its disk, its log and the "
+				     "network to the leader."},
 	[NODE] = {"node",
 		"Check that host. The services of a Failed node move to others by themselves."},
 	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
@@ -125,6 +129,9 @@ static const struct {
 	[NOT_READY] = {"not-ready",
 		"See \"blixard svc logs NAME\". If the check is wrong, correct it: "
 		"\"blixard svc set NAME --check ...\"."},
+	[CUT_OFF] = {"not-ready", "Repair that link: see \"ip link\" on its host, the cable and "
+				  "the switch. The service "
+				  "and its check need no change."},
 	[PAUSED] = {"paused", "Free space for its disk, or repair that: the guest then continues. "
 			      "For another cause, run \"blixard vm restart NAME\"."},
 	[DEFINITION] = {"definition", "Correct its constraints: \"blixard svc set NAME --reset "

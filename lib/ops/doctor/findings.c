@@ -390,6 +390,16 @@ static void check_security(struct exam *exam, const char *name, const json_t *sc
 	}
 }
 
+/* Chooses the remedy for a host without a lease. */
+static enum check lease_check_of(const json_t *scrape, bool has_leader)
+{
+	if (blx__scrape_value(scrape, "disk_is_full") > 0) {
+		return LEASE_DISK_FULL;
+	}
+	return has_leader && blx__scrape_value(scrape, "replica_is_outdated") > 0 ? LEASE_LAG
+										  : HOST_LEASE;
+}
+
 static void check_progress(struct exam *exam, const char *name, const json_t *scrape)
 {
 	const char *leader = blx__field_string(exam->status, "leader");
@@ -405,7 +415,7 @@ static void check_progress(struct exam *exam, const char *name, const json_t *sc
 			"the replica of %s is outdated, so it answers no DNS queries", name);
 	}
 	if (blx__scrape_value(scrape, "host_lease_left_seconds") <= 0) {
-		blx__exam_add(exam, CRITICAL, HOST_LEASE,
+		blx__exam_add(exam, CRITICAL, lease_check_of(scrape, leader[0] != '\0'),
 			"%s has no host lease: it cannot run exclusive services", name);
 	}
 }

@@ -498,6 +498,44 @@ Test(findings, the_remedy_for_a_dead_link_adds_no_constraint)
 	assert_finds(survey, "address!");
 }
 
+static void assert_advises(json_t *survey, const char *check, const char *words)
+{
+	json_t *findings = blx__findings_of(survey);
+	const char *remedy = "";
+
+	for (size_t i = 0; i < json_array_size(findings); i++) {
+		if (blx__field_is(json_array_get(findings, i), "check", check)) {
+			remedy = blx__field_string(json_array_get(findings, i), "remedy");
+		}
+	}
+	cr_assert_not_null(strstr(remedy, words), "\"%s\" lacks \"%s\"", remedy, words);
+	json_decref(findings);
+	json_decref(survey);
+}
+
+#define NOT_READY_FOR(cause)                                                                       \
+	survey_with("", "",                                                                        \
+		"{'services': {'s': {'wanted': 'Running', 'state': 'Running', 'verdict': 'Down',"  \
+		" 'readiness': 'NotReady', 'cause': '" cause "'}}}")
+
+Test(findings, a_dead_link_is_not_blamed_on_the_check)
+{
+	assert_advises(NOT_READY_FOR("eth1, the link for 10.0.1.3, has no carrier"), "not-ready",
+		"Repair that link");
+	assert_advises(NOT_READY_FOR("eth1, the link for 10.0.1.50/24, is down"), "not-ready",
+		"Repair that link");
+	assert_advises(NOT_READY_FOR("connection refused"), "not-ready", "If the check is wrong");
+}
+
+#define NO_LEASE(sample) survey_with("b", "host_lease_left_seconds 0\nblixard_" sample, "{}")
+
+Test(findings, the_remedy_for_a_lost_lease_follows_its_cause)
+{
+	assert_advises(NO_LEASE("disk_is_full 1"), "host-lease", "Free space");
+	assert_advises(NO_LEASE("replica_is_outdated 1"), "host-lease", "must catch up");
+	assert_advises(NO_LEASE("term 1"), "host-lease", "a guard that starts");
+}
+
 #define LISTS(node, report)                                                                        \
 	survey_with("", "",                                                                        \
 		"{'nodes': {'a': {}, 'b': {}}, 'reports': {'" node "': {" report "}},"             \
