@@ -219,7 +219,8 @@ BLX_API void blx_staleness_init(blx_staleness *staleness);
  * Checks whether local reads of the asked member are stale. Call it before such a read. It needs no
  * quorum. If the replica is older than four election timeouts, has not caught up since the start,
  * or the host lease has expired, the call tries a linearizable read. The replica is stale if that
- * fails. path chooses the group if the cluster has shards; NULL: group 0.
+ * fails. For an old replica of a member that hears a leader and has caught up before, the read gets
+ * at most 500 ms. path chooses the group if the cluster has shards; NULL: group 0.
  */
 BLX_API int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 	blx_staleness *ret_staleness, blx_error *error);

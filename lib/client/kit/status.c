@@ -18,6 +18,10 @@
 /* For a member whose status does not name its election timeout. */
 #define ELECTION_TIMEOUT_MS 1000
 
+/* A leader confirms a replica in one round trip. One that lags, as with a full disk, is never
+ * confirmed, so its reader would wait for the whole timeout. */
+#define LAG_WAIT_MS 500
+
 int blx__status_load(blx_client *client, uint32_t timeout_ms, json_t **ret_status, blx_error *error)
 {
 	char *text = NULL;
@@ -121,6 +125,11 @@ int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 	/* A new leader is heard before it knows what is committed. */
 	is_starting = json_is_false(json_object_get(status, "caught_up"));
 	json_decref(status);
+	if (found.age_ms > limit_ms && found.has_leader && !is_starting) {
+		uint64_t soon_ns = blx__until_ns(LAG_WAIT_MS);
+
+		until_ns = soon_ns < until_ns ? soon_ns : until_ns;
+	}
 	if (found.age_ms > limit_ms || is_starting || found.host_lease_expired) {
 		rv = confirm(client, path, until_ns, &found, error);
 	}
