@@ -567,6 +567,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 {
 	struct blx__agent_view view;
 	struct blx__agent_step step;
+	char unfit[BLX__DETAIL_MAX];
 	int waiver;
 
 	if ((entry->revision == 0 && !entry->stray) || entry->is_doubted) {
@@ -590,6 +591,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	} else {
 		blx__agent_check_observe(entry, tree, &view);
 	}
+	view.unfit = blx__agent_is_unfit(entry, unfit) ? unfit : NULL;
 	view.may_renew_cause = may_renew_cause(entry);
 	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
 		!view.is_unbound && !blx__agent_is_up(&entry->status)) {

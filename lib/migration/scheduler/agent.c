@@ -10,6 +10,7 @@
 #include "store/record/copy.h"
 #include "store/record/driver_name.h"
 #include "store/record/health_check.h"
+#include "store/record/names.h"
 #include "store/record/on_node.h"
 #include "store/record/ports.h"
 #include "store/record/ready.h"
@@ -183,6 +184,10 @@ static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step
 	}
 	if (status->active == BLX_UNIT_HAS_FAILED) {
 		(void)snprintf(text, sizeof text, "failed: %s", cause_of(status));
+		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
+	} else if (status->load == BLX_UNIT_NOT_FOUND && view->unfit != NULL) {
+		(void)snprintf(text, sizeof text, "ended, and its host %.230s", view->unfit);
+		blx__text_cut_whole(text);
 		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
 	} else if (status->load == BLX_UNIT_NOT_FOUND) {
 		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED,

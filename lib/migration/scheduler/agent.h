@@ -132,6 +132,7 @@ struct blx__agent_view {
 	bool silent;             /* nothing was heard of the unit for some seconds */
 	int readiness;           /* enum blx_readiness, by its check or its driver */
 	const char *unready;     /* why it is NotReady; NULL or empty: not known in this run */
+	const char *unfit;       /* what the host lacks to start the unit; NULL: nothing is known */
 	const char *paused;      /* the detail for a guest that is paused; NULL: it is not */
 	bool is_dead;            /* by its check (scheduler/readiness.h) */
 	bool is_death_reported;

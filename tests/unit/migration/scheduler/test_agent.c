@@ -469,6 +469,11 @@ Test(agent, one_that_ended_by_itself_or_was_unloaded_has_failed)
 	status.load = BLX_UNIT_NOT_FOUND;
 	when_decided();
 	then(0, BLX_SERVICE_FAILED);
+	view.unfit = "does not have the user that runs the program: web";
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+	cr_assert_str_eq(step.detail,
+		"ended, and its host does not have the user that runs the program: web");
 }
 
 Test(agent, one_that_failed_before_is_told_to_run_when_it_has_been_up_for_a_while)
