@@ -47,6 +47,10 @@ lacks_for_units() {
 		expect 0 "Running on n1" b svc start $name --wait
 	done
 	expect 0 yes b svc can-run app3 --node n3 # it fetches its program
+	b svc define app6 --on n2 -- /var/opt/serve infinity
+	expect 1 "user" b svc start app6 --node n2 --wait
+	b svc status app6 || true
+	b svc stop app6
 	add_user 2
 	expect_soon 0 yes b svc can-run app1 --node n2
 
@@ -89,7 +93,7 @@ fill_disk() { # until the log has used up the space that it has reserved
 	node_is 3 '.lease_fault == "its disk is full"'
 }
 lacks_lease() {
-	local before
+	local before before_s
 	echo "-- a member waits for its disk and its address"
 	host_in 3 systemctl stop blixard.service
 	host_in 3 mount --make-rshared /var
@@ -121,6 +125,12 @@ lacks_lease() {
 	expect 1 "has no host lease" b svc can-run app1 --node n3
 	until_true 30 svc_runs 1 app1 'n1|n2'
 	until_true 10 node_is 3 '.health == "Degraded" and .status == "Failed"'
+	before_s=$SECONDS
+	expect 0 "this replica lags behind the leader" host_on 3 --timeout 60s svc ls
+	expect 3 "this replica lags behind the leader" host_on 3 --timeout 60s svc status app4
+	echo "the outdated member has answered twice in $((SECONDS - before_s)) s"
+	((SECONDS - before_s < 20)) || fail "it waits for a share of the timeout"
+	expect_soon 1 "It then gets a lease by itself" b doctor
 	host_in 3 rm /var/disk/fill
 	host_back 3
 	[ "$(pid_of_unit 3 app4)" = "$before" ] || fail "the shared service has not run on"
