@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Hosts that cannot do their job lose their work, and get it again when they are mended. The members
-# run by the installed units. Argument: "units" for what a host lacks for a unit, or "lease".
+# run by the installed units. Argument: "units" for what a host lacks for a unit, "link" or "lease".
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
@@ -9,6 +9,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 
 cat >"$dir/units.list" <<-LIST
 	unit app?.service
+	unit app.*.service
 	command /bin/sleep
 	command /var/opt/serve user=server
 	address 10.80.0.50
@@ -48,8 +49,8 @@ lacks_for_units() {
 	done
 	expect 0 yes b svc can-run app3 --node n3 # it fetches its program
 	b svc define app6 --on n2 -- /var/opt/serve infinity
+	expect_soon 1 "does not have the user" b svc can-run app6 --node n2
 	expect 1 "user" b svc start app6 --node n2 --wait
-	b svc status app6 || true
 	b svc stop app6
 	add_user 2
 	expect_soon 0 yes b svc can-run app1 --node n2
@@ -86,6 +87,43 @@ lacks_for_units() {
 	expect_soon 1 "the guard of n1 does not start" b doctor
 	rm "$dir/no-guard.1"
 	expect_soon 0 yes b svc can-run app5 --node n1
+}
+
+app_is_on() { # "NODE...": of the copies that discovery gives out
+	[ "$(b svc endpoints app --consistent -o json | jq -r '[.endpoints[].node] | sort | join(" ")')" = "$1" ]
+}
+is_avoided() { b kv get "/:units/n$1" | grep -q NoCarrier; } # I
+lacks_link() {
+	local i before copy
+	for i in 1 2 3; do b node label "n$i" "service-address=10.80.0.$i"; done
+	b deploy define app --copies 2 --ports web=8002 --healthy-for 1s --shutdown-delay 0s -- /bin/sleep infinity
+	until_true 30 app_is_on "n1 n2"
+	b svc define app1 --ports web=8001 --stop-timeout 2s -- /bin/sleep infinity
+	b svc define app4 -- /bin/sleep infinity
+	expect 0 "Running on n1" b svc start app1 --node n1 --wait
+	expect 0 "Running on n1" b svc start app4 --node n1 --wait
+	copy=$(b svc endpoints app --consistent -o json | jq -r '.endpoints[] | select(.node == "n1") | .instance')
+	before="$(pid_of_unit 1 app1) $(pid_of_unit 1 "$copy")"
+	[[ $before != *" 0" ]] || fail "$copy does not run"
+
+	echo "-- nothing moves while no host has a carrier for its published address"
+	for i in 3 2 1; do ip -n "${net}sw" link set "q$i" down; done
+	expect_soon 1 "eth1, the link for 10.80.0.3, has no carrier" b svc can-run app1 --node n3
+	expect 0 yes b svc can-run app4 --node n3 # it declares no port
+	expect_soon 1 "eth1, the link for 10.80.0.1, has no carrier" b svc status app1
+	expect_soon 1 "Repair that link" b doctor
+	until_true 30 is_avoided 1
+	until_true 30 is_avoided 2
+	[ "$(pid_of_unit 1 app1) $(pid_of_unit 1 "$copy")" = "$before" ] || fail "an instance has ended"
+
+	echo "-- a service and a copy leave the dead link when other hosts have one"
+	for i in 2 3; do ip -n "${net}sw" link set "q$i" up; done
+	until_true 30 svc_runs 1 app1 'n2|n3'
+	until_true 30 app_is_on "n2 n3"
+	svc_runs 1 app4 n1 || fail "a service without ports has moved"
+	ip -n "${net}sw" link set q1 up
+	expect_soon 0 yes b svc can-run app1 --node n1
+	until_true 30 b svc migrate app1 --to n1 --wait
 }
 
 fill_disk() { # until the log has used up the space that it has reserved
@@ -148,4 +186,8 @@ lacks_lease() {
 
 # shellcheck disable=SC2119 # the installed unit has the arguments
 hosts_up_quick
-if [ "$1" = units ]; then lacks_for_units; else lacks_lease; fi
+case $1 in
+units) lacks_for_units ;;
+link) lacks_link ;;
+*) lacks_lease ;;
+esac

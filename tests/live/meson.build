@@ -71,7 +71,7 @@ if dep_curl.found()
     depends: [blixard_exe, agentd_exe, serve], suite: 'live', timeout: 240)
 endif
 if dep_mnl.found()
-  foreach part : ['units', 'lease']
+  foreach part : ['units', 'link', 'lease']
     test('live-fitness-' + part, find_program('fitness.sh'), args: [part],
       env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
       depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)

@@ -363,7 +363,9 @@ static unsigned lacks_of(const struct host *host, const struct blx__unit_watch *
 		watch->program != NULL && strcmp(watch->program, host->lacked_program) == 0;
 
 	return (lacks_program ? BLX__UNIT_LACKS_PROGRAM : 0U) |
-	       (watch->address != NULL && host->lacks_carrier ? BLX__UNIT_LACKS_CARRIER : 0U);
+	       (host->lacks_link || (watch->address != NULL && host->lacks_carrier)
+			       ? BLX__UNIT_LACKS_CARRIER
+			       : 0U);
 }
 
 static void units_step(struct host *host)
@@ -613,6 +615,12 @@ static void tell_again(struct host *host)
 	for (unsigned i = 0; i < host->count; i++) {
 		host->list[i].changed = true;
 	}
+}
+
+void cluster_set_link(const char *host, bool has_link)
+{
+	known_host(host)->lacks_link = !has_link;
+	tell_again(known_host(host));
 }
 
 void cluster_set_carrier(const char *host, bool has_carrier)

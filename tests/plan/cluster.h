@@ -50,6 +50,8 @@ void cluster_cut(const char *host, bool cut);
 void cluster_break_hold(const char *host, bool is_broken);
 /* The link for all floating addresses of the host loses its carrier, or gets it back. */
 void cluster_set_carrier(const char *host, bool has_carrier);
+/* The same for its published address. These hosts have no prober, so all their units lack it. */
+void cluster_set_link(const char *host, bool has_link);
 /* The host lacks this program from now on; "": none. */
 void cluster_remove_program(const char *host, const char *program);
 /* The host's member is no longer in the cluster. */

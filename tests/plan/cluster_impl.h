@@ -50,6 +50,7 @@ struct host {
 	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
 	bool has_doubts;
 	bool lacks_carrier;
+	bool lacks_link;
 	char lacked_program[BLX_NAME_SIZE]; /* empty: none */
 	struct unit list[UNITS_MAX];
 	unsigned count;

@@ -33,7 +33,7 @@ foreach name : [
     'removed-host', 'restart-pending',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
-    'carrier', 'carrier-flaps', 'forbidden-source', 'forbidden-restart',
+    'carrier', 'carrier-flaps', 'carrier-published', 'forbidden-source', 'forbidden-restart',
     'program-missing', 'program-missing-copies', 'program-returns',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-changed', 'maintenance', 'region-stay',

@@ -403,6 +403,16 @@ static void mend_hold(char **args)
 	cluster_break_hold(args[0], false);
 }
 
+static void lose_link(char **args)
+{
+	cluster_set_link(args[0], false);
+}
+
+static void get_link(char **args)
+{
+	cluster_set_link(args[0], true);
+}
+
 static void lose_carrier(char **args)
 {
 	cluster_set_carrier(args[0], false);
@@ -658,6 +668,8 @@ static const struct script_command phrases[] = {
 	{"when host * is back", mend},
 	{"when host * loses its carrier", lose_carrier},
 	{"when host * gets its carrier", get_carrier},
+	{"when host * loses its link", lose_link},
+	{"when host * gets its link", get_link},
 	{"when host * lacks the program *", remove_program},
 	{"when host * gets all programs", install_programs},
 	{"when host * cannot write its hold", break_hold},

@@ -15,6 +15,7 @@
 #include "core/base/metric.h"
 #include "core/base/table.h"
 #include "migration/scheduler/agent.h"
+#include "migration/scheduler/fitness.h"
 #include "migration/scheduler/job/guard_time.h"
 #include "migration/scheduler/readiness.h"
 #include "store/kv/mark.h"
@@ -65,6 +66,8 @@ struct blx__agent_servers {
 	struct blx__probe *next; /* in flight */
 	bool has_news;           /* the last has a socket that the previous lacks */
 	uint64_t due_ns;
+	struct blx__fitness link; /* of the node's published address */
+	bool is_link_changing;    /* the reports of it may differ at the next list */
 };
 
 /* Zeroed: services have not been sharded in this run. */

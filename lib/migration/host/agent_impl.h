@@ -306,6 +306,12 @@ static inline bool blx__agent_lacks_port(const struct blx__agent_entry *entry)
 	return entry->ports.count > 0 && entry->ports.taken != 0;
 }
 
+/* True if clients reach the service at the node's published address, and its link is dead. It has
+ * the delays of scheduler/fitness.h. */
+bool blx__agent_lacks_link(const struct blx__agent_entry *entry);
+/* Returns the cause if that link is dead now, or NULL. It is valid until the next list. */
+const char *blx__agent_dead_link(const struct blx__agent_entry *entry);
+
 /* Adds the port and its server to a row whose fault is set. Fills all bytes of these fields. */
 void blx__agent_row_name_taker(const struct blx__agent_entry *entry, struct blx__unit_row *row);
 

@@ -5,6 +5,8 @@
  *
  * A port is taken if the service could not get ready here, by the rules of its check. Any other
  * socket on one of its ports may be harmless, and is blamed only after the service has failed here.
+ *
+ * Each list also says whether the link of the node's published address is dead.
  */
 #include "migration/host/agent_impl.h"
 
@@ -12,6 +14,7 @@
 #include "core/base/mem.h"
 #include "migration/host/probe/prober.h"
 #include "store/record/health_check.h"
+#include "store/record/unit_report.h"
 
 #include <string.h>
 
@@ -224,6 +227,46 @@ static void entry_judge(struct blx__agent_entry *entry)
 	}
 }
 
+/* ---- the link ------------------------------------------------------------------- */
+
+static bool needs_link(const struct blx__agent_entry *entry)
+{
+	return entry->ports.count > 0 && entry->address[0] == '\0' && !entry->ports.is_on_loopback;
+}
+
+bool blx__agent_lacks_link(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent *agent = entry->agent;
+
+	return needs_link(entry) && blx__fitness_fault(&agent->servers.link, &entry->wish,
+					    now_ns(agent)) == BLX__UNIT_FAULT_NO_CARRIER;
+}
+
+const char *blx__agent_dead_link(const struct blx__agent_entry *entry)
+{
+	const struct blx__agent_servers *state = &entry->agent->servers;
+
+	return needs_link(entry) && state->link.lacks != 0 ? blx__probe_result(state->last)->text
+							   : NULL;
+}
+
+/* The report of a change is delayed, so the entries are woken until the delays have passed. */
+static void follow_link(struct blx__agent *agent)
+{
+	struct blx__agent_servers *state = &agent->servers;
+	unsigned lacks = blx__probe_result(state->last)->is_cut_off ? BLX__UNIT_LACKS_CARRIER : 0U;
+	bool was_changing = state->is_link_changing;
+	bool has_changed = lacks != state->link.lacks;
+
+	blx__fitness_note(&state->link, lacks, now_ns(agent));
+	state->is_link_changing = has_changed || (state->link.carrier_ns != 0 &&
+							 now_ns(agent) - state->link.carrier_ns <
+								 BLX__CARRIER_BACK_NS);
+	if (was_changing || state->is_link_changing) {
+		blx__agent_wake_all(agent);
+	}
+}
+
 /* ---- the lists ------------------------------------------------------------------ */
 
 /* Returns whether the first list has a socket that the second lacks. NULL: an empty list. */
@@ -265,6 +308,7 @@ static void take_list(struct blx__agent *agent)
 	state->previous = state->last;
 	state->last = state->next;
 	state->next = NULL;
+	follow_link(agent);
 	state->has_news = state->previous == NULL ||
 			  has_more(servers_of(state->last), servers_of(state->previous));
 	if (had_news) {

@@ -51,9 +51,16 @@ static int fitness_fault(const struct blx__agent_entry *entry)
 		return fault;
 	}
 	if (entry->agent->servers.previous != NULL) {
+		if (blx__agent_lacks_link(entry)) {
+			return BLX__UNIT_FAULT_NO_CARRIER;
+		}
 		return blx__agent_lacks_port(entry) ? BLX__UNIT_FAULT_NO_PORT : fault;
 	}
 	row = stored_row(entry);
+	if (row != NULL && row->fault == BLX__UNIT_FAULT_NO_CARRIER && entry->address[0] == '\0' &&
+		entry->agent->own_address != NULL) {
+		return row->fault;
+	}
 	return row != NULL && row->fault == BLX__UNIT_FAULT_NO_PORT ? row->fault : fault;
 }
 

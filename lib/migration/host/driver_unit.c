@@ -130,6 +130,12 @@ static int can_run(
 		(void)snprintf(ret_why, BLX__DETAIL_MAX, "has not listed its sockets yet");
 		return BLX_EBUSY;
 	}
+	why = blx__agent_dead_link(entry);
+	if (why != NULL) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s: %.160s",
+			blx__unit_fault_text(BLX__UNIT_FAULT_NO_CARRIER), why);
+		return BLX_ENOPLACE;
+	}
 	if (lacks_port(entry, ret_why)) {
 		return BLX_ENOPLACE;
 	}

@@ -319,8 +319,9 @@ void blx__plan_carriers(struct blx__scene *scene, struct blx__moves *moves)
 	const struct blx__scene_service *service;
 
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if (service->has_address && !service->passes_check && can_migrate(service) &&
-			lacks_carrier(scene, service) && is_movable(scene, service)) {
+		if ((service->has_address || service->has_ports) && !service->passes_check &&
+			can_migrate(service) && lacks_carrier(scene, service) &&
+			is_movable(scene, service)) {
 			(void)blx__plan_migration(scene, moves, service, "no carrier");
 		}
 	}

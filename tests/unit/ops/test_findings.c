@@ -488,7 +488,8 @@ Test(findings, a_missing_drop_in_is_blamed_on_the_allow_list_only_if_the_host_re
 Test(findings, the_remedy_for_a_dead_link_adds_no_constraint)
 {
 	json_t *survey = survey_with("", "",
-		"{'nodes': {'b': {'health': 'Healthy'}}, 'services': {'s': {'owner': 'b'}},"
+		"{'nodes': {'b': {'health': 'Healthy'}}, "
+		" 'services': {'s': {'owner': 'b', 'address': '10.0.0.50/24'}},"
 		" 'reports': {'b': {'units': [{'service': 's', 'fault': 'NoCarrier'}]}}}");
 	json_t *findings = blx__findings_of(survey);
 

@@ -128,7 +128,7 @@ void blx__probe_end(struct blx__probe_host *host, struct blx__probe *probe,
 	probe_close(host, probe);
 	probe->has_ended = true;
 	probe->result.outcome = outcome;
-	if (request->kind == BLX__PROBE_SOCKETS) {
+	if (request->kind == BLX__PROBE_SOCKETS || request->kind == BLX__PROBE_SERVERS) {
 		(void)snprintf(probe->result.text, sizeof probe->result.text, "%s", text);
 		return;
 	}
@@ -294,13 +294,13 @@ static void probe_on_connected(struct blx__probe_host *host, struct blx__probe *
 	}
 }
 
-/* Ends the probe if the links of all published addresses of the node are dead. Without the link of
+/* Checks whether the links of all published addresses of the node are dead. Without the link of
  * its member's address a host can report nothing, and that of a floating address is followed by
  * scheduler/fitness.h. */
-static bool probe_end_if_cut_off(struct blx__probe_host *host, struct blx__probe *probe)
+static bool probe_is_cut_off(struct blx__probe_host *host, const struct blx__probe *probe,
+	char ret_cause[BLX__PROBE_TEXT_SIZE])
 {
 	const char *link = NULL;
-	char cause[BLX__PROBE_TEXT_SIZE];
 
 	for (unsigned i = 0;
 		probe->request.place == BLX__PROBE_AT_NODE && i < probe->published_count; i++) {
@@ -313,17 +313,16 @@ static bool probe_end_if_cut_off(struct blx__probe_host *host, struct blx__probe
 		}
 	}
 	if (link != NULL) {
-		(void)snprintf(cause, sizeof cause, "%.15s, the link for %.50s, has no carrier",
-			link, probe->request.address);
-		probe->result.is_cut_off = true;
-		blx__probe_end(host, probe, BLX__PROBE_FAILED, cause);
+		(void)snprintf(ret_cause, BLX__PROBE_TEXT_SIZE,
+			"%.15s, the link for %.50s, has no carrier", link, probe->request.address);
 	}
 	return link != NULL;
 }
 
 /* ---- events --------------------------------------------------------------------- */
 
-static void probe_list_servers(struct blx__probe_host *host, struct blx__probe *probe)
+static void probe_list_servers(
+	struct blx__probe_host *host, struct blx__probe *probe, const char *cause)
 {
 	struct blx__servers *servers = blx__malloc(sizeof *servers);
 
@@ -332,7 +331,7 @@ static void probe_list_servers(struct blx__probe_host *host, struct blx__probe *
 		blx__listeners_list(&host->listeners, servers);
 	}
 	probe->result.servers = servers;
-	blx__probe_end(host, probe, servers != NULL ? BLX__PROBE_PASSED : BLX__PROBE_LOST, "");
+	blx__probe_end(host, probe, servers != NULL ? BLX__PROBE_PASSED : BLX__PROBE_LOST, cause);
 }
 
 void blx__probe_start(struct blx__probe_host *host, struct blx__probe *probe)
@@ -342,11 +341,13 @@ void blx__probe_start(struct blx__probe_host *host, struct blx__probe *probe)
 	const char *why = NULL;
 
 	probe_aim(host, probe);
+	probe->result.is_cut_off = probe_is_cut_off(host, probe, cause);
 	if (kind == BLX__PROBE_SERVERS) {
-		probe_list_servers(host, probe);
+		probe_list_servers(host, probe, cause);
 		return;
 	}
-	if (probe_end_if_cut_off(host, probe)) {
+	if (probe->result.is_cut_off) {
+		blx__probe_end(host, probe, BLX__PROBE_FAILED, cause);
 		return;
 	}
 	if (kind == BLX__PROBE_SOCKETS) {

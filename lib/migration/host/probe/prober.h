@@ -73,7 +73,7 @@ struct blx__probe_result {
 	uint8_t unreachable_ports;
 	/* Of a failure. */
 	bool is_taken;   /* another server has the port */
-	bool is_cut_off; /* the link of the published address is dead */
+	bool is_cut_off; /* the link of the published address is dead; also of a list */
 	bool is_alive;   /* the path has answered, and only the target of its redirect has not */
 	struct blx__probe_memory memory;
 	struct blx__servers *servers; /* of BLX__PROBE_SERVERS; NULL: out of memory */

@@ -141,6 +141,9 @@ static bool is_at_fault(const struct blx__copy *copy)
 	if (copy->fault == BLX__UNIT_FAULT_NO_PROGRAM || copy->fault == BLX__UNIT_FAULT_NO_USER) {
 		return copy->service->seen != BLX_SERVICE_RUNNING;
 	}
+	if (copy->fault == BLX__UNIT_FAULT_NO_CARRIER) {
+		return false; /* it goes only if another node fits: copies.c */
+	}
 	return copy->fault != BLX__UNIT_FAULT_NONE && !copy->service->is_ready;
 }
 

@@ -185,6 +185,30 @@ static void leave_failing_nodes(struct blx__copies *copies)
 	}
 }
 
+/* Replaces a copy that is not ready on a host with a dead link, if another node fits. Otherwise it
+ * runs on, and answers as soon as the link is back. */
+static void leave_dead_links(struct blx__copies *copies)
+{
+	if (copies->record.is_on_each_node || copies->staying != (size_t)copies->record.copies) {
+		return;
+	}
+	for (size_t i = 0; i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+		size_t node;
+
+		if (copy->phase != BLX__COPY_STAYING || copy->fault != BLX__UNIT_FAULT_NO_CARRIER ||
+			copy->role == BLX__TEMPLATE_ROLES || copy->service->is_ready ||
+			copy->service->is_suspended) {
+			continue;
+		}
+		node = blx__copies_find_node(copies, copy->role, NULL);
+		if (node != BLX__NO_NODE && blx__copies_create(copies, copy->role, node)) {
+			blx__copies_choose(copies, copy);
+		}
+		return;
+	}
+}
+
 static struct blx__copy *find_most_crowded(struct blx__copies *copies)
 {
 	struct blx__copy *found = NULL;
@@ -235,6 +259,7 @@ static void run_copies(struct blx__copies *copies)
 	while (lacks_copy(copies) && create_one(copies)) {
 	}
 	leave_failing_nodes(copies);
+	leave_dead_links(copies);
 	if (blx__moves_full(copies->moves)) {
 		return; /* the counts lack some copies */
 	}

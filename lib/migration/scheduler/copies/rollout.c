@@ -167,12 +167,13 @@ static void add_detail(
 	blx__free(service->extra);
 }
 
-/* A host that lacks the program, the user or a port says nothing about the version, unless all do.
- */
+/* A host that lacks the program, the user, a port or a carrier says nothing about the version,
+ * unless all do. */
 static bool fault_fails_version(struct blx__copies *copies, int fault)
 {
 	if (fault != BLX__UNIT_FAULT_NO_PROGRAM && fault != BLX__UNIT_FAULT_NO_USER &&
-		fault != BLX__UNIT_FAULT_NO_GUARD && fault != BLX__UNIT_FAULT_NO_PORT) {
+		fault != BLX__UNIT_FAULT_NO_GUARD && fault != BLX__UNIT_FAULT_NO_PORT &&
+		fault != BLX__UNIT_FAULT_NO_CARRIER) {
 		return fault != BLX__UNIT_FAULT_NONE;
 	}
 	for (size_t i = 0; i < copies->count; i++) {
