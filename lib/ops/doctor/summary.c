@@ -42,8 +42,7 @@ static const struct fields for_host = {
 /* The same steps give a summary's key and, if that is new, the summary. */
 struct reader {
 	enum summary_use use;
-	struct verdicts *verdicts;   /* borrowed */
-	const blx_list_entry *entry; /* borrowed; of the record that is being summarized */
+	struct verdicts *verdicts; /* borrowed */
 	int64_t now_ms;
 	json_t *services; /* borrowed */
 	json_t *known;    /* owned; summaries by their keys */
@@ -157,7 +156,7 @@ static void copy_fields(
 		copy_json(reader, record, *name, blx_record_count(record, *name) > 0);
 	}
 	for (name = fields->objects; *name != NULL; name++) {
-		copy_json(reader, record, *name, blx__entry_may_have(reader->entry, *name));
+		copy_json(reader, record, *name, true);
 	}
 }
 
@@ -201,8 +200,7 @@ static bool has_string(const blx_record *record, const char *name)
 
 static bool has_ports(struct reader *reader, const blx_record *record)
 {
-	char *json = blx__entry_may_have(reader->entry, "ports") ? json_of(reader, record, "ports")
-								 : NULL;
+	char *json = json_of(reader, record, "ports");
 	bool has = json != NULL && json[0] == '{';
 
 	blx_free(json);
@@ -280,7 +278,6 @@ static void add_entry(struct reader *reader, const blx_list_entry *entry)
 	int rv = blx_record_create(
 		BLX_RECORD_SERVICE, entry->value, entry->value_len, &record, NULL);
 
-	reader->entry = entry;
 	if (rv == BLX_ENOMEM ||
 		(rv == 0 && blx__field_set(reader->services, entry->name,
 				    blx__summary_note_ports(reader->ports, entry,

@@ -13,9 +13,11 @@
 #include "store/record/print.h"
 #include "store/record/value.h"
 
+#include <stdatomic.h>
 #include <string.h>
 
 #define PRINTED_SIZE 1024
+#define HINTS        4096
 
 static int no_memory(int kind, blx_error *error)
 {
@@ -160,6 +162,25 @@ struct found {
 	json_t *unknown; /* also of an added field, to which an earlier release gave any value */
 };
 
+/* A service has some 70 fields, and a program that reads many records asks for the same names again
+ * and again. A hint is only where a search begins, so threads may overwrite those of each other. */
+static const struct blx__field *find_field(const struct blx__record *table, const char *name)
+{
+	static _Atomic uint8_t hints[HINTS];
+	_Atomic uint8_t *hint = &hints[(uintptr_t)name % HINTS];
+	size_t at = atomic_load_explicit(hint, memory_order_relaxed);
+	const struct blx__field *field;
+
+	if (at < table->count && strcmp(table->fields[at].name, name) == 0) {
+		return &table->fields[at];
+	}
+	field = blx__field_find(table, name);
+	if (field != NULL) {
+		atomic_store_explicit(hint, (uint8_t)(field - table->fields), memory_order_relaxed);
+	}
+	return field;
+}
+
 static struct found find(const blx_record *record, const char *name)
 {
 	struct found found = {.field = NULL};
@@ -168,7 +189,7 @@ static struct found find(const blx_record *record, const char *name)
 	if (record == NULL || name == NULL) {
 		return found;
 	}
-	found.field = blx__field_find(blx__record_of(record->kind), name);
+	found.field = find_field(blx__record_of(record->kind), name);
 	if (found.field != NULL) {
 		found.value = blx__packed_value(record->packed, found.field, &found.count);
 	}
