@@ -102,7 +102,7 @@ struct sim_availability {
 	struct sim_gap copies_gap;
 	/* Of availability_harm.c. */
 	uint64_t leaving_ns[SIM_HOSTS_MAX];   /* until when the node had to give up its services */
-	uint64_t unrenewed_ns[SIM_HOSTS_MAX]; /* when a slow write last held up its renewals */
+	uint64_t unrenewed_ns[SIM_HOSTS_MAX]; /* when its lease last had a reason to lapse */
 	uint64_t known_ns[SIM_HOSTS_MAX];     /* its agent knows all changes before this */
 	uint64_t mark_ns[SIM_HOSTS_MAX];      /* likewise, when it has applied the next index */
 	uint64_t mark_index[SIM_HOSTS_MAX];

@@ -292,6 +292,10 @@ void sim_harm_judge_report(struct sim_availability *judge, const struct sim_clai
 		return;
 	}
 	if (claim->verdict == BLX_VERDICT_READY) {
+		/* The guard takes a suspension off a later lease, so a short lapse may follow. */
+		if (claim->host->manager.guard.doubts > 0) {
+			judge->unrenewed_ns[host] = now_of(judge);
+		}
 		judge->counters[SIM_COUNT_KEPT]++;
 		judge->counters[SIM_COUNT_KEPT_LIST] += claim->host->manager.has_broken_list;
 		return;
