@@ -64,8 +64,8 @@ def copy(i):
 
 # The most instructions and bytes of heap. A tenth of that is the least, or something was not counted. Most of
 # the heap is for pages of the list, and does not grow beyond COUNT.
-KINDS = {'stopped service': (stopped, 42000, 500), 'running service': (running, 52000, 1200),
-         'running copy': (copy, 74000, 1800)}
+KINDS = {'stopped service': (stopped, 36000, 500), 'running service': (running, 49000, 1200),
+         'running copy': (copy, 71000, 1800)}
 
 
 class Site:
