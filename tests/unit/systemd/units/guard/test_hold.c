@@ -235,7 +235,7 @@ Test(hold, no_lease_from_before_a_suspension_is_written_as_valid, .init = begin,
 	for (lease = 0; lease < 3; lease++) {
 		next.until_ns = blx__hold_now_ns() + 100000 * MS;
 		for (repeat = 0; repeat < 5; repeat++) {
-			cr_assert_eq(blx__hold_write(dir, &next, NULL), BLX_EPERM);
+			cr_assert_eq(blx__hold_write(dir, &next, NULL), BLX_EBUSY);
 			cr_assert_not(blx__hold_has(dir, "", "web.service", &epoch));
 			cr_assert_leq(blx__hold_until(dir), blx__hold_now_ns());
 		}
