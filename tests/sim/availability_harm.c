@@ -273,6 +273,14 @@ static uint64_t trust_ns(const struct blx__service *service)
 	return ns;
 }
 
+/* The guard takes a suspension off a later lease. And one late heartbeat is enough if the limit for
+ * a silent node is less than two of them. */
+static bool may_degrade_briefly(const struct sim_availability *judge, const struct sim_member *host)
+{
+	return host->manager.guard.doubts > 0 ||
+	       judge->times.degraded_ns < 2 * SIM_MS * judge->cluster->plan->heartbeat_ms;
+}
+
 void sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	const struct sim_instance *instance;
@@ -292,8 +300,7 @@ void sim_harm_judge_report(struct sim_availability *judge, const struct sim_clai
 		return;
 	}
 	if (claim->verdict == BLX_VERDICT_READY) {
-		/* The guard takes a suspension off a later lease, so a short lapse may follow. */
-		if (claim->host->manager.guard.doubts > 0) {
+		if (may_degrade_briefly(judge, claim->host)) {
 			judge->unrenewed_ns[host] = now_of(judge);
 		}
 		judge->counters[SIM_COUNT_KEPT]++;
