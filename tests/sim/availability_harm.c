@@ -281,6 +281,15 @@ static bool may_degrade_briefly(const struct sim_availability *judge, const stru
 	       judge->times.degraded_ns < 2 * SIM_MS * judge->cluster->plan->heartbeat_ms;
 }
 
+/* After a suspension the guard waits for four renewals (docs/fencing.md). It counts only those that
+ * end later than the last lease, which may be from before the setting was lowered. */
+static bool outlasts_longer_lease(const struct sim_member *host)
+{
+	const struct blx__lease_length *length = &blx__migration_add(host->node)->steward.length;
+
+	return host->manager.guard.doubts > 0 && length->recorded_ns > length->set_ns;
+}
+
 void sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	const struct sim_instance *instance;
@@ -306,6 +315,9 @@ void sim_harm_judge_report(struct sim_availability *judge, const struct sim_clai
 		judge->counters[SIM_COUNT_KEPT]++;
 		judge->counters[SIM_COUNT_KEPT_LIST] += claim->host->manager.has_broken_list;
 		return;
+	}
+	if (outlasts_longer_lease(claim->host)) {
+		judge->unrenewed_ns[host] = now_of(judge);
 	}
 	judge->is_truthful = judge->is_truthful && claim->service->seen != BLX_SERVICE_RUNNING;
 	since_ns = sim_later_ns(instance->answering_ns, instance->settled_ns);
