@@ -286,6 +286,18 @@ static void put_update(
 	blx__update_put(body, &update);
 }
 
+/* A member cannot return once all members that it knows are replaced (docs/cluster.md). One that
+ * waits for its address is away for long enough. */
+static bool may_strand(const struct sim_cluster *cluster, const struct sim_member *target)
+{
+	for (unsigned i = 0; i < cluster->count; i++) {
+		if (&cluster->members[i] != target && cluster->members[i].env.host.lacks_address) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool sim_admin_ask(
 	struct sim_admin *admin, struct sim_member *via, uint8_t op, struct sim_member *target)
 {
@@ -295,6 +307,9 @@ bool sim_admin_ask(
 	/* blx_token_create() takes the time only from a member that has caught up. */
 	if (admin->call != NULL || (op == BLX__OP_JOIN && admin->cluster->plan->has_wrong_clock &&
 					   !blx__group_info(via->node->group)->caught_up)) {
+		return false;
+	}
+	if (op == BLX__OP_REMOVE && may_strand(admin->cluster, target)) {
 		return false;
 	}
 	call = sim_alloc(sizeof *call);
