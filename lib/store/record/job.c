@@ -211,9 +211,12 @@ struct blx__run *blx__job_queued(struct blx__job *job)
 /* Returns the index of the last failure that no success follows; runs_count: there is none. */
 static size_t standing_failure(const struct blx__job *job)
 {
-	for (size_t i = job->runs_count; i-- > 0 && job->runs[i].state != BLX__RUN_SUCCEEDED;) {
+	for (size_t i = job->runs_count; i-- > 0;) {
 		int state = job->runs[i].state;
 
+		if (state == BLX__RUN_SUCCEEDED) {
+			break;
+		}
 		if (state == BLX__RUN_FAILED || state == BLX__RUN_TIMED_OUT ||
 			state == BLX__RUN_LOST) {
 			return i;

@@ -105,6 +105,7 @@ static void publish(void)
 		.sin_addr = {htonl(INADDR_LOOPBACK + 1)}};
 
 	published = socket(AF_INET, SOCK_STREAM, 0);
+	cr_assert(published >= 0);
 	cr_assert_eq(bind(published, (struct sockaddr *)&address, sizeof address), 0);
 	(void)snprintf(request.address, sizeof request.address, "127.0.0.2");
 	request.ports_count = 2;
