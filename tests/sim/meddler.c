@@ -70,11 +70,12 @@ static bool reassign(const struct sim_member *member, const char *name, struct b
 	struct blx__service *service = calloc(1, sizeof *service);
 	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
 	bool may = revision != 0 && service->owner[0] != '\0' && service->migration[0] == '\0';
+	int unit = sim_unit_number(name); /* -1: a VM */
 
+	if (may && unit >= 0 && revision > member->cluster->copies.reassigned[unit]) {
+		member->cluster->copies.reassigned[unit] = revision;
+	}
 	if (may) {
-		uint64_t *last = &member->cluster->copies.reassigned[sim_unit_number(name)];
-
-		*last = revision > *last ? revision : *last;
 		service->owner[0] = '\0';
 		service->seen = BLX_SERVICE_UNKNOWN;
 		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
