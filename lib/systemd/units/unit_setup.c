@@ -370,19 +370,27 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 /* The journal gets what the program writes to stderr, and how it has failed, but no line about a
  * probe that passes. Each probe has another name, because systemd may not have collected the unit
  * of the last one. */
+/* A unit with DynamicUser= has its own directories for temporary files. */
+static bool is_temporary(const char *path)
+{
+	return path != NULL && (strncmp(path, "/tmp/", strlen("/tmp/")) == 0 ||
+				       strncmp(path, "/var/tmp/", strlen("/var/tmp/")) == 0);
+}
+
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const struct blx__unit_setup *setup, const char *user)
 {
+	bool is_dynamic = user[0] == '\0' && strcmp(manager_name(manager), "system") == 0;
+	const char *launcher = manager->owner->guard_command;
 	sd_bus_message *m = NULL;
 	char unit[64];
 	int rv;
 
+	launcher = is_dynamic && is_temporary(launcher) ? NULL : launcher;
 	(void)snprintf(unit, sizeof unit, BLX__CHECK_TAG "-%016" PRIx64 ".service",
 		blx__random_u64(manager->owner->env));
 	rv = begin(bus, unit, setup->service, "inactive-or-failed", &m);
-	rv = rv < 0 ? rv
-		    : blx__unit_command_append(
-			      m, manager->owner->guard_command, setup->argv, false);
+	rv = rv < 0 ? rv : blx__unit_command_append(m, launcher, setup->argv, false);
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "Type", "s", "oneshot",
 			      "TimeoutStartUSec", "t", (uint64_t)setup->stop_timeout_ms * 1000,
@@ -394,7 +402,7 @@ sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bu
 			      LOG_NOTICE);
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
-	} else if (rv >= 0 && strcmp(manager_name(manager), "system") == 0) {
+	} else if (rv >= 0 && is_dynamic) {
 		rv = sd_bus_message_append(m, "(sv)", "DynamicUser", "b", 1);
 	}
 	return end(m, rv < 0 ? rv : add_setup(manager, m, unit, setup));
