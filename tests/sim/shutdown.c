@@ -2,6 +2,9 @@
 #include "shutdown.h"
 
 #include "cluster.h"
+#include "cluster/group/version.h"
+#include "cluster/member/impl.h"
+#include "core/base/format.h"
 #include "meddler.h"
 #include "sim/world/memory.h"
 #include "store/record/fields.h"
@@ -45,7 +48,9 @@ static void member_stop(struct sim_member *member, struct sim_event *event)
 		return;
 	}
 	must_wait = blx__node_hands_over(member->node);
-	if (!blx__node_current_within(member->node, BEHIND_MS)) {
+	/* A member whose join has failed holds the cluster version back (docs/compatibility.md). */
+	if (!blx__node_current_within(member->node, BEHIND_MS) ||
+		blx__group_version(member->node->group) < BLX__FORMAT_HOST_REPORTS) {
 		member->manager.shutdown.is_judged = false;
 	}
 	sim_env_leave(&member->env);
