@@ -69,12 +69,13 @@ struct sim_instance {
 
 /* A service or a deployment lacks an instance that it could have. */
 struct sim_gap {
-	uint64_t since_ns; /* 0: it does not */
-	unsigned causes;   /* a bit for each enum sim_cause */
-	uint64_t pause_ns; /* the longest that its records have asked for */
-	uint64_t lease_ns; /* likewise, of its hosts */
-	int64_t failures;  /* in its record at the last poll */
-	int64_t retries;   /* failures within the gap */
+	uint64_t since_ns;    /* 0: it does not */
+	unsigned causes;      /* a bit for each enum sim_cause */
+	uint64_t pause_ns;    /* the longest that its records have asked for */
+	uint64_t lease_ns;    /* likewise, of its hosts */
+	uint64_t failover_ns; /* likewise: a new owner may agree on a shorter stop timeout */
+	int64_t failures;     /* in its record at the last poll */
+	int64_t retries;      /* failures within the gap */
 	int64_t restart;
 };
 

@@ -146,6 +146,7 @@ static void gap_note(
 	gap->failures = service->failures;
 	gap->causes |= 1U << cause;
 	gap->lease_ns = sim_later_ns(gap->lease_ns, judge->times.lease_ns);
+	gap->failover_ns = sim_later_ns(gap->failover_ns, sim_failover_ns(&judge->times, service));
 	if (cause != SIM_CAUSE_SILENT && cause != SIM_CAUSE_DISK && cause != SIM_CAUSE_CARRIER &&
 		claim->host != NULL && service->failures > 0 &&
 		service->seen != BLX_SERVICE_UNKNOWN) {
@@ -168,8 +169,11 @@ static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap,
 	}
 	for (unsigned i = SIM_CAUSE_HANG; i < SIM_CAUSES; i++) {
 		if ((gap->causes >> i & 1) != 0) {
+			bool fails_over = i == SIM_CAUSE_SILENT || i == SIM_CAUSE_DISK;
+
 			worst = (enum sim_cause)i;
-			bound_ns += delay_ns(&times, service, worst);
+			bound_ns += sim_later_ns(delay_ns(&times, service, worst),
+				fails_over ? gap->failover_ns : 0);
 		}
 	}
 	bound_ns += worst == SIM_CAUSE_EXIT ? delay_ns(&times, service, worst) : 0;
