@@ -3,6 +3,7 @@
 #include "mutate.h"
 
 #include "migration/scheduler/stay.h"
+#include "migration/scheduler/stay_host.h"
 #include "store/record/waiver.h"
 
 bool __real_blx__stay_awaits_host(const struct blx__scene_service *service);

@@ -8,7 +8,7 @@
 #include "core/base/time.h"
 #include "migration/host/shutdown_delay.h"
 #include "migration/scheduler/hand.h"
-#include "migration/scheduler/stay.h"
+#include "migration/scheduler/stay_host.h"
 #include "store/kv/path.h"
 #include "store/record/added.h"
 #include "store/record/fields.h"

@@ -6,7 +6,7 @@
 #include "core/base/time.h"
 #include "migration/scheduler/hand.h"
 #include "migration/scheduler/start_order.h"
-#include "migration/scheduler/stay.h"
+#include "migration/scheduler/stay_host.h"
 #include "store/record/copy.h"
 #include "store/record/driver_name.h"
 #include "store/record/health_check.h"

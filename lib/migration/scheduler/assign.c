@@ -4,7 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/time.h"
-#include "migration/scheduler/comeback.h"
+#include "migration/scheduler/moved_from.h"
 #include "placement/place.h"
 
 #include <inttypes.h>

@@ -10,10 +10,6 @@
 #include "migration/scheduler/hand.h"
 #include "placement/model.h"
 
-/* Updates moved_from of a service that has got a node. from: the node that had it before; empty:
- * none. is_displaced: the cluster had to take it from there. */
-void blx__comeback_note(const struct blx__hand *hand, const char *from, bool is_displaced);
-
 enum blx__comeback_kind {
 	BLX__COMEBACK_RESTORE, /* the services that came from the node */
 	BLX__COMEBACK_FILL     /* those whose move evens out the load */

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Decides for services that stay on their host whatever happens to the cluster, and for those in
- * maintenance. stay.c has the leader's part and stay_host.c that of a host. record/waiver.h has the
- * states. Pure.
+ * maintenance. This is the leader's part; scheduler/stay_host.h has that of a host. record/waiver.h
+ * has the states. Pure.
  */
 #ifndef BLX_PLAN_STAY_H
 #define BLX_PLAN_STAY_H
 
-#include "migration/scheduler/agent.h"
 #include "migration/scheduler/hand.h"
-
-/* ---- the leader ---- */
 
 /* Returns whether no fence proves that the service has stopped on its last node. */
 bool blx__stay_awaits_host(const struct blx__scene_service *service);
@@ -35,19 +32,5 @@ static inline bool blx__stay_concerns(
 	       service->is_suspended || service->reason == BLX_REASON_NODE_SILENT ||
 	       (node != NULL && node->maintenance);
 }
-
-/* ---- a host ---- */
-
-/* Returns whether the host must leave the unit running, although it has no lease for it. */
-bool blx__stay_keeps_unit(const struct blx__agent_view *view);
-
-/* Returns whether the host starts the unit again, although it has no lease. */
-bool blx__stay_revives_unit(const struct blx__agent_view *view);
-
-/* Removes from the step what nobody has asked for, if the service is in maintenance. */
-void blx__stay_suspend(const struct blx__agent_view *view, struct blx__agent_step *step);
-
-/* Returns the enum blx_waiver that the host has to report; that of the wish: no change. */
-int blx__stay_waiver_of(const struct blx__agent_view *view);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "migration/scheduler/stay.h"
+#include "migration/scheduler/stay_host.h"
 
 #include "store/record/waiver.h"
 

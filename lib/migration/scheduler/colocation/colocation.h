@@ -7,14 +7,9 @@
 #define BLX_PLAN_COLOCATION_H
 
 #include "migration/scheduler/assign.h"
-#include "migration/scheduler/migrate_step.h"
 
 /* Decides for a member that needs a place: it is clear, or its owner is lost and fenced. */
 enum blx__placed blx__colocation_place(struct blx__scene *scene,
 	const struct blx__scene_service *service, struct blx__moves *moves);
-
-/* Advances a migration of a member that its target has accepted, or one that has "services". The
- * step must not have begun. */
-void blx__colocation_migrate(const struct blx__migration_step *step);
 
 #endif

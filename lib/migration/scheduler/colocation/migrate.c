@@ -9,11 +9,12 @@
  *
  * One transaction ends the migration for all. So they arrive together, or none does.
  */
-#include "migration/scheduler/colocation/colocation.h"
+#include "migration/scheduler/colocation/migrate.h"
 
 #include "core/base/texts.h"
+#include "migration/scheduler/assign.h"
 #include "migration/scheduler/colocation/members.h"
-#include "migration/scheduler/comeback.h"
+#include "migration/scheduler/moved_from.h"
 
 #include <limits.h>
 #include <string.h>
