@@ -77,7 +77,6 @@ if with_cli
   if dep_systemd.found()
     subdir('daemons/agentd')
     subdir('daemons/helper')
-    subdir('helper')
   endif
   subdir('cli')
   subdir('data')

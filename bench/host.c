@@ -10,7 +10,7 @@
 #include "fake_units.h"
 
 #include "cluster/embed/node.h"
-#include "service/member/module.h"
+#include "systemd/member/module.h"
 
 #include <blixard/library.h>
 #include <unistd.h>

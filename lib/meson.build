@@ -14,12 +14,16 @@ subdir('store/machine')
 subdir('store/watch')
 subdir('cluster/plan')
 subdir('placement')
+subdir('workload/leader/decide')
 subdir('migration/scheduler')
+subdir('workload/host/decide')
 subdir('client/handle')
 subdir('client/api')
 subdir('client/kit')
+subdir('workload/api')
 subdir('migration/api')
-subdir('service/api')
+subdir('workload/define')
+subdir('vm/api')
 # What a member needs in addition. Only its public calls know the layers of client.
 subdir('cluster/wal')
 subdir('cluster/snapshot')
@@ -35,14 +39,20 @@ subdir('cluster/member')
 subdir('systemd/api')
 subdir('cluster/embed')
 # The modules that a member can take. Nothing above names them.
-subdir('migration/host')
-subdir('migration/member')
+subdir('workload/leader/loop')
+subdir('workload/host/check')
+subdir('workload/host/run')
+subdir('workload/member')
 subdir('systemd/agentd')
-subdir('service/host')
-subdir('service/member')
+subdir('vm/host')
+subdir('systemd/member')
 # What tests need in addition. Only libblixard-sim has it.
 subdir('sim/world')
 subdir('sim/testing')
+
+lib_deciders = [lib_scheduler, lib_migration_scheduler, lib_host_decide]
+lib_workload_calls = [lib_workload_api, lib_migration_api, lib_define, lib_workload_api_service,
+  lib_define_service, lib_vm_api]
 
 # The modules, each after those that it needs: its layers, other modules, and other libraries. core
 # and os are shared by the others, so that a process has one allocator, one log and one set of hooks.
@@ -63,10 +73,12 @@ modules = {
     'sources': files('cluster/embed/alone.c'), 'modules': ['core', 'os'],
     'needs': ['raft', 'libuv', 'sqlite3', 'jansson', 'openssl']},
   'migration': {'about': 'Placement, migration and failover of any workload in a cluster',
-    'layers': [lib_scheduler, lib_migration_api, lib_host, lib_migration_member],
+    'layers': lib_deciders + [lib_workload_api, lib_migration_api, lib_define, lib_leader,
+      lib_check, lib_host, lib_workload_member],
     'modules': ['core', 'os', 'placement', 'store'], 'needs': ['jansson']},
   'service': {'about': 'systemd services and microVMs as workloads of a cluster',
-    'layers': [lib_service, lib_agentd, lib_service_host, lib_service_member],
+    'layers': [lib_workload_api_service, lib_define_service, lib_vm_api, lib_agentd, lib_vm_host,
+      lib_systemd_member],
     'modules': ['core', 'os', 'placement', 'systemd', 'store', 'migration'], 'needs': ['jansson']}}
 
 blixard_layers = [lib_whole]
@@ -95,8 +107,8 @@ member_library = {
 # For programs without a member of their own. Layers without public functions are linked as
 # archives, so that only what the others use is in it. A reference to a member fails to link.
 client_library = {
-  'link_whole': [lib_placement, lib_api, lib_kit, lib_migration_api, lib_service],
-  'link_with': [lib_client, lib_scheduler, lib_watch, lib_machine, lib_request, lib_rpc, lib_os,
+  'link_whole': [lib_placement, lib_api, lib_kit] + lib_workload_calls,
+  'link_with': [lib_client] + lib_deciders + [lib_watch, lib_machine, lib_request, lib_rpc, lib_os,
     lib_record, lib_store, lib_base],
   'dependencies': [dep_uv, dep_jansson, dep_openssl, dep_threads],
   'link_args': stay_loaded +

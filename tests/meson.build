@@ -26,7 +26,7 @@ member_args = {'include_directories': [inc_public, inc_lib, inc_tests], 'link_wi
 # A test of pure layers names those that it links.
 pure_args = {'include_directories': [inc_public, inc_lib, inc_tests],
   'dependencies': [dep_criterion, dep_jansson, dep_threads]}
-scheduler_args = pure_args + {'link_with': [lib_scheduler, lib_placement, lib_plan, lib_machine,
+scheduler_args = pure_args + {'link_with': lib_deciders + [lib_placement, lib_plan, lib_machine,
   lib_record, lib_store, lib_base, lib_test_support]}
 
 # For programs with plan/oracle.c.

@@ -5,7 +5,7 @@
 
 #include "runner.h"
 
-#include "store/record/vm_storage.h"
+#include "store/record/vm/vm_storage.h"
 
 #define DISK_REST       BLX__VM_DISK_REST
 #define DISKS_MAX       16

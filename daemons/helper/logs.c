@@ -2,7 +2,7 @@
 #include "logs.h"
 
 #include "core/base/clock.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/unit_list.h"
 
 #include <blixard/unit.h>

@@ -2,7 +2,7 @@
 /*
  * Decides whether a guest that boots on this host would find its state. It compares the runner's
  * volumes, the request's "disks" and "scratch", and the request's "storage", which is what the
- * cluster has recorded of earlier starts (store/record/vm_storage.h).
+ * cluster has recorded of earlier starts (store/record/vm/vm_storage.h).
  */
 #ifndef BLX_HELPER_STORAGE_H
 #define BLX_HELPER_STORAGE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A model of one exclusive service whose record is in another group than the host leases
- * (scheduler/lapse.c, host/agent_shards.c). Spin checks that two copies never run at once. Time, units
+ * (decide/lapse.c, run/agent_shards.c). Spin checks that two copies never run at once. Time, units
  * and leases are as in services.pml, which also has the migrations; these only combine the steps
  * here. "tests/models/check.sh fence 8 4" checks all states, and that each mutant fails.
  *

@@ -26,7 +26,7 @@
  * therefore needs no revision numbers, and covers runs of any length.
  *
  * Time passes in ticks, equal for all. Clock drift is arithmetic and part of the fence
- * (scheduler/fence.c). systemd stops a unit in time only if its job queue does not starve, and that may
+ * (decide/fence.c). systemd stops a unit in time only if its job queue does not starve, and that may
  * starve in any tick. So only one thing must happen in time: the guard kills a unit through the
  * kernel before the second tick after its hold has expired, and lets no later process of it run.
  *

@@ -12,7 +12,7 @@
  *	owner, seen_node, stopped   the service's record, as committed
  *	is_asked                    it says "stay", or maintenance of the service or of its node
  *	silent                      time since the leader last heard from seen_node
- *	waiver                      whether the owner may run it without a lease (record/waiver.h)
+ *	waiver                      whether the owner may run it without a lease (service/waiver.h)
  *	lapsed                      as in fence.pml
  *	own, to_stay, old           a host's replica; may lag by any time
  *	regiven                     the service has got a token that this replica lacks

@@ -5,10 +5,10 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
-#include "store/record/fields.h"
-#include "store/record/ports.h"
-#include "store/record/public.h"
-#include "store/record/value.h"
+#include "store/record/table/fields.h"
+#include "store/record/service/ports.h"
+#include "store/record/table/public.h"
+#include "store/record/table/value.h"
 
 #include <string.h>
 

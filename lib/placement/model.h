@@ -11,8 +11,8 @@
 #include "placement/words.h"
 #include "store/kv/mark.h"
 #include "store/kv/tree.h"
-#include "store/record/structs.h"
-#include "store/record/unit_report.h"
+#include "store/record/table/structs.h"
+#include "store/record/service/unit_report.h"
 
 #include <blixard/placement.h>
 #include <stdbool.h>

@@ -35,7 +35,7 @@ int blx__model_take_units(blx_place_model *model, const char *node, const void *
 /* If several sources of a use have a group or constraints, the last in this order counts. */
 enum blx__source_kind {
 	BLX__SOURCE_RESERVATION,
-	BLX__SOURCE_USE, /* record/use.h */
+	BLX__SOURCE_USE, /* service/use.h */
 	BLX__SOURCE_SERVICE,
 	BLX__SOURCE_VM,
 	BLX__SOURCE_KINDS

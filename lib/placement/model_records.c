@@ -5,13 +5,13 @@
 #include "core/base/mem.h"
 #include "placement/order.h"
 #include "store/kv/path.h"
-#include "store/record/driver_name.h"
-#include "store/record/fields.h"
-#include "store/record/movable.h"
-#include "store/record/ports.h"
-#include "store/record/use.h"
-#include "store/record/vm.h"
-#include "store/record/waiver.h"
+#include "store/record/service/driver_name.h"
+#include "store/record/table/fields.h"
+#include "store/record/service/movable.h"
+#include "store/record/service/ports.h"
+#include "store/record/service/use.h"
+#include "store/record/vm/vm.h"
+#include "store/record/service/waiver.h"
 
 #include <string.h>
 
@@ -145,7 +145,7 @@ static int take_node(
 	}
 	node = blx__model_node(model, name);
 	node->revision = revision;
-	/* A member could not claim the record while a service may run there (record/on_node.h). */
+	/* A member could not claim the record while a service may run there (service/on_node.h). */
 	node->unmanned = record->lease == 0 || (model->gives_services && record->member == 0);
 	node->capacity_revision = model->names[node->name].capacity_revision;
 	return node->uses_count == 0 ? blx__sources_fill(model, node) : 0;

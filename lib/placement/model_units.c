@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the hosts' reports on their units (record/unit_report.h) in the model. */
+/* Keeps the hosts' reports on their units (service/unit_report.h) in the model. */
 #include "placement/model_impl.h"
 
 #include "core/base/mem.h"

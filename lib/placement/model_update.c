@@ -3,7 +3,7 @@
 #include "placement/model_impl.h"
 
 #include "core/base/assert.h"
-#include "store/record/use.h"
+#include "store/record/service/use.h"
 
 #include <string.h>
 

@@ -13,8 +13,8 @@
 #ifndef BLX_PLAN_ORDER_H
 #define BLX_PLAN_ORDER_H
 
-#include "store/record/definition.h"
-#include "store/record/structs.h"
+#include "store/record/service/definition.h"
+#include "store/record/table/structs.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -9,9 +9,9 @@
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "placement/place.h"
-#include "store/record/definition.h"
-#include "store/record/driver_name.h"
-#include "store/record/ports.h"
+#include "store/record/service/definition.h"
+#include "store/record/service/driver_name.h"
+#include "store/record/service/ports.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #define BLX_PLAN_PLACE_H
 
 #include "placement/model.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 
 /* Reasons against a node, as bit numbers. Each constraint of the request has a bit of its own,
  * from BLX__REASON_CONSTRAINT on. */

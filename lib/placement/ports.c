@@ -2,7 +2,7 @@
 /* Compares the ports of a request with those that are taken on a node. */
 #include "placement/place.h"
 
-#include "store/record/ports.h"
+#include "store/record/service/ports.h"
 
 /* More than the rest of any score. */
 #define PORT_PENALTY (INT64_C(1) << 48)

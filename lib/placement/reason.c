@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/opts.h"
 #include "placement/place.h"
-#include "store/record/ports.h"
+#include "store/record/service/ports.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,8 +5,8 @@
 #include "core/base/mem.h"
 #include "store/kv/keep.h"
 #include "store/kv/path.h"
-#include "store/record/lease_record.h"
-#include "store/record/fields.h"
+#include "store/record/cluster/lease_record.h"
+#include "store/record/table/fields.h"
 
 #include <inttypes.h>
 #include <stdio.h>

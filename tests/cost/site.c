@@ -14,8 +14,8 @@
 #include "client/handle/client.h"
 #include "core/base/mem.h"
 #include "store/machine/command.h"
-#include "store/record/definition.h"
-#include "store/record/value.h"
+#include "store/record/service/definition.h"
+#include "store/record/table/value.h"
 #include "support/port.h"
 
 #include <blixard/blixard.h>

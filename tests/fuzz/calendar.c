@@ -2,7 +2,7 @@
 /* Three lines: the calendar of a job, the rule of its time zone, and a time in seconds. */
 #include "targets.h"
 
-#include "store/record/calendar.h"
+#include "store/record/job/calendar.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -12,10 +12,10 @@ fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c'
 foreach name : fuzz_names
   fuzz_sources += files(name + '.c')
 endforeach
-fuzz_layers = [lib_ops, lib_sim, lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_service_host,
-  lib_host, lib_member, lib_service, lib_migration_api, lib_kit, lib_api, lib_client, lib_group,
+fuzz_layers = [lib_ops, lib_sim, lib_region, lib_shard, lib_serve, lib_offline, lib_agentd, lib_vm_host,
+  lib_host, lib_check, lib_leader, lib_member] + lib_workload_calls + [lib_kit, lib_api, lib_client, lib_group,
   lib_net, lib_raft, lib_sql, lib_snapshot, lib_wal, lib_watch,
-  lib_scheduler, lib_placement, lib_plan, lib_machine, lib_request,
+  lib_host_decide, lib_migration_scheduler, lib_scheduler, lib_placement, lib_plan, lib_machine, lib_request,
   lib_rpc, lib_units, lib_os, lib_record, lib_store, lib_base]
 fuzz_deps = [dep_raft, dep_uv, dep_sqlite, dep_jansson, dep_systemd, dep_openssl, dep_threads]
 lib_fuzz = static_library('blx-fuzz', fuzz_sources,

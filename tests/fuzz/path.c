@@ -14,7 +14,7 @@
 #include "core/os/address.h"
 #include "store/kv/path.h"
 #include "store/kv/pattern.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 
 #include <string.h>
 #include <strings.h>

@@ -6,16 +6,16 @@
 #include "targets.h"
 
 #include "core/base/mem.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "store/machine/view_record.h"
-#include "store/record/acl.h"
-#include "store/record/check.h"
-#include "store/record/deployment.h"
-#include "store/record/fields.h"
-#include "store/record/pool.h"
-#include "store/record/recover.h"
-#include "store/record/settings.h"
-#include "store/record/structs.h"
+#include "store/record/cluster/acl.h"
+#include "store/record/rule/check.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/table/fields.h"
+#include "store/record/vm/pool.h"
+#include "store/record/cluster/recover.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/table/structs.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #include "core/base/mem.h"
 #include "core/base/subject.h"
 #include "core/rpc/hello.h"
-#include "service/host/vm/vmm_wire.h"
+#include "vm/host/vmm_wire.h"
 #include "store/kv/txn.h"
 #include "store/request/channel.h"
 #include "store/request/list.h"

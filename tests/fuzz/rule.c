@@ -10,9 +10,9 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
-#include "store/record/check.h"
-#include "store/record/fields.h"
-#include "store/record/rule.h"
+#include "store/record/rule/check.h"
+#include "store/record/table/fields.h"
+#include "store/record/rule/rule.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 
 #include "ops/daemon/config.h"
 #include "store/kv/tree.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <stdio.h>
 #include <string.h>

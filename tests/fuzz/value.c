@@ -3,7 +3,7 @@
  * field and of a setting. What a parser gives must read as itself. */
 #include "targets.h"
 
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <blixard/parse.h>
 #include <blixard/record.h>

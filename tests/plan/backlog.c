@@ -2,7 +2,7 @@
 /* The leader hurries while many services wait for the same node, and only then. */
 #include "core/base/assert.h"
 #include "core/base/time.h"
-#include "unit/migration/host/fleet.h"
+#include "unit/workload/host/fleet.h"
 
 #include <stdio.h>
 

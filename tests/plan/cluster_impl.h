@@ -5,8 +5,8 @@
 
 #include "cluster.h"
 
-#include "service/host/vm/vmm.h"
-#include "unit/migration/host/fleet.h"
+#include "vm/host/vmm.h"
+#include "unit/workload/host/fleet.h"
 
 #define STEP_NS   (CLUSTER_S / 10)
 #define HOSTS_MAX 8

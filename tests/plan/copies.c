@@ -3,7 +3,7 @@
 
 #include "cluster_impl.h"
 #include "core/base/mem.h"
-#include "store/record/deployment.h"
+#include "store/record/deployment/deployment.h"
 
 #include <stdio.h>
 #include <stdlib.h>

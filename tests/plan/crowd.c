@@ -3,7 +3,7 @@
 
 #include "core/base/clock.h"
 #include "store/kv/slots.h"
-#include "unit/migration/host/fleet.h"
+#include "unit/workload/host/fleet.h"
 
 #include <stdio.h>
 #include <stdlib.h>

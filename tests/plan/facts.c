@@ -3,10 +3,10 @@
 #include "story.h"
 
 #include "copies.h"
-#include "store/record/definition.h"
-#include "store/record/fields.h"
-#include "store/record/ready.h"
-#include "unit/migration/host/fleet.h"
+#include "store/record/service/definition.h"
+#include "store/record/table/fields.h"
+#include "store/record/service/ready.h"
+#include "unit/workload/host/fleet.h"
 
 #include <stdio.h>
 #include <stdlib.h>

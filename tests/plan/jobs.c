@@ -3,7 +3,7 @@
 #include "story.h"
 
 #include "cluster_impl.h"
-#include "store/record/job.h"
+#include "store/record/job/job.h"
 
 #include <stdio.h>
 #include <stdlib.h>

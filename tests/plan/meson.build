@@ -3,7 +3,7 @@
 # a whole cluster of hosts.
 plan_scenario = executable('plan-scenario', files('scenario.c', '../support/script.c'),
   include_directories: [inc_public, inc_lib, inc_tests],
-  link_with: [lib_scheduler, lib_placement, lib_plan, lib_machine, lib_record, lib_store, lib_base],
+  link_with: lib_deciders + [lib_placement, lib_plan, lib_machine, lib_record, lib_store, lib_base],
   dependencies: [dep_jansson, dep_threads])
 foreach name : ['three-in-the-morning', 'apart-and-together',
     'without-a-machine']

@@ -6,8 +6,8 @@
 #include "cluster.h"
 
 #include "core/base/rng.h"
-#include "store/record/fields.h"
-#include "store/record/structs.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/structs.h"
 
 #include <stdio.h>
 #include <stdlib.h>

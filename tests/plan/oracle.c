@@ -7,8 +7,8 @@
 #include "oracle.h"
 
 #include "core/base/assert.h"
-#include "migration/scheduler/deciders.h"
-#include "migration/scheduler/queue.h"
+#include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/scene/queue.h"
 
 #include <ctype.h>
 #include <stdio.h>

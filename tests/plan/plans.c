@@ -3,7 +3,7 @@
 #include "story.h"
 
 #include "migration/scheduler/comeback.h"
-#include "unit/migration/host/fleet.h"
+#include "unit/workload/host/fleet.h"
 
 #include <stdio.h>
 #include <string.h>

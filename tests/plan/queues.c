@@ -9,7 +9,7 @@
 #include "core/base/assert.h"
 #include "core/base/rng.h"
 #include "core/base/time.h"
-#include "migration/scheduler/scene_entries.h"
+#include "workload/leader/decide/scene/scene_entries.h"
 #include "support/seed.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 /* Demotes and promotes the cluster of cluster.h. */
 #include "cluster_impl.h"
 
-#include "migration/scheduler/halt.h"
+#include "workload/host/decide/halt.h"
 #include "store/machine/region/region.h"
 #include "store/machine/shard/cargo.h"
 

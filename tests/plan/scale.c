@@ -5,7 +5,7 @@
  */
 #include "crowd.h"
 
-#include "migration/scheduler/scene.h"
+#include "workload/leader/decide/scene/scene.h"
 
 #include <stdio.h>
 #include <stdlib.h>

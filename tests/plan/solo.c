@@ -4,7 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/time.h"
-#include "migration/scheduler/deciders.h"
+#include "workload/leader/decide/deciders.h"
 #include "support/quoted.h"
 #include "unit/store/watch/feed.h"
 

@@ -3,7 +3,7 @@
 #ifndef BLX_PLAN_SOLO_H
 #define BLX_PLAN_SOLO_H
 
-#include "migration/scheduler/hand.h"
+#include "workload/leader/decide/hand.h"
 
 #define SOLO_NODES_MAX 100
 

@@ -10,8 +10,8 @@
 #include "story.h"
 
 #include "copies.h"
-#include "store/record/unit_report.h"
-#include "unit/migration/host/fleet.h"
+#include "store/record/service/unit_report.h"
+#include "unit/workload/host/fleet.h"
 
 #include <blixard/error.h>
 #include <stdio.h>

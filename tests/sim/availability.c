@@ -6,12 +6,12 @@
 #include "meddler.h"
 #include "mutate.h"
 #include "sim/world/memory.h"
-#include "store/record/deployment.h"
-#include "store/record/health_check.h"
-#include "store/record/health_limits.h"
-#include "store/record/definition.h"
-#include "store/record/settings.h"
-#include "store/record/verdict.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/service/health_check.h"
+#include "store/record/cluster/health_limits.h"
+#include "store/record/service/definition.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/service/verdict.h"
 
 #include <stdio.h>
 #include <stdlib.h>

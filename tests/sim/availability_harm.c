@@ -10,11 +10,11 @@
 
 #include "cluster/member/impl.h"
 #include "listeners.h"
-#include "migration/member/module.h"
-#include "migration/scheduler/agent.h"
-#include "store/record/copy.h"
-#include "store/record/deployment.h"
-#include "store/record/health_check.h"
+#include "workload/member/module.h"
+#include "workload/host/decide/agent.h"
+#include "store/record/deployment/copy.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/service/health_check.h"
 
 #include <ctype.h>
 #include <stdio.h>

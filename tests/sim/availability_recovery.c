@@ -5,15 +5,15 @@
 #include "cluster/member/impl.h"
 #include "deployer.h"
 #include "meddler.h"
-#include "migration/scheduler/agent.h"
+#include "workload/host/decide/agent.h"
 #include "packages.h"
 #include "sim/world/memory.h"
-#include "store/record/copy.h"
-#include "store/record/deployment.h"
-#include "store/record/health_check.h"
-#include "store/record/ready.h"
-#include "store/record/verdict.h"
-#include "store/record/waiver.h"
+#include "store/record/deployment/copy.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/service/health_check.h"
+#include "store/record/service/ready.h"
+#include "store/record/service/verdict.h"
+#include "store/record/service/waiver.h"
 
 #include <stdlib.h>
 #include <string.h>

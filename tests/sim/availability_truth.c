@@ -5,8 +5,8 @@
 #include "cluster/member/impl.h"
 #include "meddler.h"
 #include "store/kv/path.h"
-#include "store/record/health_check.h"
-#include "store/record/unit_report.h"
+#include "store/record/service/health_check.h"
+#include "store/record/service/unit_report.h"
 
 /* As in client/kit/status.c: a member with an older replica says that it is outdated. */
 #define CURRENT_ELECTIONS 4

@@ -4,8 +4,8 @@
 #include "mutate.h"
 #include "vms.h"
 #include "cluster/member/impl.h"
-#include "store/record/fields.h"
-#include "store/record/structs.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/structs.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "colocator.h"
 
-#include "migration/scheduler/colocation/members.h"
+#include "workload/leader/decide/colocation/members.h"
 #include "mutate.h"
 #include "operators.h"
 #include "sim/world/memory.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 
 #include "meddler.h"
 #include "store/kv/txn.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 #include "store/watch/history.h"
 
 struct sim_cluster;

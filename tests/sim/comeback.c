@@ -4,7 +4,7 @@
 #include "cluster.h"
 #include "meddler.h"
 #include "migration/scheduler/comeback.h"
-#include "migration/scheduler/moved_from.h"
+#include "workload/leader/decide/place/moved_from.h"
 #include "mutate.h"
 #include "sim/world/memory.h"
 #include "store/machine/machine.h"

@@ -6,7 +6,7 @@
  */
 #include "core/base/crc32c.h"
 #include "sim/world/memory.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include <string.h>
 

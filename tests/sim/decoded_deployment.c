@@ -5,7 +5,7 @@
  */
 #include "core/base/crc32c.h"
 #include "sim/world/memory.h"
-#include "store/record/deployment.h"
+#include "store/record/deployment/deployment.h"
 
 #include <string.h>
 

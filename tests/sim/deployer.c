@@ -6,9 +6,9 @@
 #include "operators.h"
 #include "secrets.h"
 #include "store/machine/machine.h"
-#include "store/record/copy.h"
-#include "store/record/deployment.h"
-#include "store/record/ready.h"
+#include "store/record/deployment/copy.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/service/ready.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
 #define SIM_DEPLOYER_H
 
 #include "cluster.h"
-#include "store/record/deployment.h"
+#include "store/record/deployment/deployment.h"
 #include "store/watch/history.h"
 
 #define SIM_DEPLOYMENT "app"

@@ -6,8 +6,8 @@
 #include "operators.h"
 #include "sim/world/memory.h"
 #include "store/machine/command.h"
-#include "store/record/address.h"
-#include "store/record/deployment.h"
+#include "store/record/service/address.h"
+#include "store/record/deployment/deployment.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,8 +7,8 @@
 #include "operators.h"
 #include "shutdown.h"
 #include "sim/world/memory.h"
-#include "store/record/fields.h"
-#include "store/record/health_check.h"
+#include "store/record/table/fields.h"
+#include "store/record/service/health_check.h"
 
 #include <stdio.h>
 #include <stdlib.h>

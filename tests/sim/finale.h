@@ -14,7 +14,7 @@
 
 #include "member.h"
 #include "store/kv/txn.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 
 enum sim_finale_stage {
 	SIM_FINALE_DUE,

@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "member.h"
-#include "migration/host/probe/prober.h"
+#include "workload/host/check/prober.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -23,7 +23,7 @@
 
 #include "sim/world/env.h"
 #include "sim/world/net.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 #include "systemd/units/unit.h"
 #include "sim/world/world.h"
 

@@ -2,8 +2,8 @@
 #include "meddler.h"
 
 #include "cluster.h"
-#include "store/record/fields.h"
-#include "store/record/rule.h"
+#include "store/record/table/fields.h"
+#include "store/record/rule/rule.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "cluster/net/keyring_file.h"
 #include "cluster/offline/found.h"
 #include "cluster/member/impl.h"
-#include "service/member/module.h"
+#include "systemd/member/module.h"
 #include "origin.h"
 #include "sim/world/inode.h"
 #include "vms.h"

@@ -2,9 +2,9 @@
 /* The planted faults for the three rules of availability.h; see mutate.h. */
 #include "mutate.h"
 
-#include "migration/host/lease_fault.h"
-#include "migration/scheduler/fitness.h"
-#include "migration/scheduler/health.h"
+#include "workload/host/decide/lease_fault.h"
+#include "workload/host/decide/fitness.h"
+#include "workload/leader/decide/health.h"
 #include "systemd/units/list_choice.h"
 
 __typeof__(blx__lease_may_renew) __real_blx__lease_may_renew;

@@ -2,7 +2,7 @@
 /* The planted faults of deployments; see mutate.h. */
 #include "mutate.h"
 
-#include "migration/scheduler/copies/copies.h"
+#include "workload/leader/decide/copies/copies.h"
 
 bool __real_blx__copies_can_spare(
 	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);

@@ -6,12 +6,12 @@
 #include "cluster/shard/errand.h"
 #include "cluster/shard/replica.h"
 #include "groups.h"
-#include "migration/host/agent_impl.h"
-#include "migration/scheduler/scene.h"
+#include "workload/host/run/agent_impl.h"
+#include "workload/leader/decide/scene/scene.h"
 #include "mutate.h"
 #include "store/machine/session/callers.h"
 #include "store/machine/shard/catalog.h"
-#include "store/record/use.h"
+#include "store/record/service/use.h"
 #include "store/watch/arrivals.h"
 
 /* ---- taps ---- */

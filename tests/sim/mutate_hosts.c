@@ -3,10 +3,10 @@
 #include "mutate.h"
 
 #include "member.h"
-#include "migration/scheduler/gates.h"
-#include "migration/scheduler/hand.h"
-#include "migration/scheduler/readiness.h"
-#include "migration/scheduler/start_order.h"
+#include "workload/leader/decide/gates.h"
+#include "workload/leader/decide/hand.h"
+#include "workload/host/decide/readiness.h"
+#include "workload/host/decide/start_order.h"
 
 #include <string.h>
 

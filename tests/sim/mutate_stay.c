@@ -2,9 +2,9 @@
 /* The planted faults of docs/models/stay.pml; see mutate.h. Those of the note are in guard.c. */
 #include "mutate.h"
 
-#include "migration/scheduler/stay.h"
-#include "migration/scheduler/stay_host.h"
-#include "store/record/waiver.h"
+#include "workload/leader/decide/stay.h"
+#include "workload/host/decide/stay_host.h"
+#include "store/record/service/waiver.h"
 
 bool __real_blx__stay_awaits_host(const struct blx__scene_service *service);
 bool __wrap_blx__stay_awaits_host(const struct blx__scene_service *service);

@@ -6,8 +6,8 @@
 #include "cluster/offline/fold.h"
 #include "cluster/serve/checkpoints.h"
 #include "core/base/fresh.h"
-#include "migration/scheduler/halt.h"
-#include "migration/scheduler/scene.h"
+#include "workload/host/decide/halt.h"
+#include "workload/leader/decide/scene/scene.h"
 #include "store/machine/clock.h"
 #include "store/request/request.h"
 

@@ -2,8 +2,8 @@
 /* The planted faults of VMs; see mutate.h. */
 #include "mutate.h"
 
-#include "service/host/vm/vm_job.h"
-#include "migration/scheduler/deciders.h"
+#include "vm/host/vm_job.h"
+#include "workload/leader/decide/deciders.h"
 #include "vms.h"
 
 #include <stdio.h>

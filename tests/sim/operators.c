@@ -9,10 +9,10 @@
 #include "store/kv/slots.h"
 #include "store/machine/command.h"
 #include "store/machine/shard/catalog.h"
-#include "store/record/address.h"
-#include "store/record/fields.h"
-#include "store/record/replace.h"
-#include "store/record/unit_report.h"
+#include "store/record/service/address.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/replace.h"
+#include "store/record/service/unit_report.h"
 
 #include <stdio.h>
 #include <stdlib.h>

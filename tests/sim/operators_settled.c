@@ -6,8 +6,8 @@
 #include "cluster/member/impl.h"
 #include "meddler.h"
 #include "store/machine/shard/catalog.h"
-#include "store/record/fields.h"
-#include "store/record/ready.h"
+#include "store/record/table/fields.h"
+#include "store/record/service/ready.h"
 
 #include <stdio.h>
 #include <stdlib.h>

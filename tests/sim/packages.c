@@ -6,7 +6,7 @@
 #include "core/base/format.h"
 #include "meddler.h"
 #include "sim/world/memory.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include <stdlib.h>
 #include <string.h>

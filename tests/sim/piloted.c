@@ -5,7 +5,7 @@
 #include "cluster/member/impl.h"
 #include "cluster/plan/pilot.h"
 #include "mutate.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <stdio.h>
 #include <string.h>

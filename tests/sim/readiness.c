@@ -2,8 +2,8 @@
 #include "readiness.h"
 
 #include "meddler.h"
-#include "store/record/health_check.h"
-#include "store/record/ready.h"
+#include "store/record/service/health_check.h"
+#include "store/record/service/ready.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #define SIM_READINESS_H
 
 #include "cluster.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 
 struct sim_readiness {
 	struct sim_cluster *cluster; /* borrowed */

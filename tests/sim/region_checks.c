@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What must hold in two clusters after each command. */
 #include "core/base/assert.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "store/machine/machine_impl.h"
 #include "sim/world/memory.h"
 #include "cluster/member/impl.h"

@@ -13,7 +13,7 @@
 #include "operators.h"
 #include "sim/world/memory.h"
 #include "store/machine/command.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #include "secrets.h"
 
 #include "mutate.h"
-#include "store/record/secret.h"
+#include "store/record/input/secret.h"
 
 #include <stdio.h>
 #include <string.h>

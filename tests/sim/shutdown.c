@@ -7,7 +7,7 @@
 #include "core/base/format.h"
 #include "meddler.h"
 #include "sim/world/memory.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>

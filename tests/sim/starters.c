@@ -5,7 +5,7 @@
 #include "core/base/mem.h"
 #include "placement/reserve.h"
 #include "store/machine/command.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 #include "tenants.h"
 
 #include <stdio.h>

@@ -5,9 +5,9 @@
 #include "operators.h"
 #include "sim/world/memory.h"
 #include "store/machine/command.h"
-#include "store/record/fields.h"
-#include "store/record/rule.h"
-#include "store/record/waiver.h"
+#include "store/record/table/fields.h"
+#include "store/record/rule/rule.h"
+#include "store/record/service/waiver.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 
 #include "store/kv/txn.h"
 #include "store/machine/command.h"
-#include "store/record/acl.h"
+#include "store/record/cluster/acl.h"
 #include "store/request/protocol.h"
 
 #include <stddef.h>

@@ -4,7 +4,7 @@
 #include "store/kv/keep.h"
 #include "store/kv/txn.h"
 #include "store/machine/command.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "store/request/protocol.h"
 #include "store/watch/leases.h"
 

@@ -2,7 +2,7 @@
 /* The checker of "exactly once" counts each command that changes something, and no other. */
 #include "author.h"
 #include "store/machine/region/region_timeline.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 #include "support/test.h"
 #include "unit/store/machine/groups.h"
 

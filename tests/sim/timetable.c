@@ -2,14 +2,14 @@
 #include "timetable.h"
 
 #include "meddler.h"
-#include "migration/scheduler/job/run.h"
+#include "workload/host/decide/run.h"
 #include "mutate.h"
 #include "operators.h"
 #include "store/kv/path.h"
 #include "store/machine/machine.h"
-#include "store/record/job.h"
-#include "store/record/replace.h"
-#include "store/record/rule.h"
+#include "store/record/job/job.h"
+#include "store/record/table/replace.h"
+#include "store/record/rule/rule.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #include "sim/world/memory.h"
 #include "store/kv/path.h"
 #include "store/machine/machine_impl.h"
-#include "store/record/use.h"
+#include "store/record/service/use.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 
 #include "core/base/format.h"
 #include "formats.h"
-#include "store/record/settings.h"
-#include "store/record/unit_report.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/service/unit_report.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -7,8 +7,8 @@
 #include "core/base/mem.h"
 #include "cluster.h"
 #include "sim/world/memory.h"
-#include "store/record/fields.h"
-#include "store/record/vm.h"
+#include "store/record/table/fields.h"
+#include "store/record/vm/vm.h"
 
 #include <stdio.h>
 #include <stdlib.h>

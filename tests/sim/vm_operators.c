@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "vm_operators.h"
 
-#include "service/api/vm.h"
+#include "workload/define/vm.h"
 #include "store/machine/command.h"
 #include "store/kv/slots.h"
 #include "meddler.h"
 #include "sim/world/memory.h"
 #include "operators.h"
-#include "store/record/vm.h"
+#include "store/record/vm/vm.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #include "cluster.h"
 #include "sim/world/memory.h"
 #include "nemesis.h"
-#include "store/record/pool.h"
+#include "store/record/vm/pool.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
  *	vms.c          the whole, and the runners
  *	vm_process.c   the hypervisor's process, and its live migrations
  *	vm_unit.c      microvm@NAME.service, a kind of unit of manager.h
- *	vm_helper.c    blixard-helper, behind host/vm/vmm.h
+ *	vm_helper.c    blixard-helper, behind host/vmm.h
  *	vm_checks.c    what must hold at all times
  *	vm_settled.c   what must hold after the faults have ended
  *
@@ -17,7 +17,7 @@
 #define SIM_VMS_H
 
 #include "manager.h"
-#include "service/host/vm/vmm.h"
+#include "vm/host/vmm.h"
 #include "store/watch/history.h"
 
 #define SIM_HASHES      3    /* number 0 is no runner, or in a definition any runner */

@@ -33,16 +33,16 @@ CIRCLES = {
               "cluster/raft/guard_send cluster/raft/guard_snapshot cluster/raft/guard_turn "
               "cluster/raft/guard_vote".split()):
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
-    frozenset("migration/scheduler/address migration/scheduler/hand migration/scheduler/scene "
-              "migration/scheduler/stay migration/scheduler/uses".split()):
+    frozenset("workload/leader/decide/place/address workload/leader/decide/hand workload/leader/decide/scene/scene "
+              "workload/leader/decide/stay workload/leader/decide/uses".split()):
         "one step: it takes its unit and its address and writes its use, and a use that differs begins a step; "
         "the scene asks whether a service stays, and the steps of one that stays read the scene",
-    frozenset("migration/scheduler/agent migration/scheduler/stay_host".split()):
+    frozenset("workload/host/decide/agent workload/host/decide/stay_host".split()):
         "one decision of a host: for any service, and for one that stays without a quorum",
     frozenset("ops/apply/desired ops/apply/jobs ops/apply/stored".split()):
         "a job is a service with a further record, both in a file and in the store",
-    frozenset("migration/scheduler/copies/copies migration/scheduler/copies/rollout "
-              "migration/scheduler/copies/steps".split()):
+    frozenset("workload/leader/decide/copies/copies workload/leader/decide/copies/rollout "
+              "workload/leader/decide/copies/steps".split()):
         "one decider: a rollout replaces copies, and the steps of copies depend on the rollout",
     frozenset("cluster/wal/open cluster/wal/space cluster/wal/wal".split()):
         "one log: opening it, its space, and writing to it",
@@ -50,15 +50,15 @@ CIRCLES = {
         "one connection: its frames, its handshake, and the proof of the secret",
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
-    frozenset("migration/host/agent migration/host/agent_check migration/host/agent_do "
-              "migration/host/agent_index migration/host/agent_list migration/host/agent_migrate "
-              "migration/host/agent_ports migration/host/agent_shards migration/host/driver_unit "
-              "migration/host/agent_hold migration/host/agent_order migration/host/agent_report "
-              "migration/host/agent_room migration/host/agent_units migration/host/agent_watch".split()):
+    frozenset("workload/host/run/agent workload/host/run/agent_check workload/host/run/agent_do "
+              "workload/host/run/agent_index workload/host/run/agent_list workload/host/run/agent_migrate "
+              "workload/host/run/agent_ports workload/host/run/agent_shards workload/host/run/driver_unit "
+              "workload/host/run/agent_hold workload/host/run/agent_order workload/host/run/agent_report "
+              "workload/host/run/agent_room workload/host/run/agent_units workload/host/run/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units; "
         "the driver of units asks it which ports other servers have",
-    frozenset("store/record/rule store/record/rule_address store/record/rule_copy store/record/rule_item "
-              "store/record/rule_colocation store/record/rule_job store/record/rule_waiver".split()):
+    frozenset("store/record/rule/rule store/record/rule/rule_address store/record/rule/rule_copy store/record/rule/rule_item "
+              "store/record/rule/rule_colocation store/record/rule/rule_job store/record/rule/rule_waiver".split()):
         "one set of rules: about a change, one item, addresses, copies, colocations, jobs and waivers",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
@@ -87,7 +87,7 @@ CIRCLES = {
 
 
 # The last layer that a client needs, and the libraries that only a member needs.
-CLIENT_LAST = "service/api"
+CLIENT_LAST = "vm/api"
 OF_MEMBER = ("libraft", "libsqlite3", "libsystemd")
 
 

@@ -19,7 +19,7 @@ foreach name, like : {
     'decider': 'unit/cluster/embed/test-embed-life',
     'driver': 'unit/cluster/embed/test-embed-life',
     'guard': 'unit/cluster/embed/test-embed-life',
-    'field': 'unit/service/test-kit-definition',
+    'field': 'unit/workload/api/test-kit-definition',
     'operation': 'unit/cluster/embed/test-embed-life'}
   test('tidy-walk-' + name, python,
     args: [files('walk/walk.py'), meson.project_source_root(), meson.project_build_root(), name,

@@ -44,8 +44,8 @@ def run_client(links, names):
     with tempfile.TemporaryDirectory() as root:
         os.makedirs(f"{root}/lib")
         with open(f"{root}/lib/meson.build", "w", encoding="utf-8") as file:
-            file.write("subdir('service/api')\nsubdir('group')\n")
-        for name in ("service/api/blx__client_init", "group/lead"):
+            file.write("subdir('vm/api')\nsubdir('group')\n")
+        for name in ("vm/api/blx__client_init", "group/lead"):
             path = f"{root}/build/lib/{name}.c.o"
             os.makedirs(os.path.dirname(path), exist_ok=True)
             function = os.path.basename(name)
@@ -62,11 +62,11 @@ def run_client(links, names):
 def main():
     links = os.path.abspath(sys.argv[1])
     failed = run(links, CLEAN) != ""
-    if run_client(links, ["service/api/blx__client_init"]):
+    if run_client(links, ["vm/api/blx__client_init"]):
         print("a library for clients alone is not clean")
         failed += 1
     if "lead() of lib/group/lead" not in "".join(
-            run_client(links, ["service/api/blx__client_init", "group/lead"])):
+            run_client(links, ["vm/api/blx__client_init", "group/lead"])):
         print("a function of the member in the library for clients: not reported")
         failed += 1
     for name, (path, text, expected) in FAULTS.items():

@@ -11,10 +11,11 @@ import subprocess
 import sys
 
 PURE = {"store/kv", "store/record", "store/machine", "store/watch", "cluster/plan", "placement",
-        "migration/scheduler"}
+        "workload/leader/decide", "migration/scheduler", "workload/host/decide"}
 # These reach a member by requests only, and a member's own layers do not use them.
-CLIENT = {"client/handle", "client/api", "client/kit", "migration/api", "service/api"}
-WITH_CLIENT = {"systemd/api", "cluster/embed", "migration/member", "service/member", "sim/testing"}
+CLIENT = {"client/handle", "client/api", "client/kit", "workload/api", "migration/api",
+          "workload/define", "vm/api"}
+WITH_CLIENT = {"systemd/api", "cluster/embed", "workload/member", "systemd/member", "sim/testing"}
 ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft", "cluster/group"),
            "raft/uv.h": (), "sqlite3.h": ("cluster/snapshot", "cluster/sql", "ops"),
            "uv.h": ("core/os", "systemd/units"), "systemd/sd-bus.h": ("systemd/units",)}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each folder tests the folder of lib/ with the same path.
 folders = ['core/base', 'core/os', 'store/machine', 'cluster/embed', 'client/handle', 'client/api',
-  'client/kit', 'migration/api', 'systemd/api', 'service', 'ops']
+  'client/kit', 'workload/api', 'systemd/api', 'ops']
 if dep_systemd.found()
   folders += 'systemd/units'
 endif
@@ -9,8 +9,8 @@ endif
 if get_option('b_sanitize') != 'thread'
   folders += ['core/rpc', 'store/kv', 'store/record', 'store/request', 'store/watch', 'cluster/wal',
     'cluster/snapshot', 'cluster/sql', 'cluster/raft', 'cluster/net', 'cluster/group', 'cluster/plan',
-    'cluster/serve', 'cluster/region', 'cluster/offline', 'placement', 'migration/scheduler',
-    'migration/host', 'systemd/agentd']
+    'cluster/serve', 'cluster/region', 'cluster/offline', 'placement', 'workload/leader',
+    'workload/host', 'systemd/agentd']
 endif
 
 # What several test programs share is compiled once. A program takes it by "link_whole: fixtures[NAME]".
@@ -18,7 +18,7 @@ fixtures = {}
 foreach name, sources : {
     'entries': files('store/machine/entries.c'),
     'feed': files('store/watch/feed.c'),
-    'fleet': files('migration/host/fleet.c'),
+    'fleet': files('workload/host/fleet.c'),
     'one': files('client/api/one.c'),
     'serve': files('cluster/serve/store.c'),
     'wal': files('cluster/wal/fake.c', 'cluster/wal/world.c'),

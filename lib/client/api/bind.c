@@ -3,7 +3,7 @@
 
 #include "core/base/error.h"
 #include "store/kv/keep.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 
 #include <blixard/lease.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/api/refusal.h"
 
-#include "store/record/label.h"
+#include "store/record/table/label.h"
 #include "store/request/request.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Words the refusals that concern an operator's objects: "service web", not "put /:services/web".
- * A member names the object that its rules refuse (store/record/label.h). Only messages depend on
- * this file.
+ * A member names the object that its rules refuse (store/record/table/label.h). Only messages
+ * depend on this file.
  */
 #ifndef BLX_API_REFUSAL_H
 #define BLX_API_REFUSAL_H

@@ -5,7 +5,7 @@
 #include "core/base/backoff.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
-#include "store/record/zone.h"
+#include "store/record/cluster/zone.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "core/base/assert.h"
 #include "store/kv/pattern.h"
 #include "store/kv/txn_move.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "store/request/op.h"
 
 #include <stdio.h>

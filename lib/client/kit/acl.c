@@ -6,7 +6,7 @@
 #include "store/kv/path.h"
 #include "store/machine/access/access.h"
 #include "store/machine/access/rights.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <blixard/acl.h>
 #include <blixard/store.h>

@@ -7,7 +7,7 @@
 #include "core/base/backoff.h"
 #include "core/base/error.h"
 #include "core/os/cancel.h"
-#include "store/record/value.h"
+#include "store/record/table/value.h"
 
 #include <blixard/watch.h>
 #include <stdbool.h>

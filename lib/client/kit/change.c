@@ -9,7 +9,7 @@
 #include "core/base/texts.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include <blixard/store.h>
 #include <stdio.h>

@@ -7,9 +7,9 @@
 #include "core/base/opts.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
-#include "store/record/exempt.h"
-#include "store/record/setting_row.h"
-#include "store/record/zone.h"
+#include "store/record/cluster/exempt.h"
+#include "store/record/cluster/setting_row.h"
+#include "store/record/cluster/zone.h"
 
 #include <blixard/parse.h>
 #include <blixard/setting.h>

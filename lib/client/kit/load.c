@@ -3,7 +3,7 @@
 
 #include "client/api/refusal.h"
 #include "core/base/mem.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads records from the store into the structs of record/structs.h. */
+/* Reads records from the store into the structs of table/structs.h. */
 #ifndef BLX_KIT_LOAD_H
 #define BLX_KIT_LOAD_H
 
-#include "store/record/value.h"
+#include "store/record/table/value.h"
 
 #include <blixard/store.h>
 

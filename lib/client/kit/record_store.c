@@ -5,11 +5,11 @@
 #include "client/handle/client.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "store/record/public.h"
+#include "store/record/table/public.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads what the verdict on a service needs beside its record (record/verdict.h). */
+/* Reads what the verdict on a service needs beside its record (service/verdict.h). */
 #ifndef BLX_KIT_VERDICT_H
 #define BLX_KIT_VERDICT_H
 
-#include "store/record/verdict.h"
+#include "store/record/service/verdict.h"
 
 #include <blixard/store.h>
 #include <jansson.h>

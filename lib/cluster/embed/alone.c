@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* libblixard-store has no other module. libblixard has service/member/whole.c instead of this file.
+/* libblixard-store has no other module. libblixard has systemd/member/whole.c instead of this file.
  */
 #include <blixard/node.h>
 

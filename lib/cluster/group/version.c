@@ -7,7 +7,7 @@
 #include "core/base/format.h"
 #include "core/base/log.h"
 #include "core/base/time.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <inttypes.h>
 #include <stdio.h>

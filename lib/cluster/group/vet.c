@@ -10,10 +10,10 @@
 #include "store/machine/rules.h"
 #include "store/machine/shard/catalog.h"
 #include "store/machine/shard/ledger_command.h"
-#include "store/record/added.h"
-#include "store/record/rule.h"
-#include "store/record/settings.h"
-#include "store/record/together.h"
+#include "store/record/table/added.h"
+#include "store/record/rule/rule.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/rule/together.h"
 #include "store/request/account.h"
 
 #include <string.h>

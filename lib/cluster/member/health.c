@@ -5,7 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/json.h"
-#include "store/record/health_limits.h"
+#include "store/record/cluster/health_limits.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -16,7 +16,7 @@
 #include "core/base/error.h"
 #include "core/os/env.h"
 #include "store/machine/machine.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 #include "store/request/request.h"
 #include "store/watch/views.h"
 
@@ -55,7 +55,7 @@ int blx__node_open(
 int blx__node_begin(struct blx__node *node, blx_error *error);
 
 /* ANY THREAD: says that blx__node_shut() will follow. Returns whether it should wait, because the
- * host shuts down and hands its services over (host/shutdown.h). Call again until it is false. */
+ * host shuts down and hands its services over (run/shutdown.h). Call again until it is false. */
 bool blx__node_hands_over(struct blx__node *node);
 
 /* Stops the member. Transfers leadership if that is possible within half of timeout_ms, ends

@@ -2,7 +2,7 @@
 /* Keeps the zone from a member's options at /:zones/<name>. Loop thread only. */
 #ifndef BLX_NODE_OWN_ZONE_H
 #define BLX_NODE_OWN_ZONE_H
-#include "store/record/zone.h"
+#include "store/record/cluster/zone.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -12,10 +12,10 @@
 #include "cluster/net/trips.h"
 #include "cluster/member/impl.h"
 #include "cluster/plan/pilot.h"
-#include "store/record/exempt.h"
-#include "store/record/on_node.h"
-#include "store/record/settings.h"
-#include "store/record/zone.h"
+#include "store/record/cluster/exempt.h"
+#include "store/record/service/on_node.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/cluster/zone.h"
 #include "cluster/shard/planner.h"
 
 #include <string.h>

@@ -7,7 +7,7 @@
 #include "cluster/group/version.h"
 #include "cluster/net/trips.h"
 #include "cluster/member/pilot.h"
-#include "store/record/zone.h"
+#include "store/record/cluster/zone.h"
 #include "cluster/shard/status.h"
 #include "store/kv/json.h"
 #include "core/os/stalls.h"

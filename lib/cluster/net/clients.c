@@ -6,8 +6,8 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "store/machine/access/rights.h"
-#include "store/record/fields.h"
-#include "store/record/structs.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/structs.h"
 #include "store/request/pair.h"
 
 #include <blixard/record.h>

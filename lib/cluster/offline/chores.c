@@ -2,8 +2,8 @@
 #include "cluster/offline/chores.h"
 
 #include "cluster/offline/say.h"
-#include "store/record/pair_names.h"
-#include "store/record/zone.h"
+#include "store/record/cluster/pair_names.h"
+#include "store/record/cluster/zone.h"
 
 #include <string.h>
 

@@ -13,7 +13,7 @@
 #include "core/base/groups.h"
 #include "core/base/mem.h"
 #include "core/os/private_file.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #include "store/kv/json.h"
 #include "store/kv/path.h"
 #include "store/machine/keeps.h"
-#include "store/record/recover.h"
+#include "store/record/cluster/recover.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -93,7 +93,7 @@ uint64_t blx__salvage_salt(const struct blx__image *image);
  *   - BLX__SALVAGE_KEY records the origin.
  *   - Values keep their conditions, and the new cluster checks all of them again.
  *   - No node owns a service. An exclusive service does not start until hosts of the
- *     old cluster must have stopped it (record/recover.h).
+ *     old cluster must have stopped it (cluster/recover.h).
  */
 int blx__salvage_rebase(const struct blx__image *image, const uint8_t cluster_id[16],
 	struct blx__image **ret_image, blx_error *error);

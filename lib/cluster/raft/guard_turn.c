@@ -36,7 +36,7 @@
  *   it knows of the leader. That matters if the leader does live, behind a firewall that refuses
  *   connections for it.
  * - Leases of clients and hosts do not. A new leader gives each its full time from its election on
- *   (serve/keeper.h, scheduler/health.h).
+ *   (serve/keeper.h, decide/health.h).
  *
  * A restart of all voters. If each voter says that it has known no leader since its start, there is
  * no leader to wait for, and they take their turns at once. A majority would not do: it could

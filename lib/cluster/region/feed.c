@@ -6,7 +6,7 @@
 #include "cluster/region/pack.h"
 #include "cluster/shard/replica.h"
 #include "core/base/assert.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 #include "store/request/pair.h"
 
 /* The images of a follower that has not asked for this long are released. */

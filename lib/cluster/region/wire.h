@@ -46,7 +46,7 @@ struct blx__feed_head {
 	uint64_t waited_ms; /* for a change, since the request was confirmed */
 	uint64_t early_ms;  /* is_end holds only for a time that long before the request */
 	bool is_end;        /* after the commands, the follower has all up to that revision */
-	bool is_halted; /* to a fence: no host of the cluster runs a service (scheduler/halt.h) */
+	bool is_halted;     /* to a fence: no host of the cluster runs a service (decide/halt.h) */
 	struct blx__key next; /* for the cursor, if an image goes on */
 };
 

@@ -8,12 +8,12 @@
 #include "store/kv/path.h"
 #include "store/machine/access/access.h"
 #include "store/machine/shard/catalog.h"
-#include "store/record/copy.h"
-#include "store/record/fields.h"
-#include "store/record/structs.h"
-#include "store/record/unit_of.h"
+#include "store/record/deployment/copy.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/structs.h"
+#include "store/record/service/unit_of.h"
 #include "store/request/disk_copy.h"
-#include "store/record/vm_storage.h"
+#include "store/record/vm/vm_storage.h"
 
 #include <string.h>
 

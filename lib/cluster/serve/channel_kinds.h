@@ -8,7 +8,7 @@
 #define BLX_SERVE_CHANNEL_KINDS_H
 
 #include "core/base/subject.h"
-#include "store/record/acl.h"
+#include "store/record/cluster/acl.h"
 #include "store/request/channel.h"
 
 #include <stdbool.h>

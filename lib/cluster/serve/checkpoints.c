@@ -6,7 +6,7 @@
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "store/machine/region/region.h"
 
 #include <string.h>

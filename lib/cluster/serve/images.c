@@ -9,7 +9,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/time.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "store/machine/region/region.h"
 #include "cluster/group/group.h"
 #include "cluster/group/own_write.h"

@@ -7,7 +7,7 @@
 #include "core/base/texts.h"
 #include "store/kv/path.h"
 #include "store/machine/access/access.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "store/machine/shard/shard_rule.h"
 #include "store/machine/view_record.h"
 #include "store/request/op.h"

@@ -7,8 +7,8 @@
 #include "cluster/shard/scheduling.h"
 #include "core/base/log.h"
 #include "core/base/time.h"
-#include "store/record/settings.h"
-#include "store/record/zone.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/cluster/zone.h"
 
 #include <inttypes.h>
 #include <jansson.h>

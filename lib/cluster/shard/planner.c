@@ -10,7 +10,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/machine/region/region.h"
-#include "store/record/zone.h"
+#include "store/record/cluster/zone.h"
 #include "store/request/target.h"
 
 #include <string.h>

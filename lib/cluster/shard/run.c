@@ -12,7 +12,7 @@
 #include "cluster/shard/route.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 static void on_pump_post(struct blx__post *post)
 {

@@ -10,7 +10,7 @@
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/machine/session/caller_v1.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <inttypes.h>
 #include <string.h>

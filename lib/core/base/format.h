@@ -27,40 +27,40 @@
 /* The first version in which members compare their replicas: group/compare.h. */
 #define BLX__FORMAT_DIGESTS 4
 
-/* The first version with the inputs of services, and with secrets: record/inputs.h. */
+/* The first version with the inputs of services, and with secrets: input/inputs.h. */
 #define BLX__FORMAT_INPUTS 4
 
-/* The first version with workloads of a program's own drivers: record/driver_name.h. */
+/* The first version with workloads of a program's own drivers: service/driver_name.h. */
 #define BLX__FORMAT_WORKLOADS 4
 
 /* The first version with the constraints "label-exists" and "label-absent". */
 #define BLX__FORMAT_SELECTORS 4
 
-/* The first version with floating addresses: record/address.h. */
+/* The first version with floating addresses: service/address.h. */
 #define BLX__FORMAT_ADDRESSES 4
 
-/* Services that stay, and maintenance (record/waiver.h). */
+/* Services that stay, and maintenance (service/waiver.h). */
 #define BLX__FORMAT_STAY 4
 
-/* The first version with deployments and their copies: record/deployment.h. */
+/* The first version with deployments and their copies: deployment/deployment.h. */
 #define BLX__FORMAT_DEPLOYMENTS 4
 
 /* The first version with the ports, check, readiness and start order of a service. */
 #define BLX__FORMAT_CHECKS 4
 
-/* The first version with jobs: record/job.h. */
+/* The first version with jobs: job/job.h. */
 #define BLX__FORMAT_JOBS 4
 
-/* The first version with services that are placed and moved as one: record/rule_colocation.c. */
+/* The first version with services that are placed and moved as one: rule/rule_colocation.c. */
 #define BLX__FORMAT_COLOCATION 4
 
-/* The first version whose hosts record the volumes of VMs: record/vm_storage.h. */
+/* The first version whose hosts record the volumes of VMs: vm/vm_storage.h. */
 #define BLX__FORMAT_VOLUMES 4
 
 /* The first version whose hosts report what they lack for a service, such as its program. */
 #define BLX__FORMAT_FITNESS 5
 
-/* The first version whose checks probe what clients use: record/health_check.h. */
+/* The first version whose checks probe what clients use: service/health_check.h. */
 #define BLX__FORMAT_PROBES 5
 
 /* The first version that asks for the right "svc" for each field that makes a host run something.

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Operators' commands for nodes. */
 #include "client/kit/change.h"
-#include "migration/api/service.h"
+#include "workload/api/service.h"
 #include "core/base/error.h"
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "core/base/time.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "client/kit/load.h"
 #include "core/base/mem.h"
 #include "placement/place.h"
-#include "store/record/movable.h"
+#include "store/record/service/movable.h"
 
 #include <blixard/placement.h>
 #include <stdio.h>

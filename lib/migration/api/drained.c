@@ -7,7 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "migration/api/drain_cause.h"
-#include "store/record/waiver.h"
+#include "store/record/service/waiver.h"
 
 #include <blixard/blixard.h>
 #include <stdbool.h>

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "migration/api/service.h"
+#include "workload/api/service.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "store/kv/slots.h"
-#include "store/record/movable.h"
-#include "store/record/vm_storage.h"
+#include "store/record/service/movable.h"
+#include "store/record/vm/vm_storage.h"
 
 #include <blixard/vm.h>
 #include <stdbool.h>

@@ -2,12 +2,12 @@
 /* Moves a service away from a failed node. */
 #include "client/kit/change.h"
 #include "client/kit/load.h"
-#include "migration/api/service.h"
+#include "workload/api/service.h"
 #include "client/api/read.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "migration/scheduler/hand.h"
+#include "workload/leader/decide/hand.h"
 #include "placement/place.h"
 
 #include <blixard/placement.h>

@@ -7,7 +7,7 @@
 #ifndef BLX_PLAN_COMEBACK_H
 #define BLX_PLAN_COMEBACK_H
 
-#include "migration/scheduler/hand.h"
+#include "workload/leader/decide/hand.h"
 #include "placement/model.h"
 
 enum blx__comeback_kind {

@@ -4,9 +4,9 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
-#include "migration/scheduler/colocation/members.h"
-#include "migration/scheduler/deciders.h"
-#include "migration/scheduler/service.h"
+#include "workload/leader/decide/colocation/members.h"
+#include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/place/service.h"
 #include "placement/place.h"
 #include "store/kv/slots.h"
 

@@ -28,13 +28,13 @@
 #include "core/base/mem.h"
 #include "core/base/texts.h"
 #include "migration/scheduler/colocation/migrate.h"
-#include "migration/scheduler/moved_from.h"
-#include "migration/scheduler/deciders.h"
+#include "workload/leader/decide/place/moved_from.h"
+#include "workload/leader/decide/deciders.h"
 #include "migration/scheduler/migrate_step.h"
-#include "migration/scheduler/vm/live.h"
+#include "workload/leader/decide/vm/live.h"
 #include "placement/model.h"
-#include "store/record/names.h"
-#include "store/record/unit_report.h"
+#include "store/record/table/names.h"
+#include "store/record/service/unit_report.h"
 
 #include <stdio.h>
 #include <string.h>

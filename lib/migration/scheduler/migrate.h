@@ -3,7 +3,7 @@
 #ifndef BLX_PLAN_MIGRATE_H
 #define BLX_PLAN_MIGRATE_H
 
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 
 /* For a migration that does not set its own. */
 #define BLX__MIGRATION_STATE_MS 60000

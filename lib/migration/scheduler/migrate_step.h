@@ -3,7 +3,7 @@
 #ifndef BLX_PLAN_MIGRATE_STEP_H
 #define BLX_PLAN_MIGRATE_STEP_H
 
-#include "migration/scheduler/hand.h"
+#include "workload/leader/decide/hand.h"
 
 /* One step of a migration, with its service. */
 struct blx__migration_step {

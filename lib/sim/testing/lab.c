@@ -2,7 +2,7 @@
 #include "sim/testing/lab.h"
 
 #include "cluster/member/impl.h"
-#include "service/member/module.h"
+#include "systemd/member/module.h"
 #include "cluster/offline/found.h"
 #include "core/base/assert.h"
 

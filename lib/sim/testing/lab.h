@@ -8,7 +8,7 @@
 
 #include "cluster/member/node.h"
 #include "core/base/error.h"
-#include "migration/host/workloads.h"
+#include "workload/host/run/workloads.h"
 #include "sim/world/env.h"
 
 #include <blixard/testcluster.h>

@@ -28,8 +28,8 @@
 
 /* These numbers are stored on disk: never reuse one. */
 enum blx__command_kind {
-	BLX__COMMAND_TXN = 1, /* a client's transaction; body: kv/txn.h */
-	BLX__COMMAND_OWN = 2, /* a member's own transaction, exempt from record/rule.h; same body */
+	BLX__COMMAND_TXN = 1,   /* a client's transaction; body: kv/txn.h */
+	BLX__COMMAND_OWN = 2,   /* a member's own transaction, exempt from rule/rule.h; same body */
 	BLX__COMMAND_LEDGER = 3 /* body: machine/shard/ledger_command.h */
 };
 
@@ -88,7 +88,7 @@ int blx__command_check(const void *data, size_t len, blx_error *error);
 /* What the leader must know about a command before logging it. */
 struct blx__command_first {
 	struct blx__effort effort; /* effort of applying it */
-	const void *together;      /* borrowed: the transaction, if record/together.h must check
+	const void *together;      /* borrowed: the transaction, if rule/together.h must check
 				    * it; otherwise NULL */
 	size_t together_len;
 	bool is_system; /* it has operations on the system's own keys */

@@ -6,7 +6,7 @@
 #include "store/kv/txn.h"
 #include "store/machine/access/access.h"
 #include "store/machine/machine_impl.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <string.h>
 

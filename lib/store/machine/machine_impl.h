@@ -10,7 +10,7 @@
 #include "store/machine/keeps.h"
 #include "store/machine/shard/ledger_command.h"
 #include "store/machine/machine.h"
-#include "store/record/unit_filter.h"
+#include "store/record/service/unit_filter.h"
 #include "store/machine/parsed.h"
 #include "store/machine/quota.h"
 #include "store/machine/region/region.h"

@@ -5,7 +5,7 @@
 #include "core/base/format.h"
 #include "store/machine/machine_impl.h"
 #include "store/machine/rules.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 static bool has_frozen(const struct blx__machine *machine)
 {

@@ -3,7 +3,7 @@
 
 #include "core/base/assert.h"
 #include "store/kv/path.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <string.h>
 

@@ -8,13 +8,13 @@
 #include "store/machine/access/access_copies.h"
 #include "store/machine/access/access_sources.h"
 #include "store/machine/shard/shard_rule.h"
-#include "store/record/by_agent.h"
-#include "store/record/deployment.h"
-#include "store/record/fields.h"
-#include "store/record/rule.h"
-#include "store/record/run_fields.h"
-#include "store/record/settings.h"
-#include "store/record/together.h"
+#include "store/record/rule/by_agent.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/table/fields.h"
+#include "store/record/rule/rule.h"
+#include "store/record/rule/run_fields.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/rule/together.h"
 
 #include <string.h>
 

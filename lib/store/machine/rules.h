@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Checks a transaction against the rules for records that members act on: what clients may
- * change (record/rule.h), who may decide what services run, and what the agent of a node may
- * write (record/by_agent.h). The check looks at the state that the transaction would produce. It
+ * change (rule/rule.h), who may decide what services run, and what the agent of a node may
+ * write (rule/by_agent.h). The check looks at the state that the transaction would produce. It
  * is part of applying an entry, so nothing can change between check and transaction, and the
  * result is the same on every member. Pure.
  */
@@ -12,7 +12,7 @@
 #include "core/base/error.h"
 #include "store/kv/tree.h"
 #include "store/machine/access/rights.h"
-#include "store/record/unit_filter.h"
+#include "store/record/service/unit_filter.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -11,7 +11,7 @@
 #ifndef BLX_REQUEST_DISK_COPY_H
 #define BLX_REQUEST_DISK_COPY_H
 
-#include "store/record/vm.h"
+#include "store/record/vm/vm.h"
 
 #include <stdbool.h>
 #include <stddef.h>

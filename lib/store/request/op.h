@@ -33,7 +33,7 @@ enum blx__op {
 	BLX__OP_LEASE_KEEP = 17,  /* u64 id; answered when the leader is confirmed */
 	BLX__OP_VIEW = 18,        /* watch/views_wire.h */
 	BLX__OP_HEALTH = 19,      /* the members' health as the leader sees it; answer: JSON text */
-	BLX__OP_HOST_KEEP = 20,   /* host/hosts.h, between members: name, id; answered when the
+	BLX__OP_HOST_KEEP = 20,   /* loop/hosts.h, between members: name, id; answered when the
 				   * leader is confirmed */
 	BLX__OP_CAN_RUN = 21,     /* node, service; performed by that node; answer: u32 enum
 				   * blx_reason (Accepted, Refused), then a text for people */

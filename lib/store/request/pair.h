@@ -10,7 +10,7 @@
 
 #include "core/base/cluster_id.h"
 #include "core/base/subject.h"
-#include "store/record/pair_names.h"
+#include "store/record/cluster/pair_names.h"
 #include "store/request/invite.h"
 
 /* Maximum number of clusters that one is paired with, and of the voters that it knows of each. */

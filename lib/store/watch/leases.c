@@ -5,7 +5,7 @@
 #include "core/base/list.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 
 #include <string.h>
 

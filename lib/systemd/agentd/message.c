@@ -4,8 +4,8 @@
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/mem.h"
-#include "store/record/delivery.h"
-#include "store/record/names.h"
+#include "store/record/input/delivery.h"
+#include "store/record/table/names.h"
 
 #include <string.h>
 

@@ -13,7 +13,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/error.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 #include "systemd/units/unit.h"
 
 #include <stdbool.h>

@@ -7,7 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/table.h"
 #include "core/base/time.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 #include "systemd/agentd/message.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "core/base/buf.h"
 #include "core/base/mem.h"
 #include "core/base/table.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/agentd/dial.h"
 #include "systemd/agentd/message.h"
 #include "systemd/units/carrier.h"

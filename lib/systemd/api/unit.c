@@ -14,7 +14,7 @@
 #include "core/os/absolute_path.h"
 #include "core/os/thread.h"
 #include "core/os/uv_env.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/api/unit.h"
 #include "systemd/units/address/keeper.h"
 #include "systemd/units/allow_check.h"

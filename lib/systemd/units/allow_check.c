@@ -3,9 +3,9 @@
 
 #include "core/os/trust.h"
 #include "store/kv/json.h"
-#include "store/record/driver_name.h"
-#include "store/record/names.h"
-#include "store/record/structs.h"
+#include "store/record/service/driver_name.h"
+#include "store/record/table/names.h"
+#include "store/record/table/structs.h"
 #include "systemd/units/allow_rules.h"
 
 #include <blixard/text.h>

@@ -5,8 +5,8 @@
 #include "core/base/assert.h"
 #include "core/base/c_locale.h"
 #include "core/base/mem.h"
-#include "store/record/names.h"
-#include "store/record/net.h"
+#include "store/record/table/names.h"
+#include "store/record/table/net.h"
 
 #include <blixard/text.h>
 #include <ctype.h>

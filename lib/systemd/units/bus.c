@@ -8,7 +8,7 @@
 #include "core/os/as_user.h"
 #include "core/os/fd.h"
 #include "core/os/uv_impl.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 #include "systemd/units/carrier.h"
 
 #include "core/os/fd.h"
-#include "store/record/net.h"
+#include "store/record/table/net.h"
 
 #include <net/if.h>
 #include <netinet/in.h>

@@ -16,7 +16,7 @@
 #include "core/os/fd.h"
 #include "core/os/suspension.h"
 #include "core/os/text_file.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/stay.h"
 
 #include <errno.h>

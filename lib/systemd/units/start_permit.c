@@ -4,7 +4,7 @@
 #include "core/base/mem.h"
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/hold.h"
 
 #include <dirent.h>

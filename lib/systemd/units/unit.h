@@ -12,7 +12,7 @@
 
 #include "core/base/error.h"
 #include "core/base/list.h"
-#include "store/record/unit_lack.h"
+#include "store/record/service/unit_lack.h"
 
 #include <blixard/unit.h>
 #include <stdbool.h>
@@ -31,7 +31,7 @@ struct blx__unit_setup {
 	uint64_t epoch;          /* the fencing token, as in struct blx__hold_unit */
 	const char *const *argv; /* the command of a transient unit, ends with NULL; NULL: the
 				  * unit is installed */
-	const void *inputs;      /* as in record/delivery.h; NULL: none */
+	const void *inputs;      /* as in input/delivery.h; NULL: none */
 	size_t inputs_len;
 	uint32_t stop_timeout_ms; /* how long the unit may take to stop before it is killed */
 	uint32_t watchdog_ms;     /* of a transient unit, which then has Type=notify; 0: none */

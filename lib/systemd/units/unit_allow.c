@@ -7,7 +7,7 @@
  * allowed only if a line names that user. A floating address must be in the network of a line.
  * A variable or a credential can make an allowed unit run other code, so each name needs a line.
  */
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_list.h"
 

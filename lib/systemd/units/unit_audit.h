@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Follows whether the unit of a watch can be fenced: by its command line
- * (record/command_escape.h), by what it pulls in (units/unit_pulled.h), and by where its processes
+ * (service/command_escape.h), by what it pulls in (units/unit_pulled.h), and by where its processes
  * are (units/unit_processes.h). It only reports, and never changes the unit.
  */
 #ifndef BLX_SYS_UNIT_AUDIT_H

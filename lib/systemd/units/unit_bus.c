@@ -5,7 +5,7 @@
 #include "core/base/mem.h"
 #include "core/os/text_file.h"
 #include "core/os/trust.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/drivers.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/start_permit.h"

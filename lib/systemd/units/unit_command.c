@@ -2,8 +2,8 @@
 #include "systemd/units/unit_command.h"
 
 #include "core/base/mem.h"
-#include "store/record/delivery.h"
-#include "store/record/unit_strings.h"
+#include "store/record/input/delivery.h"
+#include "store/record/service/unit_strings.h"
 
 #include <errno.h>
 #include <stdio.h>

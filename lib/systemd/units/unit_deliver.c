@@ -3,7 +3,7 @@
  * The steps "deliver" and "load" of a start. The first precedes the stop of a restart, so a process
  * continues if its successor could not get its inputs.
  */
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"

@@ -2,7 +2,7 @@
 #include "systemd/units/unit_dirs.h"
 
 #include "core/os/as_user.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 
 #include <linux/magic.h>
 #include <stdio.h>

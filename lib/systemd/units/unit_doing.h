@@ -21,7 +21,7 @@
 #ifndef BLX_SYS_UNIT_DOING_H
 #define BLX_SYS_UNIT_DOING_H
 
-#include "store/record/delivery.h"
+#include "store/record/input/delivery.h"
 #include "systemd/units/unit_gater.h"
 
 enum step {

@@ -4,7 +4,7 @@
  * none of the units runs. */
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/unit_gate_files.h"
 #include "systemd/units/unit_inputs.h"
 

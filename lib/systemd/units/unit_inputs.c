@@ -5,7 +5,7 @@
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
 #include "core/os/tls/seal.h"
-#include "store/record/secret.h"
+#include "store/record/input/secret.h"
 
 #include <blixard/secret.h>
 #include <dirent.h>

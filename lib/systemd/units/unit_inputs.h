@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Hands the inputs of a start (record/delivery.h) to systemd.
+ * Hands the inputs of a start (input/delivery.h) to systemd.
  *
  * Values are files in a private directory of the unit below the run directory, because every user
  * can read the properties of a unit, including SetCredential=. A transient unit names these files
@@ -11,7 +11,7 @@
 #ifndef BLX_SYS_UNIT_INPUTS_H
 #define BLX_SYS_UNIT_INPUTS_H
 
-#include "store/record/delivery.h"
+#include "store/record/input/delivery.h"
 #include "systemd/units/unit_impl.h"
 
 #define BLX__INPUTS_PATH_SIZE 4096

@@ -6,7 +6,7 @@
 #include "core/os/as_user.h"
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/unit_gate_files.h"
 
 #include <dirent.h>

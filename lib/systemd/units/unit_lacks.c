@@ -2,7 +2,7 @@
 #include "systemd/units/unit_lacks.h"
 
 #include "core/base/assert.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 
 #include <stdio.h>
 #include <string.h>

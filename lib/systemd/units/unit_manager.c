@@ -2,7 +2,7 @@
 /* The service managers in use. Each has a connection, which is made when it is needed. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/unit_impl.h"
 
 #include <stdio.h>

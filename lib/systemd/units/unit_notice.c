@@ -8,7 +8,7 @@
 #include "core/base/mem.h"
 #include "core/os/fd.h"
 #include "core/os/uv_impl.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/unit_dirs.h"
 
 #include <errno.h>

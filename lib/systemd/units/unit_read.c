@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
-#include "store/record/command_escape.h"
+#include "store/record/service/command_escape.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_inputs.h"

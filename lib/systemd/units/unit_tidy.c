@@ -4,7 +4,7 @@
  * which the unit is found go last, so that the next member repeats an operation that was cut off.
  */
 #include "core/os/fd.h"
-#include "store/record/names.h"
+#include "store/record/table/names.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_doing.h"

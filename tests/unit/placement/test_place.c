@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/rng.h"
 #include "placement/place.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 #include "support/test.h"
 
 #include <blixard/placement.h>

@@ -8,7 +8,7 @@
 #define BLX_GROUP_JOIN_STEP_H
 
 #include "cluster/raft/members.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 
 #include <stdbool.h>
 #include <stdint.h>

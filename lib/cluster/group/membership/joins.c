@@ -10,7 +10,7 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include <string.h>
 

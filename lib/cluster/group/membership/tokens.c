@@ -8,8 +8,8 @@
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
-#include "store/record/fields.h"
-#include "store/record/replace.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/replace.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #define BLX_GROUP_TOKENS_H
 
 #include "cluster/group/membership/joins.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 #include "store/request/join.h"
 #include "store/request/pair.h"
 

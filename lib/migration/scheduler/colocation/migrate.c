@@ -12,9 +12,9 @@
 #include "migration/scheduler/colocation/migrate.h"
 
 #include "core/base/texts.h"
-#include "migration/scheduler/assign.h"
-#include "migration/scheduler/colocation/members.h"
-#include "migration/scheduler/moved_from.h"
+#include "workload/leader/decide/place/assign.h"
+#include "workload/leader/decide/colocation/members.h"
+#include "workload/leader/decide/place/moved_from.h"
 
 #include <limits.h>
 #include <string.h>

@@ -25,7 +25,7 @@ static const struct {
 	{":pools", BLX__RIGHT_VM},
 	{":reservations", BLX__RIGHT_WRITE},
 	{":secrets", BLX__RIGHT_WRITE},
-	{":services", BLX__RIGHT_WRITE}, /* and svc for what they run: record/rule.h */
+	{":services", BLX__RIGHT_WRITE}, /* and svc for what they run: rule/rule.h */
 	{":tenants", BLX__RIGHT_WRITE},  /* roots of handles; no records */
 	{":triggers", BLX__RIGHT_WRITE},
 	{":views", BLX__RIGHT_WRITE},

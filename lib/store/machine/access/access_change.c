@@ -3,9 +3,9 @@
 
 #include "store/machine/command.h"
 #include "store/machine/shard/ledger_command.h"
-#include "store/record/acl.h"
-#include "store/record/pair_names.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/acl.h"
+#include "store/record/cluster/pair_names.h"
+#include "store/record/cluster/settings.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 
 #include "store/kv/json.h"
 #include "store/kv/path.h"
-#include "store/record/deployment.h"
+#include "store/record/deployment/deployment.h"
 
 static int has_vm_template(const struct blx__item *item, bool *ret_has)
 {

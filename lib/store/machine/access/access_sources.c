@@ -3,8 +3,8 @@
 
 #include "store/kv/json.h"
 #include "store/kv/path.h"
-#include "store/record/inputs.h"
-#include "store/record/rule.h"
+#include "store/record/input/inputs.h"
+#include "store/record/rule/rule.h"
 
 struct check {
 	const struct blx__pass *pass;

@@ -3,7 +3,7 @@
 #include "store/machine/access/access.h"
 #include "core/base/assert.h"
 #include "store/machine/keeps_impl.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "store/machine/machine_impl.h"
 #include "store/kv/path.h"
 

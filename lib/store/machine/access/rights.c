@@ -3,7 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The compiled access rules of a cluster (record/acl.h). A rule that denies a right wins over one
+ * The compiled access rules of a cluster (cluster/acl.h). A rule that denies a right wins over one
  * that allows it. A right that no rule allows is denied. Rules do not bind administrators and the
  * system itself, so nobody can lock them out. Pure.
  *
@@ -11,7 +11,7 @@
 
 #include "core/base/subject.h"
 #include "store/kv/tree.h"
-#include "store/record/acl.h"
+#include "store/record/cluster/acl.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -13,7 +13,7 @@
 #include "core/base/subject.h"
 #include "store/kv/tree.h"
 #include "store/machine/access/rights.h"
-#include "store/record/acl.h"
+#include "store/record/cluster/acl.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -7,9 +7,9 @@
 #include "store/machine/machine_impl.h"
 #include "store/machine/region/region_fork.h"
 #include "store/machine/region/region_timeline.h"
-#include "store/record/pair_names.h"
-#include "store/record/promote.h"
-#include "store/record/recover.h"
+#include "store/record/cluster/pair_names.h"
+#include "store/record/cluster/promote.h"
+#include "store/record/cluster/recover.h"
 
 const struct blx__region *blx__machine_region(const struct blx__machine *machine)
 {

@@ -7,8 +7,8 @@
 #include "store/kv/txn.h"
 #include "store/machine/image.h"
 #include "store/machine/shard/ledger.h"
-#include "store/record/pair_names.h"
-#include "store/record/unit_report.h"
+#include "store/record/cluster/pair_names.h"
+#include "store/record/service/unit_report.h"
 
 #include <blixard/txn.h>
 #include <inttypes.h>

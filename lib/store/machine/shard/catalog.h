@@ -14,7 +14,7 @@
 #define BLX_MACHINE_CATALOG_H
 
 #include "store/machine/machine.h"
-#include "store/record/unit_filter.h"
+#include "store/record/service/unit_filter.h"
 
 #define BLX__CATALOG_NOWHERE   BLX__GROUPS_MAX
 #define BLX__CATALOG_OBSERVERS 2

@@ -3,7 +3,7 @@
 
 #include "core/base/assert.h"
 #include "store/kv/keep.h"
-#include "store/record/rule.h"
+#include "store/record/rule/rule.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #ifndef BLX_SYS_ADDRESS_KERNEL_H
 #define BLX_SYS_ADDRESS_KERNEL_H
 
-#include "store/record/net.h"
+#include "store/record/table/net.h"
 
 #include <stdbool.h>
 #include <stdint.h>

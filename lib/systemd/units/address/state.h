@@ -10,7 +10,7 @@
 #define BLX_SYS_ADDRESS_STATE_H
 
 #include "core/base/error.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -17,11 +17,11 @@ from headers import Headers
 # Not called at all: why.
 SKIPPED = {
     "blx_guard_address": "runs until it is stopped, and may change the network",
-    "blx_service_verdict": "needs no member; tests/unit/migration/api/test_verdict.c does it",
+    "blx_service_verdict": "needs no member; tests/unit/workload/api/test_verdict.c does it",
     "blx_guard_kill": "kills what is bound to a guard of this machine",
     "blx_guard_run": "runs until it is stopped, and may kill what it guards",
     "blx_trigger_run": "runs until it is stopped; tests/unit/client/kit/test_trigger.c does it",
-    "blx_secret_key_use": "needs a file with a key; tests/unit/service/test_secret.c does it",
+    "blx_secret_key_use": "needs a file with a key; tests/unit/workload/api/test_secret.c does it",
     "blx_secret_key_create": "writes a file; likewise",
     "blx_allocator_set": "before anything else only",
     "blx_units_open": "waits 5 s for a bus that is not there",

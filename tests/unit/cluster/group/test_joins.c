@@ -11,7 +11,7 @@
 #include "cluster/group/impl.h"
 #include "cluster/group/membership/tokens.h"
 #include "cluster/group/own_write.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 #include "store/request/join.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 
 #include "core/base/rng.h"
 #include "entries.h"
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 #include "support/seed.h"
 #include "support/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/acl.h"
+#include "store/record/cluster/acl.h"
 #include "support/test.h"
 
 #include <stdio.h>

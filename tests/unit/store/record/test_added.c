@@ -2,11 +2,11 @@
 /* Records that members of different versions must read alike. */
 #include "core/base/mem.h"
 #include "store/kv/path.h"
-#include "store/record/added.h"
-#include "store/record/check.h"
-#include "store/record/fields.h"
-#include "store/record/rule.h"
-#include "store/record/structs.h"
+#include "store/record/table/added.h"
+#include "store/record/rule/check.h"
+#include "store/record/table/fields.h"
+#include "store/record/rule/rule.h"
+#include "store/record/table/structs.h"
 #include "support/test.h"
 #include "support/txns.h"
 

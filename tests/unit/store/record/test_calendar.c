@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/rng.h"
-#include "store/record/calendar.h"
+#include "store/record/job/calendar.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/command_escape.h"
+#include "store/record/service/command_escape.h"
 #include "support/test.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Replicas must agree with earlier releases, so decoding must equal reading jansson's tree. */
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 
 #include "core/base/mem.h"
-#include "store/record/structs.h"
+#include "store/record/table/structs.h"
 #include "support/test.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The inputs of a start as bytes, which blixard-agentd reads as root. */
-#include "store/record/delivery.h"
+#include "store/record/input/delivery.h"
 
-#include "store/record/added.h"
+#include "store/record/table/added.h"
 #include "support/test.h"
 #include "support/txns.h"
 

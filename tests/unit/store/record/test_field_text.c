@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/mem.h"
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 #include "support/quoted.h"
 #include "support/seeded.h"
 #include "support/test.h"

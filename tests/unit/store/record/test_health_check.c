@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The ports, the check and the readiness of a service's record. */
-#include "store/record/health_check.h"
+#include "store/record/service/health_check.h"
 
 #include "core/base/mem.h"
 #include "store/kv/json.h"
-#include "store/record/added.h"
-#include "store/record/definition.h"
-#include "store/record/fields.h"
-#include "store/record/ready.h"
+#include "store/record/table/added.h"
+#include "store/record/service/definition.h"
+#include "store/record/table/fields.h"
+#include "store/record/service/ready.h"
 #include "support/quoted.h"
 #include "support/test.h"
 

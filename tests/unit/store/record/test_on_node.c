@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may run services on a node, and who may write its record. */
-#include "store/record/on_node.h"
-#include "store/record/unit_of.h"
+#include "store/record/service/on_node.h"
+#include "store/record/service/unit_of.h"
 #include "support/test.h"
 #include "support/txns.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A blx_record is packed, and must answer as the JSON of its struct would. */
-#include "store/record/packed.h"
+#include "store/record/table/packed.h"
 
 #include "core/base/mem.h"
 #include "store/kv/json.h"
-#include "store/record/public.h"
-#include "store/record/value.h"
+#include "store/record/table/public.h"
+#include "store/record/table/value.h"
 #include "support/test.h"
 
 #include <stdio.h>

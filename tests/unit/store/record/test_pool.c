@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/names.h"
-#include "store/record/pool.h"
+#include "store/record/table/names.h"
+#include "store/record/vm/pool.h"
 #include "support/test.h"
 
 #include <stdio.h>

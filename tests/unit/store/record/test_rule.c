@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may write the reports of hosts on their units, and the waiver of a service. */
 #include "core/base/mem.h"
-#include "store/record/added.h"
-#include "store/record/by_agent.h"
-#include "store/record/recover.h"
-#include "store/record/rule.h"
+#include "store/record/table/added.h"
+#include "store/record/rule/by_agent.h"
+#include "store/record/cluster/recover.h"
+#include "store/record/rule/rule.h"
 #include "support/test.h"
 #include "support/txns.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Walks the tables of fields, so that it also covers each field that is added later. */
-#include "store/record/run_fields.h"
+#include "store/record/rule/run_fields.h"
 
-#include "store/record/fields.h"
+#include "store/record/table/fields.h"
 #include "support/test.h"
 
 #include <blixard/record.h>

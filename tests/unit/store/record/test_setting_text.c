@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/mem.h"
-#include "store/record/setting_row.h"
+#include "store/record/cluster/setting_row.h"
 #include "support/seeded.h"
 #include "support/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/settings.h"
+#include "store/record/cluster/settings.h"
 #include "store/kv/txn.h"
-#include "store/record/zone.h"
+#include "store/record/cluster/zone.h"
 #include "support/test.h"
 #include "support/txns.h"
 

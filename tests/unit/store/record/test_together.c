@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is put against what is there: a tree that transactions make, and one that is checked. */
 #include "store/kv/txn.h"
-#include "store/record/start_order.h"
-#include "store/record/together.h"
+#include "store/record/service/start_order.h"
+#include "store/record/rule/together.h"
 #include "support/test.h"
 #include "support/txns.h"
 

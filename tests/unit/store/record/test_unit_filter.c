@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/unit_filter.h"
+#include "store/record/service/unit_filter.h"
 #include "support/scarce.h"
 #include "support/test.h"
 

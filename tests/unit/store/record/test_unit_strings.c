@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/structs.h"
-#include "store/record/unit_strings.h"
+#include "store/record/table/structs.h"
+#include "store/record/service/unit_strings.h"
 #include "support/test.h"
 
 #include <string.h>

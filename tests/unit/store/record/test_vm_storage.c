@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/vm_storage.h"
+#include "store/record/vm/vm_storage.h"
 
 #include "support/test.h"
 

@@ -4,7 +4,7 @@
 #include "core/base/mem.h"
 #include "core/base/rng.h"
 #include "feed.h"
-#include "store/record/lease_record.h"
+#include "store/record/cluster/lease_record.h"
 #include "support/seed.h"
 #include "support/test.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/record/address.h"
-#include "store/record/net.h"
+#include "store/record/service/address.h"
+#include "store/record/table/net.h"
 #include "systemd/units/address/state.h"
 
 #include "support/test.h"

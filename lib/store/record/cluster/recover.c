@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/cluster/recover.h"
+
+#include "core/base/mem.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/structs.h"
+#include "store/record/service/waiver.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* The next owner gets a token of the new cluster, which is greater than all tokens of the
+ * old one. If the last host is in the new cluster, it must first report that the service has
+ * stopped there. The last host of a service that was being migrated is cleared. Otherwise
+ * the migration would give the service back under its old token. */
+static void recover_service(struct blx__service *service)
+{
+	blx__waiver_lose_trace(service);
+	memset(service->owner, 0, sizeof service->owner);
+	memset(service->receiver, 0, sizeof service->receiver);
+	service->receiver_epoch = 0;
+	service->seen = BLX_SERVICE_UNKNOWN;
+	if (!service->shared && service->migration[0] != '\0') {
+		memset(service->seen_node, 0, sizeof service->seen_node);
+	}
+	if (service->wanted == BLX_SERVICE_RUNNING) {
+		memset(service->node, 0, sizeof service->node);
+		service->state = BLX_SERVICE_UNKNOWN;
+		(void)snprintf(service->detail, sizeof service->detail,
+			"the cluster was recovered: a host of the old one may still run it");
+	}
+}
+
+int blx__record_recover(const struct blx__item *item, char **ret_text)
+{
+	const uint8_t *name;
+	size_t name_len;
+	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &name_len);
+	const struct blx__record *of = blx__record_of(kind);
+	BLX__CLEANUP_FREE void *record = NULL;
+	int rv;
+
+	*ret_text = NULL;
+	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_HOST) {
+		return 0;
+	}
+	record = blx__malloc(of->size);
+	rv = record == NULL ? BLX_ENOMEM
+			    : blx__record_decode(of, blx__item_value(item),
+				      blx__item_value_len(item), record, NULL);
+	if (rv != 0) {
+		return rv == BLX_ENOMEM ? rv : 0; /* not a valid record, so nobody acts on it */
+	}
+	if (kind == BLX_RECORD_SERVICE) {
+		recover_service(record);
+	} else {
+		((struct blx__host *)record)->lease = 0;
+	}
+	*ret_text = blx__record_encode(of, record, NULL);
+	blx__free(*(char **)((char *)record + of->extra_at));
+	return *ret_text != NULL ? 0 : BLX_ENOMEM;
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/input/delivery.h"
+
+#include "store/record/service/definition.h"
+
+#define AMOUNT_MAX (UINT64_C(1) << 40) /* as in a record */
+
+static const char *dict_of(const struct blx__service *service, enum blx__input_kind kind)
+{
+	return kind == BLX__INPUT_ENV      ? service->env
+	       : kind == BLX__INPUT_SECRET ? service->secrets
+					   : service->files;
+}
+
+int blx__delivery_check(
+	const struct blx__service *service, const struct blx__tree *tree, blx_error *error)
+{
+	size_t len = 0;
+
+	for (enum blx__input_kind kind = BLX__INPUT_SECRET; kind <= BLX__INPUT_FILE; kind++) {
+		BLX__DICT_FOREACH (name, dict_of(service, kind)) {
+			const char *source = blx__dict_value(name);
+			const struct blx__item *item = blx__source_item(tree, kind, source);
+
+			if (item == NULL && kind == BLX__INPUT_SECRET) {
+				return blx__error_set(error, BLX_ENOENT,
+					"there is no secret %.128s; create it by \"blixard secret "
+					"put\"",
+					source);
+			}
+			if (item == NULL) {
+				return blx__error_set(error, BLX_ENOENT,
+					"there is no file %.128s; create it by \"blixard kv put\"",
+					source);
+			}
+			len += item->value_len;
+		}
+	}
+	return len <= BLX__DELIVERY_SOURCES_BYTES_MAX
+		       ? 0
+		       : blx__error_set(error, BLX_ETOOBIG,
+				 "its secrets and files have %zu bytes, and may have at most %zu",
+				 len, BLX__DELIVERY_SOURCES_BYTES_MAX);
+}
+
+/* With its NUL, so that the decoder can use the string where it is. */
+static void encode_string(struct blx__buf *buf, const char *text)
+{
+	blx__put_bytes(buf, text, strlen(text) + 1);
+}
+
+void blx__delivery_encode(
+	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree)
+{
+	blx_error problem = BLX_ERROR_INIT;
+
+	(void)blx__delivery_check(service, tree, &problem);
+	encode_string(buf, problem.message);
+	blx__put_u8(buf, blx__service_is_restart_pending(service));
+	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "cpu"));
+	blx__put_u64(buf, (uint64_t)blx__service_limit(service, "memory"));
+	for (enum blx__input_kind kind = BLX__INPUT_ENV;
+		problem.code == 0 && kind <= BLX__INPUT_FILE; kind++) {
+		BLX__DICT_FOREACH (name, dict_of(service, kind)) {
+			const char *text = blx__dict_value(name);
+			const struct blx__item *item =
+				kind != BLX__INPUT_ENV ? blx__source_item(tree, kind, text) : NULL;
+
+			blx__put_u8(buf, (uint8_t)kind);
+			encode_string(buf, name);
+			encode_string(buf, text);
+			blx__put_bytes(buf, item != NULL ? blx__item_value(item) : NULL,
+				item != NULL ? item->value_len : 0);
+		}
+	}
+}
+
+/* Returns an empty string after a failure. */
+static const char *decode_string(struct blx__reader *reader, size_t size)
+{
+	size_t len;
+	const uint8_t *text = blx__get_bytes(reader, size, &len);
+
+	if (text == NULL || len == 0 || memchr(text, '\0', len) != text + len - 1) {
+		reader->failed = true;
+		return "";
+	}
+	return (const char *)text;
+}
+
+bool blx__delivery_next(struct blx__reader *inputs, struct blx__input *ret_input)
+{
+	if (!blx__reader_ok(inputs) || blx__reader_left(inputs) == 0) {
+		return false;
+	}
+	ret_input->kind = (enum blx__input_kind)blx__get_u8(inputs);
+	ret_input->name = decode_string(inputs, BLX__ENV_SIZE);
+	ret_input->text = decode_string(inputs, BLX__ENV_SIZE);
+	ret_input->data = blx__get_bytes(inputs, BLX__DELIVERY_SOURCES_BYTES_MAX, &ret_input->len);
+	return blx__reader_ok(inputs);
+}
+
+int blx__delivery_decode(const void *data, size_t len, struct blx__delivery *ret_delivery)
+{
+	static const struct {
+		const struct blx__dict_rule *rule;
+		size_t max;
+	} kinds[] = {[BLX__INPUT_ENV] = {&blx__rule_env, BLX__ENV_MAX},
+		[BLX__INPUT_SECRET] = {&blx__rule_secrets, BLX__SOURCES_MAX},
+		[BLX__INPUT_FILE] = {&blx__rule_files, BLX__SOURCES_MAX}};
+	struct blx__reader reader = blx__reader_of(data, len);
+	struct blx__delivery delivery = {.problem = decode_string(&reader, BLX_ERROR_MESSAGE_SIZE)};
+	size_t counts[BLX__INPUT_FILE + 1] = {0};
+	struct blx__input input;
+
+	delivery.is_restart_pending = blx__get_bool(&reader);
+	delivery.cpu = blx__get_u64(&reader);
+	delivery.memory = blx__get_u64(&reader);
+	delivery.inputs = reader;
+	while (blx__delivery_next(&reader, &input)) {
+		if (input.kind < BLX__INPUT_ENV || input.kind > BLX__INPUT_FILE ||
+			++counts[input.kind] > kinds[input.kind].max ||
+			/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each has a rule */
+			!kinds[input.kind].rule->name.ok(input.name) ||
+			!kinds[input.kind].rule->value.ok(input.text)) {
+			return BLX_EPROTO;
+		}
+	}
+	if (!blx__reader_done(&reader) || delivery.cpu > AMOUNT_MAX ||
+		delivery.memory > AMOUNT_MAX) {
+		return BLX_EPROTO;
+	}
+	*ret_delivery = delivery;
+	return 0;
+}

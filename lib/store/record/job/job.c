@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/job/job.h"
+
+#include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+#include "store/kv/path.h"
+#include "store/record/table/label.h"
+#include "store/record/cluster/settings.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define COUNTER_MAX (INT64_C(1) << 53)
+#define YEAR_MS     (INT64_C(365) * 86400000)
+
+/* ---- tables --------------------------------------------------------------------- */
+
+#define FIELD(of, field, type_, ...)                                                               \
+	{                                                                                          \
+		.name = #field, .type = BLX__FIELD_##type_, .at = offsetof(struct of, field),      \
+		.size = sizeof(((struct of *)0)->field), __VA_ARGS__                               \
+	}
+
+const char *const blx__run_states[] = {"Queued", "Starting", "Running", "Succeeded", "Failed",
+	"TimedOut", "Stopped", "Replaced", "Lost", NULL};
+static const char *const causes[] = {"Calendar", "Operator", "Definition", NULL};
+static const char *const overlaps[] = {"skip", "queue", "replace", NULL};
+static const char *const misses[] = {"run", "skip", NULL};
+
+static const struct blx__field run_fields[] = {
+	FIELD(blx__run, number, INTEGER, .max = COUNTER_MAX),
+	FIELD(blx__run, state, ENUM, .names = blx__run_states, .always = true),
+	FIELD(blx__run, ending, ENUM, .names = blx__run_states),
+	FIELD(blx__run, cause, ENUM, .names = causes, .always = true),
+	FIELD(blx__run, due_at, TIME, ),
+	FIELD(blx__run, started_at, TIME, ),
+	FIELD(blx__run, ended_at, TIME, ),
+	FIELD(blx__run, node, TEXT, ),
+	FIELD(blx__run, token, INTEGER, .max = COUNTER_MAX),
+	FIELD(blx__run, exit_status, INTEGER, .max = 255),
+	FIELD(blx__run, detail, TEXT, ),
+};
+
+const struct blx__record blx__run_record = {.what = "a run",
+	.size = sizeof(struct blx__run),
+	.fields = run_fields,
+	.count = sizeof run_fields / sizeof run_fields[0]};
+
+static const struct blx__field job_fields[] = {
+	FIELD(blx__job, calendar, TEXT, ),
+	FIELD(blx__job, zone_rule, TEXT, ),
+	FIELD(blx__job, timeout, INTEGER, .max = YEAR_MS),
+	FIELD(blx__job, overlap, ENUM, .names = overlaps),
+	FIELD(blx__job, missed, ENUM, .names = misses),
+	FIELD(blx__job, history, INTEGER, .max = BLX__JOB_HISTORY_MAX),
+	FIELD(blx__job, suspended, BOOL, ),
+	FIELD(blx__job, handled_until, TIME, ),
+	FIELD(blx__job, is_scheduled, BOOL, ),
+	FIELD(blx__job, last_run, INTEGER, .max = COUNTER_MAX),
+	FIELD(blx__job, succeeded_at, TIME, ),
+	FIELD(blx__job, skipped, INTEGER, .max = COUNTER_MAX),
+	FIELD(blx__job, skipped_at, TIME, ),
+	{.name = "runs",
+		.type = BLX__FIELD_OBJECTS,
+		.at = offsetof(struct blx__job, runs),
+		.size = sizeof(struct blx__run),
+		.count_at = offsetof(struct blx__job, runs_count),
+		.max = BLX__JOB_HISTORY_MAX + 2,
+		.of = &blx__run_record},
+};
+
+const struct blx__record blx__job_record = {.what = "a job",
+	.dir = BLX__JOBS_DIR,
+	.size = sizeof(struct blx__job),
+	.extra_at = offsetof(struct blx__job, extra),
+	.fields = job_fields,
+	.count = sizeof job_fields / sizeof job_fields[0]};
+
+const char *const blx__job_definition[] = {
+	"calendar", "timeout", "overlap", "missed", "history", "suspended", NULL};
+
+/* ---- checks --------------------------------------------------------------------- */
+
+bool blx__jobs_are_allowed(const struct blx__tree *tree)
+{
+	return blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_JOBS;
+}
+
+bool blx__job_key_is(const uint8_t *key, size_t key_len)
+{
+	return blx__key_is_within(key, key_len, BLX__JOBS_DIR, strlen(BLX__JOBS_DIR));
+}
+
+static int check_calendar(const struct blx__job *job, blx_error *error)
+{
+	blx_error why = BLX_ERROR_INIT;
+	struct blx__schedule schedule;
+
+	if (blx__calendar_parse(job->calendar, &schedule.calendar, &why) != 0) {
+		return blx__error_set(error, BLX_EINVAL, "calendar \"%.80s\": %.200s",
+			job->calendar, why.message);
+	}
+	if ((schedule.calendar.zone[0] == '\0') != (job->zone_rule[0] == '\0') ||
+		!blx__time_zone_parse(job->zone_rule, &schedule.zone)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"calendar \"%.80s\": its time zone has no usable rule; use UTC",
+			job->calendar);
+	}
+	return 0;
+}
+
+int blx__job_check(const struct blx__job *job, blx_error *error)
+{
+	size_t queued = 0;
+	size_t active = 0;
+	bool is_valid = true;
+
+	for (size_t i = 0; i < job->runs_count; i++) {
+		const struct blx__run *run = &job->runs[i];
+
+		queued += run->state == BLX__RUN_QUEUED;
+		active += run->state != BLX__RUN_QUEUED && !blx__run_has_ended(run);
+		is_valid = is_valid && (run->ending == 0 || run->ending > BLX__RUN_SUCCEEDED);
+	}
+	if (queued > 1 || active > 1 || !is_valid) {
+		return blx__error_set(
+			error, BLX_EINVAL, "a job: the states of its runs are impossible");
+	}
+	return job->calendar[0] != '\0' ? check_calendar(job, error) : 0;
+}
+
+static int check_value(const struct blx__txn_line *put, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__job *job = blx__malloc(sizeof *job);
+	size_t at = sizeof BLX__JOBS_DIR;
+	int rv;
+
+	if (job == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "a job: out of memory");
+	}
+	if (put->key_len <= at || put->kind == BLX__TXN_PUT_WHILE ||
+		memchr(put->key + at, BLX__KEY_SEPARATOR, put->key_len - at) != NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"a job is a value without conditions at /" BLX__JOBS_DIR "/NAME");
+	}
+	rv = blx__record_decode(&blx__job_record, put->value, put->value_len, job, error);
+	blx__free(job->extra);
+	return rv != 0 ? rv : blx__job_check(job, error);
+}
+
+int blx__job_put_check(const struct blx__txn_line *put, blx_error *error)
+{
+	char path[BLX__PATH_TEXT_SIZE];
+	blx_error why = BLX_ERROR_INIT;
+	int rv = blx__job_key_is(put->key, put->key_len) ? check_value(put, &why) : 0;
+
+	if (rv == 0) {
+		return 0;
+	}
+	(void)blx__key_label(put->key, put->key_len, path);
+	return blx__error_set(error, rv, "%.80s: %.300s", path, why.message);
+}
+
+/* ---- due times ------------------------------------------------------------------ */
+
+bool blx__job_schedule(const struct blx__job *job, struct blx__schedule *ret_schedule)
+{
+	return blx__calendar_parse(job->calendar, &ret_schedule->calendar, NULL) == 0 &&
+	       blx__time_zone_parse(job->zone_rule, &ret_schedule->zone);
+}
+
+int64_t blx__schedule_next(const struct blx__schedule *schedule, int64_t after_ns)
+{
+	return blx__calendar_next(&schedule->calendar, &schedule->zone, after_ns / BLX__NS_PER_S) *
+	       BLX__NS_PER_S;
+}
+
+int64_t blx__job_next(const struct blx__job *job)
+{
+	struct blx__schedule schedule;
+
+	return !job->suspended && blx__job_schedule(job, &schedule)
+		       ? blx__schedule_next(&schedule, job->handled_until)
+		       : 0;
+}
+
+/* ---- runs ----------------------------------------------------------------------- */
+
+static struct blx__run *find_run(struct blx__job *job, int from, int to)
+{
+	for (size_t i = 0; i < job->runs_count; i++) {
+		if (job->runs[i].state >= from && job->runs[i].state <= to) {
+			return &job->runs[i];
+		}
+	}
+	return NULL;
+}
+
+struct blx__run *blx__job_active(struct blx__job *job)
+{
+	return find_run(job, BLX__RUN_STARTING, BLX__RUN_RUNNING);
+}
+
+struct blx__run *blx__job_queued(struct blx__job *job)
+{
+	return find_run(job, BLX__RUN_QUEUED, BLX__RUN_QUEUED);
+}
+
+/* Returns the index of the last failure that no success follows; runs_count: there is none. */
+static size_t standing_failure(const struct blx__job *job)
+{
+	for (size_t i = job->runs_count; i-- > 0;) {
+		int state = job->runs[i].state;
+
+		if (state == BLX__RUN_SUCCEEDED) {
+			break;
+		}
+		if (state == BLX__RUN_FAILED || state == BLX__RUN_TIMED_OUT ||
+			state == BLX__RUN_LOST) {
+			return i;
+		}
+	}
+	return job->runs_count;
+}
+
+bool blx__job_is_failing(const struct blx__job *job)
+{
+	return standing_failure(job) < job->runs_count;
+}
+
+/* The failure is kept in addition to the history, because a run that has just ended must stay for
+ * those who wait for it. The longest history has no space for that, and loses its oldest other run.
+ */
+void blx__job_trim(struct blx__job *job)
+{
+	int64_t history = job->history > 0 ? job->history : BLX__JOB_HISTORY;
+	size_t failure = standing_failure(job);
+	int64_t surplus = -history;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < job->runs_count; i++) {
+		surplus += blx__run_has_ended(&job->runs[i]);
+	}
+	for (size_t i = 0; i < job->runs_count; i++) {
+		bool stays = i == failure || !blx__run_has_ended(&job->runs[i]);
+
+		surplus -= i == failure && history < BLX__JOB_HISTORY_MAX;
+		if (stays || surplus-- <= 0) {
+			memmove(&job->runs[kept++], &job->runs[i], sizeof job->runs[0]);
+		}
+	}
+	job->runs_count = kept;
+}
+
+struct blx__run *blx__job_queue(struct blx__job *job, int cause, int64_t due_at)
+{
+	PRE(blx__job_queued(job) == NULL);
+
+	blx__job_trim(job);
+	INVARIANT(job->runs_count <= BLX__JOB_HISTORY_MAX + 1); /* blx__job_check() */
+	job->last_run += job->last_run < COUNTER_MAX;
+	job->runs[job->runs_count] =
+		(struct blx__run){.number = job->last_run, .cause = cause, .due_at = due_at};
+	return &job->runs[job->runs_count++];
+}
+
+void blx__run_stop(struct blx__run *run, int state, const char *detail, int64_t time_ns)
+{
+	PRE(!blx__run_has_ended(run));
+
+	if (run->state == BLX__RUN_QUEUED) {
+		run->state = state;
+		run->ended_at = time_ns;
+	} else if (run->ending == 0) {
+		run->ending = state;
+	} else {
+		return;
+	}
+	(void)snprintf(run->detail, sizeof run->detail, "%s", detail);
+	blx__text_cut_whole(run->detail);
+}

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The record of a job, at /:jobs/<name>: when it is due, and its runs. What it runs is the service
+ * of the same name, an exclusive one whose job_state is not None. That service is stopped between
+ * two runs, so two runs are apart as two owners of any service are. The record exists from cluster
+ * version 4 on. Pure.
+ *
+ * At most one run is Starting or Running, and at most one is Queued.
+ */
+#ifndef BLX_RECORD_JOB_H
+#define BLX_RECORD_JOB_H
+
+#include "store/kv/txn.h"
+#include "store/record/job/calendar.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/structs.h"
+
+#define BLX__JOBS_DIR        ":jobs"
+#define BLX__JOB_HISTORY     10 /* ended runs that a job keeps by default */
+#define BLX__JOB_HISTORY_MAX 50
+
+enum blx__run_state {
+	BLX__RUN_QUEUED = 0,
+	BLX__RUN_STARTING = 1, /* its service is to run, and no host has claimed it */
+	BLX__RUN_RUNNING = 2,
+	BLX__RUN_SUCCEEDED = 3, /* it has ended from here on */
+	BLX__RUN_FAILED = 4,
+	BLX__RUN_TIMED_OUT = 5,
+	BLX__RUN_STOPPED = 6,
+	BLX__RUN_REPLACED = 7,
+	BLX__RUN_LOST = 8
+};
+
+enum blx__run_cause { BLX__RUN_BY_CALENDAR, BLX__RUN_BY_OPERATOR, BLX__RUN_BY_DEFINITION };
+
+struct blx__run {
+	int64_t number; /* from 1 */
+	int state;      /* enum blx__run_state */
+	int ending;     /* the state that it gets once its service has stopped; 0: it may go on */
+	int cause;      /* enum blx__run_cause */
+	int64_t due_at;
+	int64_t started_at; /* when it became Starting */
+	int64_t ended_at;
+	char node[BLX_NAME_SIZE];
+	int64_t token;
+	int64_t exit_status; /* 0: it has succeeded, or has none */
+	char detail[BLX__DETAIL_MAX];
+};
+
+enum blx__job_overlap { BLX__OVERLAP_SKIP, BLX__OVERLAP_QUEUE, BLX__OVERLAP_REPLACE };
+enum blx__job_missed { BLX__MISSED_RUN, BLX__MISSED_SKIP };
+
+struct blx__job {
+	char calendar[BLX__CALENDAR_SIZE]; /* empty: none */
+	char zone_rule[BLX_NAME_SIZE];     /* of the calendar's time zone; job/time_zone.h */
+	int64_t timeout;                   /* ms; 0: none */
+	int overlap;
+	int missed;
+	int64_t history; /* 0: BLX__JOB_HISTORY */
+	int suspended;
+
+	/* Each due time up to here has become a run, or was skipped. It never decreases. */
+	int64_t handled_until;
+	int is_scheduled; /* 0: the leader has yet to set handled_until to its own time */
+	int64_t last_run; /* number */
+	int64_t succeeded_at;
+	int64_t skipped; /* due times */
+	int64_t skipped_at;
+	size_t runs_count;
+	struct blx__run runs[BLX__JOB_HISTORY_MAX + 2]; /* oldest first */
+	char *extra;
+};
+
+extern const struct blx__record blx__job_record;
+extern const struct blx__record blx__run_record;
+extern const char *const blx__run_states[];
+
+/* The fields that an operator defines. The list ends with NULL. */
+extern const char *const blx__job_definition[];
+
+/* Returns whether the cluster version allows jobs. */
+bool blx__jobs_are_allowed(const struct blx__tree *tree);
+
+/* Returns whether the key is /:jobs or below it. */
+bool blx__job_key_is(const uint8_t *key, size_t key_len);
+
+/* Checks what the table cannot: the calendar, and the states of the runs. BLX_EINVAL. */
+int blx__job_check(const struct blx__job *job, blx_error *error);
+
+/* Refuses an invalid record below /:jobs. */
+blx__put_check blx__job_put_check;
+
+/* A parsed calendar. */
+struct blx__schedule {
+	struct blx__calendar calendar;
+	struct blx__time_zone zone;
+};
+
+/* False: the job has no valid calendar. */
+bool blx__job_schedule(const struct blx__job *job, struct blx__schedule *ret_schedule);
+/* Returns the first due time after that one, both in ns; 0: there is none. */
+int64_t blx__schedule_next(const struct blx__schedule *schedule, int64_t after_ns);
+/* Returns the first due time that is not handled; 0: there is none, or the job is suspended. */
+int64_t blx__job_next(const struct blx__job *job);
+
+static inline bool blx__run_has_ended(const struct blx__run *run)
+{
+	return run->state >= BLX__RUN_SUCCEEDED;
+}
+
+/* Returns whether a run has failed, has timed out or was lost, and no later one has succeeded. */
+bool blx__job_is_failing(const struct blx__job *job);
+
+/* These return NULL if there is no such run. */
+struct blx__run *blx__job_active(struct blx__job *job); /* Starting or Running */
+struct blx__run *blx__job_queued(struct blx__job *job);
+
+/* Queues a run; none may be queued. Like blx__job_trim(), it invalidates pointers to runs. */
+struct blx__run *blx__job_queue(struct blx__job *job, int cause, int64_t due_at);
+
+/* Drops the oldest ended runs beyond the job's history, but not the one for which it is failing. */
+void blx__job_trim(struct blx__job *job);
+
+/* Asks for the end of a run, unless that was done before. A queued run ends at once. */
+void blx__run_stop(struct blx__run *run, int state, const char *detail, int64_t time_ns);
+
+#endif

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What rule.c and the files rule_*.c share. */
+#ifndef BLX_RECORD_RULE_IMPL_H
+#define BLX_RECORD_RULE_IMPL_H
+
+#include "store/kv/path.h"
+#include "store/record/rule/rule.h"
+
+/* Which rules are checked: all, those about the records of one name, or the others. */
+enum scope { ALL = 0, WITHIN, ACROSS };
+
+/* A change of one record. */
+struct change {
+	const struct blx__tree *tree;
+	struct blx__unit_filter *units; /* NULL: none */
+	const struct blx__item *item;   /* the new item, or the removed one */
+	char name[BLX__PATH_TEXT_SIZE];
+	enum scope scope;
+	blx_error *error;
+};
+
+int blx__rule_refuse(const struct change *change, int code, const char *why);
+
+/* Decodes the item's record. The result is zeroed if there is no item, or no valid record.
+ * Free it with blx__rule_free(). */
+int blx__rule_decode(int kind, const struct blx__item *item, void **ret);
+
+void blx__rule_free(int kind, void *record);
+
+/* Returns NULL if there is no such record. */
+const struct blx__item *blx__rule_item_of(const struct change *change, int kind, const char *name);
+
+/* before and after are NULL where there is no record. */
+int blx__rule_check_copy(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+int blx__rule_check_guest(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+int blx__rule_check_vm_copy(
+	const struct change *change, const struct blx__vm *before, const struct blx__vm *after);
+int blx__rule_check_job(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
+int blx__rule_check_waiver(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
+int blx__rule_check_colocation(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
+/* For any new item. */
+int blx__rule_check_deployment(const struct change *change);
+
+/* before and after are NULL where there is no record. */
+int blx__rule_check_address(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
+#endif

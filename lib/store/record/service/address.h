@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The floating address of a service: which services may have one. Pure. */
+#ifndef BLX_RECORD_ADDRESS_H
+#define BLX_RECORD_ADDRESS_H
+
+#include "core/base/error.h"
+#include "store/kv/tree.h"
+#include "store/record/table/structs.h"
+
+#include <stdbool.h>
+
+/* The kernel removes an expired address up to this much later (systemd/units/address/state.h). A
+ * shorter stop timeout would let another host have the address before that. */
+#define BLX__ADDRESS_STOP_MIN_MS 2000
+
+/* Returns whether two fields have the same address, whatever their prefixes. */
+bool blx__address_is_same(const char *a, const char *b);
+
+/* Returns why the service cannot have its address; NULL: it can, or has none. */
+const char *blx__service_address_fault(const struct blx__service *service);
+
+/* Finds a service other than that of the item but that has the address. BLX_ENOENT, BLX_ENOMEM. */
+int blx__address_holder(const struct blx__tree *tree, const char *address,
+	const struct blx__item *but, char ret_name[BLX_NAME_SIZE]);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The definition of a service or VM: whether placement can use it, and whether it is what runs.
+ * Pure. */
+#ifndef BLX_RECORD_DEFINITION_H
+#define BLX_RECORD_DEFINITION_H
+
+#include "core/base/error.h"
+#include "store/record/table/structs.h"
+
+#include <stdbool.h>
+
+/* The stop_timeout of a service that has none. */
+#define BLX__STOP_TIMEOUT_MS 5000
+
+/* Returns the fields that an operator defines, in the order of a diff. The list ends with NULL. */
+const char *const *blx__definition_fields(int kind);
+/* Returns, as JSON, the fields whose default in a definition is not their zero. */
+const char *blx__definition_defaults(int kind);
+
+/* Checks that each constraint has the fields of its kind. BLX_EINVAL: the message begins with what
+ * ("service") and name, which may be NULL, and names the constraint and the missing field. */
+int blx__constraints_check(const char *what, const char *name, const struct blx__constraint *list,
+	size_t count, blx_error *error);
+
+/* Returns the value of started_with for the service's current command and inputs. It is never 0. */
+int64_t blx__service_command_digest(const struct blx__service *service);
+
+/* Returns whether the owner got the service with another stop timeout than the current one. */
+bool blx__service_has_new_stop_timeout(const struct blx__service *service);
+
+/* Returns whether the service was started with another command, other inputs or another stop
+ * timeout than the current ones. A restart applies them. */
+bool blx__service_is_restart_pending(const struct blx__service *service);
+
+#endif

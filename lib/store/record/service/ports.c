@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/service/ports.h"
+
+#include "core/base/assert.h"
+#include "core/base/crc32c.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyz"
+
+bool blx__port_name_ok(const char *name)
+{
+	size_t len = strspn(name, LETTERS "0123456789-");
+
+	return name[len] == '\0' && len < BLX__PORT_NAME_SIZE && strpbrk(name, LETTERS) != NULL &&
+	       name[0] != '-' && name[len - 1] != '-' && strstr(name, "--") == NULL;
+}
+
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(((const struct blx__port *)a)->name, ((const struct blx__port *)b)->name);
+}
+
+const char *blx__ports_read(
+	const json_t *json, struct blx__port ret_ports[BLX__PORTS_MAX], size_t *ret_count)
+{
+	json_t *object = (json_t *)(uintptr_t)json;
+	const char *name;
+	json_t *number;
+	size_t count = 0;
+
+	if (!json_is_object(json) || json_object_size(json) > BLX__PORTS_MAX) {
+		return "at most 8 names with their numbers, such as {\"http\": 8080}";
+	}
+	json_object_foreach(object, name, number)
+	{
+		if (!blx__port_name_ok(name)) {
+			return "named like \"http\": up to 15 of a-z, 0-9 and inner hyphens, with "
+			       "a "
+			       "letter";
+		}
+		if (json_integer_value(number) < 1 || json_integer_value(number) > UINT16_MAX) {
+			return "numbers from 1 to 65535";
+		}
+		memcpy(ret_ports[count].name, name, strlen(name));
+		ret_ports[count++].number = (uint16_t)json_integer_value(number);
+	}
+	qsort(ret_ports, count, sizeof ret_ports[0], by_name);
+	*ret_count = count;
+	return NULL;
+}
+
+json_t *blx__ports_write(const struct blx__port *ports, size_t count)
+{
+	json_t *object = json_object();
+
+	for (size_t i = 0; i < count; i++) {
+		if (json_object_set_new(object, ports[i].name, json_integer(ports[i].number)) !=
+			0) {
+			json_decref(object);
+			return NULL;
+		}
+	}
+	return object;
+}
+
+uint16_t blx__service_port(const struct blx__service *service, const char *name)
+{
+	for (size_t i = 0; i < service->ports_count; i++) {
+		if (strcmp(service->ports[i].name, name) == 0) {
+			return service->ports[i].number;
+		}
+	}
+	return 0;
+}
+
+_Static_assert(BLX__PORTS_MAX <= 8, "a set of ports fits a byte");
+
+uint8_t blx__service_unreachable(const struct blx__service *service)
+{
+	unsigned set = 0;
+
+	for (size_t k = 0; k < service->unreachable_ports_count; k++) {
+		for (size_t i = 0; i < service->ports_count; i++) {
+			if (strcmp(service->ports[i].name, service->unreachable_ports[k]) == 0) {
+				set |= 1U << i;
+			}
+		}
+	}
+	return (uint8_t)set;
+}
+
+void blx__service_set_unreachable(struct blx__service *service, uint8_t set)
+{
+	memset(service->unreachable_ports, 0, sizeof service->unreachable_ports);
+	service->unreachable_ports_count = 0;
+	for (size_t i = 0; i < service->ports_count; i++) {
+		if ((set >> i & 1) != 0) {
+			memcpy(service->unreachable_ports[service->unreachable_ports_count++],
+				service->ports[i].name, BLX__PORT_NAME_SIZE);
+		}
+	}
+}
+
+uint32_t blx__ports_digest(const struct blx__service *service)
+{
+	size_t size = service->ports_count * sizeof service->ports[0];
+
+	return size > 0 ? blx__crc32c(0, service->ports, size) | 1 : 0;
+}
+
+static struct blx__host_ports host_ports_of(
+	const struct blx__port *ports, size_t count, bool is_floating)
+{
+	struct blx__host_ports set = {.count = (uint8_t)count, .is_floating = is_floating};
+
+	PRE(count <= BLX__PORTS_MAX);
+
+	for (size_t i = 0; i < count; i++) {
+		set.numbers[i] = ports[i].number;
+	}
+	return set;
+}
+
+struct blx__host_ports blx__host_ports_of(const struct blx__service *service)
+{
+	bool is_in_guest = service->vm && service->guest_address[0] != '\0';
+
+	return host_ports_of(service->ports, is_in_guest ? 0 : service->ports_count,
+		service->address[0] != '\0');
+}
+
+struct blx__host_ports blx__host_ports_of_use(const struct blx__service_use *use)
+{
+	return host_ports_of(use->ports, use->ports_count, use->floating != 0);
+}
+
+uint16_t blx__host_ports_common(const struct blx__host_ports *a, const struct blx__host_ports *b)
+{
+	for (size_t i = 0; i < a->count; i++) {
+		for (size_t k = 0; k < b->count; k++) {
+			if (a->numbers[i] == b->numbers[k]) {
+				return a->numbers[i];
+			}
+		}
+	}
+	return 0;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Is a service serving, and if not, why? Everything that shows or awaits the state of a service
+ * takes the answer from here. docs/service-states.md has the rules. Pure.
+ *
+ * A service's record holds only what its host reported last. So the verdict also needs the record
+ * of that node, and whether the replica is current.
+ */
+#ifndef BLX_RECORD_VERDICT_H
+#define BLX_RECORD_VERDICT_H
+
+#include "store/record/table/structs.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Each cause belongs to one enum blx_verdict. */
+enum blx__verdict_cause {
+	BLX__BECAUSE_READY,
+	/* By the record of the service. */
+	BLX__BECAUSE_UNMANAGED,
+	BLX__BECAUSE_STOPPED,
+	BLX__BECAUSE_STOPPING,
+	BLX__BECAUSE_WITHDRAWN,
+	BLX__BECAUSE_MIGRATING,
+	BLX__BECAUSE_LEAVING,
+	BLX__BECAUSE_UNPLACED,
+	BLX__BECAUSE_STARTING,
+	BLX__BECAUSE_RESTARTING,
+	BLX__BECAUSE_UNCHECKED,
+	BLX__BECAUSE_BLOCKED,
+	BLX__BECAUSE_FAILED,
+	BLX__BECAUSE_NOT_READY,
+	BLX__BECAUSE_AWAITS_HOST,
+	/* By the record of its node, or by the replica. */
+	BLX__BECAUSE_NODE_DOUBTED, /* the last report was Ready */
+	BLX__BECAUSE_NODE_UNFIT,   /* it was not */
+	BLX__BECAUSE_LEASE_EXPIRED,
+	BLX__BECAUSE_OUTDATED,
+	BLX__VERDICT_CAUSES
+};
+
+/* What the verdict needs of a service or a VM. It is small, so that lists can keep it. */
+struct blx__service_facts {
+	uint8_t cause;   /* enum blx__verdict_cause, by its own record */
+	bool has_detail; /* the record's detail is about that cause, and not about an earlier one */
+	bool is_wanted;
+	bool has_host;    /* a node has it, or has yet to report its stop */
+	bool needs_lease; /* its host stops it when the host lease expires */
+};
+
+/* What the verdict needs of a node. */
+enum blx__node_condition {
+	BLX__NODE_SOUND, /* or not known */
+	BLX__NODE_SHUTS_DOWN,
+	BLX__NODE_UNHEALTHY, /* its host lease may still hold */
+	BLX__NODE_LEASE_EXPIRED
+};
+
+struct blx__service_facts blx__service_facts_of(const struct blx__service *service);
+struct blx__service_facts blx__vm_facts_of(const struct blx__vm *vm);
+enum blx__node_condition blx__node_condition_of(const struct blx__host *node);
+
+/* Returns the name of the node whose record the verdict needs. Empty: none. */
+const char *blx__service_host(const struct blx__service *service);
+
+/* The decision. flags: enum blx_verdict_flags. */
+enum blx__verdict_cause blx__verdict_decide(
+	struct blx__service_facts service, enum blx__node_condition node, uint32_t flags);
+
+/* Returns the enum blx_verdict of a cause, and its name, such as "Ready". */
+int blx__verdict_of(enum blx__verdict_cause cause);
+const char *blx__verdict_name(int verdict);
+
+/* The particulars of a cause. All are borrowed. */
+struct blx__verdict_words {
+	const char *host;             /* blx__service_host() */
+	const char *detail;           /* of the service or VM */
+	const struct blx__host *node; /* NULL: not known */
+};
+
+/* Words a cause for people. The string is empty only for BLX__BECAUSE_READY. */
+void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_facts service,
+	const struct blx__verdict_words *words, char ret_cause[BLX_CAUSE_SIZE]);
+
+/* All steps at once. Returns the enum blx_verdict. node is the record of blx__service_host();
+ * NULL: not known. ret_cause may be NULL. */
+int blx__service_verdict(const struct blx__service *service, const struct blx__host *node,
+	uint32_t flags, char ret_cause[BLX_CAUSE_SIZE]);
+
+#endif

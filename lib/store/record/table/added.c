@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/record/table/added.h"
+
+#include "core/base/format.h"
+#include "core/base/mem.h"
+#include "store/kv/json.h"
+#include "store/kv/path.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/service/driver_name.h"
+#include "store/record/table/fields.h"
+#include "store/record/input/inputs.h"
+#include "store/record/job/job.h"
+#include "store/record/table/label.h"
+#include "store/record/table/structs.h"
+
+#include <string.h>
+
+/* Returns the field's value if it is one that the version lacks, else NULL. */
+static const char *later_name(const struct blx__field *field, const json_t *root, uint32_t version)
+{
+	const char *text = json_string_value(json_object_get(root, field->name));
+	size_t i;
+
+	if (field->rule == &blx__rule_service_manager && version < BLX__FORMAT_WORKLOADS) {
+		return text != NULL && blx__manager_driver(text) != NULL ? text : NULL;
+	}
+	if (field->type == BLX__FIELD_BOOL && field->first_added == 1 && field->since > version) {
+		return json_is_true(json_object_get(root, field->name)) ? "true" : NULL;
+	}
+	if (field->type != BLX__FIELD_ENUM || field->since <= version || text == NULL) {
+		return NULL;
+	}
+	for (i = field->first_added; field->names[i] != NULL; i++) {
+		if (strcmp(field->names[i], text) == 0) {
+			return field->names[i];
+		}
+	}
+	return NULL;
+}
+
+/* Like later_name(), and also for the items of a list of objects. */
+static const char *later_name_within(
+	const struct blx__field *field, const json_t *root, uint32_t version)
+{
+	const json_t *items = json_object_get(root, field->name);
+	const char *name = later_name(field, root, version);
+
+	for (size_t i = 0; field->of != NULL && i < json_array_size(items); i++) {
+		for (size_t k = 0; name == NULL && k < field->of->count; k++) {
+			name = later_name(&field->of->fields[k], json_array_get(items, i), version);
+		}
+	}
+	return name;
+}
+
+/* Returns whether the record sets an added object or list, such as a check, an address or a
+ * colocation. Members of that version would keep it, and ignore it. */
+static bool has_later_object(const struct blx__record *record, const struct blx__field *field,
+	const json_t *root, uint32_t version)
+{
+	const json_t *value = json_object_get(root, field->name);
+
+	return field->is_added && field->since > version &&
+	       (json_object_size(value) > 0 ||
+		       (record != blx__record_of(BLX_RECORD_HOST) && json_array_size(value) > 0) ||
+		       ((field->rule == &blx__rule_address ||
+				strcmp(field->name, "colocation") == 0) &&
+			       json_string_length(value) > 0)) &&
+	       blx__field_check_added(record, field->name, value, NULL) == 0;
+}
+
+/* Returns the name of a field that the version lacks, within the object of an earlier field; NULL:
+ * there is none. Members of that version would ignore the whole object, whatever the value. */
+static const char *later_member(
+	const struct blx__field *field, const json_t *root, uint32_t version)
+{
+	const json_t *object = json_object_get(root, field->name);
+
+	for (size_t i = 0; field->type == BLX__FIELD_OBJECT && i < field->of->count; i++) {
+		const struct blx__field *member = &field->of->fields[i];
+
+		if (member->since > version && json_object_get(object, member->name) != NULL) {
+			return member->name;
+		}
+	}
+	return NULL;
+}
+
+static int check_members(const struct blx__txn_line *put, const struct blx__field *field,
+	const json_t *root, uint32_t version, blx_error *error)
+{
+	const char *name = later_member(field, root, version);
+	char path[BLX__PATH_TEXT_SIZE];
+
+	return name == NULL
+		       ? 0
+		       : blx__error_set(error, BLX_EVERSION,
+				 "%.80s: some members are too old for \"%s\" in \"%s\"; upgrade "
+				 "all members",
+				 blx__key_label(put->key, put->key_len, path), name, field->name);
+}
+
+/* The templates of a deployment have checks too. */
+static int check_templates(const struct blx__txn_line *put, uint32_t version, blx_error *error)
+{
+	const struct blx__field *check =
+		blx__field_find(blx__record_of(BLX_RECORD_SERVICE), "check");
+	bool nomem = false;
+	json_t *root = blx__json_parse(put->value, put->value_len, 0, &nomem);
+	const json_t *versions = json_object_get(root, "versions");
+	int rv = 0;
+
+	for (size_t i = 0; rv == 0 && i < json_array_size(versions); i++) {
+		rv = check_members(put, check,
+			json_object_get(json_array_get(versions, i), "template"), version, error);
+	}
+	json_decref(root);
+	return nomem ? blx__error_set(error, BLX_ENOMEM, "a deployment: out of memory") : rv;
+}
+
+int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_error *error)
+{
+	const uint8_t *own;
+	size_t own_len;
+	int kind = blx__record_kind_of_key(put->key, put->key_len, &own, &own_len);
+	const struct blx__record *record;
+	char path[BLX__PATH_TEXT_SIZE];
+	bool nomem = false;
+	json_t *root;
+	size_t i;
+	int rv = 0;
+
+	/* Earlier members also ask for another right there, so a removal is refused too. */
+	if (version < BLX__FORMAT_DEPLOYMENTS && put->kind >= BLX__TXN_PUT &&
+		put->kind != BLX__TXN_GET && blx__deployment_key_is(put->key, put->key_len)) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for deployments; upgrade all members");
+	}
+	if (version < BLX__FORMAT_INPUTS && put->kind >= BLX__TXN_PUT &&
+		put->kind != BLX__TXN_GET && blx__source_key_is(put->key, put->key_len)) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for secrets and files; upgrade all members");
+	}
+	if (version < BLX__FORMAT_JOBS && put->kind >= BLX__TXN_PUT && put->kind != BLX__TXN_GET &&
+		blx__job_key_is(put->key, put->key_len)) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for jobs; upgrade all members");
+	}
+	if (version < BLX__FORMAT_PROBES && put->kind == BLX__TXN_PUT &&
+		blx__deployment_key_is(put->key, put->key_len)) {
+		return check_templates(put, version, error);
+	}
+	if (kind < 0 || (put->kind != BLX__TXN_PUT && put->kind != BLX__TXN_PUT_WHILE)) {
+		return 0;
+	}
+	record = blx__record_of(kind);
+	root = blx__json_parse(put->value, put->value_len, 0, &nomem);
+	for (i = 0; rv == 0 && i < record->count; i++) {
+		const char *name = later_name_within(&record->fields[i], root, version);
+
+		if (name != NULL) {
+			(void)blx__key_label(put->key, put->key_len, path);
+			rv = blx__error_set(error, BLX_EVERSION,
+				"%.80s: some members are too old for the value \"%s\" of \"%s\"; "
+				"upgrade all members",
+				path, name, record->fields[i].name);
+		} else if (has_later_object(record, &record->fields[i], root, version)) {
+			(void)blx__key_label(put->key, put->key_len, path);
+			rv = blx__error_set(error, BLX_EVERSION,
+				"%.80s: some members are too old for \"%s\"; upgrade all members",
+				path, record->fields[i].name);
+		} else {
+			rv = check_members(put, &record->fields[i], root, version, error);
+		}
+	}
+	json_decref(root);
+	return nomem ? blx__error_set(error, BLX_ENOMEM, "a record: out of memory") : rv;
+}
+
+/* Returns 0, or -1 if out of memory. */
+static int copy_added(const struct blx__record *record, const json_t *from, json_t *to)
+{
+	size_t i;
+	int rv = 0;
+
+	for (i = 0; rv == 0 && i < record->count; i++) {
+		const struct blx__field *field = &record->fields[i];
+		json_t *value = field->is_added ? json_object_get(from, field->name) : NULL;
+
+		rv = value != NULL ? json_object_set(to, field->name, value) : 0;
+	}
+	return rv;
+}
+
+int blx__added_keep(const struct blx__record *record, const struct blx__item *item, void *decoded)
+{
+	char **extra = (char **)((char *)decoded + record->extra_at);
+	json_t *root = blx__json_loadb(blx__item_value(item), item->value_len, 0);
+	json_t *unknown = *extra != NULL ? blx__json_loads(*extra, 0) : json_object();
+	char *text = NULL;
+
+	if (root != NULL && unknown != NULL && copy_added(record, root, unknown) == 0) {
+		text = blx__json_text(unknown, JSON_COMPACT | JSON_SORT_KEYS);
+	}
+	json_decref(root);
+	json_decref(unknown);
+	if (text == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__free(*extra);
+	*extra = text;
+	for (size_t i = 0; i < record->count; i++) { /* encoding would drop the defaults in it */
+		if (record->fields[i].type == BLX__FIELD_OBJECT) {
+			memset((char *)decoded + record->fields[i].at, 0, record->fields[i].size);
+		}
+	}
+	return 0;
+}

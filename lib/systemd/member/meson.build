@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: Apache-2.0
+lib_systemd_member = static_library('blx-systemd-member',
+  files(
+    'create.c', 'module.c', 'release.c'),
+  dependencies: [dep_jansson, dep_threads],
+  include_directories: [inc_public, inc_lib], pic: true, install: false)
+
+# blx_node_create() of the libraries that have all modules.
+lib_whole = static_library('blx-whole', files('whole.c'),
+  include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "systemd/member/module.h"
+
+#include "cluster/group/group.h"
+#include "core/base/mem.h"
+#include "systemd/member/release.h"
+#include "store/request/op.h"
+#include "systemd/units/drivers.h"
+
+#include <blixard/node.h>
+
+static struct blx__service_module *service_of(struct blx__module *module)
+{
+	return blx__container_of(module, struct blx__service_module, module);
+}
+
+static void answer_release(struct blx__module *module, struct blx__request *request)
+{
+	blx__release_answer(&service_of(module)->migration->steward, request);
+}
+
+static bool service_is_idle(struct blx__module *module)
+{
+	return blx__vmm_socket_idle(&service_of(module)->helper);
+}
+
+static void service_free(struct blx__module *module)
+{
+	blx__units_destroy(service_of(module)->owned_units);
+	blx__free(service_of(module));
+}
+
+static const struct blx__module_operation operations[] = {
+	{.op = BLX__OP_RELEASE, .answer = answer_release},
+};
+
+static const struct blx__module_ops module_ops = {
+	.name = "service",
+	.operations = operations,
+	.operations_count = sizeof operations / sizeof operations[0],
+	.is_idle = service_is_idle,
+	.free = service_free,
+};
+
+struct blx__service_module *blx__service_add(struct blx__node *node)
+{
+	struct blx__migration_module *migration = blx__migration_add(node);
+	struct blx__service_module *service =
+		migration != NULL ? blx__calloc(1, sizeof *service) : NULL;
+
+	if (service != NULL) {
+		service->module.ops = &module_ops;
+		service->node = node;
+		service->migration = migration;
+		blx__node_add_module(node, &service->module);
+	}
+	return service;
+}
+
+void blx__service_use_units(struct blx__service_module *service, struct blx__units *units)
+{
+	struct blx__steward *steward = &service->migration->steward;
+	struct blx__group *group = blx__node_group(service->node);
+	const char *vm_socket = blx__node_vm_socket(service->node);
+
+	blx__steward_units(steward, units);
+	blx__vmm_socket_init(&service->helper, blx__group_env(group),
+		vm_socket != NULL ? vm_socket : BLX_VM_SOCKET,
+		blx__group_info(group)->identity->address, service->migration_ports);
+	steward->agent.vm_driver = &blx__driver_vm;
+	steward->agent.vmm = &service->helper.vmm;
+}

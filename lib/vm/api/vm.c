@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Starts, stops and restarts VMs. */
+#include "workload/define/vm.h"
+
+#include "client/kit/await.h"
+#include "client/kit/change.h"
+#include "client/kit/load.h"
+#include "client/kit/verdict.h"
+#include "store/record/table/public.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "core/base/texts.h"
+#include "workload/api/service.h"
+#include "store/record/vm/vm.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct wish {
+	const char *name;
+	blx_vm_opts opts;
+	struct blx__vm *definition; /* owned; NULL: none */
+	uint64_t until_ns;
+	int64_t restart; /* number of the restart, set by the change; 0: none */
+};
+
+/* Returns BLX__AWAIT_PENDING while the VM has not reached the state. */
+typedef int judge_fn(const struct wish *wish, const struct blx__vm *vm, blx_error *error);
+
+void blx_vm_opts_init(blx_vm_opts *opts)
+{
+	if (opts != NULL) {
+		*opts = (blx_vm_opts)BLX_VM_OPTS_INIT;
+	}
+}
+
+/* ---- changes -------------------------------------------------------------------- */
+
+static int change_start(void *record, int exists, void *data, blx_error *error)
+{
+	const struct wish *wish = data;
+	struct blx__vm *vm = record;
+	int rv = 0;
+
+	if (vm->wanted == BLX_SERVICE_RUNNING && vm->reason == BLX_REASON_GATE_PENDING &&
+		wish->opts.force && wish->definition == NULL) {
+		vm->forced = 1;
+		return 0;
+	}
+	if (vm->wanted == BLX_SERVICE_RUNNING) {
+		return blx__error_set(error, BLX_ERESERVED,
+			BLX__TEXT_RESERVATION_FAILED ": %s was already started%s%s", wish->name,
+			vm->started_by[0] != '\0' ? " by " : "", vm->started_by);
+	}
+	if (blx__vm_is_managed(vm) && !blx__vm_is_at_rest(vm)) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"start %s: it has not stopped yet; wait for that (vm stop --wait)",
+			wish->name);
+	}
+	if (wish->definition != NULL) {
+		rv = blx__vm_definition_take(wish->name, wish->definition, vm, error);
+	} else if (!blx__vm_is_managed(vm)) {
+		rv = blx__vm_absent(error, wish->name);
+	}
+	blx__vm_set_running(vm, &wish->opts);
+	return rv;
+}
+
+static int change_stop(void *record, int exists, void *data, blx_error *error)
+{
+	const struct wish *wish = data;
+	struct blx__vm *vm = record;
+
+	if (!blx__vm_is_managed(vm)) {
+		return blx__vm_absent(error, wish->name);
+	}
+	if (vm->wanted == BLX_SERVICE_STOPPED) {
+		return 1;
+	}
+	vm->wanted = BLX_SERVICE_STOPPED;
+	return 0;
+}
+
+static int change_restart(void *record, int exists, void *data, blx_error *error)
+{
+	struct wish *wish = data;
+	struct blx__vm *vm = record;
+
+	if (!blx__vm_is_managed(vm)) {
+		return blx__vm_absent(error, wish->name);
+	}
+	if (vm->wanted != BLX_SERVICE_RUNNING) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "restart %s: it is stopped; start it", wish->name);
+	}
+	wish->restart = ++vm->restart;
+	return 0;
+}
+
+/* ---- waiting -------------------------------------------------------------------- */
+
+static int judge_runs(const struct wish *wish, const struct blx__vm *vm, blx_error *error)
+{
+	bool is_over = vm->wanted == BLX_SERVICE_RUNNING
+			       ? vm->phase == BLX__VM_STARTED && vm->restarted >= wish->restart
+			       : blx__vm_is_at_rest(vm);
+
+	if (!is_over || vm->state == BLX_VM_STARTING || vm->state == BLX_VM_STOPPING) {
+		return BLX__AWAIT_PENDING;
+	}
+	if (vm->state == BLX_VM_RUNNING) {
+		return 0;
+	}
+	if (vm->state != BLX_VM_FAILED) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "start %s: it was stopped meanwhile", wish->name);
+	}
+	return vm->reason == BLX_REASON_NO_PLACE
+		       ? blx__error_set(error, BLX_ENOPLACE, "%s", vm->detail)
+		       : blx__error_set(
+				 error, BLX_EFAILED, BLX__TEXT_VM_START_FAILED "%s", vm->detail);
+}
+
+static int judge_rests(const struct wish *wish, const struct blx__vm *vm, blx_error *error)
+{
+	if (vm->wanted == BLX_SERVICE_RUNNING) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "stop %s: it was started again", wish->name);
+	}
+	return blx__vm_is_at_rest(vm) ? 0 : BLX__AWAIT_PENDING;
+}
+
+static void tell(const struct wish *wish, const struct blx__vm *vm, uint64_t revision)
+{
+	blx_record *record = NULL;
+
+	/* Without memory, the program misses this state. */
+	if (wish->opts.on_progress != NULL &&
+		blx__record_wrap(BLX_RECORD_VM, vm, revision, &record, NULL) == 0) {
+		wish->opts.on_progress(wish->name, record, wish->opts.data);
+	}
+	blx_record_free(record);
+}
+
+struct look {
+	const struct wish *wish; /* borrowed */
+	judge_fn *judge;
+	struct blx__vm vm;
+};
+
+/* Reads linearizably, because an older record may still have the end of the start before. */
+static int check(struct blx__await *await, blx_error *error)
+{
+	struct look *look = await->data;
+	const struct wish *wish = look->wish;
+	struct blx__verdict_reader reader = {.client = await->client, .until_ns = await->until_ns};
+	char cause[BLX_CAUSE_SIZE];
+	int verdict;
+	struct blx__vm *vm = &look->vm;
+	uint64_t revision;
+	int rv = blx__record_load_consistent(await->client, BLX_RECORD_VM, wish->name,
+		blx__left_ms(wish->until_ns), vm, &revision, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (revision != await->revision) {
+		tell(wish, vm, revision);
+	}
+	blx__await_record(await, BLX_RECORD_VM, wish->name, revision);
+	verdict = blx__verdict_read_vm(&reader, vm, cause);
+	blx__verdict_reader_finish(&reader);
+	rv = look->judge(wish, vm, error);
+	if (rv == 0 && vm->wanted == BLX_SERVICE_RUNNING && verdict != BLX_VERDICT_READY) {
+		rv = BLX__AWAIT_PENDING;
+	}
+	if (rv == BLX__AWAIT_PENDING) {
+		(void)blx__error_set(error, BLX_ETIMEOUT,
+			"%s: not finished in time%s%s; the attempt continues", wish->name,
+			cause[0] != '\0' ? ": " : "", cause);
+	}
+	blx__record_clear(BLX_RECORD_VM, vm);
+	return rv;
+}
+
+static int wait_for(blx_client *client, const struct wish *wish, judge_fn *judge, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct look *look = blx__calloc(1, sizeof *look);
+	struct blx__await await = {.client = client,
+		.until_ns = wish->until_ns,
+		.poll_ms = BLX__AWAIT_POLL_MS,
+		.check = check,
+		.data = look};
+	int rv;
+
+	if (look == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "wait: out of memory");
+	}
+	look->wish = wish;
+	look->judge = judge;
+	rv = blx__await(&await, error);
+	if (blx__is_no_agreement(rv)) {
+		blx__error_outcome(error, BLX_OUTCOME_UNKNOWN);
+	}
+	return rv;
+}
+
+/* ---- the calls ------------------------------------------------------------------ */
+
+static int check_start(blx_client *client, struct wish *wish, blx_error *error)
+{
+	const blx_vm_opts *opts = &wish->opts;
+
+	if (opts->by != NULL && strlen(opts->by) >= BLX__HASH_SIZE) {
+		return blx__error_set(error, BLX_EINVAL,
+			"start a VM: by must have at most %d bytes", BLX__HASH_SIZE - 1);
+	}
+	if (opts->node != NULL && client != NULL &&
+		(strlen(opts->node) >= BLX_NAME_SIZE ||
+			blx__record_check(client, BLX_RECORD_HOST, opts->node,
+				blx__left_ms(wish->until_ns)) == BLX_ENOENT)) {
+		return blx__error_set(
+			error, BLX_ENOENT, "start a VM: there is no node %.64s", opts->node);
+	}
+	return opts->definition != NULL
+		       ? blx__vm_definition_read(opts->definition, &wish->definition, error)
+		       : 0;
+}
+
+static int want(blx_client *client, const char *name, const blx_vm_opts *opts,
+	blx__change_fn *change, blx_error *error)
+{
+	BLX__WRITES(error);
+
+	struct wish wish = {.name = name};
+	blx_error why = BLX_ERROR_INIT;
+	int rv;
+
+	if (BLX__OPTS(&wish.opts, opts, BLX_VM_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	wish.until_ns = blx__until_ns(wish.opts.timeout_ms);
+	rv = change == change_start ? check_start(client, &wish, &why) : 0;
+	if (rv == 0) {
+		rv = blx__record_change(
+			client, BLX_RECORD_VM, name, wish.until_ns, change, &wish, &why);
+	}
+	blx__free(wish.definition);
+	if (rv != 0) {
+		(void)blx__consensus_failed(rv, &why);
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	BLX__WRITTEN();
+	return wish.opts.wait ? wait_for(client, &wish,
+					change == change_stop ? judge_rests : judge_runs, error)
+			      : 0;
+}
+
+int blx_vm_start(blx_client *client, const char *name, const blx_vm_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+	return want(client, name, opts, change_start, error);
+}
+
+int blx_vm_stop(blx_client *client, const char *name, const blx_vm_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+	return want(client, name, opts, change_stop, error);
+}
+
+int blx_vm_restart(blx_client *client, const char *name, const blx_vm_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+	return want(client, name, opts, change_restart, error);
+}

@@ -1,0 +1,557 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "vm/host/vm_job.h"
+
+#include "core/base/assert.h"
+#include "core/base/log_event.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+#include "migration/scheduler/migrate.h"
+#include "store/record/deployment/copy.h"
+#include "store/record/table/fields.h"
+#include "store/record/service/unit_of.h"
+#include "store/record/service/unit_report.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* For calls that only read and write small files. */
+#define FILES_TIMEOUT_MS 10000
+/* For a hypervisor to open its socket, and for systemd to start it as incoming. */
+#define OPEN_TIMEOUT_MS 60000
+/* The unit of microvm.nix is active as soon as it has a process. A hypervisor that cannot be asked
+ * must last this long, which one that rejects its arguments or lacks KVM does not. */
+#define SETTLE_NS (2 * BLX__NS_PER_S)
+
+enum stage {
+	INSPECT,
+	CHECK, /* INSPECT, and the runner must be the right one */
+	PREPARE,
+	CATCH_UP, /* PREPARE, unless that is done for this epoch */
+	GATE,     /* waits until the gate allows what is prepared */
+	WAKE,
+	SETTLE, /* only if the hypervisor has not answered the wake */
+	SHUTDOWN,
+	RECEIVE,
+	AWAIT,
+	SEND,
+	STATUS,
+	UNIT_START,
+	UNIT_RESTART,
+	UNIT_STOP,
+	UNIT_KILL, /* only if the guest has not shut down */
+	END
+};
+
+static const uint8_t tasks[][10] = {
+	[BLX__VM_BOOT] = {CHECK, PREPARE, GATE, UNIT_START, WAKE, SETTLE, END},
+	/* The start binds a unit that runs to the guard. */
+	[BLX__VM_WAKE] = {CATCH_UP, GATE, UNIT_START, WAKE, END},
+	[BLX__VM_RESTART] = {CHECK, SHUTDOWN, UNIT_KILL, PREPARE, GATE, UNIT_RESTART, WAKE, SETTLE,
+		END},
+	/* The stop also ends the units of its taps, and keeps systemd from a restart. */
+	[BLX__VM_STOP] = {SHUTDOWN, UNIT_KILL, UNIT_STOP, END},
+	[BLX__VM_INSPECT] = {INSPECT, END},
+	[BLX__VM_STATUS] = {STATUS, END},
+	[BLX__VM_SURVEY] = {INSPECT, END},
+	[BLX__VM_LISTEN] = {PREPARE, UNIT_START, RECEIVE, END},
+	[BLX__VM_AWAIT] = {AWAIT, END},
+	[BLX__VM_SEND] = {SEND, END},
+};
+
+static void next(struct blx__vm_job *job);
+
+static const struct blx__item *item_of(const struct blx__tree *tree, const char *name)
+{
+	return blx__tree_child(tree, blx__record_of(BLX_RECORD_VM)->dir, name);
+}
+
+static int read_vm(const struct blx__tree *tree, const char *name, struct blx__vm_job *job)
+{
+	const struct blx__item *item = item_of(tree, name);
+	int rv;
+
+	if (item == NULL) {
+		return BLX_ENOENT;
+	}
+	rv = blx__record_decode(blx__record_of(BLX_RECORD_VM), blx__item_value(item),
+		item->value_len, &job->vm, NULL);
+	blx__free(job->vm.extra);
+	job->vm.extra = NULL;
+	job->revision = item->mod_revision;
+	return rv;
+}
+
+bool blx__vm_job_is_current(const struct blx__vm_job *job, const struct blx__tree *tree)
+{
+	const struct blx__item *item = item_of(tree, job->entry->service);
+
+	return item != NULL && item->mod_revision == job->revision;
+}
+
+struct blx__vm_job *blx__vm_job_create(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, enum blx__vm_task task)
+{
+	struct blx__vm_job *job = blx__calloc(1, sizeof *job);
+
+	PRE(tree != NULL || task == BLX__VM_STOP);
+
+	if (job == NULL || (tree != NULL && read_vm(tree, entry->service, job) != 0)) {
+		blx__free(job);
+		return NULL;
+	}
+	if (!blx__vm_of_unit(entry->unit, job->machine)) {
+		memcpy(job->machine, entry->service, sizeof job->machine);
+	}
+	job->task = task;
+	job->entry = entry;
+	job->epoch =
+		(uint64_t)(task >= BLX__VM_LISTEN ? entry->wish.receiver_epoch : entry->wish.epoch);
+	job->stage = tasks[task];
+	job->error = (blx_error)BLX_ERROR_INIT;
+	return job;
+}
+
+static bool has_other_runner(const struct blx__vm_job *job)
+{
+	bool is_forced = job->vm.forced && job->vm.wanted == BLX_SERVICE_RUNNING;
+
+	return !is_forced && job->vm.config_hash[0] != '\0' &&
+	       strcmp(job->vm.config_hash, job->helper.result.hash) != 0;
+}
+
+static bool shares_macs(const struct blx__vm_job *job)
+{
+	const struct blx__vmm_result *found = &job->helper.result;
+
+	return blx__vm_is_copy(&job->vm) &&
+	       found->interfaces > (found->takes_addresses ? job->vm.networks_count : 0);
+}
+
+int blx__vm_job_check(
+	const struct blx__vm_job *job, bool copies_disks, char ret_why[BLX__DETAIL_MAX])
+{
+	const struct blx__vmm_result *found = &job->helper.result;
+
+	if (job->error.code != 0) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", job->error.message);
+	} else if (blx__vm_is_copy(&job->vm) && job->vm.wanted == BLX_SERVICE_RUNNING &&
+		   job->vm.phase == BLX__VM_IDLE) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "it has no addresses yet");
+	} else if (has_other_runner(job)) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX,
+			"its runner there is %.80s, not %.80s: install that one, or import this "
+			"one "
+			"(vm import)",
+			found->hash, job->vm.config_hash);
+	} else if (shares_macs(job)) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX,
+			"its runner would give all copies the same MAC: it must take one from the "
+			"record for each interface");
+	} else if (found->refusal[0] != '\0') {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", found->refusal);
+	} else if (found->missing[0] != '\0' && !copies_disks) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX,
+			"its disk %.150s does not exist there: mount or copy it, or use vm import "
+			"--accept-disks",
+			found->missing);
+	} else {
+		return 0;
+	}
+	return BLX_ENOPLACE;
+}
+
+static int fault_of(const struct blx__vm_job *job)
+{
+	char why[BLX__DETAIL_MAX];
+
+	if (has_other_runner(job)) {
+		return BLX__UNIT_FAULT_RUNNER;
+	}
+	if (shares_macs(job)) {
+		return BLX__UNIT_FAULT_MACS;
+	}
+	return job->entry->wish.is_copy && blx__vm_job_check(job, false, why) != 0
+		       ? BLX__UNIT_FAULT_DISKS
+		       : BLX__UNIT_FAULT_NONE;
+}
+
+void blx__vm_job_note_fault(const struct blx__vm_job *job, int code)
+{
+	struct blx__agent_entry *entry = job->entry;
+
+	entry->vm_fault_ns = entry->agent->ops->mono_ns(entry->agent->data);
+	entry->vm_fault_of = entry->created;
+	if (code == 0 || code == BLX_ENOENT) { /* other errors say nothing about the runner */
+		entry->vm_fault = code == 0 ? fault_of(job) : BLX__UNIT_FAULT_RUNNER;
+	}
+}
+
+/* ---- the end -------------------------------------------------------------------- */
+
+static void finish(struct blx__vm_job *job, const blx_error *error)
+{
+	struct blx__agent *agent = job->entry->agent;
+	struct blx__agent_call *call = job->call;
+	blx_error result = *error;
+
+	INVARIANT(job->state != BLX__VM_JOB_ENDED);
+
+	if (call != NULL) {
+		call->job = NULL;
+		blx__free(job);
+		call->unit.done(&call->unit, &result);
+		return;
+	}
+	INVARIANT(agent->under_way > 0);
+	agent->under_way--;
+	job->state = BLX__VM_JOB_ENDED;
+	job->error = result;
+	job->ended_ns = agent->ops->mono_ns(agent->data);
+	if (!job->entry->wish.vm) { /* the VM is gone, and maybe its driver, too */
+		(void)blx__vm_job_drop(&job->entry->move);
+	}
+	agent->ops->wake(agent->data);
+}
+
+static void fail(struct blx__vm_job *job, int code, const char *why)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	(void)blx__error_set(&error, code, "%s", why);
+	finish(job, &error);
+}
+
+void blx__vm_job_cancel(struct blx__vm_job *job)
+{
+	struct blx__vmm *vmm = job->entry->agent->vmm;
+
+	PRE(job->state != BLX__VM_JOB_NEW && job->state != BLX__VM_JOB_ENDED);
+
+	job->is_canceled = true;
+	if (job->state == BLX__VM_JOB_HELPER) {
+		vmm->ops->cancel(vmm, &job->helper);
+	}
+	if (job->state != BLX__VM_JOB_UNIT) {
+		fail(job, BLX_ECANCELED, "canceled");
+	}
+}
+
+bool blx__vm_job_drop(struct blx__vm_job **slot)
+{
+	if (*slot != NULL && (*slot)->state != BLX__VM_JOB_ENDED) {
+		PRE((*slot)->call == NULL); /* that would free itself */
+		blx__vm_job_cancel(*slot);
+	}
+	if (*slot != NULL && (*slot)->state == BLX__VM_JOB_ENDED) {
+		blx__free(*slot);
+		*slot = NULL;
+	}
+	return *slot == NULL;
+}
+
+/* ---- the hypervisor ------------------------------------------------------------- */
+
+static void log_job(const struct blx__vm_job *job, const char *what)
+{
+	const struct blx__agent_entry *entry = job->entry;
+
+	blx__log_event(BLX__LOGGED(UNIT_JOB, entry->agent->node, .service = entry->service),
+		"%s: %s %s", entry->agent->node, entry->service, what);
+}
+
+static void note_prepared(const struct blx__vm_job *job)
+{
+	struct blx__agent_entry *entry = job->entry;
+
+	if (entry->prepared != (int64_t)job->epoch) {
+		entry->prepared = (int64_t)job->epoch;
+		entry->agent->hold_due = true;
+		entry->agent->ops->wake(entry->agent->data);
+	}
+}
+
+static void on_woken(struct blx__vm_job *job)
+{
+	const struct blx__vmm_result *result = &job->helper.result;
+
+	if (result->discarded && job->has_discarded) {
+		fail(job, BLX_EFAILED, "its runner waits for a migration, although it is to boot");
+		return;
+	}
+	if (result->discarded) {
+		log_job(job, "had an outdated copy of its guest here, and boots instead");
+		job->has_discarded = true;
+		job->stage = tasks[BLX__VM_RESTART];
+	} else {
+		if (result->resumed) {
+			log_job(job, "continues here");
+		}
+		job->stage++;
+	}
+	next(job);
+}
+
+static void on_helper(struct blx__vmm_call *call, const blx_error *error)
+{
+	struct blx__vm_job *job = call->data;
+	char why[BLX__DETAIL_MAX];
+
+	if (*job->stage == CHECK) {
+		blx__vm_job_note_fault(job, error->code);
+	}
+	if (*job->stage == SHUTDOWN) { /* after other errors, systemd runs the runner's command */
+		job->is_late = error->code == BLX_ETIMEOUT;
+	} else if (error->code == BLX_ECONNECT && job->task != BLX__VM_WAKE) {
+		fail(job, BLX_EFAILED, error->message); /* the agent would retry without a word */
+		return;
+	} else if (error->code != 0) {
+		finish(job, error);
+		return;
+	}
+	if (*job->stage == PREPARE || *job->stage == CATCH_UP) {
+		note_prepared(job);
+	}
+	if (*job->stage == CHECK && blx__vm_job_check(job, false, why) != 0) {
+		fail(job, BLX_EFAILED, why);
+	} else if (*job->stage == WAKE) {
+		on_woken(job);
+	} else {
+		job->stage++;
+		next(job);
+	}
+}
+
+static void call_helper(struct blx__vm_job *job, enum blx__vmm_verb verb, int64_t timeout_ms)
+{
+	struct blx__vmm *vmm = job->entry->agent->vmm;
+	blx_error error = BLX_ERROR_INIT;
+
+	job->state = BLX__VM_JOB_HELPER;
+	job->helper = (struct blx__vmm_call){.verb = verb,
+		.name = job->machine,
+		.vm = verb != BLX__VMM_WAKE && verb != BLX__VMM_SHUTDOWN ? &job->vm : NULL,
+		.migration = job->task >= BLX__VM_LISTEN ? &job->migration : NULL,
+		.node = job->entry->agent->node,
+		.is_survey = job->task == BLX__VM_SURVEY || *job->stage == CATCH_UP,
+		.epoch = job->epoch,
+		.timeout_ms = (uint32_t)timeout_ms,
+		.done = on_helper,
+		.data = job};
+	if (vmm->ops->call(vmm, &job->helper, &error) != 0) {
+		on_helper(&job->helper, &error);
+	}
+}
+
+/* ---- systemd -------------------------------------------------------------------- */
+
+static void on_unit(struct blx__unit_call *call, const blx_error *error)
+{
+	struct blx__vm_job *job = call->data;
+
+	if (error->code != 0 &&
+		*job->stage != UNIT_KILL) { /* the process may have ended meanwhile */
+		finish(job, error);
+		return;
+	}
+	job->stage++;
+	next(job);
+}
+
+static void call_unit(struct blx__vm_job *job, int verb)
+{
+	struct blx__agent_entry *entry = job->entry;
+	struct blx__units *units = entry->agent->units;
+
+	job->state = BLX__VM_JOB_UNIT;
+	job->setup = (struct blx__unit_setup){.service = entry->service,
+		.node = entry->agent->node,
+		.epoch = job->epoch,
+		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
+		.exclusive = !entry->wish.shared,
+		.stays = job->call != NULL && job->call->setup.stays};
+	job->unit = (struct blx__unit_call){.verb = verb,
+		.manager = entry->manager,
+		.unit = entry->unit,
+		.setup = verb == BLX_UNIT_START || verb == BLX_UNIT_RESTART ? &job->setup : NULL,
+		.timeout_ms = job->call != NULL ? job->call->unit.timeout_ms : OPEN_TIMEOUT_MS,
+		.done = on_unit,
+		.data = job};
+	/* systemd may perform a start at any time from here on. Also one that fails brings up the
+	 * taps. */
+	if (job->unit.setup != NULL) {
+		entry->is_tidy = false;
+	}
+	units->ops->call(units, &job->unit);
+}
+
+/* ---- the stages ----------------------------------------------------------------- */
+
+/* The record and the lease may change between two stages. */
+static bool may_continue(const struct blx__vm_job *job)
+{
+	const struct blx__agent_wish *wish = &job->entry->wish;
+
+	if (job->is_canceled || job->entry->agent->ending || job->entry->refused.code != 0) {
+		return false;
+	}
+	if (job->task == BLX__VM_STOP || blx__vm_job_is_question(job)) {
+		return true;
+	}
+	if (!blx__agent_covers(job->entry)) {
+		return false;
+	}
+	if (job->task >= BLX__VM_LISTEN) {
+		return job->epoch == (uint64_t)wish->receiver_epoch;
+	}
+	return blx__agent_wish_is_to_run(wish) && !wish->sending &&
+	       job->epoch == (uint64_t)wish->epoch;
+}
+
+static void begin_settling(struct blx__vm_job *job)
+{
+	struct blx__agent_entry *entry = job->entry;
+
+	job->settled_ns = entry->agent->ops->mono_ns(entry->agent->data) + SETTLE_NS;
+	entry->crashed = false; /* a restart has ended the former process */
+}
+
+static void perform(struct blx__vm_job *job)
+{
+	switch ((enum stage) * job->stage) {
+	case INSPECT:
+	case CHECK:
+		call_helper(job, BLX__VMM_INSPECT, FILES_TIMEOUT_MS);
+		break;
+	case PREPARE:
+	case CATCH_UP:
+		call_helper(job, BLX__VMM_PREPARE, FILES_TIMEOUT_MS);
+		break;
+	case GATE:
+		job->state = BLX__VM_JOB_GATE;
+		job->entry->agent->ops->wake(job->entry->agent->data);
+		break;
+	case WAKE:
+		begin_settling(job);
+		call_helper(job, BLX__VMM_WAKE, OPEN_TIMEOUT_MS);
+		break;
+	case SETTLE:
+		job->state = BLX__VM_JOB_GATE;
+		begin_settling(job);
+		break;
+	case SHUTDOWN:
+		call_helper(job, BLX__VMM_SHUTDOWN, job->entry->wish.stop_ms);
+		break;
+	case RECEIVE:
+		begin_settling(job);
+		call_helper(job, BLX__VMM_RECEIVE, OPEN_TIMEOUT_MS);
+		break;
+	case AWAIT:
+		call_helper(job, BLX__VMM_AWAIT, blx__migration_copy_ms(&job->migration));
+		break;
+	case SEND:
+		call_helper(job, BLX__VMM_SEND, blx__migration_copy_ms(&job->migration));
+		break;
+	case STATUS:
+		call_helper(job, BLX__VMM_STATUS, FILES_TIMEOUT_MS);
+		break;
+	case UNIT_START:
+		call_unit(job, BLX_UNIT_START);
+		break;
+	case UNIT_RESTART:
+		call_unit(job, BLX_UNIT_RESTART);
+		break;
+	case UNIT_STOP:
+		call_unit(job, BLX_UNIT_STOP);
+		break;
+	case UNIT_KILL:
+		log_job(job, "has not shut down in time, and is killed");
+		job->entry->agent->measures.kills++;
+		call_unit(job, BLX_UNIT_KILL);
+		break;
+	case END:
+		IMPOSSIBLE("a stage after the last one");
+	}
+}
+
+static void next(struct blx__vm_job *job)
+{
+	job->stage += *job->stage == UNIT_KILL && !job->is_late;
+	job->stage += *job->stage == SETTLE && !job->helper.result.unconfirmed;
+	job->stage += *job->stage == CATCH_UP && job->entry->prepared == (int64_t)job->epoch;
+	if (*job->stage == END) {
+		finish(job, &job->error);
+	} else if (!may_continue(job)) {
+		fail(job, BLX_ECANCELED, "canceled");
+	} else {
+		perform(job);
+	}
+}
+
+static bool is_settled(const struct blx__vm_job *job)
+{
+	return job->entry->agent->ops->mono_ns(job->entry->agent->data) >= job->settled_ns;
+}
+
+static bool has_exited(const struct blx__vm_job *job)
+{
+	const struct blx__agent_entry *entry = job->entry;
+
+	return entry->crashed || (is_settled(job) && blx__agent_is_answered(entry) &&
+					 !blx__agent_is_up(&entry->status));
+}
+
+static void fail_exited(struct blx__vm_job *job)
+{
+	const struct blx__agent_entry *entry = job->entry;
+	const char *cause = entry->crashed ? entry->crash : entry->status.cause;
+	char why[BLX__DETAIL_MAX];
+
+	(void)snprintf(why, sizeof why,
+		"its hypervisor ended right after the start%s%.128s; see \"vm logs\"",
+		cause[0] != '\0' ? ": " : "", cause);
+	fail(job, BLX_EFAILED, why);
+}
+
+/* The helper waits for a socket, and cannot tell a slow QEMU from one that has exited. It gets some
+ * time, because it may have ended that QEMU itself. A guest that this job has not started may be
+ * restarted by systemd. */
+static void check_awaited(struct blx__vm_job *job)
+{
+	struct blx__vmm *vmm = job->entry->agent->vmm;
+
+	if (is_settled(job) &&
+		(job->task == BLX__VM_WAKE ? blx__agent_is_down(job->entry) : has_exited(job))) {
+		vmm->ops->cancel(vmm, &job->helper);
+		fail_exited(job);
+	}
+}
+
+static void end_wait(struct blx__vm_job *job)
+{
+	if (!may_continue(job)) {
+		fail(job, BLX_ECANCELED, "canceled");
+	} else if (*job->stage == SETTLE && has_exited(job)) {
+		fail_exited(job);
+	} else if (*job->stage == SETTLE ? is_settled(job) : !job->entry->agent->hold_due) {
+		job->stage++;
+		next(job);
+	}
+}
+
+void blx__vm_job_resume(struct blx__vm_job *job)
+{
+	if (job->state == BLX__VM_JOB_GATE) {
+		end_wait(job);
+	} else if (job->state == BLX__VM_JOB_HELPER && may_continue(job) &&
+		   (*job->stage == WAKE || *job->stage == RECEIVE)) {
+		check_awaited(job);
+	}
+}
+
+void blx__vm_job_begin(struct blx__vm_job *job)
+{
+	PRE(job->state == BLX__VM_JOB_NEW);
+
+	job->entry->agent->under_way += job->call == NULL; /* a call is counted already */
+	next(job);
+}

@@ -1,0 +1,533 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Describes deployments from their records and those of their copies, and waits for rollouts. */
+#include "workload/api/deployment.h"
+
+#include "client/kit/await.h"
+#include "client/kit/change.h"
+#include "client/kit/verdict.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "store/kv/json.h"
+#include "store/record/deployment/copy.h"
+#include "store/record/table/value.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define PAGE    128
+#define POLL_MS 200
+
+struct status {
+	struct blx__verdict_reader *verdicts; /* borrowed */
+	const char *name;
+	struct blx__deployment record;
+	struct blx__service service; /* scratch */
+	json_t *copies;              /* owned */
+	size_t active;               /* copies that are to run */
+	size_t ready;
+	size_t unconfirmed;
+	size_t down;
+	size_t with_old_inputs;                         /* active */
+	char cause[BLX_NAME_SIZE + 2 + BLX_CAUSE_SIZE]; /* of a copy that is to run; empty: none */
+	size_t updated;                                 /* active, with the target's template */
+	size_t ending;                                  /* not active, and not stopped yet */
+	char busy[BLX_NAME_SIZE]; /* a copy that has yet to change; empty: none */
+	uint64_t busy_revision;
+	uint64_t revision; /* of the record */
+};
+
+static int no_memory(blx_error *error)
+{
+	return blx__error_set(error, BLX_ENOMEM, "describe a deployment: out of memory");
+}
+
+static void status_finish(struct status *status)
+{
+	struct blx__verdict_reader *verdicts = status->verdicts;
+
+	blx__deployment_finish(&status->record);
+	json_decref(status->copies);
+	memset(status, 0, sizeof *status);
+	status->verdicts = verdicts;
+}
+
+/* ---- reading -------------------------------------------------------------------- */
+
+/* Returns the newest version with that template; 0: the record has dropped it. */
+static int64_t version_of(const struct blx__deployment *record, int64_t digest)
+{
+	for (size_t i = record->versions_count; i-- > 0;) {
+		if (record->versions[i].digest == digest) {
+			return record->versions[i].version;
+		}
+	}
+	return 0;
+}
+
+/* Keeps the cause of the first copy that is down, or else of the first that is not ready. */
+static void note_unready(struct status *status, const char *name, int verdict, const char *cause)
+{
+	if (status->cause[0] == '\0' || (verdict == BLX_VERDICT_DOWN && status->down == 0)) {
+		(void)snprintf(status->cause, sizeof status->cause, "%s: %s", name, cause);
+	}
+	status->unconfirmed += verdict == BLX_VERDICT_UNCONFIRMED;
+	status->down += verdict == BLX_VERDICT_DOWN;
+}
+
+/* Returns -1 if out of memory. */
+static int add_copy(struct status *status, const blx_list_entry *entry)
+{
+	const struct blx__service *copy = &status->service;
+	bool is_active = copy->wanted == BLX_SERVICE_RUNNING && !copy->withdrawn;
+	bool is_ending = !is_active && (copy->node[0] != '\0' || copy->owner[0] != '\0');
+	char cause[BLX_CAUSE_SIZE];
+	int verdict = blx__verdict_read(status->verdicts, copy, cause);
+	bool is_ready = verdict == BLX_VERDICT_READY;
+
+	if (is_active && !is_ready) {
+		note_unready(status, entry->name, verdict, cause);
+	}
+	status->active += is_active;
+	status->ending += is_ending;
+	status->ready += is_ready;
+	status->with_old_inputs += is_active && copy->inputs_changed;
+	status->updated +=
+		is_active && copy->copy_digest == blx__deployment_target(&status->record)->digest;
+	if (is_ending || (is_active && !is_ready)) {
+		(void)snprintf(status->busy, sizeof status->busy, "%s", entry->name);
+		status->busy_revision = entry->revision;
+	}
+	return json_array_append_new(status->copies,
+		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s, s:s, s:s}", "name", entry->name,
+			"node", blx__copy_node(copy), "version",
+			(json_int_t)version_of(&status->record, copy->copy_digest), "state",
+			blx__record_name(BLX_RECORD_SERVICE, "state", copy->state), "ready",
+			is_ready, "withdrawn", !is_active, "failures", (json_int_t)copy->failures,
+			"detail", copy->detail, "verdict", blx__verdict_name(verdict), "cause",
+			cause));
+}
+
+/* Sets after to the name of the last entry, or to "" if no copy can follow. */
+static int add_page(struct status *status, const blx_list *list, char after[BLX__PATH_TEXT_SIZE],
+	blx_error *error)
+{
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+
+	after[0] = '\0';
+	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+		int rv;
+
+		if (!blx__copy_name_is_of(entry.name, status->name)) {
+			return 0;
+		}
+		rv = entry.has_value ? blx__record_parse(BLX_RECORD_SERVICE, entry.value,
+					       entry.value_len, &status->service, NULL)
+				     : BLX_EINVAL;
+		if (rv == 0 && blx__service_is_copy(&status->service)) {
+			rv = add_copy(status, &entry) == 0 ? 0 : BLX_ENOMEM;
+		}
+		blx__record_clear(BLX_RECORD_SERVICE, &status->service);
+		if (rv == BLX_ENOMEM) {
+			return no_memory(error);
+		}
+	}
+	if (blx_list_more(list)) {
+		(void)snprintf(after, BLX__PATH_TEXT_SIZE, "%s", entry.name);
+	}
+	return 0;
+}
+
+static int list_page(blx_client *client, const char *path, const blx_read_opts *read,
+	uint64_t until_ns, const char *after, blx_list **ret_list, blx_error *error)
+{
+	blx_list_opts opts = BLX_LIST_OPTS_INIT;
+
+	opts.timeout_ms = blx__left_ms(until_ns);
+	opts.consistency = read->consistency;
+	opts.min_revision = read->min_revision;
+	opts.max_age_ms = read->max_age_ms;
+	opts.limit = after != NULL ? PAGE : 0;
+	opts.after = after;
+	return blx_list_children(client, path, &opts, ret_list, error);
+}
+
+static int read_copies(struct status *status, blx_client *client, const blx_read_opts *read,
+	uint64_t until_ns, blx_error *error)
+{
+	char after[BLX__PATH_TEXT_SIZE];
+	int rv = 0;
+
+	status->copies = json_array();
+	if (status->copies == NULL) {
+		return no_memory(error);
+	}
+	(void)snprintf(after, sizeof after, "%s.", status->name);
+	while (rv == 0 && after[0] != '\0') {
+		blx_list *list = NULL;
+
+		rv = list_page(client, "/:services", read, until_ns, after, &list, error);
+		rv = rv != 0 ? rv : add_page(status, list, after, error);
+		blx_list_free(list);
+	}
+	return rv;
+}
+
+static int read_status(struct status *status, blx_client *client, const char *name,
+	const blx_read_opts *read, uint64_t until_ns, blx_error *error)
+{
+	char path[BLX__PATH_TEXT_SIZE];
+	blx_read_opts opts = *read;
+	blx_value *value = NULL;
+	int rv = blx__deployment_path(name, path, error);
+
+	status->name = name;
+	opts.timeout_ms = blx__left_ms(until_ns);
+	rv = rv != 0 ? rv : blx_get(client, path, &opts, &value, NULL, error);
+	if (rv != 0) {
+		return rv == BLX_ENOENT ? blx__deployment_absent(name, error) : rv;
+	}
+	status->revision = blx_value_revision(value);
+	rv = blx__deployment_decode(
+		blx_value_data(value), blx_value_len(value), &status->record, error);
+	blx_value_free(value);
+	return rv != 0 ? rv : read_copies(status, client, read, until_ns, error);
+}
+
+/* ---- describing ----------------------------------------------------------------- */
+
+static bool is_settled(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
+
+	if (blx__deployment_is_idle(record)) {
+		return status->active + status->ending == 0;
+	}
+	return blx__deployment_target(record)->state == BLX__VERSION_COMPLETE &&
+	       status->ending == 0 && status->ready == status->active &&
+	       status->updated == status->active &&
+	       (record->is_on_each_node ? status->active > 0
+					: status->active == (size_t)record->copies);
+}
+
+/* A version stays Complete when the deployment grows or loses a node. */
+static bool lacks_copies(const struct status *status)
+{
+	return status->updated <
+	       (status->record.is_on_each_node ? 1 : (size_t)status->record.copies);
+}
+
+static const char *rollout_of(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
+	const struct blx__version *target = blx__deployment_target(record);
+
+	if (blx__deployment_is_idle(record)) {
+		return "Stopped";
+	}
+	if (target->state == BLX__VERSION_FAILED) {
+		return "Failed";
+	}
+	if (record->paused) {
+		return "Paused";
+	}
+	if (target->cause == BLX__CAUSE_REVERT) {
+		return target->state == BLX__VERSION_COMPLETE ? "Reverted" : "Reverting";
+	}
+	if (target->state == BLX__VERSION_COMPLETE && !lacks_copies(status)) {
+		return "Complete";
+	}
+	if (record->waits_for == BLX__WAITS_FOR_CAPACITY) {
+		return "AwaitingCapacity";
+	}
+	return record->waits_for == BLX__WAITS_FOR_PROMOTION ? "AwaitingPromotion" : "Progressing";
+}
+
+/* A revert keeps no contents of secrets and files. So if it is complete, and all copies have the
+ * current contents, these work, and the failure of other contents is over. */
+static bool has_outlived_failure(const struct status *status)
+{
+	const struct blx__version *target = blx__deployment_target(&status->record);
+
+	return target->cause == BLX__CAUSE_REVERT && status->record.versions_count > 1 &&
+	       target[-1].cause == BLX__CAUSE_INPUTS && target->state == BLX__VERSION_COMPLETE &&
+	       status->with_old_inputs == 0;
+}
+
+/* Returns the target, or the version that the leader has reverted by it. */
+static const struct blx__version *last_of_operator(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
+	const struct blx__version *target = blx__deployment_target(record);
+
+	return target->cause == BLX__CAUSE_REVERT && record->versions_count > 1 &&
+			       !has_outlived_failure(status)
+		       ? target - 1
+		       : target;
+}
+
+/* A deployment serves as well as its best copy. */
+static int verdict_of(const struct status *status)
+{
+	if (status->ready > 0) {
+		return BLX_VERDICT_READY;
+	}
+	if (blx__deployment_is_idle(&status->record)) {
+		return is_settled(status) ? BLX_VERDICT_IDLE : BLX_VERDICT_PENDING;
+	}
+	if (status->unconfirmed > 0) {
+		return BLX_VERDICT_UNCONFIRMED;
+	}
+	return status->down > 0 || (status->active == 0 && status->record.detail[0] != '\0')
+		       ? BLX_VERDICT_DOWN
+		       : BLX_VERDICT_PENDING;
+}
+
+/* Says why copies are not ready. Empty: all are. NULL: out of memory. */
+static json_t *cause_of(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
+	size_t least = record->is_on_each_node ? 1 : (size_t)record->copies;
+	size_t wanted = status->active > least ? status->active : least;
+
+	if (blx__deployment_is_idle(record)) {
+		return json_string(is_settled(status) ? "it is stopped" : "it is being stopped");
+	}
+	if (status->ready >= wanted) {
+		return json_string("");
+	}
+	return json_sprintf("%zu of %zu copies are ready; %s", status->ready, wanted,
+		status->cause[0] != '\0'    ? status->cause
+		: record->detail[0] != '\0' ? record->detail
+					    : "the leader has yet to add the others");
+}
+
+static json_t *version_json(const struct blx__version *version)
+{
+	json_t *template = json_copy(version->template);
+	char time[BLX__TIME_SIZE];
+
+	(void)json_object_del(template, BLX__TEMPLATE_RESTART);
+	blx__time_format(version->created_at, time);
+	return json_pack("{s:I, s:s, s:s, s:I, s:s, s:s, s:o}", "version",
+		(json_int_t)version->version, "state", blx__version_states[version->state], "cause",
+		blx__version_causes[version->cause], "from", (json_int_t)version->from,
+		"created_at", time, "detail", version->detail, "service", template);
+}
+
+static json_t *status_json(const struct status *status)
+{
+	const struct blx__deployment *record = &status->record;
+	const struct blx__version *target = blx__deployment_target(record);
+	json_t *versions = json_array();
+
+	for (size_t i = 0; i < record->versions_count; i++) {
+		if (json_array_append_new(versions, version_json(&record->versions[i])) != 0) {
+			json_decref(versions);
+			return NULL;
+		}
+	}
+	return json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o}",
+		"name", status->name, "version", (json_int_t)target->version, "rollout",
+		rollout_of(status), "settled", is_settled(status), "ready",
+		(json_int_t)status->ready, "updated", (json_int_t)status->updated, "waits_for",
+		blx__deployment_waits[record->waits_for], "detail", record->detail, "failure",
+		target->detail[0] != '\0' ? target->detail : last_of_operator(status)->detail,
+		"definition", blx__deployment_definition(record, target), "copies", status->copies,
+		"versions", versions, "verdict", blx__verdict_name(verdict_of(status)), "cause",
+		cause_of(status));
+}
+
+/* Leaves out a record that is not valid: the cluster does not act on it. */
+static int describe_all(struct status *status, blx_client *client, const blx_read_opts *read,
+	json_t *all, blx_error *error)
+{
+	uint64_t until_ns = blx__until_ns(read->timeout_ms);
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	blx_list *list = NULL;
+	int rv = list_page(client, "/" BLX__DEPLOYMENTS_DIR, read, until_ns, NULL, &list, error);
+
+	for (size_t i = 0; rv == 0 && blx_list_at(list, i, &entry) == 0; i++) {
+		int code = entry.has_value ? blx__deployment_decode(entry.value, entry.value_len,
+						     &status->record, NULL)
+					   : BLX_EINVAL;
+
+		status->name = entry.name;
+		if (code == 0) {
+			rv = read_copies(status, client, read, until_ns, error);
+		}
+		if (code == BLX_ENOMEM ||
+			(code == 0 && rv == 0 &&
+				json_array_append_new(all, status_json(status)) != 0)) {
+			rv = no_memory(error);
+		}
+		status_finish(status);
+	}
+	blx_list_free(list);
+	return rv;
+}
+
+int blx_deployment_status(blx_client *client, const char *name, const blx_read_opts *opts,
+	char **ret_json, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	BLX__CLEANUP_FREE struct status *status = blx__calloc(1, sizeof *status);
+	struct blx__verdict_reader verdicts = {.client = client};
+	json_t *root = NULL;
+	blx_read_opts read;
+	char *text;
+	int rv;
+
+	if (client == NULL || ret_json == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"describe a deployment: client and ret_json must not be NULL");
+	}
+	if (BLX__OPTS(&read, opts, BLX_READ_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	if (status == NULL) {
+		return no_memory(error);
+	}
+	status->verdicts = &verdicts;
+	verdicts.until_ns = blx__until_ns(read.timeout_ms);
+	if (read.consistency != BLX_READ_LINEARIZABLE) {
+		blx__verdict_reader_check_replica(&verdicts);
+	}
+	if (name == NULL) {
+		root = json_array();
+		rv = describe_all(status, client, &read, root, error);
+	} else {
+		rv = read_status(status, client, name, &read, verdicts.until_ns, error);
+		root = rv == 0 ? status_json(status) : NULL;
+	}
+	text = rv == 0 ? blx__json_text(root, JSON_COMPACT) : NULL;
+	json_decref(root);
+	status_finish(status);
+	blx__verdict_reader_finish(&verdicts);
+	if (text == NULL) {
+		return rv != 0 ? rv : no_memory(error);
+	}
+	*ret_json = text;
+	return 0;
+}
+
+/* ---- waiting -------------------------------------------------------------------- */
+
+struct wait {
+	const char *name;
+	uint64_t version;   /* 0: not known yet */
+	bool is_for_latest; /* the caller has named no version */
+	struct status status;
+};
+
+/* The call fails in any case, but first waits for the revert. */
+static int judge_failed(
+	const struct status *status, const struct blx__version *version, blx_error *error)
+{
+	const struct blx__version *target = blx__deployment_target(&status->record);
+	bool is_reverted = target == version + 1 && target->cause == BLX__CAUSE_REVERT;
+	bool is_pending = is_reverted && target->state == BLX__VERSION_PENDING &&
+			  !status->record.paused && !blx__deployment_is_idle(&status->record);
+	char revert[64] = "";
+
+	if (is_reverted) {
+		(void)snprintf(revert, sizeof revert, "; %s to version %" PRId64,
+			target->state == BLX__VERSION_COMPLETE ? "reverted" : "reverting",
+			target->from);
+	}
+	(void)blx__error_set(error, BLX_EFAILED,
+		"deployment %s: version %" PRId64 " has failed: %s%s", status->name,
+		version->version, version->detail, revert);
+	return is_pending ? BLX__AWAIT_PENDING : BLX_EFAILED;
+}
+
+static int judge(struct wait *wait, blx_error *error)
+{
+	const struct status *status = &wait->status;
+	const struct blx__deployment *record = &status->record;
+	const struct blx__version *version = blx__deployment_target(record);
+	bool is_idle = blx__deployment_is_idle(record);
+
+	if (wait->version == 0 || (wait->is_for_latest && has_outlived_failure(status) &&
+					  wait->version == (uint64_t)version[-1].version)) {
+		wait->version = (uint64_t)(is_idle ? version : last_of_operator(status))->version;
+	}
+	if (wait->version > (uint64_t)version->version) {
+		return blx__error_set(error, BLX_ENOENT, "deployment %s has no version %" PRIu64,
+			wait->name, wait->version);
+	}
+	while (version > record->versions && (uint64_t)version->version > wait->version) {
+		version--;
+	}
+	if ((uint64_t)version->version == wait->version && version->state == BLX__VERSION_FAILED &&
+		!(is_idle && version == blx__deployment_target(record))) {
+		return judge_failed(status, version, error);
+	}
+	if ((uint64_t)blx__deployment_target(record)->version != wait->version) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"deployment %s: version %" PRId64 " has replaced version %" PRIu64,
+			wait->name, blx__deployment_target(record)->version, wait->version);
+	}
+	if (is_settled(status) || (!is_idle && record->waits_for == BLX__WAITS_FOR_PROMOTION)) {
+		return 0;
+	}
+	(void)blx__error_set(error, BLX_ETIMEOUT,
+		"deployment %s: %s: of %zu copies, %zu are ready and %zu have version %" PRIu64
+		"%s%s%s%s",
+		wait->name, rollout_of(status), status->active + status->ending, status->ready,
+		status->updated, wait->version, record->detail[0] != '\0' ? "; " : "",
+		record->detail, status->cause[0] != '\0' ? "; " : "", status->cause);
+	return BLX__AWAIT_PENDING;
+}
+
+/* It is enough to watch one record that has to change. */
+static int check(struct blx__await *await, blx_error *error)
+{
+	struct wait *wait = await->data;
+	struct status *status = &wait->status;
+	struct blx__verdict_reader verdicts = {
+		.client = await->client, .until_ns = await->until_ns};
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	int rv;
+
+	status->verdicts = &verdicts;
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	rv = read_status(status, await->client, wait->name, &opts, await->until_ns, error);
+	rv = rv != 0 ? rv : judge(wait, error);
+	if (rv == BLX__AWAIT_PENDING && status->busy[0] != '\0') {
+		blx__await_record(await, BLX_RECORD_SERVICE, status->busy, status->busy_revision);
+	} else if (rv == BLX__AWAIT_PENDING) {
+		(void)blx__deployment_path(wait->name, await->path, NULL);
+		await->revision = status->revision;
+	}
+	status_finish(status);
+	status->verdicts = NULL;
+	blx__verdict_reader_finish(&verdicts);
+	return rv;
+}
+
+int blx_deployment_wait(blx_client *client, const char *name, uint64_t version, uint32_t timeout_ms,
+	blx_error *error)
+{
+	BLX__ENTER(error);
+
+	BLX__CLEANUP_FREE struct wait *wait = blx__calloc(1, sizeof *wait);
+	struct blx__await await = {.client = client,
+		.until_ns = blx__until_ns(timeout_ms),
+		.poll_ms = POLL_MS,
+		.check = check,
+		.data = wait};
+
+	if (client == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "wait for a deployment: client must not be NULL");
+	}
+	if (wait == NULL) {
+		return no_memory(error);
+	}
+	wait->name = name;
+	wait->version = version;
+	wait->is_for_latest = version == 0;
+	return blx__await(&await, error);
+}

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+# In libblixard-migration.
+lib_workload_api = static_library('blx-workload-api',
+  files(
+    'deployment.c', 'deployment_status.c', 'place_model.c', 'placement.c', 'service.c',
+    'service_ask.c', 'service_wait.c', 'stay.c'),
+  dependencies: [dep_jansson, dep_threads],
+  include_directories: [inc_public, inc_lib], pic: true, install: false)
+
+# In libblixard-service.
+lib_workload_api_service = static_library('blx-workload-api-service',
+  files(
+    'channel.c', 'channel_open.c', 'job.c', 'job_status.c', 'secret.c', 'service_release.c'),
+  dependencies: [dep_jansson, dep_threads],
+  include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Starts, stops and restarts services. */
+#include <blixard/service.h>
+
+#include "client/kit/change.h"
+#include "client/kit/load.h"
+#include "core/base/error.h"
+#include "core/base/format.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "core/base/texts.h"
+#include "workload/api/service.h"
+#include "workload/leader/decide/hand.h"
+#include "store/record/service/unit_report.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void(blx_service_opts_init)(blx_service_opts *opts)
+{
+	blx__opts_init_first(opts, offsetof(blx_service_opts, force));
+}
+
+int blx__service_absent(blx_error *error, const char *name)
+{
+	return blx__error_set(error, BLX_ENOENT, BLX__TEXT_SERVICE_NOT_FOUND ": %.64s", name);
+}
+
+struct wish {
+	const char *name;
+	const char *node; /* NULL: any */
+	bool is_forced;
+	int64_t restart; /* number of the restart, set by the change */
+};
+
+void blx__service_set_wanted(struct blx__service *service, int wanted)
+{
+	service->wanted = wanted;
+	if (wanted == BLX_SERVICE_STOPPED) {
+		memset(service->prefer, 0,
+			sizeof service->prefer); /* of a start that never happened */
+		return;
+	}
+	blx__service_forgive(service);
+	if (service->owner[0] == '\0') {
+		/* The old reason concerns an earlier attempt. */
+		(void)blx__service_explain(service, BLX_REASON_NONE, "");
+	}
+}
+
+static int change_start(void *record, int exists, void *data, blx_error *error)
+{
+	struct blx__service *service = record;
+	struct wish *wish = data;
+
+	if (!exists) {
+		return blx__service_absent(error, wish->name);
+	}
+	if (wish->node != NULL && service->owner[0] != '\0' &&
+		strcmp(service->owner, wish->node) != 0) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"start %s on %s: it is on %s; migrate it", wish->name, wish->node,
+			service->owner);
+	}
+	if (service->wanted == BLX_SERVICE_RUNNING && wish->node == NULL) {
+		bool is_pinned =
+			service->prefer[0] != '\0' && service->reason == BLX_REASON_NO_PLACE;
+
+		if (service->owner[0] != '\0' || !(wish->is_forced || is_pinned)) {
+			return 1;
+		}
+		if (is_pinned) { /* by an earlier start, on a node that does not fit */
+			memset(service->prefer, 0, sizeof service->prefer);
+		}
+	}
+	if (wish->is_forced) {
+		service->gate_digest = blx__gate_digest(wish->name, service);
+	}
+	blx__service_set_wanted(service, BLX_SERVICE_RUNNING);
+	if (wish->node != NULL && service->owner[0] == '\0') {
+		(void)snprintf(service->prefer, sizeof service->prefer, "%s", wish->node);
+	}
+	return 0;
+}
+
+static int change_stop(void *record, int exists, void *data, blx_error *error)
+{
+	struct blx__service *service = record;
+	struct wish *wish = data;
+
+	if (!exists) {
+		return blx__service_absent(error, wish->name);
+	}
+	if (service->wanted == BLX_SERVICE_STOPPED) {
+		return 1;
+	}
+	blx__service_set_wanted(service, BLX_SERVICE_STOPPED);
+	return 0;
+}
+
+static int change_restart(void *record, int exists, void *data, blx_error *error)
+{
+	struct blx__service *service = record;
+	struct wish *wish = data;
+
+	if (!exists) {
+		return blx__service_absent(error, wish->name);
+	}
+	if (service->wanted != BLX_SERVICE_RUNNING) {
+		return blx__error_set(
+			error, BLX_ECONFLICT, "restart %s: it is stopped; start it", wish->name);
+	}
+	blx__service_forgive(service);
+	wish->restart = ++service->restart;
+	return 0;
+}
+
+/* In a cluster of an older version no start waits for gates, and no record has their digest. */
+static bool may_wait_for_gates(blx_client *client, uint64_t until_ns)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_value *value = NULL;
+	char text[24] = "";
+	int rv;
+
+	opts.timeout_ms = blx__left_ms(until_ns);
+	rv = blx_get_consistent(client, "/:config/version", &opts, &value, NULL, NULL);
+	if (rv != 0) {
+		return rv != BLX_ENOENT; /* the client may lack the right to read it */
+	}
+	(void)snprintf(text, sizeof text, "%.*s", (int)blx_value_len(value),
+		(const char *)blx_value_data(value));
+	blx_value_free(value);
+	return strtol(text, NULL, 10) >= BLX__FORMAT_HOST_REPORTS;
+}
+
+/* False also if that is not known: the client may lack the right to read the node's report. why
+ * then has the cause. */
+static bool is_forbidden_on(
+	blx_client *client, const char *name, const char *node, uint64_t until_ns, blx_error *why)
+{
+	BLX__CLEANUP_FREE struct blx__unit_report *report = blx__calloc(1, sizeof *report);
+	char path[sizeof BLX__UNITS_DIR + 2 + BLX_NAME_SIZE];
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	const struct blx__unit_row *row = NULL;
+	blx_value *value = NULL;
+
+	opts.timeout_ms = blx__left_ms(until_ns);
+	(void)snprintf(path, sizeof path, "/" BLX__UNITS_DIR "/%s", node);
+	if (report != NULL && blx_get(client, path, &opts, &value, NULL, why) == 0 &&
+		blx__record_decode(&blx__unit_report_record, blx_value_data(value),
+			blx_value_len(value), report, NULL) == 0) {
+		blx__free(report->extra);
+		blx__unit_rows_sort(report->units, report->units_count);
+		row = blx__unit_rows_find(report->units, report->units_count, name);
+	}
+	blx_value_free(value);
+	return row != NULL && row->fault == BLX__UNIT_FAULT_FORBIDDEN;
+}
+
+/* A restart that its host may not carry out would only keep the service out of discovery. If a read
+ * fails, the change tells why. But a cancellation ends only one call, so it is passed on. */
+static int check_restart(blx_client *client, const char *name, uint64_t until_ns, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	blx_error why = BLX_ERROR_INIT;
+	int rv = 0;
+
+	opts.timeout_ms = blx__left_ms(until_ns);
+	if (service != NULL && blx__record_load(client, BLX_RECORD_SERVICE, name, &opts, service,
+				       NULL, &why) == 0) {
+		if (service->state == BLX_SERVICE_RUNNING && service->owner[0] != '\0' &&
+			is_forbidden_on(client, name, service->owner, until_ns, &why)) {
+			rv = blx__error_set(error, BLX_ECONFLICT,
+				"restart %.64s: the allow list of %.64s forbids it; run \"blixard "
+				"node check-list\" there",
+				name, service->owner);
+		}
+		blx__record_clear(BLX_RECORD_SERVICE, service);
+	}
+	return why.code == BLX_ECANCELED
+		       ? blx__error_set(error, BLX_ECANCELED, "restart %.64s: canceled", name)
+		       : rv;
+}
+
+static int want(blx_client *client, const char *name, const blx_service_opts *user_opts,
+	blx__change_fn *change, enum blx__service_end end, blx_error *error)
+{
+	BLX__WRITES(error);
+
+	struct blx__service_wait wait = {.name = name, .end = end};
+	struct wish wish = {.name = name};
+	blx_service_opts opts;
+	blx_error why = BLX_ERROR_INIT;
+	int rv;
+
+	if (BLX__OPTS(&opts, user_opts, BLX_SERVICE_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	wish.node = opts.node;
+	if (opts.node != NULL && strlen(opts.node) >= BLX_NAME_SIZE) {
+		return blx__error_set(error, BLX_EINVAL, "%.64s: no such node", opts.node);
+	}
+	wait.until_ns = blx__until_ns(opts.timeout_ms);
+	wait.opts = &opts;
+	if (opts.node != NULL && client != NULL &&
+		blx__record_check(client, BLX_RECORD_HOST, opts.node,
+			blx__left_ms(wait.until_ns)) == BLX_ENOENT) {
+		return blx__error_set(error, BLX_ENOENT, "%.64s: there is no node %s",
+			name != NULL ? name : "a service", opts.node);
+	}
+	if (change == change_restart && client != NULL && name != NULL) {
+		rv = check_restart(client, name, wait.until_ns, error);
+		if (rv != 0) {
+			return rv;
+		}
+	}
+	wish.is_forced = opts.force && client != NULL && may_wait_for_gates(client, wait.until_ns);
+	rv = blx__record_change(
+		client, BLX_RECORD_SERVICE, name, wait.until_ns, change, &wish, &why);
+	if (rv != 0) {
+		(void)blx__consensus_failed(rv, &why);
+		blx__error_copy(error, &why);
+		return rv;
+	}
+	BLX__WRITTEN();
+	wait.restart = wish.restart;
+	return opts.wait ? blx__service_wait_after(client, &wait, error) : 0;
+}
+
+int blx_service_start(
+	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+	return want(client, name, opts, change_start, BLX__SERVICE_RUNS, error);
+}
+
+int blx_service_stop(
+	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+	return want(client, name, opts, change_stop, BLX__SERVICE_RESTS, error);
+}
+
+int blx_service_restart(
+	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+	return want(client, name, opts, change_restart, BLX__SERVICE_RUNS, error);
+}

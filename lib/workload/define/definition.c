@@ -1,0 +1,536 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/define/definition.h"
+
+#include "client/kit/load.h"
+#include "store/record/table/public.h"
+#include "core/base/error.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "store/kv/json.h"
+#include "store/record/service/definition.h"
+#include "store/record/table/fields.h"
+
+#include <blixard/service.h>
+#include <stdbool.h>
+#include <string.h>
+
+#define ADD    "add_constraints"
+#define REMOVE "remove_constraints"
+
+static int no_memory(blx_error *error)
+{
+	return blx__error_set(error, BLX_ENOMEM, "a definition: out of memory");
+}
+
+/* ---- questions about a record ---------------------------------------------------- */
+
+static const char *noun_of(int kind, const char *name)
+{
+	return name == NULL ? "invalid" : kind == BLX_RECORD_VM ? "VM" : "service";
+}
+
+int blx__definition_constraints_check(
+	int kind, const char *name, const void *record, blx_error *error)
+{
+	const struct blx__service *service = record;
+	const struct blx__vm *vm = record;
+	const char *what = noun_of(kind, name);
+
+	return kind == BLX_RECORD_VM ? blx__constraints_check(what, name, vm->constraints,
+					       vm->constraints_count, error)
+				     : blx__constraints_check(what, name, service->constraints,
+					       service->constraints_count, error);
+}
+
+int blx_definition_check(const blx_record *record, const char *name, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int kind = blx_record_kind_of(record) == BLX_RECORD_VM ? BLX_RECORD_VM : BLX_RECORD_SERVICE;
+	const struct blx__constraint *constraints;
+	size_t count;
+
+	if (blx__record_expect(record, kind, error) != 0) {
+		return BLX_EINVAL;
+	}
+	constraints = blx__packed_value(
+		record->packed, blx__field_find(blx__record_of(kind), "constraints"), &count);
+	return blx__constraints_check(noun_of(kind, name), name, constraints, count, error);
+}
+
+static int answer(const blx_record *service, bool is, int *ret_is, blx_error *error)
+{
+	if (ret_is == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "ask about a service: ret_is must not be NULL");
+	}
+	if (blx__record_expect(service, BLX_RECORD_SERVICE, error) != 0) {
+		return BLX_EINVAL;
+	}
+	*ret_is = is;
+	return 0;
+}
+
+int blx_service_is_restart_pending(const blx_record *service, int *ret_is, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return answer(service, service != NULL && service->is_restart_pending, ret_is, error);
+}
+
+static int verdict_of(const blx_record *service)
+{
+	return service != NULL
+		       ? blx__verdict_of(blx__verdict_decide(service->facts, BLX__NODE_SOUND, 0))
+		       : BLX_VERDICT_DOWN;
+}
+
+int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	return answer(service, verdict_of(service) == BLX_VERDICT_READY, ret_is, error);
+}
+
+int blx_service_is_reported_ready(const blx_record *service, int *ret_is, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int verdict = verdict_of(service);
+
+	return answer(service, verdict == BLX_VERDICT_READY || verdict == BLX_VERDICT_UNCONFIRMED,
+		ret_is, error);
+}
+
+static int explain(const blx_record *service, const blx_record *node, enum blx__verdict_cause cause,
+	char ret_cause[BLX_CAUSE_SIZE], blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__host *host = NULL;
+	struct blx__verdict_words words = {.host = "", .detail = ""};
+
+	if (service->facts.has_detail) {
+		words.detail = blx_record_text(service, "detail");
+	}
+	if (cause != BLX__BECAUSE_READY && service->facts.has_host) {
+		words.host = blx_record_text(
+			service, service->kind == BLX_RECORD_VM ? "host_node" : "owner");
+		words.host =
+			words.host[0] != '\0' ? words.host : blx_record_text(service, "seen_node");
+	}
+	if (node != NULL && node->condition != BLX__NODE_SOUND) {
+		host = blx__calloc(1, sizeof *host);
+		if (host == NULL || blx__record_unwrap(node, BLX_RECORD_HOST, host, NULL) != 0) {
+			return blx__error_set(error, BLX_ENOMEM, "judge a service: out of memory");
+		}
+		blx__free(host->extra);
+		words.node = host;
+	}
+	blx__verdict_explain(cause, service->facts, &words, ret_cause);
+	return 0;
+}
+
+int blx_service_verdict(const blx_record *service, const blx_record *node, uint32_t flags,
+	int *ret_verdict, char ret_cause[BLX_CAUSE_SIZE], blx_error *error)
+{
+	BLX__ENTER(error);
+
+	enum blx__verdict_cause cause;
+	int rv;
+
+	if (service == NULL || ret_verdict == NULL ||
+		(service->kind != BLX_RECORD_SERVICE && service->kind != BLX_RECORD_VM) ||
+		(node != NULL && node->kind != BLX_RECORD_HOST)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"judge a service: needs the record of a service or a VM, that of a node or "
+			"NULL, and ret_verdict");
+	}
+	if ((flags & ~(uint32_t)(BLX_VERDICT_OUTDATED | BLX_VERDICT_LEASE_EXPIRED)) != 0) {
+		return blx__error_set(
+			error, BLX_EINVAL, "judge a service: unknown flags %#x", (unsigned)flags);
+	}
+	cause = blx__verdict_decide(
+		service->facts, node != NULL ? node->condition : BLX__NODE_SOUND, flags);
+	rv = ret_cause != NULL ? explain(service, node, cause, ret_cause, error) : 0;
+	if (rv == 0) {
+		*ret_verdict = blx__verdict_of(cause);
+	}
+	return rv;
+}
+
+/* ---- the difference -------------------------------------------------------------- */
+
+static json_t *difference(const char *const *field, json_t *before, json_t *after)
+{
+	json_t *diff = json_object();
+
+	for (; diff != NULL && *field != NULL; field++) {
+		json_t *from = json_object_get(before, *field);
+		json_t *to = json_object_get(after, *field);
+
+		if (!json_equal(from, to) &&
+			json_object_set_new(diff, *field,
+				json_pack("{s:O, s:O}", "from", from, "to", to)) != 0) {
+			json_decref(diff);
+			diff = NULL;
+		}
+	}
+	return diff;
+}
+
+int blx__definition_diff(
+	int kind, const void *before, const void *after, char **diff, blx_error *error)
+{
+	blx_error why = BLX_ERROR_INIT;
+	json_t *fields = NULL;
+	json_t *from;
+	json_t *to;
+
+	if (diff == NULL) {
+		return 0;
+	}
+	from = blx__record_write_whole(blx__record_of(kind), before, &why);
+	to = from != NULL ? blx__record_write_whole(blx__record_of(kind), after, &why) : NULL;
+	if (to != NULL) {
+		fields = difference(blx__definition_fields(kind), from, to);
+	}
+	blx__free(*diff);
+	*diff = blx__json_text(fields, JSON_COMPACT);
+	json_decref(fields);
+	json_decref(from);
+	json_decref(to);
+	if (why.code != 0) {
+		blx__error_copy(error, &why);
+		return why.code;
+	}
+	return *diff != NULL ? 0 : no_memory(error);
+}
+
+/* ---- constraints ----------------------------------------------------------------- */
+
+static const char *text_of(const json_t *constraint, const char *field)
+{
+	const char *text = json_string_value(json_object_get(constraint, field));
+
+	return text != NULL ? text : "";
+}
+
+static json_t *values_of(const json_t *constraint)
+{
+	return json_object_get(constraint, "values");
+}
+
+/* Returns the size of the list if it lacks the value. */
+static size_t index_of(const json_t *list, const json_t *value)
+{
+	size_t i = 0;
+
+	while (i < json_array_size(list) && !json_equal(json_array_get(list, i), value)) {
+		i++;
+	}
+	return i;
+}
+
+/* A pattern without a key matches every key. */
+static bool matches(const json_t *constraint, const json_t *pattern)
+{
+	return strcmp(text_of(constraint, "kind"), text_of(pattern, "kind")) == 0 &&
+	       (text_of(pattern, "key")[0] == '\0' ||
+		       strcmp(text_of(constraint, "key"), text_of(pattern, "key")) == 0);
+}
+
+/* Removes the pattern's values. Returns whether nothing is left of the constraint. */
+static bool subtract(json_t *constraint, const json_t *pattern)
+{
+	const json_t *removed = values_of(pattern);
+	json_t *values = values_of(constraint);
+	size_t i;
+
+	for (i = json_array_size(values); i > 0; i--) {
+		if (index_of(removed, json_array_get(values, i - 1)) < json_array_size(removed)) {
+			(void)json_array_remove(values, i - 1);
+		}
+	}
+	return json_array_size(removed) == 0 || json_array_size(values) == 0;
+}
+
+static void remove_constraint(json_t *list, const json_t *pattern)
+{
+	size_t i;
+
+	for (i = json_array_size(list); i > 0; i--) {
+		json_t *constraint = json_array_get(list, i - 1);
+
+		if (matches(constraint, pattern) && subtract(constraint, pattern)) {
+			(void)json_array_remove(list, i - 1);
+		}
+	}
+}
+
+/* Returns -1 if out of memory, like the setters of jansson. */
+static int merge(json_t *constraint, const json_t *added)
+{
+	json_t *values = values_of(constraint);
+	json_t *value;
+	size_t i;
+	int rv = 0;
+
+	if (json_object_get(added, "limit") != NULL) {
+		rv = json_object_set(constraint, "limit", json_object_get(added, "limit"));
+	}
+	json_array_foreach(values_of(added), i, value)
+	{
+		if (index_of(values, value) == json_array_size(values)) {
+			rv |= json_array_append(values, value);
+		}
+	}
+	return rv;
+}
+
+/* A node must meet all constraints, so a second one of these kinds would not widen the choice. */
+static bool lists_alternatives(const json_t *constraint)
+{
+	return strcmp(text_of(constraint, "kind"), "node") == 0 ||
+	       strcmp(text_of(constraint, "kind"), "label-in") == 0;
+}
+
+static int add_constraint(json_t *list, const json_t *added)
+{
+	size_t count = json_array_size(values_of(added));
+	bool is_merged = false;
+	json_t *constraint;
+	size_t i;
+	int rv = 0;
+
+	json_array_foreach(list, i, constraint)
+	{
+		bool fits = json_array_size(values_of(constraint)) + count <= BLX__VALUES_MAX;
+
+		if (matches(constraint, added) &&
+			strcmp(text_of(constraint, "key"), text_of(added, "key")) == 0 &&
+			(fits || lists_alternatives(added))) {
+			rv |= merge(constraint, added);
+			is_merged = true;
+		}
+	}
+	return is_merged ? rv : json_array_append_new(list, json_deep_copy(added));
+}
+
+/* ---- edits ----------------------------------------------------------------------- */
+
+bool blx__definition_has(int kind, const char *name)
+{
+	const char *const *field = blx__definition_fields(kind);
+
+	while (*field != NULL && strcmp(*field, name) != 0) {
+		field++;
+	}
+	return *field != NULL;
+}
+
+static bool is_field(const char *name)
+{
+	return blx__definition_has(BLX_RECORD_SERVICE, name);
+}
+
+static bool is_dict(const char *name)
+{
+	return is_field(name) &&
+	       blx__field_find(blx__record_of(BLX_RECORD_SERVICE), name)->type == BLX__FIELD_DICT;
+}
+
+/* A misspelt "values" in a removal would remove the whole constraint. */
+static bool is_constraint(json_t *constraint)
+{
+	const struct blx__record *table =
+		blx__field_find(blx__record_of(BLX_RECORD_SERVICE), "constraints")->of;
+	BLX__CLEANUP_FREE struct blx__constraint *parsed = blx__calloc(1, sizeof *parsed);
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(constraint, name, value)
+	{
+		if (blx__field_find(table, name) == NULL) {
+			return false;
+		}
+	}
+	return text_of(constraint, "kind")[0] != '\0' &&
+	       (parsed == NULL || blx__record_read(table, constraint, parsed, NULL) != BLX_EINVAL);
+}
+
+static int check_change(const char *name, const char *field, json_t *value, blx_error *error)
+{
+	bool ok = json_is_array(value);
+	size_t i;
+
+	if (is_field(field)) {
+		return json_is_null(value) || (is_dict(field) && json_is_object(value))
+			       ? 0
+			       : blx__field_check_added(
+					 blx__record_of(BLX_RECORD_SERVICE), field, value, error);
+	}
+	if (strcmp(field, ADD) != 0 && strcmp(field, REMOVE) != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"set %.64s: \"%.40s\" is not a field of a definition", name, field);
+	}
+	for (i = 0; ok && i < json_array_size(value); i++) {
+		ok = is_constraint(json_array_get(value, i));
+	}
+	return ok ? 0
+		  : blx__error_set(error, BLX_EINVAL,
+			    "set %.64s: \"%s\" must be a list of constraints, each with a known "
+			    "kind "
+			    "and at most %d values",
+			    name, field, BLX__VALUES_MAX);
+}
+
+int blx__definition_changes_parse(
+	const char *name, const char *text, json_t **ret_changes, blx_error *error)
+{
+	bool is_nomem = false;
+	json_t *changes = blx__json_parse(text, strlen(text), JSON_REJECT_DUPLICATES, &is_nomem);
+	const char *field;
+	json_t *value;
+	int rv = 0;
+
+	if (!json_is_object(changes)) {
+		rv = is_nomem ? no_memory(error)
+			      : blx__error_set(error, BLX_EINVAL,
+					"set %.64s: the changes must be a JSON object", name);
+	}
+	json_object_foreach(changes, field, value)
+	{
+		rv = rv != 0 ? rv : check_change(name, field, value, error);
+	}
+	if (rv != 0) {
+		json_decref(changes);
+		return rv;
+	}
+	*ret_changes = changes;
+	return 0;
+}
+
+/* Keeps the entries that the patch does not name. Returns -1 if out of memory. */
+static int patch_dict(json_t *record, const char *field, json_t *patch)
+{
+	int rv = json_is_object(json_object_get(record, field))
+			 ? 0
+			 : json_object_set_new(record, field, json_object());
+	json_t *dict = json_object_get(record, field);
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(patch, name, value)
+	{
+		if (json_is_null(value)) {
+			(void)json_object_del(dict, name);
+		} else {
+			rv |= json_object_set(dict, name, value);
+		}
+	}
+	return rv;
+}
+
+/* Returns -1 if out of memory. */
+static int edit_json(json_t *record, json_t *changes)
+{
+	const char *field;
+	json_t *value;
+	json_t *list;
+	size_t i;
+	int rv = 0;
+
+	json_object_foreach(changes, field, value)
+	{
+		if (json_is_null(value)) {
+			(void)json_object_del(record, field);
+		} else if (is_dict(field) && json_is_object(value)) {
+			rv |= patch_dict(record, field, value);
+		} else if (strcmp(field, ADD) != 0 && strcmp(field, REMOVE) != 0) {
+			rv |= json_object_set_new(record, field, json_deep_copy(value));
+		}
+	}
+	if (json_object_get(record, "constraints") == NULL) {
+		rv |= json_object_set_new(record, "constraints", json_array());
+	}
+	list = json_object_get(record, "constraints");
+	if (!json_is_array(list)) {
+		return rv; /* the table of the record refuses it by name */
+	}
+	json_array_foreach(json_object_get(changes, REMOVE), i, value)
+	{
+		remove_constraint(list, value);
+	}
+	json_array_foreach(json_object_get(changes, ADD), i, value)
+	{
+		rv |= add_constraint(list, value);
+	}
+	return rv;
+}
+
+/* Only the result of a patch shows whether the entries fit. */
+static int check_patched(const json_t *record, json_t *changes, blx_error *error)
+{
+	const char *field;
+	json_t *value;
+	int rv = 0;
+
+	json_object_foreach(changes, field, value)
+	{
+		if (rv == 0 && is_dict(field)) {
+			rv = blx__field_check_added(blx__record_of(BLX_RECORD_SERVICE), field,
+				json_object_get(record, field), error);
+		}
+	}
+	return rv;
+}
+
+int blx__definition_edit(const struct blx__service *service, json_t *changes,
+	struct blx__service *ret_edited, blx_error *error)
+{
+	const struct blx__record *table = blx__record_of(BLX_RECORD_SERVICE);
+	blx_error why = BLX_ERROR_INIT;
+	json_t *record = blx__record_write_whole(table, service, &why);
+	int rv;
+
+	if (record == NULL) {
+		blx__error_copy(error, &why);
+		return why.code;
+	}
+	rv = edit_json(record, changes) == 0 ? check_patched(record, changes, error)
+					     : no_memory(error);
+	rv = rv != 0 ? rv : blx__record_read(table, record, ret_edited, error);
+	json_decref(record);
+	if (rv == 0) {
+		blx__free(ret_edited->extra); /* no part of a definition */
+		ret_edited->extra = NULL;
+	}
+	return rv;
+}
+
+int blx__definition_edit_vm(const char *name, const json_t *vm, json_t *changes,
+	struct blx__vm *ret_edited, blx_error *error)
+{
+	const struct blx__record *table = blx__record_of(BLX_RECORD_VM);
+	json_t *record = vm != NULL ? json_deep_copy(vm) : json_object();
+	const char *field;
+	json_t *value;
+	int rv = record != NULL ? 0 : no_memory(error);
+
+	json_object_foreach(changes, field, value)
+	{
+		if (rv == 0 && !blx__definition_has(BLX_RECORD_VM, field)) {
+			rv = check_change(name, field, value, error);
+		}
+	}
+	if (rv == 0) {
+		rv = edit_json(record, changes) == 0 ? blx__record_check_added(table, record, error)
+						     : no_memory(error);
+	}
+	rv = rv != 0 ? rv : blx__record_read(table, record, ret_edited, error);
+	json_decref(record);
+	if (rv == 0) {
+		blx__free(ret_edited->extra);
+		ret_edited->extra = NULL;
+	}
+	return rv;
+}

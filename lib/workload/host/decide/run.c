@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/host/decide/run.h"
+
+#include "core/base/assert.h"
+#include "core/base/time.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The guard kills a unit twice its stop timeout after the lease. The news may take this long. */
+#define KILL_SLACK_MS 1000
+
+#define SHUT_DOWN     "its host has shut down"
+
+/* ---- the state of the unit ------------------------------------------------------ */
+
+static bool is_known(const blx_unit_status *status)
+{
+	return status != NULL && status->active != BLX_UNIT_LOST;
+}
+
+static bool is_down(const blx_unit_status *status)
+{
+	return !status->job &&
+	       (status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED);
+}
+
+/* True if the process has ended by itself, and the unit remains (RemainAfterExit=). */
+static bool has_exited(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_ACTIVE && !status->job &&
+	       strcmp(status->sub, "exited") == 0;
+}
+
+/* A unit of Type=oneshot is activating while its process runs. */
+static bool has_process(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_ACTIVATING
+		       ? strcmp(status->sub, "condition") != 0
+		       : status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
+}
+
+/* Reads the form that blx_unit_status documents for its cause. 0: there is no exit status. */
+static int64_t exit_status_of(const blx_unit_status *status)
+{
+	static const char prefix[] = "exit-code: exit status ";
+	size_t len = strlen(prefix);
+	long number =
+		memcmp(status->cause, prefix, len) == 0 ? strtol(status->cause + len, NULL, 10) : 0;
+
+	return number > 0 && number <= 255 ? number : 0;
+}
+
+/* ---- the outcome ---------------------------------------------------------------- */
+
+static void conclude(struct blx__run_memory *memory, int outcome, const char *detail)
+{
+	memory->outcome = outcome;
+	memory->claims = 0;
+	(void)snprintf(memory->detail, sizeof memory->detail, "%.255s", detail);
+}
+
+/* After these errors, only the status of the unit tells what has become of the start. */
+static bool is_inconclusive(const blx_error *error)
+{
+	return error == NULL || error->code == BLX_ETIMEOUT || error->code == BLX_EPROTO;
+}
+
+/* systemd forgets a unit that has ended without a failure, and it counts SIGTERM as no failure. The
+ * unit of a command remains after its exit, so one that is gone was stopped. An installed unit has
+ * succeeded if nothing is known to have stopped it, by news that is not older than its end. */
+static void judge_down(const struct blx__agent_view *view, struct blx__run_memory *memory)
+{
+	const blx_unit_status *status = view->status;
+	bool has_run = memory->has_seen_process || view->set_up == view->wish->epoch;
+	bool is_canceled = view->failed != NULL && view->failed->code == BLX_ECANCELED;
+	/* The unit may also be failed from an earlier run. */
+	bool has_failed = status->active == BLX_UNIT_HAS_FAILED &&
+			  (has_run || view->wish->seen == BLX_SERVICE_RUNNING ||
+				  (view->failed != NULL && view->failed->code == BLX_EFAILED));
+
+	if (memory->has_lapsed || view->shuts_down) {
+		conclude(memory, BLX__JOB_LOST,
+			view->shuts_down
+				? SHUT_DOWN
+				: "it was stopped because the lease of its host had expired");
+	} else if (has_failed) {
+		memory->exit_status = exit_status_of(status);
+		memory->may_be_of_shutdown = true;
+		conclude(memory, BLX__JOB_FAILED,
+			status->cause[0] != '\0' ? status->cause : "it failed");
+	} else if (!view->settled || view->doubts_failure || view->may_shut_down) {
+		return;
+	} else if (!is_inconclusive(view->failed) && !is_canceled) {
+		conclude(memory, BLX__JOB_FAILED, view->failed->message);
+	} else if (memory->is_stop_sent) {
+		conclude(memory, BLX__JOB_LOST,
+			"its member has stopped it, because the host could not hold its lease");
+	} else if (is_canceled || (has_run && view->wish->transient)) {
+		conclude(memory, BLX__JOB_LOST, "it was stopped, but not by the cluster");
+	} else if (has_run && memory->may_be_stopped) {
+		conclude(memory, BLX__JOB_LOST,
+			"the guard may have stopped it: its host was suspended, or the guard had "
+			"not "
+			"got the lease");
+	} else if (has_run && (memory->is_vouched || view->wish->is_workload)) {
+		conclude(memory, BLX__JOB_SUCCEEDED, "");
+	} else {
+		conclude(memory, BLX__JOB_LOST,
+			"its outcome is unknown: its host, its member or the service manager was "
+			"down");
+	}
+}
+
+static void observe(const struct blx__agent_view *view, struct blx__run_memory *memory)
+{
+	const blx_unit_status *status = view->status;
+
+	if (memory->claims > 0) { /* it is not started yet */
+		if (view->failed != NULL) {
+			conclude(memory, BLX__JOB_FAILED, view->failed->message);
+		}
+	} else if (has_exited(status)) {
+		conclude(memory, status->cause[0] != '\0' ? BLX__JOB_FAILED : BLX__JOB_SUCCEEDED,
+			status->cause);
+	} else if (is_down(status) && view->calling == 0 && (view->confirmed || view->alone)) {
+		judge_down(view, memory);
+	} else if (has_process(status) && view->licensed) {
+		memory->has_seen_process = true;
+		memory->is_vouched = memory->is_vouched || memory->is_stop_overdue;
+	}
+}
+
+/* The signal of a shutdown fails a oneshot unit, and the host may learn of the shutdown a moment
+ * later. Returns whether the report of the failure must wait for that. */
+static bool awaits_shutdown(const struct blx__agent_view *view, struct blx__run_memory *memory)
+{
+	if (memory->may_be_of_shutdown && view->shuts_down) {
+		memory->exit_status = 0;
+		conclude(memory, BLX__JOB_LOST, SHUT_DOWN);
+	}
+	memory->may_be_of_shutdown = memory->may_be_of_shutdown && !view->shuts_down &&
+				     view->may_shut_down && is_known(view->status) &&
+				     is_down(view->status);
+	return memory->may_be_of_shutdown;
+}
+
+/* ---- steps ---------------------------------------------------------------------- */
+
+static void note(struct blx__agent_step *step, int job_state, int reason, const char *detail)
+{
+	step->is_note = true;
+	step->job_state = job_state;
+	step->reason = reason;
+	(void)snprintf(step->detail, sizeof step->detail, "%.255s", detail);
+}
+
+/* Returns why this host cannot start the unit; NULL: it can. */
+static const char *fault_of(const struct blx__agent_view *view)
+{
+	int load = view->status->load;
+
+	if (view->failed != NULL) {
+		return view->failed->message;
+	}
+	if (load == BLX_UNIT_NOT_FOUND) {
+		return view->wish->transient ? NULL : "the unit is not installed";
+	}
+	return load == BLX_UNIT_MASKED ? "the unit is masked"
+	       : load == BLX_UNIT_BAD  ? "the file of the unit is invalid"
+				       : NULL;
+}
+
+/* A host that cannot start the unit leaves the run unclaimed, so that it can move. */
+static void claim(const struct blx__agent_view *view, const struct blx__run_memory *memory,
+	struct blx__agent_step *step)
+{
+	const char *fault = fault_of(view);
+
+	if (fault != NULL && view->wish->seen != BLX_SERVICE_FAILED) {
+		step->seen = BLX_SERVICE_FAILED;
+		step->reason = BLX_REASON_START_FAILED;
+		(void)snprintf(step->detail, sizeof step->detail, "%.255s", fault);
+	} else if (fault != NULL || view->calling != 0) {
+		return;
+	} else if (!is_down(view->status) && view->may_stop) { /* it would pass for this run */
+		step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
+	} else if (is_down(view->status) && view->may_try && !memory->is_guard_in_doubt) {
+		note(step, BLX__JOB_CLAIMED, BLX_REASON_NONE, "");
+	}
+}
+
+static void run(const struct blx__agent_view *view, bool is_reporting,
+	struct blx__run_memory *memory, struct blx__agent_step *step)
+{
+	if (memory->claims > 0) {
+		if (!is_reporting && view->calling == 0 && view->may_try) {
+			step->verb = BLX_UNIT_START;
+		}
+	} else if (has_process(view->status) &&
+		   (view->wish->seen != BLX_SERVICE_RUNNING || view->wish->said_silent)) {
+		step->seen = BLX_SERVICE_RUNNING;
+	}
+}
+
+void blx__run_note_lease(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
+	uint64_t now_ns, uint64_t until_ns)
+{
+	if (memory->epoch != wish->epoch) {
+		*memory = (struct blx__run_memory){.epoch = wish->epoch};
+	}
+	/* A paused process may get a new lease before its next decision. */
+	memory->has_lapsed = wish->job_state == BLX__JOB_CLAIMED && memory->claims == 0 &&
+			     (memory->has_lapsed || (memory->lease_until_ns != 0 &&
+							    now_ns >= memory->lease_until_ns));
+	memory->lease_until_ns = until_ns;
+}
+
+void blx__run_note_guard(struct blx__run_memory *memory, const struct blx__agent_wish *wish,
+	uint64_t now_ns, uint64_t until_ns)
+{
+	PRE(memory->epoch == wish->epoch);
+
+	if (wish->transient || wish->is_workload) {
+		return; /* a command's unit shows that it was stopped, and a workload has no guard
+			 */
+	}
+	memory->is_guard_in_doubt = now_ns >= until_ns;
+	memory->may_be_stopped =
+		wish->job_state == BLX__JOB_CLAIMED && memory->claims == 0 &&
+		(memory->may_be_stopped ||
+			(memory->guard_until_ns != 0 && now_ns >= memory->guard_until_ns));
+	memory->guard_until_ns = until_ns;
+	if (memory->first_held_ns == 0 && !memory->is_guard_in_doubt) {
+		memory->first_held_ns = now_ns;
+	}
+	memory->is_stop_overdue =
+		memory->first_held_ns != 0 &&
+		now_ns >= memory->first_held_ns +
+				  (uint64_t)((2 * wish->stop_ms + KILL_SLACK_MS) * BLX__NS_PER_MS);
+	memory->is_vouched = memory->is_vouched || memory->claims > 0;
+}
+
+bool blx__plan_run(const struct blx__agent_view *view, bool is_reporting,
+	struct blx__run_memory *memory, struct blx__agent_step *ret_step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+	bool is_claimed = wish->job_state == BLX__JOB_CLAIMED;
+	bool is_to_run = blx__agent_wish_is_to_run(wish) && is_known(view->status);
+
+	PRE(wish->job_state != BLX__JOB_NONE);
+	PRE(memory->epoch == wish->epoch);
+
+	*ret_step = (struct blx__agent_step){.verb = 0};
+	if (is_to_run && is_claimed && memory->outcome == 0) {
+		observe(view, memory);
+	}
+	if (is_claimed && memory->outcome != 0 && wish->here && view->licensed) {
+		if (awaits_shutdown(view, memory)) {
+			return true;
+		}
+		note(ret_step, memory->outcome,
+			memory->outcome == BLX__JOB_SUCCEEDED ? BLX_REASON_NONE
+			: memory->outcome == BLX__JOB_FAILED  ? BLX_REASON_UNIT_FAILED
+							      : BLX_REASON_UNIT_STOPPED,
+			memory->detail);
+		ret_step->job_exit = memory->exit_status;
+		return true;
+	}
+	if (!is_to_run || !(view->licensed || wish->shared) || view->shuts_down) {
+		return false;
+	}
+	if (wish->job_state == BLX__JOB_PENDING && view->licensed) {
+		claim(view, memory, ret_step);
+	} else if (is_claimed && view->licensed) {
+		run(view, is_reporting, memory, ret_step);
+	}
+	return true;
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/host/decide/start_order.h"
+
+#include "core/base/assert.h"
+#include "core/base/crc32c.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool blx__agent_start_may_wait(const struct blx__agent_wish *wish, const blx_unit_status *status)
+{
+	return wish->has_after && !wish->migrating && status->active != BLX_UNIT_ACTIVE &&
+	       status->active != BLX_UNIT_RELOADING;
+}
+
+int64_t blx__awaits_digest(int reason, const char *text)
+{
+	return reason == BLX_REASON_DEPENDENCY_PENDING
+		       ? 1 + (int64_t)blx__crc32c(0, text, strlen(text))
+		       : 0;
+}
+
+void blx__plan_start_order(const struct blx__agent_wish *wish, const char *awaited,
+	enum blx__dependency state, struct blx__agent_step *step)
+{
+	static const char *const texts[] = {[BLX__DEPENDENCY_ABSENT] = "does not exist",
+		[BLX__DEPENDENCY_STOPPED] = "is stopped",
+		[BLX__DEPENDENCY_JOB_FAILED] = "is a job whose last run has not succeeded",
+		[BLX__DEPENDENCY_JOB_PENDING] = "is a job that has yet to succeed",
+		[BLX__DEPENDENCY_NOT_READY] = "is not ready"};
+
+	PRE(step->verb == BLX_UNIT_START);
+
+	if (state == BLX__DEPENDENCY_READY) {
+		step->is_note = step->is_note || wish->awaits != 0; /* with no reason */
+		return;
+	}
+	*step = (struct blx__agent_step){.reason = BLX_REASON_DEPENDENCY_PENDING};
+	(void)snprintf(step->detail, sizeof step->detail, "waits for %.63s, which %s", awaited,
+		texts[state]);
+	/* A drain takes a service that is down at once, and would wait for one that is Starting. */
+	if (wish->seen == BLX_SERVICE_UNKNOWN) {
+		step->seen = BLX_SERVICE_STOPPED;
+	} else {
+		step->is_note = wish->awaits != blx__awaits_digest(step->reason, step->detail);
+	}
+}

@@ -1,0 +1,574 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/host/run/agent_impl.h"
+
+#include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+#include "store/kv/path.h"
+#include "store/record/table/fields.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/service/unit_report.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* How long a unit stays watched after a question about it. A later question just waits again. */
+#define ASKED_NS (30 * BLX__NS_PER_S)
+
+static const char services_dir[] = ":services";
+#define DIR_LEN sizeof services_dir /* the NUL separates the components */
+
+void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops, void *data,
+	struct blx__units *units, const char *node)
+{
+	PRE(strlen(node) < sizeof agent->node); /* or this host would take another for itself */
+
+	*agent = (struct blx__agent){.ops = ops, .data = data, .units = units};
+	(void)snprintf(agent->node, sizeof agent->node, "%s", node);
+	blx__list_init(&agent->entries);
+	blx__list_init(&agent->tidy.units);
+	blx__agent_index_init(&agent->index);
+	agent->begun_ns = ops->mono_ns(data);
+}
+
+static struct blx__agent_entry *entry_of(struct blx__list *link)
+{
+	return blx__container_of(link, struct blx__agent_entry, link);
+}
+
+void blx__agent_end(struct blx__agent *agent)
+{
+	struct blx__list *at;
+
+	agent->ending = true;
+	blx__list_foreach (at, &agent->entries) {
+		entry_of(at)->driver->end(entry_of(at));
+	}
+	blx__agent_checks_end(agent);
+}
+
+static void entry_destroy(struct blx__agent_entry *entry)
+{
+	PRE(!entry->start.busy && !entry->stop.busy && entry->report == 0);
+
+	entry->driver->end(entry);
+	blx__agent_check_end(entry);
+	blx__agent_ports_drop(entry);
+	if (entry->watching) {
+		entry->agent->units->ops->unwatch(entry->agent->units, &entry->watch);
+	}
+	blx__list_remove(&entry->link);
+	blx__agent_index_remove(entry);
+	INVARIANT(entry->agent->count > 0);
+	entry->agent->count--;
+	entry->agent->units_due = true;
+	blx__free(entry->after);
+	blx__free(entry->inputs.sources);
+	blx__free(entry);
+}
+
+void blx__agent_finish(struct blx__agent *agent)
+{
+	PRE(agent->under_way == 0);
+
+	while (!blx__list_empty(&agent->entries)) {
+		struct blx__agent_entry *entry = entry_of(agent->entries.next);
+
+		entry->watching = false; /* the table is closed and needs no unwatch */
+		entry_destroy(entry);
+	}
+	blx__agent_tidy_finish(agent);
+	blx__agent_index_finish(&agent->index);
+	blx__mark_finish(&agent->mark);
+	blx__free(agent->answers);
+	blx__free(agent->report.stored);
+	POST(agent->count == 0);
+}
+
+void blx__agent_lease(struct blx__agent *agent, uint64_t until_ns)
+{
+	if (until_ns > agent->lease_until_ns) {
+		agent->lease_until_ns = until_ns;
+		agent->hold_due = true;
+	}
+}
+
+/* ---- entries -------------------------------------------------------------------- */
+
+struct blx__agent_entry *blx__agent_entry_create(
+	struct blx__agent *agent, const uint8_t *key, size_t key_len)
+{
+	struct blx__agent_entry *entry;
+	char name[BLX__PATH_TEXT_SIZE];
+
+	if (agent->count == BLX__AGENT_UNITS_MAX || key_len > sizeof entry->key ||
+		blx__path_format_name(key, key_len, name) >= sizeof entry->service) {
+		return NULL;
+	}
+	entry = blx__calloc(1, sizeof *entry);
+	if (entry == NULL) {
+		return NULL;
+	}
+	entry->agent = agent;
+	memcpy(entry->key, key, key_len);
+	entry->key_len = key_len;
+	if (!blx__agent_index_add(entry)) {
+		blx__free(entry);
+		return NULL;
+	}
+	entry->restarts = -1;
+	entry->may_be_held = true;
+	entry->driver = &blx__driver_unit;
+	memcpy(entry->service, name, strlen(name));
+	blx__agent_watch_init(entry);
+	blx__list_init(&entry->link);
+	blx__list_push_back(&agent->entries, &entry->link);
+	agent->count++;
+	agent->units_due = true;
+	return entry;
+}
+
+static struct blx__service *decode(const struct blx__item *item)
+{
+	struct blx__service *service = blx__malloc(sizeof *service);
+
+	if (service != NULL &&
+		blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
+			item->value_len, service, NULL) != 0) {
+		blx__free(service);
+		service = NULL;
+	}
+	return service;
+}
+
+/* Returns the item of the service with that key below :services. */
+static const struct blx__item *item_of(
+	const struct blx__tree *tree, const uint8_t *own, size_t own_len)
+{
+	uint8_t key[DIR_LEN + BLX__KEY_LEN_MAX];
+
+	PRE(own_len <= BLX__KEY_LEN_MAX);
+
+	memcpy(key, services_dir, DIR_LEN);
+	memcpy(key + DIR_LEN, own, own_len);
+	return blx__tree_get(tree, key, DIR_LEN + own_len);
+}
+
+struct blx__service *blx__agent_read(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	const struct blx__item *item = item_of(tree, entry->key, entry->key_len);
+
+	return item != NULL && item->mod_revision == entry->revision ? decode(item) : NULL;
+}
+
+/* ---- reading the records --------------------------------------------------------- */
+
+static bool concerns(const struct blx__agent_wish *wish)
+{
+	return wish->owned || wish->here || wish->left ||
+	       (blx__agent_is_exclusive(wish) && !wish->is_workload);
+}
+
+/* The name of a removed VM may become that of a service. */
+static void choose_driver(struct blx__agent_entry *entry)
+{
+	if (entry->wish.vm && entry->agent->vm_driver != NULL) {
+		entry->driver = entry->agent->vm_driver;
+	} else if (entry->driver != &blx__driver_unit) {
+		entry->driver->end(entry);
+		entry->driver = &blx__driver_unit;
+	}
+}
+
+/* Takes over the whole record at once, because the next look skips a record whose revision is
+ * known. */
+static void entry_take(struct blx__agent_entry *entry, const struct blx__service *service,
+	const struct blx__item *item)
+{
+	struct blx__agent *agent = entry->agent;
+	struct blx__agent_wish before = entry->wish;
+	uint64_t revision = item->mod_revision;
+
+	PRE(revision > 0); /* 0 means that there is no record */
+	/* Images never go back, but a follower may get the records of another history. */
+	PRE(revision >= entry->revision || agent->stands_down);
+
+	blx__agent_wake(entry);
+	if (entry->revision != revision) {
+		agent->hold_due = true;
+	}
+	blx__agent_wish_of(service, agent->node, &entry->wish);
+	if (agent->stands_down) {
+		blx__agent_wish_stand_down(&entry->wish);
+	}
+	choose_driver(entry);
+	blx__agent_inputs_take(entry, service);
+	blx__agent_ports_take(entry, service);
+	if ((agent->shards.is_sharded || agent->has_losers) &&
+		(entry->wish.has_ended != before.has_ended || entry->wish.epoch != before.epoch ||
+			entry->wish.lease_epoch != before.lease_epoch ||
+			entry->wish.left != before.left)) {
+		agent->units_due = true;
+	}
+	if (entry->wish.owned && entry->wish.seen == BLX_SERVICE_RUNNING) {
+		entry->prepared = entry->wish.epoch; /* maybe by a previous run */
+	}
+	if (entry->wish.epoch != before.epoch) {
+		entry->failed.code = 0; /* of a start that was taken back before its report */
+	}
+	if (before.owned && before.seen == BLX_SERVICE_RUNNING && before.started_with == 0 &&
+		entry->started_with == 0) {
+		entry->started_with = before.command; /* the best that is known */
+	}
+	if (before.sending && !entry->wish.sending) {
+		entry->set_up = 0; /* if the guest stays here, a start wakes it */
+	}
+	if (before.stays != entry->wish.stays) {
+		entry->set_up = 0; /* a start binds or unbinds the unit, also one that runs */
+	}
+	if (entry->revision == 0) { /* continue the backoff of a previous run */
+		entry->retry_ns =
+			agent->ops->mono_ns(agent->data) +
+			blx__agent_left_ns(&entry->wish, agent->ops->time_ns(agent->data));
+	} else if (entry->wish.epoch != before.epoch || entry->wish.restart > before.restart) {
+		entry->retry_ns = 0; /* a new assignment or an operator's restart does not wait */
+	}
+	if (entry->stray || (entry->relevant && entry->created != item->create_revision)) {
+		entry->inherited = true;
+	}
+	entry->inherited = entry->inherited && !entry->wish.owned && !entry->wish.receiving;
+	entry->revision = revision;
+	entry->created = item->create_revision;
+	entry->stray = false;
+	entry->relevant = concerns(&entry->wish);
+	entry->gate_token =
+		entry->wish.owned || service->owner[0] == '\0'
+			? blx__gate_token(entry->service, service, item->create_revision)
+			: 0;
+	blx__agent_watch_unit(entry, service);
+	/* Only now, because a former unit that was only observed must run on. */
+	entry->was_given = entry->was_given || entry->wish.owned;
+}
+
+static bool is_name(const uint8_t *key, size_t key_len)
+{
+	char name[BLX__PATH_TEXT_SIZE];
+
+	return key_len <= BLX_NAME_SIZE &&
+	       blx__path_format_name(key, key_len, name) < BLX_NAME_SIZE;
+}
+
+/* entry NULL: the service has none so far. Fails with BLX_ENOMEM. */
+static int take(
+	struct blx__agent *agent, const struct blx__item *item, struct blx__agent_entry *entry)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	const uint8_t *key = blx__item_key(item) + DIR_LEN;
+	size_t key_len = item->key_len - DIR_LEN;
+	struct blx__agent_wish wish;
+	int rv = service == NULL ? BLX_ENOMEM
+				 : blx__record_decode(blx__record_of(BLX_RECORD_SERVICE),
+					   blx__item_value(item), item->value_len, service, NULL);
+
+	if (rv != 0) {
+		return rv == BLX_ENOMEM ? rv : 0;
+	}
+	blx__agent_wish_of(service, agent->node, &wish);
+	if (entry == NULL && is_name(key, key_len) &&
+		(concerns(&wish) ? blx__agent_admit(agent, &wish)
+				 : wish.wanted != BLX_SERVICE_UNKNOWN && !wish.is_workload &&
+					   blx__agent_may_observe(agent))) {
+		entry = blx__agent_entry_create(agent, key, key_len);
+		rv = entry != NULL ? 0 : BLX_ENOMEM;
+	}
+	if (entry != NULL) {
+		entry_take(entry, service, item);
+	}
+	blx__free(service->extra);
+	return rv;
+}
+
+static bool is_service(const struct blx__item *item)
+{
+	return memchr(blx__item_key(item) + DIR_LEN, BLX__KEY_SEPARATOR, item->key_len - DIR_LEN) ==
+	       NULL;
+}
+
+static int on_item(const struct blx__item *item, bool is_removed, void *data)
+{
+	struct blx__agent *agent = data;
+	struct blx__agent_entry *entry;
+
+	if (!is_service(item) ||
+		blx__agent_doubts(agent, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN)) {
+		return 0;
+	}
+	entry = blx__agent_find(agent, blx__item_key(item) + DIR_LEN, item->key_len - DIR_LEN);
+	if (is_removed) {
+		if (entry != NULL) {
+			blx__agent_entry_lost(entry);
+		}
+		return 0;
+	}
+	if (entry != NULL ? entry->revision == item->mod_revision
+			  : !blx__agent_may_admit(agent, item)) {
+		return 0;
+	}
+	return take(agent, item, entry);
+}
+
+/* Takes the records that have changed since the last look. Returns false if memory was lacking;
+ * the next call then takes all. */
+static bool take_changes(struct blx__agent *agent, const struct blx__tree *tree)
+{
+	bool is_anew = agent->mark.count == 0;
+	int rv = blx__mark_move(&agent->mark, tree, services_dir, on_item, agent);
+	struct blx__agent_entry *entry;
+
+	if (is_anew || rv != 0) {
+		blx__agent_wake_all(agent);
+	}
+	/* The mark reports no removal of a record that it never had. A question may have seen one
+	 * between two looks. */
+	blx__agent_foreach_awake (entry, agent) {
+		if (entry->revision != 0 && !entry->is_doubted &&
+			(is_anew || rv != 0 || entry->asked) &&
+			item_of(tree, entry->key, entry->key_len) == NULL) {
+			blx__agent_entry_lost(entry);
+		}
+	}
+	return rv == 0;
+}
+
+/* What this run has started must have stopped, unless its record is gone: then it was a stray. */
+static bool may_free(const struct blx__agent_entry *entry)
+{
+	return !entry->stray && !entry->inherited && !entry->asked &&
+	       (entry->set_up == 0 || entry->revision == 0) && !blx__agent_is_busy(entry) &&
+	       (entry->relevant ? blx__agent_evict(entry) : !blx__agent_keeps_observing(entry));
+}
+
+/* The report on units has only entries that are awake. */
+static bool is_reported(const struct blx__agent_entry *entry)
+{
+	return entry->gate_token != 0 || blx__agent_unfenceable(entry)[0] != '\0' ||
+	       blx__agent_unit_fault(entry) != BLX__UNIT_FAULT_NONE;
+}
+
+/* Only the number of entries decides whether a dormant one goes. */
+static void sweep_dormant(struct blx__list *list)
+{
+	while (!blx__list_empty(list)) {
+		struct blx__agent_entry *entry =
+			blx__container_of(list->next, struct blx__agent_entry, dormant);
+
+		if (!may_free(entry)) {
+			break;
+		}
+		entry_destroy(entry);
+	}
+}
+
+/* Frees the entries that are not needed any more, and lets idle ones sleep. */
+static void sweep(struct blx__agent *agent)
+{
+	uint64_t now = agent->ops->mono_ns(agent->data); /* not before a question of this look */
+	struct blx__agent_entry *entry;
+	size_t kept = 0;
+
+	sweep_dormant(&agent->index.observing);
+	sweep_dormant(&agent->index.gating);
+	blx__agent_foreach_awake (entry, agent) {
+		entry->asked = entry->asked && now - entry->asked_ns < ASKED_NS;
+		if (may_free(entry)) {
+			entry_destroy(entry);
+		} else if (is_reported(entry) || !blx__agent_try_sleep(entry)) {
+			agent->index.awake[kept++] = entry;
+		}
+	}
+	agent->index.awake_count = kept;
+}
+
+struct blx__agent_entry *blx__agent_ask(
+	struct blx__agent *agent, const struct blx__tree *tree, const char *name)
+{
+	uint8_t key[BLX__KEY_LEN_MAX];
+	struct blx__agent_entry *entry = NULL;
+	const struct blx__item *item;
+	struct blx__service *service;
+	size_t key_len;
+
+	if (strlen(name) >= BLX_NAME_SIZE ||
+		blx__path_parse_name(name, strlen(name), key, &key_len, NULL) != 0 ||
+		blx__agent_doubts(agent, key, key_len)) {
+		return NULL;
+	}
+	entry = blx__agent_find(agent, key, key_len);
+	item = item_of(tree, key, key_len);
+	service = item != NULL ? decode(item) : NULL;
+	if (service != NULL && entry == NULL) {
+		entry = blx__agent_entry_create(agent, key, key_len);
+	}
+	if (service != NULL && entry != NULL) {
+		entry->asked = true;
+		entry->asked_ns = agent->ops->mono_ns(agent->data);
+		entry_take(entry, service, item);
+	}
+	if (service != NULL) {
+		blx__free(service->extra);
+		blx__free(service);
+	}
+	return service != NULL ? entry : NULL;
+}
+
+void blx__agent_inherit(struct blx__agent *agent, const struct blx__tree *tree, const char *name)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = NULL;
+	struct blx__agent_entry *entry = NULL;
+	const struct blx__item *item;
+	struct blx__key key;
+
+	if (blx__path_parse_name(name, strlen(name), key.bytes, &key.len, NULL) != 0) {
+		return;
+	}
+	item = item_of(tree, key.bytes, key.len);
+	service = item != NULL ? decode(item) : NULL;
+	if (service == NULL) {
+		return;
+	}
+	if ((service->epoch == 0 && service->owner[0] == '\0') || agent->stands_down ||
+		(service->shared && service->epoch > 0 &&
+			strcmp(service->owner, agent->node) != 0)) {
+		entry = blx__agent_ask(agent, tree, name);
+	}
+	if (entry != NULL) {
+		entry->inherited = true;
+	} else if (agent->lacks_foreign && !service->shared) {
+		(void)blx__agent_ask(agent, tree, name); /* only an entry stops the unit */
+	}
+	blx__free(service->extra);
+}
+
+/* ---- the regular run ------------------------------------------------------------- */
+
+/* Takes the next step for each entry that is awake. */
+static void act(struct blx__agent *agent, const struct blx__tree *tree)
+{
+	struct blx__agent_entry *entry;
+
+	PRE(!agent->holding);
+
+	blx__agent_ports_follow(agent, tree);
+	blx__agent_foreach_awake (entry, agent) {
+		if (blx__agent_wish_is_to_run(&entry->wish) || entry->wish.receiving) {
+			blx__agent_tidy_note(agent, entry->manager, entry->unit);
+		}
+		entry->driver->resume(entry);
+		blx__agent_step(entry, tree);
+		if (entry->driver->report != NULL) {
+			entry->driver->report(entry, tree);
+		}
+	}
+	blx__agent_migrate(agent, tree);
+	blx__agent_report_units(agent, tree);
+	blx__agent_tidy(agent);
+}
+
+/* Acts at once, while the guard and the gate still have the current wishes. After another look the
+ * wishes may differ and need another hold first, which could repeat for ever. */
+static void on_held(void *data, const blx_error *error)
+{
+	struct blx__agent *agent = data;
+	struct blx__image *image;
+
+	INVARIANT(agent->holding);
+	agent->holding = false;
+	if (agent->ending) {
+		return;
+	}
+	blx__agent_note_held(agent, error);
+	image = agent->hold_due ? NULL : agent->ops->pin(agent->data);
+	if (image != NULL) {
+		act(agent, blx__image_tree(image));
+		blx__image_unref(image);
+	}
+	agent->ops->wake(agent->data);
+}
+
+/* Returns false if memory was lacking. */
+static bool take_image(struct blx__agent *agent, const struct blx__image *image)
+{
+	bool is_due = blx__agent_follow_shards(agent);
+	bool ok;
+
+	if (blx__agent_reopen(agent)) {
+		blx__mark_finish(&agent->mark);
+		agent->revision = 0;
+	}
+	if (!is_due && agent->ops->revision(agent->data) == agent->revision &&
+		agent->revision != 0) {
+		return true;
+	}
+	INVARIANT(blx__image_meta(image)->revision >= agent->revision);
+	if (!agent->has_fitness && blx__setting_of(blx__image_tree(image), BLX__SETTING_VERSION) >=
+					   BLX__FORMAT_FITNESS) {
+		agent->has_fitness = true;
+		blx__agent_wake_all(agent);
+	}
+	ok = blx__agent_take_epoch(agent, blx__image_tree(image)) &&
+	     take_changes(agent, blx__image_tree(image));
+	agent->revision = ok ? blx__image_meta(image)->revision : 0;
+	return ok;
+}
+
+void blx__agent_look(struct blx__agent *agent)
+{
+	uint64_t now = agent->ops->mono_ns(agent->data);
+	struct blx__image *image;
+
+	if (agent->ending || agent->holding) {
+		return; /* on_held() continues */
+	}
+	image = agent->ops->pin(agent->data);
+	if (image == NULL) {
+		return;
+	}
+	if (!take_image(agent, image)) {
+		/* The wishes may be older than the lease, so nothing may follow from them. */
+		blx__image_unref(image);
+		return;
+	}
+	if ((agent->lease_until_ns != 0 || agent->stands_down) && !agent->found &&
+		!agent->shards.has_doubts) {
+		agent->found = blx__agent_find_strays(agent, blx__image_tree(image));
+	}
+	blx__agent_watch_next(agent, blx__image_tree(image));
+	blx__agent_settle_units(agent, blx__image_tree(image));
+	if (agent->hold_due && (agent->lease_until_ns > now || agent->stands_down ||
+				       blx__agent_owes_hold(agent))) {
+		blx__agent_hold(agent, on_held);
+	}
+	if (!agent->holding) {
+		act(agent, blx__image_tree(image));
+	}
+	blx__image_unref(image);
+	sweep(agent);
+}
+
+int blx__agent_can_run(struct blx__agent *agent, const char *service, char ret_why[BLX__DETAIL_MAX])
+{
+	struct blx__image *image = agent->ops->pin(agent->data);
+	struct blx__agent_entry *entry;
+	int rv = BLX_ENOMEM;
+
+	if (image != NULL) {
+		entry = blx__agent_ask(agent, blx__image_tree(image), service);
+		rv = entry != NULL ? entry->driver->can_run(entry, blx__image_tree(image), ret_why)
+		     : agent->shards.is_sharded ? BLX_EBUSY /* its group may lag here */
+						: BLX_ENOENT;
+		blx__image_unref(image);
+	}
+	return rv;
+}

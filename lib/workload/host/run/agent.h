@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Runs the services on a node. The agent compares what the store wants of this node with what
+ * the service manager reports. It carries out the decisions of scheduler/agent, one call at a time
+ * for each unit. It writes the result back, on condition that the record is unchanged. The
+ * agent makes no decisions and has no state that matters: after a restart it finds the units
+ * that run.
+ *
+ * It reaches everything else through tables of functions. Loop thread only.
+ */
+#ifndef BLX_HOST_AGENT_H
+#define BLX_HOST_AGENT_H
+
+#include "core/base/list.h"
+#include "core/base/metric.h"
+#include "core/base/table.h"
+#include "workload/host/decide/agent.h"
+#include "workload/host/decide/fitness.h"
+#include "workload/host/decide/guard_time.h"
+#include "workload/host/decide/readiness.h"
+#include "store/kv/mark.h"
+#include "store/kv/txn.h"
+#include "store/machine/image.h"
+#include "systemd/units/unit.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct blx__agent_answer;
+struct blx__agent_entry;
+struct blx__driver;
+struct blx__probe;
+struct blx__prober;
+struct blx__vmm;
+
+/* Maximum number of units that the agent manages. */
+#define BLX__AGENT_UNITS_MAX 16384
+/* It also gates and watches the exclusive services of other hosts, but only while it has fewer
+ * units than this. The rest of the room is for the services of this host. */
+#define BLX__AGENT_FOREIGN_MAX 8192
+
+/* While it has fewer units than this, it also watches those of shared services and of services that
+ * have never run, to report which of them it cannot run. */
+#define BLX__AGENT_OBSERVED_MAX 2048
+
+/* This host's report on its units (service/unit_report.h). */
+struct blx__agent_report {
+	struct blx__unit_report *stored; /* owned; as the store has it; NULL: none */
+	uint64_t revision;               /* of that */
+	uint64_t number;                 /* of the write in flight; 0: none */
+};
+
+/* The units whose leftovers are still to be removed: agent_tidy.c. */
+struct blx__agent_tidy {
+	struct blx__list units; /* owned */
+	struct blx__table by_unit;
+	uint64_t scan_ns; /* earliest time of the next scan */
+	unsigned calls;   /* in flight */
+};
+
+/* The lists of the sockets that listen on this host: agent_ports.c. */
+struct blx__agent_servers {
+	size_t users;                /* entries with ports */
+	struct blx__probe *previous; /* all three owned; NULL: none */
+	struct blx__probe *last;
+	struct blx__probe *next; /* in flight */
+	bool has_news;           /* the last has a socket that the previous lacks */
+	uint64_t due_ns;
+	struct blx__fitness link; /* of the node's published address */
+	bool is_link_changing;    /* the reports of it may differ at the next list */
+};
+
+/* Zeroed: services have not been sharded in this run. */
+struct blx__agent_shards {
+	bool is_sharded;  /* the image changes without its revision */
+	bool has_doubts;  /* some records are not confirmed */
+	uint64_t changes; /* grows with each change of the image */
+	uint64_t shifts;  /* grows whenever is_confirmed() may answer differently */
+};
+
+/* See agent_index.c. Each entry is in awake, gating or observing. */
+struct blx__agent_index {
+	struct blx__table by_key;
+	struct blx__table by_unit;
+	struct blx__agent_entry **awake; /* owned; has capacity for all entries */
+	size_t awake_count;
+	size_t awake_cap;
+	bool is_sorted;             /* awake, by key */
+	struct blx__list gating;    /* dormant entries of exclusive services */
+	struct blx__list observing; /* the other dormant entries */
+};
+
+struct blx__agent_ops {
+	uint64_t (*mono_ns)(void *data);
+	uint64_t (*suspended_ns)(void *data); /* what mono_ns has not counted */
+	int64_t (*time_ns)(void *data);       /* cluster time */
+	/* Returns an image; the caller owns the reference. NULL: out of memory. */
+	struct blx__image *(*pin)(void *data);
+	uint64_t (*revision)(void *data);
+	/* Submits a transaction, like submit of blx__reconcile_ops. When it ends,
+	 * blx__agent_ended() must be called with the number. */
+	bool (*submit)(const struct blx__txn *txn, uint64_t number, void *data);
+	/* Schedules a call of blx__agent_look(). */
+	void (*wake)(void *data);
+	/* Returns what else the agent must know of the last pinned image. NULL: services are never
+	 * sharded. */
+	struct blx__agent_shards (*shards)(void *data);
+	/* Returns whether the records of a sharded service are at least as recent as this run. */
+	bool (*is_confirmed)(const char *service, void *data);
+};
+
+struct blx__agent {
+	const struct blx__agent_ops *ops;
+	void *data;
+	struct blx__units *units; /* borrowed */
+	/* Both borrowed; set them before the first look. NULL: this host runs no VMs. */
+	const struct blx__driver *vm_driver;
+	struct blx__vmm *vmm;
+	const char *own_address;         /* borrowed; the member's. NULL: no TCP and HTTP checks */
+	struct blx__prober *prober;      /* owned; NULL: not needed yet */
+	char published[BLX__DETAIL_MAX]; /* of agent_published.c, by that revision of the node */
+	uint64_t published_revision;
+	struct blx__agent_answer *answers; /* owned; of agent_order.c */
+	char node[BLX_NAME_SIZE];
+	struct blx__list entries; /* owned */
+	size_t count;
+	struct blx__agent_index index;
+	struct blx__mark mark;           /* the services at the last look */
+	bool lacks_foreign;              /* an exclusive service of another host has no entry */
+	bool has_losers;                 /* several entries name one unit */
+	bool lacks_own;                  /* a service of this host has none */
+	uint64_t revision;               /* of the image at the last look */
+	struct blx__agent_shards shards; /* likewise */
+	int64_t lease_epoch;             /* in the node's record, which has the next revision */
+	uint64_t node_revision;
+	uint64_t number; /* of the last report */
+	struct blx__guard_time guard_time;
+	uint64_t hold_until_ns;                 /* of the last hold, which may be in flight */
+	uint64_t held_until_ns;                 /* of the last hold that has taken effect */
+	char hold_error[BLX__LEASE_FAULT_SIZE]; /* the message for hold_code */
+	bool lacks_lease; /* by a fault of this host (decide/lease_fault.h); set by host/steward */
+	bool has_fitness; /* the cluster version allows reports of what this host lacks */
+	uint64_t begun_ns;
+	uint64_t lease_ns;       /* length of this host's lease */
+	uint64_t lease_until_ns; /* 0: no lease so far */
+	bool held;               /* the guard and the gate know which units may run */
+	bool holding;            /* they are being told; nothing else is done meanwhile */
+	bool hold_due;           /* the guard and the gate must be updated */
+	int hold_code;           /* why they could not be; a repeated failure is logged once */
+	bool found;              /* units running here without a record have been searched for */
+	bool units_due;          /* units that several services claim must be resolved again */
+	uint32_t strays;         /* number of the last stray */
+	bool stands_down;        /* the cluster is not the primary */
+	bool shuts_down;         /* the host does; set by host/shutdown */
+	bool watches_shutdown;   /* host/shutdown does, and so clears may_shut_down of entries */
+	bool ending;
+	unsigned under_way;      /* reports, unit calls and jobs of drivers */
+	uint64_t write_again_ns; /* earliest time of the next report */
+	uint64_t conflicts;      /* of its last writes, in a row */
+	uint64_t answering;      /* number of the write to a migration or VM in flight; 0: none */
+	struct blx__agent_report report;
+	struct blx__agent_servers servers;
+	struct blx__agent_tidy tidy;
+	struct blx__agent_measures {
+		uint64_t started;
+		uint64_t migrated; /* of these, for a migration */
+		uint64_t denied;
+		uint64_t failures;
+		uint64_t kills;
+		uint64_t probes[BLX__PROBE_IMPOSSIBLE + 1]; /* by their outcome */
+		struct blx__histogram starts;
+		struct blx__histogram stops;
+	} measures;
+};
+
+void blx__agent_init(struct blx__agent *agent, const struct blx__agent_ops *ops, void *data,
+	struct blx__units *units, const char *node);
+
+/* Extends this host's lease to until_ns. The replica must be at least as recent as the
+ * renewal. */
+void blx__agent_lease(struct blx__agent *agent, uint64_t until_ns);
+
+/* Returns whether the guard has not got the last lease, or the last hold has failed. The agent then
+ * tries again, also after that lease has expired. */
+static inline bool blx__agent_owes_hold(const struct blx__agent *agent)
+{
+	return agent->lease_until_ns != 0 &&
+	       (!agent->held || agent->held_until_ns < agent->lease_until_ns);
+}
+
+/* Call when the role of the cluster may have changed. Unless it is the primary, the agent closes
+ * the gate, stops all units, and writes nothing. A promotion must change the record of each
+ * service (cluster/promote.h). */
+void blx__agent_stand_down(struct blx__agent *agent, bool stands_down);
+
+/* Returns whether the agent stands down, its gate is closed, and all its units are down. */
+bool blx__agent_is_halted(const struct blx__agent *agent);
+
+/* Call on each tick, and after wake. */
+void blx__agent_look(struct blx__agent *agent);
+
+/* Call when a submitted transaction has ended. */
+void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code);
+
+/* Checks whether the service manager could run the service here. Returns 0: yes, and
+ * ret_why may have remarks; BLX_ENOPLACE: no, see ret_why; BLX_EBUSY: not known yet, ask again;
+ * BLX_ENOENT: no such service; BLX_ENOMEM. */
+int blx__agent_can_run(
+	struct blx__agent *agent, const char *service, char ret_why[BLX__DETAIL_MAX]);
+
+/* Counts the services that run here and are reported as NotReady. */
+size_t blx__agent_count_unready(const struct blx__agent *agent);
+
+/* Starts no further work. Calls under way end when the table of units is closed. */
+void blx__agent_end(struct blx__agent *agent);
+/* Call when the table of units is closed and no report is under way. */
+void blx__agent_finish(struct blx__agent *agent);
+
+#endif

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Notices that a secret or a file of a running service has changed. The owner's agent writes a
+ * digest of the sources that the unit has started with to the record, so that its next run knows
+ * them too.
+ */
+#include "workload/host/run/agent_impl.h"
+
+#include "core/base/format.h"
+#include "core/base/mem.h"
+#include "store/record/input/delivery.h"
+#include "store/record/cluster/settings.h"
+
+struct blx__agent_sources {
+	char secrets[BLX__SOURCES_SIZE];
+	char files[BLX__SOURCES_SIZE];
+	uint64_t revision; /* of the image that the stamp is of */
+	uint64_t stamp;    /* that the digest is of */
+	int64_t digest;    /* 0: unknown */
+};
+
+/* Without memory, a change goes unnoticed until the record is written again. */
+void blx__agent_inputs_take(struct blx__agent_entry *entry, const struct blx__service *service)
+{
+	struct blx__agent_inputs *inputs = &entry->inputs;
+
+	inputs->recorded = service->inputs_digest;
+	inputs->is_change_recorded = service->inputs_changed != 0;
+	blx__free(inputs->sources);
+	inputs->sources = entry->wish.owned && blx__service_has_sources(service)
+				  ? blx__calloc(1, sizeof *inputs->sources)
+				  : NULL;
+	if (inputs->sources != NULL) {
+		memcpy(inputs->sources->secrets, service->secrets, sizeof service->secrets);
+		memcpy(inputs->sources->files, service->files, sizeof service->files);
+	}
+}
+
+bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__tree *tree)
+{
+	const struct blx__service *service = call->service;
+	struct blx__buf buf;
+
+	if (!blx__service_has_inputs(service)) {
+		return true;
+	}
+	blx__buf_init(&buf);
+	blx__delivery_encode(&buf, service, tree);
+	if (!blx__buf_ok(&buf)) {
+		blx__buf_finish(&buf);
+		return false;
+	}
+	call->inputs = blx__buf_take(&buf, &call->setup.inputs_len);
+	call->setup.inputs = call->inputs;
+	if (blx__service_has_sources(service)) {
+		call->sources_digest = blx__sources_digest(tree, service->secrets, service->files);
+	}
+	return true;
+}
+
+static int64_t current_digest(const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__agent_sources *sources = entry->inputs.sources;
+	uint64_t stamp;
+
+	if (sources == NULL) {
+		return 0;
+	}
+	if (sources->revision != entry->agent->revision || sources->digest == 0) {
+		stamp = blx__sources_stamp(tree, sources->secrets, sources->files);
+		if (stamp != sources->stamp) {
+			sources->digest =
+				blx__sources_digest(tree, sources->secrets, sources->files);
+		}
+		sources->stamp = stamp;
+		sources->revision = entry->agent->revision;
+	}
+	return sources->digest;
+}
+
+/* A missing source is no change, because a restart would fail. */
+static bool has_changed(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree, int64_t *ret_started)
+{
+	const struct blx__agent_inputs *inputs = &entry->inputs;
+	int64_t current = current_digest(entry, tree);
+
+	*ret_started = inputs->is_known ? inputs->started : inputs->recorded;
+	if (*ret_started == 0 && !inputs->is_known && entry->set_up != 0) {
+		*ret_started = current; /* an earlier run has ended before its report */
+	}
+	return *ret_started != 0 && current != 0 && current != *ret_started;
+}
+
+bool blx__agent_inputs_are_unreported(
+	const struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	const struct blx__agent_inputs *inputs = &entry->inputs;
+	int64_t started;
+
+	if (!entry->wish.owned || entry->start.busy ||
+		(inputs->sources == NULL && inputs->recorded == 0)) {
+		return false;
+	}
+	return (has_changed(entry, tree, &started) != inputs->is_change_recorded ||
+		       started != inputs->recorded) &&
+	       blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_INPUTS;
+}
+
+void blx__agent_inputs_report(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	struct blx__service *service)
+{
+	if (blx__agent_inputs_are_unreported(entry, tree)) {
+		service->inputs_changed = has_changed(entry, tree, &service->inputs_digest);
+	}
+}

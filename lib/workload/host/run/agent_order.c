@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Delays the start of a service until those of its "after" are ready (service/start_order.h). The
+ * host does that, and not the leader, because a host also starts its services after a boot or a
+ * crash. Placement therefore never waits, and cannot deadlock with "together-with".
+ */
+#include "workload/host/run/agent_impl.h"
+
+#include "core/base/crc32c.h"
+#include "core/base/mem.h"
+#include "workload/host/decide/start_order.h"
+#include "store/kv/path.h"
+#include "store/record/service/start_order.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ANSWERS 64
+
+/* While records change, a dependency that is not ready is read again after this time. */
+#define AGAIN_NS (50 * BLX__NS_PER_MS)
+
+/* Many services may wait for the same one, and each look asks for each. */
+struct blx__agent_answer {
+	char name[BLX_NAME_SIZE];
+	enum blx__dependency state;
+	uint64_t version; /* of the records */
+	uint64_t read_ns;
+};
+
+struct blx__agent_after {
+	uint64_t revision; /* of the service's record */
+	size_t count;
+	char names[BLX__VALUES_MAX][BLX_NAME_SIZE];
+};
+
+static enum blx__dependency state_of(
+	struct blx__agent *agent, const struct blx__tree *tree, const char name[BLX_NAME_SIZE])
+{
+	struct blx__agent_answer *answer =
+		&agent->answers[blx__crc32c(0, name, strlen(name)) % ANSWERS];
+	uint64_t version = agent->revision + agent->shards.changes + agent->shards.shifts;
+	uint64_t now = agent->ops->mono_ns(agent->data);
+	struct blx__key key;
+
+	if (blx__path_parse_name(name, strlen(name), key.bytes, &key.len, NULL) == 0 &&
+		blx__agent_doubts(agent, key.bytes, key.len)) {
+		return BLX__DEPENDENCY_NOT_READY;
+	}
+	if (strcmp(answer->name, name) != 0 ||
+		(answer->version != version && (answer->state == BLX__DEPENDENCY_READY ||
+						       now - answer->read_ns >= AGAIN_NS))) {
+		memcpy(answer->name, name, sizeof answer->name);
+		answer->state = blx__dependency_state(tree, name);
+		answer->version = version;
+		answer->read_ns = now;
+	}
+	return answer->state;
+}
+
+/* False: the record has changed, or out of memory. */
+static bool read_names(struct blx__agent_entry *entry, const struct blx__tree *tree)
+{
+	struct blx__agent *agent = entry->agent;
+	struct blx__service *service;
+
+	if (agent->answers == NULL) {
+		agent->answers = blx__calloc(ANSWERS, sizeof *agent->answers);
+	}
+	if (entry->after == NULL) {
+		entry->after = blx__calloc(1, sizeof *entry->after);
+	}
+	if (agent->answers == NULL || entry->after == NULL) {
+		return false;
+	}
+	service = entry->after->revision != entry->revision ? blx__agent_read(entry, tree) : NULL;
+	if (service != NULL) {
+		entry->after->revision = entry->revision;
+		entry->after->count = service->after_count;
+		memcpy(entry->after->names, service->after, sizeof entry->after->names);
+		blx__free(service->extra);
+		blx__free(service);
+	}
+	return entry->after->revision == entry->revision;
+}
+
+void blx__agent_keep_order(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, struct blx__agent_step *step)
+{
+	const char *awaited = NULL;
+	enum blx__dependency state = BLX__DEPENDENCY_READY;
+
+	if (step->verb != BLX_UNIT_START) {
+		return;
+	}
+	if (blx__agent_start_may_wait(&entry->wish, &entry->status)) {
+		if (!read_names(entry, tree)) {
+			step->verb = 0;
+			return;
+		}
+		for (size_t i = 0; state == BLX__DEPENDENCY_READY && i < entry->after->count; i++) {
+			awaited = entry->after->names[i];
+			state = state_of(entry->agent, tree, awaited);
+		}
+	}
+	blx__plan_start_order(&entry->wish, awaited, state, step);
+}

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/host/run/shutdown.h"
+
+#include "core/base/log.h"
+#include "core/base/time.h"
+#include "workload/host/run/agent_impl.h"
+#include "store/record/table/names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* systemd calls itself "stopping" while this unit is active or has a job. */
+#define TARGET "shutdown.target"
+
+/* How long a stop of the member waits for the manager's answer, or for its own loop. */
+#define ANSWER_NS (2 * BLX__NS_PER_S)
+
+/* How long the handover waits for a leader, at least, and for a manager that is silent. */
+#define PATIENCE_NS (3 * BLX__NS_PER_S)
+#define ELECTIONS   3
+
+/* Added to the time that the units may take to stop. */
+#define SLACK_NS (10 * BLX__NS_PER_S)
+
+/* A time that has passed, but is not 0. */
+#define OVER_NS 1
+
+static struct blx__agent_entry *entry_of(struct blx__list *link)
+{
+	return blx__container_of(link, struct blx__agent_entry, link);
+}
+
+/* ---- the units of the host ------------------------------------------------------- */
+
+static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *status)
+{
+	struct blx__shutdown_probe *probe = watch->data;
+	struct blx__agent *agent = probe->shutdown->agent;
+
+	probe->is_answered = true;
+	if (status->active != BLX_UNIT_LOST) {
+		probe->read_ns = probe->watched_ns;
+		probe->is_down = !status->job && (status->active == BLX_UNIT_INACTIVE ||
+							 status->active == BLX_UNIT_HAS_FAILED);
+		probe->was_up = probe->was_up || blx__agent_is_up(status);
+	}
+	agent->ops->wake(agent->data);
+}
+
+static void probe_init(
+	struct blx__shutdown_probe *probe, struct blx__shutdown *shutdown, const char *unit)
+{
+	*probe = (struct blx__shutdown_probe){.shutdown = shutdown, .is_down = true};
+	(void)snprintf(probe->unit, sizeof probe->unit, "%s", unit);
+	probe->watch = (struct blx__unit_watch){.manager = "",
+		.unit = probe->unit,
+		.is_probe = true,
+		.changed = on_changed,
+		.data = probe};
+}
+
+/* A new watch gives a status that is not older than this call. */
+static void probe_watch(struct blx__shutdown_probe *probe)
+{
+	const struct blx__agent *agent = probe->shutdown->agent;
+	struct blx__units *units = agent->units;
+	blx_error error = BLX_ERROR_INIT;
+
+	if (probe->is_watched) {
+		units->ops->unwatch(units, &probe->watch);
+	}
+	probe->watched_ns = agent->ops->mono_ns(agent->data);
+	probe->is_answered = false;
+	probe->is_watched = units->ops->watch(units, &probe->watch, &error) == 0;
+}
+
+static struct blx__shutdown_probe *user_find(struct blx__shutdown *shutdown, const char *manager)
+{
+	size_t i;
+
+	for (i = 0; i < shutdown->users_count; i++) {
+		if (strcmp(shutdown->users[i].manager, manager) == 0) {
+			return &shutdown->users[i];
+		}
+	}
+	return NULL;
+}
+
+/* A user's bus ends before the user's units do. Only the end of user@UID.service shows that they
+ * have stopped, and only if that unit was the manager. */
+static void user_watch(struct blx__shutdown *shutdown, struct blx__agent_entry *entry)
+{
+	struct blx__shutdown_probe *probe = user_find(shutdown, entry->manager);
+	char unit[sizeof probe->unit];
+
+	if (probe == NULL && blx__agent_is_own(&entry->wish) &&
+		shutdown->users_count < BLX__SHUTDOWN_USERS_MAX &&
+		blx__manager_uid(entry->manager) >= 0) {
+		probe = &shutdown->users[shutdown->users_count++];
+		(void)snprintf(unit, sizeof unit, "user@%u.service",
+			(unsigned)blx__manager_uid(entry->manager));
+		probe_init(probe, shutdown, unit);
+		memcpy(probe->manager, entry->manager, sizeof probe->manager);
+		probe_watch(probe);
+	}
+	entry->has_no_manager =
+		shutdown->agent->shuts_down && probe != NULL && probe->was_up && probe->is_down;
+}
+
+/* An installed unit that a shutdown has stopped looks like one that has succeeded, and its status
+ * may arrive before the target's. systemd queues both jobs at once, so a read of the target that
+ * begins after the unit's end shows the shutdown. */
+static void check_end_of_run(struct blx__shutdown *shutdown, struct blx__agent_entry *entry)
+{
+	const struct blx__agent *agent = shutdown->agent;
+	struct blx__shutdown_probe *target = &shutdown->target;
+	bool has_ended = entry->run.claims == 0 && !entry->start.busy && blx__agent_is_down(entry);
+	/* A user's manager may be the only one that this member can reach. */
+	bool is_unreadable =
+		!target->is_watched ||
+		(entry->manager[0] != '\0' && target->is_answered && target->read_ns == 0);
+
+	if (is_unreadable || entry->wish.is_workload || target->read_ns > entry->changed_ns) {
+		entry->may_shut_down = false;
+	} else if (has_ended && target->is_answered && target->watched_ns <= entry->changed_ns &&
+		   agent->ops->mono_ns(agent->data) > entry->changed_ns) {
+		probe_watch(target);
+	}
+}
+
+void blx__shutdown_init(struct blx__shutdown *shutdown, struct blx__agent *agent)
+{
+	shutdown->agent = agent;
+	agent->watches_shutdown = true;
+	probe_init(&shutdown->target, shutdown, TARGET);
+}
+
+void blx__shutdown_watch(struct blx__shutdown *shutdown)
+{
+	struct blx__agent *agent = shutdown->agent;
+	struct blx__agent_entry *entry;
+
+	if (!shutdown->target.is_watched) {
+		probe_watch(&shutdown->target);
+	}
+	if (!agent->shuts_down && !shutdown->target.is_down) {
+		blx__log(BLX__LOG_INFO, "agent", "%s: the host shuts down", agent->node);
+	}
+	agent->shuts_down = !shutdown->target.is_down;
+	blx__agent_foreach_awake (entry, agent) {
+		if (entry->manager[0] != '\0') {
+			user_watch(shutdown, entry);
+		}
+		if (entry->may_shut_down && entry->wish.job_state == BLX__JOB_CLAIMED) {
+			check_end_of_run(shutdown, entry);
+		}
+	}
+}
+
+/* ---- the stop of the member ------------------------------------------------------ */
+
+/* Returns whether the service waits for this host, and the host can still do its part. */
+static bool is_awaited(
+	struct blx__shutdown *shutdown, const struct blx__agent_entry *entry, uint64_t now)
+{
+	const struct blx__agent_wish *wish = &entry->wish;
+	const struct blx__shutdown_probe *user = user_find(shutdown, entry->manager);
+	bool is_reported = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
+	bool is_silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= PATIENCE_NS &&
+			 (user == NULL || !user->was_up);
+
+	return (wish->owned || wish->left || (wish->here && !is_reported)) && !is_silent &&
+	       !wish->is_suspended;
+}
+
+/* Returns the longest stop timeout of the awaited services, in ms; 0: there are none. */
+static int64_t awaited_ms(struct blx__shutdown *shutdown, uint64_t now)
+{
+	struct blx__list *at;
+	int64_t longest = 0;
+
+	blx__list_foreach (at, &shutdown->agent->entries) {
+		if (entry_of(at)->wish.stop_ms > longest &&
+			is_awaited(shutdown, entry_of(at), now)) {
+			longest = entry_of(at)->wish.stop_ms;
+		}
+	}
+	return longest;
+}
+
+/* Returns why the handover cannot be completed; NULL: it still can. */
+static const char *obstacle_of(const struct blx__shutdown *shutdown,
+	const struct blx__shutdown_view *view, int64_t stop_ms, uint64_t now)
+{
+	uint64_t alone_ns = now - shutdown->connected_ns;
+
+	if (!view->can_announce) {
+		return "the cluster version is below 4";
+	}
+	if (alone_ns >= PATIENCE_NS && alone_ns >= ELECTIONS * view->election_ns) {
+		return "the host has no leader, or no lease";
+	}
+	if (now - shutdown->began_ns >= 2 * (uint64_t)stop_ms * BLX__NS_PER_MS + SLACK_NS) {
+		return "they have not stopped in time";
+	}
+	return NULL;
+}
+
+/* Once the record says shutting_down, the node gets no further service. */
+static bool is_handing_over(
+	struct blx__shutdown *shutdown, const struct blx__shutdown_view *view, uint64_t now)
+{
+	const struct blx__agent *agent = shutdown->agent;
+	int64_t stop_ms = awaited_ms(shutdown, now);
+	const char *obstacle = obstacle_of(shutdown, view, stop_ms, now);
+
+	if (obstacle != NULL && stop_ms > 0) {
+		blx__log(BLX__LOG_WARN, "agent", "%s: leaves its services to a failover: %s",
+			agent->node, obstacle);
+	}
+	return obstacle == NULL &&
+	       (stop_ms > 0 || view->announced_at == 0 || agent->revision < view->announced_at);
+}
+
+bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown)
+{
+	return atomic_load(&shutdown->wait_until_ns) > OVER_NS;
+}
+
+void blx__shutdown_step(struct blx__shutdown *shutdown, const struct blx__shutdown_view *view)
+{
+	const struct blx__agent *agent = shutdown->agent;
+	uint64_t now = agent->ops->mono_ns(agent->data);
+
+	if (!shutdown->is_waiting) { /* the signal may have overtaken the watch */
+		shutdown->is_waiting = true;
+		shutdown->began_ns = now;
+		shutdown->connected_ns = now;
+		probe_watch(&shutdown->target);
+	}
+	if (view->has_leader && blx__agent_is_licensed(agent)) {
+		shutdown->connected_ns = now;
+	}
+	if (!shutdown->target.is_down && !agent->stands_down &&
+		is_handing_over(shutdown, view, now)) {
+		atomic_store(&shutdown->wait_until_ns, now + ANSWER_NS);
+	} else if (!shutdown->target.is_down || shutdown->target.is_answered ||
+		   !shutdown->target.is_watched) {
+		atomic_store(&shutdown->wait_until_ns, OVER_NS);
+	}
+}
+
+bool blx__shutdown_delays_stop(struct blx__shutdown *shutdown, uint64_t now_ns)
+{
+	uint64_t none = 0;
+
+	if (shutdown->agent == NULL) {
+		return false;
+	}
+	(void)atomic_compare_exchange_strong(&shutdown->wait_until_ns, &none, now_ns + ANSWER_NS);
+	return now_ns < atomic_load(&shutdown->wait_until_ns);
+}

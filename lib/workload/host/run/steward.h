@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A member's role as a host: it renews its host lease with the leader (loop/hosts.h), runs
+ * host/agent under the lease, and answers questions about its units. Loop thread only.
+ *
+ * The leader must know how long to wait for a lease to expire, so the record of the node
+ * contains the length (run/lease_length.h).
+ *
+ * Unless the cluster is the primary, the host gets no lease. It stops its units, and then tells
+ * the leader so again and again, because a leader keeps that only in memory (decide/halt.h).
+ */
+#ifndef BLX_HOST_STEWARD_H
+#define BLX_HOST_STEWARD_H
+
+#include "workload/host/run/agent.h"
+#include "workload/host/decide/lease_fault.h"
+#include "workload/host/run/lease_length.h"
+#include "workload/host/run/shutdown.h"
+#include "core/base/buf.h"
+#include "store/machine/machine.h"
+#include "store/request/request.h"
+
+#include <blixard/workload.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct blx__group;
+
+/* Why this host cannot use a lease, and the request that tells the leader. */
+struct blx__steward_fault {
+	char text[BLX__LEASE_FAULT_SIZE]; /* empty: none */
+	struct blx__request request;
+	struct blx__buf body; /* of request */
+	bool is_telling;      /* request is in flight */
+	uint64_t told_ns;
+};
+
+struct blx__steward {
+	struct blx__group *group; /* borrowed */
+	struct blx__units *units; /* owned between begin and end; NULL: this member is not a host */
+	struct blx__workloads *workloads; /* owned; then units is its table. NULL: no driver */
+	struct blx__agent agent;
+	struct blx__shutdown shutdown;
+	struct blx__post wake;
+
+	/* The host lease. */
+	struct blx__lease_length length;
+	struct blx__request keep;
+	struct blx__buf body; /* of keep */
+	bool keeping;         /* a renewal is under way */
+	bool is_reporting;    /* that request only says that this host is halted */
+	uint64_t reported_ns;
+	uint64_t sent_ns;
+	bool confirmed; /* renewed, but the replica has not reached confirmed_revision yet */
+	uint64_t confirmed_revision;
+	uint64_t lapses; /* leases that had expired when the next one came */
+	struct blx__steward_fault fault;
+
+	/* Services, nodes or migrations have changed since the agent, or the leader, last
+	 * checked. */
+	bool agent_due;
+	bool leader_due;
+	bool lease_due; /* the setting and the record must be read again */
+	/* Of the catalog, as in struct blx__agent_shards. */
+	uint64_t changes;
+	uint64_t shifts;
+};
+
+void blx__steward_init(struct blx__steward *steward, struct blx__group *group);
+/* Starts to observe the machine. Call before the member begins. */
+void blx__steward_begin(struct blx__steward *steward);
+/* Makes this member a host. Takes ownership of units. */
+void blx__steward_units(struct blx__steward *steward, struct blx__units *units);
+
+/* Makes this member a host with a driver of the program. Call it after blx__steward_units(), if
+ * that is called at all. opts is checked already. Returns as blx_node_add_driver(). */
+int blx__steward_add_driver(
+	struct blx__steward *steward, const blx_driver_opts *opts, blx_error *error);
+
+/* Sets the fields about drivers for the node's record. */
+void blx__steward_list_drivers(const struct blx__steward *steward, struct blx__host *host);
+
+/* Call on each tick. */
+void blx__steward_tick(struct blx__steward *steward);
+/* Call after entries were applied. */
+void blx__steward_poll(struct blx__steward *steward);
+
+/* Returns whether something relevant to the leader has changed since the last call. */
+bool blx__steward_leader_take(struct blx__steward *steward);
+
+/* Returns the length of the host lease for the node's record, in ms. 0: this member is not a
+ * host. */
+int64_t blx__steward_lease_ms(struct blx__steward *steward);
+
+/* Returns whether this host has had a lease, and the last one has expired. */
+bool blx__steward_has_lapsed(const struct blx__steward *steward);
+
+/* In steward_fault.c. The facts borrow from the steward. */
+struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *steward);
+/* Call on each tick. has_primary: a leader is known, and the cluster is the primary. */
+void blx__steward_note_fault(struct blx__steward *steward, bool has_primary);
+
+/* Returns the value of shutting_down for the node's record. */
+bool blx__steward_shuts_down(const struct blx__steward *steward);
+
+/* Answers BLX__OP_CAN_RUN, or forwards it to the member that it names. */
+void blx__steward_can_run(struct blx__steward *steward, struct blx__request *request);
+
+/* Starts no further work and closes the table of units, then calls cb. Running services
+ * continue. */
+void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void *data);
+void blx__steward_finish(struct blx__steward *steward);
+
+#endif

@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/decide/copies/copies.h"
+
+#include "store/record/deployment/copy.h"
+
+#include <stdio.h>
+
+void blx__copies_wait_for_minimum(
+	struct blx__copies *copies, const struct blx__copy *copy, size_t minimum)
+{
+	copies->waits_for = BLX__WAITS_FOR_MINIMUM;
+	if (copy->service->is_suspended) {
+		(void)snprintf(copies->why.text, sizeof copies->why.text,
+			"%s on %s stops only after its maintenance", copy->service->name,
+			copy->service->copy_node);
+		return;
+	}
+	(void)snprintf(copies->why.text, sizeof copies->why.text,
+		"%s on %s stops only when %zu other %s healthy", copy->service->name,
+		copy->service->copy_node, minimum, minimum == 1 ? "copy is" : "copies are");
+}
+
+static size_t minimum_of(const struct blx__copies *copies)
+{
+	const struct blx__update *update = &copies->record.update;
+	int64_t all = copies->record.is_on_each_node
+			      ? (int64_t)(copies->staying + copies->leaving + copies->ending)
+			      : copies->record.copies;
+	int64_t minimum = update->min_healthy >= 0 ? update->min_healthy : all - update->parallel;
+
+	return minimum < 0 ? 0 : (size_t)(minimum < all ? minimum : all);
+}
+
+/* ---- too few -------------------------------------------------------------------- */
+
+/* A template on trial gets only its share of the missing copies. On each node, the others wait for
+ * the rollout: it may have removed a copy on purpose. */
+static bool create_one(struct blx__copies *copies)
+{
+	bool is_on_each_node = copies->record.is_on_each_node;
+	int role = blx__rollout_admits(copies) ? BLX__TARGET : BLX__STABLE;
+	size_t node =
+		role == BLX__TARGET ? blx__copies_find_node(copies, role, NULL) : BLX__NO_NODE;
+
+	if (node == BLX__NO_NODE && copies->has_stable &&
+		!(is_on_each_node && blx__rollout_is_on(copies))) {
+		role = BLX__STABLE;
+		node = blx__copies_find_node(copies, role, NULL);
+	}
+	if (node != BLX__NO_NODE) {
+		return blx__copies_create(copies, role, node);
+	}
+	if (!is_on_each_node || copies->staying + copies->ending == 0) {
+		blx__copies_wait_for_capacity(copies, role);
+	}
+	return false;
+}
+
+static bool lacks_copy(const struct blx__copies *copies)
+{
+	return copies->record.is_on_each_node ||
+	       copies->staying + copies->ending < (size_t)copies->record.copies;
+}
+
+/* ---- too many ------------------------------------------------------------------- */
+
+/* True if a is the one to lose. */
+static bool is_worse(
+	const struct blx__copies *copies, const struct blx__copy *a, const struct blx__copy *b)
+{
+	int order = blx__copies_compare_nodes(copies, a->node, b->node);
+
+	if (a->is_ready != b->is_ready) {
+		return !a->is_ready;
+	}
+	return order != 0 ? order > 0
+			  : blx__copy_number(a->service->name) > blx__copy_number(b->service->name);
+}
+
+/* Returns NULL if there is none. */
+static struct blx__copy *find_worst(struct blx__copies *copies, bool is_outdated)
+{
+	struct blx__copy *worst = NULL;
+
+	for (size_t i = 0; i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+
+		if (copy->phase == BLX__COPY_STAYING &&
+			!(is_outdated && copy->role == BLX__TARGET) &&
+			(worst == NULL || is_worse(copies, copy, worst))) {
+			worst = copy;
+		}
+	}
+	return worst;
+}
+
+static void scale_down(struct blx__copies *copies)
+{
+	size_t left = BLX__MOVES_MAX;
+
+	for (; left > 0 && copies->staying > (size_t)copies->record.copies; left--) {
+		/* Also keeps the canary that a surge has added. */
+		bool keeps_updated = copies->staying > copies->updated &&
+				     (blx__rollout_is_on(copies) || copies->unproven == 0);
+		struct blx__copy *copy = find_worst(copies, keeps_updated);
+
+		if (copy == NULL) {
+			return;
+		}
+		if (!blx__copies_can_spare(copies, copy, copies->minimum)) {
+			if (copies->starting == 0) {
+				blx__copies_wait_for_minimum(copies, copy, copies->minimum);
+			}
+			return;
+		}
+		blx__copies_choose(copies, copy);
+	}
+}
+
+/* ---- in the wrong place --------------------------------------------------------- */
+
+/* A copy whose node only lacks its lease goes when a replacement is healthy. Without one, it goes
+ * only for a drain, or as the last step of a rollout. */
+static bool awaits_replacement(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	bool ends_rollout = copy->role != BLX__TARGET && blx__rollout_is_on(copies) &&
+			    copies->updated == copies->staying;
+	bool is_replaced =
+		!copies->record.is_on_each_node && copies->healthy >= (size_t)copies->record.copies;
+
+	return copy->lacks_lease && !copies->model->nodes[copy->node].draining && !ends_rollout &&
+	       !is_replaced;
+}
+
+/* A leaving copy waits for its replacement. If none is coming, it goes as far as the minimum lets
+ * it, but never as the last one. */
+static void evacuate(struct blx__copies *copies)
+{
+	size_t minimum = copies->minimum > 0 ? copies->minimum : 1;
+	bool is_awaiting = !copies->record.is_on_each_node && copies->starting + copies->ending > 0;
+
+	for (size_t i = 0; copies->leaving > 0 && i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+
+		if (copy->phase != BLX__COPY_LEAVING || awaits_replacement(copies, copy)) {
+			continue;
+		}
+		if (blx__copies_can_spare(
+			    copies, copy, is_awaiting ? (size_t)copies->record.copies : minimum)) {
+			blx__copies_choose(copies, copy);
+		} else if (copies->starting + copies->ending == 0) {
+			blx__copies_wait_for_minimum(copies, copy, minimum);
+		}
+	}
+}
+
+/* Replaces a copy that has failed failures_max times, if a node without a copy fits. The
+ * replacement comes first, or it could get the same node. While a version is undecided, such
+ * failures count against the version instead (rollout.c). */
+static void leave_failing_nodes(struct blx__copies *copies)
+{
+	int64_t limit = copies->templates[BLX__TARGET].failures_max;
+
+	if (limit == 0 || copies->record.is_on_each_node || copies->record.paused ||
+		copies->versions[BLX__STABLE] != NULL ||
+		copies->versions[BLX__TARGET]->state == BLX__VERSION_PENDING ||
+		copies->staying != (size_t)copies->record.copies || copies->ending > 0) {
+		return;
+	}
+	for (size_t i = 0; i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+		size_t node;
+
+		if (copy->phase != BLX__COPY_STAYING || copy->service->is_suspended ||
+			copy->service->seen != BLX_SERVICE_FAILED ||
+			copy->service->failures < limit) {
+			continue;
+		}
+		node = blx__copies_find_node(copies, BLX__TARGET, NULL);
+		if (node != BLX__NO_NODE && copies->nodes[node].records == 0 &&
+			blx__copies_create(copies, BLX__TARGET, node)) {
+			blx__copies_choose(copies, copy);
+		}
+		return;
+	}
+}
+
+/* Replaces a copy that is not ready on a host with a dead link, if another node fits. Otherwise it
+ * runs on, and answers as soon as the link is back. */
+static void leave_dead_links(struct blx__copies *copies)
+{
+	if (copies->record.is_on_each_node || copies->staying != (size_t)copies->record.copies) {
+		return;
+	}
+	for (size_t i = 0; i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+		size_t node;
+
+		if (copy->phase != BLX__COPY_STAYING || copy->fault != BLX__UNIT_FAULT_NO_CARRIER ||
+			copy->role == BLX__TEMPLATE_ROLES || copy->service->is_ready ||
+			copy->service->is_suspended) {
+			continue;
+		}
+		node = blx__copies_find_node(copies, copy->role, NULL);
+		if (node != BLX__NO_NODE && blx__copies_create(copies, copy->role, node)) {
+			blx__copies_choose(copies, copy);
+		}
+		return;
+	}
+}
+
+static struct blx__copy *find_most_crowded(struct blx__copies *copies)
+{
+	struct blx__copy *found = NULL;
+
+	for (size_t i = 0; i < copies->count; i++) {
+		struct blx__copy *copy = &copies->list[i];
+		int order;
+
+		if (copy->phase != BLX__COPY_STAYING) {
+			continue;
+		}
+		order = found == NULL ? 1
+				      : blx__copies_compare_nodes(copies, copy->node, found->node);
+		if (order > 0 || (order == 0 && is_worse(copies, copy, found))) {
+			found = copy;
+		}
+	}
+	return found;
+}
+
+/* Moves one copy if that spreads the copies better, as after the return of a node. Each move makes
+ * the spread strictly better, so the moves end. */
+static void spread(struct blx__copies *copies)
+{
+	struct blx__copy *copy = find_most_crowded(copies);
+	size_t node;
+	bool is_better;
+
+	if (copy == NULL ||
+		!blx__copies_can_spare(copies, copy, copies->minimum > 0 ? copies->minimum : 1)) {
+		return;
+	}
+	node = blx__copies_find_node(copies, BLX__TARGET, copy);
+	blx__copies_count_on(copies, copy->node, -1);
+	is_better = node != BLX__NO_NODE && blx__copies_compare_nodes(copies, node, copy->node) < 0;
+	blx__copies_count_on(copies, copy->node, 1);
+	if (is_better) {
+		blx__copies_choose(copies, copy);
+	}
+}
+
+/* ---- all of it ------------------------------------------------------------------ */
+
+static void run_copies(struct blx__copies *copies)
+{
+	const struct blx__deployment *record = &copies->record;
+
+	while (lacks_copy(copies) && create_one(copies)) {
+	}
+	leave_failing_nodes(copies);
+	leave_dead_links(copies);
+	if (blx__moves_full(copies->moves)) {
+		return; /* the counts lack some copies */
+	}
+	copies->minimum = minimum_of(copies);
+	if (!record->is_on_each_node) {
+		scale_down(copies);
+	}
+	evacuate(copies);
+	blx__rollout_continue(copies);
+	if (!record->is_on_each_node && !record->paused &&
+		copies->staying == (size_t)record->copies &&
+		copies->outdated + copies->leaving + copies->ending + copies->starting == 0) {
+		spread(copies);
+	}
+}
+
+void blx__copies_decide(struct blx__copies *copies)
+{
+	struct blx__deployment *record = &copies->record;
+	bool is_idle = copies->versions[BLX__TARGET] == NULL;
+	bool is_changed;
+
+	for (size_t i = 0; is_idle && i < copies->count; i++) {
+		if (blx__copy_is_active(&copies->list[i])) {
+			blx__copies_choose(copies, &copies->list[i]);
+		}
+	}
+	if (!is_idle) {
+		run_copies(copies);
+	}
+	blx__copies_end(copies);
+	if (copies->entry == NULL || blx__moves_full(copies->moves)) {
+		return;
+	}
+	/* The text may have figures that keep changing, so only a new reason is written. */
+	is_changed = copies->waits_for != record->waits_for;
+	if (is_changed &&
+		blx__deployment_set_wait(record, copies->waits_for, copies->why.text) != 0) {
+		return;
+	}
+	is_changed = (!is_idle && blx__copies_note_reach(copies)) || is_changed;
+	if ((!is_idle && (blx__rollout_judge(copies) || blx__rollout_follow_inputs(copies))) ||
+		is_changed) {
+		blx__copies_write_record(copies); /* last, because the other moves depend on it */
+	}
+}

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The decider for deployments (deployment/deployment.h). It creates, stops and deletes copies,
+ *which the other deciders then treat like any service that is pinned to a node. Pure.
+ *
+ *	deployments.c  which deployments need a decision
+ *	census.c       what each copy is good for
+ *	choose.c       the node for a new copy
+ *	copies.c       how many copies there are, and where
+ *	rollout.c      which template they have, and whether a version has succeeded
+ *	reach.c        whether a version has lost a port that clients used
+ *	inputs.c       whether a changed secret or file needs a new version
+ *	steps.c        the transactions
+ *
+ * A copy is healthy once it has been ready for update.healthy_for. The decider withdraws a ready
+ * copy only while the minimum of other copies is healthy, and that transaction depends on their
+ * records. All times are the leader's own, so a new leader begins each wait again.
+ */
+#ifndef BLX_PLAN_COPIES_H
+#define BLX_PLAN_COPIES_H
+
+#include "core/base/time.h"
+#include "workload/leader/decide/hand.h"
+#include "store/record/deployment/deployment.h"
+
+#define BLX__NO_NODE SIZE_MAX
+
+enum blx__copy_phase {
+	BLX__COPY_STAYING,
+	BLX__COPY_LEAVING, /* its node is drained, or does not suit it any more */
+	BLX__COPY_DEAD,    /* it cannot run on its node */
+	BLX__COPY_ENDING   /* it was withdrawn, or is to stop */
+};
+
+/* A deployment makes copies of two templates. */
+enum blx__template_role {
+	BLX__TARGET,
+	BLX__STABLE, /* of the last complete version, if that has another template */
+	BLX__TEMPLATE_ROLES
+};
+
+struct blx__copy {
+	const struct blx__scene_service *service;
+	size_t node; /* an index into the nodes of the model, or BLX__NO_NODE */
+	enum blx__copy_phase phase;
+	int role;  /* enum blx__template_role; BLX__TEMPLATE_ROLES: of another template */
+	int fault; /* enum blx__unit_fault, as its host reports it */
+	bool is_ready;
+	bool is_healthy;
+	bool lacks_lease; /* it is leaving because its node does, and may still answer */
+	bool is_chosen;   /* this look withdraws it */
+};
+
+struct blx__copies_node {
+	unsigned copies;                     /* that count for the spread */
+	unsigned records;                    /* of copies in any phase */
+	size_t zone;                         /* the index of the first node in its zone */
+	unsigned zone_copies;                /* of that first node: the copies in the whole zone */
+	const struct blx__unit_row *cause;   /* borrowed; a row behind the next; NULL: none */
+	int lacks_unit[BLX__TEMPLATE_ROLES]; /* enum blx__unit_fault */
+};
+
+/* One deployment in one look. */
+struct blx__copies {
+	struct blx__scene *scene;
+	struct blx__moves *moves;
+	const char *name;
+	struct blx__scene_deployment *entry; /* NULL: the deployment was removed */
+	struct blx__deployment record;       /* zeroed without an entry, except for its update */
+	const struct blx__version *versions[BLX__TEMPLATE_ROLES]; /* NULL: there is none */
+	struct blx__service templates[BLX__TEMPLATE_ROLES];
+	struct blx__copy *list; /* owned */
+	size_t count;
+
+	/* Set by the census. The steps of this look keep them up to date. */
+	blx_place_model *model;
+	struct blx__host_ports ports[BLX__TEMPLATE_ROLES]; /* that a copy takes on its node */
+	struct blx__copies_node *nodes;                    /* owned; for each node of the model */
+	size_t staying;
+	size_t leaving;
+	size_t ending;   /* on usable nodes: each is replaced only when it is gone */
+	size_t updated;  /* staying, with the target's template */
+	size_t unproven; /* updated, but not healthy */
+	size_t outdated; /* staying or leaving, with another template */
+	size_t healthy;  /* staying or leaving */
+	size_t starting; /* staying, not healthy, and still likely to become so */
+	bool has_stable; /* a copy of the stable template is staying or leaving */
+
+	size_t minimum;
+	unsigned last_number; /* of the copy that this look has created last */
+	bool is_blocked;      /* the rollout finds no node for the target's template */
+	int waits_for;        /* enum blx__deployment_wait */
+	struct blx__why why;
+};
+
+/* Returns whether the copy's record has been as it is for this long. */
+static inline bool blx__copy_is_older(
+	const struct blx__copies *copies, const struct blx__copy *copy, int64_t ms)
+{
+	return copies->scene->mono_ns - copy->service->copy_seen_ns >= ms * BLX__NS_PER_MS;
+}
+
+static inline bool blx__copy_is_active(const struct blx__copy *copy)
+{
+	return copy->phase == BLX__COPY_STAYING || copy->phase == BLX__COPY_LEAVING;
+}
+
+/* ---- census.c ---- */
+
+/* Fills the list and the counts. False: out of memory. */
+bool blx__copies_take_census(struct blx__copies *copies);
+
+/* Adds change, 1 or -1, to the copies on the node and in its zone. */
+void blx__copies_count_on(struct blx__copies *copies, size_t node, int change);
+
+/* Counts a copy that this look has created on the node. */
+void blx__copies_count_new(struct blx__copies *copies, int role, size_t node);
+
+/* Marks an active copy to be withdrawn, and takes it out of the counts. */
+void blx__copies_choose(struct blx__copies *copies, struct blx__copy *copy);
+
+/* Returns whether that many copies are healthy without this one, or it is not even ready.
+ * A copy in maintenance is never spared. */
+bool blx__copies_can_spare(
+	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
+
+/* Returns whether the labels, capabilities, taints or neighbours of its node exclude the copy, if
+ * it had that template. */
+bool blx__copies_is_excluded(
+	const struct blx__copies *copies, const struct blx__copy *copy, int role);
+
+/* ---- choose.c ---- */
+
+/* Returns the node for a new copy: the one with the fewest copies, then in the zone with the
+ * fewest, then with the most free resources. replaced is a copy that counts as gone, or NULL. With
+ * a copy on each node, only its node is an option. BLX__NO_NODE: none fits. */
+size_t blx__copies_find_node(
+	struct blx__copies *copies, int role, const struct blx__copy *replaced);
+
+/* Returns a positive number if the first node has more copies than the second, or as many and its
+ * zone has more. */
+int blx__copies_compare_nodes(const struct blx__copies *copies, size_t a, size_t b);
+
+/* Notes that no node fits a new copy, and why. */
+void blx__copies_wait_for_capacity(struct blx__copies *copies, int role);
+
+/* ---- copies.c ---- */
+
+/* Adds the moves of the deployment, after its census. */
+void blx__copies_decide(struct blx__copies *copies);
+
+/* Notes that a copy cannot be withdrawn. */
+void blx__copies_wait_for_minimum(
+	struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
+
+/* ---- rollout.c ---- */
+
+/* Returns whether outdated copies are to be replaced now. */
+bool blx__rollout_is_on(const struct blx__copies *copies);
+
+/* Returns whether a missing copy may get the target's template. */
+bool blx__rollout_admits(const struct blx__copies *copies);
+
+/* Chooses the outdated copies to replace next. */
+void blx__rollout_continue(struct blx__copies *copies);
+
+/* Completes, fails or reverts the target in the record. False: the record stays as it is. */
+bool blx__rollout_judge(struct blx__copies *copies);
+
+/* ---- reach.c ---- */
+
+/* Returns the name of a port at which the stable version has answered, and this copy of the target
+ * does not; NULL: there is none. */
+const char *blx__copies_lost_port(const struct blx__copies *copies, const struct blx__copy *copy);
+
+/* Notes the unreachable ports of the copies in their versions. False: the record stays as it is. */
+bool blx__copies_note_reach(struct blx__copies *copies);
+
+/* ---- inputs.c ---- */
+
+/* Adds a version to the record. False: the record stays as it is. */
+bool blx__rollout_follow_inputs(struct blx__copies *copies);
+
+/* ---- steps.c ---- */
+
+/* False: there is no memory, or no room for another move. */
+bool blx__copies_create(struct blx__copies *copies, int role, size_t node);
+/* Withdraws, stops and deletes the copies that are due. */
+void blx__copies_end(struct blx__copies *copies);
+void blx__copies_write_record(struct blx__copies *copies);
+
+#endif

@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the deployments that need a decision, and the copies of each. */
+#include "workload/leader/decide/copies/copies.h"
+
+#include "core/base/mem.h"
+#include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/scene/scene_index.h"
+#include "store/kv/path.h"
+#include "store/record/deployment/copy.h"
+
+#include <string.h>
+
+/* The most deployments that one look decodes. The next look continues behind them. */
+#define DECIDED_MAX 64
+
+/* A deployment at rest is still checked this often: other services may have freed capacity. */
+#define RECHECK_NS (5 * BLX__NS_PER_S)
+/* The same while a host lacks something for a copy. No record that the digests cover changes when
+ * that host is mended. */
+#define RECHECK_FAULT_NS BLX__NS_PER_S
+
+/* After such a pause between two looks, another member may have led. */
+#define PAUSE_NS (10 * BLX__NS_PER_S)
+
+/* The services whose names begin like those of a deployment's copies. */
+struct range {
+	struct blx__scene_service **first;
+	size_t count;
+};
+
+static struct range range_of(const struct blx__scene *scene, const char *name)
+{
+	size_t first;
+	size_t count = blx__scene_find_copies(scene, name, &first);
+
+	return (struct range){count > 0 ? &scene->services[first] : NULL, count};
+}
+
+static uint64_t mix(uint64_t digest, uint64_t number)
+{
+	digest = (digest ^ number) * UINT64_C(0x9e3779b97f4a7c15);
+	return digest ^ digest >> 29;
+}
+
+static uint64_t digest_of_nodes(const struct blx__scene *scene)
+{
+	uint64_t digest = 1;
+
+	for (size_t i = 0; i < scene->nodes_count; i++) {
+		const struct blx__scene_node *node = scene->nodes[i];
+
+		digest = mix(digest, 2 * node->revision + blx__scene_node_is_lost(scene, node));
+	}
+	return digest;
+}
+
+/* Starts the clock of each copy whose record is new. Returns a digest of the copies. */
+static uint64_t note_copies(const struct blx__scene *scene, struct range range)
+{
+	uint64_t digest = 1;
+
+	for (size_t i = 0; i < range.count; i++) {
+		struct blx__scene_service *service = range.first[i];
+
+		if (service->copy_digest != 0) {
+			service->copy_seen_ns =
+				service->copy_seen_ns != 0 ? service->copy_seen_ns : scene->mono_ns;
+			digest = mix(digest, service->revision);
+		}
+	}
+	return digest;
+}
+
+/* ---- one deployment ------------------------------------------------------------- */
+
+static bool read_record(struct blx__copies *copies)
+{
+	struct blx__deployment *record = &copies->record;
+	const struct blx__item *item = NULL;
+	const struct blx__version *stable;
+	struct blx__key key;
+
+	if (blx__key_child("a deployment", BLX__DEPLOYMENTS_DIR, copies->name, &key, NULL) == 0) {
+		item = blx__tree_get(copies->scene->tree, key.bytes, key.len);
+	}
+	if (item == NULL ||
+		blx__deployment_decode(blx__item_value(item), item->value_len, record, NULL) != 0) {
+		return false;
+	}
+	if (!blx__deployment_is_idle(record)) {
+		stable = blx__deployment_stable(record, 0);
+		copies->versions[BLX__TARGET] = blx__deployment_target(record);
+		if (stable != NULL && stable->digest != copies->versions[BLX__TARGET]->digest) {
+			copies->versions[BLX__STABLE] = stable;
+		}
+	}
+	for (int role = 0; role < BLX__TEMPLATE_ROLES; role++) {
+		if (copies->versions[role] != NULL &&
+			blx__deployment_template(copies->name, copies->versions[role],
+				&copies->templates[role], NULL) != 0) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* Returns how long only a change of some record can give the decider something to do. */
+static int64_t rest_ns(const struct blx__copies *copies)
+{
+	int64_t ns = RECHECK_NS;
+
+	for (size_t i = 0; i < copies->count; i++) {
+		const struct blx__copy *copy = &copies->list[i];
+
+		if (blx__copy_is_active(copy) ? !copy->is_healthy
+					      : copy->service->wanted != BLX_SERVICE_STOPPED) {
+			return 0;
+		}
+		ns = copy->fault != BLX__UNIT_FAULT_NONE ? RECHECK_FAULT_NS : ns;
+	}
+	return copies->is_blocked ? 0 : ns;
+}
+
+static void note_figures(const struct blx__copies *copies)
+{
+	const struct blx__deployment *record = &copies->record;
+	const struct blx__version *target = copies->versions[BLX__TARGET];
+	size_t wanted =
+		record->is_on_each_node ? copies->staying + copies->ending : (size_t)record->copies;
+
+	copies->entry->wanted = target != NULL ? wanted : 0;
+	copies->entry->has_failed = target != NULL && (target->state == BLX__VERSION_FAILED ||
+							      target->cause == BLX__CAUSE_REVERT);
+}
+
+/* entry NULL: the deployment was removed. Returns how long it may rest. An unreadable record
+ * leaves the copies as they are. */
+static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const char *name,
+	struct blx__scene_deployment *entry)
+{
+	BLX__CLEANUP_FREE struct blx__copies *copies = blx__calloc(1, sizeof *copies);
+	struct range range = range_of(scene, name);
+	size_t before = moves->count;
+	int64_t quiet_ns = 0;
+
+	if (copies == NULL) {
+		return 0;
+	}
+	copies->scene = scene;
+	copies->moves = moves;
+	copies->name = name;
+	copies->entry = entry;
+	copies->record.update = blx__update_defaults;
+	copies->list = blx__calloc(range.count + 1, sizeof *copies->list);
+	for (size_t i = 0; copies->list != NULL && i < range.count; i++) {
+		if (range.first[i]->copy_digest != 0) {
+			copies->list[copies->count++].service = range.first[i];
+		}
+	}
+	if (copies->list != NULL && (entry == NULL || read_record(copies)) &&
+		blx__copies_take_census(copies)) {
+		blx__copies_decide(copies);
+		if (entry != NULL) {
+			note_figures(copies);
+		}
+		quiet_ns = moves->count == before ? rest_ns(copies) : 0;
+	}
+	blx__deployment_finish(&copies->record);
+	blx__free(copies->nodes);
+	blx__free(copies->list);
+	return quiet_ns;
+}
+
+/* ---- all deployments ------------------------------------------------------------ */
+
+static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
+{
+	const struct blx__scene_service *service;
+	char name[BLX_NAME_SIZE] = "";
+
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
+		if (service->copy_digest == 0 || blx__copy_name_is_of(service->name, name)) {
+			continue;
+		}
+		memcpy(name, service->name, sizeof name);
+		name[strcspn(name, ".")] = '\0';
+		if (blx__scene_deployment_of(scene, service) == NULL) {
+			(void)note_copies(scene, range_of(scene, name));
+			(void)decide(scene, moves, name, NULL);
+		}
+	}
+}
+
+void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t first = scene->next_deployment;
+	size_t left = DECIDED_MAX;
+	uint64_t nodes;
+
+	if (scene->deployments_count + scene->copies_count == 0 ||
+		!blx__deployments_are_allowed(scene->tree)) {
+		return;
+	}
+	if (scene->deployments_since_ns == 0 ||
+		scene->mono_ns - scene->deployments_looked_ns > PAUSE_NS) {
+		scene->deployments_since_ns = scene->mono_ns;
+	}
+	scene->deployments_looked_ns = scene->mono_ns;
+	nodes = digest_of_nodes(scene);
+	for (size_t i = 0; i < scene->deployments_count; i++) {
+		size_t at = (first + i) % scene->deployments_count;
+		struct blx__scene_deployment *entry = scene->deployments[at];
+		uint64_t digest;
+
+		if (entry->copies_digest == 0) {
+			entry->copies_digest = note_copies(scene, range_of(scene, entry->name));
+		}
+		digest = mix(nodes, entry->copies_digest);
+		if (left > 0 && !blx__moves_full(moves) &&
+			(digest != entry->digest || scene->mono_ns >= entry->recheck_ns)) {
+			left--;
+			scene->next_deployment = at + 1;
+			entry->digest = digest;
+			entry->recheck_ns =
+				scene->mono_ns + decide(scene, moves, entry->name, entry);
+		}
+	}
+	end_orphans(scene, moves);
+}

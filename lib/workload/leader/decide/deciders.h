@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The deciders of the leader. In each look it asks all of them. A decider adds moves for what it
+ * finds in the scene. A new decider is a file with its function, a declaration here, and a line
+ * in blx__plan_all(). It visits the entries that are due, so settled.c must not call an entry
+ * settled that it would act on. Pure.
+ */
+#ifndef BLX_PLAN_DECIDERS_H
+#define BLX_PLAN_DECIDERS_H
+
+#include "workload/leader/decide/hand.h"
+
+/* Advances each migration by one step. */
+void blx__plan_migrations(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Gives a place to each service that needs one, and takes the places of stopped services. Plans
+ * at most one move for each service. */
+void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Keeps a reservation for each VM that has a node. It comes before blx__plan_vms(), so that a
+ * client that waits for the VM's state finds the reservation that goes with it. */
+void blx__plan_reservations(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Makes the service of each VM follow its definition, and its state follow the service. */
+void blx__plan_vms(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Migrates services off drained nodes. */
+void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Migrates services whose host has no carrier for their address, if another host fits. */
+void blx__plan_carriers(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Moves each service to the node of its partner ("together-with"), whatever its state. */
+void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Moves services whose constraints no longer hold where they are, one at a time. */
+void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Creates, replaces and ends the copies of deployments (copies/copies.h). */
+void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Starts and stops the services of jobs. It must come before blx__plan_services(), which would fail
+ * a run over that has begun. */
+void blx__plan_jobs(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Cleans up after nodes whose member left or was removed. */
+void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Ends the wait that follows a recovery, once it is over for the service that takes the longest
+ * to stop. */
+void blx__plan_recovered(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Corrects the fields of records and placements that follow from the owner and the reported
+ * state, for services that this look has not changed otherwise. */
+void blx__plan_words(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Deletes the placements of services that a client has deleted without them. */
+void blx__plan_orphans(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Writes into the records of silent nodes that their sharded services are dead. */
+void blx__plan_lapses(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Corrects the uses of service/use.h, after hosts or clients have changed their services. */
+void blx__plan_uses(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Frees the addresses of removed VMs that no condition frees (vm/claims.h). */
+void blx__plan_claims(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Says in the records of services which node a first start waits for, and where the unit of a
+ * stopped service runs (decide/gates.h). */
+void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves);
+
+/* Asks all deciders. Earlier ones come first where two would move the same service. */
+static inline void blx__plan_all(struct blx__scene *scene, struct blx__moves *moves)
+{
+	blx__plan_lapses(scene, moves);
+	if (scene->share.has_gaps) {
+		return; /* not all that is on a node has a use (service/use.h) */
+	}
+	blx__plan_migrations(scene, moves);
+	blx__plan_jobs(scene, moves);
+	blx__plan_services(scene, moves);
+	blx__plan_reservations(scene, moves);
+	blx__plan_vms(scene, moves);
+	if (!scene->share.is_remote) { /* their limits are for the whole cluster */
+		blx__plan_carriers(scene, moves);
+		blx__plan_drain(scene, moves);
+		blx__plan_companions(scene, moves);
+		blx__plan_rebalance(scene, moves);
+		blx__plan_deployments(scene, moves);
+	}
+	blx__plan_departed(scene, moves);
+	blx__plan_recovered(scene, moves);
+	blx__plan_words(scene, moves);
+	blx__plan_orphans(scene, moves);
+	blx__plan_uses(scene, moves);
+	blx__plan_claims(scene, moves);
+	blx__plan_gates(scene, moves);
+}
+
+#endif

@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: Apache-2.0
+lib_scheduler = static_library('blx-scheduler',
+  files(
+    'depart.c', 'fence.c', 'gates.c', 'hand.c', 'heal.c', 'health.c', 'lapse.c', 'recovered.c',
+    'stay.c', 'told.c', 'uses.c',
+    'colocation/members.c', 'colocation/place.c',
+    'copies/census.c', 'copies/choose.c', 'copies/copies.c', 'copies/deployments.c',
+    'copies/inputs.c', 'copies/reach.c', 'copies/rollout.c', 'copies/rollout_told.c',
+    'copies/steps.c',
+    'job/job_told.c', 'job/jobs.c',
+    'place/address.c', 'place/assign.c', 'place/moved_from.c', 'place/service.c',
+    'scene/queue.c', 'scene/roll.c', 'scene/scene.c', 'scene/scene_entries.c',
+    'scene/scene_index.c', 'scene/scene_update.c', 'scene/settled.c',
+    'vm/claims.c', 'vm/hand_vm.c', 'vm/live.c', 'vm/reservations.c', 'vm/vm.c'),
+  dependencies: [dep_jansson],
+  include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/decide/place/assign.h"
+
+#include "core/base/assert.h"
+#include "core/base/crc32c.h"
+#include "core/base/time.h"
+#include "workload/leader/decide/place/moved_from.h"
+#include "placement/place.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+bool blx__scene_has_stopped(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return blx__scene_is_down(service) ||
+	       (blx__scene_is_clear(scene, service) &&
+		       (!service->shared || blx__scene_is_lost(scene, service->seen_node)));
+}
+
+bool blx__scene_is_taken(struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
+
+	return node == NULL || node->taken;
+}
+
+bool blx__hand_returns(const struct blx__hand *hand, const struct blx__scene_service *service,
+	char ret_node[BLX_NAME_SIZE])
+{
+	const uint64_t full = UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY;
+
+	memcpy(ret_node, service->node, BLX_NAME_SIZE);
+	return service->needs_agreement && service->owner[0] == '\0' &&
+	       hand->service->prefer[0] == '\0' && hand->service->reason == BLX_REASON_NONE &&
+	       blx__scene_can_get(hand->scene, service->node) &&
+	       (blx__hand_reasons(hand, service->node) & full) == 0;
+}
+
+/* Adds the service to the model, so that the next services of this look see what it uses.
+ * False: out of memory. */
+static bool take_room(const struct blx__hand *hand, const char *node)
+{
+	struct blx__place_request request = blx__place_request_of(hand->name, hand->service);
+
+	return blx__model_add_request(blx__scene_model(hand->scene), node, &request) == 0;
+}
+
+/* Records a failover as a finished migration. */
+static void remember_failover(struct blx__hand *hand, const char *from, const char *to)
+{
+	int64_t now = hand->scene->time_ns;
+	struct blx__migration record = {.state = BLX_MIGRATION_FINALIZING,
+		.started_at = now,
+		.state_at = now,
+		.ended_at = now,
+		.reason = "failover"};
+	char id[BLX_NAME_SIZE];
+
+	PRE(strcmp(from, to) != 0);
+
+	(void)snprintf(record.service, sizeof record.service, "%s", hand->name);
+	(void)snprintf(record.from, sizeof record.from, "%s", from);
+	(void)snprintf(record.to, sizeof record.to, "%s", to);
+	/* Like the ids of migrations, these sort by time. The token tells the failovers of one
+	 * service apart. */
+	(void)snprintf(id, sizeof id, "%012" PRIx64 "%016" PRIx64 "%04x",
+		(uint64_t)now / BLX__NS_PER_MS & UINT64_C(0xffffffffffff),
+		(uint64_t)hand->service->epoch,
+		blx__crc32c(0, hand->name, strlen(hand->name)) & 0xffff);
+	blx__hand_remember(hand, id, &record);
+}
+
+/* True if the service has lost its node without a stop, because that node cannot have it. A drain
+ * or a shutdown that took the service may be over before the service gets another node. */
+static bool is_displaced(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const struct blx__scene_node *node = blx__scene_last_node_of(scene, service);
+
+	if (blx__scene_is_stranded(service)) {
+		return true;
+	}
+	return !blx__scene_is_retired(service) && service->seen_node[0] != '\0' &&
+	       (service->reason == BLX_REASON_NODE_DRAINED ||
+		       blx__scene_node_is_lost(scene, node) || node->draining ||
+		       node->shutting_down);
+}
+
+bool blx__hand_assign(
+	struct blx__hand *hand, const struct blx__scene_service *service, const char *node)
+{
+	bool is_start = blx__scene_is_retired(service) && !blx__scene_is_stranded(service);
+
+	if (!take_room(hand, node)) {
+		return false;
+	}
+	blx__service_give(hand->service, node, blx__hand_revision(hand));
+	blx__hand_stamp(hand);
+	blx__comeback_note(
+		hand, is_start ? "" : service->seen_node, is_displaced(hand->scene, service));
+	blx__service_set(hand->service, BLX_SERVICE_STARTING, node, hand->scene->time_ns);
+	blx__hand_place(hand);
+	if (service->owner[0] != '\0') {
+		remember_failover(hand, service->owner, node);
+	}
+	return true;
+}
+
+static enum blx__placed nowhere_of(const struct blx__service *service)
+{
+	size_t i;
+
+	for (i = 0; i < service->constraints_count; i++) {
+		if (blx__order_waits(service->constraints[i].kind)) {
+			return BLX__PLACED_WAITS;
+		}
+	}
+	return BLX__PLACED_NOWHERE;
+}
+
+/* The record is about to lose its node, and with it the difference to a service that was stopped.
+ */
+static void note_origin(const struct blx__hand *hand)
+{
+	const struct blx__scene_service *entry = blx__scene_service_of(hand->scene, hand->name);
+	char *origin = hand->service->moved_from;
+
+	if (!hand->scene->has_waivers) {
+		return; /* older members lack the field */
+	}
+	if (!is_displaced(hand->scene, entry)) {
+		memset(origin, 0, sizeof hand->service->moved_from);
+	} else if (origin[0] == '\0') {
+		memcpy(origin, entry->seen_node, sizeof hand->service->moved_from);
+	}
+}
+
+enum blx__placed blx__hand_no_place(struct blx__hand *hand, struct blx__moves *moves,
+	const struct blx__why *why, const char *from)
+{
+	struct blx__service *service = hand->service;
+	enum blx__placed placed = nowhere_of(service);
+	bool is_new_reason = blx__service_explain(service, why->reason, why->text);
+
+	if (from == NULL && service->node[0] == '\0' && !is_new_reason) {
+		blx__hand_drop(hand); /* the record already says so */
+		return placed;
+	}
+	note_origin(hand);
+	if (from != NULL) {
+		PRE(strcmp(service->owner, from) == 0);
+		blx__service_revoke(service);
+	}
+	blx__service_set(service, from != NULL ? BLX_SERVICE_UNKNOWN : service->state, "",
+		hand->scene->time_ns);
+	blx__hand_place(hand);
+	blx__hand_end(hand, moves, from);
+	return placed;
+}

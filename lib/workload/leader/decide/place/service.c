@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/decide/place/service.h"
+
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "workload/leader/decide/place/assign.h"
+#include "workload/leader/decide/colocation/colocation.h"
+#include "workload/leader/decide/colocation/members.h"
+#include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/gates.h"
+#include "workload/leader/decide/stay.h"
+#include "placement/order.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The most services that one look tries to place without success. */
+#define UNPLACED_MAX 1024
+
+/* ---- services that should stop -------------------------------------------------- */
+
+/* The service has stopped as requested. Takes it off its node, where it then uses nothing. If
+ * the host could not report the stop, the fence proves it. */
+static void retire(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves)
+{
+	struct blx__hand hand;
+
+	PRE(service->owner[0] == '\0'); /* the owner would start it again */
+	PRE(service->migration[0] == '\0');
+
+	if (blx__hand_begin(&hand, scene, service->name)) {
+		if (!blx__scene_is_down(service)) {
+			blx__service_leave(hand.service, "");
+			hand.service->seen = BLX_SERVICE_STOPPED;
+			hand.service->seen_at = scene->time_ns;
+		}
+		if (service->reason == BLX_REASON_NODE_SILENT || blx__scene_is_stranded(service)) {
+			(void)blx__service_explain(hand.service, BLX_REASON_NONE, "");
+		}
+		hand.service->waiver = BLX_WAIVER_NONE;
+		hand.service->node_maintenance = 0;
+		blx__service_set(hand.service, BLX_SERVICE_STOPPED, "", scene->time_ns);
+		blx__hand_place(&hand);
+		blx__hand_end(&hand, moves, service->seen_node);
+	}
+}
+
+/* ---- services that need a place ------------------------------------------------- */
+
+static bool choose_any(struct blx__hand *hand, const char *from, const char *avoid,
+	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
+{
+	return blx__hand_choose(hand, avoid, ret_node, ret_why) ||
+	       (from == NULL && avoid != NULL && blx__hand_choose(hand, NULL, ret_node, ret_why));
+}
+
+static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
+	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
+{
+	if (choose_any(hand, from, avoid, ret_node, ret_why)) {
+		return true;
+	}
+	/* A host whose port another server has is the last resort: the service may use UDP. */
+	hand->ignores_takers = hand->service->ports_count > 0;
+	if (hand->ignores_takers && choose_any(hand, from, avoid, ret_node, ret_why)) {
+		return true;
+	}
+	/* An operator who starts a service may just have installed its unit, so one host tries. */
+	hand->ignores_units =
+		hand->service->state == BLX_SERVICE_STOPPED && hand->service->failures == 0;
+	return hand->ignores_units && from == NULL &&
+	       blx__hand_choose(hand, avoid, ret_node, ret_why);
+}
+
+/* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
+ * exclude; if no node has the service, avoid is still the last resort. */
+static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves, const char *from, const char *avoid)
+{
+	char node[BLX_NAME_SIZE];
+	struct blx__why why;
+	struct blx__hand hand;
+
+	/* Never two copies: checked when the need was found, and again here. */
+	if (from != NULL) {
+		PRE(blx__scene_is_fenced(scene, service, from));
+	} else {
+		PRE(blx__scene_is_clear(scene, service));
+	}
+
+	if (blx__scene_is_colocated(scene, service)) {
+		return blx__colocation_place(scene, service, moves);
+	}
+	if (!blx__hand_begin(&hand, scene, service->name)) {
+		return BLX__PLACED_LATER;
+	}
+	blx__gates_stamp(scene, hand.name, hand.service);
+	if (!(blx__hand_returns(&hand, service, node) || choose(&hand, from, avoid, node, &why)) ||
+		!blx__hand_take_unit(&hand, &why)) {
+		return blx__hand_no_place(&hand, moves, &why, from);
+	}
+	if (blx__scene_is_taken(scene, node) || !blx__hand_assign(&hand, service, node)) {
+		/* A move of this look already places something there; the next look retries. */
+		blx__hand_drop(&hand);
+		return BLX__PLACED_LATER;
+	}
+	blx__hand_occupy(&hand, node);
+	blx__hand_rely_on_no_recovery(&hand);
+	/* The service may be free only because its last node was not heard, so the move names
+	 * that node. */
+	blx__hand_end(&hand, moves, service->seen_node);
+	return BLX__PLACED_GIVEN;
+}
+
+/* Takes the service from its node. Once it is known to have stopped, it gets a place like any
+ * other. */
+static void revoke(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves, int reason, const char *detail)
+{
+	struct blx__hand hand;
+
+	PRE(service->owner[0] != '\0');
+	PRE(service->migration[0] == '\0');
+
+	if (blx__hand_begin(&hand, scene, service->name)) {
+		blx__service_revoke(hand.service);
+		(void)blx__service_explain(hand.service, reason, detail);
+		blx__hand_end(&hand, moves, NULL);
+	}
+}
+
+/* A restart with another stop timeout. The fence of an exclusive service counts with the agreed
+ * one, so that changes only while the service runs nowhere. */
+static void agree_on_stop_timeout(struct blx__scene *scene,
+	const struct blx__scene_service *service, struct blx__moves *moves)
+{
+	struct blx__hand hand;
+
+	if (!service->shared) {
+		revoke(scene, service, moves, BLX_REASON_NONE, "");
+	} else if (blx__hand_begin(&hand, scene, service->name)) {
+		hand.service->stop_agreed = hand.service->stop_timeout > 0
+						    ? hand.service->stop_timeout
+						    : BLX__STOP_TIMEOUT_MS;
+		blx__hand_end(&hand, moves, NULL);
+	}
+}
+
+/* ---- several services that need a place ----------------------------------------- */
+
+/* A service that needs a place. */
+struct need {
+	const struct blx__scene_service *service;
+	const char *from; /* the lost node that has the service; NULL: none */
+	const char *avoid;
+};
+
+struct needs {
+	struct need *list; /* owned */
+	size_t count;
+};
+
+static void needs_add(struct needs *needs, const struct blx__scene_service *service,
+	const char *from, const char *avoid)
+{
+	needs->list[needs->count++] = (struct need){service, from, avoid};
+}
+
+static int by_order(const struct need *left, const struct need *right)
+{
+	struct blx__order a = blx__scene_order_of(left->service);
+	struct blx__order b = blx__scene_order_of(right->service);
+
+	return blx__order_compare(&a, &b);
+}
+
+/* Moves a need down in a heap, whose root is the first in the order. */
+static void sink(struct needs *needs, size_t at)
+{
+	struct need *list = needs->list;
+	struct need need = list[at];
+	size_t child;
+
+	for (; (child = 2 * at + 1) < needs->count; at = child) {
+		child += child + 1 < needs->count && by_order(&list[child + 1], &list[child]) < 0;
+		if (by_order(&need, &list[child]) < 0) {
+			break;
+		}
+		list[at] = list[child];
+	}
+	list[at] = need;
+}
+
+static struct need take_first(struct needs *needs)
+{
+	struct need first = needs->list[0];
+
+	needs->list[0] = needs->list[--needs->count];
+	sink(needs, 0);
+	return first;
+}
+
+/* Places the services in order. A service that has to wait for the next look holds up those
+ * behind it. A service that waited for another is tried first at the next look. */
+static void place_all(struct blx__scene *scene, struct needs *needs, struct blx__moves *moves)
+{
+	size_t unplaced = 0;
+	bool waited = false;
+	size_t i;
+
+	/* A look places only the first few, so a heap saves sorting the others. */
+	for (i = needs->count / 2; i-- > 0;) {
+		sink(needs, i);
+	}
+	while (needs->count > 0 && unplaced < UNPLACED_MAX && !blx__moves_full(moves)) {
+		struct need need = take_first(needs);
+		enum blx__placed outcome;
+
+		INVARIANT(!need.service->moved); /* one move of a service at a time */
+		outcome = give(scene, need.service, moves, need.from, need.avoid);
+
+		if (outcome == BLX__PLACED_GIVEN) {
+			scene->backlog = unplaced == 0 ? needs->count : 0;
+		}
+		if (outcome == BLX__PLACED_LATER || (outcome == BLX__PLACED_GIVEN && waited)) {
+			return;
+		}
+		waited = waited || outcome == BLX__PLACED_WAITS;
+		unplaced += outcome != BLX__PLACED_GIVEN;
+	}
+}
+
+/* ---- decisions ------------------------------------------------------------------ */
+
+/* True if the service fits on another node. */
+static bool has_another_place(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	char node[BLX_NAME_SIZE];
+
+	return blx__choose_other(scene, service, node);
+}
+
+/* A shared service may still answer on a node that only lacks its lease. It stays there, unless
+ * another node can have it. The decider for deployments replaces a copy. */
+static bool keeps_answering(struct blx__scene *scene, const struct blx__scene_service *service,
+	const struct blx__scene_node *node)
+{
+	return service->shared && service->seen == BLX_SERVICE_RUNNING &&
+	       blx__scene_node_only_lacks_lease(scene, node) &&
+	       (service->copy_digest != 0 || !has_another_place(scene, service));
+}
+
+static void look_at_owned(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves, struct needs *needs)
+{
+	const struct blx__scene_node *node = blx__scene_owner_of(scene, service);
+	bool wanted = service->wanted == BLX_SERVICE_RUNNING;
+	char detail[BLX__DETAIL_MAX];
+
+	PRE(service->migration[0] == '\0'); /* otherwise the migration decides */
+
+	if (!wanted) {
+		/* Also if the service is down, because its node may just be restarting it. */
+		revoke(scene, service, moves, BLX_REASON_NONE, "");
+	} else if (blx__stay_concerns(service, node) && blx__plan_stay(scene, service, moves)) {
+		return;
+	} else if (service->is_suspended) {
+		if (service->needs_agreement) {
+			agree_on_stop_timeout(scene, service, moves);
+		}
+	} else if (node == NULL || (node->is_lost && !keeps_answering(scene, service, node))) {
+		if (service->is_unfenced) { /* no lease ends that copy, so a first start follows */
+			revoke(scene, service, moves, BLX_REASON_NONE, "");
+		} else if (blx__scene_is_fenced(scene, service, service->owner)) {
+			needs_add(needs, service, service->owner, service->owner);
+		}
+	} else if (node->shutting_down) {
+		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its host shuts down");
+	} else if (service->seen == BLX_SERVICE_FAILED && blx__scene_fails_too_often(service) &&
+		   has_another_place(scene, service)) {
+		revoke(scene, service, moves, BLX_REASON_FAILED_TOO_OFTEN,
+			"failed too often: moving to another node");
+	} else if (blx__gates_owner_lacks_port(scene, service, detail) &&
+		   has_another_place(scene, service)) {
+		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE, detail);
+	} else if (blx__gates_owner_lacks_unit(scene, service) &&
+		   has_another_place(scene, service)) {
+		revoke(scene, service, moves, BLX_REASON_UNIT_UNAVAILABLE,
+			"its node cannot run the unit: moving to another node");
+	} else if (node->draining && blx__scene_is_down(service) &&
+		   has_another_place(scene, service)) {
+		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its node is drained");
+	} else if (node->draining && node->drain_deadline != 0 &&
+		   scene->time_ns >= node->drain_deadline) {
+		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED,
+			"the deadline of the node's drain has passed: stopped, waiting for another "
+			"node");
+	} else if (service->needs_agreement) {
+		agree_on_stop_timeout(scene, service, moves);
+	}
+}
+
+static void look_at(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves, struct needs *needs)
+{
+	if (service->owner[0] != '\0') {
+		look_at_owned(scene, service, moves, needs);
+	} else if (!blx__scene_is_clear(scene, service)) {
+		if (blx__stay_concerns(service, NULL)) {
+			(void)blx__plan_stay(scene, service, moves);
+		}
+	} else if (service->wanted == BLX_SERVICE_STOPPED) {
+		if ((!blx__scene_is_retired(service) || blx__scene_is_stranded(service)) &&
+			blx__scene_has_stopped(scene, service)) {
+			retire(scene, service, moves);
+		}
+	} else if (!(service->vm &&
+			   service->reason == BLX_REASON_NO_ADDRESS) && /* deployment/copy.c */
+		   blx__gates_are_confirmed(scene, service)) {
+		needs_add(needs, service, NULL,
+			blx__scene_fails_too_often(service) ? service->seen_node : NULL);
+	}
+}
+
+void blx__plan_services(struct blx__scene *scene, struct blx__moves *moves)
+{
+	size_t count = scene->rolls[BLX__SCENE_SERVICES].due_count;
+	struct needs needs = {.list = blx__calloc(count + 1, sizeof *needs.list)};
+	const struct blx__scene_service *service;
+
+	if (needs.list == NULL) {
+		return;
+	}
+	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
+		if (blx__scene_is_managed(service) && !service->moved &&
+			!blx__plan_heal(scene, service, moves) && service->migration[0] == '\0') {
+			look_at(scene, service, moves, &needs);
+		}
+	}
+	INVARIANT(needs.count <= count);
+	place_all(scene, &needs, moves);
+	blx__free(needs.list);
+}

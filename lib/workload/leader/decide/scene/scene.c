@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/decide/scene/scene.h"
+
+#include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/mem.h"
+#include "workload/leader/decide/health.h"
+#include "workload/leader/decide/scene/scene_entries.h"
+#include "workload/leader/decide/stay.h"
+#include "store/kv/path.h"
+#include "store/record/table/fields.h"
+#include "store/record/cluster/recover.h"
+#include "store/record/cluster/settings.h"
+
+#include <string.h>
+
+void blx__scene_init(struct blx__scene *scene)
+{
+	*scene = (struct blx__scene){.tree = NULL};
+}
+
+void blx__scene_finish(struct blx__scene *scene)
+{
+	size_t i;
+
+	blx_place_model_free(scene->model);
+	for (i = 0; i < BLX__SCENE_INDEXES; i++) {
+		blx__table_finish(&scene->indexes[i]);
+	}
+	for (i = 0; i < BLX__SCENE_ROLLS; i++) {
+		blx__roll_finish(&scene->rolls[i]);
+	}
+	blx__scene_init(scene);
+}
+
+/* ---- lookups -------------------------------------------------------------------- */
+
+const struct blx__scene_service *blx__scene_service_of(
+	const struct blx__scene *scene, const char *name)
+{
+	return blx__roll_find(&scene->rolls[BLX__SCENE_SERVICES], name);
+}
+
+void blx__scene_moved(struct blx__scene *scene, const char *name)
+{
+	struct blx__scene_service *service =
+		blx__roll_find(&scene->rolls[BLX__SCENE_SERVICES], name);
+
+	if (service != NULL) {
+		service->moved = true;
+		blx__roll_wake(&scene->rolls[BLX__SCENE_SERVICES], service);
+	}
+}
+
+struct blx__scene_node *blx__scene_node_of(struct blx__scene *scene, const char *name)
+{
+	return blx__roll_find(&scene->rolls[BLX__SCENE_NODES], name);
+}
+
+const struct blx__scene_vm *blx__scene_vm_of(const struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_vm *vm = blx__roll_find(&scene->rolls[BLX__SCENE_VMS], name);
+
+	return vm != NULL && vm->is_managed ? vm : NULL;
+}
+
+/* Tries the index *hint before it searches, and corrects the hint. */
+static const struct blx__scene_node *find_again(
+	const struct blx__scene *scene, const char *name, size_t *hint)
+{
+	if (*hint < scene->nodes_count && strcmp(scene->nodes[*hint]->name, name) == 0) {
+		return scene->nodes[*hint];
+	}
+	*hint = blx__roll_seek(&scene->rolls[BLX__SCENE_NODES], name);
+	return *hint < scene->nodes_count && strcmp(scene->nodes[*hint]->name, name) == 0
+		       ? scene->nodes[*hint]
+		       : NULL;
+}
+
+const struct blx__scene_node *blx__scene_owner_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__scene_service *entry = blx__scene_entry_of(service);
+
+	return find_again(scene, entry->owner, &entry->owner_hint);
+}
+
+const struct blx__scene_node *blx__scene_last_node_of(
+	const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	struct blx__scene_service *entry = blx__scene_entry_of(service);
+
+	return find_again(scene, entry->seen_node, &entry->last_hint);
+}
+
+bool blx__scene_has_migration(const struct blx__scene *scene, const char *id)
+{
+	return blx__roll_find(&scene->rolls[BLX__SCENE_MIGRATIONS], id) != NULL;
+}
+
+int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, void *ret_record,
+	uint64_t *ret_revision)
+{
+	return blx__scene_read_as(scene, blx__record_of(kind), name, ret_record, ret_revision);
+}
+
+int blx__scene_read_as(const struct blx__scene *scene, const struct blx__record *of,
+	const char *name, void *ret_record, uint64_t *ret_revision)
+{
+	const struct blx__item *item;
+	struct blx__key key;
+
+	memset(ret_record, 0, of->size);
+	*ret_revision = 0;
+	if (blx__key_child(of->what, of->dir, name, &key, NULL) != 0) {
+		return BLX_EINVAL;
+	}
+	item = blx__tree_get(scene->tree, key.bytes, key.len);
+	if (item == NULL) {
+		return 0;
+	}
+	*ret_revision = item->mod_revision;
+	return blx__record_decode(of, blx__item_value(item), item->value_len, ret_record, NULL);
+}
+
+bool blx__scene_holds(const struct blx__scene *scene, const char *name)
+{
+	uint64_t revision;
+
+	return !scene->share.is_sharded || scene->share.holds(name, &revision, scene->share.data);
+}
+
+uint64_t blx__scene_revision_of(const struct blx__scene *scene, const char *name)
+{
+	uint64_t revision = scene->revision;
+
+	if (scene->share.is_sharded) {
+		(void)scene->share.holds(name, &revision, scene->share.data);
+	}
+	return revision;
+}
+
+/* ---- when a service can be given away ------------------------------------------- */
+
+bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
+{
+	return !scene->recovered ||
+	       scene->kept_ago("", scene->data) >=
+		       blx__fence_ns(BLX__LEASE_MAX_MS, stop_ms, scene->margin_ns);
+}
+
+bool blx__scene_is_fenced(
+	struct blx__scene *scene, const struct blx__scene_service *service, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
+	/* No lease is confirmed for a node without a record, but an earlier lease may still run. */
+	int64_t lease_ms = node != NULL && node->lease_ms > 0 ? node->lease_ms : BLX__LEASE_MAX_MS;
+
+	PRE(service->stop_agreed > 0);
+
+	if (service->shared) {
+		/* The record has room to remember the node. */
+		return service->left_count < BLX__VALUES_MAX;
+	}
+	if (blx__stay_awaits_host(service)) {
+		return false;
+	}
+	if (scene->share.is_sharded && node != NULL) {
+		return blx__scene_has_outlived(scene, service->stop_agreed) &&
+		       blx__scene_has_lapsed(service, node);
+	}
+	return (blx__scene_has_outlived(scene, service->stop_agreed) &&
+		scene->kept_ago(name, scene->data) >=
+			blx__fence_ns(lease_ms, service->stop_agreed, scene->margin_ns));
+}
+
+bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	if (service->owner[0] != '\0' || blx__stay_is_untraced(service) ||
+		(!service->shared && !blx__scene_has_outlived(scene, service->stop_agreed))) {
+		return false;
+	}
+	return service->seen_node[0] == '\0' || service->seen == BLX_SERVICE_STOPPED ||
+	       service->seen == BLX_SERVICE_FAILED ||
+	       blx__scene_is_fenced(scene, service, service->seen_node);
+}
+
+bool blx__scene_node_is_lost(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	if (node == NULL || node->evicted || node->gone || node->health == BLX_HEALTH_FAILED) {
+		return true;
+	}
+	return scene->share.is_remote ? node->facts.status == BLX_HOST_FAILED
+				      : blx__health_unkept(&scene->limits, node->lease_ms,
+						scene->kept_ago(node->name, scene->data));
+}
+
+/* A new leader counts from its election, so only the record tells it of an earlier failure. */
+bool blx__scene_node_only_lacks_lease(
+	const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return node != NULL && !node->evicted && !node->gone && !node->shutting_down &&
+	       node->health == BLX_HEALTH_DEGRADED &&
+	       (node->facts.status == BLX_HOST_FAILED || blx__scene_node_is_lost(scene, node));
+}
+
+static bool awaits_member(
+	const struct blx__scene *scene, const struct blx__scene_node *node, const char *name)
+{
+	return (node == NULL || !node->claimed) && scene->has_member != NULL &&
+	       scene->has_member(name, scene->data);
+}
+
+static bool can_get(const struct blx__scene *scene, const struct blx__scene_node *node)
+{
+	return !blx__scene_node_is_lost(scene, node) && !node->shutting_down &&
+	       !awaits_member(scene, node, node->name);
+}
+
+bool blx__scene_is_lost(struct blx__scene *scene, const char *name)
+{
+	return blx__scene_node_is_lost(scene, blx__scene_node_of(scene, name));
+}
+
+bool blx__scene_is_leaving(struct blx__scene *scene, const char *name)
+{
+	const struct blx__scene_node *node = blx__scene_node_of(scene, name);
+
+	return blx__scene_node_is_lost(scene, node) || node->shutting_down;
+}
+
+bool blx__scene_awaits_member(struct blx__scene *scene, const char *name)
+{
+	return awaits_member(scene, blx__scene_node_of(scene, name), name);
+}
+
+bool blx__scene_can_get(struct blx__scene *scene, const char *name)
+{
+	return can_get(scene, blx__scene_node_of(scene, name));
+}
+
+/* ---- the model ------------------------------------------------------------------ */
+
+/* Time alone makes a node lost, so each look asks again. */
+static void note_lost(struct blx__scene *scene, blx_place_model *model)
+{
+	size_t i;
+
+	for (i = 0; i < model->nodes_count; i++) {
+		const char *name = blx__word_text(&model->words, model->nodes[i].name);
+		/* Both lists are read from one tree, and sorted by name. But jansson can report a
+		 * lack of memory as invalid text, and one list then lacks a node. */
+		bool is_same = i < scene->nodes_count && strcmp(scene->nodes[i]->name, name) == 0;
+
+		model->nodes[i].lost = is_same ? !can_get(scene, scene->nodes[i])
+					       : !blx__scene_can_get(scene, name);
+	}
+}
+
+blx_place_model *blx__scene_model(struct blx__scene *scene)
+{
+	if (scene->has_model) {
+		return scene->model;
+	}
+	if (scene->model == NULL && blx_place_model_create(&scene->model) != 0) {
+		return NULL;
+	}
+	scene->model->gives_services = true;
+	if (blx__model_follow(scene->model, scene->tree, scene->revision) != 0) {
+		return NULL;
+	}
+	note_lost(scene, scene->model);
+	scene->has_model = true;
+	return scene->model;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Says which entries a pass may skip. An entry is settled if no decider would act on it or note
+ * anything in it, however much time passes. A wrong "no" only costs a visit. A wrong "yes" loses a
+ * decision, and so does a verdict that reads something for which queue.c does not wake the entry.
+ * Pure.
+ */
+#ifndef BLX_PLAN_SETTLED_H
+#define BLX_PLAN_SETTLED_H
+
+#include "workload/leader/decide/scene/scene.h"
+
+bool blx__scene_is_settled(
+	const struct blx__scene *scene, enum blx__scene_roll roll, const void *entry);
+
+/* Returns whether the services of the node can be settled. Each pass asks again. */
+bool blx__scene_node_is_steady(const struct blx__scene *scene, const struct blx__scene_node *node);
+
+/* ---- the parts of the verdicts that single deciders give ---- */
+
+/* The record and the placement agree with the owner and the reported state (heal.c). */
+bool blx__heal_is_settled(const struct blx__scene_service *service);
+/* The node has not renewed its lease for the shortest fence (lapse.c). */
+bool blx__lapse_is_silent(const struct blx__scene *scene, const struct blx__scene_node *node);
+
+/* service is that of the same name, or NULL. */
+bool blx__job_is_settled(const struct blx__scene *scene, const struct blx__scene_job *job,
+	const struct blx__scene_service *service);
+bool blx__reservation_is_settled(
+	const struct blx__scene_reservation *stored, const struct blx__scene_service *service);
+bool blx__vm_reservation_is_settled(
+	const struct blx__scene *scene, const struct blx__scene_service *service);
+
+#endif

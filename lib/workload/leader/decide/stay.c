@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/decide/stay.h"
+
+#include "store/record/service/waiver.h"
+
+#include <stdio.h>
+
+bool blx__stay_awaits_host(const struct blx__scene_service *service)
+{
+	return service->awaits_host;
+}
+
+/* A promotion below cluster version 4 clears the node, and leaves the waiver. */
+bool blx__stay_is_untraced(const struct blx__scene_service *service)
+{
+	return service->waiver == BLX_WAIVER_UNTRACED ||
+	       (blx__waiver_is_granted(service->waiver) && service->seen_node[0] == '\0');
+}
+
+/* Returns whether the record must say that the service waits for an operator. */
+static bool is_waiting(const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return blx__stay_is_untraced(service) ||
+	       (service->awaits_host && service->seen_node[0] != '\0' &&
+		       (service->owner[0] != '\0' || !blx__scene_has_ended(service)) &&
+		       blx__scene_node_is_lost(scene, blx__scene_last_node_of(scene, service)));
+}
+
+static void explain(struct blx__hand *hand, bool waits)
+{
+	struct blx__service *record = hand->service;
+	char text[BLX__DETAIL_MAX] = "";
+
+	if (waits && record->waiver == BLX_WAIVER_UNTRACED) {
+		(void)snprintf(text, sizeof text,
+			"a host of the former cluster may still run it; if none does: \"blixard "
+			"svc "
+			"confirm-stopped %s\"",
+			hand->name);
+	} else if (waits) {
+		(void)snprintf(text, sizeof text,
+			"its silent host may still run it; if that host is off: \"blixard node "
+			"confirm-off %s\"",
+			record->seen_node);
+	}
+	if (waits || record->reason == BLX_REASON_NODE_SILENT) {
+		(void)blx__service_explain(
+			record, waits ? BLX_REASON_NODE_SILENT : BLX_REASON_NONE, text);
+	}
+}
+
+bool blx__stay_is_settled(const struct blx__scene_service *service)
+{
+	return !service->is_suspended && !service->node_maintenance &&
+	       service->reason != BLX_REASON_NODE_SILENT &&
+	       service->waiver != BLX_WAIVER_HOST_OFF && !blx__stay_is_untraced(service) &&
+	       !(service->waiver == BLX_WAIVER_NONE && service->awaits_host);
+}
+
+bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *service,
+	struct blx__moves *moves)
+{
+	bool is_owned = service->owner[0] != '\0';
+	const struct blx__scene_node *node = is_owned ? blx__scene_owner_of(scene, service) : NULL;
+	/* Nobody could end the maintenance of a node whose record was deleted. */
+	bool in_maintenance =
+		is_owned ? node != NULL && node->maintenance : service->node_maintenance;
+	bool is_off = is_owned && service->waiver == BLX_WAIVER_HOST_OFF;
+	bool lacks_waiver = is_owned && service->waiver == BLX_WAIVER_NONE && service->awaits_host;
+	bool waits = is_waiting(scene, service);
+	struct blx__hand hand;
+
+	if (!scene->has_waivers ||
+		(!is_off && !lacks_waiver && in_maintenance == service->node_maintenance &&
+			waits == (service->reason == BLX_REASON_NODE_SILENT))) {
+		return false;
+	}
+	if (!blx__hand_begin(&hand, scene, service->name)) {
+		return true;
+	}
+	if (is_owned && node == NULL) {
+		blx__hand_rely_on_view(&hand, service->owner);
+	}
+	hand.service->node_maintenance = in_maintenance;
+	if (blx__stay_is_untraced(service)) {
+		hand.service->waiver = BLX_WAIVER_UNTRACED;
+	} else if (is_off) {
+		blx__service_revoke(
+			hand.service); /* a host that is alive after all then stops it */
+	} else if (is_owned && service->waiver == BLX_WAIVER_NONE &&
+		   blx__waiver_is_asked(hand.service)) {
+		hand.service->waiver = BLX_WAIVER_GRANTED;
+	}
+	explain(&hand, waits);
+	blx__hand_end(&hand, moves, NULL);
+	return true;
+}

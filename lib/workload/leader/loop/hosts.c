@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/loop/hosts.h"
+
+#include "cluster/group/group.h"
+#include "core/base/assert.h"
+#include "core/base/log.h"
+#include "core/base/mem.h"
+#include "workload/host/decide/lease_fault.h"
+#include "store/machine/region/region.h"
+#include "store/record/table/names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* A host repeats its cause. One that has missed this many repetitions may be dead by now. */
+#define FAULT_REPEATS 5
+
+void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group)
+{
+	*hosts = (struct blx__hosts){.group = group};
+}
+
+/* ---- the list of hosts ----------------------------------------------------------- */
+
+/* Forgets the renewals of a previous term. Hosts with transactions under way stay in the
+ * list, because the end of those transactions is still reported. */
+static void follow(struct blx__hosts *hosts)
+{
+	unsigned i;
+	unsigned left = 0;
+
+	if (hosts->term == blx__group_term(hosts->group)) {
+		return;
+	}
+	hosts->term = blx__group_term(hosts->group);
+	for (i = 0; i < hosts->count; i++) {
+		hosts->list[i].kept_ns = 0;
+		if (hosts->list[i].taking > 0) {
+			hosts->list[left++] = hosts->list[i];
+		}
+	}
+	POST(left <= hosts->count);
+	hosts->count = left;
+}
+
+static struct blx__host_kept *host_of(struct blx__hosts *hosts, const char *name, bool make)
+{
+	unsigned i;
+
+	follow(hosts);
+	for (i = 0; i < hosts->count; i++) {
+		if (strcmp(hosts->list[i].name, name) == 0) {
+			return &hosts->list[i];
+		}
+	}
+	if (!make || hosts->count == BLX__HOSTS_MAX) {
+		return NULL;
+	}
+	PRE(strlen(name) < BLX_NAME_SIZE); /* or two hosts could share a lease */
+	hosts->list[hosts->count] = (struct blx__host_kept){.kept_ns = 0};
+	(void)snprintf(hosts->list[hosts->count].name, BLX_NAME_SIZE, "%s", name);
+	return &hosts->list[hosts->count++];
+}
+
+uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name)
+{
+	const struct blx__host_kept *host = host_of(hosts, name, false);
+
+	return host != NULL ? host->kept_ns : 0;
+}
+
+const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name)
+{
+	const struct blx__host_kept *host = host_of(hosts, name, false);
+
+	return host != NULL && host->fault[0] != '\0' &&
+			       blx__group_now_ns(hosts->group) - host->fault_ns <
+				       FAULT_REPEATS * BLX__LEASE_FAULT_EVERY_NS
+		       ? host->fault
+		       : NULL;
+}
+
+/* ---- transactions that take something from a host -------------------------------- */
+
+bool blx__hosts_take(struct blx__hosts *hosts, const char *name)
+{
+	struct blx__host_kept *host = host_of(hosts, name, true);
+
+	if (host == NULL) {
+		return false;
+	}
+	host->taking++;
+	return true;
+}
+
+void blx__hosts_taken(struct blx__hosts *hosts, const char *name, int code)
+{
+	struct blx__host_kept *host = host_of(hosts, name, false);
+
+	INVARIANT(host != NULL && host->taking > 0);
+	host->taking--;
+	if (code != 0 && code != BLX_ECONFLICT) {
+		/* The transaction may still be in the log and be applied. If so, its index is
+		 * not after the current end of the log. */
+		host->settled = blx__raft_last(blx__group_raft(hosts->group));
+	}
+}
+
+/* ---- a cluster that is not the primary -------------------------------------------- */
+
+static bool has_reported(const char *name, void *data)
+{
+	struct blx__hosts *hosts = data;
+	const struct blx__host_kept *host = host_of(hosts, name, false);
+
+	return host != NULL && host->halted_in == hosts->generation;
+}
+
+bool blx__hosts_are_halted(struct blx__hosts *hosts)
+{
+	struct blx__machine *machine = blx__group_machine(hosts->group);
+	const struct blx__region *region = blx__machine_region(machine);
+	uint64_t now = blx__group_now_ns(hosts->group);
+
+	if (region->role == BLX__REGION_PRIMARY) {
+		return false;
+	}
+	INVARIANT(region->generation != 0);
+	if (hosts->generation != region->generation) {
+		hosts->generation = region->generation;
+		hosts->generation_ns = now;
+		hosts->halt = (struct blx__halt){.has_reported = has_reported, .data = hosts};
+	}
+	/* The wait for a silent host depends on the records of all services. */
+	return blx__holdings_have_all_services(blx__machine_inside(machine).holdings) &&
+	       blx__plan_is_halted(&hosts->halt, blx__machine_inside(machine).tree,
+		       (int64_t)(now - hosts->generation_ns));
+}
+
+/* Returns false if the cluster is the primary. */
+static bool refuse_unless_primary(struct blx__hosts *hosts, struct blx__request *request)
+{
+	if (blx__machine_is_primary(blx__group_machine(hosts->group))) {
+		return false;
+	}
+	blx__request_fail(
+		request, BLX_EREADONLY, "renew a host lease: this cluster is not the primary");
+	return true;
+}
+
+/* ---- renewals -------------------------------------------------------------------- */
+
+/* The body of a BLX__OP_HOST_KEEP. A renewal has neither of the last two fields. */
+struct body {
+	char name[BLX_NAME_SIZE];
+	uint64_t id;
+	uint64_t halted_in;
+	char fault[BLX__LEASE_FAULT_SIZE];
+};
+
+static bool body_decode(const struct blx__request *request, struct body *ret_body)
+{
+	struct blx__reader reader = blx__reader_of(request->body, request->body_len);
+	BLX__CLEANUP_FREE char *name = blx__get_text(&reader, BLX_NAME_SIZE - 1);
+	BLX__CLEANUP_FREE char *fault = NULL;
+	struct body body = {.id = blx__get_u64(&reader)};
+
+	body.halted_in = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
+	if (blx__reader_left(&reader) > 0) {
+		fault = blx__get_text(&reader, sizeof body.fault - 1);
+		if (fault == NULL || fault[0] == '\0' || body.halted_in != 0) {
+			return false;
+		}
+		memcpy(body.fault, fault, strlen(fault));
+		blx__text_cut_whole(body.fault);
+	}
+	if (!blx__reader_done(&reader) || name == NULL || name[0] == '\0') {
+		return false;
+	}
+	memcpy(body.name, name, strlen(name));
+	*ret_body = body;
+	return true;
+}
+
+/* Takes a request that asks for no lease. False: it is a renewal. */
+static bool take_report(
+	struct blx__hosts *hosts, struct blx__host_kept *host, const struct body *body)
+{
+	if (body->halted_in != 0) {
+		host->halted_in = body->halted_in;
+		return true;
+	}
+	hosts->has_news =
+		hosts->has_news || host->kept_ns == 0 || strcmp(host->fault, body->fault) != 0;
+	memcpy(host->fault, body->fault, sizeof host->fault);
+	host->fault_ns = blx__group_now_ns(hosts->group);
+	return body->fault[0] != '\0';
+}
+
+/* Returns whether the record is that of this member's node and the node is not evicted. The
+ * host of a previous member with the same name may still run the services of the record. */
+static bool is_to_be_kept(struct blx__group *group, const char *name, uint64_t id)
+{
+	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
+	uint64_t revision;
+	bool ok = info != NULL && blx__hosts_record(group, name, info, &revision);
+
+	if (ok) {
+		blx__free(info->extra);
+	}
+	return ok && !info->evicted && (uint64_t)info->member == id &&
+	       blx__group_member_id(group, name) == id;
+}
+
+void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
+{
+	struct blx__group *group = hosts->group;
+	struct blx__host_kept *host;
+	struct body body;
+	const char *name = body.name;
+	bool known;
+
+	if (!body_decode(request, &body)) {
+		blx__request_fail(
+			request, BLX_EPROTO, "renew a host lease: the request is malformed");
+		return;
+	}
+	if (request->subject.kind == BLX__SUBJECT_MEMBER &&
+		strcmp(request->subject.name, name) != 0) {
+		blx__request_fail(request, BLX_EPERM,
+			"renew the host lease of %s: %s is another host", name,
+			request->subject.name);
+		return;
+	}
+	if (body.halted_in == 0 && refuse_unless_primary(hosts, request)) {
+		return;
+	}
+	known = is_to_be_kept(group, name, body.id);
+	/* unknown hosts must not use up the list */
+	host = known ? host_of(hosts, name, true) : NULL;
+	if (host != NULL && take_report(hosts, host, &body)) {
+		blx__request_finish(request, &(struct blx__response){.code = 0});
+		return;
+	}
+	if (host == NULL || host->taking > 0 ||
+		host->settled > blx__raft_applied(blx__group_raft(group))) {
+		blx__log(BLX__LOG_DEBUG, "hosts", "%s: refused to renew the host lease of %s: %s",
+			blx__group_own_name(group), name,
+			!known             ? "it is not a node, or was declared dead"
+			: host == NULL     ? "there are too many hosts"
+			: host->taking > 0 ? "a service is being taken from it"
+					   : "a service may still be taken from it");
+		blx__request_fail(request, BLX_EBUSY,
+			"renew the host lease of %s: its services are being moved to other nodes, "
+			"or it was declared dead",
+			name);
+		return;
+	}
+	INVARIANT(host->kept_ns <= blx__group_now_ns(group));
+	host->kept_ns = blx__group_now_ns(group);
+	blx__group_read(group, request);
+}
+
+void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
+{
+	struct blx__response response = {
+		.revision = blx__machine_revision(blx__group_machine(hosts->group))};
+
+	if (!blx__group_is_leader(hosts->group)) {
+		blx__request_fail(request, BLX_ENOTLEADER,
+			"renew a host lease: %s is no longer the leader",
+			blx__group_own_name(hosts->group));
+		return;
+	}
+	if (!refuse_unless_primary(hosts, request)) {
+		blx__request_finish(request, &response);
+	}
+}

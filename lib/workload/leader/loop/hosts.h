@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The host leases, on the leader. It notes when each host's renewal arrived. When a lease
+ * must have expired, the host no longer runs its services, and they can be given to others
+ * (scene/scene.h computes the time).
+ *
+ * Why that is safe:
+ *
+ *   - A host counts its lease from before it sent the renewal. The lease therefore
+ *     expires no later than one lease after the renewal arrived.
+ *   - A renewal is answered when a round of reads.h that began after it arrived is
+ *     confirmed. No other leader can answer one that arrived after this leader was
+ *     elected. Earlier renewals arrived before that election, and from it on this
+ *     leader counts the time of every silent host.
+ *   - A renewal is refused while a transaction takes something from the host, until
+ *     that transaction is known to be applied or never to be. Otherwise the host
+ *     would have a lease with an outdated state.
+ *   - The answer names the revision that the host's own replica must have reached.
+ *   - Only a primary answers renewals. The hosts of any other cluster send the same request to
+ *     report that they are halted. A report counts only in the generation of
+ * machine/region/region.h that it names. Each demotion begins a new one.
+ *
+ * A host that cannot use a lease asks for none (decide/lease_fault.h). From cluster version 5 on,
+ * it sends the same request with the cause, which renews nothing.
+ *
+ * Loop thread only.
+ */
+#ifndef BLX_HOST_HOSTS_H
+#define BLX_HOST_HOSTS_H
+
+#include "cluster/raft/members.h"
+#include "workload/host/decide/halt.h"
+#include "store/record/table/structs.h"
+#include "store/request/request.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Each member can be a host. */
+#define BLX__HOSTS_MAX BLX__MEMBERS_MAX
+
+struct blx__host_kept {
+	char name[BLX_NAME_SIZE];
+	uint64_t kept_ns;   /* when the last renewal arrived; 0: none in this term */
+	unsigned taking;    /* transactions under way that take something from the host */
+	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
+	uint64_t settled;   /* this index must be applied before the next renewal */
+	char fault[BLX__LEASE_FAULT_SIZE]; /* told since the last renewal; empty: none */
+	uint64_t fault_ns;                 /* when it was told last */
+};
+
+struct blx__hosts {
+	struct blx__group *group; /* borrowed */
+	uint64_t term;            /* the term that the list belongs to */
+	struct blx__host_kept list[BLX__HOSTS_MAX];
+	unsigned count;
+	bool has_news; /* the health of a node may have changed; the reader clears it */
+	/* This member has known since then that the cluster is no primary in this generation. */
+	uint64_t generation;
+	uint64_t generation_ns;
+	struct blx__halt halt;
+};
+
+void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group);
+
+/* Returns when this leader last renewed the host's lease. 0: not yet. */
+uint64_t blx__hosts_kept_ns(struct blx__hosts *hosts, const char *name);
+
+/* Returns why the host has said lately that it cannot use a lease. NULL: it has not. The string is
+ * borrowed until the next call for these hosts. */
+const char *blx__hosts_lease_fault(struct blx__hosts *hosts, const char *name);
+
+/* Call before and after a transaction that takes something from the host. blx__hosts_take()
+ * returns false if there is no space to note it; the transaction must then not begin. */
+bool blx__hosts_take(struct blx__hosts *hosts, const char *name);
+void blx__hosts_taken(struct blx__hosts *hosts, const char *name, int code);
+
+/* Leader only: handles a BLX__OP_HOST_KEEP request. Refuses it, or lets it continue as a
+ * read. */
+void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request);
+/* Answers the renewal. Call when this leader has been confirmed since the request arrived. */
+void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request);
+
+/* Returns whether the cluster is no primary, and none of its hosts runs an exclusive service. The
+ * wait for silent hosts begins with the first call. */
+bool blx__hosts_are_halted(struct blx__hosts *hosts);
+
+/* In record.c. Reads the record of a node from the replica. Returns false if it does not
+ * exist or is malformed; ret_info is then zeroed. The caller frees its extra. *ret_revision
+ * is 0 if there is no record. */
+bool blx__hosts_record(struct blx__group *group, const char *name, struct blx__host *ret_info,
+	uint64_t *ret_revision);
+
+#endif

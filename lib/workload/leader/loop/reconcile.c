@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/leader/loop/reconcile.h"
+
+#include "core/base/assert.h"
+#include "core/base/format.h"
+#include "core/base/mem.h"
+#include "core/base/time.h"
+#include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/health.h"
+#include "store/kv/path.h"
+#include "store/record/table/fields.h"
+#include "store/record/table/replace.h"
+#include "store/record/table/structs.h"
+
+#include <string.h>
+
+/* Interval between runs. */
+#define LOOK_NS BLX__NS_PER_S
+/* Interval after a change; more changes may follow. */
+#define SOON_NS UINT64_C(20000000)
+/* The same while at least BACKLOG_MIN services wait for their turn: BACKLOG_NS, and VISIT_NS for
+ * each node and each due service. */
+#define BACKLOG_MIN 16
+#define BACKLOG_NS  UINT64_C(2000000)
+#define VISIT_NS    UINT64_C(2000)
+/* A run that comes soon checks the health of at least this many nodes. */
+#define NODES_MIN 1024
+
+static bool has_member(const char *name, void *data)
+{
+	struct blx__reconcile *reconcile = data;
+	uint64_t heard_ns;
+
+	return reconcile->ops->member(name, &heard_ns, reconcile->data) != 0;
+}
+
+void blx__reconcile_init(
+	struct blx__reconcile *reconcile, const struct blx__reconcile_ops *ops, void *data)
+{
+	*reconcile = (struct blx__reconcile){.ops = ops, .data = data};
+	blx__scene_init(&reconcile->scene);
+	reconcile->scene.has_member = has_member;
+}
+
+void blx__reconcile_finish(struct blx__reconcile *reconcile)
+{
+	blx__scene_finish(&reconcile->scene);
+}
+
+void blx__reconcile_stir(struct blx__reconcile *reconcile)
+{
+	reconcile->stirred = true;
+}
+
+/* Returns the interval after a change. A run gives a node only one service, so with SOON_NS the
+ * emptiest node would get 50 a second. The interval grows with the cost of a run. */
+static uint64_t soon_ns(const struct blx__reconcile *reconcile)
+{
+	const struct blx__scene *scene = &reconcile->scene;
+	uint64_t ns = BACKLOG_NS +
+		      VISIT_NS * (scene->rolls[BLX__SCENE_SERVICES].due_count + scene->nodes_count);
+
+	return scene->backlog >= BACKLOG_MIN && ns < SOON_NS ? ns : SOON_NS;
+}
+
+uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile)
+{
+	uint64_t passed_ns;
+
+	if (reconcile->term == 0 || !reconcile->stirred) {
+		return 0;
+	}
+	passed_ns = reconcile->ops->mono_ns(reconcile->data) - reconcile->looked_ns;
+	return passed_ns < soon_ns(reconcile) ? soon_ns(reconcile) - passed_ns : soon_ns(reconcile);
+}
+
+void blx__reconcile_ended(struct blx__reconcile *reconcile, int code)
+{
+	INVARIANT(reconcile->under_way > 0);
+	reconcile->under_way--;
+	reconcile->changed += code == 0;
+}
+
+static int64_t age_at(const struct blx__reconcile *reconcile, uint64_t now, uint64_t at_ns)
+{
+	uint64_t since = at_ns > reconcile->since_ns ? at_ns : reconcile->since_ns;
+
+	return now > since ? (int64_t)(now - since) : 0;
+}
+
+/* Counts up to the start of the run, which saves reading the clock for each node and service. An
+ * age that is too low only makes the leader wait longer. */
+static int64_t kept_ago_ns(const char *name, void *data)
+{
+	struct blx__reconcile *reconcile = data;
+
+	return age_at(
+		reconcile, reconcile->looked_ns, reconcile->ops->kept_ns(name, reconcile->data));
+}
+
+/* ---- nodes ---------------------------------------------------------------------- */
+
+/* Replaces the record that was read. */
+static void submit_record(struct blx__reconcile *reconcile, const char *name,
+	const struct blx__host *info, uint64_t revision)
+{
+	const struct blx__record *of = blx__record_of(BLX_RECORD_HOST);
+	struct blx__key key;
+	struct blx__txn txn;
+
+	blx__txn_init(&txn);
+	reconcile->under_way +=
+		blx__key_child(of->what, of->dir, name, &key, NULL) == 0 &&
+		blx__record_replace(&txn, of, info, key.bytes, key.len, revision) == 0 &&
+		reconcile->ops->submit(&txn, "", reconcile->data);
+	blx__txn_finish(&txn);
+}
+
+/* Returns the shortest silence that leads to this health. */
+static int64_t silence_ns_of(const struct blx__health_limits *limits, int health)
+{
+	if (health == BLX_HEALTH_HEALTHY) {
+		return 0;
+	}
+	return health == BLX_HEALTH_DEGRADED ? limits->degraded_ns : limits->failed_ns;
+}
+
+/* Returns why the host has no lease that it can use; NULL: it may have one. Before its first
+ * renewal with this leader, a healthy node gets the time of a lease, and no other node heals. */
+static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__scene_node *node)
+{
+	const struct blx__reconcile_ops *ops = reconcile->ops;
+	const char *told =
+		ops->lease_fault != NULL ? ops->lease_fault(node->name, reconcile->data) : NULL;
+	uint64_t kept_ns = ops->kept_ns(node->name, reconcile->data);
+	bool is_kept = kept_ns >= reconcile->since_ns;
+
+	node->seen_ns = node->seen_ns != 0 ? node->seen_ns : reconcile->looked_ns;
+	if (told != NULL) {
+		return told;
+	}
+	if (!is_kept && node->facts.health != BLX_HEALTH_HEALTHY) {
+		return BLX__LEASE_NOT_RENEWED;
+	}
+	return age_at(reconcile, reconcile->looked_ns, is_kept ? kept_ns : node->seen_ns) >=
+			       node->facts.lease * BLX__NS_PER_MS
+		       ? BLX__LEASE_NOT_RENEWED
+		       : NULL;
+}
+
+/* Returns what is known of the node's member. Nothing is heard of a member that was removed
+ * or never existed.
+ *
+ * Until this leader hears the member, or renews its lease, the silence that the record shows goes
+ * on. Otherwise each election would make a dead node Active. Only the record's health and status
+ * follow from these ages: fences use kept_ago_ns(), which counts from the election. */
+static struct blx__node_heard heard_of(
+	struct blx__reconcile *reconcile, struct blx__scene_node *node)
+{
+	uint64_t heard_ns = 0;
+	uint64_t member = reconcile->ops->member(node->name, &heard_ns, reconcile->data);
+	int64_t recorded_ns = silence_ns_of(&reconcile->scene.limits, node->facts.health);
+	struct blx__node_heard heard = {
+		.gone = node->claimed && member != (uint64_t)node->facts.member,
+		.never = member == 0 || heard_ns == 0,
+		.age_ns = age_at(reconcile, reconcile->looked_ns, heard_ns),
+		.kept_ago_ns = kept_ago_ns(node->name, reconcile),
+		.lease_fault = lease_fault_of(reconcile, node)};
+
+	if (heard_ns < reconcile->since_ns && heard.age_ns < recorded_ns) {
+		heard.age_ns = recorded_ns;
+	}
+	if (heard.lease_fault != NULL && heard.age_ns >= reconcile->scene.limits.degraded_ns) {
+		heard.lease_fault = BLX__LEASE_NOT_HEARD;
+	}
+	if (node->facts.status == BLX_HOST_FAILED &&
+		reconcile->ops->kept_ns(node->name, reconcile->data) < reconcile->since_ns) {
+		heard.kept_ago_ns = INT64_MAX;
+	}
+	return heard;
+}
+
+static void change_node(
+	struct blx__reconcile *reconcile, const char *name, const struct blx__node_heard *heard)
+{
+	const struct blx__scene *scene = &reconcile->scene;
+	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
+	uint64_t revision;
+
+	if (info == NULL || blx__scene_read(scene, BLX_RECORD_HOST, name, info, &revision) != 0) {
+		return;
+	}
+	if (blx__health_change(&scene->limits, heard, scene->time_ns, info)) {
+		submit_record(reconcile, name, info, revision);
+	}
+	blx__free(info->extra);
+}
+
+/* Runs that follow each other closely share the nodes, because 10,000 take most of a millisecond.
+ * Two checks of a node can then be up to twice LOOK_NS apart. No fence depends on them. */
+static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
+{
+	const struct blx__scene *scene = &reconcile->scene;
+	bool has_faults = blx__setting_of(scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FITNESS;
+	size_t count = scene->nodes_count;
+
+	PRE(reconcile->term != 0);
+
+	if (passed_ns < LOOK_NS) {
+		count = NODES_MIN + (size_t)(count * passed_ns / LOOK_NS);
+	}
+	if (count >= scene->nodes_count) {
+		count = scene->nodes_count;
+		reconcile->next_node = 0;
+	}
+	for (; count > 0 && reconcile->under_way < BLX__RECONCILE_MAX; count--) {
+		size_t i = reconcile->next_node < scene->nodes_count ? reconcile->next_node : 0;
+		struct blx__scene_node *node = scene->nodes[i];
+		struct blx__node_heard heard = heard_of(reconcile, node);
+
+		heard.may_write_fault = has_faults;
+		reconcile->next_node = i + 1;
+		if (blx__health_is_due(&scene->limits, &heard, &node->facts)) {
+			change_node(reconcile, node->name, &heard);
+		}
+	}
+}
+
+/* ---- services and migrations ---------------------------------------------------- */
+
+static void submit_moves(struct blx__reconcile *reconcile, const struct blx__moves *moves)
+{
+	size_t i;
+
+	PRE(moves->count <= BLX__MOVES_MAX);
+
+	for (i = 0; i < moves->count; i++) {
+		const struct blx__move *move = &moves->list[i];
+
+		reconcile->under_way +=
+			move->is_routed
+				? reconcile->ops->route(&move->txn, reconcile->data)
+				: reconcile->ops->submit(&move->txn, move->from, reconcile->data);
+	}
+}
+
+static void look_at_services(struct blx__reconcile *reconcile)
+{
+	struct blx__moves *moves = blx__calloc(1, sizeof *moves);
+
+	PRE(reconcile->term != 0);
+	PRE(reconcile->under_way == 0); /* the image may lack what those decided */
+
+	if (moves != NULL) {
+		blx__plan_all(&reconcile->scene, moves);
+		submit_moves(reconcile, moves);
+		blx__moves_finish(moves);
+	}
+	blx__free(moves);
+}
+
+/* ---- the regular run ------------------------------------------------------------- */
+
+/* Decoding 10^5 services in one turn would take so long that the followers elect another leader. */
+static bool prepare(struct blx__reconcile *reconcile)
+{
+	struct blx__image *image;
+
+	if (!reconcile->is_prepared) {
+		image = reconcile->ops->pin(reconcile->data);
+		reconcile->is_prepared = image == NULL || blx__scene_prepare(&reconcile->scene,
+								  blx__image_tree(image),
+								  blx__image_meta(image)->revision);
+		blx__image_unref(image);
+	}
+	return reconcile->is_prepared;
+}
+
+static void look(
+	struct blx__reconcile *reconcile, const struct blx__image *image, uint64_t passed_ns)
+{
+	struct blx__scene *scene = &reconcile->scene;
+
+	if (reconcile->ops->share != NULL) {
+		scene->share = reconcile->ops->share(reconcile->data);
+	}
+	scene->mono_ns = (int64_t)reconcile->ops->mono_ns(reconcile->data);
+	scene->share.is_remote = reconcile->term == BLX__RECONCILE_REMOTE;
+	if ((scene->share.is_remote && !scene->share.is_sharded) ||
+		blx__scene_look(scene, blx__image_tree(image), blx__image_meta(image)->revision,
+			reconcile->ops->wall_ns(reconcile->data), kept_ago_ns, reconcile) != 0) {
+		return;
+	}
+	look_at_services(reconcile);
+	if (!scene->share.is_remote) {
+		look_at_nodes(reconcile, passed_ns);
+	}
+}
+
+void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
+{
+	uint64_t now = reconcile->ops->mono_ns(reconcile->data);
+	struct blx__image *image;
+	uint64_t passed_ns;
+
+	if (term != reconcile->term) {
+		reconcile->term = term;
+		reconcile->since_ns = now;
+		reconcile->is_prepared = false;
+		reconcile->looked_ns = now;
+	}
+	passed_ns = now - reconcile->looked_ns;
+	/* Do not decide again while transactions are under way. */
+	if (term == 0 || reconcile->under_way > 0 ||
+		passed_ns < (reconcile->stirred ? soon_ns(reconcile) : LOOK_NS) ||
+		!prepare(reconcile)) {
+		return;
+	}
+	reconcile->looked_ns = now;
+	reconcile->stirred = false;
+	image = reconcile->ops->pin(reconcile->data);
+	if (image != NULL) {
+		look(reconcile, image, passed_ns);
+	}
+	blx__image_unref(image);
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The leader's control loop. Once a second, and soon after a relevant change, it pins the
+ * store and runs the planners of plan/. It submits their decisions as transactions that
+ * require the state they are based on. A transaction with an outdated view fails, and the
+ * next run decides again.
+ *
+ * Beside the decoded records, the loop remembers only when this member began to lead: a new leader
+ * gives every node its full time. It reaches everything else through a table of functions. Loop
+ * thread only.
+ */
+#ifndef BLX_HOST_RECONCILE_H
+#define BLX_HOST_RECONCILE_H
+
+#include "workload/leader/decide/scene/scene.h"
+#include "store/kv/txn.h"
+#include "store/machine/image.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct blx__reconcile_ops {
+	uint64_t (*mono_ns)(void *data);
+	int64_t (*wall_ns)(void *data);
+	/* Returns an image; the caller owns the reference. NULL: out of memory. */
+	struct blx__image *(*pin)(void *data);
+	/* Returns the id of the member with that name; 0: none. *ret_heard_ns: when it was
+	 * last heard. For this member that is now; 0: never. */
+	uint64_t (*member)(const char *name, uint64_t *ret_heard_ns, void *data);
+	/* Returns when this leader last renewed the host's lease. 0: not yet. */
+	uint64_t (*kept_ns)(const char *name, void *data);
+	/* Returns why the host says that it cannot use a lease; NULL: it does not say so. The
+	 * function may be NULL. */
+	const char *(*lease_fault)(const char *name, void *data);
+	/* Submits a transaction; returns false if that fails. The transaction is encoded
+	 * before this returns. When it ends, blx__reconcile_ended() must be called. from is
+	 * the host that something is taken from, whose lease is not renewed until then;
+	 * empty: none. */
+	bool (*submit)(const struct blx__txn *txn, const char *from, void *data);
+	/* Returns what this member decides, for the last pinned image. NULL: services are never
+	 * sharded. */
+	struct blx__scene_share (*share)(void *data);
+	/* Like submit, for a move of a sharded service. */
+	bool (*route)(const struct blx__txn *txn, void *data);
+};
+
+/* Maximum number of transactions under way for nodes. The next run continues. */
+#define BLX__RECONCILE_MAX 64
+
+struct blx__reconcile {
+	const struct blx__reconcile_ops *ops;
+	void *data;
+	uint64_t term;     /* the term in which this member leads; 0: it does not lead */
+	uint64_t since_ns; /* when it began to lead */
+	uint64_t looked_ns;
+	bool is_prepared;   /* the scene has read most records, in this term */
+	bool stirred;       /* a relevant change was applied since the last run */
+	unsigned under_way; /* number of transactions */
+	size_t next_node;   /* index of the node whose health is checked next */
+	struct blx__scene scene;
+	uint64_t changed; /* counter: transactions applied */
+};
+
+void blx__reconcile_init(
+	struct blx__reconcile *reconcile, const struct blx__reconcile_ops *ops, void *data);
+
+/* Stands for the term while this member leads only other groups than the system group. */
+#define BLX__RECONCILE_REMOTE UINT64_MAX
+
+/* Call on each tick. term is that in which this member leads with contact to a majority; 0:
+ * it does not. */
+void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term);
+
+void blx__reconcile_finish(struct blx__reconcile *reconcile);
+
+/* Notes a change of services, nodes or migrations. The loop then runs sooner. */
+void blx__reconcile_stir(struct blx__reconcile *reconcile);
+
+/* Returns after how long blx__reconcile_tick() should be called again, because it has put off the
+ * run for a change. 0: the next tick is soon enough. */
+uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile);
+
+void blx__reconcile_ended(struct blx__reconcile *reconcile, int code);
+
+#endif

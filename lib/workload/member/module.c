@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/member/module.h"
+
+#include "core/base/mem.h"
+#include "workload/member/measures.h"
+#include "workload/member/host.h"
+#include "store/request/op.h"
+
+#include <jansson.h>
+#include <stdio.h>
+
+static struct blx__migration_module *migration_of(struct blx__module *module)
+{
+	return blx__container_of(module, struct blx__migration_module, module);
+}
+
+static void lead_renewal(struct blx__module *module, struct blx__request *request)
+{
+	blx__hosts_hear(&migration_of(module)->hosts, request);
+}
+
+static void answer_renewal(struct blx__module *module, struct blx__request *request)
+{
+	blx__hosts_answer(&migration_of(module)->hosts, request);
+}
+
+static void answer_can_run(struct blx__module *module, struct blx__request *request)
+{
+	blx__steward_can_run(&migration_of(module)->steward, request);
+}
+
+static void migration_tick(struct blx__module *module)
+{
+	blx__overseer_tick(&migration_of(module)->overseer);
+	blx__steward_tick(&migration_of(module)->steward);
+}
+
+/* Runs several times for each write, so it makes no call that has nothing to do. */
+static void migration_poll(struct blx__module *module)
+{
+	struct blx__migration_module *migration = migration_of(module);
+
+	if (migration->chronicle.count > 0) {
+		blx__chronicle_poll(&migration->chronicle);
+	}
+	if (migration->steward.units != NULL) {
+		blx__steward_poll(&migration->steward);
+	}
+	if (migration->overseer.is_registering) {
+		blx__overseer_register(&migration->overseer);
+	}
+	if (migration->steward.leader_due) {
+		blx__overseer_poll(&migration->overseer);
+	}
+}
+
+static void migration_status(struct blx__module *module, json_t *root)
+{
+	(void)json_object_set_new(root, "host_lease_expired",
+		json_boolean(blx__steward_has_lapsed(&migration_of(module)->steward)));
+}
+
+static void migration_metrics(struct blx__module *module, struct blx__metrics *out)
+{
+	blx__host_metrics(&migration_of(module)->overseer, out);
+}
+
+static bool migration_is_halted(struct blx__module *module)
+{
+	return blx__hosts_are_halted(&migration_of(module)->hosts);
+}
+
+static bool migration_delays_stop(struct blx__module *module, uint64_t now_ns)
+{
+	return blx__shutdown_delays_stop(&migration_of(module)->steward.shutdown, now_ns);
+}
+
+static bool migration_stop(struct blx__module *module, void (*cb)(void *data), void *data)
+{
+	struct blx__steward *steward = &migration_of(module)->steward;
+
+	blx__overseer_stop(&migration_of(module)->overseer);
+	if (steward->units == NULL) {
+		return false;
+	}
+	blx__steward_end(steward, cb, data);
+	return true;
+}
+
+static void migration_free(struct blx__module *module)
+{
+	struct blx__migration_module *migration = migration_of(module);
+
+	blx__overseer_finish(&migration->overseer);
+	blx__steward_finish(&migration->steward);
+	blx__chronicle_finish(&migration->chronicle);
+	blx__free(migration);
+}
+
+static const struct blx__module_operation operations[] = {
+	{.op = BLX__OP_HOST_KEEP, .lead = lead_renewal, .answer = answer_renewal},
+	{.op = BLX__OP_CAN_RUN, .answer = answer_can_run},
+};
+
+static const struct blx__module_ops module_ops = {
+	.name = "migration",
+	.has_scheduler = true,
+	.operations = operations,
+	.operations_count = sizeof operations / sizeof operations[0],
+	.tick = migration_tick,
+	.poll = migration_poll,
+	.status = migration_status,
+	.metrics = migration_metrics,
+	.is_halted = migration_is_halted,
+	.delays_stop = migration_delays_stop,
+	.stop = migration_stop,
+	.free = migration_free,
+};
+
+struct blx__migration_module *blx__migration_add(struct blx__node *node)
+{
+	struct blx__module *module = blx__node_find_module(node, &module_ops);
+	struct blx__group *group = blx__node_group(node);
+	struct blx__migration_module *migration;
+
+	if (module != NULL) {
+		return migration_of(module);
+	}
+	migration = blx__calloc(1, sizeof *migration);
+	if (migration == NULL) {
+		return NULL;
+	}
+	migration->module.ops = &module_ops;
+	blx__hosts_init(&migration->hosts, group);
+	blx__steward_init(&migration->steward, group);
+	blx__overseer_init(&migration->overseer, group, &migration->hosts, &migration->steward);
+	blx__chronicle_init(&migration->chronicle, group);
+	blx__steward_begin(&migration->steward);
+	blx__chronicle_begin(&migration->chronicle);
+	blx__node_add_module(node, &migration->module);
+	return migration;
+}
+
+int blx__migration_detect_host(struct blx__migration_module *migration, const char *zone)
+{
+	BLX__CLEANUP_FREE struct blx__host *host = NULL;
+
+	if (migration->overseer.host != NULL) {
+		return 0;
+	}
+	host = blx__malloc(sizeof *host);
+	if (host == NULL) {
+		return BLX_ENOMEM;
+	}
+	blx__host_detect(host);
+	(void)snprintf(host->zone, sizeof host->zone, "%s", zone != NULL ? zone : "");
+	return blx__overseer_host(&migration->overseer, host);
+}

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The verdict on a service. tests/live/verdict.sh puts such cases to all that shows it. */
+#include "store/record/service/verdict.h"
+
+#include "store/record/table/fields.h"
+#include "support/quoted.h"
+#include "support/test.h"
+
+#include <blixard/service.h>
+#include <string.h>
+
+#define WANTED "'wanted':'Running'"
+#define OWNED  WANTED ",'owner':'n1','node':'n1','seen_node':'n1'"
+#define RUNS   OWNED ",'state':'Running','seen':'Running'"
+#define FAILED OWNED ",'state':'Failed','seen':'Failed','reason':'UnitFailed','detail':'crashed'"
+#define SICK   "'readiness':'NotReady','reason':'CheckFailed','detail':'got 503'"
+
+/* It was last heard 30 s before it became Failed. */
+#define LOST                                                                                       \
+	"'health':'Failed','status':'Failed','timestamp':'1970-01-01T00:01:00Z',"                  \
+	"'last_heartbeat':30"
+
+static const struct {
+	const char *service;
+	const char *node;
+	uint32_t flags;
+	int verdict;
+	const char *cause;
+} cases[] = {{"{" RUNS "}", "{}", 0, BLX_VERDICT_READY, ""},
+	{"{" RUNS "}", "{'draining':true,'status':'Draining'}", 0, BLX_VERDICT_READY, ""},
+	{"{" RUNS ",'reason':'ManagerSilent','detail':'x'}", "{}", 0, BLX_VERDICT_READY, ""},
+	{"{}", "{}", 0, BLX_VERDICT_IDLE, "the cluster does not run it"},
+	{"{'wanted':'Stopped','state':'Stopped'," SICK "}", "{}", 0, BLX_VERDICT_IDLE,
+		"it is stopped"},
+	{"{'wanted':'Stopped','state':'Running'}", "{}", 0, BLX_VERDICT_PENDING,
+		"it is being stopped"},
+	{"{" WANTED "}", "{}", 0, BLX_VERDICT_PENDING, "it waits for the leader to choose a node"},
+	{"{" WANTED ",'reason':'NoPlace','detail':'full'}", "{}", 0, BLX_VERDICT_DOWN, "full"},
+	{"{" OWNED ",'state':'Starting'}", "{}", 0, BLX_VERDICT_PENDING,
+		"n1 is starting it, and the start has not finished"},
+	{"{" RUNS ",'check':{'tcp':'a'}}", "{}", 0, BLX_VERDICT_PENDING,
+		"it runs, but has not passed its check yet"},
+	{"{" RUNS "," SICK "}", "{}", 0, BLX_VERDICT_DOWN, "got 503"},
+	{"{" RUNS ",'readiness':'NotReady'}", "{}", 0, BLX_VERDICT_DOWN,
+		"n1 reports that it is not ready"},
+	{"{" FAILED "}", "{}", 0, BLX_VERDICT_DOWN, "crashed"},
+	{"{" RUNS ",'withdrawn':true}", "{}", 0, BLX_VERDICT_PENDING, "it is about to be stopped"},
+
+	/* An earlier fault is not the cause. */
+	{"{" FAILED ",'restart':1}", "{}", 0, BLX_VERDICT_PENDING, "n1 is restarting it"},
+	{"{" WANTED ",'state':'Running','seen_node':'n1'," SICK "}", "{}", 0, BLX_VERDICT_PENDING,
+		"it waits until n1 has stopped it"},
+	{"{" WANTED ",'state':'Migrating','migration':'m','seen_node':'n1'," SICK "}", "{}", 0,
+		BLX_VERDICT_PENDING, "it is being migrated"},
+	{"{" FAILED "}", "{'health':'Degraded'}", 0, BLX_VERDICT_DOWN,
+		"its node n1 is Degraded: the leader does not hear it"},
+
+	/* The node. */
+	{"{" RUNS "}", "{'health':'Degraded','lease_fault':'full'}", 0, BLX_VERDICT_DOWN,
+		"it has stopped, because the host lease of n1 has expired; that node is Degraded: "
+		"full"},
+	{"{" RUNS ",'shared':true}", "{'health':'Degraded','lease_fault':'full'}", 0,
+		BLX_VERDICT_UNCONFIRMED, "its node n1 is Degraded: full"},
+	{"{" RUNS "}", "{'health':'Degraded'}", 0, BLX_VERDICT_UNCONFIRMED,
+		"its node n1 is Degraded: the leader does not hear it"},
+	{"{" RUNS "}", "{'shutting_down':true}", 0, BLX_VERDICT_UNCONFIRMED,
+		"its node n1 shuts down, or has not booted since"},
+	{"{" RUNS "}", "{'status':'Failed','evicted':true}", 0, BLX_VERDICT_UNCONFIRMED,
+		"its node n1 was declared dead by an operator"},
+	{"{" RUNS "}", "{" LOST ",'lease':10000}", 0, BLX_VERDICT_DOWN,
+		"it has stopped, because the host lease of n1 has expired; that node is Failed: "
+		"the "
+		"leader does not hear it"},
+	{"{" RUNS "}", "{" LOST ",'lease':60000}", 0, BLX_VERDICT_UNCONFIRMED,
+		"its node n1 is Failed: the leader does not hear it"},
+	{"{" RUNS ",'shared':true}", "{" LOST "}", 0, BLX_VERDICT_UNCONFIRMED,
+		"its node n1 is Failed: the leader does not hear it"},
+	{"{" RUNS ",'waiver':'InEffect','reason':'NodeSilent','detail':'confirm'}", "{" LOST "}", 0,
+		BLX_VERDICT_UNCONFIRMED,
+		"its node n1 is Failed: the leader does not hear it; confirm"},
+
+	/* The replica. */
+	{"{" RUNS "}", "{}", BLX_VERDICT_OUTDATED, BLX_VERDICT_UNCONFIRMED,
+		"it was ready, but the replica of this member is outdated"},
+	{"{" RUNS "}", "{}", BLX_VERDICT_OUTDATED | BLX_VERDICT_LEASE_EXPIRED, BLX_VERDICT_DOWN,
+		"it has stopped, because the host lease of n1 has expired"},
+	{"{" RUNS ",'waiver':'InEffect'}", "{}", BLX_VERDICT_LEASE_EXPIRED, BLX_VERDICT_READY, ""}};
+
+static void decode(int kind, const char *json, void *ret_struct, blx_record **ret_record)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	cr_assert_eq(blx__record_decode(
+			     blx__record_of(kind), quoted(json), strlen(json), ret_struct, &error),
+		0, "%s: %s", json, error.message);
+	cr_assert_eq(blx_record_create(kind, quoted(json), strlen(json), ret_record, NULL), 0);
+}
+
+Test(verdict, the_function_and_the_public_call_name_the_current_cause)
+{
+	static struct blx__service service;
+	static struct blx__host node;
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		blx_record *records[2];
+		char cause[BLX_CAUSE_SIZE];
+		int verdict;
+
+		decode(BLX_RECORD_SERVICE, cases[i].service, &service, &records[0]);
+		decode(BLX_RECORD_HOST, cases[i].node, &node, &records[1]);
+		verdict = blx__service_verdict(&service, &node, cases[i].flags, cause);
+		cr_expect_eq(verdict, cases[i].verdict, "case %zu: %s", i, cause);
+		cr_expect_str_eq(cause, cases[i].cause, "case %zu: %s", i, cause);
+		cr_assert_eq(blx_service_verdict(
+				     records[0], records[1], cases[i].flags, &verdict, cause, NULL),
+			0);
+		cr_expect_eq(verdict, cases[i].verdict, "case %zu: %s", i, cause);
+		cr_expect_str_eq(cause, cases[i].cause, "case %zu: %s", i, cause);
+		blx_record_free(records[0]);
+		blx_record_free(records[1]);
+	}
+}
+
+Test(verdict, the_public_call_refuses_other_records_and_unknown_flags)
+{
+	blx_record *service;
+	blx_record *node;
+	int verdict;
+
+	cr_assert_eq(blx_record_create(BLX_RECORD_SERVICE, NULL, 0, &service, NULL), 0);
+	cr_assert_eq(blx_record_create(BLX_RECORD_HOST, NULL, 0, &node, NULL), 0);
+	cr_assert_eq(blx_service_verdict(service, NULL, 0, &verdict, NULL, NULL), 0);
+	cr_assert_eq(blx_service_verdict(node, NULL, 0, &verdict, NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_service_verdict(service, service, 0, &verdict, NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_service_verdict(service, node, 4, &verdict, NULL, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_service_verdict(service, node, 0, NULL, NULL, NULL), BLX_EINVAL);
+	blx_record_free(service);
+	blx_record_free(node);
+}

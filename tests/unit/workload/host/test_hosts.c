@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The leases of hosts, with a node of which only what they look at is there. */
+#include "workload/leader/loop/hosts.h"
+
+#include "core/base/buf.h"
+#include "feed.h"
+#include "store/machine/region/region.h"
+#include "cluster/group/impl.h"
+#include "support/test.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static struct {
+	struct blx__group group;
+	struct blx__identity identity;
+	struct blx__desk desk;
+	struct blx__hosts hosts;
+	struct blx__env env;
+	struct feed feed;
+	uint64_t halted_in; /* 0: hosts ask for a lease */
+	bool leader;
+	bool evicted;
+	unsigned kept;
+	unsigned refused;
+	uint64_t term;
+	uint64_t last_index;
+	uint64_t applied;
+	struct blx__subject subject; /* who asks; zeroed: unknown */
+} world;
+
+/* ---- what hosts.c asks of the rest ---------------------------------------------- */
+
+uint64_t blx__raft_term(const struct blx__raft *raft)
+{
+	(void)raft;
+	return world.term;
+}
+
+uint64_t blx__raft_last(struct blx__raft *raft)
+{
+	(void)raft;
+	return world.last_index;
+}
+
+uint64_t blx__raft_applied(const struct blx__raft *raft)
+{
+	(void)raft;
+	return world.applied;
+}
+
+bool blx__hosts_record(struct blx__group *group, const char *name, struct blx__host *ret_info,
+	uint64_t *ret_revision)
+{
+	(void)group;
+	memset(ret_info, 0, sizeof *ret_info);
+	ret_info->member = strcmp(name, "gone") == 0 ? 99 : name[0];
+	ret_info->evicted = world.evicted;
+	*ret_revision = 1;
+	return true;
+}
+
+uint64_t blx__group_member_id(struct blx__group *group, const char *name)
+{
+	(void)group;
+	return (uint64_t)name[0];
+}
+
+bool blx__group_is_leader(const struct blx__group *group)
+{
+	(void)group;
+	return world.leader;
+}
+
+void blx__group_read(struct blx__group *group, struct blx__request *request)
+{
+	(void)group;
+	(void)request;
+	world.kept++;
+}
+
+void blx__request_fail(struct blx__request *request, int code, const char *format, ...)
+{
+	(void)request;
+	(void)format;
+	cr_assert(code == BLX_EPERM || code == BLX_EBUSY || code == BLX_EPROTO ||
+		  code == BLX_ENOTLEADER || code == BLX_EREADONLY);
+	world.refused++;
+}
+
+void blx__request_finish(struct blx__request *request, const struct blx__response *response)
+{
+	(void)request;
+	(void)response;
+}
+
+static uint64_t mono_ns(struct blx__env *env)
+{
+	(void)env;
+	return 1000;
+}
+
+static const struct blx__env_ops env_ops = {.mono_ns = mono_ns};
+
+/* ---- steps ---------------------------------------------------------------------- */
+
+static void begin(void)
+{
+	memset(&world, 0, sizeof world);
+	world.env.ops = &env_ops;
+	world.group.info.env = &world.env;
+	world.group.info.identity = &world.identity;
+	memcpy(world.identity.name, "a", 2);
+	world.term = 3;
+	world.leader = true;
+	feed_init(&world.feed, 1 << 16);
+	world.group.info.machine = world.feed.machine;
+	blx__hosts_init(&world.hosts, &world.group);
+}
+
+static void end(void)
+{
+	feed_finish(&world.feed);
+}
+
+/* Whether the request of that member for its host goes on as a read. */
+static bool asks_as(const char *name, uint64_t id)
+{
+	struct blx__request request = {.desk = &world.desk, .subject = world.subject};
+	struct blx__buf body;
+	unsigned before = world.kept;
+
+	blx__buf_init(&body);
+	blx__put_text(&body, name);
+	blx__put_u64(&body, id);
+	if (world.halted_in != 0) {
+		blx__put_u64(&body, world.halted_in);
+	}
+	request.body = body.data;
+	request.body_len = body.len;
+	blx__hosts_hear(&world.hosts, &request);
+	blx__buf_finish(&body);
+	return world.kept > before;
+}
+
+static bool asks(const char *name)
+{
+	return asks_as(name, (uint64_t)name[0]);
+}
+
+static bool take(const char *name)
+{
+	return blx__hosts_take(&world.hosts, name);
+}
+
+static void taken(const char *name, int code)
+{
+	blx__hosts_taken(&world.hosts, name, code);
+}
+
+Test(hosts, one_from_which_something_is_being_taken_is_not_kept, .init = begin, .fini = end)
+{
+	cr_assert(asks("h"));
+	cr_assert_eq(blx__hosts_kept_ns(&world.hosts, "h"), 1000);
+	cr_assert(take("h"));
+	cr_assert(take("h"));
+	cr_assert_not(asks("h"));
+	cr_assert(asks("i"), "another is");
+	taken("h", 0);
+	cr_assert_not(asks("h"), "the other transaction is under way");
+	taken("h", BLX_ECONFLICT);
+	cr_assert(asks("h"));
+}
+
+Test(hosts, one_is_kept_only_by_its_own_member, .init = begin, .fini = end)
+{
+	world.subject = blx__subject_of_member("h");
+	cr_assert(asks("h"));
+	cr_assert_not(asks("i"));
+}
+
+Test(hosts, what_may_yet_be_applied_is_waited_for, .init = begin, .fini = end)
+{
+	cr_assert(take("h"));
+	world.last_index = 20;
+	world.applied = 10;
+	taken("h", BLX_ETIMEOUT);
+	cr_assert_not(asks("h"));
+	world.applied = 19;
+	cr_assert_not(asks("h"));
+	world.applied = 20;
+	cr_assert(asks("h"));
+}
+
+Test(hosts, a_leader_of_another_term_knows_when_none_was_kept, .init = begin, .fini = end)
+{
+	cr_assert(asks("h"));
+	cr_assert(take("i"));
+	world.term = 4;
+	cr_assert_eq(blx__hosts_kept_ns(&world.hosts, "h"), 0);
+	cr_assert_not(asks("i"), "its transaction has not ended");
+	taken("i", 0);
+	cr_assert(asks("i"));
+}
+
+Test(hosts, one_that_is_dead_or_no_member_is_not_kept, .init = begin, .fini = end)
+{
+	cr_assert_not(asks("gone"));
+	world.evicted = true;
+	cr_assert_not(asks("h"));
+	cr_assert_eq(world.hosts.count, 0, "and takes up no place");
+	cr_assert_not(asks(""));
+	cr_assert_eq(world.refused, 3);
+}
+
+Test(hosts, a_member_has_no_lease_for_the_host_of_another_of_its_name, .init = begin, .fini = end)
+{
+	cr_assert_not(asks_as("h", 'h' + 1));
+	cr_assert_not(asks_as("gone", 'g'), "the record is of the one before");
+	cr_assert_not(asks_as("gone", 99), "which is no member any more");
+	cr_assert(asks_as("h", 'h'));
+}
+
+Test(hosts, nothing_is_taken_that_there_is_no_place_to_note, .init = begin, .fini = end)
+{
+	char name[3] = "aa";
+	unsigned i;
+
+	for (i = 0; i < BLX__HOSTS_MAX; i++) {
+		name[0] = (char)('a' + i / 26);
+		name[1] = (char)('a' + i % 26);
+		cr_assert(take(name), "%u", i);
+	}
+	cr_assert_not(take("zz"));
+	cr_assert(take("aa"), "one that is noted");
+}
+
+static void order(uint8_t verb)
+{
+	cr_assert_eq(feed_order(&world.feed, &(struct blx__region_command){.verb = verb}), 0);
+}
+
+Test(hosts, a_demoted_cluster_renews_no_lease_and_believes_no_old_report, .init = begin,
+	.fini = end)
+{
+	feed_put(&world.feed, "/:nodes/h",
+		"{\"status\":\"Active\",\"health\":\"Healthy\",\"member\":104,\"lease\":5000}");
+	order(BLX__REGION_DEMOTE);
+	cr_assert_not(asks("h"));
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+	world.halted_in = blx__machine_region(world.feed.machine)->generation;
+	cr_assert_not(asks("h"), "a report is no renewal");
+	cr_assert(blx__hosts_are_halted(&world.hosts));
+
+	order(BLX__REGION_PROMOTE);
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+	order(BLX__REGION_DEMOTE);
+	cr_assert_not(asks("h"));
+	cr_assert_not(blx__hosts_are_halted(&world.hosts));
+}

@@ -1,0 +1,521 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/host/decide/agent.h"
+#include "support/test.h"
+
+#include <string.h>
+
+#define S INT64_C(1000000000)
+
+static struct blx__agent_wish wish;
+static struct blx__agent_view view;
+static blx_unit_status status;
+static blx_error failure;
+static struct blx__agent_step step;
+
+/* An exclusive service of this host's that is wanted, with a lease; its unit as told. */
+static void given(int active)
+{
+	wish = (struct blx__agent_wish){.owned = true,
+		.here = true,
+		.wanted = BLX_SERVICE_RUNNING,
+		.epoch = 3,
+		.stop_ms = 500};
+	status =
+		(blx_unit_status){.size = sizeof status, .load = BLX_UNIT_LOADED, .active = active};
+	failure = (blx_error)BLX_ERROR_INIT;
+	view = (struct blx__agent_view){.wish = &wish,
+		.status = &status,
+		.licensed = true,
+		.confirmed = true,
+		.settled = true,
+		.proven = true,
+		.may_try = true,
+		.may_stop = true,
+		.set_up = active == BLX_UNIT_ACTIVE ? 3 : 0};
+}
+
+static void when_decided(void)
+{
+	blx__plan_agent(&view, &step);
+}
+
+static void then(int verb, int seen)
+{
+	cr_assert_eq(step.verb, verb);
+	cr_assert_eq(step.seen, seen);
+}
+
+Test(agent, one_that_should_run_is_started)
+{
+	given(BLX_UNIT_INACTIVE);
+	when_decided();
+	then(BLX_UNIT_START, 0);
+}
+
+Test(agent, without_a_lease_nothing_exclusive_is_started)
+{
+	given(BLX_UNIT_INACTIVE);
+	view.licensed = false;
+	when_decided();
+	then(0, 0);
+	wish.shared = true;
+	when_decided();
+	then(BLX_UNIT_START, 0);
+}
+
+Test(agent, before_the_first_lease_a_shared_one_is_neither_started_nor_stopped)
+{
+	given(BLX_UNIT_INACTIVE);
+	wish.shared = true;
+	view.licensed = view.confirmed = false;
+	view.alone = true;
+	when_decided();
+	then(0, 0);
+	status.active = BLX_UNIT_ACTIVE;
+	wish.seen = BLX_SERVICE_RUNNING;
+	view.set_up = 3;
+	when_decided();
+	then(0, 0);
+}
+
+Test(agent, what_runs_when_the_lease_is_over_is_stopped)
+{
+	given(BLX_UNIT_ACTIVE);
+	view.licensed = false;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+}
+
+Test(agent, a_run_that_never_had_a_lease_leaves_it_to_the_guard_until_one_would_be_over)
+{
+	given(BLX_UNIT_ACTIVE);
+	view.licensed = false;
+	view.confirmed = false;
+	when_decided();
+	then(0, 0);
+	view.alone = true;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+}
+
+Test(agent, one_that_runs_is_bound_first_and_then_told)
+{
+	given(BLX_UNIT_ACTIVE);
+	view.set_up = 2;
+	when_decided();
+	then(BLX_UNIT_START, 0);
+	view.set_up = 3;
+	when_decided();
+	then(0, BLX_SERVICE_RUNNING);
+	wish.seen = BLX_SERVICE_RUNNING;
+	when_decided();
+	then(0, 0);
+}
+
+Test(agent, one_that_runs_without_a_usable_file_is_stopped_after_three_failures)
+{
+	static const int loads[] = {BLX_UNIT_NOT_FOUND, BLX_UNIT_MASKED, BLX_UNIT_BAD};
+	size_t i;
+
+	for (i = 0; i < sizeof loads / sizeof loads[0]; i++) {
+		given(BLX_UNIT_ACTIVE);
+		view.set_up = 0;
+		wish.seen = BLX_SERVICE_FAILED;
+		wish.failures = 3;
+		when_decided();
+		then(BLX_UNIT_START, 0); /* it has a file */
+		status.load = loads[i];
+		when_decided();
+		then(BLX_UNIT_STOP, 0);
+		view.stop_failed = true;
+		when_decided();
+		then(BLX_UNIT_KILL, 0);
+		view.may_try = false;
+		when_decided();
+		then(0, 0);
+		view.may_try = true;
+		wish.failures = 2;
+		when_decided();
+		then(BLX_UNIT_START, 0);
+		wish.failures = 3;
+		view.set_up = 3; /* it was bound before it lost its file */
+		when_decided();
+		then(0, BLX_SERVICE_RUNNING);
+	}
+}
+
+Test(agent, a_restart_is_done_once_and_told)
+{
+	given(BLX_UNIT_ACTIVE);
+	wish.seen = BLX_SERVICE_RUNNING;
+	wish.restart = 2;
+	wish.restarted = 1;
+	when_decided();
+	then(BLX_UNIT_RESTART, 0);
+	view.restarted = 2;
+	when_decided();
+	then(0, BLX_SERVICE_RUNNING);
+	cr_assert(step.was_restarted);
+}
+
+Test(agent, one_that_went_down_is_told_before_it_is_started_again)
+{
+	given(BLX_UNIT_HAS_FAILED);
+	view.ran = true;
+	wish.seen = BLX_SERVICE_RUNNING;
+	view.settled = false;
+	when_decided();
+	then(0, 0);
+	view.settled = true;
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+	cr_assert(step.is_failure);
+	status.active = BLX_UNIT_INACTIVE;
+	when_decided();
+	then(0, BLX_SERVICE_STOPPED);
+	cr_assert_str_eq(step.detail, "was stopped, but not by the cluster");
+}
+
+Test(agent, one_that_is_down_after_a_reboot_has_not_failed)
+{
+	given(BLX_UNIT_INACTIVE);
+	wish.seen = BLX_SERVICE_RUNNING;
+	status.ended = 1;
+	when_decided();
+	then(0, BLX_SERVICE_STOPPED);
+	cr_assert(!step.is_failure);
+	cr_assert_str_eq(step.detail, "ended while its host or its member was down");
+}
+
+Test(agent, what_a_start_came_to_is_told)
+{
+	given(BLX_UNIT_INACTIVE);
+	failure.code = BLX_EMASKED;
+	strcpy(failure.message, "start web.service: it is masked");
+	view.failed = &failure;
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+	cr_assert_str_eq(step.detail, failure.message);
+}
+
+Test(agent, a_start_that_a_shutdown_has_canceled_is_no_failure)
+{
+	given(BLX_UNIT_INACTIVE);
+	failure.code = BLX_ECANCELED;
+	view.failed = &failure;
+	view.doubts_failure = true;
+	when_decided();
+	then(0, 0);
+	view.doubts_failure = false;
+	view.shuts_down = true;
+	when_decided();
+	then(0, 0);
+	view.shuts_down = false;
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+}
+
+Test(agent, it_is_not_tried_again_too_soon)
+{
+	given(BLX_UNIT_INACTIVE);
+	view.may_try = false;
+	when_decided();
+	then(0, 0);
+}
+
+Test(agent, what_was_taken_is_stopped_and_that_is_told)
+{
+	given(BLX_UNIT_ACTIVE);
+	wish.owned = false;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+	status.active = BLX_UNIT_DEACTIVATING;
+	view.calling = BLX_UNIT_STOP;
+	when_decided();
+	then(0, 0);
+	status.active = BLX_UNIT_INACTIVE;
+	when_decided();
+	then(0, 0); /* the call is under way still */
+	view.calling = 0;
+	when_decided();
+	then(0, BLX_SERVICE_STOPPED);
+}
+
+Test(agent, that_it_has_stopped_is_told_under_a_lease_only)
+{
+	given(BLX_UNIT_INACTIVE);
+	wish.owned = false;
+	view.licensed = false; /* then the gate may not know yet that it is not to run */
+	when_decided();
+	then(0, 0);
+}
+
+Test(agent, one_that_waits_to_be_restarted_by_systemd_has_not_stopped)
+{
+	given(BLX_UNIT_ACTIVATING);
+	wish.owned = false;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+	status.active = BLX_UNIT_INACTIVE;
+	status.job = 1;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+}
+
+Test(agent, a_start_by_hand_is_left_to_a_closed_gate_but_not_beyond_it)
+{
+	given(BLX_UNIT_ACTIVATING);
+	wish.owned = false;
+	wish.here = false;
+	(void)strcpy(status.sub, "condition");
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+	view.gate_is_due = true;
+	when_decided();
+	then(0, 0);
+	(void)strcpy(status.sub, "start-pre");
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+}
+
+Test(agent, a_stop_that_did_not_do_it_becomes_a_kill)
+{
+	given(BLX_UNIT_ACTIVE);
+	wish.wanted = BLX_SERVICE_STOPPED;
+	view.stop_failed = true;
+	when_decided();
+	then(BLX_UNIT_KILL, 0);
+}
+
+Test(agent, a_start_under_way_gives_way_to_a_stop)
+{
+	given(BLX_UNIT_ACTIVATING);
+	wish.owned = false;
+	view.calling = BLX_UNIT_START;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+}
+
+Test(agent, a_copy_that_is_nobodys_is_stopped)
+{
+	given(BLX_UNIT_ACTIVE);
+	wish.owned = false;
+	wish.here = false;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+	wish.epoch = 0; /* the cluster never ran it */
+	when_decided();
+	then(0, 0);
+}
+
+Test(agent, a_shared_one_that_went_elsewhere_is_stopped_and_that_is_told)
+{
+	given(BLX_UNIT_ACTIVE);
+	wish.owned = wish.here = false;
+	wish.shared = true;
+	when_decided();
+	then(BLX_UNIT_STOP, 0); /* this run has started it */
+	view.set_up = 0;
+	when_decided();
+	then(0, 0); /* somebody else has */
+	wish.left = true;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+	cr_assert_not(step.has_left);
+	status.active = BLX_UNIT_INACTIVE;
+	when_decided();
+	then(0, 0);
+	cr_assert(step.has_left);
+	view.confirmed = false;
+	when_decided();
+	cr_assert_not(step.has_left, "it may be of long ago that it went");
+}
+
+Test(agent, of_a_manager_that_is_lost_nothing_is_known)
+{
+	given(BLX_UNIT_LOST);
+	wish.owned = false;
+	when_decided();
+	then(0, 0);
+}
+
+Test(agent, a_manager_that_is_silent_for_long_is_told_of_once_and_until_it_answers)
+{
+	struct blx__service service;
+
+	given(BLX_UNIT_LOST);
+	when_decided();
+	cr_assert(!step.is_note);
+	view.silent = true;
+	when_decided();
+	cr_assert(step.is_note);
+	then(0, 0);
+	memset(&service, 0, sizeof service);
+	service.seen = BLX_SERVICE_RUNNING;
+	blx__agent_report(&step, S, &service);
+	cr_assert_str_eq(service.detail, "its service manager does not answer");
+	cr_assert_eq(service.reason, BLX_REASON_MANAGER_SILENT);
+	cr_assert_eq(service.seen, BLX_SERVICE_RUNNING);
+	wish.said_silent = true;
+	when_decided();
+	cr_assert(!step.is_note);
+	status.active = BLX_UNIT_ACTIVE;
+	view.silent = false;
+	wish.owned = wish.here = false; /* it is not for others to take that back */
+	when_decided();
+	cr_assert(!step.is_note);
+	wish.owned = wish.here = true;
+	when_decided();
+	cr_assert(step.is_note);
+	blx__agent_report(&step, S, &service);
+	cr_assert_str_eq(service.detail, "");
+	cr_assert_eq(service.reason, BLX_REASON_NONE);
+}
+
+/* Another version may say it in other words. */
+Test(agent, that_a_manager_is_silent_is_read_from_the_reason_and_not_from_the_text)
+{
+	struct blx__service service;
+
+	memset(&service, 0, sizeof service);
+	(void)strcpy(service.detail, BLX__AGENT_SILENT);
+	blx__agent_wish_of(&service, "A", &wish);
+	cr_assert(!wish.said_silent);
+	service.reason = BLX_REASON_MANAGER_SILENT;
+	(void)strcpy(service.detail, "in other words");
+	blx__agent_wish_of(&service, "A", &wish);
+	cr_assert(wish.said_silent);
+}
+
+/* Whether that can be written down or not. */
+Test(agent, what_has_to_stop_is_stopped_first)
+{
+	given(BLX_UNIT_ACTIVE);
+	wish.said_silent = true;
+	view.licensed = false;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+	cr_assert(step.is_note);
+}
+
+Test(agent, half_of_the_failures_are_forgotten_with_each_while_that_it_runs)
+{
+	struct blx__service service;
+
+	memset(&service, 0, sizeof service);
+	step = (struct blx__agent_step){.seen = BLX_SERVICE_FAILED, .is_failure = true};
+	blx__agent_report(&step, 1000 * S, &service);
+	blx__agent_report(&step, 1001 * S, &service);
+	blx__agent_report(&step, 9999 * S, &service);
+	cr_assert_eq(service.failures, 3);
+	given(BLX_UNIT_ACTIVE);
+	wish.seen = BLX_SERVICE_RUNNING;
+	wish.failures = 3;
+	when_decided();
+	cr_assert(!step.is_calm);
+	view.calm = true;
+	when_decided();
+	then(0, 0);
+	cr_assert(step.is_calm);
+	service.seen = BLX_SERVICE_RUNNING;
+	blx__agent_report(&step, 10000 * S, &service);
+	cr_assert_eq(service.failures, 1);
+	cr_assert_eq(service.seen, BLX_SERVICE_RUNNING);
+}
+
+Test(agent, a_crash_before_it_was_told_to_run_is_a_failure_too)
+{
+	given(BLX_UNIT_HAS_FAILED);
+	wish.seen = BLX_SERVICE_FAILED;
+	view.ran = true;
+	(void)strcpy(status.cause, "signal: SEGV");
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+	cr_assert(step.is_failure);
+	cr_assert_str_eq(step.detail, "failed: signal: SEGV");
+	view.ran = false;
+	when_decided();
+	then(BLX_UNIT_START, 0);
+}
+
+Test(agent, the_report_of_a_crash_is_corrected_when_systemd_gives_up)
+{
+	given(BLX_UNIT_HAS_FAILED);
+	wish.seen = BLX_SERVICE_FAILED;
+	view.said_restarts = true;
+	view.may_try = false;
+	(void)strcpy(status.cause, "exit-code: exit status 1");
+	when_decided();
+	then(0, 0);
+	cr_assert(step.is_note && !step.is_failure && !step.says_restarts);
+	cr_assert_str_eq(step.detail,
+		"failed: exit-code: exit status 1; systemd has given up restarting it");
+	view.may_try = true;
+	when_decided();
+	then(BLX_UNIT_START, 0);
+}
+
+Test(agent, one_that_ended_by_itself_or_was_unloaded_has_failed)
+{
+	given(BLX_UNIT_INACTIVE);
+	view.ran = true;
+	wish.seen = BLX_SERVICE_RUNNING;
+	status.ended = 1;
+	(void)strcpy(status.cause, "exit status 0");
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+	cr_assert_str_eq(step.detail, "ended: exit status 0");
+	status.ended = 0;
+	status.load = BLX_UNIT_NOT_FOUND;
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+	view.unfit = "does not have the user that runs the program: web";
+	when_decided();
+	then(0, BLX_SERVICE_FAILED);
+	cr_assert_str_eq(step.detail,
+		"ended, and its host does not have the user that runs the program: web");
+}
+
+Test(agent, one_that_failed_before_is_told_to_run_when_it_has_been_up_for_a_while)
+{
+	given(BLX_UNIT_ACTIVE);
+	wish.failures = 3;
+	wish.seen = BLX_SERVICE_FAILED;
+	view.proven = false;
+	when_decided();
+	then(0, 0);
+	cr_assert_eq(blx__agent_proof_ns(&wish), (uint64_t)(4 * S));
+	wish.failures = 100;
+	cr_assert_eq(blx__agent_proof_ns(&wish), (uint64_t)(30 * S));
+	wish.migrating = true; /* somebody waits for it */
+	cr_assert_eq(blx__agent_proof_ns(&wish), 0);
+	wish.failures = 0;
+	wish.migrating = false;
+	cr_assert_eq(blx__agent_proof_ns(&wish), 0);
+}
+
+Test(agent, the_state_stays_while_it_is_moved)
+{
+	struct blx__service service;
+
+	memset(&service, 0, sizeof service);
+	service.state = BLX_SERVICE_MIGRATING;
+	service.timestamp = 5;
+	step = (struct blx__agent_step){.seen = BLX_SERVICE_STOPPED};
+	blx__agent_report(&step, 7, &service);
+	cr_assert_eq(service.state, BLX_SERVICE_MIGRATING);
+	cr_assert_eq(service.timestamp, 5);
+	cr_assert_eq(service.seen, BLX_SERVICE_STOPPED);
+	service.state = BLX_SERVICE_RUNNING;
+	blx__agent_report(&step, 8, &service);
+	cr_assert_eq(service.state, BLX_SERVICE_STOPPED);
+	cr_assert_eq(service.timestamp, 8);
+}
+
+Test(agent, the_wait_doubles_up_to_two_minutes)
+{
+	cr_assert_eq(blx__agent_backoff_ns(0), (uint64_t)(1 * S));
+	cr_assert_eq(blx__agent_backoff_ns(1), (uint64_t)(1 * S));
+	cr_assert_eq(blx__agent_backoff_ns(4), (uint64_t)(8 * S));
+	cr_assert_eq(blx__agent_backoff_ns(100), (uint64_t)(120 * S));
+}
