@@ -17,8 +17,10 @@
 /* The number of services whose constraints one look checks, in turn. */
 #define CHECKED_MAX 16
 
-/* The wait after a failed migration. */
-#define AGAIN_AFTER_NS INT64_C(30000000000)
+/* The wait after a failed migration. It spares a service that answers, as each try stops it. One
+ * on a dead link has nothing to lose. */
+#define AGAIN_AFTER_NS     (30 * BLX__NS_PER_S)
+#define NO_CARRIER_WAIT_NS (5 * BLX__NS_PER_S)
 
 /* How long a failed migration counts against its target. */
 #define SHUN_NS (3600 * BLX__NS_PER_S)
@@ -30,7 +32,8 @@ static bool can_migrate(const struct blx__scene_service *service)
 
 /* True if a planned migration of the service failed a moment ago. Another one would probably fail,
  * too. That of an operator says nothing about the node that the leader would choose. */
-static bool went_wrong(const struct blx__scene *scene, const struct blx__scene_service *service)
+static bool went_wrong(
+	const struct blx__scene *scene, const struct blx__scene_service *service, int64_t wait_ns)
 {
 	size_t i;
 
@@ -38,13 +41,13 @@ static bool went_wrong(const struct blx__scene *scene, const struct blx__scene_s
 		struct blx__scene_migrated *migrated = scene->migrated[i];
 
 		if (!migrated->failed || !blx__colocation_has(scene, service, migrated->service) ||
-			scene->time_ns - migrated->ended_at >= AGAIN_AFTER_NS) {
+			scene->time_ns - migrated->ended_at >= wait_ns) {
 			continue;
 		}
 		if (migrated->noticed_ns == 0) {
 			migrated->noticed_ns = scene->mono_ns;
 		}
-		if (scene->mono_ns - migrated->noticed_ns < AGAIN_AFTER_NS) {
+		if (scene->mono_ns - migrated->noticed_ns < wait_ns) {
 			return true;
 		}
 	}
@@ -173,7 +176,7 @@ static const struct blx__scene_service *next_to_leave(
 
 		if (behind && can_migrate(service) && strcmp(service->owner, node) == 0 &&
 			!blx__colocation_is_migrating(scene, service) &&
-			!went_wrong(scene, service) &&
+			!went_wrong(scene, service, AGAIN_AFTER_NS) &&
 			(next == NULL || service->priority > next->priority)) {
 			next = service;
 		}
@@ -230,14 +233,15 @@ static bool is_out_of_place(struct blx__scene *scene, const struct blx__scene_se
 	return (reasons & ~others) != 0;
 }
 
-/* True if the leader may move the service off its node now. */
-static bool is_movable(struct blx__scene *scene, const struct blx__scene_service *service)
+/* True if the leader may move the service off its node now. wait_ns: as for went_wrong(). */
+static bool is_movable(
+	struct blx__scene *scene, const struct blx__scene_service *service, int64_t wait_ns)
 {
 	return blx__scene_may_move(service, BLX__MOVE_REPLACED) &&
 	       (!service->moved || service->is_foreign) &&
 	       !blx__scene_is_lost(scene, service->owner) &&
 	       !blx__colocation_is_migrating(scene, service) &&
-	       !(can_migrate(service) && went_wrong(scene, service));
+	       !(can_migrate(service) && went_wrong(scene, service, wait_ns));
 }
 
 /* Only a service that runs can migrate. Another one is taken from its node, and then gets a place
@@ -275,7 +279,8 @@ void blx__plan_companions(struct blx__scene *scene, struct blx__moves *moves)
 						    : NULL;
 
 		if (partner != NULL && partner->owner[0] != '\0' && partner->migration[0] == '\0' &&
-			strcmp(partner->owner, service->owner) != 0 && is_movable(scene, service)) {
+			strcmp(partner->owner, service->owner) != 0 &&
+			is_movable(scene, service, AGAIN_AFTER_NS)) {
 			left -= !relocate(scene, moves, service);
 		}
 	}
@@ -292,7 +297,8 @@ void blx__plan_rebalance(struct blx__scene *scene, struct blx__moves *moves)
 		const struct blx__scene_service *service =
 			scene->services[scene->next_checked++ % scene->services_count];
 
-		if (service->seen != BLX_SERVICE_UNKNOWN && is_movable(scene, service) &&
+		if (service->seen != BLX_SERVICE_UNKNOWN &&
+			is_movable(scene, service, AGAIN_AFTER_NS) &&
 			(blx__colocation_is_astray(scene, service) ||
 				is_out_of_place(scene, service)) &&
 			relocate(scene, moves, service)) {
@@ -321,7 +327,7 @@ void blx__plan_carriers(struct blx__scene *scene, struct blx__moves *moves)
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
 		if ((service->has_address || service->has_ports) && !service->passes_check &&
 			can_migrate(service) && lacks_carrier(scene, service) &&
-			is_movable(scene, service)) {
+			is_movable(scene, service, NO_CARRIER_WAIT_NS)) {
 			(void)blx__plan_migration(scene, moves, service, "no carrier");
 		}
 	}
