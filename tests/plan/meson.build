@@ -33,7 +33,7 @@ foreach name : [
     'removed-host', 'restart-pending',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
-    'carrier', 'carrier-after-rollback', 'carrier-flaps',
+    'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives',
     'carrier-published', 'forbidden-source', 'forbidden-restart',
     'program-missing', 'program-missing-copies', 'program-returns',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',

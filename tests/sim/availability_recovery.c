@@ -130,7 +130,7 @@ static enum sim_cause cause_of(const struct sim_availability *judge, const struc
 }
 
 /* Each of the failures that a service may have on one host begins the times again. Each further
- * move needs twice as many. */
+ * move needs twice as many, until a failover begins the count again. */
 static void gap_note(
 	const struct sim_availability *judge, struct sim_gap *gap, const struct sim_claim *claim)
 {
@@ -142,6 +142,9 @@ static void gap_note(
 
 	if (gap->failures >= 0 && service->failures > gap->failures && gap->retries++ <= allowed) {
 		gap->since_ns = judge->cluster->world->now_ns;
+	}
+	if (service->failures < gap->failures) {
+		gap->retries = 0;
 	}
 	gap->failures = service->failures;
 	gap->causes |= 1U << cause;

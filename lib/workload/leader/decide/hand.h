@@ -53,7 +53,7 @@ bool blx__service_explain(struct blx__service *service, int reason, const char *
 
 /* Sets the state and the node, and the timestamp if either changes. */
 void blx__service_set(struct blx__service *service, int state, const char *node, int64_t time_ns);
-/* Resets the failures, because an operator starts the service or it is migrated. */
+/* Resets the failures, because an operator starts the service, or it migrates or fails over. */
 void blx__service_forgive(struct blx__service *service);
 /* Makes the node the owner, under a new fencing token (epoch). The token is greater than the
  * previous one, and than that of any service that had this name up to the given revision. */

@@ -94,6 +94,10 @@ bool blx__hand_assign(
 	if (!take_room(hand, node)) {
 		return false;
 	}
+	if (service->owner[0] != '\0') {
+		/* The count would keep it for long on a host that it has left for its failures. */
+		blx__service_forgive(hand->service);
+	}
 	blx__service_give(hand->service, node, blx__hand_revision(hand));
 	blx__hand_stamp(hand);
 	blx__comeback_note(
