@@ -41,12 +41,17 @@ static bool knows_another(
 }
 
 /* A member that lags cannot return once all members that it knows are replaced
- * (docs/design/membership.md). */
-static bool would_strand(const struct sim_member *leader, const struct sim_member *target)
+ * (docs/cluster.md). One that is down may have missed any earlier replacement. */
+static bool would_strand(const struct sim_replacer *replacer, const struct sim_member *leader,
+	const struct sim_member *target)
 {
 	for (unsigned i = 0; i < leader->cluster->count; i++) {
 		const struct sim_member *other = &leader->cluster->members[i];
 
+		if (replacer->replaced > 0 && !sim_member_is_up(other) && !other->removed &&
+			blx__group_member_id(leader->node->group, other->name) != 0) {
+			return true;
+		}
 		if (other != target && other != leader && sim_member_is_up(other) &&
 			blx__group_member(leader->node->group,
 				blx__group_own_id(other->node->group)) != NULL &&
@@ -67,7 +72,7 @@ static void remove_one(struct sim_replacer *replacer)
 		&cluster->members[blx__rng_below(&replacer->rng, cluster->count)];
 
 	if (leader == NULL || target == leader || !sim_member_is_up(target) ||
-		sim_cluster_spare(cluster) == NULL || would_strand(leader, target) ||
+		sim_cluster_spare(cluster) == NULL || would_strand(replacer, leader, target) ||
 		!sim_admin_ask(replacer->admin, leader, BLX__OP_REMOVE, target)) {
 		return;
 	}
