@@ -27,10 +27,14 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'bench/bench.c', 'cluster/cluste
   'vm/vm_host.c', 'vm/vm_runner.c', 'vm/vm_upgrade.c', 'vm/vms.c', 'watch/events.c', 'watch/triggers.c',
   'watch/watch.c', 'watch/why.c')
 
+# Both fail if the code and the pages disagree about a verb or an option.
+cli_checked = [command_sources, cli_core, cli_verbs]
+cli_opt_names = custom_target('opt-names', output: 'opt_names.h', capture: true,
+  command: [python3, '-B', command_reader, '--names'], depend_files: cli_checked)
 cli_table = custom_target('verb-table', output: 'verb_table.c', capture: true,
-  command: [python3, command_reader], depend_files: [command_sources, cli_verbs])
+  command: [python3, '-B', command_reader], depend_files: cli_checked)
 
-blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_table,
+blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_opt_names, cli_table,
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),
   include_directories: inc_cli,
   dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_jansson, dep_openssl, dep_threads],

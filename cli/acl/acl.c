@@ -32,7 +32,7 @@ VERB(acl_set, VERB_MEMBER)
 	json_t *rights = arg_items(ctx, "the rights", ctx->args.words[3]);
 	json_t *rule = KEEP(ctx, json_pack("{s:s, s:s, s:O, s:o*}", "subject", ctx->args.words[1],
 					 "pattern", ctx->args.words[2], "rights", rights, "deny",
-					 opt_flag(&ctx->args, "deny") ? json_true() : NULL));
+					 opt_flag(&ctx->args, OPT_DENY) ? json_true() : NULL));
 	const char *text;
 
 	FOREACH_ITEM (right, rights) {

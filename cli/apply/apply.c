@@ -110,14 +110,14 @@ static bool excuse(json_t *problems, const blx_error *error)
 /* Prints the problems, the result if there is one, and the error if it has a code. */
 static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *error)
 {
-	bool is_check = opt_flag(&ctx->args, "check");
-	bool is_strict = opt_flag(&ctx->args, "strict");
+	bool is_check = opt_flag(&ctx->args, OPT_CHECK);
+	bool is_strict = opt_flag(&ctx->args, OPT_STRICT);
 	const char *text = blx_apply_result(apply);
 	json_t *result = text != NULL ? json_loads(text, 0, NULL) : NULL;
 	json_t *problems = result != NULL ? json_incref(json_object_get(result, "problems"))
 					  : json_loads(blx_apply_problems(apply), 0, NULL);
 	/* The reviewer of a plan often may only read, and someone else applies it. */
-	bool is_excused = result != NULL && opt_flag(&ctx->args, "dry-run") && !is_strict &&
+	bool is_excused = result != NULL && opt_flag(&ctx->args, OPT_DRY_RUN) && !is_strict &&
 			  (error->code == BLX_EPERM || error->code == BLX_EREADONLY) &&
 			  excuse(problems, error);
 	size_t errors = print_problems(ctx, problems);
@@ -175,10 +175,10 @@ static int job_run(blx_client *client, void *data, blx_error *error)
 /* A signal cancels the run, so that the command can still say which changes are applied. */
 static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 {
-	struct job job = {apply, {sizeof job.opts, .dry_run = opt_flag(&ctx->args, "dry-run"),
-					 .prune = opt_flag(&ctx->args, "prune"),
-					 .plan = opt_text(&ctx->args, "plan"),
-					 .atomic = opt_flag(&ctx->args, "atomic")}};
+	struct job job = {apply, {sizeof job.opts, .dry_run = opt_flag(&ctx->args, OPT_DRY_RUN),
+					 .prune = opt_flag(&ctx->args, OPT_PRUNE),
+					 .plan = opt_text(&ctx->args, OPT_PLAN),
+					 .atomic = opt_flag(&ctx->args, OPT_ATOMIC)}};
 
 	ctx_restart(ctx);
 	ctx_connect_stoppable(ctx);
@@ -188,15 +188,15 @@ static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 
 static void check_usage(const struct ctx *ctx)
 {
-	const char *plan = opt_text(&ctx->args, "plan");
-	bool is_check = opt_flag(&ctx->args, "check");
+	const char *plan = opt_text(&ctx->args, OPT_PLAN);
+	bool is_check = opt_flag(&ctx->args, OPT_CHECK);
 
-	REFUSE_IF(ctx, !opt_flag(&ctx->args, "file") && ctx->args.words_count == 0,
+	REFUSE_IF(ctx, !opt_flag(&ctx->args, OPT_FILE) && ctx->args.words_count == 0,
 		"needs a FILE or a directory, or - for standard input");
 	REFUSE_IF(ctx, plan != NULL && is_check,
 		"--plan needs the cluster, and --check does not ask it");
 	REFUSE_IF(ctx,
-		opt_flag(&ctx->args, "strict") && !is_check && !opt_flag(&ctx->args, "dry-run"),
+		opt_flag(&ctx->args, OPT_STRICT) && !is_check && !opt_flag(&ctx->args, OPT_DRY_RUN),
 		"--strict needs --check or --dry-run");
 	REFUSE_IF(ctx, plan != NULL && strlen(plan) != BLX_APPLY_PLAN_SIZE - 1,
 		"--plan \"%.40s\": must be an id that --dry-run prints", plan);
@@ -211,13 +211,13 @@ VERB(apply, VERB_MEMBER | VERB_LONG)
 	check_usage(ctx);
 	must(ctx, blx_apply_create("{}", 2, &apply, ctx->error));
 	KEEP(ctx, apply);
-	FOREACH_VALUE (name, ctx, "file") {
+	FOREACH_VALUE (name, ctx, OPT_FILE) {
 		add_file(ctx, apply, name, &error);
 	}
 	for (size_t i = 0; i < ctx->args.words_count; i++) {
 		add_file(ctx, apply, ctx->args.words[i], &error);
 	}
-	if (opt_flag(&ctx->args, "check")) {
+	if (opt_flag(&ctx->args, OPT_CHECK)) {
 		(void)blx_apply_check(apply, &error);
 	} else if (error.code == 0) {
 		run_stoppable(ctx, apply, &error);

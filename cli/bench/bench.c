@@ -54,17 +54,18 @@ static blx_bench_result load_run(struct ctx *ctx, blx_bench_opts *load)
 
 static blx_bench_opts options(struct ctx *ctx)
 {
-	uint64_t size = arg_quantity(ctx, "size", BLX_QUANTITY_BYTES, 0, BLX_VALUE_LEN_MAX, 256);
+	uint64_t size = arg_quantity(ctx, OPT_SIZE, BLX_QUANTITY_BYTES, 0, BLX_VALUE_LEN_MAX, 256);
 	uint64_t fitting = size > 0 ? BLX_BENCH_BYTES_MAX / size : BLX_BENCH_WRITERS_MAX;
 	uint64_t writers = arg_number(
-		ctx, "writers", 1, BLX_BENCH_WRITERS_MAX, fitting < WRITERS ? fitting : WRITERS);
+		ctx, OPT_WRITERS, 1, BLX_BENCH_WRITERS_MAX, fitting < WRITERS ? fitting : WRITERS);
 
 	REFUSE_IF(ctx, writers > fitting,
 		"--writers %" PRIu64 ": at most %" PRIu64 " with values of %" PRIu64 " bytes",
 		writers, fitting, size);
 	return (blx_bench_opts){sizeof(blx_bench_opts), .writers = (uint32_t)writers,
-		.value_len = (uint32_t)size, .duration_ms = arg_duration(ctx, "duration", 1, 5000),
-		.reads = opt_flag(&ctx->args, "reads")};
+		.value_len = (uint32_t)size,
+		.duration_ms = arg_duration(ctx, OPT_DURATION, 1, 5000),
+		.reads = opt_flag(&ctx->args, OPT_READS)};
 }
 
 VERB(bench, VERB_MEMBER | VERB_LONG)
@@ -136,20 +137,20 @@ static int tell_checks(const struct ctx *ctx, json_t *checks)
 VERB(check_perf, VERB_MEMBER | VERB_LONG)
 {
 	blx_bench_opts load = {sizeof load, .writers = 1, .value_len = 256,
-		.duration_ms = arg_duration(ctx, "duration", 1, CHECK_DURATION_MS), .reads = 1};
-	const char *given = opt_text(&ctx->args, "data-dir");
+		.duration_ms = arg_duration(ctx, OPT_DURATION, 1, CHECK_DURATION_MS), .reads = 1};
+	const char *given = opt_text(&ctx->args, OPT_DATA_DIR);
 	blx_bench_result disk = BLX_BENCH_RESULT_INIT;
 	json_t *checks = KEEP(ctx, json_array());
 
 	REFUSE_IF(ctx, given != NULL && given[0] == '\0', "--data-dir must not be empty");
-	if (given != NULL || opt_flag(&ctx->args, "disk-only")) {
+	if (given != NULL || opt_flag(&ctx->args, OPT_DISK_ONLY)) {
 		must_locally(ctx,
 			blx_bench_disk(ctx_data_dir(ctx), load.duration_ms, &disk, ctx->error));
 		add_check(ctx, checks, "disk", disk);
 	} else {
 		hint(ctx, "the disk of this host is not checked; name it with --data-dir");
 	}
-	if (!opt_flag(&ctx->args, "disk-only")) {
+	if (!opt_flag(&ctx->args, OPT_DISK_ONLY)) {
 		ctx_restart(ctx); /* the disk has taken its time */
 		(void)load_connect(ctx, &load);
 		add_check(ctx, checks, "read", load_run(ctx, &load));

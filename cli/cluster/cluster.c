@@ -57,7 +57,7 @@ static int print_changed(struct ctx *ctx)
 
 static bool is_forced(const struct ctx *ctx)
 {
-	return opt_flag(&ctx->args, "force");
+	return opt_flag(&ctx->args, OPT_FORCE);
 }
 
 VERB_BY(cluster_transfer, print_changed, VERB_CONNECTED, .call = blx_leader_transfer);
@@ -132,7 +132,7 @@ VERB(cluster_leave, VERB_CONNECTED | VERB_HERE)
 	blx_leave_opts opts = {sizeof opts, 0, ctx_left_ms(ctx), is_forced(ctx), on_step, &leaving};
 	int rv;
 
-	opts.drain_ms = opts.force ? 0 : arg_duration(ctx, "deadline", 1, 0);
+	opts.drain_ms = opts.force ? 0 : arg_duration(ctx, OPT_DEADLINE, 1, 0);
 	progress_begin(ctx);
 	rv = TRY(ctx, blx_member_leave, &opts);
 	progress_end();

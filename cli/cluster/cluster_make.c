@@ -9,15 +9,15 @@
 
 static const char *cluster_name(const struct ctx *ctx)
 {
-	const char *name = opt_text(&ctx->args, "cluster");
+	const char *name = opt_text(&ctx->args, OPT_CLUSTER);
 
 	return name != NULL ? name : CLUSTER_NAME;
 }
 
 static uint32_t transport_flags(const struct ctx *ctx)
 {
-	return opt_flag(&ctx->args, "insecure-transport") ? (uint32_t)BLX_NODE_INSECURE_TRANSPORT
-							  : 0;
+	return opt_flag(&ctx->args, OPT_INSECURE_TRANSPORT) ? (uint32_t)BLX_NODE_INSECURE_TRANSPORT
+							    : 0;
 }
 
 /* The members of a new cluster, from --member and the arguments. */
@@ -44,7 +44,7 @@ static struct members members_read(const struct ctx *ctx)
 	size_t max = ctx->args.given_count + ctx->args.words_count + 1;
 	struct members all = {ctx_alloc(ctx, max * sizeof(blx_member))};
 
-	FOREACH_VALUE (text, ctx, "member") {
+	FOREACH_VALUE (text, ctx, IF_DECLARED(OPT_MEMBER)) {
 		all.members[all.count++] = member_of(ctx, text);
 	}
 	for (size_t i = 0; i < ctx->args.words_count; i++) {
@@ -87,7 +87,7 @@ static int print_init(const struct ctx *ctx, const blx_init_opts *opts)
 static int init_bundles(struct ctx *ctx)
 {
 	struct members all = members_read(ctx);
-	blx_bundle_opts opts = {sizeof opts, .dir = opt_text(&ctx->args, "bundle"),
+	blx_bundle_opts opts = {sizeof opts, .dir = opt_text(&ctx->args, OPT_BUNDLE),
 		.cluster = cluster_name(ctx), .members = all.members, .members_count = all.count,
 		.flags = transport_flags(ctx)};
 	int rv;
@@ -105,13 +105,13 @@ static int init_bundles(struct ctx *ctx)
 static int init_one(struct ctx *ctx)
 {
 	blx_init_opts opts = {sizeof opts, .data_dir = ctx_data_dir(ctx),
-		.name = opt_text(&ctx->args, "name"), .from = opt_text(&ctx->args, "from"),
+		.name = opt_text(&ctx->args, OPT_NAME), .from = opt_text(&ctx->args, OPT_FROM),
 		.flags = transport_flags(ctx)};
 
 	if (opts.from == NULL) {
 		struct members all = members_read(ctx);
 
-		opts.name = opts.name != NULL || all.count > 1 ? arg_needed(ctx, "name", "")
+		opts.name = opts.name != NULL || all.count > 1 ? arg_needed(ctx, OPT_NAME, "")
 							       : all.members[0].name;
 		opts.cluster = cluster_name(ctx);
 		opts.members = all.members;
@@ -123,14 +123,14 @@ static int init_one(struct ctx *ctx)
 
 VERB(cluster_init, 0)
 {
-	bool bundles = opt_flag(&ctx->args, "bundle");
-	bool has_members = ctx->args.words_count > 0 || opt_flag(&ctx->args, "member");
+	bool bundles = opt_flag(&ctx->args, OPT_BUNDLE);
+	bool has_members = ctx->args.words_count > 0 || opt_flag(&ctx->args, OPT_MEMBER);
 
 	REFUSE_IF(ctx,
-		bundles && (opt_flag(&ctx->args, "name") || opt_flag(&ctx->args, "data-dir")),
+		bundles && (opt_flag(&ctx->args, OPT_NAME) || opt_flag(&ctx->args, OPT_DATA_DIR)),
 		"--bundle DIR writes a file for each member, and makes no data directory: leave "
 		"out --name and --data-dir");
-	REFUSE_IF(ctx, opt_flag(&ctx->args, "from") && (bundles || has_members),
+	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_FROM) && (bundles || has_members),
 		"--from FILE has the members; give no others");
 	return bundles ? init_bundles(ctx) : init_one(ctx);
 }
@@ -192,15 +192,15 @@ static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 
 VERB(cluster_join, VERB_TIMEOUT)
 {
-	const char *name = opt_text(&ctx->args, "name");
+	const char *name = opt_text(&ctx->args, OPT_NAME);
 	blx_join_opts opts = {sizeof opts, .data_dir = ctx_data_dir(ctx)};
 
 	/* With these options, anybody who reached a member of release 2efc159 could join it. */
-	REFUSE_IF(ctx, name != NULL || opt_flag(&ctx->args, "via"),
+	REFUSE_IF(ctx, name != NULL || opt_flag(&ctx->args, OPT_VIA),
 		"a token replaces --name and --via; run \"blixard token create --name %.64s --role "
 		"learner\" at a member, and give its output to --token",
 		name != NULL ? name : "NAME");
-	opts.address = arg_needed(ctx, "address", "");
+	opts.address = arg_needed(ctx, OPT_ADDRESS, "");
 	opts.token = token_take(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
 	must(ctx, blx_cluster_join(&opts, ctx->error));
@@ -227,20 +227,20 @@ static int print_plan(const struct ctx *ctx, const char *plan, bool done)
 
 static int recover_cluster(struct ctx *ctx)
 {
-	const char *from[BLX_RECOVER_MORE_MAX + 2] = {arg_needed(ctx, "from", "")};
-	const char *name = arg_needed(ctx, "name", "");
+	const char *from[BLX_RECOVER_MORE_MAX + 2] = {arg_needed(ctx, OPT_FROM, "")};
+	const char *name = arg_needed(ctx, OPT_NAME, "");
 	struct members all = members_read(ctx);
 	blx_recover_opts opts = {sizeof opts, .data_dir = ctx_data_dir(ctx), .name = name,
 		.cluster = cluster_name(ctx), .members = all.members, .members_count = all.count,
-		.more = from + 1, .accept_loss = opt_flag(&ctx->args, "accept-loss"),
-		.confirmed = opt_flag(&ctx->args, "i-understand"), .flags = transport_flags(ctx)};
+		.more = from + 1, .accept_loss = opt_flag(&ctx->args, OPT_ACCEPT_LOSS),
+		.confirmed = opt_flag(&ctx->args, OPT_I_UNDERSTAND), .flags = transport_flags(ctx)};
 	char *plan = NULL;
 	int code;
 
 	/* One too many, for the error of the library. */
-	opts.more_count = (uint32_t)opt_values(&ctx->args, "from", from, COUNT(from)) - 1;
+	opts.more_count = (uint32_t)opt_values(&ctx->args, OPT_FROM, from, COUNT(from)) - 1;
 	opts.from = from[0];
-	opts.flags |= opt_flag(&ctx->args, "skip-damage") ? BLX_RECOVER_SKIP_DAMAGE : 0;
+	opts.flags |= opt_flag(&ctx->args, OPT_SKIP_DAMAGE) ? BLX_RECOVER_SKIP_DAMAGE : 0;
 	code = blx_cluster_recover(&opts, &plan, ctx->error);
 	/* A directory in place of a file also gives BLX_EIO, and is no "disk error". */
 	(code == BLX_EIO ? must_locally : must)(ctx, code);
@@ -249,21 +249,23 @@ static int recover_cluster(struct ctx *ctx)
 
 static int recover_group(struct ctx *ctx)
 {
-	static const char *const others[] = {"from", "name", "member", "cluster"};
-	bool is_confirmed = opt_flag(&ctx->args, "i-understand");
+	static const struct opt_name *const others[] = {
+		OPT_FROM, OPT_NAME, OPT_MEMBER, OPT_CLUSTER};
+	bool is_confirmed = opt_flag(&ctx->args, OPT_I_UNDERSTAND);
 	char *plan = NULL;
 	uint32_t group;
 
 	for (size_t i = 0; i < COUNT(others); i++) {
 		REFUSE_IF(ctx, opt_flag(&ctx->args, others[i]),
-			"--group changes the member in --data-dir, and takes no --%s", others[i]);
+			"--group changes the member in --data-dir, and takes no --%s",
+			others[i]->text);
 	}
-	group = (uint32_t)arg_number(ctx, "group", 0, UINT32_MAX, 0);
+	group = (uint32_t)arg_number(ctx, OPT_GROUP, 0, UINT32_MAX, 0);
 	must(ctx, blx_shard_recover(ctx_data_dir(ctx), group, is_confirmed, &plan, ctx->error));
 	return print_plan(ctx, KEEP(ctx, plan), is_confirmed);
 }
 
 VERB(recover, 0)
 {
-	return opt_text(&ctx->args, "group") != NULL ? recover_group(ctx) : recover_cluster(ctx);
+	return opt_text(&ctx->args, OPT_GROUP) != NULL ? recover_group(ctx) : recover_cluster(ctx);
 }

@@ -132,7 +132,7 @@ VERB(config_set, VERB_MEMBER)
 	const char *path = ctx->args.words[0];
 	struct input value = input_value(ctx, ctx->args.words[1]);
 
-	value = opt_flag(&ctx->args, "force") ? value : parse_setting(ctx, name, value);
+	value = opt_flag(&ctx->args, OPT_FORCE) ? value : parse_setting(ctx, name, value);
 	return out_revision(ctx, path, ctx_put(ctx, path, value.bytes, value.len));
 }
 

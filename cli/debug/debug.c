@@ -5,7 +5,7 @@
 VERB(debug_rpc, VERB_CONNECTED)
 {
 	blx_call_opts opts = {
-		sizeof opts, .timeout_ms = ctx_left_ms(ctx), .id = opt_text(&ctx->args, "id")};
+		sizeof opts, .timeout_ms = ctx_left_ms(ctx), .id = opt_text(&ctx->args, OPT_ID)};
 	const char *text = arg_word(ctx, 2, "");
 	void *answer = NULL;
 	size_t len = 0;

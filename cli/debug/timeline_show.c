@@ -31,7 +31,7 @@ static const struct status_column columns[] = {{"TIME", .add = add_time}, {"MEMB
 static void print(const struct ctx *ctx, blx_timeline *timeline)
 {
 	int format = ctx->json ? BLX_TIMELINE_JSON : BLX_TIMELINE_JSON_BRIEF;
-	const char *output = opt_text(&ctx->args, "output");
+	const char *output = opt_text(&ctx->args, OPT_OUTPUT);
 	const char *text = NULL;
 	const json_t *root;
 
@@ -54,9 +54,9 @@ static void print(const struct ctx *ctx, blx_timeline *timeline)
 
 VERB(debug_timeline, VERB_MEMBER | VERB_DRAWS)
 {
-	uint64_t ago_ms =
-		arg_quantity(ctx, "since", BLX_QUANTITY_DURATION, 1, UINT64_C(365) * CTX_DAY_MS, 0);
-	const char *from = opt_text(&ctx->args, "from");
+	uint64_t ago_ms = arg_quantity(
+		ctx, OPT_SINCE, BLX_QUANTITY_DURATION, 1, UINT64_C(365) * CTX_DAY_MS, 0);
+	const char *from = opt_text(&ctx->args, OPT_FROM);
 	blx_timeline_opts opts = BLX_TIMELINE_OPTS_INIT;
 	blx_timeline *timeline = NULL;
 

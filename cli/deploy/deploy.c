@@ -39,7 +39,7 @@ static int write_fields(
 	if (call == blx_deployment_set && json_is_object(json_object_get(fields, "ports"))) {
 		ports_warn_of_deployment(ctx);
 	}
-	if (opt_flag(&ctx->args, "wait")) {
+	if (opt_flag(&ctx->args, OPT_WAIT)) {
 		wait_for(ctx, version);
 	}
 	return out_say(
@@ -57,7 +57,7 @@ static json_t *add_own_options(const struct ctx *ctx, json_t *fields)
 		update = out_json_add_text(
 			update, names[i], opt_text(&ctx->args, definition_option(ctx, names[i])));
 	}
-	fields = out_json_add_text(fields, "copies", opt_text(&ctx->args, "copies"));
+	fields = out_json_add_text(fields, "copies", opt_text(&ctx->args, OPT_COPIES));
 	if (update != NULL && json_object_size(update) == 0) {
 		json_decref(update);
 		return fields;
@@ -70,11 +70,11 @@ VERB(deploy_define, VERB_MEMBER | VERB_LONG)
 	const blx_record *service;
 	json_t *fields;
 
-	(void)arg_needed(ctx, "copies", " N or --copies each-node");
+	(void)arg_needed(ctx, OPT_COPIES, " N or --copies each-node");
 	service = definition_of_service(ctx);
 	ctx_connect(ctx);
 	unknown_warn(ctx, service);
-	ports_warn(ctx, service, opt_text(&ctx->args, "copies"));
+	ports_warn(ctx, service, opt_text(&ctx->args, OPT_COPIES));
 	fields = KEEP(ctx, add_own_options(ctx, json_incref(definition_fields(ctx, service))));
 	return write_fields(ctx, blx_deployment_define, fields,
 		"replaced the whole definition (\"deploy set\" changes single fields)");
@@ -110,7 +110,7 @@ VERB_CALLS(deploy_rm, blx_deployment_remove);
 
 static int wait_if_asked(struct ctx *ctx)
 {
-	return opt_flag(&ctx->args, "wait") ? deploy_wait(ctx) : out_done(ctx);
+	return opt_flag(&ctx->args, OPT_WAIT) ? deploy_wait(ctx) : out_done(ctx);
 }
 
 VERB_CALLS(deploy_pause, blx_rollout_pause);
@@ -120,7 +120,7 @@ VERB_BY(deploy_restart, wait_if_asked, VERB_MEMBER | VERB_LONG, .call = blx_roll
 
 VERB(deploy_rollback, VERB_MEMBER | VERB_LONG)
 {
-	uint64_t version = arg_number(ctx, "to", 1, INT64_MAX, 0);
+	uint64_t version = arg_number(ctx, OPT_TO, 1, INT64_MAX, 0);
 
 	CALL(ctx, blx_rollout_rollback, ctx->args.words[0], version, ctx_left_ms(ctx));
 	return wait_if_asked(ctx);

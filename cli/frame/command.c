@@ -14,9 +14,8 @@ struct line {
 static int take_option(struct line *line, int argc, char **argv, int *i)
 {
 	const struct verb *verb = line->ctx->verb;
-	const struct opt *tables[] = {verb != NULL ? verb->opts : NULL, verb_opts_common, NULL};
 	char fault[OPT_FAULT_SIZE];
-	int rv = opt_take(&line->ctx->args, argc, argv, i, tables + (verb == NULL), fault);
+	int rv = opt_take(&line->ctx->args, argc, argv, i, fault);
 	const char *meant = rv != 0 ? suggest_option(verb, argv[*i]) : NULL;
 
 	if (meant != NULL && (rv == OPT_UNKNOWN || strchr(argv[*i], '=') != NULL)) {
@@ -37,6 +36,14 @@ static int unknown_word(const struct ctx *ctx, const char *noun, const char *wor
 		has ? "\"?" : "");
 }
 
+/* verb may be NULL. */
+static void set_verb(struct ctx *ctx, const struct verb *verb)
+{
+	ctx->verb = verb;
+	ctx->args.tables[0] = verb != NULL ? verb->opts : verb_opts_common;
+	ctx->args.tables[1] = verb != NULL ? verb_opts_common : NULL;
+}
+
 /* Takes the next word: the noun, the verb or an argument of the verb. next may be NULL. */
 static int take_word(struct line *line, const char *word, const char *next)
 {
@@ -52,14 +59,14 @@ static int take_word(struct line *line, const char *word, const char *next)
 	}
 	word = suggest_alias(ctx->noun, word);
 	if (ctx->noun != NULL) {
-		ctx->verb = verb_find(ctx->noun, word);
+		set_verb(ctx, verb_find(ctx->noun, word));
 		return ctx->verb != NULL ? 0 : unknown_word(ctx, ctx->noun, word, next);
 	}
 	if (verb_first(word) == NULL) {
 		return unknown_word(ctx, NULL, word, next);
 	}
 	ctx->noun = word;
-	ctx->verb = verb_find(word, NULL);
+	set_verb(ctx, verb_find(word, NULL));
 	return 0;
 }
 
@@ -68,6 +75,7 @@ static int read_line(struct line *line, int argc, char **argv)
 	int i = 0;
 	int rv = 0;
 
+	set_verb(line->ctx, NULL);
 	while (rv == 0 && i < argc && !line->help) {
 		if (!line->ended && strcmp(argv[i], "--") == 0) {
 			line->ended = true;
@@ -78,7 +86,7 @@ static int read_line(struct line *line, int argc, char **argv)
 			i++;
 		} else if (!line->ended && argv[i][0] == '-' && argv[i][1] != '\0') {
 			rv = take_option(line, argc, argv, &i);
-			line->help = opt_flag(&line->ctx->args, "help");
+			line->help = opt_flag(&line->ctx->args, OPT_HELP);
 		} else {
 			rv = take_word(line, argv[i], i + 1 < argc ? argv[i + 1] : NULL);
 			i++;

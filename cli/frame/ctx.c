@@ -31,11 +31,11 @@ static bool begins(const char *text, const char *with)
  * what the environment has. */
 static void take_address(struct ctx *ctx)
 {
-	const char *socket = opt_text(&ctx->args, "socket");
-	const char *credentials = opt_text(&ctx->args, "credentials");
+	const char *socket = opt_text(&ctx->args, OPT_SOCKET);
+	const char *credentials = opt_text(&ctx->args, OPT_CREDENTIALS);
 	const char *usual = getenv("BLIXARD_SOCKET");
 
-	if (opt_flag(&ctx->args, "dev")) {
+	if (opt_flag(&ctx->args, OPT_DEV)) {
 		ctx->socket = dev_socket();
 		return;
 	}
@@ -60,10 +60,10 @@ static void take_format(struct ctx *ctx)
 	const char *third = strcmp(ctx->verb->noun, "dump") == 0 ? "yaml" : NULL;
 	const char *const formats[] = {
 		"table", "json", draws ? "svg" : third, draws ? "html" : NULL, NULL};
-	int format = arg_name(ctx, "--output", opt_text(&ctx->args, "output"), formats);
+	int format = arg_name(ctx, "--output", opt_text(&ctx->args, OPT_OUTPUT), formats);
 
 	for (size_t i = 0; i < ctx->args.given_count; i++) {
-		if (strcmp(ctx->args.given[i].opt->name, "output") == 0) {
+		if (strcmp(ctx->args.given[i].opt->name, OPT_OUTPUT->text) == 0) {
 			ctx->args.given[i].value = formats[format];
 		}
 	}
@@ -73,10 +73,10 @@ static void take_format(struct ctx *ctx)
 void ctx_settle(struct ctx *ctx)
 {
 	take_format(ctx);
-	ctx->timeout_ms = arg_duration_or_ms(ctx, "timeout", 1, BLX_TIMEOUT_DEFAULT_MS);
+	ctx->timeout_ms = arg_duration_or_ms(ctx, OPT_TIMEOUT, 1, BLX_TIMEOUT_DEFAULT_MS);
 	ctx_restart(ctx);
 	take_address(ctx);
-	if (opt_flag(&ctx->args, "dev") && (ctx->verb->code->flags & VERB_MEMBER) != 0) {
+	if (opt_flag(&ctx->args, OPT_DEV) && (ctx->verb->code->flags & VERB_MEMBER) != 0) {
 		dev_check_client(ctx);
 	}
 }
@@ -95,12 +95,12 @@ uint32_t ctx_left_ms(const struct ctx *ctx)
 
 uint32_t ctx_left_or(const struct ctx *ctx, uint32_t usual_ms)
 {
-	return opt_flag(&ctx->args, "timeout") ? ctx_left_ms(ctx) : usual_ms;
+	return opt_flag(&ctx->args, OPT_TIMEOUT) ? ctx_left_ms(ctx) : usual_ms;
 }
 
 void ctx_default_timeout(struct ctx *ctx, uint32_t timeout_ms)
 {
-	if (!opt_flag(&ctx->args, "timeout")) {
+	if (!opt_flag(&ctx->args, OPT_TIMEOUT)) {
 		ctx->timeout_ms = timeout_ms;
 		ctx_restart(ctx);
 	}
@@ -108,7 +108,7 @@ void ctx_default_timeout(struct ctx *ctx, uint32_t timeout_ms)
 
 const char *ctx_data_dir(const struct ctx *ctx)
 {
-	return text_or(opt_text(&ctx->args, "data-dir"),
+	return text_or(opt_text(&ctx->args, OPT_DATA_DIR),
 		text_or(getenv("BLIXARD_DATA_DIR"), BLX_DAEMON_DATA_DIR));
 }
 
@@ -133,7 +133,7 @@ static int fail_connect(const struct ctx *ctx, const blx_error *error)
 {
 	int rv = fail(ctx, error);
 
-	if (error->code == BLX_ECONNECT && opt_flag(&ctx->args, "dev")) {
+	if (error->code == BLX_ECONNECT && opt_flag(&ctx->args, OPT_DEV)) {
 		hint(ctx, "start it with \"blixard node run --dev\"");
 	} else if (error->code == BLX_ECONNECT && ctx->credentials == NULL &&
 		   strchr(ctx->socket, '/') == NULL && strchr(ctx->socket, ':') != NULL) {
@@ -151,9 +151,9 @@ static blx_client_opts ctx_client_opts(const struct ctx *ctx)
 {
 	return (blx_client_opts){sizeof(blx_client_opts), .connect_timeout_ms = ctx_left_ms(ctx),
 		.writes_max = ctx->writes_max, .credentials = ctx->credentials,
-		.other_credentials = opt_text(&ctx->args, "other-credentials"),
+		.other_credentials = opt_text(&ctx->args, OPT_OTHER_CREDENTIALS),
 		.zone = text_or(
-			opt_text(&ctx->args, "zone"), text_or(getenv("BLIXARD_ZONE"), NULL)),
+			opt_text(&ctx->args, OPT_ZONE), text_or(getenv("BLIXARD_ZONE"), NULL)),
 		.only_address = ctx->verb != NULL && (ctx->verb->code->flags & VERB_HERE) != 0};
 }
 
@@ -189,7 +189,7 @@ static int open_client(struct ctx *ctx, const char *address, bool waits, blx_err
 void ctx_connect(struct ctx *ctx)
 {
 	bool waits =
-		opt_flag(&ctx->args, "wait-ready") || (ctx->verb->code->flags & VERB_READY) != 0;
+		opt_flag(&ctx->args, OPT_WAIT_READY) || (ctx->verb->code->flags & VERB_READY) != 0;
 	char address[ADDRESS_SIZE];
 
 	if (ctx->client != NULL) {
@@ -218,7 +218,7 @@ void ctx_connect_briefly(struct ctx *ctx, uint32_t timeout_ms)
 {
 	char address[ADDRESS_SIZE];
 
-	if (opt_flag(&ctx->args, "dev") && dev_is_foreign()) {
+	if (opt_flag(&ctx->args, OPT_DEV) && dev_is_foreign()) {
 		return;
 	}
 	ctx->timeout_ms = timeout_ms;
@@ -237,7 +237,8 @@ void ctx_connect_stoppable(struct ctx *ctx)
 
 int ctx_consistency(const struct ctx *ctx)
 {
-	return opt_flag(&ctx->args, "consistent") ? BLX_READ_LINEARIZABLE : BLX_READ_LOCAL;
+	return opt_flag(&ctx->args, IF_DECLARED(OPT_CONSISTENT)) ? BLX_READ_LINEARIZABLE
+								 : BLX_READ_LOCAL;
 }
 
 uint64_t ctx_put(struct ctx *ctx, const char *path, const void *value, size_t len)

@@ -91,26 +91,27 @@ const char *ctx_data_dir(const struct ctx *ctx);
 /* Returns argument number i, or usual if there are fewer. */
 const char *arg_word(const struct ctx *ctx, size_t i, const char *usual);
 /* Returns the value of an option that must be given. argument follows its name in the message. */
-const char *arg_needed(const struct ctx *ctx, const char *option, const char *argument);
+const char *arg_needed(const struct ctx *ctx, const struct opt_name *option, const char *argument);
 /* Returns the child of a directory that the first argument names. rule says what a name is. */
 const char *arg_path(const struct ctx *ctx, const char *directory, const char *rule);
 /* Refuses the two options together. */
-void arg_exclude(const struct ctx *ctx, const char *one, const char *other);
+void arg_exclude(const struct ctx *ctx, const struct opt_name *one, const struct opt_name *other);
 
 /* These read values by blixard/parse.h, and print its warnings. label names the value in messages,
  * and may be empty. usual is the result for an option that is not given. */
 uint64_t arg_parse(const struct ctx *ctx, const char *label, const char *text, int kind,
 	uint64_t min, uint64_t max);
-uint64_t arg_quantity(const struct ctx *ctx, const char *option, int kind, uint64_t min,
+uint64_t arg_quantity(const struct ctx *ctx, const struct opt_name *option, int kind, uint64_t min,
 	uint64_t max, uint64_t usual);
-uint64_t arg_number(
-	const struct ctx *ctx, const char *option, uint64_t min, uint64_t max, uint64_t usual);
+uint64_t arg_number(const struct ctx *ctx, const struct opt_name *option, uint64_t min,
+	uint64_t max, uint64_t usual);
 /* Up to a day. The unit is required: people would mean seconds without it, programs milliseconds.
  */
-uint32_t arg_duration(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t usual);
+uint32_t arg_duration(
+	const struct ctx *ctx, const struct opt_name *option, uint32_t min_ms, uint32_t usual);
 /* For the options that also take milliseconds without a unit, as scripts for 2efc159 give them. */
 uint32_t arg_duration_or_ms(
-	const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t usual);
+	const struct ctx *ctx, const struct opt_name *option, uint32_t min_ms, uint32_t usual);
 /* Returns the index among the names. text NULL: the first. */
 int arg_name(const struct ctx *ctx, const char *label, const char *text, const char *const *names);
 /* "a, b" as a list, and "a=1, b=2" as an object of strings. */

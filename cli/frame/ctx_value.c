@@ -7,9 +7,9 @@ const char *arg_word(const struct ctx *ctx, size_t i, const char *usual)
 	return i < ctx->args.words_count ? ctx->args.words[i] : usual;
 }
 
-const char *arg_needed(const struct ctx *ctx, const char *option, const char *argument)
+const char *arg_needed(const struct ctx *ctx, const struct opt_name *option, const char *argument)
 {
-	REFUSE_IF(ctx, !opt_flag(&ctx->args, option), "needs --%s%s", option, argument);
+	REFUSE_IF(ctx, !opt_flag(&ctx->args, option), "needs --%s%s", option->text, argument);
 	return opt_text(&ctx->args, option);
 }
 
@@ -24,10 +24,10 @@ const char *arg_path(const struct ctx *ctx, const char *directory, const char *r
 	return path;
 }
 
-void arg_exclude(const struct ctx *ctx, const char *one, const char *other)
+void arg_exclude(const struct ctx *ctx, const struct opt_name *one, const struct opt_name *other)
 {
 	REFUSE_IF(ctx, opt_flag(&ctx->args, one) && opt_flag(&ctx->args, other),
-		"--%s and --%s exclude each other", one, other);
+		"--%s and --%s exclude each other", one->text, other->text);
 }
 
 void arg_parsed(const struct ctx *ctx, const char *label, const char *warning, int code)
@@ -61,29 +61,31 @@ uint64_t arg_parse(const struct ctx *ctx, const char *label, const char *text, i
 	return value;
 }
 
-uint64_t arg_quantity(const struct ctx *ctx, const char *option, int kind, uint64_t min,
+uint64_t arg_quantity(const struct ctx *ctx, const struct opt_name *option, int kind, uint64_t min,
 	uint64_t max, uint64_t usual)
 {
 	const char *text = opt_text(&ctx->args, option);
 
-	return text != NULL ? arg_parse(ctx, ctx_format(ctx, "--%s", option), text, kind, min, max)
-			    : usual;
+	return text != NULL
+		       ? arg_parse(ctx, ctx_format(ctx, "--%s", option->text), text, kind, min, max)
+		       : usual;
 }
 
-uint64_t arg_number(
-	const struct ctx *ctx, const char *option, uint64_t min, uint64_t max, uint64_t usual)
+uint64_t arg_number(const struct ctx *ctx, const struct opt_name *option, uint64_t min,
+	uint64_t max, uint64_t usual)
 {
 	return arg_quantity(ctx, option, BLX_QUANTITY_COUNT, min, max, usual);
 }
 
-uint32_t arg_duration(const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t usual)
+uint32_t arg_duration(
+	const struct ctx *ctx, const struct opt_name *option, uint32_t min_ms, uint32_t usual)
 {
 	return (uint32_t)arg_quantity(
 		ctx, option, BLX_QUANTITY_DURATION, min_ms, CTX_DAY_MS, usual);
 }
 
 uint32_t arg_duration_or_ms(
-	const struct ctx *ctx, const char *option, uint32_t min_ms, uint32_t usual)
+	const struct ctx *ctx, const struct opt_name *option, uint32_t min_ms, uint32_t usual)
 {
 	return (uint32_t)arg_quantity(ctx, option, BLX_QUANTITY_MS, min_ms, CTX_DAY_MS, usual);
 }

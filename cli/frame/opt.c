@@ -3,6 +3,7 @@
 
 #include "near.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -91,11 +92,10 @@ static const struct opt *option_of(
 	return NULL;
 }
 
-int opt_take(struct opt_args *args, int argc, char **argv, int *i, const struct opt *const *tables,
-	char fault[OPT_FAULT_SIZE])
+int opt_take(struct opt_args *args, int argc, char **argv, int *i, char fault[OPT_FAULT_SIZE])
 {
 	const char *word = argv[*i];
-	const struct opt *opt = option_of(tables, word, fault);
+	const struct opt *opt = option_of(args->tables, word, fault);
 	const char *rest = word[1] == '-' ? strchrnul(word, '=') : word + 2;
 	/* -o=json is as the commands in Go take it. */
 	const char *value = rest[0] != '\0' ? rest + (rest[0] == '=') : NULL;
@@ -118,43 +118,51 @@ int opt_take(struct opt_args *args, int argc, char **argv, int *i, const struct 
 	return 0;
 }
 
-static const struct opt_given *find_given(const struct opt_args *args, const char *name)
+static bool may_read(const struct opt_args *args, const struct opt_name *name)
+{
+	return name->is_optional || find(args->tables, 0, name->text, strlen(name->text)) != NULL;
+}
+
+static const struct opt_given *find_given(const struct opt_args *args, const struct opt_name *name)
 {
 	size_t i = args->given_count;
 
+	assert(may_read(args, name));
 	while (i-- > 0) {
-		if (strcmp(args->given[i].opt->name, name) == 0) {
+		if (strcmp(args->given[i].opt->name, name->text) == 0) {
 			return &args->given[i];
 		}
 	}
 	return NULL;
 }
 
-const char *opt_text(const struct opt_args *args, const char *name)
+const char *opt_text(const struct opt_args *args, const struct opt_name *name)
 {
 	const struct opt_given *given = find_given(args, name);
 
 	return given != NULL ? given->value : NULL;
 }
 
-bool opt_flag(const struct opt_args *args, const char *name)
+bool opt_flag(const struct opt_args *args, const struct opt_name *name)
 {
 	return find_given(args, name) != NULL;
 }
 
-const char *opt_next(const struct opt_args *args, const char *name, size_t *at)
+const char *opt_next(const struct opt_args *args, const struct opt_name *name, size_t *at)
 {
+	assert(may_read(args, name));
 	while (*at < args->given_count) {
 		const struct opt_given *given = &args->given[(*at)++];
 
-		if (strcmp(given->opt->name, name) == 0) {
+		if (strcmp(given->opt->name, name->text) == 0) {
 			return given->value;
 		}
 	}
 	return NULL;
 }
 
-size_t opt_values(const struct opt_args *args, const char *name, const char **values, size_t max)
+size_t opt_values(
+	const struct opt_args *args, const struct opt_name *name, const char **values, size_t max)
 {
 	size_t count = 0;
 	size_t at = 0;

@@ -15,7 +15,7 @@ struct stale stale_check(const struct ctx *ctx, const char *path)
 	char when[80] = "before the member started";
 	char time[UTC_SIZE];
 
-	if (opt_flag(&ctx->args, "consistent") ||
+	if (opt_flag(&ctx->args, IF_DECLARED(OPT_CONSISTENT)) ||
 		blx_staleness_get(ctx->client, path, ctx_left_ms(ctx) / 2 + 1, state, NULL) != 0 ||
 		!state->is_stale) {
 		return stale;

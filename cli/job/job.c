@@ -8,7 +8,7 @@
 /* Without --timeout a wait takes as long as the run. */
 static int wait_for(struct ctx *ctx, uint64_t run)
 {
-	bool has_timeout = opt_flag(&ctx->args, "timeout");
+	bool has_timeout = opt_flag(&ctx->args, OPT_TIMEOUT);
 	int code;
 
 	ctx_connect(ctx);
@@ -23,7 +23,7 @@ static int wait_for(struct ctx *ctx, uint64_t run)
 
 VERB(job_wait, VERB_MEMBER | VERB_LONG)
 {
-	must(ctx, wait_for(ctx, arg_number(ctx, "run", 1, INT64_MAX, 0)));
+	must(ctx, wait_for(ctx, arg_number(ctx, OPT_RUN, 1, INT64_MAX, 0)));
 	return out_done(ctx);
 }
 
@@ -32,7 +32,7 @@ VERB(job_run, VERB_CONNECTED | VERB_LONG)
 	uint64_t run = 0;
 
 	CALL(ctx, blx_job_run, ctx->args.words[0], ctx_left_ms(ctx), &run);
-	if (opt_flag(&ctx->args, "wait")) {
+	if (opt_flag(&ctx->args, OPT_WAIT)) {
 		must(ctx, wait_for(ctx, run));
 	}
 	return out_say(ctx, json_pack("{s:I}", "run", (json_int_t)run), "{run}\n");
@@ -40,7 +40,7 @@ VERB(job_run, VERB_CONNECTED | VERB_LONG)
 
 VERB(job_stop, VERB_MEMBER | VERB_LONG, .call = blx_job_stop)
 {
-	int code = opt_flag(&ctx->args, "wait") ? wait_for(ctx, 0) : 0;
+	int code = opt_flag(&ctx->args, OPT_WAIT) ? wait_for(ctx, 0) : 0;
 
 	must(ctx, code == BLX_EFAILED || code == BLX_ENOENT ? 0 : code);
 	return out_done(ctx);
@@ -54,16 +54,18 @@ VERB_CALLS(job_resume, blx_job_resume);
 /* The library parses the values. */
 static const char *definition_of(const struct ctx *ctx, const blx_record *service)
 {
-	static const char *const options[][2] = {{"calendar", "calendar"},
-		{"run-timeout", "timeout"}, {"overlap", "overlap"}, {"missed", "missed"},
-		{"history", "history"}};
+	static const struct {
+		const struct opt_name *name;
+		const char *field;
+	} options[] = {{OPT_CALENDAR, "calendar"}, {OPT_RUN_TIMEOUT, "timeout"},
+		{OPT_OVERLAP, "overlap"}, {OPT_MISSED, "missed"}, {OPT_HISTORY, "history"}};
 	json_t *fields = json_incref(definition_fields(ctx, service));
 
 	for (size_t i = 0; i < COUNT(options); i++) {
 		fields = out_json_add_text(
-			fields, options[i][1], opt_text(&ctx->args, options[i][0]));
+			fields, options[i].field, opt_text(&ctx->args, options[i].name));
 	}
-	if (opt_flag(&ctx->args, "suspended")) {
+	if (opt_flag(&ctx->args, OPT_SUSPENDED)) {
 		fields = out_json_add(fields, "suspended", json_true());
 	}
 	return ctx_dump(ctx, KEEP(ctx, fields));
@@ -150,7 +152,7 @@ static int print_entry(const void *bytes, size_t len, int is_note, void *data)
 
 VERB(job_logs, VERB_MEMBER | VERB_LONG)
 {
-	uint64_t run = arg_number(ctx, "run", 1, INT64_MAX, 0);
+	uint64_t run = arg_number(ctx, OPT_RUN, 1, INT64_MAX, 0);
 
 	ctx_connect_stoppable(ctx);
 	(void)stale_report(ctx, "/:jobs");

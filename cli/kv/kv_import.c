@@ -16,7 +16,7 @@ static json_t *status_json(const blx_import_status *status, json_t *skipped)
 
 static int print_result(const struct ctx *ctx, const blx_import_status *status, json_t *skipped)
 {
-	bool is_dry = opt_flag(&ctx->args, "dry-run");
+	bool is_dry = opt_flag(&ctx->args, OPT_DRY_RUN);
 	size_t count = is_dry ? status->entries : status->written - status->kept;
 
 	if (!ctx->json && (is_dry || status->next_path == NULL)) {
@@ -65,7 +65,7 @@ static json_t *skip_invalid(const struct ctx *ctx, blx_import *import)
 		error.code = count == 0 ? code : error.code;
 	}
 	KEEP(ctx, skipped);
-	if (count == 0 || opt_flag(&ctx->args, "skip-invalid")) {
+	if (count == 0 || opt_flag(&ctx->args, OPT_SKIP_INVALID)) {
 		return skipped;
 	}
 	(void)snprintf(error.message, sizeof error.message,
@@ -76,7 +76,7 @@ static json_t *skip_invalid(const struct ctx *ctx, blx_import *import)
 static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 {
 	blx_import_status status = BLX_IMPORT_STATUS_INIT;
-	bool is_dry = opt_flag(&ctx->args, "dry-run");
+	bool is_dry = opt_flag(&ctx->args, OPT_DRY_RUN);
 	int rv = EXIT_OK;
 	int printed;
 
@@ -101,7 +101,7 @@ static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 
 VERB(kv_import, VERB_MEMBER | VERB_LONG)
 {
-	const char *prefix = opt_text(&ctx->args, "prefix");
+	const char *prefix = opt_text(&ctx->args, OPT_PREFIX);
 	blx_import *import = NULL;
 	struct input input;
 

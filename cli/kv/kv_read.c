@@ -77,7 +77,7 @@ json_t *kv_value_json(const char *path, const blx_value *value, const blx_read_i
 
 void kv_hint_rev_info(const struct ctx *ctx, const json_t *value)
 {
-	hint_fill(ctx, opt_flag(&ctx->args, "rev-info") ? value : NULL,
+	hint_fill(ctx, opt_flag(&ctx->args, OPT_REV_INFO) ? value : NULL,
 		"[revision {+revision} created {+create_revision} version {+version} "
 		"store-revision {+store_revision} age-ms [{+age_ms}|never]]");
 }
@@ -116,15 +116,15 @@ static int get_many(struct ctx *ctx, const blx_read_opts *opts)
 blx_read_opts kv_get_begin(struct ctx *ctx)
 {
 	blx_read_opts opts = {sizeof opts, .consistency = ctx_consistency(ctx)};
-	int modes = opt_flag(&ctx->args, "consistent") + opt_flag(&ctx->args, "local") +
-		    opt_flag(&ctx->args, "max-age-ms");
+	int modes = opt_flag(&ctx->args, OPT_CONSISTENT) + opt_flag(&ctx->args, OPT_LOCAL) +
+		    opt_flag(&ctx->args, OPT_MAX_AGE_MS);
 
 	REFUSE_IF(ctx, modes > 1, "--consistent, --local and --max-age-ms exclude each other");
-	REFUSE_IF(ctx, opt_flag(&ctx->args, "rev-info") && ctx->args.words_count > 1,
+	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_REV_INFO) && ctx->args.words_count > 1,
 		"--rev-info is for one path");
 	opts.max_age_ms =
-		(uint32_t)arg_quantity(ctx, "max-age-ms", BLX_QUANTITY_MS, 1, UINT32_MAX, 0);
-	opts.min_revision = arg_number(ctx, "min-revision", 1, UINT64_MAX, 0);
+		(uint32_t)arg_quantity(ctx, OPT_MAX_AGE_MS, BLX_QUANTITY_MS, 1, UINT32_MAX, 0);
+	opts.min_revision = arg_number(ctx, OPT_MIN_REVISION, 1, UINT64_MAX, 0);
 	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	return opts;
 }
@@ -157,7 +157,7 @@ VERB_BY(kv_get, kv_get, VERB_MEMBER | VERB_SAME);
 
 static int print_list(const struct ctx *ctx, const char *path, const blx_list *list)
 {
-	bool values = opt_flag(&ctx->args, "values");
+	bool values = opt_flag(&ctx->args, OPT_VALUES);
 	blx_list_entry last = BLX_LIST_ENTRY_INIT;
 
 	if (ctx->json) {
@@ -165,8 +165,8 @@ static int print_list(const struct ctx *ctx, const char *path, const blx_list *l
 			"revision", (json_int_t)blx_list_revision(list), "age_ms",
 			age_json(blx_list_age_ms(list)), "more", blx_list_more(list));
 
-		return out_json(
-			ctx, list_json(root, list, "name", values, !opt_flag(&ctx->args, "tree")));
+		return out_json(ctx,
+			list_json(root, list, "name", values, !opt_flag(&ctx->args, OPT_TREE)));
 	}
 	if (values) {
 		print_values(list, "NAME", "/");
@@ -187,10 +187,10 @@ static int print_list(const struct ctx *ctx, const char *path, const blx_list *l
 
 blx_list_opts kv_list_begin(struct ctx *ctx)
 {
-	uint32_t limit = (uint32_t)arg_number(ctx, "limit", 1, UINT32_MAX, 0);
+	uint32_t limit = (uint32_t)arg_number(ctx, OPT_LIMIT, 1, UINT32_MAX, 0);
 
 	return (blx_list_opts){sizeof(blx_list_opts), .limit = limit,
-		.after = opt_text(&ctx->args, "after"), .timeout_ms = ctx_connect_left_ms(ctx),
+		.after = opt_text(&ctx->args, OPT_AFTER), .timeout_ms = ctx_connect_left_ms(ctx),
 		.consistency = ctx_consistency(ctx)};
 }
 
@@ -200,8 +200,8 @@ int kv_ls(struct ctx *ctx)
 	blx_list_opts opts = kv_list_begin(ctx);
 	blx_list *list = NULL;
 
-	opts.flags = (opt_flag(&ctx->args, "values") ? 0u : (uint32_t)BLX_LIST_NO_VALUES) |
-		     (opt_flag(&ctx->args, "tree") ? (uint32_t)BLX_LIST_TREE : 0u);
+	opts.flags = (opt_flag(&ctx->args, OPT_VALUES) ? 0u : (uint32_t)BLX_LIST_NO_VALUES) |
+		     (opt_flag(&ctx->args, OPT_TREE) ? (uint32_t)BLX_LIST_TREE : 0u);
 	CALL(ctx, blx_list_children, path, &opts, &list);
 	return print_list(ctx, path, KEEP(ctx, list));
 }

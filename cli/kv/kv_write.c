@@ -5,14 +5,14 @@
 /* Reads --lease, --ttl and the value, and connects. */
 static struct input write_begin(struct ctx *ctx, blx_write_opts *opts)
 {
-	const char *lease = opt_text(&ctx->args, "lease");
+	const char *lease = opt_text(&ctx->args, OPT_LEASE);
 	const char *word = arg_word(ctx, 1, "-");
 	struct input value;
 
-	arg_exclude(ctx, "lease", "ttl");
+	arg_exclude(ctx, OPT_LEASE, OPT_TTL);
 	REFUSE_IF(ctx, lease != NULL && !lease_parse_id(lease, &opts->lease_id),
 		"--lease \"%.40s\": must be 16 hexadecimal digits", lease);
-	opts->ttl_ms = arg_duration(ctx, "ttl", BLX_LEASE_TTL_MIN_MS, 0);
+	opts->ttl_ms = arg_duration(ctx, OPT_TTL, BLX_LEASE_TTL_MIN_MS, 0);
 	/* Consul and curl read the file. */
 	if (word[0] == '@' && access(word + 1, F_OK) == 0) {
 		hint(ctx,
@@ -25,39 +25,55 @@ static struct input write_begin(struct ctx *ctx, blx_write_opts *opts)
 	return value;
 }
 
-/* Writes under the condition that the options name, if any. */
+/* met is the current value after a failed comparison, or NULL. */
+static int write_end(const struct ctx *ctx, int code, uint64_t revision, blx_value *met)
+{
+	KEEP(ctx, met);
+	return code == 0 ? out_revision(ctx, ctx->args.words[0], revision)
+			 : fail_met(ctx, ctx->error, met);
+}
+
 VERB(kv_put, VERB_MEMBER)
 {
-	uint64_t expect_revision = arg_number(ctx, "rev", 0, UINT64_MAX, 0);
-	const char *expect = opt_text(&ctx->args, "expect");
 	const char *path = ctx->args.words[0];
-	blx_value *met = NULL;
-	blx_write_opts opts = {sizeof opts, .ret_current = &met};
+	blx_write_opts opts = {sizeof opts};
 	struct input value = write_begin(ctx, &opts);
+	blx_value *met = NULL;
 	uint64_t revision = 0;
 	int code;
 
-	if (expect != NULL) {
-		code = TRY(ctx, blx_cas, path, expect, strlen(expect), value.bytes, value.len,
-			&opts, &revision);
-	} else if (opt_flag(&ctx->args, "rev")) {
-		code = TRY(ctx, blx_cas_revision, path, expect_revision, value.bytes, value.len,
-			&opts, &revision);
-	} else if (opt_flag(&ctx->args, "if-absent")) {
+	if (opt_flag(&ctx->args, OPT_IF_ABSENT)) {
+		opts.ret_current = &met;
 		code = TRY(ctx, blx_put_if_absent, path, value.bytes, value.len, &opts, &revision);
 	} else {
-		opts.ret_current = NULL;
 		code = TRY(ctx, blx_put, path, value.bytes, value.len, &opts, &revision);
 	}
-	KEEP(ctx, met);
-	return code == 0 ? out_revision(ctx, path, revision) : fail_met(ctx, ctx->error, met);
+	return write_end(ctx, code, revision, met);
 }
 
 VERB(kv_cas, VERB_MEMBER)
 {
-	REFUSE_IF(ctx, opt_flag(&ctx->args, "expect") == opt_flag(&ctx->args, "rev"),
+	const char *expect = opt_text(&ctx->args, OPT_EXPECT);
+	const char *path = ctx->args.words[0];
+	blx_value *met = NULL;
+	blx_write_opts opts = {sizeof opts, .ret_current = &met};
+	uint64_t expect_revision;
+	uint64_t revision = 0;
+	struct input value;
+	int code;
+
+	REFUSE_IF(ctx, (expect != NULL) == opt_flag(&ctx->args, OPT_REV),
 		"needs one of --expect VALUE and --rev N");
-	return kv_put(ctx);
+	expect_revision = arg_number(ctx, OPT_REV, 0, UINT64_MAX, 0);
+	value = write_begin(ctx, &opts);
+	if (expect != NULL) {
+		code = TRY(ctx, blx_cas, path, expect, strlen(expect), value.bytes, value.len,
+			&opts, &revision);
+	} else {
+		code = TRY(ctx, blx_cas_revision, path, expect_revision, value.bytes, value.len,
+			&opts, &revision);
+	}
+	return write_end(ctx, code, revision, met);
 }
 
 /* Returns whether the subtree is in several groups, and is to be removed in parts. */
@@ -77,7 +93,7 @@ static bool is_sharded(const struct ctx *ctx, const char *path)
 int kv_rm(struct ctx *ctx)
 {
 	const char *path = ctx->args.words[0];
-	bool tree = opt_flag(&ctx->args, "recursive");
+	bool tree = opt_flag(&ctx->args, IF_DECLARED(OPT_RECURSIVE));
 	blx_write_opts opts = {sizeof opts, .flags = tree ? (uint32_t)BLX_DELETE_TREE : 0u};
 	uint64_t revision = 0;
 	int rv;

@@ -16,10 +16,10 @@ bool lease_parse_id(const char *text, uint64_t *ret_id)
 
 blx_lease_opts lease_options(const struct ctx *ctx)
 {
-	blx_lease_opts opts = {sizeof opts, .holder = opt_text(&ctx->args, "holder")};
+	blx_lease_opts opts = {sizeof opts, .holder = opt_text(&ctx->args, OPT_HOLDER)};
 	char host[HOST_NAME_MAX + 1] = "";
 
-	opts.ttl_ms = arg_duration_or_ms(ctx, "ttl", BLX_LEASE_TTL_MIN_MS, 0);
+	opts.ttl_ms = arg_duration_or_ms(ctx, OPT_TTL, BLX_LEASE_TTL_MIN_MS, 0);
 	if (opts.holder == NULL) {
 		(void)gethostname(host, sizeof host - 1);
 		opts.holder = ctx_format(ctx, "%.64s:%ld", host, (long)getpid());

@@ -43,8 +43,8 @@ static blx_lease_opts begin(struct ctx *ctx)
 {
 	blx_lease_opts opts = lease_options(ctx);
 
-	opts.flags = opt_flag(&ctx->args, "fair") ? BLX_LOCK_FAIR : 0;
-	opts.timeout_ms = arg_duration_or_ms(ctx, "wait", 1, BLX_FOREVER);
+	opts.flags = opt_flag(&ctx->args, OPT_FAIR) ? BLX_LOCK_FAIR : 0;
+	opts.timeout_ms = arg_duration_or_ms(ctx, OPT_WAIT, 1, BLX_FOREVER);
 	ctx_connect(ctx);
 	return opts;
 }

@@ -23,7 +23,7 @@ static void print_moves(const struct ctx *ctx, const json_t *moves)
 static int move_services(struct ctx *ctx)
 {
 	const moves_call *call = ctx->verb->code->data;
-	bool is_dry_run = opt_flag(&ctx->args, "dry-run");
+	bool is_dry_run = opt_flag(&ctx->args, OPT_DRY_RUN);
 	blx_service_opts opts;
 	bool is_whole = true;
 	json_t *moves;

@@ -4,7 +4,7 @@
 
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 {
-	const char *to = arg_needed(ctx, "to", " NODE");
+	const char *to = arg_needed(ctx, OPT_TO, " NODE");
 	char id[BLX_ID_SIZE] = "";
 	blx_service_opts opts = svc_opts_of(ctx);
 
@@ -20,7 +20,7 @@ VERB(svc_migrate, VERB_MEMBER)
 
 VERB(svc_reassign, VERB_MEMBER)
 {
-	const char *from = arg_needed(ctx, "from", " NODE");
+	const char *from = arg_needed(ctx, OPT_FROM, " NODE");
 	blx_service_opts opts = svc_opts_of(ctx);
 
 	must_wait(ctx, TRY(ctx, blx_service_reassign, ctx->args.words[0], from, &opts));
@@ -29,7 +29,7 @@ VERB(svc_reassign, VERB_MEMBER)
 
 VERB(failover, VERB_MEMBER)
 {
-	if (opt_flag(&ctx->args, "dry-run")) {
+	if (opt_flag(&ctx->args, OPT_DRY_RUN)) {
 		return place_without(ctx, BLX_PLACE_LEAST_ALLOCATED, false);
 	}
 	ctx_call(ctx, blx_host_failover);
@@ -64,12 +64,12 @@ static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 
 VERB(node_drain, VERB_MEMBER)
 {
-	uint32_t deadline_ms = arg_duration_or_ms(ctx, "deadline", 1, 0);
+	uint32_t deadline_ms = arg_duration_or_ms(ctx, OPT_DEADLINE, 1, 0);
 	const char *node = ctx->args.words[0];
 
 	CALL(ctx, blx_host_drain, node, deadline_ms, ctx_left_ms(ctx));
 	vm_hint_ties_at(ctx, node);
-	return opt_flag(&ctx->args, "wait") ? wait_empty(ctx, node, deadline_ms) : out_done(ctx);
+	return opt_flag(&ctx->args, OPT_WAIT) ? wait_empty(ctx, node, deadline_ms) : out_done(ctx);
 }
 
 VERB_CALLS(node_undrain, blx_host_undrain);

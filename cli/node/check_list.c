@@ -44,7 +44,7 @@ static json_t *services_of(struct ctx *ctx, const char *node)
 /* A node that is named must be checked. Otherwise a member is optional. */
 static const char *find_node(struct ctx *ctx)
 {
-	const char *node = opt_text(&ctx->args, "node");
+	const char *node = opt_text(&ctx->args, OPT_NODE);
 
 	if (node == NULL) {
 		ctx_connect_briefly(ctx, ctx_left_or(ctx, CONNECT_MS));
@@ -91,7 +91,7 @@ VERB(node_check_list, VERB_MEMBER)
 	bool has_warnings = json_array_size(json_object_get(root, "problems")) > 0 ||
 			    json_array_size(json_object_get(root, "forbidden")) > 0;
 	bool is_good = json_is_true(json_object_get(root, "valid")) &&
-		       !(has_warnings && opt_flag(&ctx->args, "strict"));
+		       !(has_warnings && opt_flag(&ctx->args, OPT_STRICT));
 
 	root = out_json_add(root, "file", out_json_text(input_name(file)));
 	root = out_json_add(root, "node", out_json_or_null(services != NULL ? node : NULL));

@@ -5,9 +5,10 @@
 #include <sys/un.h>
 
 /* The options of "node run" that reach nothing of another member, and no other host. */
-static const char harmless[] =
-	"dev output log-level zone election-timeout-ms heartbeat-ms log-bytes snapshot-bytes "
-	"snapshot-entries segment-bytes lease-reads exit-when-removed http http-tokens";
+static const struct opt_name *const harmless[] = {OPT_DEV, OPT_OUTPUT, OPT_LOG_LEVEL, OPT_ZONE,
+	OPT_ELECTION_TIMEOUT_MS, OPT_HEARTBEAT_MS, OPT_LOG_BYTES, OPT_SNAPSHOT_BYTES,
+	OPT_SNAPSHOT_ENTRIES, OPT_SEGMENT_BYTES, OPT_LEASE_READS, OPT_EXIT_WHEN_REMOVED, OPT_HTTP,
+	OPT_HTTP_TOKENS};
 
 static void path_of(const char *name, char ret_path[DEV_PATH_SIZE])
 {
@@ -48,13 +49,14 @@ bool dev_is_foreign(void)
 
 void dev_check_client(const struct ctx *ctx)
 {
-	static const char *const others[] = {"socket", "credentials", "other-credentials"};
+	static const struct opt_name *const others[] = {
+		OPT_SOCKET, OPT_CREDENTIALS, OPT_OTHER_CREDENTIALS};
 	char dir[DEV_PATH_SIZE];
 
 	check_length(ctx);
 	for (size_t i = 0; i < COUNT(others); i++) {
 		REFUSE_IF(ctx, opt_flag(&ctx->args, others[i]),
-			"--dev and --%s select different members; give one", others[i]);
+			"--dev and --%s select different members; give one", others[i]->text);
 	}
 	if (dev_is_foreign()) {
 		path_of("", dir);
@@ -65,12 +67,22 @@ void dev_check_client(const struct ctx *ctx)
 	}
 }
 
+static bool is_harmless(const char *name)
+{
+	for (size_t i = 0; i < COUNT(harmless); i++) {
+		if (strcmp(harmless[i]->text, name) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static void check_options(const struct ctx *ctx)
 {
 	for (size_t i = 0; i < ctx->args.given_count; i++) {
 		const char *name = ctx->args.given[i].opt->name;
 
-		REFUSE_IF(ctx, !is_among(name, harmless),
+		REFUSE_IF(ctx, !is_harmless(name),
 			"--dev excludes --%s, because a development member has a temporary "
 			"directory, listens on loopback and runs no services; leave out one of the "
 			"two",

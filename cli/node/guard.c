@@ -9,9 +9,9 @@
  * --kill it is the last command of the guard's unit and kills bound units that still run. */
 VERB(guard, 0)
 {
-	const char *unit = opt_text(&ctx->args, "address-of");
-	const char *run_dir = opt_text(&ctx->args, "run-dir");
-	uint32_t sleep_ms = arg_duration(ctx, "sleep", 1, 0);
+	const char *unit = opt_text(&ctx->args, OPT_ADDRESS_OF);
+	const char *run_dir = opt_text(&ctx->args, OPT_RUN_DIR);
+	uint32_t sleep_ms = arg_duration(ctx, OPT_SLEEP, 1, 0);
 	sigset_t stop;
 	int fd;
 	int rv;
@@ -21,8 +21,8 @@ VERB(guard, 0)
 			&(struct timespec){sleep_ms / 1000, sleep_ms % 1000 * 1000000L}, NULL);
 		return EXIT_OK;
 	}
-	if (opt_flag(&ctx->args, "kill")) {
-		must(ctx, blx_guard_kill(run_dir, opt_text(&ctx->args, "manager"), ctx->error));
+	if (opt_flag(&ctx->args, OPT_KILL)) {
+		must(ctx, blx_guard_kill(run_dir, opt_text(&ctx->args, OPT_MANAGER), ctx->error));
 		return EXIT_OK;
 	}
 	blx_daemon_log_start(BLX_LOG_WARN);
@@ -46,7 +46,7 @@ VERB(guard, 0)
 /* Exit code 1 means no. Systemd then skips the start without marking the unit as failed. */
 VERB(gate, 0)
 {
-	if (blx_gate_check(opt_text(&ctx->args, "run-dir"), opt_text(&ctx->args, "manager"),
+	if (blx_gate_check(opt_text(&ctx->args, OPT_RUN_DIR), opt_text(&ctx->args, OPT_MANAGER),
 		    ctx->args.words[0], NULL, ctx->error) != 0) {
 		(void)fail(ctx, ctx->error);
 		return EXIT_FAILED;

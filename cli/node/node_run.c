@@ -3,7 +3,7 @@
 #include "cli.h"
 
 /* Returns the options that are keys of the configuration, as keys and values. */
-static const char **settings_of(const struct ctx *ctx, bool is_dev)
+static const char **config_of_options(const struct ctx *ctx, bool is_dev)
 {
 	const char **settings = ctx_alloc(ctx, (2 * ctx->args.given_count + 3) * sizeof *settings);
 	const char **at = settings;
@@ -13,9 +13,12 @@ static const char **settings_of(const struct ctx *ctx, bool is_dev)
 		*at++ = "warn";
 	}
 	for (const struct opt *opt = ctx->verb->opts; opt->name != NULL; opt++) {
-		if (opt_flag(&ctx->args, opt->name) && !is_among(opt->name, "dev config")) {
+		const struct opt_name name = {opt->name};
+
+		if (opt_flag(&ctx->args, &name) && strcmp(opt->name, OPT_DEV->text) != 0 &&
+			strcmp(opt->name, OPT_CONFIG->text) != 0) {
 			*at++ = opt->name;
-			*at++ = opt->arg != NULL ? opt_text(&ctx->args, opt->name) : "yes";
+			*at++ = opt->arg != NULL ? opt_text(&ctx->args, &name) : "yes";
 		}
 	}
 	return settings;
@@ -28,9 +31,9 @@ static void on_ready(blx_node *node, void *data)
 
 VERB(node_run, 0)
 {
-	bool is_dev = opt_flag(&ctx->args, "dev");
-	blx_daemon_opts opts = {sizeof opts, .config_file = opt_text(&ctx->args, "config"),
-		.settings = settings_of(ctx, is_dev), .flags = BLX_DAEMON_TRIM, .data = ctx};
+	bool is_dev = opt_flag(&ctx->args, OPT_DEV);
+	blx_daemon_opts opts = {sizeof opts, .config_file = opt_text(&ctx->args, OPT_CONFIG),
+		.settings = config_of_options(ctx, is_dev), .flags = BLX_DAEMON_TRIM, .data = ctx};
 	char own_path[PATH_MAX] = ""; /* this command is also the guard and the gate */
 	char dir[DEV_PATH_SIZE];
 	blx_daemon *daemon = NULL;

@@ -74,7 +74,7 @@ VERB(node_set, VERB_CONNECTED)
 VERB(node_rebuild, 0)
 {
 	const char *dir = ctx_data_dir(ctx);
-	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REBUILD_FORCE : 0;
+	uint32_t flags = opt_flag(&ctx->args, OPT_FORCE) ? BLX_REBUILD_FORCE : 0;
 
 	must(ctx, blx_node_rebuild(dir, flags, ctx->error));
 	return out_result(ctx, json_pack("{s:o}", "data_dir", out_json_text(dir)),

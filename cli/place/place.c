@@ -9,22 +9,22 @@ static int strategy_of(const struct ctx *ctx)
 {
 	static const char *const strategies[] = {"least-allocated", "bin-pack", "first-fit", NULL};
 
-	return arg_name(ctx, "--strategy", opt_text(&ctx->args, "strategy"), strategies);
+	return arg_name(ctx, "--strategy", opt_text(&ctx->args, OPT_STRATEGY), strategies);
 }
 
 static blx_place_request request_of(const struct ctx *ctx)
 {
 	blx_place_request request = BLX_PLACE_REQUEST_INIT;
 
-	request.cpu = (int64_t)arg_quantity(ctx, "cpu", BLX_QUANTITY_MILLICPUS, 0, INT32_MAX, 0);
-	request.memory = (int64_t)arg_quantity(ctx, "memory", BLX_QUANTITY_MIB, 0, INT32_MAX, 0);
+	request.cpu = (int64_t)arg_quantity(ctx, OPT_CPU, BLX_QUANTITY_MILLICPUS, 0, INT32_MAX, 0);
+	request.memory = (int64_t)arg_quantity(ctx, OPT_MEMORY, BLX_QUANTITY_MIB, 0, INT32_MAX, 0);
 	request.strategy = strategy_of(ctx);
-	request.name = opt_text(&ctx->args, "name");
-	request.group = opt_text(&ctx->args, "group");
+	request.name = opt_text(&ctx->args, OPT_NAME);
+	request.group = opt_text(&ctx->args, OPT_GROUP);
 	request.constraints = ctx_dump(ctx, constraints_of(ctx));
-	if (opt_flag(&ctx->args, "ports")) {
+	if (opt_flag(&ctx->args, OPT_PORTS)) {
 		request.ports = ctx_dump(ctx, arg_field(ctx, "--ports", BLX_RECORD_SERVICE, "ports",
-						      opt_text(&ctx->args, "ports")));
+						      opt_text(&ctx->args, OPT_PORTS)));
 	}
 	return request;
 }
@@ -71,7 +71,7 @@ static const blx_place_plan *plan_of(struct ctx *ctx)
 	blx_place_plan *plan = NULL;
 	int code;
 
-	FOREACH_VALUE (text, ctx, "without") {
+	FOREACH_VALUE (text, ctx, OPT_WITHOUT) {
 		remove_nodes(ctx, model, text);
 	}
 	hint_definition(ctx, request.name);

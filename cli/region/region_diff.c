@@ -114,7 +114,7 @@ VERB(region_replay, VERB_MEMBER | VERB_LONG)
 	struct input input = input_text(ctx, ctx->args.words[0], FILE_SIZE_MAX);
 	blx_replay *replay = NULL;
 	int code = blx_replay_create(
-		input.bytes, input.len, opt_flag(&ctx->args, "force"), &replay, ctx->error);
+		input.bytes, input.len, opt_flag(&ctx->args, OPT_FORCE), &replay, ctx->error);
 
 	run_release(ctx); /* the input may be large */
 	REFUSE_IF(ctx, code == BLX_EINVAL, "%s", ctx->error->message);

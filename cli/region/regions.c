@@ -20,7 +20,7 @@ static json_t *read_briefly(const struct ctx *ctx)
 /* With --wait, waits until the region has nothing left to do. */
 static void settle(struct ctx *ctx)
 {
-	if (opt_flag(&ctx->args, "wait")) {
+	if (opt_flag(&ctx->args, OPT_WAIT)) {
 		CALL_SLOW(ctx, blx_region_wait, ctx_left_or(ctx, WAIT_MS), ctx->timeout_ms);
 		ctx_restart(ctx);
 	}
@@ -45,9 +45,14 @@ static int order(struct ctx *ctx)
 	return finish(ctx, TRY(ctx, *call, ctx_left_ms(ctx)));
 }
 
-VERB_BY(region_pause, order, VERB_MEMBER, .data = VERB_DATA(order_call, blx_region_pause));
 VERB_BY(region_resume, order, VERB_MEMBER, .data = VERB_DATA(order_call, blx_region_resume));
 VERB_BY(region_accept, order, VERB_MEMBER, .data = VERB_DATA(order_call, blx_region_accept));
+
+VERB(region_pause, VERB_MEMBER)
+{
+	CALL(ctx, blx_region_pause, ctx_left_ms(ctx));
+	return out_done(ctx);
+}
 
 static bool has_state(struct ctx *ctx, const char *states)
 {
@@ -57,7 +62,7 @@ static bool has_state(struct ctx *ctx, const char *states)
 /* Slots take as long to move back as the store is large, so only --timeout limits that. */
 VERB(region_demote, VERB_CONNECTED)
 {
-	int64_t until_ms = ctx_now_ms() + (opt_text(&ctx->args, "timeout") != NULL ? 0 : WAIT_MS);
+	int64_t until_ms = ctx_now_ms() + (opt_text(&ctx->args, OPT_TIMEOUT) != NULL ? 0 : WAIT_MS);
 	int rv;
 
 	progress_begin(ctx);
@@ -71,16 +76,16 @@ VERB(region_demote, VERB_CONNECTED)
 
 VERB(region_follow, VERB_MEMBER)
 {
-	regions_follow_source(ctx, opt_flag(&ctx->args, "discard") ? BLX_REGION_DISCARD : 0);
+	regions_follow_source(ctx, opt_flag(&ctx->args, OPT_DISCARD) ? BLX_REGION_DISCARD : 0);
 	return finish(ctx, 0);
 }
 
 VERB(region_promote, VERB_CONNECTED)
 {
-	uint32_t flags = opt_flag(&ctx->args, "force") ? BLX_REGION_FORCE : 0;
+	uint32_t flags = opt_flag(&ctx->args, OPT_FORCE) ? BLX_REGION_FORCE : 0;
 
 	CALL_SLOW(ctx, blx_region_promote, flags, ctx_left_ms(ctx));
-	if (flags != 0 && !opt_flag(&ctx->args, "wait") && has_state(ctx, "fencing")) {
+	if (flags != 0 && !opt_flag(&ctx->args, OPT_WAIT) && has_state(ctx, "fencing")) {
 		hint(ctx, "blixard: the old primary may take writes until it is fenced; \"blixard "
 			  "region status --wait\" waits for that");
 	}

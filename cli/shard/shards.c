@@ -7,7 +7,7 @@
 
 void shards_wait(struct ctx *ctx)
 {
-	if (opt_flag(&ctx->args, "wait")) {
+	if (opt_flag(&ctx->args, OPT_WAIT)) {
 		CALL_SLOW(ctx, blx_shard_wait, ctx_left_or(ctx, WAIT_MS));
 		ctx_restart(ctx);
 	}
@@ -17,7 +17,7 @@ void shards_wait(struct ctx *ctx)
 static int finish(struct ctx *ctx)
 {
 	shards_wait(ctx);
-	if (!opt_flag(&ctx->args, "wait")) {
+	if (!opt_flag(&ctx->args, OPT_WAIT)) {
 		hint(ctx, "the slots move now; see \"blixard shard status\"");
 	}
 	return out_done(ctx);
@@ -67,11 +67,11 @@ static bool parse_numbers(const char *text, struct groups *groups)
 /* Reads --groups or --numbers, and connects. */
 static void begin(struct ctx *ctx, struct groups *ret_groups)
 {
-	const char *numbers = opt_text(&ctx->args, "numbers");
+	const char *numbers = opt_text(&ctx->args, OPT_NUMBERS);
 
 	blx_shard_opts_init(&ret_groups->opts);
-	ret_groups->opts.groups = (uint32_t)arg_number(ctx, "groups", 1, BLX_SHARD_GROUP_MAX, 0);
-	arg_exclude(ctx, "groups", "numbers");
+	ret_groups->opts.groups = (uint32_t)arg_number(ctx, OPT_GROUPS, 1, BLX_SHARD_GROUP_MAX, 0);
+	arg_exclude(ctx, OPT_GROUPS, OPT_NUMBERS);
 	REFUSE_IF(ctx, numbers != NULL && !parse_numbers(numbers, ret_groups),
 		"--numbers \"%.40s\": must be numbers from 1 to %d, such as 1,4-6", numbers,
 		BLX_SHARD_GROUP_MAX);
@@ -82,10 +82,10 @@ static void begin(struct ctx *ctx, struct groups *ret_groups)
 
 VERB(shard_add, VERB_MEMBER)
 {
-	uint32_t slots = (uint32_t)arg_number(ctx, "slots", 1, BLX_SHARD_SLOTS_MAX, 0);
+	uint32_t slots = (uint32_t)arg_number(ctx, OPT_SLOTS, 1, BLX_SHARD_SLOTS_MAX, 0);
 	struct groups groups;
 
-	REFUSE_IF(ctx, !opt_flag(&ctx->args, "groups") && !opt_flag(&ctx->args, "numbers"),
+	REFUSE_IF(ctx, !opt_flag(&ctx->args, OPT_GROUPS) && !opt_flag(&ctx->args, OPT_NUMBERS),
 		"needs --groups or --numbers");
 	begin(ctx, &groups);
 	CALL(ctx, blx_shard_add, ctx->args.words[0], ctx->args.words[1], slots, &groups.opts);

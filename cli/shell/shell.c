@@ -18,8 +18,8 @@ struct shell {
 
 static bool names_member(const struct ctx *line)
 {
-	return opt_flag(&line->args, "socket") || opt_flag(&line->args, "credentials") ||
-	       opt_flag(&line->args, "dev");
+	return opt_flag(&line->args, OPT_SOCKET) || opt_flag(&line->args, OPT_CREDENTIALS) ||
+	       opt_flag(&line->args, OPT_DEV);
 }
 
 /* A process of its own is for a verb that handles signals, that Ctrl-C must be able to end, or that
@@ -28,9 +28,10 @@ static bool needs_process(const struct ctx *line)
 {
 	return line->verb != NULL &&
 	       ((line->verb->code->flags & (VERB_MEMBER | VERB_HERE | VERB_LONG)) != VERB_MEMBER ||
-		       names_member(line) || opt_flag(&line->args, "other-credentials") ||
-		       opt_flag(&line->args, "zone") || opt_flag(&line->args, "wait") ||
-		       opt_flag(&line->args, "wait-ready"));
+		       names_member(line) || opt_flag(&line->args, OPT_OTHER_CREDENTIALS) ||
+		       opt_flag(&line->args, OPT_ZONE) ||
+		       opt_flag(&line->args, IF_DECLARED(OPT_WAIT)) ||
+		       opt_flag(&line->args, OPT_WAIT_READY));
 }
 
 /* A line inherits each common option that its verb takes, unless it names another member. */
@@ -44,7 +45,7 @@ static bool inherits(const struct ctx *line, const struct opt *opt)
 	if (opt->needs != VERB_MEMBER) { /* --output and --timeout */
 		return opt->needs == 0 || (flags & opt->needs) != 0;
 	}
-	if (strcmp(opt->name, "wait-ready") == 0 && !needs_process(line)) {
+	if (strcmp(opt->name, OPT_WAIT_READY->text) == 0 && !needs_process(line)) {
 		return false; /* the connection of the shell has waited */
 	}
 	return (flags & VERB_MEMBER) != 0 && !names_member(line);
@@ -179,7 +180,7 @@ static int take_script(void)
 
 static int run_script(struct shell *shell, blx_reader *script)
 {
-	bool goes_on = opt_flag(&shell->ctx->args, "keep-going");
+	bool goes_on = opt_flag(&shell->ctx->args, OPT_KEEP_GOING);
 	blx_error error = BLX_ERROR_INIT;
 	int first = EXIT_OK;
 	const char *line = "";

@@ -18,7 +18,7 @@ static void warn_if_not_current(const struct ctx *ctx, const char *path)
 VERB(snapshot_save, VERB_CONNECTED | VERB_LONG)
 {
 	const char *path = ctx->args.words[0];
-	bool is_stale = opt_flag(&ctx->args, "stale");
+	bool is_stale = opt_flag(&ctx->args, OPT_STALE);
 	int rv;
 
 	progress_begin(ctx);

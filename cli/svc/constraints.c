@@ -5,7 +5,7 @@
 #include "cli.h"
 
 struct option {
-	const char *name;
+	const struct opt_name *name;
 	const char *kind;
 	/* Appends the constraints of the option's value. */
 	void (*take)(
@@ -26,13 +26,18 @@ const char *constraints_opposite(const char *kind)
 	return NULL;
 }
 
+static const char *label_of(const struct ctx *ctx, const struct option *option)
+{
+	return ctx_format(ctx, "--%s", option->name->text);
+}
+
 static void take_names(
 	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
 {
-	json_t *names = arg_items(ctx, option->name, text);
+	json_t *names = arg_items(ctx, label_of(ctx, option), text);
 
 	REFUSE_IF(ctx, json_array_size(names) == 0, "%s \"%.60s\": must be NAME[,NAME ...]",
-		option->name, text);
+		label_of(ctx, option), text);
 	ctx_append_new(ctx, list, json_pack("{s:s, s:O}", "kind", option->kind, "values", names));
 }
 
@@ -49,10 +54,11 @@ static void take_nodes(
 	FOREACH_ITEM (value, json_object_get(json_array_get(list, at), "values")) {
 		const char *name = json_string_value(value);
 
-		if (name[strspn(name, allowed)] != '\0' && !opt_flag(&ctx->args, "remove")) {
+		if (name[strspn(name, allowed)] != '\0' &&
+			!opt_flag(&ctx->args, IF_DECLARED(OPT_REMOVE))) {
 			const char *fault = ctx_format(ctx,
 				"%s \"%.60s\": the name of a node consists of a-z A-Z 0-9 - _ .",
-				option->name, name);
+				label_of(ctx, option), name);
 
 			REFUSE_IF(ctx, strcmp(ctx->verb->noun, "place") != 0, "%s", fault);
 			hint(ctx, "blixard: warning: %s", fault);
@@ -64,11 +70,11 @@ static void take_nodes(
 static void take_selector(
 	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
 {
-	json_t *terms = arg_parsed_json(
-		ctx, option->name, NULL, blx_parse_selector(text, ctx->answer, ctx->error));
+	json_t *terms = arg_parsed_json(ctx, label_of(ctx, option), NULL,
+		blx_parse_selector(text, ctx->answer, ctx->error));
 
 	REFUSE_IF(ctx, json_array_size(terms) == 0, "%s needs a selector, such as disk=ssd",
-		option->name);
+		label_of(ctx, option));
 	FOREACH_ITEM (term, terms) {
 		if (strcmp(option->kind, "label-not-in") == 0) {
 			ctx_set(ctx, term, "kind",
@@ -83,9 +89,9 @@ static void take_limits(
 	const struct ctx *ctx, const struct option *option, const char *text, json_t *list)
 {
 	REFUSE_IF(ctx, strchr(text, '=') == NULL || text[0] == '{', "%s \"%.60s\": must be KEY=N",
-		option->name, text);
-	FOREACH_FIELD (key, value, arg_pairs(ctx, option->name, text)) {
-		json_int_t limit = (json_int_t)arg_parse(ctx, option->name,
+		label_of(ctx, option), text);
+	FOREACH_FIELD (key, value, arg_pairs(ctx, label_of(ctx, option), text)) {
+		json_int_t limit = (json_int_t)arg_parse(ctx, label_of(ctx, option),
 			json_string_value(value), BLX_QUANTITY_COUNT, 1, INT32_MAX);
 
 		ctx_append_new(ctx, list,
@@ -95,23 +101,23 @@ static void take_limits(
 }
 
 static const struct option options[] = {
-	{"--on", "node", take_nodes},
-	{"--not-on", "not-node", take_nodes},
-	{"--needs", "capability", take_names},
-	{"--label", "label-in", take_selector},
-	{"--not-label", "label-not-in", take_selector},
-	{"--apart-from", "apart-from", take_names},
-	{"--together-with", "together-with", take_names},
-	{"--max-per-node", "max-per-node", take_limits},
-	{"--spread", "spread", take_limits},
-	{"--tolerate", "tolerate", take_names},
+	{OPT_ON, "node", take_nodes},
+	{OPT_NOT_ON, "not-node", take_nodes},
+	{OPT_NEEDS, "capability", take_names},
+	{OPT_LABEL, "label-in", take_selector},
+	{OPT_NOT_LABEL, "label-not-in", take_selector},
+	{OPT_APART_FROM, "apart-from", take_names},
+	{OPT_TOGETHER_WITH, "together-with", take_names},
+	{OPT_MAX_PER_NODE, "max-per-node", take_limits},
+	{OPT_SPREAD, "spread", take_limits},
+	{OPT_TOLERATE, "tolerate", take_names},
 };
 
 /* Returns NULL if the option is not about constraints. */
 static const struct option *option_of(const char *name)
 {
 	for (size_t i = 0; i < COUNT(options); i++) {
-		if (strcmp(options[i].name + strlen("--"), name) == 0) {
+		if (strcmp(options[i].name->text, name) == 0) {
 			return &options[i];
 		}
 	}

@@ -9,20 +9,22 @@ json_t *definition_defaults(const struct ctx *ctx, int kind)
 		must_answer(ctx, blx_definition_defaults(kind, NULL, ctx->answer, ctx->error)));
 }
 
-const char *definition_option(const struct ctx *ctx, const char *field)
+const struct opt_name *definition_option(const struct ctx *ctx, const char *field)
 {
 	/* Each use of these options gives one entry. */
 	bool is_plural = is_among(field, "secrets files");
-	char *option = ctx_format(ctx, "%.*s", (int)strlen(field) - is_plural, field);
+	char *text = ctx_format(ctx, "%.*s", (int)strlen(field) - is_plural, field);
+	struct opt_name *option = ctx_alloc(ctx, sizeof *option);
 
-	for (char *at = strchr(option, '_'); at != NULL; at = strchr(at, '_')) {
+	for (char *at = strchr(text, '_'); at != NULL; at = strchr(at, '_')) {
 		*at = '-';
 	}
+	*option = (struct opt_name){text, .is_optional = true};
 	return option;
 }
 
 /* Returns all values of an option with commas between them. */
-static const char *join_values(const struct ctx *ctx, const char *option)
+static const char *join_values(const struct ctx *ctx, const struct opt_name *option)
 {
 	const char *joined = "";
 
@@ -32,7 +34,7 @@ static const char *join_values(const struct ctx *ctx, const char *option)
 	return joined;
 }
 
-static json_t *entries_of(const struct ctx *ctx, const char *option)
+static json_t *entries_of(const struct ctx *ctx, const struct opt_name *option)
 {
 	json_t *entries = KEEP(ctx, json_object());
 
@@ -43,8 +45,8 @@ static json_t *entries_of(const struct ctx *ctx, const char *option)
 
 		(void)snprintf(name, sizeof name, "%.*s", (int)strcspn(text, "="), text);
 		REFUSE_IF(ctx, json_object_set_new(entries, name, value) != 0,
-			"--%s \"%.64s\": must be %s, in UTF-8", option, name,
-			opt_find(ctx->verb->opts, option, strlen(option))->arg);
+			"--%s \"%.64s\": must be %s, in UTF-8", option->text, name,
+			opt_find(ctx->verb->opts, option->text, strlen(option->text))->arg);
 	}
 	return entries;
 }
@@ -53,8 +55,8 @@ static json_t *entries_of(const struct ctx *ctx, const char *option)
 static void set_field(
 	const struct ctx *ctx, blx_record *record, const char *field, const json_t *usual)
 {
-	const char *option = definition_option(ctx, field);
-	const char *label = ctx_format(ctx, "--%s", option);
+	const struct opt_name *option = definition_option(ctx, field);
+	const char *label = ctx_format(ctx, "--%s", option->text);
 	const char *text = opt_text(&ctx->args, option);
 
 	if ((json_is_array(usual) && !is_among(field, "enforce after")) ||

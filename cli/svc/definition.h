@@ -9,8 +9,9 @@
 /* Returns blx_definition_defaults() as an object. */
 json_t *definition_defaults(const struct ctx *ctx, int kind);
 
-/* Returns the name of a field's option: "stop-timeout" for "stop_timeout". */
-const char *definition_option(const struct ctx *ctx, const char *field);
+/* Returns the option of a field, which the verb need not have: --stop-timeout for "stop_timeout".
+ */
+const struct opt_name *definition_option(const struct ctx *ctx, const char *field);
 
 /* Reads the constraints, and each option that has the name of a number, a string or a boolean of
  * the definition. A field whose name ends with "_timeout" takes a duration. */

@@ -34,13 +34,13 @@ static int on_endpoints(const blx_endpoints *all, void *data)
 VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
 {
 	const char *name = arg_word(ctx, 0, NULL);
-	const char *port_name = opt_text(&ctx->args, "port");
-	bool watches = opt_flag(&ctx->args, "watch");
+	const char *port_name = opt_text(&ctx->args, OPT_PORT);
+	bool watches = opt_flag(&ctx->args, OPT_WATCH);
 	blx_endpoints *all = NULL;
 	struct stale stale;
 	int rv;
 
-	arg_exclude(ctx, "watch", "consistent");
+	arg_exclude(ctx, OPT_WATCH, OPT_CONSISTENT);
 	(watches ? ctx_connect_stoppable : ctx_connect)(ctx);
 	stale = stale_report(ctx, NULL);
 	rv = TRY(ctx, blx_endpoints_get, name, port_name, READ_OPTS(ctx), &all);
@@ -90,19 +90,19 @@ static void on_notice(const char *text, void *data)
 
 VERB(svc_render, VERB_MEMBER | VERB_LONG)
 {
-	const char *test = opt_text(&ctx->args, "test");
+	const char *test = opt_text(&ctx->args, OPT_TEST);
 	const char *const test_argv[] = {"/bin/sh", "-c", test, "sh", NULL};
 	blx_render_opts opts = {.size = sizeof opts,
 		.template_file = ctx->args.words[0],
 		.file = ctx->args.words[1],
 		.argv = ctx->args.words_count > 2 ? ctx->args.words + 2 : NULL,
-		.flags = opt_flag(&ctx->args, "watch") ? BLX_RENDER_WATCH : 0,
+		.flags = opt_flag(&ctx->args, OPT_WATCH) ? BLX_RENDER_WATCH : 0,
 		.on_render = on_render,
 		.data = ctx,
 		.test_argv = test != NULL ? test_argv : NULL,
 		.on_notice = on_notice,
-		.command_timeout_ms = arg_duration(ctx, "command-timeout", 1, 0),
-		.settle_ms = arg_duration(ctx, "settle", 1, 0)};
+		.command_timeout_ms = arg_duration(ctx, OPT_COMMAND_TIMEOUT, 1, 0),
+		.settle_ms = arg_duration(ctx, OPT_SETTLE, 1, 0)};
 
 	/* Such a test would judge the old file, or none. */
 	if (test != NULL && strstr(test, "$1") == NULL && strstr(test, "${1") == NULL &&

@@ -82,14 +82,14 @@ static int on_bytes(const void *bytes, size_t len, int is_note, void *data)
 static int print_logs(struct ctx *ctx)
 {
 	blx_logs_opts opts = {.size = sizeof opts,
-		.node = opt_text(&ctx->args, "node"),
-		.flags = (opt_flag(&ctx->args, "follow") ? BLX_LOGS_FOLLOW : 0u) |
+		.node = opt_text(&ctx->args, OPT_NODE),
+		.flags = (opt_flag(&ctx->args, OPT_FOLLOW) ? BLX_LOGS_FOLLOW : 0u) |
 			 (ctx->json ? BLX_LOGS_JSON : 0u),
 		.timeout_ms = ctx->timeout_ms};
 	struct output output = {.ctx = ctx};
 	int rv;
 
-	opts.lines = (uint32_t)arg_number(ctx, "lines", 0, INT32_MAX, 100);
+	opts.lines = (uint32_t)arg_number(ctx, OPT_LINES, 0, INT32_MAX, 100);
 	ctx_connect_stoppable(ctx); /* a killed command would leave its channel open */
 	rv = TRY(ctx, blx_logs_read, ctx->verb->code->record, ctx->args.words[0], &opts,
 		stopper_fd(), on_bytes, &output);

@@ -21,7 +21,7 @@ static const char *list_nodes(const struct ctx *ctx)
 
 static int release(struct ctx *ctx, const char *name, const char *manager)
 {
-	const char *node = opt_text(&ctx->args, "node");
+	const char *node = opt_text(&ctx->args, IF_DECLARED(OPT_NODE));
 	const char *suffix = strrchr(name, '.');
 
 	progress_begin(ctx);
@@ -39,7 +39,7 @@ static int release(struct ctx *ctx, const char *name, const char *manager)
 
 VERB(svc_release, VERB_CONNECTED)
 {
-	return release(ctx, ctx->args.words[0], opt_text(&ctx->args, "manager"));
+	return release(ctx, ctx->args.words[0], opt_text(&ctx->args, OPT_MANAGER));
 }
 
 /* The unit keeps its gate after the removal; NULL: there is none. */
@@ -51,7 +51,7 @@ static int remove_by(struct ctx *ctx, verb_call call, const char *unit, const ch
 
 	if (call(ctx->client, name, ctx_left_ms(ctx), ctx->error) != 0) {
 		rv = fail(ctx, ctx->error);
-		if (ctx->error->code == BLX_ENOENT && opt_flag(&ctx->args, "release")) {
+		if (ctx->error->code == BLX_ENOENT && opt_flag(&ctx->args, OPT_RELEASE)) {
 			hint(ctx, "if it is removed already, release its unit: blixard svc release "
 				  "UNIT");
 		}
@@ -60,7 +60,7 @@ static int remove_by(struct ctx *ctx, verb_call call, const char *unit, const ch
 	if (unit == NULL) {
 		return out_done(ctx);
 	}
-	if (!opt_flag(&ctx->args, "release")) {
+	if (!opt_flag(&ctx->args, OPT_RELEASE)) {
 		hint(ctx,
 			"%s is removed. If it was ever started, %s stays gated and cannot start; "
 			"to give it back to the hosts: blixard svc release %s%s%s",
@@ -86,7 +86,7 @@ static const char *gated_unit(const struct ctx *ctx, const blx_record *service)
 	const char *unit = blx_record_text(service, "unit");
 	const char *suffix = strrchr(unit, '.');
 
-	if ((blx_record_integer(service, "shared") && !opt_flag(&ctx->args, "release")) ||
+	if ((blx_record_integer(service, "shared") && !opt_flag(&ctx->args, OPT_RELEASE)) ||
 		record_is_driven(blx_record_text(service, "manager"))) {
 		return NULL;
 	}
@@ -98,7 +98,7 @@ static const char *gated_unit(const struct ctx *ctx, const blx_record *service)
 
 VERB(svc_rm, VERB_CONNECTED)
 {
-	bool releases = opt_flag(&ctx->args, "release");
+	bool releases = opt_flag(&ctx->args, OPT_RELEASE);
 	const blx_record *service = ctx_record(ctx, BLX_RECORD_SERVICE, ctx->args.words[0],
 		releases ? READ_LATEST(ctx) : READ_OPTS(ctx));
 

@@ -25,10 +25,10 @@ static void remove_kind(const struct ctx *ctx, json_t *remove, const char *kind,
 /* Without --add and --remove, a constraint replaces those of its kind and key. */
 static void take_constraints(const struct ctx *ctx, json_t *given, json_t *add, json_t *remove)
 {
-	bool adds = opt_flag(&ctx->args, "add");
-	bool removes = opt_flag(&ctx->args, "remove");
+	bool adds = opt_flag(&ctx->args, OPT_ADD);
+	bool removes = opt_flag(&ctx->args, OPT_REMOVE);
 
-	arg_exclude(ctx, "add", "remove");
+	arg_exclude(ctx, OPT_ADD, OPT_REMOVE);
 	REFUSE_IF(ctx, (adds || removes) && json_array_size(given) == 0,
 		"--%s needs a constraint, such as --not-on NODE", adds ? "add" : "remove");
 	FOREACH_ITEM (constraint, given) {
@@ -70,7 +70,7 @@ static const char *dict_of(const struct ctx *ctx, const char *name)
 	size_t len = strcspn(name, ".");
 
 	for (size_t i = 0; i < COUNT(fields); i++) {
-		if (len >= strlen(definition_option(ctx, fields[i])) &&
+		if (len >= strlen(definition_option(ctx, fields[i])->text) &&
 			strncmp(name, fields[i], len) == 0) {
 			return fields[i];
 		}
@@ -112,7 +112,7 @@ static void reset_one(const struct ctx *ctx, const char *name, json_t *changes, 
 
 static void take_resets(const struct ctx *ctx, json_t *changes, json_t *remove)
 {
-	FOREACH_VALUE (text, ctx, "reset") {
+	FOREACH_VALUE (text, ctx, OPT_RESET) {
 		const json_t *names = arg_items(ctx, "--reset", text);
 
 		REFUSE_IF(ctx, json_array_size(names) == 0,
@@ -149,10 +149,10 @@ VERB(svc_set, VERB_MEMBER)
 	int rv = diff_done(ctx, "changed",
 		CALL_JSON(ctx, blx_service_set, ctx->args.words[0], changes, ctx_left_ms(ctx)));
 
-	if (!opt_flag(&ctx->args, "remove")) {
+	if (!opt_flag(&ctx->args, OPT_REMOVE)) {
 		unknown_warn(ctx, service);
 	}
-	if (opt_flag(&ctx->args, "ports")) {
+	if (opt_flag(&ctx->args, OPT_PORTS)) {
 		ports_warn_of_service(ctx);
 	}
 	return rv;

@@ -36,7 +36,7 @@ VERB(svc_define, VERB_MEMBER)
 
 VERB(svc_adopt, VERB_MEMBER)
 {
-	const char *node = arg_needed(ctx, "node", " NODE");
+	const char *node = arg_needed(ctx, OPT_NODE, " NODE");
 	blx_record *service = definition_of_service(ctx);
 
 	CALL(ctx, blx_service_adopt, ctx->args.words[0], service, node, ctx_left_ms(ctx));
@@ -89,7 +89,8 @@ blx_service_opts svc_opts_of(struct ctx *ctx)
 	ctx_connect(ctx);
 	progress_begin(ctx);
 	return (blx_service_opts){sizeof(blx_service_opts), .timeout_ms = ctx_left_ms(ctx),
-		.wait = opt_flag(&ctx->args, "wait"), .on_progress = on_progress, .data = ctx};
+		.wait = opt_flag(&ctx->args, IF_DECLARED(OPT_WAIT)), .on_progress = on_progress,
+		.data = ctx};
 }
 
 typedef int (*service_call)(
@@ -100,8 +101,8 @@ static int perform(struct ctx *ctx)
 	const service_call *call = ctx->verb->code->data;
 	blx_service_opts opts = svc_opts_of(ctx);
 
-	opts.node = opt_text(&ctx->args, "node");
-	opts.force = opt_flag(&ctx->args, "force");
+	opts.node = opt_text(&ctx->args, IF_DECLARED(OPT_NODE));
+	opts.force = opt_flag(&ctx->args, IF_DECLARED(OPT_FORCE));
 	must_wait(ctx, (*call)(ctx->client, ctx->args.words[0], &opts, ctx->error));
 	if (*call != blx_service_stop) {
 		unfenceable_warn(ctx, ctx->args.words[0]);
@@ -211,7 +212,7 @@ VERB(svc_status, VERB_MEMBER)
 
 static int ask_is_on(struct ctx *ctx)
 {
-	const char *node = opt_text(&ctx->args, "is");
+	const char *node = opt_text(&ctx->args, OPT_IS);
 	int is = 0;
 	int rv;
 
@@ -234,7 +235,7 @@ VERB(svc_owner, VERB_MEMBER)
 	struct stale stale;
 	json_t *root;
 
-	if (opt_flag(&ctx->args, "is")) {
+	if (opt_flag(&ctx->args, OPT_IS)) {
 		return owner_is(ctx);
 	}
 	service = read_service(ctx, &stale);
@@ -247,7 +248,7 @@ VERB(svc_owner, VERB_MEMBER)
 
 VERB(svc_can_run, VERB_MEMBER)
 {
-	const char *node = arg_needed(ctx, "node", " NODE");
+	const char *node = arg_needed(ctx, OPT_NODE, " NODE");
 	char *text = NULL;
 	int code = TRY(ctx, blx_service_can_run, ctx->args.words[0], node, ctx_left_ms(ctx), &text);
 	int rv = EXIT_OK;

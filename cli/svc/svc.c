@@ -4,9 +4,10 @@
 #include "cli.h"
 
 static void take_expected(
-	const struct ctx *ctx, json_t *expected, const char *label, const char *field)
+	const struct ctx *ctx, json_t *expected, const struct opt_name *option, const char *field)
 {
-	const char *text = opt_text(&ctx->args, label + strlen("--"));
+	const char *label = ctx_format(ctx, "--%s", option->text);
+	const char *text = opt_text(&ctx->args, option);
 
 	if (text != NULL) {
 		ctx_set(ctx, expected, field,
@@ -59,7 +60,7 @@ static json_t *value_of(const struct ctx *ctx, const char *field, const char *te
 	char warning[BLX_ERROR_MESSAGE_SIZE];
 	int code;
 
-	if (opt_flag(&ctx->args, "force")) {
+	if (opt_flag(&ctx->args, OPT_FORCE)) {
 		return KEEP(ctx, literal_of(text));
 	}
 	code = blx_parse_field(BLX_RECORD_SERVICE, field, text, ctx->answer, warning, ctx->error);
@@ -93,8 +94,8 @@ VERB(svc_cas, VERB_MEMBER)
 	json_t *changes = KEEP(ctx, json_object());
 	uint64_t revision = 0;
 
-	take_expected(ctx, expected, "--expect-state", "state");
-	take_expected(ctx, expected, "--expect-node", "node");
+	take_expected(ctx, expected, OPT_EXPECT_STATE, "state");
+	take_expected(ctx, expected, OPT_EXPECT_NODE, "node");
 	for (size_t i = 1; i < ctx->args.words_count; i++) {
 		take_change(ctx, changes, ctx->args.words[i]);
 	}

@@ -13,7 +13,7 @@ const char *token_read(const struct ctx *ctx)
 
 const char *token_take(const struct ctx *ctx)
 {
-	const char *text = arg_needed(ctx, "token", "");
+	const char *text = arg_needed(ctx, OPT_TOKEN, "");
 
 	return strcmp(text, "-") == 0 ? token_read(ctx)
 				      : ctx_format(ctx, "%.*s", TOKEN_SIZE - 1, text);
@@ -44,7 +44,7 @@ int token_make(struct ctx *ctx, blx_token_opts *opts)
 	char *token = NULL;
 
 	opts->ttl_ms = (uint32_t)arg_quantity(
-		ctx, "ttl", BLX_QUANTITY_DURATION, 1000, UINT64_C(7) * CTX_DAY_MS, 0);
+		ctx, OPT_TTL, BLX_QUANTITY_DURATION, 1000, UINT64_C(7) * CTX_DAY_MS, 0);
 	opts->timeout_ms = ctx_connect_left_ms(ctx);
 	CALL(ctx, blx_token_create, opts, &token);
 	return print_token(ctx, opts, KEEP(ctx, token));
@@ -53,9 +53,9 @@ int token_make(struct ctx *ctx, blx_token_opts *opts)
 VERB(token_create, VERB_MEMBER)
 {
 	static const char *const roles[] = {"voter", "learner", "client", NULL};
-	blx_token_opts opts = {sizeof opts, .name = arg_needed(ctx, "name", "")};
+	blx_token_opts opts = {sizeof opts, .name = arg_needed(ctx, OPT_NAME, "")};
 
-	opts.role = arg_name(ctx, "--role", opt_text(&ctx->args, "role"), roles);
+	opts.role = arg_name(ctx, "--role", opt_text(&ctx->args, OPT_ROLE), roles);
 	return token_make(ctx, &opts);
 }
 

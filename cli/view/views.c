@@ -9,13 +9,13 @@ VERB(view_declare, VERB_MEMBER)
 	blx_view_declare_opts opts = BLX_VIEW_DECLARE_OPTS_INIT;
 	const char *sums[BLX_VIEW_SUMS_MAX + 1];
 
-	opts.sums_count = opt_values(&ctx->args, "sum", sums, COUNT(sums));
+	opts.sums_count = opt_values(&ctx->args, OPT_SUM, sums, COUNT(sums));
 	REFUSE_IF(ctx, opts.sums_count > BLX_VIEW_SUMS_MAX, "--sum: at most %d times",
 		BLX_VIEW_SUMS_MAX);
 	opts.sums = sums;
 	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	CALL(ctx, blx_view_declare, ctx->args.words[0], ctx->args.words[1],
-		opt_text(&ctx->args, "by"), &opts);
+		opt_text(&ctx->args, OPT_BY), &opts);
 	return out_done(ctx);
 }
 

@@ -61,10 +61,10 @@ static const char *given_fields(const struct ctx *ctx, const blx_record *vm)
 			(void)json_object_del(fields, field);
 		}
 	}
-	FOREACH_VALUE (text, ctx, "interface") {
+	FOREACH_VALUE (text, ctx, OPT_INTERFACE) {
 		add_item(ctx, fields, "networks", network_of(ctx, text));
 	}
-	FOREACH_VALUE (text, ctx, "disk") {
+	FOREACH_VALUE (text, ctx, OPT_DISK) {
 		json_t *disk = disk_of(ctx, text);
 
 		add_item(ctx, fields, json_is_string(disk) ? "scratch" : "disks", disk);
@@ -81,8 +81,9 @@ static int send_fields(struct ctx *ctx, const char *fields)
 {
 	bool is_import = strcmp(ctx->verb->name, "import") == 0;
 	blx_vm_import_opts opts = {sizeof opts, ctx_left_ms(ctx),
-		opt_flag(&ctx->args, "accept-disks"), opt_text(&ctx->args, "node"), fields,
-		opt_text(&ctx->args, "copies"), on_notice, ctx};
+		opt_flag(&ctx->args, IF_DECLARED(OPT_ACCEPT_DISKS)),
+		opt_text(&ctx->args, IF_DECLARED(OPT_NODE)), fields,
+		opt_text(&ctx->args, OPT_COPIES), on_notice, ctx};
 	const char *heading =
 		is_import || opts.copies != NULL ? "changed" : "replaced the whole definition";
 	char *diff = NULL;
@@ -102,10 +103,10 @@ static int define(struct ctx *ctx)
 	ctx_connect(ctx);
 	definition_options(ctx, vm);
 	rv = send_fields(ctx, given_fields(ctx, vm));
-	if (rv == EXIT_OK && !opt_flag(&ctx->args, "copies")) {
+	if (rv == EXIT_OK && !opt_flag(&ctx->args, OPT_COPIES)) {
 		ctx_restart(ctx);
 		unknown_warn(ctx, vm);
-		ports_warn(ctx, vm, opt_text(&ctx->args, "copies"));
+		ports_warn(ctx, vm, opt_text(&ctx->args, OPT_COPIES));
 		vm_hint_tie(ctx, "");
 	}
 	return rv;

@@ -41,10 +41,10 @@ VERB(vm_copy_disks, VERB_MEMBER | VERB_LONG)
 {
 	struct progress progress = {.ctx = ctx, .told_ms = ctx_now_ms()};
 	blx_copy_disks_opts opts = {sizeof opts,
-		.flags = opt_flag(&ctx->args, "replace") ? BLX_COPY_DISKS_REPLACE : 0,
-		.timeout_ms = opt_flag(&ctx->args, "timeout") ? ctx->timeout_ms : 0,
+		.flags = opt_flag(&ctx->args, OPT_REPLACE) ? BLX_COPY_DISKS_REPLACE : 0,
+		.timeout_ms = opt_flag(&ctx->args, OPT_TIMEOUT) ? ctx->timeout_ms : 0,
 		.progress = on_progress, .data = &progress};
-	const char *to = opt_text(&ctx->args, "to");
+	const char *to = opt_text(&ctx->args, OPT_TO);
 
 	REFUSE_IF(ctx, to == NULL, "--to is required");
 	CALL_SLOW(ctx, blx_vm_copy_disks, ctx->args.words[0], to, &opts);

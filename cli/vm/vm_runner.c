@@ -26,16 +26,16 @@ VERB(vm_create, 0)
 {
 	const char *images[DEVICES_MAX];
 	const char *networks[DEVICES_MAX];
-	blx_runner_opts opts = {sizeof opts, opt_text(&ctx->args, "dir"),
-		opt_text(&ctx->args, "kernel"), opt_text(&ctx->args, "initrd"),
-		opt_text(&ctx->args, "append"), 0, 0, opt_flag(&ctx->args, "notify"), images,
-		opt_values(&ctx->args, "image", images, DEVICES_MAX), networks,
-		opt_values(&ctx->args, "net", networks, DEVICES_MAX)};
+	blx_runner_opts opts = {sizeof opts, opt_text(&ctx->args, OPT_DIR),
+		opt_text(&ctx->args, OPT_KERNEL), opt_text(&ctx->args, OPT_INITRD),
+		opt_text(&ctx->args, OPT_APPEND), 0, 0, opt_flag(&ctx->args, OPT_NOTIFY), images,
+		opt_values(&ctx->args, OPT_IMAGE, images, DEVICES_MAX), networks,
+		opt_values(&ctx->args, OPT_NET, networks, DEVICES_MAX)};
 	blx_runner runner = BLX_RUNNER_INIT;
 	mode_t mask;
 
-	opts.memory = (uint32_t)arg_quantity(ctx, "memory", BLX_QUANTITY_MIB, 32, 1 << 22, 0);
-	opts.cpu = (uint32_t)arg_quantity(ctx, "cpu", BLX_QUANTITY_MILLICPUS, 1, 255000, 0);
+	opts.memory = (uint32_t)arg_quantity(ctx, OPT_MEMORY, BLX_QUANTITY_MIB, 32, 1 << 22, 0);
+	opts.cpu = (uint32_t)arg_quantity(ctx, OPT_CPU, BLX_QUANTITY_MILLICPUS, 1, 255000, 0);
 	mask = umask(022); /* the directory of all machines must be readable */
 	(void)blx_runner_create(ctx->args.words[0], &opts, &runner, ctx->error);
 	(void)umask(mask);
@@ -44,7 +44,7 @@ VERB(vm_create, 0)
 
 VERB(vm_import_runner, 0)
 {
-	const char *name = opt_text(&ctx->args, "name");
+	const char *name = opt_text(&ctx->args, OPT_NAME);
 	blx_runner found = BLX_RUNNER_INIT;
 	blx_runner runner = BLX_RUNNER_INIT;
 	mode_t mask;
@@ -57,7 +57,7 @@ VERB(vm_import_runner, 0)
 	}
 	mask = umask(022);
 	(void)blx_runner_import(name != NULL ? name : found.name, ctx->args.words[0],
-		opt_text(&ctx->args, "dir"), &runner, ctx->error);
+		opt_text(&ctx->args, OPT_DIR), &runner, ctx->error);
 	(void)umask(mask);
 	return print_runner(ctx, &runner);
 }

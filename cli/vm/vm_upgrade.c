@@ -28,16 +28,16 @@ VERB(vm_upgrade, VERB_MEMBER | VERB_LONG | VERB_SAME)
 	struct steps steps = {ctx, KEEP(ctx, json_object())};
 	blx_vm_upgrade_opts opts = {.size = sizeof opts,
 		.timeout_ms = ctx->timeout_ms,
-		.wait_ms = opt_flag(&ctx->args, "timeout") ? ctx->timeout_ms : 0,
-		.no_restart = opt_flag(&ctx->args, "no-restart"),
-		.dry_run = opt_flag(&ctx->args, "dry-run"),
+		.wait_ms = opt_flag(&ctx->args, OPT_TIMEOUT) ? ctx->timeout_ms : 0,
+		.no_restart = opt_flag(&ctx->args, OPT_NO_RESTART),
+		.dry_run = opt_flag(&ctx->args, OPT_DRY_RUN),
 		.names = ctx->args.words,
 		.names_count = ctx->args.words_count,
 		.on_step = on_step,
 		.on_notice = on_notice,
 		.data = &steps};
 
-	opts.parallel = (uint32_t)arg_number(ctx, "parallel", 1, BLX_VM_UPGRADE_PARALLEL_MAX, 1);
+	opts.parallel = (uint32_t)arg_number(ctx, OPT_PARALLEL, 1, BLX_VM_UPGRADE_PARALLEL_MAX, 1);
 	CALL(ctx, blx_vm_upgrade, &opts);
 	return ctx->json ? out_json(ctx, json_incref(steps.done)) : EXIT_OK;
 }

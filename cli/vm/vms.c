@@ -25,9 +25,10 @@ typedef int (*vm_call)(
 static int perform(struct ctx *ctx)
 {
 	const vm_call *call = ctx->verb->code->data;
-	blx_vm_opts opts = {sizeof opts, .wait = opt_flag(&ctx->args, "wait"),
-		.node = opt_text(&ctx->args, "node"), .force = opt_flag(&ctx->args, "force"),
-		.on_progress = on_progress, .data = ctx};
+	blx_vm_opts opts = {sizeof opts, .wait = opt_flag(&ctx->args, OPT_WAIT),
+		.node = opt_text(&ctx->args, IF_DECLARED(OPT_NODE)),
+		.force = opt_flag(&ctx->args, IF_DECLARED(OPT_FORCE)), .on_progress = on_progress,
+		.data = ctx};
 
 	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	progress_begin(ctx);
@@ -47,29 +48,29 @@ VERB_BY(vm_restart, perform, VERB_MEMBER, .data = VERB_DATA(vm_call, blx_vm_rest
 /* A number without a unit counts MiB a second. */
 static uint64_t take_bandwidth(const struct ctx *ctx)
 {
-	const char *text = opt_text(&ctx->args, "bandwidth");
+	const char *text = opt_text(&ctx->args, OPT_BANDWIDTH);
 	uint64_t count;
 
 	if (text != NULL && blx_parse_quantity(text, BLX_QUANTITY_COUNT, 0, UINT64_MAX, &count,
 				    NULL, NULL) == 0) {
-		return arg_number(ctx, "bandwidth", 1, MIB, 0) * MIB;
+		return arg_number(ctx, OPT_BANDWIDTH, 1, MIB, 0) * MIB;
 	}
-	return arg_quantity(ctx, "bandwidth", BLX_QUANTITY_RATE, MIB, MIB * MIB, 0);
+	return arg_quantity(ctx, OPT_BANDWIDTH, BLX_QUANTITY_RATE, MIB, MIB * MIB, 0);
 }
 
 VERB(vm_migrate, VERB_MEMBER)
 {
 	blx_vm_migrate_opts how = BLX_VM_MIGRATE_OPTS_INIT;
 
-	arg_exclude(ctx, "live", "cold");
+	arg_exclude(ctx, OPT_LIVE, OPT_COLD);
 	how.bandwidth = take_bandwidth(ctx);
-	how.mode = opt_flag(&ctx->args, "live")   ? BLX_MIGRATION_LIVE
-		   : opt_flag(&ctx->args, "cold") ? BLX_MIGRATION_COLD
-						  : BLX_MIGRATION_AUTO;
-	how.copy_disks = opt_flag(&ctx->args, "copy-disks");
-	how.replace_disks = opt_flag(&ctx->args, "replace");
-	how.downtime_ms = arg_duration(ctx, "downtime", 1, 0);
-	how.copy_timeout_ms = arg_duration(ctx, "copy-timeout", 1, 0);
+	how.mode = opt_flag(&ctx->args, OPT_LIVE)   ? BLX_MIGRATION_LIVE
+		   : opt_flag(&ctx->args, OPT_COLD) ? BLX_MIGRATION_COLD
+						    : BLX_MIGRATION_AUTO;
+	how.copy_disks = opt_flag(&ctx->args, OPT_COPY_DISKS);
+	how.replace_disks = opt_flag(&ctx->args, OPT_REPLACE);
+	how.downtime_ms = arg_duration(ctx, OPT_DOWNTIME, 1, 0);
+	how.copy_timeout_ms = arg_duration(ctx, OPT_COPY_TIMEOUT, 1, 0);
 	return migrate_by(ctx, &how);
 }
 

@@ -15,7 +15,7 @@ static const char audit[] =
 /* Prints the event if it is of interest, and then counts it. */
 static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, uint64_t *seen)
 {
-	bool is_audit = opt_flag(&ctx->args, "audit");
+	bool is_audit = opt_flag(&ctx->args, OPT_AUDIT);
 	char *text = NULL;
 	json_t *change;
 	int rv = (is_audit ? blx_history_audit : blx_history_record)(event, &text, ctx->error);
@@ -63,8 +63,8 @@ static void next(const struct ctx *ctx, blx_watch *watch, blx_event *event)
 
 VERB(events, VERB_MEMBER | VERB_LONG)
 {
-	uint64_t count = arg_number(ctx, "count", 1, UINT64_MAX, 0);
-	blx_watch *watch = opt_flag(&ctx->args, "audit")
+	uint64_t count = arg_number(ctx, OPT_COUNT, 1, UINT64_MAX, 0);
+	blx_watch *watch = opt_flag(&ctx->args, OPT_AUDIT)
 				   ? watch_open(ctx, "/**", BLX_WATCH_AUDIT | BLX_WATCH_NO_VALUES)
 				   : watch_open(ctx, PATTERN, BLX_WATCH_PREV_VALUE);
 	blx_event event = BLX_EVENT_INIT;

@@ -22,7 +22,7 @@ static bool is_change(const blx_event *event)
 
 static blx_watch_opts opts_from(const struct ctx *ctx)
 {
-	const char *from = opt_text(&ctx->args, "from");
+	const char *from = opt_text(&ctx->args, OPT_FROM);
 	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
 
 	if (from != NULL && strchr(from, ':') != NULL) {
@@ -49,7 +49,7 @@ json_t *watch_json_place(
 	char position[BLX_WATCH_POSITION_SIZE];
 
 	root = event->group != 0 ? out_json_add_number(root, "group", event->group) : root;
-	if (!opt_flag(&ctx->args, "position")) {
+	if (!opt_flag(&ctx->args, OPT_POSITION)) {
 		return root;
 	}
 	return out_add_text(ctx, root, "position",
@@ -113,7 +113,7 @@ static int print_event(const struct ctx *ctx, blx_watch *watch, const blx_event 
 	if (ctx->json) {
 		return out_json(ctx, watch_json_place(ctx, event_json(event), watch, event));
 	}
-	if (opt_flag(&ctx->args, "position")) {
+	if (opt_flag(&ctx->args, OPT_POSITION)) {
 		printf("%s ", position_of(watch, position)[0] != '\0' ? position : "-");
 	}
 	printf("%" PRIu64 " %s", event->revision, kind_text(event));
@@ -174,7 +174,7 @@ static int handle_event(const struct ctx *ctx, const blx_event *event)
 	int status = 0;
 	int rv;
 
-	if (!opt_flag(&ctx->args, "exec")) {
+	if (!opt_flag(&ctx->args, OPT_EXEC)) {
 		rv = print_event(ctx, NULL, event);
 		return rv == EXIT_OK && fflush(stdout) != 0 ? EXIT_FAILED : rv;
 	}
@@ -204,7 +204,7 @@ static int consume(blx_client *client, void *data, blx_error *error)
 	const struct handler *handler = data;
 	const struct opt_args *args = &handler->ctx->args;
 
-	return blx_trigger_run(client, opt_text(args, "ack"), args->words[0], &handler->opts,
+	return blx_trigger_run(client, opt_text(args, OPT_ACK), args->words[0], &handler->opts,
 		on_event, data, error);
 }
 
@@ -218,7 +218,7 @@ static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
 
 	REFUSE_IF(ctx,
 		from.from_revision != 0 || from.from_position != NULL ||
-			opt_flag(&ctx->args, "position"),
+			opt_flag(&ctx->args, OPT_POSITION),
 		"--ack keeps the position itself, and takes no --from or --position");
 	lease = lease_options(ctx);
 	ctx_connect_stoppable(ctx);
@@ -237,7 +237,7 @@ static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
 
 static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, const char *before)
 {
-	if (opt_flag(&ctx->args, "exec") && is_change(event)) {
+	if (opt_flag(&ctx->args, OPT_EXEC) && is_change(event)) {
 		int status = 0;
 		int rv = run_child(ctx, watch, event, &status);
 
@@ -278,7 +278,7 @@ static int watch_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
 	int rv = EXIT_OK;
 
 	while (rv == EXIT_OK && (count == 0 || seen < count)) {
-		if (opt_flag(&ctx->args, "exec")) {
+		if (opt_flag(&ctx->args, OPT_EXEC)) {
 			(void)position_of(watch, before);
 		}
 		watch_next(ctx, watch, &event);
@@ -290,11 +290,11 @@ static int watch_all(const struct ctx *ctx, blx_watch *watch, uint64_t count)
 
 static uint32_t flags_of(const struct ctx *ctx)
 {
-	REFUSE_IF(ctx, opt_flag(&ctx->args, "initial") && opt_flag(&ctx->args, "from"),
+	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_INITIAL) && opt_flag(&ctx->args, OPT_FROM),
 		"--initial begins with the present values, and takes no --from");
-	return (opt_flag(&ctx->args, "prev") ? BLX_WATCH_PREV_VALUE : 0u) |
-	       (opt_flag(&ctx->args, "no-values") ? BLX_WATCH_NO_VALUES : 0u) |
-	       (opt_flag(&ctx->args, "initial") ? BLX_WATCH_INITIAL : 0u);
+	return (opt_flag(&ctx->args, OPT_PREV) ? BLX_WATCH_PREV_VALUE : 0u) |
+	       (opt_flag(&ctx->args, OPT_NO_VALUES) ? BLX_WATCH_NO_VALUES : 0u) |
+	       (opt_flag(&ctx->args, OPT_INITIAL) ? BLX_WATCH_INITIAL : 0u);
 }
 
 /* Other tools watch a prefix, so say that the path of a directory does not. */
@@ -311,8 +311,8 @@ static void hint_children(const struct ctx *ctx, const char *pattern)
 
 VERB(watch, VERB_MEMBER | VERB_LONG)
 {
-	bool exec = opt_flag(&ctx->args, "exec");
-	bool acks = opt_flag(&ctx->args, "ack");
+	bool exec = opt_flag(&ctx->args, OPT_EXEC);
+	bool acks = opt_flag(&ctx->args, OPT_ACK);
 	blx_watch *handle;
 	uint64_t count;
 
@@ -320,9 +320,9 @@ VERB(watch, VERB_MEMBER | VERB_LONG)
 		ctx, exec && ctx->args.words_count < 2, "--exec needs a command after the pattern");
 	REFUSE_IF(ctx, !exec && ctx->args.words_count > 1, "one argument too many: \"%s\"",
 		ctx->args.words[1]);
-	REFUSE_IF(ctx, !acks && (opt_flag(&ctx->args, "ttl") || opt_flag(&ctx->args, "holder")),
+	REFUSE_IF(ctx, !acks && (opt_flag(&ctx->args, OPT_TTL) || opt_flag(&ctx->args, OPT_HOLDER)),
 		"--ttl and --holder need --ack");
-	count = arg_number(ctx, "count", 1, UINT64_MAX, 0);
+	count = arg_number(ctx, OPT_COUNT, 1, UINT64_MAX, 0);
 	if (acks) {
 		return watch_acked(ctx, flags_of(ctx), count);
 	}

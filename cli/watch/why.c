@@ -15,7 +15,7 @@ static void print(const struct ctx *ctx, const json_t *history)
 
 VERB(why, VERB_MEMBER)
 {
-	uint64_t count = arg_number(ctx, "count", 1, 10000, 20);
+	uint64_t count = arg_number(ctx, OPT_COUNT, 1, 10000, 20);
 	char *text = NULL;
 	json_t *history;
 	size_t found;

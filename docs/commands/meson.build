@@ -8,4 +8,5 @@ command_pages = files('node.md', 'bench.md', 'check.md', 'status.md', 'doctor.md
   'cluster.md', 'token.md', 'client.md', 'debug.md', 'snapshot.md', 'recover.md', 'version.md',
   'shell.md', 'completion.md')
 command_reader = files('../tools/commands.py')
-command_sources = [command_pages, command_reader, files('README.md', 'meson.build')]
+command_sources = [command_pages, command_reader, files('README.md', 'meson.build'),
+  files('../tools/cli_source.py', '../schema/apply-file.json', '../../lib/ops/daemon/config.c')]

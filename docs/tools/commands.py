@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads the verbs of the command from docs/commands. The README there has the format.
 
-As a program, it prints their table (cli/frame/verb.h) as C. A mistake ends it with the file and
-the line.
+As a program, it checks them against the code in cli/, and prints their table (cli/frame/verb.h) as
+C; with --names, the header with OPT_DRY_RUN and the like. A mistake ends it with the file and the
+line.
 """
 from __future__ import annotations
 
@@ -10,7 +11,11 @@ import dataclasses
 import json
 import pathlib
 import re
+import sys
+from collections.abc import Iterator
 from typing import NoReturn
+
+import cli_source
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "docs/commands"
@@ -21,6 +26,8 @@ OPTION = re.compile(r"- `(?P<spelling>(?:-(?P<letter>\w), )?--(?P<name>[a-z-]+)(
 SET = re.compile(r"^## (?P<title>.+)\n\n(?P<options>(?:- .*\n)+)", re.M)
 # A block of code, or a line that looks like a part of a verb.
 STRAY = re.compile(r"^```(?s:.*?)^```|^(?P<line> *(?:#+ *`|>|[-*+] *(?:`?-|the options )))", re.M)
+BY_STRING = re.compile(r"\b(?:opt_(?:flag|text|next|values)\(|FOREACH_VALUE \(\w+, |"
+                       r'arg_(?:needed|exclude|number|quantity|duration\w*)\()[^,()]+,\s*"([a-z-]+)"')
 
 
 @dataclasses.dataclass
@@ -163,28 +170,115 @@ def read() -> list[Page]:
     return [reader.page(Source(FOLDER / name)) for name in names]
 
 
-def check_functions(verbs: dict[str, Verb]) -> None:
+def check_functions(verbs: dict[str, Verb], sources: list[Source]) -> None:
     """The linker would report a verb without code, but not code without a verb."""
     defined = set()
-    for source in map(Source, sorted(ROOT.glob("cli/**/[a-z]*.c"))):
+    for source in sources:
         for match in re.finditer(r"(?m)^VERB(?:_BY|_CALLS)?\(\s*(\w+)", source.text):
             if match[1] not in verbs:
                 source.fail(match.start(), f"no page in docs/commands has the verb {match[1]}")
             defined.add(match[1])
+        if read := BY_STRING.search(source.text):
+            source.fail(read.start(), f'write {identifier(read[1])} in place of "{read[1]}"')
     for name, verb in verbs.items():
         if name not in defined:
             raise SystemExit(f'{verb.place}: "{verb.title}" has no VERB({name}, ...) in cli/')
+
+
+def identifier(option: str) -> str:
+    return "OPT_" + option.upper().replace("-", "_")
+
+
+def common_options() -> list[str]:
+    """The frame reads these for every verb."""
+    return re.findall(r'(?m)^\t\{"([a-z-]+)",', Source(ROOT / "cli/frame/verb.c").text)
+
+
+def definition_fields(verb: Verb) -> list[str]:
+    """The options that definition_option() names, one for each field of the verb's kind."""
+    kinds = json.loads((ROOT / "docs/schema/apply-file.json").read_text("utf-8"))["definitions"]
+    noun = verb.title.partition(" ")[0]
+    fields = dict(kinds[noun if noun in ("vm", "job") else "service"]["properties"])
+    if noun == "deploy":
+        fields.update(fields["update"]["properties"])
+    return [{"secrets": "secret", "files": "file"}.get(field, field) for field in fields]
+
+
+def configuration_keys(verb: Verb) -> list[str]:
+    return re.findall(r'\{"([a-z-]+)", SETTING_', Source(ROOT / "lib/ops/daemon/config.c").text)
+
+
+# The functions that compute the names of options, and the names that they can give.
+COMPUTED = {"definition_option": definition_fields, "config_of_options": configuration_keys}
+
+
+def option_faults(name: str, verb: Verb, code: cli_source.Code, common: set[str]) -> Iterator[str]:
+    reached = code.reached_from(f"verb_{name}")
+    reads = [read for one in reached for read in one.reads]
+    read_names = common | {read.name for read in reads}
+    for one in reached:
+        if one.name in COMPUTED:
+            read_names.update(map(identifier, COMPUTED[one.name](verb)))
+    declared = common | {identifier(option.name) for option in verb.options}
+    for read in reads:
+        if read.name not in declared and not read.is_optional:
+            yield (f'{read.place}: "{verb.title}" reads {read.name}, which {verb.place} does not '
+                   f"declare. Declare it there; or write IF_DECLARED({read.name}), if only other "
+                   "verbs that share this code have it")
+    for option in verb.options:
+        if identifier(option.name) not in read_names:
+            yield (f'{verb.place}: "{verb.title}" declares --{option.name}, but its code never '
+                   f"reads {identifier(option.name)}. Read it, or remove it from the page")
+
+
+def unused_reads(verbs: dict[str, Verb], code: cli_source.Code) -> Iterator[str]:
+    """IF_DECLARED() must not hide an option that none of the verbs with that code has."""
+    used = {read for name, verb in verbs.items() for one in code.reached_from(f"verb_{name}")
+            for read in one.reads if any(identifier(own.name) == read.name for own in verb.options)}
+    for read in code.reads:
+        # The shell reads the lines of other verbs.
+        if read.is_optional and read not in used and not read.place.startswith("cli/shell/"):
+            yield f"{read.place}: no verb that runs this code declares {read.name}"
+
+
+def check(verbs: dict[str, Verb]) -> None:
+    """Fails unless the code and the pages have the same verbs, with the same options."""
+    sources = [Source(path) for path in sorted(ROOT.glob("cli/**/[a-z]*.[ch]"))]
+    check_functions(verbs, sources)
+    code = cli_source.Code({str(source.name): source.text for source in sources})
+    common = set(map(identifier, common_options()))
+    faults = [fault for name, verb in verbs.items() for fault in option_faults(name, verb, code, common)]
+    known = set(map(identifier, option_names(verbs)))
+    faults += [f"{read.place}: no page in docs/commands declares {read.name}"
+               for read in code.reads if read.name not in known]
+    faults = faults or list(unused_reads(verbs, code))
+    if faults:
+        raise SystemExit("\n".join(faults))
+
+
+def option_names(verbs: dict[str, Verb]) -> list[str]:
+    return sorted({*common_options(), *(one.name for verb in verbs.values() for one in verb.options)})
+
+
+def symbol(option: str) -> str:
+    return "opt_name_" + option.replace("-", "_")
+
+
+def print_names(verbs: dict[str, Verb]) -> None:
+    print("/* Made by docs/tools/commands.py. Do not edit. */\n#pragma once")
+    for name in option_names(verbs):
+        print(f"extern const struct opt_name {symbol(name)};")
+        print(f"#define {identifier(name)} (&{symbol(name)})")
 
 
 def in_c(*values: str | int | None) -> str:
     return ", ".join("NULL" if value is None else json.dumps(value) for value in values)
 
 
-def print_table(pages: list[Page]) -> None:
-    verbs = {re.sub("[ -]", "_", part.title): part
-             for page in pages for part in page.parts if isinstance(part, Verb)}
-    check_functions(verbs)
+def print_table(verbs: dict[str, Verb]) -> None:
     print('/* Made by docs/tools/commands.py. Do not edit. */\n#include "verb.h"')
+    for name in option_names(verbs):
+        print(f"const struct opt_name {symbol(name)} = {{.text = {in_c(name)}}};")
     for name, verb in verbs.items():
         noun, _, word = verb.title.partition(" ")
         print(f"\nextern const struct verb_code verb_{name};")
@@ -199,5 +293,12 @@ def print_table(pages: list[Page]) -> None:
     print("\nconst struct verb *const verbs[] = {", *(f"&{name}," for name in verbs), "NULL};")
 
 
+def main() -> None:
+    verbs = {re.sub("[ -]", "_", part.title): part
+             for page in read() for part in page.parts if isinstance(part, Verb)}
+    check(verbs)
+    (print_names if "--names" in sys.argv else print_table)(verbs)
+
+
 if __name__ == "__main__":
-    print_table(read())
+    main()

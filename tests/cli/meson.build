@@ -2,7 +2,7 @@
 lib_cli_core = static_library('cli-core', objects: blixard_exe.extract_objects(cli_core))
 foreach name : ['exit', 'near', 'opt', 'template', 'words']
   test('cli-' + name.replace('_', '-'),
-    executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'),
+    executable('test-cli-' + name.replace('_', '-'), files('test_' + name + '.c'), cli_opt_names,
       include_directories: [inc_tests, inc_cli],
       dependencies: [dep_blixard, dep_jansson, dep_openssl, dep_criterion, dep_threads],
       link_with: [lib_cli_core, lib_test_support]),

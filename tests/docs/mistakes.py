@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""mistakes.py SOURCE_ROOT: docs/tools/commands.py names each mistake in docs/commands.
+"""mistakes.py SOURCE_ROOT: docs/tools/commands.py names each mistake in docs/commands,
+and each option about which a page and the code disagree.
 
 Each case edits a small tree. The tool must fail with the place and the cause, or else print the
 table of the unedited tree, so that no verb or option is lost.
@@ -53,13 +54,33 @@ A paragraph.
 
 See also `blixard-watch`(1).
 """,
-    CODE: "VERB(kv_put, 0)\n{\n}\n\nVERB_CALLS(kv_rm, blx_delete);\n",
+    CODE: """\
+static const struct opt_name *const both[] = {OPT_FORCE, IF_DECLARED(OPT_WAIT)};
+
+static int kv_remove(struct ctx *ctx)
+{
+	return opt_flag(&ctx->args, OPT_WAIT) ? read_all(ctx, both) : TTL(ctx);
+}
+
+VERB(kv_put, 0)
+{
+	int kv_remove = ctx->kv_remove; /* not kv_remove(), so no OPT_WAIT */
+
+	return TTL(ctx) + read_all(ctx, both) + puts("OPT_OTHER") + opt_flag(&ctx->args, OPT_HELP);
+}
+
+VERB_BY(kv_rm, kv_remove, 0);
+""",
+    "cli/frame/ttl.h": "#define TTL(ctx) \\\n\targ_duration(ctx, OPT_TTL, 1, 0)\n",
+    "cli/frame/verb.c": 'const struct opt verb_opts_common[] = {\n\t{"help", 0},\n};\n',
+    "docs/schema/apply-file.json": '{"definitions": {"service": {"properties": {"cpu_max": {}}}}}',
+    "cli/svc/definition.c": "int definition_option(void)\n{\n}\n",
 }
 LS = "\n### `kv ls`\n> list\n"
 # The file, a string, its replacement, and the error. The string "" is the end of the file.
 MISTAKES = [
     (PAGE, "\nSee also", LS + "\nSee also", 'kv.md:22: "kv ls" has no VERB(kv_ls, ...) in cli/'),
-    (CODE, "", "VERB_BY(kv_ls, list, 0);\n", "kv.c:6: no page in docs/commands has the verb kv_ls"),
+    (CODE, "", "VERB_BY(kv_ls, list, 0);\n", "kv.c:16: no page in docs/commands has the verb kv_ls"),
     (PAGE, "kv rm PATH", "kv put PATH", 'kv.md:17: "kv put" is declared twice'),
     (PAGE, "", LS, 'kv.md:22: "See also" must be the last paragraph'),
     ("docs/commands/new.md", "", "# blixard-new: x\n", "new.md:1: meson.build does not list"),
@@ -84,6 +105,15 @@ MISTAKES = [
     (PAGE, "of `kv put`", "of `kv get`", "kv.md:19: the options of `kv get` are not declared"),
     (PAGE, "`--wait`", "`--ttl N`: again", "kv.md:20: the list has --ttl twice"),
     (PAGE, "`--wait`", "`-f, --fast`: hurry", "kv.md:20: the list has -f twice"),
+    (PAGE, "--force", "--fair", 'kv.c:1: "kv put" reads OPT_FORCE, which docs/commands/kv.md:3 does not'),
+    (PAGE, "--force", "--fair", 'kv.md:3: "kv put" declares --fair, but its code never reads OPT_FAIR'),
+    (PAGE, "- `--wait`", "- `--wait`\n- `--new`: unread", 'kv.md:17: "kv rm" declares --new, but'),
+    (PAGE, "- the options of `kv put`", "- `--force`", 'ttl.h:2: "kv rm" reads OPT_TTL, which'),
+    (CODE, "return TTL(ctx) + ", "return ", 'kv.md:3: "kv put" declares --ttl, but its code never'),
+    (CODE, "IF_DECLARED(OPT_WAIT)", "OPT_WAIT", 'kv.c:1: "kv put" reads OPT_WAIT, which'),
+    (CODE, "OPT_HELP", "IF_DECLARED(OPT_WAIT)", "kv.c:12: no verb that runs this code declares OPT_WAIT"),
+    (CODE, "OPT_HELP", "IF_DECLARED(OPT_NEW)", "kv.c:12: no page in docs/commands declares OPT_NEW"),
+    (CODE, "OPT_HELP", '"dry-run"', 'kv.c:12: write OPT_DRY_RUN in place of "dry-run"'),
 ]
 HARMLESS = {
     "CRLF": lambda text: text.replace("\n", "\r\n"),
@@ -100,6 +130,7 @@ def run(changed):
             pathlib.Path(work, name).parent.mkdir(parents=True, exist_ok=True)
             pathlib.Path(work, name).write_bytes(text.encode())
         pathlib.Path(work, "docs/tools").mkdir()
+        shutil.copy(f"{sys.argv[1]}/docs/tools/cli_source.py", f"{work}/docs/tools")
         tool = shutil.copy(f"{sys.argv[1]}/docs/tools/commands.py", f"{work}/docs/tools")
         return subprocess.run([sys.executable, tool], capture_output=True, text=True, check=False)
 
@@ -113,6 +144,11 @@ def faults():
         done = run({name: text.replace(old, new) if old else text + new})
         if done.returncode == 0 or error not in done.stderr:
             yield f"{old!r} as {new!r}: expected {error!r}, got {done.stderr[-200:]!r}"
+    by_fields = {CODE: TREE[CODE].replace("? read_all(", "? definition_option(")}
+    for option, is_field in (("cpu-max", True), ("cpu-min", False)):
+        page = TREE[PAGE].replace("- `--wait`", f"- `--wait`\n- `--{option} N`: a limit")
+        if (run({**by_fields, PAGE: page}).returncode == 0) != is_field:
+            yield f"--{option}: only the option of a field needs no code"
     for what, edit in HARMLESS.items():
         if run({name: edit(TREE[name]) for name in (PAGE, README)}).stdout != table:
             yield f"{what}: the table differs"

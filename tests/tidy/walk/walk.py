@@ -29,7 +29,8 @@ import tempfile
 
 FILES_MAX = 3
 COMMAND_FILES_MAX = 2
-COPIED = ("cli", "docs/commands", "docs/tools", "include", "lib", "tests/support", "tests/unit")
+COPIED = ("cli", "docs/commands", "docs/schema", "docs/tools", "include", "lib", "tests/support",
+          "tests/unit")
 
 
 def fail(text):
@@ -175,9 +176,11 @@ def make_command(build, touched):
     program = os.path.join(build.tree, "blixard")
     words = shlex.split(ninja(build.build, "commands", "-s", "cli/blixard"))
     table = os.path.join(build.tree, "verb_table.c")
-    with open(table, "wb") as file:
-        subprocess.run([sys.executable, os.path.join(build.tree, "docs/tools/commands.py")],
-                       check=True, stdout=file)
+    # Beside opt.h, the names take the place of those in the build folder.
+    for path, more in ((table, []), (os.path.join(build.tree, "cli/frame/opt_names.h"), ["--names"])):
+        with open(path, "wb") as file:
+            subprocess.run([sys.executable, os.path.join(build.tree, "docs/tools/commands.py"), *more],
+                           check=True, stdout=file)
     for at, word in enumerate(words):
         if word.endswith("verb_table.c.o"):
             words[at] = build.compile(word, table)
