@@ -9,6 +9,7 @@
 #include "core/base/opts.h"
 #include "store/kv/json.h"
 #include "store/record/rule/rule.h"
+#include "store/record/table/defined.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -72,7 +73,6 @@ static json_t *run_json(const struct status *status, const struct blx__run *run)
 static json_t *job_json(struct status *status)
 {
 	static const char *const counters[] = {"succeeded_at", "skipped", "skipped_at", NULL};
-	const char *const *const lists[] = {blx__job_definition, counters};
 	struct blx__job *job = &status->job;
 	json_t *json = json_pack("{s:s}", "name", status->name);
 	char next[BLX__TIME_SIZE];
@@ -82,11 +82,12 @@ static json_t *job_json(struct status *status)
 	if (!job->is_scheduled && job->handled_until < blx__wall_ns()) {
 		job->handled_until = blx__wall_ns();
 	}
-	for (size_t i = 0; i < 2; i++) {
-		for (const char *const *name = lists[i]; *name != NULL; name++) {
-			rv |= json_object_set_new(json, *name,
-				blx__field_write(blx__field_find(&blx__job_record, *name), job));
-		}
+	BLX__DEFINED_FOREACH (field, &blx__job_record) {
+		rv |= json_object_set_new(json, field->name, blx__field_write(field, job));
+	}
+	for (const char *const *name = counters; *name != NULL; name++) {
+		rv |= json_object_set_new(json, *name,
+			blx__field_write(blx__field_find(&blx__job_record, *name), job));
 	}
 	blx__time_format(blx__job_next(job), next);
 	rv |= json_object_set_new(json, "next_at", json_string(next));

@@ -2,6 +2,7 @@
 #include "workload/define/definition.h"
 
 #include "client/kit/load.h"
+#include "store/record/table/defined.h"
 #include "store/record/table/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
@@ -159,19 +160,19 @@ int blx_service_verdict(const blx_record *service, const blx_record *node, uint3
 
 /* ---- the difference -------------------------------------------------------------- */
 
-static json_t *difference(const char *const *field, json_t *before, json_t *after)
+static json_t *difference(const struct blx__record *table, json_t *before, json_t *after)
 {
 	json_t *diff = json_object();
 
-	for (; diff != NULL && *field != NULL; field++) {
-		json_t *from = json_object_get(before, *field);
-		json_t *to = json_object_get(after, *field);
+	BLX__DEFINED_FOREACH (field, table) {
+		json_t *from = json_object_get(before, field->name);
+		json_t *to = json_object_get(after, field->name);
 
 		if (!json_equal(from, to) &&
-			json_object_set_new(diff, *field,
+			json_object_set_new(diff, field->name,
 				json_pack("{s:O, s:O}", "from", from, "to", to)) != 0) {
 			json_decref(diff);
-			diff = NULL;
+			return NULL;
 		}
 	}
 	return diff;
@@ -191,7 +192,7 @@ int blx__definition_diff(
 	from = blx__record_write_whole(blx__record_of(kind), before, &why);
 	to = from != NULL ? blx__record_write_whole(blx__record_of(kind), after, &why) : NULL;
 	if (to != NULL) {
-		fields = difference(blx__definition_fields(kind), from, to);
+		fields = difference(blx__record_of(kind), from, to);
 	}
 	blx__free(*diff);
 	*diff = blx__json_text(fields, JSON_COMPACT);
@@ -319,12 +320,7 @@ static int add_constraint(json_t *list, const json_t *added)
 
 bool blx__definition_has(int kind, const char *name)
 {
-	const char *const *field = blx__definition_fields(kind);
-
-	while (*field != NULL && strcmp(*field, name) != 0) {
-		field++;
-	}
-	return *field != NULL;
+	return blx__defined_find(blx__record_of(kind), name) != NULL;
 }
 
 static bool is_field(const char *name)

@@ -5,13 +5,13 @@
 #include "client/kit/change.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "core/base/spelling/near.h"
 #include "workload/define/definition.h"
 #include "store/kv/json.h"
 #include "store/record/service/definition.h"
+#include "store/record/table/defined.h"
+#include "store/record/table/field_text.h"
 #include "store/record/vm/vm.h"
 
-#include <blixard/parse.h>
 #include <string.h>
 
 static int no_memory(blx_error *error)
@@ -28,79 +28,29 @@ static int put(json_t *object, const char *field, json_t *value, blx_error *erro
 /* ---- copies, wanted and update -------------------------------------------------- */
 
 /* The record checks all that is no string. */
-static int take_copies(json_t *record, json_t *value, blx_error *error)
+static int take_copies(json_t *record, json_t *given, blx_error *error)
 {
-	static const char *const names[] = {BLX__DEPLOYMENT_EACH_NODE, NULL};
-	const char *text = json_string_value(value);
-	uint64_t number;
-	size_t index;
+	json_t *value = NULL;
+	int rv = blx__field_take(
+		blx__field_find(&blx__deployment_record, "copies"), given, &value, error);
 
-	if (text != NULL && blx_parse_name(text, names, &index, NULL) == 0) {
-		return put(record, "copies", json_string(names[index]), error);
-	}
-	if (text != NULL && blx_parse_quantity(text, BLX_QUANTITY_COUNT, 0,
-				    BLX__DEPLOYMENT_COPIES_MAX, &number, NULL, NULL) == 0) {
-		return put(record, "copies", json_integer((json_int_t)number), error);
-	}
-	return put(record, "copies", json_incref(value), error);
-}
-
-static int parse_update_value(
-	const struct blx__field *field, const char *text, json_t **ret_value, blx_error *error)
-{
-	bool is_duration = field->max > BLX__DEPLOYMENT_COPIES_MAX;
-	blx_error why = BLX_ERROR_INIT;
-	uint64_t number = 0;
-	int flag = 0;
-	int rv = field->type == BLX__FIELD_BOOL
-			 ? blx_parse_bool(text, &flag, &why)
-			 : blx_parse_quantity(text,
-				   is_duration ? BLX_QUANTITY_DURATION : BLX_QUANTITY_COUNT,
-				   field->min > 0 ? (uint64_t)field->min : 0, (uint64_t)field->max,
-				   &number, NULL, &why);
-
-	if (rv != 0) {
-		return blx__error_set(error, rv, "update: %s: %.300s", field->name, why.message);
-	}
-	*ret_value = field->type == BLX__FIELD_BOOL ? json_boolean(flag)
-						    : json_integer((json_int_t)number);
-	return 0;
-}
-
-static int refuse_update_field(const char *name, blx_error *error)
-{
-	const char *meant;
-	struct near near;
-
-	near_begin(&near, name, strlen(name));
-	for (size_t i = 0; i < blx__update_record.count; i++) {
-		near_try(&near, blx__update_record.fields[i].name);
-	}
-	meant = strcmp(name, "max_parallel") == 0 ? "parallel" : near_best(&near);
-	return blx__error_set(error, BLX_EINVAL, "update: unknown field \"%.40s\"; %s%s%s", name,
-		meant != NULL ? "did you mean \""
-			      : "the fields are parallel, min_healthy, canaries, auto_promote, "
-				"healthy_for, deadline, shutdown_delay and revert",
-		meant != NULL ? meant : "", meant != NULL ? "\"?" : "");
+	return rv != 0 ? rv : put(record, "copies", value, error);
 }
 
 /* Stores no default, so that equal definitions have equal records. */
 static int take_update_field(json_t *update, const char *name, json_t *given, blx_error *error)
 {
-	const struct blx__field *field = blx__field_find(&blx__update_record, name);
+	const struct blx__field *field = blx__defined_find(&blx__update_record, name);
+	blx_error why = BLX_ERROR_INIT;
 	json_t *value = NULL;
 	json_t *usual;
-	int rv = 0;
+	int rv = field != NULL ? blx__field_take(field, given, &value, &why)
+			       : blx__field_refuse_unknown(&blx__update_record, name, &why);
 
-	if (field == NULL) {
-		return refuse_update_field(name, error);
+	if (rv != 0) {
+		return blx__error_set(error, rv, "update: %.400s", why.message);
 	}
-	if (!json_is_string(given)) {
-		value = json_incref(given);
-	} else if (parse_update_value(field, json_string_value(given), &value, error) != 0) {
-		return BLX_EINVAL;
-	}
-	usual = blx__field_write(field, &blx__update_defaults);
+	usual = blx__field_default(field);
 	if (json_is_null(value) || json_equal(value, usual)) {
 		(void)json_object_del(update, name);
 	} else {
@@ -161,16 +111,15 @@ static int take_own_fields(json_t *record, json_t *given, blx_error *error)
 /* Omits defaults, so that equal definitions have one digest. NULL: out of memory. */
 static json_t *template_of(int kind, const void *record, const json_t *previous)
 {
-	const char *const *field = blx__definition_fields(kind);
 	json_t *restart = json_object_get(previous, BLX__TEMPLATE_RESTART);
 	json_t *template = kind == BLX_RECORD_VM ? json_pack("{s:b}", "vm", 1) : json_object();
 	json_t *all = blx__record_write(blx__record_of(kind), record, NULL);
 	int rv = all == NULL || template == NULL;
 
-	for (; rv == 0 && *field != NULL; field++) {
-		json_t *value = json_object_get(all, *field);
+	BLX__DEFINED_FOREACH (field, blx__record_of(kind)) {
+		json_t *value = json_object_get(all, field->name);
 
-		rv = value != NULL ? json_object_set(template, *field, value) : 0;
+		rv |= value != NULL ? json_object_set(template, field->name, value) : 0;
 	}
 	json_decref(all);
 	if (rv != 0 || (restart != NULL &&

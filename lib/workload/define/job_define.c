@@ -8,6 +8,8 @@
 #include "core/base/opts.h"
 #include "core/os/fd.h"
 #include "store/kv/json.h"
+#include "store/record/table/defined.h"
+#include "store/record/table/field_text.h"
 #include "store/record/table/same.h"
 #include "store/record/table/value.h"
 
@@ -106,52 +108,25 @@ static int take_calendar(struct change *change)
 
 /* ---- the job's own fields ------------------------------------------------------- */
 
-/* Parses a string as people type it. *ret_value NULL: out of memory. */
-static int parse_typed(
-	const struct blx__field *field, const char *text, json_t **ret_value, blx_error *error)
-{
-	bool is_duration = strcmp(field->name, "timeout") == 0;
-	uint64_t number = 0;
-	size_t index = 0;
-	int flag = 0;
-	int rv;
-
-	if (field->type == BLX__FIELD_BOOL) {
-		rv = blx_parse_bool(text, &flag, error);
-		*ret_value = json_boolean(flag);
-	} else if (field->type == BLX__FIELD_ENUM) {
-		rv = blx_parse_name(text, field->names, &index, error);
-		*ret_value = json_string(field->names[index]);
-	} else {
-		rv = blx_parse_quantity(text,
-			is_duration ? BLX_QUANTITY_DURATION : BLX_QUANTITY_COUNT,
-			is_duration ? 0 : 1, (uint64_t)field->max, &number, NULL, error);
-		*ret_value = json_integer((json_int_t)number);
-	}
-	return rv;
-}
-
 /* Moves a field from the definition to the record. */
-static int move_field(struct change *change, const char *name, json_t *definition, json_t *record)
+static int move_field(
+	struct change *change, const struct blx__field *field, json_t *definition, json_t *record)
 {
-	const struct blx__field *field = blx__field_find(&blx__job_record, name);
-	json_t *given = json_object_get(definition, name);
+	json_t *given = json_object_get(definition, field->name);
 	blx_error why = BLX_ERROR_INIT;
 	json_t *value = NULL;
 	int rv = 0;
 
 	if (given == NULL || json_is_null(given)) {
-		if (strcmp(name, "suspended") != 0) {
-			(void)json_object_del(record, name);
+		if (!field->is_kept) {
+			(void)json_object_del(record, field->name);
 		}
-	} else if (json_is_string(given) && field->type != BLX__FIELD_TEXT &&
-		   parse_typed(field, json_string_value(given), &value, &why) != 0) {
-		rv = refuse(change, BLX_EINVAL, name, why.message);
-	} else if (json_object_set(record, name, value != NULL ? value : given) != 0) {
+	} else if (blx__field_take(field, given, &value, &why) != 0) {
+		rv = refuse(change, why.code, NULL, why.message);
+	} else if (json_object_set_new(record, field->name, value) != 0) {
 		rv = no_memory(change);
 	}
-	json_decref(value);
-	(void)json_object_del(definition, name);
+	(void)json_object_del(definition, field->name);
 	return rv;
 }
 
@@ -163,8 +138,10 @@ static int take_own_fields(struct change *change, json_t *definition)
 	blx_error why = BLX_ERROR_INIT;
 	int rv = record != NULL ? 0 : no_memory(change);
 
-	for (const char *const *name = blx__job_definition; rv == 0 && *name != NULL; name++) {
-		rv = move_field(change, *name, definition, record);
+	BLX__DEFINED_FOREACH (field, &blx__job_record) {
+		if (rv == 0) {
+			rv = move_field(change, field, definition, record);
+		}
 	}
 	if (rv == 0 && blx__record_read(&blx__job_record, record, job, &why) != 0) {
 		rv = refuse(change, why.code, NULL, why.message);
@@ -254,8 +231,8 @@ static int compare_records(struct change *change)
 		(void)blx__job_queue(job, BLX__RUN_BY_DEFINITION, blx__wall_ns());
 	}
 	rv = compare_field(change, "zone_rule", fields);
-	for (const char *const *name = blx__job_definition; *name != NULL; name++) {
-		rv |= compare_field(change, *name, fields);
+	BLX__DEFINED_FOREACH (field, &blx__job_record) {
+		rv |= compare_field(change, field->name, fields);
 	}
 	if (!change->is_removal && (!exists || json_object_size(fields) > 0)) {
 		blx__job_trim(job);

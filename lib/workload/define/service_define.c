@@ -6,6 +6,7 @@
 #include "client/kit/change.h"
 #include "client/kit/load.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/table/defined.h"
 #include "store/record/table/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
@@ -59,8 +60,7 @@ bool blx__service_definition_take(const char *name, const struct blx__service *f
 	is_same_unit =
 		strcmp(unit, service->unit) == 0 && strcmp(from->manager, service->manager) == 0 &&
 		from->shared == service->shared && strcmp(from->address, service->address) == 0;
-	blx__record_copy_in(blx__record_of(BLX_RECORD_SERVICE), service, from,
-		blx__definition_fields(BLX_RECORD_SERVICE));
+	blx__defined_copy(blx__record_of(BLX_RECORD_SERVICE), service, from);
 	memcpy(service->unit, unit, strlen(unit) + 1);
 	if (!exists) {
 		service->state = BLX_SERVICE_STOPPED;

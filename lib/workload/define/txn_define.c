@@ -12,6 +12,7 @@
 #include "store/kv/json.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/table/defined.h"
 #include "store/record/table/fields.h"
 #include "store/record/rule/rule.h"
 #include "store/record/table/same.h"
@@ -57,32 +58,12 @@ static int check_kind(int kind, blx_error *error)
 				 "a definition: kind must be BLX_RECORD_SERVICE or BLX_RECORD_VM");
 }
 
-/* Returns NULL if out of memory. */
-static json_t *defaults_of(int kind, const union record *zero)
-{
-	json_t *defaults = json_object();
-	json_t *others = blx__json_loads(blx__definition_defaults(kind), 0);
-	int rv = 0;
-
-	for (const char *const *name = blx__definition_fields(kind); *name != NULL; name++) {
-		rv |= json_object_set_new(defaults, *name,
-			blx__field_write(blx__field_find(blx__record_of(kind), *name), zero));
-	}
-	if (rv != 0 || json_object_update(defaults, others) != 0) {
-		json_decref(defaults);
-		defaults = NULL;
-	}
-	json_decref(others);
-	return defaults;
-}
-
 int blx_definition_defaults(int kind, const char *field, char **ret_json, blx_error *error)
 {
 	BLX__ENTER(error);
 
-	BLX__CLEANUP_FREE union record *zero = blx__calloc(1, sizeof *zero);
 	const struct blx__field *list;
-	json_t *defaults = NULL;
+	json_t *defaults;
 
 	if (ret_json == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "a definition: ret_json must not be NULL");
@@ -95,10 +76,7 @@ int blx_definition_defaults(int kind, const char *field, char **ret_json, blx_er
 		return blx__error_set(
 			error, BLX_ENOENT, "a definition has no list of objects \"%.40s\"", field);
 	}
-	if (zero != NULL) {
-		defaults = list != NULL ? blx__record_write_whole(list->of, zero, NULL)
-					: defaults_of(kind, zero);
-	}
+	defaults = blx__defined_defaults(list != NULL ? list->of : blx__record_of(kind));
 	*ret_json = blx__json_text(defaults, JSON_COMPACT);
 	json_decref(defaults);
 	return *ret_json != NULL ? 0
@@ -118,7 +96,7 @@ static int decode_definition(struct change *change, json_t *definition)
 	if (!json_is_object(definition)) {
 		return refuse(change, BLX_EINVAL, "the definition must be a JSON object");
 	}
-	change->given = defaults_of(change->kind, &change->zero);
+	change->given = blx__defined_defaults(blx__record_of(change->kind));
 	json_object_foreach(definition, name, value)
 	{
 		const char *state = json_is_string(value) ? json_string_value(value) : "";
@@ -258,9 +236,8 @@ static int compare_records(struct change *change)
 
 	change->fields = json_object();
 	rv = change->fields == NULL ? -1 : compare_field(change, "wanted");
-	for (const char *const *name = blx__definition_fields(change->kind);
-		rv == 0 && *name != NULL; name++) {
-		rv = compare_field(change, *name);
+	BLX__DEFINED_FOREACH (field, blx__record_of(change->kind)) {
+		rv |= compare_field(change, field->name);
 	}
 	return rv == 0 ? 0 : refuse(change, BLX_ENOMEM, "out of memory");
 }

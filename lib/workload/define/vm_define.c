@@ -4,6 +4,7 @@
 
 #include "client/kit/change.h"
 #include "client/kit/load.h"
+#include "store/record/table/defined.h"
 #include "store/record/table/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
@@ -87,8 +88,7 @@ void blx__vm_definition_merge(
 			.timestamp = blx__wall_ns(),
 			.extra = vm->extra};
 	}
-	blx__record_copy_in(
-		blx__record_of(BLX_RECORD_VM), vm, from, blx__definition_fields(BLX_RECORD_VM));
+	blx__defined_copy(blx__record_of(BLX_RECORD_VM), vm, from);
 	if (!blx__vm_is_managed(before)) {
 		return;
 	}

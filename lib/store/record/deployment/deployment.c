@@ -9,6 +9,7 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/table/defined.h"
 #include "store/record/table/label.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/service/unit_of.h"
@@ -17,7 +18,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define DAY_MS     INT64_C(86400000)
 #define NUMBER_MAX (INT64_C(1) << 53)
 
 /* A transaction may put 64 KiB of records. A revert needs three templates in the record. */
@@ -39,26 +39,6 @@
 		.what = (what_), .size = sizeof(struct of), .fields = (list),                      \
 		.count = sizeof(list) / sizeof((list)[0])                                          \
 	}
-
-static const struct blx__field update_fields[] = {
-	FIELD(blx__update, parallel, INTEGER, .min = 1, .max = BLX__DEPLOYMENT_COPIES_MAX),
-	FIELD(blx__update, min_healthy, INTEGER, .min = -1, .max = BLX__DEPLOYMENT_COPIES_MAX),
-	FIELD(blx__update, canaries, INTEGER, .max = BLX__DEPLOYMENT_COPIES_MAX),
-	FIELD(blx__update, auto_promote, BOOL, ),
-	FIELD(blx__update, healthy_for, INTEGER, .max = DAY_MS),
-	FIELD(blx__update, deadline, INTEGER, .min = 1, .max = DAY_MS),
-	FIELD(blx__update, shutdown_delay, INTEGER, .max = DAY_MS),
-	FIELD(blx__update, revert, BOOL, ),
-};
-
-const struct blx__record blx__update_record = TABLE("update", blx__update, update_fields);
-
-const struct blx__update blx__update_defaults = {.parallel = 1,
-	.min_healthy = -1,
-	.healthy_for = 10000,
-	.deadline = 300000,
-	.shutdown_delay = 1000,
-	.revert = 1};
 
 const char *const blx__version_states[] = {"Pending", "Complete", "Failed", "Superseded", NULL};
 const char *const blx__version_causes[] = {
@@ -130,11 +110,11 @@ static int no_memory(blx_error *error)
 	return blx__error_set(error, BLX_ENOMEM, "a deployment: out of memory");
 }
 
-/* Reads the fields of the table, and ignores others. defaults may be NULL. */
-static int read_known(const struct blx__record *table, const json_t *from, const void *defaults,
-	void *to, blx_error *error)
+/* Reads the fields of the table, and ignores others. */
+static int read_known(
+	const struct blx__record *table, const json_t *from, void *to, blx_error *error)
 {
-	json_t *known = defaults != NULL ? blx__record_write(table, defaults, NULL) : json_object();
+	json_t *known = table == &blx__update_record ? blx__defined_defaults(table) : json_object();
 	int rv = known != NULL ? 0 : -1;
 
 	for (size_t i = 0; rv == 0 && i < table->count; i++) {
@@ -151,7 +131,7 @@ static int read_version(json_t *json, struct blx__version *to, blx_error *error)
 {
 	json_t *template = json_object_get(json, "template");
 	BLX__CLEANUP_FREE char *text = NULL;
-	int rv = read_known(&version_record, json, NULL, to, error);
+	int rv = read_known(&version_record, json, to, error);
 
 	if (rv != 0) {
 		return rv;
@@ -212,7 +192,7 @@ static int read_copies(const json_t *json, struct blx__deployment *to, blx_error
 static int read_update(const json_t *json, struct blx__update *to, blx_error *error)
 {
 	int rv = json == NULL || json_is_object(json)
-			 ? read_known(&blx__update_record, json, &blx__update_defaults, to, error)
+			 ? read_known(&blx__update_record, json, to, error)
 			 : blx__error_set(error, BLX_EINVAL, "\"update\" must be an object");
 
 	return rv != 0 || to->healthy_for < to->deadline
@@ -227,8 +207,7 @@ static int read_update(const json_t *json, struct blx__update *to, blx_error *er
 int blx__deployment_read(json_t *root, struct blx__deployment *ret_deployment, blx_error *error)
 {
 	struct blx__deployment *to = ret_deployment;
-	int rv = root != NULL ? read_known(&deployment_record, root, NULL, to, error)
-			      : no_memory(error);
+	int rv = root != NULL ? read_known(&deployment_record, root, to, error) : no_memory(error);
 
 	rv = rv != 0 ? rv : read_copies(json_object_get(root, "copies"), to, error);
 	rv = rv != 0 ? rv : read_update(json_object_get(root, "update"), &to->update, error);
@@ -302,15 +281,14 @@ static int check_template(const struct blx__service *template, blx_error *error)
 static int read_definition(int kind, const json_t *template, void *to, blx_error *error)
 {
 	const struct blx__record *table = blx__record_of(kind);
-	const char *const *field = blx__definition_fields(kind);
 	char **extra = (char **)(void *)((char *)to + table->extra_at);
 	json_t *known = json_object();
 	int rv = known != NULL ? 0 : -1;
 
-	for (; rv == 0 && *field != NULL; field++) {
-		json_t *value = json_object_get(template, *field);
+	BLX__DEFINED_FOREACH (field, table) {
+		json_t *value = json_object_get(template, field->name);
 
-		rv = value != NULL ? json_object_set(known, *field, value) : 0;
+		rv |= value != NULL ? json_object_set(known, field->name, value) : 0;
 	}
 	rv = rv == 0 ? blx__record_read(table, known, to, error) : no_memory(error);
 	json_decref(known);

@@ -42,7 +42,8 @@ struct blx__update {
 };
 
 extern const struct blx__record blx__update_record;
-extern const struct blx__update blx__update_defaults;
+/* The fields that a definition of a service or VM has further if it is that of a deployment. */
+extern const struct blx__record blx__deployment_record;
 
 enum blx__version_state {
 	BLX__VERSION_PENDING = 0,

@@ -8,20 +8,14 @@
 #include "store/kv/path.h"
 #include "store/record/table/label.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/table/types_impl.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define COUNTER_MAX (INT64_C(1) << 53)
-#define YEAR_MS     (INT64_C(365) * 86400000)
+#define YEAR_MS (365 * DAY_MS)
 
 /* ---- tables --------------------------------------------------------------------- */
-
-#define FIELD(of, field, type_, ...)                                                               \
-	{                                                                                          \
-		.name = #field, .type = BLX__FIELD_##type_, .at = offsetof(struct of, field),      \
-		.size = sizeof(((struct of *)0)->field), __VA_ARGS__                               \
-	}
 
 const char *const blx__run_states[] = {"Queued", "Starting", "Running", "Succeeded", "Failed",
 	"TimedOut", "Stopped", "Replaced", "Lost", NULL};
@@ -30,56 +24,46 @@ static const char *const overlaps[] = {"skip", "queue", "replace", NULL};
 static const char *const misses[] = {"run", "skip", NULL};
 
 static const struct blx__field run_fields[] = {
-	FIELD(blx__run, number, INTEGER, .max = COUNTER_MAX),
-	FIELD(blx__run, state, ENUM, .names = blx__run_states, .always = true),
-	FIELD(blx__run, ending, ENUM, .names = blx__run_states),
-	FIELD(blx__run, cause, ENUM, .names = causes, .always = true),
-	FIELD(blx__run, due_at, TIME, ),
-	FIELD(blx__run, started_at, TIME, ),
-	FIELD(blx__run, ended_at, TIME, ),
-	FIELD(blx__run, node, TEXT, ),
-	FIELD(blx__run, token, INTEGER, .max = COUNTER_MAX),
-	FIELD(blx__run, exit_status, INTEGER, .max = 255),
-	FIELD(blx__run, detail, TEXT, ),
+	{COUNTER(struct blx__run, number)},
+	{ENUM(struct blx__run, state, blx__run_states), ALWAYS},
+	{ENUM(struct blx__run, ending, blx__run_states)},
+	{ENUM(struct blx__run, cause, causes), ALWAYS},
+	{TIME(struct blx__run, due_at)},
+	{TIME(struct blx__run, started_at)},
+	{TIME(struct blx__run, ended_at)},
+	{TEXT(struct blx__run, node)},
+	{COUNTER(struct blx__run, token)},
+	{INTEGER(struct blx__run, exit_status, 0, 255)},
+	{TEXT(struct blx__run, detail)},
 };
 
-const struct blx__record blx__run_record = {.what = "a run",
-	.size = sizeof(struct blx__run),
-	.fields = run_fields,
-	.count = sizeof run_fields / sizeof run_fields[0]};
+const struct blx__record blx__run_record = PART("a run", struct blx__run, run_fields);
 
 static const struct blx__field job_fields[] = {
-	FIELD(blx__job, calendar, TEXT, ),
-	FIELD(blx__job, zone_rule, TEXT, ),
-	FIELD(blx__job, timeout, INTEGER, .max = YEAR_MS),
-	FIELD(blx__job, overlap, ENUM, .names = overlaps),
-	FIELD(blx__job, missed, ENUM, .names = misses),
-	FIELD(blx__job, history, INTEGER, .max = BLX__JOB_HISTORY_MAX),
-	FIELD(blx__job, suspended, BOOL, ),
-	FIELD(blx__job, handled_until, TIME, ),
-	FIELD(blx__job, is_scheduled, BOOL, ),
-	FIELD(blx__job, last_run, INTEGER, .max = COUNTER_MAX),
-	FIELD(blx__job, succeeded_at, TIME, ),
-	FIELD(blx__job, skipped, INTEGER, .max = COUNTER_MAX),
-	FIELD(blx__job, skipped_at, TIME, ),
-	{.name = "runs",
-		.type = BLX__FIELD_OBJECTS,
-		.at = offsetof(struct blx__job, runs),
-		.size = sizeof(struct blx__run),
-		.count_at = offsetof(struct blx__job, runs_count),
-		.max = BLX__JOB_HISTORY_MAX + 2,
-		.of = &blx__run_record},
+	{TEXT(struct blx__job, calendar), .is_omitted = true, .is_parsed = true,
+		DEFINED("A calendar event of systemd.time(7), in UTC unless it names a time zone. "
+			"Default: the job runs once.")},
+	{TEXT(struct blx__job, zone_rule)},
+	{DURATION(struct blx__job, timeout, 0, YEAR_MS), .option = "run-timeout",
+		DEFINED("A run is stopped after this long. Default: never.")},
+	{ENUM(struct blx__job, overlap, overlaps), DEFINED("What a due time does during a run.")},
+	{ENUM(struct blx__job, missed, misses),
+		DEFINED("Whether missed due times become one run.")},
+	{INTEGER(struct blx__job, history, 0, BLX__JOB_HISTORY_MAX), .is_omitted = true,
+		DEFINED("Ended runs that are kept. Default: 10.")},
+	{BOOL(struct blx__job, suspended), .is_kept = true,
+		DEFINED("Only an operator starts a run. Default: the job stays as it is.")},
+	{TIME(struct blx__job, handled_until)},
+	{BOOL(struct blx__job, is_scheduled)},
+	{COUNTER(struct blx__job, last_run)},
+	{TIME(struct blx__job, succeeded_at)},
+	{COUNTER(struct blx__job, skipped)},
+	{TIME(struct blx__job, skipped_at)},
+	{OBJECTS(struct blx__job, runs, &blx__run_record)},
 };
 
-const struct blx__record blx__job_record = {.what = "a job",
-	.dir = BLX__JOBS_DIR,
-	.size = sizeof(struct blx__job),
-	.extra_at = offsetof(struct blx__job, extra),
-	.fields = job_fields,
-	.count = sizeof job_fields / sizeof job_fields[0]};
-
-const char *const blx__job_definition[] = {
-	"calendar", "timeout", "overlap", "missed", "history", "suspended", NULL};
+const struct blx__record blx__job_record =
+	RECORD("a job", BLX__JOBS_DIR, struct blx__job, job_fields);
 
 /* ---- checks --------------------------------------------------------------------- */
 

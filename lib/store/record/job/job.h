@@ -75,9 +75,6 @@ extern const struct blx__record blx__job_record;
 extern const struct blx__record blx__run_record;
 extern const char *const blx__run_states[];
 
-/* The fields that an operator defines. The list ends with NULL. */
-extern const char *const blx__job_definition[];
-
 /* Returns whether the cluster version allows jobs. */
 bool blx__jobs_are_allowed(const struct blx__tree *tree);
 

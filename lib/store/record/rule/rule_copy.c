@@ -6,6 +6,7 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/service/definition.h"
 #include "store/record/deployment/deployment.h"
+#include "store/record/table/defined.h"
 #include "store/record/table/same.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/vm/vm.h"
@@ -27,8 +28,7 @@ int blx__rule_check_copy(const struct change *change, const struct blx__service 
 	}
 	if (before != NULL && blx__service_is_copy(before)) {
 		return blx__record_same_in(of, before, after, fields) &&
-				       blx__record_same_in(of, before, after,
-					       blx__definition_fields(BLX_RECORD_SERVICE))
+				       blx__defined_same(of, before, after)
 			       ? 0
 			       : blx__rule_refuse(change, BLX_EPERM,
 					 "it is a copy of a deployment: use \"blixard deploy set\" "
@@ -102,8 +102,7 @@ int blx__rule_check_vm_copy(
 	}
 	if (before != NULL && blx__vm_is_copy(before)) {
 		return blx__record_same_in(of, before, after, fields) &&
-				       blx__record_same_in(of, before, after,
-					       blx__definition_fields(BLX_RECORD_VM))
+				       blx__defined_same(of, before, after)
 			       ? 0
 			       : blx__rule_refuse(change, BLX_EPERM,
 					 "it is a copy of a deployment: change that instead");

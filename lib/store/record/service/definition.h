@@ -12,11 +12,6 @@
 /* The stop_timeout of a service that has none. */
 #define BLX__STOP_TIMEOUT_MS 5000
 
-/* Returns the fields that an operator defines, in the order of a diff. The list ends with NULL. */
-const char *const *blx__definition_fields(int kind);
-/* Returns, as JSON, the fields whose default in a definition is not their zero. */
-const char *blx__definition_defaults(int kind);
-
 /* Checks that each constraint has the fields of its kind. BLX_EINVAL: the message begins with what
  * ("service") and name, which may be NULL, and names the constraint and the missing field. */
 int blx__constraints_check(const char *what, const char *name, const struct blx__constraint *list,

@@ -23,8 +23,8 @@ static bool path_ok(const char *path)
 	return path[0] == '/' && *at == '\0';
 }
 
-const struct blx__text_rule blx__rule_check_port = {
-	blx__port_name_ok, "the name of one of the service's \"ports\", not its number"};
+const struct blx__text_rule blx__rule_check_port = {blx__port_name_ok,
+	"the name of one of the service's \"ports\" in lower case, not its number"};
 const struct blx__text_rule blx__rule_check_path = {
 	path_ok, "a path such as /healthz, without a host, blanks or \"#\""};
 

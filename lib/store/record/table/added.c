@@ -53,19 +53,19 @@ static const char *later_name_within(
 	return name;
 }
 
-/* Returns whether the record sets an added object or list, such as a check, an address or a
- * colocation. Members of that version would keep it, and ignore it. */
+/* Returns whether the record sets an added object or list, or an added field of a definition.
+ * Members of that version would keep it, and ignore it. */
 static bool has_later_object(const struct blx__record *record, const struct blx__field *field,
 	const json_t *root, uint32_t version)
 {
 	const json_t *value = json_object_get(root, field->name);
+	bool is_set = json_string_length(value) > 0 || json_integer_value(value) != 0 ||
+		      json_is_true(value);
 
 	return field->is_added && field->since > version &&
 	       (json_object_size(value) > 0 ||
 		       (record != blx__record_of(BLX_RECORD_HOST) && json_array_size(value) > 0) ||
-		       ((field->rule == &blx__rule_address ||
-				strcmp(field->name, "colocation") == 0) &&
-			       json_string_length(value) > 0)) &&
+		       (field->is_defined && field->type != BLX__FIELD_ENUM && is_set)) &&
 	       blx__field_check_added(record, field->name, value, NULL) == 0;
 }
 

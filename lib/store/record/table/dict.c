@@ -9,10 +9,14 @@ int blx__dict_check(
 	const char *name;
 	json_t *value;
 
-	if (!json_is_object(json) || json_object_size(json) > (size_t)field->max) {
+	if (!json_is_object(json)) {
+		return blx__error_set(error, BLX_EINVAL, "%s: \"%s\" must be an object of strings",
+			what, field->name);
+	}
+	if (json_object_size(json) > (size_t)field->max) {
 		return blx__error_set(error, BLX_EINVAL,
-			"%s: \"%s\" must be an object of at most %d strings", what, field->name,
-			(int)field->max);
+			"%s: \"%s\" has %zu items, and may have at most %d", what, field->name,
+			json_object_size(json), (int)field->max);
 	}
 	json_object_foreach((json_t *)(uintptr_t)json, name, value)
 	{

@@ -1,50 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* blx_parse_field(): reads a typed value by the table of its record. Pure. */
+#include "store/record/table/field_text.h"
+
 #include "core/base/opts.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
-#include "store/record/table/fields.h"
+#include "store/record/table/defined.h"
 #include "store/record/table/lists.h"
 
 #include <blixard/parse.h>
 #include <inttypes.h>
 #include <stdio.h>
 
-/* A name has one unit in all records. */
-static int quantity_of(const struct blx__field *field)
-{
-	static const struct {
-		const char *name;
-		int kind;
-	} units[] = {{"cpu", BLX_QUANTITY_MILLICPUS}, {"memory", BLX_QUANTITY_MIB},
-		{"bandwidth", BLX_QUANTITY_RATE}, {"stop_timeout", BLX_QUANTITY_MS},
-		{"stop_agreed", BLX_QUANTITY_MS}, {"fenced_stop", BLX_QUANTITY_MS},
-		{"lease", BLX_QUANTITY_MS}, {"timeout", BLX_QUANTITY_MS},
-		{"downtime", BLX_QUANTITY_MS}, {"copy_timeout", BLX_QUANTITY_MS},
-		{"every", BLX_QUANTITY_MS}, {"grace", BLX_QUANTITY_MS},
-		{"restart_after", BLX_QUANTITY_MS}, {"watchdog", BLX_QUANTITY_MS}};
-
-	for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-		if (strcmp(units[i].name, field->name) == 0) {
-			return units[i].kind;
-		}
-	}
-	return BLX_QUANTITY_COUNT;
-}
-
 static int parse_integer(const struct blx__field *field, const char *text, json_t **ret_value,
 	char *ret_warning, blx_error *error)
 {
 	struct blx__span span = blx__span_of(text);
-	bool is_negative = field->min < 0 && blx__span_begins(span, '-');
+	int64_t min = field->min + field->is_omitted;
+	bool is_negative = min < 0 && blx__span_begins(span, '-');
 	uint64_t number;
-	int rv = blx_parse_quantity(is_negative ? span.at + 1 : text, quantity_of(field),
-		field->min > 0 ? (uint64_t)field->min : 0,
-		(uint64_t)(is_negative ? -field->min : field->max), &number, ret_warning, error);
+	size_t index;
+	int rv;
 
-	if (rv != 0 && field->min < 0) {
+	if (field->names != NULL && blx_parse_name(text, field->names, &index, NULL) == 0) {
+		*ret_value = json_string(field->names[index]);
+		return 0;
+	}
+	rv = blx_parse_quantity(is_negative ? span.at + 1 : text, field->unit,
+		min > 0 ? (uint64_t)min : 0, (uint64_t)(is_negative ? -min : field->max), &number,
+		ret_warning, error);
+	if (rv != 0 && field->names != NULL) {
 		return blx__typed_refuse(error, span,
-			"must be a number from %" PRId64 " to %" PRId64, field->min, field->max);
+			"must be a number from %" PRId64 " to %" PRId64 ", or \"%s\"", min,
+			field->max, field->names[0]);
+	}
+	if (rv != 0 && min < 0) {
+		return blx__typed_refuse(error, span,
+			"must be a number from %" PRId64 " to %" PRId64, min, field->max);
 	}
 	if (rv == 0) {
 		*ret_value = json_integer(is_negative ? -(json_int_t)number : (json_int_t)number);
@@ -55,9 +46,7 @@ static int parse_integer(const struct blx__field *field, const char *text, json_
 static int parse_enum(
 	const struct blx__field *field, const char *text, json_t **ret_value, blx_error *error)
 {
-	/* The record has the names of all states here, and members act only on these. */
-	static const char *const wanted[] = {"Running", "Stopped", "Unknown", NULL};
-	const char *const *names = strcmp(field->name, "wanted") == 0 ? wanted : field->names;
+	const char *const *names = field->choices != NULL ? field->choices : field->names;
 	size_t index;
 	int rv;
 
@@ -96,6 +85,17 @@ static int parse_mac(struct blx__span text, json_t **ret_value, blx_error *error
 	return blx__string_parse((struct blx__span){mac, text.len}, ret_value, error);
 }
 
+static int parse_string(
+	const struct blx__field *field, struct blx__span text, json_t **ret_value, blx_error *error)
+{
+	if (field->is_omitted && text.len == 0) {
+		return blx__typed_refuse(
+			error, text, "must not be empty; to have none, leave it out");
+	}
+	return field->rule == &blx__rule_mac ? parse_mac(text, ret_value, error)
+					     : blx__string_parse(text, ret_value, error);
+}
+
 static int parse_json(struct blx__span text, const char *form, json_t **ret_value, blx_error *error)
 {
 	bool nomem = false;
@@ -121,7 +121,7 @@ static int parse_value(const struct blx__field *field, const char *text, json_t 
 	case BLX__FIELD_BOOL:
 		return parse_bool(text, ret_value, error);
 	case BLX__FIELD_TEXTS:
-		return strcmp(field->name, "command") == 0
+		return field->is_words
 			       ? parse_json(span, "a JSON list, such as [\"/bin/sleep\", \"60\"]",
 					 ret_value, error)
 			       : blx__list_parse(span, ret_value, error);
@@ -135,12 +135,11 @@ static int parse_value(const struct blx__field *field, const char *text, json_t 
 		return parse_json(span, "a JSON list of objects", ret_value, error);
 	case BLX__FIELD_OBJECT:
 	case BLX__FIELD_PORTS:
-		return blx__span_begins(span, '{')
+		return blx__span_begins(span, '{') || !field->is_parsed
 			       ? parse_json(span, "a JSON object", ret_value, error)
 			       : parse_pairs(field, span, ret_value, ret_warning, error);
 	default:
-		return field->rule == &blx__rule_mac ? parse_mac(span, ret_value, error)
-						     : blx__string_parse(span, ret_value, error);
+		return parse_string(field, span, ret_value, error);
 	}
 }
 
@@ -326,6 +325,60 @@ static int parse_pairs(const struct blx__field *field, struct blx__span text, js
 	return rv;
 }
 
+/* ---- fields --------------------------------------------------------------------- */
+
+int blx__field_parse(const struct blx__field *field, const char *text, json_t **ret_value,
+	char *ret_warning, blx_error *error)
+{
+	json_t *value = NULL;
+	int rv = parse_value(field, text, &value, ret_warning, error);
+
+	if (rv != 0) {
+		json_decref(value);
+		return rv;
+	}
+	if (value == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "parse: out of memory");
+	}
+	*ret_value = value;
+	return 0;
+}
+
+int blx__field_take(
+	const struct blx__field *field, json_t *given, json_t **ret_value, blx_error *error)
+{
+	blx_error why = BLX_ERROR_INIT;
+	int rv;
+
+	if (!json_is_string(given) || (field->type == BLX__FIELD_TEXT && !field->is_parsed)) {
+		*ret_value = json_incref(given);
+		return 0;
+	}
+	rv = blx__field_parse(field, json_string_value(given), ret_value, NULL, &why);
+	return rv == 0 ? 0 : blx__error_set(error, rv, "%s: %.300s", field->name, why.message);
+}
+
+int blx__field_refuse_unknown(const struct blx__record *record, const char *name, blx_error *error)
+{
+	char names[BLX_ERROR_MESSAGE_SIZE] = "";
+	struct near near;
+
+	near_begin(&near, name, strlen(name));
+	BLX__DEFINED_FOREACH (field, record) {
+		size_t len = strlen(names);
+
+		near_try(&near, field->name);
+		(void)snprintf(
+			names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", field->name);
+	}
+	return near_best(&near) != NULL
+		       ? blx__error_set(error, BLX_EINVAL,
+				 "unknown field \"%.40s\"; did you mean \"%s\"?", name,
+				 near_best(&near))
+		       : blx__error_set(error, BLX_EINVAL,
+				 "unknown field \"%.40s\"; the fields are %s", name, names);
+}
+
 /* Returns the record of the items if name is "LIST.FIELD", and moves *name to FIELD. */
 static const struct blx__record *record_of_name(const struct blx__record *record, const char **name)
 {
@@ -361,7 +414,7 @@ int blx_parse_field(int kind, const char *field, const char *text, char **ret_js
 	}
 	record = record_of_name(record, &field);
 	found = blx__field_find(record, field);
-	rv = found != NULL ? parse_value(found, text, &value, ret_warning, error)
+	rv = found != NULL ? blx__field_parse(found, text, &value, ret_warning, error)
 			   : refuse_field(record, field, error);
 	return blx__parsed_json(rv, value, ret_json, error);
 }

@@ -54,6 +54,35 @@ static int fail(const struct read *read, const char *must_be)
 		read->field->name, must_be);
 }
 
+/* Refuses a list or an object with more items than the field takes. */
+static int check_count(const struct read *read, size_t count)
+{
+	return count <= (size_t)read->field->max
+		       ? 0
+		       : blx__error_set(read->error, BLX_EINVAL,
+				 "%s: \"%s\" has %zu items, and may have at most %lld",
+				 read->record->what, read->field->name, count,
+				 (long long)read->field->max);
+}
+
+/* Says why text_take() has failed. item counts from 1; 0: the string is the whole value. */
+static int fail_text(const struct read *read, const json_t *json, size_t item, size_t size)
+{
+	char which[32] = "";
+
+	if (item > 0) {
+		(void)snprintf(which, sizeof which, ": item %zu", item);
+	}
+	return json_string_length(json) >= size
+		       ? blx__error_set(read->error, BLX_EINVAL,
+				 "%s: \"%s\"%s must be a string of at most %zu bytes, but has %zu",
+				 read->record->what, read->field->name, which, size - 1,
+				 json_string_length(json))
+		       : blx__error_set(read->error, BLX_EINVAL, "%s: \"%s\"%s must be a string%s",
+				 read->record->what, read->field->name, which,
+				 json_is_string(json) ? " without a NUL" : "");
+}
+
 /* Returns false if the value is not a text, is too long for size, or has a NUL. */
 static bool text_take(const json_t *json, char *to, size_t size)
 {
@@ -77,7 +106,7 @@ static bool is_within_rule(const struct blx__field *field, const char *text)
 static int read_text(const struct read *read, const json_t *json, char *to)
 {
 	if (!text_take(json, to, read->field->size)) {
-		return fail(read, "a text, not too long");
+		return fail_text(read, json, 0, read->field->size);
 	}
 	return is_within_rule(read->field, to) ? 0 : fail(read, read->field->rule->must_be);
 }
@@ -118,14 +147,17 @@ static int read_texts(const struct read *read, const json_t *json, char *to, siz
 {
 	size_t i;
 
-	if (!json_is_array(json) || json_array_size(json) > (size_t)read->field->max) {
-		return fail(read, "a list of strings, within the limit of items");
+	if (!json_is_array(json)) {
+		return fail(read, "a list of strings");
+	}
+	if (check_count(read, json_array_size(json)) != 0) {
+		return BLX_EINVAL;
 	}
 	for (i = 0; i < json_array_size(json); i++) {
-		if (!text_take(json_array_get(json, i), to + i * read->field->size,
-			    read->field->size)) {
-			return fail(
-				read, "a list of strings only, each within the limit of length");
+		const json_t *item = json_array_get(json, i);
+
+		if (!text_take(item, to + i * read->field->size, read->field->size)) {
+			return fail_text(read, item, i + 1, read->field->size);
 		}
 	}
 	*count = json_array_size(json);
@@ -139,14 +171,23 @@ static int read_map(
 	json_t *value;
 	size_t i = 0;
 
-	if (!json_is_object(json) || json_object_size(json) > (size_t)read->field->max) {
-		return fail(read, "an object of texts, of not too many");
+	if (!json_is_object(json)) {
+		return fail(read, "an object of strings");
+	}
+	if (check_count(read, json_object_size(json)) != 0) {
+		return BLX_EINVAL;
 	}
 	json_object_foreach((json_t *)(uintptr_t)json, key, value)
 	{
-		if (strlen(key) >= sizeof to->key ||
-			!text_take(value, to[i].value, sizeof to->value)) {
-			return fail(read, "an object of texts, none of them too long");
+		if (strlen(key) >= sizeof to->key) {
+			return blx__error_set(read->error, BLX_EINVAL,
+				"%s: \"%s\": the name of item %zu has %zu bytes, and may have at "
+				"most %zu",
+				read->record->what, read->field->name, i + 1, strlen(key),
+				sizeof to->key - 1);
+		}
+		if (!text_take(value, to[i].value, sizeof to->value)) {
+			return fail_text(read, value, i + 1, sizeof to->value);
 		}
 		memcpy(to[i].key, key, strlen(key) + 1);
 		i++;
@@ -170,8 +211,11 @@ static int read_objects(const struct read *read, const json_t *json, char *to, s
 	const struct blx__field *field = read->field;
 	size_t i;
 
-	if (!json_is_array(json) || json_array_size(json) > (size_t)field->max) {
-		return fail(read, "a list of objects, not too long");
+	if (!json_is_array(json)) {
+		return fail(read, "a list of objects");
+	}
+	if (check_count(read, json_array_size(json)) != 0) {
+		return BLX_EINVAL;
 	}
 	for (i = 0; i < json_array_size(json); i++) {
 		int rv = blx__record_read(
@@ -188,8 +232,12 @@ static int read_objects(const struct read *read, const json_t *json, char *to, s
 static int read_ports(
 	const struct read *read, const json_t *json, struct blx__port *to, size_t *count)
 {
-	const char *must_be = blx__ports_read(json, to, count);
+	const char *must_be;
 
+	if (check_count(read, json_object_size(json)) != 0) {
+		return BLX_EINVAL;
+	}
+	must_be = blx__ports_read(json, to, count);
 	return must_be != NULL ? fail(read, must_be) : 0;
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Describes records by tables: for each field its name, its place in the struct, its type
- * and its limits. There is one table per record, and all reading, writing and comparing is
+ * Describes records by tables. A row has all that is known of a field: its name, its place in the
+ * struct, its type, unit, default and limits, the right that it needs, and whether an operator
+ * defines it. There is one table per record, and all reading, writing, parsing and comparing is
  * driven by it. Pure.
  */
 #ifndef BLX_RECORD_FIELDS_H
@@ -40,7 +41,8 @@ struct blx__field {
 	size_t count_at;
 	int64_t min;
 	int64_t max;
-	const char *const *names; /* the text of each value; ends with NULL */
+	/* The text of each value; ends with NULL. Of an integer: words that it takes too. */
+	const char *const *names;
 	const struct blx__record *of;
 	const struct blx__text_rule *rule;
 	const struct blx__dict_rule *dict;
@@ -52,6 +54,29 @@ struct blx__field {
 	 * on. 0: all versions have it. See table/added.h. */
 	uint32_t since;
 	size_t first_added; /* of a boolean, 1: true is refused before that version */
+
+	/* It makes no host run anything, so its change does not take the right "svc". Replicas
+	 * decide by this, so it must not change once a release has the field. */
+	bool is_harmless;
+
+	/* In a definition; see table/defined.h. */
+	bool is_defined;    /* an operator chooses it. Members of its objects need not say so */
+	bool is_first;      /* it says what runs, so it precedes the others */
+	bool is_kept;       /* a definition without it leaves it as it is */
+	bool is_not_of_job; /* of a service: that of a job cannot have it */
+	int64_t initial;    /* the default of an integer or a boolean */
+
+	/* As people type it; see table/field_text.h. */
+	int unit;                   /* of an integer: enum blx_quantity */
+	const char *const *choices; /* of an enum: the names that they may give; NULL: all */
+	bool is_words;              /* a list that is a command line: no string is split into it */
+	bool is_parsed;             /* a string or an object that has other spellings, too */
+	/* Only the omission of the field gives its default, which stands for "not set". So an empty
+	 * string is refused, and so is the least value of an integer. */
+	bool is_omitted;
+	const char *option;  /* of the verbs; NULL: its name, with "-" for "_" */
+	const char *example; /* of a mapping, in YAML */
+	const char *help;    /* for editors */
 };
 
 struct blx__record {

@@ -77,17 +77,11 @@ bool blx__record_same_in(
 	return true;
 }
 
-void blx__record_copy_in(
-	const struct blx__record *record, void *to, const void *from, const char *const *fields)
+void blx__field_copy(const struct blx__field *field, void *to, const void *from)
 {
-	for (; *fields != NULL; fields++) {
-		const struct blx__field *field = blx__field_find(record, *fields);
-
-		PRE(field != NULL);
-		memcpy((char *)to + field->at, (const char *)from + field->at, size_of(field));
-		if (field->count_at != 0) {
-			memcpy((char *)to + field->count_at, (const char *)from + field->count_at,
-				sizeof(size_t));
-		}
+	memcpy((char *)to + field->at, (const char *)from + field->at, size_of(field));
+	if (field->count_at != 0) {
+		memcpy((char *)to + field->count_at, (const char *)from + field->count_at,
+			sizeof(size_t));
 	}
 }

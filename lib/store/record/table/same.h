@@ -20,8 +20,7 @@ bool blx__record_same(
 bool blx__record_same_in(
 	const struct blx__record *record, const void *a, const void *b, const char *const *fields);
 
-/* Copies these fields, which the record must have. */
-void blx__record_copy_in(
-	const struct blx__record *record, void *to, const void *from, const char *const *fields);
+/* Copies one field to another record of the kind. */
+void blx__field_copy(const struct blx__field *field, void *to, const void *from);
 
 #endif

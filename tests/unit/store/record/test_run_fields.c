@@ -2,6 +2,7 @@
 /* Walks the tables of fields, so that it also covers each field that is added later. */
 #include "store/record/rule/run_fields.h"
 
+#include "core/base/format.h"
 #include "store/record/table/fields.h"
 #include "support/test.h"
 
@@ -11,16 +12,6 @@
 #include <string.h>
 
 static const int kinds[] = {BLX_RECORD_SERVICE, BLX_RECORD_VM};
-
-static bool is_declared(int kind, const char *name)
-{
-	const char *const *names = blx__harmless_fields(kind);
-
-	while (*names != NULL && strcmp(*names, name) != 0) {
-		names++;
-	}
-	return *names != NULL;
-}
 
 /* Returns the offset of a field such as "check.every". */
 static size_t offset_of(int kind, const char *name)
@@ -52,31 +43,37 @@ static bool needs_svc(int kind, const char *name)
 	return needs;
 }
 
-Test(run_fields, each_declared_field_exists_and_is_harmless)
+/* Replicas decide by these. A later field has the right that its row says. */
+static bool is_expected(const struct blx__field *field, const char *name)
 {
-	for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
-		for (const char *const *at = blx__harmless_fields(kinds[k]); *at != NULL; at++) {
-			cr_assert_not(needs_svc(kinds[k], *at), "%s", *at);
+	static const char *const names[] = {"unit", "command", "manager", "env", "secrets", "files",
+		"colocation", "check.command", "check.headers"};
+
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		if (strcmp(names[i], name) == 0) {
+			return true;
 		}
 	}
+	return field->since >= BLX__FORMAT && !field->is_harmless;
 }
 
 static void check_field(int kind, const struct blx__field *field)
 {
 	char name[128];
 
-	if (field->type != BLX__FIELD_OBJECT || is_declared(kind, field->name)) {
-		cr_assert_eq(needs_svc(kind, field->name), !is_declared(kind, field->name), "%s",
+	if (field->type != BLX__FIELD_OBJECT || field->is_harmless) {
+		cr_assert_eq(needs_svc(kind, field->name), is_expected(field, field->name), "%s",
 			field->name);
 		return;
 	}
 	for (size_t i = 0; i < field->of->count; i++) {
 		(void)snprintf(name, sizeof name, "%s.%s", field->name, field->of->fields[i].name);
-		cr_assert_eq(needs_svc(kind, name), !is_declared(kind, name), "%s", name);
+		cr_assert_eq(needs_svc(kind, name), is_expected(&field->of->fields[i], name), "%s",
+			name);
 	}
 }
 
-Test(run_fields, a_field_without_a_declaration_needs_svc)
+Test(run_fields, exactly_the_fields_that_run_something_need_svc)
 {
 	for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
 		const struct blx__record *record = blx__record_of(kinds[k]);
@@ -85,15 +82,4 @@ Test(run_fields, a_field_without_a_declaration_needs_svc)
 			check_field(kinds[k], &record->fields[i]);
 		}
 	}
-}
-
-Test(run_fields, what_the_documents_name_needs_svc)
-{
-	static const char *const names[] = {"unit", "command", "manager", "env", "secrets", "files",
-		"colocation", "check.command"};
-
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		cr_assert(needs_svc(BLX_RECORD_SERVICE, names[i]), "%s", names[i]);
-	}
-	cr_assert(needs_svc(BLX_RECORD_VM, "check.command"));
 }

@@ -92,11 +92,13 @@ Test(job, bad_definitions_are_refused_with_their_cause)
 		{"{'calendar': '0 3 * * *'}", "cron"}, {"{'calendar': '*-02-30'}", "no such date"},
 		{"{'calendar': 'daily Europe/Nowhere'}", "no time zone"},
 		{"{'calendar': 'daily Europe'}", "no time zone"}, {"{'calendar': 5}", "calendar"},
-		{"{'timeout': 'soon'}", "timeout"}, {"{'overlap': 'allow'}", "overlap"},
-		{"{'history': 51}", "history"}, {"{'wanted': 'Running'}", "suspended"},
-		{"{'shared': true}", "shared"}, {"{'without_quorum': 'stay'}", "quorum"},
-		{"{'manager': 'driver:x'}", "driver"}, {"{'command': ['sum']}", "absolute"},
-		{"{'runs': []}", "unknown field"}};
+		{"{'calendar': ''}", "must not be empty"},
+		{"{'calendar': ' '}", "must not be empty"}, {"{'history': '0'}", "from 1 to 50"},
+		{"{'timeout': '5000'}", "unit is missing"}, {"{'timeout': 'soon'}", "timeout"},
+		{"{'overlap': 'allow'}", "overlap"}, {"{'history': 51}", "history"},
+		{"{'wanted': 'Running'}", "suspended"}, {"{'shared': true}", "shared"},
+		{"{'without_quorum': 'stay'}", "quorum"}, {"{'manager': 'driver:x'}", "driver"},
+		{"{'command': ['sum']}", "absolute"}, {"{'runs': []}", "unknown field"}};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		one_says(&one, define(cases[i][0]), BLX_EINVAL, cases[i][1]);

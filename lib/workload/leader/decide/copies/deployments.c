@@ -7,6 +7,7 @@
 #include "workload/leader/decide/scene/scene_index.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/table/defined.h"
 
 #include <string.h>
 
@@ -150,7 +151,7 @@ static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const 
 	copies->moves = moves;
 	copies->name = name;
 	copies->entry = entry;
-	copies->record.update = blx__update_defaults;
+	blx__defined_init(&blx__update_record, &copies->record.update);
 	copies->list = blx__calloc(range.count + 1, sizeof *copies->list);
 	for (size_t i = 0; copies->list != NULL && i < range.count; i++) {
 		if (range.first[i]->copy_digest != 0) {

@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tables of a service and of a VM. A new field needs a row here and a place in the struct. A
+ * row with DEFINED is a field of the public calls, the verbs, apply, dump and the JSON Schema. */
+#include "core/base/format.h"
+#include "store/record/input/inputs.h"
+#include "store/record/service/driver_name.h"
+#include "store/record/service/health_check.h"
+#include "store/record/table/structs.h"
+#include "store/record/table/types_impl.h"
+
+#define SERVICE struct blx__service
+#define VM      struct blx__vm
+#define CHECK   struct blx__check
+
+/* ---- parts ---------------------------------------------------------------------- */
+
+static const char *const constraint_kinds[] = {"", "node", "not-node", "capability", "label-in",
+	"label-not-in", "apart-from", "together-with", "max-per-node", "spread", "tolerate",
+	"label-exists", "label-absent", NULL};
+
+static const struct blx__field constraint_fields[] = {
+	{ENUM(struct blx__constraint, kind, constraint_kinds), ALWAYS,
+		.since = BLX__FORMAT_SELECTORS, .first_added = BLX__CONSTRAINT_LABEL_EXISTS},
+	{TEXT(struct blx__constraint, key), .help = "A label; for max-per-node, a group."},
+	{TEXTS(struct blx__constraint, values)},
+	{INTEGER(struct blx__constraint, limit, 0, AMOUNT_MAX)},
+};
+
+static const struct blx__record constraint_record =
+	PART("a constraint", struct blx__constraint, constraint_fields);
+
+#define POOL_HELP "The pool from which a start takes the value if it is not set."
+
+static const struct blx__field network_fields[] = {
+	{RULED(struct blx__network, address, &blx__rule_address),
+		.help = "With its prefix length: 10.0.0.5/24, fd00::5/64."},
+	{INTEGER(struct blx__network, vlan, 0, 4094)},
+	{RULED(struct blx__network, mac, &blx__rule_mac), .is_parsed = true},
+	{RULED(struct blx__network, tap, &blx__rule_interface),
+		.help = "The interface on the host."},
+	{TEXT(struct blx__network, address_pool), .help = POOL_HELP},
+	{TEXT(struct blx__network, vlan_pool), .help = POOL_HELP},
+	{TEXT(struct blx__network, mac_pool), .help = POOL_HELP},
+};
+
+static const struct blx__record network_record =
+	PART("a network", struct blx__network, network_fields);
+
+static const struct blx__field disk_fields[] = {
+	{TEXT(struct blx__vm_disk, path), ALWAYS, .help = "Absolute, or below the VM's directory."},
+	{BOOL(struct blx__vm_disk, shared),
+		.help = "All hosts reach the same image under this path."},
+};
+
+static const struct blx__record disk_record = PART("a disk", struct blx__vm_disk, disk_fields);
+
+static const struct blx__field storage_fields[] = {
+	{TEXT(struct blx__vm_storage, node)},
+	{COUNTER(struct blx__vm_storage, run)},
+	{BOOL(struct blx__vm_storage, tracked)},
+	{TEXT(struct blx__vm_storage, tie)},
+	{TEXT(struct blx__vm_storage, copied_to)},
+	{TEXTS(struct blx__vm_storage, ids)},
+};
+
+static const struct blx__record storage_record =
+	PART("the storage of a VM", struct blx__vm_storage, storage_fields);
+
+/* A probe by TCP or HTTP runs no program. */
+static const struct blx__field check_fields[] = {
+	{RULED(CHECK, tcp, &blx__rule_check_port), HARMLESS,
+		.help = "The name of a port that must accept a connection."},
+	{RULED(CHECK, http, &blx__rule_check_path), HARMLESS,
+		.help = "A path that must answer with a status from 200 to 399."},
+	{RULED(CHECK, https, &blx__rule_check_path), HARMLESS, .help = "Like http."},
+	{RULED(CHECK, port, &blx__rule_check_port), HARMLESS,
+		.help = "The name of the port for http or https."},
+	{TEXTS(CHECK, command), .is_words = true,
+		.help = "A program that must exit with 0, and its arguments."},
+	{MS(CHECK, watchdog, DAY_MS), HARMLESS,
+		.help = "WatchdogSec= of a service with a command."},
+	{MS(CHECK, every, DAY_MS), HARMLESS, .help = "From one probe to the next. Default: 5s."},
+	{MS(CHECK, timeout, DAY_MS), HARMLESS, .help = "Of a probe. Default: 1s."},
+	{INTEGER(CHECK, rise, 0, 1000), HARMLESS,
+		.help = "Passes in a row that make it ready. Default: 1."},
+	{INTEGER(CHECK, fall, 0, 1000), HARMLESS,
+		.help = "Failures in a row that make it not ready. Default: 3."},
+	{MS(CHECK, grace, DAY_MS), HARMLESS,
+		.help = "The time to get ready after a start, before a restart. Default: 30s."},
+	{MS(CHECK, restart_after, DAY_MS), HARMLESS,
+		.help = "It is restarted if it later is not ready for this long. Default: 10s."},
+	{BOOL(CHECK, ready_only), HARMLESS, .help = "The check never restarts it."},
+	{BOOL(CHECK, loopback), HARMLESS, .since = BLX__FORMAT_PROBES,
+		.help = "Probe loopback instead of the published address."},
+	{DICT(CHECK, headers, &blx__rule_check_headers, BLX__HEADERS_MAX),
+		.since = BLX__FORMAT_PROBES, .example = "{Host: shop.example}",
+		.help = "Headers of the GET."},
+};
+
+static const struct blx__record check_record = PART("a check", CHECK, check_fields);
+
+/* ---- of both -------------------------------------------------------------------- */
+
+static const char *const service_states[] = {
+	"Unknown", "Running", "Stopped", "Failed", "Migrating", "Starting", "Stopping", NULL};
+static const char *const wanted_states[] = {"Running", "Stopped", "Unknown", NULL};
+static const char *const without_quorums[] = {"failover", "stay", NULL};
+
+/* The record takes the names of all states, but members act only on these. */
+#define WANTED(of) ENUM(of, wanted, service_states), HARMLESS, .choices = wanted_states
+#define CPU(of)    CPUS(of, cpu), HARMLESS, DEFINED("CPU to reserve.")
+#define MEMORY(of) MIB(of, memory), HARMLESS, DEFINED("Memory to reserve.")
+#define PRIORITY(of)                                                                               \
+	INTEGER(of, priority, -1000000, 1000000), HARMLESS,                                        \
+		DEFINED("Higher priorities leave a drained node first.")
+#define GROUP(of) TEXT(of, group), HARMLESS, DEFINED("For the constraints spread and max-per-node.")
+#define CONSTRAINTS(of)                                                                            \
+	OBJECTS(of, constraints, &constraint_record), HARMLESS, DEFINED("Where it may run.")
+#define FAILURES_MAX(of)                                                                           \
+	INTEGER(of, failures_max, 0, 1000000), HARMLESS,                                           \
+		DEFINED("Failures after which it moves to another node; 0: never.")
+#define WITHOUT_QUORUM(of)                                                                         \
+	ENUM(of, without_quorum, without_quorums), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS,        \
+		DEFINED("Whether it stops with its host's lease and may move, or keeps running.")
+#define LISTENS(of)                                                                                \
+	PORTS(of, ports), ADDED(BLX__FORMAT_CHECKS), HARMLESS,                                     \
+		.is_parsed = true, .example = "{http: 8080}",                                      \
+		DEFINED("The ports that it listens on, by name; or a string such as http=8080.")
+#define HEALTH_CHECK(of)                                                                           \
+	OBJECT(of, check, &check_record), ADDED(BLX__FORMAT_CHECKS),                               \
+		.is_parsed = true, .example = "{http: /healthz}",                                  \
+		DEFINED("The health check; or a string such as http=/healthz,every=2s.")
+#define AFTER(of)                                                                                  \
+	TEXTS(of, after), ADDED(BLX__FORMAT_CHECKS), HARMLESS,                                     \
+		DEFINED("Services and deployments that must be ready before it starts.")
+
+/* ---- a service ------------------------------------------------------------------ */
+
+static const char *const readinesses[] = {"Unknown", "Ready", "NotReady", NULL};
+static const char *const waivers[] = {"None", "Granted", "InEffect", "HostOff", "Untraced", NULL};
+static const char *const job_states[] = {
+	"None", "Idle", "Pending", "Claimed", "Succeeded", "Failed", "Lost", NULL};
+
+static const struct blx__field service_fields[] = {
+	{ENUM(SERVICE, state, service_states), ALWAYS, HARMLESS},
+	{TEXT(SERVICE, node), ALWAYS, HARMLESS},
+	{TIME(SERVICE, timestamp), HARMLESS},
+	{WANTED(SERVICE)},
+	{RULED(SERVICE, unit, &blx__rule_unit), .is_first = true,
+		DEFINED("The systemd unit. Default: NAME.service.")},
+	{BOOL(SERVICE, shared), HARMLESS, .is_not_of_job = true,
+		DEFINED("May run on several nodes at the same time.")},
+	{CPU(SERVICE)},
+	{MEMORY(SERVICE)},
+	{PRIORITY(SERVICE)},
+	{GROUP(SERVICE)},
+	{COUNTER(SERVICE, epoch), HARMLESS},
+	{CONSTRAINTS(SERVICE)},
+	{RULED(SERVICE, manager, &blx__rule_service_manager), .is_first = true,
+		DEFINED("system (the default), user, user:UID or driver:NAME.")},
+	{TEXTS(SERVICE, command), .is_words = true, .is_first = true,
+		DEFINED("The program, by its absolute path, and an item for each argument. "
+			"Default: the unit is installed on the hosts.")},
+	{DICT(SERVICE, env, &blx__rule_env, BLX__ENV_MAX), ADDED(BLX__FORMAT_INPUTS),
+		.example = "{NAME: value}",
+		DEFINED("The variables of the unit. Each value is taken as it is written.")},
+	{DICT(SERVICE, secrets, &blx__rule_secrets, BLX__SOURCES_MAX), ADDED(BLX__FORMAT_INPUTS),
+		.option = "secret", .example = "{NAME: secret}",
+		DEFINED("For each credential of the unit, the name of a secret.")},
+	{DICT(SERVICE, files, &blx__rule_files, BLX__SOURCES_MAX), ADDED(BLX__FORMAT_INPUTS),
+		.option = "file", .example = "{NAME: /:files/path}",
+		DEFINED("For each credential of the unit, the path of a value.")},
+	{TEXTS(SERVICE, enforce), ADDED(BLX__FORMAT_INPUTS), HARMLESS,
+		DEFINED("The reserved resources that systemd limits the unit to.")},
+	{COUNTER(SERVICE, inputs_digest), ADDED(BLX__FORMAT_INPUTS), HARMLESS},
+	{BOOL(SERVICE, inputs_changed), ADDED(BLX__FORMAT_INPUTS), HARMLESS},
+	{MS(SERVICE, stop_timeout, DAY_MS), HARMLESS,
+		DEFINED("The time to stop before it is killed. Default: 5s.")},
+	{FAILURES_MAX(SERVICE)},
+	{WITHOUT_QUORUM(SERVICE)},
+	{BOOL(SERVICE, maintenance), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS},
+	{TEXT(SERVICE, prefer), HARMLESS},
+	{COUNTER(SERVICE, restart), HARMLESS},
+	{RULED(SERVICE, address, &blx__rule_address), ADDED(BLX__FORMAT_ADDRESSES), HARMLESS,
+		DEFINED("A floating IP address, such as 10.0.0.50/24. Default: none.")},
+	{LISTENS(SERVICE)},
+	{HEALTH_CHECK(SERVICE)},
+	{AFTER(SERVICE)},
+	{TEXT(SERVICE, colocation), ADDED(BLX__FORMAT_COLOCATION), .is_not_of_job = true,
+		DEFINED("Services with the same one are placed and moved as one.")},
+	{TEXT(SERVICE, owner), HARMLESS},
+	{TEXT(SERVICE, migration), HARMLESS},
+	{MS(SERVICE, stop_agreed, DAY_MS), HARMLESS},
+	{COUNTER(SERVICE, lease_epoch), ADDED(BLX__FORMAT_GROUPS), HARMLESS},
+	{COUNTER(SERVICE, gate_digest), ADDED(BLX__FORMAT_HOST_REPORTS), HARMLESS},
+	{ENUM(SERVICE, waiver, waivers), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS},
+	{BOOL(SERVICE, node_maintenance), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS},
+	{TEXT(SERVICE, moved_from), ADDED(BLX__FORMAT_STAY), HARMLESS},
+	{TEXTS(SERVICE, left), HARMLESS},
+	{BOOL(SERVICE, vm), HARMLESS},
+	{TEXT(SERVICE, guest_address), ADDED(BLX__FORMAT_CHECKS), HARMLESS},
+	{TEXT(SERVICE, receiver), HARMLESS},
+	{COUNTER(SERVICE, receiver_epoch), HARMLESS},
+	{TEXT(SERVICE, copy_of), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
+	{COUNTER(SERVICE, copy_digest), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
+	{BOOL(SERVICE, withdrawn), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
+	{ENUM(SERVICE, job_state, job_states), ADDED_ORDER(BLX__FORMAT_JOBS), HARMLESS},
+	{INTEGER(SERVICE, job_exit, 0, 255), ADDED(BLX__FORMAT_JOBS), HARMLESS},
+	{TEXT(SERVICE, seen_node), HARMLESS},
+	{ENUM(SERVICE, seen, service_states), HARMLESS},
+	{TIME(SERVICE, seen_at), HARMLESS},
+	{ENUM(SERVICE, readiness, readinesses), ADDED(BLX__FORMAT_CHECKS), HARMLESS,
+		.first_added = BLX_READINESS_NOT_READY + 1},
+	{BOOL(SERVICE, loopback_only), ADDED_ORDER(BLX__FORMAT_PROBES), HARMLESS},
+	{TEXTS(SERVICE, unreachable_ports), ADDED(BLX__FORMAT_PROBES), HARMLESS},
+	{COUNTER(SERVICE, restarted), HARMLESS},
+	{COUNTER(SERVICE, started_with), ADDED(BLX__FORMAT_HOST_REPORTS), HARMLESS},
+	{COUNTER(SERVICE, failures), HARMLESS},
+	{TIME(SERVICE, failed_at), HARMLESS},
+	{COUNTER(SERVICE, failures_before), HARMLESS},
+	{REASON(SERVICE, reason), HARMLESS},
+	{TEXT(SERVICE, detail), HARMLESS},
+};
+
+const struct blx__record blx__service_record =
+	RECORD("a service", ":services", SERVICE, service_fields);
+
+/* ---- a VM ----------------------------------------------------------------------- */
+
+static const char *const vm_states[] = {
+	"Stopped", "Starting", "Running", "Stopping", "Creating", "Failed", NULL};
+static const char *const vm_phases[] = {"Idle", "Starting", "Started", NULL};
+
+/* What runs inside of the guest takes the right "vm", as each field does. */
+static const struct blx__field vm_fields[] = {
+	{ENUM(VM, state, vm_states), ALWAYS, HARMLESS},
+	{TEXT(VM, host_node), HARMLESS},
+	{TEXT(VM, config_hash), HARMLESS, DEFINED("The runner that may start. Default: any.")},
+	{CPU(VM)},
+	{MEMORY(VM)},
+	{TIME(VM, timestamp), HARMLESS},
+	{GROUP(VM)},
+	{OBJECTS(VM, networks, &network_record), HARMLESS, DEFINED("Its network interfaces.")},
+	{CONSTRAINTS(VM)},
+	{WANTED(VM)},
+	{INTEGER(VM, vsock_cid, 0, UINT32_MAX - 1), HARMLESS,
+		DEFINED("At least 3. Default: none.")},
+	{TEXT(VM, cid_pool), HARMLESS, DEFINED(POOL_HELP)},
+	{OBJECTS(VM, disks, &disk_record), HARMLESS, DEFINED("Its images and writable shares.")},
+	{TEXT(VM, home), HARMLESS, DEFINED("The node that has the disks that are not shared.")},
+	{TEXTS(VM, scratch), ADDED(BLX__FORMAT_VOLUMES), HARMLESS,
+		DEFINED("Disks whose content need not follow the VM.")},
+	{OBJECT(VM, storage, &storage_record), ADDED(BLX__FORMAT_VOLUMES), HARMLESS},
+	{PRIORITY(VM)},
+	{MS(VM, stop_timeout, DAY_MS), HARMLESS,
+		DEFINED("The time to shut down before it is killed. Default: 15s.")},
+	/* A VM that has failed over may find no runner, or no disk, on its new node. */
+	{FAILURES_MAX(VM), .initial = 3},
+	{WITHOUT_QUORUM(VM)},
+	{LISTENS(VM)},
+	{HEALTH_CHECK(VM)},
+	{AFTER(VM)},
+	{TEXT(VM, prefer), HARMLESS},
+	{COUNTER(VM, restart), HARMLESS},
+	{TEXT(VM, started_by), HARMLESS},
+	{BOOL(VM, forced), HARMLESS},
+	{ENUM(VM, phase, vm_phases), HARMLESS},
+	{COUNTER(VM, epoch), HARMLESS},
+	{COUNTER(VM, restarted), HARMLESS},
+	{REASON(VM, reason), HARMLESS},
+	{TEXT(VM, detail), HARMLESS},
+	{TEXTS(VM, claims), HARMLESS},
+	{TEXT(VM, copy_of), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
+	{COUNTER(VM, copy_digest), ADDED(BLX__FORMAT_DEPLOYMENTS), HARMLESS},
+	{INTEGER(VM, allocated, 0, (INT64_C(1) << BLX__CLAIMS_MAX) - 1), HARMLESS},
+};
+
+const struct blx__record blx__vm_record = RECORD("a vm", ":vms", VM, vm_fields);
