@@ -213,7 +213,7 @@ class Deploying(WithMember):
 
     def test_a_running_deployment_is_not_pruned_and_keeps_its_name(self):
         self.apply(SITE)
-        self.assertIn("deploy stop app", self.apply("services: {}", "--prune", code=5).err)
+        self.assertIn("deploy stop --wait app", self.apply("services: {}", "--prune", code=5).err)
         self.assertIn("a deployment has this name", self.apply("services: {app: {}}", code=5).err)
         self.assertIn("a service has this name", self.apply("services: {db: {copies: 1}}", code=5).err)
         self.assertIn(("remove", "service", "db"), self.changes(SITE.replace("db: {", "db: {copies: 1, "), "--prune"))

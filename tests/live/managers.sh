@@ -112,7 +112,7 @@ expect 0 "" host_on 1 svc define none --manager user:12345 --stop-timeout 300ms 
 expect 6 "its service manager does not answer" host_on 1 --timeout 8s svc start none --wait
 expect 1 "its service manager does not answer" host_on 1 svc status none
 expect 6 "its service manager does not answer" host_on 1 --timeout 8s svc stop none --wait
-expect 5 "stop it first" host_on 1 svc define none --manager user:$uid -- /bin/sleep 60
+expect 5 "svc stop --wait" host_on 1 svc define none --manager user:$uid -- /bin/sleep 60
 node=$(field 1 none node)
 asked=$([ "$node" = n1 ] && echo 2 || echo 1)
 expect 0 "" host_on "$asked" failover "$node"

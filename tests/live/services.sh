@@ -158,7 +158,7 @@ until_true 10 svc_runs "$asked" web "n[^${node#n}]"
 expect 0 "" host_on $asked node undrain "$node"
 
 echo "-- stopped, and forgotten"
-expect 5 "svc rm web: conflict: it is running, or its stop is not confirmed yet; stop it first" \
+expect 5 "svc rm web: conflict: it can only be removed while it is stopped; run" \
 	host_on $asked svc rm web
 expect 0 "" host_on $asked --timeout 20s svc stop web --wait
 for i in 1 2 3; do

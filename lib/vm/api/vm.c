@@ -20,7 +20,7 @@
 struct wish {
 	const char *name;
 	blx_vm_opts opts;
-	struct blx__vm *definition; /* owned; NULL: none */
+	union blx__definition *definition; /* owned; NULL: none */
 	uint64_t until_ns;
 	int64_t restart; /* number of the restart, set by the change; 0: none */
 };
@@ -59,7 +59,7 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 			wish->name);
 	}
 	if (wish->definition != NULL) {
-		rv = blx__vm_definition_take(wish->name, wish->definition, vm, error);
+		rv = blx__vm_definition_take(wish->name, &wish->definition->vm, vm, error);
 	} else if (!blx__vm_is_managed(vm)) {
 		rv = blx__vm_absent(error, wish->name);
 	}
@@ -223,9 +223,9 @@ static int check_start(blx_client *client, struct wish *wish, blx_error *error)
 		return blx__error_set(
 			error, BLX_ENOENT, "start a VM: there is no node %.64s", opts->node);
 	}
-	return opts->definition != NULL
-		       ? blx__vm_definition_read(opts->definition, &wish->definition, error)
-		       : 0;
+	return opts->definition != NULL ? blx__definition_unwrap(opts->definition, BLX_RECORD_VM,
+						  &wish->definition, error)
+					: 0;
 }
 
 static int want(blx_client *client, const char *name, const blx_vm_opts *opts,

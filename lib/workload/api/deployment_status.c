@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Describes deployments from their records and those of their copies, and waits for rollouts. */
-#include "workload/api/deployment.h"
+#include "workload/define/deployment.h"
 
 #include "client/kit/await.h"
 #include "client/kit/change.h"
@@ -179,13 +179,13 @@ static int read_status(struct status *status, blx_client *client, const char *na
 	char path[BLX__PATH_TEXT_SIZE];
 	blx_read_opts opts = *read;
 	blx_value *value = NULL;
-	int rv = blx__deployment_path(name, path, error);
+	int rv = blx__kind_path(BLX__KIND_DEPLOYMENT, name, path, error);
 
 	status->name = name;
 	opts.timeout_ms = blx__left_ms(until_ns);
 	rv = rv != 0 ? rv : blx_get(client, path, &opts, &value, NULL, error);
 	if (rv != 0) {
-		return rv == BLX_ENOENT ? blx__deployment_absent(name, error) : rv;
+		return rv == BLX_ENOENT ? blx__kind_absent(BLX__KIND_DEPLOYMENT, name, error) : rv;
 	}
 	status->revision = blx_value_revision(value);
 	rv = blx__deployment_decode(
@@ -498,7 +498,7 @@ static int check(struct blx__await *await, blx_error *error)
 	if (rv == BLX__AWAIT_PENDING && status->busy[0] != '\0') {
 		blx__await_record(await, BLX_RECORD_SERVICE, status->busy, status->busy_revision);
 	} else if (rv == BLX__AWAIT_PENDING) {
-		(void)blx__deployment_path(wait->name, await->path, NULL);
+		(void)blx__kind_path(BLX__KIND_DEPLOYMENT, wait->name, await->path, NULL);
 		await->revision = status->revision;
 	}
 	status_finish(status);

@@ -2,40 +2,17 @@
 /* Reads and changes the record of a job: runs, stops and suspensions. */
 #include "workload/api/job.h"
 
-#include "client/handle/client.h"
 #include "client/kit/change.h"
-#include "core/base/mem.h"
 #include "core/base/opts.h"
 
-#include <string.h>
-
-#define TRIES_MAX 64
-#define TRY_AGAIN 1
-
 /* ---- reading -------------------------------------------------------------------- */
-
-int blx__job_path(const char *name, char ret_path[BLX__PATH_TEXT_SIZE], blx_error *error)
-{
-	struct blx__key key;
-
-	if (name == NULL || strlen(name) >= BLX_NAME_SIZE) {
-		return blx__error_set(error, BLX_EINVAL, "a job needs a name of at most %d bytes",
-			BLX_NAME_SIZE - 1);
-	}
-	if (blx__key_child("a job", BLX__JOBS_DIR, name, &key, error) != 0) {
-		return BLX_EINVAL;
-	}
-	(void)blx__path_format(key.bytes, key.len, ret_path);
-	return 0;
-}
 
 int blx__job_decode(
 	const char *name, const void *value, size_t len, struct blx__job *ret_job, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
-	int rv = blx__record_decode(&blx__job_record, value, len, ret_job, &why);
+	int rv = blx__job_read(value, len, ret_job, &why);
 
-	rv = rv != 0 ? rv : blx__job_check(ret_job, &why);
 	return rv == 0 ? 0 : blx__error_set(error, rv, "job %.64s: %.300s", name, why.message);
 }
 
@@ -44,67 +21,17 @@ int blx__job_load(blx_client *client, const char *name, const blx_read_opts *opt
 {
 	char path[BLX__PATH_TEXT_SIZE];
 	blx_value *value = NULL;
-	int rv = blx__job_path(name, path, error);
+	int rv = blx__kind_path(BLX__KIND_JOB, name, path, error);
 
 	ret_job->extra = NULL;
 	rv = rv != 0 ? rv : blx_get(client, path, opts, &value, NULL, error);
 	if (rv != 0) {
-		return rv != BLX_ENOENT ? rv
-					: blx__error_set(error, rv, "there is no job %.64s", name);
+		return rv != BLX_ENOENT ? rv : blx__kind_absent(BLX__KIND_JOB, name, error);
 	}
 	*ret_revision = blx_value_revision(value);
 	rv = blx__job_decode(name, blx_value_data(value), blx_value_len(value), ret_job, error);
 	blx_value_free(value);
 	return rv;
-}
-
-/* ---- changing ------------------------------------------------------------------- */
-
-/* The else-branch tells a failed guard from a write that the store refuses. */
-static int commit(
-	blx_client *client, const char *path, blx_txn *txn, uint64_t until_ns, blx_error *error)
-{
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	blx_txn_result *result = NULL;
-	int rv;
-
-	(void)blx_txn_else(txn); /* the commit reports the errors of all lines */
-	(void)blx_txn_get(txn, path);
-	opts.timeout_ms = blx__left_ms(until_ns);
-	rv = blx_txn_commit(client, txn, &opts, &result, error);
-	rv = rv != 0 || blx_txn_result_succeeded(result) ? rv : TRY_AGAIN;
-	blx_txn_result_free(result);
-	return rv;
-}
-
-int blx__job_change(blx_client *client, const char *name, uint32_t timeout_ms,
-	blx__job_attempt *attempt, void *data, blx_error *error)
-{
-	uint64_t until_ns = blx__until_ns(timeout_ms);
-	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	char path[BLX__PATH_TEXT_SIZE];
-	int rv = TRY_AGAIN;
-
-	if (client == NULL) {
-		return blx__error_set(error, BLX_EINVAL, "a job: client must not be NULL");
-	}
-	if (blx__job_path(name, path, error) != 0) {
-		return BLX_EINVAL;
-	}
-	opts.consistency = BLX_READ_LINEARIZABLE;
-	for (int tries = 0; rv == TRY_AGAIN && tries < TRIES_MAX; tries++) {
-		blx_txn *txn = NULL;
-
-		opts.timeout_ms = blx__left_ms(until_ns);
-		rv = blx_txn_create(&txn) == 0
-			     ? attempt(client, name, &opts, txn, data, error)
-			     : blx__error_set(error, BLX_ENOMEM, "job %s: out of memory", name);
-		rv = rv != 0 ? rv : commit(client, path, txn, until_ns, error);
-		blx_txn_free(txn);
-	}
-	return rv != TRY_AGAIN ? blx__consensus_failed(rv, error)
-			       : blx__error_set_write(error, BLX_EBUSY, BLX_OUTCOME_NOT_APPLIED,
-					 "job %s: too many concurrent changes; try again", name);
 }
 
 /* ---- orders --------------------------------------------------------------------- */
@@ -138,31 +65,15 @@ static void follow_order(struct order *order, struct blx__job *job)
 	}
 }
 
-static int attempt_order(blx_client *client, const char *name, const blx_read_opts *opts,
-	blx_txn *txn, void *data, blx_error *error)
+static int store_order(struct blx__edit *edit, struct blx__job *job, blx_error *error)
 {
-	BLX__CLEANUP_FREE struct blx__job *job = blx__malloc(sizeof *job);
-	BLX__CLEANUP_FREE char *text = NULL;
-	char path[BLX__PATH_TEXT_SIZE];
-	uint64_t revision = 0;
-	int rv;
+	follow_order(edit->data, job);
+	return blx__job_store(edit, job, error);
+}
 
-	if (job == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "job %s: out of memory", name);
-	}
-	rv = blx__job_load(client, name, opts, job, &revision, error);
-	if (rv == 0) {
-		follow_order(data, job);
-		blx__job_trim(job);
-		text = blx__record_encode(&blx__job_record, job, error);
-		rv = text != NULL ? blx__job_path(name, path, error) : BLX_ENOMEM;
-	}
-	if (rv == 0) {
-		(void)blx_txn_if_revision(txn, path, revision);
-		(void)blx_txn_put(txn, path, text, strlen(text));
-	}
-	blx__free(job->extra);
-	return rv;
+static int plan_order(struct blx__edit *edit, blx_error *error)
+{
+	return blx__job_decoded(edit, store_order, error);
 }
 
 static int give_order(blx_client *client, const char *name, uint32_t timeout_ms,
@@ -170,7 +81,13 @@ static int give_order(blx_client *client, const char *name, uint32_t timeout_ms,
 {
 	BLX__ENTER_WRITE(error);
 
-	return blx__job_change(client, name, timeout_ms, attempt_order, order, error);
+	struct blx__edit edit = {.kind = BLX__KIND_JOB,
+		.action = BLX__EDIT_COMMAND,
+		.name = name,
+		.command = plan_order,
+		.data = order};
+
+	return blx__edit_run(&edit, client, timeout_ms, NULL, error);
 }
 
 int blx_job_run(blx_client *client, const char *name, uint32_t timeout_ms, uint64_t *ret_run,

@@ -244,7 +244,7 @@ static int check(struct blx__await *await, blx_error *error)
 			status->service.seen_node);
 		return BLX__AWAIT_PENDING;
 	}
-	(void)blx__job_path(status->name, await->path, NULL);
+	(void)blx__kind_path(BLX__KIND_JOB, status->name, await->path, NULL);
 	active = blx__job_active(&status->job);
 	/* A stop ends a queued run at once, and the active one later. */
 	if (active != NULL && active->ending != 0 && active < run) {

@@ -8,8 +8,8 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "core/base/texts.h"
 #include "workload/api/service.h"
+#include "workload/define/kinds.h"
 #include "workload/leader/decide/hand.h"
 #include "store/record/service/unit_report.h"
 
@@ -24,7 +24,7 @@ void(blx_service_opts_init)(blx_service_opts *opts)
 
 int blx__service_absent(blx_error *error, const char *name)
 {
-	return blx__error_set(error, BLX_ENOENT, BLX__TEXT_SERVICE_NOT_FOUND ": %.64s", name);
+	return blx__kind_absent(BLX__KIND_SERVICE, name, error);
 }
 
 struct wish {
@@ -33,21 +33,6 @@ struct wish {
 	bool is_forced;
 	int64_t restart; /* number of the restart, set by the change */
 };
-
-void blx__service_set_wanted(struct blx__service *service, int wanted)
-{
-	service->wanted = wanted;
-	if (wanted == BLX_SERVICE_STOPPED) {
-		memset(service->prefer, 0,
-			sizeof service->prefer); /* of a start that never happened */
-		return;
-	}
-	blx__service_forgive(service);
-	if (service->owner[0] == '\0') {
-		/* The old reason concerns an earlier attempt. */
-		(void)blx__service_explain(service, BLX_REASON_NONE, "");
-	}
-}
 
 static int change_start(void *record, int exists, void *data, blx_error *error)
 {

@@ -3,6 +3,8 @@
 #ifndef BLX_KIT_SERVICE_H
 #define BLX_KIT_SERVICE_H
 
+#include "workload/define/service.h"
+
 #include <blixard/service.h>
 
 enum blx__service_end { BLX__SERVICE_RUNS, BLX__SERVICE_RESTS, BLX__SERVICE_MOVED };
@@ -24,11 +26,6 @@ int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, 
  * time, the outcome of the write is unknown. */
 int blx__service_wait_after(
 	blx_client *client, const struct blx__service_wait *wait, blx_error *error);
-
-struct blx__service;
-
-/* Asks for a start or a stop in the record. wanted is Running or Stopped. */
-void blx__service_set_wanted(struct blx__service *service, int wanted);
 
 int blx__service_absent(blx_error *error, const char *name);
 

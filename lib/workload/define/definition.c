@@ -7,7 +7,6 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
-#include "store/kv/json.h"
 #include "store/record/service/definition.h"
 #include "store/record/table/fields.h"
 
@@ -20,7 +19,7 @@
 
 static int no_memory(blx_error *error)
 {
-	return blx__error_set(error, BLX_ENOMEM, "a definition: out of memory");
+	return blx__error_set(error, BLX_ENOMEM, "out of memory");
 }
 
 /* ---- questions about a record ---------------------------------------------------- */
@@ -158,54 +157,6 @@ int blx_service_verdict(const blx_record *service, const blx_record *node, uint3
 	return rv;
 }
 
-/* ---- the difference -------------------------------------------------------------- */
-
-static json_t *difference(const struct blx__record *table, json_t *before, json_t *after)
-{
-	json_t *diff = json_object();
-
-	BLX__DEFINED_FOREACH (field, table) {
-		json_t *from = json_object_get(before, field->name);
-		json_t *to = json_object_get(after, field->name);
-
-		if (!json_equal(from, to) &&
-			json_object_set_new(diff, field->name,
-				json_pack("{s:O, s:O}", "from", from, "to", to)) != 0) {
-			json_decref(diff);
-			return NULL;
-		}
-	}
-	return diff;
-}
-
-int blx__definition_diff(
-	int kind, const void *before, const void *after, char **diff, blx_error *error)
-{
-	blx_error why = BLX_ERROR_INIT;
-	json_t *fields = NULL;
-	json_t *from;
-	json_t *to;
-
-	if (diff == NULL) {
-		return 0;
-	}
-	from = blx__record_write_whole(blx__record_of(kind), before, &why);
-	to = from != NULL ? blx__record_write_whole(blx__record_of(kind), after, &why) : NULL;
-	if (to != NULL) {
-		fields = difference(blx__record_of(kind), from, to);
-	}
-	blx__free(*diff);
-	*diff = blx__json_text(fields, JSON_COMPACT);
-	json_decref(fields);
-	json_decref(from);
-	json_decref(to);
-	if (why.code != 0) {
-		blx__error_copy(error, &why);
-		return why.code;
-	}
-	return *diff != NULL ? 0 : no_memory(error);
-}
-
 /* ---- constraints ----------------------------------------------------------------- */
 
 static const char *text_of(const json_t *constraint, const char *field)
@@ -318,20 +269,11 @@ static int add_constraint(json_t *list, const json_t *added)
 
 /* ---- edits ----------------------------------------------------------------------- */
 
-bool blx__definition_has(int kind, const char *name)
+static bool is_dict(int kind, const char *name)
 {
-	return blx__defined_find(blx__record_of(kind), name) != NULL;
-}
+	const struct blx__field *field = blx__defined_find(blx__record_of(kind), name);
 
-static bool is_field(const char *name)
-{
-	return blx__definition_has(BLX_RECORD_SERVICE, name);
-}
-
-static bool is_dict(const char *name)
-{
-	return is_field(name) &&
-	       blx__field_find(blx__record_of(BLX_RECORD_SERVICE), name)->type == BLX__FIELD_DICT;
+	return field != NULL && field->type == BLX__FIELD_DICT;
 }
 
 /* A misspelt "values" in a removal would remove the whole constraint. */
@@ -353,56 +295,25 @@ static bool is_constraint(json_t *constraint)
 	       (parsed == NULL || blx__record_read(table, constraint, parsed, NULL) != BLX_EINVAL);
 }
 
-static int check_change(const char *name, const char *field, json_t *value, blx_error *error)
+static int check_key(int kind, bool is_whole, const char *field, json_t *value, blx_error *error)
 {
 	bool ok = json_is_array(value);
-	size_t i;
 
-	if (is_field(field)) {
-		return json_is_null(value) || (is_dict(field) && json_is_object(value))
-			       ? 0
-			       : blx__field_check_added(
-					 blx__record_of(BLX_RECORD_SERVICE), field, value, error);
+	if (blx__defined_find(blx__record_of(kind), field) != NULL) {
+		return 0;
 	}
-	if (strcmp(field, ADD) != 0 && strcmp(field, REMOVE) != 0) {
-		return blx__error_set(error, BLX_EINVAL,
-			"set %.64s: \"%.40s\" is not a field of a definition", name, field);
+	if (is_whole || (strcmp(field, ADD) != 0 && strcmp(field, REMOVE) != 0)) {
+		return blx__error_set(error, BLX_EINVAL, "unknown field \"%.40s\"%s", field,
+			kind == BLX_RECORD_VM ? " of a VM" : "");
 	}
-	for (i = 0; ok && i < json_array_size(value); i++) {
+	for (size_t i = 0; ok && i < json_array_size(value); i++) {
 		ok = is_constraint(json_array_get(value, i));
 	}
 	return ok ? 0
 		  : blx__error_set(error, BLX_EINVAL,
-			    "set %.64s: \"%s\" must be a list of constraints, each with a known "
-			    "kind "
-			    "and at most %d values",
-			    name, field, BLX__VALUES_MAX);
-}
-
-int blx__definition_changes_parse(
-	const char *name, const char *text, json_t **ret_changes, blx_error *error)
-{
-	bool is_nomem = false;
-	json_t *changes = blx__json_parse(text, strlen(text), JSON_REJECT_DUPLICATES, &is_nomem);
-	const char *field;
-	json_t *value;
-	int rv = 0;
-
-	if (!json_is_object(changes)) {
-		rv = is_nomem ? no_memory(error)
-			      : blx__error_set(error, BLX_EINVAL,
-					"set %.64s: the changes must be a JSON object", name);
-	}
-	json_object_foreach(changes, field, value)
-	{
-		rv = rv != 0 ? rv : check_change(name, field, value, error);
-	}
-	if (rv != 0) {
-		json_decref(changes);
-		return rv;
-	}
-	*ret_changes = changes;
-	return 0;
+			    "\"%s\" must be a list of constraints, each with a known kind and at "
+			    "most %d values",
+			    field, BLX__VALUES_MAX);
 }
 
 /* Keeps the entries that the patch does not name. Returns -1 if out of memory. */
@@ -427,7 +338,7 @@ static int patch_dict(json_t *record, const char *field, json_t *patch)
 }
 
 /* Returns -1 if out of memory. */
-static int edit_json(json_t *record, json_t *changes)
+static int edit_json(int kind, bool is_whole, json_t *record, json_t *changes)
 {
 	const char *field;
 	json_t *value;
@@ -437,9 +348,12 @@ static int edit_json(json_t *record, json_t *changes)
 
 	json_object_foreach(changes, field, value)
 	{
+		if (json_is_null(value) && is_whole) {
+			continue; /* record has the default */
+		}
 		if (json_is_null(value)) {
 			(void)json_object_del(record, field);
-		} else if (is_dict(field) && json_is_object(value)) {
+		} else if (is_dict(kind, field) && json_is_object(value)) {
 			rv |= patch_dict(record, field, value);
 		} else if (strcmp(field, ADD) != 0 && strcmp(field, REMOVE) != 0) {
 			rv |= json_object_set_new(record, field, json_deep_copy(value));
@@ -463,70 +377,77 @@ static int edit_json(json_t *record, json_t *changes)
 	return rv;
 }
 
-/* Only the result of a patch shows whether the entries fit. */
-static int check_patched(const json_t *record, json_t *changes, blx_error *error)
+/* Reading would take an invalid value of an added field for an unknown field. Only the result of a
+ * patch shows whether the entries fit. */
+static int edit_checked(int kind, bool is_whole, json_t *record, json_t *changes, blx_error *error)
 {
 	const char *field;
 	json_t *value;
-	int rv = 0;
 
 	json_object_foreach(changes, field, value)
 	{
-		if (rv == 0 && is_dict(field)) {
-			rv = blx__field_check_added(blx__record_of(BLX_RECORD_SERVICE), field,
-				json_object_get(record, field), error);
+		if (check_key(kind, is_whole, field, value, error) != 0) {
+			return BLX_EINVAL;
 		}
 	}
-	return rv;
-}
-
-int blx__definition_edit(const struct blx__service *service, json_t *changes,
-	struct blx__service *ret_edited, blx_error *error)
-{
-	const struct blx__record *table = blx__record_of(BLX_RECORD_SERVICE);
-	blx_error why = BLX_ERROR_INIT;
-	json_t *record = blx__record_write_whole(table, service, &why);
-	int rv;
-
-	if (record == NULL) {
-		blx__error_copy(error, &why);
-		return why.code;
+	if (edit_json(kind, is_whole, record, changes) != 0) {
+		return no_memory(error);
 	}
-	rv = edit_json(record, changes) == 0 ? check_patched(record, changes, error)
-					     : no_memory(error);
-	rv = rv != 0 ? rv : blx__record_read(table, record, ret_edited, error);
-	json_decref(record);
-	if (rv == 0) {
-		blx__free(ret_edited->extra); /* no part of a definition */
-		ret_edited->extra = NULL;
-	}
-	return rv;
-}
-
-int blx__definition_edit_vm(const char *name, const json_t *vm, json_t *changes,
-	struct blx__vm *ret_edited, blx_error *error)
-{
-	const struct blx__record *table = blx__record_of(BLX_RECORD_VM);
-	json_t *record = vm != NULL ? json_deep_copy(vm) : json_object();
-	const char *field;
-	json_t *value;
-	int rv = record != NULL ? 0 : no_memory(error);
-
 	json_object_foreach(changes, field, value)
 	{
-		if (rv == 0 && !blx__definition_has(BLX_RECORD_VM, field)) {
-			rv = check_change(name, field, value, error);
+		int rv = blx__field_check_added(
+			blx__record_of(kind), field, json_object_get(record, field), error);
+
+		if (rv != 0) {
+			return rv;
 		}
 	}
+	return 0;
+}
+
+void blx__definition_drop_extra(int kind, void *record)
+{
+	char **extra = (char **)(void *)((char *)record + blx__record_of(kind)->extra_at);
+
+	blx__free(*extra);
+	*extra = NULL;
+}
+
+int blx__definition_edit(
+	int kind, const void *base, json_t *changes, void *ret_edited, blx_error *error)
+{
+	const struct blx__record *table = blx__record_of(kind);
+	json_t *record = base != NULL ? blx__record_write_whole(table, base, NULL)
+				      : blx__defined_defaults(table);
+	int rv = record != NULL ? edit_checked(kind, base == NULL, record, changes, error)
+				: no_memory(error);
+
 	if (rv == 0) {
-		rv = edit_json(record, changes) == 0 ? blx__record_check_added(table, record, error)
-						     : no_memory(error);
+		rv = blx__record_read(table, record, ret_edited, error);
 	}
-	rv = rv != 0 ? rv : blx__record_read(table, record, ret_edited, error);
+	if (rv == 0) {
+		blx__definition_drop_extra(kind, ret_edited);
+	}
 	json_decref(record);
-	if (rv == 0) {
-		blx__free(ret_edited->extra);
-		ret_edited->extra = NULL;
-	}
 	return rv;
+}
+
+int blx__definition_unwrap(const blx_record *record, int kind,
+	union blx__definition **ret_definition, blx_error *error)
+{
+	union blx__definition *definition = blx__calloc(1, sizeof *definition);
+	int rv = definition != NULL ? blx__record_unwrap(record, kind, definition, error)
+				    : no_memory(error);
+
+	if (rv == 0) {
+		blx__definition_drop_extra(kind, definition);
+		rv = blx__record_check_added(
+			blx__record_of(kind), blx__packed_unknown(record->packed), error);
+	}
+	if (rv != 0) {
+		blx__free(definition);
+		return rv;
+	}
+	*ret_definition = definition;
+	return 0;
 }

@@ -2,13 +2,14 @@
 # In libblixard-migration.
 lib_define = static_library('blx-define',
   files(
-    'definition.c', 'deployment_define.c', 'service_define.c'),
+    'adopt.c', 'calls.c', 'definition.c', 'edit.c', 'kinds.c',
+    'deployment_define.c', 'job_define.c', 'service_define.c', 'vm_define.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)
 
 # In libblixard-service.
 lib_define_service = static_library('blx-define-service',
   files(
-    'checker.c', 'job_define.c', 'txn_define.c', 'vm_define.c'),
+    'calls_service.c', 'checker.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

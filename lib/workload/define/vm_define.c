@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The records of VMs: made by a definition, and removed. */
+/* The hooks of VMs (kinds.h). */
 #include "workload/define/vm.h"
 
 #include "client/kit/change.h"
-#include "client/kit/load.h"
-#include "store/record/table/defined.h"
-#include "store/record/table/public.h"
 #include "core/base/error.h"
 #include "core/base/mem.h"
-#include "core/base/opts.h"
-#include "workload/define/definition.h"
 #include "store/record/service/definition.h"
-#include "store/record/table/same.h"
+#include "store/record/table/defined.h"
 #include "store/record/vm/vm.h"
 #include "store/record/vm/vm_storage.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+int blx__vm_absent(blx_error *error, const char *name)
+{
+	return blx__error_set(
+		error, BLX_ENOENT, "there is no VM %.64s: define it first (vm define)", name);
+}
 
 void blx__vm_set_running(struct blx__vm *vm, const blx_vm_opts *opts)
 {
@@ -33,31 +34,6 @@ void blx__vm_set_running(struct blx__vm *vm, const blx_vm_opts *opts)
 	(void)gethostname(host, sizeof host - 1);
 	(void)snprintf(vm->started_by, sizeof vm->started_by, "process %ld of user %ld on %s",
 		(long)getpid(), (long)geteuid(), host);
-}
-
-int blx__vm_absent(blx_error *error, const char *name)
-{
-	return blx__error_set(
-		error, BLX_ENOENT, "there is no VM %.64s: define it first (vm define)", name);
-}
-
-int blx__vm_definition_read(const blx_record *record, struct blx__vm **ret_vm, blx_error *error)
-{
-	struct blx__vm *vm = blx__calloc(1, sizeof *vm);
-	int rv;
-
-	if (vm == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "define a VM: out of memory");
-	}
-	rv = blx__record_unwrap(record, BLX_RECORD_VM, vm, error);
-	if (rv != 0) {
-		blx__free(vm);
-		return rv;
-	}
-	blx__free(vm->extra); /* no part of a definition */
-	vm->extra = NULL;
-	*ret_vm = vm;
-	return 0;
 }
 
 static bool is_same_pool(const char *pool, const char *before)
@@ -80,8 +56,8 @@ static void keep_values(struct blx__network *network, const struct blx__network 
 	}
 }
 
-void blx__vm_definition_merge(
-	const struct blx__vm *from, const struct blx__vm *before, struct blx__vm *vm)
+/* vm is a copy of before. */
+static void merge(const struct blx__vm *from, const struct blx__vm *before, struct blx__vm *vm)
 {
 	if (!blx__vm_is_managed(before)) {
 		*vm = (struct blx__vm){.wanted = BLX_SERVICE_STOPPED,
@@ -116,79 +92,69 @@ int blx__vm_definition_take(
 	if (rv != 0) {
 		return rv;
 	}
-	blx__vm_definition_merge(from, before, vm);
+	merge(from, before, vm);
 	rv = blx__vm_check(name, before, vm, &why);
 	return rv == 0 ? 0 : blx__error_set(error, rv, "define %.64s: %s", name, why);
 }
 
-struct definition {
-	const char *name;
-	const struct blx__vm *from;
-	char **diff; /* NULL: not wanted */
-};
-
-static int change_define(void *record, int exists, void *data, blx_error *error)
+int blx__vm_kind_check(struct blx__edit *edit, blx_error *error)
 {
-	const struct definition *definition = data;
-	BLX__CLEANUP_FREE struct blx__vm *before = blx__memdup(record, sizeof *before);
+	return blx__vm_check_probe(edit->name, &edit->from->vm, error);
+}
+
+static int merge_into(struct blx__edit *edit, union blx__definition *records, blx_error *error)
+{
+	const struct blx__vm *before = &records[0].vm;
+	struct blx__vm *vm = &records[1].vm;
+	bool keeps_home = edit->fields != NULL && json_object_get(edit->fields, "home") == NULL;
+	struct blx__vm *from = &edit->from->vm;
+	int wanted = blx__edit_wanted(edit, error);
+	const char *why = NULL;
 	int rv;
 
-	if (before == NULL) {
-		return blx__error_set(
-			error, BLX_ENOMEM, "define %s: out of memory", definition->name);
+	if (wanted < 0) {
+		return wanted;
 	}
-	rv = blx__vm_definition_take(definition->name, definition->from, record, error);
-	return rv != 0 ? rv
-		       : blx__definition_diff(BLX_RECORD_VM, exists ? before : record, record,
-				 definition->diff, error);
+	edit->exists = blx__vm_is_managed(before);
+	/* A migration moves the disks, and a definition in JSON need not follow. */
+	if (edit->exists && keeps_home && blx__vm_has_local_disks(from)) {
+		memcpy(from->home, before->home, sizeof from->home);
+	}
+	*vm = *before;
+	merge(from, before, vm);
+	if (wanted == BLX_SERVICE_STOPPED) {
+		vm->wanted = BLX_SERVICE_STOPPED;
+	} else if (wanted == BLX_SERVICE_RUNNING && vm->wanted != BLX_SERVICE_RUNNING) {
+		if (!blx__vm_is_at_rest(vm)) {
+			return blx__error_set(error, BLX_ECONFLICT,
+				"it can only be started when it has stopped; run \"blixard vm stop "
+				"--wait %s\" first",
+				edit->name);
+		}
+		blx__vm_set_running(vm, &(blx_vm_opts){.by = edit->by});
+	}
+	rv = blx__vm_check(edit->name, before, vm, &why);
+	return rv != 0 ? blx__error_set(error, rv, "%s", why)
+		       : blx__edit_store(edit, edit->exists ? before : NULL, vm, error);
 }
 
-int blx_vm_replace(blx_client *client, const char *name, const blx_record *vm, uint32_t timeout_ms,
-	char **ret_diff, blx_error *error)
+int blx__vm_kind_merge(struct blx__edit *edit, blx_error *error)
 {
-	BLX__ENTER_WRITE(error);
-
-	BLX__CLEANUP_FREE struct blx__vm *from = NULL;
-	int rv = blx__vm_definition_read(vm, &from, error);
-	char *diff = NULL;
-	struct definition definition = {
-		.name = name, .from = from, .diff = ret_diff != NULL ? &diff : NULL};
-
-	if (rv == 0) {
-		rv = blx__record_change(client, BLX_RECORD_VM, name, blx__until_ns(timeout_ms),
-			change_define, &definition, error);
-	}
-	if (rv == 0 && ret_diff != NULL) {
-		*ret_diff = diff;
-	} else {
-		blx__free(diff);
-	}
-	return blx__consensus_failed(rv, error);
+	return blx__edit_decoded(edit, merge_into, error);
 }
 
-int blx_vm_define(blx_client *client, const char *name, const blx_record *vm, uint32_t timeout_ms,
-	blx_error *error)
+static int remove_loaded(struct blx__edit *edit, union blx__definition *records, blx_error *error)
 {
-	return blx_vm_replace(client, name, vm, timeout_ms, NULL, error);
+	const struct blx__vm *vm = &records[0].vm;
+
+	if (!blx__vm_is_managed(vm)) {
+		return 0;
+	}
+	return blx__vm_is_at_rest(vm) ? blx__edit_store(edit, vm, NULL, error)
+				      : blx__edit_needs_stop(edit, "it", "removed", error);
 }
 
-/* The store refuses to remove a VM that is not at rest. */
-int blx_vm_remove(blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error)
+int blx__vm_kind_remove(struct blx__edit *edit, blx_error *error)
 {
-	BLX__ENTER_WRITE(error);
-
-	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	char path[BLX__PATH_TEXT_SIZE];
-	int rv;
-
-	if (client == NULL || name == NULL) {
-		return blx__error_set(
-			error, BLX_EINVAL, "remove a VM: client and name must not be NULL");
-	}
-	opts.timeout_ms = timeout_ms;
-	rv = blx__record_path(BLX_RECORD_VM, name, path, error);
-	if (rv == 0) {
-		rv = blx_delete(client, path, &opts, NULL, error);
-	}
-	return blx__consensus_failed(rv, error);
+	return blx__edit_decoded(edit, remove_loaded, error);
 }

@@ -70,7 +70,7 @@ for section in services vms; do
 	for constraint in '"kind": "apart-from", "key": "db"' '"values": ["n1"]' \
 		'"kind": "spread", "key": "zone"' '"kind": "label-in", "values": ["a"]'; do
 		echo "{\"$section\": {\"bad\": {\"constraints\": [{$constraint}]}}}" >"$dir/bad.json"
-		expect 2 "bad: invalid: constraint 1" b apply -f "$dir/bad.json" --dry-run
+		expect 2 "bad: constraint 1" b apply -f "$dir/bad.json" --dry-run
 		expect 2 "constraint 1" b apply -f "$dir/bad.json"
 	done
 done

@@ -128,7 +128,7 @@ static void says(int code, const char *text)
 static void refuses_another_unit(const char *name)
 {
 	cr_assert_eq(define_as(name, "{\"unit\":\"other.service\"}"), BLX_ECONFLICT);
-	says(BLX_ECONFLICT, "define web: unit, manager and shared can only be changed");
+	says(BLX_ECONFLICT, "service web: unit, manager and shared can only be changed");
 	cr_assert_eq(define_as(name, "{\"shared\":true}"), BLX_ECONFLICT);
 	get(name);
 	cr_assert_str_eq(service.unit, "web.service");

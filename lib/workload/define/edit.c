@@ -1,0 +1,538 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "workload/define/edit.h"
+
+#include "client/kit/change.h"
+#include "core/base/assert.h"
+#include "core/base/mem.h"
+#include "core/base/opts.h"
+#include "store/kv/json.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/table/defined.h"
+#include "store/record/table/field_text.h"
+#include "store/record/table/same.h"
+#include "store/record/table/value.h"
+#include "workload/define/definition.h"
+
+#include <string.h>
+
+int blx__edit_no_memory(blx_error *error)
+{
+	return blx__error_set(error, BLX_ENOMEM, "out of memory");
+}
+
+int blx__edit_needs_stop(
+	const struct blx__edit *edit, const char *subject, const char *verb, blx_error *error)
+{
+	return blx__error_set(error, BLX_ECONFLICT,
+		"%s can only be %s while it is stopped; run \"blixard %s stop --wait %.64s\" first",
+		subject, verb, blx__kinds[edit->kind].command, edit->name);
+}
+
+/* Runs a step, and puts the kind and the name before the message of its error. */
+static int run_step(struct blx__edit *edit, blx__edit_fn *step, blx_error *error)
+{
+	blx_error why = BLX_ERROR_INIT;
+	int rv = step(edit, &why);
+
+	POST(rv <= 0);
+
+	if (rv == 0) {
+		return 0;
+	}
+	if (edit->is_named) {
+		return blx__error_set(error, rv, "%s", why.message);
+	}
+	return blx__error_set(error, rv, "%s %.64s: %.400s", blx__kinds[edit->kind].name,
+		edit->name, why.message);
+}
+
+/* ---- parsing and checking ------------------------------------------------------- */
+
+static bool is_own(const struct blx__kind_row *kind, const char *name)
+{
+	const char *const *other = kind->others;
+
+	while (*other != NULL && strcmp(*other, name) != 0) {
+		other++;
+	}
+	return *other != NULL || (kind->table != blx__record_of(kind->record) &&
+					 blx__defined_find(kind->table, name) != NULL);
+}
+
+static int parse_text(struct blx__edit *edit, blx_error *error)
+{
+	bool is_nomem = false;
+	const char *name;
+	json_t *value;
+	void *next;
+
+	edit->fields =
+		blx__json_parse(edit->text, strlen(edit->text), JSON_REJECT_DUPLICATES, &is_nomem);
+	edit->own = json_object();
+	if (is_nomem || edit->own == NULL) {
+		return blx__edit_no_memory(error);
+	}
+	if (!json_is_object(edit->fields)) {
+		return blx__error_set(error, BLX_EINVAL, "the %s must be a JSON object",
+			edit->action == BLX__EDIT_SET ? "changes" : "definition");
+	}
+	json_object_foreach_safe(edit->fields, next, name, value)
+	{
+		if (!is_own(&blx__kinds[edit->kind], name)) {
+			continue;
+		}
+		if (json_object_set(edit->own, name, value) != 0) {
+			return blx__edit_no_memory(error);
+		}
+		(void)json_object_del(edit->fields, name);
+	}
+	if (blx__template_kind(edit->own) == BLX_RECORD_VM) {
+		edit->record = BLX_RECORD_VM;
+	}
+	return 0;
+}
+
+static int check_definition(struct blx__edit *edit, blx_error *error)
+{
+	int rv = blx__kinds[edit->kind].check(edit, error);
+
+	edit->is_named = rv != 0;
+	return rv;
+}
+
+/* base NULL: the fields are a whole definition. */
+static int read_fields(struct blx__edit *edit, const void *base, blx_error *error)
+{
+	int rv;
+
+	if (edit->from == NULL) {
+		edit->from = blx__calloc(1, sizeof *edit->from);
+	}
+	if (edit->from == NULL) {
+		return blx__edit_no_memory(error);
+	}
+	rv = blx__definition_edit(edit->record, base, edit->fields, edit->from, error);
+	return rv != 0 ? rv : check_definition(edit, error);
+}
+
+int blx__edit_resolve(struct blx__edit *edit, const void *base, blx_error *error)
+{
+	PRE(edit->action == BLX__EDIT_SET ? base != NULL : edit->from != NULL);
+
+	return edit->action == BLX__EDIT_SET ? read_fields(edit, base, error) : 0;
+}
+
+int blx__edit_wanted(const struct blx__edit *edit, blx_error *error)
+{
+	const json_t *given = json_object_get(edit->own, "wanted");
+	int wanted = blx__field_enum(
+		blx__field_find(blx__record_of(edit->record), "wanted"), json_string_value(given));
+
+	if (given == NULL) {
+		return BLX_SERVICE_UNKNOWN;
+	}
+	if (edit->action == BLX__EDIT_SET) {
+		return blx__error_set(error, BLX_EINVAL, "unknown field \"wanted\"");
+	}
+	return wanted == BLX_SERVICE_RUNNING || wanted == BLX_SERVICE_STOPPED
+		       ? wanted
+		       : blx__error_set(error, BLX_EINVAL, "\"wanted\" must be Running or Stopped");
+}
+
+/* given NULL: the default. */
+static int take_value(
+	json_t *object, const struct blx__field *field, json_t *given, blx_error *error)
+{
+	json_t *usual = blx__field_default(field);
+	json_t *value = NULL;
+	int rv = given != NULL ? blx__field_take(field, given, &value, error) : 0;
+
+	if (rv == 0 && (value == NULL || (!field->always && json_equal(value, usual)))) {
+		(void)json_object_del(object, field->name);
+	} else if (rv == 0 && (usual == NULL || json_object_set(object, field->name, value) != 0)) {
+		rv = blx__edit_no_memory(error);
+	}
+	json_decref(usual);
+	json_decref(value);
+	return rv;
+}
+
+/* Keeps the members that given does not name. */
+static int take_members(
+	json_t *record, const struct blx__field *field, json_t *given, blx_error *error)
+{
+	json_t *object = json_object_get(record, field->name);
+	const char *name;
+	json_t *value;
+
+	if (!json_is_object(given)) {
+		return blx__error_set(error, BLX_EINVAL, "\"%s\" must be an object", field->name);
+	}
+	if (object == NULL) {
+		object = json_object();
+		if (json_object_set_new(record, field->name, object) != 0) {
+			return blx__edit_no_memory(error);
+		}
+	}
+	json_object_foreach(given, name, value)
+	{
+		const struct blx__field *member = blx__defined_find(field->of, name);
+		blx_error why = BLX_ERROR_INIT;
+		int rv = member != NULL ? take_value(object, member,
+						  json_is_null(value) ? NULL : value, &why)
+					: blx__field_refuse_unknown(field->of, name, &why);
+
+		if (rv != 0) {
+			return blx__error_set(error, rv, "%s: %.400s", field->name, why.message);
+		}
+	}
+	if (json_object_size(object) == 0) {
+		(void)json_object_del(record, field->name);
+	}
+	return 0;
+}
+
+int blx__edit_take_own(const struct blx__edit *edit, json_t *record, blx_error *error)
+{
+	BLX__DEFINED_FOREACH (field, blx__kinds[edit->kind].table) {
+		json_t *given = json_object_get(edit->own, field->name);
+		int rv;
+
+		if (!field->is_kept && (edit->action == BLX__EDIT_DEFINE || json_is_null(given))) {
+			(void)json_object_del(record, field->name);
+		}
+		if (given == NULL || json_is_null(given)) {
+			continue;
+		}
+		rv = field->type == BLX__FIELD_OBJECT ? take_members(record, field, given, error)
+						      : take_value(record, field, given, error);
+		if (rv != 0) {
+			return rv;
+		}
+	}
+	return 0;
+}
+
+static int parse(struct blx__edit *edit, blx_error *error)
+{
+	int rv;
+
+	if (edit->from != NULL) {
+		return check_definition(edit, error);
+	}
+	if (edit->text == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "its definition or changes must not be NULL");
+	}
+	rv = parse_text(edit, error);
+	return rv == 0 && edit->action == BLX__EDIT_DEFINE ? read_fields(edit, NULL, error) : rv;
+}
+
+/* Does all that needs no stored record. A plain put may have stored a name that is too long for a
+ * definition, and such a record can still be changed and removed. */
+static int begin(struct blx__edit *edit, blx_error *error)
+{
+	const struct blx__kind_row *kind = &blx__kinds[edit->kind];
+	struct blx__guarded_item *items = edit->write.items;
+
+	PRE((edit->command != NULL) == (edit->action == BLX__EDIT_COMMAND));
+	PRE(edit->from == NULL || edit->action == BLX__EDIT_DEFINE);
+
+	if (blx__kind_path(edit->kind, edit->name, items[0].path, error) != 0 ||
+		(edit->action == BLX__EDIT_DEFINE &&
+			blx__kind_check_length(edit->kind, edit->name, error) != 0)) {
+		return BLX_EINVAL;
+	}
+	edit->record = kind->record;
+	edit->write.name = edit->name;
+	edit->write.count = 1;
+	if (kind->has_service && edit->action != BLX__EDIT_COMMAND) {
+		(void)blx__kind_path(BLX__KIND_SERVICE, edit->name, items[1].path, NULL);
+		edit->write.count = 2;
+	}
+	return edit->action == BLX__EDIT_DEFINE || edit->action == BLX__EDIT_SET
+		       ? run_step(edit, parse, error)
+		       : 0;
+}
+
+/* ---- the difference ------------------------------------------------------------- */
+
+static int note(
+	struct blx__edit *edit, const char *field, json_t *from, json_t *to, blx_error *error)
+{
+	json_t *entry = json_pack("{s:O?, s:O?}", "from", from, "to", to);
+
+	return json_object_set_new(edit->diff, field, entry) == 0 ? 0 : blx__edit_no_memory(error);
+}
+
+int blx__edit_note(
+	struct blx__edit *edit, const char *field, json_t *from, json_t *to, blx_error *error)
+{
+	return from == to || json_equal(from, to) ? 0 : note(edit, field, from, to, error);
+}
+
+/* Returns a field with the defaults of its items; NULL: out of memory. */
+static json_t *field_whole(const struct blx__field *field, const void *record)
+{
+	json_t *value = blx__field_write(field, record);
+
+	for (size_t i = 0; field->type == BLX__FIELD_OBJECTS && i < json_array_size(value); i++) {
+		const char *item = (const char *)record + field->at + i * field->size;
+		json_t *whole = blx__record_write_whole(field->of, item, NULL);
+
+		if (json_array_set_new(value, i, whole) != 0) {
+			json_decref(value);
+			return NULL;
+		}
+	}
+	return value;
+}
+
+int blx__edit_compare(struct blx__edit *edit, const struct blx__record *table, const char *only,
+	const void *before, const void *after, blx_error *error)
+{
+	bool has_both = before != NULL && after != NULL;
+	BLX__CLEANUP_FREE void *zero = has_both ? NULL : blx__calloc(1, table->size);
+	const void *was = before != NULL ? before : zero;
+	const void *is = after != NULL ? after : zero;
+	int rv = 0;
+
+	if (was == NULL || is == NULL) {
+		return blx__edit_no_memory(error);
+	}
+	for (const struct blx__field *field = only != NULL ? blx__field_find(table, only)
+							   : blx__defined_next(table, NULL);
+		rv == 0 && field != NULL;
+		field = only != NULL ? NULL : blx__defined_next(table, field)) {
+		json_t *from;
+		json_t *to;
+
+		if (blx__field_same(field, was, is)) {
+			continue;
+		}
+		from = field_whole(field, was);
+		to = field_whole(field, is);
+		if (from == NULL || to == NULL) {
+			rv = blx__edit_no_memory(error);
+		} else if (!json_equal(from, to)) {
+			rv = note(edit, field->name, before != NULL ? from : NULL,
+				after != NULL ? to : NULL, error);
+		}
+		json_decref(from);
+		json_decref(to);
+	}
+	return rv;
+}
+
+/* ---- planning ------------------------------------------------------------------- */
+
+int blx__edit_decoded(struct blx__edit *edit,
+	int (*step)(struct blx__edit *edit, union blx__definition *records, blx_error *error),
+	blx_error *error)
+{
+	BLX__CLEANUP_FREE union blx__definition *records = blx__calloc(2, sizeof *records);
+	const struct blx__guarded_item *item = blx__edit_item(edit);
+	int rv = 0;
+
+	if (records == NULL) {
+		return blx__edit_no_memory(error);
+	}
+	if (item->stored != NULL) {
+		rv = blx__record_parse(edit->record, item->stored, item->len, records, error);
+	}
+	if (rv == 0) {
+		rv = step(edit, records, error);
+	}
+	blx__definition_drop_extra(edit->record, records);
+	return rv;
+}
+
+int blx__edit_store(struct blx__edit *edit, const void *before, const void *after, blx_error *error)
+{
+	struct blx__guarded_item *item = blx__edit_item(edit);
+	const struct blx__record *table = blx__record_of(edit->record);
+	int rv = 0;
+
+	PRE(json_object_size(edit->diff) == 0 && (before != NULL || after != NULL));
+
+	if (!blx__kinds[edit->kind].has_service) { /* the leader starts that service */
+		rv = blx__edit_compare(edit, table, "wanted", before, after, error);
+	}
+	if (rv == 0) {
+		rv = blx__edit_compare(edit, table, NULL, before, after, error);
+	}
+	item->is_deleted = rv == 0 && after == NULL;
+	if (rv != 0 || after == NULL || (before != NULL && json_object_size(edit->diff) == 0)) {
+		return rv;
+	}
+	/* Constraints that an older release has stored may stay. */
+	if (json_object_get(edit->diff, "constraints") != NULL &&
+		blx__definition_constraints_check(edit->record, edit->name, after, error) != 0) {
+		edit->is_named = true;
+		return BLX_EINVAL;
+	}
+	return blx__record_dump(edit->record, after, &item->text, error);
+}
+
+static int plan(struct blx__edit *edit, blx_error *error)
+{
+	const struct blx__kind_row *kind = &blx__kinds[edit->kind];
+
+	edit->exists = edit->write.items[0].stored != NULL;
+	if (!edit->exists && edit->action != BLX__EDIT_DEFINE && edit->action != BLX__EDIT_PRUNE) {
+		edit->is_named = true;
+		return blx__kind_absent(edit->kind, edit->name, error);
+	}
+	json_decref(edit->diff);
+	edit->diff = json_object();
+	if (edit->diff == NULL) {
+		return blx__edit_no_memory(error);
+	}
+	switch (edit->action) {
+	case BLX__EDIT_DEFINE:
+	case BLX__EDIT_SET:
+		return kind->merge(edit, error);
+	case BLX__EDIT_REMOVE:
+	case BLX__EDIT_PRUNE:
+		return kind->remove(edit, error);
+	case BLX__EDIT_COMMAND:
+		return edit->command(edit, error);
+	}
+	IMPOSSIBLE("an edit with no known action");
+}
+
+/* Returns rv. */
+static int finish(struct blx__edit *edit, int rv)
+{
+	blx__guarded_finish(&edit->write);
+	blx__free(edit->from);
+	json_decref(edit->own);
+	json_decref(edit->fields);
+	json_decref(edit->diff);
+	return rv;
+}
+
+static int no_memory_for_result(const struct blx__edit *edit, blx_error *error)
+{
+	return blx__error_set(error, BLX_ENOMEM, "%s %.64s: out of memory",
+		blx__kinds[edit->kind].name, edit->name);
+}
+
+/* ---- on a cluster --------------------------------------------------------------- */
+
+struct run {
+	struct blx__edit *edit;
+	bool wants_diff;
+	char *diff; /* owned; made before the commit, so that nothing fails after it */
+};
+
+static int plan_attempt(struct blx__guarded *write, void *data, blx_error *error)
+{
+	struct run *run = data;
+	struct blx__edit *edit = run->edit;
+	int rv = run_step(edit, plan, error);
+
+	PRE(write == &edit->write);
+
+	if (rv != 0 || !run->wants_diff) {
+		return rv;
+	}
+	blx__free(run->diff);
+	run->diff = edit->exists ? blx__json_text(edit->diff, JSON_COMPACT) : blx__strdup("{}");
+	return run->diff != NULL ? 0 : no_memory_for_result(edit, error);
+}
+
+int blx__edit_run(struct blx__edit *edit, blx_client *client, uint32_t timeout_ms, char **ret_diff,
+	blx_error *error)
+{
+	struct run run = {.edit = edit, .wants_diff = ret_diff != NULL};
+	int rv = begin(edit, error);
+
+	if (rv != 0) {
+		return finish(edit, rv);
+	}
+	if (client == NULL) {
+		return finish(
+			edit, blx__error_set(error, BLX_EINVAL, "%s %.64s: client must not be NULL",
+				      blx__kinds[edit->kind].name, edit->name));
+	}
+	rv = blx__guarded_run(
+		&edit->write, client, blx__until_ns(timeout_ms), plan_attempt, &run, error);
+	if (rv == 0 && ret_diff != NULL) {
+		*ret_diff = run.diff;
+	} else {
+		blx__free(run.diff);
+	}
+	return finish(edit, blx__consensus_failed(rv, error));
+}
+
+/* ---- in a transaction ----------------------------------------------------------- */
+
+static int take_stored(
+	struct blx__edit *edit, size_t index, const blx_define_opts *user_opts, blx_error *error)
+{
+	struct blx__guarded_item *item = &edit->write.items[index];
+	blx_define_opts opts;
+
+	if (BLX__OPTS(&opts, user_opts, BLX_DEFINE_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	if (opts.by != NULL && strlen(opts.by) >= BLX__HASH_SIZE) {
+		return blx__error_set(error, BLX_EINVAL, "a definition: by has at most %d bytes",
+			BLX__HASH_SIZE - 1);
+	}
+	item->stored = opts.stored;
+	item->len = opts.stored != NULL ? strlen(opts.stored) : 0;
+	item->revision = opts.revision;
+	if (index == 0) {
+		edit->by = opts.by;
+	}
+	return 0;
+}
+
+static int describe(const struct blx__edit *edit, char **ret_change, blx_error *error)
+{
+	const struct blx__guarded_item *items = edit->write.items;
+	const char *action = edit->exists ? "change" : "add";
+	size_t bytes = 0;
+	json_t *root;
+
+	*ret_change = NULL;
+	if (!blx__guarded_item_changes(&items[0])) {
+		return 0;
+	}
+	for (size_t i = 0; i < edit->write.count; i++) {
+		bytes += items[i].text != NULL ? strlen(items[i].text) : 0;
+	}
+	root = json_pack("{s:s, s:s, s:s, s:O, s:I}", "action",
+		items[0].is_deleted ? "remove" : action, "kind", blx__kinds[edit->kind].name,
+		"name", edit->name, "fields", edit->diff, "bytes", (json_int_t)bytes);
+	*ret_change = blx__json_text(root, JSON_COMPACT);
+	json_decref(root);
+	return *ret_change != NULL ? 0 : no_memory_for_result(edit, error);
+}
+
+int blx__edit_add(struct blx__edit *edit, blx_txn *txn, const blx_define_opts *opts,
+	const blx_define_opts *service, char **ret_change, blx_error *error)
+{
+	int rv;
+
+	if (txn == NULL) {
+		return blx__error_set(error, BLX_EINVAL, "a definition: txn must not be NULL");
+	}
+	if (take_stored(edit, 0, opts, error) != 0 || take_stored(edit, 1, service, error) != 0) {
+		return BLX_EINVAL;
+	}
+	edit->action = edit->text != NULL ? BLX__EDIT_DEFINE : BLX__EDIT_PRUNE;
+	rv = begin(edit, error);
+	if (rv == 0) {
+		rv = run_step(edit, plan, error);
+	}
+	if (rv == 0 && ret_change != NULL) {
+		rv = describe(edit, ret_change, error);
+	}
+	if (rv == 0) {
+		blx__guarded_add(&edit->write, txn);
+	}
+	return finish(edit, rv);
+}
