@@ -55,22 +55,38 @@ VERB(acl_rm, VERB_MEMBER)
 	return out_revision(ctx, path, ctx_delete(ctx, path));
 }
 
+static void add_effect(struct out_table *table, const json_t *rule)
+{
+	out_table_add(table, status_flag(rule, "deny") ? "deny" : "allow");
+}
+
 VERB(acl_ls, VERB_MEMBER)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
-		{"DOES", "[{?deny}deny|allow]"}, {"SUBJECT", "subject"}, {"RIGHTS", "[{rights}|-]"},
-		{"PATTERN", "pattern"}, {0}};
+		{"DOES", .add = add_effect}, {"SUBJECT", "subject"},
+		{"RIGHTS", "{rights}", .if_empty = "-"}, {"PATTERN", "pattern"}, {0}};
 
 	return status_show_rows(ctx, ctx_objects(ctx, DIRECTORY, "name"), NULL, columns);
 }
 
+static void print_verdict(const struct ctx *ctx, const json_t *verdict)
+{
+	bool is_allowed = status_flag(verdict, "allowed");
+
+	printf("%s: ", is_allowed ? "allowed" : "denied");
+	if (status_has_text(verdict, "rule")) {
+		out_fill(verdict, "by rule {rule}");
+	} else if (is_allowed) {
+		printf("administrators may do everything");
+	} else {
+		out_fill(verdict, "no rule allows \"{right}\" there");
+	}
+	printf("%s\n",
+		status_flag(verdict, "enabled") ? "" : " (the rules are not enabled: acl.enabled)");
+}
+
 VERB(acl_test, VERB_MEMBER)
 {
-	static const char line[] = "[{?allowed}allowed|denied]: "
-				   "[by rule {rule}"
-				   "|{?allowed}administrators may do everything"
-				   "|no rule allows \"{+right}\" there]"
-				   "[{!enabled} (the rules are not enabled: acl.enabled)]\n";
 	const char *const *words = ctx->args.words;
 	blx_acl_verdict verdict = BLX_ACL_VERDICT_INIT;
 	json_t *root;
@@ -79,5 +95,5 @@ VERB(acl_test, VERB_MEMBER)
 	root = json_pack("{s:b, s:s, s:n, s:b}", "allowed", verdict.allowed, "right", verdict.right,
 		"rule", "enabled", verdict.enabled);
 	root = out_add_text(ctx, root, "rule", verdict.rule[0] != '\0' ? verdict.rule : NULL);
-	return exit_unless(out_say(ctx, root, line), verdict.allowed);
+	return exit_unless(out_show(ctx, root, print_verdict), verdict.allowed);
 }

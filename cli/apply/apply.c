@@ -9,7 +9,15 @@ static size_t print_problems(const struct ctx *ctx, const json_t *problems)
 	size_t errors = 0;
 
 	FOREACH_ITEM (problem, problems) {
-		hint_fill(ctx, problem, "[{+file}|blixard][:{line}]: {severity}: {message}");
+		const char *file =
+			status_has(problem, "file") ? status_text(problem, "file") : "blixard";
+		char line[32] = "";
+
+		if (status_integer(problem, "line") != 0) {
+			(void)snprintf(line, sizeof line, ":%lld", status_integer(problem, "line"));
+		}
+		hint(ctx, "%s%s: %s: %s", file, line, status_text(problem, "severity"),
+			status_text(problem, "message"));
 		errors += status_is(problem, "severity", "error");
 	}
 	return errors;
@@ -23,7 +31,8 @@ static bool print_change(const json_t *change)
 	json_t *fields = json_object_get(change, "fields");
 
 	colour_set(stdout, adds ? COLOUR_GOOD : (removes ? COLOUR_BAD : COLOUR_WARN));
-	out_fill(change, "[{action=add}+|{action=remove}-|~] {kind} {name}");
+	printf("%c", adds ? '+' : (removes ? '-' : '~'));
+	out_fill(change, " {kind} {name}");
 	colour_set(stdout, COLOUR_NONE);
 	if (status_is(change, "kind", "setting")) {
 		printf(": ");
@@ -49,13 +58,28 @@ static void print_stopped(const json_t *changes, size_t applied, size_t unknown)
 		json_array_size(changes) - applied - unknown);
 }
 
-static const char summary[] = "[{transactions=1}|{transactions} transactions: each service, VM and "
-			      "setting changes atomically, but the whole does not\n]"
-			      "[{!changes}no changes"
-			      "|applied {changes:count} change[{?changes.1}s] "
-			      "[{transactions=1}at|up to] revision {revision}"
-			      "|{changes:count} change[{?changes.1}s], not applied; to apply "
-			      "exactly this, use --plan [{plan}]]\n";
+static void print_summary(const json_t *plan)
+{
+	long long transactions = status_integer(plan, "transactions");
+	long long revision = status_integer(plan, "revision");
+	size_t count = status_count(plan, "changes");
+	const char *changes = count == 1 ? "change" : "changes";
+
+	if (transactions > 1) {
+		printf("%lld transactions: each service, VM and setting changes atomically, but "
+		       "the whole does not\n",
+			transactions);
+	}
+	if (count == 0) {
+		printf("no changes\n");
+	} else if (revision != 0) {
+		printf("applied %zu %s %s revision %lld\n", count, changes,
+			transactions == 1 ? "at" : "up to", revision);
+	} else {
+		out_printf("%zu %s, not applied; to apply exactly this, use --plan %s\n", count,
+			changes, status_text(plan, "plan"));
+	}
+}
 
 static void print_plan(const struct ctx *ctx, const json_t *plan)
 {
@@ -72,7 +96,7 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 	if (has_stopped) {
 		print_stopped(changes, applied, unknown);
 	} else {
-		out_fill(plan, summary);
+		print_summary(plan);
 	}
 	if (applied > 0 && leaves_gates) {
 		hint(ctx, "the units of pruned services and VMs stay gated; to give one back to "
@@ -82,7 +106,9 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 
 static void print_checked(const struct ctx *ctx, const json_t *plan)
 {
-	out_fill(plan, "no errors in {changes:count} definition[{?changes.1}s|{!changes}s]\n");
+	size_t count = status_count(plan, "changes");
+
+	printf("no errors in %zu definition%s\n", count, count == 1 ? "" : "s");
 }
 
 /* Turns the refusal of a dry run into warnings. Returns false if out of memory. */

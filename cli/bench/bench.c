@@ -68,6 +68,15 @@ static blx_bench_opts options(struct ctx *ctx)
 		.reads = opt_flag(&ctx->args, OPT_READS)};
 }
 
+static void print_result(const struct ctx *ctx, const json_t *result)
+{
+	out_fill(result, "{per_s:f0} {operation}s/s at {member} ");
+	printf("(%s), ", status_flag(result, "leads") ? "the leader" : "not the leader");
+	out_fill(result, "{writers} at a time, {bytes} bytes each\n");
+	out_fill(result, "half within {p50_us:ms2} ms, 99 % within {p99_us:ms2} ms, all {done} "
+			 "within {max_us:ms2} ms\n");
+}
+
 VERB(bench, VERB_MEMBER | VERB_LONG)
 {
 	blx_bench_opts load = options(ctx);
@@ -75,7 +84,7 @@ VERB(bench, VERB_MEMBER | VERB_LONG)
 	blx_bench_result result = load_run(ctx, &load);
 	const char *name = status_text(status, "name");
 
-	return out_say(ctx,
+	return out_show(ctx,
 		json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:f, s:I, s:I, s:I}", "operation",
 			load.reads ? "get" : "put", "member", name, "leads",
 			status_is(status, "leader", name), "writers", (json_int_t)load.writers,
@@ -84,10 +93,7 @@ VERB(bench, VERB_MEMBER | VERB_LONG)
 			(double)result.done * 1e6 / (double)result.took_us, "p50_us",
 			(json_int_t)result.p50_us, "p99_us", (json_int_t)result.p99_us, "max_us",
 			(json_int_t)result.max_us),
-		"{#per_s} {operation}s/s at {member} ([{!leads}not ]the leader), {writers} at a "
-		"time, {bytes} bytes each\n"
-		"half within {p50_us:ms2} ms, 99 % within {p99_us:ms2} ms, all {done} within "
-		"{max_us:ms2} ms\n");
+		print_result);
 }
 
 /* ---- check perf ----------------------------------------------------------------- */
@@ -102,18 +108,29 @@ static void add_check(
 			(json_int_t)result.max_us, "limit_us", (json_int_t)result.limit_us));
 }
 
-static const char remedy[] =
-	"slow {name}: "
-	"[{name=disk}see what else writes to the disk of this host"
-	"|{name=read}a linearizable read uses no disk: see the network between the members, and "
-	"the load of their hosts"
-	"|if reads are ok, a majority has slow disks: repeat this on each host with --data-dir]";
+static const char *remedy_of(const json_t *check)
+{
+	if (status_is(check, "name", "disk")) {
+		return "see what else writes to the disk of this host";
+	}
+	if (status_is(check, "name", "read")) {
+		return "a linearizable read uses no disk: see the network between the members, and "
+		       "the load of their hosts";
+	}
+	return "if reads are ok, a majority has slow disks: repeat this on each host with "
+	       "--data-dir";
+}
+
+static void add_result(struct out_table *table, const json_t *check)
+{
+	out_table_add(table, status_flag(check, "ok") ? "ok" : "slow");
+}
 
 static int tell_checks(const struct ctx *ctx, json_t *checks)
 {
 	static const struct status_column columns[] = {{"CHECK", "name"},
 		{"P50 MS", "{p50_us:ms2}"}, {"P99 MS", "{p99_us:ms2}"},
-		{"LIMIT MS", "{limit_us:ms2}"}, {"RESULT", "[{?ok}ok|slow]"}, {0}};
+		{"LIMIT MS", "{limit_us:ms2}"}, {"RESULT", .add = add_result}, {0}};
 	bool is_ok = true;
 	int rv;
 
@@ -124,7 +141,7 @@ static int tell_checks(const struct ctx *ctx, json_t *checks)
 		ctx, json_pack("{s:b, s:O}", "ok", is_ok, "checks", checks), "checks", columns);
 	FOREACH_ITEM (check, checks) {
 		if (!status_flag(check, "ok")) {
-			hint_fill(ctx, check, remedy);
+			hint(ctx, "slow %s: %s", status_text(check, "name"), remedy_of(check));
 		} else if (status_integer(check, "done") < ENOUGH) {
 			hint_fill(ctx, check,
 				"{name}: only {done} operations were timed; give a longer "

@@ -3,20 +3,40 @@
  * rotate-key. */
 #include "cli.h"
 
+static void print_shards(const json_t *shards)
+{
+	out_fill(shards, "\nshards: {groups:f0} groups, {leaderless:f0} without a leader; this "
+			 "member holds {replicas:f0} and leads {led:f0}");
+	printf("%s\n", status_flag(shards, "moving") ? "; slots are moving" : "");
+}
+
+static void print_autopilot(const json_t *autopilot)
+{
+	out_fill(autopilot, "\nautopilot: wants {voters:f0} voters");
+	printf("%s\n", status_has(autopilot, "members")
+			       ? ""
+			       : "; the status of the leader has its decisions");
+	FOREACH_ITEM (member, json_object_get(autopilot, "members")) {
+		out_fill(member, "  {name} {text}");
+		if (status_has(member, "next")) {
+			out_fill(member, "; due to {next} in {due_in_ms:s} s");
+		}
+		printf("\n");
+	}
+}
+
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
 	status_print_fields(status, NULL);
 	printf("\n");
 	status_print_members(ctx, status);
-	out_fill(json_object_get(status, "shards"),
-		"[{?}\nshards: {#groups} groups, {#leaderless} without a leader; this member holds "
-		"{#replicas} and leads {#led}[{?moving}; slots are moving]\n]");
+	if (status_has(status, "shards")) {
+		print_shards(json_object_get(status, "shards"));
+	}
 	regions_print_summary(ctx, status);
-	out_fill(json_object_get(status, "autopilot"),
-		"[{?}\nautopilot: wants {#voters} voters[{+members:none}|; the status of the "
-		"leader has its decisions]\n]");
-	out_fill_each(json_object_get(json_object_get(status, "autopilot"), "members"),
-		"  {name} {text}[; due to {+next} in {#due_in_ms:s} s]\n");
+	if (status_has(status, "autopilot")) {
+		print_autopilot(json_object_get(status, "autopilot"));
+	}
 	status_print_stalls(ctx, status);
 }
 

@@ -63,11 +63,15 @@ void status_print_members(const struct ctx *ctx, const json_t *status)
 	FOREACH_ITEM (member, json_object_get(status, "members")) {
 		bool leads = status_is(status, "leader", status_text(member, "name"));
 
-		(void)out_table_fill(&table, member, leads ? "[{name}*]" : "{name}");
+		out_table_fill(&table, member, leads ? "{name}*" : "{name}");
 		for (size_t i = 0; i < COUNT(keys); i++) {
-			(void)out_table_fill(&table, member, keys[i]);
+			out_table_fill(&table, member, keys[i]);
 		}
-		(void)out_table_fill(&table, member, "[{round_trip_us:ms1} ms|-]");
+		if (status_number(member, "round_trip_us") != 0) {
+			out_table_fill(&table, member, "{round_trip_us:ms1} ms");
+		} else {
+			out_table_add(&table, "-");
+		}
 		table.hides_last &= status_number(member, "round_trip_us") < FAR_US;
 	}
 	out_table_print(&table);

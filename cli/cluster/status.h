@@ -32,6 +32,25 @@ static inline bool status_flag(const json_t *status, const char *key)
 	return json_is_true(json_object_get(status, key));
 }
 
+/* Returns whether the field is there, and not null. */
+static inline bool status_has(const json_t *status, const char *key)
+{
+	const json_t *value = json_object_get(status, key);
+
+	return value != NULL && !json_is_null(value);
+}
+
+static inline bool status_has_text(const json_t *status, const char *key)
+{
+	return status_text(status, key)[0] != '\0';
+}
+
+/* Returns the number of items in a list field. */
+static inline size_t status_count(const json_t *status, const char *key)
+{
+	return json_array_size(json_object_get(status, key));
+}
+
 static inline long long status_integer(const json_t *status, const char *key)
 {
 	return json_integer_value(json_object_get(status, key));

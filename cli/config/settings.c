@@ -160,7 +160,7 @@ static void add_setting(
 VERB(config_ls, VERB_MEMBER)
 {
 	static const struct status_column columns[] = {
-		{"NAME"}, {"VALUE", "{+value}"}, {"SET", "set"}, {"MEANING", "{meaning}"}, {0}};
+		{"NAME"}, {"VALUE", "{value}"}, {"SET", "set"}, {"MEANING", "{meaning}"}, {0}};
 	const blx_list *list = ctx_list(ctx, DIRECTORY);
 	blx_config config = BLX_CONFIG_INIT;
 	blx_setting setting = BLX_SETTING_INIT;

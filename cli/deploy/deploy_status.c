@@ -3,10 +3,23 @@
 #include "cli.h"
 
 /* A version stays Complete when copies fail later. */
-#define ROLLOUT                                                                                    \
-	"[{?stale}{rollout}|"                                                                      \
-	"{rollout=Complete}{?cause}Degraded|{rollout=Reverted}{?cause}Reverted, "                  \
-	"degraded|{rollout}]"
+static const char *rollout_of(const json_t *status)
+{
+	bool is_degraded = status_has_text(status, "cause") && !status_has(status, "stale");
+
+	if (is_degraded && status_is(status, "rollout", "Complete")) {
+		return "Degraded";
+	}
+	if (is_degraded && status_is(status, "rollout", "Reverted")) {
+		return "Reverted, degraded";
+	}
+	return status_text(status, "rollout");
+}
+
+static void add_rollout(struct out_table *table, const json_t *status)
+{
+	out_table_add(table, rollout_of(status));
+}
 
 /* Reads the status of the first argument, or of all deployments. */
 static json_t *read_status(struct ctx *ctx, struct stale *ret_stale)
@@ -18,8 +31,9 @@ static json_t *read_status(struct ctx *ctx, struct stale *ret_stale)
 VERB(deploy_ls, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"NAME", "name"},
-		{"COPIES", "[{+definition.copies}|-]"}, {"READY", "ready"}, {"UPDATED", "updated"},
-		{"VERSION", "version"}, {"ROLLOUT", ROLLOUT}, {0}};
+		{"COPIES", "{definition.copies}", .if_empty = "-"}, {"READY", "ready"},
+		{"UPDATED", "updated"}, {"VERSION", "version"}, {"ROLLOUT", .add = add_rollout},
+		{0}};
 	struct stale stale;
 	json_t *root = json_pack("{s:o}", "deployments", read_status(ctx, &stale));
 
@@ -29,18 +43,33 @@ VERB(deploy_ls, VERB_CONNECTED)
 	return status_show_rows(ctx, root, "deployments", columns);
 }
 
+static void add_ready(struct out_table *table, const json_t *copy)
+{
+	if (status_flag(copy, "withdrawn")) {
+		out_table_add(table, "withdrawn");
+	} else {
+		out_table_add(table, status_flag(copy, "ready") ? "yes" : "no");
+	}
+}
+
+static void add_detail(struct out_table *table, const json_t *copy)
+{
+	out_table_add(
+		table, status_text(copy, status_has_text(copy, "cause") ? "cause" : "detail"));
+}
+
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	static const struct status_column fields[] = {{"rollout", ROLLOUT},
-		{"version", "{#version}"}, {"copies", "[{+definition.copies}|-]"},
-		{"ready", "{#ready}"}, {"verdict", "{verdict}"}, {"cause", "{cause}"},
-		{"waiting", "{detail}"}, {"last failure", "{failure}"}, {0}};
+	static const struct status_column fields[] = {{"version", "{version:f0}"},
+		{"copies", "{definition.copies}", .if_empty = "-"}, {"ready", "{ready:f0}"},
+		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"waiting", "{detail}"},
+		{"last failure", "{failure}"}, {0}};
 	static const struct status_column columns[] = {{"COPY", "name"}, {"NODE", "{node}"},
-		{"VERSION", "version"}, {"STATE", "state"},
-		{"READY", "[{?withdrawn}withdrawn|{ready}|no]"}, {"DETAIL", "[{cause}|{detail}]"},
-		{0}};
+		{"VERSION", "version"}, {"STATE", "state"}, {"READY", .add = add_ready},
+		{"DETAIL", .add = add_detail}, {0}};
 	struct out_table table = {.columns = 2};
 
+	out_table_add_field(&table, "rollout", rollout_of(status));
 	out_table_add_fields(&table, status, fields);
 	out_table_print(&table);
 	status_print_more(json_object_get(status, "copies"), columns);
@@ -55,10 +84,16 @@ VERB(deploy_status, VERB_CONNECTED)
 	return stale_exit_code(&stale, rv, status_flag(status, "settled"));
 }
 
+static void add_cause(struct out_table *table, const json_t *version)
+{
+	out_table_fill(table, version,
+		status_integer(version, "from") != 0 ? "{cause} (as {from})" : "{cause}");
+}
+
 VERB(deploy_history, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"VERSION", "version"},
-		{"CREATED", "{created_at}"}, {"CAUSE", "{cause}[ (as {from})]"}, {"STATE", "state"},
+		{"CREATED", "{created_at}"}, {"CAUSE", .add = add_cause}, {"STATE", "state"},
 		{"SERVICE", "{service:json}"}, {"DETAIL", "{detail}"}, {0}};
 	struct stale stale;
 	json_t *versions = json_object_get(KEEP(ctx, read_status(ctx, &stale)), "versions");

@@ -80,6 +80,7 @@ struct status_column {
 	const char *head; /* NULL ends the columns */
 	const char *cell; /* a template, or the key of a field that is "-" unless it is scalar */
 	void (*add)(struct out_table *table, const json_t *row); /* in place of cell */
+	const char *if_empty; /* stands for a cell without text */
 };
 
 /* Returns a table with a first row of heads, which end with NULL. */
@@ -89,9 +90,8 @@ void out_table_add(struct out_table *table, const char *text);
 void out_table_add_bytes(struct out_table *table, const void *bytes, size_t len);
 __attribute__((format(printf, 2, 3))) void out_table_addf(
 	struct out_table *table, const char *format, ...);
-/* cell: as in struct status_column; the key "" is the row itself. Returns whether the cell has any
- * text. */
-bool out_table_fill(struct out_table *table, const json_t *row, const char *cell);
+/* cell: as in struct status_column; the key "" is the row itself. */
+void out_table_fill(struct out_table *table, const json_t *row, const char *cell);
 /* These add rows of two cells, and leave out those without text. */
 void out_table_add_field(struct out_table *table, const char *name, const char *text);
 void out_table_add_fields(
@@ -109,9 +109,10 @@ void status_print_more(const json_t *rows, const struct status_column *columns);
 /* out_show() for a table. The rows are the field key of root; NULL: root itself. */
 int status_show_rows(
 	const struct ctx *ctx, json_t *root, const char *key, const struct status_column *columns);
-/* Prints the fields that are no arrays, one per line. object is the template for those that are
- * objects; NULL leaves them out. */
-void status_print_fields(const json_t *status, const char *object);
+/* Prints the fields that are no arrays, one per line. add_object makes the cell of those
+ * that are objects; NULL leaves them out. */
+void status_print_fields(
+	const json_t *status, void (*add_object)(struct out_table *table, const json_t *object));
 
 /* ---- colour.c ---- */
 

@@ -123,17 +123,72 @@ static json_t *entry_json(const struct ctx *ctx, struct verdicts *verdicts,
 	return root;
 }
 
-#define MAINTENANCE "[{?maintenance}, in maintenance|{?node_maintenance}, node in maintenance]"
+const char *record_detail(const json_t *record)
+{
+	bool is_well =
+		status_is(record, "verdict", "Ready") || status_is(record, "verdict", "Idle");
 
-static const char note[] =
-	"[{state=Running}{reason=GuestPaused}paused" MAINTENANCE "[: {cause}]"
-	"|{state=Running}{ready=no}not ready[{?restart_pending}, restart pending]" MAINTENANCE
-	"[: {cause}]|{ready=no}{cause}[{?restart_pending}, restart pending]" MAINTENANCE
-	"|{?restart_pending}restart pending" MAINTENANCE
-	"|{?unreachable_ports}not published: {unreachable_ports:list}" MAINTENANCE
-	"|{?shutting_down}shutting down" MAINTENANCE
-	"|{?lease_fault}no lease: {lease_fault}" MAINTENANCE
-	"|{?maintenance}in maintenance|{?node_maintenance}node in maintenance]";
+	return is_well ? status_text(record, "detail") : "";
+}
+
+bool record_is_paused(const json_t *record)
+{
+	return status_is(record, "state", "Running") && status_is(record, "reason", "GuestPaused");
+}
+
+static bool is_unready(const json_t *record)
+{
+	return json_is_false(json_object_get(record, "ready"));
+}
+
+/* Returns what matters most about a record, or "". */
+static const char *remark_of(const struct ctx *ctx, const json_t *record)
+{
+	bool is_pending = status_flag(record, "restart_pending");
+	const char *pending = is_pending ? ", restart pending" : "";
+
+	if (record_is_paused(record)) {
+		return "paused";
+	}
+	if (is_unready(record) && status_is(record, "state", "Running")) {
+		return ctx_format(ctx, "not ready%s", pending);
+	}
+	if (is_unready(record) && status_has_text(record, "cause")) {
+		return ctx_format(ctx, "%s%s", status_text(record, "cause"), pending);
+	}
+	if (is_pending) {
+		return "restart pending";
+	}
+	if (status_count(record, "unreachable_ports") > 0) {
+		return ctx_fill(ctx, record, "not published: {unreachable_ports:list}");
+	}
+	if (status_flag(record, "shutting_down")) {
+		return "shutting down";
+	}
+	if (status_has_text(record, "lease_fault")) {
+		return ctx_fill(ctx, record, "no lease: {lease_fault}");
+	}
+	return "";
+}
+
+/* Returns the text of the column NOTE: the remark, the maintenance, and the cause. */
+static const char *note_of(const struct ctx *ctx, const json_t *record)
+{
+	const char *note = remark_of(ctx, record);
+	const char *comma = note[0] != '\0' ? ", " : "";
+
+	if (status_flag(record, "maintenance")) {
+		note = ctx_format(ctx, "%s%sin maintenance", note, comma);
+	} else if (status_flag(record, "node_maintenance")) {
+		note = ctx_format(ctx, "%s%snode in maintenance", note, comma);
+	}
+	if (status_is(record, "state", "Running") &&
+		(record_is_paused(record) || is_unready(record)) &&
+		status_has_text(record, "cause")) {
+		note = ctx_format(ctx, "%s: %s", note, status_text(record, "cause"));
+	}
+	return note;
+}
 
 /* The head of "cpu_free" is "CPU-FREE". */
 static void add_head(const struct ctx *ctx, struct out_table *table, const char *field)
@@ -165,6 +220,7 @@ static void print_table(
 	add_head(ctx, &table, "note");
 	table.hides_last = true;
 	FOREACH_ENTRY (entry, list) {
+		const char *note;
 		json_t *root;
 
 		if (!entry.has_value) {
@@ -176,9 +232,11 @@ static void print_table(
 		}
 		out_table_add(&table, entry.name);
 		for (field = kinds[ctx->verb->code->record].columns; *field != NULL; field++) {
-			(void)out_table_fill(&table, json_object_get(root, *field), "{:json}");
+			out_table_fill(&table, json_object_get(root, *field), "{:json}");
 		}
-		table.hides_last &= !out_table_fill(&table, root, note);
+		note = note_of(ctx, root);
+		out_table_add(&table, note);
+		table.hides_last &= note[0] == '\0';
 		json_decref(root);
 	}
 	out_table_print(&table);
@@ -275,7 +333,7 @@ static void print_fields(const struct ctx *ctx, const json_t *root)
 
 	FOREACH_FIELD (key, value, root) {
 		out_table_add(&table, key);
-		(void)out_table_fill(&table, value, "{:json}");
+		out_table_fill(&table, value, "{:json}");
 	}
 	out_table_print(&table);
 }

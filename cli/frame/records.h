@@ -23,6 +23,11 @@ int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how);
 
 /* Returns whether a service with this manager is the workload of a driver, and has no unit. */
 bool record_is_driven(const char *manager);
+/* Returns the "detail" of a service or VM with its verdict; "" if the cause of the verdict takes
+ * its place. */
+const char *record_detail(const json_t *record);
+/* Returns whether the guest of a running VM is paused. */
+bool record_is_paused(const json_t *record);
 /* Returns the path of the record that the first argument names. */
 const char *record_path(const struct ctx *ctx, int kind);
 /* Returns a field of a record, or with NULL all of them. The run owns the result. */

@@ -155,6 +155,11 @@ char *ctx_format(const struct ctx *ctx, const char *format, ...)
 	return keep_allocated(ctx, len >= 0 ? text : NULL);
 }
 
+const char *ctx_fill(const struct ctx *ctx, const json_t *value, const char *template)
+{
+	return keep_allocated(ctx, out_filled(value, template));
+}
+
 const char *ctx_dump(const struct ctx *ctx, const json_t *json)
 {
 	char *text = json_dumps(json, JSON_COMPACT | JSON_ENCODE_ANY);

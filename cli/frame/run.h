@@ -76,10 +76,12 @@ RUN_TYPES(RUN_DECLARE)
 /* Frees now what the run owns, the latest object first. */
 void run_release(const struct ctx *ctx);
 
-/* These return memory that the run owns: zeros, a formatted string, and compact JSON. */
+/* These return memory that the run owns: zeros, a formatted string, a filled template
+ * (text.h), and compact JSON. */
 void *ctx_alloc(const struct ctx *ctx, size_t size);
 __attribute__((format(printf, 2, 3))) char *ctx_format(
 	const struct ctx *ctx, const char *format, ...);
+const char *ctx_fill(const struct ctx *ctx, const json_t *value, const char *template);
 const char *ctx_dump(const struct ctx *ctx, const json_t *json);
 
 /* json_object_set() and json_array_append_new(), which quit if out of memory. */

@@ -40,7 +40,8 @@ void out_table_addf(struct out_table *table, const char *format, ...)
 	out_table_add(table, text);
 }
 
-bool out_table_fill(struct out_table *table, const json_t *row, const char *cell)
+static void fill_cell(
+	struct out_table *table, const json_t *row, const char *cell, const char *if_empty)
 {
 	const json_t *value = cell[0] != '\0' ? json_object_get(row, cell) : row;
 	bool is_scalar = json_is_string(value) || json_is_integer(value) || json_is_boolean(value);
@@ -48,9 +49,13 @@ bool out_table_fill(struct out_table *table, const json_t *row, const char *cell
 					       : out_filled(value, is_scalar ? "{}" : "-");
 	bool has_text = text != NULL && text[0] != '\0';
 
-	out_table_add(table, has_text ? text : "");
+	out_table_add(table, has_text ? text : if_empty != NULL ? if_empty : "");
 	free(text);
-	return has_text;
+}
+
+void out_table_fill(struct out_table *table, const json_t *row, const char *cell)
+{
+	fill_cell(table, row, cell, NULL);
 }
 
 void out_table_add_field(struct out_table *table, const char *name, const char *text)
@@ -67,7 +72,11 @@ void out_table_add_fields(
 	for (; fields->head != NULL; fields++) {
 		char *text = out_filled(root, fields->cell);
 
-		out_table_add_field(table, fields->head, text != NULL ? text : "");
+		if (text != NULL && text[0] != '\0') {
+			out_table_add_field(table, fields->head, text);
+		} else if (fields->if_empty != NULL) {
+			out_table_add_field(table, fields->head, fields->if_empty);
+		}
 		free(text);
 	}
 }
@@ -131,14 +140,18 @@ void out_table_print(struct out_table *table)
 
 /* ---- from JSON ---- */
 
-void status_print_fields(const json_t *status, const char *object)
+void status_print_fields(
+	const json_t *status, void (*add_object)(struct out_table *table, const json_t *object))
 {
 	struct out_table table = {.columns = 2};
 
 	FOREACH_FIELD (key, value, status) {
-		if (!json_is_array(value) && (object != NULL || !json_is_object(value))) {
+		if (json_is_object(value) && add_object != NULL) {
 			out_table_add(&table, key);
-			(void)out_table_fill(&table, value, json_is_object(value) ? object : "");
+			add_object(&table, value);
+		} else if (!json_is_object(value) && !json_is_array(value)) {
+			out_table_add(&table, key);
+			out_table_fill(&table, value, "");
 		}
 	}
 	out_table_print(&table);
@@ -151,7 +164,7 @@ static void add_row(struct out_table *table, const char *name, const json_t *row
 		if (columns->add != NULL) {
 			columns->add(table, row);
 		} else if (columns->cell != NULL) {
-			(void)out_table_fill(table, row, columns->cell);
+			fill_cell(table, row, columns->cell, columns->if_empty);
 		} else {
 			out_table_add(table, name);
 		}

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli.h"
 
+#include <assert.h>
+
 /* Of a field of a template, and of a number as text. */
 #define PART_SIZE 64
 
@@ -45,6 +47,14 @@ void out_lines(FILE *to, const char *text)
 		out_printable(to, text, len);
 		(void)fputc('\n', to);
 		text += len + (text[len] == '\n');
+	}
+}
+
+void out_labelled(const char *label, const char *text)
+{
+	if (text[0] != '\0') {
+		(void)fputs(label, stdout);
+		out_text(stdout, text);
 	}
 }
 
@@ -101,76 +111,31 @@ static void print_value(FILE *to, const json_t *value, const char *form)
 	}
 }
 
-static bool is_set(const json_t *value, char mark)
-{
-	bool is = json_is_true(value) || json_is_object(value) || json_number_value(value) != 0 ||
-		  json_string_length(value) > 0 || json_array_size(value) > 0;
-
-	if (mark == '+') {
-		return value != NULL && !json_is_null(value);
-	}
-	return mark == '#' || (mark == '!' ? !is : is);
-}
-
-/* part is the text between the braces, and is changed. Returns whether it counts as set. */
-static bool fill_field(FILE *to, const json_t *root, char *part)
-{
-	char mark = part[0];
-	char *wanted = part + strspn(part, "?!+#");
-	char *form = strsep(&wanted, "=");
-	const json_t *value = find(root, strsep(&form, ":"));
-	char number[PART_SIZE];
-
-	if (wanted != NULL) {
-		return strcmp(scalar_text(value, number), wanted) == 0;
-	}
-	form = form != NULL ? form : strchr(part, '\0');
-	if (to != NULL && mark == '#' && form[0] == '\0') {
-		fprintf(to, "%.0f", json_number_value(value));
-	} else if (to != NULL && mark != '?' && mark != '!' && strcmp(form, "none") != 0) {
-		print_value(to, value, form);
-	}
-	return is_set(value, mark);
-}
-
-/* Prints up to the end of an alternative, and moves *at there. to NULL: prints nothing. Returns
- * whether all fields are set, except those in brackets. The depth is that of the template. */
-static bool fill(FILE *to, const json_t *root, const char **at)
-{
-	bool is_whole = true;
-
-	for (; strchr("|]", **at) == NULL; ++*at) {
-		char part[PART_SIZE];
-
-		if (**at == '{') {
-			int len = (int)strcspn(++*at, "}");
-
-			*at += snprintf(part, sizeof part, "%.*s", len, *at);
-			is_whole &= fill_field(to, root, part);
-		} else if (**at == '[') {
-			for (FILE *first = to; **at != ']';) {
-				const char *start = ++*at;
-
-				if (fill(NULL, root, at) && first != NULL) {
-					(void)fill(first, root, &start);
-					first = NULL;
-				}
-			}
-		} else if (to != NULL) {
-			(void)fputc(**at, to);
-		}
-	}
-	return is_whole;
-}
-
 void out_fill_to(FILE *to, const json_t *value, const char *template)
 {
-	(void)fill(to, value, &template);
+	while (template[0] != '\0') {
+		size_t len = strcspn(template, "{");
+		char field[PART_SIZE];
+		char *form = field;
+		char *path;
+
+		(void)fwrite(template, 1, len, to);
+		if (template[len] == '\0') {
+			return;
+		}
+		template += len + 1;
+		len = strcspn(template, "}");
+		assert(template[len] == '}' && len < sizeof field);
+		(void)snprintf(field, sizeof field, "%.*s", (int)len, template);
+		path = strsep(&form, ":");
+		print_value(to, find(value, path), form != NULL ? form : "");
+		template += len + 1;
+	}
 }
 
 void out_fill(const json_t *value, const char *template)
 {
-	(void)fill(stdout, value, &template);
+	out_fill_to(stdout, value, template);
 }
 
 void out_fill_each(const json_t *list, const char *template)
@@ -186,7 +151,9 @@ char *out_filled(const json_t *value, const char *template)
 	size_t len;
 	FILE *to = open_memstream(&text, &len);
 
-	(void)fill(to, value, &template);
+	if (to != NULL) {
+		out_fill_to(to, value, template);
+	}
 	out_is_truncated |= to == NULL || fclose(to) != 0;
 	return text;
 }

@@ -3,18 +3,15 @@
  * Prints bytes and JSON as text that is safe for a terminal. A verb prints from the JSON of its
  * "-o json" by a template, which is literal text with these parts:
  *
- *	{key}       a field: a string, a count, "yes" or "no", or the items of a list as "a,b".
- *	            {a.b} is a field of a field, {list.0} the first item, {list.-1} the last one,
- *	            and {} the whole value
+ *	{key}       a field: a string, a count, "yes" or "no", or the items of a list as "a,b";
+ *	            nothing if it is null or absent. {a.b} is a field of a field, {list.0} the
+ *	            first item, {list.-1} the last one, and {} the whole value
  *	{key:FORM}  json; count, of a list; list, as "a, b"; fN, with N decimals; msN, likewise,
  *	            microseconds as milliseconds; s, milliseconds as seconds, rounded up; utc, of
- *	            milliseconds since 1970; none, which prints nothing
- *	[A|B]       the first alternative whose fields are all set; nothing if there is none.
- *	            null, false, 0, "" and an empty list are not set
- *	{+key}      a field that counts as set unless it is null or absent
- *	{#key}      any number, which always counts as set; 0 if it is absent
- *	{?key}, {!key}, {key=TEXT}  print nothing, and count as set if the field is set, is not
- *	            set, or prints as TEXT
+ *	            milliseconds since 1970. For the last four, an absent field is 0
+ *
+ * A template has no conditions: write those in C. tests/docs/templates.py checks each key against
+ * docs/schema.
  */
 #ifndef BLX_CLI_TEXT_H
 #define BLX_CLI_TEXT_H
@@ -35,6 +32,8 @@ char *out_escaped(const void *bytes, size_t len);
 void out_printable(FILE *to, const void *bytes, size_t len);
 void out_text(FILE *to, const char *text);
 void out_lines(FILE *to, const char *text);
+/* Prints a label and the text on standard output, unless the text is empty. */
+void out_labelled(const char *label, const char *text);
 
 /* Prints a template on standard output, for a value or for each item of a list. */
 void out_fill(const json_t *value, const char *template);

@@ -92,13 +92,21 @@ static json_t *job_read(struct ctx *ctx)
 	return CALL_JSON(ctx, blx_job_status, arg_word(ctx, 0, NULL), READ_OPTS(ctx));
 }
 
-static const char next[] = "[{?suspended}suspended|{next_at}]";
+static const char *next_of(const json_t *job)
+{
+	return status_flag(job, "suspended") ? "suspended" : status_text(job, "next_at");
+}
+
+static void add_next(struct out_table *table, const json_t *job)
+{
+	out_table_add(table, next_of(job));
+}
 
 VERB(job_ls, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"NAME", "name"}, {"CALENDAR", "{calendar}"},
-		{"NEXT", next}, {"LAST RUN", "{runs.-1.state}"}, {"LAST SUCCESS", "{succeeded_at}"},
-		{0}};
+		{"NEXT", .add = add_next}, {"LAST RUN", "{runs.-1.state}"},
+		{"LAST SUCCESS", "{succeeded_at}"}, {0}};
 
 	return status_show_rows(ctx, json_pack("{s:o}", "jobs", job_read(ctx)), "jobs", columns);
 }
@@ -110,17 +118,22 @@ static const struct status_column run_columns[] = {{"RUN", "number"}, {"STATE", 
 static void print_job(const struct ctx *ctx, const json_t *job)
 {
 	char timeout[BLX_QUANTITY_SIZE] = "none";
-	const struct status_column fields[] = {{"calendar", "{calendar}"}, {"next", next},
-		{"timeout", timeout}, {"overlap", "{overlap}"}, {"missed", "{missed}"},
-		{"last success", "{succeeded_at}"},
-		{"skipped", "[{skipped}, last at [{skipped_at}]]"}, {0}};
 	struct out_table table = {.columns = 2};
 
 	if (status_integer(job, "timeout") > 0) {
 		(void)blx_format_quantity(
 			(uint64_t)status_integer(job, "timeout"), BLX_QUANTITY_DURATION, timeout);
 	}
-	out_table_add_fields(&table, job, fields);
+	out_table_add_field(&table, "calendar", status_text(job, "calendar"));
+	out_table_add_field(&table, "next", next_of(job));
+	out_table_add_field(&table, "timeout", timeout);
+	out_table_add_field(&table, "overlap", status_text(job, "overlap"));
+	out_table_add_field(&table, "missed", status_text(job, "missed"));
+	out_table_add_field(&table, "last success", status_text(job, "succeeded_at"));
+	if (status_integer(job, "skipped") != 0) {
+		out_table_add_field(
+			&table, "skipped", ctx_fill(ctx, job, "{skipped}, last at {skipped_at}"));
+	}
 	out_table_print(&table);
 	status_print_more(json_object_get(job, "runs"), run_columns);
 }

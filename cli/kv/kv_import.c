@@ -19,22 +19,34 @@ static int print_result(const struct ctx *ctx, const blx_import_status *status, 
 	bool is_dry = opt_flag(&ctx->args, OPT_DRY_RUN);
 	size_t count = is_dry ? status->entries : status->written - status->kept;
 
-	if (!ctx->json && (is_dry || status->next_path == NULL)) {
+	if (ctx->json) {
+		return out_json(ctx, status_json(status, skipped));
+	}
+	if (is_dry || status->next_path == NULL) {
 		printf("%s %zu value%s\n", is_dry ? "would write" : "wrote", count,
 			count == 1 ? "" : "s");
-	} else if (!ctx->json) {
+	} else {
 		out_printf("wrote the first %zu of %zu values, all before %s in line %zu\n",
 			status->written, status->entries, status->next_path, status->next_line);
 	}
-	return out_say(ctx, status_json(status, skipped),
-		"[kept {kept} existing value[{kept=1}|s]\n]"
-		"[the next {unknown} may have been written, all or none\n]");
+	if (status->kept > 0) {
+		printf("kept %zu existing value%s\n", status->kept, status->kept == 1 ? "" : "s");
+	}
+	if (status->unknown > 0) {
+		printf("the next %zu may have been written, all or none\n", status->unknown);
+	}
+	return EXIT_OK;
 }
 
-static void hint_losses(const struct ctx *ctx, const blx_import_status *status, json_t *skipped)
+static void hint_count(const struct ctx *ctx, const char *what, size_t count)
 {
-	const json_t *root = KEEP(ctx, status_json(status, skipped));
+	if (count > 0) {
+		hint(ctx, "blixard: %s: %zu", what, count);
+	}
+}
 
+static void hint_losses(const struct ctx *ctx, const blx_import_status *status)
+{
 	if (status->entries == 0 && status->invalid == 0) {
 		hint(ctx, "blixard: the input has no values; did its export fail?");
 	}
@@ -42,10 +54,10 @@ static void hint_losses(const struct ctx *ctx, const blx_import_status *status, 
 		hint(ctx, "blixard: all values are empty, so existing values stay; was the export "
 			  "made with --keys-only?");
 	}
-	hint_fill(ctx, root, "[blixard: keys with a / that becomes %2F, as in a//b: {escaped}]");
-	hint_fill(ctx, root, "[blixard: empty folders are skipped: {folders}]");
-	hint_fill(ctx, root, "[blixard: keys that had a lease become permanent: {leased}]");
-	hint_fill(ctx, root, "[blixard: keys that lose their flags: {flagged}]");
+	hint_count(ctx, "keys with a / that becomes %2F, as in a//b", status->escaped);
+	hint_count(ctx, "empty folders are skipped", status->folders);
+	hint_count(ctx, "keys that had a lease become permanent", status->leased);
+	hint_count(ctx, "keys that lose their flags", status->flagged);
 }
 
 /* Lists the keys that cannot be imported. */
@@ -81,7 +93,7 @@ static int write_all(struct ctx *ctx, blx_import *import, json_t *skipped)
 	int printed;
 
 	(void)blx_import_status_get(import, &status, NULL);
-	hint_losses(ctx, &status, skipped);
+	hint_losses(ctx, &status);
 	ctx_restart(ctx);
 	if (!is_dry) {
 		ctx_connect(ctx);

@@ -77,9 +77,13 @@ json_t *kv_value_json(const char *path, const blx_value *value, const blx_read_i
 
 void kv_hint_rev_info(const struct ctx *ctx, const json_t *value)
 {
-	hint_fill(ctx, opt_flag(&ctx->args, OPT_REV_INFO) ? value : NULL,
-		"[revision {+revision} created {+create_revision} version {+version} "
-		"store-revision {+store_revision} age-ms [{+age_ms}|never]]");
+	if (opt_flag(&ctx->args, OPT_REV_INFO) && status_has(value, "revision")) {
+		hint(ctx, "%s age-ms %s",
+			ctx_fill(ctx, value,
+				"revision {revision} created {create_revision} version {version} "
+				"store-revision {store_revision}"),
+			status_has(value, "age_ms") ? ctx_fill(ctx, value, "{age_ms}") : "never");
+	}
 }
 
 static int print_value(const struct ctx *ctx, const blx_value *value, const blx_read_info *info)

@@ -27,13 +27,23 @@ static json_t *op_json(
 		ctx, out_json_add_number(root, "version", op->version), op->value, op->value_len);
 }
 
-static const char op_result[] =
-	"{op} {path} "
-	"[{op=rm-tree}{#count} removed"
-	"|{op=rm}[{?existed}removed|absent]"
-	"|{op=get}[revision {+revision} {+value}|{?directory}directory|absent]"
-	"|{?existed}replaced"
-	"|created]\n";
+static void print_op(const json_t *op)
+{
+	bool has_existed = status_flag(op, "existed");
+
+	out_fill(op, "{op} {path} ");
+	if (status_is(op, "op", "rm-tree")) {
+		out_fill(op, "{count:f0} removed\n");
+	} else if (status_is(op, "op", "rm")) {
+		puts(has_existed ? "removed" : "absent");
+	} else if (!status_is(op, "op", "get")) {
+		puts(has_existed ? "replaced" : "created");
+	} else if (has_existed) {
+		out_fill(op, "revision {revision} {value}\n");
+	} else {
+		puts(status_flag(op, "directory") ? "directory" : "absent");
+	}
+}
 
 static int print_result(
 	const struct ctx *ctx, const blx_txnfile *file, const blx_txn_result *result)
@@ -53,7 +63,9 @@ static int print_result(
 		json_pack("{s:b, s:I, s:O}", "succeeded", blx_txn_result_succeeded(result),
 			"revision", (json_int_t)blx_txn_result_revision(result), "results", ops),
 		"succeeded {succeeded}\nrevision {revision}\n");
-	out_fill_each(ctx->json ? NULL : ops, op_result);
+	FOREACH_ITEM (one, ctx->json ? NULL : ops) {
+		print_op(one);
+	}
 	json_decref(ops);
 	return rv;
 }

@@ -57,8 +57,8 @@ VERB_BY(lease_revoke, with_id, VERB_MEMBER, .data = VERB_DATA(lease_call, blx_le
 
 VERB(lease_ls, VERB_MEMBER)
 {
-	static const struct status_column columns[] = {{"LEASE", "lease"}, {"TTL-MS", "{#ttl_ms}"},
-		{"REVISION", "revision"}, {"HOLDER", "{holder}"}, {0}};
+	static const struct status_column columns[] = {{"LEASE", "lease"},
+		{"TTL-MS", "{ttl_ms:f0}"}, {"REVISION", "revision"}, {"HOLDER", "{holder}"}, {0}};
 
 	return status_show_rows(ctx, ctx_objects(ctx, DIRECTORY, "lease"), NULL, columns);
 }

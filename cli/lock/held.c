@@ -87,5 +87,5 @@ VERB(elect, VERB_MEMBER | VERB_LONG)
 	KEEP(ctx, value);
 	root = json_pack("{s:I}", "fence", (json_int_t)blx_value_create_revision(value));
 	return out_say(ctx, out_add_value(ctx, root, blx_value_data(value), blx_value_len(value)),
-		"{+value}\n");
+		"{value}\n");
 }

@@ -89,7 +89,7 @@ static void print_health(const struct ctx *ctx, const json_t *root)
 		{"VOTER", "voter"}, {"HEARD-MS-AGO", "heard_ms_ago"}, {0}};
 
 	status_print_rows(json_object_get(root, "members"), columns);
-	out_fill(root, "{health}; voters that may still fail: {#quorum_margin}\n");
+	out_fill(root, "{health}; voters that may still fail: {quorum_margin:f0}\n");
 }
 
 VERB(health, VERB_CONNECTED)

@@ -108,7 +108,8 @@ static json_t *verdicts_of(const struct ctx *ctx, const blx_place_plan *plan)
 
 static void print_verdict(const json_t *verdict, const char *chosen)
 {
-	out_fill(verdict, "{node}: [{?fits}fits, score {+score:json}|does not fit]");
+	out_fill(verdict, status_flag(verdict, "fits") ? "{node}: fits, score {score:json}"
+						       : "{node}: does not fit");
 	printf("%s\n", chosen != NULL && status_is(verdict, "node", chosen) ? ", chosen" : "");
 	out_fill_each(json_object_get(verdict, "reasons"), "    {}\n");
 }
@@ -182,12 +183,21 @@ static json_t *moves_json(const blx_place_moves *moves, bool all)
 	return list;
 }
 
+static void add_why(struct out_table *table, const json_t *move)
+{
+	const char *nearest = status_text(move, "nearest");
+	const char *why = status_text(move, "why");
+
+	if (why[0] == '\0' && status_has_text(move, "to") && !status_flag(move, "moves")) {
+		why = "fits, but the cluster does not move it";
+	}
+	out_table_addf(table, "%s%s%s", nearest, nearest[0] != '\0' ? " " : "", why);
+}
+
 int place_without(struct ctx *ctx, int strategy, bool all)
 {
 	static const struct status_column columns[] = {{"NAME", "name"}, {"FROM", "from"},
-		{"TO", "[{to}|nowhere]"},
-		{"WHY", "[{nearest} ][{why}|{?to}{!moves}fits, but the cluster does not move it]"},
-		{0}};
+		{"TO", "{to}", .if_empty = "nowhere"}, {"WHY", .add = add_why}, {0}};
 	blx_place_model *model = read_model(ctx);
 	blx_place_moves *found = NULL;
 	json_t *moves;

@@ -9,20 +9,32 @@
 
 /* ---- diff ------------------------------------------------------------------------- */
 
+static const char *fate_of(const json_t *entry)
+{
+	if (status_flag(entry, "kept")) {
+		return "kept";
+	}
+	if (status_flag(entry, "uncertain")) {
+		return "unknown";
+	}
+	return status_flag(entry, "superseded") ? "superseded" : "lost";
+}
+
 static void add_row(struct out_table *table, const json_t *entry)
 {
 	const json_t *value = json_object_get(entry, "value");
 	size_t len = json_string_length(value);
 
-	(void)out_table_fill(
-		table, entry, "[{?kept}kept|{?uncertain}unknown|{?superseded}superseded|lost]");
-	(void)out_table_fill(table, entry, "path");
-	(void)out_table_fill(table, entry, "revision");
+	out_table_add(table, fate_of(entry));
+	out_table_fill(table, entry, "path");
+	out_table_fill(table, entry, "revision");
 	if (value != NULL) {
 		out_table_add_bytes(
 			table, json_string_value(value), len < SHOWN_BYTES ? len : SHOWN_BYTES);
+	} else if (status_flag(entry, "removed")) {
+		out_table_add(table, "(removed)");
 	} else {
-		(void)out_table_fill(table, entry, "[{?removed}(removed)|{?kept}-|(binary)]");
+		out_table_add(table, status_flag(entry, "kept") ? "-" : "(binary)");
 	}
 }
 

@@ -39,10 +39,11 @@ static void print_pairs(const struct ctx *ctx, const json_t *root)
 
 	FOREACH_ITEM (pair, json_object_get(root, "pairs")) {
 		FOREACH_ITEM (member, json_object_get(pair, "members")) {
-			(void)out_table_fill(&table, pair, "cluster_id");
-			(void)out_table_fill(&table, pair, "cluster");
-			(void)out_table_fill(&table, member, "address");
-			(void)out_table_fill(&table, member, "[{+pins.0}|-]");
+			out_table_fill(&table, pair, "cluster_id");
+			out_table_fill(&table, pair, "cluster");
+			out_table_fill(&table, member, "address");
+			out_table_fill(
+				&table, json_array_get(json_object_get(member, "pins"), 0), "");
 		}
 	}
 	out_table_print(&table);

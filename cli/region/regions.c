@@ -94,11 +94,22 @@ VERB(region_promote, VERB_CONNECTED)
 
 /* ---- status ----------------------------------------------------------------------- */
 
+static void add_position(struct out_table *table, const json_t *position)
+{
+	if (!status_has(position, "revision")) {
+		out_table_add(table, "-");
+		return;
+	}
+	out_table_addf(table, "%srevision %.0f of cluster %s, epoch %.0f",
+		status_flag(position, "cut") ? "a cut at " : "",
+		status_number(position, "revision"), status_text(position, "cluster"),
+		status_number(position, "epoch"));
+}
+
 /* The objects are positions. The error names the unfenced groups, which are a list. */
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	status_print_fields(status, "[{+revision:none}[{?cut}a cut at ]revision {#revision} of "
-				    "cluster [{cluster}], epoch {#epoch}|-]");
+	status_print_fields(status, add_position);
 }
 
 VERB(region_status, VERB_CONNECTED)
@@ -109,9 +120,18 @@ VERB(region_status, VERB_CONNECTED)
 
 void regions_print_summary(const struct ctx *ctx, const json_t *status)
 {
-	if (json_object_get(status, "region") != NULL) {
-		out_fill(status, "\nregion: {region.role}, epoch {#region.epoch}, ");
-		out_fill(read_briefly(ctx), "[{?}[{state}]|the leader does not answer][, lag "
-					    "{+lag_ms} ms][: {error}]\n");
+	const json_t *region;
+
+	if (json_object_get(status, "region") == NULL) {
+		return;
 	}
+	out_fill(status, "\nregion: {region.role}, epoch {region.epoch:f0}, ");
+	region = read_briefly(ctx);
+	out_text(stdout,
+		region != NULL ? status_text(region, "state") : "the leader does not answer");
+	if (status_has(region, "lag_ms")) {
+		out_fill(region, ", lag {lag_ms} ms");
+	}
+	out_labelled(": ", status_text(region, "error"));
+	printf("\n");
 }

@@ -58,17 +58,25 @@ static const struct status_column rule_columns[] = {{"RULE", "name"}, {"PREFIX",
 	{"SLOTS", "slots"}, {"GROUPS", .add = add_groups}, {"PINNED", "{pinned:count}"}, {0}};
 
 static const struct status_column group_columns[] = {{"GROUP", "group"}, {"SLOTS", "slots"},
-	{"LEADER", "leader"}, {"VOTERS", "[{voters}|-]"}, {"LEARNERS", "[{learners}|-]"},
-	{"TERM", "term"}, {"REVISION", "revision"}, {"KEYS", "keys"}, {"BYTES", "bytes"},
-	{"LOAD", "load"}, {"LOCKS", "locks"}, {"ASLEEP", "asleep"}, {0}};
+	{"LEADER", "leader"}, {"VOTERS", "{voters}", .if_empty = "-"},
+	{"LEARNERS", "{learners}", .if_empty = "-"}, {"TERM", "term"}, {"REVISION", "revision"},
+	{"KEYS", "keys"}, {"BYTES", "bytes"}, {"LOAD", "load"}, {"LOCKS", "locks"},
+	{"ASLEEP", "asleep"}, {0}};
 
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
-	out_fill(status, "map version {#map_version}, [{!settled}not ]settled\n");
-	out_fill(json_object_get(status, "move"), "[{?}moving: {#slots:count} slots of [{prefix}] "
-						  "from group {#from} to group {#to}\n]");
-	out_fill_each(json_object_get(status, "groups"),
-		"[{+leader_prefer:none}leader of group {#group}: [{leader_why}]\n]");
+	out_fill(status, "map version {map_version:f0}, ");
+	puts(status_flag(status, "settled") ? "settled" : "not settled");
+	if (status_has(status, "move")) {
+		out_fill(
+			json_object_get(status, "move"), "moving: {slots:count} slots of {prefix} "
+							 "from group {from:f0} to group {to:f0}\n");
+	}
+	FOREACH_ITEM (group, json_object_get(status, "groups")) {
+		if (status_has(group, "leader_prefer")) {
+			out_fill(group, "leader of group {group:f0}: {leader_why}\n");
+		}
+	}
 	out_fill_each(json_object_get(status, "pending"), "pending: {text}\n");
 	out_fill_each(json_object_get(status, "warnings"), "warning: {text}\n");
 	status_print_more(json_object_get(status, "rules"), rule_columns);
@@ -97,8 +105,8 @@ static void add_slots(struct out_table *table, const json_t *rule, unsigned grou
 		}
 	}
 	if (count > 0) {
-		(void)out_table_fill(table, rule, "name");
-		(void)out_table_fill(table, rule, "prefix");
+		out_table_fill(table, rule, "name");
+		out_table_fill(table, rule, "prefix");
 		out_table_addf(table, "%u", group);
 		out_table_addf(table, "%u", count);
 		add_ranges(table, has);

@@ -36,7 +36,7 @@ static void limit_time(suseconds_t ms)
 
 static void print_answer(const struct ctx *ctx, const json_t *answer)
 {
-	out_fill(answer, "[{?files}files|words]\n");
+	puts(status_flag(answer, "files") ? "files" : "words");
 	out_fill_each(json_object_get(answer, "words"), "{word}\t{rest}\t{summary}\n");
 }
 

@@ -8,10 +8,12 @@ static void warn_if_not_current(const struct ctx *ctx, const char *path)
 	char *text = NULL;
 	json_t *info = blx_snapshot_inspect(path, &text, NULL) == 0 ? status_take(text) : NULL;
 
-	hint_fill(ctx, info,
-		"[{consistency=stale}warning: this backup is stale: no majority has confirmed it"
-		"|{consistency=not_primary}warning: this backup is of a cluster that is not the "
-		"primary, and may lack the primary's latest writes]");
+	if (status_is(info, "consistency", "stale")) {
+		hint(ctx, "warning: this backup is stale: no majority has confirmed it");
+	} else if (status_is(info, "consistency", "not_primary")) {
+		hint(ctx, "warning: this backup is of a cluster that is not the primary, and may "
+			  "lack the primary's latest writes");
+	}
 	json_decref(info);
 }
 

@@ -38,7 +38,7 @@ void board_print_rows(FILE *to, const json_t *panel)
 	struct out_table table = {.columns = json_array_size(heads)};
 
 	FOREACH_ITEM (head, json_array_size(rows) > 0 ? heads : NULL) {
-		(void)out_table_fill(&table, head, "{}");
+		out_table_fill(&table, head, "{}");
 	}
 	FOREACH_ITEM (row, rows) {
 		for (size_t i = 0; i < table.columns; i++) {
@@ -56,7 +56,8 @@ void board_print(FILE *to, const json_t *board, size_t only)
 	FOREACH_ITEM (panel, json_object_get(board, "panels")) {
 		if (++number == only || only == 0) {
 			fprintf(to, "\n%zu ", number);
-			out_fill_to(to, panel, "{title}[: {note}]\n");
+			out_fill_to(to, panel,
+				status_has_text(panel, "note") ? "{title}: {note}\n" : "{title}\n");
 			board_print_rows(to, panel);
 		}
 	}

@@ -59,11 +59,22 @@ VERB(doctor, VERB_CONNECTED)
 	return is_well ? rv : EXIT_FAILED;
 }
 
-static const char totals[] =
-	"\ncluster   {cluster}, term {#term}, as seen by {name}"
-	"\nstore     revision {#revision}[{+keys:none}, keys {#keys}, bytes {#bytes}]"
-	"[\nservices  {services.defined} defined, {#services.wanted} wanted, {#services.running} "
-	"running, {#services.migrating} migrating, {#services.ready} ready]\n\n";
+static void print_totals(const json_t *overview)
+{
+	const json_t *services = json_object_get(overview, "services");
+
+	out_fill(overview, "\ncluster   {cluster}, term {term:f0}, as seen by {name}\n");
+	out_fill(overview, "store     revision {revision:f0}");
+	if (status_has(overview, "keys")) {
+		out_fill(overview, ", keys {keys:f0}, bytes {bytes:f0}");
+	}
+	if (status_integer(services, "defined") != 0) {
+		out_fill(
+			services, "\nservices  {defined} defined, {wanted:f0} wanted, {running:f0} "
+				  "running, {migrating:f0} migrating, {ready:f0} ready");
+	}
+	printf("\n\n");
+}
 
 VERB(status, VERB_CONNECTED)
 {
@@ -74,7 +85,7 @@ VERB(status, VERB_CONNECTED)
 		return out_json(ctx, json_incref(overview));
 	}
 	print_findings(json_object_get(overview, "findings"), SHOWN_MAX, false);
-	out_fill(overview, totals);
+	print_totals(overview);
 	board_print_rows(stdout, members);
 	status_print_stalls(ctx, overview);
 	return EXIT_OK;

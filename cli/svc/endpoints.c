@@ -2,11 +2,27 @@
 /* svc endpoints and svc render. */
 #include "cli.h"
 
+static void add_port(struct out_table *table, const json_t *endpoint)
+{
+	if (status_integer(endpoint, "port") != 0) {
+		out_table_fill(table, endpoint, "port");
+	} else {
+		out_table_add(table, "-");
+	}
+}
+
+static void add_port_name(struct out_table *table, const json_t *endpoint)
+{
+	bool has_port = status_integer(endpoint, "port") != 0;
+
+	out_table_add(table, has_port ? status_text(endpoint, "port_name") : "-");
+}
+
 static int print(const struct ctx *ctx, const blx_endpoints *all, const struct stale *stale)
 {
 	static const struct status_column columns[] = {{"INSTANCE", "instance"}, {"NODE", "node"},
-		{"ADDRESS", "address"}, {"PORT", "[{port}|-]"},
-		{"PORT NAME", "[{?port}{+port_name}|-]"}, {0}};
+		{"ADDRESS", "address"}, {"PORT", .add = add_port},
+		{"PORT NAME", .add = add_port_name}, {0}};
 	blx_endpoint one = BLX_ENDPOINT_INIT;
 	json_t *rows = json_array();
 

@@ -68,20 +68,30 @@ static void hint_migration(const struct ctx *ctx, const char *name, const blx_re
 }
 
 /* "left" has the nodes that have not confirmed the stop of a shared service. */
+static void hint_service(const struct ctx *ctx, const char *name, const blx_record *service)
+{
+	json_t *root = record_whole(service);
+	const char *node = status_text(root, "node");
+	const char *detail = status_text(root, "detail");
+	char *left = status_count(root, "left") > 0
+			     ? out_filled(root, "; may still run on {left:list}")
+			     : NULL;
+
+	progress_line(ctx, "%s: %s%s%s%s%s%s", name, status_text(root, "state"),
+		node[0] != '\0' ? " on " : "", node, detail[0] != '\0' ? ": " : "", detail,
+		left != NULL ? left : "");
+	free(left);
+	json_decref(root);
+}
+
 static void on_progress(
 	const char *name, const blx_record *service, const blx_record *migration, void *data)
 {
-	json_t *root = record_whole(service);
-	char *text =
-		out_filled(root, "{state}[ on {node}][: {detail}][; may still run on {left:list}]");
-
 	if (migration != NULL) {
 		hint_migration(data, name, migration);
-	} else if (text != NULL) {
-		progress_line(data, "%s: %s", name, text);
+	} else {
+		hint_service(data, name, service);
 	}
-	free(text);
-	json_decref(root);
 }
 
 blx_service_opts svc_opts_of(struct ctx *ctx)
@@ -150,34 +160,73 @@ static const blx_record *read_service(struct ctx *ctx, struct stale *ret_stale)
 	quit(ctx, ctx->error->code == BLX_ENOENT ? fail_absent(ctx, path) : fail(ctx, ctx->error));
 }
 
+static const char *without_quorum_of(const json_t *service)
+{
+	if (status_is(service, "waiver", "InEffect")) {
+		return "stay";
+	}
+	return status_is(service, "without_quorum", "stay") ? "stay, once a host has confirmed it"
+							    : "";
+}
+
+static const char *maintenance_of(const json_t *service)
+{
+	if (status_flag(service, "maintenance")) {
+		return "on";
+	}
+	return status_flag(service, "node_maintenance") ? "of its node" : "";
+}
+
+static const char *warning_of(const struct ctx *ctx, const json_t *service)
+{
+	if (status_count(service, "unreachable_ports") > 0) {
+		return ctx_fill(ctx, service,
+			"it does not listen at the published address, so discovery omits: "
+			"{unreachable_ports:list}");
+	}
+	return status_flag(service, "loopback_only") ? "its check passes only on loopback" : "";
+}
+
+static const char *pending_restart_of(const json_t *service)
+{
+	if (!status_flag(service, "restart_pending")) {
+		return "";
+	}
+	if (status_has_text(service, "copy_of")) {
+		return "restart pending: it runs with an older one, until a rollout replaces it";
+	}
+	return "restart pending: it runs with an older one; \"svc restart\" applies it";
+}
+
 static int print_status(const struct ctx *ctx, const blx_record *service, const json_t *root,
 	const struct stale *stale)
 {
-	const struct status_column fields[] = {{"state", "{state}"}, {"ready", "{ready}"},
+	static const struct status_column states[] = {{"state", "{state}"}, {"ready", "{ready}"},
 		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"wanted", "{wanted}"},
-		{"node", "{node}"},
-		{"unit", record_is_driven(status_text(root, "manager")) ? "" : "{unit}"},
-		{"manager", "{manager}"}, {"owner", "[{owner}|none]"}, {"fencing token", "{epoch}"},
-		{"colocation", "{colocation}"},
-		{"without quorum", "[{waiver=InEffect}stay|{without_quorum=stay}stay, once a host "
-				   "has confirmed it]"},
-		{"maintenance", "[{?maintenance}on|{?node_maintenance}of its node]"},
-		{"unit state", "{seen}"}, {"reported by", "{seen_node}"},
-		{"migration", "{migration}"}, {"failures", "[{failures}]"},
-		{"detail", "[{verdict=Ready}{detail}|{verdict=Idle}{detail}]"},
-		{"warning", "[{?unreachable_ports}it does not listen at the published address, so "
-			    "discovery omits: {unreachable_ports:list}"
-			    "|{?loopback_only}its check passes only on loopback]"},
-		{"definition",
-			"[{?restart_pending}{?copy_of}restart pending: it runs with an older "
-			"one, until a rollout replaces it"
-			"|{?restart_pending}restart pending: it runs with an older one; "
-			"\"svc restart\" applies it]"},
-		{"cannot be fenced", "{unfenceable}"}, {0}};
+		{"node", "{node}"}, {0}};
+	static const struct status_column ownership[] = {{"manager", "{manager}"},
+		{"owner", "{owner}", .if_empty = "none"}, {"fencing token", "{epoch}"},
+		{"colocation", "{colocation}"}, {0}};
+	static const struct status_column reports[] = {{"unit state", "{seen}"},
+		{"reported by", "{seen_node}"}, {"migration", "{migration}"}, {0}};
 	struct out_table table = {.columns = 2};
 
 	(void)blx_definition_check(service, ctx->args.words[0], ctx->error);
-	out_table_add_fields(&table, root, fields);
+	out_table_add_fields(&table, root, states);
+	if (!record_is_driven(status_text(root, "manager"))) {
+		out_table_add_field(&table, "unit", status_text(root, "unit"));
+	}
+	out_table_add_fields(&table, root, ownership);
+	out_table_add_field(&table, "without quorum", without_quorum_of(root));
+	out_table_add_field(&table, "maintenance", maintenance_of(root));
+	out_table_add_fields(&table, root, reports);
+	if (status_integer(root, "failures") != 0) {
+		out_table_add_field(&table, "failures", ctx_fill(ctx, root, "{failures}"));
+	}
+	out_table_add_field(&table, "detail", record_detail(root));
+	out_table_add_field(&table, "warning", warning_of(ctx, root));
+	out_table_add_field(&table, "definition", pending_restart_of(root));
+	out_table_add_field(&table, "cannot be fenced", status_text(root, "unfenceable"));
 	out_table_add_field(&table, "cannot be placed", ctx->error->message);
 	out_table_add_field(&table, "stale", stale->text);
 	out_table_print(&table);
@@ -200,10 +249,8 @@ VERB(svc_status, VERB_MEMBER)
 		       : print_status(ctx, service, root, &stale);
 	if (blx_record_count(service, "left") > 0) {
 		(void)fflush(stdout); /* the note follows the table */
-		hint_fill(ctx,
-			KEEP(ctx, json_pack("[o, O]", out_json_text(ctx->args.words[0]), root)),
-			"blixard: {0} may still run on {1.left:list}: its stop there is not "
-			"confirmed");
+		hint(ctx, "blixard: %s may still run on %s: its stop there is not confirmed",
+			ctx->args.words[0], ctx_fill(ctx, root, "{left:list}"));
 	}
 	return stale_exit_code(&stale, rv, well);
 }

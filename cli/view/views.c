@@ -62,7 +62,7 @@ static json_t *view_json(const struct ctx *ctx, const blx_list *list, bool group
 static int print_view(const struct ctx *ctx, const blx_list *list, bool group)
 {
 	static const struct status_column values[] = {
-		{"PATH", "path"}, {"REVISION", "revision"}, {"VALUE", "{+value}"}, {0}};
+		{"PATH", "path"}, {"REVISION", "revision"}, {"VALUE", "{value}"}, {0}};
 	struct status_column groups[BLX_VIEW_SUMS_MAX + 3] = {
 		{"GROUP", "group"}, {"COUNT", "count"}};
 	blx_list_entry first = BLX_LIST_ENTRY_INIT;
@@ -74,7 +74,11 @@ static int print_view(const struct ctx *ctx, const blx_list *list, bool group)
 		groups[2 + i] = (struct status_column){
 			"SUM(INTEGERS)", ctx_format(ctx, "{sums.%zu:json}", i)};
 	}
-	hint_fill(ctx, root, "[{?more}more: --after [{entries.-1.path}][{entries.-1.group}]]");
+	if (blx_list_more(list)) {
+		hint_fill(ctx, root,
+			group ? "more: --after {entries.-1.path}"
+			      : "more: --after {entries.-1.group}");
+	}
 	rv = status_show_rows(ctx, json_incref(root), "entries", group ? values : groups);
 	hint_age(ctx, blx_list_age_ms(list));
 	return rv;

@@ -115,43 +115,62 @@ static void add_runner(const struct ctx *ctx, const char *name, json_t *shown, c
 VERB_BY(vm_show, record_verb_show, VERB_MEMBER, .record = BLX_RECORD_VM,
 	.data = &(const struct record_more){.fill = add_runner});
 
-static void add_runner_lines(struct out_table *table, const json_t *vm)
+/* Returns "" for a VM that moves only cold. */
+static const char *moves_of(const json_t *vm, const json_t *runner)
 {
-	const json_t *runner = json_object_get(vm, "runner");
-	bool is_other = !status_is(vm, "config_hash", "") &&
-			!status_is(vm, "config_hash", status_text(runner, "hash"));
-	const struct status_column fields[] = {{"hypervisor", "{runner.hypervisor}"},
-		{"runner", "{runner.hash}"},
-		{"", is_other ? "not the runner of its definition: it needs \"vm import\", or \"vm "
-				"start --force\""
-			      : ""},
-		{"", "[{?restart_pending}restart pending: the guest runs on an older one]"},
-		{"stops", "by a [{?runner.shutdown}shutdown|kill]"},
-		{"not understood", "{runner.unknown}"}, {"cannot start", "{runner.refusal}"},
-		{"moves", "[{?runner.tie}not until its disks are declared"
-			  "|{?home}{?runner.cold}only while stopped, by \"vm copy-disks\""
-			  "|{?home}only with its disks, by \"vm migrate --copy-disks\""
-			  "|{!runner.cold}live]"},
-		{"moves cold", "[{!runner.tie}{!home}{runner.cold}]"}, {0}};
+	bool is_cold = status_has_text(runner, "cold");
 
-	if (runner != NULL) {
-		out_table_add_fields(table, vm, fields);
+	if (status_has_text(runner, "tie")) {
+		return "not until its disks are declared";
+	}
+	if (status_has_text(vm, "home")) {
+		return is_cold ? "only while stopped, by \"vm copy-disks\""
+			       : "only with its disks, by \"vm migrate --copy-disks\"";
+	}
+	return is_cold ? "" : "live";
+}
+
+static void add_runner_lines(struct out_table *table, const json_t *vm, const json_t *runner)
+{
+	static const struct status_column faults[] = {
+		{"not understood", "{unknown}"}, {"cannot start", "{refusal}"}, {0}};
+	const char *moves = moves_of(vm, runner);
+
+	out_table_add_field(table, "hypervisor", status_text(runner, "hypervisor"));
+	out_table_add_field(table, "runner", status_text(runner, "hash"));
+	if (status_has_text(vm, "config_hash") &&
+		!status_is(vm, "config_hash", status_text(runner, "hash"))) {
+		out_table_add_field(table, "",
+			"not the runner of its definition: it needs \"vm import\", or \"vm start "
+			"--force\"");
+	}
+	if (status_flag(vm, "restart_pending")) {
+		out_table_add_field(table, "", "restart pending: the guest runs on an older one");
+	}
+	out_table_add_field(
+		table, "stops", status_flag(runner, "shutdown") ? "by a shutdown" : "by a kill");
+	out_table_add_fields(table, runner, faults);
+	if (moves[0] != '\0') {
+		out_table_add_field(table, "moves", moves);
+	} else {
+		out_table_add_field(table, "moves cold", status_text(runner, "cold"));
 	}
 }
 
 static int print_status(
 	const struct ctx *ctx, const json_t *vm, const blx_vm_site *tie, const struct stale *stale)
 {
-	static const struct status_column fields[] = {
-		{"state", "[{state=Running}{reason=GuestPaused}Paused|{state}]"},
-		{"wanted", "{wanted}"}, {"verdict", "{verdict}"}, {"cause", "{cause}"},
-		{"node", "{host_node}"},
-		{"detail", "[{verdict=Ready}{detail}|{verdict=Idle}{detail}]"},
-		{"started by", "{started_by}"}, {0}};
+	static const struct status_column fields[] = {{"wanted", "{wanted}"},
+		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"node", "{host_node}"}, {0}};
+	const json_t *runner = json_object_get(vm, "runner");
 	struct out_table table = {.columns = 2};
 	const char *name = "runner ignores";
 
+	out_table_add_field(
+		&table, "state", record_is_paused(vm) ? "Paused" : status_text(vm, "state"));
 	out_table_add_fields(&table, vm, fields);
+	out_table_add_field(&table, "detail", record_detail(vm));
+	out_table_add_field(&table, "started by", status_text(vm, "started_by"));
 	if (tie->node[0] != '\0') {
 		out_table_add_field(&table, "disks on", tie->node);
 		out_table_add_field(&table, "tied because", tie->why);
@@ -165,7 +184,9 @@ static int print_status(
 		out_table_add_field(&table, name, json_string_value(ignored));
 		name = "";
 	}
-	add_runner_lines(&table, vm);
+	if (runner != NULL) {
+		add_runner_lines(&table, vm, runner);
+	}
 	out_table_add_field(&table, "stale", stale->text);
 	out_table_print(&table);
 	return EXIT_OK;

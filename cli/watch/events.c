@@ -7,10 +7,39 @@
  * slashes. */
 #define PATTERN "/:*/*/**"
 
-/* Members of an older version do not report the time. */
-static const char audit[] =
-	"[{position} ]{revision} [{time} ]{subject} at [{origin}|an unknown place]"
-	"[{!allowed} was refused] {operation}[ {path}][ because of {cause}][: {reason}]\n";
+/* Prints a field and a blank, unless the field is empty. */
+static void print_word(const json_t *change, const char *key)
+{
+	if (status_has_text(change, key)) {
+		out_printf("%s ", status_text(change, key));
+	}
+}
+
+static void print_audit(const json_t *change)
+{
+	print_word(change, "position");
+	out_fill(change, "{revision} ");
+	print_word(change, "time"); /* members of an older version do not report it */
+	out_fill(change, status_has_text(change, "origin") ? "{subject} at {origin}"
+							   : "{subject} at an unknown place");
+	printf("%s", status_flag(change, "allowed") ? "" : " was refused");
+	out_fill(change, " {operation}");
+	out_labelled(" ", status_text(change, "path"));
+	out_labelled(" because of ", status_text(change, "cause"));
+	out_labelled(": ", status_text(change, "reason"));
+	printf("\n");
+}
+
+static void print_record(const json_t *change, const blx_event *event)
+{
+	print_word(change, "position");
+	out_fill(change, "{revision} {record} {name} {event}");
+	if (event->kind == BLX_EVENT_PUT) {
+		changes_print(json_object_get(change, "changes"), event->prev_value == NULL);
+	}
+	out_labelled(" because of ", status_text(change, "cause"));
+	printf("\n");
+}
 
 /* Prints the event if it is of interest, and then counts it. */
 static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event, uint64_t *seen)
@@ -31,14 +60,14 @@ static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event,
 		change = out_add_text(ctx, change, "cause", event->cause);
 		change = out_add_text(ctx, change, "reason", event->refusal);
 	}
-	if (ctx->json || is_audit || change == NULL) {
-		return out_say(ctx, change, audit);
+	if (ctx->json || change == NULL) {
+		return out_json(ctx, change);
 	}
-	out_fill(change, "[{position} ]{revision} {record} {name} {event}");
-	if (event->kind == BLX_EVENT_PUT) {
-		changes_print(json_object_get(change, "changes"), event->prev_value == NULL);
+	if (is_audit) {
+		print_audit(change);
+	} else {
+		print_record(change, event);
 	}
-	out_fill(change, "[ because of {cause}]\n");
 	json_decref(change);
 	return EXIT_OK;
 }

@@ -64,8 +64,11 @@ void changes_print(const json_t *changes, bool is_new)
 
 	FOREACH_FIELD (field, change, changes) {
 		out_printf("%s %s ", separator, field);
-		out_fill(change,
-			is_new ? "[{+to:json}|none]" : "[{+from:json}|none] -> [{+to:json}|none]");
+		if (!is_new) {
+			out_fill(change,
+				status_has(change, "from") ? "{from:json} -> " : "none -> ");
+		}
+		out_fill(change, status_has(change, "to") ? "{to:json}" : "none");
 		separator = ",";
 	}
 }

@@ -5,9 +5,14 @@
 static void print(const struct ctx *ctx, const json_t *history)
 {
 	FOREACH_ITEM (change, json_object_get(history, "changes")) {
-		out_fill(change, "revision {#revision}[, {time}][, by {subject}][ at {origin}][, "
-				 "request {request}]"
-				 "[\n  {operation}][ {path}][ because of {cause}]");
+		out_fill(change, "revision {revision:f0}");
+		out_labelled(", ", status_text(change, "time"));
+		out_labelled(", by ", status_text(change, "subject"));
+		out_labelled(" at ", status_text(change, "origin"));
+		out_labelled(", request ", status_text(change, "request"));
+		out_labelled("\n  ", status_text(change, "operation"));
+		out_labelled(" ", status_text(change, "path"));
+		out_labelled(" because of ", status_text(change, "cause"));
 		changes_print(json_object_get(change, "fields"), status_flag(change, "created"));
 		printf("\n");
 	}

@@ -26,29 +26,20 @@ Test(template, a_field_prints_as_its_value_and_an_absent_one_as_nothing)
 	expect("{name} {count} {zero} {yes} {no} {names}", "web 1500 0 yes no a,b");
 	expect("<{none}{absent}{absent.deeper}{names.2}{nobody.-1}>", "<>");
 	expect("{runs.0.state} {runs.-1.state}", "Lost Running");
-	expect("{#absent} {#count} {#part}", "0 1500 7");
+	expect("{absent:f0} {count:f0} {part:f0}", "0 1500 7");
 }
 
 Test(template, a_form_changes_how_a_field_prints)
 {
 	expect("{names:list}; {names:count}; {names:json}", "a, b; 2; [\"a\",\"b\"]");
 	expect("{name:json}{none:json} {no:json}", "web false");
-	expect("{count:ms2} {count:s} {part:f2}{name:none}", "1.50 2 7.25");
+	expect("{count:ms2} {count:s} {part:f2}", "1.50 2 7.25");
 	expect("{count:utc}", "1970-01-01T00:00:01.500Z");
 }
 
-Test(template, the_first_alternative_whose_fields_are_set_is_printed)
+Test(template, a_template_has_no_conditions)
 {
-	expect("[{empty}|{none}|{zero}|{no}|{nobody}|{absent}|x{name}|y]", "xweb");
-	expect("a[ {name} {zero}]b", "ab");
-	expect("[{+zero}|-][{+empty}.|-][{+none}|-][{#absent}|-]", "0.-0");
-	expect("[{?yes}1][{?no}2][{!no}3][{!name}4][{name=web}5][{count=15}6][{no=no}7]", "1357");
-}
-
-Test(template, an_inner_choice_does_not_decide_the_outer_one)
-{
-	expect("[{name}[ on {absent}]|other]", "web");
-	expect("[{absent}[{name}|x]|other]!", "other!");
+	expect("[{empty}|{name}] {zero}", "[|web] 0");
 }
 
 Test(template, a_value_is_escaped_and_is_no_template)
