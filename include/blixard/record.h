@@ -57,7 +57,8 @@ enum blx_record_kind {
 	 * Set by operators, through the functions of service.h:
 	 *	unit             systemd unit; by default "<name>.service"
 	 *	command          list: a command line, run as a transient unit; empty: the unit
-	 *	                 is installed on the host
+	 *	                 is installed on the host. Up to 1024 words, of 12 KiB together;
+	 *	                 below cluster version 5, up to 16 words of 255 bytes each
 	 *	manager          "system" (default), "user" or "user:UID"; "driver:NAME" for a
 	 *	                 workload of a program (workload.h), whose command is its arguments
 	 *	shared           boolean: may run on several nodes at the same time

@@ -71,7 +71,7 @@ BLX_API int blx_service_set(blx_client *client, const char *name, const char *ch
  * Defines a workload of that driver (workload.h), or replaces its definition. Start it
  * with blx_service_start(). The name consists of a-z A-Z 0-9 - _ . : @
  *
- * args has up to 16 strings of up to 255 bytes for the driver, and is terminated by NULL; NULL:
+ * args has up to 1024 strings, of 12 KiB together, for the driver, and ends with NULL; NULL:
  * none. service gives cpu, memory, priority, group, constraints, stop_timeout and failures_max;
  * NULL: the defaults. BLX_EVERSION: the cluster version is below 4.
  */

@@ -61,6 +61,7 @@ static bool call_again(struct blx__buf *buf, const void *data, size_t len)
 		read_inputs(&call.setup);
 	}
 	blx__agentd_put_call(buf, &call.unit);
+	blx__agentd_call_finish(&call);
 	return true;
 }
 

@@ -14,7 +14,9 @@ cat >"$dir/units.list" <<-LIST
 	unit web.service
 	unit cmd.service
 	unit odd.service
+	unit long.service
 	command $BEAT
+	command $dir/record
 LIST
 
 host_unit() { # I
@@ -49,6 +51,17 @@ host_on 1 svc define cmd --stop-timeout 300ms -- "$BEAT" "$beats.cmd"
 expect 0 "Running on n3" host_on 1 --timeout 20s svc start cmd --node n3 --wait
 host_in 1 systemctl start web.service 2>/dev/null || true
 [ "$(host_unit_is 1 web.service)" != active ] || fail "it was started by hand on n1, too"
+
+echo "-- it passes a long command line on"
+printf '#!/bin/sh\nprintf "%%s\\n" "$@" >%s\nexec sleep infinity\n' "$dir/words" >"$dir/record"
+chmod 755 "$dir/record"
+install -m 666 /dev/null "$dir/words"
+mapfile -t words < <(seq 300; seq -s: 1500)
+host_on 1 svc define long --stop-timeout 300ms -- "$dir/record" "${words[@]}" >/dev/null
+expect 0 "Running on n1" host_on 1 --timeout 20s svc start long --node n1 --wait
+has_words() { printf '%s\n' "${words[@]}" | cmp - "$dir/words"; }
+until_true 20 has_words
+expect 0 "" host_on 1 --timeout 20s svc stop long --wait
 
 echo "-- the member examines unit files for the doctor, without root"
 echo "# another text" >>"$dir/h3/units/web.service"

@@ -59,7 +59,7 @@ static json_t *any_list(const struct blx__field *field)
 	json_t *list = json_array();
 
 	while (count-- > 0) {
-		(void)json_array_append_new(list, field->type == BLX__FIELD_TEXTS
+		(void)json_array_append_new(list, field->of == NULL
 							  ? json_string(PICK(names))
 							  : any_record(field->of, json_object()));
 	}
@@ -83,6 +83,7 @@ static json_t *any_value(const struct blx__field *field)
 	case BLX__FIELD_DICT:
 		return json_pack("{s:s}", "zone", PICK(names));
 	case BLX__FIELD_TEXTS:
+	case BLX__FIELD_WORDS:
 	case BLX__FIELD_OBJECTS:
 		return any_list(field);
 	case BLX__FIELD_OBJECT:

@@ -122,7 +122,7 @@ void sim_service_set_unit(struct blx__service *service, const char *name)
 {
 	(void)snprintf(service->unit, sizeof service->unit, "%s.service", name);
 	if (sim_unit_is_transient((unsigned)sim_unit_number(name))) {
-		(void)snprintf(service->command[0], sizeof service->command[0], "/bin/%s", name);
+		(void)snprintf(service->command, sizeof service->command, "/bin/%s", name);
 		service->command_count = 1;
 	}
 }

@@ -36,7 +36,7 @@ void sim_readiness_define(struct blx__rng *rng, struct blx__service *service, un
 {
 	struct blx__check *check = &service->check;
 
-	*check = (struct blx__check){.command_count = 1, .command = {"/bin/probe"}};
+	*check = (struct blx__check){.command_count = 1, .command = "/bin/probe"};
 	check->every = (int64_t)sim_spread(rng, 100, 400);
 	check->rise = (int64_t)sim_between(rng, 1, 2);
 	check->fall = (int64_t)sim_between(rng, 1, 3);

@@ -70,6 +70,9 @@
 /* The first version whose hosts report units that they cannot fence. */
 #define BLX__FORMAT_UNFENCEABLE 5
 
+/* The first version with command lines of more than 16 words, or 255 bytes a word. */
+#define BLX__FORMAT_LONG_COMMANDS 5
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 /* More than any list of a record takes. It bounds what aliases can make of one definition. */
-#define ITEMS_MAX 256
+#define ITEMS_MAX 4096
 
 /* Some generators write each number with a decimal point, and so turn 500 into 500 CPUs. */
 #define MANY_MILLICPUS 100000

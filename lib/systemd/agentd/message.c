@@ -76,11 +76,6 @@ static const char *get_address(struct blx__reader *reader)
 	return address;
 }
 
-static int result_of(const struct blx__reader *reader)
-{
-	return blx__reader_done(reader) ? 0 : BLX_EPROTO;
-}
-
 /* ---- watches -------------------------------------------------------------------- */
 
 enum watch_flags {
@@ -167,7 +162,7 @@ static void put_setup(struct blx__buf *buf, const struct blx__unit_setup *setup)
 	put_text(buf, setup->node);
 	blx__put_u64(buf, setup->epoch);
 	blx__put_u32(buf, setup->stop_timeout_ms);
-	blx__put_u8(buf, (uint8_t)count);
+	blx__put_varint(buf, count); /* an earlier release reads one byte */
 	for (i = 0; i < count; i++) {
 		put_text(buf, setup->argv[i]);
 	}
@@ -207,26 +202,34 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	}
 }
 
-static void get_setup(struct blx__reader *reader, struct blx__agentd_call *call)
+/* Returns false if out of memory. */
+static bool get_setup(struct blx__reader *reader, struct blx__agentd_call *call)
 {
 	struct blx__unit_setup *setup = &call->setup;
-	size_t count;
+	uint64_t count;
 	size_t i;
 
 	setup->service = get_text(reader, BLX_NAME_SIZE);
 	setup->node = get_text(reader, BLX_NAME_SIZE);
 	setup->epoch = blx__get_u64(reader);
 	setup->stop_timeout_ms = blx__get_u32(reader);
-	count = blx__get_u8(reader);
+	count = blx__get_varint(reader);
 	if (count > BLX__WORDS_MAX) {
 		reader->failed = true;
-		return;
+		return true;
+	}
+	if (count > 0) {
+		call->argv = (const char **)blx__calloc((size_t)count + 1, sizeof *call->argv);
+		if (call->argv == NULL) {
+			return false;
+		}
 	}
 	for (i = 0; i < count; i++) {
-		call->argv[i] = get_text(reader, BLX__DETAIL_MAX);
+		call->argv[i] = get_text(reader, BLX__COMMAND_SIZE);
 	}
-	setup->argv = count > 0 ? call->argv : NULL;
+	setup->argv = call->argv;
 	call->unit.setup = setup;
+	return true;
 }
 
 static bool is_verb_valid(const struct blx__agentd_call *call, uint8_t flags)
@@ -255,8 +258,8 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 	unit->verb = blx__get_u8(&reader);
 	unit->timeout_ms = blx__get_u32(&reader);
 	flags = blx__get_flags(&reader, CALL_FLAGS);
-	if ((flags & CALL_SETUP) != 0) {
-		get_setup(&reader, ret_call);
+	if ((flags & CALL_SETUP) != 0 && !get_setup(&reader, ret_call)) {
+		return BLX_ENOMEM;
 	}
 	if ((flags & CALL_INPUTS) != 0) {
 		ret_call->setup.inputs =
@@ -279,7 +282,18 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 		reader.failed = reader.failed || ret_call->setup.shutdown_delay_ms == 0 ||
 				ret_call->setup.exclusive;
 	}
-	return is_verb_valid(ret_call, flags) ? result_of(&reader) : BLX_EPROTO;
+	if (!is_verb_valid(ret_call, flags) || !blx__reader_done(&reader)) {
+		blx__agentd_call_finish(ret_call);
+		return BLX_EPROTO;
+	}
+	return 0;
+}
+
+void blx__agentd_call_finish(struct blx__agentd_call *call)
+{
+	blx__free((void *)call->argv);
+	call->argv = NULL;
+	call->setup.argv = NULL;
 }
 
 /* ---- holds and lists of units --------------------------------------------------- */

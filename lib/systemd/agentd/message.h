@@ -39,6 +39,9 @@
 /* A bit of both hellos. The sender knows exclusive watches and BLX__AGENTD_UNFENCEABLE. */
 #define BLX__AGENTD_AUDITS (UINT64_C(1) << 47)
 
+/* A bit of the hello of blixard-agentd: it takes a command that blx__argv_is_long(). */
+#define BLX__AGENTD_LONG_COMMANDS (UINT64_C(1) << 53)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {
@@ -67,13 +70,14 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 struct blx__agentd_call {
 	struct blx__unit_call unit;
 	struct blx__unit_setup setup;
-	const char *argv[BLX__WORDS_MAX + 1];
+	const char **argv; /* owned; NULL: none */
 };
 
 /* The setup must be that of a service, which has no environment of its own. */
 void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *call);
-/* unit.setup points into *ret_call. */
+/* unit.setup points into *ret_call. After a success, finish it. BLX_ENOMEM. */
 int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *ret_call);
+void blx__agentd_call_finish(struct blx__agentd_call *call);
 
 /* A hold is its time and then the units. BLX__AGENTD_FOUND has the same form, but neither the time
  * nor the tokens mean anything there. */

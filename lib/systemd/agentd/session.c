@@ -86,6 +86,7 @@ static void item_free(struct item *item)
 	if (item->by_id.at != NULL) {
 		blx__table_remove(&session->items, &item->by_id);
 	}
+	blx__agentd_call_finish(&item->call);
 	blx__free(item->payload);
 	blx__free(item);
 }

@@ -9,6 +9,7 @@
 #include "systemd/agentd/dial.h"
 #include "systemd/agentd/message.h"
 #include "systemd/units/carrier.h"
+#include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -438,6 +439,11 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		call_fail(far, item, BLX_EVERSION,
 			"blixard-agentd is too old for env, secrets, files and enforce: restart "
 			"blixard-agentd");
+	} else if (call->setup != NULL && !far->dial.has_long_commands &&
+		   blx__argv_is_long(call->setup->argv, BLX__SHORT_WORDS_MAX)) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is too old for a command of more than 16 words, or with a "
+			"word of more than 255 bytes: restart blixard-agentd");
 	} else {
 		put_call(far, call);
 		say(far, BLX__AGENTD_CALL, item->by_id.hash);

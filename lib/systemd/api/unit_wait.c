@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "systemd/api/unit.h"
+#include "store/record/table/words.h"
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -23,37 +24,13 @@ struct waiter {
 	struct blx__unit_setup setup; /* for transient units; its texts are owned */
 };
 
-/* Copies a list that ends with NULL, together with its texts, into one allocation. */
-static const char *const *texts_copy(const char *const *texts)
-{
-	const char **copy;
-	size_t size = sizeof *copy;
-	size_t count;
-	char *at;
-
-	for (count = 0; texts[count] != NULL; count++) {
-		size += sizeof *copy + strlen(texts[count]) + 1;
-	}
-	copy = blx__malloc(size);
-	if (copy == NULL) {
-		return NULL;
-	}
-	at = (char *)(copy + count + 1);
-	copy[count] = NULL;
-	while (count-- > 0) {
-		copy[count] = strcpy(at, texts[count]);
-		at += strlen(at) + 1;
-	}
-	return copy;
-}
-
 /* Returns false if there is no memory. */
 static bool setup_copy(struct blx__unit_setup *to, const struct blx__unit_setup *from)
 {
 	*to = *from;
 	to->service = blx__strdup(from->service != NULL ? from->service : "");
-	to->argv = texts_copy(from->argv);
-	to->env = from->env != NULL ? texts_copy(from->env) : NULL;
+	to->argv = blx__argv_copy(from->argv);
+	to->env = from->env != NULL ? blx__argv_copy(from->env) : NULL;
 	return to->service != NULL && to->argv != NULL && (to->env != NULL || from->env == NULL);
 }
 

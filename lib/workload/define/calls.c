@@ -4,6 +4,7 @@
 #include "core/base/opts.h"
 #include "store/record/service/driver_name.h"
 #include "workload/define/edit.h"
+#include "store/record/table/words.h"
 
 #include <blixard/deployment.h>
 #include <blixard/service.h>
@@ -36,13 +37,11 @@ static int take_driver(struct blx__service *to, const char *name, const char *dr
 	(void)snprintf(to->manager, sizeof to->manager, BLX__DRIVER_PREFIX "%s", driver);
 	memset(to->unit, 0, sizeof to->unit);
 	memset(to->command, 0, sizeof to->command);
-	for (to->command_count = 0; args != NULL && *args != NULL; args++) {
-		if (to->command_count == BLX__WORDS_MAX || strlen(*args) >= sizeof to->command[0]) {
-			return blx__error_set(error, BLX_EINVAL,
-				"workload %s: it may have %d arguments of %d bytes",
-				name != NULL ? name : "", BLX__WORDS_MAX, BLX__DETAIL_MAX - 1);
-		}
-		memcpy(to->command[to->command_count++], *args, strlen(*args));
+	if (!blx__words_pack(
+		    args, to->command, sizeof to->command, BLX__WORDS_MAX, &to->command_count)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"workload %s: it may have %d arguments, of %d bytes together",
+			name != NULL ? name : "", BLX__WORDS_MAX, BLX__COMMAND_SIZE);
 	}
 	return 0;
 }

@@ -40,10 +40,10 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 		return blx__error_set(error, BLX_EINVAL, "service %s: %s", name,
 			blx__service_address_fault(service));
 	}
-	if (!is_workload && service->command_count > 0 && service->command[0][0] != '/') {
+	if (!is_workload && service->command_count > 0 && service->command[0] != '/') {
 		return blx__error_set(error, BLX_EINVAL,
 			"service %s: \"%.80s\": the program must be an absolute path", name,
-			service->command[0]);
+			service->command);
 	}
 	(void)snprintf(unit, sizeof unit, "%s.service", name);
 	if (!blx__unit_name_ok(service->unit[0] != '\0' ? service->unit : unit)) {

@@ -43,9 +43,9 @@ survives plain "$program" "${plain[@]}"
 [[ $(show plain.service ExecStart) == "{ path=$program "* ]] || fail "it has a launcher"
 
 echo "-- others survive a reload, and the program is the main process"
-service_start odd --check watchdog=10m -- "$program" "${odd[@]}" "${plain[@]:0:9}"
+service_start odd --check watchdog=10m -- "$program" "${odd[@]}" "${plain[@]}"
 until_true 30 svc_runs 1 odd n1
-survives odd "$program" "${odd[@]}" "${plain[@]:0:9}"
+survives odd "$program" "${odd[@]}" "${plain[@]}"
 is_main() { [ "$(host_in 1 cat "/proc/$(show odd.service MainPID)/comm")" = sleep ]; }
 until_true 30 is_main
 expect 0 p show odd.service SyslogIdentifier
@@ -74,8 +74,28 @@ has_seen job "$odd_program" "${odd[@]}"
 echo "-- a check has its words"
 service_start checked --check 'command=[/bin/sh, -c, "x=a; test $x = a && test ${#0} = 2", "b;"],every=1s' \
 	-- /bin/sleep infinity
-is_ready() { [ "$(svc status checked -o json | jq .ready)" = true ]; }
-until_true 60 is_ready
+is_ready() { [ "$(svc status "$1" -o json | jq .ready)" = true ]; }
+until_true 60 is_ready checked
+
+echo "-- long command lines arrive whole: in services, copies, jobs and checks"
+mapfile -t many < <(seq -f '--option=%g' 600)
+classpath=$(seq -s: -f '/opt/app/lib/library-%g.jar' 300)
+script=$(for i in $(seq 50); do printf 'echo "$HOME" %%n \047line %d\047 \\\n\t>&2; # ä€\n' "$i"; done)
+service_start many -- "$program" "${many[@]}" ''
+survives many "$program" "${many[@]}" ''
+service_start long -- "$program" -cp "$classpath" "$script"
+survives long "$program" -cp "$classpath" "$script"
+host_on 1 deploy define copies --copies 1 -- "$program" "$classpath" "$script" >/dev/null
+has_seen copies.1 "$program" "$classpath" "$script"
+host_on 1 job define job --calendar 2199-01-01 -- "$program" "${many[@]}" "$script" &>/dev/null
+expect 1 "exit status 7" host_on 1 --timeout 60s job run job --wait
+has_seen job "$program" "${many[@]}" "$script"
+sum=$(printf '%s\0' "${many[@]:0:60}" "$script" | cksum)
+checker=(/bin/bash -c '[ "$(printf "%s\0" "$@" | cksum)" = "$0" ]' "$sum")
+printf '%s\0' "${checker[@]}" "${many[@]:0:60}" "$script" |
+	jq -Rs '{services: {probed: {wanted: "running", command: ["/bin/sleep", "infinity"],
+		check: {command: rtrimstr("\u0000") | split("\u0000")}}}}' | host_on 1 apply - >/dev/null
+until_true 60 is_ready probed
 
 echo "-- a missing program fails the start"
 svc define missing -- "$dir/none" 'a;b' >/dev/null

@@ -59,7 +59,7 @@ bool blx__template_is_one_per_node(const struct blx__service *template)
 bool blx__template_runs_same(const struct blx__service *a, const struct blx__service *b)
 {
 	return !a->vm && strcmp(a->unit, b->unit) == 0 && strcmp(a->manager, b->manager) == 0 &&
-	       strcmp(a->command[0], b->command[0]) == 0;
+	       strcmp(a->command, b->command) == 0;
 }
 
 static void name_unit(struct blx__service *service, unsigned number)

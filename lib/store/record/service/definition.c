@@ -4,6 +4,7 @@
 #include "core/base/crc32c.h"
 #include "store/record/table/fields.h"
 #include "store/record/input/inputs.h"
+#include "store/record/table/words.h"
 
 #include <string.h>
 
@@ -69,16 +70,13 @@ int blx__constraints_check(const char *what, const char *name, const struct blx_
 
 int64_t blx__service_command_digest(const struct blx__service *service)
 {
-	uint32_t crc = 0;
-	size_t i;
+	uint32_t crc = blx__crc32c(
+		0, service->command, blx__words_len(service->command, service->command_count));
 
-	for (i = 0; i < service->command_count; i++) {
-		crc = blx__crc32c(crc, service->command[i], strlen(service->command[i]) + 1);
-	}
 	if (service->check.watchdog != 0) { /* a property of the transient unit */
 		uint8_t bytes[4];
 
-		for (i = 0; i < sizeof bytes; i++) {
+		for (size_t i = 0; i < sizeof bytes; i++) {
 			bytes[i] = (uint8_t)(service->check.watchdog >> 8 * i);
 		}
 		crc = blx__crc32c(crc, bytes, sizeof bytes);

@@ -5,6 +5,7 @@
 #include "store/record/service/driver_name.h"
 #include "store/record/table/net.h"
 #include "store/record/service/ports.h"
+#include "store/record/table/words.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -139,6 +140,8 @@ int64_t blx__check_digest(const struct blx__service *service)
 	/* Decoding zeroes what it does not fill. */
 	crc = blx__crc32c(
 		blx__crc32c(0, &port, sizeof port), check, offsetof(struct blx__check, headers));
+	crc = blx__crc32c(
+		crc, check->command, blx__words_len(check->command, check->command_count));
 	return 1 + (int64_t)blx__crc32c(crc, check->headers, blx__dict_len(check->headers));
 }
 
@@ -181,7 +184,7 @@ static const char *fault_of_kind(const struct blx__check *check)
 	if (check->port[0] != '\0' && !is_http(check)) {
 		return "\"port\" belongs to http and https; a TCP check is written as tcp: PORT";
 	}
-	if (check->command_count > 0 && check->command[0][0] != '/') {
+	if (check->command_count > 0 && check->command[0] != '/') {
 		return "the program of its command must be an absolute path";
 	}
 	if (check->every != 0 && check->every < BLX__CHECK_EVERY_MIN_MS) {

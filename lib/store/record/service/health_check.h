@@ -39,7 +39,8 @@ uint16_t blx__check_port(const struct blx__service *service);
 /* Returns the value of the header Host, borrowed from the packed headers; NULL: there is none. */
 const char *blx__check_host(const char *headers);
 
-/* Returns a number that changes with the check and its port; 0: the service has no probes. */
+/* Returns a number that changes with the check and its port; 0: the service has no probes. It
+ * depends on the layout of the struct, so it must not be stored or sent. */
 int64_t blx__check_digest(const struct blx__service *service);
 
 /* Returns why the check contradicts itself or the service, as a constant; NULL: it does not. */

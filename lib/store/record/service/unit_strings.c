@@ -3,6 +3,7 @@
 
 #include "store/record/table/dict.h"
 #include "store/record/table/structs.h"
+#include "store/record/table/words.h"
 
 #include <stdint.h>
 #include <stdio.h>
@@ -53,16 +54,23 @@ int blx__unit_string_check(const char *what, const char *string, blx_error *erro
 	return 0;
 }
 
-static int words_check(const char *name, const char *field, const char (*words)[BLX__DETAIL_MAX],
-	size_t count, blx_error *error)
+static int words_check(
+	const char *name, const char *field, const char *word, size_t count, blx_error *error)
 {
 	char what[160];
 	int rv = 0;
 
-	for (size_t i = 0; rv == 0 && i < count; i++) {
+	if (strlen(word) > BLX__PROGRAM_LEN_MAX) {
+		return blx__error_set(error, BLX_EINVAL,
+			"service %.64s: %s: the path of the program has %zu bytes, and may have "
+			"%d; "
+			"give each argument as a word of its own",
+			name, field, strlen(word), BLX__PROGRAM_LEN_MAX);
+	}
+	for (size_t i = 0; rv == 0 && i < count; i++, word = blx__words_next(word)) {
 		(void)snprintf(
 			what, sizeof what, "service %.64s: %s: word %zu", name, field, i + 1);
-		rv = blx__unit_string_check(what, words[i], error);
+		rv = blx__unit_string_check(what, word, error);
 	}
 	return rv;
 }

@@ -12,6 +12,7 @@
 #include "store/record/job/job.h"
 #include "store/record/table/label.h"
 #include "store/record/table/structs.h"
+#include "store/record/table/words.h"
 
 #include <string.h>
 
@@ -100,7 +101,37 @@ static int check_members(const struct blx__txn_line *put, const struct blx__fiel
 				 blx__key_label(put->key, put->key_len, path), name, field->name);
 }
 
-/* The templates of a deployment have checks too. */
+/* owner: the object that may have a command. An earlier member would fail to read a service with a
+ * long one, and would ignore a check with it. */
+static int check_command(const struct blx__txn_line *put, const json_t *owner, size_t words_max,
+	uint32_t version, blx_error *error)
+{
+	char path[BLX__PATH_TEXT_SIZE];
+
+	if (version >= BLX__FORMAT_LONG_COMMANDS ||
+		!blx__words_are_long(json_object_get(owner, "command"), words_max)) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EVERSION,
+		"%.80s: some members are too old for a command of more than %zu words, or with a "
+		"word of more than %d bytes; upgrade all members",
+		blx__key_label(put->key, put->key_len, path), words_max, BLX__SHORT_WORD_LEN_MAX);
+}
+
+static int check_commands(const struct blx__txn_line *put, int kind, const json_t *root,
+	uint32_t version, blx_error *error)
+{
+	if (kind == BLX_RECORD_SERVICE &&
+		check_command(put, root, BLX__SHORT_WORDS_MAX, version, error) != 0) {
+		return BLX_EVERSION;
+	}
+	return kind == BLX_RECORD_SERVICE || kind == BLX_RECORD_VM
+		       ? check_command(put, json_object_get(root, "check"),
+				 BLX__SHORT_CHECK_WORDS_MAX, version, error)
+		       : 0;
+}
+
+/* The templates of a deployment have commands and checks too. */
 static int check_templates(const struct blx__txn_line *put, uint32_t version, blx_error *error)
 {
 	const struct blx__field *check =
@@ -111,8 +142,13 @@ static int check_templates(const struct blx__txn_line *put, uint32_t version, bl
 	int rv = 0;
 
 	for (size_t i = 0; rv == 0 && i < json_array_size(versions); i++) {
-		rv = check_members(put, check,
-			json_object_get(json_array_get(versions, i), "template"), version, error);
+		const json_t *template = json_object_get(json_array_get(versions, i), "template");
+
+		rv = check_members(put, check, template, version, error);
+		if (rv == 0) {
+			rv = check_commands(
+				put, blx__template_kind(template), template, version, error);
+		}
 	}
 	json_decref(root);
 	return nomem ? blx__error_set(error, BLX_ENOMEM, "a deployment: out of memory") : rv;
@@ -128,7 +164,7 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 	bool nomem = false;
 	json_t *root;
 	size_t i;
-	int rv = 0;
+	int rv;
 
 	/* Earlier members also ask for another right there, so a removal is refused too. */
 	if (version < BLX__FORMAT_DEPLOYMENTS && put->kind >= BLX__TXN_PUT &&
@@ -155,6 +191,7 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 	}
 	record = blx__record_of(kind);
 	root = blx__json_parse(put->value, put->value_len, 0, &nomem);
+	rv = check_commands(put, kind, root, version, error);
 	for (i = 0; rv == 0 && i < record->count; i++) {
 		const char *name = later_name_within(&record->fields[i], root, version);
 

@@ -7,7 +7,7 @@
  * - An earlier member keeps an added field as an unknown one, with any value. So an invalid value
  *   is unknown here too (table/fields.h), and an agent writes the field back as it was.
  * - An earlier member cannot read a record with an added value of an enum, or with a driver as
- *   its manager. So the leader refuses such a record.
+ *   its manager, or with a long command (words.h). So the leader refuses such a record.
  */
 #ifndef BLX_RECORD_ADDED_H
 #define BLX_RECORD_ADDED_H

@@ -83,6 +83,24 @@ static bool scan_strings(
 	return !scan->bad;
 }
 
+static bool scan_words(
+	struct blx__json_scan *scan, const struct blx__field *field, char *to, size_t *count)
+{
+	const char *end = to + field->size;
+	bool more;
+
+	if (blx__json_next(scan) != '[') {
+		return false;
+	}
+	for (; blx__json_enter(scan, ']', *count, &more) && more; ++*count) {
+		if (to == end || !scan_string(scan, to, (size_t)(end - to))) {
+			return false;
+		}
+		to += strlen(to) + 1;
+	}
+	return !scan->bad;
+}
+
 /* The name must sort after the last one, so it is no duplicate. */
 static bool scan_next_name(struct blx__json_scan *scan, const char *last, char *to, size_t size)
 {
@@ -199,6 +217,8 @@ static bool scan_value(struct decoder *decoder, const struct blx__record *record
 		return scan_time(scan, to);
 	case BLX__FIELD_TEXTS:
 		return scan_strings(scan, field, to, count);
+	case BLX__FIELD_WORDS:
+		return scan_words(scan, field, to, count);
 	case BLX__FIELD_PORTS:
 		return scan_ports(scan, to, count);
 	case BLX__FIELD_DICT:

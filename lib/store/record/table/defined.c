@@ -90,6 +90,7 @@ json_t *blx__field_default(const struct blx__field *field)
 	case BLX__FIELD_INTEGER:
 		return json_integer(field->initial);
 	case BLX__FIELD_TEXTS:
+	case BLX__FIELD_WORDS:
 	case BLX__FIELD_OBJECTS:
 		return json_array();
 	default:

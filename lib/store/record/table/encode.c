@@ -7,6 +7,7 @@
 #include "store/record/table/dict.h"
 #include "store/record/service/ports.h"
 #include "store/record/table/structs.h"
+#include "store/record/table/words.h"
 
 static const void *at(const void *base, size_t offset)
 {
@@ -79,6 +80,8 @@ json_t *blx__field_write_value(const struct blx__field *field, const void *from,
 		return write_time(*(const int64_t *)from);
 	case BLX__FIELD_TEXTS:
 		return write_texts(from, field->size, count);
+	case BLX__FIELD_WORDS:
+		return blx__words_write(from, count);
 	case BLX__FIELD_MAP:
 		return write_map(from, count);
 	case BLX__FIELD_DICT:

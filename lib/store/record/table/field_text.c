@@ -121,10 +121,10 @@ static int parse_value(const struct blx__field *field, const char *text, json_t 
 	case BLX__FIELD_BOOL:
 		return parse_bool(text, ret_value, error);
 	case BLX__FIELD_TEXTS:
-		return field->is_words
-			       ? parse_json(span, "a JSON list, such as [\"/bin/sleep\", \"60\"]",
-					 ret_value, error)
-			       : blx__list_parse(span, ret_value, error);
+		return blx__list_parse(span, ret_value, error);
+	case BLX__FIELD_WORDS:
+		return parse_json(
+			span, "a JSON list, such as [\"/bin/sleep\", \"60\"]", ret_value, error);
 	case BLX__FIELD_MAP:
 		return blx__span_begins(span, '{')
 			       ? parse_json(span, "a JSON object", ret_value, error)
@@ -251,7 +251,7 @@ static int parse_member(const struct blx__field *field, const char *key, const c
 	if (member->type == BLX__FIELD_DICT) {
 		return parse_headers(text, ret_value, error);
 	}
-	if (member->type != BLX__FIELD_TEXTS) {
+	if (member->type != BLX__FIELD_WORDS) {
 		return parse_value(member, text, ret_value, ret_warning, error);
 	}
 	return blx__span_begins(span, '[') || blx__span_find(span, " ") == span.len

@@ -7,6 +7,7 @@
 #include "store/record/table/dict.h"
 #include "store/record/service/ports.h"
 #include "store/record/table/structs.h"
+#include "store/record/table/words.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -164,6 +165,16 @@ static int read_texts(const struct read *read, const json_t *json, char *to, siz
 	return 0;
 }
 
+static int read_words(const struct read *read, const json_t *json, char *to, size_t *count)
+{
+	const struct blx__field *field = read->field;
+	char must_be[BLX__WORDS_FAULT_SIZE];
+
+	return blx__words_read(json, to, field->size, (size_t)field->max, count, must_be)
+		       ? 0
+		       : fail(read, must_be);
+}
+
 static int read_map(
 	const struct read *read, const json_t *json, struct blx__label *to, size_t *count)
 {
@@ -261,6 +272,8 @@ static int read_value(const struct read *read, const json_t *json, void *to, siz
 			       : fail(read, "a time in UTC, like 2026-01-31T12:00:00.000Z");
 	case BLX__FIELD_TEXTS:
 		return read_texts(read, json, to, count);
+	case BLX__FIELD_WORDS:
+		return read_words(read, json, to, count);
 	case BLX__FIELD_MAP:
 		return read_map(read, json, to, count);
 	case BLX__FIELD_DICT:
@@ -423,6 +436,7 @@ int blx__field_check(const struct blx__record *record, const struct blx__field *
 		ok = *(const int64_t *)from >= field->min && *(const int64_t *)from <= field->max;
 		break;
 	case BLX__FIELD_TEXTS:
+	case BLX__FIELD_WORDS:
 	case BLX__FIELD_MAP:
 	case BLX__FIELD_OBJECTS:
 	case BLX__FIELD_PORTS:

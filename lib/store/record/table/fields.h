@@ -23,6 +23,7 @@ enum blx__field_type {
 	BLX__FIELD_INTEGER, /* int64_t, from min to max */
 	BLX__FIELD_TIME,    /* int64_t, ns */
 	BLX__FIELD_TEXTS,   /* char[][size]; size_t count at count_at, at most max */
+	BLX__FIELD_WORDS,   /* char[size], as in words.h; count as for TEXTS */
 	BLX__FIELD_MAP,     /* struct blx__label[]; count as for TEXTS; a JSON object */
 	BLX__FIELD_DICT,    /* char[size], as in table/dict.h; at most max entries */
 	BLX__FIELD_OBJECTS, /* structs of size bytes, described by of; count as for TEXTS */
@@ -69,7 +70,6 @@ struct blx__field {
 	/* As people type it; see table/field_text.h. */
 	int unit;                   /* of an integer: enum blx_quantity */
 	const char *const *choices; /* of an enum: the names that they may give; NULL: all */
-	bool is_words;              /* a list that is a command line: no string is split into it */
 	bool is_parsed;             /* a string or an object that has other spellings, too */
 	/* Only the omission of the field gives its default, which stands for "not set". So an empty
 	 * string is refused, and so is the least value of an integer. */

@@ -7,6 +7,7 @@
 #include "store/kv/json.h"
 #include "store/record/table/dict.h"
 #include "store/record/table/encode.h"
+#include "store/record/table/words.h"
 
 #include <string.h>
 
@@ -35,6 +36,8 @@ static size_t len_of(const struct blx__field *field, const char *base)
 		return strlen(base + field->at) + 1;
 	case BLX__FIELD_DICT:
 		return blx__dict_len(base + field->at) + 1;
+	case BLX__FIELD_WORDS:
+		return blx__words_len(base + field->at, blx__field_count(field, base));
 	case BLX__FIELD_ENUM:
 	case BLX__FIELD_BOOL:
 		return sizeof(int);
@@ -117,9 +120,14 @@ const void *blx__packed_value(
 	const struct blx__packed *packed, const struct blx__field *field, size_t *ret_count)
 {
 	const struct slot *slot = &packed->slots[field - packed->table->fields];
+	const char *value = (const char *)packed + slot->at;
 
-	*ret_count = field->count_at != 0 ? slot->len / field->size : 0;
-	return slot->len > 0 ? (const char *)packed + slot->at : NULL;
+	if (field->type == BLX__FIELD_WORDS) {
+		*ret_count = blx__words_count(value, slot->len);
+	} else {
+		*ret_count = field->count_at != 0 ? slot->len / field->size : 0;
+	}
+	return slot->len > 0 ? value : NULL;
 }
 
 json_t *blx__packed_unknown(const struct blx__packed *packed)

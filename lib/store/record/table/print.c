@@ -5,6 +5,7 @@
 #include "store/record/table/dict.h"
 #include "store/record/table/encode.h"
 #include "store/record/table/structs.h"
+#include "store/record/table/words.h"
 
 #include <stdio.h>
 
@@ -112,6 +113,9 @@ static void print_list(
 		begin_item(printer, NULL);
 		if (field->type == BLX__FIELD_OBJECTS) {
 			print_object(printer, field->of, items + i * field->size);
+		} else if (field->type == BLX__FIELD_WORDS) {
+			print_string(printer, items);
+			items = blx__words_next(items);
 		} else {
 			print_string(printer, items + i * field->size);
 		}
@@ -137,6 +141,7 @@ static void print_value(
 		print_integer(printer, *(const int64_t *)from);
 		break;
 	case BLX__FIELD_TEXTS:
+	case BLX__FIELD_WORDS:
 	case BLX__FIELD_OBJECTS:
 		print_list(printer, field, from, count);
 		break;

@@ -12,6 +12,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/table/print.h"
 #include "store/record/table/value.h"
+#include "store/record/table/words.h"
 
 #include <stdatomic.h>
 #include <string.h>
@@ -245,6 +246,7 @@ size_t blx_record_count(const blx_record *record, const char *name)
 {
 	struct found found = find(record, name);
 	bool is_list = found.value != NULL && (found.field->type == BLX__FIELD_TEXTS ||
+						      found.field->type == BLX__FIELD_WORDS ||
 						      found.field->type == BLX__FIELD_OBJECTS);
 
 	return is_list ? found.count : json_array_size(found.unknown);
@@ -254,6 +256,9 @@ const char *blx_record_item(const blx_record *record, const char *name, size_t i
 {
 	struct found found = find(record, name);
 
+	if (i < found.count && found.field->type == BLX__FIELD_WORDS) {
+		return (const char *)found.value + blx__words_len(found.value, i);
+	}
 	return i < found.count && found.field->type == BLX__FIELD_TEXTS
 		       ? (const char *)found.value + i * found.field->size
 		       : json_string_value(json_array_get(found.unknown, i));

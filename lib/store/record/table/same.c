@@ -19,6 +19,7 @@ static size_t size_of(const struct blx__field *field)
 	case BLX__FIELD_TEXT:
 	case BLX__FIELD_OBJECT:
 	case BLX__FIELD_DICT:
+	case BLX__FIELD_WORDS:
 		return field->size;
 	case BLX__FIELD_ENUM:
 	case BLX__FIELD_BOOL:

@@ -22,9 +22,10 @@
 #define BLX__COLOCATION_MAX   8
 #define BLX__NETWORKS_MAX     8
 #define BLX__DISKS_MAX        8
-#define BLX__WORDS_MAX        16  /* in a command line */
-#define BLX__DETAIL_MAX       256 /* size of a longer text, including its NUL */
-#define BLX__IP_TEXT_SIZE     52  /* an IPv6 address with its prefix length */
+#define BLX__WORDS_MAX        1024  /* in a command line */
+#define BLX__DETAIL_MAX       256   /* size of a longer text, including its NUL */
+#define BLX__IP_TEXT_SIZE     52    /* an IPv6 address with its prefix length */
+#define BLX__COMMAND_SIZE     12288 /* leaves room in the template of a deployment */
 #define BLX__ENV_SIZE         4096
 #define BLX__SOURCES_SIZE     1024
 
@@ -64,11 +65,11 @@ struct blx__constraint {
 	int64_t limit;
 };
 
-#define BLX__PORTS_MAX       8
-#define BLX__PORT_NAME_SIZE  16
-#define BLX__CHECK_WORDS_MAX 8
-#define BLX__HEADERS_MAX     8
-#define BLX__HEADERS_SIZE    1024
+#define BLX__PORTS_MAX          8
+#define BLX__PORT_NAME_SIZE     16
+#define BLX__CHECK_COMMAND_SIZE 4096
+#define BLX__HEADERS_MAX        8
+#define BLX__HEADERS_SIZE       1024
 
 /* service/ports.h */
 struct blx__port {
@@ -90,7 +91,6 @@ struct blx__check {
 	char https[BLX__DETAIL_MAX];
 	char port[BLX__PORT_NAME_SIZE]; /* for these two */
 	size_t command_count;
-	char command[BLX__CHECK_WORDS_MAX][BLX__DETAIL_MAX];
 	int64_t every;
 	int64_t timeout;
 	int64_t rise;
@@ -100,7 +100,8 @@ struct blx__check {
 	int64_t watchdog;
 	int ready_only;
 	int loopback;
-	char headers[BLX__HEADERS_SIZE]; /* packed as in table/dict.h */
+	char headers[BLX__HEADERS_SIZE];       /* packed as in table/dict.h */
+	char command[BLX__CHECK_COMMAND_SIZE]; /* packed as in table/words.h */
 };
 
 /* Of the service of a job (job/job.h), for its last run. The host writes those from Claimed on.
@@ -134,8 +135,8 @@ struct blx__service {
 	char manager[24];     /* empty: the system's service manager; "user", "user:UID" */
 	size_t command_count; /* a command line, run as a transient unit; 0: the unit is
 			       * installed on the host */
-	char command[BLX__WORDS_MAX][BLX__DETAIL_MAX];
-	int64_t stop_timeout;       /* ms to stop before systemd kills it; 0: 5000 */
+	char command[BLX__COMMAND_SIZE]; /* packed as in table/words.h */
+	int64_t stop_timeout;            /* ms to stop before systemd kills it; 0: 5000 */
 	int64_t failures_max;       /* failures after which it moves to another node; 0: never */
 	char prefer[BLX_NAME_SIZE]; /* node on which an operator wants it started */
 	int64_t restart;            /* increase it to request another restart */

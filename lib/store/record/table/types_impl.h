@@ -37,7 +37,9 @@
 #define PORTS(of_, field)              LIST(of_, field, PORTS)
 #define OBJECTS(of_, field, record)    LIST(of_, field, OBJECTS), .of = (record)
 #define OBJECT(of_, field, record)     SIZED(of_, field, OBJECT), .of = (record)
-#define DICT(of_, field, rule_, high)  SIZED(of_, field, DICT), .dict = (rule_), .max = (high)
+#define WORDS(of_, field)                                                                          \
+	SIZED(of_, field, WORDS), .count_at = offsetof(of_, field##_count), .max = BLX__WORDS_MAX
+#define DICT(of_, field, rule_, high) SIZED(of_, field, DICT), .dict = (rule_), .max = (high)
 
 /* Integers with a unit. A number without one counts ms in MS(), and is refused in DURATION(). */
 #define CPUS(of_, field)     INTEGER(of_, field, 0, AMOUNT_MAX), .unit = BLX_QUANTITY_MILLICPUS

@@ -75,8 +75,7 @@ static const struct blx__field check_fields[] = {
 	{RULED(CHECK, https, &blx__rule_check_path), HARMLESS, .help = "Like http."},
 	{RULED(CHECK, port, &blx__rule_check_port), HARMLESS,
 		.help = "The name of the port for http or https."},
-	{TEXTS(CHECK, command), .is_words = true,
-		.help = "A program that must exit with 0, and its arguments."},
+	{WORDS(CHECK, command), .help = "A program that must exit with 0, and its arguments."},
 	{MS(CHECK, watchdog, DAY_MS), HARMLESS,
 		.help = "WatchdogSec= of a service with a command."},
 	{MS(CHECK, every, DAY_MS), HARMLESS, .help = "From one probe to the next. Default: 5s."},
@@ -158,7 +157,7 @@ static const struct blx__field service_fields[] = {
 	{CONSTRAINTS(SERVICE)},
 	{RULED(SERVICE, manager, &blx__rule_service_manager), .is_first = true,
 		DEFINED("system (the default), user, user:UID or driver:NAME.")},
-	{TEXTS(SERVICE, command), .is_words = true, .is_first = true,
+	{WORDS(SERVICE, command), .is_first = true,
 		DEFINED("The program, by its absolute path, and an item for each argument. "
 			"Default: the unit is installed on the hosts.")},
 	{DICT(SERVICE, env, &blx__rule_env, BLX__ENV_MAX), ADDED(BLX__FORMAT_INPUTS),

@@ -8,6 +8,7 @@
 #include "workload/host/check/prober.h"
 #include "store/record/service/health_check.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -27,8 +28,7 @@ struct command {
 	struct blx__agent *agent;       /* borrowed */
 	struct blx__agent_check *check; /* borrowed; NULL: it no longer waits for the outcome */
 	uint64_t began_ns;
-	const char *argv[BLX__CHECK_WORDS_MAX + 1];
-	char words[BLX__CHECK_WORDS_MAX][BLX__DETAIL_MAX];
+	const char **argv; /* owned */
 	char service[BLX_NAME_SIZE];
 	char manager[BLX__MANAGER_SIZE];
 	char unit[BLX_UNIT_NAME_SIZE];
@@ -155,6 +155,7 @@ static void on_command_done(struct blx__unit_call *call, const blx_error *error)
 				error->code == BLX_EFAILED ? text : error->message);
 		}
 	}
+	blx__free((void *)command->argv);
 	blx__free(command);
 }
 
@@ -167,13 +168,14 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 	if (command == NULL) {
 		return false;
 	}
-	memcpy(command->words, check->rules.command, sizeof command->words);
+	command->argv = blx__words_argv(check->rules.command, check->rules.command_count);
+	if (command->argv == NULL) {
+		blx__free(command);
+		return false;
+	}
 	memcpy(command->service, entry->service, sizeof command->service);
 	memcpy(command->manager, entry->manager, sizeof command->manager);
 	memcpy(command->unit, entry->unit, sizeof command->unit);
-	for (size_t i = 0; i < check->rules.command_count; i++) {
-		command->argv[i] = command->words[i];
-	}
 	command->agent = agent;
 	command->check = check;
 	command->began_ns = now_ns(agent);

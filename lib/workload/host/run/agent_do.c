@@ -13,6 +13,7 @@
 #include "store/record/table/added.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
+#include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -56,6 +57,8 @@ static void call_free(struct blx__agent_call *call)
 		blx__free(call->service);
 		call->service = NULL;
 	}
+	blx__free((void *)call->argv);
+	call->argv = NULL;
 	blx__free(call->inputs);
 	call->inputs = NULL;
 }
@@ -109,7 +112,8 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 	 */
 	if ((error->code == 0 || error->code == BLX_EFAILED) &&
 		(!call->was_up || unit->verb == BLX_UNIT_RESTART)) {
-		memcpy(entry->program, call->service->command[0], sizeof entry->program);
+		(void)snprintf(entry->program, sizeof entry->program, "%.*s", BLX__PROGRAM_LEN_MAX,
+			call->service->command);
 	}
 	if (error->code == 0) {
 		agent->measures.started++;
@@ -191,7 +195,6 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 {
 	struct blx__agent_call *call = &entry->start;
 	struct blx__service *service = blx__agent_read(entry, tree);
-	size_t i;
 
 	PRE(!call->busy);
 	PRE(!entry->stray); /* such a unit is only stopped */
@@ -210,10 +213,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 	if (verb == BLX_UNIT_START && call->was_up) {
 		call->restart = service->restarted; /* this start restarts nothing */
 	}
-	INVARIANT(service->command_count <= BLX__WORDS_MAX);
-	for (i = 0; i < service->command_count; i++) {
-		call->argv[i] = service->command[i];
-	}
+	call->argv = blx__words_argv(service->command, service->command_count);
 	call->setup = (struct blx__unit_setup){.service = entry->service,
 		.node = entry->agent->node,
 		.epoch = (uint64_t)service->epoch,
@@ -226,7 +226,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 			service->address[0] != '\0' && !service->shared ? service->address : NULL,
 		.exclusive = !service->shared,
 		.remains = blx__service_is_job(service)};
-	if (!blx__agent_inputs_prepare(call, tree)) {
+	if (call->argv == NULL || !blx__agent_inputs_prepare(call, tree)) {
 		call_free(call);
 		return; /* the next look tries again */
 	}

@@ -22,9 +22,9 @@ struct blx__agent_call {
 	struct blx__unit_call unit;
 	struct blx__unit_setup setup;
 	struct blx__service *service; /* owned; setup borrows from it */
-	const char *argv[BLX__WORDS_MAX + 1];
-	uint8_t *inputs;        /* owned; setup borrows them */
-	int64_t sources_digest; /* of these; 0: there is no secret or file */
+	const char **argv;            /* likewise */
+	uint8_t *inputs;              /* owned; setup borrows them */
+	int64_t sources_digest;       /* of these; 0: there is no secret or file */
 	int64_t epoch;
 	int64_t restart;
 	uint64_t began_ns;

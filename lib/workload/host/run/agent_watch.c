@@ -8,6 +8,7 @@
 #include "store/record/service/command_escape.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/table/names.h"
+#include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -243,21 +244,21 @@ static void forget_run(struct blx__agent_entry *entry)
 
 static const char *escape_of(const struct blx__service *service)
 {
-	const char *argv[BLX__WORDS_MAX + 1] = {NULL};
+	const char *argv[BLX__WORDS_MAX + 1];
 
-	for (size_t i = 0; i < service->command_count; i++) {
-		argv[i] = service->command[i];
-	}
+	blx__words_split(service->command, service->command_count, argv);
 	return blx__manager_driver(service->manager) == NULL ? blx__command_escape(argv) : NULL;
 }
 
 void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__service *service)
 {
 	struct blx__agent *agent = entry->agent;
-	const char *program = service->command_count > 0 ? service->command[0] : "";
+	char program[sizeof entry->program];
 	char unit[BLX_UNIT_NAME_SIZE + 16];
 	bool is_same_unit;
 
+	/* Only the first argument of a workload may be longer. A start gets the whole word. */
+	(void)snprintf(program, sizeof program, "%.*s", BLX__PROGRAM_LEN_MAX, service->command);
 	if (service->unit[0] != '\0') {
 		(void)snprintf(unit, sizeof unit, "%s", service->unit);
 	} else {

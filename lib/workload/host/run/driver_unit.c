@@ -9,6 +9,7 @@
 #include "store/record/input/delivery.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/names.h"
+#include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -57,7 +58,7 @@ static int ask_table(
 {
 	BLX__CLEANUP_FREE struct blx__service *service = read_service(entry, tree);
 	struct blx__units *units = entry->agent->units;
-	const char *argv[BLX__WORDS_MAX + 1] = {NULL};
+	const char *argv[BLX__WORDS_MAX + 1];
 	struct blx__unit_setup setup = {.service = entry->service,
 		.argv = argv,
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms};
@@ -65,9 +66,7 @@ static int ask_table(
 	int rv = BLX_EBUSY;
 
 	if (service != NULL) {
-		for (size_t i = 0; i < service->command_count; i++) {
-			argv[i] = service->command[i];
-		}
+		blx__words_split(service->command, service->command_count, argv);
 		rv = units->ops->can_accept(units, entry->manager, &setup, &error);
 	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.255s", rv < 0 ? error.message : "yes");

@@ -3,6 +3,7 @@
 
 #include "workload/leader/decide/scene/scene.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/table/words.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -18,8 +19,7 @@ struct run {
 	struct blx__env *env;
 	_Atomic uint64_t until_ns; /* of its lease; 0: the driver knows that it is lost */
 	char name[BLX_NAME_SIZE];
-	const char *args[BLX__WORDS_MAX + 1];
-	char strings[BLX__WORDS_MAX][BLX__DETAIL_MAX];
+	const char **args; /* owned */
 };
 
 /* A workload, or a unit of a host without a service manager. */
@@ -113,9 +113,10 @@ static struct run *run_create(struct blx__workloads *table, const struct blx__un
 		return NULL;
 	}
 	(void)snprintf(run->name, sizeof run->name, "%s", setup->service);
-	for (size_t i = 0; setup->argv != NULL && setup->argv[i] != NULL; i++) {
-		(void)snprintf(run->strings[i], sizeof run->strings[i], "%s", setup->argv[i]);
-		run->args[i] = run->strings[i];
+	run->args = blx__argv_copy(setup->argv);
+	if (run->args == NULL) {
+		blx__free(run);
+		return NULL;
 	}
 	run->env = table->env;
 	run->workload = (blx_workload){.size = sizeof run->workload,
@@ -127,6 +128,14 @@ static struct run *run_create(struct blx__workloads *table, const struct blx__un
 	return run;
 }
 
+static void run_destroy(struct run *run)
+{
+	if (run != NULL) {
+		blx__free((void *)run->args);
+		blx__free(run);
+	}
+}
+
 static void slot_set(struct slot *slot, int active)
 {
 	slot->has_news = slot->has_news || slot->status.active != active;
@@ -136,7 +145,7 @@ static void slot_set(struct slot *slot, int active)
 /* cause NULL: the run has ended as it should. */
 static void run_end(struct slot *slot, const char *cause)
 {
-	blx__free(slot->run);
+	run_destroy(slot->run);
 	slot->run = NULL;
 	slot->status.sub[0] = '\0';
 	(void)snprintf(slot->status.cause, sizeof slot->status.cause, "%.*s",
@@ -296,7 +305,7 @@ static struct slot *slot_create(struct blx__workloads *table, const struct blx__
 static void slot_destroy(struct slot *slot)
 {
 	blx__table_remove(&slot->table->slots, &slot->by_name);
-	blx__free(slot->run);
+	run_destroy(slot->run);
 	blx__free(slot);
 }
 
@@ -485,7 +494,8 @@ static int op_can_accept(struct blx__units *units, const char *manager,
 {
 	const blx_driver_opts *driver =
 		blx__workloads_driver(table_of(units), blx__manager_driver(manager));
-	BLX__CLEANUP_FREE struct run *run = NULL;
+	struct run *run;
+	int rv;
 
 	if (driver == NULL) {
 		return host_units_for(units, manager) != NULL ? 0 : refuse_manager(manager, error);
@@ -494,9 +504,12 @@ static int op_can_accept(struct blx__units *units, const char *manager,
 		return 0;
 	}
 	run = run_create(table_of(units), setup);
-	return run != NULL
-		       ? take_result(driver->can_accept(&run->workload, error, driver->data), error)
-		       : BLX_EBUSY;
+	if (run == NULL) {
+		return BLX_EBUSY;
+	}
+	rv = take_result(driver->can_accept(&run->workload, error, driver->data), error);
+	run_destroy(run);
+	return rv;
 }
 
 static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error)

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "store/record/table/structs.h"
 #include "support/test.h"
+#include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -187,5 +188,5 @@ Test(decode, a_record_in_the_form_of_the_encoder_needs_no_tree)
 	json_set_alloc_funcs(malloc, free);
 	cr_assert_eq(rv, 0);
 	cr_assert_eq(decoded.priority, -10);
-	cr_assert_str_eq(decoded.command[1], "\xc3\xa9");
+	cr_assert_str_eq(blx__words_next(decoded.command), "\xc3\xa9");
 }

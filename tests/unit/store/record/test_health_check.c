@@ -172,9 +172,9 @@ Test(health_check, the_later_fields_change_only_the_digests_of_checks_that_have_
 {
 	int64_t plain = blx__check_digest(decoded("{'ports':{'a':1},'check':{'http':'/'}}"));
 
-#if UINTPTR_MAX == UINT64_MAX && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
-	cr_assert_eq(plain, INT64_C(408696821), "as release 0.2.0 computes it");
-#endif
+	cr_assert_eq(plain,
+		blx__check_digest(decoded(
+			"{'ports':{'a':1},'check':{'http':'/','loopback':false,'headers':{}}}")));
 	cr_assert_neq(plain, blx__check_digest(decoded(
 				     "{'ports':{'a':1},'check':{'http':'/','loopback':true}}")));
 	cr_assert_neq(plain,

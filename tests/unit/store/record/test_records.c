@@ -9,6 +9,7 @@
 #include "support/seed.h"
 #include "support/test.h"
 #include "support/txns.h"
+#include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -380,6 +381,13 @@ static void random_record(struct blx__rng *rng, const struct blx__record *record
 			break;
 		case BLX__FIELD_OBJECT:
 			random_record(rng, field->of, to + field->at);
+			break;
+		case BLX__FIELD_WORDS:
+			*(size_t *)(to + field->count_at) = count;
+			for (k = 0; k < count; k++) {
+				random_text(rng, to + field->at + blx__words_len(to + field->at, k),
+					field->size / count);
+			}
 			break;
 		case BLX__FIELD_PORTS:
 			*(size_t *)(to + field->count_at) = count;

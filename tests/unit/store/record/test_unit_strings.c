@@ -42,17 +42,17 @@ Test(unit_strings, malformed_bytes_are_refused)
 
 Test(unit_strings, the_message_names_the_field)
 {
-	static struct blx__service service = {.command_count = 2, .command = {"/bin/x", "y"}};
+	static struct blx__service service = {.command_count = 2, .command = "/bin/x\0y"};
 
 	cr_assert_eq(blx__unit_strings_check("web", &service, &error), 0);
 	memcpy(service.env, "A\0b\0C\0\xef\xbf\xbe", 10);
 	cr_assert_eq(blx__unit_strings_check("web", &service, &error), BLX_EINVAL);
 	cr_assert_not_null(strstr(error.message, "service web: env: C has"));
 	service.check.command_count = 1;
-	memcpy(service.check.command[0], "/\xef\xbf\xbe", 5);
+	memcpy(service.check.command, "/\xef\xbf\xbe", 5);
 	cr_assert_eq(blx__unit_strings_check("web", &service, &error), BLX_EINVAL);
 	cr_assert_not_null(strstr(error.message, "check: command: word 1 has"));
-	memcpy(service.command[1], "\xef\xbf\xbe", 4);
+	memcpy(service.command + sizeof "/bin/x", "\xef\xbf\xbe", 4);
 	cr_assert_eq(blx__unit_strings_check("web", &service, &error), BLX_EINVAL);
 	cr_assert_not_null(strstr(error.message, "web: command: word 2 has"));
 }

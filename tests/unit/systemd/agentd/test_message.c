@@ -89,6 +89,7 @@ Test(agentd_message, only_an_exclusive_unit_has_an_address_and_only_a_valid_one,
 		cr_assert_eq(blx__agentd_get_call(buf.data, buf.len, &got), i < 2 ? BLX_EPROTO : 0);
 	}
 	cr_assert_str_eq(got.setup.address, "10.0.0.5/24");
+	blx__agentd_call_finish(&got);
 }
 
 Test(agentd_message, only_a_shared_unit_delays_a_shutdown, .init = begin, .fini = end)
@@ -107,6 +108,7 @@ Test(agentd_message, only_a_shared_unit_delays_a_shutdown, .init = begin, .fini 
 			blx__agentd_get_call(buf.data, buf.len, &got), i == 0 ? BLX_EPROTO : 0);
 	}
 	cr_assert_eq(got.setup.shutdown_delay_ms, 2000);
+	blx__agentd_call_finish(&got);
 }
 
 Test(agentd_message, a_call_is_read_as_written, .init = begin, .fini = end)
@@ -128,6 +130,33 @@ Test(agentd_message, a_call_is_read_as_written, .init = begin, .fini = end)
 		cr_assert_str_eq(got.setup.argv[i], argv[i]);
 	}
 	cr_assert_null(got.setup.argv[i]);
+	blx__agentd_call_finish(&got);
+}
+
+Test(agentd_message, a_call_has_as_many_words_as_a_record, .init = begin, .fini = end)
+{
+	static const char *many[BLX__WORDS_MAX + 2];
+	static char script[BLX__COMMAND_SIZE];
+	struct blx__unit_setup with = setup;
+	struct blx__unit_call asked = call;
+	struct blx__agentd_call got;
+
+	memset(script, 'x', sizeof script - 1);
+	for (size_t i = 0; i < BLX__WORDS_MAX; i++) {
+		many[i] = i == BLX__WORDS_MAX - 1 ? script : "a";
+	}
+	with.argv = many;
+	asked.setup = &with;
+	blx__agentd_put_call(&buf, &asked);
+	cr_assert_eq(blx__agentd_get_call(buf.data, buf.len, &got), 0);
+	cr_assert_str_eq(got.setup.argv[BLX__WORDS_MAX - 1], script);
+	cr_assert_null(got.setup.argv[BLX__WORDS_MAX]);
+	blx__agentd_call_finish(&got);
+
+	many[BLX__WORDS_MAX] = "a";
+	blx__buf_reset(&buf);
+	blx__agentd_put_call(&buf, &asked);
+	cr_assert_eq(blx__agentd_get_call(buf.data, buf.len, &got), BLX_EPROTO);
 }
 
 Test(agentd_message, a_call_without_a_setup_has_none, .init = begin, .fini = end)
@@ -271,7 +300,7 @@ static int decode(uint8_t kind, size_t len)
 {
 	uint8_t *exact = blx__memdup(buf.data, len);
 	struct blx__unit_watch a_watch;
-	struct blx__agentd_call a_call;
+	struct blx__agentd_call a_call = {.argv = NULL};
 	blx_unit_status a_status;
 	blx_error an_error;
 	int rv = kind == BLX__AGENTD_WATCH    ? blx__agentd_get_watch(exact, len, &a_watch)
@@ -280,6 +309,7 @@ static int decode(uint8_t kind, size_t len)
 		 : kind == BLX__AGENTD_STATUS ? blx__agentd_get_status(exact, len, &a_status, NULL)
 					      : blx__agentd_get_error(exact, len, &an_error);
 
+	blx__agentd_call_finish(&a_call);
 	blx__free(exact);
 	return rv;
 }

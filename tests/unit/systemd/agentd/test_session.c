@@ -251,6 +251,18 @@ static int hold_unit(const char *unit, uint64_t ns)
 
 /* ---- both ----------------------------------------------------------------------- */
 
+static uint64_t lacked_features; /* as those that an earlier blixard-agentd lacks */
+
+void __real_blx__conn_welcome(struct blx__conn *conn, const struct blx__hello *own);
+void __wrap_blx__conn_welcome(struct blx__conn *conn, const struct blx__hello *own);
+void __wrap_blx__conn_welcome(struct blx__conn *conn, const struct blx__hello *own)
+{
+	struct blx__hello hello = *own;
+
+	hello.features &= ~lacked_features;
+	__real_blx__conn_welcome(conn, &hello);
+}
+
 static void serve(void)
 {
 	struct blx__agentd_opts opts = {
@@ -377,6 +389,38 @@ Test(agentd, a_call_is_passed_on_with_its_command, .init = begin, .fini = end)
 	cr_assert_eq(member.dones, 1);
 	cr_assert_eq(member.done.code, BLX_EFAILED);
 	cr_assert_str_eq(member.done.message, "so it ended");
+}
+
+static void begin_with_short_commands(void)
+{
+	lacked_features = BLX__AGENTD_LONG_COMMANDS;
+	begin();
+	lacked_features = 0;
+}
+
+Test(agentd, an_earlier_one_gets_no_long_command, .init = begin_with_short_commands, .fini = end)
+{
+	static char word[257];
+	static const char *const argv[] = {"/bin/job", word, NULL};
+	static const struct blx__unit_setup setup = {.service = "web", .node = "n1", .argv = argv};
+
+	for (size_t len = 256; len >= 255; len--) {
+		memset(word, 0, sizeof word);
+		memset(word, 'x', len);
+		call = (struct blx__unit_call){.verb = BLX_UNIT_START,
+			.manager = "",
+			.unit = "web.service",
+			.setup = &setup,
+			.done = on_done};
+		units->ops->call(units, &call);
+		pipe_net_run(&net);
+		cr_assert_eq(host.call != NULL, len == 255);
+	}
+	cr_assert_eq(member.dones, 1);
+	cr_assert_eq(member.done.code, BLX_EVERSION);
+	cr_assert_not_null(strstr(member.done.message, "restart blixard-agentd"));
+	call_ends(0);
+	pipe_net_run(&net);
 }
 
 Test(agentd, a_hold_is_reported_when_it_has_taken_effect, .init = begin, .fini = end)

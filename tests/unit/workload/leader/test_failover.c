@@ -163,7 +163,7 @@ static void add_service(unsigned i)
 		(void)strcpy(service.group, "g");
 	}
 	service.command_count = has_colocations(); /* so its first start waits for no host */
-	(void)strcpy(service.command[0], "/bin/true");
+	(void)strcpy(service.command, "/bin/true");
 	if (has_colocations() && upto(1) == 0) {
 		(void)snprintf(service.colocation, sizeof service.colocation, "c%u", i % 3);
 	}
