@@ -8,7 +8,8 @@ cli_shell = [files(dep_edit.found() ? 'shell/editor.c' : 'shell/editor_none.c'),
   custom_target('completion', input: completion_scripts,
     output: 'completion.inc', command: [embed, '@INPUT@'], capture: true)]
 
-cli_verbs = files('acl/acl.c', 'apply/apply.c', 'bench/bench.c', 'cluster/cluster.c', 'cluster/cluster_make.c',
+cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.c',
+  'cluster/cluster.c', 'cluster/cluster_make.c',
   'cluster/status.c', 'config/settings.c', 'debug/debug.c', 'debug/timeline_show.c', 'debug/trace.c',
   'deploy/deploy.c', 'deploy/deploy_status.c', 'frame/colour.c', 'frame/command.c', 'frame/ctx.c',
   'frame/ctx_value.c', 'frame/fail.c', 'frame/help.c', 'frame/input.c', 'frame/out.c', 'frame/progress.c',

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* apply: applies the services, VMs and settings in files. dump: prints such a file. */
 #include "cli.h"
+#include "content.h"
 #include "definition.h"
 
 /* Prints errors and warnings as compilers do. Returns the number of errors. */
@@ -40,6 +41,10 @@ static bool print_change(const json_t *change)
 		return false;
 	}
 	printf("\n");
+	if (status_is(change, "kind", "file")) {
+		content_print(fields);
+		return false;
+	}
 	diff_print_fields(stdout, fields);
 	return removes && !status_is(change, "kind", "deployment");
 }
@@ -175,15 +180,8 @@ static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *
 /* Keeps the first error in *first, and goes on to find those of the other files. */
 static void add_file(const struct ctx *ctx, blx_apply *apply, const char *name, blx_error *first)
 {
-	blx_error *error = first->code == 0 ? first : NULL;
-
-	if (strcmp(name, "-") == 0) {
-		struct input input = input_text(ctx, name, BLX_APPLY_FILE_MAX);
-
-		(void)blx_apply_add_text(apply, input_name(name), input.bytes, input.len, error);
-	} else {
-		(void)blx_apply_add_path(apply, name, error);
-	}
+	input_check(ctx, name);
+	(void)blx_apply_add_path(apply, name, first->code == 0 ? first : NULL);
 }
 
 struct job {

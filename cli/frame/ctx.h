@@ -154,6 +154,8 @@ struct input {
 	size_t len;
 };
 
+/* Refuses "-" if the shell has made standard input unreadable. */
+void input_check(const struct ctx *ctx, const char *name);
 /* Reads the text of a file, or of standard input ("-"), of at most max bytes. The result is UTF-8
  * with LF, and ends with a NUL. */
 struct input input_text(const struct ctx *ctx, const char *name, size_t max);

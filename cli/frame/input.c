@@ -8,8 +8,7 @@ const char *input_name(const char *name)
 	return strcmp(name, "-") == 0 ? "standard input" : name;
 }
 
-/* The shell has made standard input unreadable. */
-static void check_shell(const struct ctx *ctx, const char *name)
+void input_check(const struct ctx *ctx, const char *name)
 {
 	REFUSE_IF(ctx,
 		strcmp(name, "-") == 0 && (fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY,
@@ -22,7 +21,7 @@ struct input input_text(const struct ctx *ctx, const char *name, size_t max)
 	blx_reader *reader = NULL;
 	struct input input;
 
-	check_shell(ctx, name);
+	input_check(ctx, name);
 	must_locally(ctx, blx_reader_load(name, max, &reader, ctx->error));
 	must_locally(ctx, blx_reader_all(KEEP(ctx, reader), &input.bytes, &input.len, ctx->error));
 	return input;
@@ -34,7 +33,7 @@ static struct input read_value(const struct ctx *ctx)
 	char *bytes = ctx_alloc(ctx, BLX_VALUE_LEN_MAX + 1);
 	size_t len = 0;
 
-	check_shell(ctx, "-");
+	input_check(ctx, "-");
 	while (len <= BLX_VALUE_LEN_MAX) {
 		ssize_t n = read(STDIN_FILENO, bytes + len, BLX_VALUE_LEN_MAX + 1 - len);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Applies the services, VMs and settings in YAML and JSON files, and prints a cluster as such a
- * file. blixard-apply(1) describes the files. These functions are in libblixard-ops.
+ * Applies the services, VMs, jobs, files and settings in YAML and JSON files, and prints a cluster
+ * as such a file. blixard-apply(1) describes the files. These functions are in libblixard-ops.
  */
 #ifndef BLIXARD_APPLY_H
 #define BLIXARD_APPLY_H
@@ -29,15 +29,16 @@ BLX_API void blx_apply_free(blx_apply *apply); /* Frees the desired state. NULL 
 /* Adds a file of len bytes. name is for messages, and may be NULL. A name that two files define is
  * an error. After an error, further files can be added to find their errors too, but error
  * describes the first of all, and blx_apply_run() refuses to run. BLX_EINVAL, BLX_ETOOBIG.
- * BLX_ECONFLICT: a service and a VM have the same name. */
+ * BLX_ECONFLICT: a service and a VM have the same name. An entry of "files" cannot have a "path"
+ * here, so that a text from others reads none of the caller's files. */
 BLX_API int blx_apply_add_text(
 	blx_apply *apply, const char *name, const void *text, size_t len, blx_error *error);
 /* Adds a file, standard input if path is "-", or the files below a directory that end in .yaml,
- * .yml, .json or .jsonc and are not hidden. Errors are handled as by blx_apply_add_text().
- * BLX_ENOENT: there is no such file. BLX_EIO. */
+ * .yml, .json or .jsonc and are not hidden. It also reads each "path" in their "files". Errors are
+ * handled as by blx_apply_add_text(). BLX_ENOENT: there is no such file. BLX_EIO. */
 BLX_API int blx_apply_add_path(blx_apply *apply, const char *path, blx_error *error);
-/* Adds the settings, services and VMs of the cluster that no file has defined yet. timeout_ms
- * limits each of three reads; 0 is the default. What a file cannot express is left out, with a
+/* Adds the settings, files, services, VMs and jobs of the cluster that no file has defined yet.
+ * timeout_ms limits each read; 0 is the default. What a file cannot express is left out, with a
  * warning. */
 BLX_API int blx_apply_add_cluster(
 	blx_apply *apply, blx_client *client, uint32_t timeout_ms, blx_error *error);

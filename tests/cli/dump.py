@@ -15,7 +15,7 @@ from member import WithMember
 
 SCHEMAS = pathlib.Path(__file__).parent / "../../docs/schema"
 SCHEMA = json.loads((SCHEMAS / "apply-file.json").read_text())
-FIELDS = {name: set(SCHEMA["definitions"][name]["properties"])
+FIELDS = {name: set(SCHEMA["definitions"][name]["properties"]) - {"on"}  # apply_files.py has that
           for name in ("service", "vm", "job", "constraint", "network", "disk")}
 FIELDS["service"] -= {"copies", "update"}  # deploy.py has these
 FIELDS["vm"] -= {"copies", "update"}
@@ -137,7 +137,12 @@ class Dump(WithMember):
         state["services"]["plain"] = {"cpu": 5}
 
         text, document = self.blixard("dump").out, self.json("dump")
-        self.assertEqual(yaml.safe_load(text), document)
+        spelled_out = yaml.safe_load(text)
+        VALIDATOR.validate(spelled_out)
+        for entry in (*spelled_out["services"].values(), *spelled_out["vms"].values()):
+            if "on" in entry:
+                entry["constraints"] = [{"kind": "node", "values": entry.pop("on")}, *entry.get("constraints", [])]
+        self.assertEqual(spelled_out, document)
         VALIDATOR.validate(document)
         self.assertEqual({part: set(entries) for part, entries in document.items()},
                          {part: set(entries) for part, entries in state.items()})

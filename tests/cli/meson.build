@@ -28,6 +28,8 @@ test('cli-values', find_program('python3'), args: ['-B', files('values.py'), bli
 if dep_yaml.found()
   test('cli-apply', find_program('python3'),
     args: ['-B', files('apply.py'), blixard_exe], suite: 'cli', timeout: 300)
+  test('cli-apply-files', find_program('python3'),
+    args: ['-B', files('apply_files.py'), blixard_exe], suite: 'cli', timeout: 300)
   test('cli-deploy', find_program('python3'),
     args: ['-B', files('deploy.py'), blixard_exe], suite: 'cli', timeout: 300)
   test('cli-dump', find_program('python3'),

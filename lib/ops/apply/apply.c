@@ -4,6 +4,7 @@
 
 #include "core/base/opts.h"
 #include "ops/apply/dump.h"
+#include "ops/apply/on.h"
 #include "ops/apply/run.h"
 #include "ops/apply/yaml_write.h"
 #include "ops/base/json_text.h"
@@ -62,7 +63,7 @@ int blx_apply_add_text(
 		(void)blx__problems_add(
 			&apply->desired.problems, (struct place){0}, why.code, "%s", why.message);
 	} else {
-		blx__desired_read(&apply->desired, name, reader);
+		blx__desired_read(&apply->desired, name, NULL, reader);
 	}
 	blx_reader_free(reader);
 	return apply_added(apply, errors, error);
@@ -99,8 +100,10 @@ int blx_apply_add_cluster(
 	errors = apply->desired.problems.errors;
 	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
 		rv = blx__stored_read(&stored, client, &blx__apply_sections[i], timeout_ms, error);
-		/* Access rules from before there were jobs do not name them. */
-		rv = i == SECTION_JOBS && rv == BLX_EPERM ? 0 : rv;
+		/* Older access rules name neither jobs nor files. */
+		if (rv == BLX_EPERM && (i == SECTION_JOBS || i == SECTION_FILES)) {
+			rv = 0;
+		}
 	}
 	if (rv == 0) {
 		blx__dump_add(&apply->desired, &stored);
@@ -171,10 +174,11 @@ int blx_apply_format(blx_apply *apply, int format, const char **ret_text, blx_er
 	free(apply->text);
 	apply->text = NULL;
 	document = blx__dump_document(&apply->desired);
-	if (document != NULL && format == BLX_APPLY_YAML) {
-		rv = blx__yaml_write(document, &apply->text, error);
-	} else {
+	/* Programs read the JSON, and find every constraint in one place there. */
+	if (format == BLX_APPLY_JSON) {
 		apply->text = blx__json_text_dump(document, JSON_INDENT(2));
+	} else if (document != NULL && blx__on_shorten(document) == 0) {
+		rv = blx__yaml_write(document, &apply->text, error);
 	}
 	json_decref(document);
 	if (apply->text == NULL) {

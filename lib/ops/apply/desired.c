@@ -3,7 +3,9 @@
 
 #include "ops/apply/copies.h"
 #include "ops/apply/definition.h"
+#include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
+#include "ops/apply/on.h"
 #include "ops/apply/slips.h"
 #include "ops/base/json.h"
 
@@ -14,6 +16,7 @@
 
 const struct section blx__apply_sections[SECTIONS] = {
 	[SECTION_SETTINGS] = {"settings", "setting", "/:config", -1},
+	[SECTION_FILES] = {"files", "file", "/:files", -1},
 	[SECTION_SERVICES] = {"services", "service", "/:services", BLX_RECORD_SERVICE},
 	[SECTION_DEPLOYMENTS] = {"services", "deployment", "/:deployments", BLX_RECORD_SERVICE},
 	[SECTION_VMS] = {"vms", "vm", "/:vms", BLX_RECORD_VM},
@@ -24,7 +27,8 @@ const struct section blx__apply_sections[SECTIONS] = {
 struct reading {
 	struct desired *desired;
 	struct syntax syntax;
-	json_t *file; /* owned: its name, or null */
+	json_t *file;     /* owned: its name, or null */
+	const char *base; /* as for blx__file_read() */
 };
 
 static bool may_have_copies(const struct section *section)
@@ -194,6 +198,10 @@ static json_t *record_read(struct reading *reading, const struct section *parent
 	char *text = NULL;
 	json_t *entry;
 
+	value = blx__on_expand(&reading->syntax, section, (const struct node *[]){key, value});
+	if (value == NULL) {
+		return NULL;
+	}
 	if (shape != NULL &&
 		(has_copies ? blx__copies_read : blx__definition_read)(&reading->syntax, section,
 			shape, (const struct node *[]){key, value}, &text) != 0) {
@@ -219,7 +227,8 @@ static int check_unique(
 		const json_t *first = json_object_get(reading->desired->entries[i], key->text);
 		struct place at = blx__entry_place(first);
 
-		if (first != NULL && (other->record < 0) == (section->record < 0)) {
+		if (first != NULL &&
+			(other == section || (other->record >= 0 && section->record >= 0))) {
 			return blx__problems_add(reading->syntax.problems,
 				(struct place){reading->syntax.file, key->line},
 				other == section ? BLX_EINVAL : BLX_ECONFLICT,
@@ -231,12 +240,50 @@ static int check_unique(
 	return 0;
 }
 
+/* Takes the entry, which is NULL after an error. */
+static void entry_add(struct reading *reading, const struct section *section,
+	const struct node *key, json_t *entry)
+{
+	if (entry != NULL &&
+		(json_object_set(entry, "file", reading->file) != 0 ||
+			json_object_set_new(entry, "line", json_integer((json_int_t)key->line)) !=
+				0 ||
+			json_object_set(blx__desired_section(reading->desired, section), key->text,
+				entry) != 0)) {
+		(void)blx__problems_no_memory(reading->syntax.problems);
+	}
+	json_decref(entry);
+}
+
+static void file_entry_read(
+	struct reading *reading, const struct node *key, const struct node *value)
+{
+	const struct section *section = &blx__apply_sections[SECTION_FILES];
+	char name[FILE_NAME_SIZE];
+	const char *fault = blx__file_name(key->text, name);
+
+	if (fault != NULL) {
+		(void)blx__syntax_refuse(
+			&reading->syntax, key->line, "file \"%.64s\": %s", key->text, fault);
+		return;
+	}
+	key = blx__node_create(&reading->syntax, NODE_STRING, key->line, name, strlen(name));
+	if (key != NULL && check_unique(reading, section, key) == 0) {
+		entry_add(reading, section, key,
+			blx__file_read(&reading->syntax, reading->base,
+				(const struct node *[]){key, value}));
+	}
+}
+
 static void entry_read(struct reading *reading, const struct section *section,
 	const struct node *key, const struct node *value)
 {
 	const struct section *parent = section;
-	json_t *entry;
 
+	if (blx__section_has_files(section)) {
+		file_entry_read(reading, key, value);
+		return;
+	}
 	if (may_have_copies(section) && blx__copies_are_in(value)) {
 		section = &blx__apply_sections[SECTION_DEPLOYMENTS];
 	}
@@ -250,17 +297,9 @@ static void entry_read(struct reading *reading, const struct section *section,
 	if (check_unique(reading, section, key) != 0) {
 		return;
 	}
-	entry = section->record < 0 ? setting_read(reading, key, value)
-				    : record_read(reading, parent, key, value);
-	if (entry != NULL &&
-		(json_object_set(entry, "file", reading->file) != 0 ||
-			json_object_set_new(entry, "line", json_integer((json_int_t)key->line)) !=
-				0 ||
-			json_object_set(blx__desired_section(reading->desired, section), key->text,
-				entry) != 0)) {
-		(void)blx__problems_no_memory(reading->syntax.problems);
-	}
-	json_decref(entry);
+	entry_add(reading, section, key,
+		section->record < 0 ? setting_read(reading, key, value)
+				    : record_read(reading, parent, key, value));
 }
 
 static void section_read(struct reading *reading, const struct section *section,
@@ -298,7 +337,8 @@ static void refuse_section(struct reading *reading, const struct node *key)
 			"unknown section \"%.40s\"; did you mean \"%s\"?", key->text, meant);
 	} else {
 		(void)blx__syntax_refuse(&reading->syntax, key->line,
-			"unknown section \"%.40s\"; a file has services, vms, jobs and settings, "
+			"unknown section \"%.40s\"; a file has services, vms, jobs, files and "
+			"settings, "
 			"and keys that begin with x- for anchors",
 			key->text);
 	}
@@ -308,7 +348,7 @@ static void document_read(struct reading *reading, const struct node *root)
 {
 	if (root->kind != NODE_MAP && root->kind != NODE_EMPTY) {
 		(void)blx__syntax_refuse(&reading->syntax, root->line,
-			"must be a mapping with services, vms, jobs or settings, but is %s",
+			"must be a mapping with services, vms, jobs, files or settings, but is %s",
 			blx__node_what(root));
 		return;
 	}
@@ -350,9 +390,11 @@ static void text_read(struct reading *reading, const char *text, size_t len)
 	}
 }
 
-void blx__desired_read(struct desired *desired, const char *name, blx_reader *reader)
+void blx__desired_read(
+	struct desired *desired, const char *name, const char *base, blx_reader *reader)
 {
 	struct reading reading = {.desired = desired,
+		.base = base,
 		.syntax = {.file = name, .problems = &desired->problems},
 		.file = name != NULL ? blx__json_escaped(name) : json_null()};
 	blx_error why = BLX_ERROR_INIT;

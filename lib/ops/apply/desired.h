@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The files of "apply": the services, VMs, jobs and settings as they are to be. */
+/* The files of "apply": the services, VMs, jobs, settings and files as they are to be. */
 #ifndef BLX_DESIRED_H
 #define BLX_DESIRED_H
 
@@ -18,6 +18,7 @@ struct section {
 /* A file has the deployments among its services and its VMs. */
 enum {
 	SECTION_SETTINGS,
+	SECTION_FILES,
 	SECTION_SERVICES,
 	SECTION_DEPLOYMENTS,
 	SECTION_VMS,
@@ -36,7 +37,8 @@ struct desired {
 	/*
 	 * For each section, {NAME: ENTRY}; NULL: no file has the section. An entry has "file",
 	 * "line" and "value": a definition as JSON text, the text of a setting, or null, which
-	 * unsets it. A setting also has "typed", and "fault" if that text is invalid.
+	 * unsets it. A setting also has "typed", and "fault" if that text is invalid. A file
+	 * has "content" in place of "value".
 	 */
 	json_t *entries[SECTIONS];
 	json_t *shapes[SECTIONS]; /* of blx__shape_create(), once needed */
@@ -46,9 +48,10 @@ struct desired {
 	struct problems faults;
 };
 
-/* Adds the documents of a file. name may be NULL. Errors are only reported, in desired->problems.
- */
-void blx__desired_read(struct desired *desired, const char *name, blx_reader *reader);
+/* Adds the documents of a file. name may be NULL. base is as for blx__file_read(). Errors are only
+ * reported, in desired->problems. */
+void blx__desired_read(
+	struct desired *desired, const char *name, const char *base, blx_reader *reader);
 /* Likewise for a file, "-", or the files below a directory. */
 void blx__desired_read_path(struct desired *desired, const char *path);
 void blx__desired_finish(struct desired *desired);

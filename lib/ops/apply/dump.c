@@ -3,6 +3,7 @@
 
 #include "core/base/error.h"
 #include "ops/apply/copies.h"
+#include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
@@ -147,6 +148,12 @@ static int dump_add_one(struct desired *desired, const struct stored *stored,
 	json_t *entry = NULL;
 	int rv;
 
+	if (blx__section_has_files(section)) {
+		return json_object_get(entries, name) == NULL
+			       ? json_object_set_new(
+					 entries, name, json_pack("{s:O}", "content", value))
+			       : 0;
+	}
 	if (value == NULL || (section->record < 0 && strcmp(name, "version") == 0) ||
 		(section->record >= 0 && blx__copies_is_copy(value))) {
 		return 0;
@@ -181,7 +188,8 @@ void blx__dump_add(struct desired *desired, const struct stored *stored)
 		const char *name;
 		json_t *one;
 
-		if (i == SECTION_JOBS && json_object_size(stored->values[i]) == 0) {
+		if ((i == SECTION_JOBS || i == SECTION_FILES) &&
+			json_object_size(stored->values[i]) == 0) {
 			continue;
 		}
 		rv = blx__desired_section(desired, &blx__apply_sections[i]) == NULL;
@@ -284,6 +292,9 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 	json_t *shown;
 	const char *unit;
 
+	if (blx__section_has_files(section)) {
+		return blx__file_shown(entry);
+	}
 	if (section->record < 0) {
 		return typed != NULL ? json_incref(typed) : json_null();
 	}

@@ -5,7 +5,7 @@
 
 #include "ops/apply/stored.h"
 
-/* Adds an entry for each stored setting, service and VM that a file can define. Warns of those that
+/* Adds an entry for each stored setting, file, service, VM and job. Warns of those that
  * a file cannot repeat. Errors are only reported, in desired->problems. */
 void blx__dump_add(struct desired *desired, const struct stored *stored);
 

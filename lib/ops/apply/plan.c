@@ -3,7 +3,9 @@
 
 #include "core/base/error.h"
 #include "ops/apply/copies.h"
+#include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
+#include "ops/apply/plan_files.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
@@ -20,6 +22,12 @@ static int no_memory(blx_error *error)
 	return blx__error_set(error, BLX_ENOMEM, "out of memory");
 }
 
+static const char *step_path(const struct step *step, char path[PLAN_PATH_SIZE])
+{
+	(void)snprintf(path, PLAN_PATH_SIZE, "%s/%s", step->section->directory, step->name);
+	return path;
+}
+
 static int setting_add(blx_txn *txn, struct step *step, const json_t *stored, json_t **ret_change,
 	blx_error *error)
 {
@@ -29,7 +37,7 @@ static int setting_add(blx_txn *txn, struct step *step, const json_t *stored, js
 	char path[PLAN_PATH_SIZE];
 
 	after = json_is_string(after) ? after : NULL;
-	(void)snprintf(path, sizeof path, "%s/%s", step->section->directory, step->name);
+	(void)step_path(step, path);
 	(void)(revision > 0 ? blx_txn_if_revision(txn, path, revision)
 			    : blx_txn_if_absent(txn, path));
 	if (before == after || json_equal(before, after) ||
@@ -81,16 +89,22 @@ static int step_add(const struct plan *plan, blx_txn *txn, struct step *step, js
 	const json_t *stored = json_object_get(
 		plan->stored->values[step->section - blx__apply_sections], step->name);
 
+	if (blx__section_has_files(step->section)) {
+		return blx__plan_add_file(plan, txn, step, ret_change, error);
+	}
 	return step->section->record < 0 ? setting_add(txn, step, stored, ret_change, error)
 					 : record_add(plan, txn, step, stored, ret_change, error);
 }
 
-/* The else-branch tells a failed guard from a write that the store refuses. Returns the first error
- * of the transaction's lines. */
-static int txn_end(blx_txn *txn)
+/* The else-branch tells a failed guard from a write that the store refuses. It reads what one of
+ * the steps guards, so it needs no further right. Returns the first error of the transaction's
+ * lines. */
+static int txn_end(blx_txn *txn, const struct step *step)
 {
+	char path[PLAN_PATH_SIZE];
+
 	(void)blx_txn_else(txn);
-	return blx_txn_get(txn, "/:config/version");
+	return blx_txn_get(txn, step_path(step, path));
 }
 
 /* ---- the plan --------------------------------------------------------------------- */
@@ -113,9 +127,9 @@ static void plan_entry(struct plan *plan, struct step step, struct problems *pro
 }
 
 /* Members own the version. And a file that forgets the access rules must not turn them off. */
-static bool is_spared(const struct section *section, const char *name)
+static bool is_spared(size_t index, const char *name)
 {
-	return section->record < 0 &&
+	return index == SECTION_SETTINGS &&
 	       (strcmp(name, "version") == 0 || strcmp(name, "acl.enabled") == 0);
 }
 
@@ -135,14 +149,25 @@ static bool is_out_of_scope(const struct plan *plan, size_t index, const json_t 
 	return plan->desired->entries[parent] == NULL;
 }
 
+bool blx__plan_prunes(const struct plan *plan, size_t section, const char *name)
+{
+	const json_t *entries = plan->desired->entries[section];
+	const json_t *stored = json_object_get(plan->stored->values[section], name);
+
+	return plan->prunes && entries != NULL && stored != NULL &&
+	       json_object_get(entries, name) == NULL && !is_spared(section, name) &&
+	       !is_out_of_scope(plan, section, json_object_get(stored, "value"));
+}
+
 static void plan_removals(struct plan *plan, size_t index, struct problems *problems)
 {
 	const struct section *section = &blx__apply_sections[index];
 	json_t *stored = plan->stored->values[index];
 
 	/* A new entry would have to be pruned as well. A client without deployments may lack the
-	 * right to count them. */
-	if ((section->record < 0 || !plan->is_sharded) &&
+	 * right to count them. Files are no children, but a tree. */
+	if ((section->record < 0 || !plan->is_sharded) && !plan->is_uncounted[index] &&
+		!blx__section_has_files(section) &&
 		(!blx__section_has_copies(section) || json_object_size(stored) > 0) &&
 		json_object_size(stored) <= BLX_TXN_OPS_MAX) {
 		(void)blx_txn_if_children(plan->whole, section->directory, BLX_COMPARE_EQUAL,
@@ -152,10 +177,7 @@ static void plan_removals(struct plan *plan, size_t index, struct problems *prob
 		at = json_object_iter_next(stored, at)) {
 		const char *name = json_object_iter_key(at);
 
-		if (json_object_get(plan->desired->entries[index], name) == NULL &&
-			!is_spared(section, name) &&
-			!is_out_of_scope(plan, index,
-				json_object_get(json_object_iter_value(at), "value"))) {
+		if (blx__plan_prunes(plan, index, name)) {
 			plan_entry(plan, (struct step){.section = section, .name = name}, problems);
 		}
 	}
@@ -177,8 +199,9 @@ static void plan_section(struct plan *plan, size_t index, struct problems *probl
 	}
 	for (size_t i = 0; names[i] != NULL; i++) {
 		plan_entry(plan,
-			(struct step){&blx__apply_sections[index], names[i],
-				json_object_get(entries, names[i]), 0},
+			(struct step){.section = &blx__apply_sections[index],
+				.name = names[i],
+				.entry = json_object_get(entries, names[i])},
 			problems);
 	}
 	free(names);
@@ -197,6 +220,29 @@ static bool plan_name(struct plan *plan)
 	return is_hashed;
 }
 
+bool blx__plan_index(struct plan *plan)
+{
+	int rv = 0;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		json_t **indexes = &plan->indexes[plan->steps[i].section - blx__apply_sections];
+
+		if (*indexes == NULL) {
+			*indexes = json_object();
+		}
+		rv |= json_object_set_new(
+			*indexes, plan->steps[i].name, json_integer((json_int_t)i));
+	}
+	return rv == 0;
+}
+
+size_t blx__plan_find(const struct plan *plan, size_t section, const char *name)
+{
+	const json_t *index = json_object_get(plan->indexes[section], name);
+
+	return index != NULL ? (size_t)json_integer_value(index) : plan->count;
+}
+
 int blx__plan_make(struct plan *plan, struct problems *problems)
 {
 	struct batch all = {0};
@@ -210,7 +256,7 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 	plan->steps = calloc(most, sizeof *plan->steps);
 	plan->after = (struct after){.desired = plan->desired, .stored = plan->stored};
 	if (plan->changes == NULL || plan->steps == NULL || !blx__after_find(&plan->after) ||
-		blx_txn_create(&plan->whole) != 0) {
+		!blx__plan_find_users(plan) || blx_txn_create(&plan->whole) != 0) {
 		return blx__problems_no_memory(problems);
 	}
 	for (size_t i = 0; i < SECTIONS; i++) {
@@ -218,11 +264,13 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 	}
 	all.end = plan->count;
 	blx__plan_fit(plan, &all);
-	if (txn_end(plan->whole) != 0 || all.end < plan->count) {
+	if (plan->count == 0 || all.end < plan->count || txn_end(plan->whole, plan->steps) != 0) {
 		blx_txn_free(plan->whole);
 		plan->whole = NULL;
 	}
-	if (!plan_name(plan)) {
+	/* The id does not depend on the number of transactions, so it comes before the ties. */
+	if (!plan_name(plan) || !blx__plan_index(plan) ||
+		(all.end < plan->count && !blx__plan_tie_files(plan))) {
 		(void)blx__problems_no_memory(problems);
 	}
 	return problems->first.code;
@@ -231,6 +279,12 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 void blx__plan_finish(struct plan *plan)
 {
 	blx__after_finish(&plan->after);
+	for (size_t i = 0; i < SECTIONS; i++) {
+		json_decref(plan->indexes[i]);
+		plan->indexes[i] = NULL;
+	}
+	json_decref(plan->users);
+	plan->users = NULL;
 	json_decref(plan->changes);
 	free(plan->steps);
 	blx_txn_free(plan->whole);
@@ -256,7 +310,12 @@ void blx__plan_fit(const struct plan *plan, struct batch *batch)
 			blx__section_has_jobs(step->section) ? 2 : 0; /* and those of its service */
 		bytes += step->bytes;
 		if (i > batch->first && (lines > BLX_TXN_OPS_MAX || bytes > BLX_TXN_RECORDS_MAX)) {
-			batch->end = i;
+			size_t cut = i;
+
+			while (cut > batch->first && plan->steps[cut].is_tied) {
+				cut--;
+			}
+			batch->end = cut > batch->first ? cut : i;
 		}
 	}
 }
@@ -266,11 +325,9 @@ static int batch_fill(struct plan *plan, const struct batch *batch, blx_txn *txn
 	int rv = 0;
 
 	if (batch->is_probe) {
-		const struct step *step = &plan->steps[batch->first];
 		char path[PLAN_PATH_SIZE];
 
-		(void)snprintf(path, sizeof path, "%s/%s", step->section->directory, step->name);
-		(void)blx_txn_if_absent(txn, path);
+		(void)blx_txn_if_absent(txn, step_path(&plan->steps[batch->first], path));
 		(void)blx_txn_if_exists(txn, path);
 	}
 	for (size_t i = batch->first; rv == 0 && i < batch->end; i++) {
@@ -285,7 +342,7 @@ static int batch_fill(struct plan *plan, const struct batch *batch, blx_txn *txn
 		}
 		json_decref(change);
 	}
-	(void)txn_end(txn); /* the commit reports its errors */
+	(void)txn_end(txn, &plan->steps[batch->first]); /* the commit reports its errors */
 	return rv;
 }
 

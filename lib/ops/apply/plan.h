@@ -12,12 +12,13 @@
 #define PLAN_ID_SIZE   BLX_APPLY_PLAN_SIZE
 #define PLAN_PATH_SIZE (BLX_PATH_LEN_MAX + 32)
 
-/* The change of one service, VM or setting. */
+/* The change of one service, VM, job, setting or file. */
 struct step {
 	const struct section *section;
 	const char *name;    /* borrowed from its change */
 	const json_t *entry; /* borrowed from the files; NULL: it is pruned */
 	size_t bytes;        /* of the value to put */
+	bool is_tied;        /* it belongs in the transaction of the step before it */
 };
 
 struct plan {
@@ -25,12 +26,17 @@ struct plan {
 	const struct desired *desired;
 	const struct stored *stored;
 	bool prunes;
-	bool is_sharded; /* services and VMs are, so no transaction can count them */
+	bool is_sharded;             /* services and VMs are, so no transaction can count them */
+	bool is_uncounted[SECTIONS]; /* the client may not read the directory itself */
 
 	struct after after;
 	json_t *changes;    /* owned; as docs/schema/apply.json has them */
 	struct step *steps; /* owned; one for each change */
 	size_t count;
+	json_t *indexes[SECTIONS]; /* owned; of the steps, by name */
+	/* Owned. For each file, the list of the {"section", "name"} that use it after the plan.
+	 * NULL: the files lack that section. */
+	json_t *users;
 	/* Owned. All steps, guarded by all that the plan has read; if a guard fails, it takes its
 	 * else-branch. NULL: one transaction cannot hold that. */
 	blx_txn *whole;
@@ -43,6 +49,19 @@ int blx__plan_make(struct plan *plan, struct problems *problems);
 /* Frees all but the input. */
 void blx__plan_finish(struct plan *plan);
 
+/* Returns whether the plan removes what is stored under that name. It needs only the input. */
+bool blx__plan_prunes(const struct plan *plan, size_t section, const char *name);
+
+/* Returns the index of the step for that name; plan->count: there is none. */
+size_t blx__plan_find(const struct plan *plan, size_t section, const char *name);
+/* Fills plan->indexes. False: out of memory. */
+bool blx__plan_index(struct plan *plan);
+
+static inline size_t blx__user_section(const json_t *user)
+{
+	return (size_t)json_integer_value(json_object_get(user, "section"));
+}
+
 /* The steps from first on, and before end. */
 struct batch {
 	size_t first;
@@ -50,7 +69,8 @@ struct batch {
 	bool is_probe; /* its guards contradict each other, so members check it and write nothing */
 };
 
-/* Lowers batch->end until one transaction holds the steps. One step remains. */
+/* Lowers batch->end until one transaction holds the steps. One step remains. Tied steps are
+ * parted only if they alone exceed a transaction. */
 void blx__plan_fit(const struct plan *plan, struct batch *batch);
 
 /* Makes the transaction of a batch, with an else-branch, from what is stored now. That may be newer

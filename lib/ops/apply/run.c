@@ -18,19 +18,55 @@ static int run_refuse(const struct run *run, int code, const char *why)
 
 /* ---- planning --------------------------------------------------------------------- */
 
+/* Returns whether a section that the files lack tells more about one that they have: who else uses
+ * a file, and how a VM runs. */
+static bool run_consults(const struct run *run, size_t index)
+{
+	json_t *const *entries = run->desired->entries;
+
+	return (entries[SECTION_FILES] != NULL && index >= SECTION_SERVICES &&
+		       index != SECTION_VMS) ||
+	       (index == SECTION_SERVICES && json_object_size(entries[SECTION_VMS]) > 0);
+}
+
 /* Reads the sections that the files have. A part of each job is a service. */
 static int run_read(struct run *run)
 {
 	int rv = 0;
 
 	for (size_t i = 0; rv == 0 && run->client != NULL && i < SECTIONS; i++) {
-		if (run->desired->entries[i] != NULL ||
-			(i == SECTION_SERVICES && run->desired->entries[SECTION_JOBS] != NULL)) {
+		bool is_needed =
+			run->desired->entries[i] != NULL ||
+			(i == SECTION_SERVICES && run->desired->entries[SECTION_JOBS] != NULL);
+
+		if (is_needed || run_consults(run, i)) {
 			rv = blx__stored_read(&run->stored, run->client, &blx__apply_sections[i],
 				run->opts.timeout_ms, run->error);
 		}
+		if (!is_needed && (rv == BLX_EPERM || rv == BLX_ECORRUPT)) {
+			rv = 0;
+		}
 	}
 	return rv;
+}
+
+/* A team sees only its own part of a directory, and prunes only that. */
+static int run_find_uncounted(struct run *run)
+{
+	blx_read_opts opts = {sizeof opts, .timeout_ms = run->opts.timeout_ms};
+	int rv = 0;
+
+	for (size_t i = 0; rv != BLX_ECANCELED && i < SECTIONS; i++) {
+		blx_value *value = NULL;
+
+		if (run->desired->entries[i] != NULL) {
+			rv = blx_get(run->client, blx__apply_sections[i].directory, &opts, &value,
+				NULL, run->error);
+			run->plan.is_uncounted[i] = rv == BLX_EPERM;
+		}
+		blx_value_free(value);
+	}
+	return rv == BLX_ECANCELED ? rv : 0;
 }
 
 /* After an error the plan has the guard on children, and a cluster with shards refuses it. */
@@ -58,6 +94,9 @@ static int run_plan(struct run *run)
 	if (rv == 0 && run->client != NULL) {
 		rv = run_locate(run);
 	}
+	if (rv == 0 && run->client != NULL && run->opts.prune) {
+		rv = run_find_uncounted(run);
+	}
 	if (rv != 0 || blx__plan_make(&run->plan, run->problems) == 0) {
 		return rv;
 	}
@@ -79,6 +118,25 @@ static size_t run_count_batches(const struct run *run)
 		count++;
 	}
 	return count;
+}
+
+static void run_warn_of_split_files(struct run *run)
+{
+	struct batch batch = {0};
+
+	for (; batch.first < run->plan.count; batch.first = batch.end) {
+		const struct step *step = &run->plan.steps[batch.first];
+
+		if (step->is_tied) {
+			blx__problems_warn(run->problems, blx__entry_place(step->entry),
+				"%s %s: changed files and their users have more than 64 KiB "
+				"together, so "
+				"the files are written a moment earlier",
+				step->section->kind, step->name);
+		}
+		batch.end = run->plan.count;
+		blx__plan_fit(&run->plan, &batch);
+	}
 }
 
 /* ---- committing ------------------------------------------------------------------- */
@@ -167,6 +225,9 @@ static int run_commit_many(struct run *run)
 		struct batch batch = {
 			run->applied, run->applied + (most < left ? most : left), false};
 
+		while (batch.end < run->plan.count && run->plan.steps[batch.end].is_tied) {
+			batch.end++;
+		}
 		rv = run_commit_batch(run, &batch);
 		if (rv != TRY_AGAIN) {
 			most = 2 * (batch.end - batch.first);
@@ -233,6 +294,7 @@ int blx__run(struct run *run)
 	}
 	if (rv == 0) {
 		blx__run_warn_of_ports(run);
+		run_warn_of_split_files(run);
 	}
 	return rv != TRY_AGAIN ? rv
 			       : run_refuse(run, BLX_EBUSY,

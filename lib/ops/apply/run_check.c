@@ -104,10 +104,13 @@ static int pass_load(struct pass *pass)
 {
 	const struct run *run = pass->run;
 	const struct plan *plan = &run->plan;
-	bool has_records = plan->count > 0 && plan->steps[plan->count - 1].section->record >= 0;
+	bool has_records = false;
 	json_t *status = NULL;
 	int rv = 0;
 
+	for (size_t i = 0; i < plan->count; i++) {
+		has_records = has_records || plan->steps[i].section->record >= 0;
+	}
 	if (run->client != NULL) {
 		rv = blx__status_read(run->client, run->opts.timeout_ms, &status, &pass->why);
 	}
@@ -117,7 +120,10 @@ static int pass_load(struct pass *pass)
 	}
 	json_decref(status);
 	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
-		rv = i == SECTION_SETTINGS || has_records ? pass_load_section(pass, i) : 0;
+		if (i == SECTION_FILES ? run->desired->entries[i] != NULL
+				       : i == SECTION_SETTINGS || has_records) {
+			rv = pass_load_section(pass, i);
+		}
 	}
 	return rv != 0 ? rv : pass_load_homes(pass);
 }

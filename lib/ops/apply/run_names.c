@@ -4,6 +4,7 @@
  * n1, and "after: [dbb]" waits. */
 #include "ops/apply/run.h"
 
+#include "ops/apply/files.h"
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
@@ -145,6 +146,15 @@ static bool search_lacks_value(struct search *search, const char *path)
 	return lacks;
 }
 
+/* A dry run has not written the files of the plan. */
+static bool search_is_planned(const struct search *search, const char *path)
+{
+	char name[FILE_NAME_SIZE];
+
+	return blx__file_name(path, name) == NULL &&
+	       json_object_get(search->run->desired->entries[SECTION_FILES], name) != NULL;
+}
+
 static void search_sources(
 	struct search *search, const struct step *step, const json_t *fields, bool are_secrets)
 {
@@ -159,7 +169,7 @@ static void search_sources(
 		(void)snprintf(path, sizeof path, "%s%s", are_secrets ? "/:secrets/" : "", source);
 		if (json_object_get(search->sources, path) == NULL &&
 			json_object_set_new(search->sources, path, json_true()) == 0 &&
-			search_lacks_value(search, path)) {
+			!search_is_planned(search, path) && search_lacks_value(search, path)) {
 			blx__problems_warn(search->run->problems, blx__entry_place(step->entry),
 				"%s %s: it cannot start until there is the %s %s; see \"blixard %s "
 				"put\"",

@@ -12,7 +12,8 @@
 struct stored {
 	/* Owned. For each section, {NAME: {"revision", "value"}} with all children of its
 	 * directory; NULL: not read. A value is a string with the stored bytes. A mere directory
-	 * has {}. */
+	 * has {}. The section of files has all values below its directory, which need not be UTF-8.
+	 */
 	json_t *values[SECTIONS];
 };
 

@@ -35,14 +35,28 @@ static bool is_plain_string(const char *text)
 	       text[strspn(text, DIGITS LETTERS "/_.-@=")] == '\0';
 }
 
-static bool write_scalar(yaml_emitter_t *emitter, const char *text, bool is_plain)
+/* In a block, a reader would take these for line ends. libyaml quotes what else a block cannot
+ * hold. */
+static bool fits_block(const char *text)
+{
+	return strchr(text, '\n') != NULL && strchr(text, '\r') == NULL &&
+	       strstr(text, "\xc2\x85") == NULL && strstr(text, "\xe2\x80\xa8") == NULL &&
+	       strstr(text, "\xe2\x80\xa9") == NULL;
+}
+
+static bool write_styled(yaml_emitter_t *emitter, const char *text, yaml_scalar_style_t style)
 {
 	yaml_event_t event;
 
 	return yaml_scalar_event_initialize(&event, NULL, NULL, (yaml_char_t *)(uintptr_t)text,
-		       (int)strlen(text), 1, 1,
-		       is_plain ? YAML_PLAIN_SCALAR_STYLE : YAML_DOUBLE_QUOTED_SCALAR_STYLE) &&
+		       (int)strlen(text), 1, 1, style) &&
 	       yaml_emitter_emit(emitter, &event);
+}
+
+static bool write_scalar(yaml_emitter_t *emitter, const char *text, bool is_plain)
+{
+	return write_styled(emitter, text,
+		is_plain ? YAML_PLAIN_SCALAR_STYLE : YAML_DOUBLE_QUOTED_SCALAR_STYLE);
 }
 
 static bool write_value(yaml_emitter_t *emitter, json_t *value);
@@ -58,8 +72,14 @@ static bool write_object(yaml_emitter_t *emitter, json_t *object)
 
 	json_object_foreach(object, key, value)
 	{
+		/* The content of a file is the only string that people read by lines. */
+		bool is_block = strcmp(key, "content") == 0 && json_is_string(value) &&
+				fits_block(json_string_value(value));
+
 		ok = ok && write_scalar(emitter, key, is_plain_string(key)) &&
-		     write_value(emitter, value);
+		     (is_block ? write_styled(emitter, json_string_value(value),
+					 YAML_LITERAL_SCALAR_STYLE)
+			       : write_value(emitter, value));
 	}
 	return ok && yaml_mapping_end_event_initialize(&event) &&
 	       yaml_emitter_emit(emitter, &event);

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/apply/plan_files.h"
+
+#include "core/base/assert.h"
+#include "core/base/error.h"
+#include "ops/apply/copies.h"
+#include "ops/apply/files.h"
+#include "ops/base/json.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* ---- users ------------------------------------------------------------------------ */
+
+/* These three return -1 if out of memory. */
+static int user_add(json_t *users, const char *path, size_t index, const char *name)
+{
+	char file[FILE_NAME_SIZE];
+
+	if (path == NULL || blx__file_name(path, file) != NULL) {
+		return 0;
+	}
+	if (json_object_get(users, file) == NULL) {
+		(void)json_object_set_new(users, file, json_array());
+	}
+	return json_array_append_new(json_object_get(users, file),
+		json_pack("{s:i, s:s}", "section", (int)index, "name", name));
+}
+
+static int definition_add(json_t *users, const char *definition, size_t index, const char *name)
+{
+	json_t *fields = definition != NULL && strstr(definition, "files") != NULL
+				 ? json_loads(definition, 0, NULL)
+				 : NULL;
+	const char *credential;
+	json_t *path;
+	int rv = 0;
+
+	json_object_foreach(json_object_get(fields, "files"), credential, path)
+	{
+		rv |= user_add(users, json_string_value(path), index, name);
+	}
+	json_decref(fields);
+	return rv;
+}
+
+/* The service of a job has its files, and a deployment speaks for its copies. */
+static int stored_add(struct plan *plan, size_t index, const char *name, const json_t *value)
+{
+	bool is_job = index == SECTION_SERVICES &&
+		      json_object_get(plan->stored->values[SECTION_JOBS], name) != NULL;
+	size_t own = is_job ? SECTION_JOBS : index;
+	char *definition;
+	int rv;
+
+	if (value == NULL || json_object_get(plan->desired->entries[own], name) != NULL ||
+		blx__plan_prunes(plan, own, name)) {
+		return 0;
+	}
+	if (index == SECTION_SERVICES) {
+		return blx__copies_is_copy(value)
+			       ? 0
+			       : definition_add(plan->users, json_string_value(value), own, name);
+	}
+	definition = blx__copies_definition(value);
+	rv = definition_add(plan->users, definition, own, name);
+	free(definition);
+	return rv;
+}
+
+bool blx__plan_find_users(struct plan *plan)
+{
+	int rv = 0;
+
+	if (plan->desired->entries[SECTION_FILES] == NULL) {
+		return true;
+	}
+	plan->users = json_object();
+	for (size_t i = SECTION_SERVICES; plan->users != NULL && i < SECTIONS; i++) {
+		json_t *stored = i == SECTION_SERVICES || i == SECTION_DEPLOYMENTS
+					 ? plan->stored->values[i]
+					 : NULL;
+		const char *name;
+		json_t *one;
+
+		json_object_foreach(plan->desired->entries[i], name, one)
+		{
+			rv |= definition_add(plan->users, blx__field_string(one, "value"), i, name);
+		}
+		json_object_foreach(stored, name, one)
+		{
+			rv |= stored_add(plan, i, name, json_object_get(one, "value"));
+		}
+	}
+	return plan->users != NULL && rv == 0;
+}
+
+/* ---- one file --------------------------------------------------------------------- */
+
+static json_t *base64_or_null(const json_t *content)
+{
+	return content != NULL ? blx__file_base64(content) : json_null();
+}
+
+static json_t *difference_of(json_t *before, json_t *after)
+{
+	if (blx__file_is_text(before) && blx__file_is_text(after)) {
+		return json_pack("{s:{s:O?, s:O?}}", "content", "from", before, "to", after);
+	}
+	return json_pack("{s:{s:o, s:o}}", "base64", "from", base64_or_null(before), "to",
+		base64_or_null(after));
+}
+
+int blx__plan_add_file(const struct plan *plan, blx_txn *txn, struct step *step,
+	json_t **ret_change, blx_error *error)
+{
+	const json_t *stored = json_object_get(plan->stored->values[SECTION_FILES], step->name);
+	const json_t *user = json_array_get(json_object_get(plan->users, step->name), 0);
+	json_t *before = json_object_get(stored, "value");
+	json_t *after = json_object_get(step->entry, "content");
+	char path[PLAN_PATH_SIZE];
+
+	if (after == NULL && user != NULL) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"file %.200s: it cannot be pruned, because %s %s uses it; add it to "
+			"\"files\", as \"blixard dump\" prints it",
+			step->name, blx__apply_sections[blx__user_section(user)].kind,
+			blx__field_string(user, "name"));
+	}
+	(void)snprintf(path, sizeof path, FILES_PREFIX "%s", step->name);
+	(void)(before != NULL ? blx_txn_if_revision(txn, path, blx__stored_opts(stored).revision)
+			      : blx_txn_if_absent(txn, path));
+	if (before == after || json_equal(before, after)) {
+		return 0;
+	}
+	step->bytes = json_string_length(after);
+	(void)(after != NULL ? blx_txn_put(txn, path, json_string_value(after), step->bytes)
+			     : blx_txn_delete(txn, path));
+	*ret_change = json_pack("{s:s, s:s, s:s, s:o}", "action",
+		before == NULL ? "add" : (after == NULL ? "remove" : "change"), "kind",
+		step->section->kind, "name", step->name, "fields", difference_of(before, after));
+	return *ret_change != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "out of memory");
+}
+
+/* ---- ties ------------------------------------------------------------------------- */
+
+enum rank { RANK_ALONE, RANK_TIED, RANK_REMOVED_FILE };
+
+/* The sort key of a step. Tied steps form a tree by their groups, whose root is its own group. */
+struct slot {
+	enum rank rank;
+	size_t group;
+	size_t index;
+};
+
+static size_t root_of(struct slot *slots, size_t i)
+{
+	while (slots[i].group != i) {
+		slots[i].group = slots[slots[i].group].group;
+		i = slots[i].group;
+	}
+	return i;
+}
+
+static void slots_tie(const struct plan *plan, struct slot *slots, size_t file)
+{
+	const json_t *users = json_object_get(plan->users, plan->steps[file].name);
+
+	for (size_t i = 0; i < json_array_size(users); i++) {
+		const json_t *user = json_array_get(users, i);
+		size_t at = blx__plan_find(
+			plan, blx__user_section(user), blx__field_string(user, "name"));
+
+		if (at < plan->count) {
+			size_t root = root_of(slots, file);
+
+			slots[file].rank = slots[at].rank = RANK_TIED;
+			slots[root_of(slots, at)].group = root;
+		}
+	}
+}
+
+static int slots_compare(const void *left, const void *right)
+{
+	const struct slot *a = left;
+	const struct slot *b = right;
+
+	if (a->rank != b->rank) {
+		return a->rank < b->rank ? -1 : 1;
+	}
+	if (a->group != b->group) {
+		return a->group < b->group ? -1 : 1;
+	}
+	return (a->index > b->index) - (a->index < b->index);
+}
+
+static void slots_fill(const struct plan *plan, struct slot *slots)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		slots[i] = (struct slot){RANK_ALONE, i, i};
+	}
+	for (size_t i = 0; i < plan->count; i++) {
+		if (blx__section_has_files(plan->steps[i].section)) {
+			slots[i].rank =
+				plan->steps[i].entry == NULL ? RANK_REMOVED_FILE : RANK_ALONE;
+			slots_tie(plan, slots, i);
+		}
+	}
+	for (size_t i = 0; i < plan->count; i++) {
+		slots[i].group = root_of(slots, i);
+	}
+	qsort(slots, plan->count, sizeof *slots, slots_compare);
+}
+
+bool blx__plan_tie_files(struct plan *plan)
+{
+	struct slot *slots = calloc(plan->count + 1, sizeof *slots);
+	struct step *steps = calloc(plan->count + 1, sizeof *steps);
+	json_t *changes = json_array();
+	bool ok = slots != NULL && steps != NULL && changes != NULL;
+
+	PRE(json_array_size(plan->changes) == plan->count);
+
+	if (ok) {
+		slots_fill(plan, slots);
+	}
+	for (size_t i = 0; ok && i < plan->count; i++) {
+		steps[i] = plan->steps[slots[i].index];
+		steps[i].is_tied = i > 0 && slots[i].group == slots[i - 1].group;
+		ok = json_array_append(changes, json_array_get(plan->changes, slots[i].index)) == 0;
+	}
+	if (ok) {
+		memcpy(plan->steps, steps, plan->count * sizeof *steps);
+		json_decref(plan->changes);
+		plan->changes = json_incref(changes);
+	}
+	json_decref(changes);
+	free(steps);
+	free(slots);
+	return ok && blx__plan_index(plan);
+}

@@ -1,0 +1,236 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""apply_files.py BLIXARD: the section "files" and the field "on" of apply and dump, and a team's rights."""
+import base64
+import json
+import os
+import pathlib
+import random
+import re
+import subprocess
+import tempfile
+import unittest
+
+import jsonschema
+import yaml
+
+from member import BLIXARD, WithMember
+
+DOCS = pathlib.Path(__file__).parent / "../../docs"
+SCHEMA = jsonschema.Draft7Validator(json.loads((DOCS / "schema/apply-file.json").read_text()))
+RESULT = jsonschema.Draft7Validator(json.loads((DOCS / "schema/apply.json").read_text()))
+SEED = int(os.environ.get("BLX_SEED", random.getrandbits(32)))
+print(f"BLX_SEED={SEED}", flush=True)
+
+
+class Applying(WithMember):
+    def setUp(self):
+        self.site = pathlib.Path(tempfile.mkdtemp(dir=self.dir))
+
+    def tearDown(self):
+        self.apply("{services: {}, jobs: {}, vms: {}, files: {}}", "--prune")
+
+    def apply(self, text, *words, code=0):
+        text = text if isinstance(text, str) else json.dumps(text)
+        return self.blixard("apply", "-", "--timeout", "1m", *words, stdin=text, code=code)
+
+    def result(self, text, *words, code=0):
+        result = json.loads(self.apply(text, "-o", "json", *words, code=code).out)
+        RESULT.validate(result)
+        return result
+
+    def changes(self, text, *words):
+        return [f"{one['action']} {one['name']}" for one in self.result(text, *words)["changes"]]
+
+    def content(self, name):
+        value = self.json("kv", "get", "/:files/" + name)
+        return value["value"].encode() if "value" in value else base64.b64decode(value["value_base64"])
+
+    def revision(self, path):
+        return self.json("kv", "get", path)["revision"]
+
+    def write(self, name, data):
+        (self.site / name).parent.mkdir(exist_ok=True, parents=True)
+        (self.site / name).write_bytes(data.encode() if isinstance(data, str) else data)
+        return self.site / name
+
+
+class Files(Applying):
+    def test_each_form_gives_its_bytes(self):
+        raw = b"\xef\xbb\xbfa\r\n\0\xff"
+        self.write("conf/raw", raw)
+        self.write("conf/empty", "")
+        site = self.write("site.yaml", f"""files:
+          app/raw: {{path: conf/raw}}
+          app/absolute: {{path: {self.site}/conf/raw}}
+          app/empty: {{path: conf/empty}}
+          /:files/app/number: {{content: 0755}}
+          app/%2eenv: |
+            A=1
+             B=2
+          app/%61 b:
+            base64: |
+              AP8A
+              /w==\n""")
+        self.blixard("apply", site)
+        self.assertEqual([self.content("app/" + name) for name in ("raw", "absolute", "empty", "number", "%2Eenv", "a b")],
+                         [raw, raw, b"", b"0755", b"A=1\n B=2\n", b"\0\xff\0\xff"])
+        self.assertEqual(self.blixard("apply", site, "--prune").out, "no changes\n")
+
+    def test_a_path_in_a_pipe_is_relative_to_the_working_directory(self):
+        self.write("conf", "here")
+        for source in ("-", "/dev/stdin"):
+            done = subprocess.run([BLIXARD, "apply", "--check", "-o", "json", source], cwd=self.site, env=self.env,
+                                  input=b"files: {a: {path: conf}}", capture_output=True, check=True)
+            self.assertEqual(json.loads(done.stdout)["changes"][0]["fields"]["content"]["to"], "here")
+
+    def test_a_directory_skips_the_files_that_are_contents(self):
+        self.write("a.json", '{"port": 80}')
+        self.write("z/app.yaml", "services: {not-mine: {}}\n")
+        self.write("m/site.yaml", "files: {a: {path: ../a.json}, z: {path: ../z/app.yaml}, own: {path: site.yaml}}")
+        self.assertEqual([one["name"] for one in self.json("apply", self.site)["changes"]], ["a", "own", "z"])
+
+    def test_a_mistake_has_its_line_and_nothing_is_written(self):
+        self.write("large", b"x" * 65537)
+        os.mkfifo(self.site / "fifo")
+        for entry, code, cause in (
+                ("a: {path: nowhere}", 4, "nowhere: No such file"), ("a: {path: .}", 2, "regular file"),
+                ("a: {path: fifo}", 2, "regular file"), ("a: {path: '-'}", 2, "kv put"),
+                ("a: {path: large}", 1, "at most 64 KiB"), ("a: {content: %s}" % ("x" * 65537), 1, "at most 64 KiB"),
+                ("a: app.conf", 2, "{path: FILE}"), ("a: null", 2, "only --prune"), ("a: {}", 2, "must be one of"),
+                ("a: {path: large, content: x}", 2, "must be one of"), ("a: {file: x}", 2, "file: unknown field"),
+                ("a: {content: {port: 80}}", 2, "must be a string"), ("a: {content: }", 2, "must be a string"),
+                ("a: {content: one\n   two}", 2, "join its lines"), ("a: {base64: AP8}", 2, "padding"),
+                ("a: {base64: A=8A}", 2, "padding"), ("a: {base64: A*8A}", 2, "padding"),
+                ("/etc/a: {content: x}", 2, "below /:files"), ("a/: {content: x}", 2, "below /:files"),
+                ("a/../b: {content: x}", 2, "%2E"), ("a%: {content: x}", 2, "%25"),
+                ("a/" * 31 + "a: {content: x}", 2, "too deep"), ("a" * 1017 + ": {content: x}", 2, "too long"),
+                ("/:files/good: {content: x}", 2, "also at")):
+            with self.subTest(entry=entry[:60]):
+                said = self.blixard("apply", self.write("s.yaml", f"files:\n  good: {{content: x}}\n  {entry}\n"),
+                                    code=code).err
+                self.assertRegex(said, r"\A\S*s\.yaml:3: error: file .*" + re.escape(cause))
+        self.assertNotIn("files", self.json("dump"))
+        self.apply({"files": {"a/" * 30 + "a": {"content": ""}, "b" * 1016: {"content": "x" * 65536}}})
+
+    def test_the_difference_has_the_lines_that_change(self):
+        def shown(**entry):
+            return self.apply({"files": {"a": entry}}).out.splitlines()[:-1]
+
+        self.assertEqual(shown(content="a\nb\n"), ["+ file a", "    1: + a", "    2: + b"])
+        shown(content="a\nb\nc\nd\ne\n")
+        self.assertEqual(shown(content="a\nB\nc\nd\nd2\ne"), ["~ file a", "    2: - b", "    2: + B", "    5: - e",
+                                                             "    5: + d2", "    6: + e (no line end)"])
+        self.assertEqual(shown(base64="/w=="), ["~ file a", "    binary: 12 -> 1 bytes"])
+        self.assertEqual(shown(content="\x1b"), ["~ file a", "    binary: 1 -> 1 bytes"])
+        self.assertNotIn("\x1b", "".join(shown(content="\x1b[31m")))
+        shown(content="a\n" * 3000)
+        self.assertEqual(len(shown(content="b\n" * 3000)), 6001)
+
+    def test_a_plan_covers_the_content(self):
+        site = self.write("site.yaml", "files: {a: {path: conf}}")
+        self.write("conf", b"\xffone")
+        plan = self.json("apply", site, "--dry-run")["plan"]
+        self.write("conf", b"\xfftwo")
+        self.blixard("apply", site, "--plan", plan, code=5)
+        self.blixard("kv", "get", "/:files/a", code=4)
+
+    def test_a_dump_applies_to_no_change(self):
+        maker = random.Random(SEED)
+        parts = ["a", " ", "\n", "\n\n", "\t", "\r\n", "# c", "---", "...", ": ", "é", "\x85", "\u2028", "\ufeff", "\x1b", "|"]
+        files = {f"text/{i}": "".join(maker.choices(parts, k=maker.randrange(8))).encode() for i in range(150)}
+        files |= {f"bytes/{i}": maker.randbytes(i) + b"\0" for i in range(5)} | {"text": b"a\n  b\n", "z": b"a\n\n"}
+        self.apply({"files": {name: {"base64": base64.b64encode(data).decode()} for name, data in files.items()}})
+        for odd in ("%2Ea", "a%2Fb%00", "%FF", "é", "a%2a"):
+            self.blixard("kv", "put", "/:files/" + odd, "x")
+        text, document = self.blixard("dump").out, self.json("dump")
+        self.assertIn("  text:\n    content: |\n      a\n        b\n", text)
+        self.assertEqual((yaml.safe_load(text), len(document["files"])), (document, len(files) + 5))
+        SCHEMA.validate(document)
+        for file in (text, document):
+            self.assertEqual(self.changes(file, "--prune"), [])
+        self.assertEqual(self.content("bytes/4"), files["bytes/4"])
+
+    def test_pruning_needs_the_section_and_spares_nothing_but_refuses_what_is_used(self):
+        uses = {"files": {"conf": "/:files/%61"}}
+        for section, definition, kind in (("services", uses, "service"), ("services", uses | {"copies": 0}, "deployment"),
+                                          ("jobs", uses | {"suspended": True}, "job")):
+            self.apply({"files": {"a": "x\n", "old/b": "y\n"}, section: {"user": definition}})
+            self.assertEqual(self.changes({section: {"user": definition}}, "--prune"), [])
+            for text in ({"files": {}}, {"files": {}, section: {"user": definition}}):
+                self.assertIn(f"file a: it cannot be pruned, because {kind} user uses it",
+                              self.apply(text, "--prune", code=5).err)
+            self.assertEqual(self.changes({"files": {}, section: {}}, "--prune"),
+                             ["remove a", "remove old/b", "remove user"])
+
+    def test_a_planned_file_is_not_missing(self):
+        self.apply("{files: {a: {content: x}}, services: {a: {wanted: stopped, files: {c: /:files/a}}}}",
+                   "--dry-run", "--strict")
+
+    def test_a_file_and_its_users_share_a_transaction(self):
+        def site(version):
+            return {"files": {f"f{i}": {"content": version * 20000} for i in range(7)},
+                    "services": {f"{kind}{i}": {"command": ["/" + version], "files": {"c": f"/:files/f{i}"}} | more
+                                 for i in range(7) for kind, more in (("s", {}), ("d", {"copies": 0}))}}
+
+        for version in "ab":
+            done = self.result(site(version))
+            self.assertEqual((done["transactions"], done["problems"]), (3, []))
+            for i in range(7):
+                self.assertEqual(self.revision(f"/:files/f{i}"), self.revision(f"/:services/s{i}"))
+                order = [one["name"] for one in done["changes"]]
+                self.assertEqual(order[order.index(f"f{i}"):][:3], [f"f{i}", f"s{i}", f"d{i}"])
+        together = site("c")
+        together["services"]["s0"]["files"] = {f"c{i}": f"/:files/f{i}" for i in range(4)}
+        self.assertIn("written a moment earlier", self.apply(together).err)
+        self.assertEqual(self.changes(together), [])
+
+
+class On(Applying):
+    def test_it_is_the_constraint_of_the_option(self):
+        self.blixard("svc", "define", "a", "--on", "n1,n2", "--label", "disk=ssd")
+        label = "constraints: [{kind: label-in, key: disk, values: [ssd]}]"
+        for fields in (f"on: [n1, n2], {label}", f"{label}, on: 'n1,n2'"):
+            self.assertEqual(self.changes(f"services: {{a: {{{fields}}}}}"), [])
+        self.apply("x-a: &a {on: n1}\nservices: {a: *a, b: {<<: *a, copies: 0}, c: {<<: *a, on: null}}\n"
+                   "vms: {v: *a}\njobs: {j: {<<: *a, suspended: true}}")
+        text = self.blixard("dump").out
+        document = yaml.safe_load(text)
+        SCHEMA.validate(document)
+        self.assertEqual({name: entry.get("on") for part in ("services", "vms", "jobs")
+                          for name, entry in document[part].items()},
+                         {"a": ["n1"], "b": ["n1"], "c": None, "v": ["n1"], "j": ["n1"]})
+        self.assertNotIn("constraints", text)
+        self.assertEqual(self.changes(text, "--prune"), [])
+        self.assertEqual(self.json("dump")["services"]["a"]["constraints"], [{"kind": "node", "values": ["n1"]}])
+
+    def test_a_mistake_is_named(self):
+        for fields, cause in (("on: []", "list of nodes"), ("on: ''", "list of nodes"), ("on: [n1 n2]", "consists of"),
+                              ("on: {n1: true}", "list of nodes"), ("true: [n1]", "in quotes"),
+                              ("on: n1, constraints: n2", "must be a list")):
+            self.assertIn(cause, self.apply(f"services: {{a: {{{fields}}}}}", code=2).err)
+        self.assertIn("there is no node n9", self.apply("services: {a: {on: n9}}").err)
+
+
+class Team(Applying):
+    def test_the_rules_of_the_manual_let_a_team_apply_and_prune_its_own(self):
+        team = ("--credentials", self.dir / "a")
+        token = self.blixard("token", "create", "--name", "a", "--role", "client").out
+        self.blixard("client", "enroll", *team, "--token", "-", stdin=token)
+        rules = re.search(r"## Teams.*?```sh\n(.*?)```", (DOCS / "access.md").read_text(), re.S)[1]
+        subprocess.run(["sh", "-ec", rules], env=self.env, check=True, capture_output=True)
+        self.blixard("config", "set", "acl.enabled", "1")
+        self.addCleanup(self.blixard, "config", "unset", "acl.enabled")
+        self.apply("{files: {b/conf: {content: x}}, services: {b-web: {}, b-app: {copies: 0}}}")
+        site = ("{files: {a/conf: {content: x}}, jobs: {a-sum: {suspended: true}}, services:"
+                " {a-web: {wanted: stopped, files: {c: /:files/a/conf}}, a-app: {copies: 0}}}")
+        self.apply(site, *team, "--dry-run", "--strict", "--prune")
+        self.assertEqual(self.changes(site, *team, "--prune"), ["add a/conf", "add a-web", "add a-app", "add a-sum"])
+        self.assertIn("b/conf", self.apply("files: {b/conf: {content: y}}", *team, code=7).err)
+        self.assertEqual(self.changes(self.blixard("dump", *team).out, *team, "--prune"), [])
+        self.assertEqual(self.changes("{files: {}, services: {}, jobs: {}}", *team, "--prune"),
+                         ["remove a/conf", "remove a-web", "remove a-app", "remove a-sum"])
+        self.assertEqual((self.content("b/conf"), list(self.json("svc", "ls"))), (b"x", ["b-web"]))
+
+
+unittest.main()
