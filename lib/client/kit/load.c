@@ -3,6 +3,7 @@
 
 #include "client/api/refusal.h"
 #include "core/base/mem.h"
+#include "core/os/cancel.h"
 #include "store/record/table/fields.h"
 
 #include <string.h>
@@ -47,8 +48,8 @@ int blx__record_check(blx_client *client, int kind, const char *name, uint32_t t
 {
 	void *record = blx__malloc(blx__record_of(kind)->size);
 	int rv = record == NULL ? BLX_ENOMEM
-				: blx__record_load_consistent(
-					  client, kind, name, timeout_ms, record, NULL, NULL);
+				: blx__cancel_keep(blx__record_load_consistent(
+					  client, kind, name, timeout_ms, record, NULL, NULL));
 
 	if (rv == 0) {
 		blx__record_clear(kind, record);

@@ -17,7 +17,7 @@ int blx__record_load_consistent(blx_client *client, int kind, const char *name, 
 	void *record, uint64_t *ret_revision, blx_error *error);
 
 /* Returns 0 if there is such a record, BLX_ENOENT if there is none, or an error. A linearizable
- * read. */
+ * read. A caller may ignore an error, because a cancel also ends its next wait. */
 int blx__record_check(blx_client *client, int kind, const char *name, uint32_t timeout_ms);
 
 #endif

@@ -5,6 +5,7 @@
 #include "client/handle/client.h"
 #include "client/kit/change.h"
 #include "client/kit/load.h"
+#include "core/os/cancel.h"
 #include "store/record/table/public.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
@@ -28,7 +29,7 @@ static void fill_heard(
 	json_t *member;
 	size_t i;
 
-	if (blx_status(client, timeout_ms, &text, NULL) == 0) {
+	if (blx__cancel_keep(blx_status(client, timeout_ms, &text, NULL)) == 0) {
 		root = blx__json_loads(text, 0);
 		blx_free(text);
 	}

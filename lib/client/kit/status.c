@@ -6,6 +6,7 @@
 #include "client/kit/change.h"
 #include "core/base/error.h"
 #include "core/base/opts.h"
+#include "core/os/cancel.h"
 #include "store/kv/json.h"
 
 #include <blixard/blixard.h>
@@ -119,7 +120,7 @@ int blx_staleness_get(blx_client *client, const char *path, uint32_t timeout_ms,
 	if (path != NULL && json_object_get(status, "shards") != NULL) {
 		opts.timeout_ms = blx__left_ms(until_ns);
 		opts.consistency = BLX_READ_LOCAL;
-		(void)probe(client, path, &opts, &info, NULL);
+		(void)blx__cancel_keep(probe(client, path, &opts, &info, NULL));
 		found.age_ms = info.age_ms > found.age_ms ? info.age_ms : found.age_ms;
 	}
 	/* A new leader is heard before it knows what is committed. */

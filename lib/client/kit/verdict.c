@@ -5,6 +5,7 @@
 #include "client/kit/load.h"
 #include "client/kit/status.h"
 #include "core/base/mem.h"
+#include "core/os/cancel.h"
 
 #include <blixard/service.h>
 #include <stdio.h>
@@ -19,12 +20,12 @@ void blx__verdict_reader_check_replica(struct blx__verdict_reader *reader)
 	uint32_t half_ms = blx__left_ms(reader->until_ns) / 2 + 1;
 	json_t *status = NULL;
 
-	(void)blx_staleness_get(
-		reader->client, NULL, half_ms < CHECK_MS ? half_ms : CHECK_MS, &staleness, NULL);
+	(void)blx__cancel_keep(blx_staleness_get(
+		reader->client, NULL, half_ms < CHECK_MS ? half_ms : CHECK_MS, &staleness, NULL));
 	reader->flags = staleness.is_stale ? BLX_VERDICT_OUTDATED : 0;
 	if (staleness.host_lease_expired &&
-		blx__status_load(reader->client, blx__left_ms(reader->until_ns), &status, NULL) ==
-			0) {
+		blx__cancel_keep(blx__status_load(
+			reader->client, blx__left_ms(reader->until_ns), &status, NULL)) == 0) {
 		const char *name = json_string_value(json_object_get(status, "name"));
 
 		(void)snprintf(
@@ -43,7 +44,8 @@ static struct blx__host *load_unsound(struct blx__verdict_reader *reader, const 
 	if (node == NULL) {
 		return NULL;
 	}
-	if (blx__record_load(reader->client, BLX_RECORD_HOST, name, &opts, node, NULL, NULL) == 0) {
+	if (blx__cancel_keep(blx__record_load(
+		    reader->client, BLX_RECORD_HOST, name, &opts, node, NULL, NULL)) == 0) {
 		blx__free(node->extra);
 		if (blx__node_condition_of(node) != BLX__NODE_SOUND) {
 			return node;

@@ -146,6 +146,15 @@ bool blx__cancel_is_due(void)
 	return due;
 }
 
+int blx__cancel_keep(int code)
+{
+	/* A stop flag and a closed client stay due by themselves. */
+	if (code == BLX_ECANCELED && mine() != NULL && !blx__cancel_is_due()) {
+		blx__cancel_request(mine(), BLX__CANCEL_ONCE);
+	}
+	return code;
+}
+
 int blx__pause(uint32_t ms, blx_error *error)
 {
 	struct timespec until = blx__deadline_in(ms);

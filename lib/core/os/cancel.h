@@ -67,6 +67,10 @@ bool blx__cancel_take(void);
 /* Returns the same without using it up. */
 bool blx__cancel_is_due(void);
 
+/* For a caller that goes on after an error. If code is BLX_ECANCELED, the cancel ends the next wait
+ * as well, and so is not lost. Returns code. */
+int blx__cancel_keep(int code);
+
 /* Waits for a while. BLX_ECANCELED: the call was canceled. */
 int blx__pause(uint32_t ms, blx_error *error);
 

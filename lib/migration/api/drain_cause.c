@@ -4,6 +4,7 @@
 #include "client/kit/change.h"
 #include "client/kit/load.h"
 #include "core/base/mem.h"
+#include "core/os/cancel.h"
 #include "placement/place.h"
 #include "store/record/service/movable.h"
 
@@ -32,8 +33,8 @@ static void explain_migration(struct cause *cause)
 	const char *detail = cause->service.detail;
 	blx_read_opts opts = read_opts(cause);
 
-	if (blx__record_load(cause->client, BLX_RECORD_MIGRATION, cause->service.migration, &opts,
-		    migration, NULL, NULL) == 0) {
+	if (blx__cancel_keep(blx__record_load(cause->client, BLX_RECORD_MIGRATION,
+		    cause->service.migration, &opts, migration, NULL, NULL)) == 0) {
 		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
 			"%.63s: its migration to %s is %s%s%.90s", cause->name, migration->to,
 			blx__record_name(BLX_RECORD_MIGRATION, "state", migration->state),
@@ -74,7 +75,7 @@ static void explain_placement(struct cause *cause)
 	blx_place_model *model = NULL;
 	blx_place_plan *plan = NULL;
 
-	if (blx_place_model_read(cause->client, &opts, &model, NULL) == 0) {
+	if (blx__cancel_keep(blx_place_model_read(cause->client, &opts, &model, NULL)) == 0) {
 		(void)blx__place(model, &request, &plan, NULL);
 	}
 	if (plan != NULL) {
@@ -94,7 +95,8 @@ static void explain_history(struct cause *cause)
 	bool is_found = false;
 
 	opts.timeout_ms = blx__left_ms(cause->until_ns);
-	if (blx_list_children(cause->client, "/:migrated", &opts, &list, NULL) != 0) {
+	if (blx__cancel_keep(blx_list_children(cause->client, "/:migrated", &opts, &list, NULL)) !=
+		0) {
 		return;
 	}
 	for (size_t i = blx_list_count(list); !is_found && i-- > 0;) {
@@ -156,8 +158,8 @@ void blx__drain_cause(blx_client *client, const char *node, const char *name, ui
 	cause->text = ret_text;
 	cause->until_ns = until_ns;
 	opts = read_opts(cause);
-	if (blx__record_load(
-		    client, BLX_RECORD_SERVICE, name, &opts, &cause->service, NULL, NULL) == 0) {
+	if (blx__cancel_keep(blx__record_load(
+		    client, BLX_RECORD_SERVICE, name, &opts, &cause->service, NULL, NULL)) == 0) {
 		explain(cause);
 		blx__record_clear(BLX_RECORD_SERVICE, &cause->service);
 	}

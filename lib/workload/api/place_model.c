@@ -6,6 +6,7 @@
 #include "client/kit/change.h"
 #include "core/base/opts.h"
 #include "core/base/texts.h"
+#include "core/os/cancel.h"
 #include "placement/model.h"
 #include "store/kv/path.h"
 #include "store/machine/access/rights.h"
@@ -205,7 +206,7 @@ static int check_shards(
 	int rv;
 
 	opts.timeout_ms = blx__left_ms(until_ns);
-	rv = blx_shard_locate(client, "/:services/any", &opts, &at, NULL);
+	rv = blx__cancel_keep(blx_shard_locate(client, "/:services/any", &opts, &at, NULL));
 	*ret_version = at.map_version;
 	model->reader.is_of_system =
 		rv == 0 ? at.slots == 0 && (at.map_version == 0 ||

@@ -4,6 +4,7 @@
 
 #include "client/kit/change.h"
 #include "client/kit/load.h"
+#include "core/os/cancel.h"
 #include "placement/api.h"
 #include "client/api/read.h"
 #include "core/base/error.h"
@@ -76,8 +77,8 @@ static int told_conflict(blx_client *client, const char *name, uint64_t lease_id
 	char lease[40];
 	blx_value *value;
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	int rv = blx__record_load_consistent(
-		client, BLX_RECORD_RESERVATION, name, timeout_ms, &there, NULL, NULL);
+	int rv = blx__cancel_keep(blx__record_load_consistent(
+		client, BLX_RECORD_RESERVATION, name, timeout_ms, &there, NULL, NULL));
 
 	if (rv == 0) {
 		(void)blx__error_set_write(error, BLX_ERESERVED, BLX_OUTCOME_NOT_APPLIED,
@@ -88,7 +89,7 @@ static int told_conflict(blx_client *client, const char *name, uint64_t lease_id
 	}
 	opts.timeout_ms = timeout_ms;
 	(void)snprintf(lease, sizeof lease, "/:leases/%016" PRIx64, lease_id);
-	rv = blx_get_consistent(client, lease, &opts, &value, NULL, NULL);
+	rv = blx__cancel_keep(blx_get_consistent(client, lease, &opts, &value, NULL, NULL));
 	if (rv == BLX_ENOENT) {
 		return blx__error_set_write(error, rv, BLX_OUTCOME_NOT_APPLIED,
 			"reserve %s: lease %016" PRIx64 " has ended", name, lease_id);

@@ -8,6 +8,7 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
+#include "core/os/cancel.h"
 #include "workload/api/service.h"
 #include "workload/define/kinds.h"
 #include "workload/leader/decide/hand.h"
@@ -110,7 +111,8 @@ static bool may_wait_for_gates(blx_client *client, uint64_t until_ns)
 	int rv;
 
 	opts.timeout_ms = blx__left_ms(until_ns);
-	rv = blx_get_consistent(client, "/:config/version", &opts, &value, NULL, NULL);
+	rv = blx__cancel_keep(
+		blx_get_consistent(client, "/:config/version", &opts, &value, NULL, NULL));
 	if (rv != 0) {
 		return rv != BLX_ENOENT; /* the client may lack the right to read it */
 	}
@@ -120,10 +122,9 @@ static bool may_wait_for_gates(blx_client *client, uint64_t until_ns)
 	return strtol(text, NULL, 10) >= BLX__FORMAT_HOST_REPORTS;
 }
 
-/* False also if that is not known: the client may lack the right to read the node's report. why
- * then has the cause. */
+/* False also if that is not known: the client may lack the right to read the node's report. */
 static bool is_forbidden_on(
-	blx_client *client, const char *name, const char *node, uint64_t until_ns, blx_error *why)
+	blx_client *client, const char *name, const char *node, uint64_t until_ns)
 {
 	BLX__CLEANUP_FREE struct blx__unit_report *report = blx__calloc(1, sizeof *report);
 	char path[sizeof BLX__UNITS_DIR + 2 + BLX_NAME_SIZE];
@@ -133,7 +134,8 @@ static bool is_forbidden_on(
 
 	opts.timeout_ms = blx__left_ms(until_ns);
 	(void)snprintf(path, sizeof path, "/" BLX__UNITS_DIR "/%s", node);
-	if (report != NULL && blx_get(client, path, &opts, &value, NULL, why) == 0 &&
+	if (report != NULL &&
+		blx__cancel_keep(blx_get(client, path, &opts, &value, NULL, NULL)) == 0 &&
 		blx__record_decode(&blx__unit_report_record, blx_value_data(value),
 			blx_value_len(value), report, NULL) == 0) {
 		blx__free(report->extra);
@@ -145,19 +147,18 @@ static bool is_forbidden_on(
 }
 
 /* A restart that its host may not carry out would only keep the service out of discovery. If a read
- * fails, the change tells why. But a cancellation ends only one call, so it is passed on. */
+ * fails, the change tells why.  */
 static int check_restart(blx_client *client, const char *name, uint64_t until_ns, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
-	blx_error why = BLX_ERROR_INIT;
 	int rv = 0;
 
 	opts.timeout_ms = blx__left_ms(until_ns);
-	if (service != NULL && blx__record_load(client, BLX_RECORD_SERVICE, name, &opts, service,
-				       NULL, &why) == 0) {
+	if (service != NULL && blx__cancel_keep(blx__record_load(client, BLX_RECORD_SERVICE, name,
+				       &opts, service, NULL, NULL)) == 0) {
 		if (service->state == BLX_SERVICE_RUNNING && service->owner[0] != '\0' &&
-			is_forbidden_on(client, name, service->owner, until_ns, &why)) {
+			is_forbidden_on(client, name, service->owner, until_ns)) {
 			rv = blx__error_set(error, BLX_ECONFLICT,
 				"restart %.64s: the allow list of %.64s forbids it; run \"blixard "
 				"node check-list\" there",
@@ -165,9 +166,7 @@ static int check_restart(blx_client *client, const char *name, uint64_t until_ns
 		}
 		blx__record_clear(BLX_RECORD_SERVICE, service);
 	}
-	return why.code == BLX_ECANCELED
-		       ? blx__error_set(error, BLX_ECANCELED, "restart %.64s: canceled", name)
-		       : rv;
+	return rv;
 }
 
 static int want(blx_client *client, const char *name, const blx_service_opts *user_opts,

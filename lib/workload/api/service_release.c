@@ -143,6 +143,9 @@ static int check_holder(const struct release *release, const char *name, blx_err
 			 : blx__record_load_consistent(release->client, BLX_RECORD_SERVICE, name,
 				   blx__left_ms(release->until_ns), service, NULL, NULL);
 
+	if (rv == BLX_ECANCELED) {
+		return blx__error_set(error, rv, "release %.80s: canceled", release->unit);
+	}
 	if (rv == 0) {
 		blx__unit_of(name, service, unit);
 		blx__record_clear(BLX_RECORD_SERVICE, service);

@@ -58,13 +58,13 @@ static int commit_adopted(blx_client *client, const char *name, const char *node
 static int say_why_not(
 	blx_client *client, const char *name, const char *node, uint64_t until_ns, blx_error *error)
 {
-	if (blx__record_check(client, BLX_RECORD_HOST, node, blx__left_ms(until_ns)) ==
-		BLX_ENOENT) {
-		return blx__error_set(
-			error, BLX_ENOENT, "adopt %s: there is no node %s", name, node);
+	int rv = blx__record_check(client, BLX_RECORD_HOST, node, blx__left_ms(until_ns));
+
+	if (rv == BLX_ENOENT) {
+		return blx__error_set(error, rv, "adopt %s: there is no node %s", name, node);
 	}
-	if (blx__record_check(client, BLX_RECORD_SERVICE, name, blx__left_ms(until_ns)) !=
-		BLX_ENOENT) {
+	rv = blx__record_check(client, BLX_RECORD_SERVICE, name, blx__left_ms(until_ns));
+	if (rv != BLX_ENOENT && rv != BLX_ECANCELED) {
 		return blx__error_set(error, BLX_EEXIST,
 			"adopt %s: there is a service of that name already", name);
 	}

@@ -167,3 +167,41 @@ Test(cancel, ends_every_call_of_a_handle)
 {
 	cancel_all(true);
 }
+
+static int start_on_node(struct env *of)
+{
+	blx_service_opts opts = {.size = sizeof opts, .timeout_ms = 2 * QUICK_MS, .node = "a"};
+
+	return blx_service_start(of->client, "web", &opts, of->error);
+}
+
+static int start_by_force(struct env *of)
+{
+	blx_service_opts opts = {.size = sizeof opts, .timeout_ms = 2 * QUICK_MS, .force = 1};
+
+	return blx_service_start(of->client, "web", &opts, of->error);
+}
+
+static int start_vm_on_node(struct env *of)
+{
+	blx_vm_opts opts = {.size = sizeof opts, .timeout_ms = 2 * QUICK_MS, .node = "a"};
+
+	return blx_vm_start(of->client, "guest", &opts, of->error);
+}
+
+/* With these options a call first reads something, and goes on if that fails. */
+Test(cancel, is_not_used_up_by_a_read_whose_error_is_ignored)
+{
+	static const struct call starts[] = {
+		{.name = "start on a node", .make = start_on_node, .writes = true},
+		{.name = "start by force", .make = start_by_force, .writes = true},
+		{.name = "start a VM on a node", .make = start_vm_on_node, .writes = true}};
+
+	one_init_lonely(&one, true);
+	for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+		cancel_one(&starts[i], true);
+		cancel_one(&starts[i], false);
+	}
+	one_finish(&one);
+	cr_assert_eq(faults, 0);
+}
