@@ -20,6 +20,9 @@
 #define MANY_MIB      (UINT64_C(1) << 22)
 #define FEW_MILLICPUS 64
 
+/* Of a number with an exponent: the most digits, and the furthest that its point moves. */
+#define SHIFT_MAX 40
+
 /* Rounding changes a smaller value by more than a hundredth. */
 #define ROUGH 100
 
@@ -192,6 +195,74 @@ static bool take_term(struct blx__span *text, struct term *term)
 	return term->whole.len + term->fraction.len > 0;
 }
 
+/* Generators of JSON write 512 as 512.0. */
+static bool is_whole(const struct term *term)
+{
+	size_t zeros = 0;
+
+	while (zeros < term->fraction.len && term->fraction.at[zeros] == '0') {
+		zeros++;
+	}
+	return !term->has_point || (zeros > 0 && zeros == term->fraction.len);
+}
+
+/* Returns false unless the text is an exponent such as "E-01". */
+static bool read_exponent(struct blx__span text, int *ret_exponent)
+{
+	struct blx__span digits;
+	bool is_negative;
+	size_t sign;
+	int value = 0;
+
+	if (text.len < 2 || (text.at[0] != 'e' && text.at[0] != 'E')) {
+		return false;
+	}
+	is_negative = text.at[1] == '-';
+	sign = is_negative || text.at[1] == '+';
+	text = (struct blx__span){text.at + 1 + sign, text.len - 1 - sign};
+	digits = take_digits(&text);
+	for (size_t i = 0; i < digits.len && value <= SHIFT_MAX; i++) {
+		value = 10 * value + (digits.at[i] - '0');
+	}
+	*ret_exponent = is_negative ? -value : value;
+	return digits.len > 0 && text.len == 0 && value <= SHIFT_MAX;
+}
+
+/* Spells a number such as 5E-01 with a decimal point in room. Returns any other text as it is. */
+static struct blx__span without_exponent(struct blx__span text, char room[3 * SHIFT_MAX])
+{
+	struct blx__span rest = text;
+	struct blx__span whole = take_digits(&rest);
+	struct blx__span fraction = {rest.at, 0};
+	size_t len = 0;
+	int count;
+	int point;
+
+	if (blx__span_begins(rest, '.')) {
+		rest = (struct blx__span){rest.at + 1, rest.len - 1};
+		fraction = take_digits(&rest);
+	}
+	if (whole.len == 0 || whole.len + fraction.len > SHIFT_MAX ||
+		!read_exponent(rest, &point)) {
+		return text;
+	}
+	count = (int)(whole.len + fraction.len);
+	point += (int)whole.len;
+	for (int i = point > 0 ? 0 : point - 1; i < count || i <= point; i++) {
+		if (i == point) {
+			room[len++] = '.';
+		}
+		if (i < 0 || i >= count) {
+			room[len++] = '0';
+		} else if ((size_t)i < whole.len) {
+			room[len++] = whole.at[i];
+		} else {
+			room[len++] = fraction.at[(size_t)i - whole.len];
+		}
+	}
+	return (struct blx__span){room, len};
+}
+
 /* Returns 0 if the table has no such unit. */
 static uint64_t factor_of(const struct unit *units, struct blx__span typed)
 {
@@ -261,7 +332,7 @@ static int read_bare(struct reading *reading, const struct term *term, blx_error
 	}
 	add_term(reading, term, kinds[reading->kind].factor);
 	reading->is_bare = true;
-	if (term->has_point || (reading->kind == BLX_QUANTITY_DURATION &&
+	if (!is_whole(term) || (reading->kind == BLX_QUANTITY_DURATION &&
 				       (reading->value != 0 || reading->is_too_large))) {
 		return refuse_form(reading, "the unit is missing", error);
 	}
@@ -384,11 +455,14 @@ static int round_up(struct reading *reading, char warning[BLX_ERROR_MESSAGE_SIZE
 static int read_text(struct reading *reading, uint64_t min, uint64_t max, blx_error *error)
 {
 	struct blx__span rest = reading->text;
+	char room[3 * SHIFT_MAX];
 	struct term term;
+	bool is_number;
 
 	if (blx__span_begins(rest, '+')) {
 		rest = (struct blx__span){rest.at + 1, rest.len - 1};
 	}
+	rest = without_exponent(rest, room);
 	if (reading->kind == BLX_QUANTITY_RATE && rest.len > 2 &&
 		blx__span_is((struct blx__span){rest.at + rest.len - 2, 2}, "/s")) {
 		if (rest.at[rest.len - 3] == 'b') {
@@ -399,9 +473,10 @@ static int read_text(struct reading *reading, uint64_t min, uint64_t max, blx_er
 	if (reading->kind != BLX_QUANTITY_COUNT) {
 		return read_terms(reading, rest, error);
 	}
-	term = (struct term){.whole = take_digits(&rest)};
+	is_number = take_term(&rest, &term) && term.whole.len > 0 && is_whole(&term) &&
+		    term.unit.len == 0 && rest.len == 0;
 	add_term(reading, &term, 1);
-	return term.whole.len > 0 && rest.len == 0 ? 0 : refuse_bounds(reading, min, max, error);
+	return is_number ? 0 : refuse_bounds(reading, min, max, error);
 }
 
 int blx_parse_quantity(const char *text, int kind, uint64_t min, uint64_t max, uint64_t *ret_value,

@@ -47,7 +47,10 @@ Test(quantity, the_spellings_of_people_and_other_tools_are_read)
 		{MIB, "15.6 GiB", 15975}, {MIB, "536870912B", 512}, {RATE, "10MiB/s", 10485760},
 		{RATE, "10M", 10485760}, {CPUS, "0.5", 500}, {CPUS, "500m", 500},
 		{CPUS, "2.0", 2000}, {CPUS, "2 cores", 2000}, {CPUS, "100", 100},
-		{CPUS, "0.001", 1}, {CPUS, "0.0", 0}, {COUNT, "18446744073709551615", UINT64_MAX},
+		{CPUS, "0.001", 1}, {CPUS, "5E-01", 500}, {CPUS, "1e-3", 1}, {CPUS, "2e0", 2000},
+		{CPUS, "1.25e+1", 12500}, {COUNT, "4.0", 4}, {COUNT, "4.0E+00", 4},
+		{COUNT, "1200e-2", 12}, {MIB, "512.00", 512}, {BYTES, "1e9", 1000000000},
+		{MS, "1.5e3", 1500}, {CPUS, "0.0", 0}, {COUNT, "18446744073709551615", UINT64_MAX},
 		{COUNT, " 12 ", 12}};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -73,14 +76,17 @@ Test(quantity, a_refusal_names_the_cause)
 		{DURATION, "30", "unit is missing"},
 		{DURATION, "18446744073709551616", "unit is missing"},
 		{BYTES, "16EiB", "must be from"}, {BYTES, "1G 5M", "must be a size"},
-		{BYTES, "1e9", "must be a size"}, {BYTES, "0.5B", "less than 1B"},
+		{BYTES, "1e9K", "must be a size"}, {BYTES, "1e41", "must be a size"},
+		{MIB, "15e-1", "unit is missing"}, {DURATION, "3e1", "unit is missing"},
+		{COUNT, "1e", "must be a number"}, {COUNT, "4.", "must be a number"},
+		{COUNT, "1e40", "must be a number"}, {BYTES, "0.5B", "less than 1B"},
 		{BYTES, "1MiB/s", "unknown unit"},
 		{BYTES, "15.99999999999999999999EiB", "must be from"},
 		{MIB, "100K", "less than 1MiB"}, {MIB, "1.5", "unit is missing"},
 		{RATE, "100Mb/s", "bits"}, {RATE, "1Gbit", "unknown unit"},
 		{CPUS, "0.0001", "less than 1m"}, {CPUS, "50%", "unknown unit"},
 		{COUNT, "18446744073709551616", "must be a number"},
-		{COUNT, "1k", "must be a number"}, {COUNT, "1.0", "must be a number"},
+		{COUNT, "1k", "must be a number"}, {COUNT, "1.01", "must be a number"},
 		{COUNT, "0x1", "must be a number"}, {COUNT, "-1", "must be a number"},
 		{COUNT, "", "must be a number"}, {99, "1", "kind"}};
 
