@@ -29,6 +29,10 @@ if get_option('docs') and with_cli
     exclude_files: ['meson.build', 'commands/meson.build'])
 endif
 
+# "ninja schema" writes the fields of schema/apply-file.json, after a change of their tables.
+apply_schema = [files('tools/apply_schema.py'), link_blixard_client]
+run_target('schema', command: [python3, apply_schema])
+
 # Only on request: ninja docs/html.
 doxygen = find_program('doxygen', required: false)
 if doxygen.found()

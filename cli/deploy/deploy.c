@@ -46,25 +46,6 @@ static int write_fields(
 		ctx, json_pack("{s:I, s:O}", "version", (json_int_t)version, "changes", diff), "");
 }
 
-/* The library parses the values. Takes and returns fields; NULL: out of memory. */
-static json_t *add_own_options(const struct ctx *ctx, json_t *fields)
-{
-	static const char *const names[] = {"parallel", "min_healthy", "canaries", "auto_promote",
-		"healthy_for", "deadline", "shutdown_delay", "revert"};
-	json_t *update = json_object();
-
-	for (size_t i = 0; i < COUNT(names); i++) {
-		update = out_json_add_text(
-			update, names[i], opt_text(&ctx->args, definition_option(ctx, names[i])));
-	}
-	fields = out_json_add_text(fields, "copies", opt_text(&ctx->args, OPT_COPIES));
-	if (update != NULL && json_object_size(update) == 0) {
-		json_decref(update);
-		return fields;
-	}
-	return out_json_add(fields, "update", update);
-}
-
 VERB(deploy_define, VERB_MEMBER | VERB_LONG)
 {
 	const blx_record *service;
@@ -75,7 +56,8 @@ VERB(deploy_define, VERB_MEMBER | VERB_LONG)
 	ctx_connect(ctx);
 	unknown_warn(ctx, service);
 	ports_warn(ctx, service, opt_text(&ctx->args, OPT_COPIES));
-	fields = KEEP(ctx, add_own_options(ctx, json_incref(definition_fields(ctx, service))));
+	fields =
+		definition_add_own(ctx, BLX_DEFINITION_DEPLOYMENT, definition_fields(ctx, service));
 	return write_fields(ctx, blx_deployment_define, fields,
 		"replaced the whole definition (\"deploy set\" changes single fields)");
 }
@@ -83,7 +65,8 @@ VERB(deploy_define, VERB_MEMBER | VERB_LONG)
 VERB(deploy_set, VERB_MEMBER | VERB_LONG)
 {
 	const blx_record *service = definition_of_service(ctx);
-	json_t *changes = definition_changes(ctx, service, add_own_options(ctx, json_object()));
+	json_t *own = definition_add_own(ctx, BLX_DEFINITION_DEPLOYMENT, KEEP(ctx, json_object()));
+	json_t *changes = definition_changes(ctx, service, json_incref(own));
 
 	return write_fields(ctx, blx_deployment_set, changes, "changed");
 }

@@ -51,34 +51,16 @@ VERB_CALLS(job_resume, blx_job_resume);
 
 /* ---- definitions ---------------------------------------------------------------- */
 
-/* The library parses the values. */
-static const char *definition_of(const struct ctx *ctx, const blx_record *service)
-{
-	static const struct {
-		const struct opt_name *name;
-		const char *field;
-	} options[] = {{OPT_CALENDAR, "calendar"}, {OPT_RUN_TIMEOUT, "timeout"},
-		{OPT_OVERLAP, "overlap"}, {OPT_MISSED, "missed"}, {OPT_HISTORY, "history"}};
-	json_t *fields = json_incref(definition_fields(ctx, service));
-
-	for (size_t i = 0; i < COUNT(options); i++) {
-		fields = out_json_add_text(
-			fields, options[i].field, opt_text(&ctx->args, options[i].name));
-	}
-	if (opt_flag(&ctx->args, OPT_SUSPENDED)) {
-		fields = out_json_add(fields, "suspended", json_true());
-	}
-	return ctx_dump(ctx, KEEP(ctx, fields));
-}
-
 VERB(job_define, VERB_MEMBER)
 {
 	const blx_record *service = definition_of_service(ctx);
+	json_t *fields =
+		definition_add_own(ctx, BLX_DEFINITION_JOB, definition_fields(ctx, service));
 
 	ctx_connect(ctx);
 	unknown_warn(ctx, service);
 	return diff_done(ctx, "replaced the whole definition",
-		CALL_JSON(ctx, blx_job_define, ctx->args.words[0], definition_of(ctx, service),
+		CALL_JSON(ctx, blx_job_define, ctx->args.words[0], ctx_dump(ctx, fields),
 			ctx_left_ms(ctx)));
 }
 

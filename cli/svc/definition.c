@@ -3,17 +3,22 @@
 
 #include "cli.h"
 
-json_t *definition_defaults(const struct ctx *ctx, int kind)
+static json_t *defaults_of(const struct ctx *ctx, int kind)
 {
 	return KEEP(ctx,
 		must_answer(ctx, blx_definition_defaults(kind, NULL, ctx->answer, ctx->error)));
 }
 
-const struct opt_name *definition_option(const struct ctx *ctx, const char *field)
+json_t *definition_rows(const struct ctx *ctx, int kind)
 {
-	/* Each use of these options gives one entry. */
-	bool is_plural = is_among(field, "secrets files");
-	char *text = ctx_format(ctx, "%.*s", (int)strlen(field) - is_plural, field);
+	return KEEP(ctx, must_answer(ctx, blx_definition_fields(kind, ctx->answer, ctx->error)));
+}
+
+const struct opt_name *definition_option(
+	const struct ctx *ctx, const char *field, const json_t *row)
+{
+	const char *own = json_string_value(json_object_get(row, "option"));
+	char *text = ctx_format(ctx, "%s", own != NULL ? own : field);
 	struct opt_name *option = ctx_alloc(ctx, sizeof *option);
 
 	for (char *at = strchr(text, '_'); at != NULL; at = strchr(at, '_')) {
@@ -51,33 +56,69 @@ static json_t *entries_of(const struct ctx *ctx, const struct opt_name *option)
 	return entries;
 }
 
-/* The type of the field is that of its default. A boolean is a flag. */
-static void set_field(
-	const struct ctx *ctx, blx_record *record, const char *field, const json_t *usual)
+/* Returns the value of an option that was given. A boolean may be a flag. */
+static const char *text_of(const struct ctx *ctx, const struct opt_name *option)
 {
-	const struct opt_name *option = definition_option(ctx, field);
-	const char *label = ctx_format(ctx, "--%s", option->text);
 	const char *text = opt_text(&ctx->args, option);
 
-	if ((json_is_array(usual) && !is_among(field, "enforce after")) ||
-		!opt_flag(&ctx->args, option)) {
+	return text != NULL ? text : "true";
+}
+
+static void set_field(
+	const struct ctx *ctx, blx_record *record, const char *field, const json_t *row)
+{
+	const struct opt_name *option = definition_option(ctx, field, row);
+	const char *label = ctx_format(ctx, "--%s", option->text);
+	const char *type = status_text(row, "type");
+
+	if (!opt_flag(&ctx->args, option)) {
 		return;
 	}
-	if (is_among(field, "after ports check")) {
+	if (is_among(type, "list ports object")) {
 		arg_set_field(ctx, label, record, field, join_values(ctx, option));
-	} else if (is_among(field, "env secrets files")) {
+	} else if (is_among(type, "map")) {
 		record_set(ctx, record, field, entries_of(ctx, option));
 	} else {
-		arg_set_field(ctx, label, record, field, text != NULL ? text : "true");
+		arg_set_field(ctx, label, record, field, text_of(ctx, option));
 	}
+}
+
+/* Sets each field that has an option, and the members of each object. */
+/* NOLINTNEXTLINE(misc-no-recursion): the tables limit the depth */
+static void add_typed(const struct ctx *ctx, json_t *fields, json_t *rows)
+{
+	FOREACH_FIELD (field, row, rows) {
+		const struct opt_name *option = definition_option(ctx, field, row);
+		json_t *members = json_object_get(row, "fields");
+
+		if (members != NULL) {
+			json_t *object = KEEP(ctx, json_object());
+
+			add_typed(ctx, object, members);
+			if (json_object_size(object) > 0) {
+				ctx_set(ctx, fields, field, object);
+			}
+		} else if (opt_flag(&ctx->args, option)) {
+			json_t *text = json_string(text_of(ctx, option));
+
+			REFUSE_IF(ctx, json_object_set_new(fields, field, text) != 0,
+				"--%s: must be UTF-8", option->text);
+		}
+	}
+}
+
+json_t *definition_add_own(const struct ctx *ctx, int kind, json_t *fields)
+{
+	add_typed(ctx, fields, definition_rows(ctx, kind));
+	return fields;
 }
 
 void definition_options(const struct ctx *ctx, blx_record *record)
 {
 	const json_t *constraints;
 
-	FOREACH_FIELD (field, usual, definition_defaults(ctx, blx_record_kind_of(record))) {
-		set_field(ctx, record, field, usual);
+	FOREACH_FIELD (field, row, definition_rows(ctx, blx_record_kind_of(record))) {
+		set_field(ctx, record, field, row);
 	}
 	constraints = constraints_of(ctx);
 	if (json_array_size(constraints) > 0) {
@@ -87,7 +128,7 @@ void definition_options(const struct ctx *ctx, blx_record *record)
 
 blx_record *definition_create(const struct ctx *ctx, int kind)
 {
-	const char *defaults = ctx_dump(ctx, definition_defaults(ctx, kind));
+	const char *defaults = ctx_dump(ctx, defaults_of(ctx, kind));
 	blx_record *record = NULL;
 
 	must(ctx, blx_record_create(kind, defaults, strlen(defaults), &record, ctx->error));
@@ -106,7 +147,7 @@ blx_record *definition_of_service(const struct ctx *ctx)
 
 json_t *definition_fields(const struct ctx *ctx, const blx_record *service)
 {
-	json_t *fields = definition_defaults(ctx, blx_record_kind_of(service));
+	json_t *fields = defaults_of(ctx, blx_record_kind_of(service));
 
 	must_have_memory(ctx,
 		json_object_update_existing(fields, record_get(ctx, service, NULL)) == 0,

@@ -6,15 +6,19 @@
 
 #include "ctx.h"
 
-/* Returns blx_definition_defaults() as an object. */
-json_t *definition_defaults(const struct ctx *ctx, int kind);
+/* Returns blx_definition_fields() as an object. */
+json_t *definition_rows(const struct ctx *ctx, int kind);
 
 /* Returns the option of a field, which the verb need not have: --stop-timeout for "stop_timeout".
- */
-const struct opt_name *definition_option(const struct ctx *ctx, const char *field);
+ * row may be NULL. */
+const struct opt_name *definition_option(
+	const struct ctx *ctx, const char *field, const json_t *row);
 
-/* Reads the constraints, and each option that has the name of a number, a string or a boolean of
- * the definition. A field whose name ends with "_timeout" takes a duration. */
+/* Adds the options for the fields of an enum blx_definition_kind as they were typed, for the
+ * library to parse. Returns fields. */
+json_t *definition_add_own(const struct ctx *ctx, int kind, json_t *fields);
+
+/* Reads the constraints, and the option of each field of the definition. */
 void definition_options(const struct ctx *ctx, blx_record *record);
 
 /* Creates the record of a service or a VM with the defaults of a definition. */

@@ -6,8 +6,8 @@
 /* given has the options, as "svc define" reads them. */
 static void take_fields(const struct ctx *ctx, json_t *given, json_t *changes)
 {
-	FOREACH_FIELD (field, usual, definition_defaults(ctx, BLX_RECORD_SERVICE)) {
-		if (opt_flag(&ctx->args, definition_option(ctx, field))) {
+	FOREACH_FIELD (field, row, definition_rows(ctx, BLX_RECORD_SERVICE)) {
+		if (opt_flag(&ctx->args, definition_option(ctx, field, row))) {
 			ctx_set(ctx, changes, field, json_object_get(given, field));
 		}
 	}
@@ -66,13 +66,13 @@ static void reset_entry(const struct ctx *ctx, const char *field, const char *na
 /* Returns the field if name begins with it, or with its option, and then ends or has a dot. */
 static const char *dict_of(const struct ctx *ctx, const char *name)
 {
-	static const char *const fields[] = {"env", "secrets", "files"};
 	size_t len = strcspn(name, ".");
 
-	for (size_t i = 0; i < COUNT(fields); i++) {
-		if (len >= strlen(definition_option(ctx, fields[i])->text) &&
-			strncmp(name, fields[i], len) == 0) {
-			return fields[i];
+	FOREACH_FIELD (field, row, definition_rows(ctx, BLX_RECORD_SERVICE)) {
+		if (is_among(status_text(row, "type"), "map") &&
+			len >= strlen(definition_option(ctx, field, row)->text) &&
+			strncmp(name, field, len) == 0) {
+			return field;
 		}
 	}
 	return NULL;
@@ -99,7 +99,7 @@ static void reset_one(const struct ctx *ctx, const char *name, json_t *changes, 
 	for (char *at = strchr(field, '-'); at != NULL; at = strchr(at, '-')) {
 		*at = '_';
 	}
-	REFUSE_IF(ctx, json_object_get(definition_defaults(ctx, BLX_RECORD_SERVICE), field) == NULL,
+	REFUSE_IF(ctx, json_object_get(definition_rows(ctx, BLX_RECORD_SERVICE), field) == NULL,
 		"--reset \"%.40s\": must be command, constraints, or an option of \"svc define\" "
 		"without its dashes",
 		name);

@@ -53,11 +53,13 @@ static void add_item(const struct ctx *ctx, json_t *fields, const char *field, j
 /* Returns the fields that options have set. vm has those that are no lists. */
 static const char *given_fields(const struct ctx *ctx, const blx_record *vm)
 {
+	const json_t *rows = definition_rows(ctx, BLX_RECORD_VM);
 	json_t *fields = definition_fields(ctx, vm);
 
 	FOREACH_FIELD (field, value, record_get(ctx, vm, NULL)) {
 		if (json_array_size(value) == 0 &&
-			!opt_flag(&ctx->args, definition_option(ctx, field))) {
+			!opt_flag(&ctx->args,
+				definition_option(ctx, field, json_object_get(rows, field)))) {
 			(void)json_object_del(fields, field);
 		}
 	}

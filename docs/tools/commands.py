@@ -201,7 +201,7 @@ def definition_fields(verb: Verb) -> list[str]:
     fields = dict(kinds[noun if noun in ("vm", "job") else "service"]["properties"])
     if noun == "deploy":
         fields.update(fields["update"]["properties"])
-    return [{"secrets": "secret", "files": "file"}.get(field, field) for field in fields]
+    return [schema.get("x-option", field) for field, schema in fields.items()]
 
 
 def configuration_keys(verb: Verb) -> list[str]:

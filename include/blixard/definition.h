@@ -28,6 +28,33 @@ extern "C" {
  */
 BLX_API int blx_definition_defaults(int kind, const char *field, char **ret_json, blx_error *error);
 
+/* Kinds beside those of records, for blx_definition_fields() and blx_parse_field(): the fields that
+ * a deployment (deployment.h) or a job (job.h) has in addition to those of its service. */
+enum blx_definition_kind { BLX_DEFINITION_DEPLOYMENT = 100, BLX_DEFINITION_JOB = 101 };
+
+/*
+ * Describes the fields of a definition, for programs that read, show or check them. kind may also
+ *be an enum blx_definition_kind. Free *ret_json with blx_free().
+ *
+ * The result has an object for each field, in the order in which a file has them:
+ *
+ *	type      "string", "name", "boolean", "integer", "list" (of strings), "command" (a list
+ *	          of words), "map" (of strings), "ports", "object" or "objects" (a list of them)
+ *	default   the value in a definition that lacks the field; missing: it has none
+ *	min, max  the bounds of an integer. Else, max bounds the items, and min 1 forbids ""
+ *	bytes     the greatest length of a string, or of an item
+ *	quantity  of an integer: enum blx_quantity (parse.h)
+ *	names     the values of a name, or the words that an integer takes too
+ *	fields    of an object, or of each in a list: a description like this one
+ *	parsed    true: blx_parse_field() reads it from a string; else a string is taken as it is
+ *	jobs      false: the service of a job cannot have it
+ *	option    the command's option, unless that has the name of the field
+ *	help      for people, like example, which shows a mapping in YAML
+ *
+ * Only type is always there. Later releases may add fields, keys and types.
+ */
+BLX_API int blx_definition_fields(int kind, char **ret_json, blx_error *error);
+
 typedef struct blx_define_opts {
 	size_t size;
 	const char *stored; /* the JSON of the record as it was read; NULL: there is none */

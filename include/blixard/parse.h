@@ -75,8 +75,9 @@ BLX_API int blx_parse_selector(const char *text, char **ret_json, blx_error *err
 
 /*
  * Parses the value of a field of a record into the JSON that the record has for it, as for
- * blx_record_set_json(). kind is an enum blx_record_kind. For example, "1.5GiB" for "memory" gives
- * 1536, and "running" for "wanted" gives "Running". Free *ret_json with blx_free().
+ * blx_record_set_json(). kind is an enum blx_record_kind or blx_definition_kind. For example,
+ * "1.5GiB" for "memory" gives 1536, and "running" for "wanted" gives "Running". Free *ret_json with
+ * blx_free().
  *
  * field may name a field of the items of a list, such as "constraints.values" or "networks.mac".
  * "labels" takes "a=1, b=2". "command" and lists of objects take JSON. The checks that need the

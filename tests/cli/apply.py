@@ -127,6 +127,11 @@ class Files(Applying):
                 ("services: {a: {}}\n---\nservices: {a: {}}", 3, "also at standard input:1"),
                 (web + "depends_on: [db]", 3, '"after"?'), ("deployments: {}", 1, 'did you mean "services"?'),
                 ("jobs: {sum: {schedule: daily}}", 1, '"calendar"?'),
+                *((f"jobs:\n  sum:\n    calendar: {empty}", 3, "must not be empty") for empty in ("", '""', '" "')),
+                ("jobs:\n  sum:\n    timeout: 5000", 3, "unit is missing"),
+                ("jobs: {sum: {copies: 2}}", 1, "but a job does not"), (web + "image: x", 3, " copies, "),
+                (web + "after: [a, b, c, d, e, f, g, h, i]", 3, "has 9 items, and may have at most 8"),
+                (web + "group: " + "x" * 64, 3, "at most 63 bytes, but has 64"),
                 ("settings:\n  Host.Lease: 8s", 2, "did you mean host.lease?"),
                 ("settings:\n  host:\n    lease: 8s", 2, "host.lease: VALUE"),
                 ('# a\njob "web" {\n}', 2, "HCL"), ("[services.web]\ncpu = 1", 1, "TOML"),
@@ -145,7 +150,8 @@ class Files(Applying):
         for field, typed, value, advice in (
                 ("cpu", "2", 2, "write 2.0"), ("stop_timeout", "30", 30, "write 30s"),
                 ("memory", "536870912", 536870912, "for bytes"), ("priority", "010", 10, "octal"),
-                ("cpu", "500.0", 500000, "write 500m"), ("group", "“a”", "“a”", "curly quote"),
+                ("cpu", "500.0", 500000, "write 500m"), ("cpu", "5e2", 500000, "write 500m"),
+                ("memory", "2.0", 2, "for GiB"), ("group", "“a”", "“a”", "curly quote"),
                 ("command", '["/bin/web --port 80"]', ["/bin/web --port 80"], "one program")):
             found = self.check(f"services:\n  a:\n    {field}: {typed}")
             problem, = found["problems"]

@@ -201,10 +201,10 @@ class Deploying(WithMember):
 
     def test_errors_have_their_lines(self):
         for fields, line, text in (("copies: [1]", 3, "must be a single value"),
-                                   ("copies: many", 2, 'or "each-node"'),
+                                   ("copies: many", 3, 'or "each-node"'),
                                    ("update: {parallel: 2}", 2, '"copies" must be a number'),
                                    ("copies: 1\n    update: 2", 4, "must be a mapping such as"),
-                                   ("copies: 1\n    update: {healthy_fro: 1s}", 2, 'did you mean "healthy_for"'),
+                                   ("copies: 1\n    update: {healthy_fro: 1s}", 4, 'did you mean "healthy_for"'),
                                    ("copies: 1\n    memroy: 1G", 4, 'did you mean "memory"'),
                                    ("replicas: 3", 3, 'did you mean "copies"')):
             said = self.apply(f"services:\n  app:\n    {fields}\n", "--check", code=2).err

@@ -15,10 +15,8 @@ from member import WithMember
 
 SCHEMAS = pathlib.Path(__file__).parent / "../../docs/schema"
 SCHEMA = json.loads((SCHEMAS / "apply-file.json").read_text())
-FIELDS = {name: set(SCHEMA["definitions"][name]["properties"]) - {"on"}  # apply_files.py has that
+FIELDS = {name: set(SCHEMA["definitions"][name]["properties"])
           for name in ("service", "vm", "job", "constraint", "network", "disk")}
-FIELDS["service"] -= {"copies", "update"}  # deploy.py has these
-FIELDS["vm"] -= {"copies", "update"}
 KINDS = SCHEMA["definitions"]["constraint"]["properties"]["kind"]["enum"]
 SETTINGS = set(SCHEMA["properties"]["settings"]["properties"]) - {"version"}
 VALIDATOR = jsonschema.Draft7Validator(SCHEMA)
@@ -111,12 +109,17 @@ class Dump(WithMember):
     def apply(self, text, *words, code=0):
         return self.json("apply", "-", "--timeout", "1m", *words, stdin=text, code=code)
 
-    def test_the_maker_has_every_field(self):
+    def test_the_maker_has_every_field_that_is_not_plain(self):
+        """A plain field takes the same way as "group" or "priority". deploy.py has "update", and
+        apply_files.py "on"."""
         maker = Maker(SEED)
-        self.assertEqual({"service": set(maker.service(0) | maker.inputs()),
-                          "vm": set(maker.vm(0)), "disk": set(maker.disk()),
-                          "constraint": set(maker.constraint()), "network": set(maker.network(0))},
-                         {name: fields for name, fields in FIELDS.items() if name != "job"})
+        for name, made in {"service": maker.service(0) | maker.inputs(), "vm": maker.vm(0), "disk": maker.disk(),
+                           "constraint": maker.constraint(), "network": maker.network(0)}.items():
+            self.assertLessEqual(set(made), FIELDS[name])
+            for field in FIELDS[name] - set(made) - {"update", "on"}:
+                schema = SCHEMA["definitions"][name]["properties"][field]
+                schema = SCHEMA["definitions"]["service"]["properties"][field] if "$ref" in schema else schema
+                self.assertFalse({"array", "object"} & set(schema.get("type", [])), field)
         self.assertEqual(set(maker.settings()), SETTINGS)
 
     def test_a_dump_applies_to_no_change_and_holds_all_that_was_applied(self):
@@ -181,11 +184,14 @@ class Dump(WithMember):
             return [{section: {"a": {field: value}}} for value in values]
 
         good = [{}, {"$schema": "s", "x-a": [1]}, {"settings": {"quota.keys": 5, "a": None, "leader.prefer.2": ["a"]}},
+                *of("jobs", "calendar", "daily", None), *of("jobs", "timeout", "1h", 0), *of("jobs", "history", 50, 4.0),
+                *of("services", "copies", 0, 4.0, "each-node"), *of("services", "memory", 512.0),
+                {"services": {"a": {"copies": 1, "update": {"healthy_for": "5s", "min_healthy": 0, "revert": "no"}}}},
                 *of("services", "cpu", 500, 0.5, "500m", "2.0", "2 cores", None),
                 *of("services", "memory", 512, "512M", "1.5 GiB", "2gb"),
                 *of("services", "stop_timeout", 5000, "30s", "1m 30s", "1.5min", 86400000),
                 *of("services", "wanted", "Running", "stopped"), *of("services", "shared", True, "yes", 0),
-                *of("services", "command", "/a", ["/a", 80, True], ["/a"] * 16), *of("services", "priority", -5, "5"),
+                *of("services", "command", "/a", ["/a", 80, True], ["/a"] * 1024), *of("services", "priority", -5, "5"),
                 *of("services", "unit", "a@b.timer", ""), *of("services", "manager", "user:7", "driver:d"),
                 *of("services", "group", "x" * 63, 1.5),
                 *of("services", "constraints",
@@ -200,10 +206,14 @@ class Dump(WithMember):
                *of("services", "cpu", -1, "many", "1G", [1]), *of("services", "memory", 1.5, "1.5", "1X", True),
                *of("services", "stop_timeout", "s", "1m30", 86400001), *of("services", "wanted", "Failed", True),
                *of("services", "shared", "maybe", 2), *of("services", "priority", 1000001, 1.5),
-               *of("services", "command", "/a b", ["/a", None], ["/a"] * 17, ["/" + "a" * 255], {}),
+               *of("services", "command", "/a b", ["/a", None], ["/a"] * 1025, ["/" + "a" * 255], {}),
                *of("services", "unit", "a", "a b.service"), *of("services", "manager", "root"),
                *of("services", "group", "x" * 64, []), *of("services", "owner", "a"), *of("services", "home", "a"),
-               *of("services", "failures_max", -1, 1000001),
+               *of("services", "failures_max", -1, 1000001), *of("services", "after", ["b"] * 9),
+               *of("jobs", "calendar", ""), *of("jobs", "timeout", 5000), *of("jobs", "history", 0, 51),
+               *of("jobs", "shared", True), *of("jobs", "copies", 1), *of("services", "copies", 1001, "all"),
+               *({"services": {"a": {"copies": 1, "update": update}}}
+                 for update in ({"healthy_for": 5000}, {"min_healthy": -1}, {"parallel": 0}, "parallel=2")),
                *of("services", "constraints", {"kind": "node", "values": ["a"]}, ["a"], [{"values": ["a"]}],
                    *([{"kind": kind}] for kind in KINDS), [{"kind": "x", "values": ["a"]}],
                    [{"kind": "node", "values": []}], [{"kind": "node", "values": ["a"] * 9}],

@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""limits.py SOURCE_ROOT: docs/limits.md has the values of the code, and each public limit once."""
+"""limits.py SOURCE_ROOT LIBRARY: docs/limits.md has the values of the code, each public limit once,
+and the limit of each list in the library's tables of fields."""
 import pathlib
 import re
 import sys
 
 sys.dont_write_bytecode = True
+root = pathlib.Path(sys.argv[1])
+sys.path.insert(0, str(root / "docs/tools"))
+import apply_schema
 import common
 
-root = pathlib.Path(sys.argv[1])
 defines = {}
 for path in [*root.glob("include/blixard/*.h"), *root.glob("lib/**/*.[ch]")]:
     for name, text in re.findall(r"(?m)^#define (\w+) +(.*?)(?: */\*.*)?$", path.read_text()):
@@ -35,6 +38,22 @@ def of_page(text, name):
                           "h": 3600 * second}[unit]
 
 
+def counted(fields, prefix=""):
+    """Yields each field with items, and its limit. "enforce" has only the names that it knows."""
+    for name, row in fields.items():
+        if name in ("copies", "history") or ("max" in row and row["type"] != "integer" and name != "enforce"):
+            yield prefix + name, row["max"]
+        yield from counted(row.get("fields", {}), f"{name}.")
+
+
+def field_faults(page):
+    rows = re.findall(r"(?m)^\| (.*) \| ([\d,]+) \| `\w+` \|$", page)
+    listed = {(field, of_page(text, "")) for what, text in rows for field in re.findall(r"`(\S+)`", what)}
+    for table in apply_schema.read_tables(sys.argv[2]).values():
+        yield from (f"docs/limits.md needs a row for `{field}`, with at most {most}"
+                    for field, most in counted(table) if (field, most) not in listed)
+
+
 def faults():
     page = (root / "docs/limits.md").read_text()
     rows = re.findall(r"(?m)^\| .* \| (.*) \| `(\w+)` \|$", page)
@@ -45,6 +64,7 @@ def faults():
             yield f"docs/limits.md: the code does not define {name} once"
         elif of_code(name) != of_page(text, name):
             yield f"docs/limits.md: {name} is {of_code(name)}, not {text}"
+    yield from field_faults(page)
     listed = [name for _, name in rows]
     public = [name for name in defines if re.fullmatch(r"BLX_[A-Z]\w*_MAX(_MS)?", name)]
     yield from (f"docs/limits.md needs one row for {name}" for name in {*public, *listed}

@@ -24,7 +24,8 @@ test('docs-guide', python3,
 test('docs-readme', python3,
   args: [files('guide.py', '../../README.md'), meson.project_build_root()],
   depends: [blixard_exe, link_blixard], suite: 'docs', timeout: 120)
-test('docs-limits', python3, args: [files('limits.py'), docs_root], suite: 'docs')
+test('docs-limits', python3, args: [files('limits.py'), docs_root, link_blixard_client], suite: 'docs')
+test('docs-schema', python3, args: [apply_schema, '--check'], suite: 'docs')
 test('docs-benchmarks', python3, args: [files('../../bench/publish'), '--check'], suite: 'docs')
 # The hosts boot the Debian that scripts/deps has installed.
 if dep_systemd.found() and import('fs').is_dir(docs_root / 'build-tools' / 'debian')

@@ -9,10 +9,6 @@
 /* Returns whether the definition has a field that only a deployment has. */
 bool blx__copies_are_in(const struct node *definition);
 
-/* As blx__definition_read(), for such a definition. */
-int blx__copies_read(struct syntax *syntax, const struct section *section, json_t *shape,
-	const struct node *const pair[2], char **ret_text);
-
 /* Returns whether a stored service or VM is a copy, which no file defines or prunes. value may be
  * NULL.
  */
@@ -24,9 +20,5 @@ char *blx__copies_definition(const json_t *value);
 
 /* Returns the section in which a file has that deployment. definition may be NULL. */
 size_t blx__copies_section(const char *definition);
-
-/* Adds "copies" and "update" of a definition to the fields that a file shows. Takes and returns
- * shown. NULL: out of memory. */
-json_t *blx__copies_shown(json_t *shown, const json_t *definition);
 
 #endif

@@ -2,15 +2,16 @@
 #include "ops/apply/definition.h"
 
 #include "core/base/spelling/near.h"
+#include "ops/apply/copies.h"
+#include "ops/apply/jobs.h"
+#include "ops/apply/shape.h"
+#include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
 #include <blixard/blixard.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-/* More than any list of a record takes. It bounds what aliases can make of one definition. */
-#define ITEMS_MAX 4096
 
 /* Some generators write each number with a decimal point, and so turn 500 into 500 CPUs. */
 #define MANY_MILLICPUS 100000
@@ -21,54 +22,13 @@ struct reading {
 	struct syntax *syntax;
 	const struct section *section;
 	const char *name;
-	const char *list; /* the field whose item is being read; NULL: none */
+	const json_t *row; /* of the field of the entry that is being read */
+	const char *list;  /* that field, while an item of it is being read; NULL: none */
 	/* The second reading of a definition that is no valid record. It has the library check
 	 * each field alone, to find the line. */
 	bool is_searching;
 	int code; /* of the first error */
 };
-
-/* ---- shapes ----------------------------------------------------------------------- */
-
-/* Returns 0, or a code that may mean that field is no list of objects. */
-static int defaults_read(int kind, const char *field, json_t **ret_defaults)
-{
-	char *text = NULL;
-	int rv = blx_definition_defaults(kind, field, &text, NULL);
-
-	*ret_defaults = rv == 0 ? json_loads(text, 0, NULL) : NULL;
-	blx_free(text);
-	return rv;
-}
-
-json_t *blx__shape_create(int kind)
-{
-	json_t *shape = json_pack("{s:s}", "wanted", "Unknown");
-	json_t *defaults = NULL;
-	const char *name;
-	json_t *value;
-	bool ok = defaults_read(kind, NULL, &defaults) == 0 &&
-		  json_object_update(shape, defaults) == 0;
-
-	json_object_foreach(defaults, name, value)
-	{
-		json_t *item = NULL;
-
-		if (ok && json_is_array(value) && defaults_read(kind, name, &item) != BLX_ENOENT) {
-			ok = json_array_append_new(value, item) == 0;
-		} else if (ok && json_is_object(value) &&
-			   defaults_read(kind, name, &item) != BLX_ENOENT) {
-			ok = json_object_update(value, item) == 0;
-			json_decref(item);
-		}
-	}
-	json_decref(defaults);
-	if (!ok) {
-		json_decref(shape);
-		return NULL;
-	}
-	return shape;
-}
 
 /* ---- messages --------------------------------------------------------------------- */
 
@@ -77,7 +37,7 @@ __attribute__((format(printf, 5, 6))) static json_t *reading_say(struct reading 
 	const struct node *node, const char *field, const char *format, ...)
 {
 	struct place at = {reading->syntax->file, node->line};
-	char message[2 * BLX_ERROR_MESSAGE_SIZE];
+	char message[PROBLEM_MESSAGE_SIZE];
 	va_list args;
 	int len = snprintf(message, sizeof message, "%s %.64s: %.32s%s%.32s%s",
 		reading->section->kind, reading->name, reading->list != NULL ? reading->list : "",
@@ -116,7 +76,8 @@ const char *blx__name_meant(const char *word, const char *const *names)
 		{"replicas", "copies"}, {"count", "copies"}, {"config", "settings"},
 		{"healthcheck", "check"}, {"interval", "every"}, {"retries", "fall"},
 		{"start_period", "grace"}, {"environment", "env"}, {"depends_on", "after"},
-		{"schedule", "calendar"}, {"cron", "calendar"}, {"deployments", "services"}};
+		{"schedule", "calendar"}, {"cron", "calendar"}, {"max_parallel", "parallel"},
+		{"deployments", "services"}};
 	struct near near;
 	size_t index;
 
@@ -145,25 +106,34 @@ static bool is_field_of_record(int kind, const char *name)
 	return is;
 }
 
+static bool is_field_of_service(const char *name)
+{
+	json_t *shape = blx__shape_create(&blx__apply_sections[SECTION_SERVICES]);
+	bool is = json_object_get(shape, name) != NULL;
+
+	json_decref(shape);
+	return is;
+}
+
 static void refuse_field(struct reading *reading, json_t *shape, const struct node *key)
 {
-	const char **names = blx__names_sorted(shape);
+	bool is_own = reading->list == NULL;
+	json_t *keys = is_own ? json_pack("{s:n}", "on") : json_object(); /* see apply/on.h */
+	const char **names = json_object_update(keys, shape) == 0 ? blx__names_sorted(keys) : NULL;
 	const char *meant = names != NULL ? blx__name_meant(key->text, names) : NULL;
-	char advice[BLX_ERROR_MESSAGE_SIZE] = "the fields are";
+	char advice[PROBLEM_MESSAGE_SIZE / 2] = "the fields are";
 
-	if (meant == NULL && reading->list == NULL) {
-		meant = blx__name_meant(key->text, (const char *[]){"copies", "update", NULL});
-	}
 	for (size_t i = 0; names != NULL && names[i] != NULL; i++) {
 		size_t len = strlen(advice);
 
 		(void)snprintf(
 			advice + len, sizeof advice - len, "%s %s", i > 0 ? "," : "", names[i]);
 	}
-	if (meant != NULL) {
+	if (is_own && blx__section_has_jobs(reading->section) && is_field_of_service(key->text)) {
+		(void)snprintf(advice, sizeof advice, "a service has it, but a job does not");
+	} else if (meant != NULL) {
 		(void)snprintf(advice, sizeof advice, "did you mean \"%s\"?", meant);
-	} else if (reading->list == NULL &&
-		   is_field_of_record(reading->section->record, key->text)) {
+	} else if (is_own && is_field_of_record(reading->section->record, key->text)) {
 		(void)snprintf(advice, sizeof advice, "it is no part of a definition%s",
 			strcmp(key->text, "state") == 0 ? "; did you mean \"wanted\"?"
 							: "; \"blixard dump\" prints definitions");
@@ -171,11 +141,25 @@ static void refuse_field(struct reading *reading, json_t *shape, const struct no
 	(void)reading_say(
 		reading, BLX_EINVAL, key, NULL, "unknown field \"%.40s\"; %s", key->text, advice);
 	free(names);
+	json_decref(keys);
 }
 
 /* ---- values: each function returns NULL after an error ---------------------------- */
 
-static json_t *typed_read(struct reading *reading, const char *field, const struct node *node)
+static bool is_type(const json_t *row, const char *type)
+{
+	return blx__field_is(row, "type", type);
+}
+
+/* A number such as 500.0 or 5e2. */
+static bool is_real(const struct node *node)
+{
+	return node->kind == NODE_PLAIN && strpbrk(node->text, ".eE") != NULL &&
+	       node->text[strspn(node->text, "0123456789.eE+-")] == '\0';
+}
+
+static json_t *typed_read(
+	struct reading *reading, const char *field, const json_t *row, const struct node *node)
 {
 	char warning[BLX_ERROR_MESSAGE_SIZE] = "";
 	blx_error why = BLX_ERROR_INIT;
@@ -186,8 +170,8 @@ static json_t *typed_read(struct reading *reading, const char *field, const stru
 	(void)snprintf(name, sizeof name, "%.32s%s%.32s",
 		reading->list != NULL ? reading->list : "", reading->list != NULL ? "." : "",
 		field);
-	if (blx_parse_field(reading->section->record, name, node->text, &text, warning, &why) !=
-		0) {
+	if (blx_parse_field((int)blx__row_integer(reading->row, "kind"), name, node->text, &text,
+		    warning, &why) != 0) {
 		return reading_say(reading, why.code, node, field, "%s", why.message);
 	}
 	value = json_loads(text, JSON_DECODE_ANY, NULL);
@@ -197,8 +181,8 @@ static json_t *typed_read(struct reading *reading, const char *field, const stru
 			"%.40s is read as decimal %s, but as octal by YAML 1.1; drop the leading "
 			"zero",
 			node->text, text);
-	} else if (strcmp(field, "cpu") == 0 && json_integer_value(value) >= MANY_MILLICPUS &&
-		   node->kind == NODE_PLAIN && strchr(node->text, '.') != NULL) {
+	} else if (blx__row_integer(row, "quantity") == BLX_QUANTITY_MILLICPUS &&
+		   json_integer_value(value) >= MANY_MILLICPUS && is_real(node)) {
 		(void)reading_say(reading, 0, node, field,
 			"%.40s counts whole CPUs; for thousandths of a CPU, write %lldm",
 			node->text, (long long)json_integer_value(value) / 1000);
@@ -221,10 +205,11 @@ static json_t *wanted_read(struct reading *reading, const struct node *node)
 }
 
 /* Only the words of a command may span lines. */
-static json_t *string_read(struct reading *reading, const char *field, const struct node *node)
+static json_t *string_read(
+	struct reading *reading, const char *field, const json_t *row, const struct node *node)
 {
 	if (node->kind == NODE_BLOCK && strchr(node->text, '\n') != NULL &&
-		strcmp(field, "command") != 0) {
+		!is_type(row, "command")) {
 		return reading_say(reading, BLX_EINVAL, node, field,
 			"the block scalar keeps its line ends; write the value on the line of its "
 			"key");
@@ -232,11 +217,11 @@ static json_t *string_read(struct reading *reading, const char *field, const str
 	return reading_made(reading, json_string(node->text));
 }
 
-static json_t *word_read(
-	struct reading *reading, const char *field, const struct node *list, size_t i)
+static json_t *word_read(struct reading *reading, const char *field, const json_t *row,
+	const struct node *list, size_t i)
 {
 	const struct node *node = list->items[i];
-	bool is_command = strcmp(field, "command") == 0;
+	bool is_command = is_type(row, "command");
 
 	if (blx__node_text(node) == NULL) {
 		return reading_say(reading, BLX_EINVAL, node, field,
@@ -253,14 +238,14 @@ static json_t *word_read(
 			"\"%.80s\" is taken as one name; give each name as an item of its own",
 			node->text);
 	}
-	return string_read(reading, field, node);
+	return string_read(reading, field, row, node);
 }
 
 /* No shell runs the command, so splitting it would only look like one. */
-static json_t *program_read(struct reading *reading, const struct node *node)
+static json_t *program_read(struct reading *reading, const char *field, const struct node *node)
 {
 	if (strpbrk(node->text, BLANKS) != NULL) {
-		return reading_say(reading, BLX_EINVAL, node, "command",
+		return reading_say(reading, BLX_EINVAL, node, field,
 			"must be a list with an item for each argument, such as [/usr/bin/web, "
 			"--port, 80]; for a shell, write [/bin/sh, -c, \"...\"]");
 	}
@@ -285,30 +270,30 @@ static json_t *item_read(
 	return item;
 }
 
-/* item_shape NULL: a list of strings. */
 static json_t *list_read(
-	struct reading *reading, const char *field, json_t *item_shape, const struct node *node)
+	struct reading *reading, const char *field, const json_t *row, const struct node *node)
 {
+	json_t *item_shape = json_object_get(row, "fields");
+	size_t max = (size_t)blx__row_integer(row, "max");
 	json_t *list;
 
-	if (item_shape == NULL && blx__node_text(node) != NULL) {
-		return strcmp(field, "command") == 0 ? program_read(reading, node)
-						     : typed_read(reading, field, node);
+	if (is_type(row, "command") && blx__node_text(node) != NULL) {
+		return program_read(reading, field, node);
 	}
 	if (node->kind != NODE_LIST) {
 		return reading_say(reading, BLX_EINVAL, node, field,
 			"must be a list, but is %s; put it in [ ], or begin each item with \"- \"",
 			blx__node_what(node));
 	}
-	if (node->count > ITEMS_MAX) {
-		return reading_say(
-			reading, BLX_EINVAL, node, field, "%zu items are too many", node->count);
+	if (node->count > max) { /* before aliases can make a huge definition of it */
+		return reading_say(reading, BLX_EINVAL, node, field,
+			"has %zu items, and may have at most %zu", node->count, max);
 	}
 	list = reading_made(reading, json_array());
 	for (size_t i = 0; i < node->count; i++) {
 		json_t *item = item_shape != NULL
 				       ? item_read(reading, field, item_shape, node->items[i])
-				       : word_read(reading, field, node, i);
+				       : word_read(reading, field, row, node, i);
 
 		if (item != NULL && json_array_append_new(list, item) != 0) {
 			(void)reading_made(reading, NULL);
@@ -379,79 +364,59 @@ static void object_check(
 }
 
 static json_t *object_read(
-	struct reading *reading, const char *field, json_t *shape, const struct node *node)
+	struct reading *reading, const char *field, const json_t *row, const struct node *node)
 {
 	size_t errors = reading->syntax->problems->errors;
-	bool is_ports = strcmp(field, "ports") == 0;
 	json_t *object;
 
-	if (blx__node_text(node) != NULL) {
-		return typed_read(reading, field, node);
-	}
 	if (node->kind != NODE_MAP) {
 		return reading_say(reading, BLX_EINVAL, node, field,
 			"must be a mapping such as %s, but is %s",
-			is_ports ? "{http: 8080}" : "{http: /healthz}", blx__node_what(node));
+			blx__field_string(row, "example"), blx__node_what(node));
 	}
-	object = is_ports ? ports_read(reading, node) : item_read(reading, field, shape, node);
-	if (object != NULL && reading->syntax->problems->errors == errors) {
+	if (is_type(row, "object")) {
+		object = item_read(reading, field, json_object_get(row, "fields"), node);
+	} else if (is_type(row, "ports")) {
+		object = ports_read(reading, node);
+	} else {
+		object = strings_read(reading, field, node);
+	}
+	if (object != NULL && reading->syntax->problems->errors == errors &&
+		reading->list == NULL && blx__row_is_of_record(row)) {
 		object_check(reading, field, object, node);
 	}
 	return object;
 }
 
-static json_t *inputs_read(struct reading *reading, const char *field, const struct node *node)
-{
-	size_t errors = reading->syntax->problems->errors;
-	json_t *inputs;
-
-	if (node->kind != NODE_MAP) {
-		return reading_say(reading, BLX_EINVAL, node, field,
-			"must be a mapping such as {NAME: %s}, but is %s",
-			strcmp(field, "env") == 0     ? "value"
-			: strcmp(field, "files") == 0 ? "/:files/path"
-						      : "secret",
-			blx__node_what(node));
-	}
-	inputs = strings_read(reading, field, node);
-	if (inputs != NULL && reading->syntax->problems->errors == errors) {
-		object_check(reading, field, inputs, node);
-	}
-	return inputs;
-}
-
 static json_t *value_read(
-	struct reading *reading, const char *field, json_t *shape, const struct node *node)
+	struct reading *reading, const char *field, const json_t *row, const struct node *node)
 {
-	if (strcmp(field, "env") == 0 || strcmp(field, "secrets") == 0 ||
-		strcmp(field, "files") == 0) {
-		return inputs_read(reading, field, node);
+	bool is_scalar = blx__node_text(node) != NULL || node->kind == NODE_EMPTY;
+
+	if (is_scalar && json_is_true(json_object_get(row, "parsed"))) {
+		return typed_read(reading, field, row, node);
 	}
-	if (strcmp(field, "headers") == 0) {
-		return node->kind == NODE_MAP ? strings_read(reading, field, node)
-					      : reading_say(reading, BLX_EINVAL, node, field,
-							"must be a mapping such as {Host: "
-							"shop.example}, but is %s",
-							blx__node_what(node));
+	if (is_type(row, "object") || is_type(row, "map") || is_type(row, "ports")) {
+		return object_read(reading, field, row, node);
 	}
-	if (json_is_object(shape)) {
-		return object_read(reading, field, shape, node);
+	if (is_type(row, "objects") || is_type(row, "list") || is_type(row, "command")) {
+		return list_read(reading, field, row, node);
 	}
-	if (json_is_array(shape)) {
-		return list_read(reading, field, json_array_get(shape, 0), node);
-	}
-	if (blx__node_text(node) == NULL) {
+	if (!is_scalar) {
 		return reading_say(reading, BLX_EINVAL, node, field,
 			"must be a single value, but is %s", blx__node_what(node));
 	}
-	if (strcmp(field, "wanted") == 0) {
-		return wanted_read(reading, node);
-	}
 	/* Free strings stay as they are, with their blanks and quotes. */
-	if (json_is_string(shape) && strcmp(field, "kind") != 0 && strcmp(field, "mac") != 0) {
-		return string_read(reading, field, node);
-	}
-	return typed_read(reading, field, node);
+	return is_type(row, "wanted") ? wanted_read(reading, node)
+				      : string_read(reading, field, row, node);
+}
+
+/* An unset variable of a template leaves nothing behind the colon. That is the default, unless the
+ * field is a string that must not be empty. */
+static bool has_value(const json_t *row, const struct node *node)
+{
+	return !blx__node_is_null(node) || (node->kind == NODE_EMPTY && is_type(row, "string") &&
+						   blx__row_integer(row, "min") > 0);
 }
 
 /* ---- definitions ------------------------------------------------------------------ */
@@ -494,14 +459,17 @@ static json_t *map_read(struct reading *reading, json_t *shape, const struct nod
 
 	for (size_t i = 0; i < map->count; i += 2) {
 		const struct node *key = map->items[i];
-		json_t *field_shape = json_object_get(shape, key->text);
+		const json_t *row = json_object_get(shape, key->text);
 		size_t errors = reading->syntax->problems->errors;
 		json_t *value = NULL;
 
-		if (field_shape == NULL) {
+		if (reading->list == NULL) {
+			reading->row = row;
+		}
+		if (row == NULL) {
 			refuse_field(reading, shape, key);
-		} else if (!blx__node_is_null(map->items[i + 1])) {
-			value = value_read(reading, key->text, field_shape, map->items[i + 1]);
+		} else if (has_value(row, map->items[i + 1])) {
+			value = value_read(reading, key->text, row, map->items[i + 1]);
 		}
 		if (value != NULL && reading->is_searching &&
 			reading->syntax->problems->errors == errors) {
@@ -510,6 +478,18 @@ static json_t *map_read(struct reading *reading, json_t *shape, const struct nod
 		if (value != NULL && json_object_set_new(fields, key->text, value) != 0) {
 			(void)reading_made(reading, NULL);
 		}
+	}
+	return fields;
+}
+
+/* The definition of a deployment says whether its copies are VMs. */
+static json_t *entry_read(struct reading *reading, json_t *shape, const struct node *map)
+{
+	json_t *fields = map_read(reading, shape, map);
+
+	if (reading->section->record == BLX_RECORD_VM && blx__copies_are_in(map) &&
+		json_object_set_new(fields, "vm", json_true()) != 0) {
+		(void)reading_made(reading, NULL);
 	}
 	return fields;
 }
@@ -530,7 +510,7 @@ int blx__definition_read(struct syntax *syntax, const struct section *section, j
 				: "check the indentation, and the blank after each colon");
 		return BLX_EINVAL;
 	}
-	rv = record_check(section->record, map_read(&reading, shape, pair[1]), &text, &why);
+	rv = record_check(section->record, entry_read(&reading, shape, pair[1]), &text, &why);
 	if (rv == BLX_EINVAL && reading.code == 0) {
 		reading.is_searching = true;
 		json_decref(map_read(&reading, shape, pair[1]));

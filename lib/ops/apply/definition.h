@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Turns a service or VM of a file into the JSON that blx_txn_define() takes. The library says which
+ * Turns an entry of a file into the JSON of its definition. The library says which
  * fields there are, and parses their values, so a new field of a definition needs nothing here.
  */
 #ifndef BLX_APPLY_DEFINITION_H
@@ -8,10 +8,6 @@
 
 #include "ops/apply/desired.h"
 #include "ops/apply/syntax.h"
-
-/* Returns the shape of a kind's definitions: each field with its default, "wanted" first. A list of
- * objects has one item, which is the shape of its items. NULL: out of memory. */
-json_t *blx__shape_create(int kind);
 
 /* Reads pair[1], the definition for the name pair[0], and reports all of its errors. Free *ret_text
  * with free(). */

@@ -6,6 +6,7 @@
 #include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
 #include "ops/apply/on.h"
+#include "ops/apply/shape.h"
 #include "ops/apply/slips.h"
 #include "ops/base/json.h"
 
@@ -56,8 +57,7 @@ json_t *blx__desired_shape(struct desired *desired, const struct section *sectio
 	json_t **shape = &desired->shapes[section - blx__apply_sections];
 
 	if (*shape == NULL) {
-		*shape = blx__section_has_jobs(section) ? blx__job_shape_create()
-							: blx__shape_create(section->record);
+		*shape = blx__shape_create(section);
 	}
 	return *shape;
 }
@@ -202,9 +202,8 @@ static json_t *record_read(struct reading *reading, const struct section *parent
 	if (value == NULL) {
 		return NULL;
 	}
-	if (shape != NULL &&
-		(has_copies ? blx__copies_read : blx__definition_read)(&reading->syntax, section,
-			shape, (const struct node *[]){key, value}, &text) != 0) {
+	if (shape != NULL && blx__definition_read(&reading->syntax, section, shape,
+				     (const struct node *[]){key, value}, &text) != 0) {
 		return NULL;
 	}
 	if (text != NULL) {

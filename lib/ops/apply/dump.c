@@ -5,6 +5,7 @@
 #include "ops/apply/copies.h"
 #include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
+#include "ops/apply/shape.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 
@@ -57,7 +58,8 @@ static char *definition_of(json_t *shape, const json_t *record)
 		at = json_object_iter_next(shape, at)) {
 		const char *name = json_object_iter_key(at);
 
-		if (strcmp(name, "wanted") != 0 || is_wanted(record)) {
+		if (blx__row_is_of_record(json_object_iter_value(at)) &&
+			(strcmp(name, "wanted") != 0 || is_wanted(record))) {
 			rv |= json_object_set(fields, name, json_object_get(record, name));
 		}
 	}
@@ -210,37 +212,28 @@ void blx__dump_add(struct desired *desired, const struct stored *stored)
 static json_t *fields_shown(json_t *shape, const json_t *fields);
 
 /* A bare number is valid too, but is easily misread, and a small one gets a warning. */
-static json_t *number_shown(const char *name, json_t *number)
+static json_t *number_shown(const json_t *row, json_t *number)
 {
-	static const struct {
-		const char *name;
-		int kind;
-	} units[] = {{"cpu", BLX_QUANTITY_MILLICPUS}, {"memory", BLX_QUANTITY_MIB},
-		{"stop_timeout", BLX_QUANTITY_MS}, {"every", BLX_QUANTITY_MS},
-		{"timeout", BLX_QUANTITY_MS}, {"grace", BLX_QUANTITY_MS},
-		{"restart_after", BLX_QUANTITY_MS}, {"watchdog", BLX_QUANTITY_MS}};
+	int quantity = (int)blx__row_integer(row, "quantity");
 	char text[BLX_QUANTITY_SIZE];
 
-	for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-		if (strcmp(name, units[i].name) == 0 &&
-			blx_format_quantity(
-				(uint64_t)json_integer_value(number), units[i].kind, text) == 0) {
-			return json_string(text);
-		}
-	}
-	return json_incref(number);
+	return quantity != BLX_QUANTITY_COUNT &&
+			       blx_format_quantity(
+				       (uint64_t)json_integer_value(number), quantity, text) == 0
+		       ? json_string(text)
+		       : json_incref(number);
 }
 
-static json_t *value_shown(const char *name, json_t *shape, json_t *value)
+static json_t *value_shown(const json_t *row, json_t *value)
 {
-	json_t *item_shape = json_array_get(shape, 0);
+	json_t *item_shape = json_object_get(row, "fields");
 	json_t *list;
 
-	if (json_object_size(shape) > 0) {
-		return fields_shown(shape, value);
-	}
 	if (item_shape == NULL) {
-		return json_is_integer(value) ? number_shown(name, value) : json_incref(value);
+		return json_is_integer(value) ? number_shown(row, value) : json_incref(value);
+	}
+	if (json_is_object(value)) {
+		return fields_shown(item_shape, value);
 	}
 	list = json_array();
 	for (size_t i = 0; i < json_array_size(value); i++) {
@@ -257,17 +250,17 @@ static json_t *fields_shown(json_t *shape, const json_t *fields)
 {
 	json_t *shown = json_object();
 	const char *name;
-	json_t *otherwise;
+	json_t *row;
 
-	json_object_foreach(shape, name, otherwise)
+	json_object_foreach(shape, name, row)
 	{
 		json_t *value = json_object_get(fields, name);
 		bool is_default = json_is_array(value) || json_is_object(value)
 					  ? json_array_size(value) + json_object_size(value) == 0
-					  : value == NULL || json_equal(value, otherwise);
+					  : value == NULL || json_equal(value, json_object_get(row,
+										       "default"));
 
-		if (!is_default && json_object_set_new(
-					   shown, name, value_shown(name, otherwise, value)) != 0) {
+		if (!is_default && json_object_set_new(shown, name, value_shown(row, value)) != 0) {
 			json_decref(shown);
 			return NULL;
 		}
@@ -307,7 +300,6 @@ static json_t *entry_shown(struct desired *desired, const struct section *sectio
 		(void)json_object_del(fields, "unit");
 	}
 	shown = shape != NULL && fields != NULL ? fields_shown(shape, fields) : NULL;
-	shown = shown != NULL ? blx__copies_shown(shown, fields) : NULL;
 	json_decref(fields);
 	return shown;
 }

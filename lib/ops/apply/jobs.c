@@ -1,27 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/jobs.h"
 
-#include "ops/apply/definition.h"
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
-
-json_t *blx__job_shape_create(void)
-{
-	json_t *shape = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "calendar", "", "timeout", "",
-		"overlap", "", "missed", "", "history", "", "suspended", "");
-	json_t *service = blx__shape_create(BLX_RECORD_SERVICE);
-
-	(void)json_object_del(service, "wanted");
-	(void)json_object_del(service, "shared");
-	(void)json_object_del(service, "colocation");
-	if (json_object_update(shape, service) != 0) {
-		json_decref(shape);
-		shape = NULL;
-	}
-	json_decref(service);
-	return shape;
-}
 
 static const json_t *stored_of(const struct stored *stored, int section, const char *name)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The section "jobs". An entry has the fields of a service, and the job's own, which the library
- * parses. The store has it in two records. */
+/* The section "jobs". An entry has the fields of a service, and the job's own. The store has it in
+ * two records. */
 #ifndef BLX_APPLY_JOBS_H
 #define BLX_APPLY_JOBS_H
 
@@ -12,9 +12,6 @@ static inline bool blx__section_has_jobs(const struct section *section)
 {
 	return section == &blx__apply_sections[SECTION_JOBS];
 }
-
-/* Like blx__shape_create(). */
-json_t *blx__job_shape_create(void);
 
 /* Is blx_txn_define_job() with the stored records of that name. */
 int blx__job_define(blx_txn *txn, const struct stored *stored, const char *name,

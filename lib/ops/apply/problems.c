@@ -8,8 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MESSAGE_SIZE 512
-
 /* A blx_error shows the end of a longer file name, so that the cause fits. */
 #define FILE_SHOWN 48
 
@@ -47,7 +45,7 @@ static void problems_set_first(
 
 int blx__problems_add(struct problems *problems, struct place at, int code, const char *format, ...)
 {
-	char message[MESSAGE_SIZE];
+	char message[PROBLEM_MESSAGE_SIZE];
 	va_list args;
 
 	if (++problems->errors > PROBLEMS_MAX) {
@@ -65,7 +63,7 @@ int blx__problems_add(struct problems *problems, struct place at, int code, cons
 
 void blx__problems_warn(struct problems *problems, struct place at, const char *format, ...)
 {
-	char message[MESSAGE_SIZE];
+	char message[PROBLEM_MESSAGE_SIZE];
 	va_list args;
 
 	if (++problems->warnings > PROBLEMS_MAX) {

@@ -9,7 +9,8 @@
 #include <stddef.h>
 
 /* Further errors, and further warnings, are only counted. */
-#define PROBLEMS_MAX 50
+#define PROBLEM_MESSAGE_SIZE 1024 /* has room for the list of all fields */
+#define PROBLEMS_MAX         50
 
 struct place {
 	const char *file; /* borrowed; NULL: the text has no name */

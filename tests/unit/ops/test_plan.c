@@ -167,6 +167,36 @@ Test(plan, a_new_vm_has_the_defaults_of_the_library)
 	blx_txn_free(txn);
 }
 
+Test(plan, the_library_describes_and_parses_the_fields_of_each_kind)
+{
+	static const struct {
+		int kind;
+		const char *field;
+		const char *typed;
+		const char *json;
+		const char *row;
+	} cases[] = {{BLX_RECORD_SERVICE, "cpu", "5E-01", "500", "{\"unit\":{\"type\":\"string\""},
+		{BLX_RECORD_VM, "memory", "1G", "1024", "\"quantity\":0,\"default\":3,"},
+		{BLX_DEFINITION_JOB, "timeout", "1m", "60000", "\"option\":\"run-timeout\""},
+		{BLX_DEFINITION_DEPLOYMENT, "copies", "EACH_NODE", "\"each-node\"",
+			"\"names\":[\"each-node\"]"},
+		{BLX_DEFINITION_DEPLOYMENT, "update.deadline", "1s", "1000", "\"default\":300000"}};
+	char *text = NULL;
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		cr_assert_eq(blx_definition_fields(cases[i].kind, &text, NULL), 0);
+		cr_assert_not_null(strstr(text, cases[i].row), "%s", text);
+		blx_free(text);
+		cr_assert_eq(blx_parse_field(cases[i].kind, cases[i].field, cases[i].typed, &text,
+				     NULL, NULL),
+			0);
+		cr_assert_str_eq(text, cases[i].json);
+		blx_free(text);
+	}
+	cr_assert_eq(blx_definition_fields(BLX_RECORD_POOL, &text, NULL), BLX_EINVAL);
+	cr_assert_eq(blx_definition_fields(BLX_RECORD_VM, NULL, NULL), BLX_EINVAL);
+}
+
 Test(plan, each_listed_setting_has_its_default_within_its_range)
 {
 	blx_config config = {.size = sizeof config, .host_lease_ms = 77};

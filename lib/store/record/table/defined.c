@@ -2,9 +2,24 @@
 #include "store/record/table/defined.h"
 
 #include "core/base/assert.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/job/job.h"
 #include "store/record/table/same.h"
 
+#include <blixard/definition.h>
 #include <string.h>
+
+const struct blx__record *blx__defined_table(int kind)
+{
+	switch (kind) {
+	case BLX_DEFINITION_DEPLOYMENT:
+		return &blx__deployment_record;
+	case BLX_DEFINITION_JOB:
+		return &blx__job_record;
+	default:
+		return blx__record_of(kind);
+	}
+}
 
 static bool is_defined(const struct blx__record *record, const struct blx__field *field)
 {

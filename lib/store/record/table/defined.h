@@ -5,6 +5,9 @@
 
 #include "store/record/table/fields.h"
 
+/* Like blx__record_of(), and also for an enum blx_definition_kind. */
+const struct blx__record *blx__defined_table(int kind);
+
 /* Returns the defined field after previous, or the first for NULL; NULL: there is no further one.
  * This is the order of differences and of files: that of the table, but what runs comes first. A
  * table that is only a part of others, such as that of a check, has only defined fields. */

@@ -400,7 +400,7 @@ int blx_parse_field(int kind, const char *field, const char *text, char **ret_js
 {
 	BLX__ENTER(error);
 
-	const struct blx__record *record = blx__record_of(kind);
+	const struct blx__record *record = blx__defined_table(kind);
 	const struct blx__field *found;
 	json_t *value = NULL;
 	int rv;
