@@ -19,7 +19,6 @@ foreach name, like : {
     'decider': 'unit/cluster/embed/test-embed-life',
     'driver': 'unit/cluster/embed/test-embed-life',
     'guard': 'unit/cluster/embed/test-embed-life',
-    'field': 'unit/workload/api/test-kit-definition',
     'operation': 'unit/cluster/embed/test-embed-life'}
   test('tidy-walk-' + name, python,
     args: [files('walk/walk.py'), meson.project_source_root(), meson.project_build_root(), name,
@@ -27,7 +26,9 @@ foreach name, like : {
     depends: member_libs + [lib_raft_sim, fixtures['one']], suite: ['walk', 'all'], timeout: 600)
 endforeach
 if with_cli
-  test('tidy-walk-verb', python,
-    args: [files('walk/walk.py'), meson.project_source_root(), meson.project_build_root(), 'verb'],
-    depends: blixard_exe, suite: ['walk', 'all'], timeout: 120)
+  foreach name : ['field', 'verb']
+    test('tidy-walk-' + name, python,
+      args: [files('walk/walk.py'), meson.project_source_root(), meson.project_build_root(), name],
+      depends: blixard_exe, suite: ['walk', 'all'], timeout: 600)
+  endforeach
 endif

@@ -14,10 +14,12 @@ the build's archives.
 
 usage: walk.py ROOT BUILD NAME [LIKE]
 LIKE is a test program of the build, relative to tests/, that is linked as this test must be.
-Without LIKE, the edits are in at most two files of the command, and NAME.sh tests that.
+Without LIKE, the script NAME.sh or NAME.py tests the command. Edits of the command alone are in at
+most two files. After edits of the library, the schema is made again, as by "ninja schema".
 """
 import concurrent.futures
 import fnmatch
+import glob
 import json
 import os
 import re
@@ -171,6 +173,26 @@ def make_test(build, name, like, touched, changed):
     return program
 
 
+def make_library(build, touched, changed):
+    """Builds libblixard.so in the copy, where the command finds it, and returns its path."""
+    library = os.path.join(build.tree, "libblixard.so.0")
+    target = os.path.relpath(os.path.realpath(os.path.join(build.build, "lib/libblixard.so")), build.build)
+    link = shlex.split(ninja(build.build, "commands", "-s", target))
+    jobs = list(objects_to_make(build, link, touched, changed))
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        made = dict(pool.map(lambda job: (job[0], build.compile(job[0], os.path.join(build.tree, job[1]))), jobs))
+    words = []
+    for word in link:  # archives are linked whole, so their objects can stand for them
+        objects = [output for output in build.commands if os.path.dirname(output) == word + ".p"]
+        words += [made.get(output, output) for output in objects if made.get(output, output) not in words] \
+            if objects else [word]
+    words[words.index("-o") + 1] = library
+    subprocess.run(words, check=True, cwd=build.build)
+    print(f"{len(made)} files compiled")
+    os.environ["LD_LIBRARY_PATH"] = build.tree
+    return library
+
+
 def make_command(build, touched):
     """Builds the command, and returns its path."""
     program = os.path.join(build.tree, "blixard")
@@ -194,10 +216,11 @@ def make_command(build, touched):
 
 def main():
     root, build, name, *like = sys.argv[1:]
-    files_max = FILES_MAX if like else COMMAND_FILES_MAX
     root, build = os.path.realpath(root), os.path.realpath(build)
     row, edits = read_edits(os.path.join(root, "tests/tidy/walk", name + ".txt"))
     touched = {where for where, _, _, _ in edits}
+    in_library = any(where.startswith("lib/") for where in touched)
+    files_max = FILES_MAX if like or in_library else COMMAND_FILES_MAX
     print(f"{row}: {len(touched)} files: {', '.join(sorted(touched))}")
     if len(touched) > files_max:
         fail(f"more than {files_max} files")
@@ -209,8 +232,12 @@ def main():
         if like:
             test = [make_test(Build(root, build, tree), name, "tests/" + like[0], touched, changed)]
         else:
-            test = [os.path.join(root, "tests/tidy/walk", name + ".sh"),
-                    make_command(Build(root, build, tree), touched)]
+            copy = Build(root, build, tree)
+            if in_library:
+                subprocess.run([sys.executable, os.path.join(tree, "docs/tools/apply_schema.py"),
+                                make_library(copy, touched, changed)], check=True)
+            script, = glob.glob(os.path.join(root, "tests/tidy/walk", name + ".[sp][hy]"))
+            test = [script, make_command(copy, touched)]
         sys.exit(subprocess.run(test, check=False).returncode)
 
 
