@@ -144,6 +144,41 @@ uint64_t blx__tree_count_at(const struct blx__tree *tree, const uint8_t *key, si
 	return behind - before + (blx__tree_get(tree, key, key_len) != NULL);
 }
 
+/* Returns the sum of the hashes of the items that have a lower key. */
+static uint64_t hash_before(const struct blx__tree *tree, const uint8_t *key, size_t key_len)
+{
+	struct blx__tree_search search = {.key = key, .key_len = key_len};
+	uint64_t hash = 0;
+	bool found;
+
+	while (!tree->leaf) {
+		unsigned at = blx__tnode_child(tree, &search);
+
+		for (unsigned i = 0; i < at; i++) {
+			hash += tree->children[i]->hash;
+		}
+		tree = tree->children[at];
+	}
+	for (unsigned i = blx__tnode_find(tree, &search, &found); i > 0; i--) {
+		hash += tree->keys[i - 1]->hash;
+	}
+	return hash;
+}
+
+uint64_t blx__tree_hash_below(const struct blx__tree *tree, const char *dir)
+{
+	uint8_t end[BLX__KEY_LEN_MAX + 1];
+	size_t len = strlen(dir);
+	uint64_t before;
+
+	PRE(len > 0 && len <= BLX__KEY_LEN_MAX);
+
+	memcpy(end, dir, len + 1); /* the NUL is the separator */
+	before = hash_before(tree, end, len + 1);
+	end[len] = BLX__KEY_SEPARATOR + 1;
+	return hash_before(tree, end, len + 1) - before;
+}
+
 bool blx__tree_has_below(const struct blx__tree *tree, const uint8_t *key, size_t key_len)
 {
 	uint8_t below[BLX__KEY_LEN_MAX + 1];

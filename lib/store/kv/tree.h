@@ -118,6 +118,9 @@ const struct blx__item *blx__tree_child(
  * scan. */
 uint64_t blx__tree_count_at(const struct blx__tree *tree, const uint8_t *key, size_t key_len);
 
+/* Returns the sum of the hashes of the items below /dir, at about the same cost. */
+uint64_t blx__tree_hash_below(const struct blx__tree *tree, const char *dir);
+
 /* Returns whether there are items below the key, not counting the key itself. */
 bool blx__tree_has_below(const struct blx__tree *tree, const uint8_t *key, size_t key_len);
 

@@ -476,3 +476,22 @@ Test(tree, preloading_accepts_any_bytes_as_keys_at_any_size_of_the_tree)
 	}
 	blx__tree_unref(tree);
 }
+
+Test(tree, the_hash_below_a_directory_is_that_of_its_items)
+{
+	static const char *const dirs[] = {"a", "b", "ba", "c"};
+	struct blx__tree *tree;
+	uint64_t sum = 0;
+
+	cr_assert_eq(blx__tree_create(&tree), 0);
+	for (unsigned i = 0; i < 4000; i++) {
+		char key[16];
+		int len = snprintf(key, sizeof key, "%s%c%u", dirs[i % 4], 0, i);
+		struct blx__item *item = blx__item_create(key, (size_t)len, "x", 1);
+
+		sum += i % 4 == 1 ? blx__item_hash(item) : 0;
+		cr_assert_eq(blx__tree_put(&tree, item), 0);
+		cr_assert_eq(blx__tree_hash_below(tree, "b"), sum);
+	}
+	blx__tree_unref(tree);
+}
