@@ -63,7 +63,9 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	static const struct status_column fields[] = {{"version", "{version:f0}"},
 		{"copies", "{definition.copies}", .if_empty = "-"}, {"ready", "{ready:f0}"},
 		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"waiting", "{detail}"},
-		{"last failure", "{failure}"}, {0}};
+		{"last failure", "{failure}"}, {"outdated inputs", "{outdated_inputs:list}"},
+		{"missing inputs", "{missing_inputs:list}"},
+		{"inputs not kept", "{unkept_inputs:list}"}, {0}};
 	static const struct status_column columns[] = {{"COPY", "name"}, {"NODE", "{node}"},
 		{"VERSION", "version"}, {"STATE", "state"}, {"READY", .add = add_ready},
 		{"DETAIL", .add = add_detail}, {0}};
@@ -94,7 +96,8 @@ VERB(deploy_history, VERB_CONNECTED)
 {
 	static const struct status_column columns[] = {{"VERSION", "version"},
 		{"CREATED", "{created_at}"}, {"CAUSE", .add = add_cause}, {"STATE", "state"},
-		{"SERVICE", "{service:json}"}, {"DETAIL", "{detail}"}, {0}};
+		{"CHANGED", "{changed_inputs}"}, {"SERVICE", "{service:json}"},
+		{"DETAIL", "{detail}"}, {0}};
 	struct stale stale;
 	json_t *versions = json_object_get(KEEP(ctx, read_status(ctx, &stale)), "versions");
 

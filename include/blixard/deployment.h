@@ -81,7 +81,8 @@ BLX_API int blx_deployment_status(blx_client *client, const char *name, const bl
 /*
  * Waits until the cluster has nothing left to do for a version: all copies have it and are ready,
  * or its canaries are healthy and wait for their promotion, or all copies are to stop and have
- * stopped. version 0: the last one that an operator has made.
+ * stopped. version 0: the last one that an operator has made. After a put of a secret or a file
+ * that the client may read, it waits for the version with the same definition and that content.
  *
  * BLX_EFAILED: the version has failed, and the message says why. If the cluster reverts it, the
  * call first waits for that, as long as there is time. BLX_ECONFLICT: a later version has replaced

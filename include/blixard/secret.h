@@ -37,7 +37,8 @@ extern "C" {
 BLX_API int blx_secret_put(blx_client *client, const char *name, const void *value, size_t len,
 	uint32_t timeout_ms, uint64_t *ret_version, blx_error *error);
 
-/* Removes a secret. Services that name it continue, but cannot start again. BLX_ENOENT. */
+/* Removes a secret, with the versions that deployments keep. Services that name it continue, but
+ * cannot start again. BLX_ENOENT. */
 BLX_API int blx_secret_remove(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
@@ -61,7 +62,8 @@ BLX_API int blx_secret_key_create(const char *file, char **ret_public, blx_error
  * stay, so nothing restarts. Copy the file to the hosts first. It takes the right "admin", and is
  * idempotent: call it again after a failure. *ret_count is the number of secrets that it has
  * encrypted again; ret_count may be NULL. BLX_EPERM also if no key of the file decrypts some
- * secret; then nothing was changed.
+ * secret; then nothing was changed. The versions that deployments keep are encrypted again too, and
+ * are not counted.
  */
 BLX_API int blx_secret_key_use(blx_client *client, const char *file, uint32_t timeout_ms,
 	size_t *ret_count, blx_error *error);

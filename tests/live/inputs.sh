@@ -143,17 +143,46 @@ blx kv put /:files/app/conf two
 until_true 20 has_got app 3 "$second" two
 expect 0 "Inputs" blx deploy history app --consistent
 
-echo "-- a bad file: the doctor spares the good copy, and the failure ends with the good file"
+echo "-- a wait after a put is for the version that has it"
+printf 'a password' | blx secret put shop/db
 blx kv put /:files/shop/conf good
-blx deploy define shop --copies 2 --healthy-for 2s --shutdown-delay 0 --failures-max 1 \
-	--file conf=/:files/shop/conf --wait -- "$dir/serve" shop
+blx deploy define shop --copies 2 --healthy-for 1s --shutdown-delay 0 --failures-max 1 --env "ODD=$odd" \
+	--secret password=shop/db --file conf=/:files/shop/conf --wait -- "$dir/serve" shop
+shop_has() { blx deploy status shop --consistent -o json | jq -e "$1" >/dev/null; } # FILTER
+printf 'another password' | blx secret put shop/db
+blx deploy wait shop
+shop_has '.version == 2 and .settled and .versions[1].changed_inputs == ["/:secrets/shop/db"]' ||
+	fail "the wait has ended before the new secret had its rollout"
+
+echo "-- a bad file is reverted, and the failure ends with the good file"
 blx kv put /:files/shop/conf bad
-expect_soon 0 Revert blx deploy history shop
-diagnosed "or an older content of /:files/shop/conf" blx
-[[ $(blx doctor) != *"svc restart shop"* ]] || fail "the doctor advises a restart with the bad file"
+expect 1 "it has changed /:files/shop/conf; reverted to version 2" blx deploy wait shop
+shop_has '.ready == 2 and .outdated_inputs == ["/:files/shop/conf"]' || fail "the revert is not whole"
+diagnosed "the deployment shop runs with an older content of /:files/shop/conf" blx
+[[ $(blx doctor) != *"restart shop"* ]] || fail "the doctor advises a restart with the bad file"
 blx kv put /:files/shop/conf good
-until_true 60 blx deploy wait shop
-blx deploy status shop -o json | jq -e '.failure == "" and .cause == ""'
+blx deploy wait shop
+shop_has '.version == 4 and .failure == "" and .outdated_inputs == []' || fail "the failure has stayed"
+
+echo "-- a rollback gets the earlier secret, also after a new key"
+"$BLIXARD" secret keygen "$dir/key" >/dev/null
+copy_key
+blx secret use-key "$dir/key"
+sed -i '$!d' "$dir/key"
+copy_key
+blx deploy rollback shop --to 1 --wait
+until_true 10 has_got shop "$(number "$(field 1 shop.1 node)")" 'a password' good
+shop_has '.version == 5 and .outdated_inputs == ["/:secrets/shop/db"]' || fail "the rollback has not held"
+
+echo "-- a removed file still starts a copy, and a removed secret takes its versions along"
+blx kv rm /:files/shop/conf
+until_true 10 shop_has '.missing_inputs == ["/:files/shop/conf"]'
+diagnosed "the deployment shop cannot get a new version" blx
+[[ $(blx doctor) != *"shop.1 cannot start"* ]] || fail "the doctor ignores the kept file"
+kept() { blx kv ls -r --consistent /:inputs/shop; }
+[[ $(kept) == *:secrets* ]] || fail "no secret is kept"
+blx secret rm shop/db
+[[ $(kept) != *:secrets* ]] || fail "a version of the secret has stayed"
 blx deploy stop shop
 
 echo "-- the text of a secret is nowhere else"

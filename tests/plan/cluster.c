@@ -410,6 +410,9 @@ static struct blx__image *agent_pin(void *data)
 {
 	struct host *host = data;
 
+	if (host->is_system_old && host->old != NULL) {
+		return lag_pin_system(fleet.feed.machine, host->old);
+	}
 	return host->base.image != NULL ? blx__image_ref(host->base.image)
 					: lag_pin(fleet.feed.machine, host->old, 0);
 }
@@ -817,6 +820,7 @@ void cluster_lag(const char *host, bool lags)
 {
 	stand_still(&known_host(host)->old, lags);
 	known_host(host)->has_doubts = false;
+	known_host(host)->is_system_old = false;
 }
 
 void cluster_blind(bool is_blind)

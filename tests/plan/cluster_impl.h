@@ -48,6 +48,7 @@ struct host {
 	struct fleet_host base; /* first */
 	struct blx__vmm vmm;
 	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
+	bool is_system_old;     /* it has that of the system group instead */
 	bool has_doubts;
 	bool lacks_carrier;
 	bool lacks_link;

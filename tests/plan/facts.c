@@ -3,6 +3,7 @@
 #include "story.h"
 
 #include "copies.h"
+#include "inputs.h"
 #include "store/record/service/definition.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/ready.h"
@@ -395,6 +396,7 @@ const struct fact facts[] = {
 	{"* has skipped * times", job_has_skipped},
 	{"* was started * times", has_booted},
 	{"the copies of * are ...", copies_are}, /* as copies_running() */
+	{"* keeps ...", inputs_are_kept},
 	{"* has * records", has_records},
 	{"the last version of * is *", last_version_is},
 	{"version * of * is *", version_is},

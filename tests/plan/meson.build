@@ -14,7 +14,7 @@ plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c',
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
-plan_story = executable('plan-story', files('colocation.c', 'facts.c', 'jobs.c', 'plans.c', 'story.c'),
+plan_story = executable('plan-story', files('colocation.c', 'facts.c', 'inputs.c', 'jobs.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 foreach name : [
     'address', 'adoption', 'beside', 'companion',
@@ -33,6 +33,7 @@ foreach name : [
     'removed-host', 'restart-pending',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
+    'rollout-contents', 'rollout-quota', 'rollout-secrets', 'rollout-upgraded',
     'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives',
     'carrier-published', 'forbidden-source', 'forbidden-restart',
     'program-missing', 'program-missing-copies', 'program-returns',
@@ -54,7 +55,7 @@ endforeach
 # The leader of a shard does not see the renewals of hosts.
 test('plan-vm-live-source-lost', plan_story, args: [files('vm-live-source-lost.story')], suite: 'unit')
 foreach name : ['adopted', 'fence', 'later', 'removed', 'restart', 'return', 'room', 'ports-lag',
-    'colocation-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'twins', 'twins-recovered']
+    'colocation-lag', 'stale-claim', 'stale-copies', 'stale-fence', 'stale-inputs', 'twins', 'twins-recovered']
   test('plan-sharded-' + name, plan_story, args: [files('sharded-' + name + '.story')], suite: 'unit')
 endforeach
 

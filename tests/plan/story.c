@@ -10,6 +10,7 @@
 #include "story.h"
 
 #include "copies.h"
+#include "inputs.h"
 #include "store/record/service/unit_report.h"
 #include "unit/workload/host/fleet.h"
 
@@ -622,6 +623,11 @@ static const struct script_command phrases[] = {
 	{"given a node record * without a host", make_node},
 	{"given an empty object at *", make_value},
 	{"when a client puts * at *", make_text},
+	{"when a client puts * bytes at *", inputs_put_bytes},
+	{"when a client puts version * of the secret * as *", inputs_put_secret},
+	{"when the system records on * lag", inputs_lag},
+	{"when the system records on * catch up", inputs_catch_up},
+	{"given the cluster has version *", inputs_set_cluster_version},
 	{"when a client is refused * at *", refuse_text},
 	{"when a client may not put * at *", forbid_text},
 	{"when a client sets * of * to *", set_field},

@@ -52,6 +52,9 @@ static int compile(const blx_list *list, struct blx__rights **ret_rights)
 		return rv;
 	}
 	rv = tree_add(&tree, "/:config/acl.enabled", "1", 1);
+	if (rv == 0) { /* at an earlier version, nothing is kept below /:inputs */
+		rv = tree_add(&tree, "/:config/version", "5", 1);
+	}
 	for (i = 0; rv == 0 && list != NULL && blx_list_at(list, i, &entry) == 0; i++) {
 		(void)snprintf(path, sizeof path, DIRECTORY "/%s", entry.name);
 		rv = entry.has_value ? tree_add(&tree, path, entry.value, entry.value_len) : 0;

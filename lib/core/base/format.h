@@ -73,6 +73,9 @@
 /* The first version with command lines of more than 16 words, or 255 bytes a word. */
 #define BLX__FORMAT_LONG_COMMANDS 5
 
+/* The first version whose deployments keep their secrets and files: record/input/kept.h. */
+#define BLX__FORMAT_KEPT_INPUTS 5
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

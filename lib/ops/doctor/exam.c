@@ -138,6 +138,9 @@ static const struct {
 				      "constraints\", with the right ones as options."},
 	[INPUT] = {"input", "Create it by \"blixard secret put\" or \"blixard kv put\", or remove "
 			    "it from the definition."},
+	[INPUT_WITHHELD] = {"input",
+		"Put a content that works: the next version of NAME gets whatever the store has. "
+		"See \"blixard deploy history NAME\"."},
 	[SECRET_KEY] = {"secret-key",
 		"Copy /etc/blixard.key to that host, or keep these services away from it. If "
 		"blixard-agentd has the key as a credential, create that file empty."},

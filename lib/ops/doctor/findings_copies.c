@@ -5,6 +5,28 @@
 
 #include <string.h>
 
+/* A rollout in progress gets to the current contents by itself. */
+static void check_inputs(struct exam *exam, const char *name, const json_t *status)
+{
+	const json_t *outdated = json_object_get(status, "outdated_inputs");
+	const json_t *missing = json_object_get(status, "missing_inputs");
+	const char *rollout = blx__field_string(status, "rollout");
+
+	if (strcmp(rollout, "Stopped") == 0) {
+		return;
+	}
+	if (json_array_size(missing) > 0) {
+		blx__exam_add(exam, WARNING, INPUT,
+			"the deployment %s cannot get a new version: there is no %s", name,
+			json_string_value(json_array_get(missing, 0)));
+	} else if (json_array_size(outdated) > 0 && strcmp(rollout, "Progressing") != 0) {
+		blx__exam_add(exam, WARNING, INPUT_WITHHELD,
+			"the deployment %s runs with an older content of %s%s", name,
+			json_string_value(json_array_get(outdated, 0)),
+			json_array_size(outdated) > 1 ? " and more" : "");
+	}
+}
+
 void blx__findings_check_deployment(struct exam *exam, const char *name, const json_t *status)
 {
 	const char *rollout = blx__field_string(status, "rollout");
@@ -22,4 +44,5 @@ void blx__findings_check_deployment(struct exam *exam, const char *name, const j
 		blx__exam_add(exam, WARNING, DEPLOYMENT,
 			"the deployment %s is paused, so no version replaces its copies", name);
 	}
+	check_inputs(exam, name, status);
 }

@@ -348,11 +348,11 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, enum summary_use u
 	add_services(client, use, survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
-	blx__survey_mark_sources(client, &opts, survey);
 	blx__survey_add_served(survey);
 	add_reports(client, survey);
 	add_migrated(client, survey);
 	add_deployments(client, &opts, survey);
+	blx__survey_mark_sources(client, &opts, survey);
 	add_jobs(client, &opts, survey);
 	if (has_vms(survey) || blx__survey_lacks_scheduler(survey)) {
 		(void)json_object_set_new(survey, "vms", json_object());

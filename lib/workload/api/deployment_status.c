@@ -10,6 +10,7 @@
 #include "store/kv/json.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/table/value.h"
+#include "workload/api/deployment_inputs.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -243,15 +244,33 @@ static const char *rollout_of(const struct status *status)
 	return record->waits_for == BLX__WAITS_FOR_PROMOTION ? "AwaitingPromotion" : "Progressing";
 }
 
-/* A revert keeps no contents of secrets and files. So if it is complete, and all copies have the
- * current contents, these work, and the failure of other contents is over. */
+static bool has_fields_of(const struct blx__version *version, const struct blx__version *other)
+{
+	const char *field;
+	json_t *value;
+
+	json_object_foreach(other->template, field, value)
+	{
+		if (strcmp(field, BLX__TEMPLATE_RESTART) != 0 &&
+			!json_equal(value, json_object_get(version->template, field))) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* A version that has only changed contents was reverted. If all copies have the current contents
+ * again, these work, and that failure is over. */
 static bool has_outlived_failure(const struct status *status)
 {
-	const struct blx__version *target = blx__deployment_target(&status->record);
+	const struct blx__deployment *record = &status->record;
+	const struct blx__version *target = blx__deployment_target(record);
 
-	return target->cause == BLX__CAUSE_REVERT && status->record.versions_count > 1 &&
+	return target->cause == BLX__CAUSE_REVERT && record->versions_count > 1 &&
 	       target[-1].cause == BLX__CAUSE_INPUTS && target->state == BLX__VERSION_COMPLETE &&
-	       status->with_old_inputs == 0;
+	       has_fields_of(target, target - 1) && has_fields_of(target - 1, target) &&
+	       status->with_old_inputs == 0 &&
+	       blx__deployment_input_with(record, BLX__SOURCE_OUTDATED) == NULL;
 }
 
 /* Returns the target, or the version that the leader has reverted by it. */
@@ -309,10 +328,11 @@ static json_t *version_json(const struct blx__version *version)
 
 	(void)json_object_del(template, BLX__TEMPLATE_RESTART);
 	blx__time_format(version->created_at, time);
-	return json_pack("{s:I, s:s, s:s, s:I, s:s, s:s, s:o}", "version",
+	return json_pack("{s:I, s:s, s:s, s:I, s:s, s:s, s:o, s:o}", "version",
 		(json_int_t)version->version, "state", blx__version_states[version->state], "cause",
 		blx__version_causes[version->cause], "from", (json_int_t)version->from,
-		"created_at", time, "detail", version->detail, "service", template);
+		"created_at", time, "detail", version->detail, "service", template,
+		"changed_inputs", blx__version_changed_inputs(version));
 }
 
 static json_t *status_json(const struct status *status)
@@ -320,6 +340,8 @@ static json_t *status_json(const struct status *status)
 	const struct blx__deployment *record = &status->record;
 	const struct blx__version *target = blx__deployment_target(record);
 	json_t *versions = json_array();
+	char failure[BLX__FAILURE_SIZE];
+	json_t *root;
 
 	for (size_t i = 0; i < record->versions_count; i++) {
 		if (json_array_append_new(versions, version_json(&record->versions[i])) != 0) {
@@ -327,15 +349,17 @@ static json_t *status_json(const struct status *status)
 			return NULL;
 		}
 	}
-	return json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o}",
+	blx__version_failure(
+		target->detail[0] != '\0' ? target : last_of_operator(status), failure);
+	root = json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:s, s:s, s:s, s:o, s:O, s:o, s:s, s:o}",
 		"name", status->name, "version", (json_int_t)target->version, "rollout",
 		rollout_of(status), "settled", is_settled(status), "ready",
 		(json_int_t)status->ready, "updated", (json_int_t)status->updated, "waits_for",
 		blx__deployment_waits[record->waits_for], "detail", record->detail, "failure",
-		target->detail[0] != '\0' ? target->detail : last_of_operator(status)->detail,
-		"definition", blx__deployment_definition(record, target), "copies", status->copies,
-		"versions", versions, "verdict", blx__verdict_name(verdict_of(status)), "cause",
-		cause_of(status));
+		failure, "definition", blx__deployment_definition(record, target), "copies",
+		status->copies, "versions", versions, "verdict",
+		blx__verdict_name(verdict_of(status)), "cause", cause_of(status));
+	return blx__deployment_add_inputs(record, root);
 }
 
 /* Leaves out a record that is not valid: the cluster does not act on it. */
@@ -418,6 +442,7 @@ struct wait {
 	const char *name;
 	uint64_t version;   /* 0: not known yet */
 	bool is_for_latest; /* the caller has named no version */
+	bool has_puts;      /* those before the call have their version */
 	struct status status;
 };
 
@@ -429,8 +454,10 @@ static int judge_failed(
 	bool is_reverted = target == version + 1 && target->cause == BLX__CAUSE_REVERT;
 	bool is_pending = is_reverted && target->state == BLX__VERSION_PENDING &&
 			  !status->record.paused && !blx__deployment_is_idle(&status->record);
+	char failure[BLX__FAILURE_SIZE];
 	char revert[64] = "";
 
+	blx__version_failure(version, failure);
 	if (is_reverted) {
 		(void)snprintf(revert, sizeof revert, "; %s to version %" PRId64,
 			target->state == BLX__VERSION_COMPLETE ? "reverted" : "reverting",
@@ -438,8 +465,21 @@ static int judge_failed(
 	}
 	(void)blx__error_set(error, BLX_EFAILED,
 		"deployment %s: version %" PRId64 " has failed: %s%s", status->name,
-		version->version, version->detail, revert);
+		version->version, failure, revert);
 	return is_pending ? BLX__AWAIT_PENDING : BLX_EFAILED;
+}
+
+/* Returns the version that stands for this one: the same definition with later contents. */
+static uint64_t follow_inputs(const struct blx__deployment *record, uint64_t number)
+{
+	for (size_t i = 0; blx__binding_version(record) > 0 && i < record->versions_count; i++) {
+		const struct blx__version *version = &record->versions[i];
+
+		if (version->cause == BLX__CAUSE_INPUTS && (uint64_t)version->from == number) {
+			number = (uint64_t)version->version;
+		}
+	}
+	return number;
 }
 
 static int judge(struct wait *wait, blx_error *error)
@@ -453,6 +493,7 @@ static int judge(struct wait *wait, blx_error *error)
 					  wait->version == (uint64_t)version[-1].version)) {
 		wait->version = (uint64_t)(is_idle ? version : last_of_operator(status))->version;
 	}
+	wait->version = follow_inputs(record, wait->version);
 	if (wait->version > (uint64_t)version->version) {
 		return blx__error_set(error, BLX_ENOENT, "deployment %s has no version %" PRIu64,
 			wait->name, wait->version);
@@ -494,8 +535,15 @@ static int check(struct blx__await *await, blx_error *error)
 	status->verdicts = &verdicts;
 	opts.consistency = BLX_READ_LINEARIZABLE;
 	rv = read_status(status, await->client, wait->name, &opts, await->until_ns, error);
-	rv = rv != 0 ? rv : judge(wait, error);
-	if (rv == BLX__AWAIT_PENDING && status->busy[0] != '\0') {
+	if (rv == 0 && !wait->has_puts) {
+		rv = blx__deployment_check_puts(
+			&status->record, wait->name, await->client, await->until_ns, error);
+		wait->has_puts = rv == 0;
+	}
+	if (rv == 0) {
+		rv = judge(wait, error);
+	}
+	if (rv == BLX__AWAIT_PENDING && wait->has_puts && status->busy[0] != '\0') {
 		blx__await_record(await, BLX_RECORD_SERVICE, status->busy, status->busy_revision);
 	} else if (rv == BLX__AWAIT_PENDING) {
 		(void)blx__kind_path(BLX__KIND_DEPLOYMENT, wait->name, await->path, NULL);

@@ -8,12 +8,14 @@
 #include "core/os/tls/seal.h"
 #include "store/kv/json.h"
 #include "store/kv/path.h"
+#include "store/record/input/kept.h"
 #include "store/record/input/secret.h"
 
 #include <blixard/txn.h>
 #include <stdio.h>
 
 #define DIR      "/" BLX__SECRETS_DIR
+#define KEPT_DIR "/" BLX__KEPT_DIR
 #define KEY_PATH "/" BLX__SECRET_KEY
 
 /* Attempts of a write while others change the same secret, or the key. */
@@ -85,20 +87,21 @@ struct sealing {
 	uint64_t until_ns;
 	struct current_key key;
 	const char *name;
-	uint64_t revision;          /* of the record; 0: there is none */
-	struct blx__secret *secret; /* owned; with the version and the time to write */
+	char path[BLX__PATH_TEXT_SIZE]; /* of the record */
+	uint64_t revision;              /* of the record; 0: there is none */
+	struct blx__secret *secret;     /* owned; with the version and the time to write */
 };
 
 /* The guard on the key lets no secret for the previous key follow a rotation. */
 static int commit_sealed(const struct sealing *sealing, const char *text, blx_error *error)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;
-	char path[BLX__PATH_TEXT_SIZE];
+	const char *path = sealing->path;
 	blx_txn *txn;
-	int rv = path_of(sealing->client, sealing->name, path, error);
+	int rv;
 
-	if (rv != 0 || blx_txn_create(&txn) != 0) {
-		return rv != 0 ? rv : no_memory(error);
+	if (blx_txn_create(&txn) != 0) {
+		return no_memory(error);
 	}
 	(void)blx_txn_if_revision(txn, KEY_PATH, sealing->key.revision);
 	(void)(sealing->revision != 0 ? blx_txn_if_revision(txn, path, sealing->revision)
@@ -136,7 +139,7 @@ static int write_sealed(struct sealing *sealing, const void *value, size_t len, 
 /* ---- put and remove ------------------------------------------------------------- */
 
 /* A record that is no secret counts as version 0, so that a put can replace it. */
-static int prepare_put(struct sealing *sealing, const char *path, blx_error *error)
+static int prepare_put(struct sealing *sealing, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct blx__secret *before = NULL;
 	blx_value *value = NULL;
@@ -148,7 +151,8 @@ static int prepare_put(struct sealing *sealing, const char *path, blx_error *err
 			"keygen\", copy the file to the hosts, and run \"blixard secret use-key\"",
 			sealing->name);
 	}
-	rv = rv != 0 ? rv : read_value(sealing->client, path, sealing->until_ns, &value, error);
+	rv = rv != 0 ? rv
+		     : read_value(sealing->client, sealing->path, sealing->until_ns, &value, error);
 	sealing->revision = value != NULL ? blx_value_revision(value) : 0;
 	if (value != NULL && blx__secret_decode(blx_value_data(value), blx_value_len(value),
 				     &before, NULL) == BLX_ENOMEM) {
@@ -168,8 +172,7 @@ int blx_secret_put(blx_client *client, const char *name, const void *value, size
 	BLX__CLEANUP_FREE struct blx__secret *secret = NULL;
 	struct sealing sealing = {
 		.client = client, .until_ns = blx__until_ns(timeout_ms), .name = name};
-	char path[BLX__PATH_TEXT_SIZE];
-	int rv = path_of(client, name, path, error);
+	int rv = path_of(client, name, sealing.path, error);
 
 	if (rv != 0) {
 		return rv;
@@ -184,7 +187,7 @@ int blx_secret_put(blx_client *client, const char *name, const void *value, size
 	}
 	rv = BLX_ECONFLICT;
 	for (int tries = 0; rv == BLX_ECONFLICT && tries < TRIES_MAX; tries++) {
-		rv = prepare_put(&sealing, path, error);
+		rv = prepare_put(&sealing, error);
 		rv = rv != 0 ? rv : write_sealed(&sealing, value, len, error);
 	}
 	if (rv == 0 && ret_version != NULL) {
@@ -233,8 +236,8 @@ static int each_of_page(const blx_list *list, char after[BLX__PATH_TEXT_SIZE], s
 	return rv;
 }
 
-static int each_secret(blx_client *client, const blx_read_opts *read, uint64_t until_ns,
-	secret_cb *cb, void *data, blx_error *error)
+static int each_secret(blx_client *client, const char *dir, const blx_read_opts *read,
+	uint64_t until_ns, secret_cb *cb, void *data, blx_error *error)
 {
 	blx_list_opts opts = BLX_LIST_OPTS_INIT;
 	char after[BLX__PATH_TEXT_SIZE] = "";
@@ -251,7 +254,7 @@ static int each_secret(blx_client *client, const blx_read_opts *read, uint64_t u
 
 		opts.timeout_ms = blx__left_ms(until_ns);
 		opts.after = after[0] != '\0' ? after : NULL;
-		rv = blx_list_children(client, DIR, &opts, &list, error);
+		rv = blx_list_children(client, dir, &opts, &list, error);
 		if (rv == 0) {
 			has_more = blx_list_more(list);
 			rv = each_of_page(list, after, cb, data, error);
@@ -293,7 +296,7 @@ int blx_secret_list(
 	}
 	list = json_array();
 	rv = each_secret(
-		client, &read, blx__until_ns(read.timeout_ms), describe_secret, list, error);
+		client, DIR, &read, blx__until_ns(read.timeout_ms), describe_secret, list, error);
 	text = rv == 0 ? blx__json_text(list, JSON_COMPACT) : NULL;
 	json_decref(list);
 	if (text == NULL) {
@@ -330,6 +333,7 @@ struct rotation {
 	const char *file;
 	struct blx__seal_keys *keys; /* owned */
 	bool is_dry;                 /* only checks that each secret can be decrypted */
+	bool is_at_kept;             /* it is at the versions that deployments keep */
 	bool has_conflicts;
 	size_t count;
 };
@@ -344,44 +348,57 @@ static int rotate_secret(
 {
 	struct rotation *rotation = data;
 	const struct blx__seal_key *key = blx__seal_keys_find(rotation->keys, secret->key);
+	const char *name = rotation->is_at_kept ? blx__kept_secret_name(entry->name) : entry->name;
 	uint8_t *value = NULL;
 	size_t len = 0;
 	int rv;
 
-	if (strcmp(secret->key, newest_key(rotation)) == 0) {
+	if (name == NULL || strcmp(secret->key, newest_key(rotation)) == 0) {
 		return 0;
 	}
-	rv = key != NULL ? blx__unseal(key, entry->name, secret->sealed, &value, &len)
-			 : BLX_ECORRUPT;
+	rv = key != NULL ? blx__unseal(key, name, secret->sealed, &value, &len) : BLX_ECORRUPT;
 	if (rv == BLX_ENOMEM) {
 		return no_memory(error);
 	}
 	if (rv != 0 || len == 0 || len > BLX_SECRET_LEN_MAX) {
 		rv = blx__error_set(error, BLX_EPERM,
-			"no key in %.120s decrypts the secret %.128s; add its key to the file, or "
+			"no key in %.120s decrypts %sthe secret %.128s; add its key to the file, "
+			"or "
 			"remove the secret",
-			rotation->file, entry->name);
+			rotation->file, rotation->is_at_kept ? "a kept version of " : "", name);
 	} else if (!rotation->is_dry) {
-		rotation->sealing.name = entry->name;
+		(void)snprintf(rotation->sealing.path, sizeof rotation->sealing.path, "%s/%.1000s",
+			rotation->is_at_kept ? KEPT_DIR : DIR, entry->name);
+		rotation->sealing.name = name;
 		rotation->sealing.revision = entry->revision;
 		rotation->sealing.secret = secret;
 		rv = write_sealed(&rotation->sealing, value, len, error);
-		rotation->count += rv == 0;
+		rotation->count += rv == 0 && !rotation->is_at_kept;
 	}
 	blx__unsealed_free(value, len);
 	rotation->has_conflicts = rotation->has_conflicts || rv == BLX_ECONFLICT;
 	return rv == BLX_ECONFLICT ? blx__error_leave(0, error) : rv;
 }
 
+/* The kept versions come last, because the leader may keep a current one meanwhile. */
 static int rotate_all(struct rotation *rotation, bool is_dry, blx_error *error)
 {
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	struct sealing *sealing = &rotation->sealing;
+	int rv;
 
 	opts.consistency = BLX_READ_LINEARIZABLE;
 	rotation->is_dry = is_dry;
 	rotation->has_conflicts = false;
-	return each_secret(rotation->sealing.client, &opts, rotation->sealing.until_ns,
-		rotate_secret, rotation, error);
+	rotation->is_at_kept = false;
+	rv = each_secret(
+		sealing->client, DIR, &opts, sealing->until_ns, rotate_secret, rotation, error);
+	if (rv != 0) {
+		return rv;
+	}
+	rotation->is_at_kept = true;
+	return each_secret(sealing->client, KEPT_DIR, &opts, sealing->until_ns, rotate_secret,
+		rotation, error);
 }
 
 static int publish_key(struct rotation *rotation, blx_error *error)

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/record/cluster/settings.h"
+#include "store/record/input/kept.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@ struct blx__rights_rule {
 
 struct blx__rights {
 	_Atomic uint32_t refs;
+	bool hides_kept;
 	size_t count;
 	struct blx__rights_rule *rules[]; /* owned; by subject */
 };
@@ -130,6 +132,7 @@ int blx__rights_of(const struct blx__tree *tree, struct blx__rights **ret_rights
 		return BLX_ENOMEM;
 	}
 	rights->refs = 1;
+	rights->hides_kept = blx__kept_is_allowed(tree);
 	rv = rules_take(tree, rights);
 	if (rv != 0) {
 		blx__rights_unref(rights);
@@ -227,6 +230,7 @@ struct blx__pass blx__pass_of(const struct blx__rights *rights, const struct blx
 	if (!is_bound || rights == NULL || subject->kind == BLX__SUBJECT_UNKNOWN) {
 		return (struct blx__pass){.is_bound = is_bound}; /* no rule, no rights */
 	}
+	pass.hides_kept = rights->hides_kept;
 	pass.groups[0] = group_of(rights, blx__subject_text(subject, text));
 	name = strchr(text, ':');
 	INVARIANT(name != NULL);
@@ -289,16 +293,28 @@ static bool allows(const struct blx__pass *pass, unsigned rights, const uint8_t 
 	return (allowed & rights) == rights;
 }
 
+/* A rule for /:files or /:secrets does not match where their contents are kept. So only a
+ * subject that has the rights at all paths has them there. */
+static bool is_hidden(
+	const struct blx__pass *pass, unsigned rights, const uint8_t *key, size_t key_len)
+{
+	return pass->hides_kept &&
+	       blx__key_is_within(key, key_len, BLX__KEPT_DIR, strlen(BLX__KEPT_DIR)) &&
+	       !allows(pass, rights, NULL, 0, matches_below);
+}
+
 bool blx__pass_allows(
 	const struct blx__pass *pass, unsigned rights, const uint8_t *key, size_t key_len)
 {
-	return !pass->is_bound || allows(pass, rights, key, key_len, matches);
+	return !pass->is_bound || (allows(pass, rights, key, key_len, matches) &&
+					  !is_hidden(pass, rights, key, key_len));
 }
 
 bool blx__pass_allows_below(
 	const struct blx__pass *pass, unsigned rights, const uint8_t *key, size_t key_len)
 {
-	return !pass->is_bound || allows(pass, rights, key, key_len, matches_below);
+	return !pass->is_bound || (allows(pass, rights, key, key_len, matches_below) &&
+					  !is_hidden(pass, rights, key, key_len));
 }
 
 bool blx__pass_reaches(
@@ -328,6 +344,9 @@ const char *blx__pass_decides(const struct blx__pass *pass, enum blx__right righ
 	size_t k;
 
 	*ret_allows = !pass->is_bound;
+	if (is_hidden(pass, right, key, key_len)) {
+		return NULL;
+	}
 	for (i = 0; i < 3; i++) {
 		for (k = 0; k < pass->groups[i].count; k++) {
 			const struct blx__rights_rule *rule = pass->groups[i].rules[k];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/input/delivery.h"
 
+#include "store/record/input/kept.h"
 #include "store/record/service/definition.h"
 
 #define AMOUNT_MAX (UINT64_C(1) << 40) /* as in a record */
@@ -15,12 +16,13 @@ static const char *dict_of(const struct blx__service *service, enum blx__input_k
 int blx__delivery_check(
 	const struct blx__service *service, const struct blx__tree *tree, blx_error *error)
 {
+	struct blx__kept_id id = blx__kept_id_of(service);
 	size_t len = 0;
 
 	for (enum blx__input_kind kind = BLX__INPUT_SECRET; kind <= BLX__INPUT_FILE; kind++) {
 		BLX__DICT_FOREACH (name, dict_of(service, kind)) {
 			const char *source = blx__dict_value(name);
-			const struct blx__item *item = blx__source_item(tree, kind, source);
+			const struct blx__item *item = blx__kept_resolve(tree, &id, kind, source);
 
 			if (item == NULL && kind == BLX__INPUT_SECRET) {
 				return blx__error_set(error, BLX_ENOENT,
@@ -52,6 +54,7 @@ static void encode_string(struct blx__buf *buf, const char *text)
 void blx__delivery_encode(
 	struct blx__buf *buf, const struct blx__service *service, const struct blx__tree *tree)
 {
+	struct blx__kept_id id = blx__kept_id_of(service);
 	blx_error problem = BLX_ERROR_INIT;
 
 	(void)blx__delivery_check(service, tree, &problem);
@@ -64,7 +67,8 @@ void blx__delivery_encode(
 		BLX__DICT_FOREACH (name, dict_of(service, kind)) {
 			const char *text = blx__dict_value(name);
 			const struct blx__item *item =
-				kind != BLX__INPUT_ENV ? blx__source_item(tree, kind, text) : NULL;
+				kind != BLX__INPUT_ENV ? blx__kept_resolve(tree, &id, kind, text)
+						       : NULL;
 
 			blx__put_u8(buf, (uint8_t)kind);
 			encode_string(buf, name);

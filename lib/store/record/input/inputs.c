@@ -4,6 +4,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/input/kept.h"
 #include "store/record/input/secret.h"
 
 #include <stdio.h>
@@ -176,6 +177,13 @@ bool blx__source_key(enum blx__input_kind kind, const char *source, struct blx__
 	       !is_dir;
 }
 
+void blx__source_path(
+	enum blx__input_kind kind, const char *source, char ret_path[BLX__PATH_TEXT_SIZE])
+{
+	(void)snprintf(ret_path, BLX__PATH_TEXT_SIZE, "%s%s",
+		kind == BLX__INPUT_SECRET ? "/" BLX__SECRETS_DIR "/" : "", source);
+}
+
 const struct blx__item *blx__source_item(
 	const struct blx__tree *tree, enum blx__input_kind kind, const char *source)
 {
@@ -184,31 +192,36 @@ const struct blx__item *blx__source_item(
 	return blx__source_key(kind, source, &key) ? blx__tree_get(tree, key.bytes, key.len) : NULL;
 }
 
-static uint64_t stamp_dict(
-	uint64_t stamp, const struct blx__tree *tree, enum blx__input_kind kind, const char *dict)
+static uint64_t stamp_dict(uint64_t stamp, const struct blx__tree *tree,
+	const struct blx__kept_id *id, enum blx__input_kind kind, const char *dict)
 {
 	BLX__DICT_FOREACH (name, dict) {
 		const struct blx__item *item = blx__source_item(tree, kind, blx__dict_value(name));
+		const struct blx__item *kept =
+			blx__kept_item(tree, id, kind, blx__dict_value(name));
 
+		stamp += kept != NULL ? kept->mod_revision << 32 : 0;
 		stamp = (stamp + (item != NULL ? item->mod_revision : 0)) *
 			UINT64_C(0x9e3779b97f4a7c15);
 	}
 	return stamp;
 }
 
-uint64_t blx__sources_stamp(const struct blx__tree *tree, const char *secrets, const char *files)
+uint64_t blx__sources_stamp(const struct blx__tree *tree, const struct blx__kept_id *id,
+	const char *secrets, const char *files)
 {
-	return stamp_dict(
-		stamp_dict(1, tree, BLX__INPUT_SECRET, secrets), tree, BLX__INPUT_FILE, files);
+	return stamp_dict(stamp_dict(1, tree, id, BLX__INPUT_SECRET, secrets), tree, id,
+		BLX__INPUT_FILE, files);
 }
 
-int64_t blx__sources_digest(const struct blx__tree *tree, const char *secrets, const char *files)
+int64_t blx__sources_digest(const struct blx__tree *tree, const struct blx__kept_id *id,
+	const char *secrets, const char *files)
 {
 	uint32_t crc = 0;
 
 	BLX__DICT_FOREACH (name, secrets) {
 		const struct blx__item *item =
-			blx__source_item(tree, BLX__INPUT_SECRET, blx__dict_value(name));
+			blx__kept_resolve(tree, id, BLX__INPUT_SECRET, blx__dict_value(name));
 		struct blx__secret *secret = NULL;
 
 		if (item == NULL || blx__secret_decode(blx__item_value(item), item->value_len,
@@ -221,7 +234,7 @@ int64_t blx__sources_digest(const struct blx__tree *tree, const char *secrets, c
 	}
 	BLX__DICT_FOREACH (name, files) {
 		const struct blx__item *item =
-			blx__source_item(tree, BLX__INPUT_FILE, blx__dict_value(name));
+			blx__kept_resolve(tree, id, BLX__INPUT_FILE, blx__dict_value(name));
 		uint64_t len;
 
 		if (item == NULL) {

@@ -8,10 +8,13 @@
 
 #include "core/base/format.h"
 #include "core/base/mem.h"
+#include "store/record/deployment/binding.h"
 #include "store/record/input/delivery.h"
+#include "store/record/input/kept.h"
 #include "store/record/cluster/settings.h"
 
 struct blx__agent_sources {
+	struct blx__kept_id kept;
 	char secrets[BLX__SOURCES_SIZE];
 	char files[BLX__SOURCES_SIZE];
 	uint64_t revision; /* of the image that the stamp is of */
@@ -31,18 +34,68 @@ void blx__agent_inputs_take(struct blx__agent_entry *entry, const struct blx__se
 				  ? blx__calloc(1, sizeof *inputs->sources)
 				  : NULL;
 	if (inputs->sources != NULL) {
+		inputs->sources->kept = blx__kept_id_of(service);
 		memcpy(inputs->sources->secrets, service->secrets, sizeof service->secrets);
 		memcpy(inputs->sources->files, service->files, sizeof service->files);
 	}
 }
 
+static bool are_kept(const struct blx__tree *tree, const struct blx__kept_id *id,
+	enum blx__input_kind kind, const char *dict)
+{
+	BLX__DICT_FOREACH (name, dict) {
+		if (blx__kept_item(tree, id, kind, blx__dict_value(name)) == NULL) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* A record without a binding may be one of 0.2.0, whose copies must not wait for the leader. */
+static bool has_version(const struct blx__tree *tree, const struct blx__kept_id *id)
+{
+	const struct blx__item *item = blx__tree_child(tree, BLX__DEPLOYMENTS_DIR, id->deployment);
+	BLX__CLEANUP_FREE struct blx__deployment *record = blx__malloc(sizeof *record);
+	bool has = false;
+	int64_t bound;
+
+	if (item == NULL || record == NULL ||
+		blx__deployment_decode(blx__item_value(item), item->value_len, record, NULL) != 0) {
+		return false;
+	}
+	bound = blx__binding_version(record);
+	for (size_t i = 0; i < record->versions_count; i++) {
+		has |= record->versions[i].digest == id->digest &&
+		       (bound == 0 || record->versions[i].version <= bound);
+	}
+	blx__deployment_finish(record);
+	return has;
+}
+
+/* With sharded services, a new copy may arrive before its version and what that keeps. It would
+ * then start with older contents. */
+static bool is_ahead_of_its_version(
+	const struct blx__service *service, const struct blx__tree *tree)
+{
+	struct blx__kept_id id = blx__kept_id_of(service);
+
+	return id.digest != 0 && blx__kept_is_allowed(tree) &&
+	       !(are_kept(tree, &id, BLX__INPUT_SECRET, service->secrets) &&
+		       are_kept(tree, &id, BLX__INPUT_FILE, service->files)) &&
+	       !has_version(tree, &id);
+}
+
 bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__tree *tree)
 {
 	const struct blx__service *service = call->service;
+	struct blx__kept_id kept = blx__kept_id_of(service);
 	struct blx__buf buf;
 
 	if (!blx__service_has_inputs(service)) {
 		return true;
+	}
+	if (is_ahead_of_its_version(service, tree)) {
+		return false;
 	}
 	blx__buf_init(&buf);
 	blx__delivery_encode(&buf, service, tree);
@@ -53,7 +106,8 @@ bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__t
 	call->inputs = blx__buf_take(&buf, &call->setup.inputs_len);
 	call->setup.inputs = call->inputs;
 	if (blx__service_has_sources(service)) {
-		call->sources_digest = blx__sources_digest(tree, service->secrets, service->files);
+		call->sources_digest =
+			blx__sources_digest(tree, &kept, service->secrets, service->files);
 	}
 	return true;
 }
@@ -67,10 +121,10 @@ static int64_t current_digest(const struct blx__agent_entry *entry, const struct
 		return 0;
 	}
 	if (sources->revision != entry->agent->revision || sources->digest == 0) {
-		stamp = blx__sources_stamp(tree, sources->secrets, sources->files);
+		stamp = blx__sources_stamp(tree, &sources->kept, sources->secrets, sources->files);
 		if (stamp != sources->stamp) {
-			sources->digest =
-				blx__sources_digest(tree, sources->secrets, sources->files);
+			sources->digest = blx__sources_digest(
+				tree, &sources->kept, sources->secrets, sources->files);
 		}
 		sources->stamp = stamp;
 		sources->revision = entry->agent->revision;

@@ -14,6 +14,7 @@
 #include "cluster/group/own_write.h"
 #include "workload/leader/loop/hosts.h"
 #include "workload/leader/decide/scene/scene.h"
+#include "store/record/input/kept.h"
 #include "store/record/service/on_node.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/rule/together.h"
@@ -141,6 +142,10 @@ static bool on_change(void *data, uint64_t revision, const struct blx__machine_c
 			steward->changes++;
 			return false;
 		}
+	}
+	if (blx__source_key_is(blx__item_key(item), item->key_len) ||
+		blx__item_begins(item, BLX__KEPT_DIR, sizeof BLX__KEPT_DIR)) {
+		steward->leader_due = true;
 	}
 	/* A step that has lost against another group is decided again at once. */
 	if (blx__item_begins(item, BLX__USES_DIR, sizeof BLX__USES_DIR)) {

@@ -277,6 +277,32 @@ Test(access, inputs_need_the_rights_to_their_sources, .init = begin, .fini = end
 	cr_assert_eq(put(&alice, "/:deployments/app", APP_OF(WITH_SECRET "}")), 0, "%s", e.why);
 }
 
+Test(access, a_right_at_kept_contents_must_hold_at_all_paths, .init = begin, .fini = end)
+{
+	static const char kept[] = "/:inputs/app/1/:files/conf";
+
+	cr_assert_eq(put(&system_, "/:config/version", "4"), 0);
+	cr_assert_eq(put(&root, kept, "1"), 0);
+	allow("/:inputs/**", "\"admin\"");
+	cr_assert_eq(one(BLX__TXN_GET, kept), 0, "as members of 0.2.0 decide");
+
+	cr_assert_eq(put(&system_, "/:config/version", "5"), 0);
+	cr_assert_eq(one(BLX__TXN_GET, kept), BLX_EPERM);
+	cr_assert_eq(one(BLX__TXN_IF_VALUE, kept), BLX_EPERM);
+	cr_assert_eq(one(BLX__TXN_DELETE_TREE, "/:inputs"), BLX_EPERM);
+	cr_assert_eq(put(&alice, kept, "2"), BLX_EPERM);
+
+	allow("/**", "\"read\",\"write\",\"svc\"");
+	cr_assert_eq(one(BLX__TXN_GET, kept), 0);
+	cr_assert_eq(put(&alice, kept, "2"), BLX_EPERM);
+	cr_assert_eq(put(&root, "/:acl/not",
+			     "{\"subject\":\"*\",\"pattern\":\"/:files/conf\","
+			     "\"rights\":[\"read\"],\"deny\":true}"),
+		0, "%s", e.why);
+	cr_assert_eq(one(BLX__TXN_GET, "/:files/conf"), BLX_EPERM);
+	cr_assert_eq(one(BLX__TXN_GET, kept), BLX_EPERM);
+}
+
 #define PROBE ",\"check\":{\"command\":[\"/opt/tool\"]"
 
 Test(access, the_command_of_a_check_needs_the_rights_of_a_command, .init = begin, .fini = end)

@@ -9,7 +9,8 @@
  *	copies.c       how many copies there are, and where
  *	rollout.c      which template they have, and whether a version has succeeded
  *	reach.c        whether a version has lost a port that clients used
- *	inputs.c       whether a changed secret or file needs a new version
+ *	inputs.c       which secrets and files a version has, and whether a put needs a new one
+ *	contents.c     keeps and drops their contents
  *	steps.c        the transactions
  *
  * A copy is healthy once it has been ready for update.healthy_for. The decider withdraws a ready
@@ -91,6 +92,10 @@ struct blx__copies {
 	bool is_blocked;      /* the rollout finds no node for the target's template */
 	int waits_for;        /* enum blx__deployment_wait */
 	struct blx__why why;
+
+	/* Set by blx__copies_bind_inputs(). */
+	bool withholds_inputs; /* the store has other contents than the target */
+	bool has_input_notes;  /* the record has changed, and is yet to be written */
 };
 
 /* Returns whether the copy's record has been as it is for this long. */
@@ -178,7 +183,11 @@ bool blx__copies_note_reach(struct blx__copies *copies);
 
 /* ---- inputs.c ---- */
 
-/* Adds a version to the record. False: the record stays as it is. */
+/* Call after the census. True: the target is not ready for copies, so this pass decides nothing
+ * else. */
+bool blx__copies_bind_inputs(struct blx__copies *copies);
+
+/* Notes the inputs in the record, or adds a version to it. False: the record stays as it is. */
 bool blx__rollout_follow_inputs(struct blx__copies *copies);
 
 /* ---- steps.c ---- */

@@ -8,6 +8,8 @@
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/table/defined.h"
+#include "store/record/input/inputs.h"
+#include "store/record/input/secret.h"
 
 #include <string.h>
 
@@ -53,6 +55,12 @@ static uint64_t digest_of_nodes(const struct blx__scene *scene)
 		digest = mix(digest, 2 * node->revision + blx__scene_node_is_lost(scene, node));
 	}
 	return digest;
+}
+
+static uint64_t digest_of_sources(const struct blx__tree *tree)
+{
+	return mix(blx__tree_hash_below(tree, BLX__FILES_DIR),
+		blx__tree_hash_below(tree, BLX__SECRETS_DIR));
 }
 
 /* Starts the clock of each copy whose record is new. Returns a digest of the copies. */
@@ -160,7 +168,9 @@ static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const 
 	}
 	if (copies->list != NULL && (entry == NULL || read_record(copies)) &&
 		blx__copies_take_census(copies)) {
-		blx__copies_decide(copies);
+		if (!blx__copies_bind_inputs(copies)) {
+			blx__copies_decide(copies);
+		}
 		if (entry != NULL) {
 			note_figures(copies);
 		}
@@ -196,6 +206,7 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 {
 	size_t first = scene->next_deployment;
 	size_t left = DECIDED_MAX;
+	uint64_t sources;
 	uint64_t nodes;
 
 	if (scene->deployments_count + scene->copies_count == 0 ||
@@ -208,6 +219,7 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 	}
 	scene->deployments_looked_ns = scene->mono_ns;
 	nodes = digest_of_nodes(scene);
+	sources = digest_of_sources(scene->tree);
 	for (size_t i = 0; i < scene->deployments_count; i++) {
 		size_t at = (first + i) % scene->deployments_count;
 		struct blx__scene_deployment *entry = scene->deployments[at];
@@ -216,7 +228,7 @@ void blx__plan_deployments(struct blx__scene *scene, struct blx__moves *moves)
 		if (entry->copies_digest == 0) {
 			entry->copies_digest = note_copies(scene, range_of(scene, entry->name));
 		}
-		digest = mix(nodes, entry->copies_digest);
+		digest = mix(entry->has_sources ? nodes ^ sources : nodes, entry->copies_digest);
 		if (left > 0 && !blx__moves_full(moves) &&
 			(digest != entry->digest || scene->mono_ns >= entry->recheck_ns)) {
 			left--;

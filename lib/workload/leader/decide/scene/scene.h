@@ -93,6 +93,7 @@ struct blx__scene_service {
 	char migration[BLX_NAME_SIZE];
 	char partner[BLX_NAME_SIZE]; /* the first service that it must be together with, if any */
 	int64_t copy_digest;         /* 0: it is no copy (deployment/copy.h) */
+	int64_t inputs_digest;
 	int64_t outdated_inputs; /* its inputs_digest, if its secrets or files have changed; else 0
 				  */
 	int64_t copy_seen_ns;    /* by mono_ns, with this record; 0: not yet */
@@ -196,6 +197,11 @@ struct blx__scene_deployment {
 	int64_t recheck_ns;     /* until then, only another digest needs a decision */
 	int64_t progress_ns;    /* from when the deadline of its rollout counts; 0: it does not */
 	size_t healthy_max;     /* the most copies of the target that were healthy so far */
+	/* For copies/inputs.c. */
+	bool has_sources;      /* its target names secrets or files */
+	unsigned held_passes;  /* in which its copies have waited for their inputs */
+	unsigned keep_tries;   /* passes in a row that have tried to keep contents */
+	int64_t keep_again_ns; /* when the next one is due, after too many */
 	/* As of the last decision, for the metrics. */
 	size_t wanted;   /* copies that are to run */
 	bool has_failed; /* the last version of an operator */

@@ -60,6 +60,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->seen = from->seen;
 	to->shared = from->shared != 0;
 	to->vm = from->vm != 0;
+	to->inputs_digest = from->inputs_digest;
 	to->outdated_inputs = from->inputs_changed ? from->inputs_digest : 0;
 	to->awaits_host = blx__waiver_awaits_host(from);
 	to->is_suspended = blx__service_is_suspended(from);

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The phrases of stories about secrets, files, and what deployments keep of them. */
+#include "inputs.h"
+
+#include "cluster_impl.h"
+#include "story.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define KEPT_MAX  32
+#define WORD_SIZE 9
+
+static void put(const char *path, const char *text)
+{
+	if (cluster_write(path, text) != 0) {
+		script_fail("the store refuses %s", path);
+	}
+}
+
+void inputs_put_secret(char **args)
+{
+	char path[TEXT_SIZE];
+	char text[TEXT_SIZE];
+
+	(void)snprintf(path, sizeof path, "/:secrets/%s", args[1]);
+	(void)snprintf(text, sizeof text, "{\"version\":%s,\"key\":\"%.43s\",\"sealed\":\"%s\"}",
+		args[0], "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA", args[2]);
+	put(path, text);
+}
+
+void inputs_put_bytes(char **args)
+{
+	static char text[BLX_TXN_RECORDS_MAX + 1];
+	size_t len = strtoul(args[0], NULL, 10) % sizeof text;
+
+	memset(text, 'x', len);
+	text[len] = '\0';
+	put(args[1], text);
+}
+
+void inputs_set_cluster_version(char **args)
+{
+	if (!cluster_put("/:config/version", args[0])) {
+		script_fail("the store refuses the version");
+	}
+}
+
+void inputs_lag(char **args)
+{
+	cluster_lag(args[0], true);
+	known_host(args[0])->is_system_old = true;
+}
+
+void inputs_catch_up(char **args)
+{
+	cluster_lag(args[0], false);
+}
+
+/* Writes the beginning of a file, or of the sealed text of a secret. */
+static void word_of(const struct blx__item *item, char ret_word[WORD_SIZE])
+{
+	const char *value = (const char *)blx__item_value(item);
+	json_t *secret = json_loadb(value, item->value_len, 0, NULL);
+	const char *sealed = json_string_value(json_object_get(secret, "sealed"));
+	size_t len = sealed != NULL ? strlen(sealed) : item->value_len;
+
+	(void)snprintf(ret_word, WORD_SIZE, "%.*s", (int)(len < WORD_SIZE ? len : WORD_SIZE - 1),
+		sealed != NULL ? sealed : value);
+	json_decref(secret);
+}
+
+static int compare_words(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+bool inputs_are_kept(char **args)
+{
+	struct blx__image *image = blx__machine_pin(fleet.feed.machine);
+	char words[KEPT_MAX][WORD_SIZE] = {"nothing"};
+	char dir[TEXT_SIZE];
+	size_t len = (size_t)snprintf(dir, sizeof dir, ":inputs%c%s", 0, args[0]) + 1;
+	struct blx__cursor cursor;
+	const struct blx__item *item =
+		blx__cursor_seek(&cursor, blx__image_tree(image), (const uint8_t *)dir, len);
+	size_t count = 0;
+
+	while (blx__item_begins(item, dir, len) && count < KEPT_MAX) {
+		word_of(item, words[count++]);
+		item = blx__cursor_next(&cursor);
+	}
+	blx__image_unref(image);
+	count += count == 0;
+	qsort(words, count, WORD_SIZE, compare_words);
+	for (size_t i = 0; i < count; i++) {
+		if (args[i + 1] == NULL || strcmp(args[i + 1], words[i]) != 0) {
+			return false;
+		}
+	}
+	return args[count + 1] == NULL;
+}

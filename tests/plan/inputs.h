@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef BLX_TESTS_PLAN_INPUTS_H
+#define BLX_TESTS_PLAN_INPUTS_H
+
+#include <stdbool.h>
+
+void inputs_put_secret(char **args);          /* version, name, sealed text */
+void inputs_put_bytes(char **args);           /* count, path */
+void inputs_set_cluster_version(char **args); /* version */
+
+/* A host, whose replica of the system group is the one that lags. */
+void inputs_lag(char **args);
+void inputs_catch_up(char **args);
+
+/* A deployment, and the first 8 bytes of each content that it keeps, sorted; or "nothing". */
+bool inputs_are_kept(char **args);
+
+#endif
