@@ -3,6 +3,8 @@
 #include "inputs.h"
 
 #include "cluster_impl.h"
+#include "core/base/mem.h"
+#include "store/record/deployment/deployment.h"
 #include "story.h"
 
 #include <stdio.h>
@@ -45,6 +47,33 @@ void inputs_set_cluster_version(char **args)
 	if (!cluster_put("/:config/version", args[0])) {
 		script_fail("the store refuses the version");
 	}
+}
+
+void inputs_roll_back(char **args)
+{
+	struct blx__version next = {
+		.cause = BLX__CAUSE_ROLLBACK, .from = strtol(args[1], NULL, 10)};
+	char path[TEXT_SIZE];
+	json_t *record;
+	json_t *version;
+	char *text;
+	size_t i;
+
+	(void)snprintf(path, sizeof path, "/:deployments/%s", args[0]);
+	record = cluster_get(path);
+	json_array_foreach(json_object_get(record, "versions"), i, version)
+	{
+		if (json_integer_value(json_object_get(version, "version")) == next.from) {
+			next.template = json_object_get(version, "template");
+		}
+	}
+	if (blx__deployment_add_version(record, &next) != 0) {
+		script_fail("there is no such version");
+	}
+	text = blx__deployment_encode(record);
+	put(path, text);
+	blx__free(text);
+	json_decref(record);
 }
 
 void inputs_lag(char **args)

@@ -9,3 +9,8 @@ then app keeps nothing
 given the setting quota.bytes is 0
 then app keeps xxxxxxxx within 70 s
 then the last version of app is 1
+
+# A file of the greatest size is kept too.
+when a client puts 65536 bytes at /:files/conf
+then version 2 of app is Complete within 20 s
+then app keeps xxxxxxxx xxxxxxxx
