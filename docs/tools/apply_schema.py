@@ -20,16 +20,18 @@ KINDS = {"service": 0, "vm": 4, "deployment": 100, "job": 101}  # as in the publ
 SCALAR = ["string", "number", "boolean"]
 DECIMAL = r"([0-9]+\.?[0-9]*|\.[0-9]+)"
 TIME = rf"({DECIMAL} *[A-Za-zµμ]+ *)+"
+SIZE = rf"([0-9]+|{DECIMAL} *([KMGTPEkmgtpe][Ii]?[Bb]?|[Bb](ytes?)?))"
 
 # By enum blx_quantity: the pattern of a string, and the spellings for people.
 QUANTITIES = {
     0: (r"^\+?[0-9]+$", ""),
     1: (rf"^ *\+?([0-9]+ *|{TIME})$", "Such as 30s or 1m30s. A number without a unit counts milliseconds."),
     2: (rf"^ *\+?(0+ *|{TIME})$", "Such as 30s or 1m30s."),
-    4: (rf"^ *\+?([0-9]+|{DECIMAL} *([KMGTPEkmgtpe][Ii]?[Bb]?|[Bb](ytes?)?)) *$",
-        "Such as 512MiB or 1.5GiB. A number without a unit counts MiB."),
+    3: (rf"^ *\+?{SIZE} *$", "Such as 512MiB or 1.5GiB. A number without a unit counts bytes."),
+    4: (rf"^ *\+?{SIZE} *$", "Such as 512MiB or 1.5GiB. A number without a unit counts MiB."),
     5: (rf"^ *\+?{DECIMAL} *([Mm]|[Mm]illi[a-z]+|[Vv]?[Cc][Pp][Uu][Ss]?|[Cc]ores?)? *$",
         "Such as 0.5, 2.0 or 500m. A whole number without a unit counts thousandths of a CPU."),
+    6: (rf"^ *\+?{SIZE} *(/s)? *$", "Such as 100MiB/s. A number without a unit counts bytes a second."),
 }
 DURATION, MILLICPUS = 2, 5
 
@@ -128,7 +130,11 @@ def value_of(row: Json) -> Json:
                 "additionalProperties": {"type": ["integer", "string"], "minimum": 1, "maximum": 65535,
                                          "pattern": QUANTITIES[0][0]}}
     items = {"maxItems": row["max"], "items": {"type": SCALAR, "maxLength": row["bytes"]}}
-    return {"list": {"type": ["array", *SCALAR]}, "command": {"type": ["array", "string"], "pattern": r"^\S+$"}}[kind] | items
+    if kind == "command":
+        return {"type": ["array", "string"], "pattern": r"^\S+$", **items}
+    if kind == "list":
+        return {"type": ["array", *SCALAR], **items}
+    raise SystemExit(f"{__file__} lacks a schema for the type {kind}")
 
 
 def description_of(row: Json) -> str:
@@ -146,7 +152,7 @@ class Definitions:
         of_jobs = {name: row for name, row in tables["service"].items() if row.get("jobs", True)}
         for name, rows in (("service", tables["service"] | tables["deployment"]),
                            ("vm", tables["vm"] | tables["deployment"]), ("job", tables["job"] | of_jobs)):
-            self.made[name] = {}
+            self.made[name] = {}  # precedes its items
             properties = ({} if name == "job" else {"wanted": WANTED}) | self.properties(name, rows, of_jobs)
             properties["on"] = {"$ref": "#/definitions/on"}
             self.made[name] = {"type": ["object", "null"], "properties": properties, "additionalProperties": False}
@@ -164,11 +170,13 @@ class Definitions:
         return found
 
     def field(self, name: str, row: Json) -> Json:
+        schema: Json
         if row["type"] == "object":
             schema = {"type": ["object", "string"] if row.get("parsed") else ["object"],
                       "properties": self.properties(name, row["fields"], {}), "additionalProperties": False}
         elif row["type"] == "objects":
-            schema = {"type": ["array"], "maxItems": row["max"], "items": self.item(name.removesuffix("s"), row["fields"])}
+            schema = {"type": ["array"], "maxItems": row["max"],
+                      "items": self.item(name.removesuffix("s"), row["fields"])}
         else:
             schema = value_of(row)
         if "default" in row:  # for which null stands

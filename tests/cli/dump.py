@@ -184,14 +184,16 @@ class Dump(WithMember):
             return [{section: {"a": {field: value}}} for value in values]
 
         good = [{}, {"$schema": "s", "x-a": [1]}, {"settings": {"quota.keys": 5, "a": None, "leader.prefer.2": ["a"]}},
-                *of("jobs", "calendar", "daily", None), *of("jobs", "timeout", "1h", 0), *of("jobs", "history", 50, 4.0),
+                *of("jobs", "calendar", "daily", None), *of("jobs", "timeout", "1h", 0),
+                *of("jobs", "history", 50, 4.0),
                 *of("services", "copies", 0, 4.0, "each-node"), *of("services", "memory", 512.0),
                 {"services": {"a": {"copies": 1, "update": {"healthy_for": "5s", "min_healthy": 0, "revert": "no"}}}},
                 *of("services", "cpu", 500, 0.5, "500m", "2.0", "2 cores", None),
                 *of("services", "memory", 512, "512M", "1.5 GiB", "2gb"),
                 *of("services", "stop_timeout", 5000, "30s", "1m 30s", "1.5min", 86400000),
                 *of("services", "wanted", "Running", "stopped"), *of("services", "shared", True, "yes", 0),
-                *of("services", "command", "/a", ["/a", 80, True], ["/a"] * 1024), *of("services", "priority", -5, "5"),
+                *of("services", "command", "/a", ["/a", 80, True], ["/a"] * 1024),
+                *of("services", "priority", -5, "5"),
                 *of("services", "unit", "a@b.timer", ""), *of("services", "manager", "user:7", "driver:d"),
                 *of("services", "group", "x" * 63, 1.5),
                 *of("services", "constraints",

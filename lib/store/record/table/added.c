@@ -131,11 +131,37 @@ static int check_commands(const struct blx__txn_line *put, int kind, const json_
 		       : 0;
 }
 
-/* The templates of a deployment have commands and checks too. */
+/* root: a record of that kind, or the template of one. */
+static int check_fields(const struct blx__txn_line *put, int kind, const json_t *root,
+	uint32_t version, blx_error *error)
+{
+	const struct blx__record *record = blx__record_of(kind);
+	char path[BLX__PATH_TEXT_SIZE];
+	int rv = check_commands(put, kind, root, version, error);
+
+	for (size_t i = 0; rv == 0 && i < record->count; i++) {
+		const char *name = later_name_within(&record->fields[i], root, version);
+
+		if (name != NULL) {
+			(void)blx__key_label(put->key, put->key_len, path);
+			rv = blx__error_set(error, BLX_EVERSION,
+				"%.80s: some members are too old for the value \"%s\" of \"%s\"; "
+				"upgrade all members",
+				path, name, record->fields[i].name);
+		} else if (has_later_object(record, &record->fields[i], root, version)) {
+			(void)blx__key_label(put->key, put->key_len, path);
+			rv = blx__error_set(error, BLX_EVERSION,
+				"%.80s: some members are too old for \"%s\"; upgrade all members",
+				path, record->fields[i].name);
+		} else {
+			rv = check_members(put, &record->fields[i], root, version, error);
+		}
+	}
+	return rv;
+}
+
 static int check_templates(const struct blx__txn_line *put, uint32_t version, blx_error *error)
 {
-	const struct blx__field *check =
-		blx__field_find(blx__record_of(BLX_RECORD_SERVICE), "check");
 	bool nomem = false;
 	json_t *root = blx__json_parse(put->value, put->value_len, 0, &nomem);
 	const json_t *versions = json_object_get(root, "versions");
@@ -144,11 +170,7 @@ static int check_templates(const struct blx__txn_line *put, uint32_t version, bl
 	for (size_t i = 0; rv == 0 && i < json_array_size(versions); i++) {
 		const json_t *template = json_object_get(json_array_get(versions, i), "template");
 
-		rv = check_members(put, check, template, version, error);
-		if (rv == 0) {
-			rv = check_commands(
-				put, blx__template_kind(template), template, version, error);
-		}
+		rv = check_fields(put, blx__template_kind(template), template, version, error);
 	}
 	json_decref(root);
 	return nomem ? blx__error_set(error, BLX_ENOMEM, "a deployment: out of memory") : rv;
@@ -159,11 +181,8 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 	const uint8_t *own;
 	size_t own_len;
 	int kind = blx__record_kind_of_key(put->key, put->key_len, &own, &own_len);
-	const struct blx__record *record;
-	char path[BLX__PATH_TEXT_SIZE];
 	bool nomem = false;
 	json_t *root;
-	size_t i;
 	int rv;
 
 	/* Earlier members also ask for another right there, so a removal is refused too. */
@@ -182,34 +201,15 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 		return blx__error_set(error, BLX_EVERSION,
 			"some members are too old for jobs; upgrade all members");
 	}
-	if (version < BLX__FORMAT_PROBES && put->kind == BLX__TXN_PUT &&
+	if (version < BLX__FORMAT && put->kind == BLX__TXN_PUT &&
 		blx__deployment_key_is(put->key, put->key_len)) {
 		return check_templates(put, version, error);
 	}
 	if (kind < 0 || (put->kind != BLX__TXN_PUT && put->kind != BLX__TXN_PUT_WHILE)) {
 		return 0;
 	}
-	record = blx__record_of(kind);
 	root = blx__json_parse(put->value, put->value_len, 0, &nomem);
-	rv = check_commands(put, kind, root, version, error);
-	for (i = 0; rv == 0 && i < record->count; i++) {
-		const char *name = later_name_within(&record->fields[i], root, version);
-
-		if (name != NULL) {
-			(void)blx__key_label(put->key, put->key_len, path);
-			rv = blx__error_set(error, BLX_EVERSION,
-				"%.80s: some members are too old for the value \"%s\" of \"%s\"; "
-				"upgrade all members",
-				path, name, record->fields[i].name);
-		} else if (has_later_object(record, &record->fields[i], root, version)) {
-			(void)blx__key_label(put->key, put->key_len, path);
-			rv = blx__error_set(error, BLX_EVERSION,
-				"%.80s: some members are too old for \"%s\"; upgrade all members",
-				path, record->fields[i].name);
-		} else {
-			rv = check_members(put, &record->fields[i], root, version, error);
-		}
-	}
+	rv = check_fields(put, kind, root, version, error);
 	json_decref(root);
 	return nomem ? blx__error_set(error, BLX_ENOMEM, "a record: out of memory") : rv;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Records that members of different versions must read alike. */
+#include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/table/added.h"
@@ -90,6 +91,15 @@ Test(added, a_new_value_needs_its_version)
 	cr_assert_eq(blx__added_check_put(&line, 3, NULL), 0);
 	line = line_of("/data", puts[0][1]);
 	cr_assert_eq(blx__added_check_put(&line, 3, NULL), 0);
+}
+
+Test(added, the_template_of_a_deployment_has_the_rules_of_its_record)
+{
+	struct blx__txn_line line = line_of("/:deployments/app",
+		"{\"versions\":[{\"template\":{\"unreachable_ports\":[\"a\"]}}]}");
+
+	cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_PROBES - 1, NULL), BLX_EVERSION);
+	cr_assert_eq(blx__added_check_put(&line, BLX__FORMAT_PROBES, NULL), 0);
 }
 
 Test(added, an_added_field_with_its_default_is_written_back, .init = begin, .fini = end)
