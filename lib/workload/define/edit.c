@@ -6,12 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/kv/json.h"
-#include "store/record/deployment/deployment.h"
-#include "store/record/table/defined.h"
-#include "store/record/table/field_text.h"
-#include "store/record/table/same.h"
 #include "store/record/table/value.h"
-#include "workload/define/definition.h"
 
 #include <string.h>
 
@@ -44,284 +39,6 @@ static int run_step(struct blx__edit *edit, blx__edit_fn *step, blx_error *error
 	}
 	return blx__error_set(error, rv, "%s %.64s: %.400s", blx__kinds[edit->kind].name,
 		edit->name, why.message);
-}
-
-/* ---- parsing and checking ------------------------------------------------------- */
-
-static bool is_own(const struct blx__kind_row *kind, const char *name)
-{
-	const char *const *other = kind->others;
-
-	while (*other != NULL && strcmp(*other, name) != 0) {
-		other++;
-	}
-	return *other != NULL || (kind->table != blx__record_of(kind->record) &&
-					 blx__defined_find(kind->table, name) != NULL);
-}
-
-static int parse_text(struct blx__edit *edit, blx_error *error)
-{
-	bool is_nomem = false;
-	const char *name;
-	json_t *value;
-	void *next;
-
-	edit->fields =
-		blx__json_parse(edit->text, strlen(edit->text), JSON_REJECT_DUPLICATES, &is_nomem);
-	edit->own = json_object();
-	if (is_nomem || edit->own == NULL) {
-		return blx__edit_no_memory(error);
-	}
-	if (!json_is_object(edit->fields)) {
-		return blx__error_set(error, BLX_EINVAL, "the %s must be a JSON object",
-			edit->action == BLX__EDIT_SET ? "changes" : "definition");
-	}
-	json_object_foreach_safe(edit->fields, next, name, value)
-	{
-		if (!is_own(&blx__kinds[edit->kind], name)) {
-			continue;
-		}
-		if (json_object_set(edit->own, name, value) != 0) {
-			return blx__edit_no_memory(error);
-		}
-		(void)json_object_del(edit->fields, name);
-	}
-	if (blx__template_kind(edit->own) == BLX_RECORD_VM) {
-		edit->record = BLX_RECORD_VM;
-	}
-	return 0;
-}
-
-static int check_definition(struct blx__edit *edit, blx_error *error)
-{
-	int rv = blx__kinds[edit->kind].check(edit, error);
-
-	edit->is_named = rv != 0;
-	return rv;
-}
-
-/* base NULL: the fields are a whole definition. */
-static int read_fields(struct blx__edit *edit, const void *base, blx_error *error)
-{
-	int rv;
-
-	if (edit->from == NULL) {
-		edit->from = blx__calloc(1, sizeof *edit->from);
-	}
-	if (edit->from == NULL) {
-		return blx__edit_no_memory(error);
-	}
-	rv = blx__definition_edit(edit->record, base, edit->fields, edit->from, error);
-	return rv != 0 ? rv : check_definition(edit, error);
-}
-
-int blx__edit_resolve(struct blx__edit *edit, const void *base, blx_error *error)
-{
-	PRE(edit->action == BLX__EDIT_SET ? base != NULL : edit->from != NULL);
-
-	return edit->action == BLX__EDIT_SET ? read_fields(edit, base, error) : 0;
-}
-
-int blx__edit_wanted(const struct blx__edit *edit, blx_error *error)
-{
-	const json_t *given = json_object_get(edit->own, "wanted");
-	int wanted = blx__field_enum(
-		blx__field_find(blx__record_of(edit->record), "wanted"), json_string_value(given));
-
-	if (given == NULL) {
-		return BLX_SERVICE_UNKNOWN;
-	}
-	if (edit->action == BLX__EDIT_SET) {
-		return blx__error_set(error, BLX_EINVAL, "unknown field \"wanted\"");
-	}
-	return wanted == BLX_SERVICE_RUNNING || wanted == BLX_SERVICE_STOPPED
-		       ? wanted
-		       : blx__error_set(error, BLX_EINVAL, "\"wanted\" must be Running or Stopped");
-}
-
-/* given NULL: the default. */
-static int take_value(
-	json_t *object, const struct blx__field *field, json_t *given, blx_error *error)
-{
-	json_t *usual = blx__field_default(field);
-	json_t *value = NULL;
-	int rv = given != NULL ? blx__field_take(field, given, &value, error) : 0;
-
-	if (rv == 0 && (value == NULL || (!field->always && json_equal(value, usual)))) {
-		(void)json_object_del(object, field->name);
-	} else if (rv == 0 && (usual == NULL || json_object_set(object, field->name, value) != 0)) {
-		rv = blx__edit_no_memory(error);
-	}
-	json_decref(usual);
-	json_decref(value);
-	return rv;
-}
-
-/* Keeps the members that given does not name. */
-static int take_members(
-	json_t *record, const struct blx__field *field, json_t *given, blx_error *error)
-{
-	json_t *object = json_object_get(record, field->name);
-	const char *name;
-	json_t *value;
-
-	if (!json_is_object(given)) {
-		return blx__error_set(error, BLX_EINVAL, "\"%s\" must be an object", field->name);
-	}
-	if (object == NULL) {
-		object = json_object();
-		if (json_object_set_new(record, field->name, object) != 0) {
-			return blx__edit_no_memory(error);
-		}
-	}
-	json_object_foreach(given, name, value)
-	{
-		const struct blx__field *member = blx__defined_find(field->of, name);
-		blx_error why = BLX_ERROR_INIT;
-		int rv = member != NULL ? take_value(object, member,
-						  json_is_null(value) ? NULL : value, &why)
-					: blx__field_refuse_unknown(field->of, name, &why);
-
-		if (rv != 0) {
-			return blx__error_set(error, rv, "%s: %.400s", field->name, why.message);
-		}
-	}
-	if (json_object_size(object) == 0) {
-		(void)json_object_del(record, field->name);
-	}
-	return 0;
-}
-
-int blx__edit_take_own(const struct blx__edit *edit, json_t *record, blx_error *error)
-{
-	BLX__DEFINED_FOREACH (field, blx__kinds[edit->kind].table) {
-		json_t *given = json_object_get(edit->own, field->name);
-		int rv;
-
-		if (!field->is_kept && (edit->action == BLX__EDIT_DEFINE || json_is_null(given))) {
-			(void)json_object_del(record, field->name);
-		}
-		if (given == NULL || json_is_null(given)) {
-			continue;
-		}
-		rv = field->type == BLX__FIELD_OBJECT ? take_members(record, field, given, error)
-						      : take_value(record, field, given, error);
-		if (rv != 0) {
-			return rv;
-		}
-	}
-	return 0;
-}
-
-static int parse(struct blx__edit *edit, blx_error *error)
-{
-	int rv;
-
-	if (edit->from != NULL) {
-		return check_definition(edit, error);
-	}
-	if (edit->text == NULL) {
-		return blx__error_set(
-			error, BLX_EINVAL, "its definition or changes must not be NULL");
-	}
-	rv = parse_text(edit, error);
-	return rv == 0 && edit->action == BLX__EDIT_DEFINE ? read_fields(edit, NULL, error) : rv;
-}
-
-/* Does all that needs no stored record. A plain put may have stored a name that is too long for a
- * definition, and such a record can still be changed and removed. */
-static int begin(struct blx__edit *edit, blx_error *error)
-{
-	const struct blx__kind_row *kind = &blx__kinds[edit->kind];
-	struct blx__guarded_item *items = edit->write.items;
-
-	PRE((edit->command != NULL) == (edit->action == BLX__EDIT_COMMAND));
-	PRE(edit->from == NULL || edit->action == BLX__EDIT_DEFINE);
-
-	if (blx__kind_path(edit->kind, edit->name, items[0].path, error) != 0 ||
-		(edit->action == BLX__EDIT_DEFINE &&
-			blx__kind_check_length(edit->kind, edit->name, error) != 0)) {
-		return BLX_EINVAL;
-	}
-	edit->record = kind->record;
-	edit->write.name = edit->name;
-	edit->write.count = 1;
-	if (kind->has_service && edit->action != BLX__EDIT_COMMAND) {
-		(void)blx__kind_path(BLX__KIND_SERVICE, edit->name, items[1].path, NULL);
-		edit->write.count = 2;
-	}
-	return edit->action == BLX__EDIT_DEFINE || edit->action == BLX__EDIT_SET
-		       ? run_step(edit, parse, error)
-		       : 0;
-}
-
-/* ---- the difference ------------------------------------------------------------- */
-
-static int note(
-	struct blx__edit *edit, const char *field, json_t *from, json_t *to, blx_error *error)
-{
-	json_t *entry = json_pack("{s:O?, s:O?}", "from", from, "to", to);
-
-	return json_object_set_new(edit->diff, field, entry) == 0 ? 0 : blx__edit_no_memory(error);
-}
-
-int blx__edit_note(
-	struct blx__edit *edit, const char *field, json_t *from, json_t *to, blx_error *error)
-{
-	return from == to || json_equal(from, to) ? 0 : note(edit, field, from, to, error);
-}
-
-/* Returns a field with the defaults of its items; NULL: out of memory. */
-static json_t *field_whole(const struct blx__field *field, const void *record)
-{
-	json_t *value = blx__field_write(field, record);
-
-	for (size_t i = 0; field->type == BLX__FIELD_OBJECTS && i < json_array_size(value); i++) {
-		const char *item = (const char *)record + field->at + i * field->size;
-		json_t *whole = blx__record_write_whole(field->of, item, NULL);
-
-		if (json_array_set_new(value, i, whole) != 0) {
-			json_decref(value);
-			return NULL;
-		}
-	}
-	return value;
-}
-
-int blx__edit_compare(struct blx__edit *edit, const struct blx__record *table, const char *only,
-	const void *before, const void *after, blx_error *error)
-{
-	bool has_both = before != NULL && after != NULL;
-	BLX__CLEANUP_FREE void *zero = has_both ? NULL : blx__calloc(1, table->size);
-	const void *was = before != NULL ? before : zero;
-	const void *is = after != NULL ? after : zero;
-	int rv = 0;
-
-	if (was == NULL || is == NULL) {
-		return blx__edit_no_memory(error);
-	}
-	for (const struct blx__field *field = only != NULL ? blx__field_find(table, only)
-							   : blx__defined_next(table, NULL);
-		rv == 0 && field != NULL;
-		field = only != NULL ? NULL : blx__defined_next(table, field)) {
-		json_t *from;
-		json_t *to;
-
-		if (blx__field_same(field, was, is)) {
-			continue;
-		}
-		from = field_whole(field, was);
-		to = field_whole(field, is);
-		if (from == NULL || to == NULL) {
-			rv = blx__edit_no_memory(error);
-		} else if (!json_equal(from, to)) {
-			rv = note(edit, field->name, before != NULL ? from : NULL,
-				after != NULL ? to : NULL, error);
-		}
-		json_decref(from);
-		json_decref(to);
-	}
-	return rv;
 }
 
 /* ---- planning ------------------------------------------------------------------- */
@@ -372,6 +89,33 @@ int blx__edit_store(struct blx__edit *edit, const void *before, const void *afte
 		return BLX_EINVAL;
 	}
 	return blx__record_dump(edit->record, after, &item->text, error);
+}
+
+/* Does all that needs no stored record. A plain put may have stored a name that is too long for a
+ * definition, and such a record can still be changed and removed. */
+static int begin(struct blx__edit *edit, blx_error *error)
+{
+	const struct blx__kind_row *kind = &blx__kinds[edit->kind];
+	struct blx__guarded_item *items = edit->write.items;
+
+	PRE((edit->command != NULL) == (edit->action == BLX__EDIT_COMMAND));
+	PRE(edit->from == NULL || edit->action == BLX__EDIT_DEFINE);
+
+	if (blx__kind_path(edit->kind, edit->name, items[0].path, error) != 0 ||
+		(edit->action == BLX__EDIT_DEFINE &&
+			blx__kind_check_length(edit->kind, edit->name, error) != 0)) {
+		return BLX_EINVAL;
+	}
+	edit->record = kind->record;
+	edit->write.name = edit->name;
+	edit->write.count = 1;
+	if (kind->has_service && edit->action != BLX__EDIT_COMMAND) {
+		(void)blx__kind_path(BLX__KIND_SERVICE, edit->name, items[1].path, NULL);
+		edit->write.count = 2;
+	}
+	return edit->action == BLX__EDIT_DEFINE || edit->action == BLX__EDIT_SET
+		       ? run_step(edit, blx__edit_parse, error)
+		       : 0;
 }
 
 static int plan(struct blx__edit *edit, blx_error *error)

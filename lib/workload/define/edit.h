@@ -108,6 +108,9 @@ int blx__edit_store(
 int blx__edit_needs_stop(
 	const struct blx__edit *edit, const char *subject, const char *verb, blx_error *error);
 
+/* Parses the text, and checks a whole definition. For edit.c. */
+int blx__edit_parse(struct blx__edit *edit, blx_error *error);
+
 /* Returns BLX_ENOMEM. */
 int blx__edit_no_memory(blx_error *error);
 
