@@ -21,6 +21,7 @@ struct patch {
 	json_t *expect;  /* owned */
 	json_t *changes; /* owned */
 	int64_t deadline_ms;
+	uint64_t tried; /* the revision on which the last write depended; 0: none */
 };
 
 static int check_expected(const struct patch *patch, const json_t *record, blx_error *error)
@@ -69,7 +70,9 @@ static char *merge(const struct patch *patch, json_t *record)
 	return rv == 0 ? blx__json_text_dump(record, JSON_COMPACT) : NULL;
 }
 
-static int write_record(const struct patch *patch, json_t *record, uint64_t revision,
+/* The store also refuses a write with BLX_ECONFLICT. That was the case if it happens twice with the
+ * same revision. */
+static int write_record(struct patch *patch, json_t *record, uint64_t revision,
 	uint64_t *ret_revision, blx_error *error)
 {
 	blx_write_opts opts = {sizeof opts, .timeout_ms = blx__timeout_left(patch->deadline_ms)};
@@ -82,10 +85,14 @@ static int write_record(const struct patch *patch, json_t *record, uint64_t revi
 	rv = blx_cas_revision(patch->client, patch->path, revision, text, strlen(text), &opts,
 		ret_revision, error);
 	free(text);
-	return rv == BLX_ECONFLICT ? OUTDATED : rv;
+	if (rv != BLX_ECONFLICT || revision == patch->tried) {
+		return rv;
+	}
+	patch->tried = revision;
+	return OUTDATED;
 }
 
-static int try_once(const struct patch *patch, uint64_t *ret_revision, blx_error *error)
+static int try_once(struct patch *patch, uint64_t *ret_revision, blx_error *error)
 {
 	blx_read_opts opts = {sizeof opts, .timeout_ms = blx__timeout_left(patch->deadline_ms)};
 	blx_value *value = NULL;

@@ -209,6 +209,14 @@ Test(calls, a_patch_of_a_service_needs_the_expected_fields_and_keeps_the_others)
 	cr_assert_eq(patch("db", NULL, "{}"), BLX_ENOENT);
 }
 
+Test(calls, a_patch_that_the_store_refuses_says_why)
+{
+	one_put(&one, "/:services/web", "{\"state\":\"Stopped\"}");
+	one_put(&one, "/:services/db", "{\"state\":\"Stopped\"}");
+	cr_assert_eq(patch("web", NULL, "{\"unit\":\"db.service\"}"), BLX_ECONFLICT);
+	cr_assert_not_null(strstr(error.message, "belongs to service db"), "%s", error.message);
+}
+
 /* Returns NULL after a failure. */
 static void *patch_web(void *changes)
 {
