@@ -10,16 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* These are no blx_record. */
-enum { KIND_DEPLOYMENT = BLX_RECORD_KINDS, KIND_JOB, KIND_SECRET, KINDS };
-
-static const char *const dirs[KINDS] = {
-	[KIND_DEPLOYMENT] = "/:deployments/", [KIND_JOB] = "/:jobs/", [KIND_SECRET] = "/:secrets/"};
-
-static const char *const kinds[KINDS] = {
-	[KIND_DEPLOYMENT] = "deployment",
-	[KIND_JOB] = "job",
-	[KIND_SECRET] = "secret",
+static const char *const names[BLX_RECORD_KINDS] = {
 	[BLX_RECORD_SERVICE] = "service",
 	[BLX_RECORD_HOST] = "node",
 	[BLX_RECORD_PLACEMENT] = "placement",
@@ -192,25 +183,36 @@ static void summarize_job(json_t *root)
 	(void)json_object_del(root, "runs");
 }
 
-/* Takes and returns root. */
-static json_t *summary_of(int kind, json_t *root)
+static void summarize_secret(json_t *root)
 {
-	if (kind == KIND_DEPLOYMENT) {
-		summarize_deployment(root);
-	} else if (kind == KIND_JOB) {
-		summarize_job(root);
-	} else if (kind == KIND_SECRET) {
-		(void)json_object_del(root, "sealed");
+	(void)json_object_del(root, "sealed");
+}
+
+struct subject {
+	const char *name;
+	const char *dir;                 /* NULL: it is a blx_record */
+	void (*summarize)(json_t *root); /* NULL: all fields are shown */
+};
+
+/* These are no blx_record. */
+static const struct subject others[] = {{"deployment", "/:deployments/", summarize_deployment},
+	{"job", "/:jobs/", summarize_job}, {"secret", "/:secrets/", summarize_secret}};
+
+static json_t *summary_of(const struct subject *subject, int kind, const void *value, size_t len)
+{
+	json_t *root = blx__history_record(kind, value, len);
+
+	if (subject->summarize != NULL) {
+		subject->summarize(root);
 	}
 	return root;
 }
 
-static int describe_record(
-	const blx_event *event, int kind, const char *name, char **ret_json, blx_error *error)
+static int describe_record(const blx_event *event, const struct subject *subject, int kind,
+	const char *name, char **ret_json, blx_error *error)
 {
-	json_t *before = summary_of(
-		kind, blx__history_record(kind, event->prev_value, event->prev_value_len));
-	json_t *after = summary_of(kind, blx__history_record(kind, event->value, event->value_len));
+	json_t *before = summary_of(subject, kind, event->prev_value, event->prev_value_len);
+	json_t *after = summary_of(subject, kind, event->value, event->value_len);
 	json_t *changes = blx__history_fields(before, after);
 	bool is_same = before != NULL && after != NULL && changes != NULL &&
 		       json_object_size(changes) == 0;
@@ -221,11 +223,12 @@ static int describe_record(
 		json_decref(changes);
 		return blx__error_set(error, BLX_ENOENT, "%s: no field has changed", event->path);
 	}
-	return blx__history_result(add_string(json_pack("{s:I, s:s, s:o, s:s, s:o}", "revision",
-						      (json_int_t)event->revision, "record",
-						      kinds[kind], "name", blx__json_escaped(name),
-						      "event", what_of(event), "changes", changes),
-					   "cause", event->cause),
+	return blx__history_result(
+		add_string(json_pack("{s:I, s:s, s:o, s:s, s:o}", "revision",
+				   (json_int_t)event->revision, "record", subject->name, "name",
+				   blx__json_escaped(name), "event", what_of(event), "changes",
+				   changes),
+			"cause", event->cause),
 		ret_json, error);
 }
 
@@ -240,13 +243,16 @@ int blx_history_record(const blx_event *event, char **ret_json, blx_error *error
 		return BLX_EINVAL;
 	}
 	kind = known.path != NULL ? blx_record_kind_at(known.path, &name) : -1;
-	for (int i = BLX_RECORD_KINDS; known.path != NULL && i < KINDS; i++) {
-		if (strncmp(known.path, dirs[i], strlen(dirs[i])) == 0) {
+	for (size_t i = 0; known.path != NULL && i < sizeof others / sizeof others[0]; i++) {
+		size_t len = strlen(others[i].dir);
+
+		if (strncmp(known.path, others[i].dir, len) == 0) {
 			return describe_record(
-				&known, i, known.path + strlen(dirs[i]), ret_json, error);
+				&known, &others[i], -1, known.path + len, ret_json, error);
 		}
 	}
 	return kind >= 0 && kind < BLX_RECORD_KINDS
-		       ? describe_record(&known, kind, name, ret_json, error)
+		       ? describe_record(&known, &(struct subject){.name = names[kind]}, kind, name,
+				 ret_json, error)
 		       : blx__error_set(error, BLX_ENOENT, "the event is not about a record");
 }
