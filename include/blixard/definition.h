@@ -73,10 +73,10 @@ BLX_API void blx_define_opts_init(blx_define_opts *opts);
  * if there is a change. The rules are those of blx_service_define() and blx_vm_define(). opts may
  * be NULL for a new service or VM.
  *
- * definition is a JSON object with any of the fields of blx_definition_defaults(). A missing field
- * gets that default, except that local disks keep their home. "wanted": "Running" or "Stopped" also
- * starts or stops the service or VM. definition NULL removes the record, unless it is the service
- * of a VM, or a VM that the cluster does not run.
+ * definition is a JSON object with any of the fields of blx_definition_defaults(). A field that is
+ * missing or null gets that default, except that local disks keep their home. "wanted": "Running"
+ * or "Stopped" also starts or stops the service or VM. definition NULL removes the record, unless
+ * it is the service of a VM or a job, or a VM that the cluster does not run.
  *
  * *ret_change is NULL if nothing changes, and otherwise JSON such as {"action": "change", "kind":
  * "service", "name": "web", "fields": {"cpu": {"from": 0, "to": 5}}, "bytes": 120}. Other actions

@@ -177,7 +177,7 @@ static void normalize(struct blx__edit *edit)
 			vm->failures_max != BLX__COPY_FAILURES_MAX ? vm->failures_max : 0;
 		return;
 	}
-	service->shared = 0; /* record/copy.c decides that */
+	service->shared = 0; /* deployment/copy.c decides that */
 	if (service->command_count == 0 && strncmp(service->unit, edit->name, len) == 0 &&
 		strcmp(service->unit + len, ".service") == 0) {
 		service->unit[0] = '\0';

@@ -67,17 +67,13 @@ int blx__edit_decoded(struct blx__edit *edit,
 int blx__edit_store(struct blx__edit *edit, const void *before, const void *after, blx_error *error)
 {
 	struct blx__guarded_item *item = blx__edit_item(edit);
-	const struct blx__record *table = blx__record_of(edit->record);
-	int rv = 0;
+	/* Only the leader starts the service of a job. */
+	const char *wanted = blx__kinds[edit->kind].has_service ? NULL : "wanted";
+	int rv;
 
 	PRE(json_object_size(edit->diff) == 0 && (before != NULL || after != NULL));
 
-	if (!blx__kinds[edit->kind].has_service) { /* the leader starts that service */
-		rv = blx__edit_compare(edit, table, "wanted", before, after, error);
-	}
-	if (rv == 0) {
-		rv = blx__edit_compare(edit, table, NULL, before, after, error);
-	}
+	rv = blx__edit_compare(edit, blx__record_of(edit->record), wanted, before, after, error);
 	item->is_deleted = rv == 0 && after == NULL;
 	if (rv != 0 || after == NULL || (before != NULL && json_object_size(edit->diff) == 0)) {
 		return rv;

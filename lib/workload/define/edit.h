@@ -6,7 +6,8 @@
  *
  * - A whole definition is parsed and checked before anything is read.
  * - A definition that changes nothing writes nothing.
- * - A message begins with the kind and the name.
+ * - The name of another kind is BLX_ECONFLICT.
+ * - A message begins with the kind and the name, unless the hook check has named the service or VM.
  */
 #ifndef BLX_DEFINE_EDIT_H
 #define BLX_DEFINE_EDIT_H
@@ -81,10 +82,10 @@ int blx__edit_take_own(const struct blx__edit *edit, json_t *record, blx_error *
 int blx__edit_note(
 	struct blx__edit *edit, const char *field, json_t *from, json_t *to, blx_error *error);
 
-/* Notes the defined fields in which two structs differ. If only is not NULL, it compares that field
- * instead. A struct that is NULL, because the record is added or removed, compares as zero and
+/* Notes the defined fields in which two structs differ, and before them the field also, which may
+ * be NULL. A struct that is NULL, because the record is added or removed, compares as zero and
  * shows as null. BLX_ENOMEM. */
-int blx__edit_compare(struct blx__edit *edit, const struct blx__record *table, const char *only,
+int blx__edit_compare(struct blx__edit *edit, const struct blx__record *table, const char *also,
 	const void *before, const void *after, blx_error *error);
 
 /* Returns the item that has the record of the service or VM. */

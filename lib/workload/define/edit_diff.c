@@ -37,38 +37,45 @@ static json_t *field_whole(const struct blx__field *field, const void *record)
 	return value;
 }
 
-int blx__edit_compare(struct blx__edit *edit, const struct blx__record *table, const char *only,
+static int compare_field(struct blx__edit *edit, const struct blx__field *field, const void *before,
+	const void *after, const void *zero, blx_error *error)
+{
+	const void *was = before != NULL ? before : zero;
+	const void *is = after != NULL ? after : zero;
+	json_t *from;
+	json_t *to;
+	int rv = 0;
+
+	if (blx__field_same(field, was, is)) {
+		return 0;
+	}
+	from = field_whole(field, was);
+	to = field_whole(field, is);
+	if (from == NULL || to == NULL) {
+		rv = blx__edit_no_memory(error);
+	} else if (!json_equal(from, to)) {
+		rv = note(edit, field->name, before != NULL ? from : NULL,
+			after != NULL ? to : NULL, error);
+	}
+	json_decref(from);
+	json_decref(to);
+	return rv;
+}
+
+int blx__edit_compare(struct blx__edit *edit, const struct blx__record *table, const char *also,
 	const void *before, const void *after, blx_error *error)
 {
 	bool has_both = before != NULL && after != NULL;
 	BLX__CLEANUP_FREE void *zero = has_both ? NULL : blx__calloc(1, table->size);
-	const void *was = before != NULL ? before : zero;
-	const void *is = after != NULL ? after : zero;
-	int rv = 0;
+	int rv = has_both || zero != NULL ? 0 : blx__edit_no_memory(error);
 
-	if (was == NULL || is == NULL) {
-		return blx__edit_no_memory(error);
+	if (rv == 0 && also != NULL) {
+		rv = compare_field(edit, blx__field_find(table, also), before, after, zero, error);
 	}
-	for (const struct blx__field *field = only != NULL ? blx__field_find(table, only)
-							   : blx__defined_next(table, NULL);
-		rv == 0 && field != NULL;
-		field = only != NULL ? NULL : blx__defined_next(table, field)) {
-		json_t *from;
-		json_t *to;
-
-		if (blx__field_same(field, was, is)) {
-			continue;
+	BLX__DEFINED_FOREACH (field, table) {
+		if (rv == 0) {
+			rv = compare_field(edit, field, before, after, zero, error);
 		}
-		from = field_whole(field, was);
-		to = field_whole(field, is);
-		if (from == NULL || to == NULL) {
-			rv = blx__edit_no_memory(error);
-		} else if (!json_equal(from, to)) {
-			rv = note(edit, field->name, before != NULL ? from : NULL,
-				after != NULL ? to : NULL, error);
-		}
-		json_decref(from);
-		json_decref(to);
 	}
 	return rv;
 }

@@ -6,6 +6,8 @@
 #include "core/base/mem.h"
 #include "core/os/fd.h"
 #include "store/record/service/driver_name.h"
+#include "store/record/table/defined.h"
+#include "store/record/table/encode.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -53,9 +55,7 @@ int blx__job_store(struct blx__edit *edit, struct blx__job *job, blx_error *erro
 static int compare(struct blx__edit *edit, const struct blx__job *before,
 	const struct blx__job *after, blx_error *error)
 {
-	int rv = blx__edit_compare(edit, &blx__job_record, "zone_rule", before, after, error);
-
-	return rv != 0 ? rv : blx__edit_compare(edit, &blx__job_record, NULL, before, after, error);
+	return blx__edit_compare(edit, &blx__job_record, "zone_rule", before, after, error);
 }
 
 /* ---- the calendar --------------------------------------------------------------- */
@@ -139,29 +139,32 @@ static int take_own_fields(const struct blx__edit *edit, const struct blx__job *
 
 /* ---- the hooks ------------------------------------------------------------------ */
 
-/* Returns what a job cannot have; NULL: nothing. */
-static const char *fault_of(const struct blx__edit *edit)
+/* Returns the name of what the definition has, and that of a job cannot have; NULL: nothing. */
+static const char *find_forbidden(const struct blx__service *service)
 {
-	const struct blx__service *service = &edit->from->service;
-
-	if (json_object_get(edit->own, "wanted") != NULL) {
-		return "wanted: a job has \"suspended\" instead";
-	}
-	if (service->shared || blx__manager_driver(service->manager) != NULL) {
-		return "it can neither be shared nor have a driver";
+	BLX__DEFINED_FOREACH (field, blx__record_of(BLX_RECORD_SERVICE)) {
+		if (field->is_not_of_job && !blx__field_has_default(field, service)) {
+			return field->name;
+		}
 	}
 	if (service->without_quorum == BLX_WITHOUT_QUORUM_STAY) {
-		return "it cannot stay without a quorum";
+		return "without_quorum: stay";
 	}
-	return service->colocation[0] != '\0' ? "it cannot have a colocation" : NULL;
+	return blx__manager_driver(service->manager) != NULL ? "manager: driver" : NULL;
 }
 
 int blx__job_kind_check(struct blx__edit *edit, blx_error *error)
 {
-	const char *fault = fault_of(edit);
+	const char *forbidden = find_forbidden(&edit->from->service);
 
-	return fault != NULL ? blx__error_set(error, BLX_EINVAL, "job %s: %s", edit->name, fault)
-			     : blx__service_kind_check(edit, error);
+	if (json_object_get(edit->own, "wanted") != NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"job %s: wanted: a job has \"suspended\" instead", edit->name);
+	}
+	return forbidden != NULL
+		       ? blx__error_set(error, BLX_EINVAL, "job %s: a job cannot have \"%s\"",
+				 edit->name, forbidden)
+		       : blx__service_kind_check(edit, error);
 }
 
 /* A job without a calendar runs when it is new, and when its service changes. */

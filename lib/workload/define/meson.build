@@ -2,8 +2,8 @@
 # In libblixard-migration.
 lib_define = static_library('blx-define',
   files(
-    'adopt.c', 'calls.c', 'definition.c', 'definition_fields.c', 'edit.c', 'edit_diff.c', 'edit_parse.c',
-    'kinds.c',
+    'adopt.c', 'calls.c', 'definition.c', 'definition_fields.c',
+    'edit.c', 'edit_diff.c', 'edit_parse.c', 'kinds.c',
     'deployment_define.c', 'job_define.c', 'service_define.c', 'vm_define.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -106,7 +106,8 @@ static int merge_into(struct blx__edit *edit, union blx__definition *records, bl
 {
 	const struct blx__vm *before = &records[0].vm;
 	struct blx__vm *vm = &records[1].vm;
-	bool keeps_home = edit->fields != NULL && json_object_get(edit->fields, "home") == NULL;
+	const json_t *home = json_object_get(edit->fields, "home");
+	bool keeps_home = edit->fields != NULL && (home == NULL || json_is_null(home));
 	struct blx__vm *from = &edit->from->vm;
 	int wanted = blx__edit_wanted(edit, error);
 	const char *why = NULL;

@@ -97,8 +97,9 @@ Test(job, bad_definitions_are_refused_with_their_cause)
 		{"{'timeout': '5000'}", "unit is missing"}, {"{'timeout': 'soon'}", "timeout"},
 		{"{'overlap': 'allow'}", "overlap"}, {"{'history': 51}", "history"},
 		{"{'wanted': 'Running'}", "suspended"}, {"{'shared': true}", "shared"},
-		{"{'without_quorum': 'stay'}", "quorum"}, {"{'manager': 'driver:x'}", "driver"},
-		{"{'command': ['sum']}", "absolute"}, {"{'runs': []}", "unknown field"}};
+		{"{'colocation': 'c'}", "colocation"}, {"{'without_quorum': 'stay'}", "quorum"},
+		{"{'manager': 'driver:x'}", "driver"}, {"{'command': ['sum']}", "absolute"},
+		{"{'runs': []}", "unknown field"}};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		one_says(&one, define(cases[i][0]), BLX_EINVAL, cases[i][1]);
