@@ -60,7 +60,7 @@ static void expect(const char *file, const char *values, bool prunes, int code, 
 	(void)snprintf(got, sizeof got, "%s", file);
 	swap_quotes(got, '\'', '"');
 	cr_assert_eq(blx_reader_create(got, strlen(got), NULL, &reader, NULL), 0);
-	blx__desired_read(&desired, NULL, reader);
+	blx__desired_read(&desired, NULL, NULL, reader);
 	rv = blx__plan_make(&plan, &desired.problems);
 	if (rv == 0) {
 		got[json_dumpb(plan.changes, got, sizeof got - 1, JSON_COMPACT)] = '\0';
