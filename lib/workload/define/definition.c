@@ -336,9 +336,12 @@ int blx__definition_unwrap(const blx_record *record, int kind,
 	union blx__definition **ret_definition, blx_error *error)
 {
 	union blx__definition *definition = blx__calloc(1, sizeof *definition);
-	int rv = definition != NULL ? blx__record_unwrap(record, kind, definition, error)
-				    : no_memory(error);
+	int rv;
 
+	if (definition == NULL) {
+		return no_memory(error);
+	}
+	rv = blx__record_unwrap(record, kind, definition, error);
 	if (rv == 0) {
 		blx__definition_drop_extra(kind, definition);
 		rv = blx__record_check_added(
