@@ -45,6 +45,7 @@ INT_RESULTS = {
 
 # A returned pointer is borrowed from the first parameter. These are not.
 RESULT_OWNERSHIP = {
+    "blx_malloc": "owned",
     "blx_value_ref": "owned",
     **dict.fromkeys("""
         blx_err_name blx_strerror blx_unit_active_text blx_unit_load_text blx_version
@@ -72,12 +73,7 @@ PARAMS = {
     ("blx_doctor_agent_create", "node"): {"ownership": "kept"},
     ("blx_dns_start", "client"): {"ownership": "kept"},
     ("blx_http_start", "client"): {"ownership": "kept"},
-    ("blx_metrics_json", "ret_json"): {"free": "blx_metrics_json_free"},
     ("blx_metrics_json_free", "json"): {"direction": "in", "ownership": "taken"},
-    **{(function, "ret_json"): {"free": "blx_history_free"} for function in (
-        "blx_history_audit", "blx_history_get", "blx_history_record", "blx_history_trace")},
-    **{result: {"free": "blx_vm_json_free"} for result in (
-        ("blx_vm_declare", "ret_diff"), ("blx_vm_describe", "ret_json"), ("blx_vm_import", "ret_diff"))},
     ("blx_vm_json_free", "json"): {"direction": "in", "ownership": "taken"},
     ("blx_history_free", "json"): {"direction": "in", "ownership": "taken"},
     ("blx_list_cb", "list"): {"ownership": "taken", "free": "blx_list_free"},

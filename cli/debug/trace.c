@@ -37,7 +37,7 @@ static int show(const struct ctx *ctx, const char *id)
 			 ? out_show(ctx, json_loads(text, 0, NULL), print)
 			 : fail(ctx, &error);
 
-	blx_history_free(text);
+	blx_free(text);
 	return rv;
 }
 

@@ -10,10 +10,9 @@ VERB(metrics, VERB_CONNECTED)
 			  arg_word(ctx, 0, NULL), ctx_left_ms(ctx), &text, ctx->error));
 	if (ctx->json) {
 		puts(text);
-		blx_metrics_json_free(text);
 	} else {
 		out_lines(stdout, text);
-		blx_free(text);
 	}
+	blx_free(text);
 	return EXIT_OK;
 }

@@ -93,7 +93,7 @@ static int send_fields(struct ctx *ctx, const char *fields)
 		ctx->client, ctx->args.words[0], &opts, &diff, ctx->error);
 
 	rv = rv == 0 ? diff_done(ctx, heading, json_loads(diff, 0, NULL)) : fail(ctx, ctx->error);
-	blx_vm_json_free(diff);
+	blx_free(diff);
 	return rv;
 }
 

@@ -86,7 +86,7 @@ static json_t *describe(const struct ctx *ctx, const char *name, const blx_recor
 	(void)blx_vm_describe(ctx->client, name, record,
 		left_ms < INSPECT_TIMEOUT_MS ? left_ms : INSPECT_TIMEOUT_MS, &text, NULL);
 	vm = json_loads(text, 0, NULL);
-	blx_vm_json_free(text);
+	blx_free(text);
 	if (json_object_get(vm, "runner_error") != NULL) {
 		hint(ctx, "its runner is unknown: %s", status_text(vm, "runner_error"));
 		(void)json_object_del(vm, "runner_error");

@@ -54,7 +54,7 @@ static int show(const struct ctx *ctx, blx_watch *watch, const blx_event *event,
 	}
 	++*seen;
 	change = watch_json_place(ctx, json_loads(text, 0, NULL), watch, event);
-	blx_history_free(text);
+	blx_free(text);
 	if (!ctx->json) { /* the JSON has invalid UTF-8 in another form */
 		change = out_add_text(ctx, change, "path", event->path);
 		change = out_add_text(ctx, change, "cause", event->cause);

@@ -29,7 +29,7 @@ VERB(why, VERB_MEMBER)
 
 	CALL(ctx, blx_history_get, ctx->args.words[0], count, ctx_left_ms(ctx), &text);
 	history = status_parse(ctx, text);
-	blx_history_free(text);
+	blx_free(text);
 	found = json_array_size(json_object_get(history, "changes"));
 	from = status_number(history, "from_revision");
 	if (found == 0) {

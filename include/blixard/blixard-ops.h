@@ -6,8 +6,8 @@
  * The library is built on the public calls of libblixard, and its shared form needs libblixard. Do
  * not give it a handle of the shared libblixard-client.
  *
- * The library allocates with malloc(), also after blx_allocator_set(). Each result has its own
- * function that frees it.
+ * The strings that it returns come from the allocator of blx_allocator_set(), and blx_free() frees
+ * them. All its other memory comes from malloc().
  */
 #ifndef BLIXARD_BLIXARD_OPS_H
 #define BLIXARD_BLIXARD_OPS_H

@@ -30,11 +30,11 @@ BLX_API int blx_dashboard_update(blx_dashboard *dashboard, blx_client *client, u
 	const char **ret_json, blx_error *error);
 
 /* Returns the samples of blx_metrics_text() as JSON: docs/schema/metrics.json. member NULL: the
- * client's member. Free the result with blx_metrics_json_free(). */
+ * client's member. Free the result with blx_free(). */
 BLX_API int blx_metrics_json(blx_client *client, const char *member, uint32_t timeout_ms,
 	char **ret_json, blx_error *error);
-/* Frees a result of blx_metrics_json(). NULL is allowed. */
-BLX_API void blx_metrics_json_free(char *json);
+/* Does the same as blx_free(). */
+BLX_DEPRECATED("use blx_free()") BLX_API void blx_metrics_json_free(char *json);
 
 #ifdef __cplusplus
 }

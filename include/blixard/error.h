@@ -36,8 +36,8 @@ extern "C" {
 #endif
 
 /* Stands before the declaration of a function that the next soversion will not have. The text
- * names what to use instead. */
-#if defined(__GNUC__)
+ * names what to use instead. The compiler warns only if the program defines BLX_WARN_DEPRECATED. */
+#if defined(__GNUC__) && defined(BLX_WARN_DEPRECATED)
 #define BLX_DEPRECATED(text) __attribute__((deprecated(text)))
 #else
 #define BLX_DEPRECATED(text)

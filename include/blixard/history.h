@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Who has changed what, and which steps a write took, as JSON. These functions are in libblixard-
- * ops. Free their results with blx_history_free().
+ * ops. Free their results with blx_free().
  */
 #ifndef BLIXARD_HISTORY_H
 #define BLIXARD_HISTORY_H
@@ -43,8 +43,8 @@ BLX_API int blx_history_record(const blx_event *event, char **ret_json, blx_erro
 BLX_API int blx_history_trace(
 	blx_client *client, const char *request, char **ret_json, blx_error *error);
 
-/* Frees a result of these functions. NULL is allowed. */
-BLX_API void blx_history_free(char *json);
+/* Does the same as blx_free(). */
+BLX_DEPRECATED("use blx_free()") BLX_API void blx_history_free(char *json);
 
 #ifdef __cplusplus
 }

@@ -69,6 +69,10 @@ BLX_API void blx_allocator_init(blx_allocator *allocator);
  */
 BLX_API int blx_allocator_set(const blx_allocator *allocator);
 
+/* Allocates size bytes from that allocator, for a library on top of this one whose callers free its
+ * results with blx_free(). NULL: out of memory. */
+BLX_API void *blx_malloc(size_t size);
+
 #ifdef __cplusplus
 }
 #endif

@@ -43,7 +43,7 @@ BLX_API void blx_vm_import_opts_init(blx_vm_import_opts *opts);
  * Defines a VM by its runner on a node: hash, size and disks. The rest of a stored definition
  * stays. A disk that nothing declares becomes local. Until the VM's first start, the call asks all
  * nodes where a guest of this name ran last, and records the disks of that node. opts and ret_diff
- * may be NULL. *ret_diff is as for blx_vm_replace(); free it with blx_vm_json_free().
+ * may be NULL. *ret_diff is as for blx_vm_replace(); free it with blx_free().
  *
  * BLX_ENOENT: the node has no such runner. BLX_EINVAL also: the runner ignores an address of
  * fields. BLX_ECONFLICT: as for blx_vm_define(), or accept_disks for a VM that is not stopped.
@@ -60,12 +60,12 @@ BLX_API int blx_vm_declare(blx_client *client, const char *name, const blx_vm_im
 
 /* Describes a VM by its record vm and the runner on its node: docs/schema/vm-status.json. Addresses
  * that do not reach the guest are left out. If the node does not answer, the call succeeds, and
- * "runner_error" has the cause. Free *ret_json with blx_vm_json_free(). */
+ * "runner_error" has the cause. Free *ret_json with blx_free(). */
 BLX_API int blx_vm_describe(blx_client *client, const char *name, const blx_record *vm,
 	uint32_t timeout_ms, char **ret_json, blx_error *error);
 
-/* Frees a result of these functions. NULL is allowed. */
-BLX_API void blx_vm_json_free(char *json);
+/* Does the same as blx_free(). */
+BLX_DEPRECATED("use blx_free()") BLX_API void blx_vm_json_free(char *json);
 
 typedef struct blx_vm_site {
 	size_t size;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-ops_sources = files('base/json.c', 'base/pager.c', 'base/status.c', 'base/verdicts.c')
+ops_sources = files('base/deprecated.c', 'base/json.c', 'base/pager.c', 'base/status.c', 'base/verdicts.c')
 ops_sources += files('blackbox/blackbox.c', 'blackbox/blackbox_line.c', 'blackbox/recorder.c',
   'blackbox/timeline.c', 'blackbox/timeline_api.c', 'blackbox/timeline_draw.c')
 ops_sources += files('command/child.c', 'command/child_limit.c', 'command/command.c', 'command/process_tree.c',

@@ -70,7 +70,11 @@ def promises(api):
 
 
 def broken(api, promised):
-    return sorted(set(promised) - set(promises(api)))
+    """A result may still be freed by a deprecated name of blx_free()."""
+    kept = set(promises(api))
+    for alias in (one["name"] for one in api["functions"] if one["deprecated"] == "use blx_free()"):
+        kept |= {line.replace("owned blx_free", "owned " + alias) for line in kept}
+    return sorted(set(promised) - kept)
 
 
 def differences(api, name, path):

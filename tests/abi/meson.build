@@ -16,3 +16,6 @@ endif
 test('abi-api', find_program('api.py'),
   args: [meson.project_source_root(), api_json, link_blixard, link_blixard_client, link_blixard_ops,
     with_sim ? lib_blixard_sim : []], suite: 'headers')
+# As a program links them: the shared libblixard-ops has its own copy of the allocator's functions.
+test('abi-allocator', executable('abi-allocator', files('allocator.c'), include_directories: inc_tests,
+  dependencies: [dep_blixard_ops, dep_criterion, dep_threads], link_with: lib_test_support), suite: 'headers')

@@ -226,7 +226,7 @@ static void run_doctor(blx_client *client)
 	blx_report_free(report);
 	RUN(blx_metrics_json, client, NULL, 0, &json);
 	has(json, "\"blixard_has_leader\":[{\"labels\":{},\"value\":1.0}]");
-	blx_metrics_json_free(json);
+	blx_free(json);
 	printf("HTTP needs an address: %d\n", blx_http_start(client, NULL, &http, &error) != 0);
 	blx_http_free(http);
 }

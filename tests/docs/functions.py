@@ -78,6 +78,13 @@ def tests(ref):
     yield from (f"{name} needs a test" for name in set(ref.functions) - tested - set(BY_COMMAND))
 
 
+def deprecated(ref):
+    """Only its definition and its test use a deprecated function."""
+    used = names_in("cli/**/*.c", "daemons/**/*.c", "examples/**/*.c", "bench/*.c", "README.md", "docs/**/*.md")
+    yield from (f"{name} is deprecated, but used: {function['deprecated']}"
+                for name, function in ref.functions.items() if function["deprecated"] and name in used)
+
+
 def c_type(field):
     if field["pointers"] or field["base"] is None or field["base"].startswith("blx_"):
         return ctypes.c_size_t  # a pointer
@@ -125,5 +132,6 @@ def examples(program):
 
 
 made = reference.Reference(root, sys.argv[2])
-common.finish([*entries(made), *tests(made), *(examples(sys.argv[3]) if sys.argv[3:] else []),
+common.finish([*entries(made), *tests(made), *deprecated(made),
+               *(examples(sys.argv[3]) if sys.argv[3:] else []),
                *(fault for path in sys.argv[4:] for fault in inits(made, path))])

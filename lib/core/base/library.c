@@ -12,6 +12,11 @@ const char *blx_version(void)
 	return BLX_VERSION_STRING;
 }
 
+void *blx_malloc(size_t size)
+{
+	return blx__malloc(size);
+}
+
 void blx_free(void *data)
 {
 	blx__free(data);

@@ -14,5 +14,8 @@
 /* Like json_dumps(), but for free(), whichever allocator jansson has. NULL: out of memory, or root
  * is NULL. */
 char *blx__json_text_dump(const json_t *root, size_t flags);
+/* Returns compact JSON for the caller of a public function, who frees it with blx_free(). NULL
+ * likewise. */
+char *blx__json_text_result(const json_t *root);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/opts.h"
+#include "ops/base/json_text.h"
 #include "ops/dashboard/board.h"
 #include "ops/doctor/scrape.h"
 
@@ -67,12 +68,7 @@ int blx_metrics_json(blx_client *client, const char *member, uint32_t timeout_ms
 	}
 	scrape = blx__scrape_parse(text);
 	blx_free(text);
-	*ret_json = json_dumps(scrape, JSON_COMPACT);
+	*ret_json = blx__json_text_result(scrape);
 	json_decref(scrape);
 	return *ret_json != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "convert the metrics");
-}
-
-void blx_metrics_json_free(char *json)
-{
-	free(json);
 }

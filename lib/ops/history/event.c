@@ -102,14 +102,9 @@ json_t *blx__history_fields(const json_t *before, const json_t *after)
 
 int blx__history_result(json_t *root, char **ret_json, blx_error *error)
 {
-	*ret_json = blx__json_text_dump(root, JSON_COMPACT);
+	*ret_json = blx__json_text_result(root);
 	json_decref(root);
 	return *ret_json != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "create the JSON output");
-}
-
-void blx_history_free(char *json)
-{
-	free(json);
 }
 
 static int take_event(blx_event *to, const blx_event *from, char **ret_json, blx_error *error)

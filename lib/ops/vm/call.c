@@ -96,8 +96,3 @@ bool blx__vm_is_stopped(const blx_record *vm)
 	return blx_record_integer(vm, "wanted") != BLX_SERVICE_RUNNING &&
 	       strcmp(blx_record_text(vm, "phase"), "Idle") == 0;
 }
-
-void blx_vm_json_free(char *json)
-{
-	free(json);
-}

@@ -55,7 +55,7 @@ int blx_vm_describe(blx_client *client, const char *name, const blx_record *vm, 
 	whole = blx__vm_get_json(vm, NULL);
 	if (json_object_update_new(whole, runner_fields(&call, vm)) == 0) {
 		blx__vm_addresses_correct(whole);
-		text = blx__json_text_dump(whole, JSON_COMPACT);
+		text = blx__json_text_result(whole);
 	}
 	json_decref(whole);
 	if (text == NULL) {

@@ -293,11 +293,22 @@ static int import_init(struct import *import, const blx_vm_import_opts *opts, bl
 	return rv != 0 ? rv : check_fields(import, error);
 }
 
+static int copy_diff(const char *diff, char **ret_diff, blx_error *error)
+{
+	size_t size = strlen(diff) + 1;
+	char *copy = blx_malloc(size);
+
+	if (copy == NULL) {
+		return blx__vm_no_memory(error);
+	}
+	*ret_diff = memcpy(copy, diff, size);
+	return 0;
+}
+
 static int import_finish(struct import *import, int rv, char **ret_diff, blx_error *error)
 {
 	if (rv == 0 && ret_diff != NULL) {
-		*ret_diff = strdup(import->diff != NULL ? import->diff : "{}");
-		rv = *ret_diff != NULL ? 0 : blx__vm_no_memory(error);
+		rv = copy_diff(import->diff != NULL ? import->diff : "{}", ret_diff, error);
 	}
 	json_decref(import->fields);
 	json_decref(import->defaults);

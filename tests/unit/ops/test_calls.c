@@ -331,7 +331,7 @@ Test(calls, the_history_has_the_latest_changes_of_a_service)
 		error.message);
 	has(json, "\"fields\":{\"cpu\":{\"from\":1,\"to\":2}}");
 	cr_assert_null(strstr(json, "\"created\":true"), "%s", json);
-	blx_history_free(json);
+	blx_free(json);
 	cr_assert_neq(
 		blx_history_trace(one.client, "1-1", &json, NULL), 0); /* it has no black box */
 }
@@ -359,7 +359,7 @@ Test(calls, an_event_has_the_last_run_of_a_job_and_no_value_of_a_secret)
 
 		cr_assert_eq(blx_history_record(&event, &json, &error), 0);
 		has(json, cases[i][2]);
-		blx_history_free(json);
+		blx_free(json);
 	}
 }
 
@@ -376,7 +376,7 @@ Test(calls, an_event_is_described_only_as_what_it_is)
 
 	cr_assert_eq(blx_history_record(&event, &json, &error), 0);
 	has(json, "\"event\":\"changed\",\"changes\":{\"node\":{\"from\":\"n1\",\"to\":\"n2\"}}");
-	blx_history_free(json);
+	blx_free(json);
 	event.value = "n1";
 	cr_assert_eq(blx_history_record(&event, &json, &error), BLX_ENOENT);
 	cr_assert_eq(blx_history_audit(&event, &json, &error), BLX_EINVAL);
@@ -384,7 +384,7 @@ Test(calls, an_event_is_described_only_as_what_it_is)
 	event.origin = "";
 	cr_assert_eq(blx_history_audit(&event, &json, &error), 0);
 	has(json, "\"subject\":\"uid:7\",\"origin\":\"\",\"operation\":\"put\",\"allowed\":true");
-	blx_history_free(json);
+	blx_free(json);
 }
 
 /* ---- a daemon ---- */

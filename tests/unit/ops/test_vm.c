@@ -117,7 +117,7 @@ Test(vm, an_import_keeps_the_definition_and_a_declaration_only_the_home)
 	OK(blx_vm_find_tie(vm, &tie, &error));
 	cr_assert_str_eq(tie.node, "h0");
 	has(tie.why, "b.img");
-	blx_vm_json_free(diff);
+	blx_free(diff);
 }
 
 Test(vm, a_new_record_gets_the_disks_of_the_last_run)
@@ -171,7 +171,7 @@ Test(vm, an_upgrade_takes_the_runner_that_the_description_shows)
 	field_has("config_hash", "v1");
 	OK(blx_vm_describe(one.client, "db", vm, 0, &json, &error));
 	has(json, "\"runner\":{\"hash\":\"v2\"}");
-	blx_vm_json_free(json);
+	blx_free(json);
 
 	how.dry_run = 0;
 	OK(blx_vm_upgrade(one.client, &how, &error));

@@ -24,6 +24,7 @@ SKIPPED = {
     "blx_secret_key_use": "needs a file with a key; tests/unit/workload/api/test_secret.c does it",
     "blx_secret_key_create": "writes a file; likewise",
     "blx_allocator_set": "before anything else only",
+    "blx_malloc": "needs no member; tests/abi/allocator.c does it",
     "blx_units_open": "waits 5 s for a bus that is not there",
     "blx_allow_list_check": "needs no member; tests/unit/systemd/units/test_allow_check.c does it",
     "blx_unit_files_get": "asks the service manager of this machine",
