@@ -2,8 +2,7 @@
 #include "ops/doctor/findings_serving.h"
 
 #include "ops/base/json.h"
-
-#include <string.h>
+#include "ops/doctor/findings_units.h"
 
 /* data/prometheus/alerts.yml has the same limit. */
 #define FAILURES_MAX 2
@@ -55,12 +54,6 @@ static enum severity severity_of(const json_t *service)
 										     : CRITICAL;
 }
 
-/* The record has no field for it. Hosts use these words for a floating and a published address. */
-static bool names_dead_link(const char *cause)
-{
-	return strstr(cause, "the link for ") != NULL;
-}
-
 static void report_down(struct exam *exam, const char *name, const json_t *service)
 {
 	const char *node = blx__field_string(service, "node");
@@ -76,7 +69,8 @@ static void report_down(struct exam *exam, const char *name, const json_t *servi
 		blx__exam_add(exam, CRITICAL, PAUSED, "the VM %s on %s: %s", name, node, cause);
 	} else if (is_own_report && blx__field_is(service, "readiness", "NotReady")) {
 		blx__exam_add(exam, severity_of(service),
-			names_dead_link(cause) ? CUT_OFF : NOT_READY,
+			blx__findings_has_fault(exam, node, name, "NoCarrier") ? CUT_OFF
+									       : NOT_READY,
 			"the service %s is not ready: %s", name, cause);
 	} else {
 		blx__exam_add(exam, severity_of(service),

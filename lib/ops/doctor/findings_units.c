@@ -10,7 +10,8 @@ static bool is(const json_t *object, const char *key, const char *text)
 	return strcmp(blx__field_string(object, key), text) == 0;
 }
 
-static bool is_forbidden(const struct exam *exam, const char *node, const char *name)
+bool blx__findings_has_fault(
+	const struct exam *exam, const char *node, const char *name, const char *fault)
 {
 	const json_t *report = json_object_get(json_object_get(exam->survey, "reports"), node);
 	const json_t *row;
@@ -19,7 +20,7 @@ static bool is_forbidden(const struct exam *exam, const char *node, const char *
 	json_array_foreach(json_object_get(report, "units"), i, row)
 	{
 		if (is(row, "service", name)) {
-			return is(row, "fault", "Forbidden");
+			return is(row, "fault", fault);
 		}
 	}
 	return false;
@@ -38,7 +39,7 @@ static void check_gate(struct exam *exam, const char *node, const char *name, co
 			!is(service, "reason", "GatePending"))) {
 		return;
 	}
-	if (!is_gated && is_forbidden(exam, node, name)) {
+	if (!is_gated && blx__findings_has_fault(exam, node, name, "Forbidden")) {
 		blx__exam_add(exam, WARNING, FORBIDDEN,
 			"the allow list of %s forbids %s, so it has no drop-in: the unit can run "
 			"there and elsewhere at once",

@@ -7,4 +7,8 @@
 
 void blx__findings_check_units(struct exam *exam, const char *name, const json_t *service);
 
+/* Returns whether the node reports this fault, such as "NoCarrier", for the service. */
+bool blx__findings_has_fault(
+	const struct exam *exam, const char *node, const char *name, const char *fault);
+
 #endif

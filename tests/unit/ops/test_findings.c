@@ -514,18 +514,23 @@ static void assert_advises(json_t *survey, const char *check, const char *words)
 	json_decref(survey);
 }
 
-#define NOT_READY_FOR(cause)                                                                       \
+#define NOT_READY_FOR(cause, node, row)                                                            \
 	survey_with("", "",                                                                        \
 		"{'services': {'s': {'wanted': 'Running', 'state': 'Running', 'verdict': 'Down',"  \
-		" 'readiness': 'NotReady', 'cause': '" cause "'}}}")
+		" 'node': 'b', 'readiness': 'NotReady', 'cause': '" cause "'}},"                   \
+		" 'reports': {'" node "': {'units': [{" row "}]}}}")
+#define NO_CARRIER_FOR(service) "'service': '" service "', 'fault': 'NoCarrier'"
 
 Test(findings, a_dead_link_is_not_blamed_on_the_check)
 {
-	assert_advises(NOT_READY_FOR("eth1, the link for 10.0.1.3, has no carrier"), "not-ready",
+	assert_advises(NOT_READY_FOR("in any words", "b", NO_CARRIER_FOR("s")), "not-ready",
 		"Repair that link");
-	assert_advises(NOT_READY_FOR("eth1, the link for 10.0.1.50/24, is down"), "not-ready",
-		"Repair that link");
-	assert_advises(NOT_READY_FOR("connection refused"), "not-ready", "If the check is wrong");
+	assert_advises(NOT_READY_FOR("404: the link for this page", "b", ""), "not-ready",
+		"If the check is wrong");
+	assert_advises(NOT_READY_FOR("connection refused", "a", NO_CARRIER_FOR("s")), "not-ready",
+		"If the check is wrong");
+	assert_advises(NOT_READY_FOR("connection refused", "b", NO_CARRIER_FOR("t")), "not-ready",
+		"If the check is wrong");
 }
 
 #define NO_LEASE(sample) survey_with("b", "host_lease_left_seconds 0\nblixard_" sample, "{}")
