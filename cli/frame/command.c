@@ -140,30 +140,6 @@ static int run_verb(struct ctx *ctx)
 	return verb->code->run != NULL ? verb->code->run(ctx) : out_done(ctx);
 }
 
-/* The name of a service or VM was not found. */
-static void hint_name(const struct ctx *ctx, const char *name)
-{
-	blx_read_opts opts = {
-		.size = sizeof opts, .consistency = BLX_READ_LOCAL, .timeout_ms = ctx->timeout_ms};
-	const char *suffix = strrchr(name, '.');
-	char path[BLX_PATH_LEN_MAX + 1];
-
-	/* systemctl takes the name of the unit. */
-	if (strcmp(ctx->verb->noun, "svc") == 0 && strcmp(ctx->verb->words, "NAME") == 0 &&
-		suffix != NULL && strcmp(suffix, ".service") == 0) {
-		hint(ctx, "blixard: %s names a unit; did you mean the service \"%.*s\"?", name,
-			(int)(suffix - name), name);
-	}
-	/* A file has deployments among its services and VMs, but they have verbs of their own. */
-	(void)snprintf(path, sizeof path, "/:deployments/%s", name);
-	if (ctx->client != NULL && ctx_probe(ctx, path, &opts) == 0) {
-		hint(ctx,
-			"blixard: %s is a deployment; see \"blixard deploy status %s\", or name a "
-			"copy such as %s.1",
-			name, name, name);
-	}
-}
-
 static int run(struct ctx *ctx, int argc, char **argv)
 {
 	struct line line = {.ctx = ctx};
@@ -188,9 +164,8 @@ static int run(struct ctx *ctx, int argc, char **argv)
 		return EXIT_USAGE;
 	}
 	rv = run_protected(ctx, run_verb);
-	if (rv == EXIT_NOTFOUND && !ctx->json && is_among(ctx->verb->noun, "svc vm") &&
-		strncmp(ctx->verb->words, "NAME", 4) == 0) {
-		hint_name(ctx, ctx->args.words[0]);
+	if (rv == EXIT_NOTFOUND && !ctx->json) {
+		not_found_hint(ctx);
 	}
 	return rv;
 }

@@ -26,6 +26,12 @@ void help_print(FILE *to, const char *noun, const struct verb *verb);
 /* The same as JSON. Returns NULL if out of memory. */
 json_t *help_json(const char *noun, const struct verb *verb);
 
+/* ---- not_found.c ---- */
+
+/* Follows a verb that has not found something. If its first argument names a unit, or a thing of
+ * another noun, prints what was probably meant. */
+void not_found_hint(const struct ctx *ctx);
+
 /* ---- suggest.c ---- */
 
 #define SUGGEST_SIZE 128

@@ -49,6 +49,21 @@ class Deploying(WithMember):
         self.apply("{services: {}, vms: {}}", "--prune")
         self.assertEqual(self.json("deploy", "ls")["deployments"], [])
 
+    def test_a_verb_of_the_wrong_noun_names_the_right_one(self):
+        self.apply("{services: {db: {}, app: {unit: a.service, copies: 0}}, vms: {guest: {}}}")
+        self.blixard("job", "define", "sum", "--suspended", "--", "/bin/true")
+        self.addCleanup(self.blixard, "job", "rm", "sum")
+        kinds = {"svc": ("db", "service"), "deploy": ("app", "deployment"), "job": ("sum", "job"),
+                 "vm": ("guest", "VM")}
+        for asked, verb in (*((noun, "status") for noun in kinds), ("job", "run"), ("deploy", "stop")):
+            self.assertNotIn("; see", self.blixard(asked, verb, "none", code=4).err)
+            for noun, (name, title) in kinds.items():
+                # A job and a VM may have a service of their name.
+                if noun != asked and (asked, noun) not in (("svc", "job"), ("svc", "vm")):
+                    self.assertIn(f'{name} is a {title}; see "blixard {noun} status {name}"',
+                                  self.blixard(asked, verb, name, code=4).err)
+        self.assertNotIn("is a", self.blixard("job", "wait", "sum", "--run", "9", code=4).err)
+
     def test_the_verb_and_a_file_define_the_same_copies_of_a_workload(self):
         self.blixard("deploy", "define", "index", "--copies", "3", "--manager", "driver:tenants", "--after", "acme",
                      "--without-quorum", "stay", "--ports", "api=81", "--check", "tcp=api", "--", "v1")

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One file defines services, VMs, deployments and jobs, but each kind has its own verbs. */
+#include "command.h"
+
+#include "cli.h"
+
+struct kind {
+	const char *noun;
+	const char *directory;
+	const char *title;
+};
+
+/* Services come last, because VMs and jobs run as services. */
+static const struct kind kinds[] = {
+	{"deploy", "/:deployments", "deployment"},
+	{"job", "/:jobs", "job"},
+	{"vm", "/:vms", "VM"},
+	{"svc", "/:services", "service"},
+};
+
+/* NULL: the noun is of no such kind. */
+static const struct kind *kind_of(const char *noun)
+{
+	for (size_t i = 0; i < COUNT(kinds); i++) {
+		if (strcmp(kinds[i].noun, noun) == 0) {
+			return &kinds[i];
+		}
+	}
+	return NULL;
+}
+
+static bool exists(const struct ctx *ctx, const struct kind *kind, const char *name)
+{
+	blx_read_opts opts = {
+		.size = sizeof opts, .consistency = BLX_READ_LOCAL, .timeout_ms = ctx->timeout_ms};
+	char path[BLX_PATH_LEN_MAX + 1];
+
+	return snprintf(path, sizeof path, "%s/%s", kind->directory, name) < (int)sizeof path &&
+	       ctx_probe(ctx, path, &opts) == 0;
+}
+
+static void hint_kind(const struct ctx *ctx, const struct kind *kind, const char *name)
+{
+	if (strcmp(kind->noun, "deploy") == 0 && is_among(ctx->verb->noun, "svc vm")) {
+		hint(ctx,
+			"blixard: %s is a deployment; see \"blixard deploy status %s\", or name a "
+			"copy such as %s.1",
+			name, name, name);
+	} else {
+		hint(ctx, "blixard: %s is a %s; see \"blixard %s status %s\"", name, kind->title,
+			kind->noun, name);
+	}
+}
+
+/* systemctl takes the name of the unit. */
+static void hint_unit(const struct ctx *ctx, const char *name)
+{
+	const char *suffix = strrchr(name, '.');
+
+	if (strcmp(ctx->verb->noun, "svc") == 0 && strcmp(ctx->verb->words, "NAME") == 0 &&
+		suffix != NULL && strcmp(suffix, ".service") == 0) {
+		hint(ctx, "blixard: %s names a unit; did you mean the service \"%.*s\"?", name,
+			(int)(suffix - name), name);
+	}
+}
+
+void not_found_hint(const struct ctx *ctx)
+{
+	const struct kind *asked = kind_of(ctx->verb->noun);
+	const char *name = ctx->args.words[0];
+
+	if (asked == NULL || strncmp(ctx->verb->words, "NAME", strlen("NAME")) != 0) {
+		return;
+	}
+	hint_unit(ctx, name);
+	if (ctx->client == NULL || exists(ctx, asked, name)) {
+		return; /* something else was not found, such as a node or a run */
+	}
+	for (size_t i = 0; i < COUNT(kinds); i++) {
+		if (&kinds[i] != asked && exists(ctx, &kinds[i], name)) {
+			hint_kind(ctx, &kinds[i], name);
+			return;
+		}
+	}
+}
