@@ -29,7 +29,7 @@ struct ctx {
 		*shared; /* borrowed: the connection of the shell that runs the verb; NULL: none */
 	bool is_quiet;   /* print no errors of the command line */
 	/* These three belong to run_protected(). */
-	struct run *run;
+	struct run *run;  /* NULL in a callback */
 	blx_error *error; /* for the public calls of the verb's thread */
 	char **answer;    /* for must_answer() */
 };

@@ -47,15 +47,30 @@ int run_protected(struct ctx *ctx, int (*fn)(struct ctx *ctx))
 	return run.exit_code;
 }
 
+struct ctx *ctx_for_callback(const struct ctx *ctx)
+{
+	struct ctx *copy = ctx_alloc(ctx, sizeof *copy);
+
+	*copy = *ctx;
+	copy->run = NULL;
+	return copy;
+}
+
+void run_assert(const struct ctx *ctx)
+{
+	assert(ctx->run != NULL && pthread_equal(ctx->run->thread, pthread_self()));
+}
+
 void quit(const struct ctx *ctx, int exit_code)
 {
-	assert(pthread_equal(ctx->run->thread, pthread_self()));
+	run_assert(ctx);
 	ctx->run->exit_code = exit_code;
 	longjmp(ctx->run->start, 1);
 }
 
 void must(const struct ctx *ctx, int code)
 {
+	run_assert(ctx);
 	if (code != 0) {
 		quit(ctx, fail(ctx, ctx->error));
 	}
@@ -63,6 +78,7 @@ void must(const struct ctx *ctx, int code)
 
 void must_wait(const struct ctx *ctx, int code)
 {
+	run_assert(ctx);
 	if (code != 0) {
 		quit(ctx, fail_wait(ctx, ctx->error));
 	}
@@ -70,6 +86,7 @@ void must_wait(const struct ctx *ctx, int code)
 
 void must_locally(const struct ctx *ctx, int code)
 {
+	run_assert(ctx);
 	if (code != 0) {
 		quit(ctx, fail_with(ctx, ctx->error->code, "%s", ctx->error->message));
 	}
@@ -90,6 +107,7 @@ json_t *must_answer(const struct ctx *ctx, int code)
 
 void must_have_memory(const struct ctx *ctx, bool has_memory, const char *operation)
 {
+	run_assert(ctx);
 	if (!has_memory) {
 		quit(ctx, fail_with(ctx, BLX_ENOMEM, "%s", operation));
 	}
@@ -99,6 +117,7 @@ static void *keep(const struct ctx *ctx, void *object, void (*release)(void *obj
 {
 	struct kept *kept = malloc(sizeof *kept);
 
+	run_assert(ctx);
 	if (kept == NULL) {
 		release(object);
 		quit(ctx, fail_with(ctx, BLX_ENOMEM, "out of memory"));

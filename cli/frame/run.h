@@ -4,8 +4,8 @@
  * The process goes on, because a shell runs many verbs over one connection.
  *
  * So a verb passes what it allocates to KEEP() before its next call that may quit. A callback of
- * the library and a second thread must not quit: they use only the fail and hint functions, and
- * those of out.h that do not say "run".
+ * the library and a second thread must not quit: they get ctx_for_callback(), and use only the
+ * fail and hint functions, and those of out.h that do not say "run".
  */
 #ifndef BLX_CLI_RUN_H
 #define BLX_CLI_RUN_H
@@ -16,9 +16,14 @@
 int run_protected(struct ctx *ctx, int (*fn)(struct ctx *ctx));
 _Noreturn void quit(const struct ctx *ctx, int exit_code);
 
+/* Returns a copy of the context as it is now, without the run. Each function
+ * that may quit asserts that it has a run, also if it would not quit this time. */
+struct ctx *ctx_for_callback(const struct ctx *ctx);
+void run_assert(const struct ctx *ctx);
+
 /* Quits with fail_usage() if the condition holds. Only then evaluates the message. */
 #define REFUSE_IF(ctx, condition, ...)                                                             \
-	((condition) ? quit(ctx, fail_usage(ctx, __VA_ARGS__)) : (void)0)
+	((condition) ? quit(ctx, fail_usage(ctx, __VA_ARGS__)) : run_assert(ctx))
 
 /* These take the result of a public call that got ctx->error. Unless it is 0, they quit with
  * fail(), fail_wait() and fail_with(). */

@@ -152,6 +152,6 @@ VERB(job_logs, VERB_MEMBER | VERB_LONG)
 	ctx_connect_stoppable(ctx);
 	(void)stale_report(ctx, "/:jobs");
 	CALL(ctx, blx_job_logs_read, ctx->args.words[0], run, ctx->json ? BLX_LOGS_JSON : 0,
-		ctx->timeout_ms, stopper_fd(), print_entry, ctx);
+		ctx->timeout_ms, stopper_fd(), print_entry, ctx_for_callback(ctx));
 	return EXIT_OK;
 }

@@ -33,7 +33,8 @@ VERB(node_run, 0)
 {
 	bool is_dev = opt_flag(&ctx->args, OPT_DEV);
 	blx_daemon_opts opts = {sizeof opts, .config_file = opt_text(&ctx->args, OPT_CONFIG),
-		.settings = config_of_options(ctx, is_dev), .flags = BLX_DAEMON_TRIM, .data = ctx};
+		.settings = config_of_options(ctx, is_dev), .flags = BLX_DAEMON_TRIM,
+		.data = ctx_for_callback(ctx)};
 	char own_path[PATH_MAX] = ""; /* this command is also the guard and the gate */
 	char dir[DEV_PATH_SIZE];
 	blx_daemon *daemon = NULL;

@@ -72,7 +72,8 @@ VERB(svc_endpoints, VERB_MEMBER | VERB_LONG)
 	if (!watches) {
 		return print(ctx, all, &stale);
 	}
-	CALL(ctx, blx_endpoints_watch, name, port_name, stopper_fd(), on_endpoints, ctx);
+	CALL(ctx, blx_endpoints_watch, name, port_name, stopper_fd(), on_endpoints,
+		ctx_for_callback(ctx));
 	return EXIT_OK;
 }
 
@@ -114,7 +115,7 @@ VERB(svc_render, VERB_MEMBER | VERB_LONG)
 		.argv = ctx->args.words_count > 2 ? ctx->args.words + 2 : NULL,
 		.flags = opt_flag(&ctx->args, OPT_WATCH) ? BLX_RENDER_WATCH : 0,
 		.on_render = on_render,
-		.data = ctx,
+		.data = ctx_for_callback(ctx),
 		.test_argv = test != NULL ? test_argv : NULL,
 		.on_notice = on_notice,
 		.command_timeout_ms = arg_duration(ctx, OPT_COMMAND_TIMEOUT, 1, 0),

@@ -86,7 +86,7 @@ static int print_logs(struct ctx *ctx)
 		.flags = (opt_flag(&ctx->args, OPT_FOLLOW) ? BLX_LOGS_FOLLOW : 0u) |
 			 (ctx->json ? BLX_LOGS_JSON : 0u),
 		.timeout_ms = ctx->timeout_ms};
-	struct output output = {.ctx = ctx};
+	struct output output = {.ctx = ctx_for_callback(ctx)};
 	int rv;
 
 	opts.lines = (uint32_t)arg_number(ctx, OPT_LINES, 0, INT32_MAX, 100);

@@ -100,7 +100,7 @@ blx_service_opts svc_opts_of(struct ctx *ctx)
 	progress_begin(ctx);
 	return (blx_service_opts){sizeof(blx_service_opts), .timeout_ms = ctx_left_ms(ctx),
 		.wait = opt_flag(&ctx->args, IF_DECLARED(OPT_WAIT)), .on_progress = on_progress,
-		.data = ctx};
+		.data = ctx_for_callback(ctx)};
 }
 
 typedef int (*service_call)(

@@ -85,7 +85,7 @@ static int send_fields(struct ctx *ctx, const char *fields)
 	blx_vm_import_opts opts = {sizeof opts, ctx_left_ms(ctx),
 		opt_flag(&ctx->args, IF_DECLARED(OPT_ACCEPT_DISKS)),
 		opt_text(&ctx->args, IF_DECLARED(OPT_NODE)), fields,
-		opt_text(&ctx->args, OPT_COPIES), on_notice, ctx};
+		opt_text(&ctx->args, OPT_COPIES), on_notice, ctx_for_callback(ctx)};
 	const char *heading =
 		is_import || opts.copies != NULL ? "changed" : "replaced the whole definition";
 	char *diff = NULL;

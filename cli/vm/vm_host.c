@@ -39,7 +39,7 @@ static void on_progress(const char *path, uint64_t done, uint64_t size, uint64_t
 
 VERB(vm_copy_disks, VERB_MEMBER | VERB_LONG)
 {
-	struct progress progress = {.ctx = ctx, .told_ms = ctx_now_ms()};
+	struct progress progress = {.ctx = ctx_for_callback(ctx), .told_ms = ctx_now_ms()};
 	blx_copy_disks_opts opts = {sizeof opts,
 		.flags = opt_flag(&ctx->args, OPT_REPLACE) ? BLX_COPY_DISKS_REPLACE : 0,
 		.timeout_ms = opt_flag(&ctx->args, OPT_TIMEOUT) ? ctx->timeout_ms : 0,

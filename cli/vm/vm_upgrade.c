@@ -25,7 +25,7 @@ static void on_notice(const char *text, void *data)
 
 VERB(vm_upgrade, VERB_MEMBER | VERB_LONG | VERB_SAME)
 {
-	struct steps steps = {ctx, KEEP(ctx, json_object())};
+	struct steps steps = {ctx_for_callback(ctx), KEEP(ctx, json_object())};
 	blx_vm_upgrade_opts opts = {.size = sizeof opts,
 		.timeout_ms = ctx->timeout_ms,
 		.wait_ms = opt_flag(&ctx->args, OPT_TIMEOUT) ? ctx->timeout_ms : 0,

@@ -28,7 +28,7 @@ static int perform(struct ctx *ctx)
 	blx_vm_opts opts = {sizeof opts, .wait = opt_flag(&ctx->args, OPT_WAIT),
 		.node = opt_text(&ctx->args, IF_DECLARED(OPT_NODE)),
 		.force = opt_flag(&ctx->args, IF_DECLARED(OPT_FORCE)), .on_progress = on_progress,
-		.data = ctx};
+		.data = ctx_for_callback(ctx)};
 
 	opts.timeout_ms = ctx_connect_left_ms(ctx);
 	progress_begin(ctx);

@@ -214,7 +214,7 @@ static int consume(blx_client *client, void *data, blx_error *error)
 /* After a signal the handler may finish. The lock is then released for the next consumer. */
 static int watch_acked(struct ctx *ctx, uint32_t flags, uint64_t count)
 {
-	struct handler handler = {.ctx = ctx, .left = count};
+	struct handler handler = {.ctx = ctx_for_callback(ctx), .left = count};
 	blx_watch_opts from = opts_from(ctx);
 	blx_lease_opts lease;
 	int rv;
