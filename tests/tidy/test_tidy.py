@@ -64,6 +64,8 @@ FAULTS = {
                               "\treturn strncmp(e->message, \"x\", 1);\n}\n"),
     "deciding by a detail": ("cli/a.c", LICENCE + "int f(const struct e *e)\n{\n"
                              "\treturn strcmp(g(e), e->detail);\n}\n"),
+    "deciding by a cause": ("cli/a.c", LICENCE + "int f(const char *cause)\n{\n"
+                            "\treturn strstr(cause, \"link\") != 0;\n}\n"),
     "deciding by a text of the interface": (
         "cli/a.c", LICENCE + "int f(const char *s)\n{\n\treturn strstr(s,\n"
         "\t\tBLX__TEXT_A) != 0;\n}\n"),

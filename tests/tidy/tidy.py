@@ -42,7 +42,7 @@ OUTSIDE = re.compile(
     r"\b(time|clock|clock_gettime|gettimeofday|localtime|gmtime|rand|random|srand|srandom|"
     r"drand48|getrandom|getentropy|getenv|setlocale)\s*\(")
 COMPARES = re.compile(r"\b(strn?cmp|strn?casecmp|strstr|strcasestr)\s*\(")
-FOR_PEOPLE = re.compile(r"\b(message|detail|BLX__TEXT_\w+)\b")
+FOR_PEOPLE = re.compile(r"\b(message|detail|cause(?!->)|BLX__TEXT_\w+)\b")
 # The supervisor ends a process that it has forked.
 MAY_ABORT = {"lib/core/base/assert.c", "lib/ops/command/supervisor.c"}
 # To the stream that their caller passes.
