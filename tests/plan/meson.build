@@ -27,7 +27,7 @@ foreach name : [
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-changed', 'unit-missing', 'long-name', 'migration',
     'migration-aborted', 'migration-shared',
-    'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'rebalance',
+    'migration-silent-target', 'orphan-placement', 'prefers-its-host', 'reassign-target-lost', 'rebalance',
     'reboot', 'recovery', 'rejoined-host',
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',

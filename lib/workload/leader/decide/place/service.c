@@ -58,6 +58,15 @@ static bool choose_any(struct blx__hand *hand, const char *from, const char *avo
 static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
 {
+	struct blx__service *service = hand->service;
+
+	/* A reassignment has chosen its node long before the fence ends. Only a service that has no
+	 * node waits for the node that an operator has named. */
+	if (service->prefer[0] != '\0' && service->node[0] != '\0' &&
+		!blx__hand_fits(hand, service->prefer, ret_why)) {
+		memset(service->prefer, 0, sizeof service->prefer);
+		avoid = service->node;
+	}
 	if (choose_any(hand, from, avoid, ret_node, ret_why)) {
 		return true;
 	}
