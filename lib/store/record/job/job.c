@@ -95,7 +95,7 @@ static int check_calendar(const struct blx__job *job, blx_error *error)
 	return 0;
 }
 
-int blx__job_check(const struct blx__job *job, blx_error *error)
+bool blx__job_has_valid_runs(const struct blx__job *job)
 {
 	size_t queued = 0;
 	size_t active = 0;
@@ -108,7 +108,17 @@ int blx__job_check(const struct blx__job *job, blx_error *error)
 		active += run->state != BLX__RUN_QUEUED && !blx__run_has_ended(run);
 		is_valid = is_valid && (run->ending == 0 || run->ending > BLX__RUN_SUCCEEDED);
 	}
-	if (queued > 1 || active > 1 || !is_valid) {
+	return queued <= 1 && active <= 1 && is_valid;
+}
+
+bool blx__job_lacks_numbers(const struct blx__job *job)
+{
+	return job->last_run == COUNTER_MAX;
+}
+
+int blx__job_check(const struct blx__job *job, blx_error *error)
+{
+	if (!blx__job_has_valid_runs(job)) {
 		return blx__error_set(
 			error, BLX_EINVAL, "a job: the states of its runs are impossible");
 	}

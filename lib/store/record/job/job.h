@@ -5,7 +5,7 @@
  * two runs, so two runs are apart as two owners of any service are. The record exists from cluster
  * version 4 on. Pure.
  *
- * At most one run is Starting or Running, and at most one is Queued.
+ * record/rule/invariants.c says what holds for the runs.
  */
 #ifndef BLX_RECORD_JOB_H
 #define BLX_RECORD_JOB_H
@@ -80,6 +80,13 @@ bool blx__jobs_are_allowed(const struct blx__tree *tree);
 
 /* Returns whether the key is /:jobs or below it. */
 bool blx__job_key_is(const uint8_t *key, size_t key_len);
+
+/* Returns whether at most one run is Starting or Running, at most one is Queued, and each "ending"
+ * is an end other than success. The store refuses any other record. */
+bool blx__job_has_valid_runs(const struct blx__job *job);
+
+/* Returns whether all numbers of runs are used. Only a client can have written that. */
+bool blx__job_lacks_numbers(const struct blx__job *job);
 
 /* Checks what the table cannot: the calendar, and the states of the runs. BLX_EINVAL. */
 int blx__job_check(const struct blx__job *job, blx_error *error);

@@ -10,6 +10,7 @@
 #include "workload/leader/decide/hand.h"
 #include "workload/host/decide/stay_host.h"
 #include "store/kv/path.h"
+#include "store/record/rule/invariants.h"
 #include "store/record/table/added.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
@@ -318,6 +319,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	struct blx__agent *agent = entry->agent;
 	const struct blx__record *record = blx__record_of(BLX_RECORD_SERVICE);
 	struct blx__service *service = read_for_report(entry, tree);
+	BLX__CLEANUP_FREE struct blx__service *before = NULL;
 	struct blx__key key;
 	struct blx__txn txn;
 
@@ -325,6 +327,12 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 
 	if (service == NULL) {
 		return; /* the record has changed */
+	}
+	before = blx__memdup(service, sizeof *service);
+	if (before == NULL) {
+		blx__free(service->extra);
+		blx__free(service);
+		return;
 	}
 	if (step->has_left) {
 		(void)blx__service_forget_left(service, agent->node);
@@ -336,6 +344,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		service->started_with = entry->started_with;
 	}
 	blx__agent_inputs_report(entry, tree, service);
+	blx__service_assert_step(before, service);
 	blx__txn_init(&txn);
 	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) == 0 &&
 		blx__record_replace(&txn, record, service, key.bytes, key.len, entry->revision) ==

@@ -8,6 +8,7 @@
 #include "placement/place.h"
 #include "placement/reserve.h"
 #include "store/kv/path.h"
+#include "store/record/rule/invariants.h"
 #include "store/record/table/fields.h"
 #include "store/record/input/inputs.h"
 #include "store/record/service/ports.h"
@@ -163,12 +164,11 @@ void blx__service_drop_copy(struct blx__service *service)
 void blx__service_hand_over(struct blx__service *service, const char *node, uint64_t revision)
 {
 	int64_t epoch = strcmp(service->receiver, node) == 0 ? service->receiver_epoch : 0;
+	int64_t last = service->epoch;
 	int64_t restarted = service->restarted;
 
-	PRE(epoch == 0 || epoch > service->epoch); /* no node has had the service in between */
-
 	blx__service_give(service, node, revision);
-	if (epoch != 0) {
+	if (epoch > last) {
 		service->epoch = epoch;
 		service->restarted = restarted; /* the guest continues, so a restart is still due */
 	}
@@ -193,6 +193,7 @@ void blx__service_return(struct blx__service *service)
 	PRE(service->owner[0] == '\0');
 	PRE(service->seen_node[0] != '\0');
 
+	(void)blx__service_forget_left(service, service->seen_node);
 	set_name(service->owner, service->seen_node);
 	service->seen = BLX_SERVICE_UNKNOWN;
 }
@@ -318,6 +319,23 @@ void blx__hand_rely_on_record(struct blx__hand *hand, int kind, const char *name
 	blx__hand_note(hand, rv != 0 ? rv : blx__txn_add(&hand->txn, &line));
 }
 
+/* A transaction for another revision than the stored one will fail. */
+static void assert_step(struct blx__hand *hand, const char *name, const struct blx__service *after,
+	uint64_t revision)
+{
+	BLX__CLEANUP_FREE struct blx__service *before = blx__malloc(sizeof *before);
+	uint64_t stored;
+
+	if (before == NULL) {
+		blx__hand_note(hand, BLX_ENOMEM);
+	} else if (blx__scene_read(hand->scene, BLX_RECORD_SERVICE, name, before, &stored) == 0) {
+		if (stored == revision) {
+			blx__service_assert_step(revision != 0 ? before : NULL, after);
+		}
+		blx__free(before->extra);
+	}
+}
+
 void blx__hand_put(
 	struct blx__hand *hand, int kind, const char *name, const void *record, uint64_t revision)
 {
@@ -325,6 +343,9 @@ void blx__hand_put(
 	struct blx__key key;
 	int rv = blx__key_child(of->what, of->dir, name, &key, NULL);
 
+	if (kind == BLX_RECORD_SERVICE) {
+		assert_step(hand, name, record, revision);
+	}
 	blx__hand_note(hand, rv != 0 ? rv
 				     : blx__record_replace(&hand->txn, of, record, key.bytes,
 					       key.len, revision));

@@ -17,6 +17,7 @@
 #include "workload/leader/decide/scene/settled.h"
 #include "store/kv/path.h"
 #include "store/record/job/job.h"
+#include "store/record/rule/invariants.h"
 #include "store/record/table/replace.h"
 #include "store/record/rule/rule.h"
 
@@ -38,6 +39,7 @@ struct step {
 	struct blx__hand hand;
 	struct blx__service *service; /* of the hand; NULL: the job has lost its service */
 	struct blx__job job;
+	struct blx__job stored; /* it borrows its extra from job */
 	bool changes_job;
 	bool changes_service;
 };
@@ -268,6 +270,7 @@ static void commit(struct step *step, uint64_t revision, struct blx__moves *move
 	int rv = blx__key_child("a job", BLX__JOBS_DIR, hand->name, &key, NULL);
 
 	blx__job_trim(&step->job);
+	blx__job_assert_step(&step->stored, &step->job);
 	blx__hand_note(hand, rv != 0 ? rv
 				     : blx__record_replace(&hand->txn, &blx__job_record, &step->job,
 					       key.bytes, key.len, revision));
@@ -294,6 +297,7 @@ static void decide(struct step *step, const char *name, bool has_service, struct
 		blx__free(job->extra);
 		return;
 	}
+	step->stored = *job;
 	step->service =
 		has_service && blx__service_is_job(step->hand.service) ? step->hand.service : NULL;
 	if (blx__job_active(job) != NULL) {
