@@ -292,8 +292,7 @@ static void see_service(
 	} else if (sim_unit_number(name) >= 0) {
 		judge->gaps[sim_unit_number(name)].since_ns = 0;
 	}
-	sim_harm_see_service(
-		judge, name, items[0] != NULL ? items[0]->mod_revision : 0, &both[0], &both[1]);
+	sim_harm_see_service(judge, name, &both[0], &both[1]);
 }
 
 void sim_availability_see(struct sim_availability *judge, const struct blx__change *change)

@@ -170,8 +170,8 @@ void sim_harm_poll(struct sim_availability *judge);
 /* verb 0: the guard or PID 1 stops the unit, because the lease is over. */
 void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb);
 
-/* A record that does not exist is zeroed. revision is that of before. */
-void sim_harm_see_service(struct sim_availability *judge, const char *name, uint64_t revision,
+/* A record that does not exist is zeroed. */
+void sim_harm_see_service(struct sim_availability *judge, const char *name,
 	const struct blx__service *before, const struct blx__service *after);
 void sim_harm_see_node(
 	struct sim_availability *judge, const char *name, const struct blx__item *item);

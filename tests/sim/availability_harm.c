@@ -166,20 +166,19 @@ static bool is_settled(const struct blx__service *service)
 	       service->migration[0] == '\0' && !service->withdrawn;
 }
 
-/* The operators begin their ids with "m" and their number. */
-static bool is_by_operator(const struct sim_availability *judge, unsigned unit, uint64_t revision,
-	const struct blx__service *after)
+/* The ids of operators begin with "m" and a number. Only a reassignment prefers a node. */
+static bool is_by_operator(const struct sim_availability *judge, const struct blx__service *after)
 {
 	if (blx__service_is_copy(after) || after->unit[0] == '\0') {
 		return is_recent(judge, judge->rolling_ns, SIM_REPORT_NS);
 	}
 	return after->wanted != BLX_SERVICE_RUNNING || after->restart > after->restarted ||
 	       (after->migration[0] == 'm' && isdigit((unsigned char)after->migration[1])) ||
-	       judge->cluster->copies.reassigned[unit] == revision;
+	       after->prefer[0] != '\0';
 }
 
 static void judge_taking(struct sim_availability *judge, const struct sim_member *host,
-	uint64_t revision, const struct blx__service *before, const struct blx__service *after)
+	const struct blx__service *before, const struct blx__service *after)
 {
 	unsigned unit = (unsigned)sim_unit_number(before->unit);
 	const struct sim_instance *instance = &judge->instances[host->number][unit];
@@ -187,8 +186,7 @@ static void judge_taking(struct sim_availability *judge, const struct sim_member
 			       before->failures >= before->failures_max;
 
 	judge->counters[SIM_COUNT_TAKINGS]++;
-	if (is_by_operator(judge, unit, revision, after) || fails_too_often ||
-		before->colocation[0] != '\0' ||
+	if (is_by_operator(judge, after) || fails_too_often || before->colocation[0] != '\0' ||
 		is_recent(judge, instance->unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS) ||
 		!is_undisturbed(judge, host->number)) {
 		return;
@@ -198,7 +196,7 @@ static void judge_taking(struct sim_availability *judge, const struct sim_member
 		instance->service, host->name, after->detail);
 }
 
-void sim_harm_see_service(struct sim_availability *judge, const char *name, uint64_t revision,
+void sim_harm_see_service(struct sim_availability *judge, const char *name,
 	const struct blx__service *before, const struct blx__service *after)
 {
 	struct sim_member *from = sim_host_named(judge->cluster, before->owner);
@@ -215,7 +213,7 @@ void sim_harm_see_service(struct sim_availability *judge, const char *name, uint
 	if (instance != NULL && strcmp(instance->service, name) == 0) {
 		if ((from != to || !is_settled(after)) &&
 			answers(judge, &from->manager.list[unit])) {
-			judge_taking(judge, from, revision, before, after);
+			judge_taking(judge, from, before, after);
 		}
 		instance->service[0] = '\0';
 	}

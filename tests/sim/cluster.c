@@ -18,11 +18,12 @@ void sim_cluster_link_all(struct sim_cluster *cluster)
 	for (from = 0; from < SIM_HOSTS_MAX; from++) {
 		for (to = 0; to < SIM_HOSTS_MAX; to++) {
 			struct sim_link *link = &cluster->net.links[from][to];
+			bool is_near =
+				sim_cluster_side(cluster, from) == sim_cluster_side(cluster, to) ||
+				from == SIM_CLIENT_HOST || to == SIM_CLIENT_HOST;
 
-			link->latency_ns =
-				sim_cluster_side(cluster, from) == sim_cluster_side(cluster, to)
-					? sim_plan_latency_ns(cluster->plan, from, to)
-					: cluster->plan->far_ns;
+			link->latency_ns = is_near ? sim_plan_latency_ns(cluster->plan, from, to)
+						   : cluster->plan->far_ns;
 			link->jitter_ns = cluster->plan->jitter_ns;
 			sim_net_cut(&cluster->net, from, to, false);
 		}
@@ -128,7 +129,7 @@ struct sim_member *sim_cluster_impostor(struct sim_cluster *cluster)
 struct sim_member *sim_cluster_spare(struct sim_cluster *cluster)
 {
 	struct sim_member *spare = &cluster->members[cluster->count];
-	unsigned max = cluster->groups != NULL ? SIM_CLIENT_HOST : SIM_HOSTS_MAX;
+	unsigned max = cluster->handles != NULL ? SIM_CLIENT_HOST : SIM_HOSTS_MAX;
 
 	return cluster->count < max && spare != sim_cluster_impostor(cluster) ? spare : NULL;
 }

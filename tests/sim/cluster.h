@@ -9,7 +9,7 @@
 #include "plan.h"
 #include "sim/world/world.h"
 
-/* In a run with shards, this place is for the remote handles of clients, and not for a member. */
+/* In a run with handles, this place is for the remote ones, and not for a member. */
 #define SIM_CLIENT_HOST (SIM_HOSTS_MAX - 2)
 
 struct sim_cluster {
@@ -22,6 +22,7 @@ struct sim_cluster {
 	struct sim_regions *regions; /* borrowed; NULL: all members are of one cluster */
 	struct sim_vms *vms;         /* borrowed; NULL: the units are those of plain services */
 	struct sim_groups *groups;   /* borrowed; NULL: there is only the system group */
+	struct sim_handles *handles; /* borrowed; NULL: nobody uses the library's handles */
 	struct sim_member members[SIM_HOSTS_MAX];
 	unsigned count; /* that were ever made */
 	bool over;      /* who stops now is not started again */

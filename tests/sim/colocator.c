@@ -103,7 +103,7 @@ static bool has_common_host(const struct sim_member *member)
 }
 
 bool sim_colocator_conclude(const struct sim_colocator *colocator, const struct sim_member *member,
-	struct blx__txn *txn)
+	struct sim_call *call)
 {
 	struct blx__service *service = sim_alloc(sizeof *service);
 	bool may_start = true; /* as far as the order goes */
@@ -111,18 +111,15 @@ bool sim_colocator_conclude(const struct sim_colocator *colocator, const struct 
 
 	for (unsigned i = 0; colocator->cluster != NULL && !is_due && i < MEMBERS; i++) {
 		char name[8];
-		uint64_t revision;
 
 		(void)snprintf(name, sizeof name, "u%u", i);
-		revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+		(void)sim_record_read(member, BLX_RECORD_SERVICE, name, service);
 		if (service->colocation[0] != '\0' && !has_common_host(member)) {
-			memset(service->colocation, 0, sizeof service->colocation);
-			is_due = true;
-		}
-		if (is_due || (service->after_count > 0 && !may_start)) {
-			service->after_count = 0;
-			sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
-			is_due = true;
+			is_due = sim_call_with_json(call, SIM_SERVICE_SET, name,
+				"{\"colocation\": null, \"after\": null}");
+		} else if (service->after_count > 0 && !may_start) {
+			is_due = sim_call_with_json(
+				call, SIM_SERVICE_SET, name, "{\"after\": null}");
 		}
 		may_start = service->wanted == BLX_SERVICE_RUNNING;
 	}

@@ -7,7 +7,6 @@
 #define SIM_COLOCATOR_H
 
 #include "meddler.h"
-#include "store/kv/txn.h"
 #include "store/record/table/structs.h"
 #include "store/watch/history.h"
 
@@ -32,6 +31,6 @@ void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change
 /* Removes one obstacle to the end of the run: an "after" whose service is stopped, or a colocation
  * whose units no host has. False: there is none. */
 bool sim_colocator_conclude(const struct sim_colocator *colocator, const struct sim_member *member,
-	struct blx__txn *txn);
+	struct sim_call *call);
 
 #endif

@@ -42,8 +42,8 @@ struct consumer {
 };
 
 struct sim_consumers {
-	struct sim_groups *groups; /* borrowed */
-	struct sim_handles handles;
+	struct sim_groups *groups;   /* borrowed */
+	struct sim_handles *handles; /* a reference */
 	struct consumer list[CONSUMERS];
 	unsigned aimed; /* so far */
 	bool is_stopping;
@@ -126,7 +126,7 @@ static void on_event(int code, const blx_error *error, const blx_event *event, v
 /* Reads some events, so that the watch may be closed between any two. */
 static void read_some(struct consumer *consumer)
 {
-	struct sim_owner *was = sim_memory_enter(&consumer->all->handles.host->owner);
+	struct sim_owner *was = sim_memory_enter(&consumer->all->handles->host->owner);
 	uint64_t count = is_calm(consumer) ? UINT64_MAX : sim_spread(&consumer->guest.rng, 1, 256);
 	blx_event event = BLX_EVENT_INIT;
 	int rv = 0;
@@ -258,7 +258,7 @@ static void open_watch(struct consumer *consumer, blx_client *client)
 static void *run_blocking(void *data)
 {
 	struct consumer *consumer = data;
-	struct sim_handles *handles = &consumer->all->handles;
+	struct sim_handles *handles = consumer->all->handles;
 
 	(void)sim_memory_enter(&handles->host->owner);
 	blx_client_free(consumer->remote);
@@ -300,7 +300,7 @@ static void begin_watch(struct consumer *consumer, struct sim_member *any)
 	choose_watch(consumer, member);
 	if (consumer->is_embedded) {
 		sim_env_enter(&member->env, false);
-		open_watch(consumer, sim_handles_local(&consumer->all->handles, member));
+		open_watch(consumer, sim_handles_local(consumer->all->handles, member));
 		sim_env_leave(&member->env);
 	} else {
 		begin_blocking(consumer);
@@ -377,14 +377,12 @@ void sim_consumers_stop(struct sim_consumers *consumers)
 {
 	struct sim_world *world = consumers->groups->cluster->world;
 	uint64_t until_ns = world->now_ns + STOP_NS;
-	const char *left;
 
 	consumers->is_stopping = true;
 	while (!have_stopped(consumers) && sim_world_step(world, until_ns)) {
 	}
-	left = have_stopped(consumers) ? sim_env_left(consumers->handles.host) : "a call";
-	if (left != NULL) {
-		sim_fail(world, "the handles of the watches are closed, and leave %s behind", left);
+	if (!have_stopped(consumers)) {
+		sim_fail(world, "the handles of the watches are closed, and leave a call behind");
 	}
 }
 
@@ -394,7 +392,7 @@ struct sim_consumers *sim_consumers_create(struct sim_groups *groups, struct sim
 	unsigned i;
 
 	consumers->groups = groups;
-	sim_handles_init(&consumers->handles, groups->cluster);
+	consumers->handles = sim_handles_ref(groups->cluster);
 	for (i = 0; i < CONSUMERS; i++) {
 		struct consumer *consumer = &consumers->list[i];
 
@@ -414,6 +412,6 @@ void sim_consumers_destroy(struct sim_consumers *consumers)
 	for (i = 0; i < CONSUMERS; i++) {
 		reap(&consumers->list[i]);
 	}
-	sim_handles_finish(&consumers->handles);
+	sim_handles_unref(consumers->handles);
 	free(consumers);
 }

@@ -59,134 +59,129 @@ uint64_t sim_deployment_read(const struct sim_member *member, struct blx__deploy
 	return revision;
 }
 
-static void put_record(json_t *root, uint64_t revision, struct blx__txn *txn)
+/* The functions below add fields to a definition, or to its changes. */
+static void add_template(
+	const struct sim_deployer *deployer, json_t *fields, unsigned number, int mark)
 {
-	char *text = blx__deployment_encode(root);
-	struct blx__txn_line line = {.kind = BLX__TXN_IF_REVISION,
-		.key = (const uint8_t *)key,
-		.key_len = KEY_LEN,
-		.revision = revision};
-
-	(void)blx__txn_add(txn, &line);
-	line.kind = BLX__TXN_PUT;
-	line.revision = 0;
-	line.value = (const uint8_t *)text;
-	line.value_len = strlen(text);
-	(void)blx__txn_add(txn, &line);
-	blx__free(text);
-}
-
-static void add_version(
-	const struct sim_deployer *deployer, json_t *root, unsigned number, int mark)
-{
+	const struct sim_plan *plan = deployer->cluster->plan;
 	unsigned unit = deployer->first_unit + number;
-	json_t *template =
-		json_pack("{s:o, s:i, s:i, s:i}", "unit", json_sprintf("u%u.service", unit),
-			"stop_timeout", 100, "failures_max", 2, "priority", mark);
 
-	if (sim_unit_is_transient(unit)) {
-		(void)json_object_set_new(
-			template, "command", json_pack("[o]", json_sprintf("/bin/u%u", unit)));
-	}
-	if (deployer->cluster->plan->checks) {
-		(void)json_object_set_new(template, "check",
+	(void)json_object_set_new(fields, "unit", json_sprintf("u%u.service", unit));
+	(void)json_object_set_new(fields, "stop_timeout", json_integer(100));
+	(void)json_object_set_new(fields, "failures_max", json_integer(2));
+	(void)json_object_set_new(fields, "priority", json_integer(mark));
+	(void)json_object_set_new(fields, "command",
+		sim_unit_is_transient(unit) ? json_pack("[o]", json_sprintf("/bin/u%u", unit))
+					    : json_array());
+	if (plan->checks) {
+		(void)json_object_set_new(fields, "check",
 			json_pack("{s:[s], s:i, s:i, s:i, s:i}", "command", "/bin/probe", "every",
 				400, "fall", 2, "grace", 1000, "restart_after", 500));
 	}
-	if (deployer->cluster->plan->site && mark == 0) {
+	if (plan->site && mark == 0) {
 		(void)json_object_set_new(
-			template, "secrets", json_pack("{s:s}", "password", SIM_SECRET));
+			fields, "secrets", json_pack("{s:s}", "password", SIM_SECRET));
 	}
-	(void)blx__deployment_add_version(root, &(struct blx__version){.template = template});
-	json_decref(template);
 }
 
-static void set_update(json_t *root, int parallel, int min_healthy, int canaries, int deadline_ms)
+/* min_healthy -1: the default. */
+static void add_update(json_t *fields, int parallel, int min_healthy, int canaries, int deadline_ms)
 {
-	(void)json_object_set_new(root, "update",
-		json_pack("{s:i, s:i, s:i, s:b, s:i, s:i, s:i}", "parallel", parallel,
-			"min_healthy", min_healthy, "canaries", canaries, "auto_promote", true,
-			"healthy_for", HEALTHY_FOR_MS, "deadline", deadline_ms, "shutdown_delay",
-			20));
+	(void)json_object_set_new(fields, "update",
+		json_pack("{s:i, s:o, s:i, s:b, s:i, s:i, s:i}", "parallel", parallel,
+			"min_healthy", min_healthy >= 0 ? json_integer(min_healthy) : json_null(),
+			"canaries", canaries, "auto_promote", true, "healthy_for", HEALTHY_FOR_MS,
+			"deadline", deadline_ms, "shutdown_delay", 20));
 }
 
-static json_t *root_create(const struct sim_deployer *deployer)
+/* copies 0: one on each node. */
+static void add_copies(json_t *fields, unsigned copies)
 {
-	json_t *root = json_pack("{s:i, s:s}", "copies", 3, "wanted", "Running");
+	(void)json_object_set_new(fields, "copies",
+		copies > 0 ? json_integer(copies) : json_string(BLX__DEPLOYMENT_EACH_NODE));
+}
 
-	set_update(root, 1, -1, 0, 5000);
-	add_version(deployer, root, GOOD_UNIT, 0);
-	return root;
+/* Takes the fields. */
+static bool call_with(struct sim_call *call, enum sim_verb verb, json_t *fields)
+{
+	BLX__CLEANUP_FREE char *text = json_dumps(fields, JSON_COMPACT);
+
+	json_decref(fields);
+	return sim_call_with_json(call, verb, SIM_DEPLOYMENT, "%s", text);
 }
 
 /* ---- the operators -------------------------------------------------------------- */
 
-static void change_record(const struct sim_deployer *deployer, struct blx__rng *rng, json_t *root)
+static bool define(const struct sim_deployer *deployer, struct sim_call *call)
 {
-	int number = (int)blx__rng_below(rng, deployer->cluster->count + 1);
+	json_t *fields = json_object();
 
-	switch (blx__rng_below(rng, 6)) {
-	case 0:
-		(void)json_object_set_new(root, "copies",
-			number > 0 ? json_integer(number) : json_string(BLX__DEPLOYMENT_EACH_NODE));
-		break;
-	case 1:
-		set_update(root, 1 + number % 2, number - 1, (int)blx__rng_below(rng, 2), 5000);
-		break;
-	case 2:
-		(void)json_object_set_new(root, "paused", json_boolean(number == 0));
-		break;
-	default:
-		add_version(deployer, root, (unsigned)blx__rng_below(rng, SIM_SERVICES), 0);
-		break;
+	add_copies(fields, 3);
+	add_update(fields, 1, -1, 0, 5000);
+	add_template(deployer, fields, GOOD_UNIT, 0);
+	return call_with(call, SIM_DEPLOYMENT_DEFINE, fields);
+}
+
+static bool change(const struct sim_deployer *deployer, struct blx__rng *rng, struct sim_call *call)
+{
+	static const enum sim_verb steering[] = {SIM_ROLLOUT_PAUSE, SIM_ROLLOUT_RESUME,
+		SIM_ROLLOUT_RESUME, SIM_ROLLOUT_PROMOTE, SIM_ROLLOUT_RESTART, SIM_ROLLOUT_ROLLBACK};
+	int number = (int)blx__rng_below(rng, deployer->cluster->count + 1);
+	uint64_t choice = blx__rng_below(rng, 7);
+	json_t *fields;
+
+	if (choice < 2) {
+		return sim_call_on(call,
+			steering[blx__rng_below(rng, sizeof steering / sizeof steering[0])],
+			SIM_DEPLOYMENT);
 	}
+	fields = json_object();
+	if (choice == 2) {
+		add_copies(fields, (unsigned)number);
+	} else if (choice == 3) {
+		add_update(fields, 1 + number % 2, number - 1, (int)blx__rng_below(rng, 2), 5000);
+	} else {
+		add_template(deployer, fields, (unsigned)blx__rng_below(rng, SIM_SERVICES), 0);
+	}
+	return call_with(call, SIM_DEPLOYMENT_SET, fields);
 }
 
 bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
-	const struct sim_member *member, struct blx__txn *txn)
+	const struct sim_member *member, struct sim_call *call)
 {
 	struct blx__deployment record;
 	char node[2] = {(char)('A' + blx__rng_below(rng, deployer->cluster->count)), '\0'};
 	uint64_t revision;
 
-	if (!deployer->has_timing) {
-		sim_put_timing(rng, deployer->cluster->plan, txn);
-		return true;
-	}
 	/* Copies need some seconds between two changes to get healthy. */
 	if (deployer->ready != 0 && !sim_chance(rng, 100)) {
 		return false;
 	}
 	if (sim_chance(rng, 250)) {
-		return sim_change_node(rng, member, node, txn);
+		return sim_change_node(rng, member, node, call);
 	}
 	revision = sim_deployment_read(member, &record);
-	if (revision == 0) {
-		record.root = root_create(deployer);
-	} else if (deployer->ready != 0 || sim_chance(rng, 100)) {
-		change_record(deployer, rng, record.root);
-	} else {
-		blx__deployment_finish(&record);
-		return false;
-	}
-	put_record(record.root, revision, txn);
 	blx__deployment_finish(&record);
-	return true;
+	if (revision == 0) {
+		return define(deployer, call);
+	}
+	return (deployer->ready != 0 || sim_chance(rng, 100)) && change(deployer, rng, call);
 }
 
-bool sim_deployer_scale(const struct sim_member *member, unsigned copies, struct blx__txn *txn)
+bool sim_deployer_scale(const struct sim_member *member, unsigned copies, struct sim_call *call)
 {
 	struct blx__deployment record;
 	uint64_t revision = sim_deployment_read(member, &record);
 	bool is_due = revision != 0 && copies != (record.is_on_each_node ? 0 : record.copies);
+	json_t *fields;
 
-	if (is_due) {
-		(void)json_object_set_new(record.root, "copies",
-			copies > 0 ? json_integer(copies) : json_string(BLX__DEPLOYMENT_EACH_NODE));
-		put_record(record.root, revision, txn);
-	}
 	blx__deployment_finish(&record);
-	return is_due;
+	if (!is_due) {
+		return false;
+	}
+	fields = json_object();
+	add_copies(fields, copies);
+	return call_with(call, SIM_DEPLOYMENT_SET, fields);
 }
 
 static int mark_of(const struct blx__version *version)
@@ -195,29 +190,29 @@ static int mark_of(const struct blx__version *version)
 }
 
 bool sim_deployer_conclude(
-	struct sim_deployer *deployer, const struct sim_member *member, struct blx__txn *txn)
+	struct sim_deployer *deployer, const struct sim_member *member, struct sim_call *call)
 {
 	struct blx__deployment record;
 	uint64_t revision = sim_deployment_read(member, &record);
+	bool is_paused = json_is_true(json_object_get(record.root, "paused"));
 	bool is_first = deployer->good == 0;
 	bool is_due = is_first ||
 		      (deployer->bad == 0 && revision != 0 &&
 			      blx__deployment_target(&record)->version == deployer->good &&
 			      blx__deployment_target(&record)->state == BLX__VERSION_COMPLETE);
+	json_t *fields;
 
-	if (is_due) {
-		record.root = revision != 0 ? record.root : root_create(deployer);
-		(void)json_object_set_new(
-			record.root, "copies", json_string(BLX__DEPLOYMENT_EACH_NODE));
-		(void)json_object_del(record.root, "paused");
-		/* Failures and backoffs may be left from the time of the faults. */
-		set_update(record.root, 2, is_first ? 0 : -1, 0, 60000);
-		add_version(deployer, record.root, is_first ? GOOD_UNIT : BAD_UNIT,
-			is_first ? GOOD_MARK : BAD_MARK);
-		put_record(record.root, revision, txn);
-	}
 	blx__deployment_finish(&record);
-	return is_due;
+	if (!is_due) {
+		return is_paused && sim_call_on(call, SIM_ROLLOUT_RESUME, SIM_DEPLOYMENT);
+	}
+	fields = json_object();
+	add_copies(fields, 0);
+	/* Failures and backoffs may be left from the time of the faults. */
+	add_update(fields, 2, is_first ? 0 : -1, 0, 60000);
+	add_template(
+		deployer, fields, is_first ? GOOD_UNIT : BAD_UNIT, is_first ? GOOD_MARK : BAD_MARK);
+	return call_with(call, SIM_DEPLOYMENT_DEFINE, fields);
 }
 
 /* ---- the judges ----------------------------------------------------------------- */
@@ -316,7 +311,6 @@ static void see_copy(struct sim_deployer *deployer, const char *name, const stru
 void sim_deployer_see(struct sim_deployer *deployer, const struct blx__change *change)
 {
 	static const char copies[] = ":services\0app.";
-	static const char lease[] = ":config\0host.lease";
 	const struct blx__item *item =
 		change->new_item != NULL ? change->new_item : change->old_item;
 	size_t at = sizeof ":services";
@@ -328,8 +322,6 @@ void sim_deployer_see(struct sim_deployer *deployer, const struct blx__change *c
 		(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - at),
 			(const char *)blx__item_key(item) + at);
 		see_copy(deployer, name, change->new_item);
-	} else if (blx__item_begins(item, lease, sizeof lease - 1)) {
-		deployer->has_timing = true;
 	}
 }
 

@@ -11,6 +11,7 @@
 #ifndef SIM_DEPLOYER_H
 #define SIM_DEPLOYER_H
 
+#include "calls.h"
 #include "cluster.h"
 #include "store/record/deployment/deployment.h"
 #include "store/watch/history.h"
@@ -23,7 +24,6 @@ struct sim_deployer {
 	uint64_t ready_ns[64];       /* since when */
 	int64_t promise;             /* of the record */
 	unsigned first_unit;
-	bool has_timing;
 	int64_t good; /* the versions of the end; 0: not seen yet */
 	int64_t bad;
 };
@@ -33,12 +33,12 @@ void sim_deployer_begin(struct sim_deployer *deployer, struct sim_cluster *clust
 
 /* These return false if there is nothing to change. The second one is for the end of a run. */
 bool sim_deployer_choose(struct sim_deployer *deployer, struct blx__rng *rng,
-	const struct sim_member *member, struct blx__txn *txn);
+	const struct sim_member *member, struct sim_call *call);
 bool sim_deployer_conclude(
-	struct sim_deployer *deployer, const struct sim_member *member, struct blx__txn *txn);
+	struct sim_deployer *deployer, const struct sim_member *member, struct sim_call *call);
 
 /* copies 0: one on each node. Returns false if the deployment has that many. */
-bool sim_deployer_scale(const struct sim_member *member, unsigned copies, struct blx__txn *txn);
+bool sim_deployer_scale(const struct sim_member *member, unsigned copies, struct sim_call *call);
 
 /* Returns the revision; 0: there is no record, and *ret_record is zeroed. */
 uint64_t sim_deployment_read(const struct sim_member *member, struct blx__deployment *ret_record);

@@ -5,7 +5,6 @@
 #include "meddler.h"
 #include "operators.h"
 #include "sim/world/memory.h"
-#include "store/machine/command.h"
 #include "store/record/service/address.h"
 #include "store/record/deployment/deployment.h"
 
@@ -30,19 +29,19 @@
 /* ---- the operator --------------------------------------------------------------- */
 
 static bool define(struct sim_drills *drills, const struct sim_member *member, unsigned unit,
-	struct blx__txn *txn)
+	struct sim_call *call)
 {
 	struct blx__service *service = sim_alloc(sizeof *service);
-	struct blx__rng *rng = &drills->guest.rng;
+	struct blx__rng *rng = &drills->user.guest.rng;
 	char name[8];
 	bool is_due;
 
 	(void)snprintf(name, sizeof name, "u%u", unit);
-	is_due = sim_record_read(member, BLX_RECORD_SERVICE, name, service) == 0;
-	if (is_due) {
+	if (sim_record_read(member, BLX_RECORD_SERVICE, name, service) != 0) {
+		is_due = service->wanted != BLX_SERVICE_RUNNING &&
+			 sim_call_on(call, SIM_SERVICE_START, name);
+	} else {
 		sim_service_set_unit(service, name);
-		service->state = BLX_SERVICE_STOPPED;
-		service->wanted = BLX_SERVICE_RUNNING;
 		service->stop_timeout = unit == FRONT_UNIT ? BLX__ADDRESS_STOP_MIN_MS : 100;
 		service->failures_max = (int64_t)sim_between(rng, 0, 2);
 		service->shared = unit == BACK_UNIT && sim_chance(rng, 300);
@@ -54,7 +53,8 @@ static bool define(struct sim_drills *drills, const struct sim_member *member, u
 		if (sim_chance(rng, 200)) {
 			memset(&service->check, 0, sizeof service->check);
 		}
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, 0);
+		is_due = sim_call_with_record(
+			call, SIM_SERVICE_DEFINE, name, BLX_RECORD_SERVICE, service);
 	}
 	free(service);
 	return is_due;
@@ -87,56 +87,37 @@ static unsigned count_sound(const struct sim_drills *drills)
 {
 	unsigned count = 0;
 
-	for (unsigned i = 0; i < drills->guest.cluster->count; i++) {
+	for (unsigned i = 0; i < drills->user.guest.cluster->count; i++) {
 		count += drills->judge->conditions.hosts[i].has_sound_member;
 	}
 	return count;
 }
 
 /* Returns false if there is nothing to write. */
-static bool choose(struct sim_drills *drills, const struct sim_member *member, struct blx__txn *txn)
+static bool choose(
+	struct sim_drills *drills, const struct sim_member *member, struct sim_call *call)
 {
 	if (lacks_writes(drills)) {
-		fill(txn);
+		fill(&call->txn);
 		return true;
 	}
 	if (drills->stage == SIM_DRILL_OVER) {
-		return sim_deployer_scale(member, 0, txn);
+		return sim_deployer_scale(member, 0, call);
 	}
 	return drills->stage == SIM_DRILL_READY &&
-	       (define(drills, member, FRONT_UNIT, txn) || define(drills, member, BACK_UNIT, txn) ||
-		       sim_deployer_scale(member, drills->copies, txn));
+	       (define(drills, member, FRONT_UNIT, call) ||
+		       define(drills, member, BACK_UNIT, call) ||
+		       sim_deployer_scale(member, drills->copies, call));
 }
 
-static void on_turn(struct sim_guest *guest, struct sim_member *member)
+static bool on_choose(struct sim_user *user, struct sim_member *member, struct sim_call *call)
 {
-	struct blx__buf body = {0};
-	struct blx__txn txn;
-
-	blx__txn_init(&txn);
-	if (choose((struct sim_drills *)guest, member, &txn)) {
-		blx__command_of_txn(&txn, &body);
-		sim_guest_ask(guest, member, BLX__OP_WRITE, &body, 1000);
-	} else {
-		sim_guest_turn_after(guest, 100 * SIM_MS);
-	}
-	blx__txn_finish(&txn);
+	return choose((struct sim_drills *)user, member, call);
 }
 
-static void on_answer(struct sim_guest *guest, const struct blx__response *response)
+static uint64_t on_result(struct sim_user *user, const struct sim_call *call, int code)
 {
-	sim_guest_turn_after(guest, 20 * SIM_MS);
-}
-
-static bool has_written(struct sim_drills *drills, const struct sim_member *leader)
-{
-	struct blx__txn txn;
-	bool has;
-
-	blx__txn_init(&txn);
-	has = drills->guest.call == NULL && !choose(drills, leader, &txn);
-	blx__txn_finish(&txn);
-	return has;
+	return 20 * SIM_MS;
 }
 
 /* ---- one drill ------------------------------------------------------------------ */
@@ -144,14 +125,14 @@ static bool has_written(struct sim_drills *drills, const struct sim_member *lead
 static void stage_enter(struct sim_drills *drills, enum sim_drill_stage stage)
 {
 	drills->stage = stage;
-	drills->since_ns = drills->guest.cluster->world->now_ns;
+	drills->since_ns = drills->user.guest.cluster->world->now_ns;
 }
 
 /* Returns a host on which the unit answers; NULL: none. */
 static struct sim_member *host_of(struct sim_drills *drills, unsigned unit)
 {
-	struct sim_cluster *cluster = drills->guest.cluster;
-	unsigned first = (unsigned)blx__rng_below(&drills->guest.rng, cluster->count);
+	struct sim_cluster *cluster = drills->user.guest.cluster;
+	unsigned first = (unsigned)blx__rng_below(&drills->user.guest.rng, cluster->count);
 
 	for (unsigned i = 0; i < cluster->count; i++) {
 		unsigned host = (first + i) % cluster->count;
@@ -166,7 +147,7 @@ static struct sim_member *host_of(struct sim_drills *drills, unsigned unit)
 static void drill_begin(struct sim_drills *drills)
 {
 	static const unsigned units[] = {FRONT_UNIT, BACK_UNIT, SIM_COPY_UNITS};
-	struct blx__rng *rng = &drills->guest.rng;
+	struct blx__rng *rng = &drills->user.guest.rng;
 	struct sim_outage *outage = &drills->outage;
 	enum sim_fault fault = sim_outage_pick(rng, drills->faults);
 	unsigned choices = fault == SIM_FAULT_CARRIER ? 1 : fault == SIM_FAULT_PORT ? 2 : 3;
@@ -209,7 +190,7 @@ static uint64_t onset_ns(const struct sim_drills *drills)
 /* Without a quorum, the cluster promises nothing. */
 static bool is_weathered(struct sim_drills *drills)
 {
-	uint64_t now_ns = drills->guest.cluster->world->now_ns;
+	uint64_t now_ns = drills->user.guest.cluster->world->now_ns;
 
 	if (drills->judge->conditions.leader == NULL && now_ns > drills->since_ns + 5 * SIM_S) {
 		return true;
@@ -225,8 +206,8 @@ static bool is_weathered(struct sim_drills *drills)
 
 static bool is_all_well(struct sim_drills *drills)
 {
-	struct sim_cluster *cluster = drills->guest.cluster;
-	const struct sim_member *leader = drills->judge->conditions.leader;
+	struct sim_cluster *cluster = drills->user.guest.cluster;
+	struct sim_member *leader = drills->judge->conditions.leader;
 
 	for (unsigned i = 0; leader != NULL && i < cluster->count; i++) {
 		const struct sim_member *host = &cluster->members[i];
@@ -236,7 +217,8 @@ static bool is_all_well(struct sim_drills *drills)
 			return false;
 		}
 	}
-	if (leader == NULL || !sim_member_is_up(leader) || !has_written(drills, leader)) {
+	if (leader == NULL || !sim_member_is_up(leader) ||
+		sim_user_has_work(&drills->user, leader)) {
 		drills->since_ns = cluster->world->now_ns;
 		return false;
 	}
@@ -274,8 +256,8 @@ bool sim_drills_done(struct sim_drills *drills, char *ret_why, size_t size)
 
 bool sim_drills_begin(struct sim_drills *drills)
 {
-	struct sim_cluster *cluster = drills->guest.cluster;
-	struct blx__rng *rng = &drills->guest.rng;
+	struct sim_cluster *cluster = drills->user.guest.cluster;
+	struct blx__rng *rng = &drills->user.guest.rng;
 
 	if (cluster == NULL || drills->judge->cluster == NULL) {
 		return false;
@@ -303,8 +285,9 @@ void sim_drills_init(
 	struct sim_drills *drills, struct sim_guests *guests, struct sim_availability *judge)
 {
 	*drills = (struct sim_drills){
-		.guest = {.turn = on_turn, .answer = on_answer}, .judge = judge};
+		.user = {.choose = on_choose, .take = on_result, .idle_ns = 100 * SIM_MS},
+		.judge = judge};
 	if (guests->cluster->plan->site) {
-		sim_guest_init(&drills->guest, guests, "drills", 0);
+		sim_user_init(&drills->user, guests, "drills", 0);
 	}
 }

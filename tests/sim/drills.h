@@ -11,7 +11,7 @@
 #define SIM_DRILLS_H
 
 #include "availability.h"
-#include "guest.h"
+#include "user.h"
 #include "outages.h"
 
 enum sim_drill_stage {
@@ -23,7 +23,7 @@ enum sim_drill_stage {
 };
 
 struct sim_drills {
-	struct sim_guest guest;         /* first; without a cluster in runs without drills */
+	struct sim_user user;           /* first; without a cluster in runs without drills */
 	struct sim_availability *judge; /* borrowed */
 	enum sim_drill_stage stage;
 	uint64_t since_ns; /* of the stage */

@@ -16,6 +16,9 @@
 /* A later finale would not end within the time that a run has. */
 #define BEGIN_UNTIL_NS (60 * SIM_S)
 
+/* For all moves of a restore or a fill. */
+#define COMEBACK_MS 10000
+
 /* Returns the host that runs the service of the unit; NULL: none. */
 static struct sim_member *host_of(struct sim_cluster *cluster, unsigned unit)
 {
@@ -97,15 +100,26 @@ void sim_finale_see(struct sim_finale *finale, unsigned unit, const struct blx__
 	}
 }
 
-bool sim_finale_choose_move(const struct sim_finale *finale, const struct sim_member *member,
-	char ret_service[BLX_NAME_SIZE])
+/* A request at each turn would be a load, under which a target that lags cannot catch up, and would
+ * queue more migrations than a run has time for. */
+bool sim_finale_move(
+	const struct sim_finale *finale, const struct sim_member *leader, struct sim_call *call)
 {
-	if (finale->stage == SIM_FINALE_RESTORE || finale->stage == SIM_FINALE_FILL) {
-		return sim_comeback_choose(member, finale->target->name,
-			finale->stage == SIM_FINALE_FILL, ret_service);
+	static const char *const dirs[] = {":migrations", NULL};
+	bool is_fill = finale->stage == SIM_FINALE_FILL;
+	char text[64];
+
+	if ((!is_fill && finale->stage != SIM_FINALE_RESTORE &&
+		    finale->stage != SIM_FINALE_MIGRATE) ||
+		!sim_dirs_are_empty(leader, dirs, text, sizeof text)) {
+		return false;
 	}
-	(void)snprintf(ret_service, BLX_NAME_SIZE, "u%u", finale->unit);
-	return finale->stage == SIM_FINALE_MIGRATE;
+	if (finale->stage == SIM_FINALE_MIGRATE) {
+		(void)snprintf(text, sizeof text, "u%u", finale->unit);
+		return sim_call_at(call, SIM_SERVICE_MIGRATE, text, finale->target->name);
+	}
+	call->timeout_ms = COMEBACK_MS;
+	return sim_call_on(call, is_fill ? SIM_HOST_FILL : SIM_HOST_RESTORE, finale->target->name);
 }
 
 /* ---- coming back ---------------------------------------------------------------- */
@@ -258,25 +272,22 @@ bool sim_finale_is_busy(
 }
 
 bool sim_finale_drain(
-	const struct sim_finale *finale, const struct sim_member *member, struct blx__txn *txn)
+	const struct sim_finale *finale, const struct sim_member *leader, struct sim_call *call)
 {
+	const char *name = finale->host->name;
 	struct blx__host *info = sim_alloc(sizeof *info);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_HOST, finale->host->name, info);
-	bool is_due = revision != 0 && (!info->draining || info->evicted);
+	bool is_due = sim_record_read(leader, BLX_RECORD_HOST, name, info) != 0 &&
+		      (!info->draining || info->evicted);
 	unsigned i;
 
 	if (is_due) {
-		info->draining = 1;
-		info->evicted = 0;
-		info->drain_deadline = 0;
-		sim_record_put(txn, BLX_RECORD_HOST, finale->host->name, info, revision);
+		(void)sim_call_on(call, info->evicted ? SIM_HOST_UNDRAIN : SIM_HOST_DRAIN, name);
 	}
 	free(info);
-	for (i = 0; !is_due && i < member->cluster->count; i++) {
-		const char *node = member->cluster->members[i].name;
+	for (i = 0; !is_due && i < leader->cluster->count; i++) {
+		const char *node = leader->cluster->members[i].name;
 
-		is_due = node[0] != finale->host->name[0] &&
-			 sim_change_node(NULL, member, node, txn);
+		is_due = node[0] != name[0] && sim_change_node(NULL, leader, node, call);
 	}
 	return is_due;
 }

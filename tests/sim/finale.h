@@ -12,8 +12,8 @@
 #ifndef SIM_FINALE_H
 #define SIM_FINALE_H
 
+#include "calls.h"
 #include "member.h"
-#include "store/kv/txn.h"
 #include "store/record/table/structs.h"
 
 enum sim_finale_stage {
@@ -43,13 +43,13 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 bool sim_finale_is_busy(
 	struct sim_finale *finale, const struct sim_member *leader, char *ret_why, size_t size);
 
-/* An operator's turn during a drain. Returns false if there is nothing to write. */
+/* An operator's turn during a drain. Returns false if there is nothing to do. */
 bool sim_finale_drain(
-	const struct sim_finale *finale, const struct sim_member *member, struct blx__txn *txn);
+	const struct sim_finale *finale, const struct sim_member *leader, struct sim_call *call);
 
-/* Returns whether an operator should migrate a service to the target now. */
-bool sim_finale_choose_move(const struct sim_finale *finale, const struct sim_member *member,
-	char ret_service[BLX_NAME_SIZE]);
+/* The same for the moves to the target. */
+bool sim_finale_move(
+	const struct sim_finale *finale, const struct sim_member *leader, struct sim_call *call);
 
 /* As sim_readiness_see(). */
 void sim_finale_see(struct sim_finale *finale, unsigned unit, const struct blx__service *before,

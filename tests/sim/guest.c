@@ -153,6 +153,7 @@ void sim_guests_init(struct sim_guests *guests, struct sim_cluster *cluster)
 {
 	guests->cluster = cluster;
 	blx__list_init(&guests->list);
+	blx__list_init(&guests->users);
 }
 
 void sim_guests_finish(struct sim_guests *guests)

@@ -16,6 +16,7 @@ struct sim_guest_call;
 struct sim_guests {
 	struct sim_cluster *cluster; /* borrowed */
 	struct blx__list list;
+	struct blx__list users; /* those of them that are a sim_user */
 };
 
 struct sim_guest {

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #define CONNECT_MS 1000
@@ -54,6 +55,7 @@ static void on_release(struct blx__remote_loop *loop)
 int sim_handles_open(struct sim_handles *handles, const struct sim_member *first,
 	blx_client **ret_client, blx_error *error)
 {
+	const struct sim_cluster *cluster = handles->cluster;
 	char addresses[SIM_CLIENT_HOST * sizeof ",unix:" SIM_SOCKET];
 	struct loop *loop = blx__malloc(sizeof *loop);
 	blx_client_opts opts = BLX_CLIENT_OPTS_INIT;
@@ -71,17 +73,41 @@ int sim_handles_open(struct sim_handles *handles, const struct sim_member *first
 			.join = on_join,
 			.release = on_release}};
 	for (i = 0; i < SIM_CLIENT_HOST; i++) {
-		len += (size_t)snprintf(addresses + len, sizeof addresses - len, "%sunix:%s",
-			i > 0 ? "," : "",
-			handles->cluster->members[(first->number + i) % SIM_CLIENT_HOST].socket);
+		unsigned number = (first->number + i) % SIM_CLIENT_HOST;
+
+		if (sim_cluster_side(cluster, number) == sim_cluster_side(cluster, first->number)) {
+			len += (size_t)snprintf(addresses + len, sizeof addresses - len,
+				"%sunix:%s", i > 0 ? "," : "", cluster->members[number].socket);
+		}
 	}
 	opts.connect_timeout_ms = CONNECT_MS;
 	return blx__client_remote_open_on(addresses, &opts, &loop->loop, ret_client, error);
 }
 
+/* ---- ids ---- */
+
+void sim_handles_make_id(struct sim_handles *handles, char ret_id[BLX_ID_SIZE])
+{
+	(void)snprintf(ret_id, BLX_ID_SIZE, SIM_ID_PREFIX "%05u-00000000", ++handles->ids);
+}
+
+/* The library's ids count the calls of the process, so they would depend on earlier runs. */
+void __wrap_blx_id_make(char ret_id[BLX_ID_SIZE]);
+
+void __wrap_blx_id_make(char ret_id[BLX_ID_SIZE])
+{
+	sim_handles_make_id(
+		blx__container_of(blx__scheduler_current(), struct sim_handles, scheduler), ret_id);
+}
+
 /* ---- local handles ---- */
 
-/* A local handle puts these into its requests, whose length must depend on the seed alone. */
+static bool is_simulated(void)
+{
+	return sim_env_current() != NULL || blx__scheduler_current() != NULL;
+}
+
+/* A handle puts these into its requests, whose length must depend on the seed alone. */
 pid_t __real_getpid(void);
 pid_t __wrap_getpid(void);
 uid_t __real_geteuid(void);
@@ -89,12 +115,12 @@ uid_t __wrap_geteuid(void);
 
 pid_t __wrap_getpid(void)
 {
-	return sim_env_current() != NULL ? 1 : __real_getpid();
+	return is_simulated() ? 1 : __real_getpid();
 }
 
 uid_t __wrap_geteuid(void)
 {
-	return sim_env_current() != NULL ? 0 : __real_geteuid();
+	return is_simulated() ? 0 : __real_geteuid();
 }
 
 static bool on_loop(void *data)
@@ -123,19 +149,30 @@ blx_client *sim_handles_local(struct sim_handles *handles, struct sim_member *me
 
 /* ---- the whole ---- */
 
-void sim_handles_init(struct sim_handles *handles, struct sim_cluster *cluster)
+struct sim_handles *sim_handles_ref(struct sim_cluster *cluster)
 {
-	*handles = (struct sim_handles){
-		.cluster = cluster, .host = &cluster->members[SIM_CLIENT_HOST].env};
-	blx__scheduler_begin(&handles->scheduler, cluster->world);
+	if (cluster->handles == NULL) {
+		cluster->handles = sim_alloc(sizeof *cluster->handles);
+		cluster->handles->cluster = cluster;
+		cluster->handles->host = &cluster->members[SIM_CLIENT_HOST].env;
+		blx__scheduler_begin(&cluster->handles->scheduler, cluster->world);
+	}
+	cluster->handles->refs++;
+	return cluster->handles;
 }
 
-void sim_handles_finish(struct sim_handles *handles)
+void sim_handles_unref(struct sim_handles *handles)
 {
 	unsigned i;
 
+	handles->refs--;
+	if (handles->refs > 0) {
+		return;
+	}
 	for (i = 0; i < SIM_HOSTS_MAX; i++) {
 		blx__client_local_destroy(handles->locals[i]);
 	}
 	blx__scheduler_end(&handles->scheduler);
+	handles->cluster->handles = NULL;
+	free(handles);
 }

@@ -10,23 +10,32 @@
 #include "cluster.h"
 #include "sim/testing/scheduler.h"
 
+#include <blixard/call.h>
 #include <blixard/client.h>
 
 struct sim_handles {
 	struct sim_cluster *cluster; /* borrowed */
 	struct sim_env *host;        /* borrowed; of the remote handles */
 	struct blx__scheduler scheduler;
+	unsigned refs;
+	unsigned ids;                         /* that blx_id_make() has made */
 	blx_client *locals[SIM_HOSTS_MAX];    /* owned; by member; may be NULL */
 	unsigned incarnations[SIM_HOSTS_MAX]; /* of the members, when these were created */
 };
 
-/* Until sim_handles_finish(), pthread_create() starts threads in virtual time. */
-void sim_handles_init(struct sim_handles *handles, struct sim_cluster *cluster);
+/* Returns those of the cluster. Take the first reference before its members start. While there is
+ * one, pthread_create() starts threads in virtual time. */
+struct sim_handles *sim_handles_ref(struct sim_cluster *cluster);
 
 /* Call after the hosts have ended. A thread that still waits never runs again. */
-void sim_handles_finish(struct sim_handles *handles);
+void sim_handles_unref(struct sim_handles *handles);
 
-/* Opens a remote handle that tries this member first. Blocks, as blx_client_free() does. */
+/* Returns a new id for a migration. The judges know an operator's by SIM_ID_PREFIX. */
+#define SIM_ID_PREFIX "m0"
+void sim_handles_make_id(struct sim_handles *handles, char ret_id[BLX_ID_SIZE]);
+
+/* Opens a remote handle for the cluster of this member, which it tries first. Blocks, as
+ * blx_client_free() does. */
 int sim_handles_open(struct sim_handles *handles, const struct sim_member *first,
 	blx_client **ret_client, blx_error *error);
 

@@ -415,7 +415,7 @@ static void print_total(const struct wanted *wanted, double took)
 			(unsigned long long)total->bound_refusals,
 			(unsigned long long)total->thefts);
 	}
-	printf("%llu writes of operators; units started %llu times, stopped by the guard "
+	printf("%llu calls of operators; units started %llu times, stopped by the guard "
 	       "%llu, denied by the gate %llu; %llu starts hung, %llu runs crashed\n",
 		(unsigned long long)total->operated, (unsigned long long)total->started,
 		(unsigned long long)total->guarded, (unsigned long long)total->gated,

@@ -151,7 +151,6 @@ struct sim_copies {
 	 * must not start yet (readiness.h). */
 	unsigned failing_on[SIM_UNITS];
 	uint64_t waiting_epoch[SIM_UNITS];
-	uint64_t reassigned[SIM_UNITS]; /* the last revision that an operator has reassigned */
 	struct sim_unit_observer observer;
 	unsigned broken; /* a bit for each unit whose starts all fail */
 	unsigned count;  /* of units on each host */

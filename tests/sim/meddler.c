@@ -2,6 +2,9 @@
 #include "meddler.h"
 
 #include "cluster.h"
+#include "handles.h"
+#include "store/kv/slots.h"
+#include "store/machine/machine.h"
 #include "store/record/table/fields.h"
 #include "store/record/rule/rule.h"
 
@@ -9,14 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-typedef unsigned long long ull;
-
-static void line(
-	struct blx__txn *txn, uint8_t kind, const char *dir, const char *name, uint64_t revision)
+static void line(struct blx__txn *txn, uint8_t kind, const char *dir, const char *name)
 {
 	char key[128];
 	size_t len = (size_t)snprintf(key, sizeof key, "%s", dir);
-	struct blx__txn_line op = {.kind = kind, .key = (const uint8_t *)key, .revision = revision};
+	struct blx__txn_line op = {.kind = kind, .key = (const uint8_t *)key};
 
 	if (name[0] != '\0') {
 		key[len++] = '\0'; /* the separator of keys */
@@ -26,67 +26,37 @@ static void line(
 	(void)blx__txn_add(txn, &op);
 }
 
-/* As blx_service_remove() has it. */
-static bool remove_one(const struct sim_member *member, const char *name, struct blx__txn *txn)
+bool sim_delete(const char *dir, const char *name, struct sim_call *call)
 {
-	struct blx__service *service = calloc(1, sizeof *service);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
-	bool rests = revision != 0 && blx__service_is_at_rest(service);
-
-	if (rests) {
-		line(txn, BLX__TXN_IF_REVISION, ":services", name, revision);
-		line(txn, BLX__TXN_DELETE, ":services", name, 0);
-		line(txn, BLX__TXN_DELETE, ":placement", name, 0);
-	}
-	free(service);
-	return rests;
+	line(&call->txn, BLX__TXN_DELETE, dir, name);
+	return true;
 }
 
-/* As blx_service_adopt() has it. */
-static bool adopt(struct blx__rng *rng, const struct sim_member *member, const char *name,
-	const char *node, struct blx__txn *txn)
+/* By the call, or by a put that says nothing of the stop timeout. */
+static bool adopt(struct blx__rng *rng, const struct sim_meddling *what,
+	struct blx__service *service, struct sim_call *call)
 {
-	struct blx__service *service = calloc(1, sizeof *service);
-	bool is_new = sim_record_read(member, BLX_RECORD_SERVICE, name, service) == 0;
-
-	if (is_new) {
-		sim_service_set_unit(service, name);
-		(void)snprintf(service->node, BLX_NAME_SIZE, "%s", node);
-		(void)snprintf(service->owner, BLX_NAME_SIZE, "%s", node);
-		(void)snprintf(service->seen_node, BLX_NAME_SIZE, "%s", node);
-		service->wanted = BLX_SERVICE_RUNNING;
-		if (blx__rng_below(rng, 2) == 0) { /* or by a put that says nothing of it */
-			service->stop_timeout = service->stop_agreed = 100;
-		}
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, 0);
+	sim_service_set_unit(service, what->service);
+	if (blx__rng_below(rng, 3) != 0) {
+		service->stop_timeout = 100;
+		(void)snprintf(call->node, sizeof call->node, "%s", what->node);
+		return sim_call_with_record(
+			call, SIM_SERVICE_ADOPT, what->service, BLX_RECORD_SERVICE, service);
 	}
-	free(service);
-	return is_new;
+	(void)snprintf(service->node, BLX_NAME_SIZE, "%s", what->node);
+	(void)snprintf(service->owner, BLX_NAME_SIZE, "%s", what->node);
+	(void)snprintf(service->seen_node, BLX_NAME_SIZE, "%s", what->node);
+	service->wanted = BLX_SERVICE_RUNNING;
+	sim_record_put(&call->txn, BLX_RECORD_SERVICE, what->service, service, 0);
+	return true;
 }
 
-/* As blx_service_reassign() has it, but that any node will do. */
-static bool reassign(const struct sim_member *member, const char *name, struct blx__txn *txn)
+static void forge_field(
+	struct blx__rng *rng, const struct sim_meddling *what, struct blx__service *service)
 {
-	struct blx__service *service = calloc(1, sizeof *service);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
-	bool may = revision != 0 && service->owner[0] != '\0' && service->migration[0] == '\0';
-	int unit = sim_unit_number(name); /* -1: a VM */
+	const char *node = what->node;
 
-	if (may && unit >= 0 && revision > member->cluster->copies.reassigned[unit]) {
-		member->cluster->copies.reassigned[unit] = revision;
-	}
-	if (may) {
-		service->owner[0] = '\0';
-		service->seen = BLX_SERVICE_UNKNOWN;
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
-	}
-	free(service);
-	return may;
-}
-
-static void forge_field(struct blx__rng *rng, const char *node, struct blx__service *service)
-{
-	switch (blx__rng_below(rng, 8)) {
+	switch (blx__rng_below(rng, 9)) {
 	case 0:
 		service->state = (int)blx__rng_below(rng, 7);
 		break;
@@ -109,6 +79,9 @@ static void forge_field(struct blx__rng *rng, const char *node, struct blx__serv
 	case 6:
 		service->stop_agreed = 1;
 		break;
+	case 7:
+		service->shared = what->may_share && !service->shared;
+		break;
 	default:
 		if (!blx__service_is_at_rest(service)) { /* or it may have that one */
 			(void)snprintf(service->unit, sizeof service->unit, "u%u.service",
@@ -116,21 +89,6 @@ static void forge_field(struct blx__rng *rng, const char *node, struct blx__serv
 		}
 		break;
 	}
-}
-
-/* A plain put, with one field that is as somebody would like it. */
-static bool forge(struct blx__rng *rng, const struct sim_member *member, const char *name,
-	const char *node, struct blx__txn *txn)
-{
-	struct blx__service *service = calloc(1, sizeof *service);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
-
-	if (revision != 0) {
-		forge_field(rng, node, service);
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
-	}
-	free(service);
-	return revision != 0;
 }
 
 static void forge_placement(struct blx__rng *rng, const char *name, struct blx__txn *txn)
@@ -147,20 +105,63 @@ static void forge_placement(struct blx__rng *rng, const char *name, struct blx__
 	(void)blx__txn_add(txn, &op);
 }
 
-static void forge_migration(
-	struct blx__rng *rng, const struct sim_meddling *what, struct blx__txn *txn)
+bool sim_latest_migration(const struct sim_member *member, char ret_id[BLX_NAME_SIZE])
+{
+	static const char prefix[] = ":migrations\0" SIM_ID_PREFIX;
+	const size_t at = sizeof ":migrations";
+	struct blx__image *image = sim_catalog_pin(member);
+	struct blx__cursor cursor;
+	const struct blx__item *item = blx__cursor_seek(
+		&cursor, blx__image_tree(image), (const uint8_t *)prefix, sizeof prefix - 1);
+
+	ret_id[0] = '\0';
+	for (; blx__item_begins(item, prefix, sizeof prefix - 1);
+		item = blx__cursor_next(&cursor)) {
+		(void)snprintf(ret_id, BLX_NAME_SIZE, "%.*s", (int)(item->key_len - at),
+			(const char *)blx__item_key(item) + at);
+	}
+	blx__image_unref(image);
+	return ret_id[0] != '\0';
+}
+
+bool sim_put_migration(struct blx__rng *rng, const struct sim_meddling *what, const char *from,
+	struct sim_call *call)
 {
 	struct blx__migration *migration = calloc(1, sizeof *migration);
-	uint64_t revision =
-		sim_record_read(what->member, BLX_RECORD_MIGRATION, what->id, migration);
+	char id[BLX_ID_SIZE];
 
-	if (revision != 0 && blx__rng_below(rng, 2) == 0) {
-		migration->state = (int)blx__rng_below(rng, 5);
-		sim_record_put(txn, BLX_RECORD_MIGRATION, what->id, migration, revision);
-	} else {
-		line(txn, BLX__TXN_DELETE, ":migrations", what->id, 0);
-	}
+	(void)snprintf(migration->service, BLX_NAME_SIZE, "%s", what->service);
+	(void)snprintf(migration->from, BLX_NAME_SIZE, "%s", from);
+	(void)snprintf(migration->to, BLX_NAME_SIZE, "%s", what->node);
+	migration->timeout = (int64_t)sim_spread(rng, 300, 6000);
+	migration->started_at = migration->state_at =
+		sim_member_time_ms((struct sim_member *)(uintptr_t)what->member) * 1000000;
+	sim_handles_make_id(what->member->cluster->handles, id);
+	blx__migration_id_mark(id, what->service);
+	sim_record_put(&call->txn, BLX_RECORD_MIGRATION, id, migration, 0);
 	free(migration);
+	return true;
+}
+
+static bool forge_migration(
+	struct blx__rng *rng, const struct sim_member *member, struct sim_call *call)
+{
+	struct blx__migration *migration;
+	char id[BLX_NAME_SIZE];
+	uint64_t revision;
+
+	if (!sim_latest_migration(member, id)) {
+		return false;
+	}
+	if (blx__rng_below(rng, 2) == 0) {
+		return sim_delete(":migrations", id, call);
+	}
+	migration = calloc(1, sizeof *migration);
+	revision = sim_record_read(member, BLX_RECORD_MIGRATION, id, migration);
+	migration->state = (int)blx__rng_below(rng, 5);
+	sim_record_put(&call->txn, BLX_RECORD_MIGRATION, id, migration, revision);
+	free(migration);
+	return true;
 }
 
 /* Of a node: without its record, or with another lease or member there, nobody would know until
@@ -172,11 +173,11 @@ static void forge_node(struct blx__rng *rng, const struct sim_meddling *what, st
 
 	switch (blx__rng_below(rng, 6)) {
 	case 0:
-		line(txn, BLX__TXN_DELETE_TREE, ":nodes", "", 0);
+		line(txn, BLX__TXN_DELETE_TREE, ":nodes", "");
 		break;
 	case 1:
 	case 2:
-		line(txn, BLX__TXN_DELETE, ":nodes", what->node, 0);
+		line(txn, BLX__TXN_DELETE, ":nodes", what->node);
 		break;
 	case 3:
 		memset(info, 0, sizeof *info); /* a put that names no lease */
@@ -194,35 +195,50 @@ static void forge_node(struct blx__rng *rng, const struct sim_meddling *what, st
 	free(info);
 }
 
-bool sim_meddle(struct blx__rng *rng, const struct sim_meddling *what, struct blx__txn *txn)
+/* revision 0: there is no such service. */
+static bool meddle(struct blx__rng *rng, const struct sim_meddling *what,
+	struct blx__service *service, uint64_t revision, struct sim_call *call)
 {
 	switch (blx__rng_below(rng, 14)) {
 	case 0:
 	case 1:
 	case 2:
-		return remove_one(what->member, what->service, txn);
+		return revision != 0 && service->owner[0] == '\0' &&
+		       sim_call_on(call, SIM_SERVICE_REMOVE, what->service);
 	case 3:
-		return adopt(rng, what->member, what->service, what->node, txn);
+		return revision == 0 && adopt(rng, what, service, call);
 	case 4:
-		return reassign(what->member, what->service, txn);
+		return service->owner[0] != '\0' &&
+		       sim_call_at(call, SIM_SERVICE_REASSIGN, what->service, service->owner);
 	case 5:
-		line(txn, BLX__TXN_DELETE, ":services", what->service, 0);
-		return true;
+		return sim_delete(":services", what->service, call);
 	case 6:
-		line(txn, BLX__TXN_DELETE_TREE, ":services", "", 0);
+		line(&call->txn, BLX__TXN_DELETE_TREE, ":services", "");
 		return true;
 	case 7:
-		forge_placement(rng, what->service, txn);
+		forge_placement(rng, what->service, &call->txn);
 		return true;
 	case 8:
-		forge_migration(rng, what, txn);
-		return true;
+		return forge_migration(rng, what->member, call);
 	case 9:
 	case 10:
 	case 11:
-		forge_node(rng, what, txn);
+		forge_node(rng, what, &call->txn);
 		return true;
-	default:
-		return forge(rng, what->member, what->service, what->node, txn);
+	default: /* a plain put, with one field that is as somebody would like it */
+		forge_field(rng, what, service);
+		sim_record_put(&call->txn, BLX_RECORD_SERVICE, what->service, service, revision);
+		return revision != 0;
 	}
+}
+
+bool sim_meddle(struct blx__rng *rng, const struct sim_meddling *what, struct sim_call *call)
+{
+	struct blx__service *service = calloc(1, sizeof *service);
+	uint64_t revision =
+		sim_record_read(what->member, BLX_RECORD_SERVICE, what->service, service);
+	bool is_due = meddle(rng, what, service, revision, call);
+
+	free(service);
+	return is_due;
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What an operator does to services by the other verbs, and by plain puts and deletes of what
+ * What an operator does to services by the rarer calls, and by plain puts and deletes of what
  * members act by: most of the latter must be refused, and none may make two copies.
  */
 #ifndef SIM_MEDDLER_H
 #define SIM_MEDDLER_H
 
+#include "calls.h"
 #include "manager.h"
 #include "member.h"
 #include "store/kv/txn.h"
@@ -22,11 +23,21 @@ struct sim_meddling {
 	const struct sim_member *member;
 	const char *service;
 	const char *node;
-	const char *id; /* of a migration */
+	bool may_share; /* the service may become a shared one */
 };
 
 /* False: there is nothing of the kind to be done. */
-bool sim_meddle(struct blx__rng *rng, const struct sim_meddling *what, struct blx__txn *txn);
+bool sim_meddle(struct blx__rng *rng, const struct sim_meddling *what, struct sim_call *call);
+
+/* Requests a migration by a plain put, with a timeout that may be too short. Returns true. */
+bool sim_put_migration(struct blx__rng *rng, const struct sim_meddling *what, const char *from,
+	struct sim_call *call);
+
+/* Deletes /DIR/NAME, whatever it is. Returns true. */
+bool sim_delete(const char *dir, const char *name, struct sim_call *call);
+
+/* Finds the latest migration of an operator in the member's replica. False: it has none. */
+bool sim_latest_migration(const struct sim_member *member, char ret_id[BLX_NAME_SIZE]);
 
 /* ---- operators.c ---- */
 

@@ -204,7 +204,10 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 	const struct sim_plan *plan = member->cluster->plan;
 	struct blx__node_opts opts = {.env = &member->env.env,
 		.data_dir = DIR,
-		.socket_path = plan->near > 0 || plan->groups > 0 ? member->socket : NULL,
+		.socket_path =
+			plan->groups > 0 || plan->near > 0 || member->cluster->handles != NULL
+				? member->socket
+				: NULL,
 		.watermark_path = member->has_watermark ? "/watermark" : NULL,
 		.insecure_transport = !plan->keys_shown,
 		.join_ms = JOIN_MS,

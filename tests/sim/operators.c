@@ -2,12 +2,8 @@
 #include "operators.h"
 
 #include "cluster/member/impl.h"
-#include "comeback.h"
-#include "core/base/mem.h"
 #include "meddler.h"
 #include "secrets.h"
-#include "store/kv/slots.h"
-#include "store/machine/command.h"
 #include "store/machine/shard/catalog.h"
 #include "store/record/service/address.h"
 #include "store/record/table/fields.h"
@@ -19,11 +15,6 @@
 #include <string.h>
 
 typedef unsigned long long ull;
-
-static struct sim_operator *operator_of(struct sim_guest *guest)
-{
-	return (struct sim_operator *)guest;
-}
 
 /* ---- reading and writing records ------------------------------------------------ */
 
@@ -115,7 +106,7 @@ void sim_put_timing(struct blx__rng *rng, const struct sim_plan *plan, struct bl
 /* A host that nobody lets in any more runs a shared one for ever. */
 static bool has_shared(const struct sim_operator *op)
 {
-	return (op->guest.cluster->plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) == 0;
+	return (op->operators->cluster->plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) == 0;
 }
 
 void sim_service_set_unit(struct blx__service *service, const char *name)
@@ -134,18 +125,26 @@ static int64_t draw_stop_ms(struct blx__rng *rng, const struct blx__service *ser
 	       (service->address[0] != '\0' ? BLX__ADDRESS_STOP_MIN_MS - 10 : 0);
 }
 
-static void define(struct sim_operator *op, struct blx__txn *txn)
+/* Mostly of a new service. Another definition would start again what an operator has stopped. */
+static bool define(struct sim_operator *op, const struct sim_member *member, struct sim_call *call)
 {
-	struct blx__rng *rng = &op->guest.rng;
+	const struct sim_plan *plan = member->cluster->plan;
+	struct blx__rng *rng = &op->user.guest.rng;
 	struct blx__service *service = calloc(1, sizeof *service);
-	bool is_apart = op->guest.cluster->plan->has_sharded_services;
-	char name[8];
+	unsigned unit = op->user.guest.number * 2 + (unsigned)blx__rng_below(rng, 2);
+	char name[16];
+	bool is_new;
 
-	(void)snprintf(name, sizeof name, "u%u", op->guest.number * 2 + op->defined % 2);
+	(void)snprintf(name, sizeof name, "u%u", unit);
+	is_new = sim_record_read(member, BLX_RECORD_SERVICE, name, service) == 0;
+	if (!is_new && sim_chance(rng, 750)) {
+		free(service);
+		sim_put_timing(rng, plan, &call->txn);
+		return sim_chance(rng, 200);
+	}
+	memset(service, 0, sizeof *service);
 	sim_service_set_unit(service, name);
-	service->state = BLX_SERVICE_STOPPED;
-	service->wanted = BLX_SERVICE_RUNNING;
-	if (op->guest.cluster->plan->site && sim_chance(rng, 500)) { /* it may be taken */
+	if (plan->site && sim_chance(rng, 500)) { /* it may be taken */
 		(void)snprintf(service->address, sizeof service->address, "10.0.0.%u/24",
 			50 + (unsigned)blx__rng_below(rng, 2));
 	}
@@ -153,238 +152,168 @@ static void define(struct sim_operator *op, struct blx__txn *txn)
 	service->failures_max = (int64_t)blx__rng_below(rng, 4);
 	service->shared =
 		has_shared(op) && service->address[0] == '\0' && blx__rng_below(rng, 3) == 0;
-	if (op->guest.cluster->plan->checks) {
-		sim_readiness_define(rng, service, (unsigned)sim_unit_number(name));
+	if (plan->checks) {
+		sim_readiness_define(rng, service, unit);
 	}
-	if (op->guest.cluster->plan->site) {
-		sim_readiness_define_port(rng, service, (unsigned)sim_unit_number(name));
+	if (plan->site) {
+		sim_readiness_define_port(rng, service, unit);
 	}
-	sim_colocator_define(&op->operators->colocator, (unsigned)sim_unit_number(name), service);
-	/* Without a session, a transaction must stay in one group. */
-	if (!is_apart || op->defined % 3 != 1) {
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, 0);
-	}
-	if (!is_apart || op->defined % 3 == 1) {
-		sim_put_timing(rng, op->guest.cluster->plan, txn);
-	}
+	sim_colocator_define(&op->operators->colocator, unit, service);
+	(void)sim_call_with_record(call, SIM_SERVICE_DEFINE, name, BLX_RECORD_SERVICE, service);
+	call->then = SIM_SERVICE_START;
 	free(service);
+	return true;
 }
 
-/* False: there is nothing to be changed. */
-static bool change_service(struct sim_operator *op, const struct sim_member *member,
-	const char *name, struct blx__txn *txn)
+static bool change_service(struct sim_operator *op, const char *name,
+	const struct blx__service *service, struct sim_call *call)
 {
-	struct blx__rng *rng = &op->guest.rng;
-	struct blx__service *service = calloc(1, sizeof *service);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+	struct blx__rng *rng = &op->user.guest.rng;
 
-	if (revision != 0) {
-		switch (blx__rng_below(rng, 5)) {
-		case 4:
-			service->shared = has_shared(op) && !service->shared;
-			break;
-		case 0:
-			service->wanted = BLX_SERVICE_STOPPED;
-			break;
-		case 1:
-			service->restart++;
-			break;
-		case 2:
-			service->stop_timeout = draw_stop_ms(rng, service);
-			break;
-		default:
-			service->wanted = BLX_SERVICE_RUNNING;
-			break;
-		}
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
+	switch (blx__rng_below(rng, 5)) {
+	case 0:
+		return sim_call_on(call, SIM_SERVICE_STOP, name);
+	case 1:
+		return sim_call_on(call, SIM_SERVICE_RESTART, name);
+	case 2:
+		return sim_call_with_json(call, SIM_SERVICE_SET, name, "{\"stop_timeout\": %d}",
+			(int)draw_stop_ms(rng, service));
+	case 3:
+		return sim_call_with_json(call, SIM_SERVICE_SET, name, "{\"shared\": %s}",
+			has_shared(op) && !service->shared ? "true" : "false");
+	default:
+		return sim_call_on(call, SIM_SERVICE_START, name);
 	}
-	free(service);
-	return revision != 0;
 }
 
 /* Tries to make a shared service exclusive while a copy is left on another host: first a stop, then
  * the change and a start. False: there is no such copy. */
-static bool make_exclusive(const struct sim_member *member, const char *name, struct blx__txn *txn)
+static bool make_exclusive(const struct sim_member *member, const char *name,
+	const struct blx__service *service, struct sim_call *call)
 {
-	struct blx__service *service = calloc(1, sizeof *service);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
 	unsigned copies =
 		sim_copies_owned(&member->cluster->copies, (unsigned)sim_unit_number(name));
 	bool is_stopped = service->wanted == BLX_SERVICE_STOPPED;
-	bool is_due = revision != 0 && service->shared && copies > (is_stopped ? 0 : 1);
 
-	if (is_due) {
-		service->shared = !is_stopped;
-		service->wanted = is_stopped ? BLX_SERVICE_RUNNING : BLX_SERVICE_STOPPED;
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
+	if (!service->shared || copies <= (is_stopped ? 0 : 1)) {
+		return false;
 	}
-	free(service);
-	return is_due;
+	if (!is_stopped) {
+		return sim_call_on(call, SIM_SERVICE_STOP, name);
+	}
+	call->then = SIM_SERVICE_START;
+	return sim_call_with_json(call, SIM_SERVICE_SET, name, "{\"shared\": false}");
 }
 
-static void id_of(const struct sim_operator *op, const char *service, char ret_id[32])
+bool sim_abort_migration(const struct sim_member *member, struct sim_call *call)
 {
-	bool is_marked = op->guest.cluster->plan->has_sharded_services;
+	char id[BLX_NAME_SIZE];
 
-	(void)snprintf(ret_id, 32, "m%u-%llu%s", op->guest.number, (ull)op->operators->migrations,
-		is_marked ? "-00000000" : "");
-	if (is_marked) {
-		blx__migration_id_mark(ret_id, service);
-	}
-}
-
-/* to NULL: to any node, and with a timeout that may be too short. */
-static bool migrate(struct sim_operator *op, const struct sim_member *member, const char *name,
-	const char *to, struct blx__txn *txn)
-{
-	struct blx__rng *rng = &op->guest.rng;
-	struct blx__service *service = calloc(1, sizeof *service);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
-	struct blx__migration *migration = calloc(1, sizeof *migration);
-	char id[32];
-
-	if (revision != 0 && service->owner[0] != '\0') {
-		(void)snprintf(migration->service, BLX_NAME_SIZE, "%s", name);
-		memcpy(migration->from, service->owner, BLX_NAME_SIZE);
-		migration->to[0] =
-			to != NULL ? to[0]
-				   : (char)('A' + blx__rng_below(rng, op->guest.cluster->count));
-		migration->timeout = to != NULL ? 0 : (int64_t)sim_spread(rng, 300, 6000);
-		migration->started_at = migration->state_at =
-			sim_member_time_ms((struct sim_member *)(uintptr_t)member) * 1000000;
-		(void)snprintf(migration->reason, BLX_NAME_SIZE, "operator");
-		op->operators->migrations++;
-		id_of(op, name, id);
-		sim_record_put(txn, BLX_RECORD_MIGRATION, id, migration, 0);
-	} else {
-		revision = 0;
-	}
-	free(service);
-	free(migration);
-	return revision != 0;
-}
-
-bool sim_abort_migration(const struct sim_member *member, const char *id, struct blx__txn *txn)
-{
-	struct blx__migration *migration = calloc(1, sizeof *migration);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_MIGRATION, id, migration);
-
-	if (revision != 0) {
-		migration->abort = 1;
-		sim_record_put(txn, BLX_RECORD_MIGRATION, id, migration, revision);
-	}
-	free(migration);
-	return revision != 0;
+	return sim_latest_migration(member, id) && sim_call_on(call, SIM_MIGRATION_ABORT, id);
 }
 
 bool sim_change_node(struct blx__rng *rng, const struct sim_member *member, const char *name,
-	struct blx__txn *txn)
+	struct sim_call *call)
 {
-	bool undo = rng == NULL;
 	struct blx__host *info = calloc(1, sizeof *info);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_HOST, name, info);
-	bool bad = !undo && blx__rng_below(rng, 2) == 0;
+	bool exists = sim_record_read(member, BLX_RECORD_HOST, name, info) != 0;
+	bool is_out = info->draining || info->evicted;
 
-	if (revision == 0 || (undo && !info->draining && !info->evicted)) {
-		free(info);
-		return false;
-	}
-	info->evicted = bad && blx__rng_below(rng, 3) == 0;
-	info->draining = bad && !info->evicted;
-	info->drain_deadline =
-		info->draining && blx__rng_below(rng, 2) == 0
-			? sim_member_time_ms((struct sim_member *)(uintptr_t)member) * 1000000
-			: 0;
-	sim_record_put(txn, BLX_RECORD_HOST, name, info, revision);
 	free(info);
-	return true;
+	if (rng == NULL || blx__rng_below(rng, 2) == 0) {
+		return is_out && sim_call_on(call, SIM_HOST_UNDRAIN, name);
+	}
+	call->deadline_ms = (uint32_t)blx__rng_below(rng, 2);
+	return exists &&
+	       sim_call_on(call, blx__rng_below(rng, 3) == 0 ? SIM_HOST_FAILOVER : SIM_HOST_DRAIN,
+		       name);
 }
 
-static bool meddle(struct sim_operator *op, const struct sim_member *member, const char *service,
-	const char *node, struct blx__txn *txn)
+static bool choose_for_service(struct sim_operator *op, const struct sim_meddling *what,
+	const struct blx__service *service, struct sim_call *call)
 {
-	char id[32];
-	struct sim_meddling what = {.member = member, .service = service, .node = node, .id = id};
+	struct blx__rng *rng = &op->user.guest.rng;
+	const struct sim_member *member = what->member;
 
-	id_of(op, service, id);
-	return sim_meddle(&op->guest.rng, &what, txn);
-}
-
-static bool choose_for_services(
-	struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
-{
-	struct blx__rng *rng = &op->guest.rng;
-	char service[8];
-	char node[8];
-	char id[32];
-
-	(void)snprintf(service, sizeof service, "u%u", (unsigned)blx__rng_below(rng, SIM_SERVICES));
-	(void)snprintf(node, sizeof node, "%c",
-		(char)('A' + blx__rng_below(rng, op->guest.cluster->count)));
-	if (make_exclusive(member, service, txn)) {
+	if (make_exclusive(member, what->service, service, call)) {
 		return true;
 	}
 	if (blx__rng_below(rng, 3) == 0) {
-		return meddle(op, member, service, node, txn);
+		return sim_meddle(rng, what, call);
 	}
 	switch (blx__rng_below(rng, 8)) {
 	case 0:
 	case 1:
-		op->defined++;
-		define(op, txn);
-		return true;
+		return define(op, member, call);
 	case 2:
-		return change_service(op, member, service, txn);
+		return service->unit[0] != '\0' && change_service(op, what->service, service, call);
 	case 3:
-		return sim_change_node(rng, member, node, txn);
+		return sim_change_node(rng, member, what->node, call);
 	case 4:
-		id_of(op, service, id);
-		return sim_abort_migration(member, id, txn);
+		return sim_abort_migration(member, call);
+	case 5:
+		return service->owner[0] != '\0' &&
+		       sim_put_migration(rng, what, service->owner, call);
 	default:
-		return migrate(op, member, service, NULL, txn);
+		return service->owner[0] != '\0' && service->owner[0] != what->node[0] &&
+		       sim_call_at(call, SIM_SERVICE_MIGRATE, what->service, what->node);
 	}
 }
 
-static bool bring_back(
-	struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
+static bool choose_for_services(
+	struct sim_operator *op, const struct sim_member *member, struct sim_call *call)
 {
-	struct blx__rng *rng = &op->guest.rng;
-	char node[2] = {(char)('A' + blx__rng_below(rng, op->guest.cluster->count)), '\0'};
-	char service[BLX_NAME_SIZE];
+	struct blx__rng *rng = &op->user.guest.rng;
+	struct blx__service *service = calloc(1, sizeof *service);
+	char node[2] = {(char)('A' + blx__rng_below(rng, member->cluster->count)), '\0'};
+	char name[16];
+	struct sim_meddling what = {
+		.member = member, .service = name, .node = node, .may_share = has_shared(op)};
+	bool is_due;
 
-	return sim_comeback_choose(member, node, sim_chance(rng, 300), service) &&
-	       migrate(op, member, service, node, txn);
+	(void)snprintf(name, sizeof name, "u%u", (unsigned)blx__rng_below(rng, SIM_SERVICES));
+	(void)sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+	is_due = choose_for_service(op, &what, service, call);
+	free(service);
+	return is_due;
 }
 
-static bool choose(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
+static bool choose(struct sim_operator *op, const struct sim_member *member, struct sim_call *call)
 {
-	const struct sim_plan *plan = op->guest.cluster->plan;
-	struct blx__rng *rng = &op->guest.rng;
+	const struct sim_plan *plan = member->cluster->plan;
+	struct blx__rng *rng = &op->user.guest.rng;
 
-	if (plan->site && sim_chance(rng, 100) && bring_back(op, member, txn)) {
+	if (!op->operators->has_timing) {
+		sim_put_timing(rng, plan, &call->txn);
 		return true;
+	}
+	if (plan->site && sim_chance(rng, 30)) {
+		char node[2] = {(char)('A' + blx__rng_below(rng, member->cluster->count)), '\0'};
+
+		return sim_call_on(
+			call, sim_chance(rng, 300) ? SIM_HOST_FILL : SIM_HOST_RESTORE, node);
 	}
 	if (plan->site && sim_chance(rng, 20)) {
-		sim_secrets_put(rng, txn);
+		sim_secrets_put(rng, &call->txn);
 		return true;
 	}
 	if (plan->calendar && (!plan->site || sim_chance(rng, 300))) {
-		return sim_timetable_choose(&op->operators->timetable, rng, member, txn);
+		return sim_timetable_choose(rng, member, call);
 	}
 	if (plan->copies && (!plan->site || sim_chance(rng, 600))) {
-		return sim_deployer_choose(&op->operators->deployer, rng, member, txn);
+		return sim_deployer_choose(&op->operators->deployer, rng, member, call);
 	}
-	return choose_for_services(op, member, txn);
+	return choose_for_services(op, member, call);
 }
 
-bool sim_restore_nodes(const struct sim_member *member, struct blx__txn *txn)
+bool sim_restore_nodes(const struct sim_member *member, struct sim_call *call)
 {
 	unsigned i;
 	char node[8];
 
 	for (i = 0; i < member->cluster->count; i++) {
 		(void)snprintf(node, sizeof node, "%c", (char)('A' + i));
-		if (sim_change_node(NULL, member, node, txn)) {
+		if (sim_change_node(NULL, member, node, call)) {
 			return true;
 		}
 	}
@@ -393,94 +322,66 @@ bool sim_restore_nodes(const struct sim_member *member, struct blx__txn *txn)
 
 /* Forces a first start that waits for a node whose host may never return. */
 static bool force_start(struct sim_operators *operators, const struct sim_member *member,
-	unsigned unit, struct blx__txn *txn)
+	unsigned unit, struct sim_call *call)
 {
 	struct blx__service *service = calloc(1, sizeof *service);
 	char name[8];
-	uint64_t revision;
 	bool is_due;
 
 	(void)snprintf(name, sizeof name, "u%u", unit);
-	revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
-	is_due = revision != 0 && service->reason == BLX_REASON_GATE_PENDING &&
-		 service->owner[0] == '\0' &&
+	(void)sim_record_read(member, BLX_RECORD_SERVICE, name, service);
+	is_due = service->wanted == BLX_SERVICE_RUNNING &&
+		 service->reason == BLX_REASON_GATE_PENDING && service->owner[0] == '\0' &&
 		 service->gate_digest != blx__gate_digest(name, service);
+	free(service);
 	if (is_due) {
 		sim_packages_disable(&operators->packages, unit);
-		service->gate_digest = blx__gate_digest(name, service);
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
+		call->is_forced = true;
 	}
-	free(service);
-	return is_due;
+	return is_due && sim_call_on(call, SIM_SERVICE_START, name);
 }
 
-/* The commands wait for the end of a migration. A request at each turn would be a load, under which
- * a target that lags cannot catch up, and would queue more migrations than a run has time for. */
-static bool awaits_migration(const struct sim_member *member)
-{
-	static const char *const dirs[] = {":migrations", NULL};
-	const struct sim_member *leader = sim_cluster_leader(member->cluster);
-	char why[64];
-
-	return leader == NULL || !sim_dirs_are_empty(leader, dirs, why, sizeof why) ||
-	       !sim_dirs_are_empty(member, dirs, why, sizeof why);
-}
-
-static bool repair(struct sim_operator *op, const struct sim_member *member, struct blx__txn *txn)
+/* One operator does this, by the leader's replica, and only after the other's last call. So no call
+ * undoes a later one. */
+static bool repair(struct sim_operator *op, struct sim_call *call)
 {
 	struct sim_operators *operators = op->operators;
 	const struct sim_plan *plan = operators->cluster->plan;
-	char service[BLX_NAME_SIZE];
+	const struct sim_member *leader = sim_cluster_leader(operators->cluster);
 	unsigned i;
 
+	if (op != &operators->list[0] || leader == NULL || sim_operators_are_busy(operators)) {
+		return false;
+	}
 	for (i = 0; i < SIM_SERVICES && sim_cluster_has_lost_host(operators->cluster); i++) {
-		if (force_start(operators, member, i, txn)) {
+		if (force_start(operators, leader, i, call)) {
 			return true;
 		}
 	}
 	if (operators->finale.stage == SIM_FINALE_DRAIN
-			? sim_finale_drain(&operators->finale, member, txn)
-			: sim_restore_nodes(member, txn)) {
+			? sim_finale_drain(&operators->finale, leader, call)
+			: sim_restore_nodes(leader, call)) {
 		return true;
 	}
-	if (sim_colocator_conclude(&operators->colocator, member, txn)) {
-		return true;
-	}
-	if (sim_finale_choose_move(&operators->finale, member, service) &&
-		!awaits_migration(member)) {
-		return migrate(op, member, service, operators->finale.target->name, txn);
-	}
-	return (plan->copies && sim_deployer_conclude(&operators->deployer, member, txn)) ||
-	       (plan->calendar && sim_timetable_conclude(member, txn));
+	return sim_colocator_conclude(&operators->colocator, leader, call) ||
+	       sim_finale_move(&operators->finale, leader, call) ||
+	       (plan->copies && sim_deployer_conclude(&operators->deployer, leader, call)) ||
+	       (plan->calendar && sim_timetable_conclude(&operators->timetable, leader, call));
 }
 
-static void turn(struct sim_guest *guest, struct sim_member *member)
+static bool on_choose(struct sim_user *user, struct sim_member *member, struct sim_call *call)
 {
-	struct sim_operator *op = operator_of(guest);
-	struct blx__buf body;
-	struct blx__txn txn;
-	bool asks;
+	struct sim_operator *op = (struct sim_operator *)user;
 
-	blx__txn_init(&txn);
-	asks = op->operators->stopping ? repair(op, member, &txn)
-				       : sim_packages_install(&op->operators->packages, member) &&
-						 choose(op, member, &txn);
-	if (!asks) {
-		blx__txn_finish(&txn);
-		sim_guest_turn_after(guest, 100 * SIM_MS);
-		return;
+	if (op->operators->stopping) {
+		return repair(op, call);
 	}
-	blx__buf_init(&body);
-	blx__command_of_txn(&txn, &body);
-	blx__txn_finish(&txn);
-	op->operators->asked++;
-	sim_guest_ask(guest, member, BLX__OP_WRITE, &body, 1000);
+	return sim_packages_install(&op->operators->packages, member) && choose(op, member, call);
 }
 
-static void answer(struct sim_guest *guest, const struct blx__response *response)
+static uint64_t on_result(struct sim_user *user, const struct sim_call *call, int code)
 {
-	(void)response;
-	sim_guest_turn_after(guest, sim_spread(&guest->rng, 1, 400) * SIM_MS);
+	return sim_spread(&user->guest.rng, 1, 400) * SIM_MS;
 }
 
 /* ---- the whole ------------------------------------------------------------------ */
@@ -497,10 +398,20 @@ void sim_operators_init(struct sim_operators *operators, struct sim_guests *gues
 		struct sim_operator *op = &operators->list[i];
 
 		op->operators = operators;
-		op->guest.turn = turn;
-		op->guest.answer = answer;
-		sim_guest_init(&op->guest, guests, "operator", i);
+		op->user = (struct sim_user){
+			.choose = on_choose, .take = on_result, .idle_ns = 100 * SIM_MS};
+		sim_user_init(&op->user, guests, "operator", i);
 	}
+}
+
+bool sim_operators_are_busy(const struct sim_operators *operators)
+{
+	for (unsigned i = 0; i < operators->count; i++) {
+		if (sim_user_is_busy(&operators->list[i].user)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 void sim_operators_begin(struct sim_operators *operators)
@@ -548,12 +459,14 @@ static void see_service(struct sim_operators *operators, int unit, const struct 
 
 void sim_operators_see(struct sim_operators *operators, const struct blx__change *change)
 {
+	static const char lease[] = ":config\0host.lease";
 	const struct blx__item *item =
 		change->new_item != NULL ? change->new_item : change->old_item;
 	const uint8_t *name;
 	size_t len;
 	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len);
 
+	operators->has_timing |= blx__item_begins(item, lease, sizeof lease - 1);
 	sim_deployer_see(&operators->deployer, change);
 	sim_colocator_see(&operators->colocator, change);
 	sim_packages_see(&operators->packages, change);

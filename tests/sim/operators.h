@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Those who say what is to run: they define services, start and stop them, have them
- * moved, drain nodes, say that some are dead, and take it back, each by a replica that
- * may be old. When all is quiet again each service that is wanted runs once, no other
+ * moved, drain nodes, say that some are dead, and take it back, each by the public call
+ * (user.h). When all is quiet again each service that is wanted runs once, no other
  * does, and no migration is left.
  */
 #ifndef SIM_OPERATORS_H
 #define SIM_OPERATORS_H
 
+#include "user.h"
 #include "colocator.h"
 #include "deployer.h"
 #include "finale.h"
-#include "guest.h"
 #include "manager.h"
 #include "packages.h"
 #include "readiness.h"
@@ -23,9 +23,8 @@
 #define SIM_OPERATORS_MAX 2
 
 struct sim_operator {
-	struct sim_guest guest; /* first */
+	struct sim_user user; /* first */
 	struct sim_operators *operators;
-	unsigned defined; /* so many services */
 };
 
 struct sim_operators {
@@ -38,16 +37,17 @@ struct sim_operators {
 	struct sim_finale finale;
 	struct sim_deployer deployer;
 	struct sim_colocator colocator;
-	uint64_t asked; /* counter */
-	uint64_t migrations;
+	bool has_timing;
 	bool stopping;
-	bool undone; /* what would keep services from running is taken back */
 };
 
 void sim_operators_init(struct sim_operators *operators, struct sim_guests *guests);
 /* Call when the cluster exists. */
 void sim_operators_begin(struct sim_operators *operators);
 void sim_operators_stop(struct sim_operators *operators);
+
+/* Returns whether one of them waits for the end of a call. */
+bool sim_operators_are_busy(const struct sim_operators *operators);
 
 /* Some member was the first to apply this: services and migrations are part of the story. */
 void sim_operators_see(struct sim_operators *operators, const struct blx__change *change);
@@ -61,12 +61,13 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 void sim_put_timing(struct blx__rng *rng, const struct sim_plan *plan, struct blx__txn *txn);
 
 /* These return false if there is nothing to change. */
-bool sim_abort_migration(const struct sim_member *member, const char *id, struct blx__txn *txn);
 /* Drains or evicts the node, or takes that back. rng NULL: only takes it back. */
 bool sim_change_node(struct blx__rng *rng, const struct sim_member *member, const char *name,
-	struct blx__txn *txn);
+	struct sim_call *call);
 /* Takes back the drain or the eviction of one node. */
-bool sim_restore_nodes(const struct sim_member *member, struct blx__txn *txn);
+bool sim_restore_nodes(const struct sim_member *member, struct sim_call *call);
+/* Aborts the latest migration of an operator. */
+bool sim_abort_migration(const struct sim_member *member, struct sim_call *call);
 
 /* Returns the leader, and switches off the hosts that it has removed. NULL: there is none. */
 struct sim_member *sim_operators_leader(struct sim_cluster *cluster, char *ret_why, size_t size);

@@ -69,18 +69,23 @@ static bool may_wait(const struct sim_member *member, const struct blx__service 
 	return may;
 }
 
-/* Two groups of shards can each accept a service with one address. The second must then wait, and
- * name the service that has it. */
+/* Two groups of shards can each accept a service with one address. The second then has no place. */
 static bool awaits_address(const struct sim_member *member, const struct blx__service *service)
 {
-	struct blx__service *holder = calloc(1, sizeof *holder);
-	char name[BLX_NAME_SIZE];
-	bool awaits =
-		member->cluster->plan->has_sharded_services && service->owner[0] == '\0' &&
-		sscanf(service->detail, "its address belongs to service %63[^:]", name) == 1 &&
-		sim_record_read(member, BLX_RECORD_SERVICE, name, holder) != 0 &&
-		holder->owner[0] != '\0' && strcmp(holder->address, service->address) == 0;
+	struct blx__service *holder;
+	bool awaits = false;
+	char name[8];
 
+	if (!member->cluster->plan->has_sharded_services || service->owner[0] != '\0' ||
+		service->address[0] == '\0' || service->reason != BLX_REASON_NO_PLACE) {
+		return false;
+	}
+	holder = calloc(1, sizeof *holder);
+	for (unsigned i = 0; i < SIM_SERVICES && !awaits; i++) {
+		(void)snprintf(name, sizeof name, "u%u", i);
+		(void)sim_record_read(member, BLX_RECORD_SERVICE, name, holder);
+		awaits = holder->owner[0] != '\0' && strcmp(holder->address, service->address) == 0;
+	}
 	free(holder);
 	return awaits;
 }
@@ -293,7 +298,6 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 {
 	const struct sim_plan *plan = operators->cluster->plan;
 	struct sim_member *leader;
-	unsigned i;
 
 	if (operators->count == 0) {
 		return true;
@@ -305,15 +309,14 @@ bool sim_operators_done(struct sim_operators *operators, char *ret_why, size_t s
 	if (sim_finale_is_busy(&operators->finale, leader, ret_why, size)) {
 		return false;
 	}
-	for (i = 0; i < operators->count; i++) {
-		if (operators->list[i].guest.call != NULL) {
-			(void)snprintf(ret_why, size, "an operator waits for an answer");
-			return false;
-		}
+	if (sim_operators_are_busy(operators)) {
+		(void)snprintf(ret_why, size, "an operator waits for an answer");
+		return false;
 	}
 	return (!sim_plan_has_plain_services(plan) ||
 		       services_done(operators, leader, ret_why, size)) &&
-	       (!plan->calendar || sim_timetable_done(leader, ret_why, size)) &&
+	       (!plan->calendar ||
+		       sim_timetable_done(&operators->timetable, leader, ret_why, size)) &&
 	       (!plan->copies || sim_deployer_done(&operators->deployer, leader, ret_why, size)) &&
 	       departed_have_nothing(leader, ret_why, size);
 }

@@ -12,73 +12,64 @@
 #include "meddler.h"
 #include "operators.h"
 #include "sim/world/memory.h"
-#include "store/machine/command.h"
 #include "store/record/table/structs.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define SERVICES 3
 
-static struct sim_regions *regions_of(struct sim_guest *guest)
-{
-	return blx__container_of(guest, struct sim_region_guest, guest)->regions;
-}
-
-static void service_change(struct sim_guest *guest, struct sim_member *member, struct blx__txn *txn)
+static bool service_change(struct blx__rng *rng, struct sim_member *member, struct sim_call *call)
 {
 	struct blx__service *service = sim_alloc(sizeof *service);
-	uint64_t what = blx__rng_below(&guest->rng, 6);
-	uint64_t revision;
+	uint64_t what = blx__rng_below(rng, 6);
 	char name[8];
 
-	(void)snprintf(name, sizeof name, "u%u", (unsigned)blx__rng_below(&guest->rng, SERVICES));
-	revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
-	if (revision == 0) {
+	(void)snprintf(name, sizeof name, "u%u", (unsigned)blx__rng_below(rng, SERVICES));
+	if (sim_record_read(member, BLX_RECORD_SERVICE, name, service) == 0 || what == 0) {
+		memset(service, 0, sizeof *service);
 		sim_service_set_unit(service, name);
-		service->state = BLX_SERVICE_STOPPED;
+		service->stop_timeout = (int64_t)sim_spread(rng, 20, 600);
+		(void)sim_call_with_record(
+			call, SIM_SERVICE_DEFINE, name, BLX_RECORD_SERVICE, service);
+		call->then = SIM_SERVICE_START;
+	} else if (what == 1) {
+		(void)sim_call_on(call, SIM_SERVICE_RESTART, name);
+	} else {
+		(void)sim_call_on(call, what == 2 ? SIM_SERVICE_STOP : SIM_SERVICE_START, name);
 	}
-	if (revision == 0 || what == 0) {
-		service->stop_timeout = (int64_t)sim_spread(&guest->rng, 20, 600);
-	}
-	service->restart += revision != 0 && what == 1;
-	service->wanted = what == 2 ? BLX_SERVICE_STOPPED : BLX_SERVICE_RUNNING;
-	sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
 	free(service);
+	return true;
 }
 
 /* Each cluster has settings of its own. The second one must be empty when it first follows. */
-static void on_turn(struct sim_guest *guest, struct sim_member *member)
+static bool on_choose(struct sim_user *user, struct sim_member *member, struct sim_call *call)
 {
-	struct sim_regions *regions = regions_of(guest);
-	unsigned side = sim_cluster_side(guest->cluster, member->number);
-	struct blx__buf body = {0};
-	struct blx__txn txn;
+	struct sim_regions *regions = blx__container_of(user, struct sim_regions, deployer);
+	unsigned side = sim_cluster_side(member->cluster, member->number);
+	struct blx__rng *rng = &user->guest.rng;
 
 	if (regions->is_calm) {
-		return;
+		return false;
 	}
-	blx__txn_init(&txn);
 	if (regions->sides[side].region.role == BLX__REGION_PRIMARY &&
-		(side == 0 || regions->sides[1].has_followed) && sim_chance(&guest->rng, 700)) {
-		service_change(guest, member, &txn);
-	} else {
-		sim_put_timing(&guest->rng, guest->cluster->plan, &txn);
+		(side == 0 || regions->sides[1].has_followed) && sim_chance(rng, 700)) {
+		return service_change(rng, member, call);
 	}
-	blx__command_of_txn(&txn, &body);
-	blx__txn_finish(&txn);
-	sim_guest_ask(guest, member, BLX__OP_WRITE, &body, 1000);
+	sim_put_timing(rng, member->cluster->plan, &call->txn);
+	return true;
 }
 
-static void on_answer(struct sim_guest *guest, const struct blx__response *response)
+static uint64_t on_result(struct sim_user *user, const struct sim_call *call, int code)
 {
-	sim_guest_turn_after(guest, sim_spread(&guest->rng, 20 * SIM_MS, 600 * SIM_MS));
+	return sim_spread(&user->guest.rng, 20 * SIM_MS, 600 * SIM_MS);
 }
 
 void sim_region_services_init(struct sim_regions *regions, struct sim_guests *guests)
 {
-	regions->deployer = (struct sim_region_guest){
-		.guest = {.turn = on_turn, .answer = on_answer}, .regions = regions};
-	sim_guest_init(&regions->deployer.guest, guests, "deployer", 0);
+	regions->deployer =
+		(struct sim_user){.choose = on_choose, .take = on_result, .idle_ns = SIM_S};
+	sim_user_init(&regions->deployer, guests, "deployer", 0);
 }
 
 const char *sim_region_services_miss(struct sim_regions *regions, unsigned primary)

@@ -10,7 +10,7 @@
  */
 #ifndef BLX_SIM_REGIONS_H
 #define BLX_SIM_REGIONS_H
-#include "guest.h"
+#include "user.h"
 #include "nemesis.h"
 #include "store/kv/path.h"
 #include "store/machine/machine.h"
@@ -131,7 +131,7 @@ struct sim_regions {
 	struct sim_region_guest tellers[SIM_TELLERS_MAX];
 	struct sim_region_guest tenant;
 	struct sim_region_guest sharder;
-	struct sim_region_guest deployer; /* of services */
+	struct sim_user deployer; /* of services */
 	struct sim_region_operator admin;
 	bool is_calm;    /* the faults have ended */
 	uint64_t aim_ns; /* no fault is aimed before */

@@ -8,8 +8,10 @@
 #include "cluster.h"
 #include "drills.h"
 #include "grower.h"
+#include "handles.h"
 #include "host_faults.h"
 #include "impostor.h"
+#include "invariants.h"
 #include "sim/world/memory.h"
 #include "mutate.h"
 #include "nemesis.h"
@@ -94,6 +96,7 @@ static void on_change(const struct blx__change *change, void *data)
 {
 	struct run *run = data;
 
+	sim_invariants_see(&run->cluster, change);
 	sim_tenants_see(&run->tenants, change);
 	sim_starters_see(&run->starters, change);
 	sim_strangers_see(&run->strangers, change);
@@ -104,6 +107,11 @@ static void on_change(const struct blx__change *change, void *data)
 	if (run->cluster.vms != NULL) {
 		sim_vms_see(run->cluster.vms, change);
 	}
+}
+
+static void on_region_change(const struct blx__change *change, void *data)
+{
+	sim_invariants_see(data, change);
 }
 
 /* What the library says of itself is part of the story. */
@@ -219,6 +227,17 @@ static void run_quiet(struct run *run)
 	}
 }
 
+static void close_handles(struct run *run)
+{
+	const char *left;
+
+	sim_users_stop(&run->guests);
+	left = run->cluster.handles != NULL ? sim_env_left(run->cluster.handles->host) : NULL;
+	if (left != NULL) {
+		sim_fail(&run->world, "the remote handles are closed, and leave %s behind", left);
+	}
+}
+
 static bool all_down(const struct run *run)
 {
 	unsigned i;
@@ -303,6 +322,9 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 		sim_consumers_stop(run->cluster.groups->consumers);
 	}
 	if (!run->world.failed) {
+		close_handles(run);
+	}
+	if (!run->world.failed) {
 		check_disks(run, plan);
 	}
 	if (!run->world.failed) {
@@ -320,6 +342,8 @@ static void run_regions(struct run *run, const struct sim_plan *plan)
 	if (!sim_cluster_create(&run->cluster, &run->world, plan)) {
 		return;
 	}
+	run->cluster.checks.on_change = run->cluster.far_checks.on_change = on_region_change;
+	run->cluster.checks.data = run->cluster.far_checks.data = &run->cluster;
 	sim_regions_begin(run->cluster.regions);
 	sim_guests_begin(&run->guests);
 	sim_nemesis_begin(&run->nemesis);
@@ -329,6 +353,9 @@ static void run_regions(struct run *run, const struct sim_plan *plan)
 		sim_host_faults_end(&run->host_faults);
 		sim_nemesis_end(&run->nemesis);
 		sim_regions_settle(run->cluster.regions);
+	}
+	if (!run->world.failed) {
+		close_handles(run);
 	}
 	if (!run->world.failed) {
 		run_down(run);
@@ -388,7 +415,7 @@ static void outcome_of(const struct run *run, struct sim_outcome *ret)
 		.bound_writes = run->strangers.written,
 		.bound_refusals = run->strangers.refused,
 		.thefts = run->impostor.thefts,
-		.operated = run->operators.asked + run->vm_operators.asked,
+		.operated = sim_users_count(&run->guests),
 		.started = run->cluster.copies.starts,
 		.guarded = run->cluster.copies.guarded,
 		.killed = run->cluster.copies.killed,
@@ -470,6 +497,7 @@ static struct blx__image *run_one(
 	sim_guests_finish(&run->guests);
 	sim_admin_finish(&run->admin);
 	sim_cluster_finish(&run->cluster);
+	sim_users_finish(&run->guests);
 	sim_vm_operators_finish(&run->vm_operators);
 	sim_upkeep_destroy(run->upkeep);
 	sim_groups_destroy(run->cluster.groups);

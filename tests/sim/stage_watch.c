@@ -10,8 +10,8 @@
 #include <string.h>
 
 struct sim_stage_watch {
-	struct sim_handles handles;
-	blx_watch *watch; /* owned; NULL: none is open */
+	struct sim_handles *handles; /* a reference */
+	blx_watch *watch;            /* owned; NULL: none is open */
 	char pattern[64];
 	char events[256]; /* that were not told yet, each after a space */
 };
@@ -44,7 +44,7 @@ static bool open_at(struct sim_stage *stage, struct sim_member *member, const ch
 	opts.data = own;
 	sim_env_enter(&member->env, false);
 	rv = blx_watch_open(
-		sim_handles_local(&own->handles, member), own->pattern, &opts, &own->watch, &error);
+		sim_handles_local(own->handles, member), own->pattern, &opts, &own->watch, &error);
 	sim_env_leave(&member->env);
 	(void)snprintf(stage->answer, stage->answer_size, "%s", rv == 0 ? "ok" : error.message);
 	return rv == 0;
@@ -54,7 +54,7 @@ bool sim_stage_watch_open(struct sim_stage *stage, struct sim_member *member, co
 {
 	if (stage->watch == NULL) {
 		stage->watch = sim_alloc(sizeof *stage->watch);
-		sim_handles_init(&stage->watch->handles, &stage->cluster);
+		stage->watch->handles = sim_handles_ref(&stage->cluster);
 	}
 	(void)snprintf(stage->watch->pattern, sizeof stage->watch->pattern, "%s", pattern);
 	return open_at(stage, member, NULL);
@@ -105,7 +105,7 @@ void sim_stage_watch_finish(struct sim_stage *stage)
 {
 	if (stage->watch != NULL) {
 		PRE(stage->watch->watch == NULL);
-		sim_handles_finish(&stage->watch->handles);
+		sim_handles_unref(stage->watch->handles);
 		free(stage->watch);
 	}
 }

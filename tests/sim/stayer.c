@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "stayer.h"
 
+#include "availability.h"
 #include "meddler.h"
 #include "operators.h"
 #include "sim/world/memory.h"
-#include "store/machine/command.h"
 #include "store/record/table/fields.h"
 #include "store/record/rule/rule.h"
 #include "store/record/service/waiver.h"
@@ -47,16 +47,17 @@ static bool is_gone(const struct sim_member *member, const char *name)
 }
 
 /* A host that is lost for good is switched off here, as far as the unit goes. */
-static bool confirm(const struct sim_member *member, struct blx__service *service, unsigned number)
+static bool is_off(
+	const struct sim_member *member, const struct blx__service *service, unsigned number)
 {
 	struct sim_cluster *cluster = member->cluster;
 	bool is_removed;
-	bool is_off;
+	bool is;
 
 	if (!blx__waiver_awaits_host(service) || blx__service_has_ended(service)) {
 		return false;
 	}
-	is_off = is_removed = is_gone(member, service->seen_node);
+	is = is_removed = is_gone(member, service->seen_node);
 	for (unsigned i = 0; i < cluster->count; i++) {
 		struct sim_member *host = &cluster->members[i];
 		struct sim_unit *unit = &host->manager.list[number];
@@ -67,147 +68,140 @@ static bool confirm(const struct sim_member *member, struct blx__service *servic
 		if (is_lost(host) || is_removed) {
 			sim_unit_switch_off(unit);
 		}
-		is_off = is_off || is_lost(host) || (host->manager.is_off && cluster->vms == NULL);
+		is = is || is_lost(host) || (host->manager.is_off && cluster->vms == NULL);
 	}
-	if (is_off) {
-		service->waiver = BLX_WAIVER_HOST_OFF;
-	}
-	return is_off;
+	return is;
 }
 
-static bool change_vm(const struct sim_member *member, const char *name, struct blx__txn *txn)
+/* Confirms a stop by the leader's replica. By an older one, it might name the wrong host. */
+static bool confirm(
+	struct blx__rng *rng, struct sim_cluster *cluster, unsigned unit, struct sim_call *call)
 {
-	struct blx__vm *vm = sim_alloc(sizeof *vm);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_VM, name, vm);
+	const struct sim_member *leader = sim_cluster_leader(cluster);
+	const struct sim_member *host;
+	struct blx__service *service;
+	char name[SIM_UNIT_NAME_SIZE];
+	bool is_due;
 
-	if (revision != 0) {
-		vm->without_quorum = !vm->without_quorum;
-		sim_record_put(txn, BLX_RECORD_VM, name, vm, revision);
+	if (leader == NULL) {
+		return false;
 	}
-	free(vm);
-	return revision != 0;
+	service = sim_alloc(sizeof *service);
+	name_of(&cluster->copies, unit, name);
+	is_due = sim_record_read(leader, BLX_RECORD_SERVICE, name, service) != 0 &&
+		 is_off(leader, service, unit);
+	host = is_due ? sim_host_named(cluster, service->seen_node) : NULL;
+	free(service);
+	if (host != NULL && host->manager.is_off && rng != NULL && sim_chance(rng, 500)) {
+		return sim_call_on(call, SIM_HOST_CONFIRM_OFF, host->name);
+	}
+	return is_due && sim_call_on(call, SIM_SERVICE_CONFIRM_STOPPED, name);
 }
 
 /* rng NULL: only ends a maintenance, or confirms. Returns false if there is nothing to change. */
 static bool change_service(
-	struct blx__rng *rng, const struct sim_member *member, unsigned unit, struct blx__txn *txn)
+	struct blx__rng *rng, const struct sim_member *member, unsigned unit, struct sim_call *call)
 {
-	struct blx__service *service = sim_alloc(sizeof *service);
+	struct blx__service *service;
 	char name[SIM_UNIT_NAME_SIZE];
-	uint64_t revision;
-	bool is_due;
+	bool is_due = false;
 
-	name_of(&member->cluster->copies, unit, name);
-	revision = sim_record_read(member, BLX_RECORD_SERVICE, name, service);
-	is_due = revision != 0;
-	if (is_due && !confirm(member, service, unit)) {
-		if (rng == NULL || service->maintenance || sim_chance(rng, 200)) {
-			is_due = rng != NULL || service->maintenance;
-			service->maintenance = !service->maintenance;
-		} else if (service->without_quorum && sim_chance(rng, 500)) {
-			is_due = false; /* so most services stay */
-		} else if (service->vm) {
-			free(service);
-			return change_vm(member, name, txn);
-		} else {
-			service->without_quorum = !service->without_quorum;
-		}
+	if (confirm(rng, member->cluster, unit, call)) {
+		return true;
 	}
-	if (is_due) {
-		sim_record_put(txn, BLX_RECORD_SERVICE, name, service, revision);
+	service = sim_alloc(sizeof *service);
+	name_of(&member->cluster->copies, unit, name);
+	if (sim_record_read(member, BLX_RECORD_SERVICE, name, service) == 0) {
+		is_due = false;
+	} else if (service->maintenance || (rng != NULL && sim_chance(rng, 200))) {
+		call->is_on = !service->maintenance;
+		is_due = sim_call_on(call, SIM_SERVICE_SET_MAINTENANCE, name);
+	} else if (rng != NULL && !(service->without_quorum && sim_chance(rng, 500))) {
+		/* So most services stay. */
+		is_due = sim_call_with_json(call, service->vm ? SIM_VM_SET : SIM_SERVICE_SET, name,
+			"{\"without_quorum\": \"%s\"}",
+			service->without_quorum ? "failover" : "stay");
 	}
 	free(service);
 	return is_due;
 }
 
 static bool change_node(
-	const struct sim_member *member, unsigned host, bool is_on, struct blx__txn *txn)
+	const struct sim_member *member, unsigned host, bool is_on, struct sim_call *call)
 {
 	const char *name = member->cluster->members[host].name;
 	struct blx__host *node = sim_alloc(sizeof *node);
-	uint64_t revision = sim_record_read(member, BLX_RECORD_HOST, name, node);
-	bool is_due = revision != 0 && node->maintenance != is_on;
+	bool is_due = sim_record_read(member, BLX_RECORD_HOST, name, node) != 0 &&
+		      node->maintenance != is_on;
 
-	if (is_due) {
-		node->maintenance = is_on;
-		sim_record_put(txn, BLX_RECORD_HOST, name, node, revision);
-	}
 	free(node);
-	return is_due;
+	call->is_on = is_on;
+	return is_due && sim_call_on(call, SIM_HOST_SET_MAINTENANCE, name);
 }
 
-static bool repair(const struct sim_member *member, struct blx__txn *txn)
+static bool repair(const struct sim_member *member, struct sim_call *call)
 {
 	const struct sim_cluster *cluster = member->cluster;
 	bool is_due = false;
 
 	for (unsigned i = 0; !is_due && i < cluster->count; i++) {
-		is_due = change_node(member, i, false, txn);
+		is_due = change_node(member, i, false, call);
 	}
 	for (unsigned i = 0; !is_due && i < cluster->copies.count; i++) {
-		is_due = change_service(NULL, member, i, txn);
+		is_due = change_service(NULL, member, i, call);
 	}
 	return is_due;
 }
 
-static bool choose(struct sim_guest *guest, const struct sim_member *member, struct blx__txn *txn)
+static bool choose(struct sim_guest *guest, const struct sim_member *member, struct sim_call *call)
 {
 	struct blx__rng *rng = &guest->rng;
 	unsigned host = (unsigned)blx__rng_below(rng, guest->cluster->count);
 	unsigned unit = (unsigned)blx__rng_below(rng, guest->cluster->copies.count);
 
-	return sim_chance(rng, 250) ? change_node(member, host, sim_chance(rng, 200), txn)
-				    : change_service(rng, member, unit, txn);
+	return sim_chance(rng, 250) ? change_node(member, host, sim_chance(rng, 200), call)
+				    : change_service(rng, member, unit, call);
 }
 
-static void on_turn(struct sim_guest *guest, struct sim_member *member)
+static bool on_choose(struct sim_user *user, struct sim_member *member, struct sim_call *call)
 {
-	struct blx__buf body = {0};
-	struct blx__txn txn;
+	const struct sim_member *leader = sim_cluster_leader(member->cluster);
 
-	blx__txn_init(&txn);
-	if (((struct sim_stayer *)guest)->is_calm ? repair(member, &txn)
-						  : choose(guest, member, &txn)) {
-		blx__command_of_txn(&txn, &body);
-		sim_guest_ask(guest, member, BLX__OP_WRITE, &body, 1000);
-	} else {
-		sim_guest_turn_after(guest, 100 * SIM_MS);
+	if (((struct sim_stayer *)user)->is_calm) {
+		return leader != NULL && repair(leader, call);
 	}
-	blx__txn_finish(&txn);
+	return choose(&user->guest, member, call);
 }
 
-static void on_answer(struct sim_guest *guest, const struct blx__response *response)
+static uint64_t on_result(struct sim_user *user, const struct sim_call *call, int code)
 {
-	sim_guest_turn_after(guest, sim_spread(&guest->rng, 20, 800) * SIM_MS);
+	return sim_spread(&user->guest.rng, 20, 800) * SIM_MS;
 }
 
 void sim_stayer_init(struct sim_stayer *stayer, struct sim_guests *guests)
 {
-	*stayer = (struct sim_stayer){.guest = {.turn = on_turn, .answer = on_answer}};
+	*stayer = (struct sim_stayer){
+		.user = {.choose = on_choose, .take = on_result, .idle_ns = 100 * SIM_MS}};
 	if (guests->cluster->plan->stay) {
-		sim_guest_init(&stayer->guest, guests, "stayer", 0);
+		sim_user_init(&stayer->user, guests, "stayer", 0);
 	}
 }
 
 bool sim_stayer_done(struct sim_stayer *stayer, char *ret_why, size_t size)
 {
-	const struct sim_member *leader;
-	struct blx__txn txn;
-	bool is_done;
+	struct sim_cluster *cluster = stayer->user.guest.cluster;
+	struct sim_member *leader;
 
 	stayer->is_calm = true;
-	if (stayer->guest.cluster == NULL) {
+	if (cluster == NULL) {
 		return true;
 	}
-	leader = sim_operators_leader(stayer->guest.cluster, ret_why, size);
+	leader = sim_operators_leader(cluster, ret_why, size);
 	if (leader == NULL) {
 		return false;
 	}
-	blx__txn_init(&txn);
-	is_done = stayer->guest.call == NULL && !repair(leader, &txn);
-	blx__txn_finish(&txn);
 	(void)snprintf(ret_why, size, "a maintenance or a wait for a lost host does not end");
-	return is_done;
+	return !sim_user_has_work(&stayer->user, leader);
 }
 
 /* ---- the judges ----------------------------------------------------------------- */
@@ -288,7 +282,7 @@ void sim_stayer_see(struct sim_stayer *stayer, const struct blx__change *change)
 {
 	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
 	const struct blx__item *items[] = {change->old_item, change->new_item};
-	struct sim_cluster *cluster = stayer->guest.cluster;
+	struct sim_cluster *cluster = stayer->user.guest.cluster;
 	struct blx__service *both;
 	const uint8_t *name;
 	size_t len;

@@ -8,11 +8,11 @@
 #ifndef SIM_STAYER_H
 #define SIM_STAYER_H
 
-#include "guest.h"
+#include "user.h"
 #include "store/watch/history.h"
 
 struct sim_stayer {
-	struct sim_guest guest; /* first; without a cluster in runs without --stay */
+	struct sim_user user; /* first; without a cluster in runs without --stay */
 	bool is_calm;
 };
 

@@ -8,7 +8,6 @@
 #include "store/kv/path.h"
 #include "store/machine/machine.h"
 #include "store/record/job/job.h"
-#include "store/record/table/replace.h"
 #include "store/record/rule/rule.h"
 
 #include <stdio.h>
@@ -32,11 +31,11 @@ static const char *name_of(const struct sim_cluster *cluster, unsigned number)
 
 /* A job as a replica has it. A revision of 0: there is no such record. */
 struct both {
+	unsigned number;
 	const char *name;
 	struct blx__job job;
 	uint64_t job_revision;
 	struct blx__service service;
-	uint64_t service_revision;
 };
 
 void sim_timetable_begin(struct sim_timetable *timetable, struct sim_cluster *cluster)
@@ -65,93 +64,84 @@ static struct both *read_both(const struct sim_member *member, unsigned number)
 	struct blx__image *image = sim_catalog_pin(member);
 	const struct blx__item *item = blx__tree_get(blx__image_tree(image), key.bytes, key.len);
 
+	both->number = number;
 	both->name = name_of(member->cluster, number);
 	if (item != NULL && blx__record_decode(&blx__job_record, blx__item_value(item),
 				    item->value_len, &both->job, NULL) == 0) {
 		both->job_revision = item->mod_revision;
 	}
 	blx__image_unref(image);
-	both->service_revision =
-		sim_record_read(member, BLX_RECORD_SERVICE, both->name, &both->service);
+	(void)sim_record_read(member, BLX_RECORD_SERVICE, both->name, &both->service);
 	return both;
-}
-
-static void put_job(const struct both *both, struct blx__txn *txn)
-{
-	struct blx__key key = key_of(BLX__JOBS_DIR, both->name);
-
-	(void)blx__record_replace(
-		txn, &blx__job_record, &both->job, key.bytes, key.len, both->job_revision);
-}
-
-/* The service comes first and alone, because a transaction without a session stays in one group. */
-static void put_service(struct both *both, struct blx__txn *txn)
-{
-	struct blx__service *service = &both->service;
-
-	if (both->service_revision == 0) {
-		sim_service_set_unit(service, both->name);
-		service->state = BLX_SERVICE_STOPPED;
-		service->job_state = BLX__JOB_IDLE;
-		service->stop_timeout = 100;
-	}
-	service->wanted = BLX_SERVICE_STOPPED;
-	sim_record_put(txn, BLX_RECORD_SERVICE, both->name, service, both->service_revision);
 }
 
 /* ---- the operators -------------------------------------------------------------- */
 
-static void change_job(struct blx__rng *rng, struct blx__job *job)
+/* fields are those of the job itself, as JSON. */
+static bool define(const struct both *both, const char *fields, struct sim_call *call)
 {
-	struct blx__run *active = blx__job_active(job);
-	uint64_t choice = job->calendar[0] != '\0' ? blx__rng_below(rng, 4) : 0;
+	char command[32] = "";
 
-	if (choice == 1 && blx__job_queued(job) == NULL) {
-		(void)blx__job_queue(job, BLX__RUN_BY_OPERATOR, 0);
-	} else if (choice == 2 && active != NULL) {
-		blx__run_stop(active, BLX__RUN_STOPPED, "", 0);
-	} else {
-		(void)snprintf(job->calendar, sizeof job->calendar, "*:*:0/%d",
-			1 + (int)blx__rng_below(rng, 2));
-		job->overlap = (int)blx__rng_below(rng, 3);
-		job->missed = (int)blx__rng_below(rng, 2);
-		job->timeout = sim_chance(rng, 300) ? (int64_t)sim_spread(rng, 200, 3000) : 0;
-		job->history = 2;
-		job->is_scheduled = job->is_scheduled && sim_chance(rng, 700);
+	if (sim_unit_is_transient((unsigned)sim_unit_number(both->name))) {
+		(void)snprintf(command, sizeof command, "\"/bin/%s\"", both->name);
 	}
+	return sim_call_with_json(call, SIM_JOB_DEFINE, both->name,
+		"{\"command\": [%s], \"stop_timeout\": 100, \"history\": 2, %s}", command, fields);
 }
 
-bool sim_timetable_choose(struct sim_timetable *timetable, struct blx__rng *rng,
-	const struct sim_member *member, struct blx__txn *txn)
+static bool schedule(struct blx__rng *rng, const struct both *both, struct sim_call *call)
 {
-	char node[2] = {(char)('A' + blx__rng_below(rng, timetable->cluster->count)), '\0'};
+	static const char *const overlaps[] = {"skip", "queue", "replace"};
+	int seconds = 1 + (int)blx__rng_below(rng, 2);
+	const char *overlap = overlaps[blx__rng_below(rng, 3)];
+	const char *missed = sim_chance(rng, 500) ? "run" : "skip";
+	int timeout_ms = sim_chance(rng, 300) ? (int)sim_spread(rng, 200, 3000) : 0;
+	char fields[128];
+
+	(void)snprintf(fields, sizeof fields,
+		"\"calendar\": \"*:*:0/%d\", \"overlap\": \"%s\", \"missed\": \"%s\", \"timeout\": "
+		"%d",
+		seconds, overlap, missed, timeout_ms);
+	return define(both, fields, call);
+}
+
+bool sim_timetable_choose(
+	struct blx__rng *rng, const struct sim_member *member, struct sim_call *call)
+{
+	static const enum sim_verb verbs[] = {SIM_JOB_RUN, SIM_JOB_RUN, SIM_JOB_STOP,
+		SIM_JOB_SUSPEND, SIM_JOB_REMOVE, SIM_SERVICE_STOP};
+	char node[2] = {(char)('A' + blx__rng_below(rng, member->cluster->count)), '\0'};
 	struct both *both = read_both(member, (unsigned)blx__rng_below(rng, JOBS));
 	uint64_t choice = blx__rng_below(rng, 40);
-	bool asks = true;
+	bool asks;
 
-	if (!timetable->has_timing) {
-		sim_put_timing(rng, timetable->cluster->plan, txn);
-	} else if (both->service_revision == 0 || choice == 0) {
-		put_service(both, txn);
-	} else if (both->job_revision == 0 || choice < 5) {
-		change_job(rng, &both->job);
-		put_job(both, txn);
+	if (both->job_revision == 0 || choice < 2) {
+		asks = schedule(rng, both, call);
+	} else if (choice < 6) {
+		asks = sim_call_on(call, verbs[blx__rng_below(rng, sizeof verbs / sizeof verbs[0])],
+			both->name);
+	} else if (choice < 9) {
+		asks = sim_change_node(rng, member, node, call);
 	} else {
-		asks = choice < 8 && sim_change_node(rng, member, node, txn);
+		asks = both->job.suspended && choice < 20 &&
+		       sim_call_on(call, SIM_JOB_RESUME, both->name);
 	}
 	free(both);
 	return asks;
 }
 
-static bool has_succeeded(const struct blx__job *job)
+/* A job has no calendar only after the faults. */
+static bool has_succeeded(const struct sim_timetable *timetable, const struct both *both)
 {
-	return job->suspended && job->runs_count > 0 &&
-	       job->runs[job->runs_count - 1].cause == BLX__RUN_BY_DEFINITION &&
-	       job->runs[job->runs_count - 1].state == BLX__RUN_SUCCEEDED;
+	const struct blx__job *job = &both->job;
+
+	return job->calendar[0] == '\0' && job->last_run > timetable->scheduled_run[both->number] &&
+	       job->runs_count > 0 && job->runs[job->runs_count - 1].state == BLX__RUN_SUCCEEDED;
 }
 
 /* A last run may still meet the effects of a fault, and is then repeated. */
-bool sim_timetable_conclude(const struct sim_member *member, struct blx__txn *txn)
+bool sim_timetable_conclude(const struct sim_timetable *timetable, const struct sim_member *member,
+	struct sim_call *call)
 {
 	bool asks = false;
 
@@ -159,21 +149,11 @@ bool sim_timetable_conclude(const struct sim_member *member, struct blx__txn *tx
 		struct both *both = read_both(member, i);
 		struct blx__job *job = &both->job;
 
-		asks = both->job_revision != 0 && !has_succeeded(job) &&
-		       (!job->suspended || both->service_revision == 0 ||
-			       (blx__job_active(job) == NULL && blx__job_queued(job) == NULL));
-		if (asks && both->service_revision == 0) { /* another operator has deleted it */
-			put_service(both, txn);
-			free(both);
-			return true;
-		}
-		if (asks && job->suspended) {
-			(void)blx__job_queue(job, BLX__RUN_BY_DEFINITION, 0);
-		}
-		if (asks) {
-			job->suspended = 1;
-			job->timeout = 0;
-			put_job(both, txn);
+		if (job->calendar[0] != '\0') {
+			asks = define(both, "\"suspended\": true", call);
+		} else if (both->job_revision != 0 && !has_succeeded(timetable, both) &&
+			   blx__job_active(job) == NULL && blx__job_queued(job) == NULL) {
+			asks = sim_call_on(call, SIM_JOB_RUN, both->name);
 		}
 		free(both);
 	}
@@ -189,26 +169,11 @@ static void see_job(struct sim_timetable *timetable, unsigned number, const stru
 	sim_tell(timetable->cluster->world, NULL, "  job %s: %.*s",
 		name_of(timetable->cluster, number), (int)item->value_len,
 		(const char *)blx__item_value(item));
-	if (blx__record_decode(
-		    &blx__job_record, blx__item_value(item), item->value_len, job, NULL) != 0 ||
-		blx__job_check(job, NULL) != 0) {
-		sim_fail(timetable->cluster->world, "the record of job %s is invalid",
-			name_of(timetable->cluster, number));
+	(void)blx__record_decode(
+		&blx__job_record, blx__item_value(item), item->value_len, job, NULL);
+	if (job->calendar[0] != '\0') {
+		timetable->scheduled_run[number] = job->last_run;
 	}
-	for (size_t i = 0; i < job->runs_count; i++) {
-		const struct blx__run *run = &job->runs[i];
-
-		if (run->number <= timetable->last_run[number] ||
-			run->cause != BLX__RUN_BY_CALENDAR) {
-			continue;
-		}
-		if (run->due_at <= timetable->due_at[number]) {
-			sim_fail(timetable->cluster->world, "run %d of %s repeats a due time",
-				(int)run->number, name_of(timetable->cluster, number));
-		}
-		timetable->due_at[number] = run->due_at;
-	}
-	timetable->last_run[number] = job->last_run;
 	free(job);
 }
 
@@ -247,7 +212,6 @@ void sim_timetable_see(struct sim_timetable *timetable, const struct blx__change
 	if (item == NULL || !timetable->cluster->plan->calendar) {
 		return;
 	}
-	timetable->has_timing |= has_key(item, key_of(":config", "host.lease"));
 	for (unsigned i = 0; i < JOBS; i++) {
 		if (has_key(item, key_of(BLX__JOBS_DIR, name_of(timetable->cluster, i)))) {
 			see_job(timetable, i, item);
@@ -257,15 +221,17 @@ void sim_timetable_see(struct sim_timetable *timetable, const struct blx__change
 	}
 }
 
-bool sim_timetable_done(const struct sim_member *leader, char *ret_why, size_t size)
+bool sim_timetable_done(const struct sim_timetable *timetable, const struct sim_member *leader,
+	char *ret_why, size_t size)
 {
 	bool is_done = true;
 
 	for (unsigned i = 0; i < JOBS && is_done; i++) {
 		struct both *both = read_both(leader, i);
 
-		is_done = both->job_revision == 0 ||
-			  (has_succeeded(&both->job) && blx__service_is_at_rest(&both->service));
+		is_done =
+			both->job_revision == 0 ||
+			(has_succeeded(timetable, both) && blx__service_is_at_rest(&both->service));
 		(void)snprintf(ret_why, size, "job %s has not succeeded: job_state %d, %.150s",
 			both->name, both->service.job_state, both->service.detail);
 		free(both);

@@ -107,12 +107,22 @@ void sim_vm_check_resume(struct sim_site *site)
 	check_run(site);
 }
 
-void sim_vm_check_winner(struct sim_vm *vm, uint64_t revision)
+/* Only a crowd has more than 32 operators, and each of these has a VM of its own. */
+static unsigned bit_of(unsigned starter)
 {
-	if (revision != 0 && revision == vm->won) {
+	return 1U << starter % 32;
+}
+
+void sim_vm_note_start(struct sim_vm *vm, unsigned starter)
+{
+	vm->starters &= ~bit_of(starter);
+}
+
+void sim_vm_check_winner(struct sim_vm *vm, unsigned starter)
+{
+	if ((vm->starters & bit_of(starter)) == 0) {
 		sim_fail(vm->vms->world, "%s: two concurrent starts have won", vm->name);
 	}
-	vm->won = revision;
 }
 
 /* ---- addresses ------------------------------------------------------------------ */
@@ -211,6 +221,8 @@ static void see_vm(struct sim_vm *vm, const struct blx__vm *record)
 	}
 	if (record->wanted != BLX_SERVICE_RUNNING) {
 		vm->sent_boot = 0;
+	} else if (!records->is_wanted) {
+		vm->starters |= bit_of((unsigned)atoi(record->started_by));
 	}
 	if (records->exists) {
 		vm->hash_until[records->hash] = vm->revision;

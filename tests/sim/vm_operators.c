@@ -2,8 +2,6 @@
 #include "vm_operators.h"
 
 #include "workload/define/vm.h"
-#include "store/machine/command.h"
-#include "store/kv/slots.h"
 #include "meddler.h"
 #include "sim/world/memory.h"
 #include "operators.h"
@@ -15,9 +13,7 @@
 
 #define OPERATORS 3
 
-typedef unsigned long long ull;
-
-/* What an operator has read of a VM, and the write that it makes of that. */
+/* What an operator has read of a VM, and the call that it chooses. */
 struct turn {
 	struct sim_vm_operator *op;
 	struct blx__rng *rng;
@@ -25,7 +21,7 @@ struct turn {
 	struct sim_vm *vm;
 	struct blx__vm record;
 	uint64_t revision;
-	struct blx__txn txn;
+	struct sim_call *call;
 };
 
 static unsigned below(const struct turn *turn, unsigned bound)
@@ -48,12 +44,6 @@ static void load(struct turn *turn, struct sim_vm *vm)
 {
 	turn->vm = vm;
 	turn->revision = sim_record_read(turn->member, BLX_RECORD_VM, vm->name, &turn->record);
-}
-
-static bool store(struct turn *turn)
-{
-	sim_record_put(&turn->txn, BLX_RECORD_VM, turn->vm->name, &turn->record, turn->revision);
-	return true;
 }
 
 /* ---- pools and definitions ------------------------------------------------------ */
@@ -92,10 +82,10 @@ static bool set_up(struct turn *turn)
 		format_value(kind, 0, pool.first);
 		format_value(kind, size - 1, pool.last);
 		pool.last[strcspn(pool.last, "/")] = '\0';
-		sim_record_put(&turn->txn, BLX_RECORD_POOL, pools[kind], &pool, 0);
+		sim_record_put(&turn->call->txn, BLX_RECORD_POOL, pools[kind], &pool, 0);
 	}
 	if (!plan->crowd) {
-		sim_put_timing(turn->rng, plan, &turn->txn);
+		sim_put_timing(turn->rng, plan, &turn->call->txn);
 	}
 	return true;
 }
@@ -126,10 +116,9 @@ static void vary(const struct turn *turn, struct blx__vm *definition)
 	}
 }
 
-static bool define(struct turn *turn)
+static bool define(struct turn *turn, enum sim_verb verb)
 {
 	struct blx__vm *definition = sim_alloc(sizeof *definition);
-	int rv;
 
 	*definition = (struct blx__vm){.cpu = 1000,
 		.memory = 128,
@@ -143,32 +132,31 @@ static bool define(struct turn *turn)
 	if (!plan_of(turn)->crowd) {
 		vary(turn, definition);
 	}
-	rv = blx__vm_definition_take(turn->vm->name, definition, &turn->record, NULL);
-	turn->record.timestamp = 0; /* that was the real clock */
+	(void)sim_call_with_record(turn->call, verb, turn->vm->name, BLX_RECORD_VM, definition);
 	free(definition);
-	return rv == 0;
+	return true;
 }
 
 /* ---- the verbs ------------------------------------------------------------------ */
 
+static bool call_on_vm(struct turn *turn, enum sim_verb verb)
+{
+	return sim_call_on(turn->call, verb, turn->vm->name);
+}
+
 static bool start(struct turn *turn)
 {
-	struct blx__vm *record = &turn->record;
 	bool exists = turn->revision != 0;
 
-	if ((exists && !blx__vm_is_at_rest(record)) ||
-		((!exists || below(turn, 4) == 0) && !define(turn))) {
+	if (exists && !blx__vm_is_at_rest(&turn->record)) {
 		return false;
 	}
-	record->wanted = BLX_SERVICE_RUNNING;
-	memset(record->prefer, 0, sizeof record->prefer);
 	if (!plan_of(turn)->crowd && below(turn, 6) == 0) {
-		any_node(turn, record->prefer);
+		any_node(turn, turn->call->node);
 	}
-	(void)snprintf(record->started_by, sizeof record->started_by, "%u", turn->op->number);
-	turn->op->started = turn->vm;
-	turn->op->replaced = turn->revision;
-	return store(turn);
+	sim_vm_note_start(turn->vm, turn->op->number);
+	return !exists || below(turn, 4) == 0 ? define(turn, SIM_VM_START)
+					      : call_on_vm(turn, SIM_VM_START);
 }
 
 /* All operators that are not waiting for an answer start at once: this VM, or one each. */
@@ -181,27 +169,11 @@ static void call_rush(const struct turn *turn, bool is_same)
 		struct sim_vm_operator *op = &operators->list[i];
 		unsigned number = turn->vm->number + (is_same ? 0 : i + 1);
 
-		if (op != turn->op && op->guest.call == NULL) {
+		if (op != turn->op && !sim_user_is_busy(&op->user)) {
 			op->rush = &operators->vms->list[number % operators->vms->count];
-			sim_guest_turn_after(&op->guest, 0);
+			sim_guest_turn_after(&op->user.guest, 0);
 		}
 	}
-}
-
-static bool stop(struct turn *turn)
-{
-	turn->record.wanted = BLX_SERVICE_STOPPED;
-	return store(turn);
-}
-
-static bool remove_vm(struct turn *turn)
-{
-	char key[32];
-	int len = snprintf(key, sizeof key, ":vms%c%s", '\0', turn->vm->name);
-	struct blx__txn_line line = {
-		.kind = BLX__TXN_DELETE, .key = (const uint8_t *)key, .key_len = (size_t)len};
-
-	return blx__txn_add(&turn->txn, &line) == 0;
 }
 
 /* Most hosts get the new runner. */
@@ -215,12 +187,11 @@ static bool change_hash(struct turn *turn)
 			turn->vm->sites[host].hash = hash;
 		}
 	}
-	(void)strcpy(turn->record.config_hash, sim_hash_text(hash));
-	turn->record.restart += below(turn, 2);
-	if (below(turn, 8) == 0) { /* must be refused if it could overbook a node */
-		turn->record.cpu = 2000;
-	}
-	return store(turn);
+	turn->call->then = below(turn, 2) == 0 ? SIM_VM_RESTART : 0;
+	/* More cpu must be refused if it could overbook a node. */
+	return sim_call_with_json(turn->call, SIM_VM_SET, turn->vm->name,
+		"{\"config_hash\": \"%s\"%s}", sim_hash_text(hash),
+		below(turn, 8) == 0 ? ", \"cpu\": 2000" : "");
 }
 
 /* Installs a runner on one host, which is mostly the right one. Writes nothing. */
@@ -236,17 +207,6 @@ static bool install(const struct turn *turn)
 	return false;
 }
 
-static void id_of(const struct turn *turn, uint64_t number, char ret_id[BLX_NAME_SIZE])
-{
-	bool is_marked = turn->member->cluster->plan->has_sharded_services;
-
-	(void)snprintf(
-		ret_id, BLX_NAME_SIZE, "m%06llu%s", (ull)number, is_marked ? "-00000000" : "");
-	if (is_marked) {
-		blx__migration_id_mark(ret_id, turn->vm->name);
-	}
-}
-
 /* Most migrations can begin, so that they reach their later states. */
 static bool is_promising(const struct turn *turn, char to)
 {
@@ -260,40 +220,35 @@ static bool migrate(struct turn *turn)
 {
 	static const int modes[] = {
 		BLX_MIGRATION_AUTO, BLX_MIGRATION_AUTO, BLX_MIGRATION_COLD, BLX_MIGRATION_LIVE};
-	struct blx__migration migration = {.reason = "operator",
-		.mode = modes[below(turn, 4)],
-		.copy_disks = below(turn, 8) < (turn->record.home[0] != '\0' ? 7u : 1u),
-		.timeout = (int64_t)sim_spread(turn->rng, 500, 16000),
-		.copy_timeout = (int64_t)sim_spread(turn->rng, 500, 16000),
-		.started_at = sim_member_time_ms(turn->member) * 1000000};
-	char id[BLX_NAME_SIZE];
+	blx_vm_migrate_opts *how = &turn->call->how;
+	const char *from = turn->record.host_node;
+	char to[BLX_NAME_SIZE];
+	struct sim_meddling what = {.member = turn->member, .service = turn->vm->name, .node = to};
 
-	migration.state_at = migration.started_at;
-	migration.mode = migration.copy_disks ? BLX_MIGRATION_LIVE : migration.mode;
-	(void)strcpy(migration.service, turn->vm->name);
-	memcpy(migration.from, turn->record.host_node, sizeof migration.from);
-	any_node(turn, migration.to);
-	if (turn->record.state != BLX_VM_RUNNING || migration.to[0] == migration.from[0] ||
-		(!is_promising(turn, migration.to[0]) && below(turn, 16) != 0)) {
+	any_node(turn, to);
+	if (turn->record.state != BLX_VM_RUNNING || to[0] == from[0] ||
+		(!is_promising(turn, to[0]) && below(turn, 16) != 0)) {
 		return false;
 	}
-	id_of(turn, ++turn->op->operators->migrations, id);
-	sim_record_put(&turn->txn, BLX_RECORD_MIGRATION, id, &migration, 0);
-	return true;
+	if (below(turn, 4) == 0) {
+		return sim_put_migration(turn->rng, &what, from, turn->call);
+	}
+	how->copy_disks = below(turn, 8) < (turn->record.home[0] != '\0' ? 7u : 1u);
+	how->mode = how->copy_disks ? BLX_MIGRATION_LIVE : modes[below(turn, 4)];
+	how->copy_timeout_ms = (uint32_t)sim_spread(turn->rng, 500, 16000);
+	return sim_call_at(turn->call, SIM_VM_MIGRATE, turn->vm->name, to);
 }
 
 /* Writes to the VM's service, its migration or a node directly. Most of that must be refused. */
 static bool meddle(struct turn *turn)
 {
 	char node[BLX_NAME_SIZE];
-	char id[BLX_NAME_SIZE];
 	struct sim_meddling what = {
-		.member = turn->member, .service = turn->vm->name, .node = node, .id = id};
+		.member = turn->member, .service = turn->vm->name, .node = node};
 
 	any_node(turn, node);
-	id_of(turn, turn->op->operators->migrations, id);
 	/* Without a service, it would make a plain one. */
-	return turn->record.phase != BLX__VM_IDLE && sim_meddle(turn->rng, &what, &turn->txn);
+	return turn->record.phase != BLX__VM_IDLE && sim_meddle(turn->rng, &what, turn->call);
 }
 
 /* ---- a turn --------------------------------------------------------------------- */
@@ -302,9 +257,9 @@ static bool choose_at_rest(struct turn *turn)
 {
 	switch (below(turn, 8)) {
 	case 0:
-		return turn->revision != 0 && remove_vm(turn);
+		return turn->revision != 0 && call_on_vm(turn, SIM_VM_REMOVE);
 	case 1:
-		return define(turn) && store(turn);
+		return define(turn, SIM_VM_DEFINE);
 	case 2:
 		return install(turn);
 	case 3:
@@ -325,21 +280,22 @@ static bool choose_in_use(struct turn *turn)
 	}
 	switch (below(turn, 32)) {
 	case 0:
-		return stop(turn);
+		return call_on_vm(turn, SIM_VM_STOP);
 	case 1:
-		turn->record.restart++;
-		turn->record.stop_timeout = (int64_t)sim_spread(turn->rng, 10, 200);
-		return turn->record.wanted == BLX_SERVICE_RUNNING && store(turn);
+		turn->call->then = SIM_VM_RESTART;
+		return sim_call_with_json(turn->call, SIM_VM_SET, turn->vm->name,
+			"{\"stop_timeout\": %d}", (int)sim_spread(turn->rng, 10, 200));
 	case 2:
-		return below(turn, 2) == 0 ? change_hash(turn) : remove_vm(turn);
+		return below(turn, 2) == 0 ? change_hash(turn)
+					   : sim_delete(":vms", turn->vm->name, turn->call);
 	case 3:
 		return install(turn);
 	case 4:
 		any_node(turn, name);
-		return sim_change_node(turn->rng, turn->member, name, &turn->txn);
+		return sim_change_node(turn->rng, turn->member, name, turn->call);
 	case 5:
 	case 9:
-		return sim_restore_nodes(turn->member, &turn->txn);
+		return sim_restore_nodes(turn->member, turn->call);
 	case 10:
 	case 11:
 	case 12:
@@ -347,8 +303,7 @@ static bool choose_in_use(struct turn *turn)
 	case 6:
 	case 7:
 	case 8:
-		id_of(turn, turn->op->operators->migrations - below(turn, 3), name);
-		return sim_abort_migration(turn->member, name, &turn->txn);
+		return sim_abort_migration(turn->member, turn->call);
 	default:
 		return migrate(turn);
 	}
@@ -402,34 +357,37 @@ static bool force(struct turn *turn, struct sim_vm *vm)
 		turn->record.forced) {
 		return false;
 	}
-	turn->record.forced = 1;
-	return store(turn);
+	turn->call->is_forced = true;
+	return call_on_vm(turn, SIM_VM_START);
 }
 
 /* Removes whatever keeps a VM from running, and stops those whose disk is gone. */
 static bool repair(struct turn *turn)
 {
 	struct sim_vms *vms = turn->op->operators->vms;
-	const struct sim_member *leader = sim_cluster_leader(vms->cluster);
+	struct sim_member *leader = sim_cluster_leader(vms->cluster);
 	unsigned host;
 	unsigned i;
 
-	for (i = 0; i < vms->count && leader != NULL; i++) {
+	if (leader == NULL || turn->op->number != 0) {
+		return false;
+	}
+	turn->member = leader;
+	for (i = 0; i < vms->count; i++) {
 		struct sim_vm *vm = &vms->list[i];
 
 		for (host = 0; host < SIM_HOSTS_MAX; host++) {
 			vm->sites[host].hash = vm->records.hash != 0 ? vm->records.hash : 1;
 		}
 		if (vm->records.is_wanted && has_lost_its_disk(vm, leader)) {
-			load(turn, vm);
-			return turn->revision != 0 && stop(turn);
+			return sim_call_on(turn->call, SIM_VM_STOP, vm->name);
 		}
 		if (vm->records.is_wanted && sim_cluster_has_lost_host(vms->cluster) &&
 			force(turn, vm)) {
 			return true;
 		}
 	}
-	return sim_restore_nodes(turn->member, &turn->txn);
+	return sim_restore_nodes(turn->member, turn->call);
 }
 
 static bool remove_next(struct turn *turn)
@@ -441,9 +399,8 @@ static bool remove_next(struct turn *turn)
 		struct sim_vm *vm = &operators->vms->list[i];
 
 		if (vm->records.is_wanted || (vm->records.exists && !vm->records.is_active)) {
-			load(turn, vm);
-			return vm->records.is_wanted ? turn->revision != 0 && stop(turn)
-						     : remove_vm(turn);
+			return sim_call_on(turn->call,
+				vm->records.is_wanted ? SIM_VM_STOP : SIM_VM_REMOVE, vm->name);
 		}
 	}
 	return false;
@@ -460,40 +417,29 @@ static bool choose(struct turn *turn)
 	return turn->op->operators->stage == SIM_VM_REPAIRING ? repair(turn) : operate(turn);
 }
 
-static void on_turn(struct sim_guest *guest, struct sim_member *member)
+static bool on_choose(struct sim_user *user, struct sim_member *member, struct sim_call *call)
 {
 	static struct turn turn;
-	struct sim_vm_operator *op = (struct sim_vm_operator *)guest;
-	struct blx__buf body;
 
-	turn.op = op;
-	turn.rng = &guest->rng;
+	turn.op = (struct sim_vm_operator *)user;
+	turn.rng = &user->guest.rng;
 	turn.member = member;
-	op->started = NULL;
-	blx__txn_init(&turn.txn);
-	if (choose(&turn)) {
-		blx__buf_init(&body);
-		blx__command_of_txn(&turn.txn, &body);
-		op->operators->asked++;
-		sim_guest_ask(guest, member, BLX__OP_WRITE, &body, 1000);
-	} else {
-		sim_guest_turn_after(guest, 50 * SIM_MS);
-	}
-	blx__txn_finish(&turn.txn);
+	turn.call = call;
+	(void)snprintf(call->by, sizeof call->by, "%u", turn.op->number);
+	return choose(&turn);
 }
 
-static void on_answer(struct sim_guest *guest, const struct blx__response *response)
+static uint64_t on_result(struct sim_user *user, const struct sim_call *call, int code)
 {
-	struct sim_vm_operator *op = (struct sim_vm_operator *)guest;
-	bool is_operating = op->operators->stage == SIM_VM_OPERATING;
+	struct sim_vm_operator *op = (struct sim_vm_operator *)user;
+	struct sim_vm_operators *operators = op->operators;
+	bool is_operating = operators->stage == SIM_VM_OPERATING;
 
-	if (op->started != NULL && response != NULL && response->code == 0) {
-		sim_vm_check_winner(op->started, op->replaced);
-	} else if (op->started != NULL && response != NULL) {
-		op->operators->vms->counters.lost_races += response->code == BLX_ECONFLICT;
+	if (call->verb == SIM_VM_START && !call->is_forced && code == 0) {
+		sim_vm_check_winner(sim_vms_find(operators->vms, call->name), op->number);
 	}
-	sim_guest_turn_after(guest,
-		sim_between(&guest->rng, 1, is_operating ? op->operators->think_ms : 50) * SIM_MS);
+	operators->vms->counters.lost_races += call->verb == SIM_VM_START && code == BLX_ERESERVED;
+	return sim_between(&user->guest.rng, 1, is_operating ? operators->think_ms : 50) * SIM_MS;
 }
 
 /* ---- the whole ------------------------------------------------------------------ */
@@ -516,10 +462,10 @@ void sim_vm_operators_init(struct sim_vm_operators *operators, struct sim_guests
 
 		op->operators = operators;
 		op->number = i;
-		op->guest.turn = on_turn;
-		op->guest.answer = on_answer;
-		sim_guest_init(&op->guest, guests, "vm operator", i);
-		op->guest.number = 0; /* all have their turns at the same times */
+		op->user = (struct sim_user){
+			.choose = on_choose, .take = on_result, .idle_ns = 50 * SIM_MS};
+		sim_user_init(&op->user, guests, "vm operator", i);
+		op->user.guest.number = 0; /* all have their turns at the same times */
 	}
 }
 
@@ -568,6 +514,12 @@ bool sim_vm_operators_done(struct sim_vm_operators *operators, char *ret_why, si
 	if (operators->stage == SIM_VM_REPAIRING && vms->cluster->plan->crowd &&
 		!crowd_is_done(vms, ret_why, size)) {
 		return false;
+	}
+	for (unsigned i = 0; operators->stage == SIM_VM_REPAIRING && i < operators->count; i++) {
+		if (sim_user_is_busy(&operators->list[i].user)) {
+			(void)snprintf(ret_why, size, "an operator of VMs waits for an answer");
+			return false;
+		}
 	}
 	operators->stage = SIM_VM_REMOVING;
 	return sim_vms_gone(leader, ret_why, size);

@@ -1,27 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The operators of VMs. They write records as lib/client/kit does, each after reading a replica
- * that may be old. When the faults have ended they repair the hosts and wait until the VMs have
- * settled. Then they stop and remove them all, and nothing may be left.
+ * The operators of VMs. They make the public calls (user.h). When the faults have ended they repair
+ * the hosts and wait until the VMs have settled. Then they stop and remove them all, and nothing
+ * may be left.
  *
  * In a crowd, each operator starts a VM of its own, all at the same moment.
  */
 #ifndef SIM_VM_OPERATORS_H
 #define SIM_VM_OPERATORS_H
 
-#include "guest.h"
+#include "user.h"
 #include "vms.h"
 
 /* When a crowd starts. The nodes have written their records by then. */
 #define SIM_CROWD_NS (4 * SIM_S)
 
 struct sim_vm_operator {
-	struct sim_guest guest; /* first */
+	struct sim_user user; /* first */
 	struct sim_vm_operators *operators;
 	unsigned number;
-	struct sim_vm *rush;    /* the VM to start at the next turn; NULL: none */
-	struct sim_vm *started; /* by the write under way; NULL: that is no start */
-	uint64_t replaced;      /* the revision that this start replaces */
+	struct sim_vm *rush; /* the VM to start at the next turn; NULL: none */
 };
 
 struct sim_vm_operators {
@@ -29,9 +27,7 @@ struct sim_vm_operators {
 	unsigned count;
 	struct sim_vm_operator *list; /* owned */
 	uint64_t think_ms;
-	unsigned zeal;  /* per mille of turns in which an operator only migrates */
-	uint64_t asked; /* counters */
-	uint64_t migrations;
+	unsigned zeal; /* per mille of turns in which an operator only migrates */
 	enum { SIM_VM_OPERATING, SIM_VM_REPAIRING, SIM_VM_REMOVING } stage;
 };
 

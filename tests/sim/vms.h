@@ -143,7 +143,7 @@ struct sim_vm {
 	struct sim_vm_records records;
 	uint64_t hash_until[SIM_HASHES]; /* the last revision at which the definition had it */
 	uint64_t revision;               /* of the last change of its records */
-	uint64_t won;                    /* the revision that the last successful start replaced */
+	unsigned starters;               /* a bit for each operator whose start was stored */
 };
 
 struct sim_helper {
@@ -256,8 +256,9 @@ void sim_vm_check_resume(struct sim_site *site);
 /* Call when the guest that runs is to stay. */
 void sim_vm_check_not_lost(const struct sim_vm *vm);
 
-/* A start was acknowledged that replaced the record of that revision. */
-void sim_vm_check_winner(struct sim_vm *vm, uint64_t revision);
+/* The operator begins a start, or the start has succeeded. */
+void sim_vm_note_start(struct sim_vm *vm, unsigned starter);
+void sim_vm_check_winner(struct sim_vm *vm, unsigned starter);
 
 /* Some member was the first to apply this. */
 void sim_vms_see(struct sim_vms *vms, const struct blx__change *change);
