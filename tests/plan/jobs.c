@@ -64,6 +64,16 @@ void job_run(char **args)
 	write_record("jobs", args[0], blx__record_write(&blx__job_record, &job, NULL));
 }
 
+void job_stop_queued(char **args)
+{
+	read_job(args[0]);
+	if (blx__job_queued(&job) == NULL) {
+		script_fail("%s has no queued run", args[0]);
+	}
+	blx__run_stop(blx__job_queued(&job), BLX__RUN_STOPPED, "", (int64_t)cluster_now_ns());
+	write_record("jobs", args[0], blx__record_write(&blx__job_record, &job, NULL));
+}
+
 /* The unit of a command remains after a success. An installed one becomes inactive. */
 static void end_process(struct unit *unit, const char *status)
 {

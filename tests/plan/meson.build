@@ -39,7 +39,7 @@ foreach name : [
     'program-missing', 'program-missing-copies', 'program-returns',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-changed', 'maintenance', 'region-stay',
-    'job', 'job-after', 'job-failing', 'job-hosts', 'job-policies', 'job-units',
+    'job', 'job-after', 'job-failing', 'job-history', 'job-hosts', 'job-policies', 'job-units',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-rollout', 'vm-new-runner',
     'vm-reservation', 'vm-disks', 'vm-forged',

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * plan-queues [ROUNDS]: disturbs settled records at random, one field at a time, also in ways that
- * no host or client would. oracle.c compares each pass with a full one. Some passes lose their
- * moves.
+ * no host or client would. oracle.c compares each pass with a full one, and no step may fail the
+ * assertion of an invariant. Some passes lose their moves.
  */
 #include "solo.h"
 
@@ -29,8 +29,19 @@ static const char *const service_fields[] = {"'wanted':'Stopped'", "'wanted':'Ru
 	"'unit':'one.service'", "'without_quorum':'stay'", "'waiver':'HostOff'",
 	"'waiver':'Untraced'", "'maintenance':true", "'node_maintenance':true",
 	"'reason':'NodeSilent'", "'reason':'UnitActive'", "'reason':'GatePending'",
+	"'job_state':'Idle'", "'job_state':'Pending'", "'job_state':'Claimed'",
+	"'job_state':'Failed','job_exit':3", "'job_state':'Succeeded'", "'failures_before':2",
+	"'left':['n1'],'shared':true", "'receiver':'n2','receiver_epoch':99", "'stop_agreed':0",
 	"'colocation':'pair'", "'vm':true",
 	"'constraints':[{'kind':'together-with','values':['a']}]"};
+
+static const char *const job_fields[] = {"'history':1", "'overlap':'queue'", "'overlap':'replace'",
+	"'missed':'skip'", "'timeout':1", "'suspended':true", "'is_scheduled':false",
+	"'is_scheduled':true,'handled_until':'1970-01-01T00:00:01Z'", "'last_run':0",
+	"'last_run':9007199254740992", "'last_run':1,'runs':[{'number':1,'state':'Starting'}]",
+	"'last_run':2,'runs':[{'number':1,'state':'Queued'},{'number':2,'state':'Lost'}]",
+	"'last_run':2,'runs':[{'number':1,'state':'Running'},{'number':2,'state':'Stopped'}]",
+	"'last_run':2,'runs':[{'number':1,'state':'Running','ending':'Lost'},{'number':2}]"};
 
 static const char *const node_fields[] = {"'draining':true", "'shutting_down':true",
 	"'maintenance':true", "'evicted':true", "'gone':true", "'status':'Failed'",
@@ -98,7 +109,7 @@ static void disturb(void)
 	unsigned record = below(sizeof records / sizeof records[0]);
 	const char *name = PICK(names);
 
-	switch (below(9)) {
+	switch (below(11)) {
 	case 0:
 		solo_put_running(name, below(NODES));
 		break;
@@ -112,6 +123,9 @@ static void disturb(void)
 	case 4:
 	case 5:
 		solo_put(records[record].dir, name, "%s", records[record].value);
+		break;
+	case 6:
+		solo_patch("jobs", "job", PICK(job_fields));
 		break;
 	default:
 		solo_patch("services", name, PICK(service_fields));
@@ -131,6 +145,9 @@ static void begin_round(void)
 	}
 	solo_put_stopped("stopped");
 	solo_put_stopped("job");
+	if (below(2) == 0) {
+		solo_patch("services", "job", "'job_state':'Idle'");
+	}
 	solo_put("jobs", "job", "{'calendar':'*:*:0/7'}");
 	solo_put_running("vm", 1);
 	solo_patch("services", "vm", "'vm':true");

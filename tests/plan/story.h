@@ -39,6 +39,7 @@ bool plan_of_fill_is(char **args);
 /* jobs.c */
 void job_define(char **args);
 void job_run(char **args);
+void job_stop_queued(char **args);
 void job_exit(char **args);
 void job_lose_leader(char **args);
 bool job_runs_are(char **args);

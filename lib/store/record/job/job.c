@@ -226,7 +226,7 @@ bool blx__job_is_failing(const struct blx__job *job)
 
 /* The failure is kept in addition to the history, because a run that has just ended must stay for
  * those who wait for it. The longest history has no space for that, and loses its oldest other run.
- */
+ * A run that has just ended may be the oldest one, if later ones were stopped in the queue. */
 void blx__job_trim(struct blx__job *job)
 {
 	int64_t history = job->history > 0 ? job->history : BLX__JOB_HISTORY;
@@ -241,7 +241,7 @@ void blx__job_trim(struct blx__job *job)
 		bool stays = i == failure || !blx__run_has_ended(&job->runs[i]);
 
 		surplus -= i == failure && history < BLX__JOB_HISTORY_MAX;
-		if (stays || surplus-- <= 0) {
+		if (stays || surplus-- <= 0 || job->runs[i].has_just_ended) {
 			memmove(&job->runs[kept++], &job->runs[i], sizeof job->runs[0]);
 		}
 	}
@@ -267,6 +267,7 @@ void blx__run_stop(struct blx__run *run, int state, const char *detail, int64_t 
 	if (run->state == BLX__RUN_QUEUED) {
 		run->state = state;
 		run->ended_at = time_ns;
+		run->has_just_ended = true;
 	} else if (run->ending == 0) {
 		run->ending = state;
 	} else {

@@ -45,6 +45,7 @@ struct blx__run {
 	int64_t token;
 	int64_t exit_status; /* 0: it has succeeded, or has none */
 	char detail[BLX__DETAIL_MAX];
+	bool has_just_ended; /* in the change that is being made; it is not stored */
 };
 
 enum blx__job_overlap { BLX__OVERLAP_SKIP, BLX__OVERLAP_QUEUE, BLX__OVERLAP_REPLACE };
@@ -122,7 +123,8 @@ struct blx__run *blx__job_queued(struct blx__job *job);
 /* Queues a run; none may be queued. Like blx__job_trim(), it invalidates pointers to runs. */
 struct blx__run *blx__job_queue(struct blx__job *job, int cause, int64_t due_at);
 
-/* Drops the oldest ended runs beyond the job's history, but not the one for which it is failing. */
+/* Drops the oldest ended runs beyond the job's history, but neither the run for which it is
+ * failing, nor a run that has just ended. */
 void blx__job_trim(struct blx__job *job);
 
 /* Asks for the end of a run, unless that was done before. A queued run ends at once. */

@@ -65,6 +65,7 @@ static void end_run(struct step *step, struct blx__run *run, int state, const ch
 	run->state = state;
 	run->ending = 0;
 	run->ended_at = step->scene->time_ns;
+	run->has_just_ended = true;
 	if (detail != NULL) {
 		(void)snprintf(run->detail, sizeof run->detail, "%s", detail);
 	}
