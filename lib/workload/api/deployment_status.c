@@ -232,11 +232,11 @@ static const char *rollout_of(const struct status *status)
 	if (record->paused) {
 		return "Paused";
 	}
-	if (target->cause == BLX__CAUSE_REVERT) {
-		return target->state == BLX__VERSION_COMPLETE ? "Reverted" : "Reverting";
-	}
 	if (target->state == BLX__VERSION_COMPLETE && !lacks_copies(status)) {
-		return "Complete";
+		return target->cause == BLX__CAUSE_REVERT ? "Reverted" : "Complete";
+	}
+	if (target->state != BLX__VERSION_COMPLETE && target->cause == BLX__CAUSE_REVERT) {
+		return "Reverting";
 	}
 	if (record->waits_for == BLX__WAITS_FOR_CAPACITY) {
 		return "AwaitingCapacity";
