@@ -14,7 +14,8 @@
  *	update   an object with any of these fields:
  *	  parallel        copies that are replaced at a time; 1
  *	  min_healthy     healthy copies that a rollout or a drain must leave; all but parallel
- *	  canaries        copies that get a new version before it is promoted; 0
+ *	  canaries        copies that get a new version before it is promoted; 0. Until then the
+ *	                  last copy of the old version stays
  *	  auto_promote    boolean: healthy canaries promote the version; false
  *	  healthy_for     how long a copy must be ready to count as healthy; 10s
  *	  deadline        a version fails if no further copy gets healthy for this long; 5m

@@ -59,7 +59,7 @@ class Picky(blixard.Driver):
             raise ValueError("no room for ü")
 
     def start(self, workload):
-        if self.member == "n2" and workload.args == ("fail",):
+        if workload.args == ("broken",) or (self.member == "n2" and workload.args == ("fail",)):
             raise OSError("no disk")
 
     def stop(self, workload):
@@ -132,11 +132,13 @@ class Workloads(unittest.TestCase):
         deployments.promote("pair")
         deployments.wait("pair", timeout=WAIT_S)
 
-        version = deployments.update("pair", command=["fail"], rollout=blixard.Rollout(canaries=0))
-        with self.assertRaisesRegex(blixard.Failed, "on n2: .*no disk.*; reverted to version 2"):
+        version = deployments.update("pair", command=["broken"], rollout=blixard.Rollout(canaries=0))
+        with self.assertRaisesRegex(blixard.Failed, "on n2, .*another node: .*no disk.*; reverted to version 2"):
             deployments.wait("pair", version, timeout=WAIT_S)
         self.assertEqual([client.services.get(copy.name).command for copy in deployments.list()["pair"].copies],
                          [("v2",), ("v2",)])
+        deployments.wait("pair", deployments.update("pair", command=["fail"]), timeout=WAIT_S)
+        self.assertEqual([copy.node for copy in deployments.get("pair").copies if copy.ready], ["n1", "n1"])
         self.assertRaises(blixard.Conflict, deployments.remove, "pair")
         deployments.wait("pair", deployments.stop("pair"), timeout=WAIT_S)
         until(lambda: not deployments.get("pair").copies)

@@ -13,12 +13,15 @@ then the copies of app are b:/v1 c:/v1 within 10 s
 then app has 2 records within 3 s
 then the copies of app are b:/v1 c:/v1 for 30 s
 
-# Without failures_max it keeps trying where it is, like a service.
-when an operator deploys web with copies 1 program /v1 ports {"http":81}
-then the copies of web are a:/v1 within 4 s
+# Without failures_max that is 3 times. If each node has a copy, one gets a second.
+when an operator deploys web with copies 3 program /v1
 then version 1 of web is Complete within 5 s
+then the copies of web are a:/v1 b:/v1 c:/v1
 given web.1 does not start on a
 when web.1 crashes
-when 5 s pass
-then web.1 is Failed for 60 s
-then web has 1 records
+then the copies of web are b:/v1 b:/v1 c:/v1 within 10 s
+when web.1 is repaired on a
+
+# The node is tried again after 15 minutes.
+then the copies of web are b:/v1 b:/v1 c:/v1 for 880 s
+then the copies of web are a:/v1 b:/v1 c:/v1 within 40 s

@@ -13,13 +13,18 @@ when an operator promotes app
 then version 2 of app is Complete within 15 s
 then the copies of app are a:/v2 b:/v2 c:/v2
 
-# A canary that begins to crash while it waits is reverted.
+# A canary that begins to crash while it waits is tried on another node. A second node reverts it.
 when an operator deploys app with program /v3
 then app waits for Promotion within 8 s
 given app.1 does not start on a
 when app.1 crashes
-then version 3 of app is Failed within 8 s
+then the copies of app are b:/v2 b:/v3 c:/v2 within 8 s
+then app waits for Promotion within 8 s
 when app.1 is repaired on a
+given app.4 does not start on b
+when app.4 crashes
+then version 3 of app is Failed within 8 s
+when app.4 is repaired on b
 then version 4 of app is Complete within 8 s
 then the copies of app are a:/v2 b:/v2 c:/v2
 

@@ -1,11 +1,11 @@
-# A version that crashes is reverted at once, and one that never gets ready at the deadline.
+# A version that crashes is reverted after its second node, and one that hangs at the deadline.
 given host a
 given host b
 given host c
 when an operator deploys app with copies 3 program /v1
 then version 1 of app is Complete within 5 s
 when an operator deploys app with program /crash
-then version 2 of app is Failed within 8 s
+then version 2 of app is Failed within 12 s
 then version 3 of app is Complete within 5 s
 then the copies of app are a:/v1 b:/v1 c:/v1
 
@@ -19,7 +19,7 @@ then version 5 of app is Complete within 5 s
 
 # Without a revert, the rollout stays where it has failed, until another version comes.
 when an operator deploys app with program /crash revert false
-then version 6 of app is Failed within 8 s
+then version 6 of app is Failed within 12 s
 then the copies of app are b:/v1 c:/v1 for 30 s
 when an operator deploys app with program /v7
 then version 7 of app is Complete within 20 s

@@ -8,6 +8,8 @@ bool __real_blx__copies_can_spare(
 	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
 bool __wrap_blx__copies_can_spare(
 	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
+void __real_blx__rollout_check(const struct blx__copies *copies);
+void __wrap_blx__rollout_check(const struct blx__copies *copies);
 int __real_blx__deployment_add_version(json_t *root, const struct blx__version *version);
 int __wrap_blx__deployment_add_version(json_t *root, const struct blx__version *version);
 
@@ -16,6 +18,14 @@ bool __wrap_blx__copies_can_spare(
 {
 	return sim_mutations.which == SIM_MUTATE_NO_MINIMUM ||
 	       __real_blx__copies_can_spare(copies, copy, minimum);
+}
+
+/* The simulator's judge must find the fault without the decider's own assertions. */
+void __wrap_blx__rollout_check(const struct blx__copies *copies)
+{
+	if (sim_mutations.which != SIM_MUTATE_NO_MINIMUM) {
+		__real_blx__rollout_check(copies);
+	}
 }
 
 int __wrap_blx__deployment_add_version(json_t *root, const struct blx__version *version)

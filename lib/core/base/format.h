@@ -60,6 +60,9 @@
 /* The first version whose hosts report what they lack for a service, such as its program. */
 #define BLX__FORMAT_FITNESS 5
 
+/* The first version in which a deployment keeps the nodes on which its copies have failed. */
+#define BLX__FORMAT_FAILED_NODES 5
+
 /* The first version whose checks probe what clients use: service/health_check.h. */
 #define BLX__FORMAT_PROBES 5
 

@@ -9,6 +9,9 @@
 
 #include <string.h>
 
+/* A new copy that is not ready for this long casts doubt on its version. */
+#define LATE_MS 10000
+
 /* ---- nodes ---------------------------------------------------------------------- */
 
 static bool find_zones(struct blx__copies *copies)
@@ -180,6 +183,9 @@ static void count_active(struct blx__copies *copies, const struct blx__copy *cop
 {
 	bool is_staying = copy->phase == BLX__COPY_STAYING;
 	bool is_updated = is_staying && copy->role == BLX__TARGET;
+	bool is_unproven = is_updated && !copy->is_healthy && !copy->is_excused;
+	bool is_late = is_unproven && copy->service != NULL && !copy->is_ready &&
+		       (copy->service->failures > 0 || blx__copy_is_older(copies, copy, LATE_MS));
 	bool is_starting =
 		is_staying && !copy->is_healthy &&
 		(copy->service == NULL || copy->is_ready ||
@@ -189,10 +195,25 @@ static void count_active(struct blx__copies *copies, const struct blx__copy *cop
 	copies->staying += is_staying ? change : 0;
 	copies->leaving += is_staying ? 0 : change;
 	copies->updated += is_updated ? change : 0;
-	copies->unproven += is_updated && !copy->is_healthy ? change : 0;
+	copies->proven += is_updated && copy->is_healthy ? change : 0;
+	copies->unproven += is_unproven ? change : 0;
+	copies->late += is_late ? change : 0;
+	copies->stable += is_staying && copy->role == BLX__STABLE ? change : 0;
 	copies->outdated += copy->role != BLX__TARGET ? change : 0;
 	copies->healthy += copy->is_healthy ? change : 0;
 	copies->starting += is_starting ? change : 0;
+}
+
+static void note_failures(struct blx__copies *copies, struct blx__copy *copy)
+{
+	struct blx__copies_node *node = &copies->nodes[copy->node];
+	int64_t limit = copies->templates[copy->role].failures_max;
+
+	copy->is_failing = !copy->service->is_ready &&
+			   copy->service->failures >= (limit > 0 ? limit : BLX__COPY_FAILURES_MAX);
+	copy->is_excused = copy->is_failing && copy->role == BLX__TARGET &&
+			   node->has_failed[BLX__TARGET] && copies->failed_nodes[BLX__TARGET] == 1;
+	node->has_unhealthy[copy->role] |= !copy->is_healthy;
 }
 
 static void classify(struct blx__copies *copies, struct blx__copy *copy)
@@ -213,6 +234,9 @@ static void classify(struct blx__copies *copies, struct blx__copy *copy)
 	/* The record of a silent host still says Running. */
 	copy->is_healthy = copy->is_ready && node != NULL && node->health == BLX_HEALTH_HEALTHY &&
 			   blx__copy_is_older(copies, copy, copies->record.update.healthy_for);
+	if (copy->phase == BLX__COPY_STAYING && copy->role != BLX__TEMPLATE_ROLES) {
+		note_failures(copies, copy);
+	}
 	if (blx__copy_is_active(copy)) {
 		count_active(copies, copy, 1);
 		blx__copies_count_on(copies, copy->node, 1);
@@ -276,6 +300,7 @@ bool blx__copies_take_census(struct blx__copies *copies)
 {
 	bool ok;
 
+	copies->state = blx__rollout_state_of(copies);
 	copies->model = blx__scene_model(copies->scene);
 	if (copies->model == NULL) {
 		return false;
@@ -283,7 +308,10 @@ bool blx__copies_take_census(struct blx__copies *copies)
 	copies->nodes = blx__calloc(copies->model->nodes_count + 1, sizeof *copies->nodes);
 	ok = copies->nodes != NULL && find_zones(copies);
 	for (int role = 0; ok && role < BLX__TEMPLATE_ROLES; role++) {
-		ok = copies->versions[role] == NULL || find_ports(copies, role);
+		if (copies->versions[role] != NULL) {
+			blx__failures_read(copies, role);
+			ok = find_ports(copies, role);
+		}
 	}
 	for (size_t i = 0; ok && i < copies->model->nodes_count; i++) {
 		note_faults(copies, i);
@@ -302,6 +330,8 @@ void blx__copies_count_new(struct blx__copies *copies, int role, size_t node)
 	count_active(copies, &(struct blx__copy){.phase = BLX__COPY_STAYING, .role = role}, 1);
 	blx__copies_count_on(copies, node, 1);
 	copies->nodes[node].records++;
+	copies->nodes[node].has_unhealthy[role] = true;
+	copies->created[role]++;
 }
 
 void blx__copies_choose(struct blx__copies *copies, struct blx__copy *copy)
@@ -310,7 +340,8 @@ void blx__copies_choose(struct blx__copies *copies, struct blx__copy *copy)
 
 	count_active(copies, copy, (size_t)-1);
 	blx__copies_count_on(copies, copy->node, -1);
-	copies->ending += copy->phase == BLX__COPY_STAYING;
+	copy->was_staying = copy->phase == BLX__COPY_STAYING;
+	copies->ending += copy->was_staying;
 	copy->phase = BLX__COPY_ENDING;
 	copy->is_chosen = true;
 }

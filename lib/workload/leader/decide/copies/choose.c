@@ -34,17 +34,31 @@ static bool is_open(
 		       blx__template_is_one_per_node(&copies->templates[role]));
 }
 
+static bool is_sound(const struct blx__copies *copies, int role, size_t node)
+{
+	return !copies->nodes[node].has_failed[role] && !copies->nodes[node].has_unhealthy[role];
+}
+
+/* Returns a negative number if the first node is the better one for a new copy. */
+static int compare_for(const struct blx__copies *copies, int role, size_t a, size_t b)
+{
+	int order = copies->nodes[a].has_failed[role] - copies->nodes[b].has_failed[role];
+
+	return order != 0 ? order : blx__copies_compare_nodes(copies, a, b);
+}
+
 static size_t best_of(const struct blx__copies *copies, const blx_place_plan *plan, int role,
-	const struct blx__copy *replaced)
+	const struct blx__copy *replaced, bool must_be_sound)
 {
 	blx_place_verdict verdict = {.size = sizeof verdict};
 	size_t best = BLX__NO_NODE;
 	int64_t score = 0;
 
 	for (size_t i = 0; i < copies->model->nodes_count; i++) {
-		int order = best == BLX__NO_NODE ? -1 : blx__copies_compare_nodes(copies, i, best);
+		int order = best == BLX__NO_NODE ? -1 : compare_for(copies, role, i, best);
 
 		if (order <= 0 && is_open(copies, role, i, replaced) &&
+			(!must_be_sound || is_sound(copies, role, i)) &&
 			blx_place_plan_at(plan, i, &verdict) == 0 && verdict.fits &&
 			(order < 0 || verdict.score > score)) {
 			best = i;
@@ -54,7 +68,8 @@ static size_t best_of(const struct blx__copies *copies, const blx_place_plan *pl
 	return best;
 }
 
-size_t blx__copies_find_node(struct blx__copies *copies, int role, const struct blx__copy *replaced)
+static size_t find_node(
+	struct blx__copies *copies, int role, const struct blx__copy *replaced, bool must_be_sound)
 {
 	struct blx__place_request request = blx__place_request_of(
 		replaced != NULL ? replaced->service->name : NULL, &copies->templates[role]);
@@ -67,13 +82,23 @@ size_t blx__copies_find_node(struct blx__copies *copies, int role, const struct 
 		blx__copies_count_on(copies, replaced->node, -1);
 	}
 	if (blx__place(copies->model, &request, &plan, NULL) == 0) {
-		node = best_of(copies, plan, role, replaced);
+		node = best_of(copies, plan, role, replaced, must_be_sound);
 	}
 	if (replaced != NULL) {
 		blx__copies_count_on(copies, replaced->node, 1);
 	}
 	blx_place_plan_free(plan);
 	return node;
+}
+
+size_t blx__copies_find_node(struct blx__copies *copies, int role, const struct blx__copy *replaced)
+{
+	return find_node(copies, role, replaced, false);
+}
+
+size_t blx__copies_find_sound_node(struct blx__copies *copies, int role)
+{
+	return find_node(copies, role, NULL, true);
 }
 
 /* Names a node without a copy that would fit but for a port. False: there is none. */

@@ -33,25 +33,21 @@ static size_t minimum_of(const struct blx__copies *copies)
 
 /* ---- too few -------------------------------------------------------------------- */
 
-/* A template on trial gets only its share of the missing copies. On each node, the others wait for
- * the rollout: it may have removed a copy on purpose. */
 static bool create_one(struct blx__copies *copies)
 {
-	bool is_on_each_node = copies->record.is_on_each_node;
-	int role = blx__rollout_admits(copies) ? BLX__TARGET : BLX__STABLE;
-	size_t node =
-		role == BLX__TARGET ? blx__copies_find_node(copies, role, NULL) : BLX__NO_NODE;
+	int roles[BLX__TEMPLATE_ROLES];
+	size_t count = blx__rollout_roles(copies, roles);
 
-	if (node == BLX__NO_NODE && copies->has_stable &&
-		!(is_on_each_node && blx__rollout_is_on(copies))) {
-		role = BLX__STABLE;
-		node = blx__copies_find_node(copies, role, NULL);
+	for (size_t i = 0; i < count; i++) {
+		size_t node = blx__copies_find_node(copies, roles[i], NULL);
+
+		if (node != BLX__NO_NODE) {
+			return blx__copies_create(copies, roles[i], node);
+		}
 	}
-	if (node != BLX__NO_NODE) {
-		return blx__copies_create(copies, role, node);
-	}
-	if (!is_on_each_node || copies->staying + copies->ending == 0) {
-		blx__copies_wait_for_capacity(copies, role);
+	if (count > 0 &&
+		(!copies->record.is_on_each_node || copies->staying + copies->ending == 0)) {
+		blx__copies_wait_for_capacity(copies, roles[count - 1]);
 	}
 	return false;
 }
@@ -59,7 +55,7 @@ static bool create_one(struct blx__copies *copies)
 static bool lacks_copy(const struct blx__copies *copies)
 {
 	return copies->record.is_on_each_node ||
-	       copies->staying + copies->ending < (size_t)copies->record.copies;
+	       copies->staying + copies->ending < blx__rollout_size(copies);
 }
 
 /* ---- too many ------------------------------------------------------------------- */
@@ -68,41 +64,70 @@ static bool lacks_copy(const struct blx__copies *copies)
 static bool is_worse(
 	const struct blx__copies *copies, const struct blx__copy *a, const struct blx__copy *b)
 {
-	int order = blx__copies_compare_nodes(copies, a->node, b->node);
+	int order = blx__rollout_rank(copies, b) - blx__rollout_rank(copies, a);
 
-	if (a->is_ready != b->is_ready) {
-		return !a->is_ready;
+	if (order == 0) {
+		order = b->is_healthy - a->is_healthy;
+	}
+	if (order == 0) {
+		order = blx__copies_compare_nodes(copies, a->node, b->node);
 	}
 	return order != 0 ? order > 0
 			  : blx__copy_number(a->service->name) > blx__copy_number(b->service->name);
 }
 
-/* Returns NULL if there is none. */
-static struct blx__copy *find_worst(struct blx__copies *copies, bool is_outdated)
+/* Returns the new copy that is tried beside the wanted ones, or NULL. That is the copy of a surge,
+ * or the first one of a version: without it, the rollout would stop a ready copy to try again. */
+static const struct blx__copy *find_trial(const struct blx__copies *copies)
 {
+	const struct blx__copy *best = NULL;
+
+	if (!blx__rollout_is_on(copies) ||
+		(copies->proven > 0 && copies->minimum < (size_t)copies->record.copies)) {
+		return NULL;
+	}
+	for (size_t i = 0; i < copies->count; i++) {
+		const struct blx__copy *copy = &copies->list[i];
+
+		if (copy->phase == BLX__COPY_STAYING && copy->role == BLX__TARGET &&
+			!copy->is_healthy && (best == NULL || is_worse(copies, best, copy))) {
+			best = copy;
+		}
+	}
+	return best;
+}
+
+/* Returns the copy that is one too many, or NULL. */
+static struct blx__copy *find_surplus(struct blx__copies *copies)
+{
+	size_t wanted = (size_t)copies->record.copies;
+	bool is_too_large = copies->staying > blx__rollout_size(copies);
+	const struct blx__copy *trial;
 	struct blx__copy *worst = NULL;
 
+	if (!is_too_large && copies->updated <= wanted) {
+		return NULL;
+	}
+	trial = find_trial(copies);
 	for (size_t i = 0; i < copies->count; i++) {
 		struct blx__copy *copy = &copies->list[i];
 
-		if (copy->phase == BLX__COPY_STAYING &&
-			!(is_outdated && copy->role == BLX__TARGET) &&
+		if (copy->phase == BLX__COPY_STAYING && copy != trial &&
+			(is_too_large || copy->role == BLX__TARGET) &&
 			(worst == NULL || is_worse(copies, copy, worst))) {
 			worst = copy;
 		}
+	}
+	if (worst != NULL && worst->is_ready && trial != NULL && copies->staying == wanted + 1) {
+		return NULL;
 	}
 	return worst;
 }
 
 static void scale_down(struct blx__copies *copies)
 {
-	size_t left = BLX__MOVES_MAX;
-
-	for (; left > 0 && copies->staying > (size_t)copies->record.copies; left--) {
-		/* Also keeps the canary that a surge has added. */
-		bool keeps_updated = copies->staying > copies->updated &&
-				     (blx__rollout_is_on(copies) || copies->unproven == 0);
-		struct blx__copy *copy = find_worst(copies, keeps_updated);
+	for (size_t left = BLX__MOVES_MAX; left > 0; left--) {
+		struct blx__copy *copy = find_surplus(copies);
 
 		if (copy == NULL) {
 			return;
@@ -126,7 +151,7 @@ static bool awaits_replacement(const struct blx__copies *copies, const struct bl
 	bool ends_rollout = copy->role != BLX__TARGET && blx__rollout_is_on(copies) &&
 			    copies->updated == copies->staying;
 	bool is_replaced =
-		!copies->record.is_on_each_node && copies->healthy >= (size_t)copies->record.copies;
+		!copies->record.is_on_each_node && copies->healthy >= blx__rollout_size(copies);
 
 	return copy->lacks_lease && !copies->model->nodes[copy->node].draining && !ends_rollout &&
 	       !is_replaced;
@@ -146,66 +171,11 @@ static void evacuate(struct blx__copies *copies)
 			continue;
 		}
 		if (blx__copies_can_spare(
-			    copies, copy, is_awaiting ? (size_t)copies->record.copies : minimum)) {
+			    copies, copy, is_awaiting ? blx__rollout_size(copies) : minimum)) {
 			blx__copies_choose(copies, copy);
 		} else if (copies->starting + copies->ending == 0) {
 			blx__copies_wait_for_minimum(copies, copy, minimum);
 		}
-	}
-}
-
-/* Replaces a copy that has failed failures_max times, if a node without a copy fits. The
- * replacement comes first, or it could get the same node. While a version is undecided, such
- * failures count against the version instead (rollout.c). */
-static void leave_failing_nodes(struct blx__copies *copies)
-{
-	int64_t limit = copies->templates[BLX__TARGET].failures_max;
-
-	if (limit == 0 || copies->record.is_on_each_node || copies->record.paused ||
-		copies->versions[BLX__STABLE] != NULL ||
-		copies->versions[BLX__TARGET]->state == BLX__VERSION_PENDING ||
-		copies->staying != (size_t)copies->record.copies || copies->ending > 0) {
-		return;
-	}
-	for (size_t i = 0; i < copies->count; i++) {
-		struct blx__copy *copy = &copies->list[i];
-		size_t node;
-
-		if (copy->phase != BLX__COPY_STAYING || copy->service->is_suspended ||
-			copy->service->seen != BLX_SERVICE_FAILED ||
-			copy->service->failures < limit) {
-			continue;
-		}
-		node = blx__copies_find_node(copies, BLX__TARGET, NULL);
-		if (node != BLX__NO_NODE && copies->nodes[node].records == 0 &&
-			blx__copies_create(copies, BLX__TARGET, node)) {
-			blx__copies_choose(copies, copy);
-		}
-		return;
-	}
-}
-
-/* Replaces a copy that is not ready on a host with a dead link, if another node fits. Otherwise it
- * runs on, and answers as soon as the link is back. */
-static void leave_dead_links(struct blx__copies *copies)
-{
-	if (copies->record.is_on_each_node || copies->staying != (size_t)copies->record.copies) {
-		return;
-	}
-	for (size_t i = 0; i < copies->count; i++) {
-		struct blx__copy *copy = &copies->list[i];
-		size_t node;
-
-		if (copy->phase != BLX__COPY_STAYING || copy->fault != BLX__UNIT_FAULT_NO_CARRIER ||
-			copy->role == BLX__TEMPLATE_ROLES || copy->service->is_ready ||
-			copy->service->is_suspended) {
-			continue;
-		}
-		node = blx__copies_find_node(copies, copy->role, NULL);
-		if (node != BLX__NO_NODE && blx__copies_create(copies, copy->role, node)) {
-			blx__copies_choose(copies, copy);
-		}
-		return;
 	}
 }
 
@@ -243,7 +213,8 @@ static void spread(struct blx__copies *copies)
 	}
 	node = blx__copies_find_node(copies, BLX__TARGET, copy);
 	blx__copies_count_on(copies, copy->node, -1);
-	is_better = node != BLX__NO_NODE && blx__copies_compare_nodes(copies, node, copy->node) < 0;
+	is_better = node != BLX__NO_NODE && !copies->nodes[node].has_failed[BLX__TARGET] &&
+		    blx__copies_compare_nodes(copies, node, copy->node) < 0;
 	blx__copies_count_on(copies, copy->node, 1);
 	if (is_better) {
 		blx__copies_choose(copies, copy);
@@ -258,8 +229,6 @@ static void run_copies(struct blx__copies *copies)
 
 	while (lacks_copy(copies) && create_one(copies)) {
 	}
-	leave_failing_nodes(copies);
-	leave_dead_links(copies);
 	if (blx__moves_full(copies->moves)) {
 		return; /* the counts lack some copies */
 	}
@@ -267,9 +236,10 @@ static void run_copies(struct blx__copies *copies)
 	if (!record->is_on_each_node) {
 		scale_down(copies);
 	}
+	blx__failures_leave(copies);
 	evacuate(copies);
 	blx__rollout_continue(copies);
-	if (!record->is_on_each_node && !record->paused &&
+	if (!record->is_on_each_node && copies->state == BLX__ROLLOUT_STEADY &&
 		copies->staying == (size_t)record->copies &&
 		copies->outdated + copies->leaving + copies->ending + copies->starting == 0) {
 		spread(copies);
@@ -279,7 +249,7 @@ static void run_copies(struct blx__copies *copies)
 void blx__copies_decide(struct blx__copies *copies)
 {
 	struct blx__deployment *record = &copies->record;
-	bool is_idle = copies->versions[BLX__TARGET] == NULL;
+	bool is_idle = copies->state == BLX__ROLLOUT_STOPPED;
 	bool is_changed;
 
 	for (size_t i = 0; is_idle && i < copies->count; i++) {
@@ -301,6 +271,7 @@ void blx__copies_decide(struct blx__copies *copies)
 		return;
 	}
 	is_changed = (!is_idle && blx__copies_note_reach(copies)) || is_changed;
+	is_changed = (!is_idle && blx__failures_note(copies)) || is_changed;
 	if ((!is_idle && (blx__rollout_judge(copies) || blx__rollout_follow_inputs(copies))) ||
 		is_changed) {
 		blx__copies_write_record(copies); /* last, because the other moves depend on it */

@@ -6,12 +6,15 @@
  *	deployments.c  which deployments need a decision
  *	census.c       what each copy is good for
  *	choose.c       the node for a new copy
+ *	states.c       the table of states: which version a copy gets, and which copy goes first
  *	copies.c       how many copies there are, and where
- *	rollout.c      which template they have, and whether a version has succeeded
+ *	failures.c     the nodes on which a version keeps failing
+ *	rollout.c      the replacement of old copies, and whether a version has succeeded
  *	reach.c        whether a version has lost a port that clients used
  *	inputs.c       which secrets and files a version has, and whether a put needs a new one
  *	contents.c     keeps and drops their contents
  *	steps.c        the transactions
+ *	invariants.c   what each decision must keep
  *
  * A copy is healthy once it has been ready for update.healthy_for. The decider withdraws a ready
  * copy only while the minimum of other copies is healthy, and that transaction depends on their
@@ -40,6 +43,16 @@ enum blx__template_role {
 	BLX__TEMPLATE_ROLES
 };
 
+/* As in the table of docs/deployments.md. The first one that applies is the state. */
+enum blx__rollout_state {
+	BLX__ROLLOUT_STOPPED,
+	BLX__ROLLOUT_PAUSED,
+	BLX__ROLLOUT_STEADY, /* there is no stable template to return to */
+	BLX__ROLLOUT_FAILED,
+	BLX__ROLLOUT_CANARY, /* the target lacks its promotion */
+	BLX__ROLLOUT_ROLLING
+};
+
 struct blx__copy {
 	const struct blx__scene_service *service;
 	size_t node; /* an index into the nodes of the model, or BLX__NO_NODE */
@@ -48,17 +61,22 @@ struct blx__copy {
 	int fault; /* enum blx__unit_fault, as its host reports it */
 	bool is_ready;
 	bool is_healthy;
+	bool is_failing;  /* it is staying, has failed failures_max times, and is not ready */
+	bool is_excused;  /* of the target, and failing on the one node that is known for that */
 	bool lacks_lease; /* it is leaving because its node does, and may still answer */
 	bool is_chosen;   /* this look withdraws it */
+	bool was_staying; /* before it was chosen */
 };
 
 struct blx__copies_node {
-	unsigned copies;                     /* that count for the spread */
-	unsigned records;                    /* of copies in any phase */
-	size_t zone;                         /* the index of the first node in its zone */
-	unsigned zone_copies;                /* of that first node: the copies in the whole zone */
-	const struct blx__unit_row *cause;   /* borrowed; a row behind the next; NULL: none */
-	int lacks_unit[BLX__TEMPLATE_ROLES]; /* enum blx__unit_fault */
+	unsigned copies;                      /* that count for the spread */
+	unsigned records;                     /* of copies in any phase */
+	size_t zone;                          /* the index of the first node in its zone */
+	unsigned zone_copies;                 /* of that first node: the copies in the whole zone */
+	const struct blx__unit_row *cause;    /* borrowed; a row behind the next; NULL: none */
+	int lacks_unit[BLX__TEMPLATE_ROLES];  /* enum blx__unit_fault */
+	bool has_failed[BLX__TEMPLATE_ROLES]; /* the version's record says so */
+	bool has_unhealthy[BLX__TEMPLATE_ROLES]; /* among its staying copies */
 };
 
 /* One deployment in one look. */
@@ -70,6 +88,7 @@ struct blx__copies {
 	struct blx__deployment record;       /* zeroed without an entry, except for its update */
 	const struct blx__version *versions[BLX__TEMPLATE_ROLES]; /* NULL: there is none */
 	struct blx__service templates[BLX__TEMPLATE_ROLES];
+	enum blx__rollout_state state;
 	struct blx__copy *list; /* owned */
 	size_t count;
 
@@ -81,15 +100,21 @@ struct blx__copies {
 	size_t leaving;
 	size_t ending;   /* on usable nodes: each is replaced only when it is gone */
 	size_t updated;  /* staying, with the target's template */
-	size_t unproven; /* updated, but not healthy */
+	size_t proven;   /* updated and healthy */
+	size_t unproven; /* updated, but neither healthy nor excused */
+	size_t late;     /* unproven and not ready, after a failure or for some seconds */
+	size_t stable;   /* staying, with the stable template */
 	size_t outdated; /* staying or leaving, with another template */
 	size_t healthy;  /* staying or leaving */
 	size_t starting; /* staying, not healthy, and still likely to become so */
 	bool has_stable; /* a copy of the stable template is staying or leaving */
+	size_t failed_nodes[BLX__TEMPLATE_ROLES]; /* with has_failed */
+	size_t created[BLX__TEMPLATE_ROLES];      /* by this look */
 
 	size_t minimum;
 	unsigned last_number; /* of the copy that this look has created last */
 	bool is_blocked;      /* the rollout finds no node for the target's template */
+	bool is_promotable;   /* the target has its canaries, and they are healthy */
 	int waits_for;        /* enum blx__deployment_wait */
 	struct blx__why why;
 
@@ -109,6 +134,39 @@ static inline bool blx__copy_is_active(const struct blx__copy *copy)
 {
 	return copy->phase == BLX__COPY_STAYING || copy->phase == BLX__COPY_LEAVING;
 }
+
+/* Returns whether the target's template has yet to prove itself against an earlier one. */
+static inline bool blx__rollout_is_on_trial(const struct blx__copies *copies)
+{
+	return copies->versions[BLX__STABLE] != NULL;
+}
+
+/* ---- states.c ---- */
+
+/* Needs only the record and its versions. */
+enum blx__rollout_state blx__rollout_state_of(const struct blx__copies *copies);
+
+/* Returns whether the target may not go beyond its canaries, also while it is paused or failed. */
+bool blx__rollout_lacks_promotion(const struct blx__copies *copies);
+
+/* Returns how many copies get the target's template before its promotion. */
+size_t blx__rollout_canaries(const struct blx__copies *copies);
+
+/* Returns how many more copies may get it now; SIZE_MAX: any number. */
+size_t blx__rollout_share_left(const struct blx__copies *copies);
+
+/* Returns whether outdated copies are to be replaced now. */
+bool blx__rollout_is_on(const struct blx__copies *copies);
+
+/* Returns how many copies are to stay, unless there is one on each node. */
+size_t blx__rollout_size(const struct blx__copies *copies);
+
+/* Lists the templates that a missing copy may get, the preferred one first. Returns their number.
+ */
+size_t blx__rollout_roles(const struct blx__copies *copies, int ret_roles[BLX__TEMPLATE_ROLES]);
+
+/* Returns the copy's place in the order of a scale-down. The lowest goes first. */
+int blx__rollout_rank(const struct blx__copies *copies, const struct blx__copy *copy);
 
 /* ---- census.c ---- */
 
@@ -136,11 +194,15 @@ bool blx__copies_is_excluded(
 
 /* ---- choose.c ---- */
 
-/* Returns the node for a new copy: the one with the fewest copies, then in the zone with the
- * fewest, then with the most free resources. replaced is a copy that counts as gone, or NULL. With
- * a copy on each node, only its node is an option. BLX__NO_NODE: none fits. */
+/* Returns the node for a new copy: one where its version has not failed, then the one with the
+ * fewest copies, then in the zone with the fewest, then with the most free resources. replaced is a
+ * copy that counts as gone, or NULL. With a copy on each node, only its node is an option.
+ * BLX__NO_NODE: none fits. */
 size_t blx__copies_find_node(
 	struct blx__copies *copies, int role, const struct blx__copy *replaced);
+
+/* The same among the nodes where the version has not failed, and has only healthy copies. */
+size_t blx__copies_find_sound_node(struct blx__copies *copies, int role);
 
 /* Returns a positive number if the first node has more copies than the second, or as many and its
  * zone has more. */
@@ -158,18 +220,27 @@ void blx__copies_decide(struct blx__copies *copies);
 void blx__copies_wait_for_minimum(
 	struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
 
+/* ---- failures.c ---- */
+
+/* Returns whether the cluster version lets a version keep the nodes on which it has failed. */
+bool blx__failures_are_kept(const struct blx__copies *copies);
+
+/* Sets has_failed of the nodes from the record, and counts them. */
+void blx__failures_read(struct blx__copies *copies, int role);
+
+/* Adds the nodes of failing copies to their versions. False: the record stays as it is. */
+bool blx__failures_note(struct blx__copies *copies);
+
+/* Replaces failing copies, and those on a host with a dead link, if another node fits. */
+void blx__failures_leave(struct blx__copies *copies);
+
 /* ---- rollout.c ---- */
-
-/* Returns whether outdated copies are to be replaced now. */
-bool blx__rollout_is_on(const struct blx__copies *copies);
-
-/* Returns whether a missing copy may get the target's template. */
-bool blx__rollout_admits(const struct blx__copies *copies);
 
 /* Chooses the outdated copies to replace next. */
 void blx__rollout_continue(struct blx__copies *copies);
 
-/* Completes, fails or reverts the target in the record. False: the record stays as it is. */
+/* Promotes, completes, fails or reverts the target in the record. False: the record stays as it is.
+ */
 bool blx__rollout_judge(struct blx__copies *copies);
 
 /* ---- reach.c ---- */
@@ -197,5 +268,10 @@ bool blx__copies_create(struct blx__copies *copies, int role, size_t node);
 /* Withdraws, stops and deletes the copies that are due. */
 void blx__copies_end(struct blx__copies *copies);
 void blx__copies_write_record(struct blx__copies *copies);
+
+/* ---- invariants.c ---- */
+
+/* Asserts what the decision that was just made must keep. */
+void blx__rollout_check(const struct blx__copies *copies);
 
 #endif

@@ -171,6 +171,7 @@ static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const 
 		if (!blx__copies_bind_inputs(copies)) {
 			blx__copies_decide(copies);
 		}
+		blx__rollout_check(copies);
 		if (entry != NULL) {
 			note_figures(copies);
 		}

@@ -7,60 +7,34 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- how far it may go ---------------------------------------------------------- */
-
-/* True if the target's template has yet to prove itself against an earlier one. */
-static bool is_on_trial(const struct blx__copies *copies)
-{
-	return copies->versions[BLX__STABLE] != NULL;
-}
-
-static bool is_halted(const struct blx__copies *copies)
-{
-	return copies->record.paused ||
-	       (is_on_trial(copies) && copies->versions[BLX__TARGET]->state == BLX__VERSION_FAILED);
-}
-
-static bool has_healthy_canaries(const struct blx__copies *copies)
-{
-	return copies->updated - copies->unproven >= (size_t)copies->record.update.canaries;
-}
-
-/* Returns how many more copies may get the target's template before its promotion. */
-static size_t canaries_left(const struct blx__copies *copies)
-{
-	const struct blx__update *update = &copies->record.update;
-
-	if (update->canaries == 0 || !is_on_trial(copies) ||
-		copies->versions[BLX__TARGET]->promoted ||
-		(update->auto_promote && has_healthy_canaries(copies))) {
-		return SIZE_MAX;
-	}
-	return (size_t)update->canaries > copies->updated
-		       ? (size_t)update->canaries - copies->updated
-		       : 0;
-}
-
-bool blx__rollout_is_on(const struct blx__copies *copies)
-{
-	return copies->outdated > 0 && !is_halted(copies) &&
-	       !(canaries_left(copies) == 0 && has_healthy_canaries(copies));
-}
-
-bool blx__rollout_admits(const struct blx__copies *copies)
-{
-	return !copies->has_stable ||
-	       (!is_halted(copies) && canaries_left(copies) > 0 &&
-		       copies->unproven < (size_t)copies->record.update.parallel);
-}
-
 /* ---- replacing ------------------------------------------------------------------ */
 
-/* Each ending copy will be replaced by one of the target. */
+/* The outdated copies that have had their turn, and stay all the same. */
+struct spared {
+	const struct blx__copy *by_minimum; /* NULL: none */
+	bool is_last_good;                  /* one is the last good copy beside the canaries */
+};
+
+/* Each ending copy will be replaced by one of the target, unless there are too many. */
 static bool has_turn(const struct blx__copies *copies)
 {
 	return copies->ending + copies->unproven < (size_t)copies->record.update.parallel &&
-	       copies->ending < canaries_left(copies);
+	       copies->ending < blx__rollout_share_left(copies) &&
+	       (copies->record.is_on_each_node || copies->staying <= (size_t)copies->record.copies);
+}
+
+/* Returns whether the copy is the last of the stable version, or the last ready one. */
+static bool is_last_good(const struct blx__copies *copies, const struct blx__copy *copy)
+{
+	for (size_t i = 0; copy->role == BLX__STABLE && i < copies->count; i++) {
+		const struct blx__copy *other = &copies->list[i];
+
+		if (other != copy && other->phase == BLX__COPY_STAYING &&
+			other->role == BLX__STABLE && (other->is_ready || !copy->is_ready)) {
+			return false;
+		}
+	}
+	return copy->role == BLX__STABLE;
 }
 
 /* With a copy on each node, the target's constraints may exclude a node on purpose. Its copy goes
@@ -68,84 +42,119 @@ static bool has_turn(const struct blx__copies *copies)
 static bool is_replaceable(struct blx__copies *copies, const struct blx__copy *copy)
 {
 	return blx__copies_find_node(copies, BLX__TARGET, copy) != BLX__NO_NODE ||
-	       (copies->record.is_on_each_node && copies->updated > copies->unproven &&
-		       canaries_left(copies) == SIZE_MAX &&
+	       (copies->record.is_on_each_node && copies->proven > 0 &&
+		       copies->state != BLX__ROLLOUT_CANARY &&
 		       blx__copies_is_excluded(copies, copy, BLX__TARGET));
 }
 
-/* Replaces the outdated copies that are ready, or those that are not. Returns one that the minimum
- * has spared, or NULL. */
-static const struct blx__copy *replace(struct blx__copies *copies, bool are_ready)
+/* Replaces the copies with that template that are ready, or those that are not. */
+static void replace(struct blx__copies *copies, int role, bool are_ready, struct spared *spared)
 {
-	const struct blx__copy *spared = NULL;
+	/* A revert does not wait to replace what serves nobody. */
+	bool is_urgent = !are_ready && copies->state == BLX__ROLLOUT_STEADY;
 
 	for (size_t i = 0; i < copies->count; i++) {
 		struct blx__copy *copy = &copies->list[i];
-		/* A revert does not wait to replace what serves nobody. */
-		bool is_urgent = !are_ready && !is_on_trial(copies);
 
-		if (copy->phase != BLX__COPY_STAYING || copy->role == BLX__TARGET ||
+		if (copy->phase != BLX__COPY_STAYING || copy->role != role ||
 			copy->is_ready != are_ready || !(is_urgent || has_turn(copies))) {
 			continue;
 		}
 		if (!blx__copies_can_spare(copies, copy, copies->minimum)) {
-			spared = copy;
-		} else if (is_urgent || is_replaceable(copies, copy)) {
-			blx__copies_choose(copies, copy);
-		} else {
+			spared->by_minimum = copy;
+		} else if (!is_urgent && !is_replaceable(copies, copy)) {
 			copies->is_blocked = true;
+		} else if (copies->state == BLX__ROLLOUT_CANARY && is_last_good(copies, copy)) {
+			spared->is_last_good = true;
+		} else {
+			blx__copies_choose(copies, copy);
 		}
 	}
-	return spared;
 }
 
-/* The minimum spares no copy at all, so a new one starts before an old one stops. */
-static void surge(struct blx__copies *copies)
+/* Starts a new copy before an old one stops. False: no node fits. */
+static bool surge(struct blx__copies *copies)
 {
 	size_t node = blx__copies_find_node(copies, BLX__TARGET, NULL);
 
-	copies->is_blocked = node == BLX__NO_NODE;
-	if (!copies->is_blocked) {
+	if (node != BLX__NO_NODE) {
 		(void)blx__copies_create(copies, BLX__TARGET, node);
 	}
+	return node != BLX__NO_NODE;
+}
+
+static bool is_in_flight(const struct blx__copies *copies)
+{
+	return copies->ending + copies->starting + copies->unproven > 0;
+}
+
+/* Returns true if the target has all the copies that it can get before its promotion. */
+static bool replace_next(struct blx__copies *copies)
+{
+	bool may_surge =
+		!copies->record.is_on_each_node && copies->staying == (size_t)copies->record.copies;
+	struct spared spared = {0};
+
+	replace(copies, BLX__TEMPLATE_ROLES, false, &spared);
+	replace(copies, BLX__STABLE, false, &spared);
+	replace(copies, BLX__TEMPLATE_ROLES, true, &spared);
+	replace(copies, BLX__STABLE, true, &spared);
+	if (is_in_flight(copies)) {
+		copies->is_blocked = false;
+		return false;
+	}
+	if (spared.by_minimum != NULL && may_surge && copies->minimum == copies->staying) {
+		copies->is_blocked = !surge(copies);
+	} else if (spared.by_minimum != NULL) {
+		blx__copies_wait_for_minimum(copies, spared.by_minimum, copies->minimum);
+	}
+	if (copies->is_blocked) {
+		blx__copies_wait_for_capacity(copies, BLX__TARGET);
+	}
+	if (copies->is_blocked || spared.by_minimum != NULL) {
+		return false;
+	}
+	return spared.is_last_good ? !(may_surge && surge(copies)) : copies->updated > 0;
 }
 
 void blx__rollout_continue(struct blx__copies *copies)
 {
-	const struct blx__deployment *record = &copies->record;
-	const struct blx__copy *spared;
+	size_t left = blx__rollout_share_left(copies);
+	bool has_all = left == 0 || replace_next(copies);
 
-	if (!blx__rollout_is_on(copies)) {
-		if (copies->outdated > 0 && !is_halted(copies)) {
-			copies->waits_for = BLX__WAITS_FOR_PROMOTION;
-			(void)snprintf(copies->why.text, sizeof copies->why.text,
-				"the canaries are healthy, and wait for \"blixard deploy "
-				"promote\"");
-		}
-		return;
-	}
-	(void)replace(copies, false);
-	spared = replace(copies, true);
-	if (copies->ending + copies->starting + copies->unproven > 0) {
-		copies->is_blocked = false;
-	} else if (spared != NULL && !record->is_on_each_node &&
-		   copies->staying == (size_t)record->copies &&
-		   copies->minimum == copies->staying) {
-		surge(copies);
-	} else if (spared != NULL) {
-		blx__copies_wait_for_minimum(copies, spared, copies->minimum);
-	}
-	if (copies->is_blocked) {
-		blx__copies_wait_for_capacity(copies, BLX__TARGET);
+	copies->is_promotable = copies->state == BLX__ROLLOUT_CANARY &&
+				(copies->proven >= blx__rollout_canaries(copies) ||
+					(has_all && copies->proven == copies->updated));
+	if (copies->is_promotable && !copies->record.update.auto_promote) {
+		copies->waits_for = BLX__WAITS_FOR_PROMOTION;
+		(void)snprintf(copies->why.text, sizeof copies->why.text,
+			"%s for \"blixard deploy promote\"",
+			copies->proven > 0 ? "the canaries are healthy, and wait"
+					   : "no node fits a canary beside the last old copy, so "
+					     "the version waits");
 	}
 }
 
 /* ---- success and failure -------------------------------------------------------- */
 
+/* A paused or failed version must not become the stable one because the old copies are lost. */
 static bool is_complete(const struct blx__copies *copies)
 {
-	return copies->outdated == 0 && copies->unproven == 0 && copies->ending == 0 &&
-	       copies->updated > 0 && copies->updated >= copies->minimum;
+	if (copies->outdated + copies->unproven + copies->ending > 0 ||
+		blx__rollout_lacks_promotion(copies)) {
+		return false;
+	}
+	if (blx__rollout_is_on_trial(copies) && copies->state != BLX__ROLLOUT_ROLLING) {
+		return !copies->record.is_on_each_node &&
+		       copies->proven >= (size_t)copies->record.copies;
+	}
+	return copies->proven > 0 && copies->proven >= copies->minimum;
+}
+
+/* Returns whether the version cannot be tried on a further node. */
+static bool is_stuck(const struct blx__copies *copies)
+{
+	return !is_in_flight(copies) && !copies->is_promotable;
 }
 
 /* The revert deletes the copy's record, so the version keeps what that says. */
@@ -167,14 +176,25 @@ static void add_detail(
 	blx__free(service->extra);
 }
 
+static size_t count_nodes_with(const struct blx__copies *copies, int fault)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < copies->model->nodes_count; i++) {
+		count += copies->nodes[i].lacks_unit[BLX__TARGET] == fault;
+	}
+	return count;
+}
+
 /* A host that lacks the program, the user, a port or a carrier says nothing about the version,
- * unless all do. */
+ * unless all do. Any other fault counts like failures. */
 static bool fault_fails_version(struct blx__copies *copies, int fault)
 {
 	if (fault != BLX__UNIT_FAULT_NO_PROGRAM && fault != BLX__UNIT_FAULT_NO_USER &&
 		fault != BLX__UNIT_FAULT_NO_GUARD && fault != BLX__UNIT_FAULT_NO_PORT &&
 		fault != BLX__UNIT_FAULT_NO_CARRIER) {
-		return fault != BLX__UNIT_FAULT_NONE;
+		return fault != BLX__UNIT_FAULT_NONE &&
+		       (count_nodes_with(copies, fault) > 1 || is_stuck(copies));
 	}
 	for (size_t i = 0; i < copies->count; i++) {
 		const struct blx__copy *copy = &copies->list[i];
@@ -188,10 +208,15 @@ static bool fault_fails_version(struct blx__copies *copies, int fault)
 	       blx__copies_find_node(copies, BLX__TARGET, NULL) == BLX__NO_NODE;
 }
 
+/* Failures on one node may be the host's fault, so they count only if no other node can tell. */
+static bool failures_fail_version(const struct blx__copies *copies)
+{
+	return copies->failed_nodes[BLX__TARGET] > 1 || is_stuck(copies) ||
+	       !blx__failures_are_kept(copies);
+}
+
 static bool has_crashed(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX])
 {
-	int64_t limit = copies->templates[BLX__TARGET].failures_max;
-
 	for (size_t i = 0; i < copies->count; i++) {
 		const struct blx__copy *copy = &copies->list[i];
 		const struct blx__scene_service *service = copy->service;
@@ -199,7 +224,7 @@ static bool has_crashed(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX
 		if (copy->role != BLX__TARGET || copy->is_ready) {
 			continue;
 		}
-		if (is_on_trial(copies) && fault_fails_version(copies, copy->fault)) {
+		if (blx__rollout_is_on_trial(copies) && fault_fails_version(copies, copy->fault)) {
 			struct blx__unit_row row = blx__model_unit_row(
 				copies->model, &copies->model->nodes[copy->node], service->name);
 			char text[BLX__DETAIL_MAX / 2];
@@ -209,11 +234,13 @@ static bool has_crashed(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX
 				ret_why, BLX__DETAIL_MAX, "%.63s %s", service->copy_node, text);
 			return true;
 		}
-		if (copy->phase == BLX__COPY_STAYING &&
-			service->failures >= (limit > 0 ? limit : BLX__COPY_FAILURES_MAX)) {
+		if (copy->is_failing && !copy->is_chosen && failures_fail_version(copies)) {
 			(void)snprintf(ret_why, BLX__DETAIL_MAX,
-				"%s has failed %" PRId64 " times on %s", service->name,
-				service->failures, service->copy_node);
+				"%s has failed %" PRId64 " times on %s%s", service->name,
+				service->failures, service->copy_node,
+				copies->failed_nodes[BLX__TARGET] > 1
+					? ", as a copy has on another node"
+					: "");
 			add_detail(copies, copy, ret_why);
 			return true;
 		}
@@ -255,11 +282,11 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 {
 	struct blx__scene_deployment *entry = copies->entry;
 	const struct blx__scene *scene = copies->scene;
-	size_t healthy = copies->updated - copies->unproven;
+	size_t healthy = copies->proven;
 	bool lacks_node = copies->waits_for == BLX__WAITS_FOR_CAPACITY &&
 			  (copies->is_blocked || copies->outdated == 0);
 
-	if (copies->unproven == 0 && !lacks_node) {
+	if (copies->updated == copies->proven && !lacks_node) {
 		entry->progress_ns = 0;
 		return false;
 	}
@@ -296,6 +323,9 @@ bool blx__rollout_judge(struct blx__copies *copies)
 
 	if (target->state != BLX__VERSION_COMPLETE && is_complete(copies)) {
 		return blx__version_set_state(target, BLX__VERSION_COMPLETE, NULL) == 0;
+	}
+	if (copies->is_promotable && copies->record.update.auto_promote) {
+		return json_object_set_new(target->json, "promoted", json_true()) == 0;
 	}
 	return target->state == BLX__VERSION_PENDING && !copies->record.paused &&
 	       (has_crashed(copies, why) || is_overdue(copies, why)) &&
