@@ -67,6 +67,8 @@ plan_rollouts = executable('plan-rollouts', files('rollouts.c'),
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 test('plan-rollouts', plan_rollouts, suite: 'unit', timeout: 120)
 
+subdir('sequences')
+
 # With no arguments it is small. CONTRIBUTING.md has the full size.
 plan_scale = executable('plan-scale', files('crowd.c', 'scale.c'), link_whole: plan_fleet, kwargs: member_args)
 test('plan-scale', plan_scale, suite: 'unit', timeout: 120)
