@@ -39,8 +39,6 @@ CIRCLES = {
         "the scene asks whether a service stays, and the steps of one that stays read the scene",
     frozenset("workload/host/decide/agent workload/host/decide/stay_host".split()):
         "one decision of a host: for any service, and for one that stays without a quorum",
-    frozenset("ops/apply/desired ops/apply/jobs ops/apply/stored".split()):
-        "a job is a service with a further record, both in a file and in the store",
     frozenset("workload/leader/decide/copies/copies workload/leader/decide/copies/rollout "
               "workload/leader/decide/copies/steps".split()):
         "one decider: a rollout replaces copies, and the steps of copies depend on the rollout",

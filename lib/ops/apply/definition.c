@@ -3,7 +3,6 @@
 
 #include "core/base/spelling/near.h"
 #include "ops/apply/copies.h"
-#include "ops/apply/jobs.h"
 #include "ops/apply/shape.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
@@ -106,9 +105,10 @@ static bool is_field_of_record(int kind, const char *name)
 	return is;
 }
 
+/* A section of services that lacks such a field is that of the jobs. */
 static bool is_field_of_service(const char *name)
 {
-	json_t *shape = blx__shape_create(&blx__apply_sections[SECTION_SERVICES]);
+	json_t *shape = blx__shape_create(BLX_RECORD_SERVICE, false);
 	bool is = json_object_get(shape, name) != NULL;
 
 	json_decref(shape);
@@ -129,7 +129,8 @@ static void refuse_field(struct reading *reading, json_t *shape, const struct no
 		(void)snprintf(
 			advice + len, sizeof advice - len, "%s %s", i > 0 ? "," : "", names[i]);
 	}
-	if (is_own && blx__section_has_jobs(reading->section) && is_field_of_service(key->text)) {
+	if (is_own && reading->section->record == BLX_RECORD_SERVICE &&
+		is_field_of_service(key->text)) {
 		(void)snprintf(advice, sizeof advice, "a service has it, but a job does not");
 	} else if (meant != NULL) {
 		(void)snprintf(advice, sizeof advice, "did you mean \"%s\"?", meant);

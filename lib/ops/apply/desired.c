@@ -57,7 +57,7 @@ json_t *blx__desired_shape(struct desired *desired, const struct section *sectio
 	json_t **shape = &desired->shapes[section - blx__apply_sections];
 
 	if (*shape == NULL) {
-		*shape = blx__shape_create(section);
+		*shape = blx__shape_create(section->record, blx__section_has_jobs(section));
 	}
 	return *shape;
 }

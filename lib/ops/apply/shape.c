@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/shape.h"
 
-#include "ops/apply/jobs.h"
-
 #include <blixard/blixard.h>
 
 /* Returns -1 if out of memory. */
@@ -27,16 +25,14 @@ static int add_rows(json_t *shape, int kind, bool is_job)
 	return rv;
 }
 
-json_t *blx__shape_create(const struct section *section)
+json_t *blx__shape_create(int kind, bool is_job)
 {
-	bool is_job = blx__section_has_jobs(section);
 	json_t *shape = is_job ? json_object()
 			       : json_pack("{s:{s:s, s:s, s:i}}", "wanted", "type", "wanted",
-					 "default", "Unknown", "kind", section->record);
+					 "default", "Unknown", "kind", kind);
 
-	if (add_rows(shape, is_job ? BLX_DEFINITION_JOB : section->record, is_job) != 0 ||
-		add_rows(shape, is_job ? section->record : BLX_DEFINITION_DEPLOYMENT, is_job) !=
-			0) {
+	if (add_rows(shape, is_job ? BLX_DEFINITION_JOB : kind, is_job) != 0 ||
+		add_rows(shape, is_job ? kind : BLX_DEFINITION_DEPLOYMENT, is_job) != 0) {
 		json_decref(shape);
 		return NULL;
 	}

@@ -7,10 +7,12 @@
 #ifndef BLX_APPLY_SHAPE_H
 #define BLX_APPLY_SHAPE_H
 
-#include "ops/apply/desired.h"
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
 
-/* NULL: out of memory. */
-json_t *blx__shape_create(const struct section *section);
+/* kind is that of a service or a VM. NULL: out of memory. */
+json_t *blx__shape_create(int kind, bool is_job);
 
 static inline int64_t blx__row_integer(const json_t *row, const char *key)
 {

@@ -20,11 +20,6 @@ static const char *const migration_states[] = {
 	"Preparing", "Stopping", "Starting", "Finalizing", "RollingBack", "Copying", NULL};
 static const char *const migration_modes[] = {"Auto", "Cold", "Live", NULL};
 static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
-const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed",
-	"UnitStopped", "StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften",
-	"NodeDrained", "Accepted", "Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged",
-	"ServiceGone", "NoAddress", "CopyFailed", "GatePending", "UnitActive", "UnitUnavailable",
-	"CheckFailed", "DependencyPending", "GuestLost", "GuestPaused", NULL};
 
 static const struct blx__field node_fields[] = {
 	{ENUM(struct blx__host, status, node_statuses), ALWAYS},

@@ -105,6 +105,12 @@ static const char *const service_states[] = {
 static const char *const wanted_states[] = {"Running", "Stopped", "Unknown", NULL};
 static const char *const without_quorums[] = {"failover", "stay", NULL};
 
+const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "UnitFailed",
+	"UnitStopped", "StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften",
+	"NodeDrained", "Accepted", "Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged",
+	"ServiceGone", "NoAddress", "CopyFailed", "GatePending", "UnitActive", "UnitUnavailable",
+	"CheckFailed", "DependencyPending", "GuestLost", "GuestPaused", NULL};
+
 /* The record takes the names of all states, but members act only on these. */
 #define WANTED(of) ENUM(of, wanted, service_states), HARMLESS, .choices = wanted_states
 #define CPU(of)    CPUS(of, cpu), HARMLESS, DEFINED("CPU to reserve.")
