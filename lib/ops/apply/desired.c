@@ -29,7 +29,7 @@ struct reading {
 	struct desired *desired;
 	struct syntax syntax;
 	json_t *file;     /* owned: its name, or null */
-	const char *base; /* as for blx__file_read() */
+	const char *base; /* as for blx__files_read() */
 };
 
 static bool may_have_copies(const struct section *section)
@@ -269,7 +269,7 @@ static void file_entry_read(
 	key = blx__node_create(&reading->syntax, NODE_STRING, key->line, name, strlen(name));
 	if (key != NULL && check_unique(reading, section, key) == 0) {
 		entry_add(reading, section, key,
-			blx__file_read(&reading->syntax, reading->base,
+			blx__files_read(&reading->syntax, reading->base,
 				(const struct node *[]){key, value}));
 	}
 }

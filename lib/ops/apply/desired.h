@@ -48,7 +48,7 @@ struct desired {
 	struct problems faults;
 };
 
-/* Adds the documents of a file. name may be NULL. base is as for blx__file_read(). Errors are only
+/* Adds the documents of a file. name may be NULL. base is as for blx__files_read(). Errors are only
  * reported, in desired->problems. */
 void blx__desired_read(
 	struct desired *desired, const char *name, const char *base, blx_reader *reader);

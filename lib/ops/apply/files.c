@@ -274,7 +274,7 @@ static json_t *content_of_map(struct reading *reading, const char *base, const s
 	return content_of(reading, value->text, strlen(value->text));
 }
 
-json_t *blx__file_read(struct syntax *syntax, const char *base, const struct node *const pair[2])
+json_t *blx__files_read(struct syntax *syntax, const char *base, const struct node *const pair[2])
 {
 	struct reading reading = {syntax, pair[0]->text, pair[0]->line};
 	const struct node *value = pair[1];

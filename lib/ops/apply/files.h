@@ -23,7 +23,7 @@ const char *blx__file_name(const char *text, char ret_name[FILE_NAME_SIZE]);
 
 /* Reads pair[1], the entry of the name pair[0]. base is the directory for "path", with its slash;
  * NULL: no path may be read. Returns the entry; NULL after a reported error. */
-json_t *blx__file_read(struct syntax *syntax, const char *base, const struct node *const pair[2]);
+json_t *blx__files_read(struct syntax *syntax, const char *base, const struct node *const pair[2]);
 
 /* Returns the "path" of an entry as the process can open it, for free(). NULL: it has none, or out
  * of memory. */
