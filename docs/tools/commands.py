@@ -201,6 +201,8 @@ def definition_fields(verb: Verb) -> list[str]:
     fields = dict(kinds[noun if noun in ("vm", "job") else "service"]["properties"])
     if noun == "deploy":
         fields.update(fields["update"]["properties"])
+    for only_in_files in ("wanted", "update", *(() if noun == "deploy" else ("copies",))):
+        fields.pop(only_in_files, None)
     return [schema.get("x-option", field) for field, schema in fields.items()]
 
 
@@ -228,7 +230,8 @@ def option_faults(name: str, verb: Verb, code: cli_source.Code, common: set[str]
     for option in verb.options:
         if identifier(option.name) not in read_names:
             yield (f'{verb.place}: "{verb.title}" declares --{option.name}, but its code never '
-                   f"reads {identifier(option.name)}. Read it, or remove it from the page")
+                   f"reads {identifier(option.name)}. Read it, or remove it from the page. "
+                   'For a new field of a definition, run "ninja schema"')
 
 
 def unused_reads(verbs: dict[str, Verb], code: cli_source.Code) -> Iterator[str]:

@@ -73,7 +73,7 @@ VERB_BY(kv_rm, kv_remove, 0);
 """,
     "cli/frame/ttl.h": "#define TTL(ctx) \\\n\targ_duration(ctx, OPT_TTL, 1, 0)\n",
     "cli/frame/verb.c": 'const struct opt verb_opts_common[] = {\n\t{"help", 0},\n};\n',
-    "docs/schema/apply-file.json": '{"definitions": {"service": {"properties": {"cpu_max": {}}}}}',
+    "docs/schema/apply-file.json": '{"definitions": {"service": {"properties": {"cpu_max": {}, "wanted": {}}}}}',
     "cli/svc/definition.c": "int definition_option(void)\n{\n}\n",
 }
 LS = "\n### `kv ls`\n> list\n"
@@ -145,7 +145,7 @@ def faults():
         if done.returncode == 0 or error not in done.stderr:
             yield f"{old!r} as {new!r}: expected {error!r}, got {done.stderr[-200:]!r}"
     by_fields = {CODE: TREE[CODE].replace("? read_all(", "? definition_option(")}
-    for option, is_field in (("cpu-max", True), ("cpu-min", False)):
+    for option, is_field in (("cpu-max", True), ("cpu-min", False), ("wanted", False)):
         page = TREE[PAGE].replace("- `--wait`", f"- `--wait`\n- `--{option} N`: a limit")
         if (run({**by_fields, PAGE: page}).returncode == 0) != is_field:
             yield f"--{option}: only the option of a field needs no code"
