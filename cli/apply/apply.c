@@ -4,6 +4,12 @@
 #include "content.h"
 #include "definition.h"
 
+/* As for "deploy wait". */
+#define WAIT_MS (30 * 60 * 1000)
+
+/* A note names this many entries, and counts the others. */
+#define NAMED_MAX 20
+
 /* Prints errors and warnings as compilers do. Returns the number of errors. */
 static size_t print_problems(const struct ctx *ctx, const json_t *problems)
 {
@@ -86,6 +92,45 @@ static void print_summary(const json_t *plan)
 	}
 }
 
+static void print_acts(const struct ctx *ctx, const json_t *plan, const char *key, const char *verb)
+{
+	bool is_dry = opt_flag(&ctx->args, OPT_DRY_RUN);
+
+	FOREACH_ITEM (entry, json_object_get(plan, key)) {
+		out_printf("%s%s %s %s\n", is_dry ? "would " : "", is_dry ? verb : key,
+			status_text(entry, "kind"), status_text(entry, "name"));
+	}
+}
+
+static void print_note(
+	const struct ctx *ctx, const json_t *entries, const char *what, const char *remedy)
+{
+	size_t count = json_array_size(entries);
+	const char *names = "";
+
+	for (size_t i = 0; i < count && i < NAMED_MAX; i++) {
+		names = ctx_format(ctx, "%s%s%s", names, i > 0 ? ", " : "",
+			status_text(json_array_get(entries, i), "name"));
+	}
+	if (count > NAMED_MAX) {
+		names = ctx_format(ctx, "%s and %zu more", names, count - NAMED_MAX);
+	}
+	if (count > 0) {
+		hint(ctx, "%s: %s; %s", what, names, remedy);
+	}
+}
+
+/* A wait reports the pending restarts itself. */
+static void print_notes(const struct ctx *ctx, const json_t *plan)
+{
+	print_note(ctx, json_object_get(plan, "left_stopped"), "left stopped",
+		"give each \"wanted: running\", or \"wanted: stopped\"");
+	if (!opt_flag(&ctx->args, OPT_WAIT) || opt_flag(&ctx->args, OPT_DRY_RUN)) {
+		print_note(ctx, json_object_get(plan, "restart_pending"), "restart pending",
+			"the change applies from the next start, or with --restart");
+	}
+}
+
 static void print_plan(const struct ctx *ctx, const json_t *plan)
 {
 	const json_t *changes = json_object_get(plan, "changes");
@@ -95,14 +140,18 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 	bool has_stopped = applied < count && applied + unknown > 0;
 	bool leaves_gates = false;
 
+	print_acts(ctx, plan, "stopped", "stop");
 	for (size_t i = 0; i < (has_stopped ? applied : count); i++) {
 		leaves_gates |= print_change(json_array_get(changes, i));
 	}
+	print_acts(ctx, plan, "restarted", "restart");
 	if (has_stopped) {
 		print_stopped(changes, applied, unknown);
 	} else {
 		print_summary(plan);
 	}
+	(void)fflush(stdout); /* the notes follow the difference, also in a pipe */
+	print_notes(ctx, plan);
 	if (applied > 0 && leaves_gates) {
 		hint(ctx, "the units of pruned services and VMs stay gated; to give one back to "
 			  "the hosts: blixard svc release UNIT");
@@ -169,6 +218,11 @@ static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *
 	if (errors == 0 || ctx->json) {
 		return fail(ctx, error);
 	}
+	if (error->outcome != BLX_OUTCOME_NOT_APPLIED && !is_check) {
+		hint(ctx, "blixard: apply: the run is not complete; repeat it once the errors are "
+			  "gone");
+		return exit_code_of(error->code, error->outcome);
+	}
 	hint(ctx, "blixard: apply: %s%s",
 		is_check ? "the files have errors" : "nothing was applied",
 		error->code == BLX_ENOENT ? "; each argument and each --file must be a file, a "
@@ -187,6 +241,7 @@ static void add_file(const struct ctx *ctx, blx_apply *apply, const char *name, 
 struct job {
 	blx_apply *apply;
 	blx_apply_opts opts;
+	uint32_t wait_ms;
 };
 
 static int job_run(blx_client *client, void *data, blx_error *error)
@@ -199,15 +254,55 @@ static int job_run(blx_client *client, void *data, blx_error *error)
 /* A signal cancels the run, so that the command can still say which changes are applied. */
 static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 {
-	struct job job = {apply, {sizeof job.opts, .dry_run = opt_flag(&ctx->args, OPT_DRY_RUN),
-					 .prune = opt_flag(&ctx->args, OPT_PRUNE),
-					 .plan = opt_text(&ctx->args, OPT_PLAN),
-					 .atomic = opt_flag(&ctx->args, OPT_ATOMIC)}};
+	struct job job = {.apply = apply,
+		.opts = {sizeof job.opts, .dry_run = opt_flag(&ctx->args, OPT_DRY_RUN),
+			.prune = opt_flag(&ctx->args, OPT_PRUNE),
+			.plan = opt_text(&ctx->args, OPT_PLAN),
+			.atomic = opt_flag(&ctx->args, OPT_ATOMIC)}};
 
+	job.opts.flags = (opt_flag(&ctx->args, OPT_RESTART) ? BLX_APPLY_RESTART : 0) |
+			 (opt_flag(&ctx->args, OPT_STOP) ? BLX_APPLY_STOP : 0);
 	ctx_restart(ctx);
 	ctx_connect_stoppable(ctx);
 	job.opts.timeout_ms = ctx_left_ms(ctx);
+	if (opt_flag(&ctx->args, OPT_STOP)) {
+		progress_begin(ctx);
+	}
 	(void)stopper_run(ctx->client, job_run, &job, error);
+	progress_end();
+}
+
+static int job_wait(blx_client *client, void *data, blx_error *error)
+{
+	struct job *job = data;
+
+	return blx_apply_wait(client, job->apply, job->wait_ms, error);
+}
+
+/* The text shows the difference before the wait. The JSON is one object, so it comes afterwards. */
+static int wait_print(struct ctx *ctx, blx_apply *apply, blx_error *error)
+{
+	struct job job = {.apply = apply, .wait_ms = ctx_left_or(ctx, WAIT_MS)};
+	int rv = ctx->json ? EXIT_OK : plan_print(ctx, apply, error);
+	const json_t *not_ready;
+
+	progress_begin(ctx);
+	(void)stopper_run(ctx->client, job_wait, &job, error);
+	progress_end();
+	if (ctx->json) {
+		return plan_print(ctx, apply, error);
+	}
+	not_ready = json_object_get(
+		KEEP(ctx, json_loads(blx_apply_result(apply), 0, NULL)), "not_ready");
+	FOREACH_ITEM (entry, not_ready) {
+		hint(ctx, "%s %s is not ready: %s", status_text(entry, "kind"),
+			status_text(entry, "name"), status_text(entry, "cause"));
+	}
+	if (error->code == BLX_EFAILED) {
+		hint(ctx, "blixard: apply: the files are applied, but not all is ready");
+		return EXIT_FAILED;
+	}
+	return error->code != 0 ? fail(ctx, error) : rv;
 }
 
 static void check_usage(const struct ctx *ctx)
@@ -222,6 +317,8 @@ static void check_usage(const struct ctx *ctx)
 	REFUSE_IF(ctx,
 		opt_flag(&ctx->args, OPT_STRICT) && !is_check && !opt_flag(&ctx->args, OPT_DRY_RUN),
 		"--strict needs --check or --dry-run");
+	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_STOP) && !opt_flag(&ctx->args, OPT_PRUNE),
+		"--stop needs --prune");
 	REFUSE_IF(ctx, plan != NULL && strlen(plan) != BLX_APPLY_PLAN_SIZE - 1,
 		"--plan \"%.40s\": must be an id that --dry-run prints", plan);
 }
@@ -246,7 +343,12 @@ VERB(apply, VERB_MEMBER | VERB_LONG)
 	} else if (error.code == 0) {
 		run_stoppable(ctx, apply, &error);
 	}
-	rv = plan_print(ctx, apply, &error);
+	if (error.code == 0 && opt_flag(&ctx->args, OPT_WAIT) && !opt_flag(&ctx->args, OPT_CHECK) &&
+		!opt_flag(&ctx->args, OPT_DRY_RUN)) {
+		rv = wait_print(ctx, apply, &error);
+	} else {
+		rv = plan_print(ctx, apply, &error);
+	}
 	return error.code == BLX_ECANCELED && stopper_signal() != 0
 		       ? EXIT_BY_SIGNAL + stopper_signal()
 		       : rv;

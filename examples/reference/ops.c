@@ -87,6 +87,9 @@ int apply_file(blx_client *client, const char *text, blx_error *error)
 	if (blx_apply_result(apply) != NULL) {
 		puts(strstr(blx_apply_result(apply), "\"changes\""));
 	}
+	if (rv == 0) {
+		rv = blx_apply_wait(client, apply, 60000, error);
+	}
 	blx_apply_free(apply);
 	return rv;
 }

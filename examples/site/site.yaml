@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # nginx on each host, three copies of an application, Redis, and a nightly job. docs/site.md is the guide.
+files:
+  app/conf: {path: app.conf}          # beside this file
 services:
   db:
+    wanted: running
     unit: redis-server.service        # Debian's own unit
     memory: 512MiB
     address: 10.0.0.50/24             # moves with the service
@@ -14,6 +17,7 @@ services:
     after: [db]
     env: {DB_HOST: db.service.blixard}
     secrets: {db-password: app/db}
+    files: {app.conf: /:files/app/conf}
     ports: {http: 8080}
     check: {http: /healthz, port: http, every: 1s, grace: 5s}
     failures_max: 3                   # then a copy is tried on another host

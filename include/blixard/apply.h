@@ -54,6 +54,15 @@ BLX_API const char *blx_apply_setting(const blx_apply *apply, size_t i);
 
 #define BLX_APPLY_PLAN_SIZE 17 /* of the id of a plan, including the NUL */
 
+enum blx_apply_flags {
+	/* Restart the services and VMs that would otherwise run on with an older definition or
+	   file. */
+	BLX_APPLY_RESTART = 1,
+	/* With prune: first stop what is to be removed and still runs. The call waits for that, for
+	 * up to a minute and twice the longest stop timeout. */
+	BLX_APPLY_STOP = 2
+};
+
 typedef struct blx_apply_opts {
 	size_t size;
 	uint32_t timeout_ms; /* of each request; default BLX_TIMEOUT_DEFAULT_MS */
@@ -61,22 +70,24 @@ typedef struct blx_apply_opts {
 	int prune;           /* 1: in each section of the files, remove what they do not name */
 	const char *plan;    /* the id of the only plan that may be applied; NULL: any */
 	int atomic;          /* 1: fail rather than use several transactions */
+	uint64_t flags;      /* enum blx_apply_flags */
 } blx_apply_opts;
 
 #define BLX_APPLY_OPTS_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_apply_opts), 0, 0, 0, NULL, 0                                           \
+		sizeof(blx_apply_opts), 0, 0, 0, NULL, 0, 0                                        \
 	}
 BLX_API void blx_apply_opts_init(blx_apply_opts *opts);
+#define blx_apply_opts_init(opts) BLX_GROWN_INIT(blx_apply_opts, BLX_APPLY_OPTS_INIT, opts)
 
 /*
  * Compares the files with the cluster, and writes the difference. The call is idempotent, and does
- * not wait for services to start or stop. opts may be NULL.
+ * not wait for services to start; blx_apply_wait() does. opts may be NULL.
  *
  * A difference that fits one transaction is written whole or not at all. A larger one is checked
  * whole, and then written in several transactions, with each service, VM and setting in one of
  * them. If such a run stops halfway, the outcome of the error is not BLX_OUTCOME_NOT_APPLIED, and
- * the result says which changes are applied.
+ * the result says which changes are applied. The same holds for an error after a stop or a restart.
  *
  * BLX_ECONFLICT: a service or VM must be stopped first; or the difference has changed since
  * opts->plan or before the commit, and the result has the new one. BLX_EBUSY: the records keep
@@ -86,13 +97,25 @@ BLX_API void blx_apply_opts_init(blx_apply_opts *opts);
 BLX_API int blx_apply_run(
 	blx_client *client, blx_apply *apply, const blx_apply_opts *opts, blx_error *error);
 
+/*
+ * Waits until all that the files of the last run want running is ready in its new definition. That
+ * includes other users of a changed file, the runs of jobs without a calendar, and what the run has
+ * set to Stopped. Adds "not_ready" to the result, with the cause for each entry.
+ *
+ * BLX_EFAILED: the rest cannot get ready by itself, such as a failed rollout, canaries that await
+ * their promotion, or a pending restart. BLX_ETIMEOUT: the cluster goes on. BLX_EINVAL: the last
+ * run has failed or was dry.
+ */
+BLX_API int blx_apply_wait(
+	blx_client *client, blx_apply *apply, uint32_t timeout_ms, blx_error *error);
+
 /* Checks the files without a cluster, by a dry run against an empty one that has every node that
  * they name. It also checks the valid entries of files with errors. */
 BLX_API int blx_apply_check(blx_apply *apply, blx_error *error);
 
 /* Returns the plan of the last run or check as JSON: {"plan": ID, "applied": true, "revision": 7,
- * "changes": [...], ...}, as in docs/schema/apply.json. It is valid until the next one. NULL: there
- * is none. */
+ * "changes": [...], ...}, as in docs/schema/apply.json. It is valid until the next one, or a wait.
+ * NULL: there is none. */
 BLX_API const char *blx_apply_result(const blx_apply *apply);
 
 /* Returns the errors and warnings of the files, and of the last run or check, as JSON:

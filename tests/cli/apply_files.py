@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""apply_files.py BLIXARD: the section "files" and the field "on" of apply and dump, and a team's rights."""
+"""apply_files.py BLIXARD: "files" and "on" in apply and dump, what apply leaves undone, and a team's rights."""
 import base64
 import json
 import os
 import pathlib
 import random
 import re
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -28,7 +29,7 @@ class Applying(WithMember):
         self.site = pathlib.Path(tempfile.mkdtemp(dir=self.dir))
 
     def tearDown(self):
-        self.apply("{services: {}, jobs: {}, vms: {}, files: {}}", "--prune")
+        self.apply("{services: {}, jobs: {}, vms: {}, files: {}}", "--prune", "--stop")
 
     def apply(self, text, *words, code=0):
         text = text if isinstance(text, str) else json.dumps(text)
@@ -212,6 +213,49 @@ class On(Applying):
         self.assertIn("there is no node n9", self.apply("services: {a: {on: n9}}").err)
 
 
+class Undone(Applying):
+    """No host runs anything here; tests/live/apply.sh has those."""
+
+    def test_what_stays_stopped_is_named_and_is_no_warning(self):
+        site = ("{services: {lb: {}, off: {wanted: stopped}, db: {}, app: {copies: 1, after: db}}, vms: {guest: {}},"
+                " jobs: {sum: {calendar: daily}}}")
+        for words in (["--dry-run", "--strict"], [], []):
+            self.assertRegex(self.apply(site, *words).err, r"\Aleft stopped: lb, guest; [^\n]*\n\Z")
+            self.assertEqual(self.result(site, *words)["left_stopped"],
+                             [{"kind": "service", "name": "lb"}, {"kind": "vm", "name": "guest"}])
+        self.blixard("deploy", "stop", "app")
+        self.assertIn("lb, app, guest;", self.apply(site).err)
+        self.assertIn("s19 and 5 more;", self.apply({"services": {f"s{i:02}": {} for i in range(25)}}).err)
+
+    def test_the_wait_tells_a_timeout_from_what_cannot_come(self):
+        site = "services: {web: {wanted: running, shared: true}, idle: {}}"
+        self.assertNotIn("not_ready", self.result(site, "--wait", "--dry-run"))
+        done = self.blixard("apply", "-", "--wait", "--timeout", "2s", stdin=site, code=6)
+        self.assertIn("service web is not ready: ", done.err)
+        waited = self.result(site, "--wait", code=1)["not_ready"]
+        self.assertEqual([(one["name"], one["cause"]) for one in waited],
+                         [("web", self.json("svc", "status", "web", code=1)["cause"])])
+        self.assertEqual(self.result("services: {web: {wanted: stopped, shared: true}}", "--wait")["not_ready"], [])
+
+    def test_a_signal_ends_the_wait(self):
+        site = self.write("site.yaml", "services: {web: {wanted: running}}")
+        with subprocess.Popen([BLIXARD, "apply", site, "--wait"], env=self.env, stdout=subprocess.PIPE,
+                              stderr=subprocess.DEVNULL) as run:
+            self.assertEqual(run.stdout.readline(), b"+ service web\n")
+            run.send_signal(signal.SIGINT)
+            self.assertEqual(run.wait(), 128 + signal.SIGINT)
+
+    def test_a_stop_needs_the_option_and_a_plan_that_is_still_the_same(self):
+        self.apply("services: {app: {copies: 1}}")
+        self.apply("services: {}", "--stop", code=2)
+        plan = self.result("services: {}", "--prune", "--stop", "--dry-run")
+        self.assertEqual(plan["stopped"], [{"kind": "deployment", "name": "app"}])
+        self.apply("services: {new: {}}", "--prune", "--stop", "--plan", plan["plan"], code=5)
+        self.assertEqual(self.json("dump")["services"]["app"]["wanted"], "Running")
+        done = self.result("services: {}", "--prune", "--stop", "--plan", plan["plan"])
+        self.assertEqual((done["stopped"], done["changes"]), (plan["stopped"], plan["changes"]))
+
+
 class Team(Applying):
     def test_the_rules_of_the_manual_let_a_team_apply_and_prune_its_own(self):
         team = ("--credentials", self.dir / "a")
@@ -225,7 +269,7 @@ class Team(Applying):
         site = ("{files: {a/conf: {content: x}}, jobs: {a-sum: {suspended: true}}, services:"
                 " {a-web: {wanted: stopped, files: {c: /:files/a/conf}}, a-app: {copies: 0}}}")
         self.apply(site, *team, "--dry-run", "--strict", "--prune")
-        self.assertEqual(self.changes(site, *team, "--prune"), ["add a/conf", "add a-web", "add a-app", "add a-sum"])
+        self.assertEqual(self.changes(site, *team, "--prune", "--restart", "--wait"), ["add a/conf", "add a-web", "add a-app", "add a-sum"])
         self.assertIn("b/conf", self.apply("files: {b/conf: {content: y}}", *team, code=7).err)
         self.assertEqual(self.changes(self.blixard("dump", *team).out, *team, "--prune"), [])
         self.assertEqual(self.changes("{files: {}, services: {}, jobs: {}}", *team, "--prune"),

@@ -101,6 +101,10 @@ test('live-vm_abilities', find_program('vm_abilities.sh'), suite: 'live', timeou
 test('live-inputs', find_program('inputs.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
+if dep_yaml.found()
+  test('live-apply', find_program('apply.sh'), env: {'BLIXARD': blixard_exe.full_path()},
+    depends: blixard_exe, suite: 'live', timeout: 240)
+endif
 # A guest for the tests of microVMs, if "scripts/deps all" has unpacked its parts.
 guest_parts = meson.project_source_root() / 'build-tools' / 'guest'
 has_guest = (import('fs').is_dir(guest_parts) and

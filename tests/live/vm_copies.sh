@@ -88,6 +88,23 @@ expect 0 "app: restarts on v2" vm upgrade --parallel 2
 [ "$(booted web 1) $(booted app 1) $(booted app 2) $(booted app 3)" = "v2 v2 v2 v2" ] || fail "an old guest runs"
 [ "$(vm upgrade -o json)" = "{}" ] || fail "something is left to upgrade"
 
+echo "-- apply waits for a VM, restarts it once its host has the runner, and stops it to prune it"
+lone() { # VERSION OPTION...
+	jq -n --arg hash "$1-microvm-firecracker-lone" '{vms: {lone: {wanted: "running", on: "n2", memory: "1MiB",
+		stop_timeout: "1s", config_hash: $hash}}}' | b apply - "${@:2}"
+}
+mock lone v1 2
+expect 0 "+ vm lone" lone v1 --wait
+vm_is lone Running || fail "the wait has ended before the boot"
+expect 5 "n2 does not have the runner v2" lone v2 --restart
+mock lone v2 2
+expect 1 "vm lone is not ready: it runs with an older" lone v2 --wait
+expect 0 "restarted vm lone" lone v2 --restart --wait
+[ "$(booted lone 2)" = v2 ] || fail "the old guest runs"
+b dump -o json | jq '{vms: (.vms | del(.lone))}' >"$dir/rest.json"
+expect 0 "stopped vm lone" b apply "$dir/rest.json" --prune --stop
+is_gone_from lone 2 || fail "the pruned guest runs"
+
 echo "-- a failover finds the host that has the runner"
 mock web v1 2
 host_kill 1

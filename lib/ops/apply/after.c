@@ -49,6 +49,13 @@ static enum wanted wanted_of(const struct after *after, size_t section, const ch
 									 : WANTED_STOPPED;
 }
 
+bool blx__after_runs(
+	const struct after *after, size_t section, const char *name, bool *ret_is_given)
+{
+	*ret_is_given = wanted_in(blx__after_definition(after, section, name)) != WANTED_UNKNOWN;
+	return wanted_of(after, section, name) == WANTED_RUNNING;
+}
+
 json_t *blx__after_awaited(const struct after *after, size_t section, const char *name)
 {
 	const char *given = blx__after_definition(after, section, name);

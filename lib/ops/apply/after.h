@@ -25,6 +25,11 @@ const char *blx__after_definition(const struct after *after, size_t section, con
  * them with json_decref(). */
 json_t *blx__after_awaited(const struct after *after, size_t section, const char *name);
 
+/* Returns whether a service, deployment or VM is to run after the plan. *ret_is_given: its entry
+ * says so, or says the opposite. */
+bool blx__after_runs(
+	const struct after *after, size_t section, const char *name, bool *ret_is_given);
+
 /* Returns whether a service, deployment or VM of that name is known to be stopped after the plan.
  */
 bool blx__after_is_stopped(const struct after *after, const char *name);

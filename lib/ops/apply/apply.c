@@ -6,6 +6,7 @@
 #include "ops/apply/dump.h"
 #include "ops/apply/on.h"
 #include "ops/apply/run.h"
+#include "ops/apply/wait.h"
 #include "ops/apply/yaml_write.h"
 #include "ops/base/json_text.h"
 
@@ -16,6 +17,7 @@
 struct blx_apply {
 	struct desired desired;
 	struct problems of_run; /* the last one */
+	json_t *awaited;        /* of the last run, unless it has failed or was dry */
 	char *result;
 	char *problems;
 	char *text;
@@ -139,6 +141,7 @@ void blx_apply_free(blx_apply *apply)
 	if (apply != NULL) {
 		blx__desired_finish(&apply->desired);
 		blx__problems_finish(&apply->of_run);
+		json_decref(apply->awaited);
 		free(apply->result);
 		free(apply->problems);
 		free(apply->text);
@@ -225,11 +228,9 @@ const char *blx_apply_result(const blx_apply *apply)
 	return apply != NULL ? apply->result : NULL;
 }
 
-void blx_apply_opts_init(blx_apply_opts *opts)
+void(blx_apply_opts_init)(blx_apply_opts *opts)
 {
-	if (opts != NULL) {
-		*opts = (blx_apply_opts)BLX_APPLY_OPTS_INIT;
-	}
+	blx__opts_init_first(opts, offsetof(blx_apply_opts, flags));
 }
 
 static void apply_forget_run(blx_apply *apply)
@@ -237,6 +238,8 @@ static void apply_forget_run(blx_apply *apply)
 	blx__problems_finish(&apply->of_run);
 	free(apply->result);
 	apply->result = NULL;
+	json_decref(apply->awaited);
+	apply->awaited = NULL;
 }
 
 /* client NULL: checks the files alone. */
@@ -250,6 +253,10 @@ static int apply_perform(
 		.problems = &apply->of_run,
 		.error = &why};
 	int rv = blx__run(&run);
+	bool has_written =
+		run.applied > 0 ||
+		(!opts->dry_run &&
+			json_array_size(run.stopped) + json_array_size(run.restarted) > 0);
 	json_t *result = run.has_result ? blx__run_result(&run) : NULL;
 
 	if (result != NULL &&
@@ -257,14 +264,16 @@ static int apply_perform(
 		apply->result = blx__json_text_dump(result, JSON_COMPACT);
 	}
 	if (rv != 0) {
-		if (run.applied == 0) {
+		if (!has_written) {
 			blx__error_outcome(&why, BLX_OUTCOME_NOT_APPLIED);
 		}
 		blx__error_copy(error, &why);
 	} else if (apply->result == NULL) {
 		rv = blx__error_set_write(error, BLX_ENOMEM,
-			run.applied > 0 ? BLX_OUTCOME_UNKNOWN : BLX_OUTCOME_NOT_APPLIED,
+			has_written ? BLX_OUTCOME_UNKNOWN : BLX_OUTCOME_NOT_APPLIED,
 			"apply: describe the plan");
+	} else if (!opts->dry_run) {
+		apply->awaited = json_incref(run.effects.awaited);
 	}
 	json_decref(result);
 	blx__run_finish(&run);
@@ -308,8 +317,38 @@ int blx_apply_run(
 	if (taken.plan != NULL && strlen(taken.plan) != PLAN_ID_SIZE - 1) {
 		return apply_refuse(error, BLX_EINVAL, "plan must be the id of an earlier result");
 	}
+	if ((taken.flags & ~(uint64_t)(BLX_APPLY_RESTART | BLX_APPLY_STOP)) != 0) {
+		return apply_refuse(error, BLX_EINVAL, "flags must be of enum blx_apply_flags");
+	}
 	/* What could not be read is missing, and would be pruned. */
 	return apply->desired.problems.errors > 0
 		       ? blx__problems_error(&apply->desired.problems, error)
 		       : apply_perform(client, apply, &taken, error);
+}
+
+int blx_apply_wait(blx_client *client, blx_apply *apply, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER(error);
+	BLX__JSON_LOCALE;
+
+	json_t *result;
+	char *text;
+	int rv;
+
+	if (client == NULL || apply == NULL || apply->awaited == NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"wait: needs a client, and an apply whose last run has succeeded and was "
+			"not dry");
+	}
+	result = json_loads(apply->result, 0, NULL);
+	rv = result != NULL ? blx__apply_wait(client, apply->awaited, timeout_ms, result, error)
+			    : BLX_ENOMEM;
+	text = blx__json_text_dump(result, JSON_COMPACT);
+	json_decref(result);
+	if (text == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "wait: out of memory");
+	}
+	free(apply->result);
+	apply->result = text;
+	return rv;
 }

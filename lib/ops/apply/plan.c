@@ -116,8 +116,11 @@ static void plan_entry(struct plan *plan, struct step step, struct problems *pro
 	json_t *change = NULL;
 
 	if (step_add(plan, plan->whole, &step, &change, &why) != 0) {
-		(void)blx__problems_add(
-			problems, blx__entry_place(step.entry), why.code, "%s", why.message);
+		bool runs = step.entry == NULL && step.section->record >= 0 &&
+			    why.code == BLX_ECONFLICT && !plan->may_stop;
+
+		(void)blx__problems_add(problems, blx__entry_place(step.entry), why.code, "%s%s",
+			why.message, runs ? ", or apply with --stop" : "");
 	} else if (change != NULL && json_array_append_new(plan->changes, change) != 0) {
 		(void)blx__problems_no_memory(problems);
 	} else if (change != NULL) {
@@ -159,6 +162,33 @@ bool blx__plan_prunes(const struct plan *plan, size_t section, const char *name)
 	       !is_out_of_scope(plan, section, json_object_get(stored, "value"));
 }
 
+static bool is_removal_refused(const struct plan *plan, struct step step)
+{
+	blx_txn *scratch = NULL;
+	json_t *change = NULL;
+	bool is = step.section->record >= 0 && blx_txn_create(&scratch) == 0 &&
+		  step_add(plan, scratch, &step, &change, NULL) == BLX_ECONFLICT;
+
+	json_decref(change);
+	blx_txn_free(scratch);
+	return is;
+}
+
+static void plan_removal(
+	struct plan *plan, size_t index, const char *name, struct problems *problems)
+{
+	struct step step = {.section = &blx__apply_sections[index], .name = name};
+
+	if (plan->may_stop && is_removal_refused(plan, step) &&
+		(blx__stored_assume_stopped(plan->stored, index, name) != 0 ||
+			json_array_append_new(
+				plan->stops, json_pack("{s:s, s:s}", "kind", step.section->kind,
+						     "name", name)) != 0)) {
+		(void)blx__problems_no_memory(problems);
+	}
+	plan_entry(plan, step, problems);
+}
+
 static void plan_removals(struct plan *plan, size_t index, struct problems *problems)
 {
 	const struct section *section = &blx__apply_sections[index];
@@ -178,7 +208,7 @@ static void plan_removals(struct plan *plan, size_t index, struct problems *prob
 		const char *name = json_object_iter_key(at);
 
 		if (blx__plan_prunes(plan, index, name)) {
-			plan_entry(plan, (struct step){.section = section, .name = name}, problems);
+			plan_removal(plan, index, name, problems);
 		}
 	}
 }
@@ -253,6 +283,7 @@ int blx__plan_make(struct plan *plan, struct problems *problems)
 			json_object_size(plan->stored->values[i]);
 	}
 	plan->changes = json_array();
+	plan->stops = json_array();
 	plan->steps = calloc(most, sizeof *plan->steps);
 	plan->after = (struct after){.desired = plan->desired, .stored = plan->stored};
 	if (plan->changes == NULL || plan->steps == NULL || !blx__after_find(&plan->after) ||
@@ -285,6 +316,8 @@ void blx__plan_finish(struct plan *plan)
 	}
 	json_decref(plan->users);
 	plan->users = NULL;
+	json_decref(plan->stops);
+	plan->stops = NULL;
 	json_decref(plan->changes);
 	free(plan->steps);
 	blx_txn_free(plan->whole);

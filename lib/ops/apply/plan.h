@@ -24,9 +24,10 @@ struct step {
 struct plan {
 	/* The input, which is borrowed. */
 	const struct desired *desired;
-	const struct stored *stored;
+	struct stored *stored;
 	bool prunes;
-	bool is_sharded;             /* services and VMs are, so no transaction can count them */
+	bool may_stop;   /* what runs and is to be pruned counts as stopped, also in stored */
+	bool is_sharded; /* services and VMs are, so no transaction can count them */
 	bool is_uncounted[SECTIONS]; /* the client may not read the directory itself */
 
 	struct after after;
@@ -37,6 +38,7 @@ struct plan {
 	/* Owned. For each file, the list of the {"section", "name"} that use it after the plan.
 	 * NULL: the files lack that section. */
 	json_t *users;
+	json_t *stops; /* owned: the {"kind", "name"} that must stop before the first step */
 	/* Owned. All steps, guarded by all that the plan has read; if a guard fails, it takes its
 	 * else-branch. NULL: one transaction cannot hold that. */
 	blx_txn *whole;

@@ -12,7 +12,7 @@
 
 /* ---- users ------------------------------------------------------------------------ */
 
-/* These three return -1 if out of memory. */
+/* These return -1 if out of memory. */
 static int user_add(json_t *users, const char *path, size_t index, const char *name)
 {
 	char file[FILE_NAME_SIZE];
@@ -44,12 +44,23 @@ static int definition_add(json_t *users, const char *definition, size_t index, c
 	return rv;
 }
 
+static bool is_of_job(const json_t *value)
+{
+	const char *text = json_string_value(value);
+	json_t *record = text != NULL && strstr(text, "job_state") != NULL
+				 ? json_loads(text, 0, NULL)
+				 : NULL;
+	bool is = !blx__field_is(record, "job_state", "") &&
+		  !blx__field_is(record, "job_state", "None");
+
+	json_decref(record);
+	return is;
+}
+
 /* The service of a job has its files, and a deployment speaks for its copies. */
 static int stored_add(struct plan *plan, size_t index, const char *name, const json_t *value)
 {
-	bool is_job = index == SECTION_SERVICES &&
-		      json_object_get(plan->stored->values[SECTION_JOBS], name) != NULL;
-	size_t own = is_job ? SECTION_JOBS : index;
+	size_t own = index == SECTION_SERVICES && is_of_job(value) ? SECTION_JOBS : index;
 	char *definition;
 	int rv;
 

@@ -88,8 +88,10 @@ static int run_plan(struct run *run)
 
 	blx__plan_finish(&run->plan);
 	blx__stored_finish(&run->stored);
-	run->plan = (struct plan){
-		.desired = run->desired, .stored = &run->stored, .prunes = run->opts.prune != 0};
+	run->plan = (struct plan){.desired = run->desired,
+		.stored = &run->stored,
+		.prunes = run->opts.prune != 0,
+		.may_stop = (run->opts.flags & BLX_APPLY_STOP) != 0 && run->stopped == NULL};
 	rv = run_read(run);
 	if (rv == 0 && run->client != NULL) {
 		rv = run_locate(run);
@@ -251,6 +253,7 @@ static int run_attempt(struct run *run)
 {
 	int rv = run_plan(run);
 	size_t batches = rv == 0 ? run_count_batches(run) : 0;
+	bool has_stops = json_array_size(run->plan.stops) > 0;
 
 	if (rv != 0) {
 		return rv;
@@ -267,7 +270,8 @@ static int run_attempt(struct run *run)
 			"most %d guards and writes, and %d bytes of records",
 			run->plan.count, batches, BLX_TXN_OPS_MAX, BLX_TXN_RECORDS_MAX);
 	}
-	if (batches > 1 || (batches == 1 && run->opts.dry_run)) {
+	/* Nothing is stopped for a plan that the members would refuse. */
+	if (batches > 1 || (batches == 1 && (run->opts.dry_run || has_stops))) {
 		rv = blx__run_check(run, run->error);
 		/* Who may only read can still see the difference, and pass its id on. */
 		run->has_result = run->client == NULL ||
@@ -276,8 +280,37 @@ static int run_attempt(struct run *run)
 	if (rv != 0 || batches == 0 || run->opts.dry_run) {
 		return rv;
 	}
+	if (has_stops) {
+		rv = blx__run_stop(run);
+		return rv == 0 ? TRY_AGAIN : rv; /* the next plan has the records as they are now */
+	}
 	memcpy(run->id, run->plan.id, PLAN_ID_SIZE);
 	return batches == 1 ? run_commit_one(run) : run_commit_many(run);
+}
+
+/* What follows a plan that is applied, or that a dry run shows. code is that of the run so far. */
+static int run_follow_up(struct run *run, int code)
+{
+	int rv = blx__effects_find(&run->effects, &run->plan, run->client, run->opts.timeout_ms);
+
+	if (code == 0 && rv != 0) {
+		return blx__error_set_write(run->error, rv, BLX_OUTCOME_NONE,
+			"find what needs a restart: %s", blx_strerror(rv));
+	}
+	if (run->client != NULL) {
+		blx__run_warn_of_names(run);
+	}
+	if (code == 0) {
+		blx__run_warn_of_ports(run);
+		run_warn_of_split_files(run);
+	}
+	if (rv == 0 && (run->opts.flags & BLX_APPLY_RESTART) != 0) {
+		blx_error first = *run->error;
+
+		rv = blx__run_restart(run);
+		*run->error = code != 0 ? first : *run->error;
+	}
+	return code != 0 ? code : rv;
 }
 
 int blx__run(struct run *run)
@@ -288,35 +321,58 @@ int blx__run(struct run *run)
 	for (int tries = 0; rv == TRY_AGAIN && tries < TRIES_MAX; tries++) {
 		rv = run_attempt(run);
 	}
+	if (rv == TRY_AGAIN) {
+		rv = run_refuse(run, BLX_EBUSY,
+			"the records keep changing, or access rules hide some of them; try again");
+	}
 	run->has_result = run->has_result || rv == 0;
-	if (run->client != NULL && (rv == 0 || (run->has_result && run->opts.dry_run))) {
-		blx__run_warn_of_names(run);
+	if (rv == 0 || (run->client != NULL && run->has_result && run->opts.dry_run)) {
+		return run_follow_up(run, rv);
 	}
-	if (rv == 0) {
-		blx__run_warn_of_ports(run);
-		run_warn_of_split_files(run);
+	return json_array_size(run->stopped) > 0 ? blx__run_say_stops(run, rv) : rv;
+}
+
+/* list may be NULL. NULL: out of memory. */
+static json_t *names_of(const json_t *list)
+{
+	json_t *names = json_array();
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *item = json_array_get(list, i);
+
+		if (json_array_append_new(
+			    names, json_pack("{s:O, s:O}", "kind", json_object_get(item, "kind"),
+					   "name", json_object_get(item, "name"))) != 0) {
+			json_decref(names);
+			return NULL;
+		}
 	}
-	return rv != TRY_AGAIN ? rv
-			       : run_refuse(run, BLX_EBUSY,
-					 "the records keep changing, or access rules hide some of "
-					 "them; try again");
+	return names;
 }
 
 json_t *blx__run_result(const struct run *run)
 {
 	bool has_begun = run->applied + run->unknown > 0;
 
-	return json_pack("{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:O}", "plan", run->plan.id,
-		"applied", run->applied > 0 && run->applied == run->plan.count, "revision",
+	return json_pack("{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O}", "plan",
+		run->plan.id, "applied", run->applied > 0 && run->applied == run->plan.count,
+		"revision",
 		run->applied > 0 ? json_integer((json_int_t)run->revision) : json_null(),
 		"transactions",
 		(json_int_t)(has_begun ? run->transactions : run_count_batches(run)),
 		"changes_applied", (json_int_t)run->applied, "changes_unknown",
-		(json_int_t)run->unknown, "problems", "changes", run->plan.changes);
+		(json_int_t)run->unknown, "problems", "stopped",
+		names_of(run->opts.dry_run ? run->plan.stops : run->stopped), "restarted",
+		names_of(run->restarted), "left_stopped", names_of(run->effects.left_stopped),
+		"restart_pending", names_of(run->effects.restart_pending), "changes",
+		run->plan.changes);
 }
 
 void blx__run_finish(struct run *run)
 {
+	blx__effects_finish(&run->effects);
+	json_decref(run->stopped);
+	json_decref(run->restarted);
 	blx__plan_finish(&run->plan);
 	blx__stored_finish(&run->stored);
 }

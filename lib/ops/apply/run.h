@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One run of "apply": it reads the store, plans, checks and commits. */
+/* One run of "apply": it reads the store, plans, checks, stops, commits and restarts. */
 #ifndef BLX_APPLY_RUN_H
 #define BLX_APPLY_RUN_H
 
-#include "ops/apply/plan.h"
+#include "ops/apply/effects.h"
 
 struct run {
 	/* The caller sets these. All is borrowed. */
@@ -15,12 +15,15 @@ struct run {
 
 	struct stored stored;
 	struct plan plan;
-	char id[PLAN_ID_SIZE]; /* of the only plan that may be applied; empty: any */
-	bool has_result;       /* the plan is to be shown, also after an error */
-	size_t applied;        /* the first steps, which are committed */
-	size_t unknown;        /* the next steps, which may have been */
-	size_t transactions;   /* that are committed */
-	uint64_t revision;     /* of the last one */
+	char id[PLAN_ID_SIZE];  /* of the only plan that may be applied; empty: any */
+	bool has_result;        /* the plan is to be shown, also after an error */
+	size_t applied;         /* the first steps, which are committed */
+	size_t unknown;         /* the next steps, which may have been */
+	size_t transactions;    /* that are committed */
+	uint64_t revision;      /* of the last one */
+	struct effects effects; /* of a plan that is applied whole, or would be */
+	json_t *stopped;   /* owned; those of plan.stops that were told to stop; NULL: not begun */
+	json_t *restarted; /* owned; taken from effects.restart_pending; NULL: not begun */
 };
 
 /* Returns 0, or a code and run->error. */
@@ -33,6 +36,14 @@ void blx__run_finish(struct run *run);
 /* Makes the members' checks of each step, and changes nothing. Reports each refused step as a
  * problem. Returns 0, or a code and *error. */
 int blx__run_check(struct run *run, blx_error *error);
+
+/* Stops what plan.stops has, and waits for that. Returns 0, or a code and run->error. */
+int blx__run_stop(struct run *run);
+/* Adds to run->error and to the problems that a failed run has stopped something. Returns code. */
+int blx__run_say_stops(struct run *run, int code);
+/* Restarts what waits for that, and reports each refusal as a problem. A dry run only lists them.
+ * Returns 0, or a code and run->error. */
+int blx__run_restart(struct run *run);
 
 /* Warns of each node, service, VM, secret and file that a change names, and that does not exist.
  * Only the first constraint or input with such a name gets the warning. A failed read ends the

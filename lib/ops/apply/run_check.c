@@ -137,8 +137,11 @@ static int pass_probe(struct pass *pass, const blx_txn *txn)
 
 	opts.timeout_ms = pass->run->opts.timeout_ms;
 	rv = blx_txn_commit(pass->run->client, txn, &opts, NULL, &pass->why);
-	/* The leader has not seen the other steps, which may free a unit or an address. */
-	return rv == BLX_ECONFLICT && pass->is_split ? 0 : rv;
+	/* The leader has not seen the other steps, or the stops, which may free a unit or an
+	 * address. */
+	return rv == BLX_ECONFLICT && (pass->is_split || json_array_size(pass->run->plan.stops) > 0)
+		       ? 0
+		       : rv;
 }
 
 static int pass_attempt(struct pass *pass, struct batch *batch)

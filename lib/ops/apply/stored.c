@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/stored.h"
 
+#include "core/base/assert.h"
 #include "core/base/error.h"
+#include "ops/apply/copies.h"
 #include "ops/apply/files.h"
 #include "ops/base/json.h"
+#include "ops/base/json_text.h"
 #include "ops/base/pager.h"
 
 #include <blixard/blixard.h>
+#include <stdlib.h>
 
 /* A page of files then has at most 4 MiB. */
 #define FILES_PAGE 64
@@ -90,6 +94,76 @@ void blx__stored_finish(struct stored *stored)
 		json_decref(stored->values[i]);
 		stored->values[i] = NULL;
 	}
+}
+
+/* Sets the fields of changes in a stored record, and removes those that are null there. Returns -1
+ * if out of memory. */
+static int record_patch(json_t *one, const char *changes)
+{
+	json_t *record = json_loads(blx__field_string(one, "value"), 0, NULL);
+	json_t *fields = json_loads(changes, 0, NULL);
+	const char *name;
+	json_t *value;
+	char *text;
+	int rv = 0;
+
+	json_object_foreach(fields, name, value)
+	{
+		if (json_is_null(value)) {
+			(void)json_object_del(record, name);
+		} else {
+			rv |= json_object_set(record, name, value);
+		}
+	}
+	text = rv == 0 && fields != NULL ? blx__json_text_dump(record, JSON_COMPACT) : NULL;
+	rv = text != NULL ? json_object_set_new(one, "value", json_string(text)) : -1;
+	free(text);
+	json_decref(fields);
+	json_decref(record);
+	return rv;
+}
+
+static void copies_drop(json_t *values, const char *deployment)
+{
+	size_t len = strlen(deployment);
+	const char *name;
+	json_t *one;
+	void *next;
+
+	json_object_foreach_safe(values, next, name, one)
+	{
+		if (strncmp(name, deployment, len) == 0 && name[len] == '.' &&
+			blx__copies_is_copy(json_object_get(one, "value"))) {
+			(void)json_object_del(values, name);
+		}
+	}
+}
+
+/* A VM and a job also have a service of their name. */
+int blx__stored_assume_stopped(struct stored *stored, size_t section, const char *name)
+{
+	static const char *const at_rest[SECTIONS] = {
+		[SECTION_SERVICES] =
+			"{\"wanted\": \"Stopped\", \"state\": \"Stopped\", \"node\": null, "
+			"\"owner\": null, \"migration\": null, \"seen\": null, \"seen_node\": "
+			"null}",
+		[SECTION_DEPLOYMENTS] = "{\"wanted\": \"Stopped\"}",
+		[SECTION_VMS] =
+			"{\"wanted\": \"Stopped\", \"state\": \"Stopped\", \"phase\": null, "
+			"\"host_node\": null}",
+		[SECTION_JOBS] = "{\"suspended\": true, \"runs\": null}"};
+	json_t *service = json_object_get(stored->values[SECTION_SERVICES], name);
+
+	PRE(section < SECTIONS && at_rest[section] != NULL);
+
+	if (section == SECTION_DEPLOYMENTS) {
+		copies_drop(stored->values[SECTION_SERVICES], name);
+		copies_drop(stored->values[SECTION_VMS], name);
+	} else if (section != SECTION_SERVICES && service != NULL &&
+		   record_patch(service, at_rest[SECTION_SERVICES]) != 0) {
+		return -1;
+	}
+	return record_patch(json_object_get(stored->values[section], name), at_rest[section]);
 }
 
 blx_define_opts blx__stored_opts(const json_t *one)

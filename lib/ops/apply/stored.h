@@ -22,6 +22,10 @@ int blx__stored_read(struct stored *stored, blx_client *client, const struct sec
 	uint32_t timeout_ms, blx_error *error);
 void blx__stored_finish(struct stored *stored);
 
+/* Changes what was read of a service, deployment, VM or job to what it will be once that has
+ * stopped. Returns -1 if out of memory. */
+int blx__stored_assume_stopped(struct stored *stored, size_t section, const char *name);
+
 /* Describes one of the values to blx_txn_define(). one may be NULL. */
 blx_define_opts blx__stored_opts(const json_t *one);
 

@@ -54,6 +54,18 @@ Test(apply, a_long_name_leaves_room_for_the_cause)
 	blx_apply_free(apply);
 }
 
+Test(apply, a_text_in_memory_reads_no_file)
+{
+	blx_apply *apply = NULL;
+
+	cr_assert_eq(blx_apply_create("{}", 2, &apply, &error), 0);
+	cr_assert_eq(add(apply, "/site.json", "{\"files\": {\"a\": {\"content\": \"x\"}}}"), 0);
+	cr_assert_eq(add(apply, "/site.json", "{\"files\": {\"b\": {\"path\": \"" __FILE__ "\"}}}"),
+		BLX_EINVAL);
+	cr_assert_not_null(strstr(error.message, "only blx_apply_add_path() reads"));
+	blx_apply_free(apply);
+}
+
 Test(apply, null_is_refused)
 {
 	blx_apply *apply = NULL;
@@ -65,6 +77,7 @@ Test(apply, null_is_refused)
 	cr_assert_eq(blx_apply_add_cluster(apply, NULL, 0, &error), BLX_EINVAL);
 	cr_assert_eq(blx_apply_format(apply, BLX_APPLY_JSON, NULL, &error), BLX_EINVAL);
 	cr_assert_eq(blx_apply_run(NULL, apply, NULL, &error), BLX_EINVAL);
+	cr_assert_eq(blx_apply_wait(NULL, apply, 0, &error), BLX_EINVAL);
 	cr_assert_eq(blx_apply_check(NULL, &error), BLX_EINVAL);
 	cr_assert_null(blx_apply_problems(NULL));
 	cr_assert_str_eq(blx_apply_problems(apply), "[]");

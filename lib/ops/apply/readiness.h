@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether something of a run is ready in its new definition, and if not, whether that can still
+ * come. The verdicts and the wait for a rollout decide the first question. */
+#ifndef BLX_APPLY_READINESS_H
+#define BLX_APPLY_READINESS_H
+
+#include "ops/base/verdicts.h"
+
+/* How long a state may last before a wait gives up on it, in ms. */
+enum patience {
+	PATIENCE_NONE = 0,       /* only an operator can change it */
+	PATIENCE_SHORT = 5000,   /* likewise, unless the members have yet to see a change */
+	PATIENCE_LONG = 60000,   /* a fault that a failover or a retry may end */
+	PATIENCE_ALL = INT32_MAX /* it makes progress */
+};
+
+struct readiness {
+	bool is_ready;
+	enum patience patience;
+	bool needs_restart;
+	char cause[BLX_ERROR_MESSAGE_SIZE]; /* empty if it is ready */
+};
+
+/* One pass over all that is awaited. Set the client and the options of verdicts, and the deadline.
+ */
+struct readiness_pass {
+	struct verdicts verdicts;
+	int64_t deadline_ms;   /* of the wait */
+	json_t *prerequisites; /* owned; by name, the patience with what others are "after" */
+	blx_error error;       /* of a failed read, which ends the pass */
+};
+
+/* Judges an item of effects->awaited. The result has no meaning if pass->error has a code. */
+void blx__readiness_judge(
+	struct readiness_pass *pass, const json_t *awaited, struct readiness *ret_readiness);
+void blx__readiness_pass_finish(struct readiness_pass *pass);
+
+#endif

@@ -1,0 +1,142 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# One file runs a site on real systemds: apply waits for it, restarts what needs that, says what
+# cannot get ready, and renames what runs.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+# shellcheck source=tests/live/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/live/hosts.sh
+. "$(dirname "$0")/hosts.sh"
+
+# serve NAME VERSION: notes each start with its configuration, and fails for a bad one.
+cat >"$dir/serve" <<-SCRIPT
+	#!/bin/sh
+	conf=\$(cat "\$CREDENTIALS_DIRECTORY/conf") || exit
+	echo "\$2 \$conf" >>"$dir/\$1.starts"
+	[ "\$conf" != bad ] || exit 1
+	systemd-notify --ready
+	exec sleep infinity
+SCRIPT
+chmod 755 "$dir/serve"
+# shellcheck disable=SC2119 # the default settings
+hosts_up
+for i in 1 2 3; do
+	host_in "$i" mount --make-rshared /run # for credentials
+	printf '[Service]\nType=notify\nNotifyAccess=all\nExecStart=%s db -\n' "$dir/serve" >"$dir/h$i/units/data.service"
+	printf '[Service]\nExecStart=/bin/sleep infinity\n' | tee "$dir/h$i/units/"{front,plain}.service >/dev/null
+	host_in "$i" systemctl daemon-reload
+done
+
+blx() { host_on 1 --timeout 90s "$@"; }
+apply() { blx apply "$dir/site.yaml" "$@"; }
+edit() { sed -i "$1" "$dir/site.yaml"; }
+names() { apply -o json "${@:2}" | jq -r "[.$1[].name] | join(\" \")"; } # KEY ARGUMENT...
+starts() { uniq "$dir/$1.starts" | paste -sd,; }
+same() { [ "$1" = "$2" ] || fail "\"$1\" instead of \"$2\""; }
+has_started() { [ "$(starts "$1")" = "$2" ]; }
+
+echo one | tee "$dir/app.conf" >"$dir/db.conf"
+cat >"$dir/site.yaml" <<-YAML
+	files:
+	  app/conf: {path: app.conf}
+	  db/conf: {path: db.conf}
+	services:
+	  db: {unit: data.service, wanted: running, on: n2, files: {conf: /:files/db/conf}}
+	  app:
+	    command: [$dir/serve, app, v1]
+	    copies: 2
+	    after: [db, schema]
+	    files: {conf: /:files/app/conf}
+	    failures_max: 1
+	    update: {healthy_for: 1s, shutdown_delay: 0s, canaries: 0}
+	  web: {unit: front.service, copies: each-node, update: {healthy_for: 0s, shutdown_delay: 0s}}
+	  plain: {cpu: 100m}
+	jobs:
+	  schema: {command: [/bin/true], after: [db]}
+	  long: {command: [/bin/sleep, infinity], calendar: "2199-01-01"}
+YAML
+
+echo "-- the wait ends when all is ready, and what stays stopped is named"
+expect 0 "left stopped: plain;" apply --dry-run
+expect 0 "left stopped: plain;" apply --wait
+svc_runs 1 db n2 || fail "db does not run on n2"
+for name in app web; do blx deploy status $name --consistent -o json | jq -e .settled; done
+edit 's/plain: {/&wanted: running, /'
+same "$(names left_stopped --wait)" ""
+
+echo "-- a new program with its new configuration is one rollout"
+edit 's/app, v1/app, v2/'
+echo two >"$dir/app.conf"
+expect 0 "1: + two" apply --wait
+until_true 10 has_started app "v1 one,v2 two"
+same "$(blx deploy status app --consistent -o json | jq .version)" 2
+
+echo "-- a new file or a first variable needs a restart"
+echo two >"$dir/db.conf"
+edit 's/plain: {/&env: {A: b}, /'
+same "$(names restart_pending --dry-run)" "db plain"
+expect 0 "would restart service db" apply --dry-run --restart
+expect 1 "service db is not ready: it runs with an older" apply --wait
+is_pending() { [ "$(names restart_pending)" = "db plain" ]; }
+until_true 10 is_pending
+same "$(starts db)" "- one"
+same "$(names restarted --restart --wait)" "db plain"
+same "$(starts db)" "- one,- two"
+same "$(names restarted --restart --wait)" ""
+
+echo "-- a failure ends the wait, but that of the previous definition does not"
+echo bad >"$dir/db.conf"
+expect 1 "service db is not ready: " apply --restart --wait
+echo three >"$dir/db.conf"
+expect 0 "" apply --wait
+same "$(starts db)" "- one,- two,- bad,- three"
+
+echo "-- a failed rollout ends it, and the former file is ready again"
+edit 's/app, v2/app, v3/'
+echo bad >"$dir/app.conf"
+expect 1 "deployment app is not ready: its new version has failed, and is reverted" apply --wait
+edit 's/app, v3/app, v2/'
+echo two >"$dir/app.conf"
+expect 0 "" apply --wait
+
+echo "-- so does a bad file alone, also when it is applied again"
+echo bad >"$dir/app.conf"
+expect 1 "its new version has failed" apply --wait
+expect 1 "older content of /:files/app/conf" apply --wait
+echo two >"$dir/app.conf"
+expect 0 "" apply --wait
+
+echo "-- canaries, a node that does not fit, and what comes after them end it"
+cp "$dir/site.yaml" "$dir/good.yaml"
+edit 's/app, v2/app, v4/; s/canaries: 0/canaries: 1/'
+edit 's|^jobs:|  huge: {command: [/bin/sleep, 9d], wanted: running, memory: 900TiB}\n&|'
+edit 's|^jobs:|  late: {command: [/bin/sleep, 9d], wanted: running, after: huge}\n&|'
+edit 's|^jobs:|&\n  wrong: {command: [/bin/false]}|'
+status=0
+apply --wait -o json >"$dir/result" || status=$?
+same "$status $(jq -r '[.not_ready[].name] | join(" ")' "$dir/result")" "1 huge late app wrong"
+jq -e '[.not_ready[].cause] | (.[1] | test("huge")) and (.[2] | test("deploy promote app"))' "$dir/result"
+blx deploy promote app
+
+echo "-- one command renames and removes what runs, unless the file has an error"
+blx job run long
+is_long() { [ "$(field 1 long state)" = Running ]; }
+until_true 20 is_long
+cp "$dir/good.yaml" "$dir/site.yaml"
+edit 's/app, v2/app, v4/; s/^  web:/  www:/; s/^  plain: {/  other: {unit: plain.service, /; /long:/d'
+expect 5 "or apply with --stop" apply --prune
+expect 5 "belongs to service db" blx apply "$dir/site.yaml" <(echo 'services: {twin: {unit: data.service}}') --prune --stop
+svc_runs 1 plain 'n.' || fail "a refused file has stopped plain"
+plan=$(apply --prune --stop --dry-run -o json)
+same "$(jq -r '[.stopped[].name] | sort | join(" ")' <<<"$plan")" "late long plain web"
+expect 0 "stopped deployment web" apply --prune --stop --wait --plan "$(jq -r .plan <<<"$plan")"
+svc_runs 1 other 'n.' || fail "the renamed service does not run"
+for i in 1 2 3; do same "$(host_unit_is "$i" front.service)" active; done
+blx dump >"$dir/dump.yaml"
+expect 0 "no changes" blx apply "$dir/dump.yaml" --prune --wait
+
+echo "-- it also waits for a stop"
+edit '/other:/s/running/stopped/; /www:/s/copies/wanted: stopped, &/'
+expect 0 "" apply --wait
+for i in 1 2 3; do same "$(host_unit_is "$i" front.service) $(host_unit_is "$i" plain.service)" "inactive inactive"; done
+echo OK
