@@ -107,19 +107,16 @@ int blx__scene_read(const struct blx__scene *scene, int kind, const char *name, 
 int blx__scene_read_as(const struct blx__scene *scene, const struct blx__record *of,
 	const char *name, void *ret_record, uint64_t *ret_revision)
 {
-	const struct blx__item *item;
 	struct blx__key key;
+	int rv = blx__key_child(of->what, of->dir, name, &key, NULL) == 0 ? 0 : BLX_EINVAL;
+	const struct blx__item *item =
+		rv == 0 ? blx__tree_get(scene->tree, key.bytes, key.len) : NULL;
 
-	memset(ret_record, 0, of->size);
-	*ret_revision = 0;
-	if (blx__key_child(of->what, of->dir, name, &key, NULL) != 0) {
-		return BLX_EINVAL;
-	}
-	item = blx__tree_get(scene->tree, key.bytes, key.len);
+	*ret_revision = item != NULL ? item->mod_revision : 0;
 	if (item == NULL) {
-		return 0;
+		memset(ret_record, 0, of->size);
+		return rv;
 	}
-	*ret_revision = item->mod_revision;
 	return blx__record_decode(of, blx__item_value(item), item->value_len, ret_record, NULL);
 }
 
