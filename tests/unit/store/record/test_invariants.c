@@ -4,6 +4,7 @@
 #include "support/test.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 
 /* ---- services ------------------------------------------------------------------- */
@@ -45,13 +46,13 @@ static void expect_step(const char *words)
 
 static void add_left(const char *node)
 {
-	strcpy(after.left[after.left_count++], node);
+	(void)snprintf(after.left[after.left_count++], BLX_NAME_SIZE, "%s", node);
 }
 
 static void add_receiver(const char *node, int64_t epoch)
 {
 	after.vm = 1;
-	strcpy(after.receiver, node);
+	(void)snprintf(after.receiver, BLX_NAME_SIZE, "%s", node);
 	after.receiver_epoch = epoch;
 }
 
