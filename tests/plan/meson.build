@@ -34,7 +34,7 @@ foreach name : [
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-contents', 'rollout-quota', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
-    'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives',
+    'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives', 'last-host',
     'carrier-published', 'forbidden-source', 'forbidden-restart',
     'program-missing', 'program-missing-copies', 'program-returns',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',

@@ -141,6 +141,7 @@ static bool choose(struct placing *placing)
 {
 	const struct blx__colocated *preferring = NULL;
 	const char *avoid = NULL;
+	const char *last = NULL;
 	bool is_start = false;
 
 	BLX__COLOCATION_FOREACH (member, &placing->all) {
@@ -152,6 +153,7 @@ static bool choose(struct placing *placing)
 			avoid = prefers || blx__scene_fails_too_often(entry) ? entry->seen_node
 									     : avoid;
 			is_start = is_start || blx__scene_is_retired(entry);
+			last = last != NULL ? last : blx__scene_last_host(entry);
 		}
 	}
 	if (preferring != NULL) {
@@ -163,6 +165,10 @@ static bool choose(struct placing *placing)
 		if (found || blx__scene_is_retired(preferring->entry)) {
 			return found;
 		}
+	}
+	if (last != NULL && avoid == NULL &&
+		fits(placing, (struct blx__colocation_fit){.only = last, .with_stopped = true})) {
+		return true;
 	}
 	/* The stopped members may be started next. An operator may just have installed a unit. */
 	return (is_start && fits(placing, (struct blx__colocation_fit){.avoid = avoid,

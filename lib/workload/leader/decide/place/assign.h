@@ -30,6 +30,16 @@ static inline bool blx__scene_is_stranded(const struct blx__scene_service *servi
 	return service->is_displaced && service->reason == BLX_REASON_NO_PLACE;
 }
 
+/* Returns the node that a start should return to, as the service's files may be there. NULL: none.
+ * A VM knows its disks, and neither a copy nor a run of a job has a node of its own. */
+static inline const char *blx__scene_last_host(const struct blx__scene_service *service)
+{
+	bool is_start = blx__scene_is_retired(service) && !blx__scene_is_stranded(service);
+	bool is_plain = !service->vm && !service->is_job && service->copy_digest == 0;
+
+	return is_start && is_plain && service->seen_node[0] != '\0' ? service->seen_node : NULL;
+}
+
 /* True if the service fails too often on its node. After as many failures on another node, it
  * stays for twice as long each time: more moves would not help it, and each move is written to
  * the store. */

@@ -82,6 +82,19 @@ static bool choose(struct blx__hand *hand, const char *from, const char *avoid,
 	       blx__hand_choose(hand, avoid, ret_node, ret_why);
 }
 
+static bool choose_last_host(const struct blx__hand *hand, const struct blx__scene_service *service,
+	char ret_node[BLX_NAME_SIZE])
+{
+	const char *last = blx__scene_last_host(service);
+
+	if (last == NULL || hand->service->prefer[0] != '\0' ||
+		blx__scene_fails_too_often(service) || blx__hand_reasons(hand, last) != 0) {
+		return false;
+	}
+	memcpy(ret_node, last, BLX_NAME_SIZE);
+	return true;
+}
+
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
  * exclude; if no node has the service, avoid is still the last resort. */
 static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_service *service,
@@ -105,7 +118,8 @@ static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_s
 		return BLX__PLACED_LATER;
 	}
 	blx__gates_stamp(scene, hand.name, hand.service);
-	if (!(blx__hand_returns(&hand, service, node) || choose(&hand, from, avoid, node, &why)) ||
+	if (!(blx__hand_returns(&hand, service, node) || choose_last_host(&hand, service, node) ||
+		    choose(&hand, from, avoid, node, &why)) ||
 		!blx__hand_take_unit(&hand, &why)) {
 		return blx__hand_no_place(&hand, moves, &why, from);
 	}
