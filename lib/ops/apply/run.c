@@ -281,7 +281,7 @@ static int run_attempt(struct run *run)
 		return rv;
 	}
 	if (has_stops) {
-		rv = blx__run_stop(run);
+		rv = blx__run_stop_pruned(run);
 		return rv == 0 ? TRY_AGAIN : rv; /* the next plan has the records as they are now */
 	}
 	memcpy(run->id, run->plan.id, PLAN_ID_SIZE);
@@ -307,7 +307,7 @@ static int run_follow_up(struct run *run, int code)
 	if (rv == 0 && (run->opts.flags & BLX_APPLY_RESTART) != 0) {
 		blx_error first = *run->error;
 
-		rv = blx__run_restart(run);
+		rv = blx__run_restart_pending(run);
 		*run->error = code != 0 ? first : *run->error;
 	}
 	return code != 0 ? code : rv;

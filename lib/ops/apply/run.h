@@ -38,12 +38,12 @@ void blx__run_finish(struct run *run);
 int blx__run_check(struct run *run, blx_error *error);
 
 /* Stops what plan.stops has, and waits for that. Returns 0, or a code and run->error. */
-int blx__run_stop(struct run *run);
+int blx__run_stop_pruned(struct run *run);
 /* Adds to run->error and to the problems that a failed run has stopped something. Returns code. */
 int blx__run_say_stops(struct run *run, int code);
 /* Restarts what waits for that, and reports each refusal as a problem. A dry run only lists them.
  * Returns 0, or a code and run->error. */
-int blx__run_restart(struct run *run);
+int blx__run_restart_pending(struct run *run);
 
 /* Warns of each node, service, VM, secret and file that a change names, and that does not exist.
  * Only the first constraint or input with such a name gets the warning. A failed read ends the

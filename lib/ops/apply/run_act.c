@@ -87,7 +87,7 @@ static int stop_await(const struct run *run, const json_t *item, int64_t deadlin
 		run->error);
 }
 
-int blx__run_stop(struct run *run)
+int blx__run_stop_pruned(struct run *run)
 {
 	const json_t *stops = run->plan.stops;
 	int64_t deadline_ms = stop_deadline(run);
@@ -153,7 +153,7 @@ static int restart_request(const struct run *run, const json_t *item, blx_error 
 }
 
 /* A refusal concerns one service. Any other error would repeat itself. */
-int blx__run_restart(struct run *run)
+int blx__run_restart_pending(struct run *run)
 {
 	json_t *pending = run->effects.restart_pending;
 	bool goes_on = true;
