@@ -131,11 +131,14 @@ static int check_name_is_own(
 	const struct blx__edit *edit, const struct blx__service *stored, blx_error *error)
 {
 	int kind = kind_of(stored);
+	/* Members refuse to replace the service of a VM with this code, and programs rely on it. */
+	bool is_forbidden = kind == BLX__KIND_VM && edit->kind == BLX__KIND_SERVICE &&
+			    edit->action != BLX__EDIT_SET;
 
 	if (kind == edit->kind || (kind == BLX__KIND_JOB && edit->action == BLX__EDIT_SET)) {
 		return 0;
 	}
-	return blx__error_set(error, BLX_ECONFLICT,
+	return blx__error_set(error, is_forbidden ? BLX_EPERM : BLX_ECONFLICT,
 		"a %s has this name: use \"blixard %s define\" to replace it, or give the %s "
 		"another name",
 		kind == BLX__KIND_VM ? "VM" : blx__kinds[kind].name, blx__kinds[kind].command,

@@ -203,16 +203,15 @@ Test(kinds, the_name_of_another_kind_is_a_conflict)
 		int holder = i / KINDS;
 		int kind = i % KINDS;
 		const char *name = kinds[holder].name;
+		int code = kind == SERVICE && holder == VM ? BLX_EPERM : BLX_ECONFLICT;
 		json_t *change = NULL;
 
 		if (kind == holder) {
 			continue;
 		}
-		one_says(
-			&one, define(kind, name, "'cpu': 2", NULL), BLX_ECONFLICT, "has this name");
+		one_says(&one, define(kind, name, "'cpu': 2", NULL), code, "has this name");
 		cr_assert_eq(one.error.outcome, BLX_OUTCOME_NOT_APPLIED);
-		cr_assert_eq(
-			define_by(one.client, kind, name, "'cpu': 2", NULL, NULL), BLX_ECONFLICT);
+		cr_assert_eq(define_by(one.client, kind, name, "'cpu': 2", NULL, NULL), code);
 		one_says(&one, plan(kind, name, NULL, &change), 0, "");
 		cr_assert_null(change, "a %s prunes a %s", kinds[kind].name, name);
 		plans(holder, "'cpu': 1", NULL, NULL);
