@@ -24,7 +24,9 @@ struct trial {
 	int (*check)(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item);
 	struct blx__tree *after; /* owned */
 	blx_error *error;
-	int code; /* of the first refused change */
+	int code;              /* of the first refused change */
+	bool has_shared_unit;  /* after some change; see try_it() */
+	struct blx__tree *end; /* borrowed; as the whole transaction leaves it */
 };
 
 static bool on_change(void *data, struct blx__item *old_item, struct blx__item *new_item)
@@ -35,8 +37,8 @@ static bool on_change(void *data, struct blx__item *old_item, struct blx__item *
 	return trial->code == 0;
 }
 
-/* Applies the transaction to a root of its own. */
-static int try_it(struct trial *trial)
+/* Applies the transaction to a root of its own, and leaves that in trial->after. */
+static int apply_it(struct trial *trial)
 {
 	const struct blx__rules_txn *txn = trial->txn;
 	struct blx__txn_changes changes = {.cb = on_change, .data = trial};
@@ -51,9 +53,44 @@ static int try_it(struct trial *trial)
 	blx__buf_init(&result);
 	rv = blx__txn_apply_to(&target, txn->data, txn->len, &outcome, &result);
 	blx__buf_finish(&result);
-	blx__tree_unref(trial->after);
 	POST(blx__tree_hash(txn->tree) == hash); /* the trial changes only its own root */
 	return rv != 0 ? rv : trial->code;
+}
+
+static int check_unit_at_end(
+	struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
+{
+	return blx__rule_check_deployment_units(
+		trial->end, trial->txn->units, old_item, new_item, trial->error);
+}
+
+/* A service may take the unit of a deployment that a later operation removes or changes. So a unit
+ * that is shared on the way is judged by a second run, against the result of the first. */
+static int try_it(struct trial *trial)
+{
+	int rv = apply_it(trial);
+
+	if (rv == 0 && trial->has_shared_unit) {
+		struct trial again = {.txn = trial->txn,
+			.check = check_unit_at_end,
+			.error = trial->error,
+			.end = trial->after};
+
+		rv = apply_it(&again);
+		blx__tree_unref(again.after);
+	}
+	blx__tree_unref(trial->after);
+	return rv;
+}
+
+static int note_shared_unit(
+	struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
+{
+	int rv = blx__rule_check_deployment_units(
+		trial->after, trial->txn->units, old_item, new_item, NULL);
+
+	trial->has_shared_unit = trial->has_shared_unit || rv == BLX_ECONFLICT;
+	return rv == BLX_ECONFLICT ? 0 : rv;
 }
 
 /* ---- clients ----------------------------------------------------------------------- */
@@ -192,9 +229,11 @@ static int check_client(struct trial *trial, struct blx__item *old_item, struct 
 	if (rv == 0 && trial->txn->is_sharded) {
 		return blx__rule_check_within(trial->after, old_item, new_item, trial->error);
 	}
-	return rv != 0 ? rv
-		       : blx__rule_check(
-				 trial->after, trial->txn->units, old_item, new_item, trial->error);
+	if (rv == 0) {
+		rv = blx__rule_check(
+			trial->after, trial->txn->units, old_item, new_item, trial->error);
+	}
+	return rv != 0 ? rv : note_shared_unit(trial, old_item, new_item);
 }
 
 int blx__rules_admit(const struct blx__rules_txn *txn, blx_error *error)
@@ -220,9 +259,11 @@ static int check_across(struct trial *trial, struct blx__item *old_item, struct 
 {
 	int rv = trial->txn->subject != NULL ? check_svc(trial, old_item, new_item) : 0;
 
-	return rv != 0 ? rv
-		       : blx__rule_check_across(
-				 trial->after, trial->txn->units, old_item, new_item, trial->error);
+	if (rv == 0) {
+		rv = blx__rule_check_across(
+			trial->after, trial->txn->units, old_item, new_item, trial->error);
+	}
+	return rv != 0 ? rv : note_shared_unit(trial, old_item, new_item);
 }
 
 /* The guards are left out: they may decide otherwise when the transaction is applied. */

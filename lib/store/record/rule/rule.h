@@ -49,6 +49,11 @@ int blx__rule_check_within(const struct blx__tree *tree, const struct blx__item 
 int blx__rule_check_across(const struct blx__tree *tree, struct blx__unit_filter *units,
 	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error);
 
+/* BLX_ECONFLICT: the change lets a deployment share its unit with a service or another deployment.
+ * A later change of the transaction may resolve that. BLX_ENOMEM. */
+int blx__rule_check_deployment_units(const struct blx__tree *tree, struct blx__unit_filter *units,
+	const struct blx__item *old_item, const struct blx__item *new_item, blx_error *error);
+
 /* Sets *ret_decides to whether the change decides what a host runs, by the rules of that cluster
  * version. That is so for a new service, whose unit may be any unit of the host, and for a change
  * of a service or a VM in a field of rule/run_fields.h. BLX_ENOMEM. */

@@ -6,6 +6,9 @@
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
+#include "store/record/deployment/deployment.h"
+#include "store/record/service/unit_of.h"
+#include "store/record/service/unit_user.h"
 
 #include <string.h>
 
@@ -13,24 +16,28 @@
 #define BITS   (UINT64_C(1) << 23)
 #define PROBES 4
 
-/* A walk over fewer services is fast enough. */
-#define SERVICES_MIN 256
+/* A walk over fewer records is fast enough. */
+#define RECORDS_MIN 256
 
 static const char dir[] = ":services";
 
 void blx__unit_filter_finish(struct blx__unit_filter *filter)
 {
-	blx__mark_finish(&filter->mark);
+	blx__mark_finish(&filter->services);
+	blx__mark_finish(&filter->deployments);
 	blx__free(filter->bits);
 	*filter = (struct blx__unit_filter){.bits = NULL};
 }
 
+/* The two kinds set different bits for one unit. */
+enum user { SERVICE, DEPLOYMENT };
+
 /* Returns whether all its bits were set before. The key is no secret: a collision only costs a
  * walk. */
-static bool add(struct blx__unit_filter *filter, const void *unit, size_t len)
+static bool probe(struct blx__unit_filter *filter, enum user user, const char *unit, bool sets)
 {
 	static const struct blx__hash_key key;
-	uint64_t hash = blx__hash(&key, unit, len);
+	uint64_t hash = blx__hash(&key, unit, strlen(unit)) + user;
 	bool was_set = true;
 	unsigned i;
 
@@ -38,10 +45,22 @@ static bool add(struct blx__unit_filter *filter, const void *unit, size_t len)
 		uint64_t bit = (hash + i * (hash >> 32 | 1)) % BITS;
 
 		was_set = was_set && (filter->bits[bit / 8] >> bit % 8 & 1) != 0;
-		filter->bits[bit / 8] |= (uint8_t)(1u << bit % 8);
+		filter->bits[bit / 8] |= (uint8_t)((unsigned)sets << bit % 8);
 	}
-	filter->names += !was_set;
+	filter->names += sets && !was_set;
 	return was_set;
+}
+
+/* Adds the unit and its family. Returns whether the unit was there. */
+static bool add(struct blx__unit_filter *filter, enum user user, const char *unit)
+{
+	char family[BLX_UNIT_NAME_SIZE];
+	bool was_there = probe(filter, user, unit, true);
+
+	if (blx__unit_family(unit, family) > 0) {
+		(void)probe(filter, user, family, true);
+	}
+	return was_there;
 }
 
 static int add_decoded(struct blx__unit_filter *filter, const struct blx__item *item)
@@ -52,7 +71,7 @@ static int add_decoded(struct blx__unit_filter *filter, const struct blx__item *
 					   blx__item_value(item), item->value_len, service, NULL);
 
 	if (rv == 0) {
-		(void)add(filter, service->unit, strlen(service->unit));
+		(void)add(filter, SERVICE, service->unit);
 		blx__free(service->extra);
 	}
 	return rv == BLX_ENOMEM ? rv : 0;
@@ -70,14 +89,18 @@ static void add_spelled(struct blx__unit_filter *filter, const uint8_t *at, cons
 		const uint8_t *close =
 			open != NULL ? memchr(open + 1, '"', (size_t)(end - open - 1)) : NULL;
 
-		if (close != NULL) {
-			(void)add(filter, open + 1, (size_t)(close - open - 1));
+		if (close != NULL && close - open <= BLX_UNIT_NAME_SIZE) {
+			char unit[BLX_UNIT_NAME_SIZE];
+
+			memcpy(unit, open + 1, (size_t)(close - open - 1));
+			unit[close - open - 1] = '\0';
+			(void)add(filter, SERVICE, unit);
 		}
 		at++;
 	}
 }
 
-static int take_item(const struct blx__item *item, bool is_removed, void *data)
+static int take_service(const struct blx__item *item, bool is_removed, void *data)
 {
 	static const char suffix[] = ".service";
 	const uint8_t *value = blx__item_value(item);
@@ -91,7 +114,7 @@ static int take_item(const struct blx__item *item, bool is_removed, void *data)
 	}
 	(void)blx__path_format_name(own, len, name);
 	(void)strcat(name, suffix);
-	(void)add(data, name, strlen(name));
+	(void)add(data, SERVICE, name);
 	if (memchr(value, '\\', item->value_len) != NULL) {
 		return add_decoded(data, item);
 	}
@@ -99,28 +122,72 @@ static int take_item(const struct blx__item *item, bool is_removed, void *data)
 	return 0;
 }
 
+static int take_deployment(const struct blx__item *item, bool is_removed, void *data)
+{
+	struct blx__unit_user user;
+	int rv = !is_removed && blx__unit_user_identify(item, &user)
+			 ? blx__unit_user_read(item, &user)
+			 : BLX_ENOENT;
+
+	if (rv == 0) {
+		(void)add(data, DEPLOYMENT, user.unit);
+	}
+	return rv == BLX_ENOMEM ? rv : 0;
+}
+
 static void follow(struct blx__unit_filter *filter, const struct blx__tree *tree)
 {
-	uint64_t count = blx__tree_count_at(tree, (const uint8_t *)dir, sizeof dir - 1);
+	uint64_t count = blx__tree_count_at(tree, (const uint8_t *)dir, sizeof dir - 1) +
+			 blx__tree_count_at(tree, (const uint8_t *)BLX__DEPLOYMENTS_DIR,
+				 sizeof BLX__DEPLOYMENTS_DIR - 1);
 
-	/* A service has up to two names. The others are of removed services. */
-	if (count < SERVICES_MIN || filter->names > 4 * count) {
+	/* A service has up to two names, and rarely families of its own. The others are of removed
+	 * records. */
+	if (count < RECORDS_MIN || filter->names > 5 * count) {
 		blx__unit_filter_finish(filter);
 	}
-	if (count >= SERVICES_MIN && filter->bits == NULL) {
+	if (count >= RECORDS_MIN && filter->bits == NULL) {
 		filter->bits = blx__calloc(1, BITS / 8);
 	}
 	if (filter->bits != NULL &&
-		blx__mark_move(&filter->mark, tree, dir, take_item, filter) != 0) {
+		(blx__mark_move(&filter->services, tree, dir, take_service, filter) != 0 ||
+			blx__mark_move(&filter->deployments, tree, BLX__DEPLOYMENTS_DIR,
+				take_deployment, filter) != 0)) {
 		blx__unit_filter_finish(filter);
 	}
 }
 
-bool blx__unit_filter_claim(struct blx__unit_filter *filter, const char *unit)
+/* Returns whether the filter can answer. */
+static bool catch_up(struct blx__unit_filter *filter)
 {
 	if (filter->due != NULL) {
 		follow(filter, filter->due);
 		filter->due = NULL;
 	}
-	return filter->bits == NULL || add(filter, unit, strlen(unit));
+	return filter->bits != NULL;
+}
+
+bool blx__unit_filter_claim(struct blx__unit_filter *filter, const char *unit)
+{
+	return !catch_up(filter) || add(filter, SERVICE, unit);
+}
+
+void blx__unit_filter_note_deployment(struct blx__unit_filter *filter, const char *unit)
+{
+	if (catch_up(filter)) {
+		(void)add(filter, DEPLOYMENT, unit);
+	}
+}
+
+bool blx__unit_filter_services_may_have(struct blx__unit_filter *filter, const char *unit)
+{
+	return !catch_up(filter) || probe(filter, SERVICE, unit, false);
+}
+
+bool blx__unit_filter_deployments_may_have(struct blx__unit_filter *filter, const char *unit)
+{
+	char family[BLX_UNIT_NAME_SIZE];
+
+	return !catch_up(filter) || probe(filter, DEPLOYMENT, unit, false) ||
+	       (blx__unit_family(unit, family) > 0 && probe(filter, DEPLOYMENT, family, false));
 }

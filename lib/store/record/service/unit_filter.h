@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Tells that no service has a unit, without a walk over all services. It is a Bloom filter of the
- * names of units, and never forgets a name while it is in use. So "maybe" can be wrong, and "no"
- * cannot. The caller searches after a "maybe", and its result does not depend on the filter. Pure.
+ * Tells that no service or deployment has a unit, without a walk over them. It is a Bloom filter of
+ * the names of units, and never forgets a name while it is in use. So "maybe" can be wrong, and
+ * "no" cannot. The caller searches after a "maybe", and its result does not depend on the filter.
+ * Pure.
  */
 #ifndef BLX_RECORD_UNIT_FILTER_H
 #define BLX_RECORD_UNIT_FILTER_H
@@ -11,7 +12,8 @@
 /* A zeroed filter is empty. */
 struct blx__unit_filter {
 	const struct blx__tree *due; /* borrowed; the tree to follow before the next answer */
-	struct blx__mark mark;
+	struct blx__mark services;
+	struct blx__mark deployments;
 	uint8_t *bits;  /* owned; NULL: each answer is "maybe" */
 	uint64_t names; /* that have set a bit */
 };
@@ -29,5 +31,13 @@ static inline void blx__unit_filter_begin(
 /* Notes that the transaction gives the unit to a service. Returns false if no service of the tree
  * has it, and no earlier call has named it. */
 bool blx__unit_filter_claim(struct blx__unit_filter *filter, const char *unit);
+
+/* Notes that the transaction gives the unit to a deployment. */
+void blx__unit_filter_note_deployment(struct blx__unit_filter *filter, const char *unit);
+
+/* Both return false if none collides with the unit (service/unit_user.h), also by the earlier
+ * notes. */
+bool blx__unit_filter_services_may_have(struct blx__unit_filter *filter, const char *unit);
+bool blx__unit_filter_deployments_may_have(struct blx__unit_filter *filter, const char *unit);
 
 #endif

@@ -7,10 +7,13 @@
 #include "store/record/service/on_node.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const char dir[] = ":services";
-#define DIR_LEN (sizeof dir - 1)
+#define DIR_LEN           (sizeof dir - 1)
+
+#define NUMBER_DIGITS_MAX 9 /* these fit into 32 bits */
 
 void blx__unit_of(
 	const char *name, const struct blx__service *service, char ret_unit[BLX_UNIT_NAME_SIZE])
@@ -20,6 +23,24 @@ void blx__unit_of(
 	} else {
 		(void)snprintf(ret_unit, BLX_UNIT_NAME_SIZE, "%s.service", name);
 	}
+}
+
+unsigned long blx__unit_family(const char *unit, char ret_family[BLX_UNIT_NAME_SIZE])
+{
+	const char *suffix = strrchr(unit, '.');
+	const char *number = suffix;
+
+	while (number != NULL && number > unit && number[-1] >= '0' && number[-1] <= '9') {
+		number--;
+	}
+	if (number == suffix || number == unit || number[0] == '0' ||
+		suffix - number > NUMBER_DIGITS_MAX || (number[-1] != '@' && number[-1] != '.')) {
+		(void)snprintf(ret_family, BLX_UNIT_NAME_SIZE, "%s", unit);
+		return 0;
+	}
+	(void)snprintf(
+		ret_family, BLX_UNIT_NAME_SIZE, "%.*s%s", (int)(number - unit), unit, suffix);
+	return strtoul(number, NULL, 10);
 }
 
 static const char *plain(const char *manager)

@@ -13,6 +13,11 @@
 void blx__unit_of(
 	const char *name, const struct blx__service *service, char ret_unit[BLX_UNIT_NAME_SIZE]);
 
+/* Copies have units with their numbers, and such units form a family. Returns the number, and sets
+ * the family: "worker@.service" for "worker@2.service", and "app..service" for "app.2.service". 0:
+ * the unit has no number, and the family is the unit itself. */
+unsigned long blx__unit_family(const char *unit, char ret_family[BLX_UNIT_NAME_SIZE]);
+
 /* The unit of a VM, as microvm.nix names it. */
 #define BLX__VM_UNIT_PREFIX "microvm@"
 #define BLX__VM_UNIT_FORMAT BLX__VM_UNIT_PREFIX "%s.service"
