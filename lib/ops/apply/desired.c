@@ -159,6 +159,13 @@ static json_t *setting_read(
 			&reading->syntax, key->line, "setting version: only members write it");
 		return NULL;
 	}
+	if (value->kind == NODE_EMPTY) {
+		blx__problems_warn(reading->syntax.problems,
+			(struct place){reading->syntax.file, key->line},
+			"setting %s: the value is empty, so the setting is unset; write null if "
+			"that is meant",
+			key->text);
+	}
 	if (blx__node_is_null(value)) {
 		typed = json_pack("{s:n}", "value");
 		if (typed == NULL) {
@@ -364,7 +371,9 @@ static void document_read(struct reading *reading, const struct node *root)
 			(void)blx__syntax_refuse(&reading->syntax, key->line,
 				"this looks like a manifest of Kubernetes; see blixard-apply(1)");
 			return;
-		} else if (strcmp(key->text, "$schema") != 0 && strncmp(key->text, "x-", 2) != 0) {
+		} else if (strncmp(key->text, "x-", 2) == 0) {
+			blx__slips_warn_of_ignored(&reading->syntax, key, root->items[i + 1]);
+		} else if (strcmp(key->text, "$schema") != 0) {
 			refuse_section(reading, key);
 		}
 	}

@@ -299,6 +299,8 @@ static int run_follow_up(struct run *run, int code)
 	}
 	if (run->client != NULL) {
 		blx__run_warn_of_names(run);
+	} else {
+		blx__run_warn_of_misspelt_names(run);
 	}
 	if (code == 0) {
 		blx__run_warn_of_ports(run);

@@ -50,6 +50,10 @@ int blx__run_restart_pending(struct run *run);
  * search. */
 void blx__run_warn_of_names(struct run *run);
 
+/* For a run without a cluster, which may have what the files lack. Warns only of names in "after"
+ * that look like those of units, or nearly like those of entries. */
+void blx__run_warn_of_misspelt_names(const struct run *run);
+
 /* Warns of each changed definition whose ports are not free on enough nodes. */
 void blx__run_warn_of_ports(struct run *run);
 

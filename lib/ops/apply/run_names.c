@@ -6,6 +6,8 @@
 
 #include "ops/apply/files.h"
 #include "ops/base/json.h"
+#include "ops/apply/slips.h"
+#include "core/base/spelling/near.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>
@@ -103,33 +105,6 @@ static bool search_is_job(struct search *search, const char *name)
 	return is;
 }
 
-/* Deployments are only known if the files have services. */
-static void search_after(struct search *search, const struct step *step)
-{
-	const struct run *run = search->run;
-	json_t *names = blx__after_awaited(
-		&run->plan.after, (size_t)(step->section - blx__apply_sections), step->name);
-
-	for (size_t i = 0; i < json_array_size(names) && !search->has_failed; i++) {
-		const char *name = json_string_value(json_array_get(names, i));
-		bool is_stopped = blx__after_is_stopped(&run->plan.after, name);
-
-		if (search_is_job(search, name)) {
-			continue; /* its service is stopped between two runs */
-		}
-		if (is_stopped || (run->desired->entries[SECTION_DEPLOYMENTS] != NULL &&
-					  search_section_lacks(search, SECTION_DEPLOYMENTS, name) &&
-					  search_lacks_service(search, name))) {
-			blx__problems_warn(run->problems, blx__entry_place(step->entry),
-				"%s %s: after: its start waits for %s, which %s",
-				step->section->kind, step->name, name,
-				is_stopped ? "is stopped; give that \"wanted: running\""
-					   : "does not exist");
-		}
-	}
-	json_decref(names);
-}
-
 static bool search_lacks_value(struct search *search, const char *path)
 {
 	blx_read_opts opts = BLX_READ_OPTS_INIT;
@@ -144,6 +119,46 @@ static bool search_lacks_value(struct search *search, const char *path)
 	lacks = rv == BLX_ENOENT || rv == BLX_ENOVALUE;
 	search->has_failed = rv != 0 && !lacks && rv != BLX_EPERM && rv != BLX_EINVAL;
 	return lacks;
+}
+
+/* The run has read the deployments only if the files may have some. */
+static bool search_lacks_deployment(struct search *search, const char *name)
+{
+	char path[PLAN_PATH_SIZE];
+
+	if (search->run->desired->entries[SECTION_DEPLOYMENTS] != NULL) {
+		return search_section_lacks(search, SECTION_DEPLOYMENTS, name);
+	}
+	(void)snprintf(path, sizeof path, "%s/%s",
+		blx__apply_sections[SECTION_DEPLOYMENTS].directory, name);
+	return search_lacks_value(search, path);
+}
+
+/* A stopped entry waits for nothing yet. So only its new names are looked up. */
+static void search_after(struct search *search, const struct step *step, const json_t *fields)
+{
+	const struct run *run = search->run;
+	json_t *awaited = blx__after_awaited(
+		&run->plan.after, (size_t)(step->section - blx__apply_sections), step->name);
+	const json_t *names =
+		awaited != NULL ? awaited : json_object_get(json_object_get(fields, "after"), "to");
+
+	for (size_t i = 0; i < json_array_size(names) && !search->has_failed; i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		bool is_stopped = awaited != NULL && blx__after_is_stopped(&run->plan.after, name);
+
+		/* The service of a job is stopped between two runs. */
+		if (is_stopped ? !search_is_job(search, name)
+			       : search_lacks_service(search, name) &&
+					 search_lacks_deployment(search, name)) {
+			blx__problems_warn(run->problems, blx__entry_place(step->entry),
+				"%s %s: after: its start waits for %s, which %s",
+				step->section->kind, step->name, name,
+				is_stopped ? "is stopped; give that \"wanted: running\""
+					   : "does not exist");
+		}
+	}
+	json_decref(awaited);
 }
 
 /* A dry run has not written the files of the plan. */
@@ -196,11 +211,77 @@ void blx__run_warn_of_names(struct run *run)
 			search_constraint(
 				&search, &run->plan.steps[i], json_array_get(constraints, k));
 		}
-		search_after(&search, &run->plan.steps[i]);
+		search_after(&search, &run->plan.steps[i], fields);
 		search_sources(&search, &run->plan.steps[i], fields, true);
 		search_sources(&search, &run->plan.steps[i], fields, false);
 	}
 	json_decref(search.sources);
 	json_decref(search.nodes);
 	json_decref(search.services);
+}
+
+/* ---- without a cluster ------------------------------------------------------------ */
+
+static bool is_in_files(const struct desired *desired, const char *name)
+{
+	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
+		if (json_object_get(desired->entries[i], name) != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns the entry other than own that the name probably means; NULL: none. */
+static const char *find_meant(const struct desired *desired, const char *name, const char *own)
+{
+	struct near near;
+
+	near_begin(&near, name, strlen(name));
+	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
+		json_t *entries = desired->entries[i];
+
+		for (void *at = json_object_iter(entries); at != NULL;
+			at = json_object_iter_next(entries, at)) {
+			if (strcmp(json_object_iter_key(at), own) != 0) {
+				near_try(&near, json_object_iter_key(at));
+			}
+		}
+	}
+	return near_best(&near);
+}
+
+static void warn_of_unknown(const struct run *run, const struct step *step, const char *name)
+{
+	const char *meant = find_meant(run->desired, name, step->name);
+
+	if (blx__name_is_of_unit(name)) {
+		blx__problems_warn(run->problems, blx__entry_place(step->entry),
+			"%s %s: after: it takes the names of services, and %s is that of a unit",
+			step->section->kind, step->name, name);
+	} else if (meant != NULL) {
+		blx__problems_warn(run->problems, blx__entry_place(step->entry),
+			"%s %s: after: the files have no %s; did you mean %s?", step->section->kind,
+			step->name, name, meant);
+	}
+}
+
+void blx__run_warn_of_misspelt_names(const struct run *run)
+{
+	size_t searches = 0; /* each compares a name with all entries */
+
+	for (size_t i = 0; i < run->plan.count && searches < PROBLEMS_MAX; i++) {
+		const json_t *fields =
+			json_object_get(json_array_get(run->plan.changes, i), "fields");
+		const json_t *names = json_object_get(json_object_get(fields, "after"), "to");
+
+		for (size_t k = 0; k < json_array_size(names); k++) {
+			const char *name = json_string_value(json_array_get(names, k));
+
+			if (!is_in_files(run->desired, name)) {
+				warn_of_unknown(run, &run->plan.steps[i], name);
+				searches++;
+			}
+		}
+	}
 }

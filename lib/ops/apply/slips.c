@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "ops/apply/slips.h"
+#include "ops/apply/slips_impl.h"
 
 #include <blixard/parse.h>
 #include <blixard/record.h>
@@ -7,14 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-struct search {
-	struct syntax *syntax;
-	const struct section *section;
-	const char *name;
-};
+/* The fields whose keys are names that the author chooses. */
+static const char *const free_mappings[] = {"env", "ports", "secrets", "files", NULL};
 
-__attribute__((format(printf, 3, 4))) static void search_warn(
-	const struct search *search, const struct node *node, const char *format, ...)
+void blx__slip_warn(const struct search *search, const struct node *node, const char *format, ...)
 {
 	char message[BLX_ERROR_MESSAGE_SIZE];
 	va_list args;
@@ -27,70 +23,195 @@ __attribute__((format(printf, 3, 4))) static void search_warn(
 		search->section->kind, search->name, message);
 }
 
-/* Returns NULL if the map lacks the field, or the field has no value. */
-static const struct node *field_of(const struct node *map, const char *name)
+/* Returns NULL if the map lacks the key. map may be NULL, or of any kind. */
+static const struct node *value_of(const struct node *map, const char *key)
 {
-	for (size_t i = 0; map->kind == NODE_MAP && i < map->count; i += 2) {
-		const struct node *value = map->items[i + 1];
-
-		if (strcmp(map->items[i]->text, name) == 0 && !blx__node_is_null(value) &&
-			(value->count > 0 || value->text[0] != '\0')) {
-			return value;
+	for (size_t i = 0; map != NULL && map->kind == NODE_MAP && i < map->count; i += 2) {
+		if (strcmp(map->items[i]->text, key) == 0) {
+			return map->items[i + 1];
 		}
 	}
 	return NULL;
 }
 
-static void search_name(const struct search *search, const json_t *shape, const struct node *name,
-	const struct node *definition)
+/* Likewise, and also if the field has no value. */
+static const struct node *field_of(const struct node *map, const char *name)
 {
-	const char *suffix = strrchr(name->text, '.');
+	const struct node *value = value_of(map, name);
 
-	if (definition->kind == NODE_EMPTY && json_object_get(shape, name->text) != NULL) {
-		search_warn(search, name,
-			"this is the name of a field; indent it further, or write %s: {}",
-			name->text);
-	} else if (search->section->record == BLX_RECORD_SERVICE && suffix != NULL &&
-		   strcmp(suffix, ".service") == 0 && field_of(definition, "unit") == NULL) {
-		search_warn(search, name,
-			"its unit is %s.service; for the unit %s, name the service %.*s",
-			name->text, name->text, (int)(suffix - name->text), name->text);
-	}
+	return value != NULL && !blx__node_is_null(value) &&
+			       (value->count > 0 || value->text[0] != '\0')
+		       ? value
+		       : NULL;
 }
 
-/* A quoted argument is what its author meant. The program is checked where it is read. */
-static void search_command(const struct search *search, const struct node *list)
+static bool is_free_mapping(const char *name)
 {
-	bool has_blanks = false; /* behind some comma */
-
-	for (size_t i = 1; i < list->count; i++) {
-		has_blanks = has_blanks || !list->items[i]->is_tight;
+	for (size_t i = 0; free_mappings[i] != NULL; i++) {
+		if (strcmp(free_mappings[i], name) == 0) {
+			return true;
+		}
 	}
-	for (size_t i = 1; i < list->count; i++) {
-		const struct node *before = list->items[i - 1];
-		const struct node *word = list->items[i];
+	return false;
+}
 
-		if (word->kind != NODE_PLAIN) {
+static bool is_section(const char *name)
+{
+	for (size_t i = 0; i < SECTIONS; i++) {
+		if (strcmp(blx__apply_sections[i].name, name) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_field(const json_t *shape, const char *name)
+{
+	return json_object_get(shape, name) != NULL || strcmp(name, "on") == 0;
+}
+
+/* In YAML, quotes say that a key is meant as a name. */
+static bool is_bare(const struct search *search, const struct node *key)
+{
+	return key->kind == NODE_PLAIN || search->syntax->is_json;
+}
+
+/* ---- levels ----------------------------------------------------------------------- */
+
+/* A field that is indented too far becomes a key of the mapping above it. owner is the mapping that
+ * the field would belong to, and shape has its fields. */
+static void search_mapping(const struct search *search, const char *field, const struct node *owner,
+	const json_t *shape)
+{
+	const struct node *map = value_of(owner, field);
+
+	for (size_t i = 0; map != NULL && map->kind == NODE_MAP && i < map->count; i += 2) {
+		const struct node *key = map->items[i];
+
+		if (!is_bare(search, key) || !is_field(shape, key->text) ||
+			value_of(owner, key->text) != NULL) {
 			continue;
 		}
-		if (word->is_folded && strstr(word->text, " - ") != NULL) {
-			search_warn(search, word,
-				"command: \"%.60s\" is one argument, because a \"-\" is indented "
-				"further than the one above it",
-				word->text);
-		} else if (word->text[0] == '-' && word->text[strcspn(word->text, " =")] == ' ') {
-			search_warn(search, word,
-				"command: \"%.60s\" is one argument; give the option and its value "
-				"as two items, or quote it",
-				word->text);
-		} else if (word->is_tight && has_blanks && before->kind == NODE_PLAIN) {
-			search_warn(search, word,
-				"command: the comma splits \"%.40s\" from \"%.40s\"; quote an "
-				"argument that has a comma",
-				before->text, word->text);
+		blx__slip_warn(search, key, "%s: \"%s\" is the name of a field; %s", field,
+			key->text,
+			search->syntax->is_json
+				? "move it out of these braces, or set the field too, if only to "
+				  "null"
+				: "indent it less, or quote it if it belongs there");
+	}
+}
+
+/* Returns whether the definition would also be a value of the field that it is named after. */
+static bool is_value_of_field(const char *field, const struct node *definition)
+{
+	bool is_check = strcmp(field, "check") == 0;
+
+	for (size_t i = 0; i < definition->count; i += 2) {
+		const char *key = definition->items[i]->text;
+		bool runs = strcmp(key, "command") == 0;
+
+		if (is_check ? !runs && strcmp(key, "timeout") != 0
+			     : runs || strcmp(key, "unit") == 0 || strcmp(key, "wanted") == 0 ||
+					blx__node_text(definition->items[i + 1]) == NULL) {
+			return false;
+		}
+	}
+	return definition->count > 0 && (is_check || is_free_mapping(field));
+}
+
+static void search_level(
+	const struct search *search, const struct node *name, const struct node *definition)
+{
+	if (!is_bare(search, name)) {
+		return;
+	}
+	if (definition->kind == NODE_EMPTY && is_field(search->shape, name->text)) {
+		blx__slip_warn(search, name,
+			"this is the name of a field; indent it further, or write %s: {}",
+			name->text);
+	} else if (is_field(search->shape, name->text) &&
+		   is_value_of_field(name->text, definition)) {
+		blx__slip_warn(search, name, "this is the name of a field; %s",
+			search->syntax->is_json
+				? "move it into the entry above, or give it a further field"
+				: "indent it further, or quote the name");
+	} else if (definition->count == 0 && is_section(name->text) &&
+		   !is_field(search->shape, name->text)) {
+		blx__slip_warn(search, name,
+			"this is the name of a section; move it to the top level, or give it a "
+			"field");
+	} else if (strncmp(name->text, "x-", 2) == 0 && definition->is_aliased) {
+		blx__slip_warn(search, name,
+			"this defines a %s; \"x-\" keys are ignored only at the top level",
+			search->section->kind);
+	}
+}
+
+/* ---- units ------------------------------------------------------------------------ */
+
+bool blx__name_is_of_unit(const char *name)
+{
+	static const char *const suffixes[] = {
+		".service", ".socket", ".timer", ".target", ".mount", ".path"};
+	const char *suffix = strrchr(name, '.');
+
+	for (size_t i = 0; suffix != NULL && i < sizeof suffixes / sizeof suffixes[0]; i++) {
+		if (strcmp(suffix, suffixes[i]) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void search_unit(
+	const struct search *search, const struct node *name, const struct node *definition)
+{
+	const struct node *unit = field_of(definition, "unit");
+	const struct node *command = value_of(definition, "command");
+	const char *suffix = strrchr(name->text, '.');
+
+	if (unit != NULL && strstr(unit->text, "@.") != NULL &&
+		value_of(definition, "copies") == NULL) {
+		blx__slip_warn(search, unit,
+			"unit: %.80s is a template, which cannot start; name an instance behind "
+			"the \"@\"",
+			unit->text);
+	} else if (unit == NULL && blx__name_is_of_unit(name->text)) {
+		bool is_service = strcmp(suffix, ".service") == 0;
+
+		blx__slip_warn(search, name, "its unit is %s.service; for the unit %s, %s %.*s",
+			name->text, name->text, is_service ? "name the service" : "write unit:",
+			(int)(is_service ? (size_t)(suffix - name->text) : strlen(name->text)),
+			name->text);
+	} else if (unit == NULL && command != NULL && command->kind == NODE_LIST &&
+		   command->count == 0 && field_of(definition, "manager") == NULL) {
+		blx__slip_warn(search, command,
+			"command: the list is empty, so it runs the installed unit %s.service; "
+			"remove the field if that is meant",
+			name->text);
+	}
+}
+
+/* ---- empty values ----------------------------------------------------------------- */
+
+/* These are what a template leaves of a variable that is not set. prefix names the mapping. */
+static void search_empty(const struct search *search, const char *prefix, const struct node *map)
+{
+	for (size_t i = 0; map != NULL && map->kind == NODE_MAP && i < map->count; i += 2) {
+		const struct node *key = map->items[i];
+		const struct node *value = map->items[i + 1];
+
+		if (value->kind == NODE_EMPTY ||
+			(value->kind == NODE_STRING && value->text[0] == '\0')) {
+			blx__slip_warn(search, key,
+				"%s%s: the value is empty, so the default applies; write null if "
+				"that is meant",
+				prefix, key->text);
 		}
 	}
 }
+
+/* ---- constraints ------------------------------------------------------------------ */
 
 static void search_constraint(const struct search *search, const struct node *map)
 {
@@ -109,32 +230,149 @@ static void search_constraint(const struct search *search, const struct node *ma
 	}
 	/* Without the field that it needs, the constraint gets an error instead. */
 	if (key != NULL && values != NULL && at < FIRST_WITH_KEY) {
-		search_warn(search, key, "constraints: %s ignores \"key\"", kinds[at]);
+		blx__slip_warn(search, key, "constraints: %s ignores \"key\"", kinds[at]);
 	} else if (key != NULL && values != NULL && at >= FIRST_WITHOUT_VALUES) {
-		search_warn(search, values, "constraints: %s ignores \"values\"", kinds[at]);
+		blx__slip_warn(search, values, "constraints: %s ignores \"values\"", kinds[at]);
 	} else if (limit != NULL && strcmp(limit->text, "0") != 0 && at < FIRST_WITH_LIMIT) {
-		search_warn(search, limit, "constraints: %s ignores \"limit\"", kinds[at]);
+		blx__slip_warn(search, limit, "constraints: %s ignores \"limit\"", kinds[at]);
 	} else if (key != NULL && strchr(key->text, '=') != NULL && at >= FIRST_WITH_KEY &&
 		   at < FIRST_WITH_LIMIT) {
-		search_warn(search, key,
+		blx__slip_warn(search, key,
 			"constraints: key \"%.60s\": no label has \"=\" in its name; the value "
 			"belongs in \"values\"",
 			key->text);
 	}
 }
 
+static bool list_has(const struct node *list, const char *word)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		if (strcmp(list->items[i]->text, word) == 0) {
+			return true;
+		}
+	}
+	return list->count == 0 && strstr(list->text, word) != NULL;
+}
+
+/* Returns whether no name is in both. A single value may have several, so it is only searched. */
+static bool are_disjoint(const struct node *a, const struct node *b)
+{
+	for (size_t i = 0; i < a->count; i++) {
+		if (list_has(b, a->items[i]->text)) {
+			return false;
+		}
+	}
+	return a->count > 0 || (strpbrk(a->text, ", ") == NULL && !list_has(b, a->text));
+}
+
+static const char *text_of(const struct node *map, const char *field)
+{
+	const struct node *value = field_of(map, field);
+
+	return value != NULL ? value->text : "";
+}
+
+/* People write two constraints for "this node or that one", but both must hold. */
+static void search_alternatives(const struct search *search, const struct node *list, size_t at)
+{
+	const struct node *own = list->items[at];
+	const struct node *values = field_of(own, "values");
+	const char *kind = text_of(own, "kind");
+
+	if (values == NULL || (strcmp(kind, "node") != 0 && strcmp(kind, "label-in") != 0)) {
+		return;
+	}
+	for (size_t i = 0; i < at; i++) {
+		const struct node *other = list->items[i];
+
+		if (strcmp(text_of(other, "kind"), kind) == 0 &&
+			strcmp(text_of(other, "key"), text_of(own, "key")) == 0 &&
+			field_of(other, "values") != NULL &&
+			are_disjoint(values, field_of(other, "values"))) {
+			blx__slip_warn(search, own,
+				"constraints: no node fits both this %s and that of line %zu; for "
+				"alternatives, list all values in one",
+				kind, other->line);
+			return;
+		}
+	}
+}
+
+static void search_constraints(const struct search *search, const struct node *list)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct node *values = field_of(list->items[i], "values");
+
+		search_constraint(search, list->items[i]);
+		search_alternatives(search, list, i);
+		if (values != NULL && values->count > 0 && list_has(values, "")) {
+			blx__slip_warn(search, values, "constraints: a value is empty");
+		}
+	}
+}
+
+/* ---- entries and files ------------------------------------------------------------ */
+
+static void search_check(const struct search *search, const struct node *check)
+{
+	const struct node *command = value_of(check, "command");
+
+	search_empty(search, "check: ", check);
+	search_mapping(search, "headers", check,
+		json_object_get(json_object_get(search->shape, "check"), "fields"));
+	if (field_of(check, "command") != NULL) {
+		blx__slips_of_command(search, "check: command", command);
+	} else if (command != NULL && command->kind == NODE_LIST && check->count == 2) {
+		blx__slip_warn(search, command,
+			"check: command: the list is empty, so nothing is checked");
+	}
+}
+
 void blx__slips_warn(struct syntax *syntax, const struct section *section, const json_t *shape,
 	const struct node *name, const struct node *definition)
 {
-	const struct search search = {syntax, section, name->text};
+	const struct search search = {syntax, section, shape, name->text};
 	const struct node *command = field_of(definition, "command");
+	const struct node *env = field_of(definition, "env");
+	const struct node *check = field_of(definition, "check");
 	const struct node *constraints = field_of(definition, "constraints");
 
-	search_name(&search, shape, name, definition);
-	if (command != NULL) {
-		search_command(&search, command);
+	search_level(&search, name, definition);
+	for (size_t i = 0; free_mappings[i] != NULL; i++) {
+		search_mapping(&search, free_mappings[i], definition, shape);
 	}
-	for (size_t i = 0; constraints != NULL && i < constraints->count; i++) {
-		search_constraint(&search, constraints->items[i]);
+	search_empty(&search, "", definition);
+	search_empty(&search, "update: ", value_of(definition, "update"));
+	if (section->record == BLX_RECORD_SERVICE) {
+		search_unit(&search, name, definition);
+	}
+	if (command != NULL) {
+		blx__slips_of_command(&search, "command", command);
+	}
+	if (env != NULL) {
+		blx__slips_of_env(&search, env);
+	}
+	if (check != NULL) {
+		search_check(&search, check);
+	}
+	if (constraints != NULL) {
+		search_constraints(&search, constraints);
+	}
+}
+
+void blx__slips_warn_of_ignored(
+	struct syntax *syntax, const struct node *name, const struct node *value)
+{
+	for (size_t i = 0; value->kind == NODE_MAP && !value->is_aliased && i < value->count;
+		i += 2) {
+		const struct node *key = value->items[i];
+
+		if (is_section(key->text) && value->items[i + 1]->kind == NODE_MAP &&
+			!value->items[i + 1]->is_aliased) {
+			blx__problems_warn(syntax->problems,
+				(struct place){syntax->file, key->line},
+				"\"%s\" is below %.64s, so it is ignored; move it to the top level",
+				key->text, name->text);
+		}
 	}
 }

@@ -10,4 +10,11 @@
 void blx__slips_warn(struct syntax *syntax, const struct section *section, const json_t *shape,
 	const struct node *name, const struct node *definition);
 
+/* Likewise for an "x-" key at the top of a file. */
+void blx__slips_warn_of_ignored(
+	struct syntax *syntax, const struct node *name, const struct node *value);
+
+/* Returns whether the name ends like that of a systemd unit. */
+bool blx__name_is_of_unit(const char *name);
+
 #endif

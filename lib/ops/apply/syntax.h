@@ -25,9 +25,12 @@ enum node_kind {
 struct node {
 	enum node_kind kind;
 	size_t line;
-	bool is_folded; /* YAML: a plain scalar that spans lines */
-	bool is_tight;  /* YAML: only a comma is between this scalar and the one before it */
-	size_t weight;  /* about its bytes if all aliases in it were spelled out */
+	bool is_folded;        /* YAML: a plain scalar that spans lines */
+	bool is_tight;         /* YAML: only a comma is between this scalar and the one before it */
+	bool is_cut;           /* YAML: a plain scalar before " #word", which is a comment */
+	bool is_single_quoted; /* YAML */
+	bool is_aliased;       /* YAML: an alias stands for it */
+	size_t weight;         /* about its bytes if all aliases in it were spelled out */
 	size_t count;
 	/* Of a list; of a map, each key followed by its value. The array is owned, the nodes are
 	 * borrowed. Aliases make one node an item of several. */
@@ -41,6 +44,7 @@ struct syntax {
 	struct problems *problems; /* borrowed */
 	struct node *documents;    /* a list */
 	struct node *newest;       /* owned */
+	bool is_json;
 };
 
 /* Reads UTF-8 whose lines end in "\n", and which ends in a NUL. Set file and problems first.

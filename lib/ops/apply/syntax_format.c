@@ -92,6 +92,7 @@ int blx__syntax_read(struct syntax *syntax, const char *text, size_t len)
 	if (syntax->documents == NULL) {
 		return BLX_ENOMEM;
 	}
-	return is_json(first) ? blx__syntax_read_json(syntax, text, len)
-			      : blx__syntax_read_yaml(syntax, text, len);
+	syntax->is_json = is_json(first);
+	return syntax->is_json ? blx__syntax_read_json(syntax, text, len)
+			       : blx__syntax_read_yaml(syntax, text, len);
 }

@@ -18,17 +18,16 @@ struct reader {
 	struct node *anchored; /* a list of the nodes with an anchor */
 	json_t *anchors;       /* owned: the index in that list of each name */
 	size_t aliased;
-	size_t scalar_end; /* the index behind the latest scalar */
+	size_t scalar_end;  /* the index behind the latest scalar */
+	const char *behind; /* the text at that index */
 };
 
 /* ---- errors ----------------------------------------------------------------------- */
 
 /* libyaml's index counts characters. */
-static const char *reader_text_at(const struct reader *reader, size_t index)
+static const char *text_skip(const char *at, size_t characters)
 {
-	const char *at = reader->text;
-
-	for (; *at != '\0' && index > 0; index--) {
+	for (; *at != '\0' && characters > 0; characters--) {
 		do {
 			at++;
 		} while ((*at & 0xc0) == 0x80);
@@ -39,7 +38,7 @@ static const char *reader_text_at(const struct reader *reader, size_t index)
 /* Explains the usual slips, for which libyaml's words do not name the cause. */
 static const char *reader_advice(const struct reader *reader)
 {
-	const char *at = reader_text_at(reader, reader->parser.problem_mark.index);
+	const char *at = text_skip(reader->text, reader->parser.problem_mark.index);
 	const char *line = at;
 
 	while (line > reader->text && line[-1] != '\n') {
@@ -142,6 +141,7 @@ static int reader_alias(struct reader *reader, const yaml_event_t *event, struct
 			name, name);
 	}
 	*ret_node = reader->anchored->items[json_integer_value(index)];
+	(*ret_node)->is_aliased = true;
 	reader->aliased += (*ret_node)->weight;
 	return reader->aliased <= ALIASED_MAX
 		       ? 0
@@ -168,6 +168,15 @@ static bool has_typography(const char *text)
 {
 	return strncmp(text, "\xe2\x80\x9c", 3) == 0 || strncmp(text, "\xe2\x80\x98", 3) == 0 ||
 	       strncmp(text, "\xe2\x80\x93", 3) == 0 || strstr(text, NO_BREAK_SPACE) != NULL;
+}
+
+/* One word that follows its "#" without a blank is rather a colour, a channel or a part of a
+ * password. */
+static bool is_doubtful_comment(const char *at)
+{
+	size_t len = strncmp(at, " #", 2) == 0 ? strcspn(at + 2, " \t\n") : 0;
+
+	return len > 0 && (at[2 + len] == '\n' || at[2 + len] == '\0');
 }
 
 static int reader_scalar(struct reader *reader, const yaml_event_t *event, struct node **ret_node)
@@ -203,7 +212,14 @@ static int reader_scalar(struct reader *reader, const yaml_event_t *event, struc
 	(*ret_node)->is_folded =
 		(*ret_node)->kind == NODE_PLAIN && event->end_mark.line > event->start_mark.line;
 	(*ret_node)->is_tight = event->start_mark.index == reader->scalar_end + 1;
-	reader->scalar_end = event->end_mark.index;
+	if (event->end_mark.index > reader->scalar_end) {
+		reader->behind =
+			text_skip(reader->behind, event->end_mark.index - reader->scalar_end);
+		reader->scalar_end = event->end_mark.index;
+	}
+	(*ret_node)->is_cut =
+		(*ret_node)->kind == NODE_PLAIN && is_doubtful_comment(reader->behind);
+	(*ret_node)->is_single_quoted = event->data.scalar.style == YAML_SINGLE_QUOTED_SCALAR_STYLE;
 	return reader_anchor(reader, event->data.scalar.anchor, *ret_node);
 }
 
@@ -293,6 +309,7 @@ int blx__syntax_read_yaml(struct syntax *syntax, const char *text, size_t len)
 {
 	struct reader reader = {.syntax = syntax,
 		.text = text,
+		.behind = text,
 		.anchored = blx__node_create(syntax, NODE_LIST, 1, "", 0),
 		.anchors = json_object()};
 	int rv;

@@ -53,10 +53,26 @@ static bool write_styled(yaml_emitter_t *emitter, const char *text, yaml_scalar_
 	       yaml_emitter_emit(emitter, &event);
 }
 
+/* Single quotes tell "apply" that the syntax of a shell is meant literally. They have no escapes.
+ */
+static bool is_for_single_quotes(const char *text)
+{
+	for (const char *at = text; *at != '\0'; at++) {
+		if (*at < ' ' || *at > '~') {
+			return false;
+		}
+	}
+	return strpbrk(text, "$&|<>") != NULL;
+}
+
 static bool write_scalar(yaml_emitter_t *emitter, const char *text, bool is_plain)
 {
+	if (is_plain) {
+		return write_styled(emitter, text, YAML_PLAIN_SCALAR_STYLE);
+	}
 	return write_styled(emitter, text,
-		is_plain ? YAML_PLAIN_SCALAR_STYLE : YAML_DOUBLE_QUOTED_SCALAR_STYLE);
+		is_for_single_quotes(text) ? YAML_SINGLE_QUOTED_SCALAR_STYLE
+					   : YAML_DOUBLE_QUOTED_SCALAR_STYLE);
 }
 
 static bool write_value(yaml_emitter_t *emitter, json_t *value);

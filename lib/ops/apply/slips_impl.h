@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files behind apply/slips.h share. */
+#ifndef BLX_APPLY_SLIPS_IMPL_H
+#define BLX_APPLY_SLIPS_IMPL_H
+
+#include "ops/apply/slips.h"
+
+/* The search in one entry. All is borrowed. */
+struct search {
+	struct syntax *syntax;
+	const struct section *section;
+	const json_t *shape;
+	const char *name;
+};
+
+__attribute__((format(printf, 3, 4))) void blx__slip_warn(
+	const struct search *search, const struct node *node, const char *format, ...);
+
+/* slips_words.c. command is a list or a scalar, and env a mapping. */
+void blx__slips_of_command(
+	const struct search *search, const char *field, const struct node *command);
+void blx__slips_of_env(const struct search *search, const struct node *env);
+
+#endif
