@@ -2,7 +2,7 @@
 lib_api = static_library('blx-api',
   files(
     'async.c', 'bind.c', 'call.c', 'client.c', 'enroll.c', 'id.c', 'list.c', 'list_read.c',
-    'members.c', 'read.c', 'shard.c', 'sql.c', 'store.c', 'refusal.c', 'txn.c', 'txn_result.c', 'view.c',
+    'members.c', 'read.c', 'shard.c', 'sql.c', 'store.c', 'refusal.c', 'txn.c', 'txn_result.c', 'vet.c', 'view.c',
     'watch.c', 'watch_fetch.c', 'watch_read.c', 'write.c'),
   files('region.c', 'region_pair.c', 'save.c', 'watch_initial.c', 'watch_lanes.c',
     'watch_start.c'),

@@ -13,6 +13,7 @@
 #include "store/kv/keep.h"
 #include "store/kv/path.h"
 #include "store/kv/txn.h"
+#include "client/api/vet.h"
 
 #include <string.h>
 
@@ -418,6 +419,9 @@ int blx_txn_commit(blx_client *client, const blx_txn *txn, const blx_write_opts 
 	}
 	blx__buf_init(&buf);
 	rv = txn_encode(client, txn, &buf, error);
+	if (rv == 0) {
+		rv = blx__vet_txn(client, &buf, opts.timeout_ms, error);
+	}
 	if (rv == 0) {
 		ask.timeout_ms = opts.timeout_ms;
 		ask.encoded = &buf;

@@ -5,6 +5,7 @@
 #include "client/kit/change.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "client/api/vet.h"
 
 #include <blixard/store.h>
 #include <string.h>
@@ -73,13 +74,31 @@ static int read_item(const struct run *run, struct blx__guarded_item *item, blx_
 	return 0;
 }
 
+static int vet(const struct run *run, const struct blx__guarded_item *item, blx_error *error)
+{
+	struct blx__txn_line put = {.kind = BLX__TXN_PUT,
+		.value = (const uint8_t *)item->text,
+		.value_len = strlen(item->text)};
+	struct blx__key key;
+
+	if (blx__path_parse(item->path, strlen(item->path), key.bytes, &key.len, NULL, NULL) != 0) {
+		return 0; /* the write says why */
+	}
+	put.key = key.bytes;
+	put.key_len = key.len;
+	return blx__vet_put(run->client, &put, blx__left_ms(run->until_ns), error);
+}
+
 /* The errors of a single write name its path, and those of a transaction do not. */
 static int commit_put(const struct run *run, const blx_write_opts *opts, blx_error *error)
 {
 	const struct blx__guarded_item *item = &run->write->items[0];
 	size_t len = strlen(item->text);
-	int rv;
+	int rv = vet(run, item, error);
 
+	if (rv != 0) {
+		return rv;
+	}
 	if (item->stored != NULL) {
 		return blx_cas_revision(run->client, item->path, item->revision, item->text, len,
 			opts, NULL, error);

@@ -2,6 +2,8 @@
 #include "support/test.h"
 
 #include "fake.h"
+#include "store/machine/machine_impl.h"
+#include "support/txns.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>
@@ -353,4 +355,27 @@ Test(batch, many_writes_are_one_revision, .init = begin, .fini = end)
 	cr_assert_eq(revision, 2);
 	cr_assert_eq(blx_get(client, "/old", NULL, &(blx_value *){NULL}, NULL, NULL), BLX_ENOENT);
 	blx_batch_free(batch);
+}
+
+static void put_version(const char *version)
+{
+	(void)tree_write(&fake.group.info.machine->tree, "/:config/version", version, 1);
+}
+
+/* Like a leader of an earlier release, the fake does not look at what the version allows. */
+Test(txn, a_record_for_a_later_cluster_version_is_not_sent, .init = begin, .fini = end)
+{
+	static const char record[] = "{\"check\":{\"command\":[\"/"
+				     "a\",\"2\",\"3\",\"4\",\"5\",\"6\",\"7\",\"8\",\"9\"]}}";
+	blx_value *value = NULL;
+
+	fake_put(&fake, "/first", ""); /* gives the store its revision 1 */
+	put_version("4");
+	cr_assert_eq(blx_txn_put(txn, "/:services/web", record, strlen(record)), 0);
+	cr_assert_eq(commit(), BLX_EVERSION);
+	cr_assert_eq(error.outcome, BLX_OUTCOME_NOT_APPLIED);
+	cr_assert_not_null(strstr(error.message, "more than 8 words"), "%s", error.message);
+	cr_assert_eq(blx_get(client, "/:services/web", NULL, &value, NULL, NULL), BLX_ENOENT);
+	put_version("5");
+	cr_assert_eq(commit(), 0, "%s", error.message);
 }
