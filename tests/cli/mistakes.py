@@ -52,7 +52,7 @@ WORDS = (
     (ITEMS + "-v,", 5, 'the "," at the end'), (ITEMS + "serve \\", 5, 'the "\\" at the end'),
     (WEB + "command: /bin/web,-v", 3, "needs [ ]"), (WEB + "command: [/opt/web/, run]", 3, "is a directory"),
     (WEB + "group: äö\n    env:\n      CHANNELS: dev #ops", 5, '"dev" ends at the "#"'),
-    (ITEMS + "--colour #fff", 5, 'ends at the "#"'),
+    (ITEMS + "--colour #fff \n", 5, 'ends at the "#"'),
     (WEB + "env: {A: null}", 3, 'the string "null"'), (WEB + "env:\n      TOKEN: |\n        abc\n", 4, "line feed"))
 NAMES = (
     (WEB + "unit: worker@.service", 3, "is a template"), ("jobs:\n  backup.timer: {}", 2, "backup.timer.service"),

@@ -176,7 +176,7 @@ static bool is_doubtful_comment(const char *at)
 {
 	size_t len = strncmp(at, " #", 2) == 0 ? strcspn(at + 2, " \t\n") : 0;
 
-	return len > 0 && (at[2 + len] == '\n' || at[2 + len] == '\0');
+	return len > 0 && strcspn(at + 2, "\n") == len + strspn(at + 2 + len, " \t");
 }
 
 static int reader_scalar(struct reader *reader, const yaml_event_t *event, struct node **ret_node)
