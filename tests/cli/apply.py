@@ -334,6 +334,34 @@ class Files(Applying):
                                "job sum: it cannot start until there is the secret other"])
 
 
+class LongCommands(Applying):
+    WORDS = ["/usr/bin/java", *(f"-Dkey{i}=ä" for i in range(400)), "-cp", ":".join(["/opt/lib/a.jar"] * 400)]
+
+    def test_a_long_command_returns_from_each_kind_of_entry(self):
+        entry = {"command": self.WORDS, "check": {"command": self.WORDS[:300]}}
+        site = {"services": {"one": entry, "pool": entry | {"copies": 0}},
+                "jobs": {"daily": {"command": self.WORDS, "calendar": "2199-01-01"}}}
+        self.addCleanup(self.blixard, "job", "rm", "daily")
+        self.apply(json.dumps(site))
+        dumped = self.json("dump")
+        for section, entries in site.items():
+            for name, fields in entries.items():
+                self.assertEqual(dumped[section][name] | fields, dumped[section][name])
+        self.assertEqual(self.result(self.blixard("dump").out)["changes"], [])
+        for i in range(12):  # more versions than a record has room for
+            self.blixard("deploy", "set", "pool", "--", *self.WORDS, str(i))
+        self.blixard("svc", "set", "one", "--", *self.WORDS, "last")
+        changes = self.result(json.dumps(site), "--dry-run")["changes"]
+        self.assertEqual([change["fields"]["command"] for change in changes],
+                         [{"from": [*self.WORDS, last], "to": self.WORDS} for last in ("last", "11")])
+
+    def test_one_beyond_a_limit_is_refused_with_it(self):
+        for entry, cause in (({"command": ["/a", "x" * 12285]}, "12288 bytes"), ({"command": ["/a"] * 1025}, "at most 1024"),
+                             ({"check": {"command": ["/a", "x" * 4093]}}, "4096 bytes"),
+                             ({"command": ["/" + "a" * 255]}, "may have 255")):
+            self.assertIn(cause, self.apply(json.dumps({"services": {"a": entry}}), code=2).err)
+
+
 class Many(Applying):
     def test_each_size_of_change_is_applied(self):
         self.assertIn("cannot be atomic", self.apply(services(1200), "--atomic", code=1).err)

@@ -2,6 +2,7 @@
 /* The structs of release 2efc159 as records, in placement and as services. */
 #include "member.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -79,6 +80,17 @@ Test(records, later_fields_are_kept_or_refused)
 	cr_assert_eq(decode(BLX_RECORD_VM, "{\"cpu\":1,\"networks\":[{\"mac_pool\":\"p\"}]}"),
 		BLX_EVERSION);
 	cr_assert_eq(any.vm.cpu, 0);
+}
+
+Test(records, a_command_that_the_struct_cannot_hold_is_not_cut)
+{
+	char json[400];
+
+	(void)snprintf(
+		json, sizeof json, "{\"command\":[\"/bin/sh\",\"-c\",\"%0*d\"]}", BLX_TEXT_MAX, 0);
+	cr_assert_eq(decode(BLX_RECORD_SERVICE, json), BLX_EVERSION);
+	cr_assert_not_null(strstr(failure.message, "command"), "%s", failure.message);
+	cr_assert_eq(any.service.command_count, 0);
 }
 
 Test(records, invalid_ones_are_refused)

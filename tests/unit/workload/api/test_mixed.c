@@ -5,12 +5,25 @@
 
 #include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 
 #define OK(call) cr_assert_eq((call), 0, "%s", one.error.message)
 
+#define ARGS     100
+
+static char configuration[5000];
+static const char *args[ARGS + 1];
+
+/* Counts the run only if it has all arguments. */
 static int start(const blx_workload *workload, blx_error *why, void *data)
 {
-	*(atomic_int *)data = 1;
+	size_t count = 0;
+
+	while (workload->args[count] != NULL && args[count] != NULL &&
+		strcmp(workload->args[count], args[count]) == 0) {
+		count++;
+	}
+	*(atomic_int *)data = count == ARGS && workload->args[count] == NULL;
 	return 0;
 }
 
@@ -46,7 +59,12 @@ Test(mixed, a_node_gets_services_and_workloads)
 	one.client = blx_node_client(one.node);
 
 	OK(blx_ready_wait(one.client, ONE_LONG_MS, &one.error));
-	OK(blx_workload_define(one.client, "acme", "d", NULL, NULL, ONE_LONG_MS, &one.error));
+	one_wait_for(&one, "/:config/version", "5");
+	memset(configuration, 'x', sizeof configuration - 1);
+	for (size_t i = 0; i < ARGS; i++) {
+		args[i] = i == 0 ? configuration : "-v";
+	}
+	OK(blx_workload_define(one.client, "acme", "d", args, NULL, ONE_LONG_MS, &one.error));
 	OK(blx_service_start(one.client, "acme", &patient, &one.error));
 	(void)one_put(&one, "/:services/web",
 		"{\"state\":\"Stopped\",\"node\":\"\",\"wanted\":\"Running\",\"shared\":true}");
