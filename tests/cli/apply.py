@@ -356,7 +356,8 @@ class LongCommands(Applying):
                          [{"from": [*self.WORDS, last], "to": self.WORDS} for last in ("last", "11")])
 
     def test_one_beyond_a_limit_is_refused_with_it(self):
-        for entry, cause in (({"command": ["/a", "x" * 12285]}, "12288 bytes"), ({"command": ["/a"] * 1025}, "at most 1024"),
+        for entry, cause in (({"command": ["/a", "x" * 12285]}, "12288 bytes"),
+                             ({"command": ["/a"] * 1025}, "at most 1024"),
                              ({"check": {"command": ["/a", "x" * 4093]}}, "4096 bytes"),
                              ({"command": ["/" + "a" * 255]}, "may have 255")):
             self.assertIn(cause, self.apply(json.dumps({"services": {"a": entry}}), code=2).err)

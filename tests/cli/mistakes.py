@@ -37,7 +37,7 @@ EMPTY = (
     (WEB + "copies: 2\n    update:\n      deadline:", 5, "update: deadline: the value is empty"),
     (WEB + "command: []", 3, "installed unit web.service"), (WEB + "check: {command: []}", 3, "nothing is checked"),
     (WEB + 'constraints: [{kind: not-node, values: [a, ""]}]', 3, "a value is empty"),
-    ("settings:\n  host.lease:", 2, "so the setting is unset"))
+    ("---\n# nothing\n---\n", 1, "empty documents"), ("settings:\n  host.lease:", 2, "so the setting is unset"))
 WORDS = (
     (ITEMS + "$CREDENTIALS_DIRECTORY/pw", 5, "nothing replaces $CREDENTIALS_DIRECTORY by"),
     (ITEMS + '"--port=${PORT}"', 5, "nothing replaces ${PORT} by"), (ITEMS + "~/web.conf", 5, 'the "~"'),
@@ -47,6 +47,9 @@ WORDS = (
     ('{"services": {"web": {"check": {"command": ["/bin/ping", "||", "exit", "1"]}}}}', 1, 'check: command: no shell'),
     (WEB + "check: {command: [/bin/ping, --port 80]}", 3, "one argument"),
     (WEB + "command: [/usr/bin/env, bash, -c, echo, hi]", 3, 'runs only "echo"'),
+    (WEB + 'command: [/bin/sh, "-c echo hi"]', 3, "an item of its own"),
+    (WEB + "command: [/bin/sh, -c]", 3, "its script"),
+    (WEB + 'env: {HOST: "{{ db.host }}"}', 3, "template that was not expanded"),
     (SHELL + "cd /srv\n      exec ./web", 6, "joins the lines"),
     (WEB + "command: [/bin/web, -q,  serve\n      now]", 3, "continues on the next line"),
     (ITEMS + "-v,", 5, 'the "," at the end'), (ITEMS + "serve \\", 5, 'the "\\" at the end'),
@@ -57,8 +60,8 @@ WORDS = (
 NAMES = (
     (WEB + "unit: worker@.service", 3, "is a template"), ("jobs:\n  backup.timer: {}", 2, "backup.timer.service"),
     (WEB + "on: n1\n    constraints:\n    - {kind: node, values: [n2]}", 5, "no node fits both"),
-    (WEB + "constraints:\n    - {kind: label-in, key: d, values: ssd}\n    - {kind: label-in, key: d, values: [hdd]}", 5,
-     "that of line 4"),
+    (WEB + "constraints:\n    - {kind: label-in, key: d, values: ssd}\n    - {kind: label-in, key: d, values: [hdd]}",
+     5, "that of line 4"),
     (WEB + "after: [network-online.target]", 2, "that of a unit"),
     (WEB + "after: [postgress]\n  postgres: {copies: 1}", 2, "did you mean postgres?"))
 MEANT = (
@@ -73,6 +76,7 @@ MEANT = (
     WEB + "env:\n      A: $2y$10$ABC/x\n      B: '${BB}'\n      C: a # note\n      D: a #a note\n      E: a#b",
     WEB + "env:\n      A: |-\n        a\n      B: |\n        a\n        b\n",
     WEB + 'command: [/bin/sh, -c, "exec /bin/web \\"$@\\" > /tmp/log", sh, -v]',
+    WEB + """command: [/bin/podman, ps, "{{ .Names }}", "{{.ID}}", '{{ meant }}']""",
     SHELL + "$HOME/web", SHELL + ">\n      exec /bin/web\n      -v\n",
     WEB + "unit: worker@.service\n    copies: 2", WEB + "after: [elsewhere, db]\n  db: {}",
     WEB + "on: n1, n2\n    constraints: [{kind: node, values: [n2]}, {kind: label-in, key: a, values: [b]}]")

@@ -386,14 +386,16 @@ static void text_read(struct reading *reading, const char *text, size_t len)
 		(void)blx__syntax_refuse(&reading->syntax, 1, "the file is empty");
 	} else if (blx__syntax_read(&reading->syntax, text, len) == 0) {
 		const struct node *documents = reading->syntax.documents;
+		bool has_content = false;
 
 		for (size_t i = 0; i < documents->count; i++) {
 			document_read(reading, documents->items[i]);
+			has_content = has_content || documents->items[i]->kind != NODE_EMPTY;
 		}
-		if (documents->count == 0) {
+		if (!has_content) {
 			blx__problems_warn(reading->syntax.problems,
 				(struct place){reading->syntax.file, 1},
-				"the file has only comments");
+				"the file has only comments or empty documents");
 		}
 	}
 }

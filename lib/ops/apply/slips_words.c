@@ -35,6 +35,16 @@ static const char *find_variable(const char *string, int *ret_len)
 	return NULL;
 }
 
+/* Returns whether the string has a tag such as {{ name }}. Those of Go's formats begin with a dot.
+ */
+static bool has_template_tag(const char *string)
+{
+	const char *open = strstr(string, "{{ ");
+	size_t len = open != NULL ? strspn(open + 3, "abcdefghijklmnopqrstuvwxyz_0123456789.") : 0;
+
+	return len > 0 && open[3] != '.' && strncmp(open + 3 + len, " }}", 3) == 0;
+}
+
 /* JSON has only one kind of quotes, so its author could not say that the dollar is meant. */
 static bool warn_of_variable(
 	const struct search *search, const char *field, const struct node *word)
@@ -51,6 +61,21 @@ static bool warn_of_variable(
 		"quotes if the program does",
 		field, len < 60 ? len : 60, variable);
 	return true;
+}
+
+static bool warn_of_template(
+	const struct search *search, const char *field, const struct node *word)
+{
+	bool has = word->kind != NODE_BLOCK && !word->is_single_quoted &&
+		   !search->syntax->is_json && has_template_tag(word->text);
+
+	if (has) {
+		blx__slip_warn(search, word,
+			"%s: \"%.60s\" looks like a template that was not expanded; use single "
+			"quotes if it is meant",
+			field, word->text);
+	}
+	return has;
 }
 
 static bool warn_of_comment(const struct search *search, const char *field, const struct node *word)
@@ -72,6 +97,7 @@ void blx__slips_of_env(const struct search *search, const struct node *env)
 		const char *line_end = strchr(value->text, '\n');
 
 		if (warn_of_comment(search, "env", value) ||
+			warn_of_template(search, "env", value) ||
 			warn_of_variable(search, "env", value)) {
 			continue;
 		}
@@ -91,19 +117,19 @@ void blx__slips_of_env(const struct search *search, const struct node *env)
 
 /* ---- commands --------------------------------------------------------------------- */
 
-/* Returns the index of the word behind "sh -c", also behind a wrapper such as env; 0: none. */
-static size_t find_script(const struct node *list)
+/* Returns the index of the option "-c" of a shell, also behind a wrapper such as env; 0: none. */
+static size_t find_script_option(const struct node *list)
 {
 	static const char *const shells[] = {"sh", "bash", "dash", "ash", "ksh", "zsh", NULL};
 	bool has_shell = false;
 
-	for (size_t i = 0; i + 1 < list->count; i++) {
+	for (size_t i = 0; i < list->count; i++) {
 		const char *word = list->items[i]->text;
 		const char *slash = strrchr(word, '/');
 
-		if (has_shell && word[0] == '-' && word[1] != '-' && strchr(word, 'c') != NULL &&
-			strpbrk(word, BLANKS) == NULL) {
-			return i + 1;
+		if (has_shell && word[0] == '-' && word[1] != '-' &&
+			memchr(word, 'c', strcspn(word, BLANKS)) != NULL) {
+			return i;
 		}
 		has_shell = is_one_of(slash != NULL ? slash + 1 : word, shells) ||
 			    (has_shell && word[0] == '-');
@@ -221,7 +247,7 @@ static void search_program(
 void blx__slips_of_command(
 	const struct search *search, const char *field, const struct node *command)
 {
-	size_t script = find_script(command);
+	size_t option = find_script_option(command);
 	bool has_blanks = false;
 
 	search_program(search, field, command->count > 0 ? command->items[0] : command);
@@ -231,10 +257,16 @@ void blx__slips_of_command(
 	for (size_t i = 1; i < command->count; i++) {
 		const struct node *word = command->items[i];
 
-		if (warn_of_comment(search, field, word)) {
+		if (warn_of_comment(search, field, word) || warn_of_template(search, field, word)) {
 			continue;
 		}
-		if (i == script) {
+		if (i == option &&
+			(i + 1 == command->count || strpbrk(word->text, BLANKS) != NULL)) {
+			blx__slip_warn(search, word,
+				"%s: the shell needs its script as an item of its own, behind "
+				"\"-c\"",
+				field);
+		} else if (option > 0 && i == option + 1) {
 			search_script(search, field, command, i);
 		} else if (!warn_of_shell_syntax(search, field, command, i) &&
 			   word->kind == NODE_PLAIN) {

@@ -62,7 +62,7 @@ static bool is_for_single_quotes(const char *text)
 			return false;
 		}
 	}
-	return strpbrk(text, "$&|<>") != NULL;
+	return strpbrk(text, "$&|<>{") != NULL;
 }
 
 static bool write_scalar(yaml_emitter_t *emitter, const char *text, bool is_plain)
