@@ -26,3 +26,9 @@ then version 2 of web is Failed within 6 s
 then version 3 of web is Complete within 8 s
 then the copies of web are a:web.service b:web.service c:web.service
 then web has 3 records within 2 s
+
+# Without a revert, the node gets its old copy back.
+when an operator deploys web with unit webb.service revert false
+then version 4 of web is Failed within 6 s
+then the copies of web are a:web.service b:web.service c:web.service within 8 s
+then version 4 of web is Failed for 10 s

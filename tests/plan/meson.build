@@ -32,7 +32,7 @@ foreach name : [
     'region-demoted', 'region-promoted', 'region-vms',
     'removed-host', 'restart-pending',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
-    'inputs', 'rollout', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
+    'inputs', 'rollout', 'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-contents', 'rollout-quota', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
     'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives', 'last-host',
     'carrier-published', 'forbidden-source', 'forbidden-restart',

@@ -146,6 +146,9 @@ static inline bool blx__rollout_is_on_trial(const struct blx__copies *copies)
 /* Needs only the record and its versions. */
 enum blx__rollout_state blx__rollout_state_of(const struct blx__copies *copies);
 
+/* Returns whether a pause or a failure keeps the target from replacing the stable template. */
+bool blx__rollout_is_halted(const struct blx__copies *copies);
+
 /* Returns whether the target may not go beyond its canaries, also while it is paused or failed. */
 bool blx__rollout_lacks_promotion(const struct blx__copies *copies);
 

@@ -164,7 +164,7 @@ static void leave_dead_link(struct blx__copies *copies)
 			!is_movable(copy)) {
 			continue;
 		}
-		if (blx__rollout_is_on_trial(copies) && !may_repeat(copies, role)) {
+		if (blx__rollout_is_halted(copies)) {
 			role = BLX__STABLE;
 		}
 		move(copies, copy, role, blx__copies_find_node(copies, role, NULL));

@@ -65,9 +65,7 @@ void blx__rollout_check(const struct blx__copies *copies)
 	const struct blx__deployment *record = &copies->record;
 	const size_t *created = copies->created;
 	struct tally tally = tally_of(copies);
-	bool is_halted =
-		blx__rollout_is_on_trial(copies) &&
-		(copies->state == BLX__ROLLOUT_PAUSED || copies->state == BLX__ROLLOUT_FAILED);
+	bool is_halted = blx__rollout_is_halted(copies);
 	bool is_canary = copies->state == BLX__ROLLOUT_CANARY;
 	size_t stopped = tally.stopped[BLX__TARGET] + tally.stopped[BLX__STABLE] +
 			 tally.stopped[BLX__TEMPLATE_ROLES];

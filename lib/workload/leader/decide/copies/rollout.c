@@ -137,6 +137,16 @@ void blx__rollout_continue(struct blx__copies *copies)
 
 /* ---- success and failure -------------------------------------------------------- */
 
+static bool lacks_copies(const struct blx__copies *copies)
+{
+	for (size_t i = 0; copies->record.is_on_each_node && i < copies->model->nodes_count; i++) {
+		if (copies->model->nodes[i].lost || copies->model->nodes[i].draining) {
+			return true;
+		}
+	}
+	return copies->proven < copies->staying || copies->proven < (size_t)copies->record.copies;
+}
+
 /* A paused or failed version must not become the stable one because the old copies are lost. */
 static bool is_complete(const struct blx__copies *copies)
 {
@@ -144,9 +154,8 @@ static bool is_complete(const struct blx__copies *copies)
 		blx__rollout_lacks_promotion(copies)) {
 		return false;
 	}
-	if (blx__rollout_is_on_trial(copies) && copies->state != BLX__ROLLOUT_ROLLING) {
-		return !copies->record.is_on_each_node &&
-		       copies->proven >= (size_t)copies->record.copies;
+	if (blx__rollout_is_halted(copies) && lacks_copies(copies)) {
+		return false;
 	}
 	return copies->proven > 0 && copies->proven >= copies->minimum;
 }

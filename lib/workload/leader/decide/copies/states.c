@@ -38,6 +38,12 @@ enum blx__rollout_state blx__rollout_state_of(const struct blx__copies *copies)
 	return blx__rollout_lacks_promotion(copies) ? BLX__ROLLOUT_CANARY : BLX__ROLLOUT_ROLLING;
 }
 
+bool blx__rollout_is_halted(const struct blx__copies *copies)
+{
+	return blx__rollout_is_on_trial(copies) &&
+	       (copies->state == BLX__ROLLOUT_PAUSED || copies->state == BLX__ROLLOUT_FAILED);
+}
+
 /* ---- how many copies ------------------------------------------------------------ */
 
 size_t blx__rollout_canaries(const struct blx__copies *copies)

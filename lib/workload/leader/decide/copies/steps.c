@@ -183,8 +183,10 @@ static bool keeps_node_closed(const struct blx__copies *copies, const struct blx
 	if (copy->fault == BLX__UNIT_FAULT_NONE || copy->role == BLX__TEMPLATE_ROLES) {
 		return false;
 	}
-	return copy->role == BLX__TARGET || !blx__rollout_is_on(copies) ||
-	       copies->nodes[copy->node].lacks_unit[BLX__TARGET];
+	if (copy->role == BLX__TARGET) {
+		return !blx__rollout_is_halted(copies); /* an old copy may need the node */
+	}
+	return !blx__rollout_is_on(copies) || copies->nodes[copy->node].lacks_unit[BLX__TARGET];
 }
 
 void blx__copies_end(struct blx__copies *copies)
