@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "judge.h"
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is the name in a declaration */
 #define FOREACH_COPY(it, view)                                                                     \
 	for (const struct copy *it = (view)->copies; (it) < (view)->copies + NUMBERS_MAX; (it)++)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 enum state { IS_STOPPED, IS_PAUSED, IS_STEADY, HAS_HALTED, IS_CANARY, IS_ROLLING };
 
@@ -265,7 +267,8 @@ static void judge_completion(const struct view *before, const struct view *after
 	require(!lacks_promotion(before), "a version is Complete without its promotion");
 	require(is.all == is.new &&is.new_healthy > 0 && is.new_healthy >= minimum_of(before, &is),
 		"a version is Complete too early");
-	require(!keeps_old(before) || (before->size != EACH_NODE && is.new_healthy >= before->size),
+	require(!keeps_old(before) ||
+			is.new_healthy >= (before->size != EACH_NODE ? before->size : HOSTS),
 		"a paused or failed version is Complete because old copies are missing");
 }
 
@@ -393,6 +396,10 @@ void judge_settled(const struct view *view, size_t moves)
 	if (is_all_well && (state == IS_STEADY || state == IS_ROLLING)) {
 		require(view->target_state == COMPLETE && is.new_healthy == is.all,
 			"a good version is not rolled out on good hosts");
+	}
+	if (is_all_well && is.new == is.all && !lacks_promotion(view)) {
+		require(view->target_state == COMPLETE,
+			"all is well, and the version is not Complete");
 	}
 	if (is_all_well && state == IS_CANARY) {
 		require(view->waits_for == PROMOTION && is.new_healthy > 0,

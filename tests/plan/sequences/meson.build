@@ -9,7 +9,11 @@ foreach function : ['blx_get_consistent', 'blx_put_if_absent', 'blx_cas_revision
 endforeach
 plan_sequences = executable('plan-sequences', files('judge.c', 'mutate.c', 'search.c', 'world.c'),
   link_args: sequences_link_args, kwargs: member_args)
-test('plan-sequences', plan_sequences, args: ['2', '2'], suite: 'unit', timeout: 240)
+test('plan-sequences', plan_sequences, args: ['3', '0', 'full,canary,all-canaries,each-node,mixed'],
+  suite: 'unit', timeout: 120)
+test('plan-sequences-early', plan_sequences, args: ['2', '1'], suite: 'unit', timeout: 120)
+test('plan-sequences-long', plan_sequences, args: ['4', '0'], suite: ['sim', 'all'], timeout: 1200)
+test('plan-sequences-long-early', plan_sequences, args: ['3', '2'], suite: ['sim', 'all'], timeout: 1200)
 foreach fault, config : {'takes-over': 'all-canaries', 'no-promotion': 'canary', 'keeps-broken': 'full',
     'sticks': 'plain', 'first-node': 'plain'}
   test('plan-sequences-' + fault, plan_sequences, args: ['3', '1', config, fault], suite: 'unit', timeout: 120)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * plan-sequences EVENTS EARLY [CONFIGURATION [FAULT]]
+ * plan-sequences EVENTS EARLY [CONFIGURATION,... [FAULT]]
  *
  * Tries each sequence of up to EVENTS events on a complete deployment. Up to EARLY of them come at
  * any step of what the earlier ones have begun, and the others when that has settled. Each sequence
@@ -27,9 +27,10 @@ static const struct config configs[] = {
 	{"full", 3, 1, -1, .has_ports = true, .halts = true},
 	{"canary", 2, 1, -1, .canaries = 1, .has_ports = true},
 	{"all-canaries", 1, 1, -1, .canaries = 1, .halts = true},
+	{"no-room", 3, 2, -1, .canaries = 3, .has_ports = true},
 	{"surge", 2, 1, 4, .canaries = 2, .auto_promote = true},
 	{"parallel", 3, 2, 1, .has_ports = true},
-	{"each-node", EACH_NODE, 1, 1, .canaries = 0, .halts = true},
+	{"each-node", EACH_NODE, 1, 1, .halts = true},
 	{"each-node-canary", EACH_NODE, 1, -1, .canaries = 1},
 	{"mixed", 2, 1, -1, .canaries = 1, .is_mixed = true},
 };
@@ -230,6 +231,19 @@ static uint64_t search_config(int events, int early)
 	return count;
 }
 
+static bool is_listed(const char *name, const char *list)
+{
+	while (*list != '\0') {
+		size_t len = strcspn(list, ",");
+
+		if (len == strlen(name) && strncmp(list, name, len) == 0) {
+			return true;
+		}
+		list += len + (list[len] == ',');
+	}
+	return false;
+}
+
 int main(int argc, char **argv)
 {
 	long events = argc > 2 ? strtol(argv[1], NULL, 10) : 0;
@@ -238,11 +252,11 @@ int main(int argc, char **argv)
 
 	if (events < 1 || events > EVENTS_MAX || early < 0 || early > EVENTS_MAX ||
 		(argc > 4 && !mutate_plant(argv[4]))) {
-		fprintf(stderr, "usage: plan-sequences EVENTS EARLY [CONFIGURATION [FAULT]]\n");
+		fprintf(stderr, "usage: plan-sequences EVENTS EARLY [CONFIGURATION,... [FAULT]]\n");
 		return 2;
 	}
 	for (config = configs; config < configs + sizeof configs / sizeof *configs; config++) {
-		if (argc <= 3 || strcmp(argv[3], config->name) == 0) {
+		if (argc <= 3 || is_listed(config->name, argv[3])) {
 			count += search_config((int)events, (int)early);
 		}
 	}
