@@ -274,7 +274,7 @@ if plain
       'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
       'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
       'alone': ['apart from', '1..100', '--services', '--colocation'],
-      'no-waiver': ['runs on', '1..1000', '--services', '--stay', '--faults=isolate,kill,hang'],
+      'no-waiver': ['runs on', '1..1000', '--services', '--stay', '--faults=isolate,kill,hang', '--chaos-ms=12000'],
       'drop-waiver': ['without a waiver', '1..300', '--services', '--stay'],
       'self-waiver': ['without a waiver', '1..300', '--services', '--stay'],
       'early-return': ['without a waiver', '1..300', '--services', '--stay'],

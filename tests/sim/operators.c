@@ -381,7 +381,7 @@ static bool on_choose(struct sim_user *user, struct sim_member *member, struct s
 
 static uint64_t on_result(struct sim_user *user, const struct sim_call *call, int code)
 {
-	return sim_spread(&user->guest.rng, 1, 400) * SIM_MS;
+	return sim_spread(&user->guest.rng, 1, 250) * SIM_MS;
 }
 
 /* ---- the whole ------------------------------------------------------------------ */

@@ -175,7 +175,7 @@ static bool on_choose(struct sim_user *user, struct sim_member *member, struct s
 
 static uint64_t on_result(struct sim_user *user, const struct sim_call *call, int code)
 {
-	return sim_spread(&user->guest.rng, 20, 800) * SIM_MS;
+	return sim_spread(&user->guest.rng, 10, 500) * SIM_MS;
 }
 
 void sim_stayer_init(struct sim_stayer *stayer, struct sim_guests *guests)
