@@ -138,6 +138,20 @@ int blx__fd_openat(int dir_fd, const char *path, int flags, mode_t mode)
 	return blx__fd_raise(openat(dir_fd, path, flags, mode));
 }
 
+DIR *blx__fd_opendir(int dir_fd, const char *path, int flags)
+{
+	int fd = blx__fd_openat(dir_fd, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags, 0);
+	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+
+	if (dir == NULL && fd >= 0) {
+		int saved = errno;
+
+		(void)close(fd);
+		errno = saved;
+	}
+	return dir;
+}
+
 int blx__fd_socket(int family, int type)
 {
 	BLX__RESERVE_STDIO;

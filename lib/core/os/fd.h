@@ -11,6 +11,7 @@
 #ifndef BLX_SYS_FD_H
 #define BLX_SYS_FD_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -36,5 +37,8 @@ int blx__fd_open(const char *path, int flags, mode_t mode);
 int blx__fd_openat(int dir_fd, const char *path, int flags, mode_t mode);
 int blx__fd_socket(int family, int type);
 int blx__fd_accept(int listener_fd, int flags);
+
+/* Opens a directory for readdir(), with further flags such as O_NOFOLLOW. NULL: errno says why. */
+DIR *blx__fd_opendir(int dir_fd, const char *path, int flags);
 
 #endif

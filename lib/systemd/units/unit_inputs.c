@@ -171,14 +171,11 @@ static bool is_delivered(const struct blx__delivery *delivery, const char *name)
 /* kept NULL: removes all files. */
 static void remove_others(const char *path, const struct blx__delivery *kept)
 {
-	int fd = blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	DIR *dir = blx__fd_opendir(AT_FDCWD, path, O_NOFOLLOW);
+	int fd = dir != NULL ? dirfd(dir) : -1;
 	const struct dirent *at;
 
-	if (dir == NULL) {
-		if (fd >= 0) {
-			(void)close(fd);
-		}
+	if (fd < 0) {
 		return;
 	}
 	while ((at = readdir(dir)) != NULL) {

@@ -12,7 +12,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <unistd.h>
 
 /* Fails the operation if the gate would let the unit start, which needs its files. */
 static bool tidy_may_go_on(struct blx__doing *doing)
@@ -89,17 +88,13 @@ void blx__doing_tidy(struct blx__doing *doing)
 void blx__unit_fence_sweep(struct blx__unit_bus *bus)
 {
 	char path[BLX__INPUTS_PATH_SIZE];
-	int fd = blx__fence_list_dir(bus->run_dir, bus->manager != NULL ? bus->manager : "system",
-			 path, sizeof path)
-			 ? blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)
-			 : -1;
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	const char *manager = bus->manager != NULL ? bus->manager : "system";
+	DIR *dir = blx__fence_list_dir(bus->run_dir, manager, path, sizeof path)
+			   ? blx__fd_opendir(AT_FDCWD, path, O_NOFOLLOW)
+			   : NULL;
 	const struct dirent *at;
 
 	if (dir == NULL) {
-		if (fd >= 0) {
-			(void)close(fd);
-		}
 		return;
 	}
 	while ((at = readdir(dir)) != NULL) {

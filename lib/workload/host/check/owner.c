@@ -77,13 +77,9 @@ static void search_note(struct search *search, const char *name)
 
 static DIR *search_open(struct search *search, int parent_fd, const char *name)
 {
-	int fd = blx__fd_openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	DIR *dir = blx__fd_opendir(parent_fd, name, 0);
 
 	search->has_gaps = search->has_gaps || (dir == NULL && errno != ENOENT);
-	if (dir == NULL && fd >= 0) {
-		(void)close(fd);
-	}
 	return dir;
 }
 
