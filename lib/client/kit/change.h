@@ -4,14 +4,12 @@
 #ifndef BLX_KIT_CHANGE_H
 #define BLX_KIT_CHANGE_H
 
+#include "client/kit/deadline.h"
+
 #include <blixard/client.h>
 #include <blixard/error.h>
 #include <stdbool.h>
 #include <stdint.h>
-
-/* Converts a timeout to a time on the monotonic clock, and back to the milliseconds left. */
-uint64_t blx__until_ns(uint32_t timeout_ms);
-uint32_t blx__left_ms(uint64_t until_ns);
 
 /* Returns wall-clock time, for records that people read. */
 int64_t blx__wall_ns(void);

@@ -2,7 +2,7 @@
 #include "client/kit/guarded.h"
 
 #include "client/handle/client.h"
-#include "client/kit/change.h"
+#include "client/kit/deadline.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "client/api/vet.h"

@@ -56,18 +56,6 @@ void blx__source_path(
 const struct blx__item *blx__source_item(
 	const struct blx__tree *tree, enum blx__input_kind kind, const char *source);
 
-/* These two are about what a start with that template gets (input/kept.h). */
-struct blx__kept_id;
-
-/* Returns a number that changes with each write of a source. It costs only the lookups. */
-uint64_t blx__sources_stamp(const struct blx__tree *tree, const struct blx__kept_id *id,
-	const char *secrets, const char *files);
-
-/* Returns a digest of the contents of the files and the versions of the secrets. 0: a source is
- * missing or invalid, or out of memory. */
-int64_t blx__sources_digest(const struct blx__tree *tree, const struct blx__kept_id *id,
-	const char *secrets, const char *files);
-
 /* Calls cb for the key of each source that a definition names, until cb returns other than 0.
  * Returns that. */
 typedef int blx__source_cb(enum blx__input_kind kind, const struct blx__key *key, void *data);

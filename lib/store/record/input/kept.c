@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/input/kept.h"
 
+#include "core/base/crc32c.h"
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/mem.h"
@@ -115,4 +116,59 @@ const char *blx__kept_secret_name(const char *name)
 
 	return source != NULL && strncmp(source, dir, strlen(dir)) == 0 ? source + strlen(dir)
 									: NULL;
+}
+
+static uint64_t stamp_dict(uint64_t stamp, const struct blx__tree *tree,
+	const struct blx__kept_id *id, enum blx__input_kind kind, const char *dict)
+{
+	BLX__DICT_FOREACH (name, dict) {
+		const struct blx__item *item = blx__source_item(tree, kind, blx__dict_value(name));
+		const struct blx__item *kept =
+			blx__kept_item(tree, id, kind, blx__dict_value(name));
+
+		stamp += kept != NULL ? kept->mod_revision << 32 : 0;
+		stamp = (stamp + (item != NULL ? item->mod_revision : 0)) *
+			UINT64_C(0x9e3779b97f4a7c15);
+	}
+	return stamp;
+}
+
+uint64_t blx__sources_stamp(const struct blx__tree *tree, const struct blx__kept_id *id,
+	const char *secrets, const char *files)
+{
+	return stamp_dict(stamp_dict(1, tree, id, BLX__INPUT_SECRET, secrets), tree, id,
+		BLX__INPUT_FILE, files);
+}
+
+int64_t blx__sources_digest(const struct blx__tree *tree, const struct blx__kept_id *id,
+	const char *secrets, const char *files)
+{
+	uint32_t crc = 0;
+
+	BLX__DICT_FOREACH (name, secrets) {
+		const struct blx__item *item =
+			blx__kept_resolve(tree, id, BLX__INPUT_SECRET, blx__dict_value(name));
+		struct blx__secret *secret = NULL;
+
+		if (item == NULL || blx__secret_decode(blx__item_value(item), item->value_len,
+					    &secret, NULL) != 0) {
+			return 0;
+		}
+		crc = blx__crc32c(crc, &secret->version, sizeof secret->version);
+		crc = blx__crc32c(crc, &secret->updated_at, sizeof secret->updated_at);
+		blx__free(secret);
+	}
+	BLX__DICT_FOREACH (name, files) {
+		const struct blx__item *item =
+			blx__kept_resolve(tree, id, BLX__INPUT_FILE, blx__dict_value(name));
+		uint64_t len;
+
+		if (item == NULL) {
+			return 0;
+		}
+		len = item->value_len;
+		crc = blx__crc32c(crc, &len, sizeof len);
+		crc = blx__crc32c(crc, blx__item_value(item), item->value_len);
+	}
+	return (int64_t)crc + 1;
 }

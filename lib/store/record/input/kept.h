@@ -50,4 +50,15 @@ int64_t blx__source_mark(
  * from name. NULL: it is no secret. */
 const char *blx__kept_secret_name(const char *name);
 
+/* These two are about what a start with that template gets. */
+
+/* Returns a number that changes with each write of a source. It costs only the lookups. */
+uint64_t blx__sources_stamp(const struct blx__tree *tree, const struct blx__kept_id *id,
+	const char *secrets, const char *files);
+
+/* Returns a digest of the contents of the files and the versions of the secrets. 0: a source is
+ * missing or invalid, or out of memory. */
+int64_t blx__sources_digest(const struct blx__tree *tree, const struct blx__kept_id *id,
+	const char *secrets, const char *files);
+
 #endif
