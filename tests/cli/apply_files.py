@@ -74,7 +74,8 @@ class Files(Applying):
               AP8A
               /w==\n""")
         self.blixard("apply", site)
-        self.assertEqual([self.content("app/" + name) for name in ("raw", "absolute", "empty", "number", "%2Eenv", "a b")],
+        names = ("raw", "absolute", "empty", "number", "%2Eenv", "a b")
+        self.assertEqual([self.content("app/" + name) for name in names],
                          [raw, raw, b"", b"0755", b"A=1\n B=2\n", b"\0\xff\0\xff"])
         self.assertEqual(self.blixard("apply", site, "--prune").out, "no changes\n")
 
@@ -138,7 +139,8 @@ class Files(Applying):
 
     def test_a_dump_applies_to_no_change(self):
         maker = random.Random(SEED)
-        parts = ["a", " ", "\n", "\n\n", "\t", "\r\n", "# c", "---", "...", ": ", "é", "\x85", "\u2028", "\ufeff", "\x1b", "|"]
+        parts = ["a", " ", "\n", "\n\n", "\t", "\r\n", "# c", "---", "...", ": ", "é",
+                 "\x85", "\u2028", "\ufeff", "\x1b", "|"]
         files = {f"text/{i}": "".join(maker.choices(parts, k=maker.randrange(8))).encode() for i in range(150)}
         files |= {f"bytes/{i}": maker.randbytes(i) + b"\0" for i in range(5)} | {"text": b"a\n  b\n", "z": b"a\n\n"}
         self.apply({"files": {name: {"base64": base64.b64encode(data).decode()} for name, data in files.items()}})
@@ -154,7 +156,8 @@ class Files(Applying):
 
     def test_pruning_needs_the_section_and_spares_nothing_but_refuses_what_is_used(self):
         uses = {"files": {"conf": "/:files/%61"}}
-        for section, definition, kind in (("services", uses, "service"), ("services", uses | {"copies": 0}, "deployment"),
+        for section, definition, kind in (("services", uses, "service"),
+                                          ("services", uses | {"copies": 0}, "deployment"),
                                           ("jobs", uses | {"suspended": True}, "job")):
             self.apply({"files": {"a": "x\n", "old/b": "y\n"}, section: {"user": definition}})
             self.assertEqual(self.changes({section: {"user": definition}}, "--prune"), [])
@@ -269,7 +272,8 @@ class Team(Applying):
         site = ("{files: {a/conf: {content: x}}, jobs: {a-sum: {suspended: true}}, services:"
                 " {a-web: {wanted: stopped, files: {c: /:files/a/conf}}, a-app: {copies: 0}}}")
         self.apply(site, *team, "--dry-run", "--strict", "--prune")
-        self.assertEqual(self.changes(site, *team, "--prune", "--restart", "--wait"), ["add a/conf", "add a-web", "add a-app", "add a-sum"])
+        self.assertEqual(self.changes(site, *team, "--prune", "--restart", "--wait"),
+                         ["add a/conf", "add a-web", "add a-app", "add a-sum"])
         self.assertIn("b/conf", self.apply("files: {b/conf: {content: y}}", *team, code=7).err)
         self.assertEqual(self.changes(self.blixard("dump", *team).out, *team, "--prune"), [])
         self.assertEqual(self.changes("{files: {}, services: {}, jobs: {}}", *team, "--prune"),

@@ -114,6 +114,14 @@ static void seed(void)
 		{"settings",
 			"settings: {version: 1, a: {b: 1}, b: [1], host.lease: x, host_lease: 1}\n"
 			"services: {a: {}}\nvms: {a: {}}\n---\napiVersion: v1\n---\n[]\n"},
+		{"files", "files:\n  /:files/a/%2e%41: {content: 1}\n  b%FF: {base64: AP8A /w==}\n"
+			  "  c: |\n    x\n     y\nservices:\n  a: {on: n1, files: {f: /:files/c}}\n"
+			  "  b: {on: [n1, n2], constraints: [{kind: capability, values: [k]}]}\n"
+			  "  c: {on: ~}\n"},
+		{"contents", "files: {a: {path: b}, b: c, c: ~, d: {x: y}, e: {content: []}, f: "
+			     "{base64: A},\n"
+			     "  .g: {}, h/: {}, i: {content: a\n b}}\n"
+			     "services: {a: {on: []}, b: {on: [a b]}, c: {true: n}}\n"},
 		{"tab", "services:\n\ta: 1"}, {"colon", "a: b: c"}, {"at", "a: @"},
 		{"indent", "a:\n  b: 1\n c: 2"}, {"latin", "a: b\nc: \xe9t\n"}, {"alias", "a: *b"},
 		{"tag", "a: !x [b]"}, {"bang", "a: ! b"}, {"nul", "a: \"\\0\""},
