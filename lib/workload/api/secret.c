@@ -363,8 +363,7 @@ static int rotate_secret(
 	if (rv != 0 || len == 0 || len > BLX_SECRET_LEN_MAX) {
 		rv = blx__error_set(error, BLX_EPERM,
 			"no key in %.120s decrypts %sthe secret %.128s; add its key to the file, "
-			"or "
-			"remove the secret",
+			"or remove the secret",
 			rotation->file, rotation->is_at_kept ? "a kept version of " : "", name);
 	} else if (!rotation->is_dry) {
 		(void)snprintf(rotation->sealing.path, sizeof rotation->sealing.path, "%s/%.1000s",

@@ -63,8 +63,7 @@ static int words_check(
 	if (strlen(word) > BLX__PROGRAM_LEN_MAX) {
 		return blx__error_set(error, BLX_EINVAL,
 			"service %.64s: %s: the path of the program has %zu bytes, and may have "
-			"%d; "
-			"give each argument as a word of its own",
+			"%d; give each argument as a word of its own",
 			name, field, strlen(word), BLX__PROGRAM_LEN_MAX);
 	}
 	for (size_t i = 0; rv == 0 && i < count; i++, word = blx__words_next(word)) {
