@@ -76,6 +76,34 @@ void inputs_roll_back(char **args)
 	json_decref(record);
 }
 
+void inputs_fill_template(char **args)
+{
+	static char filler[BLX_TXN_RECORDS_MAX];
+	size_t len = strtoul(args[1], NULL, 10) % sizeof filler;
+	char path[TEXT_SIZE];
+	json_t *record;
+	json_t *versions;
+	json_t *template;
+	char *text;
+
+	(void)snprintf(path, sizeof path, "/:deployments/%s", args[0]);
+	record = cluster_get(path);
+	versions = json_object_get(record, "versions");
+	template = json_object_get(
+		json_array_get(versions, json_array_size(versions) - 1), "template");
+	(void)json_object_set_new(template, "filler", json_string(""));
+	if (json_dumpb(template, NULL, 0, JSON_COMPACT) > len) {
+		script_fail("the template is longer");
+	}
+	memset(filler, 'x', sizeof filler);
+	(void)json_object_set_new(template, "filler",
+		json_stringn(filler, len - json_dumpb(template, NULL, 0, JSON_COMPACT)));
+	text = blx__deployment_encode(record);
+	put(path, text);
+	blx__free(text);
+	json_decref(record);
+}
+
 void inputs_lag(char **args)
 {
 	cluster_lag(args[0], true);

@@ -8,6 +8,7 @@ void inputs_put_secret(char **args);          /* version, name, sealed text */
 void inputs_put_bytes(char **args);           /* count, path */
 void inputs_set_cluster_version(char **args); /* version */
 void inputs_roll_back(char **args);           /* deployment, version */
+void inputs_fill_template(char **args);       /* deployment, bytes */
 
 /* A host, whose replica of the system group is the one that lags. */
 void inputs_lag(char **args);

@@ -663,6 +663,7 @@ static const struct script_command phrases[] = {
 	{"when the process of * exits with *", job_exit},
 	{"when no member leads for * s", job_lose_leader},
 	{"when an operator deploys * with ...", deploy},
+	{"when an operator fills the template of * to * bytes", inputs_fill_template},
 	{"when an operator rolls * back to *", inputs_roll_back},
 	{"when an operator promotes *", promote_canaries},
 	{"when all leaders restart", restart_leaders},

@@ -117,6 +117,7 @@ struct blx__copies {
 	bool is_promotable;   /* the target has its canaries, and they are healthy */
 	int waits_for;        /* enum blx__deployment_wait */
 	struct blx__why why;
+	bool is_written; /* a move replaces the record, so its versions may be gone */
 
 	/* Set by blx__copies_bind_inputs(). */
 	bool withholds_inputs; /* the store has other contents than the target */

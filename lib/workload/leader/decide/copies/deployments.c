@@ -113,6 +113,27 @@ static bool read_record(struct blx__copies *copies)
 	return true;
 }
 
+/* The store may refuse for good what the inputs need. The copies then go on by the stored record.
+ * False: out of memory. */
+static bool decide_counted(struct blx__copies *copies)
+{
+	bool is_held = blx__copies_bind_inputs(copies);
+
+	if (!is_held && copies->is_written) {
+		blx__deployment_finish(&copies->record);
+		copies->is_written = false;
+		copies->has_input_notes = false;
+		if (!read_record(copies)) {
+			return false;
+		}
+	}
+	if (!is_held) {
+		blx__copies_decide(copies);
+	}
+	blx__rollout_check(copies);
+	return true;
+}
+
 /* Returns how long only a change of some record can give the decider something to do. */
 static int64_t rest_ns(const struct blx__copies *copies)
 {
@@ -167,11 +188,7 @@ static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const 
 		}
 	}
 	if (copies->list != NULL && (entry == NULL || read_record(copies)) &&
-		blx__copies_take_census(copies)) {
-		if (!blx__copies_bind_inputs(copies)) {
-			blx__copies_decide(copies);
-		}
-		blx__rollout_check(copies);
+		blx__copies_take_census(copies) && decide_counted(copies)) {
 		if (entry != NULL) {
 			note_figures(copies);
 		}

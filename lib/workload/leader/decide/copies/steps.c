@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/decide/copies/copies.h"
 
+#include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
@@ -39,6 +40,9 @@ void blx__copies_write_record(struct blx__copies *copies)
 	BLX__CLEANUP_FREE char *text = blx__deployment_encode(copies->record.root);
 	struct blx__hand hand;
 
+	PRE(!copies->is_written);
+
+	copies->is_written = true;
 	if (text != NULL) {
 		blx__hand_begin_bare(&hand, copies->scene);
 		rely_on_deployment(&hand, copies, text);
