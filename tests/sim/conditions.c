@@ -104,6 +104,7 @@ static void host_update(
 		      (!condition->has_sound_member || condition->incarnation != host->incarnation);
 
 	condition->has_sound_member = is == SIM_HOST_SOUND;
+	condition->was_away = is_new;
 	condition->incarnation = host->incarnation;
 	if (is != SIM_HOST_SILENT && has_erratic_manager(&host->manager, conditions->updated_ns)) {
 		is = SIM_HOST_ERRATIC;
@@ -135,6 +136,7 @@ static bool has_quorum(const struct sim_conditions *conditions, const struct sim
 	for (unsigned i = 0; i < cluster->count; i++) {
 		sound += conditions->hosts[i].has_sound_member;
 		sound_voters += conditions->hosts[i].has_sound_member &&
+				!conditions->hosts[i].was_away &&
 				sim_cluster_votes(cluster, &cluster->members[i]);
 	}
 	if (cluster->groups != NULL && (cluster->groups->calm_ns == 0 || sound < members->count)) {

@@ -21,6 +21,7 @@ enum sim_condition {
 struct sim_host_condition {
 	enum sim_condition is;
 	bool has_sound_member; /* whatever its service manager does */
+	bool was_away;         /* since the update before, if only for a restart */
 	unsigned incarnation;
 	uint64_t since_ns; /* may be in the future, while the host reconnects */
 };
