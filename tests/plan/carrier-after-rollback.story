@@ -11,3 +11,11 @@ when db is repaired on b
 then db runs on a for 1 s
 when host a loses its carrier
 then db runs on b within 6 s
+
+# If the move off a dead link fails, another host gets its turn.
+given host c
+when host a gets its carrier
+given db does not start on a
+when 10 s pass
+when host b loses its carrier
+then db runs on c within 15 s

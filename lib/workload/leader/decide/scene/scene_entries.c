@@ -227,6 +227,7 @@ static int take_migrated(const struct blx__item *item, void *entry)
 		migrated->copy_failed = record.error_reason == BLX_REASON_COPY_FAILED;
 		migrated->failed = record.error_reason != BLX_REASON_NONE &&
 				   (strcmp(record.reason, "drain") == 0 ||
+					   strcmp(record.reason, "no carrier") == 0 ||
 					   strcmp(record.reason, "rebalance") == 0);
 		blx__free(record.extra);
 	}
