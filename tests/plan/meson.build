@@ -35,6 +35,7 @@ foreach name : [
     'inputs', 'rollout', 'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
     'rollout-contents', 'rollout-quota', 'rollout-refused', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
     'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives', 'last-host',
+    'migration-clock',
     'carrier-published', 'forbidden-source', 'forbidden-restart',
     'program-missing', 'program-missing-copies', 'program-returns',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',

@@ -366,6 +366,15 @@ static void migrate(char **args)
 	json_decref(service);
 }
 
+static void migrate_by_slow_clock(char **args)
+{
+	char id[16];
+
+	migrate(args);
+	(void)snprintf(id, sizeof id, "m%u", story.migrations);
+	change("migrations", id, "state_at", json_string("1970-01-01T00:00:01.000Z"));
+}
+
 static void migrate_with_disks(char **args)
 {
 	char id[16];
@@ -656,6 +665,7 @@ static const struct script_command phrases[] = {
 	{"when an operator restarts the VM *", restart_vm},
 	{"when an operator defines the VM * with ...", redefine_vm},
 	{"when an operator removes the VM *", remove_vm},
+	{"when an operator whose clock is slow migrates * to *", migrate_by_slow_clock},
 	{"when an operator aborts the migration", abort_migration},
 	{"when an operator defines the job * with ...", job_define},
 	{"when an operator runs the job *", job_run},

@@ -538,6 +538,9 @@ static void step_each(struct blx__scene *scene, struct blx__moves *moves, bool i
 				blx__scene_service_of(scene, scene->migrations[i]->record.service),
 			.moves = moves};
 
+		if (step.seen->noticed_ns == 0) {
+			scene->migrations[i]->noticed_ns = scene->mono_ns;
+		}
 		if ((step.seen->record.state == BLX_MIGRATION_PREPARING) == is_preparing &&
 			(step.service == NULL || !step.service->moved) &&
 			blx__scene_holds(scene, step.seen->record.service)) {

@@ -90,6 +90,10 @@ bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grac
 	const struct blx__migration *record = &step->seen->record;
 	int64_t timeout_ms = record->timeout > 0 ? record->timeout : BLX__MIGRATION_STATE_MS;
 
+	/* The time of this state may be from the clock of a client, which may be wrong. */
+	if (record->state == BLX_MIGRATION_PREPARING) {
+		return step->scene->mono_ns - step->seen->noticed_ns >= timeout_ms * BLX__NS_PER_MS;
+	}
 	if (record->state == BLX_MIGRATION_COPYING) {
 		timeout_ms = blx__migration_copy_ms(record);
 	} else if (record->state == BLX_MIGRATION_STARTING && record->timeout == 0) {

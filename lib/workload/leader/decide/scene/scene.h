@@ -139,6 +139,7 @@ struct blx__scene_migration {
 	char id[BLX_NAME_SIZE];
 	uint64_t revision;
 	struct blx__migration record; /* extra is NULL */
+	int64_t noticed_ns; /* by mono_ns, when a look first found this revision; 0: not yet */
 };
 
 /* Returns how many ns ago the node last renewed its lease. */
