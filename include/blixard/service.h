@@ -33,9 +33,9 @@ extern "C" {
  * Stopped.
  *
  * Redefining a service does not disturb a running instance; the change applies from the
- * next start or restart. An unchanged definition writes nothing. BLX_ECONFLICT: a VM, a deployment
- * or a job has the name; another service has the address; or unit, manager, shared or address
- * change while the service is not stopped.
+ * next start or restart. An unchanged definition writes nothing. BLX_ECONFLICT: a running VM, a
+ * deployment or a job has the name; another service has the address; or unit, manager, shared or
+ * address change while the service is not stopped. BLX_EPERM also: a stopped VM has the name.
  */
 BLX_API int blx_service_define(blx_client *client, const char *name, const blx_record *service,
 	uint32_t timeout_ms, blx_error *error);

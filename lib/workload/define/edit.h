@@ -6,7 +6,7 @@
  *
  * - A whole definition is parsed and checked before anything is read.
  * - A definition that changes nothing writes nothing.
- * - The name of another kind is BLX_ECONFLICT.
+ * - The name of another kind is BLX_ECONFLICT, except as blx_service_define() says.
  * - A message begins with the kind and the name, unless the hook check has named the service or VM.
  */
 #ifndef BLX_DEFINE_EDIT_H

@@ -131,9 +131,9 @@ static int check_name_is_own(
 	const struct blx__edit *edit, const struct blx__service *stored, blx_error *error)
 {
 	int kind = kind_of(stored);
-	/* Members refuse to replace the service of a VM with this code, and programs rely on it. */
-	bool is_forbidden = kind == BLX__KIND_VM && edit->kind == BLX__KIND_SERVICE &&
-			    edit->action != BLX__EDIT_SET;
+	/* Programs rely on this code for a blx_record in place of a stopped VM. */
+	bool is_forbidden =
+		kind == BLX__KIND_VM && edit->text == NULL && blx__service_is_at_rest(stored);
 
 	if (kind == edit->kind || (kind == BLX__KIND_JOB && edit->action == BLX__EDIT_SET)) {
 		return 0;

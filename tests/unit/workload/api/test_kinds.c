@@ -218,6 +218,25 @@ Test(kinds, the_name_of_another_kind_is_a_conflict)
 	}
 }
 
+/* These are the codes of release 0.2.0. */
+Test(kinds, only_a_record_in_place_of_a_stopped_vm_is_forbidden)
+{
+	blx_vm_opts start = {sizeof start, .timeout_ms = ONE_LONG_MS, .force = 1};
+
+	one_says(&one, define(VM, "vm", "'cpu': 1", NULL), 0, "");
+	one_wait_for(&one, "/:services/vm", "\"vm\"");
+	one_says(&one, define(SERVICE, "vm", "'cpu': 2", NULL), BLX_EPERM, "a VM has");
+	one_says(&one, plan(SERVICE, "vm", "'cpu': 2", NULL), BLX_ECONFLICT, "a VM has");
+
+	(void)one_put(&one, "/:config/health.failed_after", "60m");
+	(void)one_put(&one, "/:config/health.degraded_after", "60m");
+	one_own_put(&one, "/:nodes/a",
+		quoted("{'status':'Active','health':'Healthy','cpu':9,'lease':60000,'member':1}"));
+	one_says(&one, blx_vm_start(one.client, "vm", &start, &one.error), 0, "");
+	one_wait_for(&one, "/:services/vm", "\"owner\"");
+	one_says(&one, define(SERVICE, "vm", "'cpu': 2", NULL), BLX_ECONFLICT, "a VM has");
+}
+
 Test(kinds, a_dry_run_and_the_call_refuse_alike)
 {
 	static const char *const cases[][3] = {{"a/b", "'cpu': 1", "the name must have"},
