@@ -99,9 +99,15 @@ static void add_typed(const struct ctx *ctx, json_t *fields, json_t *rows)
 				ctx_set(ctx, fields, field, object);
 			}
 		} else if (opt_flag(&ctx->args, option)) {
-			json_t *text = json_string(text_of(ctx, option));
+			const char *text = text_of(ctx, option);
 
-			REFUSE_IF(ctx, json_object_set_new(fields, field, text) != 0,
+			/* The library would take an unset variable of the shell for none. */
+			REFUSE_IF(ctx,
+				text[0] == '\0' && status_is(row, "type", "string") &&
+					status_integer(row, "min") > 0,
+				"--%s: must not be empty; to have none, leave it out",
+				option->text);
+			REFUSE_IF(ctx, json_object_set_new(fields, field, json_string(text)) != 0,
 				"--%s: must be UTF-8", option->text);
 		}
 	}

@@ -8,7 +8,7 @@
  *
  *	calendar   a calendar event of systemd.time(7), such as "Mon..Fri 03:00 Europe/Berlin". It
  *	           is in UTC unless it names a time zone, which the caller's host must know.
- *	           For none, leave it out: an empty one is refused
+ *	           Missing or "": none
  *	timeout    ms after which a run is stopped; 0: never
  *	overlap    for a due time during a run: "skip" (default), "queue" or "replace"
  *	missed     for due times that no leader has seen within a minute: "run" (default) for one

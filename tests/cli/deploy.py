@@ -108,6 +108,11 @@ class Deploying(WithMember):
         self.addCleanup(self.blixard, "job", "rm", "sum")
         self.assertIn("stays on its node", self.blixard("svc", "migrate", "sum", "--to", "n2", code=5).err)
 
+    def test_an_empty_calendar_is_refused(self):
+        self.assertIn("--calendar: must not be empty",
+                      self.blixard("job", "define", "sum", "--calendar", "", "--", "/bin/true", code=2).err)
+        self.blixard("job", "status", "sum", code=4)
+
     def test_the_verbs_of_a_service_point_to_those_of_a_deployment(self):
         self.apply(SITE)
         for words in ("status app", "stop app", "logs app", "set app --memory 1G", "maintenance app on"):

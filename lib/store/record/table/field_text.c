@@ -350,7 +350,10 @@ int blx__field_take(
 	blx_error why = BLX_ERROR_INIT;
 	int rv;
 
-	if (!json_is_string(given) || (field->type == BLX__FIELD_TEXT && !field->is_parsed)) {
+	/* A status has "" for none, and a program may pass that back. */
+	if (!json_is_string(given) ||
+		(field->type == BLX__FIELD_TEXT &&
+			(!field->is_parsed || json_string_length(given) == 0))) {
 		*ret_value = json_incref(given);
 		return 0;
 	}

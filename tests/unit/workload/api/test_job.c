@@ -86,13 +86,21 @@ Test(job, a_rare_shorthand_is_stored_as_every_release_reads_it)
 	one_says(&one, put("/:jobs/sum", "{'calendar': 'biannually'}"), BLX_EINVAL, "weekday");
 }
 
+Test(job, the_empty_calendar_of_a_status_is_none)
+{
+	one_says(&one, define("{'calendar': ''}"), 0, "");
+	cr_assert(shows("'cause':'Definition'"));
+	one_says(&one, define("{'calendar': '2199-01-01'}"), 0, "");
+	one_says(&one, define("{'calendar': ''}"), 0, "");
+	cr_assert(shows("'calendar':''"));
+}
+
 Test(job, bad_definitions_are_refused_with_their_cause)
 {
 	static const char *const cases[][2] = {{"[]", "JSON object"},
 		{"{'calendar': '0 3 * * *'}", "cron"}, {"{'calendar': '*-02-30'}", "no such date"},
 		{"{'calendar': 'daily Europe/Nowhere'}", "no time zone"},
 		{"{'calendar': 'daily Europe'}", "no time zone"}, {"{'calendar': 5}", "calendar"},
-		{"{'calendar': ''}", "must not be empty"},
 		{"{'calendar': ' '}", "must not be empty"}, {"{'history': '0'}", "from 1 to 50"},
 		{"{'timeout': '5000'}", "unit is missing"}, {"{'timeout': 'soon'}", "timeout"},
 		{"{'overlap': 'allow'}", "overlap"}, {"{'history': 51}", "history"},
