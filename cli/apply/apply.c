@@ -187,6 +187,17 @@ static bool excuse(json_t *problems, const blx_error *error)
 	return rv == 0;
 }
 
+static bool has_error_without_line(const json_t *problems)
+{
+	FOREACH_ITEM (problem, problems) {
+		if (status_is(problem, "severity", "error") &&
+			status_integer(problem, "line") == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Prints the problems, the result if there is one, and the error if it has a code. */
 static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *error)
 {
@@ -202,6 +213,7 @@ static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *
 			  excuse(problems, error);
 	size_t errors = print_problems(ctx, problems);
 	size_t warnings = json_array_size(problems) - errors;
+	bool lacks_argument = error->code == BLX_ENOENT && has_error_without_line(problems);
 	int rv = EXIT_OK;
 
 	json_decref(problems);
@@ -225,9 +237,8 @@ static int plan_print(const struct ctx *ctx, blx_apply *apply, const blx_error *
 	}
 	hint(ctx, "blixard: apply: %s%s",
 		is_check ? "the files have errors" : "nothing was applied",
-		error->code == BLX_ENOENT ? "; each argument and each --file must be a file, a "
-					    "directory or -"
-					  : "");
+		lacks_argument ? "; each argument and each --file must be a file, a directory or -"
+			       : "");
 	return exit_code_of(error->code, error->outcome);
 }
 

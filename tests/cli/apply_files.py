@@ -112,6 +112,8 @@ class Files(Applying):
                 said = self.blixard("apply", self.write("s.yaml", f"files:\n  good: {{content: x}}\n  {entry}\n"),
                                     code=code).err
                 self.assertRegex(said, r"\A\S*s\.yaml:3: error: file .*" + re.escape(cause))
+                self.assertNotIn("each argument", said)
+        self.assertIn("each argument", self.blixard("apply", str(self.site / "nowhere"), code=4).err)
         self.assertNotIn("files", self.json("dump"))
         self.apply({"files": {"a/" * 30 + "a": {"content": ""}, "b" * 1016: {"content": "x" * 65536}}})
 
