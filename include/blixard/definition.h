@@ -34,7 +34,7 @@ enum blx_definition_kind { BLX_DEFINITION_DEPLOYMENT = 100, BLX_DEFINITION_JOB =
 
 /*
  * Describes the fields of a definition, for programs that read, show or check them. kind may also
- *be an enum blx_definition_kind. Free *ret_json with blx_free().
+ * be an enum blx_definition_kind. Free *ret_json with blx_free().
  *
  * The result has an object for each field, in the order in which a file has them:
  *

@@ -2,6 +2,7 @@
 /* Evaluates the access rules with the same functions as a member. */
 #include "client/api/read.h"
 #include "core/base/error.h"
+#include "core/base/format.h"
 #include "core/base/opts.h"
 #include "store/kv/path.h"
 #include "store/machine/access/access.h"
@@ -53,7 +54,10 @@ static int compile(const blx_list *list, struct blx__rights **ret_rights)
 	}
 	rv = tree_add(&tree, "/:config/acl.enabled", "1", 1);
 	if (rv == 0) { /* at an earlier version, nothing is kept below /:inputs */
-		rv = tree_add(&tree, "/:config/version", "5", 1);
+		char version[16];
+		int len = snprintf(version, sizeof version, "%d", BLX__FORMAT);
+
+		rv = tree_add(&tree, "/:config/version", version, (size_t)len);
 	}
 	for (i = 0; rv == 0 && list != NULL && blx_list_at(list, i, &entry) == 0; i++) {
 		(void)snprintf(path, sizeof path, DIRECTORY "/%s", entry.name);

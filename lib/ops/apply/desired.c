@@ -344,8 +344,7 @@ static void refuse_section(struct reading *reading, const struct node *key)
 	} else {
 		(void)blx__syntax_refuse(&reading->syntax, key->line,
 			"unknown section \"%.40s\"; a file has services, vms, jobs, files and "
-			"settings, "
-			"and keys that begin with x- for anchors",
+			"settings, and keys that begin with x- for anchors",
 			key->text);
 	}
 }

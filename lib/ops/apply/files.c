@@ -53,8 +53,7 @@ static const char *name_respell(const char *text, char *name)
 		}
 		if (byte < 0 || (*text != '%' && *text != '/' && needs_escape(byte, is_first))) {
 			return "as in each path, write %2E for a leading dot, %25 for \"%\", %2A "
-			       "for "
-			       "\"*\", and %XX for a control byte";
+			       "for \"*\", and %XX for a control byte";
 		}
 		if (*text == '%' && needs_escape(byte, is_first)) {
 			name += sprintf(name, "%%%02X", (unsigned)byte);

@@ -132,8 +132,7 @@ static void run_warn_of_split_files(struct run *run)
 		if (step->is_tied) {
 			blx__problems_warn(run->problems, blx__entry_place(step->entry),
 				"%s %s: changed files and their users have more than 64 KiB "
-				"together, so "
-				"the files are written a moment earlier",
+				"together, so the files are written a moment earlier",
 				step->section->kind, step->name);
 		}
 		batch.end = run->plan.count;

@@ -147,7 +147,7 @@ static bool is_forbidden_on(
 }
 
 /* A restart that its host may not carry out would only keep the service out of discovery. If a read
- * fails, the change tells why.  */
+ * fails, the change tells why. */
 static int check_restart(blx_client *client, const char *name, uint64_t until_ns, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
