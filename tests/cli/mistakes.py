@@ -67,6 +67,7 @@ NAMES = (
 MEANT = (
     WEB + 'env: {"memory": 1G, MEMORY: 1G, http_proxy: a}\n    ports: {"check": 81, http: 80}',
     WEB + "memory: 1G\n    env: {memory: 1G}",
+    WEB + "ports: {check: 81}\n    secrets: {env: web/env}\n    files: {unit: /:files/web/unit}",
     '{"services": {"web": {"memory": null, "env": {"memory": "1G", "A": "${BB}"}, "command": ["/a", "$HOME"]}}}',
     'services: {"check": {command: [/a]}, files: {unit: smb.service}, update: {command: [/a]}, x-ray: {}}',
     "jobs: {check: {command: [/a], calendar: daily}}",

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/apply/slips_impl.h"
 
+#include "ops/apply/files.h"
+#include "ops/base/json.h"
+
 #include <blixard/parse.h>
 #include <blixard/record.h>
 #include <stdarg.h>
@@ -78,6 +81,20 @@ static bool is_bare(const struct search *search, const struct node *key)
 
 /* ---- levels ----------------------------------------------------------------------- */
 
+/* A port "check", or a secret "env", has a value that the field of this name could not have. row
+ * may be NULL. */
+static bool fits_only_mapping(const char *field, const json_t *row, const struct node *value)
+{
+	bool needs_pairs =
+		blx__field_is(row, "type", "map") || blx__field_is(row, "type", "object");
+
+	if (strcmp(field, "files") == 0) {
+		return strncmp(value->text, FILES_PREFIX, strlen(FILES_PREFIX)) == 0;
+	}
+	return (strcmp(field, "ports") == 0 || strcmp(field, "secrets") == 0) && needs_pairs &&
+	       value->text[0] != '\0' && strchr(value->text, '=') == NULL;
+}
+
 /* A field that is indented too far becomes a key of the mapping above it. owner is the mapping that
  * the field would belong to, and shape has its fields. */
 static void search_mapping(const struct search *search, const char *field, const struct node *owner,
@@ -89,7 +106,9 @@ static void search_mapping(const struct search *search, const char *field, const
 		const struct node *key = map->items[i];
 
 		if (!is_bare(search, key) || !is_field(shape, key->text) ||
-			value_of(owner, key->text) != NULL) {
+			value_of(owner, key->text) != NULL ||
+			fits_only_mapping(
+				field, json_object_get(shape, key->text), map->items[i + 1])) {
 			continue;
 		}
 		blx__slip_warn(search, key, "%s: \"%s\" is the name of a field; %s", field,
