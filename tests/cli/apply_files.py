@@ -213,7 +213,7 @@ class On(Applying):
     def test_a_mistake_is_named(self):
         for fields, cause in (("on: []", "list of nodes"), ("on: ''", "list of nodes"), ("on: [n1 n2]", "consists of"),
                               ("on: {n1: true}", "list of nodes"), ("true: [n1]", "in quotes"),
-                              ("on: n1, constraints: n2", "must be a list")):
+                              ("on: n1, constraints: n2", "must be a list"), ("node: n1", 'did you mean "on"?')):
             self.assertIn(cause, self.apply(f"services: {{a: {{{fields}}}}}", code=2).err)
         self.assertIn("there is no node n9", self.apply("services: {a: {on: n9}}").err)
 

@@ -71,12 +71,12 @@ const char *blx__name_meant(const char *word, const char *const *names)
 		{"entrypoint", "command"}, {"exec", "command"}, {"cores", "cpu"}, {"vcpus", "cpu"},
 		{"mem", "memory"}, {"mem_limit", "memory"}, {"ram", "memory"},
 		{"stop_grace_period", "stop_timeout"}, {"kill_timeout", "stop_timeout"},
-		{"interfaces", "networks"}, {"ip", "address"}, {"type", "kind"},
-		{"replicas", "copies"}, {"count", "copies"}, {"config", "settings"},
-		{"healthcheck", "check"}, {"interval", "every"}, {"retries", "fall"},
-		{"start_period", "grace"}, {"environment", "env"}, {"depends_on", "after"},
-		{"schedule", "calendar"}, {"cron", "calendar"}, {"max_parallel", "parallel"},
-		{"deployments", "services"}};
+		{"interfaces", "networks"}, {"ip", "address"}, {"type", "kind"}, {"node", "on"},
+		{"nodes", "on"}, {"replicas", "copies"}, {"count", "copies"},
+		{"config", "settings"}, {"healthcheck", "check"}, {"interval", "every"},
+		{"retries", "fall"}, {"start_period", "grace"}, {"environment", "env"},
+		{"depends_on", "after"}, {"schedule", "calendar"}, {"cron", "calendar"},
+		{"max_parallel", "parallel"}, {"deployments", "services"}};
 	struct near near;
 	size_t index;
 
