@@ -77,13 +77,14 @@ static bool is_worse(
 }
 
 /* Returns the new copy that is tried beside the wanted ones, or NULL. That is the copy of a surge,
- * or the first one of a version: without it, the rollout would stop a ready copy to try again. */
+ * or the first one of a version on trial: without it, a ready copy would stop for another try. */
 static const struct blx__copy *find_trial(const struct blx__copies *copies)
 {
+	bool is_first = blx__rollout_is_on_trial(copies) && copies->proven == 0;
+	bool is_surge = copies->minimum == (size_t)copies->record.copies;
 	const struct blx__copy *best = NULL;
 
-	if (!blx__rollout_is_on(copies) ||
-		(copies->proven > 0 && copies->minimum < (size_t)copies->record.copies)) {
+	if (!blx__rollout_is_on(copies) || !(is_first || is_surge)) {
 		return NULL;
 	}
 	for (size_t i = 0; i < copies->count; i++) {
