@@ -232,8 +232,10 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 		entry->retry_ns =
 			agent->ops->mono_ns(agent->data) +
 			blx__agent_left_ns(&entry->wish, agent->ops->time_ns(agent->data));
-	} else if (entry->wish.epoch != before.epoch || entry->wish.restart > before.restart) {
-		entry->retry_ns = 0; /* a new assignment or an operator's restart does not wait */
+	} else if (entry->wish.epoch != before.epoch || entry->wish.restart > before.restart ||
+		   entry->wish.command != before.command) {
+		/* A new assignment, an operator's restart or a new definition does not wait. */
+		entry->retry_ns = 0;
 	}
 	if (entry->stray || (entry->relevant && entry->created != item->create_revision)) {
 		entry->inherited = true;

@@ -449,6 +449,24 @@ Test(crash, the_wait_for_the_next_start_doubles)
 	end();
 }
 
+Test(crash, a_new_command_does_not_wait_for_the_failures_of_the_old_one)
+{
+	char text[4096];
+
+	begin(true, 300 * MS, 0);
+	while (number_of("failures") < 6) {
+		(void)pass(STEP);
+	}
+	(void)pass(2 * S);
+	cr_assert_eq(world.starts, 6);
+	(void)snprintf(text, sizeof text, "%s", record_text());
+	memcpy(strstr(text, "/bin/crash"), "/bin/fixed", sizeof "/bin/fixed" - 1);
+	feed_put(&fleet.feed, "/:services/web", text);
+	(void)pass(2 * S);
+	cr_assert_eq(world.starts, 7);
+	end();
+}
+
 /* To run it again at once would make of each restart of a member another try. */
 Test(crash, a_run_of_the_member_waits_for_what_the_one_before_waited_for)
 {
