@@ -103,8 +103,9 @@ BLX_API int blx_apply_run(
  * set to Stopped. Adds "not_ready" to the result, with the cause for each entry.
  *
  * BLX_EFAILED: the rest cannot get ready by itself, such as a failed rollout, canaries that await
- * their promotion, or a pending restart. BLX_ETIMEOUT: the cluster goes on. BLX_EINVAL: the last
- * run has failed or was dry.
+ * their promotion, or a pending restart. BLX_ETIMEOUT: the cluster goes on. BLX_ECONFLICT: all is
+ * ready, but another writer has changed something that the files have. BLX_EINVAL: the last run has
+ * failed or was dry.
  */
 BLX_API int blx_apply_wait(
 	blx_client *client, blx_apply *apply, uint32_t timeout_ms, blx_error *error);

@@ -91,6 +91,26 @@ echo three >"$dir/db.conf"
 expect 0 "" apply --wait
 same "$(starts db)" "- one,- two,- bad,- three"
 
+echo "-- a service is not ready on a node that its constraints no longer allow"
+edit 's/on: n2/on: n9/'
+expect 1 "service db is not ready: it runs on n2, and no other node fits" apply --wait
+edit 's/on: n9/on: n3/'
+expect 0 "" apply --wait
+svc_runs 1 db n3 || fail "the wait has ended before db runs on n3"
+
+echo "-- nor is a file that another writer has replaced during the wait"
+blx apply - --wait >"$dir/first" 2>&1 <<-YAML &
+	files: {note: {content: first}}
+	jobs: {held: {command: [/bin/sh, -c, 'until [ -e $dir/go ]; do sleep 0.1; done']}} # polls for the test
+YAML
+pids+=($!)
+until_true 20 blx kv get /:files/note
+blx apply - <<<'files: {note: {content: second}}'
+touch "$dir/go"
+status=0
+wait $! || status=$?
+same "$status $(grep -c "another writer has changed file note" "$dir/first")" "5 1"
+
 echo "-- a failed rollout ends it, and the former file is ready again"
 edit 's/app, v2/app, v3/'
 echo bad >"$dir/app.conf"

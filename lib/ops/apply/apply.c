@@ -18,6 +18,7 @@ struct blx_apply {
 	struct desired desired;
 	struct problems of_run; /* the last one */
 	json_t *awaited;        /* of the last run, unless it has failed or was dry */
+	bool has_grown;         /* files were added after that run */
 	char *result;
 	char *problems;
 	char *text;
@@ -34,6 +35,7 @@ static int apply_refuse(blx_error *error, int code, const char *why)
 /* Fails if a file has brought more errors than there were before. */
 static int apply_added(blx_apply *apply, size_t errors, blx_error *error)
 {
+	apply->has_grown = true;
 	free(apply->settings);
 	apply->settings = blx__names_sorted(apply->desired.entries[SECTION_SETTINGS]);
 	if (apply->settings == NULL) {
@@ -240,6 +242,7 @@ static void apply_forget_run(blx_apply *apply)
 	apply->result = NULL;
 	json_decref(apply->awaited);
 	apply->awaited = NULL;
+	apply->has_grown = false;
 }
 
 /* client NULL: checks the files alone. */
@@ -341,7 +344,8 @@ int blx_apply_wait(blx_client *client, blx_apply *apply, uint32_t timeout_ms, bl
 			"not dry");
 	}
 	result = json_loads(apply->result, 0, NULL);
-	rv = result != NULL ? blx__apply_wait(client, apply->awaited, timeout_ms, result, error)
+	rv = result != NULL ? blx__apply_wait(client, apply->has_grown ? NULL : &apply->desired,
+				      apply->awaited, timeout_ms, result, error)
 			    : BLX_ENOMEM;
 	text = blx__json_text_dump(result, JSON_COMPACT);
 	json_decref(result);

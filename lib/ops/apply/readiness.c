@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "ops/apply/effects.h"
+#include "ops/apply/misplaced.h"
 #include "ops/base/json.h"
 #include "ops/base/timeout.h"
 
@@ -164,6 +165,33 @@ static bool may_have_failed_before(const json_t *awaited, const blx_record *reco
 		       json_integer_value(json_object_get(before, "failures")) + 1;
 }
 
+/* Of a service or VM that is ready. Who may not read the nodes gets no answer about them. */
+static struct readiness place_judge(
+	struct readiness_pass *pass, const char *name, const blx_record *record)
+{
+	blx_error why = BLX_ERROR_INIT;
+	struct misplaced misplaced;
+
+	if (blx_record_count(record, "constraints") == 0 || pass->lacks_model) {
+		return ready;
+	}
+	if (pass->model == NULL && blx_place_model_read(pass->verdicts.client, &pass->verdicts.opts,
+					   &pass->model, &why) != 0) {
+		pass->lacks_model = true;
+		return why.code == BLX_EPERM || why.code == BLX_ETOOBIG ? ready
+									: unreadable(pass, &why);
+	}
+	if (!blx__is_misplaced(pass->model, name, record, &misplaced)) {
+		return ready;
+	}
+	if (misplaced.has_other_node) {
+		return unready(PATIENCE_LONG, "it has yet to be moved; %s: %s", misplaced.node,
+			misplaced.reason);
+	}
+	return unready(PATIENCE_SHORT, "it runs on %s, and no other node fits; %s: %s",
+		misplaced.node, misplaced.node, misplaced.reason);
+}
+
 /* The host reports a changed file a moment after the commit, and a finished restart likewise. */
 static struct readiness start_judge(
 	struct readiness_pass *pass, const json_t *awaited, const blx_record *record)
@@ -189,8 +217,9 @@ static struct readiness start_judge(
 		readiness = unready(is_certain ? PATIENCE_NONE : PATIENCE_SHORT,
 			"it runs with an older definition or input; apply with --restart");
 		readiness.needs_restart = true;
+		return readiness;
 	}
-	return readiness;
+	return place_judge(pass, blx__field_string(awaited, "name"), record);
 }
 
 static struct readiness instance_judge(struct readiness_pass *pass, const json_t *awaited, int kind)
@@ -500,4 +529,6 @@ void blx__readiness_pass_finish(struct readiness_pass *pass)
 	blx__verdicts_finish(&pass->verdicts);
 	json_decref(pass->prerequisites);
 	pass->prerequisites = NULL;
+	blx_place_model_free(pass->model);
+	pass->model = NULL;
 }

@@ -6,6 +6,8 @@
 
 #include "ops/base/verdicts.h"
 
+#include <blixard/placement.h>
+
 /* How long a state may last before a wait gives up on it, in ms. */
 enum patience {
 	PATIENCE_NONE = 0,       /* only an operator can change it */
@@ -25,9 +27,11 @@ struct readiness {
  */
 struct readiness_pass {
 	struct verdicts verdicts;
-	int64_t deadline_ms;   /* of the wait */
-	json_t *prerequisites; /* owned; by name, the patience with what others are "after" */
-	blx_error error;       /* of a failed read, which ends the pass */
+	int64_t deadline_ms;    /* of the wait */
+	json_t *prerequisites;  /* owned; by name, the patience with what others are "after" */
+	blx_place_model *model; /* owned; read at its first use */
+	bool lacks_model;       /* it cannot be read */
+	blx_error error;        /* of a failed read, which ends the pass */
 };
 
 /* Judges an item of effects->awaited. The result has no meaning if pass->error has a code. */

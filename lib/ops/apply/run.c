@@ -333,6 +333,34 @@ int blx__run(struct run *run)
 	return json_array_size(run->stopped) > 0 ? blx__run_say_stops(run, rv) : rv;
 }
 
+int blx__run_confirm(blx_client *client, const struct desired *desired, blx_error *error)
+{
+	struct problems problems = {0};
+	blx_error why = BLX_ERROR_INIT;
+	struct run run = {.client = client,
+		.desired = desired,
+		.opts = BLX_APPLY_OPTS_INIT,
+		.problems = &problems,
+		.error = &why};
+	int rv = run_plan(&run);
+
+	if (rv == 0 && run.plan.count > 0) {
+		rv = blx__error_set(error, BLX_ECONFLICT,
+			"the files were applied, but another writer has changed %s %.200s%s since",
+			run.plan.steps[0].section->kind, run.plan.steps[0].name,
+			run.plan.count > 1 ? " and others" : "");
+	} else if (rv != 0 && rv != BLX_ENOMEM && problems.errors > 0) {
+		rv = blx__error_set(error, BLX_ECONFLICT,
+			"the files were applied, but another writer has changed that since: %.380s",
+			why.message);
+	} else if (rv != 0) {
+		blx__error_copy(error, &why);
+	}
+	blx__run_finish(&run);
+	blx__problems_finish(&problems);
+	return rv;
+}
+
 /* list may be NULL. NULL: out of memory. */
 static json_t *names_of(const json_t *list)
 {

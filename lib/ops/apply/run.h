@@ -33,6 +33,10 @@ int blx__run(struct run *run);
 json_t *blx__run_result(const struct run *run);
 void blx__run_finish(struct run *run);
 
+/* Checks that the cluster still has what the files say. Returns 0; BLX_ECONFLICT, with the first
+ * difference in *error; or the error of a read. */
+int blx__run_confirm(blx_client *client, const struct desired *desired, blx_error *error);
+
 /* Makes the members' checks of each step, and changes nothing. Reports each refused step as a
  * problem. Returns 0, or a code and *error. */
 int blx__run_check(struct run *run, blx_error *error);

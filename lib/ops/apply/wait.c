@@ -3,6 +3,7 @@
 
 #include "core/base/error.h"
 #include "ops/apply/readiness.h"
+#include "ops/apply/run.h"
 #include "ops/base/json.h"
 #include "ops/base/timeout.h"
 
@@ -18,12 +19,23 @@ struct entry {
 
 struct wait {
 	blx_client *client;
+	const struct desired *desired; /* may be NULL */
 	const json_t *awaited;
 	struct entry *entries; /* owned; one for each awaited item */
 	size_t count;
 	int64_t deadline_ms;
 	int64_t read_ms; /* the end of the last pass without an error */
 };
+
+static bool wait_is_all_ready(const struct wait *wait)
+{
+	for (size_t i = 0; i < wait->count; i++) {
+		if (!wait->entries[i].readiness.is_ready) {
+			return false;
+		}
+	}
+	return true;
+}
 
 /* Unless is_whole, it leaves out what was ready. */
 static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
@@ -51,6 +63,10 @@ static int wait_pass(struct wait *wait, bool is_whole, blx_error *error)
 		}
 	}
 	blx__readiness_pass_finish(&pass);
+	/* What is ready may be the definition of another writer. */
+	if (pass.error.code == 0 && is_whole && wait->desired != NULL && wait_is_all_ready(wait)) {
+		(void)blx__run_confirm(wait->client, wait->desired, &pass.error);
+	}
 	if (pass.error.code != 0) {
 		blx__error_copy(error, &pass.error);
 	} else {
@@ -137,10 +153,11 @@ static int say_not_ready(const json_t *not_ready, int code, blx_error *error)
 		code == BLX_ETIMEOUT ? " in time" : "", blx__field_string(first, "cause"), more);
 }
 
-int blx__apply_wait(blx_client *client, const json_t *awaited, uint32_t timeout_ms, json_t *result,
-	blx_error *error)
+int blx__apply_wait(blx_client *client, const struct desired *desired, const json_t *awaited,
+	uint32_t timeout_ms, json_t *result, blx_error *error)
 {
 	struct wait wait = {.client = client,
+		.desired = desired,
 		.awaited = awaited,
 		.count = json_array_size(awaited),
 		.deadline_ms = blx__timeout_begin(timeout_ms),
