@@ -260,6 +260,8 @@ class Files(Applying):
         for text, line, advice in (
                 (command + "- --port 80", 5, "one argument"), (command + "- -p\n      - 80", 5, "indented further"),
                 (web + "command: [/bin/web, --hosts=a,b]", 3, 'comma splits "--hosts=a" from "b"'),
+                (web + "command: [/bin/web, --hosts=a,b,c,d]", 3, 'comma splits "--hosts=a" from "b"'),
+                (web + "on:", 3, "on: the value is empty"), ("jobs:\n  purge:", 2, "purge.service runs at once"),
                 (web + "cpu: 0.5\n  constraints:", 4, "indent it further"),
                 ("services:\n  web.service:", 2, "web.service.service"),
                 (web + "constraints:\n    - {kind: label-exists, key: disk, values: [ssd]}", 4, 'ignores "values"'),
@@ -271,6 +273,7 @@ class Files(Applying):
                 self.assertIn(advice, problem["message"])
         for text in (command + '- "--port 80"\n    - --motd=a b\n    - a - b', web + "command: [/bin/web,-p,80]",
                      web + "command: [/bin/web, '-h=a,b']", "services: {memory: {}, a.service: {unit: a.service}}",
+                     web + "on: null", "jobs: {purge: {}}",
                      web + "constraints: [{kind: spread, key: zone, limit: 1, values: []}]"):
             self.assertEqual(self.check(text)["problems"], [], text)
 

@@ -192,6 +192,21 @@ class Files(Applying):
         self.assertEqual(self.changes(together), [])
 
 
+class Advice(Applying):
+    def test_it_fits_the_mistake(self):
+        self.assertIn("each argument", self.blixard("apply", str(self.site / "none.yaml"), code=4).err)
+        self.assertNotIn("each argument", self.apply("files: {a: {path: /no/such}}", code=4).err)
+        self.assertIn('write ""', self.apply("services: {a: {env: {A: }}}", code=2).err)
+        self.assertNotIn('write ""', self.apply("services: {a: {files: {conf: {path: a.conf}}}}", code=2).err)
+
+    def test_a_content_that_names_a_file_gets_a_warning(self):
+        self.write("app.conf", "a=1\n")
+        for content, code in (("app.conf", 2), ("'app.conf'", 0), ("other.conf", 0), (".", 0)):
+            site = self.write("site.yaml", f"files: {{a: {{content: {content}}}}}")
+            done = self.blixard("apply", str(site), "--check", "--strict", code=code)
+            self.assertEqual("write path:" in done.err, code != 0, done.err)
+
+
 class On(Applying):
     def test_it_is_the_constraint_of_the_option(self):
         self.blixard("svc", "define", "a", "--on", "n1,n2", "--label", "disk=ssd")
@@ -231,6 +246,14 @@ class Undone(Applying):
         self.blixard("deploy", "stop", "app")
         self.assertIn("lb, app, guest;", self.apply(site).err)
         self.assertIn("s19 and 5 more;", self.apply({"services": {f"s{i:02}": {} for i in range(25)}}).err)
+
+    def test_an_unchanged_entry_that_loses_what_it_is_after_is_named(self):
+        app = "app: {copies: 1, after: db}"
+        self.apply(f"services: {{{app}, db: {{}}}}")
+        for others, advice in (("pg: {wanted: running}", "does not exist"), ("db: {wanted: stopped}", "is stopped")):
+            done = self.apply(f"services: {{{app}, {others}}}", "--prune", "--stop", "--dry-run", "--strict", code=2)
+            self.assertIn(f"deployment app: after: its start waits for db, which {advice}", done.err)
+        self.apply(f"services: {{{app}, db: {{cpu: 0.5}}}}", "--prune", "--dry-run", "--strict")
 
     def test_the_wait_tells_a_timeout_from_what_cannot_come(self):
         site = "services: {web: {wanted: running, shared: true}, idle: {}}"

@@ -333,8 +333,11 @@ static json_t *strings_read(struct reading *reading, const char *field, const st
 
 		if (text == NULL) {
 			(void)reading_say(reading, BLX_EINVAL, map->items[i], field,
-				"%.64s: must be a string, but is %s; write \"\" for an empty one",
-				map->items[i]->text, blx__node_what(map->items[i + 1]));
+				"%.64s: must be a string, but is %s%s", map->items[i]->text,
+				blx__node_what(map->items[i + 1]),
+				blx__node_is_null(map->items[i + 1])
+					? "; write \"\" for an empty one"
+					: "");
 		} else if (json_object_set_new(strings, map->items[i]->text, json_string(text)) !=
 			   0) {
 			(void)reading_made(reading, NULL);

@@ -246,6 +246,25 @@ static json_t *content_of_source(
 	return content;
 }
 
+static void warn_of_path(const struct reading *reading, const char *base, const struct node *value)
+{
+	char *path = NULL;
+	struct stat info;
+
+	if (base == NULL || value->kind != NODE_PLAIN || reading->syntax->is_json ||
+		asprintf(&path, "%s%s", value->text[0] == '/' ? "" : base, value->text) < 0) {
+		return;
+	}
+	if (stat(path, &info) == 0 && S_ISREG(info.st_mode)) {
+		blx__problems_warn(reading->syntax->problems,
+			(struct place){reading->syntax->file, reading->line},
+			"file %.100s: content: it is the word \"%.100s\"; write path: for that "
+			"file, or quote the word",
+			reading->name, value->text);
+	}
+	free(path);
+}
+
 static json_t *content_of_map(struct reading *reading, const char *base, const struct node *map)
 {
 	const struct node *value = map->items[1];
@@ -270,6 +289,7 @@ static json_t *content_of_map(struct reading *reading, const char *base, const s
 		return refuse(reading, BLX_EINVAL, field,
 			"YAML would join its lines; write \"content: |\" to keep them");
 	}
+	warn_of_path(reading, base, value);
 	return content_of(reading, value->text, strlen(value->text));
 }
 

@@ -116,6 +116,12 @@ const struct node *blx__on_expand(
 			section->kind, pair[0]->text);
 		return NULL;
 	}
+	if (on != NULL && on->kind == NODE_EMPTY) {
+		blx__problems_warn(syntax->problems, (struct place){syntax->file, on->line},
+			"%s %s: on: the value is empty, so any node may run it; write null if that "
+			"is meant",
+			section->kind, pair[0]->text);
+	}
 	return on != NULL ? definition_expand(syntax, pair[1], on) : pair[1];
 }
 

@@ -134,7 +134,18 @@ static bool search_lacks_deployment(struct search *search, const char *name)
 	return search_lacks_value(search, path);
 }
 
-/* A stopped entry waits for nothing yet. So only its new names are looked up. */
+static bool plan_changes(const struct plan *plan, const char *name)
+{
+	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
+		if (blx__plan_find(plan, i, name) < plan->count) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A stopped entry waits for nothing yet. So only its new names are looked up. fields NULL: the
+ * entry is unchanged, and only the names count that the plan changes. */
 static void search_after(struct search *search, const struct step *step, const json_t *fields)
 {
 	const struct run *run = search->run;
@@ -147,6 +158,9 @@ static void search_after(struct search *search, const struct step *step, const j
 		const char *name = json_string_value(json_array_get(names, i));
 		bool is_stopped = awaited != NULL && blx__after_is_stopped(&run->plan.after, name);
 
+		if (fields == NULL && !plan_changes(&run->plan, name)) {
+			continue;
+		}
 		/* The service of a job is stopped between two runs. */
 		if (is_stopped ? !search_is_job(search, name)
 			       : search_lacks_service(search, name) &&
@@ -159,6 +173,24 @@ static void search_after(struct search *search, const struct step *step, const j
 		}
 	}
 	json_decref(awaited);
+}
+
+/* An entry runs on without what it is after, and would fail only at its next start. */
+static void search_unchanged(struct search *search, size_t index)
+{
+	const struct run *run = search->run;
+	const char *name;
+	json_t *entry;
+
+	json_object_foreach(run->desired->entries[index], name, entry)
+	{
+		struct step step = {
+			.section = &blx__apply_sections[index], .name = name, .entry = entry};
+
+		if (blx__plan_find(&run->plan, index, name) == run->plan.count) {
+			search_after(search, &step, NULL);
+		}
+	}
 }
 
 /* A dry run has not written the files of the plan. */
@@ -214,6 +246,9 @@ void blx__run_warn_of_names(struct run *run)
 		search_after(&search, &run->plan.steps[i], fields);
 		search_sources(&search, &run->plan.steps[i], fields, true);
 		search_sources(&search, &run->plan.steps[i], fields, false);
+	}
+	for (size_t i = SECTION_SERVICES; i < SECTIONS && run->plan.count > 0; i++) {
+		search_unchanged(&search, i);
 	}
 	json_decref(search.sources);
 	json_decref(search.nodes);

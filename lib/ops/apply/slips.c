@@ -2,6 +2,7 @@
 #include "ops/apply/slips_impl.h"
 
 #include "ops/apply/files.h"
+#include "ops/apply/jobs.h"
 #include "ops/base/json.h"
 
 #include <blixard/parse.h>
@@ -163,6 +164,11 @@ static void search_level(
 		blx__slip_warn(search, name,
 			"this defines a %s; \"x-\" keys are ignored only at the top level",
 			search->section->kind);
+	} else if (definition->kind == NODE_EMPTY && blx__section_has_jobs(search->section)) {
+		blx__slip_warn(search, name,
+			"it has no fields, so the unit %s.service runs at once; write {} if that "
+			"is meant",
+			name->text);
 	}
 }
 

@@ -173,9 +173,10 @@ static bool warn_of_shell_syntax(
 	return strpbrk(word->text, BLANKS) == NULL && warn_of_variable(search, field, word);
 }
 
-/* A quoted argument is what its author meant. has_blanks: some comma of the list has one. */
+/* A quoted argument is what its author meant. *has_blanks: some comma of the list has one.
+ * The first warning of a comma clears it, because a list may have hundreds. */
 static void warn_of_plain_word(const struct search *search, const char *field,
-	const struct node *const pair[2], bool has_blanks)
+	const struct node *const pair[2], bool *has_blanks)
 {
 	const struct node *before = pair[0];
 	const struct node *word = pair[1];
@@ -201,7 +202,8 @@ static void warn_of_plain_word(const struct search *search, const char *field,
 			"%s: \"%.60s\" is one argument, which continues on the next line; begin a "
 			"new item there, or quote it",
 			field, word->text);
-	} else if (word->is_tight && has_blanks && before->kind == NODE_PLAIN) {
+	} else if (word->is_tight && *has_blanks && before->kind == NODE_PLAIN) {
+		*has_blanks = false;
 		blx__slip_warn(search, word,
 			"%s: the comma splits \"%.40s\" from \"%.40s\"; quote an argument that has "
 			"a comma",
@@ -271,7 +273,7 @@ void blx__slips_of_command(
 		} else if (!warn_of_shell_syntax(search, field, command, i) &&
 			   word->kind == NODE_PLAIN) {
 			warn_of_plain_word(search, field,
-				(const struct node *[]){command->items[i - 1], word}, has_blanks);
+				(const struct node *[]){command->items[i - 1], word}, &has_blanks);
 		}
 	}
 }
