@@ -78,11 +78,40 @@ static const char *dict_of(const struct ctx *ctx, const char *name)
 	return NULL;
 }
 
+/* Returns whether the field is one of a deployment's "update", and the verb has its option. */
+static bool is_of_update(const struct ctx *ctx, const char *field)
+{
+	const json_t *update =
+		json_object_get(definition_rows(ctx, BLX_DEFINITION_DEPLOYMENT), "update");
+	const json_t *row = json_object_get(json_object_get(update, "fields"), field);
+	const char *option = definition_option(ctx, field, row)->text;
+
+	return row != NULL && opt_find(ctx->verb->opts, option, strlen(option)) != NULL;
+}
+
+/* Returns the object of the changes that has the field. */
+static json_t *holder_of(
+	const struct ctx *ctx, const char *name, const char *field, json_t *changes)
+{
+	if (json_object_get(definition_rows(ctx, BLX_RECORD_SERVICE), field) != NULL) {
+		return changes;
+	}
+	REFUSE_IF(ctx, !is_of_update(ctx, field),
+		"--reset \"%.40s\": must be command, constraints, or an option that has a default, "
+		"without its dashes",
+		name);
+	if (json_object_get(changes, "update") == NULL) {
+		ctx_set(ctx, changes, "update", KEEP(ctx, json_object()));
+	}
+	return json_object_get(changes, "update");
+}
+
 static void reset_one(const struct ctx *ctx, const char *name, json_t *changes, json_t *remove)
 {
 	const char *kind = constraints_kind_of(name);
 	const char *dict = dict_of(ctx, name);
 	char *field = ctx_format(ctx, "%s", dict != NULL ? dict : name);
+	json_t *holder;
 
 	if (kind != NULL) {
 		remove_kind(ctx, remove, kind, NULL);
@@ -99,15 +128,12 @@ static void reset_one(const struct ctx *ctx, const char *name, json_t *changes, 
 	for (char *at = strchr(field, '-'); at != NULL; at = strchr(at, '-')) {
 		*at = '_';
 	}
-	REFUSE_IF(ctx, json_object_get(definition_rows(ctx, BLX_RECORD_SERVICE), field) == NULL,
-		"--reset \"%.40s\": must be command, constraints, or an option of \"svc define\" "
-		"without its dashes",
-		name);
+	holder = holder_of(ctx, name, field, changes);
 	REFUSE_IF(ctx,
-		json_object_get(changes, field) != NULL &&
-			!json_is_null(json_object_get(changes, field)),
+		json_object_get(holder, field) != NULL &&
+			!json_is_null(json_object_get(holder, field)),
 		"--reset %s: that field also gets a value", name);
-	ctx_set(ctx, changes, field, json_null());
+	ctx_set(ctx, holder, field, json_null());
 }
 
 static void take_resets(const struct ctx *ctx, json_t *changes, json_t *remove)

@@ -125,6 +125,20 @@ class Deploying(WithMember):
         self.blixard("deploy", "set", "app", "--memory", "1G")
         self.assertEqual(self.changes(self.blixard("dump").out), [])
 
+    def test_reset_gives_a_field_of_update_its_default(self):
+        self.blixard(*"deploy define app --copies 3 --min-healthy 3 --canaries 1 --parallel 2".split())
+        self.assertIn("also gets a value",
+                      self.blixard(*"deploy set app --reset canaries --canaries 2".split(), code=2).err)
+        self.blixard(*"deploy set app --reset min-healthy,canaries".split())
+        self.assertEqual(self.status("app")["definition"]["update"], {"parallel": 2})
+        self.assertIn("--reset", self.blixard(*"svc set db --reset canaries".split(), code=2).err)
+
+    def test_a_wait_names_the_verb_that_ends_a_pause(self):
+        self.blixard(*"deploy define app --copies 0".split())
+        self.blixard(*"deploy pause app".split())
+        self.blixard(*"deploy scale app 1".split())
+        self.assertIn('"blixard deploy resume"', self.blixard(*"deploy wait app --timeout 2s".split(), code=6).err)
+
     def test_refusals_name_the_object_and_not_its_path(self):
         self.apply(SITE)
         for words, code, text in (

@@ -515,10 +515,12 @@ static int judge(struct wait *wait, blx_error *error)
 	}
 	(void)blx__error_set(error, BLX_ETIMEOUT,
 		"deployment %s: %s: of %zu copies, %zu are ready and %zu have version %" PRIu64
-		"%s%s%s%s",
+		"%s%s%s%s%s",
 		wait->name, rollout_of(status), status->active + status->ending, status->ready,
-		status->updated, wait->version, record->detail[0] != '\0' ? "; " : "",
-		record->detail, status->cause[0] != '\0' ? "; " : "", status->cause);
+		status->updated, wait->version,
+		record->paused && !is_idle ? "; \"blixard deploy resume\" ends the pause" : "",
+		record->detail[0] != '\0' ? "; " : "", record->detail,
+		status->cause[0] != '\0' ? "; " : "", status->cause);
 	return BLX__AWAIT_PENDING;
 }
 
