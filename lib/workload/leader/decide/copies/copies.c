@@ -217,7 +217,7 @@ static void spread(struct blx__copies *copies)
 	is_better = node != BLX__NO_NODE && !copies->nodes[node].has_failed[BLX__TARGET] &&
 		    blx__copies_compare_nodes(copies, node, copy->node) < 0;
 	blx__copies_count_on(copies, copy->node, 1);
-	if (is_better) {
+	if (is_better && !blx__rollout_lacks_inputs(copies, NULL)) {
 		blx__copies_choose(copies, copy);
 	}
 }

@@ -113,7 +113,7 @@ struct blx__copies {
 
 	size_t minimum;
 	unsigned last_number; /* of the copy that this look has created last */
-	bool is_blocked;      /* the rollout finds no node for the target's template */
+	bool is_blocked;      /* the target's template finds no node, or lacks an input */
 	bool is_promotable;   /* the target has its canaries, and they are healthy */
 	int waits_for;        /* enum blx__deployment_wait */
 	struct blx__why why;
@@ -261,6 +261,10 @@ bool blx__copies_note_reach(struct blx__copies *copies);
 /* Call after the census. True: the target is not ready for copies, so this pass decides nothing
  * else. */
 bool blx__copies_bind_inputs(struct blx__copies *copies);
+
+/* Returns whether no host could start a copy of the target, because a secret or file is missing or
+ * too large. ret_why may be NULL. */
+bool blx__rollout_lacks_inputs(const struct blx__copies *copies, struct blx__why *ret_why);
 
 /* Notes the inputs in the record, or adds a version to it. False: the record stays as it is. */
 bool blx__rollout_follow_inputs(struct blx__copies *copies);

@@ -7,11 +7,16 @@
  *   version gets the current ones, before its first copy is made.
  * - A content gets a version only if it was put since the leader has last seen its source. So what
  *   a revert or a rollback has left behind stays there until a client puts it again.
+ * - Contents that have failed together may not all be bad. If a client puts one back after the
+ *   revert, the others get a version without it.
  */
 #include "workload/leader/decide/copies/contents.h"
 
 #include "core/base/assert.h"
 #include "store/record/deployment/binding.h"
+#include "store/record/input/delivery.h"
+
+#include <stdio.h>
 
 /* A full quota refuses contents. After these tries the version goes on without them, and the
  * leader tries again now and then. */
@@ -54,18 +59,44 @@ static bool was_reverted(const struct blx__deployment *record, int64_t digest)
 	       target[-1].inputs_digest == digest;
 }
 
+/* Returns whether only puts have followed the stable version, and the store has its contents again.
+ */
+static bool returns_to_stable(const struct blx__copies *copies)
+{
+	const struct blx__version *stable = copies->versions[BLX__STABLE];
+	struct blx__contents contents;
+
+	if (stable == NULL) {
+		return false;
+	}
+	for (const struct blx__version *at = copies->versions[BLX__TARGET]; at > stable; at--) {
+		if (at->cause != BLX__CAUSE_INPUTS || at->from != at[-1].version) {
+			return false;
+		}
+	}
+	blx__contents_gather(copies, BLX__STABLE, &contents);
+	for (size_t i = 0; i < contents.count; i++) {
+		if (contents.list[i].kept == NULL || contents.list[i].is_outdated) {
+			return false;
+		}
+	}
+	return true;
+}
+
 static bool add_version(struct blx__copies *copies, int64_t digest)
 {
 	const struct blx__version *target = copies->versions[BLX__TARGET];
+	bool is_return = returns_to_stable(copies);
 	struct blx__version next = {.cause = BLX__CAUSE_INPUTS,
 		.from = target->version,
 		.created_at = copies->scene->time_ns,
 		.inputs_digest = digest,
-		.template = json_copy(target->template)};
-	bool is_added = json_object_set_new(next.template, BLX__TEMPLATE_RESTART,
-				json_integer(target->version + 1)) == 0 &&
-			blx__deployment_add_version(copies->record.root, &next) == 0;
+		.template = json_copy(
+			copies->versions[is_return ? BLX__STABLE : BLX__TARGET]->template)};
+	bool is_added = is_return || json_object_set_new(next.template, BLX__TEMPLATE_RESTART,
+					     json_integer(target->version + 1)) == 0;
 
+	is_added = is_added && blx__deployment_add_version(copies->record.root, &next) == 0;
 	json_decref(next.template);
 	return is_added;
 }
@@ -154,8 +185,27 @@ static struct sighting sight(const struct blx__copies *copies, const struct blx_
 	return sighting;
 }
 
+/* Returns whether a client has just put back a content that the revert has returned to. */
+static bool has_put_back(const struct blx__copies *copies, const struct blx__contents *contents)
+{
+	if (copies->versions[BLX__TARGET]->cause != BLX__CAUSE_REVERT || !is_bound(copies)) {
+		return false;
+	}
+	for (size_t i = 0; i < contents->count; i++) {
+		const struct blx__content *content = &contents->list[i];
+		const json_t *note = sight(copies, content).note;
+
+		if (content->current != NULL && content->kept != NULL && !content->is_outdated &&
+			json_is_true(json_object_get(note, BLX__SOURCE_OUTDATED))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns whether the current content is to get a version. */
-static bool is_due(const struct blx__copies *copies, const struct blx__content *content)
+static bool is_due(const struct blx__copies *copies, const struct blx__contents *contents,
+	const struct blx__content *content)
 {
 	struct sighting sighting;
 
@@ -167,7 +217,7 @@ static bool is_due(const struct blx__copies *copies, const struct blx__content *
 		return content->kept == NULL &&
 		       !was_reverted(&copies->record, current_digest(copies));
 	}
-	if (sighting.mark != sighting.seen) {
+	if (sighting.mark != sighting.seen || has_put_back(copies, contents)) {
 		return true;
 	}
 	/* A rollback overrides the puts before it. */
@@ -207,7 +257,7 @@ static bool follow_puts(struct blx__copies *copies, const struct blx__contents *
 	int64_t digest;
 
 	for (size_t i = 0; !has_due && i < contents->count; i++) {
-		has_due = is_due(copies, &contents->list[i]);
+		has_due = is_due(copies, contents, &contents->list[i]);
 	}
 	if (!has_due || !may_add_version(copies)) {
 		return false;
@@ -219,8 +269,8 @@ static bool follow_puts(struct blx__copies *copies, const struct blx__contents *
 /* ---- notes ---------------------------------------------------------------------- */
 
 /* Returns -1 if out of memory. */
-static int note_source(
-	const struct blx__copies *copies, const struct blx__content *content, json_t *sources)
+static int note_source(const struct blx__copies *copies, const struct blx__contents *contents,
+	const struct blx__content *content, json_t *sources)
 {
 	struct sighting sighting = sight(copies, content);
 	json_t *note = json_pack("{s:I, s:o*, s:o*, s:o*, s:o*}", BLX__SOURCE_SEEN,
@@ -228,7 +278,7 @@ static int note_source(
 		content->is_outdated ? json_true() : NULL, BLX__SOURCE_MISSING,
 		content->current == NULL ? json_true() : NULL, BLX__SOURCE_UNKEPT,
 		content->kept == NULL ? json_true() : NULL, BLX__SOURCE_DUE,
-		is_due(copies, content) ? json_true() : NULL);
+		is_due(copies, contents, content) ? json_true() : NULL);
 
 	return json_object_set_new(sources, sighting.path, note);
 }
@@ -280,7 +330,7 @@ static bool note_sources(struct blx__copies *copies, const struct blx__contents 
 	bool is_changed;
 
 	for (size_t i = 0; rv == 0 && i < contents->count; i++) {
-		rv = note_source(copies, &contents->list[i], sources);
+		rv = note_source(copies, contents, &contents->list[i], sources);
 	}
 	if (rv == 0 && !is_bound(copies)) {
 		rv = note_changes(copies, contents);
@@ -347,6 +397,21 @@ bool blx__copies_bind_inputs(struct blx__copies *copies)
 	 * the moves that depend on the old one. */
 	entry->held_passes += entry->held_passes <= HELD_PASSES_MAX;
 	return entry->held_passes <= HELD_PASSES_MAX;
+}
+
+bool blx__rollout_lacks_inputs(const struct blx__copies *copies, struct blx__why *ret_why)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	if (blx__delivery_check(&copies->templates[BLX__TARGET], copies->scene->tree, &error) ==
+		0) {
+		return false;
+	}
+	if (ret_why != NULL) {
+		(void)snprintf(ret_why->text, sizeof ret_why->text, "%.*s",
+			(int)sizeof ret_why->text - 1, error.message);
+	}
+	return true;
 }
 
 /* ---- reports of the copies ------------------------------------------------------ */

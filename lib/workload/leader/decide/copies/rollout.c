@@ -7,6 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* How long a new version waits for a missing secret or file, which a script may be about to put. */
+#define INPUTS_DEADLINE_MS INT64_C(5000)
+
 /* ---- replacing ------------------------------------------------------------------ */
 
 /* The outdated copies that have had their turn, and stay all the same. */
@@ -41,6 +44,9 @@ static bool is_last_good(const struct blx__copies *copies, const struct blx__cop
  * only after the target has succeeded elsewhere. */
 static bool is_replaceable(struct blx__copies *copies, const struct blx__copy *copy)
 {
+	if (blx__rollout_lacks_inputs(copies, NULL)) {
+		return false;
+	}
 	return blx__copies_find_node(copies, BLX__TARGET, copy) != BLX__NO_NODE ||
 	       (copies->record.is_on_each_node && copies->proven > 0 &&
 		       copies->state != BLX__ROLLOUT_CANARY &&
@@ -83,6 +89,24 @@ static bool surge(struct blx__copies *copies)
 	return node != BLX__NO_NODE;
 }
 
+/* for_surge: an old copy would make room, but the minimum cannot spare it. */
+static void wait_while_blocked(struct blx__copies *copies, bool for_surge)
+{
+	struct blx__why *why = &copies->why;
+	size_t len;
+
+	if (blx__rollout_lacks_inputs(copies, why)) {
+		copies->waits_for = BLX__WAITS_FOR_CAPACITY;
+		return;
+	}
+	blx__copies_wait_for_capacity(copies, BLX__TARGET);
+	len = strlen(why->text);
+	if (for_surge) {
+		(void)snprintf(why->text + len, sizeof why->text - len,
+			"; min_healthy lets no old copy stop first");
+	}
+}
+
 static bool is_in_flight(const struct blx__copies *copies)
 {
 	return copies->ending + copies->starting + copies->unproven > 0;
@@ -109,7 +133,7 @@ static bool replace_next(struct blx__copies *copies)
 		blx__copies_wait_for_minimum(copies, spared.by_minimum, copies->minimum);
 	}
 	if (copies->is_blocked) {
-		blx__copies_wait_for_capacity(copies, BLX__TARGET);
+		wait_while_blocked(copies, spared.by_minimum != NULL);
 	}
 	if (copies->is_blocked || spared.by_minimum != NULL) {
 		return false;
@@ -294,6 +318,7 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 	size_t healthy = copies->proven;
 	bool lacks_node = copies->waits_for == BLX__WAITS_FOR_CAPACITY &&
 			  (copies->is_blocked || copies->outdated == 0);
+	int64_t waited_ms;
 
 	if (copies->updated == copies->proven && !lacks_node) {
 		entry->progress_ns = 0;
@@ -303,7 +328,13 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 		entry->progress_ns = scene->mono_ns;
 	}
 	entry->healthy_max = healthy > entry->healthy_max ? healthy : entry->healthy_max;
-	if (scene->mono_ns - entry->progress_ns < copies->record.update.deadline * BLX__NS_PER_MS) {
+	waited_ms = (scene->mono_ns - entry->progress_ns) / BLX__NS_PER_MS;
+	if (waited_ms >= INPUTS_DEADLINE_MS && copies->is_blocked &&
+		blx__rollout_is_on_trial(copies) && blx__rollout_lacks_inputs(copies, NULL)) {
+		(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s", copies->why.text);
+		return true;
+	}
+	if (waited_ms < copies->record.update.deadline) {
 		return false;
 	}
 	explain_overdue(copies, ret_why);
