@@ -8,6 +8,7 @@
 #include "workload/host/decide/agent.h"
 #include "packages.h"
 #include "sim/world/memory.h"
+#include "store/record/cluster/settings.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/health_check.h"
@@ -149,6 +150,10 @@ static void gap_note(
 	gap->failures = service->failures;
 	gap->causes |= 1U << cause;
 	gap->lease_ns = sim_later_ns(gap->lease_ns, judge->times.lease_ns);
+	/* Without a record of the node, the leader must assume the longest lease. */
+	if (claim->node == NULL && blx__service_host(service)[0] != '\0') {
+		gap->lease_ns = BLX__SETTING_LEASE_MAX_MS * SIM_MS;
+	}
 	gap->failover_ns = sim_later_ns(gap->failover_ns, sim_failover_ns(&judge->times, service));
 	if (cause != SIM_CAUSE_SILENT && cause != SIM_CAUSE_DISK && cause != SIM_CAUSE_CARRIER &&
 		claim->host != NULL && service->failures > 0 &&
