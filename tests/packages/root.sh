@@ -83,6 +83,15 @@ root_install() { # DIR PACKAGE...
 	}
 }
 
+# packages_build DIR: builds the Debian packages there, from the files that git knows. The output goes
+# to DIR/build.log. It takes what "apt-get build-dep ." installs.
+packages_build() {
+	mkdir -p "$1/source" &&
+		git ls-files -z | tar -c --null -T - | tar -x -C "$1/source" &&
+		(cd "$1/source" && DEB_BUILD_OPTIONS="nocheck ${DEB_BUILD_OPTIONS:-}" \
+			dpkg-buildpackage -b -us -uc -Pnocheck) >"$1/build.log" 2>&1
+}
+
 # No system here has a package of ruff, so it gets that of this machine. Otherwise the linters skip.
 root_copy_ruff() { # DIR
 	local ruff
