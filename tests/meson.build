@@ -75,6 +75,7 @@ if with_cli and with_examples and dep_http.found()
 endif
 if with_cli and dep_systemd.found() and get_option('b_sanitize') == 'none'
   subdir('live')
+  subdir('machines')
 endif
 if with_cli and get_option('b_sanitize') == 'none'
   subdir('bindings')
