@@ -92,6 +92,7 @@ void blx__agent_wish_of(
 		.said_unready = service->reason == BLX_REASON_CHECK_FAILED,
 		.cause_sum = sum_of_cause(service->detail),
 		.said_paused = service->reason == BLX_REASON_GUEST_PAUSED,
+		.said_lost = service->reason == BLX_REASON_NODE_SILENT,
 		.said_silent = service->reason == BLX_REASON_MANAGER_SILENT};
 	memcpy(ret_wish->migration, service->migration, sizeof ret_wish->migration);
 	ret_wish->sending = ret_wish->owned && service->receiver[0] != '\0';
@@ -456,7 +457,8 @@ static void note_silence(const struct blx__agent_view *view, struct blx__agent_s
 		return;
 	}
 	waits = blx__agent_wish_is_to_run(wish) || (wish->here && !told);
-	step->is_note = known || (view->silent && waits);
+	/* The leader would put its own reason back at once, and both would write without end. */
+	step->is_note = known || (view->silent && waits && !wish->said_lost);
 	step->reason = known ? BLX_REASON_NONE : BLX_REASON_MANAGER_SILENT;
 	(void)snprintf(step->detail, sizeof step->detail, "%s", known ? "" : BLX__AGENT_SILENT);
 }

@@ -65,6 +65,7 @@ struct blx__agent_wish {
 	int64_t receiver_epoch;
 	int64_t stop_ms;
 	bool said_silent;     /* the record says that the service manager does not answer */
+	bool said_lost;       /* the leader has written that it waits for this host */
 	int64_t check_digest; /* service/health_check.h; 0: no probes */
 	int readiness;        /* as the record says */
 	bool said_unready;    /* and it says why */
