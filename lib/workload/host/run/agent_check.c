@@ -197,19 +197,35 @@ static bool begin_command(struct blx__agent_entry *entry, struct blx__agent_chec
 	return true;
 }
 
+/* Returns whether the service has a floating address. The watch may still have that of a former
+ * definition, but a start takes that of the record. */
+static bool find_floating(const struct blx__agent_entry *entry, const struct blx__tree *tree,
+	char ret_address[BLX__IP_TEXT_SIZE])
+{
+	struct blx__service *service = entry->watches_former ? blx__agent_read(entry, tree) : NULL;
+
+	memcpy(ret_address, service != NULL ? service->address : entry->address, BLX__IP_TEXT_SIZE);
+	if (service != NULL) {
+		blx__free(service->extra);
+		blx__free(service);
+	}
+	return ret_address[0] != '\0' && !entry->wish.shared;
+}
+
 static void request_aim(const struct blx__agent_entry *entry, const struct blx__tree *tree,
 	struct blx__probe_request *request)
 {
 	const struct blx__agent_check *check = entry->check;
+	char floating[BLX__IP_TEXT_SIZE];
 
 	if (check->rules.loopback) {
 		request->place = BLX__PROBE_AT_LOOPBACK;
 	} else if (check->guest_address[0] != '\0') {
 		request->place = BLX__PROBE_AT_GUEST;
 		memcpy(request->address, check->guest_address, sizeof check->guest_address);
-	} else if (entry->watch.address != NULL) {
+	} else if (find_floating(entry, tree, floating)) {
 		request->place = BLX__PROBE_AT_FLOATING;
-		memcpy(request->address, entry->address, sizeof entry->address);
+		memcpy(request->address, floating, sizeof floating);
 	} else {
 		request->place = BLX__PROBE_AT_NODE;
 		blx__agent_published_address(entry->agent, tree, request->address);
