@@ -73,6 +73,19 @@ static bool is_off(
 	return is;
 }
 
+/* A new host may have taken the name of a removed one, which a confirmation then covers, too. */
+static void switch_off_removed(struct sim_cluster *cluster)
+{
+	for (unsigned i = 0; i < cluster->count; i++) {
+		struct sim_member *host = &cluster->members[i];
+
+		for (unsigned k = 0; host->removed && is_lost(host) && k < cluster->copies.count;
+			k++) {
+			sim_unit_switch_off(&host->manager.list[k]);
+		}
+	}
+}
+
 /* Confirms a stop by the leader's replica. By an older one, it might name the wrong host. */
 static bool confirm(
 	struct blx__rng *rng, struct sim_cluster *cluster, unsigned unit, struct sim_call *call)
@@ -92,6 +105,9 @@ static bool confirm(
 		 is_off(leader, service, unit);
 	host = is_due ? sim_host_named(cluster, service->seen_node) : NULL;
 	free(service);
+	if (host != NULL && host->manager.is_off) {
+		switch_off_removed(cluster);
+	}
 	if (host != NULL && host->manager.is_off && rng != NULL && sim_chance(rng, 500)) {
 		return sim_call_on(call, SIM_HOST_CONFIRM_OFF, host->name);
 	}
