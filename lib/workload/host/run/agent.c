@@ -58,6 +58,11 @@ static void entry_destroy(struct blx__agent_entry *entry)
 	if (entry->watching) {
 		entry->agent->units->ops->unwatch(entry->agent->units, &entry->watch);
 	}
+	/* The guard's list keeps a watched unit, and the end of the watch removes it from there
+	 * only if no read of its state is in progress. */
+	if (entry->watching && entry->watch.gated && entry->was_used) {
+		blx__agent_tidy_note(entry->agent, entry->manager, entry->unit);
+	}
 	blx__list_remove(&entry->link);
 	blx__agent_index_remove(entry);
 	INVARIANT(entry->agent->count > 0);
@@ -465,6 +470,7 @@ static void act(struct blx__agent *agent, const struct blx__tree *tree)
 	blx__agent_ports_follow(agent, tree);
 	blx__agent_foreach_awake (entry, agent) {
 		if (blx__agent_wish_is_to_run(&entry->wish) || entry->wish.receiving) {
+			entry->was_used = true;
 			blx__agent_tidy_note(agent, entry->manager, entry->unit);
 		}
 		entry->driver->resume(entry);

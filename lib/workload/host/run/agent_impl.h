@@ -97,6 +97,7 @@ struct blx__agent_entry {
 	bool is_held; /* by the last hold, which may not have taken effect yet */
 	/* No hold without the unit has taken effect since the last one with it, or in this run. */
 	bool may_be_held;
+	bool was_used;    /* this host was to run its unit at some time */
 	bool has_address; /* the last start had a floating address */
 	/* Its keeper ends when the gate closes, even if the unit runs on. Only a start restores it.
 	 */

@@ -929,6 +929,47 @@ Test(dormant, an_entry_makes_room_for_a_service_of_this_host, .init = begin_dorm
 	cr_assert_eq(host.agent.count, BLX__AGENT_FOREIGN_MAX);
 }
 
+/* ---- leftovers ------------------------------------------------------------------ */
+
+static unsigned tidied;
+
+static bool fake_tidy(struct blx__units *units, struct blx__unit_call *call)
+{
+	(void)units;
+	cr_assert_str_eq(call->unit, "web.service");
+	tidied++;
+	return false;
+}
+
+static void look_later(void)
+{
+	for (int i = 0; i < 3; i++) {
+		fleet.now_ns += S;
+		look();
+	}
+}
+
+/* While the unit is watched, it stays in the guard's list. */
+Test(agent_acts, a_unit_is_tidied_again_when_its_service_is_removed, .init = begin, .fini = end)
+{
+	static struct blx__units_ops ops;
+
+	ops = fake_ops;
+	ops.tidy = fake_tidy;
+	host.units.ops = &ops;
+	put_web("A");
+	look();
+	put_web("B");
+	look();
+	tell(BLX_UNIT_INACTIVE);
+	look_later();
+	cr_assert_eq(tidied, 1);
+	feed_delete_tree(&fleet.feed, "/:services/");
+	look_later();
+	cr_assert_null(fake.watch);
+	cr_assert_eq(tidied, 2);
+}
+
 /* ---- probes --------------------------------------------------------------------- */
 
 static struct blx__probe_request probed;
