@@ -68,9 +68,9 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	out_fill(status, "map version {map_version:f0}, ");
 	puts(status_flag(status, "settled") ? "settled" : "not settled");
 	if (status_has(status, "move")) {
-		out_fill(
-			json_object_get(status, "move"), "moving: {slots:count} slots of {prefix} "
-							 "from group {from:f0} to group {to:f0}\n");
+		out_fill(json_object_get(status, "move"),
+			"moving: {slots:count} slots of {prefix} "
+			"from group {from:f0} to group {to:f0}\n");
 	}
 	FOREACH_ITEM (group, json_object_get(status, "groups")) {
 		if (status_has(group, "leader_prefer")) {

@@ -69,9 +69,9 @@ static void print_totals(const json_t *overview)
 		out_fill(overview, ", keys {keys:f0}, bytes {bytes:f0}");
 	}
 	if (status_integer(services, "defined") != 0) {
-		out_fill(
-			services, "\nservices  {defined} defined, {wanted:f0} wanted, {running:f0} "
-				  "running, {migrating:f0} migrating, {ready:f0} ready");
+		out_fill(services,
+			"\nservices  {defined} defined, {wanted:f0} wanted, {running:f0} "
+			"running, {migrating:f0} migrating, {ready:f0} ready");
 	}
 	printf("\n\n");
 }
