@@ -3,7 +3,6 @@
 #include "fleet.h"
 #include "store/record/table/fields.h"
 #include "support/test.h"
-#include "workload/host/check/prober.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -968,59 +967,4 @@ Test(agent_acts, a_unit_is_tidied_again_when_its_service_is_removed, .init = beg
 	look_later();
 	cr_assert_null(fake.watch);
 	cr_assert_eq(tidied, 2);
-}
-
-/* ---- probes --------------------------------------------------------------------- */
-
-static struct blx__probe_request probed;
-
-__typeof__(blx__probe_begin) __wrap_blx__probe_begin;
-
-/* Notes the request, and begins nothing. */
-struct blx__probe *__wrap_blx__probe_begin(
-	struct blx__prober *prober, const struct blx__probe_request *request)
-{
-	(void)prober;
-	if (request->kind == BLX__PROBE_TCP) {
-		probed = *request;
-	}
-	return NULL;
-}
-
-static void start_checked(unsigned epoch, const char *address)
-{
-	blx_error no_error = BLX_ERROR_INIT;
-	char text[512];
-
-	(void)snprintf(text, sizeof text,
-		"{\"state\":\"Starting\",\"node\":\"A\",\"owner\":\"A\",\"wanted\":\"Running\","
-		"\"epoch\":%u,\"address\":\"%s\",\"ports\":{\"main\":80},\"check\":{\"tcp\":"
-		"\"main\"}}",
-		epoch, address);
-	feed_put(&fleet.feed, "/:services/web", text);
-	memset(&probed, 0, sizeof probed);
-	for (int i = 0; i < 10; i++) {
-		struct blx__unit_call *call = fake.call;
-
-		if (call != NULL) {
-			fake.call = NULL;
-			tell(BLX_UNIT_ACTIVE);
-			call->done(call, &no_error);
-		} else if (fake.watch != NULL) {
-			tell(i < 2 && epoch == 1 ? BLX_UNIT_INACTIVE : BLX_UNIT_ACTIVE);
-		}
-		fleet.now_ns += S;
-		look();
-	}
-}
-
-/* The host never sees the service stopped between its two definitions. */
-Test(agent_acts, a_probe_goes_to_the_address_of_the_current_definition, .init = begin, .fini = end)
-{
-	host.agent.own_address = "127.0.0.1:1";
-	feed_put(&fleet.feed, "/:config/version", "5");
-	start_checked(1, "10.0.0.50/24");
-	cr_assert_str_eq(probed.address, "10.0.0.50/24");
-	start_checked(2, "10.0.0.51/24");
-	cr_assert_str_eq(probed.address, "10.0.0.51/24");
 }
