@@ -12,6 +12,7 @@
 
 #include "core/base/error.h"
 #include "core/base/list.h"
+#include "store/record/service/data.h"
 #include "store/record/service/unit_lack.h"
 
 #include <blixard/unit.h>
@@ -22,6 +23,17 @@
 #define BLX__MANAGER_SIZE 24
 
 struct blx__units;
+
+/* What belongs to an exclusive unit, and is gated and fenced with it. All zero: nothing. */
+struct blx__unit_parts {
+	/* Units that start before it in this order, and stop after it in reverse. */
+	const char *units[BLX__PARTS_MAX];
+	size_t count;
+	int data_kind;          /* enum blx__data_kind */
+	const char *data_path;  /* NULL without a kind */
+	const char *drbd;       /* the resource; NULL for other kinds */
+	bool allow_late_writes; /* a host that cannot reset itself may run the unit */
+};
 
 /* How a unit runs when the cluster starts it. Everything is borrowed until done(). */
 struct blx__unit_setup {
@@ -45,6 +57,7 @@ struct blx__unit_setup {
 	/* An exclusive unit is gated, but not bound (units/stay.h). A start changes this also for a
 	 * unit that runs. A table that cannot unbind the unit leaves it bound. */
 	bool stays;
+	struct blx__unit_parts parts;
 };
 
 /* A verb beside those of enum blx_unit_verb. It removes the unit's gate for good, and ends when
@@ -62,6 +75,13 @@ struct blx__unit_setup {
  * nothing, whatever the host's list says. BLX_EBUSY: the unit is not down, or the hold has it. A
  * later operation on the unit cancels it. */
 #define BLX__UNIT_TIDY 66
+
+/* Starts only the parts of setup, so that the unit's data can be checked. A unit with data cannot
+ * start, by whomever, until a START has followed this. The hold must have the unit. */
+#define BLX__UNIT_PREPARE 67
+
+/* Stops only the unit, and leaves its parts up. A STOP or a KILL also takes them down. */
+#define BLX__UNIT_HALT 68
 
 /* The SyslogIdentifier= of such programs, and the beginning of the names of their units. */
 #define BLX__CHECK_TAG "blixard-check"
@@ -99,10 +119,11 @@ struct blx__unit_watch {
 	const char *program; /* program of the command that the unit would run; NULL: the unit is
 			      * installed */
 	const char *address; /* floating address that the unit would have; may be NULL */
-	bool gated;          /* the unit is exclusive: from the watch on, and for good, it starts
-			      * here only if the gate allows it, no matter who starts it */
-	bool exclusive;      /* the service is, so its start needs the guard and the gate */
-	bool is_probe;       /* only asks whether the manager answers; no allow list forbids that */
+	struct blx__unit_parts parts; /* that it would have; borrowed like the others */
+	bool gated;     /* the unit is exclusive: from the watch on, and for good, it starts
+			 * here only if the gate allows it, no matter who starts it */
+	bool exclusive; /* the service is, so its start needs the guard and the gate */
+	bool is_probe;  /* only asks whether the manager answers; no allow list forbids that */
 	uint32_t stop_timeout_ms; /* if gated: a stop takes at most twice this time */
 	/* Set by the table before each changed(), which is also called when only this changes.
 	 * True: the watch is gated, but the manager had not loaded the gate when the status was

@@ -265,10 +265,13 @@ static int parse_member(const struct blx__field *field, const char *key, const c
 static int take_pair(const struct blx__field *field, struct blx__span pair, json_t **object,
 	char *ret_warning, blx_error *error)
 {
-	size_t at = blx__span_find(pair, "=");
-	struct blx__span name = blx__span_before(pair, at);
-	struct blx__span rest =
-		at < pair.len ? blx__span_after(pair, at + 1) : blx__span_of("true");
+	bool is_path = field->of != NULL && blx__span_begins(pair, '/') &&
+		       blx__field_find(field->of, "path") != NULL;
+	size_t at = is_path ? 0 : blx__span_find(pair, "=");
+	struct blx__span name = is_path ? blx__span_of("path") : blx__span_before(pair, at);
+	struct blx__span rest = is_path         ? pair
+				: at < pair.len ? blx__span_after(pair, at + 1)
+						: blx__span_of("true");
 	BLX__CLEANUP_FREE char *text = blx__calloc(1, rest.len + 1);
 	char warning[BLX_ERROR_MESSAGE_SIZE] = "";
 	const struct blx__field *member;

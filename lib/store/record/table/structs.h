@@ -104,6 +104,27 @@ struct blx__check {
 	char command[BLX__CHECK_COMMAND_SIZE]; /* packed as in table/words.h */
 };
 
+#define BLX__PARTS_MAX      4
+#define BLX__DATA_NODES_MAX 8
+
+/* What the definition of a service says of its data (service/data.h). */
+struct blx__data {
+	char path[BLX__DETAIL_MAX]; /* of a directory; empty: it declares none */
+	int none;                   /* 1: it keeps nothing on its host */
+	int shared;                 /* 1: all hosts reach the same directory */
+	char drbd[BLX_NAME_SIZE];   /* the resource that has the directory; empty: none */
+	int replicated;        /* 1: each host has a copy, which something else keeps current */
+	int allow_late_writes; /* 1: it may run on a host that cannot reset itself */
+};
+
+/* What the last owner has written into the directory (service/data.h). */
+struct blx__data_stamp {
+	int64_t id;                   /* the same in all copies of this data; 0: no stamp yet */
+	int64_t serial;               /* increases with each start and each clean stop */
+	char node[BLX_NAME_SIZE];     /* that wrote it */
+	char identity[BLX_NAME_SIZE]; /* of the directory; only blixard-helper reads it */
+};
+
 /* Of the service of a job (job/job.h), for its last run. The host writes those from Claimed on.
  */
 enum blx__job_state {
@@ -149,6 +170,15 @@ struct blx__service {
 	size_t after_count; /* service/start_order.h */
 	char after[BLX__VALUES_MAX][BLX_NAME_SIZE];
 	char colocation[BLX_NAME_SIZE]; /* services with the same one are placed and moved as one */
+	size_t parts_count; /* units that start before it in this order, and stop after it */
+	char parts[BLX__PARTS_MAX][256];
+
+	/* Its data (service/data.h). */
+	struct blx__data data;
+	struct blx__data_stamp data_stamp;
+	size_t data_nodes_count; /* that have a current copy, unless the data is shared */
+	char data_nodes[BLX__DATA_NODES_MAX][BLX_NAME_SIZE];
+	char data_accepted[BLX_NAME_SIZE]; /* whose directory the next start takes as it is */
 
 	/* Its inputs (input/inputs.h). The first three are packed as in table/dict.h. */
 	char env[BLX__ENV_SIZE];

@@ -11,6 +11,8 @@
 #define SERVICE struct blx__service
 #define VM      struct blx__vm
 #define CHECK   struct blx__check
+#define DATA    struct blx__data
+#define STAMP   struct blx__data_stamp
 
 /* ---- parts ---------------------------------------------------------------------- */
 
@@ -97,6 +99,28 @@ static const struct blx__field check_fields[] = {
 };
 
 static const struct blx__record check_record = PART("a check", CHECK, check_fields);
+
+static const struct blx__field data_fields[] = {
+	{TEXT(DATA, path), .help = "The directory, by its absolute path."},
+	{BOOL(DATA, none), HARMLESS, .help = "It keeps nothing on its host."},
+	{BOOL(DATA, shared), .help = "All hosts reach the same directory under this path."},
+	{TEXT(DATA, drbd), .help = "The DRBD resource that has the directory."},
+	{BOOL(DATA, replicated),
+		.help = "Each host has a copy, which something else keeps current."},
+	{BOOL(DATA, allow_late_writes), .help = "Run also on hosts that cannot reset themselves. "
+						"This can corrupt the data."},
+};
+
+static const struct blx__record data_record = PART("the data of a service", DATA, data_fields);
+
+static const struct blx__field stamp_fields[] = {
+	{COUNTER(STAMP, id)},
+	{COUNTER(STAMP, serial)},
+	{TEXT(STAMP, node)},
+	{TEXT(STAMP, identity)},
+};
+
+static const struct blx__record stamp_record = PART("a stamp", STAMP, stamp_fields);
 
 /* ---- of both -------------------------------------------------------------------- */
 
@@ -193,6 +217,16 @@ static const struct blx__field service_fields[] = {
 	{AFTER(SERVICE)},
 	{TEXT(SERVICE, colocation), ADDED(BLX__FORMAT_COLOCATION), .is_not_of_job = true,
 		DEFINED("Services with the same one are placed and moved as one.")},
+	{TEXTS(SERVICE, parts), ADDED(BLX__FORMAT_DATA), .is_not_of_job = true,
+		DEFINED("Mounts and other units that start before it in this order, and stop after "
+			"it.")},
+	{OBJECT(SERVICE, data, &data_record), ADDED(BLX__FORMAT_DATA), .is_not_of_job = true,
+		.is_parsed = true, .example = "{path: /srv/db, shared: true}",
+		DEFINED("The directory with its data; or a string such as /srv/db,shared, or "
+			"none.")},
+	{OBJECT(SERVICE, data_stamp, &stamp_record), ADDED(BLX__FORMAT_DATA), HARMLESS},
+	{TEXTS(SERVICE, data_nodes), ADDED(BLX__FORMAT_DATA), HARMLESS},
+	{TEXT(SERVICE, data_accepted), ADDED(BLX__FORMAT_DATA), HARMLESS},
 	{TEXT(SERVICE, owner), HARMLESS},
 	{TEXT(SERVICE, migration), HARMLESS},
 	{MS(SERVICE, stop_agreed, DAY_MS), HARMLESS},
