@@ -14,14 +14,18 @@
 /* A cluster that is not complete by then goes on without packages. */
 #define INSTALL_UNTIL_NS (2 * SIM_S)
 
+static bool is_claimed(const struct blx__host *info)
+{
+	return info->member != 0 && info->lease != 0;
+}
+
 static bool is_node(const struct sim_member *member, const char *name)
 {
 	struct blx__host *info = sim_alloc(sizeof *info);
-	bool is_claimed = sim_record_read(member, BLX_RECORD_HOST, name, info) != 0 &&
-			  info->member != 0 && info->lease != 0;
+	bool is = sim_record_read(member, BLX_RECORD_HOST, name, info) != 0 && is_claimed(info);
 
 	free(info);
-	return is_claimed;
+	return is;
 }
 
 static bool cluster_is_complete(const struct sim_member *member)
@@ -95,7 +99,7 @@ static void see_node(struct sim_packages *packages, char name, const struct blx_
 		(void)blx__record_decode(blx__record_of(BLX_RECORD_HOST), blx__item_value(item),
 			item->value_len, info, NULL);
 	}
-	for (i = 0; host < SIM_HOSTS_MAX && info->member == 0 && i < SIM_SERVICES; i++) {
+	for (i = 0; host < SIM_HOSTS_MAX && !is_claimed(info) && i < SIM_SERVICES; i++) {
 		sim_unit_disable(&packages->cluster->members[host].manager.list[i]);
 	}
 	free(info);

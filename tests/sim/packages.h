@@ -6,7 +6,7 @@
  *
  * A first start waits only for nodes, and only from BLX__FORMAT_HOST_REPORTS on. So the packages
  * come when all initial members are nodes of such a cluster. An operator who adopts a unit, forces
- * a start or removes a node has disabled the other copies.
+ * a start, removes a node or erases its lease has disabled the other copies.
  */
 #ifndef SIM_PACKAGES_H
 #define SIM_PACKAGES_H
