@@ -54,6 +54,8 @@ static bool call_again(struct blx__buf *buf, const void *data, size_t len)
 	}
 	FUZZ_ALWAYS(blx__unit_name_ok(call.unit.unit));
 	FUZZ_ALWAYS((call.unit.verb >= BLX_UNIT_START && call.unit.verb <= BLX_UNIT_KILL) ||
+		    (call.unit.verb == BLX__UNIT_PREPARE && call.setup.exclusive) ||
+		    (call.unit.verb == BLX__UNIT_HALT && call.unit.setup == NULL) ||
 		    (call.unit.verb == BLX__UNIT_TIDY && call.unit.setup == NULL) ||
 		    (call.unit.verb == BLX__UNIT_RELEASE && call.unit.setup == NULL) ||
 		    (call.unit.verb == BLX__UNIT_CHECK && call.setup.argv != NULL));

@@ -6,6 +6,7 @@
 #include "store/kv/path.h"
 #include "store/machine/command.h"
 #include "store/machine/region/region.h"
+#include "systemd/units/parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -215,16 +216,34 @@ static void perform(const struct host *host, struct unit *unit, struct blx__unit
 
 	if (call->verb == BLX__UNIT_CHECK) {
 		probe(unit, &error);
+	} else if (call->verb == BLX__UNIT_PREPARE) {
+		unit->has_parts_up = unit->is_held;
+		error.code = unit->is_held ? 0 : BLX_ESKIPPED;
 	} else if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
+		unit->has_parts_up =
+			call->setup != NULL && blx__unit_parts_any(&call->setup->parts);
 		error.code = start(host, unit, call);
 	} else if (unit->fault == CLUSTER_STOPS_NOT) {
 		error.code = BLX_ETIMEOUT;
 	} else {
 		unit->is_marked = false;
+		unit->has_parts_up = unit->has_parts_up && call->verb == BLX__UNIT_HALT;
 		unit->has_tap = unit->has_tap && call->verb != BLX_UNIT_STOP;
 		set(unit, BLX_UNIT_INACTIVE);
 	}
 	call->done(call, &error);
+}
+
+/* A unit that may not run here is not down before its parts are. */
+static void tell(const struct unit *unit)
+{
+	blx_unit_status status = unit->status;
+
+	if (unit->has_parts_up && !unit->is_held &&
+		(status.active == BLX_UNIT_INACTIVE || status.active == BLX_UNIT_HAS_FAILED)) {
+		status.active = BLX_UNIT_DEACTIVATING;
+	}
+	unit->watch->changed(unit->watch, &status);
 }
 
 static bool runs(const struct unit *unit)
@@ -386,6 +405,7 @@ static void units_step(struct host *host)
 		if (unit->exclusive && !unit->stays && unit->status.active == BLX_UNIT_ACTIVE &&
 			fleet.now_ns >= host->base.hold_until_ns) {
 			set(unit, BLX_UNIT_INACTIVE); /* the guard ends it */
+			unit->has_parts_up = false;
 		}
 		if (unit->changed && unit->watch != NULL && unit->fault != CLUSTER_BUS_STALLS) {
 			unit->changed = false;
@@ -393,7 +413,7 @@ static void units_step(struct host *host)
 				unit->watch->gated && unit->fault == CLUSTER_RELOADS_NOT;
 			unit->watch->stays = unit->stays;
 			unit->watch->lacks = lacks_of(host, unit->watch);
-			unit->watch->changed(unit->watch, &unit->status);
+			tell(unit);
 		}
 	}
 }

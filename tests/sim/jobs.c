@@ -68,7 +68,8 @@ void sim_jobs_write_gate(struct sim_unit *unit, struct sim_gate gate)
 static bool message_must_wait(struct sim_message *message)
 {
 	struct sim_unit *unit = &message->manager->list[message->unit];
-	bool starts = message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART;
+	bool starts = message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART ||
+		      message->verb == BLX__UNIT_PREPARE;
 	struct sim_gate gate = {0};
 
 	if (starts && message->exclusive) {
@@ -120,7 +121,8 @@ static void message_perform(struct sim_message *message)
 	struct sim_manager *manager = message->manager;
 	const struct blx__unit_watch *watch = manager->list[message->unit].watches[0];
 
-	if (message->verb == BLX_UNIT_STOP || message->verb == BLX_UNIT_KILL) {
+	if (message->verb == BLX_UNIT_STOP || message->verb == BLX_UNIT_KILL ||
+		message->verb == BLX__UNIT_HALT) {
 		cancel_gating(manager, message->unit);
 	} else if (message->verb == BLX__UNIT_RELEASE && watch != NULL && watch->gated) {
 		sim_message_reply(message, BLX_EBUSY);

@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/error.h"
 #include "sim/world/memory.h"
+#include "systemd/units/parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -239,16 +240,19 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;
 	message->is_transient = call->setup != NULL && call->setup->argv != NULL;
 	message->stays = call->setup != NULL && call->setup->stays;
+	message->has_parts = call->setup != NULL && blx__unit_parts_any(&call->setup->parts);
+	message->has_data = message->has_parts && call->setup->parts.data_kind != BLX__DATA_NONE;
 	if (call->setup != NULL && call->setup->address != NULL) {
 		(void)snprintf(
 			message->address, sizeof message->address, "%s", call->setup->address);
 	}
-	if (call->verb == BLX_UNIT_STOP) {
+	if (call->verb == BLX_UNIT_STOP || call->verb == BLX__UNIT_HALT) {
 		sim_unit_judge_stop(&manager->list[number], "member");
 	}
 	if (call->verb == BLX_UNIT_STOP || call->verb == BLX_UNIT_KILL ||
-		call->verb == BLX_UNIT_RESTART) {
-		sim_unit_note_stop(&manager->list[number], call->verb);
+		call->verb == BLX_UNIT_RESTART || call->verb == BLX__UNIT_HALT) {
+		sim_unit_note_stop(&manager->list[number],
+			call->verb == BLX__UNIT_HALT ? BLX_UNIT_STOP : call->verb);
 	}
 	if (is_lost(manager) || !sim_list_is_in_force(manager)) {
 		message->is_local = true;
@@ -413,6 +417,7 @@ void sim_unit_switch_off(struct sim_unit *unit)
 	unit->again = false;
 	unit->note = 0;
 	unit->manager->copies->kind->lose(unit);
+	sim_parts_lower(unit);
 }
 
 static void lose_units(struct sim_manager *manager)

@@ -11,6 +11,7 @@
  *	jobs.c           PID 1, whose reloads and hangs starve all jobs
  *	guard.c          the hold, the gate and the guard
  *	address.c        floating addresses
+ *	parts.c          mounts and roles
  *	host_list.c      the list of allowed units
  *	listeners.c      ports, and what answers at them
  *	service_unit.c   the units of plain services; vm_unit.c has those of VMs
@@ -65,6 +66,8 @@ struct sim_message {
 	bool exclusive;
 	bool stays;
 	bool is_transient;
+	bool has_parts; /* or data */
+	bool has_data;
 	struct blx__unit_call *call; /* the process's; NULL: it is dead, or was told */
 	int code;                    /* to be told, when it was done */
 	bool told_next;
@@ -200,6 +203,11 @@ struct sim_unit {
 	bool env_incoming; /* it will start as the target of a live migration */
 	bool next_held;    /* these three are in the hold on its way */
 	bool has_exited;   /* it is active without a process (RemainAfterExit=) */
+	bool needs_parts;  /* by the last start; so does a unit with data */
+	bool needs_data_permit;
+	bool has_data_permit;
+	bool has_parts_up;
+	bool are_parts_ending; /* they go down when the unit has */
 	bool next_incoming;
 	uint64_t next_epoch;
 };
@@ -321,6 +329,14 @@ bool sim_jobs_may_answer(struct sim_manager *manager, struct sim_event *event);
 void sim_jobs_stall(struct sim_manager *manager, bool is_bus_only, uint64_t until_ns);
 /* Returns how long a stop takes on this host, if it needs own_ns by itself. */
 uint64_t sim_jobs_stop_ns(struct sim_manager *manager, uint64_t own_ns);
+
+/* ---- parts.c ---- */
+
+/* For a start, or its BLX__UNIT_PREPARE. Returns the code with which that call fails, or 0. */
+int sim_parts_raise(struct sim_unit *unit, const struct sim_message *message);
+/* Takes them down, as soon as the unit is. */
+void sim_parts_lower(struct sim_unit *unit);
+bool sim_parts_allow_start(const struct sim_unit *unit);
 
 /* ---- guard.c ---- */
 

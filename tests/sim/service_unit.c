@@ -99,7 +99,9 @@ static void describe(const struct sim_unit *unit, blx_unit_status *status)
 	status->load = is_unloaded || unit->is_missing ? BLX_UNIT_NOT_FOUND : BLX_UNIT_LOADED;
 	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
 	if (status->active != BLX_UNIT_LOST && !sim_unit_is_active(unit) &&
-		sim_address_lingers(unit)) {
+		(sim_address_lingers(unit) ||
+			(unit->has_parts_up &&
+				!sim_unit_may_run(&unit->manager->list[unit->number])))) {
 		status->active = BLX_UNIT_DEACTIVATING;
 	}
 }
@@ -124,6 +126,9 @@ static void set_active(struct sim_unit *unit, int active)
 	unit->is_admitted = false;
 	if (!sim_unit_is_active(unit)) {
 		(void)copy_ends(unit);
+	}
+	if (unit->are_parts_ending) {
+		sim_parts_lower(unit);
 	}
 	note_change(unit);
 	sim_tell(sim_manager_world(unit->manager), unit->manager->env->host.name,
@@ -153,7 +158,7 @@ static void begin_start(struct sim_unit *unit, struct sim_message *message)
 
 	unit->waits = message;
 	judge_order(unit, message);
-	if (unit->loaded.exists && !sim_unit_may_start(unit)) {
+	if (unit->loaded.exists && (!sim_unit_may_start(unit) || !sim_parts_allow_start(unit))) {
 		manager->copies->denied++;
 		sim_unit_settle(unit, BLX_ESKIPPED);
 		return;
@@ -299,8 +304,9 @@ static void bind(struct sim_unit *unit, bool exclusive)
 
 static void perform_start(struct sim_unit *unit, struct sim_message *message)
 {
-	int code = unit->is_missing ? BLX_ENOENT : sim_address_add(unit, message);
+	int code = unit->is_missing ? BLX_ENOENT : sim_parts_raise(unit, message);
 
+	code = code != 0 ? code : sim_address_add(unit, message);
 	if (code != 0) {
 		sim_message_reply(message, code);
 		return;
@@ -332,6 +338,10 @@ static void perform_stop(struct sim_unit *unit, struct sim_message *message)
 {
 	struct sim_manager *manager = unit->manager;
 
+	unit->has_data_permit = false;
+	if (message->verb != BLX__UNIT_HALT) {
+		sim_parts_lower(unit);
+	}
 	if (!sim_unit_is_active(unit)) {
 		sim_message_reply(message, 0);
 		return;
@@ -349,6 +359,8 @@ static void perform(struct sim_unit *unit, struct sim_message *message)
 {
 	if (message->verb == BLX__UNIT_CHECK) {
 		sim_message_reply(message, sim_unit_passes_probe(unit) ? 0 : BLX_EFAILED);
+	} else if (message->verb == BLX__UNIT_PREPARE) {
+		sim_message_reply(message, sim_parts_raise(unit, message));
 	} else if (message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART) {
 		perform_start(unit, message);
 	} else {
@@ -358,6 +370,7 @@ static void perform(struct sim_unit *unit, struct sim_message *message)
 
 static void expire(struct sim_unit *unit)
 {
+	sim_parts_lower(unit);
 	if (sim_unit_is_active(unit) && unit->bound && unit->active != BLX_UNIT_DEACTIVATING) {
 		unit->manager->copies->guarded++;
 		sim_unit_note_stop(unit, 0);
@@ -368,9 +381,11 @@ static void expire(struct sim_unit *unit)
 
 static void shut_down(struct sim_unit *unit)
 {
+	sim_parts_lower(unit);
 	unit->again = false;
 	if (unit->active == BLX_UNIT_DEACTIVATING && unit->waits != NULL &&
-		unit->waits->verb != BLX_UNIT_STOP && unit->waits->verb != BLX_UNIT_KILL) {
+		unit->waits->verb != BLX_UNIT_STOP && unit->waits->verb != BLX_UNIT_KILL &&
+		unit->waits->verb != BLX__UNIT_HALT) {
 		sim_unit_settle(unit, BLX_ECANCELED);
 	}
 	begin_stop(unit);

@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "store/record/input/delivery.h"
 #include "store/record/table/names.h"
+#include "systemd/units/parts.h"
 
 #include <string.h>
 
@@ -76,6 +77,51 @@ static const char *get_address(struct blx__reader *reader)
 	return address;
 }
 
+/* ---- parts ---------------------------------------------------------------------- */
+
+/* Parts end a watch or a call, and take no byte if there are none. */
+static void parts_encode(struct blx__buf *buf, const struct blx__unit_parts *parts)
+{
+	if (!blx__unit_parts_any(parts)) {
+		return;
+	}
+	blx__put_u8(buf, (uint8_t)parts->count);
+	for (size_t i = 0; i < parts->count; i++) {
+		put_text(buf, parts->units[i]);
+	}
+	blx__put_u8(buf, (uint8_t)parts->data_kind);
+	if (parts->data_kind != BLX__DATA_NONE) {
+		put_text(buf, parts->data_path);
+		blx__put_u8(buf, parts->allow_late_writes);
+	}
+	if (parts->data_kind == BLX__DATA_DRBD) {
+		put_text(buf, parts->drbd);
+	}
+}
+
+static void parts_decode(struct blx__reader *reader, struct blx__unit_parts *ret_parts)
+{
+	if (!blx__reader_ok(reader) || blx__reader_left(reader) == 0) {
+		return;
+	}
+	ret_parts->count = blx__get_u8(reader);
+	reader->failed = reader->failed || ret_parts->count > BLX__PARTS_MAX;
+	for (size_t i = 0; !reader->failed && i < ret_parts->count; i++) {
+		ret_parts->units[i] = get_unit(reader);
+	}
+	ret_parts->data_kind = blx__get_u8(reader);
+	if (ret_parts->data_kind != BLX__DATA_NONE) {
+		ret_parts->data_path = get_text(reader, BLX__DETAIL_MAX);
+		ret_parts->allow_late_writes = blx__get_bool(reader);
+		reader->failed = reader->failed || ret_parts->data_path[0] != '/';
+	}
+	if (ret_parts->data_kind == BLX__DATA_DRBD) {
+		ret_parts->drbd = get_text(reader, BLX_NAME_SIZE);
+	}
+	reader->failed = reader->failed || ret_parts->data_kind > BLX__DATA_REPLICATED ||
+			 !blx__unit_parts_any(ret_parts);
+}
+
 /* ---- watches -------------------------------------------------------------------- */
 
 enum watch_flags {
@@ -105,6 +151,7 @@ void blx__agentd_put_watch(struct blx__buf *buf, const struct blx__unit_watch *w
 	if (watch->address != NULL) {
 		put_text(buf, watch->address);
 	}
+	parts_encode(buf, &watch->parts);
 }
 
 int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *ret_watch)
@@ -125,6 +172,7 @@ int blx__agentd_get_watch(const void *data, size_t len, struct blx__unit_watch *
 	if ((flags & WATCH_ADDRESS) != 0) {
 		watch.address = get_address(&reader);
 	}
+	parts_decode(&reader, &watch.parts);
 	if (!blx__reader_done(&reader) || (watch.gated && watch.is_probe)) {
 		return BLX_EPROTO;
 	}
@@ -200,6 +248,9 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	if (setup != NULL && setup->shutdown_delay_ms != 0) {
 		blx__put_u32(buf, setup->shutdown_delay_ms);
 	}
+	if (setup != NULL) {
+		parts_encode(buf, &setup->parts);
+	}
 }
 
 /* Returns false if out of memory. */
@@ -237,7 +288,10 @@ static bool is_verb_valid(const struct blx__agentd_call *call, uint8_t flags)
 	switch (call->unit.verb) {
 	case BLX__UNIT_RELEASE:
 	case BLX__UNIT_TIDY:
+	case BLX__UNIT_HALT:
 		return flags == 0;
+	case BLX__UNIT_PREPARE:
+		return (flags & CALL_SETUP) != 0 && call->setup.exclusive;
 	case BLX__UNIT_CHECK: /* without a limit, its program could run for ever */
 		return flags == CALL_SETUP && call->setup.argv != NULL &&
 		       call->setup.stop_timeout_ms != 0;
@@ -281,6 +335,9 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 		ret_call->setup.shutdown_delay_ms = blx__get_u32(&reader);
 		reader.failed = reader.failed || ret_call->setup.shutdown_delay_ms == 0 ||
 				ret_call->setup.exclusive;
+	}
+	if ((flags & CALL_SETUP) != 0 && ret_call->setup.exclusive) {
+		parts_decode(&reader, &ret_call->setup.parts);
 	}
 	if (!is_verb_valid(ret_call, flags) || !blx__reader_done(&reader)) {
 		blx__agentd_call_finish(ret_call);

@@ -42,6 +42,10 @@
 /* A bit of the hello of blixard-agentd: it takes a command that blx__argv_is_long(). */
 #define BLX__AGENTD_LONG_COMMANDS (UINT64_C(1) << 53)
 
+/* A bit of the hello of blixard-agentd: it knows struct blx__unit_parts, BLX__UNIT_PREPARE and
+ * BLX__UNIT_HALT. */
+#define BLX__AGENTD_PARTS (UINT64_C(1) << 55)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {

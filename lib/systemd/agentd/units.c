@@ -9,10 +9,15 @@
 #include "systemd/agentd/dial.h"
 #include "systemd/agentd/message.h"
 #include "systemd/units/carrier.h"
+#include "systemd/units/parts.h"
 #include "store/record/table/words.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define NO_PARTS                                                                                   \
+	"blixard-agentd is older than the member and knows no data or parts: restart "             \
+	"blixard-agentd"
 
 /* A watch, or a call that blixard-agentd has not answered. */
 struct item {
@@ -71,6 +76,7 @@ static void say_watch(struct far_units *far, const struct item *item)
 
 	watch.address = far->dial.has_gates ? watch.address : NULL;
 	watch.exclusive = watch.exclusive && far->dial.has_audits;
+	watch.parts = far->dial.has_parts ? watch.parts : (struct blx__unit_parts){.count = 0};
 	blx__agentd_put_watch(&far->out, &watch);
 	say(far, BLX__AGENTD_WATCH, item->by_id.hash);
 }
@@ -234,6 +240,10 @@ static int on_status(const struct far_units *far, struct item *item, const struc
 	item->error.message[0] = '\0';
 	rv = blx__agentd_get_status(
 		frame->payload, frame->len, &status, far->dial.has_gates ? item->watch : NULL);
+	if (!far->dial.has_parts && blx__unit_parts_any(&item->watch->parts)) {
+		item->watch->is_gate_pending = item->watch->gated;
+		memcpy(item->watch->unfenceable, NO_PARTS, sizeof NO_PARTS);
+	}
 	if (rv == 0) {
 		item->status = status;
 		take_lacking(item);
@@ -402,6 +412,12 @@ static void put_call(struct far_units *far, const struct blx__unit_call *call)
 	blx__agentd_put_call(&far->out, &known);
 }
 
+static bool needs_parts(const struct blx__unit_call *call)
+{
+	return call->verb == BLX__UNIT_PREPARE || call->verb == BLX__UNIT_HALT ||
+	       (call->setup != NULL && blx__unit_parts_any(&call->setup->parts));
+}
+
 static void op_call(struct blx__units *units, struct blx__unit_call *call)
 {
 	struct far_units *far = far_of(units);
@@ -444,6 +460,8 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		call_fail(far, item, BLX_EVERSION,
 			"blixard-agentd is too old for a command of more than 16 words, or with a "
 			"word of more than 255 bytes: restart blixard-agentd");
+	} else if (!far->dial.has_parts && needs_parts(call)) {
+		call_fail(far, item, BLX_EVERSION, NO_PARTS);
 	} else {
 		put_call(far, call);
 		say(far, BLX__AGENTD_CALL, item->by_id.hash);

@@ -70,11 +70,6 @@ void blx__unit_address_drop(const struct blx__unit_manager *manager, const char 
 
 /* ---- steps ---------------------------------------------------------------------- */
 
-static bool is_stop(const struct blx__doing *doing)
-{
-	return doing->call->verb == BLX_UNIT_STOP || doing->call->verb == BLX_UNIT_KILL;
-}
-
 static const char *address_of(const struct blx__doing *doing)
 {
 	return doing->call->setup != NULL ? doing->call->setup->address : NULL;
@@ -89,7 +84,7 @@ bool blx__doing_stops_address(const struct blx__doing *doing)
 {
 	struct blx__address_state state;
 
-	return is_stop(doing) && state_of(doing->manager, doing->call->unit, &state);
+	return blx__doing_is_stop(doing) && state_of(doing->manager, doing->call->unit, &state);
 }
 
 /* The keeper was not loaded, or it runs already. */
@@ -164,7 +159,7 @@ void blx__doing_add_address(struct blx__doing *doing)
 	const struct blx__unit_call *call = doing->call;
 	struct blx__address_state state = {0};
 
-	if (call->setup == NULL || is_stop(doing)) {
+	if (call->setup == NULL || blx__doing_is_stop(doing)) {
 		blx__doing_next(doing);
 		return;
 	}
@@ -196,7 +191,7 @@ void blx__doing_add_address(struct blx__doing *doing)
 
 void blx__doing_remove_address(struct blx__doing *doing)
 {
-	if (!is_stop(doing) || clear(doing)) {
+	if (!blx__doing_is_stop(doing) || clear(doing)) {
 		blx__doing_next(doing);
 	}
 }

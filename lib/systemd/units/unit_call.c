@@ -14,10 +14,12 @@ static const char *verb_text(int verb)
 	static const char *const texts[] = {
 		"", "start", "stop", "restart", "reload", "reset", "kill"};
 
-	return verb == BLX__UNIT_RELEASE ? "release"
-	       : verb == BLX__UNIT_CHECK ? "check"
-	       : verb == BLX__UNIT_TIDY  ? "clean up"
-					 : texts[verb];
+	return verb == BLX__UNIT_RELEASE   ? "release"
+	       : verb == BLX__UNIT_CHECK   ? "check"
+	       : verb == BLX__UNIT_PREPARE ? "start"
+	       : verb == BLX__UNIT_HALT    ? "stop"
+	       : verb == BLX__UNIT_TIDY    ? "clean up"
+					   : texts[verb];
 }
 
 /* ---- queries -------------------------------------------------------------------- */
@@ -198,14 +200,13 @@ static bool acts_on(const struct blx__unit_call *call, const char *unit)
  * cases a unit has one operation at a time. */
 static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit_call *call)
 {
-	bool stops = call->verb == BLX_UNIT_STOP || call->verb == BLX_UNIT_KILL;
+	bool stops = call->verb == BLX_UNIT_STOP || call->verb == BLX_UNIT_KILL ||
+		     call->verb == BLX__UNIT_HALT;
 	struct blx__list *at;
 	struct blx__list *tmp;
 
 	blx__list_foreach_safe (at, tmp, &manager->calls) {
 		struct blx__doing *doing = blx__container_of(at, struct blx__doing, link);
-		bool starts = doing->call->verb == BLX_UNIT_START ||
-			      doing->call->verb == BLX_UNIT_RESTART;
 
 		if (doing->call == call || !acts_on(doing->call, call->unit)) {
 			continue;
@@ -214,7 +215,7 @@ static bool makes_room(struct blx__unit_manager *manager, const struct blx__unit
 			blx__doing_fail(doing, BLX_ECANCELED, "canceled by another operation");
 			continue;
 		}
-		if (!stops || !starts) {
+		if (!stops || !blx__doing_is_start(doing)) {
 			return false;
 		}
 		blx__doing_fail(
@@ -264,8 +265,9 @@ struct blx__doing *blx__unit_call_make(struct blx__unit_call *call)
 	struct blx__doing *doing;
 
 	PRE(call->verb >= BLX_UNIT_START);
-	PRE(call->verb <= BLX_UNIT_KILL || call->verb == BLX__UNIT_RELEASE ||
-		call->verb == BLX__UNIT_CHECK || call->verb == BLX__UNIT_TIDY);
+	PRE(call->verb <= BLX_UNIT_KILL ||
+		(call->verb >= BLX__UNIT_RELEASE && call->verb <= BLX__UNIT_HALT));
+	PRE(call->verb != BLX__UNIT_PREPARE || (call->setup != NULL && call->setup->exclusive));
 	PRE(call->done != NULL); /* it is called much later */
 
 	doing = blx__calloc(1, sizeof *doing);

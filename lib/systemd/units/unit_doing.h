@@ -10,11 +10,16 @@
  *	forget  waits until the manager has unloaded a transient unit that is down
  *	files   brings the gate into effect, or removes that of a shared unit
  *	load    reloads if the manager lacks the drop-in for the inputs
+ *	note    for a start: leaves the note that this host may write to the unit's storage
+ *	raise   for a start: starts the unit's parts in their order
  *	address for a start: brings up the unit's floating address
  *	ask     asks for a job, and waits for it if there is one
  *	remove  after a stop: removes that address
+ *	lower   after a stop: stops the parts in reverse
+ *	let go  after a stop: waits for the proof that this host cannot write any more
  *	look    after a start: checks whether the unit runs
  *
+ * BLX__UNIT_PREPARE has only the steps guard, files, note and raise, and BLX__UNIT_HALT only ask.
  * A release has one step, which is that of "files" for a shared unit. A check has one too:
  * it starts the unit of its program, and waits for that job.
  */
@@ -32,9 +37,13 @@ enum step {
 	STEP_FORGET,
 	STEP_FILES,
 	STEP_LOAD,
+	STEP_NOTE,
+	STEP_RAISE,
 	STEP_ADDRESS,
 	STEP_ASK,
 	STEP_REMOVE,
+	STEP_LOWER,
+	STEP_LET_GO,
 	STEP_LOOK,
 	STEP_END
 };
@@ -71,6 +80,18 @@ struct blx__doing {
 };
 
 #define BLX__TRANSIENT_DIR "/run/systemd/transient"
+
+/* Returns whether the operation may bring up parts, or takes them down. */
+static inline bool blx__doing_is_start(const struct blx__doing *doing)
+{
+	return doing->call->verb == BLX_UNIT_START || doing->call->verb == BLX_UNIT_RESTART ||
+	       doing->call->verb == BLX__UNIT_PREPARE;
+}
+
+static inline bool blx__doing_is_stop(const struct blx__doing *doing)
+{
+	return doing->call->verb == BLX_UNIT_STOP || doing->call->verb == BLX_UNIT_KILL;
+}
 
 /* ---- unit_call.c ---- */
 

@@ -14,7 +14,7 @@
 static void on_error(struct blx__doing *doing, sd_bus_message *m)
 {
 	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".NoSuchUnit") &&
-		blx__doing_stops_address(doing)) {
+		(doing->call->verb == BLX__UNIT_HALT || blx__doing_stops_address(doing))) {
 		blx__doing_next(doing);
 	} else {
 		blx__doing_fail_by(doing, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
@@ -278,6 +278,8 @@ static void step_ask(struct blx__doing *doing)
 		sent(doing, sd_bus_call_method_async(bus, &doing->slot, BLX__SD_DEST, BLX__SD_PATH,
 				    BLX__SD_MANAGER, "KillUnit", on_nothing, doing, "ssi",
 				    call->unit, "all", SIGKILL));
+	} else if (call->verb == BLX__UNIT_HALT) {
+		blx__doing_job(doing, methods[BLX_UNIT_STOP]);
 	} else {
 		blx__doing_job(doing, methods[doing->restarts ? BLX_UNIT_RESTART : call->verb]);
 	}
@@ -313,6 +315,15 @@ static void step_guard(struct blx__doing *doing, sd_bus *bus)
 	}
 }
 
+static bool has_step(int verb, enum step step)
+{
+	if (verb == BLX__UNIT_PREPARE) {
+		return step == STEP_GUARD || step == STEP_FILES || step == STEP_NOTE ||
+		       step == STEP_RAISE || step == STEP_END;
+	}
+	return verb != BLX__UNIT_HALT || step == STEP_ASK || step == STEP_END;
+}
+
 void blx__doing_step(struct blx__doing *doing)
 {
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
@@ -338,6 +349,9 @@ void blx__doing_step(struct blx__doing *doing)
 		blx__doing_tidy(doing);
 		return;
 	}
+	while (!has_step(doing->call->verb, doing->step)) {
+		doing->step++;
+	}
 	switch (doing->step) {
 	case STEP_GUARD:
 		step_guard(doing, bus);
@@ -360,6 +374,12 @@ void blx__doing_step(struct blx__doing *doing)
 	case STEP_FILES:
 		step_files(doing);
 		break;
+	case STEP_NOTE:
+		blx__doing_next(doing);
+		break;
+	case STEP_RAISE:
+		blx__doing_next(doing);
+		break;
 	case STEP_ADDRESS:
 		blx__doing_add_address(doing);
 		break;
@@ -368,6 +388,12 @@ void blx__doing_step(struct blx__doing *doing)
 		break;
 	case STEP_REMOVE:
 		blx__doing_remove_address(doing);
+		break;
+	case STEP_LOWER:
+		blx__doing_next(doing);
+		break;
+	case STEP_LET_GO:
+		blx__doing_next(doing);
 		break;
 	case STEP_LOOK:
 		blx__doing_look(doing);

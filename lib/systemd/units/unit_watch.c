@@ -10,6 +10,7 @@
 #include "systemd/units/unit_lacks.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,18 +58,27 @@ struct blx__watched {
 
 /* ---- reports -------------------------------------------------------------------- */
 
-/* The floating address is a part of its unit, and no signal tells when it is gone. */
+static bool is_down(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED;
+}
+
+/* The unit is not down while something of it lingers, of whose end no signal tells. */
+static void set_lingering(struct blx__watched *watched, blx_unit_status *status, const char *what)
+{
+	status->active = BLX_UNIT_DEACTIVATING;
+	(void)snprintf(status->sub, sizeof status->sub, "%s", what);
+	(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry, SETTLE_MS);
+}
+
 static void add_address(struct blx__watched *watched, blx_unit_status *status)
 {
-	if ((status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED) &&
-		blx__unit_address_lingers(watched->manager, watched->watch->unit)) {
+	if (is_down(status) && blx__unit_address_lingers(watched->manager, watched->watch->unit)) {
 		/* No stop will come for a unit that the list forbids. */
 		if (watched->was_forbidden && !watched->is_allowed && !status->job) {
 			blx__unit_address_drop(watched->manager, watched->watch->unit);
 		}
-		status->active = BLX_UNIT_DEACTIVATING;
-		memcpy(status->sub, "address", sizeof "address");
-		(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry, SETTLE_MS);
+		set_lingering(watched, status, "address");
 	}
 }
 

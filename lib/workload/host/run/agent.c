@@ -69,6 +69,7 @@ static void entry_destroy(struct blx__agent_entry *entry)
 	entry->agent->count--;
 	entry->agent->units_due = true;
 	blx__free(entry->after);
+	blx__free(entry->parts_strings);
 	blx__free(entry->inputs.sources);
 	blx__free(entry);
 }

@@ -15,6 +15,7 @@
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
 #include "store/record/table/words.h"
+#include "systemd/units/parts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -226,6 +227,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.address =
 			service->address[0] != '\0' && !service->shared ? service->address : NULL,
 		.exclusive = !service->shared,
+		.parts = blx__unit_parts_of(service),
 		.remains = blx__service_is_job(service)};
 	if (call->argv == NULL || !blx__agent_inputs_prepare(call, tree)) {
 		call_free(call);

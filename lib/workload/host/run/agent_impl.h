@@ -104,6 +104,7 @@ struct blx__agent_entry {
 	bool may_lack_address;
 
 	struct blx__unit_watch watch;
+	char *parts_strings; /* owned; watch.parts borrows them */
 	bool watching;
 	blx_error refused;   /* why this host does not touch the unit */
 	uint64_t refused_ns; /* when that became known, if it was after the watch began */
@@ -269,6 +270,14 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 
 /* Takes the result of a hold. */
 void blx__agent_note_held(struct blx__agent *agent, const blx_error *error);
+
+/* ---- agent_parts.c ---- */
+
+/* Returns whether the record has other parts or data than entry->watch.parts. */
+bool blx__agent_parts_differ(
+	const struct blx__agent_entry *entry, const struct blx__service *service);
+/* Sets entry->watch.parts. The unit must not be watched. False: out of memory. */
+bool blx__agent_parts_take(struct blx__agent_entry *entry, const struct blx__service *service);
 
 /* ---- agent_published.c ---- */
 

@@ -269,7 +269,8 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 		strcmp(unit, entry->unit) == 0 && strcmp(service->manager, entry->manager) == 0;
 	entry->watches_former = !is_same_unit || strcmp(program, entry->program) != 0 ||
 				strcmp(service->address, entry->address) != 0;
-	if (is_watched(entry, !entry->watches_former)) {
+	if (is_watched(entry, !entry->watches_former) &&
+		!(is_same_unit && blx__agent_parts_differ(entry, service))) {
 		entry->has_former_unit = !is_same_unit;
 		return;
 	}
@@ -279,6 +280,7 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 				entry->refused.code == 0;
 	if (entry->watching) {
 		agent->units->ops->unwatch(agent->units, &entry->watch);
+		entry->watching = false;
 	}
 	if (!is_same_unit) {
 		forget_run(entry);
@@ -289,7 +291,13 @@ void blx__agent_watch_unit(struct blx__agent_entry *entry, const struct blx__ser
 		memcpy(entry->address, service->address, sizeof entry->address);
 	}
 	agent->units_due = true;
-	blx__agent_watch(entry);
+	if (blx__agent_parts_take(entry, service)) {
+		blx__agent_watch(entry);
+	} else { /* a watch without the parts would confirm a gate that they lack */
+		entry->known = false;
+		(void)blx__error_set(
+			&entry->refused, BLX_ENOMEM, "watch %s: out of memory", entry->unit);
+	}
 }
 
 /* On the owner, the next start brings a new program or address, but no new unit. */

@@ -9,6 +9,7 @@
 #include "systemd/agentd/message.h"
 #include "systemd/agentd/server.h"
 #include "systemd/agentd/units.h"
+#include "systemd/units/parts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -389,6 +390,52 @@ Test(agentd, a_call_is_passed_on_with_its_command, .init = begin, .fini = end)
 	cr_assert_eq(member.dones, 1);
 	cr_assert_eq(member.done.code, BLX_EFAILED);
 	cr_assert_str_eq(member.done.message, "so it ended");
+}
+
+static const struct blx__unit_setup db_setup = {.service = "db",
+	.node = "n1",
+	.exclusive = true,
+	.parts = {.units = {"lvm.service", "srv.mount"},
+		.count = 2,
+		.data_kind = BLX__DATA_DRBD,
+		.data_path = "/srv/db",
+		.drbd = "r0",
+		.allow_late_writes = true}};
+
+static void call_with_parts(int verb)
+{
+	call = (struct blx__unit_call){.verb = verb,
+		.manager = "",
+		.unit = "db.service",
+		.setup = &db_setup,
+		.done = on_done};
+	units->ops->call(units, &call);
+	pipe_net_run(&net);
+}
+
+Test(agentd, parts_and_data_arrive, .init = begin, .fini = end)
+{
+	call_with_parts(BLX__UNIT_PREPARE);
+
+	cr_assert(host.call != NULL && host.call->verb == BLX__UNIT_PREPARE);
+	cr_assert(blx__unit_parts_equal(&host.call->setup->parts, &db_setup.parts));
+}
+
+static void begin_without_parts(void)
+{
+	lacked_features = BLX__AGENTD_PARTS;
+	begin();
+	lacked_features = 0;
+}
+
+Test(agentd, an_earlier_one_starts_no_unit_without_its_parts, .init = begin_without_parts,
+	.fini = end)
+{
+	call_with_parts(BLX_UNIT_START);
+
+	cr_assert_null(host.call);
+	cr_assert_eq(member.done.code, BLX_EVERSION);
+	cr_assert_not_null(strstr(member.done.message, "restart blixard-agentd"));
 }
 
 static void begin_with_short_commands(void)
