@@ -77,14 +77,18 @@ enum blx_record_kind {
 	 *	after            list: up to 8 services or deployments that must be ready before
 	 *	                 it starts
 	 *	colocation       up to 8 services with the same one are placed and moved as one
-	 *	env              JSON object: the variables of the unit
-	 *	secrets          JSON object: for each credential of the unit, the name of a secret
-	 *	                 (secret.h)
-	 *	files            the same, with a path below /:files
+	 *	data             JSON: its directory (docs/data.md), such as {"path": "/srv/db"},
+	 *and "shared": true, "drbd": RESOURCE or "replicated": true unless it is local;
+	 *"allow_late_writes": true. Or {"none": true} parts            list: up to 4 units that
+	 *start before it in this order, and stop after it in reverse env              JSON object:
+	 *the variables of the unit secrets          JSON object: for each credential of the unit,
+	 *the name of a secret (secret.h) files            the same, with a path below /:files
 	 *	enforce          list: "cpu" and "memory", if systemd is to limit the unit to them
 	 *	wanted           enum blx_service_state: Running or Stopped
 	 *	prefer           node on which an operator wants it started
 	 *	restart          integer: increase it to request another restart
+	 *	data_nodes       list: up to 8 nodes with a current copy of data that is not shared
+	 *	data_accepted    the node whose directory the next start takes as it is; empty: none
 	 *
 	 * Written by members:
 	 *	state            enum blx_service_state
@@ -110,11 +114,11 @@ enum blx_record_kind {
 	 *	                 0: unknown. It also covers env, secrets, files and enforce
 	 *	inputs_digest    integer: likewise, for the contents of its secrets and files
 	 *	inputs_changed   boolean: one of these has changed since
-	 *	failures         halved for every 5 minutes that it runs
-	 *	failed_at        time of the last failure
-	 *	failures_before  failures before the current owner was set
-	 *	stop_agreed      the stop_timeout in effect since the owner was set
-	 *	lease_epoch      that of the owner's node when it got the service
+	 *	data_stamp       JSON: what the last owner wrote into the directory of its data:
+	 *"id", "serial", "node" and "identity"; empty: no host has used it yet failures halved for
+	 *every 5 minutes that it runs failed_at        time of the last failure failures_before
+	 *failures before the current owner was set stop_agreed      the stop_timeout in effect
+	 *since the owner was set lease_epoch      that of the owner's node when it got the service
 	 *	waiver           enum blx_waiver: whether its owner may run it without a host lease
 	 *	node_maintenance boolean: the owner's node is in maintenance
 	 *	moved_from       the node that it had to leave, for blx_host_restore(); empty: none
@@ -413,7 +417,8 @@ enum blx_reason {
 	BLX_REASON_CHECK_FAILED = 22,     /* it is not ready, or its check restarts it */
 	BLX_REASON_DEPENDENCY_PENDING = 23, /* its start waits for one of its "after" */
 	BLX_REASON_GUEST_LOST = 24,         /* a live migration has ended in a boot on the target */
-	BLX_REASON_GUEST_PAUSED = 25        /* the hypervisor has paused the guest of a VM */
+	BLX_REASON_GUEST_PAUSED = 25,       /* the hypervisor has paused the guest of a VM */
+	BLX_REASON_NO_DATA = 26 /* no node with its data fits, or its host refuses the directory */
 };
 
 /* What an exclusive service or a VM does when its host cannot renew its lease. */

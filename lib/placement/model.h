@@ -12,6 +12,7 @@
 #include "store/kv/mark.h"
 #include "store/kv/tree.h"
 #include "store/record/table/structs.h"
+#include "store/record/service/data.h"
 #include "store/record/service/unit_report.h"
 
 #include <blixard/placement.h>
@@ -28,6 +29,10 @@ struct blx__plan_constraint {
 	size_t values_count;
 	blx__word values[BLX__VALUES_MAX];
 };
+
+/* The last constraint of a service may stand for its struct blx__data_tie. Its limit is the cause.
+ */
+#define BLX__PLAN_DATA_TIE (-1)
 
 struct blx__plan_use {
 	blx__word name;

@@ -225,6 +225,13 @@ static bool lacks_driver(const blx_place_plan *plan, const struct blx__plan_node
 		       : !is_among(plan->driver, node->drivers, node->drivers_count);
 }
 
+static bool lacks_data(const blx_place_plan *plan, const struct blx__plan_node *node)
+{
+	return plan->request.data.cause != BLX__TIE_NONE &&
+	       !blx__data_tie_allows(
+		       &plan->request.data, blx__word_text(&plan->model->words, node->name));
+}
+
 uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node)
 {
 	const struct blx__place_request *request = &plan->request;
@@ -244,6 +251,7 @@ uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_no
 		  bit(request->memory > memory, BLX__REASON_MEMORY) |
 		  bit(request->ports.count > 0 && blx__plan_port_holder(plan, node) != NULL,
 			  BLX__REASON_PORT) |
+		  bit(lacks_data(plan, node), BLX__REASON_DATA) |
 		  bit(repels(plan, node), BLX__REASON_TAINT) |
 		  bit(blx__plan_unit_fault(plan, node) != BLX__UNIT_FAULT_NONE, BLX__REASON_UNIT);
 	for (i = 0; i < request->constraints_count; i++) {
@@ -404,7 +412,8 @@ static size_t reasons_count(uint64_t reasons)
 }
 
 /* Orders the nodes that do not fit. With equally many reasons, a node to which the request is
- * pinned is nearer: the operator knows already what is against the others. */
+ * pinned is nearer: the operator knows already what is against the others. A node with the data is
+ * nearer than any other. */
 static size_t distance_of(const blx_place_plan *plan, uint64_t reasons)
 {
 	bool is_excluded = false;
@@ -415,7 +424,8 @@ static size_t distance_of(const blx_place_plan *plan, uint64_t reasons)
 			is_excluded || (plan->asked[i].kind == BLX__CONSTRAINT_ON_NODE &&
 					       (reasons >> (BLX__REASON_CONSTRAINT + i) & 1) != 0);
 	}
-	return 2 * reasons_count(reasons) + is_excluded;
+	return 2 * reasons_count(reasons) + is_excluded +
+	       ((reasons >> BLX__REASON_DATA & 1) != 0 ? 128 : 0);
 }
 
 /* Among equal nodes, the first one wins. */
@@ -459,6 +469,7 @@ struct blx__place_request blx__place_request_of(
 		.cpu = service->cpu,
 		.memory = service->memory,
 		.ports = blx__host_ports_of(service),
+		.data = blx__data_tie_of(service),
 		.constraints = service->constraints,
 		.constraints_count = service->constraints_count};
 }

@@ -18,7 +18,8 @@ enum blx__plan_reason {
 	BLX__REASON_UNMANNED = 5,
 	BLX__REASON_UNIT = 6,
 	BLX__REASON_PORT = 7,
-	BLX__REASON_CONSTRAINT = 8 /* of the first constraint */
+	BLX__REASON_DATA = 8,
+	BLX__REASON_CONSTRAINT = 9 /* of the first constraint */
 };
 
 /* A constraint of the request, whose texts are words. */
@@ -44,6 +45,7 @@ struct blx__place_request {
 	const struct blx__constraint *constraints;
 	size_t constraints_count;
 	struct blx__host_ports ports;
+	struct blx__data_tie data; /* zeroed: any node, as for a migration that copies the data */
 	/* The hosts' reports on their units do not count. They may be some seconds old, so a caller
 	 * that asks the host itself sets this. */
 	bool ignores_units;

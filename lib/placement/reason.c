@@ -177,6 +177,9 @@ void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_no
 	case BLX__REASON_PORT:
 		port_text(plan, node, ret_text, BLX_PLACE_REASON_SIZE);
 		break;
+	case BLX__REASON_DATA:
+		blx__data_tie_explain(&plan->request.data, ret_text, BLX_PLACE_REASON_SIZE);
+		break;
 	case BLX__REASON_TAINT:
 		taints_text(plan, node, ret_text, BLX_PLACE_REASON_SIZE);
 		break;

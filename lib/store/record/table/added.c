@@ -12,6 +12,7 @@
 #include "store/record/job/job.h"
 #include "store/record/table/label.h"
 #include "store/record/table/structs.h"
+#include "store/record/table/types_impl.h"
 #include "store/record/table/words.h"
 
 #include <string.h>
@@ -27,6 +28,10 @@ static const char *later_name(const struct blx__field *field, const json_t *root
 	}
 	if (field->type == BLX__FIELD_BOOL && field->first_added == 1 && field->since > version) {
 		return json_is_true(json_object_get(root, field->name)) ? "true" : NULL;
+	}
+	if (field->names == blx__reason_names && version < BLX__FORMAT_DATA && text != NULL &&
+		strcmp(text, blx__reason_names[BLX_REASON_NO_DATA]) == 0) {
+		return text;
 	}
 	if (field->type != BLX__FIELD_ENUM || field->since <= version || text == NULL) {
 		return NULL;

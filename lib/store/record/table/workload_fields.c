@@ -133,7 +133,7 @@ const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "Unit
 	"UnitStopped", "StartFailed", "StopFailed", "ManagerSilent", "FailedTooOften",
 	"NodeDrained", "Accepted", "Refused", "NodeSilent", "Reserved", "Aborted", "StateChanged",
 	"ServiceGone", "NoAddress", "CopyFailed", "GatePending", "UnitActive", "UnitUnavailable",
-	"CheckFailed", "DependencyPending", "GuestLost", "GuestPaused", NULL};
+	"CheckFailed", "DependencyPending", "GuestLost", "GuestPaused", "NoData", NULL};
 
 /* The record takes the names of all states, but members act only on these. */
 #define WANTED(of) ENUM(of, wanted, service_states), HARMLESS, .choices = wanted_states

@@ -490,6 +490,9 @@ static blx_place_plan *plan_of(
 	request.ignores_units = ignores_units;
 	request.ignores_takers = hand->ignores_takers;
 	request.ports.count = hand->ignores_ports ? 0 : request.ports.count;
+	if (hand->ignores_data) {
+		request.data.cause = BLX__TIE_NONE;
+	}
 	*ret_why = (struct blx__why){BLX_REASON_OUT_OF_MEMORY, "out of memory"};
 	if (model != NULL && blx__place(model, &request, &plan, &error) == BLX_EINVAL) {
 		ret_why->reason = BLX_REASON_NO_PLACE;

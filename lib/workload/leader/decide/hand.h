@@ -95,6 +95,7 @@ struct blx__hand {
 	bool ignores_units; /* for blx__hand_choose(), as in struct blx__place_request */
 	bool ignores_takers;
 	bool ignores_ports;
+	bool ignores_data; /* for a migration that copies the data; also in blx__hand_fits() */
 };
 
 /* Starts a step for a service. False: out of memory, or no such record; the hand must then not

@@ -85,6 +85,8 @@ struct blx__scene_service {
 	bool is_foreign;        /* another member decides */
 	bool moved;             /* a move of this look changes the service, or it is foreign */
 	bool has_constraints;
+	bool has_data;        /* a directory (service/data.h) */
+	bool owner_is_barred; /* by the service's data */
 	bool has_colocation;
 	bool is_planned; /* then: this look requests a migration of the colocation */
 	char node[BLX_NAME_SIZE];

@@ -68,6 +68,9 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	to->waiver = (uint8_t)from->waiver;
 	to->obstacles = (uint8_t)blx__service_obstacles(from);
 	to->has_constraints = from->constraints_count > 0;
+	to->has_data = blx__data_kind(&from->data) != BLX__DATA_NONE;
+	to->owner_is_barred = to->has_data && from->owner[0] != '\0' &&
+			      !blx__data_allows(from, from->owner, NULL);
 	to->is_job = blx__service_is_job(from);
 	to->has_ports = from->ports_count > 0;
 	to->has_address = from->address[0] != '\0';
