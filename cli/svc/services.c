@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svc define, adopt, start, stop, restart, status, owner, can-run. */
 #include "cli.h"
+#include "svc/data.h"
 #include "svc/unfenceable.h"
 #include "definition.h"
 
@@ -217,6 +218,8 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 		out_table_add_field(&table, "unit", status_text(root, "unit"));
 	}
 	out_table_add_fields(&table, root, ownership);
+	out_table_add_field(&table, "data", data_summary(ctx, root));
+	out_table_add_field(&table, "parts", ctx_fill(ctx, root, "{parts:list}"));
 	out_table_add_field(&table, "without quorum", without_quorum_of(root));
 	out_table_add_field(&table, "maintenance", maintenance_of(root));
 	out_table_add_fields(&table, root, reports);

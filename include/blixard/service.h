@@ -29,8 +29,9 @@ extern "C" {
 /*
  * Defines a service, or replaces its whole definition. These fields are taken from service: unit
  * or command, manager, shared, cpu, memory, priority, group, constraints, stop_timeout,
- * failures_max, ports, check and address. Without a unit it is "<name>.service". A new service is
- * Stopped.
+ * failures_max, ports, check, address, data and parts. Without a unit it is "<name>.service". A new
+ * service is Stopped. A service with a directory of data keeps it unless the definition names
+ * another, or "none".
  *
  * Redefining a service does not disturb a running instance; the change applies from the
  * next start or restart. An unchanged definition writes nothing. BLX_ECONFLICT: a running VM, a
@@ -198,6 +199,33 @@ BLX_API int blx_service_is_on(blx_client *client, const char *name, const char *
  * yes, and says if it cannot shut down or move live there. Free it with blx_free(). */
 BLX_API int blx_service_can_run(blx_client *client, const char *name, const char *node,
 	uint32_t timeout_ms, char **ret_text, blx_error *error);
+
+/* What a caller says of one node's copy of the data of a service (docs/data.md). */
+enum blx_data_state {
+	BLX_DATA_OUTDATED = 0, /* it has missed writes, so the service must not start there */
+	BLX_DATA_CURRENT = 1,  /* it has all writes again */
+	/* The next start takes it as it is, even if it is old or empty. No other copy counts then.
+	 */
+	BLX_DATA_ACCEPTED = 2
+};
+
+/*
+ * Records the state of a node's copy. The first two states are for replicated data.
+ * BLX_DATA_OUTDATED also takes back an acceptance, of any kind of data. If it leaves no current
+ * copy, the service waits. Each successful call raises the revision of the service's record.
+ *
+ * The write has up to three conditions. if_owner, unless it is NULL, has a current copy, and is the
+ * owner or is still stopping the service. if_epoch and if_revision, unless they are 0, are those of
+ * the record. To call a copy current, read the revision first and then inspect the replication: the
+ * call then never overrides a later BLX_DATA_OUTDATED.
+ *
+ * BLX_ECONFLICT: a condition does not hold; the service runs on the copy to outdate; or it runs,
+ * and a copy is to be accepted. BLX_EINVAL: its kind of data has no such state. BLX_ENOENT:
+ * "Service not found", or no such node.
+ */
+BLX_API int blx_service_set_data_state(blx_client *client, const char *name, const char *node,
+	int state, const char *if_owner, uint64_t if_epoch, uint64_t if_revision,
+	uint32_t timeout_ms, blx_error *error);
 
 /* Whether the records that a member shows still say what runs. */
 typedef struct blx_staleness {

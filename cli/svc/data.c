@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* svc data. */
+#include "svc/data.h"
+
+#include "cli.h"
+
+static const char *kind_of(const json_t *data)
+{
+	if (!status_has_text(data, "path")) {
+		return status_flag(data, "none") ? "none" : "undeclared";
+	}
+	if (status_flag(data, "shared")) {
+		return "shared";
+	}
+	if (status_has_text(data, "drbd")) {
+		return "drbd";
+	}
+	return status_flag(data, "replicated") ? "replicated" : "local";
+}
+
+const char *data_summary(const struct ctx *ctx, const json_t *service)
+{
+	const json_t *data = json_object_get(service, "data");
+	const char *resource = status_text(data, "drbd");
+
+	if (!status_has_text(data, "path")) {
+		return status_flag(data, "none") ? "none" : "";
+	}
+	return ctx_format(ctx, "%s, %s%s%s%s%s", status_text(data, "path"), kind_of(data),
+		resource[0] != '\0' ? "=" : "", resource,
+		status_count(service, "data_nodes") > 0
+			? ctx_fill(ctx, service, ", current on {data_nodes:list}")
+			: "",
+		status_has_text(service, "data_accepted")
+			? ctx_fill(ctx, service, ", accepted on {data_accepted}")
+			: "");
+}
+
+static const char *advice_of(const struct ctx *ctx, const char *name, const json_t *service)
+{
+	const json_t *data = json_object_get(service, "data");
+	bool is_replicated = is_among(kind_of(data), "drbd replicated");
+	bool is_stamped = status_integer(json_object_get(service, "data_stamp"), "id") != 0;
+
+	if (is_among(kind_of(data), "undeclared")) {
+		return ctx_format(ctx,
+			"it may move without its files: run \"blixard svc set %s --data PATH\", or "
+			"--data none",
+			name);
+	}
+	if (status_is(service, "reason", "NoData")) {
+		return status_text(service, "detail");
+	}
+	if (status_has_text(service, "data_accepted")) {
+		return ctx_format(ctx,
+			"the next start takes the directory of %s as it is; \"blixard svc data %s "
+			"--outdated %s\" takes that back",
+			status_text(service, "data_accepted"), name,
+			status_text(service, "data_accepted"));
+	}
+	if (is_replicated && is_stamped && status_count(service, "data_nodes") < 2) {
+		return ctx_format(ctx,
+			"it cannot %s; when a copy is in sync, run \"blixard svc data %s --current "
+			"NODE\"",
+			status_count(service, "data_nodes") == 0 ? "start" : "fail over", name);
+	}
+	return "";
+}
+
+static void print_data(const struct ctx *ctx, const json_t *root)
+{
+	static const struct status_column fields[] = {{"kind", "{kind}"}, {"path", "{path}"},
+		{"DRBD resource", "{drbd}"}, {"parts", "{parts:list}"},
+		{"current on", "{current:list}"}, {"accepted on", "{accepted}"},
+		{"owner", "{owner}"}, {0}};
+	const json_t *stamp = json_object_get(root, "stamp");
+	struct out_table table = {.columns = 2};
+
+	out_table_add_fields(&table, root, fields);
+	if (status_has_text(root, "path")) {
+		out_table_add_field(&table, "stamp",
+			status_integer(stamp, "id") != 0
+				? ctx_fill(ctx, stamp, "serial {serial}, by {node}")
+				: "none yet");
+	}
+	out_table_add_field(
+		&table, "late writes", status_flag(root, "allow_late_writes") ? "allowed" : "");
+	out_table_add_field(&table, "advice", status_text(root, "advice"));
+	out_table_print(&table);
+}
+
+static int show_data(struct ctx *ctx, const char *name)
+{
+	const blx_record *record = ctx_record(ctx, BLX_RECORD_SERVICE, name, READ_LATEST(ctx));
+	json_t *service;
+	json_t *data;
+
+	if (record == NULL) {
+		return ctx->error->code == BLX_ENOENT
+			       ? fail_with(ctx, BLX_ENOENT, "Service not found: %.64s", name)
+			       : fail(ctx, ctx->error);
+	}
+	service = record_get(ctx, record, NULL);
+	data = record_get(ctx, record, "data");
+	return out_show(ctx,
+		json_pack("{s:o, s:s, s:s, s:s, s:b, s:O, s:O, s:s, s:O, s:s, s:I, s:I, s:o}",
+			"name", out_json_text(name), "kind", kind_of(data), "path",
+			status_text(data, "path"), "drbd", status_text(data, "drbd"),
+			"allow_late_writes", status_flag(data, "allow_late_writes"), "parts",
+			record_get(ctx, record, "parts"), "current",
+			record_get(ctx, record, "data_nodes"), "accepted",
+			blx_record_text(record, "data_accepted"), "stamp",
+			record_get(ctx, record, "data_stamp"), "owner",
+			blx_record_text(record, "owner"), "epoch",
+			(json_int_t)blx_record_integer(record, "epoch"), "revision",
+			(json_int_t)blx_record_revision(record), "advice",
+			out_json_text(advice_of(ctx, name, service))),
+		print_data);
+}
+
+VERB(svc_data, VERB_MEMBER)
+{
+	const char *const nodes[] = {[BLX_DATA_OUTDATED] = opt_text(&ctx->args, OPT_OUTDATED),
+		[BLX_DATA_CURRENT] = opt_text(&ctx->args, OPT_CURRENT),
+		[BLX_DATA_ACCEPTED] = opt_text(&ctx->args, OPT_ACCEPT)};
+	const char *owner = opt_text(&ctx->args, OPT_EXPECT_NODE);
+	uint64_t epoch = arg_number(ctx, OPT_EXPECT_EPOCH, 1, INT64_MAX, 0);
+	uint64_t revision = arg_number(ctx, OPT_REV, 1, INT64_MAX, 0);
+	const char *name = ctx->args.words[0];
+	const char *given[2];
+	size_t count = opt_values(&ctx->args, OPT_OUTDATED, given, 2) +
+		       opt_values(&ctx->args, OPT_CURRENT, given, 2) +
+		       opt_values(&ctx->args, OPT_ACCEPT, given, 2);
+
+	REFUSE_IF(ctx, count > 1, "give only one of --outdated, --current and --accept, once");
+	REFUSE_IF(ctx, count == 0 && (owner != NULL || epoch != 0 || revision != 0),
+		"--expect-node, --expect-epoch and --rev require --outdated, --current or "
+		"--accept");
+	ctx_connect(ctx);
+	for (int state = BLX_DATA_OUTDATED; state <= BLX_DATA_ACCEPTED; state++) {
+		if (nodes[state] != NULL) {
+			CALL(ctx, blx_service_set_data_state, name, nodes[state], state, owner,
+				epoch, revision, ctx_left_ms(ctx));
+		}
+	}
+	return show_data(ctx, name);
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The data of a service, as the command shows it. */
+#ifndef BLX_CLI_DATA_H
+#define BLX_CLI_DATA_H
+
+#include "ctx.h"
+
+/* Returns one line about the data of a service with all its fields; "": it declares nothing. */
+const char *data_summary(const struct ctx *ctx, const json_t *service);
+
+#endif
