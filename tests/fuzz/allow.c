@@ -28,16 +28,17 @@ static bool is_cheap(const struct blx__allow_rules *rules)
 static void check_rules(const struct blx__allow_rules *rules)
 {
 	static const char *const names[] = {
-		"a.service", "/opt/a/run", "1000", "10.0.0.50/24", "PATH", "pw"};
+		"a.service", "/opt/a/run", "1000", "10.0.0.50/24", "PATH", "pw", "/srv/a"};
 
 	for (size_t i = 0; i < rules->count; i++) {
 		const struct blx__allow_rule *rule = &rules->list[i];
 
 		FUZZ_ALWAYS(rule->pattern[0] != '\0' && strlen(rule->user) < BLX__USER_NAME_SIZE);
-		FUZZ_ALWAYS(rule->user[0] == '\0' || rule->kind == BLX__ALLOW_COMMAND);
+		FUZZ_ALWAYS(rule->user[0] == '\0' || rule->kind == BLX__ALLOW_COMMAND ||
+			    rule->kind == BLX__ALLOW_DATA);
 	}
 	FUZZ_ALWAYS(blx__allow_rules_extend(rules, rules));
-	for (int kind = 0; is_cheap(rules) && kind <= BLX__ALLOW_CREDENTIAL; kind++) {
+	for (int kind = 0; is_cheap(rules) && kind <= BLX__ALLOW_DATA; kind++) {
 		const struct blx__allow_rule *rule =
 			blx__allow_rules_find(rules, kind, names[kind], "a.service");
 
@@ -47,6 +48,10 @@ static void check_rules(const struct blx__allow_rules *rules)
 			    strcmp(rule->pattern, "PATH") == 0);
 		FUZZ_ALWAYS(blx__allow_rules_find(rules, BLX__ALLOW_COMMAND, "/opt/../bin/sh",
 				    "a.service") == NULL);
+		rule = blx__allow_rules_find_data(rules, "/srv/a", "r0", "a.service");
+		FUZZ_ALWAYS(rule == NULL || strcmp(rule->user, "r0") == 0);
+		FUZZ_ALWAYS(
+			blx__allow_rules_find_data(rules, "/srv/..", NULL, "a.service") == NULL);
 	}
 }
 
@@ -70,6 +75,7 @@ static void seed(void)
 	fuzz_seed_text("scopes",
 		"unit a* service=a*\r\ncommand '/opt/a/*' unit=a* user=a\r\nuser 1000 unit=b*\r\n"
 		"address fd00::5 unit=a.service\r\nenv PATH unit=a\r\ncredential * unit=a*");
+	fuzz_seed_text("data", "data /srv/*\ndata /srv/a drbd=r0 unit=a*\ndata /srv/\ndata srv\n");
 	fuzz_seed_text("mistakes",
 		"credentials pw\ncommand sh\nuser root\naddress 10.*\nunit\n"
 		"env A units=a\nenv A unit=\nenv A b\ncommand /a user=-\nunit \"a\n");

@@ -101,6 +101,14 @@ static const char *string_of(const json_t *value)
 	return json_is_string(value) ? json_string_value(value) : "";
 }
 
+static void lack_line(struct check *check, const struct service *service, const char *line)
+{
+	check->has_failed = json_array_append_new(check->forbidden,
+				    json_pack("{s:s, s:o}", "service", service->name, "line",
+					    json_escaped(line))) != 0 ||
+			    check->has_failed;
+}
+
 static void forbid(
 	struct check *check, const struct service *service, const char *keyword, const char *name)
 {
@@ -108,10 +116,7 @@ static void forbid(
 	char line[BLX_ERROR_MESSAGE_SIZE];
 
 	(void)snprintf(line, sizeof line, "%s %s%.200s%s", keyword, quote, name, quote);
-	check->has_failed = json_array_append_new(check->forbidden,
-				    json_pack("{s:s, s:o}", "service", service->name, "line",
-					    json_escaped(line))) != 0 ||
-			    check->has_failed;
+	lack_line(check, service, line);
 }
 
 static void check_name(struct check *check, const struct service *service,
@@ -131,6 +136,24 @@ static void check_keys(struct check *check, const struct service *service,
 	for (void *at = json_object_iter(object); at != NULL;
 		at = json_object_iter_next(object, at)) {
 		check_name(check, service, kind, json_object_iter_key(at));
+	}
+}
+
+static void check_data(struct check *check, const struct service *service, const json_t *record)
+{
+	const json_t *data = json_object_get(record, "data");
+	const json_t *parts = json_object_get(record, "parts");
+	const char *path = string_of(json_object_get(data, "path"));
+	const char *drbd = string_of(json_object_get(data, "drbd"));
+	char line[BLX_ERROR_MESSAGE_SIZE];
+
+	for (size_t i = 0; i < json_array_size(parts); i++) {
+		check_name(check, service, BLX__ALLOW_UNIT, string_of(json_array_get(parts, i)));
+	}
+	if (path[0] != '\0' &&
+		blx__allow_rules_find_data(&check->rules, path, drbd, service->unit) == NULL) {
+		blx__allow_data_line(path, drbd, line, sizeof line);
+		lack_line(check, service, line);
 	}
 }
 
@@ -164,6 +187,7 @@ static void check_service(struct check *check, const char *name, const json_t *r
 	check_keys(check, &service, BLX__ALLOW_ENV, json_object_get(record, "env"));
 	check_keys(check, &service, BLX__ALLOW_CREDENTIAL, json_object_get(record, "secrets"));
 	check_keys(check, &service, BLX__ALLOW_CREDENTIAL, json_object_get(record, "files"));
+	check_data(check, &service, record);
 }
 
 /* ---- both ----------------------------------------------------------------------- */

@@ -250,6 +250,23 @@ const struct blx__allow_rule *blx__allow_list_find(const struct blx__allow_list 
 		       : blx__allow_rules_find(&list->kept.rules, kind, name, wanted_by);
 }
 
+int blx__allow_list_check_data(const struct blx__allow_list *list, const char *path,
+	const char *drbd, const char *unit, blx_error *error)
+{
+	char line[BLX_ERROR_MESSAGE_SIZE];
+
+	if ((list->choice == BLX__LIST_BOTH &&
+		    blx__allow_rules_find_data(&list->file.rules, path, drbd, unit) != NULL) ||
+		(list->choice != BLX__LIST_NONE &&
+			blx__allow_rules_find_data(&list->kept.rules, path, drbd, unit) != NULL)) {
+		return 0;
+	}
+	blx__allow_data_line(path, drbd, line, sizeof line);
+	return blx__error_set(error, BLX_EPERM,
+		"%.100s does not allow the data of %.100s; add the line \"%.200s\"", list->path,
+		unit, line);
+}
+
 struct blx__allow_list *blx__allow_list_create(const char *path, const char *kept_path)
 {
 	struct blx__allow_list *list = blx__calloc(1, sizeof *list);

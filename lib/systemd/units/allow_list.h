@@ -46,6 +46,10 @@ int blx__allow_list_update(struct blx__allow_list *list, blx_error *error);
 const struct blx__allow_rule *blx__allow_list_find(const struct blx__allow_list *list,
 	enum blx__allow_kind kind, const char *name, const char *wanted_by);
 
+/* Checks by blx__allow_rules_find_data() in the same. BLX_EPERM names the line that is missing. */
+int blx__allow_list_check_data(const struct blx__allow_list *list, const char *path,
+	const char *drbd, const char *unit, blx_error *error);
+
 /* Replaces the kept copy, and syncs it. After a failure there is none, because the former copy may
  * allow what the operator has revoked. Any thread. */
 int blx__allow_copy_save(

@@ -18,7 +18,7 @@
 
 /* By enum blx__allow_kind, like the next. */
 static const char *const keywords[] = {
-	"unit", "command", "user", "address", "env", "credential", NULL};
+	"unit", "command", "user", "address", "env", "credential", "data", NULL};
 
 static const struct {
 	const char *form;
@@ -31,6 +31,7 @@ static const struct {
 	{"\"address IP[/PREFIX] [unit=PATTERN]\", such as address 10.0.0.48/28", {"unit"}},
 	{"\"env PATTERN [unit=PATTERN]\", such as env DB_*", {"unit"}},
 	{"\"credential PATTERN [unit=PATTERN]\", such as credential db-password", {"unit"}},
+	{"\"data /PATTERN [drbd=NAME] [unit=PATTERN]\", such as data /srv/db", {"unit", "drbd"}},
 };
 
 const char *blx__allow_keyword(enum blx__allow_kind kind)
@@ -79,6 +80,8 @@ static bool pattern_ok(enum blx__allow_kind kind, const char *pattern)
 	switch (kind) {
 	case BLX__ALLOW_COMMAND:
 		return pattern[0] == '/';
+	case BLX__ALLOW_DATA: /* no directory is asked for with a slash at its end */
+		return pattern[0] == '/' && pattern[strlen(pattern) - 1] != '/';
 	case BLX__ALLOW_ADDRESS:
 		return blx__net_parse(pattern, &net);
 	case BLX__ALLOW_USER:
@@ -150,7 +153,7 @@ static int line_parse(blx_reader *reader, struct line *line, blx_error *error)
 	if (rv == 0 && keywords[kind] == NULL && word != NULL) {
 		return blx_reader_fail(reader, 0,
 			"a line must be one pattern, or begin with unit, command, user, address, "
-			"env or credential, not",
+			"env, credential or data, not",
 			line->pattern, keywords, error);
 	}
 	if (rv == 0 && !pattern_ok(line->kind, line->pattern)) {
@@ -298,6 +301,7 @@ static bool rule_allows(const struct blx__allow_rule *rule, const char *name)
 	case BLX__ALLOW_ADDRESS:
 		return contains(rule->pattern, name);
 	case BLX__ALLOW_COMMAND:
+	case BLX__ALLOW_DATA:
 		return is_normal(name) && blx__allow_matches(rule->pattern, name, FNM_PATHNAME);
 	case BLX__ALLOW_ENV:
 		return strcmp(rule->pattern, name) == 0 ||
@@ -322,6 +326,29 @@ const struct blx__allow_rule *blx__allow_rules_find(const struct blx__allow_rule
 		}
 	}
 	return NULL;
+}
+
+const struct blx__allow_rule *blx__allow_rules_find_data(
+	const struct blx__allow_rules *rules, const char *path, const char *drbd, const char *unit)
+{
+	for (size_t i = 0; i < rules->count; i++) {
+		const struct blx__allow_rules one = {.list = &rules->list[i], .count = 1};
+
+		if (strcmp(one.list->user, drbd != NULL ? drbd : "") == 0 &&
+			blx__allow_rules_find(&one, BLX__ALLOW_DATA, path, unit) != NULL) {
+			return one.list;
+		}
+	}
+	return NULL;
+}
+
+void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, size_t size)
+{
+	const char *quote = strpbrk(path, " \t") != NULL ? "'" : "";
+	bool has_drbd = drbd != NULL && drbd[0] != '\0';
+
+	(void)snprintf(ret_line, size, "data %s%s%s%s%s", quote, path, quote,
+		has_drbd ? " drbd=" : "", has_drbd ? drbd : "");
 }
 
 static bool rule_is(const struct blx__allow_rule *a, const struct blx__allow_rule *b)

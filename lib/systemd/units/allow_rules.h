@@ -8,6 +8,7 @@
  *	address IP[/PREFIX] [unit=PATTERN]
  *	env PATTERN [unit=PATTERN]
  *	credential PATTERN [unit=PATTERN]
+ *	data PATTERN [drbd=NAME] [unit=PATTERN]
  *
  * The last option is the line's scope: the line counts only for such units, or services. Pure.
  */
@@ -28,13 +29,14 @@ enum blx__allow_kind {
 	BLX__ALLOW_USER,
 	BLX__ALLOW_ADDRESS,
 	BLX__ALLOW_ENV,
-	BLX__ALLOW_CREDENTIAL
+	BLX__ALLOW_CREDENTIAL,
+	BLX__ALLOW_DATA
 };
 
 struct blx__allow_rule {
 	enum blx__allow_kind kind;
 	char *pattern;     /* owned; the next two are in the same allocation */
-	const char *user;  /* empty: as the manager runs it */
+	const char *user;  /* empty: as the manager runs it. Of data: the DRBD resource, if any */
 	const char *scope; /* empty: all */
 };
 
@@ -60,6 +62,14 @@ void blx__allow_rules_finish(struct blx__allow_rules *rules);
  * that is not known. NULL: no line does. */
 const struct blx__allow_rule *blx__allow_rules_find(const struct blx__allow_rules *rules,
 	enum blx__allow_kind kind, const char *name, const char *wanted_by);
+
+/* Returns the first line that allows the directory as the unit's data. drbd: its resource, which
+ * the line must name; NULL or empty: none, and the line must name none. NULL: no line does. */
+const struct blx__allow_rule *blx__allow_rules_find_data(
+	const struct blx__allow_rules *rules, const char *path, const char *drbd, const char *unit);
+
+/* Writes the line that would allow such data. */
+void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, size_t size);
 
 /* Returns whether rules has all lines of former, in their order. */
 bool blx__allow_rules_extend(
