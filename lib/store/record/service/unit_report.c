@@ -65,6 +65,8 @@ const char *blx__unit_fault_text(int fault)
 		return "cannot start its guard";
 	case BLX__UNIT_FAULT_NO_PORT:
 		return "has a port in use by another server";
+	case BLX__UNIT_FAULT_NO_DATA:
+		return "does not have the data";
 	default:
 		IMPOSSIBLE("a fault of no known kind");
 	}
@@ -75,6 +77,8 @@ void blx__unit_row_explain(const struct blx__unit_row *row, char *ret_text, size
 	if (row->fault == BLX__UNIT_FAULT_NO_PORT && row->port != 0) {
 		(void)snprintf(ret_text, size, "has port %u in use by another server: %s",
 			(unsigned)row->port, row->taker);
+	} else if (row->fault == BLX__UNIT_FAULT_NO_DATA && row->data_refusal != 0) {
+		(void)snprintf(ret_text, size, "%s", blx__data_refusal_text(row->data_refusal));
 	} else {
 		(void)snprintf(ret_text, size, "%s", blx__unit_fault_text(row->fault));
 	}
@@ -140,5 +144,21 @@ int64_t blx__gate_token(const char *name, const struct blx__service *service, ui
 	}
 	(void)snprintf(text, sizeof text, "%lld %llu %d", (long long)digest,
 		(unsigned long long)created, is_adopted);
+	return digest_of(text, strlen(text));
+}
+
+int64_t blx__data_token(const struct blx__service *service, uint64_t created)
+{
+	enum blx__data_kind kind = blx__data_kind(&service->data);
+	char text[sizeof service->data.path + 64];
+
+	if ((kind != BLX__DATA_LOCAL && kind != BLX__DATA_REPLICATED) ||
+		service->data_stamp.id != 0 || service->wanted != BLX_SERVICE_RUNNING ||
+		service->owner[0] != '\0') {
+		return 0;
+	}
+	/* With the epoch, no report from before a failed first start counts. */
+	(void)snprintf(text, sizeof text, "%llu %lld %s", (unsigned long long)created,
+		(long long)service->epoch, service->data.path);
 	return digest_of(text, strlen(text));
 }

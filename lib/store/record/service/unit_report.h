@@ -16,6 +16,7 @@
 #define BLX_RECORD_UNIT_REPORT_H
 
 #include "store/kv/tree.h"
+#include "store/record/service/data_dir.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
 
@@ -45,7 +46,9 @@ enum blx__unit_fault {
 	BLX__UNIT_FAULT_NO_USER = 9,
 	BLX__UNIT_FAULT_NO_CARRIER = 10,
 	BLX__UNIT_FAULT_NO_GUARD = 11,
-	BLX__UNIT_FAULT_NO_PORT = 12 /* another server has it */
+	BLX__UNIT_FAULT_NO_PORT = 12, /* another server has it */
+	/* From BLX__FORMAT_DATA on: it has refused a start. It checks its directory again. */
+	BLX__UNIT_FAULT_NO_DATA = 13
 };
 
 struct blx__unit_row {
@@ -60,6 +63,11 @@ struct blx__unit_row {
 	/* Of BLX__UNIT_FAULT_NO_PORT: the port, and the unit of the server that has it. */
 	int64_t port;
 	char taker[BLX__TAKER_SIZE];
+	/* From BLX__FORMAT_DATA on: what the host has at the path of the service's data. It counts
+	 * only if data_token is blx__data_token(). Every host with the service in view reports. */
+	int64_t data_token;
+	int data;         /* enum blx__data_content */
+	int data_refusal; /* of BLX__UNIT_FAULT_NO_DATA: enum blx__data_refusal */
 };
 
 struct blx__unit_report {
@@ -106,5 +114,10 @@ int64_t blx__gate_digest_due(const char *name, const struct blx__service *servic
  * revision of the record, so that a confirmation never counts for a later service of that name.
  * An adopted service has another token, with which only its owner says whether the unit runs. */
 int64_t blx__gate_token(const char *name, const struct blx__service *service, uint64_t created);
+
+/* Returns the token with which hosts report what they have at the path of the service's data; 0:
+ * they report nothing. They do so while a service with local or replicated data, and without a
+ * stamp, is to run and has no owner. */
+int64_t blx__data_token(const struct blx__service *service, uint64_t created);
 
 #endif

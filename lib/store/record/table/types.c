@@ -65,7 +65,12 @@ const struct blx__record blx__use_record =
 	RECORD("a use", BLX__USES_DIR, struct blx__service_use, use_fields);
 
 static const char *const unit_faults[] = {"None", "NotInstalled", "Masked", "Invalid", "Forbidden",
-	"Runner", "Disks", "Macs", "NoProgram", "NoUser", "NoCarrier", "NoGuard", "NoPort", NULL};
+	"Runner", "Disks", "Macs", "NoProgram", "NoUser", "NoCarrier", "NoGuard", "NoPort",
+	"NoData", NULL};
+static const char *const data_contents[] = {
+	"Unknown", "Empty", "Unstamped", "Stamped", "Sent", "Hidden", NULL};
+static const char *const data_refusals[] = {"None", "Missing", "Unmounted", "Empty", "Unstamped",
+	"Damaged", "Foreign", "Namesake", "Old", "Sent", "Partial", "NotListed", "Unchecked", NULL};
 
 static const struct blx__field unit_row_fields[] = {
 	{TEXT(struct blx__unit_row, service), ALWAYS},
@@ -75,6 +80,9 @@ static const struct blx__field unit_row_fields[] = {
 	{TEXT(struct blx__unit_row, unfenceable)},
 	{INTEGER(struct blx__unit_row, port, 0, UINT16_MAX)},
 	{TEXT(struct blx__unit_row, taker)},
+	{COUNTER(struct blx__unit_row, data_token)},
+	{ENUM(struct blx__unit_row, data, data_contents)},
+	{ENUM(struct blx__unit_row, data_refusal, data_refusals)},
 };
 
 static const struct blx__record unit_row_record =
