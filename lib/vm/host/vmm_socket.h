@@ -6,16 +6,14 @@
 #ifndef BLX_HOST_VMM_SOCKET_H
 #define BLX_HOST_VMM_SOCKET_H
 
-#include "core/os/env.h"
 #include "vm/host/vmm_wire.h"
+#include "workload/host/run/helper_socket.h"
 
 struct blx__vmm_socket {
 	struct blx__vmm vmm; /* first */
-	struct blx__env *env;
-	const char *path;
+	struct blx__helper_socket socket;
 	const char *address;
 	struct blx__vmm_ports ports;
-	unsigned streams; /* that are open, or closing */
 };
 
 /* Borrows all arguments. address is that of this member. */
@@ -25,7 +23,7 @@ void blx__vmm_socket_init(struct blx__vmm_socket *helper, struct blx__env *env, 
 /* Returns whether nothing of the table is left on the loop. */
 static inline bool blx__vmm_socket_idle(const struct blx__vmm_socket *helper)
 {
-	return helper->streams == 0;
+	return helper->socket.streams == 0;
 }
 
 #endif

@@ -10,8 +10,6 @@
 #include "core/base/buf.h"
 #include "vm/host/vmm.h"
 
-#define BLX__VMM_LINE_MAX 16384
-
 /* The TCP ports at which a host receives copies. */
 struct blx__vmm_ports {
 	uint16_t first;

@@ -116,7 +116,7 @@ Test(vmm_socket, a_line_that_is_no_answer_ends_the_call, .init = begin, .fini = 
 
 Test(vmm_socket, a_line_without_end_ends_the_call, .init = begin, .fini = end)
 {
-	static char line[BLX__VMM_LINE_MAX + 2];
+	static char line[BLX__HELPER_LINE_MAX + 2];
 
 	say(memset(line, ' ', sizeof line - 1));
 
