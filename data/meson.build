@@ -12,11 +12,14 @@ if dep_systemd.found()
   unit_paths = ['-e', 's|/usr/bin/|@0@/|'.format(prefix / get_option('bindir')),
     '-e', 's|/usr/sbin/|@0@/|'.format(prefix / get_option('sbindir'))]
   foreach unit : ['blixard.service', 'blixard-agentd.service', 'blixard-agentd.socket',
-    'blixard-logs.socket', 'blixard-logs@.service',
+    'blixard-data.socket', 'blixard-data@.service', 'blixard-logs.socket', 'blixard-logs@.service',
     'blixard-vm.socket', 'blixard-vm@.service', 'blixard-gates.service', 'microvm@.service']
     configure_file(input: unit, output: unit, command: [sed, unit_paths, '@INPUT@'], capture: true,
       install_dir: prefix / get_option('systemdsystemunitdir'))
   endforeach
+  # Also a member that blixard.service does not start needs it.
+  install_symlink('blixard-data.socket', pointing_to: '../blixard-data.socket',
+    install_dir: prefix / get_option('systemdsystemunitdir') / 'sockets.target.wants')
   foreach scope : ['system', 'user']
     install_data('blixard-generator', install_mode: 'rwxr-xr-x',
       install_dir: prefix / (scope == 'system' ? import('fs').parent(get_option('systemdsystemunitdir'))

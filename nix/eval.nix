@@ -44,6 +44,7 @@ assert config.environment.etc."blixard.conf".text == "log-level = debug\nservice
 assert config.environment.etc."blixard.units".text == "unit microvm@*.service\n";
 assert config.networking.firewall.allowedTCPPorts == [ 7400 ];
 assert config.networking.firewall.allowedTCPPortRanges == [{ from = 7410; to = 7469; }];
+assert config.systemd.sockets.blixard-data.wantedBy == [ "sockets.target" ];
 assert config.systemd.sockets.blixard-logs.wantedBy == [ "sockets.target" ];
 assert config.systemd.sockets.blixard-vm.wantedBy == [ "sockets.target" ];
 assert !config.systemd.services.blixard.stopIfChanged;

@@ -135,6 +135,7 @@ in
     systemd.packages = [ cfg.package ];
     systemd.tmpfiles.packages = [ cfg.package ];
     systemd.sockets.blixard-agentd.wantedBy = [ "sockets.target" ];
+    systemd.sockets.blixard-data.wantedBy = [ "sockets.target" ];
     systemd.sockets.blixard-logs.wantedBy = [ "sockets.target" ];
     systemd.services.blixard = {
       wantedBy = [ "multi-user.target" ];

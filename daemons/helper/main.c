@@ -3,6 +3,7 @@
  * blixard-helper: does for a member what the member's sandbox forbids. systemd starts one process
  * for each connection, which is its standard input and output. The helper trusts no request.
  */
+#include "data.h"
 #include "host.h"
 #include "last_run.h"
 #include "logs.h"
@@ -29,6 +30,8 @@ static const struct mode {
 	{"vm", "/var/lib/microvms", vm_serve, "acts on the microVMs in DIR (/var/lib/microvms)"},
 	{"logs", "/etc", logs_serve,
 		"prints the journal of a unit that DIR/blixard.units allows (/etc)"},
+	{"data", "/etc", data_serve,
+		"checks and stamps a directory that DIR/blixard.units allows (/etc)"},
 };
 
 #define MODES_COUNT (sizeof modes / sizeof modes[0])

@@ -61,7 +61,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %systemd_post blixard.service
 
 %preun -n blixard
-%systemd_preun blixard.service
+%systemd_preun blixard.service blixard-data.socket
 
 # Services of the cluster run on while the member is restarted.
 %postun -n blixard
@@ -107,6 +107,7 @@ systemd-sysusers %{_sysusersdir}/blixard.conf && systemd-tmpfiles --create %{_tm
 %{_datadir}/zsh/site-functions/_blixard
 %{_unitdir}/blixard*
 %{_unitdir}/microvm@.service
+%{_unitdir}/sockets.target.wants/blixard-data.socket
 %{_systemdgeneratordir}/blixard-generator
 %{_systemdusergeneratordir}/blixard-generator
 %config(noreplace) %{_sysconfdir}/needrestart/conf.d/blixard.conf

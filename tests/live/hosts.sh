@@ -22,10 +22,22 @@ hosts_down() {
 	cleanup
 }
 
+# The socket of "blixard-helper data", at boot as a package has it. The helper is that of the build.
+host_data_socket() { # I
+	local units=$dir/h$1/units from=$rig/../../../data
+	local helper=${BLIXARD_HELPER:-${BLIXARD%/cli/*}/daemons/helper/blixard-helper}
+	mkdir -p "$units/sockets.target.wants"
+	sed /^SocketUser=/d "$from/blixard-data.socket" >"$units/blixard-data.socket"
+	sed "s|^ExecStart=/usr/sbin/blixard-helper|ExecStart=$helper|" "$from/blixard-data@.service" \
+		>"$units/blixard-data@.service"
+	ln -sf ../blixard-data.socket "$units/sockets.target.wants/"
+}
+
 host_unit() { # I ARGUMENT...: the member of the host, as a unit that is there at boot
 	local i=$1
 	shift
 	mkdir -p "$dir/h$i/units/multi-user.target.wants"
+	host_data_socket "$i"
 	cat >"$dir/h$i/units/blixard.service" <<-UNIT
 		[Unit]
 		After=dbus.service dbus.socket

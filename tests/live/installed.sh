@@ -17,6 +17,9 @@ installed_unit() { # I
 			-e "s|^ExecStart=/usr/sbin/blixard-agentd|ExecStart=$AGENTD --guard $BLIXARD|" \
 			"$data/$name" >"$units/$name"
 	done
+	host_data_socket "$1"
+	cp "$data/blixard-data.socket" "$units" # with its user, who is made after the boot
+	rm "$units/sockets.target.wants/blixard-data.socket"
 	mkdir "$units/blixard.service.d" "$units/blixard-agentd.service.d"
 	printf '[Service]\nPrivateTmp=no\nProtectHome=read-only\nRestart=no\nStandardError=append:%s\n' \
 		"$dir/h$1.log" >"$units/blixard.service.d/test.conf"

@@ -21,7 +21,8 @@ static void answer_release(struct blx__module *module, struct blx__request *requ
 
 static bool service_is_idle(struct blx__module *module)
 {
-	return blx__vmm_socket_idle(&service_of(module)->helper);
+	return blx__vmm_socket_idle(&service_of(module)->helper) &&
+	       service_of(module)->data_helper.socket.streams == 0;
 }
 
 static void service_free(struct blx__module *module)
@@ -69,4 +70,6 @@ void blx__service_use_units(struct blx__service_module *service, struct blx__uni
 		blx__group_info(group)->identity->address, service->migration_ports);
 	steward->agent.vm_driver = &blx__driver_vm;
 	steward->agent.vmm = &service->helper.vmm;
+	blx__data_socket_init(&service->data_helper, blx__group_env(group), BLX__DATA_SOCKET);
+	steward->agent.data_dirs = &service->data_helper.dirs;
 }

@@ -6,6 +6,7 @@
 #ifndef BLX_SERVICE_MODULE_H
 #define BLX_SERVICE_MODULE_H
 
+#include "systemd/member/data_socket.h"
 #include "workload/member/module.h"
 #include "vm/host/vmm_socket.h"
 
@@ -14,6 +15,7 @@ struct blx__service_module {
 	struct blx__node *node;                  /* borrowed */
 	struct blx__migration_module *migration; /* borrowed */
 	struct blx__vmm_socket helper;
+	struct blx__data_socket data_helper;
 	struct blx__vmm_ports migration_ports; /* set them before the units */
 	struct blx__units *owned_units;        /* destroyed with the module; NULL: none */
 };

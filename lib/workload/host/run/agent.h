@@ -28,6 +28,7 @@
 
 struct blx__agent_answer;
 struct blx__agent_entry;
+struct blx__data_dirs;
 struct blx__driver;
 struct blx__probe;
 struct blx__prober;
@@ -116,9 +117,10 @@ struct blx__agent {
 	/* Both borrowed; set them before the first look. NULL: this host runs no VMs. */
 	const struct blx__driver *vm_driver;
 	struct blx__vmm *vmm;
-	const char *own_address;         /* borrowed; the member's. NULL: no TCP and HTTP checks */
-	struct blx__prober *prober;      /* owned; NULL: not needed yet */
-	char published[BLX__DETAIL_MAX]; /* of agent_published.c, by that revision of the node */
+	struct blx__data_dirs *data_dirs; /* likewise; NULL: it runs no service that has data */
+	const char *own_address;          /* borrowed; the member's. NULL: no TCP and HTTP checks */
+	struct blx__prober *prober;       /* owned; NULL: not needed yet */
+	char published[BLX__DETAIL_MAX];  /* of agent_published.c, by that revision of the node */
 	uint64_t published_revision;
 	struct blx__agent_answer *answers; /* owned; of agent_order.c */
 	char node[BLX_NAME_SIZE];
