@@ -207,8 +207,10 @@ static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step
 /* Reports a failed start or restart. */
 static void tell_failed(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
-	tell(step, BLX_SERVICE_FAILED, BLX_REASON_START_FAILED, view->failed->message);
-	step->is_failure = true;
+	tell(step, BLX_SERVICE_FAILED,
+		view->lacks_data ? BLX_REASON_NO_DATA : BLX_REASON_START_FAILED,
+		view->failed->message);
+	step->is_failure = !view->lacks_data;
 	step->was_restarted = true;
 }
 

@@ -126,16 +126,17 @@ struct blx__agent_view {
 	const char *crash;
 	bool said_restarts;      /* the last report of this run was one of such a crash */
 	const blx_error *failed; /* result of the last failed start, not reported yet; NULL: none */
-	bool doubts_failure;     /* a shutdown that is not known yet may have caused it */
-	bool stop_failed;        /* the last stop did not stop the unit */
-	bool untidy;             /* units that it needs may run, although it does not */
-	bool awaits_leader;      /* a restart needs a stop timeout that the leader must agree to */
-	bool silent;             /* nothing was heard of the unit for some seconds */
-	int readiness;           /* enum blx_readiness, by its check or its driver */
-	const char *unready;     /* why it is NotReady; NULL or empty: not known in this run */
-	const char *unfit;       /* what the host lacks to start the unit; NULL: nothing is known */
-	const char *paused;      /* the detail for a guest that is paused; NULL: it is not */
-	bool is_dead;            /* by its check (decide/readiness.h) */
+	bool lacks_data;     /* that start was refused for the data, so the unit has not failed */
+	bool doubts_failure; /* a shutdown that is not known yet may have caused it */
+	bool stop_failed;    /* the last stop did not stop the unit */
+	bool untidy;         /* units that it needs may run, although it does not */
+	bool awaits_leader;  /* a restart needs a stop timeout that the leader must agree to */
+	bool silent;         /* nothing was heard of the unit for some seconds */
+	int readiness;       /* enum blx_readiness, by its check or its driver */
+	const char *unready; /* why it is NotReady; NULL or empty: not known in this run */
+	const char *unfit;   /* what the host lacks to start the unit; NULL: nothing is known */
+	const char *paused;  /* the detail for a guest that is paused; NULL: it is not */
+	bool is_dead;        /* by its check (decide/readiness.h) */
 	bool is_death_reported;
 	struct blx__reach reach;
 	bool may_renew_cause; /* the record has had its cause for long enough */

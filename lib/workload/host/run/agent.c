@@ -69,6 +69,7 @@ static void entry_destroy(struct blx__agent_entry *entry)
 	entry->agent->count--;
 	entry->agent->units_due = true;
 	blx__free(entry->after);
+	blx__free(entry->data);
 	blx__free(entry->parts_strings);
 	blx__free(entry->inputs.sources);
 	blx__free(entry);
@@ -178,13 +179,18 @@ static bool concerns(const struct blx__agent_wish *wish)
 }
 
 /* The name of a removed VM may become that of a service. */
-static void choose_driver(struct blx__agent_entry *entry)
+static void choose_driver(struct blx__agent_entry *entry, const struct blx__service *service)
 {
+	const struct blx__driver *driver = &blx__driver_unit;
+
 	if (entry->wish.vm && entry->agent->vm_driver != NULL) {
-		entry->driver = entry->agent->vm_driver;
-	} else if (entry->driver != &blx__driver_unit) {
+		driver = entry->agent->vm_driver;
+	} else if (!service->shared && blx__data_kind(&service->data) != BLX__DATA_NONE) {
+		driver = &blx__driver_data;
+	}
+	if (entry->driver != driver) {
 		entry->driver->end(entry);
-		entry->driver = &blx__driver_unit;
+		entry->driver = driver;
 	}
 }
 
@@ -209,7 +215,8 @@ static void entry_take(struct blx__agent_entry *entry, const struct blx__service
 	if (agent->stands_down) {
 		blx__agent_wish_stand_down(&entry->wish);
 	}
-	choose_driver(entry);
+	choose_driver(entry, service);
+	blx__agent_data_take(entry, service, item->create_revision);
 	blx__agent_inputs_take(entry, service);
 	blx__agent_ports_take(entry, service);
 	if ((agent->shards.is_sharded || agent->has_losers) &&

@@ -13,6 +13,7 @@
 
 struct blx__agent_after;
 struct blx__agent_check;
+struct blx__agent_data;
 struct blx__agent_sources;
 struct blx__vm_job;
 struct blx__vm_watch;
@@ -147,6 +148,7 @@ struct blx__agent_entry {
 
 	struct blx__agent_check *check; /* owned; NULL: it has none, or is not to run here */
 	struct blx__agent_after *after; /* owned; NULL: no start has needed it */
+	struct blx__agent_data *data;   /* owned; NULL: the service has never had data */
 
 	struct blx__run_memory run; /* of a job */
 	/* The status is newer than what host/shutdown has read, so shuts_down may be outdated. */
@@ -339,6 +341,23 @@ bool blx__agent_inputs_are_unreported(
 /* Corrects that. */
 void blx__agent_inputs_report(const struct blx__agent_entry *entry, const struct blx__tree *tree,
 	struct blx__service *service);
+
+/* ---- agent_data.c ---- */
+
+/* Call after entry->wish was set from the record, and the driver was chosen. */
+void blx__agent_data_take(
+	struct blx__agent_entry *entry, const struct blx__service *service, uint64_t created);
+
+/* Returns whether the record lacks a stamp that this host has written, or why its start waits. */
+bool blx__agent_data_is_unreported(const struct blx__agent_entry *entry);
+/* Adds that. Each report must, so that no stamp comes after the report of a stop. */
+void blx__agent_data_report(struct blx__agent_entry *entry, struct blx__service *service);
+
+/* Returns whether this host has refused a start for the data, and would do so again. */
+bool blx__agent_lacks_data(const struct blx__agent_entry *entry);
+
+/* Fills the fields about data of a row whose fault is set. */
+void blx__agent_row_add_data(const struct blx__agent_entry *entry, struct blx__unit_row *row);
 
 /* ---- agent_list.c ---- */
 

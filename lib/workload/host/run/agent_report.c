@@ -91,7 +91,8 @@ static int stored_fault(const struct blx__agent_entry *entry)
 	const struct blx__unit_row *row = stored_row(entry);
 	const struct blx__agent_entry *winner;
 
-	if (row == NULL || row->fault == BLX__UNIT_FAULT_NONE) {
+	if (row == NULL || row->fault == BLX__UNIT_FAULT_NONE ||
+		row->fault == BLX__UNIT_FAULT_NO_DATA) {
 		return BLX__UNIT_FAULT_NONE;
 	}
 	winner = entry->loser ? blx__agent_winner_of(entry) : NULL;
@@ -111,6 +112,9 @@ int blx__agent_unit_fault(const struct blx__agent_entry *entry)
 	}
 	if (entry->wish.vm && entry->vm_fault != BLX__UNIT_FAULT_NONE) {
 		return entry->vm_fault;
+	}
+	if (blx__agent_lacks_data(entry)) {
+		return BLX__UNIT_FAULT_NO_DATA;
 	}
 	if (!blx__agent_is_answered(entry)) {
 		return stored_fault(entry);
@@ -213,6 +217,7 @@ static enum rank row_of(const struct blx__agent_entry *entry, struct blx__unit_r
 	}
 	ret_row->fault = blx__agent_unit_fault(entry);
 	blx__agent_row_name_taker(entry, ret_row);
+	blx__agent_row_add_data(entry, ret_row);
 	if (is_adopted) {
 		confirm_adoption(entry, ret_row);
 	} else {
@@ -222,7 +227,7 @@ static enum rank row_of(const struct blx__agent_entry *entry, struct blx__unit_r
 	if (ret_row->fault != BLX__UNIT_FAULT_NONE && entry->was_given) {
 		return RANK_GIVEN_FAULT;
 	}
-	if (ret_row->gate != 0) {
+	if (ret_row->gate != 0 || ret_row->data_token != 0) {
 		return RANK_GATE;
 	}
 	return ret_row->fault != BLX__UNIT_FAULT_NONE || ret_row->active ? RANK_OTHER : RANKS;

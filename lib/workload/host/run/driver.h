@@ -44,6 +44,8 @@ struct blx__driver {
 
 /* The driver of whatever needs only the table of units. Other drivers are handed to the agent. */
 extern const struct blx__driver blx__driver_unit;
+/* That of services with data. */
+extern const struct blx__driver blx__driver_data;
 
 /* Writes a target's answer, if rv of can_run is one. Returns whether it is. */
 bool blx__driver_answer(struct blx__migration *migration, int rv, const char *why);
