@@ -195,6 +195,9 @@ static int start(const struct host *host, struct unit *unit, const struct blx__u
 		unit->copy = 0;
 		unit->has_copy = false;
 		unit->status.main_pid++;
+		if (call->setup != NULL && call->setup->parts.data_kind != BLX__DATA_NONE) {
+			data_dirs_note_start(host, call->setup);
+		}
 	}
 	set(unit, strcmp(program, "/hang") == 0 ? BLX_UNIT_ACTIVATING : BLX_UNIT_ACTIVE);
 	return 0;
@@ -392,6 +395,7 @@ static void units_step(struct host *host)
 	unsigned i;
 	unsigned k;
 
+	data_dirs_step(host);
 	for (i = 0; i < host->count; i++) {
 		struct unit *unit = &host->list[i];
 
@@ -541,6 +545,8 @@ static void host_begin(struct host *host)
 	fleet_host_init(&host->base, &units_ops);
 	host->base.agent.vm_driver = &blx__driver_vm;
 	host->base.agent.vmm = &host->vmm;
+	host->data_dirs.ops = &data_dirs_ops;
+	host->base.agent.data_dirs = &host->data_dirs;
 }
 
 void cluster_restart(const char *name)

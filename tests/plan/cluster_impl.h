@@ -5,6 +5,7 @@
 
 #include "cluster.h"
 
+#include "support/fake_data.h"
 #include "vm/host/vmm.h"
 #include "unit/workload/host/fleet.h"
 
@@ -45,9 +46,16 @@ struct unit {
 	struct blx__vmm_call *asked[CALLS_MAX];
 };
 
+struct data_order {
+	struct blx__data_call *call; /* NULL: the slot is free */
+	uint64_t until_ns;
+};
+
 struct host {
 	struct fleet_host base; /* first */
 	struct blx__vmm vmm;
+	struct blx__data_dirs data_dirs;
+	struct data_order data_orders[UNITS_MAX];
 	struct blx__image *old; /* owned; what its other replicas have; NULL: they are current */
 	bool is_system_old;     /* it has that of the system group instead */
 	bool has_doubts;
@@ -69,6 +77,7 @@ struct world {
 	struct host hosts[HOSTS_MAX];
 	unsigned count;
 	char twice[BLX_NAME_SIZE];
+	struct fake_data data;
 };
 
 extern struct world world;
@@ -76,5 +85,11 @@ extern struct world world;
 struct host *known_host(const char *name);
 void cluster_set_version(void);
 void host_finish(struct host *host);
+
+/* data_dirs.c */
+extern const struct blx__data_dirs_ops data_dirs_ops;
+void data_dirs_step(struct host *host);
+/* A new process of a unit with data writes to its directory once. */
+void data_dirs_note_start(const struct host *host, const struct blx__unit_setup *setup);
 
 #endif

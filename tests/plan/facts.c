@@ -396,6 +396,8 @@ const struct fact facts[] = {
 	{"* has skipped * times", job_has_skipped},
 	{"* was started * times", has_booted},
 	{"the copies of * are ...", copies_are}, /* as copies_running() */
+	{"the directory * on * has * writes", data_dir_has_writes},
+	{"the directory * on * has the serial *", data_dir_has_serial},
 	{"* keeps ...", inputs_are_kept},
 	{"* has * records", has_records},
 	{"the last version of * is *", last_version_is},

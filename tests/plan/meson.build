@@ -10,11 +10,12 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
   test('plan-' + name, plan_scenario, args: [files(name + '.scn')], suite: 'unit')
 endforeach
 
-plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'oracle.c', 'regions.c'),
+plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'oracle.c', 'regions.c',
+    'data_dirs.c', '../support/fake_data.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
-plan_story = executable('plan-story', files('colocation.c', 'facts.c', 'inputs.c', 'jobs.c', 'plans.c', 'story.c'),
+plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'facts.c', 'inputs.c', 'jobs.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 foreach name : [
     'address', 'adoption', 'beside', 'companion',
@@ -24,6 +25,7 @@ foreach name : [
     'colocation-rollback',
     'contradiction', 'crash', 'drain', 'drain-broken-target', 'drain-nowhere-to-go',
     'failover',
+    'stamp-local', 'stamp-shared', 'stamp-faults', 'stamp-running',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-changed', 'unit-missing', 'long-name', 'migration',
     'migration-aborted', 'migration-shared',

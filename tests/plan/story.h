@@ -36,6 +36,13 @@ bool plan_of_failover_is(char **args);
 bool plan_of_restore_is(char **args);
 bool plan_of_fill_is(char **args);
 
+/* data_phrases.c */
+void data_dir_change(char **args);
+void data_dir_copy(char **args);
+void data_storage_set(char **args);
+bool data_dir_has_writes(char **args);
+bool data_dir_has_serial(char **args);
+
 /* jobs.c */
 void job_define(char **args);
 void job_run(char **args);

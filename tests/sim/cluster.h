@@ -19,6 +19,7 @@ struct sim_cluster {
 	struct sim_checks checks;
 	struct sim_checks far_checks; /* of the members from plan->near on, if that is not 0 */
 	struct sim_copies copies;
+	struct fake_data data_dirs;
 	struct sim_regions *regions; /* borrowed; NULL: all members are of one cluster */
 	struct sim_vms *vms;         /* borrowed; NULL: the units are those of plain services */
 	struct sim_groups *groups;   /* borrowed; NULL: there is only the system group */

@@ -48,6 +48,7 @@ void sim_member_init(struct sim_member *member, struct sim_cluster *cluster, uns
 	(void)snprintf(member->socket, sizeof member->socket, SIM_SOCKET, number + 1);
 	sim_env_init(&member->env, &cluster->net, number, member->name);
 	sim_manager_init(&member->manager, &member->env, &cluster->copies, number);
+	sim_data_helper_init(&member->data_helper, &member->env, &cluster->data_dirs, number);
 	member->env.after = on_after;
 	member->env.data = member;
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {
@@ -65,6 +66,7 @@ void sim_member_finish(struct sim_member *member)
 	if (member->image != NULL) {
 		sim_inode_unref(member->image);
 	}
+	sim_data_helper_finish(&member->data_helper);
 	sim_manager_finish(&member->manager);
 	sim_env_finish(&member->env);
 }
@@ -239,6 +241,7 @@ static int open_and_begin(struct sim_member *member, blx_error *error)
 	if (sim_plan_has_units(plan)) {
 		blx__service_use_units(service, &member->manager.units);
 		service->migration->steward.agent.own_address = member->address; /* listeners.h */
+		service->migration->steward.agent.data_dirs = &member->data_helper.dirs;
 	}
 	if (plan->vms > 0) {
 		service->migration->steward.agent.vmm =
@@ -283,6 +286,7 @@ static void end_process(struct sim_member *member, enum sim_end how)
 	if (member->cluster->vms != NULL) {
 		sim_helper_on_end(&member->cluster->vms->helpers[member->number]);
 	}
+	sim_data_helper_on_end(&member->data_helper);
 	sim_manager_on_end(&member->manager, how == SIM_END_POWER);
 	sim_env_end(&member->env, how);
 }

@@ -7,6 +7,7 @@
 #define SIM_MEMBER_H
 
 #include "sim/world/env.h"
+#include "data_helper.h"
 #include "manager.h"
 #include "cluster/member/node.h"
 #include "plan.h"
@@ -24,6 +25,7 @@ enum sim_member_state {
 struct sim_member {
 	struct sim_env env; /* first: its memory and disk are this member's */
 	struct sim_manager manager;
+	struct sim_data_helper data_helper;
 	struct sim_cluster *cluster; /* borrowed */
 	unsigned number;
 	char name[8];

@@ -63,6 +63,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'conditions.c', 'drills.c', 'host_list.c', 'listeners.c', 'mutate_availability.c', 'outages.c',
     'parts.c',
     'region_services.c', 'trespassers.c',
+    'data_helper.c', '../support/fake_data.c',
     'watchers.c', 'wish.c', 'workload.c', '../plan/oracle.c', '../support/script.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
