@@ -12,6 +12,7 @@ if dep_systemd.found()
   unit_paths = ['-e', 's|/usr/bin/|@0@/|'.format(prefix / get_option('bindir')),
     '-e', 's|/usr/sbin/|@0@/|'.format(prefix / get_option('sbindir'))]
   foreach unit : ['blixard.service', 'blixard-agentd.service', 'blixard-agentd.socket',
+    'blixard-drbd@.service', 'blixard-drbd-monitor@.service',
     'blixard-data.socket', 'blixard-data@.service', 'blixard-logs.socket', 'blixard-logs@.service',
     'blixard-vm.socket', 'blixard-vm@.service', 'blixard-gates.service', 'microvm@.service']
     configure_file(input: unit, output: unit, command: [sed, unit_paths, '@INPUT@'], capture: true,

@@ -131,6 +131,12 @@ test('live-lock_tree', find_program('lock_tree.sh'), env: live_env, depends: bli
   suite: 'live', timeout: 180)
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')
 test('live-beats', find_program('beats.py'), args: ['--selftest'], suite: 'live')
+drbd_member = executable('drbd-member', files('drbd_member.c'),
+  include_directories: [inc_public, inc_lib], link_with: blixard_layers,
+  dependencies: ops_deps + [dep_raft, dep_uv, dep_systemd])
+test('live-drbd', find_program('drbd.sh'),
+  env: {'BLIXARD': blixard_exe.full_path(), 'MEMBER': drbd_member.full_path()},
+  depends: [blixard_exe, drbd_member], suite: 'live', timeout: 180)
 alone = ['demo', 'demo_user', 'watch', 'lease_expiry', 'record', 'place']
 foreach name : alone + ['full_disk', 'bad_input', 'membership', 'grow', 'views', 'nodes', 'ca', 'tls',
   'acl', 'change_over', 'client', 'impostor', 'rotate_killed', 'tokens', 'alone', 'doctor', 'recover_shards',

@@ -25,6 +25,7 @@ PATIENT = ("--timeout", "30s")  # for a command that waits for many writes to th
 QUIET = {"node-run", "guard", "gate", "lock"} | {
     "svc-logs", "svc-release", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
     "vm-restart", "migrate-show", "migrate-abort", "job-logs", "job-wait"} | {
+    "drbd-promote", "drbd-demote", "drbd-monitor", "drbd-fence-peer"} | {  # see drbd.sh
     "node-confirm-off"} | {  # needs a silent host: see stay.sh
     "vm-logs", "vm-console", "vm-balloon", "vm-copy-disks"}  # see channels.sh
 
