@@ -14,6 +14,7 @@ if dep_systemd.found()
   units_files += files('unit_lacks.c', 'unit_needs.c', 'unit_read_exec.c')
   subdir('guard')
   subdir('address')
+  subdir('parts')
 else
   units_files = files('unit_none.c')
 endif

@@ -31,4 +31,25 @@ int blx__start_permits_grant(const char *run_dir, const struct blx__hold *hold, 
  * and its units must be able to restart before the next hold. */
 int blx__start_permits_restore(const char *run_dir, blx_error *error);
 
+/* A unit of the system's manager may have two further permits, which only a start grants. A stop,
+ * a hold without the unit and the end of the guard revoke them. */
+enum blx__permit {
+	BLX__PERMIT_START, /* the one above */
+	BLX__PERMIT_PARTS, /* a condition of its parts, which cannot be bound to the guard */
+	BLX__PERMIT_DATA   /* a condition of the unit: its data has been checked */
+};
+
+void blx__permit_path(const char *run_dir, enum blx__permit permit, const char *unit,
+	char ret_path[BLX__START_PERMIT_PATH_SIZE]);
+/* Returns the unit if path has the form of such a permit, and otherwise NULL. */
+const char *blx__permit_unit_of(const char *path, enum blx__permit permit);
+
+bool blx__permit_exists(const char *run_dir, enum blx__permit permit, const char *unit);
+int blx__permit_grant(
+	const char *run_dir, enum blx__permit permit, const char *unit, blx_error *error);
+void blx__permit_revoke(const char *run_dir, enum blx__permit permit, const char *unit);
+
+/* The guard ends. Revokes the two further permits of each unit that does not stay. */
+void blx__permits_lapse(const char *run_dir);
+
 #endif

@@ -8,6 +8,7 @@
  * A variable or a credential can make an allowed unit run other code, so each name needs a line.
  */
 #include "store/record/table/names.h"
+#include "systemd/units/parts.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_list.h"
 
@@ -199,6 +200,56 @@ int blx__unit_address_allowed(
 	return blx__error_set(error, BLX_EPERM,
 		"%s: this host does not allow the address %s; allow it by a line \"address\" in %s",
 		unit, address, bus->allow->path);
+}
+
+static int part_allowed(struct blx__unit_bus *bus, const char *unit, const char *service,
+	const char *part, blx_error *error)
+{
+	int rv = blx__unit_allowed(bus, "", part, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if (strcmp(part, unit) == 0 || (strcmp(strrchr(part, '.'), ".service") != 0 &&
+					       strcmp(strrchr(part, '.'), ".mount") != 0)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"%s: its part %s must be a mount or another service", unit, part);
+	}
+	return service != NULL ? blx__unit_service_allowed(bus, part, service, error) : 0;
+}
+
+/* The name becomes a part of paths and of drop-ins. */
+static bool is_resource(const char *drbd)
+{
+	char unit[BLX_UNIT_NAME_SIZE];
+
+	(void)snprintf(unit, sizeof unit, "%s.service", drbd);
+	return blx__unit_name_ok(unit);
+}
+
+int blx__unit_parts_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
+	const char *service, const struct blx__unit_parts *parts, blx_error *error)
+{
+	int rv = 0;
+
+	if (!blx__unit_parts_any(parts)) {
+		return 0;
+	}
+	if (bus->holds_nothing || blx__unit_manager_name(bus, manager)[0] != '\0' ||
+		(bus->manager != NULL && strcmp(bus->manager, "system") != 0)) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s: data and parts need the system's service manager", unit);
+	}
+	for (size_t i = 0; rv == 0 && i < parts->count; i++) {
+		rv = part_allowed(bus, unit, service, parts->units[i], error);
+	}
+	if (rv == 0 && parts->drbd != NULL && !is_resource(parts->drbd)) {
+		rv = blx__error_set(error, BLX_EINVAL, "%s: invalid name of a DRBD resource", unit);
+	}
+	return rv != 0 || parts->data_path == NULL || bus->allow == NULL
+		       ? rv
+		       : blx__allow_list_check_data(
+				 bus->allow, parts->data_path, parts->drbd, unit, error);
 }
 
 /* In a list that separates units, a line without unit= would allow the name to all of them. */

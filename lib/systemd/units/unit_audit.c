@@ -97,7 +97,7 @@ bool blx__unit_audit_begin(struct blx__unit_audit *audit, const struct blx__unit
 		audit->is_doubted = false;
 	} else if (audit->is_doubted && blx__mono_ms(audit->env) >= audit->search_due_ms) {
 		audit->search = blx__pulled_search(
-			audit->manager, read->bus, audit->unit, on_searched, audit);
+			audit->manager, read->bus, audit->unit, audit->parts, on_searched, audit);
 		audit->is_doubted = audit->search == NULL;
 	}
 	poll_later(audit);
@@ -111,6 +111,9 @@ bool blx__unit_audit_tell(
 
 	if (text[0] == '\0' && audit->has_escaped) {
 		text = ESCAPED;
+	}
+	if (text[0] == '\0' && audit->of_parts != NULL) {
+		text = audit->of_parts;
 	}
 	if (strcmp(unfenceable, text) == 0) {
 		return false;

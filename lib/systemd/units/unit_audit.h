@@ -19,6 +19,8 @@ struct blx__unit_audit {
 	blx__unit_audit_cb *searched; /* the search that blx__unit_audit_begin() began has ended */
 	blx__unit_audit_cb *due;      /* read the unit again */
 	void *data;
+	const struct blx__parts_list *parts; /* the owner lends these two, if the unit has parts */
+	const char *of_parts;                /* a finding about them; empty: none */
 	bool is_doubted; /* the owner sets it when files of units may have changed */
 
 	struct blx__pulled *search; /* owned; NULL: none is in flight */

@@ -46,6 +46,7 @@ static int on_properties(sd_bus_message *m, void *data, sd_bus_error *error)
 	(void)error;
 	if (path != NULL) {
 		blx__unit_watches_read(manager, path);
+		blx__unit_watches_read_parts(manager, m);
 	}
 	return 0;
 }
@@ -147,6 +148,10 @@ static int allowed(struct blx__unit_bus *bus, struct blx__unit_call *call, blx_e
 		blx__unit_is_found(bus, blx__unit_manager_name(bus, call->manager), call->unit)) {
 		*error = (blx_error)BLX_ERROR_INIT;
 		return 0;
+	}
+	if (rv == 0 && setup != NULL) {
+		rv = blx__unit_parts_allowed(
+			bus, call->manager, call->unit, setup->service, &setup->parts, error);
 	}
 	return rv != 0 || setup == NULL || setup->node == NULL
 		       ? rv

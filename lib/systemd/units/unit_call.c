@@ -114,6 +114,7 @@ void blx__doing_finish(struct blx__doing *doing)
 	blx__unit_gate_drop(doing->gating);
 	doing->gating = NULL;
 	blx__unit_gater_reset(&doing->gater);
+	blx__doing_parts_drop(doing);
 	blx__unit_reload_drop(&doing->reload);
 	blx__doing_yield(doing);
 	blx__timer_stop(bus->env, &doing->timer);
@@ -135,6 +136,7 @@ void blx__unit_call_tell(struct blx__list *link)
 
 	INVARIANT(call->impl == doing); /* done() is called once */
 
+	blx__free(doing->parts);
 	blx__free(doing);
 	call->impl = NULL;
 	call->done(call, &error);
@@ -257,6 +259,7 @@ void blx__unit_call_begin(struct blx__unit_manager *manager, struct blx__unit_ca
 		blx__doing_fail(doing, BLX_EBUSY, "another operation on this unit is in progress");
 		return;
 	}
+	blx__doing_revoke_permits(doing);
 	blx__doing_step(doing);
 }
 

@@ -24,13 +24,23 @@ struct blx__unit_loaded {
 	bool needs_reload; /* NeedDaemonReload */
 	bool has_drop_in;  /* the drop-in of the gate is among DropInPaths */
 	bool has_kill_drop_in;
-	bool is_bound;       /* to the guard */
-	bool pulls_in;       /* a unit of which blx__pulled_is_candidate() holds */
-	bool needs_permit;   /* as a condition: units/start_permit.h */
-	bool requires_gate;  /* as a unit of its own */
-	uint32_t gate_sum;   /* blx__unit_gate_sum() of the gate as a command; 0: none */
-	uint32_t inputs_sum; /* of the drop-in of units/unit_inputs.h; 0: none */
-	uint64_t stop_us;    /* TimeoutStopUSec */
+	bool is_bound;          /* to the guard */
+	bool pulls_in;          /* a unit of which blx__pulled_is_candidate() holds */
+	bool needs_permit;      /* as a condition: units/start_permit.h */
+	bool requires_gate;     /* as a unit of its own */
+	uint32_t gate_sum;      /* blx__unit_gate_sum() of the gate as a command; 0: none */
+	uint32_t inputs_sum;    /* of the drop-in of units/unit_inputs.h; 0: none */
+	uint64_t stop_us;       /* TimeoutStopUSec */
+	bool has_parts_drop_in; /* that binds it to its parts: units/parts/list.h */
+	bool needs_data_permit;
+
+	/* Of a part. */
+	bool needs_parts_permit; /* of the unit that the read names */
+	char part_of[64];        /* another unit whose parts permit it needs; empty: none */
+	bool follows_guard;      /* it stops when the guard does */
+	bool has_file;
+	bool is_of_host; /* a target pulls it in, or another unit triggers it */
+	bool is_early;   /* it is ordered before all ordinary services */
 };
 
 /* What a start of a unit needs from its host. */

@@ -67,6 +67,7 @@ struct blx__doing {
 	struct blx__unit_reload reload;  /* follows a removal */
 	bool is_removed;                 /* the files of the gate are gone */
 	int removal;                     /* the result of that */
+	struct blx__doing_parts *parts;  /* owned; NULL: no step has needed it */
 	int keeper_verb;                 /* last asked for the keeper of its address; 0: none */
 	unsigned polls;                  /* reads that have found the transient unit loaded */
 	struct blx__timer poll;          /* takes the step again */
@@ -119,6 +120,23 @@ void blx__doing_remove_address(struct blx__doing *doing);
 void blx__doing_keeper_ended(struct blx__doing *doing, const char *result);
 /* Returns whether the operation is a stop that has an address to remove. */
 bool blx__doing_stops_address(const struct blx__doing *doing);
+
+/* ---- parts/steps.c ---- */
+
+/* The steps "raise" and "lower", and the end of one of their jobs. */
+void blx__doing_raise(struct blx__doing *doing);
+void blx__doing_lower(struct blx__doing *doing);
+void blx__doing_part_ended(struct blx__doing *doing, const char *result);
+/* Returns whether the unit has parts or data, by the files of its gate. */
+bool blx__doing_has_parts(const struct blx__doing *doing);
+/* Call before the first step. */
+void blx__doing_revoke_permits(const struct blx__doing *doing);
+/* Begins to remove the gates of the parts. Returns false if the operation has failed. The second
+ * function gives the result, once the unit's own gate has been removed after them. */
+bool blx__doing_release_parts(struct blx__doing *doing);
+int blx__doing_parts_removal(const struct blx__doing *doing, blx_error *error);
+/* Ends the queries and waits of doing->parts. */
+void blx__doing_parts_drop(struct blx__doing *doing);
 
 /* ---- unit_deliver.c ---- */
 

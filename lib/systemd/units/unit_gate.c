@@ -185,8 +185,9 @@ static int result_of(const struct blx__unit_gating *gating, blx_error *error)
 
 	if (rv < 0) {
 		return blx__error_set(error, blx__code_of_errno(-rv),
-			"%s the drop-in %s/" BLX__DROP_IN " below %s: %s",
+			"%s the drop-in %s/%s below %s: %s",
 			gating->change == REMOVE ? "remove" : "write", gating->files.unit_d,
+			gating->files.name[0] != '\0' ? gating->files.name : BLX__DROP_IN,
 			gating->dirs.drop_ins, strerror(-rv));
 	}
 	if ((rv & BLX__GATE_VOLATILE) != 0 && !bus->has_warned_volatile) {
@@ -353,6 +354,32 @@ int blx__unit_gate_remove(struct blx__unit_manager *manager, const char *unit,
 		return fail_memory(unit, error);
 	}
 	gating->change = REMOVE;
+	return gating_begin(gating, ret_gating);
+}
+
+int blx__unit_gate_put(struct blx__unit_manager *manager, const char *unit, const char *name,
+	struct blx__buf *text, blx__unit_gate_cb *cb, void *data,
+	struct blx__unit_gating **ret_gating, blx_error *error)
+{
+	struct blx__unit_gating *gating =
+		text == NULL || blx__buf_ok(text)
+			? gating_make(manager->owner, manager->name, unit, cb, data)
+			: NULL;
+
+	PRE(strlen(name) < sizeof gating->files.name);
+
+	if (gating == NULL) {
+		if (text != NULL) {
+			blx__buf_finish(text);
+		}
+		return fail_memory(unit, error);
+	}
+	memcpy(gating->files.name, name, strlen(name));
+	if (text != NULL) {
+		gating->files.text = *text;
+	} else {
+		gating->change = REMOVE;
+	}
 	return gating_begin(gating, ret_gating);
 }
 

@@ -66,6 +66,11 @@ void blx__unit_dir_stamp(int dir_fd)
 	}
 }
 
+static const char *name_of(const struct blx__gate_files *files)
+{
+	return files->name[0] != '\0' ? files->name : BLX__DROP_IN;
+}
+
 /* Writes the gate's unit first, so that it exists when the drop-in requires it. */
 int blx__gate_files_write(int dir_fd, const struct blx__gate_files *files, bool is_dry)
 {
@@ -84,7 +89,7 @@ int blx__gate_files_write(int dir_fd, const struct blx__gate_files *files, bool 
 	}
 	if (rv >= 0 && (!form->is_optional || faccessat(fd, BLX__DROP_IN, F_OK, 0) == 0)) {
 		rv = blx__gate_results(
-			rv, write_file(fd, BLX__DROP_IN, text->data, text->len, is_dry));
+			rv, write_file(fd, name_of(files), text->data, text->len, is_dry));
 	}
 	(void)close(fd);
 	if (rv != 0 && !is_dry) {
@@ -113,8 +118,10 @@ int blx__gate_files_remove(int dir_fd, const struct blx__gate_files *files, bool
 	if (fd < 0) {
 		return fd == -ENOTDIR || fd == -ELOOP ? 0 : fd; /* no file was written there */
 	}
-	rv = blx__gate_file_remove(fd, BLX__DROP_IN, is_dry);
-	rv = blx__gate_results(rv, blx__gate_file_remove(fd, BLX__KILL_DROP_IN, is_dry));
+	rv = blx__gate_file_remove(fd, name_of(files), is_dry);
+	if (files->name[0] == '\0') {
+		rv = blx__gate_results(rv, blx__gate_file_remove(fd, BLX__KILL_DROP_IN, is_dry));
+	}
 	if (rv > 0 && !is_dry) {
 		rv = blx__gate_results(rv, sync_fd(fd));
 		(void)unlinkat(dir_fd, files->unit_d, AT_REMOVEDIR); /* if it is empty */

@@ -12,6 +12,7 @@
 
 struct blx__gate_files {
 	char unit_d[BLX_UNIT_NAME_SIZE + 2];
+	char name[32]; /* of the only file; empty: the files are those of the gate */
 	struct blx__unit_gate_form form;
 	struct blx__buf text;
 	struct blx__buf gate_unit; /* empty if the gate is a command */

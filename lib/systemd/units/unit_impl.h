@@ -125,6 +125,10 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 int blx__unit_address_allowed(
 	const struct blx__unit_bus *bus, const char *unit, const char *address, blx_error *error);
 
+/* Likewise: the named parts and the data of a unit. service may be NULL. BLX_EPERM, BLX_EINVAL. */
+int blx__unit_parts_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
+	const char *service, const struct blx__unit_parts *parts, blx_error *error);
+
 /* Likewise: whether this service may start the unit, and a variable or a credential of the unit. */
 int blx__unit_service_allowed(
 	const struct blx__unit_bus *bus, const char *unit, const char *service, blx_error *error);
@@ -199,6 +203,11 @@ int blx__unit_gate_write(struct blx__unit_manager *manager, const char *unit,
 /* Removes the files in the same way. */
 int blx__unit_gate_remove(struct blx__unit_manager *manager, const char *unit,
 	blx__unit_gate_cb *cb, void *data, struct blx__unit_gating **ret_gating, blx_error *error);
+/* Writes one other file among the unit's drop-ins in the same way, and takes text. NULL: removes
+ * the file. */
+int blx__unit_gate_put(struct blx__unit_manager *manager, const char *unit, const char *name,
+	struct blx__buf *text, blx__unit_gate_cb *cb, void *data,
+	struct blx__unit_gating **ret_gating, blx_error *error);
 /* Returns whether the gate has a file outside of users' directories. manager is a name of
  * blx__unit_manager_name(). */
 bool blx__unit_gate_exists(struct blx__unit_bus *bus, const char *manager, const char *unit);
@@ -310,6 +319,8 @@ struct blx__unit_read {
 	blx_unit_status status;
 	struct blx__unit_facts facts;
 	bool wants_exec; /* set by the caller: also read facts.exec */
+	const char *
+		part_of; /* likewise, and borrowed: the unit that has this one as a part; or NULL */
 	char **triggers; /* owned, may be NULL: the units that start this one; valid until cb
 			  * returns */
 	void (*cb)(struct blx__unit_read *read, const blx_unit_status *status);
@@ -324,6 +335,8 @@ void blx__unit_read_exec(struct blx__unit_exec *exec, sd_bus_message *m);
 
 /* Returns the enum blx_unit_load for a LoadState of systemd. */
 int blx__unit_load_of(const char *state);
+/* Returns the enum blx_unit_active for an ActiveState. */
+int blx__unit_active_of(const char *state);
 
 /* ---- unit_clear.c ---- */
 
@@ -430,6 +443,8 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 
 /* Reads the watched unit with this object path again; NULL: all of them. */
 void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path);
+/* Reads each watched unit again if this PropertiesChanged is news about one of its parts. */
+void blx__unit_watches_read_parts(struct blx__unit_manager *manager, sd_bus_message *signal);
 /* The entry name of the directory id has changed. name NULL: anything may have. */
 void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const char *name);
 /* What the host lacks may have changed. Tells the watches of all managers later. */

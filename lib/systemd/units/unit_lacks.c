@@ -161,6 +161,12 @@ static unsigned results_of(const struct blx__unit_lacks *lacks, char text[BLX__U
 		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE,
 			"see \"journalctl -u " BLX__GUARD_UNIT "\"");
 	}
+	if (lacks->of_parts != NULL && lacks->of_parts[0] != '\0') {
+		if (bits == 0) {
+			(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", lacks->of_parts);
+		}
+		bits |= BLX__UNIT_LACKS_PART;
+	}
 	blx__carrier_tell(&lacks->carrier, &bits, text);
 	return bits;
 }

@@ -9,6 +9,7 @@
 /* Zeroed: it lacks nothing. */
 struct blx__unit_lacks {
 	struct blx__unit_manager *manager; /* borrowed, like the next */
+	const char *of_parts; /* the owner may lend it: the part that the host lacks; empty: none */
 	struct blx__unit_watch *watch;
 	struct blx__unit_need *program; /* NULL: none is known; likewise the next */
 	struct blx__unit_need *user;

@@ -93,6 +93,10 @@ void blx__doing_job_ended(struct blx__doing *doing, const char *result)
 		blx__doing_keeper_ended(doing, result);
 		return;
 	}
+	if (doing->step == STEP_RAISE || doing->step == STEP_LOWER) {
+		blx__doing_part_ended(doing, result);
+		return;
+	}
 	if (doing->call->verb == BLX__UNIT_CHECK) {
 		end_check(doing, result);
 		return;

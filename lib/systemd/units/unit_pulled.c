@@ -14,6 +14,7 @@
 struct blx__pulled {
 	sd_bus *bus; /* borrowed */
 	sd_bus_slot *slot;
+	const struct blx__parts_list *parts;       /* borrowed; may be NULL */
 	char units[UNITS_MAX][BLX_UNIT_NAME_SIZE]; /* the first is the exclusive unit */
 	char permit[BLX__START_PERMIT_PATH_SIZE];  /* of that unit, on this host */
 	size_t count;
@@ -190,16 +191,13 @@ static void note_finding(struct blx__pulled *search, const char *unit, bool is_p
 			unit, unit);
 	} else if (text[0] == '\0' && strcmp(type_of(unit), "mount") == 0) {
 		(void)snprintf(text, size,
-			"a refused start still mounts %.80s, and a stop leaves it mounted; bind "
-			"the "
-			"mount to the unit and its permit, as blixard-gate(1) shows",
-			unit);
+			"a refused start still mounts %.80s, and a stop leaves it mounted; stop "
+			"the service, and give it --parts %.80s",
+			unit, unit);
 	} else if (text[0] == '\0') {
 		(void)snprintf(text, size,
-			"it pulls in %.80s, which has no gate; make that the service's unit, bind "
-			"it "
-			"to the unit as blixard-gate(1) shows, or enable it if all hosts may run "
-			"it",
+			"it pulls in %.80s, which has no gate; name it in the service's --parts, "
+			"make it the service's unit, or enable it if all hosts may run it",
 			unit);
 	}
 	search->is_final = is_part;
@@ -224,6 +222,9 @@ static bool judge(struct blx__pulled *search, const struct relation *relation)
 	bool is_part = is_service && relation->is_part;
 	bool is_trigger = is_in((const char *const[]){"socket", "timer", "path", NULL}, type);
 
+	if (search->parts != NULL && blx__parts_list_has(search->parts, unit)) {
+		return relation->is_loaded;
+	}
 	if (relation->has_wrong_permit) {
 		note_wrong_permit(search, unit);
 		return false;
@@ -283,7 +284,7 @@ static bool search_ask(struct blx__pulled *search)
 }
 
 struct blx__pulled *blx__pulled_search(const struct blx__unit_manager *manager, sd_bus *bus,
-	const char *unit, blx__pulled_cb *cb, void *data)
+	const char *unit, const struct blx__parts_list *parts, blx__pulled_cb *cb, void *data)
 {
 	struct blx__pulled *search = blx__calloc(1, sizeof *search);
 
@@ -292,6 +293,7 @@ struct blx__pulled *blx__pulled_search(const struct blx__unit_manager *manager, 
 	}
 	blx__start_permit_path(manager->owner->run_dir, manager->name, unit, search->permit);
 	search->bus = bus;
+	search->parts = parts;
 	search->cb = cb;
 	search->data = data;
 	(void)snprintf(search->units[search->count++], BLX_UNIT_NAME_SIZE, "%s", unit);

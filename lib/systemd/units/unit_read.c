@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
 #include "store/record/service/command_escape.h"
+#include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/unit_command.h"
 #include "systemd/units/unit_inputs.h"
@@ -63,7 +64,7 @@ int blx__unit_load_of(const char *state)
 
 /* A state of a later systemd may have processes, so it never counts as down. "refreshing" is a
  * running unit whose mounts are being changed. */
-static int active_of(const char *state)
+int blx__unit_active_of(const char *state)
 {
 	static const char *const actives[] = {"", "inactive", "activating", "active", "reloading",
 		"deactivating", "failed", "maintenance", NULL};
@@ -82,7 +83,7 @@ static void set_text(struct blx__unit_read *read, const char *key, const char *v
 	if (strcmp(key, "LoadState") == 0) {
 		status->load = blx__unit_load_of(value);
 	} else if (strcmp(key, "ActiveState") == 0) {
-		status->active = active_of(value);
+		status->active = blx__unit_active_of(value);
 	} else if (strcmp(key, "SubState") == 0) {
 		(void)snprintf(status->sub, sizeof status->sub, "%s", value);
 	} else if (strcmp(key, "Id") == 0) {
@@ -96,6 +97,8 @@ static void set_text(struct blx__unit_read *read, const char *key, const char *v
 		facts->walled = facts->walled || value[0] != '\0';
 	} else if (strcmp(key, "KillMode") == 0) {
 		facts->leaves = strcmp(value, "process") == 0 || strcmp(value, "none") == 0;
+	} else if (strcmp(key, "FragmentPath") == 0) {
+		facts->loaded.has_file = value[0] != '\0';
 	} else if (strcmp(key, "ControlGroup") == 0) {
 		facts->has_cgroup = value[0] != '\0';
 	} else if (strcmp(key, "DevicePolicy") == 0) {
@@ -207,18 +210,35 @@ static void set_entry(struct blx__unit_loaded *loaded, const char *key, const ch
 		loaded->inputs_sum ^= blx__unit_inputs_sum_of(name + 1);
 		loaded->has_drop_in |= strcmp(name + 1, BLX__DROP_IN) == 0;
 		loaded->has_kill_drop_in |= strcmp(name + 1, BLX__KILL_DROP_IN) == 0;
+		loaded->has_parts_drop_in |= strcmp(name + 1, BLX__PARTS_DROP_IN) == 0;
+	}
+}
+
+static void set_part_entry(struct blx__unit_loaded *loaded, const char *key, const char *entry)
+{
+	const char *type = strrchr(entry, '.');
+
+	if (strcmp(key, "Before") == 0) {
+		loaded->is_early |= strcmp(entry, "local-fs.target") == 0 ||
+				    strcmp(entry, "sysinit.target") == 0;
+	} else if (strcmp(key, "StopPropagatedFrom") == 0) {
+		loaded->follows_guard |= strcmp(entry, BLX__GUARD_UNIT) == 0;
+	} else {
+		loaded->is_of_host |= strcmp(key, "TriggeredBy") == 0 ||
+				      (type != NULL && strcmp(type, ".target") == 0);
 	}
 }
 
 /* Reads a list that may show a part of the gate. */
-static int take_entries(struct blx__unit_loaded *loaded, sd_bus_message *m, const char *key)
+static int take_entries(struct blx__unit_loaded *loaded, sd_bus_message *m, const char *key,
+	void (*set)(struct blx__unit_loaded *loaded, const char *key, const char *entry))
 {
 	const char *entry;
 	int rv = sd_bus_message_enter_container(m, 'v', "as");
 
 	rv = rv < 0 ? rv : sd_bus_message_enter_container(m, 'a', "s");
 	while (rv > 0 && (rv = sd_bus_message_read(m, "s", &entry)) > 0) {
-		set_entry(loaded, key, entry);
+		set(loaded, key, entry);
 	}
 	rv = rv < 0 ? rv : sd_bus_message_exit_container(m);
 	return rv < 0 ? rv : sd_bus_message_exit_container(m);
@@ -228,10 +248,15 @@ static int take_list(struct blx__unit_read *read, sd_bus_message *m, const char 
 {
 	static const char *const keys[] = {
 		"BindsTo", "Requires", "Wants", "Upholds", "DropInPaths", NULL};
+	static const char *const part_keys[] = {
+		"Before", "StopPropagatedFrom", "RequiredBy", "WantedBy", "TriggeredBy", NULL};
 	int rv;
 
 	if (index_of(keys, key) >= 0) {
-		return take_entries(&read->facts.loaded, m, key);
+		return take_entries(&read->facts.loaded, m, key, set_entry);
+	}
+	if (read->part_of != NULL && index_of(part_keys, key) >= 0) {
+		return take_entries(&read->facts.loaded, m, key, set_part_entry);
 	}
 	if (strcmp(key, "TriggeredBy") != 0 || read->triggers != NULL) {
 		return sd_bus_message_skip(m, "v");
@@ -239,6 +264,26 @@ static int take_list(struct blx__unit_read *read, sd_bus_message *m, const char 
 	rv = sd_bus_message_enter_container(m, 'v', "as");
 	rv = rv < 0 ? rv : sd_bus_message_read_strv(m, &read->triggers);
 	return rv < 0 ? rv : sd_bus_message_exit_container(m);
+}
+
+/* Returns whether the path of a condition is a permit. "Id" precedes "Conditions". */
+static bool take_permit(struct blx__unit_read *read, const char *path)
+{
+	struct blx__unit_loaded *loaded = &read->facts.loaded;
+	const char *owner = blx__permit_unit_of(path, BLX__PERMIT_PARTS);
+
+	if (blx__start_permit_is_path(path, read->status.id)) {
+		loaded->needs_permit = true;
+	} else if (blx__permit_unit_of(path, BLX__PERMIT_DATA) != NULL) {
+		loaded->needs_data_permit = true;
+	} else if (owner == NULL || read->part_of == NULL) {
+		return false;
+	} else if (strcmp(owner, read->part_of) == 0) {
+		loaded->needs_parts_permit = true;
+	} else {
+		(void)snprintf(loaded->part_of, sizeof loaded->part_of, "%s", owner);
+	}
+	return true;
 }
 
 /* Reads one entry of "Conditions": its type, whether it is one of several, whether it is
@@ -258,9 +303,8 @@ static int take_condition(struct blx__unit_read *read, sd_bus_message *m)
 		return rv;
 	}
 	if (strcmp(what, "ConditionPathExists") == 0 && !trigger && !negated &&
-		blx__start_permit_is_path(of, read->status.id)) { /* "Id" precedes "Conditions" */
-		facts->loaded.needs_permit = true;
-		facts->lacked_permit = came_to < 0;
+		take_permit(read, of)) {
+		facts->lacked_permit = facts->lacked_permit || came_to < 0;
 		return rv;
 	}
 	(void)snprintf(

@@ -6,6 +6,7 @@
 #include "systemd/units/guard/list.h"
 #include "systemd/units/stay.h"
 #include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_gate_files.h"
 #include "systemd/units/unit_inputs.h"
 
 static void go_on(struct blx__doing *doing)
@@ -67,10 +68,13 @@ static void look(struct blx__doing *doing)
 static void on_removed(void *data, int result, const blx_error *error)
 {
 	struct blx__doing *doing = data;
+	blx_error why = *error;
 
 	doing->gating = NULL;
+	result = result < 0 ? result
+			    : blx__gate_results(result, blx__doing_parts_removal(doing, &why));
 	if (result < 0) {
-		blx__doing_fail(doing, error->code, "%s", error->message);
+		blx__doing_fail(doing, why.code, "%s", why.message);
 		return;
 	}
 	doing->is_removed = true;
@@ -115,6 +119,9 @@ void blx__doing_release(struct blx__doing *doing)
 		return;
 	}
 	result = note(doing, &error);
+	if (result == 0 && !blx__doing_release_parts(doing)) {
+		return;
+	}
 	if (result == 0) {
 		result = blx__unit_gate_remove(doing->manager, doing->call->unit, on_removed, doing,
 			&doing->gating, &error);

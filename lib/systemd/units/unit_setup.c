@@ -3,6 +3,7 @@
 #include "core/os/fd.h"
 #include "systemd/units/guard/list.h"
 #include "core/os/text_file.h"
+#include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
 #include "systemd/units/unit_command.h"
@@ -288,6 +289,23 @@ static int add_binding(
 	return add_condition(m, path);
 }
 
+/* The step "raise" has written the index. */
+static int add_parts(const struct blx__unit_manager *manager, sd_bus_message *m, const char *unit,
+	const struct blx__unit_setup *setup)
+{
+	char permit[BLX__START_PERMIT_PATH_SIZE];
+	struct blx__parts_list list;
+	int rv = 0;
+
+	(void)blx__parts_index_read(manager, unit, &list);
+	for (size_t i = 0; rv >= 0 && i < list.count; i++) {
+		rv = sd_bus_message_append(m, "(sv)(sv)", "BindsTo", "as", 1, list.names[i],
+			"After", "as", 1, list.names[i]);
+	}
+	blx__permit_path(manager->owner->run_dir, BLX__PERMIT_DATA, unit, permit);
+	return rv < 0 || setup->parts.data_kind == BLX__DATA_NONE ? rv : add_condition(m, permit);
+}
+
 static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const char *unit,
 	const struct blx__unit_setup *setup)
 {
@@ -315,6 +333,7 @@ static int add_setup(struct blx__unit_manager *manager, sd_bus_message *m, const
 	blx__start_permit_path(owner->run_dir, manager->name, unit, permit);
 	rv = rv < 0 ? rv : add_condition(m, permit);
 	rv = rv < 0 ? rv : add_binding(manager, m, unit, setup->stays);
+	rv = rv < 0 ? rv : add_parts(manager, m, unit, setup);
 	return rv < 0 ? rv : sd_bus_message_append(m, "(sv)", "After", "as", 1, BLX__GUARD_UNIT);
 }
 

@@ -10,11 +10,12 @@
 
 /* ---- queries -------------------------------------------------------------------- */
 
-/* An address may outlast a unit that systemd has unloaded. */
+/* An address and parts may outlast a unit that systemd has unloaded. */
 static void on_error(struct blx__doing *doing, sd_bus_message *m)
 {
 	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".NoSuchUnit") &&
-		(doing->call->verb == BLX__UNIT_HALT || blx__doing_stops_address(doing))) {
+		(doing->call->verb == BLX__UNIT_HALT || blx__doing_stops_address(doing) ||
+			(blx__doing_is_stop(doing) && blx__doing_has_parts(doing)))) {
 		blx__doing_next(doing);
 	} else {
 		blx__doing_fail_by(doing, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
@@ -324,6 +325,60 @@ static bool has_step(int verb, enum step step)
 	return verb != BLX__UNIT_HALT || step == STEP_ASK || step == STEP_END;
 }
 
+static void step_take(struct blx__doing *doing, sd_bus *bus)
+{
+	switch (doing->step) {
+	case STEP_GUARD:
+		step_guard(doing, bus);
+		break;
+	case STEP_DELIVER:
+		blx__doing_deliver(doing);
+		break;
+	case STEP_LOAD:
+		blx__doing_load(doing);
+		break;
+	case STEP_STOP:
+		blx__doing_stop(doing);
+		break;
+	case STEP_CLEAR:
+		step_clear(doing);
+		break;
+	case STEP_FORGET:
+		blx__doing_forget(doing);
+		break;
+	case STEP_FILES:
+		step_files(doing);
+		break;
+	case STEP_NOTE:
+		blx__doing_next(doing);
+		break;
+	case STEP_RAISE:
+		blx__doing_raise(doing);
+		break;
+	case STEP_ADDRESS:
+		blx__doing_add_address(doing);
+		break;
+	case STEP_ASK:
+		step_ask(doing);
+		break;
+	case STEP_REMOVE:
+		blx__doing_remove_address(doing);
+		break;
+	case STEP_LOWER:
+		blx__doing_lower(doing);
+		break;
+	case STEP_LET_GO:
+		blx__doing_next(doing);
+		break;
+	case STEP_LOOK:
+		blx__doing_look(doing);
+		break;
+	case STEP_END:
+		blx__doing_finish(doing);
+		break;
+	}
+}
+
 void blx__doing_step(struct blx__doing *doing)
 {
 	sd_bus *bus = blx__bus_get(doing->manager->bus);
@@ -352,56 +407,7 @@ void blx__doing_step(struct blx__doing *doing)
 	while (!has_step(doing->call->verb, doing->step)) {
 		doing->step++;
 	}
-	switch (doing->step) {
-	case STEP_GUARD:
-		step_guard(doing, bus);
-		break;
-	case STEP_DELIVER:
-		blx__doing_deliver(doing);
-		break;
-	case STEP_LOAD:
-		blx__doing_load(doing);
-		break;
-	case STEP_STOP:
-		blx__doing_stop(doing);
-		break;
-	case STEP_CLEAR:
-		step_clear(doing);
-		break;
-	case STEP_FORGET:
-		blx__doing_forget(doing);
-		break;
-	case STEP_FILES:
-		step_files(doing);
-		break;
-	case STEP_NOTE:
-		blx__doing_next(doing);
-		break;
-	case STEP_RAISE:
-		blx__doing_next(doing);
-		break;
-	case STEP_ADDRESS:
-		blx__doing_add_address(doing);
-		break;
-	case STEP_ASK:
-		step_ask(doing);
-		break;
-	case STEP_REMOVE:
-		blx__doing_remove_address(doing);
-		break;
-	case STEP_LOWER:
-		blx__doing_next(doing);
-		break;
-	case STEP_LET_GO:
-		blx__doing_next(doing);
-		break;
-	case STEP_LOOK:
-		blx__doing_look(doing);
-		break;
-	case STEP_END:
-		blx__doing_finish(doing);
-		break;
-	}
+	step_take(doing, bus);
 }
 
 void blx__doing_next(struct blx__doing *doing)

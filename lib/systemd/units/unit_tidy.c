@@ -7,6 +7,7 @@
 #include "store/record/table/names.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/parts/list.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 
@@ -99,7 +100,8 @@ void blx__unit_fence_sweep(struct blx__unit_bus *bus)
 	}
 	while ((at = readdir(dir)) != NULL) {
 		if (blx__unit_name_ok(at->d_name) && !blx__unit_is_found(bus, "", at->d_name) &&
-			!blx__unit_gate_exists(bus, "", at->d_name)) {
+			!blx__unit_gate_exists(bus, "", at->d_name) &&
+			!blx__part_is_gated(bus, at->d_name)) {
 			blx__fence_list_clear(path, at->d_name);
 		}
 	}

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/parts/watch.h"
 #include "systemd/units/unit_audit.h"
 #include "systemd/units/unit_gater.h"
 #include "systemd/units/unit_lacks.h"
@@ -19,6 +20,10 @@
 
 /* Pause after a change of a file, in which further changes may follow. */
 #define SETTLE_MS 200
+
+/* Interval between the reads of gated parts. No signal tells of a mount whose unit is not loaded.
+ */
+#define PARTS_POLL_MS 5000
 
 /* A control group that outlasts this many kills has no process that still runs. */
 #define KILLS_MAX 3
@@ -52,6 +57,8 @@ struct blx__watched {
 	unsigned kills;            /* of these */
 	bool has_warned;           /* that the unit is not gated */
 	struct blx__unit_lacks lacks;
+	struct blx__parts_watch
+		*parts; /* owned; NULL: none. While they are read, so is the watch */
 	struct blx__unit_may may;
 	bool asks; /* whether this process may manage the unit is not known yet */
 };
@@ -82,12 +89,24 @@ static void add_address(struct blx__watched *watched, blx_unit_status *status)
 	}
 }
 
+static void add_parts(struct blx__watched *watched, blx_unit_status *status)
+{
+	if (watched->parts != NULL && is_down(status)) {
+		blx__parts_watch_amend(watched->parts, status);
+		if (!is_down(status)) { /* a hold may end that, too */
+			(void)blx__timer_start_ms(
+				watched->manager->owner->env, &watched->retry, SETTLE_MS);
+		}
+	}
+}
+
 static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 {
 	struct blx__unit_watch *watch = watched->watch;
-	bool is_pending =
-		watch->gated && (status->active == BLX_UNIT_LOST || watched->gater.is_pending ||
-					watched->is_ungated || watched->has_leftovers);
+	bool is_pending = watch->gated &&
+			  (status->active == BLX_UNIT_LOST || watched->gater.is_pending ||
+				  watched->is_ungated || watched->has_leftovers ||
+				  (watched->parts != NULL && watched->parts->gate.is_pending));
 
 	if (watched->is_refused || (!watched->told && status->active != BLX_UNIT_LOST &&
 					   blx__unit_lacks_are_pending(&watched->lacks))) {
@@ -117,6 +136,7 @@ static void tell(struct blx__watched *watched, const blx_unit_status *of_unit)
 	blx_unit_status status;
 
 	memcpy(&status, of_unit, sizeof status); /* it is compared with its padding */
+	add_parts(watched, &status);
 	add_address(watched, &status);
 	tell_as(watched, &status);
 }
@@ -249,6 +269,41 @@ static bool gate(struct blx__watched *watched, const blx_unit_status *status)
 	return true;
 }
 
+static void on_parts_gate(struct blx__parts_gate *gate, const blx_error *error)
+{
+	struct blx__watched *watched = gate->data;
+
+	on_gater(&watched->gater, error);
+}
+
+/* Only a start changes the parts on the owner. */
+static void gate_parts(struct blx__watched *watched)
+{
+	struct blx__parts_watch *parts = watched->parts;
+
+	if (parts == NULL || !watched->watch->gated || watched->is_ungated) {
+		return;
+	}
+	if (parts->scan.list.count > 0) {
+		(void)blx__timer_start_ms(
+			watched->manager->owner->env, &watched->retry, PARTS_POLL_MS);
+	}
+	switch (blx__parts_gate_step(&parts->gate, &parts->scan, &watched->read, true)) {
+	case BLX__GATER_FAILED:
+		warn_ungated(watched, parts->gate.error.message);
+		read_later(watched);
+		break;
+	case BLX__GATER_DONE:
+		if (parts->gate.is_pending && parts->up[0] == '\0') {
+			(void)snprintf(
+				parts->unfenceable, sizeof parts->unfenceable, BLX__PARTS_IGNORED);
+		}
+		break;
+	default:
+		break;
+	}
+}
+
 bool blx__unit_is_watched_gated(const struct blx__unit_manager *manager, const char *unit)
 {
 	struct blx__list *at;
@@ -288,6 +343,9 @@ void blx__unit_watches_ungate(struct blx__unit_manager *manager, const char *uni
 		if (strcmp(watched->watch->unit, unit) == 0) {
 			watched->is_ungated = true;
 			blx__unit_gater_reset(&watched->gater);
+			if (watched->parts != NULL) {
+				blx__parts_gate_drop(&watched->parts->gate);
+			}
 			read_again(watched);
 		}
 	}
@@ -344,6 +402,7 @@ static void read_drop(struct blx__watched *watched)
 	blx__unit_may_drop(&watched->may);
 	blx__unit_gater_reset(&watched->gater);
 	blx__unit_audit_drop(&watched->audit);
+	blx__parts_watch_drop(watched->parts);
 	blx__timer_stop(watched->manager->owner->env, &watched->retry);
 	if (watched->reading) {
 		blx__unit_read_drop(&watched->read);
@@ -382,8 +441,11 @@ static void take_read(struct blx__watched *watched, const blx_unit_status *statu
 		read_again(watched);
 	} else if (status == NULL) {
 		read_later(watched);
-	} else if (!has_gate(watched) || gate(watched, status)) {
-		tell(watched, status);
+	} else {
+		gate_parts(watched);
+		if (!has_gate(watched) || gate(watched, status)) {
+			tell(watched, status);
+		}
 	}
 }
 
@@ -402,17 +464,51 @@ static void on_audit_due(struct blx__unit_audit *audit)
 	read_again(audit->data);
 }
 
+/* Follows the read of the unit, and that of its parts. */
+static void audit_unit(struct blx__watched *watched, bool is_read)
+{
+	const struct blx__unit_watch *watch = watched->watch;
+	blx_unit_status status;
+
+	memcpy(&status, &watched->read.status, sizeof status);
+	if (is_read && watched->parts != NULL) {
+		blx__parts_watch_note(watched->parts);
+	}
+	if (!is_read || !watch->exclusive || watch->is_probe ||
+		!blx__unit_audit_begin(&watched->audit, &watched->read)) {
+		take_read(watched, is_read ? &status : NULL);
+	}
+}
+
+static void on_parts_read(struct blx__parts_scan *scan, bool is_read)
+{
+	audit_unit(scan->data, is_read);
+}
+
 static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 {
 	struct blx__watched *watched = read->data;
-	const struct blx__unit_watch *watch = watched->watch;
 
 	read->triggers = NULL; /* freed on return, and the read may be dropped later */
 	if (watched->asks && status != NULL) {
 		blx__unit_may_begin(&watched->may, read->bus, watched->path);
-	} else if (status == NULL || !watch->exclusive || watch->is_probe ||
-		   !blx__unit_audit_begin(&watched->audit, read)) {
-		take_read(watched, status);
+	} else if (status == NULL || watched->parts == NULL ||
+		   !blx__parts_scan_begin(&watched->parts->scan)) {
+		audit_unit(watched, status != NULL);
+	}
+}
+
+void blx__unit_watches_read_parts(struct blx__unit_manager *manager, sd_bus_message *signal)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &manager->watches) {
+		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
+
+		if (watched->parts != NULL &&
+			blx__parts_scan_has_news(&watched->parts->scan, signal)) {
+			read_again(watched);
+		}
 	}
 }
 
@@ -498,6 +594,8 @@ void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const ch
 
 		if (name == NULL || watched->dir_id == id ||
 			blx__unit_has_file(watched->watch->unit, name) ||
+			(watched->parts != NULL &&
+				blx__parts_watch_has_file(watched->parts, name)) ||
 			(watched->gater.form.walled &&
 				blx__unit_has_file(BLX__GATE_UNITS ".service", name))) {
 			(void)blx__timer_start_ms(
@@ -515,6 +613,9 @@ static int list_check(
 				   bus, watch->manager, watch->unit, watch->program, user, error)
 			 : blx__unit_allowed(bus, watch->manager, watch->unit, error);
 
+	rv = rv != 0 ? rv
+		     : blx__unit_parts_allowed(
+			       bus, watch->manager, watch->unit, NULL, &watch->parts, error);
 	return rv != 0 ? rv : blx__unit_address_allowed(bus, watch->unit, watch->address, error);
 }
 
@@ -605,6 +706,21 @@ static void fence_clear(const struct blx__watched *watched)
 	}
 }
 
+/* Lends the results for the parts to the audit and the lacks, which must have begun. */
+static void parts_connect(struct blx__watched *watched)
+{
+	struct blx__parts_watch *parts = watched->parts;
+
+	if (parts != NULL) {
+		parts->scan.cb = on_parts_read;
+		parts->gate.cb = on_parts_gate;
+		parts->scan.data = parts->gate.data = watched;
+		watched->audit.parts = &parts->scan.list;
+		watched->audit.of_parts = parts->unfenceable;
+		watched->lacks.of_parts = parts->lack;
+	}
+}
+
 int blx__unit_watch_begin(
 	struct blx__unit_bus *bus, struct blx__unit_watch *watch, blx_error *error)
 {
@@ -623,7 +739,9 @@ int blx__unit_watch_begin(
 	}
 	watched = blx__calloc(1, sizeof *watched);
 	if (watched == NULL ||
-		sd_bus_path_encode(BLX__SD_PATH "/unit", watch->unit, &watched->path) < 0) {
+		sd_bus_path_encode(BLX__SD_PATH "/unit", watch->unit, &watched->path) < 0 ||
+		blx__parts_watch_create(manager, watch, &watched->parts) != 0) {
+		free(watched != NULL ? watched->path : NULL);
 		blx__free(watched);
 		return blx__error_set(error, BLX_ENOMEM, "watch %s: out of memory", watch->unit);
 	}
@@ -658,6 +776,7 @@ int blx__unit_watch_begin(
 	blx__list_init(&watched->link);
 	blx__list_push_back(&manager->watches, &watched->link);
 	blx__unit_lacks_begin(&watched->lacks, manager, watch, on_lacks, watched);
+	parts_connect(watched);
 	fence_set(watched);
 	if (blx__bus_get(manager->bus) != NULL) {
 		read_again(watched);
@@ -682,6 +801,7 @@ void blx__unit_watch_end(struct blx__unit_bus *bus, struct blx__unit_watch *watc
 	blx__timer_stop(bus->env, &watched->check);
 	blx__list_remove(&watched->link);
 	blx__unit_manager_rest(watched->manager);
+	blx__parts_watch_destroy(watched->parts);
 	free(watched->path); /* allocated by libsystemd */
 	blx__free(watched);
 	watch->impl = NULL;

@@ -15,8 +15,12 @@ enum blx__unit_lack {
 	/* The guard has failed to start under a valid hold. That matters only to exclusive units.
 	 */
 	BLX__UNIT_LACKS_GUARD = 8,
-	BLX__UNIT_LACKS_ALL = 15
+	BLX__UNIT_LACKS_PART = 16, /* a part of the unit is missing, or is another service's */
+	BLX__UNIT_LACKS_ALL = 31
 };
+
+/* The sub-state of a unit that is down, and whose cause is about one of its parts. */
+#define BLX__SUB_PARTS "parts"
 
 /* Returns whether only the host's packages provide this path. Elsewhere, another unit may mount or
  * fetch a program just before the start. */

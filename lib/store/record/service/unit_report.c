@@ -65,6 +65,8 @@ const char *blx__unit_fault_text(int fault)
 		return "cannot start its guard";
 	case BLX__UNIT_FAULT_NO_PORT:
 		return "has a port in use by another server";
+	case BLX__UNIT_FAULT_NO_PART:
+		return "cannot start a part of the service";
 	case BLX__UNIT_FAULT_NO_DATA:
 		return "does not have the data";
 	default:
@@ -84,14 +86,26 @@ void blx__unit_row_explain(const struct blx__unit_row *row, char *ret_text, size
 	}
 }
 
-bool blx__service_needs_gates(const struct blx__service *service)
+/* Another host must not mount such data, or promote it. */
+static bool has_gated_data(const struct blx__service *service)
+{
+	return blx__data_risks_late_writes(blx__data_kind(&service->data));
+}
+
+static bool needs_gates(const struct blx__service *service, bool with_data)
 {
 	const char *suffix = strrchr(service->unit, '.');
 
 	/* Hosts refuse to run any other type of unit exclusively. */
-	return !service->shared && service->command_count == 0 &&
+	return !service->shared &&
+	       (service->command_count == 0 || service->parts_count > 0 || with_data) &&
 	       blx__manager_driver(service->manager) == NULL &&
 	       (suffix == NULL || strcmp(suffix, ".service") == 0);
+}
+
+bool blx__service_needs_gates(const struct blx__service *service)
+{
+	return needs_gates(service, has_gated_data(service));
 }
 
 /* Returns a number above BLX__GATE_DIGEST_STALE that JSON readers represent exactly. */
@@ -100,21 +114,41 @@ static int64_t digest_of(const void *data, size_t len)
 	return (int64_t)(blx__shard_hash(data, len) >> 12) | (BLX__GATE_DIGEST_STALE + 1);
 }
 
-int64_t blx__gate_digest(const char *name, const struct blx__service *service)
+static int64_t gate_digest(const char *name, const struct blx__service *service, bool with_data)
 {
 	char unit[BLX_UNIT_NAME_SIZE];
-	char text[sizeof unit + sizeof service->manager + 8];
+	char text[sizeof unit + sizeof service->manager + sizeof service->parts +
+		  sizeof service->data + 8];
+	size_t len;
 
 	blx__unit_of(name, service, unit);
-	(void)snprintf(text, sizeof text, "%d %s %s", blx__service_needs_gates(service),
+	len = (size_t)snprintf(text, sizeof text, "%d %s %s", needs_gates(service, with_data),
 		blx__manager_is(service->manager, "") ? "" : service->manager, unit);
+	for (size_t i = 0; i < service->parts_count; i++) {
+		len += (size_t)snprintf(text + len, sizeof text - len, " %s", service->parts[i]);
+	}
+	if (with_data) {
+		(void)snprintf(text + len, sizeof text - len, " %s %s", service->data.drbd,
+			service->data.path);
+	}
 	return digest_of(text, strlen(text));
+}
+
+int64_t blx__gate_digest(const char *name, const struct blx__service *service)
+{
+	return gate_digest(name, service, has_gated_data(service));
 }
 
 int64_t blx__gate_digest_due(const char *name, const struct blx__service *service)
 {
 	if (service->gate_digest == BLX__GATE_DIGEST_STALE && service->owner[0] != '\0' &&
 		service->seen == BLX_SERVICE_RUNNING) {
+		return blx__gate_digest(name, service);
+	}
+	/* It has declared its data while it runs. Its failover must not wait for the lost node. */
+	if (has_gated_data(service) && service->owner[0] != '\0' &&
+		service->wanted == BLX_SERVICE_RUNNING &&
+		service->gate_digest == gate_digest(name, service, false)) {
 		return blx__gate_digest(name, service);
 	}
 	if (service->wanted != BLX_SERVICE_STOPPED ||

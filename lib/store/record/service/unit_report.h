@@ -48,7 +48,8 @@ enum blx__unit_fault {
 	BLX__UNIT_FAULT_NO_GUARD = 11,
 	BLX__UNIT_FAULT_NO_PORT = 12, /* another server has it */
 	/* From BLX__FORMAT_DATA on: it has refused a start. It checks its directory again. */
-	BLX__UNIT_FAULT_NO_DATA = 13
+	BLX__UNIT_FAULT_NO_DATA = 13,
+	BLX__UNIT_FAULT_NO_PART = 14
 };
 
 struct blx__unit_row {
@@ -100,10 +101,10 @@ const char *blx__unit_fault_text(int fault);
 void blx__unit_row_explain(const struct blx__unit_row *row, char *ret_text, size_t size);
 
 /* Returns whether hosts other than its owner could start the service's unit, unless they gate it.
- * The unit of a command line exists only where the cluster starts it. */
+ * The unit of a command line exists only where the cluster starts it, but its parts do not. */
 bool blx__service_needs_gates(const struct blx__service *service);
 
-/* Returns a number that changes with the unit that the service needs gated. */
+/* Returns a number that changes with the unit and the parts that the service needs gated. */
 int64_t blx__gate_digest(const char *name, const struct blx__service *service);
 
 /* Returns the gate_digest that the record should get; 0: it is right. A unit that a stopped service

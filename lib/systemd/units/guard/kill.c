@@ -11,6 +11,7 @@
 #include "systemd/units/guard/killer.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/start_permit.h"
 #include "systemd/units/unit_impl.h"
 
 #include <errno.h>
@@ -221,8 +222,8 @@ static void stop_watchdog(void)
 	}
 }
 
-static int kill_in_scope(const struct blx__guard_scope *scope, uint64_t from_ns,
-	const char *address, blx_error *error)
+static int kill_in_scope(const char *run_dir, const struct blx__guard_scope *scope,
+	uint64_t from_ns, const char *address, blx_error *error)
 {
 	struct counter counter = {
 		.countdown = {
@@ -232,6 +233,9 @@ static int kill_in_scope(const struct blx__guard_scope *scope, uint64_t from_ns,
 	int rv;
 
 	blx__killer_harden();
+	if (scope->is_system) {
+		blx__permits_lapse(run_dir);
+	}
 	has_thread = blx__thread_start(&thread, "blixard-killer", count_down, &counter) == 0;
 	if (!has_thread) {
 		atomic_store(&counter.is_last, true);
@@ -262,6 +266,6 @@ int blx__guard_kill(const char *run_dir, const char *address, blx_error *error)
 		from_ns = term.until_ns;
 	}
 	return blx__guard_scope_find(run_dir, &scope)
-		       ? kill_in_scope(&scope, from_ns, address, error)
+		       ? kill_in_scope(run_dir, &scope, from_ns, address, error)
 		       : ask_manager(NULL, from_ns, address, error);
 }

@@ -5,6 +5,7 @@
 #include "systemd/units/guard/killer.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/start_permit.h"
 
 #include <dirent.h>
 #include <inttypes.h>
@@ -123,6 +124,9 @@ int blx__guard_wait(const char *run_dir, int stop_fd, blx_error *error)
 		rv = follow(&guard, stop_fd, error);
 	}
 	blx__killer_release(&guard.killer);
+	if (guard.killer.scope.is_system) {
+		blx__permits_lapse(run_dir);
+	}
 	blx__watchdog_close(&guard.killer.watchdog);
 	return rv;
 }

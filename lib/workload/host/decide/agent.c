@@ -15,6 +15,7 @@
 #include "store/record/service/ports.h"
 #include "store/record/service/ready.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/unit_lack.h"
 #include "store/record/service/unit_report.h"
 #include "store/record/service/waiver.h"
 
@@ -183,7 +184,7 @@ static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step
 				     : "ended while its host or its member was down");
 		return;
 	}
-	if (status->active == BLX_UNIT_HAS_FAILED) {
+	if (status->active == BLX_UNIT_HAS_FAILED || strcmp(status->sub, BLX__SUB_PARTS) == 0) {
 		(void)snprintf(text, sizeof text, "failed: %s", cause_of(status));
 		tell(step, BLX_SERVICE_FAILED, BLX_REASON_UNIT_FAILED, text);
 	} else if (status->load == BLX_UNIT_NOT_FOUND && view->unfit != NULL) {
@@ -420,6 +421,20 @@ static bool is_at_gate(const struct blx__agent_view *view)
 	       (status->active == BLX_UNIT_INACTIVE || strcmp(status->sub, "condition") == 0);
 }
 
+/* Says which part holds up the stop. It goes with a further try, which limits its rate. */
+static void note_stuck_part(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+
+	if (view->stop_failed && view->licensed && wish->here && !wish->said_lost &&
+		strcmp(view->status->sub, BLX__SUB_PARTS) == 0) {
+		(void)snprintf(
+			step->detail, sizeof step->detail, "cannot stop: %s", view->status->cause);
+		step->reason = BLX_REASON_STOP_FAILED;
+		step->is_note = sum_of_cause(step->detail) != wish->cause_sum;
+	}
+}
+
 static void rest(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -432,6 +447,7 @@ static void rest(const struct blx__agent_view *view, struct blx__agent_step *ste
 	if (!is_down(view->status)) {
 		if (waits && view->may_stop && must_stop(view) && !is_at_gate(view)) {
 			step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
+			note_stuck_part(view, step);
 		}
 	} else if (view->calling == 0 && view->licensed && wish->here && !told &&
 		   !blx__agent_wish_is_to_run(wish)) {

@@ -61,7 +61,8 @@ void blx__agent_report(
 	}
 	/* The reason why the service was taken from a node stays until another node has the
 	 * service. */
-	if (step->reason != BLX_REASON_NONE || service->owner[0] != '\0') {
+	if (step->reason != BLX_REASON_NONE || service->owner[0] != '\0' ||
+		service->reason == BLX_REASON_STOP_FAILED) {
 		(void)blx__service_explain(service, step->reason, step->detail);
 	}
 	if (service->state != BLX_SERVICE_MIGRATING) {

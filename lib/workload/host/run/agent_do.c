@@ -50,6 +50,9 @@
 /* Pause before a stop without effect, or a call that the bus did not accept, is repeated. */
 #define AGAIN_NS (500 * BLX__NS_PER_MS)
 
+/* The same for a part that has refused to stop twice, as a busy mount does. */
+#define BUSY_NS (2 * BLX__NS_PER_S)
+
 /* ---- calls ---------------------------------------------------------------------- */
 
 static void call_free(struct blx__agent_call *call)
@@ -151,6 +154,7 @@ static void on_stopped(struct blx__unit_call *unit, const blx_error *error)
 	struct blx__agent_call *call = unit->data;
 	struct blx__agent_entry *entry = call->entry;
 	struct blx__agent *agent = entry->agent;
+	bool has_failed_again = entry->stop_failed && error->code == BLX_EFAILED;
 
 	INVARIANT(call == &entry->stop);
 
@@ -158,7 +162,9 @@ static void on_stopped(struct blx__unit_call *unit, const blx_error *error)
 	entry->is_tidy = error->code == 0 && unit->verb == BLX_UNIT_STOP && !call->is_racing;
 	/* The service may have come back to this host meanwhile. This end is no failure then. */
 	entry->ran = entry->ran && (error->code != 0 || entry->wish.seen == BLX_SERVICE_RUNNING);
-	entry->stop_again_ns = agent->ops->mono_ns(agent->data) + AGAIN_NS;
+	entry->stop_again_ns =
+		agent->ops->mono_ns(agent->data) +
+		(has_failed_again && blx__unit_parts_any(&entry->watch.parts) ? BUSY_NS : AGAIN_NS);
 	if (error->code != 0 && error->code != BLX_ECANCELED) {
 		blx__log_event(BLX__LOGGED(UNIT_ERROR, agent->node, .service = entry->service,
 				       .code = error->code),

@@ -3,10 +3,13 @@
 #include "workload/host/run/agent_impl.h"
 
 #include "store/record/service/unit_report.h"
+#include "systemd/units/parts.h"
 
 #include <stdio.h>
 
-#define LACKS_FOR_START (BLX__UNIT_LACKS_PROGRAM | BLX__UNIT_LACKS_USER | BLX__UNIT_LACKS_GUARD)
+#define LACKS_FOR_START                                                                            \
+	(BLX__UNIT_LACKS_PROGRAM | BLX__UNIT_LACKS_USER | BLX__UNIT_LACKS_GUARD |                  \
+		BLX__UNIT_LACKS_PART)
 
 static uint64_t now_ns(const struct blx__agent_entry *entry)
 {
@@ -26,13 +29,15 @@ void blx__agent_fitness_note(struct blx__agent_entry *entry)
 	blx__fitness_note(&entry->fitness, lacks, now_ns(entry));
 }
 
-/* A companion may mount the program's file system. Only a failed start here shows that it has not.
+/* A companion or a part may mount the program's file system. Only a failed start here shows that it
+ * has not.
  */
 static struct blx__fitness fitness_of(const struct blx__agent_entry *entry)
 {
 	const struct blx__agent_wish *wish = &entry->wish;
 	struct blx__fitness fitness = entry->fitness;
-	bool may_come = wish->has_companions && !blx__path_is_packaged(entry->program) &&
+	bool may_come = (wish->has_companions || blx__unit_parts_any(&entry->watch.parts)) &&
+			!blx__path_is_packaged(entry->program) &&
 			!(wish->here && wish->failures > 0);
 
 	if (entry->watches_former) {
