@@ -10,11 +10,13 @@
 /* ---- reading -------------------------------------------------------------------- */
 
 /* systemd takes a oneshot for stopped whatever its ExecStop= came to. One that has failed after it
- * became active has failed there. */
-static bool is_stuck(const blx_unit_status *status, const struct blx__unit_facts *facts)
+ * became active has failed there. The role of DRBD is proven by the kernel instead. */
+static bool is_stuck(
+	const char *name, const blx_unit_status *status, const struct blx__unit_facts *facts)
 {
 	return status->active == BLX_UNIT_HAS_FAILED && strcmp(facts->type, "oneshot") == 0 &&
-	       facts->main_exited != 0 && facts->up_from >= facts->main_exited;
+	       facts->main_exited != 0 && facts->up_from >= facts->main_exited &&
+	       strncmp(name, BLX__DRBD_UNITS, strlen(BLX__DRBD_UNITS)) != 0;
 }
 
 static void part_add(struct blx__parts_scan *scan, const blx_unit_status *status)
@@ -27,7 +29,7 @@ static void part_add(struct blx__parts_scan *scan, const blx_unit_status *status
 		.active = status->active,
 		.has_job = status->job != 0,
 		.is_alias = status->id[0] != '\0' && strcmp(status->id, scan->next) != 0,
-		.is_stuck = is_stuck(status, &scan->read.facts),
+		.is_stuck = is_stuck(scan->next, status, &scan->read.facts),
 		.loaded = scan->read.facts.loaded};
 	memcpy(part->name, scan->next, sizeof part->name);
 	if (status->active == BLX_UNIT_HAS_FAILED) {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['allow_check', 'allow_list', 'allow_rules', 'list_choice', 'presence',
+foreach name : ['allow_check', 'allow_list', 'allow_rules', 'list_choice', 'parts', 'presence',
     'unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_gater']
   test('unit-sys-' + name,
     executable('test-sys-' + name, files('test_' + name + '.c'),
