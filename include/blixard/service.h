@@ -30,13 +30,14 @@ extern "C" {
  * Defines a service, or replaces its whole definition. These fields are taken from service: unit
  * or command, manager, shared, cpu, memory, priority, group, constraints, stop_timeout,
  * failures_max, ports, check, address, data and parts. Without a unit it is "<name>.service". A new
- * service is Stopped. A service with a directory of data keeps it unless the definition names
- * another, or "none".
+ * service is Stopped.
  *
  * Redefining a service does not disturb a running instance; the change applies from the
  * next start or restart. An unchanged definition writes nothing. BLX_ECONFLICT: a running VM, a
  * deployment or a job has the name; another service has the address; or unit, manager, shared or
- * address change while the service is not stopped. BLX_EPERM also: a stopped VM has the name.
+ * address change while the service is not stopped. Likewise data and parts, except for the first
+ * declaration of data; and a definition must not omit a declared directory, unless it says "none".
+ * BLX_EPERM also: a stopped VM has the name.
  */
 BLX_API int blx_service_define(blx_client *client, const char *name, const blx_record *service,
 	uint32_t timeout_ms, blx_error *error);

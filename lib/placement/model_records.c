@@ -50,27 +50,12 @@ static void use_of(int kind, const void *record, const char **ret_node, struct b
 	}
 }
 
-/* False: out of memory. */
-static bool add_tie(
-	blx_place_model *model, struct blx__source *source, const struct blx__data_tie *tie)
+/* NULL: out of memory. */
+static struct blx__source *source_create(
+	blx_place_model *model, blx__word name, const char *node, const struct blx__place_use *use)
 {
-	struct blx__constraint constraint = {
-		.kind = BLX__PLAN_DATA_TIE, .limit = tie->cause, .values_count = tie->count};
-
-	_Static_assert(sizeof constraint.values == sizeof tie->nodes, "a tie fits a constraint");
-	memcpy(constraint.values, tie->nodes, sizeof tie->nodes);
-	return blx__plan_constraint_words(
-		&model->words, &constraint, &source->constraints[source->constraints_count++]);
-}
-
-/* tie may be NULL. NULL: out of memory. */
-static struct blx__source *source_create(blx_place_model *model, blx__word name, const char *node,
-	const struct blx__place_use *use, const struct blx__data_tie *tie)
-{
-	bool is_tied = tie != NULL && tie->cause != BLX__TIE_NONE;
-	struct blx__source *source =
-		blx__calloc(1, sizeof *source + (use->constraints_count + is_tied) *
-							sizeof source->constraints[0]);
+	struct blx__source *source = blx__calloc(
+		1, sizeof *source + use->constraints_count * sizeof source->constraints[0]);
 	bool ok;
 	size_t i;
 
@@ -89,7 +74,7 @@ static struct blx__source *source_create(blx_place_model *model, blx__word name,
 		ok = blx__plan_constraint_words(
 			&model->words, &use->constraints[i], &source->constraints[i]);
 	}
-	if (!ok || (is_tied && !add_tie(model, source, tie))) {
+	if (!ok) {
 		blx__free(source);
 		return NULL;
 	}
@@ -134,12 +119,7 @@ static int take_use(blx_place_model *model, int kind, blx__word name, const void
 		use_of(kind, record, &node, &use);
 	}
 	if (node[0] != '\0') {
-		struct blx__data_tie tie = {.cause = BLX__TIE_NONE};
-
-		if (kind == BLX_RECORD_SERVICE) {
-			tie = blx__data_tie_of(record);
-		}
-		source = source_create(model, name, node, &use, &tie);
+		source = source_create(model, name, node, &use);
 		if (source == NULL) {
 			return BLX_ENOMEM;
 		}
@@ -216,8 +196,7 @@ static int take_noted(blx_place_model *model, const char *name, const void *valu
 			&(struct blx__place_use){.group = use.group,
 				.cpu = use.cpu,
 				.memory = use.memory,
-				.ports = blx__host_ports_of_use(&use)},
-			NULL);
+				.ports = blx__host_ports_of_use(&use)});
 		if (source == NULL) {
 			return BLX_ENOMEM;
 		}

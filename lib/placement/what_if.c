@@ -148,8 +148,7 @@ static struct blx__constraint *constraints_of(
 static struct blx__place_request request_of(const blx_place_model *model, const struct move *move,
 	const struct blx__constraint *constraints, int strategy)
 {
-	size_t count = move->ask.constraints_count;
-	struct blx__place_request request = {.name = move->name,
+	return (struct blx__place_request){.name = move->name,
 		.group = blx__word_text(&model->words, move->use.group),
 		.driver = move->ask.moves ? blx__word_text(&model->words, move->ask.driver) : NULL,
 		.cpu = order_of(move).cpu,
@@ -157,16 +156,7 @@ static struct blx__place_request request_of(const blx_place_model *model, const 
 		.strategy = strategy,
 		.ports = move->ask.ports,
 		.constraints = constraints,
-		.constraints_count = count};
-
-	if (constraints != NULL && count > 0 && constraints[count - 1].kind == BLX__PLAN_DATA_TIE) {
-		const struct blx__constraint *tie = &constraints[--request.constraints_count];
-
-		request.data.cause = (int)tie->limit;
-		request.data.count = tie->values_count;
-		memcpy(request.data.nodes, tie->values, sizeof request.data.nodes);
-	}
-	return request;
+		.constraints_count = move->ask.constraints_count};
 }
 
 static int place_one(blx_place_model *model, struct move *move, int strategy, blx_error *error)

@@ -8,6 +8,7 @@
 #include "store/record/input/inputs.h"
 #include "store/record/rule/rule.h"
 #include "store/record/service/address.h"
+#include "store/record/service/data_define.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/service/health_check.h"
@@ -28,7 +29,11 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 {
 	char unit[BLX_NAME_SIZE + sizeof ".service"];
 	bool is_workload = blx__manager_driver(service->manager) != NULL;
+	char why[BLX__DETAIL_MAX];
 
+	if (!blx__data_is_valid(name, service, why)) {
+		return blx__error_set(error, BLX_EINVAL, "service %s: %s", name, why);
+	}
 	if (blx__check_fault(service) != NULL) {
 		return blx__error_set(error, BLX_EINVAL, "service %s: check: %s", name,
 			blx__check_fault(service));
@@ -163,6 +168,23 @@ static int say_in_use(
 		"changed", error);
 }
 
+/* A definition from before the declaration must not set the service free of its data. */
+static int take_data(const struct blx__edit *edit, const struct blx__service *before,
+	struct blx__service *after, blx_error *error)
+{
+	if (before->data.path[0] != '\0' && after->data.path[0] == '\0' && !after->data.none) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"the definition lacks its data in %.80s; declare that again, or give it up "
+			"with \"--data none\" (in a file: \"data: none\")",
+			before->data.path);
+	}
+	if (blx__data_needs_stop(before, after)) {
+		return blx__edit_needs_stop(edit, "data and parts", "changed", error);
+	}
+	blx__data_carry_over(before, after);
+	return 0;
+}
+
 static int merge_into(struct blx__edit *edit, union blx__definition *records, blx_error *error)
 {
 	struct blx__service *before = &records[0].service;
@@ -190,6 +212,9 @@ static int merge_into(struct blx__edit *edit, union blx__definition *records, bl
 	}
 	if (!blx__service_definition_take(edit->name, &edit->from->service, exists, after)) {
 		return say_in_use(edit, before, error);
+	}
+	if (take_data(edit, before, after, error) != 0) {
+		return BLX_ECONFLICT;
 	}
 	if (wanted != BLX_SERVICE_UNKNOWN && wanted != after->wanted) {
 		blx__service_set_wanted(after, wanted);

@@ -5,6 +5,7 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "store/record/table/fields.h"
+#include "store/record/service/data_define.h"
 #include "store/record/service/on_node.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/table/structs.h"
@@ -87,6 +88,18 @@ static int move_pin(const struct blx__promotion *promotion, const uint8_t *name,
 	return 0;
 }
 
+/* Local data stays on its node, as the disks of a VM do. */
+static void move_data(const struct blx__promotion *promotion, struct blx__service *service)
+{
+	if (blx__setting_of(promotion->tree, BLX__SETTING_VERSION) < BLX__FORMAT_DATA) {
+		return;
+	}
+	blx__data_lose_trace(service);
+	for (size_t i = 0; i < service->data_nodes_count; i++) {
+		move_home(promotion, service->data_nodes[i]);
+	}
+}
+
 /* ---- records ---------------------------------------------------------------------- */
 
 static bool has_waivers(const struct blx__tree *tree)
@@ -135,6 +148,7 @@ static int promote_service(
 	}
 	if (!promotion->is_resumed) {
 		forget_nodes(service);
+		move_data(promotion, service);
 		if (has_waivers(promotion->tree)) {
 			blx__waiver_lose_trace(service);
 			memset(service->moved_from, 0, sizeof service->moved_from);

@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
+#include "store/record/service/data_define.h"
 #include "store/record/service/waiver.h"
 
 #include <stdio.h>
@@ -16,6 +17,7 @@
 static void recover_service(struct blx__service *service)
 {
 	blx__waiver_lose_trace(service);
+	blx__data_lose_trace(service);
 	memset(service->owner, 0, sizeof service->owner);
 	memset(service->receiver, 0, sizeof service->receiver);
 	service->receiver_epoch = 0;

@@ -269,6 +269,12 @@ static int check_template(const struct blx__service *template, blx_error *error)
 	if (template->colocation[0] != '\0') {
 		return blx__error_set(error, BLX_EINVAL, "copies cannot have a colocation");
 	}
+	if (template->parts_count > 0 || template->data.path[0] != '\0' || template->data.shared ||
+		template->data.drbd[0] != '\0' || template->data.replicated ||
+		template->data.allow_late_writes) {
+		return blx__error_set(error, BLX_EINVAL,
+			"copies cannot have data or parts: define a service for each directory");
+	}
 	if (strlen(template->unit) > UNIT_LEN_MAX) {
 		return blx__error_set(error, BLX_EINVAL,
 			"the unit of copies may have at most %d bytes", UNIT_LEN_MAX);

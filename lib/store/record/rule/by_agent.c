@@ -51,12 +51,41 @@ static bool left_only(
 	       before->left_count;
 }
 
+/* A host continues the stamp of its data. Only a first or an accepted directory gets a new id, and
+ * is then the only current copy. */
+static bool data_ok(
+	const struct blx__service *before, const struct blx__service *after, const char *node)
+{
+	static const char *const all[] = {"data_stamp", "data_nodes", "data_accepted", NULL};
+	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
+	enum blx__data_kind kind = blx__data_kind(&before->data);
+	const struct blx__data_stamp *stamp = &after->data_stamp;
+	bool is_accepted = strcmp(before->data_accepted, node) == 0;
+
+	if (blx__record_same_in(of, before, after, all)) {
+		return true;
+	}
+	if (kind == BLX__DATA_NONE || stamp->id == 0 || strcmp(stamp->node, node) != 0) {
+		return false;
+	}
+	if (stamp->id == before->data_stamp.id) {
+		return stamp->serial >= before->data_stamp.serial &&
+		       blx__record_same_in(of, before, after, all + 1);
+	}
+	return (before->data_stamp.id == 0 || is_accepted) &&
+	       (after->data_accepted[0] == '\0' ||
+		       strcmp(before->data_accepted, after->data_accepted) == 0) &&
+	       (kind == BLX__DATA_SHARED
+			       ? after->data_nodes_count == 0
+			       : after->data_nodes_count == 1 && blx__data_is_current(after, node));
+}
+
 static bool service_ok(
 	const struct blx__service *before, const struct blx__service *after, const char *node)
 {
 	return (strcmp(before->owner, node) == 0 || strcmp(before->seen_node, node) == 0 ||
 		       blx__service_has_left(before, node)) &&
-	       left_only(before, after, node) &&
+	       left_only(before, after, node) && data_ok(before, after, node) &&
 	       blx__record_same(blx__record_of(BLX_RECORD_SERVICE), before, after, seen_fields);
 }
 

@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/data.h"
 
 #include <string.h>
 
@@ -54,6 +55,7 @@ const char *blx__service_broken_invariant(
 	bool has_run = after->seen_node[0] != '\0';
 	bool has_receiver = after->receiver[0] != '\0';
 	bool keeps_owner = is(after->owner, was->owner);
+	enum blx__data_kind kind = blx__data_kind(&after->data);
 	int from = was->job_state;
 	int to = after->job_state;
 	const struct clause clauses[] = {
@@ -72,8 +74,20 @@ const char *blx__service_broken_invariant(
 			"only a VM has a receiver, which is not its source"},
 		{has_receiver ? after->receiver_epoch > after->epoch : after->receiver_epoch == 0,
 			"only a receiver has a token of its own, which is the greater one"},
+		{kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED ||
+				after->data_nodes_count <= (kind == BLX__DATA_LOCAL),
+			"only replicated data has several current copies, and shared data has no "
+			"list"},
 
 		/* The step. */
+		{!has_owner || is(after->owner, was->seen_node) ||
+				blx__data_allows(after, after->owner, NULL),
+			"another node gets a service only if it has the data"},
+		{kind == BLX__DATA_NONE || was->data_stamp.id == 0 || after->data_stamp.id != 0,
+			"data keeps its stamp"},
+		{after->data_stamp.id != was->data_stamp.id ||
+				after->data_stamp.serial >= was->data_stamp.serial,
+			"the serial of a stamp never decreases"},
 		{after->epoch >= was->epoch, "the token of a service never decreases"},
 		{!has_owner || is(after->owner, was->seen_node) || after->epoch > was->epoch,
 			"another node gets a service under a greater token"},

@@ -223,6 +223,9 @@ static int check_unit(const struct change *change, const struct blx__service *be
 	}
 	rv = blx__unit_holder(
 		change->tree, after->manager, own, blx__manager_may_be, change->item, holder);
+	if (rv == BLX_ENOENT && blx__manager_is(after->manager, "system")) {
+		return blx__rule_check_not_part(change, own);
+	}
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? 0 : rv;
 	}
@@ -589,6 +592,7 @@ static int check_items(
 	if (rv == 0 && kind == BLX_RECORD_SERVICE) {
 		rv = blx__rule_check_address(&change, before, after);
 		rv = rv != 0 ? rv : blx__rule_check_colocation(&change, before, after);
+		rv = rv != 0 ? rv : blx__rule_check_data(&change, before, after);
 		rv = rv != 0 ? rv : blx__rule_check_waiver(&change, before, after);
 	}
 	if (rv == 0) {

@@ -46,6 +46,11 @@ int blx__rule_check_waiver(const struct change *change, const struct blx__servic
 int blx__rule_check_colocation(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 
+int blx__rule_check_data(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+/* BLX_ECONFLICT: another service has this unit of the system's manager as a part. */
+int blx__rule_check_not_part(const struct change *change, const char *unit);
+
 /* For any new item. */
 int blx__rule_check_deployment(const struct change *change);
 

@@ -72,6 +72,9 @@ static int add_decoded(struct blx__unit_filter *filter, const struct blx__item *
 
 	if (rv == 0) {
 		(void)add(filter, SERVICE, service->unit);
+		for (size_t i = 0; i < service->parts_count; i++) {
+			(void)add(filter, SERVICE, service->parts[i]);
+		}
 		blx__free(service->extra);
 	}
 	return rv == BLX_ENOMEM ? rv : 0;
@@ -115,7 +118,8 @@ static int take_service(const struct blx__item *item, bool is_removed, void *dat
 	(void)blx__path_format_name(own, len, name);
 	(void)strcat(name, suffix);
 	(void)add(data, SERVICE, name);
-	if (memchr(value, '\\', item->value_len) != NULL) {
+	if (memchr(value, '\\', item->value_len) != NULL ||
+		memmem(value, item->value_len, "\"parts\"", strlen("\"parts\"")) != NULL) {
 		return add_decoded(data, item);
 	}
 	add_spelled(data, value, value + item->value_len);

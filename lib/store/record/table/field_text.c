@@ -261,6 +261,16 @@ static int parse_member(const struct blx__field *field, const char *key, const c
 				 "[/usr/bin/pg_isready, -q]");
 }
 
+static const char *example_of(const struct blx__field *field)
+{
+	if (field->of == NULL) {
+		return "http=8080,admin=9000";
+	}
+	return blx__field_find(field->of, "path") != NULL
+		       ? "/srv/db, /srv/db,shared, /srv/db,drbd=r0, /srv/db,replicated or none"
+		       : "http=/healthz,every=2s";
+}
+
 /* A key without a value is true. Sets *object to NULL if out of memory. */
 static int take_pair(const struct blx__field *field, struct blx__span pair, json_t **object,
 	char *ret_warning, blx_error *error)
@@ -286,14 +296,15 @@ static int take_pair(const struct blx__field *field, struct blx__span pair, json
 	member = field->of != NULL ? blx__field_find(field->of, key) : NULL;
 	if (name.len == 0 || rest.len == 0 ||
 		(at == pair.len && (member == NULL || member->type != BLX__FIELD_BOOL))) {
-		return blx__typed_refuse(error, pair, "must be like %s",
-			field->of != NULL ? "http=/healthz,every=2s" : "http=8080,admin=9000");
+		return blx__typed_refuse(error, pair, "must be like %s", example_of(field));
 	}
 	if (json_object_get(*object, key) != NULL) {
 		return blx__typed_refuse(error, name, "is given twice");
 	}
 	if (text != NULL) {
-		memcpy(text, rest.at, rest.len);
+		/* A shell completes the name of a directory with a slash. */
+		memcpy(text, rest.at,
+			rest.len - (is_path && rest.len > 1 && rest.at[rest.len - 1] == '/'));
 		rv = parse_member(field, key, text, &value, warning, error);
 	}
 	if (ret_warning != NULL && warning[0] != '\0') {

@@ -56,6 +56,33 @@ static void add_receiver(const char *node, int64_t epoch)
 	after.receiver_epoch = epoch;
 }
 
+static void add_local_data(void)
+{
+	strcpy(before.data.path, "/srv/db");
+	before.data_stamp = (struct blx__data_stamp){.id = 7, .serial = 3};
+	strcpy(before.data_nodes[before.data_nodes_count++], "n1");
+	after = before;
+}
+
+Test(invariants, the_data_of_a_service, .init = begin_running)
+{
+	add_local_data();
+	strcpy(after.data_nodes[after.data_nodes_count++], "n2");
+	expect_record("several current copies");
+	add_local_data();
+	strcpy(after.owner, "n2");
+	strcpy(after.seen_node, "n2");
+	after.seen = BLX_SERVICE_UNKNOWN;
+	after.epoch++;
+	expect_step("only if it has the data");
+	add_local_data();
+	after.data_stamp.id = 0;
+	expect_step("keeps its stamp");
+	add_local_data();
+	after.data_stamp.serial--;
+	expect_step("serial of a stamp");
+}
+
 Test(invariants, the_record_of_a_service, .init = begin_running)
 {
 	strcpy(after.seen_node, "n2");
