@@ -163,6 +163,7 @@ int blx_place(const blx_place_model *model, const blx_place_request *request,
 	if (rv != 0) {
 		return rv;
 	}
+	ask->request.data = blx__model_data_tie(model, ask->request.name);
 	rv = blx__place(model, &ask->request, ret_plan, error);
 	blx__free(ask);
 	return rv;

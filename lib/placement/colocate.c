@@ -128,7 +128,8 @@ static void explain(
 		is_own ? ")" : "");
 }
 
-/* Among equal nodes, the first one wins. A node that accepts no services is the last to explain. */
+/* Among equal nodes, the first one wins. A node that accepts no services is the last to explain,
+ * except for those that lack the data. */
 static void judge(struct trial *trial, const struct blx__plan_node *node, const char *name)
 {
 	struct blx__colocate *colocate = trial->colocate;
@@ -142,7 +143,8 @@ static void judge(struct trial *trial, const struct blx__plan_node *node, const 
 			blx__plan_reasons(trial->plans[i], node) & ~(i > 0 ? SHARED_REASONS : 0);
 
 		distance += __builtin_popcountll(reasons) +
-			    ((reasons >> BLX__REASON_STATUS & 1) != 0 ? UINT16_MAX : 0);
+			    ((reasons >> BLX__REASON_STATUS & 1) != 0 ? UINT16_MAX : 0) +
+			    ((reasons >> BLX__REASON_DATA & 1) != 0 ? 2 * UINT16_MAX : 0);
 		score -= i > 0 ? blx__plan_port_penalty(trial->plans[i], node) : 0;
 		first_at = first != 0 ? first_at : i;
 		first = first != 0 ? first : reasons;

@@ -34,6 +34,7 @@ static void names_finish(blx_place_model *model)
 			blx__free(model->names[i].sources[kind]);
 		}
 		blx__free(model->names[i].units);
+		blx__free(model->names[i].tie);
 	}
 	blx__free(model->names);
 }

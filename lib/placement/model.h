@@ -30,10 +30,6 @@ struct blx__plan_constraint {
 	blx__word values[BLX__VALUES_MAX];
 };
 
-/* The last constraint of a service may stand for its struct blx__data_tie. Its limit is the cause.
- */
-#define BLX__PLAN_DATA_TIE (-1)
-
 struct blx__plan_use {
 	blx__word name;
 	blx__word group;
@@ -178,6 +174,9 @@ const struct blx__plan_units *blx__model_units(
 /* Returns what that report says about the service; zeros: nothing. */
 struct blx__unit_row blx__model_unit_row(
 	const blx_place_model *model, const struct blx__plan_node *node, const char *service);
+
+/* Returns the nodes to which its data ties the service of that name. name may be NULL. */
+struct blx__data_tie blx__model_data_tie(const blx_place_model *model, const char *name);
 
 /* True if the node is lost: nothing can be placed there, and its uses do not count. */
 bool blx__plan_is_lost(const struct blx__plan_node *node);

@@ -64,6 +64,7 @@ struct blx__model_name {
 	struct blx__source *on_node; /* borrowed; the first source on the node of this name */
 	uint64_t capacity_revision;
 	struct blx__plan_units *units; /* owned; of the node of this name; NULL: none */
+	struct blx__data_tie *tie;     /* owned; of the service of this name; NULL: none */
 };
 
 /* Returns the word of a name, which is then a valid index of model->names. 0: out of memory. */

@@ -109,12 +109,40 @@ static int source_kind_of(int kind)
 	return kind == BLX_RECORD_SERVICE ? BLX__SOURCE_SERVICE : BLX__SOURCE_VM;
 }
 
+/* service NULL: the store has no valid record. False: out of memory. */
+static bool take_tie(blx_place_model *model, blx__word name, const struct blx__service *service)
+{
+	struct blx__data_tie **kept = &model->names[name].tie;
+	struct blx__data_tie tie;
+
+	blx__free(*kept);
+	*kept = NULL;
+	if (service == NULL || blx__data_kind(&service->data) == BLX__DATA_NONE) {
+		return true;
+	}
+	tie = blx__data_tie_of(service);
+	*kept = blx__memdup(&tie, sizeof tie);
+	return *kept != NULL;
+}
+
+struct blx__data_tie blx__model_data_tie(const blx_place_model *model, const char *name)
+{
+	blx__word word = name != NULL ? blx__word_find(&model->words, name) : 0;
+
+	return word != 0 && word < model->names_count && model->names[word].tie != NULL
+		       ? *model->names[word].tie
+		       : (struct blx__data_tie){.cause = BLX__TIE_NONE};
+}
+
 static int take_use(blx_place_model *model, int kind, blx__word name, const void *record)
 {
 	struct blx__place_use use = {.name = NULL};
 	struct blx__source *source = NULL;
 	const char *node = "";
 
+	if (kind == BLX_RECORD_SERVICE && !take_tie(model, name, record)) {
+		return BLX_ENOMEM;
+	}
 	if (record != NULL) {
 		use_of(kind, record, &node, &use);
 	}

@@ -58,7 +58,8 @@ static void sweep(blx_place_model *model)
 		keep_node(&model->words, &model->nodes[i]);
 	}
 	for (name = 1; name < model->names_count; name++) {
-		if (model->names[name].capacity_revision != 0 || model->names[name].units != NULL) {
+		if (model->names[name].capacity_revision != 0 || model->names[name].units != NULL ||
+			model->names[name].tie != NULL) {
 			blx__words_keep(&model->words, &name, 1);
 		}
 		for (source = model->names[name].on_node; source != NULL; source = source->next) {

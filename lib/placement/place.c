@@ -210,6 +210,9 @@ int blx__plan_unit_fault(const blx_place_plan *plan, const struct blx__plan_node
 			    ? blx__model_unit_row(plan->model, node, plan->service).fault
 			    : BLX__UNIT_FAULT_NONE;
 
+	if (fault == BLX__UNIT_FAULT_NO_DATA && plan->request.data.cause == BLX__TIE_ACCEPTED) {
+		return BLX__UNIT_FAULT_NONE; /* the refusal may be older than the acceptance */
+	}
 	return fault == BLX__UNIT_FAULT_NO_PORT && plan->request.ignores_takers
 		       ? BLX__UNIT_FAULT_NONE
 		       : fault;

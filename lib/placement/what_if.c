@@ -155,6 +155,7 @@ static struct blx__place_request request_of(const blx_place_model *model, const 
 		.memory = order_of(move).memory,
 		.strategy = strategy,
 		.ports = move->ask.ports,
+		.data = blx__model_data_tie(model, move->name),
 		.constraints = constraints,
 		.constraints_count = move->ask.constraints_count};
 }

@@ -130,6 +130,12 @@ static void explain(struct cause *cause)
 		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
 			"%.63s waits for its replacement: see \"blixard deploy status %s\"",
 			cause->name, service->copy_of);
+	} else if (blx__data_kind(&service->data) == BLX__DATA_LOCAL &&
+		   strcmp(service->owner, cause->node) == 0) {
+		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
+			"%.63s has local data: take it along with \"blixard node drain %.63s "
+			"--copy-data\"",
+			cause->name, cause->node);
 	} else if (obstacles == 0) {
 		explain_placement(cause);
 		if (cause->text[0] == '\0') {

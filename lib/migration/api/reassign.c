@@ -68,6 +68,11 @@ static int choose(struct reassignment *what, struct blx__service *service, blx_e
 	rv = blx__place(model, &request, &plan, error);
 	if (rv == 0) {
 		(void)snprintf(what->to, sizeof what->to, "%s", blx_place_plan_node(plan));
+	} else if (rv == BLX_ENOPLACE && request.data.count == 1 &&
+		   blx__data_tie_allows(&request.data, what->from)) {
+		rv = blx__error_set(error, rv,
+			"reassign %s: only %s has its data; see \"blixard svc data %s\"",
+			what->name, what->from, what->name);
 	}
 	blx_place_plan_free(plan);
 	blx_place_model_free(model);

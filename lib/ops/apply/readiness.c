@@ -105,8 +105,10 @@ static enum patience patience_with_fault(struct readiness_pass *pass, const blx_
 	if (has_failed(record)) {
 		return PATIENCE_NONE;
 	}
-	return reason == BLX_REASON_NO_PLACE || reason == BLX_REASON_NO_ADDRESS ? PATIENCE_SHORT
-										: PATIENCE_LONG;
+	return reason == BLX_REASON_NO_PLACE || reason == BLX_REASON_NO_ADDRESS ||
+			       reason == BLX_REASON_NO_DATA
+		       ? PATIENCE_SHORT
+		       : PATIENCE_LONG;
 }
 
 static struct readiness record_judge(

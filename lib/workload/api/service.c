@@ -39,6 +39,7 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 {
 	struct blx__service *service = record;
 	struct wish *wish = data;
+	char why[BLX__DETAIL_MAX];
 
 	if (!exists) {
 		return blx__service_absent(error, wish->name);
@@ -50,8 +51,9 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 			service->owner);
 	}
 	if (service->wanted == BLX_SERVICE_RUNNING && wish->node == NULL) {
-		bool is_pinned =
-			service->prefer[0] != '\0' && service->reason == BLX_REASON_NO_PLACE;
+		bool is_pinned = service->prefer[0] != '\0' &&
+				 (service->reason == BLX_REASON_NO_PLACE ||
+					 service->reason == BLX_REASON_NO_DATA);
 
 		if (service->owner[0] != '\0' || !(wish->is_forced || is_pinned)) {
 			return 1;
@@ -66,6 +68,12 @@ static int change_start(void *record, int exists, void *data, blx_error *error)
 	blx__service_set_wanted(service, BLX_SERVICE_RUNNING);
 	if (wish->node != NULL && service->owner[0] == '\0') {
 		(void)snprintf(service->prefer, sizeof service->prefer, "%s", wish->node);
+		if (!blx__data_allows(service, wish->node, why)) {
+			return blx__error_set(error, BLX_ECONFLICT,
+				"start %.64s on %.64s: that node %s; see \"blixard svc data "
+				"%.64s\"",
+				wish->name, wish->node, why, wish->name);
+		}
 	}
 	return 0;
 }

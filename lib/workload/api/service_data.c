@@ -181,6 +181,9 @@ static int accept_copy(const struct request *request, struct blx__service *servi
 	memcpy(service->data_accepted, request->node, strlen(request->node));
 	memset(service->prefer, 0, sizeof service->prefer);
 	blx__service_forgive(service);
+	if (is(service->owner, request->node)) {
+		service->restart++; /* its host tries again without its pause */
+	}
 	return 0;
 }
 
@@ -193,6 +196,11 @@ static int change_service(
 	rv = rv != 0 ? rv : check_node(request, service);
 	if (rv != 0) {
 		return rv;
+	}
+	/* A caller that waits for the start must not take the old cause for the result. */
+	if (request->state != BLX_DATA_OUTDATED && service->owner[0] == '\0' &&
+		service->reason == BLX_REASON_NO_DATA) {
+		(void)blx__service_explain(service, BLX_REASON_NONE, "");
 	}
 	if (request->state == BLX_DATA_ACCEPTED) {
 		return accept_copy(request, service);

@@ -43,7 +43,8 @@ static int judge_runs(
 		return blx__error_set(error, BLX_EFAILED, "%s on %s: %s", wait->name,
 			service->owner, look->cause);
 	}
-	if (service->owner[0] == '\0' && service->reason == BLX_REASON_NO_PLACE) {
+	if (service->owner[0] == '\0' &&
+		(service->reason == BLX_REASON_NO_PLACE || service->reason == BLX_REASON_NO_DATA)) {
 		return blx__error_set(error, BLX_ENOPLACE, "%s: %s", wait->name, service->detail);
 	}
 	return BLX__AWAIT_PENDING;

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/path.h"
+#include "store/record/service/data.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/table/fields.h"
 #include "store/record/job/job.h"
@@ -136,6 +137,30 @@ static bool tell_readiness(
 		now->detail[0] != '\0' ? now->detail : "its process has ended or is new");
 }
 
+/* Describes a change of the copies that count, or of the wait for them. */
+static bool tell_data(
+	const struct pair *pair, const struct blx__service *before, const struct blx__service *now)
+{
+	if (now->data_accepted[0] != '\0' && !is(before->data_accepted, now->data_accepted)) {
+		return tell(pair, "service %s: an operator accepted its data on %s as it is",
+			pair->name, now->data_accepted);
+	}
+	for (size_t i = 0; i < now->data_nodes_count; i++) {
+		if (!blx__data_is_current(before, now->data_nodes[i])) {
+			return tell(pair, "service %s: %s has a current copy of its data",
+				pair->name, now->data_nodes[i]);
+		}
+	}
+	for (size_t i = 0; i < before->data_nodes_count; i++) {
+		if (!blx__data_is_current(now, before->data_nodes[i])) {
+			return tell(pair, "service %s: %s no longer has a current copy of its data",
+				pair->name, before->data_nodes[i]);
+		}
+	}
+	return before->reason != now->reason && now->reason == BLX_REASON_NO_DATA &&
+	       tell(pair, "service %s does not start: %s", pair->name, now->detail);
+}
+
 static bool tell_service(
 	const struct pair *pair, const struct blx__service *before, const struct blx__service *now)
 {
@@ -182,7 +207,8 @@ static bool tell_service(
 	if (before->reason != now->reason && now->reason == BLX_REASON_GUEST_PAUSED) {
 		return tell_readiness(pair, before, now);
 	}
-	return before->readiness != now->readiness && tell_readiness(pair, before, now);
+	return tell_data(pair, before, now) ||
+	       (before->readiness != now->readiness && tell_readiness(pair, before, now));
 }
 
 /* Appends to the line of another change, if there is one. */

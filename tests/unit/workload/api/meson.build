@@ -11,7 +11,7 @@ endforeach
 
 test('unit-verdict', executable('test-verdict', files('test_verdict.c'), kwargs: member_args), suite: 'unit')
 
-foreach name : ['definition', 'job', 'kinds', 'secret', 'service', 'vm'] + (dep_systemd.found() ? ['mixed'] : [])
+foreach name : ['data', 'definition', 'job', 'kinds', 'secret', 'service', 'vm'] + (dep_systemd.found() ? ['mixed'] : [])
   test('unit-kit-' + name,
     executable('test-kit-' + name, files('test_' + name + '.c'), kwargs: one_args),
     suite: 'unit', timeout: 120)

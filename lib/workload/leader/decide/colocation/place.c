@@ -8,6 +8,7 @@
 
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/gates.h"
+#include "workload/leader/decide/place/data.h"
 #include "placement/place.h"
 #include "store/record/service/address.h"
 
@@ -59,6 +60,15 @@ static enum verdict await_others(struct placing *placing)
 	BLX__COLOCATION_FOREACH (member, &placing->all) {
 		const struct blx__scene_service *entry = member->entry;
 
+		if (placing->home == NULL && !blx__data_is_located(placing->scene, entry, NULL)) {
+			if (entry->reason == BLX_REASON_NO_DATA) {
+				placing->why.reason = BLX_REASON_NO_PLACE;
+				(void)snprintf(placing->why.text, sizeof placing->why.text,
+					"waits for the data of %s of its colocation", entry->name);
+				return NO_PLACE;
+			}
+			verdict = WAIT;
+		}
 		if (!may_run_elsewhere(placing, entry)) {
 			continue;
 		}

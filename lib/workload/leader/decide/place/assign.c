@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/time.h"
+#include "workload/leader/decide/place/data.h"
 #include "workload/leader/decide/place/moved_from.h"
 #include "placement/place.h"
 
@@ -28,13 +29,14 @@ bool blx__scene_is_taken(struct blx__scene *scene, const char *name)
 bool blx__hand_returns(const struct blx__hand *hand, const struct blx__scene_service *service,
 	char ret_node[BLX_NAME_SIZE])
 {
-	const uint64_t full = UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY;
+	const uint64_t barred = UINT64_C(1) << BLX__REASON_CPU | UINT64_C(1) << BLX__REASON_MEMORY |
+				UINT64_C(1) << BLX__REASON_DATA;
 
 	memcpy(ret_node, service->node, BLX_NAME_SIZE);
 	return service->needs_agreement && service->owner[0] == '\0' &&
 	       hand->service->prefer[0] == '\0' && hand->service->reason == BLX_REASON_NONE &&
 	       blx__scene_can_get(hand->scene, service->node) &&
-	       (blx__hand_reasons(hand, service->node) & full) == 0;
+	       (blx__hand_reasons(hand, service->node) & barred) == 0;
 }
 
 /* Adds the service to the model, so that the next services of this look see what it uses.
@@ -144,8 +146,13 @@ enum blx__placed blx__hand_no_place(struct blx__hand *hand, struct blx__moves *m
 {
 	struct blx__service *service = hand->service;
 	enum blx__placed placed = nowhere_of(service);
-	bool is_new_reason = blx__service_explain(service, why->reason, why->text);
+	struct blx__why cause = *why;
+	bool is_new_reason;
 
+	if (blx__data_kind(&service->data) != BLX__DATA_NONE) {
+		blx__data_explain_wait(hand, &cause);
+	}
+	is_new_reason = blx__service_explain(service, cause.reason, cause.text);
 	if (from == NULL && service->node[0] == '\0' && !is_new_reason) {
 		blx__hand_drop(hand); /* the record already says so */
 		return placed;

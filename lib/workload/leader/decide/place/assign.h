@@ -27,7 +27,9 @@ static inline bool blx__scene_is_retired(const struct blx__scene_service *servic
 /* True if the service had to leave a node, and has found no other. It may look retired. */
 static inline bool blx__scene_is_stranded(const struct blx__scene_service *service)
 {
-	return service->is_displaced && service->reason == BLX_REASON_NO_PLACE;
+	return service->is_displaced &&
+	       (service->reason == BLX_REASON_NO_PLACE ||
+		       (service->reason == BLX_REASON_NO_DATA && service->owner[0] == '\0'));
 }
 
 /* Returns the node that a start should return to, as the service's files may be there. NULL: none.

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "workload/leader/decide/place/assign.h"
+#include "workload/leader/decide/place/data.h"
 #include "workload/leader/decide/colocation/colocation.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/deciders.h"
@@ -288,6 +289,9 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		revoke(scene, service, moves, BLX_REASON_NONE, "");
 	} else if (blx__stay_concerns(service, node) && blx__plan_stay(scene, service, moves)) {
 		return;
+	} else if (service->owner_is_barred && node != NULL && !node->is_lost) {
+		revoke(scene, service, moves, BLX_REASON_NONE,
+			"its node does not have the current copy of its data");
 	} else if (service->is_suspended) {
 		if (service->needs_agreement) {
 			agree_on_stop_timeout(scene, service, moves);
@@ -340,7 +344,8 @@ static void look_at(struct blx__scene *scene, const struct blx__scene_service *s
 		}
 	} else if (!(service->vm &&
 			   service->reason == BLX_REASON_NO_ADDRESS) && /* deployment/copy.c */
-		   blx__gates_are_confirmed(scene, service)) {
+		   blx__gates_are_confirmed(scene, service) &&
+		   blx__data_is_located(scene, service, moves)) {
 		needs_add(needs, service, NULL,
 			blx__scene_fails_too_often(service) ? service->seen_node : NULL);
 	}

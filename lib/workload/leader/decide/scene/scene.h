@@ -73,7 +73,8 @@ struct blx__scene_service {
 	int64_t epoch;
 	int64_t lease_epoch;
 	int reason;
-	int64_t gate_token;      /* that the nodes must report before it starts; 0: none */
+	int64_t gate_token; /* that the nodes must report before it starts; 0: none */
+	int64_t data_token; /* likewise, with their data; 0: the record says where it may start */
 	int64_t gate_digest_due; /* that the record should get; 0: none */
 	bool is_unfenced;        /* adopted, and its host has not reported it under the guard */
 	int64_t waits_since;     /* by mono_ns, with this record; 0: no wait has begun */

@@ -134,6 +134,9 @@ static void note_use(const struct blx__item *item, const struct blx__service *fr
 	blx__unit_of(name, from, use.unit);
 	to->unit_hash = blx__use_unit_hash(use.unit);
 	to->gate_token = blx__gate_token(name, from, item->create_revision);
+	to->data_token = to->has_data && blx__data_tie_of(from).cause == BLX__TIE_NONE
+				 ? blx__data_token(from, item->create_revision)
+				 : 0;
 	to->gate_digest_due = blx__gate_digest_due(name, from);
 	to->is_unfenced = from->gate_digest == BLX__GATE_DIGEST_STALE && to->gate_digest_due == 0;
 	to->has_unit = from->epoch != 0 && !blx__service_has_ended(from);
