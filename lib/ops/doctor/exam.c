@@ -186,6 +186,15 @@ static const struct {
 		"When the work is done: \"blixard svc maintenance NAME off\"."},
 	[NODE_MAINTENANCE] = {"maintenance",
 		"When the work is done: \"blixard node maintenance NODE off\"."},
+	[DATA_WAITS] = {"data", "Bring the data or its node back. See \"blixard svc data NAME\". "
+				"Accept another copy "
+				"only if you can lose what it lacks."},
+	[DATA_SINGLE] = {"data",
+		"Repair the replication. Once a copy is in sync, run \"blixard svc data NAME "
+		"--current NODE\"."},
+	[DATA_STRANDED] = {"data",
+		"Before that node goes for good, take local data along: \"blixard node drain NODE "
+		"--copy-data\". See \"blixard svc data NAME\"."},
 	[VM_UNDECLARED] = {"vm-disks", "Stop it, and declare its disks: \"blixard vm import "
 				       "NAME\". \"--disk PATH,scratch\" needs no stop."},
 	[VM_UNKNOWN] = {"vm-disks",

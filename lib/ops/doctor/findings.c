@@ -16,6 +16,7 @@
 #include "ops/doctor/findings_ports.h"
 #include "ops/doctor/findings_serving.h"
 #include "ops/doctor/findings_site.h"
+#include "ops/doctor/findings_data.h"
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_storage.h"
 #include "ops/doctor/findings_unfenceable.h"
@@ -623,6 +624,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "units", blx__findings_check_lacks);
 		check_each(exam, "reports", blx__findings_check_fitness);
 		check_summaries(exam, blx__findings_check_stay);
+		check_summaries(exam, blx__findings_check_data);
 		check_each(exam, "vms", blx__findings_check_storage);
 		check_each(exam, "nodes", blx__findings_check_maintenance);
 	}

@@ -65,7 +65,10 @@ static void report_down(struct exam *exam, const char *name, const json_t *servi
 		json_object_get(service, "unmet") != NULL) {
 		return; /* blx__findings_check_definition() names the cause */
 	}
-	if (is_own_report && blx__field_is(service, "reason", "GuestPaused")) {
+	if (blx__field_is(service, "reason", "NoData")) {
+		blx__exam_add(
+			exam, CRITICAL, DATA_WAITS, "the service %s does not run: %s", name, cause);
+	} else if (is_own_report && blx__field_is(service, "reason", "GuestPaused")) {
 		blx__exam_add(exam, CRITICAL, PAUSED, "the VM %s on %s: %s", name, node, cause);
 	} else if (is_own_report && blx__field_is(service, "readiness", "NotReady")) {
 		blx__exam_add(exam, severity_of(service),

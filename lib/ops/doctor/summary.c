@@ -219,6 +219,10 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 	set_flag(reader, "is_job", has_age && blx_record_integer(record, "job_state") != 0);
 	set_flag(reader, "has_ports", has_ports(reader, record));
 	set_flag(reader, "has_guest_address", is_vm && has_string(record, "guest_address"));
+	if (blx_record_count(record, "data_nodes") == 1) {
+		copy_json(reader, record, "data_nodes", true);
+		copy_json(reader, record, "data", true);
+	}
 	/* Whether it was ever started. */
 	set_value(reader, "epoch", blx_record_integer(record, "epoch") > 0 ? "1" : NULL, parse);
 	set_number(reader, "state_ms", since_ns != 0 ? reader->now_ms - since_ns / 1000000 : 0);

@@ -107,7 +107,7 @@ function migration({session}, {migration: id, migrating}) {
 async function placement({tryGet, kind, name}, record) {
 	const title = "Why it is not placed";
 
-	if (record.reason !== "NoPlace") return h("div", {});
+	if (record.reason !== "NoPlace" && (record.reason !== "NoData" || record.owner)) return h("div", {});
 	const verdicts = await tryGet("placement", {kind, name});
 
 	return h("div", {}, verdicts instanceof Error ? section(title, note(verdicts.message))
@@ -128,6 +128,13 @@ function parentOf(name, service) {
 	return {};
 }
 
+function dataOf({data = {}, data_nodes: nodes = []}) {
+	if (!data.path) return data.none ? "none" : "";
+	const kind = data.shared ? "shared" : data.drbd ? `drbd=${data.drbd}` : data.replicated ? "replicated" : "local";
+
+	return `${data.path}, ${kind}${nodes.length > 0 ? `, current on ${nodes.join(", ")}` : ""}`;
+}
+
 async function service(view) {
 	const {kind, name} = view;
 	const record = await view.get("show", {kind, name});
@@ -140,7 +147,8 @@ async function service(view) {
 		migration(view, record),
 		await placement(view, record),
 		section("Definition", facts({Runs: runs(record), Ports: pairs(record.ports), Address: record.address,
-			Check: check(record), ...needFacts(record)})),
+			Check: check(record), Data: dataOf(record), Parts: record.parts?.join(", "),
+			...needFacts(record)})),
 		json("Whole record", {...record, migrating: undefined}),
 	];
 }
