@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* apply: applies the services, VMs and settings in files. dump: prints such a file. */
 #include "cli.h"
+#include "svc/data.h"
 #include "content.h"
 #include "definition.h"
 
@@ -152,6 +153,9 @@ static void print_plan(const struct ctx *ctx, const json_t *plan)
 	}
 	(void)fflush(stdout); /* the notes follow the difference, also in a pipe */
 	print_notes(ctx, plan);
+	if (!has_stopped) {
+		data_warn_of_changes(ctx, changes);
+	}
 	if (applied > 0 && leaves_gates) {
 		hint(ctx, "the units of pruned services and VMs stay gated; to give one back to "
 			  "the hosts: blixard svc release UNIT");

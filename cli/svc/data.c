@@ -48,7 +48,7 @@ static const char *advice_of(const struct ctx *ctx, const char *name, const json
 			"--data none",
 			name);
 	}
-	if (status_is(service, "reason", "NoData")) {
+	if (status_is(service, "reason", "NoData") && status_is(service, "wanted", "Running")) {
 		return status_text(service, "detail");
 	}
 	if (status_has_text(service, "data_accepted")) {

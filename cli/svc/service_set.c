@@ -2,6 +2,7 @@
 /* svc set: turns its options into the changes of blx_service_set(). */
 #include "definition.h"
 #include "cli.h"
+#include "svc/data.h"
 
 /* given has the options, as "svc define" reads them. */
 static void take_fields(const struct ctx *ctx, json_t *given, json_t *changes)
@@ -181,5 +182,6 @@ VERB(svc_set, VERB_MEMBER)
 	if (opt_flag(&ctx->args, OPT_PORTS)) {
 		ports_warn_of_service(ctx);
 	}
+	data_warn(ctx);
 	return rv;
 }

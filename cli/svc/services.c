@@ -23,6 +23,7 @@ static void warn_of_slips(const struct ctx *ctx, const blx_record *service)
 	}
 	unknown_warn(ctx, service);
 	ports_warn(ctx, service, NULL);
+	data_warn(ctx);
 }
 
 VERB(svc_define, VERB_MEMBER)

@@ -235,7 +235,7 @@ class Files(Applying):
         self.blixard("acl", "set", "c", "client:alice", "/:services/own", "write,svc")
         self.blixard("config", "set", "acl.enabled", "1")
         self.addCleanup(self.blixard, "config", "unset", "acl.enabled")
-        text = "services:\n  own: {wanted: stopped}\n  other: {wanted: stopped}\n"
+        text = "services:\n  own: {wanted: stopped, data: none}\n  other: {wanted: stopped, data: none}\n"
         for words in ([], ["--dry-run", "--strict"]):
             done = self.apply(text, *alice, *words, code=7)
             self.assertRegex(done.err, r"\Astandard input:3: error: .*other.*\nblixard")

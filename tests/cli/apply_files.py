@@ -237,8 +237,8 @@ class Undone(Applying):
     """No host runs anything here; tests/live/apply.sh has those."""
 
     def test_what_stays_stopped_is_named_and_is_no_warning(self):
-        site = ("{services: {lb: {}, off: {wanted: stopped}, db: {}, app: {copies: 1, after: db}}, vms: {guest: {}},"
-                " jobs: {sum: {calendar: daily}}}")
+        site = ("{services: {lb: {data: none}, off: {wanted: stopped, data: none}, db: {data: none},"
+                " app: {copies: 1, after: db}}, vms: {guest: {}}, jobs: {sum: {calendar: daily}}}")
         for words in (["--dry-run", "--strict"], [], []):
             self.assertRegex(self.apply(site, *words).err, r"\Aleft stopped: lb, guest; [^\n]*\n\Z")
             self.assertEqual(self.result(site, *words)["left_stopped"],

@@ -52,7 +52,13 @@ class Maker(random.Random):
         if i % 4 == 1:
             return self.any_service(i) | {"address": self.choice([f"10.1.{i}.5/24", f"fd01::{i}"]), "shared": False,
                                           "manager": "system", "stop_timeout": self.randint(2000, 86400000)}
-        return self.any_service(i) | {"address": ""}
+        if i % 4 == 0:
+            kind = self.choice([{}, {"shared": True, "allow_late_writes": True}, {"drbd": f"{i}.10"},
+                                {"replicated": True}])
+            return self.any_service(i) | {
+                "address": "", "shared": False, "manager": "system", "parts": [f"srv-{i}.mount", f"lvm@{i}.service"],
+                "data": {"path": f"/srv/{i}" + self.choice(["", ",shared", "=a", " #b", ": é"]), **kind}}
+        return self.any_service(i) | {"address": "", "data": {"none": True}}
 
     def any_service(self, i):
         return self.common() | {

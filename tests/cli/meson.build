@@ -32,6 +32,8 @@ if dep_yaml.found()
     args: ['-B', files('apply_files.py'), blixard_exe], suite: 'cli', timeout: 300)
   test('cli-mistakes', find_program('python3'),
     args: ['-B', files('mistakes.py'), blixard_exe], suite: 'cli', timeout: 300)
+  test('cli-data', find_program('python3'),
+    args: ['-B', files('data.py'), blixard_exe], suite: 'cli', timeout: 300)
   test('cli-deploy', find_program('python3'),
     args: ['-B', files('deploy.py'), blixard_exe], suite: 'cli', timeout: 300)
   test('cli-dump', find_program('python3'),

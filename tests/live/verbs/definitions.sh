@@ -101,7 +101,7 @@ is_calm svc define app --on n2 --together-with web --apart-from guest
 warns "--not-on: there is no node n7" svc define app --not-on n7
 warns "--apart-from: there is no service or VM typo" svc set app --apart-from typo
 warns "--on: there is no node n7" svc set app --on n2,n8,n7
-is_calm svc set app --together-with guest
+is_calm svc set app --together-with guest --data none
 ! is_unmet || fail "$(b doctor)"
 is_calm svc set app --remove --on n2,n8
 expect 1 "it must run on n7, and there is no such node" b doctor
@@ -111,4 +111,4 @@ warns "--on: there is no node n7" vm define guest --on n7
 
 echo "-- a unit's name as the name of a service gets a warning"
 warns 'use "blixard svc define db"' svc define db.service
-is_calm svc define db.service --unit db.service
+is_calm svc define db.service --unit db.service --data none

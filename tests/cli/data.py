@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The data of a service, as people type and read it. argv[1] is the command."""
+import json
+import shlex
+import unittest
+
+from member import WithMember
+
+WARNING = "may move to another host without"
+
+
+class Data(WithMember):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for name in ("n1", "n2"):
+            cls.blixard("kv", "put", f"/:nodes/{name}", "{}")
+
+    def say(self, line, code=0):
+        return self.blixard(*shlex.split(line), code=code)
+
+    def test_a_mistyped_declaration_says_what_is_right(self):
+        for text, advice in (("srv/db", "/srv/db,shared"), ("/srv/db,sharde", "/srv/db,shared"),
+                             ("/srv/db,drbd", "drbd=r0"), ("/srv/db,drdb=r0", "drbd"),
+                             ("shared", "the path is missing"), ("none,/srv/db", "stand alone"),
+                             ("/a,/b", "twice"), ("/srv/../db", '".."')):
+            self.assertIn(advice, self.say(f"svc define typo --data {text}", code=2).err)
+        self.say("svc define typo --data /srv/typo/,shared,allow-late-writes")
+        self.assertEqual(self.json("svc", "data", "typo")["path"], "/srv/typo")
+
+    def test_only_a_unit_that_may_lose_its_files_gets_the_warning(self):
+        self.assertEqual(self.say("svc define plain").err.count(WARNING), 1)
+        self.assertIn(WARNING, self.say("svc set plain --on n1,n2").err)
+        self.assertEqual(self.say("svc set plain --cpu 100 -o json").err, "")
+        for options in ("--on n1", "--shared", "--data none", "-- /bin/true", "--data /srv/plain"):
+            self.assertNotIn(WARNING, self.say(f"svc define plain {options}").err)
+
+    def test_apply_warns_in_one_line_and_keeps_its_exit_code(self):
+        file = self.dir / "site.json"
+        services = {"a": {}, "b": {}, "c": {"data": "none"}, "d": {"data": "/srv/d,replicated"}}
+        file.write_text(json.dumps({"services": services}))
+        for options in ("--dry-run --strict", ""):
+            self.assertIn(f"a, b {WARNING}", self.say(f"apply {file} {options}").err)
+        self.assertNotIn(WARNING, self.say(f"apply {file}").err)
+
+        file.write_text(json.dumps({"services": {"a": {"data": "none"}, "b": {"cpu": 100}}}))
+        self.assertIn(f"warning: b {WARNING}", self.say(f"apply {file} --dry-run").err)
+        file.write_text(json.dumps({"services": {"d": {"cpu": 100}}}))
+        self.assertIn("lacks its data in /srv/d", self.say(f"apply {file}", code=5).err)
+
+    def test_the_copies_show_in_the_status_the_plans_and_the_doctor(self):
+        self.say("svc define db --data /srv/db,drbd=r0 --parts lvm.service")
+        self.say("svc data db --current n1")
+        revision = self.json("svc", "data", "db")["revision"]
+        self.say("svc data db --outdated n2")
+        self.say(f"svc data db --current n2 --rev {revision}", code=5)
+        self.say("svc data db --current n2 --expect-node n1", code=5)
+        self.say("svc data db --current n1 --outdated n2", code=2)
+        self.assertRegex(self.say("svc data db").out, r"current on +n1\n")
+        self.assertIn("/srv/db, drbd=r0, current on n1", self.say("svc status db --consistent").out)
+        self.assertIn("has no current copy of the data, which is on n1",
+                      self.say("place why-not n2 --name db", code=5).out)
+        self.say("node drain n1")
+        self.assertIn("only n1 has the data of the service db", self.say("doctor", code=1).out)
+
+
+if __name__ == "__main__":
+    unittest.main()
