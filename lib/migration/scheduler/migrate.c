@@ -316,6 +316,11 @@ static void hand_over(struct blx__migration_step *step)
 		roll_back_start(step, "it does not have the disks");
 		return;
 	}
+	if (!blx__data_allows(step->hand.service, to, NULL)) {
+		blx__migration_drop(step);
+		roll_back_start(step, "its copy of the data was outdated meanwhile");
+		return;
+	}
 	if (takes_disks_along(step)) {
 		blx__hand_move_home(&step->hand, to);
 	}
@@ -456,6 +461,23 @@ static void give_back(struct blx__migration_step *step)
 	blx__migration_finish(step, step->service->seen_node);
 }
 
+/* The target may have written what the source lacks. A copy of local data has its own way back. */
+static bool source_is_outdated(const struct blx__migration_step *step)
+{
+	struct blx__hand hand;
+	bool is_outdated;
+
+	if (!step->service->has_data || step->seen->record.copy_disks) {
+		return false;
+	}
+	if (!blx__hand_begin(&hand, step->scene, step->service->name)) {
+		return true;
+	}
+	is_outdated = !blx__data_allows(hand.service, step->seen->record.from, NULL);
+	blx__hand_drop(&hand);
+	return is_outdated;
+}
+
 static void look_at_rolling_back(struct blx__migration_step *step)
 {
 	const struct blx__migration *record = &step->seen->record;
@@ -472,7 +494,8 @@ static void look_at_rolling_back(struct blx__migration_step *step)
 			is_late(step)) {
 			end_back(step, true);
 		}
-	} else if (step->service->owner[0] == '\0' && (lost || !wanted)) {
+	} else if (step->service->owner[0] == '\0' &&
+		   (lost || !wanted || source_is_outdated(step))) {
 		end_back(step, false);
 	} else if (step->service->owner[0] == '\0' &&
 		   (blx__scene_is_clear(step->scene, step->service) ||

@@ -252,9 +252,26 @@ static bool roll_back(struct moving *moving, int reason, const char *what,
 	return enter(moving, BLX_MIGRATION_ROLLING_BACK);
 }
 
+/* A copy may be outdated at any time. Returns NULL if the node has the data of all members. */
+static const struct blx__colocated *lacking_data(struct moving *moving, const char *node)
+{
+	BLX__COLOCATION_FOREACH (member, &moving->all) {
+		if (!blx__data_allows(member->hand.service, node, NULL)) {
+			return member;
+		}
+	}
+	return NULL;
+}
+
 /* Returns false if nothing is wrong. */
 static bool roll_back_for_fault(struct moving *moving)
 {
+	const struct blx__colocated *outdated = lacking_data(moving, moving->to);
+
+	if (outdated != NULL) {
+		return roll_back(moving, BLX_REASON_START_FAILED, BLX__TEXT_START_FAILED, outdated,
+			"its copy of the data was outdated meanwhile");
+	}
 	BLX__COLOCATION_FOREACH (member, &moving->all) {
 		if (moving->step.record->abort || !blx__colocated_is_wanted(member)) {
 			return roll_back(
@@ -354,7 +371,8 @@ static bool go_back(struct moving *moving)
 		is_done = is_done &&
 			  (is_given_up || is_seen(member, moving->from, BLX_SERVICE_RUNNING));
 	}
-	if (is_done || !blx__scene_can_get(moving->step.scene, moving->from)) {
+	if (is_done || !blx__scene_can_get(moving->step.scene, moving->from) ||
+		lacking_data(moving, moving->from) != NULL) {
 		return end_back(moving);
 	}
 	return start_next(moving, moving->from, rank) && enter(moving, BLX_MIGRATION_ROLLING_BACK);
