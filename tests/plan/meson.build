@@ -44,6 +44,7 @@ foreach name : [
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-changed', 'maintenance', 'region-stay',
     'job', 'job-after', 'job-failing', 'job-history', 'job-hosts', 'job-policies', 'job-units',
+    'data-first-start', 'data-local', 'data-migration', 'data-replicated', 'region-data',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-rollout', 'vm-new-runner',
     'vm-reservation', 'vm-disks', 'vm-forged',

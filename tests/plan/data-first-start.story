@@ -1,0 +1,50 @@
+# Before the first stamp, the hosts' reports decide where a service starts.
+given host a cpu 8000
+given host b cpu 2000
+given host c cpu 2000
+
+# No host has files: any node will do.
+given new is to run cpu 100 data {"path":"/new"}
+then new runs on a within 3 s
+
+# One host has files: the start goes there, although another has more room.
+when the directory /one on c is filled
+given one is to run cpu 100 data {"path":"/one"}
+then one runs on c within 3 s
+
+# Two have files: the operator must choose.
+when the directory /two on a is filled
+when the directory /two on b is filled
+given two is to run data {"path":"/two"}
+then two says both a and b have files in /two within 3 s
+then two says blixard svc data two --accept NODE
+then two runs nowhere for 20 s
+when a client sets data_accepted of two to b
+then two runs on b within 3 s
+
+# Files on a node that the service must not have are not its own.
+when the directory /far on a is filled
+when the directory /far on b is filled
+given far is to run data {"path":"/far"} constraints [{"kind":"not-node","values":["a"]}]
+then far runs on b within 3 s
+
+# A colocation waits for the reports, and follows the data.
+when the directory /shop on c is filled
+given web is to run cpu 100 colocation "shop" command ["/web"]
+then web runs on a within 3 s
+when an operator stops web
+then web is Stopped within 2 s
+given db is to run cpu 100 colocation "shop" data {"path":"/shop"}
+when an operator starts web
+then db runs on c within 3 s
+then web runs on c within 3 s
+
+# A host that is down may be the one with the data.
+when the directory /late on b is filled
+when host b is cut off
+when 40 s pass
+given late is to run command ["/late"] data {"path":"/late"}
+then late says b does not answer, and may have data in /late within 3 s
+then late runs nowhere for 20 s
+when host b is back
+then late runs on b within 10 s
