@@ -3,7 +3,7 @@
 # libFuzzer, which needs clang and -Dfuzz=true; see scripts/fuzz.
 fuzz_names = ['agentd', 'allow', 'applyfile', 'calendar', 'template',
   'clifile', 'command', 'conn', 'hello', 'json', 'keys', 'ledger', 'manifest', 'path', 'record',
-  'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql',
+  'region', 'request', 'rights', 'rule', 'runner', 'setting', 'shard', 'snapshot', 'sql', 'stamp',
   'text', 'token', 'txnfile', 'value', 'wal', 'wire']
 fuzz_sources = files('fuzz_pair.c', 'fuzz_txn.c', 'run.c', 'seed.c', 'targets.c', '../support/scarce.c',
   '../support/faulty_files.c', '../support/manual_loop.c', '../unit/cluster/wal/fake.c',

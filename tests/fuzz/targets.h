@@ -28,6 +28,7 @@ extern const struct fuzz_target fuzz_setting;   /* settings, and the file of "no
 extern const struct fuzz_target fuzz_shard;     /* beats, and pieces of moves and cuts */
 extern const struct fuzz_target fuzz_snapshot;  /* images as SQLite files */
 extern const struct fuzz_target fuzz_sql;       /* statements */
+extern const struct fuzz_target fuzz_stamp;     /* the stamp in a data directory */
 extern const struct fuzz_target fuzz_template;  /* of "svc render" */
 extern const struct fuzz_target fuzz_text;      /* the reader of text */
 extern const struct fuzz_target fuzz_token;     /* what joiners have and send */

@@ -199,7 +199,7 @@ void blx__data_explain(const struct blx__data_claim *claim, const struct blx__da
 {
 	char text[3 * BLX__DETAIL_MAX];
 	char more[96] = "";
-	char remedy[BLX__DETAIL_MAX] = "mount it there";
+	char remedy[BLX__DETAIL_MAX] = "; mount it there";
 
 	PRE(refusal != BLX__DATA_PASSES && (size_t)refusal < sizeof causes / sizeof causes[0]);
 
@@ -211,15 +211,17 @@ void blx__data_explain(const struct blx__data_claim *claim, const struct blx__da
 	}
 	if (refusal != BLX__DATA_UNMOUNTED) {
 		(void)snprintf(remedy, sizeof remedy,
-			"bring the data there, or take it as it is: blixard svc data %.63s "
+			"; bring the data there, or take it as it is: blixard svc data %.63s "
 			"--accept "
 			"%.63s",
 			claim->service, claim->node);
 	}
-	(void)snprintf(text, sizeof text, "%.80s on %.63s %s%s; %s", claim->path, claim->node,
-		causes[refusal].of_path, more, remedy);
-	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%.255s", text);
+	/* Long names cut the cause, because the remedy must work when it is pasted. */
+	(void)snprintf(text, sizeof text, "%.80s on %.63s %s%s", claim->path, claim->node,
+		causes[refusal].of_path, more);
+	(void)snprintf(ret_why, BLX__DETAIL_MAX - strlen(remedy), "%s", text);
 	blx__text_cut_whole(ret_why);
+	memcpy(ret_why + strlen(ret_why), remedy, strlen(remedy) + 1);
 }
 
 /* ---- the file -------------------------------------------------------------------- */

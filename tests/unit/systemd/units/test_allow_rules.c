@@ -65,6 +65,18 @@ Test(allow_rules, a_line_with_a_unit_counts_only_for_such_units, .fini = end)
 	}
 }
 
+Test(allow_rules, data_needs_a_line_with_its_path_and_its_resource, .fini = end)
+{
+	cr_assert_eq(parse("data /srv/* unit=a-*\ndata /srv/db drbd=r0\n"), 0, "%s", told.message);
+	cr_assert_not_null(blx__allow_rules_find_data(&rules, "/srv/x", "", "a-x.service"));
+	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/x", NULL, "b.service"));
+	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/x/y", NULL, "a-x.service"));
+	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/..", NULL, "a-x.service"));
+	cr_assert_not_null(blx__allow_rules_find_data(&rules, "/srv/db", "r0", "a-x.service"));
+	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/db", "r1", "a-x.service"));
+	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/db", NULL, "b.service"));
+}
+
 Test(allow_rules, a_unit_with_a_service_is_only_for_such_services, .fini = end)
 {
 	cr_assert_eq(parse("unit b-*.service service=b-*\nunit pg.service service=b-db\n"), 0);
