@@ -4,8 +4,10 @@
 #include "identity.h"
 
 #include "core/base/error.h"
+#include "core/os/text_file.h"
 #include "store/record/table/names.h"
 #include "systemd/units/allow_list.h"
+#include "systemd/units/data_gate.h"
 #include "systemd/units/unit_list.h"
 
 #include <errno.h>
@@ -19,15 +21,19 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LOCK_DIR     "/run/blixard-data"
 #define LOCK_POLL_MS 20
+
+static const char *run_dir_of(const struct data *data)
+{
+	return strcmp(data->etc, "/etc") == 0 ? BLX__DATA_RUN_DIR : data->etc;
+}
 
 /* ---- the lock -------------------------------------------------------------------- */
 
 /* The directory itself cannot be the lock: it may hang, and its program may lock it. */
 int data_lock(struct data *data)
 {
-	const char *dir = strcmp(data->etc, "/etc") == 0 ? LOCK_DIR : data->etc;
+	const char *dir = run_dir_of(data);
 	char path[PATH_MAX];
 	int rv = 0;
 
@@ -75,6 +81,29 @@ static int data_survey(struct data *data)
 			(int)blx__data_content(&data->dir), "noauto", data->dir.is_noauto));
 }
 
+/* See units/data_gate.h. Without a request the gate checks nothing, but one with a former id would
+ * refuse each start. */
+static void leave_request(const struct data *data, json_t *stamp)
+{
+	const struct blx__data_claim *claim = &data->claim;
+	const char *unit = request_text(data->request, "unit");
+	json_t *request = json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:s*, s:O}", "verb", "survey",
+		"service", claim->service, "node", claim->node, "unit", unit, "path", claim->path,
+		"kind", (int)claim->kind, "drbd", request_text(data->request, "drbd"), "stamp",
+		stamp);
+	char line[REQUEST_LINE_MAX];
+	size_t len = request != NULL ? json_dumpb(request, line, sizeof line - 1, JSON_COMPACT) : 0;
+	char path[PATH_MAX];
+
+	json_decref(request);
+	(void)snprintf(path, sizeof path, "%s/%s", run_dir_of(data), unit);
+	len = len < sizeof line ? len : 0;
+	line[len] = '\n';
+	if (len == 0 || blx__file_replace(path, line, len + 1, NULL) != 0) {
+		(void)unlink(path);
+	}
+}
+
 static int stamp_if_passed(struct data *data, bool syncs)
 {
 	struct blx__data_stamp stamp;
@@ -92,11 +121,15 @@ static int stamp_if_passed(struct data *data, bool syncs)
 	}
 	blx__data_next_stamp(&data->claim, &data->dir, id, &stamp, &file);
 	rv = data_write_stamp(data, &file);
-	return rv != 0 ? rv
-		       : request_result(data->request, "stamp",
-				 json_pack("{s:I, s:I, s:s, s:s}", "id", (json_int_t)stamp.id,
-					 "serial", (json_int_t)stamp.serial, "node", stamp.node,
-					 "identity", stamp.identity));
+	rv = rv != 0 ? rv
+		     : request_result(data->request, "stamp",
+			       json_pack("{s:I, s:I, s:s, s:s}", "id", (json_int_t)stamp.id,
+				       "serial", (json_int_t)stamp.serial, "node", stamp.node,
+				       "identity", stamp.identity));
+	if (rv == 0) {
+		leave_request(data, json_object_get(data->request->results, "stamp"));
+	}
+	return rv;
 }
 
 static int data_stamp(struct data *data)
@@ -160,6 +193,7 @@ static int read_claim(struct request *request, struct blx__data_claim *ret_claim
 		(kind == BLX__DATA_NONE || !is_name(claim.service) || !is_name(claim.node) ||
 			claim.path == NULL || strlen(claim.path) >= BLX__DETAIL_MAX ||
 			request_text(request, "unit") == NULL ||
+			!blx__unit_name_ok(request_text(request, "unit")) ||
 			!read_stamp(json_object_get(request->body, "stamp"), &claim.stamp))) {
 		return request_fail(request, BLX_EINVAL,
 			"read request: it needs a service, a node, a unit, a path and a kind, and "
@@ -173,7 +207,9 @@ static int read_claim(struct request *request, struct blx__data_claim *ret_claim
 static int check_list(const struct data *data)
 {
 	blx_error why = BLX_ERROR_INIT;
+	const char *drbd = request_text(data->request, "drbd");
 	struct blx__allow_list *list;
+	char line[BLX__DETAIL_MAX];
 	char path[PATH_MAX];
 	int rv;
 
@@ -183,10 +219,14 @@ static int check_list(const struct data *data)
 		return BLX_ENOMEM;
 	}
 	rv = blx__allow_list_update(list, &why);
-	rv = rv != 0 ? rv
-		     : blx__allow_list_check_data(list, data->claim.path,
-			       request_text(data->request, "drbd"),
-			       request_text(data->request, "unit"), &why);
+	if (rv == 0) {
+		rv = blx__allow_list_check_data(
+			list, data->claim.path, drbd, request_text(data->request, "unit"), &why);
+	} else if (access(path, F_OK) != 0) { /* a member that is root needs no list otherwise */
+		blx__allow_data_line(data->claim.path, drbd, line, sizeof line);
+		(void)blx__error_set(
+			&why, rv, "%.100s is missing; it needs the line \"%s\"", path, line);
+	}
 	blx__allow_list_destroy(list);
 	return rv != 0 ? request_fail(data->request, rv, "%s", why.message) : 0;
 }

@@ -12,3 +12,4 @@ fi
 systemd-analyze security --offline=true --threshold=15 "$data/blixard.service" | tail -n 1
 systemd-analyze security --offline=true --threshold=20 "$data/blixard-agentd.service" | tail -n 1
 systemd-analyze security --offline=true --threshold=25 "$data/blixard-vm@.service" | tail -n 1
+systemd-analyze security --offline=true --threshold=35 "$data/blixard-data@.service" | tail -n 1

@@ -16,6 +16,7 @@
 #include "core/os/uv_env.h"
 #include "store/record/table/names.h"
 #include "systemd/api/unit.h"
+#include "systemd/units/data_gate.h"
 #include "systemd/units/address/keeper.h"
 #include "systemd/units/allow_check.h"
 #include "systemd/units/drivers.h"
@@ -549,8 +550,9 @@ int blx_gate_check(const char *run_dir, const char *manager, const char *unit, u
 			"svc status\"",
 			unit);
 	}
-	if (ret_epoch != NULL) {
+	rv = manager == NULL || manager[0] == '\0' ? blx__data_gate_check(run_dir, unit, error) : 0;
+	if (rv == 0 && ret_epoch != NULL) {
 		*ret_epoch = epoch;
 	}
-	return 0;
+	return rv;
 }

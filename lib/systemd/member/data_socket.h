@@ -6,8 +6,6 @@
 #include "workload/host/run/data_dirs.h"
 #include "workload/host/run/helper_socket.h"
 
-#define BLX__DATA_SOCKET "/run/blixard-data.socket"
-
 struct blx__data_socket {
 	struct blx__data_dirs dirs; /* first */
 	struct blx__helper_socket socket;

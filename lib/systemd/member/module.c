@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "systemd/member/release.h"
 #include "store/request/op.h"
+#include "systemd/units/data_gate.h"
 #include "systemd/units/drivers.h"
 
 #include <blixard/node.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Replaces the drivers in a build without any. Every call fails. */
 #include "systemd/units/address/keeper.h"
+#include "systemd/units/data_gate.h"
 #include "systemd/units/drivers.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_files.h"
@@ -21,6 +22,11 @@ int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opt
 }
 
 /* No unit may run, because nobody could stop it. */
+int blx__data_gate_check(const char *run_dir, const char *unit, blx_error *error)
+{
+	return refuse("check the data of a unit", error);
+}
+
 bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, uint64_t *ret_epoch)
 {
 	(void)run_dir;
