@@ -449,6 +449,9 @@ static void rest(const struct blx__agent_view *view, struct blx__agent_step *ste
 			step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
 			note_stuck_part(view, step);
 		}
+	} else if (view->calling == 0 && view->owes_stop && view->may_stop &&
+		   !blx__agent_wish_is_to_run(wish)) {
+		step->verb = BLX_UNIT_STOP;
 	} else if (view->calling == 0 && view->licensed && wish->here && !told &&
 		   !blx__agent_wish_is_to_run(wish)) {
 		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_NONE, "");

@@ -130,6 +130,7 @@ struct blx__agent_view {
 	bool doubts_failure; /* a shutdown that is not known yet may have caused it */
 	bool stop_failed;    /* the last stop did not stop the unit */
 	bool untidy;         /* units that it needs may run, although it does not */
+	bool owes_stop;      /* its driver has work after an end that was not its own stop */
 	bool awaits_leader;  /* a restart needs a stop timeout that the leader must agree to */
 	bool silent;         /* nothing was heard of the unit for some seconds */
 	int readiness;       /* enum blx_readiness, by its check or its driver */

@@ -44,7 +44,7 @@ enum blx__data_start {
 	BLX__DATA_START_STAMP   /* a check, the next stamp, and its commit */
 };
 
-/* goes_on: the unit is up, the start does not restart it, and nothing casts doubt on its directory.
+/* goes_on: the unit is up, and the start does not restart it.
  * A host starts without a lease only what stays (decide/stay_host.h). */
 enum blx__data_start blx__data_plan_start(
 	const struct blx__data_wish *wish, bool goes_on, bool has_lease);

@@ -42,6 +42,7 @@ struct blx__agent_data {
 	struct blx__unit_call halt;
 	blx_error outcome; /* of the start that is being undone */
 	bool is_overtaken; /* a stop has come during the start */
+	bool is_open;      /* the unit was started, and no stop has followed */
 	bool was_up;       /* the unit, when the stop began */
 	bool says_wait;    /* the record is to say that the check takes long */
 	bool has_said_wait;
@@ -59,9 +60,6 @@ struct blx__agent_data {
 	uint64_t stamp_again_ns;
 
 	struct blx__data_survey survey;
-	int64_t main_pid; /* of the process that has had a check; 0: unknown */
-	bool is_new_run;  /* somebody else has started the unit since */
-	bool is_suspect;  /* and a survey has refused its directory */
 
 	int refusal; /* enum blx__data_refusal, of the last start or a later survey */
 	char why[BLX__DETAIL_MAX];

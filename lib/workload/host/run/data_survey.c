@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What a host asks about a service's directory between its starts and stops: for a first start, for
- * a question, until a refusal ends, and for a unit that runs without a stamp or without a check.
+ * a question, until a refusal ends, and for a unit that runs without a stamp.
  */
 #include "workload/host/run/agent_data.h"
 
@@ -112,20 +112,6 @@ static void on_stamped(struct blx__agent_data *data)
 	data->has_warned = result->stamp.id == 0;
 }
 
-/* The next start checks the directory, and stops the unit if it is refused again. */
-static void on_new_run_surveyed(struct blx__agent_data *data)
-{
-	int refusal = data->call.result.refusal;
-
-	on_surveyed(data);
-	data->is_new_run = refusal == BLX__DATA_UNCHECKED;
-	data->stamp_again_ns = data->is_new_run ? blx__agent_data_now(data) + AGAIN_NS : 0;
-	if (refusal != BLX__DATA_PASSES && refusal != BLX__DATA_UNCHECKED) {
-		data->is_suspect = true;
-		data->entry->set_up = 0;
-	}
-}
-
 static bool may_stamp(const struct blx__agent_data *data)
 {
 	return blx__agent_covers(data->entry) && data->wish.is_allowed &&
@@ -143,16 +129,10 @@ static void follow_run(struct blx__agent_data *data)
 			 data->survey.result.refusal == BLX__DATA_PASSES &&
 			 data->survey.result.content != BLX__CONTENT_EMPTY;
 
-	data->is_new_run = data->is_new_run ||
-			   (data->main_pid != 0 && data->main_pid != entry->status.main_pid);
-	data->main_pid = entry->status.main_pid;
 	if (blx__agent_data_now(data) < data->stamp_again_ns) {
 		return;
 	}
-	if (data->is_new_run && data->wish.stamp.id != 0) {
-		blx__agent_data_ask(
-			data, BLX__DATA_SURVEY, false, SURVEY_TIMEOUT_MS, on_new_run_surveyed);
-	} else if (may_stamp(data) && (data->wish.stamp.id == 0 || data->owes_stamp || is_filled)) {
+	if (may_stamp(data) && (data->wish.stamp.id == 0 || data->owes_stamp || is_filled)) {
 		blx__agent_data_ask(data, BLX__DATA_CLOSE, false, SYNC_TIMEOUT_MS, on_stamped);
 	} else if (is_blank && !has_survey(data, pause_since(data, entry->up_ns))) {
 		survey(data);

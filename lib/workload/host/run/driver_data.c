@@ -152,6 +152,7 @@ static void start_undo(struct blx__agent_data *data)
 
 	PRE(!data->is_overtaken);
 
+	data->is_open = false;
 	data->start_phase = BLX__DATA_UNDOING;
 	data->step = (struct blx__unit_call){.verb = BLX_UNIT_STOP,
 		.manager = entry->manager,
@@ -170,7 +171,7 @@ static void start_refuse(struct blx__agent_data *data, int refusal, const char *
 	data->refused_ns = blx__agent_data_now(data);
 	(void)snprintf(data->why, sizeof data->why, "%s", why);
 	start_forget(data, BLX__DATA_REFUSED, data->why);
-	if (refusal == BLX__DATA_UNCHECKED && data->entry->start.was_up && !data->is_suspect) {
+	if (refusal == BLX__DATA_UNCHECKED && data->entry->start.was_up) {
 		start_fail(data, &data->outcome);
 	} else {
 		start_undo(data);
@@ -211,13 +212,11 @@ static void start_unit(struct blx__agent_data *data)
 	data->says_wait = false;
 	data->refusal = BLX__DATA_PASSES;
 	data->refusals = 0;
+	data->is_open = true;
 	if (data->plan != BLX__DATA_START_BIND) {
 		data->owes_stamp = data->plan == BLX__DATA_START_VERIFY;
 		data->stamp_again_ns = 0;
 		data->survey.ended_ns = 0;
-		data->main_pid = 0;
-		data->is_new_run = false;
-		data->is_suspect = false;
 	}
 	call_table(data, &data->entry->start.unit);
 }
@@ -301,8 +300,7 @@ static void start(struct blx__agent_call *call, const struct blx__tree *tree)
 	data->is_overtaken = false;
 	data->has_said_wait = false;
 	data->plan = blx__data_plan_start(&data->wish,
-		call->was_up && call->unit.verb == BLX_UNIT_START && !data->is_suspect,
-		blx__agent_covers(entry));
+		call->was_up && call->unit.verb == BLX_UNIT_START, blx__agent_covers(entry));
 	if (data->plan == BLX__DATA_START_BIND) {
 		start_unit(data);
 	} else if (data->plan == BLX__DATA_START_REFUSE || call->was_up) {
@@ -359,6 +357,7 @@ static void stop(struct blx__agent_call *call)
 		return;
 	}
 	PRE(data->stop_phase == BLX__DATA_IDLE);
+	data->is_open = false;
 	data->was_up = entry->ran || blx__agent_is_up(&entry->status);
 	data->is_overtaken = data->start_phase != BLX__DATA_IDLE;
 	if (start_waits_here(data)) {
@@ -395,6 +394,8 @@ static void observe(struct blx__agent_entry *entry, struct blx__agent_view *view
 {
 	view->lacks_data = view->failed != NULL && view->failed->code == BLX__DATA_REFUSED;
 	view->may_try = view->may_try && !blx__agent_lacks_data(entry);
+	/* At a shutdown systemd stops the unit, and the last stamp is still to be written. */
+	view->owes_stop = entry->data != NULL && entry->data->is_open && may_close(entry->data);
 }
 
 static bool migrate(struct blx__agent_entry *entry, const struct blx__tree *tree, const char *id,
