@@ -30,7 +30,8 @@ host_unit() { # I
 	local host=$dir/h$1 disk=$dir/h$1/disk
 	debian_install_programs "$disk"
 	install -D -m 644 -t "$disk/usr/lib/systemd/system" "$data"/blixard{,-agentd}.service \
-		"$data/blixard-agentd.socket"
+		"$data/blixard-agentd.socket" "$data"/blixard-data{.socket,@.service}
+	[ -z "${BLIXARD_HELPER:-}" ] || install -D "$BLIXARD_HELPER" "$disk/usr/sbin/blixard-helper"
 	sed -i 's|^ExecStart=.*|& --guard /usr/bin/blixard|' \
 		"$disk/usr/lib/systemd/system/blixard-agentd.service" # the build may have another prefix
 	install -D -m 644 "$data/blixard.sysusers" "$disk/usr/lib/sysusers.d/blixard.conf"

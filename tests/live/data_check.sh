@@ -1,0 +1,115 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# A service never starts on a directory that is empty, old, a copy or not mounted. The member of
+# host 1 is root, and the others are not. Each start of a unit adds its host to the file "starts".
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/hosts.sh"
+. "$(dirname "$0")/installed.sh"
+
+own=$dir/own shared=$dir/shared
+mkdir -p "$own" "$shared" "$dir/server/real/db" "$dir"/disk{1,2,3}/db
+printf 'unit *.service\ndata %s/db unit=own.service\ndata %s/*\n' "$own" "$shared" >"$dir/units.list"
+
+host_unit() { # I
+	local name
+	installed_unit "$1"
+	[ "$1" != 1 ] || printf '[Service]\nUser=root\nCapabilityBoundingSet=~\nProtectSystem=no\nProtectControlGroups=no\nProtectProc=default\nProcSubset=all\nSystemCallFilter=\n' \
+		>"$dir/h1/units/blixard.service.d/z-root.conf"
+	for name in own shared; do
+		printf '[Service]\nUser=nobody\nRestart=on-failure\nExecStart=/bin/sh -c "%s"\n' \
+			"echo h$1 >>$dir/$name/db/starts; exec sleep infinity" >"$dir/h$1/units/$name.service"
+	done
+}
+host_boot() { # I: without its mounts
+	installed_boot "$1" election-timeout-ms=300
+	printf '/dev/none %s none bind 0 0\n' "$own" "$shared" | host_in "$1" tee /etc/fstab >/dev/null
+}
+mount_own() { host_in "$1" mount --bind "$dir/disk$1" "$own"; }
+mount_shared() { host_in "$1" mount --bind "$dir/server/${2:-real}" "$shared"; }
+chown nobody "$dir/server/real/db" "$dir"/disk?/db
+# shellcheck disable=SC2119 # the installed unit has the arguments
+hosts_up_quick
+for i in 1 2 3; do mount_own $i; done
+mount_shared 1
+mount_shared 2
+
+b() { host_on 2 --timeout 30s "$@"; }
+is() { [ "$(field 2 "$1" "$2")" = "$3" ]; }       # SERVICE FIELD VALUE
+says() { [[ $(field 2 "$1" detail) == *"$2"* ]]; } # SERVICE TEXT
+refused() { soon 20 says "$@" || fail "no \"$2\" in: $(b svc show "$1")"; }
+started() { [ "$(paste -sd' ' "$1/db/starts")" = "$2" ] || fail "$1 has the starts $(cat "$1/db/starts")"; }
+has_started() { (started "$@") 2>/dev/null; }
+is_stamped() { is "$1" data_stamp.serial "$(jq .serial "$2/db/.blixard-data")"; } # SERVICE DISK
+main_pid() { host_in "$1" systemctl show -P MainPID "$2.service"; }
+
+echo "-- an empty local directory gets its stamp when the program has filled it"
+b svc define own --data "$own/db" --stop-timeout 1s
+b svc start own --node n1 --wait
+until_true 20 is_stamped own "$dir/disk1"
+[ "$(stat -c %U "$dir/disk1/db/.blixard-data")" = nobody ] || fail "the stamp has another owner"
+cp -a "$dir/disk1/db/." "$dir/disk3/db"
+expect 1 "does not have the data" b svc migrate own --to n3 --wait
+
+echo "-- shared data must not be empty at its first start"
+b svc define shared --data "$shared/db,shared,allow-late-writes" --stop-timeout 1s
+b svc start shared --node n1
+refused shared "is empty"
+touch "$dir/server/real/db/table"
+until_true 30 svc_runs 2 shared 'n1|n2'
+svc_runs 2 shared n1 || b svc migrate shared --to n1 --wait
+
+echo "-- a target refuses before the source stops"
+pid=$(main_pid 1 shared)
+expect 1 "is not mounted" b svc migrate shared --to n3 --wait
+cp -a "$dir/server/real" "$dir/server/copy"
+mount_shared 3 copy
+expect_soon 1 "is a copy" b svc can-run shared --node n3
+expect 1 "is a copy" b svc migrate shared --to n3 --wait
+
+echo "-- a new member leaves the units and their stamps alone"
+serial=$(field 2 shared data_stamp.serial)
+host_in 1 systemctl restart blixard.service
+host_back 1
+b svc can-run shared --node n1
+[ "$(main_pid 1 shared)" = "$pid" ] || fail "the unit was restarted"
+is shared data_stamp.serial "$serial" || fail "$(b svc show shared)"
+
+echo "-- a clean shutdown moves the shared data past the old copy, and the local data waits"
+serial=$(field 2 own data_stamp.serial)
+: >"$dir/server/real/db/starts"
+"$rig/systemd.sh" stop "$dir/h1"
+until_true 40 svc_runs 2 shared n2
+until_true 10 has_started "$dir/server/real" h2
+is_stamped shared "$dir/server/real" || fail "$(b svc show shared)"
+is own data_stamp.serial $((serial + 1)) || fail "no stamp at the shutdown: $(b svc show own)"
+expect_soon 1 "is an old copy" b svc can-run shared --node n3
+
+echo "-- it returns by itself when its disk is mounted, however late"
+host_boot 1
+refused own "is not mounted"
+mount_own 1
+until_true 30 svc_runs 2 own n1
+until_true 10 has_started "$dir/disk1" "h1 h1"
+is own failures 0 || is own failures null || fail "$(b svc show own)"
+started "$dir/disk3" h1
+[ ! -e "$dir/disk2/db/starts" ] || fail "it has started on an empty directory"
+
+echo "-- an old copy in its place is refused, until an operator accepts it"
+b svc stop own --wait
+cp -a "$dir/disk3/db/." "$dir/disk1/db"
+b svc start own
+refused own "is an old copy"
+refused own "blixard svc data own --accept n1"
+b svc data own --accept n1
+until_true 30 svc_runs 2 own n1
+until_true 10 has_started "$dir/disk1" "h1 h1"
+
+echo "-- systemd does not restart a unit on a directory that was swapped under it"
+rm "$dir/server/copy/db/starts"
+mount_shared 2 copy
+host_in 2 systemctl kill -s KILL shared.service
+refused shared "is an old copy"
+[ ! -e "$dir/server/copy/db/starts" ] || fail "it has started on the copy"
+mount_shared 1
+until_true 40 svc_runs 2 shared n1
