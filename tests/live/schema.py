@@ -476,6 +476,9 @@ def of_others():
     both("node", "run", "--data-dir", f"{DIR}/none{ESC}", code=4, lines=0)
     both("gate", f"{ESC}.service", "--run-dir", f"{DIR}/none{ESC}", code=1, lines=0)
     both("guard", "--run-dir", f"{DIR}/none{ESC}", code=None, lines=0)
+    for verb in "promote", "demote", "monitor":
+        both("drbd", verb, "all", code=2, lines=0)
+    both("drbd", "fence-peer", code=2, lines=0)
 
 
 def failures():
