@@ -90,11 +90,10 @@ static bool rules_check(struct drbd *drbd)
 
 		if (is_set ? !drbd_is(value, rule->value) : !rule->is_default) {
 			return drbd_fail(drbd,
-				"\"%s %s\" %s; set \"%s { %s %s; }\" and run \"drbdadm adjust %s\" "
-				"on "
-				"both hosts",
-				rule->option, value, rule->risk, rule->section, rule->option,
-				rule->value, drbd->resource);
+				"set \"%s { %s %s; }\" and run \"drbdadm adjust %s\" on both "
+				"hosts: \"%s %s\" %s",
+				rule->section, rule->option, rule->value, drbd->resource,
+				rule->option, value, rule->risk);
 		}
 	}
 	return true;
@@ -127,7 +126,7 @@ bool drbd_check_files(struct drbd *drbd)
 	}
 	if (option_find(drbd, "fence-peer", value) == 0 || !handler_is_ours(value)) {
 		return drbd_fail(drbd,
-			"the cluster would not learn of an outdated copy; set 'handlers { "
+			"the cluster would not learn of a lost peer; set 'handlers { "
 			"fence-peer \"/usr/bin/" HANDLER_WORDS "\"; }' on both hosts");
 	}
 	return rules_check(drbd);

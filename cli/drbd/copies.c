@@ -229,9 +229,8 @@ bool drbd_check_disk(struct drbd *drbd)
 	if (is_outdated || drbd_is_unconfirmed(drbd)) {
 		return drbd_is_accepted(drbd) ||
 		       drbd_fail(drbd,
-			       "the disk is %s, and may lack writes of the peer; bring the peer "
-			       "back, "
-			       "or lose them by \"blixard svc data %s --accept %s\"",
+			       "the disk is %s and may lack writes; bring the peer back, or run "
+			       "\"blixard svc data %s --accept %s\"",
 			       disk, drbd->service, drbd->node);
 	}
 	if (drbd_is(disk, "UpToDate") || drbd_is(disk, "Consistent")) {

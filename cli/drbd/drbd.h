@@ -53,7 +53,8 @@ static inline bool drbd_is(const char *word, const char *other)
 __attribute__((format(printf, 2, 3))) bool drbd_fail(struct drbd *drbd, const char *format, ...);
 /* Logs a line, unless it repeats the last one. Returns whether it did. */
 __attribute__((format(printf, 2, 3))) bool drbd_log(struct drbd *drbd, const char *format, ...);
-/* Logs drbd.why, and makes it the status text of the unit, which "svc status" shows. */
+/* Logs drbd.why, and makes it the status text of the unit, of which "svc status" shows the
+ * first 127 bytes. */
 void drbd_report(struct drbd *drbd);
 
 /* Runs a program of PATH. Both of its outputs go to drbd.output. */
