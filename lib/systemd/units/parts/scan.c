@@ -35,6 +35,11 @@ static void part_add(struct blx__parts_scan *scan, const blx_unit_status *status
 	if (status->active == BLX_UNIT_HAS_FAILED) {
 		memcpy(part->cause, status->cause, sizeof part->cause);
 	}
+	/* "blixard drbd promote" leaves its cause in the status text. */
+	if (status->active == BLX_UNIT_HAS_FAILED && status->text[0] != '\0' &&
+		strncmp(part->name, BLX__DRBD_UNITS, strlen(BLX__DRBD_UNITS)) == 0) {
+		(void)snprintf(part->cause, sizeof part->cause, "%s", status->text);
+	}
 }
 
 static const struct blx__part *part_find(const struct blx__parts_scan *scan, const char *name)

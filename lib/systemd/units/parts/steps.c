@@ -95,7 +95,7 @@ static void fail_start(struct blx__doing *doing, const struct blx__part *part)
 	} else {
 		blx__doing_fail(doing,
 			strcmp(result, "canceled") == 0 ? BLX_ECANCELED : BLX_EDEPENDENCY,
-			"its part %.50s has not started (%.50s); see \"journalctl -u %.50s\"",
+			"its part %.50s has not started (%.127s); see \"journalctl -u %.50s\"",
 			part->name, part->cause[0] != '\0' ? part->cause : result, part->name);
 	}
 }
