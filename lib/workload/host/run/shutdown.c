@@ -12,8 +12,10 @@
 /* systemd calls itself "stopping" while this unit is active or has a job. */
 #define TARGET "shutdown.target"
 
-/* How long a stop of the member waits for the manager's answer, or for its own loop. */
-#define ANSWER_NS (2 * BLX__NS_PER_S)
+/* How long a stop of the member waits for the manager's answer, or for its own loop. Both are at
+ * their slowest while a host shuts down, and to give up costs a failover. So this only bounds a
+ * hang, and ends before the 30 s of blixard.service. */
+#define ANSWER_NS (15 * BLX__NS_PER_S)
 
 /* How long the handover waits for a leader, at least, and for a manager that is silent. */
 #define PATIENCE_NS (3 * BLX__NS_PER_S)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The end of a job's installed unit, which a shutdown or the member itself may have stopped. */
+/* The end of a job's installed unit, which a shutdown may have stopped; and the member's stop. */
 #include "workload/host/run/shutdown.h"
 
 #include "core/base/format.h"
@@ -193,4 +193,53 @@ Test(end_of_run, it_is_lost_if_the_member_has_stopped_it_for_a_failed_hold)
 	(void)step();
 	tell(fake.target, BLX_UNIT_INACTIVE, false);
 	cr_assert_eq(step(), BLX__JOB_LOST);
+}
+
+TestSuite(stop_of_member, .fini = end);
+
+/* Lets the member's loop run for that long. Returns whether its stop still waits. */
+static bool waits_after(unsigned seconds)
+{
+	const struct blx__shutdown_view view = {
+		.can_announce = true, .has_leader = true, .election_ns = FLEET_S};
+	bool waits = blx__shutdown_delays_stop(&handover, fleet.now_ns);
+
+	for (unsigned i = 0; waits && i < seconds; i++) {
+		(void)step();
+		blx__shutdown_step(&handover, &view);
+		waits = blx__shutdown_delays_stop(&handover, fleet.now_ns);
+	}
+	return waits;
+}
+
+Test(stop_of_member, it_waits_for_a_slow_manager_and_then_hands_over)
+{
+	run("", BLX_UNIT_INACTIVE);
+	cr_assert(waits_after(10));
+	tell(fake.target, BLX_UNIT_INACTIVE, true);
+	cr_assert(waits_after(6));
+	cr_assert(host.agent.shuts_down);
+}
+
+Test(stop_of_member, it_goes_on_as_soon_as_the_manager_denies_a_shutdown)
+{
+	run("", BLX_UNIT_INACTIVE);
+	cr_assert(waits_after(1));
+	tell(fake.target, BLX_UNIT_INACTIVE, false);
+	cr_assert_not(waits_after(1));
+}
+
+Test(stop_of_member, it_gives_up_on_a_manager_that_hangs)
+{
+	run("", BLX_UNIT_INACTIVE);
+	cr_assert_not(waits_after(15));
+}
+
+Test(stop_of_member, it_waits_for_a_slow_loop_but_not_for_one_that_hangs)
+{
+	run("", BLX_UNIT_INACTIVE);
+	tell(fake.target, BLX_UNIT_INACTIVE, true);
+	cr_assert(waits_after(1));
+	cr_assert(blx__shutdown_delays_stop(&handover, fleet.now_ns + 10 * FLEET_S));
+	cr_assert_not(blx__shutdown_delays_stop(&handover, fleet.now_ns + 15 * FLEET_S));
 }
