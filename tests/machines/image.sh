@@ -84,7 +84,12 @@ configure_system() { # ROOT
 	systemctl --quiet --root="$1" enable rig-agent.service remote-fs.target
 	systemctl --quiet --root="$1" set-default multi-user.target
 	systemctl --quiet --root="$1" mask getty.target timers.target modprobe@.service \
-		systemd-{binfmt,random-seed,update-utmp,update-utmp-runlevel}.service \
+		systemd-{binfmt,logind,random-seed,update-utmp,update-utmp-runlevel}.service \
+		systemd-ask-password-{console,wall}.path proc-sys-fs-binfmt_misc.automount \
 		{dev-hugepages,dev-mqueue,sys-kernel-debug,sys-kernel-tracing}.mount
+	# Generators took a quarter of a boot, and run again at each reload.
+	find "$1/lib/systemd/system-generators" -type f ! -name 'blixard-*' ! -name '*-fstab-*' -delete
+	find "$1/lib/udev/rules.d" -type f ! -name '*-default.*' ! -name '*-systemd.*' ! -name '*drbd*' -delete
+	printf 'ReadKMsg=no\n' >>"$1/etc/systemd/journald.conf"
 	touch "$1"/{etc,var}/.updated # or the first boot would rebuild caches
 }

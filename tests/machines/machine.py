@@ -2,6 +2,8 @@
 """A QEMU guest, its links and its faults. The caller has a network namespace of its own."""
 import json
 import os
+import shlex
+import shutil
 import socket
 import subprocess
 import time
@@ -10,10 +12,13 @@ from pathlib import Path
 # The links of each guest. Guest N has 10.0.LINK.N on ethLINK, and the observer has 10.0.LINK.254.
 LINKS = CLUSTER, REPLICATION, OBSERVER = range(3)
 AGENT_PORT = 7000
-PATIENCE = 300  # seconds for anything that must happen, on a loaded machine too
+PATIENCE = int(os.environ.get("BLX_PATIENCE", "300"))  # seconds for anything that must happen, on a loaded machine too
 # Some virtual machines have a /dev/kvm without the CPU's support, on which a guest never boots.
 HAS_KVM = os.access("/dev/kvm", os.W_OK) and {"vmx", "svm"} & set(Path("/proc/cpuinfo").read_text().split())
 ACCELERATOR = "kvm" if HAS_KVM else "tcg"
+# With random addresses, QEMU would translate a program again for each process.
+CHEAP_KERNEL = ("no_timer_check mitigations=off cryptomgr.notests norandmaps init_on_alloc=0 audit=0 nowatchdog "
+                "initcall_blacklist=ftrace_check_for_weak_functions,trace_eval_init,tracer_init_tracefs")
 
 
 class Failure(Exception):
@@ -65,10 +70,9 @@ class Machine:
         self.system = cache / "system"
         self.disks = [folder / f"{self.name}-{disk}.qcow2" for disk in ("vda", "vdb")]
         self.console = logs / f"{self.name}.console"
+        self.image = cache / "image" / "root.img"
         self.qemu = self.monitor = self.boot_id = None
-        create = ["qemu-img", "create", "-q", "-f", "qcow2", "-o", "cluster_size=4096"]
-        subprocess.run([*create, "-F", "raw", "-b", cache / "image" / "root.img", self.disks[0]], check=True)
-        subprocess.run([*create, self.disks[1], "1G"], check=True)
+        self.events = []  # of QEMU, as far as they have been read
         for link in LINKS:
             ip(f"tuntap add {self.tap(link)} mode tap", f"link set {self.tap(link)} master switch{link} up",
                f"neighbour add 10.0.{link}.{number} lladdr {self.mac(link)} dev switch{link}")
@@ -82,8 +86,13 @@ class Machine:
     def mac(self, link):
         return f"02:00:00:00:0{link}:0{self.number}"
 
+    def make_disks(self):
+        create = ["qemu-img", "create", "-q", "-f", "qcow2", "-o", "cluster_size=4096"]
+        subprocess.run([*create, "-F", "raw", "-b", self.image, self.disks[0]], check=True)
+        subprocess.run([*create, self.disks[1], "256M"], check=True)
+
     def qemu_command(self, monitor):
-        words = (f"console=ttyS0 quiet no_timer_check mitigations=off cryptomgr.notests net.ifnames=0 "
+        words = (f"console=ttyS0 quiet net.ifnames=0 {CHEAP_KERNEL} "
                  f"number={self.number} systemd.hostname={self.name} systemd.machine_id={self.number:032x}")
         command = ["qemu-system-x86_64", "-nodefaults", "-display", "none", "-accel", ACCELERATOR,
                    "-m", "768", "-kernel", self.system / "kernel", "-initrd", self.system / "initrd", "-append", words,
@@ -98,11 +107,12 @@ class Machine:
                         "-device", f"virtio-net-pci,netdev=eth{link},mac={self.mac(link)},romfile="]
         return command
 
-    def power_on(self):
+    def power_on(self, *options):
         ours, theirs = socket.socketpair()
         with ours, theirs, open(self.console, "a") as log:
-            self.qemu = subprocess.Popen(self.qemu_command(theirs.fileno()), pass_fds=[theirs.fileno()],
-                                         stdin=subprocess.DEVNULL, stderr=log)
+            # The scheduler may share the CPUs by session. In one session, busy guests would starve each other's leases.
+            self.qemu = subprocess.Popen([*self.qemu_command(theirs.fileno()), *options], pass_fds=[theirs.fileno()],
+                                         stdin=subprocess.DEVNULL, stderr=log, start_new_session=True)
             ours.settimeout(PATIENCE)
             self.monitor = ours.makefile("rw")
         check(self.monitor.readline(), f"QEMU does not start; see {self.console}")
@@ -111,8 +121,37 @@ class Machine:
     def ask_qemu(self, command, **arguments):
         print(json.dumps({"execute": command, "arguments": arguments}), file=self.monitor, flush=True)
         while "event" in (reply := json.loads(self.monitor.readline())):
-            pass
+            self.events.append(reply)
         check("return" in reply, f"{self}: QEMU refuses {command}: {reply}")
+        return reply["return"]
+
+    def save(self, folder):
+        """Writes the memory and the disks of a paused guest there. It cannot resume."""
+        def is_saved():
+            status = self.ask_qemu("query-migrate")
+            check(status.get("status") != "failed", f"{self}: QEMU cannot save the guest: {status}")
+            return status.get("status") == "completed"
+
+        self.ask_qemu("migrate-set-parameters", **{"max-bandwidth": 1 << 40})
+        self.ask_qemu("migrate", uri=f"exec:cat >{shlex.quote(str(folder / self.name))}.memory")
+        wait_for(f"QEMU to save {self}", is_saved)
+        for disk in self.disks:
+            shutil.copyfile(disk, folder / disk.name)
+
+    def restore(self, folder):
+        """Brings back the guest that save() has written, still paused."""
+        for disk in self.disks:
+            shutil.copyfile(folder / disk.name, disk)
+        self.power_on("-S", "-incoming", f"exec:cat {shlex.quote(str(folder / self.name))}.memory")
+        wait_for(f"QEMU to restore {self}", lambda: self.ask_qemu("query-status")["status"] == "paused")
+        self.boot_id = None
+
+    def resets_since(self, since):
+        """Each reset that the guest has caused since that time.time(): its time, and "watchdog" or "kernel"."""
+        self.ask_qemu("query-status")
+        events = [(event["timestamp"]["seconds"] + event["timestamp"]["microseconds"] / 1e6, event["event"])
+                  for event in self.events if event["event"] in ("WATCHDOG", "RESET")]
+        return [(at, "watchdog" if name == "WATCHDOG" else "kernel") for at, name in events if at > since]
 
     def wait_for_boot(self):
         """Waits for the agent of a new boot. Other units may still be starting."""

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rig itself: the observer notices a second copy, and a guest has what replicated data and fencing need."""
+import time
+
 from machine import REPLICATION, check, wait_for
 
 
 def run(rig):
+    rig.web.wait_for_answer()
     rig.n3.run("systemd-run --unit second /usr/local/bin/rig-answer 7001")
     _, second, _ = wait_for("the observer to notice two copies", rig.web.overlaps)[0]
     check(second.machine is rig.n3, f"the second copy was seen on {second.machine}")
@@ -20,5 +23,7 @@ def run(rig):
     rig.n1.set_link(REPLICATION, up=True)
     wait_for("the link for replication", lambda: reaches(REPLICATION))
 
+    began = time.time()
     rig.n3.run("sync; wdctl --settimeout 2; echo >/dev/watchdog")
     rig.n3.wait_for_boot()
+    check(rig.n3.resets_since(began)[0][1] == "watchdog", "QEMU has not reported the watchdog")

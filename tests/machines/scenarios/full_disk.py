@@ -12,4 +12,3 @@ def run(rig):
 
     old, _ = rig.fail_over(lambda owner: print("  ", wait_for("a fault of the lease", lambda: has_no_lease(owner))))
     old.machine.free_disk()
-    rig.blixard("kv rm /ballast")

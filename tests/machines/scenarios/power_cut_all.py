@@ -46,6 +46,7 @@ def check_keys(machine, writer):
 
 
 def run(rig):
+    rig.web.wait_for_answer()
     each(rig.machines, lambda machine: machine.run(PREPARE_CONTROLS))
     writers = [Writer(machine) for machine in rig.machines]
     wait_for(f"{WRITES_MIN} writes of each writer", lambda: all(w.acknowledged >= WRITES_MIN for w in writers))
@@ -61,4 +62,3 @@ def run(rig):
     rig.settle()
     each(rig.machines, lambda machine: [check_keys(machine, writer) for writer in writers])
     print("   acknowledged and kept:", *(writer.acknowledged for writer in writers))
-    rig.blixard("kv rm --recursive /cut")

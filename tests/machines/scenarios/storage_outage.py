@@ -2,7 +2,7 @@
 """The NFS server stops under a service that syncs each request. The service hangs for longer than a failover
 would take, no second copy starts, and it answers again when the server is back."""
 from machine import check
-from rig import FENCE, each
+from rig import FENCE
 
 PACKAGES = ["nfs-kernel-server"]
 
@@ -15,6 +15,3 @@ def run(rig):
     stored.wait_for_silence(copy, FENCE + 2)
     rig.start_storage()
     check(stored.wait_for_answer() is copy, "the service was restarted, although it has no health check")
-    rig.remove_service("stored")
-    each(rig.hosts, lambda host: host.run("umount /srv/shared"))
-    rig.stop_storage()
