@@ -1,0 +1,242 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Debian's PostgreSQL by the recipes of docs/postgresql.md: the events that strike it, and the checks after each."""
+import time
+
+from machine import CLUSTER, REPLICATION, Failure, check, cut_power, wait_for
+from pgclient import Client
+from rig import LEASE, NFS_SETTINGS, each
+
+PACKAGES = ["acl", "attr", "drbd-utils", "e2fsprogs", "nfs-kernel-server", "postgresql", "rsync"]
+EVENTS = ["migration", "drain", "reboot", "power_cut", "power_cut_all", "partition"]
+
+PAGE = "postgresql.md"
+FENCE = (LEASE + 2 * 5) * 5 / 4 + 1  # with the default stop timeout
+LOG = "/var/log/postgresql/postgresql-15-main.log"
+AS_POSTGRES = "setpriv --reuid postgres --regid postgres --clear-groups /usr/lib/postgresql/15/bin"
+# Before a recovery, the server would sync a thousand files one by one.
+SETTINGS = """cd /etc/postgresql/15/main; echo 'host all postgres 10.0.2.254/32 trust' >>pg_hba.conf
+printf "listen_addresses = '*'\\nrecovery_init_sync_method = syncfs\\n" >conf.d/rig.conf"""
+# n3 has the same new database as n1. An emulated NFS takes minutes for its thousand files.
+COPY_ON_SERVER = {"# on n1\nmount -t nfs4 10.0.0.3:": "# on n3\nmount --bind "}
+GUARD_SETTINGS = "/etc/systemd/system/blixard-guard.service.d"
+WATCHDOG = "[Service]\nEnvironment=BLIXARD_WATCHDOG=/dev/watchdog BLIXARD_WATCHDOG_SEC=5\n"
+
+
+class Damage(Failure):
+    """The database has lost something. Other failures say nothing about the data."""
+
+
+def check_data(condition, message):
+    if not condition:
+        raise Damage(message)
+
+
+def has_server(host):
+    return host.attempt("pgrep -x postgres")[0] == 0
+
+
+def sql(host, statement):
+    return host.attempt(f"cd /; {AS_POSTGRES}/psql -XAtc '{statement}'")
+
+
+class Database:
+    """What all kinds of data have in common. Each event gets the host of the server, and repairs what it breaks."""
+    copy_option = ""
+
+    def __init__(self, rig, changes=None):
+        self.rig = rig
+        each(rig.hosts, lambda host: host.run(SETTINGS))
+        rig.follow(PAGE, "On each host")
+        self.set_up(changes)
+        owner = wait_for("a server", lambda: next(filter(has_server, rig.hosts), None), interval=2)
+        wait_for("the table", lambda: sql(owner, "CREATE TABLE acknowledged (id int PRIMARY KEY)")[0] == 0, interval=2)
+        self.client = Client(rig.hosts)
+        rig.watchers.append(self.client)
+
+    def set_up(self, changes):
+        raise NotImplementedError
+
+    def wait_for_copies(self):
+        """Waits until the data could move."""
+
+    def go_through(self, events):
+        for event in events:
+            self.wait_for_copies()
+            owner, began = self.client.wait_for_rows(), time.time()
+            print(f"   {event} of {owner}")
+            getattr(self, event)(owner)
+            self.rig.settle()
+            owner = self.client.wait_for_rows()
+            print(f"     {owner} writes, after a gap of {self.client.longest_gap(began):.0f} s")
+            self.judge(owner)
+
+    # ---- the checks, of which none asks the cluster
+
+    def judge(self, owner):
+        self.check_recovery(owner)
+        self.rig.blixard("svc restart postgres --wait")
+        owner = self.client.wait_for_rows()
+        check(not has_server(self.rig.other_host(owner)), "both hosts have a server")
+        status, output, errors = owner.attempt(
+            f"cd /; {AS_POSTGRES}/pg_amcheck --install-missing --heapallindexed postgres")
+        check(status in (0, 2), f"pg_amcheck cannot run: {errors}")
+        check_data(status == 0, f"pg_amcheck fails: {output} {errors}")
+        rows = self.client.since(0)
+        status, output, errors = sql(owner, "SELECT id FROM acknowledged")
+        check(status == 0, f"the table cannot be read: {errors}")
+        lost = sorted({row.id for row in rows} - set(map(int, output.split())))
+        check_data(not lost, f"{len(lost)} of {len(rows)} acknowledged rows are lost: {lost[:10]}")
+        print(f"     it restarts, pg_amcheck passes, and all {len(rows)} rows are there")
+
+    def check_recovery(self, owner):
+        """A clean stop would write a checkpoint, and so hide a damaged log. After the death of one of its
+        processes, the server replays the log from the storage."""
+        size = int(owner.run(f"stat -c %s {LOG}"))
+        owner.run("echo 1 >/proc/sys/vm/drop_caches; kill -KILL $(pgrep -f '^postgres: .*checkpointer')")
+
+        def outcome():
+            log = owner.run(f"tail -c +{size + 1} {LOG}")
+            check_data("PANIC" not in log and "aborting startup" not in log, "the server cannot recover: " + "; ".join(
+                line for line in log.splitlines() if "PANIC" in line or "startup process" in line))
+            return "ready to accept connections" in log
+
+        wait_for("the end of the recovery", outcome, interval=1)
+
+    # ---- the events
+
+    def expect_failover(self, owner):
+        self.client.wait_for_rows(self.rig.other_host(owner))
+
+    def expect_waiting(self, owner):
+        """For longer than a failover takes, the other host starts no server, and the status names the remedy."""
+        other, began = self.rig.other_host(owner), time.monotonic()
+
+        def has_waited():
+            check_data(not has_server(other), f"{other} has started a server without the current data")
+            return (time.monotonic() - began > FENCE + 10 and
+                    "--accept" in self.rig.n3.attempt("blixard svc status postgres")[1])
+
+        wait_for('"svc status" to say how to accept another copy', has_waited, interval=4)
+        check_data(not has_server(other), f"{other} has started a server without the current data")
+
+    def expect_loss_of(self, owner):
+        self.expect_failover(owner)
+
+    def migration(self, owner):
+        self.rig.blixard(f"svc migrate postgres --to {self.rig.other_host(owner)} {self.copy_option} --wait")
+        self.expect_failover(owner)
+
+    def drain(self, owner):
+        self.rig.blixard(f"node drain {owner} {self.copy_option} --wait")
+        self.expect_failover(owner)
+        self.rig.blixard(f"node undrain {owner}")
+
+    def reboot(self, owner):
+        owner.reboot()
+        self.expect_failover(owner)
+        owner.wait_for_boot()
+
+    def power_cut(self, owner):
+        cut_power(owner)
+        self.expect_loss_of(owner)
+        owner.power_on()
+        owner.wait_for_boot()
+
+    def power_cut_all(self, _owner):
+        """n3, which may have the files, comes back last."""
+        self.rig.power_off()
+        for machines in (self.rig.hosts, [self.rig.n3]):
+            for machine in machines:
+                machine.power_on()
+            each(machines, lambda machine: (machine.wait_for_boot(), machine.run("systemctl start basic.target")))
+
+    def partition(self, owner):
+        """Only its clients still reach the owner. Afterwards it writes whatever it has kept."""
+        began = time.time()
+        for link in (CLUSTER, REPLICATION):
+            owner.set_link(link, up=False)
+        self.expect_loss_of(owner)
+        resets = owner.resets_since(began)
+        if resets:
+            print(f"     the {resets[0][1]} has reset {owner} after {resets[0][0] - began:.0f} s")
+        self.check_resets(owner, began, resets)
+        for link in (CLUSTER, REPLICATION):
+            owner.set_link(link, up=True)
+        if resets:
+            owner.wait_for_boot()
+        self.wait_for_late_writes(owner)
+
+    def check_resets(self, owner, began, resets):
+        """A host that is reset at all is reset before the next server takes its first row."""
+        first = next(row for row in self.client.since(began) if row.host is not owner)
+        check(not resets or resets[0][0] < first.sent, f"{owner} was reset only after the failover")
+
+    def wait_for_late_writes(self, owner):
+        wait_for(f"the end of the server on {owner}", lambda: not has_server(owner), interval=2)
+        owner.run("sync")
+
+
+class Local(Database):
+    copy_option = "--copy-data"
+
+    def set_up(self, changes):
+        self.rig.follow(PAGE, "Local data", changes)
+
+    def expect_loss_of(self, owner):
+        self.expect_waiting(owner)
+
+    def reboot(self, owner):
+        owner.reboot()
+        owner.wait_for_boot()
+        self.client.wait_for_rows(owner)
+
+    def check_resets(self, owner, _began, resets):
+        check(not resets, f"{owner} was reset, although no other host can write its data")
+
+    def wait_for_late_writes(self, owner):
+        self.client.wait_for_rows(owner)
+
+
+class Nfs(Database):
+    def __init__(self, rig, reset_by, changes=None):
+        """reset_by: "kernel", "watchdog", or None if a partition must reset nothing."""
+        self.reset_by = reset_by
+        if reset_by == "watchdog":
+            each(rig.hosts, lambda host: host.write(f"{GUARD_SETTINGS}/watchdog.conf", WATCHDOG))
+            each(rig.hosts, lambda host: host.run("systemctl daemon-reload; ! systemctl is-active blixard-guard"))
+        super().__init__(rig, changes)
+
+    def set_up(self, changes):
+        self.rig.n3.write("/etc/nfs.conf.d/rig.conf", NFS_SETTINGS)
+        self.rig.follow(PAGE, "NFS", COPY_ON_SERVER | (changes or {}))
+
+    def check_resets(self, owner, began, resets):
+        found = resets[0][1] if resets else None
+        check(found == self.reset_by, f"the reset of {owner} came from: {found}; expected: {self.reset_by}")
+        super().check_resets(owner, began, resets)
+
+
+class Drbd(Database):
+    def set_up(self, changes):
+        self.rig.follow("data.md", "Set up the resource", {"apt-get install drbd-utils\n": ""})
+        self.rig.follow(PAGE, "DRBD", changes)
+
+    def wait_for_copies(self):
+        def are_current():
+            if "ds:UpToDate/UpToDate" not in self.rig.n1.run("cat /proc/drbd"):
+                return False
+            current = self.rig.query("svc show postgres").get("data_nodes", [])
+            return all(host.name in current for host in self.rig.hosts)
+
+        wait_for("two current copies, by DRBD and by the cluster", are_current, interval=2)
+
+    def stale_copy(self, owner):
+        """The owner loses the link for replication, acknowledges further rows, and then loses its power."""
+        owner.set_link(REPLICATION, up=False)
+        wait_for("DRBD to notice", lambda: "cs:Connected" not in owner.run("cat /proc/drbd"), interval=2)
+        self.client.wait_for_rows(owner)
+        cut_power(owner)
+        self.expect_waiting(owner)
+        owner.power_on()
+        owner.wait_for_boot()
+        self.wait_for_copies()

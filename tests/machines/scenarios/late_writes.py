@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The control: where nothing resets the old owner, a partition on NFS must fail the checks of postgres_nfs."""
+import postgres
+from machine import Failure
+
+PACKAGES = postgres.PACKAGES
+# The hosts keep the mount, because a forced unmount would drop some of the late writes.
+CHANGES = {",shared": ",shared,allow-late-writes", "hard,noauto": "hard,_netdev,nofail",
+           "daemon-reload": "daemon-reload; mount /var/lib/postgresql"}
+
+
+def run(rig):
+    database = postgres.Nfs(rig, reset_by=None, changes=CHANGES)
+    try:
+        database.go_through(["partition"])
+    except postgres.Damage as damage:
+        print(f"     as expected, {damage}")
+    else:
+        raise Failure("the checks pass without a reset, so they would not notice late writes")
