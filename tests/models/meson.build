@@ -5,4 +5,5 @@ test('model-services', find_program('check.sh'), suite: ['model', 'all'], timeou
 test('model-fence', find_program('check.sh'), args: ['fence', '0', '0'], suite: ['model', 'all'], timeout: 120)
 test('model-stay', find_program('check.sh'), args: ['stay', '10', '6'], suite: ['model', 'all'], timeout: 300)
 test('model-drbd', find_program('check.sh'), args: ['drbd', '6', '1'], suite: ['model', 'all'], timeout: 120)
+test('model-late', find_program('check.sh'), args: ['late', '10', '4'], suite: ['model', 'all'], timeout: 120)
 test('model-commit', find_program('commit.sh'), suite: ['model', 'all'], timeout: 120)
