@@ -10,6 +10,7 @@
 VERB(guard, 0)
 {
 	const char *unit = opt_text(&ctx->args, OPT_ADDRESS_OF);
+	const char *writer = opt_text(&ctx->args, OPT_STORAGE_OF);
 	const char *run_dir = opt_text(&ctx->args, OPT_RUN_DIR);
 	uint32_t sleep_ms = arg_duration(ctx, OPT_SLEEP, 1, 0);
 	sigset_t stop;
@@ -31,8 +32,9 @@ VERB(guard, 0)
 	(void)sigaddset(&stop, SIGINT);
 	(void)sigprocmask(SIG_BLOCK, &stop, NULL);
 	fd = signalfd(-1, &stop, SFD_CLOEXEC);
-	rv = unit != NULL ? blx_guard_address(run_dir, unit, fd, ctx->error)
-			  : blx_guard_run(run_dir, fd, ctx->error);
+	rv = unit != NULL     ? blx_guard_address(run_dir, unit, fd, ctx->error)
+	     : writer != NULL ? blx_guard_storage(run_dir, writer, fd, ctx->error)
+			      : blx_guard_run(run_dir, fd, ctx->error);
 	if (fd >= 0) {
 		(void)close(fd);
 	}

@@ -269,6 +269,14 @@ BLX_API int blx_guard_kill(const char *run_dir, const char *manager, blx_error *
  * library was built without libmnl. */
 BLX_API int blx_guard_address(const char *run_dir, const char *unit, int stop_fd, blx_error *error);
 
+/* Waits for the proof that this host cannot write to the shared data or the parts of a unit any
+ * more, as the process of blixard-prober-UNIT. Needs root, and hangs while the storage does. Seeks
+ * the proof when the unit is stopped, the lease has expired, or stop_fd is readable (-1: no
+ * descriptor), and returns 0 when it holds.
+ *
+ * BLX_EPERM: this process is not in that unit. */
+BLX_API int blx_guard_storage(const char *run_dir, const char *unit, int stop_fd, blx_error *error);
+
 /* Checks, as the gate, whether the unit may run on this host. 0: yes. BLX_EPERM: no; the
  * message gives the reason. Units that are not listed in the member's file below run_dir may not
  * run. After a reboot there is no such file, so none may. The directory of a unit with data must

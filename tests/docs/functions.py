@@ -23,6 +23,7 @@ import reference
 # verb, or by the units that the member writes.
 BY_COMMAND = {
     "blx_cluster_set_addresses": ("tests/live/surroundings/new_addresses.sh", "cluster set-addresses"),
+    "blx_guard_storage": ("tests/live/fence/reset.sh", "blixard-prober-"),
     "blx_guard_address": ("tests/live/address.sh", "blixard-address-"),
     "blx_guard_kill": ("tests/live/overtime.sh", "ExecStop"),
     "blx_guard_run": ("tests/live/guard.sh", "guard"),

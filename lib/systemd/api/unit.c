@@ -20,6 +20,7 @@
 #include "systemd/units/address/keeper.h"
 #include "systemd/units/allow_check.h"
 #include "systemd/units/drivers.h"
+#include "systemd/units/guard/proof.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_files.h"
 
@@ -532,6 +533,17 @@ int blx_guard_address(const char *run_dir, const char *unit, int stop_fd, blx_er
 				 run_dir != NULL ? run_dir : BLX_RUN_DIR, unit, stop_fd, error);
 }
 
+int blx_guard_storage(const char *run_dir, const char *unit, int stop_fd, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int rv = blx__unit_name_check(unit, error);
+
+	return rv != 0 ? rv
+		       : blx__prober_run(
+				 run_dir != NULL ? run_dir : BLX_RUN_DIR, unit, stop_fd, error);
+}
+
 int blx_gate_check(const char *run_dir, const char *manager, const char *unit, uint64_t *ret_epoch,
 	blx_error *error)
 {
@@ -544,7 +556,9 @@ int blx_gate_check(const char *run_dir, const char *manager, const char *unit, u
 		return rv;
 	}
 	run_dir = run_dir != NULL ? run_dir : BLX_RUN_DIR;
-	if (!blx__hold_has(run_dir, manager != NULL ? manager : "", unit, &epoch)) {
+	manager = manager != NULL ? manager : "";
+	if (!blx__hold_has(run_dir, manager, unit, &epoch) ||
+		(manager[0] == '\0' && blx__note_is_closed(run_dir, unit))) {
 		return blx__error_set(error, BLX_EPERM,
 			"%s: the cluster does not allow it to run on this host now; see \"blixard "
 			"svc status\"",

@@ -22,7 +22,8 @@
 /* Never postpones a poll, because a unit may change its status all the time. */
 static void poll_later(struct blx__unit_audit *audit)
 {
-	bool rechecks = audit->is_doubted || audit->pulled[0] != '\0' || audit->has_escaped;
+	bool rechecks = audit->is_doubted || audit->pulled[0] != '\0' || audit->has_escaped ||
+			audit->is_ending;
 	uint32_t pause_ms = rechecks ? RECHECK_MS : audit->pause_ms;
 	uint64_t due_ms = blx__mono_ms(audit->env) + pause_ms;
 
@@ -43,7 +44,7 @@ static void on_poll(struct blx__timer *timer)
 	audit->pause_ms = audit->pause_ms < PAUSE_MAX_MS ? 2 * audit->pause_ms : PAUSE_MAX_MS;
 	audit->is_doubted = audit->is_doubted || audit->pulled[0] != '\0';
 	poll_later(audit);
-	if (audit->is_doubted || audit->has_escaped != had_escaped) {
+	if (audit->is_doubted || audit->is_ending || audit->has_escaped != had_escaped) {
 		audit->due(audit);
 	}
 }
@@ -92,6 +93,8 @@ bool blx__unit_audit_begin(struct blx__unit_audit *audit, const struct blx__unit
 		audit->pause_ms = PAUSE_MIN_MS;
 		audit->has_escaped = blx__unit_has_escaped(audit->unit, main_pid);
 	}
+	audit->is_ending =
+		blx__unit_remains_follow(&audit->remains, audit->manager, audit->unit, read);
 	if (!read->facts.loaded.pulls_in) {
 		audit->pulled[0] = '\0';
 		audit->is_doubted = false;
@@ -109,7 +112,9 @@ bool blx__unit_audit_tell(
 {
 	const char *text = audit->escape != NULL ? audit->escape : audit->pulled;
 
-	if (text[0] == '\0' && audit->has_escaped) {
+	if (audit->remains.text[0] != '\0') {
+		text = audit->remains.text;
+	} else if (text[0] == '\0' && audit->has_escaped) {
 		text = ESCAPED;
 	}
 	if (text[0] == '\0' && audit->of_parts != NULL) {

@@ -2,12 +2,14 @@
 /*
  * Follows whether the unit of a watch can be fenced: by its command line
  * (service/command_escape.h), by what it pulls in (units/unit_pulled.h), and by where its processes
- * are (units/unit_processes.h). It only reports, and never changes the unit.
+ * are (units/unit_processes.h), and by what remains of it (units/unit_remains.h). It only reports,
+ * and never changes the unit.
  */
 #ifndef BLX_SYS_UNIT_AUDIT_H
 #define BLX_SYS_UNIT_AUDIT_H
 
 #include "systemd/units/unit_pulled.h"
+#include "systemd/units/unit_remains.h"
 
 struct blx__unit_audit;
 typedef void blx__unit_audit_cb(struct blx__unit_audit *audit);
@@ -29,6 +31,8 @@ struct blx__unit_audit {
 	const char *escape; /* of the command line */
 	uint32_t main_pid;  /* 0 unless the unit is active */
 	bool has_escaped;
+	struct blx__unit_remains remains;
+	bool is_ending; /* something of the unit may remain */
 	struct blx__timer timer;
 	uint64_t poll_due_ms; /* of the timer; 0: it does not run */
 	uint32_t pause_ms;    /* between two polls; grows while a run shows nothing */

@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_note.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -160,6 +161,9 @@ static void on_deadline(struct blx__timer *timer)
 {
 	struct blx__doing *doing = timer->data;
 
+	if (blx__doing_fail_by_note(doing)) {
+		return;
+	}
 	blx__doing_fail(doing, BLX_ETIMEOUT, "not finished within %u ms; it may still complete",
 		(unsigned)doing->call->timeout_ms);
 }
@@ -260,6 +264,9 @@ void blx__unit_call_begin(struct blx__unit_manager *manager, struct blx__unit_ca
 		return;
 	}
 	blx__doing_revoke_permits(doing);
+	if (blx__doing_is_stop(doing)) {
+		blx__unit_note_close(manager, call->unit);
+	}
 	blx__doing_step(doing);
 }
 

@@ -87,6 +87,7 @@ struct blx__unit_facts {
 	bool leaves;
 	const char *escape; /* blx__command_escape() of its ExecStart= */
 	bool has_cgroup;    /* if the unit is down, processes are left in it */
+	char cgroup[512];   /* its path in systemd's hierarchy */
 	struct blx__unit_loaded loaded;
 	struct blx__unit_exec exec;
 };

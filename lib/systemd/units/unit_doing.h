@@ -12,6 +12,7 @@
  *	load    reloads if the manager lacks the drop-in for the inputs
  *	note    for a start: leaves the note that this host may write to the unit's storage
  *	raise   for a start: starts the unit's parts in their order
+ *	attach  for a start: waits until the prober of the note has found what is mounted
  *	address for a start: brings up the unit's floating address
  *	ask     asks for a job, and waits for it if there is one
  *	remove  after a stop: removes that address
@@ -19,9 +20,9 @@
  *	let go  after a stop: waits for the proof that this host cannot write any more
  *	look    after a start: checks whether the unit runs
  *
- * BLX__UNIT_PREPARE has only the steps guard, files, note and raise, and BLX__UNIT_HALT only ask.
- * A release has one step, which is that of "files" for a shared unit. A check has one too:
- * it starts the unit of its program, and waits for that job.
+ * BLX__UNIT_PREPARE has only the steps guard, files and note to attach, and BLX__UNIT_HALT only
+ *ask. A release has one step, which is that of "files" for a shared unit. A check has one too: it
+ *starts the unit of its program, and waits for that job.
  */
 #ifndef BLX_SYS_UNIT_DOING_H
 #define BLX_SYS_UNIT_DOING_H
@@ -39,6 +40,7 @@ enum step {
 	STEP_LOAD,
 	STEP_NOTE,
 	STEP_RAISE,
+	STEP_ATTACH,
 	STEP_ADDRESS,
 	STEP_ASK,
 	STEP_REMOVE,
@@ -70,6 +72,8 @@ struct blx__doing {
 	struct blx__doing_parts *parts;  /* owned; NULL: no step has needed it */
 	int keeper_verb;                 /* last asked for the keeper of its address; 0: none */
 	unsigned polls;                  /* reads that have found the transient unit loaded */
+	unsigned note_polls;             /* waits for the prober of its note */
+	bool has_told_prober;            /* that the parts are up */
 	struct blx__timer poll;          /* takes the step again */
 	struct blx__timer timer;
 	struct blx__delivery delivery; /* zeroed: the start has no inputs */
@@ -146,6 +150,18 @@ bool blx__doing_check_strings(struct blx__doing *doing);
 /* The steps "deliver" and "load". */
 void blx__doing_deliver(struct blx__doing *doing);
 void blx__doing_load(struct blx__doing *doing);
+
+/* ---- unit_note.c ---- */
+
+/* The steps "note", "attach" and "let go". */
+void blx__doing_note(struct blx__doing *doing);
+void blx__doing_attach(struct blx__doing *doing);
+void blx__doing_let_go(struct blx__doing *doing);
+/* Enters the parts of the index in the note, before one of them starts. Returns false if the
+ * operation has failed. */
+bool blx__doing_note_parts(struct blx__doing *doing);
+/* The time is over. Returns whether one of these steps has ended the operation with its cause. */
+bool blx__doing_fail_by_note(struct blx__doing *doing);
 
 /* ---- unit_release.c ---- */
 

@@ -246,10 +246,14 @@ int blx__unit_env_write(const char *run_dir, const struct blx__hold *hold, blx_e
 sd_bus_message *blx__unit_guard_message(struct blx__unit_manager *manager, sd_bus *bus);
 sd_bus_message *blx__unit_keeper_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *name, const char *unit, const char *address);
+sd_bus_message *blx__unit_prober_message(
+	struct blx__unit_manager *manager, sd_bus *bus, const char *unit);
 /* Starts the guard on a host that has gates and runs none of their units. Without the guard,
  * "systemctl restart" of such a unit fails instead of being skipped, and with it a package's
  * maintainer script. Call while the hold is valid. Nothing relies on the result. */
 void blx__unit_guard_offer(struct blx__unit_manager *manager);
+/* The same on any host. */
+void blx__unit_guard_request(struct blx__unit_manager *manager);
 /* At a shutdown systemd stops all units at once, but for their order. So a unit with a shutdown
  * delay is ordered before one that runs nothing, and takes that long to stop. All units with the
  * same delay share it. The first function returns its name, or "" if the setup needs none. The

@@ -3,6 +3,9 @@
 
 #include "core/base/assert.h"
 #include "store/record/table/names.h"
+#include "systemd/units/guard/reset.h"
+#include "systemd/units/hold.h"
+#include "systemd/units/unit_note.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +16,9 @@
 /* The pause between two tries to start a guard that has failed. A shorter one would reach
  * its start limit. */
 #define GUARD_RETRY_MS 3000
+
+/* No signal tells what the guard says about the reset. */
+#define RESET_POLL_MS 1000
 
 /* systemd.exec(5): the program could not be executed. */
 #define EXIT_EXEC 203
@@ -146,9 +152,13 @@ static const char *fault_of_program(enum blx__presence presence)
 
 static unsigned results_of(const struct blx__unit_lacks *lacks, char text[BLX__UNIT_LACK_TEXT_SIZE])
 {
+	const char *reset = blx__unit_needs_reset(&lacks->watch->parts)
+				    ? blx__unit_reset_lack(lacks->manager)
+				    : NULL;
 	unsigned bits = (is_lacking(lacks->program) ? BLX__UNIT_LACKS_PROGRAM : 0U) |
 			(is_lacking(lacks->user) ? BLX__UNIT_LACKS_USER : 0U) |
-			(lacks->manager->guard.has_failed ? BLX__UNIT_LACKS_GUARD : 0U);
+			(lacks->manager->guard.has_failed ? BLX__UNIT_LACKS_GUARD : 0U) |
+			(reset != NULL ? BLX__UNIT_LACKS_RESET : 0U);
 
 	text[0] = '\0';
 	if (is_lacking(lacks->program)) {
@@ -157,12 +167,14 @@ static unsigned results_of(const struct blx__unit_lacks *lacks, char text[BLX__U
 		blx__text_cut_whole(text);
 	} else if (is_lacking(lacks->user)) {
 		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", lacks->user->name);
+	} else if (bits == BLX__UNIT_LACKS_RESET) {
+		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", reset);
 	} else if (bits != 0) {
 		(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE,
 			"see \"journalctl -u " BLX__GUARD_UNIT "\"");
 	}
 	if (lacks->of_parts != NULL && lacks->of_parts[0] != '\0') {
-		if (bits == 0) {
+		if ((bits & (BLX__UNIT_LACKS_PART - 1U)) == 0) {
 			(void)snprintf(text, BLX__UNIT_LACK_TEXT_SIZE, "%s", lacks->of_parts);
 		}
 		bits |= BLX__UNIT_LACKS_PART;
@@ -229,6 +241,20 @@ static void on_carrier(void *data)
 	blx__unit_lacks_recheck(data);
 }
 
+/* Only a guard can tell whether the host can reset itself, so one is started if none runs. */
+static void on_reset_poll(struct blx__timer *timer)
+{
+	struct blx__unit_lacks *lacks = timer->data;
+	const char *run_dir = lacks->manager->owner->run_dir;
+
+	if (blx__reset_state_get(run_dir) != BLX__RESET_ARMED &&
+		blx__hold_until(run_dir) > blx__hold_now_ns()) {
+		blx__unit_guard_request(lacks->manager);
+	}
+	blx__unit_lacks_recheck(lacks);
+	(void)blx__timer_start_ms(lacks->manager->owner->env, timer, RESET_POLL_MS);
+}
+
 void blx__unit_lacks_begin(struct blx__unit_lacks *lacks, struct blx__unit_manager *manager,
 	struct blx__unit_watch *watch, void (*due)(void *data), void *data)
 {
@@ -240,6 +266,10 @@ void blx__unit_lacks_begin(struct blx__unit_lacks *lacks, struct blx__unit_manag
 	*lacks = (struct blx__unit_lacks){
 		.manager = manager, .watch = watch, .due = due, .data = data};
 	blx__timer_init(&lacks->timer, on_due, lacks);
+	blx__timer_init(&lacks->reset_poll, on_reset_poll, lacks);
+	if (blx__unit_needs_reset(&watch->parts)) {
+		(void)blx__timer_start_ms(manager->owner->env, &lacks->reset_poll, 0);
+	}
 	blx__carrier_begin(&lacks->carrier, manager->owner->env, watch->address, on_carrier, lacks);
 	if (watch->program != NULL) {
 		blx__unit_lacks_follow(lacks, NULL);
@@ -250,6 +280,7 @@ void blx__unit_lacks_end(struct blx__unit_lacks *lacks)
 {
 	if (lacks->watch != NULL) {
 		blx__timer_stop(lacks->manager->owner->env, &lacks->timer);
+		blx__timer_stop(lacks->manager->owner->env, &lacks->reset_poll);
 		blx__carrier_end(&lacks->carrier);
 		blx__unit_need_put(lacks->program);
 		blx__unit_need_put(lacks->user);

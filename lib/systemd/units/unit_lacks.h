@@ -16,6 +16,7 @@ struct blx__unit_lacks {
 	struct blx__carrier carrier;
 	/* Runs while the first report waits for the worker, and when a report is due. */
 	struct blx__timer timer;
+	struct blx__timer reset_poll; /* runs if the unit needs a host that can reset itself */
 	bool is_waiting;
 	bool has_waited;
 	void (*due)(void *data);

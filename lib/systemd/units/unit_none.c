@@ -3,6 +3,7 @@
 #include "systemd/units/address/keeper.h"
 #include "systemd/units/data_gate.h"
 #include "systemd/units/drivers.h"
+#include "systemd/units/guard/proof.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_files.h"
 
@@ -51,6 +52,16 @@ int blx__guard_wait(const char *run_dir, int stop_fd, blx_error *error)
 	(void)run_dir;
 	(void)stop_fd;
 	return refuse("guard the services", error);
+}
+
+int blx__prober_run(const char *run_dir, const char *unit, int stop_fd, blx_error *error)
+{
+	return refuse("guard the storage of a unit", error);
+}
+
+bool blx__note_is_closed(const char *run_dir, const char *unit)
+{
+	return false;
 }
 
 int blx__address_keep(const char *run_dir, const char *unit, int stop_fd, blx_error *error)

@@ -101,6 +101,7 @@ static void set_text(struct blx__unit_read *read, const char *key, const char *v
 		facts->loaded.has_file = value[0] != '\0';
 	} else if (strcmp(key, "ControlGroup") == 0) {
 		facts->has_cgroup = value[0] != '\0';
+		(void)snprintf(facts->cgroup, sizeof facts->cgroup, "%s", value);
 	} else if (strcmp(key, "DevicePolicy") == 0) {
 		facts->walled = facts->walled || strcmp(value, "strict") == 0;
 	} else if (strcmp(key, "Result") == 0) {

@@ -2,6 +2,7 @@
 #include "core/base/assert.h"
 #include "core/os/fd.h"
 #include "systemd/units/guard/list.h"
+#include "systemd/units/guard/note.h"
 #include "core/os/text_file.h"
 #include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
@@ -23,6 +24,9 @@
 
 /* Interval between the attempts to start a guard that no unit needs. */
 #define GUARD_OFFER_MS 5000
+
+/* How long a shutdown waits for the proof of a note that resets nothing. */
+#define PROBER_STOP_US UINT64_C(300000000)
 
 /* ---- the token ------------------------------------------------------------------ */
 
@@ -203,14 +207,46 @@ sd_bus_message *blx__unit_keeper_message(struct blx__unit_manager *manager, sd_b
 	return end(m, rv);
 }
 
-void blx__unit_guard_offer(struct blx__unit_manager *manager)
+/* It has the host's mounts and all rights, to unmount and demote. At a shutdown it ends with its
+ * proof, for which the network must still be up. The host's limit for a stop may be too short for
+ * the unit. */
+sd_bus_message *blx__unit_prober_message(
+	struct blx__unit_manager *manager, sd_bus *bus, const char *unit)
+{
+	const struct blx__unit_bus *owner = manager->owner;
+	char name[sizeof BLX__PROBER_UNITS + BLX_UNIT_NAME_SIZE];
+	char option[BLX_UNIT_NAME_SIZE + 16];
+	const char *argv[] = {
+		owner->guard_command, "guard", "--run-dir", owner->run_dir, option, NULL};
+	sd_bus_message *m = NULL;
+	int rv;
+
+	PRE(owner->guard_command != NULL);
+
+	(void)snprintf(name, sizeof name, BLX__PROBER_UNITS "%s", unit);
+	(void)snprintf(option, sizeof option, "--storage-of=%s", unit);
+	rv = begin(bus, name, "Proves that this host has let go of a unit's storage",
+		"inactive-or-failed", &m);
+	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStart", argv);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)", "After", "as", 1,
+			      "network.target", "RefuseManualStop", "b", 1, "KillMode", "s",
+			      "mixed", "TimeoutStopUSec", "t", PROBER_STOP_US);
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "Restart", "s", "on-failure",
+			      "StartLimitIntervalUSec", "t", (uint64_t)0, "OOMScoreAdjust", "i",
+			      -900);
+	return end(m, rv);
+}
+
+void blx__unit_guard_request(struct blx__unit_manager *manager)
 {
 	uint64_t now_ms = blx__mono_ms(manager->owner->env);
 	sd_bus *bus = blx__bus_get(manager->bus);
 	sd_bus_message *m;
 
 	if (bus == NULL || now_ms < manager->guard_due_ms ||
-		manager->owner->guard_command == NULL || !blx__unit_watches_have_gate(manager)) {
+		manager->owner->guard_command == NULL) {
 		return;
 	}
 	manager->guard_due_ms = now_ms + GUARD_OFFER_MS;
@@ -219,6 +255,14 @@ void blx__unit_guard_offer(struct blx__unit_manager *manager)
 		(void)sd_bus_send(bus, m, NULL); /* systemd refuses it if the guard exists */
 	}
 	(void)sd_bus_message_unref(m);
+}
+
+void blx__unit_guard_offer(struct blx__unit_manager *manager)
+{
+	if (blx__mono_ms(manager->owner->env) >= manager->guard_due_ms &&
+		blx__unit_watches_have_gate(manager)) {
+		blx__unit_guard_request(manager);
+	}
 }
 
 const char *blx__unit_delay_name(const struct blx__unit_manager *manager,

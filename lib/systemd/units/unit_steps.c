@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_note.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -15,7 +16,9 @@ static void on_error(struct blx__doing *doing, sd_bus_message *m)
 {
 	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".NoSuchUnit") &&
 		(doing->call->verb == BLX__UNIT_HALT || blx__doing_stops_address(doing) ||
-			(blx__doing_is_stop(doing) && blx__doing_has_parts(doing)))) {
+			(blx__doing_is_stop(doing) &&
+				(blx__doing_has_parts(doing) ||
+					blx__unit_has_note(doing->manager, doing->call->unit))))) {
 		blx__doing_next(doing);
 	} else {
 		blx__doing_fail_by(doing, sd_bus_message_get_error(m), sd_bus_message_get_errno(m));
@@ -320,7 +323,7 @@ static bool has_step(int verb, enum step step)
 {
 	if (verb == BLX__UNIT_PREPARE) {
 		return step == STEP_GUARD || step == STEP_FILES || step == STEP_NOTE ||
-		       step == STEP_RAISE || step == STEP_END;
+		       step == STEP_RAISE || step == STEP_ATTACH || step == STEP_END;
 	}
 	return verb != BLX__UNIT_HALT || step == STEP_ASK || step == STEP_END;
 }
@@ -350,10 +353,13 @@ static void step_take(struct blx__doing *doing, sd_bus *bus)
 		step_files(doing);
 		break;
 	case STEP_NOTE:
-		blx__doing_next(doing);
+		blx__doing_note(doing);
 		break;
 	case STEP_RAISE:
 		blx__doing_raise(doing);
+		break;
+	case STEP_ATTACH:
+		blx__doing_attach(doing);
 		break;
 	case STEP_ADDRESS:
 		blx__doing_add_address(doing);
@@ -368,7 +374,7 @@ static void step_take(struct blx__doing *doing, sd_bus *bus)
 		blx__doing_lower(doing);
 		break;
 	case STEP_LET_GO:
-		blx__doing_next(doing);
+		blx__doing_let_go(doing);
 		break;
 	case STEP_LOOK:
 		blx__doing_look(doing);

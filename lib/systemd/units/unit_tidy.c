@@ -10,6 +10,7 @@
 #include "systemd/units/parts/list.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
+#include "systemd/units/unit_note.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -22,7 +23,7 @@ static bool tidy_may_go_on(struct blx__doing *doing)
 	uint64_t epoch;
 
 	if (blx__hold_has(manager->owner->run_dir, manager->name, unit, &epoch) ||
-		blx__unit_address_lingers(manager, unit)) {
+		blx__unit_address_lingers(manager, unit) || blx__unit_has_note(manager, unit)) {
 		blx__doing_fail(doing, BLX_EBUSY, "it may still run here");
 		return false;
 	}
@@ -37,6 +38,7 @@ static void tidy_finish(struct blx__doing *doing)
 	if (!blx__unit_is_watched_gated(manager, unit)) {
 		blx__unit_fence_clear(manager, unit);
 	}
+	blx__unit_note_forget(manager, unit);
 	blx__unit_shared_clear(manager, unit);
 	(void)blx__unit_token_remove(manager, unit, &doing->error);
 	blx__doing_finish(doing);

@@ -9,6 +9,7 @@
 #include "systemd/units/unit_audit.h"
 #include "systemd/units/unit_gater.h"
 #include "systemd/units/unit_lacks.h"
+#include "systemd/units/unit_note.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -100,6 +101,16 @@ static void add_parts(struct blx__watched *watched, blx_unit_status *status)
 	}
 }
 
+static void add_note(struct blx__watched *watched, blx_unit_status *status)
+{
+	if (is_down(status) && blx__unit_note_lingers(watched->manager, watched->watch->unit)) {
+		if (watched->was_forbidden && !watched->is_allowed) { /* no stop will come */
+			blx__unit_note_close(watched->manager, watched->watch->unit);
+		}
+		set_lingering(watched, status, "storage");
+	}
+}
+
 static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 {
 	struct blx__unit_watch *watch = watched->watch;
@@ -138,6 +149,7 @@ static void tell(struct blx__watched *watched, const blx_unit_status *of_unit)
 	memcpy(&status, of_unit, sizeof status); /* it is compared with its padding */
 	add_parts(watched, &status);
 	add_address(watched, &status);
+	add_note(watched, &status);
 	tell_as(watched, &status);
 }
 
@@ -700,7 +712,8 @@ static void fence_clear(const struct blx__watched *watched)
 	const char *unit = watched->watch->unit;
 	uint64_t epoch;
 
-	if (is_fenced(watched->watch) && !manager->owner->ending && is_known_down(watched) &&
+	if (is_fenced(watched->watch) && !manager->owner->ending &&
+		!blx__unit_has_note(manager, unit) && is_known_down(watched) &&
 		!blx__hold_has(manager->owner->run_dir, manager->name, unit, &epoch)) {
 		blx__unit_fence_clear(manager, unit);
 	}

@@ -16,7 +16,9 @@ enum blx__unit_lack {
 	 */
 	BLX__UNIT_LACKS_GUARD = 8,
 	BLX__UNIT_LACKS_PART = 16, /* a part of the unit is missing, or is another service's */
-	BLX__UNIT_LACKS_ALL = 31
+	/* The unit's data risks late writes, and the host cannot reset itself. */
+	BLX__UNIT_LACKS_RESET = 32,
+	BLX__UNIT_LACKS_ALL = 63
 };
 
 /* The sub-state of a unit that is down, and whose cause is about one of its parts. */

@@ -69,6 +69,8 @@ const char *blx__unit_fault_text(int fault)
 		return "cannot start a part of the service";
 	case BLX__UNIT_FAULT_NO_DATA:
 		return "does not have the data";
+	case BLX__UNIT_FAULT_NO_RESET:
+		return "cannot reset itself";
 	default:
 		IMPOSSIBLE("a fault of no known kind");
 	}
@@ -81,6 +83,10 @@ void blx__unit_row_explain(const struct blx__unit_row *row, char *ret_text, size
 			(unsigned)row->port, row->taker);
 	} else if (row->fault == BLX__UNIT_FAULT_NO_DATA && row->data_refusal != 0) {
 		(void)snprintf(ret_text, size, "%s", blx__data_refusal_text(row->data_refusal));
+	} else if (row->fault == BLX__UNIT_FAULT_NO_RESET) {
+		(void)snprintf(ret_text, size,
+			"%s (see \"blixard doctor\", or add allow-late-writes to --data)",
+			blx__unit_fault_text(row->fault));
 	} else {
 		(void)snprintf(ret_text, size, "%s", blx__unit_fault_text(row->fault));
 	}

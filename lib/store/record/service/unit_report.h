@@ -49,7 +49,8 @@ enum blx__unit_fault {
 	BLX__UNIT_FAULT_NO_PORT = 12, /* another server has it */
 	/* From BLX__FORMAT_DATA on: it has refused a start. It checks its directory again. */
 	BLX__UNIT_FAULT_NO_DATA = 13,
-	BLX__UNIT_FAULT_NO_PART = 14
+	BLX__UNIT_FAULT_NO_PART = 14,
+	BLX__UNIT_FAULT_NO_RESET = 15
 };
 
 struct blx__unit_row {

@@ -38,8 +38,7 @@ static bool is_removed(int errnum)
 	return errnum == ENOENT || errnum == ENODEV;
 }
 
-/* Calls visit for each directory in fd. Returns false if the listing or one visit has failed. */
-static bool each_child(int fd, bool (*visit)(void *data, int fd, const char *name), void *data)
+bool blx__each_subdir(int fd, bool (*visit)(void *data, int fd, const char *name), void *data)
 {
 	_Alignas(struct entry) char entries[1024];
 	bool ok = true;
@@ -124,7 +123,7 @@ static bool visit_unit(void *data, int slice_fd, const char *name)
 	bool ok;
 	int fd;
 
-	if (ends_with(name, ".service")) {
+	if (ends_with(name, ".service") || ends_with(name, ".mount")) {
 		/* systemd puts "_" before a name that could be a file of the kernel, or has one. */
 		services->cb(services->data, name + (name[0] == '_'), slice_fd, name);
 		return true;
@@ -137,7 +136,7 @@ static bool visit_unit(void *data, int slice_fd, const char *name)
 		return is_removed(errno);
 	}
 	services->depth++;
-	ok = each_child(fd, visit_unit, services);
+	ok = blx__each_subdir(fd, visit_unit, services);
 	services->depth--;
 	(void)close(fd);
 	return ok;
@@ -147,7 +146,7 @@ bool blx__cgroup_each_service(const char *manager_dir, blx__cgroup_service_cb *c
 {
 	struct services services = {.cb = cb, .data = data};
 	int fd = open(manager_dir, DIR_FLAGS);
-	bool ok = fd >= 0 && each_child(fd, visit_unit, &services);
+	bool ok = fd >= 0 && blx__each_subdir(fd, visit_unit, &services);
 
 	if (fd >= 0) {
 		(void)close(fd);
@@ -158,7 +157,9 @@ bool blx__cgroup_each_service(const char *manager_dir, blx__cgroup_service_cb *c
 /* ---- processes ------------------------------------------------------------------ */
 
 struct processes {
-	int signal; /* 0: they are only counted */
+	int signal;                        /* 0: they are only counted */
+	void (*cb)(void *data, pid_t pid); /* may be NULL */
+	void *data;
 	size_t count;
 	unsigned depth;
 };
@@ -186,6 +187,9 @@ static bool visit_own_processes(struct processes *processes, int dir_fd)
 			if (pid > 0 && processes->signal != 0) {
 				(void)kill(pid, processes->signal);
 			}
+			if (pid > 0 && processes->cb != NULL) {
+				processes->cb(processes->data, pid);
+			}
 			processes->count++;
 			pid = 0;
 		}
@@ -211,7 +215,7 @@ static bool visit_processes(void *data, int parent_fd, const char *name)
 	}
 	processes->depth++;
 	ok = visit_own_processes(processes, fd);
-	ok = each_child(fd, visit_processes, processes) && ok;
+	ok = blx__each_subdir(fd, visit_processes, processes) && ok;
 	processes->depth--;
 	(void)close(fd);
 	return ok;
@@ -233,6 +237,13 @@ bool blx__cgroup_is_populated(int fd)
 		return memcmp(text, empty, sizeof text) != 0;
 	}
 	return !visit_processes(&processes, fd, ".") || processes.count > 0;
+}
+
+void blx__cgroup_each_process(int fd, void (*cb)(void *data, pid_t pid), void *data)
+{
+	struct processes processes = {.cb = cb, .data = data};
+
+	(void)visit_processes(&processes, fd, ".");
 }
 
 void blx__cgroup_signal(int fd, int signal)
@@ -263,4 +274,16 @@ void blx__cgroup_kill(int fd)
 void blx__cgroup_freeze(int fd, bool is_frozen)
 {
 	(void)write_flag(fd, "cgroup.freeze", is_frozen);
+}
+
+bool blx__cgroup_is_frozen(int fd)
+{
+	int freeze = openat(fd, "cgroup.freeze", O_RDONLY | O_CLOEXEC);
+	char flag = '0';
+
+	if (freeze >= 0) {
+		(void)!read(freeze, &flag, 1);
+		(void)close(freeze);
+	}
+	return flag == '1';
 }

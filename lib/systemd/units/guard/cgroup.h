@@ -8,6 +8,7 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <sys/types.h>
 
 /* Finds the directory that contains the slices of a manager. text is /proc/self/cgroup of a process
  * of that manager's unit, and mount is "/sys/fs/cgroup". Returns false if the process is not in
@@ -18,16 +19,22 @@ bool blx__cgroup_manager_dir(
 /* name is the unit's directory in slice_fd. */
 typedef void blx__cgroup_service_cb(void *data, const char *unit, int slice_fd, const char *name);
 
-/* Calls cb for each service that has a control group, in any slice. Returns false if it may have
- * missed one. */
+/* Calls cb for each service and mount that has a control group, in any slice. Returns false if it
+ * may have missed one. */
 bool blx__cgroup_each_service(const char *manager_dir, blx__cgroup_service_cb *cb, void *data);
 
 /* These act on a control group and all below it. In doubt a group is populated. */
 bool blx__cgroup_is_populated(int fd);
+void blx__cgroup_each_process(int fd, void (*cb)(void *data, pid_t pid), void *data);
 void blx__cgroup_signal(int fd, int signal);
 /* Before Linux 5.14 a process that forks can escape one call, unless the group is frozen. */
 void blx__cgroup_kill(int fd);
 /* Also holds for processes that enter later. Does nothing on cgroup v1 and before Linux 5.2. */
 void blx__cgroup_freeze(int fd, bool is_frozen);
+bool blx__cgroup_is_frozen(int fd);
+
+/* Calls visit for each directory in fd, on any file system. Returns false if the listing or one
+ * visit has failed. */
+bool blx__each_subdir(int fd, bool (*visit)(void *data, int fd, const char *name), void *data);
 
 #endif

@@ -4,12 +4,14 @@
 #include "core/base/time.h"
 #include "systemd/units/guard/cgroup.h"
 #include "systemd/units/guard/list.h"
+#include "systemd/units/guard/note.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_impl.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -48,6 +50,7 @@ bool blx__guard_scope_find(const char *run_dir, struct blx__guard_scope *scope)
 	(void)close(fd);
 	text[len] = '\0';
 	scope->is_system = manager_pid == NULL || strcmp(manager_pid, "1") == 0;
+	scope->notes_run_dir = scope->is_system ? run_dir : NULL;
 	return blx__cgroup_manager_dir(
 		       text, "/sys/fs/cgroup", BLX__GUARD_UNIT, scope->cgroup_dir) &&
 	       blx__fence_list_dir(run_dir, scope->is_system ? "system" : "user", scope->list_dir,
@@ -65,10 +68,25 @@ static uint64_t term_time(const struct blx__countdown *countdown, uint64_t stop_
 		       : early_ns;
 }
 
-/* A watchdog must leave the processes time to die. */
-static uint64_t kill_time(const struct blx__countdown *countdown, uint64_t stop_ns)
+/* Returns whether the unit has a note that resets the host. */
+static bool note_resets(const struct blx__countdown *countdown, const char *unit,
+	struct blx__note_dir *dir, uint64_t *ret_stop_ns)
 {
-	return countdown->from_ns + stop_ns + (countdown->watchdog_ns != 0 ? stop_ns / 2 : stop_ns);
+	const char *run_dir = countdown->scope->notes_run_dir;
+
+	return run_dir != NULL && blx__fence_list_get(blx__note_dir(dir, run_dir, unit)->path,
+					  BLX__NOTE_RESET, ret_stop_ns);
+}
+
+/* A reset must leave the processes time to die. */
+static uint64_t kill_time(
+	const struct blx__countdown *countdown, const char *unit, uint64_t stop_ns)
+{
+	struct blx__note_dir dir;
+	uint64_t note_ns;
+	bool resets = countdown->watchdog_ns != 0 || note_resets(countdown, unit, &dir, &note_ns);
+
+	return countdown->from_ns + stop_ns + (resets ? stop_ns / 2 : stop_ns);
 }
 
 /* A watchdog cannot keep the time of a unit whose stop timeout is shorter than its own. */
@@ -83,14 +101,82 @@ struct scan {
 	struct blx__countdown *countdown;
 	uint64_t before_ns; /* when the previous scan began */
 	bool has_missed;
+	uint64_t note_reset_ns;
 };
 
-static void unit_advance(struct scan *scan, int fd, uint64_t stop_ns)
+static void note_warn(
+	const struct blx__countdown *countdown, const struct blx__note_dir *dir, const char *unit)
+{
+	char cause[BLX__NOTE_CAUSE_SIZE];
+	char text[400];
+
+	blx__note_get(dir, BLX__NOTE_CAUSE, cause, sizeof cause);
+	(void)snprintf(text, sizeof text,
+		"about to reset this host, which has not let go of the data of %.100s: %s", unit,
+		cause[0] != '\0' ? cause : "its prober does not answer");
+	if (countdown->reset->log != NULL) {
+		countdown->reset->log(countdown->reset, text);
+	}
+}
+
+/* The note is closed here too, because the guard may have ended under a valid lease. */
+static bool note_scan(void *data, int notes_fd, const char *unit)
+{
+	struct scan *scan = data;
+	struct blx__countdown *countdown = scan->countdown;
+	struct blx__note_dir dir;
+	uint64_t stop_ns;
+	uint64_t warn_ns;
+
+	if (!note_resets(countdown, unit, &dir, &stop_ns)) {
+		return true;
+	}
+	(void)blx__note_set(&dir, BLX__NOTE_CLOSED);
+	warn_ns = countdown->from_ns + 2 * stop_ns - stop_ns / 4;
+	if (scan->before_ns < warn_ns && warn_ns <= countdown->scanned_ns) {
+		note_warn(countdown, &dir, unit);
+	}
+	scan->note_reset_ns = earlier(scan->note_reset_ns, countdown->from_ns + 2 * stop_ns);
+	countdown->reset_ns = earlier(countdown->reset_ns, reset_time(countdown, stop_ns));
+	return true;
+}
+
+/* If the notes cannot be listed, the time of the last scan still holds. */
+static void notes_scan(struct scan *scan)
+{
+	struct blx__countdown *countdown = scan->countdown;
+	struct blx__note_dir all;
+	int fd = open(blx__note_dir(&all, countdown->scope->notes_run_dir, "")->path,
+		O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_complete = fd >= 0 ? blx__each_subdir(fd, note_scan, scan) : errno == ENOENT;
+
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	if (!is_complete && countdown->note_reset_ns != 0) {
+		scan->note_reset_ns = earlier(scan->note_reset_ns, countdown->note_reset_ns);
+	}
+	countdown->note_reset_ns = scan->note_reset_ns;
+	scan->has_missed = !is_complete;
+	if (scan->note_reset_ns == UINT64_MAX) {
+		return;
+	}
+	countdown->present++;
+	countdown->running++;
+	countdown->waited_ns = countdown->scanned_ns;
+	if (countdown->scanned_ns < scan->note_reset_ns) {
+		countdown->next_ns = scan->note_reset_ns;
+	} else if (countdown->reset->now != NULL) {
+		countdown->reset->now(countdown->reset);
+	}
+}
+
+static void unit_advance(struct scan *scan, const char *unit, int fd, uint64_t stop_ns)
 {
 	struct blx__countdown *countdown = scan->countdown;
 	uint64_t now_ns = countdown->scanned_ns;
 	uint64_t term_ns = term_time(countdown, stop_ns);
-	uint64_t kill_ns = kill_time(countdown, stop_ns);
+	uint64_t kill_ns = kill_time(countdown, unit, stop_ns);
 
 	countdown->present++;
 	if (now_ns >= kill_ns) {
@@ -129,7 +215,7 @@ static void unit_scan(void *data, const char *unit, int slice_fd, const char *na
 		scan->has_missed = scan->has_missed || (errno != ENOENT && errno != ENODEV);
 		return;
 	}
-	unit_advance(scan, fd, stop_ns);
+	unit_advance(scan, unit, fd, stop_ns);
 	(void)close(fd);
 }
 
@@ -143,7 +229,9 @@ static uint64_t next_scan(uint64_t due_ns, uint64_t now_ns, uint64_t took_ns)
 
 void blx__countdown_scan(struct blx__countdown *countdown, uint64_t now_ns)
 {
-	struct scan scan = {.countdown = countdown, .before_ns = countdown->scanned_ns};
+	struct scan scan = {.countdown = countdown,
+		.before_ns = countdown->scanned_ns,
+		.note_reset_ns = UINT64_MAX};
 	uint64_t began_ns = blx__hold_boot_ns();
 
 	countdown->scanned_ns = now_ns;
@@ -151,6 +239,9 @@ void blx__countdown_scan(struct blx__countdown *countdown, uint64_t now_ns)
 	countdown->reset_ns = UINT64_MAX;
 	countdown->present = 0;
 	countdown->running = 0;
+	if (countdown->scope->notes_run_dir != NULL) {
+		notes_scan(&scan);
+	}
 	if (!blx__cgroup_each_service(countdown->scope->cgroup_dir, unit_scan, &scan) ||
 		scan.has_missed) {
 		countdown->present++;

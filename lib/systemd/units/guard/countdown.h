@@ -11,10 +11,18 @@
  *	2T	the control group is frozen and killed; with a hardware watchdog at 3T/2
  *	2T	a hardware watchdog has reset the host, unless the control group is empty
  *
+ * For a unit whose note resets the host (guard/note.h), which the first scan closes:
+ *
+ *	3T/2	the control group is frozen and killed, so that the prober has time for its proof
+ *	7T/4	the log says why the host will be reset
+ *	2T	the host is reset, unless the note is gone
+ *
  * The group stays frozen, so a command that a delayed manager still spawns there never runs.
  */
 #ifndef BLX_SYS_GUARD_COUNTDOWN_H
 #define BLX_SYS_GUARD_COUNTDOWN_H
+
+#include "systemd/units/guard/reset.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -29,6 +37,7 @@ struct blx__guard_scope {
 	char cgroup_dir[PATH_MAX]; /* of their manager */
 	char list_dir[PATH_MAX];
 	bool is_system;
+	const char *notes_run_dir; /* borrowed; NULL: their manager has no notes */
 };
 
 /* Returns false if this process is not in the guard's unit. It then kills no control group. */
@@ -39,16 +48,19 @@ struct blx__countdown {
 	uint64_t from_ns;                     /* when the lease or the guard ended */
 	uint64_t noticed_ns;                  /* when the manager noticed that; 0: not yet */
 	uint64_t watchdog_ns;                 /* timeout of the hardware watchdog; 0: none */
+	const struct blx__reset *reset;       /* borrowed; needed if the scope has notes */
 	/* The rest is the result of the last scan. */
 	uint64_t scanned_ns; /* when it began */
 	uint64_t next_ns;    /* when the next one is due */
 	uint64_t reset_ns; /* when the host must be reset if no more units die; UINT64_MAX: never */
-	uint64_t waited_ns; /* the last scan at which a unit ran and had time left */
-	size_t present;     /* listed units with a control group */
-	size_t running;     /* those with processes */
+	uint64_t waited_ns;     /* the last scan at which a unit ran and had time left */
+	uint64_t note_reset_ns; /* the same for the notes alone; 0: before the first scan */
+	size_t present;         /* listed units with a control group */
+	size_t running;         /* those with processes */
 };
 
-/* Sends the signals that are due. A scan that may have missed a unit counts one as running. */
+/* Sends the signals that are due, or resets the host. A scan that may have missed a unit counts one
+ * as running. So does a note that resets the host. */
 void blx__countdown_scan(struct blx__countdown *countdown, uint64_t now_ns);
 
 /* Returns whether to give up on the control groups that are left. */

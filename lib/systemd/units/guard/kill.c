@@ -225,13 +225,19 @@ static void stop_watchdog(void)
 static int kill_in_scope(const char *run_dir, const struct blx__guard_scope *scope,
 	uint64_t from_ns, const char *address, blx_error *error)
 {
-	struct counter counter = {
-		.countdown = {
-			.scope = scope, .from_ns = from_ns, .noticed_ns = blx__hold_boot_ns()}};
+	struct blx__reset reset = {.now = NULL};
+	struct counter counter = {.countdown = {.scope = scope,
+					  .from_ns = from_ns,
+					  .noticed_ns = blx__hold_boot_ns(),
+					  .reset = &reset}};
 	pthread_t thread;
 	bool has_thread;
 	int rv;
 
+	if (scope->is_system) {
+		blx__reset_state_set(scope->notes_run_dir, BLX__RESET_ENDED);
+		blx__reset_open(&reset);
+	}
 	blx__killer_harden();
 	if (scope->is_system) {
 		blx__permits_lapse(run_dir);

@@ -92,7 +92,8 @@ static bool count_down(const struct process *process, uint64_t from_ns)
 	const struct blx__watchdog *watchdog = &process->killer->watchdog;
 	struct blx__countdown countdown = {.scope = &process->killer->scope,
 		.from_ns = from_ns,
-		.watchdog_ns = watchdog->timeout_ns};
+		.watchdog_ns = watchdog->timeout_ns,
+		.reset = &process->killer->reset};
 	uint64_t grace_ns = blx__hold_boot_ns() + GUARD_GRACE_NS;
 
 	for (;;) {
@@ -124,6 +125,9 @@ static _Noreturn void process_run(const struct process *process, struct blx__hol
 	(void)prctl(PR_SET_NAME, "blixard-killer");
 	blx__killer_harden(); /* locks of memory are not inherited */
 	from_ns = await_end(process, term);
+	if (process->killer->scope.is_system) {
+		blx__reset_state_set(process->killer->run_dir, BLX__RESET_ENDED);
+	}
 	(void)send(process->fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 	if (count_down(process, from_ns)) {
 		blx__watchdog_disarm(&process->killer->watchdog);

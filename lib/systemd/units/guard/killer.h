@@ -3,7 +3,7 @@
  * The killer: a second process in the guard's unit, forked before the guard reports that it is
  * ready. It follows the hold by itself, and runs the countdown when the lease or the guard has
  * ended. It never talks to the manager, so nothing that the manager does can block it. It also
- * feeds the hardware watchdog.
+ * feeds the hardware watchdog, and resets the host.
  *
  * The guard's unit is deactivating while the killer runs, and bound units start only after a new
  * guard. So a countdown is never called off, and never hits a unit that was started again.
@@ -21,11 +21,12 @@ struct blx__killer {
 	const char *run_dir; /* borrowed */
 	struct blx__guard_scope scope;
 	struct blx__watchdog watchdog;
+	struct blx__reset reset;
 	pid_t pid;
 	int fd; /* a socket to the process; readable when blx__killer_tend() has news */
 };
 
-/* Forks the process. run_dir, scope and watchdog must be set. */
+/* Forks the process. run_dir, scope, watchdog and reset must be set. */
 int blx__killer_start(struct blx__killer *killer, struct blx__hold_term term, blx_error *error);
 
 /* Resumes a killer that is paused, and replaces one that has died. Returns 1 if it has begun the

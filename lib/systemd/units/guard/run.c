@@ -100,6 +100,12 @@ static int arm(struct guard *guard, blx_error *error)
 	if (rv != 0) {
 		return rv;
 	}
+	if (killer->scope.is_system) {
+		blx__reset_open(&killer->reset);
+		blx__reset_state_set(killer->run_dir,
+			killer->reset.now != NULL || killer->watchdog.fd >= 0 ? BLX__RESET_ARMED
+									      : BLX__RESET_UNABLE);
+	}
 	blx__killer_harden();
 	rv = blx__killer_start(killer, guard->term, error);
 	if (rv != 0) {

@@ -171,6 +171,7 @@ static void round_raise(struct blx__doing *doing)
 		return;
 	}
 	if (!round_gate(doing, down == NULL || is_down(&doing->read.status)) ||
+		!blx__doing_note_parts(doing) ||
 		(scan->list.count > 0 && !permit_grant(doing, BLX__PERMIT_PARTS))) {
 		return;
 	}

@@ -37,6 +37,9 @@ int blx__fitness_fault_of(unsigned lacks, const struct blx__agent_wish *wish)
 	if ((lacks & (BLX__UNIT_LACKS_PART | BLX__UNIT_LACKS_GUARD)) == BLX__UNIT_LACKS_PART) {
 		return BLX__UNIT_FAULT_NO_PART;
 	}
+	if ((lacks & (BLX__UNIT_LACKS_RESET | BLX__UNIT_LACKS_GUARD)) == BLX__UNIT_LACKS_RESET) {
+		return BLX__UNIT_FAULT_NO_RESET;
+	}
 	return (lacks & BLX__UNIT_LACKS_GUARD) != 0 && !wish->shared ? BLX__UNIT_FAULT_NO_GUARD
 								     : BLX__UNIT_FAULT_NONE;
 }

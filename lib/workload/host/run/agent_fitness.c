@@ -9,7 +9,7 @@
 
 #define LACKS_FOR_START                                                                            \
 	(BLX__UNIT_LACKS_PROGRAM | BLX__UNIT_LACKS_USER | BLX__UNIT_LACKS_GUARD |                  \
-		BLX__UNIT_LACKS_PART)
+		BLX__UNIT_LACKS_PART | BLX__UNIT_LACKS_RESET)
 
 static uint64_t now_ns(const struct blx__agent_entry *entry)
 {

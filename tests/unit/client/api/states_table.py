@@ -16,6 +16,7 @@ from headers import Headers
 
 # Not called at all: why.
 SKIPPED = {
+    "blx_guard_storage": "runs until it is stopped, and may unmount",
     "blx_guard_address": "runs until it is stopped, and may change the network",
     "blx_service_verdict": "needs no member; tests/unit/workload/api/test_verdict.c does it",
     "blx_guard_kill": "kills what is bound to a guard of this machine",

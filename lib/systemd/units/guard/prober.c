@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The prober of a note: a unit of its own, which runs from before the first part until the proof.
+ * So the end of a lease needs no systemd to start it, and storage that hangs holds up nothing else.
+ */
+#include "core/base/time.h"
+#include "core/os/text_file.h"
+#include "systemd/units/guard/cgroup.h"
+#include "systemd/units/guard/proof.h"
+#include "systemd/units/hold.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* The pause between two turns. It grows while a closed note lacks its proof. */
+#define POLL_MS     100
+#define POLL_MIN_MS 20
+#define POLL_MAX_MS 1000
+
+/* After the lease, systemd has this long from the unit's death to take the parts down. */
+#define SYSTEMD_TURN_NS ((uint64_t)(300 * BLX__NS_PER_MS))
+
+struct prober {
+	const char *run_dir; /* borrowed */
+	struct blx__proof proof;
+	struct blx__note note;
+	bool is_stopping; /* the host shuts down */
+	uint64_t dead_ns; /* since when the unit is dead, with the note closed; 0: it is not */
+};
+
+/* A hold that merely lacks the unit leaves the closing to the stop, which first stamps the data. */
+static bool lease_has_ended(const struct prober *prober)
+{
+	uint64_t epoch;
+
+	return blx__hold_until(prober->run_dir) <= blx__hold_now_ns() &&
+	       !blx__hold_has(prober->run_dir, "", prober->proof.unit, &epoch);
+}
+
+/* Returns false if the note is gone. Under the lock, no start can come between the lease that this
+ * reads and the closing. */
+static bool prober_follow(struct prober *prober)
+{
+	const struct blx__note_dir *dir = &prober->proof.dir;
+	int lock = blx__note_lock(dir, true);
+	bool has_note = blx__note_has(dir, BLX__NOTE_ITSELF);
+
+	if (lock >= 0 && has_note) {
+		(void)blx__note_set(dir, BLX__NOTE_PROBED);
+		if (prober->is_stopping || lease_has_ended(prober)) {
+			(void)blx__note_set(dir, BLX__NOTE_CLOSED);
+		}
+	}
+	if (lock >= 0) {
+		(void)close(lock);
+	}
+	return has_note;
+}
+
+static void prober_attach(struct prober *prober)
+{
+	struct blx__proof *proof = &prober->proof;
+
+	if (blx__note_has(&proof->dir, BLX__NOTE_RAISED) &&
+		blx__note_read(&proof->dir, &prober->note) &&
+		blx__storage_attach(&proof->storage, &prober->note) &&
+		blx__note_put(&proof->dir, BLX__NOTE_MOUNTS, proof->storage.found, NULL) == 0) {
+		blx__note_unset(&proof->dir, BLX__NOTE_RAISED);
+	}
+}
+
+/* closed_fd is of the flag from before the proof. A start since then has removed that file. */
+static bool prober_conclude(struct prober *prober, int closed_fd)
+{
+	int lock = blx__note_lock(&prober->proof.dir, true);
+	struct stat status;
+	bool is_valid = lock >= 0 && fstat(closed_fd, &status) == 0 && status.st_nlink > 0;
+
+	if (is_valid) {
+		blx__note_remove(&prober->proof.dir);
+	}
+	if (lock >= 0) {
+		(void)close(lock);
+	}
+	return is_valid;
+}
+
+/* Returns whether it has removed the note. */
+static bool prober_seek(struct prober *prober, int closed_fd)
+{
+	uint64_t now_ns = blx__hold_boot_ns();
+	bool takes_down = prober->dead_ns != 0 && now_ns - prober->dead_ns >= SYSTEMD_TURN_NS &&
+			  lease_has_ended(prober);
+	bool is_dead = false;
+
+	if (blx__note_read(&prober->proof.dir, &prober->note) &&
+		blx__proof_seek(&prober->proof, &prober->note, takes_down, &is_dead)) {
+		return prober_conclude(prober, closed_fd);
+	}
+	prober->dead_ns = !is_dead ? 0 : prober->dead_ns != 0 ? prober->dead_ns : now_ns;
+	return false;
+}
+
+/* Returns the pause before the next turn; -1: the note is gone. */
+static int prober_turn(struct prober *prober)
+{
+	uint64_t pause_ms;
+	bool is_done;
+	int closed_fd;
+
+	if (!prober_follow(prober)) {
+		return -1;
+	}
+	closed_fd = blx__note_closed_fd(&prober->proof.dir);
+	if (closed_fd < 0) {
+		prober->dead_ns = 0;
+		prober_attach(prober);
+		return POLL_MS;
+	}
+	is_done = prober_seek(prober, closed_fd);
+	(void)close(closed_fd);
+	pause_ms = prober->dead_ns != 0
+			   ? (blx__hold_boot_ns() - prober->dead_ns) / BLX__NS_PER_MS / 16
+			   : 0;
+	return is_done ? -1 : POLL_MIN_MS + (int)(pause_ms < POLL_MAX_MS ? pause_ms : POLL_MAX_MS);
+}
+
+static int prober_init(struct prober *prober, const char *unit, blx_error *error)
+{
+	struct blx__proof *proof = &prober->proof;
+	char own[sizeof BLX__PROBER_UNITS + BLX_UNIT_NAME_SIZE];
+	char text[4 * PATH_MAX];
+
+	proof->unit = unit;
+	proof->storage = (struct blx__storage){.mountinfo = "/proc/self/mountinfo", .fd = -1};
+	(void)snprintf(own, sizeof own, BLX__PROBER_UNITS "%s", unit);
+	blx__kernel_file_read("/proc/self/cgroup", text, sizeof text);
+	if (!blx__cgroup_manager_dir(text, "/sys/fs/cgroup", own, proof->cgroup_dir)) {
+		return blx__error_set(error, BLX_EPERM,
+			"guard the storage of %.100s: only the unit that the member starts does "
+			"that",
+			unit);
+	}
+	if (blx__note_read(blx__note_dir(&proof->dir, prober->run_dir, unit), &prober->note)) {
+		blx__note_get(&proof->dir, BLX__NOTE_MOUNTS, proof->storage.found,
+			sizeof proof->storage.found);
+		blx__storage_resume(&proof->storage, &prober->note);
+	}
+	return 0;
+}
+
+int blx__prober_run(const char *run_dir, const char *unit, int stop_fd, blx_error *error)
+{
+	struct pollfd stop = {.fd = stop_fd, .events = POLLIN};
+	struct prober prober = {.run_dir = run_dir};
+	int rv = prober_init(&prober, unit, error);
+	int pause_ms;
+
+	if (rv != 0) {
+		return rv;
+	}
+	while ((pause_ms = prober_turn(&prober)) >= 0) {
+		if (poll(&stop, 1, pause_ms) > 0) {
+			prober.is_stopping = true;
+			stop.fd = -1;
+		}
+	}
+	blx__storage_detach(&prober.proof.storage);
+	return 0;
+}

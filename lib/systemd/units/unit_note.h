@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the watches of the driver need of the notes (guard/note.h). Loop thread only. */
+#ifndef BLX_SYS_UNIT_NOTE_H
+#define BLX_SYS_UNIT_NOTE_H
+
+#include "systemd/units/guard/note.h"
+#include "systemd/units/unit_impl.h"
+
+/* Returns whether the unit has a note, open or closed. */
+bool blx__unit_has_note(const struct blx__unit_manager *manager, const char *unit);
+
+/* Returns whether the unit may not run here, and this host may still write to its storage. */
+bool blx__unit_note_lingers(const struct blx__unit_manager *manager, const char *unit);
+
+/* Closes the unit's note, if it has one. */
+void blx__unit_note_close(const struct blx__unit_manager *manager, const char *unit);
+
+/* Removes what is left of a note that is gone. */
+void blx__unit_note_forget(const struct blx__unit_manager *manager, const char *unit);
+
+/* Gives what the proof lacks for a closed note. Empty: nothing is known. */
+void blx__unit_note_cause(const struct blx__unit_manager *manager, const char *unit,
+	char ret_cause[BLX__NOTE_CAUSE_SIZE]);
+
+/* Returns whether a unit with these parts runs only on a host that can reset itself. */
+bool blx__unit_needs_reset(const struct blx__unit_parts *parts);
+
+/* Returns why this host cannot reset itself, with the remedies. NULL: it can, or no guard has run
+ * that could tell. */
+const char *blx__unit_reset_lack(const struct blx__unit_manager *manager);
+
+#endif
