@@ -205,8 +205,15 @@ static const struct {
 		"stop it and run \"blixard vm copy-disks NAME\"."},
 	[UNFENCEABLE] = {"unfenceable",
 		"Change the unit or the command as the finding says, on every node. The service "
-		"keeps "
-		"running meanwhile. If copies may run side by side, define it with --shared."},
+		"keeps running meanwhile. If copies may run side by side, define it with --shared. "
+		"If a process outlives SIGKILL or the host may still write, restore the storage or "
+		"reset that host."},
+	[LATE_WRITES] = {"late-writes", "Make its hosts able to reset themselves, stop it, and "
+					"repeat its --data without allow-late-writes."},
+	[NO_RESET] = {"late-writes",
+		"See \"blixard svc can-run NAME --node NODE\". Give the guard of that node a "
+		"watchdog, or "
+		"replace an outdated guard, or add allow-late-writes to the service's --data."},
 	[DROP_IN] = {"drop-in",
 		"See \"systemctl cat UNIT\" there. Remove what overrides zz-blixard.conf. A "
 		"restart "

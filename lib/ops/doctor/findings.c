@@ -9,6 +9,7 @@
 #include "ops/doctor/findings_fitness.h"
 #include "ops/doctor/findings_host.h"
 #include "ops/doctor/findings_job.h"
+#include "ops/doctor/findings_late_writes.h"
 #include "ops/doctor/findings_list.h"
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
@@ -623,6 +624,8 @@ static void check_services(struct exam *exam)
 		blx__findings_check_endpoints(exam);
 		check_each(exam, "units", blx__findings_check_lacks);
 		check_each(exam, "reports", blx__findings_check_fitness);
+		check_each(exam, "reports", blx__findings_check_reset);
+		check_summaries(exam, blx__findings_check_late_writes);
 		check_summaries(exam, blx__findings_check_stay);
 		check_summaries(exam, blx__findings_check_data);
 		check_each(exam, "vms", blx__findings_check_storage);

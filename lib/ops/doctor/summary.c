@@ -207,6 +207,17 @@ static bool has_ports(struct reader *reader, const blx_record *record)
 	return has;
 }
 
+static bool allows_late_writes(struct reader *reader, const blx_record *record)
+{
+	char *text = json_of(reader, record, "data");
+	json_t *data = text != NULL && text[0] == '{' ? json_loads(text, 0, NULL) : NULL;
+	bool allows = json_is_true(json_object_get(data, "allow_late_writes"));
+
+	json_decref(data);
+	blx_free(text);
+	return allows;
+}
+
 /* Flags stand for values that would make most summaries differ. */
 static void derive_fields(struct reader *reader, const char *name, const blx_record *record)
 {
@@ -217,6 +228,7 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 
 	set_flag(reader, "is_copy", has_string(record, "copy_of"));
 	set_flag(reader, "is_job", has_age && blx_record_integer(record, "job_state") != 0);
+	set_flag(reader, "allows_late_writes", allows_late_writes(reader, record));
 	set_flag(reader, "has_ports", has_ports(reader, record));
 	set_flag(reader, "has_guest_address", is_vm && has_string(record, "guest_address"));
 	if (blx_record_count(record, "data_nodes") == 1) {

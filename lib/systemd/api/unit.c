@@ -564,7 +564,7 @@ int blx_gate_check(const char *run_dir, const char *manager, const char *unit, u
 			"svc status\"",
 			unit);
 	}
-	rv = manager == NULL || manager[0] == '\0' ? blx__data_gate_check(run_dir, unit, error) : 0;
+	rv = manager[0] == '\0' ? blx__data_gate_check(run_dir, unit, error) : 0;
 	if (rv == 0 && ret_epoch != NULL) {
 		*ret_epoch = epoch;
 	}

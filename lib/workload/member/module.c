@@ -54,10 +54,29 @@ static void migration_poll(struct blx__module *module)
 	}
 }
 
+/* Every client reads the status, so it stays small. */
+#define UNFENCEABLE_MAX 8
+
+static void unfenceable_add(void *rows, const char *service, const char *cause)
+{
+	if (json_array_size(rows) < UNFENCEABLE_MAX) {
+		(void)json_array_append_new(
+			rows, json_pack("{s:s, s:s}", "service", service, "unfenceable", cause));
+	}
+}
+
 static void migration_status(struct blx__module *module, json_t *root)
 {
-	(void)json_object_set_new(root, "host_lease_expired",
-		json_boolean(blx__steward_has_lapsed(&migration_of(module)->steward)));
+	struct blx__steward *steward = &migration_of(module)->steward;
+	bool has_lapsed = blx__steward_has_lapsed(steward);
+
+	(void)json_object_set_new(root, "host_lease_expired", json_boolean(has_lapsed));
+	if (has_lapsed && steward->units != NULL) {
+		json_t *rows = json_array();
+
+		blx__agent_each_unfenceable(&steward->agent, unfenceable_add, rows);
+		(void)json_object_set_new(root, "unfenceable", rows);
+	}
 }
 
 static void migration_metrics(struct blx__module *module, struct blx__metrics *out)

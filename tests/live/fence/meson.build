@@ -23,3 +23,5 @@ if has_guest
       suite: ['live', 'all'], is_parallel: true, timeout: 2800)
   endforeach
 endif
+test('live-fence-reset', find_program('reset.sh'), env: live_env, depends: [blixard_exe, helper_exe],
+  suite: 'live', is_parallel: true, timeout: 300)

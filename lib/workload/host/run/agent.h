@@ -213,6 +213,10 @@ int blx__agent_can_run(
 /* Counts the services that run here and are reported as NotReady. */
 size_t blx__agent_count_unready(const struct blx__agent *agent);
 
+/* Calls cb for each service of whose unit something escapes the fence, as in the host's report. */
+void blx__agent_each_unfenceable(struct blx__agent *agent,
+	void (*cb)(void *data, const char *service, const char *cause), void *data);
+
 /* Starts no further work. Calls under way end when the table of units is closed. */
 void blx__agent_end(struct blx__agent *agent);
 /* Call when the table of units is closed and no report is under way. */

@@ -149,6 +149,21 @@ const char *blx__agent_unfenceable(const struct blx__agent_entry *entry)
 	return entry->watching ? entry->watch.unfenceable : "";
 }
 
+void blx__agent_each_unfenceable(struct blx__agent *agent,
+	void (*cb)(void *data, const char *service, const char *cause), void *data)
+{
+	struct blx__agent_entry *entry;
+
+	blx__agent_foreach_awake (entry, agent) {
+		const char *cause =
+			blx__agent_is_answered(entry) ? blx__agent_unfenceable(entry) : "";
+
+		if (cause[0] != '\0') {
+			cb(data, entry->service, cause);
+		}
+	}
+}
+
 static bool lacks_manager(const struct blx__agent_entry *entry)
 {
 	const struct blx__agent *agent = entry->agent;

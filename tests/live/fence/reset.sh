@@ -1,0 +1,115 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# A host that lets go of shared data in time lives on. One that cannot ends its PID namespace before
+# the next owner starts. A write to a frozen file system plays a write that hangs on NFS.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+# shellcheck source=tests/live/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/live/hosts.sh
+. "$(dirname "$0")/../hosts.sh"
+# shellcheck source=tests/live/rig/faults.sh
+. "$(dirname "$0")/../rig/faults.sh"
+
+[ "$(id -u)" = 0 ] || cannot "hosts in namespaces need root"
+chmod 755 "$dir"
+mkdir "$dir/shared" "$dir/trap"
+truncate -s 8M "$dir/trap.img"
+mkfs.ext4 -q "$dir/trap.img"
+thaw() { fsfreeze --unfreeze "$dir/trap" 2>/dev/null || true; }
+# A host cannot end while one of its processes hangs.
+finish() {
+	thaw
+	umount --lazy "$dir/trap" "$dir/shared" || true
+	hosts_down
+}
+trap finish EXIT
+mount -o loop "$dir/trap.img" "$dir/trap" || cannot "no loop device can be mounted"
+mount -t tmpfs tmpfs "$dir/shared"
+mkdir "$dir/shared/db"
+touch "$dir/shared/db/table"
+
+# At each start it notes whether the member of n1 lives.
+cat >"$dir/db" <<END
+#!/bin/sh
+echo "\$(uname -n) \$(flock -n $dir/n1.lives echo dead || echo lives)" >>$dir/starts
+while sleep 0.1; do echo >$dir/trap/\$(uname -n); done
+END
+chmod 755 "$dir/db"
+for i in 1 2 3; do
+	units=$dir/h$i/units
+	mkdir -p "$units/blixard-guard.service.d" "$units/multi-user.target.wants"
+	printf '%s\n' '[Service]' "ExecStart=$dir/db" >"$units/db.service"
+	printf '%s\n' '[Mount]' "What=$dir/shared" Where=/run/shared Type=none Options=bind,nofail \
+		>"$units/run-shared.mount"
+	[ $i = 3 ] || printf '%s\n' '[Service]' Environment=BLIXARD_RESET=namespace \
+		>"$units/blixard-guard.service.d/reset.conf"
+done
+printf '%s\n' '[Service]' "ExecStart=/usr/bin/flock $dir/n1.lives sleep infinity" \
+	>"$dir/h1/units/lives.service"
+ln -s ../lives.service "$dir/h1/units/multi-user.target.wants/"
+hosts_up_quick
+trap finish EXIT
+printf 'unit *\ndata /run/shared/db\n' >"$dir/units.list"
+for i in 1 2 3; do host_in $i cp "$dir/units.list" /etc/blixard.units; done
+
+svc() { host_on 3 --timeout 60s svc "$@"; }
+has_note() { [ -e "$dir/h$1/run/blixard/notes/db.service/note" ]; }
+has_no_note() { ! has_note "$1"; }
+last_start_is() { [ "$(tail -n 1 "$dir/starts")" = "$*" ]; }
+is_stuck() { host_pids "$1" | xargs ps -o stat=,comm= -p | grep -q '^D.* db$'; }
+get_stuck() { # I
+	fsfreeze --freeze "$dir/trap"
+	until_true 10 is_stuck "$1"
+}
+doctor_says() { [[ $(host_on "$1" --timeout 2s doctor 2>&1) == *$2* ]]; } # I PATTERN
+
+echo "-- a container cannot reset itself, and is unfit"
+expect 0 "" svc define db --data /run/shared/db,shared --parts run-shared.mount --stop-timeout 2s
+is_unfit() { [[ $(svc can-run db --node n3 2>&1) == *"cannot reset itself"*watchdog*allow-late-writes* ]]; }
+soon 30 is_unfit || fail "$(svc can-run db --node n3 2>&1)"
+soon 30 doctor_says 3 "n3 cannot reset itself" || fail "$(host_on 3 doctor)"
+
+echo "-- a host that is cut off lets go, even while its systemd is paused"
+expect 0 "" svc start db --node n2 --wait
+has_note 2 || fail "n2 runs the service without a note"
+expect 0 "" host_in 2 systemctl is-active blixard-prober-db.service
+fault_pause_init 2
+net_cut 2
+until_true 60 last_start_is h1 lives
+has_no_note 2 || fail "n2 still has its note: $(cat "$dir"/h2/run/blixard/notes/*/cause)"
+! host_in 2 mountpoint -q /run/shared || fail "n2 has kept its mount"
+fault_resume_init 2
+net_mend 2
+host_back 2
+
+echo "-- with a valid lease, a stop that cannot let go is not reported, and resets nothing"
+until_true 30 svc_runs 3 db n1
+get_stuck 1
+expect 0 "" svc stop db
+survivor='on n1*SIGKILL has not ended*db.service: *(db, state D)'
+soon 40 doctor_says 3 "$survivor" || fail "$(host_on 3 doctor)"
+has_given_up() { [ "$(host_unit_is 1 db.service)" = failed ]; }
+until_true 30 has_given_up
+! host_on 3 --timeout 1s svc stop db --wait 2>/dev/null || fail "the stop is reported"
+has_note 1 || fail "n1 has removed its note"
+thaw
+expect 0 "" svc stop db --wait
+has_no_note 1 || fail "the stop is reported while n1 has its note"
+
+echo "-- a host that is cut off and cannot let go is reset before the next owner starts"
+expect 0 "" svc start db --node n1 --wait
+until_true 30 last_start_is h1 lives
+get_stuck 1
+net_cut 1
+has_moved() { [[ $(tail -n 1 "$dir/starts") == h2* ]]; }
+until_true 60 has_moved
+last_start_is h2 dead || fail "n2 has started while n1 lived"
+thaw
+
+echo "-- the operator may accept late writes"
+expect 0 "" svc stop db --wait
+expect 0 "" svc set db --data /run/shared/db,shared,allow-late-writes
+until_true 30 svc can-run db --node n3
+expect 0 "" svc start db --node n3 --wait
+soon 30 doctor_says 3 "db allows late writes" || fail "$(host_on 3 doctor)"
+echo "all is well"
