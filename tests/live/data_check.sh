@@ -54,7 +54,8 @@ expect 1 "does not have the data" b svc migrate own --to n3 --wait
 echo "-- shared data must not be empty at its first start"
 b svc define shared --data "$shared/db,shared,allow-late-writes" --stop-timeout 1s
 b svc start shared --node n1
-refused shared "is empty"
+until_true 20 is shared reason NoData # on whichever node was tried last
+expect 1 "is empty" b svc can-run shared --node n1
 touch "$dir/server/real/db/table"
 until_true 30 svc_runs 2 shared 'n1|n2'
 svc_runs 2 shared n1 || b svc migrate shared --to n1 --wait
@@ -109,7 +110,8 @@ echo "-- systemd does not restart a unit on a directory that was swapped under i
 rm "$dir/server/copy/db/starts"
 mount_shared 2 copy
 host_in 2 systemctl kill -s KILL shared.service
-refused shared "is an old copy"
+until_true 20 is shared reason NoData
+expect 1 "is an old copy" b svc can-run shared --node n2
 [ ! -e "$dir/server/copy/db/starts" ] || fail "it has started on the copy"
 mount_shared 1
 until_true 40 svc_runs 2 shared n1

@@ -111,16 +111,22 @@ void sim_data_helper_init(
 	blx__list_init(&helper->orders);
 }
 
+static void end_orders(struct sim_data_helper *helper, void (*end)(struct order *order))
+{
+	struct blx__list *next;
+
+	for (struct blx__list *at = helper->orders.next; at != &helper->orders; at = next) {
+		next = at->next;
+		end(blx__container_of(at, struct order, link));
+	}
+}
+
 void sim_data_helper_finish(struct sim_data_helper *helper)
 {
-	while (!blx__list_empty(&helper->orders)) {
-		order_free(blx__container_of(helper->orders.next, struct order, link));
-	}
+	end_orders(helper, order_free);
 }
 
 void sim_data_helper_on_end(struct sim_data_helper *helper)
 {
-	while (!blx__list_empty(&helper->orders)) {
-		hang_up(blx__container_of(helper->orders.next, struct order, link));
-	}
+	end_orders(helper, hang_up);
 }
