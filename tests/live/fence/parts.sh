@@ -28,6 +28,7 @@ for i in 1 2 3; do
 done
 rm "$dir/h3/units/role.service"
 : >"$dir/events"
+# shellcheck disable=SC2119 # the default options
 hosts_up_quick
 
 svc() { host_on 1 --timeout 60s svc "$@"; }
