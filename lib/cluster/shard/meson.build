@@ -6,6 +6,7 @@ lib_shard = static_library('blx-shard',
     'mover.c', 'planner.c', 'read/barrier.c', 'read/cut.c', 'read/cut_pins.c',
     'read/fan.c', 'read/gather.c', 'read/gather_view.c', 'read/list_merge.c', 'read/position.c',
     'read/route_read.c', 'replica.c', 'rounds.c', 'route.c', 'run.c', 'scheduling.c', 'shards.c',
-    'status.c', 'status_locked.c', 'status_text.c', 'sweep.c', 'tend.c', 'wait_queue.c'),
+    'status.c', 'status_locked.c', 'status_text.c', 'sweep.c', 'tend.c', 'wait_queue.c',
+    'wait_queue_locks.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, install: false)

@@ -3,6 +3,7 @@
 
 #include "cluster/shard/replica.h"
 #include "cluster/shard/run.h"
+#include "cluster/shard/wait_queue_impl.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/machine/shard/ledger_command.h"
@@ -10,157 +11,9 @@
 /* A step that may be part of a deadlock waits at most 2^8 ms. */
 #define WAIT_SHIFT_MAX 8
 
-/* Exists while it has claims. The granted claims come first. */
-struct lock {
-	struct blx__table_link link;
-	struct blx__list claims;
-};
-
-/* The place of a contender in the queue of one lock. */
-struct claim {
-	struct blx__list link;
-	struct lock *lock;           /* borrowed */
-	struct contender *contender; /* borrowed */
-	bool is_exclusive;
-	bool is_granted;
-};
-
-/* A write that waits for locks, or a part that holds them. */
-struct contender {
-	struct blx__list link;
-	struct blx__table_link part;
-	struct blx__wait_queue *queue; /* borrowed */
-	struct blx__request *request;  /* borrowed; NULL: it does not wait */
-	struct blx__timer timer;       /* ends the wait */
-	struct blx__attempt attempt;   /* of a PREPARE; otherwise zero */
-	uint64_t index;                /* of the first entry that can have the PREPARE */
-	uint64_t proposed_ns;
-	unsigned missing; /* claims that are not granted */
-	unsigned count;
-	struct claim claims[];
-};
-
-static struct claim *claim_of(struct blx__list *link)
-{
-	return blx__container_of(link, struct claim, link);
-}
-
 static struct contender *first_of(struct blx__list *list)
 {
 	return blx__list_empty(list) ? NULL : blx__container_of(list->next, struct contender, link);
-}
-
-static void move_to(struct blx__list *list, struct contender *contender)
-{
-	blx__list_remove(&contender->link);
-	blx__list_push_back(list, &contender->link);
-}
-
-/* ---- locks ------------------------------------------------------------------------ */
-
-static uint64_t hash_of(const struct blx__wait_queue *queue, const struct blx__txn_line *line)
-{
-	return blx__holdings_lock(
-		blx__group_inside(queue->group).holdings, line->key, line->key_len);
-}
-
-/* Finds or creates the lock. NULL: out of memory. */
-static struct lock *ensure_lock(struct blx__wait_queue *queue, uint64_t hash)
-{
-	struct blx__table_link *link = blx__table_find(&queue->locks, hash);
-	struct lock *lock;
-
-	if (link != NULL) {
-		return blx__container_of(link, struct lock, link);
-	}
-	lock = blx__calloc(1, sizeof *lock);
-	if (lock == NULL || blx__table_add(&queue->locks, &lock->link, hash) != 0) {
-		blx__free(lock);
-		return NULL;
-	}
-	blx__list_init(&lock->claims);
-	return lock;
-}
-
-static bool are_of_one_batch(const struct contender *a, const struct contender *b)
-{
-	return a->attempt.id != 0 &&
-	       blx__attempt_first_id(&a->attempt) == blx__attempt_first_id(&b->attempt);
-}
-
-static bool may_grant(const struct claim *claim)
-{
-	const struct claim *before;
-
-	if (claim->link.prev == &claim->lock->claims) {
-		return true;
-	}
-	before = claim_of(claim->link.prev);
-	return before->is_granted && ((!before->is_exclusive && !claim->is_exclusive) ||
-					     are_of_one_batch(before->contender, claim->contender));
-}
-
-static void grant_from(struct lock *lock, struct blx__list *link)
-{
-	for (; link != &lock->claims; link = link->next) {
-		struct claim *claim = claim_of(link);
-
-		if (claim->is_granted || !may_grant(claim)) {
-			return;
-		}
-		claim->is_granted = true;
-		if (--claim->contender->missing == 0) {
-			move_to(&claim->contender->queue->ready, claim->contender);
-		}
-	}
-}
-
-/* Returns the link after which the contender queues. A batch stays together, because its first part
- * keeps the lock until the last part has voted. */
-static struct blx__list *place_for(struct lock *lock, const struct contender *contender)
-{
-	struct blx__list *link = lock->claims.prev;
-
-	for (; contender->attempt.position > 0 && link != &lock->claims; link = link->prev) {
-		if (are_of_one_batch(claim_of(link)->contender, contender)) {
-			return link;
-		}
-	}
-	return lock->claims.prev;
-}
-
-static int claim_line(void *data, const struct blx__txn_line *line)
-{
-	struct contender *contender = data;
-	struct lock *lock = ensure_lock(contender->queue, hash_of(contender->queue, line));
-	struct blx__list *link;
-
-	if (lock == NULL) {
-		return BLX_ENOMEM;
-	}
-	link = place_for(lock, contender);
-	if (link == &lock->claims || claim_of(link)->contender != contender) {
-		struct claim *claim = &contender->claims[contender->count++];
-
-		*claim = (struct claim){.lock = lock, .contender = contender};
-		contender->missing++;
-		blx__list_insert_before(link->next, &claim->link);
-		link = &claim->link;
-	}
-	claim_of(link)->is_exclusive |= blx__txn_writes(line->kind);
-	return 0;
-}
-
-static void release_claim(struct blx__wait_queue *queue, struct claim *claim)
-{
-	struct blx__list *next = claim->link.next;
-
-	blx__list_remove(&claim->link);
-	grant_from(claim->lock, next);
-	if (blx__list_empty(&claim->lock->claims)) {
-		blx__table_remove(&queue->locks, &claim->lock->link);
-		blx__free(claim->lock);
-	}
 }
 
 /* ---- contenders ------------------------------------------------------------------- */
@@ -182,9 +35,7 @@ static void destroy_contender(struct contender *contender)
 {
 	PRE(contender->request == NULL);
 
-	for (unsigned i = 0; i < contender->count; i++) {
-		release_claim(contender->queue, &contender->claims[i]);
-	}
+	blx__contender_release(contender);
 	if (contender->part.at != NULL) {
 		blx__table_remove(&contender->queue->parts, &contender->part);
 	}
@@ -210,14 +61,12 @@ static struct contender *create_contender(
 		contender->attempt = step->attempt;
 		rv = blx__table_add(&queue->parts, &contender->part, step->attempt.id);
 	}
-	if (rv != 0 ||
-		blx__txn_each_line(step->txn.data, step->txn.len, claim_line, contender) != 0) {
+	if (rv != 0 || blx__txn_each_line(step->txn.data, step->txn.len, blx__contender_claim,
+			       contender) != 0) {
 		destroy_contender(contender);
 		return NULL;
 	}
-	for (unsigned i = 0; i < contender->count; i++) {
-		grant_from(contender->claims[i].lock, &contender->claims[i].link);
-	}
+	blx__contender_grant(contender);
 	return contender;
 }
 
@@ -339,8 +188,7 @@ static int scan_line(void *data, const struct blx__txn_line *line)
 	struct scan *scan = data;
 
 	scan->lines++;
-	scan->meets_lock |=
-		blx__table_find(&scan->queue->locks, hash_of(scan->queue, line)) != NULL;
+	scan->meets_lock |= blx__wait_queue_has_lock(scan->queue, line);
 	return 0;
 }
 
