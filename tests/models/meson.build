@@ -7,3 +7,4 @@ test('model-stay', find_program('check.sh'), args: ['stay', '10', '6'], suite: [
 test('model-drbd', find_program('check.sh'), args: ['drbd', '6', '1'], suite: ['model', 'all'], timeout: 120)
 test('model-late', find_program('check.sh'), args: ['late', '10', '4'], suite: ['model', 'all'], timeout: 120)
 test('model-commit', find_program('commit.sh'), suite: ['model', 'all'], timeout: 120)
+test('model-lock-order', find_program('lock_order.sh'), suite: ['model', 'all'], timeout: 300)
