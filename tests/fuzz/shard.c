@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What members send each other about groups: u8 kind, and then a beat, the cargo of a move, or the
- * answers to a cut. Those are the pin and the pieces, each with its length. The image from them is
- * joined as a cut would join it.
+ * What members send each other about groups: u8 kind, and then a beat, the cargo of a move, an
+ * intent, or the answers to a cut. Those are the pin and the pieces, each with its length. The
+ * image from them is joined as a cut would join it.
  */
 #include "targets.h"
 
 #include "cluster/plan/report.h"
+#include "cluster/shard/intent.h"
 #include "cluster/shard/read/cut_pins.h"
 #include "store/machine/keeps.h"
 #include "store/machine/shard/cargo.h"
@@ -15,7 +16,7 @@
 
 #include <string.h>
 
-enum kind { KIND_BEAT, KIND_CARGO, KIND_CUT, KINDS };
+enum kind { KIND_BEAT, KIND_CARGO, KIND_CUT, KIND_INTENT, KINDS };
 
 #define GROUP 1
 
@@ -75,6 +76,28 @@ static void run_cargo(struct blx__reader *reader)
 	blx__image_builder_destroy(builder);
 }
 
+/* ---- intents ---- */
+
+static int copy_line(void *data, const struct blx__txn_line *line)
+{
+	blx__intent_add_line(data, line);
+	return 0;
+}
+
+static void run_intent(struct blx__reader *reader)
+{
+	size_t len = blx__reader_left(reader);
+	struct blx__buf lines = {0};
+	struct blx__intent intent;
+
+	if (blx__intent_decode(blx__get_raw(reader, len), len, &intent)) {
+		FUZZ_ALWAYS(blx__intent_each_line(&intent, copy_line, &lines) == 0);
+		FUZZ_ALWAYS(lines.len <= intent.lines.len);
+		FUZZ_ALWAYS(blx__age_encode(blx__age_decode(intent.age)) == intent.age);
+	}
+	blx__buf_finish(&lines);
+}
+
 /* ---- cuts ---- */
 
 static void join(const struct blx__image *image)
@@ -124,7 +147,7 @@ static void run_cut(struct blx__reader *reader)
 static void run(const uint8_t *data, size_t len)
 {
 	static void (*const runs[KINDS])(struct blx__reader * reader) = {
-		run_beat, run_cargo, run_cut};
+		run_beat, run_cargo, run_cut, run_intent};
 	struct blx__reader reader = blx__reader_of(data, len);
 	unsigned kind = blx__get_u8(&reader) % KINDS;
 
@@ -192,6 +215,11 @@ static void seed(void)
 	unsigned i;
 
 	seed_beat();
+	blx__put_u8(&buf, KIND_INTENT);
+	blx__intent_encode(
+		&buf, &(struct blx__intent){
+			      .id = 1, .age = 40, .lines = {(const uint8_t *)"\1\3a\0b", 5}});
+	fuzz_seed_buf("intent", &buf);
 	blx__put_u8(&buf, KIND_CARGO);
 	blx__cargo_put_item(&buf, blx__cursor_seek(&cursor, blx__image_tree(image), NULL, 0));
 	blx__cargo_put_gone(&buf, (const uint8_t *)"a\0c", 3);

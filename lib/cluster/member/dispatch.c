@@ -48,6 +48,15 @@ static void lead_write(struct blx__node *node, struct blx__request *request)
 	}
 }
 
+static void lead_intent(struct blx__node *node, struct blx__request *request)
+{
+	if (request->group == BLX__SYSTEM_GROUP) {
+		blx__request_fail(request, BLX_EPROTO, "intent: the system group has no locks");
+	} else {
+		blx__wait_queue_add_intent(&replica_of(node, request)->wait_queue, request);
+	}
+}
+
 static void lead_read(struct blx__node *node, struct blx__request *request)
 {
 	blx__group_read(group_of(node, request), request);
@@ -236,6 +245,7 @@ static const struct performer {
 	[BLX__OP_CUT_PIN] = {.is_fresh = true, .answer = answer_cut_pin},
 	[BLX__OP_CUT_PIECE] = {.answer = answer_cut_piece},
 	[BLX__OP_LANE] = {.is_fresh = true, .answer = answer_lane},
+	[BLX__OP_INTENT] = {.lead = lead_intent},
 };
 
 bool blx__node_is_change(const struct blx__request *request)

@@ -488,10 +488,11 @@ static bool is_step_of_learner(const struct blx__server *server, const struct ca
 	const struct blx__member *member;
 	struct blx__command command;
 
-	if (call->request.op != BLX__OP_WRITE ||
-		blx__command_decode(call->body, call->request.body_len, &command) != 0 ||
-		command.kind != BLX__COMMAND_LEDGER || command.body_len == 0 ||
-		!blx__ledger_verb_has_txn(command.body[0])) {
+	if (call->request.op != BLX__OP_INTENT &&
+		(call->request.op != BLX__OP_WRITE ||
+			blx__command_decode(call->body, call->request.body_len, &command) != 0 ||
+			command.kind != BLX__COMMAND_LEDGER || command.body_len == 0 ||
+			!blx__ledger_verb_has_txn(command.body[0]))) {
 		return false;
 	}
 	member = server->opts.cbs->member(call->from, server->opts.data);

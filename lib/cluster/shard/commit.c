@@ -17,8 +17,8 @@
 /* The deadline of an attempt, in election timeouts. Its parts are resolved before that. */
 #define DEADLINE_TIMEOUTS 3
 
-/* More parts than this are prepared at once in any case, or their rounds might miss the deadline.
- */
+/* These two are for cluster version 4, whose ordered attempts prepare their parts one by one. More
+ * parts than this are prepared at once in any case, or their rounds might miss the deadline. */
 #define ORDERED_PARTS_MAX 3
 
 /* Only the learner knows the retries of a delegated write, which counts as having this many. */
@@ -41,6 +41,7 @@ static void commit_free(struct commit *commit)
 	PRE(commit->request == NULL);
 	PRE(commit->waiting == 0); /* a vote that is in flight refers to it */
 
+	blx__commit_drop_intents(commit, 1);
 	for (i = 0; i < commit->count; i++) {
 		blx__free(commit->parts[i].vote);
 	}
@@ -99,8 +100,7 @@ static bool is_final(int code)
 	return code != BLX_ESESSION && code != BLX_EBUSY && !blx__code_is_again(code);
 }
 
-/* Ends the request with the error of a step. */
-static void refuse(struct commit *commit, const struct blx__response *response)
+void blx__commit_refuse(struct commit *commit, const struct blx__response *response)
 {
 	struct blx__write_reply reply = {.code = response->code != 0 ? response->code : BLX_EPROTO,
 		.revision = response->revision,
@@ -111,8 +111,9 @@ static void refuse(struct commit *commit, const struct blx__response *response)
 
 static void refuse_with(struct commit *commit, int code, const char *text)
 {
-	refuse(commit, &(struct blx__response){
-			       .code = code, .message = text, .message_len = strlen(text)});
+	blx__commit_refuse(
+		commit, &(struct blx__response){
+				.code = code, .message = text, .message_len = strlen(text)});
 }
 
 /* ---- 3. finish -------------------------------------------------------------------- */
@@ -202,6 +203,7 @@ static void on_ruling(const struct blx__response *response, void *data, uint64_t
 
 	(void)tag;
 	INVARIANT(commit->is_deciding);
+	commit->has_intent[commit->attempt.home] &= !is_ruled;
 	if (commit->request != NULL && (is_ruled ? ruling.verdict == BLX__VERDICT_ABORT
 						 : response->outcome == BLX_OUTCOME_NOT_APPLIED)) {
 		/* After its deadline, the home may have forgotten a verdict. Then a part was
@@ -211,7 +213,7 @@ static void on_ruling(const struct blx__response *response, void *data, uint64_t
 			(is_ruled && (uint64_t)ruling.time_ms > commit->attempt.deadline_ms);
 	}
 	if (!is_ruled) {
-		refuse(commit, response);
+		blx__commit_refuse(commit, response);
 		commit->is_deciding = !is_undelivered(response);
 		(commit->is_deciding ? ask_home : abort_parts)(commit);
 		return;
@@ -224,10 +226,11 @@ static void on_ruling(const struct blx__response *response, void *data, uint64_t
 }
 
 static struct blx__ledger_command command_of(
-	const struct commit *commit, uint8_t verb, const struct blx__buf *txn)
+	struct commit *commit, unsigned group, const struct blx__buf *txn)
 {
-	return (struct blx__ledger_command){.verb = verb,
-		.attempt = commit->attempt,
+	return (struct blx__ledger_command){
+		.verb = group == commit->attempt.home ? BLX__VERB_DECIDE : BLX__VERB_PREPARE,
+		.attempt = blx__commit_step(commit, group),
 		.digest = commit->digest,
 		.version = commit->version,
 		.txn = {txn->data, txn->len}};
@@ -256,7 +259,7 @@ static int send_rest(struct commit *commit, struct blx__buf bytes[5])
 		blx__put_u8(&bytes[3], commit->parts[i].group);
 		blx__put_u64(&bytes[3], commit->parts[i].ticket);
 	}
-	command = command_of(commit, BLX__VERB_DECIDE, &bytes[2]);
+	command = command_of(commit, commit->attempt.home, &bytes[2]);
 	blx__txn_home_keys(&split, &bytes[4]);
 	command.bytes = (struct blx__span){bytes[4].data, bytes[4].len};
 	command.tickets = (struct blx__span){bytes[3].data, bytes[3].len};
@@ -317,7 +320,7 @@ static void take_vote(
 
 	if (response->code != 0) {
 		part->may_be_prepared = response->outcome != BLX_OUTCOME_NOT_APPLIED;
-		refuse(commit, response);
+		blx__commit_refuse(commit, response);
 		return;
 	}
 	part->vote = blx__memdup(response->body, response->body_len);
@@ -329,6 +332,7 @@ static void take_vote(
 		answer(commit, &vote.reply, true);
 	} else {
 		part->ticket = vote.ticket;
+		commit->has_intent[part->group] = false;
 		commit->findings[part->group] = vote.findings;
 		for (i = BLX__THEN; i <= BLX__ELSE; i++) {
 			commit->vetoes[i] =
@@ -376,12 +380,17 @@ static void refuse_unsent(struct commit *commit)
 
 static bool prepare(struct commit *commit, unsigned i);
 
+static bool prepares_one_by_one(const struct commit *commit)
+{
+	return !commit->has_order && commit->attempt.is_ordered;
+}
+
 static void on_vote(const struct blx__response *response, void *data, uint64_t i)
 {
 	struct commit *commit = data;
 
 	take_vote(commit, &commit->parts[i], response);
-	if (commit->attempt.is_ordered && commit->request != NULL && i + 1 < commit->count &&
+	if (prepares_one_by_one(commit) && commit->request != NULL && i + 1 < commit->count &&
 		!prepare(commit, (unsigned)i + 1)) {
 		refuse_unsent(commit);
 	}
@@ -400,7 +409,7 @@ static void on_confirmed(const struct blx__response *response, void *data, uint6
 		if (blx_err_is_temporary(response->code)) {
 			refuse_with(commit, BLX__ELOCKED, "the home group has not answered");
 		} else {
-			refuse(commit, response);
+			blx__commit_refuse(commit, response);
 		}
 	}
 	count_answer(commit);
@@ -436,7 +445,7 @@ static bool prepare(struct commit *commit, unsigned i)
 	blx__buf_init(&txn);
 	opts.tag = i;
 	if (blx__txn_part(&split, opts.group, &txn) == 0) {
-		command = command_of(commit, BLX__VERB_PREPARE, &txn);
+		command = command_of(commit, opts.group, &txn);
 		is_sent = blx__errand_command(&opts, &command);
 	}
 	blx__buf_finish(&txn);
@@ -481,8 +490,7 @@ static bool has_no_quorum(const struct blx__shards *shards, unsigned group)
 	       blx__shards_is_leaderless(shards, group);
 }
 
-/* Ends the request if one of its groups is known to have no quorum. Returns whether it has. */
-static bool ends_without_quorum(struct commit *commit)
+bool blx__commit_ends_without_quorum(struct commit *commit)
 {
 	unsigned i;
 
@@ -496,8 +504,8 @@ static bool ends_without_quorum(struct commit *commit)
 	return false;
 }
 
-/* Gives the attempt its id and deadline, and says how its steps wait for locks. */
-static void name_attempt(struct commit *commit)
+/* Gives the attempt its deadline. In cluster version 4, also says how its steps wait for locks. */
+static void start_attempt(struct commit *commit)
 {
 	struct blx__group *system = commit->shards->system;
 	struct blx__attempt *attempt = &commit->attempt;
@@ -505,9 +513,8 @@ static void name_attempt(struct commit *commit)
 		blx__voter_clocks_time_ms(system) + commit->shards->ahead_ms[attempt->home];
 	bool is_delegated = (commit->request->flags & BLX__CALL_DELEGATED) != 0;
 
-	attempt->id = blx__random_u64(blx__group_env(system)) >> 1 | 1; /* a batch counts up */
 	attempt->deadline_ms = (uint64_t)((time_ms > 0 ? time_ms : 0) + span_ms(system));
-	if (blx__group_version(system) >= BLX__FORMAT_CONTENTION) {
+	if (!commit->has_order && blx__group_version(system) >= BLX__FORMAT_CONTENTION) {
 		attempt->retries = is_delegated ? DELEGATED_RETRIES : commit->request->tries;
 		attempt->is_ordered = commit->count == 1 ||
 				      (commit->count <= ORDERED_PARTS_MAX &&
@@ -517,7 +524,7 @@ static void name_attempt(struct commit *commit)
 
 static void prepare_all(struct commit *commit)
 {
-	unsigned count = commit->attempt.is_ordered ? 1 : commit->count;
+	unsigned count = prepares_one_by_one(commit) ? 1 : commit->count;
 	unsigned i = 0;
 
 	note_awaited(commit);
@@ -531,16 +538,17 @@ static void prepare_all(struct commit *commit)
 
 bool blx__commit_prepare(struct commit *commit, const struct blx__attempt *before)
 {
-	if (commit->request == NULL || ends_without_quorum(commit)) {
+	if (commit->request == NULL || blx__commit_ends_without_quorum(commit)) {
 		commit_free(commit);
 		return false;
 	}
 	commit->digest = blx__command_digest(&commit->write);
 	if (before != NULL) {
 		PRE(before->home == commit->attempt.home);
+		PRE(commit->highest_asked == BLX__SYSTEM_GROUP); /* no intent has its old id */
 		commit->attempt = blx__attempt_after(before);
 	} else {
-		name_attempt(commit);
+		start_attempt(commit);
 	}
 	if (commit->count == 0) {
 		return decide(commit);
@@ -568,6 +576,9 @@ void blx__commit_begin(struct blx__shards *shards, struct blx__request *request,
 	commit->version = shards->map->version;
 	commit->was_sent = request->maybe_applied;
 	commit->is_ahead = is_ahead;
+	commit->has_order = blx__commit_has_order(shards);
+	/* A batch counts up from the id. */
+	commit->attempt.id = blx__random_u64(blx__group_env(shards->system)) >> 1 | 1;
 	blx__request_hold(request, BLX__REQUEST_WORKING, &request->desk->working, &holder, commit);
 	rv = check(commit, &why);
 	if (rv == 0 && blx__commit_divide(commit) != 0) {
@@ -576,7 +587,7 @@ void blx__commit_begin(struct blx__shards *shards, struct blx__request *request,
 	if (rv != 0) {
 		blx__request_fail(request, rv, "%s", why.message);
 		commit_free(commit);
-	} else if (!blx__commit_queue_takes(commit)) {
+	} else if (!blx__commit_queue_takes(commit) && !blx__commit_send_intents(commit)) {
 		(void)blx__commit_prepare(commit, NULL);
 	}
 }

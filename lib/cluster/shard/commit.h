@@ -8,7 +8,8 @@
  *
  *	1. PREPARE, in each other group: it locks the keys of its part, and returns what the part
  *	   would do. A lock in the way refuses the attempt, which is repeated. To avoid that, the
- *	   leader queues the command before it logs it (shard/wait_queue.h).
+ *	   leader queues the command before it logs it (shard/wait_queue.h). commit_order.c keeps
+ *	   these waits from forming a cycle.
  *	2. DECIDE, in the home: it applies the rest as an ordinary write, under the write's session.
  *	   The same command stores the verdict. This is the moment at which the whole takes effect.
  *	3. FINISH, in each other group: it applies the chosen branch, and unlocks.
@@ -17,7 +18,7 @@
  * reads. Each key is thus locked, or changed, at the moment of the decision. So transactions are
  * strictly serializable, in the order of these moments (two-phase locking).
  *
- * The home needs no locks. That is why the system group is never prepared: its leases and deciders
+ * The home stores no locks. That is why the system group is never prepared: its leases and deciders
  * never wait for another group.
  *
  * If the coordinator dies, the leader of each prepared group asks the home (shard/sweep.h). The
@@ -32,7 +33,8 @@
  * slots, so a retry finds the reply in its home or in a group that it prepares. For that, each
  * group must hold all keys that the attempt gives it, and the system group becomes the home only
  * after its key has arrived (route.c). A write of the deciders has no session, and is not repeated
- * once it may have been applied.
+ * once it may have been applied. All attempts of a write must choose their home by the same key:
+ * two attempts with different homes could both pass the shared locks there, and both commit.
  *
  * A lock passes from one attempt to the next in two rounds of raft. So the coordinator collects the
  * transactions that only put the same keys outside their home, and starts them as a batch: attempts

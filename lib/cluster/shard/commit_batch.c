@@ -16,6 +16,7 @@ struct blx__commit_queue {
 	struct blx__list waiting;   /* for the next batch */
 	struct blx__list batch;     /* in flight, by position */
 	unsigned unvoted;           /* attempts of the batch that lack a vote */
+	bool awaits_intents;        /* those of the first waiting attempt, which serve its batch */
 	bool is_iterating;          /* over the batch, so no other may start */
 };
 
@@ -100,15 +101,25 @@ static void start_batch(struct blx__commit_queue *queue)
 	queue->is_iterating = false;
 }
 
-void blx__commit_queue_advance(struct blx__commit_queue *queue)
+void blx__commit_queue_start(struct blx__commit_queue *queue)
 {
-	if (queue->is_iterating || !blx__list_empty(&queue->batch)) {
-		return;
-	}
+	queue->awaits_intents = false;
 	start_batch(queue);
 	if (blx__list_empty(&queue->batch)) {
 		blx__table_remove(&queue->shards->commit_queues, &queue->link);
 		blx__free(queue);
+	}
+}
+
+void blx__commit_queue_advance(struct blx__commit_queue *queue)
+{
+	if (queue->is_iterating || queue->awaits_intents || !blx__list_empty(&queue->batch)) {
+		return;
+	}
+	queue->awaits_intents = true;
+	if (blx__list_empty(&queue->waiting) ||
+		!blx__commit_send_intents(commit_of(queue->waiting.next))) {
+		blx__commit_queue_start(queue);
 	}
 }
 
@@ -122,7 +133,8 @@ bool blx__commit_queue_takes(struct commit *commit)
 	if (commit->queue == NULL) {
 		return false;
 	}
-	commit->has_waited = !blx__list_empty(&commit->queue->batch);
+	commit->has_waited =
+		commit->queue->awaits_intents || !blx__list_empty(&commit->queue->batch);
 	commit->request->group = commit->attempt.home;
 	blx__list_push_back(&commit->queue->waiting, &commit->link);
 	blx__commit_queue_advance(commit->queue);

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_shard = static_library('blx-shard',
   files(
-    'beat.c', 'calm.c', 'commit.c', 'commit_batch.c', 'commit_divide.c', 'errand.c',
-    'integrity.c', 'leading.c', 'life.c', 'metrics.c',
+    'beat.c', 'calm.c', 'commit.c', 'commit_batch.c', 'commit_divide.c', 'commit_order.c',
+    'errand.c', 'integrity.c', 'intent.c', 'leading.c', 'life.c', 'metrics.c',
     'mover.c', 'planner.c', 'read/barrier.c', 'read/cut.c', 'read/cut_pins.c',
     'read/fan.c', 'read/gather.c', 'read/gather_view.c', 'read/list_merge.c', 'read/position.c',
     'read/route_read.c', 'replica.c', 'rounds.c', 'route.c', 'run.c', 'scheduling.c', 'shards.c',

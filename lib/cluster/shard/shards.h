@@ -47,7 +47,8 @@ struct blx__shards_settings {
 	struct blx__quota group_quota;
 };
 
-#define BLX__LEAVING_MAX 8
+#define BLX__LEAVING_MAX    8
+#define BLX__CONTENDED_KEYS 256
 
 struct blx__shards {
 	struct blx__group *system; /* borrowed */
@@ -99,7 +100,8 @@ struct blx__shards {
 
 	/* shard/commit.h: by how much the time of each group was ahead of this member's. */
 	int64_t ahead_ms[BLX__GROUPS_MAX];
-	struct blx__table commit_queues; /* shard/commit_batch.c */
+	struct blx__table commit_queues;                  /* shard/commit_batch.c */
+	uint64_t contended_until_ns[BLX__CONTENDED_KEYS]; /* by hash; shard/commit_order.c */
 
 	struct blx__leading leading;
 

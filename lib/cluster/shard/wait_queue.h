@@ -3,14 +3,27 @@
  * Queues the writes that would meet a lock, at the leader of a group. Loop thread only.
  *
  * The leader tracks the locks as of the end of its log: a part holds them from when its PREPARE is
- * proposed until its FINISH is proposed. The next waiter thus shares an entry with that FINISH.
- * Each lock is granted in order of arrival, so neither readers nor other writers starve a writer.
+ * proposed until its FINISH is proposed. The next waiter thus shares an entry with that FINISH. An
+ * intent (shard/intent.h) holds them earlier, until the PREPARE or DECIDE of its attempt takes
+ *over.
  *
- * Every wait has a limit. The write is then proposed anyway, and the state machine refuses it.
+ * After an intent, the next PREPARE comes a round trip or two later than the FINISH. So the FINISH
+ *of a contended part frees its locks here, but waits 2 ms for a write with which to share an entry.
  *
- *	a write to this group alone     half of its remaining time, which also limits the others
- *	PREPARE of an ordered attempt   an election timeout; such attempts cannot deadlock
- *	another PREPARE, or DECIDE      nothing at first, then 2 ms, doubling with each retry
+ * A waiter gets all its locks at once, and the oldest transaction goes first. So the waiters of one
+ * group neither deadlock nor starve each other. The queue cannot see a cycle over several groups:
+ * the coordinator prevents that, and says which steps are ordered (shard/commit_order.c).
+ *
+ * Every wait has a limit. A PREPARE or an intent is then refused. Another write is proposed anyway,
+ * and the state machine refuses it if a part has the lock.
+ *
+ *	a write to this group alone,    half of its remaining time, which also limits the others
+ *	or an intent
+ *	an ordered PREPARE or DECIDE    an election timeout
+ *	another PREPARE or DECIDE       nothing. In cluster version 4, where such a wait can
+ *deadlock: 2 ms after the first retry, doubling up to 256 ms
+ *
+ * The queue forgets a holder after an election timeout, because its coordinator may be dead.
  *
  * Nothing of this is replicated, and a new leader starts with empty queues. The locks in the ledger
  * alone keep transactions apart.
@@ -27,11 +40,13 @@ struct blx__request;
 struct blx__wait_queue {
 	struct blx__group *group; /* borrowed */
 	struct blx__table locks;  /* owned; by the hash of the shard key */
-	struct blx__table parts;  /* the contenders that are a PREPARE, by the id of the attempt */
+	struct blx__table parts;  /* the contenders that are a PREPARE or an intent, by their id */
 
 	/* Each contender is owned by one of these lists, oldest first. */
 	struct blx__list waiting;
-	struct blx__list ready; /* the next poll proposes them */
+	struct blx__list ready;    /* the next poll proposes or answers them */
+	struct blx__list intents;  /* that have their locks */
+	struct blx__list finishes; /* that wait for the next write, to share its entry */
 	struct blx__list proposed;
 	struct blx__list prepared;
 };
@@ -44,6 +59,9 @@ void blx__wait_queue_clear(struct blx__wait_queue *queue);
 /* Call at the leader of a group other than the system group, for each write. Returns whether the
  * caller is to propose it now. Otherwise it waits, or was refused for now. */
 bool blx__wait_queue_admits(struct blx__wait_queue *queue, struct blx__request *request);
+
+/* Call at the same leader for each BLX__OP_INTENT. Takes over the request. */
+void blx__wait_queue_add_intent(struct blx__wait_queue *queue, struct blx__request *request);
 
 /* Proposes the writes whose turn has come. Call after writes were admitted, after entries were
  * applied, and at each tick. */

@@ -12,21 +12,25 @@ struct claim {
 	struct blx__list link;
 	struct lock *lock;           /* borrowed */
 	struct contender *contender; /* borrowed */
-	bool is_exclusive;
+	bool writes;
 	bool is_granted;
 };
 
-/* A write that waits for locks, or a part that holds them. */
+/* A write or an intent that waits for locks, or a part or an intent that holds them. */
 struct contender {
 	struct blx__list link;
 	struct blx__table_link part;
 	struct blx__wait_queue *queue; /* borrowed */
 	struct blx__request *request;  /* borrowed; NULL: it does not wait */
 	struct blx__timer timer;       /* ends the wait */
-	struct blx__attempt attempt;   /* of a PREPARE; otherwise zero */
+	struct blx__attempt attempt;   /* of a PREPARE; only the id of an intent; otherwise zero */
 	uint64_t index;                /* of the first entry that can have the PREPARE */
-	uint64_t proposed_ns;
-	unsigned missing; /* claims that are not granted */
+	uint64_t granted_ns;
+	int64_t born_ns; /* when its transaction began, by the clock of this member */
+	bool is_intent;
+	bool was_contended; /* a part that has come by an intent, or after a wait elsewhere */
+	bool is_passing;    /* for a write to this group alone or a DECIDE, which leave no lock */
+	unsigned missing;   /* claims that are not granted */
 	unsigned count;
 	struct claim claims[];
 };

@@ -4,7 +4,9 @@
 #include "cluster/shard/wait_queue_impl.h"
 #include "core/base/mem.h"
 
-/* Exists while it has claims. The granted claims come first. */
+/* Exists while it has claims. First come those of the contenders that have all their locks. The
+ * others follow, oldest first. That order is the same for all locks, so the contenders of one group
+ * cannot deadlock. The granted claims are a prefix. */
 struct lock {
 	struct blx__table_link link;
 	struct blx__list claims;
@@ -45,6 +47,13 @@ static bool are_of_one_batch(const struct contender *a, const struct contender *
 	       blx__attempt_first_id(&a->attempt) == blx__attempt_first_id(&b->attempt);
 }
 
+/* Readers share a lock. So do passing writers, because each is done when it is logged. */
+static bool may_share(const struct claim *a, const struct claim *b)
+{
+	return a->writes == b->writes &&
+	       (!a->writes || (a->contender->is_passing && b->contender->is_passing));
+}
+
 static bool may_grant(const struct claim *claim)
 {
 	const struct claim *before;
@@ -53,37 +62,75 @@ static bool may_grant(const struct claim *claim)
 		return true;
 	}
 	before = claim_of(claim->link.prev);
-	return before->is_granted && ((!before->is_exclusive && !claim->is_exclusive) ||
-					     are_of_one_batch(before->contender, claim->contender));
+	return before->is_granted &&
+	       (may_share(before, claim) || are_of_one_batch(before->contender, claim->contender));
+}
+
+/* It shares each lock with all claims before its own, which may be of contenders that still wait.
+ */
+static void make_holder(struct contender *contender)
+{
+	for (unsigned i = 0; i < contender->count; i++) {
+		struct claim *claim = &contender->claims[i];
+
+		blx__list_remove(&claim->link);
+		blx__list_insert_before(claim->lock->claims.next, &claim->link);
+	}
+	move_to(&contender->queue->ready, contender);
 }
 
 static void grant_from(struct lock *lock, struct blx__list *link)
 {
-	for (; link != &lock->claims; link = link->next) {
+	while (link != &lock->claims) {
 		struct claim *claim = claim_of(link);
 
+		link = link->next;
 		if (claim->is_granted || !may_grant(claim)) {
 			return;
 		}
 		claim->is_granted = true;
 		if (--claim->contender->missing == 0) {
-			move_to(&claim->contender->queue->ready, claim->contender);
+			make_holder(claim->contender);
 		}
 	}
 }
 
+/* Takes a lock back from the younger contenders that follow a new claim. */
+static void revoke_after(const struct claim *older)
+{
+	for (struct blx__list *link = older->link.next;
+		link != &older->lock->claims && claim_of(link)->is_granted; link = link->next) {
+		struct claim *claim = claim_of(link);
+
+		if (claim->contender->missing > 0) {
+			claim->is_granted = false;
+			claim->contender->missing++;
+		}
+	}
+}
+
+static bool waits_behind(const struct contender *contender, const struct contender *other)
+{
+	return contender->missing > 0 && contender->born_ns > other->born_ns;
+}
+
 /* Returns the link after which the contender queues. A batch stays together, because its first part
  * keeps the lock until the last part has voted. */
-static struct blx__list *place_for(struct lock *lock, const struct contender *contender)
+static struct blx__list *place_for(struct lock *lock, struct contender *contender)
 {
 	struct blx__list *link = lock->claims.prev;
 
 	for (; contender->attempt.position > 0 && link != &lock->claims; link = link->prev) {
 		if (are_of_one_batch(claim_of(link)->contender, contender)) {
+			contender->born_ns = claim_of(link)->contender->born_ns;
 			return link;
 		}
 	}
-	return lock->claims.prev;
+	link = lock->claims.prev;
+	while (link != &lock->claims && waits_behind(claim_of(link)->contender, contender)) {
+		link = link->prev;
+	}
+	return link;
 }
 
 int blx__contender_claim(void *data, const struct blx__txn_line *line)
@@ -102,9 +149,10 @@ int blx__contender_claim(void *data, const struct blx__txn_line *line)
 		*claim = (struct claim){.lock = lock, .contender = contender};
 		contender->missing++;
 		blx__list_insert_before(link->next, &claim->link);
+		revoke_after(claim);
 		link = &claim->link;
 	}
-	claim_of(link)->is_exclusive |= blx__txn_writes(line->kind);
+	claim_of(link)->writes |= blx__txn_writes(line->kind);
 	return 0;
 }
 

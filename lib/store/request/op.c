@@ -63,6 +63,7 @@ static const struct blx__op_row rows[] = {
 	[BLX__OP_CUT_PIN] = {"cut-pin", FORWARDS, ANY, FREE, GROUPS},
 	[BLX__OP_CUT_PIECE] = {"cut-piece", FORWARDS, NAMED, FREE},
 	[BLX__OP_LANE] = {"lane", FORWARDS, ANY, FREE, GROUPS},
+	[BLX__OP_INTENT] = {"intent", FORWARDS, LEADER, FREE, GROUPS},
 };
 
 const struct blx__op_row *blx__op_row(uint8_t op)

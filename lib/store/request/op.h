@@ -57,7 +57,8 @@ enum blx__op {
 		38, /* that command of machine/region/region.h; answer: region/wire.h */
 	/* From version 4: base/fresh.h, node, manager, unit; performed by that node; answer: the
 	 * name of the service that has the unit, empty if the unit is released */
-	BLX__OP_RELEASE = 39
+	BLX__OP_RELEASE = 39,
+	BLX__OP_INTENT = 40 /* from version 5: shard/intent.h, between members */
 };
 
 /* The body of BLX__OP_SNAP_MAKE for a backup that no majority need confirm. */

@@ -76,11 +76,14 @@ struct blx__attempt {
 
 	/* These are zero before cluster version BLX__FORMAT_CONTENTION. */
 	uint8_t position; /* in its batch (shard/commit.h); less than id */
-	uint8_t retries;  /* with the next one only for shard/lock_queue.h */
-	bool is_ordered;  /* it prepares its groups one by one, in ascending order */
+	/* These two only tell shard/wait_queue.h how a step waits. From BLX__FORMAT_INTENTS on,
+	 * retries is the age of an ordered step's transaction (shard/intent.h), and otherwise 0. */
+	uint8_t retries;
+	bool is_ordered; /* it has no lock in a higher group, so it may wait */
 };
 
 #define BLX__FORMAT_CONTENTION 4
+#define BLX__FORMAT_INTENTS    5
 
 /* Returns the id of the first attempt of its batch. */
 static inline uint64_t blx__attempt_first_id(const struct blx__attempt *attempt)
