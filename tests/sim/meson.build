@@ -9,7 +9,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__peers_trust', 'blx__peer_is_proved', 'blx__conn_heard_ns', 'blx__io_believes',
   'blx__disk_memory', 'blx__record_decode', 'blx__plan_pilot',
   'blx__beat_poll', 'blx__errand_command', 'blx__ledger_put', 'blx__ledger_is_locked', 'blx__decision_for',
-  'blx__holdings_custody', 'blx__callers_merge', 'blx__machine_change',
+  'blx__holdings_custody', 'blx__callers_merge', 'blx__machine_change', 'blx__commit_has_order',
   'blx__io_on_frame', 'blx__agent_take_epoch', 'blx__scene_has_lapsed', 'blx__catalog_slot', 'blx__use_key_is',
   'blx__history_create', 'blx__history_next', 'blx__region_check_write', 'blx__fork_fate', 'blx__cargo_get',
   'blx__fence_is_complete', 'blx__arrivals_add_history', 'getpid', 'geteuid', 'blx_id_make',
@@ -52,7 +52,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'operators_settled.c', 'piloted.c', 'plan.c',
     'pool.c', 'replacer.c', 'run.c', 'runner.c', 'stage.c', 'starters.c', 'story.c', 'strangers.c', 'tenants.c', 'upgrader.c',
     'vm_checks.c', 'vm_helper.c', 'vm_operators.c', 'vm_process.c', 'vm_settled.c', 'vm_unit.c', 'vms.c',
-    'books.c', 'groups.c', 'groups_calm.c', 'lag.c', 'mutate_groups.c', 'sharder.c', 'surveys.c', 'tellers.c', 'truth.c',
+    'books.c', 'groups.c', 'groups_calm.c', 'lag.c', 'mutate_groups.c', 'rivals.c', 'sharder.c', 'surveys.c', 'tellers.c', 'truth.c',
     'mutate_regions.c', 'region_bank.c', 'region_checks.c', 'region_operator.c', 'regions.c',
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'consumers.c', 'handles.c', 'watch_judge.c',
@@ -222,7 +222,7 @@ endif
 # Each planted fault must be found, by the checker that is there for it. One that is found by one
 # run in a thousand is looked for where it was found. Of keep-always, whose window is one commit, no run
 # among thousands tells: unit-node-hosts does. NAME@WORD plants a fault again for another checker.
-quick_finds = ['no-kernel-kill', 'idle-lease', 'heard-host', 'any-carrier', 'no-kept-list']
+quick_finds = ['no-kernel-kill', 'idle-lease', 'heard-host', 'any-carrier', 'no-kept-list', 'home-last']
 if plain
   foreach name, args : {
       'stale-read': ['linearizable', '1..2000'],
@@ -302,6 +302,7 @@ if plain
       'lost-sessions': ['exactly once', '34..1000', '--groups'],
       'no-resolver': ['old lock', '7..1000', '--groups'],
       'dead-home': ['takes no write', '1..1000', '--groups'],
+      'home-last': ['starved', '8..300', '--groups', '--faults=none', '--chaos-ms=500'],
       'torn-start': ['skips a change', '61..3000', '--groups'],
       'any-epoch': ['the gate of', '1..1000', '--groups', '--services', '--faults=hang'],
       'no-lapse': ['runs on', '5..1000', '--groups', '--services'],

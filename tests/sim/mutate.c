@@ -47,13 +47,14 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"blind-read", "late-abort", "stale-map", "no-freeze", "lost-sessions", "no-resolver",
 	"any-leader", "stream-gap", "old-epoch", "half-deal", "blind-diff", "early-fence",
 	"short-lease", "hasty-pilot", "any-epoch", "no-lapse", "no-doubt", "no-uses",
-	"no-kernel-kill", "late-start", "no-boottime", "no-wait", "dead-home", "silent-fork",
-	"no-receipts", "torn-start", "any-clock", "no-checkpoint", "old-checkpoint", "loud-stop",
-	"stale-backup", "short-fold", "early-halt", "hasty-primary", "any-claim", "no-minimum",
-	"no-revert", "alone", "no-waiver", "drop-waiver", "self-waiver", "early-return",
-	"stale-note", "no-condition", "no-restart", "no-move", "hasty-arrival", "no-order",
-	"lasting-address", "no-renewal", "no-origin", "no-share", "plain-secret", "hasty-version",
-	"no-maintenance", "no-stay", "idle-lease", "heard-host", "any-carrier", "no-kept-list"};
+	"no-kernel-kill", "late-start", "no-boottime", "no-wait", "dead-home", "home-last",
+	"silent-fork", "no-receipts", "torn-start", "any-clock", "no-checkpoint", "old-checkpoint",
+	"loud-stop", "stale-backup", "short-fold", "early-halt", "hasty-primary", "any-claim",
+	"no-minimum", "no-revert", "alone", "no-waiver", "drop-waiver", "self-waiver",
+	"early-return", "stale-note", "no-condition", "no-restart", "no-move", "hasty-arrival",
+	"no-order", "lasting-address", "no-renewal", "no-origin", "no-share", "plain-secret",
+	"hasty-version", "no-maintenance", "no-stay", "idle-lease", "heard-host", "any-carrier",
+	"no-kept-list"};
 
 bool sim_mutations_parse(const char *text)
 {

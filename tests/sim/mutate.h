@@ -74,6 +74,7 @@ enum sim_mutation {
 	SIM_MUTATE_NO_BOOTTIME,    /* the guard does not count a suspension */
 	SIM_MUTATE_NO_WAIT,        /* the first start does not wait for the gates */
 	SIM_MUTATE_DEAD_HOME,      /* only the home aborts, even if it has got no command */
+	SIM_MUTATE_HOME_LAST,      /* a transaction waits for its home last, as in version 4 */
 	SIM_MUTATE_SILENT_FORK,    /* a member serves on although the leader contradicts its log */
 	SIM_MUTATE_NO_RECEIPTS,    /* members do not tell each other what they had stored */
 	SIM_MUTATE_TORN_START,     /* a new watch learns only the last arrival of each group */

@@ -123,6 +123,14 @@ uint8_t __wrap_blx__decision_for(
 		       : __real_blx__decision_for(decision, group, ticket);
 }
 
+bool __real_blx__commit_has_order(const struct blx__shards *shards);
+bool __wrap_blx__commit_has_order(const struct blx__shards *shards);
+
+bool __wrap_blx__commit_has_order(const struct blx__shards *shards)
+{
+	return sim_mutations.which != SIM_MUTATE_HOME_LAST && __real_blx__commit_has_order(shards);
+}
+
 /* ---- moves ---- */
 
 enum blx__custody __real_blx__holdings_custody(

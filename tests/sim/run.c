@@ -21,6 +21,7 @@
 #include "piloted.h"
 #include "replacer.h"
 #include "restorer.h"
+#include "rivals.h"
 #include "starters.h"
 #include "stayer.h"
 #include "strangers.h"
@@ -64,6 +65,7 @@ struct run {
 	struct sim_operators operators;
 	struct sim_vm_operators vm_operators;
 	struct sim_stayer stayer;
+	struct sim_rivals rivals;
 	struct sim_upkeep *upkeep; /* owned; may be NULL */
 	uint64_t snapshots;
 	uint64_t installs;
@@ -136,7 +138,9 @@ static void run_load(struct run *run, const struct sim_plan *plan)
 {
 	uint64_t wanted = run->workload.oks + 2 * plan->clients;
 	uint64_t began = run->world.now_ns;
+	const struct sim_client *starved;
 
+	sim_workload_recount(&run->workload);
 	run_until(run, began + plan->load_ns, 0);
 	while (!run->world.failed && run->workload.oks < wanted) {
 		if (run->world.now_ns > began + LIVE_NS) {
@@ -147,6 +151,14 @@ static void run_load(struct run *run, const struct sim_plan *plan)
 						     wanted),
 				(unsigned)(LIVE_NS / SIM_S), 2 * (unsigned long long)plan->clients);
 			return;
+		}
+		run_until(run, run->world.now_ns + 100 * SIM_MS, 0);
+	}
+	while (!run->world.failed && (starved = sim_workload_starved(&run->workload)) != NULL) {
+		if (run->world.now_ns > began + LIVE_NS) {
+			sim_fail(&run->world,
+				"liveness: client %u is starved: %u answers in %u s without faults",
+				starved->number, starved->answers, (unsigned)(LIVE_NS / SIM_S));
 		}
 		run_until(run, run->world.now_ns + 100 * SIM_MS, 0);
 	}
@@ -313,6 +325,10 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 		run_quiet(run);
 	}
 	sim_availability_end(&run->availability);
+	if (!run->world.failed && run->cluster.groups != NULL && !plan->services &&
+		sim_rivals_run(&run->rivals, &run->guests)) {
+		run_quiet(run);
+	}
 	if (!run->world.failed && run->cluster.groups != NULL) {
 		sim_groups_check_sleep(run->cluster.groups);
 		if (sim_groups_check_outage(run->cluster.groups)) {

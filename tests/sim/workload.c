@@ -16,6 +16,9 @@
 /* How often one operation is tried. */
 #define ATTEMPTS 8
 
+/* The first answer may be to an operation from the time of the faults. */
+#define ANSWERS_MIN 2
+
 /* An attempt with one member. */
 struct sim_call {
 	struct blx__list link;
@@ -99,6 +102,11 @@ static void write_failed(struct sim_client *client, const struct blx__response *
 	try_again(client);
 }
 
+static bool needs_quorum(const struct sim_wish *wish)
+{
+	return sim_wish_is_write(wish) || wish->kind == SIM_WISH_GET || wish->kind == SIM_WISH_LIST;
+}
+
 static void on_done(struct blx__request *request, const struct blx__response *response)
 {
 	struct sim_call *call = request->data;
@@ -110,6 +118,7 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 		sim_event_cancel(world_of(client), &client->patience);
 		client->call = NULL;
 		if (sim_answers_take(client, member, response)) {
+			client->answers += needs_quorum(client->wish);
 			wish_end(client);
 		} else if (sim_wish_is_write(client->wish)) {
 			write_failed(client, response);
@@ -298,6 +307,23 @@ void sim_workload_begin(struct sim_workload *workload)
 
 		client_next(client, blx__rng_below(&client->rng, 300 * SIM_MS));
 	}
+}
+
+void sim_workload_recount(struct sim_workload *workload)
+{
+	for (unsigned i = 0; i < workload->clients_count; i++) {
+		workload->clients[i].answers = 0;
+	}
+}
+
+const struct sim_client *sim_workload_starved(const struct sim_workload *workload)
+{
+	for (unsigned i = 0; i < workload->clients_count; i++) {
+		if (workload->clients[i].answers < ANSWERS_MIN) {
+			return &workload->clients[i];
+		}
+	}
+	return NULL;
 }
 
 void sim_workload_stop(struct sim_workload *workload)

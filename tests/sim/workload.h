@@ -34,6 +34,7 @@ struct sim_client {
 	uint64_t seq;
 	uint64_t acked;
 	struct sim_seen seen[SIM_KEYS_MAX];
+	unsigned answers; /* to writes and linearizable reads, since sim_workload_recount() */
 
 	/* The operation under way. */
 	struct sim_wish *wish; /* owned; NULL: none */
@@ -88,6 +89,10 @@ void sim_workload_init(struct sim_workload *workload, struct sim_cluster *cluste
 void sim_workload_finish(struct sim_workload *workload);
 
 void sim_workload_begin(struct sim_workload *workload);
+
+/* The second returns a client that has not been served by a quorum since the first. NULL: none. */
+void sim_workload_recount(struct sim_workload *workload);
+const struct sim_client *sim_workload_starved(const struct sim_workload *workload);
 
 /* No new operations; those under way come to their end. */
 void sim_workload_stop(struct sim_workload *workload);
