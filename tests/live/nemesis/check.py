@@ -11,6 +11,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1]))
 import check_access
 import check_lists
+import check_progress
 import history
 import linear
 from history import REGISTER_KINDS, Operation
@@ -71,7 +72,8 @@ def check_errors(operations: list[Operation]) -> Iterator[str]:
 
 
 def check(operations: list[Operation]) -> list[str]:
-    anomalies = [*check_errors(operations), *check_registers(operations), *check_access.check(operations)]
+    anomalies = [*check_errors(operations), *check_registers(operations), *check_access.check(operations),
+                 *check_progress.check(operations)]
     final = next((op for op in operations if op.kind == "final" and op.status == "ok"), None)
     if final is None:
         return anomalies + ["no final read: lists, watches and replicas cannot be judged"]

@@ -40,6 +40,9 @@ class Operation:
     open      key, value       the barrier value opens for the guest key: see check_access.py
     close     key, value       it closes
     spread    key, value       it has closed, and all members have applied that
+    rival                      a transaction or a read of contended keys
+    healed    reads            the period after the faults; reads names the clients that must get their shares
+    contest   reads            the same for rivals; those that take turns at one lock have the value "queued"
     nemesis   value            a fault or a change of this name
     """
 

@@ -13,6 +13,7 @@ from clients import Client, ListClient, RegisterClient, read_tree
 from cluster import Cluster, Failure, Member, insist
 from faults import Faults
 from history import LISTS, ROOT, Operation
+from progress import Contest, await_shares
 from watcher import Watcher
 from world import World
 
@@ -78,6 +79,7 @@ class Round:
         world.faults_end.wait(seconds)
         world.faults_end.set()
         join(nemesis)
+        await_shares(world, "healed", {client.name: "" for client in clients})
         world.load_ends.set()
         join(load + [thread for each in changes.values() if isinstance(each, Access) for thread in each.threads])
 
@@ -109,6 +111,8 @@ class Round:
     def play(self, seconds: float) -> None:
         world = self.world
         self.set_up()
+        if world.seed % 2 == 0:  # in the other rounds, the faults meet the first moves of slots
+            join(Contest(world).run())
         watchers = [Watcher(world, "w"), Watcher(world, "x", self.credentials)]
         watching = [world.spawn(watcher.run) for watcher in watchers]
         self.run_load(seconds)
@@ -121,6 +125,7 @@ class Round:
             watcher.final = final
         for cluster in world.clusters:
             insist(f"the shards of {cluster.name} settle", functools.partial(is_settled, cluster))
+        join(Contest(world).run())
         self.record_replicas(final)
         join(watching)
         for member in world.members:

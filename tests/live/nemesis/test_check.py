@@ -68,7 +68,20 @@ def closed(name: str) -> list[Operation]:
     return [*ADMITTED, barrier("close", name, 10, 20), barrier("spread", name, 10, 40)]
 
 
+def contest(seconds: int, **successes: int) -> list[Operation]:
+    period = op("contest", 100, 100 + seconds * 10**9, "nemesis", reads=dict.fromkeys(successes, "queued"))
+    return [period, final(), *(op("rival", 101, 102, client) for client, n in successes.items() for _ in range(n))]
+
+
+def healed(*calls: int, status: str = "ok") -> list[Operation]:
+    puts = [op("put", call, call + 1, key="k", value=str(call), status=status) for call in calls]
+    return [op("healed", 100, 200, "nemesis", reads={"c": ""}), *puts, final()]
+
+
 GOOD = {
+    "a client writes after the faults": healed(110, 120, 130),
+    "rivals take turns on a slow machine": contest(50, a=8, b=10, c=12),
+    "a member of a rival stalls for a moment": contest(3, a=20, b=200, c=200),
     "reads during a transfer see it or not": [
         TRANSFER, read("read", 11, 12, **EMPTY), read("read", 13, 14, **MOVED.reads), MOVED],
     "an unknown write is applied late": [
@@ -132,6 +145,11 @@ BAD = [
     ("unexplained error", [failed("BLX_ECANCELED"), final()]),
     ("unexplained error", [failed("BLX_EREADONLY"), final()]),
     ("unexplained error", [failed("BLX_EPERM"), final()]),
+    ("starved: c", healed(90, 120, 130)),
+    ("starved: c", healed(110, 120, 130, status="unknown")),
+    ("starved: a", contest(60, a=7, b=8, c=8)),
+    ("starved: a", contest(60, a=0, b=900)),
+    ("unfair: a", contest(20, a=20, b=200, c=200)),
     ("no final read", [TRANSFER]),
 ]
 
