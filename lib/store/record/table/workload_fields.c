@@ -226,7 +226,7 @@ static const struct blx__field service_fields[] = {
 			"none.")},
 	{OBJECT(SERVICE, data_stamp, &stamp_record), ADDED(BLX__FORMAT_DATA), HARMLESS},
 	{TEXTS(SERVICE, data_nodes), ADDED(BLX__FORMAT_DATA), HARMLESS},
-	{TEXT(SERVICE, data_accepted), ADDED(BLX__FORMAT_DATA), HARMLESS},
+	{TEXT(SERVICE, data_accepted), ADDED(BLX__FORMAT_DATA)},
 	{TEXT(SERVICE, owner), HARMLESS},
 	{TEXT(SERVICE, migration), HARMLESS},
 	{MS(SERVICE, stop_agreed, DAY_MS), HARMLESS},

@@ -47,7 +47,8 @@ static bool needs_svc(int kind, const char *name)
 static bool is_expected(const struct blx__field *field, const char *name)
 {
 	static const char *const names[] = {"unit", "command", "manager", "env", "secrets", "files",
-		"colocation", "check.command", "check.headers"};
+		"colocation", "check.command", "check.headers", "parts", "data.path", "data.shared",
+		"data.drbd", "data.replicated", "data.allow_late_writes", "data_accepted"};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		if (strcmp(names[i], name) == 0) {
