@@ -5,7 +5,7 @@
 #include "core/base/mem.h"
 
 bool blx__data_dir_is_lost(
-	struct blx__data_dir *known, const struct blx__files *files, const char *dir)
+	struct blx__dir_files *known, const struct blx__files *files, const char *dir)
 {
 	/* Both stay open while the member runs, so no other file gets their numbers. */
 	static const char *const names[] = {"LOCK", "wal/" BLX__WAL_MARK_NAME};

@@ -11,13 +11,13 @@
 #include <stdbool.h>
 
 /* Which files the member has open. All zero: not checked yet. */
-struct blx__data_dir {
+struct blx__dir_files {
 	struct blx__file_id ids[2];
 	bool is_known[2];
 };
 
 /* Returns whether one of these files is missing, or differs from that of the first call. Blocks. */
 bool blx__data_dir_is_lost(
-	struct blx__data_dir *known, const struct blx__files *files, const char *dir);
+	struct blx__dir_files *known, const struct blx__files *files, const char *dir);
 
 #endif

@@ -96,8 +96,8 @@ struct blx__disk {
 	uint64_t found_free; /* written by the worker until it is done */
 	uint64_t found_reserve;
 	bool found_lost;
-	struct blx__data_dir dir; /* the worker's */
-	bool is_lost;             /* the data directory was deleted or replaced */
+	struct blx__dir_files dir; /* the worker's */
+	bool is_lost;              /* the data directory was deleted or replaced */
 	uint64_t free_bytes;
 	uint64_t reserve_bytes;  /* current size of the reserve */
 	uint64_t snapshot_bytes; /* size of the newest snapshot file */
