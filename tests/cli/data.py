@@ -57,6 +57,8 @@ class Data(WithMember):
         self.say(f"svc data db --current n2 --rev {revision}", code=5)
         self.say("svc data db --current n2 --expect-node n1", code=5)
         self.say("svc data db --current n1 --outdated n2", code=2)
+        for node in ("n7", "n\x1b", "n1/x"):
+            self.blixard("svc", "data", "db", "--current", node, code=4)
         self.assertRegex(self.say("svc data db").out, r"current on +n1\n")
         self.assertIn("/srv/db, drbd=r0, current on n1", self.say("svc status db --consistent").out)
         self.assertIn("has no current copy of the data, which is on n1",

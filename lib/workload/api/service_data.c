@@ -113,12 +113,13 @@ static int check_node(const struct request *request, const struct blx__service *
 {
 	bool is_listed = blx__data_is_current(service, request->node) ||
 			 is(service->data_accepted, request->node);
+	int rv = request->state == BLX_DATA_OUTDATED && is_listed
+			 ? 0
+			 : blx__record_check(request->client, BLX_RECORD_HOST, request->node,
+				   blx__left_ms(request->until_ns));
 
-	if (request->state == BLX_DATA_OUTDATED && is_listed) {
-		return 0;
-	}
-	return blx__record_check(request->client, BLX_RECORD_HOST, request->node,
-		       blx__left_ms(request->until_ns)) == BLX_ENOENT
+	/* The client may lack the right to read nodes. */
+	return rv == BLX_ENOENT || rv == BLX_EINVAL
 		       ? refuse(request, BLX_ENOENT, "there is no node %.64s", request->node)
 		       : 0;
 }
