@@ -89,6 +89,7 @@ enum blx_record_kind {
 	 *	restart          integer: increase it to request another restart
 	 *	data_nodes       list: up to 8 nodes with a current copy of data that is not shared
 	 *	data_accepted    the node whose directory the next start takes as it is; empty: none
+	 *	data_left        the nodes on which a move has left an outdated or partial copy
 	 *
 	 * Written by members:
 	 *	state            enum blx_service_state
@@ -157,6 +158,7 @@ enum blx_record_kind {
 	 *	zone, address
 	 *	draining         boolean: an operator drains the node, whatever its health
 	 *	drain_deadline   time at which remaining services are stopped; 0: none
+	 *	copy_data        1: the drain takes local data along
 	 *	maintenance      boolean: it gets no services, and its own are in maintenance
 	 *	shutting_down    boolean: the host shuts down, or has not booted since. It gets no
 	 *	                 services. Written by its member
@@ -257,12 +259,13 @@ enum blx_record_kind {
 	 *	services         list: all services that it moves, if they are a colocation
 	 *	ended_at         time, set for completed migrations
 	 *
-	 * Only for a VM:
+	 * Only for a VM, or for a service whose local data is copied:
 	 *	mode             enum blx_migration_mode
 	 *	copy_disks, replace_disks, bandwidth, downtime, copy_timeout
 	 *	                 as in blx_vm_migrate_opts
 	 *	cold             why the VM cannot move live; empty: it may
 	 *	copied, total    integers: the progress of the state Copying, in bytes
+	 *	precopied        boolean: most of the local data was sent, so the service may stop
 	 *	sent, received   booleans: the source and the target have completed the copy
 	 *	copy_error       why the copy has failed; empty: it has not
 	 *	continued, rebooted

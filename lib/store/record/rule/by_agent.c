@@ -19,7 +19,7 @@ static const char *const seen_fields[] = {"state", "timestamp", "seen", "seen_at
 	"readiness", "loopback_only", "unreachable_ports", "inputs_digest", "inputs_changed",
 	"waiver", "job_state", "job_exit", "data_stamp", "data_nodes", "data_accepted", NULL};
 static const char *const source_fields[] = {"source_key", "booted", "sizes", "copied", "total",
-	"sent", "cold", "copy_error", "source_process", "continued", "rebooted", NULL};
+	"precopied", "sent", "cold", "copy_error", "source_process", "continued", "rebooted", NULL};
 static const char *const target_fields[] = {"answer", "answer_reason", "target_key", "address",
 	"received", "cold", "copy_error", "target_process", "continued", "rebooted", NULL};
 

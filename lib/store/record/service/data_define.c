@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/service/data_define.h"
 
+#include "store/record/service/data_dir.h"
 #include "store/record/rule/rule.h"
 #include "store/record/service/unit_of.h"
 #include "store/record/table/names.h"
@@ -196,6 +197,8 @@ void blx__data_carry_over(const struct blx__service *before, struct blx__service
 		return;
 	}
 	memset(after->data_accepted, 0, sizeof after->data_accepted); /* of another directory */
+	memset(after->data_left, 0, sizeof after->data_left);
+	after->data_left_count = 0;
 	if (kind == BLX__DATA_NONE) {
 		memset(&after->data_stamp, 0, sizeof after->data_stamp);
 	}
@@ -215,6 +218,9 @@ void blx__data_carry_over(const struct blx__service *before, struct blx__service
 void blx__data_lose_trace(struct blx__service *service)
 {
 	memset(service->data_accepted, 0, sizeof service->data_accepted);
+	if (blx__data_stamp_is_moved(&service->data_stamp)) { /* it may have moved on since */
+		memset(service->data_stamp.identity, 0, sizeof service->data_stamp.identity);
+	}
 	if (service->data_stamp.id != 0 && blx__data_kind(&service->data) != BLX__DATA_LOCAL) {
 		forget_nodes(service);
 	}

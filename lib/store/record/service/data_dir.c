@@ -13,11 +13,31 @@
 /* An identity is "INODE:BIRTH" in hex, after this prefix if the directory was empty. */
 #define BLANK "empty:"
 
+/* In place of the two numbers, which the leader does not know for another host. */
+#define MOVED "moved"
+
 /* ---- the stamp in the record ----------------------------------------------------- */
 
 bool blx__data_stamp_is_blank(const struct blx__data_stamp *stamp)
 {
 	return stamp->id != 0 && strncmp(stamp->identity, BLANK, strlen(BLANK)) == 0;
+}
+
+void blx__data_stamp_move(struct blx__data_stamp *stamp, const char *node)
+{
+	struct blx__data_stamp moved = {.id = stamp->id, .serial = stamp->serial};
+
+	PRE(stamp->id != 0);
+
+	(void)snprintf(moved.node, sizeof moved.node, "%s", node);
+	(void)snprintf(moved.identity, sizeof moved.identity, "%s" MOVED,
+		blx__data_stamp_is_blank(stamp) ? BLANK : "");
+	*stamp = moved;
+}
+
+bool blx__data_stamp_is_moved(const struct blx__data_stamp *stamp)
+{
+	return strcmp(stamp->identity, MOVED) == 0 || strcmp(stamp->identity, BLANK MOVED) == 0;
 }
 
 bool blx__data_stamp_is_same(const struct blx__data_stamp *a, const struct blx__data_stamp *b)
@@ -54,6 +74,15 @@ static bool has_identity(const struct blx__data_claim *claim)
 		       !blx__data_stamp_is_blank(&claim->stamp));
 }
 
+/* A move flags both copies as sent. The record says which one counts. */
+static int state_of(const struct blx__data_claim *claim, const struct blx__data_dir *dir)
+{
+	return dir->file.state == BLX__STAMP_SENT && blx__data_stamp_is_moved(&claim->stamp) &&
+			       strcmp(claim->stamp.node, claim->node) == 0
+		       ? BLX__STAMP_CURRENT
+		       : dir->file.state;
+}
+
 static enum blx__data_refusal refusal_of_state(int state)
 {
 	return state == BLX__STAMP_SENT      ? BLX__DATA_SENT
@@ -85,7 +114,7 @@ static enum blx__data_refusal judge_stamped(
 {
 	bool is_blank = blx__data_stamp_is_blank(&claim->stamp);
 	bool is_replicated = claim->kind == BLX__DATA_REPLICATED;
-	bool has_file = dir->file.state == BLX__STAMP_CURRENT;
+	bool has_file = state_of(claim, dir) == BLX__STAMP_CURRENT;
 
 	/* A file for a blank stamp proves that the directory has had data since. */
 	if (dir->is_empty && (!is_blank || has_file)) {
@@ -119,7 +148,7 @@ enum blx__data_refusal blx__data_judge(
 	if (claim->is_accepted) {
 		return BLX__DATA_PASSES;
 	}
-	if (refusal_of_state(dir->file.state) != BLX__DATA_PASSES) {
+	if (refusal_of_state(state_of(claim, dir)) != BLX__DATA_PASSES) {
 		return refusal_of_state(dir->file.state);
 	}
 	return claim->stamp.id == 0 ? judge_first(claim, dir) : judge_stamped(claim, dir);

@@ -21,7 +21,7 @@
 enum blx__stamp_state {
 	BLX__STAMP_ABSENT = 0,
 	BLX__STAMP_CURRENT,
-	BLX__STAMP_SENT,    /* another host has received this data */
+	BLX__STAMP_SENT,    /* it is whole, but another host has a whole copy too */
 	BLX__STAMP_PARTIAL, /* a copy into this directory has not been completed */
 	BLX__STAMP_DAMAGED  /* the file is there, but is no stamp */
 };
@@ -98,6 +98,11 @@ void blx__data_next_stamp(const struct blx__data_claim *claim, const struct blx_
 
 /* Returns whether the directory was empty when its owner took it, and so has no stamp file yet. */
 bool blx__data_stamp_is_blank(const struct blx__data_stamp *stamp);
+
+/* Marks the stamp as moved: on that node, and only there, a directory passes although it is flagged
+ * as sent. The node's next stamp ends that. */
+void blx__data_stamp_move(struct blx__data_stamp *stamp, const char *node);
+bool blx__data_stamp_is_moved(const struct blx__data_stamp *stamp);
 
 bool blx__data_stamp_is_same(const struct blx__data_stamp *a, const struct blx__data_stamp *b);
 

@@ -179,6 +179,8 @@ struct blx__service {
 	size_t data_nodes_count; /* that have a current copy, unless the data is shared */
 	char data_nodes[BLX__DATA_NODES_MAX][BLX_NAME_SIZE];
 	char data_accepted[BLX_NAME_SIZE]; /* whose directory the next start takes as it is */
+	size_t data_left_count; /* on which a move has left an outdated or partial copy */
+	char data_left[BLX__DATA_NODES_MAX][BLX_NAME_SIZE];
 
 	/* Its inputs (input/inputs.h). The first three are packed as in table/dict.h. */
 	char env[BLX__ENV_SIZE];
@@ -276,6 +278,7 @@ struct blx__host {
 	int gone;
 	int maintenance;
 	int64_t drain_deadline; /* time at which remaining services are stopped; 0: none */
+	int copy_data;          /* 1: the drain takes local data along */
 	/* Written by the leader while services are sharded (decide/lapse.c). */
 	int64_t lease_epoch;
 	int64_t fenced_stop; /* ms */
@@ -455,9 +458,9 @@ struct blx__migration {
 	size_t services_count;
 	char services[BLX__COLOCATION_MAX][BLX_NAME_SIZE];
 
-	/* Of a VM; set when the migration is requested. */
+	/* Of a VM, or of a service with local data; set when the migration is requested. */
 	int mode;             /* enum blx_migration_mode */
-	int copy_disks;       /* 1: a live migration also copies the disks that are not shared */
+	int copy_disks;       /* 1: it copies the local data, or the disks that are not shared */
 	int replace_disks;    /* 1: that copy may overwrite images on the target */
 	int64_t bandwidth;    /* bytes a second; 0: no limit */
 	int64_t downtime;     /* ms for which the hypervisor may pause the guest; 0: 300 */
@@ -468,7 +471,8 @@ struct blx__migration {
 	char sizes[BLX__DETAIL_MAX]; /* of the disks; only the helper reads it */
 	int64_t copied;              /* bytes */
 	int64_t total;
-	int sent; /* 1: the guest is paused at the source, and everything was sent */
+	int precopied; /* 1: most of the local data was sent, so the service may stop */
+	int sent; /* 1: the guest is paused or the service has stopped, and everything was sent */
 	/* Written by the target. */
 	char target_key[BLX__COPY_KEY_SIZE];
 	char address[BLX__DETAIL_MAX]; /* where it listens; only the helper reads it */

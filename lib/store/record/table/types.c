@@ -47,6 +47,7 @@ static const struct blx__field node_fields[] = {
 	{TEXTS(struct blx__host, drivers), ADDED(BLX__FORMAT_WORKLOADS)},
 	{BOOL(struct blx__host, drivers_only), ADDED(BLX__FORMAT_WORKLOADS)},
 	{TEXT(struct blx__host, lease_fault), ADDED(BLX__FORMAT_FITNESS)},
+	{BOOL(struct blx__host, copy_data), ADDED(BLX__FORMAT_DATA)},
 };
 
 static const struct blx__field use_fields[] = {
@@ -159,6 +160,7 @@ static const struct blx__field migration_fields[] = {
 	{TEXT(struct blx__migration, target_process), ADDED(BLX__FORMAT_HOST_REPORTS)},
 	{BOOL(struct blx__migration, continued), ADDED(BLX__FORMAT_HOST_REPORTS)},
 	{BOOL(struct blx__migration, rebooted), ADDED(BLX__FORMAT_HOST_REPORTS)},
+	{BOOL(struct blx__migration, precopied), ADDED(BLX__FORMAT_DATA)},
 };
 
 static const char *const token_roles[] = {"voter", "learner", "client", "region", NULL};

@@ -227,6 +227,7 @@ static const struct blx__field service_fields[] = {
 	{OBJECT(SERVICE, data_stamp, &stamp_record), ADDED(BLX__FORMAT_DATA), HARMLESS},
 	{TEXTS(SERVICE, data_nodes), ADDED(BLX__FORMAT_DATA), HARMLESS},
 	{TEXT(SERVICE, data_accepted), ADDED(BLX__FORMAT_DATA)},
+	{TEXTS(SERVICE, data_left), ADDED(BLX__FORMAT_DATA), HARMLESS},
 	{TEXT(SERVICE, owner), HARMLESS},
 	{TEXT(SERVICE, migration), HARMLESS},
 	{MS(SERVICE, stop_agreed, DAY_MS), HARMLESS},
