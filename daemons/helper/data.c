@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "data.h"
 
+#include "data_copy.h"
 #include "identity.h"
 
 #include "core/base/error.h"
@@ -23,21 +24,23 @@
 
 #define LOCK_POLL_MS 20
 
-static const char *run_dir_of(const struct data *data)
-{
-	return strcmp(data->etc, "/etc") == 0 ? BLX__DATA_RUN_DIR : data->etc;
-}
-
 /* ---- the lock -------------------------------------------------------------------- */
+
+const char *data_run_dir(const struct data *data)
+{
+	const char *dir = strcmp(data->etc, "/etc") == 0 ? BLX__DATA_RUN_DIR : data->etc;
+
+	(void)mkdir(dir, 0700);
+	return dir;
+}
 
 /* The directory itself cannot be the lock: it may hang, and its program may lock it. */
 int data_lock(struct data *data)
 {
-	const char *dir = run_dir_of(data);
+	const char *dir = data_run_dir(data);
 	char path[PATH_MAX];
 	int rv = 0;
 
-	(void)mkdir(dir, 0700);
 	(void)snprintf(
 		path, sizeof path, "%s/%08" PRIx32 ".lock", dir, identity_key(data->claim.path));
 	data->lock_fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -96,7 +99,7 @@ static void leave_request(const struct data *data, json_t *stamp)
 	char path[PATH_MAX];
 
 	json_decref(request);
-	(void)snprintf(path, sizeof path, "%s/%s", run_dir_of(data), unit);
+	(void)snprintf(path, sizeof path, "%s/%s", data_run_dir(data), unit);
 	len = len < sizeof line ? len : 0;
 	line[len] = '\n';
 	if (len == 0 || blx__file_replace(path, line, len + 1, NULL) != 0) {
@@ -151,6 +154,10 @@ static const struct verb {
 	{"survey", data_survey},
 	{"stamp", data_stamp},
 	{"close", data_sync_and_stamp},
+	{"can-send", data_can_send},
+	{"can-receive", data_can_receive},
+	{"send", data_send},
+	{"receive", data_receive},
 	{NULL, NULL},
 };
 

@@ -27,6 +27,9 @@ struct data {
 /* Performs the request. Returns the code of the answer. */
 int data_serve(struct request *request, const char *etc);
 
+/* Returns the directory for locks and keys, which a reboot may empty. Makes it if necessary. */
+const char *data_run_dir(const struct data *data);
+
 /* Waits for the lock under which the stamp of this path is read and written. BLX_ECANCELED: the
  * member has gone. So at most one helper hangs on a directory that does not answer. */
 int data_lock(struct data *data);
@@ -38,6 +41,9 @@ void data_unlock(struct data *data);
  * that belong to root. */
 int data_open(struct data *data);
 void data_close(struct data *data);
+
+/* Returns whether an entry of the directory itself belongs to the data. */
+bool data_is_content(const char *name);
 
 /* Switches between the rights of the directory's owner and those of root, for files. A server with
  * root_squash gives root no rights, and a planted link gives the owner no more than it has. */

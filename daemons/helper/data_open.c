@@ -177,7 +177,7 @@ static int walk_path(struct walk *walk)
 /* ---- the directory --------------------------------------------------------------- */
 
 /* File systems and their servers put the last three there. */
-static bool is_data(const char *name)
+bool data_is_content(const char *name)
 {
 	static const char *const others[] = {".", "..", "lost+found", ".snapshot", ".zfs"};
 
@@ -202,7 +202,7 @@ static int read_emptiness(struct blx__data_dir *ret_dir)
 	do {
 		errno = 0;
 		entry = readdir(dir);
-	} while (entry != NULL && !is_data(entry->d_name));
+	} while (entry != NULL && !data_is_content(entry->d_name));
 	errnum = entry == NULL ? errno : 0;
 	ret_dir->is_empty = entry == NULL;
 	(void)closedir(dir);

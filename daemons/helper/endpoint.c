@@ -169,7 +169,7 @@ static int listen_at(const struct addrinfo *at, struct endpoint *endpoint)
 	return fd;
 }
 
-int endpoint_listen_nbd(struct request *request, struct endpoint *endpoint, int *ret_fd)
+int endpoint_listen(struct request *request, struct endpoint *endpoint, int *ret_fd)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST};
 	const char *ip = bound_ip(endpoint);

@@ -13,7 +13,7 @@ struct endpoint {
 	 * then listens at all addresses, and the source resolves the name. */
 	char host[181];
 	char port[6];     /* for the memory */
-	char nbd_port[6]; /* for the disks; "0": no mirrors */
+	char nbd_port[6]; /* for the disks or the data of a service; "0": no mirrors */
 	/* The ports that the target may use. Both 0: any. */
 	unsigned first_port;
 	unsigned last_port;
@@ -27,7 +27,7 @@ void endpoint_format(const struct endpoint *endpoint, char ret_text[ENDPOINT_TEX
 /* The form for "migrate-incoming", with which QEMU takes the first free port. */
 void endpoint_uri(const struct endpoint *endpoint, char ret_uri[ENDPOINT_TEXT_SIZE]);
 /* Listens on the first free port, and sets nbd_port. */
-int endpoint_listen_nbd(struct request *request, struct endpoint *endpoint, int *ret_fd);
+int endpoint_listen(struct request *request, struct endpoint *endpoint, int *ret_fd);
 
 /* ---- on the source ---- */
 

@@ -156,7 +156,7 @@ static int inspect(struct vm *vm, const struct runner *runner)
 		return 0;
 	}
 	if (rv == 0) {
-		rv = psk_public_key(vm, key);
+		rv = psk_public_key(vm->request, vm->dir, key);
 	}
 	if (rv == 0) {
 		(void)disks_sizes(&disks, sizes); /* prepare refuses "" for local disks */

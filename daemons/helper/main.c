@@ -8,6 +8,7 @@
 #include "last_run.h"
 #include "logs.h"
 #include "request.h"
+#include "rsync.h"
 #include "vm.h"
 
 #include <blixard/library.h>
@@ -88,6 +89,9 @@ int main(int argc, char **argv)
 	}
 	if (argc == 2 && strcmp(argv[1], "down") == 0) {
 		return host_down();
+	}
+	if (argc > 2 && strcmp(argv[1], "rsh") == 0) {
+		return rsync_rsh();
 	}
 	while ((option = getopt_long(argc, argv, "h", options, NULL)) != -1) {
 		switch (option) {

@@ -93,7 +93,7 @@ int drives_find(struct qmp *qmp, const struct disks *disks, struct drives *ret_d
 static int start_server(struct qemu *qemu, struct endpoint *endpoint)
 {
 	int fd = -1;
-	int rv = endpoint_listen_nbd(qemu->vm->request, endpoint, &fd);
+	int rv = endpoint_listen(qemu->vm->request, endpoint, &fd);
 
 	if (rv == 0) {
 		rv = qmp_give_fd(&qemu->qmp, PREFIX, fd);

@@ -26,21 +26,21 @@ static bool parse_key(const char *text, uint8_t ret_key[KEY_SIZE])
 	       blx__base64_get(text, KEY_SIZE, ret_key);
 }
 
-static int make_key(struct vm *vm)
+static int make_key(struct request *request)
 {
 	uint8_t key[KEY_SIZE];
 	char text[PSK_PUBLIC_SIZE];
 
 	if (RAND_priv_bytes(key, sizeof key) != 1) {
-		return request_fail(vm->request, BLX_EFAILED, "make a key: no random bytes");
+		return request_fail(request, BLX_EFAILED, "make a key: no random bytes");
 	}
 	blx__base64_put(key, sizeof key, text);
-	return file_write(vm->request, KEY_FILE, text, true);
+	return file_write(request, KEY_FILE, text, true);
 }
 
-static int load_key(struct vm *vm, EVP_PKEY **ret_key)
+static int load_key(struct request *request, const char *dir, EVP_PKEY **ret_key)
 {
-	int rv = file_exists(".", KEY_FILE) ? 0 : make_key(vm);
+	int rv = file_exists(".", KEY_FILE) ? 0 : make_key(request);
 	BLX__CLEANUP_FREE char *text = file_read(".", KEY_FILE);
 	uint8_t key[KEY_SIZE];
 
@@ -48,19 +48,19 @@ static int load_key(struct vm *vm, EVP_PKEY **ret_key)
 		return rv;
 	}
 	if (!parse_key(text, key)) {
-		return request_fail(vm->request, BLX_ECORRUPT,
-			"read %s/" KEY_FILE ": unreadable or damaged; remove it", vm->dir);
+		return request_fail(request, BLX_ECORRUPT,
+			"read %s/" KEY_FILE ": unreadable or damaged; remove it", dir);
 	}
 	*ret_key = EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, NULL, key, sizeof key);
 	return *ret_key != NULL ? 0 : BLX_ENOMEM;
 }
 
-int psk_public_key(struct vm *vm, char ret_text[PSK_PUBLIC_SIZE])
+int psk_public_key(struct request *request, const char *dir, char ret_text[PSK_PUBLIC_SIZE])
 {
 	uint8_t bytes[KEY_SIZE];
 	size_t len = sizeof bytes;
 	EVP_PKEY *key = NULL;
-	int rv = load_key(vm, &key);
+	int rv = load_key(request, dir, &key);
 
 	if (rv == 0 && EVP_PKEY_get_raw_public_key(key, bytes, &len) != 1) {
 		rv = BLX_ENOMEM;
@@ -87,21 +87,38 @@ static bool agree(EVP_PKEY *own, const uint8_t peer_bytes[KEY_SIZE], uint8_t ret
 	return is_agreed;
 }
 
-static int write_psk(struct qemu *qemu, EVP_PKEY *own)
+int psk_derive(
+	struct request *request, const char *dir, const char *label, uint8_t ret_psk[PSK_SIZE])
 {
-	struct request *request = qemu->vm->request;
 	uint8_t peer[KEY_SIZE];
 	uint8_t secret[KEY_SIZE];
-	uint8_t psk[KEY_SIZE];
-	char text[128];
-	int len = snprintf(text, sizeof text, "blixard migration %" PRId64, qemu->epoch);
+	EVP_PKEY *own = NULL;
+	int rv = load_key(request, dir, &own);
 
-	if (!parse_key(request_text(request, "key"), peer) || !agree(own, peer, secret)) {
-		return request_fail(request, BLX_EINVAL,
+	if (rv == 0 &&
+		(!parse_key(request_text(request, "key"), peer) || !agree(own, peer, secret))) {
+		rv = request_fail(request, BLX_EINVAL,
 			"read request: \"key\" must be the other host's key from \"inspect\"");
+	} else if (rv == 0 && HMAC(EVP_sha256(), secret, KEY_SIZE, (const uint8_t *)label,
+				      strlen(label), ret_psk, NULL) == NULL) {
+		rv = BLX_ENOMEM;
 	}
-	if (HMAC(EVP_sha256(), secret, KEY_SIZE, (uint8_t *)text, (size_t)len, psk, NULL) == NULL) {
-		return BLX_ENOMEM;
+	EVP_PKEY_free(own);
+	return rv;
+}
+
+static int write_psk(struct qemu *qemu)
+{
+	struct request *request = qemu->vm->request;
+	uint8_t psk[PSK_SIZE] = {0};
+	char text[128];
+	int len;
+	int rv;
+
+	(void)snprintf(text, sizeof text, "blixard migration %" PRId64, qemu->epoch);
+	rv = psk_derive(request, qemu->vm->dir, text, psk);
+	if (rv != 0) {
+		return rv;
 	}
 	len = snprintf(text, sizeof text, "qemu:");
 	for (size_t i = 0; i < KEY_SIZE; i++) {
@@ -144,14 +161,10 @@ static int provide_dh_group(struct qemu *qemu)
 
 static int write_files(struct qemu *qemu, bool is_server)
 {
-	EVP_PKEY *own = NULL;
-	int rv = load_key(qemu->vm, &own);
+	int rv;
 
 	(void)mkdir(TLS_DIR, 0700); /* the next write reports a failure */
-	if (rv == 0) {
-		rv = write_psk(qemu, own);
-	}
-	EVP_PKEY_free(own);
+	rv = write_psk(qemu);
 	return rv == 0 && is_server ? provide_dh_group(qemu) : rv;
 }
 

@@ -41,6 +41,7 @@ libblixard-compat builds programs for release 2efc159.
 %package -n blixard
 Summary:        Replicated store and service placement for small clusters
 Requires:       %{name}%{?_isa} = %{version}-%{release}
+Recommends:     rsync >= 3.2.4
 
 %description -n blixard
 The command that creates, runs and operates a cluster, with its units.
