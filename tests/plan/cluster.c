@@ -918,6 +918,14 @@ int cluster_write(const char *path, const char *text)
 	return code;
 }
 
+/* The order of the ids would put m10 before m9. */
+static const char *end_of(const json_t *migration)
+{
+	const char *time = json_string_value(json_object_get(migration, "ended_at"));
+
+	return time != NULL ? time : "";
+}
+
 json_t *cluster_migrated(const char *service)
 {
 	static const char dir[] = ":migrated";
@@ -932,7 +940,8 @@ json_t *cluster_migrated(const char *service)
 			json_loadb((const char *)blx__item_value(item), item->value_len, 0, NULL);
 		const char *name = json_string_value(json_object_get(record, "service"));
 
-		if (name != NULL && strcmp(name, service) == 0) {
+		if (name != NULL && strcmp(name, service) == 0 &&
+			strcmp(end_of(record), end_of(last)) >= 0) {
 			json_decref(last);
 			last = json_incref(record);
 		}
