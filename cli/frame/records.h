@@ -18,6 +18,8 @@ json_t *record_service_json(const blx_record *service, const struct verdict *ver
  * progress callback. */
 blx_service_opts svc_opts_of(struct ctx *ctx);
 
+/* Returns --bandwidth in bytes a second; 0: it is not given. */
+uint64_t take_bandwidth(const struct ctx *ctx);
 /* Migrates the service or VM of the first argument to --to. how may be NULL. */
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how);
 

@@ -2,6 +2,9 @@
 /* svc migrate and reassign, migrate abort and history, failover, node drain and undrain. */
 #include "cli.h"
 
+/* Without --timeout, the wait for a copy of local data. */
+#define COPY_WAIT_MS (24 * 3600 * 1000)
+
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 {
 	const char *to = arg_needed(ctx, OPT_TO, " NODE");
@@ -15,7 +18,20 @@ int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 
 VERB(svc_migrate, VERB_MEMBER)
 {
-	return migrate_by(ctx, NULL);
+	blx_vm_migrate_opts how = BLX_VM_MIGRATE_OPTS_INIT;
+
+	how.copy_disks = opt_flag(&ctx->args, OPT_COPY_DATA);
+	how.replace_disks = opt_flag(&ctx->args, OPT_REPLACE);
+	how.bandwidth = take_bandwidth(ctx);
+	how.copy_timeout_ms = arg_duration(ctx, OPT_COPY_TIMEOUT, 1, 0);
+	REFUSE_IF(ctx,
+		!how.copy_disks &&
+			(how.replace_disks || how.bandwidth != 0 || how.copy_timeout_ms != 0),
+		"--replace, --bandwidth and --copy-timeout require --copy-data");
+	if (how.copy_disks && opt_flag(&ctx->args, OPT_WAIT)) {
+		ctx_default_timeout(ctx, COPY_WAIT_MS);
+	}
+	return migrate_by(ctx, &how);
 }
 
 VERB(svc_reassign, VERB_MEMBER)
@@ -46,7 +62,9 @@ static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 {
 	int rv;
 
-	if (deadline_ms > 0) {
+	if (opt_flag(&ctx->args, OPT_COPY_DATA)) {
+		ctx_default_timeout(ctx, COPY_WAIT_MS);
+	} else if (deadline_ms > 0) {
 		ctx_default_timeout(ctx, deadline_ms + AFTER_DEADLINE_MS);
 	}
 	progress_begin(ctx);
@@ -68,6 +86,9 @@ VERB(node_drain, VERB_MEMBER)
 	const char *node = ctx->args.words[0];
 
 	CALL(ctx, blx_host_drain, node, deadline_ms, ctx_left_ms(ctx));
+	if (opt_flag(&ctx->args, OPT_COPY_DATA)) {
+		CALL(ctx, blx_host_set, node, "{\"copy_data\": true}", ctx_left_ms(ctx));
+	}
 	vm_hint_ties_at(ctx, node);
 	return opt_flag(&ctx->args, OPT_WAIT) ? wait_empty(ctx, node, deadline_ms) : out_done(ctx);
 }

@@ -18,19 +18,37 @@ static const char *kind_of(const json_t *data)
 	return status_flag(data, "replicated") ? "replicated" : "local";
 }
 
+/* An operator may have accepted such a copy since. */
+static json_t *left_of(const struct ctx *ctx, const json_t *service)
+{
+	const json_t *all = json_object_get(service, "data_left");
+	const json_t *current = json_array_get(json_object_get(service, "data_nodes"), 0);
+	json_t *left = KEEP(ctx, json_array());
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		if (!json_equal(json_array_get(all, i), current)) {
+			(void)json_array_append(left, json_array_get(all, i));
+		}
+	}
+	return left;
+}
+
 const char *data_summary(const struct ctx *ctx, const json_t *service)
 {
 	const json_t *data = json_object_get(service, "data");
 	const char *resource = status_text(data, "drbd");
+	const json_t *left = KEEP(ctx, json_pack("{s:O}", "left", left_of(ctx, service)));
 
 	if (!status_has_text(data, "path")) {
 		return status_flag(data, "none") ? "none" : "";
 	}
-	return ctx_format(ctx, "%s, %s%s%s%s%s", status_text(data, "path"), kind_of(data),
+	return ctx_format(ctx, "%s, %s%s%s%s%s%s", status_text(data, "path"), kind_of(data),
 		resource[0] != '\0' ? "=" : "", resource,
 		status_count(service, "data_nodes") > 0
 			? ctx_fill(ctx, service, ", current on {data_nodes:list}")
 			: "",
+		status_count(left, "left") > 0 ? ctx_fill(ctx, left, ", outdated on {left:list}")
+					       : "",
 		status_has_text(service, "data_accepted")
 			? ctx_fill(ctx, service, ", accepted on {data_accepted}")
 			: "");
@@ -72,7 +90,7 @@ static void print_data(const struct ctx *ctx, const json_t *root)
 	static const struct status_column fields[] = {{"kind", "{kind}"}, {"path", "{path}"},
 		{"DRBD resource", "{drbd}"}, {"parts", "{parts:list}"},
 		{"current on", "{current:list}"}, {"accepted on", "{accepted}"},
-		{"owner", "{owner}"}, {0}};
+		{"outdated copy on", "{left:list}"}, {"owner", "{owner}"}, {0}};
 	const json_t *stamp = json_object_get(root, "stamp");
 	struct out_table table = {.columns = 2};
 
@@ -103,13 +121,13 @@ static int show_data(struct ctx *ctx, const char *name)
 	service = record_get(ctx, record, NULL);
 	data = record_get(ctx, record, "data");
 	return out_show(ctx,
-		json_pack("{s:o, s:s, s:s, s:s, s:b, s:O, s:O, s:s, s:O, s:s, s:I, s:I, s:o}",
+		json_pack("{s:o, s:s, s:s, s:s, s:b, s:O, s:O, s:O, s:s, s:O, s:s, s:I, s:I, s:o}",
 			"name", out_json_text(name), "kind", kind_of(data), "path",
 			status_text(data, "path"), "drbd", status_text(data, "drbd"),
 			"allow_late_writes", status_flag(data, "allow_late_writes"), "parts",
 			record_get(ctx, record, "parts"), "current",
-			record_get(ctx, record, "data_nodes"), "accepted",
-			blx_record_text(record, "data_accepted"), "stamp",
+			record_get(ctx, record, "data_nodes"), "left", left_of(ctx, service),
+			"accepted", blx_record_text(record, "data_accepted"), "stamp",
 			record_get(ctx, record, "data_stamp"), "owner",
 			blx_record_text(record, "owner"), "epoch",
 			(json_int_t)blx_record_integer(record, "epoch"), "revision",

@@ -46,7 +46,7 @@ VERB_BY(vm_restart, perform, VERB_MEMBER, .data = VERB_DATA(vm_call, blx_vm_rest
 /* ---- migrate -------------------------------------------------------------------- */
 
 /* A number without a unit counts MiB a second. */
-static uint64_t take_bandwidth(const struct ctx *ctx)
+uint64_t take_bandwidth(const struct ctx *ctx)
 {
 	const char *text = opt_text(&ctx->args, OPT_BANDWIDTH);
 	uint64_t count;

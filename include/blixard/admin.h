@@ -58,6 +58,8 @@ BLX_API int blx_member_leave(blx_client *client, const blx_leave_opts *opts, blx
  *	capabilities   a list, likewise
  *	taints         a list
  *	labels         an object of the labels to set; null as a value removes that label
+ *	copy_data      true: the drain in progress also moves services with their local data. Each
+ *	               blx_host_drain() and blx_host_undrain() resets it
  *	zone           a string; "": none. A member that is no node takes only this key
  *
  * BLX_ENOENT: no such node. BLX_EINVAL: an unknown key, or an invalid value. BLX_ECONFLICT: the

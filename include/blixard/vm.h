@@ -124,7 +124,11 @@ typedef struct blx_vm_migrate_opts {
 BLX_API void blx_vm_migrate_opts_init(blx_vm_migrate_opts *opts);
 
 /* Migrates a VM, and returns like blx_service_migrate(). how, opts and ret_id may be NULL.
- * BLX_ECONFLICT also if the VM has disks that are not shared, unless copy_disks is set. */
+ * BLX_ECONFLICT also if the VM has disks that are not shared, unless copy_disks is set.
+ *
+ * name may also be a service with local data, even a stopped one. copy_disks then copies that data,
+ * and replace_disks lets the copy delete other files in the target's directory. A copy_timeout_ms
+ * of 0 allows a day, and ten minutes for the last pass. */
 BLX_API int blx_vm_migrate(blx_client *client, const char *name, const char *to,
 	const blx_vm_migrate_opts *how, const blx_service_opts *opts, char ret_id[BLX_ID_SIZE],
 	blx_error *error);

@@ -94,10 +94,12 @@ endif
 test('live-stay', find_program('stay.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
-test('live-data_check', find_program('data_check.sh'), suite: 'live', timeout: 240,
-  env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(),
-    'BLIXARD_HELPER': helper_exe.full_path()},
-  depends: [blixard_exe, agentd_exe, helper_exe])
+foreach name : ['data_check', 'data_copy']
+  test('live-' + name, find_program(name + '.sh'), suite: 'live', timeout: 240,
+    env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(),
+      'BLIXARD_HELPER': helper_exe.full_path()},
+    depends: [blixard_exe, agentd_exe, helper_exe])
+endforeach
 test('live-vm_abilities', find_program('vm_abilities.sh'), suite: 'live', timeout: 240,
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(),
     'BLIXARD_HELPER': helper_exe.full_path()},

@@ -49,6 +49,7 @@ struct unit {
 struct data_order {
 	struct blx__data_call *call; /* NULL: the slot is free */
 	uint64_t until_ns;
+	unsigned stage; /* of a copy */
 };
 
 struct host {
@@ -89,6 +90,8 @@ void host_finish(struct host *host);
 /* data_dirs.c */
 extern const struct blx__data_dirs_ops data_dirs_ops;
 void data_dirs_step(struct host *host);
+/* Returns whether the call, which is part of a copy, has ended. */
+bool data_copy_step(struct host *host, struct data_order *order, blx_error *error);
 /* A new process of a unit with data writes to its directory once. */
 void data_dirs_note_start(const struct host *host, const struct blx__unit_setup *setup);
 

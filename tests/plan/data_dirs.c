@@ -50,6 +50,10 @@ void data_dirs_step(struct host *host)
 		}
 		if (hangs) {
 			(void)blx__error_set(&error, BLX_ETIMEOUT, "the helper has not answered");
+		} else if (order.call->migration != NULL) {
+			if (!data_copy_step(host, &host->data_orders[i], &error)) {
+				continue;
+			}
 		} else {
 			(void)fake_data_perform(&world.data, number_of(host), order.call, &error);
 		}

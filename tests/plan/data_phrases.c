@@ -56,6 +56,13 @@ bool data_dir_has_writes(char **args)
 	return dir_of(args[0], args[1])->writes == strtoull(args[2], NULL, 10);
 }
 
+bool data_dir_has_state(char **args)
+{
+	static const char *const states[] = {"unstamped", "current", "sent", "partial", "damaged"};
+
+	return strcmp(states[dir_of(args[0], args[1])->facts.file.state], args[2]) == 0;
+}
+
 /* The serial 0 stands for no stamp. */
 bool data_dir_has_serial(char **args)
 {

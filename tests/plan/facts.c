@@ -397,6 +397,7 @@ const struct fact facts[] = {
 	{"* was started * times", has_booted},
 	{"the copies of * are ...", copies_are}, /* as copies_running() */
 	{"the directory * on * has * writes", data_dir_has_writes},
+	{"the directory * on * is *", data_dir_has_state},
 	{"the directory * on * has the serial *", data_dir_has_serial},
 	{"* keeps ...", inputs_are_kept},
 	{"* has * records", has_records},

@@ -11,7 +11,7 @@ foreach name : ['three-in-the-morning', 'apart-and-together',
 endforeach
 
 plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c', 'lag.c', 'oracle.c', 'regions.c',
-    'data_dirs.c', '../support/fake_data.c'),
+    'data_copies.c', 'data_dirs.c', '../support/fake_data.c'),
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
@@ -25,6 +25,8 @@ foreach name : [
     'colocation-rollback',
     'contradiction', 'crash', 'drain', 'drain-broken-target', 'drain-nowhere-to-go',
     'failover',
+    'move-data', 'move-data-aborted', 'move-data-crashes', 'move-data-drain', 'move-data-leases',
+    'move-data-refused',
     'stamp-local', 'stamp-shared', 'stamp-faults', 'stamp-running',
     'failover-by-hand', 'failover-shared', 'health', 'incomplete-constraint',
     'first-start', 'first-start-changed', 'unit-changed', 'unit-missing', 'long-name', 'migration',

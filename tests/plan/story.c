@@ -384,6 +384,32 @@ static void migrate_with_disks(char **args)
 	change("migrations", id, "copy_disks", json_true());
 }
 
+/* The source is the node with the data, so the service may be stopped. */
+static void migrate_with_data(char **args, bool replaces)
+{
+	json_t *service = record_of("services", args[0]);
+	char id[16];
+
+	(void)snprintf(id, sizeof id, "m%u", ++story.migrations);
+	put("migrations", id,
+		json_pack("{s:s, s:O, s:s, s:s, s:o, s:o, s:b, s:b}", "service", args[0], "from",
+			json_array_get(json_object_get(service, "data_nodes"), 0), "to", args[1],
+			"state", "Preparing", "started_at", time_json(cluster_now_ns()), "state_at",
+			time_json(cluster_now_ns()), "copy_disks", true, "replace_disks",
+			replaces));
+	json_decref(service);
+}
+
+static void copy_data(char **args)
+{
+	migrate_with_data(args, false);
+}
+
+static void replace_data(char **args)
+{
+	migrate_with_data(args, true);
+}
+
 static void abort_migration(char **args)
 {
 	char id[16];
@@ -452,6 +478,11 @@ static void drain(char **args)
 {
 	change("nodes", args[0], "draining", json_true());
 	change("nodes", args[0], "status", json_string("Draining"));
+}
+
+static void allow_drain_copies(char **args)
+{
+	change("nodes", args[0], "copy_data", json_true());
 }
 
 static void drain_within(char **args)
@@ -669,6 +700,9 @@ static const struct script_command phrases[] = {
 	{"when an operator defines the VM * with ...", redefine_vm},
 	{"when an operator removes the VM *", remove_vm},
 	{"when an operator whose clock is slow migrates * to *", migrate_by_slow_clock},
+	{"when an operator migrates * with its data to *", copy_data},
+	{"when an operator replaces the data of * on *", replace_data},
+	{"when the drain of * copies data", allow_drain_copies},
 	{"when an operator aborts the migration", abort_migration},
 	{"when an operator defines the job * with ...", job_define},
 	{"when an operator runs the job *", job_run},

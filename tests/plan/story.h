@@ -41,6 +41,7 @@ void data_dir_change(char **args);
 void data_dir_copy(char **args);
 void data_storage_set(char **args);
 bool data_dir_has_writes(char **args);
+bool data_dir_has_state(char **args);
 bool data_dir_has_serial(char **args);
 
 /* jobs.c */

@@ -32,6 +32,7 @@ static int change_drain(void *record, int exists, void *data, blx_error *error)
 		info->timestamp = blx__wall_ns();
 	}
 	info->draining = 1;
+	info->copy_data = 0;
 	info->drain_deadline = order->deadline;
 	info->status = info->status == BLX_HOST_ACTIVE ? BLX_HOST_DRAINING : info->status;
 	return 0;
@@ -46,6 +47,7 @@ static int change_undrain(void *record, int exists, void *data, blx_error *error
 		return absent(error, order->node);
 	}
 	info->draining = 0;
+	info->copy_data = 0;
 	info->evicted = 0;
 	info->drain_deadline = 0;
 	/* The leader sets the status to Failed again if the node is not heard. */

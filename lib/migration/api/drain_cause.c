@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/os/cancel.h"
 #include "placement/place.h"
+#include "store/record/service/data_move.h"
 #include "store/record/service/movable.h"
 
 #include <blixard/placement.h>
@@ -68,13 +69,16 @@ static void explain_plan(struct cause *cause, const blx_place_plan *plan)
 }
 
 /* The leader does not record that it has found no target, so this plans as the leader does. */
-static void explain_placement(struct cause *cause)
+static void explain_placement(struct cause *cause, bool copies_data)
 {
 	struct blx__place_request request = blx__place_request_of(cause->name, &cause->service);
 	blx_read_opts opts = read_opts(cause);
 	blx_place_model *model = NULL;
 	blx_place_plan *plan = NULL;
 
+	if (copies_data) {
+		request.data.cause = BLX__TIE_NONE;
+	}
 	if (blx__cancel_keep(blx_place_model_read(cause->client, &opts, &model, NULL)) == 0) {
 		(void)blx__place(model, &request, &plan, NULL);
 	}
@@ -116,6 +120,32 @@ static void explain_history(struct cause *cause)
 	blx_list_free(list);
 }
 
+static void explain_local_data(struct cause *cause)
+{
+	BLX__CLEANUP_FREE struct blx__host *host = blx__calloc(1, sizeof *host);
+	blx_read_opts opts = read_opts(cause);
+	char why[BLX__DETAIL_MAX];
+
+	if (host == NULL || blx__cancel_keep(blx__record_load(cause->client, BLX_RECORD_HOST,
+				    cause->node, &opts, host, NULL, NULL)) != 0) {
+		return;
+	}
+	if (!blx__data_may_move(cause->name, &cause->service, cause->node, why)) {
+		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE, "%s", why);
+	} else if (!host->copy_data) {
+		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
+			"%.63s has local data: take it along with \"blixard node drain %.63s "
+			"--copy-data\"",
+			cause->name, cause->node);
+	} else {
+		explain_placement(cause, true);
+		if (cause->text[0] == '\0') {
+			explain_history(cause);
+		}
+	}
+	blx__record_clear(BLX_RECORD_HOST, host);
+}
+
 static void explain(struct cause *cause)
 {
 	const struct blx__service *service = &cause->service;
@@ -132,12 +162,9 @@ static void explain(struct cause *cause)
 			cause->name, service->copy_of);
 	} else if (blx__data_kind(&service->data) == BLX__DATA_LOCAL &&
 		   strcmp(service->owner, cause->node) == 0) {
-		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
-			"%.63s has local data: take it along with \"blixard node drain %.63s "
-			"--copy-data\"",
-			cause->name, cause->node);
+		explain_local_data(cause);
 	} else if (obstacles == 0) {
-		explain_placement(cause);
+		explain_placement(cause, false);
 		if (cause->text[0] == '\0') {
 			explain_history(cause);
 		}

@@ -7,6 +7,8 @@
 #include "core/base/opts.h"
 #include "core/base/texts.h"
 #include "store/kv/slots.h"
+#include "store/record/rule/rule.h"
+#include "store/record/service/data_move.h"
 #include "store/record/service/movable.h"
 #include "store/record/vm/vm_storage.h"
 
@@ -24,9 +26,49 @@ struct request {
 	uint64_t until_ns;
 };
 
-static int check(const struct blx__service *service, const char *name, const char *to,
-	blx_client *client, uint64_t until_ns, blx_error *error)
+/* Returns the node that the service leaves. The data of one that is stopped can move, too. */
+static const char *source_of(const struct blx__service *service, const struct request *request)
 {
+	return request->how.copy_disks && blx__service_has_ended(service) &&
+			       blx__data_kind(&service->data) == BLX__DATA_LOCAL
+		       ? service->data_nodes[0]
+		       : service->owner;
+}
+
+static int check_data(
+	const struct blx__service *service, const struct request *request, blx_error *error)
+{
+	struct blx__data_tie tie = blx__data_tie_of(service);
+	char why[BLX__DETAIL_MAX];
+
+	if (!request->how.copy_disks) {
+		return tie.cause != BLX__TIE_LOCAL || blx__data_tie_allows(&tie, request->to)
+			       ? 0
+			       : blx__error_set(error, BLX_ECONFLICT,
+					 "its data is on %s; take it along: blixard svc migrate %s "
+					 "--to %s --copy-data",
+					 tie.nodes[0], request->name, request->to);
+	}
+	if (service->migration[0] != '\0') {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"%s is being migrated; see \"blixard migrate ls\"", request->name);
+	}
+	if (service->state != BLX_SERVICE_RUNNING && !blx__service_has_ended(service)) {
+		return blx__error_set(error, BLX_ECONFLICT,
+			"%s neither runs nor has stopped; stop it first (svc stop --wait)",
+			request->name);
+	}
+	return blx__data_may_move(request->name, service, source_of(service, request), why)
+		       ? 0
+		       : blx__error_set(error, BLX_ECONFLICT, "%s", why);
+}
+
+static int check(const struct blx__service *service, const struct request *request,
+	blx_client *client, blx_error *error)
+{
+	const char *name = request->name;
+	const char *to = request->to;
+	const char *from = source_of(service, request);
 	BLX__CLEANUP_FREE struct blx__host *info = blx__calloc(1, sizeof *info);
 	const char *refusal = blx__move_refusal(
 		blx__service_obstacles(service) & BLX__OBSTACLES_LASTING, BLX__MOVE_REQUESTED);
@@ -38,19 +80,23 @@ static int check(const struct blx__service *service, const char *name, const cha
 	if (refusal != NULL) {
 		return blx__error_set(error, BLX_ECONFLICT, "%s", refusal);
 	}
-	if (strcmp(service->owner, to) == 0) {
+	if (strcmp(from, to) == 0) {
 		return blx__error_set(error, BLX_EINVAL, "%s is on %s", name, to);
 	}
-	if (service->owner[0] == '\0' && service->state == BLX_SERVICE_RUNNING) {
+	rv = service->vm ? 0 : check_data(service, request, error);
+	if (rv != 0) {
+		return rv;
+	}
+	if (from[0] == '\0' && service->state == BLX_SERVICE_RUNNING) {
 		return blx__error_set(error, BLX_ECONFLICT,
 			"%s has no owner: no node may run it at the moment", name);
 	}
-	if (service->owner[0] == '\0' || service->state != BLX_SERVICE_RUNNING) {
+	if (from == service->owner && (from[0] == '\0' || service->state != BLX_SERVICE_RUNNING)) {
 		return blx__error_set(error, BLX_ECONFLICT, "%s is not running, but %s", name,
 			blx__record_name(BLX_RECORD_SERVICE, "state", service->state));
 	}
 	rv = blx__record_load_consistent(
-		client, BLX_RECORD_HOST, to, blx__left_ms(until_ns), info, NULL, error);
+		client, BLX_RECORD_HOST, to, blx__left_ms(request->until_ns), info, NULL, error);
 	blx__record_clear(BLX_RECORD_HOST, info);
 	return rv == BLX_ENOENT ? blx__error_set(error, rv, "there is no node %s", to) : rv;
 }
@@ -81,8 +127,8 @@ static int check_disks(blx_client *client, const struct request *request, blx_er
 	return rv;
 }
 
-static int put(blx_client *client, const char *id, const struct request *request, const char *from,
-	blx_error *error)
+static int put(blx_client *client, const char *id, const struct request *request,
+	const struct blx__service *service, blx_error *error)
 {
 	BLX__CLEANUP_FREE struct blx__migration *migration = blx__calloc(1, sizeof *migration);
 	BLX__CLEANUP_FREE char *text = NULL;
@@ -95,10 +141,10 @@ static int put(blx_client *client, const char *id, const struct request *request
 		return blx__error_set(error, BLX_ENOMEM, "out of memory");
 	}
 	(void)snprintf(migration->service, BLX_NAME_SIZE, "%s", request->name);
-	(void)snprintf(migration->from, BLX_NAME_SIZE, "%s", from);
+	(void)snprintf(migration->from, BLX_NAME_SIZE, "%s", source_of(service, request));
 	(void)snprintf(migration->to, BLX_NAME_SIZE, "%s", request->to);
 	(void)snprintf(migration->reason, BLX_NAME_SIZE, "operator");
-	migration->mode = how->copy_disks ? BLX_MIGRATION_LIVE : how->mode;
+	migration->mode = how->copy_disks && service->vm ? BLX_MIGRATION_LIVE : how->mode;
 	migration->copy_disks = how->copy_disks != 0;
 	migration->replace_disks = how->replace_disks != 0;
 	migration->bandwidth = (int64_t)how->bandwidth;
@@ -134,13 +180,13 @@ static int begin(blx_client *client, const char *id, const struct request *reque
 		return blx__service_absent(error, name);
 	}
 	if (rv == 0) {
-		rv = check(service, name, request->to, client, until_ns, error);
+		rv = check(service, request, client, error);
 	}
 	if (rv == 0 && service->vm) {
 		rv = check_disks(client, request, error);
 	}
 	if (rv == 0) {
-		rv = put(client, id, request, service->owner, error);
+		rv = put(client, id, request, service, error);
 	}
 	blx__record_clear(BLX_RECORD_SERVICE, service);
 	return rv;

@@ -9,6 +9,7 @@
 #include "workload/leader/decide/place/service.h"
 #include "placement/place.h"
 #include "store/kv/slots.h"
+#include "store/record/service/data_move.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -97,6 +98,34 @@ static bool choose_target(struct blx__scene *scene, const struct blx__scene_serv
 	return true;
 }
 
+/* The same for a drain that takes local data along. False also if the service has none. */
+static bool choose_for_copy(struct blx__scene *scene, const struct blx__scene_service *service,
+	char ret_node[BLX_NAME_SIZE])
+{
+	const struct blx__scene_node *from = blx__scene_owner_of(scene, service);
+	struct blx__hand hand;
+	struct blx__why why;
+	bool is_found;
+
+	if (!service->has_data || from == NULL || !from->draining || !from->copies_data ||
+		!blx__hand_begin(&hand, scene, service->name)) {
+		return false;
+	}
+	hand.ignores_data = true;
+	is_found = blx__data_may_move(hand.name, hand.service, service->owner, why.text) &&
+		   blx__hand_choose(&hand, service->owner, ret_node, &why);
+	for (size_t i = 0; is_found && i < scene->nodes_count; i++) {
+		const char *node = scene->nodes[i]->name;
+
+		if (failed_at(scene, service, node) < failed_at(scene, service, ret_node) &&
+			strcmp(node, service->owner) != 0 && blx__hand_fits(&hand, node, &why)) {
+			memcpy(ret_node, node, BLX_NAME_SIZE);
+		}
+	}
+	blx__hand_drop(&hand);
+	return is_found;
+}
+
 /* An id starts with the time. The revision of the look and the index among its moves put those of
  * one moment in order. */
 static void make_id(const struct blx__scene *scene, const struct blx__moves *moves,
@@ -131,11 +160,13 @@ bool blx__plan_migration(struct blx__scene *scene, struct blx__moves *moves,
 	char id[BLX_NAME_SIZE];
 	char node[BLX_NAME_SIZE];
 	struct blx__hand hand;
+	bool copies_data = choose_for_copy(scene, service, node);
 
 	PRE(service->owner[0] != '\0');
 	PRE(service->migration[0] == '\0'); /* one at a time */
 
-	if (migration == NULL || blx__moves_full(moves) || !choose_target(scene, service, node) ||
+	if (migration == NULL || blx__moves_full(moves) ||
+		!(copies_data || choose_target(scene, service, node)) ||
 		!blx__hand_begin(&hand, scene, service->name)) {
 		return false;
 	}
@@ -144,6 +175,7 @@ bool blx__plan_migration(struct blx__scene *scene, struct blx__moves *moves,
 	}
 	make_id(scene, moves, service->name, id);
 	fill(scene, service, node, reason, migration);
+	migration->copy_disks = copies_data;
 	blx__hand_put(&hand, BLX_RECORD_MIGRATION, id, migration, 0);
 	blx__hand_end(&hand, moves, NULL);
 	return true;

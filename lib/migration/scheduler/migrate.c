@@ -21,6 +21,7 @@
  * the VM then, and the target holds a copy that is paused. The state ends when both report that the
  * guest is paused at the source and complete at the target. The rest is as in any migration: the
  * target gets the VM only when the source's process is gone, and then lets its copy continue.
+ *data_copy.c has the same states for a service that takes its local data along.
  */
 #include "migration/scheduler/migrate.h"
 
@@ -28,6 +29,7 @@
 #include "core/base/mem.h"
 #include "core/base/texts.h"
 #include "migration/scheduler/colocation/migrate.h"
+#include "migration/scheduler/data_copy.h"
 #include "workload/leader/decide/place/moved_from.h"
 #include "workload/leader/decide/deciders.h"
 #include "migration/scheduler/migrate_step.h"
@@ -199,6 +201,9 @@ static void look_at_preparing(struct blx__migration_step *step)
 	const char *refusal = blx__move_refusal(obstacles, BLX__MOVE_REQUESTED);
 	const char *why_cold = blx__live_why_futile(step->scene, record);
 	bool is_accepted = record->answer_reason == BLX_REASON_ACCEPTED;
+	bool is_at_rest = blx__data_copy_is_at_rest(step) && step->service->migration[0] == '\0';
+	bool is_silent =
+		!is_accepted && (is_late(step) || blx__scene_is_leaving(step->scene, record->to));
 
 	if (record->abort) {
 		blx__migration_give_up(step, BLX_REASON_ABORTED,
@@ -210,7 +215,7 @@ static void look_at_preparing(struct blx__migration_step *step)
 	} else if (refusal != NULL && (obstacles & BLX__OBSTACLES_LASTING) != 0) {
 		blx__migration_give_up(
 			step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ", refusal);
-	} else if (refusal != NULL || !runs_at(step, record->from)) {
+	} else if (!is_at_rest && (refusal != NULL || !runs_at(step, record->from))) {
 		blx__migration_give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
 	} else if (record->answer_reason != BLX_REASON_NONE && !is_accepted) {
 		blx__migration_give_up(step, BLX_REASON_REFUSED,
@@ -224,13 +229,15 @@ static void look_at_preparing(struct blx__migration_step *step)
 		blx__migration_give_up(step, BLX_REASON_REFUSED, BLX__TEXT_MIGRATION_FAILED ": ",
 			"the allow list of its host forbids the cluster to stop it; run \"blixard "
 			"node check-list\" there");
+	} else if (blx__migration_copies_data(step) && !is_silent) {
+		blx__data_copy_step(step);
 	} else if (why_cold != NULL) {
 		choose_cold(step, why_cold);
 	} else if (is_accepted && blx__scene_is_colocated(step->scene, step->service)) {
 		blx__colocation_migrate(step);
 	} else if (is_accepted) {
 		leave_source(step);
-	} else if (is_late(step) || blx__scene_is_leaving(step->scene, record->to)) {
+	} else if (is_silent) {
 		blx__migration_give_up(step, BLX_REASON_NODE_SILENT,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT,
 			"it does not answer");
@@ -245,6 +252,10 @@ static void roll_back(
 	if (blx__migration_begin(step)) {
 		blx__migration_set_error(
 			step, reason, BLX__TEXT_MIGRATION_FAILED ": %s%s", why, detail);
+		if (blx__data_copy_is_final(step)) {
+			blx__data_copy_stay(step);
+			return;
+		}
 		if (step->record->state == BLX_MIGRATION_STARTING &&
 			step->service->wanted == BLX_SERVICE_RUNNING) {
 			blx__live_lose(step->scene, step->record);
@@ -448,6 +459,7 @@ static void give_back(struct blx__migration_step *step)
 		return;
 	}
 	if (blx__scene_is_clear(step->scene, step->service)) {
+		blx__data_copy_undo(step);
 		blx__service_forgive(step->hand.service);
 		blx__service_give(
 			step->hand.service, step->record->from, blx__hand_revision(&step->hand));
@@ -484,6 +496,7 @@ static void look_at_rolling_back(struct blx__migration_step *step)
 	bool wanted = step->service->wanted == BLX_SERVICE_RUNNING;
 	/* Once the target has had the disks, those of the source are outdated. */
 	bool lost = !blx__scene_can_get(step->scene, record->from) ||
+		    blx__data_copy_is_final(step) ||
 		    (home_of(step)[0] != '\0' && !is(home_of(step), record->from));
 
 	if (is(step->service->owner, record->from)) {
@@ -517,6 +530,11 @@ static void look_at(struct blx__migration_step *step)
 	}
 	if (state != BLX_MIGRATION_PREPARING && !is_ours(step)) {
 		blx__migration_give_up(step, BLX_REASON_STATE_CHANGED, BLX__TEXT_STATE_CHANGED, "");
+		return;
+	}
+	if (blx__migration_copies_data(step) &&
+		(state == BLX_MIGRATION_COPYING || state == BLX_MIGRATION_STOPPING)) {
+		blx__data_copy_step(step);
 		return;
 	}
 	if (step->seen->record.services_count > 0 && !step->service->vm &&

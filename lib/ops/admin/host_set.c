@@ -40,11 +40,12 @@ static int check_fields(json_t *fields, blx_error *error)
 		if (!is_reported(field) &&
 			!(strcmp(field, "taints") == 0 && json_is_array(value)) &&
 			!(strcmp(field, "labels") == 0 && json_is_object(value)) &&
+			!(strcmp(field, "copy_data") == 0 && json_is_boolean(value)) &&
 			!(strcmp(field, "zone") == 0 && json_is_string(value))) {
 			return blx__error_set(error, BLX_EINVAL,
 				"change a node: \"%.64s\" is unknown or has the wrong type; the "
 				"keys are "
-				"cpu, memory, capabilities, taints, labels and zone",
+				"cpu, memory, capabilities, taints, labels, copy_data and zone",
 				field);
 		}
 	}

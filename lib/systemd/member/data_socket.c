@@ -9,14 +9,34 @@
 
 static const char *verb_name(enum blx__data_verb verb)
 {
-	static const char *const names[] = {"survey", "stamp", "close"};
+	static const char *const names[] = {
+		"survey", "stamp", "close", "can-send", "can-receive", "send", "receive"};
 
 	PRE(verb < sizeof names / sizeof names[0]);
 
 	return names[verb];
 }
 
-static int encode_call(struct blx__buf *buf, const struct blx__data_call *call)
+static json_t *encode_copy(const struct blx__data_socket *helper, const struct blx__data_call *call)
+{
+	const struct blx__migration *migration = call->migration;
+	const char *port = strrchr(helper->address, ':');
+	size_t brackets = helper->address[0] == '[';
+
+	PRE(port != NULL && (size_t)(port - helper->address) >= 2 * brackets);
+
+	return json_pack("{s:s, s:s, s:s, s:b, s:b, s:I, s:s%, s:i, s:i}", "migration",
+		call->migration_id, "key",
+		call->verb == BLX__DATA_SEND ? migration->target_key : migration->source_key,
+		"address", migration->address, "replace", migration->replace_disks, "last",
+		migration->state == BLX_MIGRATION_STOPPING, "bandwidth",
+		(json_int_t)migration->bandwidth, "host", helper->address + brackets,
+		(size_t)(port - helper->address) - 2 * brackets, "first_port", helper->ports.first,
+		"last_port", helper->ports.last);
+}
+
+static int encode_call(struct blx__buf *buf, const struct blx__data_socket *helper,
+	const struct blx__data_call *call)
 {
 	const struct blx__data_claim *claim = &call->claim;
 	json_t *root = json_pack(
@@ -26,7 +46,10 @@ static int encode_call(struct blx__buf *buf, const struct blx__data_call *call)
 		"accepted", claim->is_accepted, "has_run", claim->has_run, "stamp", "id",
 		(json_int_t)claim->stamp.id, "serial", (json_int_t)claim->stamp.serial, "node",
 		claim->stamp.node, "identity", claim->stamp.identity);
-	BLX__CLEANUP_FREE char *text = root != NULL ? blx__json_text(root, JSON_COMPACT) : NULL;
+	bool is_whole = root != NULL &&
+			(call->migration == NULL ||
+				json_object_update_new(root, encode_copy(helper, call)) == 0);
+	BLX__CLEANUP_FREE char *text = is_whole ? blx__json_text(root, JSON_COMPACT) : NULL;
 
 	json_decref(root);
 	if (text == NULL) {
@@ -59,11 +82,30 @@ static int64_t decode_number(const json_t *root, const char *key, int64_t max)
 	return number >= 0 && number <= max ? number : -1;
 }
 
+/* Takes a line of progress, or the answer. */
+static bool decode_copy(const json_t *root, struct blx__data_call *call)
+{
+	struct blx__data_result *result = &call->result;
+	int64_t copied = decode_number(root, "copied", BLX__STAMP_NUMBER_MAX);
+	int64_t total = decode_number(root, "total", BLX__STAMP_NUMBER_MAX);
+
+	result->copied = copied >= 0 ? copied : result->copied;
+	result->total = total >= 0 ? total : result->total;
+	decode_string(root, "key", result->key, sizeof result->key);
+	if (json_object_get(root, "address") != NULL) {
+		decode_string(root, "address", result->address, sizeof result->address);
+	}
+	return call->verb >= BLX__DATA_SEND || result->key[0] != '\0';
+}
+
 static bool decode_result(const json_t *root, struct blx__data_call *call)
 {
 	const json_t *stamp = json_object_get(root, "stamp");
 	struct blx__data_result *result = &call->result;
 
+	if (call->migration != NULL) {
+		return decode_copy(root, call);
+	}
 	result->refusal = (int)decode_number(root, "refusal", BLX__DATA_PARTIAL);
 	result->content = (int)decode_number(root, "content", BLX__CONTENT_HIDDEN);
 	result->is_noauto = json_is_true(json_object_get(root, "noauto"));
@@ -83,8 +125,16 @@ static bool take_line(void *data, const void *line, size_t len, blx_error *error
 	bool nomem;
 	json_t *root = blx__json_parse(line, len, 0, &nomem);
 	const char *code = json_string_value(json_object_get(root, "code"));
+	const json_t *progress = json_object_get(root, "progress");
+	struct blx__data_call *call = data;
 	char message[BLX__DETAIL_MAX];
 
+	if (progress != NULL && call->migration != NULL) {
+		(void)decode_copy(progress, call);
+		json_decref(root);
+		call->progress(call);
+		return false;
+	}
 	if (code != NULL && strcmp(code, blx_err_name(BLX_OK)) != 0) {
 		decode_string(root, "message", message, sizeof message);
 		(void)blx__error_set(error, BLX_EFAILED, "%s", message);
@@ -118,7 +168,7 @@ static int op_call(struct blx__data_dirs *dirs, struct blx__data_call *call, blx
 	struct blx__buf line = {.data = NULL};
 	int rv;
 
-	if (encode_call(&line, call) != 0) {
+	if (encode_call(&line, (struct blx__data_socket *)dirs, call) != 0) {
 		blx__buf_finish(&line);
 		return blx__error_set(error, BLX_ENOMEM, "%s: out of memory", call->claim.service);
 	}

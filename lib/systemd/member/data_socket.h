@@ -3,12 +3,16 @@
 #ifndef BLX_SERVICE_DATA_SOCKET_H
 #define BLX_SERVICE_DATA_SOCKET_H
 
+#include "vm/host/vmm_wire.h"
 #include "workload/host/run/data_dirs.h"
 #include "workload/host/run/helper_socket.h"
 
 struct blx__data_socket {
 	struct blx__data_dirs dirs; /* first */
 	struct blx__helper_socket socket;
+	/* Where this host listens for a copy. Set them before the first one. */
+	const char *address; /* borrowed; the member's */
+	struct blx__vmm_ports ports;
 };
 
 /* Borrows all arguments. */

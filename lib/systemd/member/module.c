@@ -72,5 +72,7 @@ void blx__service_use_units(struct blx__service_module *service, struct blx__uni
 	steward->agent.vm_driver = &blx__driver_vm;
 	steward->agent.vmm = &service->helper.vmm;
 	blx__data_socket_init(&service->data_helper, blx__group_env(group), BLX__DATA_SOCKET);
+	service->data_helper.address = blx__group_info(group)->identity->address;
+	service->data_helper.ports = service->migration_ports;
 	steward->agent.data_dirs = &service->data_helper.dirs;
 }

@@ -46,6 +46,7 @@ void blx__agent_end(struct blx__agent *agent)
 		entry_of(at)->driver->end(entry_of(at));
 	}
 	blx__agent_checks_end(agent);
+	blx__agent_copies_sweep(agent, NULL);
 }
 
 static void entry_destroy(struct blx__agent_entry *entry)

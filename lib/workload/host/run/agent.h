@@ -27,6 +27,7 @@
 #include <stdint.h>
 
 struct blx__agent_answer;
+struct blx__agent_copy;
 struct blx__agent_entry;
 struct blx__data_dirs;
 struct blx__driver;
@@ -122,6 +123,7 @@ struct blx__agent {
 	struct blx__prober *prober;       /* owned; NULL: not needed yet */
 	char published[BLX__DETAIL_MAX];  /* of agent_published.c, by that revision of the node */
 	uint64_t published_revision;
+	struct blx__agent_copy *copies;    /* owned; a list, of agent_data_copy.c */
 	struct blx__agent_answer *answers; /* owned; of agent_order.c */
 	char node[BLX_NAME_SIZE];
 	struct blx__list entries; /* owned */

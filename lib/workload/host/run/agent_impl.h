@@ -496,6 +496,15 @@ void blx__agent_keep_order(
 /* Does the part of this node in each migration from or to it. */
 void blx__agent_migrate(struct blx__agent *agent, const struct blx__tree *tree);
 
+/* ---- agent_data_copy.c ---- */
+
+/* As migrate of a driver, for a migration that copies the local data of a service. */
+bool blx__agent_copy_data(struct blx__agent_entry *entry, const struct blx__tree *tree,
+	const char *id, struct blx__migration *migration);
+
+/* Cancels the calls that no migration in the tree needs any more. tree NULL: all. */
+void blx__agent_copies_sweep(struct blx__agent *agent, const struct blx__tree *tree);
+
 /* ---- agent_do.c ---- */
 
 /* Returns false during the pause after a failed write. */

@@ -34,6 +34,7 @@ static bool has_part_in(const struct blx__agent *agent, const struct blx__migrat
 {
 	return (migration->state == BLX_MIGRATION_PREPARING ||
 		       migration->state == BLX_MIGRATION_COPYING ||
+		       (migration->state == BLX_MIGRATION_STOPPING && migration->copy_disks) ||
 		       migration->source_process[0] != '\0') &&
 	       (strcmp(migration->to, agent->node) == 0 ||
 		       strcmp(migration->from, agent->node) == 0);
@@ -55,8 +56,12 @@ static void migrate(struct blx__agent *agent, const struct blx__tree *tree,
 		/* The leader ends migrations of unknown services. */
 		entry = blx__agent_ask(agent, tree, migration->service);
 	}
-	if (entry != NULL && !blx__agent_is_fenced(entry) &&
-		entry->driver->migrate(entry, tree, id, migration)) {
+	if (entry == NULL || blx__agent_is_fenced(entry)) {
+		return;
+	}
+	if (migration->copy_disks && entry->driver == &blx__driver_data
+			? blx__agent_copy_data(entry, tree, id, migration)
+			: entry->driver->migrate(entry, tree, id, migration)) {
 		write_migration(agent, item, migration);
 	}
 }
@@ -67,6 +72,7 @@ void blx__agent_migrate(struct blx__agent *agent, const struct blx__tree *tree)
 	struct blx__item *item;
 	struct blx__migration migration;
 
+	blx__agent_copies_sweep(agent, tree);
 	if (agent->answering != 0 || !blx__agent_may_write(agent) ||
 		!blx__agent_is_licensed(agent)) {
 		return; /* without a lease this host could not run the service */

@@ -15,7 +15,12 @@ struct blx__data_dirs;
 enum blx__data_verb {
 	BLX__DATA_SURVEY, /* judges the directory, and writes nothing */
 	BLX__DATA_STAMP,  /* and writes the next stamp if it passes */
-	BLX__DATA_CLOSE   /* likewise, after it has synced the file system */
+	BLX__DATA_CLOSE,  /* likewise, after it has synced the file system */
+	/* The rest is for a migration that copies the data. A refusal is an error. */
+	BLX__DATA_CAN_SEND, /* these two check the directory, and return the host's key */
+	BLX__DATA_CAN_RECEIVE,
+	BLX__DATA_SEND,   /* in Stopping it verifies the copy, and flags the directory as sent */
+	BLX__DATA_RECEIVE /* tells its address, and ends after that last pass */
 };
 
 struct blx__data_result {
@@ -24,6 +29,11 @@ struct blx__data_result {
 	int content;                  /* enum blx__data_content */
 	bool is_noauto;               /* its mount is down, and only a start brings it up */
 	struct blx__data_stamp stamp; /* that was written; id 0: none */
+	/* Of a copy. All but the key change while the call is in flight. */
+	char key[BLX__COPY_KEY_SIZE];
+	char address[BLX__DETAIL_MAX];
+	int64_t copied; /* bytes */
+	int64_t total;
 };
 
 /* The caller owns the memory, and all that it points to, until done() or cancel(). */
@@ -32,6 +42,9 @@ struct blx__data_call {
 	struct blx__data_claim claim;
 	const char *unit; /* both for the host's list */
 	const char *drbd;
+	const char *migration_id; /* these three are for a copy, else NULL */
+	const struct blx__migration *migration;
+	void (*progress)(struct blx__data_call *call); /* the result has changed */
 	uint32_t timeout_ms;
 	struct blx__data_result result;
 	/* A refusal is no error. BLX_ECONNECT: the helper does not answer. After that and

@@ -18,6 +18,7 @@
 struct reports {
 	const char *candidates[2]; /* the first nodes that have something at the path */
 	const char *hidden;        /* a node that cannot tell */
+	const char *sent;          /* one with a copy that a move has flagged */
 	const char *lost;          /* one that has not reported, and will not */
 	const char *pending;       /* one that has not reported yet */
 };
@@ -65,6 +66,8 @@ static struct reports collect_reports(
 		}
 		if (content == BLX__CONTENT_UNSTAMPED || content == BLX__CONTENT_STAMPED) {
 			slot = &reports.candidates[reports.candidates[0] != NULL];
+		} else if (content == BLX__CONTENT_SENT) {
+			slot = &reports.sent;
 		} else if (content == BLX__CONTENT_HIDDEN && !lacks_unit(&row)) {
 			slot = &reports.hidden;
 		} else if (content == BLX__CONTENT_UNKNOWN && !lacks_unit(&row)) {
@@ -103,6 +106,11 @@ static bool explain_reports(
 		(void)snprintf(ret_why->text, sizeof ret_why->text,
 			"the first start waits for %.63s to report what it has in %.120s",
 			reports->pending, path);
+	} else if (reports->sent != NULL && reports->candidates[0] == NULL) {
+		(void)snprintf(ret_why->text, sizeof ret_why->text,
+			"%.32s has a copy from a move in %.56s, and no node a current one; name "
+			"the right copy: " ACCEPT,
+			reports->sent, path, hand->name);
 	} else {
 		return false;
 	}

@@ -119,6 +119,7 @@ struct blx__scene_node {
 	uint64_t revision;
 	int health;
 	bool draining;
+	bool copies_data; /* in that drain */
 	bool shutting_down;
 	bool maintenance;
 	bool evicted;

@@ -194,6 +194,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	node->health = record->health;
 	node->condition = (uint8_t)blx__node_condition_of(record);
 	node->draining = record->draining != 0;
+	node->copies_data = record->copy_data != 0;
 	node->shutting_down = record->shutting_down != 0;
 	node->maintenance = record->maintenance != 0;
 	node->evicted = record->evicted != 0;
