@@ -90,9 +90,9 @@ static bool rules_check(struct drbd *drbd)
 
 		if (is_set ? !drbd_is(value, rule->value) : !rule->is_default) {
 			return drbd_fail(drbd,
-				"set \"%s { %s %s; }\" and run \"drbdadm adjust %s\" on both "
+				"set \"%s %s;\" under %s and run \"drbdadm adjust %s\" on both "
 				"hosts: \"%s %s\" %s",
-				rule->section, rule->option, rule->value, drbd->resource,
+				rule->option, rule->value, rule->section, drbd->resource,
 				rule->option, value, rule->risk);
 		}
 	}

@@ -123,10 +123,10 @@ while IFS='#' read -r change text; do
 	refused 1 "$text"
 	grep -qF "$text" "$dir/h1/status" || fail "the unit's status text lacks: $text"
 done <<'END'
-s/ C;/ B;/#set "net { protocol C; }"
+s/ C;/ B;/#set "protocol C;" under net
 s/after-sb-1pri.*/protocol A;/#"protocol A" acknowledges
 /fencing/d#"fencing dont-care"
-s/resource-and-stonith/resource-only/#set "disk { fencing resource-and-stonith; }"
+s/resource-and-stonith/resource-only/#set "fencing resource-and-stonith;" under disk
 /fence-peer/d#fence-peer "/usr/bin/blixard drbd fence-peer"
 s|/usr/bin/blixard drbd fence-peer|/usr/lib/drbd/crm-fence-peer.sh|#would not learn
 s/fence-peer";/fence-peer; exit 4";/#would not learn

@@ -498,7 +498,8 @@ def failures():
         check("help", json.loads(done.stdout), words)
         if done.returncode != 0 or json.loads(done.stdout)["verbs"] != [verb]:
             faults.append(f"{words} --help: exit {done.returncode}: {done.stdout[:200]!r}")
-        if words == ["node", "run"] or "socket" not in [o["name"] for o in verb["options"]]:
+        is_daemon = words[:2] in (["node", "run"], ["drbd", "monitor"])  # they need no member
+        if is_daemon or "socket" not in [o["name"] for o in verb["options"]]:
             continue
         done = run([*words, "-o", "json"], f"{DIR}/nobody{ESC}.sock")
         if done.returncode == 0 or done.stdout:
