@@ -136,9 +136,8 @@ static int pass(struct send *send, bool reports)
 	}
 	status = send->outcome.status;
 	cause = json_string_value(json_object_get(send->answer, "cause"));
-	/* If one rsync fails, the other one only finds that its peer has gone. */
-	if (cause != NULL &&
-		(strstr(cause, "rsync: [") == cause || send->outcome.cause[0] == '\0')) {
+	/* If the receiver fails, the sender only finds that its peer has gone. */
+	if (cause != NULL && cause[0] != '\0' && status < RSYNC_SIGNALED) {
 		(void)snprintf(send->outcome.cause, sizeof send->outcome.cause, "%s", cause);
 	}
 	return status == 0 || (!send->is_last &&

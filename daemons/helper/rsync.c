@@ -157,7 +157,8 @@ static void reap(struct child *child, bool is_killed, struct rsync_outcome *ret_
 			(void)kill(-child->pid, SIGKILL);
 		}
 		(void)waitpid(child->pid, &status, 0);
-		outcome.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+		outcome.status =
+			WIFEXITED(status) ? WEXITSTATUS(status) : RSYNC_SIGNALED + WTERMSIG(status);
 		while (waitpid(-child->pid, NULL, 0) > 0) {
 		}
 	}

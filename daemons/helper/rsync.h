@@ -12,8 +12,10 @@
 #define RSYNC_PARTIAL  23
 #define RSYNC_VANISHED 24
 
+#define RSYNC_SIGNALED 128
+
 struct rsync_outcome {
-	int status;      /* its exit status, or 128 and a signal */
+	int status;      /* its exit status, or RSYNC_SIGNALED and a signal */
 	char cause[161]; /* the first line of its standard error */
 };
 

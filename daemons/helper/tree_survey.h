@@ -2,7 +2,7 @@
 /*
  * What the target must know before a copy: the size of the directory, and its users and groups.
  * rsync copies an owner by its name, or by its number if it has no name. It would also use the
- * number for a name that the target lacks, and so give the files to somebody else.
+ * number for a name that the target lacks, and so give the files to another user.
  */
 #ifndef BLX_HELPER_TREE_SURVEY_H
 #define BLX_HELPER_TREE_SURVEY_H

@@ -136,7 +136,7 @@ bool xattr_is_acl(const char *key)
 	return strncmp(key, "system.posix_acl_", strlen("system.posix_acl_")) == 0;
 }
 
-/* The policy of each host may label a file anew. */
+/* The policy of each host may give a file another label. */
 static bool is_copied(const char *key)
 {
 	return xattr_is_acl(key) || (strncmp(key, "system.", strlen("system.")) != 0 &&

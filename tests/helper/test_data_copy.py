@@ -376,6 +376,14 @@ class Refusals(Hosts):
             self.mount(host.dir / "wal")
             self.refuses(f"{host.dir}/wal is a mount", replace=True)
 
+    def test_a_port_that_cannot_be_reached(self):
+        self.listen()
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            self.fails(self.a.ask("send", address=f"127.0.0.1,0,{closed.getsockname()[1]}"),
+                       "a firewall must admit")
+        self.assertFalse(self.b.dir.exists())
+
     def test_the_sender_of_another_migration(self):
         self.listen()
         self.fails(self.a.ask("send", migration="m2"), "handshake")

@@ -49,7 +49,7 @@ b svc start own --node n1 --wait
 until_true 20 is_stamped own "$dir/disk1"
 [ "$(stat -c %U "$dir/disk1/db/.blixard-data")" = nobody ] || fail "the stamp has another owner"
 cp -a "$dir/disk1/db/." "$dir/disk3/db"
-expect 1 "does not have the data" b svc migrate own --to n3 --wait
+expect 5 "its data is on n1" b svc migrate own --to n3 --wait
 
 echo "-- shared data must not be empty at its first start"
 b svc define shared --data "$shared/db,shared,allow-late-writes" --stop-timeout 1s

@@ -13,7 +13,7 @@ install -o nobody /dev/null "$dir/acknowledged"
 cat >"$dir/db.sh" <<-SCRIPT
 	trap exit TERM
 	n=\$(wc -l <$db/rows)
-	while :; do n=\$((n + 1)); echo \$n >>$db/rows && echo \$n >>$dir/acknowledged; sleep 0.1; done
+	while :; do n=\$((n + 1)); echo \$n >>$db/rows && echo \$n >>$dir/acknowledged; sleep 0.1; done # its pace
 SCRIPT
 
 host_unit() { # I
