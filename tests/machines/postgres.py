@@ -160,11 +160,18 @@ class Database:
         if resets:
             print(f"     the {resets[0][1]} has reset {owner} after {resets[0][0] - began:.0f} s")
         self.check_resets(owner, began, resets)
+        self.leave_log_page(self.rig.other_host(owner))
         for link in (CLUSTER, REPLICATION):
             owner.set_link(link, up=True)
         if resets:
             owner.wait_for_boot()
         self.wait_for_late_writes(owner)
+
+    def leave_log_page(self, host):
+        """Each commit writes the last page of the log whole, which would repair a late write to that page."""
+        if has_server(host):
+            status, _, errors = sql(host, "SELECT pg_logical_emit_message(true, $$rig$$, repeat($$x$$, 20000))")
+            check(status == 0, f"the server on {host} cannot extend its log: {errors}")
 
     def check_resets(self, owner, began, resets):
         """A host that is reset at all is reset before the next server takes its first row."""
