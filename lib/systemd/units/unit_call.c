@@ -265,7 +265,7 @@ void blx__unit_call_begin(struct blx__unit_manager *manager, struct blx__unit_ca
 	}
 	blx__doing_revoke_permits(doing);
 	if (blx__doing_is_stop(doing)) {
-		blx__unit_note_close(manager, call->unit);
+		blx__unit_note_begin_stop(manager, call->unit);
 	}
 	blx__doing_step(doing);
 }

@@ -12,6 +12,7 @@
 #include "systemd/units/unit_doing.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -52,8 +53,7 @@ bool blx__unit_note_lingers(const struct blx__unit_manager *manager, const char 
 	const char *run_dir = manager->owner->run_dir;
 	uint64_t epoch;
 
-	return blx__unit_has_note(manager, unit) &&
-	       (blx__note_is_closed(run_dir, unit) || !blx__hold_has(run_dir, "", unit, &epoch));
+	return blx__unit_has_note(manager, unit) && !blx__hold_has(run_dir, "", unit, &epoch);
 }
 
 void blx__unit_note_close(const struct blx__unit_manager *manager, const char *unit)
@@ -62,6 +62,18 @@ void blx__unit_note_close(const struct blx__unit_manager *manager, const char *u
 
 	if (dir_of(manager, unit, &dir) != NULL && blx__note_has(&dir, BLX__NOTE_ITSELF)) {
 		(void)blx__note_set(&dir, BLX__NOTE_CLOSED);
+	}
+}
+
+void blx__unit_note_begin_stop(struct blx__unit_manager *manager, const char *unit)
+{
+	char *path = NULL;
+
+	if (blx__unit_has_note(manager, unit)) {
+		blx__unit_note_close(manager, unit);
+		(void)sd_bus_path_encode(BLX__SD_PATH "/unit", unit, &path); /* NULL reads all */
+		blx__unit_watches_read(manager, path);
+		free(path); /* allocated by libsystemd */
 	}
 }
 

@@ -15,6 +15,10 @@ bool blx__unit_note_lingers(const struct blx__unit_manager *manager, const char 
 /* Closes the unit's note, if it has one. */
 void blx__unit_note_close(const struct blx__unit_manager *manager, const char *unit);
 
+/* Closes it for a stop. The watches read the unit again, because their last report may be from when
+ * the hold still had it, and must not outlast a stop that fails. */
+void blx__unit_note_begin_stop(struct blx__unit_manager *manager, const char *unit);
+
 /* Removes what is left of a note that is gone. */
 void blx__unit_note_forget(const struct blx__unit_manager *manager, const char *unit);
 

@@ -121,7 +121,7 @@ bool blx__unit_remains_follow(struct blx__unit_remains *remains,
 	}
 	if (survivors.count > 0) {
 		(void)snprintf(remains->text, sizeof remains->text,
-			"SIGKILL has not ended %zu of the processes of %.60s: %s", survivors.count,
+			"SIGKILL has not ended %zu of the processes of %.56s: %s", survivors.count,
 			unit, survivors.names);
 	} else {
 		(void)snprintf(remains->text, sizeof remains->text,

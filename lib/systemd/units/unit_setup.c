@@ -225,7 +225,7 @@ sd_bus_message *blx__unit_prober_message(
 
 	(void)snprintf(name, sizeof name, BLX__PROBER_UNITS "%s", unit);
 	(void)snprintf(option, sizeof option, "--storage-of=%s", unit);
-	rv = begin(bus, name, "Proves that this host has let go of a unit's storage",
+	rv = begin(bus, name, "Proves that this host has released a unit's storage",
 		"inactive-or-failed", &m);
 	rv = rv < 0 ? rv : blx__unit_exec_append(m, "ExecStart", argv);
 	rv = rv < 0 ? rv

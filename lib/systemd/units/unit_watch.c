@@ -103,11 +103,18 @@ static void add_parts(struct blx__watched *watched, blx_unit_status *status)
 
 static void add_note(struct blx__watched *watched, blx_unit_status *status)
 {
+	char cause[BLX__NOTE_CAUSE_SIZE];
+
 	if (is_down(status) && blx__unit_note_lingers(watched->manager, watched->watch->unit)) {
 		if (watched->was_forbidden && !watched->is_allowed) { /* no stop will come */
 			blx__unit_note_close(watched->manager, watched->watch->unit);
 		}
-		set_lingering(watched, status, "storage");
+		set_lingering(watched, status, BLX__SUB_PARTS);
+		blx__unit_note_cause(watched->manager, watched->watch->unit, cause);
+		memset(status->cause, 0, sizeof status->cause); /* it is compared as memory */
+		(void)snprintf(status->cause, sizeof status->cause,
+			"this host may still write: %.100s",
+			cause[0] != '\0' ? cause : "its prober has no proof yet");
 	}
 }
 

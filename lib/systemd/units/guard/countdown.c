@@ -112,7 +112,7 @@ static void note_warn(
 
 	blx__note_get(dir, BLX__NOTE_CAUSE, cause, sizeof cause);
 	(void)snprintf(text, sizeof text,
-		"about to reset this host, which has not let go of the data of %.100s: %s", unit,
+		"about to reset this host, which may still write to the data of %.100s: %s", unit,
 		cause[0] != '\0' ? cause : "its prober does not answer");
 	if (countdown->reset->log != NULL) {
 		countdown->reset->log(countdown->reset, text);

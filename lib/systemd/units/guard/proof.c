@@ -21,10 +21,7 @@ __attribute__((format(printf, 2, 3))) static bool proof_lack(
 	va_start(args, format);
 	(void)vsnprintf(cause, sizeof cause, format, args);
 	va_end(args);
-	if (strcmp(cause, proof->cause) != 0 || !blx__note_has(&proof->dir, BLX__NOTE_CAUSE)) {
-		memcpy(proof->cause, cause, sizeof cause);
-		(void)blx__note_put(&proof->dir, BLX__NOTE_CAUSE, cause, NULL);
-	}
+	(void)blx__note_put(&proof->dir, BLX__NOTE_CAUSE, cause, NULL);
 	return false;
 }
 

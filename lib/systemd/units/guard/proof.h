@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The proof that this host has let go of a unit's storage. Its steps count only in this order, and
+ * The proof that this host has released a unit's storage. Its steps count only in this order, and
  * only while the note is closed:
  *
  *	1  the unit has no process, and none can come
@@ -20,7 +20,6 @@ struct blx__proof {
 	struct blx__note_dir dir;
 	char cgroup_dir[PATH_MAX]; /* of the system's manager */
 	struct blx__storage storage;
-	char cause[BLX__NOTE_CAUSE_SIZE]; /* as in BLX__NOTE_CAUSE */
 };
 
 /* Returns whether the proof holds. Otherwise the note has the cause, also while this hangs. With

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The reset of a host that has not let go of a unit's storage in time (guard/note.h).
+ * The reset of a host that has not released a unit's storage in time (guard/note.h).
  *
  * The kernel is reset by the system request "b", which neither syncs nor shuts devices down.
  * reboot(2) does the latter, and may hang there. kernel.sysrq limits only the keyboard. The request

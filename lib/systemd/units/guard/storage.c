@@ -170,7 +170,7 @@ bool blx__storage_attach(struct blx__storage *storage, const struct blx__note *n
 	if (is_own_disk(storage, note, &data)) {
 		data.device[0] = '\0';
 	}
-	if (!has_device(storage, data.device)) { /* the data has been mounted anew */
+	if (!has_device(storage, data.device)) { /* the data has been mounted again */
 		if (!blx__storage_sync(storage)) {
 			return false;
 		}
