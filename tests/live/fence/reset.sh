@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A host that lets go of shared data in time lives on. One that cannot ends its PID namespace before
 # the next owner starts. A write to a frozen file system plays a write that hangs on NFS.
+# The arguments name the stories. One that resets n1 must be the last.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -47,6 +48,7 @@ done
 printf '%s\n' '[Service]' "ExecStart=/usr/bin/flock $dir/n1.lives sleep infinity" \
 	>"$dir/h1/units/lives.service"
 ln -s ../lives.service "$dir/h1/units/multi-user.target.wants/"
+# shellcheck disable=SC2119 # the arguments of the script are stories
 hosts_up_quick
 trap finish EXIT
 printf 'unit *\ndata /run/shared/db\n' >"$dir/units.list"
@@ -63,53 +65,84 @@ get_stuck() { # I
 }
 doctor_says() { [[ $(host_on "$1" --timeout 2s doctor 2>&1) == *$2* ]]; } # I PATTERN
 
-echo "-- a container cannot reset itself, and is unfit"
-expect 0 "" svc define db --data /run/shared/db,shared --parts run-shared.mount --stop-timeout 2s
+runs_on() { # I
+	expect 0 "" svc stop db --wait
+	expect 0 "" svc start db --node "n$1" --wait
+	until_true 30 svc_runs 3 db "n$1"
+}
+starts_on() { [[ $(tail -n 1 "$dir/starts") == "h$1 "* ]]; }
+survivor='SIGKILL has not ended*db.service: *(db, state D)'
+
+unfit() {
+	echo "-- a container cannot reset itself, and is unfit"
+	soon 30 is_unfit || fail "$(svc can-run db --node n3 2>&1)"
+	soon 30 doctor_says 3 "n3 cannot reset itself" || fail "$(host_on 3 doctor)"
+}
 is_unfit() { [[ $(svc can-run db --node n3 2>&1) == *"cannot reset itself"*watchdog*allow-late-writes* ]]; }
-soon 30 is_unfit || fail "$(svc can-run db --node n3 2>&1)"
-soon 30 doctor_says 3 "n3 cannot reset itself" || fail "$(host_on 3 doctor)"
 
-echo "-- a host that is cut off lets go, even while its systemd is paused"
-expect 0 "" svc start db --node n2 --wait
-has_note 2 || fail "n2 runs the service without a note"
-expect 0 "" host_in 2 systemctl is-active blixard-prober-db.service
-fault_pause_init 2
-net_cut 2
-until_true 60 last_start_is h1 lives
-has_no_note 2 || fail "n2 still has its note: $(cat "$dir"/h2/run/blixard/notes/*/cause)"
-! host_in 2 mountpoint -q /run/shared || fail "n2 has kept its mount"
-fault_resume_init 2
-net_mend 2
-host_back 2
+lets_go() {
+	echo "-- a host that is cut off lets go, even while its systemd is paused"
+	runs_on 2
+	has_note 2 || fail "n2 runs the service without a note"
+	expect 0 "" host_in 2 systemctl is-active blixard-prober-db.service
+	fault_pause_init 2
+	net_cut 2
+	until_true 60 last_start_is h1 lives
+	has_no_note 2 || fail "n2 still has its note: $(cat "$dir"/h2/run/blixard/notes/*/cause)"
+	expect 32 "" host_in 2 mountpoint -q /run/shared
+	fault_resume_init 2
+	net_mend 2
+	host_back 2
+	until_true 30 svc_runs 3 db n1
+}
 
-echo "-- with a valid lease, a stop that cannot let go is not reported, and resets nothing"
-until_true 30 svc_runs 3 db n1
-get_stuck 1
-expect 0 "" svc stop db
-survivor='on n1*SIGKILL has not ended*db.service: *(db, state D)'
-soon 40 doctor_says 3 "$survivor" || fail "$(host_on 3 doctor)"
+stuck_stop() {
+	echo "-- with a valid lease, a stop that cannot let go is not reported, and resets nothing"
+	runs_on 1
+	get_stuck 1
+	expect 0 "" svc stop db
+	soon 40 doctor_says 3 "on n1*$survivor" || fail "$(host_on 3 doctor)"
+	until_true 30 has_given_up
+	! host_on 3 --timeout 1s svc stop db --wait 2>/dev/null || fail "the stop is reported"
+	has_note 1 || fail "n1 has removed its note"
+	soon 40 names_cause || fail "$(svc status db)"
+	thaw
+	expect 0 "" svc stop db --wait
+	has_no_note 1 || fail "the stop is reported while n1 has its note"
+}
+names_cause() { [[ $(svc status db) == *"may still write: db.service has not ended"* ]]; }
 has_given_up() { [ "$(host_unit_is 1 db.service)" = failed ]; }
-until_true 30 has_given_up
-! host_on 3 --timeout 1s svc stop db --wait 2>/dev/null || fail "the stop is reported"
-has_note 1 || fail "n1 has removed its note"
-thaw
-expect 0 "" svc stop db --wait
-has_no_note 1 || fail "the stop is reported while n1 has its note"
 
-echo "-- a host that is cut off and cannot let go is reset before the next owner starts"
-expect 0 "" svc start db --node n1 --wait
-until_true 30 last_start_is h1 lives
-get_stuck 1
-net_cut 1
-has_moved() { [[ $(tail -n 1 "$dir/starts") == h2* ]]; }
-until_true 60 has_moved
-last_start_is h2 dead || fail "n2 has started while n1 lived"
-thaw
+resets() { # COMMAND...: the fault
+	echo "-- a host that cannot let go is reset before the next owner starts: $*"
+	svc_runs 3 db n1 || runs_on 1
+	until_true 30 last_start_is h1 lives
+	get_stuck 1
+	"$@"
+	until_true 60 starts_on 2
+	last_start_is h2 dead || fail "n2 has started while n1 lived"
+	thaw
+}
+cut_off() { resets net_cut 1; }
+killed_guard() { resets host_in 1 systemctl kill --signal=KILL blixard-guard.service; }
 
-echo "-- the operator may accept late writes"
-expect 0 "" svc stop db --wait
-expect 0 "" svc set db --data /run/shared/db,shared,allow-late-writes
-until_true 30 svc can-run db --node n3
-expect 0 "" svc start db --node n3 --wait
-soon 30 doctor_says 3 "db allows late writes" || fail "$(host_on 3 doctor)"
+accepted() {
+	echo "-- the operator may accept late writes; the host that is cut off names its survivors"
+	expect 0 "" svc stop db --wait
+	expect 0 "" svc set db --data /run/shared/db,shared,allow-late-writes
+	until_true 30 svc can-run db --node n3
+	runs_on 3
+	soon 30 doctor_says 3 "db allows late writes" || fail "$(host_on 3 doctor)"
+	get_stuck 3
+	net_cut 3
+	soon 40 doctor_says 3 "on n3*$survivor" || fail "$(host_on 3 doctor)"
+	thaw
+	net_mend 3
+	host_back 3
+	expect 0 "" svc stop db --wait
+	expect 0 "" svc set db --data /run/shared/db,shared
+}
+
+expect 0 "" svc define db --data /run/shared/db,shared --parts run-shared.mount --stop-timeout 2s
+for story in "$@"; do "$story"; done
 echo "all is well"
