@@ -16,7 +16,7 @@ def introspect(build, subject):
 
 
 def installed_files(build):
-    """The source of each installed path. That of a library's link is only its name."""
+    """The source of each installed path. That of a link is only its name."""
     files = {path: Path(source) for source, path in introspect(build, "installed").items() if not NEEDLESS.search(path)}
     # Meson lists only the last place of a source that it installs twice.
     return files | {path.replace("/user-generators/", "/system-generators/"): source for path, source in files.items()}
@@ -27,6 +27,12 @@ def update(build):
     targets = {Path(name) for target in introspect(build, "targets") for name in target["filename"]}
     needed = sorted(targets.intersection(installed_files(build).values()))
     subprocess.run(["ninja", "--quiet", "-C", build, *(path.relative_to(build) for path in needed)], check=True)
+
+
+def link_target(path, files):
+    """A library with a longer version, or the unit in the folder above."""
+    unit = str(Path(path).parents[1] / Path(path).name)
+    return next(other for other in files if other.startswith(path + ".") or other == unit)
 
 
 def add(tar, path, content=b"", link=None):
@@ -50,7 +56,7 @@ def pack(build):
             if source.is_absolute():
                 add(tar, path, source.read_bytes())
             else:
-                add(tar, path, link=next(other for other in files if other.startswith(path + ".")))
+                add(tar, path, link=link_target(path, files))
             if prefix != "/usr" and path.startswith(prefix + "/"):
                 add(tar, "/usr" + path.removeprefix(prefix), link=path)
     return packed.getvalue()
