@@ -208,15 +208,18 @@ bool drbd_is_unconfirmed(const struct drbd *drbd)
 	       !field_has(drbd->record, "data_stamp", "node", drbd->node);
 }
 
+static bool is_first_start(const struct drbd *drbd)
+{
+	return blx_record_count(drbd->record, "data_nodes") == 0 && !drbd_has_stamp(drbd);
+}
+
 bool drbd_check_owner(struct drbd *drbd)
 {
-	bool is_first = blx_record_count(drbd->record, "data_nodes") == 0 && !drbd_has_stamp(drbd);
-
 	if (!drbd_is_owner(drbd)) {
 		return drbd_fail(drbd, "%s does not own %s; run \"blixard svc start %s\"",
 			drbd->node, drbd->service, drbd->service);
 	}
-	return is_first || drbd_is_accepted(drbd) || drbd_is_listed(drbd, drbd->node) ||
+	return is_first_start(drbd) || drbd_is_accepted(drbd) || drbd_is_listed(drbd, drbd->node) ||
 	       drbd_fail(drbd, "the copy on %s is outdated; see \"blixard svc data %s\"",
 		       drbd->node, drbd->service);
 }
@@ -225,8 +228,12 @@ bool drbd_check_disk(struct drbd *drbd)
 {
 	const char *disk = drbd->state.disk;
 	bool is_outdated = drbd_is(disk, "Outdated") && !drbd_is_connected(&drbd->state);
+	/* The resource may be older than the record, and the peer may have written alone. */
+	bool is_unknown = is_first_start(drbd) && !drbd_is_primary(&drbd->state) &&
+			  drbd_is(drbd->state.peer_disk, "DUnknown") &&
+			  (drbd_is(disk, "UpToDate") || drbd_is(disk, "Consistent"));
 
-	if (is_outdated || drbd_is_unconfirmed(drbd)) {
+	if (is_outdated || is_unknown || drbd_is_unconfirmed(drbd)) {
 		return drbd_is_accepted(drbd) ||
 		       drbd_fail(drbd,
 			       "the disk is %s and may lack writes; bring the peer back, or run "

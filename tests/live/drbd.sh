@@ -185,6 +185,20 @@ state 1 WFConnection Secondary/Unknown Consistent/DUnknown
 expect 0 "promoted for db" drbd 1 promote r0
 assert_listed n1
 
+echo "== a first start needs the peer, as no record says which copy is current"
+for disk in Consistent UpToDate; do
+	record n2 "" 'del(.data_stamp)'
+	state 2 WFConnection Secondary/Unknown $disk/DUnknown
+	refused_in_time 2 "blixard svc data db --accept n2"
+	expect 1 "may lack writes" drbd 2 fence-peer
+done
+state 2 Connected Secondary/Secondary UpToDate/UpToDate
+expect 0 "promoted for db" drbd 2 promote r0
+record n2 "" 'del(.data_stamp) | .data_accepted = "n2"'
+state 2 WFConnection Secondary/Unknown Consistent/DUnknown
+expect 0 "promoted for db" drbd 2 promote r0
+assert_listed n2
+
 echo "== only an accepted copy is forced"
 record n2 "n1 n2"
 state 2 WFConnection Secondary/Unknown Outdated/DUnknown
