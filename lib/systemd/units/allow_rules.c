@@ -301,8 +301,10 @@ static bool rule_allows(const struct blx__allow_rule *rule, const char *name)
 	case BLX__ALLOW_ADDRESS:
 		return contains(rule->pattern, name);
 	case BLX__ALLOW_COMMAND:
-	case BLX__ALLOW_DATA:
 		return is_normal(name) && blx__allow_matches(rule->pattern, name, FNM_PATHNAME);
+	case BLX__ALLOW_DATA: /* a further line in a note would name what the prober takes down */
+		return is_normal(name) && strchr(name, '\n') == NULL &&
+		       blx__allow_matches(rule->pattern, name, FNM_PATHNAME);
 	case BLX__ALLOW_ENV:
 		return strcmp(rule->pattern, name) == 0 ||
 		       (blx__allow_matches(rule->pattern, name, 0) && !is_loader_variable(name));

@@ -72,6 +72,8 @@ Test(allow_rules, data_needs_a_line_with_its_path_and_its_resource, .fini = end)
 	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/x", NULL, "b.service"));
 	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/x/y", NULL, "a-x.service"));
 	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/..", NULL, "a-x.service"));
+	cr_assert_null(
+		blx__allow_rules_find_data(&rules, "/srv/x\n\nhome.mount", NULL, "a-x.service"));
 	cr_assert_not_null(blx__allow_rules_find_data(&rules, "/srv/db", "r0", "a-x.service"));
 	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/db", "r1", "a-x.service"));
 	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/db", NULL, "b.service"));
