@@ -38,7 +38,7 @@ void data_unlock(struct data *data);
 /* ---- data_open.c ---- */
 
 /* Opens the directory, and collects the facts. A missing one is no error. It follows only links
- * that belong to root. */
+ * that only root can have put there. */
 int data_open(struct data *data);
 void data_close(struct data *data);
 

@@ -29,6 +29,7 @@ struct walk {
 	char path[PATH_MAX]; /* with the links so far replaced */
 	size_t len;
 	size_t mounted_len; /* of the innermost mount point so far; 0: the root */
+	bool is_exposed;    /* a user or a copy can put entries into a directory so far */
 };
 
 static void act_as(uid_t uid, gid_t gid)
@@ -86,6 +87,23 @@ static bool is_mount_point(const struct walk *walk, int fd, size_t len)
 	return fstatfs(fd, &system) != 0 || system.f_type != AUTOFS_SUPER_MAGIC;
 }
 
+static bool is_of_root(const struct stat *status)
+{
+	return status->st_uid == 0 || status->st_uid == geteuid();
+}
+
+/* The owner of a directory can give any name to a link of root, and a copy of data brings links
+ * with any owner. A copy stamps its directory first. */
+static bool is_exposed(int dir_fd)
+{
+	struct stat status;
+
+	return fstat(dir_fd, &status) != 0 || !is_of_root(&status) ||
+	       ((status.st_mode & (S_IWGRP | S_IWOTH)) != 0 && (status.st_mode & S_ISVTX) == 0) ||
+	       fstatat(dir_fd, BLX__STAMP_FILE, &status, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT) ==
+		       0;
+}
+
 /* Replaces the component that ends at len by its target. */
 static int walk_follow(struct walk *walk, const char *name, size_t len)
 {
@@ -98,7 +116,7 @@ static int walk_follow(struct walk *walk, const char *name, size_t len)
 	if (fd < 0 || fstat(fd, &link) != 0 || !S_ISLNK(link.st_mode) ||
 		readlinkat(fd, "", target, sizeof target - 1) <= 0) {
 		rv = ENOTDIR;
-	} else if (link.st_uid != 0 && link.st_uid != geteuid()) {
+	} else if (!is_of_root(&link) || walk->is_exposed) {
 		rv = STEP_IS_PLANTED;
 	} else if ((size_t)snprintf(next, sizeof next, "%.*s%s%s",
 			   target[0] == '/' ? 0 : (int)walk->len + 1, walk->path, target,
@@ -140,6 +158,7 @@ static int walk_step(struct walk *walk, unsigned *links)
 	if (name_len <= 2 && strspn(name, ".") == name_len) {
 		return walk_drop_dots(walk, name, len);
 	}
+	walk->is_exposed = walk->is_exposed || is_exposed(walk->fd);
 	fd = open_below(walk->fd, name, O_PATH | O_DIRECTORY);
 	if (fd < 0) {
 		return errno != ENOTDIR && errno != ELOOP ? errno
@@ -166,6 +185,7 @@ static int walk_path(struct walk *walk)
 		walk->fd = open("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
 		walk->len = 0;
 		walk->mounted_len = 0;
+		walk->is_exposed = false;
 		rv = walk->fd >= 0 ? 0 : errno;
 		while (rv == 0 && walk->path[walk->len] != '\0') {
 			rv = walk_step(walk, &links);
@@ -259,9 +279,10 @@ int data_open(struct data *data)
 	}
 	if (errnum != 0) {
 		return request_fail(data->request, BLX_EIO, "open %.100s: %s", data->claim.path,
-			errnum == STEP_IS_PLANTED ? "a link in that path does not belong to root; "
-						    "declare the path that it leads to"
-						  : strerror(errnum));
+			errnum == STEP_IS_PLANTED
+				? "a link in that path, or a directory above it, does not belong "
+				  "to root alone; declare the path that it leads to"
+				: strerror(errnum));
 	}
 	return data->fd >= 0 ? data_read_stamp(data) : 0;
 }

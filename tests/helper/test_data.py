@@ -132,6 +132,20 @@ class Data(unittest.TestCase):
         os.lchown(self.dir, NOBODY, -1)
         self.fails("does not belong to root")
 
+    def test_follows_no_link_of_root_that_a_user_or_a_copy_may_have_put_there(self):
+        self.dir.rename(self.etc / "real")
+        self.dir.symlink_to(self.etc / "real")
+        (self.disk / ".blixard-data").touch()
+        self.fails("does not belong to root")
+        (self.disk / ".blixard-data").unlink()
+        self.disk.chmod(0o775)
+        self.fails("does not belong to root")
+        self.disk.chmod(0o755)
+        self.needs_root()
+        os.chown(self.disk, NOBODY, -1)
+        self.fails("does not belong to root")
+        self.assertEqual(os.listdir(self.etc / "real"), ["table"])
+
     def test_obeys_the_list(self):
         self.fails(f'add the line "data {self.etc}"', path=str(self.etc))
         self.fails("does not allow", path=f"{self.disk}/..")
