@@ -189,6 +189,9 @@ static const struct {
 	[DATA_WAITS] = {"data", "Bring the data or its node back. See \"blixard svc data NAME\". "
 				"Accept another copy "
 				"only if you can lose what it lacks."},
+	[DATA_UNSTAMPED] = {"data",
+		"See \"journalctl -u blixard -g stamp\" on that node. Most often the path is "
+		"wrong, or /etc/blixard.units lacks its line \"data\"."},
 	[DATA_SINGLE] = {"data",
 		"Repair the replication. Once a copy is in sync, run \"blixard svc data NAME "
 		"--current NODE\"."},

@@ -26,6 +26,12 @@ void blx__findings_check_data(struct exam *exam, const char *name, const json_t 
 	bool is_wanted = blx__field_is(service, "wanted", "Running");
 	const char *departure;
 
+	if (json_is_true(json_object_get(service, "lacks_stamp"))) {
+		blx__exam_add(exam, WARNING, DATA_UNSTAMPED,
+			"the service %s runs on %s without a stamp, so its next start cannot check "
+			"its data",
+			name, blx__field_string(service, "node"));
+	}
 	/* blx__findings_check_service() reports a service that waits for its data. */
 	if (json_array_size(current) != 1 || node == NULL ||
 		(is_wanted && blx__field_is(service, "reason", "NoData"))) {

@@ -207,15 +207,29 @@ static bool has_ports(struct reader *reader, const blx_record *record)
 	return has;
 }
 
-static bool allows_late_writes(struct reader *reader, const blx_record *record)
+/* Returns an object of the record, which the caller owns. NULL: it has none. */
+static json_t *object_of(struct reader *reader, const blx_record *record, const char *name)
 {
-	char *text = json_of(reader, record, "data");
-	json_t *data = text != NULL && text[0] == '{' ? json_loads(text, 0, NULL) : NULL;
-	bool allows = json_is_true(json_object_get(data, "allow_late_writes"));
+	char *text = json_of(reader, record, name);
+	json_t *object = text != NULL && text[0] == '{' ? json_loads(text, 0, NULL) : NULL;
 
-	json_decref(data);
 	blx_free(text);
-	return allows;
+	return object;
+}
+
+static void derive_data(struct reader *reader, const blx_record *record)
+{
+	json_t *data = object_of(reader, record, "data");
+	bool runs_on_data = json_string_length(json_object_get(data, "path")) > 0 &&
+			    blx_record_integer(record, "state") == BLX_SERVICE_RUNNING;
+	json_t *stamp = runs_on_data ? object_of(reader, record, "data_stamp") : NULL;
+
+	set_flag(reader, "allows_late_writes",
+		json_is_true(json_object_get(data, "allow_late_writes")));
+	set_flag(reader, "lacks_stamp",
+		runs_on_data && json_integer_value(json_object_get(stamp, "id")) == 0);
+	json_decref(stamp);
+	json_decref(data);
 }
 
 /* Flags stand for values that would make most summaries differ. */
@@ -228,7 +242,7 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 
 	set_flag(reader, "is_copy", has_string(record, "copy_of"));
 	set_flag(reader, "is_job", has_age && blx_record_integer(record, "job_state") != 0);
-	set_flag(reader, "allows_late_writes", allows_late_writes(reader, record));
+	derive_data(reader, record);
 	set_flag(reader, "has_ports", has_ports(reader, record));
 	set_flag(reader, "has_guest_address", is_vm && has_string(record, "guest_address"));
 	if (blx_record_count(record, "data_nodes") == 1) {
