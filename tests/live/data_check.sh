@@ -10,6 +10,8 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 own=$dir/own shared=$dir/shared
 mkdir -p "$own" "$shared" "$dir/server/real/db" "$dir"/disk{1,2,3}/db
 printf 'unit *.service\ndata %s/db unit=own.service\ndata %s/*\n' "$own" "$shared" >"$dir/units.list"
+echo 'data /run/late/db' >>"$dir/units.list"
+mkdir -p "$dir/late/db"
 
 host_unit() { # I
 	local name
@@ -20,6 +22,10 @@ host_unit() { # I
 		printf '[Service]\nUser=nobody\nRestart=on-failure\nExecStart=/bin/sh -c "%s"\n' \
 			"echo h$1 >>$dir/$name/db/starts; exec sleep infinity" >"$dir/h$1/units/$name.service"
 	done
+	printf '%s\n' '[Service]' 'ExecStart=/bin/sleep infinity' >"$dir/h$1/units/late.service"
+	printf '%s\n' '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=/bin/true >"$dir/h$1/units/role.service"
+	printf '%s\n' '[Mount]' "What=$dir/late" Where=/run/late Type=none Options=bind,nofail \
+		>"$dir/h$1/units/run-late.mount"
 }
 host_boot() { # I: without its mounts
 	installed_boot "$1" election-timeout-ms=300
@@ -115,3 +121,39 @@ expect 1 "is an old copy" b svc can-run shared --node n2
 [ ! -e "$dir/server/copy/db/starts" ] || fail "it has started on the copy"
 mount_shared 1
 until_true 40 svc_runs 2 shared n1
+
+echo "-- data that is declared during a run is guarded without a restart"
+is_active() { [ "$(host_unit_is 2 "$1")" = active ]; }
+lacks_stamp() { [[ $(b doctor) == *"late runs on n2 without a stamp"* ]]; }
+has_stamp() { ! lacks_stamp; }
+host_in 2 systemctl start run-late.mount
+touch "$dir/late/db/table"
+mkdir "$dir/late/db/.blixard-data.new" # no stamp can be written
+b svc define late --data none --stop-timeout 1s
+b svc start late --node n2 --wait
+pid=$(main_pid 2 late)
+b svc set late --data /run/late/db,shared,allow-late-writes
+until_true 20 is_active blixard-prober-late.service
+until_true 20 lacks_stamp
+rmdir "$dir/late/db/.blixard-data.new"
+until_true 20 has_stamp
+[ "$(main_pid 2 late)" = "$pid" ] || fail "the unit was restarted"
+b svc stop late --wait
+! is_active run-late.mount || fail "the mount of the data has outlasted the stop"
+
+echo "-- a service that stays keeps its parts without a lease, also across a crash"
+b svc set late --parts role.service --without-quorum stay
+b svc start late --node n2 --wait
+until_true 20 is late waiver InEffect
+pid=$(main_pid 2 late)
+net_cut 2
+has_no_guard() { ! is_active blixard-guard.service; }
+until_true 30 has_no_guard
+[ "$(main_pid 2 late)" = "$pid" ] || fail "the unit has not stayed"
+host_in 2 systemctl kill -s KILL late.service
+runs_again() { is_active late.service && [ "$(main_pid 2 late)" != "$pid" ]; }
+until_true 30 runs_again
+net_mend 2
+host_back 2
+b svc stop late --wait
+! is_active run-late.mount && ! is_active role.service || fail "a part has outlasted the stop"

@@ -27,6 +27,9 @@ void blx__agent_data_take(
 		data->refusal = BLX__DATA_PASSES;
 		data->refusals = 0;
 	}
+	if (blx__data_kind(&data->wish.data) == BLX__DATA_NONE) {
+		data->is_undeclared = entry->set_up != 0 || entry->start.busy;
+	}
 	data->entry = entry;
 	data->wish = wish;
 }

@@ -40,11 +40,12 @@ struct blx__agent_data {
 	enum blx__data_start plan;
 	struct blx__unit_call step; /* PREPARE, or the STOP that undoes it */
 	struct blx__unit_call halt;
-	blx_error outcome; /* of the start that is being undone */
-	bool is_overtaken; /* a stop has come during the start */
-	bool is_open;      /* the unit was started, and no stop has followed */
-	bool was_up;       /* the unit, when the stop began */
-	bool says_wait;    /* the record is to say that the check takes long */
+	blx_error outcome;  /* of the start that is being undone */
+	bool is_overtaken;  /* a stop has come during the start */
+	bool is_open;       /* the unit was started, and no stop has followed */
+	bool was_up;        /* the unit, when the stop began */
+	bool is_undeclared; /* the unit was started before the record had its data */
+	bool says_wait;     /* the record is to say that the check takes long */
 	bool has_said_wait;
 
 	/* One call of the helper at a time. A start or a stop cancels any other. */

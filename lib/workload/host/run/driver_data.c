@@ -298,6 +298,7 @@ static void start(struct blx__agent_call *call, const struct blx__tree *tree)
 	PRE(data->start_phase == BLX__DATA_IDLE && data->stop_phase == BLX__DATA_IDLE);
 	blx__agent_data_hang_up(data);
 	data->is_overtaken = false;
+	data->is_undeclared = false;
 	data->has_said_wait = false;
 	data->plan = blx__data_plan_start(&data->wish,
 		call->was_up && call->unit.verb == BLX_UNIT_START, blx__agent_covers(entry));
@@ -369,6 +370,20 @@ static void stop(struct blx__agent_call *call)
 	}
 }
 
+/* Only a start gives a unit its parts, its second permit and its note, so a unit that runs gets
+ * another one. A host that would fail it leaves the unit alone, and reports what it lacks. */
+static void bind_declared(struct blx__agent_data *data)
+{
+	struct blx__agent_entry *entry = data->entry;
+	char why[BLX__DETAIL_MAX];
+
+	if (data->is_undeclared && blx__agent_is_answered(entry) && entry->refused.code == 0 &&
+		!blx__agent_is_unfit(entry, why)) {
+		data->is_undeclared = false;
+		entry->set_up = 0;
+	}
+}
+
 static void resume(struct blx__agent_entry *entry)
 {
 	struct blx__agent_data *data = entry->data;
@@ -386,6 +401,7 @@ static void resume(struct blx__agent_entry *entry)
 			blx__data_fate_of(&data->written, &data->wish) != BLX__STAMP_IS_DUE) {
 			data->written.stamp.id = 0;
 		}
+		bind_declared(data);
 		blx__data_survey_resume(data);
 	}
 }
