@@ -25,10 +25,10 @@
 #define PROGRESS_MS 500
 #define RSH_SIZE    (PATH_MAX + 32)
 
+static const char exclude_stamps[] = "--exclude=/" BLX__STAMP_FILE "*";
+
 /* What data_is_content() leaves out. */
-#define EXCLUDES                                                                                   \
-	"--exclude=/" BLX__STAMP_FILE "*", "--exclude=/lost+found", "--exclude=/.snapshot",        \
-		"--exclude=/.zfs"
+#define EXCLUDES exclude_stamps, "--exclude=/lost+found", "--exclude=/.snapshot", "--exclude=/.zfs"
 
 /* Both sides need these. The last one compares times to the nanosecond. */
 #define OPTIONS "-lHogDtpAXrxS", "--delete-before", "-@-1"

@@ -45,3 +45,10 @@ when an operator migrates web with its data to b
 then the migration of web succeeded within 12 s
 when an operator starts web
 then web runs on b within 3 s
+
+# Without the record, a first start prefers no empty directory to a copy that a move has flagged.
+when the directory /w on a gets a snapshot as /x on a
+given new is defined data {"path":"/x"}
+when an operator starts new
+then new says has a copy from a move within 5 s
+then new runs nowhere for 10 s

@@ -87,6 +87,20 @@ Test(data, a_recovery_trusts_no_replica_and_no_acceptance, .init = begin, .fini 
 	blx__free(text);
 }
 
+Test(data, a_recovery_lets_no_flagged_copy_pass, .init = begin, .fini = end)
+{
+	char *text = NULL;
+
+	cr_assert_eq(blx__record_recover(
+			     write_with("/:services/db", "'data_stamp':{'id':7,'serial':3,'node':'"
+							 "a','identity':'moved'}," ONLY_A),
+			     &text),
+		0);
+	cr_assert_not_null(strstr(text, "data_stamp"));
+	cr_assert_null(strstr(text, "moved"));
+	blx__free(text);
+}
+
 Test(data, the_filter_of_units_knows_the_parts, .init = begin, .fini = end)
 {
 	struct blx__unit_filter filter = {.bits = NULL};
