@@ -24,7 +24,9 @@ static struct drbd drbd_init(struct ctx *ctx, const char *resource)
 
 static int drbd_finish(struct drbd *drbd, bool ok)
 {
-	if (!ok) {
+	if (!ok && drbd->ctx->json) {
+		(void)fail_with(drbd->ctx, BLX_EFAILED, "DRBD %s: %s", drbd->resource, drbd->why);
+	} else if (!ok) {
 		drbd_report(drbd);
 	}
 	blx_record_free(drbd->record);

@@ -34,7 +34,7 @@ bool drbd_log(struct drbd *drbd, const char *format, ...)
 	if (drbd->uses_syslog) {
 		syslog(LOG_WARNING, "DRBD %s: %s", drbd->resource, line);
 	}
-	(void)fprintf(stderr, "DRBD %s: %s\n", drbd->resource, line);
+	hint(drbd->ctx, "DRBD %s: %s", drbd->resource, line);
 	return true;
 }
 
