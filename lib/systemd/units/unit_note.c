@@ -33,12 +33,8 @@
 static struct blx__note_dir *dir_of(
 	const struct blx__unit_manager *manager, const char *unit, struct blx__note_dir *dir)
 {
-	const struct blx__unit_bus *bus = manager->owner;
-
-	return !bus->holds_nothing && manager->name[0] == '\0' &&
-			       (bus->manager == NULL || strcmp(bus->manager, "system") == 0)
-		       ? blx__note_dir(dir, bus->run_dir, unit)
-		       : NULL;
+	return blx__parts_are_possible(manager) ? blx__note_dir(dir, manager->owner->run_dir, unit)
+						: NULL;
 }
 
 bool blx__unit_has_note(const struct blx__unit_manager *manager, const char *unit)
