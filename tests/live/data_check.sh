@@ -156,4 +156,6 @@ until_true 30 runs_again
 net_mend 2
 host_back 2
 b svc stop late --wait
-! is_active run-late.mount && ! is_active role.service || fail "a part has outlasted the stop"
+for part in run-late.mount role.service; do
+	! is_active $part || fail "$part has outlasted the stop"
+done
