@@ -17,7 +17,7 @@ let
   setting = name: default: text (cfg.settings.${name} or default);
   runsServices = builtins.elem (setting "services" false) [ "yes" "true" "on" "1" "t" "y" ];
 
-  hasData = builtins.any (line: builtins.match " *data +.*" line != null) cfg.allow;
+  copiesData = builtins.any (line: builtins.match " *data +[^#]* copy=yes( .*)?" line != null) cfg.allow;
   migrationPorts = builtins.match "([0-9]+)-([0-9]+)" (setting "migration-ports" "7410-7469");
 
   # The patterns of /etc/blixard.units are those of a shell.
@@ -71,7 +71,7 @@ in
     openFirewall = lib.mkOption {
       type = lib.types.bool;
       default = false;
-      description = "Whether to open the port in the firewall, and with microvms.enable or a data line in allow the ports of migrations.";
+      description = "Whether to open the port in the firewall, and with microvms.enable or a data line with copy=yes in allow the ports of migrations.";
     };
   };
 
@@ -119,7 +119,7 @@ in
     environment.etc."blixard.units".text = lib.concatMapStrings (line: line + "\n") cfg.allow;
     networking.firewall.allowedTCPPorts = lib.optional cfg.openFirewall cfg.port;
     networking.firewall.allowedTCPPortRanges =
-      lib.optional (cfg.openFirewall && (cfg.microvms.enable || hasData) && migrationPorts != null) {
+      lib.optional (cfg.openFirewall && (cfg.microvms.enable || copiesData) && migrationPorts != null) {
         from = lib.toInt (builtins.elemAt migrationPorts 0);
         to = lib.toInt (builtins.elemAt migrationPorts 1);
       };
@@ -137,7 +137,7 @@ in
     systemd.tmpfiles.packages = [ cfg.package ];
     systemd.sockets.blixard-agentd.wantedBy = [ "sockets.target" ];
     systemd.sockets.blixard-data.wantedBy = [ "sockets.target" ];
-    systemd.services."blixard-data@".path = lib.optional hasData pkgs.rsync;
+    systemd.services."blixard-data@".path = lib.optional copiesData pkgs.rsync;
     systemd.sockets.blixard-logs.wantedBy = [ "sockets.target" ];
     systemd.services.blixard = {
       wantedBy = [ "multi-user.target" ];

@@ -150,15 +150,16 @@ static int data_sync_and_stamp(struct data *data)
 static const struct verb {
 	const char *name;
 	int (*perform)(struct data *data);
+	bool copies; /* it needs copy=yes in the host's list */
 } verbs[] = {
-	{"survey", data_survey},
-	{"stamp", data_stamp},
-	{"close", data_sync_and_stamp},
-	{"can-send", data_can_send},
-	{"can-receive", data_can_receive},
-	{"send", data_send},
-	{"receive", data_receive},
-	{NULL, NULL},
+	{"survey", data_survey, false},
+	{"stamp", data_stamp, false},
+	{"close", data_sync_and_stamp, false},
+	{"can-send", data_can_send, true},
+	{"can-receive", data_can_receive, true},
+	{"send", data_send, true},
+	{"receive", data_receive, true},
+	{NULL, NULL, false},
 };
 
 /* ---- the request ----------------------------------------------------------------- */
@@ -211,10 +212,11 @@ static int read_claim(struct request *request, struct blx__data_claim *ret_claim
 	return rv;
 }
 
-static int check_list(const struct data *data)
+static int check_list(const struct data *data, bool copies)
 {
 	blx_error why = BLX_ERROR_INIT;
 	const char *drbd = request_text(data->request, "drbd");
+	const char *unit = request_text(data->request, "unit");
 	struct blx__allow_list *list;
 	char line[BLX__DETAIL_MAX];
 	char path[PATH_MAX];
@@ -227,12 +229,12 @@ static int check_list(const struct data *data)
 	}
 	rv = blx__allow_list_update(list, &why);
 	if (rv == 0) {
-		rv = blx__allow_list_check_data(
-			list, data->claim.path, drbd, request_text(data->request, "unit"), &why);
+		rv = copies ? blx__allow_list_check_copy(list, data->claim.path, unit, &why)
+			    : blx__allow_list_check_data(list, data->claim.path, drbd, unit, &why);
 	} else if (access(path, F_OK) != 0) { /* a member that is root needs no list otherwise */
 		blx__allow_data_line(data->claim.path, drbd, line, sizeof line);
-		(void)blx__error_set(
-			&why, rv, "%.100s is missing; it needs the line \"%s\"", path, line);
+		(void)blx__error_set(&why, rv, "%.100s is missing; it needs the line \"%s%s\"",
+			path, line, copies ? " copy=yes" : "");
 	}
 	blx__allow_list_destroy(list);
 	return rv != 0 ? request_fail(data->request, rv, "%s", why.message) : 0;
@@ -253,7 +255,7 @@ int data_serve(struct request *request, const char *etc)
 			"blixard-helper does not know the verb; upgrade it on this host");
 	}
 	rv = read_claim(request, &data.claim);
-	rv = rv != 0 ? rv : check_list(&data);
+	rv = rv != 0 ? rv : check_list(&data, verb->copies);
 	rv = rv != 0 ? rv : verb->perform(&data);
 	data_close(&data); /* before the answer, because an unmount may follow it at once */
 	data_unlock(&data);

@@ -36,6 +36,8 @@ static void check_rules(const struct blx__allow_rules *rules)
 		FUZZ_ALWAYS(rule->pattern[0] != '\0' && strlen(rule->user) < BLX__USER_NAME_SIZE);
 		FUZZ_ALWAYS(rule->user[0] == '\0' || rule->kind == BLX__ALLOW_COMMAND ||
 			    rule->kind == BLX__ALLOW_DATA);
+		FUZZ_ALWAYS(!rule->may_copy ||
+			    (rule->kind == BLX__ALLOW_DATA && rule->user[0] == '\0'));
 	}
 	FUZZ_ALWAYS(blx__allow_rules_extend(rules, rules));
 	for (int kind = 0; is_cheap(rules) && kind <= BLX__ALLOW_DATA; kind++) {
@@ -50,6 +52,8 @@ static void check_rules(const struct blx__allow_rules *rules)
 				    "a.service") == NULL);
 		rule = blx__allow_rules_find_data(rules, "/srv/a", "r0", "a.service");
 		FUZZ_ALWAYS(rule == NULL || strcmp(rule->user, "r0") == 0);
+		rule = blx__allow_rules_find_copy(rules, "/srv/a", "a.service");
+		FUZZ_ALWAYS(rule == NULL || rule->may_copy);
 		FUZZ_ALWAYS(
 			blx__allow_rules_find_data(rules, "/srv/..", NULL, "a.service") == NULL);
 	}
@@ -76,6 +80,8 @@ static void seed(void)
 		"unit a* service=a*\r\ncommand '/opt/a/*' unit=a* user=a\r\nuser 1000 unit=b*\r\n"
 		"address fd00::5 unit=a.service\r\nenv PATH unit=a\r\ncredential * unit=a*");
 	fuzz_seed_text("data", "data /srv/*\ndata /srv/a drbd=r0 unit=a*\ndata /srv/\ndata srv\n");
+	fuzz_seed_text(
+		"copy", "data /srv/* copy=no\ndata /srv/a drbd=r0\ndata /srv/a copy=yes unit=a*\n");
 	fuzz_seed_text("mistakes",
 		"credentials pw\ncommand sh\nuser root\naddress 10.*\nunit\n"
 		"env A units=a\nenv A unit=\nenv A b\ncommand /a user=-\nunit \"a\n");

@@ -51,7 +51,7 @@ class Host:
         self.test, self.etc, self.prefix = test, etc, []
         self.dir = etc / "disk" / "db"
         self.dir.parent.mkdir(parents=True)
-        (etc / "blixard.units").write_text(f"data {self.dir} unit=db.service\n")
+        (etc / "blixard.units").write_text(f"data {self.dir} copy=yes unit=db.service\n")
         self.claim = {"service": "db", "node": node, "unit": "db.service", "kind": 1,
                       "path": str(self.dir), "migration": "m1", "host": "127.0.0.1"}
 
@@ -313,6 +313,22 @@ class Refusals(Hosts):
         self.listen(**fields)
         self.fails(self.a.ask("send"), text)
         self.assertEqual(self.a.refusal(), PASSES)
+
+    def test_each_side_needs_copy_in_its_list(self):
+        self.listen()
+        self.receiver.close()
+        stamp = (self.a.dir / ".blixard-data").read_bytes()
+        for host, verbs in (self.a, ["can-send", "send"]), (self.b, ["can-receive", "receive"]):
+            (host.etc / "blixard.units").write_text(f"data {host.dir.parent}/* unit=db*\n")
+            line = f"data {host.dir} copy=yes unit=db*"
+            for verb in verbs:
+                self.fails(host.ask(verb, last=True, replace=True), f'add the line "{line}"')
+            with (host.etc / "blixard.units").open("a") as file:
+                print(line, file=file)
+        self.assertEqual((self.a.dir / ".blixard-data").read_bytes(), stamp)
+        self.assertFalse(self.b.dir.exists())
+        self.copy()
+        self.is_copied()
 
     def test_other_files_need_replace(self):
         self.b.dir.mkdir()

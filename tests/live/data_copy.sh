@@ -41,6 +41,17 @@ pid=$(main_pid 1)
 echo "-- refusals leave the service running"
 expect 5 "blixard svc migrate db --to n2 --copy-data" b svc migrate db --to n2
 expect 2 "require --copy-data" b svc migrate db --to n2 --replace
+allow_copy() { host_in "$1" sh -c "echo 'data $db copy=yes' >>/etc/blixard.units"; }
+line="add the line \"data $db copy=yes\""
+allow_copy 2
+expect 1 "n1: /etc/blixard.units allows no copy; $line" b svc migrate db --to n2 --copy-data --wait
+allow_copy 1
+b node drain n2
+expect 6 "to n3: /etc/blixard.units allows no copy; $line" host_on 3 --timeout 4s node drain n1 --copy-data --wait
+b node undrain n1
+b node undrain n2
+host_in 3 test ! -e $db
+allow_copy 3
 host_in 3 sh -ec "mkdir $db; echo precious >$db/other"
 expect 1 "--replace" b svc migrate db --to n3 --copy-data --wait
 

@@ -89,6 +89,17 @@ static void explain_placement(struct cause *cause, bool copies_data)
 	blx_place_model_free(model);
 }
 
+/* Prefers the words of the host that has refused a copy, or failed in it. They end with the remedy,
+ * for which the message has no space behind the leader's words. */
+static const char *error_of(const struct blx__migration *ended)
+{
+	if (ended->error_reason == BLX_REASON_COPY_FAILED && ended->copy_error[0] != '\0') {
+		return ended->copy_error;
+	}
+	return ended->copy_disks && ended->answer_reason == BLX_REASON_REFUSED ? ended->answer
+									       : ended->error;
+}
+
 /* The ids of migrations begin with their time, so the service's last entry is its latest. */
 static void explain_history(struct cause *cause)
 {
@@ -112,8 +123,8 @@ static void explain_history(struct cause *cause)
 		is_found = strcmp(ended->service, cause->name) == 0;
 		if (is_found && ended->error_reason != BLX_REASON_NONE) {
 			(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
-				"%.63s: its last migration, to %.32s: %.130s", cause->name,
-				ended->to, ended->error);
+				"%.63s: its last migration, to %.32s: %.134s", cause->name,
+				ended->to, error_of(ended));
 		}
 		blx__record_clear(BLX_RECORD_MIGRATED, ended);
 	}

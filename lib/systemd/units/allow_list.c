@@ -267,6 +267,27 @@ int blx__allow_list_check_data(const struct blx__allow_list *list, const char *p
 		unit, line);
 }
 
+/* The line that it advises keeps the scope of the line that allows the data. */
+int blx__allow_list_check_copy(
+	const struct blx__allow_list *list, const char *path, const char *unit, blx_error *error)
+{
+	const struct blx__allow_rule *rule =
+		blx__allow_list_find(list, BLX__ALLOW_DATA, path, unit);
+	const char *scope = rule != NULL ? rule->scope : "";
+	char line[BLX_ERROR_MESSAGE_SIZE];
+
+	if ((list->choice == BLX__LIST_BOTH &&
+		    blx__allow_rules_find_copy(&list->file.rules, path, unit) != NULL) ||
+		(list->choice != BLX__LIST_NONE &&
+			blx__allow_rules_find_copy(&list->kept.rules, path, unit) != NULL)) {
+		return 0;
+	}
+	blx__allow_data_line(path, NULL, line, sizeof line);
+	return blx__error_set(error, BLX_EPERM,
+		"%.100s allows no copy; add the line \"%.200s copy=yes%s%.100s\"", list->path, line,
+		scope[0] != '\0' ? " unit=" : "", scope);
+}
+
 struct blx__allow_list *blx__allow_list_create(const char *path, const char *kept_path)
 {
 	struct blx__allow_list *list = blx__calloc(1, sizeof *list);

@@ -50,6 +50,10 @@ const struct blx__allow_rule *blx__allow_list_find(const struct blx__allow_list 
 int blx__allow_list_check_data(const struct blx__allow_list *list, const char *path,
 	const char *drbd, const char *unit, blx_error *error);
 
+/* The same by blx__allow_rules_find_copy(). */
+int blx__allow_list_check_copy(
+	const struct blx__allow_list *list, const char *path, const char *unit, blx_error *error);
+
 /* Replaces the kept copy, and syncs it. After a failure there is none, because the former copy may
  * allow what the operator has revoked. Any thread. */
 int blx__allow_copy_save(

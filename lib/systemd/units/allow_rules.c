@@ -22,7 +22,7 @@ static const char *const keywords[] = {
 
 static const struct {
 	const char *form;
-	const char *options[3]; /* the first is the scope */
+	const char *options[4]; /* the first is the scope */
 } kinds[] = {
 	{"\"unit PATTERN [service=PATTERN]\", such as unit web-*.service", {"service"}},
 	{"\"command /PATTERN [user=NAME] [unit=PATTERN]\", such as command /usr/lib/jobs/*",
@@ -31,7 +31,8 @@ static const struct {
 	{"\"address IP[/PREFIX] [unit=PATTERN]\", such as address 10.0.0.48/28", {"unit"}},
 	{"\"env PATTERN [unit=PATTERN]\", such as env DB_*", {"unit"}},
 	{"\"credential PATTERN [unit=PATTERN]\", such as credential db-password", {"unit"}},
-	{"\"data /PATTERN [drbd=NAME] [unit=PATTERN]\", such as data /srv/db", {"unit", "drbd"}},
+	{"\"data /PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]\", such as data /srv/db",
+		{"unit", "drbd", "copy"}},
 };
 
 const char *blx__allow_keyword(enum blx__allow_kind kind)
@@ -55,6 +56,8 @@ struct line {
 	const char *pattern; /* NULL: the line has no rule */
 	const char *user;
 	const char *scope;
+	bool has_copy; /* the option, with either value */
+	bool may_copy;
 };
 
 static bool user_ok(const char *name)
@@ -122,10 +125,17 @@ static int line_take_option(
 		}
 		line->scope = value;
 	} else if (options[1] != NULL && strcmp(name, options[1]) == 0) {
-		if (line->user[0] != '\0' || !user_ok(value)) {
+		if (line->user[0] != '\0' || line->may_copy || !user_ok(value)) {
 			return line_refuse(reader, line, word, NULL, error);
 		}
 		line->user = value;
+	} else if (options[2] != NULL && strcmp(name, options[2]) == 0) {
+		line->may_copy = strcmp(value, "yes") == 0;
+		if (line->has_copy ||
+			(line->may_copy ? line->user[0] != '\0' : strcmp(value, "no") != 0)) {
+			return line_refuse(reader, line, word, NULL, error);
+		}
+		line->has_copy = true;
 	} else {
 		return line_refuse(reader, line, name, options, error);
 	}
@@ -194,8 +204,8 @@ static int rules_add(struct blx__allow_rules *rules, const struct line *line)
 	memcpy(copy, line->pattern, pattern);
 	memcpy(copy + pattern, line->user, user);
 	memcpy(copy + pattern + user, line->scope, scope);
-	rules->list[rules->count++] =
-		(struct blx__allow_rule){line->kind, copy, copy + pattern, copy + pattern + user};
+	rules->list[rules->count++] = (struct blx__allow_rule){
+		line->kind, copy, copy + pattern, copy + pattern + user, line->may_copy};
 	return 0;
 }
 
@@ -344,6 +354,20 @@ const struct blx__allow_rule *blx__allow_rules_find_data(
 	return NULL;
 }
 
+const struct blx__allow_rule *blx__allow_rules_find_copy(
+	const struct blx__allow_rules *rules, const char *path, const char *unit)
+{
+	for (size_t i = 0; i < rules->count; i++) {
+		const struct blx__allow_rules one = {.list = &rules->list[i], .count = 1};
+
+		if (one.list->may_copy &&
+			blx__allow_rules_find_data(&one, path, NULL, unit) != NULL) {
+			return one.list;
+		}
+	}
+	return NULL;
+}
+
 void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, size_t size)
 {
 	const char *quote = strpbrk(path, " \t") != NULL ? "'" : "";
@@ -356,7 +380,8 @@ void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, si
 static bool rule_is(const struct blx__allow_rule *a, const struct blx__allow_rule *b)
 {
 	return a->kind == b->kind && strcmp(a->pattern, b->pattern) == 0 &&
-	       strcmp(a->user, b->user) == 0 && strcmp(a->scope, b->scope) == 0;
+	       strcmp(a->user, b->user) == 0 && strcmp(a->scope, b->scope) == 0 &&
+	       a->may_copy == b->may_copy;
 }
 
 bool blx__allow_rules_extend(

@@ -8,7 +8,7 @@
  *	address IP[/PREFIX] [unit=PATTERN]
  *	env PATTERN [unit=PATTERN]
  *	credential PATTERN [unit=PATTERN]
- *	data PATTERN [drbd=NAME] [unit=PATTERN]
+ *	data PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]
  *
  * The last option is the line's scope: the line counts only for such units, or services. Pure.
  */
@@ -38,6 +38,7 @@ struct blx__allow_rule {
 	char *pattern;     /* owned; the next two are in the same allocation */
 	const char *user;  /* empty: as the manager runs it. Of data: the DRBD resource, if any */
 	const char *scope; /* empty: all */
+	bool may_copy;     /* of data: a migration may read and replace the directory */
 };
 
 /* Zeroed: no rules. */
@@ -67,6 +68,10 @@ const struct blx__allow_rule *blx__allow_rules_find(const struct blx__allow_rule
  * the line must name; NULL or empty: none, and the line must name none. NULL: no line does. */
 const struct blx__allow_rule *blx__allow_rules_find_data(
 	const struct blx__allow_rules *rules, const char *path, const char *drbd, const char *unit);
+
+/* Like that for local data, but the line must also allow copies. */
+const struct blx__allow_rule *blx__allow_rules_find_copy(
+	const struct blx__allow_rules *rules, const char *path, const char *unit);
 
 /* Writes the line that would allow such data. */
 void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, size_t size);

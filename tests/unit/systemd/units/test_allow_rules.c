@@ -79,6 +79,17 @@ Test(allow_rules, data_needs_a_line_with_its_path_and_its_resource, .fini = end)
 	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/db", NULL, "b.service"));
 }
 
+Test(allow_rules, a_copy_needs_a_line_that_says_so, .fini = end)
+{
+	cr_assert_eq(parse("data /srv/*\ndata /srv/a copy=yes unit=a*\ndata /srv/b copy=no\n"), 0);
+	cr_assert_not_null(blx__allow_rules_find_copy(&rules, "/srv/a", "a.service"));
+	cr_assert_null(blx__allow_rules_find_copy(&rules, "/srv/a", "b.service"));
+	cr_assert_null(blx__allow_rules_find_copy(&rules, "/srv/b", "a.service"));
+	cr_assert_null(blx__allow_rules_find_copy(&rules, "/srv/c", "a.service"));
+	cr_assert_eq(parse("data /srv/a copy=yes"), 0);
+	cr_assert_not_null(blx__allow_rules_find_data(&rules, "/srv/a", NULL, "a.service"));
+}
+
 Test(allow_rules, a_unit_with_a_service_is_only_for_such_services, .fini = end)
 {
 	cr_assert_eq(parse("unit b-*.service service=b-*\nunit pg.service service=b-db\n"), 0);
@@ -101,8 +112,10 @@ Test(allow_rules, a_mistake_in_an_option_is_an_error, .fini = end)
 {
 	static const char *const lines[] = {"env A unit=", "env A unit", "env A unit=a* unit=b*",
 		"env A unit = a*", "env A user=a", "env A service=a", "unit a* unit=a*",
-		"a* service=a", "env A unit=\"a*\"", "env A unit=a*,b*",
-		"command /a user=a user=b"};
+		"a* service=a", "env A unit=\"a*\"", "env A unit=a*,b*", "command /a user=a user=b",
+		"command /a copy=yes", "env A copy=yes", "data /a copy",
+		"data /a copy=", "data /a copy=ye", "data /a copy=no copy=yes",
+		"data /a drbd=r0 copy=yes", "data /a copy=yes drbd=r0"};
 
 	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
 		cr_assert_eq(parse(lines[i]), BLX_EINVAL, "%s", lines[i]);
