@@ -38,3 +38,12 @@ when host c shuts down
 then db runs on a within 5 s
 when an operator migrates db to b
 then the migration of db failed: is an old copy within 3 s
+
+# A target whose check is slow gets as much time as a start.
+when host c boots
+when 15 s pass
+when the storage of c is hung
+when an operator migrates db to c
+then db runs on a for 8 s
+when the storage of c is sound
+then db runs on c within 5 s

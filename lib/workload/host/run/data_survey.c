@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SURVEY_TIMEOUT_MS 5000
+#define SURVEY_TIMEOUT_MS 30000 /* as the check of a start */
 #define SYNC_TIMEOUT_MS   60000
 
 /* How long a survey answers questions. Those who ask repeat their question until it is done. */
