@@ -76,3 +76,16 @@ when 1 s pass
 when the member of a restarts
 when the storage of a is sound
 then db runs on a within 5 s
+
+# The record no longer blames the storage while the unit itself takes long to start.
+when an operator stops db
+then db is Stopped within 2 s
+when the storage of a is hung
+when an operator starts db
+then db says waits for the check of /d on a within 5 s
+given the calls for db wait on a
+when the storage of a is sound
+then db has no explanation within 2 s
+then db runs nowhere for 2 s
+when db is repaired on a
+then db runs on a within 5 s

@@ -139,6 +139,10 @@ void blx__agent_data_report(struct blx__agent_entry *entry, struct blx__service 
 	}
 	if (has_stamp_due(data)) {
 		blx__data_record(&data->written, service);
+		if (data->written.is_for_start && data->has_said_wait &&
+			service->reason == BLX_REASON_NO_DATA) { /* the wait is over */
+			(void)blx__service_explain(service, BLX_REASON_NONE, "");
+		}
 	}
 	if (data->says_wait && data->start_phase == BLX__DATA_CHECKING) {
 		(void)snprintf(text, sizeof text,
