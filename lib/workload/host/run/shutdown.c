@@ -17,7 +17,7 @@
  * hang, and ends before the 30 s of blixard.service. */
 #define ANSWER_NS (15 * BLX__NS_PER_S)
 
-/* How long the handover waits for a leader, at least, and for a manager that is silent. */
+/* How long the handover waits for a leader, at least, and for a manager that is lost. */
 #define PATIENCE_NS (3 * BLX__NS_PER_S)
 #define ELECTIONS   3
 
@@ -168,7 +168,9 @@ static bool is_awaited(
 	const struct blx__agent_wish *wish = &entry->wish;
 	const struct blx__shutdown_probe *user = user_find(shutdown, entry->manager);
 	bool is_reported = wish->seen == BLX_SERVICE_STOPPED || wish->seen == BLX_SERVICE_FAILED;
-	bool is_silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= PATIENCE_NS &&
+	/* The handover itself renews the watch, which must then gate the unit. */
+	uint64_t patience_ns = entry->watching && !entry->known ? ANSWER_NS : PATIENCE_NS;
+	bool is_silent = !blx__agent_is_answered(entry) && now - entry->silent_ns >= patience_ns &&
 			 (user == NULL || !user->was_up);
 
 	return (wish->owned || wish->left || (wish->here && !is_reported)) && !is_silent &&

@@ -235,6 +235,22 @@ Test(stop_of_member, it_gives_up_on_a_manager_that_hangs)
 	cr_assert_not(waits_after(15));
 }
 
+Test(stop_of_member, it_waits_for_a_slow_read_of_a_unit_but_not_for_a_lost_one)
+{
+	const struct blx__shutdown_view view = {
+		.can_announce = true, .has_leader = true, .announced_at = 1};
+
+	run("", BLX_UNIT_INACTIVE);
+	tell(fake.target, BLX_UNIT_INACTIVE, true);
+	blx__agent_forget(fake.unit->data);
+	cr_assert(waits_after(10));
+	blx__shutdown_step(&handover, &view);
+	cr_assert(blx__shutdown_delays_stop(&handover, fleet.now_ns));
+	tell(fake.unit, BLX_UNIT_LOST, false);
+	blx__shutdown_step(&handover, &view);
+	cr_assert_not(blx__shutdown_delays_stop(&handover, fleet.now_ns));
+}
+
 Test(stop_of_member, it_waits_for_a_slow_loop_but_not_for_one_that_hangs)
 {
 	run("", BLX_UNIT_INACTIVE);
