@@ -800,6 +800,11 @@ bool cluster_gate_allows(const char *service, const char *host)
 	       fleet.now_ns < known_host(host)->base.hold_until_ns;
 }
 
+uint64_t cluster_kills(const char *name)
+{
+	return known_host(name)->base.agent.measures.kills;
+}
+
 bool cluster_has_tap(const char *name)
 {
 	const struct host *host = known_host(name);

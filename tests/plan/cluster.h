@@ -109,6 +109,8 @@ const char *cluster_started_with(const char *service, const char *host);
 bool cluster_gate_allows(const char *service, const char *host);
 /* Returns whether a VM has a tap there, also a VM without a record. */
 bool cluster_has_tap(const char *host);
+/* Counts the stops by SIGKILL since the start of its member. */
+uint64_t cluster_kills(const char *host);
 /* Counts how often the guest has booted, on all hosts. */
 unsigned cluster_boots(const char *vm);
 /* Returns a service, not a shared one, that has run in two places at once; NULL: none has. */

@@ -314,6 +314,11 @@ static bool host_has_no_record(char **args)
 	return record == NULL;
 }
 
+static bool host_has_killed(char **args)
+{
+	return cluster_kills(args[0]) == strtoul(args[1], NULL, 10);
+}
+
 static bool host_has_tap(char **args)
 {
 	return cluster_has_tap(args[0]);
@@ -443,6 +448,7 @@ const struct fact facts[] = {
 	{"host * has no lease: ...", host_lacks_lease},
 	{"host * has a lease", host_has_lease},
 	{"host * has no record", host_has_no_record},
+	{"host * has killed * times", host_has_killed},
 	{"host * has a tap", host_has_tap},
 	{"host * has no tap", host_has_no_tap},
 	{"the recovery is over", recovery_is_over},

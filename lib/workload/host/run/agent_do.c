@@ -242,6 +242,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;
 	entry->lapsed = false;
+	entry->stop_failed = entry->stop_failed && call->was_up; /* a new run gets a clean stop */
 	entry->has_address = call->setup.address != NULL;
 	entry->may_lack_address = false;
 	entry->revivals = entry->wish.stays && !blx__agent_covers(entry) ? entry->revivals + 1 : 0;
