@@ -5,6 +5,7 @@ lib_helper = static_library('blx-helper',
   files(
     'balloon.c',
     'blocks.c',
+    'confine.c',
     'console.c',
     'copy.c',
     'data.c',

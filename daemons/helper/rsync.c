@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "rsync.h"
 
+#include "confine.h"
 #include "qmp.h"
 
 #include "store/record/service/data_dir.h"
@@ -9,7 +10,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <linux/landlock.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,6 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -38,10 +37,11 @@ static const char exclude_stamps[] = "--exclude=/" BLX__STAMP_FILE "*";
 
 struct child {
 	char program[PATH_MAX];
+	char helper[PATH_MAX]; /* its remote shell; empty: none */
 	pid_t pid;
 	int dir_fd;
-	int fds[4]; /* its standard input, output and error, and RSH_FD; -1: none */
-	bool is_confined;
+	int fds[4];  /* its standard input, output and error, and RSH_FD; -1: none */
+	bool writes; /* to its directory */
 };
 
 static int find(struct request *request, char ret_program[PATH_MAX])
@@ -68,6 +68,20 @@ int rsync_check(struct request *request)
 	return find(request, program);
 }
 
+/* rsync may not follow /proc/PID/exe of a process that has changed its user. An upgrade may have
+ * replaced the program since it began. */
+static void find_helper(char ret_program[PATH_MAX])
+{
+	char *deleted;
+
+	memset(ret_program, 0, PATH_MAX);
+	(void)!readlink("/proc/self/exe", ret_program, PATH_MAX - 1);
+	deleted = strstr(ret_program, " (deleted)");
+	if (deleted != NULL) {
+		*deleted = '\0';
+	}
+}
+
 static void close_fds(int *fds, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -79,26 +93,6 @@ static void close_fds(int *fds, size_t count)
 }
 
 /* ---- the child ------------------------------------------------------------------ */
-
-/* Lets the process write only below its working directory, if the kernel has Landlock. Its first
- * version would forbid hard links between directories, and so refuses this set of rights. */
-static void confine(void)
-{
-	const uint64_t refer = UINT64_C(1) << 13; /* Linux 5.19 */
-	const uint64_t writes = (refer - 1) & ~(uint64_t)(LANDLOCK_ACCESS_FS_EXECUTE |
-							  LANDLOCK_ACCESS_FS_READ_FILE |
-							  LANDLOCK_ACCESS_FS_READ_DIR);
-	struct landlock_ruleset_attr handled = {.handled_access_fs = writes | refer};
-	struct landlock_path_beneath_attr beneath = {
-		.allowed_access = writes | refer, .parent_fd = open(".", O_PATH | O_CLOEXEC)};
-	long rules = syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
-
-	if (rules >= 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-		syscall(SYS_landlock_add_rule, rules, LANDLOCK_RULE_PATH_BENEATH, &beneath, 0) ==
-			0) {
-		(void)syscall(SYS_landlock_restrict_self, rules, 0);
-	}
-}
 
 /* An empty environment keeps RSYNC_* and ~/.popt from adding options. */
 static void become(const struct child *child, pid_t parent, const char *const *argv)
@@ -118,9 +112,7 @@ static void become(const struct child *child, pid_t parent, const char *const *a
 			return;
 		}
 	}
-	if (child->is_confined) {
-		confine();
-	}
+	confine(child->program, child->helper, child->writes);
 	(void)execve(child->program, (char *const *)argv, (char *const *)environment);
 }
 
@@ -189,7 +181,7 @@ int rsync_receive(struct tunnel *tunnel, int dir_fd, struct rsync_outcome *ret_o
 {
 	static const char *const argv[] = {
 		"rsync", "--server", OPTIONS, CLIENT_FEATURES, EXCLUDES, ".", ".", NULL};
-	struct child child = {.dir_fd = dir_fd, .fds = {-1, -1, -1, -1}, .is_confined = true};
+	struct child child = {.dir_fd = dir_fd, .fds = {-1, -1, -1, -1}, .writes = true};
 	struct tunnel_relay relay = {.from = -1, .to = -1, .other = -1};
 	int rv = make_pair(tunnel->request, &relay.to, &child.fds[0]);
 
@@ -232,21 +224,6 @@ int rsync_rsh(void)
 	control.header.cmsg_type = SCM_RIGHTS;
 	memcpy(CMSG_DATA(&control.header), fds, sizeof fds);
 	return sendmsg(RSH_FD, &message, 0) == 1 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
-
-/* rsync may not follow /proc/PID/exe of a process that has changed its user. An upgrade may have
- * replaced the program since it began. */
-static void name_rsh(char ret_option[RSH_SIZE])
-{
-	char program[PATH_MAX] = "";
-	char *deleted;
-
-	(void)!readlink("/proc/self/exe", program, sizeof program - 1);
-	deleted = strstr(program, " (deleted)");
-	if (deleted != NULL) {
-		*deleted = '\0';
-	}
-	(void)snprintf(ret_option, RSH_SIZE, "--rsh='%s' rsh", program);
 }
 
 /* False: rsync has ended before it ran its remote shell. */
@@ -315,7 +292,8 @@ int rsync_send(struct tunnel *tunnel, int dir_fd, int64_t bandwidth, int64_t tot
 	int rsh_fd = -1;
 	int rv = make_pair(tunnel->request, &rsh_fd, &child.fds[RSH_FD]);
 
-	name_rsh(rsh);
+	find_helper(child.helper);
+	(void)snprintf(rsh, sizeof rsh, "--rsh='%s' rsh", child.helper);
 	(void)snprintf(limit, sizeof limit, "--bwlimit=%" PRId64, (bandwidth + 1023) / 1024);
 	child.fds[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	if (rv == 0) {

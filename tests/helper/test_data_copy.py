@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two helpers copy a real directory over loopback. As root, the test has its own mounts."""
+import ctypes
 import json
 import mmap
 import os
@@ -243,6 +244,39 @@ class Content(Hosts):
         self.a.claim["stamp"] = self.b.claim["stamp"] = self.a.ask("stamp", accepted=True)["stamp"]
         self.copy()
         self.assertEqual([*self.a.dir.iterdir(), *self.b.dir.iterdir()], [])
+
+
+class Confinement(Hosts):
+    def setUp(self):
+        if ctypes.CDLL(None).syscall(444, None, 0, 1) < 2:  # the version of Landlock
+            self.skipTest("the kernel confines nothing")
+        super().setUp()
+
+    def replace_rsync(self, host):
+        """Replaces rsync by a script that tells what it can open."""
+        (self.root / "other").write_text("x")
+        (self.root / "bin").mkdir()
+        (self.root / "bin" / "rsync").write_text(f"""#!/bin/sh
+            can=
+            true 2>&- <table && can="$can read"
+            true 2>&- >>table && can="$can write"
+            true 2>&- <{self.root}/other && can="$can read-outside"
+            true 2>&- >>{self.root}/other && can="$can write-outside"
+            echo "[$can ]" >&2
+            exit 1""")
+        (self.root / "bin" / "rsync").chmod(0o755)
+        self.b.dir.mkdir()
+        (self.b.dir / "table").write_text("x")
+        host.prefix = ["env", f"PATH={self.root}/bin"]
+        self.listen(replace=True)
+
+    def test_the_sender_only_reads_its_directory(self):
+        self.replace_rsync(self.a)
+        self.fails(self.a.ask("send"), "[ read ]")
+
+    def test_the_receiver_has_only_its_directory(self):
+        self.replace_rsync(self.b)
+        self.fails(self.a.ask("send"), "[ read write ]")
 
 
 class OnDisk(Hosts):
