@@ -2,13 +2,13 @@
 /* The mounts that a host's configuration has for a path: in its fstab, or as units. */
 #include "data.h"
 
+#include "systemd/units/guard/mounts.h"
+
 #include <limits.h>
 #include <mntent.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#define PLAIN_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789:_."
 
 static void find_in_fstab(struct data *data, const char *path, size_t mounted_len)
 {
@@ -36,26 +36,16 @@ static void find_in_fstab(struct data *data, const char *path, size_t mounted_le
 	}
 }
 
-/* The name of a mount unit is its path, escaped as systemd.unit(5) says. */
 static bool has_unit(const struct data *data, const char *path, size_t len)
 {
+	char unit[BLX_UNIT_NAME_SIZE];
 	char name[PATH_MAX];
-	size_t at = (size_t)snprintf(name, sizeof name, "%s/systemd/system/", data->etc);
 	struct stat status;
 
-	for (size_t i = 1; i < len && at + sizeof "\\x00.mount" < sizeof name; i++) {
-		if (path[i] == '/') {
-			name[at++] = '-';
-		} else if (strchr(PLAIN_BYTES, path[i]) != NULL && (i > 1 || path[i] != '.')) {
-			name[at++] = path[i];
-		} else {
-			at += (size_t)snprintf(name + at, 5, "\\x%02x", (unsigned char)path[i]);
-		}
-	}
-	if (at + sizeof ".mount" > sizeof name) {
+	if (!blx__mount_unit_of(path, len, unit)) {
 		return false;
 	}
-	memcpy(name + at, ".mount", sizeof ".mount");
+	(void)snprintf(name, sizeof name, "%s/systemd/system/%s", data->etc, unit);
 	return stat(name, &status) == 0 && S_ISREG(status.st_mode); /* not if it is masked */
 }
 

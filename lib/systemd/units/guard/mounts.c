@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/units/guard/mounts.h"
 
+#include "core/base/assert.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,6 +74,32 @@ bool blx__mounts_each(const char *path, blx__mount_cb *cb, void *data)
 	free(line); /* allocated by libc */
 	(void)fclose(file);
 	return ok;
+}
+
+/* As systemd-escape --path does. */
+bool blx__mount_unit_of(const char *path, size_t len, char ret_name[BLX_UNIT_NAME_SIZE])
+{
+	static const char plain[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:_.";
+	size_t at = 0;
+
+	PRE(path[0] == '/' && len > 1);
+
+	for (size_t i = 1; i < len; i++) {
+		if (at + sizeof "\\x2d.mount" > BLX_UNIT_NAME_SIZE) {
+			return false;
+		}
+		if (path[i] == '/') {
+			ret_name[at++] = '-';
+		} else if (strchr(plain, path[i]) != NULL && (i > 1 || path[i] != '.')) {
+			ret_name[at++] = path[i];
+		} else {
+			at += (size_t)snprintf(
+				ret_name + at, sizeof "\\x2d", "\\x%02x", (unsigned char)path[i]);
+		}
+	}
+	memcpy(ret_name + at, ".mount", sizeof ".mount");
+	return true;
 }
 
 bool blx__mount_point_of(const char *unit, char ret_point[PATH_MAX])

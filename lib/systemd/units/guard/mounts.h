@@ -3,8 +3,10 @@
 #ifndef BLX_SYS_GUARD_MOUNTS_H
 #define BLX_SYS_GUARD_MOUNTS_H
 
+#include <blixard/unit.h>
 #include <limits.h>
 #include <stdbool.h>
+#include <stddef.h>
 
 #define BLX__MOUNT_DEVICE_SIZE 24
 
@@ -20,6 +22,10 @@ typedef void blx__mount_cb(void *data, const struct blx__mount *mount);
 /* Calls cb for each mount but the triggers of automounts. path is that of a file in the format of
  * /proc/self/mountinfo. Returns false if it may have missed one. */
 bool blx__mounts_each(const char *path, blx__mount_cb *cb, void *data);
+
+/* Gives the name of the mount unit for the first len bytes of an absolute path. Returns false if
+ * that name would be too long. */
+bool blx__mount_unit_of(const char *path, size_t len, char ret_name[BLX_UNIT_NAME_SIZE]);
 
 /* Gives the directory that a mount unit is named after. Returns false for another unit. */
 bool blx__mount_point_of(const char *unit, char ret_point[PATH_MAX]);

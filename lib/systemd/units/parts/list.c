@@ -53,32 +53,6 @@ void blx__parts_list_of(const struct blx__unit_parts *parts, struct blx__parts_l
 	}
 }
 
-/* As systemd-escape --path does. */
-bool blx__parts_mount_name(const char *path, size_t len, char ret_name[BLX_UNIT_NAME_SIZE])
-{
-	static const char plain[] =
-		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:_.";
-	size_t at = 0;
-
-	PRE(path[0] == '/' && len > 1);
-
-	for (size_t i = 1; i < len; i++) {
-		if (at + sizeof "\\x2d.mount" > BLX_UNIT_NAME_SIZE) {
-			return false;
-		}
-		if (path[i] == '/') {
-			ret_name[at++] = '-';
-		} else if (strchr(plain, path[i]) != NULL && (i > 1 || path[i] != '.')) {
-			ret_name[at++] = path[i];
-		} else {
-			at += (size_t)snprintf(
-				ret_name + at, sizeof "\\x2d", "\\x%02x", (unsigned char)path[i]);
-		}
-	}
-	memcpy(ret_name + at, ".mount", sizeof ".mount");
-	return true;
-}
-
 void blx__part_drop_in_name(const char *unit, char ret_name[BLX__PART_DROP_IN_SIZE])
 {
 	(void)snprintf(ret_name, BLX__PART_DROP_IN_SIZE, BLX__PART_DROP_INS "%08" PRIx32 ".conf",

@@ -38,10 +38,6 @@ void blx__parts_list_add(struct blx__parts_list *list, const char *name);
 /* Gives all parts but the implicit mount, which only the host's units tell. */
 void blx__parts_list_of(const struct blx__unit_parts *parts, struct blx__parts_list *ret_list);
 
-/* Gives the name of the mount unit for the first len bytes of an absolute path. Returns false if
- * that name would be too long. */
-bool blx__parts_mount_name(const char *path, size_t len, char ret_name[BLX_UNIT_NAME_SIZE]);
-
 /* Returns whether units of this manager can have parts. */
 bool blx__parts_are_possible(const struct blx__unit_manager *manager);
 

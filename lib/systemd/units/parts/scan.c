@@ -2,6 +2,7 @@
 #include "systemd/units/parts/scan.h"
 
 #include "core/base/assert.h"
+#include "systemd/units/guard/mounts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,7 +63,7 @@ static void path_shorten(struct blx__parts_scan *scan)
 static bool next_mount(struct blx__parts_scan *scan)
 {
 	while (scan->path_len > 1 &&
-		!blx__parts_mount_name(scan->wanted->data_path, scan->path_len, scan->next)) {
+		!blx__mount_unit_of(scan->wanted->data_path, scan->path_len, scan->next)) {
 		path_shorten(scan);
 	}
 	if (scan->path_len <= 1 || blx__parts_list_has(&scan->list, scan->next)) {

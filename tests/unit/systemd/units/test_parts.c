@@ -7,6 +7,7 @@
 #include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
+#include "systemd/units/guard/mounts.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -443,9 +444,9 @@ Test(parts, a_path_is_escaped_as_by_systemd)
 	char long_path[300];
 	char name[BLX_UNIT_NAME_SIZE];
 
-	cr_assert(blx__parts_mount_name(path, strlen(path), name));
+	cr_assert(blx__mount_unit_of(path, strlen(path), name));
 	cr_assert_str_eq(name, "\\x2ea-b.c-d\\x20e\\x2d\\xc3\\xa4_:.mount");
 	memset(long_path, '-', sizeof long_path);
 	long_path[0] = '/';
-	cr_assert_not(blx__parts_mount_name(long_path, sizeof long_path, name));
+	cr_assert_not(blx__mount_unit_of(long_path, sizeof long_path, name));
 }
