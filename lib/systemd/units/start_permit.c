@@ -143,20 +143,15 @@ static int entry_revoke(const struct kept *kept, int dir_fd, const char *name, c
 /* Returns 0 or a negative errno. */
 static int dir_revoke(const struct kept *kept, int parent_fd, const char *name, const char *manager)
 {
-	int fd = blx__fd_openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0);
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	DIR *dir = blx__fd_opendir(parent_fd, name, 0);
 	const struct dirent *entry;
 	int rv = 0;
 
 	if (dir == NULL) {
-		rv = errno == ENOENT ? 0 : -errno;
-		if (fd >= 0) {
-			(void)close(fd);
-		}
-		return rv;
+		return errno == ENOENT ? 0 : -errno;
 	}
 	while (rv == 0 && (entry = readdir(dir)) != NULL) {
-		rv = entry_revoke(kept, fd, entry->d_name, manager);
+		rv = entry_revoke(kept, dirfd(dir), entry->d_name, manager);
 	}
 	(void)closedir(dir);
 	return rv;

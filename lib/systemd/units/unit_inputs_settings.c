@@ -150,20 +150,19 @@ static bool find_unit_dir(
 /* Returns 0 or a negative errno. */
 static int remove_drop_ins(const char *path, uint32_t kept)
 {
-	int fd = blx__fd_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0);
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	DIR *dir = blx__fd_opendir(AT_FDCWD, path, O_NOFOLLOW);
 	const struct dirent *at;
 	bool has_removed = false;
 	int rv = 0;
 
 	if (dir == NULL) {
-		return fd >= 0 && close(fd) == 0 ? -ENOMEM : 0;
+		return errno == ENOMEM ? -ENOMEM : 0;
 	}
 	while (rv == 0 && (at = readdir(dir)) != NULL) {
 		uint32_t sum = blx__unit_inputs_sum_of(at->d_name);
 
 		if (sum != 0 && sum != kept) {
-			rv = unlinkat(fd, at->d_name, 0) == 0 ? 0 : -errno;
+			rv = unlinkat(dirfd(dir), at->d_name, 0) == 0 ? 0 : -errno;
 			has_removed = true;
 		}
 	}
