@@ -9,7 +9,7 @@ if dep_systemd.found()
     'unit_outcome.c', 'unit_read.c', 'unit_release.c', 'unit_reload.c', 'unit_remake.c',
     'start_permit.c', 'unit_audit.c', 'unit_command.c', 'unit_processes.c', 'unit_pulled.c',
     'unit_deliver.c', 'unit_inputs.c', 'unit_inputs_settings.c',
-    'unit_setup.c', 'unit_steps.c', 'unit_watch.c')
+    'unit_setup.c', 'unit_steps.c', 'unit_watch.c', 'unit_watch_gate.c', 'unit_watch_report.c')
   units_files += files('allow_list.c', 'unit_keep.c', 'unit_tidy.c')
   units_files += files('unit_lacks.c', 'unit_needs.c', 'unit_read_exec.c')
   units_files += files('data_gate.c')

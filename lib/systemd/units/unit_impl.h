@@ -438,7 +438,7 @@ bool blx__unit_may_all(const struct blx__unit_manager *manager);
 void blx__unit_may_begin(struct blx__unit_may *may, sd_bus *bus, const char *path);
 void blx__unit_may_drop(struct blx__unit_may *may);
 
-/* ---- unit_watch.c ---- */
+/* ---- unit_watch.c and unit_watch_gate.c ---- */
 
 /* The functions watch() and unwatch() of the table. */
 int blx__unit_watch_begin(

@@ -1,374 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The watches on units: reading their state, reporting it, and gating them. */
+/* The watches on units: their begin and end, and the reading of their state. */
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
-#include "systemd/units/parts/watch.h"
-#include "systemd/units/unit_audit.h"
-#include "systemd/units/unit_gater.h"
-#include "systemd/units/unit_lacks.h"
 #include "systemd/units/unit_note.h"
+#include "systemd/units/unit_watched.h"
 
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* Pause before a read, a write or a reload that has failed is repeated. */
 #define RETRY_MS 2000
-
-/* Pause after a change of a file, in which further changes may follow. */
-#define SETTLE_MS 200
-
-/* Interval between the reads of gated parts. No signal tells of a mount whose unit is not loaded.
- */
-#define PARTS_POLL_MS 5000
-
-/* A control group that outlasts this many kills has no process that still runs. */
-#define KILLS_MAX 3
-
-/* A watch, with the state that it last reported. */
-struct blx__watched {
-	struct blx__list link;
-	struct blx__list turn; /* in manager->unread */
-	struct blx__unit_manager *manager;
-	struct blx__unit_watch *watch; /* borrowed */
-	char *path;                    /* owned; of the unit's D-Bus object */
-	struct blx__unit_read read;
-	bool reading; /* also while may is asked; counted in manager->reading */
-	bool again;   /* the unit changed while it was being read */
-	bool told;
-	blx_unit_status status;  /* as last reported */
-	struct blx__timer lost;  /* delays the report that the manager is lost */
-	struct blx__timer retry; /* reads again after a failure */
-	struct blx__unit_gater gater;
-	struct blx__unit_audit audit; /* while it reads other units, so does the watch */
-	int dir_id;                   /* of its drop-ins, for notices; -1: none */
-	bool keeps_gate; /* it is not gated, but restores the gate that a start has written */
-	bool is_ungated; /* a shared start or a release has removed the gate */
-	struct blx__timer touched; /* checks the files again */
-	struct blx__timer check;   /* checks the host's list again */
-	bool is_refused;           /* nothing more is reported */
-	bool was_forbidden;        /* of a probe: the list has not allowed the unit at some time */
-	bool is_allowed;           /* of a probe */
-	bool stays;                /* by the last read */
-	bool has_leftovers;        /* the unit is down, and processes of it may run */
-	unsigned kills;            /* of these */
-	bool has_warned;           /* that the unit is not gated */
-	struct blx__unit_lacks lacks;
-	struct blx__parts_watch
-		*parts; /* owned; NULL: none. While they are read, so is the watch */
-	struct blx__unit_may may;
-	bool asks; /* whether this process may manage the unit is not known yet */
-};
-
-/* ---- reports -------------------------------------------------------------------- */
-
-static bool is_down(const blx_unit_status *status)
-{
-	return status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED;
-}
-
-/* The unit is not down while something of it lingers, of whose end no signal tells. */
-static void set_lingering(struct blx__watched *watched, blx_unit_status *status, const char *what)
-{
-	status->active = BLX_UNIT_DEACTIVATING;
-	(void)snprintf(status->sub, sizeof status->sub, "%s", what);
-	(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry, SETTLE_MS);
-}
-
-static void add_address(struct blx__watched *watched, blx_unit_status *status)
-{
-	if (is_down(status) && blx__unit_address_lingers(watched->manager, watched->watch->unit)) {
-		/* No stop will come for a unit that the list forbids. */
-		if (watched->was_forbidden && !watched->is_allowed && !status->job) {
-			blx__unit_address_drop(watched->manager, watched->watch->unit);
-		}
-		set_lingering(watched, status, "address");
-	}
-}
-
-static void add_parts(struct blx__watched *watched, blx_unit_status *status)
-{
-	if (watched->parts != NULL && is_down(status)) {
-		blx__parts_watch_amend(watched->parts, status);
-		if (!is_down(status)) { /* a hold may end that, too */
-			(void)blx__timer_start_ms(
-				watched->manager->owner->env, &watched->retry, SETTLE_MS);
-		}
-	}
-}
-
-static void add_note(struct blx__watched *watched, blx_unit_status *status)
-{
-	char cause[BLX__NOTE_CAUSE_SIZE];
-
-	if (is_down(status) && blx__unit_note_lingers(watched->manager, watched->watch->unit)) {
-		if (watched->was_forbidden && !watched->is_allowed) { /* no stop will come */
-			blx__unit_note_close(watched->manager, watched->watch->unit);
-		}
-		set_lingering(watched, status, BLX__SUB_PARTS);
-		blx__unit_note_cause(watched->manager, watched->watch->unit, cause);
-		memset(status->cause, 0, sizeof status->cause); /* it is compared as memory */
-		(void)snprintf(status->cause, sizeof status->cause,
-			"this host may still write: %.100s",
-			cause[0] != '\0' ? cause : "its prober has no proof yet");
-	}
-}
-
-static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
-{
-	struct blx__unit_watch *watch = watched->watch;
-	bool is_pending = watch->gated &&
-			  (status->active == BLX_UNIT_LOST || watched->gater.is_pending ||
-				  watched->is_ungated || watched->has_leftovers ||
-				  (watched->parts != NULL && watched->parts->gate.is_pending));
-
-	if (watched->is_refused || (!watched->told && status->active != BLX_UNIT_LOST &&
-					   blx__unit_lacks_are_pending(&watched->lacks))) {
-		return;
-	}
-	if (blx__unit_lacks_tell(&watched->lacks)) {
-		watched->status.size = 0; /* so that it differs */
-	}
-	if (!blx__unit_audit_tell(&watched->audit, watch->unfenceable) && watched->told &&
-		watch->is_allowed == watched->is_allowed &&
-		memcmp(&watched->status, status, sizeof *status) == 0 &&
-		watch->is_gate_pending == is_pending && watch->stays == watched->stays &&
-		watch->is_gate_volatile == watched->gater.is_volatile) {
-		return;
-	}
-	watched->told = true;
-	watched->status = *status;
-	watch->is_gate_pending = is_pending;
-	watch->is_gate_volatile = watched->gater.is_volatile;
-	watch->is_allowed = watched->is_allowed;
-	watch->stays = watched->stays;
-	watch->changed(watch, status);
-}
-
-static void tell(struct blx__watched *watched, const blx_unit_status *of_unit)
-{
-	blx_unit_status status;
-
-	memcpy(&status, of_unit, sizeof status); /* it is compared with its padding */
-	add_parts(watched, &status);
-	add_address(watched, &status);
-	add_note(watched, &status);
-	tell_as(watched, &status);
-}
-
-static void on_lost(struct blx__timer *timer)
-{
-	struct blx__watched *watched = timer->data;
-	blx_unit_status status;
-
-	memset(&status, 0, sizeof status);
-	status.size = sizeof status;
-	if (blx__bus_get(watched->manager->bus) == NULL) {
-		tell(watched, &status);
-	}
-}
-
-/* ---- the gate ------------------------------------------------------------------- */
-
-static void read_again(struct blx__watched *watched);
-
-static void read_later(struct blx__watched *watched)
-{
-	(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry, RETRY_MS);
-}
-
-static void on_retry(struct blx__timer *timer)
-{
-	read_again(timer->data);
-}
-
-static void warn_ungated(struct blx__watched *watched, const char *cause)
-{
-	if (!watched->has_warned) {
-		blx__log(BLX__LOG_WARN, "unit", "%s is not gated: %s", watched->watch->unit, cause);
-	}
-	watched->has_warned = true;
-}
-
-/* After a failure the last read is reported, which has waited for this result. */
-static void on_gater(struct blx__unit_gater *gater, const blx_error *error)
-{
-	struct blx__watched *watched = gater->data;
-	blx_unit_status status = watched->read.status;
-
-	if (error->code == 0) {
-		read_again(watched);
-		return;
-	}
-	warn_ungated(watched, error->message);
-	read_later(watched);
-	if (!watched->reading && status.active != BLX_UNIT_LOST) {
-		tell(watched, &status);
-	}
-}
-
-/* The owner of a service leaves the gate to the start, so its watch is not gated. It keeps a gate
- * that it has seen loaded, which binds no running unit to a missing guard. */
-static bool has_gate(struct blx__watched *watched)
-{
-	const struct blx__unit_watch *watch = watched->watch;
-	const struct blx__unit_bus *bus = watched->manager->owner;
-	uint64_t epoch;
-
-	if (!watch->gated && !watched->keeps_gate && !watch->is_probe &&
-		bus->guard_command != NULL && watch->stop_timeout_ms > 0 &&
-		watched->read.facts.loaded.has_drop_in) {
-		watched->keeps_gate =
-			blx__hold_has(bus->run_dir, watched->manager->name, watch->unit, &epoch);
-	}
-	return (watch->gated || watched->keeps_gate) && !watched->is_ungated;
-}
-
-/* A unit that was stopped before it had a gate may have left processes behind (KillMode=). They are
- * a copy of the service like any other. */
-static void kill_leftovers(struct blx__watched *watched, const blx_unit_status *status)
-{
-	struct blx__unit_manager *manager = watched->manager;
-	const char *unit = watched->watch->unit;
-	bool is_left =
-		watched->watch->gated && watched->gater.is_written && !status->job &&
-		watched->read.facts.has_cgroup &&
-		(status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED);
-
-	watched->kills = is_left ? watched->kills : 0;
-	watched->has_leftovers = is_left && watched->kills < KILLS_MAX;
-	if (!watched->has_leftovers) {
-		return;
-	}
-	if (blx__list_empty(&manager->calls)) { /* or the signal could hit a new run */
-		watched->kills++;
-		(void)sd_bus_call_method_async(blx__bus_get(manager->bus), NULL, BLX__SD_DEST,
-			BLX__SD_PATH, BLX__SD_MANAGER, "KillUnit", NULL, NULL, "ssi", unit, "all",
-			SIGKILL);
-	}
-	(void)blx__timer_start_ms(manager->owner->env, &watched->retry, SETTLE_MS);
-}
-
-/* Returns false if the status is not to be reported, because another read follows at once. */
-static bool gate(struct blx__watched *watched, const blx_unit_status *status)
-{
-	blx_error error = BLX_ERROR_INIT;
-	enum blx__unit_gater_next next =
-		blx__unit_gater_step(&watched->gater, status, &watched->read.facts, &error);
-
-	if (watched->gater.is_written && watched->dir_id < 0) {
-		watched->dir_id = blx__unit_notice_drop_ins(watched->manager, watched->watch->unit);
-	}
-	kill_leftovers(watched, status);
-	switch (next) {
-	case BLX__GATER_READ:
-		read_again(watched);
-		return false;
-	case BLX__GATER_WRITES: /* the disk may be slow, and must not hide a change */
-		return watched->told && memcmp(&watched->status, status, sizeof *status) != 0;
-	case BLX__GATER_RELOADS:
-		break;
-	case BLX__GATER_FAILED:
-		warn_ungated(watched, error.message);
-		if (error.code != BLX_EINVAL) {
-			read_later(watched);
-		}
-		break;
-	case BLX__GATER_DONE:
-		if (watched->gater.is_pending) {
-			warn_ungated(watched, BLX__GATE_IGNORED);
-		}
-		watched->has_warned = watched->gater.is_pending;
-		break;
-	}
-	return true;
-}
-
-static void on_parts_gate(struct blx__parts_gate *gate, const blx_error *error)
-{
-	struct blx__watched *watched = gate->data;
-
-	on_gater(&watched->gater, error);
-}
-
-/* Only a start changes the parts on the owner. */
-static void gate_parts(struct blx__watched *watched)
-{
-	struct blx__parts_watch *parts = watched->parts;
-
-	if (parts == NULL || !watched->watch->gated || watched->is_ungated) {
-		return;
-	}
-	if (parts->scan.list.count > 0) {
-		(void)blx__timer_start_ms(
-			watched->manager->owner->env, &watched->retry, PARTS_POLL_MS);
-	}
-	switch (blx__parts_gate_step(&parts->gate, &parts->scan, &watched->read, true)) {
-	case BLX__GATER_FAILED:
-		warn_ungated(watched, parts->gate.error.message);
-		read_later(watched);
-		break;
-	case BLX__GATER_DONE:
-		if (parts->gate.is_pending && parts->up[0] == '\0') {
-			(void)snprintf(
-				parts->unfenceable, sizeof parts->unfenceable, BLX__PARTS_IGNORED);
-		}
-		break;
-	default:
-		break;
-	}
-}
-
-bool blx__unit_is_watched_gated(const struct blx__unit_manager *manager, const char *unit)
-{
-	struct blx__list *at;
-
-	blx__list_foreach (at, &manager->watches) {
-		const struct blx__unit_watch *watch =
-			blx__container_of(at, struct blx__watched, link)->watch;
-
-		if (watch->gated && strcmp(watch->unit, unit) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
-void blx__unit_watches_retime(
-	struct blx__unit_manager *manager, const char *unit, uint32_t stop_timeout_ms)
-{
-	struct blx__list *at;
-
-	blx__list_foreach (at, &manager->watches) {
-		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
-
-		if (strcmp(watched->watch->unit, unit) == 0) {
-			watched->gater.stop_timeout_ms = stop_timeout_ms;
-		}
-	}
-}
-
-void blx__unit_watches_ungate(struct blx__unit_manager *manager, const char *unit)
-{
-	struct blx__list *at;
-
-	blx__list_foreach (at, &manager->watches) {
-		struct blx__watched *watched = blx__container_of(at, struct blx__watched, link);
-
-		if (strcmp(watched->watch->unit, unit) == 0) {
-			watched->is_ungated = true;
-			blx__unit_gater_reset(&watched->gater);
-			if (watched->parts != NULL) {
-				blx__parts_gate_drop(&watched->parts->gate);
-			}
-			read_again(watched);
-		}
-	}
-}
 
 /* ---- reading -------------------------------------------------------------------- */
 
@@ -394,7 +38,7 @@ static void read_next(struct blx__unit_manager *manager)
 	}
 }
 
-static void read_again(struct blx__watched *watched)
+void blx__watched_read_again(struct blx__watched *watched)
 {
 	if (watched->reading) {
 		watched->again = true;
@@ -402,6 +46,16 @@ static void read_again(struct blx__watched *watched)
 		blx__list_push_back(&watched->manager->unread, &watched->turn);
 		read_next(watched->manager);
 	}
+}
+
+void blx__watched_read_later(struct blx__watched *watched)
+{
+	(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry, RETRY_MS);
+}
+
+static void on_retry(struct blx__timer *timer)
+{
+	blx__watched_read_again(timer->data);
 }
 
 static void read_end(struct blx__watched *watched)
@@ -441,7 +95,7 @@ static void on_may(struct blx__unit_may *may, const blx_error *error)
 		watched->is_refused = true;
 		watched->watch->refused(watched->watch, error); /* may end the watch */
 	} else {
-		read_again(watched);
+		blx__watched_read_again(watched);
 	}
 }
 
@@ -457,13 +111,13 @@ static void take_read(struct blx__watched *watched, const blx_unit_status *statu
 	}
 	read_end(watched);
 	if (again) {
-		read_again(watched);
+		blx__watched_read_again(watched);
 	} else if (status == NULL) {
-		read_later(watched);
+		blx__watched_read_later(watched);
 	} else {
-		gate_parts(watched);
-		if (!has_gate(watched) || gate(watched, status)) {
-			tell(watched, status);
+		blx__watched_gate_parts(watched);
+		if (!blx__watched_has_gate(watched) || blx__watched_gate(watched, status)) {
+			blx__watched_tell(watched, status);
 		}
 	}
 }
@@ -480,7 +134,7 @@ static void on_audited(struct blx__unit_audit *audit)
 
 static void on_audit_due(struct blx__unit_audit *audit)
 {
-	read_again(audit->data);
+	blx__watched_read_again(audit->data);
 }
 
 /* Follows the read of the unit, and that of its parts. */
@@ -526,7 +180,7 @@ void blx__unit_watches_read_parts(struct blx__unit_manager *manager, sd_bus_mess
 
 		if (watched->parts != NULL &&
 			blx__parts_scan_has_news(&watched->parts->scan, signal)) {
-			read_again(watched);
+			blx__watched_read_again(watched);
 		}
 	}
 }
@@ -540,7 +194,7 @@ void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path)
 
 		watched->audit.is_doubted = watched->audit.is_doubted || path == NULL;
 		if (path == NULL || strcmp(watched->path, path) == 0) {
-			read_again(watched);
+			blx__watched_read_again(watched);
 		}
 	}
 }
@@ -548,7 +202,7 @@ void blx__unit_watches_read(struct blx__unit_manager *manager, const char *path)
 /* Only a new read gives a status that is still true. */
 static void on_lacks(void *data)
 {
-	read_again(data);
+	blx__watched_read_again(data);
 }
 
 void blx__unit_watches_retell(struct blx__unit_bus *bus)
@@ -601,7 +255,7 @@ static void on_touched(struct blx__timer *timer)
 	watched->dir_id = -1;
 	watched->audit.is_doubted = true;
 	blx__unit_gater_recheck(&watched->gater);
-	read_again(watched);
+	blx__watched_read_again(watched);
 }
 
 void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const char *name)
@@ -618,7 +272,7 @@ void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const ch
 			(watched->gater.form.walled &&
 				blx__unit_has_file(BLX__GATE_UNITS ".service", name))) {
 			(void)blx__timer_start_ms(
-				manager->owner->env, &watched->touched, SETTLE_MS);
+				manager->owner->env, &watched->touched, BLX__WATCH_SETTLE_MS);
 		}
 	}
 }
@@ -659,7 +313,7 @@ static void on_check(struct blx__timer *timer)
 	if (watch->is_probe) {
 		probe_check(watched);
 		if (watched->told) {
-			tell(watched, &status);
+			blx__watched_tell(watched, &status);
 		}
 	} else if (!watched->is_refused && watch->refused != NULL &&
 		   list_check(watched->manager->owner, watch, &error) != 0) {
@@ -733,7 +387,7 @@ static void parts_connect(struct blx__watched *watched)
 
 	if (parts != NULL) {
 		parts->scan.cb = on_parts_read;
-		parts->gate.cb = on_parts_gate;
+		parts->gate.cb = blx__watched_on_parts_gate;
 		parts->scan.data = parts->gate.data = watched;
 		watched->audit.parts = &parts->scan.list;
 		watched->audit.of_parts = parts->unfenceable;
@@ -774,7 +428,7 @@ int blx__unit_watch_begin(
 		.unit = watch->unit,
 		.stop_timeout_ms = watch->stop_timeout_ms,
 		.is_command = watch->program != NULL,
-		.cb = on_gater,
+		.cb = blx__watched_on_gater,
 		.data = watched};
 	blx__unit_audit_init(
 		&watched->audit, manager, watch->unit, on_audited, on_audit_due, watched);
@@ -792,14 +446,14 @@ int blx__unit_watch_begin(
 	if (watch->is_probe) {
 		probe_check(watched);
 	}
-	blx__timer_init(&watched->lost, on_lost, watched);
+	blx__timer_init(&watched->lost, blx__watched_on_lost, watched);
 	blx__list_init(&watched->link);
 	blx__list_push_back(&manager->watches, &watched->link);
 	blx__unit_lacks_begin(&watched->lacks, manager, watch, on_lacks, watched);
 	parts_connect(watched);
 	fence_set(watched);
 	if (blx__bus_get(manager->bus) != NULL) {
-		read_again(watched);
+		blx__watched_read_again(watched);
 	} else {
 		(void)blx__timer_start_ms(bus->env, &watched->lost, 0);
 	}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a watch reports of its unit. */
+#include "systemd/units/unit_note.h"
+#include "systemd/units/unit_watched.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static bool is_down(const blx_unit_status *status)
+{
+	return status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED;
+}
+
+/* The unit is not down while something of it lingers, of whose end no signal tells. */
+static void set_lingering(struct blx__watched *watched, blx_unit_status *status, const char *what)
+{
+	status->active = BLX_UNIT_DEACTIVATING;
+	(void)snprintf(status->sub, sizeof status->sub, "%s", what);
+	(void)blx__timer_start_ms(
+		watched->manager->owner->env, &watched->retry, BLX__WATCH_SETTLE_MS);
+}
+
+static void add_address(struct blx__watched *watched, blx_unit_status *status)
+{
+	if (is_down(status) && blx__unit_address_lingers(watched->manager, watched->watch->unit)) {
+		/* No stop will come for a unit that the list forbids. */
+		if (watched->was_forbidden && !watched->is_allowed && !status->job) {
+			blx__unit_address_drop(watched->manager, watched->watch->unit);
+		}
+		set_lingering(watched, status, "address");
+	}
+}
+
+static void add_parts(struct blx__watched *watched, blx_unit_status *status)
+{
+	if (watched->parts != NULL && is_down(status)) {
+		blx__parts_watch_amend(watched->parts, status);
+		if (!is_down(status)) { /* a hold may end that, too */
+			(void)blx__timer_start_ms(watched->manager->owner->env, &watched->retry,
+				BLX__WATCH_SETTLE_MS);
+		}
+	}
+}
+
+static void add_note(struct blx__watched *watched, blx_unit_status *status)
+{
+	char cause[BLX__NOTE_CAUSE_SIZE];
+
+	if (is_down(status) && blx__unit_note_lingers(watched->manager, watched->watch->unit)) {
+		if (watched->was_forbidden && !watched->is_allowed) { /* no stop will come */
+			blx__unit_note_close(watched->manager, watched->watch->unit);
+		}
+		set_lingering(watched, status, BLX__SUB_PARTS);
+		blx__unit_note_cause(watched->manager, watched->watch->unit, cause);
+		memset(status->cause, 0, sizeof status->cause); /* it is compared as memory */
+		(void)snprintf(status->cause, sizeof status->cause,
+			"this host may still write: %.100s",
+			cause[0] != '\0' ? cause : "its prober has no proof yet");
+	}
+}
+
+static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
+{
+	struct blx__unit_watch *watch = watched->watch;
+	bool is_pending = watch->gated &&
+			  (status->active == BLX_UNIT_LOST || watched->gater.is_pending ||
+				  watched->is_ungated || watched->has_leftovers ||
+				  (watched->parts != NULL && watched->parts->gate.is_pending));
+
+	if (watched->is_refused || (!watched->told && status->active != BLX_UNIT_LOST &&
+					   blx__unit_lacks_are_pending(&watched->lacks))) {
+		return;
+	}
+	if (blx__unit_lacks_tell(&watched->lacks)) {
+		watched->status.size = 0; /* so that it differs */
+	}
+	if (!blx__unit_audit_tell(&watched->audit, watch->unfenceable) && watched->told &&
+		watch->is_allowed == watched->is_allowed &&
+		memcmp(&watched->status, status, sizeof *status) == 0 &&
+		watch->is_gate_pending == is_pending && watch->stays == watched->stays &&
+		watch->is_gate_volatile == watched->gater.is_volatile) {
+		return;
+	}
+	watched->told = true;
+	watched->status = *status;
+	watch->is_gate_pending = is_pending;
+	watch->is_gate_volatile = watched->gater.is_volatile;
+	watch->is_allowed = watched->is_allowed;
+	watch->stays = watched->stays;
+	watch->changed(watch, status);
+}
+
+void blx__watched_tell(struct blx__watched *watched, const blx_unit_status *of_unit)
+{
+	blx_unit_status status;
+
+	memcpy(&status, of_unit, sizeof status); /* it is compared with its padding */
+	add_parts(watched, &status);
+	add_address(watched, &status);
+	add_note(watched, &status);
+	tell_as(watched, &status);
+}
+
+void blx__watched_on_lost(struct blx__timer *timer)
+{
+	struct blx__watched *watched = timer->data;
+	blx_unit_status status;
+
+	memset(&status, 0, sizeof status);
+	status.size = sizeof status;
+	if (blx__bus_get(watched->manager->bus) == NULL) {
+		blx__watched_tell(watched, &status);
+	}
+}
