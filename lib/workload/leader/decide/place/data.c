@@ -180,9 +180,11 @@ static bool explain_node(
 	return true;
 }
 
-static void explain_tie(const blx_place_plan *plan, const char *service, struct blx__why *why)
+static void explain_tie(
+	const blx_place_plan *plan, const struct blx__hand *hand, struct blx__why *why)
 {
 	const struct blx__data_tie *tie = &plan->request.data;
+	bool is_local = blx__data_kind(&hand->service->data) == BLX__DATA_LOCAL;
 	char text[BLX_PLACE_REASON_SIZE];
 
 	for (size_t i = tie->count; i-- > 0;) {
@@ -194,14 +196,14 @@ static void explain_tie(const blx_place_plan *plan, const char *service, struct 
 	if (tie->count == 0) {
 		(void)snprintf(why->text, sizeof why->text,
 			"no node has a current copy of its data; name one that has all writes: "
-			"blixard svc data %.63s --current NODE",
-			service);
+			"blixard svc data %.63s %s NODE",
+			hand->name, is_local ? "--accept" : "--current");
 		return;
 	}
 	(void)snprintf(why->text, sizeof why->text,
 		"its data is on %.32s%s, which %.48s; to start on another copy, which may be "
 		"old: " ACCEPT,
-		tie->nodes[0], tie->count > 1 ? " (and others)" : "", text, service);
+		tie->nodes[0], tie->count > 1 ? " (and others)" : "", text, hand->name);
 }
 
 void blx__data_explain_wait(const struct blx__hand *hand, struct blx__why *why)
@@ -216,7 +218,7 @@ void blx__data_explain_wait(const struct blx__hand *hand, struct blx__why *why)
 	}
 	(void)blx__place(model, &request, &plan, NULL);
 	if (plan != NULL) {
-		explain_tie(plan, hand->name, why);
+		explain_tie(plan, hand, why);
 	}
 	blx_place_plan_free(plan);
 }
