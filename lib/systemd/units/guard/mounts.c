@@ -51,8 +51,10 @@ static bool line_visit(char *line, blx__mount_cb *cb, void *data)
 	unescape(words[4], "\\", 3, 8);
 	unescape(source, "\\", 3, 8);
 	if (strcmp(type, "autofs") != 0) {
-		cb(data, &(struct blx__mount){
-				 .device = words[2], .point = words[4], .source = source});
+		cb(data, &(struct blx__mount){.device = words[2],
+				 .point = words[4],
+				 .type = type,
+				 .source = source});
 	}
 	return true;
 }

@@ -14,6 +14,7 @@
 struct blx__mount {
 	const char *device; /* of the file system, as "MAJOR:MINOR" */
 	const char *point;
+	const char *type;
 	const char *source;
 };
 

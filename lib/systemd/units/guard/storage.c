@@ -27,6 +27,7 @@ struct cover {
 	char point[PATH_MAX];
 	char device[BLX__MOUNT_DEVICE_SIZE];
 	char source[256];
+	bool is_zfs;
 };
 
 static void cover_visit(void *data, const struct blx__mount *mount)
@@ -38,6 +39,7 @@ static void cover_visit(void *data, const struct blx__mount *mount)
 		(void)snprintf(cover->point, sizeof cover->point, "%s", mount->point);
 		(void)snprintf(cover->device, sizeof cover->device, "%s", mount->device);
 		(void)snprintf(cover->source, sizeof cover->source, "%s", mount->source);
+		cover->is_zfs = strcmp(mount->type, "zfs") == 0;
 	}
 }
 
@@ -70,16 +72,22 @@ static void sharing_visit(void *data, const struct blx__mount *mount)
 	sharing->is_shared = true;
 }
 
+static bool is_disk(const struct cover *cover)
+{
+	struct stat status;
+
+	return strncmp(cover->source, "/dev/", strlen("/dev/")) == 0 &&
+	       stat(cover->source, &status) == 0 && S_ISBLK(status.st_mode);
+}
+
 /* Returns whether the mount is of a disk that only parts have mounted. */
 static bool is_own_disk(
 	const struct blx__storage *storage, const struct blx__note *note, const struct cover *cover)
 {
 	struct sharing sharing = {.note = note, .device = cover->device};
-	struct stat status;
 
-	return strncmp(cover->source, "/dev/", strlen("/dev/")) == 0 &&
-	       stat(cover->source, &status) == 0 && S_ISBLK(status.st_mode) &&
-	       blx__mounts_each(storage->mountinfo, sharing_visit, &sharing) && !sharing.is_shared;
+	return is_disk(cover) && blx__mounts_each(storage->mountinfo, sharing_visit, &sharing) &&
+	       !sharing.is_shared;
 }
 
 /* ---- the private copy ----------------------------------------------------------- */
@@ -98,10 +106,25 @@ static int open_as_owner(int path_fd)
 	return fd;
 }
 
-/* Returns -1 before Linux 5.2, or without the right to mount. */
-static int copy_open(const char *point)
+/* A copy keeps its disks busy, so a service part could not release them, as by "vgchange -an". */
+static bool copy_may_hinder(const struct blx__note *note, const struct cover *cover)
 {
-	int tree = (int)syscall(SYS_open_tree, AT_FDCWD, point, CLONE_TREE | O_CLOEXEC);
+	char point[PATH_MAX];
+
+	for (size_t i = 0; i < note->count; i++) {
+		if (!blx__mount_point_of(note->parts[i], point)) {
+			return cover->is_zfs || is_disk(cover);
+		}
+	}
+	return false;
+}
+
+/* Returns -1 before Linux 5.2, without the right to mount, or if a copy may hinder a part. */
+static int copy_open(const struct blx__note *note, const struct cover *cover)
+{
+	int tree = copy_may_hinder(note, cover) ? -1
+						: (int)syscall(SYS_open_tree, AT_FDCWD,
+							  cover->point, CLONE_TREE | O_CLOEXEC);
 	int fd = tree >= 0 ? open_as_owner(tree) : -1;
 
 	if (tree >= 0) {
@@ -177,7 +200,7 @@ bool blx__storage_attach(struct blx__storage *storage, const struct blx__note *n
 		blx__storage_detach(storage);
 	}
 	if (data.device[0] != '\0' && storage->fd < 0) {
-		storage->fd = copy_open(data.point);
+		storage->fd = copy_open(note, &data);
 	}
 	storage->found[0] = '\0';
 	found_add(storage, data.device);
@@ -190,7 +213,7 @@ void blx__storage_resume(struct blx__storage *storage, const struct blx__note *n
 
 	if (storage->found[0] != '\0' && !has_device(storage, "") &&
 		data_find(storage, note, &data) && has_device(storage, data.device)) {
-		storage->fd = copy_open(data.point);
+		storage->fd = copy_open(note, &data);
 	}
 }
 

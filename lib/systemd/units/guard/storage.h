@@ -7,6 +7,8 @@
  * namespace or a lazy unmount. Therefore:
  *
  *	a disk that only parts have mounted   must be free for an exclusive open
+ *	another disk, beside a service part   is synced with all file systems, because the part may
+ *	                                      have to release it
  *	any other shared data                 is synced through a private copy of its mount, which
  *	                                      outlasts the unmount and does not hinder it
  */

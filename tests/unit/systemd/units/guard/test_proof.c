@@ -8,6 +8,7 @@
 #include "systemd/units/unit_remains.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -97,6 +98,40 @@ Test(proof, a_failed_sync_is_no_proof, .init = begin, .fini = end)
 	proof.storage.fd = open(dir, O_PATH | O_CLOEXEC); /* syncfs(2) refuses it */
 	cr_assert_str_eq(lack(), "sync /srv/db: Bad file descriptor");
 	blx__storage_detach(&proof.storage);
+}
+
+/* Returns whether the prober keeps a copy of the root, if the table describes it so. */
+static bool keeps_copy(const char *type, const char *source)
+{
+	char line[256];
+	bool keeps;
+
+	(void)snprintf(line, sizeof line,
+		"1 0 8:1 / / rw - %s %s rw\n2 1 8:1 / /bound rw - %s %s rw\n", type, source, type,
+		source);
+	put(".", "mountinfo", line);
+	cr_assert(blx__storage_attach(&proof.storage, &note));
+	cr_assert_str_eq(proof.storage.found, "8:1\n", "the data must be synced in any case");
+	keeps = proof.storage.fd >= 0;
+	blx__storage_detach(&proof.storage);
+	return keeps;
+}
+
+Test(proof, no_copy_keeps_a_disk_from_a_service_part, .init = begin, .fini = end)
+{
+	bool can_copy; /* only root can */
+	glob_t devices;
+
+	(void)strcpy(note.shared_path, "/");
+	note.count = 0;
+	can_copy = keeps_copy("zfs", "pool/db");
+	note.count = 1;
+	cr_assert_eq(keeps_copy("nfs4", "s:/db"), can_copy);
+	cr_assert_not(keeps_copy("zfs", "pool/db"));
+	if (glob("/dev/loop[0-9]", 0, NULL, &devices) == 0) { /* only its name is used */
+		cr_assert_not(keeps_copy("ext4", devices.gl_pathv[0]));
+		globfree(&devices);
+	}
 }
 
 Test(proof, a_start_voids_a_proof_in_progress, .init = begin, .fini = end)
