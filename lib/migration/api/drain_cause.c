@@ -123,7 +123,7 @@ static void explain_history(struct cause *cause)
 		is_found = strcmp(ended->service, cause->name) == 0;
 		if (is_found && ended->error_reason != BLX_REASON_NONE) {
 			(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
-				"%.63s: its last migration, to %.32s: %.134s", cause->name,
+				"%.63s: its last migration, to %.32s: %.133s", cause->name,
 				ended->to, error_of(ended));
 		}
 		blx__record_clear(BLX_RECORD_MIGRATED, ended);
