@@ -61,13 +61,17 @@ CIRCLES = {
     frozenset("workload/host/run/agent workload/host/run/agent_check workload/host/run/agent_do "
               "workload/host/run/agent_index workload/host/run/agent_list workload/host/run/agent_migrate "
               "workload/host/run/agent_ports workload/host/run/agent_shards workload/host/run/driver_unit "
+              "workload/host/run/agent_data workload/host/run/agent_data_copy workload/host/run/data_survey "
+              "workload/host/run/driver_data "
               "workload/host/run/agent_hold workload/host/run/agent_order workload/host/run/agent_report "
               "workload/host/run/agent_room workload/host/run/agent_units workload/host/run/agent_watch".split()):
-        "one agent: what it looks after, what it does and reports, and its units; "
+        "one agent: what it looks after, what it does and reports, and its units and their data; "
         "the driver of units asks it which ports other servers have",
     frozenset("store/record/rule/rule store/record/rule/rule_address store/record/rule/rule_copy store/record/rule/rule_item "
+              "store/record/rule/rule_data store/record/service/data_define "
               "store/record/rule/rule_colocation store/record/rule/rule_job store/record/rule/rule_waiver".split()):
-        "one set of rules: about a change, one item, addresses, copies, colocations, jobs and waivers",
+        "one set of rules: about a change, one item, addresses, copies, colocations, jobs, waivers and data; "
+        "a change of data asks the rules whether its service is at rest",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
     frozenset("core/base/text core/base/text_word".split()):
@@ -79,9 +83,9 @@ CIRCLES = {
         "a beat with news ends the calm, and so does a beat that is overdue",
     frozenset("client/handle/near client/handle/remote_conn client/handle/remote_reply".split()):
         "one handle: its connection asks for the next address, and a probe or a reply ends that connection",
-    frozenset("cluster/shard/commit cluster/shard/commit_batch cluster/shard/route".split()):
+    frozenset("cluster/shard/commit cluster/shard/commit_batch cluster/shard/commit_order cluster/shard/route".split()):
         "one request: its route begins a commit over groups, which fails it if a group has no quorum; "
-        "a commit may join a batch, which then prepares and concludes it",
+        "a commit may join a batch, which then prepares and concludes it, or get its locks in order",
     frozenset("cluster/member/dispatch cluster/member/expire cluster/member/node".split()):
         "one member: its events lead to requests, which lead to events",
     frozenset("systemd/units/unit_address systemd/units/unit_allow systemd/units/unit_bus systemd/units/unit_call "
@@ -89,8 +93,11 @@ CIRCLES = {
               "systemd/units/unit_notice systemd/units/unit_outcome systemd/units/unit_release "
               "systemd/units/unit_remake systemd/units/unit_setup systemd/units/unit_stay systemd/units/unit_steps "
               "systemd/units/unit_lacks systemd/units/unit_needs "
+              "systemd/units/parts/gate systemd/units/parts/steps systemd/units/parts/watch "
+              "systemd/units/unit_audit systemd/units/unit_note systemd/units/unit_remains "
+              "systemd/units/unit_watch_gate systemd/units/unit_watch_report "
               "systemd/units/unit_keep systemd/units/unit_tidy systemd/units/unit_watch".split()):
-        "one table of units: managers, watches, gates, calls, and what is allowed",
+        "one table of units: managers, watches, gates, calls, parts, notes, and what is allowed",
 }
 
 
