@@ -39,6 +39,15 @@ when an operator starts web
 then db runs on c within 3 s
 then web runs on c within 3 s
 
+# A host whose list lacks the line "data" cannot look, and may be the one with the data.
+when the directory /listed on b is filled
+when the storage of b is hung
+given listed is forbidden on b
+given listed is to run data {"path":"/listed"}
+then listed says b cannot look into /listed within 35 s
+then listed runs nowhere for 20 s
+when the storage of b is sound
+
 # A host that is down may be the one with the data.
 when the directory /late on b is filled
 when host b is cut off

@@ -163,6 +163,13 @@ bool blx__agent_lacks_data(const struct blx__agent_entry *entry)
 	       entry->data->refusal != BLX__DATA_PASSES;
 }
 
+/* The fault Forbidden hides from the leader that the unit is not installed. */
+static bool is_bystander(const struct blx__agent_entry *entry, const struct blx__unit_row *row)
+{
+	return row->fault == BLX__UNIT_FAULT_FORBIDDEN && entry->known && !entry->wish.transient &&
+	       (entry->status.load == BLX_UNIT_NOT_FOUND || entry->status.load == BLX_UNIT_MASKED);
+}
+
 void blx__agent_row_add_data(const struct blx__agent_entry *entry, struct blx__unit_row *row)
 {
 	const struct blx__agent_data *data = entry->data;
@@ -180,5 +187,8 @@ void blx__agent_row_add_data(const struct blx__agent_entry *entry, struct blx__u
 					    data->wish.may_be_hidden
 				    ? BLX__CONTENT_HIDDEN
 				    : data->survey.result.content;
+	}
+	if (row->data == BLX__CONTENT_HIDDEN && is_bystander(entry, row)) {
+		row->data = BLX__CONTENT_EMPTY;
 	}
 }

@@ -40,11 +40,11 @@ static bool is_excluded(const struct blx__service *service, const char *node)
 	return false;
 }
 
-/* A host without the unit has not run the service, so it need not be able to look. */
+/* A host without the unit has not run the service, so it need not be able to look. A host whose
+ * list forbids the service may have run the unit by itself, and only lack the line "data". */
 static bool lacks_unit(const struct blx__unit_row *row)
 {
-	return row->fault == BLX__UNIT_FAULT_NOT_INSTALLED ||
-	       row->fault == BLX__UNIT_FAULT_MASKED || row->fault == BLX__UNIT_FAULT_FORBIDDEN;
+	return row->fault == BLX__UNIT_FAULT_NOT_INSTALLED || row->fault == BLX__UNIT_FAULT_MASKED;
 }
 
 /* A node that is down counts, because it may be the one with the data. */
