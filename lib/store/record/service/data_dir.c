@@ -145,8 +145,10 @@ enum blx__data_refusal blx__data_judge(
 	if (dir->is_unmounted || (is_one_dir(claim) && dir->is_on_root)) {
 		return BLX__DATA_UNMOUNTED;
 	}
+	/* An operator accepts an old state. A mix of old and new files has never been one. */
 	if (claim->is_accepted) {
-		return BLX__DATA_PASSES;
+		return dir->file.state == BLX__STAMP_PARTIAL && !dir->is_empty ? BLX__DATA_PARTIAL
+									       : BLX__DATA_PASSES;
 	}
 	if (refusal_of_state(state_of(claim, dir)) != BLX__DATA_PASSES) {
 		return refusal_of_state(dir->file.state);
@@ -239,10 +241,10 @@ void blx__data_explain(const struct blx__data_claim *claim, const struct blx__da
 		(void)snprintf(more, sizeof more, " (of the service %.63s)", dir->file.service);
 	}
 	if (refusal != BLX__DATA_UNMOUNTED) {
-		(void)snprintf(remedy, sizeof remedy,
-			"; bring the data there, or take it as it is: blixard svc data %.63s "
-			"--accept "
-			"%.63s",
+		(void)snprintf(remedy, sizeof remedy, "; %s: blixard svc data %.63s --accept %.63s",
+			refusal == BLX__DATA_PARTIAL ? "stop the service, restore a backup there, "
+						       "delete " BLX__STAMP_FILE ", and run"
+						     : "bring the data there, or take it as it is",
 			claim->service, claim->node);
 	}
 	/* Long names cut the cause, because the remedy must work when it is pasted. */

@@ -138,6 +138,18 @@ Test(data_dir, an_acceptance_takes_anything_that_is_mounted_under_a_new_id)
 	cr_assert_eq(claim.stamp.serial, 3);
 }
 
+Test(data_dir, an_acceptance_takes_no_incomplete_copy)
+{
+	begin_stamped(BLX__DATA_LOCAL);
+	claim.is_accepted = true;
+	dir.file.state = BLX__STAMP_SENT;
+	cr_assert_eq(verdict(), BLX__DATA_PASSES);
+	dir.file.state = BLX__STAMP_PARTIAL;
+	cr_assert_eq(verdict(), BLX__DATA_PARTIAL);
+	dir.is_empty = true;
+	cr_assert_eq(verdict(), BLX__DATA_PASSES);
+}
+
 Test(data_dir, the_remedy_is_whole_also_with_the_longest_names)
 {
 	char name[BLX_NAME_SIZE] = "";
