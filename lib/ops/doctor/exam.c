@@ -192,6 +192,9 @@ static const struct {
 	[DATA_UNSTAMPED] = {"data",
 		"See \"journalctl -u blixard -g stamp\" on that node. Most often the path is "
 		"wrong, or /etc/blixard.units lacks its line \"data\"."},
+	[DATA_MISSING] = {"data",
+		"Compare the path in \"blixard svc data NAME\" with the program's. If it is wrong, "
+		"stop the service, and run \"blixard svc set NAME --data PATH\"."},
 	[DATA_SINGLE] = {"data",
 		"Repair the replication. Once a copy is in sync, run \"blixard svc data NAME "
 		"--current NODE\"."},
@@ -221,8 +224,8 @@ static const struct {
 		"See \"systemctl cat UNIT\" there. Remove what overrides zz-blixard.conf. A "
 		"restart "
 		"of the member writes that file again, if /etc/blixard.units allows the unit."},
-	[FORBIDDEN] = {"drop-in",
-		"Add the unit to /etc/blixard.units on that node, or remove the unit there."},
+	[FORBIDDEN] = {"drop-in", "Add to /etc/blixard.units on that node what \"blixard svc "
+				  "can-run NAME --node NODE\" names, or remove the unit there."},
 	[LIST_BROKEN] = {"allow-list",
 		"Correct that file on that host; \"blixard node check-list\" there shows all its "
 		"mistakes. No change of the file takes effect until then."},

@@ -32,6 +32,12 @@ void blx__findings_check_data(struct exam *exam, const char *name, const json_t 
 			"its data",
 			name, blx__field_string(service, "node"));
 	}
+	if (json_is_true(json_object_get(service, "lacks_directory"))) {
+		blx__exam_add(exam, WARNING, DATA_MISSING,
+			"the service %s runs on %s, but the directory of its data is missing or "
+			"empty there",
+			name, blx__field_string(service, "node"));
+	}
 	/* blx__findings_check_service() reports a service that waits for its data. */
 	if (json_array_size(current) != 1 || node == NULL ||
 		(is_wanted && blx__field_is(service, "reason", "NoData"))) {

@@ -20,6 +20,7 @@ void blx__findings_check_reset(struct exam *exam, const char *node, const json_t
 		const json_t *row = json_array_get(rows, i);
 
 		if (blx__field_is(row, "fault", "NoReset")) {
+			exam->about.name = blx__field_string(row, "service");
 			blx__exam_add(exam, WARNING, NO_RESET,
 				"%s cannot reset itself, so service %s cannot start there", node,
 				blx__field_string(row, "service"));

@@ -40,10 +40,14 @@ static void check_gate(struct exam *exam, const char *node, const char *name, co
 		return;
 	}
 	if (!is_gated && blx__findings_has_fault(exam, node, name, "Forbidden")) {
+		exam->about.node = node;
 		blx__exam_add(exam, WARNING, FORBIDDEN,
-			"the allow list of %s forbids %s, so it has no drop-in: the unit can run "
+			"the allow list of %s forbids %s%s, so it has no drop-in: the unit can run "
 			"there and elsewhere at once",
-			node, unit);
+			node, unit,
+			json_is_true(json_object_get(service, "has_data_or_parts"))
+				? ", or its data or parts"
+				: "");
 	} else if (!is_gated) {
 		exam->about.unit = unit;
 		blx__exam_add(exam, WARNING, DROP_IN,

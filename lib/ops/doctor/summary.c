@@ -226,8 +226,13 @@ static void derive_data(struct reader *reader, const blx_record *record)
 
 	set_flag(reader, "allows_late_writes",
 		json_is_true(json_object_get(data, "allow_late_writes")));
+	set_flag(reader, "has_data_or_parts",
+		json_string_length(json_object_get(data, "path")) > 0 ||
+			blx_record_count(record, "parts") > 0);
 	set_flag(reader, "lacks_stamp",
 		runs_on_data && json_integer_value(json_object_get(stamp, "id")) == 0);
+	/* See service/data_dir.c. The host replaces this stamp when the directory has a file. */
+	set_flag(reader, "lacks_directory", blx__field_is(stamp, "identity", "empty:0:0"));
 	json_decref(stamp);
 	json_decref(data);
 }

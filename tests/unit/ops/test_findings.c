@@ -454,6 +454,36 @@ Test(findings, an_unmet_constraint_and_an_unconfirmed_stop_are_found)
 	}
 }
 
+Test(findings, a_fault_of_a_host_comes_with_the_question_that_names_its_cause)
+{
+	static const char *const faults[][2] = {
+		{"Forbidden", "forbids u.service, or its data or parts"},
+		{"NoReset", "cannot reset itself"},
+	};
+	char change[512];
+
+	for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+		const json_t *finding;
+		json_t *survey;
+		json_t *findings;
+
+		(void)snprintf(change, sizeof change,
+			"{'services': {'s': {'epoch': 1, 'has_data_or_parts': true}},"
+			" 'reports': {'b': {'units': [{'service': 's', 'fault': '%s'}]}},"
+			" 'units': {'b': {'s': {'unit': 'u.service', 'load': 'loaded', 'is_gated': "
+			"%s}}}}",
+			faults[i][0], i == 0 ? "false" : "true");
+		survey = survey_with("", "", change);
+		findings = blx__findings_of(survey);
+		finding = json_array_get(findings, 0);
+		cr_assert_not_null(strstr(blx__field_string(finding, "text"), faults[i][1]));
+		cr_assert_not_null(
+			strstr(blx__field_string(finding, "remedy"), "can-run s --node b"));
+		json_decref(findings);
+		json_decref(survey);
+	}
+}
+
 Test(findings, a_missing_drop_in_is_blamed_on_the_allow_list_only_if_the_host_reports_that)
 {
 	/* the node that reports, its row, and what the finding says */
