@@ -59,6 +59,9 @@ static const char *advice_of(const struct ctx *ctx, const char *name, const json
 	const json_t *data = json_object_get(service, "data");
 	bool is_replicated = is_among(kind_of(data), "drbd replicated");
 	bool is_stamped = status_integer(json_object_get(service, "data_stamp"), "id") != 0;
+	bool waits =
+		status_is(service, "reason", "NoData") && status_is(service, "wanted", "Running");
+	const char *accepted = status_text(service, "data_accepted");
 
 	if (is_among(kind_of(data), "undeclared")) {
 		return ctx_format(ctx,
@@ -66,15 +69,19 @@ static const char *advice_of(const struct ctx *ctx, const char *name, const json
 			"--data none",
 			name);
 	}
-	if (status_is(service, "reason", "NoData") && status_is(service, "wanted", "Running")) {
-		return status_text(service, "detail");
-	}
-	if (status_has_text(service, "data_accepted")) {
+	if (accepted[0] != '\0') {
+		/* Right after --accept, the record still has the refusal that asked for it. */
 		return ctx_format(ctx,
-			"the next start takes the directory of %s as it is; \"blixard svc data %s "
-			"--outdated %s\" takes that back",
-			status_text(service, "data_accepted"), name,
-			status_text(service, "data_accepted"));
+			"%s; \"blixard svc data %s --outdated %s\" takes the acceptance back",
+			waits && opt_text(&ctx->args, OPT_ACCEPT) == NULL
+				? status_text(service, "detail")
+				: ctx_format(ctx,
+					  "the next start takes the directory of %s as it is",
+					  accepted),
+			name, accepted);
+	}
+	if (waits) {
+		return status_text(service, "detail");
 	}
 	if (is_replicated && is_stamped && status_count(service, "data_nodes") < 2) {
 		return ctx_format(ctx,
@@ -90,7 +97,7 @@ static void print_data(const struct ctx *ctx, const json_t *root)
 	static const struct status_column fields[] = {{"kind", "{kind}"}, {"path", "{path}"},
 		{"DRBD resource", "{drbd}"}, {"parts", "{parts:list}"},
 		{"current on", "{current:list}"}, {"accepted on", "{accepted}"},
-		{"outdated copy on", "{left:list}"}, {"owner", "{owner}"}, {0}};
+		{"old or partial copy on", "{left:list}"}, {"owner", "{owner}"}, {0}};
 	const json_t *stamp = json_object_get(root, "stamp");
 	struct out_table table = {.columns = 2};
 

@@ -40,9 +40,9 @@ static int open_target(struct data *data)
 	if (rv == 0 && !blx__data_is_dispensable(&data->claim, &data->dir) &&
 		!json_is_true(json_object_get(data->request->body, "replace"))) {
 		return request_fail(data->request, BLX_ECONFLICT,
-			"%.60s has other files; move them away, or delete them by \"svc migrate "
-			"--copy-data --replace\"",
-			data->claim.path);
+			"%.40s has other files; move them away, or delete them: blixard svc "
+			"migrate %s --to %s --copy-data --replace",
+			data->claim.path, data->claim.service, data->claim.node);
 	}
 	return rv;
 }

@@ -45,7 +45,8 @@ static int open_checked(struct data *data)
 	refusal = blx__data_judge(&data->claim, &data->dir);
 	if (refusal == BLX__DATA_PASSES && !data->dir.exists) {
 		return request_fail(data->request, BLX_ENOENT,
-			"%.100s does not exist, so there is nothing to copy; create it",
+			"%.100s does not exist, so there is nothing to copy; correct the path by "
+			"--data",
 			data->claim.path);
 	}
 	if (refusal != BLX__DATA_PASSES) {

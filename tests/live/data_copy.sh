@@ -53,7 +53,8 @@ b node undrain n2
 host_in 3 test ! -e $db
 allow_copy 3
 host_in 3 sh -ec "mkdir $db; echo precious >$db/other"
-expect 1 "--replace" b svc migrate db --to n3 --copy-data --wait
+expect 1 "blixard svc migrate db --to n3 --copy-data --replace" b svc migrate db --to n3 --copy-data --wait
+[ "$(b svc can-run db --node n2)" = "does not have the data, which is on n1" ] || fail "$(b svc can-run db --node n2)"
 
 echo "-- so does the death of the target's helper"
 id=$(b svc migrate db --to n2 --copy-data --bandwidth 1)

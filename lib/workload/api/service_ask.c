@@ -93,6 +93,19 @@ static void add_line(struct blx__buf *text, const char *line)
 	blx__buf_append(text, "\n", 1);
 }
 
+static bool has_line(const struct blx__buf *text, const char *line)
+{
+	size_t len = strlen(line);
+
+	for (size_t at = 0; at + len < text->len; at++) {
+		if ((at == 0 || text->data[at - 1] == '\n') && text->data[at + len] == '\n' &&
+			memcmp(text->data + at, line, len) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Adds the reasons against the node that follow from the records. */
 static int judge(const blx_place_model *model, const char *name, const struct blx__service *service,
 	const char *node, struct blx__buf *text, blx_error *error)
@@ -152,10 +165,10 @@ static int take_answer(const struct blx__answer *answer, struct verdict *verdict
 		return blx__error_set(error, BLX_EPROTO,
 			"check whether a service can run: the answer is malformed");
 	}
-	if (reason != BLX_REASON_ACCEPTED) {
-		add_line(&verdict->reasons, why);
-	} else {
+	if (reason == BLX_REASON_ACCEPTED) {
 		(void)snprintf(verdict->remark, sizeof verdict->remark, "%s", why);
+	} else if (!has_line(&verdict->reasons, why)) { /* the member reads the record, too */
+		add_line(&verdict->reasons, why);
 	}
 	return 0;
 }
