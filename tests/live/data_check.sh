@@ -57,6 +57,26 @@ until_true 20 is_stamped own "$dir/disk1"
 cp -a "$dir/disk1/db/." "$dir/disk3/db"
 expect 5 "its data is on n1" b svc migrate own --to n3 --wait
 
+echo "-- a first start waits for a host that has the unit and lacks the line, and for no other"
+allow_old() { host_in "$1" sh -c 'echo data /run/old >>/etc/blixard.units'; }
+for i in 1 2; do host_in $i sh -c 'cd /etc/systemd/system; cp late.service old.service'; done
+host_in 1 sh -c 'mkdir /run/old; touch /run/old/table'
+allow_old 2
+b svc define old --data /run/old
+b svc start old
+refused old "n1 cannot look into /run/old"
+allow_old 1
+until_true 30 svc_runs 2 old n1
+
+echo "-- the doctor suspects a path that does not exist"
+b svc stop old --wait
+b svc set old --data none
+host_in 1 rm -r /run/old
+b svc set old --data /run/old
+b svc start old --node n1 --wait
+diagnosed "old runs on n1, but the directory of its data is missing" b
+b svc stop old --wait
+
 echo "-- shared data must not be empty at its first start"
 b svc define shared --data "$shared/db,shared,allow-late-writes" --stop-timeout 1s
 b svc start shared --node n1
@@ -108,7 +128,8 @@ cp -a "$dir/disk3/db/." "$dir/disk1/db"
 b svc start own
 refused own "is an old copy"
 refused own "blixard svc data own --accept n1"
-b svc data own --accept n1
+out=$(b svc data own --accept n1)
+[[ $out != *--accept* ]] || fail "it still advises what was just done: $out"
 until_true 30 svc_runs 2 own n1
 until_true 10 has_started "$dir/disk1" "h1 h1"
 
