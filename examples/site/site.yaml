@@ -7,6 +7,7 @@ services:
     wanted: running
     unit: redis-server.service        # Debian's own unit
     memory: 512MiB
+    data: {path: /var/lib/redis, shared: true}
     address: 10.0.0.50/24             # moves with the service
     secrets: {password.conf: db/conf}
     ports: {redis: 6379}

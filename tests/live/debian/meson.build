@@ -31,8 +31,8 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
   test('live-postgres-defaults', demo_postgres, args: [meson.project_build_root()],
     depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 900)
   test('live-site', find_program(meson.project_source_root() / 'scripts' / 'demo-site'),
-    args: [meson.project_build_root()], depends: [blixard_exe, agentd_exe], suite: ['live', 'all'],
-    is_parallel: false, timeout: 3000)
+    args: [meson.project_build_root()], depends: [blixard_exe, agentd_exe, helper_exe],
+    suite: ['live', 'all'], is_parallel: false, timeout: 3000)
 endif
 foreach name, arguments : storms
   test('live-storm-' + name, find_program('storm.sh'), args: arguments.split(), env: debian_env,

@@ -22,6 +22,8 @@ site_disk() { # I
 		'ExecStart=mount --make-rshared /run' \
 		'ExecStart=mount --mkdir -t tmpfs -o mode=755 tmpfs /run/blixard-agentd' >"$units/share.service"
 	ln -s ../share.service "$units/sysinit.target.wants/"
+	printf '[Service]\nEnvironment=BLIXARD_RESET=namespace\n' | # a container has no other reset
+		install -D -m 644 /dev/stdin "$units/blixard-guard.service.d/reset.conf"
 	echo 'options attempts:1' >"$disk/etc/resolv.conf"
 }
 
