@@ -57,3 +57,12 @@ then late says b does not answer, and may have data in /late within 3 s
 then late runs nowhere for 20 s
 when host b is back
 then late runs on b within 10 s
+
+# Until its next start, moved data is flagged on both hosts. A package's files must not win then.
+when an operator migrates one with its data to a
+then the directory /one on c is sent within 15 s
+when the directory /one on c gets a snapshot as /moved on c
+when the directory /moved on b is filled
+given moved is to run data {"path":"/moved"}
+then moved says c has a copy from a move in /moved within 3 s
+then moved runs nowhere for 20 s

@@ -106,10 +106,9 @@ static bool explain_reports(
 		(void)snprintf(ret_why->text, sizeof ret_why->text,
 			"the first start waits for %.63s to report what it has in %.120s",
 			reports->pending, path);
-	} else if (reports->sent != NULL && reports->candidates[0] == NULL) {
+	} else if (reports->sent != NULL) { /* until the next start, it is the current one too */
 		(void)snprintf(ret_why->text, sizeof ret_why->text,
-			"%.32s has a copy from a move in %.56s, and no node a current one; name "
-			"the right copy: " ACCEPT,
+			"%.32s has a copy from a move in %.56s; name the right copy: " ACCEPT,
 			reports->sent, path, hand->name);
 	} else {
 		return false;
