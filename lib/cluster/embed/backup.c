@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The schedule of a member's backups. It runs on a thread of blx_async(), which a stop cancels. */
+/* The schedule of a member's backups. It runs on a thread of blx_async(), which a stop cancels.
+ * The command runs on a further thread, so that it cannot delay the next backup. */
 #include <blixard/backup.h>
 
 #include "core/os/cancel.h"
@@ -14,6 +15,7 @@
 #include "core/os/shell.h"
 #include "core/os/thread.h"
 
+#include <pthread.h>
 #include <string.h>
 
 #define EVERY_MS     (3600 * 1000)
@@ -36,6 +38,19 @@ struct attempt {
 	uint32_t pause_ms; /* after the last failure; 0: it has succeeded */
 };
 
+/* One run of the command. Its thread owns code and why until is_done. */
+struct shipment {
+	pthread_t thread;
+	bool is_running;
+	uint32_t number; /* of the backup */
+	char path[PATH_MAX];
+	struct blx__shell_opts shell;
+	atomic_bool cancel;
+	atomic_bool is_done;
+	int code;
+	blx_error why;
+};
+
 struct schedule {
 	blx_node *node;                  /* borrowed */
 	struct blx__backup_stats *stats; /* borrowed */
@@ -47,6 +62,7 @@ struct schedule {
 	bool is_to_ship;
 	struct attempt take;
 	struct attempt ship;
+	struct shipment shipment;
 
 	/* Passes a cancel on to steps that are no waits of a client. */
 	struct blx__wait wait;
@@ -140,39 +156,79 @@ static void take(struct schedule *schedule)
 	schedule->ship.due_ms = began_ms;
 	blx__log(BLX__LOG_INFO, "backup", "%s: saved and verified %s/%s", schedule->name,
 		schedule->dir.path, schedule->newest.name);
+	if (schedule->shipment.is_running && !atomic_load(&schedule->shipment.is_done)) {
+		atomic_store(&schedule->stats->is_unshipped, true);
+		blx__log(BLX__LOG_WARN, "backup",
+			"%s: cannot ship this backup yet: the command still runs for %s",
+			schedule->name, schedule->shipment.path);
+	}
 	if (blx__backup_dir_prune(&schedule->dir, schedule->opts.keep, &why) != 0) {
 		blx__log(BLX__LOG_WARN, "backup", "%s: cannot remove an old backup: %s",
 			schedule->name, why.message);
 	}
 }
 
-static void ship(struct schedule *schedule)
+/* ---- the command ------------------------------------------------------------------- */
+
+static void *ship_run(void *data)
 {
-	blx_error why = BLX_ERROR_INIT;
-	char path[PATH_MAX];
-	struct blx__shell_opts shell = {.command = schedule->command,
-		.argument = path,
-		.limit_ms = schedule->opts.limit_ms,
-		.cancel = &schedule->cancel};
+	struct shipment *shipment = data;
+
+	shipment->code = blx__shell_run(&shipment->shell, &shipment->why);
+	atomic_store(&shipment->is_done, true);
+	return NULL;
+}
+
+static void ship_fail(struct schedule *schedule)
+{
+	atomic_store(&schedule->stats->is_unshipped, true);
+	note_failure(schedule, &schedule->ship, "ship", &schedule->shipment.why);
+}
+
+static void ship_begin(struct schedule *schedule)
+{
+	struct shipment *shipment = &schedule->shipment;
 	int rv;
 
-	blx__backup_dir_path(&schedule->dir, &schedule->newest, path);
-	blx__wait_begin(&schedule->wait);
-	rv = blx__shell_run(&shell, &why);
-	blx__wait_end(&schedule->wait);
-	if (rv == BLX_ECANCELED) {
-		return;
-	}
-	atomic_store(&schedule->stats->is_unshipped, rv != 0);
+	shipment->number = schedule->newest.number;
+	blx__backup_dir_path(&schedule->dir, &schedule->newest, shipment->path);
+	shipment->shell = (struct blx__shell_opts){.command = schedule->command,
+		.argument = shipment->path,
+		.limit_ms = schedule->opts.limit_ms,
+		.cancel = &shipment->cancel};
+	blx_error_init(&shipment->why);
+	atomic_store(&shipment->is_done, false);
+	rv = blx__thread_start(&shipment->thread, "blx-ship", ship_run, shipment);
+	shipment->is_running = rv == 0;
 	if (rv != 0) {
-		note_failure(schedule, &schedule->ship, "ship", &why);
+		(void)blx__error_set(&shipment->why, BLX_EBUSY,
+			"no thread can be started for the command; raise the limit of tasks");
+		ship_fail(schedule);
+	}
+}
+
+/* Waits for the command. A backup that was made meanwhile remains to be shipped. */
+static void ship_end(struct schedule *schedule)
+{
+	struct shipment *shipment = &schedule->shipment;
+
+	(void)pthread_join(shipment->thread, NULL);
+	shipment->is_running = false;
+	if (shipment->code == BLX_ECANCELED) {
 		return;
 	}
-	schedule->is_to_ship = false;
+	if (shipment->code != 0) {
+		ship_fail(schedule);
+		return;
+	}
+	atomic_store(&schedule->stats->is_unshipped, false);
 	schedule->ship.pause_ms = 0;
-	(void)blx__backup_dir_set_unshipped(
-		&schedule->dir, false, NULL); /* or it is shipped again */
-	blx__log(BLX__LOG_INFO, "backup", "%s: shipped %s", schedule->name, path);
+	if (shipment->number == schedule->newest.number) {
+		schedule->is_to_ship = false;
+		(void)blx__backup_dir_set_unshipped(
+			&schedule->dir, false, NULL); /* or it is shipped again */
+	}
+	blx__log(BLX__LOG_INFO, "backup", "%s: shipped %s", schedule->name, shipment->path);
 }
 
 /* ---- the thread -------------------------------------------------------------------- */
@@ -197,7 +253,7 @@ static uint32_t pause_ms_of(const struct schedule *schedule)
 	int64_t due_ms = schedule->is_to_ship && schedule->ship.due_ms < schedule->take.due_ms
 				 ? schedule->ship.due_ms
 				 : schedule->take.due_ms;
-	int64_t left_ms = due_ms - now_ms(schedule);
+	int64_t left_ms = due_ms - now_ms(schedule); /* 0 or less while the command runs */
 
 	return left_ms > EVERY_MIN_MS ? (uint32_t)left_ms : EVERY_MIN_MS;
 }
@@ -210,14 +266,21 @@ static int run(blx_client *client, void *data, blx_error *error)
 	(void)client;
 	blx__thread_lower_priority();
 	while (rv == 0) {
+		if (schedule->shipment.is_running && atomic_load(&schedule->shipment.is_done)) {
+			ship_end(schedule);
+		}
 		if (now_ms(schedule) >= schedule->take.due_ms) {
 			take(schedule);
 		}
 		if (schedule->is_to_ship && now_ms(schedule) >= schedule->ship.due_ms &&
-			!blx__cancel_is_due()) {
-			ship(schedule);
+			!schedule->shipment.is_running && !blx__cancel_is_due()) {
+			ship_begin(schedule);
 		}
 		rv = blx__pause(pause_ms_of(schedule), error);
+	}
+	if (schedule->shipment.is_running) {
+		atomic_store(&schedule->shipment.cancel, true);
+		ship_end(schedule);
 	}
 	return rv;
 }

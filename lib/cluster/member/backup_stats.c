@@ -29,5 +29,7 @@ void blx__backup_stats_metrics(
 	blx__metric_gauge(out, "backup_is_failing", atomic_load(&stats->is_failing),
 		"1 if the last attempt to make a scheduled backup has failed.");
 	blx__metric_gauge(out, "backup_is_unshipped", atomic_load(&stats->is_unshipped),
-		"1 if the last run of the command that ships backups has failed.");
+		"1 if the command that ships backups has failed, or still runs when the next "
+		"backup is "
+		"ready.");
 }

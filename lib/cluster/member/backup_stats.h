@@ -16,7 +16,7 @@ struct blx__backup_stats {
 	_Atomic int64_t newest_ms;
 	_Atomic uint64_t failures;
 	atomic_bool is_failing;   /* the last attempt to make one */
-	atomic_bool is_unshipped; /* the last run of the command has failed */
+	atomic_bool is_unshipped; /* the last run of the command has failed, or is late */
 };
 
 void blx__backup_stats_metrics(

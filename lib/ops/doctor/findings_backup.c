@@ -34,6 +34,6 @@ void blx__findings_check_backup(struct exam *exam, const char *name, const json_
 	}
 	if (blx__scrape_value(scrape, "backup_is_unshipped") > 0) {
 		blx__exam_add(exam, WARNING, BACKUP,
-			"the command that ships the backups of %s fails", name);
+			"the command that ships the backups of %s fails or hangs", name);
 	}
 }

@@ -4,6 +4,7 @@
 
 #include "one.h"
 
+#include <glob.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -95,4 +96,29 @@ Test(backup, a_command_that_hangs_is_killed_at_the_limit, .init = begin, .fini =
 	opts.limit_ms = 1000;
 	cr_assert_eq(blx_node_schedule_backups(one.node, &opts, NULL), 0);
 	await_metric("\nblixard_backup_is_unshipped 1");
+}
+
+static bool has_backup(const char *number)
+{
+	char pattern[sizeof dir + 32];
+	glob_t found;
+	int rv;
+
+	(void)snprintf(pattern, sizeof pattern, "%s/backup-*-%s-*Z.db", dir, number);
+	rv = glob(pattern, 0, NULL, &found);
+	globfree(&found);
+	return rv == 0;
+}
+
+Test(backup, a_command_that_hangs_stops_no_backup_and_shows, .init = begin, .fini = end)
+{
+	opts.command = "sleep 600";
+	opts.every_ms = 100;
+	opts.keep = 1000;
+	cr_assert_eq(blx_node_schedule_backups(one.node, &opts, NULL), 0);
+	for (unsigned waited_ms = 0; !has_backup("00000003"); waited_ms += POLL_MS) {
+		cr_assert_lt(waited_ms, ONE_LONG_MS);
+		(void)poll(NULL, 0, POLL_MS);
+	}
+	cr_assert(has_metric("\nblixard_backup_is_unshipped 1"));
 }
