@@ -4,6 +4,7 @@
 #include "cluster/group/group.h"
 #include "cluster/group/io/io_fetchers.h"
 #include "cluster/snapshot/dir.h"
+#include "cluster/snapshot/memory_file.h"
 #include "cluster/snapshot/pieces.h"
 #include "cluster/snapshot/snapshot.h"
 #include "core/base/assert.h"
@@ -31,6 +32,8 @@ struct image_work {
 	struct blx__piece piece;         /* data owned; the piece to read */
 	char *path;                      /* owned */
 	uint64_t token;
+	/* As in the slot. Borrowed for a piece: the one worker runs a later removal after it. */
+	struct blx__files *memory;
 	bool remove; /* only remove the file */
 	struct blx__snapshot_info info;
 	int code;
@@ -77,6 +80,9 @@ static struct blx__save_source *source_copy(const struct blx__save_source *sourc
 static void work_free(struct image_work *work)
 {
 	source_free(work->source);
+	if (work->piece.data == NULL) {
+		blx__memory_file_destroy(work->memory);
+	}
 	blx__free(work->piece.data);
 	blx__free(work->path);
 	blx__free(work);
@@ -99,6 +105,10 @@ static int work_write(struct image_work *work)
 		opts.image = joined != NULL ? joined : source->images[0];
 		rv = blx__snapshot_write(&opts, &work->info, &work->error);
 	}
+	if (rv == BLX_ENOSPC && (work->memory = blx__memory_file_create()) != NULL) {
+		opts.ctl.files = work->memory;
+		rv = blx__snapshot_write(&opts, &work->info, &work->error);
+	}
 	blx__image_unref(joined);
 	return rv;
 }
@@ -106,7 +116,8 @@ static int work_write(struct image_work *work)
 static void work_run(struct blx__work *job)
 {
 	struct image_work *work = job->data;
-	const struct blx__files *files = blx__group_env(work->images->group)->files;
+	const struct blx__files *files =
+		work->memory != NULL ? work->memory : blx__group_env(work->images->group)->files;
 
 	if (work->remove) {
 		/* if it fails, the next start removes the file */
@@ -133,7 +144,7 @@ static size_t slot_of(const struct blx__images *images, uint64_t token)
 }
 
 /* Notes that the file of a save was written, or that a piece of it was read. */
-static void note_save(struct blx__images *images, const struct image_work *work)
+static void note_save(struct blx__images *images, struct image_work *work)
 {
 	size_t i = slot_of(images, work->token);
 
@@ -148,6 +159,8 @@ static void note_save(struct blx__images *images, const struct image_work *work)
 	} else if (work->code == 0) {
 		images->saves[i].ready = true;
 		images->saves[i].size = work->info.size;
+		images->saves[i].memory = work->memory;
+		work->memory = NULL;
 	} else {
 		images->saves[i].token = 0;
 	}
@@ -250,9 +263,14 @@ static void remove_save(struct blx__images *images, size_t i)
 
 	PRE(images->saves[i].token != 0);
 
+	if (work == NULL && images->saves[i].memory != NULL) {
+		return; /* a worker may be reading it; a later tick tries again */
+	}
 	images->saves[i].token = 0;
 	if (work != NULL) {
 		work->remove = true;
+		work->memory = images->saves[i].memory;
+		images->saves[i].memory = NULL;
 		work_submit(work);
 	}
 }
@@ -416,6 +434,7 @@ void blx__images_add(struct blx__images *images, struct blx__request *request)
 		blx__request_fail(request, BLX_ENOMEM, "out of memory");
 		return;
 	}
+	work->memory = work->token != 0 ? images->saves[slot_of(images, first)].memory : NULL;
 	work_submit(work);
 }
 

@@ -3,6 +3,8 @@
  * Sends snapshot files: pieces of the durable snapshots to members that lag, and snapshots
  * made for a client that saves one. A worker does all file work. Loop thread only.
  *
+ * The file for a client lies in the data directory, or in memory if that disk is full.
+ *
  * snapshot.install_rate limits the pieces for learners, over all groups of this member. Each tick
  * adds to a credit. Requests without credit wait in one queue, so installs take turns. Pieces for
  * voters are not limited, because a majority may depend on them.
@@ -32,6 +34,7 @@ struct blx__images {
 		uint64_t token; /* 0: free */
 		uint64_t used_ns;
 		uint64_t size;
+		struct blx__files *memory; /* owned; has the file if the disk was full, else NULL */
 		bool ready;
 		bool is_read; /* to its end; it stays for a retry, until the next file is made */
 	} saves[BLX__SAVES_MAX];
