@@ -13,6 +13,11 @@ foreach name : ['contention', 'initial', 'latency', 'load', 'lock', 'stop', 'out
       dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),
     suite: 'unit', timeout: 120)
 endforeach
+test('unit-full-disk',
+  executable('test-full-disk', files('rig.c', 'test_full_disk.c'),
+    include_directories: [inc_tests, inc_lib], link_with: lib_test_support,
+    dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),
+  suite: 'unit', timeout: 120)
 if with_examples and get_option('b_sanitize') == 'none'
   test('example-testcluster', examples['testcluster'], suite: 'sim')
   test('example-fencing', find_program('examples.sh'), args: examples['fencing'], suite: 'sim',

@@ -252,6 +252,8 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 	}
 	raft_free(buf->base);
 	group->log_bytes = 0;
+	blx__budget_on_pinned(group);
+	blx__budget_on_recorded(group);
 	blx__compare_applied(group);
 	return 0;
 }

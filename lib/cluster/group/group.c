@@ -366,6 +366,7 @@ void blx__group_finish(struct blx__group *group)
 	PRE(group->releases == 0);
 	PRE(group->own_writes == 0);
 
+	blx__budget_finish(group);
 	blx__guard_destroy(group->guard);
 	blx__io_destroy(group->io);
 	blx__raft_destroy(group->info.raft);

@@ -101,20 +101,19 @@ static void fail_vetted(
 	}
 }
 
-/* Returns whether full disks refuse the write. Writes that arrive together share one check. */
-static bool lacks_space(
-	struct blx__group *group, const struct blx__request *request, blx_error *why)
+/* Returns like blx__disk_refusal(). Writes that arrive together share one check. */
+static int check_space(struct blx__group *group, const struct blx__request *request, blx_error *why)
 {
 	struct blx__proposals *proposals = &group->proposals;
 	int rv;
 
 	if (proposals->has_space && !group->disk.full) {
-		return false;
+		return 0;
 	}
 	rv = blx__disk_refusal(group, request, why);
 	/* Full disks still accept deletes, so only a put shows that there is space. */
 	proposals->has_space = rv == 0 && request->effort.puts > 0 && request->is_plain;
-	return rv == BLX_ENOSPC;
+	return rv;
 }
 
 void blx__group_propose(struct blx__group *group, struct blx__request *request)
@@ -146,7 +145,13 @@ void blx__group_propose(struct blx__group *group, struct blx__request *request)
 		fail_vetted(group, request, rv, why.message);
 		return;
 	}
-	if (blx__disk_lost(&group->disk, &why) != 0 || lacks_space(group, request, &why)) {
+	rv = blx__disk_lost(&group->disk, &why);
+	rv = rv != 0 ? rv : check_space(group, request, &why);
+	if (rv == BLX_EUNAVAILABLE) {
+		blx__group_defer(group, request);
+		return;
+	}
+	if (rv != 0 && rv != BLX_EBUSY) {
 		blx__request_fail(request, why.code, "%s", why.message);
 		return;
 	}

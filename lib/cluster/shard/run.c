@@ -227,7 +227,6 @@ static void count_bytes(struct blx__shards *shards)
 {
 	unsigned count = 0;
 	uint64_t sum = 0;
-	uint64_t largest = 0;
 
 	for (unsigned i = 0; i < BLX__GROUPS_MAX; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
@@ -237,10 +236,9 @@ static void count_bytes(struct blx__shards *shards)
 
 			count++;
 			sum += bytes;
-			largest = bytes > largest ? bytes : largest;
 		}
 	}
-	blx__disk_share(shards->system, count, sum, largest);
+	blx__disk_share(shards->system, count, sum);
 }
 
 static void tick_groups(struct blx__shards *shards)

@@ -2,6 +2,7 @@
 #include "cluster/shard/sweep.h"
 
 #include "cluster/group/quiet.h"
+#include "cluster/group/io/disk.h"
 #include "cluster/group/voter_clocks.h"
 #include "cluster/shard/errand.h"
 #include "cluster/shard/replica.h"
@@ -367,9 +368,9 @@ static void on_stirred(const struct blx__response *response, void *data, uint64_
 {
 	struct blx__replica *replica = data;
 
-	(void)response;
 	(void)tag;
 	replica->sweep.is_stirring = false;
+	replica->sweep.stirred_round = response->code == 0 ? replica->sweep.stirred_round : 0;
 }
 
 /* Writes an empty entry if an idle group needs one to take a snapshot. */
@@ -378,11 +379,10 @@ static void stir(struct blx__replica *replica, uint64_t now)
 	struct blx__sweep *sweep = &replica->sweep;
 	struct blx__group *group = replica->group;
 	struct blx__errand_opts opts = to_self(replica, on_stirred);
-	bool is_full = blx__wal_space(blx__group_info(group)->wal, NULL) != 0;
+	uint64_t round = blx__disk_release_round(group);
 	bool may_write;
 
-	sweep->has_stirred_full = sweep->has_stirred_full && is_full;
-	may_write = !sweep->is_stirring && !sweep->has_stirred_full &&
+	may_write = !sweep->is_stirring && (round == 0 || round != sweep->stirred_round) &&
 		    blx__group_has_leader(group) &&
 		    now - sweep->stirred_ns >= blx__shards_timeout_ns(replica->shards);
 	if (!blx__quiet_wants_entry(group, may_write)) {
@@ -390,7 +390,7 @@ static void stir(struct blx__replica *replica, uint64_t now)
 	}
 	opts.here_only = false;
 	sweep->stirred_ns = now;
-	sweep->has_stirred_full = is_full;
+	sweep->stirred_round = round;
 	sweep->is_stirring = blx__errand_command(
 		&opts, &(struct blx__ledger_command){.verb = BLX__VERB_NOTHING});
 }

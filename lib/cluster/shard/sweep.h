@@ -31,7 +31,7 @@ struct blx__sweep {
 
 	/* For a snapshot of an idle group. */
 	bool is_stirring;
-	bool has_stirred_full; /* since the disk was last seen to have space */
+	uint64_t stirred_round; /* as blx__disk_release_round() */
 	uint64_t stirred_ns;
 };
 

@@ -247,3 +247,19 @@ int blx__snapshot_dir_clean(const struct blx__files *files, const char *dir, blx
 	blx__snapshot_dir_finish(&complete);
 	return rv;
 }
+
+void blx__snapshot_dir_remove_parts(
+	const struct blx__files *files, const char *dir, const char *kept)
+{
+	struct names names = {.want = part_name_parse};
+
+	if (names_list(&names, files, dir, NULL) != BLX_OK) {
+		return;
+	}
+	for (size_t i = 0; i < names.count; i++) {
+		if (kept == NULL || strcmp(names.entries[i].name, kept) != 0) {
+			(void)remove_name(files, dir, names.entries[i].name, NULL);
+		}
+	}
+	blx__free(names.entries);
+}

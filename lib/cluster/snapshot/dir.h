@@ -63,4 +63,8 @@ void blx__snapshot_dir_finish(struct blx__snapshot_dir *dir);
  */
 int blx__snapshot_dir_clean(const struct blx__files *files, const char *dir, blx_error *error);
 
+/* Removes the *.part files, except the one named kept, which may be NULL. Failures are ignored. */
+void blx__snapshot_dir_remove_parts(
+	const struct blx__files *files, const char *dir, const char *kept);
+
 #endif

@@ -115,6 +115,9 @@ static int look_for(struct blx__wal_keeper *keeper, size_t bytes, blx_error *err
 {
 	uint64_t free_bytes = 0;
 
+	if (keeper->is_at_capacity) {
+		return blx__error_set(error, BLX_ENOSPC, "%s: no space", keeper->dir);
+	}
 	if (keeper->files->ops->free_space(keeper->files, keeper->dir, &free_bytes, NULL) != 0) {
 		return 0;
 	}
@@ -340,8 +343,9 @@ static int disk_full(struct blx__wal_keeper *keeper, blx_error *error)
 	(void)keeper->files->ops->free_space(keeper->files, keeper->dir, &keeper->free_bytes, NULL);
 	return blx__error_set(error, BLX_ENOSPC,
 		"%s: the disk is full: the log needs %zu bytes for its next segment, %llu are "
-		"free; free some space",
-		keeper->dir, bytes, (unsigned long long)keeper->free_bytes);
+		"free%s; free some space",
+		keeper->dir, bytes, (unsigned long long)keeper->free_bytes,
+		keeper->is_at_capacity ? ", and snapshots need those" : "");
 }
 
 int blx__wal_keeper_run(struct blx__wal_keeper *keeper, blx_error *error)

@@ -42,6 +42,7 @@ struct blx__wal_keeper {
 	bool blocked;        /* no space: no segment is made until the log clears this */
 	bool stuck;          /* not even space to recycle or remove a segment */
 	bool excess;         /* the log exceeds its limit on disk */
+	bool is_at_capacity; /* the free space is not for the log */
 	uint64_t free_bytes; /* of the disk, if this step has measured it; otherwise 0 */
 	bool making;         /* next is being made and has its temporary name */
 	size_t fill_at;

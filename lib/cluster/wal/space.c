@@ -83,6 +83,65 @@ static uint64_t disk_bytes(const struct blx__wal *wal)
 	return wal->extents.total + wal->reserved;
 }
 
+static bool exceeds_capacity(const struct blx__wal *wal, uint64_t bytes)
+{
+	return wal->has_capacity && bytes > wal->capacity;
+}
+
+void blx__wal_set_capacity(struct blx__wal *wal, uint64_t bytes)
+{
+	wal->capacity = bytes;
+	wal->has_capacity = bytes != UINT64_MAX;
+	if (exceeds_capacity(wal, disk_bytes(wal)) && wal->oldest < wal->needed) {
+		blx__wal_advance(wal);
+	}
+}
+
+bool blx__wal_needs_release(const struct blx__wal *wal)
+{
+	return wal->full || exceeds_capacity(wal, disk_bytes(wal));
+}
+
+bool blx__wal_has_old_entries(const struct blx__wal *wal, unsigned group)
+{
+	const struct blx__wal_places *places = &wal->places[group];
+	const struct blx__wal_place *first = blx__wal_places_find(places, places->first);
+
+	return first != NULL && first->seq < wal->current;
+}
+
+uint64_t blx__wal_entries_beside(const struct blx__wal *wal, unsigned group, uint64_t index)
+{
+	const struct blx__wal_places *places = &wal->places[group];
+	const struct blx__wal_place *place = blx__wal_places_find(places, index);
+	uint64_t low = places->first;
+	uint64_t high = index;
+
+	if (place == NULL) {
+		return 0;
+	}
+	while (low < high) {
+		uint64_t middle = low + (high - low) / 2;
+
+		if (blx__wal_places_find(places, middle)->seq < place->seq) {
+			low = middle + 1;
+		} else {
+			high = middle;
+		}
+	}
+	return index - low + 1;
+}
+
+static bool is_at_capacity(const struct blx__wal *wal)
+{
+	uint64_t end = wal->used + wal->pending_size + 2 * BLX__WAL_BLOCK;
+
+	if (!exceeds_capacity(wal, wal->extents.total + wal->want) || wal->oldest == wal->current) {
+		return false;
+	}
+	return wal->pending_size == 0 || end <= blx__wal_extents_last(&wal->extents);
+}
+
 /* Updates the recycler, which must be idle. */
 bool blx__wal_keep_plan(struct blx__wal *wal)
 {
@@ -92,7 +151,9 @@ bool blx__wal_keep_plan(struct blx__wal *wal)
 	wal->keeper.needed = wal->needed;
 	wal->keeper.want = wal->want;
 	wal->keeper.free_bytes = 0;
-	wal->keeper.excess = disk_bytes(wal) > limit_of(wal) + wal->slack;
+	wal->keeper.excess = disk_bytes(wal) > limit_of(wal) + wal->slack ||
+			     exceeds_capacity(wal, disk_bytes(wal));
+	wal->keeper.is_at_capacity = is_at_capacity(wal);
 	return blx__wal_keeper_plan(&wal->keeper);
 }
 

@@ -150,6 +150,22 @@ void blx__wal_set_free(struct blx__wal *wal, uint64_t bytes);
 
 void blx__wal_set_limit(struct blx__wal *wal, uint64_t bytes);
 
+/* Tells the log how much of the disk it may take; UINT64_MAX: all. Beyond that it removes the
+ * segments that it no longer needs, and makes none, as on a full disk. It still makes a second
+ * segment, without which none could be recycled, and a segment that a request waits for. */
+void blx__wal_set_capacity(struct blx__wal *wal, uint64_t bytes);
+
+/* Returns whether the log is full or above its capacity, so that snapshots should release segments.
+ */
+bool blx__wal_needs_release(const struct blx__wal *wal);
+
+/* Returns whether the group has entries in a segment before the current one. */
+bool blx__wal_has_old_entries(const struct blx__wal *wal, unsigned group);
+
+/* Returns how many entries of the group, up to this one, lie in its segment. 0: it is not durable.
+ */
+uint64_t blx__wal_entries_beside(const struct blx__wal *wal, unsigned group, uint64_t index);
+
 /* Lets the log keep segments for recycling up to this much beyond its limit. A segment that is
  * removed and made again is written twice, first with zeros. */
 void blx__wal_set_slack(struct blx__wal *wal, uint64_t bytes);

@@ -50,6 +50,8 @@ struct blx__wal {
 	void (*on_space)(void *data, const blx_error *error);
 	uint64_t limit;
 	uint64_t slack;
+	uint64_t capacity; /* only if has_capacity */
+	bool has_capacity;
 	struct blx__wal_extents extents; /* of the segments up to the current one */
 	uint64_t live_before;            /* size of the needed segments before the current one */
 	uint64_t used;                   /* of the current segment, with the batch under way */

@@ -155,7 +155,7 @@ int blx__lab_start(struct blx__lab *lab, unsigned index, blx_error *error)
 		.insecure_transport = true,
 		.election_timeout_ms = lab->election_ms,
 		.heartbeat_ms = lab->election_ms / HEARTBEATS_PER_ELECTION,
-		.segment_bytes = SEGMENT_BYTES,
+		.segment_bytes = lab->segment_bytes != 0 ? lab->segment_bytes : SEGMENT_BYTES,
 		.on_change = on_change,
 		.data = member};
 	int rv;

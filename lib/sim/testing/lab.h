@@ -38,6 +38,7 @@ struct blx__lab {
 	struct sim_net net;
 	unsigned count;
 	uint32_t election_ms;
+	uint64_t segment_bytes; /* of members that start from now on; 0: the default */
 	struct blx__lab_member members[BLX_TESTCLUSTER_MEMBERS_MAX];
 	struct sim_env clients[BLX__LAB_CLIENTS];
 };

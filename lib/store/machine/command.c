@@ -261,16 +261,17 @@ static int refuse_put(const struct blx__txn_line *put, blx_error *error)
 
 bool blx__command_frees(const void *data, size_t len)
 {
-	struct blx__command command;
+	struct blx__command_first first;
+	const struct blx__command *command = &first.command;
 
-	if (blx__command_decode(data, len, &command) != 0) {
+	if (unwrap(data, len, &first) != 0) {
 		return false;
 	}
-	if (command.kind == BLX__COMMAND_LEDGER) {
-		return command.body_len > 0 && blx__ledger_verb_frees(command.body[0]);
+	if (command->kind == BLX__COMMAND_LEDGER) {
+		return blx__ledger_verb_frees((uint8_t)first.verb);
 	}
-	return blx__txn_check(command.body, command.body_len, NULL) == 0 &&
-	       blx__txn_check_puts(command.body, command.body_len, refuse_put, NULL) == 0;
+	return blx__txn_check(command->body, command->body_len, NULL) == 0 &&
+	       blx__txn_check_puts(command->body, command->body_len, refuse_put, NULL) == 0;
 }
 
 /* ---- entries ------------------------------------------------------------------- */

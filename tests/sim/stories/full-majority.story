@@ -7,6 +7,10 @@
 ok
 > put A 1 10
 ok
+# The reserves grow with the state, so that B and C do not report a full disk in advance.
+> write A 4 130
+ok
+> run 2000
 > disk fill B
 > disk fill C
 > run 2000

@@ -29,9 +29,8 @@
 #define MEMORY_PART 4
 
 /* Keep at least as many entries as may be in flight to a follower, however large they are. */
-#define TRAILING_MIN  16
-#define TRAILING_FULL 4
-#define TRAILING_MAX  8192
+#define TRAILING_MIN 16
+#define TRAILING_MAX 8192
 
 /* A member that has no space for an entry of this size is full. */
 #define SMALL_ENTRY 1024
@@ -59,12 +58,19 @@
 #define LOOK_MS    1000
 #define RETRY_MS   2000
 
-_Static_assert(TRAILING_FULL < TRAILING_MIN && TRAILING_MIN < TRAILING_MAX, "in this order");
+/* The reserve shrinks when it is this many times too large. */
+#define RESERVE_TIMES 3
+
+/* The reserve keeps this much for the snapshot of a state that deletes have emptied. */
+#define RESERVE_LEAST (UINT64_C(256) << 10)
+
+_Static_assert(TRAILING_MIN < TRAILING_MAX, "in this order");
 
 void blx__disk_init(struct blx__disk *disk, struct blx__group *group)
 {
 	*disk = (struct blx__disk){.group = group};
 	blx_error_init(&disk->why);
+	blx__budget_init(group);
 }
 
 /* ---- the log's limit ------------------------------------------------------------- */
@@ -90,12 +96,11 @@ int blx__disk_plan(struct blx__disk *disk, blx_error *error)
 	return 0;
 }
 
-void blx__disk_share(struct blx__group *system, unsigned count, uint64_t bytes, uint64_t largest)
+void blx__disk_share(struct blx__group *system, unsigned count, uint64_t bytes)
 {
 	struct blx__disk *disk = &system->disk;
 
 	disk->shared_bytes = bytes + count * (disk->base / REPLICA_PART + REPLICA_BYTES);
-	disk->largest_bytes = largest;
 }
 
 static struct blx__disk *shared(const struct blx__disk *disk)
@@ -170,17 +175,19 @@ bool blx__disk_log_may_grow(const struct blx__disk *disk)
 	       shared(disk)->free_bytes / POSTPONE_TIMES >= limit;
 }
 
-/* With a single segment a snapshot would free nothing, because that segment is in use. */
-static bool is_urgent(const struct blx__disk *disk, const struct blx__wal_stats *log)
-{
-	return log->segments > 1 && blx__wal_space(disk->group->info.wal, NULL) != 0;
-}
-
+/* The current segment is in use, so a snapshot can only release earlier ones. */
 bool blx__disk_snapshot_urgent(const struct blx__disk *disk)
 {
-	struct blx__wal_stats log = log_stats(disk);
+	const struct blx__group_info *info = &disk->group->info;
 
-	return is_urgent(disk, &log);
+	return blx__wal_needs_release(info->wal) &&
+	       blx__wal_has_old_entries(info->wal, info->number);
+}
+
+uint64_t blx__disk_release_round(const struct blx__group *group)
+{
+	return blx__wal_needs_release(group->info.wal) ? shared(&group->disk)->budget.snapshots + 1
+						       : 0;
 }
 
 bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
@@ -188,7 +195,7 @@ bool blx__disk_snapshot_due(const struct blx__disk *disk, uint64_t state)
 	struct blx__wal_stats log = log_stats(disk);
 	uint64_t part = disk->group->quiet.is ? QUIET_PART : GROWN_PART;
 
-	if (is_urgent(disk, &log)) {
+	if (blx__disk_snapshot_urgent(disk)) {
 		return true;
 	}
 	return grown(disk, &log) >= GROWN_MIN && grown(disk, &log) >= limit_of(disk, state) / part;
@@ -199,10 +206,7 @@ void blx__disk_snapshot_begun(struct blx__disk *disk)
 	disk->written_before = disk->written_then;
 	disk->written_then = log_stats(disk).bytes_written;
 	disk->retry_ns = 0;
-	if (blx__wal_space(disk->group->info.wal, NULL) != 0) {
-		disk->retry_ns =
-			blx__group_now_ns(disk->group) + (uint64_t)RETRY_MS * BLX__NS_PER_MS;
-	}
+	blx__budget_on_pinned(disk->group);
 }
 
 void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why)
@@ -216,6 +220,7 @@ void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why)
 			disk->group->info.identity->name, why->message);
 		return;
 	}
+	blx__budget_on_failed(disk->group);
 	blx__log(BLX__LOG_WARN, "node",
 		"%s: no space for a snapshot: %s; %llu bytes were free; free some space; the "
 		"member then tries again",
@@ -223,7 +228,7 @@ void blx__disk_snapshot_failed(struct blx__disk *disk, const blx_error *why)
 		(unsigned long long)disk->free_bytes);
 }
 
-unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries)
+static unsigned usual_trailing(const struct blx__disk *disk, uint64_t entries)
 {
 	struct blx__wal_stats log = log_stats(disk);
 	uint64_t mean = entries > 0 ? grown(disk, &log) / entries + 64 : 64;
@@ -234,13 +239,24 @@ unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries)
 	if (shared(disk)->shared_bytes != 0 && count < TRAILING_MIN) {
 		return count > 0 ? (unsigned)count : 1;
 	}
-	if (blx__wal_space(disk->group->info.wal, NULL) != 0) {
-		return TRAILING_FULL;
-	}
 	if (count < TRAILING_MIN) {
 		count = TRAILING_MIN;
 	}
 	return count > TRAILING_MAX ? TRAILING_MAX : (unsigned)count;
+}
+
+/* On a full disk, no entry behind the snapshot may keep a further segment. */
+unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries)
+{
+	const struct blx__group_info *info = &disk->group->info;
+	unsigned count = usual_trailing(disk, entries);
+	uint64_t beside;
+
+	if (!blx__wal_needs_release(info->wal)) {
+		return count;
+	}
+	beside = blx__wal_entries_beside(info->wal, info->number, blx__raft_applied(info->raft));
+	return beside < count ? (unsigned)larger(beside, 1) : count;
 }
 
 /* ---- checking the disk ----------------------------------------------------------- */
@@ -249,14 +265,21 @@ static void look_run(struct blx__work *work)
 {
 	struct blx__disk *disk = work->data;
 	const struct blx__files *files = disk->group->info.env->files;
+	const char *dir = disk->group->info.data_dir;
 
-	disk->found_lost = blx__data_dir_is_lost(&disk->dir, files, disk->group->info.data_dir);
+	disk->found_lost = blx__data_dir_is_lost(&disk->dir, files, dir);
 	if (disk->found_lost) {
 		return;
 	}
-	(void)files->ops->free_space(files, disk->group->info.data_dir, &disk->found_free, NULL);
-	blx__space_reserve_make(
-		files, disk->group->info.data_dir, disk->reserve_want, &disk->found_reserve);
+	if (disk->log_want > 0) {
+		blx__space_reserve_spend(files, dir, disk->log_want, RESERVE_LEAST);
+	}
+	disk->found_reserve =
+		blx__space_reserve_make(files, dir, disk->reserve_want, disk->reserve_most);
+	if (files->ops->free_space(files, dir, &disk->found_free, NULL) == 0 &&
+		disk->found_free < disk->plenty) {
+		disk->found_capacity = blx__space_capacity(files, dir, disk->found_free);
+	}
 }
 
 /* Warns when the free space is less than log and snapshot may still need. */
@@ -267,8 +290,7 @@ static void low_check(struct blx__disk *disk)
 	uint64_t more = limit > log.disk_bytes ? limit - log.disk_bytes : log.segment_size;
 	bool low;
 
-	disk->low_below =
-		more + blx__space_reserve_size(larger(state_bytes(disk), disk->largest_bytes), 0);
+	disk->low_below = more + blx__budget_reserve(disk->group);
 	low = disk->free_bytes < (disk->low ? disk->low_below / 4 * 5 : disk->low_below);
 	if (low == disk->low) {
 		return;
@@ -336,6 +358,7 @@ static void on_looked(struct blx__work *work)
 	if (blx__group_is_ending(group)) {
 		return;
 	}
+	disk->budget.capacity = disk->found_capacity;
 	blx__wal_set_free(group->info.wal, disk->free_bytes);
 	low_check(disk);
 	lost_check(disk);
@@ -372,6 +395,26 @@ static void follow_state(struct blx__disk *disk, uint64_t state, uint64_t now)
 	disk->recent_ns = now;
 }
 
+/* A reserve that is too large shrinks at once if the log needs the space. Otherwise it waits until
+ * that delays no write. */
+static void plan_reserve(struct blx__disk *disk)
+{
+	struct blx__wal_stats log = log_stats(disk);
+	uint64_t bytes = blx__budget_reserve(disk->group);
+
+	disk->log_want = disk->budget.is_starved ? log.segment_size : 0;
+	disk->reserve_want = bytes;
+	disk->reserve_most = may_spend(disk, log.limit) ? UINT64_MAX : RESERVE_TIMES * bytes;
+	if (blx__wal_space(disk->group->info.wal, NULL) != 0) {
+		disk->reserve_most = bytes;
+	}
+	/* A snapshot that is being written or fetched uses the space of the reserve. */
+	if (disk->log_want > 0 || !blx__io_idle(disk->group->io)) {
+		disk->reserve_want = 0;
+		disk->reserve_most = UINT64_MAX;
+	}
+}
+
 static void look(struct blx__disk *disk, uint64_t now)
 {
 	uint64_t state = state_bytes(disk);
@@ -388,20 +431,12 @@ static void look(struct blx__disk *disk, uint64_t now)
 	disk->looking = true;
 	disk->found_free = disk->free_bytes;
 	disk->found_reserve = disk->reserve_bytes;
-	/* While a snapshot is being written it uses the space of the reserve. */
-	disk->reserve_want = blx__io_idle(disk->group->io)
-				     ? blx__space_reserve_size(larger(state, disk->largest_bytes),
-					       disk->snapshot_bytes)
-				     : 0;
-	disk->recorded = disk->reserve_want > 0 ? blx__io_recorded_file(disk->group->io) : 0;
+	disk->found_capacity = 0;
+	disk->plenty = blx__budget_plenty(disk->group);
+	plan_reserve(disk);
 	disk->work = (struct blx__work){.run = look_run, .done = on_looked, .data = disk};
 	blx__list_init(&disk->work.link);
 	blx__env_submit(disk->group->info.env, BLX__QUEUE_WORK, &disk->work);
-}
-
-void blx__disk_reserve_free(const struct blx__group *group)
-{
-	blx__space_reserve_free(group->info.env->files, group->info.data_dir);
 }
 
 /* ---- is this member full? -------------------------------------------------------- */
@@ -450,6 +485,9 @@ static size_t margin(const struct blx__disk *disk)
  * large, so it is forgotten after LOOK_MS; smaller entries must not wait for it. */
 static bool has_place(struct blx__disk *disk)
 {
+	if (shared(disk)->budget.is_short) {
+		return false;
+	}
 	if (disk->install_ns != 0 && blx__group_now_ns(disk->group) - disk->install_ns <
 					     (uint64_t)INSTALL_MS * BLX__NS_PER_MS) {
 		return false;
@@ -478,7 +516,12 @@ static void why_of_log(struct blx__disk *disk)
 {
 	blx_error why = BLX_ERROR_INIT;
 
-	if (blx__wal_space(disk->group->info.wal, &why) == 0) {
+	if (shared(disk)->budget.is_short) {
+		(void)blx__error_set(&why, BLX_ENOSPC,
+			"%s: the disk is full: snapshots need the rest of it; delete keys, or free "
+			"some space",
+			disk->group->info.data_dir);
+	} else if (blx__wal_space(disk->group->info.wal, &why) == 0) {
 		(void)blx__error_set(&why, BLX_ENOSPC,
 			"%s: the disk is nearly full; free some space", disk->group->info.data_dir);
 	}
@@ -486,7 +529,7 @@ static void why_of_log(struct blx__disk *disk)
 		&disk->why, BLX_ENOSPC, "%.500s; writes then continue by themselves", why.message);
 }
 
-void blx__disk_poll(struct blx__disk *disk)
+static void poll_full(struct blx__disk *disk)
 {
 	struct blx__group *group = disk->group;
 	bool full = !has_place(disk);
@@ -509,15 +552,63 @@ void blx__disk_poll(struct blx__disk *disk)
 		blx__log(BLX__LOG_INFO, "node", "%s accepts writes again",
 			group->info.identity->name);
 	}
+}
+
+static void poll_level(struct blx__disk *disk)
+{
+	struct blx__group *system = disk->group;
+	bool is_last = blx__wal_space(system->info.wal, NULL) != 0;
+	enum blx__disk_level level;
+
+	disk->is_watched = is_last || disk->budget.capacity != 0;
+	if (!disk->full && disk->level == BLX__DISK_OK) {
+		return;
+	}
+	level = blx__budget_level(system);
+	level = disk->full ? level : BLX__DISK_OK;
+	if (level == disk->level) {
+		return;
+	}
+	if (level == BLX__DISK_EXHAUSTED) {
+		blx__log(BLX__LOG_WARN, "node",
+			"%s refuses deletes too: no snapshot has renewed its log; free some space "
+			"on "
+			"the disk of %s",
+			system->info.identity->name, system->info.data_dir);
+	}
+	disk->level = level;
 	disk->tell_again = TELL_TIMES;
 	blx__disk_tell_all(disk);
+}
+
+void blx__disk_poll(struct blx__disk *disk)
+{
+	poll_full(disk);
+	if (disk->group->info.system == NULL) {
+		poll_level(disk);
+	}
+}
+
+void blx__disk_watch(struct blx__disk *disk)
+{
+	if (!blx__group_is_running(disk->group) || !blx__group_is_running(shared(disk)->group)) {
+		return;
+	}
+	blx__budget_count(disk->group);
+	blx__disk_poll(disk);
+	if (disk != shared(disk)) {
+		blx__disk_poll(shared(disk));
+	}
 }
 
 void blx__disk_tick(struct blx__disk *disk)
 {
 	uint64_t now = blx__group_now_ns(disk->group);
 
+	blx__budget_tick(disk->group);
+	blx__io_prune(disk->group->io);
 	blx__disk_poll(disk);
+	blx__disk_leader_tick(disk);
 	if (snapshot_is_late(disk) && blx__group_is_leader(disk->group)) {
 		blx__disk_on_late(disk, now);
 	}

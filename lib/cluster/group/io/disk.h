@@ -6,9 +6,8 @@
  * The log may take `log-bytes` on disk, or twice the size of the state if that is more. On a
  * small disk the limit is a quarter of the space available. A snapshot is due when half of
  * the limit has been written since the last one, counted in blocks; it allows old log
- * segments to be removed. The file `reserve`, full of zeros, holds space for the next
- * snapshot. If the log or another program fills the disk, the member removes `reserve` and
- * the snapshot before the last one, and can still write a snapshot.
+ * segments to be removed. The file `reserve` holds space for the next snapshot, so that the member
+ * can still write it if another program fills the disk.
  *
  * While a snapshot is being written the log may take twice its limit. Beyond that the member
  * accepts no entries until the snapshot is written: a follower lags, and a leader transfers
@@ -21,17 +20,19 @@
  * All groups of a member share the log and its limit. Each takes a snapshot when the log has grown
  * by that much, whichever group wrote it. Only the system group looks at the disk and reports it.
  *
- * A member is full when its log has no space for another entry (wal/wal.h). A full leader
- * refuses writes with BLX_ENOSPC. A full follower takes AppendEntries without their entries,
- * so the leader sees a follower that lags. Reads, elections and snapshots continue. Deletes
- * continue too; part of the last segment is reserved for them. Members report to each other
- * whether they are full. A full leader transfers leadership to a voter that is not full. If a
- * majority is full, the leader refuses writes instead of letting them time out. Members check
- * the disk regularly and resume by themselves when there is space.
+ * A member is full when its log has no space for another entry (wal/wal.h), or when the snapshots
+ * of a larger state might not fit (disk_budget.h). A follower whose log is full takes AppendEntries
+ * without their entries, so the leader sees a follower that lags. Reads, elections and snapshots
+ * continue. Deletes continue too: part of the last segment is reserved for them, and snapshots
+ * renew it. Members report to each other what they can still store. A full leader transfers
+ * leadership to a voter that is not full. A leader appends no write that no majority can store: it
+ * lets a delete wait for the snapshots, and otherwise refuses the write with BLX_ENOSPC. Members
+ * check the disk regularly and resume by themselves when there is space.
  */
 #ifndef BLX_GROUP_DISK_H
 #define BLX_GROUP_DISK_H
 
+#include "cluster/group/io/disk_budget.h"
 #include "cluster/wal/data_dir.h"
 #include "cluster/wal/wal.h"
 #include "core/base/error.h"
@@ -55,10 +56,13 @@ struct blx__disk {
 	uint64_t written_before;  /* the same for the snapshot before the last */
 	uint64_t retry_ns;        /* earliest time of the next snapshot */
 
-	/* Of the system group, on a member with others: what their states count together, and the
-	 * size of the largest. */
+	/* Of the system group, on a member with others: what their states count together. */
 	uint64_t shared_bytes;
-	uint64_t largest_bytes;
+
+	struct blx__budget_share share;
+	struct blx__budget budget;
+	bool is_watched;            /* of the system group: any entry may fill the disk */
+	enum blx__disk_level level; /* of the system group */
 
 	/* Of the system group: the size of the states, which falls only slowly after deletes. */
 	uint64_t recent_bytes;
@@ -75,7 +79,7 @@ struct blx__disk {
 	uint64_t low_below;
 	struct {
 		uint64_t id;
-		bool full;
+		enum blx__disk_level level;
 	} members[BLX__DISK_FULL_MAX];
 	uint64_t told_ns;
 	unsigned tell_again; /* how often this member still repeats that it is not full */
@@ -84,6 +88,9 @@ struct blx__disk {
 	/* when this leader last gave way because of that; 0: not since the last commit */
 	uint64_t mute_ns;
 	uint64_t mute_pause_ns;
+	bool is_holding;  /* a delete waits, and no write may overtake it before the next tick */
+	bool wants_entry; /* for the snapshot of a member that has no place for deletes */
+	uint64_t nudged_index;  /* of the state machine, when the last such entry was appended */
 	uint64_t transfer_ns;   /* when leadership was last transferred for lack of space */
 	uint64_t late_pause_ns; /* from then until the next transfer for a late snapshot */
 
@@ -92,15 +99,17 @@ struct blx__disk {
 	bool looking;
 	uint64_t looked_ns;
 	uint64_t reserve_want;
-	uint64_t recorded;   /* index of the snapshot file that must not be removed */
+	uint64_t reserve_most;
+	uint64_t log_want;   /* free space that the reserve must give to the log */
+	uint64_t plenty;     /* with this much free, the capacity is not measured */
 	uint64_t found_free; /* written by the worker until it is done */
 	uint64_t found_reserve;
+	uint64_t found_capacity;
 	bool found_lost;
 	struct blx__dir_files dir; /* the worker's */
 	bool is_lost;              /* the data directory was deleted or replaced */
 	uint64_t free_bytes;
-	uint64_t reserve_bytes;  /* current size of the reserve */
-	uint64_t snapshot_bytes; /* size of the newest snapshot file */
+	uint64_t reserve_bytes; /* current size of the reserve */
 };
 
 void blx__disk_init(struct blx__disk *disk, struct blx__group *group);
@@ -109,11 +118,13 @@ void blx__disk_init(struct blx__disk *disk, struct blx__group *group);
  * opened. Blocks. */
 int blx__disk_plan(struct blx__disk *disk, blx_error *error);
 
-/* The member has count replicas, whose states take these bytes together, and the largest alone. */
-void blx__disk_share(struct blx__group *system, unsigned count, uint64_t bytes, uint64_t largest);
+/* The member has count replicas, whose states take these bytes together. */
+void blx__disk_share(struct blx__group *system, unsigned count, uint64_t bytes);
 
 void blx__disk_tick(struct blx__disk *disk);
 void blx__disk_poll(struct blx__disk *disk);
+/* Call after entries were stored, if the system group is_watched. */
+void blx__disk_watch(struct blx__disk *disk);
 bool blx__disk_idle(const struct blx__disk *disk);
 
 /* ---- snapshots ---- */
@@ -136,8 +147,9 @@ unsigned blx__disk_trailing(const struct blx__disk *disk, uint64_t entries);
 /* Returns how many bytes of applied commands a group keeps in memory. */
 uint64_t blx__disk_memory(const struct blx__disk *disk);
 
-/* Removes the reserve. Call from a worker. */
-void blx__disk_reserve_free(const struct blx__group *group);
+/* Returns 0 while the log has space. Otherwise the number changes whenever a further entry could
+ * let a snapshot release a segment. Each entry takes a block of what is left. */
+uint64_t blx__disk_release_round(const struct blx__group *group);
 
 /* ---- writes ---- */
 
@@ -157,7 +169,9 @@ void blx__disk_on_link(struct blx__disk *disk, uint64_t id, bool connected);
 /* Tells all members whether this one is full. */
 void blx__disk_tell_all(struct blx__disk *disk);
 
-/* Returns whether the member, which may be this one, has reported a full disk. */
+/* Returns what the member, which may be this one, has reported. */
+enum blx__disk_level blx__disk_level_of(struct blx__group *group, uint64_t id);
+/* Returns whether that is a full disk. */
 bool blx__disk_is_full(struct blx__group *group, uint64_t id);
 
 /* ---- the leader, in disk_leader.c ---- */
@@ -169,12 +183,15 @@ void blx__disk_on_late(struct blx__disk *disk, uint64_t now);
 /* Falls silent for a while if a majority has no space for this leader's entries. */
 void blx__disk_give_way(struct blx__disk *disk, uint64_t now);
 
-/* Returns whether the voters that are not full are too few for a majority. If so, writes the names
- * of the full ones to names. */
+/* Lets waiting deletes try again, and appends an entry if a member's snapshot needs one. */
+void blx__disk_leader_tick(struct blx__disk *disk);
+
+/* Returns whether some voters are full, and the connected others are too few for a majority. If so,
+ * writes the names of the full ones to names. */
 bool blx__disk_majority_is_full(struct blx__group *group, char *names, size_t size);
 
-/* Leader only: checks whether a write may be accepted. Returns 0; BLX_EBUSY: not now, the
- * write may wait; BLX_ENOSPC with the reason in why. Writes that only delete are accepted. */
+/* Leader only: checks whether a write may be accepted. Returns 0; BLX_EBUSY: it may wait in the
+ * queue; BLX_EUNAVAILABLE: it must be deferred; BLX_ENOSPC with the reason in why. */
 int blx__disk_refusal(struct blx__group *group, const struct blx__request *request, blx_error *why);
 
 #endif

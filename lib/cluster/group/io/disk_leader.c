@@ -7,6 +7,7 @@
 #include "core/base/log.h"
 #include "core/base/time.h"
 #include "store/machine/command.h"
+#include "store/machine/shard/ledger_command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -68,9 +69,14 @@ void blx__disk_on_late(struct blx__disk *disk, uint64_t now)
 	}
 }
 
+static bool is_reached(const struct blx__group *group, uint64_t id)
+{
+	return id == group->info.identity->id || blx__peers_connected(group->info.peers, id);
+}
+
 static bool has_space(const struct blx__member *member, void *data)
 {
-	return !blx__disk_is_full(data, member->id);
+	return !blx__disk_is_full(data, member->id) && is_reached(data, member->id);
 }
 
 bool blx__disk_majority_is_full(struct blx__group *group, char *names, size_t size)
@@ -83,9 +89,6 @@ bool blx__disk_majority_is_full(struct blx__group *group, char *names, size_t si
 	PRE(size > 0);
 
 	names[0] = '\0';
-	if (blx__members_majority(members, has_space, group)) {
-		return false;
-	}
 	for (i = 0; i < members->count && len < size; i++) {
 		const struct blx__member *member = &members->list[i];
 
@@ -95,7 +98,7 @@ bool blx__disk_majority_is_full(struct blx__group *group, char *names, size_t si
 				blx__group_member_name(group, member->id, name, sizeof name));
 		}
 	}
-	return true;
+	return len > 0 && !blx__members_majority(members, has_space, group);
 }
 
 static bool is_connected(const struct blx__member *member, void *data)
@@ -163,30 +166,129 @@ void blx__disk_give_way(struct blx__disk *disk, uint64_t now)
 	blx__guard_mute(group->guard, MUTE_TIMEOUTS * group->info.opts.election_timeout_ms);
 }
 
+/* ---- which writes are accepted ---------------------------------------------------- */
+
+static bool may_renew(const struct blx__member *member, void *data)
+{
+	return blx__disk_level_of(data, member->id) != BLX__DISK_EXHAUSTED &&
+	       is_reached(data, member->id);
+}
+
+/* A full member that lags may have no space for the puts before the delete. */
+static bool stores_deletes(const struct blx__member *member, void *data)
+{
+	struct blx__group *group = data;
+	const struct blx__raft *raft = group->info.raft;
+
+	if (blx__disk_level_of(group, member->id) != BLX__DISK_FULL) {
+		return has_space(member, group);
+	}
+	return member->id == group->info.identity->id ||
+	       (is_reached(group, member->id) &&
+		       blx__raft_match(raft, member->id) >= blx__raft_committed(raft));
+}
+
+/* Returns 0 if a delete would be committed; BLX_EUNAVAILABLE: later; BLX_ENOSPC: not until there is
+ * more space. */
+static int delete_outlook(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+	struct blx__raft *raft = group->info.raft;
+	const struct blx__disk *disk = &group->disk;
+	enum blx__disk_level own = blx__disk_level_of(group, group->info.identity->id);
+	bool is_stuck = blx__raft_committed(raft) == disk->stuck_at &&
+			blx__raft_last(raft) > disk->stuck_at &&
+			blx__group_now_ns(group) - disk->stuck_ns > blx__group_timeout_ns(group);
+
+	if (own == BLX__DISK_EXHAUSTED || !blx__members_majority(members, may_renew, group)) {
+		return BLX_ENOSPC;
+	}
+	return own == BLX__DISK_RENEWING || is_stuck ||
+			       !blx__members_majority(members, stores_deletes, group)
+		       ? BLX_EUNAVAILABLE
+		       : 0;
+}
+
+/* Such commands end what has begun, or trigger a snapshot. Their number is bounded. */
+static bool is_upkeep(const struct blx__request *request)
+{
+	struct blx__command command;
+
+	return blx__command_decode(request->body, request->body_len, &command) == 0 &&
+	       command.kind == BLX__COMMAND_LEDGER && command.body_len > 0 &&
+	       !blx__ledger_verb_has_txn(command.body[0]) && command.body[0] != BLX__VERB_CLOSE;
+}
+
+/* The rest of its time is for the answer. A member that has forwarded the write would otherwise
+ * time out first, and not know the outcome. */
+static bool may_wait(const struct blx__group *group, const struct blx__request *request)
+{
+	return (blx__group_now_ns(group) - request->since_ns) / BLX__NS_PER_MS <
+	       request->timeout_ms / 2;
+}
+
+/* names: of a full majority; NULL: only this member is full. */
+static int refuse(const struct blx__disk *disk, const char *names, const char *rest, blx_error *why)
+{
+	if (names == NULL) {
+		return blx__error_set(why, BLX_ENOSPC, "%s; %s", disk->why.message, rest);
+	}
+	return blx__error_set(why, BLX_ENOSPC,
+		"the disks of %s are full, so no majority can write; %s; %s", names, rest,
+		disk->full ? disk->why.message : "free some space there");
+}
+
+static int check_full(struct blx__group *group, const struct blx__request *request,
+	const char *names, blx_error *why)
+{
+	struct blx__disk *disk = &group->disk;
+	bool frees = blx__command_frees(request->body, request->body_len);
+	int outlook = delete_outlook(group);
+
+	if (frees && (outlook == 0 || is_upkeep(request))) {
+		return 0;
+	}
+	if (outlook == BLX_ENOSPC) {
+		disk->wants_entry = true;
+		return refuse(disk, names, "deletes have no space either, but reads work", why);
+	}
+	if (frees && may_wait(group, request)) {
+		disk->is_holding = true;
+		return BLX_EUNAVAILABLE;
+	}
+	return refuse(disk, names,
+		outlook == 0 ? "deletes and reads work"
+			     : "deletes wait for space in the log, but reads work",
+		why);
+}
+
 int blx__disk_refusal(struct blx__group *group, const struct blx__request *request, blx_error *why)
 {
 	struct blx__disk *disk = &group->disk;
+	bool is_exhausted = blx__group_system(group)->disk.level == BLX__DISK_EXHAUSTED;
 	char names[256];
+	bool is_majority = blx__disk_majority_is_full(group, names, sizeof names);
+	int rv = 0;
 
-	if (blx__disk_majority_is_full(group, names, sizeof names)) {
-		if (blx__command_frees(request->body, request->body_len)) {
-			return 0;
-		}
-		return blx__error_set(why, BLX_ENOSPC,
-			"the disks of %s are full, so no majority can write%s%s; deletes "
-			"and reads "
-			"work",
-			names, disk->full ? ": " : "; free some space there",
-			disk->full ? disk->why.message : "");
+	if (disk->full && (!is_majority || is_exhausted) && blx__disk_hands_over(disk)) {
+		rv = BLX_EBUSY;
+	} else if (disk->full || is_majority) {
+		rv = check_full(group, request, is_majority ? names : NULL, why);
 	}
-	if (!disk->full) {
-		return 0;
+	return rv != BLX_ENOSPC && disk->is_holding && !is_upkeep(request) ? BLX_EUNAVAILABLE : rv;
+}
+
+/* libraft takes a snapshot only after it has applied an entry. If one entry has not helped, a
+ * second would only take the space of a vote. */
+void blx__disk_leader_tick(struct blx__disk *disk)
+{
+	struct blx__group *group = disk->group;
+	uint64_t index = blx__group_inside(group).meta->index;
+
+	if (disk->wants_entry && disk->nudged_index != index && group->info.system == NULL) {
+		disk->nudged_index = index;
+		blx__guard_nudge(group->guard);
 	}
-	if (blx__disk_hands_over(disk)) {
-		return BLX_EBUSY;
-	}
-	return blx__command_frees(request->body, request->body_len)
-		       ? 0
-		       : blx__error_set(
-				 why, BLX_ENOSPC, "%s; deletes and reads work", disk->why.message);
+	disk->wants_entry = false;
+	disk->is_holding = false;
 }

@@ -339,6 +339,7 @@ int blx__io_create(struct blx__group *group, struct blx__io **ret_io)
 	blx__buf_init(&io->scratch);
 	blx__list_init(&io->sent);
 	blx__list_init(&io->gets);
+	blx__list_init(&io->waiting_puts);
 	blx_error_init(&io->load_error);
 	blx__timer_init(&io->tick, on_tick, io);
 	blx__timer_init(&io->refuse_timer, blx__io_install_refuse, io);

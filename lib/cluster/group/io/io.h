@@ -114,6 +114,12 @@ char *blx__io_snapshot_file(const struct blx__io *io, const char *name);
 /* Returns the index in the name of the snapshot file that the log continues from. 0: none. */
 uint64_t blx__io_recorded_file(const struct blx__io *io);
 
+/* Returns the size of that file. 0: none. */
+uint64_t blx__io_recorded_size(const struct blx__io *io);
+
+/* If the disk is tight, removes the snapshots before that file, once. */
+void blx__io_prune(struct blx__io *io);
+
 /* Removes snapshots older than the file with index recorded, except the newest `kept` of
  * them. Call from a worker. */
 void blx__io_remove_older(const struct blx__io *io, uint64_t recorded, unsigned kept);

@@ -117,7 +117,21 @@ struct blx__io {
 	bool installing;            /* raft is installing `fetched`, which must not change */
 	uint64_t writing; /* the index in the name of this member's own snapshot under way; 0: none
 			   */
+	/* Of the system group: the snapshots of all groups that are being written or recorded, and
+	 * the works of those that wait for them. */
+	unsigned puts;
+	struct blx__list waiting_puts;
+	struct blx__io_prune {
+		struct blx__work work;
+		bool is_busy;
+		bool has_parts;   /* no install can still use them */
+		raft_index index; /* of the snapshot for which it ran last */
+		uint64_t recorded;
+		uint64_t reserve_bytes;
+	} prune;
 	struct blx__install *install; /* owned; NULL: none under way */
+	unsigned fetches;             /* snapshots begun since this replica was last current */
+	uint64_t fetch_index;         /* of the last one */
 	/* leader that must be notified that its snapshot was not installed */
 	raft_id refused_to;
 	raft_index refused_index;

@@ -17,6 +17,7 @@
 #include "cluster/group/io/io_impl.h"
 #include "cluster/net/trips.h"
 #include "cluster/raft/wire.h"
+#include "cluster/snapshot/dir.h"
 #include "cluster/snapshot/pieces.h"
 #include "cluster/snapshot/snapshot.h"
 #include "core/base/assert.h"
@@ -258,12 +259,11 @@ static void go_on(struct blx__install *install);
 static void add_run(struct blx__work *work)
 {
 	struct blx__install *install = work->data;
+	const struct blx__group_info *info = &install->io->group->info;
+	const struct blx__piece *piece = &install->ring[install->first].piece;
 
-	install->code = blx__snapshot_recv_add(
-		install->recv, &install->ring[install->first].piece, &install->error);
-	if (install->code == BLX_ENOSPC) {
-		blx__disk_reserve_free(install->io->group); /* frees space for the next attempt */
-	}
+	blx__space_reserve_spend(info->env->files, info->data_dir, piece->len, 0);
+	install->code = blx__snapshot_recv_add(install->recv, piece, &install->error);
 }
 
 static void drop_first(struct blx__install *install)
@@ -445,10 +445,17 @@ static void open_run(struct blx__work *work)
 		.manifest = &install->manifest,
 		.cancel = &install->io->cancel,
 	};
+	char part[BLX__SNAPSHOT_NAME_SIZE];
 
-	install->code = dir == NULL
-				? blx__error_set(&install->error, BLX_ENOMEM, "out of memory")
-				: blx__snapshot_recv_create(&opts, &install->recv, &install->error);
+	if (dir == NULL) {
+		install->code = blx__error_set(&install->error, BLX_ENOMEM, "out of memory");
+		return;
+	}
+	/* A member that fetches one snapshot after the other would fill its disk with parts. */
+	blx__snapshot_part_name(
+		install->manifest.index, install->manifest.term, install->manifest.crc, part);
+	blx__snapshot_dir_remove_parts(opts.files, dir, part);
+	install->code = blx__snapshot_recv_create(&opts, &install->recv, &install->error);
 }
 
 static void on_opened(struct blx__work *work)
@@ -564,6 +571,8 @@ void blx__io_install_begin(struct blx__io *io, struct raft_message *message, raf
 		return;
 	}
 	io->install = install;
+	io->fetches += install->manifest.index != io->fetch_index;
+	io->fetch_index = install->manifest.index;
 	blx__group_hear_leader(io->group, args->last_index);
 	work_submit(install, open_run, on_opened);
 }

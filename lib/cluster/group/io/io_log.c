@@ -52,6 +52,10 @@ static void on_appended(struct blx__wal_req *req, int status)
 			append->first, append->last);
 	}
 	blx__free(append);
+	if (blx__group_system(io->group)->disk.is_watched) {
+		blx__disk_watch(
+			&io->group->disk); /* the report precedes the answer to the leader */
+	}
 	outer->cb(outer, raft_status(status));
 	blx__io_pace_go(io);
 	blx__group_changed(io->group);

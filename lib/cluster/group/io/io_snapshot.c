@@ -36,6 +36,7 @@ struct put {
 	unsigned trailing;
 	/* index of the file that the log continued from when this began; 0: none */
 	raft_index recorded;
+	uint64_t expected_bytes;           /* of the file */
 	struct blx__io_snapshot snapshot;  /* owned until moved to the io */
 	struct blx__members *members;      /* owned; apart, because it is too large to clear */
 	struct blx__snapshot_member *rows; /* owned; one for each member, with its texts */
@@ -72,8 +73,24 @@ static void put_free(struct put *put)
 	blx__free(put);
 }
 
+/* A tight disk has space for one new snapshot at a time. The next is written after the predecessor
+ * of this one was removed. */
+static void submit_waiting(struct blx__group *system)
+{
+	struct blx__io *io = system->io;
+	struct blx__list *link;
+
+	while ((io->puts == 0 || !system->disk.budget.is_tight) &&
+		(link = blx__list_pop_front(&io->waiting_puts)) != NULL) {
+		io->puts++;
+		blx__env_submit(system->info.env, BLX__QUEUE_WORK,
+			blx__container_of(link, struct blx__work, link));
+	}
+}
+
 static void put_end(struct put *put, int status)
 {
+	struct blx__group *system = blx__group_system(put->io->group);
 	struct blx__io *io = put->io;
 	struct raft_io_snapshot_put *outer = put->outer;
 	bool installed = put->trailing == 0;
@@ -82,6 +99,11 @@ static void put_end(struct put *put, int status)
 	io->works--;
 	io->writing = installed ? io->writing : 0;
 	put_free(put);
+	if (!installed) {
+		INVARIANT(system->io->puts > 0);
+		system->io->puts--;
+		submit_waiting(system);
+	}
 	outer->cb(outer, status); /* raft restores an installed snapshot here */
 	if (installed) {
 		INVARIANT(io->installing);
@@ -101,6 +123,10 @@ static void on_recorded(struct blx__wal_req *req, int status)
 		blx__io_snapshot_finish(&io->snapshot);
 		io->snapshot = put->snapshot;
 		put->snapshot = (struct blx__io_snapshot){0};
+	}
+	if (status == 0 && put->trailing > 0) {
+		blx__budget_on_recorded(io->group);
+		blx__io_prune(io);
 	}
 	put_end(put, status == 0 ? 0 : RAFT_IOERR);
 }
@@ -175,8 +201,11 @@ void blx__io_remove_older(const struct blx__io *io, uint64_t recorded, unsigned 
 static void put_run(struct blx__work *work)
 {
 	struct put *put = work->data;
+	const struct blx__files *files = put->io->group->info.env->files;
+	const char *data_dir = put->io->group->info.data_dir;
+	struct blx__space_loan loan = blx__space_loan_begin(files, data_dir, put->expected_bytes);
 	struct blx__snapshot_write_opts opts = {
-		.ctl = {.files = put->io->group->info.env->files, .cancel = &put->io->cancel},
+		.ctl = {.files = files, .cancel = &put->io->cancel},
 		.path = put->path,
 		.image = put->image,
 		.members = put->rows,
@@ -186,14 +215,15 @@ static void put_run(struct blx__work *work)
 
 	put->code = blx__snapshot_write(&opts, &put->info, &put->error);
 	if (put->code == BLX_ENOSPC) {
-		/* Free the space that is reserved for this case, and try again. */
-		blx__disk_reserve_free(put->io->group);
+		/* The file is larger than expected, or another program has taken its space. */
+		blx__space_reserve_free(files, data_dir);
 		blx__io_remove_older(put->io, put->recorded, 0);
 		put->code = blx__snapshot_write(&opts, &put->info, &put->error);
 	}
 	if (put->code == 0) {
 		blx__io_remove_older(put->io, put->recorded, OLDER_KEPT);
 	}
+	blx__space_loan_end(files, data_dir, &loan);
 	blx__image_unref(put->image); /* may take long, so not on the loop */
 	put->image = NULL;
 }
@@ -218,7 +248,6 @@ static void on_written(struct blx__work *work)
 		put_end(put, put->code == BLX_ECANCELED ? RAFT_CANCELED : RAFT_IOERR);
 		return;
 	}
-	io->group->disk.snapshot_bytes = put->info.size;
 	blx__manifest_init(&manifest, &put->info);
 	blx__buf_init(&bytes);
 	blx__manifest_encode(&manifest, &bytes);
@@ -291,6 +320,7 @@ static int put_own(struct put *put, const struct raft_snapshot *snapshot)
 	INVARIANT(io->given != NULL);
 
 	put->recorded = blx__io_recorded_file(io);
+	put->expected_bytes = blx__space_estimate(&io->group->disk.share.state);
 	put->image = io->given;
 	io->given = NULL;
 	meta = blx__image_meta(put->image);
@@ -304,7 +334,8 @@ static int put_own(struct put *put, const struct raft_snapshot *snapshot)
 	blx__list_init(&put->work.link);
 	io->writing = meta->index;
 	io->works++;
-	blx__env_submit(io->group->info.env, BLX__QUEUE_WORK, &put->work);
+	blx__list_push_back(&blx__group_system(io->group)->io->waiting_puts, &put->work.link);
+	submit_waiting(blx__group_system(io->group));
 	return 0;
 }
 

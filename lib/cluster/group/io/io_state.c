@@ -68,6 +68,16 @@ uint64_t blx__io_recorded_file(const struct blx__io *io)
 		       : 0;
 }
 
+uint64_t blx__io_recorded_size(const struct blx__io *io)
+{
+	struct blx__manifest manifest;
+
+	return io->snapshot.index != 0 && blx__manifest_decode(io->snapshot.manifest,
+						  io->snapshot.manifest_len, &manifest, NULL) == 0
+		       ? manifest.size
+		       : 0;
+}
+
 char *blx__group_snapshots(const struct blx__group *group)
 {
 	return blx__snapshot_dir_path(group->info.data_dir, group->info.number);

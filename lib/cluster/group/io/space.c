@@ -20,10 +20,31 @@
 #define SEGMENT_MIN (UINT64_C(256) << 10)
 #define SEGMENT_MAX (UINT64_C(8) << 20)
 
-#define RESERVE_MIN (UINT64_C(1) << 20)
+/* The reserve is a multiple of the size of a segment, or of this if that is less. */
+#define RESERVE_UNIT_MAX (UINT64_C(1) << 20)
 
-/* The reserve is made only if this much stays free besides it. It must not fill the disk. */
-#define RESERVE_LEAVES (UINT64_C(1) << 20)
+/* The reserve takes no further space unless this much stays free. It must not fill the disk. When
+ * it takes its own space back, it leaves only some blocks for the file system. */
+#define RESERVE_LEAVES     (UINT64_C(1) << 20)
+#define RESERVE_LEAVES_MIN (UINT64_C(32) << 10)
+#define BLOCK              UINT64_C(4096)
+
+/* A snapshot has the pages of its tables, and these bytes in a row besides key and value. */
+#define FILE_EMPTY    (UINT64_C(96) << 10)
+#define FILE_SPARE    (UINT64_C(32) << 10)
+#define KEY_BYTES     32
+#define SESSION_BYTES 128
+
+/* SQLite's overflow pages make a file up to 4.5 times as large as its content, so the ratio is
+ * measured. A file with less content than this does not show it. */
+#define LEARN_MIN       (UINT64_C(256) << 10)
+#define PERCENT_UNKNOWN 200
+#define PERCENT_MAX     500
+
+/* Margins, as parts of the need. */
+#define REQUIRED_PART 8
+#define STOPPED_PART  7
+#define WANTED_PART   4
 
 /* ---- the plan -------------------------------------------------------------------- */
 
@@ -121,55 +142,180 @@ int blx__space_plan(const struct blx__files *files, const char *dir, uint64_t lo
 	return 0;
 }
 
-/* ---- the reserve -------------------------------------------------------------- */
-
-/* Adds room for the overhead of the file and for growth of the state until it is written. */
-uint64_t blx__space_reserve_size(uint64_t state_bytes, uint64_t last_bytes)
+static uint64_t reserve_size(const struct blx__files *files, const char *dir)
 {
-	uint64_t larger = state_bytes > last_bytes ? state_bytes : last_bytes;
-	uint64_t want = larger / 4 * 5 + larger / 8;
-	uint64_t size = (want / RESERVE_MIN + 1) * RESERVE_MIN;
+	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", RESERVE_NAME);
 
-	POST(size > larger);
-	return size;
+	return path != NULL ? size_of(files, path) : 0;
 }
 
-static int make(const struct blx__files *files, const char *path, uint64_t bytes)
+uint64_t blx__space_capacity(const struct blx__files *files, const char *dir, uint64_t free_bytes)
 {
-	struct blx__file *file;
-	int rv = files->ops->open(files, path, BLX__OPEN_WRITE | BLX__OPEN_CREATE, &file, NULL);
+	return free_bytes + reserve_size(files, dir) + bytes_used(files, dir);
+}
 
-	if (rv != 0) {
-		return rv;
+/* ---- what snapshots need ------------------------------------------------------ */
+
+uint64_t blx__space_content(uint64_t bytes, uint64_t keys, uint64_t sessions)
+{
+	return bytes + keys * KEY_BYTES + sessions * SESSION_BYTES;
+}
+
+void blx__space_state_learn(struct blx__space_state *state, uint64_t content, uint64_t file_bytes)
+{
+	state->file_bytes = file_bytes;
+	if (content >= LEARN_MIN && file_bytes > FILE_EMPTY) {
+		state->percent = (unsigned)clamp(
+			(file_bytes - FILE_EMPTY) * 100 / content + 1, 100, PERCENT_MAX);
 	}
-	rv = files->ops->allocate(file, bytes, NULL);
+}
+
+uint64_t blx__space_estimate(const struct blx__space_state *state)
+{
+	uint64_t percent = state->percent != 0 ? state->percent : PERCENT_UNKNOWN;
+
+	return FILE_EMPTY + FILE_SPARE + state->content * percent / 100;
+}
+
+void blx__space_need_add(struct blx__space_need *need, const struct blx__space_state *state)
+{
+	uint64_t next = blx__space_estimate(state);
+
+	need->files += state->file_bytes;
+	need->kept += next > state->file_bytes ? next : state->file_bytes;
+	need->largest = next > need->largest ? next : need->largest;
+}
+
+uint64_t blx__space_required(const struct blx__space_need *need, bool has_stopped)
+{
+	uint64_t bytes = need->kept + need->largest;
+
+	return bytes + bytes / (has_stopped ? STOPPED_PART : REQUIRED_PART);
+}
+
+static uint64_t unit_of(uint64_t segment_bytes)
+{
+	return clamp(segment_bytes, BLOCK, RESERVE_UNIT_MAX);
+}
+
+uint64_t blx__space_wanted(const struct blx__space_need *need, uint64_t segment_bytes)
+{
+	uint64_t bytes = need->kept + need->largest;
+
+	return bytes + bytes / WANTED_PART + unit_of(segment_bytes) / 2;
+}
+
+uint64_t blx__space_reserve_size(const struct blx__space_need *need, uint64_t segment_bytes)
+{
+	uint64_t unit = unit_of(segment_bytes);
+
+	PRE(need->files <= need->kept);
+
+	return ((blx__space_wanted(need, segment_bytes) - need->files) / unit + 1) * unit;
+}
+
+/* ---- the reserve -------------------------------------------------------------- */
+
+/* Returns the new size. */
+static uint64_t resize(const struct blx__files *files, const char *dir, uint64_t from, uint64_t to)
+{
+	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", RESERVE_NAME);
+	struct blx__file *file;
+	int rv;
+
+	if (from == to || path == NULL ||
+		files->ops->open(files, path, BLX__OPEN_WRITE | BLX__OPEN_CREATE, &file, NULL) !=
+			0) {
+		return from;
+	}
+	rv = to > from ? files->ops->allocate(file, to, NULL)
+		       : files->ops->truncate(file, to, NULL);
+	if (rv != 0) {
+		to = from;
+		rv = files->ops->truncate(file, from, NULL); /* the rest may have holes */
+	}
 	files->ops->close(file);
-	return rv;
+	if (rv != 0) {
+		(void)files->ops->remove(files, path, NULL);
+		return 0;
+	}
+	return to;
+}
+
+/* Returns UINT64_MAX if it is unknown. */
+static uint64_t free_of(const struct blx__files *files, const char *dir)
+{
+	uint64_t bytes;
+
+	return files->ops->free_space(files, dir, &bytes, NULL) == 0 ? bytes : UINT64_MAX;
+}
+
+static uint64_t grow(const struct blx__files *files, const char *dir, uint64_t has, uint64_t bytes,
+	uint64_t leaves)
+{
+	uint64_t free_bytes = has < bytes ? free_of(files, dir) : 0;
+
+	if (free_bytes <= leaves || free_bytes == UINT64_MAX) {
+		return has;
+	}
+	return resize(
+		files, dir, has, clamp(has + (free_bytes - leaves) / BLOCK * BLOCK, 0, bytes));
 }
 
 /* The reserve is left alone if it is too small by less than 1/RESERVE_STEP_PART. Otherwise a
  * growing state would enlarge it all the time. */
-#define RESERVE_STEP_PART 8
+#define RESERVE_STEP_PART 16
 
-void blx__space_reserve_make(
-	const struct blx__files *files, const char *dir, uint64_t bytes, uint64_t *ret_bytes)
+uint64_t blx__space_reserve_make(
+	const struct blx__files *files, const char *dir, uint64_t bytes, uint64_t most)
 {
-	BLX__CLEANUP_FREE char *path = blx__strjoin(dir, "/", RESERVE_NAME);
-	uint64_t has = path != NULL ? size_of(files, path) : 0;
-	uint64_t free_bytes = 0;
+	uint64_t has = reserve_size(files, dir);
 
-	*ret_bytes = has;
-	if (path == NULL || has + has / RESERVE_STEP_PART >= bytes ||
-		files->ops->free_space(files, dir, &free_bytes, NULL) != 0 ||
-		free_bytes < bytes - has + RESERVE_LEAVES) {
-		return;
+	PRE(bytes <= most);
+
+	if (has > most) {
+		return resize(files, dir, has, bytes);
 	}
-	if (make(files, path, bytes) == 0) {
-		*ret_bytes = bytes;
-	} else {
-		(void)files->ops->remove(files, path, NULL); /* the file may have holes */
-		*ret_bytes = 0;
+	return has + has / RESERVE_STEP_PART >= bytes
+		       ? has
+		       : grow(files, dir, has, bytes, RESERVE_LEAVES);
+}
+
+/* Returns how much the reserve must give so that `bytes` can be written. */
+static uint64_t lack_of(uint64_t free_bytes, uint64_t bytes)
+{
+	bytes += RESERVE_LEAVES_MIN;
+	return bytes > free_bytes ? ((bytes - free_bytes) / BLOCK + 1) * BLOCK : 0;
+}
+
+void blx__space_reserve_spend(
+	const struct blx__files *files, const char *dir, uint64_t bytes, uint64_t least)
+{
+	uint64_t has = reserve_size(files, dir);
+	uint64_t lack = lack_of(free_of(files, dir), bytes);
+
+	if (has >= lack + least) {
+		(void)resize(files, dir, has, has - lack);
 	}
+}
+
+struct blx__space_loan blx__space_loan_begin(
+	const struct blx__files *files, const char *dir, uint64_t bytes)
+{
+	struct blx__space_loan loan = {
+		.free_bytes = free_of(files, dir), .reserve_bytes = reserve_size(files, dir)};
+	uint64_t lack = bytes > 0 ? lack_of(loan.free_bytes, bytes) : 0;
+
+	(void)resize(files, dir, loan.reserve_bytes,
+		loan.reserve_bytes - clamp(lack, 0, loan.reserve_bytes));
+	return loan;
+}
+
+void blx__space_loan_end(
+	const struct blx__files *files, const char *dir, const struct blx__space_loan *loan)
+{
+	(void)grow(files, dir, reserve_size(files, dir), loan->reserve_bytes,
+		clamp(loan->free_bytes, RESERVE_LEAVES_MIN, RESERVE_LEAVES));
 }
 
 void blx__space_reserve_free(const struct blx__files *files, const char *dir)

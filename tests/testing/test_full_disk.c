@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What works on full disks. The public calls know no disk of a size, so this reaches into the lab.
+ */
+#include "sim/testing/cluster.h" /* first: its parameters would shadow the rig's variables */
+
+#include "rig.h"
+#include "support/scratch.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+/* The log has the smallest segments that a disk gets, of 64 blocks. The deletes need several. */
+enum { DISK_BYTES = 4 << 20, SEGMENT_BYTES = 256 << 10, DELETES = 200 };
+enum { VALUE_SIZE = 3000, KEYS_MAX = 2000 };
+
+/* The first two segments of a log are larger. */
+enum { FIRST_BLOCKS = 520 };
+
+static blx_client *client; /* at member 3, whose disk has no bound */
+static unsigned keys;
+
+TestSuite(full_disk, .fini = rig_end);
+
+static struct sim_disk *disk_of(uint32_t member)
+{
+	return &cluster->lab.members[member - 1].env.disk;
+}
+
+static const char *path_of(unsigned key)
+{
+	static char path[RIG_PATH_SIZE];
+
+	(void)snprintf(path, sizeof path, "/a/%u", key);
+	return path;
+}
+
+static int put_next(void)
+{
+	static const char value[VALUE_SIZE];
+	int rv = blx_put(client, path_of(keys), value, sizeof value, NULL, NULL, &error);
+
+	keys += rv == 0;
+	return rv;
+}
+
+static void begin(uint32_t groups, uint64_t disk_bytes)
+{
+	rig_begin(3, rig_first_seed());
+	cluster->lab.segment_bytes = SEGMENT_BYTES;
+	OK(blx_testcluster_restart(cluster, BLX_TESTCLUSTER_ALL, &error));
+	client = rig_open(3);
+	keys = 0;
+	for (unsigned i = 0; i < FIRST_BLOCKS; i++) {
+		OK(rig_put(client, "/other", "x"));
+	}
+	rig_sleep(10000); /* until a snapshot has released them */
+	if (groups > 0) {
+		rig_shard(client, groups, 4 * groups);
+	}
+	disk_of(1)->capacity = disk_bytes;
+	disk_of(2)->capacity = disk_bytes;
+	rig_sleep(2000);
+}
+
+static void put_until_refused(void)
+{
+	for (unsigned refused = 0; refused < 3;) {
+		int rv;
+
+		rig_sleep(refused * 2000);
+		rv = put_next();
+		cr_assert(rv == 0 || rv == BLX_ENOSPC, "%s", error.message);
+		cr_assert_lt(keys, KEYS_MAX);
+		refused = rv == 0 ? 0 : refused + 1;
+	}
+	cr_assert_eq(error.outcome, BLX_OUTCOME_NOT_APPLIED);
+}
+
+/* Another program takes all free space. */
+static void fill(uint32_t member)
+{
+	json_int_t free_bytes = 0;
+	char *text = NULL;
+	json_t *status;
+
+	rig_sleep(2000);
+	OK(blx_status(rig_open(member), 0, &text, &error));
+	status = json_loads(text, 0, NULL);
+	cr_assert_eq(json_unpack(status, "{s:{s:I}}", "disk", "free_bytes", &free_bytes), 0);
+	disk_of(member)->capacity -= (uint64_t)free_bytes;
+	json_decref(status);
+	blx_free(text);
+}
+
+static void check_reads(void)
+{
+	OK(blx_barrier(client, NULL, &error));
+}
+
+/* Deletes that free nothing must go on for ever too. */
+static void check_frees_itself(void)
+{
+	blx_txn *txn;
+
+	cr_assert_not_null(strstr(error.message, "deletes and reads work"), "%s", error.message);
+	for (unsigned i = 0; i < DELETES; i++) {
+		int rv = blx_delete(client, path_of(keys + i), NULL, NULL, &error);
+
+		cr_assert(rv == 0 || rv == BLX_ENOENT, "delete %u: %s", i, error.message);
+		if (i % 45 == 0) {
+			OK(blx_testcluster_restart(cluster, 1 + i % 2, &error));
+			check_reads();
+		}
+	}
+	OK(blx_delete(client, path_of(0), NULL, NULL, &error));
+	OK(blx_txn_create(&txn));
+	for (unsigned i = 1; i < keys; i++) {
+		OK(blx_txn_delete(txn, path_of(i)));
+		if (i % 20 == 0 || i == keys - 1) {
+			OK(blx_txn_commit(client, txn, NULL, NULL, &error));
+			blx_txn_free(txn);
+			OK(blx_txn_create(&txn));
+		}
+	}
+	blx_txn_free(txn);
+	rig_sleep(10000);
+	OK(put_next());
+}
+
+Test(full_disk, a_cluster_frees_the_disks_that_its_store_has_filled)
+{
+	begin(0, DISK_BYTES);
+	put_until_refused();
+	cr_assert_gt(keys * VALUE_SIZE, DISK_BYTES / 5, "%u keys", keys);
+	check_frees_itself();
+}
+
+Test(full_disk, it_does_so_over_groups)
+{
+	begin(3, DISK_BYTES);
+	put_until_refused();
+	check_frees_itself();
+}
+
+Test(full_disk, it_does_so_after_another_program_has_filled_them)
+{
+	begin(3, UINT64_C(1) << 30);
+	while (keys < 100) {
+		OK(put_next());
+	}
+	fill(1);
+	fill(2);
+	put_until_refused();
+	check_frees_itself();
+}
+
+/* This fault also takes each block that a member frees, so no snapshot can be written. */
+Test(full_disk, deletes_without_any_space_are_refused_and_reads_go_on)
+{
+	blx_error why;
+	uint64_t began_ms;
+	int rv = 0;
+
+	begin(0, 0);
+	while (keys < DELETES) {
+		OK(put_next());
+	}
+	OK(blx_testcluster_disk_fault(cluster, 1, BLX_DISK_FULL, &error));
+	OK(blx_testcluster_disk_fault(cluster, 2, BLX_DISK_FULL, &error));
+	while (rv == 0 && keys > 1) {
+		rv = blx_delete(client, path_of(--keys), NULL, NULL, &error);
+	}
+	why = error;
+	for (unsigned i = 0; i < 20; i++) {
+		cr_assert_eq(rv, BLX_ENOSPC, "try %u: %s", i, why.message);
+		cr_assert_eq(why.outcome, BLX_OUTCOME_NOT_APPLIED, "%s", why.message);
+		cr_assert_not_null(strstr(why.message, "no space either"), "%s", why.message);
+		check_reads();
+		rig_sleep(500);
+		began_ms = rig_now_ms();
+		rv = blx_delete(client, path_of(0), NULL, NULL, &error);
+		why = error;
+		cr_assert_lt(rig_now_ms() - began_ms, RIG_ELECTION_MS);
+	}
+	cr_assert_eq(put_next(), BLX_ENOSPC);
+	cr_assert_null(strstr(error.message, "deletes and reads work"), "%s", error.message);
+
+	OK(blx_testcluster_disk_fault(cluster, 1, BLX_DISK_HEALTHY, &error));
+	rig_sleep(3000);
+	OK(blx_delete(client, path_of(0), NULL, NULL, &error));
+}
+
+Test(full_disk, a_member_with_a_full_disk_saves_a_backup)
+{
+	struct scratch scratch;
+
+	begin(0, 0);
+	while (keys < DELETES) {
+		OK(put_next());
+	}
+	OK(blx_testcluster_disk_fault(cluster, 3, BLX_DISK_FULL, &error));
+	scratch_init(&scratch);
+	OK(blx_snapshot_save(client, scratch_path(&scratch, "first.db"), 0, &error));
+	OK(blx_snapshot_save(client, scratch_path(&scratch, "second.db"), 0, &error));
+	OK(blx_snapshot_verify(scratch_path(&scratch, "second.db"), &error));
+	scratch_finish(&scratch);
+}
