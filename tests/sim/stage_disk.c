@@ -2,11 +2,13 @@
 #include "stage_disk.h"
 
 #include "cluster/group/impl.h"
+#include "cluster/group/io/io_fetchers.h"
 #include "cluster/member/impl.h"
 #include "restorer.h"
 #include "sim/world/inode.h"
 #include "store/machine/machine_impl.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* From its next start on, the member has a watermark. */
@@ -52,11 +54,29 @@ static const char *do_scratch(struct sim_stage *stage, struct sim_member *member
 	return "";
 }
 
+static void count_part(const char *name, void *data)
+{
+	*(unsigned *)data += strstr(name, ".part") != NULL;
+}
+
 static const char *do_installs(struct sim_stage *stage, struct sim_member *member)
 {
 	uint64_t count = blx__group_counters(member->node->group)->snapshots_installed;
 
 	return count == 0 ? "none" : count <= 2 ? "one or two" : "many";
+}
+
+/* How many snapshots has it begun to fetch without catching up, and how many parts does it keep? */
+static const char *do_fetches(struct sim_stage *stage, struct sim_member *member)
+{
+	static char text[64];
+	unsigned parts = 0;
+
+	sim_inode_each_name(
+		sim_inode_find(member->env.disk.root, "/blixard/snapshots"), count_part, &parts);
+	(void)snprintf(text, sizeof text, "%u in a row, %u on disk",
+		blx__fetchers_in_a_row(member->node->group), parts);
+	return text;
 }
 
 /* Has it applied more entries since its snapshot than make the next one due? */
@@ -182,7 +202,7 @@ static const struct {
 	{"doom", do_doom}, {"spoil", do_spoil}, {"rebuild", do_rebuild}, {"force", do_force},
 	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill},
 	{"crowd", do_crowd}, {"slow", do_slow}, {"scratch", do_scratch}, {"installs", do_installs},
-	{"overdue", do_overdue}};
+	{"overdue", do_overdue}, {"fetches", do_fetches}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

@@ -2,6 +2,7 @@
 #include "cluster/group/measures.h"
 
 #include "cluster/group/impl.h"
+#include "cluster/group/io/io_fetchers.h"
 #include "cluster/group/version.h"
 #include "core/base/time.h"
 
@@ -139,6 +140,8 @@ static void add_disk(const struct blx__group *group, struct blx__metrics *out)
 		"Snapshots that this member wrote.");
 	blx__metric_counter(out, "snapshots_installed_total", group->counters.snapshots_installed,
 		"Snapshots that this member fetched, because it lagged.");
+	blx__metric_gauge(out, "snapshot_fetches_in_a_row", blx__fetchers_in_a_row(group),
+		"Snapshots that a replica here has begun to fetch since it was last current.");
 }
 
 void blx__group_metrics(struct blx__group *group, struct blx__metrics *out)

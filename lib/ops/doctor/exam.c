@@ -46,6 +46,8 @@ static const struct {
 					      "or raise election-timeout-ms on all members."},
 	[LAG] = {"lag",
 		"If this does not pass, check its disk, its log and the network to the leader."},
+	[FETCHES] = {"lag", "Slow the writers down, raise snapshot.install_rate if it is set, or "
+			    "raise --log-bytes and --snapshot-entries on the voters."},
 	[OUTDATED] = {"outdated",
 		"Ask a member that hears the leader. Check this member's disk, its "
 		"log, and its network to the other voters."},

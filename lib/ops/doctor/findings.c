@@ -38,6 +38,7 @@
 #define FULL_WITHIN_S          (24 * 3600.0)
 #define CERTIFICATE_MIN_S      (14 * 24 * 3600.0)
 #define QUOTA_PART_MAX         0.9
+#define FETCHES_MAX            2
 #define LAG_MAX                1000
 #define REGION_LAG_MAX_MS      30000
 #define MIGRATION_STATE_MAX_MS 20000
@@ -405,10 +406,16 @@ static enum check lease_check_of(const json_t *scrape, bool has_leader)
 static void check_progress(struct exam *exam, const char *name, const json_t *scrape)
 {
 	const char *leader = blx__field_string(exam->status, "leader");
+	double fetches = blx__scrape_value(scrape, "snapshot_fetches_in_a_row");
 
 	if (leader[0] != '\0' && blx__scrape_value(scrape, "has_leader") < 1) {
 		blx__exam_add(
 			exam, WARNING, NO_LEADER, "%s does not hear the leader %s", name, leader);
+	} else if (fetches > FETCHES_MAX) {
+		blx__exam_add(exam, WARNING, FETCHES,
+			"%s fetches one snapshot after the other, %.0f so far, and does not catch "
+			"up",
+			name, fetches);
 	} else if (leader[0] != '\0' && blx__scrape_value(scrape, "is_caught_up") < 1) {
 		blx__exam_add(exam, WARNING, LAG, "%s has not caught up since its start", name);
 	} else if (leader[0] != '\0' && strcmp(name, exam->own) != 0 &&

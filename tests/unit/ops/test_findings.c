@@ -242,6 +242,8 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 		{"a", "quota_keys 55", "quota"},
 		{"a", "quota_keys 50", "quota!"},
 		{"a", "is_caught_up 0", "lag"},
+		{"b", "snapshot_fetches_in_a_row 2", ""},
+		{"b", "snapshot_fetches_in_a_row 3", "lag"},
 		{"b", "log_waiting_seconds 1", ""},
 		{"b", "log_waiting_seconds 3", "disk-hangs!"},
 		{"b", "backup_age_seconds 7260\nblixard_backup_interval_seconds 3600", ""},

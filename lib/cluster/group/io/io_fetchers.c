@@ -65,3 +65,30 @@ bool blx__fetchers_postpone(struct blx__group *group)
 	return !blx__disk_snapshot_urgent(&group->disk) && need_log(group) &&
 	       blx__disk_log_may_grow(&group->disk);
 }
+
+/* Under steady writes a current replica always lacks the newest entries. */
+void blx__fetchers_tick(struct blx__group *group)
+{
+	uint64_t since_ns = atomic_load(&group->behind.since_ns);
+	uint64_t now = blx__group_now_ns(group);
+
+	if (group->io->install == NULL && !group->io->installing &&
+		(since_ns == 0 ||
+			(since_ns <= now && now - since_ns < blx__group_timeout_ns(group)))) {
+		group->io->fetches = 0;
+	}
+}
+
+unsigned blx__fetchers_in_a_row(const struct blx__group *system)
+{
+	const struct blx__list *link;
+	unsigned most = 0;
+
+	blx__list_foreach (link, &system->disk.budget.shares) {
+		const struct blx__io *io =
+			blx__container_of(link, const struct blx__disk, share.link)->group->io;
+
+		most = io->fetches > most ? io->fetches : most;
+	}
+	return most;
+}

@@ -18,4 +18,13 @@ void blx__fetchers_note(struct blx__group *group, uint64_t id, uint64_t index, u
 /* Returns whether a snapshot that is due should wait for such a member. */
 bool blx__fetchers_postpone(struct blx__group *group);
 
+/* ---- at the member that fetches ---- */
+
+/* Notes whether the replica has caught up. */
+void blx__fetchers_tick(struct blx__group *group);
+
+/* Returns the most snapshots that a replica of this member has begun to fetch without catching up.
+ */
+unsigned blx__fetchers_in_a_row(const struct blx__group *system);
+
 #endif
