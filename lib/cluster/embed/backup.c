@@ -137,6 +137,19 @@ static int make_file(struct schedule *schedule, blx_error *error)
 	return rv != 0 ? rv : blx__backup_dir_publish(dir, time_s, &schedule->newest, error);
 }
 
+/* The command keeps its file. Otherwise one that is slower than the schedule might never succeed.
+ */
+static void prune(struct schedule *schedule)
+{
+	uint32_t spared = schedule->shipment.is_running ? schedule->shipment.number : 0;
+	blx_error why = BLX_ERROR_INIT;
+
+	if (blx__backup_dir_prune(&schedule->dir, schedule->opts.keep, spared, &why) != 0) {
+		blx__log(BLX__LOG_WARN, "backup", "%s: cannot remove an old backup: %s",
+			schedule->name, why.message);
+	}
+}
+
 static void take(struct schedule *schedule)
 {
 	blx_error why = BLX_ERROR_INIT;
@@ -162,10 +175,7 @@ static void take(struct schedule *schedule)
 			"%s: cannot ship this backup yet: the command still runs for %s",
 			schedule->name, schedule->shipment.path);
 	}
-	if (blx__backup_dir_prune(&schedule->dir, schedule->opts.keep, &why) != 0) {
-		blx__log(BLX__LOG_WARN, "backup", "%s: cannot remove an old backup: %s",
-			schedule->name, why.message);
-	}
+	prune(schedule);
 }
 
 /* ---- the command ------------------------------------------------------------------- */
@@ -214,6 +224,9 @@ static void ship_end(struct schedule *schedule)
 
 	(void)pthread_join(shipment->thread, NULL);
 	shipment->is_running = false;
+	if (shipment->number != schedule->newest.number) {
+		prune(schedule);
+	}
 	if (shipment->code == BLX_ECANCELED) {
 		return;
 	}

@@ -63,6 +63,7 @@ static bool parse_name(
 
 struct listing {
 	const struct blx__backup_dir *dir;
+	uint32_t spared; /* the number of a backup that does not count while it is the oldest */
 	size_t count;
 	struct blx__backup_file oldest;
 	struct blx__backup_file newest;
@@ -73,14 +74,21 @@ static void on_name(const char *name, void *data)
 {
 	struct listing *listing = data;
 
-	if (parse_name(listing->dir, name, &listing->newest) && listing->count++ == 0) {
+	if (!parse_name(listing->dir, name, &listing->newest)) {
+		return;
+	}
+	if (listing->count > 0) {
+		listing->count++;
+	} else if (listing->spared == 0 || listing->newest.number != listing->spared) {
+		listing->count = 1;
 		listing->oldest = listing->newest;
 	}
 }
 
-static int list(const struct blx__backup_dir *dir, struct listing *ret_listing, blx_error *error)
+static int list(const struct blx__backup_dir *dir, uint32_t spared, struct listing *ret_listing,
+	blx_error *error)
 {
-	*ret_listing = (struct listing){.dir = dir};
+	*ret_listing = (struct listing){.dir = dir, .spared = spared};
 	return dir->files->ops->list(dir->files, dir->path, on_name, ret_listing, error);
 }
 
@@ -124,7 +132,7 @@ int blx__backup_dir_newest(
 	const struct blx__backup_dir *dir, struct blx__backup_file *ret_file, blx_error *error)
 {
 	struct listing listing;
-	int rv = list(dir, &listing, error);
+	int rv = list(dir, 0, &listing, error);
 
 	if (rv == 0) {
 		*ret_file = listing.newest;
@@ -170,16 +178,17 @@ int blx__backup_dir_publish(const struct blx__backup_dir *dir, int64_t time_s,
 	return rv;
 }
 
-int blx__backup_dir_prune(const struct blx__backup_dir *dir, uint32_t keep, blx_error *error)
+int blx__backup_dir_prune(
+	const struct blx__backup_dir *dir, uint32_t keep, uint32_t spared, blx_error *error)
 {
 	struct listing listing;
 	char path[PATH_MAX];
-	int rv = list(dir, &listing, error);
+	int rv = list(dir, spared, &listing, error);
 
 	while (rv == 0 && listing.count > keep) {
 		blx__backup_dir_path(dir, &listing.oldest, path);
 		rv = remove_if_there(dir, path, error);
-		rv = rv != 0 ? rv : list(dir, &listing, error);
+		rv = rv != 0 ? rv : list(dir, spared, &listing, error);
 	}
 	return rv;
 }

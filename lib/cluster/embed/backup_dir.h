@@ -50,8 +50,9 @@ int blx__backup_dir_begin(
 int blx__backup_dir_publish(const struct blx__backup_dir *dir, int64_t time_s,
 	struct blx__backup_file *ret_file, blx_error *error);
 
-/* Removes all backups but the newest ones. */
-int blx__backup_dir_prune(const struct blx__backup_dir *dir, uint32_t keep, blx_error *error);
+/* Removes all backups but the newest ones, and the one with the number `spared`; 0: none. */
+int blx__backup_dir_prune(
+	const struct blx__backup_dir *dir, uint32_t keep, uint32_t spared, blx_error *error);
 
 bool blx__backup_dir_is_unshipped(const struct blx__backup_dir *dir);
 int blx__backup_dir_set_unshipped(const struct blx__backup_dir *dir, bool is, blx_error *error);

@@ -98,13 +98,13 @@ Test(backup, a_command_that_hangs_is_killed_at_the_limit, .init = begin, .fini =
 	await_metric("\nblixard_backup_is_unshipped 1");
 }
 
-static bool has_backup(const char *number)
+static bool has_file(const char *stem, const char *number)
 {
-	char pattern[sizeof dir + 32];
+	char pattern[sizeof dir + 48];
 	glob_t found;
 	int rv;
 
-	(void)snprintf(pattern, sizeof pattern, "%s/backup-*-%s-*Z.db", dir, number);
+	(void)snprintf(pattern, sizeof pattern, "%s/%s-*-%s-*Z.db", dir, stem, number);
 	rv = glob(pattern, 0, NULL, &found);
 	globfree(&found);
 	return rv == 0;
@@ -116,9 +116,31 @@ Test(backup, a_command_that_hangs_stops_no_backup_and_shows, .init = begin, .fin
 	opts.every_ms = 100;
 	opts.keep = 1000;
 	cr_assert_eq(blx_node_schedule_backups(one.node, &opts, NULL), 0);
-	for (unsigned waited_ms = 0; !has_backup("00000003"); waited_ms += POLL_MS) {
+	for (unsigned waited_ms = 0; !has_file("backup", "00000003"); waited_ms += POLL_MS) {
 		cr_assert_lt(waited_ms, ONE_LONG_MS);
 		(void)poll(NULL, 0, POLL_MS);
 	}
 	cr_assert(has_metric("\nblixard_backup_is_unshipped 1"));
+}
+
+/* The command reads its file only after two further backups. */
+Test(backup, a_slow_command_keeps_its_file_until_it_ends, .init = begin, .fini = end)
+{
+	opts.command = "cd \"${1%/*}\"; "
+		       "until ls backup-*Z.db | grep -qv -e -00000001- -e -00000002-; do "
+		       "sleep 0.1; done; cp \"$1\" \"shipped-${1##*/}\"";
+	opts.every_ms = 100;
+	opts.keep = 1;
+	cr_assert_eq(blx_node_schedule_backups(one.node, &opts, NULL), 0);
+	for (unsigned waited_ms = 0; !has_file("backup", "00000001") && !has_file("shipped", "*");
+		waited_ms += POLL_MS) {
+		cr_assert_lt(waited_ms, ONE_LONG_MS);
+		(void)poll(NULL, 0, POLL_MS);
+	}
+	for (unsigned waited_ms = 0; has_file("backup", "00000001"); waited_ms += POLL_MS) {
+		cr_assert_lt(waited_ms, ONE_LONG_MS);
+		(void)poll(NULL, 0, POLL_MS);
+	}
+	cr_assert(has_file("shipped", "00000001"));
+	cr_assert_not(has_file("backup", "00000002"));
 }
