@@ -9,7 +9,7 @@
 #include "store/request/surge.h"
 
 /* Room for operations and error codes. Further ones count as the last, which has no name. */
-#define BLX__TALLY_OPS      32
+#define BLX__TALLY_OPS      48
 #define BLX__TALLY_CODES    48
 #define BLX__TALLY_SUBJECTS (BLX__SUBJECT_CLIENT + 1)
 

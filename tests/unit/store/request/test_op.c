@@ -3,6 +3,7 @@
 
 #include "core/rpc/hello.h"
 #include "store/request/op.h"
+#include "store/request/tally.h"
 
 #include <string.h>
 
@@ -79,4 +80,12 @@ Test(op, only_members_delegate_and_only_writes)
 	cr_assert_not(blx__op_may_be_asked(BLX__OP_HEALTH, BLX__ROLE_MEMBER, flags));
 	cr_assert_not(blx__op_may_be_asked(BLX__OP_WRITE, BLX__ROLE_MEMBER, BLX__CALL_DELEGATED));
 	cr_assert_not(blx__op_may_be_asked_of_group(BLX__OP_WRITE, BLX__ROLE_MEMBER, flags));
+}
+
+/* Otherwise the metrics would count it under the name of another. */
+Test(op, each_has_a_counter_of_its_own)
+{
+	for (int op = BLX__TALLY_OPS - 1; op < 256; op++) {
+		cr_assert_null(blx__op_row((uint8_t)op), "%d", op);
+	}
 }
