@@ -4,11 +4,10 @@
  *
  * The leader tracks the locks as of the end of its log: a part holds them from when its PREPARE is
  * proposed until its FINISH is proposed. The next waiter thus shares an entry with that FINISH. An
- * intent (shard/intent.h) holds them earlier, until the PREPARE or DECIDE of its attempt takes
- *over.
+ * intent (shard/intent.h) holds them earlier, until its PREPARE or DECIDE takes over.
  *
- * After an intent, the next PREPARE comes a round trip or two later than the FINISH. So the FINISH
- *of a contended part frees its locks here, but waits 2 ms for a write with which to share an entry.
+ * After an intent, the next PREPARE comes a round trip or two later than the FINISH. So the
+ * FINISH of a contended part frees its locks here, but waits 2 ms to share an entry with a write.
  *
  * A waiter gets all its locks at once, and the oldest transaction goes first. So the waiters of one
  * group neither deadlock nor starve each other. The queue cannot see a cycle over several groups:
@@ -20,8 +19,10 @@
  *	a write to this group alone,    half of its remaining time, which also limits the others
  *	or an intent
  *	an ordered PREPARE or DECIDE    an election timeout
- *	another PREPARE or DECIDE       nothing. In cluster version 4, where such a wait can
- *deadlock: 2 ms after the first retry, doubling up to 256 ms
+ *	another PREPARE or DECIDE       nothing
+ *
+ * In cluster version 4, the last kind waits although that can deadlock: 2 ms after the first
+ * retry, doubling up to 256 ms.
  *
  * The queue forgets a holder after an election timeout, because its coordinator may be dead.
  *
