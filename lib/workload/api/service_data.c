@@ -141,8 +141,11 @@ static int outdate_copy(const struct request *request, struct blx__service *serv
 	if (kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED) {
 		blx__data_remove_node(service, request->node);
 	}
-	/* Before the first stamp, an empty list excludes no node. */
-	if (!was_accepted && blx__data_allows(service, request->node, NULL)) {
+	/* Before the first stamp, an empty list excludes no node. And the last node would get the
+	 * first start, even if only an acceptance has brought the service there. */
+	if (was_accepted ? service->seen_node[0] != '\0' &&
+				   blx__data_tie_of(service).cause == BLX__TIE_FIRST
+			 : blx__data_allows(service, request->node, NULL)) {
 		return refuse(request, BLX_ECONFLICT,
 			"no host has used the data yet; name the good copy with \"blixard svc data "
 			"%.64s --accept NODE\"",

@@ -257,3 +257,13 @@ Test(data, local_data_knows_only_an_acceptance_and_its_withdrawal, .init = begin
 	cr_assert_str_eq(load(), "n1 ");
 	cr_assert_str_eq(db.data_accepted, "");
 }
+
+Test(data, a_withdrawn_acceptance_does_not_choose_the_first_start, .init = begin, .fini = end)
+{
+	given("{" STOPPED ",'data':{'path':'/srv/db'},'data_accepted':'n2'}");
+	record("n2", BLX_DATA_OUTDATED, 0, "");
+	given("{" STOPPED ",'data':{'path':'/srv/db'},'data_accepted':'n2','seen_node':'n2'}");
+	record("n2", BLX_DATA_OUTDATED, BLX_ECONFLICT, "svc data db --accept NODE");
+	record("n1", BLX_DATA_ACCEPTED, 0, "");
+	record("n1", BLX_DATA_OUTDATED, BLX_ECONFLICT, "svc data db --accept NODE");
+}
