@@ -21,6 +21,9 @@ void blx__data_wish_of(const struct blx__service *service, uint64_t created, con
 		.is_unstopped = strcmp(service->seen_node, node) == 0 &&
 				service->seen != BLX_SERVICE_STOPPED &&
 				service->seen != BLX_SERVICE_FAILED,
+		.lacks_cause = strcmp(service->owner, node) == 0 &&
+			       service->seen == BLX_SERVICE_FAILED &&
+			       service->reason == BLX_REASON_NONE,
 		.is_allowed = blx__data_allows(service, node, NULL),
 		.is_accepted = strcmp(service->data_accepted, node) == 0,
 		.is_own_stamp =
@@ -43,7 +46,7 @@ bool blx__data_wish_asks_same(const struct blx__data_wish *a, const struct blx__
 bool blx__data_wish_lifts_refusal(
 	const struct blx__data_wish *before, const struct blx__data_wish *after)
 {
-	return !after->is_wanted || !is_same_data(before, after) ||
+	return !after->is_wanted || after->lacks_cause || !is_same_data(before, after) ||
 	       before->stamp.id != after->stamp.id || after->restart > before->restart ||
 	       (after->is_accepted && !before->is_accepted) ||
 	       (after->is_allowed && !before->is_allowed);

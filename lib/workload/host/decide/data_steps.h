@@ -20,6 +20,7 @@ struct blx__data_wish {
 	bool is_wanted;    /* to run, on whichever node */
 	bool is_owner;     /* this host is */
 	bool is_unstopped; /* this host had the service last, and has not reported its end */
+	bool lacks_cause;  /* it has failed on this host, and the record no longer says why */
 	bool is_allowed;   /* the record lets this host have the service */
 	bool is_accepted;  /* this host's directory is */
 	bool is_own_stamp;
@@ -32,7 +33,8 @@ void blx__data_wish_of(const struct blx__service *service, uint64_t created, con
 /* Returns whether a verdict on the directory under one wish is also that under the other. */
 bool blx__data_wish_asks_same(const struct blx__data_wish *a, const struct blx__data_wish *b);
 
-/* Returns whether a refusal no longer counts, because an operator has changed something. */
+/* Returns whether a refusal no longer counts, because an operator has changed something.
+ * Or because a passing reason has displaced it from the record, and only a start reports it. */
 bool blx__data_wish_lifts_refusal(
 	const struct blx__data_wish *before, const struct blx__data_wish *after);
 

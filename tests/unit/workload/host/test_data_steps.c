@@ -114,3 +114,18 @@ Test(data_steps, an_accepted_copy_becomes_the_only_one_once, .init = begin)
 	cr_assert_str_eq(service.data_nodes[0], "n1");
 	cr_assert_eq(blx__data_fate_of(&written, wish_of("n1")), BLX__STAMP_IS_RECORDED);
 }
+
+Test(data_steps, an_owner_tries_again_if_the_record_has_lost_its_refusal, .init = begin)
+{
+	struct blx__data_wish before;
+
+	service.seen = BLX_SERVICE_FAILED;
+	service.reason = BLX_REASON_NO_DATA;
+	before = *wish_of("n1");
+	cr_assert(!blx__data_wish_lifts_refusal(&before, wish_of("n1")));
+	service.reason = BLX_REASON_NODE_SILENT;
+	cr_assert(!blx__data_wish_lifts_refusal(&before, wish_of("n1")));
+	service.reason = BLX_REASON_NONE;
+	cr_assert(blx__data_wish_lifts_refusal(&before, wish_of("n1")));
+	cr_assert(!blx__data_wish_lifts_refusal(&before, wish_of("n2")));
+}
