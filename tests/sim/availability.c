@@ -2,6 +2,7 @@
 #include "availability.h"
 
 #include "cluster/member/impl.h"
+#include "datasets.h"
 #include "listeners.h"
 #include "meddler.h"
 #include "mutate.h"
@@ -59,7 +60,8 @@ static bool lacks_program(const struct sim_unit *unit)
 bool sim_host_suits(
 	const struct sim_availability *judge, const struct sim_member *host, unsigned unit)
 {
-	return !lacks_carrier(judge, host, unit) && !lacks_program(&host->manager.list[unit]);
+	return !lacks_carrier(judge, host, unit) && !lacks_program(&host->manager.list[unit]) &&
+	       sim_data_suits(&host->manager.list[unit]);
 }
 
 enum sim_cause sim_cause_of(
@@ -325,10 +327,12 @@ void sim_availability_see(struct sim_availability *judge, const struct blx__chan
 
 /* ---- the whole ------------------------------------------------------------------ */
 
-/* A run ends at its first failure. Another planted fault has a judge of its own to prove. */
+/* A run ends at its first failure. Another planted fault has a judge of its own to prove.
+ * That of the reset needs a drill, which needs this judge. */
 static bool awaits_another_judge(void)
 {
 	return sim_mutations.which != SIM_MUTATE_NONE &&
+	       sim_mutations.which != SIM_MUTATE_NO_RESET &&
 	       (sim_mutations.which < SIM_MUTATE_IDLE_LEASE ||
 		       sim_mutations.which > SIM_MUTATE_NO_KEPT_LIST);
 }

@@ -174,7 +174,7 @@ static bool is_by_operator(const struct sim_availability *judge, const struct bl
 	}
 	return after->wanted != BLX_SERVICE_RUNNING || after->restart > after->restarted ||
 	       (after->migration[0] == 'm' && isdigit((unsigned char)after->migration[1])) ||
-	       after->prefer[0] != '\0';
+	       after->prefer[0] != '\0' || after->data_accepted[0] != '\0';
 }
 
 static void judge_taking(struct sim_availability *judge, const struct sim_member *host,

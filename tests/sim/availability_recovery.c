@@ -3,6 +3,7 @@
 #include "availability.h"
 
 #include "cluster/member/impl.h"
+#include "datasets.h"
 #include "deployer.h"
 #include "meddler.h"
 #include "workload/host/decide/agent.h"
@@ -239,6 +240,7 @@ static bool may_wait(const struct sim_availability *judge, const struct sim_clai
 		return true;
 	}
 	return blx__service_is_suspended(service) || is_planned_migration ||
+	       sim_data_may_wait(&judge->cluster->copies, claim->unit) ||
 	       service->colocation[0] != '\0' || awaits_dependency(claim) ||
 	       (blx__waiver_awaits_host(service) &&
 		       (cause == SIM_CAUSE_SILENT || cause == SIM_CAUSE_DISK)) ||

@@ -6,6 +6,7 @@
 #include "sim/world/memory.h"
 #include "store/record/table/fields.h"
 
+#include <blixard/admin.h>
 #include <blixard/deployment.h>
 #include <blixard/job.h>
 #include <blixard/library.h>
@@ -32,10 +33,13 @@ static const struct {
 	[SIM_SERVICE_STOP] = {"svc stop"},
 	[SIM_SERVICE_RESTART] = {"svc restart"},
 	[SIM_SERVICE_MIGRATE] = {"svc migrate", .may_be_invalid = true},
+	[SIM_SERVICE_MIGRATE_DATA] = {"svc migrate --copy-data", .may_be_invalid = true},
+	[SIM_SERVICE_SET_DATA_STATE] = {"svc data", .may_be_invalid = true},
 	[SIM_SERVICE_REASSIGN] = {"svc reassign", .may_be_invalid = true},
 	[SIM_SERVICE_SET_MAINTENANCE] = {"svc maintenance"},
 	[SIM_SERVICE_CONFIRM_STOPPED] = {"svc confirm-stopped", blx_service_confirm_stopped},
 	[SIM_MIGRATION_ABORT] = {"migrate abort", blx_migration_abort},
+	[SIM_HOST_SET] = {"node set"},
 	[SIM_HOST_DRAIN] = {"node drain"},
 	[SIM_HOST_UNDRAIN] = {"node undrain", blx_host_undrain},
 	[SIM_HOST_FAILOVER] = {"node failover", blx_host_failover},
@@ -218,6 +222,13 @@ static int call_comeback(const struct sim_call *call, enum sim_verb verb, blx_cl
 	return rv;
 }
 
+static int call_set_data_state(const struct sim_call *call, blx_client *client, blx_error *error)
+{
+	return blx_service_set_data_state(client, call->name, call->node, call->data_state,
+		call->if_owner[0] != '\0' ? call->if_owner : NULL, 0, call->if_revision,
+		call->timeout_ms, error);
+}
+
 int sim_call_run(
 	const struct sim_call *call, enum sim_verb verb, blx_client *client, blx_error *error)
 {
@@ -247,6 +258,10 @@ int sim_call_run(
 		return blx_service_reassign(client, name, call->node, &opts, error);
 	case SIM_SERVICE_SET_MAINTENANCE:
 		return blx_service_set_maintenance(client, name, call->is_on, timeout_ms, error);
+	case SIM_SERVICE_SET_DATA_STATE:
+		return call_set_data_state(call, client, error);
+	case SIM_HOST_SET:
+		return blx_host_set(client, name, call->json, timeout_ms, error);
 	case SIM_HOST_DRAIN:
 		return blx_host_drain(client, name, call->deadline_ms, timeout_ms, error);
 	case SIM_HOST_RESTORE:
@@ -263,6 +278,7 @@ int sim_call_run(
 		return blx_vm_stop(client, name, &vm_opts, error);
 	case SIM_VM_RESTART:
 		return blx_vm_restart(client, name, &vm_opts, error);
+	case SIM_SERVICE_MIGRATE_DATA:
 	case SIM_VM_MIGRATE:
 		return blx_vm_migrate(client, name, call->node, &call->how, &opts, NULL, error);
 	case SIM_DEPLOYMENT_DEFINE:

@@ -22,10 +22,13 @@ enum sim_verb {
 	SIM_SERVICE_STOP,
 	SIM_SERVICE_RESTART,
 	SIM_SERVICE_MIGRATE,
+	SIM_SERVICE_MIGRATE_DATA, /* by blx_vm_migrate() */
+	SIM_SERVICE_SET_DATA_STATE,
 	SIM_SERVICE_REASSIGN,
 	SIM_SERVICE_SET_MAINTENANCE,
 	SIM_SERVICE_CONFIRM_STOPPED,
 	SIM_MIGRATION_ABORT,
+	SIM_HOST_SET,
 	SIM_HOST_DRAIN,
 	SIM_HOST_UNDRAIN,
 	SIM_HOST_FAILOVER,
@@ -66,7 +69,10 @@ struct sim_call {
 	char by[16];              /* who starts a VM */
 	bool is_on;               /* the maintenance */
 	bool is_forced;
-	bool waits; /* for the result, if the function can */
+	bool waits;     /* for the result, if the function can */
+	int data_state; /* with its two conditions */
+	char if_owner[BLX_NAME_SIZE];
+	uint64_t if_revision;
 	uint32_t deadline_ms;
 	uint32_t timeout_ms;
 	blx_vm_migrate_opts how;

@@ -1,71 +1,152 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "data_helper.h"
 
+#include "core/base/assert.h"
+#include "datasets.h"
+
 #include <stdlib.h>
 
 #define HANG_STEP_NS (100 * SIM_MS)
-
-struct order {
-	struct blx__list link;
-	struct sim_data_helper *helper;
-	struct blx__data_call *call; /* the member's */
-	struct sim_event event;
-	uint64_t until_ns;
-	bool is_performed;
-	blx_error error;
-};
 
 static uint64_t delay_ns(struct sim_data_helper *helper)
 {
 	return sim_between(&helper->rng, 1, 30) * SIM_MS;
 }
 
-static bool hangs(const struct sim_data_helper *helper)
+static bool hangs(const struct sim_member *member)
 {
-	return helper->all->hosts[helper->host].hangs;
+	return member->cluster->data_dirs.hosts[member->number].hangs;
 }
 
-static void order_free(struct order *order)
+static void order_free(struct sim_data_order *order)
 {
-	sim_event_cancel(order->helper->env->world, &order->event);
+	sim_event_cancel(order->helper->member->env.world, &order->event);
 	blx__list_remove(&order->link);
 	free(order);
 }
 
-static void perform(struct order *order)
+/* ---- checks and stamps ---------------------------------------------------------- */
+
+bool sim_data_helper_admits(const struct sim_unit *unit)
+{
+	const struct sim_member *member =
+		blx__container_of(unit->manager, struct sim_member, manager);
+	struct sim_dataset *set = sim_dataset_of(unit->manager->copies, unit->number);
+	struct blx__data_claim claim;
+
+	if (!unit->parts.has_data || set->hosts[member->number].checked.id == 0) {
+		return true;
+	}
+	claim = (struct blx__data_claim){.service = set->name,
+		.node = member->name,
+		.path = set->path,
+		.kind = set->kind,
+		.stamp = set->hosts[member->number].checked};
+	return !hangs(member) &&
+	       blx__data_judge(&claim, &sim_dataset_find(set, member->number)->facts) ==
+		       BLX__DATA_PASSES;
+}
+
+static void note_stamp(struct sim_data_order *order, const struct fake_dir *dir)
+{
+	const struct blx__data_stamp *stamp = &order->call->result.stamp;
+	unsigned host = order->helper->member->number;
+	struct sim_dataset *set = order->set;
+
+	sim_dataset_touch(set, dir);
+	sim_data_faults_aim(set->all, order->helper->member);
+	set->hosts[host].checked = *stamp;
+	if (order->call->claim.is_accepted) {
+		set->hosts[host].acceptance =
+			(struct sim_acceptance){.dir = dir, .id = stamp->id, .writes = dir->writes};
+		set->may_need_operator = true;
+	}
+	if (set->kind == BLX__DATA_DRBD && (set->in_sync >> host & 1) != 0) {
+		sim_replication_send(set, host);
+	}
+}
+
+static void check(struct sim_data_order *order)
+{
+	struct sim_member *member = order->helper->member;
+	struct blx__data_call *call = order->call;
+	const struct fake_dir *dir = sim_dataset_find(order->set, member->number);
+
+	(void)fake_data_perform(&member->cluster->data_dirs, member->number, call, &order->error);
+	if (call->result.stamp.id != 0) {
+		note_stamp(order, dir);
+	}
+	if (call->verb != BLX__DATA_SURVEY) {
+		sim_tell(member->env.world, member->name, "  %s: stamp %lld %s%s", order->set->name,
+			(long long)call->result.stamp.serial, call->result.why,
+			order->error.message);
+	}
+}
+
+/* ---- one process ---------------------------------------------------------------- */
+
+static void step(struct sim_data_order *order)
 {
 	struct sim_data_helper *helper = order->helper;
-	bool dies = sim_chance(&helper->rng, helper->failure_chance);
+	bool waits = order->call->verb == BLX__DATA_RECEIVE;
+	bool dies = sim_chance(
+		&helper->rng, waits ? helper->failure_chance / 8 : helper->failure_chance);
 
-	order->is_performed = true;
-	if (hangs(helper)) {
+	order->has_ended = true;
+	if (hangs(helper->member)) {
 		(void)blx__error_set(&order->error, BLX_ETIMEOUT, "the helper has not answered");
 		return;
 	}
 	if (!dies || sim_chance(&helper->rng, 500)) {
-		(void)fake_data_perform(helper->all, helper->host, order->call, &order->error);
+		if (order->call->migration != NULL) {
+			order->has_ended = sim_data_transfer_step(order) || dies;
+		} else {
+			check(order);
+		}
 	}
 	if (dies) {
 		(void)blx__error_set(&order->error, BLX_ECONNECT, "the helper has ended");
 	}
 }
 
-static void on_order(struct sim_event *event)
+static void answer(struct sim_data_order *order)
 {
-	struct order *order = event->data;
-	struct sim_env *env = order->helper->env;
+	struct sim_member *member = order->helper->member;
 	struct blx__data_call *call = order->call;
 	blx_error error = order->error;
 
-	if (!order->is_performed) {
-		if (!hangs(order->helper) || env->world->now_ns >= order->until_ns) {
-			perform(order);
+	if (call->verb == BLX__DATA_STAMP &&
+		(error.code != 0 || call->result.refusal != BLX__DATA_PASSES)) {
+		order->set->hosts[member->number].refused_ns = member->env.world->now_ns;
+		order->set->all->counters[SIM_DATA_REFUSALS]++;
+	}
+	order->set->all->counters[SIM_DATA_CUT_COPIES] +=
+		call->verb == BLX__DATA_SEND && error.code != 0;
+	order_free(order);
+	call->done(call, &error);
+}
+
+static void on_order(struct sim_event *event)
+{
+	struct sim_data_order *order = event->data;
+	struct sim_member *member = order->helper->member;
+	struct sim_env *env = &member->env;
+
+	if (!order->has_ended && !order->has_progress) {
+		bool waits = hangs(member) && env->world->now_ns < order->until_ns;
+
+		if (!waits) {
+			step(order);
 		}
-		sim_event_after(env->world, event,
-			order->is_performed ? delay_ns(order->helper) : HANG_STEP_NS);
+		sim_event_after(env->world, event, waits ? HANG_STEP_NS : delay_ns(order->helper));
 	} else if (sim_env_wake(env, event)) {
-		order_free(order);
-		call->done(call, &error);
+		if (order->has_ended) {
+			answer(order);
+		} else {
+			order->has_progress = false;
+			sim_event_after(env->world, event, delay_ns(order->helper));
+			order->call->progress(order->call);
+		}
 		sim_env_leave(env);
 	}
 }
@@ -73,13 +154,16 @@ static void on_order(struct sim_event *event)
 static int on_call(struct blx__data_dirs *dirs, struct blx__data_call *call, blx_error *error)
 {
 	struct sim_data_helper *helper = (struct sim_data_helper *)dirs;
-	struct sim_world *world = helper->env->world;
-	struct order *order = sim_alloc(sizeof *order);
+	struct sim_world *world = helper->member->env.world;
+	struct sim_data_order *order = sim_alloc(sizeof *order);
 
-	*order = (struct order){.helper = helper,
+	*order = (struct sim_data_order){.helper = helper,
+		.set = sim_dataset_of(
+			&helper->member->cluster->copies, (unsigned)sim_unit_number(call->unit)),
 		.call = call,
 		.until_ns = world->now_ns + call->timeout_ms * SIM_MS,
 		.error = BLX_ERROR_INIT};
+	INVARIANT(order->set != NULL);
 	call->impl = order;
 	blx__list_init(&order->link);
 	blx__list_push_back(&helper->orders, &order->link);
@@ -88,10 +172,10 @@ static int on_call(struct blx__data_dirs *dirs, struct blx__data_call *call, blx
 	return 0;
 }
 
-static void hang_up(struct order *order)
+static void hang_up(struct sim_data_order *order)
 {
-	if (!order->is_performed && sim_chance(&order->helper->rng, 500)) {
-		perform(order);
+	if (!order->has_ended && sim_chance(&order->helper->rng, 500)) {
+		step(order);
 	}
 	order_free(order);
 }
@@ -101,23 +185,24 @@ static void on_cancel(struct blx__data_dirs *dirs, struct blx__data_call *call)
 	hang_up(call->impl);
 }
 
-void sim_data_helper_init(
-	struct sim_data_helper *helper, struct sim_env *env, struct fake_data *all, unsigned host)
+/* ---- the whole ------------------------------------------------------------------ */
+
+void sim_data_helper_init(struct sim_data_helper *helper, struct sim_member *member)
 {
 	static const struct blx__data_dirs_ops ops = {.call = on_call, .cancel = on_cancel};
 
-	*helper = (struct sim_data_helper){.dirs.ops = &ops, .env = env, .all = all, .host = host};
-	sim_world_rng(env->world, "data helper", host, &helper->rng);
+	*helper = (struct sim_data_helper){.dirs.ops = &ops, .member = member};
+	sim_world_rng(member->env.world, "data helper", member->number, &helper->rng);
 	blx__list_init(&helper->orders);
 }
 
-static void end_orders(struct sim_data_helper *helper, void (*end)(struct order *order))
+static void end_orders(struct sim_data_helper *helper, void (*end)(struct sim_data_order *order))
 {
 	struct blx__list *next;
 
 	for (struct blx__list *at = helper->orders.next; at != &helper->orders; at = next) {
 		next = at->next;
-		end(blx__container_of(at, struct order, link));
+		end(blx__container_of(at, struct sim_data_order, link));
 	}
 }
 

@@ -2,6 +2,7 @@
 #include "drills.h"
 
 #include "cluster/member/impl.h"
+#include "datasets.h"
 #include "meddler.h"
 #include "operators.h"
 #include "sim/world/memory.h"
@@ -144,6 +145,23 @@ static struct sim_member *host_of(struct sim_drills *drills, unsigned unit)
 	return NULL;
 }
 
+/* Returns the unit, or one with data. An isolation prefers data that risks late writes. */
+static unsigned aim_at_data(struct sim_drills *drills, unsigned unit)
+{
+	const struct sim_copies *copies = &drills->user.guest.cluster->copies;
+	struct blx__rng *rng = &drills->user.guest.rng;
+
+	for (unsigned i = SIM_DATA_UNITS; i < SIM_UNITS; i++) {
+		if (drills->outage.fault == SIM_FAULT_ISOLATE &&
+			blx__data_risks_late_writes(sim_dataset_of(copies, i)->kind) &&
+			sim_chance(rng, 800)) {
+			return i;
+		}
+	}
+	return sim_chance(rng, 400) ? (unsigned)sim_between(rng, SIM_DATA_UNITS, SIM_UNITS - 1)
+				    : unit;
+}
+
 static void drill_begin(struct sim_drills *drills)
 {
 	static const unsigned units[] = {FRONT_UNIT, BACK_UNIT, SIM_COPY_UNITS};
@@ -156,6 +174,9 @@ static void drill_begin(struct sim_drills *drills)
 	drills->left--;
 	outage->fault = fault;
 	outage->unit = units[blx__rng_below(rng, choices)];
+	if (drills->user.guest.cluster->plan->has_data && choices == 3) {
+		outage->unit = aim_at_data(drills, outage->unit);
+	}
 	outage->host = host_of(drills, outage->unit);
 	if (outage->host != NULL) {
 		drills->count[__builtin_ctz(fault)]++;
@@ -272,7 +293,9 @@ bool sim_drills_begin(struct sim_drills *drills)
 	sim_tell(cluster->world, NULL, "the drills begin");
 	/* The finale may have left a host that fails a service. Its pauses would outlast the run.
 	 */
-	memset(cluster->copies.failing_on, 0, SIM_SERVICES * sizeof cluster->copies.failing_on[0]);
+	for (unsigned i = 0; i < SIM_SERVICES; i++) {
+		cluster->copies.failing_on[i] = 0;
+	}
 	drills->left = DRILLS_MAX;
 	drills->copies =
 		sim_chance(rng, 500) && count_sound(drills) > 0 ? count_sound(drills) - 1 : 0;

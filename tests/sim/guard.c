@@ -164,9 +164,11 @@ static void guard_arm(struct sim_manager *manager, uint64_t at_ns)
 	}
 }
 
+/* A reset leaves the processes time to die. */
 static uint64_t kill_time_ns(const struct sim_unit *unit)
 {
-	return unit->manager->guard.ended_ns + 2 * unit->written.stop_ns;
+	return unit->manager->guard.ended_ns +
+	       (sim_parts_reset(unit) ? 3 : 4) * unit->written.stop_ns / 2;
 }
 
 bool sim_unit_is_frozen(struct sim_unit *unit)
@@ -193,15 +195,40 @@ static void unit_kill(struct sim_unit *unit)
 	}
 }
 
+/* Returns when the host is reset for the note of a unit; UINT64_MAX: never. */
+static uint64_t notes_scan(struct sim_manager *manager)
+{
+	uint64_t next_ns = UINT64_MAX;
+
+	for (unsigned i = 0; i < manager->copies->count && !manager->is_off; i++) {
+		struct sim_unit *unit = &manager->list[i];
+		uint64_t reset_ns = manager->guard.ended_ns + 2 * unit->parts.reset_stop_ns;
+
+		unit->parts.is_fenced = unit->parts.is_fenced || !unit->written.stays;
+		if (!sim_parts_reset(unit) || sim_mutations.which == SIM_MUTATE_NO_RESET) {
+			continue;
+		}
+		if (sim_manager_boot_ns(manager) >= reset_ns) {
+			sim_parts_reset_host(unit);
+		}
+		next_ns = reset_ns < next_ns ? reset_ns : next_ns;
+	}
+	return next_ns;
+}
+
 /* Ends when PID 1 has noticed the end of the lease, and has no gated unit left. */
 static void countdown_scan(struct sim_manager *manager)
 {
 	struct sim_guard *guard = &manager->guard;
 	uint64_t now_ns = sim_manager_boot_ns(manager);
-	uint64_t next_ns = now_ns + POLL_NS;
-	bool is_over = !sim_event_pending(&guard->notice);
+	uint64_t reset_ns = notes_scan(manager);
+	uint64_t next_ns = now_ns + POLL_NS < reset_ns ? now_ns + POLL_NS : reset_ns;
+	bool is_over = !sim_event_pending(&guard->notice) && reset_ns == UINT64_MAX;
 	unsigned i;
 
+	if (!sim_guard_is_ending(manager)) {
+		return; /* the host was reset */
+	}
 	for (i = 0; i < manager->copies->count; i++) {
 		struct sim_unit *unit = &manager->list[i];
 
@@ -313,6 +340,9 @@ static void hold_apply(struct sim_manager *manager)
 		if (unit->held && unit->note != unit->env_epoch &&
 			sim_mutations.which != SIM_MUTATE_STALE_NOTE) {
 			unit->note = 0;
+		}
+		if (unit->held != was_held && unit->parts.has_note) {
+			sim_unit_tell_soon(unit);
 		}
 		if (unit->held && !was_held && manager->copies->kind->allowed != NULL) {
 			manager->copies->kind->allowed(unit);

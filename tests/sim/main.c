@@ -57,6 +57,7 @@ struct wanted {
 	bool copies;
 	bool checks;
 	bool site;
+	bool no_data;
 	bool vms;
 	bool groups;
 	bool regions;
@@ -100,6 +101,7 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 	} else {
 		/* Only the units of plain services are enabled or missing. */
 		plan->site = plan->calendar = plan->copies = plan->checks = plan->stay = true;
+		plan->has_data = !wanted->no_data && sim_mutations_allow_data();
 		plan->starters = 0;
 		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
 		plan->faults &= ~(unsigned)(SIM_FAULT_WIPE | SIM_FAULT_GHOST);
@@ -254,6 +256,9 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	for (i = 0; i < SIM_AVAILABILITY_COUNTERS; i++) {
 		total->availability[i] += outcome->availability[i];
 	}
+	for (i = 0; i < SIM_DATA_COUNTERS; i++) {
+		total->data[i] += outcome->data[i];
+	}
 	for (i = 0; i < SIM_FAULTS; i++) {
 		total->faults[i] += outcome->faults[i];
 		total->drills[i] += outcome->drills[i];
@@ -355,6 +360,10 @@ static void print_availability(const struct wanted *wanted)
 	for (unsigned i = 0; wanted->services && i < SIM_AVAILABILITY_COUNTERS; i++) {
 		printf("%" PRIu64 " %s%s", total->availability[i], sim_availability_counter_name(i),
 			i + 1 < SIM_AVAILABILITY_COUNTERS ? ", " : "\n");
+	}
+	for (unsigned i = 0; wanted->site && i < SIM_DATA_COUNTERS; i++) {
+		printf("%" PRIu64 " %s%s", total->data[i], sim_data_counter_name(i),
+			i + 1 < SIM_DATA_COUNTERS ? ", " : "\n");
 	}
 	if (wanted->site) {
 		printf("drills:");
@@ -549,7 +558,9 @@ static const char usage[] =
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
 	"  --checks         with --services: services hang, and have checks and a start order\n"
 	"  --site           --services with all of the last four, floating addresses, secrets,\n"
-	"                   services that return to their nodes, and drills with lasting faults\n"
+	"                   services that return to their nodes, services with data or parts,\n"
+	"                   and drills with lasting faults\n"
+	"  --no-data        with --site: no service has data or parts\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -581,6 +592,7 @@ static const char usage[] =
 	"                   (with --services --checks)\n"
 	"                   lasting-address no-renewal no-origin no-share plain-secret\n"
 	"                   hasty-version idle-lease heard-host any-carrier no-kept-list\n"
+	"                   empty-data old-data no-commit no-reset sent-data\n"
 	"                   (with --site)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
@@ -627,6 +639,7 @@ enum option_id {
 	OPT_COPIES,
 	OPT_CHECKS,
 	OPT_SITE,
+	OPT_NO_DATA,
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
@@ -664,6 +677,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"calendar", no_argument, NULL, OPT_CALENDAR}, {"checks", no_argument, NULL, OPT_CHECKS},
 	{"site", no_argument, NULL, OPT_SITE}, {"found-by", required_argument, NULL, OPT_FOUND_BY},
+	{"no-data", no_argument, NULL, OPT_NO_DATA},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
 	{"update", no_argument, NULL, OPT_UPDATE}, {NULL, 0, NULL, 0}};
@@ -794,6 +808,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->copies;
 	case OPT_CHECKS:
 		return &wanted->checks;
+	case OPT_NO_DATA:
+		return &wanted->no_data;
 	case OPT_SITE:
 		return &wanted->site;
 	case OPT_VMS:

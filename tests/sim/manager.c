@@ -5,7 +5,6 @@
 #include "core/base/assert.h"
 #include "core/base/error.h"
 #include "sim/world/memory.h"
-#include "systemd/units/parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,13 +113,15 @@ void sim_message_reply(struct sim_message *message, int code)
 		sim_spread(&message->manager->rng, 10 * SIM_US, 5 * SIM_MS));
 }
 
-/* A stop ends only after the unit's address. Returns false if the event comes again. */
+/* A stop ends only after the unit's address and its note. Returns false if the event comes again.
+ */
 static bool has_ended(struct sim_message *message)
 {
 	bool is_stop = message->verb == BLX_UNIT_STOP || message->verb == BLX_UNIT_KILL;
+	struct sim_unit *unit = &message->manager->list[message->unit];
 
 	if (!is_stop || message->code != 0 ||
-		sim_address_remove(&message->manager->list[message->unit])) {
+		(sim_address_remove(unit) && !(unit->parts.has_note && unit->parts.is_closed))) {
 		return true;
 	}
 	sim_event_after(sim_manager_world(message->manager), &message->event, 100 * SIM_MS);
@@ -240,8 +241,9 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;
 	message->is_transient = call->setup != NULL && call->setup->argv != NULL;
 	message->stays = call->setup != NULL && call->setup->stays;
-	message->has_parts = call->setup != NULL && blx__unit_parts_any(&call->setup->parts);
-	message->has_data = message->has_parts && call->setup->parts.data_kind != BLX__DATA_NONE;
+	if (call->setup != NULL) {
+		message->parts = sim_parts_setup_of(&call->setup->parts);
+	}
 	if (call->setup != NULL && call->setup->address != NULL) {
 		(void)snprintf(
 			message->address, sizeof message->address, "%s", call->setup->address);
@@ -289,6 +291,9 @@ static int on_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	memmove(unit->watches + 1, unit->watches, sizeof unit->watches - sizeof watch);
 	unit->watches[0] = watch;
 	watch->stays = false;
+	if (watch->gated) {
+		sim_parts_define(unit, sim_parts_setup_of(&watch->parts));
+	}
 	if (watch->gated && (!unit->written.exists || (unit->written.stays && unit->note == 0))) {
 		sim_jobs_write_gate(unit, (struct sim_gate){.exists = true, .stop_ns = stop_ns});
 	}
@@ -417,7 +422,7 @@ void sim_unit_switch_off(struct sim_unit *unit)
 	unit->again = false;
 	unit->note = 0;
 	unit->manager->copies->kind->lose(unit);
-	sim_parts_lower(unit);
+	sim_parts_lose(unit);
 }
 
 static void lose_units(struct sim_manager *manager)
@@ -553,6 +558,7 @@ void sim_manager_init(struct sim_manager *manager, struct sim_env *env, struct s
 		manager->list[i] = (struct sim_unit){
 			.manager = manager, .number = i, .active = BLX_UNIT_INACTIVE};
 		sim_event_init(&manager->list[i].tell, on_tell, &manager->list[i]);
+		sim_parts_init(&manager->list[i]);
 		copies->kind->init(&manager->list[i]);
 	}
 	manager->shutdown.target =

@@ -11,7 +11,7 @@
  *	jobs.c           PID 1, whose reloads and hangs starve all jobs
  *	guard.c          the hold, the gate and the guard
  *	address.c        floating addresses
- *	parts.c          mounts and roles
+ *	parts.c          mounts and roles, and the note that the host may write
  *	host_list.c      the list of allowed units
  *	listeners.c      ports, and what answers at them
  *	service_unit.c   the units of plain services; vm_unit.c has those of VMs
@@ -24,20 +24,21 @@
 
 #include "sim/world/env.h"
 #include "sim/world/net.h"
-#include "store/record/table/structs.h"
+#include "store/record/service/data.h"
 #include "systemd/units/unit.h"
 #include "sim/world/world.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Of these units, only runs with --site have more than the plain ones: for jobs, for copies and
- * for drills. */
-#define SIM_UNITS       14
+/* Of these units, only runs with --site have more than the plain ones: for jobs, for copies, for
+ * drills and for data. */
+#define SIM_UNITS       16
 #define SIM_PLAIN_UNITS 6
 #define SIM_JOB_UNITS   SIM_PLAIN_UNITS
 #define SIM_COPY_UNITS  8
 #define SIM_DRILL_UNITS 12
+#define SIM_DATA_UNITS  14
 /* From that one on, the plain units run on one host each when the world begins, and no record is
  * theirs. */
 #define SIM_LEFT           4
@@ -48,8 +49,27 @@
 #define SIM_FIRST_PORT 8000
 
 struct sim_address;
+struct sim_datasets;
 struct sim_manager;
 struct sim_unit;
+
+struct sim_parts_setup {
+	bool has_units;
+	enum blx__data_kind kind;
+};
+
+struct sim_parts {
+	bool has_units; /* by the last watch or start, like the next */
+	bool has_data;
+	bool has_permit; /* for the data */
+	bool are_up;
+	bool has_note;
+	bool is_closed; /* the note goes as soon as the host has let go */
+	bool is_fenced; /* the lease has ended since the last start */
+	uint64_t
+		reset_stop_ns; /* the stop timeout in a note that resets the host; 0: it does not */
+	struct sim_event linger; /* pending while a process that has ended may still write */
+};
 
 /* A call on its way to the manager, or back; the manager's memory. */
 struct sim_message {
@@ -66,8 +86,7 @@ struct sim_message {
 	bool exclusive;
 	bool stays;
 	bool is_transient;
-	bool has_parts; /* or data */
-	bool has_data;
+	struct sim_parts_setup parts;
 	struct blx__unit_call *call; /* the process's; NULL: it is dead, or was told */
 	int code;                    /* to be told, when it was done */
 	bool told_next;
@@ -155,9 +174,10 @@ struct sim_copies {
 	unsigned failing_on[SIM_UNITS];
 	uint64_t waiting_epoch[SIM_UNITS];
 	struct sim_unit_observer observer;
-	unsigned broken; /* a bit for each unit whose starts all fail */
-	unsigned count;  /* of units on each host */
-	void *data;      /* of the kind */
+	struct sim_datasets *datasets; /* borrowed; NULL: no unit has data or parts */
+	unsigned broken;               /* a bit for each unit whose starts all fail */
+	unsigned count;                /* of units on each host */
+	void *data;                    /* of the kind */
 };
 
 #define SIM_UNIT_WATCHES 16
@@ -203,13 +223,9 @@ struct sim_unit {
 	bool env_incoming; /* it will start as the target of a live migration */
 	bool next_held;    /* these three are in the hold on its way */
 	bool has_exited;   /* it is active without a process (RemainAfterExit=) */
-	bool needs_parts;  /* by the last start; so does a unit with data */
-	bool needs_data_permit;
-	bool has_data_permit;
-	bool has_parts_up;
-	bool are_parts_ending; /* they go down when the unit has */
 	bool next_incoming;
 	uint64_t next_epoch;
+	struct sim_parts parts;
 };
 
 /* A hold on its way to a host agent, which writes it for a member that is not root. */
@@ -332,11 +348,28 @@ uint64_t sim_jobs_stop_ns(struct sim_manager *manager, uint64_t own_ns);
 
 /* ---- parts.c ---- */
 
+void sim_parts_init(struct sim_unit *unit);
+struct sim_parts_setup sim_parts_setup_of(const struct blx__unit_parts *parts);
+/* Sets what the gate of the unit asks for. */
+void sim_parts_define(struct sim_unit *unit, struct sim_parts_setup setup);
 /* For a start, or its BLX__UNIT_PREPARE. Returns the code with which that call fails, or 0. */
 int sim_parts_raise(struct sim_unit *unit, const struct sim_message *message);
 /* Takes them down, as soon as the unit is. */
 void sim_parts_lower(struct sim_unit *unit);
 bool sim_parts_allow_start(const struct sim_unit *unit);
+/* The process of the unit has ended, and may linger. */
+void sim_parts_see_end(struct sim_unit *unit);
+bool sim_parts_linger(const struct sim_unit *unit);
+/* Removes a closed note if nothing can write any more. */
+void sim_parts_let_go(struct sim_unit *unit);
+/* The host loses power. */
+void sim_parts_lose(struct sim_unit *unit);
+void sim_parts_reset_host(struct sim_unit *unit);
+
+static inline bool sim_parts_reset(const struct sim_unit *unit)
+{
+	return unit->parts.has_note && unit->parts.reset_stop_ns != 0;
+}
 
 /* ---- guard.c ---- */
 

@@ -48,7 +48,7 @@ void sim_member_init(struct sim_member *member, struct sim_cluster *cluster, uns
 	(void)snprintf(member->socket, sizeof member->socket, SIM_SOCKET, number + 1);
 	sim_env_init(&member->env, &cluster->net, number, member->name);
 	sim_manager_init(&member->manager, &member->env, &cluster->copies, number);
-	sim_data_helper_init(&member->data_helper, &member->env, &cluster->data_dirs, number);
+	sim_data_helper_init(&member->data_helper, member);
 	member->env.after = on_after;
 	member->env.data = member;
 	for (i = 0; i < BLX__QUEUE_COUNT; i++) {

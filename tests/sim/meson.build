@@ -32,6 +32,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__hand_choose', 'blx__service_passes_check', 'blx__agent_start_may_wait',
   'blx__prober_create', 'blx__prober_destroy', 'blx__probe_begin', 'blx__probe_result', 'blx__probe_release',
   'blx__lease_may_renew', 'blx__health_unkept', 'blx__fitness_note', 'blx__list_choose',
+  'blx__data_judge', 'blx__data_next_stamp', 'blx__data_fate_of', 'blx__data_copy_is_final', 'blx__data_copy_undo',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
@@ -63,7 +64,9 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'conditions.c', 'drills.c', 'host_list.c', 'listeners.c', 'mutate_availability.c', 'outages.c',
     'parts.c',
     'region_services.c', 'trespassers.c',
-    'data_helper.c', '../support/fake_data.c',
+    'data_helper.c', 'data_operator.c', 'data_transfer.c', 'dataset_faults.c', 'dataset_judge.c', 'datasets.c',
+    'mutate_data.c', 'replication.c', '../support/fake_data.c',
+    '../../lib/ops/admin/host_set.c', '../../lib/ops/base/json_text.c', '../../lib/ops/base/status.c',
     'watchers.c', 'wish.c', 'workload.c', '../plan/oracle.c', '../support/script.c'),
   include_directories: [inc_public, inc_lib],
   # gcc's own copies of pages take several times as long as those of the C library.
@@ -123,7 +126,8 @@ foreach name, kind : {
     # A service that hangs is restarted, and all end up ready or waiting for another.
     'checks': [['--services', '--checks'], 1, [10, 5, 1, 100, 5]],
     # All that a site has, together.
-    'site': [['--site'], 1, [6, 3, 1, 100, 3]],
+    'site': [['--site'], 1, [6, 3, 1, 6, 0]],
+    'site-no-data': [['--site', '--no-data'], 1, [2, 1, 1, 100, 3]],
     'sharded-site': [['--groups', '--site'], 1, [1, 1, 1, 8, 0]],
     # Rollouts and drains keep the minimum of copies, and a bad version is reverted.
     'rollouts': [['--services', '--copies'], 1, [10, 5, 1, 100, 5]],
@@ -210,7 +214,7 @@ if plain
     args: ['--groups', '--services', '--seeds-file', files('regressions-sharded')], suite: 'sim',
     timeout: 300)
   test('sim-site-regressions', blixard_sim,
-    args: ['--site', '--seeds-file', files('regressions-site')], suite: 'sim', timeout: 300)
+    args: ['--site', '--no-data', '--seeds-file', files('regressions-site')], suite: 'sim', timeout: 300)
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
   test('sim-regions-regressions', blixard_sim,
@@ -222,7 +226,8 @@ endif
 # Each planted fault must be found, by the checker that is there for it. One that is found by one
 # run in a thousand is looked for where it was found. Of keep-always, whose window is one commit, no run
 # among thousands tells: unit-node-hosts does. NAME@WORD plants a fault again for another checker.
-quick_finds = ['no-kernel-kill', 'idle-lease', 'heard-host', 'any-carrier', 'no-kept-list', 'home-last']
+quick_finds = ['no-kernel-kill', 'idle-lease', 'heard-host', 'any-carrier', 'no-kept-list',
+  'empty-data', 'old-data', 'no-commit', 'no-reset', 'sent-data', 'home-last']
 if plain
   foreach name, args : {
       'stale-read': ['linearizable', '1..2000'],
@@ -269,6 +274,11 @@ if plain
       'heard-host': ['recovery: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
       'any-carrier': ['truth: ', '1..30', '--site', '--faults=carrier', '--chaos-ms=3000'],
       'no-kept-list': ['harm: ', '1..30', '--site', '--faults=list', '--chaos-ms=3000'],
+      'empty-data': ['on an empty directory', '1..100', '--site', '--faults=none', '--chaos-ms=8000'],
+      'old-data': ['lacks acknowledged writes', '1..100', '--site', '--faults=none', '--chaos-ms=15000', '--members=1'],
+      'no-commit': ['no new stamp', '1..30', '--site', '--faults=none', '--chaos-ms=3000'],
+      'no-reset': ['late write', '1..60', '--site', '--faults=isolate', '--chaos-ms=2000', '--members=3'],
+      'sent-data': ['lacks acknowledged writes', '1..60', '--site', '--faults=none', '--chaos-ms=2000'],
       'no-maintenance': ['is taken from', '1..300', '--services', '--stay'],
       'no-maintenance@check': ['fails by its check', '1..300', '--services', '--checks', '--stay'],
       'no-stay': ['stops it', '1..300', '--services', '--stay'],

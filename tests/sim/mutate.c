@@ -54,7 +54,7 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"early-return", "stale-note", "no-condition", "no-restart", "no-move", "hasty-arrival",
 	"no-order", "lasting-address", "no-renewal", "no-origin", "no-share", "plain-secret",
 	"hasty-version", "no-maintenance", "no-stay", "idle-lease", "heard-host", "any-carrier",
-	"no-kept-list"};
+	"no-kept-list", "empty-data", "old-data", "no-commit", "no-reset", "sent-data"};
 
 bool sim_mutations_parse(const char *text)
 {

@@ -112,6 +112,11 @@ enum sim_mutation {
 	SIM_MUTATE_HEARD_HOST,      /* a host that is heard keeps its services without a lease */
 	SIM_MUTATE_ANY_CARRIER,     /* a host ignores that the link of an address is dead */
 	SIM_MUTATE_NO_KEPT_LIST,    /* a mistake in a host's list forbids all, also checks */
+	SIM_MUTATE_EMPTY_DATA,      /* a host takes an empty directory for a new one */
+	SIM_MUTATE_OLD_DATA,        /* a host ignores the serial of a stamp */
+	SIM_MUTATE_NO_COMMIT,       /* a unit starts before the quorum has its stamp */
+	SIM_MUTATE_NO_RESET,        /* a host that may still write is not reset */
+	SIM_MUTATE_SENT_DATA,       /* a rollback returns to a sent copy after the target has run */
 	SIM_MUTATE_CURE             /* of the guard's cures some are left out */
 };
 
@@ -122,6 +127,14 @@ struct sim_mutations {
 };
 
 extern struct sim_mutations sim_mutations;
+
+/* A run ends at its first failure, so another planted fault must not meet the judge of data. */
+static inline bool sim_mutations_allow_data(void)
+{
+	return sim_mutations.which == SIM_MUTATE_NONE ||
+	       (sim_mutations.which >= SIM_MUTATE_EMPTY_DATA &&
+		       sim_mutations.which <= SIM_MUTATE_SENT_DATA);
+}
 
 /* "stale-read" and so on, or "cure:NUMBER". */
 bool sim_mutations_parse(const char *text);

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "cluster.h"
+#include "data_operator.h"
 #include "drills.h"
 #include "grower.h"
 #include "handles.h"
@@ -51,6 +52,8 @@ struct run {
 	struct sim_outages outages;
 	struct sim_availability availability;
 	struct sim_drills drills;
+	struct sim_datasets datasets;
+	struct sim_data_operator data_operator;
 	struct sim_grower grower;
 	struct sim_piloted piloted;
 	struct sim_upgrader upgrader;
@@ -104,6 +107,7 @@ static void on_change(const struct blx__change *change, void *data)
 	sim_strangers_see(&run->strangers, change);
 	sim_operators_see(&run->operators, change);
 	sim_stayer_see(&run->stayer, change);
+	sim_datasets_see(&run->datasets, change);
 	sim_availability_see(&run->availability, change);
 	sim_upgrader_see(&run->upgrader, change);
 	if (run->cluster.vms != NULL) {
@@ -198,6 +202,7 @@ static void run_quiet(struct run *run)
 	sim_starters_stop(&run->starters);
 	sim_strangers_stop(&run->strangers);
 	sim_operators_stop(&run->operators);
+	run->data_operator.is_calm = true;
 	sim_vm_operators_stop(&run->vm_operators);
 	while (!run->world.failed) {
 		run_until(run, run->world.now_ns + 100 * SIM_MS, 0);
@@ -207,6 +212,7 @@ static void run_quiet(struct run *run)
 		}
 		if (!sim_drills_done(&run->drills, why, sizeof why) ||
 			!sim_stayer_done(&run->stayer, why, sizeof why) ||
+			!sim_data_operator_done(&run->data_operator, why, sizeof why) ||
 			!sim_operators_done(&run->operators, why, sizeof why) ||
 			!sim_vm_operators_done(&run->vm_operators, why, sizeof why)) {
 			served = run->world.now_ns; /* and what they do is told to others */
@@ -282,6 +288,18 @@ static void run_down(struct run *run)
 	}
 }
 
+static void faults_end(struct run *run)
+{
+	sim_host_faults_end(&run->host_faults);
+	sim_outages_end(&run->outages);
+	sim_data_faults_end(&run->datasets);
+	sim_nemesis_end(&run->nemesis);
+	sim_grower_end(&run->grower);
+	sim_upgrader_finish(&run->upgrader);
+	sim_replacer_end(&run->replacer);
+	sim_restorer_end(&run->restorer);
+}
+
 static void run_all(struct run *run, const struct sim_plan *plan)
 {
 	if (!sim_cluster_create(&run->cluster, &run->world, plan)) {
@@ -291,6 +309,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	run->cluster.checks.data = run;
 	sim_workload_begin(&run->workload);
 	sim_operators_begin(&run->operators);
+	sim_datasets_begin(&run->datasets, &run->nemesis);
 	sim_guests_begin(&run->guests);
 	sim_nemesis_begin(&run->nemesis);
 	sim_host_faults_begin(&run->host_faults, &run->nemesis);
@@ -304,13 +323,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 	sim_impostor_begin(&run->impostor);
 	run_until(run, plan->chaos_ns, plan->steps_max);
 	if (!run->world.failed) {
-		sim_host_faults_end(&run->host_faults);
-		sim_outages_end(&run->outages);
-		sim_nemesis_end(&run->nemesis);
-		sim_grower_end(&run->grower);
-		sim_upgrader_finish(&run->upgrader);
-		sim_replacer_end(&run->replacer);
-		sim_restorer_end(&run->restorer);
+		faults_end(run);
 		if (run->cluster.groups != NULL) {
 			sim_groups_calm(run->cluster.groups);
 		}
@@ -382,6 +395,7 @@ static void run_regions(struct run *run, const struct sim_plan *plan)
 static void counters_of(const struct run *run, struct sim_outcome *ret)
 {
 	memcpy(ret->availability, run->availability.counters, sizeof ret->availability);
+	memcpy(ret->data, run->datasets.counters, sizeof ret->data);
 	memcpy(ret->drills, run->drills.count, sizeof ret->drills);
 	if (run->cluster.vms != NULL) {
 		ret->vms = run->cluster.vms->counters;
@@ -490,6 +504,7 @@ static struct blx__image *run_one(
 	sim_vm_operators_init(&run->vm_operators, &run->guests);
 	sim_stayer_init(&run->stayer, &run->guests);
 	sim_drills_init(&run->drills, &run->guests, &run->availability);
+	sim_data_operator_init(&run->data_operator, &run->guests, &run->datasets);
 	if (plan->near > 0) {
 		run->cluster.regions = sim_regions_create(&run->guests, &run->nemesis);
 	} else if (plan->groups > 0) {
@@ -509,6 +524,7 @@ static struct blx__image *run_one(
 	}
 	outcome_of(run, ret_outcome);
 	origin = run->world.failed ? NULL : sim_upkeep_origin(run->upkeep);
+	sim_datasets_end(&run->datasets);
 	sim_workload_finish(&run->workload);
 	sim_guests_finish(&run->guests);
 	sim_admin_finish(&run->admin);

@@ -7,6 +7,7 @@
 #define SIM_RUN_H
 
 #include "availability.h"
+#include "datasets.h"
 #include "groups.h"
 #include "plan.h"
 #include "regions.h"
@@ -66,6 +67,7 @@ struct sim_outcome {
 	uint64_t regions[SIM_REGION_COUNTERS];
 	uint64_t upkeep[SIM_UPKEEP_COUNTERS];
 	uint64_t availability[SIM_AVAILABILITY_COUNTERS];
+	uint64_t data[SIM_DATA_COUNTERS];
 	uint64_t faults[SIM_FAULTS];
 	uint64_t drills[SIM_FAULTS];
 };

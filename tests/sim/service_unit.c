@@ -3,6 +3,7 @@
 #include "manager.h"
 
 #include "address.h"
+#include "datasets.h"
 #include "listeners.h"
 
 #include <ctype.h>
@@ -73,6 +74,7 @@ static void copy_begins(struct sim_unit *unit)
 	if (!copies->is_excused[i]) {
 		judge_copy(unit);
 	}
+	sim_data_see_start(unit);
 	copies->epoch[i] = unit->epoch > copies->epoch[i] ? unit->epoch : copies->epoch[i];
 	copies->running[i]++;
 	copies->bound[i] += unit->bound;
@@ -84,6 +86,8 @@ static bool copy_ends(struct sim_unit *unit)
 	if (!unit->has_process) {
 		return false;
 	}
+	sim_data_see_end(unit);
+	sim_parts_see_end(unit);
 	unit->has_process = false;
 	unit->manager->copies->running[unit->number]--;
 	unit->manager->copies->bound[unit->number] -= unit->bound;
@@ -100,8 +104,9 @@ static void describe(const struct sim_unit *unit, blx_unit_status *status)
 	status->job = unit->active == BLX_UNIT_ACTIVATING || unit->active == BLX_UNIT_DEACTIVATING;
 	if (status->active != BLX_UNIT_LOST && !sim_unit_is_active(unit) &&
 		(sim_address_lingers(unit) ||
-			(unit->has_parts_up &&
-				!sim_unit_may_run(&unit->manager->list[unit->number])))) {
+			(unit->parts.has_note &&
+				(unit->parts.is_closed ||
+					!sim_unit_may_run(&unit->manager->list[unit->number]))))) {
 		status->active = BLX_UNIT_DEACTIVATING;
 	}
 }
@@ -127,9 +132,7 @@ static void set_active(struct sim_unit *unit, int active)
 	if (!sim_unit_is_active(unit)) {
 		(void)copy_ends(unit);
 	}
-	if (unit->are_parts_ending) {
-		sim_parts_lower(unit);
-	}
+	sim_parts_let_go(unit);
 	note_change(unit);
 	sim_tell(sim_manager_world(unit->manager), unit->manager->env->host.name,
 		"  u%u is %s, epoch %llu", unit->number, blx_unit_active_text(active),
@@ -176,9 +179,9 @@ static void begin_start(struct sim_unit *unit, struct sim_message *message)
 static void spawn(struct sim_unit *unit)
 {
 	struct sim_manager *manager = unit->manager;
-	uint64_t took_ns = sim_spread(&manager->rng, 1, 300) * SIM_MS;
+	uint64_t took_ns = sim_spread(&manager->rng, 1, 300) * SIM_MS + sim_data_start_ns(unit);
 
-	if (sim_unit_is_frozen(unit) || unit->lacks != 0) {
+	if (sim_unit_is_frozen(unit) || unit->lacks != 0 || !sim_data_helper_admits(unit)) {
 		set_active(unit, BLX_UNIT_HAS_FAILED);
 		sim_unit_settle(unit, BLX_EFAILED);
 		return;
@@ -338,7 +341,7 @@ static void perform_stop(struct sim_unit *unit, struct sim_message *message)
 {
 	struct sim_manager *manager = unit->manager;
 
-	unit->has_data_permit = false;
+	unit->parts.has_permit = false;
 	if (message->verb != BLX__UNIT_HALT) {
 		sim_parts_lower(unit);
 	}

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rules for services with data or parts. See datasets.h. */
+#include "datasets.h"
+
+#include <string.h>
+
+/* A host keeps its refusal for at most this long (docs/design/data.md). */
+#define REFUSAL_NS (30 * SIM_S)
+
+static struct sim_dataset *dataset_of(const struct sim_unit *unit)
+{
+	return sim_dataset_of(unit->manager->copies, unit->number);
+}
+
+static unsigned host_of(const struct sim_unit *unit)
+{
+	return unit->manager->env->host.number;
+}
+
+static struct sim_world *world_of(const struct sim_dataset *set)
+{
+	return set->all->cluster->world;
+}
+
+/* An operator has wrongly confirmed that a host is off. */
+static bool is_excused(const struct sim_dataset *set)
+{
+	return set->all->cluster->copies.is_excused[set->unit];
+}
+
+/* ---- parts and late writes ------------------------------------------------------ */
+
+/* Without a reset, the fence does not prove that parts are down. */
+static void judge_parts(const struct sim_dataset *set, unsigned host)
+{
+	for (unsigned i = 0; i < set->all->cluster->count; i++) {
+		const struct sim_unit *other = sim_dataset_unit(set, i);
+
+		if (i != host && other->parts.are_up &&
+			(blx__data_risks_late_writes(set->kind) || !other->parts.is_fenced)) {
+			sim_fail(world_of(set), "parts: %s has them up on %c, and now on %c, too",
+				set->name, 'A' + (int)i, 'A' + (int)host);
+		}
+	}
+}
+
+static void judge_late_writes(const struct sim_dataset *set, unsigned host)
+{
+	for (unsigned i = 0; i < set->all->cluster->count; i++) {
+		if (i != host && blx__data_risks_late_writes(set->kind) &&
+			sim_parts_linger(sim_dataset_unit(set, i))) {
+			sim_fail(world_of(set), "late write: %s starts on %c, and %c still writes",
+				set->name, 'A' + (int)host, 'A' + (int)i);
+		}
+	}
+}
+
+/* ---- starts --------------------------------------------------------------------- */
+
+/* Only a host that stays may start without the quorum. */
+static void judge_commit(const struct sim_dataset *set, unsigned host)
+{
+	if (blx__data_stamp_is_same(&set->hosts[host].prepared, &set->record.data_stamp)) {
+		sim_fail(world_of(set), "stamp: %s starts on %c, and the quorum has no new stamp",
+			set->name, 'A' + (int)host);
+	}
+}
+
+void sim_data_see_call(const struct sim_unit *unit, const struct sim_message *message)
+{
+	struct sim_dataset *set = dataset_of(unit);
+	struct sim_dataset_host *host = set != NULL ? &set->hosts[host_of(unit)] : NULL;
+
+	if (set == NULL || is_excused(set)) {
+		return;
+	}
+	if (unit->parts.are_up) {
+		judge_parts(set, host_of(unit));
+	}
+	if (message->verb == BLX__UNIT_PREPARE) {
+		host->prepared = set->record.data_stamp;
+	} else if (host->is_prepared && !message->stays && message->call != NULL &&
+		   sim_dataset_is_declared(set)) {
+		judge_commit(set, host_of(unit));
+	}
+	host->is_prepared = message->verb == BLX__UNIT_PREPARE && !message->stays;
+}
+
+/* The cases of docs/data.md: "What the check cannot see", "The first start", and a directory that
+ * the program has only begun to fill. */
+static bool cannot_be_told(const struct sim_dataset *set, const struct fake_dir *dir)
+{
+	bool has_no_choice = set->kind == BLX__DATA_DRBD ||
+			     (set->kind == BLX__DATA_SHARED && !dir->facts.is_empty);
+
+	return (dir->writes != 0 && dir->writes == set->untold_writes) ||
+	       (set->is_first && has_no_choice) ||
+	       ((set->is_first || !set->is_filled) && set->is_blind);
+}
+
+static void count_start(struct sim_dataset *set, unsigned host)
+{
+	static const enum sim_data_counter moves[] = {[BLX__DATA_LOCAL] = SIM_DATA_PAST_COPY,
+		[BLX__DATA_SHARED] = SIM_DATA_PAST_SHARE,
+		[BLX__DATA_DRBD] = SIM_DATA_PAST_DRBD,
+		[BLX__DATA_REPLICATED] = SIM_DATA_PAST_REPLICA};
+
+	set->all->counters[SIM_DATA_STARTS]++;
+	set->all->counters[moves[set->kind]] +=
+		set->writer < SIM_HOSTS_MAX && set->writer != host && !set->may_need_operator;
+}
+
+static void judge_directory(struct sim_dataset *set, unsigned host, const struct fake_dir *dir)
+{
+	if (sim_dataset_is_complete(set, dir) && !dir->facts.is_unmounted) {
+		count_start(set, host);
+	} else if (!dir->facts.is_unmounted && cannot_be_told(set, dir)) {
+		set->all->counters[SIM_DATA_UNTOLD]++;
+	} else {
+		sim_fail(world_of(set), "data: %s starts on %c on %s", set->name, 'A' + (int)host,
+			dir->facts.is_unmounted ? "a directory that is not mounted"
+			: dir->facts.is_empty   ? "an empty directory"
+						: "a directory that lacks acknowledged writes");
+	}
+}
+
+void sim_data_see_start(const struct sim_unit *unit)
+{
+	struct sim_dataset *set = dataset_of(unit);
+	unsigned host = host_of(unit);
+	struct fake_dir *dir;
+
+	if (set == NULL) {
+		return;
+	}
+	if ((set->has_parts || set->kind == BLX__DATA_DRBD) && !unit->parts.are_up) {
+		sim_fail(world_of(set), "parts: %s starts on %c without them", set->name,
+			'A' + (int)host);
+	}
+	if (set->kind == BLX__DATA_NONE) {
+		return;
+	}
+	dir = sim_dataset_find(set, host);
+	/* A host may start a unit whose data is declared a moment later. */
+	if ((unit->parts.has_data || (set->was_declared && !set->is_first)) && !is_excused(set)) {
+		judge_late_writes(set, host);
+		judge_directory(set, host, dir);
+		set->is_first = set->is_blind = false;
+		set->may_need_operator = set->record.data_accepted[0] != '\0';
+	}
+	sim_dataset_touch(set, dir);
+	set->last = dir->writes;
+	set->has_moved = set->has_moved || (unit->manager->calm && set->writer != host &&
+						   set->record.migration[0] != '\0');
+	set->writer = host;
+	set->hosts[host].refused_ns = 0;
+}
+
+uint64_t sim_data_start_ns(const struct sim_unit *unit)
+{
+	const struct sim_dataset *set = dataset_of(unit);
+
+	return set != NULL && set->record.state == BLX_SERVICE_MIGRATING &&
+			       set->writer != host_of(unit)
+		       ? 400 * SIM_MS
+		       : 0;
+}
+
+void sim_data_see_end(const struct sim_unit *unit)
+{
+	struct sim_dataset *set = dataset_of(unit);
+
+	if (set == NULL) {
+		return;
+	}
+	if ((set->has_parts || set->kind == BLX__DATA_DRBD) && !unit->parts.are_up) {
+		sim_fail(world_of(set), "parts: those of %s have gone down under it on %c",
+			set->name, 'A' + (int)host_of(unit));
+	}
+	if (sim_chance(&set->all->rng, 700)) {
+		sim_dataset_write(set, host_of(unit));
+	}
+}
+
+/* ---- copies --------------------------------------------------------------------- */
+
+void sim_dataset_judge_overwrite(
+	struct sim_dataset *set, const struct fake_dir *dir, bool is_told_to)
+{
+	bool is_last = set->last != 0 && dir->writes == set->last && !is_excused(set);
+
+	for (unsigned i = 0; i < set->all->cluster->count; i++) {
+		const struct fake_dir *other = sim_dataset_own(set, i);
+
+		is_last = is_last && (other == dir || other->writes != set->last);
+	}
+	if (is_last && !(is_told_to && set->may_need_operator)) {
+		sim_fail(world_of(set), "data: a copy overwrites the only current one of %s on %c",
+			set->name, 'A' + (int)dir->host);
+	}
+}
+
+/* ---- for the judge of availability ---------------------------------------------- */
+
+bool sim_data_suits(const struct sim_unit *unit)
+{
+	struct sim_dataset *set = dataset_of(unit);
+	unsigned host = host_of(unit);
+	const struct fake_data_host *storage;
+	const struct fake_dir *dir;
+	uint64_t refused_ns;
+
+	if (set == NULL || !sim_dataset_is_declared(set)) {
+		return true;
+	}
+	storage = &set->all->cluster->data_dirs.hosts[host];
+	dir = sim_dataset_find(set, host);
+	refused_ns = set->hosts[host].refused_ns;
+	return sim_dataset_is_complete(set, dir) && dir != set->cover.dir &&
+	       !set->hosts[host].is_unmounted && !storage->hangs && !storage->is_read_only &&
+	       (refused_ns == 0 || world_of(set)->now_ns > refused_ns + REFUSAL_NS / 9 * 10) &&
+	       blx__data_allows(&set->record, set->all->cluster->members[host].name, NULL);
+}
+
+/* The record may list only the copy of a host that has left. */
+static bool may_be_lost(struct sim_dataset *set)
+{
+	bool is_found = false;
+
+	for (unsigned i = 0; i < set->all->cluster->count; i++) {
+		if (sim_datasets_has_node(set->all, i)) {
+			is_found =
+				is_found || sim_dataset_is_complete(set, sim_dataset_find(set, i));
+		} else if (sim_dataset_is_complete(set, sim_dataset_own(set, i))) {
+			return true;
+		}
+	}
+	return !is_found;
+}
+
+bool sim_data_may_wait(const struct sim_copies *copies, unsigned unit)
+{
+	struct sim_dataset *set = sim_dataset_of(copies, unit);
+
+	return set != NULL && sim_dataset_is_declared(set) &&
+	       set->record.reason == BLX_REASON_NO_DATA && set->record.detail[0] != '\0' &&
+	       (set->may_need_operator || is_excused(set) || may_be_lost(set));
+}
