@@ -93,8 +93,11 @@ class Rig:
         self.n1.run(f"runuser -u blixard -- blixard cluster init n1=10.0.0.1:7400; {start}")
         for machine in (self.n2, self.n3):
             token = self.n1.run(f"{BLIXARD} token create --name {machine}")
-            machine.run(f"runuser -u blixard -- {BLIXARD} cluster join --token - "
-                        f"--address 10.0.0.{machine.number}:7400; {start}", token.encode())
+            join = (f'echo "$token" | runuser -u blixard -- {BLIXARD} cluster join --token - '
+                    f"--address 10.0.0.{machine.number}:7400")
+            # The first TLS handshake of an emulated CPU may time out, which is exit code 6.
+            machine.run(f"token=$(cat); {join} || {{ [ $? = 6 ] && {join}; }} || {{ [ $? = 6 ] && {join}; }} || exit\n"
+                        f"{start}", token.encode())
         self.blixard(f"config set host.lease {LEASE}s")
         self.blixard(f"config set health.failed_after {FAILED_AFTER}s")
         self.settle()
