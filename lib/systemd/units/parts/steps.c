@@ -14,6 +14,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* After a longer cause, the end of a message would cut off the command that shows the journal. */
+#define SHORT_CAUSE_MAX 80
+
 struct blx__doing_parts {
 	struct blx__parts_scan scan;
 	struct blx__parts_gate gate;
@@ -85,6 +88,7 @@ static void part_stop(struct blx__doing *doing, const struct blx__part *part)
 static void fail_start(struct blx__doing *doing, const struct blx__part *part)
 {
 	const char *result = doing->parts->result;
+	int code = strcmp(result, "canceled") == 0 ? BLX_ECANCELED : BLX_EDEPENDENCY;
 
 	if (part->active == BLX_UNIT_INACTIVE && strcmp(result, "done") == 0) {
 		blx__doing_fail(doing, BLX_EDEPENDENCY,
@@ -92,9 +96,11 @@ static void fail_start(struct blx__doing *doing, const struct blx__part *part)
 			"or "
 			"it lacks RemainAfterExit=yes",
 			part->name);
+	} else if (strlen(part->cause) > SHORT_CAUSE_MAX) {
+		blx__doing_fail(doing, code, "its part %.50s has not started: %.127s", part->name,
+			part->cause);
 	} else {
-		blx__doing_fail(doing,
-			strcmp(result, "canceled") == 0 ? BLX_ECANCELED : BLX_EDEPENDENCY,
+		blx__doing_fail(doing, code,
 			"its part %.50s has not started (%.127s); see \"journalctl -u %.50s\"",
 			part->name, part->cause[0] != '\0' ? part->cause : result, part->name);
 	}
