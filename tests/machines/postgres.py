@@ -19,7 +19,8 @@ printf "listen_addresses = '*'\\nrecovery_init_sync_method = syncfs\\n" >conf.d/
 # n3 has the same new database as n1. An emulated NFS takes minutes for its thousand files.
 COPY_ON_SERVER = {"# on n1\nmount -t nfs4 10.0.0.3:": "# on n3\nmount --bind "}
 GUARD_SETTINGS = "/etc/systemd/system/blixard-guard.service.d"
-WATCHDOG = "[Service]\nEnvironment=BLIXARD_WATCHDOG=/dev/watchdog BLIXARD_WATCHDOG_SEC=5\n"
+# Both resets are due at the same time, and that through the kernel would hide a watchdog that does nothing.
+WATCHDOG = "[Service]\nEnvironment=BLIXARD_WATCHDOG=/dev/watchdog BLIXARD_WATCHDOG_SEC=5 BLIXARD_RESET=off\n"
 
 
 class Damage(Failure):
