@@ -4,9 +4,7 @@ import postgres
 from machine import Failure
 
 PACKAGES = postgres.PACKAGES
-# The hosts keep the mount, because a forced unmount would drop some of the late writes.
-CHANGES = {",shared": ",shared,allow-late-writes", "hard,noauto": "hard,_netdev,nofail",
-           "daemon-reload": "daemon-reload; mount /var/lib/postgresql"}
+CHANGES = {",shared": ",shared,allow-late-writes"}
 
 
 def run(rig):
