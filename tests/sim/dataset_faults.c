@@ -44,6 +44,9 @@ void sim_dataset_touch(struct sim_dataset *set, const struct fake_dir *dir)
 	if (dir == set->cover.dir) {
 		sim_tell(set->all->cluster->world, NULL, "%s keeps its wrong directory", set->name);
 		set->may_need_operator |= sim_dataset_is_complete(set, &set->cover.under);
+		/* A host's own copy hides shared data, and that host may be the only one. */
+		set->may_need_operator |=
+			set->kind == BLX__DATA_SHARED && sim_dataset_is_complete(set, dir);
 		set->cover.dir = NULL;
 	}
 }
