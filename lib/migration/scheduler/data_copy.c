@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- *	state      the service              ends when
- *	Preparing  runs at the source       both hosts have checked their directories
- *	Copying    runs at the source       the source has sent most of the data
- *	Stopping   stops; the stamp in its  both hosts report the verified copy. One transaction
- *then record is marked moved   changes data_nodes and the owner Starting   starts at the target as
- *in any migration
+ *	state      the service          ends when
+ *	Preparing  runs at the source   both hosts have checked their directories
+ *	Copying    runs at the source   the source has sent most of the data
+ *	Stopping   stops, and its stamp both hosts report the verified copy. One
+ *	           is marked as moved   transaction then changes data_nodes and the owner
+ *	Starting   starts at the target as in any migration
  *
  * The source makes its last pass only under the mark, and flags its directory as sent. So does the
  * target. A flagged directory passes only on the node that the marked stamp names, so each end of
