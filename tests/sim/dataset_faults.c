@@ -98,13 +98,26 @@ static bool vacate(struct sim_dataset *set, const struct fake_dir *dir, unsigned
 	return sim_dataset_runner(set) == SIM_HOSTS_MAX;
 }
 
+/* The judge remembers only one restored snapshot that no host can tell. */
+static bool may_restore(struct sim_dataset *set)
+{
+	bool has_untold = false;
+
+	for (unsigned i = 0; set->untold_writes != 0 && i < set->all->cluster->count; i++) {
+		has_untold = has_untold ||
+			     (set->untold_writes != set->last &&
+				     sim_dataset_find(set, i)->writes == set->untold_writes);
+	}
+	return set->snapshots[0].facts.exists && !has_untold;
+}
+
 /* Only a stamp can tell directories apart, and that of a replica has no age. */
-static bool may_cover(const struct sim_dataset *set, enum fault fault)
+static bool may_cover(struct sim_dataset *set, enum fault fault)
 {
 	return set->cover.dir == NULL && set->is_filled && !set->is_first &&
 	       set->kind != BLX__DATA_DRBD &&
 	       (set->kind != BLX__DATA_REPLICATED || fault <= FAULT_FOREIGN) &&
-	       (fault != FAULT_OLD || set->snapshots[0].facts.exists);
+	       (fault != FAULT_OLD || may_restore(set));
 }
 
 static bool cover(struct sim_dataset *set, enum fault fault, unsigned host)
