@@ -13,7 +13,9 @@ tar -ch $program $(ldd $program | grep -o '/[^ ]*') | podman import - answer"""
 
 
 def check_gone(host, when):
-    check(host.attempt("pgrep -x rig-answer")[0] == 1, f"the container still runs on {host} {when}")
+    """A frozen systemd reaps no zombie."""
+    states = host.run("ps -C rig-answer -o state= || [ $? = 1 ]").split()
+    check(set(states) <= {"Z"}, f"the container still runs on {host} {when}")
 
 
 def run(rig):
