@@ -48,6 +48,7 @@ bool blx__data_wish_lifts_refusal(
 {
 	return !after->is_wanted || after->lacks_cause || !is_same_data(before, after) ||
 	       before->stamp.id != after->stamp.id || after->restart > before->restart ||
+	       (after->is_owner && after->epoch != before->epoch) ||
 	       (after->is_accepted && !before->is_accepted) ||
 	       (after->is_allowed && !before->is_allowed);
 }

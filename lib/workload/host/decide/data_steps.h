@@ -34,7 +34,7 @@ void blx__data_wish_of(const struct blx__service *service, uint64_t created, con
 bool blx__data_wish_asks_same(const struct blx__data_wish *a, const struct blx__data_wish *b);
 
 /* Returns whether a refusal no longer counts, because an operator has changed something.
- * Or because a passing reason has displaced it from the record, and only a start reports it. */
+ * Or because the owner's record lacks it, and only a start reports it. */
 bool blx__data_wish_lifts_refusal(
 	const struct blx__data_wish *before, const struct blx__data_wish *after);
 

@@ -129,3 +129,13 @@ Test(data_steps, an_owner_tries_again_if_the_record_has_lost_its_refusal, .init 
 	cr_assert(blx__data_wish_lifts_refusal(&before, wish_of("n1")));
 	cr_assert(!blx__data_wish_lifts_refusal(&before, wish_of("n2")));
 }
+
+Test(data_steps, a_host_that_has_refused_answers_a_new_ownership, .init = begin)
+{
+	struct blx__data_wish before = *wish_of("n1");
+
+	service.seen = BLX_SERVICE_UNKNOWN;
+	service.epoch++;
+	cr_assert(blx__data_wish_lifts_refusal(&before, wish_of("n1")));
+	cr_assert(!blx__data_wish_lifts_refusal(&before, wish_of("n2")));
+}
