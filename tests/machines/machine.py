@@ -35,7 +35,7 @@ def wait_for(what, look, seconds=PATIENCE, interval=0.1):
     deadline = time.monotonic() + seconds
     while not (result := look()):
         check(time.monotonic() < deadline, f"waited {seconds} s in vain for {what}")
-        time.sleep(interval)
+        time.sleep(interval)  # paces a poll that has a deadline
     return result
 
 

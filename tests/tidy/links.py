@@ -68,10 +68,9 @@ CIRCLES = {
         "one agent: what it looks after, what it does and reports, and its units and their data; "
         "the driver of units asks it which ports other servers have",
     frozenset("store/record/rule/rule store/record/rule/rule_address store/record/rule/rule_copy store/record/rule/rule_item "
-              "store/record/rule/rule_data store/record/service/data_define "
+              "store/record/rule/rule_data "
               "store/record/rule/rule_colocation store/record/rule/rule_job store/record/rule/rule_waiver".split()):
-        "one set of rules: about a change, one item, addresses, copies, colocations, jobs, waivers and data; "
-        "a change of data asks the rules whether its service is at rest",
+        "one set of rules: about a change, one item, addresses, copies, colocations, jobs, waivers and data",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
     frozenset("core/base/text core/base/text_word".split()):

@@ -132,18 +132,6 @@ static int check_constraints(
 
 /* ---- services --------------------------------------------------------------------- */
 
-bool blx__service_is_at_rest(const struct blx__service *service)
-{
-	return blx__service_has_ended(service) && service->left_count == 0;
-}
-
-bool blx__service_has_ended(const struct blx__service *service)
-{
-	return service->owner[0] == '\0' && service->migration[0] == '\0' &&
-	       (service->seen_node[0] == '\0' || service->seen == BLX_SERVICE_STOPPED ||
-		       service->seen == BLX_SERVICE_FAILED);
-}
-
 #define TO(state) (1u << BLX_SERVICE_##state)
 
 bool blx__service_state_follows(int from, int to)

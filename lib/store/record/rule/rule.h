@@ -14,18 +14,13 @@
 #include "store/kv/tree.h"
 #include "store/kv/txn.h"
 #include "store/record/table/structs.h"
+#include "store/record/service/on_node.h"
 #include "store/record/service/unit_filter.h"
 
 #include <stdbool.h>
 
 /* Has no records. Access rules for its children say who may add a service to a colocation. */
 #define BLX__COLOCATIONS_DIR ":colocations"
-
-/* Returns whether the service does not run on its node and will not before it gets a new
- * owner, according to its host's reports. */
-bool blx__service_has_ended(const struct blx__service *service);
-/* Returns whether, in addition, the service cannot run on any node that it left before. */
-bool blx__service_is_at_rest(const struct blx__service *service);
 
 /* Returns whether the service may go from one state to the other. See the table in
  * docs/services.md. */

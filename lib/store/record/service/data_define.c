@@ -2,7 +2,7 @@
 #include "store/record/service/data_define.h"
 
 #include "store/record/service/data_dir.h"
-#include "store/record/rule/rule.h"
+#include "store/record/service/on_node.h"
 #include "store/record/service/unit_of.h"
 #include "store/record/table/names.h"
 

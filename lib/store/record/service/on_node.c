@@ -24,6 +24,18 @@ bool blx__service_has_left(const struct blx__service *service, const char *node)
 	return false;
 }
 
+bool blx__service_is_at_rest(const struct blx__service *service)
+{
+	return blx__service_has_ended(service) && service->left_count == 0;
+}
+
+bool blx__service_has_ended(const struct blx__service *service)
+{
+	return service->owner[0] == '\0' && service->migration[0] == '\0' &&
+	       (service->seen_node[0] == '\0' || service->seen == BLX_SERVICE_STOPPED ||
+		       service->seen == BLX_SERVICE_FAILED);
+}
+
 /* JSON can write a name differently only with a backslash. */
 bool blx__record_may_name(const struct blx__item *item, const char *node)
 {

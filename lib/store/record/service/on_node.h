@@ -16,6 +16,12 @@ bool blx__node_is_of_another(const struct blx__host *node, uint64_t member);
 /* Returns whether a shared service has left the node, which may still be running it. */
 bool blx__service_has_left(const struct blx__service *service, const char *node);
 
+/* Returns whether the service does not run on its node and will not before it gets a new
+ * owner, according to its host's reports. */
+bool blx__service_has_ended(const struct blx__service *service);
+/* Returns whether, in addition, the service cannot run on any node that it left before. */
+bool blx__service_is_at_rest(const struct blx__service *service);
+
 /* Returns false if the name is nowhere in the record. That saves decoding it. */
 bool blx__record_may_name(const struct blx__item *item, const char *node);
 

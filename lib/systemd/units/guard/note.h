@@ -50,7 +50,7 @@ bool blx__note_has(const struct blx__note_dir *dir, const char *name);
 bool blx__note_set(const struct blx__note_dir *dir, const char *name);
 void blx__note_unset(const struct blx__note_dir *dir, const char *name);
 
-/* For files with a text. One that cannot be read is empty. */
+/* For files that hold a string. One that cannot be read is empty. */
 int blx__note_put(
 	const struct blx__note_dir *dir, const char *name, const char *text, blx_error *error);
 void blx__note_get(const struct blx__note_dir *dir, const char *name, char *ret_text, size_t size);
