@@ -202,6 +202,6 @@ if [ $starts -lt 100 ]; then # under systemd it waits for the space
 fi
 empty solo
 ready solo
-on solo --timeout 10s kv put /k 25 >/dev/null || fail "it does not go on"
+until_true 10 on solo --timeout 2s kv put /k 25 # a member that runs notices the space within a second
 expect 0 25 on solo kv get /k --consistent
 echo "ok: $starts starts on a full disk"
