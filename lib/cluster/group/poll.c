@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks raft for changes of role, leader, configuration and commit index, and tells the parts. */
 #include "cluster/group/impl.h"
+#include "cluster/group/io/io.h"
 #include "cluster/group/io/io_fetchers.h"
 #include "cluster/group/membership/lost_key.h"
 #include "cluster/group/membership/removed.h"
@@ -150,6 +151,7 @@ void blx__group_tick(struct blx__group *group)
 		atomic_store(&group->heard_ns, blx__group_now_ns(group));
 	}
 	blx__disk_tick(&group->disk);
+	blx__io_prune(group->io);
 	blx__fetchers_tick(group);
 	if (group->info.system == NULL) {
 		blx__quiet_tick(group);

@@ -606,7 +606,6 @@ void blx__disk_tick(struct blx__disk *disk)
 	uint64_t now = blx__group_now_ns(disk->group);
 
 	blx__budget_tick(disk->group);
-	blx__io_prune(disk->group->io);
 	blx__disk_poll(disk);
 	blx__disk_leader_tick(disk);
 	if (snapshot_is_late(disk) && blx__group_is_leader(disk->group)) {

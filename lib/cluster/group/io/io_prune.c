@@ -1,10 +1,40 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* On a tight disk, moves the space of a group's older snapshots to the reserve (disk_budget.h). */
+/* Removes a group's older snapshots. On a tight disk, the reserve gets their space
+ * (disk_budget.h). */
 #include "cluster/group/impl.h"
 #include "cluster/group/io/io_impl.h"
 #include "cluster/snapshot/dir.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+
+/* Age is relative to the snapshot recorded in the log, not to the newest file. If a crash
+ * lost the record of a file, the file still exists. With two such files, the snapshot that is
+ * needed would be the third. A file that cannot be removed does no harm; the next call tries
+ * again. */
+void blx__io_remove_older(const struct blx__io *io, uint64_t recorded, unsigned kept)
+{
+	const struct blx__files *files = io->group->info.env->files;
+	BLX__CLEANUP_FREE char *path = blx__group_snapshots(io->group);
+	struct blx__snapshot_dir dir;
+	unsigned older = 0;
+	size_t i;
+
+	if (recorded == 0 || path == NULL || blx__snapshot_dir_list(files, path, &dir, NULL) != 0) {
+		return;
+	}
+	for (i = 0; i < dir.count; i++) {
+		BLX__CLEANUP_FREE char *file = NULL;
+
+		if (dir.entries[i].index >= recorded || older++ < kept) {
+			continue;
+		}
+		file = blx__strjoin(path, "/", dir.entries[i].name);
+		if (file != NULL) {
+			(void)files->ops->remove(files, file, NULL);
+		}
+	}
+	blx__snapshot_dir_finish(&dir);
+}
 
 static void prune_run(struct blx__work *work)
 {
