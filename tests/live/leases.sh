@@ -36,7 +36,8 @@ keeper=$!
 pids+=("$keeper")
 
 echo "-- a lease that is not kept ends, not early, and takes along what is bound to it"
-as a watch '/app/**' --from "$(next_revision a)" --count 2 -o json >"$dir/events" &
+from=$(next_revision a) # not in the background, where the put below could come first
+as a watch '/app/**' --from "$from" --count 2 -o json >"$dir/events" &
 watcher=$!
 pids+=("$watcher")
 began=$(now_ms)

@@ -589,7 +589,9 @@ Test(region, a_follower_gets_the_last_overwrite_of_each_batch, .init = begin, .f
 
 			(void)snprintf(below, sizeof below, "%s/end", paths[i]);
 			one_put(&a, below, "1"); /* waits for the locks */
-			catch_up(&b, &a);
+		}
+		catch_up(&b, &a);
+		for (unsigned i = 0; i < 2; i++) {
 			cr_assert_eq(revision_of(&b, paths[i]), revision_of(&a, paths[i]));
 		}
 	}
