@@ -18,6 +18,9 @@ class Values(WithMember):
     def setUpClass(cls):
         print(f"BLX_SEED={SEED}")
         super().setUpClass()
+        # No member runs on the nodes, so the leader would mark them as failed during a slow run.
+        cls.blixard("config", "set", "health.failed_after", "1h")
+        cls.blixard("config", "set", "health.degraded_after", "30m")
         for name, labels in (("n1", {"disk": "ssd", "gpu": "a"}), ("n2", {"disk": "hdd"}), ("n3", {})):
             cls.blixard("kv", "put", f"/:nodes/{name}",
                         json.dumps({"cpu": 2000, "memory": 4096, "labels": labels}))
