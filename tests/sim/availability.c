@@ -257,7 +257,9 @@ static void on_poll(struct sim_event *event)
 	replica_judge(judge, judge->conditions.leader);
 	sim_truth_judge_lists(judge);
 	sim_recovery_judge_copies(judge);
-	if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost) {
+	/* No client can ask a suspended host, and its clock shows no age. */
+	if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost &&
+		other->manager.suspension.rate_ppm == 0) {
 		replica_judge(judge, other);
 	}
 }
