@@ -636,14 +636,19 @@ typedef struct blx_config {
 	/* autopilot.remove_after; 0: never. A learner that is not heard for this long is removed.
 	 */
 	uint64_t autopilot_remove_after_ms;
+	/* failover.time; 0: none; else 1s to 2m. The services of a lost host start elsewhere after
+	 * this long. The two times of health, host.lease and fence.margin follow it unless they are
+	 * set, and their fields here have the result. See docs/availability.md. */
+	uint64_t failover_time_ms;
 } blx_config;
 
 #define BLX_CONFIG_INIT                                                                            \
 	{                                                                                          \
 		sizeof(blx_config), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-			0                                                                          \
+			0, 0                                                                       \
 	}
 BLX_API void blx_config_init(blx_config *config);
+#define blx_config_init(config) BLX_GROWN_INIT(blx_config, BLX_CONFIG_INIT, config)
 
 /* Reads all settings, with the defaults for those not set. opts may be NULL. BLX_EINVAL:
  * ret_config->size is not set. BLX_EPERM: the client may not read them all. */

@@ -7,6 +7,7 @@
 #include "meddler.h"
 #include "mutate.h"
 #include "sim/world/memory.h"
+#include "store/record/cluster/failover_times.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/health_check.h"
 #include "store/record/cluster/health_limits.h"
@@ -169,10 +170,10 @@ static void times_read(struct sim_times *times, const struct sim_member *leader)
 	const struct blx__tree *tree = blx__image_tree(image);
 	struct blx__health_limits limits = blx__health_limits_of(tree);
 
-	*times = (struct sim_times){.lease_ns = blx__setting_of(tree, BLX__SETTING_HOST_LEASE),
+	*times = (struct sim_times){.lease_ns = blx__failover_times_of(tree).lease_ns,
 		.degraded_ns = (uint64_t)limits.degraded_ns,
 		.failed_ns = (uint64_t)limits.failed_ns,
-		.margin_ns = blx__setting_of(tree, BLX__SETTING_FENCE_MARGIN)};
+		.margin_ns = blx__failover_times_of(tree).margin_ns};
 	blx__image_unref(image);
 }
 

@@ -8,6 +8,7 @@
 #include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/record/cluster/exempt.h"
+#include "store/record/cluster/failover_times.h"
 #include "store/record/cluster/setting_row.h"
 #include "store/record/cluster/zone.h"
 
@@ -22,11 +23,9 @@
 /* Space for the name of a setting. */
 #define NAME_SIZE 64
 
-void blx_config_init(blx_config *config)
+void(blx_config_init)(blx_config *config)
 {
-	if (config != NULL) {
-		*config = (blx_config)BLX_CONFIG_INIT;
-	}
+	blx__opts_init_first(config, offsetof(blx_config, failover_time_ms));
 }
 
 /* Reads each setting by its path. A list of the directory would omit settings that the client may
@@ -64,15 +63,22 @@ static uint64_t public_number(const struct blx__setting_row *row, uint64_t numbe
 static void take(const blx_list *list, blx_config *config)
 {
 	blx_list_entry entry = {.size = sizeof entry};
+	struct blx__stored_settings stored;
+	struct blx__failover_times times;
 
 	for (enum blx__setting k = 0; k < BLX__SETTINGS; k++) {
+		stored.value[k] = blx__setting_default(k);
+		stored.is_set[k] =
+			blx_list_at(list, (size_t)k, &entry) == 0 && entry.has_value &&
+			blx__setting_read(k, entry.value, entry.value_len, &stored.value[k]);
+	}
+	times = blx__failover_times(&stored);
+	for (enum blx__setting k = 0; k < BLX__SETTINGS; k++) {
 		const struct blx__setting_row *row = blx__setting_row(k);
-		uint64_t value = row->otherwise;
+		const uint64_t *effective = blx__failover_time_for(&times, k);
+		uint64_t value =
+			public_number(row, effective != NULL ? *effective : stored.value[k]);
 
-		if (blx_list_at(list, (size_t)k, &entry) == 0 && entry.has_value) {
-			(void)blx__setting_parse(k, entry.value, entry.value_len, &value);
-		}
-		value = public_number(row, value);
 		memcpy((char *)config + row->config_at, &value, sizeof value);
 	}
 }

@@ -51,11 +51,15 @@ struct exempt {
 	int64_t keys;
 };
 
-/* Only known settings of normal length are exempt, not everything below /:config. */
+/* Only known settings of normal length are exempt, not everything below /:config. Replicas must
+ * agree, so the settings that earlier members do not know are not exempt. */
 static bool is_exempt(const struct blx__item *item)
 {
-	return item != NULL && blx__item_bytes(item) <= EXEMPT_MAX &&
-	       blx__setting_key_is(blx__item_key(item), item->key_len);
+	int setting = item != NULL && blx__item_bytes(item) <= EXEMPT_MAX
+			      ? blx__setting_of_key(blx__item_key(item), item->key_len)
+			      : -1;
+
+	return setting >= 0 && setting < BLX__SETTING_FAILOVER_TIME;
 }
 
 static bool on_change(void *data, struct blx__item *old_item, struct blx__item *new_item)

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_record = static_library('blx-record',
   files(
-    'cluster/acl.c', 'cluster/exempt.c', 'cluster/health_limits.c', 'cluster/lease_record.c',
+    'cluster/acl.c', 'cluster/exempt.c', 'cluster/failover_times.c', 'cluster/health_limits.c',
+    'cluster/lease_record.c',
     'cluster/pair_names.c', 'cluster/promote.c', 'cluster/recover.c', 'cluster/setting_text.c',
     'cluster/settings.c', 'cluster/zone.c',
     'deployment/copy.c', 'deployment/deployment.c', 'deployment/deployment_fields.c',

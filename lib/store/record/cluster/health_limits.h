@@ -12,8 +12,7 @@ struct blx__health_limits {
 	int64_t failed_ns;
 };
 
-/* Reads /:config/health.degraded_after and health.failed_after ("5s", "500ms", or a number of
- * ms). If one is invalid, or degraded_after is the larger one, the defaults apply. */
+/* Returns the effective health.degraded_after and health.failed_after (failover_times.h). */
 struct blx__health_limits blx__health_limits_of(const struct blx__tree *tree);
 
 int blx__health_of(const struct blx__health_limits *limits, int64_t age_ns);

@@ -79,6 +79,11 @@ static int parse_number(enum blx__setting setting, const char *text, char **ret_
 		(void)snprintf(
 			stored, sizeof stored, "%" PRIu64 "%s", number, is_duration ? "ms" : "");
 	}
+	if (!blx__setting_parse(
+		    setting, stored, strlen(stored), &unused)) { /* a gap in the range */
+		return blx__typed_refuse(error, blx__span_of(text), "must be %s",
+			blx__setting_row(setting)->must_be);
+	}
 	return give(blx__strdup(stored), ret_value, error);
 }
 

@@ -29,7 +29,12 @@
 #define HEALTH_MIN_NS (10 * BLX__NS_PER_MS)
 #define STABLE_MIN_NS (100 * BLX__NS_PER_MS)
 
-#define HISTORY_MAX   (UINT64_C(64) << 30)
+/* Below that, the election timeout would be shorter than a sync of many disks. Above, the host
+ * lease would exceed its maximum. */
+#define FAILOVER_MIN_NS BLX__NS_PER_S
+#define FAILOVER_MAX_NS (2 * BLX__SETTING_LEASE_MAX_MS * BLX__NS_PER_MS)
+
+#define HISTORY_MAX     (UINT64_C(64) << 30)
 
 /* A rate times the milliseconds of a tick must fit into 63 bits. */
 #define RATE_MAX UINT64_C(1000000000000)
@@ -123,6 +128,10 @@ static const struct blx__setting_row settings[BLX__SETTINGS] = {
 	[BLX__SETTING_PILOT_REMOVE] = {"autopilot.remove_after", true, 0, DURATION_MAX_NS, 0,
 		"a duration of at most a day, like 60m; 0: never", AT(autopilot_remove_after_ms),
 		"autopilot removes a learner without contact for this long; 0: never"},
+	[BLX__SETTING_FAILOVER_TIME] = {"failover.time", true, 0, FAILOVER_MAX_NS, 0,
+		"a duration from 1s to 2m, like 3s; 0: none", AT(failover_time_ms),
+		"services of a lost host start elsewhere after this long; other times follow it; "
+		"0: none"},
 };
 
 /* Reserved prefixes. A mistyped setting is refused instead of being ignored silently. */
@@ -204,6 +213,9 @@ bool blx__setting_parse(
 		}
 		number *= unit;
 	}
+	if (setting == BLX__SETTING_FAILOVER_TIME && number != 0 && number < FAILOVER_MIN_NS) {
+		return false;
+	}
 	if (number < settings[setting].min || number > settings[setting].max) {
 		/* The first release had these settings, and stored values beyond their bounds. */
 		if (setting <= BLX__SETTING_DRAIN_PARALLEL) {
@@ -216,24 +228,38 @@ bool blx__setting_parse(
 	return true;
 }
 
+bool blx__setting_read(enum blx__setting setting, const void *text, size_t len, uint64_t *ret_value)
+{
+	uint64_t value = UINT64_MAX; /* beyond the range of each setting */
+
+	(void)blx__setting_parse(setting, text, len, &value);
+	if (value != UINT64_MAX) {
+		*ret_value = value;
+	}
+	return value != UINT64_MAX;
+}
+
 /* ---- in a tree ------------------------------------------------------------------ */
 
-uint64_t blx__setting_of(const struct blx__tree *tree, enum blx__setting setting)
+bool blx__setting_find(const struct blx__tree *tree, enum blx__setting setting, uint64_t *ret_value)
 {
 	uint8_t key[64] = CONFIG; /* the rest is zero, so the separator is already there */
-	size_t len = strlen(settings[setting].name);
-	uint64_t value = settings[setting].otherwise;
+	size_t len = strlen(blx__setting_row(setting)->name);
 	const struct blx__item *item;
 
-	PRE((unsigned)setting < BLX__SETTINGS);
 	INVARIANT(CONFIG_LEN + 1 + len <= sizeof key);
 
 	memcpy(key + CONFIG_LEN + 1, settings[setting].name, len);
 	item = blx__tree_get(tree, key, CONFIG_LEN + 1 + len);
-	if (item != NULL) {
-		(void)blx__setting_parse(
-			setting, blx__item_value(item), blx__item_value_len(item), &value);
-	}
+	return item != NULL && blx__setting_read(setting, blx__item_value(item),
+				       blx__item_value_len(item), ret_value);
+}
+
+uint64_t blx__setting_of(const struct blx__tree *tree, enum blx__setting setting)
+{
+	uint64_t value = blx__setting_default(setting);
+
+	(void)blx__setting_find(tree, setting, &value);
 	POST(value >= settings[setting].min && value <= settings[setting].max);
 	return value;
 }

@@ -37,7 +37,14 @@ enum blx__setting {
 	BLX__SETTING_PILOT_STABLE = 19,   /* autopilot.stable_after */
 	BLX__SETTING_PILOT_DEMOTE = 20,   /* autopilot.demote_after; 0: never */
 	BLX__SETTING_PILOT_REMOVE = 21,   /* autopilot.remove_after; 0: never */
-	BLX__SETTINGS = 22
+	BLX__SETTING_FAILOVER_TIME = 22,  /* failover.time; 0: none. See failover_times.h */
+	BLX__SETTINGS = 23
+};
+
+/* What is stored of some settings. An invalid value counts as not set. */
+struct blx__stored_settings {
+	uint64_t value[BLX__SETTINGS];
+	bool is_set[BLX__SETTINGS];
 };
 
 /* Key of /:config/version. */
@@ -60,7 +67,15 @@ const char *blx__setting_family(const char *name, size_t len);
 bool blx__setting_parse(
 	enum blx__setting setting, const void *text, size_t len, uint64_t *ret_value);
 
-/* Returns the value in the tree, or the default if it is absent or invalid. */
+/* As blx__setting_parse(), but returns whether the value counts, as such a bound does. */
+bool blx__setting_read(
+	enum blx__setting setting, const void *text, size_t len, uint64_t *ret_value);
+
+/* Returns false if the setting is absent from the tree, or invalid. */
+bool blx__setting_find(
+	const struct blx__tree *tree, enum blx__setting setting, uint64_t *ret_value);
+/* Returns the value in the tree, or the default if it is absent or invalid. For the times that
+ * follow failover.time, use failover_times.h. */
 uint64_t blx__setting_of(const struct blx__tree *tree, enum blx__setting setting);
 /* Returns the value that applies if the setting is absent. */
 uint64_t blx__setting_default(enum blx__setting setting);

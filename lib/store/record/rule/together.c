@@ -39,9 +39,8 @@ struct together {
 	uint64_t lease_min_ns;
 	bool skips_settings;
 	blx_error *error;
-	uint64_t degraded_ns;
-	uint64_t failed_ns;
-	bool health;                 /* a health setting changes */
+	struct blx__stored_settings stored; /* those of health, after the transaction */
+	bool health;                        /* one of them changes */
 	struct blx__txn_line *lines; /* puts and deletes of VMs; the last one for each key counts */
 	size_t lines_count;
 	struct claim *claims;
@@ -65,6 +64,9 @@ static bool is_vm(const uint8_t *key, size_t key_len)
 }
 
 /* ---- settings ------------------------------------------------------------------- */
+
+static const enum blx__setting of_health[] = {
+	BLX__SETTING_DEGRADED_AFTER, BLX__SETTING_FAILED_AFTER, BLX__SETTING_FAILOVER_TIME};
 
 static int check_lease(const struct together *all, uint64_t lease_ns)
 {
@@ -94,24 +96,34 @@ static int take_setting(struct together *all, int setting, const struct blx__txn
 			"that has access rules; start or upgrade the others (see \"blixard cluster "
 			"status\")");
 	}
-	if (setting == BLX__SETTING_DEGRADED_AFTER || setting == BLX__SETTING_FAILED_AFTER) {
-		all->health = true;
-		*(setting == BLX__SETTING_FAILED_AFTER ? &all->failed_ns : &all->degraded_ns) =
-			value;
+	for (size_t i = 0; i < sizeof of_health / sizeof of_health[0]; i++) {
+		if (setting == (int)of_health[i]) {
+			all->health = true;
+			all->stored.is_set[setting] = is_put(line);
+			all->stored.value[setting] = value;
+		}
 	}
 	return 0;
 }
 
 static int check_health(const struct together *all)
 {
-	if (!all->health || all->failed_ns >= all->degraded_ns) {
+	const struct blx__stored_settings *stored = &all->stored;
+	uint64_t degraded_ns = stored->value[BLX__SETTING_DEGRADED_AFTER];
+	uint64_t failed_ns = stored->value[BLX__SETTING_FAILED_AFTER];
+	/* A time that follows failover.time yields to the other one. */
+	bool one_yields = stored->value[BLX__SETTING_FAILOVER_TIME] != 0 &&
+			  !(stored->is_set[BLX__SETTING_DEGRADED_AFTER] &&
+				  stored->is_set[BLX__SETTING_FAILED_AFTER]);
+
+	if (!all->health || one_yields || failed_ns >= degraded_ns) {
 		return 0;
 	}
 	return blx__error_set(all->error, BLX_EINVAL,
 		"/:config/health.failed_after (%llums) must not be less than "
 		"health.degraded_after (%llums): set the other one first, or both at once",
-		(unsigned long long)(all->failed_ns / BLX__NS_PER_MS),
-		(unsigned long long)(all->degraded_ns / BLX__NS_PER_MS));
+		(unsigned long long)(failed_ns / BLX__NS_PER_MS),
+		(unsigned long long)(degraded_ns / BLX__NS_PER_MS));
 }
 
 /* ---- addresses of VMs -------------------------------------------------------------- */
@@ -325,8 +337,13 @@ static int check_branch(struct together *all, const void *txn, size_t len, bool 
 
 	all->health = all->any_new = false;
 	all->lines_count = all->claims_count = 0;
-	all->degraded_ns = blx__setting_of(all->tree, BLX__SETTING_DEGRADED_AFTER);
-	all->failed_ns = blx__setting_of(all->tree, BLX__SETTING_FAILED_AFTER);
+	for (size_t i = 0; i < sizeof of_health / sizeof of_health[0]; i++) {
+		uint64_t *value = &all->stored.value[of_health[i]];
+
+		*value = blx__setting_default(of_health[i]);
+		all->stored.is_set[of_health[i]] =
+			blx__setting_find(all->tree, of_health[i], value);
+	}
 	rv = blx__txn_each_op(txn, len, is_else, take, all);
 	if (rv == 0) {
 		rv = check_health(all);

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "store/kv/json.h"
 #include "store/kv/path.h"
+#include "store/record/cluster/settings.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/table/fields.h"
@@ -190,6 +191,12 @@ int blx__added_check_put(const struct blx__txn_line *put, uint32_t version, blx_
 	json_t *root;
 	int rv;
 
+	if (version < BLX__FORMAT_FAILOVER_TIME &&
+		(put->kind == BLX__TXN_PUT || put->kind == BLX__TXN_PUT_WHILE) &&
+		blx__setting_of_key(put->key, put->key_len) == BLX__SETTING_FAILOVER_TIME) {
+		return blx__error_set(error, BLX_EVERSION,
+			"some members are too old for failover.time; upgrade all members");
+	}
 	/* Earlier members also ask for another right there, so a removal is refused too. */
 	if (version < BLX__FORMAT_DEPLOYMENTS && put->kind >= BLX__TXN_PUT &&
 		put->kind != BLX__TXN_GET && blx__deployment_key_is(put->key, put->key_len)) {

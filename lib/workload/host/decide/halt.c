@@ -3,6 +3,7 @@
 #include "workload/host/decide/halt.h"
 
 #include "core/base/mem.h"
+#include "store/record/cluster/failover_times.h"
 #include "workload/leader/decide/scene/scene.h"
 #include "store/kv/path.h"
 #include "store/record/table/fields.h"
@@ -96,7 +97,7 @@ static bool has_waiver(const struct blx__tree *tree, const char *node)
 static bool has_expired(
 	struct blx__halt *halt, const struct blx__tree *tree, int64_t lease_ms, int64_t ago_ns)
 {
-	int64_t margin_ns = (int64_t)blx__setting_of(tree, BLX__SETTING_FENCE_MARGIN);
+	int64_t margin_ns = (int64_t)blx__failover_times_of(tree).margin_ns;
 
 	if (lease_ms == 0) {
 		return true;

@@ -8,6 +8,7 @@
 #include "core/base/time.h"
 #include "core/os/suspension.h"
 #include "cluster/group/group.h"
+#include "store/record/cluster/failover_times.h"
 #include "workload/host/run/workloads.h"
 #include "store/machine/shard/catalog.h"
 #include "store/machine/region/region.h"
@@ -182,7 +183,7 @@ static bool read_setting(struct blx__steward *steward)
 	uint64_t lease_ns = blx__setting_default(BLX__SETTING_HOST_LEASE);
 
 	if (image != NULL) {
-		lease_ns = blx__setting_of(blx__image_tree(image), BLX__SETTING_HOST_LEASE);
+		lease_ns = blx__failover_times_of(blx__image_tree(image)).lease_ns;
 		blx__image_unref(image);
 	}
 	lease_ns = lease_ns > min_ns ? lease_ns : min_ns;

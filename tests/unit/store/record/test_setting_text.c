@@ -86,6 +86,7 @@ Test(setting_text, members_of_all_versions_read_what_was_typed)
 		bool is_size =
 			strstr(row->name, "bytes") != NULL || strstr(row->name, "rate") != NULL;
 		uint64_t read = 0;
+		bool is_valid;
 
 		wanted -= wanted % SEEDED_PICK(&rng, steps);
 		(void)blx_format_quantity(wanted,
@@ -93,9 +94,10 @@ Test(setting_text, members_of_all_versions_read_what_was_typed)
 			: is_size     ? BLX_QUANTITY_BYTES
 				      : BLX_QUANTITY_COUNT,
 			text);
-		cr_assert_eq(parse(row->name, text), wanted * unit < row->min ? BLX_EINVAL : 0,
-			"%s", out);
-		if (wanted * unit >= row->min) {
+		is_valid = setting == BLX__SETTING_FAILOVER_TIME ? wanted == 0 || wanted >= 1000
+								 : wanted * unit >= row->min;
+		cr_assert_eq(parse(row->name, text), is_valid ? 0 : BLX_EINVAL, "%s", out);
+		if (is_valid) {
 			cr_assert_eq(read_as_version_3(out, row->duration), wanted, "%s", out);
 			cr_assert(blx__setting_parse(setting, out, strlen(out), &read));
 			cr_assert_eq(read, wanted * unit);

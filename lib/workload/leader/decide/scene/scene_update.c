@@ -2,6 +2,7 @@
 /* Updates the scene from the tree, at the start of a scheduling pass. */
 #include "core/base/assert.h"
 #include "core/base/format.h"
+#include "store/record/cluster/failover_times.h"
 #include "workload/leader/decide/health.h"
 #include "workload/leader/decide/scene/queue.h"
 #include "workload/leader/decide/scene/scene_entries.h"
@@ -75,7 +76,7 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->time_ns = time_ns;
 	scene->migrated_gone = 0;
 	scene->migrated_new = 0;
-	scene->margin_ns = (int64_t)blx__setting_of(tree, BLX__SETTING_FENCE_MARGIN);
+	scene->margin_ns = (int64_t)blx__failover_times_of(tree).margin_ns;
 	scene->recovered = blx__tree_get(tree, (const uint8_t *)BLX__RECOVER_FENCE_KEY,
 				   BLX__RECOVER_FENCE_LEN) != NULL;
 	scene->has_unit_reports = blx__unit_reports_are_allowed(tree);
