@@ -170,6 +170,12 @@ enum blx_record_kind {
 	 *	lease_fault      why the host has no lease that it can use, for people; empty: it
 	 *	                 has one, or its health is Failed. Otherwise its health is Degraded,
 	 *	                 and it gets no services. Written by the leader
+	 *	fence_agent      path of the program that cuts the host's power; empty: none
+	 *	fence_options    object of strings: the options of that agent
+	 *	fence_secret     name of the secret with its password; empty: none
+	 *	fencing          object, written by members: state ("Untested", "Ready",
+	 *	                 "TestFailed", "Off", "OffFailed", "Refuted"), order ("None",
+	 *	                 "Status", "Off"), by (the node that runs the agent), at, detail
 	 *	lease_epoch      integer: increases when the leader fences the silent host of
 	 *	                 sharded services. The host runs none with a lower one
 	 *	fenced_stop      ms: the longest stop_agreed that this fence has waited for

@@ -88,6 +88,9 @@
 /* The first version with the setting failover.time: record/cluster/failover_times.h. */
 #define BLX__FORMAT_FAILOVER_TIME 5
 
+/* The first version whose nodes have fence agents: record/cluster/fence_agent.h. */
+#define BLX__FORMAT_FENCE_AGENTS 5
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

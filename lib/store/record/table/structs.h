@@ -245,6 +245,29 @@ static inline int blx__service_is_job(const struct blx__service *service)
 
 #define BLX__LEASE_FAULT_SIZE 160
 
+enum blx__fencing_state {
+	BLX__FENCING_UNTESTED = 0,
+	BLX__FENCING_READY = 1, /* the agent has said that the host is on */
+	BLX__FENCING_TEST_FAILED = 2,
+	BLX__FENCING_OFF = 3,
+	BLX__FENCING_OFF_FAILED = 4,
+	BLX__FENCING_REFUTED = 5 /* the host has outlived a confirmed power-off */
+};
+
+enum blx__fence_order { BLX__FENCE_ORDER_NONE, BLX__FENCE_ORDER_STATUS, BLX__FENCE_ORDER_OFF };
+
+/* What the fence agent of a node has done, and is to do (cluster/fence_agent.h). */
+struct blx__fencing {
+	int state;              /* enum blx__fencing_state */
+	int order;              /* enum blx__fence_order */
+	int claimed;            /* 1: the agent may be running */
+	char by[BLX_NAME_SIZE]; /* the node that runs the agent, or ran it last */
+	int64_t id;             /* of the last order; no other has had it */
+	int64_t term;           /* of the leader that gave it */
+	int64_t at;             /* of the last result */
+	char detail[BLX__DETAIL_MAX];
+};
+
 struct blx__host {
 	int status; /* enum blx_host_status */
 	size_t capabilities_count;
@@ -289,6 +312,11 @@ struct blx__host {
 	int drivers_only; /* 1: it runs no units */
 	/* Why the host has no lease that it can use; empty: it has one. Written by the leader. */
 	char lease_fault[BLX__LEASE_FAULT_SIZE];
+	/* cluster/fence_agent.h */
+	char fence_agent[BLX__DETAIL_MAX];     /* a path; empty: none */
+	char fence_options[BLX__SOURCES_SIZE]; /* packed as in table/dict.h */
+	char fence_secret[BLX__DETAIL_MAX];    /* the name of its password; empty: none */
+	struct blx__fencing fencing;
 	char *extra;
 };
 

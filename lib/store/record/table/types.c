@@ -3,6 +3,7 @@
  * place in the struct. */
 #include "core/base/format.h"
 #include "store/kv/path.h"
+#include "store/record/cluster/fence_agent.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
 #include "store/record/table/types_impl.h"
@@ -20,6 +21,24 @@ static const char *const migration_states[] = {
 	"Preparing", "Stopping", "Starting", "Finalizing", "RollingBack", "Copying", NULL};
 static const char *const migration_modes[] = {"Auto", "Cold", "Live", NULL};
 static const char *const pool_kinds[] = {"ip", "mac", "vlan", "cid", NULL};
+
+static const char *const fencing_states[] = {
+	"Untested", "Ready", "TestFailed", "Off", "OffFailed", "Refuted", NULL};
+static const char *const fence_orders[] = {"None", "Status", "Off", NULL};
+
+static const struct blx__field fencing_fields[] = {
+	{ENUM(struct blx__fencing, state, fencing_states)},
+	{ENUM(struct blx__fencing, order, fence_orders)},
+	{BOOL(struct blx__fencing, claimed)},
+	{TEXT(struct blx__fencing, by)},
+	{COUNTER(struct blx__fencing, id)},
+	{COUNTER(struct blx__fencing, term)},
+	{TIME(struct blx__fencing, at)},
+	{TEXT(struct blx__fencing, detail)},
+};
+
+static const struct blx__record fencing_record =
+	PART("the fencing of a node", struct blx__fencing, fencing_fields);
 
 static const struct blx__field node_fields[] = {
 	{ENUM(struct blx__host, status, node_statuses), ALWAYS},
@@ -48,6 +67,13 @@ static const struct blx__field node_fields[] = {
 	{BOOL(struct blx__host, drivers_only), ADDED(BLX__FORMAT_WORKLOADS)},
 	{TEXT(struct blx__host, lease_fault), ADDED(BLX__FORMAT_FITNESS)},
 	{BOOL(struct blx__host, copy_data), ADDED(BLX__FORMAT_DATA)},
+	{RULED(struct blx__host, fence_agent, &blx__rule_fence_agent),
+		ADDED(BLX__FORMAT_FENCE_AGENTS)},
+	{DICT(struct blx__host, fence_options, &blx__rule_fence_options, BLX__FENCE_OPTIONS_MAX),
+		ADDED(BLX__FORMAT_FENCE_AGENTS), .example = "{ip: 10.0.1.2}"},
+	{RULED(struct blx__host, fence_secret, &blx__rule_fence_secret),
+		ADDED(BLX__FORMAT_FENCE_AGENTS)},
+	{OBJECT(struct blx__host, fencing, &fencing_record), ADDED(BLX__FORMAT_FENCE_AGENTS)},
 };
 
 static const struct blx__field use_fields[] = {
