@@ -527,6 +527,32 @@ static void note_readiness(const struct blx__agent_view *view, struct blx__agent
 	}
 }
 
+/* The record says Running until the unit is down, which a slow stop or a busy part may delay for
+ * long. A restart that is due shows in the record already. */
+static bool is_interrupted(const struct blx__agent_view *view)
+{
+	const struct blx__agent_wish *wish = view->wish;
+
+	return !is_up(view->status) && !wish->vm && wish->job_state == BLX__JOB_NONE &&
+	       wish->restart <= wish->restarted && (view->settled || wish->said_unready);
+}
+
+static void note_interruption(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const blx_unit_status *status = view->status;
+	bool has_cause = strcmp(status->sub, BLX__SUB_PARTS) == 0 && status->cause[0] != '\0';
+	char text[BLX__DETAIL_MAX];
+	struct blx__agent_view unready = *view;
+
+	(void)snprintf(text, sizeof text, "its unit is %s%s%.200s",
+		status->active == BLX_UNIT_DEACTIVATING ? "stopping" : "not active",
+		has_cause ? ": " : "", has_cause ? status->cause : "");
+	blx__text_cut_whole(text);
+	unready.readiness = BLX_READINESS_NOT_READY;
+	unready.unready = text;
+	note_readiness(&unready, step);
+}
+
 void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step *ret_step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -572,6 +598,6 @@ void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step 
 		note_silence(view, ret_step);
 	}
 	if (blx__agent_wish_is_to_run(wish) && (wish->shared || view->licensed)) {
-		note_readiness(view, ret_step);
+		(is_interrupted(view) ? note_interruption : note_readiness)(view, ret_step);
 	}
 }

@@ -530,3 +530,45 @@ Test(agent, the_wait_doubles_up_to_two_minutes)
 	cr_assert_eq(blx__agent_backoff_ns(4), (uint64_t)(8 * S));
 	cr_assert_eq(blx__agent_backoff_ns(100), (uint64_t)(120 * S));
 }
+
+Test(agent, a_unit_that_takes_long_to_stop_is_not_ready)
+{
+	given(BLX_UNIT_DEACTIVATING);
+	wish.seen = BLX_SERVICE_RUNNING;
+	view.settled = false;
+	when_decided();
+	cr_assert_not(step.is_readiness, "a quick stop needs only the report of its end");
+	view.settled = true;
+	strcpy(status.sub, "parts");
+	strcpy(status.cause, "srv.mount is busy");
+	when_decided();
+	then(0, 0);
+	cr_assert(step.is_readiness);
+	cr_assert_eq(step.readiness, BLX_READINESS_NOT_READY);
+	cr_assert_str_eq(step.detail, "its unit is stopping: srv.mount is busy");
+
+	wish.restart = 1;
+	when_decided();
+	cr_assert_not(step.is_readiness, "the record says that it restarts");
+}
+
+Test(agent, a_unit_that_is_restarted_by_hand_is_ready_only_when_it_is_up)
+{
+	given(BLX_UNIT_ACTIVATING);
+	wish.seen = BLX_SERVICE_RUNNING;
+	view.set_up = 3;
+	when_decided();
+	cr_assert(step.is_readiness);
+	cr_assert_str_eq(step.detail, "its unit is not active");
+
+	wish.readiness = BLX_READINESS_NOT_READY;
+	wish.said_unready = true;
+	view.settled = false;
+	when_decided();
+	cr_assert_not(step.is_readiness, "a further change does not make it ready");
+	status.active = BLX_UNIT_ACTIVE;
+	when_decided();
+	cr_assert(step.is_readiness);
+	cr_assert_eq(step.readiness, BLX_READINESS_UNKNOWN);
+	cr_assert_eq(step.reason, BLX_REASON_NONE);
+}
