@@ -453,6 +453,15 @@ static int check_migration(const struct change *change, const struct blx__migrat
 
 /* ---- nodes ------------------------------------------------------------------------ */
 
+/* A first start waits only for nodes with a lease. A member that is heard writes its lease again at
+ * once, but a silent host may run the unit meanwhile. Older members apply such a write. */
+static bool is_silent_host(const struct change *change, const struct blx__host *node)
+{
+	return node->lease != 0 && node->member != 0 && node->health != BLX_HEALTH_HEALTHY &&
+	       !node->gone &&
+	       blx__setting_of(change->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FITNESS;
+}
+
 /* The leader uses the lease to tell when a host must have stopped its services, and the
  * member to tell whose host it is. Only that member writes both. A client may only clear
  * them, and only when no service can run there. If a client creates the record, its lease
@@ -480,6 +489,11 @@ static int check_node_info(
 	if (is_now->lease != 0 || (is_now->member != 0 && is_now->member != was->member)) {
 		return blx__rule_refuse(change, BLX_EPERM,
 			"only the node's own member writes its lease and its member");
+	}
+	if (after != NULL && is_silent_host(change, was)) {
+		return blx__rule_refuse(change, BLX_EPERM,
+			"the node is not Healthy, and a first start waits for it only while this "
+			"record has its lease: keep \"lease\" and \"member\", or remove the node");
 	}
 	rv = change->scope == ALL ? blx__node_may_run(change->tree, change->name, &may_run) : 0;
 	return rv != 0 || !may_run

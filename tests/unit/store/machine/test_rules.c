@@ -391,6 +391,27 @@ Test(rules, a_node_keeps_its_lease_while_a_service_may_run_there, .init = begin,
 	cr_assert_eq(delete (BLX__TXN_DELETE, "/:nodes/a"), 0, "no lease counts for it");
 }
 
+Test(rules, a_silent_node_keeps_its_lease_for_first_starts, .init = begin, .fini = end)
+{
+	static const char silent[] = "{\"health\":\"Degraded\",\"lease\":3000,\"member\":2}";
+
+	fill();
+	own("/:config/version", "4");
+	own("/:nodes/b", silent);
+	cr_assert_eq(put("/:nodes/b", "{}"), 0, "older members apply it");
+
+	own("/:config/version", "5");
+	own("/:nodes/b", silent);
+	cr_assert_eq(put("/:nodes/b", "{}"), BLX_EPERM);
+	cr_assert_eq(put("/:nodes/b", "{\"member\":2}"), BLX_EPERM);
+	cr_assert_eq(put("/:nodes/b", "{\"lease\":3000}"), BLX_EPERM);
+	cr_assert_eq(put("/:nodes/b", "{\"lease\":3000,\"member\":2,\"cpu\":1}"), 0);
+	own("/:nodes/b", "{\"lease\":3000,\"member\":2}");
+	cr_assert_eq(put("/:nodes/b", "{}"), 0, "a healthy node's member writes it again");
+	own("/:nodes/b", silent);
+	cr_assert_eq(delete (BLX__TXN_DELETE, "/:nodes/b"), 0);
+}
+
 Test(rules, only_members_write_lease_epochs_and_uses, .init = begin, .fini = end)
 {
 	fill();
