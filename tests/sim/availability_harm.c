@@ -85,10 +85,20 @@ static bool awaits_leaders_write(const struct sim_availability *judge, const cha
 static bool lags_by_a_renewal(const struct sim_availability *judge, unsigned number)
 {
 	const struct sim_member *host = &judge->cluster->members[number];
+	const struct sim_log *log = &judge->cluster->checks.logs[0];
+	const struct sim_applied *lacked = NULL;
+	uint64_t renewal_ns = judge->times.lease_ns / 4;
+	uint64_t index;
 
-	return sim_member_is_up(host) &&
-	       blx__raft_applied(blx__group_raft(host->node->group)) < judge->mark_index[number] &&
-	       now_of(judge) - judge->mark_ns[number] >= judge->times.lease_ns / 4;
+	if (!sim_member_is_up(host)) {
+		return false;
+	}
+	index = blx__raft_applied(blx__group_raft(host->node->group));
+	while (lacked == NULL && index < log->last_index) {
+		lacked = sim_log_applied(log, ++index);
+	}
+	return log->lags_ns[number] >= renewal_ns ||
+	       (lacked != NULL && now_of(judge) - lacked->first_ns >= renewal_ns);
 }
 
 void sim_harm_poll(struct sim_availability *judge)
@@ -101,6 +111,7 @@ void sim_harm_poll(struct sim_availability *judge)
 		if (awaits_leaders_write(judge, host->name) || lags_by_a_renewal(judge, i)) {
 			judge->unrenewed_ns[i] = now_of(judge);
 		}
+		cluster->checks.logs[0].lags_ns[i] = 0;
 		if (cluster->groups != NULL) { /* the changes of several groups have no order */
 			if (sim_conditions_are_sound(&judge->conditions, i, SIM_REPORT_NS)) {
 				judge->known_ns[i] = now_of(judge) - SIM_REPORT_NS;

@@ -151,8 +151,9 @@ static void gap_note(
 	gap->failures = service->failures;
 	gap->causes |= 1U << cause;
 	gap->lease_ns = sim_later_ns(gap->lease_ns, judge->times.lease_ns);
-	/* Without a record of the node, the leader must assume the longest lease. */
-	if (claim->node == NULL && blx__service_host(service)[0] != '\0') {
+	/* Without a lease that the node's member wrote, the leader must assume the longest. */
+	if (blx__service_host(service)[0] != '\0' &&
+		(claim->node == NULL || claim->node->member == 0 || claim->node->lease == 0)) {
 		gap->lease_ns = BLX__SETTING_LEASE_MAX_MS * SIM_MS;
 	}
 	gap->failover_ns = sim_later_ns(gap->failover_ns, sim_failover_ns(&judge->times, service));

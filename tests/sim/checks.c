@@ -97,11 +97,15 @@ void sim_checks_applied(struct sim_checks *checks, const struct sim_apply *apply
 			.digest = apply->digest,
 			.state = apply->state,
 			.revision = apply->revision,
-			.first = apply->member};
+			.first = apply->member,
+			.first_ns = checks->world->now_ns};
 		if (apply->index > log->last_index) {
 			log->last_index = apply->index;
 		}
 		return;
+	}
+	if (checks->world->now_ns - known->first_ns > log->lags_ns[apply->member]) {
+		log->lags_ns[apply->member] = checks->world->now_ns - known->first_ns;
 	}
 	if (checks->may_fork) {
 		return;

@@ -11,6 +11,7 @@
 
 #include "core/base/groups.h"
 #include "feed.h"
+#include "sim/world/net.h"
 #include "sim/world/world.h"
 
 #include <stdbool.h>
@@ -24,6 +25,7 @@ struct sim_applied {
 	uint64_t state;  /* hash of the state behind it; 0: not known */
 	uint64_t revision;
 	unsigned first; /* the member that did it first */
+	uint64_t first_ns;
 };
 
 /* A command of a session that changed something. */
@@ -48,6 +50,8 @@ struct sim_log {
 	uint64_t last_index;
 	unsigned *leaders; /* owned; by term: member + 1 */
 	size_t leaders_size;
+	/* By member: the most that it has applied an entry after the first. A judge resets it. */
+	uint64_t lags_ns[SIM_HOSTS_MAX];
 };
 
 struct sim_checks {
