@@ -67,6 +67,8 @@ enum blx_record_kind {
 	 *	group            for spreading
 	 *	constraints      JSON; see below
 	 *	stop_timeout     ms to stop before systemd kills it; 0: 5000
+	 *	fence_timeout    ms from the end of its host's lease until it is killed, at most
+	 *	                 twice stop_timeout; 0: the default (docs/fencing.md)
 	 *	failures_max     failures after which it moves to another node; 0: never
 	 *	address          a floating IP address, such as "10.0.0.50/24", which the host of an
 	 *	                 exclusive service has while that runs; empty: none
@@ -97,6 +99,9 @@ enum blx_record_kind {
 	 *	timestamp        time of the last change of state or node
 	 *	owner            the only node that may run it now; empty: none
 	 *	epoch            fencing token: increases with each new owner
+	 *	fence_agreed, fence_epoch
+	 *	                 the fence timeout that its owner keeps under that token. With 0
+	 *	                 or another token, it is twice stop_agreed
 	 *	gate_digest      integer: stands for the unit whose gates all nodes have confirmed
 	 *	migration        id of the migration in progress; empty: none
 	 *	reason, detail   enum blx_reason, and text: why it is not in the wanted state
@@ -203,7 +208,7 @@ enum blx_record_kind {
 	 *	config_hash      the runner that may start, by the last component of the target of
 	 *	                 its link "current"; at most 127 bytes; empty: any
 	 *	cpu, memory, priority, group, constraints, failures_max, prefer, restart,
-	 *	without_quorum, ports, check, after
+	 *	without_quorum, ports, check, after, fence_timeout
 	 *	                 as in a service
 	 *	stop_timeout     ms that the guest may take to shut down; 0: 15000
 	 *	networks         JSON list of interfaces, each with

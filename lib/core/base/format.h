@@ -82,6 +82,9 @@
 /* The first version that refuses to share the unit of a deployment. */
 #define BLX__FORMAT_COPY_UNITS 5
 
+/* The first version whose services have a time to fence: record/service/fence_time.h. */
+#define BLX__FORMAT_FENCE_TIME 5
+
 /* The first version whose services have data and parts: record/service/data.h. */
 #define BLX__FORMAT_DATA 5
 

@@ -131,6 +131,11 @@ struct blx__unit_watch {
 	bool is_gate_pending;
 	bool is_gate_volatile; /* likewise: the gate will be missing when this host boots again */
 	bool stays; /* likewise: a start has unbound the unit, maybe for an earlier process */
+	/* Likewise: the least fence_ms of a hold that the guard can keep, for a unit that is up. 0:
+	 * the table or the guard keeps only the stop timeout. */
+	uint32_t fence_floor_ms;
+	uint32_t
+		fence_ms; /* likewise: of the last hold that had one, maybe of an earlier process */
 	/* Likewise, for a probe: the host's list allows the unit and its program, so a watch that
 	 * it refused can be tried again. */
 	bool is_allowed;
@@ -164,6 +169,9 @@ struct blx__hold_unit {
 	/* The unit gets BLIXARD_INCOMING=1, and must then only wait for the copy of a VM. It keeps
 	 * that until a later hold has the unit without it. */
 	bool incoming;
+	/* Replaces the unit's stop timeout after the end of a lease, and must not exceed it. It
+	 * stays in effect when the unit has left the hold. 0: no change. */
+	uint32_t fence_ms;
 };
 
 struct blx__hold {

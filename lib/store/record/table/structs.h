@@ -158,6 +158,7 @@ struct blx__service {
 			       * installed on the host */
 	char command[BLX__COMMAND_SIZE]; /* packed as in table/words.h */
 	int64_t stop_timeout;            /* ms to stop before systemd kills it; 0: 5000 */
+	int64_t fence_timeout;           /* service/fence_time.h */
 	int64_t failures_max;       /* failures after which it moves to another node; 0: never */
 	char prefer[BLX_NAME_SIZE]; /* node on which an operator wants it started */
 	int64_t restart;            /* increase it to request another restart */
@@ -189,6 +190,8 @@ struct blx__service {
 	size_t enforce_count;
 	char enforce[2][16]; /* "cpu", "memory" */
 	/* Written by the owner. */
+	int64_t fence_agreed; /* these two as in service/fence_time.h */
+	int64_t fence_epoch;
 	int64_t inputs_digest; /* of the secrets and files that the unit started with; 0: none */
 	int inputs_changed;    /* 1: the store has others */
 
@@ -426,6 +429,7 @@ struct blx__vm {
 	/* As in a service. */
 	int64_t priority;
 	int64_t stop_timeout;
+	int64_t fence_timeout;
 	int64_t failures_max;
 	char prefer[BLX_NAME_SIZE];
 	int64_t restart;

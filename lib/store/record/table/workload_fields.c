@@ -148,6 +148,9 @@ const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "Unit
 #define FAILURES_MAX(of)                                                                           \
 	INTEGER(of, failures_max, 0, 1000000), HARMLESS,                                           \
 		DEFINED("Failures after which it moves to another node; 0: never.")
+#define FENCE_TIMEOUT(of)                                                                          \
+	MS(of, fence_timeout, DAY_MS), ADDED(BLX__FORMAT_FENCE_TIME), HARMLESS,                    \
+		DEFINED("The time from the end of its host's lease until it is killed.")
 #define WITHOUT_QUORUM(of)                                                                         \
 	ENUM(of, without_quorum, without_quorums), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS,        \
 		DEFINED("Whether it stops with its host's lease and may move, or keeps running.")
@@ -205,6 +208,7 @@ static const struct blx__field service_fields[] = {
 	{BOOL(SERVICE, inputs_changed), ADDED(BLX__FORMAT_INPUTS), HARMLESS},
 	{MS(SERVICE, stop_timeout, DAY_MS), HARMLESS,
 		DEFINED("The time to stop before it is killed. Default: 5s.")},
+	{FENCE_TIMEOUT(SERVICE)},
 	{FAILURES_MAX(SERVICE)},
 	{WITHOUT_QUORUM(SERVICE)},
 	{BOOL(SERVICE, maintenance), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS},
@@ -231,6 +235,8 @@ static const struct blx__field service_fields[] = {
 	{TEXT(SERVICE, owner), HARMLESS},
 	{TEXT(SERVICE, migration), HARMLESS},
 	{MS(SERVICE, stop_agreed, DAY_MS), HARMLESS},
+	{MS(SERVICE, fence_agreed, 2 * DAY_MS), ADDED(BLX__FORMAT_FENCE_TIME), HARMLESS},
+	{COUNTER(SERVICE, fence_epoch), ADDED(BLX__FORMAT_FENCE_TIME), HARMLESS},
 	{COUNTER(SERVICE, lease_epoch), ADDED(BLX__FORMAT_GROUPS), HARMLESS},
 	{COUNTER(SERVICE, gate_digest), ADDED(BLX__FORMAT_HOST_REPORTS), HARMLESS},
 	{ENUM(SERVICE, waiver, waivers), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS},
@@ -294,6 +300,7 @@ static const struct blx__field vm_fields[] = {
 	{PRIORITY(VM)},
 	{MS(VM, stop_timeout, DAY_MS), HARMLESS,
 		DEFINED("The time to shut down before it is killed. Default: 15s.")},
+	{FENCE_TIMEOUT(VM)},
 	/* A VM that has failed over may find no runner, or no disk, on its new node. */
 	{FAILURES_MAX(VM), .initial = 3},
 	{WITHOUT_QUORUM(VM)},

@@ -43,6 +43,7 @@ void blx__vm_derive(const struct blx__vm *vm, struct blx__service *service)
 	service->memory = vm->memory;
 	service->priority = vm->priority;
 	service->stop_timeout = vm->stop_timeout > 0 ? vm->stop_timeout : BLX__VM_STOP_TIMEOUT_MS;
+	service->fence_timeout = vm->fence_timeout;
 	service->failures_max = vm->failures_max;
 	service->without_quorum = vm->without_quorum;
 	memcpy(service->group, vm->group, sizeof vm->group);

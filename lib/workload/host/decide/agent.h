@@ -64,6 +64,9 @@ struct blx__agent_wish {
 	bool receiving;   /* this host may hold that copy, which is paused */
 	int64_t receiver_epoch;
 	int64_t stop_ms;
+	int64_t fence_ms;      /* that the leader counts with (service/fence_time.h) */
+	int64_t fence_timeout; /* of the service; 0: none */
+	bool takes_fence_default;
 	bool said_silent;     /* the record says that the service manager does not answer */
 	bool said_lost;       /* the leader has written that it waits for this host */
 	int64_t check_digest; /* service/health_check.h; 0: no probes */

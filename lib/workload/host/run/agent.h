@@ -144,6 +144,8 @@ struct blx__agent {
 	char hold_error[BLX__LEASE_FAULT_SIZE]; /* the message for hold_code */
 	bool lacks_lease; /* by a fault of this host (decide/lease_fault.h); set by host/steward */
 	bool has_fitness; /* the cluster version allows reports of what this host lacks */
+	bool may_fence;   /* it allows promises of a time to fence */
+	int64_t fence_default_ms; /* of failover.time; 0: none */
 	uint64_t begun_ns;
 	uint64_t lease_ns;       /* length of this host's lease */
 	uint64_t lease_until_ns; /* 0: no lease so far */

@@ -6,6 +6,7 @@
 
 #include "workload/host/run/agent.h"
 #include "workload/host/run/driver.h"
+#include "workload/host/decide/fence_limit.h"
 #include "workload/host/decide/fitness.h"
 #include "workload/host/decide/run.h"
 #include "store/record/table/structs.h"
@@ -103,6 +104,7 @@ struct blx__agent_entry {
 	/* Its keeper ends when the gate closes, even if the unit runs on. Only a start restores it.
 	 */
 	bool may_lack_address;
+	struct blx__fence_limit fence;
 
 	struct blx__unit_watch watch;
 	char *parts_strings; /* owned; watch.parts borrows them */
@@ -272,6 +274,19 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 
 /* Takes the result of a hold. */
 void blx__agent_note_held(struct blx__agent *agent, const blx_error *error);
+
+/* ---- agent_fence.c: the time to fence ---- */
+
+/* Takes the default from the settings. */
+void blx__agent_fence_follow(struct blx__agent *agent, const struct blx__tree *tree);
+
+/* Returns fence_ms for a hold that has the unit, and remembers it. */
+uint32_t blx__agent_fence_hold(struct blx__agent_entry *entry);
+
+/* Has another hold made if the guard needs one. Returns whether the record needs a write. */
+bool blx__agent_fence_step(struct blx__agent_entry *entry);
+/* Adds the promise. Each report must, because its success counts for the promise. */
+void blx__agent_fence_report(struct blx__agent_entry *entry, struct blx__service *service);
 
 /* ---- agent_parts.c ---- */
 

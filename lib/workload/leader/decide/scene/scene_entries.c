@@ -7,6 +7,7 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
 #include "store/record/table/fields.h"
+#include "store/record/service/fence_time.h"
 #include "store/record/service/health_check.h"
 #include "store/record/job/job.h"
 #include "store/record/service/ports.h"
@@ -89,6 +90,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	}
 	to->priority = from->priority;
 	to->stop_agreed = blx__stop_agreed_ms(from);
+	to->fence_ms = blx__service_fence_ms(from);
 	to->left_count = from->left_count;
 	to->cpu = from->cpu;
 	to->memory = from->memory;
