@@ -17,10 +17,18 @@ static int add(struct blx__txn *txn, uint8_t kind, const struct blx__key *key, u
 	struct blx__txn_line line = {
 		.kind = kind, .key = key->bytes, .key_len = key->len, .revision = revision};
 
-	if (kind == BLX__TXN_PUT) {
-		line.value = (const uint8_t *)"1";
-		line.value_len = 1;
-	}
+	return blx__txn_add(txn, &line);
+}
+
+static int add_value(
+	struct blx__txn *txn, uint8_t kind, const struct blx__key *key, const char *value)
+{
+	struct blx__txn_line line = {.kind = kind,
+		.key = key->bytes,
+		.key_len = key->len,
+		.value = (const uint8_t *)value,
+		.value_len = strlen(value)};
+
 	return blx__txn_add(txn, &line);
 }
 
@@ -76,6 +84,12 @@ int blx__reserve_guard_node(const char *name, uint64_t revision, struct blx__txn
 
 int blx__reserve_claim(const struct blx__plan_node *node, const char *name, struct blx__txn *txn)
 {
+	return blx__reserve_claim_after(node, name, NULL, "1", txn);
+}
+
+int blx__reserve_claim_after(const struct blx__plan_node *node, const char *name,
+	const char *previous, const char *mark, struct blx__txn *txn)
+{
 	struct blx__key capacity;
 	int rv = blx__key_child("reserve", BLX__CAPACITY_DIR, name, &capacity, NULL);
 
@@ -83,9 +97,11 @@ int blx__reserve_claim(const struct blx__plan_node *node, const char *name, stru
 		rv = blx__reserve_guard_node(name, node->revision, txn);
 	}
 	if (rv == 0) {
-		rv = add(txn, BLX__TXN_IF_REVISION, &capacity, node->capacity_revision);
+		rv = previous != NULL
+			     ? add_value(txn, BLX__TXN_IF_VALUE, &capacity, previous)
+			     : add(txn, BLX__TXN_IF_REVISION, &capacity, node->capacity_revision);
 	}
-	return rv != 0 ? rv : add(txn, BLX__TXN_PUT, &capacity, 0);
+	return rv != 0 ? rv : add_value(txn, BLX__TXN_PUT, &capacity, mark);
 }
 
 int blx__reserve_txn(const blx_place_model *model, const char *node_name,

@@ -21,6 +21,11 @@ int blx__reserve_guard_node(const char *name, uint64_t revision, struct blx__txn
  * name is invalid, BLX_ENOMEM or BLX_ETOOBIG. */
 int blx__reserve_claim(const struct blx__plan_node *node, const char *name, struct blx__txn *txn);
 
+/* The same, but puts mark. If previous is not NULL, the last claim of the node must have put that
+ * mark, whatever the model has read. */
+int blx__reserve_claim_after(const struct blx__plan_node *node, const char *name,
+	const char *previous, const char *mark, struct blx__txn *txn);
+
 /* Initialises txn with the guards and operations. The caller must finish txn even after an
  * error. node must be in the model. time_ns is the current time. Fails with BLX_EINVAL if a
  * name is invalid, or BLX_ENOMEM. */
