@@ -77,8 +77,13 @@ expect 1 "is damaged; if the others have a majority, remove this member" rotten
 rm -r "$dir/rot/groups/2"
 expect 1 "is missing; if the others have a majority, remove this member" rotten
 expect 1 "the log is read from its start" recover y "${without[@]}" --from "$dir/rot"
-dd if=/dev/zero of="$(find "$dir/rot/wal" -name '*.seg' | sort | head -n 1)" bs=4096 seek=1 conv=notrunc \
-	count="$(($(grep -abo balance "$dir"/rot/wal/*1.seg | tail -n 1 | cut -d: -f1) / 4096 - 1))" status=none
+last_balance=$(grep -l balance "$dir"/rot/wal/*.seg | tail -n 1)
+for segment in "$dir"/rot/wal/*.seg; do # all blocks before the last balance
+	end=$(stat -c %s "$segment")
+	[ "$segment" != "$last_balance" ] || end=$(grep -abo balance "$segment" | tail -n 1 | cut -d: -f1)
+	dd if=/dev/zero of="$segment" bs=4096 seek=1 conv=notrunc count=$((end / 4096 - 1)) status=none
+	[ "$segment" != "$last_balance" ] || break
+done
 expect 1 "group 2 of $last cannot be read" recover y "${without[@]}" --from "$dir/rot"
 expect 5 "--accept-loss" recover y "${without[@]}" --from "$dir/rot" --i-understand
 

@@ -32,8 +32,8 @@ enum blx__wal_step {
 struct blx__wal_keeper {
 	const struct blx__files *files; /* borrowed */
 	const char *dir;                /* borrowed from the wal */
-	size_t segment_size;
-	size_t want; /* minimum size of the next segment */
+	size_t segment_size;            /* the usual size so far; see blx__wal_next_size() */
+	size_t want;                    /* minimum size of the next segment */
 	struct blx__wal_segment next;
 	bool ready;
 	uint64_t oldest; /* the oldest segment on disk */

@@ -307,6 +307,7 @@ static int create(struct blx__wal *wal, const struct names *names, blx_error *er
 	wal->oldest = 1;
 	wal->keeper.oldest = 1;
 	wal->extents.first = 1;
+	wal->want = blx__wal_next_size(wal);
 	if (rv == 0) {
 		rv = write_sync(wal, NULL, error);
 	}
@@ -419,6 +420,7 @@ static int recover(struct blx__wal *wal, const struct names *names, blx_error *e
 	rv = recovery.has_next ? take_next(wal, error) : 0;
 	if (rv == 0) {
 		blx__wal_space_count(wal);
+		wal->want = blx__wal_next_size(wal);
 		rv = keep_settle(wal, error);
 	}
 	return rv;
@@ -460,9 +462,11 @@ static int prepare(struct blx__wal *wal, const struct blx__wal_opts *opts)
 	memcpy(wal->writer.cluster_id, opts->cluster_id, sizeof wal->writer.cluster_id);
 	memcpy(wal->mark.cluster_id, opts->cluster_id, sizeof wal->mark.cluster_id);
 	wal->mark.member_id = opts->member_id;
+	wal->segment_max = size > SEGMENT_SIZE_MIN ? size : SEGMENT_SIZE_MIN;
 	wal->keeper = (struct blx__wal_keeper){.files = opts->env->files,
 		.dir = wal->dir,
-		.segment_size = size > SEGMENT_SIZE_MIN ? size : SEGMENT_SIZE_MIN};
+		.segment_size = wal->segment_max < BLX__WAL_FIRST_SIZE ? wal->segment_max
+								       : BLX__WAL_FIRST_SIZE};
 	wal->want = wal->keeper.segment_size;
 	if (wal->dir == NULL || wal->tails == NULL || wal->loaded == NULL || wal->places == NULL ||
 		wal->writer.groups == NULL) {

@@ -27,10 +27,29 @@ uint64_t blx__wal_reserve(const struct blx__wal *wal)
 	return part < RESERVE_MAX ? part : RESERVE_MAX;
 }
 
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static size_t within_max(const struct blx__wal *wal, uint64_t size)
+{
+	return size < wal->segment_max ? (size_t)size : wal->segment_max;
+}
+
+static bool has_plenty(const struct blx__wal *wal)
+{
+	return wal->free_bytes > FREE_MARGIN + 4 * wal->segment_max;
+}
+
 void blx__wal_space_count(struct blx__wal *wal)
 {
 	bool recycles = wal->oldest < wal->needed && !wal->stuck;
 
+	/* The reserved part follows the usual size, so that size is one that the log has. */
+	wal->keeper.segment_size = within_max(
+		wal, larger(wal->keeper.segment_size,
+			     larger(blx__wal_extents_last(&wal->extents), wal->reserved)));
 	blx__wal_extents_drop(&wal->extents, wal->oldest);
 	wal->live_before = blx__wal_extents_from(&wal->extents, wal->needed);
 	if (wal->needed <= wal->current && wal->current > 0) {
@@ -53,11 +72,6 @@ void blx__wal_space_take(struct blx__wal *wal, size_t size, bool change)
 	blx__wal_space_count(wal);
 }
 
-void blx__wal_set_free(struct blx__wal *wal, uint64_t bytes)
-{
-	wal->free_bytes = bytes;
-}
-
 void blx__wal_set_limit(struct blx__wal *wal, uint64_t bytes)
 {
 	wal->limit = bytes;
@@ -75,7 +89,7 @@ void blx__wal_set_slack(struct blx__wal *wal, uint64_t bytes)
 
 static uint64_t limit_of(const struct blx__wal *wal)
 {
-	return wal->limit != 0 ? wal->limit : LIMIT_SEGMENTS * wal->keeper.segment_size;
+	return wal->limit != 0 ? wal->limit : LIMIT_SEGMENTS * wal->segment_max;
 }
 
 static uint64_t disk_bytes(const struct blx__wal *wal)
@@ -86,6 +100,30 @@ static uint64_t disk_bytes(const struct blx__wal *wal)
 static bool exceeds_capacity(const struct blx__wal *wal, uint64_t bytes)
 {
 	return wal->has_capacity && bytes > wal->capacity;
+}
+
+/* While the disk has much space, each segment has twice the size of the one before, so that a log
+ * with few writes is small. Otherwise the log takes segments of the full size while it can, because
+ * their reserved part is what frees a full disk. */
+size_t blx__wal_next_size(const struct blx__wal *wal)
+{
+	if (has_plenty(wal)) {
+		return within_max(wal,
+			larger(wal->keeper.segment_size, 2 * blx__wal_extents_last(&wal->extents)));
+	}
+	return wal->free_bytes >= wal->segment_max &&
+			       !exceeds_capacity(wal, wal->extents.total + wal->segment_max)
+		       ? wal->segment_max
+		       : wal->keeper.segment_size;
+}
+
+void blx__wal_set_free(struct blx__wal *wal, uint64_t bytes)
+{
+	wal->free_bytes = bytes;
+	if (wal->keeper.segment_size < wal->segment_max && wal->want < blx__wal_next_size(wal)) {
+		wal->want = blx__wal_next_size(wal);
+		blx__wal_advance(wal);
+	}
 }
 
 void blx__wal_set_capacity(struct blx__wal *wal, uint64_t bytes)
@@ -253,6 +291,16 @@ static bool fits(const struct blx__wal *wal, uint64_t need, enum blx__wal_tier t
 	return wal->used + need + kept <= size || begins + need + kept <= wal->reserved;
 }
 
+/* Returns the size that the oldest segment gives without new space. An early one is small. */
+static uint64_t recycled_size(const struct blx__wal *wal)
+{
+	uint64_t size = wal->extents.sizes[0];
+
+	INVARIANT(wal->extents.first == wal->oldest);
+
+	return size < wal->keeper.segment_size ? size : wal->keeper.segment_size;
+}
+
 int blx__wal_admit(struct blx__wal *wal, size_t n, size_t bytes, enum blx__wal_tier tier)
 {
 	uint64_t need = blx__wal_round(
@@ -267,10 +315,10 @@ int blx__wal_admit(struct blx__wal *wal, size_t n, size_t bytes, enum blx__wal_t
 	if (wal->full || (wal->too_large != 0 && whole >= wal->too_large)) {
 		return BLX_ENOSPC;
 	}
-	if (wal->oldest < wal->needed && whole + wal->pending_size <= wal->keeper.segment_size) {
+	if (wal->oldest < wal->needed && whole + wal->pending_size <= recycled_size(wal)) {
 		return 0; /* a segment that is no longer needed will be recycled */
 	}
-	if (wal->free_bytes > FREE_MARGIN + 4 * (whole + wal->keeper.segment_size)) {
+	if (wal->free_bytes > FREE_MARGIN + 4 * (whole + wal->segment_max)) {
 		return 0;
 	}
 	if (wal->want < whole) {

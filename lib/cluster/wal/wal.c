@@ -248,12 +248,15 @@ bool blx__wal_place(struct blx__wal *wal, size_t size, bool *ret_change)
 		*ret_change = true;
 		return true;
 	}
-	wal->want = need > wal->keeper.segment_size ? need : wal->keeper.segment_size;
+	wal->want = blx__wal_next_size(wal);
+	wal->want = need > wal->want ? need : wal->want;
 	return false;
 }
 
 int blx__wal_change(struct blx__wal *wal)
 {
+	int rv;
+
 	PRE(wal->keeper.ready);
 	PRE(wal->batch_next.file == NULL);
 	INVARIANT(wal->keeper.next.seq == wal->current + 1);
@@ -263,8 +266,9 @@ int blx__wal_change(struct blx__wal *wal)
 	wal->keeper.next.file = NULL;
 	wal->keeper.ready = false;
 	wal->current = wal->batch_next.seq;
-	wal->want = wal->keeper.segment_size;
-	return blx__wal_extents_push(&wal->extents, wal->batch_next.size);
+	rv = blx__wal_extents_push(&wal->extents, wal->batch_next.size);
+	wal->want = blx__wal_next_size(wal);
+	return rv;
 }
 
 /* Entries leave the last two blocks to a term and a vote. Otherwise a sole voter whose disk has

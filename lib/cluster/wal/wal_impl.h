@@ -16,6 +16,9 @@
  * write and the time that the requests behind it wait. */
 #define BLX__WAL_BATCH_MAX ((size_t)4 * 1024 * 1024)
 
+/* The size of the first segment of a log, if the disk has much space. */
+#define BLX__WAL_FIRST_SIZE ((size_t)128 * 1024)
+
 /* How far the mark may lag while writes go on. */
 #define BLX__WAL_MARK_MS 1000
 
@@ -48,6 +51,7 @@ struct blx__wal {
 	uint64_t oldest; /* the oldest segment, as the recycler last reported */
 	/* space.c */
 	void (*on_space)(void *data, const blx_error *error);
+	size_t segment_max; /* the size to which keeper.segment_size grows */
 	uint64_t limit;
 	uint64_t slack;
 	uint64_t capacity; /* only if has_capacity */
@@ -114,6 +118,9 @@ int blx__wal_change(struct blx__wal *wal);
 bool blx__wal_place(struct blx__wal *wal, size_t size, bool *ret_change);
 
 /* ---- space.c: the log's disk space, and who may use it ---- */
+
+/* Returns the size that the next segment should have, unless an entry needs a larger one. */
+size_t blx__wal_next_size(const struct blx__wal *wal);
 
 /* Accounts for a batch before it is written. */
 void blx__wal_space_take(struct blx__wal *wal, size_t size, bool change);

@@ -246,6 +246,52 @@ Test(space, a_large_entry_that_has_no_place_stops_no_other, .init = begin, .fini
 
 /* ---- what it takes ---------------------------------------------------------- */
 
+#define KIB(n) ((uint64_t)(n) << 10)
+
+static void begin_with_large_segments(void)
+{
+	world = malloc(sizeof *world);
+	world_init(world, 1);
+	world->segment_size = KIB(1024);
+	world_create(world);
+}
+
+Test(space, the_segments_of_a_new_log_double_up_to_their_size, .init = begin_with_large_segments,
+	.fini = end)
+{
+	static const unsigned totals[] = {128 + 256, 896, 1920, 2944, 3968};
+
+	for (size_t i = 0; i < sizeof totals / sizeof totals[0]; i++) {
+		world_reopen(world);
+		cr_assert_eq(world_stats(world).disk_bytes, KIB(totals[i]), "%zu", i);
+		while (world_stats(world).segments == i + 1) {
+			world_append(world, 0, 1, 30000);
+			fake_run(&world->fake);
+		}
+	}
+	world_close(world);
+}
+
+Test(space, a_new_log_takes_a_full_segment_when_the_disk_gets_small,
+	.init = begin_with_large_segments, .fini = end)
+{
+	blx__wal_set_free(world->wal, KIB(100 * 1024));
+	fake_run(&world->fake);
+	cr_assert_eq(world_stats(world).disk_bytes, KIB(128 + 1024));
+	cr_assert_eq(blx__wal_reserve(world->wal), KIB(256));
+	world_close(world);
+}
+
+Test(space, a_new_log_keeps_space_for_deletes_on_a_disk_that_fills_at_once,
+	.init = begin_with_large_segments, .fini = end)
+{
+	fill_disk();
+	append_until_full();
+	cr_assert_geq(world->count, 25);
+	cr_assert_eq(blx__wal_admit(world->wal, 1, 100, BLX__WAL_TIER_FREES), 0);
+	world_close(world);
+}
+
 Test(space, it_takes_no_more_than_its_limit_while_it_is_compacted, .init = begin, .fini = end)
 {
 	uint64_t limit = 8 * world->segment_size;
