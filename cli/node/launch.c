@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,10 +45,35 @@ static bool is_program(const char *path)
 	return S_ISREG(status.st_mode);
 }
 
+/* Only systemd sets NOTIFY_SOCKET, and uses exactly these words. */
+static bool is_lasting_unit(int argc, char **argv)
+{
+	return (argc == 4 ||
+		       (argc == 5 &&
+			       strncmp(argv[4], "--address-of=", strlen("--address-of=")) == 0)) &&
+	       strcmp(argv[1], "guard") == 0 && strcmp(argv[2], "--run-dir") == 0 &&
+	       getenv("NOTIFY_SOCKET") != NULL;
+}
+
+static void become_guard(char **argv)
+{
+	static const char suffix[] = "-guard";
+	char path[PATH_MAX + sizeof suffix];
+	ssize_t len = readlink("/proc/self/exe", path, PATH_MAX);
+
+	if (len > 0 && len < PATH_MAX) {
+		memcpy(path + len, suffix, sizeof suffix);
+		(void)execv(path, argv);
+	}
+}
+
 void launch_if_asked(int argc, char **argv)
 {
 	char **words;
 
+	if (is_lasting_unit(argc, argv)) {
+		become_guard(argv);
+	}
 	if (argc < 4 || strcmp(argv[1], "guard") != 0 ||
 		(strcmp(argv[2], "--exec") != 0 && strcmp(argv[2], "--find") != 0)) {
 		return;

@@ -7,6 +7,9 @@
  *	blixard guard --find PROGRAM			fails if the program is missing
  *
  * Running units have these command lines, so later releases must keep them.
+ *
+ * As the guard or the keeper of an address, the command becomes blixard-guard, which needs far less
+ * memory. If that program is not beside the command, the command does the same work itself.
  */
 #ifndef BLX_CLI_LAUNCH_H
 #define BLX_CLI_LAUNCH_H

@@ -20,6 +20,7 @@ mkdir -m 755 "$dir/shared"
 debian_install_programs() { # DISK
 	local library
 	install -D "$BLIXARD" "$1/usr/bin/blixard"
+	[ ! -e "$BLIXARD-guard" ] || install -D "$BLIXARD-guard" "$1/usr/bin/blixard-guard"
 	install -D "$AGENTD" "$1/usr/sbin/blixard-agentd"
 	for library in $(ldd "$BLIXARD" "$AGENTD" | awk '$2 == "=>" { print $3 }' | sort -u); do
 		[ -e "$debian$library" ] || install -D -t "$1/usr/lib" "$library"

@@ -5,13 +5,13 @@
 #include "systemd/units/guard/killer.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/notify.h"
 #include "systemd/units/start_permit.h"
 
 #include <dirent.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <sys/stat.h>
-#include <systemd/sd-daemon.h>
 
 /* How often the guard checks whether the time was extended. */
 #define POLL_MS 100
@@ -26,7 +26,7 @@ struct guard {
  * it. This blocks while the manager does not read. */
 static void notify(uint64_t left_ns)
 {
-	(void)sd_notifyf(0, "READY=1\nWATCHDOG_USEC=%" PRIu64 "\nWATCHDOG=1", left_ns / 1000 + 1);
+	blx__notify("READY=1\nWATCHDOG_USEC=%" PRIu64 "\nWATCHDOG=1", left_ns / 1000 + 1);
 }
 
 /* Warns of a unit for which the hardware watchdog is too slow, whenever the list has changed. */

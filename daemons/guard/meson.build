@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+# The linker takes only the files that this program calls, and only their libraries. The test
+# cost-idle fails if they are more than the C library and libmnl.
+guard_exe = executable('blixard-guard', files('guard.c', '../../lib/ops/daemon/journal.c'),
+  include_directories: [inc_public, inc_lib],
+  link_with: [lib_units, lib_os, lib_record, lib_store, lib_api, lib_base],
+  dependencies: [dep_systemd, dep_mnl, dep_uv, dep_jansson, dep_openssl, dep_threads],
+  install: true)
