@@ -4,6 +4,7 @@
 
 doctor.py BLIXARD SITE                 the test; SITE is the program of site.c
 doctor.py BLIXARD SITE --times COUNT   CPU time and peak memory with COUNT services, as medians of five runs
+doctor.py BLIXARD SITE --page PAGE     bounds the heap of the web page's routes; PAGE is the program of page.c
 
 The records have the fields that the leader and the agents of real hosts write.
 """
@@ -141,6 +142,37 @@ def check_bounds():
     return failed
 
 
+# The most bytes of heap for each further service, and a check of the answer. A list needs none, but the heap grows
+# in steps. The board has the name of each service, and the model of placement.
+ROUTES = {
+    'list kind services offset 2000': (100, lambda answer, count: answer['total'] == count and
+                                       answer['rows'][0]['name'] == 's02000'),
+    'list kind services search s0002': (100, lambda answer, _: answer['matched'] == 10),
+    'board': (1600, lambda answer, _: [row[4]['text'][-2:] for row in answer['panels'][4]['rows']] == [' h'] * 20),
+}
+
+
+def heap_of(site, program, route, count):
+    heap, answer = subprocess.run([program, f'unix:{site.folder}/socket', *route.split()],
+                                  stdout=subprocess.PIPE, text=True, check=True).stdout.split('\n', 1)
+    assert ROUTES[route][1](json.loads(answer), count), answer[:2000]
+    return int(heap)
+
+
+def check_page(program):
+    counts = COUNT, 4 * COUNT
+    heaps = []
+    for count in counts:
+        with site_with(running, count) as site:
+            heaps.append([heap_of(site, program, route, count) for route in ROUTES])
+    failed = False
+    for (route, (most, _)), low, high in zip(ROUTES.items(), *heaps):
+        cost = (high - low) / (counts[1] - counts[0])
+        failed |= cost > most
+        print(f'{route}: {high} bytes of heap, {cost:.0f} for each further service; at most {most}')
+    return failed
+
+
 def time_once(site, verb):
     before = site.store()
     seconds, kib = site.run(verb, tool=[SITE, '--']).stdout.split()[-2:]
@@ -157,4 +189,6 @@ def print_times(count):
 
 if __name__ == '__main__':
     os.environ.pop('MALLOC_PERTURB_', None)  # filling memory would be counted
+    if sys.argv[3:4] == ['--page']:
+        sys.exit(check_page(sys.argv[4]))
     sys.exit(print_times(int(sys.argv[4])) if sys.argv[3:4] == ['--times'] else check_bounds())

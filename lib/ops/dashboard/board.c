@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/dashboard/board.h"
 
+#include "core/base/assert.h"
 #include "core/base/c_locale.h"
 #include "core/base/error.h"
 #include "ops/doctor/overview.h"
@@ -70,6 +71,70 @@ static json_t *timeline_of(blx_client *client, const json_t *survey)
 	return timeline;
 }
 
+/* Returns a copy of a service's summary, with the age of its state. Summaries lack most ages, so
+ * that services can share them. */
+static json_t *with_age(const json_t *summary, const blx_list_entry *entry)
+{
+	json_t *service = json_copy((json_t *)summary);
+	blx_record *record = NULL;
+
+	if (entry->value != NULL &&
+		blx_record_create(
+			BLX_RECORD_SERVICE, entry->value, entry->value_len, &record, NULL) == 0 &&
+		blx_record_integer(record, "timestamp") != 0) {
+		(void)json_object_set_new(service, "state_ms",
+			json_integer(blx__utc_now_ms() -
+				     blx_record_integer(record, "timestamp") / 1000000));
+	}
+	blx_record_free(record);
+	return service;
+}
+
+/* Without an answer, the panel shows no ages. */
+static void add_ages(blx_client *client, json_t *services)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = BOARD_PAUSE_MS};
+	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
+	const char *paths[PANEL_ROWS_MAX + 1];
+	json_t *strings = json_array();
+	blx_list *list = NULL;
+	size_t count = 0;
+	const char *name;
+	json_t *summary;
+
+	json_object_foreach(services, name, summary)
+	{
+		(void)json_array_append_new(strings, json_sprintf("/:services/%s", name));
+		paths[count] = json_string_value(json_array_get(strings, count));
+		count++;
+	}
+	if (count > 0 && count == json_array_size(strings) &&
+		blx_get_many(client, paths, count, &opts, &list, NULL) == 0) {
+		void *at = json_object_iter(services);
+
+		for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
+			(void)json_object_iter_set_new(
+				services, at, with_age(json_object_iter_value(at), &entry));
+			at = json_object_iter_next(services, at);
+		}
+	}
+	blx_list_free(list);
+	json_decref(strings);
+}
+
+static void keep_first_services(blx_client *client, json_t *survey, size_t count_max)
+{
+	json_t *first;
+
+	PRE(count_max <= PANEL_ROWS_MAX + 1);
+
+	if (json_is_object(json_object_get(survey, "services"))) {
+		first = blx__panel_first_services(survey, count_max);
+		add_ages(client, first);
+		(void)json_object_set_new(survey, "services", first);
+	}
+}
+
 static json_t *panels_of(blx_client *client, const json_t *survey, const json_t *overview)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = BOARD_PAUSE_MS};
@@ -88,15 +153,15 @@ static json_t *panels_of(blx_client *client, const json_t *survey, const json_t 
 	return panels;
 }
 
-int blx__board_take(blx_client *client, uint32_t timeout_ms, struct board_counts *counts,
-	json_t **ret_board, blx_error *error)
+int blx__board_take(blx_client *client, uint32_t timeout_ms, size_t services_max,
+	struct board_counts *counts, json_t **ret_board, blx_error *error)
 {
 	BLX__C_LOCALE;
 	struct board_counts before = *counts;
 	int64_t now_ms = blx__utc_now_ms();
 	json_t *overview;
 	json_t *survey;
-	int rv = blx__survey_take(client, timeout_ms, SUMMARY_FOR_PANELS, &survey, error);
+	int rv = blx__survey_take(client, timeout_ms, &survey, error);
 
 	if (rv != 0) {
 		return rv;
@@ -104,6 +169,7 @@ int blx__board_take(blx_client *client, uint32_t timeout_ms, struct board_counts
 	*counts = counts_of(survey);
 	counts->time_ms = now_ms;
 	overview = blx__overview_of(survey);
+	keep_first_services(client, survey, services_max + 1);
 	*ret_board = overview == NULL
 			     ? NULL
 			     : json_pack("{s:s++, s:o, s:o}", "title",

@@ -18,8 +18,9 @@ struct board_counts {
 	double requests;
 };
 
-/* Fails only if the member does not answer. Updates counts. */
-int blx__board_take(blx_client *client, uint32_t timeout_ms, struct board_counts *counts,
-	json_t **ret_board, blx_error *error);
+/* Fails only if the member does not answer. Updates counts. The panel of services ends after
+ * services_max + 1 rows, and after PANEL_ROWS_MAX. */
+int blx__board_take(blx_client *client, uint32_t timeout_ms, size_t services_max,
+	struct board_counts *counts, json_t **ret_board, blx_error *error);
 
 #endif

@@ -2,6 +2,7 @@
 #include "core/base/opts.h"
 #include "ops/base/json_text.h"
 #include "ops/dashboard/board.h"
+#include "ops/dashboard/panels.h"
 #include "ops/doctor/scrape.h"
 
 #include <blixard/dashboard.h>
@@ -41,7 +42,7 @@ int blx_dashboard_update(blx_dashboard *dashboard, blx_client *client, uint32_t 
 	if (dashboard == NULL || client == NULL || ret_json == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "update a dashboard: an argument is NULL");
 	}
-	rv = blx__board_take(client, timeout_ms, &dashboard->counts, &board, error);
+	rv = blx__board_take(client, timeout_ms, PANEL_ROWS_MAX, &dashboard->counts, &board, error);
 	if (rv != 0) {
 		return rv;
 	}

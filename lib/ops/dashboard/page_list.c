@@ -2,6 +2,7 @@
 /* Search and paging. Parsing is the main cost, so a record is parsed only if it is on the page, or
  * if its raw text could match. */
 #include "core/base/error.h"
+#include "ops/base/pager.h"
 #include "ops/base/verdicts.h"
 #include "ops/dashboard/page_kind.h"
 
@@ -12,6 +13,7 @@
 #define ROWS_MAX     1000
 #define SEARCH_SIZE  256
 #define TERMS_MAX    8
+#define READ_ENTRIES 512
 
 struct term {
 	const char *field; /* NULL: text is a part of any field. Otherwise all of this one */
@@ -209,26 +211,21 @@ static void add_entry(struct listing *listing, const blx_list_entry *entry)
 
 static int add_records(struct listing *listing, blx_client *client, blx_error *error)
 {
-	blx_list_opts opts = {.size = sizeof opts, .timeout_ms = PAGE_READ_MS};
-	blx_list_entry entry = BLX_LIST_ENTRY_INIT;
-	blx_list *list;
-	int rv = blx_list_children(client, listing->kind->dir, &opts, &list, error);
+	struct pager pager = {.client = client,
+		.dir = listing->kind->dir,
+		.opts = {.size = sizeof pager.opts,
+			.timeout_ms = PAGE_READ_MS,
+			.limit = READ_ENTRIES}};
 
-	if (rv != 0) {
-		return rv;
-	}
 	if (blx__page_kind_has_verdict(listing->kind)) {
 		(void)blx__verdicts_begin(&listing->verdicts, client);
 	}
-	for (size_t i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		if (entry.value != NULL) {
-			listing->total++;
-			add_entry(listing, &entry);
-		}
+	while (blx__pager_next(&pager, error)) {
+		listing->total++;
+		add_entry(listing, &pager.entry);
 	}
 	blx__verdicts_finish(&listing->verdicts);
-	blx_list_free(list);
-	return 0;
+	return blx__pager_finish(&pager, 0);
 }
 
 static int add_described(struct listing *listing, blx_client *client, blx_error *error)

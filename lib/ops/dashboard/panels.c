@@ -207,12 +207,12 @@ static json_t *service_row(const char *name, const json_t *service)
 			service, blx__field_is(service, "verdict", "Idle") ? "detail" : "cause"));
 }
 
-json_t *blx__panel_services(const json_t *survey)
+json_t *blx__panel_first_services(const json_t *survey, size_t count_max)
 {
 	json_t *services = json_object_get(survey, "services");
 	void **sorted = calloc(json_object_size(services) + 1, sizeof *sorted);
 	size_t count = 0;
-	json_t *panel;
+	json_t *first;
 	size_t i;
 	void *at;
 
@@ -224,13 +224,30 @@ json_t *blx__panel_services(const json_t *survey)
 		sorted[count++] = at;
 	}
 	qsort(sorted, count, sizeof *sorted, compare_services);
-	panel = panel_of_records(services, "Services",
-		json_pack("[ssssss]", "NODE", "SERVICE", "STATE", "WANTED", "FOR", "WHY"));
-	for (i = 0; i < count && i <= PANEL_ROWS_MAX; i++) {
-		add_row(panel, service_row(json_object_iter_key(sorted[i]),
-				       json_object_iter_value(sorted[i])));
+	first = json_object();
+	for (i = 0; i < count && i < count_max; i++) {
+		(void)json_object_set_nocheck(
+			first, json_object_iter_key(sorted[i]), json_object_iter_value(sorted[i]));
 	}
 	free(sorted);
+	return first;
+}
+
+json_t *blx__panel_services(const json_t *survey)
+{
+	json_t *first = blx__panel_first_services(survey, PANEL_ROWS_MAX + 1);
+	json_t *panel;
+	void *at;
+
+	if (first == NULL) {
+		return NULL;
+	}
+	panel = panel_of_records(json_object_get(survey, "services"), "Services",
+		json_pack("[ssssss]", "NODE", "SERVICE", "STATE", "WANTED", "FOR", "WHY"));
+	for (at = json_object_iter(first); at != NULL; at = json_object_iter_next(first, at)) {
+		add_row(panel, service_row(json_object_iter_key(at), json_object_iter_value(at)));
+	}
+	json_decref(first);
 	return panel;
 }
 

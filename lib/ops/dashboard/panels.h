@@ -19,6 +19,9 @@ json_t *blx__panel_nodes(const json_t *survey, const blx_place_model *model);
 json_t *blx__panel_services(const json_t *survey);
 json_t *blx__panel_migrations(const json_t *survey);
 
+/* Returns an object with the first services of that panel, in its order. */
+json_t *blx__panel_first_services(const json_t *survey, size_t count_max);
+
 /* Of a timeline (timeline.h), newest first. NULL: the user may not see it. */
 json_t *blx__panel_events(const json_t *timeline);
 

@@ -68,7 +68,7 @@ int blx_doctor_run(
 			BLX_OUTCOME_NONE, error) != 0) {
 		return BLX_EINVAL;
 	}
-	rv = blx__survey_take(client, how.timeout_ms, SUMMARY_FOR_FINDINGS, &survey, error);
+	rv = blx__survey_take(client, how.timeout_ms, &survey, error);
 	if (rv != 0) {
 		return rv;
 	}

@@ -240,8 +240,7 @@ static void derive_data(struct reader *reader, const blx_record *record)
 /* Flags stand for values that would make most summaries differ. */
 static void derive_fields(struct reader *reader, const char *name, const blx_record *record)
 {
-	bool has_age = reader->use == SUMMARY_FOR_PANELS ||
-		       blx_record_integer(record, "state") != blx_record_integer(record, "wanted");
+	bool has_age = blx_record_integer(record, "state") != blx_record_integer(record, "wanted");
 	int64_t since_ns = has_age ? blx_record_integer(record, "timestamp") : 0;
 	bool is_vm = blx_record_integer(record, "vm") == 1;
 

@@ -14,7 +14,6 @@
 
 enum summary_use {
 	SUMMARY_FOR_FINDINGS, /* only a service that is not as wanted has state_ms */
-	SUMMARY_FOR_PANELS,   /* every service has state_ms */
 	SUMMARY_FOR_HOST      /* what a host needs to examine itself, so not every service */
 };
 

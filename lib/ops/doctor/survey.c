@@ -150,7 +150,7 @@ static void add_records(blx_client *client, int kind, const char *dir, json_t *s
 	}
 }
 
-static void add_services(blx_client *client, enum summary_use use, json_t *survey)
+static void add_services(blx_client *client, json_t *survey)
 {
 	blx_error error = BLX_ERROR_INIT;
 	struct verdicts verdicts;
@@ -161,7 +161,8 @@ static void add_services(blx_client *client, enum summary_use use, json_t *surve
 			staleness.age_ms != UINT64_MAX ? json_integer((json_int_t)staleness.age_ms)
 						       : json_null());
 	}
-	if (blx__summaries_read(&verdicts, use, json_object_get(survey, "services"), &error) != 0) {
+	if (blx__summaries_read(&verdicts, SUMMARY_FOR_FINDINGS,
+		    json_object_get(survey, "services"), &error) != 0) {
 		mark_unread(survey, "/:services", &error);
 	}
 	blx__verdicts_finish(&verdicts);
@@ -327,8 +328,7 @@ static bool has_vms(const json_t *survey)
 	return false;
 }
 
-int blx__survey_take(blx_client *client, uint32_t timeout_ms, enum summary_use use,
-	json_t **ret_survey, blx_error *error)
+int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	json_t *survey;
@@ -345,7 +345,7 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, enum summary_use u
 	}
 	add_members(client, json_object_get(survey, "status"), survey);
 	add_records(client, BLX_RECORD_HOST, "/:nodes", survey);
-	add_services(client, use, survey);
+	add_services(client, survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
 	blx__survey_add_served(survey);

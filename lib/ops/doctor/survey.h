@@ -41,8 +41,8 @@
 
 /* Fails only if the status cannot be had. timeout_ms is for that; each other member gets a second.
  */
-int blx__survey_take(blx_client *client, uint32_t timeout_ms, enum summary_use use,
-	json_t **ret_survey, blx_error *error);
+int blx__survey_take(
+	blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error);
 
 /* Has each host examine its unit files. That is too much work to repeat every second. */
 void blx__survey_add_units(blx_client *client, json_t *survey);

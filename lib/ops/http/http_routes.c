@@ -7,6 +7,7 @@
 #include "ops/doctor/overview.h"
 #include "ops/page.inc"
 #include "ops/base/status.h"
+#include "ops/dashboard/panels.h"
 #include "ops/doctor/survey.h"
 #include "ops/base/utc.h"
 
@@ -182,7 +183,7 @@ static struct http_answer answer_status(
 	struct http_answer answer;
 	json_t *survey;
 
-	if (blx__survey_take(client, ASK_MS, SUMMARY_FOR_FINDINGS, &survey, &error) != 0) {
+	if (blx__survey_take(client, ASK_MS, &survey, &error) != 0) {
 		return say_error(&error);
 	}
 	answer = say_json(blx__overview_of(survey));
@@ -211,7 +212,8 @@ static struct http_answer answer_board(
 	json_t *board;
 	char *line;
 
-	if (blx__board_take(client, ASK_MS, &request->counts, &board, &error) != 0) {
+	if (blx__board_take(client, ASK_MS, PANEL_ROWS_MAX, &request->counts, &board, &error) !=
+		0) {
 		return say_error(&error);
 	}
 	line = say_json(board).body;
