@@ -174,6 +174,57 @@ static void assert_failure(int rv, const char *text)
 	cr_assert_not_null(strstr(error.message, text), "%s", error.message);
 }
 
+static unsigned many_started;
+static unsigned many_observed;
+
+static int start_one_of_many(const blx_workload *workload, blx_error *why, void *data)
+{
+	many_started++;
+	return 0;
+}
+
+static int observe_one_of_many(const blx_workload *workload, blx_error *why, void *data)
+{
+	many_observed++;
+	return BLX_WORKLOAD_RUNNING;
+}
+
+static void stop_one_of_many(const blx_workload *workload, void *data)
+{
+}
+
+/* Each pass of the agent that starts something is followed by a poll of all workloads. */
+Test(workload, a_host_that_gets_many_makes_few_passes)
+{
+	enum { MANY = 1000 };
+	blx_testcluster_opts opts = {
+		.size = sizeof opts, .members = 1, .flags = BLX_TESTCLUSTER_VIRTUAL_TIME};
+	blx_driver_opts driver = {.size = sizeof driver,
+		.name = "many",
+		.start = start_one_of_many,
+		.stop = stop_one_of_many,
+		.observe = observe_one_of_many};
+	static const char *const args[] = {"x", NULL};
+
+	OK(blx_testcluster_create(&opts, &cluster, &error));
+	OK(blx_testcluster_client(cluster, BLX_TESTCLUSTER_ALL, NULL, &client, &error));
+	OK(blx_testcluster_sleep(cluster, 2000, &error));
+	for (unsigned i = 0; i < 2 * MANY; i++) {
+		char name[16];
+
+		(void)snprintf(name, sizeof name, "s%u", i % MANY);
+		OK(i < MANY ? blx_workload_define(client, name, "many", args, NULL, 0, &error)
+			    : blx_service_start(client, name, NULL, &error));
+	}
+	OK(blx_testcluster_add_driver(cluster, 1, &driver, &error));
+	for (unsigned ms = 0; many_started < MANY && ms < 5000; ms += 10) {
+		OK(blx_testcluster_sleep(cluster, 10, &error));
+	}
+	cr_assert_eq(many_started, MANY);
+	cr_assert_leq(many_observed / MANY, 15, "%u polls", many_observed);
+	end();
+}
+
 Test(workload, migrates_or_returns_to_its_source)
 {
 	begin(2);

@@ -32,6 +32,12 @@
 /* Interval between the reports that this host is halted. */
 #define REPORT_NS (500 * BLX__NS_PER_MS)
 
+/* A pass of the agent visits each service of this host. So the pause between two passes grows with
+ * their number. Otherwise the work of a mass start would grow with the square of its size. */
+#define PAUSE_EACH_NS UINT64_C(20000)
+#define PAUSE_MIN_NS  (2 * BLX__NS_PER_MS) /* a shorter one is left out */
+#define PAUSE_MAX_NS  (100 * BLX__NS_PER_MS)
+
 /* ---- functions for the agent ----------------------------------------------------- */
 
 static uint64_t op_mono_ns(void *data)
@@ -419,6 +425,23 @@ static void hand_over(struct blx__steward *steward)
 	blx__shutdown_step(&steward->shutdown, &view);
 }
 
+/* Returns whether the agent's pass must wait. The timer then polls again. A renewed lease goes to
+ * the guard at once. */
+static bool defer_pass(struct blx__steward *steward)
+{
+	struct blx__env *env = blx__group_env(steward->group);
+	uint64_t pause_ns = PAUSE_EACH_NS * steward->agent.index.awake_count;
+	uint64_t waited_ns;
+
+	if (pause_ns < PAUSE_MIN_NS || steward->agent.hold_due || steward->agent.ending) {
+		return false;
+	}
+	pause_ns = pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS;
+	waited_ns = blx__group_now_ns(steward->group) - steward->passed_ns;
+	return waited_ns < pause_ns &&
+	       env->ops->timer_start(env, &steward->pause, pause_ns - waited_ns) == 0;
+}
+
 void blx__steward_poll(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
@@ -428,12 +451,13 @@ void blx__steward_poll(struct blx__steward *steward)
 	}
 	take_effect(steward);
 	follow_role(steward);
-	if (steward->agent_due && blx__group_info(group)->caught_up) {
+	if (steward->agent_due && blx__group_info(group)->caught_up && !defer_pass(steward)) {
 		const char *before = blx__env_does(blx__group_env(group), "agent");
 
 		steward->agent_due = false;
 		blx__shutdown_watch(&steward->shutdown);
 		blx__agent_look(&steward->agent);
+		steward->passed_ns = blx__group_now_ns(group);
 		(void)blx__env_does(blx__group_env(group), before);
 	}
 	if (blx__shutdown_is_asked(&steward->shutdown)) {
@@ -469,6 +493,11 @@ void blx__steward_tick(struct blx__steward *steward)
 static void on_wake(struct blx__post *post)
 {
 	blx__steward_poll(post->data);
+}
+
+static void on_pause(struct blx__timer *timer)
+{
+	blx__steward_poll(timer->data);
 }
 
 /* ---- questions from other members ------------------------------------------------ */
@@ -530,6 +559,7 @@ void blx__steward_init(struct blx__steward *steward, struct blx__group *group)
 	blx__buf_init(&steward->body);
 	blx__buf_init(&steward->fault.body);
 	blx__post_init(&steward->wake, on_wake, steward);
+	blx__timer_init(&steward->pause, on_pause, steward);
 }
 
 void blx__steward_begin(struct blx__steward *steward)
@@ -559,6 +589,7 @@ void blx__steward_end(struct blx__steward *steward, void (*cb)(void *data), void
 	PRE(steward->units != NULL);
 	PRE(!steward->agent.ending);
 
+	blx__timer_stop(blx__group_env(steward->group), &steward->pause);
 	blx__agent_end(&steward->agent);
 	steward->units->ops->close(steward->units, cb, data);
 }

@@ -42,6 +42,8 @@ struct blx__steward {
 	struct blx__agent agent;
 	struct blx__shutdown shutdown;
 	struct blx__post wake;
+	struct blx__timer pause; /* runs while a pass of the agent is due, but must wait */
+	uint64_t passed_ns;      /* when its last pass ended */
 
 	/* The host lease. */
 	struct blx__lease_length length;
