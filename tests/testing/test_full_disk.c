@@ -14,7 +14,7 @@
 enum { DISK_BYTES = 4 << 20, SEGMENT_BYTES = 256 << 10, DELETES = 200 };
 enum { VALUE_SIZE = 3000, KEYS_MAX = 2000 };
 
-/* The first two segments of a log are larger. */
+/* The first segment of a log is smaller. A quiet member takes a snapshot after this many blocks. */
 enum { FIRST_BLOCKS = 520 };
 
 static blx_client *client; /* at member 3, whose disk has no bound */

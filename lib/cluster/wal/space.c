@@ -180,6 +180,13 @@ static bool is_at_capacity(const struct blx__wal *wal)
 	return wal->pending_size == 0 || end <= blx__wal_extents_last(&wal->extents);
 }
 
+/* An early segment goes while it is easy to replace. On a full disk it could not grow. */
+static bool oldest_is_outgrown(const struct blx__wal *wal)
+{
+	return wal->oldest < wal->needed && has_plenty(wal) &&
+	       wal->extents.sizes[0] < wal->keeper.segment_size;
+}
+
 /* Updates the recycler, which must be idle. */
 bool blx__wal_keep_plan(struct blx__wal *wal)
 {
@@ -190,7 +197,7 @@ bool blx__wal_keep_plan(struct blx__wal *wal)
 	wal->keeper.want = wal->want;
 	wal->keeper.free_bytes = 0;
 	wal->keeper.excess = disk_bytes(wal) > limit_of(wal) + wal->slack ||
-			     exceeds_capacity(wal, disk_bytes(wal));
+			     exceeds_capacity(wal, disk_bytes(wal)) || oldest_is_outgrown(wal);
 	wal->keeper.is_at_capacity = is_at_capacity(wal);
 	return blx__wal_keeper_plan(&wal->keeper);
 }
