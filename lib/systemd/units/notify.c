@@ -34,7 +34,7 @@ static void send_message(const char *path, const char *message)
 	}
 }
 
-void blx__notify(const char *format, ...)
+void blx__manager_notify(const char *format, ...)
 {
 	const char *path = getenv("NOTIFY_SOCKET");
 	char message[256];

@@ -26,7 +26,7 @@ struct guard {
  * it. This blocks while the manager does not read. */
 static void notify(uint64_t left_ns)
 {
-	blx__notify("READY=1\nWATCHDOG_USEC=%" PRIu64 "\nWATCHDOG=1", left_ns / 1000 + 1);
+	blx__manager_notify("READY=1\nWATCHDOG_USEC=%" PRIu64 "\nWATCHDOG=1", left_ns / 1000 + 1);
 }
 
 /* Warns of a unit for which the hardware watchdog is too slow, whenever the list has changed. */
