@@ -8,6 +8,7 @@
 
 #include <blixard/client.h>
 #include <blixard/error.h>
+#include <blixard/node.h>
 #include <blixard/record.h>
 
 #include <stddef.h>
@@ -17,33 +18,13 @@
 extern "C" {
 #endif
 
-enum blx_leave_step {
-	BLX_LEAVE_DRAIN = 0,    /* the member's services move to other nodes */
-	BLX_LEAVE_TRANSFER = 1, /* another member becomes the leader */
-	BLX_LEAVE_REMOVE = 2
-};
-
-typedef struct blx_leave_opts {
-	size_t size;
-	uint32_t drain_ms;   /* time for its services to move; default 60000 */
-	uint32_t timeout_ms; /* for the steps before the drain, and again for those after it */
-	int force;           /* 1: leave without a drain, and even if the majority is lost */
-	/* Called on the calling thread when an enum blx_leave_step begins. name is that of the
-	 * member. May be NULL. */
-	void (*on_step)(int step, const char *name, void *data);
-	void *data;
-} blx_leave_opts;
-
-#define BLX_LEAVE_OPTS_INIT                                                                        \
-	{                                                                                          \
-		sizeof(blx_leave_opts), 0, 0, 0, NULL, NULL                                        \
-	}
+/* Sets the defaults of the options, which node.h declares. */
 BLX_API void blx_leave_opts_init(blx_leave_opts *opts);
 
 /*
  * Removes the client's member from the cluster for good: drains its node, transfers its leadership,
  * and calls blx_member_remove(). opts may be NULL. A client with several addresses needs
- * only_address.
+ * only_address. For the member in this process, call blx_node_leave(), which the modules have too.
  *
  * BLX_ENOQUORUM: too few of the other voters are connected. BLX_ETIMEOUT in the drain: the member
  * stays, and the drain continues until blx_host_undrain().

@@ -3,9 +3,11 @@
  * A member of a cluster, inside this process.
  *
  * A member's identity is its name, its id, its address and the cluster's id. It is stored
- * in the data directory, which blx_cluster_init() or blx_cluster_join() creates once.
- * blx_node_create() opens the directory and recovers the member's state. blx_node_start()
- * connects the member to its cluster.
+ * in the data directory, which is created once: by blx_node_create() if the options say how, or
+ * before it by blx_cluster_init() or blx_cluster_join(). blx_node_create() opens the directory and
+ * recovers the member's state. blx_node_start() connects the member to its cluster, and
+ * blx_node_ready_wait() waits until it can take work. blx_node_stop() stops it, and
+ * blx_node_leave() removes it from the cluster for good.
  *
  * A member runs on its own thread by default. With BLX_NODE_HOST_LOOP it runs in the host's
  * loop: poll blx_node_fd() for reading for at most blx_node_timeout_ms(), then call
@@ -179,7 +181,18 @@ enum blx_node_flags {
 	 * of other members must be numeric. BLX_NODE_SERVICES, blx_async(), and leases and locks
 	 * that renew themselves need threads, and fail with BLX_EINVAL.
 	 */
-	BLX_NODE_NO_THREADS = 16
+	BLX_NODE_NO_THREADS = 16,
+	/*
+	 * If the data directory has no member, bootstrap a new cluster whose only member this is.
+	 * Set it for one member; the others join by a token. It needs name and address.
+	 *
+	 * A member that has lost its directory must not bootstrap a second cluster. So the
+	 * bootstrap is refused if the file of watermark_path exists. It also listens at the address
+	 * for 2.5 s first, and is refused if a member or client of an earlier cluster connects. If
+	 * the watermark is lost too and no other member reaches this one, nothing shows the earlier
+	 * cluster.
+	 */
+	BLX_NODE_BOOTSTRAP = 32
 };
 
 typedef struct blx_node_opts {
@@ -259,6 +272,22 @@ typedef struct blx_node_opts {
 	 * as "FIRST-LAST". A migration takes one, or two if it copies disks. NULL:
 	 * BLX_MIGRATION_PORTS. */
 	const char *migration_ports;
+
+	/*
+	 * The following fields let blx_node_create() make the data directory if it has no member:
+	 * by token, by bundle, or by BLX_NODE_BOOTSTRAP. Give at most one of the three. Later
+	 * starts take the same options, and only check that the directory is of that member and
+	 * that cluster.
+	 */
+	const char *name; /* of this member; NULL: that of the token, the bundle or the directory */
+	/* "HOST:PORT" at which the other members reach this one. Only for a token and for a
+	 * bootstrap. */
+	const char *address;
+	/* By blx_token_create(): join that cluster, as blx_cluster_join() does. */
+	const char *token;
+	/* A file of blx_cluster_bundle(): become one of the initial members. The file is then
+	 * removed. */
+	const char *bundle;
 } blx_node_opts;
 
 #define BLX_AGENTD_SOCKET   "/run/blixard-agentd/socket"
@@ -269,7 +298,8 @@ typedef struct blx_node_opts {
 #define BLX_NODE_OPTS_INIT                                                                         \
 	{                                                                                          \
 		sizeof(blx_node_opts), NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, NULL, NULL, NULL,    \
-			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL     \
+			NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,    \
+			NULL, NULL, NULL, NULL                                                     \
 	}
 BLX_API void blx_node_opts_init(blx_node_opts *opts);
 #define blx_node_opts_init(opts) BLX_GROWN_INIT(blx_node_opts, BLX_NODE_OPTS_INIT, opts)
@@ -280,6 +310,12 @@ BLX_API void blx_node_opts_init(blx_node_opts *opts);
  *
  * BLX_EINUSE: another process uses the directory. BLX_ECORRUPT: the directory is damaged;
  * the message gives the remedy. BLX_ENOENT: the directory holds no member.
+ *
+ * With a token, a bundle or BLX_NODE_BOOTSTRAP, the first start makes the directory, and may fail
+ * as blx_cluster_join() and blx_cluster_init() do. After a failure or a crash, repeat the call with
+ * the same options. A join that fails never becomes a bootstrap. BLX_ECLUSTER: the directory is of
+ * another member or cluster than the options name, or the bootstrap has found signs of an earlier
+ * cluster.
  *
  * With libblixard the member has all modules. With libblixard-store it has none, whatever else the
  * program links: the next functions choose them (docs/modules.md). BLX_ENOSYS: the flags have
@@ -308,6 +344,17 @@ BLX_API int blx_node_create_with_services(
 BLX_API int blx_node_start(blx_node *node, blx_error *error);
 
 /*
+ * Waits until this member can take work: it has a leader and has caught up, and it votes if it has
+ * joined as a voter. With a driver or BLX_NODE_SERVICES, its node is also registered and has a host
+ * lease. In a rolling restart, wait for this before the next member stops. timeout_ms 0:
+ * BLX_TIMEOUT_DEFAULT_MS.
+ *
+ * BLX_ETIMEOUT: the message says what is missing. BLX_EUNAVAILABLE: the member does not run, or
+ * stops. BLX_EREMOVED. BLX_EINVAL on the loop's thread: read blx_node_state.is_ready there.
+ */
+BLX_API int blx_node_ready_wait(blx_node *node, uint32_t timeout_ms, blx_error *error);
+
+/*
  * Call before a stop of a member with BLX_NODE_SERVICES, until the result is not BLX_EBUSY. Never
  * blocks. In the host's loop, keep calling blx_node_process() in between.
  *
@@ -315,6 +362,13 @@ BLX_API int blx_node_start(blx_node *node, blx_error *error);
  * knows that. They then start elsewhere at once, and not after a failover. This ends after twice
  * their longest stop timeout plus 10 s, or after 3 s without a leader. If the host does not shut
  * down, the result is 0 as soon as systemd has said so, and the services keep running.
+ *
+ * A member with a driver that has BLX_DRIVER_HANDS_OVER always hands over, and takes no work until
+ * its next start. Its stop does that by itself, so call this only to use the member afterwards.
+ * Runs that the cluster has not taken by then, or cannot take for lack of a leader, get stop and
+ * one stop timeout. If the majority depends on this member, it also waits for the workloads of
+ * other members that hand over, or begin to within 3 s. So all workloads can save their state when
+ * all members stop together.
  */
 BLX_API int blx_node_hand_over(blx_node *node, blx_error *error);
 
@@ -324,6 +378,10 @@ BLX_API int blx_node_hand_over(blx_node *node, blx_error *error);
  * timeout_ms (0: 5000), of which the handover may take half. In the host's loop, this call
  * runs the loop until the member has stopped. Must not be called from a callback, nor from a
  * function of blx_async() for this member.
+ *
+ * With a driver that has BLX_DRIVER_HANDS_OVER, the member first hands its workloads over, and
+ * serves all calls meanwhile. That has the limits of blx_node_hand_over(); timeout_ms begins
+ * afterwards.
  *
  * BLX_ETIMEOUT: something did not end in time, such as a write to a disk that does not
  * respond, or a function of blx_async(); the message and the log name it. For everyone else the
@@ -353,6 +411,39 @@ BLX_API int blx_node_stop_begin(blx_node *node, uint32_t timeout_ms, blx_error *
 BLX_API int blx_node_stop_async(
 	blx_node *node, uint32_t timeout_ms, blx_async_cb cb, void *data, blx_error *error);
 
+enum blx_leave_step {
+	BLX_LEAVE_DRAIN = 0,    /* the member's services move to other nodes */
+	BLX_LEAVE_TRANSFER = 1, /* another member becomes the leader */
+	BLX_LEAVE_REMOVE = 2
+};
+
+typedef struct blx_leave_opts {
+	size_t size;
+	uint32_t drain_ms;   /* time for its services to move; default 60000 */
+	uint32_t timeout_ms; /* for the steps before the drain, and again for those after it */
+	int force;           /* 1: leave without a drain, and even if the majority is lost */
+	/* Called on the calling thread when an enum blx_leave_step begins. name is that of the
+	 * member. May be NULL. */
+	void (*on_step)(int step, const char *name, void *data);
+	void *data;
+} blx_leave_opts;
+
+#define BLX_LEAVE_OPTS_INIT                                                                        \
+	{                                                                                          \
+		sizeof(blx_leave_opts), 0, 0, 0, NULL, NULL                                        \
+	}
+
+/*
+ * Removes this member from its cluster for good: drains its node, transfers its leadership, and
+ * calls blx_member_remove(). Stop and free the member afterwards; its data directory is of no
+ * further use. opts may be NULL. The call blocks, so run it by blx_async() from the host's loop.
+ * Repeat it after a failure.
+ *
+ * BLX_ENOQUORUM: too few of the other voters are connected. BLX_ETIMEOUT in the drain: the member
+ * stays, and the drain continues until blx_host_undrain().
+ */
+BLX_API int blx_node_leave(blx_node *node, const blx_leave_opts *opts, blx_error *error);
+
 /* Frees a member, and stops it first if it still runs. NULL is allowed. Must not be called
  * from a callback: the call then does nothing but log an error. */
 BLX_API void blx_node_free(blx_node *node);
@@ -379,13 +470,15 @@ typedef struct blx_node_state {
 	/* The sum of the revisions of this member's other groups. It changes with each write to
 	 * their shards; revision does not. */
 	uint64_t shard_revisions;
+	int is_ready; /* 1: it can take work; see blx_node_ready_wait() */
 } blx_node_state;
 
 #define BLX_NODE_STATE_INIT                                                                        \
 	{                                                                                          \
-		sizeof(blx_node_state), {0}, {0}, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0                     \
+		sizeof(blx_node_state), {0}, {0}, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0                  \
 	}
 BLX_API void blx_node_state_init(blx_node_state *state);
+#define blx_node_state_init(state) BLX_GROWN_INIT(blx_node_state, BLX_NODE_STATE_INIT, state)
 
 /* Returns the member's state. Set ret_state->size first. BLX_EFORK: this is a forked child. */
 BLX_API int blx_node_state_get(blx_node *node, blx_node_state *ret_state);

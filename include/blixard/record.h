@@ -128,6 +128,9 @@ enum blx_record_kind {
 	 *	waiver           enum blx_waiver: whether its owner may run it without a host lease
 	 *	node_maintenance boolean: the owner's node is in maintenance
 	 *	moved_from       the node that it had to leave, for blx_host_restore(); empty: none
+	 *	start_reason     enum blx_workload_reason: why the owner of a workload has got it,
+	 *	                 unless by a migration
+	 *	start_from       the node that had that workload before; empty: none
 	 *	left             list of nodes that a shared service left and that have not
 	 *	                 confirmed its stop
 	 *	vm               boolean: the leader derives this service from the VM of the same

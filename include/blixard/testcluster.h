@@ -78,8 +78,8 @@ BLX_API int blx_testcluster_client(blx_testcluster *cluster, uint32_t member,
 /*
  * Gives a member a driver like blx_node_add_driver(), also for its restarts. Its node has 8 CPUs
  * and 16 GiB. When the member is killed or freed, the driver gets lease_lost and stop for each run,
- * and the run is gone. In real time, call blx_workload_lease_ms() only in the driver's callbacks.
- * BLX_ECONNECT: the member does not run.
+ * then finish, and the run is gone. In real time, call blx_workload_lease_ms() only in the driver's
+ * callbacks; any thread may call blx_workload_report(). BLX_ECONNECT: the member does not run.
  */
 BLX_API int blx_testcluster_add_driver(
 	blx_testcluster *cluster, uint32_t member, const blx_driver_opts *opts, blx_error *error);
@@ -109,8 +109,9 @@ BLX_API int blx_testcluster_heal(blx_testcluster *cluster, blx_error *error);
 BLX_API int blx_testcluster_pause(
 	blx_testcluster *cluster, uint32_t member, uint32_t ms, blx_error *error);
 
-/* Stops the member gracefully, like SIGTERM: a leader hands over first. Waits until the member has
- * ended, and callbacks fire meanwhile. Does nothing if the member is down. */
+/* Stops the member gracefully, like SIGTERM: as blx_node_stop() does. Waits until the member has
+ * ended, and callbacks fire meanwhile. Does nothing if the member is down. With
+ * BLX_TESTCLUSTER_ALL, all members stop together. */
 BLX_API int blx_testcluster_stop(blx_testcluster *cluster, uint32_t member, blx_error *error);
 
 /* Ends the member's process, like SIGKILL. Its connections are reset. member may be

@@ -35,6 +35,7 @@
 #include <blixard/error.h>
 #include <blixard/node.h>
 #include <blixard/service.h>
+#include <blixard/txn.h>
 
 #include <stddef.h>
 #include <stdint.h>
@@ -43,10 +44,26 @@
 extern "C" {
 #endif
 
+/* Why a run starts or stops. No reason proves that the previous run has saved its state. */
+enum blx_workload_reason {
+	BLX_WORKLOAD_BY_UNKNOWN = 0, /* such as a start at a cluster version below 5 */
+	BLX_WORKLOAD_BY_REQUEST = 1, /* the workload was started, stopped or removed */
+	/* The node stays the same: after a failure, a crash of the process, or by request. */
+	BLX_WORKLOAD_BY_RESTART = 2,
+	BLX_WORKLOAD_BY_MIGRATION = 3, /* also by a drain, and when a migration rolls back */
+	/* The workload stops first, and gets its next node afterwards: mostly because the member of
+	 * its node stops. */
+	BLX_WORKLOAD_BY_HAND_OVER = 4,
+	/* Only for a start: the previous node is lost, or the workload failed too often there. */
+	BLX_WORKLOAD_BY_FAILOVER = 5,
+	BLX_WORKLOAD_BY_LEASE_LOSS = 6 /* only for a stop, after lease_lost */
+};
+
 /*
- * One run of a workload. All callbacks of the run get the same pointer. Any thread may read it from
- * start until the run has ended, or until blx_node_free() if the member stops first. can_accept
- * gets one that is borrowed until return, without a token and a lease.
+ * One run of a workload. All callbacks of the run get the same pointer. Any thread may use it from
+ * start until the run has ended, or until finish returns if the driver has that callback. If the
+ * member stops first, the pointer is valid until blx_node_free(). can_accept gets one that is
+ * borrowed until return, without a token and a lease.
  */
 typedef struct blx_workload {
 	size_t size;
@@ -55,13 +72,22 @@ typedef struct blx_workload {
 	uint64_t token;          /* the fencing token: "epoch" in the record of the service */
 	uint32_t stop_timeout_ms;
 	const void *lease; /* private to the library */
+	void *data;        /* of blx_workload_set_data(); NULL at first */
+	const char *node;  /* the name of this member */
+	/* The node of the previous run, after a migration, a handover or a failover. Else NULL. */
+	const char *from;
+	int start_reason; /* enum blx_workload_reason */
+	/* The next two fields are set before stop is called. Read them in stop, or after it. */
+	int stop_reason; /* enum blx_workload_reason */
+	const char *to;  /* the node of the next run, if it is chosen already. Else NULL. */
 } blx_workload;
 
 #define BLX_WORKLOAD_INIT                                                                          \
 	{                                                                                          \
-		sizeof(blx_workload), NULL, NULL, 0, 0, NULL                                       \
+		sizeof(blx_workload), NULL, NULL, 0, 0, NULL, NULL, NULL, NULL, 0, 0, NULL         \
 	}
 BLX_API void blx_workload_init(blx_workload *workload);
+#define blx_workload_init(workload) BLX_GROWN_INIT(blx_workload, BLX_WORKLOAD_INIT, workload)
 
 enum blx_workload_state {
 	BLX_WORKLOAD_STOPPED = 0,
@@ -70,6 +96,29 @@ enum blx_workload_state {
 	/* It runs, but should get no requests now; why->message may say why. A start with wait and
 	 * a migration to this member end only when it is BLX_WORKLOAD_RUNNING. */
 	BLX_WORKLOAD_NOT_READY = 3
+};
+
+/* A new driver should set all three. */
+enum blx_driver_flags {
+	/* The driver calls blx_workload_report() when the state of a run changes, and has no
+	 * observe. The library makes no call for a run in which nothing happens. */
+	BLX_DRIVER_REPORTS = 1,
+	/*
+	 * Each stop of the member begins with a handover, as by blx_node_hand_over(): the runs get
+	 * stop while they have their leases and the member's handle works, and other nodes start
+	 * them at once. That moves all that the node runs, also its services and the workloads of
+	 * its other drivers. Without the flag, a stop of the member is like a crash for its
+	 * workloads.
+	 */
+	BLX_DRIVER_HANDS_OVER = 2,
+	/*
+	 * A run that has not ended within its stop timeout after stop loses its lease, and gets
+	 * lease_lost. Twice the stop timeout after a loss of its lease, the cluster takes the run
+	 * for stopped, and may start the workload on another node. This member starts it again only
+	 * after the run has ended. Without the flag, the cluster waits for the end while the member
+	 * runs.
+	 */
+	BLX_DRIVER_STOP_DEADLINE = 4
 };
 
 /* A callback that returns a negative enum blx_code may write the cause to why->message, in ASCII.
@@ -89,20 +138,26 @@ typedef struct blx_driver_opts {
 	/* Returns an enum blx_workload_state, or a negative code if the run has failed. It is
 	 * polled every 100 ms, and every 10 ms during a start or stop. BLX_WORKLOAD_STOPPED and a
 	 * code end the run, so nothing of it may be left. NULL: start and stop are done when they
-	 * return. */
+	 * return, unless the driver has BLX_DRIVER_REPORTS. */
 	int (*observe)(const blx_workload *workload, blx_error *why, void *data);
-	/* Says that the lease has expired, or that the member stops: the run must end now, without
-	 * tidying shared resources. stop follows, unless it was called. A member that stops does
-	 * not wait for the end, so drain its node first. May be NULL. */
+	/* Says that the lease is lost, or that the member stops and does not wait for the run: the
+	 * run must end now, without tidying shared resources. stop follows, unless it was called.
+	 * May be NULL. */
 	void (*lease_lost)(const blx_workload *workload, void *data);
 	void *data; /* must stay valid until the member is freed */
+	/* The last callback of each run whose start has succeeded: free workload->data here. It
+	 * follows the end of the run. If the member stops first, blx_node_free() calls it on its
+	 * own thread, when the member's handle is gone. May be NULL. */
+	void (*finish)(const blx_workload *workload, void *data);
+	uint32_t flags; /* enum blx_driver_flags */
 } blx_driver_opts;
 
 #define BLX_DRIVER_OPTS_INIT                                                                       \
 	{                                                                                          \
-		sizeof(blx_driver_opts), NULL, NULL, NULL, NULL, NULL, NULL, NULL                  \
+		sizeof(blx_driver_opts), NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 0         \
 	}
 BLX_API void blx_driver_opts_init(blx_driver_opts *opts);
+#define blx_driver_opts_init(opts) BLX_GROWN_INIT(blx_driver_opts, BLX_DRIVER_OPTS_INIT, opts)
 
 /*
  * Gives a member a driver, between blx_node_create() and blx_node_start(). opts is copied. The
@@ -118,6 +173,37 @@ BLX_API int blx_node_add_driver(blx_node *node, const blx_driver_opts *opts, blx
  * workload must do nothing. UINT32_MAX: it needs none, because it stays (stay.h). The call reads
  * the clock and one variable, on any thread. */
 BLX_API uint32_t blx_workload_lease_ms(const blx_workload *workload);
+
+/* Sets workload->data, a pointer of the program for this run. Call it in start, before another
+ * thread knows the run. */
+BLX_API void blx_workload_set_data(const blx_workload *workload, void *data);
+
+/*
+ * Reports the state of a run whose driver has BLX_DRIVER_REPORTS. Never blocks, and may be called
+ * from any thread and from callbacks. A run is BLX_WORKLOAD_STARTING until its first report.
+ *
+ * state is an enum blx_workload_state, or a negative code if the run has failed. why is the cause
+ * of a failure or of BLX_WORKLOAD_NOT_READY, in ASCII; it is copied, and may be NULL.
+ * BLX_WORKLOAD_STOPPED and a code end the run, so nothing of it may be left. The library may then
+ * call finish and free the run at any moment, and ignores further reports. A stop that crosses such
+ * a report is still called.
+ *
+ * BLX_EINVAL: workload is not a run, its driver lacks the flag, or state is unknown.
+ */
+BLX_API int blx_workload_report(
+	const blx_workload *workload, int state, const char *why, blx_error *error);
+
+/*
+ * Adds a guard that the node of this run still owns the workload, with the run's token. The guard
+ * holds while the run starts, runs and stops, so it also protects the last save. It fails once the
+ * cluster takes the workload for stopped, or has given it to another owner. It does not tell apart
+ * two runs with the same token. The call reads only name, node and token, so a copy of these fields
+ * serves too.
+ *
+ * The guard counts as one group with four of blx_txn_if_fields(). BLX_EINVAL: workload has no
+ * token.
+ */
+BLX_API int blx_txn_if_owner(blx_txn *txn, const blx_workload *workload);
 
 #ifdef __cplusplus
 }

@@ -7,7 +7,7 @@ ops_sources += files('command/child.c', 'command/child_limit.c', 'command/comman
 ops_sources += files('logs/job_logs.c', 'logs/logs.c')
 ops_sources += files('bench/disk.c', 'bench/load.c', 'bench/times.c')
 ops_sources += files('admin/delete.c', 'admin/host_set.c', 'admin/leave.c', 'admin/region_wait.c',
-  'admin/as_wanted.c', 'admin/service_patch.c')
+  '../client/kit/leave.c', 'admin/as_wanted.c', 'admin/service_patch.c')
 ops_sources += files('history/event.c', 'history/search.c', 'history/trace.c')
 ops_sources += files('daemon/await_host.c', 'daemon/config.c', 'daemon/daemon.c', 'daemon/journal.c')
 ops_sources += files('daemon/notify.c', 'daemon/recorder.c', 'daemon/temporary.c', 'daemon/trim.c', 'daemon/watchdog.c')

@@ -200,7 +200,7 @@ Test(stop, a_stopped_member_is_down_and_another_leads_without_an_election_timeou
 	cr_assert_lt(rig_now_ms() - began_ms, RIG_ELECTION_MS);
 	cr_assert_eq(blx_testcluster_client(cluster, old, NULL, &client, &error), BLX_ECONNECT);
 	OK(blx_testcluster_stop(cluster, old, &error));
-	cr_assert_eq(blx_testcluster_stop(cluster, ALL, &error), BLX_EINVAL);
+	cr_assert_eq(blx_testcluster_stop(cluster, 4, &error), BLX_EINVAL);
 	OK(blx_testcluster_restart(cluster, old, &error));
 	OK(rig_put(rig_open(old), "/k", "v"));
 	rig_end();

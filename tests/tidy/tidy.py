@@ -22,7 +22,7 @@ ONLY_IN = {"raft.h": ("cluster/raft",), "cluster/raft/libraft.h": ("cluster/raft
 # libblixard-ops has its own copy of these.
 STATELESS = {f"core/base/{name}.h" for name in (
     "assert", "backoff", "base64", "c_locale", "clock", "disk_format", "error", "hex", "list", "opts", "redact",
-    "shorten", "spelling/near", "time")}
+    "shorten", "spelling/near", "time")} | {"client/kit/leave.h"}
 # These have or include struct blx__group, so no other header may pass them on.
 GROUP_STATE = re.compile(r"cluster/group/[\w/]*impl\.h")
 LIBRAFT = "lib/cluster/raft/libraft.h"  # The only file that includes <raft.h>
@@ -159,7 +159,7 @@ def check_own_include(path, line, layer, name, layers):
         fault(path, line, f'{layer}/ includes "{name}", which stands above it')
     elif layer == "ops" and other != "ops" and name not in STATELESS:
         fault(path, line, f'ops/ has only public calls and helpers without state, not "{name}"')
-    elif other in CLIENT and layer not in CLIENT | WITH_CLIENT:
+    elif other in CLIENT and layer not in CLIENT | WITH_CLIENT | {"ops"}:
         fault(path, line, f'{layer}/ is of the member and includes "{name}", which is for clients')
     elif layer in PURE and other not in PURE | {"core/base"}:
         fault(path, line, f'{layer}/ is pure and includes "{name}"')

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 lib_kit = static_library('blx-kit',
   files(
-    'acl.c', 'await.c', 'cache.c', 'change.c', 'deadline.c', 'config.c', 'lease.c', 'guarded.c', 'load.c', 'lock.c',
+    'acl.c', 'await.c', 'cache.c', 'change.c', 'deadline.c', 'config.c', 'lease.c', 'leave.c', 'guarded.c', 'load.c', 'lock.c',
     'lock_queue.c', 'lock_watch.c', 'ready.c', 'record_store.c', 'shard.c', 'status.c', 'stop.c',
     'token.c', 'trigger.c', 'trigger_mark.c', 'verdict.c'),
   dependencies: [dep_jansson, dep_threads],

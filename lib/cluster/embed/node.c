@@ -5,6 +5,7 @@
  */
 #include "cluster/embed/node.h"
 
+#include "cluster/embed/first_start.h"
 #include "cluster/embed/founders.h"
 #include "cluster/embed/local.h"
 #include "cluster/member/node.h"
@@ -28,11 +29,9 @@ void(blx_node_opts_init)(blx_node_opts *opts)
 	blx__opts_init_first(opts, offsetof(blx_node_opts, watermark_path));
 }
 
-void blx_node_state_init(blx_node_state *state)
+void(blx_node_state_init)(blx_node_state *state)
 {
-	if (state != NULL) {
-		*state = (blx_node_state)BLX_NODE_STATE_INIT;
-	}
+	blx__opts_init_first(state, offsetof(blx_node_state, is_ready));
 }
 
 static void on_change(void *data)
@@ -146,7 +145,7 @@ static int flags_check(const struct blx__node_kind *kind, uint32_t flags, blx_er
 	}
 	return blx__flags_check(flags,
 		BLX_NODE_HOST_LOOP | BLX_NODE_INSECURE_TRANSPORT | BLX_NODE_LEASE_READS |
-			BLX_NODE_SERVICES | BLX_NODE_NO_THREADS,
+			BLX_NODE_SERVICES | BLX_NODE_NO_THREADS | BLX_NODE_BOOTSTRAP,
 		"blx_node_opts", BLX_OUTCOME_NONE, error);
 }
 
@@ -255,6 +254,7 @@ int blx__api_node_create(const struct blx__node_kind *kind, const blx_node_opts 
 			error, BLX_EINVAL, "create a member: no data directory given");
 	}
 	rv = blx__sqlite_check((opts.flags & BLX_NODE_NO_THREADS) == 0, error);
+	rv = rv != 0 ? rv : blx__first_start(&opts, error);
 	if (rv != 0) {
 		return rv;
 	}
@@ -308,6 +308,7 @@ int blx_node_state_get(blx_node *node, blx_node_state *ret_state)
 	state.is_caught_up = view.is_caught_up;
 	state.is_failed = view.is_failed;
 	state.is_removed = view.is_removed;
+	state.is_ready = blx__api_node_runs(node) && blx__node_lack(node->node) == NULL;
 	BLX__OUT(ret_state, &state);
 	return 0;
 }

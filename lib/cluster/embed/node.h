@@ -40,7 +40,8 @@ struct blx_node {
 
 	pthread_mutex_t lock; /* for the fields below; never held while the loop runs */
 	pthread_cond_t moved; /* signaled when one of them has changed; uses the monotonic clock */
-	enum blx__phase phase;
+	_Atomic enum blx__phase phase; /* blx__api_node_runs() reads it without the lock */
+	bool hands_over; /* its stop begins with a handover; set before stop_post is posted */
 	bool looping;    /* a thread is running the host's loop */
 	bool has_thread; /* the node has its own thread, which must be joined */
 	bool shut;       /* the member has finished its shutdown, or abandoned it */
@@ -75,6 +76,9 @@ void blx__api_node_init(blx_node *node);
 
 /* Frees a node that has nothing running. */
 void blx__api_node_release(blx_node *node);
+
+/* Returns whether the member was started, and its stop has not begun. */
+bool blx__api_node_runs(const blx_node *node);
 
 bool blx__api_node_forked(const blx_node *node);
 

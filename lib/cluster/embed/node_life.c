@@ -22,6 +22,9 @@
 /* Interval between checks whether the functions of blx_async() have returned. */
 #define TASKS_STEP_MS 2
 
+/* Interval between checks whether the workloads are handed over. */
+#define HAND_OVER_STEP_MS 20
+
 /* All members that did not stop in time. The list keeps them reachable for leak checkers. */
 static pthread_mutex_t left_lock = PTHREAD_MUTEX_INITIALIZER;
 static blx_node *left_nodes; /* under left_lock */
@@ -61,6 +64,11 @@ static void leave(blx_node *node)
 	node->left_next = left_nodes;
 	left_nodes = node;
 	(void)pthread_mutex_unlock(&left_lock);
+}
+
+bool blx__api_node_runs(const blx_node *node)
+{
+	return node->phase == BLX__PHASE_RUNNING;
 }
 
 bool blx__api_node_forked(const blx_node *node)
@@ -278,21 +286,41 @@ static void on_tasks_timer(struct blx__timer *timer)
 	on_shut(timer->data);
 }
 
-static void on_stop_post(struct blx__post *post)
+static void close_tasks(blx_node *node)
 {
-	blx_node *node = post->data;
+	blx__tasks_close(&node->client->tasks);
+	blx__uv_env_spare_fds(node->env, false);
+}
+
+static void shut(void *data)
+{
+	blx_node *node = data;
 	uint64_t tasks_ms = (uint64_t)node->stop_timeout_ms + STOP_GRACE_MS / 2;
 
+	close_tasks(node);
 	node->tasks_until_ns = blx__mono_ns(node->env) + tasks_ms * BLX__NS_PER_MS;
 	blx__timer_init(&node->tasks_timer, on_tasks_timer, node);
 	blx__node_shut(node->node, node->stop_timeout_ms, on_shut, node);
 }
 
-/* Call with the lock held. */
+static void on_stop_post(struct blx__post *post)
+{
+	blx_node *node = post->data;
+
+	if (node->hands_over) {
+		blx__node_hand_over(node->node, shut, node);
+	} else {
+		shut(node);
+	}
+}
+
+/* Call with the lock held. Workloads that are handed over may need blx_async() to save. */
 static void stop_begin(blx_node *node, uint32_t timeout_ms)
 {
-	blx__tasks_close(&node->client->tasks);
-	blx__uv_env_spare_fds(node->env, false);
+	node->hands_over = blx__api_node_runs(node) && blx__node_stop_hands_over(node->node);
+	if (!node->hands_over) {
+		close_tasks(node);
+	}
 	node->phase = BLX__PHASE_STOPPING;
 	node->stop_timeout_ms = timeout_ms != 0 ? timeout_ms : STOP_TIMEOUT_MS;
 	blx__post_init(&node->stop_post, on_stop_post, node);
@@ -424,10 +452,21 @@ static void leave_tasks(blx_node *node)
 	(void)pthread_mutex_lock(&node->lock);
 }
 
+/* Call with the lock held; releases it meanwhile. The wait ends also if the loop is blocked. */
+static void wait_handed_over(blx_node *node)
+{
+	while (blx__node_stop_hands_over(node->node) && blx__node_hands_over(node->node)) {
+		struct timespec until = blx__deadline_in(HAND_OVER_STEP_MS);
+
+		(void)pthread_cond_timedwait(&node->moved, &node->lock, &until);
+	}
+	close_tasks(node);
+}
+
 /* Call with the lock held. */
 static int stop(blx_node *node, uint32_t timeout_ms, blx_error *error)
 {
-	struct timespec until = deadline_of(timeout_ms);
+	struct timespec until;
 
 	if (node->told) {
 		return blx__error_set(error, BLX_EINVAL, "stop a member: it was stopped already");
@@ -435,6 +474,10 @@ static int stop(blx_node *node, uint32_t timeout_ms, blx_error *error)
 	if (node->phase < BLX__PHASE_STOPPING) {
 		stop_begin(node, timeout_ms);
 	}
+	if (node->phase == BLX__PHASE_STOPPING && node->has_thread && node->hands_over) {
+		wait_handed_over(node);
+	}
+	until = deadline_of(timeout_ms);
 	if (node->phase == BLX__PHASE_STOPPING && !node->has_thread) {
 		run_until_shut(node, &until);
 	}

@@ -348,10 +348,40 @@ bool blx__node_hands_over(struct blx__node *node)
 	return waits;
 }
 
+bool blx__node_stop_hands_over(struct blx__node *node)
+{
+	blx__modules_foreach (module, node) {
+		if (module->ops->stop_hands_over != NULL && module->ops->stop_hands_over(module)) {
+			return blx__node_failed(node, NULL) == 0;
+		}
+	}
+	return false;
+}
+
+static void on_hand_step(struct blx__timer *timer)
+{
+	struct blx__node *node = timer->data;
+
+	if (!blx__node_stop_hands_over(node) || !blx__node_hands_over(node) ||
+		blx__timer_start_ms(node->env, &node->hand_timer, SHUT_STEP_MS) != 0) {
+		node->shut_cb(node->shut_data);
+	}
+}
+
+void blx__node_hand_over(struct blx__node *node, void (*cb)(void *data), void *data)
+{
+	PRE(node->shut_cb == NULL);
+
+	node->shut_cb = cb;
+	node->shut_data = data;
+	on_hand_step(&node->hand_timer);
+}
+
 void blx__node_shut(struct blx__node *node, uint32_t timeout_ms, void (*cb)(void *data), void *data)
 {
 	PRE(cb != NULL);
 
+	blx__timer_stop(node->env, &node->hand_timer);
 	blx__group_refuse_writes(node->group);
 	node->shut_cb = cb;
 	node->shut_data = data;
@@ -369,6 +399,7 @@ void blx__node_shut(struct blx__node *node, uint32_t timeout_ms, void (*cb)(void
 void blx__node_end_init(struct blx__node *node)
 {
 	blx__post_init(&node->fail_post, on_fail_post, node);
+	blx__timer_init(&node->hand_timer, on_hand_step, node);
 	blx__timer_init(&node->shut_timer, on_shut_step, node);
 	blx__timer_init(&node->left_timer, on_shut_deadline, node);
 	blx_error_init(&node->left_why);

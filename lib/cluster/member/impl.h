@@ -100,6 +100,7 @@ struct blx__node {
 	bool peers_closed; /* closed, or closing */
 	blx_error failure; /* under view_lock */
 	struct blx__post fail_post;
+	struct blx__timer hand_timer; /* polls the handover, which ends with shut_cb too */
 	struct blx__timer shut_timer;
 	int shut_step; /* enum shut_step in end.c */
 	uint32_t shut_timeout_ms;
@@ -115,6 +116,7 @@ struct blx__node {
 
 	pthread_mutex_t view_lock;
 	struct blx__node_view view; /* ANY THREAD, under view_lock */
+	const char *lack;           /* likewise; see blx__node_lack() */
 };
 
 static inline struct blx__node *blx__node_of(struct blx__shards *shards)
@@ -124,6 +126,9 @@ static inline struct blx__node *blx__node_of(struct blx__shards *shards)
 
 /* Checks raft after anything may have changed it, and acts on the changes. */
 void blx__node_poll(struct blx__node *node);
+
+/* Call on each tick. */
+void blx__node_note_lack(struct blx__node *node);
 
 /* Prepares failure and shutdown, which may happen from here on. */
 void blx__node_end_init(struct blx__node *node);

@@ -151,6 +151,7 @@ static int node_init(struct blx__node *node, const struct blx__node_opts *opts)
 	blx__desk_init(&node->system.desk, &blx__node_desk_ops, opts->env, node->identity.name);
 	node->system.desk.tally = &node->tally;
 	blx__timer_init(&node->tick, on_tick, node);
+	node->lack = "it has no leader";
 	blx__node_end_init(node);
 	shards_init(node);
 	blx__turns_init(&node->turns, opts->env, blx__node_answer, node);
@@ -347,6 +348,7 @@ static void on_tick(struct blx__timer *timer)
 			module->ops->tick(module);
 		}
 	}
+	blx__node_note_lack(node);
 	if (!node->has_scheduler) {
 		blx__scheduling_tick(&node->scheduling, &node->shards);
 	}

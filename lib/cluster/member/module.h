@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct blx__drain_calls;
 struct blx__module;
 struct blx__node;
 struct json_t;
@@ -32,6 +33,7 @@ struct blx__module_ops {
 	bool has_scheduler;
 	const struct blx__module_operation *operations;
 	size_t operations_count;
+	const struct blx__drain_calls *drain_calls; /* client/kit/leave.h */
 
 	void (*tick)(struct blx__module *module);
 	/* After entries were applied, or the leader has changed. */
@@ -40,7 +42,11 @@ struct blx__module_ops {
 	void (*metrics)(struct blx__module *module, struct blx__metrics *out);
 	/* On the leader of a demoted cluster: whether no host runs an exclusive workload. */
 	bool (*is_halted)(struct blx__module *module);
+	/* As blx__node_lack(), on each tick. */
+	const char *(*lack)(struct blx__module *module);
 
+	/* ANY THREAD: as blx__node_stop_hands_over(). */
+	bool (*stop_hands_over)(struct blx__module *module);
 	/* ANY THREAD: as blx__node_hands_over(). */
 	bool (*delays_stop)(struct blx__module *module, uint64_t now_ns);
 	/* Starts no further work. Returns false if it has stopped at once; otherwise calls cb. */
@@ -63,6 +69,9 @@ void blx__node_add_module(struct blx__node *node, struct blx__module *module);
 /* Returns the module that has this table. NULL: none. */
 struct blx__module *blx__node_find_module(
 	struct blx__node *node, const struct blx__module_ops *ops);
+
+/* ANY THREAD: returns the calls that drain the member's node. NULL: no module makes it a node. */
+const struct blx__drain_calls *blx__node_drain_calls(struct blx__node *node);
 
 /* Returns the system group, which has the records of nodes. */
 struct blx__group *blx__node_group(struct blx__node *node);

@@ -32,6 +32,16 @@ struct blx__module *blx__node_find_module(struct blx__node *node, const struct b
 	return NULL;
 }
 
+const struct blx__drain_calls *blx__node_drain_calls(struct blx__node *node)
+{
+	blx__modules_foreach (module, node) {
+		if (module->ops->drain_calls != NULL) {
+			return module->ops->drain_calls;
+		}
+	}
+	return NULL;
+}
+
 struct blx__group *blx__node_group(struct blx__node *node)
 {
 	return node->group;

@@ -9,6 +9,8 @@
 #include "core/base/log.h"
 #include "cluster/member/impl.h"
 #include "cluster/group/own_write.h"
+#include "store/kv/path.h"
+#include "store/record/table/fields.h"
 #include "cluster/serve/forward.h"
 
 #include <stddef.h>
@@ -85,6 +87,55 @@ void blx__node_view(struct blx__node *node, struct blx__node_view *ret_view)
 {
 	(void)pthread_mutex_lock(&node->view_lock);
 	*ret_view = node->view;
+	(void)pthread_mutex_unlock(&node->view_lock);
+}
+
+/* ---- readiness ------------------------------------------------------------------- */
+
+const char *blx__node_lack(struct blx__node *node)
+{
+	const char *lack;
+
+	(void)pthread_mutex_lock(&node->view_lock);
+	lack = node->view.is_failed ? "it has failed" : node->lack;
+	(void)pthread_mutex_unlock(&node->view_lock);
+	return lack;
+}
+
+/* The token of a voter stays until the promotion. */
+static bool awaits_promotion(struct blx__group *group)
+{
+	const struct blx__record *of = blx__record_of(BLX_RECORD_TOKEN);
+	struct blx__key key;
+
+	return !blx__group_is_voter(group) &&
+	       blx__key_child(of->what, of->dir, blx__group_own_name(group), &key, NULL) == 0 &&
+	       blx__tree_get(blx__group_inside(group).tree, key.bytes, key.len) != NULL;
+}
+
+static const char *find_lack(struct blx__node *node)
+{
+	const struct blx__group_info *info = blx__group_info(node->group);
+	const char *lack = info->removed                         ? "it was removed from its cluster"
+			   : !blx__group_has_leader(node->group) ? "it has no leader"
+			   : !info->caught_up              ? "it has not caught up with its leader"
+			   : awaits_promotion(node->group) ? "it is not a voter yet"
+							   : NULL;
+
+	blx__modules_foreach (module, node) {
+		if (lack == NULL && module->ops->lack != NULL) {
+			lack = module->ops->lack(module);
+		}
+	}
+	return lack;
+}
+
+void blx__node_note_lack(struct blx__node *node)
+{
+	const char *lack = find_lack(node);
+
+	(void)pthread_mutex_lock(&node->view_lock);
+	node->lack = lack;
 	(void)pthread_mutex_unlock(&node->view_lock);
 }
 

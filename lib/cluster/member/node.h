@@ -58,6 +58,12 @@ int blx__node_begin(struct blx__node *node, blx_error *error);
  * host shuts down and hands its services over (run/shutdown.h). Call again until it is false. */
 bool blx__node_hands_over(struct blx__node *node);
 
+/* ANY THREAD: returns whether each graceful stop must begin with blx__node_hand_over(). */
+bool blx__node_stop_hands_over(struct blx__node *node);
+
+/* Calls cb once blx__node_hands_over() is false, unless blx__node_shut() comes first. */
+void blx__node_hand_over(struct blx__node *node, void (*cb)(void *data), void *data);
+
 /* Stops the member. Transfers leadership if that is possible within half of timeout_ms, ends
  * pending requests, and closes everything. Calls cb once: when the node has nothing left on
  * the loop, or when timeout_ms have passed. In the second case blx__node_left() returns an
@@ -89,6 +95,10 @@ bool blx__node_lease_holds(struct blx__node *node);
 
 /* ANY THREAD: returns BLX_OK, or why the member has stopped by itself. */
 int blx__node_failed(struct blx__node *node, blx_error *error);
+
+/* ANY THREAD: returns why the member could take no work at its last tick, as a constant. NULL: it
+ * can. */
+const char *blx__node_lack(struct blx__node *node);
 
 const struct blx__identity *blx__node_identity(const struct blx__node *node);
 

@@ -79,6 +79,9 @@
 /* The first version whose deployments keep their secrets and files: record/input/kept.h. */
 #define BLX__FORMAT_KEPT_INPUTS 5
 
+/* The first version whose workloads record why their owner has got them. */
+#define BLX__FORMAT_START_REASONS 5
+
 /* The first version that refuses to share the unit of a deployment. */
 #define BLX__FORMAT_COPY_UNITS 5
 

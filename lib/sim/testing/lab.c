@@ -58,12 +58,20 @@ static void on_shut(void *data)
 	member->is_shut = true;
 }
 
+static void shut(void *data)
+{
+	struct blx__lab_member *member = data;
+
+	member->is_closing = true;
+	blx__node_shut(member->node, SHUT_MS, on_shut, member);
+}
+
 void blx__lab_shut(struct blx__lab_member *member)
 {
 	if (member->node != NULL && !member->is_shutting) {
 		member->is_shutting = true;
 		sim_env_enter(&member->env, false);
-		blx__node_shut(member->node, SHUT_MS, on_shut, member);
+		blx__node_hand_over(member->node, shut, member);
 		sim_env_leave(&member->env);
 	}
 }
@@ -79,7 +87,11 @@ static void unwind(struct blx__lab_member *member, enum sim_end how)
 	struct blx__node *node = member->node;
 
 	sim_env_sever(env, how);
-	blx__lab_shut(member);
+	if (!member->is_closing) {
+		sim_env_enter(env, false);
+		shut(member);
+		sim_env_leave(env);
+	}
 	member->node = NULL;
 	while (!member->is_shut && sim_env_turn(env)) {
 	}
@@ -107,20 +119,27 @@ void blx__lab_end(struct blx__lab *lab, unsigned index, enum sim_end how)
 	member->leads = false;
 	member->is_failed = false;
 	member->is_shutting = false;
+	member->is_closing = false;
 	member->is_shut = false;
 }
 
 /* A run must not depend on the resources of this machine. */
-static int add_driver(struct blx__node *node, const blx_driver_opts *opts, blx_error *error)
+static int add_driver(const struct blx__lab *lab, struct blx__node *node,
+	const blx_driver_opts *opts, blx_error *error)
 {
 	static const struct blx__host host = {.cpu = 8000, .memory = 16384};
 	struct blx__migration_module *migration = blx__migration_add(node);
+	int rv;
 
 	if (migration == NULL || (migration->overseer.host == NULL &&
 					 blx__overseer_host(&migration->overseer, &host) != 0)) {
 		return blx__error_set(error, BLX_ENOMEM, "add a driver: out of memory");
 	}
-	return blx__steward_add_driver(&migration->steward, opts, error);
+	rv = blx__steward_add_driver(&migration->steward, opts, error);
+	if (rv == 0) {
+		migration->steward.workloads->polls_reports = !lab->is_virtual;
+	}
+	return rv;
 }
 
 int blx__lab_add_driver(
@@ -134,7 +153,7 @@ int blx__lab_add_driver(
 			error, BLX_ECONNECT, "add a driver: %s does not run", member->name);
 	}
 	sim_env_enter(&member->env, false);
-	rv = add_driver(member->node, opts, error);
+	rv = add_driver(lab, member->node, opts, error);
 	sim_env_leave(&member->env);
 	if (rv == 0) {
 		struct blx__workload_driver *driver = &member->drivers[member->drivers_count++];
@@ -169,7 +188,7 @@ int blx__lab_start(struct blx__lab *lab, unsigned index, blx_error *error)
 		rv = blx__error_set(error, BLX_ENOMEM, "start a member: out of memory");
 	}
 	for (size_t i = 0; rv == 0 && i < member->drivers_count; i++) {
-		rv = add_driver(member->node, &member->drivers[i].opts, error);
+		rv = add_driver(lab, member->node, &member->drivers[i].opts, error);
 	}
 	if (rv == 0) {
 		rv = blx__node_begin(member->node, error);
@@ -340,7 +359,9 @@ void blx__lab_init(struct blx__lab *lab, const blx_testcluster_opts *opts, FILE 
 {
 	PRE(opts->members <= BLX_TESTCLUSTER_MEMBERS_MAX);
 
-	*lab = (struct blx__lab){.count = opts->members, .election_ms = opts->election_timeout_ms};
+	*lab = (struct blx__lab){.count = opts->members,
+		.election_ms = opts->election_timeout_ms,
+		.is_virtual = (opts->flags & BLX_TESTCLUSTER_VIRTUAL_TIME) != 0};
 	sim_world_init(&lab->world, opts->seed, story);
 	lab->world.goes_on = true;
 	sim_net_init(&lab->net, &lab->world);

@@ -30,6 +30,7 @@ struct blx__lab_member {
 	bool leads;      /* as the story has it */
 	bool is_failed;  /* it has stopped by itself */
 	bool is_shutting;
+	bool is_closing; /* its handover is over */
 	bool is_shut;
 };
 
@@ -38,6 +39,7 @@ struct blx__lab {
 	struct sim_net net;
 	unsigned count;
 	uint32_t election_ms;
+	bool is_virtual;        /* its time; otherwise other threads run beside the world */
 	uint64_t segment_bytes; /* of members that start from now on; 0: the default */
 	struct blx__lab_member members[BLX_TESTCLUSTER_MEMBERS_MAX];
 	struct sim_env clients[BLX__LAB_CLIENTS];

@@ -242,17 +242,20 @@ int blx_testcluster_kill(blx_testcluster *cluster, uint32_t member, blx_error *e
 	return end(cluster, member, SIM_END_KILL, error);
 }
 
-/* Returns whether the member's graceful stop is in progress. Ends its process afterwards. */
-static bool is_stopping(blx_testcluster *cluster, unsigned index)
+/* Returns whether the graceful stop of a named member is in progress. Ends their processes
+ * afterwards. */
+static bool is_stopping(blx_testcluster *cluster, uint32_t member)
 {
-	const struct blx__lab_member *member = &cluster->lab.members[index];
-	bool is_shutting;
+	bool is_shutting = false;
 
 	blx__cluster_enter(cluster);
-	if (member->is_shut) {
-		blx__lab_end(&cluster->lab, index, SIM_END_KILL);
+	for (unsigned i = 0; i < cluster->lab.count; i++) {
+		if (is_named(member, i) && cluster->lab.members[i].is_shut) {
+			blx__lab_end(&cluster->lab, i, SIM_END_KILL);
+		}
+		is_shutting =
+			is_shutting || (is_named(member, i) && cluster->lab.members[i].is_shutting);
 	}
-	is_shutting = member->is_shutting;
 	blx__cluster_leave(cluster);
 	return is_shutting;
 }
@@ -261,15 +264,19 @@ int blx_testcluster_stop(blx_testcluster *cluster, uint32_t member, blx_error *e
 {
 	BLX__ENTER(error);
 
-	int rv = check_one(cluster, member, error);
+	int rv = check(cluster, member, true, error);
 
 	if (rv != 0) {
 		return rv;
 	}
 	blx__cluster_enter(cluster);
-	blx__lab_shut(&cluster->lab.members[member - 1]);
+	for (unsigned i = 0; i < cluster->lab.count; i++) {
+		if (is_named(member, i)) {
+			blx__lab_shut(&cluster->lab.members[i]);
+		}
+	}
 	blx__cluster_leave(cluster);
-	while (rv == 0 && is_stopping(cluster, member - 1)) {
+	while (rv == 0 && is_stopping(cluster, member)) {
 		rv = blx__pause(STOP_POLL_MS, error);
 	}
 	return rv;

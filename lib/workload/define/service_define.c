@@ -51,6 +51,10 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 			service->command);
 	}
 	(void)snprintf(unit, sizeof unit, "%s.service", name);
+	if (is_workload && service->unit[0] == '\0' && !blx__unit_name_ok(unit)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"workload \"%.80s\": the name must consist of a-z A-Z 0-9 - _ . : @", name);
+	}
 	if (!blx__unit_name_ok(service->unit[0] != '\0' ? service->unit : unit)) {
 		return blx__error_set(error, BLX_EINVAL,
 			"service %s: \"%.80s\" is not a valid unit name (example: web.service)",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The public call that gives a member a driver of the program. */
+/* The public calls that give a member a driver of the program, and that guard its writes. */
 #include <blixard/workload.h>
 
 #include "cluster/embed/node.h"
@@ -8,18 +8,44 @@
 #include "workload/host/run/workloads.h"
 #include "workload/member/module.h"
 
-void blx_workload_init(blx_workload *workload)
+#include <inttypes.h>
+#include <stdio.h>
+
+void(blx_workload_init)(blx_workload *workload)
 {
-	if (workload != NULL) {
-		*workload = (blx_workload)BLX_WORKLOAD_INIT;
-	}
+	blx__opts_init_first(workload, offsetof(blx_workload, data));
 }
 
-void blx_driver_opts_init(blx_driver_opts *opts)
+void(blx_driver_opts_init)(blx_driver_opts *opts)
 {
-	if (opts != NULL) {
-		*opts = (blx_driver_opts)BLX_DRIVER_OPTS_INIT;
+	blx__opts_init_first(opts, offsetof(blx_driver_opts, finish));
+}
+
+/* The cluster removes the owner from the record before the run stops. The run then has the workload
+ * until its host reports the stop, or until the fence has passed and the record loses its node. */
+int blx_txn_if_owner(blx_txn *txn, const blx_workload *workload)
+{
+	char path[sizeof "/:services/" + BLX_NAME_SIZE];
+	char epoch[sizeof "{\"epoch\":18446744073709551615}"];
+	char owner[sizeof "{\"owner\":\"\"}" + BLX_NAME_SIZE];
+
+	if (workload == NULL || workload->size < offsetof(blx_workload, from) ||
+		workload->name == NULL || workload->node == NULL || workload->token == 0) {
+		return blx_txn_if_fields(txn, NULL, NULL); /* the transaction keeps that error */
 	}
+	(void)snprintf(path, sizeof path, "/:services/%s", workload->name);
+	(void)snprintf(epoch, sizeof epoch, "{\"epoch\":%" PRIu64 "}", workload->token);
+	(void)snprintf(owner, sizeof owner, "{\"owner\":\"%s\"}", workload->node);
+	(void)blx_txn_if_all(txn);
+	(void)blx_txn_if_fields(txn, path, epoch);
+	(void)blx_txn_if_any(txn);
+	(void)blx_txn_if_fields(txn, path, owner);
+	(void)blx_txn_if_none(txn);
+	(void)blx_txn_if_fields(txn, path, "{\"seen\":\"Stopped\"}");
+	(void)blx_txn_if_fields(txn, path, "{\"node\":\"\"}");
+	(void)blx_txn_end(txn);
+	(void)blx_txn_end(txn);
+	return blx_txn_end(txn);
 }
 
 static int add_driver(struct blx__node *node, const blx_driver_opts *opts, blx_error *error)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/member/module.h"
 
+#include "client/kit/leave.h"
 #include "core/base/mem.h"
 #include "workload/member/measures.h"
 #include "workload/member/host.h"
@@ -89,6 +90,19 @@ static bool migration_is_halted(struct blx__module *module)
 	return blx__hosts_are_halted(&migration_of(module)->hosts);
 }
 
+static const char *migration_lack(struct blx__module *module)
+{
+	struct blx__migration_module *migration = migration_of(module);
+
+	return migration->overseer.is_registering ? "its node is not registered yet"
+						  : blx__steward_lack(&migration->steward);
+}
+
+static bool migration_stop_hands_over(struct blx__module *module)
+{
+	return migration_of(module)->steward.shutdown.workloads != NULL;
+}
+
 static bool migration_delays_stop(struct blx__module *module, uint64_t now_ns)
 {
 	return blx__shutdown_delays_stop(&migration_of(module)->steward.shutdown, now_ns);
@@ -121,16 +135,21 @@ static const struct blx__module_operation operations[] = {
 	{.op = BLX__OP_CAN_RUN, .answer = answer_can_run},
 };
 
+static const struct blx__drain_calls drain_calls = {blx_host_drain, blx_host_drain_wait};
+
 static const struct blx__module_ops module_ops = {
 	.name = "migration",
 	.has_scheduler = true,
 	.operations = operations,
 	.operations_count = sizeof operations / sizeof operations[0],
+	.drain_calls = &drain_calls,
 	.tick = migration_tick,
 	.poll = migration_poll,
 	.status = migration_status,
 	.metrics = migration_metrics,
 	.is_halted = migration_is_halted,
+	.lack = migration_lack,
+	.stop_hands_over = migration_stop_hands_over,
 	.delays_stop = migration_delays_stop,
 	.stop = migration_stop,
 	.free = migration_free,

@@ -204,6 +204,10 @@ struct blx__service {
 	int waiver;                     /* service/waiver.h */
 	char moved_from[BLX_NAME_SIZE]; /* the node that it first had to leave; empty: none */
 	int node_maintenance;
+	/* Of a workload that placement has given to its owner: enum blx_workload_reason, and the
+	 * node that had it before. Otherwise 0 and empty. */
+	int start_reason;
+	char start_from[BLX_NAME_SIZE];
 	/* Nodes that a shared service left and that have not confirmed its stop. */
 	size_t left_count;
 	char left[BLX__VALUES_MAX][BLX_NAME_SIZE];

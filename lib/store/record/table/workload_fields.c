@@ -170,6 +170,8 @@ const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "Unit
 
 static const char *const readinesses[] = {"Unknown", "Ready", "NotReady", NULL};
 static const char *const waivers[] = {"None", "Granted", "InEffect", "HostOff", "Untraced", NULL};
+static const char *const start_reasons[] = {
+	"Unknown", "Request", "Restart", "Migration", "HandOver", "Failover", NULL};
 static const char *const job_states[] = {
 	"None", "Idle", "Pending", "Claimed", "Succeeded", "Failed", "Lost", NULL};
 
@@ -242,6 +244,8 @@ static const struct blx__field service_fields[] = {
 	{ENUM(SERVICE, waiver, waivers), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS},
 	{BOOL(SERVICE, node_maintenance), ADDED_ORDER(BLX__FORMAT_STAY), HARMLESS},
 	{TEXT(SERVICE, moved_from), ADDED(BLX__FORMAT_STAY), HARMLESS},
+	{ENUM(SERVICE, start_reason, start_reasons), ADDED(BLX__FORMAT_START_REASONS), HARMLESS},
+	{TEXT(SERVICE, start_from), ADDED(BLX__FORMAT_START_REASONS), HARMLESS},
 	{TEXTS(SERVICE, left), HARMLESS},
 	{BOOL(SERVICE, vm), HARMLESS},
 	{TEXT(SERVICE, guest_address), ADDED(BLX__FORMAT_CHECKS), HARMLESS},

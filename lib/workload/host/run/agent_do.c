@@ -196,7 +196,7 @@ static void call_begin(
 		: verb == BLX_UNIT_STOP ? "stops"
 		: verb == BLX_UNIT_KILL ? "kills"
 					: "restarts",
-		entry->unit);
+		entry->wish.is_workload ? entry->service : entry->unit);
 }
 
 static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, int verb)

@@ -4,6 +4,8 @@
 #include "core/base/log.h"
 #include "core/base/time.h"
 #include "workload/host/run/agent_impl.h"
+#include "workload/host/run/workload_records.h"
+#include "workload/host/run/workloads.h"
 #include "store/record/table/names.h"
 
 #include <stdio.h>
@@ -23,6 +25,9 @@
 
 /* Added to the time that the units may take to stop. */
 #define SLACK_NS (10 * BLX__NS_PER_S)
+
+/* Interval between two scans of the workloads of other members. */
+#define VOTE_NS (50 * BLX__NS_PER_MS)
 
 /* A time that has passed, but is not 0. */
 #define OVER_NS 1
@@ -130,6 +135,12 @@ static void check_end_of_run(struct blx__shutdown *shutdown, struct blx__agent_e
 	}
 }
 
+/* Returns whether the member hands over because it stops, whatever its host does. */
+static bool is_leaving(const struct blx__shutdown *shutdown)
+{
+	return shutdown->workloads != NULL && shutdown->is_waiting;
+}
+
 void blx__shutdown_init(struct blx__shutdown *shutdown, struct blx__agent *agent)
 {
 	shutdown->agent = agent;
@@ -148,7 +159,7 @@ void blx__shutdown_watch(struct blx__shutdown *shutdown)
 	if (!agent->shuts_down && !shutdown->target.is_down) {
 		blx__log(BLX__LOG_INFO, "agent", "%s: the host shuts down", agent->node);
 	}
-	agent->shuts_down = !shutdown->target.is_down;
+	agent->shuts_down = !shutdown->target.is_down || is_leaving(shutdown);
 	blx__agent_foreach_awake (entry, agent) {
 		if (entry->manager[0] != '\0') {
 			user_watch(shutdown, entry);
@@ -192,6 +203,11 @@ static int64_t awaited_ms(struct blx__shutdown *shutdown, uint64_t now)
 	return longest;
 }
 
+uint64_t blx__shutdown_limit_ns(int64_t stop_ms)
+{
+	return 2 * (uint64_t)stop_ms * BLX__NS_PER_MS + SLACK_NS;
+}
+
 /* Returns why the handover cannot be completed; NULL: it still can. */
 static const char *obstacle_of(const struct blx__shutdown *shutdown,
 	const struct blx__shutdown_view *view, int64_t stop_ms, uint64_t now)
@@ -204,7 +220,7 @@ static const char *obstacle_of(const struct blx__shutdown *shutdown,
 	if (alone_ns >= PATIENCE_NS && alone_ns >= ELECTIONS * view->election_ns) {
 		return "the host has no leader, or no lease";
 	}
-	if (now - shutdown->began_ns >= 2 * (uint64_t)stop_ms * BLX__NS_PER_MS + SLACK_NS) {
+	if (now - shutdown->began_ns >= blx__shutdown_limit_ns(stop_ms)) {
 		return "they have not stopped in time";
 	}
 	return NULL;
@@ -218,12 +234,38 @@ static bool is_handing_over(
 	int64_t stop_ms = awaited_ms(shutdown, now);
 	const char *obstacle = obstacle_of(shutdown, view, stop_ms, now);
 
+	shutdown->is_given_up = obstacle != NULL;
 	if (obstacle != NULL && stop_ms > 0) {
-		blx__log(BLX__LOG_WARN, "agent", "%s: leaves its services to a failover: %s",
+		blx__log(BLX__LOG_WARN, "agent", "%s: leaves what it runs to a failover: %s",
 			agent->node, obstacle);
 	}
 	return obstacle == NULL &&
 	       (stop_ms > 0 || view->announced_at == 0 || agent->revision < view->announced_at);
+}
+
+static bool is_vote_needed(
+	struct blx__shutdown *shutdown, const struct blx__shutdown_view *view, uint64_t now)
+{
+	if (now - shutdown->connected_ns >= view->election_ns) {
+		return false; /* the majority is gone anyway */
+	}
+	if (now >= shutdown->vote_due_ns &&
+		blx__workloads_need_vote(view->group, now - shutdown->began_ns)) {
+		shutdown->vote_due_ns = now + VOTE_NS;
+	}
+	return now < shutdown->vote_due_ns;
+}
+
+/* Runs end with the process. So those that the cluster does not take get their stop here, while
+ * they may still have a lease. */
+static bool is_leave_pending(struct blx__shutdown *shutdown, const struct blx__shutdown_view *view,
+	bool awaits_cluster, uint64_t now)
+{
+	if (!awaits_cluster || !view->has_leader) {
+		blx__workloads_stop_all(shutdown->workloads);
+	}
+	return awaits_cluster || blx__workloads_are_stopping(shutdown->workloads) ||
+	       is_vote_needed(shutdown, view, now);
 }
 
 bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown)
@@ -235,6 +277,7 @@ void blx__shutdown_step(struct blx__shutdown *shutdown, const struct blx__shutdo
 {
 	const struct blx__agent *agent = shutdown->agent;
 	uint64_t now = agent->ops->mono_ns(agent->data);
+	bool waits;
 
 	if (!shutdown->is_waiting) { /* the signal may have overtaken the watch */
 		shutdown->is_waiting = true;
@@ -245,11 +288,15 @@ void blx__shutdown_step(struct blx__shutdown *shutdown, const struct blx__shutdo
 	if (view->has_leader && blx__agent_is_licensed(agent)) {
 		shutdown->connected_ns = now;
 	}
-	if (!shutdown->target.is_down && !agent->stands_down &&
-		is_handing_over(shutdown, view, now)) {
+	if (is_leaving(shutdown) && (agent->lease_until_ns == 0 || view->is_removed)) {
+		shutdown->is_given_up = true; /* the cluster has nothing to take */
+	}
+	waits = (!shutdown->target.is_down || is_leaving(shutdown)) && !agent->stands_down &&
+		!shutdown->is_given_up && is_handing_over(shutdown, view, now);
+	if (is_leaving(shutdown) ? is_leave_pending(shutdown, view, waits, now) : waits) {
 		atomic_store(&shutdown->wait_until_ns, now + ANSWER_NS);
 	} else if (!shutdown->target.is_down || shutdown->target.is_answered ||
-		   !shutdown->target.is_watched) {
+		   !shutdown->target.is_watched || is_leaving(shutdown)) {
 		atomic_store(&shutdown->wait_until_ns, OVER_NS);
 	}
 }

@@ -6,7 +6,9 @@
  * until the leader has taken each service and the agent has reported its stop. Both are the usual
  * steps, so a shutdown that is cut short at any point ends as a failover.
  *
- * A stop of the member alone hands nothing over. Loop thread only, unless noted.
+ * A stop of the member alone hands nothing over, unless a driver has BLX_DRIVER_HANDS_OVER. The
+ * steps are the same then, and the agent stops what the leader takes. Loop thread only, unless
+ * noted.
  */
 #ifndef BLX_HOST_SHUTDOWN_H
 #define BLX_HOST_SHUTDOWN_H
@@ -17,6 +19,9 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+struct blx__group;
+struct blx__workloads;
 
 /* The services of further users wait for a failover. */
 #define BLX__SHUTDOWN_USERS_MAX 16
@@ -37,10 +42,15 @@ struct blx__shutdown_probe {
 
 struct blx__shutdown {
 	struct blx__agent *agent; /* borrowed; NULL: this member is not a host */
+	struct blx__workloads
+		*workloads;   /* borrowed; NULL: no driver asks for a handover at each stop */
+	uint64_t vote_due_ns; /* until then the workloads of other members count as needing this
+				 vote */
 	struct blx__shutdown_probe target;
 	struct blx__shutdown_probe users[BLX__SHUTDOWN_USERS_MAX];
 	size_t users_count;
 	bool is_waiting;       /* the loop has seen that the member is to stop */
+	bool is_given_up;      /* the cluster is not awaited any longer */
 	uint64_t began_ns;     /* when it saw that */
 	uint64_t connected_ns; /* when the host last had a leader and a lease */
 	/* The member should run until then. 0: nobody wants to stop it. */
@@ -49,8 +59,10 @@ struct blx__shutdown {
 
 /* What the handover needs to know of the member. */
 struct blx__shutdown_view {
-	bool can_announce; /* the cluster's version knows shutting_down */
+	struct blx__group *group; /* borrowed; needed only with workloads */
+	bool can_announce;        /* the cluster's version knows shutting_down */
 	bool has_leader;
+	bool is_removed;
 	uint64_t announced_at; /* revision of the node's record if it says shutting_down; else 0 */
 	uint64_t election_ns;
 };
@@ -59,6 +71,9 @@ void blx__shutdown_init(struct blx__shutdown *shutdown, struct blx__agent *agent
 
 /* Call before each pass of the agent. Keeps the watches, and tells the agent what they show. */
 void blx__shutdown_watch(struct blx__shutdown *shutdown);
+
+/* Returns how long a handover waits for services with that stop timeout. */
+uint64_t blx__shutdown_limit_ns(int64_t stop_ms);
 
 /* Returns whether blx__shutdown_step() must be called. */
 bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown);

@@ -413,8 +413,10 @@ static void hand_over(struct blx__steward *steward)
 {
 	struct blx__group *group = steward->group;
 	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
-	struct blx__shutdown_view view = {.can_announce = can_announce(steward),
+	struct blx__shutdown_view view = {.group = group,
+		.can_announce = can_announce(steward),
 		.has_leader = blx__group_has_leader(group),
+		.is_removed = blx__group_info(group)->removed,
 		.election_ns = blx__group_timeout_ns(group)};
 	uint64_t revision;
 

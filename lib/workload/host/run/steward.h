@@ -82,6 +82,10 @@ int blx__steward_add_driver(
 /* Sets the fields about drivers for the node's record. */
 void blx__steward_list_drivers(const struct blx__steward *steward, struct blx__host *host);
 
+/* Returns why this host can start nothing, as a constant. NULL: it can, or the member is not a
+ * host. */
+const char *blx__steward_lack(const struct blx__steward *steward);
+
 /* Call on each tick. */
 void blx__steward_tick(struct blx__steward *steward);
 /* Call after entries were applied. */

@@ -4,6 +4,8 @@
 
 #include "cluster/group/group.h"
 #include "core/base/opts.h"
+#include "workload/host/run/agent_impl.h"
+#include "workload/host/run/workload_records.h"
 #include "workload/host/run/workloads.h"
 #include "store/record/service/driver_name.h"
 
@@ -13,8 +15,16 @@
 int blx__driver_opts_take(blx_driver_opts *to, const blx_driver_opts *from, blx_error *error)
 {
 	if (BLX__OPTS(to, from, BLX_DRIVER_OPTS_INIT, error) != 0 ||
-		blx__driver_name_check(to->name, error) != 0) {
+		blx__driver_name_check(to->name, error) != 0 ||
+		blx__flags_check(to->flags,
+			BLX_DRIVER_REPORTS | BLX_DRIVER_HANDS_OVER | BLX_DRIVER_STOP_DEADLINE,
+			"blx_driver_opts", BLX_OUTCOME_NONE, error) != 0) {
 		return BLX_EINVAL;
+	}
+	if ((to->flags & BLX_DRIVER_REPORTS) != 0 && to->observe != NULL) {
+		return blx__error_set(error, BLX_EINVAL,
+			"add the driver %s: with BLX_DRIVER_REPORTS, observe must be NULL",
+			to->name);
 	}
 	return to->start != NULL && to->stop != NULL
 		       ? 0
@@ -45,6 +55,7 @@ int blx__steward_add_driver(
 	struct blx__steward *steward, const blx_driver_opts *opts, blx_error *error)
 {
 	struct blx__workloads *table = steward->workloads;
+	int rv;
 
 	if (table == NULL) {
 		table = blx__malloc(sizeof *table);
@@ -52,6 +63,9 @@ int blx__steward_add_driver(
 			return blx__error_set(error, BLX_ENOMEM, "add a driver: out of memory");
 		}
 		blx__workloads_init(table, blx__group_env(steward->group), steward->units);
+		table->node = blx__group_own_name(steward->group);
+		table->explain = blx__workload_explain;
+		table->data = steward->group;
 		if (steward->units == NULL) {
 			blx__steward_units(steward, &table->units);
 		}
@@ -59,7 +73,20 @@ int blx__steward_add_driver(
 		steward->units = &table->units;
 		steward->agent.units = &table->units;
 	}
-	return add_to_table(table, opts, error);
+	rv = add_to_table(table, opts, error);
+	if (rv == 0 && (opts->flags & BLX_DRIVER_HANDS_OVER) != 0) {
+		steward->shutdown.workloads = table;
+	}
+	return rv;
+}
+
+const char *blx__steward_lack(const struct blx__steward *steward)
+{
+	return steward->units == NULL                     ? NULL
+	       : steward->agent.stands_down               ? "its cluster is not the primary"
+	       : steward->agent.shuts_down                ? "it hands its work over"
+	       : !blx__agent_is_licensed(&steward->agent) ? "it has no host lease"
+							  : NULL;
 }
 
 void blx__steward_list_drivers(const struct blx__steward *steward, struct blx__host *host)

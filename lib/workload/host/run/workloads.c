@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/host/run/workloads.h"
 
+#include "core/base/log.h"
+#include "workload/host/run/workload_run.h"
 #include "workload/leader/decide/scene/scene.h"
 #include "store/record/service/driver_name.h"
-#include "store/record/table/words.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -12,15 +13,8 @@
 /* Intervals of observe(): during a call, and otherwise. */
 #define POLL_FAST_NS (10 * BLX__NS_PER_MS)
 #define POLL_SLOW_NS (100 * BLX__NS_PER_MS)
-
-/* What the program sees of a run. */
-struct run {
-	blx_workload workload;
-	struct blx__env *env;
-	_Atomic uint64_t until_ns; /* of its lease; 0: the driver knows that it is lost */
-	char name[BLX_NAME_SIZE];
-	const char **args; /* owned */
-};
+/* A run that reports its state needs a poll only at the end of its lease, if it has one. */
+#define POLL_IDLE_NS (60 * BLX__NS_PER_S)
 
 /* A workload, or a unit of a host without a service manager. */
 struct slot {
@@ -36,9 +30,9 @@ struct slot {
 	uint64_t unknown_until_ns; /* while the status is BLX_UNIT_LOST */
 	uint64_t held_in;          /* number of the last hold that listed it; below, its token */
 	uint64_t held_token;
-	uint64_t stay_token;          /* with which it runs without a lease; 0: it needs one */
-	struct run *run;              /* owned; NULL: none */
-	struct blx__unit_call *start; /* borrowed, like the next; NULL: none */
+	uint64_t stay_token;           /* with which it runs without a lease; 0: it needs one */
+	struct blx__workload_run *run; /* owned; NULL: none */
+	struct blx__unit_call *start;  /* borrowed, like the next; NULL: none */
 	struct blx__unit_call *stop;
 	bool has_begun;       /* the run is that of start */
 	uint64_t deadline_ns; /* of the last call */
@@ -76,65 +70,7 @@ static int refuse_manager(const char *manager, blx_error *error)
 		name != NULL ? name : "");
 }
 
-/* Makes the result of a callback fit for a record. */
-static int take_result(int rv, blx_error *why)
-{
-	why->message[sizeof why->message - 1] = '\0';
-	if (rv < 0 && why->message[0] == '\0') {
-		(void)snprintf(why->message, sizeof why->message, "%s", blx_strerror(rv));
-	}
-	for (char *at = why->message; *at != '\0'; at++) {
-		if ((unsigned char)*at > '~') {
-			*at = '?';
-		}
-	}
-	return rv;
-}
-
 /* ---- runs ------------------------------------------------------------------------ */
-
-uint32_t blx_workload_lease_ms(const blx_workload *workload)
-{
-	const struct run *run = workload != NULL ? workload->lease : NULL;
-	uint64_t until_ns = run != NULL ? atomic_load(&run->until_ns) : 0;
-	uint64_t now = until_ns != 0 ? blx__mono_ns(run->env) : 0;
-
-	if (until_ns == UINT64_MAX) {
-		return UINT32_MAX;
-	}
-	return now < until_ns ? (uint32_t)((until_ns - now) / BLX__NS_PER_MS) : 0;
-}
-
-static struct run *run_create(struct blx__workloads *table, const struct blx__unit_setup *setup)
-{
-	struct run *run = blx__calloc(1, sizeof *run);
-
-	if (run == NULL) {
-		return NULL;
-	}
-	(void)snprintf(run->name, sizeof run->name, "%s", setup->service);
-	run->args = blx__argv_copy(setup->argv);
-	if (run->args == NULL) {
-		blx__free(run);
-		return NULL;
-	}
-	run->env = table->env;
-	run->workload = (blx_workload){.size = sizeof run->workload,
-		.name = run->name,
-		.args = run->args,
-		.token = setup->epoch,
-		.stop_timeout_ms = setup->stop_timeout_ms,
-		.lease = run};
-	return run;
-}
-
-static void run_destroy(struct run *run)
-{
-	if (run != NULL) {
-		blx__free((void *)run->args);
-		blx__free(run);
-	}
-}
 
 static void slot_set(struct slot *slot, int active)
 {
@@ -145,7 +81,7 @@ static void slot_set(struct slot *slot, int active)
 /* cause NULL: the run has ended as it should. */
 static void run_end(struct slot *slot, const char *cause)
 {
-	run_destroy(slot->run);
+	blx__workload_run_destroy(slot->run);
 	slot->run = NULL;
 	slot->status.sub[0] = '\0';
 	(void)snprintf(slot->status.cause, sizeof slot->status.cause, "%.*s",
@@ -154,20 +90,46 @@ static void run_end(struct slot *slot, const char *cause)
 	slot_set(slot, cause != NULL ? BLX_UNIT_HAS_FAILED : BLX_UNIT_INACTIVE);
 }
 
-static void run_stop(struct slot *slot)
+/* reason: as for blx__workload_run_stop(). */
+static void run_stop(struct slot *slot, int reason)
 {
-	if (slot->run != NULL && slot->status.active != BLX_UNIT_DEACTIVATING) {
+	if (slot->run != NULL && slot->run->stopped_ns == 0) {
 		slot_set(slot, BLX_UNIT_DEACTIVATING);
-		slot->driver->stop(&slot->run->workload, slot->driver->data);
+		blx__workload_run_stop(slot->run, reason);
 	}
 }
 
 static void run_lose_lease(struct slot *slot)
 {
-	if (atomic_exchange(&slot->run->until_ns, 0) != 0 && slot->driver->lease_lost != NULL) {
-		slot->driver->lease_lost(&slot->run->workload, slot->driver->data);
+	blx__workload_run_lose_lease(slot->run);
+	run_stop(slot, BLX_WORKLOAD_BY_LEASE_LOSS);
+}
+
+/* Returns whether the cluster must assume that the workload runs here. */
+static bool slot_is_up(const struct slot *slot)
+{
+	return slot->run != NULL && !slot->run->is_abandoned;
+}
+
+/* A run does nothing once its lease is lost for twice its stop timeout. The fence relies on that
+ * too. */
+static void run_enforce_stop(struct slot *slot, uint64_t now)
+{
+	struct blx__workload_run *run = slot->run;
+
+	if (now >= blx__workload_run_stop_end_ns(run)) {
+		blx__workload_run_lose_lease(run);
 	}
-	run_stop(slot);
+	if (run->lost_ns != 0 &&
+		now >= run->lost_ns + 2 * BLX__NS_PER_MS * run->workload.stop_timeout_ms) {
+		blx__log(BLX__LOG_WARN, "agent",
+			"%s: takes %s for stopped, although the driver %s has not reported "
+			"its end",
+			slot->table->node, run->name, slot->driver->name);
+		run->is_abandoned = true;
+		slot->status.sub[0] = '\0';
+		slot_set(slot, BLX_UNIT_INACTIVE);
+	}
 }
 
 static void slot_set_ready(struct slot *slot, bool is_ready, const char *why)
@@ -184,15 +146,10 @@ static void slot_set_ready(struct slot *slot, bool is_ready, const char *why)
 
 static void run_observe(struct slot *slot)
 {
-	bool stops = slot->status.active == BLX_UNIT_DEACTIVATING;
-	int state = stops ? BLX_WORKLOAD_STOPPED : BLX_WORKLOAD_RUNNING;
+	bool stops = slot->run->stopped_ns != 0;
 	blx_error why = BLX_ERROR_INIT;
+	int state = blx__workload_run_observe(slot->run, &why);
 
-	if (slot->driver->observe != NULL) {
-		state = take_result(
-			slot->driver->observe(&slot->run->workload, &why, slot->driver->data),
-			&why);
-	}
 	if (state <= BLX_WORKLOAD_STOPPED) {
 		run_end(slot, stops ? NULL : state < 0 ? why.message : "it has stopped by itself");
 	} else if ((state == BLX_WORKLOAD_RUNNING || state == BLX_WORKLOAD_NOT_READY) && !stops) {
@@ -236,19 +193,25 @@ static int run_begin(struct slot *slot, const struct blx__unit_setup *setup, blx
 	if (!setup->exclusive) {
 		return blx__error_set(error, BLX_EINVAL, "a workload cannot be shared");
 	}
+	if (slot->run != NULL) {
+		return blx__error_set(
+			error, BLX_EFAILED, "its previous run on this member has not ended");
+	}
+	if (table->stops_all) {
+		return blx__error_set(error, BLX_ECANCELED, "the member stops");
+	}
 	if (slot->held_in != table->holds || slot->held_token != setup->epoch ||
 		slot_until_ns(slot) <= blx__mono_ns(table->env)) {
 		return blx__error_set(error, BLX_ECANCELED, "the member has no lease for it");
 	}
-	slot->run = run_create(table, setup);
+	slot->run = blx__workload_run_create(table, slot->driver, setup);
 	if (slot->run == NULL) {
 		return blx__error_set(error, BLX_ENOMEM, "out of memory");
 	}
 	atomic_store(&slot->run->until_ns, slot_until_ns(slot));
 	slot->has_begun = true;
 	slot_set(slot, BLX_UNIT_ACTIVATING);
-	if (take_result(slot->driver->start(&slot->run->workload, error, slot->driver->data),
-		    error) < 0) {
+	if (blx__workload_run_start(slot->run, error) < 0) {
 		run_end(slot, error->message);
 		error->code = BLX_EFAILED; /* the agent would take others for faults of a bus */
 		return BLX_EFAILED;
@@ -305,7 +268,7 @@ static struct slot *slot_create(struct blx__workloads *table, const struct blx__
 static void slot_destroy(struct slot *slot)
 {
 	blx__table_remove(&slot->table->slots, &slot->by_name);
-	run_destroy(slot->run);
+	blx__workload_run_destroy(slot->run);
 	blx__free(slot);
 }
 
@@ -338,7 +301,7 @@ static void slot_poll_start(struct slot *slot, bool is_late)
 {
 	blx_error error = BLX_ERROR_INIT;
 
-	if (!slot->has_begun && slot->run == NULL &&
+	if (!slot->has_begun && !slot_is_up(slot) &&
 		run_begin(slot, slot->start->setup, &error) != 0) {
 		call_end(&slot->start, error.code, error.message);
 	} else if (slot->has_begun && slot->status.active == BLX_UNIT_ACTIVE) {
@@ -346,9 +309,9 @@ static void slot_poll_start(struct slot *slot, bool is_late)
 	} else if (slot->has_begun && slot->status.active == BLX_UNIT_HAS_FAILED) {
 		call_end(&slot->start, BLX_EFAILED, slot->status.cause);
 	} else if (slot->has_begun && slot->status.active != BLX_UNIT_ACTIVATING) {
-		call_end(&slot->start, BLX_ECANCELED, "its lease expired during the start");
+		call_end(&slot->start, BLX_ECANCELED, "it was stopped during its start");
 	} else if (is_late) {
-		run_stop(slot);
+		run_stop(slot, BLX_WORKLOAD_BY_RESTART);
 		call_end(&slot->start, BLX_ETIMEOUT, "the driver has not started it in time");
 	}
 }
@@ -364,17 +327,23 @@ static void slot_poll(struct slot *slot)
 	if (slot->run != NULL && now >= atomic_load(&slot->run->until_ns)) {
 		run_lose_lease(slot);
 	}
-	if (slot->stop != NULL || (slot->start != NULL && !slot->has_begun) ||
-		blx__list_empty(&slot->watches)) {
-		run_stop(slot);
+	if (slot->stop != NULL || blx__list_empty(&slot->watches)) {
+		run_stop(slot, BLX_WORKLOAD_BY_UNKNOWN);
+	} else if (slot->table->stops_all) {
+		run_stop(slot, BLX_WORKLOAD_BY_HAND_OVER);
+	} else if (slot->start != NULL && !slot->has_begun) {
+		run_stop(slot, BLX_WORKLOAD_BY_RESTART);
 	}
 	if (slot->run != NULL) {
 		run_observe(slot);
 	}
+	if (slot_is_up(slot) && (slot->driver->flags & BLX_DRIVER_STOP_DEADLINE) != 0) {
+		run_enforce_stop(slot, now);
+	}
 	if (slot->stop != NULL) {
 		call_end(&slot->start, BLX_ECANCELED, "a stop has canceled the start");
-		if (slot->run == NULL || now >= slot->deadline_ns) {
-			call_end(&slot->stop, slot->run == NULL ? 0 : BLX_ETIMEOUT,
+		if (!slot_is_up(slot) || now >= slot->deadline_ns) {
+			call_end(&slot->stop, !slot_is_up(slot) ? 0 : BLX_ETIMEOUT,
 				"the driver has not stopped it in time");
 		}
 	} else if (slot->start != NULL) {
@@ -396,12 +365,21 @@ static void slot_poll(struct slot *slot)
 static uint64_t slot_delay_ns(const struct slot *slot, uint64_t now)
 {
 	uint64_t until_ns = slot->run != NULL ? atomic_load(&slot->run->until_ns) : 0;
-	uint64_t delay_ns = slot->status.active == BLX_UNIT_ACTIVE ? POLL_SLOW_NS : POLL_FAST_NS;
+	uint64_t delay_ns = slot->status.active == BLX_UNIT_ACTIVE || !slot_is_up(slot)
+				    ? POLL_SLOW_NS
+				    : POLL_FAST_NS;
 
 	if (slot->run == NULL) {
 		return slot->status.active == BLX_UNIT_LOST ? POLL_SLOW_NS : UINT64_MAX;
 	}
-	return until_ns > now && until_ns - now < delay_ns ? until_ns - now : delay_ns;
+	if ((slot->driver->flags & BLX_DRIVER_REPORTS) != 0 && !slot->table->polls_reports &&
+		slot->start == NULL && slot->status.active == BLX_UNIT_ACTIVE) {
+		delay_ns = POLL_IDLE_NS;
+	}
+	if (until_ns != 0 && until_ns <= now) {
+		return 0; /* it has expired since the poll */
+	}
+	return until_ns != 0 && until_ns - now < delay_ns ? until_ns - now : delay_ns;
 }
 
 static void table_close_slots(struct blx__workloads *table)
@@ -494,7 +472,7 @@ static int op_can_accept(struct blx__units *units, const char *manager,
 {
 	const blx_driver_opts *driver =
 		blx__workloads_driver(table_of(units), blx__manager_driver(manager));
-	struct run *run;
+	struct blx__workload_run *run;
 	int rv;
 
 	if (driver == NULL) {
@@ -503,12 +481,12 @@ static int op_can_accept(struct blx__units *units, const char *manager,
 	if (driver->can_accept == NULL) {
 		return 0;
 	}
-	run = run_create(table_of(units), setup);
+	run = blx__workload_run_create(table_of(units), driver, setup);
 	if (run == NULL) {
 		return BLX_EBUSY;
 	}
-	rv = take_result(driver->can_accept(&run->workload, error, driver->data), error);
-	run_destroy(run);
+	rv = blx__workload_run_can_accept(run, error);
+	blx__workload_run_destroy(run);
 	return rv;
 }
 
@@ -623,9 +601,34 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 {
 	struct blx__workloads *table = table_of(units);
 
+	(void)pthread_mutex_lock(&table->lock);
 	table->close_cb = cb;
+	(void)pthread_mutex_unlock(&table->lock);
 	table->close_data = data;
 	blx__env_post(table->env, &table->post);
+}
+
+void blx__workloads_stop_all(struct blx__workloads *table)
+{
+	if (!table->stops_all && table->close_cb == NULL) {
+		table->stops_all = true;
+		blx__env_post(table->env, &table->post);
+	}
+}
+
+bool blx__workloads_are_stopping(const struct blx__workloads *table)
+{
+	uint64_t now = blx__mono_ns(table->env);
+	struct blx__list *at;
+
+	blx__list_foreach (at, &table->polled) {
+		const struct slot *slot = blx__container_of(at, struct slot, link);
+
+		if (slot->run != NULL && now < blx__workload_run_stop_end_ns(slot->run)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 void blx__workloads_init(
@@ -645,6 +648,7 @@ void blx__workloads_init(
 		.env = env,
 		.host_units = host_units,
 		.created_ns = blx__mono_ns(env)};
+	(void)pthread_mutex_init(&table->lock, NULL);
 	blx__list_init(&table->polled);
 	blx__post_init(&table->post, on_post, table);
 	blx__timer_init(&table->timer, on_timer, table);
@@ -659,4 +663,5 @@ void blx__workloads_finish(struct blx__workloads *table)
 		slot_destroy(blx__container_of(link, struct slot, by_name));
 	}
 	blx__table_finish(&table->slots);
+	(void)pthread_mutex_destroy(&table->lock);
 }

@@ -15,6 +15,7 @@
 #include "systemd/units/unit.h"
 
 #include <blixard/workload.h>
+#include <pthread.h>
 
 struct blx__workload_driver {
 	blx_driver_opts opts; /* its name is the next field */
@@ -25,6 +26,14 @@ struct blx__workloads {
 	struct blx__units units;
 	struct blx__env *env;
 	struct blx__units *host_units; /* borrowed; NULL: this member runs no services */
+	/* Set the next three fields after blx__workloads_init(). */
+	const char *node; /* borrowed */
+	/* Returns why a run starts or stops now, as an enum blx_workload_reason, and the other
+	 * node. */
+	int (*explain)(void *data, const char *name, bool is_start, char ret_other[BLX_NAME_SIZE]);
+	void *data;
+	bool polls_reports; /* other threads may not post to env, as in a test cluster in real time
+			     */
 	struct blx__workload_driver drivers[BLX_DRIVERS_MAX];
 	size_t drivers_count;
 	struct blx__table slots;
@@ -34,6 +43,8 @@ struct blx__workloads {
 	uint64_t until_ns; /* of the last hold */
 	struct blx__post post;
 	struct blx__timer timer;
+	bool stops_all;
+	pthread_mutex_t lock;         /* for the reports of the runs, and to set close_cb */
 	void (*close_cb)(void *data); /* NULL: the table is open */
 	void *close_data;
 };
@@ -55,6 +66,12 @@ void blx__workloads_init(
 	struct blx__workloads *table, struct blx__env *env, struct blx__units *host_units);
 /* Call when the table is closed. */
 void blx__workloads_finish(struct blx__workloads *table);
+
+/* Stops all runs, and starts none from now on. They keep their leases. */
+void blx__workloads_stop_all(struct blx__workloads *table);
+/* After blx__workloads_stop_all(): returns whether a run has not ended, and still has time to stop.
+ */
+bool blx__workloads_are_stopping(const struct blx__workloads *table);
 
 /* NULL: the table has no such driver, or name is NULL. */
 const blx_driver_opts *blx__workloads_driver(const struct blx__workloads *table, const char *name);

@@ -129,6 +129,8 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	set_name(service->owner, node);
 	set_name(service->seen_node, node);
 	set_name(service->prefer, "");
+	service->start_reason = 0;
+	set_name(service->start_from, "");
 	blx__service_drop_copy(service);
 	service->seen = BLX_SERVICE_UNKNOWN;
 	service->readiness = BLX_READINESS_UNKNOWN;

@@ -33,6 +33,10 @@ SKIPPED = {
     "blx_region_follow": "likewise",
     "blx_node_add_driver": "before the start only; tests/testing/test_workload.c does it",
     "blx_workload_lease_ms": "needs a run; likewise",
+    **dict.fromkeys(("blx_workload_report", "blx_workload_set_data", "blx_txn_if_owner"),
+                    "needs a run; tests/testing/test_driver.c does it"),
+    **dict.fromkeys(("blx_node_leave", "blx_node_ready_wait"),
+                    "tests/unit/cluster/embed/test_first_start.c does it, in each state"),
     **dict.fromkeys("""
         blx_reader_all blx_reader_create blx_reader_fail blx_reader_free blx_reader_line blx_reader_open
         blx_reader_load blx_reader_word

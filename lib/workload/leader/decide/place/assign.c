@@ -3,11 +3,15 @@
 
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
+#include "core/base/format.h"
 #include "core/base/time.h"
 #include "workload/leader/decide/place/data.h"
 #include "workload/leader/decide/place/moved_from.h"
 #include "placement/place.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/service/driver_name.h"
 
+#include <blixard/workload.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -88,6 +92,32 @@ static bool is_displaced(struct blx__scene *scene, const struct blx__scene_servi
 		       node->shutting_down);
 }
 
+/* Tells the driver of a workload why it starts. service: as it was before it got its node. */
+static void note_start_reason(
+	const struct blx__hand *hand, const struct blx__scene_service *service, bool is_start)
+{
+	struct blx__service *record = hand->service;
+
+	if (blx__manager_driver(record->manager) == NULL ||
+		blx__setting_of(hand->scene->tree, BLX__SETTING_VERSION) <
+			BLX__FORMAT_START_REASONS) {
+		return;
+	}
+	if (is_start || service->seen_node[0] == '\0') {
+		record->start_reason = BLX_WORKLOAD_BY_REQUEST;
+	} else if (service->needs_agreement && strcmp(service->seen_node, record->owner) == 0) {
+		record->start_reason = BLX_WORKLOAD_BY_RESTART;
+	} else {
+		bool has_stopped = service->owner[0] == '\0' && blx__scene_is_down(service) &&
+				   !blx__scene_fails_too_often(service);
+
+		record->start_reason =
+			has_stopped ? BLX_WORKLOAD_BY_HAND_OVER : BLX_WORKLOAD_BY_FAILOVER;
+		(void)snprintf(
+			record->start_from, sizeof record->start_from, "%s", service->seen_node);
+	}
+}
+
 bool blx__hand_assign(
 	struct blx__hand *hand, const struct blx__scene_service *service, const char *node)
 {
@@ -102,6 +132,7 @@ bool blx__hand_assign(
 	}
 	blx__service_give(hand->service, node, blx__hand_revision(hand));
 	blx__hand_stamp(hand);
+	note_start_reason(hand, service, is_start);
 	blx__comeback_note(
 		hand, is_start ? "" : service->seen_node, is_displaced(hand->scene, service));
 	blx__service_set(hand->service, BLX_SERVICE_STARTING, node, hand->scene->time_ns);

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "client/kit/leave.h"
+
+#include "core/base/clock.h"
+#include "core/base/opts.h"
+
+#include <jansson.h>
+#include <poll.h>
+#include <stdbool.h>
+#include <string.h>
+
+#define DRAIN_MS 60000
+
+/* The interval of checks whether another member leads. */
+#define POLL_MS 50
+
+struct leave {
+	blx_client *client;
+	const struct blx__drain_calls *drain;
+	blx_leave_opts opts;
+	const char *name;
+	int64_t deadline_ms;
+};
+
+static void restart_timeout(struct leave *leave)
+{
+	leave->deadline_ms =
+		blx__read_clock_ms(CLOCK_MONOTONIC) +
+		(leave->opts.timeout_ms != 0 ? leave->opts.timeout_ms : BLX_TIMEOUT_DEFAULT_MS);
+}
+
+/* Returns at least 1, because 0 means the default. */
+static uint32_t left_ms(const struct leave *leave)
+{
+	int64_t left = leave->deadline_ms - blx__read_clock_ms(CLOCK_MONOTONIC);
+
+	return left > 0 ? (uint32_t)left : 1;
+}
+
+static const char *field_string(const json_t *object, const char *key)
+{
+	const char *string = json_string_value(json_object_get(object, key));
+
+	return string != NULL ? string : "";
+}
+
+static bool field_is(const json_t *object, const char *key, const char *string)
+{
+	return strcmp(field_string(object, key), string) == 0;
+}
+
+/* *ret_status is NULL after a failure. */
+static int read_status(const struct leave *leave, json_t **ret_status, blx_error *error)
+{
+	char *text = NULL;
+	int rv = blx_status(leave->client, left_ms(leave), &text, error);
+
+	*ret_status = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+	blx_free(text);
+	return rv == 0 && *ret_status == NULL
+		       ? blx__error_set(error, BLX_EPROTO, "the status cannot be read as JSON")
+		       : rv;
+}
+
+static void begin_step(const struct leave *leave, int step)
+{
+	if (leave->opts.on_step != NULL) {
+		leave->opts.on_step(step, leave->name, leave->opts.data);
+	}
+}
+
+/* The leader decides, but only after the drain. A member that must stay should keep its services.
+ */
+static int check_majority(const json_t *status, const char *name, blx_error *error)
+{
+	const json_t *member;
+	unsigned voters = 0;
+	unsigned connected = 0;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, member)
+	{
+		if (field_is(member, "role", "voter") && !field_is(member, "name", name)) {
+			voters++;
+			connected += json_is_true(json_object_get(member, "connected"));
+		}
+	}
+	if (!field_is(status, "role", "voter") || voters == 0 || 2 * connected > voters) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_ENOQUORUM,
+		"the cluster would lose its majority: %s reaches %u of the %u remaining voters; "
+		"bring the missing voters back or remove them first, or use --force",
+		name, connected, voters);
+}
+
+static int drain_node(struct leave *leave, blx_error *error)
+{
+	uint32_t drain_ms = leave->opts.drain_ms != 0 ? leave->opts.drain_ms : DRAIN_MS;
+	int rv;
+
+	begin_step(leave, BLX_LEAVE_DRAIN);
+	rv = leave->drain->begin(leave->client, leave->name, 0, left_ms(leave), error);
+	if (rv != 0) {
+		return rv == BLX_ENOENT ? 0 : rv; /* it is not a node, so it has no services */
+	}
+	rv = leave->drain->wait(leave->client, leave->name, drain_ms, error);
+	restart_timeout(leave);
+	return rv;
+}
+
+static int wait_for_other_leader(const struct leave *leave, blx_error *error)
+{
+	for (;;) {
+		json_t *status;
+		int rv = read_status(leave, &status, error);
+		bool is_other =
+			!field_is(status, "leader", "") && !field_is(status, "leader", leave->name);
+
+		json_decref(status);
+		if (rv != 0 || is_other) {
+			return rv;
+		}
+		if (left_ms(leave) <= POLL_MS) {
+			return blx__error_set(error, BLX_ETIMEOUT,
+				"leadership was transferred, but no new leader was seen in time; "
+				"%s is "
+				"still a member; try again",
+				leave->name);
+		}
+		(void)poll(NULL, 0, POLL_MS);
+	}
+}
+
+/* Reads the status again, because leadership may have changed during the drain. */
+static int step_down(const struct leave *leave, blx_error *error)
+{
+	json_t *status;
+	bool leads;
+	int rv;
+
+	begin_step(leave, BLX_LEAVE_TRANSFER);
+	rv = read_status(leave, &status, error);
+	leads = field_is(status, "state", "leader");
+	json_decref(status);
+	if (!leads) {
+		return rv;
+	}
+	rv = blx_leader_transfer(leave->client, NULL, left_ms(leave), error);
+	return rv != 0 ? rv : wait_for_other_leader(leave, error);
+}
+
+static int run_steps(struct leave *leave, const json_t *status, blx_error *error)
+{
+	int rv = 0;
+
+	leave->name = field_string(status, "name");
+	if (leave->name[0] == '\0') {
+		return blx__error_set(error, BLX_EPROTO, "the member did not report its name");
+	}
+	if (!leave->opts.force) {
+		rv = check_majority(status, leave->name, error);
+		rv = rv != 0 || leave->drain == NULL ? rv : drain_node(leave, error);
+	}
+	rv = rv != 0 ? rv : step_down(leave, error);
+	if (rv != 0) {
+		return rv;
+	}
+	begin_step(leave, BLX_LEAVE_REMOVE);
+	return (leave->opts.force ? blx_member_force_remove : blx_member_remove)(
+		leave->client, leave->name, left_ms(leave), error);
+}
+
+int blx__leave(blx_client *client, const blx_leave_opts *opts, const struct blx__drain_calls *drain,
+	blx_error *error)
+{
+	struct leave leave = {.client = client, .drain = drain};
+	json_t *status;
+	int rv;
+
+	if (BLX__WRITE_OPTS(&leave.opts, opts, BLX_LEAVE_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	restart_timeout(&leave);
+	rv = read_status(&leave, &status, error);
+	rv = rv != 0 ? rv : run_steps(&leave, status, error);
+	json_decref(status);
+	return rv;
+}

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Founding and joining write the identity last, and can be repeated. So the identity alone decides
+ * whether this is the first start. A token and a bundle work once. A bootstrap would work again
+ * after the loss of the directory, so it looks for signs of an earlier cluster.
+ */
+#include "cluster/embed/first_start.h"
+
+#include "cluster/net/identity.h"
+#include "cluster/offline/bundle.h"
+#include "cluster/offline/cut_off.h"
+#include "core/base/error.h"
+#include "core/os/files.h"
+#include "core/os/stream.h"
+#include "core/os/uv_env.h"
+#include "store/request/invite.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* More than twice the longest pause between two dials of a member. */
+#define LISTEN_MS   2500
+
+#define STREAMS_MAX 16
+
+/* The first byte of a TLS handshake (RFC 8446, 5.1). A member that has bootstrapped always
+ * encrypts, unless it has BLX_NODE_INSECURE_TRANSPORT. */
+#define TLS_HANDSHAKE 22
+
+#define REMEDY        "remove this member from that cluster, and join it with a token"
+
+/* ---- signs of an earlier cluster ------------------------------------------------- */
+
+/* Listens at the member's address. A connection that sends nothing is a probe of the port. */
+struct lookout {
+	struct blx__env *env;           /* owned */
+	bool is_plain;                  /* any byte counts */
+	struct blx__listener *listener; /* NULL: closed */
+	struct blx__stream *streams[STREAMS_MAX];
+	unsigned open; /* streams, also those that were closed at once */
+	struct blx__timer timer;
+	bool is_known; /* to someone who has connected */
+	struct blx__far_end caller;
+};
+
+static void lookout_close(struct lookout *lookout)
+{
+	const struct blx__net_ops *net = lookout->env->net->ops;
+
+	blx__timer_stop(lookout->env, &lookout->timer);
+	if (lookout->listener != NULL) {
+		net->listener_close(lookout->listener);
+		lookout->listener = NULL;
+	}
+	for (size_t i = 0; i < STREAMS_MAX; i++) {
+		if (lookout->streams[i] != NULL) {
+			net->close(lookout->streams[i]);
+		}
+	}
+	if (lookout->open == 0) {
+		blx__uv_env_stop(lookout->env);
+	}
+}
+
+static void on_timer(struct blx__timer *timer)
+{
+	lookout_close(timer->data);
+}
+
+static void on_read(struct blx__stream *stream, const uint8_t *bytes, size_t len, void *data)
+{
+	struct lookout *lookout = data;
+
+	if (len > 0 && (bytes[0] == TLS_HANDSHAKE || lookout->is_plain)) {
+		lookout->is_known = true;
+		lookout->env->net->ops->far_end(stream, &lookout->caller);
+		lookout_close(lookout);
+	} else {
+		lookout->env->net->ops->close(stream);
+	}
+}
+
+static void on_close(struct blx__stream *stream, int status, const char *text, void *data)
+{
+	struct lookout *lookout = data;
+
+	(void)status;
+	(void)text;
+	for (size_t i = 0; i < STREAMS_MAX; i++) {
+		lookout->streams[i] = lookout->streams[i] != stream ? lookout->streams[i] : NULL;
+	}
+	if (--lookout->open == 0 && lookout->listener == NULL) {
+		blx__uv_env_stop(lookout->env);
+	}
+}
+
+static void on_accept(struct blx__listener *listener, struct blx__stream *stream, void *data)
+{
+	static const struct blx__stream_cbs cbs = {.on_read = on_read, .on_close = on_close};
+	struct lookout *lookout = data;
+
+	(void)listener;
+	lookout->env->net->ops->accept(stream, &cbs, lookout);
+	lookout->open++;
+	for (size_t i = 0; i < STREAMS_MAX; i++) {
+		if (lookout->streams[i] == NULL) {
+			lookout->streams[i] = stream;
+			return;
+		}
+	}
+	lookout->env->net->ops->close(stream);
+}
+
+static int check_callers(const blx_node_opts *opts, blx_error *error)
+{
+	struct lookout lookout = {.is_plain = (opts->flags & BLX_NODE_INSECURE_TRANSPORT) != 0};
+	int rv = blx__uv_env_create(&lookout.env, error);
+
+	if (rv != 0) {
+		return rv;
+	}
+	if ((opts->flags & BLX_NODE_NO_THREADS) != 0) {
+		blx__uv_env_limit_threads(lookout.env, BLX__UV_THREADS_NONE);
+	}
+	blx__timer_init(&lookout.timer, on_timer, &lookout);
+	rv = lookout.env->net->ops->listen(lookout.env->net,
+		opts->listen != NULL ? opts->listen : opts->address, on_accept, &lookout,
+		&lookout.listener, error);
+	if (rv == 0 && blx__timer_start_ms(lookout.env, &lookout.timer, LISTEN_MS) != 0) {
+		rv = blx__error_set(error, BLX_ENOMEM, "bootstrap %s: out of memory", opts->name);
+		lookout_close(&lookout);
+	}
+	if (rv == 0) {
+		blx__uv_env_run(lookout.env);
+	}
+	blx__uv_env_destroy(lookout.env);
+	return !lookout.is_known ? rv
+				 : blx__error_set(error, BLX_ECLUSTER,
+					   "bootstrap %s: %s has connected to %s, so a cluster "
+					   "knows that address already: " REMEDY,
+					   opts->name, lookout.caller.address, opts->address);
+}
+
+static int check_watermark(const blx_node_opts *opts, blx_error *error)
+{
+	const struct blx__files *files = &blx__files_posix;
+	struct blx__file *file;
+	int rv = opts->watermark_path == NULL ? BLX_ENOENT
+					      : files->ops->open(files, opts->watermark_path,
+							BLX__OPEN_READ, &file, error);
+
+	if (rv != 0) {
+		return rv == BLX_ENOENT ? 0 : rv;
+	}
+	files->ops->close(file);
+	return blx__error_set(error, BLX_ECLUSTER,
+		"bootstrap %s: %.80s shows an earlier member, but %.80s has none: restore the "
+		"directory, or " REMEDY,
+		opts->name, opts->watermark_path, opts->data_dir);
+}
+
+/* ---- the first start ------------------------------------------------------------- */
+
+static int bootstrap(const blx_node_opts *opts, blx_error *error)
+{
+	blx_member self = {.name = opts->name, .address = opts->address};
+	blx_init_opts init = {.size = sizeof init,
+		.data_dir = opts->data_dir,
+		.members = &self,
+		.members_count = 1,
+		.flags = opts->flags & BLX_NODE_INSECURE_TRANSPORT};
+	int rv;
+
+	if (!blx__name_valid(opts->name) || !blx__address_valid(opts->address)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"bootstrap a cluster: needs the name of this member, such as n1, and its "
+			"address, such as "
+			"10.0.0.1:7400");
+	}
+	rv = blx__cut_off_check(&blx__files_posix, opts->data_dir, error);
+	rv = rv != 0 ? rv : check_watermark(opts, error);
+	rv = rv != 0 ? rv : check_callers(opts, error);
+	return rv != 0 ? rv : blx_cluster_init(&init, error);
+}
+
+static int make_dir(const blx_node_opts *opts, blx_error *error)
+{
+	blx_join_opts join = {.size = sizeof join,
+		.data_dir = opts->data_dir,
+		.token = opts->token,
+		.address = opts->address};
+	blx_init_opts init = {.size = sizeof init,
+		.data_dir = opts->data_dir,
+		.name = opts->name,
+		.from = opts->bundle};
+
+	return opts->token != NULL    ? blx_cluster_join(&join, error)
+	       : opts->bundle != NULL ? blx_cluster_init(&init, error)
+				      : bootstrap(opts, error);
+}
+
+/* ---- later starts ---------------------------------------------------------------- */
+
+/* cluster_id NULL: any. by: the option that names them. */
+static int check_identity(const blx_node_opts *opts, const struct blx__identity *own,
+	const char *name, const uint8_t *cluster_id, const char *by, blx_error *error)
+{
+	if (strcmp(own->name, name) != 0) {
+		return blx__error_set(error, BLX_ECLUSTER,
+			"open %.80s: it is of the member %s, but the %s says %.63s", opts->data_dir,
+			own->name, by, name);
+	}
+	if (cluster_id != NULL &&
+		memcmp(own->cluster_id, cluster_id, sizeof own->cluster_id) != 0) {
+		return blx__error_set(error, BLX_ECLUSTER,
+			"open %.80s: its member is of another cluster than the %s: omit the %s, or "
+			"choose an empty "
+			"directory",
+			opts->data_dir, by, by);
+	}
+	return 0;
+}
+
+/* own NULL: the directory has no member. A token that is malformed matters only to a join. */
+static int check_token(const blx_node_opts *opts, const struct blx__identity *own, blx_error *error)
+{
+	struct blx__invite invite;
+	int rv = 0;
+
+	if (opts->token == NULL || blx__invite_parse(opts->token, &invite) != 0) {
+		return 0;
+	}
+	if (own != NULL) {
+		rv = check_identity(opts, own, invite.name, invite.cluster_id, "token", error);
+	} else if (opts->name != NULL && strcmp(opts->name, invite.name) != 0) {
+		rv = blx__error_set(error, BLX_EINVAL, "join: the token is for %s, not for %.63s",
+			invite.name, opts->name);
+	}
+	blx__wipe(&invite, sizeof invite);
+	return rv;
+}
+
+/* A crash may have come between the identity and the removal of the bundle. */
+static int check_bundle(
+	const blx_node_opts *opts, const struct blx__identity *own, blx_error *error)
+{
+	const struct blx__files *files = &blx__files_posix;
+	uint8_t id[BLX__CLUSTER_ID_LEN];
+	struct blx__found_opts founding;
+	struct blx__bundle bundle;
+	int rv;
+
+	if (opts->bundle == NULL || blx__bundle_read(files, opts->bundle, &bundle, NULL) != 0) {
+		return 0;
+	}
+	founding = (struct blx__found_opts){.name = bundle.name,
+		.cluster = bundle.cluster,
+		.founders = bundle.founders,
+		.count = bundle.count};
+	rv = blx__found_cluster_id(&founding, id, error);
+	rv = rv != 0 ? rv : check_identity(opts, own, bundle.name, id, "bundle", error);
+	if (rv == 0) {
+		(void)files->ops->remove(files, opts->bundle, NULL);
+	}
+	blx__bundle_finish(&bundle);
+	return rv;
+}
+
+int blx__first_start(const blx_node_opts *opts, blx_error *error)
+{
+	int ways = (opts->token != NULL) + (opts->bundle != NULL) +
+		   ((opts->flags & BLX_NODE_BOOTSTRAP) != 0);
+	struct blx__identity own;
+	int rv;
+
+	if (ways > 1) {
+		return blx__error_set(error, BLX_EINVAL,
+			"create a member: give only one of a token, a bundle and "
+			"BLX_NODE_BOOTSTRAP");
+	}
+	if (ways == 0 && opts->name == NULL) {
+		return 0;
+	}
+	rv = blx__identity_read(&blx__files_posix, opts->data_dir, &own, error);
+	if (rv == BLX_ENOENT && ways == 1) {
+		rv = check_token(opts, NULL, error);
+		return rv != 0 ? rv : make_dir(opts, error);
+	}
+	if (rv == 0 && opts->name != NULL) {
+		rv = check_identity(opts, &own, opts->name, NULL, "option name", error);
+	}
+	rv = rv != 0 ? rv : check_token(opts, &own, error);
+	return rv != 0 ? rv : check_bundle(opts, &own, error);
+}

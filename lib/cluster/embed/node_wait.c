@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The calls on a running member that wait for its cluster: readiness, and leaving. */
+#include "client/kit/await.h"
+#include "client/kit/deadline.h"
+#include "client/kit/leave.h"
+#include "cluster/embed/node.h"
+#include "cluster/member/module.h"
+#include "core/base/opts.h"
+
+#define POLL_MS 20
+
+static int check_running(blx_node *node, const char *what, blx_error *error)
+{
+	int rv = blx__api_node_usable(node, what, error);
+
+	if (rv == 0 && blx__api_node_on_loop(node)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"%s: the call blocks, so it is not allowed on the member's loop thread",
+			what);
+	}
+	if (rv == 0 && (!blx__api_node_runs(node) || blx__node_failed(node->node, NULL) != 0)) {
+		return blx__error_set(error, BLX_EUNAVAILABLE, "%s: the member does not run", what);
+	}
+	return rv;
+}
+
+static int check_ready(struct blx__await *await, blx_error *error)
+{
+	static const char what[] = "wait until the member is ready";
+	blx_node *node = await->data;
+	int rv = check_running(node, what, error);
+	const char *lack = blx__node_lack(node->node);
+	struct blx__node_view view;
+
+	if (rv != 0 || lack == NULL) {
+		return rv;
+	}
+	blx__node_view(node->node, &view);
+	(void)blx__error_set(
+		error, view.is_removed ? BLX_EREMOVED : BLX_ETIMEOUT, "%s: %s", what, lack);
+	return view.is_removed ? BLX_EREMOVED : BLX__AWAIT_PENDING;
+}
+
+int blx_node_ready_wait(blx_node *node, uint32_t timeout_ms, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct blx__await await = {.client = blx_node_client(node),
+		.until_ns = blx__until_ns(timeout_ms),
+		.poll_ms = POLL_MS,
+		.check = check_ready,
+		.data = node};
+	int rv = blx__api_node_usable(node, "wait until the member is ready", error);
+
+	return rv != 0 ? rv : blx__await(&await, error);
+}
+
+int blx_node_leave(blx_node *node, const blx_leave_opts *opts, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	int rv = check_running(node, "leave", error);
+
+	return rv != 0 ? rv
+		       : blx__leave(node->client, opts, blx__node_drain_calls(node->node), error);
+}
