@@ -6,12 +6,14 @@ test('unit-testing',
     include_directories: inc_tests, link_with: lib_test_support,
     dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),
   suite: 'unit', timeout: 120)
-foreach name : ['contention', 'initial', 'latency', 'load', 'lock', 'stop', 'outage']
-  test('unit-' + name,
-    executable('test-' + name, files('rig.c', 'test_' + name + '.c'),
-      include_directories: inc_tests, link_with: lib_test_support,
-      dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads]),
-    suite: 'unit', timeout: 120)
+foreach name : ['contention', 'driver', 'initial', 'latency', 'load', 'lock', 'stop', 'outage']
+  program = executable('test-' + name, files('rig.c', 'test_' + name + '.c'),
+    include_directories: inc_tests, link_with: lib_test_support,
+    dependencies: [dep_blixard_sim, dep_criterion, dep_jansson, dep_threads])
+  test('unit-' + name, program, suite: 'unit', timeout: 120)
+  if name == 'driver'
+    test('unit-driver-1500', program, env: {'BLX_TEST_SCALE': '10'}, suite: ['unit', 'all'], timeout: 600)
+  endif
 endforeach
 test('unit-full-disk',
   executable('test-full-disk', files('rig.c', 'test_full_disk.c'),

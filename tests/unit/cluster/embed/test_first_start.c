@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A member bootstraps or joins in blx_node_create(), becomes ready, and leaves. */
+#include "support/test.h"
+
+#include "support/port.h"
+#include "support/scratch.h"
+
+#include <blixard/blixard.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define READY_MS 60000
+#define OK(call) cr_assert_eq((call), 0, "%s", error.message)
+
+struct member {
+	blx_node_opts opts;
+	char dir[SCRATCH_SIZE + 16];
+	char address[32];
+	blx_node *node;
+};
+
+static struct scratch scratch;
+static blx_error error = BLX_ERROR_INIT;
+static struct member a, b;
+
+static void member_init(struct member *member, const char *name)
+{
+	(void)snprintf(member->dir, sizeof member->dir, "%s/%s", scratch.dir, name);
+	(void)snprintf(member->address, sizeof member->address, "127.0.0.1:%u", free_port());
+	member->opts = (blx_node_opts){.size = sizeof member->opts,
+		.data_dir = member->dir,
+		.name = name,
+		.address = member->address,
+		.election_timeout_ms = 300,
+		.segment_bytes = 256 * 1024};
+}
+
+static void begin(void)
+{
+	scratch_init(&scratch);
+	member_init(&a, "a");
+	member_init(&b, "b");
+}
+
+static void stop(struct member *member)
+{
+	blx_node_free(member->node);
+	member->node = NULL;
+}
+
+static void end(void)
+{
+	stop(&b);
+	stop(&a);
+	scratch_finish(&scratch);
+}
+
+static int create(struct member *member)
+{
+	return blx_node_create(&member->opts, &member->node, &error);
+}
+
+static void start(struct member *member)
+{
+	OK(create(member));
+	OK(blx_node_start(member->node, &error));
+	OK(blx_node_ready_wait(member->node, READY_MS, &error));
+}
+
+static void assert_refused(struct member *member, int code, const char *text)
+{
+	cr_assert_eq(create(member), code, "%s", error.message);
+	cr_assert_not_null(strstr(error.message, text), "%s", error.message);
+}
+
+/* Returns the token of b, which the caller frees. */
+static char *bootstrap_and_join(void)
+{
+	blx_token_opts for_b = {.size = sizeof for_b, .name = "b"};
+	char *token = NULL;
+
+	a.opts.flags = BLX_NODE_BOOTSTRAP;
+	start(&a);
+	OK(blx_token_create(blx_node_client(a.node), &for_b, &token, &error));
+	b.opts.token = token;
+	start(&b);
+	return token;
+}
+
+static bool has_value(const struct member *member)
+{
+	blx_value *value = NULL;
+	int rv =
+		blx_get_consistent(blx_node_client(member->node), "/k", NULL, &value, NULL, &error);
+
+	blx_value_free(value);
+	return rv == 0;
+}
+
+Test(first_start, takes_the_same_options_as_later_starts, .init = begin, .fini = end)
+{
+	char *token = bootstrap_and_join();
+	blx_node_state state = BLX_NODE_STATE_INIT;
+
+	OK(blx_put(blx_node_client(b.node), "/k", "v", 1, NULL, NULL, &error));
+	stop(&b);
+	stop(&a);
+	OK(create(&a));
+	cr_assert_eq(blx_node_ready_wait(a.node, 50, &error), BLX_EUNAVAILABLE);
+	cr_assert_eq(blx_node_leave(a.node, NULL, &error), BLX_EUNAVAILABLE);
+	OK(blx_node_start(a.node, &error));
+	/* b was ready only as a voter, so a has no majority alone. */
+	cr_assert_eq(blx_node_ready_wait(a.node, 700, &error), BLX_ETIMEOUT);
+	cr_assert_not_null(strstr(error.message, "no leader"), "%s", error.message);
+	start(&b);
+	cr_assert(has_value(&b));
+	OK(blx_node_state_get(b.node, &state));
+	cr_assert(state.is_ready);
+
+	OK(blx_node_ready_wait(a.node, READY_MS, &error));
+	OK(blx_node_leave(b.node, NULL, &error));
+	OK(blx_node_stop(b.node, 0, &error));
+	OK(blx_node_state_get(b.node, &state));
+	cr_assert_not(state.is_ready);
+	cr_assert(has_value(&a));
+	cr_assert_eq(blx_node_ready_wait(NULL, 0, &error), BLX_EINVAL);
+	cr_assert_eq(blx_node_leave(NULL, NULL, &error), BLX_EINVAL);
+	blx_free(token);
+}
+
+Test(first_start, bootstraps_no_second_cluster_after_the_loss_of_the_directory, .init = begin,
+	.fini = end)
+{
+	char *token = bootstrap_and_join();
+
+	stop(&a);
+	cr_assert_eq(scratch_remove(a.dir), 0);
+	assert_refused(&a, BLX_ECLUSTER, "has connected");
+	cr_assert_neq(access(a.dir, F_OK), 0);
+
+	stop(&b);
+	scratch_write(&scratch, "watermark", "x", 1);
+	a.opts.watermark_path = scratch_path(&scratch, "watermark");
+	assert_refused(&a, BLX_ECLUSTER, "shows an earlier member");
+
+	/* b has founded a cluster of its own, and gets the token afterwards. */
+	cr_assert_eq(scratch_remove(b.dir), 0);
+	OK(blx_cluster_init(&(blx_init_opts){.size = sizeof(blx_init_opts),
+				    .data_dir = b.dir,
+				    .members = &(blx_member){"b", b.address, NULL},
+				    .members_count = 1},
+		&error));
+	assert_refused(&b, BLX_ECLUSTER, "another cluster");
+	blx_free(token);
+}
+
+/* A crash leaves the key, the lock and the marker of an unfinished directory. */
+Test(first_start, finishes_what_a_crash_has_left, .init = begin, .fini = end)
+{
+	char pin[BLX_PIN_SIZE];
+
+	a.opts.flags = BLX_NODE_BOOTSTRAP;
+	OK(blx_node_key(a.dir, pin, &error));
+	scratch_write(&scratch, "a/LOCK", "", 0);
+	scratch_write(&scratch, "a/member.json.tmp", "", 0);
+	start(&a);
+	stop(&a);
+
+	/* Without the marker, the log is that of a member that has run. */
+	cr_assert_eq(unlink(scratch_path(&scratch, "a/member.json")), 0);
+	cr_assert_eq(create(&a), BLX_EINUSE, "%s", error.message);
+}
+
+Test(first_start, uses_a_bundle_once, .init = begin, .fini = end)
+{
+	blx_member self = {"a", a.address, NULL};
+	blx_bundle_opts bundles = {
+		.size = sizeof bundles, .dir = scratch.dir, .members = &self, .members_count = 1};
+	char path[sizeof scratch.path];
+
+	OK(blx_cluster_bundle(&bundles, &error));
+	(void)snprintf(path, sizeof path, "%s", scratch_path(&scratch, "a.bundle"));
+	cr_assert_eq(link(path, scratch_path(&scratch, "copy")), 0);
+	a.opts.bundle = path;
+	start(&a);
+	stop(&a);
+	cr_assert_eq(rename(scratch_path(&scratch, "copy"), path), 0); /* as after a crash */
+	start(&a);
+	stop(&a);
+	cr_assert_not(scratch_has(&scratch, "a.bundle"));
+	a.opts.name = "b";
+	assert_refused(&a, BLX_ECLUSTER, "of the member a");
+	cr_assert_eq(scratch_remove(a.dir), 0);
+	cr_assert_eq(create(&a), BLX_ENOENT);
+}
+
+Test(first_start, refuses_wrong_options, .init = begin, .fini = end)
+{
+	assert_refused(&a, BLX_ENOENT, "no member there");
+	a.opts.token = "cut";
+	assert_refused(&a, BLX_EINVAL, "token");
+	a.opts.flags = BLX_NODE_BOOTSTRAP;
+	assert_refused(&a, BLX_EINVAL, "only one of");
+	a.opts.token = NULL;
+	a.opts.address = NULL;
+	assert_refused(&a, BLX_EINVAL, "its address");
+	cr_assert_neq(access(a.dir, F_OK), 0);
+}
+
+/* ---- a member with its own thread hands over ---- */
+
+static atomic_int saved = 1;
+
+static int save(blx_client *client, void *run, blx_error *why)
+{
+	blx_txn *txn = NULL;
+
+	(void)blx_txn_create(&txn);
+	(void)blx_txn_if_owner(txn, run);
+	(void)blx_txn_put(txn, "/k", "v", 1);
+	saved = blx_txn_commit(client, txn, NULL, NULL, why);
+	blx_txn_free(txn);
+	return blx_workload_report(run, BLX_WORKLOAD_STOPPED, NULL, why);
+}
+
+static void on_saved(int code, const blx_error *why, void *data)
+{
+}
+
+static int start_run(const blx_workload *run, blx_error *why, void *data)
+{
+	return blx_workload_report(run, BLX_WORKLOAD_RUNNING, NULL, why);
+}
+
+static void stop_run(const blx_workload *run, void *data)
+{
+	(void)blx_async(blx_node_client(a.node), save, on_saved, (void *)run, NULL, NULL);
+}
+
+Test(first_start, is_ready_for_a_workload_that_saves_during_the_stop, .init = begin, .fini = end)
+{
+	blx_driver_opts driver = {.size = sizeof driver,
+		.name = "rooms",
+		.start = start_run,
+		.stop = stop_run,
+		.flags = BLX_DRIVER_REPORTS | BLX_DRIVER_HANDS_OVER};
+	blx_service_opts waits = {.size = sizeof waits, .wait = 1, .timeout_ms = READY_MS};
+
+	a.opts.flags = BLX_NODE_BOOTSTRAP;
+	OK(create(&a));
+	OK(blx_node_add_driver(a.node, &driver, &error));
+	OK(blx_node_start(a.node, &error));
+	OK(blx_node_ready_wait(a.node, READY_MS, &error));
+	OK(blx_workload_define(blx_node_client(a.node), "hall", "rooms", NULL, NULL, 0, &error));
+	OK(blx_service_start(blx_node_client(a.node), "hall", &waits, &error));
+	OK(blx_node_stop(a.node, 0, &error));
+	cr_assert_eq(saved, 0);
+	stop(&a);
+	start(&a);
+	cr_assert(has_value(&a));
+}
