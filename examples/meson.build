@@ -6,6 +6,7 @@ foreach name : ['hello', 'cluster', 'poll', 'tinyblix']
 endforeach
 # Each of these needs one module only.
 foreach name, module : {'config_store': dep_module['store'],
+    'counters': dep_module['migration'],
     'bin_packer': dep_module['placement'],
     'unit_supervisor': dep_module['systemd']}
   examples += { name: executable('example-' + name, files(name + '.c'),

@@ -9,3 +9,9 @@ if dep_systemd.found()
     depends: blixard_exe, env: {'BLIXARD': blixard_exe.full_path()}, suite: 'live',
     is_parallel: true, timeout: 300)
 endif
+# It bounds the time of a request.
+test('example-counters',
+  executable('test-counters', files('test_counters.c'), include_directories: inc_tests,
+    link_with: lib_test_support, dependencies: [dep_blixard, dep_criterion, dep_threads]),
+  env: {'COUNTERS': examples['counters'].full_path()}, depends: examples['counters'],
+  suite: 'live', is_parallel: false, timeout: 300)
