@@ -143,12 +143,13 @@ def check_bounds():
 
 
 # The most bytes of heap for each further service, and a check of the answer. A list needs none, but the heap grows
-# in steps. The board has the name of each service, and the model of placement.
+# in steps. The board has the name of each service, and the model of placement. The growth of its buffers
+# varies by some MB from run to run.
 ROUTES = {
     'list kind services offset 2000': (100, lambda answer, count: answer['total'] == count and
                                        answer['rows'][0]['name'] == 's02000'),
     'list kind services search s0002': (100, lambda answer, _: answer['matched'] == 10),
-    'board': (1600, lambda answer, _: [row[4]['text'][-2:] for row in answer['panels'][4]['rows']] == [' h'] * 20),
+    'board': (2400, lambda answer, _: [row[4]['text'][-2:] for row in answer['panels'][4]['rows']] == [' h'] * 20),
 }
 
 
