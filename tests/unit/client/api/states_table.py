@@ -36,7 +36,7 @@ SKIPPED = {
     **dict.fromkeys(("blx_workload_report", "blx_workload_set_data", "blx_txn_if_owner"),
                     "needs a run; tests/testing/test_driver.c does it"),
     **dict.fromkeys(("blx_node_leave", "blx_node_ready_wait"),
-                    "tests/unit/cluster/embed/test_first_start.c does it, in each state"),
+                    "tests/unit/cluster/embed/test_first_start.c does it"),
     **dict.fromkeys("""
         blx_reader_all blx_reader_create blx_reader_fail blx_reader_free blx_reader_line blx_reader_open
         blx_reader_load blx_reader_word
@@ -84,6 +84,8 @@ CANCELED_BY = {
     "blx_client_enroll": "tests/unit/client/handle/test_join.c",
     "blx_client_open": "tests/unit/client/handle/test_remote.c",
     "blx_cluster_join": "tests/unit/cluster/embed/test_join.c",
+    "blx_node_leave": "it waits in calls that take a client, which are canceled here",
+    "blx_node_ready_wait": "tests/unit/cluster/embed/test_first_start.c",
     "blx_node_stop": "a cancel does not end it",
     "blx_node_stop_async": "does not wait",
     "blx_node_stop_begin": "does not wait",
