@@ -25,6 +25,19 @@ static void print_autopilot(const json_t *autopilot)
 	}
 }
 
+static void print_times(json_t *times)
+{
+	const char *name;
+	json_t *time;
+
+	printf("\ntimes:\n");
+	json_object_foreach(times, name, time)
+	{
+		printf("  %-22s", name);
+		out_fill(time, "{ms:f0} ms ({source})\n");
+	}
+}
+
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
 	status_print_fields(status, NULL);
@@ -32,6 +45,9 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 	status_print_members(ctx, status);
 	if (status_has(status, "shards")) {
 		print_shards(json_object_get(status, "shards"));
+	}
+	if (status_has(json_object_get(status, "times"), "failover.time")) {
+		print_times(json_object_get(status, "times"));
 	}
 	regions_print_summary(ctx, status);
 	if (status_has(status, "autopilot")) {

@@ -52,6 +52,14 @@ static const char *effective_text(const struct ctx *ctx, blx_setting setting)
 					 : ctx_format(ctx, "%" PRIu64 "ms", setting.value);
 }
 
+/* Only failover.time gives a setting that is not set another value than its default. */
+static void note_source(json_t *unset, blx_setting setting)
+{
+	if (setting.value != setting.default_value) {
+		(void)json_object_set_new(unset, "follows", json_string("failover.time"));
+	}
+}
+
 /* Prints a hint for a name that no member acts on. A program may use it, or it is a typing error.
  */
 static void hint_unknown(const struct ctx *ctx, const char *name)
@@ -100,6 +108,8 @@ VERB(config_get, VERB_MEMBER)
 		(void)json_object_update_missing(
 			root, KEEP(ctx, kv_value_json(path, stored, &info)));
 		(void)json_object_del(root, "value_base64");
+	} else {
+		note_source(root, setting_of(&config, name));
 	}
 	rv = out_say(ctx, json_incref(KEEP(ctx, root)), "{value}\n");
 	kv_hint_rev_info(ctx, root);
@@ -143,7 +153,7 @@ VERB(config_unset, VERB_MEMBER)
 }
 
 /* Settings with and without a stored value have the same form. */
-static void add_setting(
+static json_t *add_setting(
 	const struct ctx *ctx, json_t *root, const blx_list_entry *entry, bool is_set)
 {
 	json_t *one = out_add_value(
@@ -154,6 +164,7 @@ static void add_setting(
 	one = out_json_add_text(one, "meaning", ctx->json ? NULL : what_is(entry->name));
 	must_have_memory(
 		ctx, json_object_set_new_nocheck(root, name, one) == 0, "list the settings");
+	return one;
 }
 
 /* Prints the settings that are set, then the defaults of the others. */
@@ -161,6 +172,8 @@ VERB(config_ls, VERB_MEMBER)
 {
 	static const struct status_column columns[] = {
 		{"NAME"}, {"VALUE", "{value}"}, {"SET", "set"}, {"MEANING", "{meaning}"}, {0}};
+	static const struct status_column with_source[] = {{"NAME"}, {"VALUE", "{value}"},
+		{"SET", "set"}, {"FOLLOWS", "follows"}, {"MEANING", "{meaning}"}, {0}};
 	const blx_list *list = ctx_list(ctx, DIRECTORY);
 	blx_config config = BLX_CONFIG_INIT;
 	blx_setting setting = BLX_SETTING_INIT;
@@ -168,7 +181,7 @@ VERB(config_ls, VERB_MEMBER)
 
 	CALL(ctx, blx_config_get, READ_OPTS(ctx), &config);
 	FOREACH_ENTRY (entry, list) {
-		add_setting(ctx, root, &entry, true);
+		(void)add_setting(ctx, root, &entry, true);
 	}
 	for (size_t i = 0; blx_setting_at(&config, i, &setting, NULL) == 0 && is_number(setting);
 		i++) {
@@ -177,7 +190,7 @@ VERB(config_ls, VERB_MEMBER)
 			.name = setting.name, .value = text, .value_len = strlen(text)};
 
 		if (json_object_get(root, usual.name) == NULL) {
-			add_setting(ctx, root, &usual, false);
+			note_source(add_setting(ctx, root, &usual, false), setting);
 		}
 	}
 	FOREACH_ENTRY (entry, list) {
@@ -185,5 +198,6 @@ VERB(config_ls, VERB_MEMBER)
 			(void)json_object_del(root, entry.name);
 		}
 	}
-	return status_show_rows(ctx, json_incref(root), NULL, columns);
+	return status_show_rows(
+		ctx, json_incref(root), NULL, config.failover_time_ms != 0 ? with_source : columns);
 }

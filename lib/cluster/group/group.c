@@ -14,6 +14,9 @@
  * answers. */
 #define INSTALL_TIMEOUT_MS 60000
 
+/* Election timeouts for a round in which a learner catches up. */
+#define CATCH_UP_TIMEOUTS 5
+
 /* This is how long a voter without a message of its leader votes for nobody, and after which a
  * leader without answers steps down. With three quarters, a leader that is cut off has stepped down
  * before the others elect the next one, which they do after a full election timeout. */
@@ -203,7 +206,7 @@ int blx__group_open(struct blx__group *group, blx_error *error)
 		.election_timeout_ms = raft_timeout_ms(group),
 		.heartbeat_ms = group->info.opts.heartbeat_ms,
 		.install_timeout_ms = INSTALL_TIMEOUT_MS,
-		.catch_up_timeout_ms = 5 * group->info.opts.election_timeout_ms,
+		.catch_up_timeout_ms = CATCH_UP_TIMEOUTS * group->info.opts.election_timeout_ms,
 	};
 	int rv;
 
@@ -265,6 +268,18 @@ int blx__group_begin(struct blx__group *group, blx_error *error)
 	group->info.leaderless_since_ns = blx__group_now_ns(group);
 	blx__guard_count_start(group->guard, blx__mono_ms(group->info.env) - began_ms);
 	return 0;
+}
+
+void blx__group_set_timeouts(struct blx__group *group, uint32_t election_ms, uint32_t heartbeat_ms)
+{
+	group->info.opts.election_timeout_ms = election_ms;
+	group->info.opts.heartbeat_ms = heartbeat_ms;
+	if (group->raft_inited && !group->info.closing) {
+		blx__raft_set_timeouts(group->info.raft, raft_timeout_ms(group), heartbeat_ms,
+			CATCH_UP_TIMEOUTS * election_ms);
+		blx__guard_set_times(group->guard, election_ms, heartbeat_ms);
+		blx__io_set_tick(group->io, heartbeat_ms);
+	}
 }
 
 /* ---- the end ---------------------------------------------------------------------- */

@@ -45,6 +45,7 @@ struct blx__group_ops {
 };
 
 struct blx__group_opts {
+	/* These two change: blx__group_set_timeouts(). Loop thread only. */
 	uint32_t election_timeout_ms;
 	uint32_t heartbeat_ms;
 	uint64_t log_bytes;
@@ -123,6 +124,10 @@ void blx__group_connect(struct blx__group *system, struct blx__peers *peers, con
 
 /* Starts raft: loads the log, blocking. */
 int blx__group_begin(struct blx__group *group, blx_error *error);
+
+/* Changes the election timeout and the heartbeat, at any time after the creation. The timeout must
+ * not exceed the one with which the member will be started again (read_lease.h). */
+void blx__group_set_timeouts(struct blx__group *group, uint32_t election_ms, uint32_t heartbeat_ms);
 
 /* The member begins to stop. */
 void blx__group_refuse_writes(struct blx__group *system);

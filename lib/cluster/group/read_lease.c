@@ -80,10 +80,8 @@ void blx__read_lease_applied(struct blx__read_lease *lease, uint64_t applied)
 	}
 	lease->waiting = false;
 	if (is_of_now(lease)) {
-		uint32_t promise_ms = blx__raft_election_timeout_ms(lease->group->info.raft);
-
-		atomic_store(
-			&lease->until_ns, lease->round.noted_ns + blx__read_lease_ns(promise_ms));
+		atomic_store(&lease->until_ns,
+			lease->round.noted_ns + blx__read_lease_ns(lease->round.promise_ms));
 	}
 }
 

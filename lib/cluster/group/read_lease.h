@@ -48,6 +48,7 @@ struct blx__read_round {
 	uint64_t term;
 	uint64_t index;      /* its read index */
 	uint64_t conf_index; /* of the configuration that the majority belongs to */
+	uint32_t promise_ms; /* what was promised; the election timeout may change afterwards */
 	uint64_t noted_ns;   /* when its index was noted, which is before any promise */
 };
 

@@ -157,6 +157,7 @@ static void round_confirmed(struct blx__reads *reads)
 	struct blx__read_round round = {.term = reads->term,
 		.index = reads->index,
 		.conf_index = reads->conf_index,
+		.promise_ms = reads->promise_ms,
 		.noted_ns = reads->noted_ns};
 
 	PRE(reads->probing);

@@ -7,6 +7,7 @@
 #define BLX_NODE_IMPL_H
 
 #include "cluster/group/group.h"
+#include "cluster/member/timeouts.h"
 #include "cluster/net/server.h"
 #include "core/os/tls/keys.h"
 #include "core/os/tls/tls_files.h"
@@ -78,6 +79,7 @@ struct blx__node {
 	struct blx__functions functions;
 	struct blx__channels channels;
 
+	struct blx__timeouts timeouts;
 	struct blx__heard heard;
 	struct blx__audit audit;
 	uint64_t leads_since_ns; /* when it last became the leader */

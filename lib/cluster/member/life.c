@@ -19,13 +19,15 @@
 #define SNAPSHOT_ENTRIES    100000
 #define JOIN_MS             600000
 
+_Static_assert(BLX__FAILOVER_ELECTION_MAX_MS <= ELECTION_TIMEOUT_MS, "see timeouts.h");
+
 static void opts_default(struct blx__node_opts *opts)
 {
 	if (opts->election_timeout_ms == 0) {
 		opts->election_timeout_ms = ELECTION_TIMEOUT_MS;
 	}
 	if (opts->heartbeat_ms == 0) {
-		opts->heartbeat_ms = opts->election_timeout_ms / 10;
+		opts->heartbeat_ms = opts->election_timeout_ms / BLX__HEARTBEATS_PER_TIMEOUT;
 	}
 	if (opts->snapshot_entries == 0) {
 		opts->snapshot_entries = SNAPSHOT_ENTRIES;
@@ -139,6 +141,7 @@ static int node_init(struct blx__node *node, const struct blx__node_opts *opts)
 
 	*node = (struct blx__node){
 		.env = opts->env, .opts = *opts, .data_dir = blx__strdup(opts->data_dir)};
+	node->timeouts.has_own = opts->election_timeout_ms != 0;
 	opts_default(&node->opts);
 	group = node->data_dir != NULL ? group_create(node) : NULL;
 	if (group == NULL) {
@@ -282,7 +285,8 @@ int blx__node_open(const struct blx__node_opts *opts, struct blx__node **ret_nod
 /* A tick that came early does not bring the next one forward, so that their number stays. */
 static void tick_next(struct blx__node *node)
 {
-	uint64_t period_ns = (uint64_t)node->opts.heartbeat_ms * BLX__NS_PER_MS;
+	uint64_t period_ns =
+		blx__group_info(node->group)->opts.heartbeat_ms * (uint64_t)BLX__NS_PER_MS;
 	uint64_t now = blx__mono_ns(node->env);
 
 	node->tick_due_ns = (node->tick_due_ns > now ? node->tick_due_ns : now) + period_ns;
@@ -311,6 +315,7 @@ int blx__node_begin(struct blx__node *node, blx_error *error)
 	}
 	blx__integrity_begin(&node->integrity);
 	blx__wal_begin(blx__group_info(node->group)->wal);
+	blx__timeouts_tick(node);
 	tick_next(node);
 	blx__node_poll(node);
 	blx__desk_open(&node->system.desk);
@@ -331,6 +336,7 @@ static void on_tick(struct blx__timer *timer)
 	if (blx__group_info(node->group)->failed) {
 		return;
 	}
+	blx__timeouts_tick(node);
 	blx__group_tick(node->group);
 	blx__node_poll(node);
 	blx__group_retry(node->group);

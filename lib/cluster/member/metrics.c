@@ -159,6 +159,7 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 	}
 	add_memory(node->env, out);
 	blx__recent_metrics(&node->recent, &now, out);
+	blx__timeouts_metrics(&node->timeouts, out);
 }
 
 /* Returns false if the request is for this member. Otherwise it is forwarded or refused. */

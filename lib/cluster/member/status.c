@@ -304,6 +304,7 @@ static char *status_text(struct blx__node *node, bool all)
 						     : json_null());
 	(void)json_object_set_new(root, "election_timeout_ms",
 		json_integer((json_int_t)blx__group_info(node->group)->opts.election_timeout_ms));
+	blx__timeouts_add_status(node, root);
 	(void)json_object_set_new(root, "host_lease_expired", json_false());
 	blx__modules_add_status(node, root);
 	(void)json_object_set_new(root, "disk", disk_json(node));

@@ -15,11 +15,17 @@
  * of them is the answer to its own removal. */
 #define FAREWELL_MS 1000
 
-/* How long the member with the smaller id waits for the other to dial. */
-#define PATIENCE_MS 400
-
-/* The same after a lost connection: the other then dials at once, if it still runs. */
+/* How long the member with the smaller id waits for the other to dial after a lost connection. The
+ * other then dials at once, if it still runs. */
 #define PATIENCE_LOST_MS 20
+
+/* The same at other times. */
+static uint32_t patience_ms(const struct peer *peer)
+{
+	const struct blx__peers *peers = peer->peers;
+
+	return peers->opts.identity->id < peer->id ? peers->redial_max_ms * 2 / 5 : 0;
+}
 
 void blx__peers_own_hello(const struct blx__peers *peers, struct blx__hello *ret_hello)
 {
@@ -66,9 +72,8 @@ static void dial_again(struct peer *peer)
 	}
 	jitter = (uint32_t)(blx__random_u64(peers->opts.env) % (peer->backoff_ms + 1));
 
-	dial_later(peer, peer->backoff_ms / 2 + jitter +
-				 (peers->opts.identity->id < peer->id ? PATIENCE_MS : 0));
-	(void)blx__backoff_next(&peer->backoff_ms, BLX__REDIAL_MAX_MS);
+	dial_later(peer, peer->backoff_ms / 2 + jitter + patience_ms(peer));
+	(void)blx__backoff_next(&peer->backoff_ms, peers->redial_max_ms);
 }
 
 /* Returns whether the far end closed a connection that had stood for a while. If it closes each one
@@ -485,7 +490,7 @@ void blx__peer_farewell(struct peer *peer)
 
 void blx__peer_dial_first(struct peer *peer)
 {
-	dial_later(peer, peer->peers->opts.identity->id > peer->id ? 0 : PATIENCE_MS);
+	dial_later(peer, patience_ms(peer));
 }
 
 void blx__peer_adopt(struct peer *peer, struct blx__conn *conn, const struct blx__hello *hello)

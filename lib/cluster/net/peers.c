@@ -118,6 +118,7 @@ int blx__peers_create(const struct blx__peers_opts *opts, struct blx__peers **re
 		return BLX_ENOMEM;
 	}
 	peers->opts = *opts;
+	peers->redial_max_ms = BLX__REDIAL_MAX_MS;
 	blx__list_init(&peers->list);
 	blx__calls_init(&peers->calls, opts->env);
 	blx__buf_init(&peers->scratch);
@@ -206,6 +207,15 @@ void blx__peers_idle(struct blx__peers *peers, bool idle)
 	blx__list_foreach (link, &peers->list) {
 		peer_of(link)->backoff_ms = idle ? BLX__REDIAL_IDLE_MS : BLX__REDIAL_MIN_MS;
 	}
+}
+
+void blx__peers_set_redial(struct blx__peers *peers, uint32_t max_ms)
+{
+	uint32_t least_ms = BLX__REDIAL_MAX_MS / 4;
+
+	PRE(max_ms <= BLX__REDIAL_MAX_MS);
+
+	peers->redial_max_ms = max_ms > least_ms ? max_ms : least_ms;
 }
 
 uint32_t blx__peers_format(const struct blx__peers *peers, uint64_t id)

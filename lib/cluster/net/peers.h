@@ -75,6 +75,9 @@ int blx__peers_create(const struct blx__peers_opts *opts, struct blx__peers **re
 void blx__peers_close(struct blx__peers *peers, void (*cb)(void *data), void *data);
 void blx__peers_destroy(struct blx__peers *peers);
 
+/* Shortens the pauses between dials, which are at most a second by default, down to a quarter. */
+void blx__peers_set_redial(struct blx__peers *peers, uint32_t max_ms);
+
 /* Applies the latest configuration: dials new members, and drops those that were removed. If it
  * is not committed, it may be undone, so the members of the committed one also stay. */
 void blx__peers_configure(struct blx__peers *peers, const struct blx__members *latest,

@@ -73,7 +73,8 @@ struct blx__peers {
 	bool configured;
 	/* largest id in all configurations so far; a member with a greater id is newer */
 	uint64_t id_max;
-	bool has_initial_keys; /* see blx__peers_read_keys() */
+	bool has_initial_keys;  /* see blx__peers_read_keys() */
+	uint32_t redial_max_ms; /* the longest pause between two dials */
 	bool held;
 	bool idle; /* this member was removed */
 	bool closing;

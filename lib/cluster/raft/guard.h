@@ -158,6 +158,9 @@ void blx__guard_know_commit(struct blx__guard *guard, uint64_t index);
 /* Call at the end of a start that took so long. */
 void blx__guard_count_start(struct blx__guard *guard, uint64_t took_ms);
 
+/* Changes these two options. Call it when raft's own timeouts have changed. */
+void blx__guard_set_times(struct blx__guard *guard, unsigned patience_ms, unsigned turn_ms);
+
 /* Sets the round trip to the farthest voter. 0: all are near. */
 void blx__guard_set_trip(struct blx__guard *guard, unsigned trip_ms);
 

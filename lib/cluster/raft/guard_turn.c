@@ -248,6 +248,25 @@ bool blx__guard_all_restarted(struct blx__guard *guard)
 	return is_restarted(guard);
 }
 
+void blx__guard_set_times(struct blx__guard *guard, unsigned patience_ms, unsigned turn_ms)
+{
+	struct raft *raft = guard->raft;
+	raft_time now = now_of(guard);
+
+	guard->opts.patience_ms = patience_ms;
+	guard->opts.turn_ms = turn_ms;
+	/* The last answers were due by the former heartbeat. */
+	if (raft->state == RAFT_LEADER) {
+		raft->election_timer_start = now;
+		guard->led_ms = now;
+	}
+	/* So far libraft's timeout has kept a restarted member from voting for itself. */
+	if (now - guard->started_ms < guard->opts.vote_guard_ms) {
+		blx__guard_be_silent(
+			guard, (unsigned)(guard->started_ms + guard->opts.vote_guard_ms - now));
+	}
+}
+
 void blx__guard_set_trip(struct blx__guard *guard, unsigned trip_ms)
 {
 	/* The turns of all voters must not take much longer than the silence before them. */

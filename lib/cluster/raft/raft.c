@@ -50,7 +50,6 @@ int blx__raft_open(struct blx__raft *raft, const struct blx__raft_opts *opts)
 	int rv = blx__server_text(&own, server, sizeof server);
 
 	PRE(opts->id != 0); /* libraft's id for no server */
-	PRE(opts->heartbeat_ms < opts->election_timeout_ms);
 	INVARIANT(rv == 0); /* the buffer has space for the longest of both */
 
 	raft->fsm = *opts->fsm;
@@ -59,13 +58,22 @@ int blx__raft_open(struct blx__raft *raft, const struct blx__raft_opts *opts)
 		return rv;
 	}
 	blx__inner_init(&raft->raft);
-	raft_set_election_timeout(&raft->raft, opts->election_timeout_ms);
-	raft_set_heartbeat_timeout(&raft->raft, opts->heartbeat_ms);
+	blx__raft_set_timeouts(
+		raft, opts->election_timeout_ms, opts->heartbeat_ms, opts->catch_up_timeout_ms);
 	raft_set_install_snapshot_timeout(&raft->raft, opts->install_timeout_ms);
 	raft_set_snapshot_threshold(&raft->raft, NEVER);
 	raft_set_pre_vote(&raft->raft, true);
-	raft_set_max_catch_up_round_duration(&raft->raft, opts->catch_up_timeout_ms);
 	return 0;
+}
+
+void blx__raft_set_timeouts(
+	struct blx__raft *raft, unsigned election_ms, unsigned heartbeat_ms, unsigned catch_up_ms)
+{
+	PRE(heartbeat_ms < election_ms);
+
+	raft_set_election_timeout(&raft->raft, election_ms);
+	raft_set_heartbeat_timeout(&raft->raft, heartbeat_ms);
+	raft_set_max_catch_up_round_duration(&raft->raft, catch_up_ms);
 }
 
 int blx__raft_start(struct blx__raft *raft)

@@ -75,6 +75,9 @@ uint64_t blx__raft_term(const struct blx__raft *raft);
 uint64_t blx__raft_leader(struct blx__raft *raft);
 
 unsigned blx__raft_election_timeout_ms(const struct blx__raft *raft);
+/* Changes those times of the options. */
+void blx__raft_set_timeouts(
+	struct blx__raft *raft, unsigned election_ms, unsigned heartbeat_ms, unsigned catch_up_ms);
 
 /* Indexes: of the last entry, the last one on this disk, the last one known to be committed,
  * the last one applied, and the last one in the newest snapshot (0: none). */

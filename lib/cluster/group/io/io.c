@@ -68,6 +68,14 @@ static void on_tick(struct blx__timer *timer)
 	}
 }
 
+void blx__io_set_tick(struct blx__io *io, unsigned tick_ms)
+{
+	io->tick_ms = tick_ms;
+	if (io->started && !io->closed && !io->is_asleep) {
+		tick_next(io);
+	}
+}
+
 void blx__io_sleep(struct blx__io *io)
 {
 	PRE(io->started && !io->closed);

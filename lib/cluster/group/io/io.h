@@ -50,6 +50,9 @@ void blx__io_leader_gone(struct blx__io *io, uint64_t id);
 /* As blx__guard_all_restarted(). */
 void blx__io_all_restarted(struct blx__io *io);
 
+/* Changes the interval of raft's ticks. */
+void blx__io_set_tick(struct blx__io *io, unsigned tick_ms);
+
 /* While a group sleeps, raft gets no ticks and its clock stands still. So a leader sends no
  * heartbeats, and a follower misses none. The safety of Raft depends on no clock
  * (dissertation 3.9). A message wakes the group, except for an answer that changes nothing. */

@@ -218,9 +218,12 @@ static void read_told(struct blx__steward *steward)
 /* Called on each tick, so it reads only after a change. */
 static void read_lease(struct blx__steward *steward)
 {
-	if (steward->lease_due) {
+	uint64_t election_ns = blx__group_timeout_ns(steward->group);
+
+	if (steward->lease_due || steward->election_ns != election_ns) {
 		bool is_set = read_setting(steward);
 
+		steward->election_ns = election_ns;
 		read_told(steward);
 		steward->lease_due = !is_set || steward->length.recorded_ns == 0;
 	}
@@ -284,7 +287,15 @@ static void take_effect(struct blx__steward *steward)
 	if (!blx__catalog_is_sharded(blx__group_info(steward->group)->catalog)) {
 		blx__catalog_confirm(blx__group_info(steward->group)->catalog, BLX__SYSTEM_GROUP);
 	}
-	steward->lapses += blx__steward_has_lapsed(steward);
+	if (blx__steward_has_lapsed(steward)) {
+		steward->lapses++;
+		blx__log(BLX__LOG_WARN, "agent",
+			"%s: has a host lease again; the last one expired %llu ms ago",
+			blx__group_own_name(steward->group),
+			(unsigned long long)((blx__group_now_ns(steward->group) -
+						     steward->agent.lease_until_ns) /
+					     BLX__NS_PER_MS));
+	}
 	blx__lease_length_grant(&steward->length, steward->sent_ns);
 	blx__agent_lease(&steward->agent, steward->sent_ns + steward->length.granted_ns);
 	steward->agent_due = true;

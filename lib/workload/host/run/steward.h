@@ -62,7 +62,8 @@ struct blx__steward {
 	 * checked. */
 	bool agent_due;
 	bool leader_due;
-	bool lease_due; /* the setting and the record must be read again */
+	bool lease_due;       /* the setting and the record must be read again */
+	uint64_t election_ns; /* the election timeout when they were last read */
 	/* Of the catalog, as in struct blx__agent_shards. */
 	uint64_t changes;
 	uint64_t shifts;

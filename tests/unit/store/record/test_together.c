@@ -147,6 +147,14 @@ Test(together, a_failed_node_was_degraded_before, .init = begin, .fini = end)
 	cr_assert_eq(put("/:config/health.failed_after", NULL), BLX_EINVAL);
 }
 
+Test(together, a_time_that_follows_the_failover_time_yields, .init = begin, .fini = end)
+{
+	cr_assert_eq(put("/:config/failover.time", "3s"), 0);
+	cr_assert_eq(put("/:config/health.failed_after", "500ms"), 0);
+	cr_assert_eq(put("/:config/health.degraded_after", "1s"), BLX_EINVAL);
+	cr_assert_eq(put("/:config/failover.time", NULL), BLX_EINVAL, "5 s again");
+}
+
 Test(together, a_lease_outlasts_two_elections, .init = begin, .fini = end)
 {
 	cr_assert_eq(put("/:config/host.lease", "599ms"), BLX_EINVAL);
