@@ -6,5 +6,6 @@ test('model-fence', find_program('check.sh'), args: ['fence', '0', '0'], suite: 
 test('model-stay', find_program('check.sh'), args: ['stay', '10', '6'], suite: ['model', 'all'], timeout: 300)
 test('model-drbd', find_program('check.sh'), args: ['drbd', '6', '1'], suite: ['model', 'all'], timeout: 120)
 test('model-late', find_program('check.sh'), args: ['late', '10', '4'], suite: ['model', 'all'], timeout: 120)
+test('model-handover', find_program('check.sh'), args: ['handover', '4', '2'], suite: ['model', 'all'], timeout: 120)
 test('model-commit', find_program('commit.sh'), suite: ['model', 'all'], timeout: 120)
 test('model-lock-order', find_program('lock_order.sh'), suite: ['model', 'all'], timeout: 300)

@@ -53,6 +53,13 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 	case BLX__KIND_HEARD:
 		blx__heard_hear(&node->heard, id, &reader);
 		break;
+	case BLX__KIND_HANDOVER:
+		blx__modules_foreach (module, node) {
+			if (module->ops->inherit != NULL) {
+				module->ops->inherit(module, id, &reader);
+			}
+		}
+		break;
 	case BLX__KIND_BEAT:
 		blx__beat_hear(&node->shards, id, &reader);
 		blx__planner_poll(&node->shards);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/member/overseer.h"
 
+#include "cluster/net/peers.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
@@ -8,6 +9,7 @@
 #include "store/machine/shard/catalog.h"
 #include "store/machine/region/region.h"
 #include "cluster/group/own_write.h"
+#include "store/request/protocol.h"
 #include "workload/leader/loop/hosts.h"
 #include "workload/host/run/steward.h"
 #include "store/record/table/fields.h"
@@ -69,6 +71,19 @@ static const char *op_lease_fault(const char *name, void *data)
 	struct blx__overseer *overseer = data;
 
 	return blx__hosts_lease_fault(overseer->hosts, name);
+}
+
+static const struct blx__silence *op_inherited(
+	const char *name, uint64_t *ret_received_ns, void *data)
+{
+	struct blx__overseer *overseer = data;
+	const struct blx__silence *silence =
+		blx__handover_find(overseer->inherited, overseer->leadership, name);
+
+	if (silence != NULL) {
+		*ret_received_ns = overseer->inherited->received_ns;
+	}
+	return silence;
 }
 
 static void on_reconciled(int code, void *data, uint64_t number)
@@ -211,10 +226,72 @@ static const struct blx__reconcile_ops ops = {
 	.member = op_member,
 	.kept_ns = op_kept_ns,
 	.lease_fault = op_lease_fault,
+	.inherited = op_inherited,
 	.submit = op_submit,
 	.share = op_share,
 	.route = op_route,
 };
+
+/* ---- a change of the leader ------------------------------------------------------ */
+
+static void send_silences(struct blx__overseer *overseer)
+{
+	struct blx__group *group = overseer->group;
+	const struct blx__members *members = blx__group_members(group);
+	struct blx__buf bytes;
+
+	blx__buf_init(&bytes);
+	blx__handover_encode_head(&bytes, overseer->leadership);
+	for (unsigned i = 0; i < members->count; i++) {
+		struct blx__silence silence;
+
+		if (snprintf(silence.name, sizeof silence.name, "%s", members->list[i].name) <
+			(int)sizeof silence.name) {
+			blx__reconcile_silence(&overseer->reconcile, overseer->led_ns, &silence);
+			blx__handover_encode_silence(&bytes, &silence);
+		}
+	}
+	for (unsigned i = 0; blx__buf_ok(&bytes) && i < members->count; i++) {
+		if (members->list[i].role == BLX__VOTER) {
+			/* Without it, the successor only waits longer. */
+			(void)blx__peers_send(blx__group_info(group)->peers, members->list[i].id,
+				BLX__KIND_HANDOVER, bytes.data, bytes.len);
+		}
+	}
+	blx__buf_finish(&bytes);
+}
+
+void blx__overseer_hand_over(struct blx__overseer *overseer)
+{
+	if (overseer->leadership.term == 0 || blx__group_is_leader(overseer->group)) {
+		return;
+	}
+	/* In a later term the list has forgotten the renewals of this one. */
+	if (overseer->hosts->term == overseer->leadership.term) {
+		send_silences(overseer);
+	}
+	overseer->leadership.term = 0;
+}
+
+/* Only a voter is believed, because it could lead and decide by itself. */
+void blx__overseer_inherit(
+	struct blx__overseer *overseer, uint64_t from, struct blx__reader *reader)
+{
+	const struct blx__member *sender = blx__group_member(overseer->group, from);
+	struct blx__handover *handover =
+		sender != NULL && sender->role == BLX__VOTER
+			? blx__handover_decode(reader, blx__group_now_ns(overseer->group))
+			: NULL;
+
+	if (handover == NULL || (overseer->inherited != NULL &&
+					overseer->inherited->ended.term >= handover->ended.term)) {
+		blx__free(handover);
+		return;
+	}
+	blx__free(overseer->inherited);
+	overseer->inherited = handover;
+	blx__reconcile_stir(&overseer->reconcile);
+}
 
 /* ---- the own record ------------------------------------------------------------- */
 
@@ -366,6 +443,7 @@ static bool try_own(struct blx__overseer *overseer)
 	}
 	overseer->looked_ns = blx__group_now_ns(group);
 	look_at_own(overseer);
+	overseer->lease_ns = overseer->steward->length.set_ns;
 	return true;
 }
 
@@ -401,6 +479,7 @@ void blx__overseer_finish(struct blx__overseer *overseer)
 	PRE(overseer->reconcile.under_way == 0 && !overseer->writing);
 
 	blx__reconcile_finish(&overseer->reconcile);
+	blx__free(overseer->inherited);
 	blx__free(overseer->host);
 }
 
@@ -420,11 +499,14 @@ static void reconcile(struct blx__overseer *overseer)
 	struct blx__group *group = overseer->group;
 	bool leads = blx__group_is_leader(group) && blx__group_has_contact(group) &&
 		     blx__machine_is_primary(blx__group_machine(group));
-	/* A promotion counts like an election: all waits begin again. */
-	uint64_t term = blx__group_term(group) +
-			blx__machine_region(blx__group_machine(group))->claim.epoch;
+	struct blx__leadership now = {.term = blx__group_term(group),
+		.epoch = blx__machine_region(blx__group_machine(group))->claim.epoch};
+	uint64_t term = now.term + now.epoch; /* after a promotion all waits begin again */
 	const char *before = blx__env_does(blx__group_env(group), "placement");
 
+	blx__overseer_hand_over(overseer);
+	overseer->leadership = leads ? now : (struct blx__leadership){.term = 0};
+	overseer->led_ns = leads ? blx__group_now_ns(group) : 0;
 	if (blx__steward_leader_take(overseer->steward) || overseer->hosts->has_news) {
 		overseer->hosts->has_news = false;
 		blx__reconcile_stir(&overseer->reconcile);
@@ -479,7 +561,9 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 		return;
 	}
 	reconcile(overseer);
-	if (now - overseer->looked_ns >= interval_ns) {
+	/* A longer election timeout applies at once, so the longer lease must not wait. */
+	if (now - overseer->looked_ns >= interval_ns ||
+		overseer->lease_ns < overseer->steward->length.set_ns) {
 		(void)try_own(overseer);
 	}
 }

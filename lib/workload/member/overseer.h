@@ -23,6 +23,7 @@ struct blx__overseer {
 	struct blx__steward *steward;
 	struct blx__host *host;      /* owned; NULL: this member is not a node */
 	uint64_t looked_ns;          /* when the own record was last checked */
+	uint64_t lease_ns;           /* the configured length at that time */
 	bool writing;                /* a write of the own record is in flight */
 	bool is_registering;         /* the own record has not been found complete yet */
 	uint64_t registered_changes; /* changes of the steward at the last attempt to register */
@@ -32,6 +33,9 @@ struct blx__overseer {
 	uint64_t shifts;
 	uint32_t share_version;
 	struct blx__reconcile reconcile;
+	struct blx__leadership leadership; /* that of reconcile, if it leads the system group */
+	uint64_t led_ns;                   /* when that was last found to hold */
+	struct blx__handover *inherited;   /* owned; from the latest former leader. NULL: none */
 	struct blx__timer deferred; /* for a run of reconcile that is due before the next tick */
 };
 
@@ -47,6 +51,11 @@ void blx__overseer_finish(struct blx__overseer *overseer);
 /* Call on each tick of the node, and after entries were applied. */
 void blx__overseer_tick(struct blx__overseer *overseer);
 void blx__overseer_poll(struct blx__overseer *overseer);
+/* Call when this member may have stopped leading. It then tells the voters of the silent hosts. */
+void blx__overseer_hand_over(struct blx__overseer *overseer);
+/* Takes such a frame. */
+void blx__overseer_inherit(
+	struct blx__overseer *overseer, uint64_t from, struct blx__reader *reader);
 /* Call after entries were applied, while is_registering is set. */
 void blx__overseer_register(struct blx__overseer *overseer);
 

@@ -23,13 +23,14 @@ void blx__hosts_init(struct blx__hosts *hosts, struct blx__group *group)
 /* ---- the list of hosts ----------------------------------------------------------- */
 
 /* Forgets the renewals of a previous term. Hosts with transactions under way stay in the
- * list, because the end of those transactions is still reported. */
+ * list, because the end of those transactions is still reported. A former leader keeps the renewals
+ * until it leads again, because it tells its successor of them. */
 static void follow(struct blx__hosts *hosts)
 {
 	unsigned i;
 	unsigned left = 0;
 
-	if (hosts->term == blx__group_term(hosts->group)) {
+	if (hosts->term == blx__group_term(hosts->group) || !blx__group_is_leader(hosts->group)) {
 		return;
 	}
 	hosts->term = blx__group_term(hosts->group);

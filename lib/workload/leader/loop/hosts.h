@@ -11,7 +11,8 @@
  *   - A renewal is answered when a round of reads.h that began after it arrived is
  *     confirmed. No other leader can answer one that arrived after this leader was
  *     elected. Earlier renewals arrived before that election, and from it on this
- *     leader counts the time of every silent host.
+ *     leader counts the time of every silent host, unless its predecessor has told it
+ *     more (handover.h).
  *   - A renewal is refused while a transaction takes something from the host, until
  *     that transaction is known to be applied or never to be. Otherwise the host
  *     would have a lease with an outdated state.

@@ -5,6 +5,7 @@
 #include "core/base/format.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "store/record/cluster/failover_times.h"
 #include "workload/leader/decide/deciders.h"
 #include "workload/leader/decide/health.h"
 #include "store/kv/path.h"
@@ -16,6 +17,9 @@
 
 /* Interval between runs. */
 #define LOOK_NS BLX__NS_PER_S
+/* Runs in a failover.time at least, and the same while a host is about to fail over. */
+#define FAILOVER_LOOKS         6
+#define FAILOVER_LOOKS_OVERDUE 150
 /* Interval after a change; more changes may follow. */
 #define SOON_NS UINT64_C(20000000)
 /* The same while at least BACKLOG_MIN services wait for their turn: BACKLOG_NS, and VISIT_NS for
@@ -63,6 +67,11 @@ static uint64_t soon_ns(const struct blx__reconcile *reconcile)
 	return scene->backlog >= BACKLOG_MIN && ns < SOON_NS ? ns : SOON_NS;
 }
 
+static uint64_t pause_ns_of(const struct blx__reconcile *reconcile)
+{
+	return reconcile->pause_ns != 0 ? reconcile->pause_ns : LOOK_NS;
+}
+
 uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile)
 {
 	uint64_t passed_ns;
@@ -88,14 +97,54 @@ static int64_t age_at(const struct blx__reconcile *reconcile, uint64_t now, uint
 	return now > since ? (int64_t)(now - since) : 0;
 }
 
+/* Returns how long ago a renewal or a message has arrived. at_ns is that of the last one that this
+ * member knows of. */
+static int64_t silence_at(const struct blx__reconcile *reconcile, uint64_t now, uint64_t at_ns,
+	const char *name, bool is_of_renewals)
+{
+	int64_t own_ns = age_at(reconcile, now, at_ns);
+	uint64_t received_ns = 0;
+	const struct blx__silence *before;
+	int64_t all_ns;
+
+	/* Any renewal of this term counts, also one before the first run. */
+	if (reconcile->ops->inherited == NULL ||
+		(is_of_renewals ? at_ns != 0 : at_ns >= reconcile->since_ns)) {
+		return own_ns;
+	}
+	before = reconcile->ops->inherited(name, &received_ns, reconcile->data);
+	if (before == NULL || now < received_ns || at_ns >= received_ns) {
+		return own_ns;
+	}
+	/* No host could renew its lease without a leader, so that time is not held against it. */
+	all_ns = (int64_t)(is_of_renewals ? before->unrenewed_ns : before->unheard_ns) +
+		 age_at(reconcile, now, received_ns);
+	return all_ns > own_ns ? all_ns : own_ns;
+}
+
+void blx__reconcile_silence(
+	const struct blx__reconcile *reconcile, uint64_t at_ns, struct blx__silence *silence)
+{
+	uint64_t kept_ns = reconcile->ops->kept_ns(silence->name, reconcile->data);
+	uint64_t heard_ns = 0;
+
+	PRE(reconcile->term != 0 && reconcile->term != BLX__RECONCILE_REMOTE);
+
+	(void)reconcile->ops->member(silence->name, &heard_ns, reconcile->data);
+	silence->unrenewed_ns =
+		(uint64_t)silence_at(reconcile, at_ns, kept_ns, silence->name, true);
+	silence->unheard_ns =
+		(uint64_t)silence_at(reconcile, at_ns, heard_ns, silence->name, false);
+}
+
 /* Counts up to the start of the run, which saves reading the clock for each node and service. An
  * age that is too low only makes the leader wait longer. */
 static int64_t kept_ago_ns(const char *name, void *data)
 {
 	struct blx__reconcile *reconcile = data;
 
-	return age_at(
-		reconcile, reconcile->looked_ns, reconcile->ops->kept_ns(name, reconcile->data));
+	return silence_at(reconcile, reconcile->looked_ns,
+		reconcile->ops->kept_ns(name, reconcile->data), name, true);
 }
 
 /* ---- nodes ---------------------------------------------------------------------- */
@@ -153,7 +202,7 @@ static const char *lease_fault_of(struct blx__reconcile *reconcile, struct blx__
  *
  * Until this leader hears the member, or renews its lease, the silence that the record shows goes
  * on. Otherwise each election would make a dead node Active. Only the record's health and status
- * follow from these ages: fences use kept_ago_ns(), which counts from the election. */
+ * follow from these ages: fences use kept_ago_ns(), which no record changes. */
 static struct blx__node_heard heard_of(
 	struct blx__reconcile *reconcile, struct blx__scene_node *node)
 {
@@ -163,7 +212,7 @@ static struct blx__node_heard heard_of(
 	struct blx__node_heard heard = {
 		.gone = node->claimed && member != (uint64_t)node->facts.member,
 		.never = member == 0 || heard_ns == 0,
-		.age_ns = age_at(reconcile, reconcile->looked_ns, heard_ns),
+		.age_ns = silence_at(reconcile, reconcile->looked_ns, heard_ns, node->name, false),
 		.kept_ago_ns = kept_ago_ns(node->name, reconcile),
 		.lease_fault = lease_fault_of(reconcile, node)};
 
@@ -196,16 +245,29 @@ static void change_node(
 	blx__free(info->extra);
 }
 
+/* With failover.time, a second is too long between the end of a fence and the next run. A host that
+ * has missed a renewal therefore keeps the runs short until well after its fence. */
+static uint64_t pause_ns_for(
+	uint64_t failover_ns, const struct blx__scene_node *node, int64_t kept_ago)
+{
+	bool is_overdue = node->lease_ms > 0 && kept_ago > node->lease_ms * BLX__NS_PER_MS / 2 &&
+			  (uint64_t)kept_ago < 2 * failover_ns;
+
+	return failover_ns / (is_overdue ? FAILOVER_LOOKS_OVERDUE : FAILOVER_LOOKS);
+}
+
 /* Runs that follow each other closely share the nodes, because 10,000 take most of a millisecond.
  * Two checks of a node can then be up to twice LOOK_NS apart. No fence depends on them. */
 static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 {
 	const struct blx__scene *scene = &reconcile->scene;
 	bool has_faults = blx__setting_of(scene->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FITNESS;
+	uint64_t failover_ns = blx__failover_times_of(scene->tree).failover_ns;
 	size_t count = scene->nodes_count;
 
 	PRE(reconcile->term != 0);
 
+	reconcile->pause_ns = 0;
 	if (passed_ns < LOOK_NS) {
 		count = NODES_MIN + (size_t)(count * passed_ns / LOOK_NS);
 	}
@@ -218,6 +280,13 @@ static void look_at_nodes(struct blx__reconcile *reconcile, uint64_t passed_ns)
 		struct blx__scene_node *node = scene->nodes[i];
 		struct blx__node_heard heard = heard_of(reconcile, node);
 
+		if (failover_ns != 0) {
+			uint64_t pause_ns =
+				pause_ns_for(failover_ns, node, kept_ago_ns(node->name, reconcile));
+
+			reconcile->pause_ns =
+				pause_ns < pause_ns_of(reconcile) ? pause_ns : reconcile->pause_ns;
+		}
 		heard.may_write_fault = has_faults;
 		reconcile->next_node = i + 1;
 		if (blx__health_is_due(&scene->limits, &heard, &node->facts)) {
@@ -312,7 +381,7 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 	passed_ns = now - reconcile->looked_ns;
 	/* Do not decide again while transactions are under way. */
 	if (term == 0 || reconcile->under_way > 0 ||
-		passed_ns < (reconcile->stirred ? soon_ns(reconcile) : LOOK_NS) ||
+		passed_ns < (reconcile->stirred ? soon_ns(reconcile) : pause_ns_of(reconcile)) ||
 		!prepare(reconcile)) {
 		return;
 	}

@@ -6,8 +6,8 @@
  * next run decides again.
  *
  * Beside the decoded records, the loop remembers only when this member began to lead: a new leader
- * gives every node its full time. It reaches everything else through a table of functions. Loop
- * thread only.
+ * gives every node its full time, less what its predecessor has waited (handover.h). It reaches
+ * everything else through a table of functions. Loop thread only.
  */
 #ifndef BLX_HOST_RECONCILE_H
 #define BLX_HOST_RECONCILE_H
@@ -15,6 +15,7 @@
 #include "workload/leader/decide/scene/scene.h"
 #include "store/kv/txn.h"
 #include "store/machine/image.h"
+#include "workload/leader/loop/handover.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -32,6 +33,10 @@ struct blx__reconcile_ops {
 	/* Returns why the host says that it cannot use a lease; NULL: it does not say so. The
 	 * function may be NULL. */
 	const char *(*lease_fault)(const char *name, void *data);
+	/* Returns for how long the member had been silent under earlier leaders, and since when
+	 * this one knows that. NULL: not known. The function may be NULL. */
+	const struct blx__silence *(*inherited)(
+		const char *name, uint64_t *ret_received_ns, void *data);
 	/* Submits a transaction; returns false if that fails. The transaction is encoded
 	 * before this returns. When it ends, blx__reconcile_ended() must be called. from is
 	 * the host that something is taken from, whose lease is not renewed until then;
@@ -53,6 +58,7 @@ struct blx__reconcile {
 	uint64_t term;     /* the term in which this member leads; 0: it does not lead */
 	uint64_t since_ns; /* when it began to lead */
 	uint64_t looked_ns;
+	uint64_t pause_ns;  /* from then to the next run, without a change; 0: the default */
 	bool is_prepared;   /* the scene has read most records, in this term */
 	bool stirred;       /* a relevant change was applied since the last run */
 	unsigned under_way; /* number of transactions */
@@ -79,6 +85,11 @@ void blx__reconcile_stir(struct blx__reconcile *reconcile);
 /* Returns after how long blx__reconcile_tick() should be called again, because it has put off the
  * run for a change. 0: the next tick is soon enough. */
 uint64_t blx__reconcile_delay_ns(const struct blx__reconcile *reconcile);
+
+/* Fills in for how long the member of that name had been silent at this time, at which this member
+ * was the leader. Call it before the tick that ends the term. */
+void blx__reconcile_silence(
+	const struct blx__reconcile *reconcile, uint64_t at_ns, struct blx__silence *silence);
 
 void blx__reconcile_ended(struct blx__reconcile *reconcile, int code);
 

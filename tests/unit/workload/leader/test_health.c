@@ -117,9 +117,10 @@ struct world {
 	uint64_t kept_ns;  /* likewise */
 	unsigned pending;  /* submitted and not ended */
 	unsigned submits;
-	bool lose;     /* what is submitted fails */
-	bool departed; /* "n" is no member any more */
-	bool joined;   /* and another has its name */
+	bool lose;                      /* what is submitted fails */
+	bool departed;                  /* "n" is no member any more */
+	bool joined;                    /* and another has its name */
+	struct blx__handover *handover; /* owned */
 };
 
 static struct world world;
@@ -181,6 +182,14 @@ static uint64_t kept_ns(const char *name, void *data)
 	return strcmp(name, "n") == 0 ? world.kept_ns : 0;
 }
 
+static const struct blx__silence *inherited(const char *name, uint64_t *ret_received_ns, void *data)
+{
+	(void)data;
+	*ret_received_ns = world.handover != NULL ? world.handover->received_ns : 0;
+	return blx__handover_find(
+		world.handover, (struct blx__leadership){.term = world.reconcile.term}, name);
+}
+
 static bool submit(const struct blx__txn *txn, const char *from, void *data)
 {
 	(void)from;
@@ -198,6 +207,7 @@ static const struct blx__reconcile_ops ops = {.mono_ns = mono_ns,
 	.pin = pin,
 	.member = member,
 	.kept_ns = kept_ns,
+	.inherited = inherited,
 	.submit = submit};
 
 static void put(const char *key, size_t key_len, const char *value)
@@ -221,6 +231,7 @@ static void end(void)
 {
 	blx__reconcile_finish(&world.reconcile);
 	blx__tree_unref(world.tree);
+	blx__free(world.handover);
 }
 
 /* So much later, with ticks all the time. */
@@ -488,4 +499,101 @@ Test(reconcile, frequent_runs_share_many_nodes_and_miss_none, .init = begin, .fi
 	}
 	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_DEGRADED);
 	cr_assert_eq(world.submits, 1);
+}
+
+/* ---- a change of the leader ---------------------------------------------------------------- */
+
+static void begin_with_host(void)
+{
+	begin();
+	put(":nodes\0n", 8, "{\"status\":\"Active\",\"cpu\":4,\"member\":1,\"lease\":10000}");
+}
+
+/* The leader of that term says that "n" has been silent for 20 s. */
+static void hand_over(struct blx__leadership ended)
+{
+	struct blx__silence silence = {"n", 20 * S, 20 * S};
+	struct blx__buf bytes = {.data = NULL};
+	struct blx__reader reader;
+
+	blx__handover_encode_head(&bytes, ended);
+	blx__handover_encode_silence(&bytes, &silence);
+	reader = blx__reader_of(bytes.data, bytes.len - 1);
+	cr_assert_null(blx__handover_decode(&reader, world.mono_ns));
+	reader = blx__reader_of(bytes.data, bytes.len);
+	world.handover = blx__handover_decode(&reader, world.mono_ns);
+	cr_assert_not_null(world.handover);
+	blx__buf_finish(&bytes);
+}
+
+static uint64_t unrenewed_ns(void)
+{
+	struct blx__silence silence = {.name = "n"};
+
+	blx__reconcile_silence(&world.reconcile, world.mono_ns, &silence);
+	return silence.unrenewed_ns;
+}
+
+TestSuite(handover, .init = begin_with_host, .fini = end);
+
+Test(handover, the_wait_goes_on_but_not_while_nobody_leads)
+{
+	pass(S, 0);
+	hand_over((struct blx__leadership){.term = 1});
+	pass(7 * S, 0);
+	blx__reconcile_tick(&world.reconcile, 2);
+	pass(9 * S, 2);
+	cr_assert_eq(unrenewed_ns(), 29 * S);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_ACTIVE);
+	pass(S, 2);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_FAILED);
+	cr_assert_eq(health_of(":nodes\0n", 8), BLX_HEALTH_FAILED);
+}
+
+Test(handover, a_late_message_makes_the_wait_longer)
+{
+	blx__reconcile_tick(&world.reconcile, 2);
+	pass(5 * S, 2);
+	hand_over((struct blx__leadership){.term = 1});
+	pass(S, 2);
+	cr_assert_eq(unrenewed_ns(), 21 * S);
+}
+
+Test(handover, a_renewal_ends_the_silence_even_before_the_first_run)
+{
+	hand_over((struct blx__leadership){.term = 1});
+	world.kept_ns = world.mono_ns - 1;
+	blx__reconcile_tick(&world.reconcile, 2);
+	pass(S, 2);
+	cr_assert_eq(unrenewed_ns(), S);
+}
+
+Test(handover, another_leader_may_have_renewed_in_a_term_between)
+{
+	hand_over((struct blx__leadership){.term = 1});
+	blx__reconcile_tick(&world.reconcile, 3);
+	pass(S, 3);
+	cr_assert_eq(unrenewed_ns(), S);
+}
+
+Test(handover, a_promotion_begins_the_wait_again)
+{
+	hand_over((struct blx__leadership){.term = 1, .epoch = 1});
+	blx__reconcile_tick(&world.reconcile, 2);
+	pass(S, 2);
+	cr_assert_eq(unrenewed_ns(), S);
+}
+
+Test(reconcile, a_short_failover_time_is_not_spent_between_runs, .init = begin, .fini = end)
+{
+	put(":config\0version", 15, "5");
+	put(":config\0failover.time", 21, "3s");
+	put(":nodes\0n", 8, "{\"status\":\"Active\",\"cpu\":4,\"member\":1,\"lease\":1500}");
+	blx__reconcile_tick(&world.reconcile, 1);
+	pass(1300 * MS, 1);
+	world.kept_ns = world.heard_ns = world.mono_ns;
+	pass(1900 * MS, 1);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_ACTIVE);
+	pass(100 * MS, 1);
+	cr_assert_eq(facts_of(":nodes\0n", 8).status, BLX_HOST_FAILED);
 }
