@@ -169,6 +169,19 @@ static bool has_restarted(const struct blx__agent_view *view)
 	return view->restarted >= view->wish->restart;
 }
 
+/* Returns whether the lease of an earlier run may have ended the unit. The guard has it stopped,
+ * and then kills it. */
+static bool may_have_lapsed_before(const struct blx__agent_view *view)
+{
+	const blx_unit_status *status = view->status;
+
+	if (status->active != BLX_UNIT_HAS_FAILED) {
+		return !view->ran || view->ended_early;
+	}
+	return (!view->ran || view->ended_early) && !view->wish->shared &&
+	       (strcmp(status->result, "timeout") == 0 || strcmp(status->result, "signal") == 0);
+}
+
 /* Reports that the unit ran and has ended, although nobody here wanted that. */
 static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
@@ -178,10 +191,18 @@ static void tell_lost(const struct blx__agent_view *view, struct blx__agent_step
 	PRE(is_down(view->status));
 
 	/* Neither is a failure of the unit. A failed unit would stay so until a reboot. */
-	if (view->lapsed || (!view->ran && status->active != BLX_UNIT_HAS_FAILED)) {
+	if (view->lapsed) {
 		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_UNIT_STOPPED,
-			view->lapsed ? "was stopped because the lease of its host had expired"
-				     : "ended while its host or its member was down");
+			"was stopped because the lease of its host had expired");
+		return;
+	}
+	if (may_have_lapsed_before(view)) {
+		bool has_failed = status->active == BLX_UNIT_HAS_FAILED;
+
+		(void)snprintf(text, sizeof text, "ended while its host or its member was down%s%s",
+			has_failed ? ", perhaps with its lease: " : "",
+			has_failed ? cause_of(status) : "");
+		tell(step, BLX_SERVICE_STOPPED, BLX_REASON_UNIT_STOPPED, text);
 		return;
 	}
 	if (status->active == BLX_UNIT_HAS_FAILED || strcmp(status->sub, BLX__SUB_PARTS) == 0) {

@@ -114,13 +114,14 @@ struct blx__agent_view {
 	bool may_shut_down; /* the status is newer than shuts_down */
 	bool settled;       /* the unit's state has been stable for a moment */
 	bool gate_is_due;   /* the gate is loaded and closed, and may still answer a start */
-	bool ran;      /* the unit was started here or seen running, and its end was not reported */
-	bool lapsed;   /* the unit was stopped because the host lease had expired */
-	bool proven;   /* the unit has run long enough to report it as running */
-	bool calm;     /* the unit has run long enough to forget failures */
-	bool may_try;  /* the wait after the last failure is over */
-	bool may_stop; /* likewise, before another stop */
-	int calling;   /* enum blx_unit_verb in progress; 0: none */
+	bool ran;    /* the unit was started here or seen running, and its end was not reported */
+	bool lapsed; /* the unit was stopped because the host lease had expired */
+	bool ended_early;      /* it went down before the first lease of this run */
+	bool proven;           /* the unit has run long enough to report it as running */
+	bool calm;             /* the unit has run long enough to forget failures */
+	bool may_try;          /* the wait after the last failure is over */
+	bool may_stop;         /* likewise, before another stop */
+	int calling;           /* enum blx_unit_verb in progress; 0: none */
 	int64_t set_up;        /* the epoch for which this run has set up the unit; 0: none */
 	int64_t restarted;     /* the latest restart request that this run has carried out */
 	bool may_lack_address; /* the gate was closed since the last start, or that has failed */

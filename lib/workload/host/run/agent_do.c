@@ -98,6 +98,22 @@ static bool was_taken(const struct blx__agent_call *call)
 	       blx__agent_covers(call->entry);
 }
 
+static bool may_be_stopped_by_guard(const struct blx__agent_entry *entry)
+{
+	return entry->agent->ops->mono_ns(entry->agent->data) < entry->lapse_until_ns;
+}
+
+/* The gate refuses a start without a lease, and the guard ends one that is in flight. A job's run
+ * is not started again, so it needs the error. */
+static bool has_lacked_lease(const struct blx__agent_call *call)
+{
+	const struct blx__agent_entry *entry = call->entry;
+
+	return call->setup.exclusive && !call->setup.stays &&
+	       entry->wish.job_state == BLX__JOB_NONE &&
+	       (may_be_stopped_by_guard(entry) || !blx__agent_is_licensed(entry->agent));
+}
+
 static void on_started(struct blx__unit_call *unit, const blx_error *error)
 {
 	struct blx__agent_call *call = unit->data;
@@ -134,8 +150,8 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 				       .code = error->code),
 			"%s: %s: %s", agent->node, entry->service, error->message);
 		/* Without the bus the state of the unit is unknown, which is not a failure of
-		 * the unit. */
-		if (error->code == BLX_ECONNECT) {
+		 * the unit. Nor is a lost lease. */
+		if (error->code == BLX_ECONNECT || has_lacked_lease(call)) {
 			entry->retry_ns = agent->ops->mono_ns(agent->data) + AGAIN_NS;
 		} else {
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
@@ -241,7 +257,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 	}
 	call->unit.setup = &call->setup;
 	call->unit.done = on_started;
-	entry->lapsed = false;
+	entry->lapsed = entry->ended_early = false;
 	entry->stop_failed = entry->stop_failed && call->was_up; /* a new run gets a clean stop */
 	entry->has_address = call->setup.address != NULL;
 	entry->may_lack_address = false;
@@ -479,7 +495,6 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.gate_is_due = entry->watch.gated && !entry->watch.is_gate_pending &&
 			       !entry->may_be_held && now - entry->changed_ns < GATE_NS,
 		.ran = entry->ran,
-		.lapsed = entry->lapsed,
 		.proven = now - entry->up_ns >= blx__agent_proof_ns(&entry->wish),
 		.calm = now - entry->up_ns >= BLX__AGENT_CALM_NS,
 		.may_try = now >= entry->retry_ns,
@@ -582,6 +597,24 @@ static bool may_renew_cause(struct blx__agent_entry *entry)
 	return now_ns - entry->cause_ns >= (uint64_t)BLX__NS_PER_S << entry->causes;
 }
 
+/* A lost lease is no failure of the unit, however the unit has ended. */
+static void note_lapse(struct blx__agent_entry *entry, struct blx__agent_view *view)
+{
+	if (entry->ran && !entry->wish.shared && !view->is_unbound &&
+		!blx__agent_is_up(&entry->status)) {
+		entry->lapsed = entry->lapsed || may_be_stopped_by_guard(entry) ||
+				((view->confirmed || view->alone) && !view->licensed);
+		entry->ended_early = entry->ended_early || !view->confirmed;
+	} else if (blx__agent_is_up(&entry->status) && view->licensed &&
+		   !may_be_stopped_by_guard(entry)) {
+		entry->lapsed = entry->ended_early = false; /* systemd has started it again */
+	}
+	entry->crashed = entry->crashed && !entry->lapsed;
+	view->crash = entry->crashed ? view->crash : NULL;
+	view->lapsed = entry->lapsed;
+	view->ended_early = entry->ended_early;
+}
+
 void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
 	struct blx__agent_view view;
@@ -612,10 +645,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	}
 	view.unfit = blx__agent_is_unfit(entry, unfit) ? unfit : NULL;
 	view.may_renew_cause = may_renew_cause(entry);
-	if (entry->ran && !entry->wish.shared && view.confirmed && !view.licensed &&
-		!view.is_unbound && !blx__agent_is_up(&entry->status)) {
-		entry->lapsed = true;
-	}
+	note_lapse(entry, &view);
 	if (!plan_job(entry, &view, tree, &step)) {
 		plan(&view, tree, &step);
 		blx__agent_keep_order(entry, tree, &step);

@@ -5,8 +5,12 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "core/base/time.h"
 
 #include <stdio.h>
+
+/* After a lease has expired, a stop by the guard begins within this time. */
+#define LAPSE_NS (2 * BLX__NS_PER_S)
 
 /* The gate must not allow a unit that this host refuses to touch. It opens for a job's run only
  * after the claim, because systemd may still execute a late start of the run before. */
@@ -31,6 +35,10 @@ static void note_lapse(struct blx__agent *agent)
 	}
 	blx__agent_foreach_awake (entry, agent) {
 		entry->may_lack_address = entry->may_lack_address || !entry->watch.stays;
+		if (agent->guard_time.lease_until_ns != 0 && !entry->wish.shared &&
+			!entry->watch.stays && (entry->ran || entry->start.busy)) {
+			entry->lapse_until_ns = agent->ops->mono_ns(agent->data) + LAPSE_NS;
+		}
 	}
 }
 

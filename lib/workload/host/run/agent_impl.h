@@ -117,9 +117,12 @@ struct blx__agent_entry {
 	struct blx__fitness fitness;
 	struct blx__agent_ports ports;
 	uint64_t changed_ns;
-	uint64_t up_ns;   /* since when the unit is up, or since its failures were last forgotten */
-	bool ran;         /* the unit was up, and its end has not been reported */
-	bool lapsed;      /* it went down without a host lease, and was not started since */
+	uint64_t up_ns; /* since when the unit is up, or since its failures were last forgotten */
+	bool ran;       /* the unit was up, and its end has not been reported */
+	bool lapsed;    /* it went down without a host lease, and was not started since */
+	/* A lease has expired. The guard may stop the unit until then, even after a renewal. */
+	uint64_t lapse_until_ns;
+	bool ended_early; /* it went down before the first lease of this run */
 	int64_t restarts; /* restarts by systemd, including a pending one; -1: unknown */
 	bool is_pending;  /* such a restart was seen pending, after the last start was answered */
 	bool crashed;     /* restarts has grown and that is not reported yet */

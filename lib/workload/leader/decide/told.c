@@ -200,6 +200,9 @@ static bool tell_service(
 			now->seen_node, (long long)now->failures,
 			now->detail[0] != '\0' ? now->detail : "its host does not say why");
 	}
+	if (before->seen != now->seen && now->reason == BLX_REASON_UNIT_STOPPED) {
+		return tell(pair, "service %s on %s %s", pair->name, now->seen_node, now->detail);
+	}
 	if (before->seen != now->seen && now->seen == BLX_SERVICE_RUNNING) {
 		return tell(pair, "service %s runs on %s, token %lld", pair->name, now->seen_node,
 			(long long)now->epoch);

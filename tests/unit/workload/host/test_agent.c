@@ -415,6 +415,28 @@ Test(address, a_start_that_fails_to_restore_it_is_repeated)
 }
 
 /* By a driver that has to ask somebody else. */
+Test(agent_acts, a_start_that_the_lost_lease_has_ended_is_no_failure, .init = begin, .fini = end)
+{
+	blx_error refused = {.code = BLX_ESKIPPED};
+	struct blx__unit_call *start;
+
+	put_web("A");
+	look();
+	tell(BLX_UNIT_INACTIVE);
+	look();
+	start = fake.call;
+	fake.call = NULL;
+	fleet.now_ns += 20 * S;
+	look();
+	start->done(start, &refused);
+	submitted.count = 0;
+	tell(BLX_UNIT_INACTIVE);
+	fleet.now_ns += S / 2;
+	look();
+	cr_assert_eq(submitted.count, 0);
+	call_ends(BLX_UNIT_START);
+}
+
 Test(agent_acts, what_turns_out_to_be_refused_is_only_seen, .init = begin, .fini = end)
 {
 	blx_error refusal = BLX_ERROR_INIT;

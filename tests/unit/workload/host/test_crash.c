@@ -426,6 +426,43 @@ Test(crash, a_restart_that_is_told_twice_is_one_failure)
 	end();
 }
 
+/* The member is paused beyond its lease, and has a new one before it sees what the guard has done.
+ */
+static void lose_lease(struct host *host)
+{
+	fleet.now_ns += 20 * S;
+	fleet_host_step(&host->base);
+	set(host, BLX_UNIT_HAS_FAILED, BLX_UNIT_LOADED);
+}
+
+Test(crash, a_lost_lease_is_named_and_is_no_failure)
+{
+	struct host *host = world.hosts;
+
+	begin(false, HOUR, 0);
+	(void)pass(10 * S);
+	while (host->status.active != BLX_UNIT_ACTIVE) {
+		cr_assert_lt(++host - world.hosts, HOSTS);
+	}
+	for (unsigned starts = 2; starts < 6; starts++) {
+		bool is_named = false;
+
+		lose_lease(host);
+		for (int i = 0; i < 10; i++) {
+			(void)pass(STEP);
+			is_named =
+				is_named || strstr(record_text(), "the lease of its host") != NULL;
+		}
+		cr_assert(is_named, "%s", record_text());
+		cr_assert_eq(number_of("failures"), 0, "%s", record_text());
+		cr_assert_eq(world.starts, starts);
+	}
+	host->ends_ns = fleet.now_ns;
+	(void)pass(2 * S);
+	cr_assert_eq(number_of("failures"), 1, "a crash of the next run counts");
+	end();
+}
+
 Test(crash, the_wait_for_the_next_start_doubles)
 {
 	static const unsigned waits_s[] = {1, 2, 4, 8, 16, 32, 64, 120, 120, 120};

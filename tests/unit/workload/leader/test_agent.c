@@ -449,6 +449,25 @@ Test(agent, a_crash_before_it_was_told_to_run_is_a_failure_too)
 	then(BLX_UNIT_START, 0);
 }
 
+Test(agent, a_kill_while_the_member_was_down_may_be_that_of_the_guard)
+{
+	given(BLX_UNIT_HAS_FAILED);
+	wish.seen = BLX_SERVICE_RUNNING;
+	(void)strcpy(status.result, "signal");
+	when_decided();
+	then(0, BLX_SERVICE_STOPPED);
+	cr_assert(!step.is_failure && strstr(step.detail, "lease") != NULL);
+	view.ran = true;
+	when_decided();
+	cr_assert(step.is_failure);
+	view.ended_early = true;
+	when_decided();
+	cr_assert(!step.is_failure);
+	(void)strcpy(status.result, "exit-code");
+	when_decided();
+	cr_assert(step.is_failure);
+}
+
 Test(agent, the_report_of_a_crash_is_corrected_when_systemd_gives_up)
 {
 	given(BLX_UNIT_HAS_FAILED);
