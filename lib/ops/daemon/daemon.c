@@ -8,6 +8,7 @@
 #include "ops/daemon/journal.h"
 #include "ops/daemon/notify.h"
 #include "ops/daemon/recorder.h"
+#include "ops/daemon/start_limit.h"
 #include "ops/daemon/temporary.h"
 #include "ops/daemon/trim.h"
 #include "ops/daemon/watchdog.h"
@@ -388,6 +389,27 @@ static int run_when_possible(struct run *run)
 	return 0;
 }
 
+static int run_with_start_limit(struct run *run)
+{
+	const char *dir = (run->opts->flags & BLX_DAEMON_NO_ENVIRONMENT) == 0
+				  ? getenv("RUNTIME_DIRECTORY")
+				  : NULL;
+	int wait_ms = blx__start_limit_take(dir, blx__timeout_clock_ms());
+	struct pollfd stop = {run->stop_fd, POLLIN, 0};
+	int rv;
+
+	if (wait_ms > 0) {
+		blx__journal(
+			BLX_LOG_WARN, "the last starts have failed; waiting for %d ms", wait_ms);
+		(void)poll(&stop, 1, wait_ms);
+	}
+	rv = run_when_possible(run);
+	if (rv == 0) {
+		blx__start_limit_reset(dir);
+	}
+	return rv;
+}
+
 int blx_daemon_run(blx_daemon *daemon, int stop_fd, blx_error *error)
 {
 	/* A member that has not stopped in time may still use it, and its descriptor. */
@@ -416,7 +438,7 @@ int blx_daemon_run(blx_daemon *daemon, int stop_fd, blx_error *error)
 		rv = blx__error_set(&run.error, BLX_EIO, "create an eventfd: %s", strerror(errno));
 		blx__journal(BLX_LOG_ERROR, "%s", run.error.message);
 	} else {
-		rv = run_when_possible(&run);
+		rv = run_with_start_limit(&run);
 	}
 	blx__error_copy(error, &run.error);
 	return rv;

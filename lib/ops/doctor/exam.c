@@ -88,6 +88,13 @@ static const struct {
 				  "the setting host.lease."},
 	[DISTANCE] = {"distance", "Set election-timeout-ms to ten round trips on all members, or "
 				  "demote the far voter."},
+	[FAILOVER_TIME] = {"failover-time", "Raise failover.time with \"blixard config set\", or "
+					    "give the voters faster disks and links."},
+	[FAILOVER_OVERRIDDEN] = {"failover-time",
+		"Run \"blixard config unset NAME\", so that it follows failover.time."},
+	[FAILOVER_OWN_TIMEOUT] = {"failover-time",
+		"Remove election-timeout-ms from its configuration, or upgrade it. Then restart "
+		"it."},
 	[CERTIFICATE] = {"certificate",
 		"Put a new certificate into its key.pem. The member reads it without a restart."},
 	[CA] = {"ca", "Put a new CA into its ca.pem, and remove the old one when it is unused."},

@@ -6,6 +6,7 @@
 #include "ops/doctor/findings_colocation.h"
 #include "ops/doctor/findings_copies.h"
 #include "ops/doctor/findings_dns.h"
+#include "ops/doctor/findings_failover.h"
 #include "ops/doctor/findings_fitness.h"
 #include "ops/doctor/findings_host.h"
 #include "ops/doctor/findings_job.h"
@@ -295,6 +296,7 @@ static void check_cluster(struct exam *exam)
 
 	blx__findings_check_replica(exam);
 	check_quorum(exam);
+	blx__findings_check_failover_settings(exam);
 	check_shards(exam, json_object_get(exam->survey, "shards"));
 	check_region(exam, json_object_get(exam->survey, "region"));
 	check_quota(exam, "bytes", blx__scrape_value(own, "store_bytes"),
@@ -478,6 +480,10 @@ static void check_distance(struct exam *exam, const char *name, const json_t *sc
 			longest_s = blx__field_number(trip, "value");
 			farthest = peer;
 		}
+	}
+	if (is_voter(exam, name) &&
+		blx__findings_check_failover_voter(exam, name, scrape, farthest, longest_s)) {
+		return;
 	}
 	if (farthest != NULL && longest_s * ELECTION_TRIPS_MIN > election_s) {
 		blx__exam_add(exam, WARNING, DISTANCE,

@@ -643,3 +643,61 @@ Test(findings, advice_has_real_names_and_restarts_nothing_that_could_fail)
 		json_decref(survey);
 	}
 }
+
+#define TIMES(more)                                                                                \
+	"{'status': {'times': {'failover.time': {'ms': 3000}, 'fence_timeout': {'ms': 200}" more   \
+	"}}}"
+
+static json_t *survey_of_short_times(const char *sample, const char *change)
+{
+	json_t *survey = survey_with("b", sample, change);
+	const char *name;
+	json_t *scrape;
+
+	json_object_foreach(json_object_get(survey, "metrics"), name, scrape)
+	{
+		json_t *samples = json_object_get(scrape, "blixard_election_timeout_seconds");
+
+		cr_assert_eq(
+			json_object_set_new(json_array_get(samples, 0), "value", json_real(0.25)),
+			0);
+	}
+	return survey;
+}
+
+static void assert_says(json_t *survey, const char *text)
+{
+	json_t *findings = blx__findings_of(survey);
+
+	cr_assert_str_eq(blx__field_string(json_array_get(findings, 0), "text"), text);
+	json_decref(findings);
+	json_decref(survey);
+}
+
+Test(findings, what_is_too_slow_for_the_failover_time_is_named_with_the_time_that_it_needs)
+{
+	assert_finds(
+		survey_of_short_times("peer_distance_seconds{peer=\"c\"} 0.06", TIMES("")), "");
+	assert_finds(survey_of_short_times("peer_distance_seconds{peer=\"c\"} 0.1", TIMES("")),
+		"failover-time");
+	assert_says(survey_of_short_times("peer_distance_seconds{peer=\"c\"} 0.1", TIMES("")),
+		"the network is too slow for a failover.time of 3 s: the round trip from b to the "
+		"voter c takes 100 ms, which needs 5 s");
+	assert_finds(
+		survey_of_short_times("recent_log_sync_p99_seconds 0.05", TIMES("")), "disk-slow");
+	assert_finds(survey_of_short_times("recent_log_sync_p99_seconds 0.1", TIMES("")),
+		"disk-slow failover-time");
+	assert_finds(survey_of_short_times("election_timeout_has_fallen_back 1", TIMES("")),
+		"failover-time");
+}
+
+Test(findings, a_setting_that_overrides_the_failover_time_is_named)
+{
+	assert_finds(survey_of_short_times(
+			     "term 1", TIMES(", 'host.lease': {'ms': 2000, 'source': 'set'}")),
+		"");
+	assert_says(survey_of_short_times(
+			    "term 1", TIMES(", 'host.lease': {'ms': 10000, 'source': 'set'}")),
+		"failover.time is 3 s, but host.lease is set to 10 s, and a failover takes 12.8 s");
+	assert_finds(survey_with("", "", TIMES("")), "failover-time failover-time failover-time");
+}
