@@ -287,7 +287,8 @@ static uint64_t trust_ns(const struct blx__service *service)
 static bool may_degrade_briefly(const struct sim_availability *judge, const struct sim_member *host)
 {
 	return host->manager.guard.doubts > 0 ||
-	       judge->times.degraded_ns < 2 * SIM_MS * judge->cluster->plan->heartbeat_ms;
+	       (!judge->cluster->plan->has_failover_time &&
+		       judge->times.degraded_ns < 2 * SIM_MS * judge->cluster->plan->heartbeat_ms);
 }
 
 /* After a suspension the guard waits for four renewals (docs/fencing.md). It counts only those that

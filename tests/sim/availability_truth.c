@@ -48,7 +48,8 @@ static void judge_ready(
 	const struct sim_member *member = claim->member;
 	struct sim_instance *instance = &judge->instances[claim->host->number][claim->unit];
 	enum sim_cause cause = sim_cause_of(judge, claim->host, claim->unit);
-	uint64_t current_ms = CURRENT_ELECTIONS * (uint64_t)judge->cluster->plan->election_ms;
+	uint64_t current_ms =
+		CURRENT_ELECTIONS * blx__group_timeout_ns(member->node->group) / SIM_MS;
 	uint64_t bound_ns = report_ns(&judge->times, claim->service, cause);
 
 	if (blx__group_age_ms(member->node->group) > current_ms ||

@@ -101,6 +101,7 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 	} else {
 		/* Only the units of plain services are enabled or missing. */
 		plan->site = plan->calendar = plan->copies = plan->checks = plan->stay = true;
+		plan->has_failover_time = plan->seed % 4 == 2;
 		plan->has_data = !wanted->no_data && sim_mutations_allow_data();
 		plan->starters = 0;
 		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
@@ -574,7 +575,7 @@ static const char usage[] =
 	"                   long-lease old-age (with --leases) skip-event fast-lease stale-view\n"
 	"                   no-guard short-fence stale-report keep-always no-rules keep-strays\n"
 	"                   keep-departed take-node forget-lease forget-left\n"
-	"                   no-kernel-kill late-start no-boottime no-wait\n"
+	"                   no-kernel-kill late-start clock-handover no-boottime no-wait\n"
 	"                   (with --services) forget-rights late-rights (with --rules)\n"
 	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
 	"                   hide-reboot\n"

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operators.h"
 
+#include "availability.h"
 #include "cluster/member/impl.h"
 #include "meddler.h"
 #include "secrets.h"
 #include "store/machine/shard/catalog.h"
+#include "store/record/cluster/failover_times.h"
 #include "store/record/service/address.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
@@ -87,12 +89,30 @@ static uint64_t least_lease_ms(const struct sim_plan *plan)
 	return needed_ms > allowed_ms ? needed_ms : allowed_ms;
 }
 
+/* Half of the time is the lease. The election timeout may be too short for the disks. */
+static void put_failover_time(
+	struct blx__rng *rng, const struct sim_plan *plan, struct blx__txn *txn)
+{
+	uint64_t trip_ms = 2 * (plan->latency_ns + plan->apart_ns + plan->jitter_ns) / SIM_MS;
+	uint64_t least_ms = sim_later_ns(1000, 48 * trip_ms);
+	uint64_t most_ms =
+		sim_later_ns(least_ms, BLX__FAILOVER_ELECTIONS * (uint64_t)plan->election_ms);
+	char value[16];
+
+	(void)snprintf(value, sizeof value, "%llums", (ull)sim_spread(rng, least_ms, most_ms));
+	put_setting(txn, "failover.time", value);
+}
+
 void sim_put_timing(struct blx__rng *rng, const struct sim_plan *plan, struct blx__txn *txn)
 {
 	uint64_t least_ms = least_lease_ms(plan);
 	uint64_t lease_ms = sim_spread(rng, 200, 1200);
 	char value[16];
 
+	if (plan->has_failover_time) {
+		put_failover_time(rng, plan, txn);
+		return;
+	}
 	(void)snprintf(
 		value, sizeof value, "%llums", (ull)(lease_ms > least_ms ? lease_ms : least_ms));
 	put_setting(txn, "host.lease", value);
@@ -283,7 +303,7 @@ static bool choose(struct sim_operator *op, const struct sim_member *member, str
 	const struct sim_plan *plan = member->cluster->plan;
 	struct blx__rng *rng = &op->user.guest.rng;
 
-	if (!op->operators->has_timing) {
+	if (!op->operators->has_timing || (plan->has_failover_time && sim_chance(rng, 50))) {
 		sim_put_timing(rng, plan, &call->txn);
 		return true;
 	}
@@ -460,13 +480,15 @@ static void see_service(struct sim_operators *operators, int unit, const struct 
 void sim_operators_see(struct sim_operators *operators, const struct blx__change *change)
 {
 	static const char lease[] = ":config\0host.lease";
+	static const char failover[] = ":config\0failover.time";
 	const struct blx__item *item =
 		change->new_item != NULL ? change->new_item : change->old_item;
 	const uint8_t *name;
 	size_t len;
 	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len);
 
-	operators->has_timing |= blx__item_begins(item, lease, sizeof lease - 1);
+	operators->has_timing |= blx__item_begins(item, lease, sizeof lease - 1) ||
+				 blx__item_begins(item, failover, sizeof failover - 1);
 	sim_deployer_see(&operators->deployer, change);
 	sim_colocator_see(&operators->colocator, change);
 	sim_packages_see(&operators->packages, change);

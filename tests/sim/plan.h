@@ -136,6 +136,9 @@ struct sim_plan {
 
 	unsigned election_ms;
 	unsigned heartbeat_ms;
+	/* The members have no election timeout of their own, and operators set failover.time. The
+	 * two times above are then the longest that they give it. */
+	bool has_failover_time;
 	uint64_t log_bytes;
 	uint64_t snapshot_entries;
 	unsigned trailing;
