@@ -23,9 +23,6 @@
 #define PATIENCE_NS (3 * BLX__NS_PER_S)
 #define ELECTIONS   3
 
-/* Added to the time that the units may take to stop. */
-#define SLACK_NS (10 * BLX__NS_PER_S)
-
 /* Interval between two scans of the workloads of other members. */
 #define VOTE_NS (50 * BLX__NS_PER_MS)
 
@@ -201,11 +198,6 @@ static int64_t awaited_ms(struct blx__shutdown *shutdown, uint64_t now)
 		}
 	}
 	return longest;
-}
-
-uint64_t blx__shutdown_limit_ns(int64_t stop_ms)
-{
-	return 2 * (uint64_t)stop_ms * BLX__NS_PER_MS + SLACK_NS;
 }
 
 /* Returns why the handover cannot be completed; NULL: it still can. */

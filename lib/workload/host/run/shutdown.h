@@ -23,6 +23,9 @@
 struct blx__group;
 struct blx__workloads;
 
+/* Added to the time that the units may take to stop. */
+#define BLX__SHUTDOWN_SLACK_NS (10 * BLX__NS_PER_S)
+
 /* The services of further users wait for a failover. */
 #define BLX__SHUTDOWN_USERS_MAX 16
 
@@ -73,7 +76,10 @@ void blx__shutdown_init(struct blx__shutdown *shutdown, struct blx__agent *agent
 void blx__shutdown_watch(struct blx__shutdown *shutdown);
 
 /* Returns how long a handover waits for services with that stop timeout. */
-uint64_t blx__shutdown_limit_ns(int64_t stop_ms);
+static inline uint64_t blx__shutdown_limit_ns(int64_t stop_ms)
+{
+	return 2 * (uint64_t)stop_ms * BLX__NS_PER_MS + BLX__SHUTDOWN_SLACK_NS;
+}
 
 /* Returns whether blx__shutdown_step() must be called. */
 bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown);

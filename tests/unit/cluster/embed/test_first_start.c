@@ -6,6 +6,7 @@
 #include "support/scratch.h"
 
 #include <blixard/blixard.h>
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -100,6 +101,32 @@ static bool has_value(const struct member *member)
 	return rv == 0;
 }
 
+static atomic_int waited = 1; /* the result of wait_ready() */
+
+static int wait_ready(blx_client *client, void *node, blx_error *why)
+{
+	return blx_node_ready_wait(node, READY_MS, why);
+}
+
+static void on_waited(int code, const blx_error *why, void *data)
+{
+	waited = code;
+}
+
+static void assert_wait_is_canceled(const struct member *member)
+{
+	blx_op *op = NULL;
+
+	OK(blx_async(
+		blx_node_client(member->node), wait_ready, on_waited, member->node, &op, &error));
+	blx_op_cancel(op);
+	for (int i = 0; waited == 1 && i < READY_MS / 20; i++) {
+		(void)poll(NULL, 0, 10); /* between two polls */
+	}
+	cr_assert_eq(waited, BLX_ECANCELED);
+	blx_op_free(op);
+}
+
 Test(first_start, takes_the_same_options_as_later_starts, .init = begin, .fini = end)
 {
 	char *token = bootstrap_and_join();
@@ -115,6 +142,7 @@ Test(first_start, takes_the_same_options_as_later_starts, .init = begin, .fini =
 	/* b was ready only as a voter, so a has no majority alone. */
 	cr_assert_eq(blx_node_ready_wait(a.node, 700, &error), BLX_ETIMEOUT);
 	cr_assert_not_null(strstr(error.message, "no leader"), "%s", error.message);
+	assert_wait_is_canceled(&a);
 	start(&b);
 	cr_assert(has_value(&b));
 	OK(blx_node_state_get(b.node, &state));
