@@ -7,7 +7,7 @@ ops_sources += files('command/child.c', 'command/child_limit.c', 'command/comman
 ops_sources += files('logs/job_logs.c', 'logs/logs.c')
 ops_sources += files('bench/disk.c', 'bench/load.c', 'bench/times.c')
 ops_sources += files('admin/delete.c', 'admin/host_set.c', 'admin/leave.c', 'admin/region_wait.c',
-  '../client/kit/leave.c', 'admin/as_wanted.c', 'admin/service_patch.c')
+  'admin/as_wanted.c', 'admin/service_patch.c')
 ops_sources += files('history/event.c', 'history/search.c', 'history/trace.c')
 ops_sources += files('daemon/await_host.c', 'daemon/config.c', 'daemon/daemon.c', 'daemon/journal.c')
 ops_sources += files('daemon/start_limit.c', 'doctor/findings_failover.c')
@@ -71,4 +71,5 @@ ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner
 
 ops_deps = [dep_sqlite, dep_http, dep_dns, dep_yaml, dep_jansson, dep_openssl, dep_threads]
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
+  objects: lib_kit.extract_objects('leave.c'),
   include_directories: [inc_public, inc_lib], pic: true, install: false)
