@@ -232,10 +232,21 @@ static int take_template(
 
 /* ---- the hooks ------------------------------------------------------------------ */
 
+/* No copy gets the address, so it limits neither their manager nor their stop. */
 int blx__deployment_kind_check(struct blx__edit *edit, blx_error *error)
 {
-	return edit->record == BLX_RECORD_VM ? blx__vm_kind_check(edit, error)
-					     : blx__service_kind_check(edit, error);
+	char *address = edit->from->service.address;
+	char first;
+	int rv;
+
+	if (edit->record == BLX_RECORD_VM) {
+		return blx__vm_kind_check(edit, error);
+	}
+	first = address[0];
+	address[0] = '\0';
+	rv = blx__service_kind_check(edit, error);
+	address[0] = first;
+	return rv;
 }
 
 /* The record checks the value of wanted. A new deployment runs. */

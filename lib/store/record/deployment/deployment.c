@@ -7,6 +7,7 @@
 #include "store/kv/path.h"
 #include "store/kv/slots.h"
 #include "store/record/deployment/copy.h"
+#include "store/record/service/address.h"
 #include "store/record/service/definition.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/table/defined.h"
@@ -127,6 +128,23 @@ static int read_known(
 	return rv;
 }
 
+/* Returns what the copies get of a template, so that another address replaces none of them. NULL:
+ * out of memory. */
+static char *text_for_copies(json_t *template)
+{
+	bool has_address = json_object_get(template, "address") != NULL;
+	json_t *rest = has_address ? json_copy(template) : json_incref(template);
+	char *text = NULL;
+
+	/* json_copy() omits a field for which it has no memory. */
+	if (json_object_size(rest) == json_object_size(template) && rest != NULL) {
+		(void)json_object_del(rest, "address");
+		text = blx__json_text(rest, JSON_COMPACT | JSON_SORT_KEYS);
+	}
+	json_decref(rest);
+	return text;
+}
+
 static int read_version(json_t *json, struct blx__version *to, blx_error *error)
 {
 	json_t *template = json_object_get(json, "template");
@@ -141,7 +159,7 @@ static int read_version(json_t *json, struct blx__version *to, blx_error *error)
 			"a version: it needs a number as \"version\", and an object as "
 			"\"template\"");
 	}
-	text = blx__json_text(template, JSON_COMPACT | JSON_SORT_KEYS);
+	text = text_for_copies(template);
 	if (text == NULL) {
 		return no_memory(error);
 	}
@@ -263,8 +281,9 @@ static int check_template(const struct blx__service *template, blx_error *error)
 		return blx__error_set(error, BLX_EINVAL, "copies may have at most %d constraints",
 			BLX__CONSTRAINTS_MAX - 1);
 	}
-	if (template->address[0] != '\0') {
-		return blx__error_set(error, BLX_EINVAL, "copies cannot have a floating address");
+	if (template->address[0] != '\0' && blx__address_value_fault(template->address) != NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "%s", blx__address_value_fault(template->address));
 	}
 	if (template->colocation[0] != '\0') {
 		return blx__error_set(error, BLX_EINVAL, "copies cannot have a colocation");
@@ -355,7 +374,9 @@ int blx__deployment_template(const char *name, const struct blx__version *versio
 	} else if (to->unit[0] == '\0' && to->command_count == 0) {
 		(void)snprintf(to->unit, sizeof to->unit, "%.63s.service", name);
 	}
-	return check_template(to, error);
+	rv = check_template(to, error);
+	memset(to->address, 0, sizeof to->address);
+	return rv;
 }
 
 /* ---- changing ------------------------------------------------------------------- */

@@ -23,6 +23,9 @@
 #define BLX__DEPLOYMENT_EACH_NODE  "each-node"
 #define BLX__VERSIONS_MAX          10
 
+/* The first cluster version whose deployments have a floating address (vip.h). */
+#define BLX__FORMAT_VIPS 5
+
 /* The failures of one new copy that fail its version, unless the template has a failures_max. */
 #define BLX__COPY_FAILURES_MAX 3
 
@@ -73,7 +76,7 @@ struct blx__version {
 	char detail[BLX__DETAIL_MAX]; /* why it has failed */
 	json_t *json;                 /* borrowed from the record, like the next */
 	json_t *template;
-	int64_t digest; /* of the template; never 0 */
+	int64_t digest; /* of the template without its address (vip.h); never 0 */
 };
 
 /* What keeps the leader from continuing. */
@@ -146,7 +149,7 @@ int blx__deployment_vm(
 	const struct blx__version *version, struct blx__vm *ret_vm, blx_error *error);
 
 /* Decodes a template as a service, with the defaults that follow from the deployment's name. The
- * result owns no memory. BLX_EINVAL, BLX_ENOMEM. */
+ * result has no address, and owns no memory. BLX_EINVAL, BLX_ENOMEM. */
 int blx__deployment_template(const char *name, const struct blx__version *version,
 	struct blx__service *ret_template, blx_error *error);
 

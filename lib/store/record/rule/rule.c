@@ -573,7 +573,8 @@ static int check_items(
 			return refuse_conditions(&change);
 		}
 	} else if (kind != BLX_RECORD_HOST && kind != BLX_RECORD_VM) {
-		return old_item == NULL ? blx__rule_check_deployment(&change) : 0;
+		rv = old_item == NULL ? blx__rule_check_deployment(&change) : 0;
+		return rv != 0 || new_item == NULL ? rv : blx__rule_check_vip(&change, old_item);
 	}
 	(void)blx__path_format_name(own, own_len, change.name);
 	rv = old_item != NULL ? blx__rule_decode(kind, old_item, &before) : 0;

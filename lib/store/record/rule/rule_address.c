@@ -3,7 +3,10 @@
 #include "store/record/rule/rule_impl.h"
 
 #include "core/base/format.h"
+#include "core/base/mem.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/service/address.h"
+#include "store/record/service/on_node.h"
 #include "store/record/cluster/settings.h"
 
 #include <stdio.h>
@@ -14,11 +17,16 @@ static int check_unique(const struct change *change, const char *address)
 	char holder[BLX_NAME_SIZE];
 	char why[BLX__DETAIL_MAX];
 	int rv = blx__address_holder(change->tree, address, change->item, holder);
+	bool is_service = rv == 0;
 
+	if (rv == BLX_ENOENT) {
+		rv = blx__deployment_with_address(change->tree, address, change->item, holder);
+	}
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? 0 : rv;
 	}
-	(void)snprintf(why, sizeof why, "its address %s belongs to service %s", address, holder);
+	(void)snprintf(why, sizeof why, "its address %.60s belongs to %s %s", address,
+		is_service ? "service" : "deployment", holder);
 	return blx__rule_refuse(change, BLX_ECONFLICT, why);
 }
 
@@ -48,4 +56,45 @@ int blx__rule_check_address(const struct change *change, const struct blx__servi
 			"first");
 	}
 	return after->address[0] != '\0' ? check_unique(change, after->address) : 0;
+}
+
+/* Sets "" if the item is NULL or not valid. BLX_ENOMEM. */
+static int read_address(const struct blx__item *item, char ret_address[BLX__IP_TEXT_SIZE])
+{
+	BLX__CLEANUP_FREE struct blx__deployment *deployment = NULL;
+	int rv;
+
+	ret_address[0] = '\0';
+	if (item == NULL || !blx__record_may_name(item, "address")) {
+		return 0;
+	}
+	deployment = blx__malloc(sizeof *deployment);
+	rv = deployment != NULL ? blx__deployment_decode(
+					  blx__item_value(item), item->value_len, deployment, NULL)
+				: BLX_ENOMEM;
+	if (rv == 0) {
+		(void)snprintf(
+			ret_address, BLX__IP_TEXT_SIZE, "%s", blx__deployment_address(deployment));
+		blx__deployment_finish(deployment);
+	}
+	return rv == BLX_ENOMEM ? rv : 0;
+}
+
+int blx__rule_check_vip(const struct change *change, const struct blx__item *old_item)
+{
+	char address[BLX__IP_TEXT_SIZE];
+	char was[BLX__IP_TEXT_SIZE];
+	int rv;
+
+	if (!blx__item_begins(change->item, BLX__DEPLOYMENTS_DIR, sizeof BLX__DEPLOYMENTS_DIR) ||
+		change->scope == WITHIN ||
+		blx__setting_of(change->tree, BLX__SETTING_VERSION) < BLX__FORMAT_VIPS) {
+		return 0;
+	}
+	rv = read_address(change->item, address);
+	if (rv != 0 || address[0] == '\0') {
+		return rv;
+	}
+	rv = read_address(old_item, was);
+	return rv != 0 || strcmp(was, address) == 0 ? rv : check_unique(change, address);
 }

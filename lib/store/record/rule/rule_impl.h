@@ -53,6 +53,8 @@ int blx__rule_check_not_part(const struct change *change, const char *unit);
 
 /* For any new item. */
 int blx__rule_check_deployment(const struct change *change);
+/* For any put. old_item may be NULL. */
+int blx__rule_check_vip(const struct change *change, const struct blx__item *old_item);
 
 /* before and after are NULL where there is no record. */
 int blx__rule_check_address(const struct change *change, const struct blx__service *before,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/service/address.h"
 
+#include "store/record/deployment/copy.h"
 #include "store/record/table/net.h"
 #include "store/record/rule/scan.h"
 #include "store/record/service/unit_of.h"
@@ -15,7 +16,7 @@ bool blx__address_is_same(const char *a, const char *b)
 	return len > 0 && len == strcspn(b, "/") && memcmp(a, b, len) == 0;
 }
 
-static bool is_unreachable(const char *address)
+const char *blx__address_value_fault(const char *address)
 {
 	static const char *const nets[] = {"127.0.0.0/8", "::1", "::ffff:0:0/96", "fe80::/10"};
 	struct blx__ip_net own;
@@ -25,7 +26,7 @@ static bool is_unreachable(const char *address)
 	for (size_t i = 0; !is && i < sizeof nets / sizeof nets[0]; i++) {
 		is = blx__net_parse(nets[i], &net) && blx__net_contains(&net, &own);
 	}
-	return is;
+	return is ? "a floating address cannot be a loopback, link-local or IPv4-mapped one" : NULL;
 }
 
 const char *blx__service_address_fault(const struct blx__service *service)
@@ -44,16 +45,14 @@ const char *blx__service_address_fault(const struct blx__service *service)
 		return "a floating address needs a stop timeout of at least 2s, because the kernel "
 		       "takes that long to expire it";
 	}
-	return is_unreachable(service->address)
-		       ? "a floating address cannot be a loopback, link-local or IPv4-mapped one"
-		       : NULL;
+	return blx__address_value_fault(service->address);
 }
 
 static bool has_address(const struct blx__service *service, void *data)
 {
 	const char *const *address = data;
 
-	return blx__address_is_same(*address, service->address);
+	return blx__address_is_same(*address, service->address) && !blx__service_is_copy(service);
 }
 
 int blx__address_holder(const struct blx__tree *tree, const char *address,

@@ -16,10 +16,14 @@
 /* Returns whether two fields have the same address, whatever their prefixes. */
 bool blx__address_is_same(const char *a, const char *b);
 
+/* Returns why nothing can have this address; NULL: something can. */
+const char *blx__address_value_fault(const char *address);
+
 /* Returns why the service cannot have its address; NULL: it can, or has none. */
 const char *blx__service_address_fault(const struct blx__service *service);
 
-/* Finds a service other than that of the item but that has the address. BLX_ENOENT, BLX_ENOMEM. */
+/* Finds a service other than that of the item but that has the address. Skips the service of a
+ * deployment's address. BLX_ENOENT, BLX_ENOMEM. */
 int blx__address_holder(const struct blx__tree *tree, const char *address,
 	const struct blx__item *but, char ret_name[BLX_NAME_SIZE]);
 

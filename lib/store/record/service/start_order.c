@@ -5,7 +5,7 @@
 #include "core/base/mem.h"
 #include "store/kv/json.h"
 #include "store/kv/path.h"
-#include "store/record/deployment/deployment.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/job/job.h"
 #include "store/record/table/label.h"
 #include "store/record/service/verdict.h"
@@ -51,7 +51,8 @@ static enum blx__dependency state_of(
 		return item != NULL ? BLX__DEPENDENCY_NOT_READY : BLX__DEPENDENCY_ABSENT;
 	}
 	blx__free(service->extra);
-	if (copy_of != NULL && strcmp(service->copy_of, copy_of) != 0) {
+	if (copy_of != NULL &&
+		(strcmp(service->copy_of, copy_of) != 0 || blx__service_is_vip(service))) {
 		return BLX__DEPENDENCY_ABSENT;
 	}
 	if (service->wanted != BLX_SERVICE_RUNNING) {

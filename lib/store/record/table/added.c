@@ -177,6 +177,12 @@ static int check_templates(const struct blx__txn_line *put, uint32_t version, bl
 		const json_t *template = json_object_get(json_array_get(versions, i), "template");
 
 		rv = check_fields(put, blx__template_kind(template), template, version, error);
+		if (rv == 0 && version < BLX__FORMAT_VIPS &&
+			json_string_length(json_object_get(template, "address")) > 0) {
+			rv = blx__error_set(error, BLX_EVERSION,
+				"some members are too old for a deployment with an address; "
+				"upgrade all members");
+		}
 	}
 	json_decref(root);
 	return nomem ? blx__error_set(error, BLX_ENOMEM, "a deployment: out of memory") : rv;
