@@ -3,6 +3,7 @@
 
 #include "core/os/trust.h"
 #include "store/kv/json.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/table/names.h"
 #include "store/record/table/structs.h"
@@ -171,7 +172,11 @@ static void check_service(struct check *check, const char *name, const json_t *r
 	}
 	(void)snprintf(service.unit, sizeof service.unit, "%s%s", unit[0] != '\0' ? unit : name,
 		unit[0] != '\0' ? "" : ".service");
-	check_name(check, &service, BLX__ALLOW_UNIT, service.unit);
+	if (blx__unit_is_vip(service.unit, name)) {
+		program = "";
+	} else {
+		check_name(check, &service, BLX__ALLOW_UNIT, service.unit);
+	}
 	if (blx__manager_uid(service.manager) >= 0) {
 		(void)snprintf(text, sizeof text, "%ld", blx__manager_uid(service.manager));
 		check_name(check, &service, BLX__ALLOW_USER, text);

@@ -5,8 +5,10 @@
  * A command line comes from the store. It runs only if a line of the list names its program,
  * and if the unit that it runs as is allowed too. Units of another user's service manager are
  * allowed only if a line names that user. A floating address must be in the network of a line.
+ * The unit of a deployment's address (deployment/vip.h) runs nothing, and needs only that line.
  * A variable or a credential can make an allowed unit run other code, so each name needs a line.
  */
+#include "store/record/deployment/vip.h"
 #include "store/record/table/names.h"
 #include "systemd/units/guard/note.h"
 #include "systemd/units/parts.h"
@@ -137,7 +139,7 @@ int blx__unit_allowed(
 	if (bus->allow == NULL) {
 		return 0;
 	}
-	if (allows(bus, BLX__ALLOW_UNIT, unit, NULL)) {
+	if (allows(bus, BLX__ALLOW_UNIT, unit, NULL) || blx__unit_is_vip(unit, NULL)) {
 		return check_manager(bus, manager, unit, error);
 	}
 	return blx__error_set(error, BLX_EPERM,
@@ -148,7 +150,7 @@ int blx__unit_allowed(
 int blx__unit_service_allowed(
 	const struct blx__unit_bus *bus, const char *unit, const char *service, blx_error *error)
 {
-	return allows(bus, BLX__ALLOW_UNIT, unit, service)
+	return allows(bus, BLX__ALLOW_UNIT, unit, service) || blx__unit_is_vip(unit, service)
 		       ? 0
 		       : blx__error_set(error, BLX_EPERM,
 				 "%s: this host allows it only for other services than %s; see "
@@ -167,6 +169,11 @@ static bool may_be(const struct blx__unit_bus *bus, const char *manager, const c
 	       (uid >= 0 && strtol(user, NULL, 10) == uid && isdigit((unsigned char)user[0]));
 }
 
+bool blx__unit_runs_nothing(const char *unit, const char *program)
+{
+	return blx__unit_is_vip(unit, NULL) && strcmp(program, BLX__VIP_PROGRAM) == 0;
+}
+
 int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
 	const char *program, char ret_user[BLX__USER_NAME_SIZE], blx_error *error)
 {
@@ -174,7 +181,7 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 	int rv = blx__unit_allowed(bus, manager, unit, error);
 
 	ret_user[0] = '\0';
-	if (rv != 0 || bus->allow == NULL) {
+	if (rv != 0 || bus->allow == NULL || blx__unit_runs_nothing(unit, program)) {
 		return rv;
 	}
 	manager = blx__unit_manager_name(bus, manager);
@@ -269,6 +276,9 @@ int blx__unit_input_allowed(const struct blx__unit_bus *bus, const char *unit, b
 {
 	bool is_tied;
 
+	if (blx__unit_is_vip(unit, NULL)) {
+		return blx__error_set(error, BLX_EPERM, "%s takes no variable or credential", unit);
+	}
 	if (allows(bus, is_env ? BLX__ALLOW_ENV : BLX__ALLOW_CREDENTIAL, name, unit)) {
 		return 0;
 	}

@@ -116,6 +116,8 @@ int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error);
 /* BLX_EPERM, BLX_EINVAL. */
 int blx__unit_allowed(
 	struct blx__unit_bus *bus, const char *manager, const char *unit, blx_error *error);
+/* Returns whether the program only stands for the lack of one (deployment/vip.h). */
+bool blx__unit_runs_nothing(const char *unit, const char *program);
 /* Also checks whether the unit may run the program. ret_user is the user it must run as.
  * Empty: the user that the manager chooses. */
 int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,

@@ -130,7 +130,8 @@ void blx__unit_lacks_follow(struct blx__unit_lacks *lacks, const struct blx__uni
 	}
 	(void)blx__unit_command_allowed(
 		lacks->manager->owner, watch->manager, watch->unit, watch->program, user, NULL);
-	need_set(lacks, &lacks->program, watch->program);
+	need_set(lacks, &lacks->program,
+		blx__unit_runs_nothing(watch->unit, watch->program) ? "" : watch->program);
 	need_set(lacks, &lacks->user, user);
 }
 

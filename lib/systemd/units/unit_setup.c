@@ -391,6 +391,21 @@ static int add_type(sd_bus_message *m, const struct blx__unit_setup *setup)
 		"all", "WatchdogUSec", "t", (uint64_t)setup->watchdog_ms * 1000);
 }
 
+/* For the unit of a VIP, which is active without a process. Not every system has true(1) at a known
+ * path. */
+static int add_nothing(struct blx__unit_manager *manager, sd_bus_message *m, const char *unit,
+	const struct blx__unit_setup *setup)
+{
+	const char *argv[] = {manager->owner->guard_command, "guard", "--sleep=1ms", NULL};
+	int rv = blx__unit_exec_append(m, "ExecStart", argv);
+
+	rv = rv < 0 ? rv
+		    : sd_bus_message_append(m, "(sv)(sv)(sv)", "Type", "s", "oneshot",
+			      "RemainAfterExit", "b", 1, "TimeoutStopUSec", "t",
+			      (uint64_t)setup->stop_timeout_ms * 1000);
+	return rv < 0 ? rv : add_setup(manager, m, unit, setup);
+}
+
 sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *unit, const struct blx__unit_setup *setup, const char *user)
 {
@@ -400,6 +415,9 @@ sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, s
 	int rv = begin(bus, unit, setup->service,
 		setup->node != NULL ? "inactive" : "inactive-or-failed", &m);
 
+	if (setup->exclusive && blx__unit_runs_nothing(unit, setup->argv[0])) {
+		return end(m, rv < 0 ? rv : add_nothing(manager, m, unit, setup));
+	}
 	rv = rv < 0 ? rv : add_type(m, setup);
 	rv = rv < 0 ? rv
 		    : blx__unit_command_append(m, manager->owner->guard_command, setup->argv, true);

@@ -3,6 +3,8 @@
 #include "core/base/assert.h"
 #include "core/base/log.h"
 #include "core/base/mem.h"
+#include "store/record/deployment/vip.h"
+#include "systemd/units/address/state.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_note.h"
@@ -280,6 +282,7 @@ void blx__unit_watches_touch(struct blx__unit_manager *manager, int id, const ch
 static int list_check(
 	struct blx__unit_bus *bus, const struct blx__unit_watch *watch, blx_error *error)
 {
+	struct blx__address_state state;
 	char user[BLX__USER_NAME_SIZE];
 	int rv = watch->program != NULL
 			 ? blx__unit_command_allowed(
@@ -289,7 +292,12 @@ static int list_check(
 	rv = rv != 0 ? rv
 		     : blx__unit_parts_allowed(
 			       bus, watch->manager, watch->unit, NULL, &watch->parts, error);
-	return rv != 0 ? rv : blx__unit_address_allowed(bus, watch->unit, watch->address, error);
+	/* The unit of a VIP never ends by itself, so the host must remain able to stop it. */
+	if (rv != 0 || (blx__unit_is_vip(watch->unit, NULL) &&
+			       blx__address_state_read(bus->run_dir, watch->unit, &state))) {
+		return rv;
+	}
+	return blx__unit_address_allowed(bus, watch->unit, watch->address, error);
 }
 
 /* A probe may stand for a watch that something else than the list has refused. That one must not
