@@ -79,6 +79,10 @@ static struct unit *unit_of_service(struct host *host, const char *service)
 	vm = cluster_get(name);
 	(void)snprintf(name, sizeof name, "%s%s.service", vm != NULL ? "microvm@" : "", service);
 	json_decref(vm);
+	if (strstr(service, ".address") != NULL) {
+		(void)snprintf(name, sizeof name, "blixard-vip-%.*s.service",
+			(int)strcspn(service, "."), service);
+	}
 	return unit_of(host, name);
 }
 

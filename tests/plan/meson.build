@@ -18,6 +18,7 @@ plan_fleet = [fixtures['feed'], fixtures['fleet']]
 plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'facts.c', 'inputs.c', 'jobs.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 foreach name : [
+    'vip', 'vip-definition', 'vip-hosts', 'vip-rollout',
     'address', 'adoption', 'beside', 'companion',
     'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'check', 'check-migration', 'check-restart', 'order',

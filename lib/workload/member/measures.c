@@ -4,6 +4,7 @@
 #include "cluster/group/group.h"
 #include "workload/member/measures_serving.h"
 #include "workload/host/run/steward.h"
+#include "workload/leader/decide/place/vip.h"
 
 static void add_units(const struct blx__agent_measures *measures, struct blx__metrics *out)
 {
@@ -96,6 +97,12 @@ static void count_service(const struct blx__scene *scene, const struct blx__scen
 			 blx__serving_cause(scene, service) != BLX__BECAUSE_READY;
 	bool is_plain = (service->obstacles & BLX__OBSTACLES_LASTING) == 0;
 
+	if (service->is_vip) {
+		counts[UNSERVED_ADDRESSES] +=
+			is_missed || (service->wanted == BLX_SERVICE_RUNNING &&
+					     !blx__vip_has_ready_copy(scene, service));
+		return;
+	}
 	counts[UNSERVED_NAMES] += is_missed && is_plain && service->has_ports;
 	counts[UNSERVED_ADDRESSES] += is_missed && service->has_address;
 	counts[OUTDATED] += service->outdated_inputs != 0 && service->owner[0] != '\0';
@@ -132,6 +139,7 @@ static void add_services(const struct blx__reconcile *reconcile, struct blx__met
 		count_service(scene, scene->services[i], counts);
 		for (size_t k = 0; k < sizeof causes / sizeof causes[0]; k++) {
 			waiting[k] += scene->services[i]->reason == causes[k].reason &&
+				      !scene->services[i]->is_vip &&
 				      scene->services[i]->wanted == BLX_SERVICE_RUNNING;
 		}
 	}

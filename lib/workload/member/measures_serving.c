@@ -95,8 +95,9 @@ void blx__serving_metrics(const struct blx__scene *scene, struct blx__metrics *o
 		const struct blx__scene_service *service = scene->services[i];
 
 		cause = blx__serving_cause(scene, service);
-		counts[cause] += !service->is_job;
-		if (labels[cause] != NULL && !service->is_job && service->copy_digest == 0) {
+		counts[cause] += !service->is_job && !service->is_vip;
+		if (labels[cause] != NULL && !service->is_job &&
+			!blx__scene_has_deployment(service)) {
 			name_unserved(service->name, cause, &named, out);
 		}
 	}

@@ -15,6 +15,7 @@
 #include "store/record/cluster/recover.h"
 #include "store/record/table/replace.h"
 #include "store/record/service/waiver.h"
+#include "workload/leader/decide/place/vip.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -562,9 +563,13 @@ static bool best_of(const blx_place_plan *plan, const char *avoid, char ret_node
 bool blx__hand_choose(const struct blx__hand *hand, const char *avoid, char ret_node[BLX_NAME_SIZE],
 	struct blx__why *ret_why)
 {
+	const struct blx__scene_service *entry = blx__scene_service_of(hand->scene, hand->name);
 	blx_place_plan *plan;
 	bool found;
 
+	if (entry != NULL && entry->is_vip) {
+		return blx__vip_choose(hand->scene, entry, avoid, ret_node, ret_why);
+	}
 	if (hand->service->prefer[0] != '\0' &&
 		strcmp(hand->service->prefer, hand->service->owner) != 0) {
 		set_name(ret_node, hand->service->prefer);

@@ -72,6 +72,9 @@ static bool is_worse(
 	if (order == 0) {
 		order = blx__copies_compare_nodes(copies, a->node, b->node);
 	}
+	if (order == 0) {
+		order = blx__copies_has_vip(copies, b) - blx__copies_has_vip(copies, a);
+	}
 	return order != 0 ? order > 0
 			  : blx__copy_number(a->service->name) > blx__copy_number(b->service->name);
 }
@@ -261,6 +264,7 @@ void blx__copies_decide(struct blx__copies *copies)
 	if (!is_idle) {
 		run_copies(copies);
 	}
+	blx__copies_keep_vip(copies);
 	blx__copies_end(copies);
 	if (copies->entry == NULL || blx__moves_full(copies->moves)) {
 		return;

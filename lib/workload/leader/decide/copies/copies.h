@@ -14,6 +14,7 @@
  *	inputs.c       which secrets and files a version has, and whether a put needs a new one
  *	contents.c     keeps and drops their contents
  *	steps.c        the transactions
+ *	vip_record.c   the service that has the floating address
  *	invariants.c   what each decision must keep
  *
  * A copy is healthy once it has been ready for update.healthy_for. The decider withdraws a ready
@@ -91,6 +92,7 @@ struct blx__copies {
 	enum blx__rollout_state state;
 	struct blx__copy *list; /* owned */
 	size_t count;
+	const struct blx__scene_service *vip; /* deployment/vip.h; NULL: none */
 
 	/* Set by the census. The steps of this look keep them up to date. */
 	blx_place_model *model;
@@ -276,6 +278,21 @@ bool blx__copies_create(struct blx__copies *copies, int role, size_t node);
 /* Withdraws, stops and deletes the copies that are due. */
 void blx__copies_end(struct blx__copies *copies);
 void blx__copies_write_record(struct blx__copies *copies);
+/* Makes the step depend on the deployment's record as it was read. */
+void blx__copies_rely_on_record(struct blx__hand *hand, const struct blx__copies *copies);
+bool blx__copies_name_is_taken(const struct blx__copies *copies, const char *name);
+bool blx__copy_is_at_rest(const struct blx__scene_service *service);
+void blx__copies_delete(struct blx__copies *copies, const struct blx__scene_service *service);
+
+/* ---- vip_record.c ---- */
+
+void blx__copies_keep_vip(struct blx__copies *copies);
+
+/* Returns whether the copy's node has the floating address, or has yet to release it. */
+bool blx__copies_has_vip(const struct blx__copies *copies, const struct blx__copy *copy);
+
+/* Returns whether an ending copy must run on, because the address is about to leave its node. */
+bool blx__copies_awaits_vip(const struct blx__copies *copies, const struct blx__copy *copy);
 
 /* ---- invariants.c ---- */
 

@@ -4,6 +4,7 @@
 
 #include "core/base/mem.h"
 #include "workload/leader/decide/deciders.h"
+#include "workload/leader/decide/place/vip.h"
 #include "workload/leader/decide/scene/scene_index.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
@@ -71,7 +72,7 @@ static uint64_t note_copies(const struct blx__scene *scene, struct range range)
 	for (size_t i = 0; i < range.count; i++) {
 		struct blx__scene_service *service = range.first[i];
 
-		if (service->copy_digest != 0) {
+		if (blx__scene_has_deployment(service)) {
 			service->copy_seen_ns =
 				service->copy_seen_ns != 0 ? service->copy_seen_ns : scene->mono_ns;
 			digest = mix(digest, service->revision);
@@ -180,6 +181,7 @@ static int64_t decide(struct blx__scene *scene, struct blx__moves *moves, const 
 	copies->moves = moves;
 	copies->name = name;
 	copies->entry = entry;
+	copies->vip = blx__vip_of(scene, name);
 	blx__defined_init(&blx__update_record, &copies->record.update);
 	copies->list = blx__calloc(range.count + 1, sizeof *copies->list);
 	for (size_t i = 0; copies->list != NULL && i < range.count; i++) {
@@ -208,7 +210,8 @@ static void end_orphans(struct blx__scene *scene, struct blx__moves *moves)
 	char name[BLX_NAME_SIZE] = "";
 
 	BLX__FOREACH_DUE (service, scene, BLX__SCENE_SERVICES, !blx__moves_full(moves)) {
-		if (service->copy_digest == 0 || blx__copy_name_is_of(service->name, name)) {
+		if (!blx__scene_has_deployment(service) ||
+			blx__copy_name_is_of(service->name, name)) {
 			continue;
 		}
 		memcpy(name, service->name, sizeof name);

@@ -53,14 +53,27 @@ static bool is_replaceable(struct blx__copies *copies, const struct blx__copy *c
 		       blx__copies_is_excluded(copies, copy, BLX__TARGET));
 }
 
+/* Returns the index at which a round begins. The copy with the floating address comes last, so that
+ * a rollout moves the address once. */
+static size_t first_to_replace(const struct blx__copies *copies)
+{
+	size_t end = copies->count;
+
+	while (end > 0 && !blx__copies_has_vip(copies, &copies->list[end - 1])) {
+		end--;
+	}
+	return end;
+}
+
 /* Replaces the copies with that template that are ready, or those that are not. */
 static void replace(struct blx__copies *copies, int role, bool are_ready, struct spared *spared)
 {
 	/* A revert does not wait to replace what serves nobody. */
 	bool is_urgent = !are_ready && copies->state == BLX__ROLLOUT_STEADY;
+	size_t first = first_to_replace(copies);
 
 	for (size_t i = 0; i < copies->count; i++) {
-		struct blx__copy *copy = &copies->list[i];
+		struct blx__copy *copy = &copies->list[(first + i) % copies->count];
 
 		if (copy->phase != BLX__COPY_STAYING || copy->role != role ||
 			copy->is_ready != are_ready || !(is_urgent || has_turn(copies))) {

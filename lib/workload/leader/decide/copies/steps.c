@@ -35,6 +35,11 @@ static void rely_on_deployment(
 	blx__hand_note(hand, rv);
 }
 
+void blx__copies_rely_on_record(struct blx__hand *hand, const struct blx__copies *copies)
+{
+	rely_on_deployment(hand, copies, NULL);
+}
+
 void blx__copies_write_record(struct blx__copies *copies)
 {
 	BLX__CLEANUP_FREE char *text = blx__deployment_encode(copies->record.root);
@@ -53,7 +58,7 @@ void blx__copies_write_record(struct blx__copies *copies)
 /* ---- creating ------------------------------------------------------------------- */
 
 /* Asks the tree, because the scene omits a service whose record is invalid. */
-static bool is_taken(const struct blx__copies *copies, const char *name)
+bool blx__copies_name_is_taken(const struct blx__copies *copies, const char *name)
 {
 	static const char *const dirs[] = {":services", ":vms"};
 	struct blx__key key;
@@ -101,10 +106,10 @@ bool blx__copies_create(struct blx__copies *copies, int role, size_t node)
 	}
 	do {
 		blx__copy_name(copies->name, ++copies->last_number, name);
-	} while (is_taken(copies, name));
+	} while (blx__copies_name_is_taken(copies, name));
 	blx__copy_make(copy, copies->last_number, node_name, copies->scene->time_ns);
 	blx__hand_begin_for(&hand, copies->scene, name);
-	rely_on_deployment(&hand, copies, NULL);
+	blx__copies_rely_on_record(&hand, copies);
 	blx__hand_put(&hand, BLX_RECORD_SERVICE, name, copy, 0);
 	if (copy->vm) {
 		put_vm(&hand, copies->versions[role], copy);
@@ -140,25 +145,27 @@ static void rely_on_witnesses(struct blx__hand *hand, const struct blx__copies *
 /* A ready copy first runs on for update.shutdown_delay, so that its clients can turn to others. */
 static void stop(struct blx__copies *copies, const struct blx__copy *copy)
 {
+	bool awaits_vip = blx__copies_awaits_vip(copies, copy);
 	struct blx__hand hand;
 
-	if (!blx__hand_begin(&hand, copies->scene, copy->service->name)) {
+	if ((awaits_vip && copy->service->is_withdrawn) ||
+		!blx__hand_begin(&hand, copies->scene, copy->service->name)) {
 		return;
 	}
 	if (copy->is_chosen) {
-		rely_on_deployment(&hand, copies, NULL);
+		blx__copies_rely_on_record(&hand, copies);
 	}
 	if (copy->is_ready && copy->is_chosen) {
 		rely_on_witnesses(&hand, copies);
 	}
 	hand.service->withdrawn = 1;
-	if (!copy->is_ready || copies->record.update.shutdown_delay == 0) {
+	if (!awaits_vip && (!copy->is_ready || copies->record.update.shutdown_delay == 0)) {
 		hand.service->wanted = BLX_SERVICE_STOPPED;
 	}
 	blx__hand_end(&hand, copies->moves, NULL);
 }
 
-static void delete_copy(struct blx__copies *copies, const struct blx__scene_service *service)
+void blx__copies_delete(struct blx__copies *copies, const struct blx__scene_service *service)
 {
 	struct blx__hand hand;
 
@@ -173,7 +180,7 @@ static void delete_copy(struct blx__copies *copies, const struct blx__scene_serv
 	blx__hand_end(&hand, copies->moves, NULL);
 }
 
-static bool is_at_rest(const struct blx__scene_service *service)
+bool blx__copy_is_at_rest(const struct blx__scene_service *service)
 {
 	return service->owner[0] == '\0' && service->node[0] == '\0' &&
 	       service->migration[0] == '\0' && service->left_count == 0 &&
@@ -203,8 +210,8 @@ void blx__copies_end(struct blx__copies *copies)
 			continue;
 		}
 		if (service->wanted == BLX_SERVICE_STOPPED) {
-			if (is_at_rest(service) && !keeps_node_closed(copies, copy)) {
-				delete_copy(copies, service);
+			if (blx__copy_is_at_rest(service) && !keeps_node_closed(copies, copy)) {
+				blx__copies_delete(copies, service);
 			}
 		} else if (!service->is_withdrawn ||
 			   blx__copy_is_older(copies, copy, copies->record.update.shutdown_delay)) {

@@ -37,7 +37,7 @@ static inline bool blx__scene_is_stranded(const struct blx__scene_service *servi
 static inline const char *blx__scene_last_host(const struct blx__scene_service *service)
 {
 	bool is_start = blx__scene_is_retired(service) && !blx__scene_is_stranded(service);
-	bool is_plain = !service->vm && !service->is_job && service->copy_digest == 0;
+	bool is_plain = !service->vm && !service->is_job && !blx__scene_has_deployment(service);
 
 	return is_start && is_plain && service->seen_node[0] != '\0' ? service->seen_node : NULL;
 }

@@ -6,6 +6,7 @@
 #include "workload/leader/decide/place/assign.h"
 #include "workload/leader/decide/place/chain.h"
 #include "workload/leader/decide/place/data.h"
+#include "workload/leader/decide/place/vip.h"
 #include "workload/leader/decide/colocation/colocation.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/deciders.h"
@@ -305,6 +306,8 @@ static void look_at_owned(struct blx__scene *scene, const struct blx__scene_serv
 		}
 	} else if (node->shutting_down) {
 		revoke(scene, service, moves, BLX_REASON_NODE_DRAINED, "its host shuts down");
+	} else if (service->is_vip && blx__vip_why_leave(scene, service) != NULL) {
+		revoke(scene, service, moves, BLX_REASON_NONE, blx__vip_why_leave(scene, service));
 	} else if (service->seen == BLX_SERVICE_FAILED && blx__scene_fails_too_often(service) &&
 		   has_another_place(scene, service)) {
 		revoke(scene, service, moves, BLX_REASON_FAILED_TOO_OFTEN,

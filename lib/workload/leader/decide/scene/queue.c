@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/decide/scene/queue.h"
 
+#include "store/record/deployment/vip.h"
 #include "workload/leader/decide/scene/scene_entries.h"
 #include "workload/leader/decide/scene/settled.h"
 
@@ -58,7 +59,8 @@ static void follow_service(struct change *change)
 	struct blx__scene *scene = change->scene;
 	struct blx__scene_service *service = change->entry;
 	struct blx__scene_deployment *deployment =
-		service->copy_digest != 0 ? blx__scene_deployment_of(scene, service) : NULL;
+		blx__scene_has_deployment(service) ? blx__scene_deployment_of(scene, service)
+						   : NULL;
 
 	index_by_name(change, BLX__SERVICES_BY_OWNER, service->owner);
 	index_by_name(change, BLX__SERVICES_BY_PARTNER, service->partner);
@@ -72,6 +74,12 @@ static void follow_service(struct change *change)
 	wake_indexed(scene, BLX__SCENE_SERVICES, BLX__SERVICES_BY_PARTNER, service->name);
 	if (deployment != NULL) {
 		deployment->copies_digest = 0;
+	}
+	if (service->copy_digest != 0) {
+		char vip[BLX_NAME_SIZE];
+
+		blx__vip_name(service->name, vip);
+		(void)wake_named(scene, BLX__SCENE_SERVICES, vip);
 	}
 }
 

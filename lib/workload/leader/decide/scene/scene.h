@@ -51,6 +51,7 @@ struct blx__scene_service {
 	struct blx__service_facts facts; /* these four are for the metrics */
 	bool has_ports;
 	bool has_address;
+	bool is_vip; /* deployment/vip.h; its copy_digest is 0 here */
 	bool is_displaced;
 	bool awaits_host; /* these four as in service/waiver.h */
 	bool is_suspended;
@@ -315,7 +316,7 @@ struct blx__scene {
 	size_t next_job; /* counts those that were looked at */
 	struct blx__scene_deployment **deployments;
 	size_t deployments_count;
-	size_t copies_count;                   /* among the services */
+	size_t copies_count;                   /* among the services, with VIPs */
 	struct blx__scene_migrated **migrated; /* oldest first */
 	size_t migrated_count;
 	size_t migrated_gone; /* how many of these the moves of this look delete */
@@ -447,6 +448,12 @@ bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_servi
 static inline bool blx__scene_has_ended(const struct blx__scene_service *service)
 {
 	return service->seen == BLX_SERVICE_STOPPED || service->seen == BLX_SERVICE_FAILED;
+}
+
+/* True for a copy and for a VIP. The deployment may have been removed. */
+static inline bool blx__scene_has_deployment(const struct blx__scene_service *service)
+{
+	return service->copy_digest != 0 || service->is_vip;
 }
 
 static inline bool blx__scene_is_colocated(

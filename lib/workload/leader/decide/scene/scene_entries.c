@@ -6,6 +6,7 @@
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/table/fields.h"
 #include "store/record/service/fence_time.h"
 #include "store/record/service/health_check.h"
@@ -110,7 +111,8 @@ static void note_copy(
 {
 	if (blx__service_is_copy(from) && blx__copy_name_is_of(name, from->copy_of) &&
 		blx__deployment_name_check(from->copy_of, NULL) == 0) {
-		to->copy_digest = from->copy_digest;
+		to->is_vip = blx__service_is_vip(from);
+		to->copy_digest = to->is_vip ? 0 : from->copy_digest;
 		to->is_withdrawn = from->withdrawn != 0;
 		memcpy(to->copy_node, blx__copy_node(from), strlen(blx__copy_node(from)));
 	}
@@ -118,7 +120,7 @@ static void note_copy(
 
 static bool is_copy(const void *entry)
 {
-	return ((const struct blx__scene_service *)entry)->copy_digest != 0;
+	return blx__scene_has_deployment(entry);
 }
 
 static void note_use(const struct blx__item *item, const struct blx__service *from,

@@ -2,6 +2,7 @@
 #include "workload/leader/decide/scene/settled.h"
 
 #include "workload/leader/decide/place/assign.h"
+#include "workload/leader/decide/place/vip.h"
 #include "workload/leader/decide/scene/scene_index.h"
 #include "workload/leader/decide/stay.h"
 
@@ -37,6 +38,7 @@ static bool owned_is_settled(
 	       strcmp(service->seen_node, service->owner) == 0 && blx__heal_is_settled(service) &&
 	       blx__stay_is_settled(service) &&
 	       (!(service->has_address || service->has_ports) || service->passes_check) &&
+	       (!service->is_vip || blx__vip_has_ready_copy(scene, service)) &&
 	       is_with_partner(scene, service);
 }
 
@@ -60,7 +62,8 @@ static bool service_is_settled(
 	       service->migration[0] == '\0' && service->left_count == 0 &&
 	       service->gate_digest_due == 0 && blx__scene_use_is_right(scene, service) &&
 	       (!service->vm || blx__scene_vm_of(scene, service->name) != NULL) &&
-	       (service->copy_digest == 0 || blx__scene_deployment_of(scene, service) != NULL);
+	       (!blx__scene_has_deployment(service) ||
+		       blx__scene_deployment_of(scene, service) != NULL);
 }
 
 /* ---- the records beside them ----------------------------------------------------- */
