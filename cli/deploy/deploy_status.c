@@ -58,6 +58,14 @@ static void add_detail(struct out_table *table, const json_t *copy)
 		table, status_text(copy, status_has_text(copy, "cause") ? "cause" : "detail"));
 }
 
+static const char *address_of(const struct ctx *ctx, const json_t *address)
+{
+	const char *where = status_has_text(address, "node") ? "on {node}" : "is nowhere";
+	const char *what = status_has_text(address, "cause") ? ": {cause}" : ", with {copy}";
+
+	return ctx_fill(ctx, address, ctx_format(ctx, "{address} %s%s", where, what));
+}
+
 static void print_status(const struct ctx *ctx, const json_t *status)
 {
 	static const struct status_column fields[] = {{"version", "{version:f0}"},
@@ -73,6 +81,10 @@ static void print_status(const struct ctx *ctx, const json_t *status)
 
 	out_table_add_field(&table, "rollout", rollout_of(status));
 	out_table_add_fields(&table, status, fields);
+	if (status_has(status, "address")) {
+		out_table_add_field(
+			&table, "address", address_of(ctx, json_object_get(status, "address")));
+	}
 	out_table_print(&table);
 	status_print_more(json_object_get(status, "copies"), columns);
 }

@@ -2,6 +2,8 @@
 /* ls and show of services, nodes, placements, reservations, machines and migrations. */
 #include "cli.h"
 
+#include "../../lib/ops/base/vip.h"
+
 #define COLUMNS_MAX 8
 
 /* The columns of the tables. */
@@ -223,7 +225,7 @@ static void print_table(
 		const char *note;
 		json_t *root;
 
-		if (!entry.has_value) {
+		if (!entry.has_value || blx__entry_is_vip(&entry)) {
 			continue;
 		}
 		root = entry_json(ctx, verdicts, &entry, data);
@@ -317,7 +319,7 @@ int record_verb_ls(struct ctx *ctx)
 		return EXIT_OK;
 	}
 	FOREACH_ENTRY (entry, list) {
-		if (entry.has_value) {
+		if (entry.has_value && !blx__entry_is_vip(&entry)) {
 			root = out_json_add(root, entry.name,
 				stale_add(ctx, &stale, entry_json(ctx, &verdicts, &entry, data)));
 		}

@@ -4,9 +4,10 @@
 
 #include "cli.h"
 
-static bool has_own_address(const json_t *fields)
+/* Copies take the ports of their nodes, also if their deployment has a floating address. */
+static bool has_own_address(const json_t *fields, const char *copies)
 {
-	bool has = status_text(fields, "address")[0] != '\0';
+	bool has = status_text(fields, "address")[0] != '\0' && copies == NULL;
 
 	FOREACH_ITEM (network, json_object_get(fields, "networks")) {
 		has = has || status_text(network, "address")[0] != '\0' ||
@@ -95,7 +96,7 @@ static void warn_of_fields(const struct ctx *ctx, const json_t *fields, const ch
 	blx_place_model *model = NULL;
 
 	if (ctx->json || json_object_size(json_object_get(fields, "ports")) == 0 ||
-		has_own_address(fields) ||
+		has_own_address(fields, copies) ||
 		blx_place_model_read(ctx->client, READ_LATEST(ctx), &model, NULL) != 0) {
 		return;
 	}

@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/os/cancel.h"
 #include "placement/place.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/service/data_move.h"
 #include "store/record/service/movable.h"
 
@@ -167,6 +168,10 @@ static void explain(struct cause *cause)
 	} else if ((obstacles & BLX__OBSTACLE_JOB) != 0) {
 		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
 			"%.63s: the run of a job stays until it ends", cause->name);
+	} else if (blx__service_is_vip(service)) {
+		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
+			"the address of %.63s waits for a ready copy on another node",
+			service->copy_of);
 	} else if ((obstacles & BLX__OBSTACLE_COPY) != 0) {
 		(void)snprintf(cause->text, BLX_ERROR_MESSAGE_SIZE,
 			"%.63s waits for its replacement: see \"blixard deploy status %s\"",

@@ -24,7 +24,8 @@ struct search {
 static bool has_own_address(const json_t *demand)
 {
 	const json_t *networks = json_object_get(demand, "networks");
-	bool has = blx__field_string(demand, "address")[0] != '\0' ||
+	bool has = (blx__field_string(demand, "address")[0] != '\0' &&
+			   json_object_get(demand, "copies") == NULL) ||
 		   blx__field_string(demand, "guest_address")[0] != '\0';
 
 	for (size_t i = 0; i < json_array_size(networks); i++) {

@@ -4,6 +4,7 @@
 #include "core/base/error.h"
 #include "ops/base/pager.h"
 #include "ops/base/verdicts.h"
+#include "ops/base/vip.h"
 #include "ops/dashboard/page_kind.h"
 
 #include <stdlib.h>
@@ -221,8 +222,10 @@ static int add_records(struct listing *listing, blx_client *client, blx_error *e
 		(void)blx__verdicts_begin(&listing->verdicts, client);
 	}
 	while (blx__pager_next(&pager, error)) {
-		listing->total++;
-		add_entry(listing, &pager.entry);
+		if (!blx__entry_is_vip(&pager.entry)) {
+			listing->total++;
+			add_entry(listing, &pager.entry);
+		}
 	}
 	blx__verdicts_finish(&listing->verdicts);
 	return blx__pager_finish(&pager, 0);

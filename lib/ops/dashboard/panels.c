@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/dashboard/panels.h"
 
+#include "ops/doctor/summary.h"
 #include "ops/doctor/survey.h"
 #include "ops/blackbox/timeline.h"
 #include "ops/base/utc.h"
@@ -221,7 +222,9 @@ json_t *blx__panel_first_services(const json_t *survey, size_t count_max)
 	}
 	for (at = json_object_iter(services); at != NULL;
 		at = json_object_iter_next(services, at)) {
-		sorted[count++] = at;
+		if (!blx__summary_is_vip(json_object_iter_value(at))) {
+			sorted[count++] = at;
+		}
 	}
 	qsort(sorted, count, sizeof *sorted, compare_services);
 	first = json_object();

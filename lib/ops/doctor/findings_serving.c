@@ -102,6 +102,22 @@ static bool report_pending(struct exam *exam, const char *name, const json_t *se
 	return true;
 }
 
+/* A move takes only a moment. */
+static void check_vip(struct exam *exam, const char *name, const json_t *vip)
+{
+	bool is_pending = blx__field_is(vip, "verdict", "Pending");
+	bool has_no_place = blx__field_is(vip, "reason", "NoPlace");
+
+	if (has(vip, "is_ready") || blx__findings_is_only_outdated(exam, vip) ||
+		(is_pending && blx__field_number(vip, "state_ms") <= PENDING_MAX_MS)) {
+		return;
+	}
+	blx__exam_add(exam, CRITICAL, has_no_place ? PLACE : SERVICE,
+		"the address %s of the deployment %.*s %s: %s", blx__field_string(vip, "address"),
+		(int)strcspn(name, "."), name, has_no_place ? "is nowhere" : "may not answer",
+		blx__field_string(vip, has_no_place ? "detail" : "cause"));
+}
+
 /* Returns whether the service needs no further finding. */
 static bool report_verdict(struct exam *exam, const char *name, const json_t *service)
 {
@@ -129,6 +145,10 @@ void blx__findings_check_service(struct exam *exam, const char *name, const json
 	bool is_wanted = blx__field_is(service, "wanted", "Running");
 	double failures = blx__field_number(service, "failures");
 
+	if (is_wanted && has(service, "is_vip")) {
+		check_vip(exam, name, service);
+		return;
+	}
 	if (is_wanted && report_verdict(exam, name, service)) {
 		return;
 	}

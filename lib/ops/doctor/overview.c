@@ -3,6 +3,7 @@
 
 #include "ops/doctor/findings.h"
 #include "ops/doctor/scrape.h"
+#include "ops/doctor/summary.h"
 #include "ops/doctor/survey.h"
 
 #include <string.h>
@@ -32,7 +33,7 @@ static const char *state_of(const json_t *survey, const json_t *member)
 	return blx__scrape_value(scrape, "has_leader") > 0 ? "follower" : "no-leader";
 }
 
-/* Counts the services that have this text in a field. */
+/* Counts the services that have this text in a field; field NULL: all. */
 static json_int_t services_with(const json_t *survey, const char *field, const char *text)
 {
 	json_t *services = json_object_get(survey, "services");
@@ -41,7 +42,10 @@ static json_int_t services_with(const json_t *survey, const char *field, const c
 
 	for (at = json_object_iter(services); at != NULL;
 		at = json_object_iter_next(services, at)) {
-		count += strcmp(blx__field_string(json_object_iter_value(at), field), text) == 0;
+		const json_t *service = json_object_iter_value(at);
+
+		count += !blx__summary_is_vip(service) &&
+			 (field == NULL || blx__field_is(service, field, text));
 	}
 	return count;
 }
@@ -58,6 +62,9 @@ static json_t *count_owned(const json_t *survey)
 		const char *owner = blx__field_string(service, "owner");
 		json_t *count = json_object_get(owned, owner);
 
+		if (blx__summary_is_vip(service)) {
+			continue;
+		}
 		if (count != NULL) {
 			(void)json_integer_set(count, json_integer_value(count) + 1);
 		} else if (json_object_set_new(owned, owner, json_integer(1)) != 0) {
@@ -123,7 +130,7 @@ json_t *blx__overview_of(const json_t *survey)
 	const json_t *status = json_object_get(survey, "status");
 	json_t *root = json_pack("{s:o, s:o, s:{s:I, s:I, s:I, s:I, s:I}}", "findings",
 		blx__findings_of(survey), "members", members_of(survey), "services", "defined",
-		(json_int_t)json_object_size(json_object_get(survey, "services")), "wanted",
+		services_with(survey, NULL, NULL), "wanted",
 		services_with(survey, "wanted", "Running"), "running",
 		services_with(survey, "state", "Running"), "ready",
 		services_with(survey, "verdict", "Ready"), "migrating",

@@ -243,8 +243,11 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 	bool has_age = blx_record_integer(record, "state") != blx_record_integer(record, "wanted");
 	int64_t since_ns = has_age ? blx_record_integer(record, "timestamp") : 0;
 	bool is_vm = blx_record_integer(record, "vm") == 1;
+	bool is_copy = has_string(record, "copy_of");
+	bool is_vip = is_copy && has_string(record, "address");
 
-	set_flag(reader, "is_copy", has_string(record, "copy_of"));
+	set_flag(reader, "is_copy", is_copy && !is_vip);
+	set_flag(reader, "is_vip", is_vip);
 	set_flag(reader, "is_job", has_age && blx_record_integer(record, "job_state") != 0);
 	derive_data(reader, record);
 	set_flag(reader, "has_ports", has_ports(reader, record));

@@ -31,4 +31,10 @@ void blx__summary_add_verdicts(
 const char *blx__summary_served_name(
 	const char *name, const json_t *summary, char ret_name[BLX_NAME_SIZE]);
 
+/* The service of a deployment's floating address, which lists and counts leave out. */
+static inline bool blx__summary_is_vip(const json_t *summary)
+{
+	return json_object_get(summary, "is_vip") != NULL;
+}
+
 #endif

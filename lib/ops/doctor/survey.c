@@ -9,6 +9,7 @@
 #include "ops/doctor/survey_site.h"
 #include "ops/doctor/unmet.h"
 #include "ops/base/utc.h"
+#include "ops/base/vip.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -127,7 +128,10 @@ int blx__survey_records(
 		(void)blx__verdicts_begin(&verdicts, client);
 	}
 	for (i = 0; blx_list_at(list, i, &entry) == 0; i++) {
-		(void)blx__field_set(records, entry.name, record_json(&verdicts, kind, &entry));
+		if (!blx__entry_is_vip(&entry)) {
+			(void)blx__field_set(
+				records, entry.name, record_json(&verdicts, kind, &entry));
+		}
 	}
 	blx__verdicts_finish(&verdicts);
 	blx_list_free(list);

@@ -11,7 +11,7 @@
  *	               by name: the record, and in state_ms how long it has had its state;
  *	               null if they could not be read
  *	               A service is only a summary (summary.h). It has a verdict, and may also
- *	               have cause, is_ready, is_job, is_copy, has_ports, has_guest_address,
+ *	               have cause, is_ready, is_job, is_copy, is_vip, has_ports, has_guest_address,
  *	               restart_pending, definition_error, unmet and missing_source
  *	outdated_ms    the age of the replica, if it is stale; null: it was never current
  *	migrated       likewise, while a node drains: the migrations that have ended

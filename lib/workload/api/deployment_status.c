@@ -11,6 +11,7 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/table/value.h"
 #include "workload/api/deployment_inputs.h"
+#include "workload/api/deployment_vip.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -36,6 +37,7 @@ struct status {
 	char busy[BLX_NAME_SIZE]; /* a copy that has yet to change; empty: none */
 	uint64_t busy_revision;
 	uint64_t revision; /* of the record */
+	struct blx__vip_status vip;
 };
 
 static int no_memory(blx_error *error)
@@ -109,6 +111,14 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 			cause));
 }
 
+static void note_vip(struct status *status)
+{
+	char cause[BLX_CAUSE_SIZE];
+
+	(void)blx__verdict_read(status->verdicts, &status->service, cause);
+	blx__vip_status_note(&status->vip, &status->service, cause);
+}
+
 /* Sets after to the name of the last entry, or to "" if no copy can follow. */
 static int add_page(struct status *status, const blx_list *list, char after[BLX__PATH_TEXT_SIZE],
 	blx_error *error)
@@ -125,7 +135,9 @@ static int add_page(struct status *status, const blx_list *list, char after[BLX_
 		rv = entry.has_value ? blx__record_parse(BLX_RECORD_SERVICE, entry.value,
 					       entry.value_len, &status->service, NULL)
 				     : BLX_EINVAL;
-		if (rv == 0 && blx__service_is_copy(&status->service)) {
+		if (rv == 0 && strcmp(entry.name + strlen(status->name), BLX__VIP_SUFFIX) == 0) {
+			note_vip(status);
+		} else if (rv == 0 && blx__service_is_copy(&status->service)) {
 			rv = add_copy(status, &entry) == 0 ? 0 : BLX_ENOMEM;
 		}
 		blx__record_clear(BLX_RECORD_SERVICE, &status->service);
@@ -197,10 +209,18 @@ static int read_status(struct status *status, blx_client *client, const char *na
 
 /* ---- describing ----------------------------------------------------------------- */
 
+static const char *vip_cause(const struct status *status)
+{
+	return blx__vip_status_cause(&status->vip, &status->record, status->copies);
+}
+
 static bool is_settled(const struct status *status)
 {
 	const struct blx__deployment *record = &status->record;
 
+	if (vip_cause(status)[0] != '\0') {
+		return false;
+	}
 	if (blx__deployment_is_idle(record)) {
 		return status->active + status->ending == 0;
 	}
@@ -302,7 +322,7 @@ static int verdict_of(const struct status *status)
 		       : BLX_VERDICT_PENDING;
 }
 
-/* Says why copies are not ready. Empty: all are. NULL: out of memory. */
+/* Says why copies or the address are not ready. Empty: all are. NULL: out of memory. */
 static json_t *cause_of(const struct status *status)
 {
 	const struct blx__deployment *record = &status->record;
@@ -313,7 +333,8 @@ static json_t *cause_of(const struct status *status)
 		return json_string(is_settled(status) ? "it is stopped" : "it is being stopped");
 	}
 	if (status->ready >= wanted) {
-		return json_string("");
+		return json_sprintf("%s%s", vip_cause(status)[0] != '\0' ? "its address: " : "",
+			vip_cause(status));
 	}
 	return json_sprintf("%zu of %zu copies are ready; %s", status->ready, wanted,
 		status->cause[0] != '\0'    ? status->cause
@@ -359,7 +380,7 @@ static json_t *status_json(const struct status *status)
 		failure, "definition", blx__deployment_definition(record, target), "copies",
 		status->copies, "versions", versions, "verdict",
 		blx__verdict_name(verdict_of(status)), "cause", cause_of(status));
-	return blx__deployment_add_inputs(record, root);
+	return blx__deployment_add_inputs(record, blx__vip_status_add(&status->vip, record, root));
 }
 
 /* Leaves out a record that is not valid: the cluster does not act on it. */
@@ -512,6 +533,11 @@ static int judge(struct wait *wait, blx_error *error)
 	}
 	if (is_settled(status) || (!is_idle && record->waits_for == BLX__WAITS_FOR_PROMOTION)) {
 		return 0;
+	}
+	if (status->busy[0] == '\0' && status->ready > 0 && vip_cause(status)[0] != '\0') {
+		(void)blx__error_set(error, BLX_ETIMEOUT, "deployment %s: its address: %s",
+			wait->name, vip_cause(status));
+		return BLX__AWAIT_PENDING;
 	}
 	(void)blx__error_set(error, BLX_ETIMEOUT,
 		"deployment %s: %s: of %zu copies, %zu are ready and %zu have version %" PRIu64

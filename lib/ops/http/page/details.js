@@ -187,6 +187,9 @@ async function node(view) {
 	];
 }
 
+const floating = at => at && [`${at.address} `, at.node ? ["on ", link("nodes", at.node)] : ["is nowhere"],
+	at.cause ? [": ", mark(at.cause, "bad")] : [", with ", link("services", at.copy)]];
+
 async function deployment(view) {
 	const status = await view.get("show", {kind: view.kind, name: view.name});
 	const {definition, copies} = status;
@@ -200,7 +203,7 @@ async function deployment(view) {
 			State: mark(status.rollout, status.failure ? "bad" : !status.settled && "warn"),
 			Version: status.version, Updated: progress("Updated", status.updated),
 			Ready: progress("Ready", status.ready), Verdict: verdict(status), Why: why(status) || status.detail,
-			Failure: mark(status.failure, "bad"), Check: check(definition)})),
+			Failure: mark(status.failure, "bad"), Check: check(definition), Address: floating(status.address)})),
 		panel("Copies", {Copy: copy => link("services", copy.name), Version: copy => copy.version || "",
 			State: copy => copy.state,
 			Ready: copy => copy.withdrawn ? "withdrawn" : copy.ready ? mark("yes", "good") : mark("no", "bad"),

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where the floating address of a deployment is, or why it is nowhere. */
+#ifndef BLX_WORKLOAD_DEPLOYMENT_VIP_H
+#define BLX_WORKLOAD_DEPLOYMENT_VIP_H
+
+#include "store/record/deployment/vip.h"
+
+/* Zeroed: the deployment has no service for an address. */
+struct blx__vip_status {
+	bool exists;
+	char address[BLX__IP_TEXT_SIZE]; /* empty: a client's service has the name */
+	char node[BLX_NAME_SIZE];        /* that has reported the address as up; empty: none */
+	char cause[BLX_CAUSE_SIZE];      /* of its verdict */
+};
+
+/* Takes the service with the name of the VIP, and the cause of its verdict. */
+void blx__vip_status_note(
+	struct blx__vip_status *status, const struct blx__service *service, const char *cause);
+
+/* Returns why the address is not as the definition wants it; "": it is. copies: those of the
+ * status, as JSON. The result is borrowed. */
+const char *blx__vip_status_cause(const struct blx__vip_status *status,
+	const struct blx__deployment *deployment, const json_t *copies);
+
+/* Adds "address" to the status, if the deployment has one. Takes root. NULL: out of memory. */
+json_t *blx__vip_status_add(const struct blx__vip_status *status,
+	const struct blx__deployment *deployment, json_t *root);
+
+#endif
