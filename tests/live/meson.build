@@ -76,6 +76,9 @@ if dep_mnl.found()
       env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
       depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
   endforeach
+  test('live-vip', find_program('vip.sh'),
+    env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
+    depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 240)
   test('live-address', find_program('address.sh'),
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
