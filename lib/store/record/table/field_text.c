@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/table/field_text.h"
 
+#include "core/base/assert.h"
 #include "core/base/opts.h"
 #include "core/base/mem.h"
 #include "store/kv/json.h"
@@ -261,24 +262,13 @@ static int parse_member(const struct blx__field *field, const char *key, const c
 				 "[/usr/bin/pg_isready, -q]");
 }
 
-static const char *example_of(const struct blx__field *field)
-{
-	if (field->of == NULL) {
-		return "http=8080,admin=9000";
-	}
-	return blx__field_find(field->of, "path") != NULL
-		       ? "/srv/db, /srv/db,shared, /srv/db,drbd=r0, /srv/db,replicated or none"
-		       : "http=/healthz,every=2s";
-}
-
 /* A key without a value is true. Sets *object to NULL if out of memory. */
 static int take_pair(const struct blx__field *field, struct blx__span pair, json_t **object,
 	char *ret_warning, blx_error *error)
 {
-	bool is_path = field->of != NULL && blx__span_begins(pair, '/') &&
-		       blx__field_find(field->of, "path") != NULL;
+	bool is_path = field->leading != NULL && blx__span_begins(pair, '/');
 	size_t at = is_path ? 0 : blx__span_find(pair, "=");
-	struct blx__span name = is_path ? blx__span_of("path") : blx__span_before(pair, at);
+	struct blx__span name = is_path ? blx__span_of(field->leading) : blx__span_before(pair, at);
 	struct blx__span rest = is_path         ? pair
 				: at < pair.len ? blx__span_after(pair, at + 1)
 						: blx__span_of("true");
@@ -296,7 +286,7 @@ static int take_pair(const struct blx__field *field, struct blx__span pair, json
 	member = field->of != NULL ? blx__field_find(field->of, key) : NULL;
 	if (name.len == 0 || rest.len == 0 ||
 		(at == pair.len && (member == NULL || member->type != BLX__FIELD_BOOL))) {
-		return blx__typed_refuse(error, pair, "must be like %s", example_of(field));
+		return blx__typed_refuse(error, pair, "must be like %s", field->pairs);
 	}
 	if (json_object_get(*object, key) != NULL) {
 		return blx__typed_refuse(error, name, "is given twice");
@@ -323,6 +313,8 @@ static int parse_pairs(const struct blx__field *field, struct blx__span text, js
 	const struct blx__record whole = {.what = "the value", .fields = field, .count = 1};
 	blx_error why = BLX_ERROR_INIT;
 	int rv = 0;
+
+	PRE(field->pairs != NULL);
 
 	*ret_value = json_object();
 	while (rv == 0 && *ret_value != NULL && text.len > 0) {

@@ -74,6 +74,8 @@ struct blx__field {
 	/* Only the omission of the field gives its default, which stands for "not set". So an empty
 	 * string is refused, and so is the least value of an integer. */
 	bool is_omitted;
+	const char *pairs;   /* of a parsed object: examples of its spelling KEY=VALUE,... */
+	const char *leading; /* of such an object: the key that may be omitted before a path */
 	const char *option;  /* of the verbs; NULL: its name, with "-" for "_" */
 	const char *example; /* of a mapping, in YAML */
 	const char *help;    /* for editors */

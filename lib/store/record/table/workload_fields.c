@@ -156,11 +156,12 @@ const char *const blx__reason_names[] = {"None", "NoPlace", "OutOfMemory", "Unit
 		DEFINED("Whether it stops with its host's lease and may move, or keeps running.")
 #define LISTENS(of)                                                                                \
 	PORTS(of, ports), ADDED(BLX__FORMAT_CHECKS), HARMLESS,                                     \
-		.is_parsed = true, .example = "{http: 8080}",                                      \
+		.is_parsed = true, .pairs = "http=8080,admin=9000", .example = "{http: 8080}",     \
 		DEFINED("The ports that it listens on, by name; or a string such as http=8080.")
 #define HEALTH_CHECK(of)                                                                           \
 	OBJECT(of, check, &check_record), ADDED(BLX__FORMAT_CHECKS),                               \
-		.is_parsed = true, .example = "{http: /healthz}",                                  \
+		.is_parsed = true, .pairs = "http=/healthz,every=2s",                              \
+		.example = "{http: /healthz}",                                                     \
 		DEFINED("The health check; or a string such as http=/healthz,every=2s.")
 #define AFTER(of)                                                                                  \
 	TEXTS(of, after), ADDED(BLX__FORMAT_CHECKS), HARMLESS,                                     \
@@ -227,7 +228,8 @@ static const struct blx__field service_fields[] = {
 		DEFINED("Mounts and other units that start before it in this order, and stop after "
 			"it.")},
 	{OBJECT(SERVICE, data, &data_record), ADDED(BLX__FORMAT_DATA), .is_not_of_job = true,
-		.is_parsed = true, .example = "{path: /srv/db, shared: true}",
+		.is_parsed = true, .leading = "path", .example = "{path: /srv/db, shared: true}",
+		.pairs = "/srv/db, /srv/db,shared, /srv/db,drbd=r0, /srv/db,replicated or none",
 		DEFINED("The directory with its data; or a string such as /srv/db,shared, or "
 			"none.")},
 	{OBJECT(SERVICE, data_stamp, &stamp_record), ADDED(BLX__FORMAT_DATA), HARMLESS},
