@@ -156,6 +156,25 @@ static void print_value(
 	}
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): likewise */
+static void print_absent(struct printer *printer, const struct blx__field *field)
+{
+	static const int64_t zero; /* the default of each type that print_value() takes */
+
+	if (field->type != BLX__FIELD_OBJECT) {
+		print_value(printer, field, &zero, 0);
+		return;
+	}
+	print_char(printer, '{');
+	for (size_t i = 0; i < field->of->count; i++) {
+		if (field->of->fields[i].always) {
+			begin_item(printer, field->of->fields[i].name);
+			print_absent(printer, &field->of->fields[i]);
+		}
+	}
+	print_char(printer, '}');
+}
+
 bool blx__field_print(
 	const struct blx__field *field, const void *from, size_t count, char *to, size_t size)
 {
@@ -163,7 +182,11 @@ bool blx__field_print(
 
 	PRE(size > 0); /* begin_item() reads the last character */
 
-	print_value(&printer, field, from, count);
+	if (from != NULL) {
+		print_value(&printer, field, from, count);
+	} else {
+		print_absent(&printer, field);
+	}
 	print_char(&printer, '\0');
 	return !printer.has_failed;
 }

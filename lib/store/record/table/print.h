@@ -6,8 +6,8 @@
 #include "store/record/table/fields.h"
 
 /* Prints what jansson would print for the field of blx__record_write_whole(), with a NUL. Returns
- * false for what it leaves to jansson: times, maps, single objects, strings that need an escape,
- * and values that do not fit into size bytes. */
+ * false for what it leaves to jansson: times, maps, single objects that are present, strings that
+ * need an escape, and values that do not fit into size bytes. from is NULL for an absent field. */
 bool blx__field_print(
 	const struct blx__field *field, const void *from, size_t count, char *to, size_t size);
 

@@ -293,33 +293,16 @@ static json_t *with_defaults(const blx_record *record, const char *name, const s
 	return value;
 }
 
-/* Returns whether the record lacks this object, and writing its defaults would add no member. */
-static bool is_empty_object(const struct found *found)
-{
-	const struct blx__field *field = found->field;
-	bool is_empty = field != NULL && field->type == BLX__FIELD_OBJECT && found->value == NULL &&
-			found->unknown == NULL;
-
-	for (size_t i = 0; is_empty && i < field->of->count; i++) {
-		is_empty = !field->of->fields[i].always && field->of->fields[i].initial == 0;
-	}
-	return is_empty;
-}
-
 /* NULL: out of memory. */
 static char *print(const blx_record *record, const char *name, const struct found *found)
 {
-	static const int64_t zero; /* the default of each type that blx__field_print() takes */
 	char printed[PRINTED_SIZE];
 	json_t *value;
 	char *text;
 
-	if (is_empty_object(found)) {
-		return blx__strdup("{}");
-	}
 	if (found->field != NULL && found->unknown == NULL &&
-		blx__field_print(found->field, found->value != NULL ? found->value : &zero,
-			found->count, printed, sizeof printed)) {
+		blx__field_print(
+			found->field, found->value, found->count, printed, sizeof printed)) {
 		return blx__strdup(printed);
 	}
 	value = with_defaults(record, name, found);
