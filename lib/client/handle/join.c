@@ -225,39 +225,73 @@ static bool is_definite(int code)
 	       code == BLX_ECANCELED;
 }
 
-/* Leaves time for the members that are yet to be asked. */
-static int join_each(const struct blx__join_opts *opts, struct blx__env *env,
-	struct blx__buf *ret_answer, blx_error *error)
-{
-	const struct blx__invite *invite = opts->invite;
-	blx_error why = BLX_ERROR_INIT;
-	uint64_t end_ns = blx__mono_ns(env) + (uint64_t)opts->timeout_ms * BLX__NS_PER_MS;
-	bool may_be_applied = false;
-	int rv = BLX_ECONNECT;
-	unsigned i;
+/* All attempts of one call. */
+struct attempts {
+	const struct blx__join_opts *opts;
+	struct blx__env *env;
+	uint64_t end_ns;
+	struct blx__buf *answer;
+	blx_error why; /* of the last one */
+	bool may_be_applied;
+	bool is_any_slow; /* in the last round */
+};
 
-	for (i = 0; i < invite->hosts_count && !is_definite(rv); i++) {
-		uint64_t now_ns = blx__mono_ns(env);
-		uint64_t left_ms = end_ns > now_ns ? (end_ns - now_ns) / BLX__NS_PER_MS : 0;
-		struct join join = {.opts = opts,
+static uint64_t left_ms(const struct attempts *attempts)
+{
+	uint64_t now_ns = blx__mono_ns(attempts->env);
+
+	return attempts->end_ns > now_ns ? (attempts->end_ns - now_ns) / BLX__NS_PER_MS : 0;
+}
+
+/* Leaves time for the members that are yet to be asked. */
+static int join_round(struct attempts *attempts)
+{
+	const struct blx__invite *invite = attempts->opts->invite;
+	int rv = BLX_ECONNECT;
+
+	attempts->is_any_slow = false;
+	for (unsigned i = 0; i < invite->hosts_count && !is_definite(rv); i++) {
+		uint64_t had_ms = left_ms(attempts);
+		struct join join = {.opts = attempts->opts,
 			.address = invite->hosts[i].address,
-			.env = env,
-			.timeout_ms = (uint32_t)(left_ms / (invite->hosts_count - i)) + 1,
-			.answer = ret_answer,
-			.error = &why};
+			.env = attempts->env,
+			.timeout_ms = (uint32_t)(had_ms / (invite->hosts_count - i)) + 1,
+			.answer = attempts->answer,
+			.error = &attempts->why};
 
 		join.wait.wake = on_cancel;
 		blx__post_init(&join.cancel_post, on_cancel_post, &join);
 		blx__wait_begin(&join.wait);
 		rv = join_run(&join, &invite->hosts[i]);
 		blx__wait_end(&join.wait);
-		may_be_applied = may_be_applied || why.outcome == BLX_OUTCOME_UNKNOWN;
+		attempts->may_be_applied |= attempts->why.outcome == BLX_OUTCOME_UNKNOWN;
+		/* Either side may be the first to give up on the handshake. */
+		attempts->is_any_slow |=
+			!join.asked && had_ms - left_ms(attempts) > BLX__CONN_HANDSHAKE_MS / 2;
 	}
-	if (may_be_applied && !is_verdict(rv)) {
-		why.outcome = BLX_OUTCOME_UNKNOWN;
+	return rv;
+}
+
+/* A busy host may miss the time of one handshake, so a slow member gets further rounds. */
+static int join_each(const struct blx__join_opts *opts, struct blx__env *env,
+	struct blx__buf *ret_answer, blx_error *error)
+{
+	struct attempts attempts = {.opts = opts,
+		.env = env,
+		.end_ns = blx__mono_ns(env) + (uint64_t)opts->timeout_ms * BLX__NS_PER_MS,
+		.answer = ret_answer,
+		.why = BLX_ERROR_INIT};
+	int rv;
+
+	do {
+		rv = join_round(&attempts);
+	} while (!is_definite(rv) && attempts.is_any_slow &&
+		 left_ms(&attempts) > BLX__CONN_HANDSHAKE_MS);
+	if (attempts.may_be_applied && !is_verdict(rv)) {
+		attempts.why.outcome = BLX_OUTCOME_UNKNOWN;
 	}
 	if (rv != 0) {
-		blx__error_copy(error, &why);
+		blx__error_copy(error, &attempts.why);
 	}
 	return rv;
 }

@@ -26,8 +26,8 @@ struct blx__join_opts {
 
 /*
  * Asks the members of the invitation, one after the other, until one gives a definite answer.
- * Appends it to ret_answer, for blx__joined_get(). It is safe to ask again with the same key: the
- * token is used only once.
+ * Appends it to ret_answer, for blx__joined_get(). If a hello came too late, it begins again while
+ * there is time. It is safe to ask again with the same key: the token is used only once.
  *
  * BLX_EPERM: the token is not valid. BLX_EEXIST: a member has that name. BLX_ECONNECT: none of the
  * members answers. Also BLX_ETIMEOUT and BLX_ENOQUORUM. The outcome is unknown if any of the asked

@@ -25,7 +25,8 @@ static struct {
 	struct blx__post stop;
 	pthread_t thread;
 	enum answer answer;
-	bool closes_first; /* the first question gets ANSWER_CLOSE instead */
+	bool closes_first;  /* the first question gets ANSWER_CLOSE instead */
+	bool ignores_hello; /* the next one */
 	char address[64];
 	struct blx__join join; /* that was asked for */
 	unsigned role;
@@ -90,6 +91,10 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 
 	(void)data;
 	member.role = hello->role;
+	if (member.ignores_hello) {
+		member.ignores_hello = false;
+		return;
+	}
 	if (member.answer == REFUSE) {
 		why.code = BLX_EPERM;
 		(void)snprintf(why.message, sizeof why.message, "not here");
@@ -101,10 +106,11 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 
 static void on_close(struct blx__conn *conn, const blx_error *why, void *data)
 {
-	(void)conn;
 	(void)why;
 	(void)data;
-	member.conn = NULL;
+	if (member.conn == conn) {
+		member.conn = NULL;
+	}
 }
 
 static const struct blx__conn_cbs conn_cbs = {
@@ -201,6 +207,13 @@ Test(join, members_are_asked_until_one_answers, .init = begin, .fini = end)
 	cr_assert_str_eq(member.join.address, "127.0.0.1:4");
 	cr_assert_eq(blx__sign_public(invite.seed, public), 0);
 	cr_assert(blx__join_signed_by(&member.join, invite.cluster_id, public));
+}
+
+Test(join, a_member_whose_hello_is_late_is_asked_again, .init = begin, .fini = end)
+{
+	member.ignores_hello = true;
+	cr_assert_eq(join(ANSWER_YES, 60000), 0, "%s", error.message);
+	cr_assert_not(member.ignores_hello);
 }
 
 Test(join, a_refusal_is_passed_on_with_its_outcome, .init = begin, .fini = end)
