@@ -406,6 +406,23 @@ class Definitions(unittest.TestCase):
         asyncio.run(asyncio.wait_for(follow(), WAIT_S))
         client.services.remove("found")
 
+    def test_the_copies_of_replicated_data_are_recorded(self):
+        services, node = client.services, min(client.nodes.list())
+        services.define("db", data={"path": "/srv/db", "replicated": True})
+        services.update("db", parts=["srv-db.mount"])
+        inspected = services.get("db").revision
+        services.set_data_state("db", node, "current", if_revision=inspected)
+        fields = services.get("db").fields
+        self.assertEqual((fields["data_nodes"], fields["parts"]), ([node], ["srv-db.mount"]))
+        for condition in {"if_revision": inspected}, {"if_owner": node}, {"if_epoch": 7}:
+            self.assertRaises(blixard.Conflict, services.set_data_state, "db", node, "current", **condition)
+        services.set_data_state("db", node, "accepted")
+        self.assertEqual(services.get("db").fields["data_accepted"], node)
+        self.assertRaises(blixard.NotFound, services.set_data_state, "db", "absent", "outdated")
+        self.assertRaises(ValueError, services.set_data_state, "db", node, "stale")
+        self.assertRaises(ValueError, services.set_data_state, "db", node, "current", if_revision=0)
+        services.remove("db")
+
     def test_a_service_stays_and_is_maintained(self):
         client.services.define("kept", without_quorum="stay")
         client.services.set_maintenance("kept", True)

@@ -5,7 +5,7 @@ import json
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Literal
 
 from . import _record_json as records
 from . import ffi
@@ -20,6 +20,9 @@ from .records import Change, Check, Host, Migration, Service, WithoutQuorum
 
 # In the classes below, "list" is a method.
 Moves = list[dict[str, str]]
+
+DATA_STATES = {"outdated": ffi.BLX_DATA_OUTDATED, "current": ffi.BLX_DATA_CURRENT,
+               "accepted": ffi.BLX_DATA_ACCEPTED}
 
 
 @dataclass(frozen=True)
@@ -87,15 +90,18 @@ class Services(Group[Mode]):
                without_quorum: WithoutQuorum | None = None,
                ports: Mapping[str, int] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, address: str | None = None,
-               colocation: str | None = None,
+               colocation: str | None = None, data: Mapping[str, object] | None = None,
+               parts: Sequence[str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Defines a service, or replaces its whole definition, and returns the changed fields.
-        Without a command, the unit is installed on the hosts. A new service is stopped."""
+        Without a command, the unit is installed on the hosts. A new service is stopped.
+        data is as in a file for apply, such as {"path": "/srv/db", "shared": True}."""
         fields = records.definition(
             command=records.optional_words(command), unit=unit, manager=manager, shared=shared,
             cpu=cpu, memory=memory, priority=priority, group=group, constraints=constraints,
             stop_timeout=stop_timeout, failures_max=failures_max,
             ports=ports, check=check, after=after, address=address, colocation=colocation,
+            data=None if data is None else dict(data), parts=records.optional_words(parts),
             without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce))
         return records.replace(lib.blx_service_replace, ffi.BLX_RECORD_SERVICE, name, fields,
                                timeout)
@@ -136,7 +142,8 @@ class Services(Group[Mode]):
                without_quorum: WithoutQuorum | None = None,
                ports: Mapping[str, int] | None = None, check: Check | None = None,
                after: Sequence[str] | None = None, address: str | None = None,
-               colocation: str | None = None,
+               colocation: str | None = None, data: Mapping[str, object] | None = None,
+               parts: Sequence[str] | None = None,
                timeout: Duration | None = None) -> Request[dict[str, Change]]:
         """Changes the given fields in one write, and keeps all others. Returns the changes.
         env, secrets and files keep the entries that they do not name; None removes an entry."""
@@ -147,6 +154,7 @@ class Services(Group[Mode]):
             remove_constraints=records.constraints_json(remove_constraints),
             stop_timeout=stop_timeout, failures_max=failures_max,
             ports=ports, check=check, after=after, address=address, colocation=colocation,
+            data=None if data is None else dict(data), parts=records.optional_words(parts),
             without_quorum=without_quorum, **records.inputs(env, secrets, files, enforce)))), ms(timeout)
         return Request(
             lambda client: records.changes_of(owned_text(lib.blx_service_set, client, *arguments)),
@@ -216,6 +224,22 @@ class Services(Group[Mode]):
     def confirm_stopped(self, name: str, *, timeout: Duration | None = None) -> Request[None]:
         """Confirms that no host runs a service or VM that stays. Otherwise it runs twice."""
         return change(lib.blx_service_confirm_stopped, text(name), ms(timeout))
+
+    @method
+    def set_data_state(self, name: str, node: str,
+                       state: Literal["outdated", "current", "accepted"], *,
+                       if_owner: str | None = None, if_epoch: int | None = None,
+                       if_revision: int | None = None,
+                       timeout: Duration | None = None) -> Request[None]:
+        """Records the state of a node's copy of its data. Raises Conflict if a condition does not
+        hold. For "current", read the service's revision before you inspect the replication."""
+        if state not in DATA_STATES:
+            raise ValueError(f"state must be one of {', '.join(DATA_STATES)}, not {state!r}")
+        if 0 in (if_epoch, if_revision):  # the library would take it for no condition
+            raise ValueError("if_epoch and if_revision must be positive, or None")
+        return change(lib.blx_service_set_data_state, text(name), text(node), DATA_STATES[state],
+                      optional(if_owner), unsigned(if_epoch or 0), unsigned(if_revision or 0),
+                      ms(timeout))
 
     @method
     def can_run(self, name: str, node: str, *, timeout: Duration | None = None) -> Request[CanRun]:
