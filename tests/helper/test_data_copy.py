@@ -315,8 +315,10 @@ class Stamps(Hosts):
         self.listen()
         (self.a.dir / "large").write_bytes(os.urandom(MIB // 2))
         sender = self.a.call("send", last=True, bandwidth=MIB // 2)
+        deadline = time.monotonic() + 60
         while not children(sender.process.pid):
-            time.sleep(0.01)
+            self.assertLess(time.monotonic(), deadline, "the sender has started no rsync")
+            time.sleep(0.01)  # between two polls
         self.assertIn("stamp", self.a.ask("stamp"))
         self.fails(sender.answer(), "was stamped or replaced during the copy")
         self.assertEqual([self.a.refusal(), self.b.refusal()], [PASSES, PARTIAL])

@@ -160,7 +160,7 @@ static struct rates run(const struct load *load)
 		ask(&clients[i]);
 	}
 	while (least < share) {
-		rig_sleep(1);
+		rig_sleep(1); /* the clients run, in steps as fine as the measurement */
 		least = share;
 		all = 0;
 		for (unsigned i = 0; i < load->clients; i++) {
@@ -170,7 +170,7 @@ static struct rates run(const struct load *load)
 	}
 	seconds = (double)(rig_now_ms() - began_ms) / 1000;
 	for (is_stopping = true; in_flight > 0;) {
-		rig_sleep(1);
+		rig_sleep(1); /* the last answers arrive */
 	}
 	for (unsigned i = 0; i < load->clients; i++) {
 		blx_txn_free(clients[i].txn);

@@ -60,7 +60,7 @@ static void begin(uint32_t groups, uint64_t disk_bytes)
 	}
 	disk_of(1)->capacity = disk_bytes;
 	disk_of(2)->capacity = disk_bytes;
-	rig_sleep(2000);
+	rig_sleep(2000); /* the members notice the new size */
 }
 
 static void put_until_refused(void)
@@ -68,7 +68,7 @@ static void put_until_refused(void)
 	for (unsigned refused = 0; refused < 3;) {
 		int rv;
 
-		rig_sleep(refused * 2000);
+		rig_sleep(refused * 2000); /* a snapshot may still free space */
 		rv = put_next();
 		cr_assert(rv == 0 || rv == BLX_ENOSPC, "%s", error.message);
 		cr_assert_lt(keys, KEYS_MAX);
@@ -84,7 +84,7 @@ static void fill(uint32_t member)
 	char *text = NULL;
 	json_t *status;
 
-	rig_sleep(2000);
+	rig_sleep(2000); /* the status gets a fresh figure */
 	OK(blx_status(rig_open(member), 0, &text, &error));
 	status = json_loads(text, 0, NULL);
 	cr_assert_eq(json_unpack(status, "{s:{s:I}}", "disk", "free_bytes", &free_bytes), 0);
@@ -124,7 +124,7 @@ static void check_frees_itself(void)
 		}
 	}
 	blx_txn_free(txn);
-	rig_sleep(10000);
+	rig_sleep(10000); /* until a snapshot has released the deleted values */
 	OK(put_next());
 }
 
@@ -177,7 +177,7 @@ Test(full_disk, deletes_without_any_space_are_refused_and_reads_go_on)
 		cr_assert_eq(why.outcome, BLX_OUTCOME_NOT_APPLIED, "%s", why.message);
 		cr_assert_not_null(strstr(why.message, "no space either"), "%s", why.message);
 		check_reads();
-		rig_sleep(500);
+		rig_sleep(500); /* BLX__WAL_SPACE_MS: the log tries the disk again */
 		began_ms = rig_now_ms();
 		rv = blx_delete(client, path_of(0), NULL, NULL, &error);
 		why = error;
@@ -187,7 +187,7 @@ Test(full_disk, deletes_without_any_space_are_refused_and_reads_go_on)
 	cr_assert_null(strstr(error.message, "deletes and reads work"), "%s", error.message);
 
 	OK(blx_testcluster_disk_fault(cluster, 1, BLX_DISK_HEALTHY, &error));
-	rig_sleep(3000);
+	rig_sleep(3000); /* the log finds the space, and a leader is elected */
 	OK(blx_delete(client, path_of(0), NULL, NULL, &error));
 }
 
