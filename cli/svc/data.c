@@ -18,7 +18,7 @@ static const char *kind_of(const json_t *data)
 	return status_flag(data, "replicated") ? "replicated" : "local";
 }
 
-/* An operator may have accepted such a copy since. */
+/* The list may have the current copy: after its acceptance, or before an accepted one starts. */
 static json_t *left_of(const struct ctx *ctx, const json_t *service)
 {
 	const json_t *all = json_object_get(service, "data_left");
@@ -52,6 +52,21 @@ const char *data_summary(const struct ctx *ctx, const json_t *service)
 		status_has_text(service, "data_accepted")
 			? ctx_fill(ctx, service, ", accepted on {data_accepted}")
 			: "");
+}
+
+const char *data_doubt(const struct ctx *ctx, const char *name, const json_t *service)
+{
+	const json_t *stamp = json_object_get(service, "data_stamp");
+
+	if (strncmp(status_text(stamp, "identity"), BLX_DATA_STAMP_EMPTY,
+		    strlen(BLX_DATA_STAMP_EMPTY)) != 0) {
+		return "";
+	}
+	return ctx_format(ctx,
+		"%s has found no file in %s yet; if the program keeps its files elsewhere, stop "
+		"it, and run \"blixard svc set %s --data PATH\"",
+		status_text(stamp, "node"), status_text(json_object_get(service, "data"), "path"),
+		name);
 }
 
 static const char *advice_of(const struct ctx *ctx, const char *name, const json_t *service)
@@ -89,7 +104,7 @@ static const char *advice_of(const struct ctx *ctx, const char *name, const json
 			"NODE\"",
 			status_count(service, "data_nodes") == 0 ? "start" : "fail over", name);
 	}
-	return "";
+	return data_doubt(ctx, name, service);
 }
 
 static void print_data(const struct ctx *ctx, const json_t *root)

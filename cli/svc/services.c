@@ -229,6 +229,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	}
 	out_table_add_field(&table, "detail", record_detail(root));
 	out_table_add_field(&table, "warning", warning_of(ctx, root));
+	out_table_add_field(&table, "warning", data_doubt(ctx, ctx->args.words[0], root));
 	out_table_add_field(&table, "definition", pending_restart_of(root));
 	out_table_add_field(&table, "cannot be fenced", status_text(root, "unfenceable"));
 	out_table_add_field(&table, "cannot be placed", ctx->error->message);

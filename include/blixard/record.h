@@ -121,10 +121,13 @@ enum blx_record_kind {
 	 *	inputs_digest    integer: likewise, for the contents of its secrets and files
 	 *	inputs_changed   boolean: one of these has changed since
 	 *	data_stamp       JSON: what the last owner wrote into the directory of its data:
-	 *"id", "serial", "node" and "identity"; empty: no host has used it yet failures halved for
-	 *every 5 minutes that it runs failed_at        time of the last failure failures_before
-	 *failures before the current owner was set stop_agreed      the stop_timeout in effect
-	 *since the owner was set lease_epoch      that of the owner's node when it got the service
+	 *	                 "id", "serial", "node" and "identity" (see BLX_DATA_STAMP_EMPTY);
+	 *	                 empty: no host has used it yet
+	 *	failures         halved for every 5 minutes that it runs
+	 *	failed_at        time of the last failure
+	 *	failures_before  failures before the current owner was set
+	 *	stop_agreed      the stop_timeout in effect since the owner was set
+	 *	lease_epoch      that of the owner's node when it got the service
 	 *	waiver           enum blx_waiver: whether its owner may run it without a host lease
 	 *	node_maintenance boolean: the owner's node is in maintenance
 	 *	moved_from       the node that it had to leave, for blx_host_restore(); empty: none
@@ -387,6 +390,9 @@ enum blx_verdict {
 };
 
 #define BLX_CAUSE_SIZE 512 /* including the NUL */
+
+/* Begins the "identity" of a data_stamp until the host has found a file in the directory. */
+#define BLX_DATA_STAMP_EMPTY "empty:"
 
 /* What the caller of blx_service_verdict() knows beside the records. */
 enum blx_verdict_flags {

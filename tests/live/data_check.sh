@@ -77,6 +77,23 @@ b svc start old --node n1 --wait
 diagnosed "old runs on n1, but the directory of its data is missing" b
 b svc stop old --wait
 
+echo "-- an existing directory is suspect too, until it has a file"
+host_in 1 mkdir /run/old
+b svc start old --node n1 --wait
+diagnosed "old runs on n1, but the directory of its data is missing or empty" b
+for verb in status data; do expect 0 "n1 has found no file in /run/old yet" b svc $verb old; done
+host_in 1 touch /run/old/table
+is_trusted() { [[ $(b svc data old; b doctor) != *@("no file in"|"missing or empty")* ]]; }
+until_true 30 is_trusted
+b svc stop old --wait
+
+echo "-- the copy that an acceptance replaces is named, once the accepted one has started"
+b svc data old --accept n2
+[ "$(b svc data old -o json | jq -c '[.current, .left]')" = '[["n1"],[]]' ] || fail "$(b svc data old)"
+b svc start old --wait
+[ "$(b svc data old -o json | jq -c '[.current, .left]')" = '[["n2"],["n1"]]' ] || fail "$(b svc data old)"
+b svc stop old --wait
+
 echo "-- shared data must not be empty at its first start"
 b svc define shared --data "$shared/db,shared,allow-late-writes" --stop-timeout 1s
 b svc start shared --node n1

@@ -207,22 +207,20 @@ static bool has_ports(struct reader *reader, const blx_record *record)
 	return has;
 }
 
-/* Returns an object of the record, which the caller owns. NULL: it has none. */
-static json_t *object_of(struct reader *reader, const blx_record *record, const char *name)
+/* Returns NULL unless json is an object. */
+static json_t *parse_object(const char *json)
 {
-	char *text = json_of(reader, record, name);
-	json_t *object = text != NULL && text[0] == '{' ? json_loads(text, 0, NULL) : NULL;
-
-	blx_free(text);
-	return object;
+	return json != NULL && json[0] == '{' ? parse(json) : NULL;
 }
 
 static void derive_data(struct reader *reader, const blx_record *record)
 {
-	json_t *data = object_of(reader, record, "data");
+	char *data_json = json_of(reader, record, "data");
+	json_t *data = parse_object(data_json);
 	bool runs_on_data = json_string_length(json_object_get(data, "path")) > 0 &&
 			    blx_record_integer(record, "state") == BLX_SERVICE_RUNNING;
-	json_t *stamp = runs_on_data ? object_of(reader, record, "data_stamp") : NULL;
+	char *stamp_json = runs_on_data ? json_of(reader, record, "data_stamp") : NULL;
+	json_t *stamp = parse_object(stamp_json);
 
 	set_flag(reader, "allows_late_writes",
 		json_is_true(json_object_get(data, "allow_late_writes")));
@@ -231,10 +229,17 @@ static void derive_data(struct reader *reader, const blx_record *record)
 			blx_record_count(record, "parts") > 0);
 	set_flag(reader, "lacks_stamp",
 		runs_on_data && json_integer_value(json_object_get(stamp, "id")) == 0);
-	/* See service/data_dir.c. The host replaces this stamp when the directory has a file. */
-	set_flag(reader, "lacks_directory", blx__field_is(stamp, "identity", "empty:0:0"));
+	set_flag(reader, "lacks_directory",
+		stamp != NULL && strncmp(blx__field_string(stamp, "identity"), BLX_DATA_STAMP_EMPTY,
+					 strlen(BLX_DATA_STAMP_EMPTY)) == 0);
+	if (blx_record_count(record, "data_nodes") == 1) {
+		copy_json(reader, record, "data_nodes", true);
+		set_value(reader, "data", data_json, parse);
+	}
 	json_decref(stamp);
 	json_decref(data);
+	blx_free(stamp_json);
+	blx_free(data_json);
 }
 
 /* Flags stand for values that would make most summaries differ. */
@@ -252,10 +257,6 @@ static void derive_fields(struct reader *reader, const char *name, const blx_rec
 	derive_data(reader, record);
 	set_flag(reader, "has_ports", has_ports(reader, record));
 	set_flag(reader, "has_guest_address", is_vm && has_string(record, "guest_address"));
-	if (blx_record_count(record, "data_nodes") == 1) {
-		copy_json(reader, record, "data_nodes", true);
-		copy_json(reader, record, "data", true);
-	}
 	/* Whether it was ever started. */
 	set_value(reader, "epoch", blx_record_integer(record, "epoch") > 0 ? "1" : NULL, parse);
 	set_number(reader, "state_ms", since_ns != 0 ? reader->now_ms - since_ns / 1000000 : 0);

@@ -9,7 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "store/record/rule/rule.h"
-#include "store/record/service/data.h"
+#include "store/record/service/data_move.h"
 #include "store/record/table/fields.h"
 #include "workload/api/service.h"
 #include "workload/leader/decide/hand.h"
@@ -183,6 +183,10 @@ static int accept_copy(const struct request *request, struct blx__service *servi
 	}
 	memset(service->data_accepted, 0, sizeof service->data_accepted);
 	memcpy(service->data_accepted, request->node, strlen(request->node));
+	if (blx__data_kind(&service->data) == BLX__DATA_LOCAL && service->data_nodes_count > 0 &&
+		!blx__data_is_current(service, request->node)) {
+		blx__data_note_left(service, service->data_nodes[0]);
+	}
 	memset(service->prefer, 0, sizeof service->prefer);
 	blx__service_forgive(service);
 	if (is(service->owner, request->node)) {

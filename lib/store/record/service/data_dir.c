@@ -5,13 +5,14 @@
 #include "store/kv/json.h"
 #include "store/record/table/names.h"
 
+#include <blixard/record.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* An identity is "INODE:BIRTH" in hex, after this prefix if the directory was empty. */
-#define BLANK "empty:"
+#define BLANK BLX_DATA_STAMP_EMPTY
 
 /* In place of the two numbers, which the leader does not know for another host. */
 #define MOVED "moved"

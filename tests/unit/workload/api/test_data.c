@@ -253,6 +253,8 @@ Test(data, local_data_knows_only_an_acceptance_and_its_withdrawal, .init = begin
 	record("n2", BLX_DATA_ACCEPTED, 0, "");
 	cr_assert_str_eq(load(), "n1 ");
 	cr_assert_str_eq(db.data_accepted, "n2");
+	cr_assert_eq(db.data_left_count, 1);
+	cr_assert_str_eq(db.data_left[0], "n1");
 	record("n2", BLX_DATA_OUTDATED, 0, "");
 	cr_assert_str_eq(load(), "n1 ");
 	cr_assert_str_eq(db.data_accepted, "");
