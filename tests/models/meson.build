@@ -4,6 +4,7 @@ test('model-services', find_program('check.sh'), suite: ['model', 'all'], timeou
 # Its mutants take a minute: see CONTRIBUTING.md.
 test('model-fence', find_program('check.sh'), args: ['fence', '0', '0'], suite: ['model', 'all'], timeout: 120)
 test('model-stay', find_program('check.sh'), args: ['stay', '10', '6'], suite: ['model', 'all'], timeout: 300)
+test('model-fence-time', find_program('check.sh'), args: ['fence_time', '10', '4'], suite: ['model', 'all'], timeout: 300)
 test('model-drbd', find_program('check.sh'), args: ['drbd', '6', '1'], suite: ['model', 'all'], timeout: 120)
 test('model-late', find_program('check.sh'), args: ['late', '10', '4'], suite: ['model', 'all'], timeout: 120)
 test('model-handover', find_program('check.sh'), args: ['handover', '4', '2'], suite: ['model', 'all'], timeout: 120)
