@@ -20,6 +20,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	dial->has_inputs = (peer->features & BLX__AGENTD_INPUTS) != 0;
 	dial->has_lists = (peer->features & BLX__AGENTD_LISTS) != 0;
 	dial->has_audits = (peer->features & BLX__AGENTD_AUDITS) != 0;
+	dial->has_limits = (peer->features & BLX__AGENTD_LIMITS) != 0;
 	dial->has_parts = (peer->features & BLX__AGENTD_PARTS) != 0;
 	dial->has_long_commands = (peer->features & BLX__AGENTD_LONG_COMMANDS) != 0;
 	if (!dial->has_gates) {
@@ -81,7 +82,7 @@ static void on_retry(struct blx__timer *timer)
 		.role = BLX__ROLE_HOST,
 		.format = BLX__AGENTD_VERSION,
 		.features = BLX__AGENTD_AUDITS | BLX__AGENTD_GATES | BLX__AGENTD_LISTS |
-			    BLX__AGENTD_LACKS,
+			    BLX__AGENTD_LACKS | BLX__AGENTD_LIMITS,
 		.name = "member"};
 	struct blx__agentd_dial *dial = timer->data;
 	struct blx__dial to = {.address = dial->address, .hello = &hello};

@@ -33,6 +33,7 @@ struct blx__agentd_dial {
 	bool has_inputs;        /* and BLX__AGENTD_INPUTS */
 	bool has_lists;         /* and BLX__AGENTD_LISTS */
 	bool has_audits;        /* and BLX__AGENTD_AUDITS */
+	bool has_limits;        /* and BLX__AGENTD_LIMITS */
 	bool has_parts;         /* and BLX__AGENTD_PARTS */
 	bool has_long_commands; /* and BLX__AGENTD_LONG_COMMANDS */
 	bool is_open;

@@ -355,12 +355,18 @@ void blx__agentd_call_finish(struct blx__agentd_call *call)
 
 /* ---- holds and lists of units --------------------------------------------------- */
 
+enum unit_flags { UNIT_INCOMING = 1, UNIT_LIMIT = 2, UNIT_FLAGS = 3 };
+
 void blx__agentd_put_unit(struct blx__buf *buf, const struct blx__hold_unit *unit)
 {
 	put_text(buf, unit->manager);
 	put_text(buf, unit->unit);
 	blx__put_u64(buf, unit->epoch);
-	blx__put_u8(buf, unit->incoming);
+	blx__put_u8(buf, (uint8_t)((unit->incoming ? UNIT_INCOMING : 0) |
+				   (unit->fence_ms != 0 ? UNIT_LIMIT : 0)));
+	if (unit->fence_ms != 0) {
+		blx__put_u32(buf, unit->fence_ms);
+	}
 }
 
 void blx__agentd_put_hold(struct blx__buf *buf, const struct blx__hold *hold)
@@ -386,11 +392,17 @@ int blx__agentd_get_hold(
 	}
 	while (blx__reader_ok(&reader) && blx__reader_left(&reader) > 0 && hold.count < max) {
 		struct blx__hold_unit *unit = &units[hold.count++];
+		uint8_t flags;
 
 		unit->manager = get_manager(&reader);
 		unit->unit = get_unit(&reader);
 		unit->epoch = blx__get_u64(&reader);
-		unit->incoming = blx__get_bool(&reader);
+		flags = blx__get_flags(&reader, UNIT_FLAGS);
+		unit->incoming = (flags & UNIT_INCOMING) != 0;
+		if ((flags & UNIT_LIMIT) != 0) {
+			unit->fence_ms = blx__get_u32(&reader);
+			reader.failed = reader.failed || unit->fence_ms == 0;
+		}
 	}
 	if (!blx__reader_done(&reader)) {
 		blx__free(units);
@@ -409,7 +421,8 @@ enum status_flags {
 	GATE_VOLATILE = 2,
 	UNIT_ALLOWED = 4,
 	UNIT_STAYS = 8,
-	STATUS_FLAGS = 15
+	UNIT_LIMITS = 16,
+	STATUS_FLAGS = 31
 };
 
 void blx__agentd_put_status(
@@ -427,10 +440,17 @@ void blx__agentd_put_status(
 	put_text(buf, status->cause);
 	put_text(buf, status->id);
 	if (watch != NULL) {
+		bool has_limits = watch->fence_floor_ms != 0 || watch->fence_ms != 0;
+
 		blx__put_u8(buf, (uint8_t)((watch->is_gate_pending ? GATE_PENDING : 0) |
+					   (has_limits ? UNIT_LIMITS : 0) |
 					   (watch->is_gate_volatile ? GATE_VOLATILE : 0) |
 					   (watch->stays ? UNIT_STAYS : 0) |
 					   (watch->is_allowed ? UNIT_ALLOWED : 0)));
+		if (has_limits) {
+			blx__put_u32(buf, watch->fence_floor_ms);
+			blx__put_u32(buf, watch->fence_ms);
+		}
 	}
 }
 
@@ -439,6 +459,8 @@ int blx__agentd_get_status(
 {
 	struct blx__reader reader = blx__reader_of(data, len);
 	blx_unit_status status;
+	uint32_t floor_ms = 0;
+	uint32_t fence_ms = 0;
 	uint8_t flags;
 
 	memset(&status, 0, sizeof status);
@@ -455,6 +477,11 @@ int blx__agentd_get_status(
 	copy_text(&reader, status.cause, sizeof status.cause);
 	copy_text(&reader, status.id, sizeof status.id);
 	flags = watch != NULL ? blx__get_flags(&reader, STATUS_FLAGS) : 0;
+	if ((flags & UNIT_LIMITS) != 0) {
+		floor_ms = blx__get_u32(&reader);
+		fence_ms = blx__get_u32(&reader);
+		reader.failed = reader.failed || (floor_ms == 0 && fence_ms == 0);
+	}
 	if (!blx__reader_done(&reader) || status.load > BLX_UNIT_BAD ||
 		status.active > BLX_UNIT_MAINTENANCE) {
 		return BLX_EPROTO;
@@ -465,6 +492,8 @@ int blx__agentd_get_status(
 		watch->is_gate_volatile = (flags & GATE_VOLATILE) != 0;
 		watch->stays = (flags & UNIT_STAYS) != 0;
 		watch->is_allowed = (flags & UNIT_ALLOWED) != 0;
+		watch->fence_floor_ms = floor_ms;
+		watch->fence_ms = fence_ms;
 	}
 	return 0;
 }

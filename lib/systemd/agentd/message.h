@@ -46,6 +46,9 @@
  * BLX__UNIT_HALT. */
 #define BLX__AGENTD_PARTS (UINT64_C(1) << 55)
 
+/* A bit of both hellos. The sender knows fence_ms of a hold, and a watch's results for that. */
+#define BLX__AGENTD_LIMITS (UINT64_C(1) << 57)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {

@@ -28,6 +28,7 @@ struct item {
 struct blx__agentd_session {
 	struct blx__env *env;   /* borrowed */
 	struct blx__conn *conn; /* borrowed; NULL: gone */
+	bool has_limits;        /* the member has BLX__AGENTD_LIMITS */
 	bool has_audits;        /* the member has BLX__AGENTD_AUDITS */
 	bool has_gates;         /* the member has BLX__AGENTD_GATES */
 	struct blx__units *units;
@@ -138,6 +139,9 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 		answer(item->session, BLX__AGENTD_LACKING, item->by_id.hash);
 	}
 	send_unfenceable(item, watch);
+	if (!item->session->has_limits) {
+		watch->fence_floor_ms = watch->fence_ms = 0;
+	}
 	blx__agentd_put_status(
 		&item->session->out, status, item->session->has_gates ? watch : NULL);
 	answer(item->session, BLX__AGENTD_STATUS, item->by_id.hash);
@@ -436,6 +440,7 @@ void blx__agentd_session_begin(
 	session->has_audits = (features & BLX__AGENTD_AUDITS) != 0;
 	session->has_gates = (features & BLX__AGENTD_GATES) != 0;
 	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
+	session->has_limits = (features & BLX__AGENTD_LIMITS) != 0;
 	session->has_lacks = (features & BLX__AGENTD_LACKS) != 0;
 	send_found(session);
 	send_list_fault(session, true);

@@ -540,7 +540,13 @@ static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 	far->holding = ++far->last_id;
 	far->held_cb = hold->done;
 	far->held_data = hold->data;
-	blx__agentd_put_hold(&far->out, hold);
+	blx__agentd_put_hold(&far->out, &(struct blx__hold){.until_ns = hold->until_ns});
+	for (size_t i = 0; i < hold->count; i++) {
+		struct blx__hold_unit unit = hold->units[i];
+
+		unit.fence_ms = far->dial.has_limits ? unit.fence_ms : 0;
+		blx__agentd_put_unit(&far->out, &unit);
+	}
 	say(far, BLX__AGENTD_HOLD, far->holding);
 	return BLX__HOLD_LATER;
 }

@@ -7,6 +7,7 @@
 #include "core/os/trust.h"
 #include "store/record/table/names.h"
 #include "systemd/units/drivers.h"
+#include "systemd/units/guard/limit.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
@@ -238,6 +239,10 @@ static int hold_named(const struct blx__unit_bus *bus, const struct blx__hold *h
 			rv = blx__error_set(error, BLX_EINVAL,
 				"hold %s: invalid service manager \"%.40s\"", units[i].unit,
 				units[i].manager);
+		}
+		if (rv == 0 && units[i].fence_ms != 0) {
+			rv = blx__unit_limit_set(
+				bus, units[i].manager, units[i].unit, units[i].fence_ms, error);
 		}
 		if (rv != 0) {
 			return rv;

@@ -5,6 +5,7 @@
  */
 #include "systemd/units/unit_note.h"
 
+#include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/guard/reset.h"
 #include "systemd/units/hold.h"
@@ -198,7 +199,9 @@ static void note_arm(struct blx__doing *doing, const struct blx__note_dir *dir, 
 		blx__note_unset(dir, BLX__NOTE_RESET);
 		blx__doing_next(doing);
 	} else if (blx__fence_list_set(dir->path, BLX__NOTE_RESET,
-			   doing->call->setup->stop_timeout_ms, &doing->error) != 0) {
+			   blx__unit_limit_cut(doing->manager, doing->call->unit,
+				   doing->call->setup->stop_timeout_ms),
+			   &doing->error) != 0) {
 		blx__doing_finish(doing);
 	} else if (is_armed(doing)) {
 		blx__doing_next(doing);

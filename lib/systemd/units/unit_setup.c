@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/assert.h"
 #include "core/os/fd.h"
+#include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/guard/note.h"
 #include "core/os/text_file.h"
@@ -95,7 +96,8 @@ int blx__unit_fence_set(const struct blx__unit_manager *manager, const char *uni
 	char dir[TEXT_SIZE];
 
 	return blx__fence_list_dir(run_dir, manager_name(manager), dir, sizeof dir)
-		       ? blx__fence_list_set(dir, unit, stop_timeout_ms, error)
+		       ? blx__fence_list_set(
+				 dir, unit, blx__limit_cut(dir, unit, stop_timeout_ms), error)
 		       : blx__error_set(error, BLX_EINVAL, "%.200s: too long", run_dir);
 }
 
@@ -106,6 +108,53 @@ void blx__unit_fence_clear(const struct blx__unit_manager *manager, const char *
 	if (blx__fence_list_dir(manager->owner->run_dir, manager_name(manager), dir, sizeof dir)) {
 		blx__fence_list_clear(dir, unit);
 	}
+}
+
+void blx__unit_limit_clear(const struct blx__unit_manager *manager, const char *unit)
+{
+	char dir[TEXT_SIZE];
+
+	if (blx__fence_list_dir(manager->owner->run_dir, manager_name(manager), dir, sizeof dir)) {
+		blx__limit_clear(dir, unit);
+	}
+}
+
+/* A user's guard has neither a watchdog nor addresses, so that of any release will do. */
+uint32_t blx__unit_limit_get(
+	const struct blx__unit_manager *manager, const char *unit, uint32_t *ret_floor_ms)
+{
+	char dir[TEXT_SIZE];
+
+	*ret_floor_ms = 0;
+	if (manager->owner->holds_nothing || !blx__fence_list_dir(manager->owner->run_dir,
+						     manager_name(manager), dir, sizeof dir)) {
+		return 0;
+	}
+	*ret_floor_ms = strcmp(manager_name(manager), "system") == 0 ? blx__limit_floor_get(dir)
+								     : BLX__LIMIT_MIN_MS;
+	return blx__limit_get(dir, unit);
+}
+
+uint32_t blx__unit_limit_cut(
+	const struct blx__unit_manager *manager, const char *unit, uint32_t stop_ms)
+{
+	char dir[TEXT_SIZE];
+
+	return blx__fence_list_dir(manager->owner->run_dir, manager_name(manager), dir, sizeof dir)
+		       ? blx__limit_cut(dir, unit, stop_ms)
+		       : stop_ms;
+}
+
+int blx__unit_limit_set(const struct blx__unit_bus *bus, const char *manager, const char *unit,
+	uint32_t limit_ms, blx_error *error)
+{
+	const char *name = manager[0] != '\0' ? manager : bus->manager;
+	bool is_system = name == NULL || strcmp(name, "system") == 0;
+	char dir[TEXT_SIZE];
+
+	return blx__fence_list_dir(bus->run_dir, is_system ? "" : name, dir, sizeof dir)
+		       ? blx__limit_set(dir, is_system ? bus->run_dir : NULL, unit, limit_ms, error)
+		       : blx__error_set(error, BLX_EINVAL, "%.200s: too long", bus->run_dir);
 }
 
 /* ---- messages ------------------------------------------------------------------- */

@@ -5,6 +5,7 @@
  */
 #include "core/os/fd.h"
 #include "store/record/table/names.h"
+#include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/parts/list.h"
@@ -38,6 +39,7 @@ static void tidy_finish(struct blx__doing *doing)
 	if (!blx__unit_is_watched_gated(manager, unit)) {
 		blx__unit_fence_clear(manager, unit);
 	}
+	blx__unit_limit_clear(manager, unit);
 	blx__unit_note_forget(manager, unit);
 	blx__unit_shared_clear(manager, unit);
 	(void)blx__unit_token_remove(manager, unit, &doing->error);
@@ -105,6 +107,7 @@ void blx__unit_fence_sweep(struct blx__unit_bus *bus)
 			!blx__unit_gate_exists(bus, "", at->d_name) &&
 			!blx__part_is_gated(bus, at->d_name)) {
 			blx__fence_list_clear(path, at->d_name);
+			blx__limit_clear(path, at->d_name);
 		}
 	}
 	(void)closedir(dir);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a watch reports of its unit. */
+#include "systemd/units/guard/limit.h"
 #include "systemd/units/unit_note.h"
 #include "systemd/units/unit_watched.h"
 
@@ -87,6 +88,8 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 	watch->is_gate_volatile = watched->gater.is_volatile;
 	watch->is_allowed = watched->is_allowed;
 	watch->stays = watched->stays;
+	watch->fence_ms =
+		blx__unit_limit_get(watched->manager, watch->unit, &watch->fence_floor_ms);
 	watch->changed(watch, status);
 }
 

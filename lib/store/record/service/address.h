@@ -9,8 +9,8 @@
 
 #include <stdbool.h>
 
-/* The kernel removes an expired address up to this much later (systemd/units/address/state.h). A
- * shorter stop timeout would let another host have the address before that. */
+/* The kernel removes an expired address up to this much later (systemd/units/address/state.h). With
+ * a shorter time to fence, the guard must remove it (systemd/units/guard/sweep.h). */
 #define BLX__ADDRESS_STOP_MIN_MS 2000
 
 /* Returns whether two fields have the same address, whatever their prefixes. */

@@ -3,6 +3,7 @@
 
 #include "core/base/log.h"
 #include "core/base/time.h"
+#include "systemd/units/guard/sweep.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -67,7 +68,9 @@ static uint32_t lifetime_of(const struct blx__address_keeper *keeper)
 {
 	uint64_t now = blx__hold_boot_ns();
 	uint64_t left_ns = keeper->term.until_ns > now ? keeper->term.until_ns - now : 0;
-	uint64_t stop_ns = keeper->state.stop_ms * (uint64_t)BLX__NS_PER_MS;
+	uint64_t stop_ns =
+		blx__sweep_backstop_ms(keeper->run_dir, keeper->unit, keeper->state.stop_ms) *
+		(uint64_t)BLX__NS_PER_MS;
 	uint32_t longest = blx__address_lifetime_s(left_ns + 2 * stop_ns);
 	uint64_t wanted = left_ns / BLX__NS_PER_S + 2;
 
@@ -108,8 +111,15 @@ static int add(struct blx__address_keeper *keeper, blx_error *error)
 	uint32_t lifetime_s = is_allowed ? lifetime_of(keeper) : 0;
 	int rv;
 
-	if (lifetime_s == 0) {
+	if (!is_allowed) {
 		return refuse(keeper, error);
+	}
+	if (lifetime_s == 0) {
+		return blx__error_set(error, BLX_EPERM,
+			"no guard of this release runs here, so the address %s needs a stop "
+			"timeout "
+			"of 2s",
+			keeper->state.address);
 	}
 	keeper->is_mine = true;
 	rv = blx__address_add(&keeper->address, keeper->link.index, lifetime_s);

@@ -6,6 +6,7 @@
  *
  * No lifetime lets the address outlast the lease by more than twice the unit's stop timeout. That
  * is the time by which the unit itself is dead, so the fence covers both, even if the keeper dies.
+ * The kernel cannot keep a time below 2 s, so the guard then removes the address (guard/sweep.h).
  */
 #ifndef BLX_SYS_ADDRESS_KEEPER_H
 #define BLX_SYS_ADDRESS_KEEPER_H

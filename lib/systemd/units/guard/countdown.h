@@ -4,7 +4,7 @@
  * by name, so it does not matter when, by whom or in which slice a unit was started. A scan
  * allocates nothing and asks only the kernel. Times are of blx__hold_boot_ns().
  *
- * With T for a unit's stop timeout, counted from the end of the lease:
+ * With T for a unit's time in the list, counted from the end of the lease:
  *
  *	T/4	SIGTERM, if the manager has not noticed the end of the guard
  *	T	otherwise SIGTERM now: the manager has had its turn, with ExecStop= and ordering

@@ -10,6 +10,7 @@
 #include "core/os/thread.h"
 #include "systemd/units/guard/killer.h"
 #include "systemd/units/guard/list.h"
+#include "systemd/units/guard/sweep.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/unit_impl.h"
@@ -20,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* Interval between checks of the units. */
@@ -232,6 +234,7 @@ static int kill_in_scope(const char *run_dir, const struct blx__guard_scope *sco
 					  .reset = &reset}};
 	pthread_t thread;
 	bool has_thread;
+	pid_t sweep;
 	int rv;
 
 	if (scope->is_system) {
@@ -242,6 +245,7 @@ static int kill_in_scope(const char *run_dir, const struct blx__guard_scope *sco
 	if (scope->is_system) {
 		blx__permits_lapse(run_dir);
 	}
+	sweep = blx__sweep_start(scope, from_ns);
 	has_thread = blx__thread_start(&thread, "blixard-killer", count_down, &counter) == 0;
 	if (!has_thread) {
 		atomic_store(&counter.is_last, true);
@@ -251,6 +255,9 @@ static int kill_in_scope(const char *run_dir, const struct blx__guard_scope *sco
 	if (has_thread) {
 		atomic_store(&counter.is_last, true);
 		(void)pthread_join(thread, NULL);
+	}
+	if (sweep != 0) {
+		(void)waitpid(sweep, NULL, 0);
 	}
 	if (counter.countdown.running > 0) {
 		return blx__error_set(error, BLX_ETIMEOUT,

@@ -4,6 +4,7 @@
 #include "core/base/time.h"
 #include "core/os/fd.h"
 #include "core/os/thread.h"
+#include "systemd/units/guard/sweep.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -129,6 +130,7 @@ static _Noreturn void process_run(const struct process *process, struct blx__hol
 		blx__reset_state_set(process->killer->run_dir, BLX__RESET_ENDED);
 	}
 	(void)send(process->fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+	(void)blx__sweep_start(&process->killer->scope, from_ns); /* systemd waits for it */
 	if (count_down(process, from_ns)) {
 		blx__watchdog_disarm(&process->killer->watchdog);
 	}

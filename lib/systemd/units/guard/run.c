@@ -3,6 +3,7 @@
 #include "core/base/log.h"
 #include "core/base/time.h"
 #include "systemd/units/guard/killer.h"
+#include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/notify.h"
@@ -101,6 +102,10 @@ static int arm(struct guard *guard, blx_error *error)
 		return rv;
 	}
 	if (killer->scope.is_system) {
+		uint64_t watchdog_ms = killer->watchdog.timeout_ns / BLX__NS_PER_MS;
+
+		blx__limit_floor_set(killer->scope.list_dir,
+			watchdog_ms != 0 ? (uint32_t)watchdog_ms : BLX__LIMIT_MIN_MS);
 		blx__reset_open(&killer->reset);
 		blx__reset_state_set(killer->run_dir,
 			killer->reset.now != NULL || killer->watchdog.fd >= 0 ? BLX__RESET_ARMED

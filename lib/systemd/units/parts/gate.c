@@ -2,6 +2,7 @@
 #include "systemd/units/parts/gate.h"
 
 #include "core/base/assert.h"
+#include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/parts.h"
 
@@ -69,6 +70,13 @@ static bool cannot_follow(const struct blx__part *part, const struct blx__part *
 	return part->loaded.is_early && !earlier->loaded.is_early;
 }
 
+/* A part has the limit of its unit. */
+static int part_list(const struct blx__parts_gate *gate, const char *part, blx_error *error)
+{
+	return blx__unit_fence_set(gate->manager, part,
+		blx__unit_limit_cut(gate->manager, gate->unit, gate->stop_timeout_ms), error);
+}
+
 static void part_gate(struct blx__parts_gate *gate, const struct blx__parts_scan *scan, size_t at)
 {
 	const struct blx__part *part = &scan->parts[at];
@@ -93,10 +101,7 @@ static void part_gate(struct blx__parts_gate *gate, const struct blx__parts_scan
 	if (stays) {
 		blx__unit_fence_clear(gate->manager, part->name);
 	} else {
-		note_result(gate,
-			blx__unit_fence_set(
-				gate->manager, part->name, gate->stop_timeout_ms, &error),
-			&error);
+		note_result(gate, part_list(gate, part->name, &error), &error);
 	}
 }
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['countdown', 'hold', 'kill', 'proof', 'reset', 'start_permit']
+foreach name : ['countdown', 'hold', 'kill', 'limit', 'proof', 'reset', 'start_permit']
   test('unit-sys-guard-' + name,
     executable('test-sys-guard-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
