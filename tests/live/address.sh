@@ -72,7 +72,6 @@ host_on 1 svc define v6 --address $v6/64 --stop-timeout 2s --ports echo=7 \
 	--check tcp=echo,every=200ms,fall=100 -- /usr/bin/python3 -SI "$dir/serve.py" $v6
 expect 5 "belongs to service v4" host_on 1 svc define odd --address $v4
 expect 2 "shared service cannot" host_on 1 svc define odd --address 10.79.0.51 --shared
-expect 2 "at least 2s" host_on 1 svc define odd --address 10.79.0.51 --stop-timeout 1s
 expect 2 "loopback" host_on 1 svc define odd --address 127.0.0.2
 expect 2 "IPv4 or IPv6 address" host_on 1 svc define odd --address 10.79.0
 

@@ -41,6 +41,11 @@ int blx__service_unit_check(const char *name, const struct blx__service *service
 	if (is_workload && service->shared) {
 		return blx__error_set(error, BLX_EINVAL, "workload %s: it cannot be shared", name);
 	}
+	if (is_workload && service->fence_timeout != 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"workload %s: it cannot have a fence timeout; lower its stop timeout",
+			name);
+	}
 	if (blx__service_address_fault(service) != NULL) {
 		return blx__error_set(error, BLX_EINVAL, "service %s: %s", name,
 			blx__service_address_fault(service));

@@ -12,6 +12,8 @@ foreach name, args : {
   test('live-fence-' + name, find_program('faults.sh'), args: args, env: live_env,
     depends: blixard_exe, suite: 'live', is_parallel: true, timeout: 240)
 endforeach
+test('live-fence-limit', find_program('limit.sh'), env: live_env, depends: blixard_exe,
+  suite: 'live', is_parallel: true, timeout: 240)
 test('live-fence-many', find_program('faults.sh'),
   args: ['200', 'paused_init', 'queued_reloads', 'pressure'], env: live_env, depends: blixard_exe,
   suite: ['live', 'all'], is_parallel: false, timeout: 900)

@@ -597,6 +597,7 @@ static int check_items(
 		rv = rv != 0 ? rv : blx__rule_check_colocation(&change, before, after);
 		rv = rv != 0 ? rv : blx__rule_check_data(&change, before, after);
 		rv = rv != 0 ? rv : blx__rule_check_waiver(&change, before, after);
+		rv = rv != 0 ? rv : blx__rule_check_fence(&change, before, after);
 	}
 	if (rv == 0) {
 		rv = check_constraints(&change, kind, before, after);

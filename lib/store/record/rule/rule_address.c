@@ -30,6 +30,20 @@ static int check_unique(const struct change *change, const char *address)
 	return blx__rule_refuse(change, BLX_ECONFLICT, why);
 }
 
+/* Members below version 5 refuse a short stop timeout, so all must. */
+static const char *fault_of(const struct change *change, const struct blx__service *service)
+{
+	const char *fault = blx__service_address_fault(service);
+
+	if (fault == NULL && service->address[0] != '\0' && service->stop_timeout != 0 &&
+		service->stop_timeout < BLX__ADDRESS_STOP_MIN_MS &&
+		blx__setting_of(change->tree, BLX__SETTING_VERSION) < BLX__FORMAT_FENCE_TIME) {
+		return "a floating address needs a stop timeout of at least 2s, because the kernel "
+		       "takes that long to expire it";
+	}
+	return fault;
+}
+
 /* Members of older versions apply any address, so all must until the version is 4. The group of a
  * sharded service does not know the version, so only the check across groups has these rules. */
 int blx__rule_check_address(const struct change *change, const struct blx__service *before,
@@ -43,8 +57,8 @@ int blx__rule_check_address(const struct change *change, const struct blx__servi
 		blx__setting_of(change->tree, BLX__SETTING_VERSION) < BLX__FORMAT_ADDRESSES) {
 		return 0;
 	}
-	fault = blx__service_address_fault(after);
-	if (fault != NULL && (before == NULL || blx__service_address_fault(before) == NULL)) {
+	fault = fault_of(change, after);
+	if (fault != NULL && (before == NULL || fault_of(change, before) == NULL)) {
 		return blx__rule_refuse(change, BLX_EINVAL, fault);
 	}
 	if (strcmp(was, after->address) == 0) {

@@ -40,6 +40,9 @@ int blx__rule_check_vm_copy(
 int blx__rule_check_job(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 
+int blx__rule_check_fence(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+
 int blx__rule_check_waiver(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 

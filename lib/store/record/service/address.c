@@ -41,10 +41,6 @@ const char *blx__service_address_fault(const struct blx__service *service)
 	if (!blx__manager_is(service->manager, "system")) {
 		return "a floating address needs a unit of the system's service manager";
 	}
-	if (service->stop_timeout != 0 && service->stop_timeout < BLX__ADDRESS_STOP_MIN_MS) {
-		return "a floating address needs a stop timeout of at least 2s, because the kernel "
-		       "takes that long to expire it";
-	}
 	return blx__address_value_fault(service->address);
 }
 

@@ -4,6 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/time.h"
+#include "store/record/service/fence_time.h"
 #include "workload/leader/decide/hand.h"
 #include "workload/host/decide/start_order.h"
 #include "workload/host/decide/stay_host.h"
@@ -83,6 +84,9 @@ void blx__agent_wish_of(
 		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),
+		.fence_ms = blx__service_fence_ms(service),
+		.fence_timeout = service->fence_timeout,
+		.takes_fence_default = blx__service_takes_fence_default(service),
 		.check_digest = blx__check_digest(service),
 		.ports_digest = blx__ports_digest(service),
 		.reach = {service->loopback_only != 0, blx__service_unreachable(service)},

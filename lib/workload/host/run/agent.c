@@ -506,6 +506,7 @@ static void on_held(void *data, const blx_error *error)
 		return;
 	}
 	blx__agent_note_held(agent, error);
+	blx__agent_fence_check(agent);
 	image = agent->hold_due ? NULL : agent->ops->pin(agent->data);
 	if (image != NULL) {
 		act(agent, blx__image_tree(image));
@@ -534,6 +535,7 @@ static bool take_image(struct blx__agent *agent, const struct blx__image *image)
 		agent->has_fitness = true;
 		blx__agent_wake_all(agent);
 	}
+	blx__agent_fence_follow(agent, blx__image_tree(image));
 	ok = blx__agent_take_epoch(agent, blx__image_tree(image)) &&
 	     take_changes(agent, blx__image_tree(image));
 	agent->revision = ok ? blx__image_meta(image)->revision : 0;
@@ -563,6 +565,7 @@ void blx__agent_look(struct blx__agent *agent)
 	}
 	blx__agent_watch_next(agent, blx__image_tree(image));
 	blx__agent_settle_units(agent, blx__image_tree(image));
+	blx__agent_fence_check(agent);
 	if (agent->hold_due && (agent->lease_until_ns > now || agent->stands_down ||
 				       blx__agent_owes_hold(agent))) {
 		blx__agent_hold(agent, on_held);

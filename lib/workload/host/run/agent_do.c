@@ -370,6 +370,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 	}
 	blx__agent_inputs_report(entry, tree, service);
 	blx__agent_data_report(entry, service);
+	blx__agent_fence_report(entry, service);
 	blx__service_assert_step(before, service);
 	blx__txn_init(&txn);
 	if (blx__key_child(record->what, record->dir, entry->service, &key, NULL) == 0 &&
@@ -415,6 +416,7 @@ void blx__agent_ended(struct blx__agent *agent, uint64_t number, int code)
 					     entry->run.claims > 0;
 			if (code == 0) {
 				entry->said_restarts = entry->says_restarts;
+				blx__fence_limit_written(&entry->fence);
 			}
 			if (code == 0 && entry->reported == BLX_SERVICE_FAILED) {
 				agent->measures.failures++;
@@ -659,6 +661,7 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	if ((has_report(&step) || waiver != entry->wish.waiver ||
 		    (view.confirmed && (is_command_unreported(entry, tree) ||
 					       blx__agent_data_is_unreported(entry) ||
+					       blx__agent_fence_is_unreported(entry) ||
 					       blx__agent_inputs_are_unreported(entry, tree)))) &&
 		entry->report == 0 && blx__agent_may_write(entry->agent)) {
 		report(entry, tree, &step, waiver);

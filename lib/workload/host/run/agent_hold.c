@@ -90,7 +90,8 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 				.epoch = (uint64_t)(entry->wish.receiving
 							    ? entry->wish.receiver_epoch
 							    : entry->wish.epoch),
-				.incoming = entry->wish.receiving};
+				.incoming = entry->wish.receiving,
+				.fence_ms = blx__agent_fence_hold(entry)};
 		}
 	}
 	hold.units = units;

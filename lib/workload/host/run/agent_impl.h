@@ -286,8 +286,10 @@ void blx__agent_fence_follow(struct blx__agent *agent, const struct blx__tree *t
 /* Returns fence_ms for a hold that has the unit, and remembers it. */
 uint32_t blx__agent_fence_hold(struct blx__agent_entry *entry);
 
-/* Has another hold made if the guard needs one. Returns whether the record needs a write. */
-bool blx__agent_fence_step(struct blx__agent_entry *entry);
+/* Asks for another hold if a limit has changed. Call before each pass that may start a unit. */
+void blx__agent_fence_check(struct blx__agent *agent);
+
+bool blx__agent_fence_is_unreported(const struct blx__agent_entry *entry);
 /* Adds the promise. Each report must, because its success counts for the promise. */
 void blx__agent_fence_report(struct blx__agent_entry *entry, struct blx__service *service);
 

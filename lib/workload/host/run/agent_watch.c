@@ -72,6 +72,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 	entry->ran = entry->ran || blx__agent_is_up(status);
 	if (status->active != BLX_UNIT_LOST) {
 		count_restarts(entry, status);
+		blx__fence_limit_note(&entry->fence, watch->fence_floor_ms, watch->fence_ms);
 	}
 	check_name(entry, status);
 	entry->status = *status;
@@ -238,6 +239,7 @@ static void forget_run(struct blx__agent_entry *entry)
 	entry->ran = false;
 	entry->crashed = false;
 	entry->started_with = 0;
+	entry->fence = (struct blx__fence_limit){0};
 	entry->agent->hold_due = true;
 	blx__agent_check_end(entry);
 }

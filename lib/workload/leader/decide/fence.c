@@ -19,6 +19,5 @@ int64_t blx__fence_ns(int64_t lease_ms, int64_t stop_ms, int64_t margin_ns)
 bool blx__scene_has_lapsed(
 	const struct blx__scene_service *service, const struct blx__scene_node *node)
 {
-	return service->lease_epoch < node->lease_epoch &&
-	       service->stop_agreed <= node->fenced_stop;
+	return service->lease_epoch < node->lease_epoch && service->fence_ms <= node->fenced_stop;
 }

@@ -140,6 +140,7 @@ void blx__service_give(struct blx__service *service, const char *node, uint64_t 
 	service->epoch = blx__service_next_epoch(service, revision);
 	service->stop_agreed =
 		service->stop_timeout > 0 ? service->stop_timeout : BLX__STOP_TIMEOUT_MS;
+	service->fence_agreed = service->fence_epoch = 0;
 	service->restarted = service->restart;
 	service->failures_before = service->failures;
 	service->node_maintenance = 0;

@@ -5,7 +5,7 @@
  * the node's record what the others need to know:
  *
  *	lease_epoch   is greater than it has ever been
- *	fenced_stop   all exclusive units with at most this time to stop were dead at this write
+ *	fenced_stop   all exclusive units with at most this time to fence were dead at this write
  *
  * The write takes something from the host in the sense of loop/hosts.h, so each later lease comes
  * with a replica that has it. A host starts an exclusive service only if the service's lease_epoch
@@ -65,11 +65,11 @@ static void note_service(const struct blx__scene *scene, const struct blx__scene
 	if (lapse == NULL || lapse->ago_ns == 0 || service->shared ||
 		(!is_owned && blx__scene_has_ended(service)) ||
 		lapse->ago_ns <
-			blx__fence_ns(lease_ms_of(node), service->stop_agreed, scene->margin_ns)) {
+			blx__fence_ns(lease_ms_of(node), service->fence_ms, scene->margin_ns)) {
 		return;
 	}
-	if (service->stop_agreed > lapse->stop_ms) {
-		lapse->stop_ms = service->stop_agreed;
+	if (service->fence_ms > lapse->stop_ms) {
+		lapse->stop_ms = service->fence_ms;
 	}
 	/* Until the record says that the node has failed, the service's group would stamp it again.
 	 */

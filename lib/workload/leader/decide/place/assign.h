@@ -55,7 +55,7 @@ static inline bool blx__scene_fails_too_often(const struct blx__scene_service *s
 
 static inline struct blx__order blx__scene_order_of(const struct blx__scene_service *service)
 {
-	return (struct blx__order){.rank = blx__order_rank(service->shared, service->stop_agreed),
+	return (struct blx__order){.rank = blx__order_rank(service->shared, service->fence_ms),
 		.cpu = service->cpu,
 		.memory = service->memory,
 		.name = service->name};

@@ -146,6 +146,7 @@ bool blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
 		       blx__fence_ns(BLX__LEASE_MAX_MS, stop_ms, scene->margin_ns);
 }
 
+/* A recovered record may have an outdated promise, so that wait counts with the stop timeout. */
 bool blx__scene_is_fenced(
 	struct blx__scene *scene, const struct blx__scene_service *service, const char *name)
 {
@@ -153,7 +154,7 @@ bool blx__scene_is_fenced(
 	/* No lease is confirmed for a node without a record, but an earlier lease may still run. */
 	int64_t lease_ms = node != NULL && node->lease_ms > 0 ? node->lease_ms : BLX__LEASE_MAX_MS;
 
-	PRE(service->stop_agreed > 0);
+	PRE(service->fence_ms > 0 && service->fence_ms <= service->stop_agreed);
 
 	if (service->shared) {
 		/* The record has room to remember the node. */
@@ -168,7 +169,7 @@ bool blx__scene_is_fenced(
 	}
 	return (blx__scene_has_outlived(scene, service->stop_agreed) &&
 		scene->kept_ago(name, scene->data) >=
-			blx__fence_ns(lease_ms, service->stop_agreed, scene->margin_ns));
+			blx__fence_ns(lease_ms, service->fence_ms, scene->margin_ns));
 }
 
 bool blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)
