@@ -4,6 +4,7 @@
 #include "mutate.h"
 #include "sim/world/memory.h"
 
+#include "store/record/service/address.h"
 #include "systemd/units/address/keeper.h"
 
 #include <stdio.h>
@@ -198,6 +199,19 @@ int __wrap_blx__address_state_write(const char *run_dir, const char *unit,
 	return 0;
 }
 
+uint32_t __wrap_blx__sweep_backstop_ms(const char *run_dir, const char *unit, uint32_t stop_ms);
+
+uint32_t __wrap_blx__sweep_backstop_ms(const char *run_dir, const char *unit, uint32_t stop_ms)
+{
+	struct sim_manager *manager = current->unit->manager;
+	uint32_t ms = (uint32_t)(sim_unit_fence_ns(current->unit, stop_ms * SIM_MS) / SIM_MS);
+	bool is_swept = sim_guard_floor_ms(manager) != 0 && !sim_guard_is_ending(manager);
+
+	return ms < BLX__ADDRESS_STOP_MIN_MS && (is_swept || current->unit->note != 0)
+		       ? BLX__ADDRESS_STOP_MIN_MS
+		       : ms;
+}
+
 /* ---- the keeper ----------------------------------------------------------------- */
 
 static bool may_be_up(struct sim_address *address)
@@ -256,6 +270,28 @@ static void on_turn(struct sim_event *event)
 		keeper_poll(address);
 	} else if (sim_jobs_may_run(manager, event)) {
 		(void)keeper_start(address);
+	}
+}
+
+void sim_address_sweep(struct sim_unit *unit)
+{
+	struct sim_address *address = unit->address;
+	struct sim_manager *manager = unit->manager;
+
+	if (address == NULL || unit->written.stays || !may_be_up(address) ||
+		sim_guard_floor_ms(manager) == 0 || sim_mutations.which == SIM_MUTATE_NO_SWEEP ||
+		address->state.until_ns - blx__mono_ns(&manager->env->env) +
+				sim_manager_boot_ns(manager) <=
+			manager->guard.ended_ns +
+				2 * sim_unit_fence_ns(unit, unit->written.stop_ns)) {
+		return;
+	}
+	tell(address, "the guard removes");
+	address->up[0] = '\0';
+	sim_event_cancel(world_of(address), &address->expiry);
+	if (address->is_alive) {
+		address->is_alive = false;
+		sim_event_after(world_of(address), &address->turn, POLL_NS);
 	}
 }
 

@@ -26,6 +26,9 @@ bool sim_address_lingers(const struct sim_unit *unit);
 /* Returns whether the keeper should run, and does not. */
 bool sim_address_keeper_hangs(const struct sim_unit *unit);
 
+/* The guard begins its countdown: units/guard/sweep.h. */
+void sim_address_sweep(struct sim_unit *unit);
+
 /* The host loses power. */
 void sim_address_lose(struct sim_unit *unit);
 

@@ -45,6 +45,8 @@ static bool define(struct sim_drills *drills, const struct sim_member *member, u
 		sim_service_set_unit(service, name);
 		service->stop_timeout = unit == FRONT_UNIT ? BLX__ADDRESS_STOP_MIN_MS : 100;
 		service->failures_max = (int64_t)sim_between(rng, 0, 2);
+		service->fence_timeout =
+			service->failures_max != 0 && !member->cluster->plan->upgrade ? 100 : 0;
 		service->shared = unit == BACK_UNIT && sim_chance(rng, 300);
 		if (unit == FRONT_UNIT) {
 			(void)snprintf(service->address, sizeof service->address, "10.0.0.60/24");

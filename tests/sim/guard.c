@@ -10,6 +10,7 @@
  */
 #include "manager.h"
 
+#include "address.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
 #include "member.h"
@@ -123,6 +124,16 @@ void sim_unit_judge_binding(struct sim_unit *unit)
 	}
 }
 
+void sim_unit_judge_promise(const struct sim_unit *unit)
+{
+	if (unit->promised_epoch != 0 && unit->promised_epoch == unit->epoch && unit->has_process &&
+		unit->bound && sim_unit_fence_ns(unit, unit->written.stop_ns) > unit->promised_ns) {
+		sim_fail(unit->manager->copies->world,
+			"unit %u has more time on %c than is promised", unit->number,
+			'A' + (int)unit->manager->env->host.number);
+	}
+}
+
 void sim_unit_judge_stop(struct sim_unit *unit, const char *who)
 {
 	if (unit->must_stay && unit->note != 0 && unit->active == BLX_UNIT_ACTIVE) {
@@ -140,6 +151,7 @@ static void check_gates(struct sim_manager *manager)
 		struct sim_unit *unit = &manager->list[i];
 
 		sim_unit_judge_binding(unit);
+		sim_unit_judge_promise(unit);
 		if (unit->written.exists && !unit->env_incoming &&
 			!manager->copies->is_excused[i] && sim_unit_may_run(unit) &&
 			unit->env_epoch < manager->copies->epoch[i]) {
@@ -164,11 +176,28 @@ static void guard_arm(struct sim_manager *manager, uint64_t at_ns)
 	}
 }
 
+/* Of four hosts, one has a slow watchdog, and one an old guard. */
+uint32_t sim_guard_floor_ms(const struct sim_manager *manager)
+{
+	static const uint32_t floors_ms[] = {10, 10, 40, 0};
+
+	return floors_ms[manager->env->host.number % 4];
+}
+
+uint64_t sim_unit_fence_ns(const struct sim_unit *unit, uint64_t stop_ns)
+{
+	uint64_t limit_ns = unit->limit_ms * SIM_MS;
+
+	return limit_ns != 0 && limit_ns < stop_ns && sim_mutations.which != SIM_MUTATE_NO_LIMIT
+		       ? limit_ns
+		       : stop_ns;
+}
+
 /* A reset leaves the processes time to die. */
 static uint64_t kill_time_ns(const struct sim_unit *unit)
 {
 	return unit->manager->guard.ended_ns +
-	       (sim_parts_reset(unit) ? 3 : 4) * unit->written.stop_ns / 2;
+	       (sim_parts_reset(unit) ? 3 : 4) * sim_unit_fence_ns(unit, unit->written.stop_ns) / 2;
 }
 
 bool sim_unit_is_frozen(struct sim_unit *unit)
@@ -202,7 +231,8 @@ static uint64_t notes_scan(struct sim_manager *manager)
 
 	for (unsigned i = 0; i < manager->copies->count && !manager->is_off; i++) {
 		struct sim_unit *unit = &manager->list[i];
-		uint64_t reset_ns = manager->guard.ended_ns + 2 * unit->parts.reset_stop_ns;
+		uint64_t reset_ns = manager->guard.ended_ns +
+				    2 * sim_unit_fence_ns(unit, unit->parts.reset_stop_ns);
 
 		unit->parts.is_fenced = unit->parts.is_fenced || !unit->written.stays;
 		if (!sim_parts_reset(unit) || sim_mutations.which == SIM_MUTATE_NO_RESET) {
@@ -279,6 +309,9 @@ static void on_poll(struct sim_event *event)
 		}
 		guard->ended_ns = guard->until_ns;
 		sim_event_after(sim_manager_world(manager), &guard->notice, 0);
+		for (unsigned i = 0; i < manager->copies->count; i++) {
+			sim_address_sweep(&manager->list[i]);
+		}
 	}
 	countdown_scan(manager);
 }
@@ -336,6 +369,8 @@ static void hold_apply(struct sim_manager *manager)
 		if (unit->held) {
 			unit->env_epoch = unit->next_epoch;
 			unit->env_incoming = unit->next_incoming;
+			unit->limit_ms =
+				unit->next_limit_ms != 0 ? unit->next_limit_ms : unit->limit_ms;
 		}
 		if (unit->held && unit->note != unit->env_epoch &&
 			sim_mutations.which != SIM_MUTATE_STALE_NOTE) {
@@ -398,6 +433,7 @@ int sim_guard_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 			manager->list[number].next_held = true;
 			manager->list[number].next_epoch = hold->units[i].epoch;
 			manager->list[number].next_incoming = hold->units[i].incoming;
+			manager->list[number].next_limit_ms = hold->units[i].fence_ms;
 		}
 	}
 	if (sim_chance(&manager->holds, 500)) {
@@ -434,5 +470,6 @@ void sim_guard_lose(struct sim_manager *manager)
 	sim_event_cancel(world, &guard->notice);
 	for (i = 0; i < manager->copies->count; i++) {
 		manager->list[i].held = manager->list[i].next_held = false;
+		manager->list[i].limit_ms = 0;
 	}
 }

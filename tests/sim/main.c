@@ -591,6 +591,7 @@ static const char usage[] =
 	"                   (with --services --stay)\n"
 	"                   no-restart no-move hasty-arrival no-order\n"
 	"                   (with --services --checks)\n"
+	"                   no-limit no-sweep\n"
 	"                   lasting-address no-renewal no-origin no-share plain-secret\n"
 	"                   hasty-version idle-lease heard-host any-carrier no-kept-list\n"
 	"                   empty-data old-data no-commit no-reset sent-data\n"

@@ -90,6 +90,8 @@ static void on_tell(struct sim_event *event)
 		watch->is_allowed = !unit->is_forbidden && sim_list_is_in_force(manager);
 		lacks_describe(unit, watch);
 		watch->stays = unit->note != 0 && unit->loaded.stays;
+		watch->fence_floor_ms = sim_guard_floor_ms(manager);
+		watch->fence_ms = unit->limit_ms;
 		watch->changed(watch, &status);
 	}
 	sim_env_leave(manager->env);

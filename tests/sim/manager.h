@@ -225,6 +225,10 @@ struct sim_unit {
 	bool has_exited;   /* it is active without a process (RemainAfterExit=) */
 	bool next_incoming;
 	uint64_t next_epoch;
+	uint32_t limit_ms; /* as in units/guard/limit.h; 0: none */
+	uint32_t next_limit_ms;
+	uint64_t promised_epoch; /* of its record, if that has a promise of this host; 0: none */
+	uint64_t promised_ns;
 	struct sim_parts parts;
 };
 
@@ -345,6 +349,15 @@ bool sim_jobs_may_answer(struct sim_manager *manager, struct sim_event *event);
 void sim_jobs_stall(struct sim_manager *manager, bool is_bus_only, uint64_t until_ns);
 /* Returns how long a stop takes on this host, if it needs own_ns by itself. */
 uint64_t sim_jobs_stop_ns(struct sim_manager *manager, uint64_t own_ns);
+
+/* Returns the least limit that the host's guard can keep; 0: it is of an earlier release. */
+uint32_t sim_guard_floor_ms(const struct sim_manager *manager);
+
+/* Fails if the guard gives the unit more time than its record promises. */
+void sim_unit_judge_promise(const struct sim_unit *unit);
+
+/* Returns the stop timeout, or the unit's limit if that is shorter. */
+uint64_t sim_unit_fence_ns(const struct sim_unit *unit, uint64_t stop_ns);
 
 /* ---- parts.c ---- */
 

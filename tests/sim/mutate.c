@@ -52,9 +52,10 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"old-checkpoint", "loud-stop", "stale-backup", "short-fold", "early-halt", "hasty-primary",
 	"any-claim", "no-minimum", "no-revert", "alone", "no-waiver", "drop-waiver", "self-waiver",
 	"early-return", "stale-note", "no-condition", "no-restart", "no-move", "hasty-arrival",
-	"no-order", "lasting-address", "no-renewal", "no-origin", "no-share", "plain-secret",
-	"hasty-version", "no-maintenance", "no-stay", "idle-lease", "heard-host", "any-carrier",
-	"no-kept-list", "empty-data", "old-data", "no-commit", "no-reset", "sent-data"};
+	"no-order", "lasting-address", "no-limit", "no-sweep", "no-renewal", "no-origin",
+	"no-share", "plain-secret", "hasty-version", "no-maintenance", "no-stay", "idle-lease",
+	"heard-host", "any-carrier", "no-kept-list", "empty-data", "old-data", "no-commit",
+	"no-reset", "sent-data"};
 
 bool sim_mutations_parse(const char *text)
 {

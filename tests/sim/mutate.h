@@ -102,23 +102,25 @@ enum sim_mutation {
 	SIM_MUTATE_HASTY_ARRIVAL,  /* a migration does not wait for the check */
 	SIM_MUTATE_NO_ORDER,       /* a start does not wait for its "after" */
 	SIM_MUTATE_LASTING_ADDRESS, /* the kernel keeps an address until it is removed */
-	SIM_MUTATE_NO_RENEWAL,      /* a keeper renews no address */
-	SIM_MUTATE_NO_ORIGIN,       /* a service forgets the node that it had to leave */
-	SIM_MUTATE_NO_SHARE,        /* a fill plans no move */
-	SIM_MUTATE_PLAIN_SECRET,    /* a member takes any value as a secret */
-	SIM_MUTATE_HASTY_VERSION,   /* a copy that runs counts as ready */
-	SIM_MUTATE_NO_MAINTENANCE,  /* the cluster manages a service during its maintenance */
-	SIM_MUTATE_NO_STAY,         /* a member without a lease stops a unit that stays */
-	SIM_MUTATE_IDLE_LEASE,      /* a host renews a lease that it cannot use */
-	SIM_MUTATE_HEARD_HOST,      /* a host that is heard keeps its services without a lease */
-	SIM_MUTATE_ANY_CARRIER,     /* a host ignores that the link of an address is dead */
-	SIM_MUTATE_NO_KEPT_LIST,    /* a mistake in a host's list forbids all, also checks */
-	SIM_MUTATE_EMPTY_DATA,      /* a host takes an empty directory for a new one */
-	SIM_MUTATE_OLD_DATA,        /* a host ignores the serial of a stamp */
-	SIM_MUTATE_NO_COMMIT,       /* a unit starts before the quorum has its stamp */
-	SIM_MUTATE_NO_RESET,        /* a host that may still write is not reset */
-	SIM_MUTATE_SENT_DATA,       /* a rollback returns to a sent copy after the target has run */
-	SIM_MUTATE_CURE             /* of the guard's cures some are left out */
+	SIM_MUTATE_NO_LIMIT,      /* the guard ignores a time to fence that its host has promised */
+	SIM_MUTATE_NO_SWEEP,      /* the guard leaves every address to the kernel */
+	SIM_MUTATE_NO_RENEWAL,    /* a keeper renews no address */
+	SIM_MUTATE_NO_ORIGIN,     /* a service forgets the node that it had to leave */
+	SIM_MUTATE_NO_SHARE,      /* a fill plans no move */
+	SIM_MUTATE_PLAIN_SECRET,  /* a member takes any value as a secret */
+	SIM_MUTATE_HASTY_VERSION, /* a copy that runs counts as ready */
+	SIM_MUTATE_NO_MAINTENANCE, /* the cluster manages a service during its maintenance */
+	SIM_MUTATE_NO_STAY,        /* a member without a lease stops a unit that stays */
+	SIM_MUTATE_IDLE_LEASE,     /* a host renews a lease that it cannot use */
+	SIM_MUTATE_HEARD_HOST,     /* a host that is heard keeps its services without a lease */
+	SIM_MUTATE_ANY_CARRIER,    /* a host ignores that the link of an address is dead */
+	SIM_MUTATE_NO_KEPT_LIST,   /* a mistake in a host's list forbids all, also checks */
+	SIM_MUTATE_EMPTY_DATA,     /* a host takes an empty directory for a new one */
+	SIM_MUTATE_OLD_DATA,       /* a host ignores the serial of a stamp */
+	SIM_MUTATE_NO_COMMIT,      /* a unit starts before the quorum has its stamp */
+	SIM_MUTATE_NO_RESET,       /* a host that may still write is not reset */
+	SIM_MUTATE_SENT_DATA,      /* a rollback returns to a sent copy after the target has run */
+	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 
 struct sim_mutations {

@@ -145,6 +145,12 @@ static int64_t draw_stop_ms(struct blx__rng *rng, const struct blx__service *ser
 	       (service->address[0] != '\0' ? BLX__ADDRESS_STOP_MIN_MS - 10 : 0);
 }
 
+/* Follows from the stop timeout, so that it takes no random number. Every third is none. */
+static int64_t fence_ms_of(const struct sim_plan *plan, int64_t stop_ms)
+{
+	return plan->upgrade || stop_ms % 3 == 0 ? 0 : 1 + stop_ms * 7 % 100;
+}
+
 /* Mostly of a new service. Another definition would start again what an operator has stopped. */
 static bool define(struct sim_operator *op, const struct sim_member *member, struct sim_call *call)
 {
@@ -169,6 +175,7 @@ static bool define(struct sim_operator *op, const struct sim_member *member, str
 			50 + (unsigned)blx__rng_below(rng, 2));
 	}
 	service->stop_timeout = draw_stop_ms(rng, service);
+	service->fence_timeout = fence_ms_of(plan, service->stop_timeout);
 	service->failures_max = (int64_t)blx__rng_below(rng, 4);
 	service->shared =
 		has_shared(op) && service->address[0] == '\0' && blx__rng_below(rng, 3) == 0;
@@ -189,6 +196,7 @@ static bool change_service(struct sim_operator *op, const char *name,
 	const struct blx__service *service, struct sim_call *call)
 {
 	struct blx__rng *rng = &op->user.guest.rng;
+	int64_t stop_ms;
 
 	switch (blx__rng_below(rng, 5)) {
 	case 0:
@@ -196,8 +204,10 @@ static bool change_service(struct sim_operator *op, const char *name,
 	case 1:
 		return sim_call_on(call, SIM_SERVICE_RESTART, name);
 	case 2:
-		return sim_call_with_json(call, SIM_SERVICE_SET, name, "{\"stop_timeout\": %d}",
-			(int)draw_stop_ms(rng, service));
+		stop_ms = draw_stop_ms(rng, service);
+		return sim_call_with_json(call, SIM_SERVICE_SET, name,
+			"{\"stop_timeout\": %d, \"fence_timeout\": %d}", (int)stop_ms,
+			(int)fence_ms_of(op->operators->cluster->plan, stop_ms));
 	case 3:
 		return sim_call_with_json(call, SIM_SERVICE_SET, name, "{\"shared\": %s}",
 			has_shared(op) && !service->shared ? "true" : "false");

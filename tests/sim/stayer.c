@@ -5,6 +5,7 @@
 #include "meddler.h"
 #include "operators.h"
 #include "sim/world/memory.h"
+#include "store/record/service/fence_time.h"
 #include "store/record/table/fields.h"
 #include "store/record/rule/rule.h"
 #include "store/record/service/waiver.h"
@@ -267,6 +268,13 @@ static void judge(struct sim_cluster *cluster, const struct blx__service *before
 				? (uint64_t)after->epoch
 				: 0;
 		sim_unit_judge_binding(unit);
+		/* With shards, a host may see a record before the judges do. */
+		unit->promised_epoch = is_here && after->fence_agreed != 0 && cluster->plan->site &&
+						       !cluster->plan->groups
+					       ? (uint64_t)after->fence_epoch
+					       : 0;
+		unit->promised_ns = (uint64_t)blx__service_fence_ms(after) * SIM_MS;
+		sim_unit_judge_promise(unit);
 		/* The host has booted before the confirmation was stored. */
 		if (is_here && is_confirmed && !host->manager.is_off) {
 			cluster->copies.is_excused[number] = true;
