@@ -150,6 +150,15 @@ until_true 10 is_replaced
 ip -n "${net}2" addr del $v4/32 dev eth0
 until_true 10 has 2 $v4
 
+echo "-- a time to fence reaches the guard through blixard-agentd, and is taken back"
+has_limit() { [ "$(host_in 2 readlink /run/blixard/fence/system/v4.service)" = "$1" ]; }
+is_promised() { [ "$(field 1 v4 fence_agreed)" = 200 ]; }
+host_on 1 svc set v4 --fence-timeout 200ms >/dev/null
+until_true 10 is_promised
+has_limit 100 || fail "the guard lacks the promised time"
+host_on 1 svc set v4 --reset fence_timeout >/dev/null
+until_true 10 has_limit 2000
+
 echo "-- a stop waits for the address, also if its keeper dies without removing it"
 expect 0 "" host_on 1 --timeout 30s svc stop v6 --wait
 ! has 2 $v6 || fail "the address has outlasted the service"

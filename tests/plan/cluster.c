@@ -250,6 +250,7 @@ static void tell(const struct unit *unit)
 		(status.active == BLX_UNIT_INACTIVE || status.active == BLX_UNIT_HAS_FAILED)) {
 		status.active = BLX_UNIT_DEACTIVATING;
 	}
+	unit->watch->fence_floor_ms = 10;
 	unit->watch->changed(unit->watch, &status);
 }
 

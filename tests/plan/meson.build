@@ -25,7 +25,7 @@ foreach name : [
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
     'colocation-rollback',
     'contradiction', 'crash', 'drain', 'drain-broken-target', 'drain-nowhere-to-go',
-    'failover',
+    'failover', 'fence-time', 'sharded-fence-time',
     'move-data', 'move-data-aborted', 'move-data-crashes', 'move-data-drain', 'move-data-leases',
     'move-data-refused',
     'stamp-local', 'stamp-shared', 'stamp-faults', 'stamp-running',

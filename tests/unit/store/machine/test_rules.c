@@ -219,6 +219,30 @@ Test(rules, what_only_members_know_is_theirs, .init = begin, .fini = end)
 	cr_assert_eq(put_service(&service), 0, "%s", error.message);
 }
 
+Test(rules, a_client_may_drop_the_promise_of_a_time_to_fence_but_make_none, .init = begin,
+	.fini = end)
+{
+#define PROMISED(ms)                                                                               \
+	"{\"state\":\"Running\",\"node\":\"a\"," HELD ",\"fence_epoch\":3,\"fence_agreed\":" ms "}"
+	fill();
+	own("/:config/version", "5");
+	cr_assert_eq(put("/:services/web", PROMISED("200")), BLX_EPERM);
+	own("/:services/web", PROMISED("200"));
+	cr_assert_eq(put("/:services/web", PROMISED("200")), 0, "%s", error.message);
+	cr_assert_eq(put("/:services/web", PROMISED("20")), BLX_EPERM);
+	cr_assert_eq(put("/:services/web", WEB), 0, "%s", error.message);
+}
+
+Test(rules, an_address_needs_a_long_stop_timeout_only_below_version_5, .init = begin, .fini = end)
+{
+	static const char front[] = "{\"address\":\"10.0.0.5/24\",\"stop_timeout\":100}";
+
+	own("/:config/version", "4");
+	cr_assert_eq(put("/:services/front", front), BLX_EINVAL);
+	own("/:config/version", "5");
+	cr_assert_eq(put("/:services/front", front), 0, "%s", error.message);
+}
+
 Test(rules, a_new_service_is_at_rest_or_is_adopted, .init = begin, .fini = end)
 {
 	fill();
