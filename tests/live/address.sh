@@ -151,7 +151,7 @@ ip -n "${net}2" addr del $v4/32 dev eth0
 until_true 10 has 2 $v4
 
 echo "-- a time to fence reaches the guard through blixard-agentd, and is taken back"
-has_limit() { [ "$(host_in 2 readlink /run/blixard/fence/system/v4.service)" = "$1" ]; }
+has_limit() { [ "$(host_in 2 readlink /run/blixard-agentd/fence/system/v4.service)" = "$1" ]; }
 is_promised() { [ "$(field 1 v4 fence_agreed)" = 200 ]; }
 host_on 1 svc set v4 --fence-timeout 200ms >/dev/null
 until_true 10 is_promised

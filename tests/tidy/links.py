@@ -59,6 +59,7 @@ CIRCLES = {
     frozenset("core/os/uv_env core/os/uv_work".split()):
         "one env: its loop, and its other threads",
     frozenset("workload/host/run/agent workload/host/run/agent_check workload/host/run/agent_do "
+              "workload/host/run/agent_fence "
               "workload/host/run/agent_index workload/host/run/agent_list workload/host/run/agent_migrate "
               "workload/host/run/agent_ports workload/host/run/agent_shards workload/host/run/driver_unit "
               "workload/host/run/agent_data workload/host/run/agent_data_copy workload/host/run/data_survey "
@@ -68,7 +69,7 @@ CIRCLES = {
         "one agent: what it looks after, what it does and reports, and its units and their data; "
         "the driver of units asks it which ports other servers have",
     frozenset("store/record/rule/rule store/record/rule/rule_address store/record/rule/rule_copy store/record/rule/rule_item "
-              "store/record/rule/rule_data "
+              "store/record/rule/rule_data store/record/rule/rule_fence "
               "store/record/rule/rule_colocation store/record/rule/rule_job store/record/rule/rule_waiver".split()):
         "one set of rules: about a change, one item, addresses, copies, colocations, jobs, waivers and data",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
