@@ -273,25 +273,36 @@ static void on_turn(struct sim_event *event)
 	}
 }
 
-void sim_address_sweep(struct sim_unit *unit)
+static void sweep(struct sim_address *address)
 {
-	struct sim_address *address = unit->address;
-	struct sim_manager *manager = unit->manager;
-
-	if (address == NULL || unit->written.stays || !may_be_up(address) ||
-		sim_guard_floor_ms(manager) == 0 || sim_mutations.which == SIM_MUTATE_NO_SWEEP ||
-		address->state.until_ns - blx__mono_ns(&manager->env->env) +
-				sim_manager_boot_ns(manager) <=
-			manager->guard.ended_ns +
-				2 * sim_unit_fence_ns(unit, unit->written.stop_ns)) {
-		return;
-	}
 	tell(address, "the guard removes");
 	address->up[0] = '\0';
 	sim_event_cancel(world_of(address), &address->expiry);
 	if (address->is_alive) {
 		address->is_alive = false;
 		sim_event_after(world_of(address), &address->turn, POLL_NS);
+	}
+}
+
+/* A keeper seldom dies just before a failover, so the judge does not wait for that. */
+void sim_address_sweep(struct sim_unit *unit)
+{
+	struct sim_address *address = unit->address;
+	struct sim_manager *manager = unit->manager;
+	uint64_t dead_ns =
+		manager->guard.ended_ns + 2 * sim_unit_fence_ns(unit, unit->written.stop_ns);
+	uint64_t offset_ns = sim_manager_boot_ns(manager) - blx__mono_ns(&manager->env->env);
+
+	if (address == NULL || unit->written.stays) {
+		return;
+	}
+	if (may_be_up(address) && address->state.until_ns + offset_ns > dead_ns &&
+		sim_guard_floor_ms(manager) != 0 && sim_mutations.which != SIM_MUTATE_NO_SWEEP) {
+		sweep(address);
+	}
+	if (unit->limit_ms != 0 && address->up[0] != '\0' && address->expires_ns > dead_ns) {
+		sim_fail(world_of(address), "the address of u%u may outlast its fence on %s",
+			unit->number, manager->env->host.name);
 	}
 }
 

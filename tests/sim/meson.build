@@ -268,7 +268,7 @@ if plain
       'no-order': ['starts before', '1..300', '--services', '--checks'],
       'lasting-address': ['has the address', '1..300', '--site'],
       'no-limit': ['than is promised', '1..300', '--site'],
-      'no-sweep': ['has the address', '1..300', '--site', '--no-data', '--faults=isolate'],
+      'no-sweep': ['may outlast', '1..300', '--site', '--no-data'],
       'no-renewal': ['lacks the address', '1..300', '--site', '--faults=none'],
       'no-origin': ['does not return', '1..300', '--site', '--faults=none'],
       'no-share': ['lacks its share', '81..600', '--site', '--faults=none'],
