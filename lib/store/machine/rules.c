@@ -12,6 +12,7 @@
 #include "store/record/deployment/deployment.h"
 #include "store/record/table/fields.h"
 #include "store/record/rule/rule.h"
+#include "store/record/rule/rule_fence_agent.h"
 #include "store/record/rule/run_fields.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/rule/together.h"
@@ -216,11 +217,37 @@ static int check_created(const struct trial *trial, const struct blx__item *item
 	return rv != 0 ? rv : blx__rule_check_created(trial->txn->tree, item, trial->error);
 }
 
+static int need_svc(const struct trial *trial, const uint8_t *key, size_t len)
+{
+	return lacks(trial, BLX__RIGHT_SVC, key, len)
+		       ? blx__access_refuse(
+				 trial->txn->subject, BLX__RIGHT_SVC, key, len, trial->error)
+		       : 0;
+}
+
+/* Other hosts run a fence agent, and send its password to wherever its options say. */
+static int check_fence_agent(const struct trial *trial, const struct blx__item *old_item,
+	const struct blx__item *new_item)
+{
+	struct blx__fence_agent_change change;
+	int rv = blx__fence_agent_check_client(
+		trial->txn->tree, old_item, new_item, &change, trial->error);
+
+	if (rv != 0 || !change.runs_other) {
+		return rv;
+	}
+	rv = need_svc(trial, blx__item_key(new_item), new_item->key_len);
+	return rv != 0 || !change.has_secret
+		       ? rv
+		       : need_svc(trial, change.secret.bytes, change.secret.len);
+}
+
 static int check_client(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
 {
 	int rv = check_svc(trial, old_item, new_item);
 
 	rv = rv != 0 ? rv : check_sources(trial, old_item, new_item);
+	rv = rv != 0 ? rv : check_fence_agent(trial, old_item, new_item);
 	rv = rv != 0 ? rv : check_copies(trial, old_item);
 	rv = rv != 0 ? rv : check_copies(trial, new_item);
 	if (rv == 0 && old_item == NULL) {
@@ -403,7 +430,13 @@ int blx__rules_admit_shards(const struct blx__rules_txn *txn, blx_error *error)
 
 static int check_agent(struct trial *trial, struct blx__item *old_item, struct blx__item *new_item)
 {
-	return blx__by_agent_check(trial->txn->subject->name, old_item, new_item, trial->error);
+	const char *node = trial->txn->subject->name;
+	bool is_step;
+	int rv = blx__fence_agent_check_member(
+		trial->txn->tree, node, old_item, new_item, &is_step, trial->error);
+
+	return rv != 0 || is_step ? rv
+				  : blx__by_agent_check(node, old_item, new_item, trial->error);
 }
 
 int blx__rules_admit_agent(const struct blx__rules_txn *txn, blx_error *error)

@@ -61,6 +61,11 @@ const struct blx__dict_rule blx__rule_fence_options = {
 		    "(use fence_secret), verbose, debug, help, version and missing_as_off"},
 	{is_one_line, "a string without control characters"}};
 
+bool blx__fencing_bars_lease(const struct blx__fencing *fencing)
+{
+	return fencing->order == BLX__FENCE_ORDER_OFF || fencing->state == BLX__FENCING_OFF;
+}
+
 bool blx__fence_agent_is_same(const struct blx__host *a, const struct blx__host *b)
 {
 	return strcmp(a->fence_agent, b->fence_agent) == 0 &&

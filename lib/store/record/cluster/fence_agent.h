@@ -37,10 +37,7 @@ extern const struct blx__text_rule blx__rule_fence_agent;
 extern const struct blx__text_rule blx__rule_fence_secret;
 extern const struct blx__dict_rule blx__rule_fence_options;
 
-static inline bool blx__fencing_bars_lease(const struct blx__fencing *fencing)
-{
-	return fencing->order == BLX__FENCE_ORDER_OFF || fencing->state == BLX__FENCING_OFF;
-}
+bool blx__fencing_bars_lease(const struct blx__fencing *fencing);
 
 /* Returns whether both records have the same agent, options and secret. */
 bool blx__fence_agent_is_same(const struct blx__host *a, const struct blx__host *b);

@@ -345,6 +345,29 @@ Test(access, a_running_service_keeps_the_rights_of_its_secrets, .init = begin, .
 	cr_assert_eq(put(&alice, "/:services/web", WEB PROBE "}}"), 0, "%s", e.why);
 }
 
+#define AGENT "{\"fence_agent\":\"/usr/sbin/fence_dummy\",\"fence_secret\":\"pdu\""
+
+Test(access, a_fence_agent_needs_svc_at_its_node_and_its_secret, .init = begin, .fini = end)
+{
+	cr_assert_eq(put(&system_, "/:config/version", "5"), 0);
+	cr_assert_eq(put(&system_, "/:nodes/n1", "{}"), 0, "%s", e.why);
+	allow("/:nodes/**", "\"read\",\"write\"");
+	cr_assert_eq(put(&alice, "/:nodes/n1", AGENT "}"), BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "/:nodes/n1"), "%s", e.why);
+	allow_by("/:acl/a", "/:nodes/n1", "\"svc\"");
+	cr_assert_eq(put(&alice, "/:nodes/n1", AGENT "}"), BLX_EPERM);
+	cr_assert_not_null(strstr(e.why, "/:secrets/pdu"), "%s", e.why);
+	cr_assert_eq(put(&n1, "/:nodes/n1", AGENT "}"), BLX_EPERM);
+
+	cr_assert_eq(put(&root, "/:nodes/n1", AGENT "}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:nodes/n1", AGENT ",\"draining\":true}"), 0, "%s", e.why);
+	cr_assert_eq(put(&alice, "/:nodes/n1", AGENT ",\"fence_options\":{\"ip\":\"other\"}}"),
+		BLX_EPERM);
+	allow_by("/:acl/b", "/:secrets/pdu", "\"svc\"");
+	cr_assert_eq(put(&alice, "/:nodes/n1", AGENT ",\"fence_options\":{\"ip\":\"other\"}}"), 0,
+		"%s", e.why);
+}
+
 #define GUEST_WITH(fields) "{\"wanted\":\"Stopped\"" fields "}"
 
 Test(access, the_check_of_a_vm_runs_on_its_host_and_needs_svc, .init = begin, .fini = end)
