@@ -22,6 +22,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	dial->has_audits = (peer->features & BLX__AGENTD_AUDITS) != 0;
 	dial->has_limits = (peer->features & BLX__AGENTD_LIMITS) != 0;
 	dial->has_parts = (peer->features & BLX__AGENTD_PARTS) != 0;
+	dial->has_fence_agents = (peer->features & BLX__AGENTD_FENCE_AGENTS) != 0;
 	dial->has_long_commands = (peer->features & BLX__AGENTD_LONG_COMMANDS) != 0;
 	if (!dial->has_gates) {
 		blx__log(BLX__LOG_WARN, "agentd",

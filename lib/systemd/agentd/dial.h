@@ -35,6 +35,7 @@ struct blx__agentd_dial {
 	bool has_audits;        /* and BLX__AGENTD_AUDITS */
 	bool has_limits;        /* and BLX__AGENTD_LIMITS */
 	bool has_parts;         /* and BLX__AGENTD_PARTS */
+	bool has_fence_agents;  /* and BLX__AGENTD_FENCE_AGENTS */
 	bool has_long_commands; /* and BLX__AGENTD_LONG_COMMANDS */
 	bool is_open;
 	bool closing;

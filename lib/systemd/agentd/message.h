@@ -49,6 +49,9 @@
 /* A bit of both hellos. The sender knows fence_ms of a hold, and a watch's results for that. */
 #define BLX__AGENTD_LIMITS (UINT64_C(1) << 57)
 
+/* A bit of the hello of blixard-agentd: it knows BLX__UNIT_CHECK with inputs. */
+#define BLX__AGENTD_FENCE_AGENTS (UINT64_C(1) << 59)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {

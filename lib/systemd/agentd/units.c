@@ -460,6 +460,10 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 		call_fail(far, item, BLX_EVERSION,
 			"blixard-agentd is too old for a command of more than 16 words, or with a "
 			"word of more than 255 bytes: restart blixard-agentd");
+	} else if (call->verb == BLX__UNIT_CHECK && call->setup->inputs != NULL &&
+		   !far->dial.has_fence_agents) {
+		call_fail(far, item, BLX_EVERSION,
+			"blixard-agentd is too old for fence agents: restart blixard-agentd");
 	} else if (!far->dial.has_parts && needs_parts(call)) {
 		call_fail(far, item, BLX_EVERSION, NO_PARTS);
 	} else {

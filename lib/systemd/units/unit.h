@@ -67,7 +67,10 @@ struct blx__unit_setup {
 
 /* Another one. It runs setup->argv beside the unit, whatever its state and its operations: as a
  * transient unit of its own, without privileges, and for at most setup->stop_timeout_ms. The host's
- * list must allow the unit and that program. BLX_EFAILED: the program did not exit with 0. */
+ * list must allow the unit and that program. BLX_EFAILED: the program did not exit with 0.
+ *
+ * With setup->inputs it runs a fence agent, which reads them from its standard input. The unit is
+ * then BLX__FENCE_UNIT, and needs no line in the list. */
 #define BLX__UNIT_CHECK 65
 
 /* The verb of tidy(). It removes what the cluster's starts have left of a unit that is down: its

@@ -8,6 +8,7 @@
  * The unit of a deployment's address (deployment/vip.h) runs nothing, and needs only that line.
  * A variable or a credential can make an allowed unit run other code, so each name needs a line.
  */
+#include "store/record/cluster/fence_agent.h"
 #include "store/record/deployment/vip.h"
 #include "store/record/table/names.h"
 #include "systemd/units/guard/note.h"
@@ -35,7 +36,7 @@ int blx__unit_allow_read(struct blx__unit_bus *bus, blx_error *error)
 /* Without these units there is no host, or no manager to ask. */
 static bool is_protected(const char *unit)
 {
-	static const char *const patterns[] = {BLX__GUARD_UNIT, "blixard.service",
+	static const char *const patterns[] = {BLX__GUARD_UNIT, BLX__FENCE_UNIT, "blixard.service",
 		"blixard@*.service", "blixard-agentd.*", "blixard-data.socket", "blixard-data@*",
 		BLX__ADDRESS_UNITS "*", BLX__PROBER_UNITS "*", BLX__DELAY_UNITS "*", "dbus.*",
 		"dbus-broker.*", "dbus-org.freedesktop.*", "systemd-*", "init.scope",
@@ -174,15 +175,13 @@ bool blx__unit_runs_nothing(const char *unit, const char *program)
 	return blx__unit_is_vip(unit, NULL) && strcmp(program, BLX__VIP_PROGRAM) == 0;
 }
 
-int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
+static int program_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
 	const char *program, char ret_user[BLX__USER_NAME_SIZE], blx_error *error)
 {
 	const struct blx__allow_rule *rule;
-	int rv = blx__unit_allowed(bus, manager, unit, error);
 
-	ret_user[0] = '\0';
-	if (rv != 0 || bus->allow == NULL || blx__unit_runs_nothing(unit, program)) {
-		return rv;
+	if (bus->allow == NULL || blx__unit_runs_nothing(unit, program)) {
+		return 0;
 	}
 	manager = blx__unit_manager_name(bus, manager);
 	rule = blx__allow_list_find(bus->allow, BLX__ALLOW_COMMAND, program, unit);
@@ -197,6 +196,32 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 		memcpy(ret_user, rule->user, strlen(rule->user) + 1);
 	}
 	return 0;
+}
+
+int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, const char *unit,
+	const char *program, char ret_user[BLX__USER_NAME_SIZE], blx_error *error)
+{
+	int rv = blx__unit_allowed(bus, manager, unit, error);
+
+	ret_user[0] = '\0';
+	return rv != 0 ? rv : program_allowed(bus, manager, unit, program, ret_user, error);
+}
+
+int blx__unit_fence_agent_allowed(struct blx__unit_bus *bus, const struct blx__unit_call *call,
+	char ret_user[BLX__USER_NAME_SIZE], blx_error *error)
+{
+	const char *program = call->setup->argv[0];
+	int rv = blx__unit_allow_read(bus, error);
+
+	ret_user[0] = '\0';
+	if (rv == 0 && call->manager[0] != '\0') {
+		return blx__error_set(error, BLX_EINVAL, "a fence agent needs the default manager");
+	}
+	return rv != 0 || program_allowed(bus, "", BLX__FENCE_UNIT, program, ret_user, NULL) == 0
+		       ? rv
+		       : blx__error_set(error, BLX_EPERM,
+				 "add the line \"command %.80s unit=" BLX__FENCE_UNIT "\" to %s",
+				 program, bus->allow->path);
 }
 
 int blx__unit_address_allowed(

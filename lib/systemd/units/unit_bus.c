@@ -9,6 +9,7 @@
 #include "systemd/units/drivers.h"
 #include "systemd/units/guard/limit.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/unit_inputs.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/stay.h"
 #include "systemd/units/unit_impl.h"
@@ -139,10 +140,15 @@ static void on_post(struct blx__post *post)
 static int allowed(struct blx__unit_bus *bus, struct blx__unit_call *call, blx_error *error)
 {
 	const struct blx__unit_setup *setup = call->setup;
-	int rv = setup != NULL && setup->argv != NULL
-			 ? blx__unit_command_allowed(bus, call->manager, call->unit, setup->argv[0],
-				   blx__unit_call_user(call), error)
-			 : blx__unit_allowed(bus, call->manager, call->unit, error);
+	int rv;
+
+	if (call->verb == BLX__UNIT_CHECK && setup->inputs != NULL) {
+		return blx__unit_fence_agent_allowed(bus, call, blx__unit_call_user(call), error);
+	}
+	rv = setup != NULL && setup->argv != NULL
+		     ? blx__unit_command_allowed(bus, call->manager, call->unit, setup->argv[0],
+			       blx__unit_call_user(call), error)
+		     : blx__unit_allowed(bus, call->manager, call->unit, error);
 
 	/* A revoked unit must not keep its secrets. */
 	if (rv == BLX_EPERM && call->verb == BLX__UNIT_TIDY &&

@@ -267,9 +267,9 @@ void blx__unit_delay_offer(
 	struct blx__unit_manager *manager, sd_bus *bus, const struct blx__unit_setup *setup);
 sd_bus_message *blx__unit_transient_message(struct blx__unit_manager *manager, sd_bus *bus,
 	const char *unit, const struct blx__unit_setup *setup, const char *user);
-/* The same for BLX__UNIT_CHECK. */
+/* The same for BLX__UNIT_CHECK. stdin_fd is that of a fence agent, and borrowed; -1: none. */
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user);
+	const struct blx__unit_setup *setup, const char *user, int stdin_fd);
 
 /* ---- unit_stay.c ---- */
 

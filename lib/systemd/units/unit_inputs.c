@@ -96,6 +96,20 @@ static int decrypt(struct secrets *secrets, const struct blx__input *input, blx_
 	return 0;
 }
 
+int blx__unit_input_decrypt(
+	const struct blx__input *input, uint8_t **ret_value, size_t *ret_len, blx_error *error)
+{
+	struct secrets secrets = {.keys = NULL};
+	int rv = decrypt(&secrets, input, error);
+
+	blx__seal_keys_free(secrets.keys);
+	if (rv == 0) {
+		*ret_value = secrets.plain[0].value;
+		*ret_len = secrets.plain[0].len;
+	}
+	return rv;
+}
+
 static int check_volatile(int dir_fd, const char *dir, blx_error *error)
 {
 	struct statfs fs;

@@ -27,12 +27,25 @@
 int blx__unit_inputs_allowed(struct blx__unit_bus *bus, const char *unit,
 	const struct blx__delivery *delivery, blx_error *error);
 
+/* Checks a fence agent against the host's list, as blx__unit_command_allowed() does a command. */
+int blx__unit_fence_agent_allowed(struct blx__unit_bus *bus, const struct blx__unit_call *call,
+	char ret_user[BLX__USER_NAME_SIZE], blx_error *error);
+
+/* ---- unit_fence_agent.c ---- */
+
+/* Returns a descriptor with the options and the password of setup. The caller closes it. */
+int blx__unit_fence_agent_stdin(const struct blx__unit_setup *setup, int *ret_fd, blx_error *error);
+
 /* ---- unit_inputs.c: the files with the values ---- */
 
 void blx__unit_inputs_dir(const struct blx__unit_manager *manager, const char *unit,
 	char ret_dir[BLX__INPUTS_PATH_SIZE]);
 
 bool blx__unit_inputs_exist(const struct blx__unit_manager *manager, const char *unit);
+
+/* Decrypts one secret. Free *ret_value with blx__unsealed_free(). */
+int blx__unit_input_decrypt(
+	const struct blx__input *input, uint8_t **ret_value, size_t *ret_len, blx_error *error);
 
 /* Replaces the unit's files. Changes nothing if a secret cannot be decrypted. */
 int blx__unit_inputs_write(const struct blx__unit_manager *manager, const char *unit,

@@ -508,16 +508,20 @@ static bool is_temporary(const char *path)
 }
 
 sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bus *bus,
-	const struct blx__unit_setup *setup, const char *user)
+	const struct blx__unit_setup *setup, const char *user, int stdin_fd)
 {
 	bool is_dynamic = user[0] == '\0' && strcmp(manager_name(manager), "system") == 0;
 	const char *launcher = manager->owner->guard_command;
 	sd_bus_message *m = NULL;
+	/* An agent prints an unknown option with its value, also a password. It logs its other
+	 * errors to syslog by itself. */
+	const char *errors = stdin_fd >= 0 ? "null" : "journal";
+	const char *tag = stdin_fd >= 0 ? "blixard-fence" : BLX__CHECK_TAG;
 	char unit[64];
 	int rv;
 
 	launcher = is_dynamic && is_temporary(launcher) ? NULL : launcher;
-	(void)snprintf(unit, sizeof unit, BLX__CHECK_TAG "-%016" PRIx64 ".service",
+	(void)snprintf(unit, sizeof unit, "%s-%016" PRIx64 ".service", tag,
 		blx__random_u64(manager->owner->env));
 	rv = begin(bus, unit, setup->service, "inactive-or-failed", &m);
 	rv = rv < 0 ? rv : blx__unit_command_append(m, launcher, setup->argv, false);
@@ -527,9 +531,11 @@ sd_bus_message *blx__unit_check_message(struct blx__unit_manager *manager, sd_bu
 			      "KillSignal", "i", SIGKILL, "NoNewPrivileges", "b", 1);
 	rv = rv < 0 ? rv
 		    : sd_bus_message_append(m, "(sv)(sv)(sv)(sv)(sv)", "StandardOutput", "s",
-			      "null", "StandardError", "s", "journal", "SyslogIdentifier", "s",
-			      BLX__CHECK_TAG, "SyslogLevel", "i", LOG_NOTICE, "LogLevelMax", "i",
-			      LOG_NOTICE);
+			      "null", "StandardError", "s", errors, "SyslogIdentifier", "s", tag,
+			      "SyslogLevel", "i", LOG_NOTICE, "LogLevelMax", "i", LOG_NOTICE);
+	if (rv >= 0 && stdin_fd >= 0) {
+		rv = sd_bus_message_append(m, "(sv)", "StandardInputFileDescriptor", "h", stdin_fd);
+	}
 	if (rv >= 0 && user[0] != '\0') {
 		rv = sd_bus_message_append(m, "(sv)", "User", "s", user);
 	} else if (rv >= 0 && is_dynamic) {

@@ -3,11 +3,13 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_note.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 /* ---- queries -------------------------------------------------------------------- */
 
@@ -291,12 +293,22 @@ static void step_ask(struct blx__doing *doing)
 
 static void step_check(struct blx__doing *doing, sd_bus *bus)
 {
+	const struct blx__unit_setup *setup = doing->call->setup;
+	blx_error error = BLX_ERROR_INIT;
+	int fd = -1;
+
 	if (!blx__doing_check_strings(doing)) {
 		return;
 	}
-	blx__doing_send(doing,
-		blx__unit_check_message(doing->manager, bus, doing->call->setup, doing->user),
+	if (setup->inputs != NULL && blx__unit_fence_agent_stdin(setup, &fd, &error) != 0) {
+		blx__doing_fail(doing, error.code, "%s", error.message);
+		return;
+	}
+	blx__doing_send(doing, blx__unit_check_message(doing->manager, bus, setup, doing->user, fd),
 		blx__doing_on_job);
+	if (fd >= 0) {
+		(void)close(fd);
+	}
 }
 
 static void step_guard(struct blx__doing *doing, sd_bus *bus)
