@@ -214,6 +214,7 @@ static void on_conn_close(struct blx__conn *conn, const blx_error *why, void *da
 		dial_again(peer);
 	}
 	if (blx__conn_found_nobody(conn)) {
+		peer->has_stopped = peer->conn == NULL;
 		peers->opts.cbs->on_gone(peer->id, peers->opts.data);
 	}
 	blx__peers_check_closed(peers);
@@ -294,6 +295,7 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	peer->dial_code = 0;
 	peer->dial_error[0] = '\0';
 	peer->refuses = false;
+	peer->has_stopped = false;
 	peer->told.count = 0;
 	if (old != NULL) {
 		link_lost(peer);

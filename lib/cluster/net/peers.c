@@ -176,6 +176,13 @@ const char *blx__peers_dial_error(const struct blx__peers *peers, uint64_t id)
 	return peer != NULL && peer->conn == NULL ? peer->dial_error : "";
 }
 
+bool blx__peers_has_stopped(const struct blx__peers *peers, uint64_t id)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+
+	return peer != NULL && peer->has_stopped;
+}
+
 bool blx__peers_refused_by(const struct blx__peers *peers, uint64_t id)
 {
 	const struct peer *peer = blx__peer_find(peers, id);

@@ -149,6 +149,10 @@ size_t blx__peers_queued(const struct blx__peers *peers, uint64_t id);
 /* Returns why the last attempt to connect has failed; empty: none has. Borrowed. */
 const char *blx__peers_dial_error(const struct blx__peers *peers, uint64_t id);
 
+/* Returns whether the member's host has said that nobody listens there, since the last connection.
+ */
+bool blx__peers_has_stopped(const struct blx__peers *peers, uint64_t id);
+
 /* Returns whether the member refused this one as a non-member and has not been connected
  * since. */
 bool blx__peers_refused_by(const struct blx__peers *peers, uint64_t id);

@@ -41,6 +41,7 @@ struct peer {
 	bool leaving;
 	bool is_certified;             /* by a CA, on its latest connection, */
 	struct blx__pin certified_key; /* for this key */
+	bool has_stopped;              /* a dial has found nobody since the last connection */
 	bool refuses;                  /* it refuses this member as a non-member */
 	/* its instance is not durable here yet, so its frames are not read */
 	bool unproven;
