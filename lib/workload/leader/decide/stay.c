@@ -26,6 +26,20 @@ static bool is_waiting(const struct blx__scene *scene, const struct blx__scene_s
 		       blx__scene_node_is_lost(scene, blx__scene_last_node_of(scene, service)));
 }
 
+/* Returns whether a fence agent stands in for the operator's confirmation. A host that is back
+ * may have an old record of a sharded service, so only a lapse keeps it from starting that. */
+static bool is_powered_off(const struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	const struct blx__scene_node *node = scene->has_agents && service->awaits_host &&
+							     !service->is_suspended &&
+							     !blx__stay_is_untraced(service)
+						     ? blx__scene_last_node_of(scene, service)
+						     : NULL;
+
+	return node != NULL && node->power.is_off && !node->maintenance &&
+	       (!scene->share.is_sharded || blx__scene_has_lapsed(service, node));
+}
+
 static void explain(struct blx__hand *hand, bool waits)
 {
 	struct blx__service *record = hand->service;
@@ -65,14 +79,15 @@ bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 	/* Nobody could end the maintenance of a node whose record was deleted. */
 	bool in_maintenance =
 		is_owned ? node != NULL && node->maintenance : service->node_maintenance;
-	bool is_off = is_owned && service->waiver == BLX_WAIVER_HOST_OFF;
+	bool is_cut = is_powered_off(scene, service);
+	bool is_off = is_owned && (is_cut || service->waiver == BLX_WAIVER_HOST_OFF);
 	bool lacks_waiver = is_owned && service->waiver == BLX_WAIVER_NONE && service->awaits_host;
-	bool waits = is_waiting(scene, service);
+	bool waits = !is_cut && is_waiting(scene, service);
 	struct blx__hand hand;
 
-	if (!scene->has_waivers ||
-		(!is_off && !lacks_waiver && in_maintenance == service->node_maintenance &&
-			waits == (service->reason == BLX_REASON_NODE_SILENT))) {
+	if (!scene->has_waivers || (!is_cut && !is_off && !lacks_waiver &&
+					   in_maintenance == service->node_maintenance &&
+					   waits == (service->reason == BLX_REASON_NODE_SILENT))) {
 		return false;
 	}
 	if (!blx__hand_begin(&hand, scene, service->name)) {
@@ -82,6 +97,10 @@ bool blx__plan_stay(struct blx__scene *scene, const struct blx__scene_service *s
 		blx__hand_rely_on_view(&hand, service->owner);
 	}
 	hand.service->node_maintenance = in_maintenance;
+	if (is_cut) {
+		blx__hand_rely_on(&hand, blx__scene_last_node_of(scene, service)->name);
+		hand.service->waiver = BLX_WAIVER_HOST_OFF;
+	}
 	if (blx__stay_is_untraced(service)) {
 		hand.service->waiver = BLX_WAIVER_UNTRACED;
 	} else if (is_off) {

@@ -69,6 +69,35 @@ static bool tell_health(const struct pair *pair, int before, const struct blx__h
 		pair->name, health_text(now->health), health_text(before), heard);
 }
 
+/* A test that passes again and again is no news. */
+static bool tell_fencing(
+	const struct pair *pair, const struct blx__fencing *before, const struct blx__fencing *now)
+{
+	if (now->order == BLX__FENCE_ORDER_OFF && now->claimed && !before->claimed) {
+		return tell(pair, "node %s is silent: %s runs its fence agent to power it off",
+			pair->name, now->by);
+	}
+	if (now->state == before->state &&
+		(now->state == BLX__FENCING_READY || is(before->detail, now->detail))) {
+		return false;
+	}
+	switch (now->state) {
+	case BLX__FENCING_UNTESTED:
+		return before->state == BLX__FENCING_OFF &&
+		       tell(pair, "node %s no longer counts as powered off", pair->name);
+	case BLX__FENCING_READY:
+		return tell(pair, "the fence agent of node %s has passed its test on %s",
+			pair->name, now->by);
+	case BLX__FENCING_OFF:
+		return tell(pair, "node %s is off, as its fence agent has confirmed", pair->name);
+	default:
+		return tell(pair, "the fence agent of node %s %s: %s", pair->name,
+			now->state == BLX__FENCING_OFF_FAILED ? "has not powered it off"
+							      : "is not used",
+			now->detail);
+	}
+}
+
 static bool tell_node(
 	const struct pair *pair, const struct blx__host *before, const struct blx__host *now)
 {
@@ -94,7 +123,7 @@ static bool tell_node(
 				      : "node %s accepts services again",
 			pair->name);
 	}
-	return false;
+	return tell_fencing(pair, &before->fencing, &now->fencing);
 }
 
 /* ---- services ------------------------------------------------------------------- */

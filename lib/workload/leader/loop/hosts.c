@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "workload/host/decide/lease_fault.h"
 #include "store/machine/region/region.h"
+#include "store/record/cluster/fence_agent.h"
 #include "store/record/table/names.h"
 
 #include <stdio.h>
@@ -199,18 +200,20 @@ static bool take_report(
 }
 
 /* Returns whether the record is that of this member's node and the node is not evicted. The
- * host of a previous member with the same name may still run the services of the record. */
-static bool is_to_be_kept(struct blx__group *group, const char *name, uint64_t id)
+ * host of a previous member with the same name may still run the services of the record. A host
+ * that is being powered off may only report that it is halted. */
+static bool is_to_be_kept(struct blx__group *group, const struct body *body)
 {
 	BLX__CLEANUP_FREE struct blx__host *info = blx__malloc(sizeof *info);
 	uint64_t revision;
-	bool ok = info != NULL && blx__hosts_record(group, name, info, &revision);
+	bool ok = info != NULL && blx__hosts_record(group, body->name, info, &revision);
 
 	if (ok) {
 		blx__free(info->extra);
 	}
-	return ok && !info->evicted && (uint64_t)info->member == id &&
-	       blx__group_member_id(group, name) == id;
+	return ok && !info->evicted && (uint64_t)info->member == body->id &&
+	       blx__group_member_id(group, body->name) == body->id &&
+	       (body->halted_in != 0 || !blx__fencing_bars_lease(&info->fencing));
 }
 
 void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
@@ -236,7 +239,7 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 	if (body.halted_in == 0 && refuse_unless_primary(hosts, request)) {
 		return;
 	}
-	known = is_to_be_kept(group, name, body.id);
+	known = is_to_be_kept(group, &body);
 	/* unknown hosts must not use up the list */
 	host = known ? host_of(hosts, name, true) : NULL;
 	if (host != NULL && take_report(hosts, host, &body)) {
@@ -247,7 +250,7 @@ void blx__hosts_hear(struct blx__hosts *hosts, struct blx__request *request)
 		host->settled > blx__raft_applied(blx__group_raft(group))) {
 		blx__log(BLX__LOG_DEBUG, "hosts", "%s: refused to renew the host lease of %s: %s",
 			blx__group_own_name(group), name,
-			!known             ? "it is not a node, or was declared dead"
+			!known             ? "it is not a node, was declared dead or is fenced"
 			: host == NULL     ? "there are too many hosts"
 			: host->taking > 0 ? "a service is being taken from it"
 					   : "a service may still be taken from it");
@@ -266,6 +269,7 @@ void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 {
 	struct blx__response response = {
 		.revision = blx__machine_revision(blx__group_machine(hosts->group))};
+	struct body body;
 
 	if (!blx__group_is_leader(hosts->group)) {
 		blx__request_fail(request, BLX_ENOTLEADER,
@@ -273,7 +277,14 @@ void blx__hosts_answer(struct blx__hosts *hosts, struct blx__request *request)
 			blx__group_own_name(hosts->group));
 		return;
 	}
-	if (!refuse_unless_primary(hosts, request)) {
+	if (refuse_unless_primary(hosts, request)) {
+		return;
+	}
+	/* Only now does the replica have each order that preceded the request. */
+	if (body_decode(request, &body) && is_to_be_kept(hosts->group, &body)) {
 		blx__request_finish(request, &response);
+	} else {
+		blx__request_fail(request, BLX_EBUSY,
+			"renew a host lease: the node was declared dead, or is being powered off");
 	}
 }

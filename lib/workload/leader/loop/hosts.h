@@ -16,6 +16,8 @@
  *   - A renewal is refused while a transaction takes something from the host, until
  *     that transaction is known to be applied or never to be. Otherwise the host
  *     would have a lease with an outdated state.
+ *   - A renewal is refused while a fence agent may cut the power, and until the host has said
+ *     that it is back (record/cluster/fence_agent.h).
  *   - The answer names the revision that the host's own replica must have reached.
  *   - Only a primary answers renewals. The hosts of any other cluster send the same request to
  *     report that they are halted. A report counts only in the generation of

@@ -138,11 +138,19 @@ void blx__reconcile_silence(
 }
 
 /* Counts up to the start of the run, which saves reading the clock for each node and service. An
- * age that is too low only makes the leader wait longer. */
+ * age that is too low only makes the leader wait longer.
+ *
+ * No lease of a host that is off counts any more. But an earlier leader may have let it return. */
 static int64_t kept_ago_ns(const char *name, void *data)
 {
 	struct blx__reconcile *reconcile = data;
+	const struct blx__scene_node *node = reconcile->is_current && reconcile->scene.has_agents
+						     ? blx__scene_node_of(&reconcile->scene, name)
+						     : NULL;
 
+	if (node != NULL && node->power.is_off) {
+		return INT64_MAX;
+	}
 	return silence_at(reconcile, reconcile->looked_ns,
 		reconcile->ops->kept_ns(name, reconcile->data), name, true);
 }
@@ -218,6 +226,11 @@ static struct blx__node_heard heard_of(
 
 	if (heard_ns < reconcile->since_ns && heard.age_ns < recorded_ns) {
 		heard.age_ns = recorded_ns;
+	}
+	if (reconcile->scene.has_agents && node->power.is_off &&
+		heard.age_ns >= node->lease_ms * (int64_t)BLX__NS_PER_MS / 2 &&
+		heard.age_ns < reconcile->scene.limits.failed_ns) {
+		heard.age_ns = reconcile->scene.limits.failed_ns;
 	}
 	if (heard.lease_fault != NULL && heard.age_ns >= reconcile->scene.limits.degraded_ns) {
 		heard.lease_fault = BLX__LEASE_NOT_HEARD;
@@ -313,6 +326,23 @@ static void submit_moves(struct blx__reconcile *reconcile, const struct blx__mov
 	}
 }
 
+static void look_at_power(struct blx__reconcile *reconcile)
+{
+	struct blx__power_view view = reconcile->ops->members(reconcile->data);
+	struct blx__moves *moves = blx__calloc(1, sizeof *moves);
+
+	if (view.members != NULL && moves != NULL) {
+		int64_t next_ns = blx__plan_power(&reconcile->scene, &view, moves);
+
+		reconcile->power_ns =
+			next_ns != INT64_MAX ? reconcile->looked_ns + (uint64_t)next_ns : 0;
+		submit_moves(reconcile, moves);
+		blx__moves_finish(moves);
+	}
+	blx__free(moves);
+	blx__free((void *)view.members);
+}
+
 static void look_at_services(struct blx__reconcile *reconcile)
 {
 	struct blx__moves *moves = blx__calloc(1, sizeof *moves);
@@ -355,12 +385,19 @@ static void look(
 	}
 	scene->mono_ns = (int64_t)reconcile->ops->mono_ns(reconcile->data);
 	scene->share.is_remote = reconcile->term == BLX__RECONCILE_REMOTE;
+	reconcile->power_ns = 0;
+	reconcile->is_current = reconcile->is_current ||
+				(!scene->share.is_remote && reconcile->ops->is_current != NULL &&
+					reconcile->ops->is_current(reconcile->data));
 	if ((scene->share.is_remote && !scene->share.is_sharded) ||
 		blx__scene_look(scene, blx__image_tree(image), blx__image_meta(image)->revision,
 			reconcile->ops->wall_ns(reconcile->data), kept_ago_ns, reconcile) != 0) {
 		return;
 	}
 	look_at_services(reconcile);
+	if (reconcile->is_current && scene->has_agents) {
+		look_at_power(reconcile);
+	}
 	if (!scene->share.is_remote) {
 		look_at_nodes(reconcile, passed_ns);
 	}
@@ -376,7 +413,11 @@ void blx__reconcile_tick(struct blx__reconcile *reconcile, uint64_t term)
 		reconcile->term = term;
 		reconcile->since_ns = now;
 		reconcile->is_prepared = false;
+		reconcile->is_current = false;
 		reconcile->looked_ns = now;
+	}
+	if (reconcile->power_ns != 0 && now >= reconcile->power_ns) {
+		reconcile->stirred = true;
 	}
 	passed_ns = now - reconcile->looked_ns;
 	/* Do not decide again while transactions are under way. */

@@ -12,6 +12,7 @@
 #ifndef BLX_HOST_RECONCILE_H
 #define BLX_HOST_RECONCILE_H
 
+#include "workload/leader/decide/power.h"
 #include "workload/leader/decide/scene/scene.h"
 #include "store/kv/txn.h"
 #include "store/machine/image.h"
@@ -47,6 +48,12 @@ struct blx__reconcile_ops {
 	struct blx__scene_share (*share)(void *data);
 	/* Like submit, for a move of a sharded service. */
 	bool (*route)(const struct blx__txn *txn, void *data);
+	/* Returns whether this leader has applied all that earlier ones have committed. NULL: no
+	 * fence agent is used. */
+	bool (*is_current)(void *data);
+	/* Returns the members for decide/power.h, in a list that the caller frees with blx__free().
+	 * The list is NULL if out of memory. */
+	struct blx__power_view (*members)(void *data);
 };
 
 /* Maximum number of transactions under way for nodes. The next run continues. */
@@ -60,6 +67,8 @@ struct blx__reconcile {
 	uint64_t looked_ns;
 	uint64_t pause_ns;  /* from then to the next run, without a change; 0: the default */
 	bool is_prepared;   /* the scene has read most records, in this term */
+	bool is_current;    /* as the function of that name has said in this term */
+	uint64_t power_ns;  /* when a host may have to be powered off; 0: none */
 	bool stirred;       /* a relevant change was applied since the last run */
 	unsigned under_way; /* number of transactions */
 	size_t next_node;   /* index of the node whose health is checked next */

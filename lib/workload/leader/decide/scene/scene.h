@@ -116,6 +116,19 @@ struct blx__scene_service {
 	size_t last_hint;
 };
 
+/* The fence agent of a node (decide/power.h). */
+struct blx__scene_power {
+	uint64_t digest; /* of the agent and its options; 0: it has none */
+	uint8_t state;   /* these as in struct blx__fencing */
+	uint8_t order;
+	bool is_claimed;
+	bool is_off;
+	bool lacks_units; /* so it runs no agents of others */
+	int64_t term;
+	int64_t at;
+	int64_t noticed_ns; /* by mono_ns, with this record; 0: not yet */
+};
+
 struct blx__scene_node {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
@@ -139,6 +152,7 @@ struct blx__scene_node {
 	int64_t fenced_stop;
 	uint64_t seen_ns; /* since when this leader knows this record; 0: not noted yet */
 	struct blx__health_facts facts;
+	struct blx__scene_power power;
 };
 
 struct blx__scene_migration {
@@ -327,6 +341,7 @@ struct blx__scene {
 	struct blx__scene_gates gates;
 	int64_t margin_ns;
 	bool has_fences;  /* some node has a lease_epoch */
+	bool has_agents;  /* some node has a fence agent */
 	bool has_taken;   /* some node is taken */
 	bool has_leavers; /* some node is draining or gone */
 	bool recovered;   /* a host of the cluster before the recovery may still run any service */

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/leader/decide/scene/scene_entries.h"
 
+#include "core/base/crc32c.h"
 #include "core/base/mem.h"
+#include "store/record/table/dict.h"
 #include "workload/leader/decide/health.h"
 #include "store/kv/path.h"
 #include "store/record/deployment/copy.h"
@@ -182,7 +184,30 @@ static bool is_unusual(const void *entry)
 {
 	const struct blx__scene_node *node = entry;
 
-	return node->lease_epoch != 0 || node->draining || node->gone;
+	return node->lease_epoch != 0 || node->draining || node->gone || node->power.digest != 0;
+}
+
+static struct blx__scene_power power_of(const struct blx__host *record)
+{
+	const struct blx__fencing *fencing = &record->fencing;
+	struct blx__scene_power power = {.lacks_units = record->drivers_only != 0};
+
+	if (record->fence_agent[0] != '\0' && record->member != 0) {
+		power.digest =
+			(uint64_t)blx__crc32c(0, record->fence_agent, strlen(record->fence_agent))
+				<< 33 |
+			(uint64_t)blx__crc32c(
+				0, record->fence_options, blx__dict_len(record->fence_options))
+				<< 1 |
+			1;
+		power.state = (uint8_t)fencing->state;
+		power.order = (uint8_t)fencing->order;
+		power.is_claimed = fencing->claimed != 0;
+		power.is_off = fencing->state == BLX__FENCING_OFF;
+		power.term = fencing->term;
+		power.at = fencing->at;
+	}
+	return power;
 }
 
 static int take_node(const struct blx__item *item, void *entry)
@@ -209,6 +234,7 @@ static int take_node(const struct blx__item *item, void *entry)
 	node->drain_deadline = record->drain_deadline;
 	node->lease_epoch = record->lease_epoch;
 	node->fenced_stop = record->fenced_stop;
+	node->power = power_of(record);
 	blx__free(record->extra);
 	return 0;
 }

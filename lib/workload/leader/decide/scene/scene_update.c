@@ -20,6 +20,7 @@ static void forget(struct blx__scene *scene)
 	scene->backlog = 0;
 	scene->gates.is_known = false;
 	scene->has_fences = false;
+	scene->has_agents = false;
 	scene->has_leavers = false;
 	if (!scene->has_taken && scene->rolls[BLX__SCENE_NODES].counted == 0) {
 		return; /* a pass over 10,000 nodes takes half a millisecond */
@@ -30,6 +31,7 @@ static void forget(struct blx__scene *scene)
 
 		node->taken = false;
 		scene->has_fences = scene->has_fences || node->lease_epoch != 0;
+		scene->has_agents = scene->has_agents || node->power.digest != 0;
 		scene->has_leavers = scene->has_leavers || node->draining || node->gone;
 	}
 }
@@ -88,6 +90,8 @@ int blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree, uint
 	scene->drain_parallel = (size_t)blx__setting_of(tree, BLX__SETTING_DRAIN_PARALLEL);
 	rv = take_changes(scene, tree, BLX__MARK_ALL);
 	forget(scene);
+	scene->has_agents = scene->has_agents &&
+			    blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FENCE_AGENTS;
 	if (rv == 0) {
 		blx__queue_refresh(scene);
 	}
