@@ -35,6 +35,7 @@ static void migration_tick(struct blx__module *module)
 {
 	blx__overseer_tick(&migration_of(module)->overseer);
 	blx__steward_tick(&migration_of(module)->steward);
+	blx__fencer_poll(&migration_of(module)->fencer);
 }
 
 /* Runs several times for each write, so it makes no call that has nothing to do. */
@@ -47,6 +48,9 @@ static void migration_poll(struct blx__module *module)
 	}
 	if (migration->steward.units != NULL) {
 		blx__steward_poll(&migration->steward);
+	}
+	if (migration->steward.nodes_due) {
+		blx__fencer_poll(&migration->fencer);
 	}
 	if (migration->overseer.is_registering) {
 		blx__overseer_register(&migration->overseer);
@@ -136,6 +140,7 @@ static void migration_free(struct blx__module *module)
 	struct blx__migration_module *migration = migration_of(module);
 
 	blx__overseer_finish(&migration->overseer);
+	blx__fencer_finish(&migration->fencer);
 	blx__steward_finish(&migration->steward);
 	blx__chronicle_finish(&migration->chronicle);
 	blx__free(migration);
@@ -184,6 +189,7 @@ struct blx__migration_module *blx__migration_add(struct blx__node *node)
 	blx__hosts_init(&migration->hosts, group);
 	blx__steward_init(&migration->steward, group);
 	blx__overseer_init(&migration->overseer, group, &migration->hosts, &migration->steward);
+	blx__fencer_init(&migration->fencer, &migration->steward);
 	blx__chronicle_init(&migration->chronicle, group);
 	blx__steward_begin(&migration->steward);
 	blx__chronicle_begin(&migration->chronicle);

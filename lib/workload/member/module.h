@@ -8,6 +8,7 @@
 
 #include "cluster/member/module.h"
 #include "workload/member/chronicle.h"
+#include "workload/member/fencer.h"
 #include "workload/leader/loop/hosts.h"
 #include "workload/member/overseer.h"
 #include "workload/host/run/steward.h"
@@ -17,6 +18,7 @@ struct blx__migration_module {
 	struct blx__hosts hosts;
 	struct blx__steward steward;
 	struct blx__overseer overseer;
+	struct blx__fencer fencer;
 	struct blx__chronicle chronicle;
 };
 

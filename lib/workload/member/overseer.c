@@ -219,6 +219,40 @@ static bool op_route(const struct blx__txn *txn, void *data)
 	return blx__own_write(overseer->group, txn, &opts) == 0;
 }
 
+/* ---- fence agents ---------------------------------------------------------------- */
+
+static bool op_is_current(void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__raft *raft = blx__group_raft(overseer->group);
+
+	return blx__group_leads(overseer->group) &&
+	       blx__raft_applied(raft) >= blx__raft_committed(raft);
+}
+
+static struct blx__power_view op_members(void *data)
+{
+	struct blx__overseer *overseer = data;
+	struct blx__group *group = overseer->group;
+	const struct blx__members *members = blx__group_members(group);
+	struct blx__power_member *list = blx__calloc(members->count, sizeof *list);
+	uint64_t now = blx__group_now_ns(group);
+
+	for (unsigned i = 0; list != NULL && i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+
+		list[i] = (struct blx__power_member){.name = member->name,
+			.is_voter = member->role == BLX__VOTER,
+			.is_reached = blx__group_reaches(group, member->id),
+			.has_stopped =
+				blx__peers_has_stopped(blx__group_info(group)->peers, member->id),
+			.heard_ago_ns =
+				(int64_t)(now - blx__group_heard_ns(group, member->id, now))};
+	}
+	return (struct blx__power_view){
+		.term = (int64_t)blx__group_term(group), .members = list, .count = members->count};
+}
+
 static const struct blx__reconcile_ops ops = {
 	.mono_ns = op_mono_ns,
 	.wall_ns = op_wall_ns,
@@ -230,6 +264,8 @@ static const struct blx__reconcile_ops ops = {
 	.submit = op_submit,
 	.share = op_share,
 	.route = op_route,
+	.is_current = op_is_current,
+	.members = op_members,
 };
 
 /* ---- a change of the leader ------------------------------------------------------ */
@@ -344,6 +380,12 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	}
 	if (zone) {
 		memcpy(record->zone, host->zone, sizeof record->zone);
+	}
+	if (member) { /* after a recovery or a promotion, the agent may be that of another host */
+		memset(record->fence_agent, 0, sizeof record->fence_agent);
+		memset(record->fence_options, 0, sizeof record->fence_options);
+		memset(record->fence_secret, 0, sizeof record->fence_secret);
+		memset(&record->fencing, 0, sizeof record->fencing);
 	}
 	record->lease = host->lease;
 	record->member = host->member;

@@ -146,6 +146,7 @@ static bool on_change(void *data, uint64_t revision, const struct blx__machine_c
 			steward->agent_due = true;
 			steward->leader_due = true;
 			steward->lease_due = true;
+			steward->nodes_due = steward->nodes_due || strcmp(dirs[i], ":nodes") == 0;
 			steward->changes++;
 			return false;
 		}
@@ -174,6 +175,7 @@ static void on_replaced(void *data, uint64_t revision, const struct blx__tree *t
 	steward->agent_due = true;
 	steward->leader_due = true;
 	steward->lease_due = true;
+	steward->nodes_due = true;
 	steward->shifts++;
 }
 

@@ -64,6 +64,7 @@ struct blx__steward {
 	bool leader_due;
 	bool lease_due;       /* the setting and the record must be read again */
 	uint64_t election_ns; /* the election timeout when they were last read */
+	bool nodes_due;       /* for member/fencer.h */
 	/* Of the catalog, as in struct blx__agent_shards. */
 	uint64_t changes;
 	uint64_t shifts;
