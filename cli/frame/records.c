@@ -164,6 +164,12 @@ static const char *remark_of(const struct ctx *ctx, const json_t *record)
 	if (status_count(record, "unreachable_ports") > 0) {
 		return ctx_fill(ctx, record, "not published: {unreachable_ports:list}");
 	}
+	if (status_is(json_object_get(record, "fencing"), "state", "Off")) {
+		return "powered off by its fence agent";
+	}
+	if (status_is(json_object_get(record, "fencing"), "order", "Off")) {
+		return "being powered off";
+	}
 	if (status_flag(record, "shutting_down")) {
 		return "shutting down";
 	}

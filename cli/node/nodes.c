@@ -45,8 +45,8 @@ VERB(node_label, VERB_CONNECTED)
 static void take_field(const struct ctx *ctx, json_t *changes, const char *word)
 {
 	enum { CPU, MEMORY, CAPABILITIES };
-	static const char *const fields[] = {
-		"cpu", "memory", "capabilities", "taints", "zone", NULL};
+	static const char *const fields[] = {"cpu", "memory", "capabilities", "taints", "zone",
+		"fence_agent", "fence_secret", "fence_options", NULL};
 	const char *equals = strchr(word, '=');
 	json_t *value = json_null();
 	char name[BLX_NAME_SIZE];
@@ -60,6 +60,9 @@ static void take_field(const struct ctx *ctx, json_t *changes, const char *word)
 			i == CPU ? BLX_QUANTITY_MILLICPUS : BLX_QUANTITY_MIB, 0, INT32_MAX);
 
 		value = KEEP(ctx, json_integer((json_int_t)amount));
+	} else if (strcmp(name, "fence_options") == 0 && equals[1] != '{') {
+		value = equals[1] != '\0' ? arg_pairs(ctx, name, equals + 1)
+					  : KEEP(ctx, json_object());
 	} else if (i > CAPABILITIES || equals[1] != '\0') {
 		value = arg_field(ctx, fields[i], BLX_RECORD_HOST, fields[i], equals + 1);
 	}

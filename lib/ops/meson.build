@@ -16,6 +16,7 @@ ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/pa
 ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
   'doctor/findings_data.c', 'doctor/findings_list.c',
   'doctor/findings_host.c', 'doctor/findings_locked.c', 'doctor/findings_modules.c',
+  'doctor/findings_fence_agent.c',
   'doctor/findings_pending.c', 'doctor/findings_stay.c', 'doctor/findings_storage.c',
   'doctor/findings_colocation.c', 'doctor/findings_site.c', 'doctor/host_lacks.c',
   'doctor/findings_ports.c', 'doctor/findings_unfenceable.c', 'doctor/findings_late_writes.c',
@@ -52,7 +53,7 @@ ops_sources += files('apply/apply.c', 'apply/definition.c', 'apply/desired.c', '
   'apply/run_names.c', 'apply/run_ports.c', 'apply/shape.c', 'apply/slips.c', 'apply/slips_words.c',
   'apply/stored.c', 'apply/syntax.c',
   'apply/syntax_format.c', 'apply/names.c', 'apply/syntax_json.c')
-ops_sources += files('apply/effects.c', 'apply/files.c', 'apply/on.c', 'apply/plan_files.c', 'apply/readiness.c',
+ops_sources += files('apply/effects.c', 'apply/files.c', 'apply/nodes.c', 'apply/on.c', 'apply/plan_files.c', 'apply/readiness.c',
   'apply/misplaced.c', 'apply/run_act.c', 'apply/wait.c')
 if dep_yaml.found()
   ops_sources += files('apply/syntax_yaml.c', 'apply/yaml_write.c')

@@ -26,6 +26,14 @@ static bool is_reported(const char *field)
 	       strcmp(field, "capabilities") == 0;
 }
 
+static bool is_of_fence_agent(const char *field, const json_t *value)
+{
+	return strcmp(field, "fence_options") == 0
+		       ? json_is_object(value)
+		       : json_is_string(value) && (strcmp(field, "fence_agent") == 0 ||
+							  strcmp(field, "fence_secret") == 0);
+}
+
 static int check_fields(json_t *fields, blx_error *error)
 {
 	const char *field;
@@ -37,7 +45,7 @@ static int check_fields(json_t *fields, blx_error *error)
 	}
 	json_object_foreach(fields, field, value)
 	{
-		if (!is_reported(field) &&
+		if (!is_reported(field) && !is_of_fence_agent(field, value) &&
 			!(strcmp(field, "taints") == 0 && json_is_array(value)) &&
 			!(strcmp(field, "labels") == 0 && json_is_object(value)) &&
 			!(strcmp(field, "copy_data") == 0 && json_is_boolean(value)) &&
@@ -45,7 +53,8 @@ static int check_fields(json_t *fields, blx_error *error)
 			return blx__error_set(error, BLX_EINVAL,
 				"change a node: \"%.64s\" is unknown or has the wrong type; the "
 				"keys are "
-				"cpu, memory, capabilities, taints, labels, copy_data and zone",
+				"cpu, memory, capabilities, taints, labels, copy_data, zone, "
+				"fence_agent, fence_options and fence_secret",
 				field);
 		}
 	}
@@ -123,6 +132,28 @@ static void keep_changed(json_t *node, const json_t *fields)
 
 /* ---- in the store ---- */
 
+/* Only a field that is set by its name refuses an invalid value. The leader tests the agent again.
+ */
+static int change_fence_agent(blx_record *record, json_t *fields, blx_error *error)
+{
+	const char *field;
+	json_t *value;
+	int rv = 0;
+
+	json_object_foreach(fields, field, value)
+	{
+		if (rv == 0 && is_of_fence_agent(field, value)) {
+			char *text = blx__json_text_dump(value, JSON_COMPACT | JSON_ENCODE_ANY);
+
+			rv = text != NULL ? blx_record_set_json(record, field, text, error)
+					  : blx__error_set(error, BLX_ENOMEM, "change the node");
+			rv = rv != 0 ? rv : blx_record_set_json(record, "fencing", "{}", error);
+			free(text);
+		}
+	}
+	return rv;
+}
+
 static int change_record(blx_record *record, json_t *fields, blx_error *error)
 {
 	char *before = NULL;
@@ -134,6 +165,7 @@ static int change_record(blx_record *record, json_t *fields, blx_error *error)
 		keep_changed(node, fields);
 		after = blx__json_text_dump(node, JSON_COMPACT);
 	}
+	rv = rv != 0 ? rv : change_fence_agent(record, fields, error);
 	if (rv == 0) {
 		rv = after != NULL ? blx_record_set_json(record, NULL, after, error)
 				   : blx__error_set(error, BLX_ENOMEM, "change the node");

@@ -104,8 +104,9 @@ int blx_apply_add_cluster(
 	errors = apply->desired.problems.errors;
 	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
 		rv = blx__stored_read(&stored, client, &blx__apply_sections[i], timeout_ms, error);
-		/* Older access rules name neither jobs nor files. */
-		if (rv == BLX_EPERM && (i == SECTION_JOBS || i == SECTION_FILES)) {
+		/* Older access rules name neither jobs nor files, and a team may not see nodes. */
+		if (rv == BLX_EPERM &&
+			(i == SECTION_JOBS || i == SECTION_FILES || i == SECTION_NODES)) {
 			rv = 0;
 		}
 	}

@@ -5,6 +5,7 @@
 #include "ops/apply/definition.h"
 #include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
+#include "ops/apply/nodes.h"
 #include "ops/apply/on.h"
 #include "ops/apply/shape.h"
 #include "ops/apply/slips.h"
@@ -18,6 +19,7 @@
 const struct section blx__apply_sections[SECTIONS] = {
 	[SECTION_SETTINGS] = {"settings", "setting", "/:config", -1},
 	[SECTION_FILES] = {"files", "file", "/:files", -1},
+	[SECTION_NODES] = {"nodes", "node", "/:nodes", -1},
 	[SECTION_SERVICES] = {"services", "service", "/:services", BLX_RECORD_SERVICE},
 	[SECTION_DEPLOYMENTS] = {"services", "deployment", "/:deployments", BLX_RECORD_SERVICE},
 	[SECTION_VMS] = {"vms", "vm", "/:vms", BLX_RECORD_VM},
@@ -301,6 +303,11 @@ static void entry_read(struct reading *reading, const struct section *section,
 		return;
 	}
 	if (check_unique(reading, section, key) != 0) {
+		return;
+	}
+	if (blx__section_has_nodes(section)) {
+		entry_add(reading, section, key,
+			blx__nodes_read(&reading->syntax, (const struct node *[]){key, value}));
 		return;
 	}
 	entry_add(reading, section, key,

@@ -5,6 +5,7 @@
 #include "ops/apply/copies.h"
 #include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
+#include "ops/apply/nodes.h"
 #include "ops/apply/shape.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
@@ -184,14 +185,14 @@ static int dump_add_one(struct desired *desired, const struct stored *stored,
 
 void blx__dump_add(struct desired *desired, const struct stored *stored)
 {
-	int rv = 0;
+	int rv = blx__nodes_dump(desired, stored);
 
 	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
 		const char *name;
 		json_t *one;
 
-		if ((i == SECTION_JOBS || i == SECTION_FILES) &&
-			json_object_size(stored->values[i]) == 0) {
+		if (i == SECTION_NODES || ((i == SECTION_JOBS || i == SECTION_FILES) &&
+						  json_object_size(stored->values[i]) == 0)) {
 			continue;
 		}
 		rv = blx__desired_section(desired, &blx__apply_sections[i]) == NULL;

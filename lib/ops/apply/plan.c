@@ -5,6 +5,7 @@
 #include "ops/apply/copies.h"
 #include "ops/apply/files.h"
 #include "ops/apply/jobs.h"
+#include "ops/apply/nodes.h"
 #include "ops/apply/plan_files.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
@@ -91,6 +92,9 @@ static int step_add(const struct plan *plan, blx_txn *txn, struct step *step, js
 
 	if (blx__section_has_files(step->section)) {
 		return blx__plan_add_file(plan, txn, step, ret_change, error);
+	}
+	if (blx__section_has_nodes(step->section)) {
+		return blx__plan_add_node(plan, txn, step, ret_change, error);
 	}
 	return step->section->record < 0 ? setting_add(txn, step, stored, ret_change, error)
 					 : record_add(plan, txn, step, stored, ret_change, error);

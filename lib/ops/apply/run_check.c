@@ -68,6 +68,9 @@ static int pass_load_node(struct pass *pass, const char *name)
 	blx_value *value = NULL;
 	int rv = 0;
 
+	if (json_object_get(pass->run->stored.values[SECTION_NODES], name) != NULL) {
+		return 0; /* it is loaded with its section */
+	}
 	(void)snprintf(path, sizeof path, "/:nodes/%s", name);
 	opts.timeout_ms = pass->run->opts.timeout_ms;
 	opts.consistency = BLX_READ_LINEARIZABLE;
@@ -120,8 +123,9 @@ static int pass_load(struct pass *pass)
 	}
 	json_decref(status);
 	for (size_t i = 0; rv == 0 && i < SECTIONS; i++) {
-		if (i == SECTION_FILES ? run->desired->entries[i] != NULL
-				       : i == SECTION_SETTINGS || has_records) {
+		if (i == SECTION_FILES || i == SECTION_NODES
+				? run->desired->entries[i] != NULL
+				: i == SECTION_SETTINGS || has_records) {
 			rv = pass_load_section(pass, i);
 		}
 	}

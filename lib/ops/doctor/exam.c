@@ -218,6 +218,12 @@ static const struct {
 	[VM_LOCAL] = {"vm-disks",
 		"While that node is up, move it by \"blixard vm migrate NAME --copy-disks\", or "
 		"stop it and run \"blixard vm copy-disks NAME\"."},
+	[FENCE_AGENT] = {"fence-agent",
+		"Check the agent's options and plug, and that the other nodes have the agent, its "
+		"line in their lists and the key for secrets. \"blixard node set NODE "
+		"fence_agent=PATH\" tests it again."},
+	[POWERED_OFF] = {"powered-off",
+		"Find out why it was silent, and switch it on. It rejoins by itself."},
 	[UNFENCEABLE] = {"unfenceable",
 		"Change the unit or the command as the finding says, on every node. The service "
 		"keeps running meanwhile. If copies may run side by side, define it with --shared. "

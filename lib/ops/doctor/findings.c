@@ -19,6 +19,7 @@
 #include "ops/doctor/findings_serving.h"
 #include "ops/doctor/findings_site.h"
 #include "ops/doctor/findings_data.h"
+#include "ops/doctor/findings_fence_agent.h"
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_storage.h"
 #include "ops/doctor/findings_unfenceable.h"
@@ -643,6 +644,7 @@ static void check_services(struct exam *exam)
 		check_summaries(exam, blx__findings_check_data);
 		check_each(exam, "vms", blx__findings_check_storage);
 		check_each(exam, "nodes", blx__findings_check_maintenance);
+		check_each(exam, "nodes", blx__findings_check_fence_agent);
 	}
 	check_each(exam, "services", blx__findings_check_units);
 	blx__findings_check_unfenceable(exam);

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ops/doctor/findings_fence_agent.h"
+
+#include "ops/doctor/survey.h"
+
+void blx__findings_check_fence_agent(struct exam *exam, const char *name, const json_t *node)
+{
+	const json_t *fencing = json_object_get(node, "fencing");
+	const char *detail = blx__field_string(fencing, "detail");
+
+	if (blx__field_string(node, "fence_agent")[0] == '\0' ||
+		blx__field_is(fencing, "state", "Ready")) {
+		return;
+	}
+	if (blx__field_is(fencing, "state", "Off")) {
+		blx__exam_add(exam, WARNING, POWERED_OFF,
+			"the node %s was silent, and its fence agent has powered it off at %s",
+			name, blx__field_string(fencing, "at"));
+	} else if (blx__field_is(fencing, "state", "Refuted")) {
+		blx__exam_add(exam, CRITICAL, FENCE_AGENT,
+			"%s ran on after its fence agent had confirmed a power-off: its services "
+			"may "
+			"have run twice, and another host may be off",
+			name);
+	} else if (blx__field_is(fencing, "state", "OffFailed")) {
+		blx__exam_add(exam, WARNING, FENCE_AGENT,
+			"the fence agent of %s has not powered it off: %s", name, detail);
+	} else {
+		blx__exam_add(exam, WARNING, FENCE_AGENT, "the fence agent of %s is not used: %s",
+			name, detail[0] != '\0' ? detail : "no other node has tested it yet");
+	}
+}
