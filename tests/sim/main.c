@@ -50,6 +50,7 @@ struct wanted {
 	bool restores;
 	bool upkeep;
 	bool stay;
+	bool fence_agents;
 	bool colocation;
 	bool upgrade;
 	bool calendar;
@@ -142,6 +143,7 @@ static void adjust(struct sim_plan *plan, void *data)
 		sim_plan_far(plan);
 	}
 	plan->stay = wanted->stay;
+	plan->has_fence_agents = wanted->fence_agents;
 	plan->colocation = wanted->colocation;
 	plan->members = wanted->members != 0 ? wanted->members : plan->members;
 	plan->clients = wanted->clients != 0 ? wanted->clients : plan->clients;
@@ -557,6 +559,7 @@ static const char usage[] =
 	"  --copies         with --services: the operators roll out versions of a deployment\n"
 	"  --colocation     with --services: most of them are placed and moved as one\n"
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
+	"  --fence-agents   with --services or --site: nodes have agents that fail or are late\n"
 	"  --checks         with --services: services hang, and have checks and a start order\n"
 	"  --site           --services with all of the last four, floating addresses, secrets,\n"
 	"                   services that return to their nodes, services with data or parts,\n"
@@ -589,6 +592,7 @@ static const char usage[] =
 	"                   no-waiver drop-waiver self-waiver early-return\n"
 	"                   stale-note no-condition no-maintenance no-stay\n"
 	"                   (with --services --stay)\n"
+	"                   fenced-lease failed-fence (with --fence-agents)\n"
 	"                   no-restart no-move hasty-arrival no-order\n"
 	"                   (with --services --checks)\n"
 	"                   no-limit no-sweep\n"
@@ -634,6 +638,7 @@ enum option_id {
 	OPT_RESTORES,
 	OPT_UPKEEP,
 	OPT_STAY,
+	OPT_FENCE_AGENTS,
 	OPT_COLOCATION,
 	OPT_UPGRADE,
 	OPT_SERVICES,
@@ -671,6 +676,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"rules", no_argument, NULL, OPT_RULES}, {"grow", no_argument, NULL, OPT_GROW},
 	{"restores", no_argument, NULL, OPT_RESTORES}, {"upkeep", no_argument, NULL, OPT_UPKEEP},
 	{"colocation", no_argument, NULL, OPT_COLOCATION}, {"stay", no_argument, NULL, OPT_STAY},
+	{"fence-agents", no_argument, NULL, OPT_FENCE_AGENTS},
 	{"autopilot", no_argument, NULL, OPT_AUTOPILOT},
 	{"upgrade", no_argument, NULL, OPT_UPGRADE}, {"services", no_argument, NULL, OPT_SERVICES},
 	{"copies", no_argument, NULL, OPT_COPIES}, {"vms", no_argument, NULL, OPT_VMS},
@@ -794,6 +800,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->colocation;
 	case OPT_STAY:
 		return &wanted->stay;
+	case OPT_FENCE_AGENTS:
+		return &wanted->fence_agents;
 	case OPT_UPKEEP:
 		return &wanted->upkeep;
 	case OPT_AUTOPILOT:

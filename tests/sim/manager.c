@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "manager.h"
 
+#include "fence_agents.h"
+#include "store/record/cluster/fence_agent.h"
 #include "address.h"
 #include "core/base/assert.h"
 #include "core/base/error.h"
@@ -234,10 +236,15 @@ static void on_timeout(struct sim_event *event)
 static void on_call(struct blx__units *units, struct blx__unit_call *call)
 {
 	struct sim_manager *manager = manager_of(units);
-	int number = manager->copies->kind->number(call->unit);
+	bool is_agent = strcmp(call->unit, BLX__FENCE_UNIT) == 0;
+	int number = is_agent ? 0 : manager->copies->kind->number(call->unit);
 	struct sim_message *message = message_create(manager, call, (unsigned)number);
 
 	PRE(number >= 0);
+	if (is_agent) {
+		sim_fence_agent_run(message);
+		return;
+	}
 	message->stop_ns = call->setup != NULL ? call->setup->stop_timeout_ms * SIM_MS : SIM_S;
 	message->exclusive = call->setup == NULL || call->setup->exclusive;
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;

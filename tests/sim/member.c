@@ -63,6 +63,7 @@ void sim_member_finish(struct sim_member *member)
 {
 	sim_event_cancel(member->env.world, &member->restart);
 	sim_event_cancel(member->env.world, &member->late);
+	sim_event_cancel(member->env.world, &member->cut);
 	if (member->image != NULL) {
 		sim_inode_unref(member->image);
 	}

@@ -57,6 +57,7 @@ struct sim_member {
 	enum sim_end start_end;
 	struct sim_inode *image; /* owned; of its data directory (restorer.h); may be NULL */
 	struct sim_event restart;
+	struct sim_event cut;  /* of the power, by fence_agents.c */
 	struct sim_event late; /* it was to stop, and has not yet */
 };
 

@@ -114,16 +114,17 @@ struct sim_plan {
 	unsigned read_part;   /* per mille */
 	unsigned leader_bias; /* per mille of faults that meet the leader */
 
-	bool keys_shown; /* members have keys, and know each other by them */
-	bool grow;       /* from one voter to more and back, again and again */
-	bool autopilot;  /* it is on */
-	bool restores;   /* disks go back, and members are rebuilt */
-	bool upgrade;    /* members are upgraded to a later version */
-	bool rules;      /* access rules bind some clients */
-	bool colocation; /* colocator.h */
-	bool stay;       /* stayer.h */
-	bool leases;     /* members answer consistent reads by the leader's lease */
-	bool lean;       /* members keep almost no applied commands in memory */
+	bool keys_shown;       /* members have keys, and know each other by them */
+	bool grow;             /* from one voter to more and back, again and again */
+	bool autopilot;        /* it is on */
+	bool restores;         /* disks go back, and members are rebuilt */
+	bool upgrade;          /* members are upgraded to a later version */
+	bool rules;            /* access rules bind some clients */
+	bool colocation;       /* colocator.h */
+	bool stay;             /* stayer.h */
+	bool has_fence_agents; /* fence_agents.h */
+	bool leases;           /* members answer consistent reads by the leader's lease */
+	bool lean;             /* members keep almost no applied commands in memory */
 
 	bool upkeep; /* upkeep.h, with the parts that the next five choose */
 	bool is_rolling;

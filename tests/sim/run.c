@@ -24,6 +24,7 @@
 #include "restorer.h"
 #include "rivals.h"
 #include "starters.h"
+#include "fence_agents.h"
 #include "stayer.h"
 #include "strangers.h"
 #include "tenants.h"
@@ -68,6 +69,7 @@ struct run {
 	struct sim_operators operators;
 	struct sim_vm_operators vm_operators;
 	struct sim_stayer stayer;
+	struct sim_fence_agents fence_agents;
 	struct sim_rivals rivals;
 	struct sim_upkeep *upkeep; /* owned; may be NULL */
 	uint64_t snapshots;
@@ -107,6 +109,7 @@ static void on_change(const struct blx__change *change, void *data)
 	sim_strangers_see(&run->strangers, change);
 	sim_operators_see(&run->operators, change);
 	sim_stayer_see(&run->stayer, change);
+	sim_fence_agents_see(&run->fence_agents, change);
 	sim_datasets_see(&run->datasets, change);
 	sim_availability_see(&run->availability, change);
 	sim_upgrader_see(&run->upgrader, change);
@@ -211,6 +214,7 @@ static void run_quiet(struct run *run)
 			sim_admin_remove_version_blocker(&run->admin);
 		}
 		if (!sim_drills_done(&run->drills, why, sizeof why) ||
+			!sim_fence_agents_done(&run->fence_agents, why, sizeof why) ||
 			!sim_stayer_done(&run->stayer, why, sizeof why) ||
 			!sim_data_operator_done(&run->data_operator, why, sizeof why) ||
 			!sim_operators_done(&run->operators, why, sizeof why) ||
@@ -503,6 +507,7 @@ static struct blx__image *run_one(
 	sim_operators_init(&run->operators, &run->guests);
 	sim_vm_operators_init(&run->vm_operators, &run->guests);
 	sim_stayer_init(&run->stayer, &run->guests);
+	sim_fence_agents_init(&run->fence_agents, &run->guests);
 	sim_drills_init(&run->drills, &run->guests, &run->availability);
 	sim_data_operator_init(&run->data_operator, &run->guests, &run->datasets);
 	if (plan->near > 0) {

@@ -252,7 +252,10 @@ static void judge(struct sim_cluster *cluster, const struct blx__service *before
 {
 	/* Only its own report shows that the host knows all that came before. */
 	bool is_reported = before->seen != after->seen || before->waiver != after->waiver;
-	bool is_confirmed = before->waiver != after->waiver && after->waiver == BLX_WAIVER_HOST_OFF;
+	/* By an operator. After a fence agent, the leader takes the service in the same step. */
+	bool is_confirmed = before->waiver != after->waiver &&
+			    after->waiver == BLX_WAIVER_HOST_OFF &&
+			    strcmp(before->owner, after->owner) == 0;
 
 	if (blx__service_is_suspended(before) && before->owner[0] != '\0') {
 		judge_maintenance(cluster->world, before, after, number);
