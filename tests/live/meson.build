@@ -97,6 +97,9 @@ endif
 test('live-stay', find_program('stay.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 240)
+test('live-fence_agents', find_program('fence_agents.sh'),
+  env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
+  depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 300)
 foreach name : ['data_check', 'data_copy']
   test('live-' + name, find_program(name + '.sh'), suite: 'live', timeout: 240,
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(),
