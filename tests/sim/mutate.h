@@ -111,8 +111,8 @@ enum sim_mutation {
 	SIM_MUTATE_HASTY_VERSION, /* a copy that runs counts as ready */
 	SIM_MUTATE_NO_MAINTENANCE, /* the cluster manages a service during its maintenance */
 	SIM_MUTATE_NO_STAY,        /* a member without a lease stops a unit that stays */
-	SIM_MUTATE_FENCED_LEASE,    /* a host gets a lease while its fence agent runs */
-	SIM_MUTATE_FAILED_FENCE,    /* a fence agent that has failed counts as a power-off */
+	SIM_MUTATE_FENCED_LEASE,   /* a host gets a lease while its fence agent runs */
+	SIM_MUTATE_FAILED_FENCE,   /* a fence agent that has failed counts as a power-off */
 	SIM_MUTATE_IDLE_LEASE,     /* a host renews a lease that it cannot use */
 	SIM_MUTATE_HEARD_HOST,     /* a host that is heard keeps its services without a lease */
 	SIM_MUTATE_ANY_CARRIER,    /* a host ignores that the link of an address is dead */
