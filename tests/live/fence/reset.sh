@@ -96,6 +96,19 @@ lets_go() {
 	until_true 30 svc_runs 3 db n1
 }
 
+guard_ends() {
+	echo "-- so does a host whose guard ends under a valid lease, as at a shutdown"
+	runs_on 1
+	guard=$(host_in 1 systemctl show -P MainPID blixard-guard.service)
+	fault_pause_init 1
+	host_in 1 sh -c "kill -KILL $guard"
+	soon 20 has_no_note 1 || fail "n1 still has its note: $(cat "$dir"/h1/run/blixard/notes/*/cause)"
+	expect 32 "" host_in 1 mountpoint -q /run/shared
+	fault_resume_init 1
+	host_back 1
+	until_true 30 svc_runs 3 db 'n1|n2'
+}
+
 stuck_stop() {
 	echo "-- with a valid lease, a stop that cannot let go is not reported, and resets nothing"
 	runs_on 1

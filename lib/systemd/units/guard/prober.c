@@ -7,6 +7,7 @@
 #include "core/os/text_file.h"
 #include "systemd/units/guard/cgroup.h"
 #include "systemd/units/guard/proof.h"
+#include "systemd/units/guard/reset.h"
 #include "systemd/units/hold.h"
 
 #include <poll.h>
@@ -20,7 +21,7 @@
 #define POLL_MIN_MS 20
 #define POLL_MAX_MS 1000
 
-/* After the lease, systemd has this long from the unit's death to take the parts down. */
+/* After the lease or the guard, systemd has this long from the unit's death to lower the parts. */
 #define SYSTEMD_TURN_NS ((uint64_t)(300 * BLX__NS_PER_MS))
 
 struct prober {
@@ -38,6 +39,13 @@ static bool lease_has_ended(const struct prober *prober)
 
 	return blx__hold_until(prober->run_dir) <= blx__hold_now_ns() &&
 	       !blx__hold_has(prober->run_dir, "", prober->proof.unit, &epoch);
+}
+
+/* The end of the guard begins the countdown under a valid lease too, as at each shutdown. */
+static bool reset_impends(const struct prober *prober)
+{
+	return blx__reset_state_get(prober->run_dir) == BLX__RESET_ENDED &&
+	       blx__note_has(&prober->proof.dir, BLX__NOTE_RESET);
 }
 
 /* Returns false if the note is gone. Under the lock, no start can come between the lease that this
@@ -93,7 +101,7 @@ static bool prober_seek(struct prober *prober, int closed_fd)
 {
 	uint64_t now_ns = blx__hold_boot_ns();
 	bool takes_down = prober->dead_ns != 0 && now_ns - prober->dead_ns >= SYSTEMD_TURN_NS &&
-			  lease_has_ended(prober);
+			  (lease_has_ended(prober) || reset_impends(prober));
 	bool is_dead = false;
 
 	if (blx__note_read(&prober->proof.dir, &prober->note) &&
