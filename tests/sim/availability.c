@@ -8,7 +8,7 @@
 #include "mutate.h"
 #include "sim/world/memory.h"
 #include "store/record/cluster/failover_times.h"
-#include "store/record/deployment/deployment.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/service/health_check.h"
 #include "store/record/cluster/health_limits.h"
 #include "store/record/service/definition.h"
@@ -214,7 +214,10 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 	claim.verdict = blx__service_verdict(service, claim.node, 0, cause);
 	sim_truth_judge(judge, &claim);
 	if (member == judge->conditions.leader) {
-		sim_recovery_judge(judge, &claim);
+		(blx__service_is_vip(service) ? sim_vip_judge : sim_recovery_judge)(judge, &claim);
+		if (blx__service_is_copy(service) && !blx__service_is_vip(service)) {
+			sim_vip_note_copy(judge, &claim);
+		}
 		sim_harm_judge_report(judge, &claim);
 	}
 	judge->times = times;
@@ -255,6 +258,8 @@ static void on_poll(struct sim_event *event)
 		return;
 	}
 	times_read(&judge->times, judge->conditions.leader);
+	judge->vip.ready = 0;
+	judge->vip.answering = 0;
 	replica_judge(judge, judge->conditions.leader);
 	sim_truth_judge_lists(judge);
 	sim_recovery_judge_copies(judge);
@@ -296,6 +301,9 @@ static void see_service(
 		memcpy(judge->addresses[unit], both[1].address, sizeof judge->addresses[unit]);
 	} else if (sim_unit_number(name) >= 0) {
 		judge->gaps[sim_unit_number(name)].since_ns = 0;
+	}
+	if (blx__service_is_copy(&both[0]) && !blx__service_is_vip(&both[0])) {
+		sim_vip_see_copy(judge, &both[0], &both[1]);
 	}
 	sim_harm_see_service(judge, name, &both[0], &both[1]);
 }

@@ -8,6 +8,7 @@
  *	availability_truth.c      what a member reports is what clients get
  *	availability_recovery.c   a service answers again, also while its fault lasts
  *	availability_harm.c       no instance that answers is taken away without a reason
+ *	availability_vip.c        the address of the deployment follows a ready copy
  *
  * It judges every run of one cluster with plain services or copies.
  */
@@ -87,6 +88,14 @@ struct sim_times {
 	uint64_t margin_ns;
 };
 
+/* Of availability_vip.c. */
+struct sim_vip {
+	unsigned ready;     /* a bit for each host with a ready copy, by the leader at this poll */
+	unsigned answering; /* those of them whose copy does answer */
+	uint64_t ready_ns[SIM_HOSTS_MAX]; /* since when the host has had one; 0: it has none */
+	uint64_t misplaced_ns;            /* since when another host should have the address */
+};
+
 struct sim_availability {
 	struct sim_cluster *cluster; /* borrowed; NULL: this run is not judged */
 	struct sim_conditions conditions;
@@ -101,6 +110,7 @@ struct sim_availability {
 	uint64_t calm_ns; /* from when on no unit fails by chance; 0: not known yet */
 	struct sim_gap gaps[SIM_UNITS];
 	struct sim_gap copies_gap;
+	struct sim_vip vip;
 	/* Of availability_harm.c. */
 	uint64_t leaving_ns[SIM_HOSTS_MAX];   /* until when the node had to give up its services */
 	uint64_t unrenewed_ns[SIM_HOSTS_MAX]; /* when its lease last had a reason to lapse */
@@ -151,6 +161,9 @@ const char *sim_cause_name(enum sim_cause cause);
 bool sim_host_suits(
 	const struct sim_availability *judge, const struct sim_member *host, unsigned unit);
 
+/* The same, and it takes work, and nothing is wrong with it. */
+bool sim_host_fits(const struct sim_availability *judge, struct sim_member *host, unsigned unit);
+
 /* The rows of the same names. A clock may be a tenth too slow, which sim_is_late() allows for. */
 uint64_t sim_check_ns(const struct blx__service *service);
 uint64_t sim_failover_ns(const struct sim_times *times, const struct blx__service *service);
@@ -161,6 +174,18 @@ bool sim_is_late(const struct sim_availability *judge, uint64_t since_ns, uint64
 void sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim);
 void sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim);
 void sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim);
+
+/* For the leader's records: of a copy, and of the address of the deployment. */
+void sim_vip_note_copy(struct sim_availability *judge, const struct sim_claim *claim);
+void sim_vip_judge(struct sim_availability *judge, const struct sim_claim *claim);
+void sim_recovery_judge_vip(
+	struct sim_availability *judge, const struct sim_claim *claim, bool answers, bool could);
+/* For any change of a copy. */
+void sim_vip_see_copy(struct sim_availability *judge, const struct blx__service *before,
+	const struct blx__service *after);
+/* Returns whether the copies or the operator give the address a reason to leave the host. */
+bool sim_vip_may_leave(const struct sim_availability *judge, const struct sim_member *host,
+	const struct blx__service *after);
 
 /* Call at each poll, after the records. */
 void sim_truth_judge_lists(struct sim_availability *judge);

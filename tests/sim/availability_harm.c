@@ -13,7 +13,7 @@
 #include "workload/member/module.h"
 #include "workload/host/decide/agent.h"
 #include "store/record/deployment/copy.h"
-#include "store/record/deployment/deployment.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/service/health_check.h"
 
 #include <ctype.h>
@@ -197,7 +197,9 @@ static void judge_taking(struct sim_availability *judge, const struct sim_member
 			       before->failures >= before->failures_max;
 
 	judge->counters[SIM_COUNT_TAKINGS]++;
-	if (is_by_operator(judge, after) || fails_too_often || before->colocation[0] != '\0' ||
+	if ((blx__service_is_vip(before) ? sim_vip_may_leave(judge, host, after)
+					 : is_by_operator(judge, after)) ||
+		fails_too_often || before->colocation[0] != '\0' ||
 		is_recent(judge, instance->unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS) ||
 		!is_undisturbed(judge, host->number)) {
 		return;

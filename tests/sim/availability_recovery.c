@@ -41,21 +41,23 @@ static bool takes_work(const struct sim_availability *judge, const struct sim_me
 	       !node.evicted && !node.maintenance;
 }
 
+bool sim_host_fits(const struct sim_availability *judge, struct sim_member *host, unsigned unit)
+{
+	uint64_t unfit_ns = judge->instances[host->number][unit].unfit_ns;
+	/* A carrier that has just returned may flap. */
+	bool is_doubted = judge->addresses[unit][0] != '\0' && unfit_ns != 0 &&
+			  !sim_is_late(judge, unfit_ns, SIM_CARRIER_NS);
+
+	return !is_doubted && sim_host_suits(judge, host, unit) &&
+	       sim_cause_of(judge, host, unit) == SIM_CAUSE_EXIT && takes_work(judge, host);
+}
+
 static unsigned count_fitting(const struct sim_availability *judge, unsigned unit)
 {
-	struct sim_cluster *cluster = judge->cluster;
 	unsigned count = 0;
 
-	for (unsigned i = 0; i < cluster->count; i++) {
-		struct sim_member *host = &cluster->members[i];
-		uint64_t unfit_ns = judge->instances[i][unit].unfit_ns;
-		/* A carrier that has just returned may flap. */
-		bool is_doubted = judge->addresses[unit][0] != '\0' && unfit_ns != 0 &&
-				  !sim_is_late(judge, unfit_ns, SIM_CARRIER_NS);
-
-		count += !is_doubted && sim_host_suits(judge, host, unit) &&
-			 sim_cause_of(judge, host, unit) == SIM_CAUSE_EXIT &&
-			 takes_work(judge, host);
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		count += sim_host_fits(judge, &judge->cluster->members[i], unit);
 	}
 	return count;
 }
@@ -276,6 +278,23 @@ void sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *
 }
 
 /* ---- copies --------------------------------------------------------------------- */
+
+void sim_recovery_judge_vip(
+	struct sim_availability *judge, const struct sim_claim *claim, bool answers, bool could)
+{
+	struct sim_gap *gap = &judge->gaps[claim->unit];
+
+	if (answers) {
+		gap_close(judge, gap);
+	} else if (judge->calm_ns == 0 || !could || claim->service->wanted != BLX_SERVICE_RUNNING ||
+		   blx__service_is_suspended(claim->service)) {
+		gap->since_ns = 0;
+	} else {
+		gap_open(judge, gap);
+		gap_note(judge, gap, claim);
+		gap_judge(judge, gap, claim->name, claim->service, claim->cause);
+	}
+}
 
 /* The deployer judges rollouts, so this is about a version that is complete. */
 static void judge_deployment(struct sim_availability *judge, const struct blx__deployment *record)

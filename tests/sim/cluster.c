@@ -46,8 +46,10 @@ bool sim_cluster_create(
 	sim_checks_init(&cluster->checks, world);
 	sim_checks_init(&cluster->far_checks, world);
 	sim_copies_init(&cluster->copies, world);
-	if (plan->site) {
-		cluster->copies.count = plan->has_data ? SIM_UNITS : SIM_DATA_UNITS;
+	if (plan->has_vip) {
+		cluster->copies.count = SIM_UNITS;
+	} else if (plan->site) {
+		cluster->copies.count = plan->has_data ? SIM_DATA_END : SIM_DATA_UNITS;
 	} else if (cluster->vms != NULL) {
 		cluster->copies.kind = &sim_vm_units;
 		cluster->copies.count = cluster->vms->count;

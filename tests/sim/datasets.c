@@ -20,7 +20,7 @@ const char *sim_data_counter_name(unsigned i)
 
 struct sim_dataset *sim_dataset_of(const struct sim_copies *copies, unsigned unit)
 {
-	return copies->datasets != NULL && unit >= SIM_DATA_UNITS
+	return copies->datasets != NULL && unit >= SIM_DATA_UNITS && unit < SIM_DATA_END
 		       ? &copies->datasets->list[unit - SIM_DATA_UNITS]
 		       : NULL;
 }

@@ -18,7 +18,7 @@
 #include "nemesis.h"
 #include "store/watch/history.h"
 
-#define SIM_DATASETS (SIM_UNITS - SIM_DATA_UNITS)
+#define SIM_DATASETS (SIM_DATA_END - SIM_DATA_UNITS)
 
 enum sim_data_counter {
 	SIM_DATA_WRITES,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "deployer.h"
 
+#include "address.h"
 #include "core/base/mem.h"
 #include "meddler.h"
 #include "operators.h"
@@ -10,6 +11,7 @@
 #include "store/record/deployment/deployment.h"
 #include "store/record/service/ready.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +25,9 @@
 #define BAD_MARK       2
 
 #define HEALTHY_FOR_MS 100
+
+#define ADDRESS        "10.0.0.70/24"
+#define OTHER_ADDRESS  "10.0.0.71/24"
 
 static const char key[] = BLX__DEPLOYMENTS_DIR "\0" SIM_DEPLOYMENT;
 #define KEY_LEN (sizeof key - 1)
@@ -77,6 +82,10 @@ static void add_template(
 		(void)json_object_set_new(fields, "check",
 			json_pack("{s:[s], s:i, s:i, s:i, s:i}", "command", "/bin/probe", "every",
 				400, "fall", 2, "grace", 1000, "restart_after", 500));
+	}
+	if (plan->has_vip) {
+		(void)json_object_set_new(
+			fields, "address", json_string(number == 2 ? OTHER_ADDRESS : ADDRESS));
 	}
 	if (plan->site && mark == 0) {
 		(void)json_object_set_new(
@@ -318,7 +327,8 @@ void sim_deployer_see(struct sim_deployer *deployer, const struct blx__change *c
 
 	if (blx__item_begins(item, key, KEY_LEN)) {
 		see_record(deployer, item);
-	} else if (blx__item_begins(item, copies, sizeof copies - 1)) {
+	} else if (blx__item_begins(item, copies, sizeof copies - 1) &&
+		   isdigit(blx__item_key(item)[sizeof copies - 1])) {
 		(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - at),
 			(const char *)blx__item_key(item) + at);
 		see_copy(deployer, name, change->new_item);
@@ -344,6 +354,24 @@ static bool runs_everywhere(
 	return true;
 }
 
+static bool has_address(const struct sim_member *leader, unsigned first, char *ret_why, size_t size)
+{
+	bool is_due = false;
+
+	for (unsigned i = 0; leader->cluster->plan->has_vip && i < leader->cluster->count; i++) {
+		const struct sim_member *host = &leader->cluster->members[i];
+
+		if (host->manager.list[first + GOOD_UNIT].has_process &&
+			strcmp(sim_address_of(&host->manager.list[SIM_VIP_UNIT]), ADDRESS) == 0) {
+			return true;
+		}
+		is_due = is_due || (sim_host_can_run(host, leader, first) &&
+					   sim_host_can_run(host, leader, SIM_VIP_UNIT));
+	}
+	(void)snprintf(ret_why, size, "no host with a copy has the address of the deployment");
+	return !is_due;
+}
+
 bool sim_deployer_done(
 	struct sim_deployer *deployer, const struct sim_member *leader, char *ret_why, size_t size)
 {
@@ -362,5 +390,6 @@ bool sim_deployer_done(
 				   : "the good version is not complete",
 		record.detail);
 	blx__deployment_finish(&record);
-	return is_reverted && runs_everywhere(leader, deployer->first_unit, ret_why, size);
+	return is_reverted && runs_everywhere(leader, deployer->first_unit, ret_why, size) &&
+	       has_address(leader, deployer->first_unit, ret_why, size);
 }

@@ -153,14 +153,14 @@ static unsigned aim_at_data(struct sim_drills *drills, unsigned unit)
 	const struct sim_copies *copies = &drills->user.guest.cluster->copies;
 	struct blx__rng *rng = &drills->user.guest.rng;
 
-	for (unsigned i = SIM_DATA_UNITS; i < SIM_UNITS; i++) {
+	for (unsigned i = SIM_DATA_UNITS; i < SIM_DATA_END; i++) {
 		if (drills->outage.fault == SIM_FAULT_ISOLATE &&
 			blx__data_risks_late_writes(sim_dataset_of(copies, i)->kind) &&
 			sim_chance(rng, 800)) {
 			return i;
 		}
 	}
-	return sim_chance(rng, 400) ? (unsigned)sim_between(rng, SIM_DATA_UNITS, SIM_UNITS - 1)
+	return sim_chance(rng, 400) ? (unsigned)sim_between(rng, SIM_DATA_UNITS, SIM_DATA_END - 1)
 				    : unit;
 }
 

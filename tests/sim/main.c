@@ -58,6 +58,7 @@ struct wanted {
 	bool copies;
 	bool checks;
 	bool site;
+	bool address;
 	bool no_data;
 	bool vms;
 	bool groups;
@@ -108,6 +109,7 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
 		plan->faults &= ~(unsigned)(SIM_FAULT_WIPE | SIM_FAULT_GHOST);
 	}
+	plan->has_vip = wanted->address || (wanted->site && plan->seed % 4 == 3);
 	if (wanted->copies) {
 		/* Nothing stops a copy on a host without a member, or a unit that is no copy. */
 		plan->copies = true;
@@ -564,6 +566,8 @@ static const char usage[] =
 	"  --site           --services with all of the last four, floating addresses, secrets,\n"
 	"                   services that return to their nodes, services with data or parts,\n"
 	"                   and drills with lasting faults\n"
+	"  --address        with --site or --copies: the deployment has a floating address, as in\n"
+	"                   a fourth of the runs with --site\n"
 	"  --no-data        with --site: no service has data or parts\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
@@ -598,7 +602,7 @@ static const char usage[] =
 	"                   no-limit no-sweep\n"
 	"                   lasting-address no-renewal no-origin no-share plain-secret\n"
 	"                   hasty-version idle-lease heard-host any-carrier no-kept-list\n"
-	"                   empty-data old-data no-commit no-reset sent-data\n"
+	"                   sticky-address empty-data old-data no-commit no-reset sent-data\n"
 	"                   (with --site)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
@@ -647,6 +651,7 @@ enum option_id {
 	OPT_CHECKS,
 	OPT_SITE,
 	OPT_NO_DATA,
+	OPT_ADDRESS,
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
@@ -685,7 +690,7 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"mutate", required_argument, NULL, OPT_MUTATE},
 	{"calendar", no_argument, NULL, OPT_CALENDAR}, {"checks", no_argument, NULL, OPT_CHECKS},
 	{"site", no_argument, NULL, OPT_SITE}, {"found-by", required_argument, NULL, OPT_FOUND_BY},
-	{"no-data", no_argument, NULL, OPT_NO_DATA},
+	{"no-data", no_argument, NULL, OPT_NO_DATA}, {"address", no_argument, NULL, OPT_ADDRESS},
 	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
 	{"update", no_argument, NULL, OPT_UPDATE}, {NULL, 0, NULL, 0}};
@@ -822,6 +827,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->no_data;
 	case OPT_SITE:
 		return &wanted->site;
+	case OPT_ADDRESS:
+		return &wanted->address;
 	case OPT_VMS:
 		return &wanted->vms;
 	case OPT_FAR:
@@ -889,6 +896,9 @@ static const char *conflict_of(const struct wanted *wanted)
 	if (parts + wanted->site > (unsigned)(wanted->services && !wanted->regions)) {
 		return "--copies, --calendar, --checks and --site need --services and one cluster, "
 		       "and exclude each other";
+	}
+	if (wanted->address && (wanted->upgrade || !(wanted->site || wanted->copies))) {
+		return "--address needs --site or --copies, without --upgrade";
 	}
 	if ((wanted->checks || wanted->site) && (wanted->upgrade || wanted->vms)) {
 		return "--checks and --site go with neither --upgrade nor --vms";

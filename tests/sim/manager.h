@@ -32,13 +32,15 @@
 #include <stdint.h>
 
 /* Of these units, only runs with --site have more than the plain ones: for jobs, for copies, for
- * drills and for data. */
-#define SIM_UNITS       16
+ * drills, for data and for the address of the deployment. */
+#define SIM_UNITS       18
 #define SIM_PLAIN_UNITS 6
 #define SIM_JOB_UNITS   SIM_PLAIN_UNITS
 #define SIM_COPY_UNITS  8
 #define SIM_DRILL_UNITS 12
 #define SIM_DATA_UNITS  14
+#define SIM_DATA_END    16
+#define SIM_VIP_UNIT    17
 /* From that one on, the plain units run on one host each when the world begins, and no record is
  * theirs. */
 #define SIM_LEFT           4

@@ -3,6 +3,7 @@
 #include "mutate.h"
 
 #include "workload/leader/decide/copies/copies.h"
+#include "workload/leader/decide/place/vip.h"
 
 bool __real_blx__copies_can_spare(
 	const struct blx__copies *copies, const struct blx__copy *copy, size_t minimum);
@@ -43,4 +44,14 @@ bool __wrap_blx__service_is_ready(const struct blx__service *service)
 	return __real_blx__service_is_ready(service) ||
 	       (sim_mutations.which == SIM_MUTATE_HASTY_VERSION && service->copy_of[0] != '\0' &&
 		       service->state == BLX_SERVICE_RUNNING && !service->withdrawn);
+}
+
+__typeof__(blx__vip_why_leave) __real_blx__vip_why_leave, __wrap_blx__vip_why_leave;
+
+const char *__wrap_blx__vip_why_leave(
+	struct blx__scene *scene, const struct blx__scene_service *vip)
+{
+	return sim_mutations.which != SIM_MUTATE_STICKY_ADDRESS
+		       ? __real_blx__vip_why_leave(scene, vip)
+		       : NULL;
 }

@@ -88,6 +88,7 @@ struct sim_plan {
 	bool copies;        /* these operators change a deployment instead: deployer.h */
 	bool checks;        /* their services have checks, which hung processes fail */
 	bool site;          /* they do all of these three, and also what they do without them */
+	bool has_vip;       /* the deployment has a floating address */
 	bool has_data;      /* two more services of a site have data or parts: datasets.h */
 	unsigned vms;       /* that other operators have run there */
 	bool crowd;         /* these VMs all start at once */

@@ -12,12 +12,17 @@
 
 typedef unsigned long long ull;
 
+#define VIP_UNIT "blixard-vip-app.service"
+
 int sim_unit_number(const char *unit)
 {
 	long number =
 		unit[0] == 'u' && isdigit((unsigned char)unit[1]) ? strtol(unit + 1, NULL, 10) : -1;
 
-	return number < SIM_UNITS ? (int)number : -1;
+	if (strcmp(unit, VIP_UNIT) == 0) {
+		return SIM_VIP_UNIT;
+	}
+	return number < SIM_VIP_UNIT ? (int)number : -1;
 }
 
 /* ---- copies --------------------------------------------------------------------- */
@@ -529,7 +534,11 @@ static void init(struct sim_unit *unit)
 
 static void name(unsigned number, char ret_unit[SIM_UNIT_NAME_SIZE])
 {
-	(void)snprintf(ret_unit, SIM_UNIT_NAME_SIZE, "u%u.service", number);
+	if (number == SIM_VIP_UNIT) {
+		memcpy(ret_unit, VIP_UNIT, sizeof VIP_UNIT);
+	} else {
+		(void)snprintf(ret_unit, SIM_UNIT_NAME_SIZE, "u%u.service", number);
+	}
 }
 
 void sim_copies_init(struct sim_copies *copies, struct sim_world *world)
