@@ -109,7 +109,9 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 		plan->chaos_ns *= wanted->chaos_ns != 0 ? 1 : 3;
 		plan->faults &= ~(unsigned)(SIM_FAULT_WIPE | SIM_FAULT_GHOST);
 	}
-	plan->has_vip = wanted->address || (wanted->site && plan->seed % 4 == 3);
+	/* These divisors and that of the failover time are coprime, so each combination occurs. */
+	plan->has_vip = wanted->address || (wanted->site && plan->seed % 3 == 2);
+	plan->has_fence_agents = wanted->fence_agents || (wanted->site && plan->seed % 5 == 4);
 	if (wanted->copies) {
 		/* Nothing stops a copy on a host without a member, or a unit that is no copy. */
 		plan->copies = true;
@@ -145,7 +147,6 @@ static void adjust(struct sim_plan *plan, void *data)
 		sim_plan_far(plan);
 	}
 	plan->stay = wanted->stay;
-	plan->has_fence_agents = wanted->fence_agents;
 	plan->colocation = wanted->colocation;
 	plan->members = wanted->members != 0 ? wanted->members : plan->members;
 	plan->clients = wanted->clients != 0 ? wanted->clients : plan->clients;
@@ -561,13 +562,14 @@ static const char usage[] =
 	"  --copies         with --services: the operators roll out versions of a deployment\n"
 	"  --colocation     with --services: most of them are placed and moved as one\n"
 	"  --stay           with --services or --vms: these may stay, or be in maintenance\n"
-	"  --fence-agents   with --services or --site: nodes have agents that fail or are late\n"
+	"  --fence-agents   with --services or --site: nodes have agents that fail or are late,\n"
+	"                   as in a fifth of the runs with --site\n"
 	"  --checks         with --services: services hang, and have checks and a start order\n"
 	"  --site           --services with all of the last four, floating addresses, secrets,\n"
 	"                   services that return to their nodes, services with data or parts,\n"
 	"                   and drills with lasting faults\n"
 	"  --address        with --site or --copies: the deployment has a floating address, as in\n"
-	"                   a fourth of the runs with --site\n"
+	"                   a third of the runs with --site\n"
 	"  --no-data        with --site: no service has data or parts\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
