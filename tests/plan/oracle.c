@@ -76,11 +76,14 @@ static void check_pointers(const struct blx__scene *scene)
 int __wrap_blx__scene_look(struct blx__scene *scene, const struct blx__tree *tree,
 	uint64_t revision, int64_t time_ns, blx__kept_ago kept_ago, void *data)
 {
+	struct blx__scene *full = oracle_is_off ? NULL : twin_prepare(scene);
+	int rv;
+
 	PRE(!is_expecting);
 
-	if (!oracle_is_off) {
-		struct blx__scene *full = twin_prepare(scene);
-
+	/* This one first, because kept_ago() asks it which hosts are off. */
+	rv = __real_blx__scene_look(scene, tree, revision, time_ns, kept_ago, data);
+	if (full != NULL) {
 		is_expecting =
 			__real_blx__scene_look(full, tree, revision, time_ns, kept_ago, data) == 0;
 		INVARIANT(is_expecting);
@@ -88,7 +91,7 @@ int __wrap_blx__scene_look(struct blx__scene *scene, const struct blx__tree *tre
 		blx__queue_fill(full);
 		blx__plan_all(full, &expected);
 	}
-	return __real_blx__scene_look(scene, tree, revision, time_ns, kept_ago, data);
+	return rv;
 }
 
 void __wrap_blx__scene_finish(struct blx__scene *scene)
