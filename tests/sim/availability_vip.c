@@ -58,12 +58,14 @@ static bool has_taker(const struct sim_availability *judge, const struct sim_mem
 	return false;
 }
 
-/* This needs no calm: the leader takes the address at once, whatever its host then does. */
+/* This needs no calm: the leader takes the address at once, whatever its host then does. From a
+ * former member it does so after the fence, also if a new host has taken the name. */
 static void judge_loss(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	uint64_t since_ns;
 
-	if (claim->host == NULL || (judge->vip.ready >> claim->host->number & 1) != 0 ||
+	if (claim->host == NULL || claim->node == NULL || claim->node->gone ||
+		(judge->vip.ready >> claim->host->number & 1) != 0 ||
 		blx__service_is_suspended(claim->service) ||
 		judge->conditions.hosts[claim->host->number].is != SIM_HOST_SOUND ||
 		!has_taker(judge, claim->host)) {

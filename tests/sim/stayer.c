@@ -2,6 +2,7 @@
 #include "stayer.h"
 
 #include "availability.h"
+#include "deployer.h"
 #include "meddler.h"
 #include "operators.h"
 #include "sim/world/memory.h"
@@ -20,6 +21,10 @@ static void name_of(
 {
 	char *at;
 
+	if (unit == SIM_VIP_UNIT) {
+		(void)snprintf(ret_name, SIM_UNIT_NAME_SIZE, SIM_DEPLOYMENT ".address");
+		return;
+	}
 	copies->kind->name(unit, ret_name);
 	*strrchr(ret_name, '.') = '\0';
 	at = strchr(ret_name, '@');
