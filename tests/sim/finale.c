@@ -215,12 +215,26 @@ static bool is_removed(const struct sim_member *host, const struct sim_member *l
 	return host != NULL && blx__group_member_id(leader->node->group, host->name) == 0;
 }
 
+/* A replica that needs one snapshot after the other may cost a host its lease. The judge of harm
+ * asks for that reason. */
+static bool lacks_lease(const struct sim_member *host, const struct sim_member *leader)
+{
+	struct blx__host *info = sim_alloc(sizeof *info);
+	bool lacks = sim_record_read(leader, BLX_RECORD_HOST, host->name, info) != 0 &&
+		     info->status == BLX_HOST_FAILED;
+
+	free(info);
+	return lacks;
+}
+
 /* A removal that was requested during the faults may take effect after the finale has begun. No
- * service can move to a former member, or roll back to it. */
+ * service can move to a former member, or roll back to it or to a host without a lease. */
 static void end_if_removed(struct sim_finale *finale, const struct sim_member *leader)
 {
 	if (finale->stage != SIM_FINALE_OVER && finale->stage != SIM_FINALE_SHUTDOWN &&
-		(is_removed(finale->host, leader) || is_removed(finale->target, leader))) {
+		(is_removed(finale->host, leader) || is_removed(finale->target, leader) ||
+			(finale->stage == SIM_FINALE_ROLL_BACK &&
+				lacks_lease(finale->host, leader)))) {
 		sim_tell(leader->cluster->world, NULL, "the finale has lost a member, and ends");
 		leader->cluster->copies.failing_on[finale->unit] = 0;
 		finale->stage = SIM_FINALE_OVER;
