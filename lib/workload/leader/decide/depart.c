@@ -10,6 +10,7 @@
 #include "workload/leader/decide/deciders.h"
 #include "placement/reserve.h"
 #include "store/kv/path.h"
+#include "store/record/service/data.h"
 #include "store/record/table/fields.h"
 
 #include <string.h>
@@ -155,6 +156,53 @@ static bool is_needed(struct blx__scene *scene, const char *node)
 	return false;
 }
 
+/* Another host may get the node's name. The check of a directory would not notice that, because a
+ * replica or an accepted copy needs no stamp. Returns whether the record has changed. */
+static bool forget_copy(struct blx__service *service, const char *node)
+{
+	enum blx__data_kind kind = blx__data_kind(&service->data);
+	bool is_replica = (kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED) &&
+			  blx__data_is_current(service, node);
+	/* Before the first stamp, the last node would get the first start instead. */
+	bool is_accepted = strcmp(service->data_accepted, node) == 0 &&
+			   (service->data_stamp.id != 0 || service->seen_node[0] == '\0');
+
+	if (is_replica) {
+		blx__data_remove_node(service, node);
+	}
+	if (is_accepted) {
+		memset(service->data_accepted, 0, sizeof service->data_accepted);
+	}
+	return is_replica || is_accepted;
+}
+
+/* Returns false while a service may still count on a copy of its data on the node. */
+static bool forget_copies(struct blx__scene *scene, const char *node, struct blx__moves *moves)
+{
+	bool is_done = true;
+
+	for (size_t i = 0; i < scene->services_count; i++) {
+		const struct blx__scene_service *service = scene->services[i];
+		struct blx__hand hand;
+		bool has_changed;
+
+		if (!service->has_data) {
+			continue;
+		}
+		if (!blx__hand_begin(&hand, scene, service->name)) {
+			return false;
+		}
+		has_changed = forget_copy(hand.service, node);
+		if (has_changed && !service->moved && !blx__moves_full(moves)) {
+			blx__hand_end(&hand, moves, NULL);
+		} else {
+			blx__hand_drop(&hand);
+		}
+		is_done = is_done && !has_changed;
+	}
+	return is_done;
+}
+
 /* Another member has the node's name. Gives it the record, including the operator's settings. */
 static void hand_over(struct blx__hand *hand, const struct blx__scene_node *node)
 {
@@ -192,8 +240,8 @@ static int end_node(const struct blx__scene_node *node, struct blx__txn *txn)
 	return rv != 0 ? rv : delete_below(txn, BLX__CAPACITY_DIR, node->name);
 }
 
-static void look_at(
-	struct blx__scene *scene, const struct blx__scene_node *node, struct blx__moves *moves)
+static void look_at(struct blx__scene *scene, const struct blx__scene_node *node, bool is_free,
+	struct blx__moves *moves)
 {
 	struct blx__hand hand;
 	size_t ended;
@@ -202,7 +250,7 @@ static void look_at(
 
 	blx__hand_begin_bare(&hand, scene);
 	hand.code = end_reservations(scene, node->name, &hand.txn, &ended);
-	if (ended == 0 && is_needed(scene, node->name)) {
+	if (ended == 0 && !is_free) {
 		blx__hand_drop(&hand);
 		return;
 	}
@@ -224,8 +272,12 @@ void blx__plan_departed(struct blx__scene *scene, struct blx__moves *moves)
 
 	settle(scene, moves);
 	for (i = 0; scene->has_leavers && i < scene->nodes_count && !blx__moves_full(moves); i++) {
-		if (scene->nodes[i]->gone && !scene->share.is_remote) {
-			look_at(scene, scene->nodes[i], moves);
+		const struct blx__scene_node *node = scene->nodes[i];
+		bool is_free = node->gone && !is_needed(scene, node->name) &&
+			       forget_copies(scene, node->name, moves);
+
+		if (node->gone && !scene->share.is_remote && !blx__moves_full(moves)) {
+			look_at(scene, node, is_free, moves);
 		}
 	}
 }
