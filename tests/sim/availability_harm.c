@@ -244,13 +244,16 @@ void sim_harm_see_node(
 {
 	static struct blx__host node;
 	const struct sim_member *host = sim_host_named(judge->cluster, name);
+	bool is_read =
+		item != NULL && blx__record_decode(blx__record_of(BLX_RECORD_HOST),
+					blx__item_value(item), item->value_len, &node, NULL) == 0;
 
 	if (host != NULL) {
 		reason_set(judge, &judge->leaving_ns[host->number],
-			item == NULL ||
-				blx__record_decode(blx__record_of(BLX_RECORD_HOST),
-					blx__item_value(item), item->value_len, &node, NULL) != 0 ||
-				node.draining || node.evicted || node.gone);
+			!is_read || node.draining || node.evicted || node.gone);
+		judge->conditions.hosts[host->number].is_being_fenced =
+			is_read && node.fencing.order == BLX__FENCE_ORDER_OFF &&
+			node.fencing.claimed;
 	}
 }
 

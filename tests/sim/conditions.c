@@ -109,7 +109,8 @@ static void host_update(
 	if (is != SIM_HOST_SILENT && has_erratic_manager(&host->manager, conditions->updated_ns)) {
 		is = SIM_HOST_ERRATIC;
 	}
-	if (is == SIM_HOST_SOUND && awaits_guard(&host->manager)) {
+	/* A host that is back gets no lease until its fence agent has a result. */
+	if (is == SIM_HOST_SOUND && (awaits_guard(&host->manager) || condition->is_being_fenced)) {
 		is = SIM_HOST_ERRATIC;
 	}
 	if (is_new) {

@@ -22,6 +22,7 @@ struct sim_host_condition {
 	enum sim_condition is;
 	bool has_sound_member; /* whatever its service manager does */
 	bool was_away;         /* since the update before, if only for a restart */
+	bool is_being_fenced;  /* a node has claimed the order to power it off */
 	unsigned incarnation;
 	uint64_t since_ns; /* may be in the future, while the host reconnects */
 };
