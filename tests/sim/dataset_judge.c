@@ -238,11 +238,19 @@ static bool may_be_lost(struct sim_dataset *set)
 	return !is_found;
 }
 
+/* An operator who takes an acceptance back just after its start outdates the only copy. */
+static bool may_be_outdated(const struct sim_dataset *set)
+{
+	return sim_dataset_is_replicated(set) && set->accepted != 0 &&
+	       set->record.data_nodes_count == 0;
+}
+
 bool sim_data_may_wait(const struct sim_copies *copies, unsigned unit)
 {
 	struct sim_dataset *set = sim_dataset_of(copies, unit);
 
 	return set != NULL && sim_dataset_is_declared(set) &&
 	       set->record.reason == BLX_REASON_NO_DATA && set->record.detail[0] != '\0' &&
-	       (set->may_need_operator || is_excused(set) || may_be_lost(set));
+	       (set->may_need_operator || is_excused(set) || may_be_lost(set) ||
+		       may_be_outdated(set));
 }
