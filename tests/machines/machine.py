@@ -228,5 +228,10 @@ class Machine:
         errors = self.attempt("fallocate -l 1T /filler || :; cat /dev/zero >>/filler")[2]
         check("cat: write error: No space left" in errors, f"the disk of {self} is not full: {errors}")
 
+    def fail_spare_disk(self):
+        """Each access to /dev/vdb fails until the next power_on(). Its content stays."""
+        error = self.ask_qemu("human-monitor-command", **{"command-line": "drive_del virtio1"})
+        check(not error, f"{self}: QEMU cannot remove the disk: {error}")
+
     def free_disk(self):
         self.run("rm /filler; sync")

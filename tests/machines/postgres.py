@@ -10,7 +10,6 @@ PACKAGES = ["acl", "attr", "drbd-utils", "e2fsprogs", "nfs-kernel-server", "post
 EVENTS = ["migration", "drain", "reboot", "power_cut", "power_cut_all", "partition"]
 
 PAGE = "postgresql.md"
-FENCE = (LEASE + 2 * 5) * 5 / 4 + 1  # with the default stop timeout
 LOG = "/var/log/postgresql/postgresql-15-main.log"
 AS_POSTGRES = "setpriv --reuid postgres --regid postgres --clear-groups /usr/lib/postgresql/15/bin"
 # Before a recovery, the server would sync a thousand files one by one.
@@ -40,6 +39,11 @@ def sql(host, statement):
     return host.attempt(f"cd /; {AS_POSTGRES}/psql -XAtc '{statement}'")
 
 
+def last_start(host):
+    line = host.run(f"grep -aE 'database system (shutdown )?was (shut down|interrupted)' {LOG}").splitlines()[-1]
+    return "its stop was clean" if "was shut down" in line else "it has replayed its log"
+
+
 class Database:
     """What all kinds of data have in common. Each event gets the host of the server, and repairs what it breaks."""
     copy_option = ""
@@ -49,6 +53,8 @@ class Database:
         each(rig.hosts, lambda host: host.run(SETTINGS))
         rig.follow(PAGE, "On each host")
         self.set_up(changes)
+        stop_timeout = (rig.query("svc show postgres").get("stop_timeout") or 5000) / 1000
+        self.fence = (LEASE + 2 * stop_timeout) * 5 / 4 + 1
         owner = wait_for("a server", lambda: next(filter(has_server, rig.hosts), None), interval=2)
         wait_for("the table", lambda: sql(owner, "CREATE TABLE acknowledged (id int PRIMARY KEY)")[0] == 0, interval=2)
         self.client = Client(rig.hosts)
@@ -68,12 +74,14 @@ class Database:
             getattr(self, event)(owner)
             self.rig.settle()
             owner = self.client.wait_for_rows()
-            print(f"     {owner} writes, after a gap of {self.client.longest_gap(began):.0f} s")
+            print(f"     {owner} writes, after a gap of {self.client.longest_gap(began):.0f} s; "
+                  f"{last_start(owner)}; the event took {time.time() - began:.0f} s")
             self.judge(owner)
 
     # ---- the checks, of which none asks the cluster
 
     def judge(self, owner):
+        began = time.time()
         self.check_recovery(owner)
         self.rig.blixard("svc restart postgres --wait")
         owner = self.client.wait_for_rows()
@@ -87,7 +95,8 @@ class Database:
         check(status == 0, f"the table cannot be read: {errors}")
         lost = sorted({row.id for row in rows} - set(map(int, output.split())))
         check_data(not lost, f"{len(lost)} of {len(rows)} acknowledged rows are lost: {lost[:10]}")
-        print(f"     it restarts, pg_amcheck passes, and all {len(rows)} rows are there")
+        print(f"     it restarts ({last_start(owner)}), pg_amcheck passes, and all {len(rows)} rows are there; "
+              f"the checks took {time.time() - began:.0f} s")
 
     def check_recovery(self, owner):
         """A clean stop would write a checkpoint, and so hide a damaged log. After the death of one of its
@@ -114,7 +123,7 @@ class Database:
 
         def has_waited():
             check_data(not has_server(other), f"{other} has started a server without the current data")
-            return (time.monotonic() - began > FENCE + 10 and
+            return (time.monotonic() - began > self.fence + 10 and
                     "--accept" in self.rig.n3.attempt("blixard svc status postgres")[1])
 
         wait_for('"svc status" to say how to accept another copy', has_waited, interval=4)
@@ -133,9 +142,12 @@ class Database:
         self.rig.blixard(f"node undrain {owner}")
 
     def reboot(self, owner):
+        before = owner.console.stat().st_size
         owner.reboot()
-        self.expect_failover(owner)
         owner.wait_for_boot()
+        console = owner.console.read_bytes()[before:].decode(errors="replace")
+        check("sysrq: Resetting" not in console, f"{owner} has reset itself during its shutdown:\n{console}")
+        self.expect_failover(owner)
 
     def power_cut(self, owner):
         cut_power(owner)
@@ -247,4 +259,22 @@ class Drbd(Database):
         self.expect_waiting(owner)
         owner.power_on()
         owner.wait_for_boot()
+        self.wait_for_copies()
+
+    def quorum_loss(self, owner):
+        """The owner loses the cluster, and keeps its peer."""
+        began = time.time()
+        owner.set_link(CLUSTER, up=False)
+        self.expect_failover(owner)
+        check(not owner.resets_since(began), f"{owner} was reset, although it could release its data")
+        owner.set_link(CLUSTER, up=True)
+
+    def failed_disk(self, owner):
+        """The owner writes to its peer alone, and dies. Then it returns, with its old disk working again."""
+        owner.fail_spare_disk()
+        wait_for("DRBD to notice", lambda: "ds:Diskless/" in owner.run("cat /proc/drbd"), interval=2)
+        wait_for("the cluster to notice", lambda: owner.name not in self.rig.query("svc data postgres")["current"],
+                 interval=2)
+        self.client.wait_for_rows(owner)
+        self.power_cut(owner)
         self.wait_for_copies()

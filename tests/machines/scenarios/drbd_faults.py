@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: Apache-2.0
+"""PostgreSQL on DRBD, through the further faults of docs/data.md."""
+import postgres
+
+PACKAGES = postgres.PACKAGES
+EVENTS = ["quorum_loss", "failed_disk"]
+
+
+def run(rig, events):
+    postgres.Drbd(rig).go_through(events)
