@@ -292,7 +292,7 @@ if plain
       'no-stay': ['stops it', '1..300', '--services', '--stay'],
       'no-guard@job': ['runs on', '27..3000', '--services', '--calendar', '--faults=hang'],
       'no-minimum': ['fewer than the minimum', '1..300', '--services', '--copies'],
-      'sticky-address': ['keeps the address', '1..100', '--services', '--copies', '--address'],
+      'sticky-address': ['fits app.address', '1..100', '--site', '--no-data', '--address', '--faults=carrier', '--chaos-ms=3000', '--members=3', '--clients=1'],
       'short-fence@address': ['u17', '1..300', '--services', '--copies', '--address'],
       'no-revert': ['is not reverted', '1..30', '--services', '--copies', '--faults=none'],
       'alone': ['apart from', '1..100', '--services', '--colocation'],
