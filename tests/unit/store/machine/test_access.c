@@ -351,9 +351,10 @@ Test(access, a_fence_agent_needs_svc_at_its_node_and_its_secret, .init = begin, 
 {
 	cr_assert_eq(put(&system_, "/:config/version", "5"), 0);
 	cr_assert_eq(put(&system_, "/:nodes/n1", "{}"), 0, "%s", e.why);
-	allow("/:nodes/**", "\"read\",\"write\"");
+	allow("/:nodes/**", "\"read\",\"write\",\"node\"");
 	cr_assert_eq(put(&alice, "/:nodes/n1", AGENT "}"), BLX_EPERM);
 	cr_assert_not_null(strstr(e.why, "/:nodes/n1"), "%s", e.why);
+	cr_assert_not_null(strstr(e.why, "\"svc\""), "%s", e.why);
 	allow_by("/:acl/a", "/:nodes/n1", "\"svc\"");
 	cr_assert_eq(put(&alice, "/:nodes/n1", AGENT "}"), BLX_EPERM);
 	cr_assert_not_null(strstr(e.why, "/:secrets/pdu"), "%s", e.why);
