@@ -34,24 +34,29 @@ CIRCLES = {
               "cluster/raft/guard_vote".split()):
         "one raft_io; each file has one fault of libraft, and enters and leaves by guard.c",
     frozenset("workload/leader/decide/place/address workload/leader/decide/hand workload/leader/decide/scene/scene "
-              "workload/leader/decide/stay workload/leader/decide/uses".split()):
+              "workload/leader/decide/place/vip workload/leader/decide/stay workload/leader/decide/uses".split()):
         "one step: it takes its unit and its address and writes its use, and a use that differs begins a step; "
-        "the scene asks whether a service stays, and the steps of one that stays read the scene",
+        "the scene asks whether a service stays, and the steps of one that stays read the scene; "
+        "a step places the address of a deployment by the ready copies of the scene",
     frozenset("workload/host/decide/agent workload/host/decide/stay_host".split()):
         "one decision of a host: for any service, and for one that stays without a quorum",
     frozenset("workload/leader/decide/copies/copies workload/leader/decide/copies/rollout".split()):
         "one decider: a rollout replaces copies, and both wait for the minimum",
     frozenset("workload/leader/decide/copies/census workload/leader/decide/copies/choose "
-              "workload/leader/decide/copies/failures workload/leader/decide/copies/steps".split()):
-        "the census includes the failures of copies, and a failed copy is replaced on a chosen node",
+              "workload/leader/decide/copies/failures workload/leader/decide/copies/steps "
+              "workload/leader/decide/copies/vip_record".split()):
+        "the census includes the failures of copies, and a failed copy is replaced on a chosen node; "
+        "a copy stops after its address has left, and the record of the address is removed like a copy",
     frozenset("workload/define/deployment_define workload/define/edit workload/define/edit_diff "
               "workload/define/edit_parse workload/define/job_define workload/define/kinds "
               "workload/define/service_define workload/define/vm_define".split()):
         "the table of kinds names the hooks of each kind, and these use the steps that all kinds share",
     frozenset("ops/apply/plan ops/apply/plan_files".split()):
         "one plan: the step of a file goes with the steps of its users",
-    frozenset("ops/apply/desired ops/apply/slips ops/apply/slips_words".split()):
-        "the reader of a file warns of slips, which it finds by the names of its sections",
+    frozenset("ops/apply/desired ops/apply/nodes ops/apply/slips ops/apply/slips_words "
+              "ops/apply/stored".split()):
+        "the reader of a file reads its nodes and warns of slips, and both use its table of sections; "
+        "nodes are read from the store like the other sections",
     frozenset("cluster/wal/open cluster/wal/space cluster/wal/wal".split()):
         "one log: opening it, its space, and writing to it",
     frozenset("core/rpc/conn core/rpc/conn_hello core/rpc/conn_proof".split()):
