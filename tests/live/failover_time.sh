@@ -44,6 +44,9 @@ echo "-- a setting that is set wins, and the doctor names it"
 until_true 20 on a config set host.lease 20s
 until_true 20 time_is a host.lease "20000 set"
 diagnosed "but host.lease is set to 20 s" on a
+until_true 20 on a config set health.degraded_after 40s # no node is Failed earlier
+diagnosed "but health.degraded_after is set to 40 s, and a failover takes 40.0 s" on a
+until_true 20 on a config unset health.degraded_after
 
 echo "-- the defaults return"
 until_true 20 on a config unset failover.time

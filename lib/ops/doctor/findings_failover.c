@@ -27,7 +27,8 @@ static bool is_set(const struct exam *exam, const char *name)
 
 void blx__findings_check_failover_settings(struct exam *exam)
 {
-	static const char *const names[] = {"host.lease", "fence.margin", "health.failed_after"};
+	static const char *const names[] = {
+		"host.lease", "fence.margin", "health.failed_after", "health.degraded_after"};
 	double failover_ms = ms_of(exam, "failover.time");
 	double fence_ms = (ms_of(exam, "host.lease") + ms_of(exam, "fence_timeout")) * 5 / 4 +
 			  ms_of(exam, "fence.margin");
@@ -35,7 +36,8 @@ void blx__findings_check_failover_settings(struct exam *exam)
 	double wait_ms = fence_ms > failed_ms ? fence_ms : failed_ms;
 
 	for (size_t i = 0; failover_ms > 0 && i < sizeof names / sizeof names[0]; i++) {
-		if (is_set(exam, names[i]) && (i < 2 ? fence_ms : failed_ms) > failover_ms) {
+		if (is_set(exam, names[i]) &&
+			(i < 2 ? fence_ms : ms_of(exam, names[i])) > failover_ms) {
 			exam->about.name = names[i];
 			blx__exam_add(exam, WARNING, FAILOVER_OVERRIDDEN,
 				"failover.time is %g s, but %s is set to %g s, and a failover "
