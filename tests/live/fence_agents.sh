@@ -59,7 +59,7 @@ tested "$a" TestFailed "there is no secret pdu" \
 	fence_agent="$dir/pdu/fence_rig" fence_options="plug=$a" fence_secret=pdu
 blx secret use-key "$dir/key"
 echo "$password" | blx secret put pdu
-tested "$a" TestFailed "says that the host is off" fence_options=plug=9
+tested "$a" TestFailed "says that the host is off; see there: journalctl -u 'blixard-fence-*'" fence_options=plug=9
 diagnosed "the fence agent of n$a is not used" blx
 tested "$a" Ready "" fence_options="plug=$a"
 tested "$b" TestFailed "n$a has the same agent and options" \

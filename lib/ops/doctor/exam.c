@@ -219,7 +219,8 @@ static const struct {
 		"While that node is up, move it by \"blixard vm migrate NAME --copy-disks\", or "
 		"stop it and run \"blixard vm copy-disks NAME\"."},
 	[FENCE_AGENT] = {"fence-agent",
-		"Check the agent's options and plug, and that the other nodes have the agent, its "
+		"Check the agent's options, plug and password, and that the other nodes have the "
+		"agent, its "
 		"line in their lists and the key for secrets. \"blixard node set NODE "
 		"fence_agent=PATH\" tests it again."},
 	[POWERED_OFF] = {"powered-off",

@@ -88,7 +88,8 @@ static void on_agent_done(struct blx__unit_call *call, const blx_error *error)
 
 	if (error->code == BLX_EFAILED) {
 		(void)snprintf(run->failure, sizeof run->failure,
-			"%.100s has failed on %s%s; see the journal there", run->program, own,
+			"%.80s has failed on %s%s; see there: journalctl -u 'blixard-fence-*'",
+			run->program, own,
 			run->order == BLX__FENCE_ORDER_STATUS ? ", or says that the host is off"
 							      : " or has not ended in time");
 	} else if (error->code != 0) {
