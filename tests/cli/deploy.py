@@ -119,6 +119,16 @@ class Deploying(WithMember):
             self.assertIn('"blixard deploy status app"', self.blixard("svc", *words.split(), code=4).err)
         self.assertNotIn("deploy", self.blixard("svc", "status", "ap", code=4).err)
 
+    def test_a_service_with_the_name_of_the_address_is_named(self):
+        self.blixard(*"svc define lb.address".split())
+        self.blixard(*"deploy define lb --copies 1 --address 10.0.0.50".split())
+        cause = "is nowhere: a service has the name lb.address: remove it"
+        self.assertIn(cause, self.blixard("deploy", "status", "lb", code=1).out)
+        self.assertIn(cause, self.blixard("doctor", code=None).out)
+        self.blixard(*"svc rm lb.address".split())
+        self.until(lambda: "no copy is ready" in self.status("lb")["address"]["cause"])
+        self.assertNotIn(cause, self.blixard("doctor", code=None).out)
+
     def test_a_minimum_above_the_copies_is_valid(self):
         self.blixard(*"deploy define app --copies 3 --min-healthy 3".split())
         self.blixard("deploy", "set", "app", "--copies", "2")

@@ -3,6 +3,7 @@
 
 #include "ops/doctor/survey.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* A rollout in progress gets to the current contents by itself. */
@@ -27,6 +28,25 @@ static void check_inputs(struct exam *exam, const char *name, const json_t *stat
 	}
 }
 
+/* The service of the address has its own findings. But it cannot exist while its name is taken. */
+static void check_address(struct exam *exam, const char *name, const json_t *status)
+{
+	const json_t *address = json_object_get(status, "address");
+	const json_t *service;
+	char service_name[BLX_NAME_SIZE];
+
+	(void)snprintf(service_name, sizeof service_name, "%s.address", name);
+	service = json_object_get(json_object_get(exam->survey, "services"), service_name);
+	if (address != NULL && service != NULL &&
+		!json_is_true(json_object_get(service, "is_vip")) &&
+		!blx__field_is(status, "rollout", "Stopped")) {
+		blx__exam_add(exam, CRITICAL, DEPLOYMENT,
+			"the address %s of the deployment %s is nowhere: %s",
+			blx__field_string(address, "address"), name,
+			blx__field_string(address, "cause"));
+	}
+}
+
 void blx__findings_check_deployment(struct exam *exam, const char *name, const json_t *status)
 {
 	const char *rollout = blx__field_string(status, "rollout");
@@ -44,5 +64,6 @@ void blx__findings_check_deployment(struct exam *exam, const char *name, const j
 		blx__exam_add(exam, WARNING, DEPLOYMENT,
 			"the deployment %s is paused, so no version replaces its copies", name);
 	}
+	check_address(exam, name, status);
 	check_inputs(exam, name, status);
 }

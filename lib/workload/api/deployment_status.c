@@ -111,12 +111,12 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 			cause));
 }
 
-static void note_vip(struct status *status)
+static void note_vip(struct status *status, const char *name)
 {
 	char cause[BLX_CAUSE_SIZE];
 
 	(void)blx__verdict_read(status->verdicts, &status->service, cause);
-	blx__vip_status_note(&status->vip, &status->service, cause);
+	blx__vip_status_note(&status->vip, name, &status->service, cause);
 }
 
 /* Sets after to the name of the last entry, or to "" if no copy can follow. */
@@ -136,7 +136,7 @@ static int add_page(struct status *status, const blx_list *list, char after[BLX_
 					       entry.value_len, &status->service, NULL)
 				     : BLX_EINVAL;
 		if (rv == 0 && strcmp(entry.name + strlen(status->name), BLX__VIP_SUFFIX) == 0) {
-			note_vip(status);
+			note_vip(status, entry.name);
 		} else if (rv == 0 && blx__service_is_copy(&status->service)) {
 			rv = add_copy(status, &entry) == 0 ? 0 : BLX_ENOMEM;
 		}

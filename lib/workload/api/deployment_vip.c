@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
-void blx__vip_status_note(
-	struct blx__vip_status *status, const struct blx__service *service, const char *cause)
+void blx__vip_status_note(struct blx__vip_status *status, const char *name,
+	const struct blx__service *service, const char *cause)
 {
 	status->exists = true;
 	if (!blx__service_is_vip(service)) {
+		(void)snprintf(status->cause, sizeof status->cause,
+			"a service has the name %s: remove it", name);
 		return;
 	}
 	memcpy(status->address, service->address, sizeof status->address);
@@ -46,8 +48,7 @@ const char *blx__vip_status_cause(const struct blx__vip_status *status,
 		return "";
 	}
 	if (status->address[0] == '\0') {
-		return status->exists ? "a service has the name DEPLOYMENT.address: remove it"
-				      : "the leader has yet to place it";
+		return status->exists ? status->cause : "the leader has yet to place it";
 	}
 	if (status->cause[0] != '\0') {
 		return status->cause;

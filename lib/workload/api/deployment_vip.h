@@ -10,12 +10,12 @@ struct blx__vip_status {
 	bool exists;
 	char address[BLX__IP_TEXT_SIZE]; /* empty: a client's service has the name */
 	char node[BLX_NAME_SIZE];        /* that has reported the address as up; empty: none */
-	char cause[BLX_CAUSE_SIZE];      /* of its verdict */
+	char cause[BLX_CAUSE_SIZE];      /* of its verdict, or that the name is taken */
 };
 
 /* Takes the service with the name of the VIP, and the cause of its verdict. */
-void blx__vip_status_note(
-	struct blx__vip_status *status, const struct blx__service *service, const char *cause);
+void blx__vip_status_note(struct blx__vip_status *status, const char *name,
+	const struct blx__service *service, const char *cause);
 
 /* Returns why the address is not as the definition wants it; "": it is. copies: those of the
  * status, as JSON. The result is borrowed. */
