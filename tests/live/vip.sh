@@ -69,6 +69,7 @@ holder=$(answering)
 expect 0 "$vip/24 on n$holder, with lb." host_on 1 deploy status lb
 expect 0 "$vip" host_on 1 svc endpoints lb.address
 expect 5 "belongs to deployment lb" host_on 1 svc define odd --address $vip
+expect 5 "blixard deploy set lb" host_on 1 svc rm lb.address
 for verb in "svc ls" "svc ls -o json" dump "svc endpoints lb" "apply -f $dir/site.json --prune --dry-run"; do
 	# shellcheck disable=SC2086 # the words of a verb
 	said=$(host_on 1 $verb)

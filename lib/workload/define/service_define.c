@@ -238,6 +238,21 @@ int blx__service_kind_merge(struct blx__edit *edit, blx_error *error)
 
 /* ---- removing ------------------------------------------------------------------- */
 
+static int say_not_removed(
+	const struct blx__edit *edit, const struct blx__service *service, blx_error *error)
+{
+	if (blx__service_has_ended(service)) {
+		return say_left(service, error);
+	}
+	if (blx__service_is_copy(service)) { /* the leader would undo a stop */
+		return blx__error_set(error, BLX_ECONFLICT,
+			"it belongs to a deployment: use \"blixard deploy set %s\" or \"blixard "
+			"deploy stop %s\"",
+			service->copy_of, service->copy_of);
+	}
+	return blx__edit_needs_stop(edit, "it", "removed", error);
+}
+
 /* Only the store knows whether a job or a VM still has its service. */
 static int remove_loaded(struct blx__edit *edit, union blx__definition *records, blx_error *error)
 {
@@ -250,9 +265,7 @@ static int remove_loaded(struct blx__edit *edit, union blx__definition *records,
 		return 0;
 	}
 	if (!blx__service_is_at_rest(service)) {
-		return blx__service_has_ended(service)
-			       ? say_left(service, error)
-			       : blx__edit_needs_stop(edit, "it", "removed", error);
+		return say_not_removed(edit, service, error);
 	}
 	rv = blx__edit_store(edit, service, NULL, error);
 	return rv != 0 ? rv
