@@ -85,8 +85,12 @@ static int check_majority(const json_t *status, const char *name, blx_error *err
 			connected += json_is_true(json_object_get(member, "connected"));
 		}
 	}
-	if (!field_is(status, "role", "voter") || voters == 0 || 2 * connected > voters) {
+	if (!field_is(status, "role", "voter") || 2 * connected > voters) {
 		return 0;
+	}
+	if (voters == 0) {
+		return blx__error_set(error, BLX_EINVAL,
+			"no other voter can take over from %s; start or add one first", name);
 	}
 	return blx__error_set(error, BLX_ENOQUORUM,
 		"the cluster would lose its majority: %s reaches %u of the %u remaining voters; "

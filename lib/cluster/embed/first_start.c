@@ -10,6 +10,7 @@
 #include "cluster/offline/bundle.h"
 #include "cluster/offline/cut_off.h"
 #include "core/base/error.h"
+#include "core/base/log.h"
 #include "core/os/files.h"
 #include "core/os/stream.h"
 #include "core/os/uv_env.h"
@@ -111,29 +112,37 @@ static void on_accept(struct blx__listener *listener, struct blx__stream *stream
 	lookout->env->net->ops->close(stream);
 }
 
-static int check_callers(const blx_node_opts *opts, blx_error *error)
+static int lookout_run(
+	struct lookout *lookout, const blx_node_opts *opts, uint32_t listen_ms, blx_error *error)
 {
-	struct lookout lookout = {.is_plain = (opts->flags & BLX_NODE_INSECURE_TRANSPORT) != 0};
-	int rv = blx__uv_env_create(&lookout.env, error);
+	int rv = blx__uv_env_create(&lookout->env, error);
 
 	if (rv != 0) {
 		return rv;
 	}
 	if ((opts->flags & BLX_NODE_NO_THREADS) != 0) {
-		blx__uv_env_limit_threads(lookout.env, BLX__UV_THREADS_NONE);
+		blx__uv_env_limit_threads(lookout->env, BLX__UV_THREADS_NONE);
 	}
-	blx__timer_init(&lookout.timer, on_timer, &lookout);
-	rv = lookout.env->net->ops->listen(lookout.env->net,
-		opts->listen != NULL ? opts->listen : opts->address, on_accept, &lookout,
-		&lookout.listener, error);
-	if (rv == 0 && blx__timer_start_ms(lookout.env, &lookout.timer, LISTEN_MS) != 0) {
-		rv = blx__error_set(error, BLX_ENOMEM, "bootstrap %s: out of memory", opts->name);
-		lookout_close(&lookout);
+	blx__timer_init(&lookout->timer, on_timer, lookout);
+	rv = lookout->env->net->ops->listen(lookout->env->net,
+		opts->listen != NULL ? opts->listen : opts->address, on_accept, lookout,
+		&lookout->listener, error);
+	if (rv == 0 && blx__timer_start_ms(lookout->env, &lookout->timer, listen_ms) != 0) {
+		rv = blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
+		lookout_close(lookout);
 	}
 	if (rv == 0) {
-		blx__uv_env_run(lookout.env);
+		blx__uv_env_run(lookout->env);
 	}
-	blx__uv_env_destroy(lookout.env);
+	blx__uv_env_destroy(lookout->env);
+	return rv;
+}
+
+static int check_callers(const blx_node_opts *opts, blx_error *error)
+{
+	struct lookout lookout = {.is_plain = (opts->flags & BLX_NODE_INSECURE_TRANSPORT) != 0};
+	int rv = lookout_run(&lookout, opts, LISTEN_MS, error);
+
 	return !lookout.is_known ? rv
 				 : blx__error_set(error, BLX_ECLUSTER,
 					   "bootstrap %s: %s has connected to %s, so a cluster "
@@ -173,9 +182,10 @@ static int bootstrap(const blx_node_opts *opts, blx_error *error)
 
 	if (!blx__name_valid(opts->name) || !blx__address_valid(opts->address)) {
 		return blx__error_set(error, BLX_EINVAL,
-			"bootstrap a cluster: needs the name of this member, such as n1, and its "
-			"address, such as "
-			"10.0.0.1:7400");
+			"bootstrap a cluster: needs the name of this member, of a-z A-Z 0-9 - _ ., "
+			"and its address, such as 10.0.0.1:7400; it has \"%.63s\" and \"%.63s\"",
+			opts->name != NULL ? opts->name : "",
+			opts->address != NULL ? opts->address : "");
 	}
 	rv = blx__cut_off_check(&blx__files_posix, opts->data_dir, error);
 	rv = rv != 0 ? rv : check_watermark(opts, error);
@@ -183,18 +193,28 @@ static int bootstrap(const blx_node_opts *opts, blx_error *error)
 	return rv != 0 ? rv : blx_cluster_init(&init, error);
 }
 
-static int make_dir(const blx_node_opts *opts, blx_error *error)
+/* A join uses up the token and fixes the address, so the member must be able to listen there.
+ * blx_cluster_join() refuses an address that is malformed. */
+static int join(const blx_node_opts *opts, blx_error *error)
 {
-	blx_join_opts join = {.size = sizeof join,
+	blx_join_opts join_opts = {.size = sizeof join_opts,
 		.data_dir = opts->data_dir,
 		.token = opts->token,
 		.address = opts->address};
+	struct lookout lookout = {.is_plain = false};
+	int rv = blx__address_valid(opts->address) ? lookout_run(&lookout, opts, 0, error) : 0;
+
+	return rv != 0 ? rv : blx_cluster_join(&join_opts, error);
+}
+
+static int make_dir(const blx_node_opts *opts, blx_error *error)
+{
 	blx_init_opts init = {.size = sizeof init,
 		.data_dir = opts->data_dir,
 		.name = opts->name,
 		.from = opts->bundle};
 
-	return opts->token != NULL    ? blx_cluster_join(&join, error)
+	return opts->token != NULL    ? join(opts, error)
 	       : opts->bundle != NULL ? blx_cluster_init(&init, error)
 				      : bootstrap(opts, error);
 }
@@ -266,6 +286,17 @@ static int check_bundle(
 	return rv;
 }
 
+/* Not an error, because blx_member_set_address() must not break the next start. */
+static void warn_of_address(const blx_node_opts *opts, const struct blx__identity *own)
+{
+	if (opts->address != NULL && strcmp(opts->address, own->address) != 0) {
+		blx__log(BLX__LOG_WARN, "node",
+			"%s has the address %s in its directory, and ignores the option %.80s, "
+			"which counts only at the first start; see blx_member_set_address()",
+			own->name, own->address, opts->address);
+	}
+}
+
 int blx__first_start(const blx_node_opts *opts, blx_error *error)
 {
 	int ways = (opts->token != NULL) + (opts->bundle != NULL) +
@@ -290,5 +321,9 @@ int blx__first_start(const blx_node_opts *opts, blx_error *error)
 		rv = check_identity(opts, &own, opts->name, NULL, "option name", error);
 	}
 	rv = rv != 0 ? rv : check_token(opts, &own, error);
-	return rv != 0 ? rv : check_bundle(opts, &own, error);
+	rv = rv != 0 ? rv : check_bundle(opts, &own, error);
+	if (rv == 0) {
+		warn_of_address(opts, &own);
+	}
+	return rv;
 }

@@ -45,6 +45,7 @@ void blx__api_node_release(blx_node *node)
 	if (node->node != NULL) {
 		/* Run what was posted last, because it still uses the node. */
 		blx__uv_env_process(node->env);
+		blx__node_release_program(node->node);
 	}
 	blx__client_local_destroy(node->client);
 	blx__node_free(node->node);

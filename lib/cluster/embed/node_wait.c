@@ -32,13 +32,18 @@ static int check_ready(struct blx__await *await, blx_error *error)
 	const char *lack = blx__node_lack(node->node);
 	struct blx__node_view view;
 
-	if (rv != 0 || lack == NULL) {
+	blx__node_view(node->node, &view);
+	if (rv != 0 || (lack == NULL && !view.is_removed)) {
 		return rv;
 	}
-	blx__node_view(node->node, &view);
-	(void)blx__error_set(
-		error, view.is_removed ? BLX_EREMOVED : BLX_ETIMEOUT, "%s: %s", what, lack);
-	return view.is_removed ? BLX_EREMOVED : BLX__AWAIT_PENDING;
+	if (view.is_removed) {
+		return blx__error_set(error, BLX_EREMOVED,
+			"%s: it was removed from its cluster; to rejoin, start with an empty "
+			"directory and a new token",
+			what);
+	}
+	(void)blx__error_set(error, BLX_ETIMEOUT, "%s: %s", what, lack);
+	return BLX__AWAIT_PENDING;
 }
 
 int blx_node_ready_wait(blx_node *node, uint32_t timeout_ms, blx_error *error)

@@ -56,6 +56,8 @@ struct blx__module_ops {
 	bool (*stop)(struct blx__module *module, void (*cb)(void *data), void *data);
 	/* After stop: whether it has nothing left on the loop. */
 	bool (*is_idle)(struct blx__module *module);
+	/* As blx__node_release_program(). */
+	void (*release_program)(struct blx__module *module);
 	/* After the machine was destroyed. */
 	void (*free)(struct blx__module *module);
 };

@@ -88,6 +88,15 @@ void blx__modules_add_status(struct blx__node *node, json_t *root)
 	(void)json_object_set_new(root, "modules", names);
 }
 
+void blx__node_release_program(struct blx__node *node)
+{
+	blx__modules_foreach (module, node) {
+		if (module->ops->release_program != NULL) {
+			module->ops->release_program(module);
+		}
+	}
+}
+
 void blx__modules_free(struct blx__node *node)
 {
 	while (node->modules != NULL) {

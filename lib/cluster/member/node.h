@@ -78,6 +78,11 @@ int blx__node_left(const struct blx__node *node, blx_error *error);
 /* Call after the callback of blx__node_shut(), or if blx__node_begin() was never called. */
 void blx__node_free(struct blx__node *node);
 
+/* Call after the shutdown, while the member is whole. Makes the last callbacks of the program,
+ * which may wait for threads that still use the member's handle. Otherwise blx__node_free() makes
+ * them. */
+void blx__node_release_program(struct blx__node *node);
+
 /* ANY THREAD: for local reads. */
 struct blx__views *blx__node_views(struct blx__node *node);
 struct blx__machine *blx__node_machine(struct blx__node *node);

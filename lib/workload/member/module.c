@@ -4,6 +4,7 @@
 #include "client/kit/leave.h"
 #include "cluster/group/group.h"
 #include "core/base/mem.h"
+#include "workload/host/run/workloads.h"
 #include "workload/member/measures.h"
 #include "workload/member/host.h"
 #include "store/request/op.h"
@@ -135,6 +136,15 @@ static bool migration_stop(struct blx__module *module, void (*cb)(void *data), v
 	return true;
 }
 
+static void migration_release_program(struct blx__module *module)
+{
+	struct blx__workloads *workloads = migration_of(module)->steward.workloads;
+
+	if (workloads != NULL) {
+		blx__workloads_finish_runs(workloads);
+	}
+}
+
 static void migration_free(struct blx__module *module)
 {
 	struct blx__migration_module *migration = migration_of(module);
@@ -169,6 +179,7 @@ static const struct blx__module_ops module_ops = {
 	.stop_hands_over = migration_stop_hands_over,
 	.delays_stop = migration_delays_stop,
 	.stop = migration_stop,
+	.release_program = migration_release_program,
 	.free = migration_free,
 };
 

@@ -313,7 +313,10 @@ Test(calls, the_last_voter_cannot_leave)
 	blx_leave_opts opts = {.size = sizeof opts, .on_step = on_step, .data = &steps};
 
 	cr_assert_neq(blx_member_leave(one.client, &opts, &error), 0);
-	cr_assert_eq(steps, 1u << BLX_LEAVE_DRAIN | 1u << BLX_LEAVE_TRANSFER);
+	cr_assert_eq(steps, 0, "a member that must stay is not drained");
+	opts.force = 1;
+	cr_assert_neq(blx_member_leave(one.client, &opts, &error), 0);
+	cr_assert_eq(steps, 1u << BLX_LEAVE_TRANSFER);
 	one_put(&one, "/still", "a member");
 	cr_assert_eq(blx_region_wait(one.client, 0, ONE_LONG_MS, &error), 0, "%s", error.message);
 }

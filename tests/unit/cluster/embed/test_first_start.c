@@ -7,6 +7,7 @@
 
 #include <blixard/blixard.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -78,15 +79,22 @@ static void assert_refused(struct member *member, int code, const char *text)
 }
 
 /* Returns the token of b, which the caller frees. */
-static char *bootstrap_and_join(void)
+static char *bootstrap_and_invite(int role)
 {
-	blx_token_opts for_b = {.size = sizeof for_b, .name = "b"};
+	blx_token_opts for_b = {.size = sizeof for_b, .name = "b", .role = role};
 	char *token = NULL;
 
 	a.opts.flags = BLX_NODE_BOOTSTRAP;
 	start(&a);
 	OK(blx_token_create(blx_node_client(a.node), &for_b, &token, &error));
 	b.opts.token = token;
+	return token;
+}
+
+static char *bootstrap_and_join(void)
+{
+	char *token = bootstrap_and_invite(BLX_TOKEN_VOTER);
+
 	start(&b);
 	return token;
 }
@@ -127,10 +135,17 @@ static void assert_wait_is_canceled(const struct member *member)
 	blx_op_free(op);
 }
 
+static void note_step(int step, const char *name, void *steps)
+{
+	*(unsigned *)steps |= 1u << step;
+}
+
 Test(first_start, takes_the_same_options_as_later_starts, .init = begin, .fini = end)
 {
 	char *token = bootstrap_and_join();
 	blx_node_state state = BLX_NODE_STATE_INIT;
+	unsigned steps = 0;
+	blx_leave_opts leave = {.size = sizeof leave, .on_step = note_step, .data = &steps};
 
 	OK(blx_put(blx_node_client(b.node), "/k", "v", 1, NULL, NULL, &error));
 	stop(&b);
@@ -149,13 +164,53 @@ Test(first_start, takes_the_same_options_as_later_starts, .init = begin, .fini =
 	cr_assert(state.is_ready);
 
 	OK(blx_node_ready_wait(a.node, READY_MS, &error));
-	OK(blx_node_leave(b.node, NULL, &error));
+	OK(blx_node_leave(b.node, &leave, &error));
+	cr_assert_eq(
+		steps, 1u << BLX_LEAVE_DRAIN | 1u << BLX_LEAVE_TRANSFER | 1u << BLX_LEAVE_REMOVE);
 	OK(blx_node_stop(b.node, 0, &error));
 	OK(blx_node_state_get(b.node, &state));
 	cr_assert_not(state.is_ready);
 	cr_assert(has_value(&a));
 	cr_assert_eq(blx_node_ready_wait(NULL, 0, &error), BLX_EINVAL);
 	cr_assert_eq(blx_node_leave(NULL, NULL, &error), BLX_EINVAL);
+	blx_free(token);
+}
+
+static atomic_int warnings;
+
+static void count_warning(int level, const char *component, const char *message, void *data)
+{
+	warnings += strstr(message, "counts only at the first start") != NULL;
+}
+
+Test(first_start, joins_only_with_an_address_at_which_it_can_listen, .init = begin, .fini = end)
+{
+	char *token;
+
+	blx_log_set(BLX_LOG_WARN, count_warning, NULL);
+	token = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	b.opts.listen = a.address;
+	assert_refused(&b, BLX_EINUSE, "the address is taken");
+	cr_assert_neq(access(b.dir, F_OK), 0);
+	b.opts.listen = NULL;
+	OK(create(&b)); /* the token is unused */
+	stop(&b);
+	OK(create(&b));
+	stop(&b);
+	cr_assert_eq(warnings, 0);
+	b.opts.address = a.address;
+	OK(create(&b));
+	cr_assert_eq(warnings, 1);
+
+	/* Its directory is of no use after it has left. */
+	OK(blx_node_start(b.node, &error));
+	OK(blx_node_ready_wait(b.node, READY_MS, &error));
+	OK(blx_node_leave(b.node, NULL, &error));
+	stop(&b);
+	OK(create(&b));
+	OK(blx_node_start(b.node, &error));
+	cr_assert_eq(blx_node_ready_wait(b.node, READY_MS, &error), BLX_EREMOVED);
+	cr_assert_not_null(strstr(error.message, "empty directory"), "%s", error.message);
 	blx_free(token);
 }
 
@@ -268,25 +323,59 @@ static void stop_run(const blx_workload *run, void *data)
 	(void)blx_async(blx_node_client(a.node), save, on_saved, (void *)run, NULL, NULL);
 }
 
-Test(first_start, is_ready_for_a_workload_that_saves_during_the_stop, .init = begin, .fini = end)
+/* The only member runs the workload "hall", also after it has tried to leave. */
+static void start_hall(blx_driver_opts driver)
 {
-	blx_driver_opts driver = {.size = sizeof driver,
-		.name = "rooms",
-		.start = start_run,
-		.stop = stop_run,
-		.flags = BLX_DRIVER_REPORTS | BLX_DRIVER_HANDS_OVER};
 	blx_service_opts waits = {.size = sizeof waits, .wait = 1, .timeout_ms = READY_MS};
 
+	driver.size = sizeof driver;
+	driver.name = "rooms";
 	a.opts.flags = BLX_NODE_BOOTSTRAP;
 	OK(create(&a));
 	OK(blx_node_add_driver(a.node, &driver, &error));
 	OK(blx_node_start(a.node, &error));
 	OK(blx_node_ready_wait(a.node, READY_MS, &error));
+	cr_assert_eq(blx_node_leave(a.node, NULL, &error), BLX_EINVAL);
 	OK(blx_workload_define(blx_node_client(a.node), "hall", "rooms", NULL, NULL, 0, &error));
 	OK(blx_service_start(blx_node_client(a.node), "hall", &waits, &error));
+}
+
+Test(first_start, is_ready_for_a_workload_that_saves_during_the_stop, .init = begin, .fini = end)
+{
+	start_hall((blx_driver_opts){.start = start_run,
+		.stop = stop_run,
+		.flags = BLX_DRIVER_REPORTS | BLX_DRIVER_HANDS_OVER});
 	OK(blx_node_stop(a.node, 0, &error));
 	cr_assert_eq(saved, 0);
 	stop(&a);
 	start(&a);
 	cr_assert(has_value(&a));
+}
+
+static void ignore_stop(const blx_workload *run, void *data)
+{
+}
+
+static void *save_late(void *run)
+{
+	(void)save(blx_node_client(a.node), run, NULL);
+	return NULL;
+}
+
+static void join_thread(const blx_workload *run, void *data)
+{
+	pthread_t thread;
+
+	cr_assert_eq(pthread_create(&thread, NULL, save_late, (void *)run), 0);
+	cr_assert_eq(pthread_join(thread, NULL), 0);
+}
+
+Test(first_start, keeps_the_handle_for_a_thread_that_finish_joins, .init = begin, .fini = end)
+{
+	start_hall((blx_driver_opts){.start = start_run,
+		.stop = ignore_stop,
+		.finish = join_thread,
+		.flags = BLX_DRIVER_REPORTS});
+	stop(&a);
+	cr_assert_eq(saved, BLX_EUNAVAILABLE);
 }
