@@ -51,28 +51,20 @@ if [ "$kind" = static ] && ldd "$work/client" | grep -E 'libraft|libsqlite3|libs
 	exit 1
 fi
 
-# The program of the README, and the command that it gives to create the data directory.
-sed -n '/^#include <blixard\/blixard.h>/,/^```/{/^```/d;p}' "$readme" |
-	sed "s|/tmp/mydaemon|$work/readme|" >"$work/readme.c"
-found=$(sed -n 's/^    blixard \(cluster init .*mydaemon.*\)/\1/p' "$readme" |
-	sed "s|/tmp/mydaemon|$work/readme|")
-compile blixard "$work/readme.c" readme-program "$@"
-
 # A port that was free a moment ago; another one if it is taken meanwhile.
 export LD_LIBRARY_PATH="$libdir"
 for _ in 1 2 3 4 5; do
 	port=$("$(dirname "$0")/../support/port.py")
-	rm -rf "$work/data"
+	sed -n '/^#include <blixard\/blixard.h>/,/^```/{/^```/d;p}' "$readme" |
+		sed "s|/tmp/mydaemon|$work/readme|; s|:7400|:$port|" >"$work/readme.c"
+	compile blixard "$work/readme.c" readme-program "$@"
+	rm -rf "$work/data" "$work/readme"
 	if "$work/member" "$work/data" "127.0.0.1:$port" "$work/socket" \
 		"$work/client unix:$work/socket" 2>"$work/err" &&
-		rm -rf "$work/readme" &&
-		# shellcheck disable=SC2086
-		"$work/root$prefix/bin/blixard" $(echo "$found" | sed "s|:7400|:$port|") \
-			>/dev/null 2>"$work/err" &&
 		"$work/readme-program" 2>"$work/err"; then
 		exit 0
 	fi
-	grep -qE 'BLX_EINUSE|in use' "$work/err" || break
+	grep -qE 'BLX_EINUSE|in use|is taken' "$work/err" || break
 done
 cat "$work/err" >&2
 exit 1

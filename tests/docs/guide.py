@@ -31,10 +31,10 @@ def blocks(kind):
 
 def run(work):
     indented = re.findall(r"(?m)^    (?!scripts/(?:demo|test) )(.*\n)", text)
-    script = (blocks("sh") + "".join(indented)).replace("/tmp/", f"{work}/")
-    for number, address in enumerate(common.free_addresses(4)):
-        script = script.replace(f"127.0.0.1:740{number} ", address + " ")
-        script = script.replace(f"127.0.0.1:740{number}\n", address + "\n")
+    addresses = list(common.free_addresses(4))
+    script, program = (re.sub(r"127\.0\.0\.1:740(\d)\b", lambda port: addresses[int(port[1])],
+                              code.replace("/tmp/", f"{work}/"))
+                       for code in (blocks("sh") + "".join(indented), blocks("c")))
     env = {name: value for name, value in os.environ.items() if not name.startswith("BLIXARD_")}
     env.update(PATH=f"{build}/cli:{env['PATH']}", PKG_CONFIG_PATH=str(work), TMPDIR=str(work),
                LD_LIBRARY_PATH=f"{build}/lib")
@@ -43,7 +43,7 @@ def run(work):
         f"Cflags: -I{root}/include\nLibs: -L{build}/lib -lblixard\n")
     (work / "build-demo").symlink_to(build)
     source = re.search(r"(?m)^cc .* (\w+\.c) ", script)[1]
-    (work / source).write_text(blocks("c").replace("/tmp/", f"{work}/"))
+    (work / source).write_text(program)
     with open(work / "printed", "w") as printed:
         shell = subprocess.Popen(["bash", "-ec", script], cwd=work, env=env, stdout=printed,
                                  stderr=printed, start_new_session=True)
