@@ -61,7 +61,8 @@ BLX_API int blx_host_set(blx_client *client, const char *node, const char *chang
  * expect is a JSON object of strings, such as {"state": "Stopped", "node": ""}, or NULL. A field
  * that is not stored counts as "". changes is a JSON object, and may have fields of the program's
  * own. The call also sets "timestamp" if "state" or "node" changes or is not stored.
- * *ret_revision is that of the write; ret_revision may be NULL.
+ * *ret_revision is that of the write; ret_revision may be NULL. To change a definition, use
+ * blx_service_set().
  *
  * BLX_ECONFLICT: a field is not as expected, or the record changed during each of 16 attempts.
  * BLX_ENOENT: no such service. BLX_EINVAL: an argument or the changed record is invalid.

@@ -3,6 +3,38 @@
  * libblixard makes the program that links it a member of a small cluster. The members
  * agree, by Raft, on a tree of paths and values.
  *
+ * Most programs need only these twenty calls. The page of each names the calls that go with it.
+ * docs/guide.md has a whole daemon.
+ *
+ * To be a member, or to reach one:
+ *
+ *	blx_node_create()      bootstrap, join, or open the directory
+ *	blx_node_start()       connect to the cluster
+ *	blx_node_ready_wait()  wait until the member can take work
+ *	blx_node_client()      get the handle for the calls below
+ *	blx_token_create()     admit a further member
+ *	blx_node_leave()       leave the cluster for good
+ *	blx_node_free()        stop the member, and free it
+ *	blx_client_open()      get a handle without being a member
+ *	blx_log_set()          receive the library's log
+ *
+ * To use the store:
+ *
+ *	blx_get()              read a value
+ *	blx_list_children()    read a directory
+ *	blx_put()              write a value
+ *	blx_delete()           remove a value or a tree
+ *	blx_txn_commit()       write several values, if guards hold
+ *	blx_watch_open()       follow the changes below a path
+ *	blx_lock_acquire()     be the only one that does something
+ *
+ * To have the cluster place and move the program's own workloads:
+ *
+ *	blx_node_add_driver()  say how this member starts and stops them
+ *	blx_workload_define()  define a workload
+ *	blx_service_start()    have it run on some member
+ *	blx_workload_report()  say that it runs, or has ended
+ *
  * This header includes all the others. These rules hold in all of them, unless a comment says
  * otherwise:
  *

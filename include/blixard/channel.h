@@ -74,7 +74,8 @@ BLX_API void blx_logs_opts_init(blx_logs_opts *opts);
 
 /* Opens the journal of a service's unit on one node, as journalctl prints it. Needs the right
  * "svc" at /:services/NAME, and without a node also "read". BLX_ENOENT: there is no such service,
- * or it is on no node. BLX_EPERM also: the host's list does not allow the unit. */
+ * or it is on no node. BLX_EPERM also: the host's list does not allow the unit. To follow a
+ * service across failures and moves, use blx_logs_read(). */
 BLX_API int blx_service_logs_open(blx_client *client, const char *name, const blx_logs_opts *opts,
 	blx_channel **ret_channel, blx_error *error);
 

@@ -179,7 +179,8 @@ BLX_API void blx_free(void *data);
 /*
  * Waits until consistent reads can succeed: the member has a leader that a majority confirms, and
  * has caught up with it. Needs no right. Call this after a start, before the first request. After
- * a timeout, the error is that of the last attempt, such as BLX_ENOQUORUM.
+ * a timeout, the error is that of the last attempt, such as BLX_ENOQUORUM. For the member in this
+ * process, use blx_node_ready_wait(), which also waits until it can take workloads.
  */
 BLX_API int blx_ready_wait(blx_client *client, uint32_t timeout_ms, blx_error *error);
 
@@ -261,12 +262,14 @@ BLX_API int blx_member_demote(
 	blx_client *client, const char *name, uint32_t timeout_ms, blx_error *error);
 
 /*
- * Removes a member permanently. Its id and its data directory are never used again.
+ * Removes a member permanently. Its id and its data directory are never used again. Use it for a
+ * member that is lost. A member that runs calls blx_node_leave(), which first moves its work away.
  *
  * The removed member finds out when the others refuse it, or at its next start. From then
  * on its status says "removed", calls that need the cluster fail with BLX_EREMOVED, and
  * local reads return the data it has. It contacts the others only once a minute. The
- * program decides whether to exit: see blx_node_state.is_removed, which on_change reports.
+ * program decides whether to exit: see blx_node_state.is_removed, which on_change reports. It takes
+ * the refusal of a majority, so one of only two voters may never find out, and just has no leader.
  *
  * BLX_ENOQUORUM: too few of the remaining voters are available; nothing was changed.
  */
@@ -320,7 +323,7 @@ typedef struct blx_token_opts {
 BLX_API void blx_token_opts_init(blx_token_opts *opts);
 
 /*
- * Makes a token. With it, one process can join the cluster as a member (blx_cluster_join()) or as a
+ * Makes a token. With it, one process can join the cluster as a member (blx_node_create()) or as a
  * client (blx_client_enroll()). *ret_token is a text without spaces; free it with blx_free(). Keep
  * it secret until it is used: it works once, through any member, and only for that name. To
  * withdraw it, delete "/:tokens/<name>".

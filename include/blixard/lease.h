@@ -46,6 +46,8 @@ extern "C" {
  * means the default. The lease has its full time to live when this returns. timeout_ms 0
  * means BLX_TIMEOUT_DEFAULT_MS, here and below. Fails with BLX_EINVAL and the codes of
  * blx_put().
+ *
+ * The caller must renew the lease. Use blx_lease_hold() to have the library do that.
  */
 BLX_API int blx_lease_grant(blx_client *client, uint32_t ttl_ms, const char *holder,
 	uint32_t timeout_ms, uint64_t *ret_id, blx_error *error);
@@ -167,7 +169,7 @@ BLX_API int blx_lock_acquire(blx_client *client, const char *name, const blx_lea
 	blx_lock **ret_lock, blx_error *error);
 
 /* Waits to win the election and stays elected until blx_lock_free(). blx_elected()
- * returns value to everyone. */
+ * returns value to everyone. Use blx_lock_acquire() if nobody needs to read such a value. */
 BLX_API int blx_elect(blx_client *client, const char *name, const void *value, size_t len,
 	const blx_lease_opts *opts, blx_lock **ret_lock, blx_error *error);
 

@@ -121,7 +121,8 @@ BLX_API void blx_init_opts_init(blx_init_opts *opts);
 
 /*
  * Founds a cluster: creates the data directory of this member. Call it once on every
- * founding member, then start them.
+ * founding member, then start them. It is for installers. A daemon gives blx_node_create()
+ * BLX_NODE_BOOTSTRAP or a bundle instead.
  *
  * Members encrypt their connections and know each other by their keys. A sole founder gets its key
  * here. Such a cluster grows by blx_cluster_join() and blx_member_promote(). Several founders need
@@ -150,7 +151,8 @@ BLX_API void blx_join_opts_init(blx_join_opts *opts);
 
 /*
  * Joins a running cluster as a learner, and creates the data directory. Start the member
- * afterwards. If the token is for a voter, the cluster then promotes it.
+ * afterwards. If the token is for a voter, the cluster then promotes it. The call is for
+ * installers. A daemon gives blx_node_create() the token instead.
  *
  * After a failure or a crash, call it again with the same directory, within ten minutes. If it
  * does not succeed in that time, the cluster removes the new member again. BLX_EPERM: the token is
@@ -281,7 +283,7 @@ typedef struct blx_node_opts {
 	 */
 	const char *name; /* of this member; NULL: that of the token, the bundle or the directory */
 	/* "HOST:PORT" at which the other members reach this one. Only for a token and for a
-	 * bootstrap. */
+	 * bootstrap. At a later start, another address is ignored with a warning. */
 	const char *address;
 	/* By blx_token_create(): join that cluster, as blx_cluster_join() does. */
 	const char *token;
@@ -317,9 +319,11 @@ BLX_API void blx_node_opts_init(blx_node_opts *opts);
  * another member or cluster than the options name, or the bootstrap has found signs of an earlier
  * cluster.
  *
- * With libblixard the member has all modules. With libblixard-store it has none, whatever else the
- * program links: the next functions choose them (docs/modules.md). BLX_ENOSYS: the flags have
- * BLX_NODE_SERVICES, and the member has no service module.
+ * Use this call with libblixard, where the member has all modules. With libblixard-store it has
+ * none, whatever else the program links. So a program that links modules uses
+ * blx_node_create_store_only(), blx_node_create_with_migration() or blx_node_create_with_services()
+ * (docs/modules.md). BLX_ENOSYS: the flags have BLX_NODE_SERVICES, and the member has no service
+ * module.
  */
 BLX_API int blx_node_create(const blx_node_opts *opts, blx_node **ret_node, blx_error *error);
 
@@ -379,6 +383,9 @@ BLX_API int blx_node_hand_over(blx_node *node, blx_error *error);
  * runs the loop until the member has stopped. Must not be called from a callback, nor from a
  * function of blx_async() for this member.
  *
+ * Use this call if the member has its own thread, and blx_node_stop_begin() in the host's loop or
+ * in a callback. blx_node_free() alone is enough if the result does not matter.
+ *
  * With a driver that has BLX_DRIVER_HANDS_OVER, the member first hands its workloads over, and
  * serves all calls meanwhile. That has the limits of blx_node_hand_over(); timeout_ms begins
  * afterwards.
@@ -398,7 +405,7 @@ BLX_API int blx_node_stop_begin(blx_node *node, uint32_t timeout_ms, blx_error *
 
 /*
  * Stops the member like blx_node_stop(), but returns at once. timeout_ms 0: 5000. May be called
- * from any thread and from callbacks.
+ * from any thread and from callbacks. Use blx_node_stop_begin() unless you need the callback.
  *
  * cb fires once on the loop thread, as the last callback of this member. It gets the result: 0 or
  * BLX_ETIMEOUT. data must stay valid until then. cb must not free the member. In the host's loop,
@@ -439,8 +446,8 @@ typedef struct blx_leave_opts {
  * further use. opts may be NULL. The call blocks, so run it by blx_async() from the host's loop.
  * Repeat it after a failure.
  *
- * BLX_ENOQUORUM: too few of the other voters are connected. BLX_ETIMEOUT in the drain: the member
- * stays, and the drain continues until blx_host_undrain().
+ * BLX_ENOQUORUM: too few of the other voters are connected. BLX_EINVAL: it is the only voter.
+ * BLX_ETIMEOUT in the drain: the member stays, and the drain continues until blx_host_undrain().
  */
 BLX_API int blx_node_leave(blx_node *node, const blx_leave_opts *opts, blx_error *error);
 

@@ -30,7 +30,8 @@ extern "C" {
  * Defines a service, or replaces its whole definition. These fields are taken from service: unit
  * or command, manager, shared, cpu, memory, priority, group, constraints, stop_timeout,
  * failures_max, ports, check, address, data and parts. Without a unit it is "<name>.service". A new
- * service is Stopped.
+ * service is Stopped. Use this call for a whole definition, blx_service_set() for single fields,
+ * and blx_workload_define() for a workload of a driver.
  *
  * Redefining a service does not disturb a running instance; the change applies from the
  * next start or restart. An unchanged definition writes nothing. BLX_ECONFLICT: a running VM, a
@@ -45,7 +46,8 @@ BLX_API int blx_service_define(blx_client *client, const char *name, const blx_r
 /*
  * Defines a service as blx_service_define() does, and tells what that has changed. *ret_diff is a
  * JSON object with an entry for each changed field, such as {"cpu": {"from": 100, "to": 0}}. It is
- * {} for a new service. ret_diff may be NULL. Free *ret_diff with blx_free().
+ * {} for a new service. ret_diff may be NULL. Free *ret_diff with blx_free(). Use
+ * blx_service_define() unless you need the difference.
  */
 BLX_API int blx_service_replace(blx_client *client, const char *name, const blx_record *service,
 	uint32_t timeout_ms, char **ret_diff, blx_error *error);
@@ -107,7 +109,8 @@ BLX_API int blx_service_verdict(const blx_record *service, const blx_record *nod
 	int *ret_verdict, char ret_cause[BLX_CAUSE_SIZE], blx_error *error);
 
 /* Checks whether the service's own record has the verdict Ready, and sets *ret_is. The record of a
- * lost host says so until the service fails over; blx_service_verdict() also asks the node's. */
+ * lost host says so until the service fails over. So use blx_service_verdict(), which also asks the
+ * node's record, to decide whether the service gets requests. */
 BLX_API int blx_service_is_ready(const blx_record *service, int *ret_is, blx_error *error);
 
 /* Checks the same by the last report of the service's host, and sets *ret_is. The answer differs
@@ -284,7 +287,8 @@ BLX_API int blx_migration_wait(
 /*
  * Moves a service away from a node that has failed, or is believed to have failed, without
  * contacting that node. Another node is chosen at once. It starts the service as soon as
- * the old node cannot be running it any more.
+ * the old node cannot be running it any more. Use blx_service_migrate() if the node works, and
+ * blx_host_failover() for all that the node runs.
  *
  * BLX_ECONFLICT: the service is no longer on old_node, or is being migrated; of two
  * simultaneous callers one gets this error. BLX_ENOENT "Service not found". BLX_ENOPLACE:

@@ -126,7 +126,8 @@ BLX_API void blx_read_opts_init(blx_read_opts *opts);
 BLX_API int blx_get(blx_client *client, const char *path, const blx_read_opts *opts,
 	blx_value **ret_value, blx_read_info *ret_info, blx_error *error);
 
-/* Short for blx_get() with BLX_READ_LINEARIZABLE, whatever opts->consistency is. */
+/* Short for blx_get() with BLX_READ_LINEARIZABLE, whatever opts->consistency is. Use it if an
+ * outdated value would do harm. */
 BLX_API int blx_get_consistent(blx_client *client, const char *path, const blx_read_opts *opts,
 	blx_value **ret_value, blx_read_info *ret_info, blx_error *error);
 
@@ -318,18 +319,19 @@ BLX_API int blx_put_if_absent(blx_client *client, const char *path, const void *
 
 /* Sets the value if the current value equals expect. BLX_ECONFLICT: it differs or is
  * absent; error->revision is the revision of the current value, or 0. A value that was
- * overwritten with the same bytes still matches. Compare revisions if that matters. */
+ * overwritten with the same bytes still matches. So after a read, use blx_cas_revision(). */
 BLX_API int blx_cas(blx_client *client, const char *path, const void *expect, size_t expect_len,
 	const void *value, size_t len, const blx_write_opts *opts, uint64_t *ret_revision,
 	blx_error *error);
 
-/* Sets the value if its last change was at expect_revision. 0: if the path has no value. */
+/* Sets the value if its last change was at expect_revision. 0: if the path has no value. Use it to
+ * write back what you have read, and blx_txn_commit() for more than one path. */
 BLX_API int blx_cas_revision(blx_client *client, const char *path, uint64_t expect_revision,
 	const void *value, size_t len, const blx_write_opts *opts, uint64_t *ret_revision,
 	blx_error *error);
 
 /* Removes the value at the path. Everything below it stays, unless BLX_DELETE_TREE is set.
- * BLX_ENOENT: nothing to remove. */
+ * BLX_ENOENT: nothing to remove. Use blx_delete_in_parts() only for a tree that this refuses. */
 BLX_API int blx_delete(blx_client *client, const char *path, const blx_write_opts *opts,
 	uint64_t *ret_revision, blx_error *error);
 

@@ -174,7 +174,8 @@ BLX_API void blx_txn_result_free(blx_txn_result *result); /* Frees the result. N
  * together or not at all. */
 typedef blx_txn blx_batch;
 
-/* Creates an empty batch. Free it with blx_batch_free(). BLX_ENOMEM. */
+/* Creates an empty batch. Free it with blx_batch_free(). BLX_ENOMEM. New programs use
+ * blx_txn_create(), which does the same and also takes guards. */
 BLX_API int blx_batch_create(blx_batch **ret_batch);
 /* Add a write to the batch. Arguments are copied. BLX_ETOOBIG: as for a transaction. */
 BLX_API int blx_batch_put(blx_batch *batch, const char *path, const void *value, size_t len);

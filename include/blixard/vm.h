@@ -40,7 +40,8 @@ BLX_API int blx_vm_define(blx_client *client, const char *name, const blx_record
 	uint32_t timeout_ms, blx_error *error);
 
 /* Defines a VM as blx_vm_define() does, and tells what that has changed, as blx_service_replace()
- * does. ret_diff may be NULL. Free *ret_diff with blx_free(). */
+ * does. ret_diff may be NULL. Free *ret_diff with blx_free(). Use blx_vm_define() unless you need
+ * the difference. */
 BLX_API int blx_vm_replace(blx_client *client, const char *name, const blx_record *vm,
 	uint32_t timeout_ms, char **ret_diff, blx_error *error);
 

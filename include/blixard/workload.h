@@ -147,7 +147,8 @@ typedef struct blx_driver_opts {
 	void *data; /* must stay valid until the member is freed */
 	/* The last callback of each run whose start has succeeded: free workload->data here. It
 	 * follows the end of the run. If the member stops first, blx_node_free() calls it on its
-	 * own thread, when the member's handle is gone. May be NULL. */
+	 * own thread, unless the stop has timed out. The member's handle is valid until it returns,
+	 * so it may join a thread that still makes calls. May be NULL. */
 	void (*finish)(const blx_workload *workload, void *data);
 	uint32_t flags; /* enum blx_driver_flags */
 } blx_driver_opts;

@@ -41,6 +41,14 @@ def manual():
                 yield f"{path}: there is no page {name}({section})"
 
 
+def first_calls():
+    """libblixard(3) begins with them."""
+    calls = re.findall(r"(?m)^(blx_\w+)\(\) ", plain(pages["libblixard.3"]).split(".SH HEADERS")[0])
+    known = {function["name"] for function in api["functions"] if not function["deprecated"]}
+    if len(set(calls) & known) != 20 or len(calls) != 20:
+        yield f"libblixard(3) must begin with twenty current calls, and has {calls}"
+
+
 def warnings():
     """man --warnings runs groff with fewer of them. One run formats all pages."""
     if not shutil.which("groff"):
@@ -139,7 +147,7 @@ def pictures():
                 yield f"docs/pictures/{path.name} is not what its script draws"
 
 
-common.finish([*manual(), *warnings(), *index(), *sizes(), *pictures(),
+common.finish([*manual(), *first_calls(), *warnings(), *index(), *sizes(), *pictures(),
                *(fault for path in [*guides, *commands, root / "ARCHITECTURE.md",
                                     root / "README.md", root / "CHANGELOG.md"]
                  for check in (names, links, blocks) for fault in check(path))])
