@@ -224,6 +224,21 @@ Test(power, another_node_tries_after_a_runner_has_not_answered, .init = begin, .
 	cr_assert_str_eq(fencing->by, "n0");
 }
 
+Test(power, other_changes_of_the_node_do_not_prolong_an_order, .init = begin, .fini = end)
+{
+	silence(2 * S);
+	cr_assert_eq(decide(), BLX__FENCE_ORDER_OFF);
+	world.now += S;
+	fencing->claimed = 1;
+	cr_assert_eq(decide(), BLX__FENCE_ORDER_OFF);
+	world.now += 71 * S;
+	world.nodes[1].cpu++;
+	cr_assert_eq(decide(), BLX__FENCE_ORDER_OFF);
+	world.now += S;
+	world.nodes[1].cpu++;
+	cr_assert_eq(decide(), BLX__FENCE_ORDER_NONE);
+}
+
 Test(power, an_agent_is_tested_each_hour, .init = begin, .fini = end)
 {
 	world.now += 3599 * S;

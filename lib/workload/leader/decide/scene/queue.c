@@ -14,6 +14,8 @@ struct change {
 	void *entry;
 	bool enters;
 	int code;
+	const void *left_node;              /* the entry of the last node that has left; or NULL */
+	struct blx__scene_power left_power; /* which it had then */
 };
 
 static void index_by_key(struct change *change, enum blx__scene_index index, uint64_t key)
@@ -107,10 +109,27 @@ static void follow_use(struct change *change)
 }
 
 /* The services of a node that is not steady are due already. */
+/* A host gets no lease during an order, so no other change of its record may restart that time. */
+static void keep_order_time(struct change *change, struct blx__scene_node *node)
+{
+	const struct blx__scene_power *was = &change->left_power;
+	struct blx__scene_power *power = &node->power;
+
+	if (!change->enters) {
+		change->left_node = node;
+		change->left_power = *power;
+	} else if (change->left_node == node && power->order == was->order &&
+		   power->is_claimed == was->is_claimed && power->term == was->term &&
+		   power->at == was->at) {
+		power->noticed_ns = was->noticed_ns;
+	}
+}
+
 static void follow_node(struct change *change)
 {
-	const struct blx__scene_node *node = change->entry;
+	struct blx__scene_node *node = change->entry;
 
+	keep_order_time(change, node);
 	if (node->is_steady) {
 		wake_indexed(
 			change->scene, BLX__SCENE_SERVICES, BLX__SERVICES_BY_OWNER, node->name);
