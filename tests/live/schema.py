@@ -205,6 +205,11 @@ def of_records():
     both("place", "why-not", f"none{ESC}", code=4, lines=0)
 
 
+def put_node_without_member():
+    """Nothing renews its lease, so it is Active only for that long after this write."""
+    put("/:nodes/n2", {"status": "Active", "cpu": 4000, "memory": 8192, "lease": 60000})
+
+
 def of_services():
     json_run("svc", "define", "web", "--unit", "web.service", "--group", ESC)
     both("svc", "define", f"w{ESC}", "--unit", f"{ESC}.service", code=2, lines=0)
@@ -224,7 +229,7 @@ def of_services():
     both("svc", "logs", "web", code=4, lines=0)
     for verb, *more in (["logs"], ["console"], ["balloon", "1"], ["copy-disks", "--to", "a"]):
         both("vm", verb, f"none{PERCENT}", *more, code=4, lines=0)
-    put("/:nodes/n2", {"status": "Active", "cpu": 4000, "memory": 8192, "lease": 10000})
+    put_node_without_member()
     for name in ("here", "there"):
         put(f"/:services/{name}", {"state": "Running", "wanted": "Running", "node": "a",
             "unit": f"{name}.service", "detail": ESC})
@@ -259,6 +264,7 @@ def of_services_that_change():
     both("svc", "data", "kept", "--accept", "a")
     both("svc", "data", "kept", "--current", f"n{ESC}", code=4, lines=0)
     json_run("svc", "rm", "kept")
+    put_node_without_member()
     json_run("svc", "reassign", "there", "--from", "a")
     both("migrate", "abort", "7", code=4, lines=0)
     json_run("job", "define", "sum", "--calendar", "2199-01-01", "--on", "nowhere", "--", f"/bin/{ESC}")
