@@ -55,14 +55,30 @@ static bool is_lasting_unit(int argc, char **argv)
 	       getenv("NOTIFY_SOCKET") != NULL;
 }
 
+/* The member has checked only who can change the command. In a sticky directory, such as /tmp, any
+ * user could put a program beside it. */
+static bool is_as_trusted_as_self(const char *path)
+{
+	struct stat self;
+	struct stat name;
+	struct stat file;
+
+	return stat("/proc/self/exe", &self) == 0 && lstat(path, &name) == 0 &&
+	       stat(path, &file) == 0 && name.st_uid == self.st_uid && file.st_uid == self.st_uid &&
+	       (file.st_mode & ~self.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+}
+
 static void become_guard(char **argv)
 {
 	static const char suffix[] = "-guard";
 	char path[PATH_MAX + sizeof suffix];
 	ssize_t len = readlink("/proc/self/exe", path, PATH_MAX);
 
-	if (len > 0 && len < PATH_MAX) {
-		memcpy(path + len, suffix, sizeof suffix);
+	if (len <= 0 || len == PATH_MAX) {
+		return;
+	}
+	memcpy(path + len, suffix, sizeof suffix);
+	if (is_as_trusted_as_self(path)) {
 		(void)execv(path, argv);
 	}
 }

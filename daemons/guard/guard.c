@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * blixard-guard: what "blixard guard" becomes in the units that last as long as a service. The
- *guard and its killer lock all memory that they map, so this program links none of the command's
- *large libraries. It gets the command's words unchanged (cli/node/launch.h):
+ * guard and its killer lock all memory that they map, so this program links none of the command's
+ * large libraries. It gets the command's words unchanged (cli/node/launch.h):
  *
  *	guard --run-dir DIR [--address-of=UNIT]
  */

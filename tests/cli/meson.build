@@ -19,6 +19,9 @@ test('cli-node-run', find_program('python3'), args: [files('node_run.py'), blixa
 test('cli-dev', find_program('python3'), args: ['-B', files('dev.py'), blixard_exe],
   suite: 'cli', timeout: 120)
 test('cli-exposure', find_program('exposure.sh'), suite: 'cli')
+if dep_systemd.found()
+  test('cli-guard-program', find_program('guard_program.sh'), args: [blixard_exe], suite: 'cli')
+endif
 test('cli-files', find_program('python3'), args: ['-B', files('files.py'), blixard_exe],
   suite: 'cli', timeout: 300)
 test('cli-text', find_program('python3'), args: ['-B', files('text.py'), blixard_exe],
