@@ -204,6 +204,12 @@ int blx__unit_command_allowed(struct blx__unit_bus *bus, const char *manager, co
 	int rv = blx__unit_allowed(bus, manager, unit, error);
 
 	ret_user[0] = '\0';
+	if (rv == 0 && bus->allow != NULL && !blx__unit_runs_nothing(unit, program) &&
+		!allows(bus, BLX__ALLOW_UNIT, unit, NULL)) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s is reserved for the address of a deployment, and runs no program",
+			unit);
+	}
 	return rv != 0 ? rv : program_allowed(bus, manager, unit, program, ret_user, error);
 }
 

@@ -114,6 +114,20 @@ Test(unit_allow, a_command_runs_only_if_the_list_names_it, .init = begin, .fini 
 	close_it(other);
 }
 
+Test(unit_allow, the_unit_of_an_address_needs_no_line_and_runs_no_program, .init = begin,
+	.fini = end)
+{
+	struct blx__units *other;
+
+	cr_assert_eq(open_with("unit web.service\ncommand /opt/jobs/*\nuser 1000\n", &other), 0,
+		"%s", told.message);
+	cr_assert_eq(may(other, "", "blixard-vip-lb.service", "/bin/true"), 0, "%s", told.message);
+	cr_assert_eq(may(other, "user:1000", "web.service", "/opt/jobs/a"), 0, "%s", told.message);
+	cr_assert_eq(may(other, "user:1000", "blixard-vip-lb.service", "/opt/jobs/a"), BLX_EPERM);
+	cr_assert_eq(may(other, "", "blixard-vip-lb.service", "/opt/jobs/a"), BLX_EPERM);
+	close_it(other);
+}
+
 Test(unit_allow, units_of_other_users_need_a_line_for_the_user, .init = begin, .fini = end)
 {
 	struct blx__units *other;
