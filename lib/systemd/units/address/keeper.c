@@ -116,9 +116,8 @@ static int add(struct blx__address_keeper *keeper, blx_error *error)
 	}
 	if (lifetime_s == 0) {
 		return blx__error_set(error, BLX_EPERM,
-			"no guard of this release runs here, so the address %s needs a stop "
-			"timeout "
-			"of 2s",
+			"no guard could remove the address %s in time: the guard has ended, or is "
+			"old and needs a stop timeout of 2s",
 			keeper->state.address);
 	}
 	keeper->is_mine = true;
