@@ -95,6 +95,11 @@ static const struct {
 	[FAILOVER_OWN_TIMEOUT] = {"failover-time",
 		"Remove election-timeout-ms from its configuration, or upgrade it. Then restart "
 		"it."},
+	[FAILOVER_GUARD] = {"failover-time", "After an upgrade, drain the node, restart "
+					     "blixard-agentd, and run \"systemctl kill "
+					     "blixard-guard.service\" there. With a watchdog, give "
+					     "the services a --fence-timeout "
+					     "of twice BLIXARD_WATCHDOG_SEC."},
 	[CERTIFICATE] = {"certificate",
 		"Put a new certificate into its key.pem. The member reads it without a restart."},
 	[CA] = {"ca", "Put a new CA into its ca.pem, and remove the old one when it is unused."},

@@ -534,6 +534,7 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 	check_progress(exam, name, scrape);
 	check_links(exam, name, scrape);
 	check_distance(exam, name, scrape);
+	blx__findings_check_failover_guard(exam, name, scrape);
 	check_differences(exam, name, scrape);
 }
 

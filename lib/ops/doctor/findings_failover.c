@@ -41,11 +41,24 @@ void blx__findings_check_failover_settings(struct exam *exam)
 			exam->about.name = names[i];
 			blx__exam_add(exam, WARNING, FAILOVER_OVERRIDDEN,
 				"failover.time is %g s, but %s is set to %g s, and a failover "
-				"takes "
-				"%.1f s",
+				"takes %.1f s",
 				failover_ms / 1000, names[i], ms_of(exam, names[i]) / 1000,
 				wait_ms / 1000);
 		}
+	}
+}
+
+void blx__findings_check_failover_guard(struct exam *exam, const char *name, const json_t *scrape)
+{
+	double count = blx__scrape_value(scrape, "host_services_fenced_slowly");
+
+	if (count > 0) {
+		blx__exam_add(exam, WARNING, FAILOVER_GUARD,
+			"%s cannot keep the fence timeout of %.0f of its services, so their "
+			"failover "
+			"takes longer: its guard or its blixard-agentd is old, or it has a "
+			"watchdog",
+			name, count);
 	}
 }
 

@@ -41,6 +41,9 @@ static void add_checks(const struct blx__steward *steward, struct blx__metrics *
 	blx__metric_gauge(out, "host_services_not_ready",
 		steward->units != NULL ? blx__agent_count_unready(&steward->agent) : 0,
 		"Services that run on this host and fail their check.");
+	blx__metric_gauge(out, "host_services_fenced_slowly",
+		steward->units != NULL ? blx__agent_count_slow_fences(&steward->agent) : 0,
+		"Services that run on this host and whose fence timeout its guard cannot keep.");
 }
 
 /* Only the leader of the system group decides for deployments. */

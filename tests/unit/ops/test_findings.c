@@ -691,6 +691,14 @@ Test(findings, what_is_too_slow_for_the_failover_time_is_named_with_the_time_tha
 		"failover-time");
 }
 
+Test(findings, a_guard_that_cannot_keep_a_fence_timeout_is_named)
+{
+	assert_finds(survey_with("b", "host_services_fenced_slowly 0", "{}"), "");
+	assert_says(survey_with("b", "host_services_fenced_slowly 2", "{}"),
+		"b cannot keep the fence timeout of 2 of its services, so their failover takes "
+		"longer: its guard or its blixard-agentd is old, or it has a watchdog");
+}
+
 Test(findings, a_setting_that_overrides_the_failover_time_is_named)
 {
 	assert_finds(survey_of_short_times(

@@ -65,6 +65,13 @@ bool blx__fence_limit_is_unreported(
 	       (ms != view->promised_ms || (limit->ceiling_ms != 0 && limit->ceiling_ms < ms));
 }
 
+bool blx__fence_limit_is_unmet(
+	const struct blx__fence_limit *limit, const struct blx__fence_view *view)
+{
+	return limit->is_known && view->is_up && view->timeout_ms != 0 &&
+	       wanted_ms(limit, view) > view->timeout_ms / 2;
+}
+
 void blx__fence_limit_submitted(struct blx__fence_limit *limit, int64_t promise_ms)
 {
 	PRE(promise_ms > 0);

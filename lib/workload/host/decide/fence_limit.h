@@ -52,6 +52,10 @@ int64_t blx__fence_limit_to_record(
 bool blx__fence_limit_is_unreported(
 	const struct blx__fence_limit *limit, const struct blx__fence_view *view);
 
+/* Returns whether the guard keeps a running unit from the time that it is to have. */
+bool blx__fence_limit_is_unmet(
+	const struct blx__fence_limit *limit, const struct blx__fence_view *view);
+
 /* Call when a write with that promise is submitted, and when it has succeeded. */
 void blx__fence_limit_submitted(struct blx__fence_limit *limit, int64_t promise_ms);
 void blx__fence_limit_written(struct blx__fence_limit *limit);

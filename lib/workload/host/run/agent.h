@@ -216,6 +216,8 @@ int blx__agent_can_run(
 
 /* Counts the services that run here and are reported as NotReady. */
 size_t blx__agent_count_unready(const struct blx__agent *agent);
+/* Counts those whose fence timeout the guard cannot keep. */
+size_t blx__agent_count_slow_fences(const struct blx__agent *agent);
 
 /* Calls cb for each service of whose unit something escapes the fence, as in the host's report. */
 void blx__agent_each_unfenceable(struct blx__agent *agent,

@@ -5,6 +5,7 @@
 #include "core/base/format.h"
 #include "store/record/cluster/failover_times.h"
 #include "store/record/service/fence_time.h"
+#include "systemd/units/guard/limit.h"
 
 void blx__agent_fence_follow(struct blx__agent *agent, const struct blx__tree *tree)
 {
@@ -63,6 +64,23 @@ bool blx__agent_fence_is_unreported(const struct blx__agent_entry *entry)
 	struct blx__fence_view view = view_of(entry);
 
 	return is_concerned(entry) && blx__fence_limit_is_unreported(&entry->fence, &view);
+}
+
+size_t blx__agent_count_slow_fences(const struct blx__agent *agent)
+{
+	const struct blx__list *at;
+	size_t count = 0;
+
+	for (at = agent->entries.next; at != &agent->entries; at = at->next) {
+		const struct blx__agent_entry *entry =
+			blx__container_of(at, struct blx__agent_entry, link);
+		struct blx__fence_view view = view_of(entry);
+
+		count += view.timeout_ms / 2 >= BLX__LIMIT_MIN_MS && /* no guard keeps less */
+			 is_concerned(entry) && !entry->wish.is_workload && !entry->watch.stays &&
+			 blx__fence_limit_is_unmet(&entry->fence, &view);
+	}
+	return count;
 }
 
 void blx__agent_fence_report(struct blx__agent_entry *entry, struct blx__service *service)

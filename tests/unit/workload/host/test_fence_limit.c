@@ -101,3 +101,23 @@ Test(fence_limit, the_guard_and_the_stop_timeout_bound_the_time)
 	blx__fence_limit_note(&limit, 1000, 0);
 	cr_assert_eq(hold(), 1000, "a watchdog");
 }
+
+Test(fence_limit, an_old_guard_or_a_watchdog_leaves_a_timeout_unmet)
+{
+	blx__fence_limit_note(&limit, 0, 0);
+	cr_assert_not(blx__fence_limit_is_unmet(&limit, &view), "nothing is asked for");
+	view.timeout_ms = 200;
+	cr_assert(blx__fence_limit_is_unmet(&limit, &view));
+	view.is_up = false;
+	cr_assert_not(blx__fence_limit_is_unmet(&limit, &view), "the next guard may be a new one");
+	view.is_up = true;
+
+	blx__fence_limit_note(&limit, 2000, 0);
+	cr_assert(blx__fence_limit_is_unmet(&limit, &view));
+	view.timeout_ms = 4000;
+	cr_assert_not(blx__fence_limit_is_unmet(&limit, &view));
+
+	blx__fence_limit_note(&limit, 10, 0);
+	view.timeout_ms = 21;
+	cr_assert_not(blx__fence_limit_is_unmet(&limit, &view));
+}
