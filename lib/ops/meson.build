@@ -11,7 +11,7 @@ ops_sources += files('admin/delete.c', 'admin/host_set.c', 'admin/leave.c', 'adm
 ops_sources += files('history/event.c', 'history/search.c', 'history/trace.c')
 ops_sources += files('daemon/await_host.c', 'daemon/config.c', 'daemon/daemon.c', 'daemon/journal.c')
 ops_sources += files('daemon/start_limit.c', 'doctor/findings_failover.c')
-ops_sources += files('daemon/notify.c', 'daemon/recorder.c', 'daemon/temporary.c', 'daemon/trim.c', 'daemon/watchdog.c')
+ops_sources += files('daemon/recorder.c', 'daemon/temporary.c', 'daemon/trim.c', 'daemon/watchdog.c')
 ops_sources += files('dashboard/board.c', 'dashboard/dashboard.c', 'dashboard/panels.c')
 ops_sources += files('doctor/exam.c', 'doctor/examiner.c', 'doctor/findings.c', 'doctor/findings_backup.c',
   'doctor/findings_data.c', 'doctor/findings_list.c',

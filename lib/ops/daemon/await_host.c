@@ -2,7 +2,7 @@
 #include "ops/daemon/await_host.h"
 
 #include "ops/daemon/journal.h"
-#include "ops/daemon/notify.h"
+#include "core/base/notify.h"
 
 #include <blixard/blixard.h>
 #include <errno.h>

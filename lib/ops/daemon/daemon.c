@@ -6,7 +6,7 @@
 #include "ops/daemon/await_host.h"
 #include "ops/daemon/config.h"
 #include "ops/daemon/journal.h"
-#include "ops/daemon/notify.h"
+#include "core/base/notify.h"
 #include "ops/daemon/recorder.h"
 #include "ops/daemon/start_limit.h"
 #include "ops/daemon/temporary.h"

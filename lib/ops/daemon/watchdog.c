@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/daemon/watchdog.h"
 
-#include "ops/daemon/notify.h"
+#include "core/base/notify.h"
 
 #include <unistd.h>
 

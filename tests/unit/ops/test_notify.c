@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "ops/daemon/notify.h"
+#include "core/base/notify.h"
 
 #include "support/test.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/units/address/keeper.h"
-#include "systemd/units/notify.h"
+#include "core/base/notify.h"
 
 #include <poll.h>
 
@@ -14,11 +14,11 @@ int blx__address_keep(const char *run_dir, const char *unit, int stop_fd, blx_er
 	if (rv != 0) {
 		return rv;
 	}
-	blx__manager_notify("READY=1");
+	(void)blx__notify("READY=1");
 	while (blx__address_keeper_poll(&keeper)) {
 		if (keeper.checked_ns != notified_ns) {
 			notified_ns = keeper.checked_ns;
-			blx__manager_notify("WATCHDOG=1");
+			(void)blx__notify("WATCHDOG=1");
 		}
 		if (poll(&stop, 1, BLX__ADDRESS_POLL_MS) > 0) {
 			break;

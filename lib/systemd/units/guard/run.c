@@ -6,7 +6,7 @@
 #include "systemd/units/guard/limit.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
-#include "systemd/units/notify.h"
+#include "core/base/notify.h"
 #include "systemd/units/start_permit.h"
 
 #include <dirent.h>
@@ -27,7 +27,7 @@ struct guard {
  * it. This blocks while the manager does not read. */
 static void notify(uint64_t left_ns)
 {
-	blx__manager_notify("READY=1\nWATCHDOG_USEC=%" PRIu64 "\nWATCHDOG=1", left_ns / 1000 + 1);
+	(void)blx__notify("READY=1\nWATCHDOG_USEC=%" PRIu64 "\nWATCHDOG=1", left_ns / 1000 + 1);
 }
 
 /* Warns of a unit for which the hardware watchdog is too slow, whenever the list has changed. */
