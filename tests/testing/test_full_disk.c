@@ -44,9 +44,9 @@ static int put_next(void)
 	return rv;
 }
 
-static void begin(uint32_t groups, uint64_t disk_bytes)
+static void begin_with(uint64_t seed, uint32_t groups, uint64_t disk_bytes)
 {
-	rig_begin(3, rig_first_seed());
+	rig_begin(3, seed);
 	cluster->lab.segment_bytes = SEGMENT_BYTES;
 	OK(blx_testcluster_restart(cluster, BLX_TESTCLUSTER_ALL, &error));
 	client = rig_open(3);
@@ -61,6 +61,11 @@ static void begin(uint32_t groups, uint64_t disk_bytes)
 	disk_of(1)->capacity = disk_bytes;
 	disk_of(2)->capacity = disk_bytes;
 	rig_sleep(2000); /* the members notice the new size */
+}
+
+static void begin(uint32_t groups, uint64_t disk_bytes)
+{
+	begin_with(rig_first_seed(), groups, disk_bytes);
 }
 
 static void put_until_refused(void)
@@ -143,9 +148,9 @@ Test(full_disk, it_does_so_over_groups)
 	check_frees_itself();
 }
 
-Test(full_disk, it_does_so_after_another_program_has_filled_them)
+static void check_after_another_program(uint64_t seed)
 {
-	begin(3, UINT64_C(1) << 30);
+	begin_with(seed, 3, UINT64_C(1) << 30);
 	while (keys < 100) {
 		OK(put_next());
 	}
@@ -153,6 +158,17 @@ Test(full_disk, it_does_so_after_another_program_has_filled_them)
 	fill(2);
 	put_until_refused();
 	check_frees_itself();
+}
+
+Test(full_disk, it_does_so_after_another_program_has_filled_them)
+{
+	check_after_another_program(rig_first_seed());
+}
+
+/* With this seed, member 2 crashes between the write of a snapshot and its record. */
+Test(full_disk, a_snapshot_that_a_crash_has_left_makes_way_for_the_next)
+{
+	check_after_another_program(62);
 }
 
 /* This fault also takes each block that a member frees, so no snapshot can be written. */

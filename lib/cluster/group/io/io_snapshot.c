@@ -36,6 +36,8 @@ struct put {
 	unsigned trailing;
 	/* index of the file that the log continued from when this began; 0: none */
 	raft_index recorded;
+	/* No record will name a later file whose index is below this one. */
+	raft_index orphans_end;
 	uint64_t expected_bytes;           /* of the file */
 	struct blx__io_snapshot snapshot;  /* owned until moved to the io */
 	struct blx__members *members;      /* owned; apart, because it is too large to clear */
@@ -169,6 +171,30 @@ static void put_record(struct put *put)
 	blx__buf_finish(&meta);
 }
 
+/* A crash between the write of a file and its record leaves the file. It has the space that was
+ * kept for the next snapshot, so no snapshot would ever make it an older one. */
+static void remove_orphans(const struct put *put)
+{
+	const struct blx__files *files = put->io->group->info.env->files;
+	struct blx__snapshot_dir dir;
+
+	if (blx__snapshot_dir_list(files, put->dir, &dir, NULL) != 0) {
+		return;
+	}
+	for (size_t i = 0; i < dir.count; i++) {
+		uint64_t index = dir.entries[i].index;
+		BLX__CLEANUP_FREE char *path =
+			index > put->recorded && index < put->orphans_end
+				? blx__strjoin(put->dir, "/", dir.entries[i].name)
+				: NULL;
+
+		if (path != NULL) {
+			(void)files->ops->remove(files, path, NULL);
+		}
+	}
+	blx__snapshot_dir_finish(&dir);
+}
+
 static void put_run(struct blx__work *work)
 {
 	struct put *put = work->data;
@@ -189,6 +215,7 @@ static void put_run(struct blx__work *work)
 		/* The file is larger than expected, or another program has taken its space. */
 		blx__space_reserve_free(files, data_dir);
 		blx__io_remove_older(put->io, put->recorded, 0);
+		remove_orphans(put);
 		put->code = blx__snapshot_write(&opts, &put->info, &put->error);
 	}
 	if (put->code == 0) {
@@ -296,6 +323,11 @@ static int put_own(struct put *put, const struct raft_snapshot *snapshot)
 	io->given = NULL;
 	meta = blx__image_meta(put->image);
 	INVARIANT(meta->index <= snapshot->index); /* raft has entries of its own */
+	/* Raft installs no snapshot of an earlier index, but a fetch in progress may have this one.
+	 */
+	if (put->recorded != 0 || io->snapshot.index == 0) {
+		put->orphans_end = meta->index + (io->install == NULL && !io->installing);
+	}
 	blx__snapshot_name(meta->index, meta->term, name);
 	put->path = blx__io_snapshot_file(io, name);
 	if (put->path == NULL || members_copy(put, &snapshot->configuration) != 0) {
