@@ -192,10 +192,22 @@ def foreign_address(directory):
         assert "waiting for its address" in line and piped.wait(PATIENCE_S) == 0, line
 
 
+def missing_program(directory):
+    """the unit pauses only after a start in which the member could not pause by itself"""
+    with open(os.path.join(os.path.dirname(__file__), "../../data/blixard.service")) as unit:
+        line, = (line for line in unit if line.startswith("ExecStopPost="))
+    command = line.split("=", 1)[1].lstrip("-+").replace("$$", "$")
+    os.symlink(shutil.which("echo"), directory + "/sleep")
+    for status, pause in {"203": "2", "127": "2", "217": "2", "0": "", "1": "", "2": "", "KILL": ""}.items():
+        said = subprocess.check_output(command, shell=True, text=True,
+                                       env={"PATH": directory, "EXIT_STATUS": status})
+        assert said.strip() == pause, (status, said)
+
+
 def main():
     failed = 0
     for test in (ready_then_stopping, abstract_name_and_interrupt, watchdog, no_watchdog,
-                 not_ready, log_lines, late_disk, foreign_address):
+                 not_ready, log_lines, late_disk, foreign_address, missing_program):
         directory = tempfile.mkdtemp(prefix="blx-")
         try:
             test(directory)
