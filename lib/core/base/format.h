@@ -94,6 +94,9 @@
 /* The first version with the setting failover.time: record/cluster/failover_times.h. */
 #define BLX__FORMAT_FAILOVER_TIME 5
 
+/* The first version whose deployments have a floating address: record/deployment/vip.h. */
+#define BLX__FORMAT_VIPS 5
+
 /* The first version whose nodes have fence agents: record/cluster/fence_agent.h. */
 #define BLX__FORMAT_FENCE_AGENTS 5
 

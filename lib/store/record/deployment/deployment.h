@@ -23,9 +23,6 @@
 #define BLX__DEPLOYMENT_EACH_NODE  "each-node"
 #define BLX__VERSIONS_MAX          10
 
-/* The first cluster version whose deployments have a floating address (vip.h). */
-#define BLX__FORMAT_VIPS 5
-
 /* The failures of one new copy that fail its version, unless the template has a failures_max. */
 #define BLX__COPY_FAILURES_MAX 3
 
