@@ -73,8 +73,8 @@ CIRCLES = {
               "workload/host/run/agent_room workload/host/run/agent_units workload/host/run/agent_watch".split()):
         "one agent: what it looks after, what it does and reports, and its units and their data; "
         "the driver of units asks it which ports other servers have",
-    frozenset("store/record/rule/rule store/record/rule/rule_address store/record/rule/rule_copy store/record/rule/rule_item "
-              "store/record/rule/rule_data store/record/rule/rule_fence "
+    frozenset("store/record/rule/rule store/record/rule/rule_address store/record/rule/rule_copy "
+              "store/record/rule/rule_data store/record/rule/rule_fence store/record/rule/rule_item "
               "store/record/rule/rule_colocation store/record/rule/rule_job store/record/rule/rule_waiver".split()):
         "one set of rules: about a change, one item, addresses, copies, colocations, jobs, waivers and data",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
