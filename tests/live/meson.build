@@ -20,6 +20,7 @@ if with_bench
   test('live-bench', find_program('bench.sh'), suite: ['live', 'all'], is_parallel: false, timeout: 400,
     env: {'BLIXARD': blixard_exe.full_path(), 'BLX_BENCH_BUILD': meson.project_build_root()},
     depends: blixard_exe)
+  test('live-bench_harmless', find_program('bench_harmless.sh'), suite: 'live', env: {'BLIXARD': 'none'})
 endif
 live_link = executable('link', files('rig/link.c'))
 live_env.set('LINK', live_link.full_path())
