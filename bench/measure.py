@@ -18,6 +18,7 @@ class Bench:
         self.where, self.build, self.report = options.dir, build, report
         self.ms, self.keys = options.time, options.keys
         self.services, self.members = options.services, options.members
+        self.busy = options.busy
         self.section = None
         self.round = 0
         self.etcd_absence = self.why_no_etcd()
