@@ -41,6 +41,28 @@ SECTIONS = {
         "A client sends a put to the followers every 5 ms, or every 1 ms during a transfer. Each "
         "figure is the longest gap between two answers, as the median of three or more attempts. Both "
         "stores have an election timeout of 1 s.", options="-r 1 -t 2000", peer="etcd"),
+    "peers": Section(
+        "Beside Pacemaker and keepalived",
+        "Each column is a cluster of three Debian hosts in namespaces, and all run at once. nginx answers at a "
+        "floating address, and each event hits the host that has the address. A client connects every 40 ms. An "
+        "outage is its longest time without an answer: the median and the range of three attempts, or of as many as "
+        "a cell says. A repair ends it after 30 s. "
+        "**A** says that two hosts had the address, and **P** that two ran an exclusive service, in any attempt.\n\n"
+        "- libblixard has `failover.time 3s`. The first two columns have an exclusive service. The deployment "
+        "has a copy on each host, as keepalived has.\n"
+        "- libblixard and keepalived check by HTTP each second, with a timeout of 0.5 s, and act on the second "
+        "failure. Pacemaker asks systemd every 2 s, which does not notice a hang. Corosync and VRRP have their "
+        "default times, and Corosync its real-time priority.\n"
+        "- Pacemaker has the same fence agent as libblixard. Unlike many real devices, it also works when "
+        "the host has no power.\n"
+        "- A partition cuts the network of the daemons, and not that of the client. The daemon is the member, "
+        'Corosync, or all of keepalived. In the rows with "leader", the host is also the leader or the DC.\n'
+        "- Memory is that of the product's processes on the host with the address. The hosts share the files of "
+        "Debian's packages, which lowers the PSS of the peers most.", options="-r 1 -t 1800000"),
+    "restarts": Section(
+        "Needless restarts",
+        "The first cluster of the table [above](#beside-pacemaker-and-keepalived) runs without a fault, "
+        "beside `-b` processes that only use the CPU.", options="-r 1 -t 3600000"),
     "keys": Section(
         "Size of the store",
         "Each value has 256 bytes. Memory is the resident size of the largest member.",
@@ -216,6 +238,27 @@ def figures(section: Section, rows: list[Row], root: pathlib.Path) -> Iterator[s
             yield f"![{name.replace('-', ' ')}](pictures/bench-{name}.svg)"
 
 
+def contest(rows: list[Row]) -> Iterator[str]:
+    """The section peers names its rows "CONTESTANT: FIGURE". Each contestant gets a column."""
+    marks = {"two addresses": " **A**", "two processes": " **P**"}
+    events = {row["what"].split(": ")[1] for row in rows if row["unit"] in marks}
+    lines: dict[str, dict[str, str]] = {}
+    for row in rows:
+        title, what = row["what"].split(": ")
+        if row["unit"] in marks:
+            lines[f"{what} (s)"][title] += marks[row["unit"]] * any(row["rounds"])
+            continue
+        low, median, high = (f"{value:.1f}" for value in (min(row["rounds"]), row["median"], max(row["rounds"])))
+        cell = median if low == high else f"{median} ({low} to {high})"
+        if what in events and len(row["rounds"]) < 3:
+            cell += f", of {len(row['rounds'])}"
+        lines.setdefault(f"{what} ({row['unit']})", {})[title] = cell
+    titles = list(dict.fromkeys(title for cells in lines.values() for title in cells))
+    yield table(["figure", *(title.replace("blixard", "libblixard") for title in titles)],
+                [[what, *(cells.get(title, "") for title in titles)]
+                 for what, cells in sorted(lines.items(), key=lambda line: line[0][:-4] not in events)])
+
+
 def headlines(runs: list[Run], rows: list[Row]) -> Iterator[str]:
     lines = []
     for label, section, what, wanted_unit in HEADLINES:
@@ -239,7 +282,7 @@ def documents(root: pathlib.Path) -> dict[pathlib.Path, str]:
     for name, section in SECTIONS.items():
         if measured := [row for row in rows if row["section"] == name]:
             parts += [f"## {section.title}", section.method, provenance(runs, name),
-                      *figures(section, measured, root)]
+                      *(contest(measured) if name == "peers" else figures(section, measured, root))]
 
     def filled(path: pathlib.Path, blocks: list[str]) -> str:
         before, begin, end, after = MARKED.split(path.read_text(encoding="utf-8"))
