@@ -6,6 +6,7 @@
 #include "core/base/log_event.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
+#include "workload/host/run/agent_data.h"
 #include "workload/host/run/shutdown_delay.h"
 #include "workload/leader/decide/hand.h"
 #include "workload/host/decide/stay_host.h"
@@ -150,8 +151,10 @@ static void on_started(struct blx__unit_call *unit, const blx_error *error)
 				       .code = error->code),
 			"%s: %s: %s", agent->node, entry->service, error->message);
 		/* Without the bus the state of the unit is unknown, which is not a failure of
-		 * the unit. Nor is a lost lease. */
-		if (error->code == BLX_ECONNECT || has_lacked_lease(call)) {
+		 * the unit. Nor is a lost lease. But no start follows a refusal of the data, so
+		 * only this error can report it. */
+		if (error->code == BLX_ECONNECT ||
+			(has_lacked_lease(call) && error->code != BLX__DATA_REFUSED)) {
 			entry->retry_ns = agent->ops->mono_ns(agent->data) + AGAIN_NS;
 		} else {
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
