@@ -105,7 +105,8 @@ typedef void (*blx_unit_cb)(int code, const blx_error *error, const char *unit, 
 BLX_API int blx_unit_do_async(blx_units *units, int verb, const char *unit, uint32_t timeout_ms,
 	blx_unit_cb cb, void *data, blx_error *error);
 
-/* A transient unit that runs a command line. It disappears when the command has ended. */
+/* A transient unit that runs a command line. It disappears when the command has ended. Its status
+ * is then BLX_UNIT_NOT_FOUND and BLX_UNIT_INACTIVE, and says how the command ended. */
 typedef struct blx_unit_command {
 	size_t size;
 	const char *unit;         /* "name.service" */
@@ -147,6 +148,11 @@ enum blx_unit_active {
 	BLX_UNIT_MAINTENANCE = 7
 };
 
+/*
+ * systemd forgets the last run of a service when it unloads the unit: a transient one after any
+ * end, and an installed one after a clean end. So the connection remembers the last 1024 services
+ * that it has seen end, until it is lost. If neither knows of a run, result and cause are empty.
+ */
 typedef struct blx_unit_status {
 	size_t size;
 	int load;          /* enum blx_unit_load */
@@ -159,19 +165,19 @@ typedef struct blx_unit_status {
 	char text[128];    /* the unit's own status, from sd_notify() */
 	int ended;         /* 1: the last run ended by itself and was not stopped */
 	/* How the last run ended, in systemd's terms: "exit-code: exit status 203/EXEC",
-	 * "signal: SEGV", "timeout". Empty: it has not ended. */
+	 * "signal: signal SEGV", "timeout". Empty: it has not ended. */
 	char cause[128];
 	char id[BLX_UNIT_NAME_SIZE]; /* primary name of the unit; other names are aliases */
+	int exit_status; /* of the main process, if there is a cause; 0 also if it did not exit */
+	int exit_signal; /* the signal that ended that process; 0: none */
 } blx_unit_status;
 
 #define BLX_UNIT_STATUS_INIT                                                                       \
 	{                                                                                          \
-		sizeof(blx_unit_status), 0, 0, 0, 0, 0, {0}, {0}, {0}, 0, {0},                     \
-		{                                                                                  \
-			0                                                                          \
-		}                                                                                  \
+		sizeof(blx_unit_status), 0, 0, 0, 0, 0, {0}, {0}, {0}, 0, {0}, {0}, 0, 0           \
 	}
 BLX_API void blx_unit_status_init(blx_unit_status *status);
+#define blx_unit_status_init(status) BLX_GROWN_INIT(blx_unit_status, BLX_UNIT_STATUS_INIT, status)
 
 /* Returns the state of a unit. A unit that is not loaded is not an error: see
  * ret_status->load. timeout_ms 0: 5 s. */

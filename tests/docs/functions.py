@@ -37,7 +37,7 @@ BY_COMMAND = {
 }
 
 # Structs that have grown since their first release, and the first field that they have gained.
-FIRST_ADDED = {"blx_apply_opts": "flags",
+FIRST_ADDED = {"blx_apply_opts": "flags", "blx_unit_status": "exit_status",
                "blx_render_opts": "test_argv", "blx_place_request": "ports",
                "blx_lease_opts": "flags", "blx_node_opts": "watermark_path",
                "blx_service_opts": "force", "blx_trigger_opts": "stop_fd",

@@ -180,6 +180,79 @@ static void runs_a_command(void)
 	}
 }
 
+/* ---- ends -------------------------------------------------------------------------- */
+
+static void expect_end(const char *unit, const char *should)
+{
+	blx_unit_status status = status_of(unit);
+	char text[256];
+
+	for (int polls = 0; polls < 400 && status.active != BLX_UNIT_INACTIVE &&
+			    status.active != BLX_UNIT_HAS_FAILED;
+		polls++) {
+		pause_ms(50);
+		status = status_of(unit);
+	}
+	(void)snprintf(text, sizeof text, "%s|%.31s|ended %d, status %d, signal %d", status.result,
+		status.cause, status.ended, status.exit_status, status.exit_signal);
+	expect_text(unit, text, should);
+}
+
+/* The result of the start depends on whether the command has ended by then. */
+static void run_script(const char *unit, const char *script)
+{
+	const char *argv[] = {script != NULL ? "/bin/sh" : "/no/such/program", "-c", script, NULL};
+	blx_unit_command command = BLX_UNIT_COMMAND_INIT;
+	int rv;
+
+	command.unit = unit;
+	command.argv = argv;
+	command.stop_timeout_ms = 500;
+	rv = blx_unit_run(units, &command, LONG_MS, &error);
+	expect("run", rv, script == NULL || rv == BLX_EFAILED ? BLX_EFAILED : 0);
+}
+
+/* Each command reuses the name, and no watch is open at its end. */
+static void tells_how_commands_end(void)
+{
+	const char *unit = "ends.service";
+
+	expect_end(unit, "||ended 0, status 0, signal 0");
+	run_script(unit, "exit 3");
+	expect_end(unit, "exit-code|exit-code: exit status 3|ended 1, status 3, signal 0");
+	run_script(unit, "exit 0");
+	expect_end(unit, "success|exit status 0|ended 1, status 0, signal 0");
+	run_script(unit, "kill -USR1 0");
+	expect_end(unit, "signal|signal: signal USR1|ended 1, status 0, signal 10");
+	run_script(unit, NULL);
+	expect_text(
+		"why", strstr(error.message, "203/EXEC") != NULL ? "203" : error.message, "203");
+	expect_end(unit, "exit-code|exit-code: exit status 203/EXEC|ended 1, status 203, signal 0");
+	run_script(unit, "exec sleep 1000");
+	expect("stop", blx_unit_stop(units, unit, LONG_MS, &error), 0);
+	expect_end(unit, "success|signal TERM|ended 0, status 0, signal 15");
+	run_script(unit, "exec sleep 1000");
+	expect("kill", blx_unit_kill(units, unit, LONG_MS, &error), 0);
+	expect_end(unit, "signal|signal: signal KILL|ended 1, status 0, signal 9");
+}
+
+static void tells_how_installed_units_end(void)
+{
+	expect_end("never.service", "||ended 0, status 0, signal 0");
+	expect("start", blx_unit_start(units, "brief.service", LONG_MS, &error), 0);
+	expect_end("brief.service", "success|exit status 0|ended 1, status 0, signal 0");
+	expect("start", blx_unit_start(units, "plain.service", LONG_MS, &error), 0);
+	for (int i = 0; i < 2; i++) { /* the second stop loads the unit anew */
+		expect("stop", blx_unit_stop(units, "plain.service", LONG_MS, &error), 0);
+		expect_end("plain.service", "success|signal TERM|ended 0, status 0, signal 15");
+	}
+	expect("fail", blx_unit_start(units, "bad.service", LONG_MS, &error), BLX_EFAILED);
+	expect_end("bad.service", "exit-code|exit-code: exit status 1|ended 1, status 1, signal 0");
+	expect_end("slow.service", "timeout|timeout: signal TERM|ended 0, status 0, signal 15");
+	expect_end("condition.service",
+		"success|a condition of the unit does no|ended 0, status 0, signal 0");
+}
+
 /* ---- seeing ------------------------------------------------------------------------ */
 
 static struct {
@@ -260,6 +333,8 @@ int main(int argc, char **argv)
 	is_told_what_is_wrong();
 	is_told_that_another_was_faster();
 	runs_a_command();
+	tells_how_commands_end();
+	tells_how_installed_units_end();
 	watches(argv[3]);
 	blx_units_free(units);
 	return failed;

@@ -19,6 +19,8 @@ unit good '[Service]' 'Type=notify' 'NotifyAccess=all' 'ExecReload=/bin/true' \
 	'ExecStart=/bin/sh -c "systemd-notify --ready; exec sleep infinity"'
 unit bad '[Service]' 'Type=oneshot' 'ExecStart=/bin/false'
 unit plain '[Service]' 'ExecStart=/bin/sleep infinity'
+unit never '[Service]' 'ExecStart=/bin/true'
+unit brief '[Service]' 'ExecStart=/bin/true'
 unit secret '[Service]' 'ExecStart=/bin/sleep infinity'
 unit needs-bad '[Unit]' 'Requires=bad.service' 'After=bad.service' '[Service]' \
 	'ExecStart=/bin/sleep infinity'
@@ -26,7 +28,7 @@ unit condition '[Unit]' 'ConditionPathExists=/dev/null/none' '[Service]' 'ExecSt
 unit slow '[Service]' 'Type=notify' 'TimeoutStartSec=500ms' 'ExecStart=/bin/sleep infinity'
 unit slower '[Service]' 'Type=notify' 'TimeoutStartSec=15s' 'ExecStart=/bin/sleep infinity'
 ln -s /dev/null "$dir/h1/units/masked.service"
-printf '# all but one\n[!s]*.service\nslow*.service\ncommand /bin/sh\n' >"$dir/allowed"
+printf '# all but one\n[!s]*.service\nslow*.service\ncommand /bin/sh\ncommand /no/such/program\n' >"$dir/allowed"
 host_boot 1 || cannot "the host does not boot"
 
 "$UNITS" "unix:path=$dir/h1/run/dbus/system_bus_socket" "$dir/allowed" \

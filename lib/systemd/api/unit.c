@@ -57,11 +57,9 @@ void blx_unit_command_init(blx_unit_command *command)
 	}
 }
 
-void blx_unit_status_init(blx_unit_status *status)
+void(blx_unit_status_init)(blx_unit_status *status)
 {
-	if (status != NULL) {
-		*status = (blx_unit_status)BLX_UNIT_STATUS_INIT;
-	}
+	blx__opts_init_first(status, offsetof(blx_unit_status, exit_status));
 }
 
 void blx_unit_files_init(blx_unit_files *files)

@@ -4,7 +4,7 @@ if dep_systemd.found()
   units_files = files(
     'bus.c', 'hold.c', 'stay.c', 'unit_address.c', 'unit_stay.c',
     'unit_allow.c', 'unit_bus.c', 'unit_call.c', 'unit_cause.c', 'unit_clear.c',
-    'unit_dirs.c', 'unit_drop_in.c', 'unit_error.c', 'unit_files.c', 'unit_found.c', 'unit_gate.c',
+    'unit_dirs.c', 'unit_drop_in.c', 'unit_ends.c', 'unit_error.c', 'unit_files.c', 'unit_found.c', 'unit_gate.c',
     'unit_gate_files.c', 'unit_gater.c', 'unit_manager.c', 'unit_may.c', 'unit_notice.c',
     'unit_outcome.c', 'unit_read.c', 'unit_release.c', 'unit_reload.c', 'unit_remake.c',
     'start_permit.c', 'unit_audit.c', 'unit_command.c', 'unit_processes.c', 'unit_pulled.c',
@@ -23,4 +23,4 @@ endif
 lib_units = static_library('blx-units',
   units_files, 'allow_check.c', 'allow_rules.c', 'carrier.c', 'list_choice.c', 'presence.c',
   dependencies: [dep_jansson, dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

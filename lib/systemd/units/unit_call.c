@@ -30,7 +30,8 @@ void blx__doing_read(struct blx__doing *doing,
 {
 	PRE(!doing->reading);
 
-	doing->read = (struct blx__unit_read){.cb = cb, .data = doing};
+	doing->read = (struct blx__unit_read){
+		.cb = cb, .data = doing, .ends = doing->manager->owner->ends};
 	doing->reading = true;
 	blx__unit_read_begin(&doing->read, blx__bus_get(doing->manager->bus), doing->call->unit);
 }

@@ -188,10 +188,24 @@ void blx__unit_cause(const struct blx__unit_facts *facts, char *ret_text, size_t
 	}
 }
 
+/* Other failures, such as a timeout, are those in which systemd or the kernel ends the unit. */
+static bool has_failed_itself(const struct blx__unit_facts *facts)
+{
+	if (facts->main_exited == 0 ||
+		!(is(facts->result, "exit-code") || is(facts->result, "signal") ||
+			is(facts->result, "core-dump"))) {
+		return false;
+	}
+	if (facts->up_from < facts->tried_at) { /* during its start */
+		return facts->main.code != CLD_KILLED || facts->main.status != SIGTERM;
+	}
+	return facts->main_exited <= facts->up_to;
+}
+
 bool blx__unit_ended_itself(const struct blx__unit_facts *facts)
 {
 	if (!is(facts->result, "success")) {
-		return false;
+		return has_failed_itself(facts);
 	}
 	if (!facts->was_tried) {
 		return true;

@@ -58,7 +58,8 @@ struct blx__unit_facts {
 	char type[16];   /* "simple", "oneshot" */
 	struct blx__unit_exit main;
 	uint64_t main_exited;
-	uint64_t up_from; /* when the unit became active */
+	uint64_t tried_at; /* when its last start began */
+	uint64_t up_from;  /* when the unit became active */
 	uint64_t up_to;
 	/* The last command beside the main process that failed: "ExecStartPre" and the like,
 	 * and what was run. Empty: none. */
@@ -105,7 +106,7 @@ bool blx__unit_refusal(const struct blx__unit_facts *facts, char *ret_text, size
 /* Explains how the last run ended. */
 void blx__unit_cause(const struct blx__unit_facts *facts, char *ret_text, size_t size);
 
-/* For a unit that ran and is inactive. Returns whether it ended by itself instead of being
+/* For a unit that ran and is down. Returns whether it ended by itself instead of being
  * stopped, as far as is known. */
 bool blx__unit_ended_itself(const struct blx__unit_facts *facts);
 

@@ -60,6 +60,7 @@ struct blx__unit_bus {
 	bool has_warned_volatile;
 	struct blx__unit_notice *notice; /* owned; NULL: no cluster is involved */
 	struct blx__unit_needs *needs;   /* owned; NULL: none so far */
+	struct blx__unit_ends *ends;     /* owned; NULL: a cluster is involved */
 	struct blx__post post;           /* reports the calls that have ended */
 	struct blx__list told;           /* calls that have ended */
 	struct blx__timer closed;
@@ -324,7 +325,8 @@ struct blx__unit_read {
 	sd_bus *bus;
 	blx_unit_status status;
 	struct blx__unit_facts facts;
-	bool wants_exec; /* set by the caller: also read facts.exec */
+	bool wants_exec;                   /* set by the caller: also read facts.exec */
+	const struct blx__unit_ends *ends; /* likewise, and borrowed; may be NULL */
 	const char *
 		part_of; /* likewise, and borrowed: the unit that has this one as a part; or NULL */
 	char **triggers; /* owned, may be NULL: the units that start this one; valid until cb
@@ -335,6 +337,9 @@ struct blx__unit_read {
 
 void blx__unit_read_begin(struct blx__unit_read *read, sd_bus *bus, const char *unit);
 void blx__unit_read_drop(struct blx__unit_read *read);
+/* Adds the properties of a PropertiesChanged, whose interface has been read, to status and facts.
+ * Returns false if the signal is malformed. */
+bool blx__unit_read_changes(struct blx__unit_read *read, sd_bus_message *signal);
 
 /* In unit_read_exec.c. Reads the message again from its beginning. exec must be zeroed. */
 void blx__unit_read_exec(struct blx__unit_exec *exec, sd_bus_message *m);

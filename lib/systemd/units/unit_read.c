@@ -4,6 +4,7 @@
 #include "systemd/units/parts/list.h"
 #include "systemd/units/start_permit.h"
 #include "systemd/units/unit_command.h"
+#include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_pulled.h"
 
@@ -19,6 +20,21 @@ void blx__unit_read_drop(struct blx__unit_read *read)
 	read->triggers = NULL;
 }
 
+/* For a unit that is not up. */
+static void describe_end(struct blx__unit_read *read, blx_unit_status *status)
+{
+	struct blx__unit_facts *facts = &read->facts;
+
+	if (read->ends != NULL && status->active == BLX_UNIT_INACTIVE && !facts->was_tried) {
+		blx__unit_ends_recall(read->ends, status->id, facts);
+		memcpy(status->result, facts->result, sizeof status->result);
+	}
+	blx__unit_cause(facts, status->cause, sizeof status->cause);
+	status->ended =
+		(status->active == BLX_UNIT_INACTIVE || status->active == BLX_UNIT_HAS_FAILED) &&
+		blx__unit_ended_itself(facts);
+}
+
 /* Copies the results first, because cb may free or reuse read. */
 static void end(struct blx__unit_read *read, bool ok)
 {
@@ -27,12 +43,14 @@ static void end(struct blx__unit_read *read, bool ok)
 
 	read->slot = sd_bus_slot_unref(read->slot);
 	if (ok && status.active != BLX_UNIT_ACTIVE && status.active != BLX_UNIT_RELOADING) {
-		blx__unit_cause(&read->facts, status.cause, sizeof status.cause);
-		status.ended =
-			status.active == BLX_UNIT_INACTIVE && blx__unit_ended_itself(&read->facts);
+		describe_end(read, &status);
 	} else if (ok && strcmp(status.sub, "exited") == 0 && read->facts.main.code == CLD_KILLED) {
 		/* To systemd, SIGTERM is a clean end. */
 		blx__unit_exit_text(&read->facts.main, status.cause, sizeof status.cause);
+	}
+	if (status.cause[0] != '\0') {
+		*(read->facts.main.code == CLD_EXITED ? &status.exit_status : &status.exit_signal) =
+			read->facts.main.status;
 	}
 	read->status = ok ? status : (blx_unit_status){.size = sizeof status};
 	read->cb(read, ok ? &status : NULL);
@@ -156,6 +174,7 @@ static int take_time(struct blx__unit_read *read, sd_bus_message *m, const char 
 
 	if (rv >= 0 && strcmp(key, "ConditionTimestampMonotonic") == 0) {
 		read->facts.was_tried = time != 0;
+		read->facts.tried_at = time;
 	} else if (rv >= 0 && strcmp(key, "ExecMainExitTimestampMonotonic") == 0) {
 		read->facts.main_exited = time;
 	} else if (rv >= 0 && strcmp(key, "ActiveEnterTimestampMonotonic") == 0) {
@@ -517,6 +536,14 @@ static bool take_all(struct blx__unit_read *read, sd_bus_message *m)
 		}
 	}
 	return rv >= 0;
+}
+
+bool blx__unit_read_changes(struct blx__unit_read *read, sd_bus_message *signal)
+{
+	bool ok = take_all(read, signal);
+
+	blx__unit_read_drop(read);
+	return ok;
 }
 
 /* ---- the query ------------------------------------------------------------------ */

@@ -32,6 +32,7 @@ static void read_next(struct blx__unit_manager *manager)
 
 		watched->read = (struct blx__unit_read){.cb = on_read,
 			.data = watched,
+			.ends = manager->owner->ends,
 			.wants_exec = watched->watch->program == NULL};
 		watched->reading = true;
 		manager->reading++;

@@ -109,6 +109,23 @@ Test(unit_cause, who_ended_by_itself_left_before_the_unit_was_down)
 	cr_assert(!blx__unit_ended_itself(&facts));
 }
 
+Test(unit_cause, a_failure_is_an_end_by_itself_unless_a_stop_came_first)
+{
+	given("core-dump", CLD_DUMPED, SIGSEGV);
+	facts.tried_at = 90;
+	facts.up_from = 100;
+	facts.main_exited = 200;
+	facts.up_to = 201;
+	cr_assert(blx__unit_ended_itself(&facts));
+	facts.up_to = 150;
+	cr_assert(!blx__unit_ended_itself(&facts));
+	facts.tried_at = 160; /* those times are of an earlier run */
+	cr_assert(blx__unit_ended_itself(&facts));
+	(void)strcpy(facts.result, "signal");
+	facts.main = (struct blx__unit_exit){CLD_KILLED, SIGTERM};
+	cr_assert(!blx__unit_ended_itself(&facts));
+}
+
 Test(unit_cause, of_one_that_was_unloaded_it_is_said_what_may_have_been)
 {
 	given("success", 0, 0);
