@@ -45,8 +45,8 @@ BLX_API int blx_place_model_read(blx_client *client, const blx_read_opts *opts,
  * The cost is that of the changes since its revision. Changes that the program made to the model
  * are discarded. Plans, moves and texts that borrow from the model become invalid.
  *
- * The call reads all records instead if this client has not read the model, the program has added
- * or removed a node, access rules have changed, or the member no longer keeps the changes
+ * The call reads all records instead if this client has not read the model, the program has added,
+ * set or removed a node, access rules have changed, or the member no longer keeps the changes
  * (watch.h). It always does so for a client without the right to BLX_WATCH_AUDIT; audits then show
  * one refused request for the model. Do not update a model after its client was freed.
  *
@@ -58,6 +58,10 @@ BLX_API int blx_place_model_update(
 /* Adds a node; host is a record of kind BLX_RECORD_HOST. All arguments are copied. Replaces a
  * node of the same name, including its uses. */
 BLX_API int blx_place_model_add_node(
+	blx_place_model *model, const char *name, const blx_record *host, blx_error *error);
+
+/* Like blx_place_model_add_node(), but a node of the same name keeps its uses. */
+BLX_API int blx_place_model_set_node(
 	blx_place_model *model, const char *name, const blx_record *host, blx_error *error);
 
 /* A use of a node's resources. Uses of the same name on a node, such as a reservation and
@@ -80,6 +84,18 @@ BLX_API void blx_place_use_init(blx_place_use *use);
 /* Adds a use to a node. All arguments are copied. BLX_ENOENT: no such node. */
 BLX_API int blx_place_model_add_use(
 	blx_place_model *model, const char *node, const blx_place_use *use, blx_error *error);
+
+/* Removes the use of that name from a node, which frees its resources. To shrink a use, remove it
+ * and add it again. Plans and moves of the model become invalid, and so do the borrowed strings of
+ * nodes and uses that it no longer has. BLX_ENOENT: no such node or use. */
+BLX_API int blx_place_model_remove_use(
+	blx_place_model *model, const char *node, const char *name, blx_error *error);
+
+/* Returns use number i of a node. The order is arbitrary, and changes when a use is added. The
+ * strings are borrowed from the model, and constraints is NULL. The caller must set ret_use->size.
+ * BLX_ENOENT: no such node. BLX_EINVAL: i is out of range. */
+BLX_API int blx_place_model_use_at(
+	const blx_place_model *model, const char *node, size_t i, blx_place_use *ret_use);
 
 /* Removes a node and its uses from the model. BLX_ENOENT: no such node. */
 BLX_API int blx_place_model_remove_node(blx_place_model *model, const char *node);

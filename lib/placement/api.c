@@ -171,8 +171,8 @@ int blx_place(const blx_place_model *model, const blx_place_request *request,
 
 /* ---- the model -------------------------------------------------------------------------- */
 
-int blx_place_model_add_node(
-	blx_place_model *model, const char *name, const blx_record *record, blx_error *error)
+static int put_node(blx_place_model *model, const char *name, const blx_record *record,
+	int (*put)(blx_place_model *, const char *, const struct blx__host *), blx_error *error)
 {
 	BLX__ENTER(error);
 
@@ -189,11 +189,23 @@ int blx_place_model_add_node(
 	}
 	rv = blx__record_unwrap(record, BLX_RECORD_HOST, host, error);
 	if (rv == 0) {
-		rv = blx__model_add_node(model, name, host);
+		rv = put(model, name, host);
 		blx__record_clear(BLX_RECORD_HOST, host);
 		rv = rv == 0 ? 0 : blx__error_set(error, rv, "place: %s", blx_strerror(rv));
 	}
 	return rv;
+}
+
+int blx_place_model_add_node(
+	blx_place_model *model, const char *name, const blx_record *record, blx_error *error)
+{
+	return put_node(model, name, record, blx__model_add_node, error);
+}
+
+int blx_place_model_set_node(
+	blx_place_model *model, const char *name, const blx_record *record, blx_error *error)
+{
+	return put_node(model, name, record, blx__model_change_node, error);
 }
 
 int blx_place_model_add_use(
@@ -234,4 +246,49 @@ int blx_place_model_add_use(
 	return rv == 0 ? 0
 		       : blx__error_set(error, rv, "place: %s",
 				 rv == BLX_ENOENT ? "there is no such node" : blx_strerror(rv));
+}
+
+int blx_place_model_remove_use(
+	blx_place_model *model, const char *node, const char *name, blx_error *error)
+{
+	BLX__ENTER(error);
+
+	struct blx__plan_node *found;
+
+	if (model == NULL || node == NULL || name == NULL) {
+		return blx__error_set(
+			error, BLX_EINVAL, "place: model, node and name must not be NULL");
+	}
+	found = blx__model_node(model, node);
+	if (found == NULL) {
+		return blx__error_set(error, BLX_ENOENT, "place: there is no node %.64s", node);
+	}
+	return blx__model_remove_use(model, found, name)
+		       ? 0
+		       : blx__error_set(
+				 error, BLX_ENOENT, "place: %.64s has no use %.64s", node, name);
+}
+
+int blx_place_model_use_at(
+	const blx_place_model *model, const char *node, size_t i, blx_place_use *ret_use)
+{
+	blx_place_use use = BLX_PLACE_USE_INIT;
+	const struct blx__plan_node *found;
+	const struct blx__plan_use *from;
+
+	if (model == NULL || node == NULL || ret_use == NULL ||
+		BLX__OUT_CHECK(ret_use, BLX_PLACE_USE_INIT, NULL) != 0) {
+		return BLX_EINVAL;
+	}
+	found = blx__model_node(model, node);
+	if (found == NULL || i >= found->uses_count) {
+		return found == NULL ? BLX_ENOENT : BLX_EINVAL;
+	}
+	from = &found->uses[i];
+	use.name = blx__word_text(&model->words, from->name);
+	use.group = from->group != 0 ? blx__word_text(&model->words, from->group) : NULL;
+	use.cpu = from->cpu;
+	use.memory = from->memory;
+	BLX__OUT(ret_use, &use);
+	return 0;
 }

@@ -259,6 +259,12 @@ int blx__model_add_node(blx_place_model *model, const char *name, const struct b
 	return blx__model_set_node(model, name, info, false);
 }
 
+int blx__model_change_node(blx_place_model *model, const char *name, const struct blx__host *info)
+{
+	model->follows = false;
+	return blx__model_set_node(model, name, info, true);
+}
+
 int blx_place_model_remove_node(blx_place_model *model, const char *name)
 {
 	if (model == NULL || name == NULL) {
@@ -380,6 +386,23 @@ struct blx__plan_ask *blx__plan_ask_make(struct blx__plan_node *node, blx__word 
 	return &grown[node->asks_count++];
 }
 
+void blx__plan_use_remove(struct blx__plan_node *node, blx__word name)
+{
+	struct blx__plan_use *use = blx__plan_use_of(node, name);
+	struct blx__plan_ask *ask = use != NULL ? blx__plan_ask_of(node, name) : NULL;
+
+	if (use != NULL) {
+		node->cpu_used -= use->cpu;
+		node->memory_used -= use->memory;
+		node->uses_count--;
+		memmove(use, use + 1, (size_t)(node->uses + node->uses_count - use) * sizeof *use);
+	}
+	if (ask != NULL) {
+		blx__free(ask->constraints);
+		*ask = node->asks[--node->asks_count];
+	}
+}
+
 bool blx__plan_ports_take(
 	struct blx__plan_node *node, blx__word name, const struct blx__host_ports *ports)
 {
@@ -472,6 +495,21 @@ int blx__model_add_use(
 		return BLX_EINVAL;
 	}
 	return node != NULL ? use_add(model, node, use) : BLX_ENOENT;
+}
+
+bool blx__model_remove_use(blx_place_model *model, struct blx__plan_node *node, const char *name)
+{
+	blx__word word = blx__word_find(&model->words, name);
+
+	if (blx__plan_use_of(node, word) == NULL) {
+		return false;
+	}
+	note_added(model, node->name, word);
+	blx__plan_use_remove(node, word);
+	if (!model->follows) { /* otherwise the next update sweeps */
+		blx__model_sweep(model);
+	}
+	return true;
 }
 
 bool blx__plan_is_lost(const struct blx__plan_node *node)

@@ -126,7 +126,7 @@ struct blx_place_model {
 	uint64_t shifted;              /* how often a node was moved in the list, in this update */
 	struct blx__model_name *names; /* owned; indexed by word */
 	size_t names_count;
-	struct blx__buf added; /* a struct blx__model_added for each use that was added by hand */
+	struct blx__buf added; /* a struct blx__model_added for each use changed by hand */
 	size_t words_kept;     /* by the last sweep */
 	struct blx__mark marks[BLX__MODEL_DIRS]; /* for blx__model_follow() */
 	struct blx__model_reader reader;
@@ -152,6 +152,11 @@ struct blx__place_use {
  * blx_place_model_add_use(). */
 int blx__model_add_node(blx_place_model *model, const char *name, const struct blx__host *host);
 int blx__model_add_use(blx_place_model *model, const char *node, const struct blx__place_use *use);
+
+/* As blx_place_model_set_node(). */
+int blx__model_change_node(blx_place_model *model, const char *name, const struct blx__host *host);
+/* As blx_place_model_remove_use(). False: the node has no such use. */
+bool blx__model_remove_use(blx_place_model *model, struct blx__plan_node *node, const char *name);
 
 /* Converts a constraint back to texts. */
 void blx__plan_constraint_text(const struct blx__words *words,

@@ -13,6 +13,12 @@ struct blx__model_added {
 /* Finds or adds the requirements of a use. NULL: out of memory. */
 struct blx__plan_ask *blx__plan_ask_make(struct blx__plan_node *node, blx__word name);
 
+/* Removes a use with its requirements, if the node has it. */
+void blx__plan_use_remove(struct blx__plan_node *node, blx__word name);
+
+/* Frees the words that nothing uses, if there are many. */
+void blx__model_sweep(blx_place_model *model);
+
 /* Notes the ports of a use, unless there are none. False: out of memory. */
 bool blx__plan_ports_take(
 	struct blx__plan_node *node, blx__word name, const struct blx__host_ports *ports);

@@ -127,23 +127,6 @@ static int add_use(const blx_place_model *model, struct blx__plan_node *node, bl
 		       : BLX_ENOMEM;
 }
 
-static void remove_use(struct blx__plan_node *node, blx__word name)
-{
-	struct blx__plan_use *use = blx__plan_use_of(node, name);
-	struct blx__plan_ask *ask = use != NULL ? blx__plan_ask_of(node, name) : NULL;
-
-	if (use != NULL) {
-		node->cpu_used -= use->cpu;
-		node->memory_used -= use->memory;
-		node->uses_count--;
-		memmove(use, use + 1, (size_t)(node->uses + node->uses_count - use) * sizeof *use);
-	}
-	if (ask != NULL) {
-		blx__free(ask->constraints);
-		*ask = node->asks[--node->asks_count];
-	}
-}
-
 int blx__sources_recount(blx_place_model *model, blx__word node_name, blx__word name)
 {
 	struct blx__plan_node *node =
@@ -152,7 +135,7 @@ int blx__sources_recount(blx_place_model *model, blx__word node_name, blx__word 
 	if (node == NULL) {
 		return 0;
 	}
-	remove_use(node, name);
+	blx__plan_use_remove(node, name);
 	return add_use(model, node, name);
 }
 

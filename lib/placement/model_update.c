@@ -15,6 +15,27 @@
 
 /* ---- unused words --------------------------------------------------------------- */
 
+static void keep_constraints(
+	struct blx__words *words, const struct blx__plan_constraint *list, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		blx__words_keep(words, &list[i].key, 1);
+		blx__words_keep(words, list[i].values, list[i].values_count);
+	}
+}
+
+/* A use that was added by hand has no source. */
+static void keep_uses(struct blx__words *words, const struct blx__plan_node *node)
+{
+	for (size_t i = 0; i < node->uses_count; i++) {
+		blx__words_keep(words, &node->uses[i].name, 1);
+		blx__words_keep(words, &node->uses[i].group, 1);
+	}
+	for (size_t i = 0; i < node->asks_count; i++) {
+		keep_constraints(words, node->asks[i].constraints, node->asks[i].constraints_count);
+	}
+}
+
 static void keep_node(struct blx__words *words, const struct blx__plan_node *node)
 {
 	size_t i;
@@ -31,31 +52,28 @@ static void keep_node(struct blx__words *words, const struct blx__plan_node *nod
 
 static void keep_source(struct blx__words *words, const struct blx__source *source)
 {
-	size_t i;
-
 	blx__words_keep(words, &source->node, 1);
 	blx__words_keep(words, &source->driver, 1);
 	blx__words_keep(words, &source->colocation, 1);
 	blx__words_keep(words, &source->use.name, 1);
 	blx__words_keep(words, &source->use.group, 1);
-	for (i = 0; i < source->constraints_count; i++) {
-		const struct blx__plan_constraint *constraint = &source->constraints[i];
-
-		blx__words_keep(words, &constraint->key, 1);
-		blx__words_keep(words, constraint->values, constraint->values_count);
-	}
+	keep_constraints(words, source->constraints, source->constraints_count);
 }
 
-static void sweep(blx_place_model *model)
+void blx__model_sweep(blx_place_model *model)
 {
 	const struct blx__source *source;
 	blx__word name;
 	size_t i;
 
-	PRE(model->added.len == 0); /* so the uses have only the words of their sources */
+	PRE(!model->follows || model->added.len == 0); /* or the next update would read its words */
 
+	if (model->words.table.count <= 2 * model->words_kept + SWEEP_MIN) {
+		return;
+	}
 	for (i = 0; i < model->nodes_count; i++) {
 		keep_node(&model->words, &model->nodes[i]);
+		keep_uses(&model->words, &model->nodes[i]);
 	}
 	for (name = 1; name < model->names_count; name++) {
 		if (model->names[name].capacity_revision != 0 || model->names[name].units != NULL ||
@@ -67,6 +85,7 @@ static void sweep(blx_place_model *model)
 		}
 	}
 	blx__words_sweep(&model->words);
+	model->words_kept = model->words.table.count;
 }
 
 /* ---- an update ------------------------------------------------------------------ */
@@ -91,9 +110,8 @@ void blx__model_end(blx_place_model *model, uint64_t revision)
 {
 	if (!model->follows) {
 		model->words_kept = model->words.table.count;
-	} else if (model->words.table.count > 2 * model->words_kept + SWEEP_MIN) {
-		sweep(model);
-		model->words_kept = model->words.table.count;
+	} else {
+		blx__model_sweep(model);
 	}
 	model->revision = revision;
 	model->follows = true;

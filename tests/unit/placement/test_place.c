@@ -330,6 +330,74 @@ Test(place, what_is_wrong_is_refused, .init = begin, .fini = end)
 	cr_assert_str_eq(place(), "");
 }
 
+Test(place, uses_can_be_listed_and_removed, .init = begin, .fini = end)
+{
+	blx_place_use one = BLX_PLACE_USE_INIT;
+
+	node("a", 1000, 1000, "");
+	use("a", "x", "g", 600, 10);
+	use("a", "y", NULL, 300, 20);
+	cr_assert_eq(blx_place_model_use_at(model, "a", 0, &one), 0);
+	cr_assert(strcmp(one.name, "x") == 0 && strcmp(one.group, "g") == 0 && one.cpu == 600);
+	cr_assert_eq(blx_place_model_use_at(model, "a", 2, &one), BLX_EINVAL);
+	cr_assert_eq(blx_place_model_use_at(model, "b", 0, &one), BLX_ENOENT);
+	request.cpu = 700;
+	cr_assert_str_eq(place(), "");
+
+	cr_assert_eq(blx_place_model_remove_use(model, "b", "x", &error), BLX_ENOENT);
+	cr_assert_eq(blx_place_model_remove_use(model, "a", "g", &error), BLX_ENOENT);
+	cr_assert_eq(blx_place_model_remove_use(model, "a", "", &error), BLX_ENOENT);
+	cr_assert_eq(blx_place_model_remove_use(model, "a", one.name, &error), 0);
+	cr_assert_str_eq(place(), "a");
+	cr_assert_eq(blx_place_model_use_at(model, "a", 0, &one), 0);
+	cr_assert(strcmp(one.name, "y") == 0 && one.group == NULL && one.memory == 20);
+}
+
+Test(place, removed_uses_leave_no_names_behind, .init = begin, .fini = end)
+{
+	blx_place_use kept = BLX_PLACE_USE_INIT;
+	blx_place_move move = BLX_PLACE_MOVE_INIT;
+	blx_place_moves *moves = NULL;
+	char name[32];
+
+	node("a", 1000, 1000, "");
+	node("b", 1000, 1000, "");
+	kept.name = "kept";
+	kept.group = "group";
+	kept.constraints = "[{\"kind\":\"capability\",\"values\":[\"gpu\"]}]";
+	cr_assert_eq(blx_place_model_add_use(model, "a", &kept, &error), 0);
+	for (int i = 0; i < 5000; i++) {
+		(void)snprintf(name, sizeof name, "room-%d", i);
+		use("b", name, NULL, 1, 1);
+		cr_assert_eq(blx_place_model_remove_use(model, "b", name, &error), 0);
+	}
+	cr_assert_lt(model->words.count, 200);
+	cr_assert_eq(blx_place_model_use_at(model, "a", 0, &kept), 0);
+	cr_assert_str_eq(kept.group, "group");
+	cr_assert_eq(blx_place_what_if(model, (const char *[]){"a"}, 1, 0, &moves, &error), 0);
+	cr_assert_eq(blx_place_moves_at(moves, 0, &move), 0);
+	cr_assert_str_eq(move.name, "kept");
+	cr_assert_not_null(strstr(move.why, "gpu"), "%s", move.why);
+	blx_place_moves_free(moves);
+}
+
+Test(place, a_node_that_is_set_keeps_its_uses, .init = begin, .fini = end)
+{
+	static const char json[] = "{\"cpu\":2000}";
+	blx_place_node there = BLX_PLACE_NODE_INIT;
+	blx_record *host = NULL;
+
+	node("a", 1000, 1000, "");
+	use("a", "x", NULL, 600, 0);
+	cr_assert_eq(blx_record_create(BLX_RECORD_HOST, json, strlen(json), &host, &error), 0);
+	cr_assert_eq(blx_place_model_set_node(model, "a", host, &error), 0);
+	cr_assert_eq(blx_place_model_set_node(model, "b", host, &error), 0);
+	blx_record_free(host);
+	cr_assert_eq(blx_place_model_nodes(model), 2);
+	cr_assert_eq(blx_place_model_node_at(model, 0, &there), 0);
+	cr_assert(there.uses == 1 && there.cpu_free == 1400);
+}
+
 Test(place, a_plan_can_be_read_after_its_model_has_changed, .init = begin, .fini = end)
 {
 	blx_place_verdict verdict = BLX_PLACE_VERDICT_INIT;

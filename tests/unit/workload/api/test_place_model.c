@@ -138,6 +138,9 @@ Test(place_model, access_rules_hide_no_change_from_an_update, .fini = end)
 	(void)one_put(&one, "/:config/acl.enabled", "0");
 	update(alice);
 	cr_assert_eq(model->nodes[0].cpu_used, 1, "she now sees an old record");
+	cr_assert_eq(blx_place_model_remove_use(model, "a", "x", NULL), 0);
+	update(alice);
+	cr_assert_eq(model->nodes[0].cpu_used, 1, "an update discards a removal by hand");
 
 	allow("/:acl/all", "/**", "\"read\",\"list\"");
 	(void)one_put(&one, "/:config/acl.enabled", "1");
