@@ -34,12 +34,37 @@ if get_option('fuzz')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
 
-dep_raft = dependency('raft', version: '>= 0.15')
+# Another project that builds this one with itself gets the library only.
+is_alone = not meson.is_subproject()
+with_cli = get_option('cli') and is_alone
+with_examples = get_option('examples') and is_alone
+with_bench = get_option('bench') and is_alone
+# Another project gets it only if it asks. With 32 bits, the functions of time that it replaces have
+# other names.
+with_sim = get_option('sim').disable_auto_if(not is_alone).require(cc.sizeof('void *') == 8,
+  error_message: 'libblixard-sim needs a 64-bit host').allowed()
+with_tests = get_option('tests') and is_alone
+
+# It may also name the libraries that it uses, and then needs only their dependencies.
+libraries = get_option('libraries')
+assert(libraries == ['all'] or not is_alone, 'the option "libraries" is for a subproject')
+if 'all' in libraries
+  libraries = ['blixard', 'client', 'ops', 'placement', 'systemd', 'store', 'migration', 'service']
+endif
+needs_member = with_sim
+needs_os = with_sim
+foreach name : libraries
+  needs_member = needs_member or name not in ['placement', 'systemd', 'client']
+  needs_os = needs_os or name != 'placement'
+endforeach
+
+dep_none = dependency('', required: false)
+dep_raft = needs_member ? dependency('raft', version: '>= 0.15') : dep_none
 raft_is_bundled = dep_raft.type_name() == 'internal' # from subprojects/raft.wrap, linked statically
-dep_uv = dependency('libuv', version: '>= 1.44')
-dep_sqlite = dependency('sqlite3', version: '>= 3.34')
+dep_uv = needs_os ? dependency('libuv', version: '>= 1.44') : dep_none
+dep_sqlite = needs_member ? dependency('sqlite3', version: '>= 3.34') : dep_none
 dep_jansson = dependency('jansson', version: '>= 2.13')
-dep_openssl = dependency('openssl', version: '>= 3.0')
+dep_openssl = needs_os ? dependency('openssl', version: '>= 3.0') : dep_none
 dep_systemd = dependency('libsystemd', version: '>= 246', required: get_option('sdbus'))
 dep_mnl = dependency('libmnl', version: '>= 1.0.4',
   required: get_option('netlink').disable_auto_if(not dep_systemd.found()))
@@ -52,16 +77,18 @@ dep_threads = dependency('threads')
 inc_public = include_directories('include')
 inc_lib = include_directories('lib')
 
-# Another project that builds this one with itself gets the library only.
-is_alone = not meson.is_subproject()
-with_cli = get_option('cli') and is_alone
-with_examples = get_option('examples') and is_alone
-with_bench = get_option('bench') and is_alone
-# Another project gets it only if it asks. With 32 bits, the functions of time that it replaces have
-# other names.
-with_sim = get_option('sim').disable_auto_if(not is_alone).require(cc.sizeof('void *') == 8,
-  error_message: 'libblixard-sim needs a 64-bit host').allowed()
-with_tests = get_option('tests') and is_alone
+# The loader does not apply a program's RUNPATH to what its libraries load, so each file has its own.
+# They are relative, so that an installation can be moved. Distributions want none below /usr.
+library_rpath = get_option('prefix') == '/usr' ? '' : '$ORIGIN'
+command_rpath = library_rpath
+if library_rpath != '' and get_option('bindir').startswith('/')
+  command_rpath = get_option('prefix') / get_option('libdir')
+elif library_rpath != ''
+  foreach part : get_option('bindir').split('/')
+    command_rpath = command_rpath / '..'
+  endforeach
+  command_rpath = command_rpath / get_option('libdir')
+endif
 
 subdir('include')
 subdir('lib')

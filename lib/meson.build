@@ -119,7 +119,7 @@ client_library = {
   'version': library_version}
 
 # Packages have both kinds. A project that builds this one with itself has the kind of its own
-# default_library, and installs it only if its programs need it to run.
+# default_library. It builds an archive only if a program links that, and installs none.
 if is_alone
   lib_blixard = both_libraries('blixard', kwargs: member_library, install: true)
   lib_blixard_client = both_libraries('blixard-client', kwargs: client_library, install: true)
@@ -127,14 +127,21 @@ if is_alone
   link_blixard_client = lib_blixard_client.get_shared_lib()
 else
   is_shared = get_option('default_library') != 'static'
-  link_blixard = library('blixard', kwargs: member_library, install: is_shared)
-  link_blixard_client = library('blixard-client', kwargs: client_library, install: is_shared)
+  nested = {'install': is_shared, 'build_by_default': is_shared}
+  link_blixard = 'blixard' not in libraries and 'ops' not in libraries ? [] : library('blixard',
+    kwargs: member_library + nested)
+  link_blixard_client = 'client' not in libraries ? [] : library('blixard-client',
+    kwargs: client_library + nested)
 endif
 dep_blixard = declare_dependency(link_with: link_blixard, include_directories: inc_public)
 dep_blixard_client = declare_dependency(
   link_with: link_blixard_client, include_directories: inc_public)
-meson.override_dependency('libblixard', dep_blixard)
-meson.override_dependency('libblixard-client', dep_blixard_client)
+if 'blixard' in libraries or 'ops' in libraries
+  meson.override_dependency('libblixard', dep_blixard)
+endif
+if 'client' in libraries
+  meson.override_dependency('libblixard-client', dep_blixard_client)
+endif
 
 if is_alone
   pkgconfig.generate(
@@ -164,7 +171,14 @@ module_link_args = member_library['link_args'] + ['-Wl,-Bsymbolic-functions',
   cc.get_supported_link_arguments('-Wl,--undefined-version')
 link_module = {}
 dep_module = {}
+wanted_modules = []
 foreach name, module : modules
+  wanted_modules += name in libraries ? module['modules'] + name : []
+endforeach
+foreach name, module : modules
+  if name not in wanted_modules
+    continue
+  endif
   lower = []
   lower_names = []
   foreach other : module['modules']
@@ -186,7 +200,7 @@ foreach name, module : modules
   if is_alone or is_shared
     built = shared_library('blixard-' + name, kwargs: common, link_with: lower,
       link_args: module_link_args, link_depends: [files('libblixard.sym'), private_symbols],
-      soversion: soversion, version: library_version, install: true)
+      soversion: soversion, version: library_version, install: true, install_rpath: library_rpath)
   endif
   link_module += {name: built}
   dep_module += {name: declare_dependency(link_with: [built] + lower, include_directories: inc_public)}
@@ -222,18 +236,21 @@ endif
 
 # The tools of an operator, on the public calls alone. The static form names no library, so that it
 # also serves a program that links libblixard-client.
+if 'ops' not in libraries
+  subdir_done()
+endif
 subdir('ops')
 ops_library = {'link_whole': lib_ops, 'dependencies': ops_deps}
 if is_alone or not is_shared
   link_blixard_ops = static_library('blixard-ops', link_with: lib_base, kwargs: ops_library,
-    install: is_alone)
+    install: is_alone, build_by_default: is_alone)
 endif
 if is_alone or is_shared
   link_blixard_ops = shared_library('blixard-ops', kwargs: ops_library,
     link_with: [link_blixard, lib_base],
     link_args: '-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-ops.sym',
     link_depends: files('libblixard-ops.sym'),
-    soversion: soversion, version: library_version, install: true)
+    soversion: soversion, version: library_version, install: true, install_rpath: library_rpath)
 endif
 dep_blixard_ops = declare_dependency(link_with: link_blixard_ops, dependencies: dep_blixard)
 meson.override_dependency('libblixard-ops', dep_blixard_ops)

@@ -73,4 +73,4 @@ ops_sources += custom_target('runner', input: files('runner/balloon.sh', 'runner
 ops_deps = [dep_sqlite, dep_http, dep_dns, dep_yaml, dep_jansson, dep_openssl, dep_threads]
 lib_ops = static_library('blx-ops', ops_sources, dependencies: ops_deps,
   objects: lib_kit.extract_objects('leave.c'),
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

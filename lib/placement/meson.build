@@ -4,4 +4,4 @@ lib_placement = static_library('blx-placement',
     'api.c', 'colocate.c', 'model.c', 'model_records.c', 'model_sources.c', 'model_units.c', 'model_update.c',
     'order.c', 'place.c', 'ports.c', 'reason.c', 'reserve.c', 'what_if.c', 'words.c'),
   dependencies: [dep_jansson],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

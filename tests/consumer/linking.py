@@ -45,7 +45,16 @@ def install(work):
     staged.rename(prefix)
     for path in libdir.glob("pkgconfig/*.pc"):
         path.write_text(path.read_text().replace(f"prefix={old}\n", f"prefix={prefix}\n", 1))
+    if old == "/usr":  # its files have no RUNPATH
+        env["LD_LIBRARY_PATH"] = str(libdir)
     return prefix, libdir
+
+
+def check_loading(prefix, libdir):
+    """Each program and library loads the libraries of its own installation."""
+    for path in (*prefix.glob("*bin/*"), *libdir.glob("*.so")):
+        for found in re.findall(r"libblixard\S* => (.*)", run("ldd", path).stdout):
+            assert found.startswith(str(prefix)), (path, found)
 
 
 def loaded(program):
@@ -82,7 +91,7 @@ def check_page(work, prefix, libdir):
     def store(name, address):
         shutil.rmtree(data, ignore_errors=True)
         run(prefix / "bin/blixard", "cluster", "init", "--data-dir", data, "--name", "n1",
-            f"n1={address}", LD_LIBRARY_PATH=str(libdir))
+            f"n1={address}")
         return run(work / name, check=False, LD_LIBRARY_PATH=str(libdir) * (name == "shared"))
 
     def serve(address):
@@ -91,7 +100,7 @@ def check_page(work, prefix, libdir):
                    f"{work}/static-client unix:{work}/socket", check=False,
                    LD_LIBRARY_PATH=str(libdir))
 
-    for name in ("shared", "build/program", "mostly-static", "static-member"):
+    for name in ("shared", "private", "build/program", "mostly-static", "static-member"):
         assert with_port(lambda address, name=name: store(name, address)) == "stored\n", name
     with_port(serve)
 
@@ -123,7 +132,7 @@ def check_targets(project, libdir):
     assert done.returncode == 0, done.stdout
     run("cmake", "--build", project / "build")
     for name in targets:
-        run(project / "build" / name, LD_LIBRARY_PATH=str(libdir))
+        run(project / "build" / name)
         assert ("libblixard" in loaded(project / "build" / name)) != name.endswith("-static"), name
 
     for request, fault in (("0.1", None), ("0.1...<9", None), ("99", "version"), ("0.99", "version"),
@@ -135,5 +144,6 @@ def check_targets(project, libdir):
 with tempfile.TemporaryDirectory(prefix="blx-linking-") as folder:
     moved, libraries = install(pathlib.Path(folder))
     env["CMAKE_PREFIX_PATH"] = str(moved)
+    check_loading(moved, libraries)
     check_page(pathlib.Path(folder), moved, libraries)
     check_targets(pathlib.Path(folder, "targets"), libraries)

@@ -15,7 +15,10 @@ if get_option('b_sanitize') == 'none'
       args: [meson.project_source_root(), meson.project_build_root()], suite: 'consumer', timeout: 180)
   endif
   test('consumer-subproject', find_program('subproject.py'),
-    args: [meson.project_source_root(), cc.cmd_array()], suite: 'consumer', timeout: 120)
+    args: [meson.project_source_root(), 'whole', cc.cmd_array()], suite: 'consumer', timeout: 120)
+  test('consumer-subproject-modules', find_program('subproject.py'),
+    args: [meson.project_source_root(), 'modules', cc.cmd_array()], suite: ['consumer', 'all'],
+    timeout: 600)
   raft_archive = meson.project_source_root() / 'build-tools/raft/raft_0.22.1.orig.tar.gz'
   if import('fs').is_file(raft_archive) # from "scripts/deps all"
     test('consumer-raft-fallback', find_program('raft_fallback.sh'),

@@ -5,4 +5,4 @@ lib_kit = static_library('blx-kit',
     'lock_queue.c', 'lock_watch.c', 'ready.c', 'record_store.c', 'shard.c', 'status.c', 'stop.c',
     'token.c', 'trigger.c', 'trigger_mark.c', 'verdict.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -5,4 +5,4 @@ lib_embed = static_library('blx-embed',
     'node.c', 'node_life.c', 'node_wait.c', 'offline.c', 'owner.c', 'rebuild.c', 'serve.c', 'set_addresses.c',
     'shard_recover.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -15,4 +15,4 @@ lib_group = static_library('blx-group',
     'membership/pairing.c', 'membership/pairs.c', 'membership/removed.c',
     'membership/rotate_step.c', 'membership/tokens.c', 'membership/update.c'),
   dependencies: [dep_raft, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

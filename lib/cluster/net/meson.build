@@ -5,4 +5,4 @@ lib_net = static_library('blx-net',
     'on_behalf.c', 'peer.c', 'peers.c', 'peers_admit.c', 'peers_keys.c', 'refusals.c', 'server.c',
     'server_admit.c', 'server_calls.c', 'server_input.c', 'server_places.c', 'trips.c'),
   dependencies: [dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-#
+if not needs_member
+  lib_raft = []
+  subdir_done()
+endif
+
 # The versions of libraft differ in struct raft and in their faults. cowsql/raft also reports its
 # version as 0.x, so these check the header, not the version number.
 raft_is_015 = not raft_is_bundled and cc.compiles('''
@@ -48,4 +52,4 @@ lib_raft = static_library('blx-raft',
     'wire.c') + raft_sources,
   dependencies: [dep_raft, dep_threads],
   include_directories: [inc_public, inc_lib], implicit_include_directories: false,
-  pic: true, install: false)
+  pic: true, build_by_default: false)

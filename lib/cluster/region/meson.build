@@ -4,4 +4,4 @@ lib_region = static_library('blx-region',
     'orders.c', 'pack.c', 'pull.c', 'regions.c', 'round.c', 'status.c', 'stream.c',
     'wire.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

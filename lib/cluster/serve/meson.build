@@ -4,4 +4,4 @@ lib_serve = static_library('blx-serve',
     'keeper.c', 'list.c', 'look.c', 'look_start.c', 'permit.c', 'queries.c', 'refresh.c', 'relay.c', 'turns.c',
     'watches.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -9,4 +9,4 @@ lib_shard = static_library('blx-shard',
     'status.c', 'status_locked.c', 'status_text.c', 'sweep.c', 'tend.c', 'wait_queue.c',
     'wait_queue_locks.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -9,4 +9,4 @@ lib_base = static_library('blx-base',
     'text.c', 'text_decode.c', 'text_escape.c', 'text_word.c'),
   # Or <time.h> is the one here.
   implicit_include_directories: false,
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

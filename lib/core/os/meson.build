@@ -12,4 +12,4 @@ lib_os = static_library('blx-os',
     'uv_env.c', 'uv_listen.c', 'uv_lookup.c', 'uv_loop.c',
     'uv_stream.c', 'uv_timer.c', 'uv_work.c'),
   dependencies: [dep_uv, dep_openssl, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -3,4 +3,4 @@ lib_migration_api = static_library('blx-migration-api',
   files(
     'comeback.c', 'drain.c', 'drain_cause.c', 'drained.c', 'migration.c', 'reassign.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -4,4 +4,4 @@ lib_migration_scheduler = static_library('blx-migration-scheduler',
     'comeback.c', 'data_copy.c', 'drain.c', 'migrate.c', 'migrate_step.c',
     'colocation/migrate.c'),
   dependencies: [dep_jansson],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -15,4 +15,4 @@ lib_machine = static_library('blx-machine',
     'shard/machine_commit.c', 'shard/machine_move.c', 'shard/merge.c', 'shard/shard_map.c',
     'shard/shard_rule.c', 'view_record.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

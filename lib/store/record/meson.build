@@ -27,4 +27,4 @@ lib_record = static_library('blx-record',
     'table/defined.c', 'table/workload_fields.c',
     'vm/pool.c', 'vm/vm.c', 'vm/vm_storage.c'),
   dependencies: [dep_jansson],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -4,4 +4,4 @@ lib_watch = static_library('blx-watch', files('arrivals.c', 'custody.c', 'denial
   'position.c', 'reach.c', 'shape.c', 'stream.c', 'stream_wire.c', 'view.c', 'views.c',
   'views_keep.c', 'views_wire.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -3,8 +3,8 @@ lib_systemd_member = static_library('blx-systemd-member',
   files(
     'create.c', 'data_socket.c', 'module.c', 'release.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)
 
 # blx_node_create() of the libraries that have all modules.
 lib_whole = static_library('blx-whole', files('whole.c'),
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -4,4 +4,4 @@ lib_vm_host = static_library('blx-vm-host',
     'driver_vm.c', 'vm_fault.c', 'vm_job.c', 'vm_move.c', 'vm_survey.c', 'vm_watch.c',
     'vmm_socket.c', 'vmm_wire.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -6,11 +6,11 @@ lib_workload_api = static_library('blx-workload-api',
     'deployment_status.c', 'deployment_vip.c', 'place_model.c', 'placement.c', 'service.c',
     'service_ask.c', 'service_data.c', 'service_verdict.c', 'service_wait.c', 'stay.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)
 
 # In libblixard-service.
 lib_workload_api_service = static_library('blx-workload-api-service',
   files(
     'channel.c', 'channel_open.c', 'job.c', 'job_status.c', 'secret.c', 'service_release.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

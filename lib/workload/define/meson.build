@@ -6,11 +6,11 @@ lib_define = static_library('blx-define',
     'edit.c', 'edit_diff.c', 'edit_parse.c', 'kinds.c',
     'deployment_define.c', 'job_define.c', 'service_define.c', 'vm_define.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)
 
 # In libblixard-service.
 lib_define_service = static_library('blx-define-service',
   files(
     'calls_service.c', 'checker.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -4,4 +4,4 @@ lib_workload_member = static_library('blx-workload-member',
     'chronicle.c', 'fencer.c', 'create.c', 'driver.c', 'host.c', 'measures.c', 'measures_serving.c', 'module.c',
     'overseer.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -14,4 +14,4 @@ lib_check = static_library('blx-check',
     'dead_links.c', 'endpoint.c', 'listeners.c', 'owner.c', 'probe.c', 'probe_ports.c', 'prober.c',
     'published.c', 'redirect.c', 'servers.c', dep_curl.found() ? 'http_curl.c' : 'http_none.c'),
   dependencies: [dep_jansson, dep_threads] + curl_loader,
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

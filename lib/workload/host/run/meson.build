@@ -10,4 +10,4 @@ lib_host = static_library('blx-host',
     'shutdown_delay.c', 'steward.c', 'steward_drivers.c', 'steward_fault.c',
     'workload_records.c', 'workload_run.c', 'workloads.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

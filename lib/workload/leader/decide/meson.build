@@ -15,4 +15,4 @@ lib_scheduler = static_library('blx-scheduler',
     'scene/scene_index.c', 'scene/scene_update.c', 'scene/settled.c',
     'vm/claims.c', 'vm/hand_vm.c', 'vm/live.c', 'vm/reservations.c', 'vm/vm.c'),
   dependencies: [dep_jansson],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -3,4 +3,4 @@ lib_leader = static_library('blx-leader',
   files(
     'handover.c', 'hosts.c', 'reconcile.c', 'record.c'),
   dependencies: [dep_jansson, dep_threads],
-  include_directories: [inc_public, inc_lib], pic: true, install: false)
+  include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)
