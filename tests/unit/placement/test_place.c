@@ -342,7 +342,7 @@ Test(place, uses_can_be_listed_and_removed, .init = begin, .fini = end)
 	cr_assert_eq(blx_place_model_use_at(model, "a", 2, &one), BLX_EINVAL);
 	cr_assert_eq(blx_place_model_use_at(model, "b", 0, &one), BLX_ENOENT);
 	request.cpu = 700;
-	cr_assert_str_eq(place(), "");
+	cr_assert_str_eq(place(), "a: has 100 of cpu left, 700 needed.");
 
 	cr_assert_eq(blx_place_model_remove_use(model, "b", "x", &error), BLX_ENOENT);
 	cr_assert_eq(blx_place_model_remove_use(model, "a", "g", &error), BLX_ENOENT);
