@@ -14,7 +14,8 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'deploy/deploy.c', 'deploy/deploy_status.c',
   'drbd/config.c', 'drbd/copies.c', 'drbd/drbd.c', 'drbd/host.c', 'drbd/monitor.c',
   'frame/colour.c', 'frame/command.c', 'frame/ctx.c',
-  'frame/ctx_value.c', 'frame/fail.c', 'frame/help.c', 'frame/input.c', 'frame/not_found.c', 'frame/out.c',
+  'frame/ctx_value.c', 'frame/fail.c', 'frame/former.c',
+  'frame/help.c', 'frame/input.c', 'frame/not_found.c', 'frame/out.c',
   'frame/progress.c', 'frame/records.c', 'frame/run.c', 'frame/stale.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/table.c',
   'frame/verb.c', 'job/job.c', 'kv/kv_export.c', 'kv/kv_import.c', 'kv/kv_read.c', 'kv/kv_txn.c',
   'kv/kv_write.c', 'lease/leases.c', 'lock/held.c', 'main.c', 'migrate/comeback.c', 'migrate/moves.c',
@@ -46,7 +47,7 @@ blixard_exe = executable('blixard', cli_core, cli_verbs, cli_shell, cli_opt_name
   files(dep_curses.found() ? 'status/screen.c' : 'status/screen_none.c'),
   include_directories: inc_cli, link_depends: cli_guard,
   dependencies: [dep_blixard_ops, dep_curses, dep_edit, dep_jansson, dep_openssl, dep_threads],
-  install: true)
+  install: true, install_rpath: command_rpath)
 
 if dep_systemd.found()
   # Scripts find blixard-agentd beside the command in a build folder.

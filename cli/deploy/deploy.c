@@ -64,7 +64,7 @@ VERB(deploy_define, VERB_MEMBER | VERB_LONG)
 
 VERB(deploy_set, VERB_MEMBER | VERB_LONG)
 {
-	const blx_record *service = definition_of_service(ctx);
+	const blx_record *service = definition_of_changes(ctx);
 	json_t *own = definition_add_own(ctx, BLX_DEFINITION_DEPLOYMENT, KEEP(ctx, json_object()));
 	json_t *changes = definition_changes(ctx, service, json_incref(own));
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kv txn. */
 #include "cli.h"
+#include "former.h"
 
 /* 4 MiB of values as JSON strings, each byte as \u00NN, and lines of comments. */
 #define FILE_SIZE_MAX (32u << 20)
@@ -81,6 +82,7 @@ VERB(kv_txn, VERB_MEMBER)
 	REFUSE_IF(ctx, rv == BLX_EINVAL, "%s: %s", input_name(name), ctx->error->message);
 	must(ctx, rv);
 	KEEP(ctx, file);
+	former_warn_txn(ctx, name, input);
 	ctx_restart(ctx);
 	CALL(ctx, blx_txnfile_commit, file, WRITE_OPTS(ctx), &result);
 	rv = print_result(ctx, file, result);

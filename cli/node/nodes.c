@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node label, set, rebuild; health. */
 #include "cli.h"
+#include "former.h"
 
 /* ---- label, set ----------------------------------------------------------------- */
 
@@ -30,6 +31,7 @@ static void take_label(const struct ctx *ctx, json_t *changes, const char *word)
 	}
 	pairs = arg_pairs(ctx, "", word);
 	REFUSE_IF(ctx, json_object_size(pairs) == 0, "\"%.80s\": must be KEY=VALUE", word);
+	former_warn_labels(ctx, word, pairs);
 	FOREACH_FIELD (key, value, pairs) {
 		bool is_empty = json_is_string(value) && json_string_length(value) == 0;
 
@@ -65,6 +67,9 @@ static void take_field(const struct ctx *ctx, json_t *changes, const char *word)
 					  : KEEP(ctx, json_object());
 	} else if (i > CAPABILITIES || equals[1] != '\0') {
 		value = arg_field(ctx, fields[i], BLX_RECORD_HOST, fields[i], equals + 1);
+	}
+	if (json_is_array(value)) {
+		former_warn_list(ctx, fields[i], equals + 1, value);
 	}
 	ctx_set(ctx, changes, fields[i], value);
 }

@@ -3,6 +3,7 @@
 #include "definition.h"
 
 #include "cli.h"
+#include "former.h"
 
 struct option {
 	const struct opt_name *name;
@@ -38,6 +39,7 @@ static void take_names(
 
 	REFUSE_IF(ctx, json_array_size(names) == 0, "%s \"%.60s\": must be NAME[,NAME ...]",
 		label_of(ctx, option), text);
+	former_warn_list(ctx, label_of(ctx, option), text, names);
 	ctx_append_new(ctx, list, json_pack("{s:s, s:O}", "kind", option->kind, "values", names));
 }
 
@@ -75,6 +77,7 @@ static void take_selector(
 
 	REFUSE_IF(ctx, json_array_size(terms) == 0, "%s needs a selector, such as disk=ssd",
 		label_of(ctx, option));
+	former_warn_selector(ctx, label_of(ctx, option), text, terms);
 	FOREACH_ITEM (term, terms) {
 		if (strcmp(option->kind, "label-not-in") == 0) {
 			ctx_set(ctx, term, "kind",

@@ -26,6 +26,8 @@ blx_record *definition_create(const struct ctx *ctx, int kind);
 
 /* Creates the record of a service from the options and the command. */
 blx_record *definition_of_service(const struct ctx *ctx);
+/* The same for a verb "set". First turns each FIELD=VALUE before the program into its option. */
+blx_record *definition_of_changes(struct ctx *ctx);
 
 /* Returns the fields of the service or VM that belong to its definition. */
 json_t *definition_fields(const struct ctx *ctx, const blx_record *service);

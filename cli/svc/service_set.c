@@ -169,9 +169,40 @@ json_t *definition_changes(const struct ctx *ctx, const blx_record *service, jso
 	return changes;
 }
 
+/* A flag takes a value only if it stands for a boolean field. */
+static const struct opt *option_of_word(const struct ctx *ctx, const char *word)
+{
+	char *name = ctx_format(ctx, "%.*s", (int)strcspn(word, "="), word);
+	const json_t *row = json_object_get(definition_rows(ctx, BLX_RECORD_SERVICE), name);
+	const char *text = definition_option(ctx, name, row)->text;
+	const struct opt *opt = opt_find(ctx->verb->opts, text, strlen(text));
+
+	REFUSE_IF(ctx, opt == NULL || (opt->arg == NULL && row == NULL),
+		"\"%.80s\": must be FIELD=VALUE, where FIELD is an option without its dashes, or a "
+		"program with an absolute path",
+		word);
+	return opt;
+}
+
+blx_record *definition_of_changes(struct ctx *ctx)
+{
+	struct opt_args *args = &ctx->args;
+
+	while (args->words_count > 1 && args->words[1][strcspn(args->words[1], "/=")] == '=') {
+		const char *word = args->words[1];
+		const struct opt *opt = option_of_word(ctx, word);
+
+		/* Both arrays have room for the whole command line. */
+		args->given[args->given_count++] = (struct opt_given){opt, strchr(word, '=') + 1};
+		args->words_count--;
+		memmove(args->words + 1, args->words + 2, (args->words_count - 1) * sizeof word);
+	}
+	return definition_of_service(ctx);
+}
+
 VERB(svc_set, VERB_MEMBER)
 {
-	const blx_record *service = definition_of_service(ctx);
+	const blx_record *service = definition_of_changes(ctx);
 	const char *changes = ctx_dump(ctx, definition_changes(ctx, service, json_object()));
 	int rv = diff_done(ctx, "changed",
 		CALL_JSON(ctx, blx_service_set, ctx->args.words[0], changes, ctx_left_ms(ctx)));

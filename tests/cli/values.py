@@ -39,6 +39,60 @@ class Values(WithMember):
         record = self.show("svc show x") if options is None else self.defined(options)
         return [(c["kind"], c["key"], *c["values"]) for c in record["constraints"]]
 
+    def test_words_that_3565d22b_read_otherwise_get_a_warning_with_both_spellings(self):
+        def needs():
+            return self.show("svc show x")["constraints"][0]["values"]
+
+        def node(field):
+            return json.loads(self.say("kv get /:nodes/old --consistent").out)[field]
+
+        def labels():
+            found = node("labels")
+            self.say("node label old a= b=")
+            return found
+
+        self.say("kv put /:nodes/old {}")
+        self.addCleanup(self.say, "kv rm /:nodes/old")
+        for line, text, stored, meanings in (
+                ("svc define x --data none --needs ", "big disk", needs, (["big", "disk"], ["big disk"])),
+                ("svc define x --data none --tolerate ", "'a',b", needs, (["a", "b"], ["'a'", "b"])),
+                ("node set old taints=", "under repair", lambda: node("taints"),
+                 (["under", "repair"], ["under repair"])),
+                ("node label old ", "a=1,b=2", labels, ({"a": "1", "b": "2"}, {"a": "1,b=2"}))):
+            warning = self.say(line + shlex.quote(text)).err
+            self.assertEqual(stored(), meanings[0])
+            spellings = re.search("write '(.*)' for what it means now, or '(.*)' for", warning).groups()
+            for spelling, meaning in zip(spellings, meanings, strict=True):
+                self.assertNotIn("ambiguous", self.say(line + shlex.quote(spelling)).err)
+                self.assertEqual(stored(), meaning)
+        self.assertIn('values ["1","b=2"]', self.say("svc define x --label a=1,b=2").err)
+        self.assertEqual(self.constraints("""--label 'a in ("1", "b=2")'"""), [("label-in", "a", "1", "b=2")])
+        for line in ("svc define x --needs a,b --label a=1,2 --label 'b != 1' --label 'c in (\"d=e\")'",
+                     "node set old taints=a,b capabilities=", "node label old a=1,2 b-"):
+            self.assertNotIn("ambiguous", self.say(line).err)
+
+    def test_a_transaction_warns_of_single_quotes_that_3565d22b_kept(self):
+        file = self.dir / "quotes.txn"
+        for value, stored, warns in (("'it'", "it", True), ('"it"', "it", False), ("it's", "it's", False),
+                                     ("\"'it'\"", "'it'", False), ("'two words'", "two words", False)):
+            file.write_text(f"# don't\nput /q {value} \n")
+            self.assertEqual("line 2: 'VALUE' is ambiguous" in self.say(f"kv txn {file}").err, warns, value)
+            self.assertEqual(self.say("kv get /q --consistent").out.rstrip("\n"), stored)
+
+    def test_set_takes_a_field_and_its_value_as_one_word(self):
+        self.say("svc define y --memory 64 -- /bin/true")
+        self.say("svc set y cpu=600 stop_timeout=7s shared=yes not-on=n2 env=A=b")
+        record = self.show("svc show y")
+        self.assertEqual([record[field] for field in ("cpu", "memory", "stop_timeout", "shared", "env", "command")],
+                         [600, 64, 7000, True, {"A": "b"}, ["/bin/true"]])
+        self.assertEqual(record["constraints"][0]["values"], ["n2"])
+        self.say("svc set y shared=no -- /opt/a=b cpu=1")
+        record = self.show("svc show y")
+        self.assertEqual((record["cpu"], record["shared"], record["command"]), (600, False, ["/opt/a=b", "cpu=1"]))
+        for word in ("cpus=1", "add=no", "=1"):
+            self.assertIn("must be FIELD=VALUE", self.say(f"svc set y {word}", code=2).err)
+        self.say("svc rm y")
+
     def test_options_take_the_usual_units(self):
         for line in ("kv put /t v --ttl 24h", "kv put /t v --ttl 1h", "lease grant --ttl 1h",
                      "kv get /t --timeout '1 min' --max-age-ms 1.5s", "kv get /t -o JSON",
