@@ -192,10 +192,10 @@ foreach name, module : modules
     needs_names += outer[other].found() and outer[other].type_name() == 'pkgconfig' ? [other] : []
   endforeach
   common = {'sources': module.get('sources', []), 'link_whole': module['layers'],
-    'include_directories': inc_public, 'dependencies': needs, 'build_by_default': is_alone}
+    'include_directories': inc_public, 'dependencies': needs}
   if is_alone or not is_shared
     built = static_library('blixard-' + name, kwargs: common, link_with: is_alone ? [] : lower,
-      install: is_alone)
+      install: is_alone, build_by_default: is_alone)
   endif
   if is_alone or is_shared
     built = shared_library('blixard-' + name, kwargs: common, link_with: lower,

@@ -7,4 +7,4 @@ lib_api = static_library('blx-api',
   files('region.c', 'region_pair.c', 'save.c', 'watch_initial.c', 'watch_lanes.c',
     'watch_start.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_threads, dep_jansson], pic: true,
-  install: false)
+  build_by_default: false)

@@ -5,4 +5,4 @@ lib_client = static_library('blx-client',
     'opening.c', 'reasons.c', 'remote.c', 'remote_conn.c', 'remote_reply.c', 'role_check.c',
     'root.c', 'secure.c', 'session.c', 'task.c', 'waiter.c'),
   include_directories: [inc_public, inc_lib], dependencies: [dep_threads, dep_jansson, dep_openssl], pic: true,
-  install: false)
+  build_by_default: false)
