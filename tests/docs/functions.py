@@ -41,7 +41,8 @@ FIRST_ADDED = {"blx_apply_opts": "flags", "blx_unit_status": "exit_status",
                "blx_render_opts": "test_argv", "blx_place_request": "ports",
                "blx_lease_opts": "flags", "blx_node_opts": "watermark_path",
                "blx_service_opts": "force", "blx_trigger_opts": "stop_fd",
-               "blx_driver_opts": "finish", "blx_node_state": "is_ready", "blx_workload": "data"}
+               "blx_driver_opts": "finish", "blx_node_state": "is_ready", "blx_workload": "data",
+               "blx_config": "failover_time_ms"}
 
 
 def names_in(*patterns):
