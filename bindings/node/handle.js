@@ -48,7 +48,13 @@ class Handle {
   }
 
   close() {
-    return (this.#closing ??= this.#end());
+    if (!this.isClosed) {
+      // First, because #end() runs the listeners of locks, which may call close() again.
+      let follow;
+      this.#closing = new Promise((resolve) => (follow = resolve));
+      follow(this.#end());
+    }
+    return this.#closing;
   }
 
   async #end() {

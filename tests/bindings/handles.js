@@ -49,11 +49,57 @@ async function closeEndsWhatDependsOnTheClient(client) {
   await assert.rejects(watch.next(), canceled);
 }
 
+// The listeners of a lock run within close(), while the client is only beginning to close.
+async function aListenerMayCloseWhatIsBeingClosed() {
+  for (const first of ['client', 'lock']) {
+    const client = await blixard.open(process.env.BLIXARD_ADDRESS);
+    const handles = {client, watch: await client.watch('/node/none'), lock: await client.lock('listened')};
+    const closes = [];
+    handles.lock.signal.addEventListener('abort', () => closes.push(...Object.values(handles).map((h) => h.close())));
+
+    await handles[first].close();
+    await Promise.all(closes);
+
+    assert.equal(closes[0], client.close());
+  }
+}
+
+async function aListenerMayCloseTheClientOfALostLock(client) {
+  const [lock, other] = [await client.lock('lost'), await blixard.open(process.env.BLIXARD_ADDRESS)];
+  const closed = new Promise((resolve) => lock.signal.addEventListener('abort', () => resolve(client.close())));
+
+  await Promise.all([lock.waitLost(), other.delete(lock.path), closed]);
+
+  await assert.rejects(other.commit(new blixard.Txn().ifHeld(lock)), canceled);
+  await Promise.all([lock.close(), lock.waitLost(), other.close()]);
+}
+
+async function closeMayComeAtAnyTurnOfTheCalls() {
+  for (let turns = 0; turns < 12; turns++) {
+    const client = await blixard.open(process.env.BLIXARD_ADDRESS);
+    const calls = Promise.allSettled([
+      client.watch('/node/none').then((watch) => Promise.all([watch.next(), watch.next()])),
+      client.lock('turns').then((lock) => lock.waitLost()), client.lock('turns', {timeoutMs: Infinity}),
+      client.commit(new blixard.Txn().put('/node/turns', '')), client.trigger('turns', '/node/none', () => {}),
+    ]);
+    for (let i = 0; i < turns; i++) {
+      await client.status();
+    }
+
+    await client.close();
+
+    for (const {reason} of await calls) {
+      assert.equal(reason?.code ?? canceled.code, canceled.code);
+    }
+  }
+}
+
 // A promise that never settles would end node with the status 0.
 process.exitCode = 1;
 (async () => {
   for (const test of [pathsAreNeitherCutNorChanged, watchesOutnumberTheWorkerThreads,
-    callsBeyondTheLimitOfKoffiQueue, closeEndsWhatDependsOnTheClient]) {
+    callsBeyondTheLimitOfKoffiQueue, closeEndsWhatDependsOnTheClient, aListenerMayCloseWhatIsBeingClosed,
+    aListenerMayCloseTheClientOfALostLock, closeMayComeAtAnyTurnOfTheCalls]) {
     const client = await blixard.open(process.env.BLIXARD_ADDRESS);
     await test(client);
     await client.close();
