@@ -77,6 +77,43 @@ local function handle(object)
 	return object.handle or error("blixard: the handle is closed")
 end
 
+-- A finalizer of the program may run at any allocation, and close a handle whose pointer a method
+-- has already read. So such a close waits until no method runs.
+local depth, closes = 0, {}
+
+local function leave(ok, ...)
+	depth = depth - 1
+	while depth == 0 and #closes > 0 do
+		local close = table.remove(closes)
+		if close then -- a finalizer may have been faster
+			close()
+		end
+	end
+	if not ok then
+		error((...), 0)
+	end
+	return ...
+end
+
+local function guarded(method)
+	return function(...)
+		depth = depth + 1
+		return leave(pcall(method, ...))
+	end
+end
+
+local function deferred(close)
+	close = guarded(close)
+	return function(object)
+		if depth == 0 then
+			return close(object)
+		end
+		table.insert(closes, function()
+			close(object)
+		end)
+	end
+end
+
 -- Clients ----------------------------------------------------------------------------------------
 
 function blixard.open(address, options)
@@ -98,28 +135,26 @@ function blixard.open(address, options)
 	return setmetatable(client, Client)
 end
 
-function Client:close()
+local function close_child(child)
+	child.free(child.handle)
+	child.handle, child.client.children[child] = nil, nil
+end
+
+Client.close = deferred(function(self)
 	for child in pairs(self.children) do
-		child:close()
+		close_child(child)
 	end
 	C.blx_client_free(self.handle)
 	self.handle = nil
-end
+end)
 
-local function adopt(client, methods, made, err)
+local function adopt(client, methods, free, made, err)
 	if not made then
 		return nil, err
 	end
-	local child = setmetatable({ handle = made, client = client }, methods)
+	local child = setmetatable({ handle = made, client = client, free = free }, methods)
 	client.children[child] = true
 	return child
-end
-
-local function closer(free)
-	return function(child)
-		free(child.handle)
-		child.handle, child.client.children[child] = nil, nil
-	end
 end
 
 local function options_of(client, name, fields)
@@ -210,46 +245,56 @@ end
 
 -- Transactions. The library remembers an error while building, and the commit returns it. -----------
 
+local free_txn = deferred(function(txn)
+	C.blx_txn_free(txn.handle)
+	txn.handle = nil
+end)
+
 function blixard.txn()
 	local made = assert(call("blx_txn *", function(ret)
 		return C.blx_txn_create(ret)
 	end))
-	return setmetatable({ handle = ffi.gc(made, C.blx_txn_free) }, Txn)
+	-- ffi.gc() would leave the pointer in a transaction that another finalizer has kept.
+	local txn = { handle = made, finalizer = newproxy(true) }
+	getmetatable(txn.finalizer).__gc = function()
+		free_txn(txn)
+	end
+	return setmetatable(txn, Txn)
 end
 
 for _, name in ipairs({ "if_absent", "if_exists", "delete", "delete_tree", "get" }) do
 	Txn[name] = function(self, path)
-		C["blx_txn_" .. name](self.handle, text(path))
+		C["blx_txn_" .. name](handle(self), text(path))
 		return self
 	end
 end
 
 for _, name in ipairs({ "if_value", "put" }) do
 	Txn[name] = function(self, path, data)
-		C["blx_txn_" .. name](self.handle, text(path), data, #data)
+		C["blx_txn_" .. name](handle(self), text(path), data, #data)
 		return self
 	end
 end
 
 function Txn:if_revision(path, revision)
-	C.blx_txn_if_revision(self.handle, text(path), revision)
+	C.blx_txn_if_revision(handle(self), text(path), revision)
 	return self
 end
 
 function Txn:if_held(lock)
 	assert(getmetatable(lock) == Lock, "blixard: if_held() needs a lock")
-	C.blx_txn_if_held(self.handle, handle(lock))
+	C.blx_txn_if_held(handle(self), handle(lock))
 	return self
 end
 
 function Txn:otherwise()
-	C.blx_txn_else(self.handle)
+	C.blx_txn_else(handle(self))
 	return self
 end
 
 function Client:commit(txn)
 	local result, err = call("blx_txn_result *", function(ret, e)
-		return C.blx_txn_commit(handle(self), txn.handle, options_of(self, "blx_write_opts"), ret, e)
+		return C.blx_txn_commit(handle(self), handle(txn), options_of(self, "blx_write_opts"), ret, e)
 	end)
 	if not result then
 		return nil, err
@@ -271,7 +316,7 @@ end
 
 function Client:watch(pattern, from_revision)
 	local opts = options_of(self, "blx_watch_opts", { from_revision = from_revision })
-	return adopt(self, Watch, call("blx_watch *", function(ret, e)
+	return adopt(self, Watch, C.blx_watch_free, call("blx_watch *", function(ret, e)
 		return C.blx_watch_open(handle(self), text(pattern), opts, ret, e)
 	end))
 end
@@ -295,7 +340,7 @@ function Watch:next(timeout_ms)
 	}
 end
 
-Watch.close = closer(C.blx_watch_free)
+Watch.close = deferred(close_child)
 
 -- Leases and locks -------------------------------------------------------------------------------
 
@@ -316,7 +361,7 @@ end
 
 function Client:lock(name, ttl_ms)
 	local opts = options_of(self, "blx_lease_opts", { ttl_ms = milliseconds(ttl_ms) })
-	return adopt(self, Lock, call("blx_lock *", function(ret, e)
+	return adopt(self, Lock, C.blx_lock_free, call("blx_lock *", function(ret, e)
 		return C.blx_lock_acquire(handle(self), text(name), opts, ret, e)
 	end))
 end
@@ -329,6 +374,14 @@ function Lock:left_ms()
 	return self.handle and C.blx_lock_left_ms(self.handle) or 0
 end
 
-Lock.close = closer(C.blx_lock_free)
+Lock.close = deferred(close_child)
+
+for _, methods in ipairs({ Client, Txn, Watch, Lock }) do
+	for name, method in pairs(methods) do
+		if name ~= "__index" and name ~= "close" then
+			methods[name] = guarded(method)
+		end
+	end
+end
 
 return blixard

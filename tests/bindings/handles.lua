@@ -28,3 +28,44 @@ client:close()
 assert(lock:left_ms() == 0)
 assert(not pcall(watch.next, watch, 0))
 assert(not pcall(client.get, client, "/lua/a"))
+watch:close()
+lock:close()
+
+-- A finalizer of the program may run at any allocation, and so within a call. A hook stands for it
+-- here, and closes the client at each line of these calls in turn. Hooks need the interpreter.
+jit.off()
+local function closed_at(line)
+	local other, lines = assert(blixard.open(address)), 0
+	debug.sethook(function()
+		lines = lines + 1
+		if lines == line then
+			other:close()
+		end
+	end, "l")
+	local ok, cause = pcall(function()
+		local revision = assert(other:get("/lua/a")).revision
+		assert(assert(assert(other:watch("/lua/a", revision)):next(60000)).data == "one")
+	end)
+	debug.sethook()
+	assert(ok or tostring(cause):find("the handle is closed"), cause)
+	assert(lines < line or not pcall(other.get, other, "/lua/a"))
+	other:close()
+	return lines >= line
+end
+local line = 1
+while closed_at(line) do
+	line = line + 1
+end
+assert(line > 50)
+
+-- A finalizer may also keep a transaction that the collector has ended in the same cycle.
+local kept
+do
+	local keeper, txn = newproxy(true), blixard.txn()
+	getmetatable(keeper).__gc = function()
+		kept = txn
+	end
+end
+collectgarbage()
+collectgarbage()
+assert(select(2, pcall(kept.put, kept, "/lua/a", "two")):find("the handle is closed"))
