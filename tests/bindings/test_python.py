@@ -224,6 +224,49 @@ class Blocking(unittest.TestCase):
         self.assertRaises(blixard.NotFound, self.client.get, "/:locks/exit")
 
 
+class WrongOrder(unittest.TestCase):
+    """Each program has its own process, since the fault was a crash."""
+
+    def run_driver(self, name, start, rest):
+        done = python(f"""if True:
+            import contextlib, gc, threading, blixard
+            inside, released, stopped = threading.Event(), threading.Event(), threading.Event()
+            class Driver(blixard.Driver):
+                def start(self, workload):
+                    try:
+                        {start}
+                    except blixard.Invalid:
+                        print("refused")
+                    inside.set()
+                def stop(self, workload):
+                    stopped.set()
+            node = blixard.Node("{founded(name)}", election_timeout=0.2, drivers={{"d": Driver()}})
+            node.client.wait_ready(timeout={WAIT_S})
+            node.client.services.define_workload("w", "d", stop_timeout=0.5)
+            node.client.services.start("w")
+            assert inside.wait({WAIT_S})
+            {rest}
+            assert stopped.wait({WAIT_S})""")
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        return done.stdout
+
+    def test_a_driver_cannot_close_its_member(self):
+        self.assertEqual(self.run_driver("inside", "node.close()", """
+            node.client.put("/a", b"")
+            node.close()
+            node.close()"""), "refused\n")
+
+    def test_a_driver_outlives_a_member_that_does_not_stop_in_time(self):
+        self.assertEqual(self.run_driver("stuck", "inside.set(); released.wait()", """
+            try:
+                node.close(timeout=0.01)
+            except blixard.Timeout:
+                print("timeout")
+            del node
+            gc.collect()
+            released.set()"""), "timeout\n")
+
+
 class Async(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)

@@ -4,6 +4,7 @@
 import asyncio
 import os
 import pathlib
+import queue
 import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -107,6 +108,27 @@ class Others(unittest.TestCase):
         with Cluster() as cluster:
             asyncio.run(main())
             self.assertEqual(cluster.client(2).get("/a", timeout=30).data, b"1")
+
+    def test_a_driver_cannot_close_its_cluster(self):
+        class Driver(blixard.Driver):
+            def start(self, workload):
+                try:
+                    cluster.close()
+                except blixard.Invalid as refusal:
+                    refusals.put(refusal)
+
+            def stop(self, workload):
+                pass
+
+        refusals = queue.Queue()
+        with Cluster(1) as cluster:
+            cluster.add_driver(1, "tenant", Driver())
+            services = cluster.client().services
+            services.define_workload("acme", "tenant", timeout=30)
+            services.start("acme", timeout=30)
+
+            self.assertIn("not allowed in a driver", refusals.get(timeout=30).message)
+            self.assertEqual(cluster.leader(30), 1)
 
     def test_the_readme_runs(self):
         section = README.read_text().split("## Tests of your own")[1]

@@ -11,13 +11,14 @@ import os
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Any
 
 from . import ffi
 from .errors import Closed, Forked, Invalid, Outcome
 
 _changed = threading.Condition()  # guards the fields of all handles
 _roots: dict["Handle", None] = {}  # those without a parent, in the order of their creation
-_of_thread = threading.local()  # virtual: the VirtualTime in which it lives
+_of_thread = threading.local()  # virtual: the VirtualTime in which it lives; callbacks: their depth
 
 
 @dataclass(frozen=True, eq=False)
@@ -32,6 +33,25 @@ def check_time(virtual: VirtualTime | None) -> None:
     if getattr(_of_thread, "virtual", None) is not virtual:
         raise Invalid(ffi.BLX_EINVAL, "a test cluster in virtual time is only for the thread that "
                       "created it, and that thread may use nothing else until it closes the cluster")
+
+
+def marked(callback: Callable[..., Any]) -> Callable[..., Any]:
+    """Wraps a callback that runs code of the program on the thread of a member."""
+    def run(*arguments: Any) -> Any:
+        _of_thread.callbacks = getattr(_of_thread, "callbacks", 0) + 1
+        try:
+            return callback(*arguments)
+        finally:
+            _of_thread.callbacks -= 1
+
+    return run
+
+
+def check_may_stop(what: str) -> None:
+    """In a callback the library refuses to free a member, and would go on calling its drivers."""
+    if getattr(_of_thread, "callbacks", 0):
+        raise Invalid(ffi.BLX_EINVAL, f"close the {what}: not allowed in a driver or a log handler; "
+                      "let another thread close it")
 
 
 def any_is_open() -> bool:

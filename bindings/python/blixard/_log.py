@@ -13,6 +13,7 @@ _LEVELS = {ffi.BLX_LOG_ERROR: logging.ERROR, ffi.BLX_LOG_WARN: logging.WARNING,
            ffi.BLX_LOG_INFO: logging.INFO}
 
 
+@_handle.marked
 def _on_fields(level: int, component: bytes, message: bytes, fields: Any, count: int,
                _: object) -> None:
     target = logger.getChild(component.decode())

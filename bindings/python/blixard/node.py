@@ -13,7 +13,7 @@ from typing import Any
 
 from . import _log, ffi
 from ._convert import Duration, File, ms, optional, string, text
-from ._handle import Handle, check_time
+from ._handle import Handle, check_may_stop, check_time
 from ._listed import OwnNode
 from .client import Client
 from .errors import Closed, checked, error_of
@@ -21,6 +21,8 @@ from .ffi import lib
 from .workloads import Adapter, AnyDriver
 
 LEAVE_POLL_S = 0.01
+
+_abandoned: list[Adapter] = []  # of members that did not stop in time, and may still call them
 
 
 def _members(addresses: Mapping[str, str]) -> dict[str, Any]:
@@ -154,6 +156,9 @@ class BaseNode:
         try:
             with self._handle.hold() as pointer:
                 checked(lib.blx_node_stop, pointer, ms(timeout))
+        except BaseException:
+            _abandoned.extend(self._adapters)
+            raise
         finally:
             self._handle.close()
 
@@ -196,6 +201,7 @@ class Node(BaseNode):
     def close(self, timeout: Duration | None = None) -> None:
         """Stops the workloads, closes the client, hands over leadership, and stops the member.
         Services keep running, unless the host shuts down. Drain the node first to move either."""
+        check_may_stop("member")
         if not self._handle.is_inherited:
             until = self._leave()
             with contextlib.suppress(Closed):  # by another close()

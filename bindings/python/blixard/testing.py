@@ -148,6 +148,7 @@ class Cluster:
 
     def close(self) -> None:
         """Also closes its clients."""
+        _handle.check_may_stop("test cluster")
         self._handle.close()
 
     def __enter__(self) -> "Cluster":

@@ -17,6 +17,7 @@ from typing import Any
 
 from . import ffi
 from ._convert import Duration, seconds, string, text
+from ._handle import marked
 from ._log import logger
 from .errors import Busy
 from .ffi import lib
@@ -182,7 +183,7 @@ class Adapter:
         self._is_leaving = False
         types: dict[str, Any] = {field[0]: field[1] for field in ffi.blx_driver_opts._fields_}
         self.opts = ffi.blx_driver_opts(name=text(name), **{
-            callback: types[callback](getattr(self, f"_on_{callback}"))
+            callback: types[callback](marked(getattr(self, f"_on_{callback}")))
             for callback in ("can_accept", "start", "stop", "observe", "lease_lost")})
 
     def _on_can_accept(self, pointer: Any, why: Any, _: object) -> int:
