@@ -34,35 +34,10 @@ import "C"
 
 import (
 	"context"
-	"errors"
 	"os"
 	"runtime/cgo"
 	"time"
 )
-
-// Is makes a canceled call match context.Canceled, and a timeout context.DeadlineExceeded.
-func (e *Error) Is(target error) bool {
-	return target == context.Canceled && e.Code == "BLX_ECANCELED" ||
-		target == context.DeadlineExceeded && e.Code == "BLX_ETIMEOUT"
-}
-
-// ended is the error of a call that its context has ended.
-func ended(ctx context.Context, outcome Outcome) error {
-	code := "BLX_ECANCELED"
-	if ctx.Err() == context.DeadlineExceeded {
-		code = "BLX_ETIMEOUT"
-	}
-	return &Error{Code: code, Outcome: outcome, Message: ctx.Err().Error()}
-}
-
-// explain names the context as the cause of a cancellation, and keeps the outcome.
-func explain(ctx context.Context, err error) error {
-	var failure *Error
-	if ctx.Err() != nil && errors.As(err, &failure) && failure.Code == "BLX_ECANCELED" {
-		return ended(ctx, failure.Outcome)
-	}
-	return err
-}
 
 //export blixardRunTask
 func blixardRunTask(task C.uintptr_t) C.int {
@@ -73,119 +48,101 @@ func blixardRunTask(task C.uintptr_t) C.int {
 // cancelable runs a blocking call on a thread of the library, where blx_op_cancel() can end it.
 // unsent is its outcome if it never begins.
 func cancelable[T any](ctx context.Context, c Client, unsent Outcome, work func(Client) (T, error)) (T, error) {
-	var result T
-	if ctx.Done() == nil || c.tasks == nil {
+	if ctx.Done() == nil {
 		return work(c)
 	}
-	select {
-	case c.tasks <- struct{}{}:
-		defer func() { <-c.tasks }()
-	case <-ctx.Done():
-	}
-	if ctx.Err() != nil {
-		return result, ended(ctx, unsent)
-	}
-	if deadline, ok := ctx.Deadline(); ok && c.Timeout == 0 {
-		// The context ends the call. These calls do not accept Forever.
-		if c.Timeout = time.Until(deadline); c.Timeout > 24*time.Hour {
-			c.Timeout = 24 * time.Hour
+	var result T
+	err := c.handle.hold(unsent, func() error {
+		select {
+		case c.tasks <- struct{}{}:
+			defer func() { <-c.tasks }()
+		case <-ctx.Done():
+		case <-c.handle.closing:
 		}
-		c.Timeout += time.Second
-	}
-
-	done := make(chan error, 1)
-	task := cgo.NewHandle(func() {
-		var err error
-		result, err = work(c)
-		done <- err
+		if err := c.handle.ended(ctx, unsent); err != nil {
+			return err
+		}
+		if deadline, ok := ctx.Deadline(); ok && c.Timeout == 0 {
+			// The context ends the call. These calls do not accept Forever.
+			if c.Timeout = time.Until(deadline); c.Timeout > 24*time.Hour {
+				c.Timeout = 24 * time.Hour
+			}
+			c.Timeout += time.Second
+		}
+		return c.runTask(ctx, unsent, func() (err error) {
+			result, err = work(c)
+			return err
+		})
 	})
+	return result, err
+}
+
+// runTask returns when work has returned. The caller holds the client.
+func (c Client) runTask(ctx context.Context, unsent Outcome, work func() error) error {
+	done := make(chan error, 1)
+	task := cgo.NewHandle(func() { done <- work() })
 	defer task.Delete()
 	var op *C.blx_op
-	if err := call(func(e *C.blx_error) C.int { return C.start_task(c.handle, C.uintptr_t(task), &op, e) }); err != nil {
+	if err := call(func(e *C.blx_error) C.int { return C.start_task(c.pointer(), C.uintptr_t(task), &op, e) }); err != nil {
 		err.(*Error).Outcome = unsent
-		return result, err
-	}
-	defer C.blx_op_free(op)
-	var err error
-	select {
-	case err = <-done:
-	case <-ctx.Done():
-		C.blx_op_cancel(op)
-		err = <-done
-	}
-	return result, explain(ctx, err)
-}
-
-// withStopFd runs work with a descriptor that becomes readable when the context ends.
-func withStopFd(ctx context.Context, work func(fd C.int) error) error {
-	reader, writer, err := os.Pipe()
-	if err != nil {
 		return err
 	}
-	defer reader.Close()
-	done := make(chan struct{})
-	defer close(done)
-	go func() {
-		defer writer.Close()
-		select {
-		case <-ctx.Done():
-			_, _ = writer.Write([]byte{0}) // it fails only if the work has ended
-		case <-done:
-		}
-	}()
-	return work(C.int(reader.Fd()))
+	defer C.blx_op_free(op)
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+	case <-c.handle.closing:
+	}
+	C.blx_op_cancel(op)
+	return c.handle.explain(ctx, <-done)
 }
 
-// waitUntil asks isOver each time that fd is readable, until the context ends.
-func waitUntil(ctx context.Context, fd C.int, isOver func() bool) error {
+// withStopFd holds the handle, and runs work with a descriptor that becomes readable when the
+// context ends or Close begins.
+func (h *handle) withStopFd(ctx context.Context, unsent Outcome, work func(fd C.int) error) error {
+	return h.hold(unsent, func() error {
+		if err := h.ended(ctx, unsent); err != nil {
+			return err
+		}
+		reader, writer, err := os.Pipe()
+		if err != nil {
+			return newError(C.BLX_EBUSY, unsent, err.Error())
+		}
+		defer reader.Close()
+		done := make(chan struct{})
+		defer close(done)
+		go func() {
+			defer writer.Close()
+			select {
+			case <-ctx.Done():
+			case <-h.closing:
+			case <-done:
+				return
+			}
+			_, _ = writer.Write([]byte{0}) // it fails only if the work has ended
+		}()
+		return h.explain(ctx, work(C.int(reader.Fd())))
+	})
+}
+
+// waitUntil asks isOver each time that the handle's descriptor is readable, until the context ends
+// or Close begins. The caller holds the handle.
+func (h *handle) waitUntil(ctx context.Context, fd C.int, isOver func() bool) error {
 	if fd < 0 {
-		return call(func(*C.blx_error) C.int { return fd })
+		return newError(fd, OutcomeNone, "")
 	}
 	if ctx.Err() == nil && isOver() {
 		return nil
 	}
-	return withStopFd(ctx, func(stop C.int) error {
-		for ctx.Err() == nil {
+	return h.withStopFd(ctx, OutcomeNone, func(stop C.int) (err error) {
+		for ; err == nil; err = h.ended(ctx, OutcomeNone) {
 			if C.wait_for_either(fd, stop); isOver() {
 				return nil
 			}
 		}
-		return ended(ctx, OutcomeNone)
+		return err
 	})
-}
-
-// LockContext waits for the lock until the context ends, or for Client.Timeout if that is set. A
-// canceled wait never keeps the lock. The context has no effect on a lock that was acquired.
-func (c Client) LockContext(ctx context.Context, name string) (lock Lock, err error) {
-	if ctx.Err() != nil {
-		return lock, ended(ctx, OutcomeNotApplied)
-	}
-	if c.Timeout == 0 {
-		c.Timeout = Forever
-	}
-	err = withStopFd(ctx, func(stop C.int) error {
-		opts := C.blx_lease_opts{size: C.sizeof_blx_lease_opts, timeout_ms: ms(c.Timeout), stop_fd: stop}
-		return call(func(e *C.blx_error) C.int {
-			return C.blx_lock_acquire(c.handle, text(name), &opts, &lock.handle, e)
-		})
-	})
-	return lock, explain(ctx, err)
-}
-
-// WaitLost returns nil when the lock is lost. End the context, and let this return, before Close.
-func (l Lock) WaitLost(ctx context.Context) error {
-	return waitUntil(ctx, C.blx_lock_fd(l.handle), func() bool { return C.blx_lock_left_ms(l.handle) == 0 })
-}
-
-// NextContext waits for a change until the context ends. The watch then continues, and loses none.
-func (w Watch) NextContext(ctx context.Context) (event Event, err error) {
-	if failure := waitUntil(ctx, C.blx_watch_fd(w.handle), func() bool {
-		event, err = w.Next(0)
-		return !errors.Is(err, context.DeadlineExceeded)
-	}); failure != nil {
-		return Event{}, failure
-	}
-	return event, err
 }
 
 // GetContext is Get with a context.
@@ -236,11 +193,6 @@ func (c Client) DeleteTreeContext(ctx context.Context, path string) (uint64, err
 // CommitContext is Commit with a context.
 func (c Client) CommitContext(ctx context.Context, t Txn) (TxnResult, error) {
 	return cancelable(ctx, c, OutcomeNotApplied, func(c Client) (TxnResult, error) { return c.Commit(t) })
-}
-
-// WatchContext is Watch with a context, which applies to the opening only.
-func (c Client) WatchContext(ctx context.Context, pattern string, from uint64) (Watch, error) {
-	return cancelable(ctx, c, OutcomeNone, func(c Client) (Watch, error) { return c.Watch(pattern, from) })
 }
 
 // GrantContext is Grant with a context.

@@ -11,9 +11,9 @@ import (
 )
 
 func quantity(s string, kind C.int, max C.uint64_t) (uint64, error) {
-	return number(func(ret *C.uint64_t, e *C.blx_error) C.int {
-		return C.blx_parse_quantity(text(s), kind, 0, max, ret, nil, e)
-	})
+	var n C.uint64_t
+	err := call(func(e *C.blx_error) C.int { return C.blx_parse_quantity(text(s), kind, 0, max, &n, nil, e) })
+	return uint64(n), err
 }
 
 // ParseDuration reads a duration as the blixard command does: "1h30m", "7d", "5min".
