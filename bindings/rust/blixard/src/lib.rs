@@ -15,12 +15,18 @@
 #![warn(missing_docs)]
 
 mod client;
+#[cfg(feature = "member")]
+mod driver;
 mod error;
 mod lease;
+mod members;
 #[cfg(feature = "member")]
 mod node;
 pub mod parse;
 mod raw;
+#[cfg(feature = "member")]
+mod run;
+mod services;
 mod store;
 #[cfg(feature = "sim")]
 mod testcluster;
@@ -29,10 +35,15 @@ mod watch;
 
 pub use blixard_sys as sys;
 pub use client::{Client, ClientOptions, Consistency};
+#[cfg(feature = "member")]
+pub use driver::{Acceptance, Driver};
 pub use error::{Code, Error, Outcome, Result};
 pub use lease::{Lease, LeaseId, LeaseOptions, Lock};
+pub use members::Role;
 #[cfg(feature = "member")]
-pub use node::{Node, NodeOptions, NodeState};
+pub use node::{Node, NodeBuilder, NodeOptions, NodeState};
+#[cfg(feature = "member")]
+pub use run::{Reason, Run, Stop, Workload};
 pub use store::{Entry, Value};
 #[cfg(feature = "sim")]
 pub use testcluster::{DiskFault, TestCluster};

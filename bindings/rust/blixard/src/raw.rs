@@ -84,6 +84,20 @@ pub unsafe fn text(text: *const c_char) -> String {
     copy + &String::from_utf8_lossy(rest)
 }
 
+/// Calls a function that returns a text, and copies and frees that.
+///
+/// # Safety
+/// After success the output must be a text for `blx_free()`.
+pub unsafe fn owned_text(
+    function: impl FnOnce(*mut *mut c_char, *mut sys::blx_error) -> c_int,
+) -> Result<String> {
+    let mut owned = ptr::null_mut();
+    call(|error| function(&mut owned, error))?;
+    let copy = text(owned);
+    sys::blx_free(owned.cast());
+    Ok(copy)
+}
+
 /// # Safety
 /// `data` must be NULL, or have `len` bytes during `'a`.
 pub unsafe fn bytes<'a>(data: *const c_void, len: usize) -> &'a [u8] {

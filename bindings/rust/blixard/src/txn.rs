@@ -57,7 +57,7 @@ impl Txn {
         Txn(unsafe { Owned::make(|ret, _| sys::blx_txn_create(ret)) })
     }
 
-    fn add(
+    pub(crate) fn add(
         &mut self,
         path: &str,
         function: impl FnOnce(*mut sys::blx_txn, *const c_char) -> c_int,
