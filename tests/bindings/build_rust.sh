@@ -23,5 +23,6 @@ library blixard_sys "$crates/blixard-sys/src/lib.rs"
 library blixard "$crates/blixard/src/lib.rs" --extern blixard_sys "${features[@]}"
 program rust-layout --test "$crates/blixard-sys/src/lib.rs"
 program rust-api --test "$crates/blixard/tests/api.rs" -l "$test_library" "${features[@]}"
+program rust-driver --test "$crates/blixard/tests/driver.rs" -l blixard
 program rust-daemon "$crates/blixard/examples/daemon.rs" -l blixard
 program rust-interpreter "$here/interpreter.rs" -l blixard
