@@ -150,9 +150,12 @@ def rust():
     manifest = '[package]\nname = "app"\nversion = "0.1.0"\nedition = "2021"\n' + blocks("toml")[0].replace("URL", url)
     app = project("git", {"Cargo.toml": manifest, "src/main.rs": blocks("rust")[0]})
     assert "/app/port" in run(cargo, "run", "--quiet", cwd=app)
+    port = run(sys.executable, ROOT / "tests/support/port.py").strip()
+    project("git", {"examples/member.rs": blocks("rust")[1].replace("7420", port).replace("/var/lib", str(work))})
+    assert "saved /tenants/acme" in run(cargo, "run", "--quiet", "--example", "member", cwd=app)
     if has_sim():
         project("git", {"Cargo.toml": manifest + blocks("toml")[1].replace("URL", url),
-                        "tests/readme.rs": blocks("rust")[1]})
+                        "tests/readme.rs": blocks("rust")[2]})
         assert "1 passed" in run(cargo, "test", "--quiet", "--test", "readme", cwd=app)
 
     app = project("vendored", {"Cargo.toml": manifest.replace(" }", ", default-features = false }"),
@@ -162,6 +165,20 @@ def rust():
         shutil.rmtree(gone)
     assert "/app/port" in run(cargo, "run", "--quiet", "--offline", cwd=app)
     assert is_client_only(app / "target/debug/app")
+
+
+def go_after_publishing(go, files):
+    """What the README says of a module path with a host: old and new programs both build."""
+    path = "git.invalid/libblixard.git/bindings/go"
+    run("git", "checkout", "-qb", "published", cwd=repository)
+    run(go, "mod", "edit", f"-module={path}", cwd=repository / "bindings/go")
+    run("git", "commit", "-qam", "publish", cwd=repository)
+    old = project("old", files)
+    run("sh", "-ec", blocks("sh")[0].replace("HOST", "git.invalid").replace("BRANCH", "published"), cwd=old)
+    new = project("new", {**files, "main.go": files["main.go"].replace('"blixard"', f'"{path}"')})
+    run(go, "get", f"{path}@published", cwd=new, GOPRIVATE="git.invalid")
+    for app in old, new:
+        assert "/app/port is 8080" in run(go, "run", ".", cwd=app, GOPRIVATE="git.invalid")
 
 
 def go():
@@ -176,6 +193,7 @@ def go():
     app = project("vendored", files)
     run(go, "mod", "edit", "-require=blixard@v0.0.0", f"-replace=blixard={repository}/bindings/go", cwd=app)
     run(go, "mod", "vendor", cwd=app)
+    go_after_publishing(go, files)
     shutil.rmtree(repository)
     run(go, "build", cwd=app)
     assert "/app/port is 8080" in run(app / "app") and is_client_only(app / "app")

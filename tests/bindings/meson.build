@@ -42,12 +42,13 @@ endforeach
 rustc = find_program('/usr/bin/rustc', 'rustc', version: '>= 1.63', required: false)
 if rustc.found() and not meson.is_cross_build()
   rust_sources = files('interpreter.rs', '../../bindings/rust/blixard-sys/generate.py')
-  foreach name : ['-sys/src/lib', '/examples/daemon', '/tests/api', '/src/client', '/src/error',
-    '/src/lease', '/src/lib', '/src/node', '/src/parse',
-    '/src/raw', '/src/store', '/src/testcluster', '/src/txn', '/src/watch']
+  foreach name : ['-sys/src/lib', '/examples/daemon', '/tests/api', '/tests/driver', '/src/client',
+    '/src/driver', '/src/error', '/src/lease', '/src/lib', '/src/members', '/src/node', '/src/parse',
+    '/src/raw', '/src/run', '/src/services', '/src/store', '/src/testcluster', '/src/txn', '/src/watch']
     rust_sources += files(bindings_dir / 'rust/blixard' + name + '.rs')
   endforeach
-  rust = custom_target('rust', output: ['rust-interpreter', 'rust-layout', 'rust-api', 'rust-daemon'],
+  rust = custom_target('rust',
+    output: ['rust-interpreter', 'rust-layout', 'rust-api', 'rust-daemon', 'rust-driver'],
     command: [find_program('build_rust.sh'), rustc, '@OUTDIR@', library_dir,
       with_sim ? 'blixard-sim' : 'blixard'],
     depend_files: rust_sources, depends: [api_json, link_blixard, with_sim ? lib_blixard_sim : []],
@@ -55,6 +56,8 @@ if rustc.found() and not meson.is_cross_build()
   interpreters += ['--', 'rust', rust[0]]
   test('bindings-rust', find_program('rust.sh'), args: [rust[1], rust[2], rust[3]],
     env: {'LD_LIBRARY_PATH': library_dir}, suite: ['bindings', 'all'], timeout: 120)
+  test('bindings-rust-driver', find_program('env'), args: rust[4],
+    env: {'LD_LIBRARY_PATH': library_dir}, suite: ['bindings', 'all'], timeout: 300)
 endif
 
 luajit = find_program('luajit', required: false)
@@ -75,18 +78,20 @@ test('bindings-node-waiting', with_member, args: [command_and_client, node, file
 
 go = find_program('go', required: false)
 if go.found() and not meson.is_cross_build()
+  go_sources = files('go/interpreter.go', 'go/context_test.go', 'go/handle_test.go', 'go/options_test.go')
+  foreach name : ['blixard', 'context', 'convert', 'error', 'example/main', 'handle', 'lease', 'parse',
+    'store', 'trigger', 'txn', 'watch']
+    go_sources += files(bindings_dir / 'go' / name + '.go')
+  endforeach
   go_programs = custom_target('go', output: ['go-interpreter', 'go-example', 'go-tests'],
     command: [find_program('build_go.sh'), go, '@OUTDIR@', library_dir],
-    depend_files: files('go/interpreter.go', 'go/context_test.go', bindings_dir / 'go/blixard.go',
-      bindings_dir / 'go/context.go', bindings_dir / 'go/parse.go',
-      bindings_dir / 'go/example/main.go'),
-    depends: [api_json, link_blixard_client], build_by_default: false)
+    depend_files: go_sources, depends: [api_json, link_blixard_client], build_by_default: false)
   interpreters += ['--', 'go', go_programs[0]]
   test('bindings-go', with_member,
     args: [command_and_client, 'sh', '-c', '"$0" "$BLIXARD_ADDRESS" | grep "^hello from Go"', go_programs[1]],
     suite: ['bindings', 'all'], timeout: 120)
   test('bindings-go-context', with_member, args: [command_and_client, go_programs[2]],
-    suite: ['bindings', 'all'], timeout: 120)
+    suite: ['bindings', 'all'], timeout: 300)
 endif
 
 test('bindings-conformance', find_program('conformance.py'),

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # with_member.sh BLIXARD LIBRARY COMMAND...: runs a command while a cluster of one member runs. The
-# command gets BLIXARD_ADDRESS, BLIXARD_LIBRARY and LD_LIBRARY_PATH.
+# command gets BLIXARD, BLIXARD_ADDRESS, BLIXARD_LIBRARY and LD_LIBRARY_PATH.
 set -euo pipefail
 blixard=$1
 work=$(mktemp -d -t blixard-bindings.XXXXXX)
@@ -15,4 +15,5 @@ member=$!
 "$blixard" --socket "$work/n1.sock" --timeout 30s cluster wait >/dev/null
 
 library=$(realpath "$2")
-BLIXARD_ADDRESS=unix:$work/n1.sock BLIXARD_LIBRARY=$library LD_LIBRARY_PATH=$(dirname "$library") "${@:3}"
+BLIXARD=$(realpath "$blixard") BLIXARD_ADDRESS=unix:$work/n1.sock BLIXARD_LIBRARY=$library \
+	LD_LIBRARY_PATH=$(dirname "$library") "${@:3}"
