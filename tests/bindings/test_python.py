@@ -239,11 +239,20 @@ class WrongOrder(unittest.TestCase):
                         print("refused")
                     inside.set()
                 def stop(self, workload):
+                    pass
+            class Other(Driver):
+                def start(self, workload):
+                    pass
+                def stop(self, workload):
                     stopped.set()
-            node = blixard.Node("{founded(name)}", election_timeout=0.2, drivers={{"d": Driver()}})
+            node = blixard.Node("{founded(name)}", drivers={{"d": Driver(), "e": Other()}},
+                                election_timeout=0.2)
             node.client.wait_ready(timeout={WAIT_S})
-            node.client.services.define_workload("w", "d", stop_timeout=0.5)
-            node.client.services.start("w")
+            for name in "e", "d":
+                node.client.services.define_workload(name, name, stop_timeout=0.5, timeout={WAIT_S})
+            node.client.services.start("e", wait=True, timeout={WAIT_S})
+            with contextlib.suppress(blixard.Error):  # the member may be stuck before it answers
+                node.client.services.start("d")
             assert inside.wait({WAIT_S})
             {rest}
             assert stopped.wait({WAIT_S})""")
