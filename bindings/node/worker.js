@@ -9,8 +9,12 @@ const callbacks = new Map();
 const ops = new Map(); // of the asynchronous calls in progress, by id
 let drained; // shared with the main thread when it exits
 
-// What a callback only borrows.
-const KEEP = {blx_read_cb: (value) => C.blx_value_ref(value), blx_json_cb: copyText};
+// What a callback only borrows. koffi gives a callback the upper half of uint64_t as negative numbers.
+const KEEP = {
+  blx_read_cb: (value) => C.blx_value_ref(value),
+  blx_json_cb: copyText,
+  blx_lease_cb: (id) => BigInt.asUintN(64, BigInt(id)),
+};
 
 function register(name, listener) {
   const {returns, params} = api.callbacks.find((item) => item.name === name);

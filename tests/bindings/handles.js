@@ -33,6 +33,14 @@ async function callsBeyondTheLimitOfKoffiQueue(client) {
   assert.ok(values.every((value) => `${value.data}` === 'one'));
 }
 
+// The ids are random, so half of them have the highest bit.
+async function theIdsOfLeasesHaveNoSign(client) {
+  const leases = await Promise.all(Array.from({length: 32}, () => client.grant(60000)));
+
+  assert.ok(leases.every((lease) => lease > 0n));
+  await Promise.all(leases.map((lease) => client.revoke(lease)));
+}
+
 async function closeEndsWhatDependsOnTheClient(client) {
   const [watch, lock] = [await client.watch('/node/none'), await client.lock('node', {ttlMs: 60000})];
   const loop = (async () => {
@@ -99,7 +107,7 @@ process.exitCode = 1;
 (async () => {
   for (const test of [pathsAreNeitherCutNorChanged, watchesOutnumberTheWorkerThreads,
     callsBeyondTheLimitOfKoffiQueue, closeEndsWhatDependsOnTheClient, aListenerMayCloseWhatIsBeingClosed,
-    aListenerMayCloseTheClientOfALostLock, closeMayComeAtAnyTurnOfTheCalls]) {
+    aListenerMayCloseTheClientOfALostLock, closeMayComeAtAnyTurnOfTheCalls, theIdsOfLeasesHaveNoSign]) {
     const client = await blixard.open(process.env.BLIXARD_ADDRESS);
     await test(client);
     await client.close();
