@@ -43,9 +43,10 @@ host_unit() { # I
 	printf '[Service]\nExecStart=/usr/bin/python3 -SI %s %s\n' "$dir/serve.py" $v4 \
 		>"$dir/h$1/units/v4.service"
 	ip -n "$net$1" addr add "fd79::$1/64" dev eth0 nodad
-	if [ "$1" = 2 ]; then
+	if [ "$1" = 2 ]; then # a stop kills this keeper, and no other one can start to remove the address
 		mkdir "$dir/h2/units/blixard-address-v6.service.d"
-		printf '[Service]\nKillSignal=SIGKILL\n' >"$dir/h2/units/blixard-address-v6.service.d/kill.conf"
+		printf '%s\n' '[Unit]' ConditionPathExists=/run/blixard-agentd/permits/v6.service \
+			'[Service]' KillSignal=SIGKILL >"$dir/h2/units/blixard-address-v6.service.d/kill.conf"
 	fi
 }
 host_boot() { installed_boot "$1" election-timeout-ms=300; }
@@ -54,12 +55,16 @@ hosts_up_quick
 ip -n "${net}sw" addr add 10.79.0.100/24 dev br0
 ip -n "${net}sw" addr add fd79::100/64 dev br0 nodad
 mapfile -t inits < <(cat "$dir"/h[123]/init)
-judges=()
+networks=() judges=()
+for i in 1 2 3; do # the judges see a host's network through a process that outlasts the host
+	ip netns exec "$net$i" sleep infinity &
+	networks+=($!)
+done
 for name in v4 v6; do
-	ip netns exec "${net}sw" "$(dirname "$0")/address_judge.py" "${!name}" 7 "${inits[@]}" >"$dir/$name.log" &
+	ip netns exec "${net}sw" "$(dirname "$0")/address_judge.py" "${!name}" 7 "${networks[@]}" >"$dir/$name.log" &
 	judges+=($!)
 done
-pids+=("${judges[@]}")
+pids+=("${judges[@]}" "${networks[@]}")
 
 has() { [[ $(ip -n "$net$1" addr show) == *" $2/"* ]]; }                                   # I ADDRESS
 answers() { [ "$(awk '$2 == "gap" { host = $4 } END { print host }' "$dir/$1.log")" = "h$2" ]; } # NAME I
@@ -209,5 +214,41 @@ expect 0 "$v6" host_on 1 svc endpoints v6 --consistent
 host_in "$i" systemctl kill -s KILL v6.service
 until_true 30 svc_runs 1 v6 "n[^$i]"
 until_true 10 answers v6 "$(number "$(field 1 v6 node)")"
+host_on 1 --timeout 30s svc stop v6 --wait >/dev/null
+
+# The keeper on n3 is not restarted, as when the stop comes before systemd's restart.
+mkdir "$dir/h3/units/blixard-address-v4.service.d"
+printf '[Service]\nRestartSec=1h\n' >"$dir/h3/units/blixard-address-v4.service.d/late.conf"
+host_in 3 systemctl daemon-reload
+host_on 1 svc set v4 --reset without_quorum >/dev/null
+start_on_n3() {
+	expect 0 "Running on n3" host_on 1 --timeout 20s svc start v4 --node n3 --wait
+	until_true 10 answers v4 3
+}
+# Prints the time, as in the judge's log, until which the kernel of n3 may have the address.
+noted_ms() {
+	python3 -SIc 'import sys, time
+print((int(open(sys.argv[1]).read().split()[0]) - time.monotonic_ns() + time.time_ns()) // 10**6)' \
+		"$dir/h3/run/blixard-agentd/addresses/v4.service/state"
+}
+
+echo "-- a stop removes the address of a dead keeper, and does not wait until it expires"
+start_on_n3
+host_in 3 systemctl kill -s KILL blixard-address-v4.service
+noted=$(noted_ms)
+expect 0 "" host_on 1 --timeout 30s svc stop v4 --wait
+(($(now_ms) < noted)) || fail "the stop has waited for the lifetime of the address"
+! has 3 $v4 || fail "the address has outlasted the service"
+
+echo "-- nor does a shutdown, at which the guard kills the keeper for a short time to fence"
+host_on 1 svc set v4 --fence-timeout 200ms >/dev/null
+start_on_n3
+until_true 10 is_promised
+noted=$(noted_ms)
+"$rig/systemd.sh" stop "$dir/h3"
+has_moved() { answers v4 1 || answers v4 2; }
+until_true 30 has_moved
+echo "a client had no answer for $(last v4 gap 3) ms"
+(($(last v4 'has [12]' 1) < noted)) || fail "the handover has waited for the lifetime of the address"
 for pid in "${judges[@]}"; do kill "$pid" || fail "a judge has ended early"; done
 ! grep twice "$dir"/v[46].log || fail "two hosts had an address at once"

@@ -14,6 +14,9 @@
 /* How often a stop checks whether the address of a dead keeper has expired. */
 #define POLL_MS 100
 
+/* The guard sweeps twice when it ends, and each sweep may kill a keeper (guard/sweep.h). */
+#define REMOVERS_MAX 3
+
 /* Only the system's manager can give a keeper its rights. */
 static bool may_have_addresses(const struct blx__unit_manager *manager)
 {
@@ -87,11 +90,17 @@ bool blx__doing_stops_address(const struct blx__doing *doing)
 	return blx__doing_is_stop(doing) && state_of(doing->manager, doing->call->unit, &state);
 }
 
-/* The keeper was not loaded, or it runs already. */
+static bool awaits_remover(const struct blx__doing *doing)
+{
+	return blx__doing_is_stop(doing) && doing->keeper_verb == BLX_UNIT_START;
+}
+
+/* The keeper was not loaded, or it runs already. A stop can do without a remover. */
 static int on_keeper(sd_bus_message *m, void *data, sd_bus_error *error)
 {
 	if (sd_bus_message_is_method_error(m, BLX__SD_DEST ".NoSuchUnit") ||
-		sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists")) {
+		sd_bus_message_is_method_error(m, BLX__SD_DEST ".UnitExists") ||
+		(sd_bus_message_is_method_error(m, NULL) && awaits_remover(data))) {
 		blx__doing_keeper_ended(data, "done");
 		return 0;
 	}
@@ -113,6 +122,28 @@ static void stop_keeper(struct blx__doing *doing)
 	blx__doing_send(doing, m, on_keeper);
 }
 
+static void start_keeper(struct blx__doing *doing, const char *address)
+{
+	char name[BLX_UNIT_NAME_SIZE];
+
+	keeper_name(doing, name);
+	doing->keeper_verb = BLX_UNIT_START;
+	blx__doing_send(doing,
+		blx__unit_keeper_message(doing->manager, blx__bus_get(doing->manager->bus), name,
+			doing->call->unit, address),
+		on_keeper);
+}
+
+/* A keeper that was killed has left its state, and maybe the address. The driver may lack both the
+ * host's network and the rights. But a new keeper that the gate refuses removes the address, and
+ * then clears the state. */
+static bool needs_remover(const struct blx__doing *doing)
+{
+	return blx__doing_is_stop(doing) && doing->removers < REMOVERS_MAX &&
+	       doing->manager->owner->guard_command != NULL &&
+	       blx__unit_address_lingers(doing->manager, doing->call->unit);
+}
+
 /* Returns whether the unit has no address and no keeper. Otherwise the step is taken again. */
 static bool clear(struct blx__doing *doing)
 {
@@ -125,24 +156,17 @@ static bool clear(struct blx__doing *doing)
 		stop_keeper(doing);
 		return false;
 	}
+	if (needs_remover(doing)) {
+		doing->removers++;
+		start_keeper(doing, state.address);
+		return false;
+	}
 	if (blx__address_may_be_up(&state)) {
 		(void)blx__timer_start_ms(doing->manager->owner->env, &doing->poll, POLL_MS);
 		return false;
 	}
 	blx__address_state_remove(doing->manager->owner->run_dir, doing->call->unit);
 	return true;
-}
-
-static void start_keeper(struct blx__doing *doing)
-{
-	char name[BLX_UNIT_NAME_SIZE];
-
-	keeper_name(doing, name);
-	doing->keeper_verb = BLX_UNIT_START;
-	blx__doing_send(doing,
-		blx__unit_keeper_message(doing->manager, blx__bus_get(doing->manager->bus), name,
-			doing->call->unit, address_of(doing)),
-		on_keeper);
 }
 
 static bool is_up_already(const struct blx__doing *doing)
@@ -169,7 +193,7 @@ void blx__doing_add_address(struct blx__doing *doing)
 		return;
 	}
 	if (is_up_already(doing)) {
-		start_keeper(doing);
+		start_keeper(doing, address_of(doing));
 		return;
 	}
 	if (!clear(doing)) {
@@ -185,7 +209,7 @@ void blx__doing_add_address(struct blx__doing *doing)
 		    doing->manager->owner->run_dir, call->unit, &state, &doing->error) != 0) {
 		blx__doing_finish(doing);
 	} else {
-		start_keeper(doing);
+		start_keeper(doing, address_of(doing));
 	}
 }
 
@@ -201,7 +225,8 @@ void blx__doing_keeper_ended(struct blx__doing *doing, const char *result)
 	struct blx__address_state state;
 	bool is_known = state_of(doing->manager, doing->call->unit, &state);
 
-	if (doing->keeper_verb == BLX_UNIT_STOP && strcmp(result, "canceled") != 0) {
+	if (awaits_remover(doing) ||
+		(doing->keeper_verb == BLX_UNIT_STOP && strcmp(result, "canceled") != 0)) {
 		blx__doing_step(doing);
 	} else if (strcmp(result, "done") == 0 && is_known && blx__address_may_be_up(&state)) {
 		blx__doing_next(doing);

@@ -71,6 +71,7 @@ struct blx__doing {
 	int removal;                     /* the result of that */
 	struct blx__doing_parts *parts;  /* owned; NULL: no step has needed it */
 	int keeper_verb;                 /* last asked for the keeper of its address; 0: none */
+	unsigned removers;               /* keepers that a stop has started to remove the address */
 	unsigned polls;                  /* reads that have found the transient unit loaded */
 	unsigned note_polls;             /* waits for the prober of its note */
 	bool has_told_prober;            /* that the parts are up */
