@@ -32,8 +32,11 @@ expect 0 "4000 ms (failover.time)" on a cluster status
 
 echo "-- handovers do not begin the wait for a silent node again"
 has_failed_despite_handovers() {
-	on a cluster transfer a || true
-	on a cluster transfer b || true
+	local leader
+	for leader in a b; do
+		on a cluster transfer "$leader" || true
+		sleep 1 # a quarter of the wait; a leader passes on only what has reached it in its term
+	done
 	on a node show c -o json | jq -e '.health == "Failed"'
 }
 until_true 20 on a kv put /:nodes/c '{"status":"Active"}'
