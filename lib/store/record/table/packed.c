@@ -75,30 +75,40 @@ struct blx__packed *blx__packed_create(const struct blx__record *table, const vo
 {
 	size_t count = table->count;
 	size_t size = sizeof(struct blx__packed) + count * sizeof(struct slot);
-	struct slot slots[FIELDS_MAX];
+	struct {
+		const struct blx__field *field;
+		struct slot slot;
+	} values[FIELDS_MAX]; /* most fields of a record have none */
+	size_t values_count = 0;
 	struct blx__packed *packed;
 	const char *base = from;
 
 	PRE(count <= FIELDS_MAX);
 	PRE(table->extra_at != 0);
 
-	for (size_t i = 0; i < count; i++) {
-		size_t len = len_of(&table->fields[i], base);
+	for (const struct blx__field *field = table->fields; field < table->fields + count;
+		field++) {
+		size_t len = len_of(field, base);
 
-		slots[i] = (struct slot){.at = (uint32_t)size, .len = (uint32_t)len};
-		size += (len + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
+		if (len > 0) {
+			values[values_count].field = field;
+			values[values_count++].slot =
+				(struct slot){.at = (uint32_t)size, .len = (uint32_t)len};
+			size += (len + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
+		}
 	}
 	packed = blx__malloc(size);
 	if (packed == NULL) {
 		return NULL;
 	}
 	packed->table = table;
-	for (size_t i = 0; i < count; i++) {
-		packed->slots[i] = slots[i];
-		if (slots[i].len > 0) {
-			pack_value(&table->fields[i], base + table->fields[i].at, slots[i].len,
-				(char *)packed + slots[i].at);
-		}
+	memset(packed->slots, 0, count * sizeof(struct slot));
+	for (size_t i = 0; i < values_count; i++) {
+		const struct blx__field *field = values[i].field;
+		struct slot slot = values[i].slot;
+
+		packed->slots[field - table->fields] = slot;
+		pack_value(field, base + field->at, slot.len, (char *)packed + slot.at);
 	}
 	if (!pack_extra(packed, *(char *const *)(const void *)(base + table->extra_at))) {
 		blx__packed_destroy(packed);
