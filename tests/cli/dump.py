@@ -108,7 +108,8 @@ class Maker(random.Random):
                 **{name: str(self.randrange(2**30, 2**31)) for name in sizes.split()},
                 "health.degraded_after": "6s", "host.lease": "9000\n", "drain.parallel": "010", "acl.enabled": "0",
                 "groups.replicas": "1", "groups.learners": "1", "autopilot.voters": "0", "autopilot.min_voters": "2",
-                "leader.prefer": "no,eu/a", "autopilot.exempt": "1.10"}
+                "leader.prefer": "no,eu/a", "autopilot.exempt": "1.10",
+                "failover.time": self.choice(["90s", "60000", "2m", "45500ms"])}
 
 
 class Dump(WithMember):

@@ -51,6 +51,8 @@ CIRCLES = {
               "workload/define/edit_parse workload/define/job_define workload/define/kinds "
               "workload/define/service_define workload/define/vm_define".split()):
         "the table of kinds names the hooks of each kind, and these use the steps that all kinds share",
+    frozenset("systemd/units/unit_ends systemd/units/unit_read".split()):
+        "a query recalls the end of an unloaded unit, and that end was parsed like the answer to a query",
     frozenset("ops/apply/plan ops/apply/plan_files".split()):
         "one plan: the step of a file goes with the steps of its users",
     frozenset("ops/apply/desired ops/apply/nodes ops/apply/slips ops/apply/slips_words "
