@@ -626,7 +626,7 @@ static bool do_snapshots(struct sim_stage *stage, char **words)
 	       answer(stage, "%" PRIu64, blx__group_counters(member->node->group)->snapshots_taken);
 }
 
-/* log MEMBER: how many times does its log exceed its limit? segments MEMBER: with unused ones */
+/* log MEMBER: how many times does its log have its limit? segments MEMBER: with unused ones */
 static bool do_log(struct sim_stage *stage, char **words)
 {
 	struct sim_member *member = member_of(stage, words[1]);
@@ -637,9 +637,10 @@ static bool do_log(struct sim_stage *stage, char **words)
 		return false;
 	}
 	blx__wal_stats_get(blx__group_info(member->node->group)->wal, &stats);
-	bytes = words[0][0] == 'l' ? stats.live_bytes : stats.disk_bytes;
-	return answer(
-		stage, "%" PRIu64 " times its limit", bytes > 0 ? (bytes - 1) / stats.limit : 0);
+	/* A member stops when its log reaches a bound, whereas segments may fill a bound exactly.
+	 */
+	bytes = words[0][0] == 'l' ? stats.live_bytes : stats.disk_bytes - (stats.disk_bytes > 0);
+	return answer(stage, "%" PRIu64 " times its limit", bytes / stats.limit);
 }
 
 /* memory MEMBER: are commands of its log only on disk, and are the others few? */
