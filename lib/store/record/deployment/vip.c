@@ -97,11 +97,12 @@ static bool follow_constraints(struct blx__service *vip, const struct blx__servi
 		const struct blx__constraint *from = &template->constraints[i];
 
 		if (selects_nodes(from)) {
-			/* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): decoding zeroes
-			 * both */
-			is_new =
-				is_new || memcmp(&vip->constraints[count], from, sizeof *from) != 0;
-			memcpy(&vip->constraints[count++], from, sizeof *from);
+			struct blx__constraint *to = &vip->constraints[count++];
+
+			/* Decoding zeroes the padding of both. */
+			/* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): see above */
+			is_new = is_new || memcmp(to, from, sizeof *from) != 0;
+			memcpy(to, from, sizeof *from);
 		}
 	}
 	is_new = is_new || count != vip->constraints_count;
