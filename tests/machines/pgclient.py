@@ -77,6 +77,12 @@ class Client:
         check(all(thread.is_alive() for thread in self.threads), "the client has failed")
         return [row for row in list(self.rows) if row.sent > moment]
 
+    def forget(self, host, moment):
+        """Gives up the rows that the host, which is off, has acknowledged since then. Returns their number."""
+        kept = [row for row in self.rows if row.host is not host or row.acknowledged < moment]
+        count, self.rows = len(self.rows) - len(kept), kept
+        return count
+
     def wait_for_rows(self, host=None, count=8):
         """Waits until that host, or any, has acknowledged further rows. Returns the host."""
         now = time.time()

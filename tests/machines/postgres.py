@@ -250,13 +250,16 @@ class Drbd(Database):
 
         wait_for("two current copies, by DRBD and by the cluster", are_current, interval=2)
 
-    def stale_copy(self, owner):
+    def write_alone_and_die(self, owner):
         """The owner loses the link for replication, acknowledges further rows, and then loses its power."""
         owner.set_link(REPLICATION, up=False)
         wait_for("DRBD to notice", lambda: "cs:Connected" not in owner.run("cat /proc/drbd"), interval=2)
         self.client.wait_for_rows(owner)
         cut_power(owner)
         self.expect_waiting(owner)
+
+    def stale_copy(self, owner):
+        self.write_alone_and_die(owner)
         owner.power_on()
         owner.wait_for_boot()
         self.wait_for_copies()
@@ -278,3 +281,22 @@ class Drbd(Database):
         self.client.wait_for_rows(owner)
         self.power_cut(owner)
         self.wait_for_copies()
+
+    def split_brain(self, owner):
+        """The operator accepts the stale copy. Then the owner returns, and the operator discards its writes."""
+        other, began = self.rig.other_host(owner), time.time()
+        self.write_alone_and_die(owner)
+        print(f"     the operator gives up {self.client.forget(owner, began)} rows")
+        for words in ("stop postgres", f"data postgres --accept {other}", "start postgres --wait"):
+            self.rig.blixard(f"svc {words}")
+        self.client.wait_for_rows(other)
+        owner.power_on()
+        owner.wait_for_boot()
+        wait_for("DRBD to refuse the connection", lambda: any(
+            "Split-Brain detected" in host.run("dmesg") for host in self.rig.hosts), interval=2)
+        self.client.wait_for_rows(other)
+        check(self.rig.query("svc data postgres")["current"] == [other.name], f"not only {other} counts as current")
+        self.rig.follow("data.md", "Split brain", {"n1\ndrbdadm disconnect": f"{owner}\ndrbdadm disconnect",
+                                                   "n2\ndrbdadm adjust": f"{other}\ndrbdadm adjust"})
+        self.wait_for_copies()
+        self.migration(other)  # so that the checks read the repaired copy

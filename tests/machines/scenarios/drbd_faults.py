@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""PostgreSQL on DRBD, through the further faults of docs/data.md."""
+"""PostgreSQL on DRBD, through the further faults and the repairs of docs/data.md."""
 import postgres
 
 PACKAGES = postgres.PACKAGES
-EVENTS = ["quorum_loss", "failed_disk"]
+EVENTS = ["quorum_loss", "failed_disk", "split_brain"]
 
 
 def run(rig, events):
