@@ -446,8 +446,7 @@ static bool ask_set(struct blx__words *words, struct blx__plan_node *node, blx__
 	return true;
 }
 
-/* Notes a use that the next update must derive from the store again. */
-static void note_added(blx_place_model *model, blx__word node, blx__word name)
+void blx__model_note_added(blx_place_model *model, blx__word node, blx__word name)
 {
 	struct blx__model_added added = {.node = node, .name = name};
 
@@ -465,7 +464,7 @@ static int use_add(
 	int64_t cpu;
 	int64_t memory;
 
-	note_added(model, node->name, name);
+	blx__model_note_added(model, node->name, name);
 	if (use == NULL || !ask_set(&model->words, node, name, from) ||
 		!blx__plan_ports_take(node, name, &from->ports)) {
 		return BLX_ENOMEM;
@@ -495,21 +494,6 @@ int blx__model_add_use(
 		return BLX_EINVAL;
 	}
 	return node != NULL ? use_add(model, node, use) : BLX_ENOENT;
-}
-
-bool blx__model_remove_use(blx_place_model *model, struct blx__plan_node *node, const char *name)
-{
-	blx__word word = blx__word_find(&model->words, name);
-
-	if (blx__plan_use_of(node, word) == NULL) {
-		return false;
-	}
-	note_added(model, node->name, word);
-	blx__plan_use_remove(node, word);
-	if (!model->follows) { /* otherwise the next update sweeps */
-		blx__model_sweep(model);
-	}
-	return true;
 }
 
 bool blx__plan_is_lost(const struct blx__plan_node *node)

@@ -16,8 +16,8 @@ struct blx__plan_ask *blx__plan_ask_make(struct blx__plan_node *node, blx__word 
 /* Removes a use with its requirements, if the node has it. */
 void blx__plan_use_remove(struct blx__plan_node *node, blx__word name);
 
-/* Frees the words that nothing uses, if there are many. */
-void blx__model_sweep(blx_place_model *model);
+/* Notes a use that the next update must derive from the store again. */
+void blx__model_note_added(blx_place_model *model, blx__word node, blx__word name);
 
 /* Notes the ports of a use, unless there are none. False: out of memory. */
 bool blx__plan_ports_take(

@@ -60,7 +60,7 @@ static void keep_source(struct blx__words *words, const struct blx__source *sour
 	keep_constraints(words, source->constraints, source->constraints_count);
 }
 
-void blx__model_sweep(blx_place_model *model)
+static void sweep_words(blx_place_model *model)
 {
 	const struct blx__source *source;
 	blx__word name;
@@ -111,7 +111,7 @@ void blx__model_end(blx_place_model *model, uint64_t revision)
 	if (!model->follows) {
 		model->words_kept = model->words.table.count;
 	} else {
-		blx__model_sweep(model);
+		sweep_words(model);
 	}
 	model->revision = revision;
 	model->follows = true;
@@ -183,4 +183,19 @@ int blx__model_of(const struct blx__tree *tree, uint64_t revision, blx_place_mod
 	}
 	*ret_model = model;
 	return 0;
+}
+
+bool blx__model_remove_use(blx_place_model *model, struct blx__plan_node *node, const char *name)
+{
+	blx__word word = blx__word_find(&model->words, name);
+
+	if (blx__plan_use_of(node, word) == NULL) {
+		return false;
+	}
+	blx__model_note_added(model, node->name, word);
+	blx__plan_use_remove(node, word);
+	if (!model->follows) { /* otherwise the next update sweeps */
+		sweep_words(model);
+	}
+	return true;
 }
