@@ -83,6 +83,37 @@ static void begin_failing(struct sim_finale *finale, const struct sim_member *le
 	free(service);
 }
 
+static bool is_removed(const struct sim_member *host, const struct sim_member *leader)
+{
+	return host != NULL && blx__group_member_id(leader->node->group, host->name) == 0;
+}
+
+/* A replica that needs one snapshot after the other may cost a host its lease. The judge of harm
+ * asks for that reason. */
+static bool lacks_lease(const struct sim_member *host, const struct sim_member *leader)
+{
+	struct blx__host *info = sim_alloc(sizeof *info);
+	bool lacks = sim_record_read(leader, BLX_RECORD_HOST, host->name, info) != 0 &&
+		     info->status == BLX_HOST_FAILED;
+
+	free(info);
+	return lacks;
+}
+
+/* A removal that was requested during the faults may take effect after the finale has begun. No
+ * service can move to a former member, or roll back to it or to a host without a lease. */
+static void end_if_removed(struct sim_finale *finale, const struct sim_member *leader)
+{
+	if (finale->stage != SIM_FINALE_OVER && finale->stage != SIM_FINALE_SHUTDOWN &&
+		(is_removed(finale->host, leader) || is_removed(finale->target, leader) ||
+			(finale->stage == SIM_FINALE_ROLL_BACK &&
+				lacks_lease(finale->host, leader)))) {
+		sim_tell(leader->cluster->world, NULL, "the finale has lost a member, and ends");
+		leader->cluster->copies.failing_on[finale->unit] = 0;
+		finale->stage = SIM_FINALE_OVER;
+	}
+}
+
 void sim_finale_see(struct sim_finale *finale, unsigned unit, const struct blx__service *before,
 	const struct blx__service *after)
 {
@@ -97,6 +128,13 @@ void sim_finale_see(struct sim_finale *finale, unsigned unit, const struct blx__
 		finale->stage = SIM_FINALE_OVER;
 	} else if (finale->stage == SIM_FINALE_MIGRATE) {
 		finale->stage = SIM_FINALE_ROLL_BACK;
+	} else if (finale->stage == SIM_FINALE_ROLL_BACK) {
+		/* The source may have its lease again before the next poll. */
+		const struct sim_member *leader = sim_cluster_leader(finale->host->cluster);
+
+		if (leader != NULL) {
+			end_if_removed(finale, leader);
+		}
 	}
 }
 
@@ -208,37 +246,6 @@ bool sim_finale_begin(struct sim_finale *finale, const struct sim_member *leader
 		begin_failing(finale, leader, choice == 2);
 	}
 	return finale->stage != SIM_FINALE_OVER;
-}
-
-static bool is_removed(const struct sim_member *host, const struct sim_member *leader)
-{
-	return host != NULL && blx__group_member_id(leader->node->group, host->name) == 0;
-}
-
-/* A replica that needs one snapshot after the other may cost a host its lease. The judge of harm
- * asks for that reason. */
-static bool lacks_lease(const struct sim_member *host, const struct sim_member *leader)
-{
-	struct blx__host *info = sim_alloc(sizeof *info);
-	bool lacks = sim_record_read(leader, BLX_RECORD_HOST, host->name, info) != 0 &&
-		     info->status == BLX_HOST_FAILED;
-
-	free(info);
-	return lacks;
-}
-
-/* A removal that was requested during the faults may take effect after the finale has begun. No
- * service can move to a former member, or roll back to it or to a host without a lease. */
-static void end_if_removed(struct sim_finale *finale, const struct sim_member *leader)
-{
-	if (finale->stage != SIM_FINALE_OVER && finale->stage != SIM_FINALE_SHUTDOWN &&
-		(is_removed(finale->host, leader) || is_removed(finale->target, leader) ||
-			(finale->stage == SIM_FINALE_ROLL_BACK &&
-				lacks_lease(finale->host, leader)))) {
-		sim_tell(leader->cluster->world, NULL, "the finale has lost a member, and ends");
-		leader->cluster->copies.failing_on[finale->unit] = 0;
-		finale->stage = SIM_FINALE_OVER;
-	}
 }
 
 bool sim_finale_is_busy(
