@@ -15,7 +15,7 @@ cli_verbs = files('acl/acl.c', 'apply/apply.c', 'apply/content.c', 'bench/bench.
   'drbd/config.c', 'drbd/copies.c', 'drbd/drbd.c', 'drbd/host.c', 'drbd/monitor.c',
   'frame/colour.c', 'frame/command.c', 'frame/ctx.c',
   'frame/ctx_value.c', 'frame/fail.c', 'frame/former.c',
-  'frame/help.c', 'frame/input.c', 'frame/not_found.c', 'frame/out.c',
+  'frame/help.c', 'frame/input.c', 'frame/kinds.c', 'frame/not_found.c', 'frame/out.c',
   'frame/progress.c', 'frame/records.c', 'frame/run.c', 'frame/stale.c', 'frame/stopper.c', 'frame/suggest.c', 'frame/table.c',
   'frame/verb.c', 'job/job.c', 'kv/kv_export.c', 'kv/kv_import.c', 'kv/kv_read.c', 'kv/kv_txn.c',
   'kv/kv_write.c', 'lease/leases.c', 'lock/held.c', 'main.c', 'migrate/comeback.c', 'migrate/moves.c',

@@ -5,6 +5,26 @@
 
 #include "ctx.h"
 
+/* ---- frame/kinds.c ---- */
+
+/* Services, deployments, jobs and VMs share one set of names. A copy of a deployment is a service
+ * or a VM. */
+struct kind {
+	const char *noun; /* of its verbs, such as "deploy" */
+	const char *directory;
+	const char *title; /* for people, such as "deployment" */
+};
+
+/* Services come last, because VMs and jobs run as services of the same name. */
+enum { KIND_DEPLOYMENT, KIND_JOB, KIND_VM, KIND_SERVICE, KINDS };
+extern const struct kind name_kinds[KINDS];
+
+/* Connects, and returns the kind of the first argument. Quits if nothing has that name, and then
+ * suggests near names. */
+const struct kind *kind_of_argument(struct ctx *ctx);
+/* Returns the verb of a kind that does what "start", "status" and so on say; NULL: it has none. */
+const struct verb *kind_verb(const struct kind *kind, const char *name);
+
 /* ---- kv ---- */
 
 int kv_get(struct ctx *ctx);

@@ -125,12 +125,10 @@ static bool wants_json(int argc, char **argv)
 	return false;
 }
 
-static int run_verb(struct ctx *ctx)
+static int run_code(struct ctx *ctx)
 {
 	const struct verb *verb = ctx->verb;
 
-	check_line(ctx);
-	ctx_settle(ctx);
 	if ((verb->code->flags & VERB_CONNECTED) == VERB_CONNECTED) {
 		ctx_connect(ctx);
 	}
@@ -138,6 +136,31 @@ static int run_verb(struct ctx *ctx)
 		ctx_call(ctx, verb->code->call);
 	}
 	return verb->code->run != NULL ? verb->code->run(ctx) : out_done(ctx);
+}
+
+static int run_verb(struct ctx *ctx)
+{
+	check_line(ctx);
+	ctx_settle(ctx);
+	return run_code(ctx);
+}
+
+int command_forward(struct ctx *ctx, const struct verb *verb, const char *title)
+{
+	int64_t began_ms = ctx->deadline_ms - ctx->timeout_ms;
+
+	for (size_t i = 0; i < ctx->args.given_count; i++) {
+		const char *name = ctx->args.given[i].opt->name;
+
+		REFUSE_IF(ctx, verb_opt_find(verb, name, strlen(name)) == NULL,
+			"--%s does not apply to a %s", name, title);
+	}
+	ctx->noun = verb->noun;
+	set_verb(ctx, verb);
+	check_line(ctx);
+	ctx_settle(ctx);
+	ctx->deadline_ms = began_ms + ctx->timeout_ms;
+	return run_code(ctx);
 }
 
 static int run(struct ctx *ctx, int argc, char **argv)

@@ -8,6 +8,10 @@
 /* argv[0] is not read. shared is the connection of a shell, or NULL. Returns the exit code. */
 int command_run(int argc, char **argv, blx_client *shared);
 
+/* Runs the verb of a noun in place of the running verb, with the same arguments, connection and
+ * timeout. Refuses an option that it lacks. title names the argument's kind in that message. */
+int command_forward(struct ctx *ctx, const struct verb *verb, const char *title);
+
 /* A command line that may be incomplete or wrong. */
 struct glance {
 	struct ctx ctx; /* the noun, the verb and the arguments; prints no errors */

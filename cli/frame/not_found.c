@@ -4,26 +4,12 @@
 
 #include "cli.h"
 
-struct kind {
-	const char *noun;
-	const char *directory;
-	const char *title;
-};
-
-/* Services come last, because VMs and jobs run as services. */
-static const struct kind kinds[] = {
-	{"deploy", "/:deployments", "deployment"},
-	{"job", "/:jobs", "job"},
-	{"vm", "/:vms", "VM"},
-	{"svc", "/:services", "service"},
-};
-
 /* NULL: the noun is of no such kind. */
 static const struct kind *kind_of(const char *noun)
 {
-	for (size_t i = 0; i < COUNT(kinds); i++) {
-		if (strcmp(kinds[i].noun, noun) == 0) {
-			return &kinds[i];
+	for (size_t i = 0; i < KINDS; i++) {
+		if (strcmp(name_kinds[i].noun, noun) == 0) {
+			return &name_kinds[i];
 		}
 	}
 	return NULL;
@@ -76,9 +62,9 @@ void not_found_hint(const struct ctx *ctx)
 	if (ctx->client == NULL || exists(ctx, asked, name)) {
 		return; /* something else was not found, such as a node or a run */
 	}
-	for (size_t i = 0; i < COUNT(kinds); i++) {
-		if (&kinds[i] != asked && exists(ctx, &kinds[i], name)) {
-			hint_kind(ctx, &kinds[i], name);
+	for (size_t i = 0; i < KINDS; i++) {
+		if (&name_kinds[i] != asked && exists(ctx, &name_kinds[i], name)) {
+			hint_kind(ctx, &name_kinds[i], name);
 			return;
 		}
 	}

@@ -210,8 +210,14 @@ def configuration_keys(verb: Verb) -> list[str]:
     return re.findall(r'\{"([a-z-]+)", SETTING_', Source(ROOT / "lib/ops/daemon/config.c").text)
 
 
+def forwarded_options(verb: Verb) -> list[str]:
+    """Another verb reads them, or command_forward() refuses them."""
+    return [option.name for option in verb.options]
+
+
 # The functions that compute the names of options, and the names that they can give.
-COMPUTED = {"definition_option": definition_fields, "config_of_options": configuration_keys}
+COMPUTED = {"definition_option": definition_fields, "config_of_options": configuration_keys,
+            "command_forward": forwarded_options}
 
 
 def option_faults(name: str, verb: Verb, code: cli_source.Code, common: set[str]) -> Iterator[str]:
