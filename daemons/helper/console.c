@@ -52,8 +52,7 @@ static int fail_to_connect(struct vm *vm, int cause)
 
 	if (rv == 0 && cause == ENOENT && !runner_mentions(&runner, CONSOLE_SOCKET)) {
 		rv = request_fail(vm->request, BLX_ENOSYS,
-			"console of %s: its runner has no " CONSOLE_SOCKET
-			"; see microvm-runners.md",
+			"console of %s: its runner has no " CONSOLE_SOCKET "; see microvms.md",
 			vm->name);
 	} else if (rv == 0) {
 		rv = request_fail(vm->request, BLX_ECONNECT,

@@ -129,7 +129,7 @@ static int fail(const char *operation, const char *path, int cause)
 {
 	(void)fprintf(stderr, "%s %s: %s\n", operation, path,
 		cause == EPERM ? "root must own it, and no other user may write to it; see "
-				 "microvm-runners.md"
+				 "microvms.md"
 			       : strerror(cause));
 	return EXIT_FAILURE;
 }

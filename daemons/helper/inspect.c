@@ -35,7 +35,7 @@ static const char *obstacle_of(const struct runner *runner)
 	}
 	if (!runner->facts.can_receive) {
 		return "its runner does not have and call bin/blixard-incoming; see "
-		       "microvm-runners.md";
+		       "microvms.md";
 	}
 	return "";
 }

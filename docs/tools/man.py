@@ -6,6 +6,7 @@ OUT/man1 is made from docs/commands, OUT/man3 from the headers, and OUT/man5 and
 guides.
 """
 import pathlib
+import posixpath
 import re
 import shutil
 import sys
@@ -15,20 +16,20 @@ import blocks
 import commands
 import reference
 
+# The names of each page in the manual, of which all but the first are links.
 GUIDES = {
-    "overview.md": ("blixard", "7", "the parts and the paths of a cluster"),
-    "consistency.md": ("blixard-consistency", "7", "what reads and writes promise"),
-    "services.md": ("blixard-services", "7", "systemd units that the cluster keeps running"),
-    "migration.md": ("blixard-migration", "7", "how services and VMs move"),
-    "discovery.md": ("blixard-discovery", "7", "endpoints by DNS, for Prometheus and in files"),
-    "security.md": ("blixard-security", "7", "the threat model"),
-    "tls.md": ("blixard-tls", "7", "keys, certificates and tokens"),
-    "access.md": ("blixard-access", "7", "access rules and audit"),
-    "privileges.md": ("blixard-privileges", "7", "what runs as root, and allowed units"),
-    "values.md": ("blixard-values", "7", "durations, sizes, CPUs, lists and label selectors"),
-    "glossary.md": ("blixard-glossary", "7", "the words of this project"),
-    "format-disk.md": ("blixard-disk", "5", "the files of a member"),
-    "format-wire.md": ("blixard-wire", "5", "the protocol of members and clients"),
+    "overview.md": (["blixard"], "7", "the parts and the paths of a cluster"),
+    "embed/store.md": (["blixard-consistency"], "7", "what reads, writes and locks promise"),
+    "operate/services.md": (["blixard-services", "blixard-migration"], "7",
+                            "how the cluster runs and moves systemd units"),
+    "operate/network.md": (["blixard-discovery"], "7", "names and floating addresses of services"),
+    "operate/security.md": (["blixard-security", "blixard-tls", "blixard-access"], "7",
+                            "the threat model, keys, and access rules"),
+    "operate/privileges.md": (["blixard-privileges"], "7", "what runs as root, and allowed units"),
+    "reference/limits.md": (["blixard-values"], "7", "limits, and the spellings of values"),
+    "reference/glossary.md": (["blixard-glossary"], "7", "the words of this project"),
+    "reference/formats.md": (["blixard-disk", "blixard-wire"], "5",
+                             "the files of a member, and the protocol"),
 }
 MANUALS = {"1": "User Commands", "3": "Library Functions", "5": "File Formats", "7": "Overviews"}
 DOC_DIR = "/usr/share/doc/blixard"
@@ -46,7 +47,7 @@ def link(match):
     if is_picture:
         return f"Picture: {text} (`{DOC_DIR}/{file}`)."
     if file in GUIDES:
-        return f"{text} (see `{GUIDES[file][0]}`({GUIDES[file][1]}))"
+        return f"{text} (see `{GUIDES[file][0][0]}`({GUIDES[file][1]}))"
     return text if not file or file.endswith(text) else f"{text} (`{file}`)"
 
 
@@ -202,6 +203,13 @@ def write_commands(out):
         write(out, [page.name], "1", page.summary, body)
 
 
+def with_links_from_top(file: str, text: str) -> str:
+    """Makes the links of that page relative to docs/."""
+    folder = posixpath.dirname(file)
+    return re.sub(r"(?<=\]\()(?!https?:)[^)# ]+",
+                  lambda match: posixpath.normpath(posixpath.join(folder, match[0])), text)
+
+
 def main(root, api_json, out):
     root, out = pathlib.Path(root), pathlib.Path(out)
     for section in MANUALS:
@@ -214,11 +222,11 @@ def main(root, api_json, out):
     write_types(out, ref)
     for header in ref.api["headers"]:
         write_header(out, ref, header)
-    for file, (name, section, summary) in GUIDES.items():
-        text = (root / "docs" / file).read_text(encoding="utf-8")
-        others = [page[:2] for page in GUIDES.values() if page[0] != name]
-        write(out, [name], section, summary, [("section", "Description"), *blocks.of_markdown(text),
-                                              *see_also([("blixard", "1"), *others])])
+    for file, (names, section, summary) in GUIDES.items():
+        text = with_links_from_top(file, (root / "docs" / file).read_text(encoding="utf-8"))
+        others = [(page[0][0], page[1]) for page in GUIDES.values() if page[0] != names]
+        write(out, names, section, summary, [("section", "Description"), *blocks.of_markdown(text),
+                                             *see_also([("blixard", "1"), *others])])
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@
  * agree, by Raft, on a tree of paths and values.
  *
  * Most programs need only these twenty calls. The page of each names the calls that go with it.
- * docs/guide.md has a whole daemon.
+ * docs/embed/guide.md has a whole daemon.
  *
  * To be a member, or to reach one:
  *

@@ -219,9 +219,9 @@ BLX_API int blx_health_get(
 
 /*
  * Returns the metrics of a member, in the text format of Prometheus. Serve them with the content
- * type "text/plain; version=0.0.4". docs/metrics.md lists them. member: a name; NULL: the member of
- * this handle, which also passes on requests for the others. Free the text with blx_free(). Works
- * without a quorum.
+ * type "text/plain; version=0.0.4". docs/reference/metrics.md lists them. member: a name; NULL: the
+ * member of this handle, which also passes on requests for the others. Free the text with
+ * blx_free(). Works without a quorum.
  *
  * BLX_ENOTMEMBER: no such member. BLX_ECONNECT: the member of this handle does not reach it.
  * BLX_EPERM: access rules do not allow to read "/:metrics".

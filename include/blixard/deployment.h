@@ -2,7 +2,8 @@
 /*
  * Deployments: copies of a service that the cluster spreads over its nodes, and replaces a few at
  * a time when their definition changes. Each copy is a service (service.h) with the name
- * NAME.NUMBER, whose field copy_of names the deployment. docs/deployments.md has the behaviour.
+ * NAME.NUMBER, whose field copy_of names the deployment. docs/operate/deployments.md has the
+ * behaviour.
  *
  * The definition of a deployment is a JSON object. It has any of the fields that
  * blx_service_define() takes, and these:

@@ -100,7 +100,7 @@ enum blx_render_flags {
 
 typedef struct blx_render_opts {
 	size_t size;
-	/* Required, and read once. docs/discovery.md has its syntax. */
+	/* Required, and read once. docs/operate/network.md has its syntax. */
 	const char *template_file;
 	/* Required. It is replaced atomically, and keeps its mode and its owner. */
 	const char *file;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Jobs: a command or a unit that runs to its end, once or by a calendar. The cluster has one run of
- * a job at a time, and starts each run at most once. docs/jobs.md has the behaviour.
+ * a job at a time, and starts each run at most once. docs/operate/deployments.md has the behaviour.
  *
  * The definition of a job is a JSON object. It has any of the fields that blx_service_define()
  * takes, except that it can neither be shared nor have a driver, and these:

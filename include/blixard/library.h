@@ -32,7 +32,7 @@ BLX_API void blx_log_set(int level_max, blx_log_cb cb, void *data);
 /* A fact of a message, for machines. A message with fields has MESSAGE_ID, BLX_EVENT and
  * BLX_MEMBER, and those of BLX_GROUP, BLX_PEER, BLX_SERVICE, BLX_REQUEST, BLX_TERM and BLX_CODE
  * that apply. The audit adds SUBJECT, ORIGIN, OPERATION, REQUEST, REVISION and RESULT.
- * docs/events.md lists the events. */
+ * docs/operate/monitoring.md lists the events. */
 typedef struct blx_log_field {
 	const char *name;
 	const char *value;

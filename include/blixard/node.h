@@ -27,7 +27,7 @@
  * Relative paths in blx_node_opts are resolved by blx_node_create(), so the host may call chdir()
  * afterwards. It may close its standard descriptors, and call exit() while members run.
  * blx_node_create() fails with BLX_EINVAL if SQLite is in single-thread mode, unless the member has
- * BLX_NODE_NO_THREADS. docs/process.md has all that a member needs from its process.
+ * BLX_NODE_NO_THREADS. docs/embed/library.md has all that a member needs from its process.
  *
  * A failed disk stops the member, never the host. Its calls then fail with
  * BLX_EUNAVAILABLE, and blx_node_failure() returns the cause.
@@ -322,8 +322,8 @@ BLX_API void blx_node_opts_init(blx_node_opts *opts);
  * Use this call with libblixard, where the member has all modules. With libblixard-store it has
  * none, whatever else the program links. So a program that links modules uses
  * blx_node_create_store_only(), blx_node_create_with_migration() or blx_node_create_with_services()
- * (docs/modules.md). BLX_ENOSYS: the flags have BLX_NODE_SERVICES, and the member has no service
- * module.
+ * (docs/embed/library.md). BLX_ENOSYS: the flags have BLX_NODE_SERVICES, and the member has no
+ * service module.
  */
 BLX_API int blx_node_create(const blx_node_opts *opts, blx_node **ret_node, blx_error *error);
 

@@ -2,7 +2,7 @@
 /*
  * Reads values as people type them: durations, sizes, CPUs, booleans, names, lists and label
  * selectors. The command reads its options, files and settings with these functions, so a program
- * that uses them accepts the same spellings. docs/values.md lists the spellings.
+ * that uses them accepts the same spellings. docs/reference/limits.md lists the spellings.
  *
  * Blanks around a value are ignored. The locale has no effect. The message about an invalid value
  * begins with the value in quotes, so put the name of the option, or the file and line, before it.

@@ -68,7 +68,7 @@ enum blx_record_kind {
 	 *	constraints      JSON; see below
 	 *	stop_timeout     ms to stop before systemd kills it; 0: 5000
 	 *	fence_timeout    ms from the end of its host's lease until it is killed, at most
-	 *	                 twice stop_timeout; 0: the default (docs/fencing.md)
+	 *	                 twice stop_timeout; 0: the default (docs/operate/failover.md)
 	 *	failures_max     failures after which it moves to another node; 0: never
 	 *	address          a floating IP address, such as "10.0.0.50/24", which the host of an
 	 *	                 exclusive service has while that runs; empty: none
@@ -79,7 +79,7 @@ enum blx_record_kind {
 	 *	after            list: up to 8 services or deployments that must be ready before
 	 *	                 it starts
 	 *	colocation       up to 8 services with the same one are placed and moved as one
-	 *	data             JSON: its directory (docs/data.md), such as {"path": "/srv/db"},
+	 *	data             JSON: its directory (operate/data.md), as {"path": "/srv/db"},
 	 *and "shared": true, "drbd": RESOURCE or "replicated": true unless it is local;
 	 *"allow_late_writes": true. Or {"none": true} parts            list: up to 4 units that
 	 *start before it in this order, and stop after it in reverse env              JSON object:
@@ -351,7 +351,7 @@ enum blx_record_kind {
 
 /*
  * A check is a JSON object, such as {"http": "/healthz", "every": 2000}. It needs cluster version
- * 4, like ports. Times are in ms, and 0 is the default. docs/checks.md has the details.
+ * 4, like ports. Times are in ms, and 0 is the default. docs/operate/checks.md has the details.
  *
  *	tcp              the name of a port that must accept a connection
  *	http, https      a path that must answer a GET with a status from 200 to 399
@@ -633,7 +633,7 @@ typedef struct blx_config {
 	uint64_t groups_quota_keys;  /* groups.quota_keys, likewise */
 	/* leader.stable_after; 30000; 100ms to a day. A preferred zone that has lost leadership
 	 * lately must be healthy for this long before it leads again. The zones themselves are the
-	 * text at /:config/leader.prefer; see docs/zones.md. */
+	 * text at /:config/leader.prefer; see docs/operate/regions.md. */
 	uint64_t leader_stable_after_ms;
 	/* snapshot.install_rate; 0: no limit. The bytes a second that a member sends of snapshots,
 	 * to all learners together. */
@@ -642,7 +642,8 @@ typedef struct blx_config {
 	 * 16 MiB. 0: that, or 256 MiB while the cluster is paired with another. */
 	uint64_t history_bytes;
 	/* autopilot.voters; 0: autopilot is off; up to 9. The leader promotes learners until the
-	 * cluster has this many voters. See docs/autopilot.md for this setting and the next four.
+	 * cluster has this many voters. See docs/operate/hosts.md for this setting and the next
+	 * four.
 	 */
 	uint64_t autopilot_voters;
 	/* autopilot.min_voters; 3; 2 to 9. Autopilot never leaves fewer voters. */
@@ -658,7 +659,7 @@ typedef struct blx_config {
 	uint64_t autopilot_remove_after_ms;
 	/* failover.time; 0: none; else 1s to 2m. The services of a lost host start elsewhere after
 	 * this long. The two times of health, host.lease and fence.margin follow it unless they are
-	 * set, and their fields here have the result. See docs/availability.md. */
+	 * set, and their fields here have the result. See docs/operate/failover.md. */
 	uint64_t failover_time_ms;
 } blx_config;
 

@@ -124,8 +124,8 @@ BLX_API int blx_region_status(
  *
  * The list begins at path, or with NULL at the first one. Call again with "next" until that is
  * null. "exact" is false if the clusters have no common past, or if the state at which they parted
- * is not fully known; docs/promotion.md lists these cases. Where either cluster may have changed a
- * path, its line is both "uncertain" and "superseded".
+ * is not fully known; docs/operate/regions.md lists these cases. Where either cluster may have
+ * changed a path, its line is both "uncertain" and "superseded".
  *
  * BLX_ECONFLICT: the state is not "diverged".
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The runners of microVMs on this host; see docs/microvm-runners.md. These functions need no
+ * The runners of microVMs on this host; see docs/operate/microvms.md. These functions need no
  * cluster, and are in libblixard-ops. Their messages name the options of "vm create".
  *
  * dir is the directory of all machines; NULL: /var/lib/microvms. If it is missing, it is made with

@@ -7,7 +7,7 @@
  * These functions write the wanted state to the store. The leader chooses the nodes.
  * Members with BLX_NODE_SERVICES start and stop the units on their hosts and report back in
  * the record. Every call may therefore be repeated, through any member. A service that is
- * not shared runs on one node at a time; docs/fencing.md lists the assumptions.
+ * not shared runs on one node at a time; docs/operate/failover.md lists the assumptions.
  *
  * All functions are safe from any thread.
  */
@@ -95,7 +95,7 @@ BLX_API int blx_service_is_restart_pending(
 /*
  * Says whether a service or a VM serves its clients, and if not, why. Sets *ret_verdict to an enum
  * blx_verdict. The status, the lists, discovery, the page, the doctor and the metrics all give this
- * answer; see docs/service-states.md. The call does not block.
+ * answer; see docs/operate/services.md. The call does not block.
  *
  * node is the record of the service's owner. Without an owner it is that of "seen_node", and for a
  * VM that of "host_node". NULL: it is not known, and counts as healthy. flags has bits of enum
@@ -204,7 +204,7 @@ BLX_API int blx_service_is_on(blx_client *client, const char *name, const char *
 BLX_API int blx_service_can_run(blx_client *client, const char *name, const char *node,
 	uint32_t timeout_ms, char **ret_text, blx_error *error);
 
-/* What a caller says of one node's copy of the data of a service (docs/data.md). */
+/* What a caller says of one node's copy of the data of a service (docs/operate/data.md). */
 enum blx_data_state {
 	BLX_DATA_OUTDATED = 0, /* it has missed writes, so the service must not start there */
 	BLX_DATA_CURRENT = 1,  /* it has all writes again */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Shards: the keys below a prefix, spread over several raft groups. docs/shards.md is the guide.
+ * Shards: the keys below a prefix, spread over several raft groups. docs/operate/shards.md is the
+ * guide.
  *
  * A rule names a prefix, a number of slots and some groups. The component below the prefix is
  * hashed to a slot, and each slot belongs to one group. All other keys are in group 0. Reads,

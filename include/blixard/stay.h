@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Services that do not depend on the cluster: those that stay, and those in maintenance.
- * docs/without-quorum.md has examples.
+ * docs/operate/failover.md has examples.
  *
  * An exclusive service, a workload or a VM stays if its definition has "without_quorum": "stay"
  * (blx_service_set(), blx_vm_define()). It then keeps running when its host loses its lease. No

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Triggers: a handler gets each change of a pattern at least once, also if the program or the
- * cluster restarts. See docs/triggers.md.
+ * cluster restarts. See docs/embed/store.md.
  *
  * A trigger is a watch whose position is in the store, as a JSON object at /:triggers/<name>. The
  * position advances when the handler has returned. List that directory to find all triggers. The

@@ -128,7 +128,7 @@ BLX_API int blx_txn_else(blx_txn *txn);
  * BLX_OK: one of the branches was applied; the result says which. Free it with
  * blx_txn_result_free(). BLX_ECONFLICT: a guard did not hold and there is no else-branch.
  * Nothing was changed, and error->revision is the current revision of the guard's path.
- * Over several raft groups it may be 0 (docs/shards.md). Other errors as in store.h.
+ * Over several raft groups it may be 0 (docs/operate/shards.md). Other errors as in store.h.
  */
 BLX_API int blx_txn_commit(blx_client *client, const blx_txn *txn, const blx_write_opts *opts,
 	blx_txn_result **ret_result, blx_error *error);

@@ -6,7 +6,7 @@
  *
  * The leader runs each VM as an exclusive service of the same name. So a VM never runs twice, it
  * fails over, and it leaves a node that is drained. The functions of service.h that only ask or
- * move also take the name of a VM. docs/microvms.md describes what the hosts need.
+ * move also take the name of a VM. docs/operate/microvms.md describes what the hosts need.
  *
  * These functions write the wanted state to the store. The cluster carries it out, also if the
  * caller ends meanwhile. All functions are safe from any thread.

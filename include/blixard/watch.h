@@ -19,10 +19,10 @@
  * with BLX_EVENT_COMPACTED. Then open a new watch with BLX_WATCH_INITIAL, which begins with the
  * current state. A watch never skips a change silently.
  *
- * With shards (docs/shards.md) the keys of a pattern may be in several groups, each with revisions
- * of its own. The events of each path are still complete and in order, with growing revisions, also
- * when its slot moves. A move itself makes no events. Events of different groups come in no
- * certain order. Such a watch resumes from blx_watch_position(), not from a revision.
+ * With shards (docs/operate/shards.md) the keys of a pattern may be in several groups, each with
+ * revisions of its own. The events of each path are still complete and in order, with growing
+ * revisions, also when its slot moves. A move itself makes no events. Events of different groups
+ * come in no certain order. Such a watch resumes from blx_watch_position(), not from a revision.
  *
  * A program takes the events with blx_watch_next(), or receives them in a callback
  * (blx_watch_opts.on_event). One thread at a time may use a watch. Close it before its

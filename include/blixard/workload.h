@@ -2,7 +2,7 @@
 /*
  * Workloads of the program's own, such as tenants or partitions. The program gives its member a
  * driver, and the cluster tells that driver which workloads to run. This needs neither systemd nor
- * root. docs/workloads.md has examples.
+ * root. docs/embed/workloads.md has examples.
  *
  * A workload is an exclusive service whose manager is "driver:NAME". So the calls of service.h
  * define, start, stop, migrate and remove it. It is placed, drained and failed over like a service.

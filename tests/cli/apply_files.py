@@ -289,7 +289,7 @@ class Team(Applying):
         team = ("--credentials", self.dir / "a")
         token = self.blixard("token", "create", "--name", "a", "--role", "client").out
         self.blixard("client", "enroll", *team, "--token", "-", stdin=token)
-        rules = re.search(r"## Teams.*?```sh\n(.*?)```", (DOCS / "access.md").read_text(), re.S)[1]
+        rules = re.search(r"## Teams.*?```sh\n(.*?)```", (DOCS / "operate/security.md").read_text(), re.S)[1]
         subprocess.run(["sh", "-ec", rules], env=self.env, check=True, capture_output=True)
         self.blixard("config", "set", "acl.enabled", "1")
         self.addCleanup(self.blixard, "config", "unset", "acl.enabled")

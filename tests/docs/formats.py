@@ -21,8 +21,7 @@ sys.dont_write_bytecode = True
 import common
 
 root, blixard = pathlib.Path(sys.argv[1]), sys.argv[2]
-disk = (root / "docs/format-disk.md").read_text()
-wire = (root / "docs/format-wire.md").read_text()
+disk, wire = (root / "docs/reference/formats.md").read_text().split("\n## The protocol\n")
 KEY, VALUE = b"app\0port", b"8080"
 # Format 1; no guards; one operation, a put; no else-branch.
 TXN = bytes([1, 0, 1, 64, len(KEY)]) + KEY + bytes([len(VALUE)]) + VALUE + bytes([0, 0])
@@ -41,7 +40,7 @@ def numbers(file, prefix, form=r"\t{}(\w+) = (\d+)"):
 def check_tables():
     kinds = {**numbers("core/rpc/conn_impl.h", "KIND_", r"#define {}(\w+) +(\d+)"),
              **numbers("store/request/protocol.h", "BLX__KIND_")}
-    assert table(wire, "| kind | name |") == kinds, "format-wire.md needs each kind of frame"
+    assert table(wire, "| kind | name |") == kinds, "formats.md needs each kind of frame"
     assert table(wire, "| operation |").items() <= numbers("store/request/op.h", "BLX__OP_").items()
     assert table(disk, "| type | name |") == numbers("cluster/wal/record.h", "BLX__WAL_")
     assert table(disk, "| kind | name |").items() <= numbers("store/kv/txn.h", "BLX__TXN_").items()

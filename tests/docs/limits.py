@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""limits.py SOURCE_ROOT LIBRARY: docs/limits.md has the values of the code, each public limit once,
+"""limits.py SOURCE_ROOT LIBRARY: docs/reference/limits.md has the values of the code, each public limit once,
 and the limit of each list in the library's tables of fields."""
 import pathlib
 import re
@@ -50,24 +50,24 @@ def field_faults(page):
     rows = re.findall(r"(?m)^\| (.*) \| ([\d,]+) \| `\w+` \|$", page)
     listed = {(field, of_page(text, "")) for what, text in rows for field in re.findall(r"`(\S+)`", what)}
     for table in apply_schema.read_tables(sys.argv[2]).values():
-        yield from (f"docs/limits.md needs a row for `{field}`, with at most {most}"
+        yield from (f"docs/reference/limits.md needs a row for `{field}`, with at most {most}"
                     for field, most in counted(table) if (field, most) not in listed)
 
 
 def faults():
-    page = (root / "docs/limits.md").read_text()
+    page = (root / "docs/reference/limits.md").read_text().split("\n## Spellings of values\n")[0]
     rows = re.findall(r"(?m)^\| .* \| (.*) \| `(\w+)` \|$", page)
     if len(rows) != page.count("\n| ") - page.count("\n| what |"):
-        yield "docs/limits.md has a row without a constant"
+        yield "docs/reference/limits.md has a row without a constant"
     for text, name in rows:
         if len(defines.get(name, ())) != 1:
-            yield f"docs/limits.md: the code does not define {name} once"
+            yield f"docs/reference/limits.md: the code does not define {name} once"
         elif of_code(name) != of_page(text, name):
-            yield f"docs/limits.md: {name} is {of_code(name)}, not {text}"
+            yield f"docs/reference/limits.md: {name} is {of_code(name)}, not {text}"
     yield from field_faults(page)
     listed = [name for _, name in rows]
     public = [name for name in defines if re.fullmatch(r"BLX_[A-Z]\w*_MAX(_MS)?", name)]
-    yield from (f"docs/limits.md needs one row for {name}" for name in {*public, *listed}
+    yield from (f"docs/reference/limits.md needs one row for {name}" for name in {*public, *listed}
                 if listed.count(name) != 1)
 
 

@@ -19,7 +19,7 @@ test('docs-pages', python3,
 test('docs-formats', python3, args: [files('formats.py'), docs_root, blixard_exe],
   suite: 'docs', timeout: 120)
 test('docs-guide', python3,
-  args: [files('guide.py', '../../docs/guide.md'), meson.project_build_root()],
+  args: [files('guide.py', '../../docs/embed/guide.md'), meson.project_build_root()],
   depends: [blixard_exe, link_blixard], suite: 'docs', timeout: 120)
 test('docs-readme', python3,
   args: [files('guide.py', '../../README.md'), meson.project_build_root()],

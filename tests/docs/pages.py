@@ -22,7 +22,8 @@ docs = root / "docs"
 api = json.loads(api_json.read_text())
 verbs = json.loads(subprocess.check_output([sys.argv[4], "--help", "-o", "json"]))["verbs"]
 pages = {path.name: path for path in [*docs.glob("man/man?/*"), *made.glob("man?/*")]}
-guides = sorted([*docs.glob("*.md"), *docs.glob("design/*.md")])
+guides = sorted(path for folder in (".", "embed", "operate", "reference", "design")
+                for path in (docs / folder).glob("*.md"))
 commands = sorted(docs.glob("commands/*.md"))
 
 
@@ -81,10 +82,11 @@ def names(path):
     for name in re.findall(r"`(?:enum )?(blx_[a-z]\w*[a-z])(?:\(\))?`", text):
         if name not in known:
             yield f"{path}: {name} does not exist"
-    # Other guides also name variables of the environment, and fields of the log.
-    if path.name in ("coming-from.md", "consistency.md"):
+    # Other guides, and the section on triggers, also name variables and fields of the log.
+    if path.name in ("coming-from.md", "store.md"):
         yield from (f"{path}: {name} does not exist"
-                    for name in re.findall(r"\bBLX_\w+", text) if name not in known)
+                    for name in re.findall(r"\bBLX_\w+", text.split("\n## Triggers\n")[0])
+                    if name not in known)
     for line in re.findall(r"`blixard\s+([a-z][^`]*)`", text):
         yield from (f"{path}: blixard {line}: {fault}" for fault in command(line.split()))
 
@@ -118,11 +120,11 @@ def sizes():
     readme = (root / "README.md").stat().st_size
     if readme > 5500:
         yield f"README.md has {readme} bytes; move details to docs/"
-    for title in ("Embed a member", "Run a site"):
+    for title, limit in (("Embed a member", 35000), ("Run a site", 15000)):
         section = (docs / "README.md").read_text().split(f"## {title}\n")[1].split("\n## ")[0]
         size = readme + sum((docs / file).stat().st_size
                             for file in re.findall(r"\]\((\S+\.md)\)", section))
-        if size >= 35000:
+        if size >= limit:
             yield f'docs/README.md: the pages of "{title}" have {size} bytes with README.md'
 
 

@@ -10,16 +10,17 @@ here=$(realpath "$(dirname "$0")")
 . "$here/../live/debian/hosts.sh"
 release=${1:-}
 
-# open_recipe PAGE [SECTION]: the blocks of the previous recipe must all have run.
+# open_recipe PAGE SECTION: the blocks of the previous recipe must all have run.
 blocks=()
 open_recipe() {
 	[ ${#blocks[@]} = 0 ] || fail "no step runs this block: ${blocks[0]}"
 	echo "-- $*"
-	mapfile -d '' blocks < <(awk -v section="${2:-}" '
-		/^## / { inside = substr($0, 4) == section }
-		/^```sh$/ { is_block = inside || section == ""; next }
+	mapfile -d '' blocks < <(awk -v section="$2" '
+		/^##+ / { inside = substr($0, index($0, " ") + 1) == section }
+		/^```sh$/ { is_block = inside; next }
 		/^```$/ && is_block { printf "%c", 0; is_block = 0 }
 		is_block' "$here/../../docs/$1" | sed 's/10\.0\.0\./10.79.0./g')
+	[ ${#blocks[@]} != 0 ] || fail "$1 has no commands below \"$2\""
 }
 
 # run_block [BEFORE]: runs the next block. BEFORE is called first, with the number of each host.
@@ -68,7 +69,7 @@ install_hosts() {
 }
 
 two_hosts() {
-	open_recipe two-hosts.md
+	open_recipe operate/hosts.md "Two hosts and a small third voter"
 	run_block
 	run_block
 	run_block copy_token
@@ -81,7 +82,7 @@ two_hosts() {
 
 maintenance() {
 	runs_web 1 || ask 1 svc migrate web --to n1 --wait
-	open_recipe maintenance.md "A host's maintenance"
+	open_recipe operate/hosts.md "A host's maintenance"
 	run_block
 	until_true 10 runs_web 2
 	host_shut_down 1
@@ -96,9 +97,10 @@ maintenance() {
 
 backup_and_restore() {
 	ask 1 kv put /app/saved yes
-	open_recipe backups.md
+	open_recipe operate/recovery.md Save
 	run_block
 	ask 1 kv put /app/later yes
+	open_recipe operate/recovery.md Restore
 	run_block
 	run_block
 	run_block copy_token
@@ -114,7 +116,7 @@ upgrade() {
 	runs_web 1 || owner=2
 	before=$(host_in $owner systemctl show -P InvocationID nginx.service)
 	until_true 30 has_version "== 3"
-	open_recipe maintenance.md Upgrade
+	open_recipe operate/hosts.md Upgrade
 	run_block
 	run_block install_release
 	run_block

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The library in host programs with habits: docs/process.md.
+# The library in host programs with habits: docs/embed/library.md.
 embedding_exe = executable('test-embedding',
   files('host.c', 'libraries.c', 'process.c', 'settings.c', 'threads.c', '../support/port.c'),
   include_directories: inc_tests,

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # A running cluster whose members do not encrypt changes over, one member after the other, as
-# docs/tls.md describes.
+# docs/operate/security.md describes.
 . "$(dirname "$0")/lib.sh"
 
 names=(a b c)

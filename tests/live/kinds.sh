@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Each kind of unit that docs/units.md speaks of, and each way to fail with its cause, on real
+# Each kind of unit that docs/operate/services.md speaks of, and each way to fail with its cause, on real
 # systemds: what runs, what is told, and what is left where a start was refused.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"

@@ -65,5 +65,5 @@ expect 4 "no member" on a metrics nobody
 
 echo "-- names and types are by the conventions, and as documented"
 promtool check metrics <"$dir/scrape" || fail "promtool finds fault with the metrics"
-"$root/scripts/metrics-page" <"$dir/scrape" | diff "$root/docs/metrics.md" - ||
-	fail "docs/metrics.md differs: see scripts/metrics-page"
+"$root/scripts/metrics-page" <"$dir/scrape" | diff "$root/docs/reference/metrics.md" - ||
+	fail "docs/reference/metrics.md differs: see scripts/metrics-page"

@@ -41,7 +41,7 @@ expect 0 "" b kv rm /acct/brief
 expect 0 "" b shard add acct /acct --groups 3 --wait
 check '[.groups[].slots] | .[0] == 0 and (.[1:] | sort) == [85, 85, 86]'
 check '[.groups[1:][].voters | length] == [3, 3, 3] and .warnings == []'
-expect 0 "slot 92 of 256, group" b kv locate /acct/alice/balance # as in docs/shards.md
+expect 0 "slot 92 of 256, group" b kv locate /acct/alice/balance # as in docs/operate/shards.md
 expect 0 "acct  /acct   1      8" b shard map
 expect 0 "shards: 4 groups, 0 without a leader" b cluster status
 expect 0 'blixard_group_voters{group="3"} 3' b metrics

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Debian's PostgreSQL by the recipes of docs/postgresql.md: the events that strike it, and the checks after each."""
+"""Debian's PostgreSQL by the recipes of docs/operate/data.md: the events that strike it, and the checks after each."""
 import time
 
 from machine import CLUSTER, REPLICATION, Failure, check, cut_power, wait_for
@@ -9,7 +9,7 @@ from rig import LEASE, NFS_SETTINGS, each
 PACKAGES = ["acl", "attr", "drbd-utils", "e2fsprogs", "nfs-kernel-server", "postgresql", "rsync"]
 EVENTS = ["migration", "drain", "reboot", "power_cut", "power_cut_all", "partition"]
 
-PAGE = "postgresql.md"
+PAGE = "operate/data.md"
 LOG = "/var/log/postgresql/postgresql-15-main.log"
 AS_POSTGRES = "setpriv --reuid postgres --regid postgres --clear-groups /usr/lib/postgresql/15/bin"
 # Before a recovery, the server would sync a thousand files one by one.
@@ -200,7 +200,7 @@ class Local(Database):
     copy_option = "--copy-data"
 
     def set_up(self, changes):
-        self.rig.follow(PAGE, "Local data", changes)
+        self.rig.follow(PAGE, "PostgreSQL on local data", changes)
 
     def expect_loss_of(self, owner):
         self.expect_waiting(owner)
@@ -228,7 +228,7 @@ class Nfs(Database):
 
     def set_up(self, changes):
         self.rig.n3.write("/etc/nfs.conf.d/rig.conf", NFS_SETTINGS)
-        self.rig.follow(PAGE, "NFS", COPY_ON_SERVER | (changes or {}))
+        self.rig.follow(PAGE, "PostgreSQL on NFS", COPY_ON_SERVER | (changes or {}))
 
     def check_resets(self, owner, began, resets):
         found = resets[0][1] if resets else None
@@ -238,8 +238,8 @@ class Nfs(Database):
 
 class Drbd(Database):
     def set_up(self, changes):
-        self.rig.follow("data.md", "Set up the resource", {"apt-get install drbd-utils\n": ""})
-        self.rig.follow(PAGE, "DRBD", changes)
+        self.rig.follow(PAGE, "Set up the resource", {"apt-get install drbd-utils\n": ""})
+        self.rig.follow(PAGE, "PostgreSQL on DRBD", changes)
 
     def wait_for_copies(self):
         def are_current():
@@ -296,7 +296,7 @@ class Drbd(Database):
             "Split-Brain detected" in host.run("dmesg") for host in self.rig.hosts), interval=2)
         self.client.wait_for_rows(other)
         check(self.rig.query("svc data postgres")["current"] == [other.name], f"not only {other} counts as current")
-        self.rig.follow("data.md", "Split brain", {"n1\ndrbdadm disconnect": f"{owner}\ndrbdadm disconnect",
+        self.rig.follow(PAGE, "Split brain", {"n1\ndrbdadm disconnect": f"{owner}\ndrbdadm disconnect",
                                                    "n2\ndrbdadm adjust": f"{other}\ndrbdadm adjust"})
         self.wait_for_copies()
         self.migration(other)  # so that the checks read the repaired copy

@@ -3,7 +3,7 @@
 """Data of a newer release is refused as such: never as damage, and with no advice that destroys it.
 
 The data is that of this build, with one version raised and the checksums corrected
-(docs/format-disk.md).
+(docs/reference/formats.md).
 """
 
 import functools

@@ -5,7 +5,7 @@
  *
  * A keeper dies at times, above all when its lease ends, and may stay dead for longer than a fence.
  * The kernel then removes the address as late as Linux may. It counts a suspension, so it has not
- * the limit that docs/addresses.md names for one.
+ * the limit that docs/operate/network.md names for one.
  *
  * No address may be on two hosts. When the faults are over, it must be where its service runs.
  */

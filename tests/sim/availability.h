@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The judge that stands where a client stands. It asks the hosts which instances answer
- * (listeners.h), and holds the cluster to the rules and the times of docs/availability.md. It reads
- * records only for what operators want, and for what the cluster claims.
+ * (listeners.h), and holds the cluster to the rules and the times of docs/operate/failover.md. It
+ * reads records only for what operators want, and for what the cluster claims.
  *
  *	availability.c            the polls, and the times
  *	availability_truth.c      what a member reports is what clients get
@@ -19,7 +19,7 @@
 #include "nemesis.h"
 #include "store/watch/history.h"
 
-/* The row "report" of docs/availability.md, and the time to notice a lost carrier. */
+/* The row "report" of docs/operate/failover.md, and the time to notice a lost carrier. */
 #define SIM_REPORT_NS  (2 * SIM_S)
 #define SIM_CARRIER_NS (5 * SIM_S)
 

@@ -296,8 +296,8 @@ static bool may_degrade_briefly(const struct sim_availability *judge, const stru
 		       judge->times.degraded_ns < 2 * SIM_MS * judge->cluster->plan->heartbeat_ms);
 }
 
-/* After a suspension the guard waits for four renewals (docs/fencing.md). It counts only those that
- * end later than the last lease, which may be from before the setting was lowered. */
+/* After a suspension the guard waits for four renewals (docs/operate/failover.md). It counts only
+ * those that end later than the last lease, which may be from before the setting was lowered. */
 static bool outlasts_longer_lease(const struct sim_member *host)
 {
 	const struct blx__lease_length *length = &blx__migration_add(host->node)->steward.length;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What is wrong with each host and with the cluster, as the simulator knows it from outside. The
- * times of docs/availability.md count from one event, so a judge counts them from the last change
- * of these conditions.
+ * times of docs/operate/failover.md count from one event, so a judge counts them from the last
+ * change of these conditions.
  */
 #ifndef SIM_CONDITIONS_H
 #define SIM_CONDITIONS_H

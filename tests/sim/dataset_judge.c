@@ -86,8 +86,8 @@ void sim_data_see_call(const struct sim_unit *unit, const struct sim_message *me
 	host->is_prepared = message->verb == BLX__UNIT_PREPARE && !message->stays;
 }
 
-/* The cases of docs/data.md: "What the check cannot see", "The first start", and a directory that
- * the program has only begun to fill. */
+/* The cases of docs/operate/data.md: "What the check cannot see", "The first start", and a
+ * directory that the program has only begun to fill. */
 static bool cannot_be_told(const struct sim_dataset *set, const struct fake_dir *dir)
 {
 	bool has_no_choice = set->kind == BLX__DATA_DRBD ||

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * With --site, two services have data or parts (docs/data.md). The simulator knows what no host can
- * see: each acknowledged write gets a new number, and a directory has that of its last one. So a
- * directory is complete if it has the number of the service's last write.
+ * With --site, two services have data or parts (docs/operate/data.md). The simulator knows what no
+ * host can see: each acknowledged write gets a new number, and a directory has that of its last
+ * one. So a directory is complete if it has the number of the service's last write.
  *
  *	datasets.c        the directories, the writes, and what the records say
  *	dataset_judge.c   the rules
@@ -79,7 +79,7 @@ struct sim_dataset {
 	unsigned accepted;          /* a bit for each host that an operator has ever accepted */
 	bool was_declared;
 
-	/* The cases that docs/data.md says no host can tell. */
+	/* The cases that docs/operate/data.md says no host can tell. */
 	bool is_first;  /* it has not started since its data was declared */
 	bool is_filled; /* the record has had a stamp that is not blank */
 	bool is_blind;  /* before either, no node has had a complete directory for a moment */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Two of five members are lost for good. The operator removes them, and recovers each group that
- * has lost its majority from the voter that is left, as docs/shards.md says. The tellers go on
- * meanwhile. The members are lost while the cluster is quiet, so no write may be lost.
+ * has lost its majority from the voter that is left, as docs/operate/shards.md says. The tellers go
+ * on meanwhile. The members are lost while the cluster is quiet, so no write may be lost.
  */
 #include "upkeep.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Synchronous replication, which tells the cluster of its copies as docs/data.md asks. A write
- * waits while a copy that is in sync cannot get it, until the call that outdates the copy has
+ * Synchronous replication, which tells the cluster of its copies as docs/operate/data.md asks. A
+ * write waits while a copy that is in sync cannot get it, until the call that outdates the copy has
  * succeeded. A copy is in sync from before the call that makes it current.
  *
  * The calls may be late, or have no known outcome. Only their conditions keep the record right.

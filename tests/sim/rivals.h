@@ -2,7 +2,7 @@
 /*
  * The judge of progress under contention. When a run with shards has become quiet, clients write
  * and read random sets of a few keys without a pause. Each must get its share: the time that
- * docs/shard-programming.md allows it behind all the others.
+ * docs/embed/shards.md allows it behind all the others.
  */
 #ifndef BLX_SIM_RIVALS_H
 #define BLX_SIM_RIVALS_H

@@ -4,8 +4,9 @@
  * then, and Mallory may do nothing. Their transactions span groups, and may mix allowed and
  * forbidden keys. Both also try to read the accounts.
  *
- * A group checks by its member's replica of the rules, which may lag (docs/security.md). So a call
- * is judged only if all members had the latest rules when it began, and no right was given since.
+ * A group checks by its member's replica of the rules, which may lag (docs/operate/security.md). So
+ * a call is judged only if all members had the latest rules when it began, and no right was given
+ * since.
  */
 #ifndef BLX_SIM_TRESPASSERS_H
 #define BLX_SIM_TRESPASSERS_H

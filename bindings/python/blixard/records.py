@@ -93,7 +93,7 @@ class Constraint:
 
 @dataclass(frozen=True)
 class Check:
-    """A health check, as docs/checks.md describes it. None is the default, and Check() is none."""
+    """A health check, as docs/operate/checks.md describes it. None is the default, and Check() is none."""
 
     tcp: str | None = None  #: the name of a port
     http: str | None = None  #: a path, like https

@@ -2,7 +2,7 @@
 """Workloads of the program's own, such as tenants, which the cluster places and fails over.
 
 Give a Node its drivers by name. A driver is a function that runs one workload until it must stop,
-or an instance of Driver. docs/workloads.md says what the program owes, so that none runs twice.
+or an instance of Driver. docs/embed/workloads.md says what the program owes, so that none runs twice.
 """
 import abc
 import asyncio

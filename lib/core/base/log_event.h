@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Messages of the log that programs can recognise: each has a kind, and its facts as fields.
- * docs/events.md lists the kinds. Any thread. */
+ * docs/operate/monitoring.md lists the kinds. Any thread. */
 #ifndef BLX_BASE_LOG_EVENT_H
 #define BLX_BASE_LOG_EVENT_H
 

@@ -5,7 +5,7 @@
  * The owner of a metric counts in plain fields on the loop thread, without a lock or an allocation.
  * It has one function that describes its metrics and adds their values, which member/metrics.c
  * calls for each scrape. That function describes each metric even if it has no value, because
- * docs/metrics.md is made from a scrape. Pure.
+ * docs/reference/metrics.md is made from a scrape. Pure.
  */
 #ifndef BLX_BASE_METRIC_H
 #define BLX_BASE_METRIC_H

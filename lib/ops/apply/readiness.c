@@ -414,7 +414,8 @@ static struct readiness run_judge(struct readiness_pass *pass, const char *name)
 	return readiness;
 }
 
-/* A job is ready as "after" has it (docs/checks.md). One that is suspended is left alone. */
+/* A job is ready as "after" has it (docs/operate/checks.md). One that is suspended is left
+ * alone. */
 static struct readiness job_judge(
 	struct readiness_pass *pass, const char *name, bool is_prerequisite)
 {

@@ -17,7 +17,7 @@ struct blx_endpoints {
 };
 
 /* When an outdated replica makes a search fail: with BLX_ENOQUORUM, or with BLX_EBUSY if the member
- * hears a leader. Each value includes those before it. docs/discovery.md has the reasons. */
+ * hears a leader. Each value includes those before it. docs/operate/network.md has the reasons. */
 enum outdated_policy {
 	REFUSE_NEVER = -1,
 	/* It has not been current since the member started, so it is as old as the last snapshot.

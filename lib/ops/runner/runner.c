@@ -204,7 +204,7 @@ static int check_contract(blx_error *error, const char *runner)
 			(!S_ISREG(mode) || (mode & S_IXUSR) == 0)) {
 			return blx__error_set(error, BLX_EINVAL,
 				"not a runner: %s is missing or not executable; see "
-				"microvm-runners.md",
+				"microvms.md",
 				contract[i].program);
 		}
 	}

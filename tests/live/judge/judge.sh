@@ -12,7 +12,7 @@
 #                                verdict.py. Sets $figures, and fails if a rule is broken
 judge=$(dirname "${BASH_SOURCE[0]}")
 
-# The times of docs/availability.md, in ms.
+# The times of docs/operate/failover.md, in ms.
 judge_times() { # STOP_TIMEOUT_MS
 	local lease margin degraded failed fence
 	read -r lease margin degraded failed < <(host_on 1 config ls -o json | jq -r '

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The judge of docs/availability.md. live-site, of ../debian, has all of its events.
+# The judge of docs/operate/failover.md. live-site, of ../debian, has all of its events.
 test('live-judge-itself', find_program('test_rules.py'), suite: 'live')
 if dep_dns.found() and dep_http.found() and dep_mnl.found()
   test('live-judge', find_program('faults.sh'),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rules of docs/availability.md, applied to the timeline of observe.py. Pure.
+"""The rules of docs/operate/failover.md, applied to the timeline of observe.py. Pure.
 
 A rule is broken only if the samples prove it, so a slow observer reports too little and never too much. All
 times are milliseconds.

@@ -16,7 +16,7 @@ import history
 import linear
 from history import REGISTER_KINDS, Operation
 
-# What a fault explains, by docs/consistency.md.
+# What a fault explains, by docs/embed/store.md.
 TEMPORARY = {"BLX_ENOQUORUM", "BLX_ETIMEOUT", "BLX_ENOTLEADER", "BLX_EBUSY", "BLX_ESESSION", "BLX_EUNAVAILABLE",
              "BLX_ECONNECT", "BLX_ECHANGING"}
 # What a change of the nemesis explains.

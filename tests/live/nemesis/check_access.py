@@ -4,7 +4,7 @@
 A guest has to pass three barriers: its key is enrolled, a rule allows its registers, and no rule
 denies them. An operation may succeed only if each barrier may have been open at some time during it.
 
-docs/security.md says from when a barrier is closed. A rule binds the keys of group 0 from its commit
+docs/operate/security.md says from when a barrier is closed. A rule binds the keys of group 0 from its commit
 ("close"). A rule for other keys, and the removal of a client, hold once the members have applied
 them ("spread").
 """

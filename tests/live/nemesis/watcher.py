@@ -29,7 +29,7 @@ class Watcher(Client):
                 self.world.history.add(op)
 
     def follow(self, op: Operation) -> None:
-        """Opens the watch and then reads, as docs/shard-programming.md says."""
+        """Opens the watch and then reads, as docs/embed/shards.md says."""
         watch = self.handle.watch(f"{ROOT}/**", timeout=self.timeout)
         op.reads = only_lists(read_tree(self.handle, blixard.Consistency.LINEARIZABLE, self.timeout))
         latest = dict(op.reads)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The owner is paused, and its clocks with it. A pause within the lease never gives two copies. After a longer pause,
-docs/fencing.md lets the old copy run for the rest of its lease and two stop timeouts, and no longer."""
+docs/operate/failover.md lets the old copy run for the rest of its lease and two stop timeouts, and no longer."""
 import time
 
 from machine import Machine, check, wait_for

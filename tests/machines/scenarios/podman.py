@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipe of docs/units.md, with a container that ignores SIGTERM. It ends with its unit, migrates, and is fenced
+"""The recipe of docs/operate/services.md, with a container that ignores SIGTERM. It ends with its unit, migrates, and is fenced
 in a partition while systemd is frozen."""
 import re
 
@@ -19,7 +19,7 @@ def check_gone(host, when):
 
 
 def run(rig):
-    unit = "".join(re.findall(r"^    (.*\n)", section("units.md", "Containers"), re.M))
+    unit = "".join(re.findall(r"^    (.*\n)", section("operate/services.md", "Containers"), re.M))
     unit = replace(unit, {"IMAGE": f"--network host answer /usr/local/bin/rig-answer {PORT}"})
     each(rig.hosts, lambda host: host.run(IMPORT))
     web = rig.start_service("web", PORT, unit=unit, stop_timeout=5)

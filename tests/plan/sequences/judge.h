@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rules of docs/deployments.md, written from that page. No code of the decider is used. */
+/* The rules of docs/operate/deployments.md, written from that page. No code of the decider is
+ * used. */
 #ifndef BLX_SEQUENCES_JUDGE_H
 #define BLX_SEQUENCES_JUDGE_H
 

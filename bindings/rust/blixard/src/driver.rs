@@ -28,7 +28,7 @@ pub enum Acceptance {
 ///
 /// The methods run on the member's thread, one at a time. They must return within milliseconds, and
 /// blocking calls of a client fail there with `EINVAL`. A panic stays within its method.
-/// docs/workloads.md says what the program owes, so that no workload runs twice.
+/// docs/embed/workloads.md says what the program owes, so that no workload runs twice.
 pub trait Driver: Send + Sync + 'static {
     /// Begins a run: give it to a thread or a task, which calls [`Run::ready`].
     fn start(&self, run: Run);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Is a service serving, and if not, why? Everything that shows or awaits the state of a service
- * takes the answer from here. docs/service-states.md has the rules. Pure.
+ * takes the answer from here. docs/operate/services.md has the rules. Pure.
  *
  * A service's record holds only what its host reported last. So the verdict also needs the record
  * of that node, and whether the replica is current.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The table of states in docs/deployments.md. "New" is the target's template, and "old" the stable
- * one.
+ * The table of states in docs/operate/deployments.md. "New" is the target's template, and "old" the
+ * stable one.
  *
  *	state    a missing copy gets           replaces copies     a scale-down keeps
  *	Stopped  nothing                       no                  nothing
