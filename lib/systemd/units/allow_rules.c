@@ -18,7 +18,7 @@
 
 /* By enum blx__allow_kind, like the next. */
 static const char *const keywords[] = {
-	"unit", "command", "user", "address", "env", "credential", "data", NULL};
+	"unit", "command", "user", "address", "env", "credential", "data", "trust", NULL};
 
 static const struct {
 	const char *form;
@@ -33,6 +33,7 @@ static const struct {
 	{"\"credential PATTERN [unit=PATTERN]\", such as credential db-password", {"unit"}},
 	{"\"data /PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]\", such as data /srv/db",
 		{"unit", "drbd", "copy"}},
+	{"\"trust cluster\"", {NULL}},
 };
 
 const char *blx__allow_keyword(enum blx__allow_kind kind)
@@ -89,6 +90,8 @@ static bool pattern_ok(enum blx__allow_kind kind, const char *pattern)
 		return blx__net_parse(pattern, &net);
 	case BLX__ALLOW_USER:
 		return strspn(pattern, "0123456789") == strlen(pattern);
+	case BLX__ALLOW_TRUST:
+		return strcmp(pattern, "cluster") == 0;
 	default:
 		return true;
 	}
@@ -113,7 +116,7 @@ static int line_take_option(
 	const char *value = word + len + 1;
 	char name[32];
 
-	if (word[len] != '=') {
+	if (word[len] != '=' || options[0] == NULL) {
 		return line_refuse(reader, line, word, NULL, error);
 	}
 	(void)snprintf(name, sizeof name, "%.*s", len < sizeof name ? (int)len : 31, word);
@@ -163,7 +166,7 @@ static int line_parse(blx_reader *reader, struct line *line, blx_error *error)
 	if (rv == 0 && keywords[kind] == NULL && word != NULL) {
 		return blx_reader_fail(reader, 0,
 			"a line must be one pattern, or begin with unit, command, user, address, "
-			"env, credential or data, not",
+			"env, credential, data or trust, not",
 			line->pattern, keywords, error);
 	}
 	if (rv == 0 && !pattern_ok(line->kind, line->pattern)) {
@@ -305,16 +308,31 @@ static bool is_normal(const char *path)
 	       (len < 3 || strcmp(path + len - 3, "/..") != 0);
 }
 
-static bool rule_allows(const struct blx__allow_rule *rule, const char *name)
+/* Returns whether any line could allow the name. */
+static bool is_allowable(enum blx__allow_kind kind, const char *name)
+{
+	struct blx__ip_net net;
+
+	switch (kind) {
+	case BLX__ALLOW_ADDRESS:
+		return blx__net_parse(name, &net);
+	case BLX__ALLOW_COMMAND:
+		return is_normal(name);
+	case BLX__ALLOW_DATA: /* a further line in a note would name what the prober takes down */
+		return is_normal(name) && strchr(name, '\n') == NULL;
+	default:
+		return true;
+	}
+}
+
+static bool rule_matches(const struct blx__allow_rule *rule, const char *name)
 {
 	switch (rule->kind) {
 	case BLX__ALLOW_ADDRESS:
 		return contains(rule->pattern, name);
 	case BLX__ALLOW_COMMAND:
-		return is_normal(name) && blx__allow_matches(rule->pattern, name, FNM_PATHNAME);
-	case BLX__ALLOW_DATA: /* a further line in a note would name what the prober takes down */
-		return is_normal(name) && strchr(name, '\n') == NULL &&
-		       blx__allow_matches(rule->pattern, name, FNM_PATHNAME);
+	case BLX__ALLOW_DATA:
+		return blx__allow_matches(rule->pattern, name, FNM_PATHNAME);
 	case BLX__ALLOW_ENV:
 		return strcmp(rule->pattern, name) == 0 ||
 		       (blx__allow_matches(rule->pattern, name, 0) && !is_loader_variable(name));
@@ -323,49 +341,60 @@ static bool rule_allows(const struct blx__allow_rule *rule, const char *name)
 	}
 }
 
+struct query {
+	enum blx__allow_kind kind;
+	const char *name;
+	const char *wanted_by;
+	const char *drbd; /* what a line "data" must name; NULL: anything */
+	bool needs_copy;
+};
+
+static bool rule_answers(const struct blx__allow_rule *rule, const struct query *query)
+{
+	return rule->kind == query->kind && rule_matches(rule, query->name) &&
+	       (query->drbd == NULL || strcmp(rule->user, query->drbd) == 0) &&
+	       (rule->may_copy || !query->needs_copy) &&
+	       (rule->scope[0] == '\0' || query->wanted_by == NULL ||
+		       blx__allow_matches(rule->scope, query->wanted_by, 0));
+}
+
+static const struct blx__allow_rule *rules_search(
+	const struct blx__allow_rules *rules, const struct query *query)
+{
+	const struct blx__allow_rule *trust = NULL;
+
+	PRE(query->kind != BLX__ALLOW_TRUST);
+	PRE(query->wanted_by != NULL || query->kind == BLX__ALLOW_UNIT);
+
+	if (!is_allowable(query->kind, query->name)) {
+		return NULL;
+	}
+	for (size_t i = 0; i < rules->count; i++) {
+		if (rule_answers(&rules->list[i], query)) {
+			return &rules->list[i];
+		}
+		trust = rules->list[i].kind == BLX__ALLOW_TRUST ? &rules->list[i] : trust;
+	}
+	return trust;
+}
+
 const struct blx__allow_rule *blx__allow_rules_find(const struct blx__allow_rules *rules,
 	enum blx__allow_kind kind, const char *name, const char *wanted_by)
 {
-	PRE(wanted_by != NULL || kind == BLX__ALLOW_UNIT);
-
-	for (size_t i = 0; i < rules->count; i++) {
-		const struct blx__allow_rule *rule = &rules->list[i];
-
-		if (rule->kind == kind && rule_allows(rule, name) &&
-			(rule->scope[0] == '\0' || wanted_by == NULL ||
-				blx__allow_matches(rule->scope, wanted_by, 0))) {
-			return rule;
-		}
-	}
-	return NULL;
+	return rules_search(rules, &(struct query){kind, name, wanted_by, NULL, false});
 }
 
 const struct blx__allow_rule *blx__allow_rules_find_data(
 	const struct blx__allow_rules *rules, const char *path, const char *drbd, const char *unit)
 {
-	for (size_t i = 0; i < rules->count; i++) {
-		const struct blx__allow_rules one = {.list = &rules->list[i], .count = 1};
-
-		if (strcmp(one.list->user, drbd != NULL ? drbd : "") == 0 &&
-			blx__allow_rules_find(&one, BLX__ALLOW_DATA, path, unit) != NULL) {
-			return one.list;
-		}
-	}
-	return NULL;
+	return rules_search(rules,
+		&(struct query){BLX__ALLOW_DATA, path, unit, drbd != NULL ? drbd : "", false});
 }
 
 const struct blx__allow_rule *blx__allow_rules_find_copy(
 	const struct blx__allow_rules *rules, const char *path, const char *unit)
 {
-	for (size_t i = 0; i < rules->count; i++) {
-		const struct blx__allow_rules one = {.list = &rules->list[i], .count = 1};
-
-		if (one.list->may_copy &&
-			blx__allow_rules_find_data(&one, path, NULL, unit) != NULL) {
-			return one.list;
-		}
-	}
-	return NULL;
+	return rules_search(rules, &(struct query){BLX__ALLOW_DATA, path, unit, "", true});
 }
 
 void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, size_t size)

@@ -9,8 +9,11 @@
  *	env PATTERN [unit=PATTERN]
  *	credential PATTERN [unit=PATTERN]
  *	data PATTERN [drbd=NAME | copy=yes] [unit=PATTERN]
+ *	trust cluster
  *
- * The last option is the line's scope: the line counts only for such units, or services. Pure.
+ * The last option is the line's scope: the line counts only for such units, or services.
+ * "trust cluster" allows all that any line could allow. It counts after all other lines, wherever
+ * it stands, so a line "command" still decides the user. Pure.
  */
 #ifndef BLX_SYS_ALLOW_RULES_H
 #define BLX_SYS_ALLOW_RULES_H
@@ -30,7 +33,8 @@ enum blx__allow_kind {
 	BLX__ALLOW_ADDRESS,
 	BLX__ALLOW_ENV,
 	BLX__ALLOW_CREDENTIAL,
-	BLX__ALLOW_DATA
+	BLX__ALLOW_DATA,
+	BLX__ALLOW_TRUST
 };
 
 struct blx__allow_rule {

@@ -133,3 +133,32 @@ Test(allow_rules, each_wrong_line_is_told, .fini = end)
 	cr_assert_str_eq(problems, "W1E2W4E5");
 	cr_assert_not_null(strstr(told.message, "list:2: "), "%s", told.message);
 }
+
+Test(allow_rules, trust_allows_all_that_a_line_could, .fini = end)
+{
+	cr_assert_eq(parse("trust cluster\ncommand /opt/db user=db\n"), 0, "%s", told.message);
+	cr_assert_str_eq(problems, "");
+	cr_assert(allows(BLX__ALLOW_UNIT, "web.service", "web"));
+	cr_assert(allows(BLX__ALLOW_USER, "1000", "web.service"));
+	cr_assert(allows(BLX__ALLOW_ADDRESS, "fd00::5/64", "web.service"));
+	cr_assert(allows(BLX__ALLOW_ENV, "LD_LIBRARY_PATH", "web.service"));
+	cr_assert(allows(BLX__ALLOW_CREDENTIAL, "password", "web.service"));
+	cr_assert_not_null(blx__allow_rules_find_data(&rules, "/srv/a/b", "r0", "web.service"));
+	cr_assert_not_null(blx__allow_rules_find_copy(&rules, "/srv/a/b", "web.service"));
+	cr_assert_str_eq(user_of("/opt/a/b/serve", "web.service"), "");
+	cr_assert_str_eq(user_of("/opt/db", "db.service"), "db", "a line still decides the user");
+
+	cr_assert_str_eq(user_of("/opt/x/../db", "db.service"), "(forbidden)");
+	cr_assert_str_eq(user_of("db", "db.service"), "(forbidden)");
+	cr_assert_null(blx__allow_rules_find_data(&rules, "/", NULL, "web.service"));
+	cr_assert_null(blx__allow_rules_find_data(&rules, "/srv/a\nb", NULL, "web.service"));
+}
+
+Test(allow_rules, trust_has_one_spelling, .fini = end)
+{
+	cr_assert_eq(parse("trust\ntrust all\ntrust cluster unit=a.service\ntrust cluster no\n"
+			   "trust *\n"),
+		BLX_EINVAL);
+	cr_assert_str_eq(problems, "E1E2E3E4E5");
+	cr_assert_not_null(strstr(told.message, "\"trust cluster\""), "%s", told.message);
+}

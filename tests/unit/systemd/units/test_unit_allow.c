@@ -290,3 +290,19 @@ Test(unit_allow, a_floating_address_needs_a_line_with_its_network, .init = begin
 	cr_assert_eq(open_with("address 10.0.0.*\n", &units), BLX_EPERM);
 	cr_assert(strstr(told.message, "address IP[/PREFIX]") != NULL, "%s", told.message);
 }
+
+Test(unit_allow, trust_leaves_the_hosts_own_units_alone, .init = begin, .fini = end)
+{
+	static const char *const own[] = {"blixard.service", "blixard-guard.service",
+		"blixard-agentd.socket", "dbus.service", "poweroff.target"};
+	struct blx__units *units;
+
+	cr_assert_eq(open_with("trust cluster\n", &units), 0);
+	cr_assert_eq(may(units, "", "web.service", NULL), 0);
+	cr_assert_eq(may(units, "", "web.service", "/opt/web/bin/serve"), 0);
+	cr_assert_eq(may_have(units, "10.0.0.50/24"), 0);
+	for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
+		cr_assert_eq(may(units, "", own[i], NULL), BLX_EINVAL, "%s", own[i]);
+	}
+	close_it(units);
+}
