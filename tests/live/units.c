@@ -241,6 +241,9 @@ static void tells_how_installed_units_end(void)
 	expect_end("never.service", "||ended 0, status 0, signal 0");
 	expect("start", blx_unit_start(units, "brief.service", LONG_MS, &error), 0);
 	expect_end("brief.service", "success|exit status 0|ended 1, status 0, signal 0");
+	/* Its program ends before the start does, so it is never active. */
+	(void)blx_unit_start(units, "fleeting.service", LONG_MS, &error);
+	expect_end("fleeting.service", "success|exit status 0|ended 1, status 0, signal 0");
 	expect("start", blx_unit_start(units, "plain.service", LONG_MS, &error), 0);
 	for (int i = 0; i < 2; i++) { /* the second stop loads the unit anew */
 		expect("stop", blx_unit_stop(units, "plain.service", LONG_MS, &error), 0);

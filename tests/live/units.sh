@@ -21,6 +21,8 @@ unit bad '[Service]' 'Type=oneshot' 'ExecStart=/bin/false'
 unit plain '[Service]' 'ExecStart=/bin/sleep infinity'
 unit never '[Service]' 'ExecStart=/bin/true'
 unit brief '[Service]' 'ExecStart=/bin/true'
+unit fleeting '[Service]' 'ExecStart=/bin/true' \
+	'ExecStartPost=/bin/sleep 0.3' # outlasts the program
 unit secret '[Service]' 'ExecStart=/bin/sleep infinity'
 unit needs-bad '[Unit]' 'Requires=bad.service' 'After=bad.service' '[Service]' \
 	'ExecStart=/bin/sleep infinity'

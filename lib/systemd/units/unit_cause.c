@@ -202,6 +202,15 @@ static bool has_failed_itself(const struct blx__unit_facts *facts)
 	return facts->main_exited <= facts->up_to;
 }
 
+/* A short program can exit before systemd has seen it start, so that its unit is never up. With
+ * the other types, such an exit is a failure unless the unit was stopped. A transient unit that is
+ * gone has no type. */
+static bool has_exited_during_start(const struct blx__unit_facts *facts)
+{
+	return facts->up_from < facts->tried_at && facts->main.code == CLD_EXITED &&
+	       (is(facts->type, "") || is(facts->type, "exec") || is(facts->type, "simple"));
+}
+
 bool blx__unit_ended_itself(const struct blx__unit_facts *facts)
 {
 	if (!is(facts->result, "success")) {
@@ -215,6 +224,9 @@ bool blx__unit_ended_itself(const struct blx__unit_facts *facts)
 	}
 	if (facts->main_exited == 0 || facts->main_exited < facts->up_from) {
 		return false;
+	}
+	if (has_exited_during_start(facts)) {
+		return true;
 	}
 	/* If a unit is stopped, it leaves "active" before its main process ends. */
 	return facts->main_exited <= facts->up_to ||

@@ -109,6 +109,22 @@ Test(unit_cause, who_ended_by_itself_left_before_the_unit_was_down)
 	cr_assert(!blx__unit_ended_itself(&facts));
 }
 
+Test(unit_cause, a_program_that_exits_before_its_unit_is_up_has_ended_by_itself)
+{
+	given("success", CLD_EXITED, 0);
+	facts.tried_at = 90;
+	facts.main_exited = 100;
+	facts.type[0] = '\0'; /* a transient unit, which is gone */
+	cr_assert(blx__unit_ended_itself(&facts));
+	(void)strcpy(facts.type, "exec");
+	cr_assert(blx__unit_ended_itself(&facts));
+	(void)strcpy(facts.type, "notify"); /* by itself, that would have been a failure */
+	cr_assert(!blx__unit_ended_itself(&facts));
+	(void)strcpy(facts.type, "exec");
+	facts.main = (struct blx__unit_exit){CLD_KILLED, SIGTERM};
+	cr_assert(!blx__unit_ended_itself(&facts));
+}
+
 Test(unit_cause, a_failure_is_an_end_by_itself_unless_a_stop_came_first)
 {
 	given("core-dump", CLD_DUMPED, SIGSEGV);
