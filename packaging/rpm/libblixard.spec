@@ -36,7 +36,7 @@ Requires:       %{name}-sim%{?_isa} = %{version}-%{release}
 
 %description devel
 Headers, libraries and pkg-config files of libblixard, libblixard-client and libblixard-sim.
-libblixard-compat builds programs for release 2efc159.
+libblixard-compat builds programs for release 0.0.
 
 %package -n blixard
 Summary:        Replicated store and service placement for small clusters
