@@ -83,13 +83,16 @@ root_install() { # DIR PACKAGE...
 	}
 }
 
-# packages_build DIR: builds the Debian packages there, from the files that git knows. The output goes
-# to DIR/build.log. It takes what "apt-get build-dep ." installs.
+# packages_build DIR [PREFIX...]: builds the Debian packages there, from the files that git knows. The
+# output goes to DIR/build.log. It takes what "scripts/deps package" installs. PREFIX runs a command in
+# DIR/source, by default on this system.
 packages_build() {
+	local prefix=("${@:2}")
+	[ $# -gt 1 ] || prefix=(env -C "$1/source")
 	mkdir -p "$1/source" &&
 		git ls-files -z | tar -c --null -T - | tar -x -C "$1/source" &&
-		(cd "$1/source" && DEB_BUILD_OPTIONS="nocheck ${DEB_BUILD_OPTIONS:-}" \
-			dpkg-buildpackage -b -us -uc -Pnocheck) >"$1/build.log" 2>&1
+		"${prefix[@]}" env DEB_BUILD_OPTIONS="nocheck ${DEB_BUILD_OPTIONS:-}" \
+			dpkg-buildpackage -b -us -uc -Pnocheck >"$1/build.log" 2>&1
 }
 
 # No system here has a package of ruff, so it gets that of this machine. Otherwise the linters skip.
