@@ -76,8 +76,8 @@ static bool prepare(struct blx__migration_step *step)
 {
 	struct blx__migration *record = step->record;
 	struct blx__hand *hand = &step->hand;
-	const struct blx__scene_node *to = blx__scene_node_of(step->scene, record->to);
 	struct blx__why why;
+	bool fits;
 
 	if (!blx__data_may_move(hand->name, hand->service, record->from, why.text)) {
 		return fail(step, BLX_REASON_REFUSED, "", why.text);
@@ -90,17 +90,19 @@ static bool prepare(struct blx__migration_step *step)
 			       blx__scene_is_leaving(step->scene, record->from)) &&
 		       fail(step, BLX_REASON_NODE_SILENT, NOT_COPIED, "the source does not answer");
 	}
-	if (to != NULL && to->taken) {
-		return false; /* by a move of this pass; the next one retries */
-	}
 	hand->ignores_data = true;
-	if (!blx__hand_fits(hand, record->to, &why)) {
+	fits = blx__hand_fits(hand, record->to, &why);
+	if (blx__migration_awaits_pass(step, fits)) {
+		return false;
+	}
+	if (!fits) {
 		return fail(step, BLX_REASON_REFUSED, BLX__TEXT_TARGET_CANNOT, why.text);
 	}
 	if (!blx__migration_reserve(hand, record->to)) {
 		return fail(step, BLX_REASON_RESERVED, BLX__TEXT_RESERVATION_FAILED ": ",
 			"a reservation with the name of the service exists already");
 	}
+	blx__hand_add_use(hand, record->to);
 	blx__hand_occupy(hand, record->to);
 	memcpy(hand->service->migration, step->seen->id, BLX_NAME_SIZE);
 	record->services_count = 0; /* a client may have written these */

@@ -230,7 +230,7 @@ void blx__plan_drain(struct blx__scene *scene, struct blx__moves *moves)
 		}
 		count = leaving(scene, node->name);
 		service = NULL;
-		while (count < scene->drain_parallel &&
+		while (count < scene->drain_parallel && !blx__moves_full(moves) &&
 			(service = next_to_leave(scene, node->name, service)) != NULL) {
 			count += blx__plan_migration(scene, moves, service, "drain");
 		}

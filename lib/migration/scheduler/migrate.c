@@ -132,19 +132,18 @@ static bool fits_on_target(struct blx__migration_step *step, struct blx__why *re
  * lets both copy it. */
 static void leave_source(struct blx__migration_step *step)
 {
-	struct blx__scene_node *to;
 	struct blx__why why;
+	bool fits;
 
-	if (!blx__migration_begin(step)) {
+	if (blx__migration_awaits_pass(step, true) || !blx__migration_begin(step)) {
 		return;
 	}
-	to = blx__scene_node_of(step->scene, step->record->to);
-	if (to != NULL && to->taken) {
-		/* A move of this look already places something there; the next look retries. */
+	fits = fits_on_target(step, &why);
+	if (blx__migration_awaits_pass(step, fits)) {
 		blx__migration_drop(step);
 		return;
 	}
-	if (!fits_on_target(step, &why)) {
+	if (!fits) {
 		blx__migration_set_error(step, BLX_REASON_REFUSED,
 			BLX__TEXT_MIGRATION_FAILED ": " BLX__TEXT_TARGET_CANNOT "%s", why.text);
 		blx__migration_end(step);
@@ -155,6 +154,7 @@ static void leave_source(struct blx__migration_step *step)
 			": a reservation with the name of the service exists already");
 		blx__migration_end(step);
 	} else {
+		blx__hand_add_use(&step->hand, step->record->to);
 		blx__hand_occupy(&step->hand, step->record->to);
 		set_migration(step, step->seen->id);
 		step->record->services_count = 0; /* a client may have written some */

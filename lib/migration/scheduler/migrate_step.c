@@ -102,6 +102,13 @@ bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grac
 	return step->scene->time_ns - record->state_at >= timeout_ms * BLX__NS_PER_MS;
 }
 
+bool blx__migration_awaits_pass(const struct blx__migration_step *step, bool fits)
+{
+	const struct blx__scene_node *to = blx__scene_node_of(step->scene, step->seen->record.to);
+
+	return to != NULL && (to->taken || (!fits && to->chain.length > 0));
+}
+
 bool blx__migration_reserve(struct blx__hand *hand, const char *to)
 {
 	const struct blx__service *service = hand->service;

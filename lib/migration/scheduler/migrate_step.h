@@ -38,4 +38,8 @@ bool blx__migration_is_late(const struct blx__migration_step *step, int64_t grac
 void blx__migration_give_up(
 	struct blx__migration_step *step, int reason, const char *why, const char *detail);
 
+/* True if only the next pass can decide about the target's capacity. fits: by the model. A lack may
+ * come from an earlier move of this pass, which can still fail. */
+bool blx__migration_awaits_pass(const struct blx__migration_step *step, bool fits);
+
 #endif

@@ -125,6 +125,7 @@ static bool enlist(struct moving *moving)
 				BLX_NAME_SIZE);
 			memcpy(change(member)->migration, moving->step.seen->id, BLX_NAME_SIZE);
 			blx__hand_place(&member->hand);
+			blx__hand_add_use(&member->hand, moving->to);
 		}
 	}
 	blx__hand_occupy(&moving->step.hand, moving->to);
@@ -152,7 +153,8 @@ static bool prepare(struct moving *moving)
 	}
 	if (!blx__colocation_fits(
 		    &moving->all, (struct blx__colocation_fit){.only = moving->to}, node, &why)) {
-		return refuse(moving, BLX_REASON_REFUSED, BLX__TEXT_TARGET_CANNOT, why.text);
+		return !blx__migration_awaits_pass(&moving->step, false) &&
+		       refuse(moving, BLX_REASON_REFUSED, BLX__TEXT_TARGET_CANNOT, why.text);
 	}
 	if (blx__colocation_is_busy(&moving->all) ||
 		blx__scene_is_taken(moving->step.scene, moving->to)) {

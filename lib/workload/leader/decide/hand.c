@@ -15,6 +15,7 @@
 #include "store/record/cluster/recover.h"
 #include "store/record/table/replace.h"
 #include "store/record/service/waiver.h"
+#include "workload/leader/decide/place/chain.h"
 #include "workload/leader/decide/place/vip.h"
 
 #include <stdio.h>
@@ -264,20 +265,26 @@ bool blx__hand_begin(struct blx__hand *hand, struct blx__scene *scene, const cha
 	return true;
 }
 
-void blx__hand_occupy(struct blx__hand *hand, const char *name)
+void blx__hand_add_use(struct blx__hand *hand, const char *node)
 {
 	blx_place_model *model = blx__scene_model(hand->scene);
-	struct blx__scene_node *seen = blx__scene_node_of(hand->scene, name);
-	const struct blx__plan_node *node = model != NULL ? blx__model_node(model, name) : NULL;
+	struct blx__place_request request = blx__place_request_of(hand->name, hand->service);
 
-	if (node == NULL || seen == NULL) {
+	blx__hand_note(
+		hand, model != NULL ? blx__model_add_request(model, node, &request) : BLX_ENOMEM);
+}
+
+/* The node stays taken unless the step becomes a move, because the model would be wrong then. */
+void blx__hand_occupy(struct blx__hand *hand, const char *name)
+{
+	hand->occupied = blx__scene_node_of(hand->scene, name);
+	if (hand->occupied == NULL) {
 		blx__hand_note(hand, BLX_ENOMEM);
 		return;
 	}
-	PRE(!seen->taken); /* the model does not show what this look has placed there */
-	seen->taken = true;
+	PRE(!hand->occupied->taken);
+	hand->occupied->taken = true;
 	hand->scene->has_taken = true;
-	blx__hand_note(hand, blx__reserve_claim(node, name, &hand->txn));
 }
 
 void blx__hand_rely_on(struct blx__hand *hand, const char *name)
@@ -431,7 +438,8 @@ void blx__hand_move(struct blx__hand *hand, struct blx__moves *moves, const char
 	if (is_routed && from != NULL && from[0] != '\0') {
 		blx__hand_rely_on_view(hand, from);
 	}
-	if (hand->code == 0 && !blx__moves_full(moves)) {
+	if (hand->code == 0 && !blx__moves_full(moves) &&
+		(hand->occupied == NULL || blx__chain_extend(hand, moves))) {
 		move = &moves->list[moves->count++];
 		move->txn = hand->txn;
 		blx__txn_init(&hand->txn);
@@ -457,6 +465,8 @@ static int add_line(void *data, const struct blx__txn_line *line)
 void blx__hand_join(struct blx__hand *hand, struct blx__hand *other)
 {
 	struct blx__buf bytes;
+
+	PRE(other->occupied == NULL);
 
 	blx__buf_init(&bytes);
 	blx__hand_note(hand, other->code);

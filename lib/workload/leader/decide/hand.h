@@ -91,7 +91,8 @@ struct blx__hand {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
 	struct blx__txn txn;
-	int code;           /* the first error */
+	struct blx__scene_node *occupied; /* borrowed; NULL: it claims no capacity */
+	int code;                         /* the first error */
 	bool ignores_units; /* for blx__hand_choose(), as in struct blx__place_request */
 	bool ignores_takers;
 	bool ignores_ports;
@@ -117,8 +118,11 @@ void blx__hand_stamp(struct blx__hand *hand);
 /* Remembers the first error. A step with an error makes no move. */
 void blx__hand_note(struct blx__hand *hand, int code);
 
-/* Claims room on the node. The transaction fails if the node has changed or something was
- * placed there since the scene was read. */
+/* Adds the service to the model, so that the next steps of this look see what it uses there. */
+void blx__hand_add_use(struct blx__hand *hand, const char *node);
+
+/* Claims capacity on a node that is not taken, for the uses that the step has added. The
+ * transaction fails if the node has changed, or has got other uses than the model shows. */
 void blx__hand_occupy(struct blx__hand *hand, const char *node);
 
 /* Makes the transaction fail if the node's record has changed since the scene was read. Each step

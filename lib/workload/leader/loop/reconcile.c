@@ -56,8 +56,8 @@ void blx__reconcile_stir(struct blx__reconcile *reconcile)
 	reconcile->stirred = true;
 }
 
-/* Returns the interval after a change. A run may give a node only one service (place/chain.h), so
- * with SOON_NS the emptiest node would get 50 a second. The interval grows with a run's cost. */
+/* Returns the interval after a change. A run places at most BLX__MOVES_MAX services, and fewer
+ * after a conflict, so SOON_NS would limit their rate. The interval grows with a run's cost. */
 static uint64_t soon_ns(const struct blx__reconcile *reconcile)
 {
 	const struct blx__scene *scene = &reconcile->scene;

@@ -43,15 +43,6 @@ bool blx__hand_returns(const struct blx__hand *hand, const struct blx__scene_ser
 	       (blx__hand_reasons(hand, service->node) & barred) == 0;
 }
 
-/* Adds the service to the model, so that the next services of this look see what it uses.
- * False: out of memory. */
-static bool take_room(const struct blx__hand *hand, const char *node)
-{
-	struct blx__place_request request = blx__place_request_of(hand->name, hand->service);
-
-	return blx__model_add_request(blx__scene_model(hand->scene), node, &request) == 0;
-}
-
 /* Records a failover as a finished migration. */
 static void remember_failover(struct blx__hand *hand, const char *from, const char *to)
 {
@@ -123,7 +114,8 @@ bool blx__hand_assign(
 {
 	bool is_start = blx__scene_is_retired(service) && !blx__scene_is_stranded(service);
 
-	if (!take_room(hand, node)) {
+	blx__hand_add_use(hand, node);
+	if (hand->code != 0) {
 		return false;
 	}
 	if (service->owner[0] != '\0') {

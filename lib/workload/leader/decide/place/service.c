@@ -4,7 +4,6 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "workload/leader/decide/place/assign.h"
-#include "workload/leader/decide/place/chain.h"
 #include "workload/leader/decide/place/data.h"
 #include "workload/leader/decide/place/vip.h"
 #include "workload/leader/decide/colocation/colocation.h"
@@ -101,7 +100,7 @@ static bool choose_last_host(const struct blx__hand *hand, const struct blx__sce
 /* Gives the service to a node. from: the lost node that has it; NULL: none. avoid: a node to
  * exclude; if no node has the service, avoid is still the last resort. */
 static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_service *service,
-	struct blx__moves *moves, struct blx__chains *chains, const char *from, const char *avoid)
+	struct blx__moves *moves, const char *from, const char *avoid)
 {
 	char node[BLX_NAME_SIZE];
 	struct blx__why why;
@@ -126,11 +125,11 @@ static enum blx__placed give(struct blx__scene *scene, const struct blx__scene_s
 		!blx__hand_take_unit(&hand, &why)) {
 		return blx__hand_no_place(&hand, moves, &why, from);
 	}
-	if (!blx__chains_allow(chains, scene, node) || !blx__hand_assign(&hand, service, node)) {
+	if (blx__scene_is_taken(scene, node) || !blx__hand_assign(&hand, service, node)) {
 		blx__hand_drop(&hand);
 		return BLX__PLACED_LATER;
 	}
-	blx__chains_occupy(chains, &hand, node);
+	blx__hand_occupy(&hand, node);
 	blx__hand_rely_on_no_recovery(&hand);
 	/* The service may be free only because its last node was not heard, so the move names
 	 * that node. */
@@ -230,7 +229,7 @@ static struct need take_first(struct needs *needs)
  * behind it. A service that waited for another is tried first at the next look. */
 static void place_all(struct blx__scene *scene, struct needs *needs, struct blx__moves *moves)
 {
-	struct blx__chains chains = {.count = 0};
+	size_t given = 0; /* sharded services share moves */
 	size_t unplaced = 0;
 	bool waited = false;
 	size_t i;
@@ -239,14 +238,16 @@ static void place_all(struct blx__scene *scene, struct needs *needs, struct blx_
 	for (i = needs->count / 2; i-- > 0;) {
 		sink(needs, i);
 	}
-	while (needs->count > 0 && unplaced < UNPLACED_MAX && !blx__moves_full(moves)) {
+	while (needs->count > 0 && unplaced < UNPLACED_MAX && given < BLX__MOVES_MAX &&
+		!blx__moves_full(moves)) {
 		struct need need = take_first(needs);
 		enum blx__placed outcome;
 
 		INVARIANT(!need.service->moved); /* one move of a service at a time */
-		outcome = give(scene, need.service, moves, &chains, need.from, need.avoid);
+		outcome = give(scene, need.service, moves, need.from, need.avoid);
 
 		if (outcome == BLX__PLACED_GIVEN) {
+			given++;
 			scene->backlog = unplaced == 0 ? needs->count : 0;
 		}
 		if (outcome == BLX__PLACED_LATER || (outcome == BLX__PLACED_GIVEN && waited)) {

@@ -129,6 +129,13 @@ struct blx__scene_power {
 	int64_t noticed_ns; /* by mono_ns, with this record; 0: not yet */
 };
 
+/* The claims of a node's capacity in this look (place/chain.h). */
+struct blx__scene_chain {
+	uint32_t length;
+	uint32_t sum;  /* of their guards */
+	uint32_t move; /* the index of their joint move, while services are sharded */
+};
+
 struct blx__scene_node {
 	char name[BLX_NAME_SIZE];
 	uint64_t revision;
@@ -141,7 +148,8 @@ struct blx__scene_node {
 	bool gone;
 	uint8_t condition; /* enum blx__node_condition */
 	bool claimed;      /* its member has written the record */
-	bool taken;        /* a move of this look already places something there */
+	bool taken;        /* no further move of this look can place something there */
+	struct blx__scene_chain chain;
 	/* These three are of this look, if the scene has a service. */
 	bool is_lost;
 	bool is_steady; /* nothing about it makes its services due */
@@ -342,7 +350,7 @@ struct blx__scene {
 	int64_t margin_ns;
 	bool has_fences;  /* some node has a lease_epoch */
 	bool has_agents;  /* some node has a fence agent */
-	bool has_taken;   /* some node is taken */
+	bool has_taken;   /* some node is taken, or has a chain */
 	bool has_leavers; /* some node is draining or gone */
 	bool recovered;   /* a host of the cluster before the recovery may still run any service */
 	struct blx__health_limits limits;

@@ -30,6 +30,7 @@ static void forget(struct blx__scene *scene)
 		struct blx__scene_node *node = scene->nodes[i];
 
 		node->taken = false;
+		node->chain = (struct blx__scene_chain){.length = 0};
 		scene->has_fences = scene->has_fences || node->lease_epoch != 0;
 		scene->has_agents = scene->has_agents || node->power.digest != 0;
 		scene->has_leavers = scene->has_leavers || node->draining || node->gone;
