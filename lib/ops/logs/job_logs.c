@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Selects the entries of one run from the journal of a job's service. */
 #include "core/base/opts.h"
+#include "ops/base/entry.h"
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
@@ -8,7 +9,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <syslog.h>
 #include <time.h>
 
 /* The node counts the age of entries from the moment at which its helper runs. */
@@ -37,32 +37,18 @@ static int fail_memory(blx_error *error)
 
 /* ---- entries -------------------------------------------------------------------- */
 
-/* systemd logs each start and stop, and complains of the missing file of a transient unit that has
- * ended. What it says about a failure has an id, and is at least a notice. */
-static bool is_routine(const json_t *entry)
-{
-	return blx__field_is(entry, "_PID", "1") &&
-	       (json_object_get(entry, "MESSAGE_ID") == NULL ||
-		       strtol(blx__field_string(entry, "PRIORITY"), NULL, 10) > LOG_NOTICE);
-}
-
-/* journalctl has a message that is no plain text as a list of bytes, and a long one as null. */
 static size_t entry_format(const json_t *entry, int64_t us, char *text, size_t size)
 {
-	const json_t *message = json_object_get(entry, "MESSAGE");
 	time_t seconds = (time_t)(us / 1000000);
 	char time[32];
 	struct tm tm;
 	size_t len;
 
 	(void)strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &tm));
-	(void)snprintf(text, size, "%s %s: %s", time, blx__field_string(entry, "SYSLOG_IDENTIFIER"),
-		json_is_null(message) ? "[a long line; see \"blixard svc logs\"]"
-				      : blx__field_string(entry, "MESSAGE"));
+	(void)snprintf(text, size, "%s %s: ", time, blx__field_string(entry, "SYSLOG_IDENTIFIER"));
 	len = strlen(text);
-	for (size_t i = 0; i < json_array_size(message) && len + 1 < size; i++) {
-		text[len++] = (char)json_integer_value(json_array_get(message, i));
-	}
+	len += blx__entry_message(
+		entry, "[a long line; see \"blixard svc logs\"]", text + len, size - len - 1);
 	text[len] = '\n';
 	return len + 1;
 }
@@ -83,10 +69,10 @@ static bool filter_pass_text(struct filter *filter, const json_t *entry, int64_t
 static bool filter_take_line(struct filter *filter)
 {
 	json_t *entry = json_loadb(filter->line, filter->len, 0, NULL);
-	int64_t us = strtoll(blx__field_string(entry, "__REALTIME_TIMESTAMP"), NULL, 10);
+	int64_t us = blx__entry_us(entry);
 	bool goes_on = us < filter->to_us;
 
-	if (goes_on && us >= filter->from_us && !is_routine(entry)) {
+	if (goes_on && us >= filter->from_us && !blx__entry_is_routine(entry)) {
 		goes_on = filter->is_json
 				  ? filter->cb(filter->line, filter->len, 0, filter->data) == 0
 				  : filter_pass_text(filter, entry, us);
