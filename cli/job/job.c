@@ -124,34 +124,3 @@ VERB(job_status, VERB_CONNECTED)
 {
 	return out_show(ctx, job_read(ctx), print_job);
 }
-
-/* ---- logs ----------------------------------------------------------------------- */
-
-/* An entry has one or more whole lines. */
-static int print_entry(const void *bytes, size_t len, int is_note, void *data)
-{
-	const struct ctx *ctx = data;
-	const char *text = bytes;
-	const char *end;
-
-	if (ctx->json) {
-		return fwrite(bytes, 1, len, stdout) != len;
-	}
-	for (; (end = memchr(text, '\n', len)) != NULL; text = end + 1) {
-		out_printable(stdout, text, (size_t)(end - text));
-		printf("\n");
-		len -= (size_t)(end + 1 - text);
-	}
-	return ferror(stdout) != 0;
-}
-
-VERB(job_logs, VERB_MEMBER | VERB_LONG)
-{
-	uint64_t run = arg_number(ctx, OPT_RUN, 1, INT64_MAX, 0);
-
-	ctx_connect_stoppable(ctx);
-	(void)stale_report(ctx, "/:jobs");
-	CALL(ctx, blx_job_logs_read, ctx->args.words[0], run, ctx->json ? BLX_LOGS_JSON : 0,
-		ctx->timeout_ms, stopper_fd(), print_entry, ctx_for_callback(ctx));
-	return EXIT_OK;
-}

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """deploy.py BLIXARD: deployments in the files of apply and dump, and in events. No copy runs."""
+import datetime
 import json
 import pathlib
 import time
@@ -118,6 +119,17 @@ class Deploying(WithMember):
         for words in ("status app", "stop app", "logs app", "set app --memory 1G", "maintenance app on"):
             self.assertIn('"blixard deploy status app"', self.blixard("svc", *words.split(), code=4).err)
         self.assertNotIn("deploy", self.blixard("svc", "status", "ap", code=4).err)
+
+    def test_logs_takes_a_duration_or_a_time(self):
+        self.apply(SITE)
+        now = datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=-5))).replace(microsecond=1000)
+        for since in ("10m", "49d", "00:00", now.isoformat(), f"{now.astimezone():%F %R}", f"{now.astimezone():%F}"):
+            self.assertIn("app: it is on no node", self.blixard("logs", "app", "--since", since, code=4).err)
+        for since, why in (("soon", "must be a duration"), ("10", "must be a duration"), ("50d", "at most 49 days"),
+                           (f"{now:%FT%T}-06:00", "in the future"), ("12:30x", "must be a duration")):
+            for verb in ("logs", "svc logs", "vm logs", "job logs"):
+                self.assertIn(why, self.blixard(*verb.split(), "app", "--since", since, code=2).err)
+        self.blixard(*"logs app --since 1h --lines 3".split(), code=2)
 
     def test_a_service_with_the_name_of_the_address_is_named(self):
         self.blixard(*"svc define lb.address".split())

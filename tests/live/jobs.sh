@@ -53,6 +53,9 @@ for run in 1 2; do
 	expect_soon 0 "token $(runs good ".[$run - 1].token")." job logs good --run $run
 	[ "$(job logs good --run $run | wc -l)" = 1 ] || fail "the log of run $run has more: $(job logs good --run $run)"
 done
+[ "$(host_on 1 logs good | grep -c " good n1 .*token")" = 2 ] || fail "logs lacks a run: $(host_on 1 logs good)"
+expect 0 "token" job logs good --since 1h
+[ -z "$(job logs good --since 1ms -o json)" ] || fail "job logs ignores --since"
 job define good --on n1 -- /bin/sh -c 'exit 3' >/dev/null
 expect 1 "exit status 3" job wait good
 expect_soon 0 "status=3" job logs good

@@ -152,10 +152,14 @@ for i in 1 2 3; do
 	# The program may be below /tmp or /home.
 	sed "s|^ExecStart=.*|BindReadOnlyPaths=$BLIXARD_HELPER:/run/helper\nExecStart=/usr/bin/env /run/helper logs|" \
 		"$data/blixard-logs@.service" >"$dir/h$i/units/blixard-logs@.service"
-	printf '%s\n' "unit old.service" "unit mine.service" "unit talk.service" "unit systemd-*" "user $uid" |
+	printf '%s\n' "unit old.service" "unit mine.service" "unit talk.service" "unit chat*" "unit systemd-*" "user $uid" |
 		host_in $i tee /etc/blixard.units >/dev/null
 	printf '[Service]\nStandardOutput=journal\nExecStart=/bin/sh -c "echo said on n%s; exec sleep infinity"\n' $i \
 		>"$dir/h$i/units/talk.service"
+	printf '[Service]\nStandardOutput=journal\nExecStart=/bin/sh -c "echo %s; exec sleep infinity"\n' \
+		"%i is up on n$i" >"$dir/h$i/units/chat@.service"
+	printf '[Service]\nStandardOutput=journal\nExecStart=/bin/sh -c "echo tried on n%s; %s"\n' $i \
+		"$([ $i = 1 ] && echo 'sleep 0.5; exit 1' || echo 'exec sleep infinity')" >"$dir/h$i/units/chatter.service"
 	host_in $i systemctl daemon-reload
 	host_in $i systemctl start blixard-logs.socket systemd-journald.service
 	host_in $i systemd-tmpfiles --create --prefix=/run/log # as at boot: the group of the journal
@@ -170,6 +174,45 @@ expect 0 "belongs to the host itself" asks '"unit":"systemd-journald.service"'
 expect 0 BLX_EINVAL asks '"unit":"systemd-*"'
 expect 0 "does not allow units of user 0" asks '"unit":"mine.service","manager":"user:0"'
 
+echo "-- the copies of a deployment, merged by time"
+expect 0 "" host_on 1 deploy define chat --copies each-node --unit chat@.service --healthy-for 0 \
+	--shutdown-delay 0 --stop-timeout 300ms --wait --timeout 60s
+chats() { host_on 1 --timeout 30s logs chat "$@"; }
+all_are_up() { [ "$(chats | grep -Ec '^[-0-9T:.]+Z chat\.[^ ]+ n([123]) sh: .* is up on n\1$')" = 3 ]; }
+until_true 30 all_are_up
+chats >"$dir/chats"
+sort -c -s -k 1,1 "$dir/chats" || fail "the lines are not in the order of their times: $(cat "$dir/chats")"
+[ "$(chats --lines 2)" = "$(tail -n 2 "$dir/chats")" ] || fail "--lines does not count over all copies"
+[ "$(host_on 2 --timeout 30s svc logs chat --since 1h)" = "$(cat "$dir/chats")" ] || fail "svc logs differs"
+[ "$(chats --node n2 -o json | jq -rs 'map(.node) | unique | join(",")')" = n2 ] || fail "--node gives other nodes"
+last=$(tail -n 1 "$dir/chats")
+[ "$(chats --since "${last%% *}")" = "$(grep -F "${last%% *}" "$dir/chats")" ] || fail "--since $last gives more or less"
+expect 0 "I am old" host_on 1 svc logs old --since 1h
+[ -z "$(host_on 1 svc logs old --since 1ms)" ] || fail "svc logs ignores --since"
+
+echo "-- a host that cannot answer hides no other, and new copies are followed"
+host_in 3 systemctl stop blixard-logs.socket
+expect 1 "is up on n2" chats
+expect 1 "on n3: blixard-helper is not available" chats
+host_in 3 systemctl start blixard-logs.socket
+"$BLIXARD" --socket "$dir/h1/sock" --timeout 30s logs chat --follow >"$dir/chats.log" 2>&1 &
+follower=$!
+pids+=("$follower")
+has_said() { [ "$(grep -c "is up on" "$dir/chats.log")" -ge "$1" ]; }
+until_true 30 has_said 3
+expect 0 "" host_on 1 deploy restart chat --wait --timeout 60s
+until_true 30 has_said 6
+kill "$follower"
+wait "$follower"
+[ -z "$(sort "$dir/chats.log" | grep "is up on" | uniq -d)" ] || fail "lines came twice: $(cat "$dir/chats.log")"
+expect 0 "" host_on 1 deploy stop chat --wait --timeout 60s
+
+echo "-- also from the node where it has failed"
+expect 0 "" host_on 1 svc define chatter --failures-max 1 --stop-timeout 300ms
+expect 0 "" host_on 1 svc start chatter --node n1
+until_true 60 svc_runs 1 chatter 'n[23]'
+expect_soon 0 "chatter n1 sh: tried on n1" host_on 2 logs chatter
+
 echo "-- followed from node to node, and over a restart of the node's member"
 # The helper of the next node takes longer to start than the service.
 sed -i 's|^ExecStart=|ExecStartPre=/bin/sleep 2\n&|' "$dir/h3/units/blixard-logs@.service"
@@ -182,6 +225,7 @@ pids+=("$follower")
 until_true 20 grep "said on n2" "$dir/follow.log"
 expect 0 "Running on n3" host_on 1 --timeout 20s svc migrate talk --to n3 --wait
 until_true 20 grep "said on n3" "$dir/follow.log"
+expect 0 "talk n2 sh: said on n2" host_on 1 --timeout 30s logs talk
 host_in 3 systemctl restart blixard.service
 has_come_back() { grep -q "trying again" "$dir/follow.log" && helpers "$(number "$(field 1 talk node)")"; }
 helpers() { [ -n "$(host_in "$1" systemctl list-units --no-legend 'blixard-logs@*')" ]; }

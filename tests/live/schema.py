@@ -23,7 +23,7 @@ PERCENT = "%1B[31m"  # the same in a path, where control bytes are refused
 PATIENT = ("--timeout", "30s")  # for a command that waits for many writes to the disk
 # Those that print nothing of their own, and what needs a service that runs: see services.sh.
 QUIET = {"node-run", "guard", "gate", "lock"} | {
-    "svc-logs", "svc-release", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
+    "logs", "svc-logs", "svc-release", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
     "vm-restart", "migrate-show", "migrate-abort", "job-logs", "job-wait"} | {
     "drbd-promote", "drbd-demote", "drbd-monitor", "drbd-fence-peer"} | {  # see drbd.sh
     "node-confirm-off"} | {  # needs a silent host: see stay.sh
@@ -227,6 +227,7 @@ def of_services():
     both("svc", "owner", "none", "--is", "a", code=4, lines=0)
     refused("svc", "owner", f"none{ESC}")
     both("svc", "logs", "web", code=4, lines=0)
+    both("logs", "web", code=4, lines=0)
     for verb, *more in (["logs"], ["console"], ["balloon", "1"], ["copy-disks", "--to", "a"]):
         both("vm", verb, f"none{PERCENT}", *more, code=4, lines=0)
     put_node_without_member()
