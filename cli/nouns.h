@@ -76,6 +76,11 @@ void regions_follow_source(struct ctx *ctx, uint32_t flags);
 /* With --wait, waits until the shards are settled. */
 void shards_wait(struct ctx *ctx);
 
+/* ---- status/named.c ---- */
+
+/* For a verb without a noun, such as "start NAME": runs that verb of the name's kind. */
+int named_forward(struct ctx *ctx);
+
 /* ---- token ---- */
 
 /* Returns --token. "-" reads it from standard input, because other users of the host can see the

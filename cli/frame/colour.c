@@ -32,11 +32,12 @@ void colour_print(FILE *to, enum colour colour, const char *text)
 
 enum colour colour_of_state(const char *state)
 {
-	if (is_among(state, "Starting Stopping Migrating Degraded Draining warning")) {
+	if (is_among(state,
+		    "Starting Stopping Migrating Degraded Draining Pending Unconfirmed warning")) {
 		return COLOUR_WARN;
 	}
-	if (is_among(state, "Failed RollingBack critical")) {
+	if (is_among(state, "Failed RollingBack Down critical")) {
 		return COLOUR_BAD;
 	}
-	return is_among(state, "Running Healthy Active") ? COLOUR_GOOD : COLOUR_NONE;
+	return is_among(state, "Running Healthy Active Ready") ? COLOUR_GOOD : COLOUR_NONE;
 }

@@ -38,6 +38,18 @@ static void hint_kind(const struct ctx *ctx, const struct kind *kind, const char
 	}
 }
 
+/* Names the verb of the right noun that does what was asked. hint_kind() has named "status". */
+static void hint_verb(const struct ctx *ctx, const struct kind *kind, const char *name)
+{
+	const struct verb *meant = strcmp(ctx->verb->name, "logs") == 0
+					   ? verb_find("logs", NULL)
+					   : kind_verb(kind, ctx->verb->name);
+
+	if (meant != NULL && meant->words_max == 1 && strcmp(ctx->verb->name, "status") != 0) {
+		hint(ctx, "blixard: did you mean \"blixard %s %s\"?", VERB_TITLE(meant), name);
+	}
+}
+
 /* systemctl takes the name of the unit. */
 static void hint_unit(const struct ctx *ctx, const char *name)
 {
@@ -65,6 +77,7 @@ void not_found_hint(const struct ctx *ctx)
 	for (size_t i = 0; i < KINDS; i++) {
 		if (&name_kinds[i] != asked && exists(ctx, &name_kinds[i], name)) {
 			hint_kind(ctx, &name_kinds[i], name);
+			hint_verb(ctx, &name_kinds[i], name);
 			return;
 		}
 	}

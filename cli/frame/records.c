@@ -198,6 +198,18 @@ static const char *note_of(const struct ctx *ctx, const json_t *record)
 	return note;
 }
 
+const char *record_note(
+	const struct ctx *ctx, const blx_record *record, const struct verdict *verdict)
+{
+	json_t *root = record_whole(record);
+	const char *note;
+
+	add_remarks(root, record, verdict);
+	note = note_of(ctx, root); /* it points to nothing in root */
+	json_decref(root);
+	return note;
+}
+
 /* The head of "cpu_free" is "CPU-FREE". */
 static void add_head(const struct ctx *ctx, struct out_table *table, const char *field)
 {
@@ -265,8 +277,7 @@ bool record_warn_elsewhere(struct ctx *ctx)
 	return true;
 }
 
-/* Finish the result with blx__verdicts_finish(). */
-static struct verdicts begin_verdicts(struct ctx *ctx, const struct stale *stale)
+struct verdicts record_begin_verdicts(struct ctx *ctx, const struct stale *stale)
 {
 	struct verdicts verdicts = {.client = ctx->client, .opts = *READ_OPTS(ctx)};
 
@@ -278,7 +289,7 @@ static struct verdicts begin_verdicts(struct ctx *ctx, const struct stale *stale
 bool record_judge(struct ctx *ctx, const blx_record *record, const struct stale *stale,
 	struct verdict *ret_verdict)
 {
-	struct verdicts verdicts = begin_verdicts(ctx, stale);
+	struct verdicts verdicts = record_begin_verdicts(ctx, stale);
 
 	blx__verdicts_ask(&verdicts, ctx->args.words[0], record, ret_verdict);
 	blx__verdicts_finish(&verdicts);
@@ -316,7 +327,7 @@ int record_verb_ls(struct ctx *ctx)
 	struct stale stale = begin_read(ctx, ctx->verb->code->record, NULL);
 	const blx_list *list = ctx_list(ctx, kinds[ctx->verb->code->record].dir);
 	const void *data = begin_output(ctx);
-	struct verdicts verdicts = begin_verdicts(ctx, &stale);
+	struct verdicts verdicts = record_begin_verdicts(ctx, &stale);
 	json_t *root = ctx->json ? json_object() : NULL;
 
 	if (!ctx->json) {
@@ -366,7 +377,7 @@ int record_verb_show(struct ctx *ctx)
 	const char *path = record_path(ctx, ctx->verb->code->record);
 	struct stale stale = begin_read(ctx, ctx->verb->code->record, path);
 	blx_list_entry entry = {.name = ctx->args.words[0]};
-	struct verdicts verdicts = begin_verdicts(ctx, &stale);
+	struct verdicts verdicts = record_begin_verdicts(ctx, &stale);
 	blx_value *value;
 	json_t *root;
 

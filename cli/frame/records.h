@@ -7,6 +7,7 @@
 
 struct stale;
 struct verdict;
+struct verdicts;
 
 /* Returns all fields of a record. NULL: out of memory. */
 json_t *record_whole(const blx_record *record);
@@ -28,6 +29,9 @@ bool record_is_driven(const char *manager);
 /* Returns the "detail" of a service or VM with its verdict; "" if the cause of the verdict takes
  * its place. */
 const char *record_detail(const json_t *record);
+/* Returns the NOTE that "svc ls" and "vm ls" print for a record. The run owns it. */
+const char *record_note(
+	const struct ctx *ctx, const blx_record *record, const struct verdict *verdict);
 /* Returns whether the guest of a running VM is paused. */
 bool record_is_paused(const json_t *record);
 /* Returns the path of the record that the first argument names. */
@@ -52,6 +56,8 @@ int record_verb_show(struct ctx *ctx);
 /* Returns whether the cluster is not the primary, so that its records of services do not say what
  * runs here. Then also prints that. Needs a connection. */
 bool record_warn_elsewhere(struct ctx *ctx);
+/* Prepares to judge many records. Finish the result with blx__verdicts_finish(). */
+struct verdicts record_begin_verdicts(struct ctx *ctx, const struct stale *stale);
 /* Judges the service or VM of the first argument. Warns likewise, and returns whether it is as
  * wanted in this cluster. */
 bool record_judge(struct ctx *ctx, const blx_record *record, const struct stale *stale,

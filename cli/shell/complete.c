@@ -43,6 +43,9 @@ static void offer_named(struct offer *offer, const char *noun)
 	if (strcmp(noun, "config") == 0) {
 		offer_settings(offer);
 	}
+	for (size_t i = 0; i < KINDS && is_among(noun, "status start stop restart logs"); i++) {
+		offer_names(offer, name_kinds[i].directory);
+	}
 	if (is_among(noun, "cluster node")) {
 		offer_members(offer);
 	}

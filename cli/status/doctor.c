@@ -76,11 +76,17 @@ static void print_totals(const json_t *overview)
 	printf("\n\n");
 }
 
-VERB(status, VERB_CONNECTED)
+VERB(status, VERB_MEMBER)
 {
 	json_t *members = NULL;
-	json_t *overview = overview_get(ctx, ctx->json ? NULL : &members);
+	json_t *overview;
 
+	if (ctx->args.words_count > 0) {
+		return named_forward(ctx);
+	}
+	REFUSE_IF(ctx, opt_flag(&ctx->args, OPT_CONSISTENT), "--consistent needs NAME");
+	ctx_connect(ctx);
+	overview = overview_get(ctx, ctx->json ? NULL : &members);
 	if (ctx->json) {
 		return out_json(ctx, json_incref(overview));
 	}

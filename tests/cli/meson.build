@@ -42,6 +42,8 @@ if dep_yaml.found()
   test('cli-dump', find_program('python3'),
     args: ['-B', files('dump.py'), blixard_exe], suite: 'cli', timeout: 300)
 endif
+test('cli-overview', find_program('python3'), args: ['-B', files('overview.py'), blixard_exe],
+  suite: 'cli', timeout: 300)
 test('cli-measure', find_program('python3'), args: ['-B', files('measure.py'), blixard_exe],
   suite: 'cli', timeout: 300)
 # This measures time, which a sanitizer would stretch.

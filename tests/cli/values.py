@@ -267,7 +267,7 @@ class Values(WithMember):
                             ("snapshot restore x.db", "recover --from FILE"),
                             ("diff -f x.json", "apply -f FILE --dry-run"), ("del /a", '"kv rm"'),
                             ("describe service web", '"svc show"'), ("get nodes", '"node ls"'),
-                            ("restart web", "svc restart NAME"), ("status web", "svc status NAME"),
+                            ("ls /app", "kv ls PATH"), ("list-units", '"blixard ls"'),
                             ("svc enable web", "svc start NAME"), ("svc cat web", "svc show NAME"),
                             ("svc logs web --tail 9", "--lines N"), ("lease grant 60", "--ttl 60s"),
                             ("apply a --dry-run=client", "--check"),

@@ -64,6 +64,7 @@ until_true 10 runs_in 1 side
 refuses 2
 expect 1 "is a follower and runs nothing" host_on 2 svc status web
 expect 0 "is a follower and runs nothing" host_on 2 svc ls
+expect 0 '"primary":false' host_on 2 ls -o json
 if host_on 2 svc owner web --is n1 2>/dev/null; then fail "the follower's n1 claims the service"; fi
 unit_is 2 side inactive || fail "the follower runs the shared service"
 unit_is 1 far inactive || fail "it runs in the wrong region"

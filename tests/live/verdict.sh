@@ -157,6 +157,10 @@ shared Unconfirmed yes node_unconfirmed its node n3 is Degraded"
 expect_soon 6 "its node n3 is Degraded" host_on 1 svc start shared --wait --timeout 1s
 expect_soon 6 "waits for exclusive, which is not ready" host_on 1 svc start late --wait --timeout 1s
 expect 1 Degraded b deploy status app
+prints ls b ls -o json
+jq -e '[.items[] | select(.name | test("^(app|exclusive|good|stays)")) | "\(.name) \(.state) \(.ready)/\(.wanted)"] ==
+	["exclusive Down 0/1", "good Ready 1/1", "stays Unconfirmed 0/1", "app Degraded 2/3"]' <<<"$printed"
+expect 1 "its node n3 is Degraded" b status "$(b deploy status app -o json | jq -r '.copies[] | select(.node == "n3").name')"
 expect 1 "2 of 3 copies are ready" b deploy status app
 expect_soon 6 "its node n3 is Degraded" host_on 1 deploy wait app --timeout 1s
 expect 0 "blixard_deployment_copies_missing 1" b metrics

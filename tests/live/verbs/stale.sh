@@ -45,7 +45,8 @@ net_cut 3
 until_true 30 says "this host's lease has expired" svc status web
 expect 3 "no leader, as of 2" b svc status web
 expect 3 "no leader, as of 2" b vm status guest
-for words in "svc ls" "svc show web" "svc owner web" "vm ls" "node ls" "node show n1" "place ls"; do
+expect 3 "no leader, as of 2" b status web
+for words in ls "svc ls" "svc show web" "svc owner web" "vm ls" "node ls" "node show n1" "place ls"; do
 	read -ra verb <<<"$words"
 	expect 0 "so it has stopped its exclusive services" b "${verb[@]}"
 	b "${verb[@]}" -o json |
