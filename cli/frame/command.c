@@ -9,6 +9,7 @@ struct line {
 	bool ended; /* "--" was seen */
 	bool help;
 	bool has_help_word; /* "help" stood before the noun */
+	bool has_all_word;  /* "all" followed it */
 };
 
 static int take_option(struct line *line, int argc, char **argv, int *i)
@@ -51,6 +52,10 @@ static int take_word(struct line *line, const char *word, const char *next)
 
 	if (ctx->noun == NULL && strcmp(word, "help") == 0) {
 		line->has_help_word = true;
+		return 0;
+	}
+	if (ctx->noun == NULL && line->has_help_word && strcmp(word, "all") == 0) {
+		line->has_all_word = true;
 		return 0;
 	}
 	if (ctx->verb != NULL) {
@@ -173,6 +178,10 @@ static int run(struct ctx *ctx, int argc, char **argv)
 	}
 	if (line.help && ctx->json) {
 		return out_json(ctx, help_json(ctx->noun, ctx->verb));
+	}
+	if (line.has_all_word && ctx->noun == NULL) {
+		help_print_all(stdout);
+		return EXIT_OK;
 	}
 	if (line.help) {
 		help_print(stdout, ctx->noun, ctx->verb);

@@ -25,9 +25,11 @@ int command_glance(size_t count, char **words, struct glance *ret_glance);
 
 /* ---- help.c ---- */
 
-/* Prints the help of one verb, of the verbs of a noun, or of all verbs if both are NULL. */
+/* Prints the help of one verb, of the verbs of a noun, or the first screen if both are NULL. */
 void help_print(FILE *to, const char *noun, const struct verb *verb);
-/* The same as JSON. Returns NULL if out of memory. */
+/* Prints all verbs, the common options and the exit codes. */
+void help_print_all(FILE *to);
+/* Describes one verb, the verbs of a noun, or all verbs as JSON. Returns NULL if out of memory. */
 json_t *help_json(const char *noun, const struct verb *verb);
 
 /* ---- not_found.c ---- */

@@ -5,9 +5,10 @@
 
 #define COLUMN 38
 
-static const char usage[] =
-	"usage: blixard NOUN VERB [ARGUMENT ...] [OPTION ...]\n"
-	"Run a member of a cluster that agrees on paths and values, and talk to one.\n";
+static const char usage[] = "usage: blixard [NOUN] VERB [ARGUMENT ...] [OPTION ...]\n";
+
+static const char last_line[] =
+	"\"blixard help all\" lists every verb, the common options and the exit codes.\n";
 
 static const char exit_codes[] =
 	"Exit codes: 0 success; 1 failure, or the answer is no; 2 wrong usage; 3 no quorum;\n"
@@ -59,13 +60,21 @@ void help_print(FILE *to, const char *noun, const struct verb *verb)
 	} else if (noun != NULL) {
 		fprintf(to, "usage: blixard %s VERB [ARGUMENT ...] [OPTION ...]\n\n", noun);
 		print_verbs(to, noun);
+		fprintf(to, "\n\"blixard %s VERB --help\" shows the options of a verb.\n", noun);
 	} else {
-		fprintf(to, "%s\n", usage);
-		print_verbs(to, NULL);
-		fprintf(to, "\nOptions, before or after the arguments; -- ends them:\n");
-		print_opts(to, NULL);
-		fprintf(to, "\n%s", exit_codes);
+		fprintf(to, "%s\n%s\n%s", usage, verbs_by_task, last_line);
 	}
+}
+
+void help_print_all(FILE *to)
+{
+	fprintf(to,
+		"%sRun a member of a cluster that agrees on paths and values, and talk to one.\n\n",
+		usage);
+	print_verbs(to, NULL);
+	fprintf(to, "\nOptions, before or after the arguments; -- ends them:\n");
+	print_opts(to, NULL);
+	fprintf(to, "\n%s", exit_codes);
 }
 
 /* ---- as JSON -------------------------------------------------------------------- */

@@ -62,6 +62,8 @@ struct verb {
 
 /* Ends with NULL. */
 extern const struct verb *const verbs[];
+/* The lines of the first screen of the help: the everyday verbs, and the other nouns. */
+extern const char verbs_by_task[];
 
 /* The options of all verbs, and those for verbs with VERB_MEMBER or VERB_TIMEOUT. */
 extern const struct opt verb_opts_common[];

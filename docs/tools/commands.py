@@ -24,6 +24,8 @@ VERB = re.compile(r"^### `(?P<usage>[a-z].*)`(?: \(at most (?P<max>\d+) argument
 OPTION = re.compile(r"- `(?P<spelling>(?:-(?P<letter>\w), )?--(?P<name>[a-z-]+)(?: (?P<arg>.+?))?)`"
                     r"(?:: (?P<text>.+))?")
 SET = re.compile(r"^## (?P<title>.+)\n\n(?P<options>(?:- .*\n)+)", re.M)
+EVERYDAY = re.compile(r"^\| (?:(?P<task>[A-Z][\w ]*) )?\| `(?P<usage>[a-z].*)` \| (?P<text>.+) \|$", re.M)
+SUBJECT = re.compile(r"^\| (?P<subject>[A-Z]\w*) \| (?P<nouns>[a-z -]+) \|$", re.M)
 # A block of code, or a line that looks like a part of a verb.
 STRAY = re.compile(r"^```(?s:.*?)^```|^(?P<line> *(?:#+ *`|>|[-*+] *(?:`?-|the options )))", re.M)
 BY_STRING = re.compile(r"\b(?:opt_(?:flag|text|next|values)\(|FOREACH_VALUE \(\w+, |"
@@ -280,6 +282,29 @@ def print_names(verbs: dict[str, Verb]) -> None:
         print(f"#define {identifier(name)} (&{symbol(name)})")
 
 
+def first_screen(verbs: dict[str, Verb]) -> str:
+    """Lays out the two tables of the README: the everyday verbs by task, and the nouns by subject."""
+    readme = Source(FOLDER / "README.md")
+    titles = {verb.title for verb in verbs.values()}
+    unlisted = dict.fromkeys(verb.title.split()[0] for verb in verbs.values())
+    lines = []
+    for row in EVERYDAY.finditer(readme.text):
+        noun, names = re.findall(r"^([a-z]+) ?([a-z,-]*)", row["usage"])[0]
+        for title in (f"{noun} {name}".strip() for name in names.split(",")):
+            if title not in titles:
+                readme.fail(row.start(), f'no page has the verb "{title}"')
+            unlisted.pop(title, None)
+        lines.append(f"{row['task'] or '':<11}{row['usage'].replace(',', '|'):<23}{row['text']}")
+    lines.append('\nNouns; "blixard NOUN --help" lists the verbs of each:')
+    for row in SUBJECT.finditer(readme.text):
+        for noun in row["nouns"].split():
+            if noun not in unlisted:
+                readme.fail(row.start(), f'"{noun}" is no noun, or is on the screen already')
+            del unlisted[noun]
+        lines.append(f"{row['subject']:<11}{row['nouns']}")
+    return " ".join(["\n".join(lines), *unlisted]) + "\n"
+
+
 def in_c(*values: str | int | None) -> str:
     return ", ".join("NULL" if value is None else json.dumps(value) for value in values)
 
@@ -300,6 +325,7 @@ def print_table(verbs: dict[str, Verb]) -> None:
               f"{'VERB_WORDS_ANY' if verb.words_max is None else verb.words_max},",
               f"{in_c(verb.summary, verb.notes)}, opts_{name}, &verb_{name}}};")
     print("\nconst struct verb *const verbs[] = {", *(f"&{name}," for name in verbs), "NULL};")
+    print(f"const char verbs_by_task[] = {in_c(first_screen(verbs))};")
 
 
 def main() -> None:

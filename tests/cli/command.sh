@@ -45,13 +45,21 @@ no_err() { [ ! -s "$dir/err" ] || no "$what: something on standard error"; }
 json() { jq -e "$2" "$dir/$1" >"$dir/jq" 2>&1 || no "$what: not $2 of $1"; }
 
 # ---- help, at every level, from one table
-run 0 --help && no_err && out 'kv txn [FILE|-]' && out 'Exit codes:'
-run 2 && no_out && err 'usage: blixard NOUN VERB'
+run 0 help all && no_err && out 'kv txn [FILE|-]' && out 'Exit codes:'
+run 0 --help && no_err && out 'start NAME' && out 'blixard NOUN --help' && out 'blixard help all'
+mv "$dir/out" "$dir/screen"
+run 2 && no_out && err 'usage: blixard [NOUN] VERB'
+cmp -s "$dir/err" "$dir/screen" || no "the command alone does not print the first screen"
+awk 'NR > 24 || length > 80 { exit 1 }' "$dir/screen" || no "the first screen exceeds 24 lines of 80 columns"
+run 0 --help -o json
+for noun in $(jq -r '[.verbs[].noun] | unique[]' "$dir/out"); do
+	has screen " $noun " || has screen " $noun"$'\n' || no "the first screen lacks $noun"
+done
 run 0 kv -h && out 'kv cas PATH NEW|-'
 run 2 cluster && err 'cluster promote NAME'
 run 0 kv put --help && out 'usage: blixard kv put PATH [VALUE|-]' && out '--if-absent'
 run 0 kv put /x 1 -h && out 'usage: blixard kv put'
-"$blixard" --help | grep -oE '^  [a-z]+ [a-z-]+' | grep -v '^  recover' | sort -u >"$dir/verbs"
+"$blixard" help all | grep -oE '^  [a-z]+ [a-z-]+' | grep -v '^  recover' | sort -u >"$dir/verbs"
 [ "$(wc -l <"$dir/verbs")" -ge 20 ] || no "the help names too few verbs"
 while read -r noun verb; do
 	case "$noun" in version) continue ;; esac

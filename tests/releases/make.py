@@ -22,7 +22,7 @@ class Maker:
     def __init__(self, command, home):
         self.command, self.home = command, Path(home)
         self.members = []
-        self.is_first = "shard add" not in run(command, "--help")
+        self.is_first = "shard add" not in run(command, "shard", "--help", codes=(0, 2))
 
     def found(self, options):
         """Founds and starts a cluster. options: those of each member, by name."""
@@ -134,7 +134,7 @@ def main():
     names = ["one-log", "one-snapshot", "three-log", "three-snapshot"]
     if not Maker(command, out).is_first:
         names += ["shards", "follower"]
-    if "deploy define" in run(command, "--help"):
+    if "deploy define" in run(command, "deploy", "--help", codes=(0, 2)):
         names += ["site"]
     out.mkdir(exist_ok=True)
     for name in sys.argv[3:] or names:
