@@ -151,7 +151,7 @@ static void add_job(struct overview *overview, const json_t *job)
 	FOREACH_ITEM (run, json_object_get(job, "runs")) {
 		if (!is_among(status_text(run, "state"), "Queued Starting Running")) {
 			last = run;
-		} else if (active == NULL) { /* a queued run follows the one that runs */
+		} else if (active == NULL) { /* a queued run follows a started run */
 			active = run;
 		}
 	}
