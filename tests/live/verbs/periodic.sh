@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# The periodic job of docs/operate/services.md: its runs never overlap, also if the service migrates or its
+# A service that runs a program periodically, as its child: the runs never overlap, also if the service migrates or its
 # host is cut off during a run.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/lib.sh
