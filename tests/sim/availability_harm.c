@@ -296,7 +296,7 @@ static bool may_degrade_briefly(const struct sim_availability *judge, const stru
 		       judge->times.degraded_ns < 2 * SIM_MS * judge->cluster->plan->heartbeat_ms);
 }
 
-/* After a suspension the guard waits for four renewals (docs/operate/failover.md). It counts only
+/* After a suspension the guard waits for four renewals (docs/design/fencing.md). It counts only
  * those that end later than the last lease, which may be from before the setting was lowered. */
 static bool outlasts_longer_lease(const struct sim_member *host)
 {
