@@ -123,7 +123,7 @@ typedef struct blx_unit_command {
 BLX_API void blx_unit_command_init(blx_unit_command *command);
 
 /* Runs a command as a transient unit. Returns what blx_unit_start() returns. BLX_EEXIST: a
- * unit of that name exists. */
+ * unit of that name exists. A command that fails at once gives 0 or BLX_EFAILED: see its status. */
 BLX_API int blx_unit_run(
 	blx_units *units, const blx_unit_command *command, uint32_t timeout_ms, blx_error *error);
 
@@ -231,7 +231,7 @@ typedef void (*blx_unit_watch_cb)(const char *unit, const blx_unit_status *statu
 BLX_API int blx_unit_watch_open(blx_units *units, const char *unit, blx_unit_watch_cb cb,
 	void *data, blx_unit_watch **ret_watch, blx_error *error);
 /* Stops a watch. cb does not run during or after the return of this function. Must not be
- * called from cb. */
+ * called from cb. It may follow blx_units_free(), which ends the callbacks. */
 BLX_API void blx_unit_watch_free(blx_unit_watch *watch); /* NULL is allowed */
 
 /* Return an enum value as text, as systemctl prints it: "loaded", "active". NULL: invalid

@@ -315,6 +315,16 @@ static void watches(const char *command)
 	printf("seen: %s\n", seen.story);
 }
 
+static void frees_a_watch_after_its_connection(void)
+{
+	blx_unit_watch *watch = NULL;
+
+	expect("last watch",
+		blx_unit_watch_open(units, "good.service", on_status, NULL, &watch, &error), 0);
+	blx_units_free(units);
+	blx_unit_watch_free(watch);
+}
+
 int main(int argc, char **argv)
 {
 	blx_units_opts opts = BLX_UNITS_OPTS_INIT;
@@ -339,6 +349,6 @@ int main(int argc, char **argv)
 	tells_how_commands_end();
 	tells_how_installed_units_end();
 	watches(argv[3]);
-	blx_units_free(units);
+	frees_a_watch_after_its_connection();
 	return failed;
 }

@@ -41,6 +41,21 @@ struct blx_units {
 	struct blx__units *table;
 	pthread_t thread;
 	struct blx__post stop;
+	struct blx__list watches; /* the open ones; for the thread */
+};
+
+struct blx_unit_watch {
+	struct blx__post begin;
+	struct blx__post end;
+	struct blx__unit_watch inner;
+	struct blx__list link; /* in the watches of units */
+	blx_units *units;      /* NULL: it was freed */
+	char unit[BLX_UNIT_NAME_SIZE];
+	blx_unit_watch_cb cb;
+	void *data;
+	int code;
+	blx_error *error; /* the caller's, until the watch is open */
+	sem_t done;
 };
 
 void blx_units_opts_init(blx_units_opts *opts)
@@ -95,6 +110,11 @@ static void on_stop(struct blx__post *post)
 
 static void release(blx_units *units)
 {
+	struct blx__list *at;
+
+	while ((at = blx__list_pop_front(&units->watches)) != NULL) {
+		blx__container_of(at, blx_unit_watch, link)->units = NULL;
+	}
 	blx__units_destroy(units->table);
 	if (units->env != NULL) {
 		blx__uv_env_destroy(units->env);
@@ -130,6 +150,7 @@ int blx_units_open(const blx_units_opts *user_opts, blx_units **ret_units, blx_e
 	inner.manager = opts.manager != NULL && opts.manager[0] != '\0' ? opts.manager : NULL;
 	inner.address = opts.bus_address;
 	inner.allow_file = allow_file;
+	blx__list_init(&units->watches);
 	blx__post_init(&units->stop, on_stop, units);
 	rv = blx__uv_env_create(&units->env, error);
 	if (rv == 0) {
@@ -254,19 +275,6 @@ static void wait_for(sem_t *sem)
 	}
 }
 
-struct blx_unit_watch {
-	struct blx__post begin;
-	struct blx__post end;
-	struct blx__unit_watch inner;
-	blx_units *units;
-	char unit[BLX_UNIT_NAME_SIZE];
-	blx_unit_watch_cb cb;
-	void *data;
-	int code;
-	blx_error *error; /* the caller's, until the watch is open */
-	sem_t done;
-};
-
 static void on_changed(struct blx__unit_watch *inner, const blx_unit_status *status)
 {
 	struct blx_unit_watch *watch = inner->data;
@@ -280,6 +288,10 @@ static void on_begin(struct blx__post *post)
 	struct blx__units *table = watch->units->table;
 
 	watch->code = table->ops->watch(table, &watch->inner, watch->error);
+	if (watch->code == 0) {
+		blx__list_init(&watch->link);
+		blx__list_push_back(&watch->units->watches, &watch->link);
+	}
 	(void)sem_post(&watch->done);
 }
 
@@ -289,6 +301,7 @@ static void on_end(struct blx__post *post)
 	struct blx__units *table = watch->units->table;
 
 	table->ops->unwatch(table, &watch->inner);
+	blx__list_remove(&watch->link);
 	(void)sem_post(&watch->done);
 }
 
@@ -349,11 +362,14 @@ int blx_unit_watch_open(blx_units *units, const char *unit, blx_unit_watch_cb cb
 
 void blx_unit_watch_free(blx_unit_watch *watch)
 {
-	if (watch != NULL) {
+	if (watch == NULL) {
+		return;
+	}
+	if (watch->units != NULL) {
 		blx__env_post(watch->units->env, &watch->end);
 		wait_for(&watch->done);
-		watch_free(watch);
 	}
+	watch_free(watch);
 }
 
 struct looker {
