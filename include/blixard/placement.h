@@ -81,7 +81,7 @@ typedef struct blx_place_use {
 		sizeof(blx_place_use), NULL, NULL, 0, 0, NULL                                      \
 	}
 BLX_API void blx_place_use_init(blx_place_use *use);
-/* Adds a use to a node. All arguments are copied. BLX_ENOENT: no such node. */
+/* Adds a use to a node. Copies all arguments. BLX_ENOENT: no such node. BLX_EINVAL: overflow. */
 BLX_API int blx_place_model_add_use(
 	blx_place_model *model, const char *node, const blx_place_use *use, blx_error *error);
 

@@ -245,7 +245,9 @@ int blx_place_model_add_use(
 	rv = blx__model_add_use(model, node, &own);
 	return rv == 0 ? 0
 		       : blx__error_set(error, rv, "place: %s",
-				 rv == BLX_ENOENT ? "there is no such node" : blx_strerror(rv));
+				 rv == BLX_ENOENT   ? "there is no such node"
+				 : rv == BLX_EINVAL ? "the sum of the node's uses would overflow"
+						    : blx_strerror(rv));
 }
 
 int blx_place_model_remove_use(

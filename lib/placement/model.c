@@ -493,7 +493,12 @@ int blx__model_add_use(
 	if (use->name == NULL || use->name[0] == '\0' || use->cpu < 0 || use->memory < 0) {
 		return BLX_EINVAL;
 	}
-	return node != NULL ? use_add(model, node, use) : BLX_ENOENT;
+	if (node == NULL) {
+		return BLX_ENOENT;
+	}
+	return use->cpu > INT64_MAX - node->cpu_used || use->memory > INT64_MAX - node->memory_used
+		       ? BLX_EINVAL
+		       : use_add(model, node, use);
 }
 
 bool blx__plan_is_lost(const struct blx__plan_node *node)

@@ -353,6 +353,19 @@ Test(place, uses_can_be_listed_and_removed, .init = begin, .fini = end)
 	cr_assert(strcmp(one.name, "y") == 0 && one.group == NULL && one.memory == 20);
 }
 
+Test(place, uses_whose_sum_overflows_do_not_free_a_node, .init = begin, .fini = end)
+{
+	blx_place_use all = {.size = sizeof all, .name = "x", .cpu = INT64_MAX};
+
+	node("a", 1000, 1000, "");
+	cr_assert_eq(blx_place_model_add_use(model, "a", &all, &error), 0);
+	all.name = "y";
+	cr_assert_eq(blx_place_model_add_use(model, "a", &all, &error), BLX_EINVAL);
+	cr_assert_not_null(strstr(error.message, "overflow"), "%s", error.message);
+	request.cpu = 1;
+	cr_assert_str_neq(place(), "a");
+}
+
 Test(place, removed_uses_leave_no_names_behind, .init = begin, .fini = end)
 {
 	blx_place_use kept = BLX_PLACE_USE_INIT;
