@@ -20,11 +20,22 @@ static bool is_left_out(struct blx__group *group)
 	return group->was_member;
 }
 
-static bool refuses(const struct blx__member *member, void *data)
+/* This member does not count: with two voters, it could never be outvoted. */
+static bool others_refuse(struct blx__group *group)
 {
-	struct blx__group *group = data;
+	const struct blx__members *members = blx__group_members(group);
+	unsigned others = 0;
+	unsigned refusals = 0;
 
-	return blx__peers_refused_by(group->info.peers, member->id);
+	for (unsigned i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+
+		if (member->role == BLX__VOTER && member->id != group->info.identity->id) {
+			others++;
+			refusals += blx__peers_refused_by(group->info.peers, member->id);
+		}
+	}
+	return 2 * refusals > others;
 }
 
 /* The other members refuse a certificate that they do not trust like the key of a removed member.
@@ -41,8 +52,7 @@ static bool is_refused(struct blx__group *group)
 {
 	bool is_led_again = atomic_load(&group->heard_ns) > group->info.leaderless_since_ns;
 
-	return (group->info.removed && !is_led_again) ||
-	       blx__members_majority(blx__group_members(group), refuses, group);
+	return (group->info.removed && !is_led_again) || others_refuse(group);
 }
 
 bool blx__removed_check(struct blx__group *group)

@@ -4,7 +4,7 @@
  * server; its leader just stops sending.
  *
  * A member counts as removed in two cases. Either the committed configuration that it has no
- * longer contains it, or a majority of the voters that it knows refuses it as a non-member.
+ * longer contains it, or a majority of the other voters that it knows refuses it as a non-member.
  * The second is proof because a majority commits each membership change, and a voter that has
  * the entry of this member's addition does not refuse it. A member that has lost its key is
  * refused as well, and does not count as removed (lost_key.h).
