@@ -94,7 +94,7 @@ static int check_majority(const json_t *status, const char *name, blx_error *err
 	}
 	return blx__error_set(error, BLX_ENOQUORUM,
 		"the cluster would lose its majority: %s reaches %u of the %u remaining voters; "
-		"bring the missing voters back or remove them first, or use --force",
+		"bring the missing voters back or remove them first, or use the option force",
 		name, connected, voters);
 }
 

@@ -197,11 +197,11 @@ static int record_put(blx_client *client, const blx_token_opts *opts,
 		rv = blx_record_cas(client, opts->name, NULL, record, &write, error);
 	}
 	blx_record_free(record);
-	return rv == BLX_ECONFLICT ? blx__error_set(error, BLX_EEXIST,
-					     "make a token: %s already has one; remove it first, "
-					     "with \"blixard token rm %s\"",
-					     opts->name, opts->name)
-				   : rv;
+	return rv == BLX_ECONFLICT
+		       ? blx__error_set(error, BLX_EEXIST,
+				 "make a token: %s already has one; remove that token first",
+				 opts->name)
+		       : rv;
 }
 
 /* ---- public ------------------------------------------------------------------------------ */

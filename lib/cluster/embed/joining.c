@@ -47,16 +47,15 @@ static int invite_check(const blx_join_opts *opts, struct blx__invite *ret_invit
 	if (rv != 0) {
 		return blx__error_set(error, rv, "join: %s",
 			rv == BLX_EVERSION ? "the token is from a newer version: upgrade this host"
-					   : "not the whole text of a token: copy all that "
-					     "\"blixard token create\" printed");
+					   : "not the whole text of a token: copy all of it");
 	}
 	if (ret_invite->role == BLX_TOKEN_REGION) {
 		return blx__error_set(error, BLX_EINVAL,
-			"join: this token is for a cluster; use \"blixard region follow\"");
+			"join: this token is for a follower cluster, not for a member");
 	}
 	if (ret_invite->role == BLX_TOKEN_CLIENT) {
-		return blx__error_set(error, BLX_EINVAL,
-			"join: this token is for a client; use \"blixard client enroll\"");
+		return blx__error_set(
+			error, BLX_EINVAL, "join: this token is for a client, not for a member");
 	}
 	if (!blx__address_valid(opts->address)) {
 		return blx__error_set(error, BLX_EINVAL,
@@ -217,8 +216,8 @@ static int key_again(struct joining *joining, blx_error *error)
 	if (joining->invite.hosts[0].pins.count > 0 &&
 		blx__keypair_pin(&blx__files_posix, joining->dir, &pin, NULL) == BLX_ENOENT) {
 		return blx__error_set(error, BLX_EINUSE,
-			"join: %s holds a member whose key is lost: run \"blixard cluster remove "
-			"%s\" on another member, delete the directory, and join with a new token",
+			"join: %s holds a member whose key is lost: remove %s from the cluster at "
+			"another member, delete the directory, and join with a new token",
 			joining->dir, joining->invite.name);
 	}
 	return key_take(joining, error);

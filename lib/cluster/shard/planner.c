@@ -410,7 +410,7 @@ bool blx__planner_may_remove(struct blx__shards *shards, struct blx__request *re
 	} else {
 		blx__request_fail(request, BLX_ECHANGING,
 			"%s still has a replica of group %u, which is moving to another member; "
-			"repeat the removal after \"blixard shard status --wait\"",
+			"repeat the removal when it has moved",
 			name, group);
 	}
 	return false;

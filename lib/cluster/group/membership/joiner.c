@@ -14,7 +14,7 @@
 
 #define NOT_VALID                                                                                  \
 	"this token is not valid: it was used, it has expired, or it was removed; make another "   \
-	"one with \"blixard token create\""
+	"one at any member"
 
 _Static_assert(BLX__JOIN_NAME_SIZE == BLX__NAME_LEN_MAX + 1 &&
 		       BLX__JOIN_ADDRESS_SIZE == BLX__ADDRESS_LEN_MAX + 1 &&
@@ -190,12 +190,11 @@ static void use(struct blx__joins *joins, struct blx__request *request,
 	if (blx__joins_now_ns(joins) > token->expires_at) {
 		blx__request_fail(request, BLX_EPERM, NOT_VALID);
 	} else if (token->role == BLX_TOKEN_REGION) {
-		blx__request_fail(request, BLX_EINVAL,
-			"this token is for a cluster; use \"blixard region follow\"");
+		blx__request_fail(request, BLX_EINVAL, "this token is for a follower cluster");
 	} else if ((token->role == BLX_TOKEN_CLIENT) != (join->address[0] == '\0')) {
 		blx__request_fail(request, BLX_EINVAL, "this token is for a %s",
-			token->role == BLX_TOKEN_CLIENT ? "client; use \"blixard client enroll\""
-							: "member; use \"blixard cluster join\"");
+			token->role == BLX_TOKEN_CLIENT ? "client, not for a member"
+							: "member, not for a client");
 	} else if (!joins->writing) {
 		if (token->role == BLX_TOKEN_CLIENT) {
 			request->maybe_applied = true;

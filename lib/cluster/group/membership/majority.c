@@ -111,7 +111,8 @@ bool blx__majority_admits(struct blx__group *group, struct blx__request *request
 	}
 	blx__request_fail(request, BLX_ENOQUORUM,
 		"%s %s: the cluster would lose its majority, with %u of the %u remaining voters "
-		"available: %s; bring the missing voters back or remove them first, or use --force",
+		"available: %s; bring the missing voters back or remove them first, or use the "
+		"option force",
 		blx__op_row(request->op)->name, target.name, remaining.available, remaining.voters,
 		remaining.missing);
 	return false;
