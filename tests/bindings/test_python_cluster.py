@@ -501,6 +501,19 @@ class Placement(unittest.TestCase):
         self.assertEqual((plan.node, {node: len(why) for node, why in plan.rejected.items()}), (None, {"a": 1, "b": 2}))
         self.assertEqual([(m.name, m.target, m.nearest) for m in model.lose("a")], [("db", None, "b")])
 
+    def test_a_model_lists_and_releases_uses(self):
+        model = blixard.Model()
+        model.add_node("a", cpu=4.0, memory="8GiB")
+        model.add_use("a", Demand("db", cpu=3.0, group="g"))
+        model.add_use("a", Demand("web", memory="1GiB"))
+        model.add_node("a", cpu=3.5, memory="8GiB", keep_uses=True)
+
+        self.assertEqual(model.uses("a"), {"db": blixard.Use(3000, 0, "g"), "web": blixard.Use(0, 1024, None)})
+        model.remove_use("a", "db")
+        self.assertEqual((list(model.uses("a")), model.nodes["a"].cpu_free), (["web"], 3500))
+        self.assertRaises(blixard.NotFound, model.remove_use, "a", "db")
+        self.assertRaises(blixard.NotFound, model.uses, "b")
+
     def test_a_reservation_follows_labels_and_takes_resources(self):
         client.nodes.update("n2", labels={"rack": "r2", "old": "1"})
         client.nodes.update("n2", labels={"old": None})

@@ -15,7 +15,7 @@ from .errors import (Busy, Changing, Closed, Compacted, Conflict, Denied, Error,
 from .jobs import Job, JobRun
 from .members import Member, enroll
 from .node import Node, NodeState, ServiceHost, found, found_from, join, make_bundles
-from .placement import Capacity, Demand, Model, Move, Plan, Strategy
+from .placement import Capacity, Demand, Model, Move, Plan, Strategy, Use
 from .records import (Change, Check, Constraint, Disk, Health, Host, HostStatus, Interface,
                       Migration, Service, State, Storage, Vm)
 from .results import Consistency, Entry, Event, EventKind, Listing, OpResult, Rows, TxnResult, Value
@@ -38,5 +38,5 @@ __all__ = [
     "ThreadDriver", "Timeout", "TooBig", "Trigger", "Txn", "TxnResult", "Unavailable", "Value",
     "ViewGroup", "ViewGroups", "Vm", "Watch", "Workload", "connect", "enroll", "found",
     "found_from", "join", "make_bundles",
-    "Copy", "Deployment", "Rollout", "Secret", "Storage", "create_secret_key",
+    "Copy", "Deployment", "Rollout", "Secret", "Storage", "create_secret_key", "Use",
 ]

@@ -3,6 +3,7 @@
 import contextlib
 import ctypes
 import enum
+import itertools
 import json
 import threading
 from collections.abc import Mapping, Sequence
@@ -47,6 +48,15 @@ class Capacity:
     memory: int
     cpu_free: int
     memory_free: int
+
+
+@dataclass(frozen=True)
+class Use:
+    """What something takes of a node, in thousandths of a CPU and in MiB."""
+
+    cpu: int
+    memory: int
+    group: str | None
 
 
 @dataclass(frozen=True)
@@ -133,18 +143,38 @@ class Model:
 
     def add_node(self, name: str, *, cpu: Cpu, memory: Memory, zone: str | None = None,
                  labels: Mapping[str, str] | None = None, taints: Sequence[str] = (),
-                 capabilities: Sequence[str] = ()) -> None:
-        """Replaces a node of the same name, with all that is on it."""
+                 capabilities: Sequence[str] = (), keep_uses: bool = False) -> None:
+        """Replaces a node of the same name. All that is on it goes too, unless keep_uses is set."""
+        call = lib.blx_place_model_set_node if keep_uses else lib.blx_place_model_add_node
         fields = records.definition(cpu=cpu, memory=memory, zone=zone, labels=dict(labels or {}),
                                     taints=words(taints), capabilities=words(capabilities))
         with records.record(ffi.BLX_RECORD_HOST, fields) as host, self._turn:
-            checked(lib.blx_place_model_add_node, self._pointer, text(name), host)
+            checked(call, self._pointer, text(name), host)
 
     def add_use(self, node: str, demand: Demand) -> None:
         """Puts the demand on the node, whether or not it fits."""
         with self._turn:
             checked(lib.blx_place_model_add_use, self._pointer, text(node),
                     ffi.blx_place_use(**_fields(demand)))
+
+    def remove_use(self, node: str, name: str) -> None:
+        """Frees the resources of that use. Raises NotFound if there is no such node or use."""
+        with self._turn:
+            checked(lib.blx_place_model_remove_use, self._pointer, text(node), text(name))
+
+    def uses(self, node: str) -> dict[str, Use]:
+        """What is on the node, by name. Raises NotFound if there is no such node."""
+        found: dict[str, Use] = {}
+        use = ffi.blx_place_use()
+        with self._turn:
+            for i in itertools.count():
+                code = lib.blx_place_model_use_at(self._pointer, text(node), i, use)
+                if code != ffi.BLX_OK:
+                    break
+                found[string(use.name)] = Use(use.cpu, use.memory, _name(use.group))
+        if code == ffi.BLX_ENOENT:
+            raise error_of(code)
+        return found
 
     def place(self, demand: Demand, strategy: Strategy = Strategy.LEAST_ALLOCATED) -> Plan:
         """Chooses a node, or explains why none fits. The model does not change."""

@@ -53,6 +53,7 @@ impl<F: Fn(Run) + Send + Sync + 'static> Driver for F {
 struct Entry {
     driver: Box<dyn Driver>,
     client: Client,
+    has_clock: bool,
 }
 
 static ENTRIES: Mutex<Vec<(usize, Arc<Entry>)>> = Mutex::new(Vec::new());
@@ -65,17 +66,17 @@ fn entries() -> MutexGuard<'static, Vec<(usize, Arc<Entry>)>> {
 pub(crate) struct Registration(usize);
 
 impl Registration {
-    /// # Safety
-    /// `client` must be that of `node`, and so keep it valid.
-    pub(crate) unsafe fn new(
-        node: *mut sys::blx_node,
+    /// `add` gives the options to the member. `has_clock`: any thread may read the time of a lease.
+    pub(crate) fn new(
         client: Client,
         name: &str,
         driver: Box<dyn Driver>,
+        has_clock: bool,
+        add: impl FnOnce(&sys::blx_driver_opts, *mut sys::blx_error) -> c_int,
     ) -> Result<Registration> {
         static NEXT: AtomicUsize = AtomicUsize::new(1);
         let (name, made) = (Text::new(name)?, Registration(NEXT.fetch_add(1, Ordering::Relaxed)));
-        entries().push((made.0, Arc::new(Entry { driver, client })));
+        entries().push((made.0, Arc::new(Entry { driver, client, has_clock })));
         let opts = sys::blx_driver_opts {
             name: name.ptr(),
             can_accept: Some(on_can_accept),
@@ -89,7 +90,7 @@ impl Registration {
                 | sys::BLX_DRIVER_STOP_DEADLINE,
             ..Default::default()
         };
-        call(|e| sys::blx_node_add_driver(node, &opts, e))?;
+        call(|e| add(&opts, e))?;
         Ok(made)
     }
 }
@@ -150,6 +151,9 @@ unsafe extern "C" fn on_start(
     sys::blx_workload_set_data(workload, Arc::into_raw(shared.clone()) as *mut c_void);
     with_driver(id, |entry| {
         has_driver = true;
+        if !entry.has_clock {
+            shared.freeze_lease();
+        }
         entry.driver.start(Run { shared: shared.clone(), client: entry.client.clone() });
     });
     if !has_driver {

@@ -117,9 +117,10 @@ impl<'a> NodeBuilder<'a> {
     pub fn start(self) -> Result<Node> {
         let mut node = Node { handle: Arc::new(self.create()?), drivers: Vec::new() };
         for (name, driver) in self.drivers {
-            // SAFETY: the client is that of this member.
-            let added =
-                unsafe { Registration::new(node.handle.ptr(), node.client(), name, driver) };
+            // SAFETY: the handle is valid.
+            let added = Registration::new(node.client(), name, driver, true, |opts, e| unsafe {
+                sys::blx_node_add_driver(node.handle.ptr(), opts, e)
+            });
             node.drivers.push(added?);
         }
         // SAFETY: the handle is valid.
@@ -238,6 +239,7 @@ impl Node {
 
     /// Stops the member. Its runs first get their stop and can save their state, and a leader hands
     /// over. `ETIMEOUT`: it did not end within 5 s after that. `EINVAL` in a method of its driver.
+    /// `ENOQUORUM`: it has stopped, but its runs had no leader, and could not save in the store.
     pub fn stop(&self) -> Result<()> {
         call(|e| unsafe { sys::blx_node_stop(self.handle.ptr(), 0, e) })
     }

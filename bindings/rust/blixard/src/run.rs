@@ -108,6 +108,8 @@ struct State {
     /// which needs the mutex. So the pointer is valid while the mutex is held.
     pointer: *const sys::blx_workload,
     stop: Option<Stop>,
+    /// In a test cluster, whose clock only callbacks may read: the lease that the run began with.
+    frozen_ms: Option<u32>,
 }
 
 // SAFETY: blixard/workload.h allows any thread to use the pointer.
@@ -117,6 +119,10 @@ impl State {
     fn lease_ms(&self) -> u32 {
         if self.pointer.is_null() {
             return 0;
+        }
+        if let Some(ms) = self.frozen_ms {
+            let is_lost = matches!(self.stop, Some(Stop { reason: Reason::LeaseLoss, .. }));
+            return if is_lost { 0 } else { ms };
         }
         // SAFETY: see the field.
         unsafe { sys::blx_workload_lease_ms(self.pointer) }
@@ -135,12 +141,18 @@ impl Shared {
     /// `pointer` must be the argument of the callback `start` that runs now. The run's callback
     /// `finish` must call [`Shared::finish`].
     pub(crate) unsafe fn new(pointer: *const sys::blx_workload) -> Arc<Shared> {
-        let state = Mutex::new(State { pointer, stop: None });
+        let state = Mutex::new(State { pointer, stop: None, frozen_ms: None });
         Arc::new(Shared { workload: Workload::copy(&*pointer), state, changed: Condvar::new() })
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Call it in the callback `start`, before the program gets the run.
+    pub(crate) fn freeze_lease(&self) {
+        let mut state = self.state();
+        state.frozen_ms = Some(state.lease_ms().max(1));
     }
 
     pub(crate) fn stop(&self, stop: Stop) {
@@ -149,7 +161,8 @@ impl Shared {
     }
 
     pub(crate) fn finish(&self) {
-        *self.state() = State { pointer: ptr::null(), stop: Some(Stop::LEASE_LOSS) };
+        *self.state() =
+            State { pointer: ptr::null(), stop: Some(Stop::LEASE_LOSS), frozen_ms: None };
         self.changed.notify_all();
     }
 

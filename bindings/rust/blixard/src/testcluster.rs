@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A cluster in the memory of a test.
 use crate::client::Source;
+use crate::driver::Registration;
 use crate::error::{call, Result};
 use crate::raw::{self, Owned};
-use crate::{sys, Client};
-use std::sync::Arc;
+use crate::{sys, Client, Driver};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 /// A fault of a simulated disk.
@@ -22,8 +23,17 @@ pub enum DiskFault {
 }
 
 /// Real members on simulated disks and a simulated network. They are numbered from 1. The cluster
-/// ends when it and its clients are dropped.
-pub struct TestCluster(Arc<Owned<sys::blx_testcluster>>);
+/// ends when it and its clients are dropped. With drivers, its own drop kills the members.
+pub struct TestCluster(Arc<Owned<sys::blx_testcluster>>, Mutex<Vec<Registration>>);
+
+impl Drop for TestCluster {
+    fn drop(&mut self) {
+        // Each run has a client, and so would keep the cluster for ever.
+        if !self.1.get_mut().unwrap_or_else(PoisonError::into_inner).is_empty() {
+            let _ = self.kill(TestCluster::ALL);
+        }
+    }
+}
 
 struct Connection {
     handle: Owned<sys::blx_client>, // dropped before the cluster
@@ -44,7 +54,7 @@ impl TestCluster {
     unsafe fn create(members: u32, flags: u32, seed: u64) -> Result<TestCluster> {
         let opts = sys::blx_testcluster_opts { members, flags, seed, ..Default::default() };
         let cluster = Owned::make(|ret, e| sys::blx_testcluster_create(&opts, ret, e))?;
-        Ok(TestCluster(Arc::new(cluster)))
+        Ok(TestCluster(Arc::new(cluster), Mutex::default()))
     }
 
     /// Creates a cluster that has a leader and runs in real time.
@@ -69,6 +79,19 @@ impl TestCluster {
             Owned::make(|ret, e| sys::blx_testcluster_client(cluster, member, opts, ret, e))?
         };
         Ok(Client::of(Arc::new(Connection { handle, _cluster: self.0.clone() })))
+    }
+
+    /// Gives a member a driver, also for its restarts. Its node has 8 CPUs and 16 GiB.
+    ///
+    /// `Run::left` does not count down here. It becomes zero when the member takes the lease away,
+    /// which a paused member does only after its pause.
+    pub fn add_driver(&self, member: u32, name: &str, driver: impl Driver) -> Result<()> {
+        let (client, driver) = (self.client(member)?, Box::new(driver));
+        let added = Registration::new(client, name, driver, false, |opts, e| unsafe {
+            sys::blx_testcluster_add_driver(self.0.ptr(), member, opts, e)
+        })?;
+        self.1.lock().unwrap_or_else(PoisonError::into_inner).push(added);
+        Ok(())
     }
 
     /// Waits up to 5 s for a leader that a majority follows, and returns its number.

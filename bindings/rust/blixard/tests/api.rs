@@ -167,6 +167,44 @@ fn a_test_cluster_has_faults_in_virtual_time() -> Result<()> {
     Ok(())
 }
 
+#[cfg(feature = "sim")]
+#[test]
+fn a_test_cluster_hands_a_workload_over() -> Result<()> {
+    let cluster = TestCluster::new(3)?;
+    let client = cluster.client(3)?.with_timeout(LONG);
+    let (sender, ends) = std::sync::mpsc::sync_channel(8);
+    for member in 1..=2 {
+        let sender = sender.clone();
+        cluster.add_driver(member, "d", move |run: Run| {
+            let (sender, blocked) =
+                (sender.clone(), run.client().put("/a", "").map_err(|e| e.code));
+            std::thread::spawn(move || {
+                run.ready();
+                let reason = run.wait_stop(10 * LONG).map(|stop| stop.reason);
+                let has_saved = !run.left().is_zero()
+                    && run.client().commit(Txn::new().if_owner(run.workload())).is_ok();
+                sender.send((blocked, reason, has_saved)).unwrap();
+            });
+        })?;
+    }
+    let until = std::time::Instant::now() + LONG;
+    let start = |node| {
+        client.define_workload("w", "d", &[], None)?;
+        client.start_service("w", node)
+    };
+    while let Err(error) = start(Some("n1")) {
+        assert!(std::time::Instant::now() < until, "{error}");
+        cluster.sleep(Duration::from_millis(20))?; // until the nodes are registered
+    }
+
+    cluster.stop(1)?;
+    assert_eq!(ends.recv_timeout(LONG), Ok((Err(Code::EINVAL), Some(Reason::HandOver), true)));
+    client.start_service("w", None)?; // waits until it runs again
+    drop(cluster);
+    assert_eq!(ends.recv_timeout(LONG), Ok((Err(Code::EINVAL), Some(Reason::LeaseLoss), false)));
+    Ok(())
+}
+
 #[test]
 fn values_are_read_as_by_the_command() -> blixard::Result<()> {
     use blixard::parse;
