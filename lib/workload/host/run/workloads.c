@@ -16,6 +16,8 @@
 /* A run that reports its state needs a poll only at the end of its lease, if it has one. */
 #define POLL_IDLE_NS (60 * BLX__NS_PER_S)
 
+#define NOT_ENDED    "its previous run on this member has not ended"
+
 /* A workload, or a unit of a host without a service manager. */
 struct slot {
 	struct blx__table_link by_name;
@@ -194,8 +196,7 @@ static int run_begin(struct slot *slot, const struct blx__unit_setup *setup, blx
 		return blx__error_set(error, BLX_EINVAL, "a workload cannot be shared");
 	}
 	if (slot->run != NULL) {
-		return blx__error_set(
-			error, BLX_EFAILED, "its previous run on this member has not ended");
+		return blx__error_set(error, BLX_EFAILED, NOT_ENDED);
 	}
 	if (table->stops_all) {
 		return blx__error_set(error, BLX_ECANCELED, "the member stops");
@@ -467,6 +468,21 @@ static void op_call(struct blx__units *units, struct blx__unit_call *call)
 	slot_wake(slot);
 }
 
+/* Returns whether a run of the workload has lost its lease, and has not ended. */
+static bool has_stale_run(const struct blx__workloads *table, const char *name)
+{
+	struct blx__list *at;
+
+	blx__list_foreach (at, &table->polled) {
+		const struct blx__workload_run *run = blx__container_of(at, struct slot, link)->run;
+
+		if (run != NULL && run->lost_ns != 0 && strcmp(run->name, name) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static int op_can_accept(struct blx__units *units, const char *manager,
 	const struct blx__unit_setup *setup, blx_error *error)
 {
@@ -477,6 +493,9 @@ static int op_can_accept(struct blx__units *units, const char *manager,
 
 	if (driver == NULL) {
 		return host_units_for(units, manager) != NULL ? 0 : refuse_manager(manager, error);
+	}
+	if (has_stale_run(table_of(units), setup->service)) {
+		return blx__error_set(error, BLX_EFAILED, NOT_ENDED);
 	}
 	if (driver->can_accept == NULL) {
 		return 0;
