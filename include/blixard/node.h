@@ -371,8 +371,8 @@ BLX_API int blx_node_ready_wait(blx_node *node, uint32_t timeout_ms, blx_error *
  * its next start. Its stop does that by itself, so call this only to use the member afterwards.
  * Runs that the cluster has not taken by then, or cannot take for lack of a leader, get stop and
  * one stop timeout. If the majority depends on this member, it also waits for the workloads of
- * other members that hand over, or begin to within 3 s. So all workloads can save their state when
- * all members stop together.
+ * other members: those hand over too, or stop their runs after 3 s until a majority is back. So all
+ * can save when all members stop, unless they are two voters that stop more than 3 s apart.
  */
 BLX_API int blx_node_hand_over(blx_node *node, blx_error *error);
 
@@ -387,8 +387,8 @@ BLX_API int blx_node_hand_over(blx_node *node, blx_error *error);
  * in a callback. blx_node_free() alone is enough if the result does not matter.
  *
  * With a driver that has BLX_DRIVER_HANDS_OVER, the member first hands its workloads over, and
- * serves all calls meanwhile. That has the limits of blx_node_hand_over(); timeout_ms begins
- * afterwards.
+ * serves all calls meanwhile. That has the limits of blx_node_hand_over(); timeout_ms begins then.
+ * BLX_ENOQUORUM: the member has stopped, but its runs had no leader, and so could not save.
  *
  * BLX_ETIMEOUT: something did not end in time, such as a write to a disk that does not
  * respond, or a function of blx_async(); the message and the log name it. For everyone else the
@@ -407,8 +407,8 @@ BLX_API int blx_node_stop_begin(blx_node *node, uint32_t timeout_ms, blx_error *
  * Stops the member like blx_node_stop(), but returns at once. timeout_ms 0: 5000. May be called
  * from any thread and from callbacks. Use blx_node_stop_begin() unless you need the callback.
  *
- * cb fires once on the loop thread, as the last callback of this member. It gets the result: 0 or
- * BLX_ETIMEOUT. data must stay valid until then. cb must not free the member. In the host's loop,
+ * cb fires once on the loop thread, as the last callback of this member. It gets the result of
+ * that call. data must stay valid until then. cb must not free the member. In the host's loop,
  * the blx_node_process() that called cb returns BLX_NODE_ENDED. After cb, blx_node_free() waits
  * for nothing; it only frees memory and closes descriptors.
  *

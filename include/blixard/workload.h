@@ -48,7 +48,7 @@ extern "C" {
 enum blx_workload_reason {
 	BLX_WORKLOAD_BY_UNKNOWN = 0, /* such as a start at a cluster version below 5 */
 	BLX_WORKLOAD_BY_REQUEST = 1, /* the workload was started, stopped or removed */
-	/* The node stays the same: after a failure, a crash of the process, or by request. */
+	/* The node stays the same: after a failure, a crash, a lost majority, or by request. */
 	BLX_WORKLOAD_BY_RESTART = 2,
 	BLX_WORKLOAD_BY_MIGRATION = 3, /* also by a drain, and when a migration rolls back */
 	/* The workload stops first, and gets its next node afterwards: mostly because the member of

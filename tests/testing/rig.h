@@ -25,7 +25,8 @@ void rig_end(void);
 blx_client *rig_open(uint32_t member);
 uint32_t rig_leader(void);
 
-/* Lets virtual time pass, in which the cluster runs. It takes no wall time. */
+/* Advances the virtual clock, while the cluster runs. It takes no wall time, and the speed of the
+ * machine has no effect. So a call needs a reason only where its number matters. */
 void rig_sleep(uint32_t ms);
 uint64_t rig_now_ms(void);
 int rig_put(blx_client *client, const char *path, const char *value);

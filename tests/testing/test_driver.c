@@ -10,8 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MEMBERS   3
-#define STOP_MS   1000
+#define MEMBERS 3
+#define STOP_MS 1000
+/* Enough for a report or a request to be committed and acted on, and less than STOP_MS. */
+#define SETTLE_MS 500
+/* Enough for a member that starts to register its node, and to get a host lease. */
+#define READY_MS  2000
 #define ALL_FLAGS (BLX_DRIVER_REPORTS | BLX_DRIVER_HANDS_OVER | BLX_DRIVER_STOP_DEADLINE)
 
 /* What a member's driver does, and what it has seen of its last run. */
@@ -107,7 +111,7 @@ static void add_drivers(uint32_t flags)
 
 		OK(blx_testcluster_add_driver(cluster, i, &driver, &error));
 	}
-	rig_sleep(2000);
+	rig_sleep(READY_MS);
 }
 
 /* The workload "a" runs on n1. */
@@ -183,11 +187,11 @@ Test(driver, learns_the_reason_and_the_other_node)
 
 	hosts[2].is_manual = true;
 	OK(blx_service_restart(client, "a", NULL, &error));
-	rig_sleep(200);
+	rig_sleep(SETTLE_MS);
 	assert_stop(2, BLX_WORKLOAD_BY_RESTART, "");
 	hosts[2].is_manual = false;
 	OK(blx_workload_report(hosts[2].run, BLX_WORKLOAD_STOPPED, NULL, &error));
-	rig_sleep(200);
+	rig_sleep(SETTLE_MS);
 	assert_start(2, BLX_WORKLOAD_BY_RESTART, "");
 
 	OK(blx_testcluster_kill(cluster, 2, &error));
@@ -203,7 +207,7 @@ static void assert_record_says(const char *text)
 {
 	blx_value *value = NULL;
 
-	rig_sleep(500);
+	rig_sleep(SETTLE_MS);
 	OK(blx_get_consistent(client, "/:services/a", NULL, &value, NULL, &error));
 	cr_assert_not_null(memmem(blx_value_data(value), blx_value_len(value), text, strlen(text)),
 		"%.*s", (int)blx_value_len(value), (const char *)blx_value_data(value));
@@ -234,11 +238,11 @@ Test(driver, may_write_while_it_owns_the_workload_and_while_it_stops)
 	OK(save(client, hosts[1].run));
 	hosts[1].is_manual = true;
 	OK(blx_service_stop(client, "a", NULL, &error));
-	rig_sleep(200);
+	rig_sleep(SETTLE_MS);
 	assert_stop(1, BLX_WORKLOAD_BY_REQUEST, "");
 	OK(save(client, hosts[1].run));
 	OK(blx_workload_report(hosts[1].run, BLX_WORKLOAD_STOPPED, NULL, &error));
-	rig_sleep(200);
+	rig_sleep(SETTLE_MS);
 	cr_assert_eq(save(client, &old), BLX_ECONFLICT);
 	OK(blx_service_start(client, "a", &waits, &error));
 	cr_assert_eq(save(client, &old), BLX_ECONFLICT);
@@ -255,21 +259,22 @@ Test(driver, that_ignores_a_stop_loses_its_lease_and_then_the_workload)
 	hosts[1].is_manual = true;
 	began_ms = rig_now_ms();
 	OK(blx_service_migrate(client, "a", "n2", NULL, NULL, &error));
-	rig_sleep(STOP_MS - 100);
+	rig_sleep(STOP_MS - 100); /* just before the deadline */
 	cr_assert_gt(blx_workload_lease_ms(hosts[1].run), 0);
-	rig_sleep(500);
+	rig_sleep(SETTLE_MS);
 	cr_assert_eq(blx_workload_lease_ms(hosts[1].run), 0);
 	cr_assert_eq(hosts[1].leases_lost, 1);
 	cr_assert_eq(await_other(1, 2 * STOP_MS), 2);
 	cr_assert_geq(rig_now_ms() - began_ms, 3 * STOP_MS);
 	cr_assert_eq(save(client, hosts[1].run), BLX_ECONFLICT);
 
-	rig_sleep(1000);
+	rig_sleep(SETTLE_MS);
 	cr_assert_neq(blx_service_migrate(client, "a", "n1", &waits, NULL, &error), 0);
+	cr_assert_eq(hosts[2].stop_reason, 0, "the source was stopped in vain");
 	cr_assert_not_null(strstr(error.message, "has not ended"), "%s", error.message);
 	cr_assert_eq(hosts[1].runs, 1);
 	OK(blx_workload_report(hosts[1].run, BLX_WORKLOAD_STOPPED, NULL, &error));
-	rig_sleep(1000);
+	rig_sleep(SETTLE_MS);
 	OK(blx_service_migrate(client, "a", "n1", &waits, NULL, &error));
 	end();
 }
@@ -279,7 +284,7 @@ Test(driver, without_the_flags_keeps_a_slow_stop_and_loses_its_lease_with_the_me
 	begin(BLX_DRIVER_REPORTS);
 	hosts[1].is_manual = true;
 	OK(blx_service_migrate(client, "a", "n2", NULL, NULL, &error));
-	rig_sleep(10 * STOP_MS);
+	rig_sleep(10 * STOP_MS); /* far beyond the deadline of a driver with the flag */
 	cr_assert_gt(blx_workload_lease_ms(hosts[1].run), 0);
 	cr_assert_null(hosts[2].run);
 	OK(blx_testcluster_stop(cluster, 1, &error));
@@ -311,7 +316,7 @@ Test(driver, hands_over_at_each_stop_of_its_member)
 		cr_assert_lt(rig_now_ms() - began_ms, 500);
 		assert_start(next, BLX_WORKLOAD_BY_HAND_OVER, name);
 		OK(blx_testcluster_restart(cluster, owner, &error));
-		rig_sleep(1500);
+		rig_sleep(READY_MS);
 		owner = next;
 	}
 	end();
@@ -368,11 +373,72 @@ Test(driver, can_save_when_its_member_is_the_last_to_get_the_signal)
 	n1 = rig_open(1);
 	OK(blx_testcluster_stop(cluster, 3, &error));
 	OK(blx_async(n1, stop_n2, on_returned, NULL, NULL, &error));
-	rig_sleep(2000);
+	rig_sleep(2000); /* less than the 3 s that n2 waits for other signals */
 	OK(blx_async(n1, save_slowly, on_returned, NULL, NULL, &error));
 	OK(blx_testcluster_stop(cluster, 1, &error));
 	OK(blx_testcluster_stop(cluster, 2, &error));
 	assert_saved_and_resumes();
+}
+
+Test(driver, can_save_when_the_members_stop_one_after_another)
+{
+	begin(ALL_FLAGS);
+	hosts[1].is_manual = true;
+	OK(blx_testcluster_stop(cluster, 3, &error));
+	OK(blx_async(rig_open(1), save_slowly, on_returned, NULL, NULL, &error));
+	OK(blx_testcluster_stop(cluster, 2, &error));
+	cr_assert_eq(saved, 0, "%s", error.message);
+	assert_stop(1, BLX_WORKLOAD_BY_RESTART, "");
+	rig_sleep(30000); /* longer than a lease: nothing may start without a majority */
+	cr_assert_null(hosts[1].run);
+	OK(blx_testcluster_stop(cluster, 1, &error));
+	cr_assert_eq(hosts[1].leases_lost, 0);
+
+	hosts[1].is_manual = false;
+	OK(blx_testcluster_restart(cluster, BLX_TESTCLUSTER_ALL, &error));
+	OK(save(client, hosts[await_other(0, 3000)].run));
+	end();
+}
+
+Test(driver, rests_until_a_majority_is_back_unless_the_workload_stays)
+{
+	begin(ALL_FLAGS);
+	OK(blx_testcluster_kill(cluster, 3, &error));
+	for (int round = 0; round < 2; round++) {
+		OK(blx_testcluster_stop(cluster, 2, &error));
+		cr_assert_null(hosts[1].run);
+		OK(blx_testcluster_restart(cluster, 2, &error));
+		cr_assert_eq(await_other(0, READY_MS), 1);
+		assert_start(1, BLX_WORKLOAD_BY_RESTART, "");
+		OK(save(client, hosts[1].run));
+		assert_record_says("\"state\":\"Running\"");
+	}
+	OK(blx_service_set(client, "a", "{\"without_quorum\":\"stay\"}", 0, NULL, &error));
+	rig_sleep(SETTLE_MS);
+	OK(blx_testcluster_stop(cluster, 2, &error));
+	rig_sleep(SETTLE_MS);
+	cr_assert_eq(hosts[1].stop_reason, 0);
+	cr_assert_eq(hosts[1].leases_lost, 0);
+	end();
+}
+
+Test(driver, keeps_its_run_through_rolling_restarts_of_the_others)
+{
+	unsigned long before;
+
+	begin(ALL_FLAGS);
+	before = calls;
+	for (uint32_t member = 2; member <= MEMBERS; member++) {
+		OK(blx_testcluster_stop(cluster, member, &error));
+		OK(blx_testcluster_restart(cluster, member, &error));
+		rig_sleep(READY_MS);
+	}
+	OK(blx_member_remove(client, "n3", 0, &error));
+	OK(blx_testcluster_stop(cluster, 2, &error)); /* one of two voters */
+	OK(blx_testcluster_restart(cluster, 2, &error));
+	rig_sleep(READY_MS);
+	cr_assert_eq(calls, before);
+	end();
 }
 
 Test(driver, gets_a_stop_with_its_lease_also_without_a_majority)
@@ -396,13 +462,13 @@ Test(driver, hands_over_what_stays_and_stops_what_is_in_maintenance)
 
 	begin(ALL_FLAGS);
 	OK(blx_service_set(client, "a", "{\"without_quorum\":\"stay\"}", 0, NULL, &error));
-	rig_sleep(500);
+	rig_sleep(SETTLE_MS);
 	OK(blx_testcluster_stop(cluster, 1, &error));
 	next = await_other(1, 1000);
 	OK(blx_testcluster_restart(cluster, 1, &error));
-	rig_sleep(1500);
+	rig_sleep(READY_MS);
 	OK(blx_service_set_maintenance(client, "a", 1, 0, &error));
-	rig_sleep(500);
+	rig_sleep(SETTLE_MS);
 	OK(blx_testcluster_stop(cluster, next, &error));
 	assert_stop(next, BLX_WORKLOAD_BY_HAND_OVER, "");
 	cr_assert_eq(hosts[1].leases_lost + hosts[next].leases_lost, 0);
@@ -466,14 +532,14 @@ Test(driver, may_report_from_a_thread_in_real_time)
 	OK(blx_testcluster_add_driver(cluster, 1, &driver, &error));
 	client = rig_open(1);
 	for (int i = 0; (rv = define(client, "a")) == BLX_EVERSION && i < 500; i++) {
-		rig_sleep(20);
+		rig_sleep(20); /* between two tries, in real time */
 	}
 	OK(rv);
 	OK(blx_service_start(client, "a", &later, &error));
 	for (int i = 0;
 		(rv = blx_service_start(client, "a", &waits, &error)) == BLX_ENOPLACE && i < 500;
 		i++) {
-		rig_sleep(20);
+		rig_sleep(20); /* between two tries, in real time */
 	}
 	OK(rv);
 	cr_assert_eq(pthread_join(reporter, NULL), 0);

@@ -219,7 +219,8 @@ static void ended(blx_node *node)
 {
 	if (node->phase == BLX__PHASE_STOPPING) {
 		blx__error_copy(&node->left_why, &node->stop_result);
-		node->phase = node->stop_result.code != 0 ? BLX__PHASE_LEFT : BLX__PHASE_STOPPED;
+		node->phase = node->stop_result.code == BLX_ETIMEOUT ? BLX__PHASE_LEFT
+								     : BLX__PHASE_STOPPED;
 		atomic_store(&node->loop_thread, 0);
 	}
 }
@@ -259,6 +260,9 @@ static void shut_tell(blx_node *node, bool have_returned)
 		(void)blx__error_set(&node->stop_result, BLX_ETIMEOUT,
 			"stop a member: it has stopped, but a function of blx_async() has not "
 			"returned; its memory is kept until this process ends");
+	}
+	if (node->stop_result.code == 0) {
+		(void)blx__node_hand_over_result(node->node, &node->stop_result);
 	}
 	if (node->stop_cb != NULL) {
 		node->stop_cb(node->stop_result.code, &node->stop_result, node->stop_data);
@@ -489,11 +493,10 @@ static int stop(blx_node *node, uint32_t timeout_ms, blx_error *error)
 		leave_tasks(node);
 	}
 	node->told = true;
-	if (node->phase == BLX__PHASE_LEFT) {
+	if (node->left_why.code != 0) {
 		blx__error_copy(error, &node->left_why);
-		return BLX_ETIMEOUT;
 	}
-	return 0;
+	return node->left_why.code;
 }
 
 /* Returns whether this thread runs a callback or a function that the stop waits for. */

@@ -358,6 +358,18 @@ bool blx__node_stop_hands_over(struct blx__node *node)
 	return false;
 }
 
+int blx__node_hand_over_result(struct blx__node *node, blx_error *error)
+{
+	int rv = 0;
+
+	blx__modules_foreach (module, node) {
+		if (rv == 0 && module->ops->hand_over_result != NULL) {
+			rv = module->ops->hand_over_result(module, error);
+		}
+	}
+	return rv;
+}
+
 static void on_hand_step(struct blx__timer *timer)
 {
 	struct blx__node *node = timer->data;

@@ -52,6 +52,8 @@ struct blx__module_ops {
 	bool (*stop_hands_over)(struct blx__module *module);
 	/* ANY THREAD: as blx__node_hands_over(). */
 	bool (*delays_stop)(struct blx__module *module, uint64_t now_ns);
+	/* As blx__node_hand_over_result(). */
+	int (*hand_over_result)(struct blx__module *module, blx_error *error);
 	/* Starts no further work. Returns false if it has stopped at once; otherwise calls cb. */
 	bool (*stop)(struct blx__module *module, void (*cb)(void *data), void *data);
 	/* After stop: whether it has nothing left on the loop. */

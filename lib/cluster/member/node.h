@@ -63,6 +63,8 @@ bool blx__node_stop_hands_over(struct blx__node *node);
 
 /* Calls cb once blx__node_hands_over() is false, unless blx__node_shut() comes first. */
 void blx__node_hand_over(struct blx__node *node, void (*cb)(void *data), void *data);
+/* After the handover. BLX_ENOQUORUM: workloads had to end without a leader. */
+int blx__node_hand_over_result(struct blx__node *node, blx_error *error);
 
 /* Stops the member. Transfers leadership if that is possible within half of timeout_ms, ends
  * pending requests, and closes everything. Calls cb once: when the node has nothing left on

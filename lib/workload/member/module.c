@@ -124,6 +124,18 @@ static bool migration_delays_stop(struct blx__module *module, uint64_t now_ns)
 	return blx__shutdown_delays_stop(&migration_of(module)->steward.shutdown, now_ns);
 }
 
+static int migration_hand_over_result(struct blx__module *module, blx_error *error)
+{
+	const struct blx__steward *steward = &migration_of(module)->steward;
+
+	return !steward->shutdown.is_unsaved
+		       ? 0
+		       : blx__error_set(error, BLX_ENOQUORUM,
+				 "stop %s: it has stopped, but its workloads could not save their "
+				 "state in the store, because it had no leader",
+				 steward->agent.node);
+}
+
 static bool migration_stop(struct blx__module *module, void (*cb)(void *data), void *data)
 {
 	struct blx__steward *steward = &migration_of(module)->steward;
@@ -178,6 +190,7 @@ static const struct blx__module_ops module_ops = {
 	.lack = migration_lack,
 	.stop_hands_over = migration_stop_hands_over,
 	.delays_stop = migration_delays_stop,
+	.hand_over_result = migration_hand_over_result,
 	.stop = migration_stop,
 	.release_program = migration_release_program,
 	.free = migration_free,

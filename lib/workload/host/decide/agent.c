@@ -104,6 +104,8 @@ void blx__agent_wish_of(
 	ret_wish->receiving = !ret_wish->owned && strcmp(service->receiver, node) == 0;
 	ret_wish->waiver = service->waiver;
 	ret_wish->is_suspended = ret_wish->owned && blx__service_is_suspended(service);
+	ret_wish->may_rest = ret_wish->is_workload && service->job_state == BLX__JOB_NONE &&
+			     !blx__waiver_awaits_host(service);
 	ret_wish->stays = ret_wish->here && blx__waiver_is_granted(service->waiver) &&
 			  blx__waiver_is_asked(service);
 	POST(ret_wish->stop_ms > 0);

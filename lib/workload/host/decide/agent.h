@@ -60,6 +60,7 @@ struct blx__agent_wish {
 	int job_state;    /* enum blx__job_state */
 	bool is_copy;     /* of a deployment, whose copies on other hosts may have the same unit */
 	bool is_workload; /* of a driver, so it runs only where the cluster starts it */
+	bool may_rest;    /* a workload that runs only with a lease (run/rest.h) */
 	bool sending;     /* this host owns the VM, and another one may have a copy of its guest */
 	bool receiving;   /* this host may hold that copy, which is paused */
 	int64_t receiver_epoch;

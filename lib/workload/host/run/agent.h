@@ -158,6 +158,7 @@ struct blx__agent {
 	uint32_t strays;         /* number of the last stray */
 	bool stands_down;        /* the cluster is not the primary */
 	bool shuts_down;         /* the host does; set by host/shutdown */
+	bool rests;              /* workloads must not run; set by host/rest */
 	bool watches_shutdown;   /* host/shutdown does, and so clears may_shut_down of entries */
 	bool ending;
 	unsigned under_way;      /* reports, unit calls and jobs of drivers */

@@ -526,6 +526,22 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 	}
 }
 
+/* A workload that rests is planned as if it were to stop, but its report says why. */
+static void plan_rest(const struct blx__agent_view *seen, struct blx__agent_step *ret_step)
+{
+	struct blx__agent_view view = *seen;
+	struct blx__agent_wish wish = *seen->wish;
+
+	wish.wanted = BLX_SERVICE_STOPPED;
+	view.wish = &wish;
+	blx__plan_agent(&view, ret_step);
+	if (ret_step->seen == BLX_SERVICE_STOPPED) {
+		ret_step->reason = BLX_REASON_UNIT_STOPPED;
+		(void)snprintf(ret_step->detail, sizeof ret_step->detail,
+			"was stopped to save its state, before the cluster lost its majority");
+	}
+}
+
 /* A restart with another stop timeout waits for the leader, which acts only after a migration. The
  * migration must not wait for that restart. */
 static void plan(const struct blx__agent_view *seen, const struct blx__tree *tree,
@@ -651,7 +667,10 @@ void blx__agent_step(struct blx__agent_entry *entry, const struct blx__tree *tre
 	view.unfit = blx__agent_is_unfit(entry, unfit) ? unfit : NULL;
 	view.may_renew_cause = may_renew_cause(entry);
 	note_lapse(entry, &view);
-	if (!plan_job(entry, &view, tree, &step)) {
+	if (entry->agent->rests && entry->wish.may_rest &&
+		blx__agent_wish_is_to_run(&entry->wish)) {
+		plan_rest(&view, &step);
+	} else if (!plan_job(entry, &view, tree, &step)) {
 		plan(&view, tree, &step);
 		blx__agent_keep_order(entry, tree, &step);
 	}

@@ -253,11 +253,17 @@ static bool is_vote_needed(
 static bool is_leave_pending(struct blx__shutdown *shutdown, const struct blx__shutdown_view *view,
 	bool awaits_cluster, uint64_t now)
 {
+	bool has_runs = blx__workloads_are_stopping(shutdown->workloads);
+
 	if (!awaits_cluster || !view->has_leader) {
 		blx__workloads_stop_all(shutdown->workloads);
 	}
-	return awaits_cluster || blx__workloads_are_stopping(shutdown->workloads) ||
-	       is_vote_needed(shutdown, view, now);
+	if (has_runs && !view->has_leader) {
+		shutdown->is_unsaved = true;
+	} else if (!has_runs && view->has_leader) {
+		shutdown->is_unsaved = false; /* it was only an election */
+	}
+	return awaits_cluster || has_runs || is_vote_needed(shutdown, view, now);
 }
 
 bool blx__shutdown_is_asked(const struct blx__shutdown *shutdown)

@@ -54,6 +54,7 @@ struct blx__shutdown {
 	size_t users_count;
 	bool is_waiting;       /* the loop has seen that the member is to stop */
 	bool is_given_up;      /* the cluster is not awaited any longer */
+	bool is_unsaved;       /* runs had to end without a leader */
 	uint64_t began_ns;     /* when it saw that */
 	uint64_t connected_ns; /* when the host last had a leader and a lease */
 	/* The member should run until then. 0: nobody wants to stop it. */

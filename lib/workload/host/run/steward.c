@@ -497,6 +497,9 @@ void blx__steward_tick(struct blx__steward *steward)
 		renew(steward);
 	}
 	blx__steward_note_fault(steward, has_primary);
+	if (steward->shutdown.workloads != NULL) {
+		blx__rest_tick(steward);
+	}
 	steward->agent_due = true; /* the agent also depends on time */
 	blx__steward_poll(steward);
 	if (blx__group_info(group)->caught_up && blx__group_has_leader(group) &&

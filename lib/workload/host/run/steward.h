@@ -15,6 +15,7 @@
 #include "workload/host/run/agent.h"
 #include "workload/host/decide/lease_fault.h"
 #include "workload/host/run/lease_length.h"
+#include "workload/host/run/rest.h"
 #include "workload/host/run/shutdown.h"
 #include "core/base/buf.h"
 #include "store/machine/machine.h"
@@ -41,6 +42,7 @@ struct blx__steward {
 	struct blx__workloads *workloads; /* owned; then units is its table. NULL: no driver */
 	struct blx__agent agent;
 	struct blx__shutdown shutdown;
+	struct blx__rest rest;
 	struct blx__post wake;
 	struct blx__timer pause; /* runs while a pass of the agent is due, but must wait */
 	uint64_t passed_ns;      /* when its last pass ended */

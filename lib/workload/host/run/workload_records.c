@@ -3,7 +3,6 @@
 
 #include "cluster/group/group.h"
 #include "core/base/mem.h"
-#include "core/base/time.h"
 #include "store/kv/path.h"
 #include "store/machine/shard/catalog.h"
 #include "store/record/table/fields.h"
@@ -13,9 +12,6 @@
 
 #include <blixard/workload.h>
 #include <string.h>
-
-/* How long the majority stays for a node that has not begun to hand over. */
-#define GRACE_NS (3 * BLX__NS_PER_S)
 
 static const char services_dir[] = ":services"; /* the NUL separates the components */
 
@@ -111,79 +107,120 @@ int blx__workload_explain(
 
 /* ---- the majority ---------------------------------------------------------------- */
 
-/* What the other members do, in the order of blx__group_members(). */
 enum presence { ABSENT = 0, STAYS, HANDS_OVER };
 
-/* Returns whether the voters that stay are a majority. */
-static bool find_presences(struct blx__group *group, enum presence ret_presences[BLX__MEMBERS_MAX])
+struct census {
+	enum presence presences[BLX__MEMBERS_MAX]; /* in the order of blx__group_members() */
+	enum blx__majority majority;
+};
+
+static enum presence presence_of(struct blx__group *group, const struct blx__member *member)
+{
+	BLX__CLEANUP_FREE struct blx__host *host = NULL;
+	uint64_t revision;
+
+	if (!blx__peers_connected(blx__group_info(group)->peers, member->id)) {
+		return ABSENT;
+	}
+	host = blx__malloc(sizeof *host);
+	if (host == NULL || !blx__hosts_record(group, member->name, host, &revision)) {
+		return STAYS;
+	}
+	blx__free(host->extra);
+	return host->shutting_down ? HANDS_OVER : STAYS;
+}
+
+/* own: what this member does. */
+static struct census take_census(struct blx__group *group, enum presence own)
 {
 	const struct blx__members *members = blx__group_members(group);
-	BLX__CLEANUP_FREE struct blx__host *host = blx__malloc(sizeof *host);
-	unsigned staying = 0;
-	uint64_t revision;
+	unsigned voters = blx__members_voters(members);
+	unsigned counts[HANDS_OVER + 1] = {0};
+	struct census census = {0};
 
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
-		bool is_present = member->id != blx__group_own_id(group) &&
-				  blx__peers_connected(blx__group_info(group)->peers, member->id);
+		bool is_own = member->id == blx__group_own_id(group);
+		enum presence presence = is_own ? own : presence_of(group, member);
 
-		ret_presences[i] = is_present ? STAYS : ABSENT;
-		if (is_present && host != NULL &&
-			blx__hosts_record(group, member->name, host, &revision)) {
-			ret_presences[i] = host->shutting_down ? HANDS_OVER : STAYS;
-			blx__free(host->extra);
-		}
-		staying += member->role == BLX__VOTER && ret_presences[i] == STAYS;
+		counts[presence] += member->role == BLX__VOTER;
+		/* A handover does not wait for its own runs by their records. */
+		census.presences[i] = is_own && own == HANDS_OVER ? ABSENT : presence;
 	}
-	return 2 * staying > blx__members_voters(members);
+	census.majority = 2 * counts[STAYS] > voters     ? BLX__MAJORITY_STAYS
+			  : 2 * counts[ABSENT] >= voters ? BLX__MAJORITY_LOST
+			  : counts[STAYS] + 1 == voters  ? BLX__MAJORITY_RESTARTS
+							 : BLX__MAJORITY_ENDS;
+	return census;
 }
 
-/* Returns how long after its announcement this member stays for the service. */
-static uint64_t patience_ns(const struct blx__members *members, const enum presence *presences,
+/* Returns how long after its announcement a voter stays for the service. */
+static uint64_t patience_ns(const struct blx__members *members, const struct census *census,
 	const struct blx__service *service)
 {
 	const struct blx__member *member = blx__members_find_name(members, service->seen_node);
-	enum presence presence = member != NULL ? presences[member - members->list] : ABSENT;
+	enum presence presence =
+		member != NULL ? census->presences[member - members->list] : ABSENT;
+	bool has_ended =
+		service->seen == BLX_SERVICE_STOPPED || service->seen == BLX_SERVICE_FAILED;
 	struct blx__agent_wish wish;
 
 	blx__agent_wish_of(service, service->seen_node, &wish);
-	if (presence == ABSENT || !wish.is_workload ||
-		(!wish.owned &&
-			(wish.seen == BLX_SERVICE_STOPPED || wish.seen == BLX_SERVICE_FAILED))) {
+	if (presence == ABSENT || !wish.is_workload || (!wish.owned && has_ended)) {
 		return 0;
 	}
+	if (presence == STAYS &&
+		(census->majority != BLX__MAJORITY_ENDS || !wish.may_rest || has_ended)) {
+		return BLX__GRACE_NS;
+	}
 	/* The cluster does not take a workload in maintenance, so no record shows its end. */
-	return GRACE_NS + (presence == STAYS          ? 0
-				  : wish.is_suspended ? (uint64_t)wish.stop_ms * BLX__NS_PER_MS
-						      : blx__shutdown_limit_ns(wish.stop_ms));
+	return BLX__GRACE_NS + (wish.is_suspended ? (uint64_t)wish.stop_ms * BLX__NS_PER_MS
+						  : blx__shutdown_limit_ns(wish.stop_ms));
 }
 
-bool blx__workloads_need_vote(struct blx__group *group, uint64_t waited_ns)
+/* Returns the longest patience, or the first that exceeds enough_ns. */
+static uint64_t longest_patience_ns(
+	struct blx__group *group, const struct census *census, uint64_t enough_ns)
 {
-	enum presence presences[BLX__MEMBERS_MAX];
-	BLX__CLEANUP_FREE struct blx__service *service = NULL;
-	struct blx__image *image;
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	struct blx__image *image = blx__catalog_pin(blx__group_info(group)->catalog);
 	struct blx__cursor cursor;
 	const struct blx__item *item = NULL;
-	bool is_needed = false;
+	uint64_t longest = 0;
 
-	if (!blx__group_is_voter(group) || find_presences(group, presences)) {
-		return false;
-	}
-	service = blx__malloc(sizeof *service);
-	image = blx__catalog_pin(blx__group_info(group)->catalog);
 	if (service != NULL && image != NULL) {
 		item = blx__cursor_seek(&cursor, blx__image_tree(image),
 			(const uint8_t *)services_dir, sizeof services_dir);
 	}
-	for (; !is_needed && blx__item_begins(item, services_dir, sizeof services_dir);
+	for (; longest <= enough_ns && blx__item_begins(item, services_dir, sizeof services_dir);
 		item = blx__cursor_next(&cursor)) {
 		if (decode(BLX_RECORD_SERVICE, item, service)) {
-			is_needed = waited_ns <
-				    patience_ns(blx__group_members(group), presences, service);
+			uint64_t ns = patience_ns(blx__group_members(group), census, service);
+
+			longest = ns > longest ? ns : longest;
 			blx__free(service->extra);
 		}
 	}
 	blx__image_unref(image);
-	return is_needed;
+	return longest;
+}
+
+bool blx__workloads_need_vote(struct blx__group *group, uint64_t waited_ns)
+{
+	struct census census = take_census(group, HANDS_OVER);
+
+	return blx__group_is_voter(group) && census.majority != BLX__MAJORITY_STAYS &&
+	       waited_ns < longest_patience_ns(group, &census, waited_ns);
+}
+
+enum blx__majority blx__workloads_majority(struct blx__group *group)
+{
+	return take_census(group, STAYS).majority;
+}
+
+uint64_t blx__workloads_patience_ns(struct blx__group *group)
+{
+	struct census census = take_census(group, STAYS);
+
+	return longest_patience_ns(group, &census, UINT64_MAX);
 }

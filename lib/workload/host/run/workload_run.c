@@ -167,6 +167,9 @@ void blx__workload_run_stop(struct blx__workload_run *run, int reason)
 	run->stopped_ns = blx__mono_ns(run->table->env) | 1;
 	run->workload.stop_reason =
 		reason != BLX_WORKLOAD_BY_UNKNOWN ? reason : explain(run, false, run->to);
+	if (run->workload.stop_reason == BLX_WORKLOAD_BY_UNKNOWN && run->table->rests) {
+		run->workload.stop_reason = BLX_WORKLOAD_BY_RESTART;
+	}
 	run->workload.to = run->to[0] != '\0' ? run->to : NULL;
 	run->driver->stop(&run->workload, run->driver->data);
 }

@@ -44,6 +44,7 @@ struct blx__workloads {
 	struct blx__post post;
 	struct blx__timer timer;
 	bool stops_all;
+	bool rests;                   /* rest.h */
 	pthread_mutex_t lock;         /* for the reports of the runs, and to set close_cb */
 	void (*close_cb)(void *data); /* NULL: the table is open */
 	void *close_data;
@@ -70,8 +71,7 @@ void blx__workloads_finish(struct blx__workloads *table);
 
 /* Stops all runs, and starts none from now on. They keep their leases. */
 void blx__workloads_stop_all(struct blx__workloads *table);
-/* After blx__workloads_stop_all(): returns whether a run has not ended, and still has time to stop.
- */
+/* Returns whether a run has not ended, and has had no stop yet or still has time for it. */
 bool blx__workloads_are_stopping(const struct blx__workloads *table);
 
 /* NULL: the table has no such driver, or name is NULL. */

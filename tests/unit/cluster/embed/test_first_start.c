@@ -214,6 +214,31 @@ Test(first_start, joins_only_with_an_address_at_which_it_can_listen, .init = beg
 	blx_free(token);
 }
 
+Test(first_start, learns_of_its_removal_from_the_only_other_voter, .init = begin, .fini = end)
+{
+	blx_leave_opts leave = {.size = sizeof leave, .timeout_ms = READY_MS};
+	blx_node_state state = BLX_NODE_STATE_INIT;
+	char *token = bootstrap_and_join();
+
+	OK(blx_node_leave(b.node, &leave, &error));
+	for (int ms = 0; ms < READY_MS && !state.is_removed; ms += 10) {
+		(void)poll(NULL, 0, 10); /* between two polls */
+		OK(blx_node_state_get(b.node, &state));
+	}
+	cr_assert_eq(blx_node_ready_wait(b.node, 1, &error), BLX_EREMOVED, "%s", error.message);
+	OK(blx_node_ready_wait(a.node, READY_MS, &error));
+
+	/* A program that embeds a member has no command. */
+	stop(&b);
+	cr_assert_eq(scratch_remove(b.dir), 0);
+	assert_refused(&b, BLX_EPERM, "make another one");
+	cr_assert_null(strstr(error.message, "\"blixard "), "%s", error.message);
+	b.opts.token = "x";
+	assert_refused(&b, BLX_EINVAL, "not the whole text");
+	cr_assert_null(strstr(error.message, "\"blixard "), "%s", error.message);
+	blx_free(token);
+}
+
 Test(first_start, bootstraps_no_second_cluster_after_the_loss_of_the_directory, .init = begin,
 	.fini = end)
 {
@@ -350,6 +375,33 @@ Test(first_start, is_ready_for_a_workload_that_saves_during_the_stop, .init = be
 	stop(&a);
 	start(&a);
 	cr_assert(has_value(&a));
+}
+
+static void end_run(const blx_workload *run, void *data)
+{
+	(void)blx_workload_report(run, BLX_WORKLOAD_STOPPED, NULL, NULL);
+}
+
+Test(first_start, says_that_the_last_of_two_voters_could_not_save, .init = begin, .fini = end)
+{
+	blx_token_opts for_b = {.size = sizeof for_b, .name = "b"};
+	char *token = NULL;
+
+	start_hall((blx_driver_opts){.start = start_run,
+		.stop = end_run,
+		.flags = BLX_DRIVER_REPORTS | BLX_DRIVER_HANDS_OVER});
+	/* So the run lasts until the stop, however long that takes to come. */
+	OK(blx_service_set(
+		blx_node_client(a.node), "hall", "{\"without_quorum\":\"stay\"}", 0, NULL, &error));
+	OK(blx_token_create(blx_node_client(a.node), &for_b, &token, &error));
+	b.opts.token = token;
+	start(&b);
+	stop(&b);
+	cr_assert_eq(blx_node_stop(a.node, 0, &error), BLX_ENOQUORUM, "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "could not save"), "%s", error.message);
+	stop(&a);
+	OK(create(&a)); /* the directory is unlocked */
+	blx_free(token);
 }
 
 static void ignore_stop(const blx_workload *run, void *data)
