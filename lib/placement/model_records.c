@@ -95,7 +95,7 @@ static bool note_service(
 	source->awaits_host =
 		is_due && (blx__service_is_suspended(service) || blx__waiver_awaits_host(service));
 	source->moves = is_due && !source->awaits_host;
-	source->rank = blx__order_rank(service->shared != 0, blx__service_fence_ms(service));
+	source->rank = blx__order_rank(service->shared != 0, blx__service_half_fence_ms(service));
 	source->driver = driver != NULL ? blx__word_of(&model->words, driver) : 0;
 	source->colocation = is_due ? blx__word_of(&model->words, service->colocation) : 0;
 	return (driver == NULL || source->driver != 0) &&

@@ -281,7 +281,7 @@ static void judge(struct sim_cluster *cluster, const struct blx__service *before
 						       !cluster->plan->groups
 					       ? (uint64_t)after->fence_epoch
 					       : 0;
-		unit->promised_ns = (uint64_t)blx__service_fence_ms(after) * SIM_MS;
+		unit->promised_ns = (uint64_t)blx__service_half_fence_ms(after) * SIM_MS;
 		sim_unit_judge_promise(unit);
 		/* The host has booted before the confirmation was stored. */
 		if (is_here && is_confirmed && !host->manager.is_off) {

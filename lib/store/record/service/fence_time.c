@@ -10,7 +10,7 @@ static int64_t stop_ms_of(const struct blx__service *service)
 	return service->stop_agreed > 0 ? service->stop_agreed : BLX__STOP_TIMEOUT_MS;
 }
 
-int64_t blx__service_fence_ms(const struct blx__service *service)
+int64_t blx__service_half_fence_ms(const struct blx__service *service)
 {
 	int64_t promised_ms = (service->fence_agreed + 1) / 2;
 	bool counts = promised_ms > 0 && service->fence_epoch == service->epoch;
@@ -26,7 +26,7 @@ void blx__service_promise_fence(struct blx__service *service, int64_t fence_ms)
 
 	service->fence_agreed = is_shorter ? 2 * fence_ms : 0;
 	service->fence_epoch = is_shorter ? service->epoch : 0;
-	POST(!is_shorter || blx__service_fence_ms(service) == fence_ms);
+	POST(!is_shorter || blx__service_half_fence_ms(service) == fence_ms);
 }
 
 bool blx__service_takes_fence_default(const struct blx__service *service)

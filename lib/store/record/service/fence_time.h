@@ -19,8 +19,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Returns the T that the leader counts with. */
-int64_t blx__service_fence_ms(const struct blx__service *service);
+/* Returns the T that the leader counts with, which is half of the time to fence. */
+int64_t blx__service_half_fence_ms(const struct blx__service *service);
 
 /* Records the owner's promise of that T. The agreed stop timeout takes a promise back. */
 void blx__service_promise_fence(struct blx__service *service, int64_t fence_ms);

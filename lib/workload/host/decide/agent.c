@@ -84,7 +84,7 @@ void blx__agent_wish_of(
 		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),
-		.fence_ms = blx__service_fence_ms(service),
+		.fence_ms = blx__service_half_fence_ms(service),
 		.fence_timeout = service->fence_timeout,
 		.takes_fence_default = blx__service_takes_fence_default(service),
 		.check_digest = blx__check_digest(service),

@@ -93,7 +93,7 @@ static void service_of(const struct blx__service *from, struct blx__scene_servic
 	}
 	to->priority = from->priority;
 	to->stop_agreed = blx__stop_agreed_ms(from);
-	to->fence_ms = blx__service_fence_ms(from);
+	to->fence_ms = blx__service_half_fence_ms(from);
 	to->left_count = from->left_count;
 	to->cpu = from->cpu;
 	to->memory = from->memory;
