@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/findings_failover.h"
 
+#include "core/base/failover.h"
 #include "ops/base/json.h"
 #include "ops/doctor/scrape.h"
-
-/* As in lib/store/record/cluster/failover_times.h. */
-#define FAILOVER_ELECTIONS 12
-#define ELECTION_MAX_MS    1000
 
 /* An election needs two round trips, and a sync at the candidate and then at a voter. Each of the
  * two may take half of the timeout. */
@@ -30,8 +27,8 @@ void blx__findings_check_failover_settings(struct exam *exam)
 	static const char *const names[] = {
 		"host.lease", "fence.margin", "health.failed_after", "health.degraded_after"};
 	double failover_ms = ms_of(exam, "failover.time");
-	double fence_ms = (ms_of(exam, "host.lease") + ms_of(exam, "fence_timeout")) * 5 / 4 +
-			  ms_of(exam, "fence.margin");
+	double fence_ms = BLX__FENCE_WAIT(ms_of(exam, "host.lease") + ms_of(exam, "fence_timeout"),
+		ms_of(exam, "fence.margin"));
 	double failed_ms = ms_of(exam, "health.failed_after");
 	double wait_ms = fence_ms > failed_ms ? fence_ms : failed_ms;
 
@@ -65,19 +62,19 @@ void blx__findings_check_failover_guard(struct exam *exam, const char *name, con
 /* Returns the whole seconds of failover.time that give this election timeout. */
 static long needed_s(double election_ms)
 {
-	return (long)(election_ms * FAILOVER_ELECTIONS / 1000) + 1;
+	return (long)(election_ms * BLX__FAILOVER_ELECTIONS / 1000) + 1;
 }
 
 bool blx__findings_check_failover_voter(struct exam *exam, const char *name, const json_t *scrape,
 	const char *farthest, double trip_s)
 {
 	double failover_ms = ms_of(exam, "failover.time");
-	double given_ms = failover_ms / FAILOVER_ELECTIONS;
+	double given_ms = failover_ms / BLX__FAILOVER_ELECTIONS;
 	double election_ms = blx__scrape_value(scrape, "election_timeout_seconds") * 1000;
 	double sync_ms = blx__scrape_value(scrape, "recent_log_sync_p99_seconds") * 1000;
 	bool is_far = farthest != NULL && trip_s * 1000 * ELECTION_TRIPS > given_ms;
 
-	if (!(failover_ms > 0) || given_ms >= ELECTION_MAX_MS) {
+	if (!(failover_ms > 0) || given_ms >= BLX__FAILOVER_ELECTION_MAX_MS) {
 		return false;
 	}
 	if (blx__scrape_value(scrape, "election_timeout_has_fallen_back") > 0) {

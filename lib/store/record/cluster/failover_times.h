@@ -9,6 +9,7 @@
 #ifndef BLX_RECORD_FAILOVER_TIMES_H
 #define BLX_RECORD_FAILOVER_TIMES_H
 
+#include "core/base/failover.h"
 #include "store/record/cluster/settings.h"
 
 #include <stdint.h>
@@ -25,10 +26,6 @@ struct blx__failover_times {
 	 * processes are dead. 0: none. */
 	uint64_t fence_timeout_ns;
 };
-
-/* failover.time is this many election timeouts, but these never exceed their default. */
-#define BLX__FAILOVER_ELECTIONS       12
-#define BLX__FAILOVER_ELECTION_MAX_MS 1000
 
 /* All results are whole milliseconds. */
 struct blx__failover_times blx__failover_times(const struct blx__stored_settings *stored);
