@@ -8,13 +8,24 @@
 #include <stdbool.h>
 #include <string.h>
 
+/* As blx__service_is_vip(). The name saves decoding plain services, and copies with their numbers.
+ */
 static inline bool blx__entry_is_vip(const blx_list_entry *entry)
 {
-	static const char field[] = "\"copy_digest\"";
 	const char *dot = strchr(entry->name, '.');
+	blx_record *record;
+	bool is_vip;
 
-	return dot != NULL && strcmp(dot, ".address") == 0 && entry->has_value &&
-	       memmem(entry->value, entry->value_len, field, sizeof field - 1) != NULL;
+	if (dot == NULL || (dot[1] >= '0' && dot[1] <= '9') || !entry->has_value ||
+		blx_record_create(
+			BLX_RECORD_SERVICE, entry->value, entry->value_len, &record, NULL) != 0) {
+		return false;
+	}
+	is_vip = blx_record_integer(record, "copy_digest") != 0 &&
+		 blx_record_text(record, "copy_of")[0] != '\0' &&
+		 blx_record_text(record, "address")[0] != '\0';
+	blx_record_free(record);
+	return is_vip;
 }
 
 #endif

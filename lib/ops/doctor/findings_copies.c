@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/findings_copies.h"
 
+#include "core/base/vip_name.h"
 #include "ops/doctor/survey.h"
 
 #include <stdio.h>
@@ -35,7 +36,7 @@ static void check_address(struct exam *exam, const char *name, const json_t *sta
 	const json_t *service;
 	char service_name[BLX_NAME_SIZE];
 
-	(void)snprintf(service_name, sizeof service_name, "%s.address", name);
+	(void)snprintf(service_name, sizeof service_name, "%s" BLX__VIP_SUFFIX, name);
 	service = json_object_get(json_object_get(exam->survey, "services"), service_name);
 	if (address != NULL && service != NULL &&
 		!json_is_true(json_object_get(service, "is_vip")) &&

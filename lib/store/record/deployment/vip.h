@@ -8,10 +8,9 @@
 #ifndef BLX_RECORD_VIP_H
 #define BLX_RECORD_VIP_H
 
+#include "core/base/vip_name.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
-
-#define BLX__VIP_SUFFIX ".address"
 
 /* The command in the record. It makes the unit a transient one, but no host runs it. */
 #define BLX__VIP_PROGRAM "/bin/true"
