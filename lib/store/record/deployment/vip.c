@@ -6,6 +6,7 @@
 #include "store/kv/path.h"
 #include "store/record/service/address.h"
 #include "store/record/service/on_node.h"
+#include "store/record/table/same.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -90,6 +91,8 @@ static bool selects_nodes(const struct blx__constraint *constraint)
 /* No decider needs these. They keep the doctor from naming what a host lacks that gets no copy. */
 static bool follow_constraints(struct blx__service *vip, const struct blx__service *template)
 {
+	const struct blx__record *of =
+		blx__field_find(blx__record_of(BLX_RECORD_SERVICE), "constraints")->of;
 	bool is_new = false;
 	size_t count = 0;
 
@@ -99,9 +102,9 @@ static bool follow_constraints(struct blx__service *vip, const struct blx__servi
 		if (selects_nodes(from)) {
 			struct blx__constraint *to = &vip->constraints[count++];
 
-			/* Decoding zeroes the padding of both. */
-			/* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): see above */
-			is_new = is_new || memcmp(to, from, sizeof *from) != 0;
+			for (size_t k = 0; k < of->count; k++) {
+				is_new = is_new || !blx__field_same(&of->fields[k], to, from);
+			}
 			memcpy(to, from, sizeof *from);
 		}
 	}
