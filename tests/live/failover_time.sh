@@ -17,7 +17,8 @@ time_is a election_timeout "1000 default" || fail "the default election timeout 
 
 echo "-- impossible values are refused"
 expect 2 "from 1s to 2m" on a config set failover.time 3
-expect 2 "2m" on a config set failover.time 1h
+expect 2 "from 1s to 2m" on a config set failover.time 3m
+expect 2 "from 1s to 2m" on a config set failover.time 1h
 
 echo "-- the times follow the setting, also at a member that was down"
 crash b

@@ -51,8 +51,11 @@ static int read_number(enum blx__setting setting, const char *text, uint64_t *re
 		*ret_number = (uint64_t)is_on;
 		return rv;
 	}
-	return blx_parse_quantity(text, quantity_of(setting), row->min / unit, row->max / unit,
-		ret_number, ret_warning, error);
+	/* "From 0s" would be wrong for a range with a gap, so parse_number() refuses such values.
+	 */
+	return blx_parse_quantity(text, quantity_of(setting), row->min / unit,
+		setting == BLX__SETTING_FAILOVER_TIME ? UINT64_MAX : row->max / unit, ret_number,
+		ret_warning, error);
 }
 
 static int parse_number(enum blx__setting setting, const char *text, char **ret_value,
