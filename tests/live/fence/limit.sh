@@ -47,6 +47,8 @@ member_pid=$(unit_pids blixard)
 apps_await
 [ "${app_pids[*]}" = "$first" ] || fail "a unit was restarted"
 is_listed app1 200 || fail "the new member has lost the limit"
+until_true 20 grep -q "n1: continues app2.service" "$dir/h1.log"
+[ "$(grep -c "n1: starts app2.service" "$dir/h1.log")" = 1 ] || fail "the log has a start too many"
 
 echo "-- systemd and the keeper are paused"
 fence_set 400

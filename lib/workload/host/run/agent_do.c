@@ -192,6 +192,21 @@ static void on_stopped(struct blx__unit_call *unit, const blx_error *error)
 	call_end(call);
 }
 
+/* A start of a unit that is up only binds it again, as after a restart of the member. */
+static const char *action_of(const struct blx__agent_call *call)
+{
+	switch (call->unit.verb) {
+	case BLX_UNIT_START:
+		return call->was_up ? "continues" : "starts";
+	case BLX_UNIT_STOP:
+		return "stops";
+	case BLX_UNIT_KILL:
+		return "kills";
+	default:
+		return "restarts";
+	}
+}
+
 static void call_begin(
 	struct blx__agent_entry *entry, struct blx__agent_call *call, int verb, uint32_t timeout_ms)
 {
@@ -210,11 +225,7 @@ static void call_begin(
 	call->unit.data = call;
 	agent->under_way++;
 	blx__log_event(BLX__LOGGED(UNIT_JOB, agent->node, .service = entry->service), "%s: %s %s",
-		agent->node,
-		verb == BLX_UNIT_START  ? "starts"
-		: verb == BLX_UNIT_STOP ? "stops"
-		: verb == BLX_UNIT_KILL ? "kills"
-					: "restarts",
+		agent->node, action_of(call),
 		entry->wish.is_workload ? entry->service : entry->unit);
 }
 
