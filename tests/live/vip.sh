@@ -81,6 +81,8 @@ echo "-- a copy that hangs loses it, and does not get it back"
 hung=$holder
 host_in "$hung" systemctl kill -s STOP lb.service
 await_move "a hang"
+expect 1 "has no ready copy of lb" host_on 1 svc can-run lb.address --node "n$hung"
+expect 0 yes host_on 1 svc can-run lb.address --node "n$holder"
 host_in "$hung" systemctl kill -s CONT lb.service
 settle
 [ "$(moves)" = 2 ] || fail "the address has moved again: $(cat "$dir/vip.log")"

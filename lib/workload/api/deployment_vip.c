@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/api/deployment_vip.h"
 
+#include "core/base/error.h"
+#include "store/kv/json.h"
+
+#include <blixard/deployment.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -33,6 +37,24 @@ static const char *ready_copy_on(const json_t *copies, const char *node)
 		}
 	}
 	return "";
+}
+
+int blx__vip_has_copy_on(blx_client *client, const struct blx__service *vip, const char *node,
+	const blx_read_opts *opts, bool *ret_has, blx_error *error)
+{
+	char *text = NULL;
+	int rv = blx_deployment_status(client, vip->copy_of, opts, &text, error);
+	json_t *status = rv == 0 ? blx__json_loads(text, 0) : NULL;
+
+	if (rv == 0 && status == NULL) {
+		rv = blx__error_set(
+			error, BLX_ENOMEM, "read the deployment %s: out of memory", vip->copy_of);
+	} else if (rv == 0) {
+		*ret_has = ready_copy_on(json_object_get(status, "copies"), node)[0] != '\0';
+	}
+	json_decref(status);
+	blx_free(text);
+	return rv;
 }
 
 const char *blx__vip_status_cause(const struct blx__vip_status *status,

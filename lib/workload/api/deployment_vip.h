@@ -5,6 +5,8 @@
 
 #include "store/record/deployment/vip.h"
 
+#include <blixard/deployment.h>
+
 /* Zeroed: the deployment has no service for an address. */
 struct blx__vip_status {
 	bool exists;
@@ -25,5 +27,9 @@ const char *blx__vip_status_cause(const struct blx__vip_status *status,
 /* Adds "address" to the status, if the deployment has one. Takes root. NULL: out of memory. */
 json_t *blx__vip_status_add(const struct blx__vip_status *status,
 	const struct blx__deployment *deployment, json_t *root);
+
+/* Asks the cluster whether the node has a ready copy of the VIP's deployment. */
+int blx__vip_has_copy_on(blx_client *client, const struct blx__service *vip, const char *node,
+	const blx_read_opts *opts, bool *ret_has, blx_error *error);
 
 #endif

@@ -12,6 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/base/texts.h"
+#include "workload/api/deployment_vip.h"
 #include "workload/api/service.h"
 #include "placement/place.h"
 #include "store/kv/json.h"
@@ -139,6 +140,22 @@ static int judge(const blx_place_model *model, const char *name, const struct bl
 	return there ? 0 : blx__error_set(error, BLX_ENOENT, "there is no node %s", node);
 }
 
+/* The address of a deployment goes only to a node with a ready copy. */
+static int judge_vip(blx_client *client, const struct blx__service *vip, uint64_t until_ns,
+	struct verdict *verdict, blx_error *error)
+{
+	blx_read_opts opts = blx__read_linearizable(blx__left_ms(until_ns));
+	char reason[BLX_PLACE_REASON_SIZE];
+	bool has_copy = false;
+	int rv = blx__vip_has_copy_on(client, vip, verdict->node, &opts, &has_copy, error);
+
+	if (rv == 0 && !has_copy) {
+		(void)snprintf(reason, sizeof reason, "has no ready copy of %s", vip->copy_of);
+		add_line(&verdict->reasons, reason);
+	}
+	return rv;
+}
+
 /* The member of such a node may not be able to read the service, so the record must answer. */
 static bool lacks_lease(const blx_place_model *model, const char *name)
 {
@@ -250,6 +267,9 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 	}
 	if (rv == 0) {
 		rv = judge(model, name, service, node, &verdict.reasons, error);
+	}
+	if (rv == 0 && blx__service_is_vip(service)) {
+		rv = judge_vip(client, service, until_ns, &verdict, error);
 	}
 	if (rv == 0 && !lacks_lease(model, node)) {
 		rv = ask_member(client, until_ns, &verdict, error);
