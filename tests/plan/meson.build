@@ -48,7 +48,7 @@ foreach name : [
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-changed', 'maintenance', 'region-stay',
     'job', 'job-after', 'job-failing', 'job-history', 'job-hosts', 'job-policies', 'job-units',
     'data-drbd', 'data-first-start', 'data-local', 'data-migration', 'data-replicated',
-    'data-lapsed', 'data-maintenance', 'data-namesake', 'data-unlisted',
+    'data-lapsed', 'data-maintenance', 'data-namesake', 'data-namesake-blank', 'data-unlisted',
     'region-data',
     'service', 'shutdown', 'shutdown-pinned', 'stale-status',
     'vm', 'vm-check', 'vm-order', 'vm-copies', 'vm-rollout', 'vm-new-runner',

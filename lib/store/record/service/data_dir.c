@@ -24,6 +24,14 @@ bool blx__data_stamp_is_blank(const struct blx__data_stamp *stamp)
 	return stamp->id != 0 && strncmp(stamp->identity, BLANK, strlen(BLANK)) == 0;
 }
 
+struct blx__data_stamp blx__data_stamp_of_lost(const char *node)
+{
+	struct blx__data_stamp stamp = {.id = 1, .serial = 1, .identity = BLANK "0:0"};
+
+	(void)snprintf(stamp.node, sizeof stamp.node, "%s", node);
+	return stamp;
+}
+
 void blx__data_stamp_move(struct blx__data_stamp *stamp, const char *node)
 {
 	struct blx__data_stamp moved = {.id = stamp->id, .serial = stamp->serial};

@@ -99,6 +99,10 @@ void blx__data_next_stamp(const struct blx__data_claim *claim, const struct blx_
 /* Returns whether the directory was empty when its owner took it, and so has no stamp file yet. */
 bool blx__data_stamp_is_blank(const struct blx__data_stamp *stamp);
 
+/* Returns a blank stamp for data that was never stamped, and whose host is gone. The next start is
+ * no first one then. */
+struct blx__data_stamp blx__data_stamp_of_lost(const char *node);
+
 /* Marks the stamp as moved: on that node, and only there, a directory passes although it is flagged
  * as sent. The node's next stamp ends that. */
 void blx__data_stamp_move(struct blx__data_stamp *stamp, const char *node);

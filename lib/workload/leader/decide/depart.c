@@ -11,6 +11,7 @@
 #include "placement/reserve.h"
 #include "store/kv/path.h"
 #include "store/record/service/data.h"
+#include "store/record/service/data_dir.h"
 #include "store/record/table/fields.h"
 
 #include <string.h>
@@ -156,24 +157,38 @@ static bool is_needed(struct blx__scene *scene, const char *node)
 	return false;
 }
 
+/* True if the service has run on the node, which would get to write the first stamp. */
+static bool has_left_unstamped(const struct blx__service *service, const char *node)
+{
+	struct blx__data_tie tie = blx__data_tie_of(service);
+
+	return tie.cause == BLX__TIE_FIRST && blx__data_tie_allows(&tie, node) &&
+	       strcmp(service->seen_node, node) == 0;
+}
+
 /* Another host may get the node's name. The check of a directory would not notice that, because a
- * replica or an accepted copy needs no stamp. Returns whether the record has changed. */
+ * replica, an accepted copy and a directory that was empty at the last start need no stamp. Returns
+ * whether the record has changed. */
 static bool forget_copy(struct blx__service *service, const char *node)
 {
-	enum blx__data_kind kind = blx__data_kind(&service->data);
-	bool is_replica = (kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED) &&
-			  blx__data_is_current(service, node);
+	bool is_unstamped = has_left_unstamped(service, node);
+	bool is_unchecked = blx__data_is_current(service, node) &&
+			    (blx__data_kind(&service->data) != BLX__DATA_LOCAL ||
+				    blx__data_stamp_is_blank(&service->data_stamp));
 	/* Before the first stamp, the last node would get the first start instead. */
 	bool is_accepted = strcmp(service->data_accepted, node) == 0 &&
 			   (service->data_stamp.id != 0 || service->seen_node[0] == '\0');
 
-	if (is_replica) {
+	if (is_unchecked) {
 		blx__data_remove_node(service, node);
 	}
 	if (is_accepted) {
 		memset(service->data_accepted, 0, sizeof service->data_accepted);
 	}
-	return is_replica || is_accepted;
+	if (is_unstamped) {
+		service->data_stamp = blx__data_stamp_of_lost(node);
+	}
+	return is_unstamped || is_unchecked || is_accepted;
 }
 
 /* Returns false while a service may still count on a copy of its data on the node. */
