@@ -30,3 +30,5 @@ test('live-fence-reset', find_program('reset.sh'), args: ['unfit', 'lets_go', 'c
 test('live-fence-survivors', find_program('reset.sh'),
   args: ['stuck_stop', 'accepted', 'guard_ends', 'killed_guard'], env: live_env,
   depends: [blixard_exe, helper_exe], suite: ['live', 'all'], is_parallel: true, timeout: 300)
+test('live-fence-reset-short', find_program('reset.sh'), args: ['short_fence', 'lets_go', 'cut_off'],
+  env: live_env, depends: [blixard_exe, helper_exe], suite: ['live', 'all'], is_parallel: true, timeout: 300)

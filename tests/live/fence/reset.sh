@@ -65,10 +65,15 @@ get_stuck() { # I
 }
 doctor_says() { [[ $(host_on "$1" --timeout 2s doctor 2>&1) == *$2* ]]; } # I PATTERN
 
+fence_ms=0
+promises() { svc show db -o json | jq -e --argjson ms "$1" '(.fence_agreed // 0) == $ms and ($ms == 0 or .fence_epoch == .epoch)' >/dev/null; }
+await_promise() { until_true 30 promises "$fence_ms"; }
+
 runs_on() { # I
 	expect 0 "" svc stop db --wait
 	expect 0 "" svc start db --node "n$1" --wait
 	until_true 30 svc_runs 3 db "n$1"
+	await_promise
 }
 starts_on() { [[ $(tail -n 1 "$dir/starts") == "h$1 "* ]]; }
 survivor='SIGKILL has not ended*db.service: *(db, state D)'
@@ -130,6 +135,7 @@ resets() { # COMMAND...: the fault
 	echo "-- a host that cannot let go is reset before the next owner starts: $*"
 	svc_runs 3 db n1 || runs_on 1
 	until_true 30 last_start_is h1 lives
+	await_promise
 	get_stuck 1
 	"$@"
 	until_true 60 starts_on 2
@@ -154,6 +160,18 @@ accepted() {
 	host_back 3
 	expect 0 "" svc stop db --wait
 	expect 0 "" svc set db --data /run/shared/db,shared
+}
+
+# The stories after this one would wait for minutes if the stop timeout counted.
+short_fence() {
+	echo "-- shared data does not take the fence timeout of failover.time, but may have its own"
+	expect 0 "" svc set db --stop-timeout 60s
+	expect 0 "" host_on 3 config set failover.time 8s
+	runs_on 2
+	promises 0 || fail "shared data has the default: $(svc show db)"
+	expect 0 "" svc set db --fence-timeout 3s
+	fence_ms=3000
+	await_promise
 }
 
 expect 0 "" svc define db --data /run/shared/db,shared --parts run-shared.mount --stop-timeout 2s
