@@ -78,37 +78,17 @@ static enum patience patience_with_all(struct readiness_pass *pass, const json_t
 
 /* ---- services and VMs ------------------------------------------------------------- */
 
-static bool has_failed(const blx_record *record)
+static enum patience patience_with_after(struct readiness_pass *pass, const blx_record *record)
 {
-	return blx_record_kind_of(record) == BLX_RECORD_VM
-		       ? blx_record_integer(record, "state") == BLX_VM_FAILED
-		       : blx_record_integer(record, "seen") == BLX_SERVICE_FAILED &&
-				 blx_record_text(record, "owner")[0] != '\0';
-}
+	char *text = NULL;
+	json_t *after = blx_record_json(record, "after", &text, NULL) == 0
+				? json_loads(text, 0, NULL)
+				: NULL;
+	enum patience patience = patience_with_all(pass, after);
 
-/* Of a service or VM that is to run, and is Down or Unconfirmed. */
-static enum patience patience_with_fault(struct readiness_pass *pass, const blx_record *record)
-{
-	int64_t reason = blx_record_integer(record, "reason");
-
-	if (reason == BLX_REASON_DEPENDENCY_PENDING) {
-		char *text = NULL;
-		json_t *after = blx_record_json(record, "after", &text, NULL) == 0
-					? json_loads(text, 0, NULL)
-					: NULL;
-		enum patience patience = patience_with_all(pass, after);
-
-		json_decref(after);
-		blx_free(text);
-		return patience;
-	}
-	if (has_failed(record)) {
-		return PATIENCE_NONE;
-	}
-	return reason == BLX_REASON_NO_PLACE || reason == BLX_REASON_NO_ADDRESS ||
-			       reason == BLX_REASON_NO_DATA
-		       ? PATIENCE_SHORT
-		       : PATIENCE_LONG;
+	json_decref(after);
+	blx_free(text);
+	return patience;
 }
 
 static struct readiness record_judge(
@@ -131,12 +111,11 @@ static struct readiness record_judge(
 			       ? unready(PATIENCE_ALL, "it is about to be restarted")
 			       : ready;
 	}
-	if (verdict.verdict == BLX_VERDICT_PENDING) {
-		bool is_left_alone = blx_record_integer(record, "maintenance") == 1;
-
-		return unready(is_left_alone ? PATIENCE_LONG : PATIENCE_ALL, "%s", verdict.cause);
+	if (verdict.verdict != BLX_VERDICT_PENDING &&
+		blx_record_integer(record, "reason") == BLX_REASON_DEPENDENCY_PENDING) {
+		return unready(patience_with_after(pass, record), "%s", verdict.cause);
 	}
-	return unready(patience_with_fault(pass, record), "%s", verdict.cause);
+	return unready(blx__patience_with_record(record, verdict.verdict), "%s", verdict.cause);
 }
 
 static struct readiness stop_judge(
@@ -145,7 +124,7 @@ static struct readiness stop_judge(
 	struct verdict verdict;
 
 	blx__verdicts_ask(&pass->verdicts, name, record, &verdict);
-	if (verdict.verdict == BLX_VERDICT_IDLE || has_failed(record)) {
+	if (verdict.verdict == BLX_VERDICT_IDLE || blx__has_failed(record)) {
 		return ready;
 	}
 	if (blx_record_integer(record, "wanted") == BLX_SERVICE_RUNNING) {
@@ -204,7 +183,7 @@ static struct readiness start_judge(
 	int is_pending = 0;
 
 	if (!readiness.is_ready) {
-		if (has_failed(record) && may_have_failed_before(awaited, record)) {
+		if (blx__has_failed(record) && may_have_failed_before(awaited, record)) {
 			readiness.patience = PATIENCE_ALL;
 		}
 		return readiness;
@@ -243,51 +222,34 @@ static struct readiness instance_judge(struct readiness_pass *pass, const json_t
 
 /* ---- deployments ------------------------------------------------------------------ */
 
-static bool has_copy_down(const json_t *status)
-{
-	const json_t *copies = json_object_get(status, "copies");
-
-	for (size_t i = 0; i < json_array_size(copies); i++) {
-		const json_t *copy = json_array_get(copies, i);
-
-		if (!json_is_true(json_object_get(copy, "withdrawn")) &&
-			blx__field_is(copy, "verdict", "Down")) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Of a deployment that is not settled. A rollout in progress has a deadline of its own. */
+/* Of a deployment that is not settled. */
 static struct readiness rollout_judge(struct readiness_pass *pass, const json_t *status)
 {
 	const char *name = blx__field_string(status, "name");
 	const char *cause = blx__field_string(status, "cause");
 	const char *detail = blx__field_string(status, "detail");
-	enum patience patience = PATIENCE_ALL;
+	enum patience patience = blx__patience_with_rollout(status);
 
 	if (blx__field_is(status, "rollout", "AwaitingPromotion")) {
 		return unready(
-			PATIENCE_NONE, "its canaries wait for \"blixard deploy promote %s\"", name);
+			patience, "its canaries wait for \"blixard deploy promote %s\"", name);
 	}
 	if (blx__field_is(status, "rollout", "Paused")) {
-		return unready(PATIENCE_SHORT,
-			"its rollout is paused until \"blixard deploy resume %s\"", name);
+		return unready(
+			patience, "its rollout is paused until \"blixard deploy resume %s\"", name);
 	}
 	if (blx__field_is(status, "rollout", "Reverting")) {
-		return unready(PATIENCE_ALL, "its version has failed, and is being reverted: %s",
+		return unready(patience, "its version has failed, and is being reverted: %s",
 			blx__field_string(status, "failure"));
 	}
 	if (blx__field_is(status, "rollout", "AwaitingCapacity")) {
-		return unready(PATIENCE_SHORT, "it waits for a node: %s", detail);
+		return unready(patience, "it waits for a node: %s", detail);
 	}
-	if (has_copy_down(status)) {
-		bool has_ended = blx__field_is(status, "rollout", "Complete") ||
-				 blx__field_is(status, "rollout", "Reverted");
-
-		patience = patience_with_all(
+	if (blx__has_copy_down(status)) {
+		enum patience others = patience_with_all(
 			pass, json_object_get(json_object_get(status, "definition"), "after"));
-		patience = has_ended && patience > PATIENCE_LONG ? PATIENCE_LONG : patience;
+
+		patience = others < patience ? others : patience;
 	}
 	if (cause[0] == '\0' && detail[0] == '\0') {
 		return unready(patience, "its copies are being replaced");
@@ -405,7 +367,8 @@ static struct readiness run_judge(struct readiness_pass *pass, const char *name)
 		    &service, &why) != 0) {
 		return unreadable(pass, &why);
 	}
-	if (blx_record_integer(service, "wanted") == BLX_SERVICE_RUNNING && !has_failed(service)) {
+	if (blx_record_integer(service, "wanted") == BLX_SERVICE_RUNNING &&
+		!blx__has_failed(service)) {
 		struct readiness start = record_judge(pass, name, service);
 
 		readiness = start.is_ready ? readiness : start;

@@ -4,17 +4,10 @@
 #ifndef BLX_APPLY_READINESS_H
 #define BLX_APPLY_READINESS_H
 
+#include "ops/base/patience.h"
 #include "ops/base/verdicts.h"
 
 #include <blixard/placement.h>
-
-/* How long a state may last before a wait gives up on it, in ms. */
-enum patience {
-	PATIENCE_NONE = 0,       /* only an operator can change it */
-	PATIENCE_SHORT = 5000,   /* likewise, unless the members have yet to see a change */
-	PATIENCE_LONG = 60000,   /* a fault that a failover or a retry may end */
-	PATIENCE_ALL = INT32_MAX /* it makes progress */
-};
 
 struct readiness {
 	bool is_ready;

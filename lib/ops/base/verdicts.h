@@ -103,6 +103,7 @@ static inline const blx_record *blx__verdicts_node(struct verdicts *verdicts, co
 	blx_record **nodes;
 
 	if (index != NULL) {
+		/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): an index has its node */
 		return verdicts->nodes[json_integer_value(index)];
 	}
 	if (name[0] == '\0') {
