@@ -143,6 +143,11 @@ void progress_set(uint64_t done, uint64_t total, const char *unit);
 /* Prints a line as hint() does, unless it equals the previous one since progress_begin(). */
 __attribute__((format(printf, 2, 3))) void progress_line(
 	const struct ctx *ctx, const char *format, ...);
+/* Returns a number that each progress_line() increases. */
+uint64_t progress_lines(void);
+/* Prints what a wait waits for, if that is news. lines is progress_lines() from before the cause
+ * was read: a cause never follows the line about a later state. */
+void progress_cause(const struct ctx *ctx, uint64_t lines, const char *line);
 /* Erases the bar for good. Call it before other output. Errors and out_done() do. */
 void progress_end(void);
 /* Prints a line on standard error, which the bar then follows. */

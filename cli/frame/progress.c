@@ -24,8 +24,11 @@ static struct {
 	const char *unit;
 } bar;
 
-/* The last line of progress_line(). Only the thread of the verb uses it. */
-static char last_line[640];
+/* Guards these three, and the order of their lines. */
+static pthread_mutex_t line_lock = PTHREAD_MUTEX_INITIALIZER;
+static char last_line[640]; /* of progress_line() */
+static uint64_t line_count; /* its calls */
+static char last_news[sizeof last_line];
 
 static void fill(char marks[WIDTH + 1], int64_t ms)
 {
@@ -107,15 +110,44 @@ void progress_line(const struct ctx *ctx, const char *format, ...)
 	char line[sizeof last_line];
 
 	FORMAT_INTO(line, format);
+	(void)pthread_mutex_lock(&line_lock);
+	line_count++;
 	if (strcmp(line, last_line) != 0) {
 		memcpy(last_line, line, strlen(line) + 1);
 		hint(ctx, "%s", line);
 	}
+	(void)pthread_mutex_unlock(&line_lock);
+}
+
+uint64_t progress_lines(void)
+{
+	uint64_t count;
+
+	(void)pthread_mutex_lock(&line_lock);
+	count = line_count;
+	(void)pthread_mutex_unlock(&line_lock);
+	return count;
+}
+
+void progress_cause(const struct ctx *ctx, uint64_t lines, const char *line)
+{
+	const char *words = strstr(line, ": "); /* what follows the name */
+
+	(void)pthread_mutex_lock(&line_lock);
+	if (lines == line_count && line[0] != '\0' && strcmp(line, last_news) != 0) {
+		(void)snprintf(last_news, sizeof last_news, "%s", line);
+		if (words == NULL || !out_says(last_line, words)) {
+			hint(ctx, "%s", line);
+		}
+	}
+	(void)pthread_mutex_unlock(&line_lock);
 }
 
 void progress_begin(const struct ctx *ctx)
 {
-	last_line[0] = '\0';
+	(void)pthread_mutex_lock(&line_lock);
+	last_line[0] = last_news[0] = '\0';
+	(void)pthread_mutex_unlock(&line_lock);
 	(void)pthread_mutex_lock(&bar_lock);
 	if (!bar.runs && !ctx->json && colour_is_terminal(stderr)) {
 		bar.verb = ctx->verb;

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a wait waits for, and how long that may last. What cannot be read ends no wait. */
+#include "cli.h"
+
+/* The levels of "after" that are judged. A deeper one counts as in progress. */
+#define DEPTH_MAX 3
+
+struct state {
+	blx_record *record; /* owned: of a VM, or else of a service; NULL: there is none */
+	struct verdict verdict;
+};
+
+static struct state read_state(const struct ctx *ctx, const char *name)
+{
+	struct verdicts verdicts = {.client = ctx->client, .opts = *READ_LATEST(ctx)};
+	struct state state = {0};
+
+	state.record = blx__verdicts_read(&verdicts, BLX_RECORD_VM, "/:vms", name);
+	if (blx_record_integer(state.record, "wanted") != BLX_SERVICE_RUNNING &&
+		blx_record_integer(state.record, "wanted") != BLX_SERVICE_STOPPED) {
+		blx_record_free(state.record); /* it is only a program's note of a machine */
+		state.record =
+			blx__verdicts_read(&verdicts, BLX_RECORD_SERVICE, "/:services", name);
+	}
+	if (state.record != NULL) {
+		blx__verdicts_ask(&verdicts, name, state.record, &state.verdict);
+	}
+	blx__verdicts_finish(&verdicts);
+	return state;
+}
+
+/* NULL: there is no such deployment. */
+static json_t *read_deployment(const struct ctx *ctx, const char *name)
+{
+	char *text = NULL;
+
+	(void)blx_deployment_status(ctx->client, name, READ_LATEST(ctx), &text, NULL);
+	return status_take(text);
+}
+
+static void set_cause(char cause[BLX_ERROR_MESSAGE_SIZE], const char *name, const char *text)
+{
+	if (text[0] != '\0') {
+		(void)snprintf(cause, BLX_ERROR_MESSAGE_SIZE, "%s: %s", name, text);
+	}
+}
+
+/* ---- starts and rollouts -------------------------------------------------------- */
+
+static enum patience judge_all(const struct ctx *ctx, const json_t *names, int depth);
+
+static enum patience judge_state(const struct ctx *ctx, const struct state *state, int depth)
+{
+	enum patience patience = blx__patience_with_record(state->record, state->verdict.verdict);
+
+	if (patience == PATIENCE_ALL &&
+		blx_record_integer(state->record, "reason") == BLX_REASON_DEPENDENCY_PENDING) {
+		json_t *whole = record_whole(state->record);
+
+		patience = judge_all(ctx, json_object_get(whole, "after"), depth);
+		json_decref(whole);
+	}
+	return patience;
+}
+
+static enum patience judge_status(const struct ctx *ctx, const json_t *status, int depth)
+{
+	const json_t *after = json_object_get(json_object_get(status, "definition"), "after");
+	enum patience own = blx__patience_with_rollout(status);
+	enum patience others =
+		blx__has_copy_down(status) && !status_is(status, "rollout", "Reverting")
+			? judge_all(ctx, after, depth)
+			: PATIENCE_ALL;
+
+	return own < others ? own : others;
+}
+
+/* A job that has no run in progress may have succeeded, or may be due later. */
+static enum patience judge_prerequisite(const struct ctx *ctx, const char *name, int depth)
+{
+	struct state state = read_state(ctx, name);
+	json_t *status = state.record == NULL ? read_deployment(ctx, name) : NULL;
+	enum patience patience = PATIENCE_LONG;
+
+	if (state.record != NULL &&
+		(blx_record_integer(state.record, "job_state") == 0 ||
+			blx_record_integer(state.record, "wanted") == BLX_SERVICE_RUNNING)) {
+		patience = judge_state(ctx, &state, depth);
+	} else if (status_is(status, "verdict", "Ready") || state.record != NULL) {
+		patience = PATIENCE_ALL;
+	} else if (status_is(status, "rollout", "Stopped") ||
+		   status_is(status, "rollout", "Failed")) {
+		patience = PATIENCE_NONE;
+	} else if (status != NULL) {
+		patience = judge_status(ctx, status, depth);
+	}
+	blx_record_free(state.record);
+	json_decref(status);
+	return patience;
+}
+
+static enum patience judge_all(const struct ctx *ctx, const json_t *names, int depth)
+{
+	enum patience least = PATIENCE_ALL;
+
+	FOREACH_ITEM (name, depth < DEPTH_MAX ? names : NULL) {
+		enum patience one =
+			json_is_string(name)
+				? judge_prerequisite(ctx, json_string_value(name), depth + 1)
+				: PATIENCE_ALL;
+
+		least = one < least ? one : least;
+	}
+	return least;
+}
+
+enum patience wait_judge_start(
+	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
+{
+	struct state state = read_state(ctx, wait->name);
+	enum patience patience = state.record != NULL ? judge_state(ctx, &state, 0) : PATIENCE_ALL;
+
+	set_cause(cause, wait->name, state.verdict.cause);
+	blx_record_free(state.record);
+	return patience;
+}
+
+enum patience wait_judge_rollout(
+	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
+{
+	json_t *status = read_deployment(ctx, wait->name);
+	enum patience patience = judge_status(ctx, status, 0);
+
+	if (cause[0] == '\0') {
+		set_cause(cause, wait->name, status_text(status, "failure")); /* during a revert */
+	}
+	json_decref(status);
+	return patience;
+}
+
+void wait_find_cause(const struct ctx *ctx, const char *name, char cause[BLX_ERROR_MESSAGE_SIZE])
+{
+	struct state state = read_state(ctx, name);
+	json_t *status = state.record == NULL ? read_deployment(ctx, name) : NULL;
+
+	if (state.record != NULL && !blx__verdicts_is_well(state.verdict.verdict)) {
+		set_cause(cause, name, state.verdict.cause);
+	} else if (state.record != NULL && state.verdict.verdict == BLX_VERDICT_READY &&
+		   blx_record_integer(state.record, "job_state") != 0) {
+		set_cause(cause, name, "its run has not ended");
+	} else if (status != NULL && !status_flag(status, "settled")) {
+		(void)snprintf(cause, BLX_ERROR_MESSAGE_SIZE, "%s: %s, %lld ready%s%.300s", name,
+			status_text(status, "rollout"), status_integer(status, "ready"),
+			status_has_text(status, "cause") || status_has_text(status, "detail") ? "; "
+											      : "",
+			status_text(status, status_has_text(status, "cause") ? "cause" : "detail"));
+	}
+	blx_record_free(state.record);
+	json_decref(status);
+}
+
+/* ---- stops and drains ----------------------------------------------------------- */
+
+enum patience wait_judge_stop(
+	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
+{
+	struct state state = read_state(ctx, wait->name);
+	enum patience patience = PATIENCE_ALL;
+
+	if (blx_record_integer(state.record, "wanted") == BLX_SERVICE_RUNNING) {
+		set_cause(cause, wait->name, "it was started again");
+		patience = PATIENCE_NONE;
+	} else if (state.verdict.verdict != BLX_VERDICT_IDLE) {
+		set_cause(cause, wait->name, state.verdict.cause);
+		if (blx_record_integer(state.record, "reason") == BLX_REASON_MANAGER_SILENT) {
+			patience = PATIENCE_LONG;
+		}
+	}
+	blx_record_free(state.record);
+	return patience;
+}
+
+/* Returns whether a service on a draining node will leave it without an operator. */
+static bool is_leaving(const struct ctx *ctx, const blx_record *service)
+{
+	const char *deployment = blx_record_text(service, "copy_of");
+	json_t *status = deployment[0] != '\0' ? read_deployment(ctx, deployment) : NULL;
+	bool is_replaced = status != NULL && blx__patience_with_rollout(status) == PATIENCE_ALL;
+
+	json_decref(status);
+	return is_replaced || blx_record_text(service, "migration")[0] != '\0' ||
+	       blx_record_integer(service, "job_state") != 0 ||
+	       blx_record_integer(service, "wanted") != BLX_SERVICE_RUNNING;
+}
+
+enum patience wait_judge_drain(
+	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
+{
+	blx_list_opts opts = {sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
+	blx_list *list = NULL;
+	bool moves = blx_list_children(ctx->client, "/:services", &opts, &list, NULL) != 0;
+
+	FOREACH_ENTRY (entry, list) {
+		blx_record *service = NULL;
+
+		if (!moves && blx_record_create(BLX_RECORD_SERVICE, entry.value, entry.value_len,
+				      &service, NULL) == 0) {
+			moves = (strcmp(blx_record_text(service, "node"), wait->name) == 0 ||
+					strcmp(blx_record_text(service, "owner"), wait->name) ==
+						0) &&
+				is_leaving(ctx, service);
+		}
+		blx_record_free(service);
+	}
+	blx_list_free(list);
+	return moves ? PATIENCE_ALL : PATIENCE_LONG;
+}
