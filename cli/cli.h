@@ -13,6 +13,7 @@
 #include "../lib/ops/base/utc.h"
 #include "../lib/ops/base/verdicts.h"
 #include "verb.h"
+#include "wait.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -5,8 +5,8 @@
 #include "content.h"
 #include "definition.h"
 
-/* As for "deploy wait". */
-#define WAIT_MS (30 * 60 * 1000)
+/* A poll searches this long for what a wait waits for. */
+#define FIND_MS 200
 
 /* A note names this many entries, and counts the others. */
 #define NAMED_MAX 20
@@ -256,7 +256,6 @@ static void add_file(const struct ctx *ctx, blx_apply *apply, const char *name, 
 struct job {
 	blx_apply *apply;
 	blx_apply_opts opts;
-	uint32_t wait_ms;
 };
 
 static int job_run(blx_client *client, void *data, blx_error *error)
@@ -287,23 +286,66 @@ static void run_stoppable(struct ctx *ctx, blx_apply *apply, blx_error *error)
 	progress_end();
 }
 
-static int job_wait(blx_client *client, void *data, blx_error *error)
-{
-	struct job *job = data;
+struct awaited {
+	blx_apply *apply;
+	json_t *names; /* of all in the files that may be awaited */
+	size_t at;     /* those before were as wanted */
+};
 
-	return blx_apply_wait(client, job->apply, job->wait_ms, error);
+static int await_all(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	return blx_apply_wait(client, ((struct awaited *)wait->data)->apply, timeout_ms, error);
+}
+
+/* Names the first that is not as wanted. A large file takes several polls. */
+static enum patience judge_first(
+	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
+{
+	struct awaited *awaited = wait->data;
+	int64_t until_ms = ctx_now_ms() + FIND_MS;
+
+	awaited->at = awaited->at < json_array_size(awaited->names) ? awaited->at : 0;
+	for (; awaited->at < json_array_size(awaited->names) && ctx_now_ms() < until_ms;
+		awaited->at++) {
+		wait_find_cause(
+			ctx, json_string_value(json_array_get(awaited->names, awaited->at)), cause);
+		if (cause[0] != '\0') {
+			break;
+		}
+	}
+	return PATIENCE_ALL;
+}
+
+static json_t *awaited_names(const struct ctx *ctx, blx_apply *apply)
+{
+	static const char *const sections[] = {"jobs", "services", "vms"};
+	json_t *names = KEEP(ctx, json_array());
+	const char *text = NULL;
+	const json_t *files = blx_apply_format(apply, BLX_APPLY_JSON, &text, NULL) == 0
+				      ? KEEP(ctx, json_loads(text, 0, NULL))
+				      : NULL;
+
+	for (size_t i = 0; i < COUNT(sections); i++) {
+		FOREACH_FIELD (name, entry, json_object_get(files, sections[i])) {
+			if (!status_has_text(entry, "calendar")) {
+				ctx_append_new(ctx, names, json_string(name));
+			}
+		}
+	}
+	return names;
 }
 
 /* The text shows the difference before the wait. The JSON is one object, so it comes afterwards. */
 static int wait_print(struct ctx *ctx, blx_apply *apply, blx_error *error)
 {
-	struct job job = {.apply = apply, .wait_ms = ctx_left_or(ctx, WAIT_MS)};
 	int rv = ctx->json ? EXIT_OK : plan_print(ctx, apply, error);
+	struct awaited awaited = {apply, ctx->json ? NULL : awaited_names(ctx, apply)};
+	struct wait wait = {await_all, .data = &awaited, .limit_ms = WAIT_MS, .judge = judge_first,
+		.ends_by_itself = true};
 	const json_t *not_ready;
 
-	progress_begin(ctx);
-	(void)stopper_run(ctx->client, job_wait, &job, error);
-	progress_end();
+	(void)wait_run(ctx, &wait, error);
 	if (ctx->json) {
 		return plan_print(ctx, apply, error);
 	}

@@ -3,14 +3,21 @@
 #include "cli.h"
 #include "definition.h"
 
-/* The default timeout of a wait. A rollout takes update.healthy_for for each batch of copies. */
-#define WAIT_MS (30 * 60 * 1000U)
-
 /* ---- waiting -------------------------------------------------------------------- */
+
+static int await_rollout(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	return blx_deployment_wait(
+		client, wait->name, *(const uint64_t *)wait->data, timeout_ms, error);
+}
 
 static void wait_for(struct ctx *ctx, uint64_t version)
 {
-	CALL_SLOW(ctx, blx_deployment_wait, ctx->args.words[0], version, ctx_left_or(ctx, WAIT_MS));
+	struct wait wait = {await_rollout, ctx->args.words[0], &version, WAIT_MS,
+		wait_judge_rollout, .only_waits = true};
+
+	must(ctx, wait_run(ctx, &wait, ctx->error));
 }
 
 VERB(deploy_wait, VERB_CONNECTED | VERB_LONG)

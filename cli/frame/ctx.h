@@ -128,8 +128,6 @@ json_t *arg_parsed_json(const struct ctx *ctx, const char *label, const char *wa
 
 /* Prints an error of the library. */
 int fail(const struct ctx *ctx, const blx_error *error);
-/* fail() for a verb with --wait. Names --timeout if its default has ended the wait. */
-int fail_wait(const struct ctx *ctx, const blx_error *error);
 /* fail(), with the current value after a failed comparison (NULL: no value). */
 int fail_met(const struct ctx *ctx, const blx_error *error, const blx_value *met);
 /* Prints an error of the command line and the command for its help. */

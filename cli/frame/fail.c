@@ -124,19 +124,6 @@ int fail(const struct ctx *ctx, const blx_error *error)
 	return fail_met(ctx, error, NULL);
 }
 
-int fail_wait(const struct ctx *ctx, const blx_error *error)
-{
-	int rv = fail(ctx, error);
-
-	if (error->code == BLX_ETIMEOUT && opt_flag(&ctx->args, IF_DECLARED(OPT_WAIT)) &&
-		opt_text(&ctx->args, OPT_TIMEOUT) == NULL) {
-		hint(ctx,
-			"--wait has ended after its default of %u s; --timeout sets a longer time",
-			(unsigned)(ctx->timeout_ms / 1000));
-	}
-	return rv;
-}
-
 /* The number of bytes shown of the current value after a failed comparison. */
 #define MET_SHOWN 200
 

@@ -76,14 +76,6 @@ void must(const struct ctx *ctx, int code)
 	}
 }
 
-void must_wait(const struct ctx *ctx, int code)
-{
-	run_assert(ctx);
-	if (code != 0) {
-		quit(ctx, fail_wait(ctx, ctx->error));
-	}
-}
-
 void must_locally(const struct ctx *ctx, int code)
 {
 	run_assert(ctx);

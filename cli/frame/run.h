@@ -26,9 +26,8 @@ void run_assert(const struct ctx *ctx);
 	((condition) ? quit(ctx, fail_usage(ctx, __VA_ARGS__)) : run_assert(ctx))
 
 /* These take the result of a public call that got ctx->error. Unless it is 0, they quit with
- * fail(), fail_wait() and fail_with(). */
+ * fail() and fail_with(). */
 void must(const struct ctx *ctx, int code);
-void must_wait(const struct ctx *ctx, int code);
 void must_locally(const struct ctx *ctx, int code);
 /* must() for a call that also got ctx->answer. The caller owns the parsed answer. */
 json_t *must_answer(const struct ctx *ctx, int code);

@@ -5,20 +5,25 @@
 
 /* ---- runs ----------------------------------------------------------------------- */
 
-/* Without --timeout a wait takes as long as the run. */
-static int wait_for(struct ctx *ctx, uint64_t run)
+static int await_run(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
 {
-	bool has_timeout = opt_flag(&ctx->args, OPT_TIMEOUT);
 	int code;
 
-	ctx_connect(ctx);
-	progress_begin(ctx);
 	do {
-		code = TRY(
-			ctx, blx_job_wait, ctx->args.words[0], run, ctx_left_or(ctx, CTX_DAY_MS));
-	} while (code == BLX_ETIMEOUT && !has_timeout);
-	progress_end();
+		code = blx_job_wait(client, wait->name, *(const uint64_t *)wait->data,
+			timeout_ms == BLX_FOREVER ? CTX_DAY_MS : timeout_ms, error);
+	} while (code == BLX_ETIMEOUT && timeout_ms == BLX_FOREVER);
 	return code;
+}
+
+/* Without --timeout a wait takes as long as the run, which may queue for a node behind others. */
+static int wait_for(struct ctx *ctx, uint64_t run)
+{
+	struct wait wait = {await_run, ctx->args.words[0], &run, BLX_FOREVER, .only_waits = true,
+		.ends_by_itself = true};
+
+	return wait_run(ctx, &wait, ctx->error);
 }
 
 VERB(job_wait, VERB_MEMBER | VERB_LONG)

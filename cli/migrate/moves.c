@@ -2,18 +2,41 @@
 /* svc migrate and reassign, migrate abort and history, failover, node drain and undrain. */
 #include "cli.h"
 
-/* Without --timeout, the wait for a copy of local data. */
-#define COPY_WAIT_MS (24 * 3600 * 1000)
+struct move {
+	const char *node;
+	const blx_vm_migrate_opts *how;
+	blx_service_opts opts;
+	char id[BLX_ID_SIZE];
+};
 
+static int move_migrate(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	struct move *move = wait->data;
+
+	move->opts.timeout_ms = timeout_ms;
+	return blx_vm_migrate(
+		client, wait->name, move->node, move->how, &move->opts, move->id, error);
+}
+
+static int move_reassign(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	struct move *move = wait->data;
+
+	move->opts.timeout_ms = timeout_ms;
+	return blx_service_reassign(client, wait->name, move->node, &move->opts, error);
+}
+
+/* A copy may take hours, and each step of a migration has a deadline of its own. */
 int migrate_by(struct ctx *ctx, const blx_vm_migrate_opts *how)
 {
-	const char *to = arg_needed(ctx, OPT_TO, " NODE");
-	char id[BLX_ID_SIZE] = "";
-	blx_service_opts opts = svc_opts_of(ctx);
+	struct move move = {.node = arg_needed(ctx, OPT_TO, " NODE"), .how = how};
 
-	must_wait(ctx, TRY(ctx, blx_vm_migrate, ctx->args.words[0], to, how, &opts, id));
+	move.opts = svc_opts_of(ctx);
+	wait_if_wanted(ctx, &(struct wait){move_migrate, ctx->args.words[0], &move, CTX_DAY_MS});
 	progress_end();
-	return out_result(ctx, json_pack("{s:s}", "id", id), "%s\n", id);
+	return out_result(ctx, json_pack("{s:s}", "id", move.id), "%s\n", move.id);
 }
 
 VERB(svc_migrate, VERB_MEMBER)
@@ -28,18 +51,16 @@ VERB(svc_migrate, VERB_MEMBER)
 		!how.copy_disks &&
 			(how.replace_disks || how.bandwidth != 0 || how.copy_timeout_ms != 0),
 		"--replace, --bandwidth and --copy-timeout require --copy-data");
-	if (how.copy_disks && opt_flag(&ctx->args, OPT_WAIT)) {
-		ctx_default_timeout(ctx, COPY_WAIT_MS);
-	}
 	return migrate_by(ctx, &how);
 }
 
 VERB(svc_reassign, VERB_MEMBER)
 {
-	const char *from = arg_needed(ctx, OPT_FROM, " NODE");
-	blx_service_opts opts = svc_opts_of(ctx);
+	struct move move = {.node = arg_needed(ctx, OPT_FROM, " NODE")};
 
-	must_wait(ctx, TRY(ctx, blx_service_reassign, ctx->args.words[0], from, &opts));
+	move.opts = svc_opts_of(ctx);
+	wait_if_wanted(ctx, &(struct wait){move_reassign, ctx->args.words[0], &move, WAIT_MS,
+				    wait_judge_start});
 	return out_done(ctx);
 }
 
@@ -54,28 +75,28 @@ VERB(failover, VERB_MEMBER)
 
 /* ---- drain ---------------------------------------------------------------------- */
 
-/* Without --timeout, the time that services get to stop after the deadline. */
-#define AFTER_DEADLINE_MS 60000
-#define REPORT_MS         5000 /* a long wait says after this time what is left */
+static int await_empty(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	return blx_host_drain_wait(client, wait->name, timeout_ms, error);
+}
 
+/* A deadline moves what would stay. */
 static int wait_empty(struct ctx *ctx, const char *node, uint32_t deadline_ms)
 {
+	struct wait wait = {await_empty, node, .limit_ms = WAIT_MS,
+		.judge = deadline_ms == 0 ? wait_judge_drain : NULL, .only_waits = true};
 	int rv;
 
 	if (opt_flag(&ctx->args, OPT_COPY_DATA)) {
-		ctx_default_timeout(ctx, COPY_WAIT_MS);
+		wait.limit_ms = CTX_DAY_MS;
 	} else if (deadline_ms > 0) {
-		ctx_default_timeout(ctx, deadline_ms + AFTER_DEADLINE_MS);
+		wait.limit_ms += deadline_ms;
 	}
-	progress_begin(ctx);
-	if (ctx_left_ms(ctx) > 2 * REPORT_MS &&
-		TRY(ctx, blx_host_drain_wait, node, REPORT_MS) == BLX_ETIMEOUT) {
-		hint(ctx, "%s", ctx->error->message);
-	}
-	if (TRY(ctx, blx_host_drain_wait, node, ctx_left_ms(ctx)) == 0) {
+	if (wait_run(ctx, &wait, ctx->error) == 0) {
 		return out_done(ctx);
 	}
-	rv = fail_wait(ctx, ctx->error);
+	rv = fail(ctx, ctx->error);
 	hint(ctx, "the drain has begun; \"blixard node undrain %s\" ends it", node);
 	return rv;
 }

@@ -3,7 +3,7 @@
 #include "cli.h"
 
 /* How long --wait waits without --timeout. */
-#define WAIT_MS 600000
+#define SETTLE_MS 600000
 
 /* "cluster status" works without a quorum, so it waits no longer for the leader. */
 #define SUMMARY_MS 1000
@@ -17,11 +17,20 @@ static json_t *read_briefly(const struct ctx *ctx)
 	return KEEP(ctx, status_take(text));
 }
 
+static int await_settled(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	return blx_region_wait(client, timeout_ms, *(const uint32_t *)wait->data, error);
+}
+
 /* With --wait, waits until the region has nothing left to do. */
 static void settle(struct ctx *ctx)
 {
+	struct wait wait = {await_settled, .data = &ctx->timeout_ms, .limit_ms = SETTLE_MS,
+		.only_waits = true, .ends_by_itself = true};
+
 	if (opt_flag(&ctx->args, OPT_WAIT)) {
-		CALL_SLOW(ctx, blx_region_wait, ctx_left_or(ctx, WAIT_MS), ctx->timeout_ms);
+		must(ctx, wait_run(ctx, &wait, ctx->error));
 		ctx_restart(ctx);
 	}
 }
@@ -62,7 +71,8 @@ static bool has_state(struct ctx *ctx, const char *states)
 /* Slots take as long to move back as the store is large, so only --timeout limits that. */
 VERB(region_demote, VERB_CONNECTED)
 {
-	int64_t until_ms = ctx_now_ms() + (opt_text(&ctx->args, OPT_TIMEOUT) != NULL ? 0 : WAIT_MS);
+	int64_t until_ms =
+		ctx_now_ms() + (opt_text(&ctx->args, OPT_TIMEOUT) != NULL ? 0 : SETTLE_MS);
 	int rv;
 
 	progress_begin(ctx);

@@ -3,12 +3,20 @@
 #include "cli.h"
 
 /* How long --wait waits without --timeout. */
-#define WAIT_MS 600000
+#define SETTLE_MS 600000
+
+static int await_settled(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	return blx_shard_wait(client, timeout_ms, error);
+}
 
 void shards_wait(struct ctx *ctx)
 {
+	struct wait wait = {await_settled, .limit_ms = SETTLE_MS, .only_waits = true};
+
 	if (opt_flag(&ctx->args, OPT_WAIT)) {
-		CALL_SLOW(ctx, blx_shard_wait, ctx_left_or(ctx, WAIT_MS));
+		must(ctx, wait_run(ctx, &wait, ctx->error));
 		ctx_restart(ctx);
 	}
 }

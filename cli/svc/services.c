@@ -108,14 +108,30 @@ blx_service_opts svc_opts_of(struct ctx *ctx)
 typedef int (*service_call)(
 	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error);
 
+struct order {
+	service_call call;
+	blx_service_opts opts;
+};
+
+static int order_give(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	struct order *order = wait->data;
+
+	order->opts.timeout_ms = timeout_ms;
+	return order->call(client, wait->name, &order->opts, error);
+}
+
 static int perform(struct ctx *ctx)
 {
 	const service_call *call = ctx->verb->code->data;
-	blx_service_opts opts = svc_opts_of(ctx);
+	struct order order = {*call, svc_opts_of(ctx)};
 
-	opts.node = opt_text(&ctx->args, IF_DECLARED(OPT_NODE));
-	opts.force = opt_flag(&ctx->args, IF_DECLARED(OPT_FORCE));
-	must_wait(ctx, (*call)(ctx->client, ctx->args.words[0], &opts, ctx->error));
+	order.opts.node = opt_text(&ctx->args, IF_DECLARED(OPT_NODE));
+	order.opts.force = opt_flag(&ctx->args, IF_DECLARED(OPT_FORCE));
+	wait_if_wanted(
+		ctx, &(struct wait){order_give, ctx->args.words[0], &order, WAIT_MS,
+			     *call == blx_service_stop ? wait_judge_stop : wait_judge_start});
 	if (*call != blx_service_stop) {
 		unfenceable_warn(ctx, ctx->args.words[0]);
 	}

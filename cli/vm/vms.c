@@ -22,18 +22,32 @@ static void on_progress(const char *name, const blx_record *vm, void *data)
 typedef int (*vm_call)(
 	blx_client *client, const char *name, const blx_vm_opts *opts, blx_error *error);
 
+struct order {
+	vm_call call;
+	blx_vm_opts opts;
+};
+
+static int order_give(
+	blx_client *client, const struct wait *wait, uint32_t timeout_ms, blx_error *error)
+{
+	struct order *order = wait->data;
+
+	order->opts.timeout_ms = timeout_ms;
+	return order->call(client, wait->name, &order->opts, error);
+}
+
 static int perform(struct ctx *ctx)
 {
 	const vm_call *call = ctx->verb->code->data;
-	blx_vm_opts opts = {sizeof opts, .wait = opt_flag(&ctx->args, OPT_WAIT),
-		.node = opt_text(&ctx->args, IF_DECLARED(OPT_NODE)),
-		.force = opt_flag(&ctx->args, IF_DECLARED(OPT_FORCE)), .on_progress = on_progress,
-		.data = ctx_for_callback(ctx)};
+	struct order order = {
+		*call, {sizeof order.opts, .wait = opt_flag(&ctx->args, OPT_WAIT),
+			       .node = opt_text(&ctx->args, IF_DECLARED(OPT_NODE)),
+			       .force = opt_flag(&ctx->args, IF_DECLARED(OPT_FORCE)),
+			       .on_progress = on_progress, .data = ctx_for_callback(ctx)}};
 
-	opts.timeout_ms = ctx_connect_left_ms(ctx);
-	progress_begin(ctx);
-	must_wait(ctx, (*call)(ctx->client, ctx->args.words[0], &opts, ctx->error));
-	if (opts.wait && *call == blx_vm_stop) {
+	wait_if_wanted(ctx, &(struct wait){order_give, ctx->args.words[0], &order, WAIT_MS,
+				    *call == blx_vm_stop ? wait_judge_stop : wait_judge_start});
+	if (order.opts.wait && *call == blx_vm_stop) {
 		progress_line(ctx, "%s: Stopped", ctx->args.words[0]);
 	}
 	return out_done(ctx);

@@ -15,10 +15,26 @@ n1_leads() { b cluster status -o json | jq -e '.leader == "n1"' || b cluster tra
 until_true 20 b kv get /:config/version
 until_true 30 n1_leads
 
-echo "-- a drain waits beyond its deadline, and a wait that ends by default names --timeout"
+echo "-- a wait takes as long as the stop, and says what it waits for"
+expect 0 "" b svc define slow --on n1 --stop-timeout 7s -- /bin/sh -c 'trap "" TERM; touch /run/deaf; exec sleep 1000'
+expect 0 "" host_on 1 svc start slow --wait
+until_true 20 host_in 1 test -e /run/deaf
+host_on 1 svc stop slow --wait 2>"$dir/stop" &
+stopper=$!
+pids+=("$stopper")
+
+echo "-- it ends if that cannot come"
+expect 0 "" b svc define base -- /bin/sleep 1000
+expect 0 "" b svc define upper --on n1 --after base -- /bin/sleep 1000
+expect 6 "waits for base, which is stopped; no progress for 5s" host_on 1 svc start upper --wait
+expect 0 "" b svc stop upper --wait
+wait "$stopper" || fail "a stop of 7 s has failed: $(cat "$dir/stop")"
+grep -q "^slow: it is being stopped" "$dir/stop" || fail "the stop says nothing: $(cat "$dir/stop")"
+
+echo "-- a drain says why a service stays, and waits beyond its deadline"
 expect 0 "" b svc define pinned --on n2 -- /bin/sleep 1000
 expect 0 "" b svc start pinned --wait
-expect 6 "--timeout sets a longer time" host_on 1 node drain n2 --wait
+expect_soon 6 "pinned fits on no other node" host_on 1 --timeout 2s node drain n2 --wait
 expect 0 "" b node undrain n2
 expect 0 "" host_on 1 node drain n2 --deadline 6s --wait
 expect 0 "" b svc stop pinned --wait
@@ -37,6 +53,9 @@ until_true 60 says "web may still run on n3" svc status web
 expect 0 "web: Stopped; may still run on n3" b svc stop web --wait
 expect 0 "web may still run on n3" b svc status web
 diagnosed "web may still run on n3" b
+
+echo "-- a wait at a member without a quorum ends as soon as a request does"
+expect 3 "leader" timeout 30 "$BLIXARD" --socket "$dir/h3/sock" svc stop pinned --wait
 
 echo "-- the advice after a partial release works"
 expect 6 "finish it with: blixard svc release pinned.service" host_on 1 svc rm pinned --release
