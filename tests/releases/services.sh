@@ -2,44 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # services.sh RELEASE: three hosts with running services are upgraded from that release, one after
 # the other. No service is restarted, and none ever runs twice. Afterwards they move, and fail over.
-BLX_LIVE_DIR=/tmp # /var of the hosts is another
-live=$(dirname "$0")/../live
-# shellcheck source=tests/live/lib.sh
-. "$live/lib.sh"
-# shellcheck source=tests/live/hosts.sh
-. "$live/hosts.sh"
-: "${BEAT:?the path of the beat program}"
-# Meson points it at this build's library, which the other command would load instead of its own.
-unset LD_LIBRARY_PATH
-other=${BLIXARD_OTHER:-$("$(dirname "$0")/build.sh" "${1:?the commit of a release}")}
-new=$BLIXARD
+# shellcheck source=tests/releases/hosts.sh
+. "$(dirname "$0")/hosts.sh"
 
-# A package replaces the command at its path, under the running member and guard. So does this.
-install_on() { ln -sfn "$2" "$dir/h$1/blixard"; } # I COMMAND
-unit_on() { # I
-	BLIXARD=$dir/h$1/blixard host_unit "$1" --election-timeout-ms 500 --guard "$dir/h$1/blixard"
-}
-BLIXARD=$other hosts_up --election-timeout-ms 500
-for i in 1 2 3; do
-	install_on "$i" "$other"
-	unit_on "$i"
-	for service in s1 s2 s3; do
-		touch "$dir/$service.beats"
-		printf '[Service]\nType=notify\nExecStart=%s %s\n' "$BEAT" "$dir/$service.beats" \
-			>"$dir/h$i/units/$service.service"
-	done
-	host_in "$i" systemctl daemon-reload
-	host_in "$i" systemctl restart blixard.service
-	host_ready "$i"
-done
-old_on() { BLIXARD=$other host_on 1 --timeout 60s "$@"; }
 for i in 1 2 3; do
 	expect 0 "" old_on svc define "s$i" --stop-timeout 300ms
 	expect 0 "Running on n$i" old_on svc start "s$i" --node "n$i" --wait
 done
 
-version() { host_on 1 --timeout 20s kv get --consistent /:config/version; }
-version_is() { [ "$(version)" = "$1" ]; }
 runs_on() { [ "$(field 1 "$1" state)" = Running ] && [ "$(field 1 "$1" node)" = "$2" ]; } # SERVICE NODE
 # Each service has had one process and one epoch, and that process still runs.
 undisturbed() {
@@ -55,12 +25,10 @@ old=$(version)
 for i in 1 2 3; do
 	echo "-- n$i is upgraded"
 	version_is "$old" || fail "the cluster is at version $(version) before the upgrade of n$i"
-	install_on "$i" "$new"
-	host_in "$i" systemctl restart blixard.service
-	host_ready "$i"
+	upgrade "$i"
 	undisturbed "by the upgrade of n$i"
 done
-until_true 30 version_is "$(host_on 1 cluster status -o json | jq '.members[0].format')"
+await_version
 sleep 12 # nothing may happen when the leases of the old members have run out
 undisturbed "after the upgrade"
 
