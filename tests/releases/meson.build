@@ -61,6 +61,11 @@ foreach release, suffix : releases_suffixes
       suite: ['live', 'all'], is_parallel: false, timeout: 1200)
   endif
 endforeach
+if dep_systemd.found()
+  test('releases-guard', find_program('guard.sh'), args: 'c63cb984',
+    env: releases_env + {'BEAT': beat.full_path()}, depends: [blixard_exe, beat],
+    suite: ['live', 'all'], is_parallel: false, timeout: 1200)
+endif
 test('releases-locks', find_program('../live/locks.sh'), args: '3565d22b', env: releases_env,
   depends: blixard_exe, suite: ['live', 'all'], timeout: 900)
 test('releases-first', find_program('first.py'), env: releases_env, depends: blixard_exe,
