@@ -8,6 +8,7 @@ test('docs-verbs', python3,
   args: [files('verbs.py'), docs_root, meson.project_build_root() / 'docs', blixard_exe],
   depends: made_manual, suite: 'docs')
 test('docs-mistakes', python3, args: [files('mistakes.py'), docs_root], suite: 'docs', timeout: 120)
+test('docs-advice', python3, args: [files('advice.py'), docs_root], suite: 'docs')
 test('docs-templates', python3, args: [files('templates.py'), docs_root], suite: 'docs')
 test('docs-functions', python3,
   args: [files('functions.py'), docs_root, api_json, docs_examples,

@@ -129,7 +129,7 @@ hides 0 on f region pair "$token" -o json
 
 echo "-- the doctor's advice for a full quota"
 on new config set quota.keys 1 >/dev/null
-diagnosed 'raise the limit with "blixard config set"' on new
+diagnosed 'raise the limit with "blixard config set quota.keys LIMIT"' on new
 on new config set quota.keys 1000 >/dev/null
 until_true 20 on new kv put /more 1 # the limit reaches the groups a moment later
 lacks_finding() { [[ $(on new doctor) != *quota* ]]; }

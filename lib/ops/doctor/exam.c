@@ -8,8 +8,11 @@
 #include <string.h>
 
 #define REMEDY_SIZE 1024
-#define PLAIN_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@:"
+#define SVC_SET     "\"blixard svc set NAME"
+#define PLAIN_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@:/"
 
+/* A word in capitals is one of struct subject, or else stands for the operator's choice.
+ * tests/docs/advice.py checks the commands. */
 static const struct {
 	const char *name;
 	const char *remedy;
@@ -24,8 +27,8 @@ static const struct {
 	[QUORUM] = {"quorum",
 		"Stop no voter until the missing ones are back, or until there are three."},
 	[GROUP_LEADER] = {"group-leader",
-		"Start its members. If they are lost for good, remove them with --force, and run "
-		"\"blixard recover --group N\" at one that is left."},
+		"Start its members. If they are lost for good, remove them with --force. Then stop "
+		"one that is left, and run \"blixard recover --group GROUP\" there as its user."},
 	[GROUP_QUORUM] = {"group-quorum",
 		"Stop no member until the missing ones are back, or are removed and replaced."},
 	[LOCKED_KEYS] = {"locked-keys",
@@ -39,7 +42,8 @@ static const struct {
 	[REGION_CONFLICT] = {"region-conflict",
 		"Run \"blixard region demote\" in one of them, and let it follow the other."},
 	[REGION_DEMOTED] = {"region-demoted",
-		"Let it follow the primary (\"blixard region follow\"), or promote it."},
+		"Let it follow the primary with \"blixard region follow SOURCE\", or run \"blixard "
+		"region promote\"."},
 	[LINK] = {"link", "Check the network between them in both directions, and their logs for "
 			  "refused keys."},
 	[LEADER_CHANGES] = {"leader-changes", "Look for lost packets, slow disks and busy hosts, "
@@ -74,11 +78,13 @@ static const struct {
 	[DISK_WENT_BACK] = {"disk-went-back",
 		"See its log for what is lost, and never restore a data directory. A restart of "
 		"the member ends this finding."},
-	[DIVERGED] = {"diverged", "On its host: copy its data directory, run \"blixard node "
-				  "rebuild\", and start it."},
-	[DISPUTED] = {"disputed", "Start all voters, and the majority decides. Or stop the wrong "
-				  "one, and run \"blixard node rebuild --force\" there."},
-	[QUOTA] = {"quota", "Delete values, or raise the limit with \"blixard config set\"."},
+	[DIVERGED] = {"diverged", "On its host, as its user: copy its data directory, run "
+				  "\"blixard node rebuild\", and start it."},
+	[DISPUTED] = {"disputed",
+		"Start all voters, and the majority decides. Or stop the wrong one, and run "
+		"\"blixard node rebuild --force\" there as its user."},
+	[QUOTA] = {"quota",
+		"Delete values, or raise the limit with \"blixard config set NAME LIMIT\"."},
 	[LIMITED] = {"limited",
 		"A client asks too much at once. \"blixard events --audit\" shows who writes."},
 	[SURGE] = {"surge",
@@ -88,18 +94,19 @@ static const struct {
 				  "the setting host.lease."},
 	[DISTANCE] = {"distance", "Set election-timeout-ms to ten round trips on all members, or "
 				  "demote the far voter."},
-	[FAILOVER_TIME] = {"failover-time", "Raise failover.time with \"blixard config set\", or "
-					    "give the voters faster disks and links."},
+	[FAILOVER_TIME] = {"failover-time",
+		"Allow more time with \"blixard config set failover.time TIME\", or give the "
+		"voters faster disks and links."},
 	[FAILOVER_OVERRIDDEN] = {"failover-time",
 		"Run \"blixard config unset NAME\", so that it follows failover.time."},
 	[FAILOVER_OWN_TIMEOUT] = {"failover-time",
 		"Remove election-timeout-ms from its configuration, or upgrade it. Then restart "
 		"it."},
-	[FAILOVER_GUARD] = {"failover-time", "After an upgrade, drain the node, restart "
-					     "blixard-agentd, and run \"systemctl kill "
-					     "blixard-guard.service\" there. With a watchdog, give "
-					     "the services a --fence-timeout "
-					     "of twice BLIXARD_WATCHDOG_SEC."},
+	[FAILOVER_GUARD] = {"failover-time",
+		"After an upgrade, run \"blixard node drain NODE --wait\". Then, as root on that "
+		"host, restart blixard-agentd and run \"systemctl kill blixard-guard.service\". "
+		"With a watchdog, give the services a --fence-timeout of twice "
+		"BLIXARD_WATCHDOG_SEC."},
 	[CERTIFICATE] = {"certificate",
 		"Put a new certificate into its key.pem. The member reads it without a restart."},
 	[CA] = {"ca", "Put a new CA into its ca.pem, and remove the old one when it is unused."},
@@ -109,9 +116,9 @@ static const struct {
 		"Give all members keys, and restart them without insecure-transport."},
 	[BACKUP] = {"backup", "Its log has the cause. A backup needs a quorum and room in "
 			      "backup-dir, and is shipped when backup-command exits with 0."},
-	[SCHEDULER] = {"scheduler", "Make a member that links libblixard a voter (\"blixard "
-				    "cluster promote NAME\"), or "
-				    "run a voter with \"blixard node run\"."},
+	[SCHEDULER] = {"scheduler",
+		"Make a member that links libblixard a voter (\"blixard cluster promote MEMBER\"), "
+		"or run a voter with \"blixard node run\"."},
 	[HOST_LEASE] = {"host-lease", "It needs a leader, and a guard that starts. See its log, "
 				      "and that of blixard-agentd."},
 	[LEASE_DISK_FULL] = {"host-lease",
@@ -123,15 +130,15 @@ static const struct {
 	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
 	[DNS_NAME] = {"dns-name", "If clients find it by DNS, define it under a name of its own, "
 				  "of letters, digits and \"-\"."},
-	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard svc logs NAME\"."},
+	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard logs NAME\"."},
 	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
 			    "\"blixard svc show NAME\" what it needs."},
 	[MIGRATION] = {"migration",
 		"See \"blixard migrate show ID\". \"blixard migrate abort ID\" rolls it back."},
 	[DRAIN] = {"drain", "\"blixard migrate history\" shows moves that have failed, and "
 			    "\"blixard place what-if NODE\" what fits on no other node."},
-	[DEPLOYMENT] = {"deployment",
-		"See \"blixard deploy status NAME\", and \"blixard deploy history NAME\"."},
+	[DEPLOYMENT] = {"deployment", "See \"blixard deploy status NAME\", \"blixard deploy "
+				      "history NAME\" and \"blixard logs NAME\"."},
 	[RESTART_PENDING] = {"restart-pending",
 		"Run \"blixard svc restart NAME\", or the change applies with the next failure."},
 	[RESTART_FAILS] = {"restart-pending",
@@ -140,9 +147,8 @@ static const struct {
 		"Leave it running: a rollout replaces it when new copies work. If they fail, "
 		"correct "
 		"the definition, secret or file. See \"blixard deploy status NAME\"."},
-	[NOT_READY] = {"not-ready",
-		"See \"blixard svc logs NAME\". If the check is wrong, correct it: "
-		"\"blixard svc set NAME --check ...\"."},
+	[NOT_READY] = {"not-ready", "See \"blixard logs NAME\". If the check is wrong, correct it: "
+				    "\"blixard svc set NAME --check CHECK\"."},
 	[CUT_OFF] = {"not-ready", "Repair that link: see \"ip link\" on its host, the cable and "
 				  "the switch. The service "
 				  "and its check need no change."},
@@ -150,8 +156,10 @@ static const struct {
 			      "For another cause, run \"blixard vm restart NAME\"."},
 	[DEFINITION] = {"definition", "Correct its constraints: \"blixard svc set NAME --reset "
 				      "constraints\", with the right ones as options."},
-	[INPUT] = {"input", "Create it by \"blixard secret put\" or \"blixard kv put\", or remove "
-			    "it from the definition."},
+	[INPUT] = {"input",
+		"Create it with \"blixard secret put NAME\", or remove it from the definition."},
+	[INPUT_FILE] = {"input", "Create it with \"blixard kv put PATH - <FILE\", or remove it "
+				 "from the definition."},
 	[INPUT_WITHHELD] = {"input",
 		"Put a content that works: the next version of NAME gets whatever the store has. "
 		"See \"blixard deploy history NAME\"."},
@@ -164,16 +172,15 @@ static const struct {
 		"--add --not-on NODE\"."},
 	[NO_CARRIER] = {"address",
 		"Repair the link. Placement avoids that host until it has a carrier."},
-	[NO_READY_COPY] = {"endpoints",
-		"Clients find nothing to connect to. See \"blixard deploy status NAME\"."},
+	[NO_READY_COPY] = {"endpoints", "Clients find nothing to connect to. See \"blixard deploy "
+					"status NAME\", and \"blixard logs NAME\"."},
 	[NO_NODE_ADDRESS] = {"endpoints",
 		"Give the node one: \"blixard node label NODE service-address=IP\"."},
-	[CONSTRAINT] = {"constraint",
-		"Add what is missing, or correct the name: \"blixard svc set NAME\" with --on or "
-		"--together-with. For a VM, repeat \"blixard vm define\"."},
+	[CONSTRAINT] = {"constraint", "Add what is missing, or correct the name in --on or "
+				      "--together-with: \"blixard svc set NAME --on NODES\"."},
 	[PORT_SHARED] = {"port",
 		"Both stay, but neither is placed beside the other again. Give one of them another "
-		"port, or move it with \"blixard svc migrate NAME --to NODE\"."},
+		"port, or move it with \"blixard svc migrate NAME --to OTHER\"."},
 	[PORT_UNREACHABLE] = {"loopback",
 		"Let the server listen at that address, or at all addresses. If only this host is "
 		"to "
@@ -185,8 +192,8 @@ static const struct {
 		"The cluster joins it when one node fits all its services, and none is in "
 		"maintenance. \"blixard svc migrate NAME --to NODE\" says what is against a node."},
 	[COLOCATION_ALONE] = {"colocation",
-		"Correct the name with \"blixard svc set NAME --colocation\", or remove it with "
-		"\"--reset colocation\"."},
+		"Correct the name with \"blixard svc set NAME --colocation COLOCATION\", or remove "
+		"it with \"blixard svc set NAME --reset colocation\"."},
 	[LEFT] = {"left", "Bring that node back, and it stops the service. If it is lost for good, "
 			  "switch it off and run \"blixard cluster remove NODE\"."},
 	[STAY] = {"stay",
@@ -195,7 +202,7 @@ static const struct {
 	[UNTRACED] = {"stay", "Make sure that no host of the former cluster runs it. Then run "
 			      "\"blixard svc confirm-stopped NAME\"."},
 	[UNCONFIRMED] = {"stay", "If this does not pass, restart an older blixard-agentd there, or "
-				 "run \"blixard svc restart NAME\"."},
+				 "run \"blixard restart NAME\"."},
 	[MAINTENANCE] = {"maintenance",
 		"When the work is done: \"blixard svc maintenance NAME off\"."},
 	[NODE_MAINTENANCE] = {"maintenance",
@@ -208,21 +215,20 @@ static const struct {
 		"wrong, or /etc/blixard.units lacks its line \"data\"."},
 	[DATA_MISSING] = {"data",
 		"Compare the path in \"blixard svc data NAME\" with the program's. If it is wrong, "
-		"stop the service, and run \"blixard svc set NAME --data PATH\"."},
-	[DATA_SINGLE] = {"data",
-		"Repair the replication. Once a copy is in sync, run \"blixard svc data NAME "
-		"--current NODE\"."},
+		"stop the service, and run \"blixard svc set NAME --data DIRECTORY\"."},
+	[DATA_SINGLE] = {"data", "Repair the replication. Once the copy of another node is in "
+				 "sync, run \"blixard svc data NAME --current OTHER\"."},
 	[DATA_STRANDED] = {"data",
 		"Before that node goes for good, take local data along: \"blixard node drain NODE "
 		"--copy-data\". See \"blixard svc data NAME\"."},
 	[VM_UNDECLARED] = {"vm-disks", "Stop it, and declare its disks: \"blixard vm import "
-				       "NAME\". \"--disk PATH,scratch\" needs no stop."},
+				       "NAME\". \"--disk IMAGE,scratch\" needs no stop."},
 	[VM_UNKNOWN] = {"vm-disks",
 		"See \"blixard vm status NAME\". If its other disks are all its state, stop it and "
 		"run \"blixard vm import NAME --disk .,scratch\"."},
 	[VM_LOCAL] = {"vm-disks",
-		"While that node is up, move it by \"blixard vm migrate NAME --copy-disks\", or "
-		"stop it and run \"blixard vm copy-disks NAME\"."},
+		"While that node is up, move it by \"blixard vm migrate NAME --to OTHER "
+		"--copy-disks\", or stop it and run \"blixard vm copy-disks NAME --to OTHER\"."},
 	[FENCE_AGENT] = {"fence-agent",
 		"Check the agent's options, plug and password, and that the other nodes have the "
 		"agent, its "
@@ -255,12 +261,12 @@ static const struct {
 		"they were removed on purpose, stop the unit there by hand, or change the check."},
 	[UNIT_FILES] = {"unit-files",
 		"Compare \"systemctl cat UNIT\" on the nodes. Install the same files on all of "
-		"them, and run \"systemctl daemon-reload\"."},
+		"them, and run \"systemctl daemon-reload\" there as root."},
 	[STOP_TIMEOUT] = {"stop-timeout",
-		"Remove the TimeoutStopSec= that overrides zz-blixard.conf. Use \"blixard svc "
-		"set NAME --stop-timeout\" instead."},
+		"Remove the TimeoutStopSec= that overrides zz-blixard.conf. Use \"blixard svc set "
+		"NAME --stop-timeout TIME\" instead."},
 	[RUNNER] = {"runner",
-		"Install the same runner on all hosts. Then run \"blixard vm upgrade\"."},
+		"Install the same runner on all hosts. Then run \"blixard vm upgrade NAME\"."},
 	[UNSEEN] = {"unseen",
 		"Restore a missing quorum. Otherwise ask as an administrator, at a member "
 		"that has caught up."},
@@ -286,7 +292,8 @@ const char *blx__exam_word(const char *name, char ret_word[EXAM_WORD_SIZE])
 static const char *value_of(const struct subject *subject, const char *word, size_t len)
 {
 	const char *const values[][2] = {{"NAME", subject->name}, {"NODE", subject->node},
-		{"UNIT", subject->unit}, {"ID", subject->id}};
+		{"UNIT", subject->unit}, {"ID", subject->id}, {"PATH", subject->path},
+		{"GROUP", subject->group}};
 
 	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
 		if (strlen(values[i][0]) == len && memcmp(values[i][0], word, len) == 0) {
@@ -297,15 +304,50 @@ static const char *value_of(const struct subject *subject, const char *word, siz
 	return NULL;
 }
 
+/* "svc set" refuses a copy and the service of a VM. Words what changes those instead of the
+ * command that *rest begins with, and moves past what it has replaced. Returns the length. */
+static size_t reword_set(const struct exam *exam, const char **rest, char *text, size_t size)
+{
+	const char *own = exam->about.name != NULL ? exam->about.name : exam->scope.name;
+	const char *name = own != NULL ? own : "";
+	const json_t *service = json_object_get(json_object_get(exam->survey, "services"), name);
+	char deployment[BLX_NAME_SIZE];
+	char word[EXAM_WORD_SIZE];
+
+	if (json_is_true(json_object_get(service, "is_copy")) ||
+		json_is_true(json_object_get(service, "is_vip"))) {
+		const char *dot = strrchr(name, '.');
+
+		(void)snprintf(deployment, sizeof deployment, "%.*s",
+			(int)(dot != NULL ? (size_t)(dot - name) : strlen(name)), name);
+		*rest += strlen(SVC_SET);
+		return (size_t)snprintf(
+			text, size, "\"blixard deploy set %s", blx__exam_word(deployment, word));
+	}
+	if (json_is_true(json_object_get(service, "vm"))) {
+		*rest = strchr(*rest + 1, '"') + 1;
+		return (size_t)snprintf(text, size, "a new \"vm define\" of %s", name);
+	}
+	return 0;
+}
+
 static json_t *remedy_of(const struct exam *exam, const char *rest)
 {
 	char remedy[REMEDY_SIZE] = "";
 	char word[EXAM_WORD_SIZE];
 
 	for (size_t at = 0; *rest != '\0' && at < sizeof remedy;) {
-		size_t len = strspn(rest, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-		const char *value = value_of(&exam->about, rest, len);
+		size_t len = strncmp(rest, SVC_SET, strlen(SVC_SET)) == 0
+				     ? reword_set(exam, &rest, remedy + at, sizeof remedy - at)
+				     : 0;
+		const char *value;
 
+		if (len > 0) {
+			at += len;
+			continue;
+		}
+		len = strspn(rest, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+		value = value_of(&exam->about, rest, len);
 		value = value != NULL ? value : value_of(&exam->scope, rest, len);
 		value = value != NULL ? blx__exam_word(value, word) : NULL;
 		len = len > 0 ? len : 1;
@@ -330,4 +372,17 @@ void blx__exam_add(
 	va_end(args);
 	exam->about = (struct subject){0};
 	exam->failed = json_array_insert_new(exam->list, at, finding) != 0 || exam->failed;
+}
+
+enum check blx__exam_input(struct exam *exam, const char *source)
+{
+	const char *secret = strncmp(source, "/:secrets/", strlen("/:secrets/")) == 0
+				     ? source + strlen("/:secrets/")
+			     : strncmp(source, "secret ", strlen("secret ")) == 0
+				     ? source + strlen("secret ")
+				     : NULL;
+
+	exam->about.name = secret;
+	exam->about.path = strchr(source, '/');
+	return secret != NULL ? INPUT : INPUT_FILE;
 }

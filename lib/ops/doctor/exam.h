@@ -73,6 +73,7 @@ enum check {
 	PAUSED,
 	DEFINITION,
 	INPUT,
+	INPUT_FILE,
 	INPUT_WITHHELD,
 	SECRET_KEY,
 	ADDRESS,
@@ -116,12 +117,15 @@ enum check {
 
 enum severity { CRITICAL, WARNING };
 
-/* What the words NAME, NODE, UNIT and ID of a remedy stand for. NULL: the word stays. */
+/* What the words NAME, NODE, UNIT, ID, PATH and GROUP of a remedy stand for. Each finding
+ * sets those that its remedy has. */
 struct subject {
-	const char *name; /* of a service, a VM, a deployment or a job */
+	const char *name; /* of a service, a VM, a deployment, a job, a secret or a setting */
 	const char *node; /* or a member */
 	const char *unit;
 	const char *id; /* of a migration */
+	const char *path;
+	const char *group;
 };
 
 /* All but the list are borrowed from the survey. */
@@ -139,6 +143,10 @@ struct exam {
 
 /* Returns the name as one word of a shell. */
 const char *blx__exam_word(const char *name, char ret_word[EXAM_WORD_SIZE]);
+
+/* Returns the check for a missing input, and makes that the subject of the next finding. source is
+ * its path, "secret NAME" or "file PATH". */
+enum check blx__exam_input(struct exam *exam, const char *source);
 
 /* Adds a finding with the name and the remedy of its check. The critical ones come first. */
 __attribute__((format(printf, 4, 5))) void blx__exam_add(

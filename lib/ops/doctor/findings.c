@@ -30,6 +30,7 @@
 #include "core/base/c_locale.h"
 
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 /* Limits. data/prometheus/alerts.yml has the same ones. */
@@ -228,6 +229,11 @@ static void check_shards(struct exam *exam, const json_t *shards)
 		const json_t *one = json_array_get(pending, i);
 
 		if (is(one, "reason", "no-quorum") && blx__field_number(one, "group") > 0) {
+			char group[24];
+
+			(void)snprintf(
+				group, sizeof group, "%.0f", blx__field_number(one, "group"));
+			exam->about.group = group;
 			blx__exam_add(
 				exam, CRITICAL, GROUP_LEADER, "%s", blx__field_string(one, "text"));
 		} else if (is(one, "reason", "old-members") || is(one, "reason", "few-members") ||
@@ -275,6 +281,7 @@ static void check_quota(struct exam *exam, const char *unit, double own, double 
 	double used = own + survey_sharded(exam->survey, unit);
 
 	if (limit > 0 && used >= limit * QUOTA_PART_MAX) {
+		exam->about.name = strcmp(unit, "bytes") == 0 ? "quota.bytes" : "quota.keys";
 		blx__exam_add(exam, used >= limit ? CRITICAL : WARNING, QUOTA,
 			"the store has %.0f %s, and quota.%s is %.0f", used, unit, unit, limit);
 	}

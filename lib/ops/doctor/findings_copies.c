@@ -11,16 +11,16 @@
 static void check_inputs(struct exam *exam, const char *name, const json_t *status)
 {
 	const json_t *outdated = json_object_get(status, "outdated_inputs");
-	const json_t *missing = json_object_get(status, "missing_inputs");
+	const char *source =
+		json_string_value(json_array_get(json_object_get(status, "missing_inputs"), 0));
 	const char *rollout = blx__field_string(status, "rollout");
 
 	if (strcmp(rollout, "Stopped") == 0) {
 		return;
 	}
-	if (json_array_size(missing) > 0) {
-		blx__exam_add(exam, WARNING, INPUT,
-			"the deployment %s cannot get a new version: there is no %s", name,
-			json_string_value(json_array_get(missing, 0)));
+	if (source != NULL) {
+		blx__exam_add(exam, WARNING, blx__exam_input(exam, source),
+			"the deployment %s cannot get a new version: there is no %s", name, source);
 	} else if (json_array_size(outdated) > 0 && strcmp(rollout, "Progressing") != 0) {
 		blx__exam_add(exam, WARNING, INPUT_WITHHELD,
 			"the deployment %s runs with an older content of %s%s", name,

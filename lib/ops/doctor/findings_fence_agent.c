@@ -12,6 +12,7 @@ void blx__findings_check_fence_agent(struct exam *exam, const char *name, const 
 		blx__field_is(fencing, "state", "Ready")) {
 		return;
 	}
+	exam->about.path = blx__field_string(node, "fence_agent");
 	if (blx__field_is(fencing, "state", "Off")) {
 		blx__exam_add(exam, WARNING, POWERED_OFF,
 			"the node %s was silent, and its fence agent has powered it off at %s",

@@ -100,7 +100,8 @@ void blx__findings_check_definition(struct exam *exam, const char *name, const j
 			name, blx__field_string(service, "definition_error"));
 	}
 	if (json_object_get(service, "missing_source") != NULL) {
-		blx__exam_add(exam, WARNING, INPUT,
+		blx__exam_add(exam, WARNING,
+			blx__exam_input(exam, blx__field_string(service, "missing_source")),
 			"the service %s cannot start or fail over: there is no %s", name,
 			blx__field_string(service, "missing_source"));
 	}

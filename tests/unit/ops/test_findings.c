@@ -50,6 +50,23 @@ static json_t *survey_with(const char *member, const char *sample, const char *c
 	return survey;
 }
 
+/* A remedy has no word left that stands for the subject of its finding. */
+static void assert_is_filled(const json_t *finding)
+{
+	static const char *const words[] = {"NAME", "NODE", "UNIT", "ID", "PATH", "GROUP"};
+	const char *remedy = blx__field_string(finding, "remedy");
+
+	for (const char *at = remedy; *at != '\0';) {
+		size_t len = strspn(at, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+
+		for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+			cr_assert(len != strlen(words[i]) || strncmp(at, words[i], len) != 0,
+				"%s: %s", blx__field_string(finding, "text"), remedy);
+		}
+		at += len > 0 ? len : 1;
+	}
+}
+
 /* wanted: the names of the checks in their order, critical ones with "!". */
 static void assert_finds(json_t *survey, const char *wanted)
 {
@@ -61,6 +78,7 @@ static void assert_finds(json_t *survey, const char *wanted)
 	for (i = 0; i < json_array_size(findings); i++) {
 		const json_t *finding = json_array_get(findings, i);
 
+		assert_is_filled(finding);
 		strcat(strcat(names, i > 0 ? " " : ""), blx__field_string(finding, "check"));
 		strcat(names,
 			strcmp(blx__field_string(finding, "severity"), "critical") == 0 ? "!" : "");
@@ -135,7 +153,8 @@ Test(findings, a_name_without_an_endpoint_is_named_once)
 {
 	static const char *const cases[][2] = {
 		{"{'served': {'s': true}, 'services': {'s': {'is_ready': true, " PORTS "}}}", ""},
-		{"{'served': {'s': false}, 'services': {'s': {'is_ready': true, " PORTS "}}}",
+		{"{'served': {'s': false}, 'services': {'s': {'is_ready': true, 'owner': "
+		 "'a', " PORTS "}}}",
 			"endpoints"},
 		{"{'services': {'s': {'is_ready': true, " PORTS "}}}", ""},
 		{"{'served': {}, 'services': {'s': {'verdict': 'Down', 'readiness': "
@@ -422,7 +441,8 @@ Test(findings, the_files_of_a_unit_are_gated_and_the_same_on_all_nodes)
 		{"", ", 'stop_timeout_ms': 5001", "stop-timeout"},
 		{", 'owner': 'a'", ", 'stop_timeout_ms': 5001", ""},
 	};
-	static const char files[] = "'load': 'loaded', 'is_gated': true, 'checksum': 7";
+	static const char files[] =
+		"'unit': 's.service', 'load': 'loaded', 'is_gated': true, 'checksum': 7";
 	char change[512];
 	size_t i;
 
@@ -630,6 +650,20 @@ Test(findings, advice_has_real_names_and_restarts_nothing_that_could_fail)
 			"\"blixard svc maintenance 'a b' off\""},
 		{"{'nodes': {'b': {'maintenance': true}}}", "\"blixard node maintenance b off\""},
 		{"{'migrations': {'m7': {'state_ms': 99000}}}", "\"blixard migrate abort m7\""},
+		{"{'services': {'db': {'missing_source': 'secret a/b'}}}",
+			"\"blixard secret put a/b\""},
+		{"{'services': {'db': {'missing_source': 'file /:files/c'}}}",
+			"\"blixard kv put /:files/c - <FILE\""},
+		{"{'deployments': {'app': {'missing_inputs': ['/:secrets/a/b']}}}",
+			"\"blixard secret put a/b\""},
+		{"{'services': {'app.2': {'definition_error': 'x', 'is_copy': true}}}",
+			"\"blixard deploy set app --reset constraints\""},
+		{"{'services': {'box': {'definition_error': 'x', 'vm': true}}}",
+			": a new \"vm define\" of box, with"},
+		{"{'nodes': {'b': {'fence_agent': '/sbin/f'}}}",
+			"\"blixard node set b fence_agent=/sbin/f\""},
+		{"{'shards': {'pending': [{'reason': 'no-quorum', 'group': 2}]}}",
+			"\"blixard recover --group 2\""},
 		{"{'silent': {'b': 'x'}}", "\"blixard cluster remove b\""}};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
