@@ -205,7 +205,7 @@ static const char *warning_of(const struct ctx *ctx, const json_t *service)
 	return status_flag(service, "loopback_only") ? "its check passes only on loopback" : "";
 }
 
-static const char *pending_restart_of(const json_t *service)
+static const char *pending_restart_of(const struct ctx *ctx, const json_t *service)
 {
 	if (!status_flag(service, "restart_pending")) {
 		return "";
@@ -213,7 +213,9 @@ static const char *pending_restart_of(const json_t *service)
 	if (status_has_text(service, "copy_of")) {
 		return "restart pending: it runs with an older one, until a rollout replaces it";
 	}
-	return "restart pending: it runs with an older one; \"svc restart\" applies it";
+	return ctx_format(ctx,
+		"restart pending: it runs with an older one; \"blixard svc restart %s\" applies it",
+		ctx->args.words[0]);
 }
 
 static int print_status(const struct ctx *ctx, const blx_record *service, const json_t *root,
@@ -246,7 +248,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	out_table_add_field(&table, "detail", record_detail(root));
 	out_table_add_field(&table, "warning", warning_of(ctx, root));
 	out_table_add_field(&table, "warning", data_doubt(ctx, ctx->args.words[0], root));
-	out_table_add_field(&table, "definition", pending_restart_of(root));
+	out_table_add_field(&table, "definition", pending_restart_of(ctx, root));
 	out_table_add_field(&table, "cannot be fenced", status_text(root, "unfenceable"));
 	out_table_add_field(&table, "cannot be placed", ctx->error->message);
 	out_table_add_field(&table, "stale", stale->text);

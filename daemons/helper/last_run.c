@@ -140,8 +140,8 @@ int last_run_check(void)
 		rv = rv != 0 ? rv : check_runner(&vm, ids);
 	}
 	if (rv != 0) {
-		(void)fprintf(stderr, "%s does not boot: %s; see \"blixard vm status\"\n", vm.name,
-			request.error.message);
+		(void)fprintf(stderr, "%s does not boot: %s; see \"blixard vm status %s\"\n",
+			vm.name, request.error.message, vm.name);
 	}
 	json_decref(run);
 	return rv == 0 ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -159,7 +159,7 @@ class Deploying(WithMember):
         self.blixard(*"deploy define app --copies 0".split())
         self.blixard(*"deploy pause app".split())
         self.blixard(*"deploy scale app 1".split())
-        self.assertIn('"blixard deploy resume"', self.blixard(*"deploy wait app --timeout 2s".split(), code=6).err)
+        self.assertIn('"blixard deploy resume app"', self.blixard(*"deploy wait app --timeout 2s".split(), code=6).err)
 
     def test_refusals_name_the_object_and_not_its_path(self):
         self.apply(SITE)
@@ -182,7 +182,7 @@ class Deploying(WithMember):
         self.addCleanup(self.blixard, "job", "rm", "sum")
         for words, code, text in (
                 ("deploy rm app", 5, "deploy rm app: conflict: it can only be removed while it is stopped; run"),
-                ("svc rm sum", 7, 'svc rm sum: permission denied: it belongs to a job: use "blixard job rm"'),
+                ("svc rm sum", 7, 'svc rm sum: permission denied: it belongs to a job: use "blixard job rm sum"'),
                 ("secret put db", 2, "secret put db: invalid argument: the value must have"),
                 ("svc set db --after db", 2, "svc set: invalid argument: service db: ")):
             self.assertIn(text, self.blixard(*words.split(), code=code).err)

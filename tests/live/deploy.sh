@@ -42,7 +42,7 @@ report() { # EVENT
 expect 0 "" deploy define app --copies 3 --unit app-v1@.service --max-per-node app=1 \
 	--healthy-for 1s --shutdown-delay 2s --wait
 shows app "$ready_on" "n1 n2 n3" || fail "the copies are not spread"
-expect 5 "use \"blixard deploy set\"" host_on 2 svc define app.1 -- /bin/sleep 5
+expect 5 "use \"blixard deploy set app\"" host_on 2 svc define app.1 -- /bin/sleep 5
 touch "$dir/requests"
 ip netns exec "${net}2" "$python" -S "$dir/deploy.py" poll "$dir/requests" \
 	"$BLIXARD" --socket "$dir/h2/sock" deploy status app -o json &

@@ -285,12 +285,15 @@ static int edit_pin(const struct order *order, const struct blx__shard_rule *rul
 	}
 	if (order->group == BLX__SYSTEM_GROUP) {
 		return blx__error_set(error, BLX_EINVAL,
-			"a single slot cannot move to group 0; \"blixard shard rm\" moves all");
+			"a single slot cannot move to group 0; \"blixard shard rm %.64s\" moves "
+			"all",
+			order->name);
 	}
 	if (order->group >= BLX__GROUPS_MAX || !rule->groups[order->group]) {
 		return blx__error_set(error, BLX_EINVAL,
-			"rule %.64s has no group %u; add it with \"blixard shard rebalance\"",
-			order->name, order->group);
+			"rule %.64s has no group %u; add it with \"blixard shard rebalance %.64s "
+			"--numbers LIST\"",
+			order->name, order->group, order->name);
 	}
 	if (json_object_get(json, "pinned") == NULL) {
 		(void)json_object_set_new(json, "pinned", json_object());

@@ -38,7 +38,7 @@ static int check_memory(uint64_t used, uint64_t memory_limit, blx_error *error)
 	return blx__error_set(error, BLX_EQUOTA,
 		"the data of the source exceed two thirds of this follower's memory of %" PRIu64
 		" MiB; give its members more memory, or set another bound here with \"blixard "
-		"config set quota.bytes\"",
+		"config set quota.bytes LIMIT\"",
 		memory_limit / MIB);
 }
 
@@ -58,8 +58,8 @@ int blx__capacity_check(const struct blx__machine *machine, uint64_t proposed_by
 	if (has_bytes || exceeds(blx__tree_count(tree), quota.keys)) {
 		return blx__error_set(error, BLX_EQUOTA,
 			"the data of the source exceed quota.%s of this follower; raise it here "
-			"with \"blixard config set\"",
-			has_bytes ? "bytes" : "keys");
+			"with \"blixard config set quota.%s LIMIT\"",
+			has_bytes ? "bytes" : "keys", has_bytes ? "bytes" : "keys");
 	}
 	return quota.bytes == 0 ? check_memory(used + proposed_bytes, memory_limit, error) : 0;
 }

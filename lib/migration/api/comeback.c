@@ -80,10 +80,14 @@ static int take_node(struct comeback *comeback, blx_place_model *model, blx_erro
 	comeback->is_drained = node->draining && comeback->kind == BLX__COMEBACK_RESTORE;
 	if (blx__plan_is_lost(node) || node->shutting_down || node->maintenance ||
 		(node->draining && !comeback->is_drained)) {
+		char undrain[BLX_NAME_SIZE + 48];
+
+		(void)snprintf(undrain, sizeof undrain,
+			"end that with \"blixard node undrain %.63s\"", comeback->node);
 		return blx__error_set(error, BLX_ECONFLICT, "%.64s accepts no services: %s",
 			comeback->node,
 			node->maintenance                 ? "it is in maintenance"
-			: node->evicted || node->draining ? "end that with \"node undrain\""
+			: node->evicted || node->draining ? undrain
 							  : "wait until its member is back");
 	}
 	node->draining = false;

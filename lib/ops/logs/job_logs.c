@@ -23,6 +23,7 @@ struct filter {
 	int64_t from_us;
 	int64_t to_us;
 	bool is_json;
+	char if_long[2 * BLX_NAME_SIZE + 64]; /* stands for a message that journalctl omits */
 	blx_logs_cb cb;
 	void *data;
 	char *line; /* owned: what has come of the next entry, as JSON */
@@ -37,7 +38,8 @@ static int fail_memory(blx_error *error)
 
 /* ---- entries -------------------------------------------------------------------- */
 
-static size_t entry_format(const json_t *entry, int64_t us, char *text, size_t size)
+static size_t entry_format(
+	const struct filter *filter, const json_t *entry, int64_t us, char *text, size_t size)
 {
 	time_t seconds = (time_t)(us / 1000000);
 	char time[32];
@@ -47,8 +49,7 @@ static size_t entry_format(const json_t *entry, int64_t us, char *text, size_t s
 	(void)strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &tm));
 	(void)snprintf(text, size, "%s %s: ", time, blx__field_string(entry, "SYSLOG_IDENTIFIER"));
 	len = strlen(text);
-	len += blx__entry_message(
-		entry, "[a long line; see \"blixard svc logs\"]", text + len, size - len - 1);
+	len += blx__entry_message(entry, filter->if_long, text + len, size - len - 1);
 	text[len] = '\n';
 	return len + 1;
 }
@@ -56,10 +57,10 @@ static size_t entry_format(const json_t *entry, int64_t us, char *text, size_t s
 /* These two return false to end the call. */
 static bool filter_pass_text(struct filter *filter, const json_t *entry, int64_t us)
 {
-	size_t size = filter->len + ADDED_MAX;
+	size_t size = filter->len + ADDED_MAX + strlen(filter->if_long);
 	char *text = malloc(size);
-	bool goes_on = text != NULL &&
-		       filter->cb(text, entry_format(entry, us, text, size), 0, filter->data) == 0;
+	bool goes_on = text != NULL && filter->cb(text, entry_format(filter, entry, us, text, size),
+					       0, filter->data) == 0;
 
 	filter->lacked_memory = text == NULL;
 	free(text);
@@ -152,6 +153,8 @@ static int filter_aim(struct filter *filter, const json_t *job, uint64_t number,
 			"job %s: run %" PRIu64 " has been on no node" SEE_STATUS, name, number,
 			name);
 	}
+	(void)snprintf(filter->if_long, sizeof filter->if_long,
+		"[a long line; see \"blixard svc logs %s --node %s\"]", name, opts->node);
 	if (age_ms < (int64_t)UINT32_MAX - SLACK_MS) {
 		opts->age_ms = (uint32_t)(age_ms > 0 ? age_ms : 0) + SLACK_MS;
 	} else {

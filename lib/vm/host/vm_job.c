@@ -507,8 +507,8 @@ static void fail_exited(struct blx__vm_job *job)
 	char why[BLX__DETAIL_MAX];
 
 	(void)snprintf(why, sizeof why,
-		"its hypervisor ended right after the start%s%.128s; see \"vm logs\"",
-		cause[0] != '\0' ? ": " : "", cause);
+		"its hypervisor ended right after the start%s%.128s; see \"blixard logs %.63s\"",
+		cause[0] != '\0' ? ": " : "", cause, entry->service);
 	fail(job, BLX_EFAILED, why);
 }
 

@@ -509,6 +509,7 @@ static int judge(struct wait *wait, blx_error *error)
 	const struct blx__deployment *record = &status->record;
 	const struct blx__version *version = blx__deployment_target(record);
 	bool is_idle = blx__deployment_is_idle(record);
+	char resume[BLX_NAME_SIZE + 48] = "";
 
 	if (wait->version == 0 || (wait->is_for_latest && has_outlived_failure(status) &&
 					  wait->version == (uint64_t)version[-1].version)) {
@@ -539,14 +540,16 @@ static int judge(struct wait *wait, blx_error *error)
 			wait->name, vip_cause(status));
 		return BLX__AWAIT_PENDING;
 	}
+	if (record->paused && !is_idle) {
+		(void)snprintf(resume, sizeof resume,
+			"; \"blixard deploy resume %s\" ends the pause", wait->name);
+	}
 	(void)blx__error_set(error, BLX_ETIMEOUT,
 		"deployment %s: %s: of %zu copies, %zu are ready and %zu have version %" PRIu64
 		"%s%s%s%s%s",
 		wait->name, rollout_of(status), status->active + status->ending, status->ready,
-		status->updated, wait->version,
-		record->paused && !is_idle ? "; \"blixard deploy resume\" ends the pause" : "",
-		record->detail[0] != '\0' ? "; " : "", record->detail,
-		status->cause[0] != '\0' ? "; " : "", status->cause);
+		status->updated, wait->version, resume, record->detail[0] != '\0' ? "; " : "",
+		record->detail, status->cause[0] != '\0' ? "; " : "", status->cause);
 	return BLX__AWAIT_PENDING;
 }
 

@@ -165,7 +165,8 @@ static int say_in_use(
 {
 	if (blx__service_is_copy(before)) {
 		return blx__error_set(error, BLX_ECONFLICT,
-			"it is a copy of a deployment: use \"blixard deploy set\" instead");
+			"it is a copy of a deployment: use \"blixard deploy set %s\" instead",
+			before->copy_of);
 	}
 	if (blx__service_has_ended(before)) {
 		return say_left(before, error);

@@ -27,13 +27,14 @@ int blx__delivery_check(
 			if (item == NULL && kind == BLX__INPUT_SECRET) {
 				return blx__error_set(error, BLX_ENOENT,
 					"there is no secret %.128s; create it by \"blixard secret "
-					"put\"",
-					source);
+					"put %.128s\"",
+					source, source);
 			}
 			if (item == NULL) {
 				return blx__error_set(error, BLX_ENOENT,
-					"there is no file %.128s; create it by \"blixard kv put\"",
-					source);
+					"there is no file %.128s; create it by \"blixard kv put "
+					"%.128s - <FILE\"",
+					source, source);
 			}
 			len += item->value_len;
 		}

@@ -18,6 +18,7 @@
 #include "store/record/service/use.h"
 #include "store/record/vm/vm.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* ---- which records ------------------------------------------------------------------ */
@@ -57,6 +58,15 @@ int blx__rule_refuse(const struct change *change, int code, const char *why)
 
 	(void)blx__key_label(blx__item_key(change->item), change->item->key_len, path);
 	return blx__error_set(change->error, code, "%.80s: %.300s", path, why);
+}
+
+int blx__rule_redirect(
+	const struct change *change, const char *why, const char *verb, const char *name)
+{
+	char text[300];
+
+	(void)snprintf(text, sizeof text, "%s: use \"blixard %s %.64s\" instead", why, verb, name);
+	return blx__rule_refuse(change, BLX_EPERM, text);
 }
 
 /* Members of older versions apply a client's write of uses and lease epochs, so all must. */

@@ -30,9 +30,8 @@ int blx__rule_check_copy(const struct change *change, const struct blx__service 
 		return blx__record_same_in(of, before, after, fields) &&
 				       blx__defined_same(of, before, after)
 			       ? 0
-			       : blx__rule_refuse(change, BLX_EPERM,
-					 "it is a copy of a deployment: use \"blixard deploy set\" "
-					 "instead");
+			       : blx__rule_redirect(change, "it is a copy of a deployment",
+					 "deploy set", before->copy_of);
 	}
 	if (blx__service_is_copy(after)) {
 		return blx__rule_refuse(

@@ -20,6 +20,9 @@ struct change {
 };
 
 int blx__rule_refuse(const struct change *change, int code, const char *why);
+/* Refuses with BLX_EPERM, and names the command that does it, such as "job rm" with its name. */
+int blx__rule_redirect(
+	const struct change *change, const char *why, const char *verb, const char *name);
 
 /* Decodes the item's record. The result is zeroed if there is no item, or no valid record.
  * Free it with blx__rule_free(). */

@@ -6,13 +6,19 @@
 #include "store/record/cluster/settings.h"
 #include "store/record/service/waiver.h"
 
+#include <stdio.h>
+
 static int check_facts(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after)
 {
 	if (before->waiver == BLX_WAIVER_UNTRACED && (after == NULL || after->shared)) {
-		return blx__rule_refuse(change, BLX_EPERM,
+		char why[256];
+
+		(void)snprintf(why, sizeof why,
 			"a host of the former cluster may still run it: make sure that none does, "
-			"and run \"blixard svc confirm-stopped\"");
+			"and run \"blixard svc confirm-stopped %.64s\"",
+			change->name);
+		return blx__rule_refuse(change, BLX_EPERM, why);
 	}
 	if (after != NULL && (after->node_maintenance != before->node_maintenance ||
 				     (after->waiver != before->waiver &&

@@ -165,10 +165,11 @@ void blx__rollout_continue(struct blx__copies *copies)
 	if (copies->is_promotable && !copies->record.update.auto_promote) {
 		copies->waits_for = BLX__WAITS_FOR_PROMOTION;
 		(void)snprintf(copies->why.text, sizeof copies->why.text,
-			"%s for \"blixard deploy promote\"",
+			"%s for \"blixard deploy promote %.63s\"",
 			copies->proven > 0 ? "the canaries are healthy, and wait"
 					   : "no node fits a canary beside the last old copy, so "
-					     "the version waits");
+					     "the version waits",
+			copies->name);
 	}
 }
 
