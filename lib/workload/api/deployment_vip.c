@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workload/api/deployment_vip.h"
 
-#include "core/base/error.h"
-#include "store/kv/json.h"
-
-#include <blixard/deployment.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -25,8 +21,7 @@ void blx__vip_status_note(struct blx__vip_status *status, const char *name,
 	}
 }
 
-/* Returns the name of a ready copy on the node; "": there is none. */
-static const char *ready_copy_on(const json_t *copies, const char *node)
+const char *blx__ready_copy_on(const json_t *copies, const char *node)
 {
 	for (size_t i = 0; i < json_array_size(copies); i++) {
 		const json_t *copy = json_array_get(copies, i);
@@ -37,24 +32,6 @@ static const char *ready_copy_on(const json_t *copies, const char *node)
 		}
 	}
 	return "";
-}
-
-int blx__vip_has_copy_on(blx_client *client, const struct blx__service *vip, const char *node,
-	const blx_read_opts *opts, bool *ret_has, blx_error *error)
-{
-	char *text = NULL;
-	int rv = blx_deployment_status(client, vip->copy_of, opts, &text, error);
-	json_t *status = rv == 0 ? blx__json_loads(text, 0) : NULL;
-
-	if (rv == 0 && status == NULL) {
-		rv = blx__error_set(
-			error, BLX_ENOMEM, "read the deployment %s: out of memory", vip->copy_of);
-	} else if (rv == 0) {
-		*ret_has = ready_copy_on(json_object_get(status, "copies"), node)[0] != '\0';
-	}
-	json_decref(status);
-	blx_free(text);
-	return rv;
 }
 
 const char *blx__vip_status_cause(const struct blx__vip_status *status,
@@ -75,7 +52,8 @@ const char *blx__vip_status_cause(const struct blx__vip_status *status,
 	if (status->cause[0] != '\0') {
 		return status->cause;
 	}
-	return ready_copy_on(copies, status->node)[0] == '\0' ? "its node has no ready copy" : "";
+	return blx__ready_copy_on(copies, status->node)[0] == '\0' ? "its node has no ready copy"
+								   : "";
 }
 
 json_t *blx__vip_status_add(const struct blx__vip_status *status,
@@ -91,7 +69,7 @@ json_t *blx__vip_status_add(const struct blx__vip_status *status,
 	if (address[0] != '\0' &&
 		json_object_set_new(root, "address",
 			json_pack("{s:s, s:s, s:s, s:s}", "address", address, "node", node, "copy",
-				ready_copy_on(copies, node), "cause", cause)) != 0) {
+				blx__ready_copy_on(copies, node), "cause", cause)) != 0) {
 		json_decref(root);
 		return NULL;
 	}

@@ -5,8 +5,6 @@
 
 #include "store/record/deployment/vip.h"
 
-#include <blixard/deployment.h>
-
 /* Zeroed: the deployment has no service for an address. */
 struct blx__vip_status {
 	bool exists;
@@ -28,8 +26,7 @@ const char *blx__vip_status_cause(const struct blx__vip_status *status,
 json_t *blx__vip_status_add(const struct blx__vip_status *status,
 	const struct blx__deployment *deployment, json_t *root);
 
-/* Asks the cluster whether the node has a ready copy of the VIP's deployment. */
-int blx__vip_has_copy_on(blx_client *client, const struct blx__service *vip, const char *node,
-	const blx_read_opts *opts, bool *ret_has, blx_error *error);
+/* Returns the name of a ready copy on the node, borrowed from those of a status; "": none. */
+const char *blx__ready_copy_on(const json_t *copies, const char *node);
 
 #endif

@@ -17,6 +17,7 @@
 #include "placement/place.h"
 #include "store/kv/json.h"
 
+#include <blixard/deployment.h>
 #include <blixard/placement.h>
 #include <blixard/region.h>
 #include <jansson.h>
@@ -146,13 +147,21 @@ static int judge_vip(blx_client *client, const struct blx__service *vip, uint64_
 {
 	blx_read_opts opts = blx__read_linearizable(blx__left_ms(until_ns));
 	char reason[BLX_PLACE_REASON_SIZE];
-	bool has_copy = false;
-	int rv = blx__vip_has_copy_on(client, vip, verdict->node, &opts, &has_copy, error);
+	char *text = NULL;
+	int rv = blx_deployment_status(client, vip->copy_of, &opts, &text, error);
+	json_t *status = rv == 0 ? blx__json_loads(text, 0) : NULL;
 
-	if (rv == 0 && !has_copy) {
+	if (rv == 0 && status == NULL) {
+		rv = blx__error_set(
+			error, BLX_ENOMEM, "check whether a service can run: out of memory");
+	}
+	if (rv == 0 &&
+		blx__ready_copy_on(json_object_get(status, "copies"), verdict->node)[0] == '\0') {
 		(void)snprintf(reason, sizeof reason, "has no ready copy of %s", vip->copy_of);
 		add_line(&verdict->reasons, reason);
 	}
+	json_decref(status);
+	blx_free(text);
 	return rv;
 }
 

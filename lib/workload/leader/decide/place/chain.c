@@ -127,7 +127,7 @@ static int join(struct blx__txn *txn, const struct blx__txn *step)
 bool blx__chain_extend(struct blx__hand *hand, struct blx__moves *moves)
 {
 	struct blx__scene_node *node = hand->occupied;
-	const blx_place_model *model = blx__scene_model(hand->scene);
+	const blx_place_model *model = hand->scene->has_model ? hand->scene->model : NULL;
 	const struct blx__plan_node *planned =
 		model != NULL ? blx__model_node(model, node->name) : NULL;
 	bool needs_move = !hand->scene->share.is_sharded || node->chain.length == 0;
@@ -135,7 +135,8 @@ bool blx__chain_extend(struct blx__hand *hand, struct blx__moves *moves)
 
 	PRE(node->taken);
 
-	if (planned == NULL) {
+	if (planned ==
+		NULL) { /* the step has added its uses to the model, unless memory was short */
 		return false;
 	}
 	if (!hand->scene->share.is_sharded) {
