@@ -30,6 +30,9 @@ static int print_token(const struct ctx *ctx, const blx_token_opts *opts, const 
 			  "--credentials FILE");
 	} else if (opts->role == BLX_TOKEN_REGION) {
 		hint(ctx, "next, at the other cluster: blixard region follow -");
+	} else if (opts->name[0] == '@') {
+		hint(ctx, "next, on each new host: blixard cluster join --token - --address "
+			  "NAME=HOST:PORT");
 	} else {
 		hint(ctx,
 			"next, on the host of %s: blixard cluster join --token - --address "

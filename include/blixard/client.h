@@ -328,6 +328,9 @@ BLX_API void blx_token_opts_init(blx_token_opts *opts);
  * it secret until it is used: it works once, through any member, and only for that name. To
  * withdraw it, delete "/:tokens/<name>".
  *
+ * A name that begins with "@" makes a reusable token. Until it expires, any number of members can
+ * join with it, each under a name of its own. It needs cluster version 5; otherwise BLX_EVERSION.
+ *
  * BLX_EEXIST: there is a member or a token of that name.
  */
 BLX_API int blx_token_create(

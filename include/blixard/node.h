@@ -152,7 +152,8 @@ BLX_API void blx_join_opts_init(blx_join_opts *opts);
 /*
  * Joins a running cluster as a learner, and creates the data directory. Start the member
  * afterwards. If the token is for a voter, the cluster then promotes it. The call is for
- * installers. A daemon gives blx_node_create() the token instead.
+ * installers. A daemon gives blx_node_create() the token instead. A reusable token has no name for
+ * the member, so give the address as "NAME=HOST:PORT".
  *
  * After a failure or a crash, call it again with the same directory, within ten minutes. If it
  * does not succeed in that time, the cluster removes the new member again. BLX_EPERM: the token is

@@ -126,6 +126,14 @@ static int hosts_take(blx_client *client, uint32_t timeout_ms, struct blx__invit
 		rv = blx__error_set(
 			error, BLX_EEXIST, "make a token: %s is a member already", invite->name);
 	}
+	if (invite->name[0] == BLX__INVITE_REUSABLE &&
+		json_integer_value(json_object_get(status, "cluster_version")) <
+			BLX__INVITE_REUSABLE_VERSION) {
+		rv = blx__error_set(error, BLX_EVERSION,
+			"make a token: a reusable token needs cluster version %d; upgrade all "
+			"members, or make a token for one name",
+			BLX__INVITE_REUSABLE_VERSION);
+	}
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
 		host_add(invite, member);
@@ -210,10 +218,11 @@ static int opts_check(blx_token_opts *opts, blx_error *error)
 {
 	static const char allowed[] =
 		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+	bool is_reusable = opts->name != NULL && opts->name[0] == BLX__INVITE_REUSABLE;
+	const char *name = is_reusable ? opts->name + 1 : opts->name;
 
-	if (opts->name == NULL || opts->name[0] == '\0' ||
-		strlen(opts->name) >= BLX__JOIN_NAME_SIZE ||
-		opts->name[strspn(opts->name, allowed)] != '\0') {
+	if (name == NULL || name[0] == '\0' || strlen(opts->name) >= BLX__JOIN_NAME_SIZE ||
+		name[strspn(name, allowed)] != '\0') {
 		return blx__error_set(error, BLX_EINVAL,
 			"make a token: needs the name of the new member or client, 1 to 63 of "
 			"a-z A-Z 0-9 - _ .");
@@ -221,6 +230,11 @@ static int opts_check(blx_token_opts *opts, blx_error *error)
 	if (opts->role < BLX_TOKEN_VOTER || opts->role > BLX_TOKEN_REGION) {
 		return blx__error_set(
 			error, BLX_EINVAL, "make a token: invalid role %d", opts->role);
+	}
+	if (is_reusable && opts->role != BLX_TOKEN_VOTER && opts->role != BLX_TOKEN_LEARNER) {
+		return blx__error_set(error, BLX_EINVAL,
+			"make a token: %s would be reusable, which only a token for members can be",
+			opts->name);
 	}
 	if (opts->ttl_ms == 0) {
 		opts->ttl_ms = TTL_DEFAULT_MS;

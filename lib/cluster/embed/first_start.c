@@ -203,7 +203,12 @@ static int join(const blx_node_opts *opts, blx_error *error)
 		.address = opts->address};
 	struct lookout lookout = {.is_plain = false};
 	int rv = blx__address_valid(opts->address) ? lookout_run(&lookout, opts, 0, error) : 0;
+	char named[BLX__JOIN_NAME_SIZE + 1 + BLX__JOIN_ADDRESS_SIZE];
 
+	if (opts->name != NULL && blx__address_valid(opts->address)) {
+		(void)snprintf(named, sizeof named, "%.64s=%.255s", opts->name, opts->address);
+		join_opts.address = named;
+	}
 	return rv != 0 ? rv : blx_cluster_join(&join_opts, error);
 }
 
@@ -245,14 +250,17 @@ static int check_identity(const blx_node_opts *opts, const struct blx__identity 
 static int check_token(const blx_node_opts *opts, const struct blx__identity *own, blx_error *error)
 {
 	struct blx__invite invite;
+	bool is_reusable;
 	int rv = 0;
 
 	if (opts->token == NULL || blx__invite_parse(opts->token, &invite) != 0) {
 		return 0;
 	}
+	is_reusable = invite.name[0] == BLX__INVITE_REUSABLE;
 	if (own != NULL) {
-		rv = check_identity(opts, own, invite.name, invite.cluster_id, "token", error);
-	} else if (opts->name != NULL && strcmp(opts->name, invite.name) != 0) {
+		rv = check_identity(opts, own, is_reusable ? own->name : invite.name,
+			invite.cluster_id, "token", error);
+	} else if (!is_reusable && opts->name != NULL && strcmp(opts->name, invite.name) != 0) {
 		rv = blx__error_set(error, BLX_EINVAL, "join: the token is for %s, not for %.63s",
 			invite.name, opts->name);
 	}

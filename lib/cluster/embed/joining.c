@@ -40,7 +40,35 @@ struct joining {
 	struct blx__join_opts opts;
 };
 
-static int invite_check(const blx_join_opts *opts, struct blx__invite *ret_invite, blx_error *error)
+/* Takes "NAME=" off the address, and makes that the name in the invitation. */
+static int name_take(blx_join_opts *opts, struct blx__invite *invite, blx_error *error)
+{
+	const char *equals = opts->address != NULL ? strchr(opts->address, '=') : NULL;
+	bool is_reusable = invite->name[0] == BLX__INVITE_REUSABLE;
+	char name[BLX__JOIN_NAME_SIZE + 1] = ""; /* a name that was cut is still too long */
+
+	if (equals == NULL && !is_reusable) {
+		return 0;
+	}
+	if (equals != NULL) {
+		(void)snprintf(
+			name, sizeof name, "%.*s", (int)(equals - opts->address), opts->address);
+		opts->address = equals + 1;
+	}
+	if (!blx__name_valid(name)) {
+		return blx__error_set(error, BLX_EINVAL,
+			"join: needs the name of the new member, 1 to 63 of a-z A-Z 0-9 - _ ., as "
+			"in the address n2=10.0.0.2:7400");
+	}
+	if (!is_reusable && strcmp(name, invite->name) != 0) {
+		return blx__error_set(error, BLX_EINVAL, "join: the token is for %s, not for %s",
+			invite->name, name);
+	}
+	memcpy(invite->name, name, sizeof invite->name);
+	return 0;
+}
+
+static int invite_check(blx_join_opts *opts, struct blx__invite *ret_invite, blx_error *error)
 {
 	int rv = opts->token != NULL ? blx__invite_parse(opts->token, ret_invite) : BLX_EINVAL;
 
@@ -56,6 +84,10 @@ static int invite_check(const blx_join_opts *opts, struct blx__invite *ret_invit
 	if (ret_invite->role == BLX_TOKEN_CLIENT) {
 		return blx__error_set(
 			error, BLX_EINVAL, "join: this token is for a client, not for a member");
+	}
+	rv = name_take(opts, ret_invite, error);
+	if (rv != 0) {
+		return rv;
 	}
 	if (!blx__address_valid(opts->address)) {
 		return blx__error_set(error, BLX_EINVAL,

@@ -23,6 +23,12 @@
 /* The text of the longest invitation, with its NUL. */
 #define BLX__INVITE_TEXT_SIZE 2048
 
+/* A token whose name begins with this is reusable: any number of members join with it, each under
+ * a name of its choice. No member can have such a name. It needs that cluster version, because an
+ * earlier leader would refuse the joiners. */
+#define BLX__INVITE_REUSABLE         '@'
+#define BLX__INVITE_REUSABLE_VERSION 5
+
 /* The address and the keys of a member. */
 struct blx__host_at {
 	char address[BLX__JOIN_ADDRESS_SIZE];

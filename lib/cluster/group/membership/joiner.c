@@ -99,6 +99,14 @@ static const struct blx__member *member_of(struct blx__joins *joins, const struc
 
 /* ---- a joiner ------------------------------------------------------------------------ */
 
+static bool has_joined(struct blx__joins *joins, const struct blx__join *join)
+{
+	const struct blx__member *member = member_of(joins, join);
+
+	return member != NULL && member->pins.count > 0 &&
+	       (join->is_made || blx__known_instance(joins->group->known, member->id) == 0);
+}
+
 /* The token does not exist any more. If the joiner has used it, but did not get the answer, its key
  * is known: it gets the answer again. A member that has run before has its directory, and needs no
  * answer. */
@@ -119,9 +127,7 @@ static void serve_known(
 		}
 		blx__free(client.extra);
 	}
-	if (is_client || (member != NULL && member->pins.count > 0 &&
-				 (join->is_made || blx__known_instance(joins->group->known,
-							   member->id) == 0))) {
+	if (is_client || has_joined(joins, join)) {
 		answer(joins, request, join, member);
 	} else {
 		blx__request_fail(request, BLX_EPERM, NOT_VALID);
@@ -152,34 +158,46 @@ static int address_check(struct blx__joins *joins, const struct blx__join *join,
 	return blx__changes_address_check(joins->group, join->address, error);
 }
 
-/* Stores the joiner's address and key in the record of the token. */
-static void use_for_member(struct blx__joins *joins, struct blx__request *request,
-	const struct blx__join *join, const struct blx__token *token, uint64_t revision)
+/* Puts the joiner's address and key into the token, or refuses the request. */
+static bool begin_member(struct blx__joins *joins, struct blx__request *request,
+	const struct blx__join *join, struct blx__token *token)
 {
 	static const struct blx__pin none;
-	struct blx__token used = *token;
 	int64_t until_ns = blx__joins_now_ns(joins) +
 			   (int64_t)joins->group->info.opts.join_ms * BLX__NS_PER_MS;
 	blx_error why = BLX_ERROR_INIT;
 
-	if (blx__members_find_name(blx__group_members(joins->group), join->name) != NULL) {
+	if (address_check(joins, join, &why) != 0) {
+		blx__request_fail(request, why.code, "%s", why.message);
+		return false;
+	}
+	request->maybe_applied = true;
+	token->state = BLX_TOKEN_JOINING;
+	token->expires_at = token->expires_at > until_ns ? token->expires_at : until_ns;
+	memcpy(token->address, join->address, sizeof token->address);
+	if (!blx__pin_equal(&join->pin, &none)) {
+		(void)blx__pin_text(&join->pin, token->pin);
+	}
+	return true;
+}
+
+static bool is_name_taken(struct blx__joins *joins, const struct blx__join *join)
+{
+	return blx__members_find_name(blx__group_members(joins->group), join->name) != NULL;
+}
+
+static void use_for_member(struct blx__joins *joins, struct blx__request *request,
+	const struct blx__join *join, const struct blx__token *token, uint64_t revision)
+{
+	struct blx__token used = *token;
+
+	if (is_name_taken(joins, join)) {
 		blx__request_fail(request, BLX_EEXIST,
 			"%s is a member already; make a token for another name, or remove it first",
 			join->name);
-		return;
+	} else if (begin_member(joins, request, join, &used)) {
+		blx__token_put(joins, join->name, &used, revision);
 	}
-	if (address_check(joins, join, &why) != 0) {
-		blx__request_fail(request, why.code, "%s", why.message);
-		return;
-	}
-	request->maybe_applied = true;
-	used.state = BLX_TOKEN_JOINING;
-	used.expires_at = used.expires_at > until_ns ? used.expires_at : until_ns;
-	memcpy(used.address, join->address, sizeof used.address);
-	if (!blx__pin_equal(&join->pin, &none)) {
-		(void)blx__pin_text(&join->pin, used.pin);
-	}
-	blx__token_put(joins, join->name, &used, revision);
 }
 
 static void use(struct blx__joins *joins, struct blx__request *request,
@@ -205,17 +223,23 @@ static void use(struct blx__joins *joins, struct blx__request *request,
 	}
 }
 
+static bool was_used_by(const struct blx__token *token, const struct blx__join *join)
+{
+	char pin[BLX__PIN_TEXT_SIZE];
+
+	return (token->pin[0] == '\0' || strcmp(token->pin, blx__pin_text(&join->pin, pin)) == 0) &&
+	       strcmp(token->address, join->address) == 0;
+}
+
 /* The token was used. The same joiner may ask again, with the same key. */
 static void serve_joining(struct blx__joins *joins, struct blx__request *request,
 	const struct blx__join *join, const struct blx__token *token, uint64_t revision)
 {
 	const struct blx__member *member = member_of(joins, join);
-	char pin[BLX__PIN_TEXT_SIZE];
 
 	PRE(token->state != BLX_TOKEN_OPEN);
 
-	if ((token->pin[0] != '\0' && strcmp(token->pin, blx__pin_text(&join->pin, pin)) != 0) ||
-		strcmp(token->address, join->address) != 0) {
+	if (!was_used_by(token, join)) {
 		blx__request_fail(request, BLX_EPERM, NOT_VALID);
 	} else if (member != NULL && join->is_made && token->state == BLX_TOKEN_JOINING) {
 		if (!joins->writing) {
@@ -226,17 +250,33 @@ static void serve_joining(struct blx__joins *joins, struct blx__request *request
 	}
 }
 
-static bool is_signed(
-	struct blx__joins *joins, const struct blx__join *join, const struct blx__token *token)
+/* The joiner gets a token of its own, which is used already, and continues like any other. own is
+ * the token of the joiner's name; revision 0: there is none. */
+static void serve_reusable(struct blx__joins *joins, struct blx__request *request,
+	const struct blx__join *join, const struct blx__reusable *reusable,
+	const struct blx__token *own, uint64_t revision)
 {
-	struct blx__pin public; /* has the same form */
+	struct blx__token used = {.role = reusable->token.role};
 
-	return blx__pin_parse(token->key, &public) &&
-	       blx__join_signed_by(join, joins->group->info.identity->cluster_id, public.bytes);
+	memcpy(used.key, reusable->token.key, sizeof used.key);
+	if (revision != 0 && own->state != BLX_TOKEN_OPEN && was_used_by(own, join)) {
+		serve_joining(joins, request, join, own, revision);
+	} else if (revision == 0 && has_joined(joins, join)) {
+		answer(joins, request, join, member_of(joins, join));
+	} else if (revision != 0 || is_name_taken(joins, join)) {
+		blx__request_fail(request, BLX_EEXIST,
+			"the cluster has a %s named %s already; choose another name, or remove "
+			"that "
+			"one first",
+			is_name_taken(joins, join) ? "member" : "token", join->name);
+	} else if (!joins->writing && begin_member(joins, request, join, &used)) {
+		blx__token_derive(joins, join->name, &used, reusable);
+	}
 }
 
 void blx__joiner_serve(struct blx__joins *joins, struct blx__request *request)
 {
+	struct blx__reusable reusable;
 	struct blx__join join;
 	struct blx__token token;
 	uint64_t revision;
@@ -251,9 +291,11 @@ void blx__joiner_serve(struct blx__joins *joins, struct blx__request *request)
 		return;
 	}
 	revision = blx__joins_find(joins, BLX_RECORD_TOKEN, join.name, &token);
-	if (revision == 0) {
+	if (blx__joins_find_reusable(joins, &join, &reusable)) {
+		serve_reusable(joins, request, &join, &reusable, &token, revision);
+	} else if (revision == 0) {
 		serve_known(joins, request, &join);
-	} else if (!is_signed(joins, &join, &token)) {
+	} else if (!blx__token_has_signed(joins, &token, &join)) {
 		blx__request_fail(request, BLX_EPERM, NOT_VALID);
 	} else if (token.state == BLX_TOKEN_OPEN) {
 		use(joins, request, &join, &token, revision);

@@ -10,6 +10,7 @@
 #include "core/base/time.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/replace.h"
+#include "store/request/invite.h"
 
 #include <string.h>
 
@@ -78,6 +79,70 @@ bool blx__joins_has_token(struct blx__group *system, const char *name)
 	return revision != 0;
 }
 
+bool blx__token_has_signed(
+	struct blx__joins *joins, const struct blx__token *token, const struct blx__join *join)
+{
+	struct blx__pin public; /* has the same form */
+
+	return blx__pin_parse(token->key, &public) &&
+	       blx__join_signed_by(join, joins->group->info.identity->cluster_id, public.bytes);
+}
+
+struct search {
+	struct blx__joins *joins;
+	const struct blx__join *join;
+	int64_t now_ns;
+	struct blx__reusable found; /* revision 0: none */
+};
+
+static bool admits(const struct search *search, const struct blx__token *token)
+{
+	return token->state == BLX_TOKEN_OPEN && search->now_ns <= token->expires_at &&
+	       (token->role == BLX_TOKEN_VOTER || token->role == BLX_TOKEN_LEARNER) &&
+	       blx__token_has_signed(search->joins, token, search->join);
+}
+
+static void find_reusable_in(void *data, const struct blx__tree *tree)
+{
+	struct search *search = data;
+	struct blx__reusable *found = &search->found;
+	const struct blx__record *of = blx__record_of(BLX_RECORD_TOKEN);
+	struct key first = key_of(BLX_RECORD_TOKEN, (const char[]){BLX__INVITE_REUSABLE, '\0'});
+	size_t dir_len = first.len - 1;
+	struct blx__cursor cursor;
+	struct blx__item *item = blx__cursor_seek(&cursor, tree, first.bytes, first.len);
+
+	for (; blx__item_begins(item, first.bytes, first.len); item = blx__cursor_next(&cursor)) {
+		size_t len = item->key_len - dir_len;
+
+		if (len >= sizeof found->name ||
+			memchr(blx__item_key(item) + dir_len, '\0', len) != NULL ||
+			blx__record_decode(of, blx__item_value(item), item->value_len,
+				&found->token, NULL) != 0) {
+			continue; /* below a token, or of a later version */
+		}
+		blx__free(found->token.extra);
+		found->token.extra = NULL;
+		if (admits(search, &found->token)) {
+			memcpy(found->name, blx__item_key(item) + dir_len, len);
+			found->revision = item->mod_revision;
+			return;
+		}
+	}
+}
+
+bool blx__joins_find_reusable(
+	struct blx__joins *joins, const struct blx__join *join, struct blx__reusable *ret_reusable)
+{
+	struct search search = {.joins = joins, .join = join, .now_ns = blx__joins_now_ns(joins)};
+
+	blx__machine_look(joins->group->info.machine, find_reusable_in, &search);
+	if (search.found.revision != 0) {
+		*ret_reusable = search.found;
+	}
+	return search.found.revision != 0;
+}
+
 /* ---- writing ------------------------------------------------------------------------ */
 
 static void on_written(int code, void *data, uint64_t number)
@@ -112,6 +177,29 @@ void blx__token_put(struct blx__joins *joins, const char *name, const struct blx
 		blx__record_replace(&txn, blx__record_of(BLX_RECORD_TOKEN), token, key.bytes,
 			key.len, revision),
 		&txn);
+}
+
+void blx__token_derive(struct blx__joins *joins, const char *name, const struct blx__token *token,
+	const struct blx__reusable *from)
+{
+	struct key key = key_of(BLX_RECORD_TOKEN, name);
+	struct key from_key = key_of(BLX_RECORD_TOKEN, from->name);
+	struct blx__txn_line line = {.kind = BLX__TXN_IF_REVISION,
+		.key = from_key.bytes,
+		.key_len = from_key.len,
+		.revision = from->revision};
+	struct blx__txn txn;
+	int rv;
+
+	PRE(from->revision != 0 && token->state == BLX_TOKEN_JOINING);
+
+	blx__txn_init(&txn);
+	rv = blx__txn_add(&txn, &line);
+	if (rv == 0) {
+		rv = blx__record_replace(
+			&txn, blx__record_of(BLX_RECORD_TOKEN), token, key.bytes, key.len, 0);
+	}
+	write(joins, rv, &txn);
 }
 
 /* Adds the removal of the token as it was read. */

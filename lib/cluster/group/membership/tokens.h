@@ -18,10 +18,27 @@ int64_t blx__joins_now_ns(const struct blx__joins *joins);
 /* Reads the record of the kind. Returns its revision; 0: there is none. Free its field extra. */
 uint64_t blx__joins_find(struct blx__joins *joins, int kind, const char *name, void *record);
 
+/* A reusable token (request/invite.h), as it was read. */
+struct blx__reusable {
+	char name[BLX_NAME_SIZE];
+	struct blx__token token; /* without extra */
+	uint64_t revision;
+};
+
+bool blx__token_has_signed(
+	struct blx__joins *joins, const struct blx__token *token, const struct blx__join *join);
+
+/* Finds the reusable token that has signed the request, and has not expired. */
+bool blx__joins_find_reusable(
+	struct blx__joins *joins, const struct blx__join *join, struct blx__reusable *ret_reusable);
+
 /* The functions below write. Call them only while joins->writing is false. */
 
 void blx__token_put(struct blx__joins *joins, const char *name, const struct blx__token *token,
 	uint64_t revision);
+/* Creates the token of one joiner, unless the reusable token has changed since it was read. */
+void blx__token_derive(struct blx__joins *joins, const char *name, const struct blx__token *token,
+	const struct blx__reusable *from);
 void blx__token_forget(struct blx__joins *joins, const char *name, uint64_t revision);
 
 /* Records that the directory of the new member is complete, so that only its promotion is left. */

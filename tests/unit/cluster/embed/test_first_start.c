@@ -176,6 +176,66 @@ Test(first_start, takes_the_same_options_as_later_starts, .init = begin, .fini =
 	blx_free(token);
 }
 
+static int join_as(const struct member *member, const char *name, const char *token)
+{
+	char address[128];
+	blx_join_opts opts = {sizeof opts, member->dir, token, address, READY_MS};
+
+	(void)snprintf(address, sizeof address, "%s%s", name, member->address);
+	return blx_cluster_join(&opts, &error);
+}
+
+/* A new cluster gets its version a moment after its start. */
+static char *invite_many(const char *name, uint32_t ttl_ms)
+{
+	blx_token_opts opts = {sizeof opts, name, BLX_TOKEN_LEARNER, ttl_ms, READY_MS};
+	char *token = NULL;
+	int rv = BLX_EVERSION;
+
+	for (int i = 0; rv == BLX_EVERSION && i < READY_MS / 10; i++) {
+		(void)poll(NULL, 0, 10); /* between two polls */
+		rv = blx_token_create(blx_node_client(a.node), &opts, &token, &error);
+	}
+	OK(rv);
+	return token;
+}
+
+Test(first_start, joins_many_members_with_a_reusable_token, .init = begin, .fini = end)
+{
+	char *for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	char *brief = invite_many("@brief", 1000);
+	char *token = invite_many("@lan", 0);
+	blx_token_opts for_clients = {sizeof for_clients, "@clients", BLX_TOKEN_CLIENT};
+	blx_client *client = blx_node_client(a.node);
+	struct member c, d;
+
+	member_init(&c, "c");
+	member_init(&d, "d");
+	cr_assert_eq(blx_token_create(client, &for_clients, &token, &error), BLX_EINVAL);
+	cr_assert_eq(join_as(&c, "", token), BLX_EINVAL);
+	cr_assert_eq(join_as(&c, "@lan=", token), BLX_EINVAL);
+	cr_assert_eq(join_as(&c, "c=", for_b), BLX_EINVAL);
+	cr_assert_eq(join_as(&c, "a=", token), BLX_EEXIST);
+	cr_assert_eq(join_as(&c, "b=", token), BLX_EEXIST); /* the name has a token of its own */
+	OK(join_as(&c, "c=", token));
+	OK(join_as(&c, "c=", token));
+	cr_assert_eq(join_as(&d, "c=", token), BLX_EEXIST);
+
+	b.opts.name = "second";
+	b.opts.token = token;
+	start(&b);
+	stop(&b);
+	start(&b);
+
+	(void)poll(NULL, 0, 1200); /* the brief token expires, and nothing shows that at once */
+	cr_assert_eq(join_as(&d, "d=", brief), BLX_EPERM, "%s", error.message);
+	OK(blx_delete(client, "/:tokens/@lan", NULL, NULL, &error));
+	cr_assert_eq(join_as(&d, "d=", token), BLX_EPERM, "%s", error.message);
+	blx_free(token);
+	blx_free(brief);
+	blx_free(for_b);
+}
+
 static atomic_int warnings;
 
 static void count_warning(int level, const char *component, const char *message, void *data)
