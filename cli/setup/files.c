@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Adds lines to the operator's files, writes units, and takes both back. A file is replaced
+ * atomically, and keeps its mode, its owner and the links to it. */
+#include "setup.h"
+
+#include <fcntl.h>
+#include <libgen.h>
+#include <sys/stat.h>
+
+#define FILE_MAX (1024 * 1024)
+
+/* The first line of a file that setup has created. A list of units needs a comment at least. */
+#define CREATED                                                                                    \
+	"# \"blixard setup --undo\" removes the lines that end like this:" SETUP_COMMENT "\n"
+#define UNIT_HEADER "# Written by \"blixard setup\". Remove this line to keep your own changes.\n"
+
+const char *file_read(struct setup *setup, const char *path)
+{
+	char *text = ctx_alloc(setup->ctx, FILE_MAX + 2);
+	FILE *file = fopen(path, "re");
+	size_t len;
+	bool is_read;
+
+	if (file == NULL) {
+		setup_must(setup, errno == ENOENT, "read", path);
+		return NULL;
+	}
+	len = fread(text, 1, FILE_MAX + 1, file);
+	is_read = ferror(file) == 0;
+	(void)fclose(file);
+	setup_must(setup, is_read, "read", path);
+	if (len > FILE_MAX || strlen(text) != len) {
+		SETUP_FAIL(setup, BLX_EIO, "%s must be text in UTF-8, of at most 1 MiB", path);
+	}
+	return text;
+}
+
+/* Cuts the next line off the text. NULL: the text has ended. */
+static char *line_next(char **rest)
+{
+	return *rest != NULL && **rest != '\0' ? strsep(rest, "\n") : NULL;
+}
+
+json_t *file_words(struct setup *setup, const char *path, const char *key)
+{
+	const char *text = file_read(setup, path);
+	char *rest = ctx_format(setup->ctx, "%s", text != NULL ? text : "");
+	json_t *words = KEEP(setup->ctx, json_array());
+
+	for (char *line; (line = line_next(&rest)) != NULL;) {
+		char *state = NULL;
+		const char *word = strtok_r(line, " \t\r", &state);
+
+		if (key != NULL) {
+			word = setup_is(word, key) ? strtok_r(NULL, " \t\r", &state) : NULL;
+		}
+		if (word != NULL && word[0] != '#') {
+			ctx_append_new(setup->ctx, words, out_json_text(word));
+		}
+	}
+	return words;
+}
+
+bool file_has(struct setup *setup, const char *path, const char *key, const char *word)
+{
+	FOREACH_ITEM (one, file_words(setup, path, key)) {
+		if (setup_is(json_string_value(one), word)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- writing -------------------------------------------------------------------- */
+
+/* Closes the descriptor. */
+static bool write_all(int fd, const char *text)
+{
+	bool is_written = dprintf(fd, "%s", text) == (int)strlen(text) && fsync(fd) == 0;
+
+	return close(fd) == 0 && is_written;
+}
+
+static bool write_beside(const char *path, const char *text, const struct stat *like)
+{
+	int fd;
+
+	(void)unlink(path); /* of an interrupted run */
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	return fd >= 0 && write_all(fd, text) && chown(path, like->st_uid, like->st_gid) == 0 &&
+	       chmod(path, like->st_mode & 07777) == 0;
+}
+
+static void file_write(struct setup *setup, const char *path, const char *text, unsigned flags)
+{
+	bool is_for_member = (flags & FILE_FOR_MEMBER) != 0;
+	struct stat like = {.st_gid = is_for_member ? setup->gid : 0,
+		.st_mode = is_for_member                  ? 0640
+			   : (flags & FILE_FOR_ROOT) != 0 ? 0600
+							  : 0644};
+	char real[PATH_MAX];
+	const char *target = realpath(path, real) != NULL ? real : path;
+	const char *beside = ctx_format(setup->ctx, "%s.blixard-new", target);
+	int why = 0;
+	int fd;
+
+	setup_must(setup, stat(target, &like) == 0 || errno == ENOENT, "read", path);
+	if (!write_beside(beside, text, &like) || rename(beside, target) != 0) {
+		why = errno;
+		(void)unlink(beside);
+	}
+	if (why == EBUSY) { /* a mount, as /etc/resolv.conf is in a container */
+		fd = open(target, O_WRONLY | O_TRUNC | O_CLOEXEC);
+		why = fd >= 0 && write_all(fd, text) ? 0 : errno;
+	}
+	errno = why;
+	setup_must(setup, why == 0, "write", path);
+	fd = open(dirname(ctx_format(setup->ctx, "%s", target)), O_RDONLY | O_CLOEXEC);
+	setup_must(setup, fd >= 0 && write_all(fd, ""), "sync the directory of", path);
+}
+
+/* ---- lines ---------------------------------------------------------------------- */
+
+void file_add_line(struct setup *setup, const char *path, const char *line, unsigned flags)
+{
+	bool is_secret = (flags & (FILE_FOR_ROOT | FILE_FOR_MEMBER)) != 0;
+	const char *text = file_read(setup, path);
+	const char *before = text != NULL ? text : CREATED;
+	bool is_open = before[0] != '\0' && before[strlen(before) - 1] != '\n';
+
+	if (!setup_change(setup, "add to %s: %s", path, is_secret ? "(a secret line)" : line)) {
+		return;
+	}
+	text = (flags & FILE_AT_TOP) != 0
+		       ? ctx_format(setup->ctx, "%s" SETUP_COMMENT "\n%s", line, before)
+		       : ctx_format(setup->ctx, "%s%s%s" SETUP_COMMENT "\n", before,
+				 is_open ? "\n" : "", line);
+	file_write(setup, path, text, flags);
+}
+
+/* Returns the text without the lines that setup has added. */
+static const char *text_without_added(struct setup *setup, const char *text)
+{
+	size_t comment_len = strlen(SETUP_COMMENT);
+	char *kept = ctx_alloc(setup->ctx, strlen(text) + 1);
+	char *end = kept;
+
+	while (*text != '\0') {
+		size_t len = strcspn(text, "\n");
+		size_t whole = len + (text[len] == '\n');
+
+		if (len < comment_len || !setup_begins(text + len - comment_len, SETUP_COMMENT)) {
+			end = mempcpy(end, text, whole);
+		}
+		text += whole;
+	}
+	return kept;
+}
+
+bool file_has_added_lines(struct setup *setup, const char *path)
+{
+	const char *text = file_read(setup, path);
+
+	return text != NULL && !setup_is(text_without_added(setup, text), text);
+}
+
+void file_remove_lines(struct setup *setup, const char *path)
+{
+	const char *text = file_read(setup, path);
+	const char *kept = text != NULL ? text_without_added(setup, text) : NULL;
+
+	if (text == NULL || setup_is(kept, text)) {
+		return;
+	}
+	if (kept[0] == '\0' && strstr(text, CREATED) != NULL) {
+		if (setup_change(setup, "remove %s", path)) {
+			setup_must(setup, unlink(path) == 0, "remove", path);
+		}
+	} else if (setup_change(setup, "remove the lines of setup from %s", path)) {
+		file_write(setup, path, kept, 0);
+	}
+}
+
+/* ---- units ---------------------------------------------------------------------- */
+
+static char *unit_path(struct setup *setup, const char *name)
+{
+	return ctx_format(setup->ctx, SETUP_UNIT_DIR "%s", name);
+}
+
+bool file_is_own_unit(struct setup *setup, const char *name)
+{
+	return setup_begins(file_read(setup, unit_path(setup, name)), UNIT_HEADER);
+}
+
+bool file_needs_unit(struct setup *setup, const char *name, const char *text)
+{
+	const char *there = file_read(setup, unit_path(setup, name));
+
+	return there == NULL ||
+	       (setup_begins(there, UNIT_HEADER) && !setup_is(there + strlen(UNIT_HEADER), text));
+}
+
+void file_put_unit(struct setup *setup, const char *name, const char *text)
+{
+	const char *path = unit_path(setup, name);
+	const char *dir = dirname(unit_path(setup, name));
+
+	if (file_needs_unit(setup, name, text) && setup_change(setup, "write %s", path)) {
+		setup_must(setup, mkdir(dir, 0755) == 0 || errno == EEXIST, "create", dir);
+		file_write(setup, path, ctx_format(setup->ctx, UNIT_HEADER "%s", text), 0);
+	}
+}
+
+void file_remove_unit(struct setup *setup, const char *name)
+{
+	const char *path = unit_path(setup, name);
+
+	if (file_is_own_unit(setup, name) && setup_change(setup, "remove %s", path)) {
+		setup_must(setup, unlink(path) == 0, "remove", path);
+		if (strchr(name, '/') != NULL) {
+			(void)rmdir(
+				dirname(unit_path(setup, name))); /* unless it has other files */
+		}
+	}
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The report of setup, and the programs that it runs. */
+#include "setup.h"
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <spawn.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+
+#define LOCK_FILE "/run/blixard-setup.lock"
+#define LINE_SIZE 1024
+
+bool setup_change(struct setup *setup, const char *format, ...)
+{
+	char line[LINE_SIZE];
+
+	FORMAT_INTO(line, format);
+	ctx_append_new(setup->ctx, setup->changes, out_json_text(line));
+	if (!setup->ctx->json) {
+		out_printf("%s%s\n", setup->is_dry ? "would " : "", line);
+		(void)fflush(stdout); /* the change may take long, or fail */
+	}
+	return !setup->is_dry;
+}
+
+void setup_note(struct setup *setup, const char *format, ...)
+{
+	char line[LINE_SIZE];
+
+	FORMAT_INTO(line, format);
+	ctx_append_new(setup->ctx, setup->notes, out_json_text(line));
+}
+
+void setup_must(struct setup *setup, bool has_worked, const char *operation, const char *object)
+{
+	if (!has_worked) {
+		SETUP_FAIL(setup, BLX_EIO, "%s %s: %s", operation, object, strerror(errno));
+	}
+}
+
+/* ---- programs ------------------------------------------------------------------- */
+
+/* Standard output is for the report, and standard input may have the key. */
+static bool run(const char *const *argv, bool is_quiet)
+{
+	posix_spawn_file_actions_t actions;
+	int status = -1;
+	pid_t pid = 0;
+	int rv = posix_spawn_file_actions_init(&actions);
+
+	if (rv != 0) {
+		return false;
+	}
+	rv = posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDWR, 0);
+	if (rv == 0 && is_quiet) {
+		rv = posix_spawn_file_actions_adddup2(&actions, STDIN_FILENO, STDERR_FILENO);
+	}
+	if (rv == 0) {
+		rv = posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+	}
+	if (rv == 0) {
+		rv = posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)argv, environ);
+	}
+	(void)posix_spawn_file_actions_destroy(&actions);
+	while (rv == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+	}
+	return status == 0;
+}
+
+bool setup_try(const char *const *argv)
+{
+	return run(argv, true);
+}
+
+void setup_run(struct setup *setup, const char *const *argv)
+{
+	const char *line = argv[0];
+
+	if (run(argv, false)) {
+		return;
+	}
+	for (size_t i = 1; argv[i] != NULL; i++) {
+		line = ctx_format(setup->ctx, "%s %s", line, argv[i]);
+	}
+	SETUP_FAIL(
+		setup, BLX_EIO, "\"%s\" has failed; correct that, and repeat this command", line);
+}
+
+/* ---- the host ------------------------------------------------------------------- */
+
+void host_check(struct setup *setup)
+{
+	int fd;
+
+	if (geteuid() != 0) {
+		SETUP_FAIL(setup, BLX_EPERM,
+			"only root can set a host up; put sudo before the word blixard");
+	}
+	if (access("/run/systemd/system", F_OK) != 0) {
+		SETUP_FAIL(setup, BLX_EIO,
+			"systemd does not run this host; see \"blixard cluster init --help\" for a "
+			"member without it");
+	}
+	if (!SETUP_TRY("systemctl", "cat", SETUP_UNIT)) {
+		SETUP_FAIL(setup, BLX_EIO,
+			"systemd has no unit " SETUP_UNIT "; install the package blixard");
+	}
+	if (setup->is_dry) {
+		return;
+	}
+	/* The lock ends with the process: a shell starts one for this verb. */
+	fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	setup_must(setup, fd >= 0, "create", LOCK_FILE);
+	if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+		SETUP_FAIL(setup, BLX_EINUSE, "another \"blixard setup\" runs on this host");
+	}
+}
+
+void host_ensure_user(struct setup *setup)
+{
+	const struct passwd *user = getpwnam("blixard");
+
+	if (user == NULL && setup_change(setup, "create the user blixard")) {
+		SETUP_RUN(setup, "systemd-sysusers", "blixard.conf");
+		user = getpwnam("blixard");
+		if (user == NULL) {
+			SETUP_FAIL(setup, BLX_EIO,
+				"systemd-sysusers has not created the user blixard");
+		}
+	}
+	if (user != NULL) {
+		setup->uid = user->pw_uid;
+		setup->gid = user->pw_gid;
+	}
+}
+
+/* ---- units ---------------------------------------------------------------------- */
+
+bool unit_is_active(const char *unit)
+{
+	return SETUP_TRY("systemctl", "is-active", unit);
+}
+
+bool unit_is_enabled(const char *unit)
+{
+	return SETUP_TRY("systemctl", "is-enabled", unit);
+}
+
+void unit_enable(struct setup *setup, const char *unit)
+{
+	if (!(unit_is_enabled(unit) && unit_is_active(unit)) &&
+		setup_change(setup, "enable and start %s", unit)) {
+		SETUP_RUN(setup, "systemctl", "enable", "--quiet", "--now", unit);
+	}
+}
+
+void unit_disable(struct setup *setup, const char *unit)
+{
+	if (setup_change(setup, "stop and disable %s", unit)) {
+		SETUP_RUN(setup, "systemctl", "disable", "--quiet", "--now", unit);
+	}
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * "blixard setup" compares the host with what a member needs, and changes only the difference. So
+ * the same code sets a host up, completes an interrupted run, and repairs. It keeps no list of its
+ * changes: each line that it adds to a file has a comment, by which --undo finds the line.
+ *
+ * Every change is announced by setup_change(), which is false in a dry run. Every error quits the
+ * verb. The run owns all strings.
+ */
+#ifndef BLX_CLI_SETUP_H
+#define BLX_CLI_SETUP_H
+
+#include "cli.h"
+
+#include <sys/types.h>
+
+#define SETUP_CONF     "/etc/blixard.conf"
+#define SETUP_LIST     "/etc/blixard.units"
+#define SETUP_UNIT     "blixard.service"
+#define SETUP_UNIT_DIR "/etc/systemd/system/"
+/* Exists from the moment at which the member has left until --undo is complete. */
+#define SETUP_UNDO_DIR "/var/lib/blixard-undo"
+#define SETUP_LINK     "blixard-dns"
+/* Ends each line that setup has added to a file. */
+#define SETUP_COMMENT " # blixard setup"
+
+/* The words of the line that one host prints for the others. */
+struct invitation {
+	const char *address; /* of the member that has printed it; NULL: none */
+	const char *key;     /* for secrets; NULL: none */
+	const char *token;   /* NULL: the host does not join */
+};
+
+struct setup {
+	struct ctx *ctx;
+	bool is_dry;
+	json_t *changes; /* strings, like notes */
+	json_t *notes;
+	json_t *conf; /* the keys and values of SETUP_CONF */
+	const char *data_dir;
+	const char *name; /* of the member, like address */
+	const char *address;
+	bool had_member; /* when the run began */
+	bool runs_services;
+	bool is_outdated; /* see member_outdate() */
+	uid_t uid;        /* of the user blixard, like gid */
+	gid_t gid;
+	struct invitation invitation;
+};
+
+static inline bool setup_is(const char *text, const char *other)
+{
+	return text != NULL && strcmp(text, other) == 0;
+}
+
+static inline bool setup_begins(const char *text, const char *prefix)
+{
+	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+#define SETUP_FAIL(setup, ...) quit((setup)->ctx, fail_with((setup)->ctx, __VA_ARGS__))
+
+/* ---- host.c: the report, programs and systemd ---- */
+
+/* Prints a change, and returns whether to make it. */
+__attribute__((format(printf, 2, 3))) bool setup_change(
+	struct setup *setup, const char *format, ...);
+/* Keeps a line for the end of the report. */
+__attribute__((format(printf, 2, 3))) void setup_note(struct setup *setup, const char *format, ...);
+/* Quits with errno unless the system call has worked. */
+void setup_must(struct setup *setup, bool has_worked, const char *operation, const char *object);
+
+/* These run a program of PATH. The first hides its output and returns whether it has succeeded;
+ * the second quits unless it has. */
+bool setup_try(const char *const *argv);
+void setup_run(struct setup *setup, const char *const *argv);
+#define SETUP_TRY(...)        setup_try((const char *const[]){__VA_ARGS__, NULL})
+#define SETUP_RUN(setup, ...) setup_run(setup, (const char *const[]){__VA_ARGS__, NULL})
+
+/* Refuses a host without root, systemd or the package, and a second setup at the same time. */
+void host_check(struct setup *setup);
+/* Finds or creates the user blixard. */
+void host_ensure_user(struct setup *setup);
+bool unit_is_active(const char *unit);
+bool unit_is_enabled(const char *unit);
+/* These also start and stop the unit. */
+void unit_enable(struct setup *setup, const char *unit);
+void unit_disable(struct setup *setup, const char *unit);
+
+/* ---- files.c ---- */
+
+enum file_flags {
+	FILE_AT_TOP = 1,
+	FILE_FOR_ROOT = 2,  /* the line is secret, and only root can read a new file */
+	FILE_FOR_MEMBER = 4 /* likewise, but the member can read it too */
+};
+
+/* NULL: there is no such file. */
+const char *file_read(struct setup *setup, const char *path);
+/* Returns the second word of each line whose first word is key, or with key NULL each first word.
+ * The file need not exist. */
+json_t *file_words(struct setup *setup, const char *path, const char *key);
+bool file_has(struct setup *setup, const char *path, const char *key, const char *word);
+/* Creates the file if necessary. */
+void file_add_line(struct setup *setup, const char *path, const char *line, unsigned flags);
+bool file_has_added_lines(struct setup *setup, const char *path);
+/* Also removes a file that file_add_line() has created, if nothing else is in it. */
+void file_remove_lines(struct setup *setup, const char *path);
+/* Returns whether file_put_unit() would write the file. It never replaces an operator's file. */
+bool file_needs_unit(struct setup *setup, const char *name, const char *text);
+/* name is relative to SETUP_UNIT_DIR. */
+void file_put_unit(struct setup *setup, const char *name, const char *text);
+void file_remove_unit(struct setup *setup, const char *name);
+bool file_is_own_unit(struct setup *setup, const char *name);
+
+/* ---- address.c ---- */
+
+/* Sets the name and the address of a new member, or compares those of the options with them. */
+void address_choose(struct setup *setup);
+/* Returns whether another process has that socket. type: SOCK_STREAM or SOCK_DGRAM. */
+bool address_is_taken(struct setup *setup, const char *address, int type);
+
+/* ---- config.c: the configuration, the list of allowed units, and the web page ---- */
+
+void config_read(struct setup *setup);
+/* NULL: the file lacks the key. */
+const char *config_get(const struct setup *setup, const char *key);
+void config_add(struct setup *setup, const char *key, const char *value);
+/* Sets setup.runs_services. */
+void config_choose_services(struct setup *setup);
+void config_ensure(struct setup *setup);
+bool config_trusts_cluster(struct setup *setup);
+void config_undo(struct setup *setup);
+
+/* ---- dns.c ---- */
+
+void dns_ensure(struct setup *setup);
+void dns_undo(struct setup *setup);
+
+/* ---- key.c: the key for secrets ---- */
+
+bool key_is_valid(const char *word);
+/* Installs the key of the invitation. */
+void key_install(struct setup *setup);
+/* Gives a cluster without a key one, and quits if this host needs the cluster's and lacks it. */
+void key_ensure(struct setup *setup);
+/* Returns the cluster's private key. NULL: this host lacks it. */
+const char *key_find(struct setup *setup);
+
+/* ---- invitation.c ---- */
+
+/* Reads setup.invitation from standard input. */
+void invitation_read(struct setup *setup);
+/* Returns a new line for other hosts. The member's previous one stops working. */
+const char *invitation_create(struct setup *setup);
+
+/* ---- member.c ---- */
+
+/* Reads the name and the address, if the data directory has a member. */
+void member_find(struct setup *setup);
+/* Bootstraps or joins a cluster, unless the host has a member. */
+void member_ensure(struct setup *setup);
+/* Call it before a change that a running member would not notice. */
+void member_outdate(struct setup *setup);
+void member_start(struct setup *setup);
+/* Tries once to set ctx.client. */
+bool member_connect(struct setup *setup);
+/* Waits until the member is ready, has its role and is a node. Returns its status. */
+const json_t *member_wait(struct setup *setup);
+
+/* ---- undo.c ---- */
+
+void setup_undo(struct setup *setup);
+
+#endif
