@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the name and the address of a new member. */
+#include "setup.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#define PORT "7400"
+
+struct endpoint {
+	struct sockaddr_storage address;
+	socklen_t len; /* 0: the text is not an address, or its name does not resolve */
+};
+
+static struct endpoint endpoint_of(struct setup *setup, const char *text)
+{
+	struct addrinfo hints = {.ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
+	struct endpoint endpoint = {.len = 0};
+	char *host = ctx_format(setup->ctx, "%s", text + (text[0] == '['));
+	char *colon = strrchr(host, ':');
+	struct addrinfo *found = NULL;
+
+	if (colon == NULL) {
+		return endpoint;
+	}
+	*colon = '\0';
+	host[strcspn(host, "]")] = '\0';
+	if (getaddrinfo(host, colon + 1, &hints, &found) == 0) {
+		endpoint.len = found->ai_addrlen;
+		memcpy(&endpoint.address, found->ai_addr, found->ai_addrlen);
+		freeaddrinfo(found);
+	}
+	return endpoint;
+}
+
+/* Returns 0, or the errno of an attempt to bind there. */
+static int bind_error(const struct endpoint *endpoint, int type)
+{
+	int fd = socket(endpoint->address.ss_family, type | SOCK_CLOEXEC, 0);
+	int reuses = type == SOCK_STREAM; /* closed connections are no obstacle */
+	int why = 0;
+
+	if (fd < 0) {
+		return errno;
+	}
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
+	if (bind(fd, (const struct sockaddr *)&endpoint->address, endpoint->len) != 0) {
+		why = errno;
+	}
+	(void)close(fd);
+	return why;
+}
+
+bool address_is_taken(struct setup *setup, const char *address, int type)
+{
+	struct endpoint endpoint = endpoint_of(setup, address);
+
+	return endpoint.len > 0 && bind_error(&endpoint, type) == EADDRINUSE;
+}
+
+/* Returns the IP address as a text. NULL: other hosts cannot reach it. */
+static const char *ip_of(struct setup *setup, const struct sockaddr *address)
+{
+	bool is_v4 = address->sa_family == AF_INET;
+	char ip[NI_MAXHOST];
+
+	if ((!is_v4 && address->sa_family != AF_INET6) ||
+		getnameinfo(address,
+			is_v4 ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6), ip,
+			sizeof ip, NULL, 0, NI_NUMERICHOST) != 0 ||
+		setup_begins(ip, "127.") || setup_begins(ip, "169.254.") || setup_is(ip, "::1") ||
+		setup_begins(ip, "fe80:")) {
+		return NULL;
+	}
+	return ctx_format(setup->ctx, "%s", ip);
+}
+
+/* Returns the address from which this host would reach the other. It sends nothing. */
+static const char *ip_towards(struct setup *setup, const char *other)
+{
+	struct endpoint endpoint = endpoint_of(setup, other);
+	struct sockaddr *address = (struct sockaddr *)&endpoint.address;
+	int fd = endpoint.len > 0 ? socket(address->sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
+	bool is_routed = fd >= 0 && connect(fd, address, endpoint.len) == 0 &&
+			 getsockname(fd, address, &endpoint.len) == 0;
+
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	return is_routed ? ip_of(setup, address) : NULL;
+}
+
+/* Returns the only address of a link with a carrier. IPv6 counts only on a host without IPv4. */
+static const char *ip_of_host(struct setup *setup)
+{
+	static const int families[] = {AF_INET, AF_INET6};
+	struct ifaddrs *all = NULL;
+	const char *list = "";
+	const char *last = NULL;
+	size_t count = 0;
+
+	setup_must(setup, getifaddrs(&all) == 0, "list", "the addresses of this host");
+	for (size_t i = 0; i < COUNT(families) && count == 0; i++) {
+		for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
+			bool counts = one->ifa_addr != NULL &&
+				      one->ifa_addr->sa_family == families[i] &&
+				      (one->ifa_flags & IFF_RUNNING) != 0 &&
+				      !setup_is(one->ifa_name, SETUP_LINK);
+			const char *ip = counts ? ip_of(setup, one->ifa_addr) : NULL;
+
+			if (ip != NULL) {
+				list = ctx_format(setup->ctx, "%s%s%s on %s", list,
+					count++ > 0 ? ", " : "", ip, one->ifa_name);
+				last = ip;
+			}
+		}
+	}
+	freeifaddrs(all);
+	REFUSE_IF(setup->ctx, count == 0,
+		"this host has no address that other hosts can reach; give one with --address");
+	REFUSE_IF(setup->ctx, count > 1,
+		"this host has several addresses (%s); choose with --address where the other hosts "
+		"reach it",
+		list);
+	return last;
+}
+
+static const char *with_port(struct setup *setup, const char *text)
+{
+	const char *colon = strrchr(text, ':');
+
+	if (text[0] != '[' && colon != strchr(text, ':')) {
+		return ctx_format(setup->ctx, "[%s]:" PORT, text);
+	}
+	return colon == NULL || strchr(colon, ']') != NULL
+		       ? ctx_format(setup->ctx, "%s:" PORT, text)
+		       : text;
+}
+
+/* A member would wait for such an address without an end, and a join cannot be taken back. */
+static void check_address(struct setup *setup)
+{
+	const char *listen = config_get(setup, "listen");
+	const char *address = listen != NULL ? listen : setup->address;
+	struct endpoint endpoint = endpoint_of(setup, address);
+	int why = endpoint.len > 0 ? bind_error(&endpoint, SOCK_STREAM) : 0;
+
+	REFUSE_IF(setup->ctx, endpoint.len == 0,
+		"address \"%s\": must be HOST or HOST:PORT, with an IP address or a name that "
+		"resolves",
+		address);
+	REFUSE_IF(setup->ctx,
+		listen == NULL && ip_of(setup, (struct sockaddr *)&endpoint.address) == NULL,
+		"address %s: other hosts cannot reach it; give another with --address", address);
+	REFUSE_IF(setup->ctx, why != 0, "cannot listen at %s: %s; give another with --address",
+		address, why == EADDRNOTAVAIL ? "this host lacks that address" : strerror(why));
+}
+
+static const char *name_of_host(struct setup *setup)
+{
+	char name[HOST_NAME_MAX + 1] = "";
+
+	setup_must(setup, gethostname(name, sizeof name - 1) == 0, "read", "the name of this host");
+	name[strcspn(name, ".")] = '\0';
+	REFUSE_IF(setup->ctx, setup_is(name, "localhost"),
+		"this host is called localhost; give the member a name with --name");
+	return ctx_format(setup->ctx, "%s", name);
+}
+
+void address_choose(struct setup *setup)
+{
+	static const char allowed[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+	struct ctx *ctx = setup->ctx;
+	const char *name = opt_text(&ctx->args, OPT_NAME);
+	const char *address = opt_text(&ctx->args, OPT_ADDRESS);
+
+	if (setup->had_member) {
+		REFUSE_IF(ctx, name != NULL && !setup_is(name, setup->name),
+			"this host is the member %s already; another name takes \"blixard setup "
+			"--undo\" first",
+			setup->name);
+		REFUSE_IF(ctx,
+			address != NULL && !setup_is(with_port(setup, address), setup->address),
+			"this host is a member at %s already; \"blixard node set-address\" changes "
+			"that",
+			setup->address);
+		return;
+	}
+	setup->name = name != NULL ? name : name_of_host(setup);
+	REFUSE_IF(ctx,
+		setup->name[0] == '\0' || strlen(setup->name) >= BLX_NAME_SIZE ||
+			setup->name[strspn(setup->name, allowed)] != '\0',
+		"name \"%s\": must be 1 to 63 of a-z A-Z 0-9 - _ .; give another with --name",
+		setup->name);
+	if (address == NULL && setup->invitation.address != NULL) {
+		address = ip_towards(setup, setup->invitation.address);
+	}
+	setup->address = with_port(setup, address != NULL ? address : ip_of_host(setup));
+	check_address(setup);
+}
