@@ -26,6 +26,7 @@ QUIET = {"node-run", "guard", "gate", "lock"} | {
     "logs", "svc-logs", "svc-release", "svc-can-run", "svc-migrate", "vm-can-run", "vm-import", "vm-migrate",
     "vm-restart", "migrate-show", "migrate-abort", "job-logs", "job-wait"} | {
     "drbd-promote", "drbd-demote", "drbd-monitor", "drbd-fence-peer"} | {  # see drbd.sh
+    "setup"} | {  # changes its host: see ../docs/tutorial.sh
     "node-confirm-off"} | {  # needs a silent host: see stay.sh
     "vm-logs", "vm-console", "vm-balloon", "vm-copy-disks"}  # see channels.sh
 
@@ -498,6 +499,7 @@ def of_others():
     for verb in "promote", "demote", "monitor":
         both("drbd", verb, "all", code=2, lines=0)
     both("drbd", "fence-peer", code=2, lines=0)
+    both("setup", "--dry-run", "--undo", "--name", ESC, code=2, lines=0)
 
 
 def failures():
