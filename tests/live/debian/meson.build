@@ -4,6 +4,7 @@ test('live-faults', find_program('faults.sh'), env: live_env, depends: blixard_e
   timeout: 180)
 test('live-witness', find_program('witness.py'), args: ['--selftest'], suite: 'live')
 debian_env = {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()}
+fresh_env = debian_env + {'BLIXARD_HELPER': helper_exe.full_path()}
 test('live-storm', find_program('storm.sh'),
   args: ['--quick', '16', '0.5', 'pairs', 'loaded', 'restart', 'bystander'], env: debian_env,
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
@@ -25,6 +26,8 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 600)
   test('live-job_shutdown', find_program('job_shutdown.sh'), env: debian_env,
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 400)
+  test('live-setup', find_program('setup.sh'), env: fresh_env,
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 1200)
   demo_postgres = find_program(meson.project_source_root() / 'scripts' / 'demo-postgres')
   test('live-postgres', demo_postgres, args: [meson.project_build_root(), '--quick'],
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 600)

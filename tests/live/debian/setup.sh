@@ -1,0 +1,186 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# "blixard setup" on three Debian hosts: an operator's mistakes, repairs, a mere voter, both
+# resolvers, and --undo. n1 has a plain resolv.conf, and n2 has systemd-resolved.
+# tests/docs/tutorial.sh has the usual way.
+# shellcheck source-path=SCRIPTDIR disable=SC2154,SC2016 # dir is of lib.sh; the hosts expand their commands
+BLX_LIVE_DIR=/tmp
+here=$(realpath "$(dirname "$0")")
+. "$here/../lib.sh"
+. "$here/fresh.sh"
+resolved=${BLX_RESOLVED:-$debian/../resolved}
+[ -d "$resolved" ] || cannot "there is no systemd-resolved in $resolved: run scripts/deps all"
+
+setup() { host_in "$1" blixard setup "${@:2}"; }
+b() { host_in "$1" blixard --timeout 120s "${@:2}"; }
+paste_on() { host_in "$1" bash <<<"$line ${*:2}"; } # I OPTION...
+take_line() { # I OPTION...
+	prints setup setup "$@" -o json >/dev/null
+	line=$(jq -er .line <<<"$printed")
+}
+# The names, modes, owners and contents of all files in /etc.
+etc_of() { host_in "$1" sh -c 'find /etc -printf "%p %m %u %g %l\n"; find /etc -type f -exec md5sum {} +' | sort; }
+remember() { etc_of "$1" >"$dir/etc$1"; }
+is_as_before() { etc_of "$1" | diff "$dir/etc$1" - >&2 || fail "/etc of n$1 has changed"; }
+run_id() { host_in "$1" systemctl show -P InvocationID blixard; }
+web_runs_on() { host_in "$1" grep -qx hunter2 /run/credentials/web.service/password; }
+move_web_to_n2() { b 1 svc owner web --is n2 || b 1 svc migrate web --to n2 --wait; }
+finds_web_on() { resolves "$1" web.service.blixard "10.79.0.$2"; }
+
+install_resolved() { # I
+	cp -a "$resolved" "$dir/shared/resolved"
+	host_in "$1" sh -ec 'cd /srv/shared/resolved; [ ! -d lib ] || cp -a lib/. /usr/lib/; cp -a etc usr /
+		systemd-sysusers 2>/dev/null
+		systemctl reload dbus
+		printf "DNS=%s\nLLMNR=no\nMulticastDNS=no\n" "$0" >>/etc/systemd/resolved.conf
+		systemctl enable -q --now systemd-resolved
+		ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf' $outside_ip
+	until_true 60 resolves_outside "$1"
+}
+
+refusals() {
+	expect 7 "only root" host_in 1 runuser -u nobody -- blixard setup
+	expect 2 "has no token" setup 1 --join
+	expect 2 "for a host that joins" setup 1 --voter-only
+	expect 2 "lacks that address" setup 1 --address 10.79.0.9
+	expect 2 "cannot reach it" setup 1 --address n1
+	expect 2 "must be 1 to 63" setup 1 --name 'a b'
+	expect 2 "several addresses (10.79.0.1 on eth0, 10.80.0.1 on eth1)" setup 1
+	expect 0 "would bootstrap a new cluster, as n1 at 10.79.0.1:7400" setup 1 --address 10.79.0.1 --dry-run
+	expect 0 "not set up" setup 1 --undo
+	expect 0 "" host_in 1 sh -c '[ -z "$(ls -A /var/lib/blixard)" ]'
+	is_as_before 1
+}
+
+first_host() {
+	local planned before
+	planned=$(setup 1 --address 10.79.0.1 --trust-cluster --dry-run -o json | jq -c .changes)
+	take_line 1 --address 10.79.0.1 --trust-cluster
+	[ "$(jq -c .changes <<<"$printed")" = "$planned" ] || fail "the dry run had said $planned: $printed"
+	[[ $printed == *"failover.time 3s"* ]] || fail "no advice for a LAN: $printed"
+	expect 0 "" host_in 1 grep -qx 'zone = rack1 # mine' /etc/blixard.conf
+	before=$(run_id 1; etc_of 1)
+	expect 0 "in that cluster already" paste_on 1
+	old_line=$line
+	take_line 1
+	[ "$(jq -c .changes <<<"$printed")" = "[]" ] || fail "a second run has changed: $printed"
+	[ "$(run_id 1; etc_of 1)" = "$before" ] || fail "a second run has changed n1"
+	expect 2 "is the member n1 already" setup 1 --name other
+}
+
+failed_joins() {
+	line=$old_line expect 7 "has expired, or a newer one" paste_on 2
+	line="${line:0:200} | blixard setup --join" expect 2 "not the whole text" paste_on 2
+	expect 5 "has a member named n1 already" paste_on 2 --name n1
+	net_cut 2
+	expect 0 firewall eval '! paste_on 2 --timeout 3s'
+	net_mend 2
+	is_as_before 2
+
+	echo "-- two clusters"
+	expect 0 "bootstrap a new cluster" setup 2 --address 10.79.0.2
+	expect 5 "of another cluster" paste_on 2
+	expect 0 "its cluster has ended" setup 2 --undo
+	is_as_before 2
+	expect 0 "" host_in 2 test -s /var/lib/blixard-former-1/blixard.key -a -s /var/lib/blixard-former-1/data/member.json
+}
+
+joins() {
+	expect 0 "join the cluster, as n2 at 10.79.0.2:7400" paste_on 2
+	echo "-- a join that is interrupted when the member has been created"
+	host_in 3 sh -c 'mkdir -p /etc/blixard.conf.blixard-new/in-the-way'
+	expect 1 "write /etc/blixard.conf" paste_on 3 --voter-only
+	host_in 3 rm -r /etc/blixard.conf.blixard-new
+	expect 0 "has 3 voters" paste_on 3 --voter-only
+	expect 4 "" b 1 node show n3
+	expect 0 "" host_in 3 test ! -e /etc/blixard.key -a ! -e /etc/blixard.units
+	expect 0 "lacks the key for secrets" setup 3
+	b 1 secret put password <<<hunter2
+	b 1 svc define web --secret password=password --ports http=8080 -- /usr/bin/perl -MIO::Socket::IP \
+		-e 'my $s = IO::Socket::IP->new(LocalPort => 8080, Listen => 9); sleep'
+	b 1 svc start web --node n2 --wait
+	until_true 60 web_runs_on 2
+}
+
+resolvers() {
+	local i
+	expect 0 "" host_in 2 test -L /etc/resolv.conf -a -e /etc/systemd/system/blixard-dns-link.service
+	echo "-- a client of DHCP rewrites resolv.conf, and the host with systemd-resolved reboots"
+	host_in 1 sh -c 'echo "nameserver $0" >/etc/new; mv /etc/new /etc/resolv.conf' $outside_ip
+	host_shut_down 2
+	fresh_boot 2
+	until_true 120 has_voters 1 3
+	host_back 2
+	until_true 120 move_web_to_n2
+	for i in 1 2 3; do
+		until_true 60 finds_web_on "$i" 2
+		resolves_outside "$i" || fail "n$i does not resolve other names"
+	done
+	for i in 1 2; do
+		host_in "$i" systemctl stop blixard
+		resolves_outside "$i" || fail "n$i does not resolve other names while its member is down"
+		expect 0 "start blixard.service" setup "$i"
+	done
+}
+
+repairs() {
+	host_in 2 sh -ec 'rm /etc/blixard.key /etc/blixard.tokens; sed -i /^dns/d /etc/blixard.conf
+		systemctl disable -q blixard blixard-dns-link'
+	expect 1 "lacks the cluster's key" setup 2
+	take_line 1
+	expect 0 "add to /etc/blixard.key" paste_on 2
+	expect 0 "nothing to change" setup 2
+	host_back 2
+	until_true 120 move_web_to_n2
+	b 1 svc restart web --wait
+	until_true 60 web_runs_on 2
+	until_true 60 finds_web_on 2 2
+}
+
+# The gates of exclusive units stay on purpose.
+is_undone() { # I
+	host_in "$1" sh -c 'rm -rf /etc/systemd/system/web.service.d /etc/systemd/system/blixard-gate@.service'
+	is_as_before "$1"
+	expect 3 "" host_in "$1" systemctl is-active blixard web
+	resolves_outside "$1" || fail "n$1 does not resolve names"
+}
+
+undo() {
+	expect 0 "would move the services of n2 away" setup 2 --undo --dry-run
+	web_runs_on 2 || fail "a dry run has moved the service"
+	expect 0 blixard-former-2 setup 2 --undo
+	until_true 60 web_runs_on 1
+	is_undone 2
+	expect 0 "" setup 3 --undo
+	is_undone 3
+	has_voters 1 1 >/dev/null || fail "the others have not left"
+
+	echo "-- a member that was set up by hand"
+	b 1 token create --name n3 --role learner 2>/dev/null |
+		host_in 3 runuser -u blixard -- blixard cluster join --token - --address 10.79.0.3:7400
+	host_in 3 systemctl enable -q --now blixard
+	expect 0 "n3 is a learner" setup 3
+	expect 4 "" b 1 node show n3
+	until_true 60 finds_web_on 3 1
+	host_in 3 systemctl stop blixard
+	expect 1 "cannot leave its cluster" setup 3 --undo
+	expect 0 "blixard cluster remove n3" setup 3 --undo --force
+	b 1 cluster remove n3
+
+	echo "-- the last member"
+	expect 5 "still runs web" setup 1 --undo
+	web_runs_on 1 || fail "a refused undo has stopped the service"
+	expect 0 "stop web.service" setup 1 --undo --force
+	is_undone 1
+	expect 0 "" host_in 1 test -s /var/lib/blixard-former-1/blixard.key -a -d /var/lib/blixard-former-1/data/wal
+}
+
+fresh_up
+net_clients_up 2
+install_resolved 2
+host_in 1 sh -c 'echo "zone = rack1 # mine" >>/etc/blixard.conf'
+for i in 1 2 3; do remember "$i"; done
+for step in refusals first_host failed_joins joins resolvers repairs undo; do
+	echo "-- $step"
+	$step
+done
