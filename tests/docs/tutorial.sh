@@ -1,0 +1,131 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Types docs/tutorial.md on three Debian hosts, and judges the site from outside. Each block runs on
+# the hosts that its first line names. The hosts have the files of the packages already, so apt only
+# checks that. tests/live/debian/setup.sh has the other ways through "blixard setup".
+# shellcheck source-path=SCRIPTDIR disable=SC2154,SC2016 # dir is of lib.sh; the hosts expand their commands
+BLX_LIVE_DIR=/tmp
+here=$(realpath "$(dirname "$0")")
+. "$here/../live/lib.sh"
+. "$here/../live/debian/fresh.sh"
+page=$here/../../docs/tutorial.md
+
+blocks_of() { # LANGUAGE
+	awk -v start='```'"$1" '$0 == start { inside = 1; next }
+		/^```$/ && inside { printf "%c", 0; inside = 0 }
+		inside' "$page" | sed 's/10\.0\.0\./10.79.0./g'
+}
+mapfile -d '' blocks < <(blocks_of sh)
+
+apt='apt() { for name in "${@:2}"; do [ "$name" = "./build-packages/*.deb" ] && name=blixard; hash "$name"; done; }'
+
+shortened() { sed -E 's/(blxkey|blxtoken)-\S+/\1-.../g'; }
+
+# run_block [EXIT]: runs the next block on all its hosts at once, from standard input as at a
+# terminal. Sets $output.
+run_block() {
+	local block=${blocks[0]} hosts shells=() i status
+	blocks=("${blocks[@]:1}")
+	[[ $block == "# on n"* ]] || fail "a block names no host: $block"
+	hosts=$(head -n 1 <<<"$block" | tr -cs 1-3 ' ')
+	for i in $hosts; do
+		host_in "$i" bash -e -o pipefail &>"$dir/output$i" <<<"cd /root; $apt; $block" &
+		shells[i]=$!
+	done
+	for i in $hosts; do
+		status=0
+		wait "${shells[i]}" || status=$?
+		output=$(<"$dir/output$i")
+		[ $status = "${1:-0}" ] || fail "exit $status on n$i: $block$output"
+		shortened <<<"$output"
+	done
+}
+
+# The page shortens the secret words of the line.
+paste_line() {
+	local line=${output##*$'\n'} shown
+	shown=$(shortened <<<"$line")
+	[[ ${blocks[0]} == *$'\n'"$shown"$'\n' ]] || fail "the page has another line than: $shown"
+	blocks[0]=${blocks[0]/"$shown"/"$line"}
+	run_block
+}
+
+ask() { outside curl -sS --noproxy '*' --max-time 10 "http://10.79.0.$1:8080$2"; }
+is_healthy() { [ "$(ask "$1" /healthz)" = healthy ]; }
+copies() { for i in "$@"; do ! is_healthy "$i" 2>/dev/null || echo "$i"; done | xargs; }
+has_copies() { # I...: exactly these answer, and each finds them all by name
+	local i
+	for i in "$@"; do
+		is_healthy "$i" && resolves "$i" web.service.blixard "$(printf '10.79.0.%s\n' "$@" | xargs)" ||
+			return
+	done
+}
+# The count never goes back, so no acknowledged visit is lost.
+visits=1
+visit() {
+	local answer
+	answer=$(ask "$1" /) && [[ $answer =~ ^visit\ ([0-9]+)\ on\ n$1$ ]] || return
+	[ "${BASH_REMATCH[1]}" -gt "$visits" ] || fail "after $visits visits: $answer"
+	visits=${BASH_REMATCH[1]}
+}
+has_no_database() { [ "$(ask "$1" /)" = "no database" ]; }
+is_failed() { host_on 2 node show n1 --consistent -o json | jq -e '.status == "Failed"'; }
+
+# Neither the member's files nor its processes have the key or the password.
+check_secrecy() { # I
+	local search='grep -rlsFf - -D skip /etc /run /var /tmp /proc/[0-9]*/cmdline /proc/[0-9]*/environ; :'
+	host_in 1 sh -c 'grep -o "^blxkey-[^ ]*" /etc/blixard.key | cut -c 8-
+		cut -d " " -f 2 /run/credentials/redis-server.service/password' >"$dir/secret-words"
+	[ "$(grep -c '.\{32\}' "$dir/secret-words")" = 2 ] || fail "n1 lacks the key or the password"
+	[[ $(host_in "$1" sh -c "$search" <"$dir/secret-words") == */etc/blixard.key* ]] ||
+		fail "the search does not even find root's key on n$1"
+	expect 1 "Permission denied" host_in "$1" runuser -u blixard -- cat /etc/blixard.key
+	host_in "$1" runuser -u blixard -- sh -c "$search" <"$dir/secret-words" >"$dir/leaks"
+	[ ! -s "$dir/leaks" ] || fail "the user blixard on n$1 can read a secret in: $(<"$dir/leaks")"
+	expect 0 blixard host_in "$1" sh -c 'ps -o user= -p "$(systemctl show -P MainPID blixard)"'
+}
+
+fresh_up
+run_block
+run_block
+paste_line
+has_voters 1 3 >/dev/null || fail "setup has ended before the cluster had three voters"
+blocks_of yaml | tr -d '\0' | host_in 1 sh -c 'cat >/root/site.yaml'
+run_block
+[[ $output == *$'\n'"visit 1 on n"[1-3] ]] || fail "the first visit: $output"
+read -ra with_copy <<<"$(copies 1 2 3)"
+[ ${#with_copy[@]} = 2 ] || fail "the copies are on: ${with_copy[*]}"
+for i in "${with_copy[@]}"; do until_true 60 visit "$i"; done
+expect 0 NOAUTH outside bash -c 'exec 3<>/dev/tcp/10.79.0.1/6379; printf "PING\r\n" >&3; head -n 1 <&3'
+for i in 1 2; do check_secrecy "$i"; done
+run_block
+[[ $output == *"Ready to accept connections"* ]] || fail "n2 does not show the log of Redis: $output"
+token=$(host_in 1 grep -o '^[0-9a-f]\{32\}' /etc/blixard.tokens)
+expect 0 n3 host_in 1 curl -sSf --noproxy '*' -H "Authorization: Bearer $token" http://127.0.0.1:7480/api/nodes
+expect 22 401 host_in 1 curl -sSf --noproxy '*' http://127.0.0.1:7480/api/nodes
+expect 7 "" outside curl -sS --noproxy '*' http://10.79.0.1:7480/
+expect 0 "nothing to change" host_in 2 blixard setup
+expect 5 "only this host has the data of db" host_in 1 blixard setup --undo
+host_in 3 blixard setup --dry-run -o json | schema --of setup "$schemas" || fail "the JSON of setup"
+
+echo "-- a host with a copy loses its power"
+lost=${with_copy[1]}
+began=$(now_ms)
+host_kill "$lost"
+until_true 120 has_copies 1 $((5 - lost))
+echo "two copies answer and resolve again after $(($(now_ms) - began)) ms"
+until_true 60 visit $((5 - lost))
+fresh_boot "$lost"
+until_true 120 has_voters 1 3
+host_back "$lost"
+
+echo "-- the host with the database loses its power"
+host_kill 1
+until_true 120 is_failed
+until_true 60 has_no_database $((5 - lost))
+run_block 1
+[[ $output == *n1*data* || $output == *data*n1* ]] || fail "the status does not name the host with the data: $output"
+for i in 2 3; do expect 3 "" host_in "$i" systemctl is-active redis-server; done
+fresh_boot 1
+until_true 120 visit $((5 - lost))
+[ ${#blocks[@]} = 0 ] || fail "no step runs this block: ${blocks[0]}"
