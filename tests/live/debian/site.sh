@@ -47,6 +47,16 @@ site_judge() {
 			"answer": " 200 OK.*/opt/app/(blog)/serve on"}}'
 }
 
+# As after "blixard setup", but at all addresses: the client and the judge ask from outside.
+site_dns() { # I
+	printf '[Service]\nCapabilityBoundingSet=CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE\n' |
+		host_in "$1" install -D -m 644 /dev/stdin /etc/systemd/system/blixard.service.d/dns.conf
+	host_in "$1" sh -ec 'echo "dns = 0.0.0.0:53" >>/etc/blixard.conf
+		sed -i "1i nameserver 127.0.0.1" /etc/resolv.conf
+		systemctl daemon-reload
+		systemctl restart blixard'
+}
+
 site_up() {
 	local i began
 	touch "$dir/units.list"
@@ -68,6 +78,7 @@ site_up() {
 		host_in "$i" sh -ec 'install -o blixard -m 600 /dev/stdin /etc/blixard.tokens
 			printf "http = 127.0.0.1:7480\nhttp-tokens = /etc/blixard.tokens\n" >>/etc/blixard.conf' <"$dir/token"
 		host_in "$i" $site/prepare-host || fail "host $i cannot be prepared"
+		site_dns "$i"
 	done
 	site_judge
 	host_in 1 blixard secret keygen &>/dev/null || fail "no key for secrets"
