@@ -129,11 +129,12 @@ static void stop_services(struct setup *setup, const json_t *services)
 static void move_data(struct setup *setup, const char *kept)
 {
 	const char *content = ctx_format(setup->ctx, "%s/.", setup->data_dir);
+	const char *copy = SETUP_UNDO_DIR "/data";
 	const char *watermark = config_get(setup, "watermark");
 
 	if (access(content, F_OK) == 0 &&
 		setup_change(setup, "move the content of %s to %s/data", setup->data_dir, kept)) {
-		SETUP_RUN(setup, "cp", "-a", content, SETUP_UNDO_DIR "/data");
+		SETUP_RUN(setup, "cp", "-a", content, copy);
 		SETUP_RUN(setup, "sync", "-f", SETUP_UNDO_DIR);
 		SETUP_RUN(setup, "find", content, "-xdev", "-mindepth", "1", "-delete");
 	}

@@ -35,8 +35,10 @@ if dep_systemd.found() and import('fs').is_dir(docs_root / 'build-tools' / 'debi
       env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
       depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 1200)
   endforeach
-  test('docs-tutorial', find_program('tutorial.sh'), env: fresh_env,
+  test('docs-tutorial', find_program('tutorial.sh'), args: '12s', env: fresh_env,
     depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 900)
+  test('docs-tutorial-lan', find_program('tutorial.sh'), env: fresh_env, is_parallel: false,
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 900)
 endif
 if doxygen.found()
   test('docs-html', python3,

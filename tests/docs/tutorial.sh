@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
+# tutorial.sh [FAILOVER-TIME]
 # Types docs/tutorial.md on three Debian hosts, and judges the site from outside. Each block runs on
 # the hosts that its first line names. The hosts have the files of the packages already, so apt only
 # checks that. tests/live/debian/setup.sh has the other ways through "blixard setup".
+# A machine that runs other tests meanwhile needs a longer FAILOVER-TIME than that of the page.
 # shellcheck source-path=SCRIPTDIR disable=SC2154,SC2016 # dir is of lib.sh; the hosts expand their commands
 BLX_LIVE_DIR=/tmp
 here=$(realpath "$(dirname "$0")")
@@ -50,7 +52,7 @@ paste_line() {
 	run_block
 }
 
-ask() { outside curl -sS --noproxy '*' --max-time 10 "http://10.79.0.$1:8080$2"; }
+ask() { outside curl -sS --max-time 10 "http://10.79.0.$1:8080$2"; }
 is_healthy() { [ "$(ask "$1" /healthz)" = healthy ]; }
 copies() { for i in "$@"; do ! is_healthy "$i" 2>/dev/null || echo "$i"; done | xargs; }
 has_copies() { # I...: exactly these answer, and each finds them all by name
@@ -90,7 +92,8 @@ run_block
 run_block
 paste_line
 has_voters 1 3 >/dev/null || fail "setup has ended before the cluster had three voters"
-blocks_of yaml | tr -d '\0' | host_in 1 sh -c 'cat >/root/site.yaml'
+blocks_of yaml | tr -d '\0' | sed "${1:+s/failover.time: 3s/failover.time: $1/}" |
+	host_in 1 sh -c 'cat >/root/site.yaml'
 run_block
 [[ $output == *$'\n'"visit 1 on n"[1-3] ]] || fail "the first visit: $output"
 read -ra with_copy <<<"$(copies 1 2 3)"
@@ -101,9 +104,9 @@ for i in 1 2; do check_secrecy "$i"; done
 run_block
 [[ $output == *"Ready to accept connections"* ]] || fail "n2 does not show the log of Redis: $output"
 token=$(host_in 1 grep -o '^[0-9a-f]\{32\}' /etc/blixard.tokens)
-expect 0 n3 host_in 1 curl -sSf --noproxy '*' -H "Authorization: Bearer $token" http://127.0.0.1:7480/api/nodes
-expect 22 401 host_in 1 curl -sSf --noproxy '*' http://127.0.0.1:7480/api/nodes
-expect 7 "" outside curl -sS --noproxy '*' http://10.79.0.1:7480/
+expect 0 n3 host_in 1 curl -sSf -H "Authorization: Bearer $token" http://127.0.0.1:7480/api/nodes
+expect 22 401 host_in 1 curl -sSf http://127.0.0.1:7480/api/nodes
+expect 7 "" outside curl -sS http://10.79.0.1:7480/
 expect 0 "nothing to change" host_in 2 blixard setup
 expect 5 "only this host has the data of db" host_in 1 blixard setup --undo
 host_in 3 blixard setup --dry-run -o json | schema --of setup "$schemas" || fail "the JSON of setup"

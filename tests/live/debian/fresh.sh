@@ -5,6 +5,7 @@
 # lib.sh, with BLX_LIVE_DIR=/tmp.
 . "$(dirname "${BASH_SOURCE[0]}")/hosts.sh"
 outside_ip=10.79.0.4
+unset SUDO_USER http_proxy all_proxy ALL_PROXY # commands on the hosts inherit the environment
 
 outside() { ip netns exec "${net}4" "$@"; }
 resolves() { [ "$(host_in "$1" getent ahostsv4 "$2" | awk '{ print $1 }' | sort -u | xargs)" = "$3" ]; }

@@ -97,7 +97,7 @@ joins() {
 	expect 0 "lacks the key for secrets" setup 3
 	b 1 secret put password <<<hunter2
 	b 1 svc define web --secret password=password --ports http=8080 -- /usr/bin/perl -MIO::Socket::IP \
-		-e 'my $s = IO::Socket::IP->new(LocalPort => 8080, Listen => 9); sleep'
+		-e 'my $s = IO::Socket::IP->new(LocalPort => 8080, Listen => 9); 1 while $s->accept'
 	b 1 svc start web --node n2 --wait
 	until_true 60 web_runs_on 2
 }
