@@ -210,14 +210,16 @@ BLX_API int blx_unit_files_get(
 
 /*
  * Checks a list of allowed units before it is installed. path "-" is standard input. services may
- * be NULL, or a JSON object with the records of services by their names, as the store has them.
+ * be NULL, or a JSON object with the records or definitions of services by their names. One with
+ * "copies" or "update" is a deployment, and one with "vm": true is a VM.
  * Needs no service manager. Returns 0 also for a list that is not valid, and this JSON:
  *
  *   {"valid","problems":[{"severity","line","message"}],"forbidden":[{"service","line"}]}
  *
  * A problem is an "error" or a "warning"; line 0 is the whole file. "forbidden" has each line that
- * one of the services needs, and that the list lacks; it is empty after an error in a line. Free
- * *ret_json with blx_free(). BLX_ENOENT, BLX_EIO: the file cannot be read. BLX_EINVAL.
+ * one of the services needs, and that the list lacks; it is empty after an error in a line. Such a
+ * line allows one name for one service's units. If no line can, the item has "impossible": true.
+ * Free *ret_json with blx_free(). BLX_ENOENT, BLX_EIO: the file cannot be read. BLX_EINVAL.
  */
 BLX_API int blx_allow_list_check(
 	const char *path, const char *services, char **ret_json, blx_error *error);

@@ -3,14 +3,9 @@
 
 #include "core/os/trust.h"
 #include "store/kv/json.h"
-#include "store/record/deployment/vip.h"
-#include "store/record/service/driver_name.h"
-#include "store/record/table/names.h"
-#include "store/record/table/structs.h"
-#include "systemd/units/allow_rules.h"
+#include "systemd/units/allow_needs.h"
 
 #include <blixard/text.h>
-#include <blixard/unit.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -89,113 +84,7 @@ static int check_text(struct check *check, const char *path, blx_error *error)
 	return rv;
 }
 
-/* ---- the services --------------------------------------------------------------- */
-
-struct service {
-	const char *name;
-	const char *manager;
-	char unit[BLX_UNIT_NAME_SIZE];
-};
-
-static const char *string_of(const json_t *value)
-{
-	return json_is_string(value) ? json_string_value(value) : "";
-}
-
-static void lack_line(struct check *check, const struct service *service, const char *line)
-{
-	check->has_failed = json_array_append_new(check->forbidden,
-				    json_pack("{s:s, s:o}", "service", service->name, "line",
-					    json_escaped(line))) != 0 ||
-			    check->has_failed;
-}
-
-static void forbid(
-	struct check *check, const struct service *service, const char *keyword, const char *name)
-{
-	const char *quote = strpbrk(name, " \t") != NULL ? "'" : "";
-	char line[BLX_ERROR_MESSAGE_SIZE];
-
-	(void)snprintf(line, sizeof line, "%s %s%.200s%s", keyword, quote, name, quote);
-	lack_line(check, service, line);
-}
-
-static void check_name(struct check *check, const struct service *service,
-	enum blx__allow_kind kind, const char *name)
-{
-	const char *wanted_by = kind == BLX__ALLOW_UNIT ? service->name : service->unit;
-
-	if (name[0] != '\0' &&
-		blx__allow_rules_find(&check->rules, kind, name, wanted_by) == NULL) {
-		forbid(check, service, blx__allow_keyword(kind), name);
-	}
-}
-
-static void check_keys(struct check *check, const struct service *service,
-	enum blx__allow_kind kind, json_t *object)
-{
-	for (void *at = json_object_iter(object); at != NULL;
-		at = json_object_iter_next(object, at)) {
-		check_name(check, service, kind, json_object_iter_key(at));
-	}
-}
-
-static void check_data(struct check *check, const struct service *service, const json_t *record)
-{
-	const json_t *data = json_object_get(record, "data");
-	const json_t *parts = json_object_get(record, "parts");
-	const char *path = string_of(json_object_get(data, "path"));
-	const char *drbd = string_of(json_object_get(data, "drbd"));
-	char line[BLX_ERROR_MESSAGE_SIZE];
-
-	for (size_t i = 0; i < json_array_size(parts); i++) {
-		check_name(check, service, BLX__ALLOW_UNIT, string_of(json_array_get(parts, i)));
-	}
-	if (path[0] != '\0' &&
-		blx__allow_rules_find_data(&check->rules, path, drbd, service->unit) == NULL) {
-		blx__allow_data_line(path, drbd, line, sizeof line);
-		lack_line(check, service, line);
-	}
-}
-
-static void check_service(struct check *check, const char *name, const json_t *record)
-{
-	const json_t *probe = json_object_get(json_object_get(record, "check"), "command");
-	const char *program = string_of(json_array_get(json_object_get(record, "command"), 0));
-	const char *unit = string_of(json_object_get(record, "unit"));
-	const char *address = string_of(json_object_get(record, "address"));
-	struct service service = {name, string_of(json_object_get(record, "manager")), ""};
-	char text[BLX__IP_TEXT_SIZE];
-
-	if (blx__manager_driver(service.manager) != NULL) {
-		return;
-	}
-	(void)snprintf(service.unit, sizeof service.unit, "%s%s", unit[0] != '\0' ? unit : name,
-		unit[0] != '\0' ? "" : ".service");
-	if (blx__unit_is_vip(service.unit, name)) {
-		program = "";
-	} else {
-		check_name(check, &service, BLX__ALLOW_UNIT, service.unit);
-	}
-	if (blx__manager_uid(service.manager) >= 0) {
-		(void)snprintf(text, sizeof text, "%ld", blx__manager_uid(service.manager));
-		check_name(check, &service, BLX__ALLOW_USER, text);
-	}
-	check_name(check, &service, BLX__ALLOW_COMMAND, program);
-	if (strcmp(program, string_of(json_array_get(probe, 0))) != 0) {
-		check_name(
-			check, &service, BLX__ALLOW_COMMAND, string_of(json_array_get(probe, 0)));
-	}
-	/* With its prefix, the line would allow the whole network. */
-	(void)snprintf(text, sizeof text, "%.*s", (int)strcspn(address, "/"), address);
-	check_name(check, &service, BLX__ALLOW_ADDRESS, text);
-	check_keys(check, &service, BLX__ALLOW_ENV, json_object_get(record, "env"));
-	check_keys(check, &service, BLX__ALLOW_CREDENTIAL, json_object_get(record, "secrets"));
-	check_keys(check, &service, BLX__ALLOW_CREDENTIAL, json_object_get(record, "files"));
-	check_data(check, &service, record);
-}
-
-/* ---- both ----------------------------------------------------------------------- */
+/* ---- the file and the services -------------------------------------------------- */
 
 static int check_all(struct check *check, const char *path, json_t *services, blx_error *error)
 {
@@ -206,9 +95,8 @@ static int check_all(struct check *check, const char *path, json_t *services, bl
 		return rv;
 	}
 	check_owner(check, path);
-	for (void *at = json_object_iter(services); has_rules && at != NULL;
-		at = json_object_iter_next(services, at)) {
-		check_service(check, json_object_iter_key(at), json_object_iter_value(at));
+	if (has_rules && blx__allow_needs_find(&check->rules, services, check->forbidden) != 0) {
+		check->has_failed = true;
 	}
 	return 0;
 }

@@ -14,8 +14,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PATTERN_MAX 1024
-
 /* By enum blx__allow_kind, like the next. */
 static const char *const keywords[] = {
 	"unit", "command", "user", "address", "env", "credential", "data", "trust", NULL};
@@ -35,11 +33,6 @@ static const struct {
 		{"unit", "drbd", "copy"}},
 	{"\"trust cluster\"", {NULL}},
 };
-
-const char *blx__allow_keyword(enum blx__allow_kind kind)
-{
-	return keywords[kind];
-}
 
 /* In other locales, a range such as [a-z] may include capitals. */
 bool blx__allow_matches(const char *pattern, const char *name, int flags)
@@ -78,7 +71,7 @@ static bool pattern_ok(enum blx__allow_kind kind, const char *pattern)
 {
 	struct blx__ip_net net;
 
-	if (pattern == NULL || pattern[0] == '\0' || strlen(pattern) >= PATTERN_MAX) {
+	if (pattern == NULL || pattern[0] == '\0' || strlen(pattern) >= BLX__ALLOW_PATTERN_MAX) {
 		return false;
 	}
 	switch (kind) {
@@ -404,6 +397,54 @@ void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, si
 
 	(void)snprintf(ret_line, size, "data %s%s%s%s%s", quote, path, quote,
 		has_drbd ? " drbd=" : "", has_drbd ? drbd : "");
+}
+
+static void append(struct blx__buf *buf, const char *text)
+{
+	blx__buf_append(buf, text, strlen(text));
+}
+
+/* Appends a blank, and both strings as one word of blixard/text.h. */
+static void append_word(struct blx__buf *buf, const char *option, const char *value)
+{
+	const char *quote = "";
+
+	for (const unsigned char *at = (const unsigned char *)value; *at != '\0'; at++) {
+		if (*at < ' ' || *at == 0x7f || *at == '\'') {
+			quote = "\"";
+		} else if (quote[0] == '\0' && (*at > 0x7f || strchr(" #\"", *at) != NULL)) {
+			quote = "'";
+		}
+	}
+	append(buf, " ");
+	append(buf, quote);
+	append(buf, option);
+	for (const unsigned char *at = (const unsigned char *)value; *at != '\0'; at++) {
+		char part[8] = {(char)*at};
+
+		if (quote[0] == '"' && (*at < ' ' || *at == 0x7f)) {
+			(void)snprintf(part, sizeof part, "\\u%04x", *at);
+		} else if (quote[0] == '"' && (*at == '"' || *at == '\\')) {
+			append(buf, "\\");
+		}
+		append(buf, part);
+	}
+	append(buf, quote);
+}
+
+void blx__allow_rule_format(const struct blx__allow_rule *rule, struct blx__buf *buf)
+{
+	append(buf, keywords[rule->kind]);
+	append_word(buf, "", rule->pattern);
+	if (rule->user[0] != '\0') {
+		append_word(buf, rule->kind == BLX__ALLOW_DATA ? "drbd=" : "user=", rule->user);
+	}
+	if (rule->may_copy) {
+		append_word(buf, "copy=", "yes");
+	}
+	if (rule->scope[0] != '\0') {
+		append_word(buf, rule->kind == BLX__ALLOW_UNIT ? "service=" : "unit=", rule->scope);
+	}
 }
 
 static bool rule_is(const struct blx__allow_rule *a, const struct blx__allow_rule *b)

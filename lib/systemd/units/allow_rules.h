@@ -18,13 +18,15 @@
 #ifndef BLX_SYS_ALLOW_RULES_H
 #define BLX_SYS_ALLOW_RULES_H
 
+#include "core/base/buf.h"
 #include "core/base/error.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#define BLX__ALLOW_LEN_MAX  ((size_t)1024 * 1024)
-#define BLX__USER_NAME_SIZE 64
+#define BLX__ALLOW_LEN_MAX     ((size_t)1024 * 1024)
+#define BLX__ALLOW_PATTERN_MAX 1024 /* with its NUL */
+#define BLX__USER_NAME_SIZE    64
 
 enum blx__allow_kind {
 	BLX__ALLOW_UNIT,
@@ -77,15 +79,15 @@ const struct blx__allow_rule *blx__allow_rules_find_data(
 const struct blx__allow_rule *blx__allow_rules_find_copy(
 	const struct blx__allow_rules *rules, const char *path, const char *unit);
 
+/* Appends the rule as one line that parses to the same rule, without a line end or a NUL. */
+void blx__allow_rule_format(const struct blx__allow_rule *rule, struct blx__buf *buf);
+
 /* Writes the line that would allow such data. */
 void blx__allow_data_line(const char *path, const char *drbd, char *ret_line, size_t size);
 
 /* Returns whether rules has all lines of former, in their order. */
 bool blx__allow_rules_extend(
 	const struct blx__allow_rules *rules, const struct blx__allow_rules *former);
-
-/* Returns the first word of such a line. */
-const char *blx__allow_keyword(enum blx__allow_kind kind);
 
 /* fnmatch() in the C locale. */
 bool blx__allow_matches(const char *pattern, const char *name, int flags);

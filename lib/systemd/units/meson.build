@@ -21,6 +21,7 @@ else
   units_files = files('unit_none.c')
 endif
 lib_units = static_library('blx-units',
-  units_files, 'allow_check.c', 'allow_rules.c', 'carrier.c', 'list_choice.c', 'presence.c',
+  units_files, 'allow_check.c', 'allow_needs.c', 'allow_rules.c', 'carrier.c', 'list_choice.c',
+  'presence.c',
   dependencies: [dep_jansson, dep_systemd, dep_mnl, dep_uv, dep_openssl, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

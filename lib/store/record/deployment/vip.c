@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define UNIT_PREFIX "blixard-vip-"
+#define UNIT_PREFIX BLX__VIP_UNIT_PREFIX
 #define UNIT_SUFFIX ".service"
 
 _Static_assert(BLX__DEPLOYMENT_NAME_MAX + sizeof BLX__VIP_SUFFIX <= BLX_NAME_SIZE, "the name fits");

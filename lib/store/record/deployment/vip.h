@@ -12,6 +12,8 @@
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
 
+#define BLX__VIP_UNIT_PREFIX "blixard-vip-"
+
 /* The command in the record. It makes the unit a transient one, but no host runs it. */
 #define BLX__VIP_PROGRAM "/bin/true"
 

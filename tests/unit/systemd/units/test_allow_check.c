@@ -6,6 +6,7 @@
 #include "support/scratch.h"
 #include "support/test.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -47,23 +48,76 @@ static void says(const char *part)
 	"\"files\":{\"conf\":\"/c\"}},\"own\":{\"unit\":\"x.service\",\"manager\":\"user:7\"},"    \
 	"\"driven\":{\"manager\":\"driver:x\"}}"
 
+#define ALL_ALLOWED "{\"valid\":true,\"problems\":[],\"forbidden\":[]}"
+
+/* Asserts that the list lacks exactly these lines, and that they complete it. */
+static void lacks(const char *list, const char *services, const char *lines)
+{
+	char text[2048];
+	json_t *root;
+	json_t *items;
+	size_t len = (size_t)snprintf(text, sizeof text, "%s", list);
+
+	check(list, services);
+	root = json_loads(json, 0, NULL);
+	items = json_object_get(root, "forbidden");
+	for (size_t i = 0; i < json_array_size(items); i++) {
+		len += (size_t)snprintf(text + len, sizeof text - len, "%s\n",
+			json_string_value(json_object_get(json_array_get(items, i), "line")));
+		cr_assert_lt(len, sizeof text);
+	}
+	json_decref(root);
+	cr_assert_str_eq(text + strlen(list), lines);
+	check(text, services);
+	cr_assert_str_eq(json, ALL_ALLOWED);
+}
+
 Test(allow_check, the_lines_that_it_names_complete_the_list, .init = begin, .fini = end)
 {
-	static const char *const lines[] = {"unit db.service", "command '/opt/my db'",
-		"command /opt/ping", "address 10.0.0.5", "env A", "credential pw",
-		"credential conf", "unit x.service", "user 7"};
-	char text[512] = "";
+	lacks("# nothing\n", SERVICES,
+		"unit db.service\ncommand '/opt/my db' unit=db.service\n"
+		"command /opt/ping unit=db.service\nenv A unit=db.service\n"
+		"credential pw unit=db.service\ncredential conf unit=db.service\n"
+		"address 10.0.0.5 unit=db.service\nunit x.service\nuser 7 unit=x.service\n");
+	lacks("#\n",
+		"{\"v\":{\"vm\":true,\"copies\":2},"
+		"\"d\":{\"parts\":[\"a.mount\"],\"data\":{\"path\":\"/d\",\"drbd\":\"r0\"}}}",
+		"unit microvm@v.service\nunit d.service\nunit a.mount\n"
+		"data /d drbd=r0 unit=d.service\n");
+}
 
-	check("# nothing\n", SERVICES);
-	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
-		char part[64];
+Test(allow_check, a_deployment_needs_lines_for_all_its_copies, .init = begin, .fini = end)
+{
+	lacks("unit a.service\nunit a.?.service\n",
+		"{\"a\":{\"copies\":3,\"command\":[\"/a\"],\"address\":\"10.0.0.5/24\"}}",
+		"unit a.[0-9]*.service\ncommand /a unit=a.[0-9]*.service\n"
+		"address 10.0.0.5 unit=blixard-vip-a.service\n");
+	lacks("unit x.service service=x\n",
+		"{\"b\":{\"update\":{},\"unit\":\"w@.service\"},"
+		"\"c\":{\"copies\":\"each-node\",\"unit\":\"c.service\"}}",
+		"unit w@[0-9]*.service service=b.[0-9]*\nunit c.service service=c.[0-9]*\n");
+}
 
-		(void)snprintf(part, sizeof part, "\"line\":\"%s\"}", lines[i]);
-		says(part);
-		(void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s\n", lines[i]);
-	}
-	check(text, SERVICES);
-	cr_assert_str_eq(json, "{\"valid\":true,\"problems\":[],\"forbidden\":[]}");
+Test(allow_check, a_new_program_keeps_the_user_of_its_unit, .init = begin, .fini = end)
+{
+	lacks("*\ncommand /other user=other\ncommand /ping user=root unit=a.service\n"
+	      "command /v1 user=app unit=a.service\n",
+		"{\"a\":{\"command\":[\"/v2\"]},\"b\":{\"command\":[\"/v2\"]}}",
+		"command /v2 user=app unit=a.service\ncommand /v2 unit=b.service\n");
+}
+
+Test(allow_check, a_name_neither_adds_a_line_nor_widens_one, .init = begin, .fini = end)
+{
+	lacks("*\n", "{\"a\":{\"command\":[\"/x\\ntrust cluster\"]}}",
+		"command \"/x\\u000atrust cluster\" unit=a.service\n");
+	lacks("*\n", "{\"a\":{\"command\":[\"/x user=root # \\\"it's\\\" \\\\\"]}}",
+		"command \"/x user=root # \\\"it's\\\" \\\\\\\\\" unit=a.service\n");
+	lacks("*\n", "{\"a\":{\"command\":[\"/bin/[a-z]?*\"]}}",
+		"command /bin/\\[a-z]\\?\\* unit=a.service\n");
+	check(NULL, "{\"a\":{\"command\":[\"/bin/sh\"]}}");
+	says("command /bin/sh");
+	check(NULL, "{\"a\":{\"command\":[\"/opt/../bin/sh\"]}}");
+	says("\"impossible\":true");
 }
 
 Test(allow_check, a_scope_counts, .init = begin, .fini = end)
@@ -71,7 +125,7 @@ Test(allow_check, a_scope_counts, .init = begin, .fini = end)
 	check("unit * service=a-*\nenv * unit=a-*\n", "{\"a-1\":{\"env\":{\"A\":\"\"}}}");
 	says("\"forbidden\":[]");
 	check(NULL, "{\"b\":{\"unit\":\"a-2.service\"}}");
-	says("{\"service\":\"b\",\"line\":\"unit a-2.service\"}");
+	says("{\"service\":\"b\",\"line\":\"unit a-2.service service=b\"}");
 }
 
 Test(allow_check, all_mistakes_are_told_at_once, .init = begin, .fini = end)
