@@ -466,6 +466,9 @@ def of_files():
     with open(f"{DIR}/units", "w") as units:
         units.write(f"unit web{ESC}\nunti web.service\n")
     both("node", "check-list", f"{DIR}/units", code=1)
+    with open(f"{DIR}/allow.json", "w") as site:
+        site.write('{"services": {"web": {"command": ["/bin/true"]}}}')
+    both("node", "allow", "--dry-run", "--allow-units", f"{DIR}/none{ESC}", f"{DIR}/allow.json")
     json_run("cluster", "set-addresses", "--data-dir", f"{DIR}/m", "n=127.0.0.1:3", "m=127.0.0.1:4")
     both("node", "rebuild", "--force", "--data-dir", f"{DIR}/m", code=1, lines=0)
     text_run("node", "key", "--data-dir", f"{DIR}/key{ESC}")

@@ -255,9 +255,10 @@ static const struct {
 				  "can-run NAME --node NODE\" names, or remove the unit there."},
 	[LIST_BROKEN] = {"allow-list",
 		"Correct that file on that host; \"blixard node check-list\" there shows all its "
-		"mistakes. No change of the file takes effect until then."},
+		"mistakes, and \"blixard node allow\" makes a missing one. No change of the file "
+		"takes effect until then."},
 	[LIST_FORBIDS] = {"allow-list",
-		"Run \"blixard node check-list\" on that host, and add the lines that it names. If "
+		"Run \"blixard node allow\" as root on that host, to add the missing lines. If "
 		"they were removed on purpose, stop the unit there by hand, or change the check."},
 	[UNIT_FILES] = {"unit-files",
 		"Compare \"systemctl cat UNIT\" on the nodes. Install the same files on all of "

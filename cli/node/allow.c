@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* node allow: adds to a host's list of allowed units the lines that definitions need. */
+#include "cli.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#define INSTALLED_LIST "/etc/blixard.units"
+#define KEPT_LIST      "/var/lib/blixard-agentd/last-good.units"
+#define LIST_LEN_MAX   ((size_t)1024 * 1024 - 1)
+
+/* The run owns all pointers. */
+struct change {
+	const char *path;     /* of the list, behind all links */
+	const char *base;     /* the file with the lines so far; NULL: there are none */
+	const char *text;     /* of that file */
+	const char *services; /* as blx_allow_list_check() takes them */
+	struct stat at;       /* of the list before it was read; zeroed: it is missing */
+	json_t *lines;
+};
+
+/* ---- the definitions ------------------------------------------------------------ */
+
+static void add_files(const struct ctx *ctx, blx_apply *apply)
+{
+	for (size_t i = 0; i < ctx->args.words_count; i++) {
+		input_check(ctx, ctx->args.words[i]);
+		must_locally(ctx, blx_apply_add_path(apply, ctx->args.words[i], ctx->error));
+	}
+	must_locally(ctx, blx_apply_check(apply, ctx->error));
+}
+
+static const char *read_services(struct ctx *ctx)
+{
+	static const char *const sections[] = {"services", "vms", "jobs"};
+	json_t *services = KEEP(ctx, json_object());
+	blx_apply *apply = NULL;
+	const char *text = NULL;
+	json_t *document;
+
+	must(ctx, blx_apply_create("{}", 2, &apply, ctx->error));
+	KEEP(ctx, apply);
+	if (ctx->args.words_count > 0) {
+		add_files(ctx, apply);
+	} else {
+		ctx_connect(ctx);
+		must(ctx, blx_apply_add_cluster(apply, ctx->client, ctx_left_ms(ctx), ctx->error));
+	}
+	must(ctx, blx_apply_format(apply, BLX_APPLY_JSON, &text, ctx->error));
+	document = KEEP(ctx, json_loads(text, 0, NULL));
+	must_have_memory(ctx, document != NULL, "read the definitions");
+	for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
+		FOREACH_FIELD (name, definition, json_object_get(document, sections[i])) {
+			if (strcmp(sections[i], "vms") == 0) {
+				ctx_set(ctx, definition, "vm", json_true());
+			}
+			ctx_set(ctx, services, name, definition);
+		}
+	}
+	return ctx_dump(ctx, services);
+}
+
+/* ---- the list as it is ---------------------------------------------------------- */
+
+/* Returns whether the text ends within a line of the last good list. With a line end after it,
+ * the rest of "command /opt/db user=db" would be valid, and mean root. */
+static bool is_cut(const char *text, const char *kept)
+{
+	const char *last = strrchr(text, '\n') != NULL ? strrchr(text, '\n') + 1 : text;
+	size_t len = strlen(last);
+
+	for (const char *at = kept; len > 0 && *at != '\0'; at += strspn(at, "\n")) {
+		if (strncmp(at, last, len) == 0 && strcspn(at, "\n") > len) {
+			return true;
+		}
+		at += strcspn(at, "\n");
+	}
+	return false;
+}
+
+/* While the file is missing or empty, the last good list is in force. A new file without its lines
+ * would revoke them. */
+static void change_read(const struct ctx *ctx, struct change *change, const char *name)
+{
+	char resolved[PATH_MAX];
+	bool exists = realpath(name, resolved) != NULL && stat(resolved, &change->at) == 0;
+	const char *kept = "";
+
+	if (exists ? !S_ISREG(change->at.st_mode) : errno != ENOENT) {
+		quit(ctx, fail_with(ctx, BLX_EIO, "read %s: %s", name,
+				  exists ? "it must be a regular file" : strerror(errno)));
+	}
+	change->path = exists ? ctx_format(ctx, "%s", resolved) : name;
+	change->base = exists ? name : NULL;
+	change->text = exists ? input_text(ctx, change->path, LIST_LEN_MAX).bytes : "";
+	if (strcmp(name, INSTALLED_LIST) == 0 && access(KEPT_LIST, R_OK) == 0) {
+		kept = input_text(ctx, KEPT_LIST, LIST_LEN_MAX).bytes;
+	}
+	if (kept[0] != '\0' && change->text[strspn(change->text, " \t\n")] == '\0') {
+		hint(ctx, "%s is %s, so it begins with the last good list, " KEPT_LIST, name,
+			exists ? "empty" : "missing");
+		change->base = KEPT_LIST;
+		change->text = kept;
+	} else if (is_cut(change->text, kept)) {
+		quit(ctx, fail_with(ctx, BLX_EINVAL,
+				  "%s ends in the middle of a line; compare it with " KEPT_LIST,
+				  name));
+	}
+}
+
+static void change_find_lines(const struct ctx *ctx, struct change *change)
+{
+	const char *base = change->base != NULL ? change->base : "/dev/null";
+	json_t *result = KEEP(ctx, must_answer(ctx, blx_allow_list_check(base, change->services,
+							    ctx->answer, ctx->error)));
+	json_t *seen = KEEP(ctx, json_object());
+
+	FOREACH_ITEM (problem, json_object_get(result, "problems")) {
+		if (status_is(problem, "severity", "error")) {
+			quit(ctx, fail_with(ctx, BLX_EINVAL, "correct the list first: %s",
+					  status_text(problem, "message")));
+		}
+	}
+	change->lines = KEEP(ctx, json_array());
+	FOREACH_ITEM (item, json_object_get(result, "forbidden")) {
+		const char *line = status_text(item, "line");
+
+		if (status_flag(item, "impossible")) {
+			quit(ctx,
+				fail_with(ctx, BLX_EINVAL,
+					"%s needs a line that no list can have: %s; a path must be "
+					"absolute, without \"//\", \".\" or \"..\"",
+					status_text(item, "service"), line));
+		}
+		if (json_object_get(seen, line) == NULL) {
+			ctx_set(ctx, seen, line, json_true());
+			ctx_append_new(ctx, change->lines, json_string(line));
+		}
+	}
+}
+
+/* ---- the next list -------------------------------------------------------------- */
+
+/* Returns 0 or an errno, like the next two. */
+static int change_write(const struct change *change, int fd)
+{
+	const struct stat *at = &change->at;
+	size_t len = strlen(change->text);
+	bool is_written = dprintf(fd, "%s%s", change->text,
+				  len > 0 && change->text[len - 1] != '\n' ? "\n" : "") >= 0;
+
+	FOREACH_ITEM (line, change->lines) {
+		is_written = is_written && dprintf(fd, "%s\n", json_string_value(line)) >= 0;
+	}
+	is_written = is_written && (at->st_nlink == 0 || fchown(fd, at->st_uid, at->st_gid) == 0) &&
+		     fchmod(fd, at->st_nlink > 0 ? at->st_mode & 07777 : 0644) == 0;
+	return is_written && fsync(fd) == 0 ? 0 : errno;
+}
+
+static int change_verify(const struct change *change, const char *draft)
+{
+	char *text = NULL;
+	json_t *result = blx_allow_list_check(draft, change->services, &text, NULL) == 0
+				 ? json_loads(text, 0, NULL)
+				 : NULL;
+	bool is_good = status_flag(result, "valid") && status_count(result, "forbidden") == 0;
+
+	json_decref(result);
+	blx_free(text);
+	return is_good ? 0 : EBADMSG;
+}
+
+/* The lock on the directory orders two runs of this verb. An editor takes none, but is noticed
+ * unless it saves just between the stat() and the rename(). */
+static int change_install(const struct change *change, const char *draft, int dir_fd)
+{
+	const struct stat *before = &change->at;
+	struct stat now = {.st_nlink = 0};
+
+	if (flock(dir_fd, LOCK_EX) != 0 || (stat(change->path, &now) != 0 && errno != ENOENT)) {
+		return errno;
+	}
+	if (now.st_ino != before->st_ino || now.st_ctim.tv_sec != before->st_ctim.tv_sec ||
+		now.st_ctim.tv_nsec != before->st_ctim.tv_nsec) {
+		return ESTALE;
+	}
+	return rename(draft, change->path) == 0 && fsync(dir_fd) == 0 ? 0 : errno;
+}
+
+static void change_commit(const struct ctx *ctx, const struct change *change)
+{
+	const char *slash = strrchr(change->path, '/');
+	const char *dir = ctx_format(
+		ctx, "%.*s.", slash != NULL ? (int)(slash - change->path) + 1 : 0, change->path);
+	char *draft = ctx_format(ctx, "%s.XXXXXX", change->path);
+	int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = dir_fd >= 0 ? mkostemp(draft, O_CLOEXEC) : -1;
+	int errnum = fd >= 0 ? change_write(change, fd) : errno;
+
+	errnum = errnum != 0 ? errnum : change_verify(change, draft);
+	errnum = errnum != 0 ? errnum : change_install(change, draft, dir_fd);
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	if (fd >= 0 && errnum != 0) {
+		(void)unlink(draft);
+	}
+	if (dir_fd >= 0) {
+		(void)close(dir_fd);
+	}
+	if (errnum == ESTALE) {
+		quit(ctx, fail_with(ctx, BLX_ECONFLICT,
+				  "%s has changed meanwhile; run the command again", change->path));
+	}
+	if (errnum != 0) {
+		bool is_denied = errnum == EACCES || errnum == EPERM;
+
+		quit(ctx, fail_with(ctx, is_denied ? BLX_EPERM : BLX_EIO, "write %s: %s%s",
+				  change->path,
+				  errnum == EBADMSG ? "a host would not accept the result, which "
+						      "must have less than 1 MiB"
+						    : strerror(errnum),
+				  is_denied ? "; run the command as root" : ""));
+	}
+}
+
+/* ---- the verb ------------------------------------------------------------------- */
+
+static void print_lines(const json_t *lines)
+{
+	FOREACH_ITEM (line, lines) {
+		colour_set(stdout, COLOUR_GOOD);
+		out_printf("+ %s", json_string_value(line));
+		colour_set(stdout, COLOUR_NONE);
+		printf("\n");
+	}
+	(void)fflush(stdout);
+}
+
+static void warn_of_root(const struct ctx *ctx, const json_t *lines)
+{
+	FOREACH_ITEM (item, lines) {
+		const char *line = json_string_value(item);
+
+		if (strncmp(line, "command ", strlen("command ")) == 0 &&
+			!out_says(line, " user=")) {
+			hint(ctx,
+				"a service's command runs as root, unless you add user=NAME to its "
+				"line");
+			return;
+		}
+	}
+}
+
+/* The list exists to limit the cluster, so the cluster alone must not extend it. What is written is
+ * what was shown, whatever the cluster has by then. */
+static void confirm(const struct ctx *ctx, const char *name)
+{
+	char answer[8] = "";
+
+	if (ctx->json || !isatty(STDIN_FILENO)) {
+		quit(ctx,
+			fail_with(ctx, BLX_EINVAL,
+				"nothing was added: anyone who may write services can choose these "
+				"lines; give the site file, or confirm them with --yes"));
+	}
+	(void)fprintf(stderr,
+		"Anyone who may write services can choose these lines. Add them to %s? [y/N] ",
+		name);
+	if (fgets(answer, sizeof answer, stdin) == NULL ||
+		(strcasecmp(answer, "y\n") != 0 && strcasecmp(answer, "yes\n") != 0)) {
+		hint(ctx, "nothing was added");
+		quit(ctx, EXIT_FAILED);
+	}
+}
+
+static void print_result(const struct ctx *ctx, const json_t *root)
+{
+	size_t count = status_count(root, "lines");
+	const char *file = status_text(root, "file");
+
+	if (count == 0) {
+		out_printf("%s lacks no line\n", file);
+	} else {
+		out_printf("%s %zu line%s to %s\n",
+			status_flag(root, "written") ? "added" : "would add", count,
+			count == 1 ? "" : "s", file);
+	}
+}
+
+VERB(node_allow, VERB_MEMBER | VERB_LONG)
+{
+	const char *option = opt_text(&ctx->args, OPT_ALLOW_UNITS);
+	const char *name = option != NULL ? option : INSTALLED_LIST;
+	struct change change = {.services = read_services(ctx)};
+	bool is_confirmed = ctx->args.words_count > 0 || opt_flag(&ctx->args, OPT_YES);
+	bool has_lines;
+	bool writes;
+
+	change_read(ctx, &change, name);
+	change_find_lines(ctx, &change);
+	has_lines = json_array_size(change.lines) > 0;
+	writes = !opt_flag(&ctx->args, OPT_DRY_RUN) &&
+		 (has_lines || (change.base != NULL && change.base != name));
+	if (!ctx->json) {
+		print_lines(change.lines);
+	}
+	warn_of_root(ctx, change.lines);
+	if (writes && has_lines && !is_confirmed) {
+		confirm(ctx, name);
+	}
+	if (writes) {
+		change_commit(ctx, &change);
+	}
+	return out_show(ctx,
+		json_pack("{s:o, s:O, s:b}", "file", out_json_text(name), "lines", change.lines,
+			"written", writes),
+		print_result);
+}
