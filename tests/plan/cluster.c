@@ -157,7 +157,14 @@ static int op_found(struct blx__units *units, blx__units_found cb, void *data)
 	return 0;
 }
 
+static int op_list_rules(struct blx__units *units, struct blx__list_rules *ret_rules)
+{
+	*ret_rules = (struct blx__list_rules){"", 1 + ((struct host *)units)->list_changes};
+	return 0;
+}
+
 static const struct blx__units_ops units_ops = {.call = op_call,
+	.list_rules = op_list_rules,
 	.watch = op_watch,
 	.unwatch = op_unwatch,
 	.hold = op_hold,
@@ -629,6 +636,11 @@ bool cluster_add_host(const char *name, const json_t *record)
 	host->vmm.ops = &vmm_ops;
 	host_begin(host);
 	return done;
+}
+
+void cluster_change_list(const char *name)
+{
+	known_host(name)->list_changes++;
 }
 
 void cluster_cut(const char *name, bool cut)

@@ -41,6 +41,9 @@ enum cluster_fault {
 void cluster_init(void);
 void cluster_finish(void);
 
+/* Changes the host's list of allowed units. */
+void cluster_change_list(const char *name);
+
 /* Returns false if there are too many hosts, or if the store refuses the record. */
 bool cluster_add_host(const char *name, const json_t *record);
 

@@ -62,6 +62,7 @@ struct host {
 	bool has_doubts;
 	bool lacks_carrier;
 	bool lacks_link;
+	unsigned list_changes;
 	char lacked_program[BLX_NAME_SIZE]; /* empty: none */
 	struct unit list[UNITS_MAX];
 	unsigned count;

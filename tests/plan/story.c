@@ -480,6 +480,11 @@ static void drain(char **args)
 	change("nodes", args[0], "status", json_string("Draining"));
 }
 
+static void change_list(char **args)
+{
+	cluster_change_list(args[0]);
+}
+
 static void allow_drain_copies(char **args)
 {
 	change("nodes", args[0], "copy_data", json_true());
@@ -702,6 +707,7 @@ static const struct script_command phrases[] = {
 	{"when an operator whose clock is slow migrates * to *", migrate_by_slow_clock},
 	{"when an operator migrates * with its data to *", copy_data},
 	{"when an operator replaces the data of * on *", replace_data},
+	{"when the list of * changes", change_list},
 	{"when the drain of * copies data", allow_drain_copies},
 	{"when an operator aborts the migration", abort_migration},
 	{"when an operator defines the job * with ...", job_define},

@@ -18,6 +18,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	(void)conn;
 	dial->has_gates = (peer->features & BLX__AGENTD_GATES) != 0;
 	dial->has_inputs = (peer->features & BLX__AGENTD_INPUTS) != 0;
+	dial->has_rules = (peer->features & BLX__AGENTD_RULES) != 0;
 	dial->has_lists = (peer->features & BLX__AGENTD_LISTS) != 0;
 	dial->has_audits = (peer->features & BLX__AGENTD_AUDITS) != 0;
 	dial->has_limits = (peer->features & BLX__AGENTD_LIMITS) != 0;
@@ -83,7 +84,7 @@ static void on_retry(struct blx__timer *timer)
 		.role = BLX__ROLE_HOST,
 		.format = BLX__AGENTD_VERSION,
 		.features = BLX__AGENTD_AUDITS | BLX__AGENTD_GATES | BLX__AGENTD_LISTS |
-			    BLX__AGENTD_LACKS | BLX__AGENTD_LIMITS,
+			    BLX__AGENTD_LACKS | BLX__AGENTD_LIMITS | BLX__AGENTD_RULES,
 		.name = "member"};
 	struct blx__agentd_dial *dial = timer->data;
 	struct blx__dial to = {.address = dial->address, .hello = &hello};

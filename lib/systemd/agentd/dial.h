@@ -32,6 +32,7 @@ struct blx__agentd_dial {
 	bool has_gates;         /* blixard-agentd has BLX__AGENTD_GATES */
 	bool has_inputs;        /* and BLX__AGENTD_INPUTS */
 	bool has_lists;         /* and BLX__AGENTD_LISTS */
+	bool has_rules;         /* and BLX__AGENTD_RULES */
 	bool has_audits;        /* and BLX__AGENTD_AUDITS */
 	bool has_limits;        /* and BLX__AGENTD_LIMITS */
 	bool has_parts;         /* and BLX__AGENTD_PARTS */

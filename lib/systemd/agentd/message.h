@@ -52,6 +52,9 @@
 /* A bit of the hello of blixard-agentd: it knows BLX__UNIT_CHECK with inputs. */
 #define BLX__AGENTD_FENCE_AGENTS (UINT64_C(1) << 59)
 
+/* A bit of both hellos. The sender knows BLX__AGENTD_LIST_RULES. */
+#define BLX__AGENTD_RULES (UINT64_C(1) << 61)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {
@@ -67,6 +70,7 @@ enum blx__agentd_kind {
 	BLX__AGENTD_STATUS = 33,     /* of a watched unit */
 	BLX__AGENTD_REFUSED = 34,    /* an error: this host does not allow the watched unit */
 	BLX__AGENTD_LIST_FAULT = 44, /* an error, or none: what is wrong with the host's list */
+	BLX__AGENTD_LIST_RULES = 61, /* the lines of that list that are in force, without a NUL */
 	BLX__AGENTD_LACKING = 50,    /* what the host lacks, for the watch's next status only */
 	BLX__AGENTD_DONE = 35,       /* an error, or none: the call has ended */
 	BLX__AGENTD_HELD = 36        /* an error, or none: the hold has taken effect */

@@ -35,6 +35,8 @@ struct blx__agentd_session {
 	bool has_lists;                          /* the member has BLX__AGENTD_LISTS */
 	char list_fault[BLX_ERROR_MESSAGE_SIZE]; /* as last sent */
 	bool has_lacks;                          /* the member has BLX__AGENTD_LACKS */
+	bool has_rules;                          /* the member has BLX__AGENTD_RULES */
+	uint64_t rules_generation;               /* as last sent */
 	struct blx__table items;
 	struct blx__table by_unit;
 	struct blx__buf out;
@@ -134,7 +136,7 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 {
 	struct item *item = watch->data;
 
-	if (item->session->has_lacks && watch->lacks != 0) {
+	if (item->session->has_lacks && (watch->lacks != 0 || watch->lack_text[0] != '\0')) {
 		blx__agentd_put_lacking(&item->session->out, watch);
 		answer(item->session, BLX__AGENTD_LACKING, item->by_id.hash);
 	}
@@ -357,6 +359,22 @@ static void send_list_fault(struct blx__agentd_session *session, bool is_first)
 	answer_error(session, BLX__AGENTD_LIST_FAULT, 0, &error);
 }
 
+static void on_list(void *data)
+{
+	struct blx__agentd_session *session = data;
+	struct blx__units *units = session->units;
+	struct blx__list_rules rules;
+
+	send_list_fault(session, false);
+	if (session->has_rules && units->ops->list_rules != NULL &&
+		units->ops->list_rules(units, &rules) == 0 &&
+		rules.generation != session->rules_generation) {
+		session->rules_generation = rules.generation;
+		blx__buf_append(&session->out, rules.text, strlen(rules.text));
+		answer(session, BLX__AGENTD_LIST_RULES, 0);
+	}
+}
+
 /* ---- the session ---------------------------------------------------------------- */
 
 int blx__agentd_session_take(struct blx__agentd_session *session, const struct blx__frame *frame)
@@ -442,8 +460,13 @@ void blx__agentd_session_begin(
 	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
 	session->has_limits = (features & BLX__AGENTD_LIMITS) != 0;
 	session->has_lacks = (features & BLX__AGENTD_LACKS) != 0;
+	session->has_rules = (features & BLX__AGENTD_RULES) != 0;
 	send_found(session);
 	send_list_fault(session, true);
+	on_list(session);
+	if (session->units->ops->list_follow != NULL) {
+		session->units->ops->list_follow(session->units, on_list, session);
+	}
 }
 
 void blx__agentd_session_end(

@@ -46,7 +46,10 @@ struct far_units {
 	struct blx__buf found;  /* payload of BLX__AGENTD_FOUND; empty: it has not come */
 	blx_error list_fault;   /* of BLX__AGENTD_LIST_FAULT */
 	bool knows_list;        /* that has come on this connection */
-	uint64_t holding;       /* id of the hold under way; 0: none */
+	char *rules;            /* owned; of BLX__AGENTD_LIST_RULES; NULL: none have come */
+	uint64_t rules_generation;
+	bool knows_rules; /* they have come on this connection */
+	uint64_t holding; /* id of the hold under way; 0: none */
 	void (*held_cb)(void *data, const blx_error *error);
 	void *held_data;
 	void (*close_cb)(void *data);
@@ -221,10 +224,10 @@ static void take_lacking(struct item *item)
 {
 	struct blx__unit_watch *watch = item->watch;
 
-	if (item->lacking.lacks != 0) {
+	if (item->lacking.lacks != 0 || item->lacking.lack_text[0] != '\0') {
 		watch->lacks = item->lacking.lacks;
 		memcpy(watch->lack_text, item->lacking.lack_text, sizeof watch->lack_text);
-		item->lacking.lacks = 0;
+		item->lacking = (struct blx__agentd_lacking){.lacks = 0};
 	}
 	blx__carrier_tell(&item->carrier, &watch->lacks, watch->lack_text);
 }
@@ -306,6 +309,20 @@ static int on_found(struct far_units *far, const struct blx__frame *frame)
 	return rv;
 }
 
+static int on_rules(struct far_units *far, const struct blx__frame *frame)
+{
+	char *rules = blx__strndup(frame->len > 0 ? (const char *)frame->payload : "", frame->len);
+
+	if (rules == NULL) {
+		return BLX_ENOMEM;
+	}
+	far->rules_generation += far->rules == NULL || strcmp(rules, far->rules) != 0;
+	blx__free(far->rules);
+	far->rules = rules;
+	far->knows_rules = true;
+	return 0;
+}
+
 /* An answer about a watch that has ended meanwhile is dropped. */
 static int on_frame(const struct blx__frame *frame, void *data)
 {
@@ -332,6 +349,8 @@ static int on_frame(const struct blx__frame *frame, void *data)
 	case BLX__AGENTD_LIST_FAULT:
 		far->knows_list = true;
 		return blx__agentd_get_error(frame->payload, frame->len, &far->list_fault);
+	case BLX__AGENTD_LIST_RULES:
+		return on_rules(far, frame);
 	case BLX__AGENTD_FOUND:
 		return on_found(far, frame);
 	default:
@@ -350,6 +369,7 @@ static void on_open(void *data)
 
 	blx__buf_reset(&far->found);
 	far->knows_list = !far->dial.has_lists;
+	far->knows_rules = false;
 	far->list_fault = (blx_error)BLX_ERROR_INIT;
 	blx__list_splice(&far->watches, &far->untold);
 	blx__list_foreach (at, &far->watches) {
@@ -490,6 +510,17 @@ static const char *op_list_fault(struct blx__units *units)
 	return far->dial.is_open && far->knows_list ? far->list_fault.message : NULL;
 }
 
+static int op_list_rules(struct blx__units *units, struct blx__list_rules *ret_rules)
+{
+	const struct far_units *far = far_of(units);
+
+	if (!far->dial.is_open || !far->knows_rules) {
+		return far->dial.is_open && !far->dial.has_rules ? BLX_ENOSYS : BLX_EBUSY;
+	}
+	*ret_rules = (struct blx__list_rules){far->rules, far->rules_generation};
+	return 0;
+}
+
 static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error)
 {
 	struct far_units *far = far_of(units);
@@ -619,6 +650,7 @@ static void op_destroy(struct blx__units *units)
 	blx__table_finish(&far->items);
 	blx__buf_finish(&far->out);
 	blx__buf_finish(&far->found);
+	blx__free(far->rules);
 	blx__free(far);
 }
 
@@ -629,6 +661,7 @@ static const struct blx__units_ops ops = {.call = op_call,
 	.found = op_found,
 	.tidy = op_tidy,
 	.list_fault = op_list_fault,
+	.list_rules = op_list_rules,
 	.close = op_close,
 	.destroy = op_destroy};
 

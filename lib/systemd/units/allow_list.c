@@ -226,6 +226,8 @@ int blx__allow_list_update(struct blx__allow_list *list, blx_error *error)
 
 		version_finish(&list->file);
 		rv = version_load(&list->file, list->path, &list->at, &why);
+		list->generation += list->is_missing != (rv == BLX_ENOENT);
+		list->is_missing = rv == BLX_ENOENT;
 		list->is_cached = rv == 0 || rv == BLX_EINVAL;
 		list->state = rv == 0 ? list_judge_file(list, &why) : BLX__LIST_BROKEN;
 		list_choose(list, &why);
@@ -286,6 +288,33 @@ int blx__allow_list_check_copy(
 	return blx__error_set(error, BLX_EPERM,
 		"%.100s allows no copy; add the line \"%.200s copy=yes%s%.100s\"", list->path, line,
 		scope[0] != '\0' ? " unit=" : "", scope);
+}
+
+static void rules_format(const struct blx__allow_rules *rules, struct blx__buf *buf)
+{
+	for (size_t i = 0; i < rules->count; i++) {
+		blx__allow_rule_format(&rules->list[i], buf);
+		blx__buf_append(buf, "\n", 1);
+	}
+}
+
+char *blx__allow_list_format(const struct blx__allow_list *list)
+{
+	struct blx__buf buf;
+	size_t len;
+	char *text;
+
+	blx__buf_init(&buf);
+	if (list->choice == BLX__LIST_BOTH) {
+		rules_format(&list->file.rules, &buf);
+	}
+	if (list->choice != BLX__LIST_NONE) {
+		rules_format(&list->kept.rules, &buf);
+	}
+	blx__buf_append(&buf, "", 1);
+	text = blx__buf_ok(&buf) ? (char *)blx__buf_take(&buf, &len) : NULL;
+	blx__buf_finish(&buf);
+	return text;
 }
 
 struct blx__allow_list *blx__allow_list_create(const char *path, const char *kept_path)

@@ -27,6 +27,7 @@ struct blx__allow_list {
 	struct blx__allow_version file; /* while it is valid, and not the kept one */
 	struct blx__allow_version kept; /* the last good list, which may be the file */
 	struct stat at;                 /* of the file when it was read */
+	bool is_missing;                /* the file */
 	bool is_cached;                 /* the next read is needless while the file is the same */
 	enum blx__list_state state;
 	enum blx__list_choice choice;
@@ -53,6 +54,9 @@ int blx__allow_list_check_data(const struct blx__allow_list *list, const char *p
 /* The same by blx__allow_rules_find_copy(). */
 int blx__allow_list_check_copy(
 	const struct blx__allow_list *list, const char *path, const char *unit, blx_error *error);
+
+/* Returns what is in force as lines without comments, for blx__free(). NULL: out of memory. */
+char *blx__allow_list_format(const struct blx__allow_list *list);
 
 /* Replaces the kept copy, and syncs it. After a failure there is none, because the former copy may
  * allow what the operator has revoked. Any thread. */

@@ -145,8 +145,8 @@ struct blx__unit_watch {
 	/* Likewise, unless it is a probe: enum blx__unit_lack. The table tells of a change within a
 	 * few seconds, and does not hide a short one. 0 also if the table cannot know. */
 	unsigned lacks;
-	/* Names what the lowest of these bits is about, as in "eth1 has no carrier". May be empty.
-	 */
+	/* Names what the lowest of these bits is about, as in "eth1 has no carrier". Of a probe:
+	 * what the host's list forbids, to follow the node's name. May be empty. */
 	char lack_text[BLX__UNIT_LACK_TEXT_SIZE];
 	/* Likewise, if it is exclusive: what of the unit escapes the gate or the guard, and the
 	 * remedy. Empty: nothing is known to. */
@@ -193,6 +193,12 @@ struct blx__hold {
  * until return. */
 typedef void (*blx__units_found)(void *data, const char *manager, const char *unit);
 
+/* The rules of the host's list that are in force. */
+struct blx__list_rules {
+	const char *text;    /* as lines; borrowed until the next turn of the loop */
+	uint64_t generation; /* from 1; grows whenever the text changes */
+};
+
 struct blx__units_ops {
 	void (*call)(struct blx__units *units, struct blx__unit_call *call);
 	/* Asks whether a service may migrate here. BLX_EBUSY: ask again. NULL: the status of the
@@ -220,6 +226,11 @@ struct blx__units_ops {
 	 * list is in force instead (units/list_choice.h). Empty: nothing. NULL: not known now. The
 	 * string is borrowed until the next call of the table. The function may be NULL. */
 	const char *(*list_fault)(struct blx__units *units);
+	/* BLX_EBUSY: they are not known now. BLX_ENOSYS: the table has no list, or cannot tell. The
+	 * function may be NULL, like the next. */
+	int (*list_rules)(struct blx__units *units, struct blx__list_rules *ret_rules);
+	/* Has cb called whenever the rules or the fault may have changed, until close(). */
+	void (*list_follow)(struct blx__units *units, void (*cb)(void *data), void *data);
 	/* Closes the table. Calls under way end with BLX_ECANCELED. Watches get no more
 	 * callbacks. Running units go on. cb is called when nothing of the table is left on
 	 * the loop. */

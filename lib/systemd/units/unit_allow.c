@@ -16,6 +16,7 @@
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_list.h"
 
+#include <blixard/text.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -289,6 +290,68 @@ int blx__unit_parts_allowed(struct blx__unit_bus *bus, const char *manager, cons
 		       ? rv
 		       : blx__allow_list_check_data(
 				 bus->allow, parts->data_path, parts->drbd, unit, error);
+}
+
+/* Returns the name, and sets what it is. NULL: the list allows all of them. */
+static const char *first_forbidden(
+	const struct blx__unit_bus *bus, const struct blx__unit_watch *watch, const char **ret_what)
+{
+	const struct blx__unit_parts *parts = &watch->parts;
+	const char *unit = watch->unit;
+
+	*ret_what = "the unit";
+	if (!allows(bus, BLX__ALLOW_UNIT, unit, NULL) && !blx__unit_is_vip(unit, NULL)) {
+		return unit;
+	}
+	for (size_t i = 0; i < parts->count; i++) {
+		if (!allows(bus, BLX__ALLOW_UNIT, parts->units[i], NULL)) {
+			return parts->units[i];
+		}
+	}
+	*ret_what = "the manager";
+	if (check_manager(bus, watch->manager, unit, NULL) != 0) {
+		return watch->manager;
+	}
+	*ret_what = "the command";
+	if (watch->program != NULL && !blx__unit_runs_nothing(unit, watch->program) &&
+		!allows(bus, BLX__ALLOW_COMMAND, watch->program, unit)) {
+		return watch->program;
+	}
+	*ret_what = "the data";
+	if (parts->data_path != NULL && blx__allow_list_check_data(bus->allow, parts->data_path,
+						parts->drbd, unit, NULL) != 0) {
+		return parts->data_path;
+	}
+	*ret_what = "the address";
+	return blx__unit_address_allowed(bus, unit, watch->address, NULL) != 0 ? watch->address
+									       : NULL;
+}
+
+void blx__unit_refusal_explain(const struct blx__unit_bus *bus, const struct blx__unit_watch *watch,
+	char ret_text[BLX__UNIT_LACK_TEXT_SIZE])
+{
+	const struct blx__allow_list *list = bus->allow;
+	const char *what = NULL;
+	const char *name = list != NULL ? first_forbidden(bus, watch, &what) : NULL;
+	const char *verb =
+		name != NULL && list->fault.code != 0 && !list->is_missing ? "check-list" : "allow";
+	char shown[64];
+
+	ret_text[0] = '\0';
+	if (name == NULL) {
+		return;
+	}
+	name = list->choice == BLX__LIST_NONE ? list->path : name;
+	(void)blx_text_escape(name, strlen(name), shown, sizeof shown);
+	blx__text_cut_whole(shown);
+	if (list->choice == BLX__LIST_NONE) {
+		what = list->is_missing ? "has no list of allowed units:"
+					: "cannot use its list of allowed units,";
+	}
+	(void)snprintf(ret_text, BLX__UNIT_LACK_TEXT_SIZE,
+		"%s%.40s %s%s (run \"blixard node %s\" there)",
+		list->choice != BLX__LIST_NONE ? "does not allow " : "", what, shown,
+		list->choice == BLX__LIST_NONE && list->is_missing ? " is missing" : "", verb);
 }
 
 /* In a list that separates units, a line without unit= would allow the name to all of them. */

@@ -219,6 +219,23 @@ static const char *op_list_fault(struct blx__units *units)
 	return notice != NULL ? blx__unit_notice_list_fault(notice) : NULL;
 }
 
+static int op_list_rules(struct blx__units *units, struct blx__list_rules *ret_rules)
+{
+	const struct blx__unit_bus *bus = bus_of(units);
+
+	if (bus->allow == NULL) {
+		return BLX_ENOSYS;
+	}
+	return bus->notice != NULL ? blx__unit_notice_list_rules(bus->notice, ret_rules)
+				   : BLX_EBUSY;
+}
+
+static void op_list_follow(struct blx__units *units, void (*cb)(void *data), void *data)
+{
+	bus_of(units)->list_cb = cb;
+	bus_of(units)->list_data = data;
+}
+
 static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx_error *error)
 {
 	return blx__unit_watch_begin(bus_of(units), watch, error);
@@ -379,6 +396,8 @@ static const struct blx__units_ops ops = {.call = op_call,
 	.found = op_found,
 	.tidy = op_tidy,
 	.list_fault = op_list_fault,
+	.list_rules = op_list_rules,
+	.list_follow = op_list_follow,
 	.watch = op_watch,
 	.unwatch = op_unwatch,
 	.hold = op_hold,

@@ -45,12 +45,14 @@ struct blx__unit_bus {
 	char *unit_dir;
 	char *guard_command;
 	struct blx__allow_list *allow; /* owned; NULL: the host has no list */
-	bool is_saving;                /* another thread writes the last good list */
-	uint64_t save_again_ms;        /* after a failure of that; otherwise 0 */
-	bool is_strict;                /* this host's own units are never touched */
-	bool holds_nothing;            /* no cluster is involved */
-	bool is_user;                  /* this process is not root */
-	struct blx__list managers;     /* struct blx__unit_manager */
+	void (*list_cb)(void *data);   /* of list_follow(); NULL: none */
+	void *list_data;
+	bool is_saving;            /* another thread writes the last good list */
+	uint64_t save_again_ms;    /* after a failure of that; otherwise 0 */
+	bool is_strict;            /* this host's own units are never touched */
+	bool holds_nothing;        /* no cluster is involved */
+	bool is_user;              /* this process is not root */
+	struct blx__list managers; /* struct blx__unit_manager */
 	unsigned managers_count;
 	unsigned leaving; /* what must end before the table can: managers that nothing needs,
 			   * drop-ins that are being written */
@@ -135,6 +137,10 @@ int blx__unit_parts_allowed(struct blx__unit_bus *bus, const char *manager, cons
 /* Likewise: whether this service may start the unit, and a variable or a credential of the unit. */
 int blx__unit_service_allowed(
 	const struct blx__unit_bus *bus, const char *unit, const char *service, blx_error *error);
+/* Writes the first thing of the watch that the list forbids, to follow the node's name. Empty:
+ * nothing that a line could allow. */
+void blx__unit_refusal_explain(const struct blx__unit_bus *bus, const struct blx__unit_watch *watch,
+	char ret_text[BLX__UNIT_LACK_TEXT_SIZE]);
 int blx__unit_input_allowed(const struct blx__unit_bus *bus, const char *unit, bool is_env,
 	const char *name, blx_error *error);
 
@@ -307,6 +313,9 @@ struct blx__unit_notice *blx__unit_notice_open(struct blx__unit_bus *bus);
 void blx__unit_notice_close(struct blx__unit_notice *notice);
 /* Returns the fault of the list at the last notice, which an editor's steps do not reach. */
 const char *blx__unit_notice_list_fault(const struct blx__unit_notice *notice);
+/* Returns the rules at the last notice, as list_rules() of the table does. */
+int blx__unit_notice_list_rules(
+	const struct blx__unit_notice *notice, struct blx__list_rules *ret_rules);
 /* Follows the directories of units of this manager. Call when it is connected or has reloaded. */
 void blx__unit_notice_manager(struct blx__unit_manager *manager);
 /* Returns whether a file or directory of this name is one of the unit or of its template. */

@@ -36,6 +36,8 @@ struct blx__unit_notice {
 	char **unit_path;    /* owned; those directories; NULL: not known */
 	uint64_t generation; /* of the list, as the watches were last checked against it */
 	blx_error fault;     /* likewise */
+	char *rules;         /* owned; likewise, as lines; NULL: out of memory */
+	uint64_t rules_generation;
 };
 
 static int follow(const struct blx__unit_notice *notice, const char *path)
@@ -66,6 +68,16 @@ static void note_fault(struct blx__unit_notice *notice, const blx_error *fault)
 	notice->fault = *fault;
 }
 
+static void note_rules(struct blx__unit_notice *notice)
+{
+	char *rules = blx__allow_list_format(notice->bus->allow);
+
+	notice->rules_generation +=
+		rules != NULL && (notice->rules == NULL || strcmp(rules, notice->rules) != 0);
+	blx__free(notice->rules);
+	notice->rules = rules;
+}
+
 /* No event tells that a file has settled, or that a directory further up was repaired. */
 static void check_list(struct blx__unit_notice *notice)
 {
@@ -82,6 +94,12 @@ static void check_list(struct blx__unit_notice *notice)
 		(void)blx__timer_start_ms(notice->bus->env, &notice->timer,
 			list->choice == BLX__LIST_BOTH ? SETTLE_MS / 2 : POLL_MS);
 	}
+	if (notice->generation != list->generation || notice->rules == NULL) {
+		note_rules(notice);
+	}
+	if (notice->bus->list_cb != NULL) {
+		notice->bus->list_cb(notice->bus->list_data);
+	}
 	if (notice->generation == list->generation) {
 		return;
 	}
@@ -94,6 +112,28 @@ static void check_list(struct blx__unit_notice *notice)
 const char *blx__unit_notice_list_fault(const struct blx__unit_notice *notice)
 {
 	return notice->fault.code != 0 ? notice->fault.message : "";
+}
+
+int blx__unit_notice_list_rules(
+	const struct blx__unit_notice *notice, struct blx__list_rules *ret_rules)
+{
+	if (notice->rules == NULL) {
+		return BLX_EBUSY;
+	}
+	*ret_rules = (struct blx__list_rules){notice->rules, notice->rules_generation};
+	return 0;
+}
+
+/* A file that is renamed to the list is complete, so nothing needs to settle. */
+static bool is_list_replaced(const struct blx__unit_bus *bus, const struct inotify_event *event)
+{
+	const char *slash;
+
+	if (bus->allow == NULL || (event->mask & IN_MOVED_TO) == 0 || event->len == 0) {
+		return false;
+	}
+	slash = strrchr(bus->allow->path, '/');
+	return strcmp(event->name, slash != NULL ? slash + 1 : bus->allow->path) == 0;
 }
 
 /* ---- units ---------------------------------------------------------------------- */
@@ -211,6 +251,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 	struct blx__unit_manager *manager = blx__unit_manager_find(notice->bus, "");
 	alignas(struct inotify_event) char buf[4096];
 	ssize_t len = read(notice->fd, buf, sizeof buf);
+	bool is_replaced = false;
 	ssize_t at = 0;
 
 	(void)status;
@@ -222,11 +263,13 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 			blx__unit_watches_touch(
 				manager, event->wd, event->len > 0 ? event->name : NULL);
 		}
+		is_replaced = is_replaced || is_list_replaced(notice->bus, event);
 		at += (ssize_t)(sizeof *event + event->len);
 	}
-	if (!notice->is_due) {
+	if (!notice->is_due || is_replaced) {
 		notice->is_due = true;
-		(void)blx__timer_start_ms(notice->bus->env, &notice->timer, SETTLE_MS);
+		(void)blx__timer_start_ms(
+			notice->bus->env, &notice->timer, is_replaced ? 0 : SETTLE_MS);
 	}
 }
 
@@ -300,6 +343,7 @@ void blx__unit_notice_close(struct blx__unit_notice *notice)
 	}
 	notice->slot = sd_bus_slot_unref(notice->slot);
 	blx__bus_texts_free(notice->unit_path);
+	blx__free(notice->rules);
 	blx__timer_stop(notice->bus->env, &notice->timer);
 	if (notice->fd < 0) {
 		blx__free(notice);

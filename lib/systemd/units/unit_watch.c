@@ -306,7 +306,13 @@ static int list_check(
 static void probe_check(struct blx__watched *watched)
 {
 	bool allows = list_check(watched->manager->owner, watched->watch, NULL) == 0;
+	char refusal[BLX__UNIT_LACK_TEXT_SIZE] = "";
 
+	if (!allows) {
+		blx__unit_refusal_explain(watched->manager->owner, watched->watch, refusal);
+	}
+	watched->has_new_refusal |= strcmp(refusal, watched->watch->lack_text) != 0;
+	memcpy(watched->watch->lack_text, refusal, sizeof refusal);
 	watched->was_forbidden = watched->was_forbidden || !allows;
 	watched->is_allowed =
 		allows && (watched->was_forbidden || blx__unit_may_all(watched->manager));
@@ -452,13 +458,13 @@ int blx__unit_watch_begin(
 	blx__timer_init(&watched->check, on_check, watched);
 	blx__list_init(&watched->turn);
 	watched->dir_id = -1;
-	if (watch->is_probe) {
-		probe_check(watched);
-	}
 	blx__timer_init(&watched->lost, blx__watched_on_lost, watched);
 	blx__list_init(&watched->link);
 	blx__list_push_back(&manager->watches, &watched->link);
 	blx__unit_lacks_begin(&watched->lacks, manager, watch, on_lacks, watched);
+	if (watch->is_probe) {
+		probe_check(watched);
+	}
 	parts_connect(watched);
 	fence_set(watched);
 	if (blx__bus_get(manager->bus) != NULL) {

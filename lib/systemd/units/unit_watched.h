@@ -35,6 +35,7 @@ struct blx__watched {
 	bool is_refused;           /* nothing more is reported */
 	bool was_forbidden;        /* of a probe: the list has not allowed the unit at some time */
 	bool is_allowed;           /* of a probe */
+	bool has_new_refusal;      /* of a probe: the watch's lack_text is not reported yet */
 	bool stays;                /* by the last read */
 	bool has_leftovers;        /* the unit is down, and processes of it may run */
 	unsigned kills;            /* of these */

@@ -28,6 +28,8 @@
 
 #define BLX__TAKER_SIZE           64
 
+#define BLX__REFUSAL_SIZE         128
+
 #define BLX__GATE_DIGEST_STALE    1
 
 /* Why a host cannot run a unit. */
@@ -62,6 +64,9 @@ struct blx__unit_row {
 	/* From BLX__FORMAT_UNFENCEABLE on: what of the unit escapes the gate or the guard, and the
 	 * remedy. Empty: nothing. */
 	char unfenceable[BLX__DETAIL_MAX];
+	/* From BLX__FORMAT_FITNESS on, of BLX__UNIT_FAULT_FORBIDDEN: what the host's list forbids,
+	 * to follow the node's name. May be empty. */
+	char refusal[BLX__REFUSAL_SIZE];
 	/* Of BLX__UNIT_FAULT_NO_PORT: the port, and the unit of the server that has it. */
 	int64_t port;
 	char taker[BLX__TAKER_SIZE];

@@ -105,6 +105,7 @@ static const struct blx__field unit_row_fields[] = {
 	{ENUM(struct blx__unit_row, fault, unit_faults)},
 	{BOOL(struct blx__unit_row, active)},
 	{TEXT(struct blx__unit_row, unfenceable)},
+	{TEXT(struct blx__unit_row, refusal)},
 	{INTEGER(struct blx__unit_row, port, 0, UINT16_MAX)},
 	{TEXT(struct blx__unit_row, taker)},
 	{COUNTER(struct blx__unit_row, data_token)},

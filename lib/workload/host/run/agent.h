@@ -50,6 +50,7 @@ struct blx__agent_report {
 	struct blx__unit_report *stored; /* owned; as the store has it; NULL: none */
 	uint64_t revision;               /* of that */
 	uint64_t number;                 /* of the write in flight; 0: none */
+	uint64_t list_generation;        /* of the rules of the host's list; 0: not known */
 };
 
 /* The units whose leftovers are still to be removed: agent_tidy.c. */

@@ -399,7 +399,11 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 					       ? step->says_restarts
 					       : entry->said_restarts;
 		agent->under_way++;
+		entry->has_old_refusal =
+			entry->has_old_refusal && step->seen == BLX_SERVICE_UNKNOWN;
 		if (step->is_failure) {
+			entry->was_refused =
+				entry->failed.code == BLX_EPERM || entry->refused.code == BLX_EPERM;
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
 					  blx__agent_backoff_ns(service->failures);
 		}
@@ -465,7 +469,8 @@ static const blx_unit_status inactive = {.size = sizeof inactive, .active = BLX_
 static void view_refused(const struct blx__agent_entry *entry, struct blx__agent_view *view)
 {
 	const struct blx__agent_wish *wish = &entry->wish;
-	bool awaits_answer = wish->seen != BLX_SERVICE_FAILED || wish->restart > wish->restarted;
+	bool awaits_answer = wish->seen != BLX_SERVICE_FAILED || wish->restart > wish->restarted ||
+			     entry->has_old_refusal;
 	bool is_down;
 
 	if (entry->refused.code == BLX_EINVAL || entry->refused.code == BLX_ECONFLICT) {
@@ -511,7 +516,8 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.gate_is_due = entry->watch.gated && !entry->watch.is_gate_pending &&
 			       !entry->may_be_held && now - entry->changed_ns < GATE_NS,
 		.ran = entry->ran,
-		.proven = now - entry->up_ns >= blx__agent_proof_ns(&entry->wish),
+		.proven = (entry->was_refused && !entry->crashed) ||
+			  now - entry->up_ns >= blx__agent_proof_ns(&entry->wish),
 		.calm = now - entry->up_ns >= BLX__AGENT_CALM_NS,
 		.may_try = now >= entry->retry_ns,
 		.may_stop = now >= entry->stop_again_ns,

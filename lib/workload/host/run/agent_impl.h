@@ -140,6 +140,8 @@ struct blx__agent_entry {
 	struct blx__agent_inputs inputs;
 	blx_error failed; /* error of the last start; code 0: nothing to report */
 	uint64_t failed_ns;
+	bool was_refused; /* the last failure was a refusal by this host, so the unit did not run */
+	bool has_old_refusal; /* the record has a refusal by an earlier list of the host */
 	bool stop_failed;
 	uint64_t report;    /* number of the report under way; 0: none */
 	int reported;       /* the state that it reports */
@@ -383,6 +385,8 @@ void blx__agent_row_add_data(const struct blx__agent_entry *entry, struct blx__u
 
 struct blx__unit_report;
 
+/* If the rules have changed, ends the back-off of all entries, and renews their refusals. */
+void blx__agent_list_follow(struct blx__agent *agent);
 /* Fills the fields of a report that are about the host's list. */
 void blx__agent_list_report(
 	struct blx__agent *agent, const struct blx__tree *tree, struct blx__unit_report *report);

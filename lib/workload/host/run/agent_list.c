@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The part of this host's report (service/unit_report.h) about its list of allowed units. */
+/* Follows the host's list of allowed units, and fills that part of its report
+ * (service/unit_report.h). */
 #include "workload/host/run/agent_impl.h"
 
 #include "core/base/format.h"
@@ -9,6 +10,38 @@
 
 #include <blixard/text.h>
 #include <string.h>
+
+/* The list may now lack another line than the record says. */
+static void renew_refusal(struct blx__agent_entry *entry)
+{
+	if (entry->refused.code == BLX_EPERM && entry->wish.owned &&
+		entry->wish.seen == BLX_SERVICE_FAILED && blx__agent_is_down(entry)) {
+		entry->has_old_refusal = true;
+		blx__agent_forget(entry);
+		entry->agent->hold_due = true;
+	}
+}
+
+/* No record says which failures were refusals. An operator changes the list rarely, so one further
+ * try of the other failed services costs little. */
+void blx__agent_list_follow(struct blx__agent *agent)
+{
+	struct blx__units *units = agent->units;
+	struct blx__agent_entry *entry;
+	struct blx__list_rules rules;
+
+	if (units->ops->list_rules == NULL || units->ops->list_rules(units, &rules) != 0 ||
+		rules.generation == agent->report.list_generation) {
+		return;
+	}
+	if (agent->report.list_generation != 0) {
+		blx__agent_foreach_awake (entry, agent) {
+			entry->retry_ns = 0;
+			renew_refusal(entry);
+		}
+	}
+	agent->report.list_generation = rules.generation;
+}
 
 /* While the table cannot tell, as during a restart of blixard-agentd, the report stays as it is. */
 static void report_fault(struct blx__agent *agent, struct blx__unit_report *report)

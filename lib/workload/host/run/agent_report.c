@@ -307,6 +307,41 @@ static void draft_add(struct draft *draft, struct blx__agent *agent, enum rank w
 	}
 }
 
+static const char *refusal_of(const struct blx__agent_entry *entry)
+{
+	const struct blx__unit_row *stored = stored_row(entry);
+
+	if (!blx__agent_is_answered(entry)) {
+		return stored != NULL ? stored->refusal : "";
+	}
+	return entry->watch.is_probe && entry->watch.lacks == 0 ? entry->watch.lack_text : "";
+}
+
+/* Explanations get only the bytes that the rows have left. The rows are sorted. */
+static void draft_add_refusals(struct draft *draft, struct blx__agent *agent)
+{
+	struct blx__unit_report *report = draft->report;
+	struct blx__agent_entry *entry;
+
+	blx__agent_foreach_awake (entry, agent) {
+		const char *text = entry->refused.code == BLX_EPERM ? refusal_of(entry) : "";
+		const struct blx__unit_row *row =
+			text[0] != '\0' && draft->bytes + bytes_of(text) <= REPORT_BYTES_MAX
+				? blx__unit_rows_find(
+					  report->units, report->units_count, entry->service)
+				: NULL;
+
+		if (row != NULL && row->fault == BLX__UNIT_FAULT_FORBIDDEN) {
+			char *refusal = report->units[row - report->units].refusal;
+
+			memcpy(refusal, text, strnlen(text, sizeof row->refusal - 1));
+			blx__text_cut_whole(refusal);
+			memset(refusal + strlen(refusal), 0, sizeof row->refusal - strlen(refusal));
+			draft->bytes += bytes_of(text);
+		}
+	}
+}
+
 static void report_fill(
 	struct blx__agent *agent, const struct blx__tree *tree, struct blx__unit_report *report)
 {
@@ -325,6 +360,10 @@ static void report_fill(
 		}
 	}
 	blx__unit_rows_sort(report->units, report->units_count);
+	if (report->units_count > 0 &&
+		blx__setting_of(tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FITNESS) {
+		draft_add_refusals(&draft, agent);
+	}
 }
 
 static bool is_stored(const struct blx__agent *agent, const struct blx__unit_report *report)

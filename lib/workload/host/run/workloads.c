@@ -616,6 +616,15 @@ static const char *op_list_fault(struct blx__units *units)
 	return host != NULL && host->ops->list_fault != NULL ? host->ops->list_fault(host) : "";
 }
 
+static int op_list_rules(struct blx__units *units, struct blx__list_rules *ret_rules)
+{
+	struct blx__units *host = table_of(units)->host_units;
+
+	return host != NULL && host->ops->list_rules != NULL
+		       ? host->ops->list_rules(host, ret_rules)
+		       : BLX_ENOSYS;
+}
+
 static void op_close(struct blx__units *units, void (*cb)(void *data), void *data)
 {
 	struct blx__workloads *table = table_of(units);
@@ -661,6 +670,7 @@ void blx__workloads_init(
 		.found = op_found,
 		.tidy = op_tidy,
 		.list_fault = op_list_fault,
+		.list_rules = op_list_rules,
 		.close = op_close};
 
 	*table = (struct blx__workloads){.units.ops = &ops,

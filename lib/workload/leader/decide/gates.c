@@ -20,10 +20,14 @@
 
 /* ---- the nodes that a start waits for -------------------------------------------- */
 
+static const char forbids_stop[] =
+	"the unit runs there, but the node's list forbids the cluster to stop it";
+
 struct wait {
-	size_t count;      /* of the nodes that have not confirmed */
-	const char *node;  /* the first of them with a known cause, else the first */
-	const char *cause; /* NULL: none is known */
+	size_t count;                    /* of the nodes that have not confirmed */
+	const char *node;                /* the first of them with a known cause, else the first */
+	const char *cause;               /* NULL: none is known */
+	char refusal[BLX__REFUSAL_SIZE]; /* of that node's list, if that is the cause */
 };
 
 /* A node that is down counts: it may boot with the unit enabled, or run it behind a partition. */
@@ -42,7 +46,7 @@ static const char *cause_of(const struct blx__plan_node *node, const struct blx_
 	}
 	if (row->active && row->fault != BLX__UNIT_FAULT_NONE &&
 		row->fault < BLX__UNIT_FAULT_NO_PROGRAM) {
-		return "the unit runs there, but the node's list forbids the cluster to stop it";
+		return forbids_stop;
 	}
 	return row->active ? "the unit is still active there" : NULL;
 }
@@ -87,6 +91,8 @@ static struct wait wait_of(
 		if (wait.count++ == 0 || (wait.cause == NULL && cause_of(node, &row) != NULL)) {
 			wait.node = blx__word_text(&model->words, node->name);
 			wait.cause = cause_of(node, &row);
+			(void)snprintf(wait.refusal, sizeof wait.refusal, "%s",
+				wait.cause == forbids_stop ? row.refusal : "");
 		}
 	}
 	return wait;
@@ -210,6 +216,14 @@ static bool explain_wait(
 		(void)snprintf(others, sizeof others, " (and %zu more)", wait.count - 1);
 	}
 	ret_why->reason = BLX_REASON_GATE_PENDING;
+	if (wait.refusal[0] != '\0') {
+		(void)snprintf(ret_why->text, sizeof ret_why->text,
+			"the first start waits for %.40s%.24s, whose list forbids the cluster to "
+			"stop "
+			"the unit there: it %.100s",
+			wait.node, others, wait.refusal);
+		return true;
+	}
 	(void)snprintf(ret_why->text, sizeof ret_why->text,
 		"the first start waits for %s%s to gate the unit: %s; \"%s start --force\" does "
 		"not wait",

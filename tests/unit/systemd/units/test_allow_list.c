@@ -2,6 +2,7 @@
 /* Which list is in force after each kind of mistake in the file, also for the next process. */
 #include "systemd/units/allow_list.h"
 
+#include "core/base/mem.h"
 #include "core/os/text_file.h"
 #include "support/scratch.h"
 #include "support/test.h"
@@ -198,4 +199,17 @@ Test(allow_list, a_copy_that_cannot_be_replaced_is_removed, .init = begin, .fini
 	cr_assert_eq(mkdir(next, 0700), 0);
 	cr_assert_neq(blx__allow_copy_save(kept_path, "#\n", 2, 0644, NULL), 0);
 	cr_assert_neq(access(kept_path, F_OK), 0);
+}
+
+Test(allow_list, what_is_in_force_is_told_without_comments, .init = begin, .fini = end)
+{
+	char *text;
+
+	write_list(GOOD
+		"# private\nweb-*\ndata '/srv/a b' 'unit=a b*' copy=yes\ntrust cluster # ours\n");
+	cr_assert_eq(update(), 0);
+	text = blx__allow_list_format(list);
+	cr_assert_str_eq(
+		text, GOOD "unit web-*\ndata '/srv/a b' copy=yes 'unit=a b*'\ntrust cluster\n");
+	blx__free(text);
 }

@@ -141,6 +141,7 @@ void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 	size_t i = 0;
 
 	copies->waits_for = BLX__WAITS_FOR_CAPACITY;
+	copies->why_is_of_host = false;
 	if (explain_port(copies, role) || !blx__hand_choose(&hand, NULL, node, &copies->why)) {
 		return;
 	}
@@ -151,6 +152,7 @@ void blx__copies_wait_for_capacity(struct blx__copies *copies, int role)
 	if (i < copies->model->nodes_count) {
 		char lack[BLX__DETAIL_MAX / 2];
 
+		copies->why_is_of_host = true;
 		blx__unit_row_explain(copies->nodes[i].cause, lack, sizeof lack);
 		(void)snprintf(copies->why.text, sizeof copies->why.text, "%s: %.63s %.120s", text,
 			blx__word_text(&copies->model->words, copies->model->nodes[i].name), lack);

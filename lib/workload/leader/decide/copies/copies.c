@@ -250,9 +250,27 @@ static void run_copies(struct blx__copies *copies)
 	}
 }
 
-void blx__copies_decide(struct blx__copies *copies)
+/* The text may have figures that keep changing, so only a new reason is written, or what a host
+ * reports now. Returns 0 or BLX_ENOMEM. */
+static int note_wait(struct blx__copies *copies, bool *ret_is_changed)
 {
 	struct blx__deployment *record = &copies->record;
+	bool is_new = copies->waits_for != record->waits_for;
+	json_t *before = json_incref(json_object_get(record->root, "detail"));
+	int rv = 0;
+
+	*ret_is_changed = false;
+	if (is_new || (copies->waits_for == BLX__WAITS_FOR_CAPACITY && copies->why_is_of_host)) {
+		rv = blx__deployment_set_wait(record, copies->waits_for, copies->why.text);
+		*ret_is_changed =
+			is_new || !json_equal(before, json_object_get(record->root, "detail"));
+	}
+	json_decref(before);
+	return rv;
+}
+
+void blx__copies_decide(struct blx__copies *copies)
+{
 	bool is_idle = copies->state == BLX__ROLLOUT_STOPPED;
 	bool is_changed;
 
@@ -269,10 +287,7 @@ void blx__copies_decide(struct blx__copies *copies)
 	if (copies->entry == NULL || blx__moves_full(copies->moves)) {
 		return;
 	}
-	/* The text may have figures that keep changing, so only a new reason is written. */
-	is_changed = copies->waits_for != record->waits_for;
-	if (is_changed &&
-		blx__deployment_set_wait(record, copies->waits_for, copies->why.text) != 0) {
+	if (note_wait(copies, &is_changed) != 0) {
 		return;
 	}
 	is_changed = (!is_idle && blx__copies_note_reach(copies)) || is_changed;

@@ -118,6 +118,7 @@ struct blx__copies {
 	bool is_blocked;      /* the target's template finds no node, or lacks an input */
 	bool is_promotable;   /* the target has its canaries, and they are healthy */
 	int waits_for;        /* enum blx__deployment_wait */
+	bool why_is_of_host;  /* why has what a host reports, and no figure that keeps changing */
 	struct blx__why why;
 	bool is_written; /* a move replaces the record, so its versions may be gone */
 
