@@ -200,9 +200,25 @@ BLX_API int blx_service_is_on(blx_client *client, const char *name, const char *
 /* Checks whether a node could run the service: the node is Active and healthy and has
  * enough free resources, the constraints hold, and its own member accepts the unit. 0: yes.
  * BLX_ENOPLACE: no; *ret_text has one reason per line. For a VM, *ret_text is also set after a
- * yes, and says if it cannot shut down or move live there. Free it with blx_free(). */
+ * yes, and says if it cannot shut down or move live there. Free it with blx_free(). name may be
+ * that of a deployment; the member is then asked only if the last version has a copy on some node.
+ */
 BLX_API int blx_service_can_run(blx_client *client, const char *name, const char *node,
 	uint32_t timeout_ms, char **ret_text, blx_error *error);
+
+/*
+ * Compares services with the list of allowed units that is in force on a node. They need not exist
+ * yet. services and "forbidden" are as for blx_allow_list_check(). Returns this JSON:
+ *
+ *   {"fault","forbidden":[{"service","line"}]}
+ *
+ * "fault" says what is wrong with the node's file, such as that it is missing; empty: nothing. Free
+ * *ret_json with blx_free(). BLX_ENOSYS: the node obeys no list, or is too old to tell. BLX_EBUSY:
+ * its blixard-agentd does not answer. BLX_EPERM: the caller may not read all services.
+ * BLX_EVERSION: the cluster version is below 5.
+ */
+BLX_API int blx_allow_list_ask(blx_client *client, const char *node, const char *services,
+	uint32_t timeout_ms, char **ret_json, blx_error *error);
 
 /* What a caller says of one node's copy of the data of a service (docs/operate/data.md). */
 enum blx_data_state {

@@ -141,6 +141,7 @@ static void run_services(blx_client *client, sem_t *done)
 	RUN(save_job_logs, client, "absent", stdout);
 	RUN(run_member, "/nonexistent", -1);
 	RUN(press_return, client);
+	RUN(blx_allow_list_ask, client, "absent", NULL, 0, &(char *){NULL});
 	no_bus.bus_address = "unix:path=/nonexistent";
 	rv = blx_unit_files_get(&no_bus, "web.service", &files, &error);
 	printf("blx_unit_files_get fails: %d\n", rv == BLX_ECONNECT || rv == BLX_ENOSYS);

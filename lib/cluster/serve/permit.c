@@ -129,6 +129,16 @@ static bool need_can_run(
 	       blx__key_child("a service", ":services", service, &need->key, NULL) == 0;
 }
 
+/* A host's list names the units and programs of all teams. */
+static bool need_allow_list(
+	struct blx__group *group, const struct blx__request *request, struct need *need)
+{
+	need->right = BLX__RIGHT_READ;
+	need->below = true;
+	need->key = (struct blx__key){.bytes = ":services", .len = sizeof ":services" - 1};
+	return true;
+}
+
 /* A unit without a service has no name that a rule could match. */
 static bool need_release(
 	struct blx__group *group, const struct blx__request *request, struct need *need)
@@ -194,6 +204,7 @@ static const struct {
 	{BLX__OP_LEASE_KEEP, need_lease},
 	{BLX__OP_VIEW, need_view},
 	{BLX__OP_CAN_RUN, need_can_run},
+	{BLX__OP_ALLOW_LIST, need_allow_list},
 	{BLX__OP_RELEASE, need_release},
 	{BLX__OP_CALL, need_call},
 	{BLX__OP_METRICS, need_metrics},

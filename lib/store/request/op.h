@@ -58,7 +58,10 @@ enum blx__op {
 	/* From version 4: base/fresh.h, node, manager, unit; performed by that node; answer: the
 	 * name of the service that has the unit, empty if the unit is released */
 	BLX__OP_RELEASE = 39,
-	BLX__OP_INTENT = 40 /* from version 5: shard/intent.h, between members */
+	BLX__OP_INTENT = 40, /* from version 5: shard/intent.h, between members */
+	/* From version 5: node; performed by that node; answer: the fault of its list of allowed
+	 * units, and the lines that are in force */
+	BLX__OP_ALLOW_LIST = 41
 };
 
 /* The body of BLX__OP_SNAP_MAKE for a backup that no majority need confirm. */

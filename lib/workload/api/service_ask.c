@@ -16,6 +16,7 @@
 #include "workload/api/service.h"
 #include "placement/place.h"
 #include "store/kv/json.h"
+#include "store/record/deployment/deployment.h"
 
 #include <blixard/deployment.h>
 #include <blixard/placement.h>
@@ -242,6 +243,95 @@ static int ask_member(
 	return rv;
 }
 
+/* ---- a deployment --------------------------------------------------------------- */
+
+/* The copies that stand for a deployment. Empty: there is none. */
+struct stand_ins {
+	char there[BLX_NAME_SIZE];   /* on the node; the next copy would get its resources */
+	char current[BLX_NAME_SIZE]; /* of the last version, if possible on the node */
+};
+
+static int stand_ins_find(blx_client *client, const struct verdict *verdict,
+	const blx_read_opts *opts, struct stand_ins *found, blx_error *error)
+{
+	char *text = NULL;
+	int rv = blx_deployment_status(client, verdict->name, opts, &text, error);
+	json_t *status = rv == 0 ? blx__json_loads(text, 0) : NULL;
+	const json_t *copies = json_object_get(status, "copies");
+
+	for (size_t i = 0; i < json_array_size(copies); i++) {
+		json_t *version = NULL;
+		const char *name = "";
+		const char *node = "";
+		bool is_there;
+
+		(void)json_unpack(json_array_get(copies, i), "{s:s, s:s, s:o}", "name", &name,
+			"node", &node, "version", &version);
+		is_there = strcmp(node, verdict->node) == 0;
+		if (is_there) {
+			(void)snprintf(found->there, sizeof found->there, "%s", name);
+		}
+		if (json_equal(version, json_object_get(status, "version")) &&
+			(is_there || found->current[0] == '\0')) {
+			(void)snprintf(found->current, sizeof found->current, "%s", name);
+		}
+	}
+	if (rv == 0 && status == NULL) {
+		rv = blx__error_set(
+			error, BLX_ENOMEM, "check whether a service can run: out of memory");
+	}
+	json_decref(status);
+	blx_free(text);
+	return rv;
+}
+
+static int template_load(blx_client *client, const char *name, const blx_read_opts *opts,
+	struct blx__service *ret_template, blx_error *error)
+{
+	BLX__CLEANUP_FREE struct blx__deployment *record = blx__calloc(1, sizeof *record);
+	char path[sizeof BLX__DEPLOYMENTS_DIR + 2 + BLX_NAME_SIZE];
+	blx_value *value = NULL;
+	int rv;
+
+	if (record == NULL) {
+		return blx__error_set(
+			error, BLX_ENOMEM, "check whether a service can run: out of memory");
+	}
+	(void)snprintf(path, sizeof path, "/" BLX__DEPLOYMENTS_DIR "/%s", name);
+	rv = blx_get(client, path, opts, &value, NULL, error);
+	rv = rv != 0 ? rv
+		     : blx__deployment_decode(
+			       blx_value_data(value), blx_value_len(value), record, error);
+	rv = rv != 0 ? rv
+		     : blx__deployment_template(
+			       name, blx__deployment_target(record), ret_template, error);
+	blx__deployment_finish(record);
+	blx_value_free(value);
+	return rv;
+}
+
+/* Loads the service, or else the template of the deployment with that name. */
+static int subject_load(blx_client *client, const struct verdict *verdict, uint64_t until_ns,
+	struct blx__service *service, struct stand_ins *stand_ins, blx_error *error)
+{
+	const char *name = verdict->name;
+	blx_read_opts opts = blx__read_linearizable(blx__left_ms(until_ns));
+	int rv = blx__record_load(client, BLX_RECORD_SERVICE, name, &opts, service, NULL, error);
+
+	if (rv == 0) {
+		(void)snprintf(stand_ins->current, sizeof stand_ins->current, "%s", name);
+	}
+	if (rv == BLX_ENOENT && blx__deployment_name_check(name, NULL) == 0) {
+		opts.timeout_ms = blx__left_ms(until_ns);
+		rv = template_load(client, name, &opts, service, error);
+		rv = rv == BLX_EPERM ? BLX_ENOENT : rv;
+		rv = rv != 0 ? rv : stand_ins_find(client, verdict, &opts, stand_ins, error);
+	}
+	return rv == BLX_ENOENT ? blx__service_absent(error, name) : rv;
+}
+
+/* ---- either --------------------------------------------------------------------- */
+
 int blx_service_can_run(blx_client *client, const char *name, const char *node, uint32_t timeout_ms,
 	char **ret_text, blx_error *error)
 {
@@ -251,6 +341,7 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 	uint64_t until_ns = blx__until_ns(timeout_ms);
 	blx_place_model *model = NULL;
 	struct verdict verdict = {.name = name, .node = node};
+	struct stand_ins stand_ins = {.there = ""};
 	blx_read_opts opts;
 	int rv;
 
@@ -265,29 +356,27 @@ int blx_service_can_run(blx_client *client, const char *name, const char *node, 
 	}
 	*ret_text = NULL;
 	blx__buf_init(&verdict.reasons);
-	rv = blx__record_load_consistent(
-		client, BLX_RECORD_SERVICE, name, timeout_ms, service, NULL, error);
-	if (rv == BLX_ENOENT) {
-		return blx__service_absent(error, name);
-	}
+	rv = subject_load(client, &verdict, until_ns, service, &stand_ins, error);
 	if (rv == 0) {
 		opts = blx__read_linearizable(blx__left_ms(until_ns));
 		rv = blx_place_model_read(client, &opts, &model, error);
 	}
 	if (rv == 0) {
-		rv = judge(model, name, service, node, &verdict.reasons, error);
+		rv = judge(model, stand_ins.there[0] != '\0' ? stand_ins.there : name, service,
+			node, &verdict.reasons, error);
 	}
 	if (rv == 0 && blx__service_is_vip(service)) {
 		rv = judge_vip(client, service, until_ns, &verdict, error);
 	}
-	if (rv == 0 && !lacks_lease(model, node)) {
+	if (rv == 0 && !lacks_lease(model, node) && stand_ins.current[0] != '\0') {
+		verdict.name = stand_ins.current;
 		rv = ask_member(client, until_ns, &verdict, error);
 	}
 	if (rv == 0 && verdict.reasons.len > 0) {
 		*ret_text = blx__strndup((const char *)verdict.reasons.data, verdict.reasons.len);
 		rv = blx__error_set(
 			error, BLX_ENOPLACE, BLX__TEXT_TARGET_CANNOT "%s on %s", name, node);
-	} else if (rv == 0 && service->vm) {
+	} else if (rv == 0 && service->vm && stand_ins.current[0] != '\0') {
 		*ret_text = blx__strdup(verdict.remark);
 	}
 	blx_place_model_free(model);

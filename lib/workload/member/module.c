@@ -32,6 +32,11 @@ static void answer_can_run(struct blx__module *module, struct blx__request *requ
 	blx__steward_can_run(&migration_of(module)->steward, request);
 }
 
+static void answer_allow_list(struct blx__module *module, struct blx__request *request)
+{
+	blx__steward_tell_list(&migration_of(module)->steward, request);
+}
+
 static void migration_tick(struct blx__module *module)
 {
 	blx__overseer_tick(&migration_of(module)->overseer);
@@ -171,6 +176,7 @@ static void migration_free(struct blx__module *module)
 static const struct blx__module_operation operations[] = {
 	{.op = BLX__OP_HOST_KEEP, .lead = lead_renewal, .answer = answer_renewal},
 	{.op = BLX__OP_CAN_RUN, .answer = answer_can_run},
+	{.op = BLX__OP_ALLOW_LIST, .answer = answer_allow_list},
 };
 
 static const struct blx__drain_calls drain_calls = {blx_host_drain, blx_host_drain_wait};

@@ -115,6 +115,8 @@ bool blx__steward_shuts_down(const struct blx__steward *steward);
 
 /* Answers BLX__OP_CAN_RUN, or forwards it to the member that it names. */
 void blx__steward_can_run(struct blx__steward *steward, struct blx__request *request);
+/* Likewise for BLX__OP_ALLOW_LIST. */
+void blx__steward_tell_list(struct blx__steward *steward, struct blx__request *request);
 
 /* Starts no further work and closes the table of units, then calls cb. Running services
  * continue. */

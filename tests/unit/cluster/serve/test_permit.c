@@ -224,6 +224,14 @@ Test(permit, function_has_a_path_for_rules, .init = begin, .fini = end)
 	cr_assert_eq(two_names(BLX__OP_CALL, "n1", "backup"), BLX_EPERM);
 }
 
+Test(permit, a_hosts_list_needs_the_right_to_read_all_services, .init = begin, .fini = end)
+{
+	allow("/:services/a-*", "read");
+	cr_assert_eq(two_names(BLX__OP_ALLOW_LIST, "n1", ""), BLX_EPERM);
+	allow("/:services/**", "read");
+	cr_assert_eq(two_names(BLX__OP_ALLOW_LIST, "n1", ""), 1);
+}
+
 Test(permit, release_needs_the_right_to_decide_what_all_services_run, .init = begin, .fini = end)
 {
 	allow("/:services/**", "write");
