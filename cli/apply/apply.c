@@ -9,7 +9,9 @@
 #define FIND_MS 200
 
 /* A note names this many entries, and counts the others. */
-#define NAMED_MAX 20
+#define NAMED_MAX   20
+
+#define PLAIN_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./-"
 
 /* Prints errors and warnings as compilers do. Returns the number of errors. */
 static size_t print_problems(const struct ctx *ctx, const json_t *problems)
@@ -121,6 +123,53 @@ static void print_note(
 	}
 }
 
+/* Returns the file as a word for a shell. */
+static const char *file_word(const struct ctx *ctx, const char *name)
+{
+	bool is_plain = name[0] != '-' && name[strspn(name, PLAIN_BYTES)] == '\0';
+
+	if (is_plain) {
+		return name;
+	}
+	return name[0] != '-' && strchr(name, '\'') == NULL ? ctx_format(ctx, "'%s'", name)
+							    : "FILE";
+}
+
+static void print_unlisted(const struct ctx *ctx, const json_t *plan)
+{
+	const char *files = "";
+	bool has_lines = false;
+
+	FOREACH_ITEM (group, json_object_get(plan, "unlisted")) {
+		if (status_count(group, "lines") > 0) {
+			hint_fill(ctx, group, "the list of allowed units on {nodes:list} lacks:");
+			has_lines = true;
+		}
+		FOREACH_ITEM (line, json_object_get(group, "lines")) {
+			hint(ctx, "    %s", json_string_value(line));
+		}
+	}
+	FOREACH_VALUE (name, ctx, OPT_FILE) {
+		files = ctx_format(ctx, "%s %s", files, file_word(ctx, name));
+	}
+	for (size_t i = 0; i < ctx->args.words_count; i++) {
+		files = ctx_format(ctx, "%s %s", files, file_word(ctx, ctx->args.words[i]));
+	}
+	if (has_lines) {
+		hint(ctx,
+			"to add the lines, run as root on each of these hosts: blixard node "
+			"allow%s",
+			files);
+	}
+	if (has_lines && !opt_flag(&ctx->args, OPT_DRY_RUN)) {
+		hint(ctx, "on a host without the files, \"blixard node allow\" takes them from the "
+			  "cluster");
+	}
+	if (status_count(plan, "unasked") > 0) {
+		hint_fill(ctx, plan, "not checked: the list of allowed units on {unasked:list}");
+	}
+}
+
 /* A wait reports the pending restarts itself. */
 static void print_notes(const struct ctx *ctx, const json_t *plan)
 {
@@ -130,6 +179,7 @@ static void print_notes(const struct ctx *ctx, const json_t *plan)
 		print_note(ctx, json_object_get(plan, "restart_pending"), "restart pending",
 			"the change applies from the next start, or with --restart");
 	}
+	print_unlisted(ctx, plan);
 }
 
 static void print_plan(const struct ctx *ctx, const json_t *plan)

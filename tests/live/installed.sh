@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Hosts of hosts.sh whose members run by the installed units: not as root, and with blixard-agentd.
-# $dir/units.list is the list of each host.
+# $dir/units.list is the list of each host; without that file, a host has none.
 : "${AGENTD:?the path of blixard-agentd}"
 data=$(realpath "$rig/../../../data")
 
@@ -32,7 +32,7 @@ installed_boot() { # I SETTING...
 	host_in "$1" systemd-sysusers "$data/blixard.sysusers" 2>/dev/null
 	host_in "$1" systemd-tmpfiles --create "$data/blixard.tmpfiles"
 	host_in "$1" chown -R blixard:blixard /var/lib/blixard
-	host_in "$1" cp "$dir/units.list" /etc/blixard.units
+	[ ! -e "$dir/units.list" ] || host_in "$1" cp "$dir/units.list" /etc/blixard.units
 	printf '%s\n' data-dir=/var/lib/blixard/data services=yes \
 		"${@:2}" | host_in "$1" tee /etc/blixard.conf >/dev/null
 	host_in "$1" systemctl start --no-block blixard.service

@@ -298,6 +298,7 @@ static int run_follow_up(struct run *run, int code)
 	}
 	if (run->client != NULL) {
 		blx__run_warn_of_names(run);
+		blx__run_warn_of_lists(run);
 	} else {
 		blx__run_warn_of_misspelt_names(run);
 	}
@@ -383,7 +384,8 @@ json_t *blx__run_result(const struct run *run)
 {
 	bool has_begun = run->applied + run->unknown > 0;
 
-	return json_pack("{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O}", "plan",
+	return json_pack(
+		"{s:s, s:b, s:o, s:I, s:I, s:I, s:[], s:o, s:o, s:o, s:o, s:O*, s:O*, s:O}", "plan",
 		run->plan.id, "applied", run->applied > 0 && run->applied == run->plan.count,
 		"revision",
 		run->applied > 0 ? json_integer((json_int_t)run->revision) : json_null(),
@@ -393,7 +395,9 @@ json_t *blx__run_result(const struct run *run)
 		(json_int_t)run->unknown, "problems", "stopped",
 		names_of(run->opts.dry_run ? run->plan.stops : run->stopped), "restarted",
 		names_of(run->restarted), "left_stopped", names_of(run->effects.left_stopped),
-		"restart_pending", names_of(run->effects.restart_pending), "changes",
+		"restart_pending", names_of(run->effects.restart_pending), "unlisted",
+		json_array_size(run->unlisted) > 0 ? run->unlisted : NULL, "unasked",
+		json_array_size(run->unasked) > 0 ? run->unasked : NULL, "changes",
 		run->plan.changes);
 }
 
@@ -402,6 +406,8 @@ void blx__run_finish(struct run *run)
 	blx__effects_finish(&run->effects);
 	json_decref(run->stopped);
 	json_decref(run->restarted);
+	json_decref(run->unlisted);
+	json_decref(run->unasked);
 	blx__plan_finish(&run->plan);
 	blx__stored_finish(&run->stored);
 }

@@ -22,7 +22,10 @@ struct run {
 	size_t transactions;    /* that are committed */
 	uint64_t revision;      /* of the last one */
 	struct effects effects; /* of a plan that is applied whole, or would be */
-	json_t *stopped;   /* owned; those of plan.stops that were told to stop; NULL: not begun */
+	json_t *stopped;  /* owned; those of plan.stops that were told to stop; NULL: not begun */
+	json_t *unlisted; /* owned; as in docs/schema/apply.json, like the next; NULL: not checked
+			   */
+	json_t *unasked;
 	json_t *restarted; /* owned; taken from effects.restart_pending; NULL: not begun */
 };
 
@@ -60,5 +63,9 @@ void blx__run_warn_of_misspelt_names(const struct run *run);
 
 /* Warns of each changed definition whose ports are not free on enough nodes. */
 void blx__run_warn_of_ports(struct run *run);
+
+/* Warns of the nodes whose list of allowed units lacks a line for an entry that they may get,
+ * whether the entry changes or not. Sets run->unlisted and run->unasked. Needs a client. */
+void blx__run_warn_of_lists(struct run *run);
 
 #endif

@@ -4,7 +4,7 @@ foreach name : ['advice', 'definitions', 'periodic', 'release', 'run_rights', 's
   test('live-verbs-' + name, find_program(name + '.sh'), env: live_env, depends: blixard_exe,
     suite: 'live', timeout: 240)
 endforeach
-foreach name : ['list_mistakes', 'leftovers']
+foreach name : ['list_mistakes', 'leftovers', 'node_allow']
   test('live-verbs-' + name.replace('_', '-'), find_program(name + '.sh'),
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
     depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 300)
