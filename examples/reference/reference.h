@@ -64,6 +64,7 @@ int print_group(blx_client *client, const char *user, blx_error *error);
 
 int set_memory(blx_client *client, const char *name, int64_t mib, blx_error *error);
 int print_place(blx_client *client, blx_error *error);
+int print_free(blx_client *client, blx_error *error);
 int print_moves(blx_client *client, const char *node, blx_error *error);
 int start_web(blx_client *client, blx_error *error);
 int tune_web(blx_client *client, blx_error *error);

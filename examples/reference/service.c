@@ -43,6 +43,21 @@ int print_place(blx_client *client, blx_error *error)
 	return rv;
 }
 
+/* Prints the memory that each node has left, in a site of any size. */
+int print_free(blx_client *client, blx_error *error)
+{
+	blx_place_request nothing = BLX_PLACE_REQUEST_INIT;
+	blx_place_node node = BLX_PLACE_NODE_INIT;
+	blx_place_model *model = NULL;
+	int rv = blx_place_model_read_for(client, &nothing, NULL, &model, error);
+
+	for (size_t i = 0; rv == 0 && blx_place_model_node_at(model, i, &node) == 0; i++) {
+		printf("%s: %lld MiB\n", node.name, (long long)node.memory_free);
+	}
+	blx_place_model_free(model);
+	return rv;
+}
+
 /* Prints where the uses of a node would go if it were lost. */
 int print_moves(blx_client *client, const char *node, blx_error *error)
 {

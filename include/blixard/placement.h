@@ -158,6 +158,17 @@ BLX_API void blx_place_request_init(blx_place_request *request);
 #define blx_place_request_init(request)                                                            \
 	BLX_GROWN_INIT(blx_place_request, BLX_PLACE_REQUEST_INIT, request)
 
+/*
+ * Reads a model for one request. Unlike blx_place_model_read(), it needs no memory for uses that
+ * the request does not depend on, and has no limit. Each node has one use "/" with their sum.
+ *
+ * The model gives this request the same verdicts and reasons as a whole one, and has the same free
+ * resources. Scores may differ. The records are read in pages, so the model may mix revisions, and
+ * its own is 0. opts may be NULL. BLX_EINVAL: the request is invalid.
+ */
+BLX_API int blx_place_model_read_for(blx_client *client, const blx_place_request *request,
+	const blx_read_opts *opts, blx_place_model **ret_model, blx_error *error);
+
 typedef struct blx_place_plan blx_place_plan;
 
 /*

@@ -36,6 +36,9 @@ bool blx__model_drop_node(blx_place_model *model, const char *name);
 /* Takes the report of a host. value NULL: it was removed. Fails with BLX_ENOMEM. */
 int blx__model_take_units(blx_place_model *model, const char *node, const void *value, size_t len);
 
+/* Frees the words that nothing uses, if there are enough of them. */
+void blx__model_sweep(blx_place_model *model);
+
 /* ---- sources (model_sources.c) -------------------------------------------------- */
 
 /* If several sources of a use have a group or constraints, the last in this order counts. */

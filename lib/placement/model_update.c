@@ -60,7 +60,7 @@ static void keep_source(struct blx__words *words, const struct blx__source *sour
 	keep_constraints(words, source->constraints, source->constraints_count);
 }
 
-static void sweep_words(blx_place_model *model)
+void blx__model_sweep(blx_place_model *model)
 {
 	const struct blx__source *source;
 	blx__word name;
@@ -111,7 +111,7 @@ void blx__model_end(blx_place_model *model, uint64_t revision)
 	if (!model->follows) {
 		model->words_kept = model->words.table.count;
 	} else {
-		sweep_words(model);
+		blx__model_sweep(model);
 	}
 	model->revision = revision;
 	model->follows = true;
@@ -195,7 +195,7 @@ bool blx__model_remove_use(blx_place_model *model, struct blx__plan_node *node, 
 	blx__model_note_added(model, node->name, word);
 	blx__plan_use_remove(node, word);
 	if (!model->follows) { /* otherwise the next update sweeps */
-		sweep_words(model);
+		blx__model_sweep(model);
 	}
 	return true;
 }

@@ -130,6 +130,7 @@ static void run_services(blx_client *client, sem_t *done)
 	RUN(set_memory, client, "h1", 1024);
 	RUN(print_place, client);
 	put(client, "/:reservations/db", "{\"node\": \"h1\", \"memory\": 1, \"state\": \"Bound\"}");
+	RUN(print_free, client);
 	RUN(print_moves, client, "h1");
 	RUN(start_web, client);
 	RUN(tune_web, client);

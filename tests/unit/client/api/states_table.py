@@ -61,6 +61,7 @@ READS = set("""
     blx_health_get blx_health_get_async blx_status_async blx_lease_renew blx_list_children
     blx_migration_wait blx_host_drain_wait blx_node_failure blx_node_hand_over blx_node_serve blx_node_unserve
     blx_place_model_read blx_ready_wait blx_record_get blx_service_can_run blx_service_is_on
+    blx_place_model_read_for
     blx_place_model_update blx_metrics_text blx_shard_locate blx_shard_status blx_shard_wait
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
     blx_region_diff blx_region_status blx_lease_renew_async blx_service_release blx_staleness_get

@@ -83,6 +83,103 @@ Test(place_model, an_updated_model_equals_a_fresh_one_behind_a_socket, .fini = e
 	follow_random_changes(true);
 }
 
+static void compare_node(const blx_place_model *folded, const blx_place_plan *plan,
+	const blx_place_plan *whole_plan, size_t i)
+{
+	char reason[BLX_PLACE_REASON_SIZE];
+	char whole_reason[BLX_PLACE_REASON_SIZE];
+	size_t k = 0;
+
+	cr_assert_eq(folded->nodes[i].cpu_used, model->nodes[i].cpu_used);
+	cr_assert_eq(folded->nodes[i].memory_used, model->nodes[i].memory_used);
+	for (; blx_place_plan_reason(whole_plan, i, k, whole_reason) == 0; k++) {
+		cr_assert_eq(blx_place_plan_reason(plan, i, k, reason), 0, "%s", whole_reason);
+		cr_assert_str_eq(reason, whole_reason);
+	}
+	cr_assert_eq(blx_place_plan_reason(plan, i, k, reason), BLX_EINVAL, "%s", reason);
+}
+
+/* Repeats until the leader has written nothing during the read. */
+static void compare_for(const blx_place_request *request)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ONE_LONG_MS};
+	blx_place_model *folded = NULL;
+	blx_place_plan *whole_plan;
+	blx_place_plan *plan;
+	uint64_t revision;
+
+	do {
+		revision = model->revision;
+		blx_place_model_free(folded);
+		cr_assert_eq(
+			blx_place_model_read_for(one.client, request, &opts, &folded, &one.error),
+			0, "%s", one.error.message);
+		cr_assert_eq(blx_place_model_update(one.client, &opts, model, &one.error), 0);
+	} while (model->revision != revision);
+	cr_assert_eq(blx_place(folded, request, &plan, NULL),
+		blx_place(model, request, &whole_plan, NULL));
+	cr_assert_not_null(plan, "%s", request->constraints);
+	cr_assert_eq(folded->nodes_count, model->nodes_count);
+	for (size_t i = 0; i < model->nodes_count; i++) {
+		compare_node(folded, plan, whole_plan, i);
+	}
+	blx_place_plan_free(whole_plan);
+	blx_place_plan_free(plan);
+	blx_place_model_free(folded);
+}
+
+static void put_own(const char *path, const char *value)
+{
+	cr_assert_eq(one_own_ask(&one, blx_node_client(one.node), path, value), 0, "%s", path);
+}
+
+Test(place_model, a_model_for_a_request_gives_the_reasons_of_the_whole_one, .fini = end)
+{
+	static const char *const constraints[] = {NULL,
+		"[{\"kind\":\"apart-from\",\"values\":[\"n0\",\"n2\"]}]",
+		"[{\"kind\":\"together-with\",\"values\":[\"n3\"]}]",
+		"[{\"kind\":\"max-per-node\",\"key\":\"t1\",\"limit\":1}]",
+		"[{\"kind\":\"spread\",\"key\":\"node\",\"limit\":1}]"};
+
+	begin(false);
+	churn_begin();
+	for (unsigned i = 0; i < 400; i++) {
+		struct churn_change change = churn_next(4);
+
+		if (change.value[0] == '\0') {
+			(void)blx_delete(one.client, change.path, NULL, NULL, NULL);
+		} else {
+			(void)one_own_ask(&one, one.client, change.path, change.value);
+		}
+		compare_for(&(blx_place_request){.size = sizeof(blx_place_request),
+			.name = "n1",
+			.group = "t0",
+			.cpu = churn_below(2000),
+			.constraints = constraints[churn_below(5)]});
+	}
+}
+
+Test(place_model, a_model_for_a_request_keeps_only_the_uses_that_it_depends_on, .fini = end)
+{
+	blx_place_request request = {.size = sizeof request, .ports = "{\"http\":80}"};
+	blx_place_model *folded;
+	char path[40];
+
+	begin(false);
+	for (unsigned i = 0; i < 300; i++) { /* more than a page */
+		(void)snprintf(path, sizeof path, "/:reservations/r%u", i);
+		put_own(path, "{\"node\":\"a\",\"cpu\":2,\"state\":\"Bound\"}");
+	}
+	put_own("/:services/r99", "{\"state\":\"Running\",\"node\":\"a\",\"cpu\":5}");
+	put_own("/:services/web", "{\"state\":\"Running\",\"node\":\"a\",\"ports\":{\"w\":80}}");
+	compare_for(&request);
+	cr_assert_eq(blx_place_model_read_for(one.client, &request, NULL, &folded, NULL), 0);
+	cr_assert_eq(folded->nodes[0].cpu_used, 299 * 2 + 5);
+	cr_assert_eq(folded->nodes[0].uses_count, 2, "web, and the sum");
+	cr_assert_lt(folded->words.count, 100);
+	blx_place_model_free(folded);
+}
+
 static void put_large(const char *path, size_t len, unsigned times)
 {
 	static char value[1000000];
