@@ -208,6 +208,25 @@ BLX_API void blx_unit_files_init(blx_unit_files *files);
 BLX_API int blx_unit_files_get(
 	const blx_units_opts *opts, const char *unit, blx_unit_files *ret_files, blx_error *error);
 
+/* What the processes of a unit use, by systemd's accounting. -1: systemd does not count it, as for
+ * a unit that has not run, or with MemoryAccounting=no. */
+typedef struct blx_unit_usage {
+	size_t size;
+	int64_t cpu_ns;       /* CPU time since the unit started */
+	int64_t memory_bytes; /* now, with the page cache of its files */
+} blx_unit_usage;
+
+#define BLX_UNIT_USAGE_INIT                                                                        \
+	{                                                                                          \
+		sizeof(blx_unit_usage), 0, 0                                                       \
+	}
+BLX_API void blx_unit_usage_init(blx_unit_usage *usage);
+
+/* Reads the usage of a unit; "-.slice" is the whole host. Connects, blocks and fails as
+ * blx_unit_files_get() does. */
+BLX_API int blx_unit_usage_get(
+	const blx_units_opts *opts, const char *unit, blx_unit_usage *ret_usage, blx_error *error);
+
 /*
  * Checks a list of allowed units before it is installed. path "-" is standard input. services may
  * be NULL, or a JSON object with the records or definitions of services by their names. One with

@@ -146,6 +146,9 @@ static void run_services(blx_client *client, sem_t *done)
 	no_bus.bus_address = "unix:path=/nonexistent";
 	rv = blx_unit_files_get(&no_bus, "web.service", &files, &error);
 	printf("blx_unit_files_get fails: %d\n", rv == BLX_ECONNECT || rv == BLX_ENOSYS);
+	rv = blx_unit_usage_get(
+		&no_bus, "web.service", &(blx_unit_usage)BLX_UNIT_USAGE_INIT, &error);
+	printf("blx_unit_usage_get fails: %d\n", rv == BLX_ECONNECT || rv == BLX_ENOSYS);
 	RUN(blx_allow_list_check, "/nonexistent", NULL, &(char *){NULL});
 	no_bus.allow_file = "/nonexistent"; /* refused at once, without a wait for the bus */
 	rv = restart_unit(&no_bus, "web.service", done, &error);

@@ -23,6 +23,7 @@
 #include "systemd/units/guard/proof.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_files.h"
+#include "systemd/units/unit_usage.h"
 
 #include <pthread.h>
 #include <semaphore.h>
@@ -81,6 +82,13 @@ void blx_unit_files_init(blx_unit_files *files)
 {
 	if (files != NULL) {
 		*files = (blx_unit_files)BLX_UNIT_FILES_INIT;
+	}
+}
+
+void blx_unit_usage_init(blx_unit_usage *usage)
+{
+	if (usage != NULL) {
+		*usage = (blx_unit_usage)BLX_UNIT_USAGE_INIT;
 	}
 }
 
@@ -471,6 +479,23 @@ static int probe(blx_units *units, blx_error *error)
 	return look_at(units, "basic.target", true, OPEN_TIMEOUT_MS, &status, error);
 }
 
+/* Checks the arguments of a call with a connection of its own, and fills in the defaults. */
+static int check_examination(const blx_units_opts *user_opts, const char *unit, const void *result,
+	blx_units_opts *ret_opts, blx_error *error)
+{
+	if (BLX__OPTS(ret_opts, user_opts, BLX_UNITS_OPTS_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	if (unit == NULL || result == NULL || ret_opts->allow_file != NULL) {
+		(void)blx__error_set(error, BLX_EINVAL,
+			"examine a unit: unit and the result are required, and allow_file must be "
+			"NULL");
+		return BLX_EINVAL;
+	}
+	ret_opts->manager = ret_opts->manager != NULL ? ret_opts->manager : "";
+	return blx__unit_name_check(unit, error);
+}
+
 int blx_unit_files_get(const blx_units_opts *user_opts, const char *unit, blx_unit_files *ret_files,
 	blx_error *error)
 {
@@ -480,22 +505,33 @@ int blx_unit_files_get(const blx_units_opts *user_opts, const char *unit, blx_un
 	blx_units_opts opts;
 	int rv;
 
-	if (BLX__OPTS(&opts, user_opts, BLX_UNITS_OPTS_INIT, error) != 0) {
+	if (check_examination(user_opts, unit, ret_files, &opts, error) != 0 ||
+		BLX__OUT_CHECK(ret_files, BLX_UNIT_FILES_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}
-	if (unit == NULL || ret_files == NULL || opts.allow_file != NULL) {
-		return blx__error_set(error, BLX_EINVAL,
-			"examine a unit: unit and ret_files are required, and allow_file must be "
-			"NULL");
-	}
-	if (BLX__OUT_CHECK(ret_files, BLX_UNIT_FILES_INIT, error) != 0 ||
-		blx__unit_name_check(unit, error) != 0) {
-		return BLX_EINVAL;
-	}
-	rv = blx__unit_files(
-		opts.manager != NULL ? opts.manager : "", opts.bus_address, unit, &files, error);
+	rv = blx__unit_files(opts.manager, opts.bus_address, unit, &files, error);
 	if (rv == 0) {
 		BLX__OUT(ret_files, &files);
+	}
+	return rv;
+}
+
+int blx_unit_usage_get(const blx_units_opts *user_opts, const char *unit, blx_unit_usage *ret_usage,
+	blx_error *error)
+{
+	BLX__ENTER(error);
+
+	blx_unit_usage usage = BLX_UNIT_USAGE_INIT;
+	blx_units_opts opts;
+	int rv;
+
+	if (check_examination(user_opts, unit, ret_usage, &opts, error) != 0 ||
+		BLX__OUT_CHECK(ret_usage, BLX_UNIT_USAGE_INIT, error) != 0) {
+		return BLX_EINVAL;
+	}
+	rv = blx__unit_usage(opts.manager, opts.bus_address, unit, &usage, error);
+	if (rv == 0) {
+		BLX__OUT(ret_usage, &usage);
 	}
 	return rv;
 }

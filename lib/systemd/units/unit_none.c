@@ -6,6 +6,7 @@
 #include "systemd/units/guard/proof.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_files.h"
+#include "systemd/units/unit_usage.h"
 
 static int refuse(const char *what, blx_error *error)
 {
@@ -45,6 +46,12 @@ int blx__unit_files(const char *manager, const char *address, const char *unit,
 	(void)unit;
 	(void)files;
 	return refuse("examine a unit", error);
+}
+
+int blx__unit_usage(const char *manager, const char *address, const char *unit,
+	blx_unit_usage *usage, blx_error *error)
+{
+	return refuse("read the usage of a unit", error);
 }
 
 int blx__guard_wait(const char *run_dir, int stop_fd, blx_error *error)

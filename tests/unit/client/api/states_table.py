@@ -29,6 +29,7 @@ SKIPPED = {
     "blx_units_open": "waits 5 s for a bus that is not there",
     "blx_allow_list_check": "needs no member; tests/unit/systemd/units/test_allow_check.c does it",
     "blx_unit_files_get": "asks the service manager of this machine",
+    "blx_unit_usage_get": "likewise",
     "blx_region_demote": "the calls after it could not write; test_region.c does it",
     "blx_region_follow": "likewise",
     "blx_node_add_driver": "before the start only; tests/testing/test_workload.c does it",
