@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/findings_ports.h"
 
+#include "core/base/hash.h"
 #include "ops/base/json.h"
 
 #include <blixard/record.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* A member has written the record of a service that has a node, so it has exactly these bytes, and
  * the names of its ports have no colon. Parsing each record again would cost much more. */
@@ -31,7 +33,71 @@ static bool takes_ports_of_node(const json_t *summary)
 	       json_object_get(summary, "has_guest_address") == NULL;
 }
 
-json_t *blx__summary_note_ports(json_t *taken, const blx_list_entry *entry, json_t *summary)
+/* Equal hashes of different ports only cost a second pass, so the key need not be secret. */
+static uint64_t hash_of(const char *port)
+{
+	static const struct blx__hash_key key;
+
+	return blx__hash(&key, port, strlen(port));
+}
+
+static int compare_hashes(const void *a, const void *b)
+{
+	uint64_t one = *(const uint64_t *)a;
+	uint64_t other = *(const uint64_t *)b;
+
+	return (one > other) - (one < other);
+}
+
+/* False: out of memory. */
+static bool add_hash(struct taken_ports *taken, const char *port)
+{
+	if (taken->count == taken->capacity) {
+		size_t capacity = taken->capacity + taken->capacity / 2 + 64;
+		uint64_t *hashes = realloc(taken->hashes, capacity * sizeof *hashes);
+
+		if (hashes == NULL) {
+			return false;
+		}
+		taken->hashes = hashes;
+		taken->capacity = capacity;
+	}
+	taken->hashes[taken->count++] = hash_of(port);
+	return true;
+}
+
+bool blx__taken_ports_repeat(struct taken_ports *taken)
+{
+	size_t repeated = 0;
+
+	if (taken->count > 0) {
+		qsort(taken->hashes, taken->count, sizeof *taken->hashes, compare_hashes);
+	}
+	for (size_t i = 1; i < taken->count; i++) {
+		if (taken->hashes[i] == taken->hashes[i - 1]) {
+			taken->hashes[repeated++] = taken->hashes[i];
+		}
+	}
+	taken->count = repeated;
+	taken->names = repeated > 0 ? json_object() : NULL;
+	return repeated > 0;
+}
+
+void blx__taken_ports_finish(struct taken_ports *taken)
+{
+	json_decref(taken->names);
+	free(taken->hashes);
+}
+
+static bool may_repeat(const struct taken_ports *taken, const char *port)
+{
+	return taken->hashes == NULL ||
+	       bsearch(&(uint64_t){hash_of(port)}, taken->hashes, taken->count, sizeof(uint64_t),
+		       compare_hashes) != NULL;
+}
+
+json_t *blx__summary_note_ports(
+	struct taken_ports *taken, const blx_list_entry *entry, json_t *summary)
 {
 	const char *at = takes_ports_of_node(summary) ? memmem(entry->value, entry->value_len,
 								PORTS_BEGIN, strlen(PORTS_BEGIN))
@@ -53,10 +119,13 @@ json_t *blx__summary_note_ports(json_t *taken, const blx_list_entry *entry, json
 		len = len < sizeof "65535" ? len : 0;
 		memcpy(number, at, len);
 		number[len] = '\0';
-		rival = json_object_get(taken, key);
-		if (rival == NULL) {
-			(void)json_object_set_nocheck(taken, key, name);
-		} else if (rival != name) {
+		rival = json_object_get(taken->names, key);
+		if (taken->names == NULL && !add_hash(taken, key)) {
+			json_decref(summary);
+			summary = NULL;
+		} else if (taken->names != NULL && rival == NULL && may_repeat(taken, key)) {
+			(void)json_object_set_nocheck(taken->names, key, name);
+		} else if (rival != NULL && rival != name) {
 			summary = summary_with_rival(summary, number, rival);
 		}
 	}

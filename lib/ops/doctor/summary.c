@@ -16,6 +16,9 @@
 /* If more summaries than this differ, the reader forgets them and begins again. */
 #define KNOWN_MAX 4096
 
+/* The summaries of one page of a scan. A scan knows at most twice as many. */
+#define SCAN_ENTRIES 256
+
 /* Ends each value in a key. UTF-8 never has this byte. */
 #define SEPARATOR "\xff"
 
@@ -46,9 +49,12 @@ struct reader {
 	int64_t now_ms;
 	json_t *services; /* borrowed */
 	json_t *known;    /* owned; summaries by their keys */
-	json_t *ports;    /* owned; of blx__summary_note_ports() */
-	json_t *draft;    /* borrowed; gets the values. NULL: the key gets them */
-	char *key;        /* owned; all values in their order, also the empty ones */
+	size_t known_max;
+	struct taken_ports *ports; /* borrowed */
+	summary_page_cb *on_page;  /* NULL: services keeps all */
+	void *data;
+	json_t *draft; /* borrowed; gets the values. NULL: the key gets them */
+	char *key;     /* owned; all values in their order, also the empty ones */
 	size_t key_len;
 	size_t key_size;
 	bool has_failed;
@@ -293,7 +299,7 @@ static json_t *share_summary(struct reader *reader, const char *name, const blx_
 	if (summary != NULL) {
 		return json_incref(summary);
 	}
-	if (json_object_size(reader->known) == KNOWN_MAX) {
+	if (json_object_size(reader->known) == reader->known_max) {
 		(void)json_object_clear(reader->known);
 	}
 	reader->draft = summary = json_object();
@@ -325,34 +331,71 @@ static void add_entry(struct reader *reader, const blx_list_entry *entry)
 	blx_record_free(record);
 }
 
+static void pass_page(struct reader *reader)
+{
+	reader->on_page(reader->services, reader->data);
+	(void)json_object_clear(reader->services);
+}
+
+static int read_pages(struct reader *reader, uint32_t limit, blx_error *error)
+{
+	struct pager pager = {.client = reader->verdicts->client,
+		.dir = "/:services",
+		.opts = {.size = sizeof pager.opts, .timeout_ms = PAGE_MS, .limit = limit}};
+	int rv;
+
+	reader->known = json_object();
+	while (blx__pager_next(&pager, error)) {
+		if (pager.next == 1 || reader->now_ms == 0) { /* equal times give equal summaries */
+			reader->now_ms = blx__utc_now_ms();
+		}
+		if (reader->use != SUMMARY_FOR_HOST || may_concern_host(&pager.entry)) {
+			add_entry(reader, &pager.entry);
+		}
+		if (reader->on_page != NULL && json_object_size(reader->services) >= limit) {
+			pass_page(reader);
+		}
+	}
+	if (reader->on_page != NULL) {
+		pass_page(reader);
+	}
+	rv = blx__pager_finish(&pager, 0);
+	json_decref(reader->known);
+	free(reader->key);
+	return rv == 0 && reader->has_failed
+		       ? blx__error_set(error, BLX_ENOMEM, "read the services: out of memory")
+		       : rv;
+}
+
 int blx__summaries_read(
 	struct verdicts *verdicts, enum summary_use use, json_t *services, blx_error *error)
 {
+	struct taken_ports ports = {.names = json_object()};
 	struct reader reader = {.use = use,
 		.verdicts = verdicts,
 		.services = services,
-		.known = json_object(),
-		.ports = json_object()};
-	struct pager pager = {.client = verdicts->client,
-		.dir = "/:services",
-		.opts = {.size = sizeof pager.opts, .timeout_ms = PAGE_MS, .limit = PAGE_ENTRIES}};
-	int rv;
+		.known_max = KNOWN_MAX,
+		.ports = &ports};
+	int rv = read_pages(&reader, PAGE_ENTRIES, error);
 
-	while (blx__pager_next(&pager, error)) {
-		if (pager.next == 1 || reader.now_ms == 0) { /* equal times give equal summaries */
-			reader.now_ms = blx__utc_now_ms();
-		}
-		if (use != SUMMARY_FOR_HOST || may_concern_host(&pager.entry)) {
-			add_entry(&reader, &pager.entry);
-		}
-	}
-	rv = blx__pager_finish(&pager, 0);
-	json_decref(reader.known);
-	json_decref(reader.ports);
-	free(reader.key);
-	return rv == 0 && reader.has_failed
-		       ? blx__error_set(error, BLX_ENOMEM, "read the services: out of memory")
-		       : rv;
+	blx__taken_ports_finish(&ports);
+	return rv;
+}
+
+int blx__summaries_scan(struct verdicts *verdicts, struct taken_ports *ports,
+	summary_page_cb *on_page, void *data, blx_error *error)
+{
+	struct reader reader = {.use = SUMMARY_FOR_FINDINGS,
+		.verdicts = verdicts,
+		.services = json_object(),
+		.known_max = 2 * (size_t)SCAN_ENTRIES,
+		.ports = ports,
+		.on_page = on_page,
+		.data = data};
+	int rv = read_pages(&reader, SCAN_ENTRIES, error);
+
+	json_decref(reader.services);
+	return rv;
 }
 
 const char *blx__summary_served_name(

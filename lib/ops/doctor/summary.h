@@ -22,6 +22,15 @@ enum summary_use {
 int blx__summaries_read(
 	struct verdicts *verdicts, enum summary_use use, json_t *services, blx_error *error);
 
+/* Gets some summaries, by the names of the services. The object is borrowed. */
+typedef void summary_page_cb(json_t *page, void *data);
+
+struct taken_ports;
+
+/* Passes all summaries for findings to on_page, in the order of the names, and keeps none. */
+int blx__summaries_scan(struct verdicts *verdicts, struct taken_ports *ports,
+	summary_page_cb *on_page, void *data, blx_error *error);
+
 /* Adds verdict, cause, is_ready, restart_pending and definition_error to an object, as a summary
  * has them. */
 void blx__summary_add_verdicts(
