@@ -15,10 +15,9 @@
 #include "ops/doctor/findings_locked.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/findings_pending.h"
-#include "ops/doctor/findings_ports.h"
+#include "ops/doctor/findings_record.h"
 #include "ops/doctor/findings_serving.h"
 #include "ops/doctor/findings_site.h"
-#include "ops/doctor/findings_data.h"
 #include "ops/doctor/findings_fence_agent.h"
 #include "ops/doctor/findings_stay.h"
 #include "ops/doctor/findings_storage.h"
@@ -625,6 +624,13 @@ static void check_summaries(struct exam *exam,
 	exam->scope.name = NULL;
 }
 
+static void check_summaries_by(struct exam *exam, record_check *const *checks)
+{
+	for (; *checks != NULL; checks++) {
+		check_summaries(exam, *checks);
+	}
+}
+
 /* Unless the cluster is the primary, the records tell of another cluster or of the past. */
 static void check_services(struct exam *exam)
 {
@@ -633,10 +639,7 @@ static void check_services(struct exam *exam)
 
 	if (runs_them) {
 		blx__findings_check_modules(exam);
-		check_summaries(exam, blx__findings_check_service);
-		check_summaries(exam, blx__findings_check_definition);
-		check_summaries(exam, blx__findings_check_left);
-		check_summaries(exam, blx__findings_check_ports);
+		check_summaries_by(exam, blx__urgent_checks);
 		blx__findings_check_colocations(exam);
 		check_each(exam, "services", blx__findings_check_runners);
 		blx__findings_check_jobs(exam);
@@ -647,9 +650,7 @@ static void check_services(struct exam *exam)
 		check_each(exam, "units", blx__findings_check_lacks);
 		check_each(exam, "reports", blx__findings_check_fitness);
 		check_each(exam, "reports", blx__findings_check_reset);
-		check_summaries(exam, blx__findings_check_late_writes);
-		check_summaries(exam, blx__findings_check_stay);
-		check_summaries(exam, blx__findings_check_data);
+		check_summaries_by(exam, blx__other_checks);
 		check_each(exam, "vms", blx__findings_check_storage);
 		check_each(exam, "nodes", blx__findings_check_maintenance);
 		check_each(exam, "nodes", blx__findings_check_fence_agent);

@@ -40,7 +40,7 @@ static const char *twin_of(
 }
 
 /* Most sites have only such names, and are spared the rest. */
-static bool is_plain(const char *name)
+bool blx__findings_is_plain_name(const char *name)
 {
 	const char *at = name;
 
@@ -56,7 +56,7 @@ static bool are_all_plain(json_t *services)
 {
 	for (void *at = json_object_iter(services); at != NULL;
 		at = json_object_iter_next(services, at)) {
-		if (!is_plain(json_object_iter_key(at))) {
+		if (!blx__findings_is_plain_name(json_object_iter_key(at))) {
 			return false;
 		}
 	}

@@ -7,4 +7,7 @@
 
 void blx__findings_check_dns(struct exam *exam);
 
+/* Such a name has a finding only together with one that is not plain. */
+bool blx__findings_is_plain_name(const char *name);
+
 #endif

@@ -50,14 +50,12 @@ static json_int_t services_with(const json_t *survey, const char *field, const c
 	return count;
 }
 
-/* Returns the number of services of each owner. NULL: out of memory. */
-static json_t *count_owned(const json_t *survey)
+json_t *blx__overview_count_owned(json_t *owned, json_t *services)
 {
-	json_t *owned = json_object();
 	const char *name;
 	json_t *service;
 
-	json_object_foreach(json_object_get(survey, "services"), name, service)
+	json_object_foreach(services, name, service)
 	{
 		const char *owner = blx__field_string(service, "owner");
 		json_t *count = json_object_get(owned, owner);
@@ -99,7 +97,10 @@ static json_t *member_of(const json_t *survey, const json_t *owned, const json_t
 static json_t *members_of(const json_t *survey)
 {
 	const json_t *members = json_object_get(json_object_get(survey, "status"), "members");
-	json_t *owned = count_owned(survey);
+	json_t *owned = json_object_get(survey, "owned") != NULL
+				? json_incref(json_object_get(survey, "owned"))
+				: blx__overview_count_owned(
+					  json_object(), json_object_get(survey, "services"));
 	json_t *list = owned != NULL ? json_array() : NULL;
 	size_t i;
 

@@ -5,7 +5,11 @@
 
 #include <jansson.h>
 
-/* Condenses a survey (survey.h). NULL: out of memory. */
+/* Condenses a survey (survey.h). The totals of services need a whole one. NULL: out of memory. */
 json_t *blx__overview_of(const json_t *survey);
+
+/* Adds these summaries to the number of services of each owner. Takes owned and returns it. NULL:
+ * out of memory. */
+json_t *blx__overview_count_owned(json_t *owned, json_t *services);
 
 #endif

@@ -2,9 +2,12 @@
 #include "ops/doctor/survey.h"
 
 #include "core/base/error.h"
+#include "ops/base/pager.h"
+#include "ops/doctor/findings_record.h"
 #include "ops/doctor/findings_modules.h"
 #include "ops/doctor/scrape.h"
 #include "ops/base/status.h"
+#include "ops/doctor/sieve.h"
 #include "ops/doctor/sources.h"
 #include "ops/doctor/survey_site.h"
 #include "ops/doctor/unmet.h"
@@ -17,6 +20,7 @@
 
 #define ASK_MS   1000
 #define UNITS_MS 5000
+#define VMS_PAGE 128
 
 /* The wait for the clocks of other members, which the first scrape asks for. */
 #define ECHO_US 100000
@@ -154,19 +158,46 @@ static void add_records(blx_client *client, int kind, const char *dir, json_t *s
 	}
 }
 
-static void add_services(blx_client *client, json_t *survey)
+/* Keeps the first VM, which shows that there are some, and those with a finding. */
+static void add_vms_briefly(blx_client *client, json_t *survey)
+{
+	struct pager pager = {.client = client,
+		.dir = "/:vms",
+		.opts = {.size = sizeof pager.opts, .timeout_ms = ASK_MS, .limit = VMS_PAGE}};
+	json_t *vms = json_object_get(survey, "vms");
+	blx_error error = BLX_ERROR_INIT;
+
+	while (blx__pager_next(&pager, &error)) {
+		json_t *vm = record_json(NULL, BLX_RECORD_VM, &pager.entry);
+
+		if (json_object_size(vms) == 0 ||
+			blx__findings_concern(survey, "vms", pager.entry.name, vm)) {
+			(void)blx__field_set(vms, pager.entry.name, json_incref(vm));
+		}
+		json_decref(vm);
+	}
+	if (blx__pager_finish(&pager, 0) != 0) {
+		mark_unread(survey, pager.dir, &error);
+	}
+}
+
+/* on_page NULL: keeps all. */
+static void add_services(blx_client *client, summary_page_cb *on_page, void *data, json_t *survey)
 {
 	blx_error error = BLX_ERROR_INIT;
 	struct verdicts verdicts;
 	blx_staleness staleness = blx__verdicts_begin(&verdicts, client);
+	int rv;
 
 	if (staleness.is_stale) {
 		(void)json_object_set_new(survey, "outdated_ms",
 			staleness.age_ms != UINT64_MAX ? json_integer((json_int_t)staleness.age_ms)
 						       : json_null());
 	}
-	if (blx__summaries_read(&verdicts, SUMMARY_FOR_FINDINGS,
-		    json_object_get(survey, "services"), &error) != 0) {
+	rv = on_page != NULL ? blx__sieve_services(&verdicts, on_page, data, survey, &error)
+			     : blx__summaries_read(&verdicts, SUMMARY_FOR_FINDINGS,
+				       json_object_get(survey, "services"), &error);
+	if (rv != 0) {
 		mark_unread(survey, "/:services", &error);
 	}
 	blx__verdicts_finish(&verdicts);
@@ -293,10 +324,11 @@ static void add_migrated(blx_client *client, json_t *survey)
 }
 
 /* A client with the right to the services need not have that to the deployments. */
-static void add_deployments(blx_client *client, const blx_read_opts *opts, json_t *survey)
+static void add_deployments(
+	blx_client *client, const blx_read_opts *opts, bool is_brief, json_t *survey)
 {
 	blx_error error = BLX_ERROR_INIT;
-	int rv = blx__survey_add_deployments(client, opts, survey, &error);
+	int rv = blx__survey_add_deployments(client, opts, is_brief, survey, &error);
 
 	if (rv != 0 && rv != BLX_EPERM && json_is_object(json_object_get(survey, "services"))) {
 		add_unseen(survey, "", "/:deployments", error.message);
@@ -307,15 +339,11 @@ static void add_deployments(blx_client *client, const blx_read_opts *opts, json_
 static void add_jobs(blx_client *client, const blx_read_opts *opts, json_t *survey)
 {
 	blx_error error = BLX_ERROR_INIT;
-	char *text = NULL;
-	int rv = blx_job_status(client, NULL, opts, &text, &error);
+	int rv = blx__survey_add_jobs(client, opts, survey, &error);
 
-	if (rv == 0) {
-		(void)json_object_set_new(survey, "jobs", json_loads(text, 0, NULL));
-	} else if (rv != BLX_EPERM && json_is_object(json_object_get(survey, "services"))) {
+	if (rv != 0 && rv != BLX_EPERM && json_is_object(json_object_get(survey, "services"))) {
 		add_unseen(survey, "", "/:jobs", error.message);
 	}
-	blx_free(text);
 }
 
 static bool has_vms(const json_t *survey)
@@ -332,7 +360,9 @@ static bool has_vms(const json_t *survey)
 	return false;
 }
 
-int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
+/* on_page NULL: the survey is whole. */
+int blx__survey_take_brief(blx_client *client, uint32_t timeout_ms, summary_page_cb *on_page,
+	void *data, json_t **ret_survey, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = ASK_MS};
 	json_t *survey;
@@ -349,22 +379,31 @@ int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_surve
 	}
 	add_members(client, json_object_get(survey, "status"), survey);
 	add_records(client, BLX_RECORD_HOST, "/:nodes", survey);
-	add_services(client, survey);
+	add_reports(client, survey);
+	add_services(client, on_page, data, survey);
 	add_records(client, BLX_RECORD_MIGRATION, "/:migrations", survey);
 	blx__survey_mark_unmet(client, &opts, survey);
 	blx__survey_add_served(survey);
-	add_reports(client, survey);
 	add_migrated(client, survey);
-	add_deployments(client, &opts, survey);
+	add_deployments(client, &opts, on_page != NULL, survey);
 	blx__survey_mark_sources(client, &opts, survey);
 	add_jobs(client, &opts, survey);
 	if (has_vms(survey) || blx__survey_lacks_scheduler(survey)) {
 		(void)json_object_set_new(survey, "vms", json_object());
-		add_records(client, BLX_RECORD_VM, "/:vms", survey);
+		if (on_page != NULL) {
+			add_vms_briefly(client, survey);
+		} else {
+			add_records(client, BLX_RECORD_VM, "/:vms", survey);
+		}
 	}
 	add_settings(client, survey);
 	add_shards(client, survey);
 	add_region(client, survey);
 	*ret_survey = survey;
 	return 0;
+}
+
+int blx__survey_take(blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error)
+{
+	return blx__survey_take_brief(client, timeout_ms, NULL, NULL, ret_survey, error);
 }

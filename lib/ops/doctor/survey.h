@@ -16,7 +16,8 @@
  *	outdated_ms    the age of the replica, if it is stale; null: it was never current
  *	migrated       likewise, while a node drains: the migrations that have ended
  *	vms            likewise, if a service is a VM's, or no voter has a scheduler
- *	jobs           of blx_job_status()
+ *	owned          by node: the number of its services; only if services lacks some
+ *	jobs           of blx_job_status(), only those with a failed run
  *	served         by name with a ready instance: whether it has an endpoint, or needs none
  *	deployments    by name: of blx_deployment_status(), only those that may be in trouble
  *	shards         of blx_shard_status(), if the cluster has shards
@@ -39,10 +40,20 @@
  * those of host_lacks.h. */
 #define EXAMINER_FUNCTION "blixard.units"
 
+/* Likewise, with the argument {"unit", "manager"}. Answers with the fields of blx_unit_usage, and
+ * the host's monotonic "clock_ms". Members before release 0.3 lack it. */
+#define USAGE_FUNCTION "blixard.usage"
+
 /* Fails only if the status cannot be had. timeout_ms is for that; each other member gets a second.
  */
 int blx__survey_take(
 	blx_client *client, uint32_t timeout_ms, json_t **ret_survey, blx_error *error);
+
+/* Like blx__survey_take(), and with the same findings. But of services, deployments and VMs it
+ * keeps only those that the findings need, so it does not grow with a healthy site. on_page sees
+ * the summaries of all services. */
+int blx__survey_take_brief(blx_client *client, uint32_t timeout_ms, summary_page_cb *on_page,
+	void *data, json_t **ret_survey, blx_error *error);
 
 /* Has each host examine its unit files. That is too much work to repeat every second. */
 void blx__survey_add_units(blx_client *client, json_t *survey);

@@ -4,12 +4,13 @@
 #include "ops/base/json.h"
 #include "ops/base/pager.h"
 #include "ops/discovery/endpoints.h"
+#include "ops/doctor/findings_record.h"
+#include "ops/doctor/findings_job.h"
 #include "ops/doctor/summary.h"
 
 #define PAGE_ENTRIES 256
 
-/* Returns for each node whether it has a valid address. */
-static json_t *find_addressed(const json_t *survey)
+json_t *blx__survey_addressed(const json_t *survey)
 {
 	const json_t *status = json_object_get(survey, "status");
 	json_t *addressed = json_object();
@@ -27,7 +28,7 @@ static json_t *find_addressed(const json_t *survey)
 	return addressed;
 }
 
-static bool has_address(const json_t *service, const json_t *addressed)
+bool blx__summary_has_address(const json_t *service, const json_t *addressed)
 {
 	return json_is_true(json_object_get(addressed, blx__field_string(service, "owner"))) ||
 	       json_object_get(service, "address") != NULL ||
@@ -36,7 +37,7 @@ static bool has_address(const json_t *service, const json_t *addressed)
 
 void blx__survey_add_served(json_t *survey)
 {
-	json_t *addressed = find_addressed(survey);
+	json_t *addressed = blx__survey_addressed(survey);
 	json_t *served = json_is_object(json_object_get(survey, "nodes")) ? json_object() : NULL;
 	const char *name;
 	json_t *service;
@@ -50,7 +51,8 @@ void blx__survey_add_served(json_t *survey)
 		if ((has_ports || own != name) && json_object_get(service, "is_ready") != NULL &&
 			!json_is_true(json_object_get(served, own))) {
 			(void)json_object_set_new_nocheck(served, own,
-				json_boolean(!has_ports || has_address(service, addressed)));
+				json_boolean(!has_ports ||
+					     blx__summary_has_address(service, addressed)));
 		}
 	}
 	(void)json_object_set_new(survey, "served", served);
@@ -82,8 +84,15 @@ static int add_deployment(blx_client *client, const char *name, const blx_read_o
 	return rv == BLX_ENOENT || rv == BLX_EINVAL ? 0 : rv;
 }
 
-int blx__survey_add_deployments(
-	blx_client *client, const blx_read_opts *opts, json_t *survey, blx_error *error)
+/* The check of the copies' sources needs the missing inputs. */
+static bool is_needed(const json_t *survey, const char *name, const json_t *status)
+{
+	return json_array_size(json_object_get(status, "missing_inputs")) > 0 ||
+	       blx__findings_concern(survey, "deployments", name, status);
+}
+
+int blx__survey_add_deployments(blx_client *client, const blx_read_opts *opts, bool is_brief,
+	json_t *survey, blx_error *error)
 {
 	struct pager pager = {.client = client,
 		.dir = "/:deployments",
@@ -94,10 +103,55 @@ int blx__survey_add_deployments(
 	int rv = 0;
 
 	while (rv == 0 && blx__pager_next(&pager, error)) {
-		if (may_be_in_trouble(&pager.entry)) {
-			rv = add_deployment(client, pager.entry.name, opts, by_name, error);
+		const char *name = pager.entry.name;
+
+		if (!may_be_in_trouble(&pager.entry)) {
+			continue;
+		}
+		rv = add_deployment(client, name, opts, by_name, error);
+		if (is_brief && !is_needed(survey, name, json_object_get(by_name, name))) {
+			(void)json_object_del(by_name, name);
 		}
 	}
 	(void)json_object_set_new(survey, "deployments", by_name);
+	return blx__pager_finish(&pager, rv);
+}
+
+/* Leaves out a job that is gone, or not valid. */
+static int add_job(blx_client *client, const char *name, const blx_read_opts *opts, json_t *jobs,
+	blx_error *error)
+{
+	char *text = NULL;
+	int rv = blx_job_status(client, name, opts, &text, error);
+	json_t *status = rv == 0 ? json_loads(text, 0, NULL) : NULL;
+
+	blx_free(text);
+	if (blx__job_failed_run(status) != NULL) {
+		(void)json_array_append(jobs, status);
+	}
+	json_decref(status);
+	return rv == BLX_ENOENT || rv == BLX_EINVAL ? 0 : rv;
+}
+
+int blx__survey_add_jobs(
+	blx_client *client, const blx_read_opts *opts, json_t *survey, blx_error *error)
+{
+	struct pager pager = {.client = client,
+		.dir = "/:jobs",
+		.opts = {.size = sizeof pager.opts,
+			.timeout_ms = opts->timeout_ms,
+			.limit = PAGE_ENTRIES}};
+	const blx_list_entry *entry = &pager.entry;
+	json_t *jobs = json_array();
+	int rv = 0;
+
+	while (rv == 0 && blx__pager_next(&pager, error)) {
+		if (blx__entry_may_have(entry, "Failed") ||
+			blx__entry_may_have(entry, "TimedOut") ||
+			blx__entry_may_have(entry, "Lost")) {
+			rv = add_job(client, entry->name, opts, jobs, error);
+		}
+	}
+	(void)json_object_set_new(survey, "jobs", jobs);
 	return blx__pager_finish(&pager, rv);
 }
