@@ -40,7 +40,7 @@ if dep_http.found()
   ops_sources += [files('http/http.c', 'http/http_listen.c', 'http/http_origin.c', 'http/http_page.c',
       'http/http_routes.c', 'http/http_stream.c', 'dashboard/page.c', 'dashboard/page_act.c',
       'dashboard/page_detail.c', 'dashboard/page_keys.c', 'dashboard/page_kind.c', 'dashboard/page_list.c',
-      'dashboard/sampler.c'),
+      'dashboard/page_events.c', 'dashboard/page_usage.c', 'dashboard/sampler.c'),
     custom_target('page', input: files('http/page/index.html', 'http/page/page.css', 'http/page/page.js',
         'http/page/details.js', 'http/page/dom.js', 'http/page/overview.js', 'http/page/lists.js'),
       output: 'page.inc', command: [embed, '@INPUT@'], capture: true)]

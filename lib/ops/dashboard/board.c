@@ -71,17 +71,21 @@ static json_t *timeline_of(blx_client *client, const json_t *survey)
 	return timeline;
 }
 
-/* Returns a copy of a service's summary, with the age of its state. Summaries lack most ages, so
- * that services can share them. */
+/* Returns a copy of a service's summary, with the age of its state and with is_job. Most summaries
+ * lack these, so that services can share them. */
 static json_t *with_age(const json_t *summary, const blx_list_entry *entry)
 {
 	json_t *service = json_copy((json_t *)summary);
 	blx_record *record = NULL;
 
-	if (entry->value != NULL &&
-		blx_record_create(
-			BLX_RECORD_SERVICE, entry->value, entry->value_len, &record, NULL) == 0 &&
-		blx_record_integer(record, "timestamp") != 0) {
+	if (entry->value == NULL || blx_record_create(BLX_RECORD_SERVICE, entry->value,
+					    entry->value_len, &record, NULL) != 0) {
+		return service;
+	}
+	if (blx_record_integer(record, "job_state") != 0) {
+		(void)json_object_set_new(service, "is_job", json_true());
+	}
+	if (blx_record_integer(record, "timestamp") != 0) {
 		(void)json_object_set_new(service, "state_ms",
 			json_integer(blx__utc_now_ms() -
 				     blx_record_integer(record, "timestamp") / 1000000));
@@ -122,30 +126,69 @@ static void add_ages(blx_client *client, json_t *services)
 	json_decref(strings);
 }
 
-static void keep_first_services(blx_client *client, json_t *survey, size_t count_max)
+/* What the board keeps of all services. */
+struct tally {
+	size_t first_max;
+	json_t *first; /* owned, like the next; NULL: out of memory */
+	json_t *owned;
+};
+
+static void tally_page(json_t *page, void *data)
 {
-	json_t *first;
+	struct tally *tally = data;
+	json_t *candidates = tally->first;
 
-	PRE(count_max <= PANEL_ROWS_MAX + 1);
+	tally->owned = blx__overview_count_owned(tally->owned, page);
+	tally->first = json_object_update(candidates, page) == 0
+			       ? blx__panel_first_services(candidates, tally->first_max)
+			       : NULL;
+	json_decref(candidates);
+}
 
+/* Gives the survey "owned", and "first" for the panel of services. */
+static int take_survey(blx_client *client, uint32_t timeout_ms, size_t first_max,
+	json_t **ret_survey, blx_error *error)
+{
+	struct tally tally = {
+		.first_max = first_max, .first = json_object(), .owned = json_object()};
+	int rv;
+
+	PRE(first_max <= PANEL_ROWS_MAX + 1);
+
+	rv = blx__survey_take_brief(client, timeout_ms, tally_page, &tally, ret_survey, error);
+	if (rv == 0 && (json_object_set(*ret_survey, "first", tally.first) != 0 ||
+			       json_object_set(*ret_survey, "owned", tally.owned) != 0)) {
+		json_decref(*ret_survey);
+		(void)blx__error_set(error, BLX_ENOMEM, "examine the cluster");
+		rv = BLX_ENOMEM;
+	}
+	json_decref(tally.first);
+	json_decref(tally.owned);
+	return rv;
+}
+
+static void keep_first_services(blx_client *client, json_t *survey)
+{
 	if (json_is_object(json_object_get(survey, "services"))) {
-		first = blx__panel_first_services(survey, count_max);
-		add_ages(client, first);
-		(void)json_object_set_new(survey, "services", first);
+		add_ages(client, json_object_get(survey, "first"));
+		(void)json_object_set(survey, "services", json_object_get(survey, "first"));
 	}
 }
 
-static json_t *panels_of(blx_client *client, const json_t *survey, const json_t *overview)
+/* Takes problems. */
+static json_t *panels_of(
+	blx_client *client, const json_t *survey, const json_t *overview, json_t *problems)
 {
-	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = BOARD_PAUSE_MS};
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = BLX_TIMEOUT_DEFAULT_MS};
+	blx_place_request nothing = BLX_PLACE_REQUEST_INIT;
 	json_t *timeline = timeline_of(client, survey);
 	blx_place_model *model = NULL;
 	json_t *panels;
 
 	if (timeline != NULL) { /* other users may see only a part of what is reserved */
-		(void)blx_place_model_read(client, &opts, &model, NULL);
+		(void)blx_place_model_read_for(client, &nothing, &opts, &model, NULL);
 	}
-	panels = json_pack("[oooooo]", blx__panel_problems(overview), blx__panel_members(overview),
+	panels = json_pack("[oooooo]", problems, blx__panel_members(overview),
 		blx__panel_nodes(survey, model), blx__panel_migrations(survey),
 		blx__panel_services(survey), blx__panel_events(timeline));
 	blx_place_model_free(model);
@@ -153,15 +196,16 @@ static json_t *panels_of(blx_client *client, const json_t *survey, const json_t 
 	return panels;
 }
 
-int blx__board_take(blx_client *client, uint32_t timeout_ms, size_t services_max,
+int blx__board_take(blx_client *client, uint32_t timeout_ms, size_t services_max, bool has_links,
 	struct board_counts *counts, json_t **ret_board, blx_error *error)
 {
 	BLX__C_LOCALE;
 	struct board_counts before = *counts;
 	int64_t now_ms = blx__utc_now_ms();
 	json_t *overview;
+	json_t *problems;
 	json_t *survey;
-	int rv = blx__survey_take(client, timeout_ms, &survey, error);
+	int rv = take_survey(client, timeout_ms, services_max + 1, &survey, error);
 
 	if (rv != 0) {
 		return rv;
@@ -169,14 +213,18 @@ int blx__board_take(blx_client *client, uint32_t timeout_ms, size_t services_max
 	*counts = counts_of(survey);
 	counts->time_ms = now_ms;
 	overview = blx__overview_of(survey);
-	keep_first_services(client, survey, services_max + 1);
+	problems = overview != NULL ? blx__panel_problems(overview) : NULL;
+	if (has_links) {
+		blx__panel_link_problems(problems, survey);
+	}
+	keep_first_services(client, survey);
 	*ret_board = overview == NULL
 			     ? NULL
 			     : json_pack("{s:s++, s:o, s:o}", "title",
 				       blx__field_string(overview, "cluster"), ", as seen by ",
 				       blx__field_string(overview, "name"), "summary",
 				       summary_of(overview, &before, counts), "panels",
-				       panels_of(client, survey, overview));
+				       panels_of(client, survey, overview, problems));
 	json_decref(overview);
 	json_decref(survey);
 	return *ret_board != NULL ? 0 : blx__error_set(error, BLX_ENOMEM, "examine the cluster");

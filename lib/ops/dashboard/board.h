@@ -19,8 +19,8 @@ struct board_counts {
 };
 
 /* Fails only if the member does not answer. Updates counts. The panel of services ends after
- * services_max + 1 rows, and after PANEL_ROWS_MAX. */
-int blx__board_take(blx_client *client, uint32_t timeout_ms, size_t services_max,
+ * services_max + 1 rows, and after PANEL_ROWS_MAX. has_links: see blx__panel_link_problems(). */
+int blx__board_take(blx_client *client, uint32_t timeout_ms, size_t services_max, bool has_links,
 	struct board_counts *counts, json_t **ret_board, blx_error *error);
 
 #endif

@@ -42,7 +42,8 @@ int blx_dashboard_update(blx_dashboard *dashboard, blx_client *client, uint32_t 
 	if (dashboard == NULL || client == NULL || ret_json == NULL) {
 		return blx__error_set(error, BLX_EINVAL, "update a dashboard: an argument is NULL");
 	}
-	rv = blx__board_take(client, timeout_ms, PANEL_ROWS_MAX, &dashboard->counts, &board, error);
+	rv = blx__board_take(
+		client, timeout_ms, PANEL_ROWS_MAX, false, &dashboard->counts, &board, error);
 	if (rv != 0) {
 		return rv;
 	}

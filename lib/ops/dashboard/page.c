@@ -52,7 +52,8 @@ static void shorten_panel(json_t *panel)
 int blx__page_board(blx_client *client, const json_t *query, json_t **ret_json, blx_error *error)
 {
 	struct board_counts counts = {0};
-	int rv = blx__board_take(client, PAGE_READ_MS, BOARD_ROWS_MAX, &counts, ret_json, error);
+	int rv = blx__board_take(
+		client, PAGE_READ_MS, BOARD_ROWS_MAX, true, &counts, ret_json, error);
 	json_t *panels = rv == 0 ? json_object_get(*ret_json, "panels") : NULL;
 
 	for (size_t i = 0; i < json_array_size(panels); i++) {

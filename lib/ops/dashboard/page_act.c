@@ -3,6 +3,9 @@
 #include "core/base/error.h"
 #include "ops/dashboard/page.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #define ACT_MS BLX_TIMEOUT_DEFAULT_MS
 
 /* Has one of its functions, by the form of the call. */
@@ -42,6 +45,20 @@ static int set_wanted(blx_client *client, const char *name, const json_t *query,
 	return blx_deployment_set(client, name, changes, ACT_MS, NULL, NULL, error);
 }
 
+static int scale(blx_client *client, const char *name, const json_t *query, blx_error *error)
+{
+	uint64_t copies = UINT64_MAX;
+	char changes[40];
+
+	if (blx__page_number(query, "copies", INT32_MAX, &copies, error) != 0 ||
+		copies == UINT64_MAX) {
+		return blx__error_set(
+			error, BLX_EINVAL, "scale %s: give the number of copies", name);
+	}
+	(void)snprintf(changes, sizeof changes, "{\"copies\":%" PRIu64 "}", copies);
+	return blx_deployment_set(client, name, changes, ACT_MS, NULL, NULL, error);
+}
+
 /* Needs a version, because a repeated request without one would undo the first. */
 static int roll_back(blx_client *client, const char *name, const json_t *query, blx_error *error)
 {
@@ -72,6 +89,7 @@ static const struct action actions[] = {
 	{"nodes", "undrain", .plain = blx_host_undrain},
 	{"deployments", "start", .with_query = set_wanted},
 	{"deployments", "stop", .with_query = set_wanted},
+	{"deployments", "scale", .with_query = scale},
 	{"deployments", "restart", .plain = blx_rollout_restart},
 	{"deployments", "pause", .plain = blx_rollout_pause},
 	{"deployments", "resume", .plain = blx_rollout_resume},

@@ -12,7 +12,7 @@
 #define LOG_BYTES_MAX     (1024 * 1024)
 #define LOG_MS            5000
 
-static int read_record(
+int blx__page_record(
 	blx_client *client, int kind, const char *name, blx_record **ret_record, blx_error *error)
 {
 	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = PAGE_READ_MS};
@@ -36,7 +36,7 @@ static int describe_record(
 {
 	blx_record *record = NULL;
 	char *text = NULL;
-	int rv = read_record(client, kind, name, &record, error);
+	int rv = blx__page_record(client, kind, name, &record, error);
 
 	if (rv == 0) {
 		rv = blx_record_json(record, NULL, &text, error);
@@ -74,9 +74,9 @@ int blx__page_show(blx_client *client, const json_t *query, json_t **ret_json, b
 	if (kind == NULL) {
 		return BLX_EINVAL;
 	}
-	rv = kind->dir != NULL ? describe_record(client, kind->record, name, ret_json, error)
-			       : kind->status(client, name, &opts, &text, error);
-	if (rv == 0 && kind->dir == NULL) {
+	rv = kind->status == NULL ? describe_record(client, kind->record, name, ret_json, error)
+				  : kind->status(client, name, &opts, &text, error);
+	if (rv == 0 && kind->status != NULL) {
 		*ret_json = blx__page_parse(text);
 	}
 	if (rv == 0) {
@@ -118,7 +118,7 @@ static json_t *verdicts_of(const blx_place_plan *plan)
 static int place_record(blx_client *client, const char *name, const blx_record *record,
 	json_t **ret_verdicts, blx_error *error)
 {
-	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = PAGE_READ_MS};
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = BLX_TIMEOUT_DEFAULT_MS};
 	blx_place_request request = {.size = sizeof request,
 		.name = name,
 		.group = blx_record_text(record, "group"),
@@ -131,7 +131,7 @@ static int place_record(blx_client *client, const char *name, const blx_record *
 
 	request.constraints = constraints;
 	if (rv == 0) {
-		rv = blx_place_model_read(client, &opts, &model, error);
+		rv = blx_place_model_read_for(client, &request, &opts, &model, error);
 	}
 	if (rv == 0) {
 		rv = blx_place(model, &request, &plan, error);
@@ -152,7 +152,7 @@ int blx__page_placement(
 	const char *name = blx__field_string(query, "name");
 	int kind = workload_kind_of(query, error);
 	blx_record *record = NULL;
-	int rv = kind < 0 ? kind : read_record(client, kind, name, &record, error);
+	int rv = kind < 0 ? kind : blx__page_record(client, kind, name, &record, error);
 
 	if (rv == 0) {
 		rv = place_record(client, name, record, ret_json, error);

@@ -7,8 +7,8 @@
 
 struct page_kind {
 	const char *name;
-	/* A kind is either the records of a directory, or what a call describes. */
 	const char *dir;
+	/* A kind is either records, or what a call says about each value of the directory. */
 	int record; /* enum blx_record_kind */
 	int (*status)(blx_client *client, const char *name, const blx_read_opts *opts,
 		char **ret_json, blx_error *error);
@@ -21,7 +21,7 @@ struct page_kind {
 
 static inline bool blx__page_kind_has_verdict(const struct page_kind *kind)
 {
-	return kind->dir != NULL &&
+	return kind->status == NULL &&
 	       (kind->record == BLX_RECORD_SERVICE || kind->record == BLX_RECORD_VM);
 }
 

@@ -16,6 +16,9 @@
 #define TERMS_MAX    8
 #define READ_ENTRIES 512
 
+/* A deployment or a job has its history in its value. */
+#define READ_DESCRIBED 64
+
 struct term {
 	const char *field; /* NULL: text is a part of any field. Otherwise all of this one */
 	const char *text;
@@ -210,49 +213,68 @@ static void add_entry(struct listing *listing, const blx_list_entry *entry)
 	json_decref(item);
 }
 
-static int add_records(struct listing *listing, blx_client *client, blx_error *error)
+static bool matches_by_name(const struct listing *listing, const char *name)
 {
+	for (size_t i = 0; i < listing->terms_count; i++) {
+		if (!name_matches(name, &listing->terms[i])) {
+			return false;
+		}
+	}
+	return !listing->only_attention;
+}
+
+/* A value that is not valid gets a row that says so. One that is gone gets none. */
+static int add_described(
+	struct listing *listing, blx_client *client, const char *name, blx_error *error)
+{
+	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = PAGE_READ_MS};
+	char *text = NULL;
+	json_t *item;
+	int rv;
+
+	if (matches_by_name(listing, name) && !is_on_page(listing)) {
+		listing->matched++;
+		return 0;
+	}
+	rv = listing->kind->status(client, name, &opts, &text, error);
+	if (rv != 0 && rv != BLX_EINVAL) {
+		return rv == BLX_ENOENT ? 0 : rv;
+	}
+	item = rv == 0 ? blx__page_parse(text)
+		       : json_pack("{s:s}", "detail", "its record is not valid");
+	if (item == NULL) {
+		return blx__error_set(error, BLX_ENOMEM, "list %s", listing->kind->name);
+	}
+	listing->kind->flatten(item);
+	add_item(listing, name, item);
+	json_decref(item);
+	return 0;
+}
+
+static int add_all(struct listing *listing, blx_client *client, blx_error *error)
+{
+	bool is_described = listing->kind->status != NULL;
 	struct pager pager = {.client = client,
 		.dir = listing->kind->dir,
 		.opts = {.size = sizeof pager.opts,
 			.timeout_ms = PAGE_READ_MS,
-			.limit = READ_ENTRIES}};
+			.limit = is_described ? READ_DESCRIBED : READ_ENTRIES}};
+	int rv = 0;
 
 	if (blx__page_kind_has_verdict(listing->kind)) {
 		(void)blx__verdicts_begin(&listing->verdicts, client);
 	}
-	while (blx__pager_next(&pager, error)) {
-		if (!blx__entry_is_vip(&pager.entry)) {
+	while (rv == 0 && blx__pager_next(&pager, error)) {
+		if (is_described) {
+			listing->total++;
+			rv = add_described(listing, client, pager.entry.name, error);
+		} else if (!blx__entry_is_vip(&pager.entry)) {
 			listing->total++;
 			add_entry(listing, &pager.entry);
 		}
 	}
 	blx__verdicts_finish(&listing->verdicts);
-	return blx__pager_finish(&pager, 0);
-}
-
-static int add_described(struct listing *listing, blx_client *client, blx_error *error)
-{
-	blx_read_opts opts = {.size = sizeof opts, .timeout_ms = PAGE_READ_MS};
-	json_t *items;
-	char *text;
-	int rv = listing->kind->status(client, NULL, &opts, &text, error);
-
-	if (rv != 0) {
-		return rv;
-	}
-	items = blx__page_parse(text);
-	if (items == NULL) {
-		return blx__error_set(error, BLX_ENOMEM, "list %s", listing->kind->name);
-	}
-	for (; listing->total < json_array_size(items); listing->total++) {
-		json_t *item = json_array_get(items, listing->total);
-
-		listing->kind->flatten(item);
-		add_item(listing, blx__field_string(item, "name"), item);
-	}
-	json_decref(items);
-	return 0;
+	return blx__pager_finish(&pager, rv);
 }
 
 int blx__page_list(blx_client *client, const json_t *query, json_t **ret_json, blx_error *error)
@@ -264,8 +286,7 @@ int blx__page_list(blx_client *client, const json_t *query, json_t **ret_json, b
 		return rv;
 	}
 	listing.rows = json_array();
-	rv = listing.kind->dir != NULL ? add_records(&listing, client, error)
-				       : add_described(&listing, client, error);
+	rv = add_all(&listing, client, error);
 	if (rv == 0) {
 		*ret_json = json_pack("{s:I, s:I, s:O}", "total", (json_int_t)listing.total,
 			"matched", (json_int_t)listing.matched, "rows", listing.rows);

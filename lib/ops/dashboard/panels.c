@@ -122,6 +122,72 @@ json_t *blx__panel_problems(const json_t *overview)
 	return panel;
 }
 
+/* Returns the text up to the first separator, cut to the size of a name. */
+static const char *first_word(
+	const char *text, const char *separators, char ret_word[BLX_NAME_SIZE])
+{
+	(void)snprintf(ret_word, BLX_NAME_SIZE, "%.*s", (int)strcspn(text, separators), text);
+	return ret_word;
+}
+
+static void name_kind(json_t *kinds, const char *name, const char *kind)
+{
+	(void)json_object_set_new(kinds, name, json_string(kind));
+}
+
+/* Returns the kind of each name. A job and a VM have a service of their name, and come later. */
+static json_t *kinds_of(const json_t *survey)
+{
+	static const char *const fields[] = {"nodes", "services", "deployments", "vms"};
+	const json_t *jobs = json_object_get(survey, "jobs");
+	json_t *kinds = json_object();
+	char word[BLX_NAME_SIZE];
+	const char *name;
+	json_t *value;
+
+	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+		json_object_foreach(json_object_get(survey, fields[i]), name, value)
+		{
+			name_kind(kinds, name,
+				json_is_true(json_object_get(value, "vm")) ? "vms" : fields[i]);
+			if (json_object_get(value, "is_copy") != NULL ||
+				blx__summary_is_vip(value)) {
+				name_kind(kinds, first_word(name, ".", word), "deployments");
+			}
+		}
+	}
+	for (size_t i = 0; i < json_array_size(jobs); i++) {
+		name_kind(kinds, blx__field_string(json_array_get(jobs, i), "name"), "jobs");
+	}
+	return kinds;
+}
+
+void blx__panel_link_problems(json_t *panel, const json_t *survey)
+{
+	static const char separators[] = " ,:;"; /* as in overview.js */
+	const json_t *rows = json_object_get(panel, "rows");
+	json_t *kinds = kinds_of(survey);
+
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		json_t *problem = json_array_get(json_array_get(rows, i), 1);
+		const char *rest = blx__field_string(problem, "text");
+		json_t *links = json_object();
+
+		while (*rest != '\0') {
+			char word[BLX_NAME_SIZE];
+			json_t *kind = json_object_get(kinds, first_word(rest, separators, word));
+
+			if (kind != NULL) {
+				(void)json_object_set(links, word, kind);
+			}
+			rest += strcspn(rest, separators);
+			rest += strspn(rest, separators);
+		}
+		(void)json_object_set_new(problem, "links", links);
+	}
+	json_decref(kinds);
+}
+
 static json_t *member_row(const json_t *member)
 {
 	bool is_bad = blx__field_is(member, "state", "unreachable") ||
@@ -199,8 +265,14 @@ static int compare_services(const void *a, const void *b)
 			  : strcmp(json_object_iter_key(first), json_object_iter_key(second));
 }
 
+/* Between its runs, the service of a job is stopped. A failed run is among the problems. */
 static json_t *service_row(const char *name, const json_t *service)
 {
+	if (json_object_get(service, "is_job") != NULL &&
+		blx__field_is(service, "verdict", "Idle")) {
+		return json_pack("[oooooo]", cell(""), cell(name), cell("Job"), cell(""),
+			age_cell(service), cell("no run is active"));
+	}
 	return json_pack("[oooooo]", field_cell(service, "owner"), cell(name),
 		judged_cell(service, "state", !blx__verdicts_object_is_well(service)),
 		field_cell(service, "wanted"), age_cell(service),
@@ -208,9 +280,8 @@ static json_t *service_row(const char *name, const json_t *service)
 			service, blx__field_is(service, "verdict", "Idle") ? "detail" : "cause"));
 }
 
-json_t *blx__panel_first_services(const json_t *survey, size_t count_max)
+json_t *blx__panel_first_services(json_t *services, size_t count_max)
 {
-	json_t *services = json_object_get(survey, "services");
 	void **sorted = calloc(json_object_size(services) + 1, sizeof *sorted);
 	size_t count = 0;
 	json_t *first;
@@ -238,7 +309,8 @@ json_t *blx__panel_first_services(const json_t *survey, size_t count_max)
 
 json_t *blx__panel_services(const json_t *survey)
 {
-	json_t *first = blx__panel_first_services(survey, PANEL_ROWS_MAX + 1);
+	json_t *first =
+		blx__panel_first_services(json_object_get(survey, "services"), PANEL_ROWS_MAX + 1);
 	json_t *panel;
 	void *at;
 

@@ -19,8 +19,12 @@ json_t *blx__panel_nodes(const json_t *survey, const blx_place_model *model);
 json_t *blx__panel_services(const json_t *survey);
 json_t *blx__panel_migrations(const json_t *survey);
 
-/* Returns an object with the first services of that panel, in its order. */
-json_t *blx__panel_first_services(const json_t *survey, size_t count_max);
+/* Gives the text of each problem "links": for each of its words that names something of the survey,
+ * the kind, such as "deployments". */
+void blx__panel_link_problems(json_t *panel, const json_t *survey);
+
+/* Returns an object with the first of these services in that panel, in its order. */
+json_t *blx__panel_first_services(json_t *services, size_t count_max);
 
 /* Of a timeline (timeline.h), newest first. NULL: the user may not see it. */
 json_t *blx__panel_events(const json_t *timeline);

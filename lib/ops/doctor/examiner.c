@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/opts.h"
+#include "ops/base/timeout.h"
 #include "ops/doctor/host_lacks.h"
 #include "ops/doctor/runners.h"
 #include "ops/doctor/survey.h"
@@ -21,14 +22,20 @@ struct call {
 	blx_incoming *request;
 };
 
+/* manager "": that of the member. */
+static blx_units_opts opts_of(const blx_doctor_agent *agent, const char *manager)
+{
+	return (blx_units_opts){.size = sizeof(blx_units_opts),
+		.manager = manager[0] != '\0' ? manager : agent->manager,
+		.bus_address = manager[0] != '\0' ? NULL : agent->bus};
+}
+
 static int add_unit(const blx_doctor_agent *agent, json_t *units, const char *name,
 	const json_t *service, blx_error *error)
 {
 	const char *manager = blx__field_string(service, "manager");
 	const char *given = blx__field_string(service, "unit");
-	blx_units_opts opts = {.size = sizeof opts,
-		.manager = manager[0] != '\0' ? manager : agent->manager,
-		.bus_address = manager[0] != '\0' ? NULL : agent->bus};
+	blx_units_opts opts = opts_of(agent, manager);
 	blx_unit_files files = BLX_UNIT_FILES_INIT;
 	char unit[BLX_UNIT_NAME_SIZE];
 	int rv;
@@ -82,6 +89,31 @@ static int examine(blx_client *client, void *data, blx_error *error)
 	return 0;
 }
 
+/* Likewise. BLX_ENOSYS would tell the caller that this member lacks the function. */
+static int measure(blx_client *client, void *data, blx_error *error)
+{
+	const struct call *call = data;
+	size_t len = 0;
+	const char *bytes = blx_incoming_args(call->request, &len);
+	json_t *args = json_loadb(bytes, len, 0, NULL);
+	blx_units_opts opts = opts_of(call->agent, blx__field_string(args, "manager"));
+	blx_unit_usage usage = BLX_UNIT_USAGE_INIT;
+	int rv = blx_unit_usage_get(&opts, blx__field_string(args, "unit"), &usage, error);
+	char text[128];
+
+	json_decref(args);
+	if (rv != 0) {
+		error->code = BLX_EFAILED;
+		return BLX_EFAILED;
+	}
+	(void)snprintf(text, sizeof text,
+		"{\"cpu_ns\":%lld,\"memory_bytes\":%lld,\"clock_ms\":%lld}",
+		(long long)usage.cpu_ns, (long long)usage.memory_bytes,
+		(long long)blx__timeout_clock_ms());
+	blx_incoming_answer(call->request, text, strlen(text));
+	return 0;
+}
+
 static void on_examined(int code, const blx_error *error, void *data)
 {
 	struct call *call = data;
@@ -92,19 +124,29 @@ static void on_examined(int code, const blx_error *error, void *data)
 	free(call);
 }
 
-static void on_call(blx_incoming *request, void *data)
+static void start_call(const blx_doctor_agent *agent, blx_incoming *request, blx_async_fn function)
 {
 	struct call *call = malloc(sizeof *call);
 	blx_error error = BLX_ERROR_INIT;
 
 	if (call == NULL) {
-		blx_incoming_refuse(request, BLX_ENOMEM, "check the unit files");
+		blx_incoming_refuse(request, BLX_ENOMEM, "examine the units");
 		return;
 	}
-	*call = (struct call){.agent = data, .request = request};
-	if (blx_async(call->agent->client, examine, on_examined, call, NULL, &error) != 0) {
+	*call = (struct call){.agent = agent, .request = request};
+	if (blx_async(call->agent->client, function, on_examined, call, NULL, &error) != 0) {
 		on_examined(error.code, &error, call);
 	}
+}
+
+static void on_examine(blx_incoming *request, void *data)
+{
+	start_call(data, request, examine);
+}
+
+static void on_measure(blx_incoming *request, void *data)
+{
+	start_call(data, request, measure);
 }
 
 int blx_doctor_agent_create(
@@ -131,11 +173,13 @@ int blx_doctor_agent_create(
 	}
 	agent->node = node;
 	agent->client = blx_node_client(node);
-	rv = blx_node_serve(node, EXAMINER_FUNCTION, on_call, agent, error);
+	rv = blx_node_serve(node, EXAMINER_FUNCTION, on_examine, agent, error);
 	if (rv != 0) {
 		blx_doctor_agent_free(agent);
 		return rv;
 	}
+	/* The agent is in use now, so it must stay. A failure only leaves the usage unknown. */
+	(void)blx_node_serve(node, USAGE_FUNCTION, on_measure, agent, NULL);
 	*ret_agent = agent;
 	return 0;
 }

@@ -43,6 +43,12 @@ static int read_samples(
 	return blx__sampler_read(request->routes->sampler, client, ret_json, error);
 }
 
+static int read_usage(
+	blx_client *client, const struct http_request *request, json_t **ret_json, blx_error *error)
+{
+	return blx__page_usage(client, request->routes->own, request->query, ret_json, error);
+}
+
 static const struct page_route page_routes[] = {
 	{"/page/session", HTTP_ROLE_VIEW, .of_server = read_session},
 	{"/page/samples", HTTP_ROLE_VIEW, .of_server = read_samples},
@@ -51,6 +57,8 @@ static const struct page_route page_routes[] = {
 	{"/page/show", HTTP_ROLE_VIEW, blx__page_show},
 	{"/page/shards", HTTP_ROLE_VIEW, blx__page_shards},
 	{"/page/placement", HTTP_ROLE_VIEW, blx__page_placement},
+	{"/page/usage", HTTP_ROLE_VIEW, .of_server = read_usage},
+	{"/page/events", HTTP_ROLE_VIEW, blx__page_events},
 	{"/page/logs", HTTP_ROLE_INSPECT, blx__page_logs},
 	{"/page/keys", HTTP_ROLE_INSPECT, blx__page_keys},
 	{HTTP_ACT_PATH, HTTP_ROLE_OPERATE, blx__page_act},

@@ -212,8 +212,8 @@ static struct http_answer answer_board(
 	json_t *board;
 	char *line;
 
-	if (blx__board_take(client, ASK_MS, PANEL_ROWS_MAX, &request->counts, &board, &error) !=
-		0) {
+	if (blx__board_take(
+		    client, ASK_MS, PANEL_ROWS_MAX, false, &request->counts, &board, &error) != 0) {
 		return say_error(&error);
 	}
 	line = say_json(board).body;
