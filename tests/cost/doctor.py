@@ -142,35 +142,117 @@ def check_bounds():
     return failed
 
 
-# The most bytes of heap for each further service, and a check of the answer. A list needs none, but the heap grows
-# in steps. The board has the name of each service, and the model of placement. The growth of its buffers
-# varies by some MB from run to run.
+def job(number, state):
+    return f'/:jobs/j{number:05}', {'last_run': 3, 'runs': [
+        {'number': run, 'state': state, 'cause': 'Operator', 'node': node_of(run), 'started_at': time_of(run),
+         'ended_at': time_of(run + 1)} for run in (1, 2, 3)]}
+
+
+def mixed(i):
+    """Half are copies. For each deployment there is a job."""
+    yield from running(i) if i // COPIES % 2 else copy(i)
+    if i % (2 * COPIES) == 0:
+        yield job(i // (2 * COPIES), 'Succeeded')
+
+
+def is_board(answer, count):
+    _, members, nodes, _, services, _ = (panel['rows'] for panel in answer['panels'])
+    return ([row[4]['text'][-2:] for row in services] == [' h'] * 20 and members[0][7]['text'] == str(count // NODES)
+            and nodes[0][4]['part'] == count // NODES * 16 / 24102)
+
+
+# A check of each answer.
 ROUTES = {
-    'list kind services offset 2000': (100, lambda answer, count: answer['total'] == count and
-                                       answer['rows'][0]['name'] == 's02000'),
-    'list kind services search s0002': (100, lambda answer, _: answer['matched'] == 10),
-    'board': (2400, lambda answer, _: [row[4]['text'][-2:] for row in answer['panels'][4]['rows']] == [' h'] * 20),
+    'list kind services offset 1000': lambda answer, count: answer['total'] == count and len(answer['rows']) == 50,
+    'list kind services search s0002': lambda answer, _: answer['matched'] == 5,
+    'list kind deployments offset 100': lambda answer, count: answer['total'] == count // 10 and
+    (answer['rows'][0]['name'], answer['rows'][0]['ready']) == ('d00200', COPIES),
+    'list kind deployments search verdict:Ready': lambda answer, count: answer['matched'] == count // 10,
+    'list kind jobs search state:Succeeded': lambda answer, count: answer['matched'] == count // 10,
+    'placement kind services name s00005': lambda answer, _: [one['fits'] for one in answer] == [True] * NODES,
+    'board': is_board,
 }
+
+# The most bytes of heap for each further service. The board needs up to 12 for each port, and the other routes none.
+# But the heap grows in steps of 128 KiB, which are 21 bytes here.
+ROUTE_BYTES = 50
+# For this route, steps of up to 400 KiB were seen.
+LOOSER = {'list kind services offset 1000': 100}
+
+
+def ask_page(site, program, route):
+    heap, answer = subprocess.run([program, f'unix:{site.folder}/socket', *route.split()],
+                                  stdout=subprocess.PIPE, text=True, check=True).stdout.split('\n', 1)
+    return int(heap), json.loads(answer)
 
 
 def heap_of(site, program, route, count):
-    heap, answer = subprocess.run([program, f'unix:{site.folder}/socket', *route.split()],
-                                  stdout=subprocess.PIPE, text=True, check=True).stdout.split('\n', 1)
-    assert ROUTES[route][1](json.loads(answer), count), answer[:2000]
-    return int(heap)
+    """The peak varies a little from run to run, which must not look like growth."""
+    heaps, answers = zip(*(ask_page(site, program, route) for _ in range(1 if count == COUNT else 3)))
+    assert ROUTES[route](answers[0], count), (route, str(answers[0])[:4000])
+    return min(heaps)
+
+
+def troubles():
+    """Yields records with problems, most of which only the comparison with a healthy service shows."""
+    def service(name, i, **fields):
+        return f'/:services/{name}', {**next(running(i))[1], 'unit': f'{name}.service', **fields}
+
+    def unready(i):
+        path, record = list(copy(i))[-1]
+        return path, {**record, 'readiness': 'NotReady'}
+
+    yield unready(11)
+    yield from map(unready, range(510, 515))  # at the end of a page
+    yield service('rival', 20, ports={'http': 8004})
+    yield service('S00205', 1, ports={'http': 1})
+    yield service('a-db', 1, colocation='pair')
+    yield service('z-db', 2, colocation='pair')
+    yield service('follower', 3, constraints=[{'kind': 'together-with', 'values': ['s02005', 'absent']}])
+    yield service('hidden', 4, owner='lone', node='lone', seen_node='lone', ports={'http': 1})
+    yield '/:nodes/lone', {'status': 'Active', 'health': 'Healthy', 'lease': 10000}
+    yield '/:nodes/n7', {'status': 'Draining', 'draining': True, 'health': 'Healthy', 'lease': 10000,
+                         'timestamp': time_of(0), 'labels': {'service-address': '192.0.2.8'}}
+    yield '/:units/n5', {'unchecked': ['s01005']}
+    yield '/:vms/guest', {'storage': {'node': 'n1', 'tie': 'it has a disk there'}}
+    yield '/:vms/a-guest', {}
+    yield job(7, 'TimedOut')
+
+
+def check_problems(site, program):
+    """The board keeps few services, and must still find what the doctor finds among all."""
+    def of_site(texts):
+        """The load of the member varies, and only the doctor asks the hosts."""
+        return [re.sub(r'\d+ s\b', 'N s', text) for text in texts if not re.search('disk of|requests|no key', text)]
+
+    site.store(troubles())
+    findings = json.loads(site.run('status', '-o', 'json').stdout)['findings']
+    cells = [row[1] for row in ask_page(site, program, 'board')[1]['panels'][0]['rows']]
+    texts = of_site(finding['text'] for finding in findings)
+    assert of_site(cell['text'] for cell in cells) == texts, (cells, texts)
+    for words in ('d00002.2 is not ready', 'd00102 does not serve', 'both declare port 8004', 'differ only in case',
+                  'pair is split', 'together with absent', 'hidden is ready, but', 'the drain of n7', 'check of the '
+                  'service s01005', 'guest cannot leave', 'j00007 is TimedOut', 'no secret absent'):
+        assert any(words in text for text in texts), (words, texts)
+    links = {name: kind for cell in cells for name, kind in cell['links'].items()}
+    assert links.items() >= {'d00102': 'deployments', 'd00002.2': 'services', 'j00007': 'jobs', 'n7': 'nodes',
+                             'guest': 'vms'}.items(), links
 
 
 def check_page(program):
     counts = COUNT, 4 * COUNT
     heaps = []
     for count in counts:
-        with site_with(running, count) as site:
+        with site_with(mixed, count) as site:
             heaps.append([heap_of(site, program, route, count) for route in ROUTES])
+            if count == COUNT:
+                check_problems(site, program)
     failed = False
-    for (route, (most, _)), low, high in zip(ROUTES.items(), *heaps):
+    for route, low, high in zip(ROUTES, *heaps):
         cost = (high - low) / (counts[1] - counts[0])
+        most = LOOSER.get(route, ROUTE_BYTES)
         failed |= cost > most
-        print(f'{route}: {high} bytes of heap, {cost:.0f} for each further service; at most {most}')
+        print(f'{route}: {low} and {high} bytes of heap, {cost:.0f} for each further service; at most {most}')
     return failed
 
 

@@ -3,7 +3,7 @@
  * Answers one route of the web page, and prints the most bytes that the heap had for it, and the
  * answer. doctor.py uses it.
  *
- *	page ADDRESS board|list [KEY VALUE]...
+ *	page ADDRESS board|list|placement [KEY VALUE]...
  */
 #include "ops/dashboard/page.h"
 
@@ -13,8 +13,10 @@
 
 int main(int argc, char **argv)
 {
-	page_function *route =
-		argc > 2 && strcmp(argv[2], "board") == 0 ? blx__page_board : blx__page_list;
+	const char *name = argc > 2 ? argv[2] : "";
+	page_function *route = strcmp(name, "board") == 0       ? blx__page_board
+			       : strcmp(name, "placement") == 0 ? blx__page_placement
+								: blx__page_list;
 	blx_error error = BLX_ERROR_INIT;
 	json_t *query = json_object();
 	blx_client *client = NULL;

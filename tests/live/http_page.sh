@@ -42,7 +42,7 @@ on a kv put /:nodes/large '{"cpu":4000,"memory":1024}' >/dev/null
 start='kind=services&name=web&action=start'
 
 echo "-- a token without a role gets neither keys, logs nor actions"
-for route in session samples board list show shards placement logs keys; do
+for route in session samples board list show shards placement usage events logs keys; do
 	answers 401 "not valid" "${viewer%?}" "$route"
 done
 acts 401 "not valid" "${operator%?}" "$start"
@@ -86,6 +86,13 @@ acts 200 "" "$operator" 'kind=deployments&name=app&action=rollback&version=1'
 gives "$viewer" 'show?kind=deployments&name=app' '[.version, .definition.command]' '[3,["/bin/v1"]]'
 acts 200 "" "$operator" 'kind=deployments&name=app&action=stop'
 gives "$viewer" 'list?kind=deployments' '.rows[] | [.name, .rollout, .copies]' '["app","Stopped",0]'
+for copies in '' -1 2x; do
+	acts 400 "number of copies" "$operator" "kind=deployments&name=app&action=scale&copies=$copies"
+done
+acts 400 copies "$operator" 'kind=deployments&name=app&action=scale&copies=2000000000'
+acts 403 '"operate"' "$inspector" 'kind=deployments&name=app&action=scale&copies=2'
+acts 200 "" "$operator" 'kind=deployments&name=app&action=scale&copies=2'
+gives "$viewer" 'show?kind=deployments&name=app' '[.version, .definition.copies]' '[3,2]'
 acts 400 "choose a node" "$operator" 'kind=services&name=web&action=migrate'
 acts 400 "unknown action" "$operator" 'kind=nodes&name=small&action=stop'
 acts 400 "name is missing" "$operator" 'kind=services&action=stop'
@@ -103,6 +110,22 @@ answers 404 "" "$viewer" 'show?kind=vms&name=web'
 answers 400 "unknown kind" "$viewer" 'show?kind=tokens&name=web'
 answers 400 "from 0 to 1000" "$inspector" 'logs?kind=services&name=web&lines=1001'
 answers 404 "" "$inspector" 'logs?kind=services&name=web'
+
+echo "-- events have no earlier definition, and a member without the function has no usage"
+on a svc set db --env PASSWORD=old >/dev/null
+on a svc set db --env PASSWORD=new >/dev/null
+gives "$viewer" 'events?kind=services&name=web' '[.[0].created, (.[1:][].values.wanted // empty)]' \
+	'[true,"Running","Stopped"]'
+gives "$viewer" 'events?kind=services&name=db' '.[-1] | [.name, .values, .others]' '["db",{},["env"]]'
+gives "$viewer" 'events?kind=deployments&name=we' . '[]'
+answers 400 "not a valid name" "$viewer" 'events?kind=services&name=*'
+answers 400 "kind must be" "$viewer" 'events?kind=nodes&name=small'
+gives "$viewer" 'usage?kind=services&name=web' '[.node, .cpu_ns, .memory_bytes]' '["",-1,-1]'
+answers 404 "" "$viewer" 'usage?kind=services&name=none'
+answers 400 "kind must be" "$viewer" 'usage?kind=jobs&name=web'
+on a kv put /:nodes/a '{}' >/dev/null
+answers 409 "a does not report usage" "$viewer" 'usage?kind=nodes&name=a'
+on a kv rm /:nodes/a
 
 echo "-- keys, but no key material"
 on a kv put /app/text 'h<é>' >/dev/null
@@ -153,6 +176,8 @@ done
 
 echo "-- jobs"
 on a job define backup --calendar '2199-01-01' -- /bin/backup >/dev/null
+gives "$viewer" 'list?kind=services&search=backup' '[.rows[].job_state]' '["Idle"]'
+gives "$viewer" board '[.panels[].rows[] | select(.[1].text == "backup")[2].text]' '["Job"]'
 acts 200 "" "$operator" 'kind=jobs&name=backup&action=suspend'
 gives "$viewer" 'list?kind=jobs&search=2199' '.rows[] | [.name, .suspended, .state]' '["backup",true,null]'
 acts 200 "" "$operator" 'kind=jobs&name=backup&action=resume'
@@ -178,6 +203,13 @@ gives "$eve" 'list?kind=services' '[.total, .rows[].name]' '[1,"web"]'
 gives "$eve" 'keys?path=/app' '[.children[].name]' '["text"]'
 gives "$eve" 'keys?path=/app/bytes' '.value | keys' '["error"]'
 answers 403 client:eve "$eve" 'show?kind=services&name=db'
+answers 403 client:eve "$eve" 'usage?kind=services&name=db'
+answers 403 client:eve "$eve" 'usage?kind=nodes&name=small'
+answers 200 cpu_ns "$eve" 'usage?kind=services&name=web'
+answers 403 client:eve "$eve" 'events?kind=services&name=web'
+gives "$eve" 'placement?kind=services&name=web' . '[]'
+gives "$eve" 'list?kind=deployments' .total 0
+acts 403 client:eve "$eve" 'kind=deployments&name=app&action=scale&copies=1'
 answers 403 /:metrics "$eve" samples
 acts 403 client:eve "$eve" 'kind=services&name=db&action=start'
 acts 403 client:eve "$eve" 'kind=nodes&name=small&action=drain'
