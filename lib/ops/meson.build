@@ -42,7 +42,8 @@ if dep_http.found()
       'dashboard/page_detail.c', 'dashboard/page_keys.c', 'dashboard/page_kind.c', 'dashboard/page_list.c',
       'dashboard/page_events.c', 'dashboard/page_usage.c', 'dashboard/sampler.c'),
     custom_target('page', input: files('http/page/index.html', 'http/page/page.css', 'http/page/page.js',
-        'http/page/details.js', 'http/page/dom.js', 'http/page/overview.js', 'http/page/lists.js'),
+        'http/page/details.js', 'http/page/dom.js', 'http/page/overview.js', 'http/page/lists.js',
+        'http/page/actions.js', 'http/page/causes.js'),
       output: 'page.inc', command: [embed, '@INPUT@'], capture: true)]
 else
   ops_sources += files('http/http_none.c')

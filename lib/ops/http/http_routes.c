@@ -139,6 +139,8 @@ static struct http_answer answer_file(const char *path)
 		{"/overview.js", "text/javascript", file_overview_js},
 		{"/lists.js", "text/javascript", file_lists_js},
 		{"/details.js", "text/javascript", file_details_js},
+		{"/actions.js", "text/javascript", file_actions_js},
+		{"/causes.js", "text/javascript", file_causes_js},
 	};
 	size_t i;
 

@@ -1,79 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The view of one service, deployment, job, VM, node or shard group, and its actions.
-import {age, cpus, facts, h, href, link, mark, mib, note, number, pairs, panel, pre, section} from "./dom.js";
+// The view of one service, deployment, job, VM, node or shard group.
+import {buttons, runs} from "./actions.js";
+import {cpuUsed, events, failure, inputs, logsLink, memoryUsed, usageFacts} from "./causes.js";
+import {age, columns, cpus, facts, h, href, link, mark, mib, note, number, pairs, panel, pre, section}
+	from "./dom.js";
 import {COLUMNS, addresses, groupsOf, health, hostStatus, markState, nextRun, readiness, verdict, why}
 	from "./lists.js";
 
 const NODE_ROWS = 20;
+const MEASURED_COPIES = 10;
+const FAILED_RUN = /^(Failed|TimedOut|Lost)$/;
 
-async function chooseNode({get, tryGet}, kind, name) {
-	const [record, verdicts] =
-		await Promise.all([get("show", {kind, name}), tryGet("placement", {kind, name})]);
-	const nodes = verdicts instanceof Error
-		? (await get("list", {kind: "nodes", limit: 1000})).rows.map(row => ({node: row.name, fits: true}))
-		: verdicts;
-
-	return {parameter: "to", label: "To node", options: nodes
-		.filter(({node}) => node !== (record.node ?? record.host_node))
-		.sort((a, b) => b.fits - a.fits)
-		.map(({node, fits, reasons}) => [node, fits ? node : `${node} (${reasons[0]})`])};
-}
-
-async function chooseVersion({get}, kind, name) {
-	const {version: current, versions} = await get("show", {kind, name});
-	const isComplete = one => one.state === "Complete";
-
-	return {parameter: "version", label: "To version", options: versions
-		.filter(one => one.version !== current)
-		.sort((a, b) => isComplete(b) - isComplete(a) || b.version - a.version)
-		.map(one => [one.version, `${one.version} (${one.state}): ${runs(one.service)}`])};
-}
-
-// By kind and action: the verb, its effect, and perhaps what the operator must choose.
-export const ACTIONS = {
-	services: {
-		start: ["Start", "The cluster chooses a node, and keeps it running."],
-		stop: ["Stop", "It stays stopped until it is started again."],
-		restart: ["Restart", "It stops, and starts again on the same node."],
-		migrate: ["Migrate", "It stops on its node, and starts on the other one.", chooseNode],
-	},
-	vms: {
-		start: ["Start", "The cluster chooses a node, and boots it."],
-		stop: ["Stop", "The guest is shut down, and killed after its stop timeout."],
-		restart: ["Restart", "The guest is shut down, and boots again on the same node."],
-		migrate: ["Migrate", "It moves live if both hosts can, and otherwise reboots.", chooseNode],
-	},
-	migrations: {abort: ["Roll back", "The service returns to the node that it came from."]},
-	nodes: {
-		drain: ["Drain", "Its services move to other nodes, and it gets no new ones."],
-		undrain: ["Undrain", "It accepts services again."],
-	},
-	deployments: {
-		start: ["Start", "The cluster starts its copies."],
-		stop: ["Stop", "All its copies stop."],
-		restart: ["Restart", "A rollout replaces all its copies."],
-		pause: ["Pause", "No further copy is replaced until it is resumed."],
-		resume: ["Resume", "The rollout continues."],
-		promote: ["Promote", "All copies get the version of the canaries."],
-		rollback: ["Roll back", "A rollout gives all copies an earlier definition.", chooseVersion],
-	},
-	jobs: {
-		run: ["Run", "A run starts as soon as no other one is active."],
-		stop: ["Stop", "The active run and the queued one stop. The calendar still applies."],
-		suspend: ["Suspend", "The calendar starts no run until the job is resumed."],
-		resume: ["Resume", "The calendar starts runs again."],
-	},
-};
-
-const button = (kind, name, action) => h("button",
-	{"data-kind": kind, "data-name": name, "data-action": action}, ACTIONS[kind][action][0]);
-
-// The same buttons in every state, so that an update never changes the focused button.
-const buttons = ({session, kind, name}, actions = Object.keys(ACTIONS[kind])) => h("p", {class: "buttons"},
-	session.may_operate ? actions.map(action => button(kind, name, action))
-		: mark("This token cannot act: its line in http-tokens lacks the word \"operate\".", "dim"));
-
-const runs = service => service.command?.join(" ") || service.unit || "";
 const json = (title, value) =>
 	h("details", {}, h("summary", {}, title), pre(JSON.stringify(value, null, 2)));
 const CHECK_DURATIONS = ["every", "timeout", "grace", "restart_after", "watchdog"];
@@ -82,14 +19,16 @@ const check = ({check: fields}) => pairs(Object.fromEntries(Object.entries(field
 	.filter(([, value]) => value && String(value))
 	.map(([key, value]) => [key, CHECK_DURATIONS.includes(key) ? exactDuration(value) : value])));
 
+const isTroubled = item => !["Ready", "Idle"].includes(item.verdict);
+
 const stateFacts = record => ({
-	State: markState(record.state, !["Ready", "Idle"].includes(record.verdict)),
-	Wanted: record.wanted, For: age(record.timestamp), Verdict: verdict(record), Why: mark(why(record), "bad"),
+	State: markState(record.state, isTroubled(record)),
+	Wanted: record.wanted, For: age(record.timestamp), Verdict: verdict(record),
 	Node: link("nodes", record.node ?? record.host_node),
 });
 
 const needFacts = record => ({
-	CPUs: cpus(record.cpu), Memory: mib(record.memory), Group: record.group,
+	"CPUs reserved": cpus(record.cpu), "Memory reserved": mib(record.memory), Group: record.group,
 	Constraints: record.constraints?.map(one =>
 		[one.kind, one.key, one.values?.join(","), one.limit].filter(Boolean).join(" ")).join("; "),
 });
@@ -101,7 +40,7 @@ function migration({session}, {migration: id, migrating}) {
 			Copied: migrating.total > 0 && h("progress",
 				{value: migrating.copied, max: migrating.total, "aria-label": "Copied"}),
 			Error: mark(migrating.error, "bad")}),
-		session.may_operate && h("p", {class: "buttons"}, button("migrations", id, "abort"))));
+		session.may_operate && buttons({session, kind: "migrations", name: id})));
 }
 
 async function placement({tryGet, kind, name}, record) {
@@ -115,17 +54,15 @@ async function placement({tryGet, kind, name}, record) {
 			Reasons: one => one.reasons.join("; ")}, verdicts));
 }
 
-const logsLink = ({session}, kind, name, node) => session.may_inspect &&
-	h("a", {href: href("logs", {kind, name, node})}, "Logs");
+// Of a service or a VM. A service that runs again after failures still shows them.
+function failureOf(view, record, node) {
+	const {kind, name} = view;
+	const hasFailed = record.failures > 0 && record.wanted === "Running";
+	const text = why(record) || (hasFailed && ["It runs now, and last failed ", age(record.failed_at), " ago."]);
+	const isPending = record.verdict === "Pending" && !hasFailed && record.readiness !== "NotReady";
 
-// What derives a service also starts and stops it.
-function parentOf(name, service) {
-	if (service.vm) return {actions: [], fact: {VM: link("vms", name)}};
-	if (service.job_state !== "None") return {actions: [], fact: {Job: link("jobs", name)}};
-	if (service.copy_of) {
-		return {actions: ["restart"], fact: {"Copy of": link("deployments", service.copy_of)}};
-	}
-	return {};
+	return failure(view, {text, isDown: record.verdict === "Down", isPending,
+		log: !isPending && node && {kind, name, node}});
 }
 
 function dataOf({data = {}, data_nodes: nodes = []}) {
@@ -138,17 +75,24 @@ function dataOf({data = {}, data_nodes: nodes = []}) {
 async function service(view) {
 	const {kind, name} = view;
 	const record = await view.get("show", {kind, name});
-	const {actions, fact} = parentOf(name, record);
+	const node = record.node || record.seen_node;
 
+	if (record.job_state !== "None") return view.redirect(href("jobs", {name}));
 	return [
-		buttons(view, actions),
-		section("Status", facts({...stateFacts(record), Check: readiness(record),
-			Failures: record.failures || "", ...fact, Journal: logsLink(view, kind, name)})),
-		migration(view, record),
+		buttons(view, record),
+		failureOf(view, record, node),
 		await placement(view, record),
-		section("Definition", facts({Runs: runs(record), Ports: pairs(record.ports), Address: record.address,
-			Check: check(record), Data: dataOf(record), Parts: record.parts?.join(", "),
-			...needFacts(record)})),
+		migration(view, record),
+		columns(
+			section("Status", facts({...stateFacts(record), Check: readiness(record),
+				Failures: record.failures || "", VM: record.vm && link("vms", name),
+				"Copy of": link("deployments", record.copy_of),
+				...usageFacts(view, record.state === "Running" && {kind, name}),
+				Journal: node && logsLink(view, {kind, name})})),
+			h("div", {}, section("Definition", facts({Runs: runs(record), Ports: pairs(record.ports),
+				Address: record.address, Check: check(record), Data: dataOf(record),
+				Parts: record.parts?.join(", "), ...needFacts(record)})), inputs(view, record))),
+		events(view, kind, record),
 		json("Whole record", {...record, migrating: undefined}),
 	];
 }
@@ -159,12 +103,17 @@ async function vm(view) {
 	const derived = record.host_node ? await view.tryGet("show", {kind: "services", name}) : {};
 
 	return [
-		buttons(view),
-		section("Status", facts({...stateFacts(record), Journal: logsLink(view, kind, name)})),
-		migration(view, derived),
+		buttons(view, {...record, migration: derived.migration}),
+		failureOf(view, record, record.host_node),
 		await placement(view, record),
-		section("Definition", facts({...needFacts(record), Addresses: addresses(record),
-			Disks: record.disks?.map(disk => disk.path).join(", "), Home: link("nodes", record.home)})),
+		migration(view, derived),
+		columns(
+			section("Status", facts({...stateFacts(record),
+				...usageFacts(view, derived.state === "Running" && {kind: "services", name}),
+				Journal: record.host_node && logsLink(view, {kind, name})})),
+			section("Definition", facts({...needFacts(record), Addresses: addresses(record),
+				Disks: record.disks?.map(disk => disk.path).join(", "), Home: link("nodes", record.home)}))),
+		events(view, "services", record),
 		json("Whole record", record),
 	];
 }
@@ -176,10 +125,11 @@ async function node(view) {
 		view.get("list", {kind: "services", search, limit: NODE_ROWS})]);
 
 	return [
-		buttons(view),
+		buttons(view, record),
 		section("Status", facts({Health: health(record), Status: hostStatus(record),
 			For: age(record.timestamp), Zone: record.zone, Address: record.address,
-			CPUs: cpus(record.cpu), Memory: mib(record.memory), Labels: pairs(record.labels),
+			CPUs: cpus(record.cpu), Memory: mib(record.memory),
+			...usageFacts(view, record.health === "Healthy" && record.lease > 0 && {kind, name}), Labels: pairs(record.labels),
 			Taints: record.taints.join(", "), Capabilities: record.capabilities.join(", ")})),
 		panel("Services", COLUMNS.services, services.rows, services.matched > NODE_ROWS &&
 			note(h("a", {href: href("services", {search})}, `All ${services.matched} services`))),
@@ -196,23 +146,33 @@ async function deployment(view) {
 	const wanted = typeof definition.copies === "number" ? definition.copies : copies.length;
 	const progress = (label, count) =>
 		[h("progress", {value: count, max: wanted || 1, "aria-label": label}), `${count} of ${wanted}`];
+	const troubled = copies.filter(copy => isTroubled(copy) && !copy.withdrawn && copy.node);
+	const worst = troubled.find(copy => copy.verdict === "Down") ?? troubled[0];
+	const isDown = status.verdict === "Down" || status.failure;
+	const measured = copies.filter(copy => copy.state === "Running").slice(0, MEASURED_COPIES);
+	const used = show => copy => measured.includes(copy) && show(view, {kind: "services", name: copy.name});
 
 	return [
-		buttons(view),
+		buttons(view, status),
+		failure(view, {text: status.failure || (status.verdict !== "Idle" && status.cause) || status.detail,
+			isDown, isPending: !isDown && !troubled.some(copy => copy.verdict !== "Pending" || copy.failures > 0),
+			log: worst && {kind: "services", name: worst.name, node: worst.node}}),
 		section("Rollout", facts({
 			State: mark(status.rollout, status.failure ? "bad" : !status.settled && "warn"),
 			Version: status.version, Updated: progress("Updated", status.updated),
-			Ready: progress("Ready", status.ready), Verdict: verdict(status), Why: why(status) || status.detail,
-			Failure: mark(status.failure, "bad"), Check: check(definition), Address: floating(status.address)})),
+			Ready: progress("Ready", status.ready), Verdict: verdict(status),
+			Check: check(definition), Address: floating(status.address)})),
 		panel("Copies", {Copy: copy => link("services", copy.name), Version: copy => copy.version || "",
 			State: copy => copy.state,
 			Ready: copy => copy.withdrawn ? "withdrawn" : copy.ready ? mark("yes", "good") : mark("no", "bad"),
 			Node: copy => link("nodes", copy.node), Failures: copy => copy.failures,
-			Why: why}, copies),
+			"CPUs used": used(cpuUsed), "Memory used": used(memoryUsed), Why: why}, copies),
 		panel("Versions", {Version: one => one.version,
 			State: one => mark(one.state, one.state === "Failed" && "bad"),
 			Cause: one => one.cause + (one.from ? ` to ${one.from}` : ""), Age: one => age(one.created_at),
 			Runs: one => runs(one.service), Why: one => one.detail}, [...status.versions].reverse()),
+		inputs(view, definition),
+		events(view, view.kind, ...copies),
 		json("Definition", definition),
 	];
 }
@@ -222,21 +182,27 @@ async function job(view) {
 	const [status, derived] =
 		await Promise.all([view.get("show", {kind, name}), view.tryGet("show", {kind: "services", name})]);
 	const seconds = run => (Date.parse(run.ended_at) - Date.parse(run.started_at)) / 1000;
+	const decisive = status.runs.findLast(run => run.state === "Succeeded" || FAILED_RUN.test(run.state));
+	const failed = FAILED_RUN.test(decisive?.state) && decisive;
+	const isActive = status.runs.some(run => run.state === "Running");
 
 	return [
-		buttons(view),
+		buttons(view, status),
+		failure(view, {text: failed && [`Run ${failed.number} is ${failed.state}`, failed.detail].filter(Boolean).join(": "),
+			isDown: true, log: failed.node && {kind: "services", name, node: failed.node}}),
 		section("Schedule", facts({Runs: runs(derived), Calendar: status.calendar, Next: nextRun(status),
 			"Last success": status.succeeded_at, "Skipped runs": status.skipped || "",
 			Timeout: status.timeout > 0 && `${status.timeout / 1000} s`, Overlap: status.overlap,
-			Missed: status.missed})),
+			Missed: status.missed, ...usageFacts(view, isActive && {kind: "services", name})})),
 		await placement({...view, kind: "services"}, derived),
 		panel("Runs", {Run: run => run.number,
-			State: run => markState(run.state, ["Failed", "TimedOut", "Lost"].includes(run.state)),
+			State: run => markState(run.state, FAILED_RUN.test(run.state)),
 			Cause: run => run.cause, Age: run => age(run.started_at),
 			Took: run => seconds(run) >= 0 && `${number(seconds(run))} s`, Exit: run => run.exit_status,
 			Node: run => link("nodes", run.node),
-			Journal: run => run.node && logsLink(view, "services", name, run.node),
+			Journal: run => run.node && logsLink(view, {kind: "services", name, node: run.node}),
 			Why: run => run.detail}, [...status.runs].reverse()),
+		inputs(view, derived),
 	];
 }
 

@@ -74,6 +74,9 @@ export const note = (...children) => h("p", {}, children);
 export const section = (title, ...children) =>
 	h("section", {"aria-label": title, tabindex: 0}, h("h3", {}, title), children);
 
+/** Puts sections side by side, if the screen is wide enough. */
+export const columns = (...sections) => h("div", {class: "columns"}, sections);
+
 function cell(content) {
 	const td = h("td", {}, content);
 

@@ -21,11 +21,20 @@ export const hostStatus = ({status = "Active"}) => markState(status, status !== 
 export const nextRun = job => job.suspended ? mark("suspended", "warn") : job.next_at;
 export const addresses = vm => vm.networks?.map(network => network.address).filter(Boolean).join(", ");
 
+// A job has a service of its name, which is stopped between the runs.
+const isJob = row => row.job_state && row.job_state !== "None";
+const JOB_STATES = {Idle: "no run yet", Pending: "starting", Claimed: "running", Succeeded: "succeeded",
+	Failed: "failed", Lost: "lost"};
+const jobState = ({job_state: state, wanted}) =>
+	mark(`Job: ${wanted !== "Running" && /Pending|Claimed/.test(state) ? "stopped" : JOB_STATES[state]}`,
+		/Failed|Lost/.test(state) && "bad");
+
 export const COLUMNS = {
 	services: {
-		Service: row => link("services", row.name), State: flagged("state"),
-		Wanted: row => row.wanted, Check: readiness, Node: row => link("nodes", row.node),
-		For: row => age(row.timestamp), Verdict: verdict, Why: why,
+		Service: row => link(isJob(row) ? "jobs" : "services", row.name),
+		State: row => isJob(row) ? jobState(row) : markState(row.state, row.attention),
+		Wanted: row => !isJob(row) && row.wanted, Check: readiness, Node: row => link("nodes", row.node),
+		For: row => age(row.timestamp), Verdict: row => !isJob(row) && verdict(row), Why: why,
 	},
 	deployments: {
 		Deployment: row => link("deployments", row.name), Rollout: flagged("rollout"),

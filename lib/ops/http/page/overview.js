@@ -50,7 +50,12 @@ function graphs(samples) {
 
 const LINKED = {NODE: "nodes", FROM: "nodes", TO: "nodes", SERVICE: "services"};
 
-function boardCell({text, bad, part}, head) {
+// The separators are those of ops/dashboard/panels.c.
+const withLinks = (text, links) => text.split(/([ ,:;]+)/)
+	.map(word => Object.hasOwn(links, word) ? link(links[word], word) : word);
+
+function boardCell({text, bad, part, links}, head) {
+	if (links) return withLinks(text, links);
 	if (head in LINKED && text !== "-") return link(LINKED[head], text);
 	return [part !== undefined && h("meter", {value: part, high: 0.9, "aria-hidden": "true"}),
 		mark(text, bad && (text === "warning" ? "warn" : "bad"))];

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame of the page: the token, the address, the updates, and the confirmation of actions.
 // A view is an asynchronous function that reads routes of ops/http/http_page.c and returns elements.
-// It may set view.state, for the status line.
-import {ACTIONS, DETAILS, logs} from "./details.js";
+// It may set view.state, for the status line. What may be slow, it reads by view.aside().
+import {ACTIONS} from "./actions.js";
+import {DETAILS, logs} from "./details.js";
 import {h, href, mark, note, patch} from "./dom.js";
 import {overview} from "./overview.js";
 import {keys, list, shards} from "./lists.js";
@@ -13,6 +14,7 @@ const PAUSE_FACTOR = 4; // a view that is slow to read takes at most a fifth of 
 const SILENCE_MS = 5000;
 const TIMEOUT_MS = 30000;
 const TYPING_MS = 200;
+const GATHER_MS = 50; // answers that come together are shown together
 
 // The title, the word for one item, and the view.
 const VIEWS = {
@@ -32,6 +34,8 @@ let turn = 0; // an update that is no longer the latest shows nothing
 let timer;
 let typing;
 let pending; // the parameters of the action in the dialog
+const asides = new Map(); // of the view that is shown, by address
+const queues = {}; // by route: the last read of an aside
 
 // The token is no cookie: a browser would send that to all ports of the host, and for other sites.
 async function request(method, route, parameters = {}) {
@@ -50,14 +54,46 @@ async function request(method, route, parameters = {}) {
 const get = (route, parameters) => request("GET", route, parameters);
 const tryGet = (route, parameters) => get(route, parameters).catch(error => error);
 
+// Returns {value, before}, the last two answers or errors, without waiting: a host that is down must not
+// delay the view that says so. The read is repeated after the pause, or sooner if the stamp has changed.
+// A refusal is not repeated, because the audit reports each one.
+function aside(route, parameters, {pauseMs = SLOW_PAUSE_MS, stamp} = {}) {
+	const key = href(route, parameters);
+	const entry = asides.get(key) ?? {earliestMs: 0, dueMs: 0};
+	const isNews = !entry.value || entry.stamp !== stamp;
+	const read = async () => {
+		const began = performance.now();
+
+		if (asides.get(key) !== entry) return;
+		const value = await tryGet(route, parameters);
+		const now = performance.now();
+
+		Object.assign(entry, {value, before: entry.value, stamp, dueMs: now + pauseMs,
+			earliestMs: value.status === 403 ? Infinity : now + PAUSE_FACTOR * (now - began)});
+		if (isNews && asides.get(key) === entry && (!entry.before || !one("#pause").checked)) {
+			clearTimeout(timer);
+			timer = setTimeout(update, GATHER_MS);
+		}
+	};
+
+	asides.set(key, entry);
+	if (performance.now() >= Math.max(entry.earliestMs, isNews ? 0 : entry.dueMs)) {
+		entry.earliestMs = Infinity;
+		queues[route] = Promise.resolve(queues[route]).then(read); // a browser has few connections
+	}
+	return entry;
+}
+
 function currentView() {
-	const [, wanted, query] = location.hash.match(/^#?([^?]*)\??(.*)/);
+	const from = location.hash;
+	const [, wanted, query] = from.match(/^#?([^?]*)\??(.*)/);
 	const kind = Object.hasOwn(VIEWS, wanted) ? wanted : "overview";
 	const parameters = Object.fromEntries(new URLSearchParams(query));
 	const [title, noun, show] = VIEWS[kind];
 	const name = noun && parameters.name;
+	const redirect = to => location.hash === from && location.replace(to);
 
-	return {kind, name, parameters, get, tryGet, title: name ? `${noun} ${name}` : title,
+	return {kind, name, parameters, get, tryGet, aside, redirect, title: name ? `${noun} ${name}` : title,
 		show: (name && DETAILS[kind]) || show};
 }
 
@@ -132,6 +168,7 @@ function navigate() {
 	const {kind, name, title, parameters} = currentView();
 
 	clearTimeout(typing);
+	asides.clear();
 	if (!sessionStorage.token) return askForToken("");
 	patch(one("nav"), Object.entries(VIEWS).map(([other, [text]]) =>
 		text && h("a", {href: href(other), "aria-current": other === kind && "page"}, text)));
@@ -169,9 +206,9 @@ async function askToConfirm({kind, name, action}) {
 	patch(one("#effect"), effect);
 	patch(one("#confirm"), verb);
 	patch(one("#refusal"));
-	one("#choice").replaceChildren(!choice ? "" : h("label", {}, choice.label, " ",
-		h("select", {name: choice.parameter},
-			choice.options.map(([value, text]) => h("option", {value}, text)))));
+	one("#choice").replaceChildren(!choice ? "" : h("label", {}, choice.label, " ", choice.options
+		? h("select", {name: choice.parameter}, choice.options.map(([value, text]) => h("option", {value}, text)))
+		: h("input", {name: choice.parameter, type: "number", min: 0, value: choice.number})));
 	one("#confirm").disabled = false;
 	one("dialog").showModal();
 	one("#cancel").focus();
@@ -180,13 +217,13 @@ async function askToConfirm({kind, name, action}) {
 // The dialog may be closed, or show another action, before the answer comes.
 async function act() {
 	const mine = pending;
-	const select = one("#choice select");
+	const chosen = one("#choice [name]");
 	const what = one("#question").textContent.slice(0, -1);
 	const isShown = () => one("dialog").open && pending === mine;
 
 	one("#confirm").disabled = true;
 	try {
-		await request("POST", "act", {...mine, ...(select && {[select.name]: select.value})});
+		await request("POST", "act", {...mine, ...(chosen && {[chosen.name]: chosen.value})});
 		if (isShown()) one("dialog").close();
 		patch(one("#result"), mark(`${what}: the cluster has accepted the request.`, "good"));
 	} catch (error) {
