@@ -44,10 +44,18 @@ def act(verb, name, choice=""):
     shows(rf"{verb} {name}\?")
     assert browser.value("document.activeElement.textContent") == "Cancel"
     if choice:
-        browser.value("document.querySelector('dialog select').focus()")
+        browser.value("(one => (one.focus(), one.select?.()))(document.querySelector('dialog [name]'))")
         browser.type(choice)
     press(verb, "dialog")
     shows(f"{verb} {name}: the cluster has accepted")
+
+
+def offers(*verbs):
+    """Waits until the view has exactly these buttons."""
+    def shown():
+        return browser.value("[...document.querySelectorAll('#view button')]"
+                             ".filter(one => one.checkVisibility()).map(one => one.textContent)")
+    until(lambda: shown() == list(verbs), lambda: f"the buttons are {shown()}, and not {verbs}")
 
 
 def visit(view, name=None):
@@ -87,6 +95,7 @@ print("-- a migration")
 visit("Services", "web")
 act("Migrate", "web", "n2")
 shows("From n3 To n2 State Starting", "Migration")
+shows("it is being migrated", "Not ready yet")
 picture("page-service")
 visit("Overview")
 shows(r"web n3 n2 Starting\w* .* operator", "Migrations")
@@ -107,6 +116,7 @@ act("Roll back", r"the migration \S+")
 shows("State Running .* Node n2", "Status")
 
 print("-- nothing happens without a confirmation")
+offers("Stop", "Restart", "Migrate")
 press("Stop", "#view")
 shows(r"Stop web\?")
 browser.type(ESCAPE)
@@ -115,11 +125,48 @@ act("Restart", "web")
 shows("State Running Wanted Running", "Status")
 act("Stop", "web")
 shows("State Stopped", "Status")
+offers("Start")
+shows("asked to stop .* asked to restart", "Events")
 
 print("-- logs")
 visit("Services", "database")
 press("Logs", "#view")
 shows("<b>ready</b> on n1")
+
+print("-- one click leads from a problem to the end of the log")
+blixard("kv", "put", "/:files/shop.conf", "port 80")
+(DIR / "h2/run/shop").write_text("""#!/bin/sh
+echo "reading $CREDENTIALS_DIRECTORY/shop.conf"
+[ ! -e "$0.mended" ] || exec sh -c 'while :; do seq 100000 >/dev/null; sleep 0.1; done'
+echo "cannot connect to $DATABASE" >&2
+exit 1
+""")
+(DIR / "h2/run/shop").chmod(0o755)
+blixard("svc", "define", "shop", "--env", "DATABASE=db.example:5432", "--file", "shop.conf=/:files/shop.conf",
+        "--", "/run/shop")
+blixard("svc", "start", "shop", "--node", "n2")
+visit("Overview")
+shows("the service shop does not run", "Problems")
+picture("page-problems")
+press("shop", '[aria-label="Problems"]')
+shows("exit status 1.* log of shop on n2.* cannot connect to db.example:5432", "What is wrong")
+shows("Variable DATABASE db.example:5432 File shop.conf /:files/shop.conf", "Inputs")
+shows("Failed; .*exit status 1", "Events")
+picture("page-failure")
+
+print("-- what a service and a node use")
+(DIR / "h2/run/shop.mended").touch()
+blixard("svc", "restart", "shop")
+shows(r"State Running .* CPUs used (0\.\d*[1-9]|1)", "Status")
+# Where the machine has the memory controller in cgroup version 1, the hosts cannot count memory.
+shows(r"Memory used ([\d.]+ MiB|not counted)", "Status")
+picture("page-usage")
+blixard("svc", "stop", "shop", "--wait")
+blixard("svc", "set", "shop", "--secret", "password=shop-password")
+shows("Secret password the secret shop-password", "Inputs")
+visit("Nodes", "n2")
+blixard("svc", "rm", "shop")
+shows(r"CPUs used \d", "Status")
 
 print("-- why a service is not placed")
 blixard("svc", "define", "large", "--memory", "16GiB", "--", "/bin/sleep", "infinity")
@@ -131,39 +178,59 @@ picture("page-placement")
 print("-- copies, their checks, and a rollback")
 for version, check in (("1000", "/bin/true"), ("2000", "/bin/false")):
     blixard("deploy", "define", "app", "--copies", "3", "--healthy-for", "100ms", "--check",
-            f"command={check},every=500ms", *["--wait"] * (version == "1000"), "--", "/bin/sleep", version)
+            f"command={check},every=500ms", *["--wait"] * (version == "1000"),
+            "--", "/bin/sh", "-c", f"echo version {version}; exec sleep inf")
 visit("Deployments", "app")
 shows("Progressing Version 2 Updated 1 of 3", "Rollout")
 shows(r"app\.\d 2 \w+ no n\d", "Copies")
 shows("every=500ms", "Rollout")
+shows(r"2 of 3 copies are ready; app\.\d.* log of app\.\d on n\d.*\]: version 2000")
+shows(r"app\.\d 1 Running yes n\d 0 \d", "Copies")
+shows(r"app\.\d .*Running", "Events")
+offers("Stop", "Scale", "Restart", "Pause", "Roll back")
 picture("page-deployment")
 press("Roll back", "#view")
-shows(r"1 \(Complete\): /bin/sleep 1000")
+shows(r"1 \(Complete\): /bin/sh -c echo version 1000")
 picture("page-dialog")
 press("Cancel", "dialog")
 act("Roll back", "app")
 shows("Complete Version 3 Updated 3 of 3 Ready 3 of 3", "Rollout")
 assert not (errors := browser.errors()), errors
-press("Promote", "#view")
-press("Promote", "dialog")
-shows("Promote app: .*no version waits")
+offers("Stop", "Scale", "Restart", "Roll back")
+press("Scale", "#view")
+shows(r"Scale app\?")
+browser.value("document.querySelector('dialog input').value = ''")
+press("Scale", "dialog")
+shows("Scale app: .*give the number of copies")
 assert len(browser.errors()) == 1, "the console does not have the refusal"
 press("Cancel", "dialog")
+act("Scale", "app", "2")
+shows("Complete Version 3 Updated 2 of 2 Ready 2 of 2", "Rollout")
 act("Stop", "app")
+offers("Start", "Scale", "Roll back")
 
 print("-- a job")
-blixard("job", "define", "backup", "--calendar", "2199-01-01", "--", "/bin/sh", "-c", "exit 3")
-visit("Jobs", "backup")
+blixard("job", "define", "backup", "--calendar", "2199-01-01", "--", "/bin/sh", "-c", "echo '<img src=x> no space'; exit 3")
+visit("Services")
+shows("backup Job: no run yet", "List")
+press("backup", "#view")
+offers("Run", "Suspend")
 act("Run", "backup")
 shows(r"1 Failed Operator .* 3 n\d Logs", "Runs")
+shows("Run 1 is Failed.*\\]: <img src=x> no space", "What is wrong")
+assert browser.value("document.querySelector('#view img')") is None
 picture("page-job")
 visit("Jobs")
 shows("backup 2199.* Failed", "List")
+browser.value("location.assign('#services?name=backup')")
+shows("Job backup")
 
 print("-- a drain")
 visit("Nodes", "n1")
 shows("database Running", "Services")
+offers("Drain")
 act("Drain", "n1")
+offers("Undrain")
 shows("Draining", "Status")
 shows("None", "Services")
 act("Undrain", "n1")
@@ -186,7 +253,7 @@ shows("1 to 1 of 1 .* idle07 Stopped")
 print("-- VMs, keys and shards")
 blixard("vm", "define", "guest", "--memory", "512MiB")
 visit("VMs", "guest")
-shows("Memory 512 MiB", "Definition")
+shows("Memory reserved 512 MiB", "Definition")
 blixard("kv", "put", "/app/a&b%2Fc", "<i>value</i>")
 visit("Keys", "app/")
 press("a&b%2Fc", "#view")
@@ -206,6 +273,8 @@ browser.type(VIEWER + ENTER)
 visit("Nodes", "n1")
 shows("This token cannot act")
 assert browser.value("document.querySelector('#view button')") is None
+visit("Jobs", "backup")
+shows("Run 1 is Failed.* This token cannot read logs", "What is wrong")
 
 print("-- the leader dies")
 visit("Overview")

@@ -19,7 +19,8 @@ for i in 1 2 3; do
 	sed s/SocketUser=blixard/SocketUser=root/ "$data/blixard-logs.socket" >"$dir/h$i/units/blixard-logs.socket"
 	sed "s|^ExecStart=.*|BindReadOnlyPaths=$BLIXARD_HELPER:/run/helper\nExecStart=/usr/bin/env /run/helper logs|" \
 		"$data/blixard-logs@.service" >"$dir/h$i/units/blixard-logs@.service"
-	echo "unit database.service" | host_in $i tee /etc/blixard.units >/dev/null
+	printf 'unit %s\n' {web,database,shop,backup}.service 'app.*.service' | host_in $i tee /etc/blixard.units >/dev/null
+	echo DefaultStandardOutput=journal | host_in $i tee -a /etc/systemd/system.conf >/dev/null
 	host_in $i systemctl daemon-reload
 	host_in $i systemctl start blixard-logs.socket systemd-journald.service
 	host_in $i systemd-tmpfiles --create --prefix=/run/log
