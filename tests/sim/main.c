@@ -495,9 +495,16 @@ static bool run_file(struct wanted *wanted)
 		char *end;
 		uint64_t seed = strtoull(line, &end, 10);
 
-		if (end != line && count < sizeof seeds / sizeof seeds[0]) {
-			seeds[count++] = seed;
+		if (end == line) {
+			continue;
 		}
+		if (count == sizeof seeds / sizeof seeds[0]) {
+			(void)fprintf(stderr, "%s: more than %zu seeds; split the file\n",
+				wanted->seeds_file, count);
+			(void)fclose(file);
+			return false;
+		}
+		seeds[count++] = seed;
 	}
 	/* Before any child: one that ends would set the file back. */
 	(void)fclose(file);
