@@ -4,6 +4,7 @@
 
 The blocks of C make the program. Those of the shell, and indented lines, run in one bash, and each
 command must succeed. Not so scripts/test, which runs this, and scripts/demo, which live-demo runs.
+The blocks of YAML must pass "apply --check --strict".
 Each line of a block of text must be printed, in order, though perhaps with other numbers.
 Only the ports and /tmp differ from the page.
 """
@@ -44,6 +45,9 @@ def run(work):
     (work / "build-demo").symlink_to(build)
     source = re.search(r"(?m)^cc .* (\w+\.c) ", script)[1]
     (work / source).write_text(program)
+    if blocks("yaml"):
+        (work / "site.yaml").write_text(blocks("yaml"))
+        script += "blixard apply --check --strict site.yaml\n"
     with open(work / "printed", "w") as printed:
         shell = subprocess.Popen(["bash", "-ec", script], cwd=work, env=env, stdout=printed,
                                  stderr=printed, start_new_session=True)
