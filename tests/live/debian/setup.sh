@@ -127,8 +127,7 @@ repairs() {
 	host_in 2 sh -ec 'rm /etc/blixard.key /etc/blixard.tokens; sed -i /^dns/d /etc/blixard.conf
 		systemctl disable -q blixard blixard-dns-link'
 	expect 1 "lacks the cluster's key" setup 2
-	take_line 1
-	expect 0 "add to /etc/blixard.key" paste_on 2
+	expect 0 "add to /etc/blixard.key" eval 'setup 1 | setup 2 --join'
 	expect 0 "nothing to change" setup 2
 	host_back 2
 	until_true 120 move_web_to_n2
@@ -151,7 +150,13 @@ undo() {
 	expect 0 blixard-former-2 setup 2 --undo
 	until_true 60 web_runs_on 1
 	is_undone 2
+	echo "-- an undo that is interrupted when the member has left"
+	host_in 3 mkdir -p /etc/blixard.conf.blixard-new/in-the-way
+	expect 1 "write /etc/blixard.conf" setup 3 --undo
+	host_in 3 rm -r /etc/blixard.conf.blixard-new
+	expect 5 "was interrupted" setup 3
 	expect 0 "" setup 3 --undo
+	expect 0 "" host_in 3 test -s /var/lib/blixard-former-1/data/member.json
 	is_undone 3
 	has_voters 1 1 >/dev/null || fail "the others have not left"
 
@@ -163,6 +168,9 @@ undo() {
 	expect 4 "" b 1 node show n3
 	until_true 60 finds_web_on 3 1
 	host_in 3 systemctl stop blixard
+	host_in 3 mv /var/lib/blixard/member.json /root/
+	expect 1 "was set up, but /var/lib/blixard has no member" setup 3
+	host_in 3 mv /root/member.json /var/lib/blixard/
 	expect 1 "cannot leave its cluster" setup 3 --undo
 	expect 0 "blixard cluster remove n3" setup 3 --undo --force
 	b 1 cluster remove n3
