@@ -205,13 +205,15 @@ until_true 60 b deploy status app
 
 echo "-- a member with a full disk answers no DNS while the others go on"
 until_true 30 make_leader
-dd if=/dev/zero of="$dir/small/fill" bs=64k 2>/dev/null || true
-fills() { # writes use up the space that the log has reserved
-	head -c 900000 /dev/zero | tr '\0' x | b kv put /pad
-	host_on 2 metrics | grep -x "blixard_disk_is_full 1"
+is_full() { host_on 2 metrics | grep -x "blixard_disk_is_full 1"; }
+# Writes use up the space that the log has reserved. The member may free some, so take that too.
+lags_when_full() {
+	cat /dev/zero >>"$dir/small/fill" 2>/dev/null || true
+	is_full || head -c 900000 /dev/zero | tr '\0' x | asked=1 b kv put /pad
+	asked=1 b kv put /pad x
+	is_full && asked=2 ask shared | grep SERVFAIL
 }
-until_true 60 fills
-b kv put /pad x >/dev/null
+until_true 120 lags_when_full
 asked=2
 expect_soon 0 SERVFAIL ask shared
 expect 0 "lags behind the leader" get /api/targets
