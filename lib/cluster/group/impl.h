@@ -76,6 +76,7 @@ struct blx__group {
 	uint64_t catch_up_index;  /* this member has caught up when this index is applied */
 	bool leader_commit_heard; /* a leader has reported its commit index */
 	bool was_member;          /* a committed configuration contained this member; removed.h */
+	bool asked_to_leave;      /* this member has forwarded its own removal; removed.h */
 
 	uint64_t replayed;    /* the start has applied the entries up to this one, ahead of raft */
 	uint64_t log_bytes;   /* of entries applied since the last snapshot */

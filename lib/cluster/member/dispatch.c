@@ -439,6 +439,7 @@ static void dispatch_to_leader(struct blx__node *node, struct blx__request *requ
 		blx__request_fail(
 			request, BLX_ENOTLEADER, "%s is not the leader", node->identity.name);
 	} else if (leader != 0) {
+		blx__removed_note_forward(node->group, request);
 		blx__forward_begin(group, request, leader);
 	} else if (leaderless_for_long(group)) {
 		fail_no_leader(group, request);

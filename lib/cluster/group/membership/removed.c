@@ -4,6 +4,9 @@
 #include "cluster/group/impl.h"
 #include "core/base/assert.h"
 #include "core/base/log_event.h"
+#include "store/request/target.h"
+
+#include <string.h>
 
 /* Returns whether the committed configuration lacks this member but contained it before. */
 static bool is_left_out(struct blx__group *group)
@@ -20,22 +23,23 @@ static bool is_left_out(struct blx__group *group)
 	return group->was_member;
 }
 
-/* This member does not count: with two voters, it could never be outvoted. */
-static bool others_refuse(struct blx__group *group)
+/* A member that has asked to leave does not count, because one of two voters is never outvoted. */
+static bool is_outvoted(struct blx__group *group)
 {
 	const struct blx__members *members = blx__group_members(group);
-	unsigned others = 0;
+	unsigned voters = 0;
 	unsigned refusals = 0;
 
 	for (unsigned i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
+		bool is_own = member->id == group->info.identity->id;
 
-		if (member->role == BLX__VOTER && member->id != group->info.identity->id) {
-			others++;
+		if (member->role == BLX__VOTER && !(is_own && group->asked_to_leave)) {
+			voters++;
 			refusals += blx__peers_refused_by(group->info.peers, member->id);
 		}
 	}
-	return 2 * refusals > others;
+	return 2 * refusals > voters;
 }
 
 /* The other members refuse a certificate that they do not trust like the key of a removed member.
@@ -52,7 +56,7 @@ static bool is_refused(struct blx__group *group)
 {
 	bool is_led_again = atomic_load(&group->heard_ns) > group->info.leaderless_since_ns;
 
-	return (group->info.removed && !is_led_again) || others_refuse(group);
+	return (group->info.removed && !is_led_again) || is_outvoted(group);
 }
 
 bool blx__removed_check(struct blx__group *group)
@@ -73,6 +77,17 @@ bool blx__removed_check(struct blx__group *group)
 			group->info.identity->name);
 	}
 	return true;
+}
+
+void blx__removed_note_forward(struct blx__group *group, const struct blx__request *request)
+{
+	struct blx__target target;
+
+	if (request->op == BLX__OP_REMOVE &&
+		blx__target_decode(request->body, request->body_len, &target) == 0 &&
+		strcmp(target.name, group->info.identity->name) == 0) {
+		group->asked_to_leave = true;
+	}
 }
 
 void blx__removed_refuse(struct blx__group *group, struct blx__request *request)

@@ -8,10 +8,12 @@
 #include <blixard/blixard.h>
 #include <poll.h>
 #include <pthread.h>
+#include <spawn.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define READY_MS 60000
@@ -296,6 +298,55 @@ Test(first_start, learns_of_its_removal_from_the_only_other_voter, .init = begin
 	b.opts.token = "x";
 	assert_refused(&b, BLX_EINVAL, "not the whole text");
 	cr_assert_null(strstr(error.message, "\"blixard "), "%s", error.message);
+	blx_free(token);
+}
+
+static void copy_dir(const char *from, const char *to)
+{
+	const char *argv[] = {"cp", "-a", from, to, NULL};
+	int status;
+	pid_t pid;
+
+	cr_assert_eq(posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ), 0);
+	cr_assert_eq(waitpid(pid, &status, 0), pid);
+	cr_assert_eq(status, 0);
+}
+
+static atomic_bool is_b_refused;
+
+static void note_refusal(int level, const char *component, const char *message, void *data)
+{
+	if (strstr(message, "b: dial a") != NULL && strstr(message, "does not know") != NULL) {
+		is_b_refused = true;
+	}
+}
+
+/* b has the only copy of all that came after the backup, so nothing may advise to delete it. */
+Test(first_start, is_not_removed_by_the_only_other_voter_after_its_restore, .init = begin,
+	.fini = end)
+{
+	char *token;
+
+	blx_log_set(BLX_LOG_WARN, note_refusal, NULL);
+	token = bootstrap_and_invite(BLX_TOKEN_VOTER);
+	stop(&a);
+	copy_dir(a.dir, scratch_path(&scratch, "backup"));
+	start(&a);
+	start(&b);
+	stop(&b);
+	stop(&a);
+	cr_assert_eq(scratch_remove(a.dir), 0);
+	cr_assert_eq(rename(scratch_path(&scratch, "backup"), a.dir), 0);
+	start(&a);
+	is_b_refused = false;
+	OK(create(&b));
+	OK(blx_node_start(b.node, &error));
+	for (int ms = 0; !is_b_refused; ms += 10) {
+		cr_assert_lt(ms, READY_MS);
+		(void)poll(NULL, 0, 10); /* between two polls */
+	}
+	/* Each tick judges the refusals. */
+	cr_assert_eq(blx_node_ready_wait(b.node, 500, &error), BLX_ETIMEOUT, "%s", error.message);
 	blx_free(token);
 }
 
