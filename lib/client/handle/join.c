@@ -215,7 +215,8 @@ static int join_run(struct join *join, const struct blx__host_at *host)
 /* Returns whether the cluster has decided, which also settles the earlier attempts. */
 static bool is_verdict(int code)
 {
-	return code == 0 || code == BLX_EPERM || code == BLX_EEXIST || code == BLX_EINVAL;
+	return code == 0 || code == BLX_EPERM || code == BLX_EEXIST || code == BLX_EINVAL ||
+	       code == BLX_ENOTMEMBER;
 }
 
 /* Returns false if another member may give another answer. */

@@ -211,21 +211,31 @@ static int make_dir(struct joining *joining, blx_error *error)
 }
 
 /* Reports to the cluster that the directory is complete. If this fails, the cluster notices it when
- * the member runs, provided that the member starts in time. */
-static void tell(struct joining *joining)
+ * the member runs, provided that the member starts in time. Fails only if the cluster has removed
+ * the member. */
+static int tell(struct joining *joining, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
 	struct blx__joined joined;
 	struct blx__buf answer;
+	int rv;
 
 	blx__buf_init(&answer);
-	if (ask(joining, true, &answer, &joined, &why) != 0) {
+	rv = ask(joining, true, &answer, &joined, &why);
+	blx__buf_finish(&answer);
+	if (rv == BLX_ENOTMEMBER) {
+		return blx__error_set(error, BLX_EREMOVED,
+			"join: %s holds the member %s, which its cluster has removed; join with an "
+			"empty directory",
+			joining->dir, joining->invite.name);
+	}
+	if (rv != 0) {
 		blx__log(BLX__LOG_WARN, "join",
 			"%s has joined, but could not confirm this to the cluster: start the "
 			"member within ten minutes (%s)",
 			joining->invite.name, why.message);
 	}
-	blx__buf_finish(&answer);
+	return 0;
 }
 
 /* Returns whether the directory already holds this member. An earlier call may have been
@@ -265,10 +275,7 @@ static int join(struct joining *joining, blx_error *error)
 		rv = blx__cut_off_check(&blx__files_posix, joining->dir, error);
 		rv = rv == 0 ? make_dir(joining, error) : rv;
 	}
-	if (rv == 0) {
-		tell(joining);
-	}
-	return rv;
+	return rv != 0 ? rv : tell(joining, error);
 }
 
 int blx_cluster_join(const blx_join_opts *user_opts, blx_error *error)

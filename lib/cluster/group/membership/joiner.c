@@ -269,6 +269,10 @@ static void serve_reusable(struct blx__joins *joins, struct blx__request *reques
 			"that "
 			"one first",
 			is_name_taken(joins, join) ? "member" : "token", join->name);
+	} else if (join->is_made) {
+		/* A new member of that name would get another id than the directory has. */
+		blx__request_fail(
+			request, BLX_ENOTMEMBER, "the cluster has no member %s", join->name);
 	} else if (!joins->writing && begin_member(joins, request, join, &used)) {
 		blx__token_derive(joins, join->name, &used, reusable);
 	}

@@ -238,6 +238,22 @@ Test(first_start, joins_many_members_with_a_reusable_token, .init = begin, .fini
 	blx_free(for_b);
 }
 
+Test(first_start, does_not_add_a_removed_member_again, .init = begin, .fini = end)
+{
+	char *for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	char *token = invite_many("@lan", 0);
+	blx_client *client = blx_node_client(a.node);
+	struct member c;
+
+	member_init(&c, "c");
+	OK(join_as(&c, "c=", token));
+	OK(blx_member_remove(client, "c", READY_MS, &error));
+	cr_assert_eq(join_as(&c, "c=", token), BLX_EREMOVED, "%s", error.message);
+	cr_assert_eq(blx_member_remove(client, "c", READY_MS, &error), BLX_ENOTMEMBER);
+	blx_free(token);
+	blx_free(for_b);
+}
+
 static atomic_int warnings;
 
 static void count_warning(int level, const char *component, const char *message, void *data)
