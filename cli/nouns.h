@@ -46,6 +46,16 @@ blx_lease_opts lease_options(const struct ctx *ctx);
 /* Parses a lease id: 16 hexadecimal digits, not all 0. */
 bool lease_parse_id(const char *text, uint64_t *ret_id);
 
+/* ---- node/allow.c ---- */
+
+#define LIST_INSTALLED "/etc/blixard.units"
+#define LIST_KEPT      "/var/lib/blixard-agentd/last-good.units"
+
+/* Call it before lines are added to the installed list. Returns the text of the last good list if
+ * that is in force instead, because the file is missing or empty: a new file without its lines
+ * would revoke them. Otherwise NULL. Quits if the file was cut off. */
+const char *list_kept_instead(const struct ctx *ctx);
+
 /* ---- node/dev.c ---- */
 
 /* The development member of "node run --dev": a cluster of one in a temporary directory. The name

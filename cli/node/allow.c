@@ -6,9 +6,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#define INSTALLED_LIST "/etc/blixard.units"
-#define KEPT_LIST      "/var/lib/blixard-agentd/last-good.units"
-#define LIST_LEN_MAX   ((size_t)1024 * 1024 - 1)
+#define LIST_LEN_MAX ((size_t)1024 * 1024 - 1)
 
 /* The run owns all pointers. */
 struct change {
@@ -79,33 +77,47 @@ static bool is_cut(const char *text, const char *kept)
 	return false;
 }
 
-/* While the file is missing or empty, the last good list is in force. A new file without its lines
- * would revoke them. */
+static const char *list_text(const struct ctx *ctx, const char *path)
+{
+	return access(path, R_OK) == 0 ? input_text(ctx, path, LIST_LEN_MAX).bytes : "";
+}
+
+const char *list_kept_instead(const struct ctx *ctx)
+{
+	const char *text = list_text(ctx, LIST_INSTALLED);
+	const char *kept = list_text(ctx, LIST_KEPT);
+
+	if (is_cut(text, kept)) {
+		quit(ctx, fail_with(ctx, BLX_EINVAL,
+				  LIST_INSTALLED
+				  " ends in the middle of a line; compare it with " LIST_KEPT));
+	}
+	return kept[0] != '\0' && text[strspn(text, " \t\n")] == '\0' ? kept : NULL;
+}
+
 static void change_read(const struct ctx *ctx, struct change *change, const char *name)
 {
 	char resolved[PATH_MAX];
 	bool exists = realpath(name, resolved) != NULL && stat(resolved, &change->at) == 0;
-	const char *kept = "";
+	struct stat link;
+	const char *kept;
 
 	if (exists ? !S_ISREG(change->at.st_mode) : errno != ENOENT) {
 		quit(ctx, fail_with(ctx, BLX_EIO, "read %s: %s", name,
 				  exists ? "it must be a regular file" : strerror(errno)));
 	}
+	if (!exists && lstat(name, &link) == 0) {
+		quit(ctx, fail_with(ctx, BLX_EIO, "read %s: it is a link to a missing file", name));
+	}
 	change->path = exists ? ctx_format(ctx, "%s", resolved) : name;
 	change->base = exists ? name : NULL;
 	change->text = exists ? input_text(ctx, change->path, LIST_LEN_MAX).bytes : "";
-	if (strcmp(name, INSTALLED_LIST) == 0 && access(KEPT_LIST, R_OK) == 0) {
-		kept = input_text(ctx, KEPT_LIST, LIST_LEN_MAX).bytes;
-	}
-	if (kept[0] != '\0' && change->text[strspn(change->text, " \t\n")] == '\0') {
-		hint(ctx, "%s is %s, so it begins with the last good list, " KEPT_LIST, name,
+	kept = strcmp(name, LIST_INSTALLED) == 0 ? list_kept_instead(ctx) : NULL;
+	if (kept != NULL) {
+		hint(ctx, "%s is %s, so it begins with the last good list, " LIST_KEPT, name,
 			exists ? "empty" : "missing");
-		change->base = KEPT_LIST;
+		change->base = LIST_KEPT;
 		change->text = kept;
-	} else if (is_cut(change->text, kept)) {
-		quit(ctx, fail_with(ctx, BLX_EINVAL,
-				  "%s ends in the middle of a line; compare it with " KEPT_LIST,
-				  name));
 	}
 }
 
@@ -292,7 +304,7 @@ static void print_result(const struct ctx *ctx, const json_t *root)
 VERB(node_allow, VERB_MEMBER | VERB_LONG)
 {
 	const char *option = opt_text(&ctx->args, OPT_ALLOW_UNITS);
-	const char *name = option != NULL ? option : INSTALLED_LIST;
+	const char *name = option != NULL ? option : LIST_INSTALLED;
 	struct change change = {.services = read_services(ctx)};
 	bool is_confirmed = ctx->args.words_count > 0 || opt_flag(&ctx->args, OPT_YES);
 	bool has_lines;

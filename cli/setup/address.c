@@ -8,7 +8,8 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#define PORT "7400"
+#define PORT       "7400"
+#define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 struct endpoint {
 	struct sockaddr_storage address;
@@ -170,10 +171,19 @@ static const char *name_of_host(struct setup *setup)
 	return ctx_format(setup->ctx, "%s", name);
 }
 
+bool name_is_plain(const char *text)
+{
+	return text[0] != '\0' && strlen(text) < BLX_NAME_SIZE &&
+	       text[strspn(text, NAME_BYTES)] == '\0';
+}
+
+bool address_is_plain(const char *text)
+{
+	return text[strspn(text, NAME_BYTES ":[]%")] == '\0';
+}
+
 void address_choose(struct setup *setup)
 {
-	static const char allowed[] =
-		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
 	struct ctx *ctx = setup->ctx;
 	const char *name = opt_text(&ctx->args, OPT_NAME);
 	const char *address = opt_text(&ctx->args, OPT_ADDRESS);
@@ -191,9 +201,7 @@ void address_choose(struct setup *setup)
 		return;
 	}
 	setup->name = name != NULL ? name : name_of_host(setup);
-	REFUSE_IF(ctx,
-		setup->name[0] == '\0' || strlen(setup->name) >= BLX_NAME_SIZE ||
-			setup->name[strspn(setup->name, allowed)] != '\0',
+	REFUSE_IF(ctx, !name_is_plain(setup->name),
 		"name \"%s\": must be 1 to 63 of a-z A-Z 0-9 - _ .; give another with --name",
 		setup->name);
 	if (address == NULL && setup->invitation.address != NULL) {

@@ -10,7 +10,6 @@
 
 #define PAGE_ADDRESS "127.0.0.1:7480"
 #define PAGE_TOKENS  "/etc/blixard.tokens"
-#define KEPT_LIST    "/var/lib/blixard-agentd/last-good.units"
 
 static void take_line(struct setup *setup, blx_reader *reader)
 {
@@ -95,7 +94,8 @@ void config_choose_services(struct setup *setup)
 		/* A member that was set up by hand without services stays so, unless it is asked.
 		 */
 		bool was_voter = setup->had_member && unit_is_enabled(SETUP_UNIT) &&
-				 access(SETUP_LIST, F_OK) != 0 && setup->invitation.token == NULL &&
+				 access(LIST_INSTALLED, F_OK) != 0 &&
+				 setup->invitation.token == NULL &&
 				 !opt_flag(args, OPT_TRUST_CLUSTER);
 
 		setup->runs_services = !only_votes && !was_voter;
@@ -108,18 +108,23 @@ void config_choose_services(struct setup *setup)
 
 bool config_trusts_cluster(struct setup *setup)
 {
-	return file_has(setup, SETUP_LIST, "trust", "cluster");
+	return file_has(setup, LIST_INSTALLED, "trust", "cluster");
 }
 
 static void ensure_list(struct setup *setup)
 {
-	bool is_trusted = config_trusts_cluster(setup);
+	const char *kept = list_kept_instead(setup->ctx);
+	const char *in_force = kept != NULL ? LIST_KEPT : LIST_INSTALLED;
+	bool is_trusted = file_has(setup, in_force, "trust", "cluster");
 
+	if (kept != NULL && setup_change(setup, "restore " LIST_INSTALLED " from " LIST_KEPT)) {
+		file_write(setup, LIST_INSTALLED, kept, 0);
+	}
 	if (!is_trusted && opt_flag(&setup->ctx->args, OPT_TRUST_CLUSTER)) {
-		file_add_line(setup, SETUP_LIST, "trust cluster", 0);
-	} else if (!is_trusted && json_array_size(file_words(setup, SETUP_LIST, NULL)) == 0) {
-		if (access(SETUP_LIST, F_OK) != 0) {
-			file_add_line(setup, SETUP_LIST, "# What the cluster may run here.", 0);
+		file_add_line(setup, LIST_INSTALLED, "trust cluster", 0);
+	} else if (json_array_size(file_words(setup, in_force, NULL)) == 0) {
+		if (access(in_force, F_OK) != 0) {
+			file_add_line(setup, LIST_INSTALLED, "# What the cluster may run here.", 0);
 		}
 		setup_note(setup,
 			"This host allows no unit yet. Run \"blixard node allow SITE-FILE\" "
@@ -187,11 +192,10 @@ void config_ensure(struct setup *setup)
 void config_undo(struct setup *setup)
 {
 	/* Without a list, blixard-agentd would keep trusting by its copy of the last one. */
-	if (file_has_added_lines(setup, SETUP_LIST) && access(KEPT_LIST, F_OK) == 0 &&
-		setup_change(setup, "remove " KEPT_LIST)) {
-		setup_must(setup, unlink(KEPT_LIST) == 0, "remove", KEPT_LIST);
+	if (file_has_added_lines(setup, LIST_KEPT) && setup_change(setup, "remove " LIST_KEPT)) {
+		setup_must(setup, unlink(LIST_KEPT) == 0, "remove", LIST_KEPT);
 	}
-	file_remove_lines(setup, SETUP_LIST);
+	file_remove_lines(setup, LIST_INSTALLED);
 	file_remove_lines(setup, PAGE_TOKENS);
 	file_remove_lines(setup, SETUP_CONF);
 }

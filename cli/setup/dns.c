@@ -121,6 +121,10 @@ static void ensure_resolv_conf(struct setup *setup, const char *ip)
 			RESOLV_CONF " has %zu servers, and programs ask only the first %d.", count,
 			RESOLV_CONF_MAX);
 	}
+	if (SETUP_TRY("grep", "-Eq", "^options.*[[:blank:]]rotate", RESOLV_CONF)) {
+		setup_note(setup, "Names of services resolve only SOMETIMES here, until you remove "
+				  "the option rotate from " RESOLV_CONF ".");
+	}
 	if (setup->is_dry || file_has_added_lines(setup, RESOLV_CONF)) {
 		file_put_unit(setup, KEEPER_UNIT, ctx_format(setup->ctx, KEEPER_TEXT, ip));
 		file_put_unit(setup, WATCHER_UNIT, WATCHER_TEXT);
@@ -167,6 +171,10 @@ void dns_ensure(struct setup *setup)
 			". Set dns in " SETUP_CONF ", and repeat setup.");
 	} else if (has_resolved) {
 		ensure_link(setup, address);
+	} else if (file_is_broken_link(RESOLV_CONF)) {
+		setup_note(setup, "Names of services do NOT resolve here: " RESOLV_CONF
+				  " is a link to a missing file. Start the resolver that writes "
+				  "it, and repeat setup.");
 	} else if (setup_is(strchr(address, ':'), ":53")) {
 		ensure_resolv_conf(
 			setup, ctx_format(setup->ctx, "%.*s", (int)strcspn(address, ":"), address));

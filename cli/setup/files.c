@@ -35,27 +35,42 @@ const char *file_read(struct setup *setup, const char *path)
 	return text;
 }
 
-/* Cuts the next line off the text. NULL: the text has ended. */
-static char *line_next(char **rest)
+bool file_is_broken_link(const char *path)
 {
-	return *rest != NULL && **rest != '\0' ? strsep(rest, "\n") : NULL;
+	struct stat status;
+
+	return stat(path, &status) != 0 && errno == ENOENT && lstat(path, &status) == 0;
+}
+
+/* NULL: the line has no further word, or an invalid one. */
+static const char *word_next(blx_reader *reader)
+{
+	const char *word = NULL;
+
+	return blx_reader_word(reader, BLX_TEXT_WORD, &word, NULL, NULL) == 0 ? word : NULL;
 }
 
 json_t *file_words(struct setup *setup, const char *path, const char *key)
 {
+	struct ctx *ctx = setup->ctx;
 	const char *text = file_read(setup, path);
-	char *rest = ctx_format(setup->ctx, "%s", text != NULL ? text : "");
-	json_t *words = KEEP(setup->ctx, json_array());
+	json_t *words = KEEP(ctx, json_array());
+	blx_reader *reader = NULL;
+	const char *line = NULL;
 
-	for (char *line; (line = line_next(&rest)) != NULL;) {
-		char *state = NULL;
-		const char *word = strtok_r(line, " \t\r", &state);
+	if (text == NULL) {
+		return words;
+	}
+	must(ctx, blx_reader_create(text, strlen(text), path, &reader, ctx->error));
+	(void)KEEP(ctx, reader);
+	while (blx_reader_line(reader, &line, NULL, NULL) == 0 && line != NULL) {
+		const char *word = word_next(reader);
 
 		if (key != NULL) {
-			word = setup_is(word, key) ? strtok_r(NULL, " \t\r", &state) : NULL;
+			word = setup_is(word, key) ? word_next(reader) : NULL;
 		}
-		if (word != NULL && word[0] != '#') {
-			ctx_append_new(setup->ctx, words, out_json_text(word));
+		if (word != NULL) {
+			ctx_append_new(ctx, words, out_json_text(word));
 		}
 	}
 	return words;
@@ -73,25 +88,29 @@ bool file_has(struct setup *setup, const char *path, const char *key, const char
 
 /* ---- writing -------------------------------------------------------------------- */
 
-/* Closes the descriptor. */
-static bool write_all(int fd, const char *text)
+/* Closes the descriptor. like: the owner and the mode that the file gets; NULL: its own. */
+static bool write_all(int fd, const char *text, const struct stat *like)
 {
-	bool is_written = dprintf(fd, "%s", text) == (int)strlen(text) && fsync(fd) == 0;
+	bool is_written = dprintf(fd, "%s", text) == (int)strlen(text) &&
+			  (like == NULL || (fchown(fd, like->st_uid, like->st_gid) == 0 &&
+						   fchmod(fd, like->st_mode & 07777) == 0)) &&
+			  fsync(fd) == 0;
 
 	return close(fd) == 0 && is_written;
 }
 
+/* A daemon may own the directory, as for the target of /etc/resolv.conf, so this follows no link.
+ */
 static bool write_beside(const char *path, const char *text, const struct stat *like)
 {
 	int fd;
 
 	(void)unlink(path); /* of an interrupted run */
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	return fd >= 0 && write_all(fd, text) && chown(path, like->st_uid, like->st_gid) == 0 &&
-	       chmod(path, like->st_mode & 07777) == 0;
+	return fd >= 0 && write_all(fd, text, like);
 }
 
-static void file_write(struct setup *setup, const char *path, const char *text, unsigned flags)
+void file_write(struct setup *setup, const char *path, const char *text, unsigned flags)
 {
 	bool is_for_member = (flags & FILE_FOR_MEMBER) != 0;
 	struct stat like = {.st_gid = is_for_member ? setup->gid : 0,
@@ -104,6 +123,9 @@ static void file_write(struct setup *setup, const char *path, const char *text, 
 	int why = 0;
 	int fd;
 
+	if (file_is_broken_link(path)) {
+		SETUP_FAIL(setup, BLX_EIO, "write %s: it is a link to a missing file", path);
+	}
 	setup_must(setup, stat(target, &like) == 0 || errno == ENOENT, "read", path);
 	if (!write_beside(beside, text, &like) || rename(beside, target) != 0) {
 		why = errno;
@@ -111,12 +133,12 @@ static void file_write(struct setup *setup, const char *path, const char *text, 
 	}
 	if (why == EBUSY) { /* a mount, as /etc/resolv.conf is in a container */
 		fd = open(target, O_WRONLY | O_TRUNC | O_CLOEXEC);
-		why = fd >= 0 && write_all(fd, text) ? 0 : errno;
+		why = fd >= 0 && write_all(fd, text, NULL) ? 0 : errno;
 	}
 	errno = why;
 	setup_must(setup, why == 0, "write", path);
 	fd = open(dirname(ctx_format(setup->ctx, "%s", target)), O_RDONLY | O_CLOEXEC);
-	setup_must(setup, fd >= 0 && write_all(fd, ""), "sync the directory of", path);
+	setup_must(setup, fd >= 0 && write_all(fd, "", NULL), "sync the directory of", path);
 }
 
 /* ---- lines ---------------------------------------------------------------------- */
@@ -138,7 +160,8 @@ void file_add_line(struct setup *setup, const char *path, const char *line, unsi
 	file_write(setup, path, text, flags);
 }
 
-/* Returns the text without the lines that setup has added. */
+/* Returns the text without the lines that setup has added. An editor may have changed their ends.
+ */
 static const char *text_without_added(struct setup *setup, const char *text)
 {
 	size_t comment_len = strlen(SETUP_COMMENT);
@@ -146,9 +169,12 @@ static const char *text_without_added(struct setup *setup, const char *text)
 	char *end = kept;
 
 	while (*text != '\0') {
-		size_t len = strcspn(text, "\n");
-		size_t whole = len + (text[len] == '\n');
+		size_t len = strcspn(text, "\r\n");
+		size_t whole = len + (setup_begins(text + len, "\r\n") ? 2 : text[len] != '\0');
 
+		while (len > 0 && (text[len - 1] == ' ' || text[len - 1] == '\t')) {
+			len--;
+		}
 		if (len < comment_len || !setup_begins(text + len - comment_len, SETUP_COMMENT)) {
 			end = mempcpy(end, text, whole);
 		}

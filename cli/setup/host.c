@@ -139,7 +139,7 @@ void host_ensure_user(struct setup *setup)
 
 bool unit_is_active(const char *unit)
 {
-	return SETUP_TRY("systemctl", "is-active", unit);
+	return SETUP_TRY("systemctl", "is-active", "--", unit);
 }
 
 bool unit_is_enabled(const char *unit)

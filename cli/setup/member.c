@@ -15,14 +15,30 @@
 /* Of the tokens and the secrets that setup needs. */
 #define CLUSTER_VERSION 5
 
+/* The member owns that file, and its words go into commands that root pastes, also on other hosts.
+ */
 void member_find(struct setup *setup)
 {
 	const char *path = ctx_format(setup->ctx, "%s/member.json", setup->data_dir);
 	const json_t *identity = KEEP(setup->ctx, json_load_file(path, 0, NULL));
+	const char *name = status_text(identity, "name");
+	const char *address = status_text(identity, "address");
 
 	setup->had_member = access(path, F_OK) == 0;
-	setup->name = status_text(identity, "name");
-	setup->address = status_text(identity, "address");
+	setup->name = name_is_plain(name) ? name : "";
+	setup->address = address_is_plain(address) ? address : "";
+}
+
+void member_check_unit(struct setup *setup)
+{
+	/* Without a quorum, the unit may still be starting. */
+	if (member_connect(setup) &&
+		!SETUP_TRY(
+			"sh", "-c", "[ \"$(systemctl show -P MainPID " SETUP_UNIT ")\" != 0 ]")) {
+		SETUP_FAIL(setup, BLX_EINUSE,
+			"a member answers at %s, but " SETUP_UNIT " does not run it; stop it first",
+			setup->ctx->socket);
+	}
 }
 
 /* ---- the data directory --------------------------------------------------------- */
@@ -130,6 +146,14 @@ static void join(struct setup *setup)
 	}
 }
 
+static void refuse_removed(struct setup *setup)
+{
+	SETUP_FAIL(setup, BLX_EREMOVED,
+		"%s was removed from its cluster; run \"blixard setup --undo\" before it joins "
+		"again",
+		setup->name);
+}
+
 /* With the same cluster, name and address, a join changes nothing. */
 static void check_same_cluster(struct setup *setup)
 {
@@ -141,6 +165,9 @@ static void check_same_cluster(struct setup *setup)
 			"without --join; to leave that one, run \"blixard setup --undo\", and then "
 			"paste the line again",
 			setup->name);
+	}
+	if (rv == BLX_EREMOVED) {
+		refuse_removed(setup);
 	}
 	must(setup->ctx, rv);
 	setup_note(
@@ -215,10 +242,7 @@ static const char *find_obstacle(struct setup *setup)
 		return "the member does not answer; see \"journalctl -u blixard\"";
 	}
 	if (status_is(status, "state", "removed")) {
-		SETUP_FAIL(setup, BLX_EREMOVED,
-			"%s was removed from its cluster; run \"blixard setup --undo\" before it "
-			"joins again",
-			setup->name);
+		refuse_removed(setup);
 	}
 	/* The token of a member is removed when it has its role. */
 	if (!status_flag(status, "caught_up") || !status_has_text(status, "leader") ||

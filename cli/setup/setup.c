@@ -27,15 +27,8 @@ static void plan(struct setup *setup)
 			"\"blixard setup --undo\" was interrupted; repeat that command first");
 	}
 	if (setup->had_member && (setup->name[0] == '\0' || setup->address[0] == '\0')) {
-		SETUP_FAIL(setup, BLX_ECORRUPT, "%s/member.json names no member", setup->data_dir);
-	}
-	/* Without a quorum, the unit may still be starting. */
-	if (member_connect(setup) &&
-		!SETUP_TRY(
-			"sh", "-c", "[ \"$(systemctl show -P MainPID " SETUP_UNIT ")\" != 0 ]")) {
-		SETUP_FAIL(setup, BLX_EINUSE,
-			"a member answers at %s, but " SETUP_UNIT " does not run it; stop it first",
-			ctx->socket);
+		SETUP_FAIL(setup, BLX_ECORRUPT, "%s/member.json has no valid name and address",
+			setup->data_dir);
 	}
 	if (ctx->client != NULL && !setup->had_member) {
 		SETUP_FAIL(setup, BLX_EINUSE,
@@ -122,6 +115,7 @@ VERB(setup, VERB_TIMEOUT | VERB_LONG)
 	host_check(&host);
 	config_read(&host);
 	member_find(&host);
+	member_check_unit(&host);
 	if (opt_flag(&ctx->args, OPT_UNDO)) {
 		setup_undo(&host);
 	} else {

@@ -15,7 +15,6 @@
 #include <sys/types.h>
 
 #define SETUP_CONF     "/etc/blixard.conf"
-#define SETUP_LIST     "/etc/blixard.units"
 #define SETUP_UNIT     "blixard.service"
 #define SETUP_UNIT_DIR "/etc/systemd/system/"
 /* Exists from the moment at which the member has left until --undo is complete. */
@@ -97,6 +96,9 @@ enum file_flags {
 
 /* NULL: there is no such file. */
 const char *file_read(struct setup *setup, const char *path);
+bool file_is_broken_link(const char *path);
+/* Replaces or creates the file. The caller announces the change. */
+void file_write(struct setup *setup, const char *path, const char *text, unsigned flags);
 /* Returns the second word of each line whose first word is key, or with key NULL each first word.
  * The file need not exist. */
 json_t *file_words(struct setup *setup, const char *path, const char *key);
@@ -115,6 +117,9 @@ bool file_is_own_unit(struct setup *setup, const char *name);
 
 /* ---- address.c ---- */
 
+/* These return whether the text has only the characters of a member's name, or of its address. */
+bool name_is_plain(const char *text);
+bool address_is_plain(const char *text);
 /* Sets the name and the address of a new member, or compares those of the options with them. */
 void address_choose(struct setup *setup);
 /* Returns whether another process has that socket. type: SOCK_STREAM or SOCK_DGRAM. */
@@ -156,8 +161,10 @@ const char *invitation_create(struct setup *setup);
 
 /* ---- member.c ---- */
 
-/* Reads the name and the address, if the data directory has a member. */
+/* Reads the name and the address, if the data directory has a member. Empty: they are not valid. */
 void member_find(struct setup *setup);
+/* Refuses a running member that SETUP_UNIT cannot stop. */
+void member_check_unit(struct setup *setup);
 /* Bootstraps or joins a cluster, unless the host has a member. */
 void member_ensure(struct setup *setup);
 /* Call it before a change that a running member would not notice. */

@@ -108,6 +108,21 @@ static const json_t *end_membership(struct setup *setup)
 	return status != NULL ? services_here(setup) : NULL;
 }
 
+/* The records come from the member, which may have root stop only what the list allows. */
+static bool is_allowed(struct setup *setup, const char *name, const char *unit)
+{
+	struct ctx *ctx = setup->ctx;
+	const char *services = ctx_dump(ctx, KEEP(ctx, json_pack("{s:{s:s}}", name, "unit", unit)));
+	char *text = NULL;
+	const json_t *result;
+
+	if (blx_allow_list_check(LIST_INSTALLED, services, &text, NULL) != 0) {
+		return false;
+	}
+	result = KEEP(ctx, json_loads(KEEP(ctx, text), 0, NULL));
+	return status_flag(result, "valid") && status_count(result, "forbidden") == 0;
+}
+
 static void stop_services(struct setup *setup, const json_t *services)
 {
 	FOREACH_ITEM (service, services) {
@@ -117,8 +132,11 @@ static void stop_services(struct setup *setup, const json_t *services)
 		bool is_of_system = !status_has_text(service, "manager") ||
 				    status_is(service, "manager", "system");
 
-		if (!is_of_system ||
-			(unit_is_active(unit) && setup_change(setup, "stop %s", unit) &&
+		if (is_of_system && !unit_is_active(unit)) {
+			continue;
+		}
+		if (!is_of_system || !is_allowed(setup, status_text(service, "name"), unit) ||
+			(setup_change(setup, "stop %s", unit) &&
 				!SETUP_TRY("systemctl", "stop", "--", unit))) {
 			setup_note(setup, "%s may still run here: stop it by hand.", unit);
 		}

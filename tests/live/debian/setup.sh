@@ -68,6 +68,34 @@ first_host() {
 	expect 2 "is the member n1 already" setup 1 --name other
 }
 
+# Each of these must leave the host as it is.
+odd_files() {
+	echo "-- a lost list comes back with its lines"
+	host_in 1 sh -c 'echo "command /opt/db user=db" >>/etc/blixard.units'
+	until_true 60 host_in 1 grep -q user=db /var/lib/blixard-agentd/last-good.units
+	host_in 1 mv /etc/blixard.units /root/
+	expect 0 "restore /etc/blixard.units" setup 1
+	expect 0 "" host_in 1 cmp /etc/blixard.units /root/blixard.units
+
+	echo "-- a list with a byte order mark and CRLF"
+	host_in 1 sh -c 'printf "\357\273\277trust cluster\r\n" >/etc/blixard.units'
+	expect 0 "nothing to change" setup 1 --trust-cluster
+	host_in 1 sh -c 'grep -v user=db /root/blixard.units >/etc/blixard.units'
+
+	echo "-- a resolv.conf that links to a missing file, or rotates"
+	host_in 1 sh -ec 'systemctl stop blixard-resolv-conf.path; mv /etc/resolv.conf /root/; ln -s /run/none /etc/resolv.conf'
+	expect 0 "is a link to a missing file" setup 1
+	host_in 1 sh -ec 'test -L /etc/resolv.conf; mv /root/resolv.conf /etc/; echo "options rotate" >>/etc/resolv.conf'
+	expect 0 "remove the option rotate" setup 1
+	host_in 1 sed -i /rotate/d /etc/resolv.conf
+
+	echo "-- the member's words do not get into the line for root"
+	host_in 1 sh -ec 'cp -p /var/lib/blixard/member.json /root/; sed -i "s/:7400/&;id/" /var/lib/blixard/member.json'
+	expect 1 "has no valid name and address" setup 1
+	host_in 1 cp -p /root/member.json /var/lib/blixard/
+	take_line 1
+}
+
 failed_joins() {
 	line=$old_line expect 7 "has expired, or a newer one" paste_on 2
 	line="${line:0:200} | blixard setup --join" expect 2 "not the whole text" paste_on 2
@@ -147,6 +175,7 @@ is_undone() { # I
 undo() {
 	expect 0 "would move the services of n2 away" setup 2 --undo --dry-run
 	web_runs_on 2 || fail "a dry run has moved the service"
+	host_in 2 sh -c 'sed -i "/blixard setup$/s/$/ \r/" /etc/blixard.conf' # as an editor may
 	expect 0 blixard-former-2 setup 2 --undo
 	until_true 60 web_runs_on 1
 	is_undone 2
@@ -171,6 +200,11 @@ undo() {
 	host_in 3 mv /var/lib/blixard/member.json /root/
 	expect 1 "was set up, but /var/lib/blixard has no member" setup 3
 	host_in 3 mv /root/member.json /var/lib/blixard/
+	host_in 3 systemd-run -q -u by-hand -p User=blixard -p AmbientCapabilities=CAP_NET_BIND_SERVICE \
+		blixard node run --config /etc/blixard.conf
+	until_true 60 b 3 kv get /:config/version
+	expect 5 "blixard.service does not run it" setup 3 --undo --force
+	host_in 3 systemctl stop by-hand
 	expect 1 "cannot leave its cluster" setup 3 --undo
 	expect 0 "blixard cluster remove n3" setup 3 --undo --force
 	b 1 cluster remove n3
@@ -178,6 +212,9 @@ undo() {
 	echo "-- the last member"
 	expect 5 "still runs web" setup 1 --undo
 	web_runs_on 1 || fail "a refused undo has stopped the service"
+	host_in 1 sh -c 'mv /etc/blixard.units /root/; echo "unit other.service" >/etc/blixard.units'
+	expect 0 "web.service may still run here" setup 1 --undo --force --dry-run
+	host_in 1 mv /root/blixard.units /etc/
 	expect 0 "stop web.service" setup 1 --undo --force
 	is_undone 1
 	expect 0 "" host_in 1 test -s /var/lib/blixard-former-1/blixard.key -a -d /var/lib/blixard-former-1/data/wal
@@ -188,7 +225,7 @@ net_clients_up 2
 install_resolved 2
 host_in 1 sh -c 'echo "zone = rack1 # mine" >>/etc/blixard.conf'
 for i in 1 2 3; do remember "$i"; done
-for step in refusals first_host failed_joins joins resolvers repairs undo; do
+for step in refusals first_host odd_files failed_joins joins resolvers repairs undo; do
 	echo "-- $step"
 	$step
 done

@@ -38,6 +38,8 @@ expect 2 'did you mean "command"' alone "$dir/odd.json"
 echo "unti x.service" >>"$list"
 expect 2 "correct the list first" alone "$site"
 [ "$(stat -c %i "$list")" = "$before" ] || fail "the list was replaced"
+ln -s missing "$dir/link"
+list=$dir/link expect 1 "a link to a missing file" alone "$site"
 
 # n1 has an empty list, n2 has none, and n3 trusts the cluster.
 host_unit() { installed_unit "$1"; }
