@@ -108,7 +108,7 @@ typedef struct blx_init_opts {
 	uint32_t flags;
 } blx_init_opts;
 
-/* For blx_cluster_init(): the members have neither keys nor a secret, as in release 2efc159. Anyone
+/* For blx_cluster_init(): the members have neither keys nor a secret, as in release 0.0. Anyone
  * who can connect to a member can then read and change everything. Such members log a warning, and
  * need BLX_NODE_INSECURE_TRANSPORT beyond loopback. */
 #define BLX_INIT_NO_SECRET 256
@@ -131,7 +131,7 @@ BLX_API void blx_init_opts_init(blx_init_opts *opts);
  *
  * BLX_EINUSE: the directory already holds a member. BLX_EINVAL: a name or an address is
  * malformed, name is not one of members, there are more than 64, a pin is missing, or a pin is not
- * that of the key in data_dir. BLX_EVERSION: the program was built with release 2efc159.
+ * that of the key in data_dir. BLX_EVERSION: the program was built with release 0.0.
  */
 BLX_API int blx_cluster_init(const blx_init_opts *opts, blx_error *error);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The names of release 2efc159 that do not clash with today's. Each stands for its replacement.
+ * The names of release 0.0 that do not clash with today's. Each stands for its replacement.
  * blixard.h includes this header, unless BLX_NO_DEPRECATED is defined: define that to find the
  * places to port. The names that do clash are in libblixard-compat (docs/compatibility.md).
  */
