@@ -73,9 +73,21 @@ static int on_op(void *data, const struct blx__txn_line *line)
 	return 0;
 }
 
-/* Returns false if the write is not worth a line. */
-static bool what_written(const struct blx__request *request, char *ret_text, size_t size)
+/* A transaction also ends well if its guards fail, as those of a dry run do. */
+static bool took_else_branch(const struct blx__response *response)
 {
+	struct blx__reader reader = blx__reader_of(response->body, response->body_len);
+	struct blx__txn_result_head head;
+
+	return response->code == 0 && response->body_len > 0 &&
+	       blx__txn_result_head_get(&reader, &head) == 0 && !head.succeeded;
+}
+
+/* Describes the branch that was taken. Returns false if the write is not worth a line. */
+static bool what_written(const struct blx__request *request, const struct blx__response *response,
+	char *ret_text, size_t size)
+{
+	bool is_else = took_else_branch(response);
 	BLX__CLEANUP_FREE struct written *written = NULL;
 	struct blx__command command;
 	struct blx__txn_reader txn;
@@ -83,12 +95,12 @@ static bool what_written(const struct blx__request *request, char *ret_text, siz
 	if (request->is_plain ||
 		blx__command_decode(request->body, request->body_len, &command) != 0 ||
 		blx__txn_read(command.body, command.body_len, true, &txn, NULL) != 0 ||
-		!txn.ops.system) {
+		!(is_else ? txn.has_else && txn.else_ops.system : txn.ops.system)) {
 		return false;
 	}
 	written = blx__calloc(1, sizeof *written);
 	if (written == NULL ||
-		blx__txn_each_op(command.body, command.body_len, false, on_op, written) != 0 ||
+		blx__txn_each_op(command.body, command.body_len, is_else, on_op, written) != 0 ||
 		written->count == 0) {
 		return false;
 	}
@@ -111,7 +123,8 @@ static bool what_updated(const struct blx__request *request, char *ret_text, siz
 	return true;
 }
 
-static bool what_asked(const struct blx__request *request, char *ret_text, size_t size)
+static bool what_asked(const struct blx__request *request, const struct blx__response *response,
+	char *ret_text, size_t size)
 {
 	static const char *const verbs[] = {[BLX__OP_PROMOTE] = "promote",
 		[BLX__OP_DEMOTE] = "demote",
@@ -120,7 +133,7 @@ static bool what_asked(const struct blx__request *request, char *ret_text, size_
 	struct blx__target target;
 
 	if (request->op == BLX__OP_WRITE) {
-		return what_written(request, ret_text, size);
+		return what_written(request, response, ret_text, size);
 	}
 	if (request->op == BLX__OP_UPDATE) {
 		return what_updated(request, ret_text, size);
@@ -192,7 +205,7 @@ void blx__audit_request(struct blx__audit *audit, const struct blx__request *req
 	const struct blx__op_row *row = blx__op_row(request->op);
 	char what[512];
 
-	if (!what_asked(request, what, sizeof what)) {
+	if (!what_asked(request, response, what, sizeof what)) {
 		if (response->code != BLX_EPERM || row == NULL) {
 			return;
 		}

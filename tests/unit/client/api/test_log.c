@@ -76,6 +76,32 @@ Test(log, the_fields_say_who_wrote_a_record, .init = begin, .fini = end)
 	cr_assert_str_eq(plain_text, "", "told once");
 }
 
+static void commit_with_failing_guard(const char *path_of_else)
+{
+	blx_error error = BLX_ERROR_INIT;
+	blx_txn *txn = NULL;
+
+	cr_assert_eq(blx_txn_create(&txn), 0);
+	cr_assert_eq(blx_txn_if_exists(txn, "/absent"), 0);
+	cr_assert_eq(blx_txn_put(txn, SETTING, "50", 2), 0);
+	cr_assert_eq(blx_txn_else(txn), 0);
+	cr_assert_eq(path_of_else != NULL ? blx_txn_put(txn, path_of_else, "10s", 3)
+					  : blx_txn_get(txn, SETTING),
+		0);
+	cr_assert_eq(blx_txn_commit(one.client, txn, NULL, NULL, &error), 0, "%s", error.message);
+	blx_txn_free(txn);
+}
+
+Test(log, only_the_branch_that_was_taken_is_logged, .init = begin, .fini = end)
+{
+	commit_with_failing_guard(NULL);
+	commit_with_failing_guard("/:config/failover.time");
+	has(fields_text, "OPERATION=write /:config/failover.time\n");
+	(void)pthread_mutex_lock(&lock);
+	cr_assert_null(strstr(fields_text, SETTING), "%s", fields_text);
+	(void)pthread_mutex_unlock(&lock);
+}
+
 Test(log, an_event_has_the_fields_that_apply, .init = begin, .fini = end)
 {
 	(void)one_put(&one, SETTING, "50");
