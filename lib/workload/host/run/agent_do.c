@@ -402,8 +402,10 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		entry->has_old_refusal =
 			entry->has_old_refusal && step->seen == BLX_SERVICE_UNKNOWN;
 		if (step->is_failure) {
-			entry->was_refused =
-				entry->failed.code == BLX_EPERM || entry->refused.code == BLX_EPERM;
+			/* BLX_EDEPENDENCY: a secret, a file or another unit was missing. */
+			entry->was_refused = entry->failed.code == BLX_EPERM ||
+					     entry->failed.code == BLX_EDEPENDENCY ||
+					     entry->refused.code == BLX_EPERM;
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
 					  blx__agent_backoff_ns(service->failures);
 		}

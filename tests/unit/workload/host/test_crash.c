@@ -36,6 +36,7 @@ static struct {
 	bool is_restarted; /* by systemd, as soon as it has crashed */
 	bool is_waiting;   /* for such a restart, already when the start is answered */
 	bool tells_early;  /* the watch learns of a start before its answer */
+	int refusal;       /* the code with which each start fails; 0: none */
 	unsigned starts;
 	unsigned moves;
 } world;
@@ -85,7 +86,9 @@ static void perform(struct host *host)
 	blx_error error = BLX_ERROR_INIT;
 
 	host->call = NULL;
-	if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
+	if (call->verb == BLX_UNIT_START && world.refusal != 0) {
+		(void)blx__error_set(&error, world.refusal, "something is missing");
+	} else if (call->verb == BLX_UNIT_START || call->verb == BLX_UNIT_RESTART) {
 		world.starts++;
 		host->ends_ns = fleet.now_ns + world.lives_ns;
 		host->status.main_pid++;
@@ -549,5 +552,22 @@ Test(crash, failures_are_forgotten_while_it_runs)
 	cr_assert_eq(number_of("failures"), 2);
 	cr_assert_leq(pass(HOUR), 2);
 	cr_assert_eq(number_of("failures"), 0);
+	end();
+}
+
+/* The unit has never run, so it has no crash to live down. */
+Test(crash, one_that_lacked_a_secret_counts_as_running_once_it_starts)
+{
+	begin(true, 100 * HOUR, 0);
+	world.refusal = BLX_EDEPENDENCY;
+	(void)pass(100 * S);
+	cr_assert_geq(number_of("failures"), 6); /* a crashed one would have to run for 30 s */
+	world.refusal = 0;
+	while (world.starts == 0) {
+		(void)pass(STEP);
+	}
+	(void)pass(2 * S);
+	cr_assert_not_null(strstr(record_text(), "\"state\":\"Running\""), "%s", record_text());
+	cr_assert_null(strstr(record_text(), "something is missing"), "%s", record_text());
 	end();
 }
