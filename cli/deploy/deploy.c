@@ -3,6 +3,9 @@
 #include "cli.h"
 #include "definition.h"
 
+/* The limit for a read that only serves a hint. */
+#define HINT_MS 5000
+
 /* ---- waiting -------------------------------------------------------------------- */
 
 static int await_rollout(
@@ -12,12 +15,39 @@ static int await_rollout(
 		client, wait->name, *(const uint64_t *)wait->data, timeout_ms, error);
 }
 
+/* Returns the status, which the run owns. NULL: it cannot be read, which fails no verb. */
+static const json_t *status_for_hints(struct ctx *ctx)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	char *text = NULL;
+	json_t *status;
+
+	opts.consistency = BLX_READ_LINEARIZABLE;
+	opts.timeout_ms = HINT_MS;
+	(void)blx_deployment_status(ctx->client, ctx->args.words[0], &opts, &text, NULL);
+	status = status_take(text);
+	return status != NULL ? KEEP(ctx, status) : NULL;
+}
+
+/* A wait does not wait for a silent host, whose copy may still serve. */
+static void hint_unconfirmed_stops(struct ctx *ctx)
+{
+	FOREACH_ITEM (copy, json_object_get(status_for_hints(ctx), "copies")) {
+		if (status_flag(copy, "withdrawn") && status_count(copy, "left") > 0) {
+			hint_fill(ctx, copy,
+				"blixard: {name} may still run on {left:list}: "
+				"its stop there is not confirmed");
+		}
+	}
+}
+
 static void wait_for(struct ctx *ctx, uint64_t version)
 {
 	struct wait wait = {await_rollout, ctx->args.words[0], &version, WAIT_MS,
 		wait_judge_rollout, .only_waits = true};
 
 	must(ctx, wait_run(ctx, &wait, ctx->error));
+	hint_unconfirmed_stops(ctx);
 }
 
 VERB(deploy_wait, VERB_CONNECTED | VERB_LONG)
@@ -106,7 +136,20 @@ static int wait_if_asked(struct ctx *ctx)
 VERB_CALLS(deploy_pause, blx_rollout_pause);
 VERB_CALLS(deploy_resume, blx_rollout_resume);
 VERB_BY(deploy_promote, wait_if_asked, VERB_MEMBER | VERB_LONG, .call = blx_rollout_promote);
-VERB_BY(deploy_restart, wait_if_asked, VERB_MEMBER | VERB_LONG, .call = blx_rollout_restart);
+
+VERB(deploy_restart, VERB_MEMBER | VERB_LONG, .call = blx_rollout_restart)
+{
+	const json_t *status = status_for_hints(ctx);
+
+	if (status_is(status, "rollout", "Stopped")) {
+		hint_fill(ctx, status,
+			status_is(json_object_get(status, "definition"), "wanted", "Stopped")
+				? "blixard: nothing was restarted: {name} is stopped; "
+				  "\"blixard start {name}\" starts it"
+				: "blixard: nothing was restarted: {name} has 0 copies");
+	}
+	return wait_if_asked(ctx);
+}
 
 VERB(deploy_rollback, VERB_MEMBER | VERB_LONG)
 {

@@ -54,6 +54,11 @@ static void add_ready(struct out_table *table, const json_t *copy)
 
 static void add_detail(struct out_table *table, const json_t *copy)
 {
+	if (status_flag(copy, "withdrawn") && status_count(copy, "left") > 0) {
+		out_table_fill(table, copy,
+			"may still run on {left:list}, which has not confirmed its stop");
+		return;
+	}
 	out_table_add(
 		table, status_text(copy, status_has_text(copy, "cause") ? "cause" : "detail"));
 }

@@ -97,6 +97,19 @@ static const char *deployment_note(const struct ctx *ctx, const json_t *status)
 							   : "rollout {rollout}"));
 }
 
+/* A copy on a silent host counts as stopped, although nothing has stopped it. */
+static const char *with_unconfirmed_stops(
+	const struct ctx *ctx, const json_t *status, const char *note)
+{
+	FOREACH_ITEM (copy, json_object_get(status, "copies")) {
+		if (status_flag(copy, "withdrawn") && status_count(copy, "left") > 0) {
+			note = joined(ctx, note,
+				ctx_fill(ctx, copy, "{name} may still run on {left:list}"));
+		}
+	}
+	return note;
+}
+
 static void add_deployment(struct overview *overview, const json_t *status)
 {
 	const struct ctx *ctx = overview->ctx;
@@ -105,7 +118,8 @@ static void add_deployment(struct overview *overview, const json_t *status)
 	bool is_degraded = wanted > 0 && status_is(status, "verdict", "Ready") &&
 			   status_has_text(status, "cause");
 	json_t *row = add_row(overview, KIND_DEPLOYMENT, status_text(status, "name"),
-		is_degraded ? "Degraded" : state_of(verdict), deployment_note(ctx, status));
+		is_degraded ? "Degraded" : state_of(verdict),
+		with_unconfirmed_stops(ctx, status, deployment_note(ctx, status)));
 
 	add_fields(ctx, row,
 		json_pack("{s:s, s:s, s:I, s:I, s:s}", "verdict", verdict, "cause",

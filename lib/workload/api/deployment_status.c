@@ -78,6 +78,20 @@ static void note_unready(struct status *status, const char *name, int verdict, c
 	status->down += verdict == BLX_VERDICT_DOWN;
 }
 
+/* Returns the nodes that have not confirmed the stop of the copy. NULL: out of memory. */
+static json_t *left_of(const struct blx__service *copy)
+{
+	json_t *left = json_array();
+
+	for (size_t i = 0; i < copy->left_count; i++) {
+		if (json_array_append_new(left, json_string(copy->left[i])) != 0) {
+			json_decref(left);
+			return NULL;
+		}
+	}
+	return left;
+}
+
 /* Returns -1 if out of memory. */
 static int add_copy(struct status *status, const blx_list_entry *entry)
 {
@@ -102,13 +116,13 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 		status->busy_revision = entry->revision;
 	}
 	return json_array_append_new(status->copies,
-		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s, s:s, s:s}", "name", entry->name,
-			"node", blx__copy_node(copy), "version",
+		json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:I, s:s, s:s, s:s, s:o}", "name",
+			entry->name, "node", blx__copy_node(copy), "version",
 			(json_int_t)version_of(&status->record, copy->copy_digest), "state",
 			blx__record_name(BLX_RECORD_SERVICE, "state", copy->state), "ready",
 			is_ready, "withdrawn", !is_active, "failures", (json_int_t)copy->failures,
 			"detail", copy->detail, "verdict", blx__verdict_name(verdict), "cause",
-			cause));
+			cause, "left", left_of(copy)));
 }
 
 static void note_vip(struct status *status, const char *name)

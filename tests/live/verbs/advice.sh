@@ -47,12 +47,19 @@ said=$(b svc stop web --wait 2>&1)
 
 echo "-- a shared service may still run on a host that is cut off"
 expect 0 "" b svc start web --node n3 --wait
+expect 0 "" b deploy define app --copies 1 --on n3 --healthy-for 0 --wait -- /bin/sleep 1000
 expect 0 "" b config set health.failed_after 6s
 net_cut 3
 until_true 60 says "web may still run on n3" svc status web
 expect 0 "web: Stopped; may still run on n3" b svc stop web --wait
 expect 0 "web may still run on n3" b svc status web
 diagnosed "web may still run on n3" b
+
+echo "-- so may a copy of a deployment"
+expect 0 "app.1 may still run on n3" b stop app --wait
+expect 0 "may still run on n3" b status app --consistent
+expect 0 "app.1 may still run on n3" b ls --consistent
+expect 0 "nothing was restarted: app is stopped" b restart app --wait
 
 echo "-- a wait at a member without a quorum ends as soon as a request does"
 expect 3 "leader" timeout 30 "$BLIXARD" --socket "$dir/h3/sock" svc stop pinned --wait
@@ -64,3 +71,5 @@ net_mend 3
 expect 0 "released pinned.service on n1, n2, n3" b svc release pinned.service
 is_confirmed() { ! says "may still run" svc status web; }
 until_true 60 is_confirmed
+is_copy_confirmed() { ! says "may still run" ls; }
+until_true 60 is_copy_confirmed
