@@ -136,7 +136,7 @@ class Reader:
         title, words = re.findall(r"^([a-z]+(?: [a-z-]+(?!\S))?) ?(.*)", match["usage"])[0]
         summary, _, notes = re.sub(r"(?m)^> ", "", match["help"]).partition("\n")
         required = re.sub(r"\[.*| \.\.\.", "", words).split()
-        most = None if re.search(r"[ \[]\.\.\.", words) else len(words.split())
+        most = None if "..." in words else len(words.split())
         if f"the options of `{title}`" in self.lists:
             source.fail(match.start(), f'"{title}" is declared twice')
         options = self.options(source, match)

@@ -31,6 +31,8 @@ expect 0 "+ env MODE unit=shop.[0-9]*.service" alone "$site"
 [ "$(stat -c %a "$list")" = 640 ] || fail "the list has another mode"
 before=$(stat -c %i "$list")
 expect 0 "lacks no line" alone "$site"
+echo '{"services": {"x": {"unit": "x.service"}}}' >"$dir/more.json"
+expect 0 "+ unit x.service" alone --dry-run "$site" "$dir/more.json"
 echo '{"services": {"x": {"command": ["/opt/../bin/sh"]}}}' >"$dir/odd.json"
 expect 2 "/opt/../bin/sh" alone "$dir/odd.json"
 echo '{"services": {"x": {"comand": ["/bin/sh"]}}}' >"$dir/odd.json"
