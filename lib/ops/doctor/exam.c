@@ -125,8 +125,8 @@ static const struct {
 		"Free space on the disk of its data directory. It then gets a lease by itself."},
 	[LEASE_LAG] = {"host-lease", "Its replica must catch up. Check its disk, its log and the "
 				     "network to the leader."},
-	[NODE] = {"node",
-		"Check that host. The services of a Failed node move to others by themselves."},
+	[NODE] = {"node", "Check that host. Its services move to other nodes, unless their data or "
+			  "their definition keeps them there. \"blixard ls\" shows what is down."},
 	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
 	[DNS_NAME] = {"dns-name", "If clients find it by DNS, define it under a name of its own, "
 				  "of letters, digits and \"-\"."},
