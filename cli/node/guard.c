@@ -45,13 +45,19 @@ VERB(guard, 0)
 	return rv != 0 ? fail(ctx, ctx->error) : EXIT_OK;
 }
 
-/* Exit code 1 means no. Systemd then skips the start without marking the unit as failed. */
+/* The only exit code of an ExecCondition= by which systemd fails the unit. */
+#define EXIT_FAILS_UNIT 255
+
+/* Exit code 1 means no. Systemd then skips the start without marking the unit as failed. A run that
+ * a restart has cut off must fail, or it would pass for one that has ended well. */
 VERB(gate, 0)
 {
-	if (blx_gate_check(opt_text(&ctx->args, OPT_RUN_DIR), opt_text(&ctx->args, OPT_MANAGER),
-		    ctx->args.words[0], NULL, ctx->error) != 0) {
+	int rv = blx_gate_check(opt_text(&ctx->args, OPT_RUN_DIR),
+		opt_text(&ctx->args, OPT_MANAGER), ctx->args.words[0], NULL, ctx->error);
+
+	if (rv != 0) {
 		(void)fail(ctx, ctx->error);
-		return EXIT_FAILED;
+		return rv == BLX_EEXIST ? EXIT_FAILS_UNIT : EXIT_FAILED;
 	}
 	return EXIT_OK;
 }

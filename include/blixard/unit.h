@@ -307,7 +307,9 @@ BLX_API int blx_guard_storage(const char *run_dir, const char *unit, int stop_fd
 /* Checks, as the gate, whether the unit may run on this host. 0: yes. BLX_EPERM: no; the
  * message gives the reason. Units that are not listed in the member's file below run_dir may not
  * run. After a reboot there is no such file, so none may. The directory of a unit with data must
- * pass its check, which may take 30 s. manager is as in blx_units_opts. ret_epoch may be NULL. */
+ * pass its check, which may take 30 s. manager is as in blx_units_opts. ret_epoch may be NULL.
+ *
+ * BLX_EEXIST: the unit is the run of a job, and has passed before with another $INVOCATION_ID. */
 BLX_API int blx_gate_check(const char *run_dir, const char *manager, const char *unit,
 	uint64_t *ret_epoch, blx_error *error);
 

@@ -68,6 +68,35 @@ expect 0 2 job run long
 until_true 20 is_running long
 host_in 1 systemctl stop long.service
 expect 1 "is Lost on n1: it was stopped, but not by the cluster" job wait long
+
+echo "-- a restart, as by needrestart, repeats no run"
+echo "echo \$1 >>'$dir/starts'; exec sleep infinity" >"$dir/start"
+printf '[Service]\nExecStart=/bin/sh %s plain\n' "$dir/start" >"$dir/h1/units/plain.service"
+printf '[Service]\nRestart=on-failure\nExecStart=/bin/sh %s retry\n' "$dir/start" >"$dir/h1/units/retry.service"
+printf '[Service]\nType=oneshot\nWorkingDirectory=/\nExecStart=/bin/sh %s walled\n' "$dir/start" >"$dir/h1/units/walled.service"
+host_in 1 systemctl daemon-reload
+job define walled --on n1 >/dev/null
+job define command --on n1 -- /bin/sh "$dir/start" command >/dev/null
+job define plain --on n1 >/dev/null
+has_started() { [ "$(grep -scx "$1" "$dir/starts")" = "$2" ]; } # NAME TIMES
+for name in command plain walled; do
+	until_true 20 has_started $name 1
+	until_true 20 runs $name '.[0].state == "Running"'
+	expect 1 "" host_in 1 systemctl restart $name.service
+	cause="is Failed on n1: it was restarted, but not by the cluster"
+	[ $name != walled ] || cause="on n1" # its gate is another unit
+	expect 1 "$cause" job wait $name
+	has_started $name 1 || fail "the run of $name was repeated"
+	expect 0 2 job run $name
+	until_true 20 has_started $name 2
+	job stop $name --wait
+done
+job define retry --on n1 >/dev/null
+until_true 20 has_started retry 1
+until_true 20 runs retry '.[0].state == "Running"'
+host_in 1 systemctl kill -s KILL retry.service
+until_true 20 has_started retry 2 # its own Restart= still works
+job stop retry --wait
 expect 0 "- job good" host_on 2 apply --prune <(echo 'jobs: {}')
 
 echo "-- faults"

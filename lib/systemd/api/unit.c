@@ -22,6 +22,7 @@
 #include "systemd/units/drivers.h"
 #include "systemd/units/guard/proof.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/once.h"
 #include "systemd/units/unit_files.h"
 #include "systemd/units/unit_usage.h"
 
@@ -615,6 +616,13 @@ int blx_gate_check(const char *run_dir, const char *manager, const char *unit, u
 			unit);
 	}
 	rv = manager[0] == '\0' ? blx__data_gate_check(run_dir, unit, error) : 0;
+	if (rv == 0 && manager[0] == '\0' &&
+		!blx__once_take(run_dir, unit, epoch, getenv("INVOCATION_ID"))) {
+		return blx__error_set(error, BLX_EEXIST,
+			"%s: this run of the job was started before; for another run, use "
+			"\"blixard job run\"",
+			unit);
+	}
 	if (rv == 0 && ret_epoch != NULL) {
 		*ret_epoch = epoch;
 	}

@@ -106,6 +106,9 @@ bool blx__unit_exit_is_clean(const struct blx__unit_exit *ended)
 
 /* ---- the unit ------------------------------------------------------------------- */
 
+/* Of "blixard gate", for a second start of a run (units/once.h). */
+#define GATE_EXIT_REPEATED 255
+
 static bool is(const char *a, const char *b)
 {
 	return strcmp(a, b) == 0;
@@ -173,6 +176,12 @@ void blx__unit_cause(const struct blx__unit_facts *facts, char *ret_text, size_t
 	if (!failed && !facts->was_tried) {
 		(void)snprintf(
 			ret_text, size, "exit status 0, or stopped by hand%s", advice(facts));
+		return;
+	}
+	if (failed && facts->helper_is_gate && facts->helper_exit.code == CLD_EXITED &&
+		facts->helper_exit.status == GATE_EXIT_REPEATED) {
+		(void)snprintf(ret_text, size,
+			"it was restarted, but not by the cluster; a run starts only once");
 		return;
 	}
 	if (failed && facts->helper[0] != '\0' && blx__unit_exit_is_clean(&facts->main)) {

@@ -86,9 +86,10 @@ struct blx__unit_facts {
 	/* The unit's KillMode= is "process" or "none": some of its processes go on when
 	 * systemd reports that it has stopped. */
 	bool leaves;
-	const char *escape; /* blx__command_escape() of its ExecStart= */
-	bool has_cgroup;    /* if the unit is down, processes are left in it */
-	char cgroup[512];   /* its path in systemd's hierarchy */
+	bool restarts_itself; /* it has a Restart= */
+	const char *escape;   /* blx__command_escape() of its ExecStart= */
+	bool has_cgroup;      /* if the unit is down, processes are left in it */
+	char cgroup[512];     /* its path in systemd's hierarchy */
 	struct blx__unit_loaded loaded;
 	struct blx__unit_exec exec;
 };

@@ -5,6 +5,7 @@
 #include "systemd/units/drivers.h"
 #include "systemd/units/guard/proof.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/once.h"
 #include "systemd/units/unit_files.h"
 #include "systemd/units/unit_usage.h"
 
@@ -35,6 +36,11 @@ bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, u
 	(void)manager;
 	(void)unit;
 	(void)ret_epoch;
+	return false;
+}
+
+bool blx__once_take(const char *run_dir, const char *unit, uint64_t epoch, const char *invocation)
+{
 	return false;
 }
 

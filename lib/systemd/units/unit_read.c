@@ -122,6 +122,8 @@ static void set_text(struct blx__unit_read *read, const char *key, const char *v
 		(void)snprintf(facts->cgroup, sizeof facts->cgroup, "%s", value);
 	} else if (strcmp(key, "DevicePolicy") == 0) {
 		facts->walled = facts->walled || strcmp(value, "strict") == 0;
+	} else if (strcmp(key, "Restart") == 0) {
+		facts->restarts_itself = strcmp(value, "no") != 0;
 	} else if (strcmp(key, "Result") == 0) {
 		(void)snprintf(status->result, sizeof status->result, "%s", value);
 		(void)snprintf(facts->result, sizeof facts->result, "%s", value);
