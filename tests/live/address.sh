@@ -241,6 +241,8 @@ expect 0 "" host_on 1 --timeout 30s svc stop v4 --wait
 ! has 3 $v4 || fail "the address has outlasted the service"
 
 echo "-- nor does a shutdown, at which the guard kills the keeper for a short time to fence"
+host_in 2 systemctl start blixard.service # or the quorum would end with n3's member
+host_back 2
 host_on 1 svc set v4 --fence-timeout 200ms >/dev/null
 start_on_n3
 until_true 10 is_promised
