@@ -4,6 +4,8 @@
 
 #include "cli.h"
 
+#include "../../lib/ops/base/members.h"
+
 /* NULL: the noun is of no such kind. */
 static const struct kind *kind_of(const char *noun)
 {
@@ -15,14 +17,44 @@ static const struct kind *kind_of(const char *noun)
 	return NULL;
 }
 
-static bool exists(const struct ctx *ctx, const struct kind *kind, const char *name)
+static int probe(const struct ctx *ctx, const char *directory, const char *name)
 {
 	blx_read_opts opts = {
 		.size = sizeof opts, .consistency = BLX_READ_LOCAL, .timeout_ms = ctx->timeout_ms};
 	char path[BLX_PATH_LEN_MAX + 1];
 
-	return snprintf(path, sizeof path, "%s/%s", kind->directory, name) < (int)sizeof path &&
-	       ctx_probe(ctx, path, &opts) == 0;
+	return snprintf(path, sizeof path, "%s/%s", directory, name) < (int)sizeof path
+		       ? ctx_probe(ctx, path, &opts)
+		       : BLX_EINVAL;
+}
+
+static bool exists(const struct ctx *ctx, const struct kind *kind, const char *name)
+{
+	return probe(ctx, kind->directory, name) == 0;
+}
+
+static void hint_member(const struct ctx *ctx, const char *name)
+{
+	if (ctx->client != NULL && probe(ctx, "/:nodes", name) == BLX_ENOENT &&
+		blx__is_member(ctx->client, name, ctx->timeout_ms)) {
+		hint(ctx, "blixard: the member %s runs no services", name);
+	}
+}
+
+/* A mere voter is in the list of members, so its name looks like that of a node. */
+static void hint_members(const struct ctx *ctx)
+{
+	if (is_among(ctx->verb->noun, "node place") && ctx->args.words_count > 0) {
+		hint_member(ctx, ctx->args.words[0]);
+	}
+	for (size_t i = 0; is_among(ctx->verb->noun, "svc vm start") && i < ctx->args.given_count;
+		i++) {
+		const struct opt_given *given = &ctx->args.given[i];
+
+		if (is_among(given->opt->name, "node to") && given->value != NULL) {
+			hint_member(ctx, given->value);
+		}
+	}
 }
 
 static void hint_kind(const struct ctx *ctx, const struct kind *kind, const char *name)
@@ -67,6 +99,7 @@ void not_found_hint(const struct ctx *ctx)
 	const struct kind *asked = kind_of(ctx->verb->noun);
 	const char *name = ctx->args.words[0];
 
+	hint_members(ctx);
 	if (asked == NULL || strncmp(ctx->verb->words, "NAME", strlen("NAME")) != 0) {
 		return;
 	}

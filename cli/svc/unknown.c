@@ -3,6 +3,8 @@
 
 #include "cli.h"
 
+#include "../../lib/ops/base/members.h"
+
 static bool is_absent(const struct ctx *ctx, int kind, const char *name)
 {
 	return ctx_record(ctx, kind, name, READ_LATEST(ctx)) == NULL &&
@@ -23,8 +25,11 @@ static void warn_of(const struct ctx *ctx, const json_t *constraint, const char 
 
 	if ((is_on || status_is(constraint, "kind", "not-node")) &&
 		is_absent(ctx, BLX_RECORD_HOST, name)) {
-		hint(ctx, "blixard: warning: --%s: there is no node %s", is_on ? "on" : "not-on",
-			name);
+		hint(ctx,
+			blx__is_member(ctx->client, name, ctx_left_ms(ctx))
+				? "blixard: warning: --%s: the member %s runs no services"
+				: "blixard: warning: --%s: there is no node %s",
+			is_on ? "on" : "not-on", name);
 	} else if (status_is(constraint, "kind", "apart-from") && lacks_service(ctx, name)) {
 		hint(ctx, "blixard: warning: --%s: there is no service or VM %s", kind, name);
 	} else if (status_is(constraint, "kind", "together-with") && lacks_service(ctx, name)) {

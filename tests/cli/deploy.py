@@ -141,6 +141,16 @@ class Deploying(WithMember):
         self.until(lambda: "no copy is ready" in self.status("lb")["address"]["cause"])
         self.assertNotIn(cause, self.blixard("doctor", code=None).out)
 
+    def test_a_member_without_services_is_named_as_that(self):
+        said = "the member first runs no services"
+        self.assertIn(said, self.apply("services: {db: {on: first}}").err)
+        self.assertIn(said, self.blixard(*"svc set db --not-on first".split()).err)
+        self.blixard(*"svc set db --on first".split())
+        self.assertIn("it must run on first, which runs no services", self.blixard("doctor", code=None).out)
+        for words in ("svc start db --node {}", "start db --node {}", "node drain {}"):
+            self.assertIn(said, self.blixard(*words.format("first").split(), code=4).err)
+            self.assertNotIn("runs no services", self.blixard(*words.format("n9").split(), code=4).err)
+
     def test_a_minimum_above_the_copies_is_valid(self):
         self.blixard(*"deploy define app --copies 3 --min-healthy 3".split())
         self.blixard("deploy", "set", "app", "--copies", "2")

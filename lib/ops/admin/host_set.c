@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/base/opts.h"
 #include "ops/base/json.h"
+#include "ops/base/members.h"
 #include "ops/base/json_text.h"
 #include "ops/base/status.h"
 #include "ops/base/timeout.h"
@@ -212,13 +213,8 @@ static int find_member(const struct change *change, bool *ret_is_member, blx_err
 	json_t *status;
 	int rv = blx__status_read(
 		change->client, blx__timeout_left(change->deadline_ms), &status, error);
-	const json_t *member;
-	size_t i;
 
-	json_array_foreach(json_object_get(status, "members"), i, member)
-	{
-		*ret_is_member = *ret_is_member || blx__field_is(member, "name", change->node);
-	}
+	*ret_is_member = blx__status_has_member(status, change->node);
 	json_decref(status);
 	return rv;
 }

@@ -6,6 +6,7 @@
 
 #include "ops/apply/files.h"
 #include "ops/base/json.h"
+#include "ops/base/members.h"
 #include "ops/apply/slips.h"
 #include "core/base/spelling/near.h"
 
@@ -61,6 +62,23 @@ static bool search_lacks_service(struct search *search, const char *name)
 	       search_lacks(search, BLX_RECORD_RESERVATION, false, name);
 }
 
+static void search_warn(
+	struct search *search, const struct step *step, const char *kind, const char *name)
+{
+	const struct run *run = search->run;
+	bool is_of_nodes = strcmp(kind, "node") == 0 || strcmp(kind, "not-node") == 0;
+
+	if (is_of_nodes && blx__is_member(run->client, name, run->opts.timeout_ms)) {
+		blx__problems_warn(run->problems, blx__entry_place(step->entry),
+			"%s %s: %s: the member %s runs no services", step->section->kind,
+			step->name, kind, name);
+	} else {
+		blx__problems_warn(run->problems, blx__entry_place(step->entry),
+			"%s %s: %s: there is no %s %s", step->section->kind, step->name, kind,
+			is_of_nodes ? "node" : "service or VM", name);
+	}
+}
+
 static void search_constraint(
 	struct search *search, const struct step *step, const json_t *constraint)
 {
@@ -79,9 +97,7 @@ static void search_constraint(
 			json_object_set_new(seen, name, json_true()) == 0 &&
 			(is_of_nodes ? search_lacks(search, BLX_RECORD_HOST, false, name)
 				     : search_lacks_service(search, name))) {
-			blx__problems_warn(search->run->problems, blx__entry_place(step->entry),
-				"%s %s: %s: there is no %s %s", step->section->kind, step->name,
-				kind, is_of_nodes ? "node" : "service or VM", name);
+			search_warn(search, step, kind, name);
 		}
 	}
 }

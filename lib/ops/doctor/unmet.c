@@ -2,6 +2,7 @@
 #include "ops/doctor/unmet.h"
 
 #include "ops/base/json.h"
+#include "ops/base/members.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -46,6 +47,7 @@ static bool lacks_service(const struct lookup *lookup, const char *name)
 static json_t *unmet_of(const struct lookup *lookup, const json_t *constraint)
 {
 	const json_t *values = json_object_get(constraint, "values");
+	const char *first = json_string_value(json_array_get(values, 0));
 	size_t count = json_array_size(values);
 	size_t i;
 
@@ -64,8 +66,11 @@ static json_t *unmet_of(const struct lookup *lookup, const json_t *constraint)
 	if (!is_kind(constraint, "node") || count == 0) {
 		return NULL;
 	}
-	return json_sprintf("it must run on %s%s, and there is no such node",
-		json_string_value(json_array_get(values, 0)),
+	if (blx__status_has_member(json_object_get(lookup->survey, "status"), first)) {
+		return json_sprintf("it must run on %s, which runs no services%s", first,
+			count > 1 ? ", or on another of its list, and there is no such node" : "");
+	}
+	return json_sprintf("it must run on %s%s, and there is no such node", first,
 		count > 1 ? " or another of its list" : "");
 }
 
