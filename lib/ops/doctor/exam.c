@@ -167,9 +167,8 @@ static const struct {
 		"Copy /etc/blixard.key to that host, or keep these services away from it. If "
 		"blixard-agentd has the key as a credential, create that file empty."},
 	[ADDRESS] = {"address",
-		"Repair the link, correct the address, or keep the service away from that host: "
-		"\"blixard svc set NAME "
-		"--add --not-on NODE\"."},
+		"Choose an address in a network of that host (see \"ip address\" there), or keep "
+		"the service away from the host: \"blixard svc set NAME --add --not-on NODE\"."},
 	[NO_CARRIER] = {"address",
 		"Repair the link. Placement avoids that host until it has a carrier."},
 	[NO_READY_COPY] = {"endpoints", "Clients find nothing to connect to. See \"blixard deploy "

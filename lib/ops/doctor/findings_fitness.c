@@ -9,13 +9,14 @@ static void check_carrier(struct exam *exam, const char *node, const char *name)
 {
 	const json_t *service = json_object_get(json_object_get(exam->survey, "services"), name);
 	const json_t *on_node = json_object_get(json_object_get(exam->survey, "units"), node);
+	const json_t *lacks = json_object_get(on_node, name);
 	bool is_owner = blx__field_is(service, "owner", node);
 
 	if (blx__field_string(service, "address")[0] == '\0') {
 		return; /* the finding not-ready names the link of a node's own address */
 	}
-	if (is_owner ||
-		json_is_true(json_object_get(json_object_get(on_node, name), "has_interface"))) {
+	if (json_is_true(json_object_get(lacks, "has_interface")) ||
+		(is_owner && !json_is_true(json_object_get(lacks, "lacks_interface")))) {
 		blx__exam_add(exam, is_owner ? CRITICAL : WARNING, NO_CARRIER,
 			"%s has no link with a carrier for %s, so %s %s", node,
 			blx__field_string(service, "address"), name,

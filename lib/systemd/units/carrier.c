@@ -120,7 +120,7 @@ static void examine(const char *address, char lack[BLX__UNIT_LACK_TEXT_SIZE])
 		memset(lack, 0, BLX__UNIT_LACK_TEXT_SIZE);
 		if (choice.rank == 0) {
 			(void)snprintf(lack, BLX__UNIT_LACK_TEXT_SIZE,
-				"this host has no interface in the network of %.60s", address);
+				"there is no interface in the network of %.60s", address);
 		} else if ((choice.flags & IFF_RUNNING) == 0) {
 			(void)snprintf(lack, BLX__UNIT_LACK_TEXT_SIZE, "%s, the link for %.60s, %s",
 				choice.name, address,

@@ -551,6 +551,17 @@ Test(findings, the_remedy_for_a_dead_link_adds_no_constraint)
 	assert_finds(survey, "address!");
 }
 
+Test(findings, an_address_in_no_network_is_not_blamed_on_a_link)
+{
+	assert_finds(
+		survey_with("", "",
+			"{'nodes': {'b': {'health': 'Healthy'}}, "
+			" 'services': {'s': {'owner': 'b', 'address': '10.0.0.50/24'}},"
+			" 'units': {'b': {'s': {'lacks_interface': true}}},"
+			" 'reports': {'b': {'units': [{'service': 's', 'fault': 'NoCarrier'}]}}}"),
+		"address");
+}
+
 static void assert_advises(json_t *survey, const char *check, const char *words)
 {
 	json_t *findings = blx__findings_of(survey);

@@ -83,6 +83,8 @@ void blx__unit_row_explain(const struct blx__unit_row *row, char *ret_text, size
 			(unsigned)row->port, row->taker);
 	} else if (row->fault == BLX__UNIT_FAULT_FORBIDDEN && row->refusal[0] != '\0') {
 		(void)snprintf(ret_text, size, "%s", row->refusal);
+	} else if (row->fault == BLX__UNIT_FAULT_NO_CARRIER && row->refusal[0] != '\0') {
+		(void)snprintf(ret_text, size, "cannot serve the address: %s", row->refusal);
 	} else if (row->fault == BLX__UNIT_FAULT_NO_DATA && row->data_refusal != 0) {
 		(void)snprintf(ret_text, size, "%s", blx__data_refusal_text(row->data_refusal));
 	} else if (row->fault == BLX__UNIT_FAULT_NO_RESET) {

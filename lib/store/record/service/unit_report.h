@@ -65,7 +65,8 @@ struct blx__unit_row {
 	 * remedy. Empty: nothing. */
 	char unfenceable[BLX__DETAIL_MAX];
 	/* From BLX__FORMAT_FITNESS on, of BLX__UNIT_FAULT_FORBIDDEN: what the host's list forbids,
-	 * to follow the node's name. May be empty. */
+	 * to follow the node's name. Of BLX__UNIT_FAULT_NO_CARRIER: which link or network the host
+	 * lacks. May be empty. */
 	char refusal[BLX__REFUSAL_SIZE];
 	/* Of BLX__UNIT_FAULT_NO_PORT: the port, and the unit of the server that has it. */
 	int64_t port;

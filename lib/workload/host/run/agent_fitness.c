@@ -80,6 +80,14 @@ bool blx__agent_is_unfit(const struct blx__agent_entry *entry, char ret_why[BLX_
 		return false;
 	}
 	detail = detail_of(entry, fault);
+	if (fault == BLX__UNIT_FAULT_NO_CARRIER && detail != NULL) {
+		struct blx__unit_row row = {.fault = fault};
+
+		(void)snprintf(row.refusal, sizeof row.refusal, "%.*s", (int)sizeof row.refusal - 1,
+			detail);
+		blx__unit_row_explain(&row, ret_why, BLX__DETAIL_MAX);
+		return true;
+	}
 	(void)snprintf(ret_why, BLX__DETAIL_MAX, "%s%s%s", blx__unit_fault_text(fault),
 		detail != NULL ? ": " : "", detail != NULL ? detail : "");
 	return true;

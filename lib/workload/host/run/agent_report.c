@@ -307,14 +307,21 @@ static void draft_add(struct draft *draft, struct blx__agent *agent, enum rank w
 	}
 }
 
-static const char *refusal_of(const struct blx__agent_entry *entry)
+/* The fault of a link outlasts its cause. So does the explanation, or a flap would cost writes. */
+static const char *refusal_of(const struct blx__agent_entry *entry, int fault)
 {
 	const struct blx__unit_row *stored = stored_row(entry);
+	const char *before = stored != NULL && stored->fault == fault ? stored->refusal : "";
+	unsigned lacks = entry->watch.lacks;
 
 	if (!blx__agent_is_answered(entry)) {
-		return stored != NULL ? stored->refusal : "";
+		return before;
 	}
-	return entry->watch.is_probe && entry->watch.lacks == 0 ? entry->watch.lack_text : "";
+	if (fault == BLX__UNIT_FAULT_NO_CARRIER) {
+		return (lacks & (0U - lacks)) == BLX__UNIT_LACKS_CARRIER ? entry->watch.lack_text
+									 : before;
+	}
+	return entry->watch.is_probe && lacks == 0 ? entry->watch.lack_text : "";
 }
 
 /* Explanations get only the bytes that the rows have left. The rows are sorted. */
@@ -324,14 +331,17 @@ static void draft_add_refusals(struct draft *draft, struct blx__agent *agent)
 	struct blx__agent_entry *entry;
 
 	blx__agent_foreach_awake (entry, agent) {
-		const char *text = entry->refused.code == BLX_EPERM ? refusal_of(entry) : "";
+		int fault = entry->refused.code == BLX_EPERM ? BLX__UNIT_FAULT_FORBIDDEN
+			    : entry->address[0] != '\0'      ? BLX__UNIT_FAULT_NO_CARRIER
+							     : BLX__UNIT_FAULT_NONE;
+		const char *text = fault != BLX__UNIT_FAULT_NONE ? refusal_of(entry, fault) : "";
 		const struct blx__unit_row *row =
 			text[0] != '\0' && draft->bytes + bytes_of(text) <= REPORT_BYTES_MAX
 				? blx__unit_rows_find(
 					  report->units, report->units_count, entry->service)
 				: NULL;
 
-		if (row != NULL && row->fault == BLX__UNIT_FAULT_FORBIDDEN) {
+		if (row != NULL && row->fault == fault) {
 			char *refusal = report->units[row - report->units].refusal;
 
 			memcpy(refusal, text, strnlen(text, sizeof row->refusal - 1));

@@ -8,6 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Leaves space in a detail for the name of the node. */
+#define REFUSAL_SIZE 160
+
 /* How good a node is for the address. */
 enum grade {
 	NO_COPY,
@@ -20,7 +23,7 @@ struct choice {
 	enum grade grade;
 	const char *node;         /* borrowed, like the next; NULL: none is above NOT_READY */
 	const char *refused_node; /* has a ready copy, and cannot get the address; NULL: none */
-	const char *refusal;
+	char refusal[REFUSAL_SIZE];
 };
 
 const struct blx__scene_service *blx__vip_of(const struct blx__scene *scene, const char *name)
@@ -78,15 +81,14 @@ bool blx__vip_has_ready_copy(const struct blx__scene *scene, const struct blx__s
 /* ---- other nodes ---------------------------------------------------------------- */
 
 /* Returns why the node cannot get the address; NULL: it can. Capacity, taints and constraints
- * concern only the copy, which is there. */
+ * concern only the copy, which is there. The result may be in buffer. */
 static const char *refusal_of(struct blx__scene *scene, const struct blx__scene_service *vip,
-	const struct blx__scene_node *node)
+	const struct blx__scene_node *node, char buffer[REFUSAL_SIZE])
 {
 	const blx_place_model *model = blx__scene_model(scene);
 	const struct blx__plan_node *plan =
 		model != NULL ? blx__model_node(model, node->name) : NULL;
-	int fault = plan != NULL ? blx__model_unit_row(model, plan, vip->name).fault
-				 : BLX__UNIT_FAULT_NONE;
+	struct blx__unit_row row;
 
 	if (plan == NULL || plan->lacks_lease || node->facts.status == BLX_HOST_FAILED ||
 		!blx__scene_can_get(scene, node->name)) {
@@ -101,10 +103,15 @@ static const char *refusal_of(struct blx__scene *scene, const struct blx__scene_
 	if (node->draining && node->drain_deadline != 0 && scene->time_ns >= node->drain_deadline) {
 		return "is drained";
 	}
-	if (fault == BLX__UNIT_FAULT_FORBIDDEN) {
+	row = blx__model_unit_row(model, plan, vip->name);
+	if (row.fault == BLX__UNIT_FAULT_FORBIDDEN) {
 		return "does not allow the address: add a line \"address\" to its list";
 	}
-	return fault != BLX__UNIT_FAULT_NONE ? blx__unit_fault_text(fault) : NULL;
+	if (row.fault == BLX__UNIT_FAULT_NONE) {
+		return NULL;
+	}
+	blx__unit_row_explain(&row, buffer, REFUSAL_SIZE);
+	return buffer;
 }
 
 /* Equal nodes take turns, so that two hosts which fail to add the address do not hide a third. */
@@ -127,17 +134,18 @@ static struct choice choose(
 		const struct blx__scene_node *node = copy->copy_digest != 0 && copy->is_ready
 							     ? blx__scene_owner_of(scene, copy)
 							     : NULL;
+		char buffer[REFUSAL_SIZE];
 		const char *refusal;
 		enum grade grade;
 
 		if (node == NULL || (avoid != NULL && strcmp(node->name, avoid) == 0)) {
 			continue;
 		}
-		refusal = refusal_of(scene, vip, node);
+		refusal = refusal_of(scene, vip, node, buffer);
 		grade = node->draining || node->health != BLX_HEALTH_HEALTHY ? LAST_RESORT : READY;
 		if (refusal != NULL) {
 			choice.refused_node = node->name;
-			choice.refusal = refusal;
+			(void)snprintf(choice.refusal, sizeof choice.refusal, "%s", refusal);
 		} else if (choice.node == NULL || grade > choice.grade ||
 			   (grade == choice.grade &&
 				   comes_first(node->name, choice.node, vip->seen_node))) {
@@ -156,9 +164,9 @@ bool blx__vip_choose(struct blx__scene *scene, const struct blx__scene_service *
 	*ret_why = (struct blx__why){BLX_REASON_NO_PLACE, "no copy is ready"};
 	if (choice.node != NULL) {
 		memcpy(ret_node, choice.node, BLX_NAME_SIZE);
-	} else if (choice.refusal != NULL) {
-		(void)snprintf(ret_why->text, sizeof ret_why->text, "%s has a ready copy, but %s",
-			choice.refused_node, choice.refusal);
+	} else if (choice.refused_node != NULL) {
+		(void)snprintf(ret_why->text, sizeof ret_why->text,
+			"%.63s has a ready copy, but %s", choice.refused_node, choice.refusal);
 	}
 	return choice.node != NULL;
 }
