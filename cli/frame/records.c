@@ -138,6 +138,18 @@ bool record_is_paused(const json_t *record)
 	return status_is(record, "state", "Running") && status_is(record, "reason", "GuestPaused");
 }
 
+const char *record_state(const json_t *record)
+{
+	bool is_own_report = status_is(record, "verdict", "Down") &&
+			     (status_is(record, "readiness", "NotReady") ||
+				     status_is(record, "reason", "CheckFailed"));
+
+	return status_is(record, "state", "Running") && !is_own_report &&
+			       is_among(status_text(record, "verdict"), "Down Unconfirmed")
+		       ? "unknown; it was Running at its last report"
+		       : status_text(record, "state");
+}
+
 static bool is_unready(const json_t *record)
 {
 	return json_is_false(json_object_get(record, "ready"));

@@ -34,6 +34,8 @@ const char *record_note(
 	const struct ctx *ctx, const blx_record *record, const struct verdict *verdict);
 /* Returns whether the guest of a running VM is paused. */
 bool record_is_paused(const json_t *record);
+/* Returns the state of a service or a VM for people. The record on a lost host stays "Running". */
+const char *record_state(const json_t *record);
 /* Returns the path of the record that the first argument names. */
 const char *record_path(const struct ctx *ctx, int kind);
 /* Returns a field of a record, or with NULL all of them. The run owns the result. */

@@ -221,7 +221,7 @@ static const char *pending_restart_of(const struct ctx *ctx, const json_t *servi
 static int print_status(const struct ctx *ctx, const blx_record *service, const json_t *root,
 	const struct stale *stale)
 {
-	static const struct status_column states[] = {{"state", "{state}"}, {"ready", "{ready}"},
+	static const struct status_column states[] = {{"ready", "{ready}"},
 		{"verdict", "{verdict}"}, {"cause", "{cause}"}, {"wanted", "{wanted}"},
 		{"node", "{node}"}, {0}};
 	static const struct status_column ownership[] = {{"manager", "{manager}"},
@@ -232,6 +232,7 @@ static int print_status(const struct ctx *ctx, const blx_record *service, const 
 	struct out_table table = {.columns = 2};
 
 	(void)blx_definition_check(service, ctx->args.words[0], ctx->error);
+	out_table_add_field(&table, "state", record_state(root));
 	out_table_add_fields(&table, root, states);
 	if (!record_is_driven(status_text(root, "manager"))) {
 		out_table_add_field(&table, "unit", status_text(root, "unit"));

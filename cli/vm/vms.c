@@ -180,8 +180,7 @@ static int print_status(
 	struct out_table table = {.columns = 2};
 	const char *name = "runner ignores";
 
-	out_table_add_field(
-		&table, "state", record_is_paused(vm) ? "Paused" : status_text(vm, "state"));
+	out_table_add_field(&table, "state", record_is_paused(vm) ? "Paused" : record_state(vm));
 	out_table_add_fields(&table, vm, fields);
 	out_table_add_field(&table, "detail", record_detail(vm));
 	out_table_add_field(&table, "started by", status_text(vm, "started_by"));
