@@ -364,6 +364,7 @@ static enum patience judge_first(
 			break;
 		}
 	}
+	wait_add_silent_nodes(ctx, cause);
 	return PATIENCE_ALL;
 }
 
@@ -408,6 +409,9 @@ static int wait_print(struct ctx *ctx, blx_apply *apply, blx_error *error)
 	if (error->code == BLX_EFAILED) {
 		hint(ctx, "blixard: apply: the files are applied, but not all is ready");
 		return EXIT_FAILED;
+	}
+	if (error->code == 0 && progress_has_cause()) {
+		hint(ctx, "all is ready");
 	}
 	return error->code != 0 ? fail(ctx, error) : rv;
 }

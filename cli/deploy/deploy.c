@@ -30,9 +30,9 @@ static const json_t *status_for_hints(struct ctx *ctx)
 }
 
 /* A wait does not wait for a silent host, whose copy may still serve. */
-static void hint_unconfirmed_stops(struct ctx *ctx)
+static void hint_unconfirmed_stops(const struct ctx *ctx, const json_t *status)
 {
-	FOREACH_ITEM (copy, json_object_get(status_for_hints(ctx), "copies")) {
+	FOREACH_ITEM (copy, json_object_get(status, "copies")) {
 		if (status_flag(copy, "withdrawn") && status_count(copy, "left") > 0) {
 			hint_fill(ctx, copy,
 				"blixard: {name} may still run on {left:list}: "
@@ -41,13 +41,29 @@ static void hint_unconfirmed_stops(struct ctx *ctx)
 	}
 }
 
+static void hint_result(const struct ctx *ctx, const json_t *status)
+{
+	if (status_is(status, "rollout", "Stopped")) {
+		hint_fill(ctx, status, "deployment {name}: Stopped");
+	} else if (status_is(status, "waits_for", "Promotion")) {
+		hint_fill(ctx, status, "deployment {name}: {detail}");
+	} else {
+		hint(ctx, "deployment %s: all copies are ready", ctx->args.words[0]);
+	}
+}
+
 static void wait_for(struct ctx *ctx, uint64_t version)
 {
 	struct wait wait = {await_rollout, ctx->args.words[0], &version, WAIT_MS,
 		wait_judge_rollout, .only_waits = true};
+	const json_t *status;
 
 	must(ctx, wait_run(ctx, &wait, ctx->error));
-	hint_unconfirmed_stops(ctx);
+	status = status_for_hints(ctx);
+	if (progress_has_cause()) {
+		hint_result(ctx, status);
+	}
+	hint_unconfirmed_stops(ctx, status);
 }
 
 VERB(deploy_wait, VERB_CONNECTED | VERB_LONG)

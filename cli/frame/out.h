@@ -148,6 +148,9 @@ uint64_t progress_lines(void);
 /* Prints what a wait waits for, if that is news. lines is progress_lines() from before the cause
  * was read: a cause never follows the line about a later state. */
 void progress_cause(const struct ctx *ctx, uint64_t lines, const char *line);
+/* Returns whether progress_cause() has got a cause since progress_begin(). A wait that succeeds
+ * must then say so, or its last line would be a cause. */
+bool progress_has_cause(void);
 /* Erases the bar for good. Call it before other output. Errors and out_done() do. */
 void progress_end(void);
 /* Prints a line on standard error, which the bar then follows. */

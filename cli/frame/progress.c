@@ -143,6 +143,16 @@ void progress_cause(const struct ctx *ctx, uint64_t lines, const char *line)
 	(void)pthread_mutex_unlock(&line_lock);
 }
 
+bool progress_has_cause(void)
+{
+	bool has_cause;
+
+	(void)pthread_mutex_lock(&line_lock);
+	has_cause = last_news[0] != '\0';
+	(void)pthread_mutex_unlock(&line_lock);
+	return has_cause;
+}
+
 void progress_begin(const struct ctx *ctx)
 {
 	(void)pthread_mutex_lock(&line_lock);

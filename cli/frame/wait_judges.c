@@ -45,6 +45,42 @@ static void set_cause(char cause[BLX_ERROR_MESSAGE_SIZE], const char *name, cons
 	}
 }
 
+void wait_add_silent_nodes(const struct ctx *ctx, char cause[BLX_ERROR_MESSAGE_SIZE])
+{
+	blx_list_opts opts = {sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
+	char first[BLX_NAME_SIZE] = "";
+	char note[BLX_NAME_SIZE + 64] = "";
+	blx_list *list = NULL;
+	size_t count = 0;
+
+	if (cause[0] == '\0' ||
+		blx_list_children(ctx->client, "/:nodes", &opts, &list, NULL) != 0) {
+		return;
+	}
+	FOREACH_ENTRY (entry, list) {
+		blx_record *node = NULL;
+
+		if (entry.has_value &&
+			blx_record_create(
+				BLX_RECORD_HOST, entry.value, entry.value_len, &node, NULL) == 0 &&
+			blx_record_integer(node, "health") != BLX_HEALTH_HEALTHY &&
+			blx_record_integer(node, "gone") != 1 && count++ == 0) {
+			(void)snprintf(first, sizeof first, "%.63s", entry.name);
+		}
+		blx_record_free(node);
+	}
+	blx_list_free(list);
+	if (count > 1) {
+		(void)snprintf(note, sizeof note, "; the host %s and %zu more do not answer", first,
+			count - 1);
+	} else if (count == 1) {
+		(void)snprintf(note, sizeof note, "; the host %s does not answer", first);
+	}
+	/* The note matters more than the end of a long cause. */
+	memcpy(cause + strnlen(cause, BLX_ERROR_MESSAGE_SIZE - 1 - strlen(note)), note,
+		strlen(note) + 1);
+}
+
 /* ---- starts and rollouts -------------------------------------------------------- */
 
 static enum patience judge_all(const struct ctx *ctx, const json_t *names, int depth);
@@ -86,10 +122,9 @@ static enum patience judge_prerequisite(const struct ctx *ctx, const char *name,
 		(blx_record_integer(state.record, "job_state") == 0 ||
 			blx_record_integer(state.record, "wanted") == BLX_SERVICE_RUNNING)) {
 		patience = judge_state(ctx, &state, depth);
-	} else if (status_is(status, "verdict", "Ready") || state.record != NULL) {
+	} else if (blx__has_copy_ready(status) || state.record != NULL) {
 		patience = PATIENCE_ALL;
-	} else if (status_is(status, "rollout", "Stopped") ||
-		   status_is(status, "rollout", "Failed")) {
+	} else if (blx__has_given_up(status)) {
 		patience = PATIENCE_NONE;
 	} else if (status != NULL) {
 		patience = judge_status(ctx, status, depth);
@@ -131,9 +166,11 @@ enum patience wait_judge_rollout(
 	json_t *status = read_deployment(ctx, wait->name);
 	enum patience patience = judge_status(ctx, status, 0);
 
-	if (cause[0] == '\0') {
-		set_cause(cause, wait->name, status_text(status, "failure")); /* during a revert */
+	if (cause[0] == '\0') { /* the call would fail now, but waits for a revert or a retry */
+		set_cause(cause, wait->name,
+			status_text(status, blx__is_retried(status) ? "cause" : "failure"));
 	}
+	wait_add_silent_nodes(ctx, cause);
 	json_decref(status);
 	return patience;
 }
@@ -150,7 +187,8 @@ void wait_find_cause(const struct ctx *ctx, const char *name, char cause[BLX_ERR
 		set_cause(cause, name, "its run has not ended");
 	} else if (status != NULL && !status_flag(status, "settled")) {
 		(void)snprintf(cause, BLX_ERROR_MESSAGE_SIZE, "%s: %s, %lld ready%s%.300s", name,
-			status_text(status, "rollout"), status_integer(status, "ready"),
+			blx__is_retried(status) ? "trying again" : status_text(status, "rollout"),
+			status_integer(status, "ready"),
 			status_has_text(status, "cause") || status_has_text(status, "detail") ? "; "
 											      : "",
 			status_text(status, status_has_text(status, "cause") ? "cause" : "detail"));

@@ -126,6 +126,26 @@ expect 1 "older content of /:files/app/conf" apply --wait
 echo two >"$dir/app.conf"
 expect 0 "" apply --wait
 
+echo "-- a first version that has failed is awaited again once its cause is gone"
+cat >"$dir/first.yaml" <<-YAML
+	services:
+	  first:
+	    command: [/bin/sh, -c, 'test -e $dir/mended && exec sleep infinity']
+	    copies: 1
+	    on: n1
+	    failures_max: 1
+		    update: {healthy_for: 3s, shutdown_delay: 0s}
+YAML
+expect 0 "" blx apply "$dir/first.yaml"
+expect 1 "version 1 has failed" blx deploy wait first
+expect 0 "" blx stop first --wait
+touch "$dir/mended"
+sed -i 's/copies: 1/&\n    wanted: running/' "$dir/first.yaml"
+said=$(blx apply "$dir/first.yaml" --wait 2>&1) || fail "the old failure has ended the wait: $said"
+[[ $said != *$'\n'first:* || $said == *"all is ready" ]] || fail "the last line is a cause: $said"
+expect 0 "" blx stop first --wait
+expect 0 "" blx deploy rm first
+
 echo "-- canaries, a node that does not fit, and what comes after them end it"
 cp "$dir/site.yaml" "$dir/good.yaml"
 edit 's/app, v2/app, v4/; s/canaries: 0/canaries: 1/'

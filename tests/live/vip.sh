@@ -11,6 +11,7 @@ vip=10.79.0.50
 cat >"$dir/units.list" <<-LIST
 	unit lb.service
 	address $vip
+	address 10.81.0.50
 LIST
 # It answers the judge by UDP, from the floating address, and its check by HTTP.
 cat >"$dir/serve.py" <<-END
@@ -116,6 +117,18 @@ settle
 echo "-- a stop leaves nothing"
 expect 0 "" host_on 1 --timeout 30s deploy stop lb --wait
 [[ $(ip -n "$net$holder" addr show) != *" $vip/"* ]] || fail "the address has outlasted the deployment"
+
+echo "-- with an address in no network of the hosts, ready copies serve nobody"
+sed -i "s|$vip/24\"|10.81.0.50/24\", \"wanted\": \"running\"|" "$dir/site.json"
+expect 0 "" host_on 1 apply "$dir/site.json"
+cause="cannot serve the address: there is no interface in the network of 10.81.0.50/24"
+is_down() { [[ $(described '.verdict + " " + .cause') == "Down its address: "*"$cause" ]]; }
+until_true 60 is_down
+is_listed_down() { host_on 1 ls | grep -E "^lb +deployment +Down .*$cause"; }
+until_true 30 is_listed_down
+expect_soon 6 "$cause" host_on 1 --timeout 2s apply "$dir/site.json" --wait
+diagnosed "Choose an address in a network of that host" host_on 1
+expect 0 "" host_on 1 --timeout 30s deploy stop lb --wait
 expect 0 "" host_on 1 deploy rm lb
 kill "$judge" || fail "the judge has ended early"
 ! grep twice "$dir/vip.log" || fail "two hosts had the address at once"

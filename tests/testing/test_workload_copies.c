@@ -150,6 +150,19 @@ Test(workload_copies, get_a_good_version_and_return_from_a_bad_one)
 	cr_assert_eq(fewest_ready, 2);
 }
 
+Test(workload_copies, of_a_failed_first_version_are_awaited_once_its_cause_is_gone)
+{
+	loading = "v1";
+	OK(blx_deployment_define(client, "app", APP, 0, NULL, NULL, &error));
+	cr_assert_eq(blx_deployment_wait(client, "app", 0, WAIT_MS, &error), BLX_EFAILED);
+	cr_assert_not_null(strstr(error.message, "did not get healthy"), "%s", error.message);
+	cr_assert_eq(blx_deployment_wait(client, "app", 0, WAIT_MS, &error), BLX_EFAILED);
+	cr_assert_eq(blx_deployment_wait(client, "app", 0, 500, &error), BLX_EFAILED);
+	loading = "hang";
+	OK(blx_deployment_wait(client, "app", 0, WAIT_MS, &error));
+	cr_assert_eq(count(NULL, 0), 3);
+}
+
 Test(workload_copies, that_stay_run_on_in_a_partition_and_end_after_it)
 {
 	deploy();

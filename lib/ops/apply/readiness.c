@@ -12,6 +12,9 @@
 /* The least time for the wait for a rollout to read its records. */
 #define CONFIRM_MIN_MS 1000
 
+/* The default of update.deadline, which a status leaves out. */
+#define DEADLINE_MS 300000
+
 static const struct readiness ready = {.is_ready = true, .patience = PATIENCE_ALL};
 
 __attribute__((format(printf, 2, 3))) static struct readiness unready(
@@ -315,6 +318,69 @@ static struct readiness ended_judge(
 	return readiness;
 }
 
+static struct readiness copy_judge(struct readiness_pass *pass, const char *name)
+{
+	blx_error why = BLX_ERROR_INIT;
+	struct readiness readiness;
+	blx_record *record = NULL;
+	int rv = blx_record_get(pass->verdicts.client, BLX_RECORD_SERVICE, name,
+		&pass->verdicts.opts, &record, &why);
+
+	if (rv != 0) {
+		return rv == BLX_ENOENT ? ready : unreadable(pass, &why); /* it was replaced */
+	}
+	readiness = record_judge(pass, name, record);
+	blx_record_free(record);
+	return unready(readiness.patience, "%s: %s", name, readiness.cause);
+}
+
+/* Notes the version that had failed when the wait first saw the deployment, or 0. */
+static bool has_failed_before(struct readiness_pass *pass, const json_t *status)
+{
+	const char *name = blx__field_string(status, "name");
+	json_t *version = json_object_get(status, "version");
+
+	if (json_object_get(pass->failed_before, name) == NULL) {
+		(void)json_object_set_new(pass->failed_before, name,
+			json_integer(blx__is_retried(status) ? json_integer_value(version) : 0));
+	}
+	return json_equal(json_object_get(pass->failed_before, name), version);
+}
+
+/* A failure from before the wait says nothing about copies that keep trying: an operator may have
+ * mended its cause, even so lately that the hosts have yet to notice. */
+static struct readiness retry_judge(struct readiness_pass *pass, const json_t *status)
+{
+	const json_t *copies = json_object_get(status, "copies");
+	const json_t *deadline = json_object_get(
+		json_object_get(json_object_get(status, "definition"), "update"), "deadline");
+	int64_t late_ms = blx__timeout_clock_ms() - pass->begun_ms - PATIENCE_SHORT;
+	const char *cause = blx__field_string(status, "cause");
+	struct readiness worst = unready(PATIENCE_ALL, "%s",
+		cause[0] != '\0' ? cause : "its copies have yet to get healthy");
+
+	if (blx__field_is(status, "waits_for", "Capacity")) {
+		worst = unready(PATIENCE_NONE, "%s", blx__field_string(status, "detail"));
+	}
+	for (size_t i = 0; i < json_array_size(copies) && worst.patience > PATIENCE_NONE; i++) {
+		const json_t *copy = json_array_get(copies, i);
+
+		if (blx__field_is(copy, "verdict", "Down") &&
+			!json_is_true(json_object_get(copy, "withdrawn"))) {
+			struct readiness one = copy_judge(pass, blx__field_string(copy, "name"));
+
+			worst = one.patience < worst.patience ? one : worst;
+		}
+	}
+	if (late_ms >= (deadline != NULL ? json_integer_value(deadline) : DEADLINE_MS)) {
+		worst.patience = PATIENCE_NONE;
+	}
+	return unready(late_ms < 0 ? PATIENCE_ALL : worst.patience, "%s: %s",
+		worst.patience == PATIENCE_ALL ? "its failed version is being tried again"
+					       : "its version has failed",
+		worst.cause);
+}
+
 static struct readiness deployment_judge(struct readiness_pass *pass, const json_t *awaited)
 {
 	const char *name = blx__field_string(awaited, "name");
@@ -322,13 +388,21 @@ static struct readiness deployment_judge(struct readiness_pass *pass, const json
 	json_t *status = status_read(pass, blx_deployment_status, name, &why);
 	bool is_stopped = blx__field_is(json_object_get(status, "definition"), "wanted", "Stopped");
 	struct readiness readiness;
+	bool is_old_failure;
 
 	if (status == NULL) {
 		return unreadable(pass, &why);
 	}
+	is_old_failure = has_failed_before(pass, status);
 	if (is_stopped != (json_object_get(awaited, "stops") != NULL)) {
 		readiness = unready(
 			PATIENCE_NONE, "it was %s meanwhile", is_stopped ? "stopped" : "started");
+	} else if (blx__is_retried(status)) {
+		/* The leader may be about to make a version for a file that the run has put. */
+		readiness = is_old_failure
+				    ? retry_judge(pass, status)
+				    : unready(PATIENCE_SHORT, "its new version has failed: %s",
+					      blx__field_string(status, "failure"));
 	} else if (is_settled(status) || blx__field_is(status, "rollout", "Failed") ||
 		   blx__field_is(status, "rollout", "Reverted")) {
 		readiness = ended_judge(pass, awaited, status);
@@ -413,7 +487,6 @@ static struct readiness job_judge(
 
 /* ---- prerequisites ---------------------------------------------------------------- */
 
-/* One ready copy is enough. */
 static enum patience patience_with_deployment(struct readiness_pass *pass, const char *name)
 {
 	blx_error why = BLX_ERROR_INIT;
@@ -423,10 +496,9 @@ static enum patience patience_with_deployment(struct readiness_pass *pass, const
 	if (status == NULL) {
 		return unreadable(pass, &why).patience;
 	}
-	if (blx__field_is(status, "verdict", "Ready")) {
+	if (blx__has_copy_ready(status)) {
 		patience = PATIENCE_ALL;
-	} else if (blx__field_is(status, "rollout", "Stopped") ||
-		   blx__field_is(status, "rollout", "Failed")) {
+	} else if (blx__has_given_up(status)) {
 		patience = PATIENCE_NONE;
 	} else {
 		patience = rollout_judge(pass, status).patience;

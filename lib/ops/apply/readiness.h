@@ -16,12 +16,14 @@ struct readiness {
 	char cause[BLX_ERROR_MESSAGE_SIZE]; /* empty if it is ready */
 };
 
-/* One pass over all that is awaited. Set the client and the options of verdicts, and the deadline.
- */
+/* One pass over all that is awaited. Set the client and the options of verdicts, the times,
+ * and failed_before, which is an empty object for the first pass. */
 struct readiness_pass {
 	struct verdicts verdicts;
 	int64_t deadline_ms;    /* of the wait */
 	json_t *prerequisites;  /* owned; by name, the patience with what others are "after" */
+	json_t *failed_before;  /* borrowed; by deployment, see retry_judge() */
+	int64_t begun_ms;       /* of the wait */
 	blx_place_model *model; /* owned; read at its first use */
 	bool lacks_model;       /* it cannot be read */
 	blx_error error;        /* of a failed read, which ends the pass */

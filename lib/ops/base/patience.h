@@ -73,6 +73,33 @@ static inline bool blx__has_copy_down(const json_t *status)
 	return false;
 }
 
+/* With no complete version to return to, the copies of a failed one keep trying. */
+static inline bool blx__is_retried(const json_t *status)
+{
+	const json_t *versions = json_object_get(status, "versions");
+
+	for (size_t i = 0; i < json_array_size(versions); i++) {
+		if (blx__has_string(json_array_get(versions, i), "state", "Complete")) {
+			return false;
+		}
+	}
+	return blx__has_string(status, "rollout", "Failed");
+}
+
+/* One ready copy is enough for what is "after" the deployment. */
+static inline bool blx__has_copy_ready(const json_t *status)
+{
+	return json_integer_value(json_object_get(status, "ready")) > 0;
+}
+
+/* Of a deployment without a ready copy. Returns whether only an operator can give it one. */
+static inline bool blx__has_given_up(const json_t *status)
+{
+	return blx__has_string(status, "rollout", "Stopped") ||
+	       (blx__has_string(status, "rollout", "Failed") &&
+		       !(blx__is_retried(status) && blx__has_string(status, "verdict", "Pending")));
+}
+
 /* With a deployment that is not settled. A rollout in progress has a deadline of its own. */
 static inline enum patience blx__patience_with_rollout(const json_t *status)
 {
@@ -83,9 +110,14 @@ static inline enum patience blx__patience_with_rollout(const json_t *status)
 		blx__has_string(status, "rollout", "AwaitingCapacity")) {
 		return PATIENCE_SHORT;
 	}
+	if (blx__has_string(status, "rollout", "Progressing") &&
+		blx__has_string(status, "waits_for", "Minimum")) {
+		return PATIENCE_LONG; /* the deadline does not count meanwhile */
+	}
 	return (blx__has_string(status, "rollout", "Complete") ||
 		       blx__has_string(status, "rollout", "Reverted")) &&
-			       blx__has_copy_down(status)
+			       (blx__has_copy_down(status) ||
+				       blx__has_string(status, "verdict", "Down"))
 		       ? PATIENCE_LONG
 		       : PATIENCE_ALL;
 }

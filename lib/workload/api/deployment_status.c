@@ -2,11 +2,13 @@
 /* Describes deployments from their records and those of their copies, and waits for rollouts. */
 #include "workload/define/deployment.h"
 
+#include "client/handle/client.h"
 #include "client/kit/await.h"
 #include "client/kit/change.h"
 #include "client/kit/verdict.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
+#include "core/base/time.h"
 #include "store/kv/json.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/table/value.h"
@@ -20,6 +22,9 @@
 #define PAGE    128
 #define POLL_MS 200
 
+/* The time for the hosts to notice that the cause of a failure was mended just before a wait. */
+#define NOTICE_MS 5000
+
 struct status {
 	struct blx__verdict_reader *verdicts; /* borrowed */
 	const char *name;
@@ -30,7 +35,8 @@ struct status {
 	size_t ready;
 	size_t unconfirmed;
 	size_t down;
-	size_t with_old_inputs;                         /* active */
+	size_t stuck;           /* down, and not only waiting for what they are after */
+	size_t with_old_inputs; /* active */
 	char cause[BLX_NAME_SIZE + 2 + BLX_CAUSE_SIZE]; /* of a copy that is to run; empty: none */
 	size_t updated;                                 /* active, with the target's template */
 	size_t ending;                                  /* not active, and not stopped yet */
@@ -104,6 +110,8 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 
 	if (is_active && !is_ready) {
 		note_unready(status, entry->name, verdict, cause);
+		status->stuck += verdict == BLX_VERDICT_DOWN &&
+				 copy->reason != BLX_REASON_DEPENDENCY_PENDING;
 	}
 	status->active += is_active;
 	status->ending += is_ending;
@@ -128,9 +136,9 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 static void note_vip(struct status *status, const char *name)
 {
 	char cause[BLX_CAUSE_SIZE];
+	int verdict = blx__verdict_read(status->verdicts, &status->service, cause);
 
-	(void)blx__verdict_read(status->verdicts, &status->service, cause);
-	blx__vip_status_note(&status->vip, name, &status->service, cause);
+	blx__vip_status_note(&status->vip, name, &status->service, verdict, cause);
 }
 
 /* Sets after to the name of the last entry, or to "" if no copy can follow. */
@@ -319,11 +327,16 @@ static const struct blx__version *last_of_operator(const struct status *status)
 		       : target;
 }
 
-/* A deployment serves as well as its best copy. */
+static int vip_verdict(const struct status *status)
+{
+	return blx__vip_status_verdict(&status->vip, &status->record, status->copies);
+}
+
+/* A deployment serves as well as its best copy, but no better than its address. */
 static int verdict_of(const struct status *status)
 {
 	if (status->ready > 0) {
-		return BLX_VERDICT_READY;
+		return vip_verdict(status);
 	}
 	if (blx__deployment_is_idle(&status->record)) {
 		return is_settled(status) ? BLX_VERDICT_IDLE : BLX_VERDICT_PENDING;
@@ -346,7 +359,8 @@ static json_t *cause_of(const struct status *status)
 	if (blx__deployment_is_idle(record)) {
 		return json_string(is_settled(status) ? "it is stopped" : "it is being stopped");
 	}
-	if (status->ready >= wanted) {
+	if (status->ready >= wanted ||
+		(status->ready > 0 && vip_verdict(status) != BLX_VERDICT_READY)) {
 		return json_sprintf("%s%s", vip_cause(status)[0] != '\0' ? "its address: " : "",
 			vip_cause(status));
 	}
@@ -478,6 +492,9 @@ struct wait {
 	uint64_t version;   /* 0: not known yet */
 	bool is_for_latest; /* the caller has named no version */
 	bool has_puts;      /* those before the call have their version */
+	bool has_read;
+	int64_t failed_before; /* the latest version at the first read, if it had failed; else 0 */
+	uint64_t begun_ns;     /* that read */
 	struct status status;
 };
 
@@ -502,6 +519,38 @@ static int judge_failed(
 		"deployment %s: version %" PRId64 " has failed: %s%s", status->name,
 		version->version, failure, revert);
 	return is_pending ? BLX__AWAIT_PENDING : BLX_EFAILED;
+}
+
+/* With no complete version to return to, the copies of a failed one keep trying. A failure from
+ * before the call then says nothing about them: an operator may have mended its cause. */
+static bool is_retried(const struct wait *wait, const struct blx__version *version)
+{
+	const struct blx__deployment *record = &wait->status.record;
+
+	return version == blx__deployment_target(record) &&
+	       version->version == wait->failed_before && blx__deployment_stable(record, 0) == NULL;
+}
+
+static int judge_retried(const struct wait *wait, blx_error *error)
+{
+	const struct status *status = &wait->status;
+	const struct blx__deployment *record = &status->record;
+	int64_t waited_ms = (int64_t)(blx__client_now_ns() - wait->begun_ns) / BLX__NS_PER_MS;
+	bool is_stuck = status->stuck > 0 || record->waits_for == BLX__WAITS_FOR_CAPACITY;
+	const char *cause = status->stuck == 0 && record->detail[0] != '\0' ? record->detail
+			    : status->cause[0] != '\0'                      ? status->cause
+						       : "its copies have yet to get healthy";
+
+	if (is_stuck || waited_ms >= NOTICE_MS + record->update.deadline) {
+		(void)blx__error_set(error, BLX_EFAILED,
+			"deployment %s: version %" PRId64 " has failed: %s", wait->name,
+			wait->failed_before, cause);
+		return waited_ms >= NOTICE_MS ? BLX_EFAILED : BLX__AWAIT_PENDING;
+	}
+	(void)blx__error_set(error, BLX_ETIMEOUT,
+		"deployment %s: version %" PRId64 " is being tried again: %s", wait->name,
+		wait->failed_before, cause);
+	return BLX__AWAIT_PENDING;
 }
 
 /* Returns the version that stands for this one: the same definition with later contents. */
@@ -539,7 +588,8 @@ static int judge(struct wait *wait, blx_error *error)
 	}
 	if ((uint64_t)version->version == wait->version && version->state == BLX__VERSION_FAILED &&
 		!(is_idle && version == blx__deployment_target(record))) {
-		return judge_failed(status, version, error);
+		return is_retried(wait, version) ? judge_retried(wait, error)
+						 : judge_failed(status, version, error);
 	}
 	if ((uint64_t)blx__deployment_target(record)->version != wait->version) {
 		return blx__error_set(error, BLX_ECONFLICT,
@@ -580,6 +630,13 @@ static int check(struct blx__await *await, blx_error *error)
 	status->verdicts = &verdicts;
 	opts.consistency = BLX_READ_LINEARIZABLE;
 	rv = read_status(status, await->client, wait->name, &opts, await->until_ns, error);
+	if (rv == 0 && !wait->has_read) {
+		const struct blx__version *target = blx__deployment_target(&status->record);
+
+		wait->has_read = true;
+		wait->failed_before = target->state == BLX__VERSION_FAILED ? target->version : 0;
+		wait->begun_ns = blx__client_now_ns();
+	}
 	if (rv == 0 && !wait->has_puts) {
 		rv = blx__deployment_check_puts(
 			&status->record, wait->name, await->client, await->until_ns, error);

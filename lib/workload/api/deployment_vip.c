@@ -5,7 +5,7 @@
 #include <string.h>
 
 void blx__vip_status_note(struct blx__vip_status *status, const char *name,
-	const struct blx__service *service, const char *cause)
+	const struct blx__service *service, int verdict, const char *cause)
 {
 	status->exists = true;
 	if (!blx__service_is_vip(service)) {
@@ -13,6 +13,7 @@ void blx__vip_status_note(struct blx__vip_status *status, const char *name,
 			"a service has the name %s: remove it", name);
 		return;
 	}
+	status->verdict = verdict;
 	memcpy(status->address, service->address, sizeof status->address);
 	(void)snprintf(status->cause, sizeof status->cause, "%s",
 		service->reason == BLX_REASON_NO_PLACE ? service->detail : cause);
@@ -54,6 +55,25 @@ const char *blx__vip_status_cause(const struct blx__vip_status *status,
 	}
 	return blx__ready_copy_on(copies, status->node)[0] == '\0' ? "its node has no ready copy"
 								   : "";
+}
+
+int blx__vip_status_verdict(const struct blx__vip_status *status,
+	const struct blx__deployment *deployment, const json_t *copies)
+{
+	const char *wanted = blx__deployment_address(deployment);
+
+	if (wanted[0] == '\0' || blx__deployment_is_idle(deployment) ||
+		blx__vip_status_cause(status, deployment, copies)[0] == '\0') {
+		return BLX_VERDICT_READY;
+	}
+	if (status->exists && status->address[0] == '\0') {
+		return BLX_VERDICT_DOWN; /* its name is taken */
+	}
+	return strcmp(status->address, wanted) == 0 &&
+			       (status->verdict == BLX_VERDICT_DOWN ||
+				       status->verdict == BLX_VERDICT_UNCONFIRMED)
+		       ? status->verdict
+		       : BLX_VERDICT_PENDING;
 }
 
 json_t *blx__vip_status_add(const struct blx__vip_status *status,

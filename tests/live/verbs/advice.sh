@@ -48,12 +48,24 @@ said=$(b svc stop web --wait 2>&1)
 echo "-- a shared service may still run on a host that is cut off"
 expect 0 "" b svc start web --node n3 --wait
 expect 0 "" b deploy define app --copies 1 --on n3 --healthy-for 0 --wait -- /bin/sleep 1000
+expect 0 "" b svc define db --on n3 -- /bin/sleep 1000
+expect 0 "" b svc start db --wait
 expect 0 "" b config set health.failed_after 6s
 net_cut 3
+until_true 60 says "unknown; it was Running at its last report" status db
 until_true 60 says "web may still run on n3" svc status web
 expect 0 "web: Stopped; may still run on n3" b svc stop web --wait
 expect 0 "web may still run on n3" b svc status web
 diagnosed "web may still run on n3" b
+
+echo "-- a wait names the host, and its last line is its result"
+site='{"services": {"pair": {"command": ["/bin/sleep", "1000"], "copies": 2, "ports": {"a": 81},
+  "update": {"healthy_for": "3s", "shutdown_delay": "0s"}}}}'
+names_n3() { [[ $(host_on 1 --timeout 4s apply - --wait <<<"$site" 2>&1) == *"the host n3 does not answer"* ]]; }
+until_true 60 names_n3
+expect 0 "" b deploy scale pair 1 # n2 is drained
+said=$(b restart pair --wait 2>&1)
+[ "${said##*$'\n'}" = "deployment pair: all copies are ready" ] || fail "the last line: $said"
 
 echo "-- so may a copy of a deployment"
 expect 0 "app.1 may still run on n3" b stop app --wait

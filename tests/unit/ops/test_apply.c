@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The calls of "apply" and of the checker that need no cluster. tests/cli/apply.py has the files.
  */
+#include "ops/base/patience.h"
+#include "support/quoted.h"
 #include "support/test.h"
 
 #include <blixard/apply.h>
@@ -133,4 +135,23 @@ Test(checker, values_that_are_not_loaded_count_against_the_quota)
 	cr_assert_eq(try_put(checker, "/:services/a", "{}"), 0);
 	cr_assert_eq(try_put(checker, "/:services/b", "{}"), BLX_EQUOTA);
 	blx_checker_free(checker);
+}
+
+static enum patience patience_with(const char *text)
+{
+	json_t *status = json_loads(quoted(text), 0, NULL);
+	enum patience patience = blx__patience_with_rollout(status);
+
+	cr_assert_not_null(status);
+	json_decref(status);
+	return patience;
+}
+
+Test(apply, a_wait_is_limited_where_no_deadline_of_a_rollout_counts)
+{
+	cr_assert_eq(patience_with("{'rollout': 'Progressing', 'verdict': 'Down'}"), PATIENCE_ALL);
+	cr_assert_eq(
+		patience_with("{'rollout': 'Progressing', 'waits_for': 'Minimum'}"), PATIENCE_LONG);
+	cr_assert_eq(patience_with("{'rollout': 'Complete', 'verdict': 'Pending'}"), PATIENCE_ALL);
+	cr_assert_eq(patience_with("{'rollout': 'Complete', 'verdict': 'Down'}"), PATIENCE_LONG);
 }
