@@ -209,7 +209,7 @@ is_full() { host_on 2 metrics | grep -x "blixard_disk_is_full 1"; }
 # Writes use up the space that the log has reserved. The member may free some, so take that too.
 lags_when_full() {
 	cat /dev/zero >>"$dir/small/fill" 2>/dev/null || true
-	is_full || head -c 900000 /dev/zero | tr '\0' x | asked=1 b kv put /pad
+	head -c 900000 /dev/zero | tr '\0' x | asked=1 b kv put /pad
 	asked=1 b kv put /pad x
 	is_full && asked=2 ask shared | grep SERVFAIL
 }
