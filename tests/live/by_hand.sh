@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# The commands of "By hand" in docs/install.md, pasted: they are run as they stand there, but for
+# The commands of "A cluster on one machine" in docs/install.md, pasted: they are run as they stand there, but for
 # the place of the files, the ports and the background jobs, whose pids are kept.
 . "$(dirname "$0")/lib.sh"
 page=$(dirname "$0")/../../docs/install.md
@@ -9,7 +9,7 @@ first=$(port)
 second=$(port)
 third=$(port)
 # Only the first block: later ones install things on this host.
-awk '/^By hand/ { found = 1 } found && /^    / { print; inside = 1; next } inside { exit }' "$page" |
+awk '/^## A cluster on one machine/ { found = 1 } found && /^    / { print; inside = 1; next } inside { exit }' "$page" |
 	sed -e "s|/tmp/|$dir/|g" -e "s|^    b=.*|b=$BLIXARD|" -e "s|:7401|:$first|" \
 	-e "s|:7402|:$second|" -e "s|:7403|:$third|" -e "s|& done\$|>>$dir/run.log 2>\&1 \& pids+=(\$!); done|" \
 	>"$dir/pasted"
