@@ -75,7 +75,7 @@ READS = set("""
 # reads are linearizable. The member of that test has no key, and refuses to make one.
 ALONE = set("""
     blx_cache_open blx_call blx_host_drain_wait blx_member_rotate_key blx_snapshot_save_stale blx_status
-    blx_metrics_text blx_staleness_get blx_watch_open
+    blx_allow_list_ask blx_metrics_text blx_staleness_get blx_watch_open
     blx_service_logs_open blx_vm_balloon blx_vm_console_open blx_vm_inspect blx_vm_logs_open
 """.split())
 
