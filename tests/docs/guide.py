@@ -31,7 +31,7 @@ def blocks(kind):
 
 
 def run(work):
-    indented = re.findall(r"(?m)^    (?!scripts/(?:demo|test) )(.*\n)", text)
+    indented = re.findall(r"(?m)^    (?!scripts/(?:demo|test) )(.*\n)", text.replace(blocks("yaml"), ""))
     addresses = list(common.free_addresses(4))
     script, program = (re.sub(r"127\.0\.0\.1:740(\d)\b", lambda port: addresses[int(port[1])],
                               code.replace("/tmp/", f"{work}/"))
