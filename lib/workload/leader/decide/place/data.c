@@ -200,8 +200,8 @@ static void explain_tie(
 		return;
 	}
 	(void)snprintf(why->text, sizeof why->text,
-		"its data is on %.32s%s, which %.48s; to start on another copy, which may be "
-		"old: " ACCEPT,
+		"its data is on %.32s%s, which %.48s; bring it back, or take an old or empty "
+		"copy: " ACCEPT,
 		tie->nodes[0], tie->count > 1 ? " (and others)" : "", text, hand->name);
 }
 
