@@ -159,10 +159,18 @@ static uint64_t bit(bool set, unsigned number)
 	return set ? UINT64_C(1) << number : 0;
 }
 
-/* Returns the free share in units of 1/100000. */
-static int64_t share_left(int64_t left, int64_t of)
+/* Scores tell no larger amounts apart, so that the sum of two shares cannot overflow. */
+#define SCORED_MAX (INT64_C(1) << 44)
+
+static int64_t scored(int64_t amount)
 {
-	return of > 0 ? left * 100000 / of : 0;
+	return amount > SCORED_MAX ? SCORED_MAX : amount < -SCORED_MAX ? -SCORED_MAX : amount;
+}
+
+/* Returns the share that stays free after the request, in units of 1/100000. */
+static int64_t share_left(int64_t left, int64_t wanted, int64_t of)
+{
+	return of > 0 ? (scored(left) - scored(wanted)) * 100000 / scored(of) : 0;
 }
 
 /* What a use takes from the score of a request that reserves nothing: more than any share. Such a
@@ -186,8 +194,8 @@ static int64_t score_of_strategy(const blx_place_plan *plan, const struct blx__p
 		return 0;
 	}
 	blx__plan_left_for(plan, node, &cpu, &memory);
-	share = (share_left(cpu - request->cpu, node->cpu) +
-			share_left(memory - request->memory, node->memory)) /
+	share = (share_left(cpu, request->cpu, node->cpu) +
+			share_left(memory, request->memory, node->memory)) /
 		2;
 	if (request->strategy == BLX_PLACE_BIN_PACK) {
 		return -share;
