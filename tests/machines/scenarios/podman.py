@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipe of docs/operate/services.md, with a container that ignores SIGTERM. It ends with its unit, migrates, and is fenced
-in a partition while systemd is frozen."""
+"""The recipe of docs/operate/services.md, with a container that ignores SIGTERM. It ends with its unit, migrates,
+and is fenced in a partition while systemd is frozen."""
 import re
 
 from machine import CLUSTER, check

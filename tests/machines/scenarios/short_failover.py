@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""With failover.time, the guard kills a service that ignores SIGTERM long before its stop timeout, also without systemd."""
+"""With failover.time, the guard kills a service that ignores SIGTERM long before its stop timeout,
+also without systemd."""
 import time
 
 from machine import CLUSTER, check, cut_power

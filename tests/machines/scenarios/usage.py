@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A host reports the memory and the CPU time of a service as its kernel counts them. Namespaces may lack those controllers."""
+"""A host reports the memory and the CPU time of a service as its kernel counts them.
+Namespaces may lack those controllers."""
 import json
 
 from machine import check
