@@ -62,7 +62,7 @@ bool address_is_taken(struct setup *setup, const char *address, int type)
 	return endpoint.len > 0 && bind_error(&endpoint, type) == EADDRINUSE;
 }
 
-/* Returns the IP address as a text. NULL: other hosts cannot reach it. */
+/* Returns the IP address as a string. NULL: other hosts cannot reach it. */
 static const char *ip_of(struct setup *setup, const struct sockaddr *address)
 {
 	bool is_v4 = address->sa_family == AF_INET;
