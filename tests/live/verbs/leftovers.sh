@@ -46,10 +46,11 @@ b secret use-key "$dir/key"
 printf hunter2 | b secret put db
 with=(--on n2 --secret pw=db --env A=1)
 
-echo "-- the end of a run that fails, and a stop after a crash"
+echo "-- the end of a run that fails or is killed, and a stop after a crash"
 b svc define x-stays "${with[@]}" --shared -- /bin/sleep infinity
 b svc start x-stays --wait
 b job define x-job "${with[@]}" -- /bin/sh -c 'exit 3'
+b job define x-deaf "${with[@]}" --stop-timeout 100ms -- /bin/env --ignore-signal=TERM sleep infinity
 b svc define x-crash "${with[@]}" -- /bin/false
 b svc define x-shared "${with[@]}" --shared -- /bin/false
 b svc define x-installed "${with[@]}" --shared
@@ -59,7 +60,9 @@ for name in x-crash x-shared x-installed; do
 	until_true 40 has_failed $name
 	b svc stop $name --wait
 done
-for name in x-job x-crash x-shared x-installed; do tidy_of $name; done
+until_true 40 svc_runs 1 x-deaf n2
+b job stop x-deaf --wait
+for name in x-job x-deaf x-crash x-shared x-installed; do tidy_of $name; done
 [ "$(secret_of x-stays)" = hunter2 ] || fail "a running service has lost its secret"
 
 echo "-- the next run gets its secret again, and a removal leaves no file"

@@ -92,7 +92,8 @@ void blx__agent_tidy_note(struct blx__agent *agent, const char *manager, const c
 	used->due_ns = 0;
 }
 
-/* The failed state is the only source of a run's outcome, so it stays until that is reported. */
+/* The failed state is the only source of a run's outcome. The leader wants the run's service to
+ * run until the outcome is reported, or until the leader itself ends the run. */
 static bool entry_needs_unit(const struct blx__agent_entry *entry)
 {
 	const struct blx__agent_wish *wish = &entry->wish;
@@ -102,9 +103,8 @@ static bool entry_needs_unit(const struct blx__agent_entry *entry)
 		return false;
 	}
 	return (wish->owned && wish->wanted == BLX_SERVICE_RUNNING) || wish->receiving ||
-	       (wish->here && (!is_told || wish->job_state == BLX__JOB_CLAIMED)) || entry->stray ||
-	       entry->is_doubted || entry->is_held || blx__agent_is_busy(entry) ||
-	       (entry->watching && !blx__agent_is_down(entry)) ||
+	       (wish->here && !is_told) || entry->stray || entry->is_doubted || entry->is_held ||
+	       blx__agent_is_busy(entry) || (entry->watching && !blx__agent_is_down(entry)) ||
 	       (entry->refused.code == 0 && !entry->driver->is_tidy(entry));
 }
 
