@@ -3,6 +3,7 @@
 test('live-faults', find_program('faults.sh'), env: live_env, depends: blixard_exe, suite: 'live',
   timeout: 180)
 test('live-witness', find_program('witness.py'), args: ['--selftest'], suite: 'live')
+test('live-growth', find_program('growth.py'), args: ['--selftest'], suite: 'live')
 debian_env = {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()}
 fresh_env = debian_env + {'BLIXARD_HELPER': helper_exe.full_path()}
 test('live-storm', find_program('storm.sh'),
@@ -36,6 +37,8 @@ if import('fs').is_dir(meson.project_source_root() / 'build-tools' / 'debian')
   test('live-site', find_program(meson.project_source_root() / 'scripts' / 'demo-site'),
     args: [meson.project_build_root()], depends: [blixard_exe, agentd_exe, helper_exe],
     suite: ['live', 'all'], is_parallel: false, timeout: 3000)
+  test('live-soak', find_program('soak.sh'), args: [meson.project_build_root(), '300'],
+    depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], is_parallel: false, timeout: 1200)
 endif
 foreach name, arguments : storms
   test('live-storm-' + name, find_program('storm.sh'), args: arguments.split(), env: debian_env,

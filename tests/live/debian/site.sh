@@ -5,6 +5,7 @@
 # that of the members.
 floating=10.80.0.50
 site=/srv/shared/site
+poll_ms=50 # between two requests of a kind
 
 # The hosts do without PostgreSQL. They get libcurl, which the package recommends, and what
 # secrets need of a real host's /run: it is shared, and a tmpfs.
@@ -58,38 +59,49 @@ site_dns() { # I
 }
 
 site_up() {
-	local i began
+	site_hosts_up
+	site_prepare "$rig/../../.."
+	site_start
+}
+site_hosts_up() {
+	local i
 	touch "$dir/units.list"
 	for i in 1 2 3; do site_disk "$i"; done
 	[ "$(id -u)" != 0 ] || disk_small 3
 	# shellcheck disable=SC2119 # the installed unit has the arguments
 	hosts_up
 	net_clients_up 3
+}
+site_prepare() { # SOURCE [LINE...]: a tree with examples/site, and more lines for blixard.conf
+	local i began
 	began=$(now_ms)
 	host_in 1 systemctl restart redis-server
 	# shellcheck disable=SC2034 # for the reader of this file
 	redis_restart_ms=$(($(now_ms) - began))
 
-	cp -r "$rig/../../../examples/site" "$dir/shared/"
+	cp -r "$1/examples/site" "$dir/shared/"
 	sed -i "s/10\.0\.0\.50/$floating/" "$dir"/shared/site/*
 	od -An -N16 -tx1 /dev/urandom | tr -d ' ' >"$dir/token"
 	od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >"$dir/password"
 	for i in 1 2 3; do
 		host_in "$i" sh -ec 'install -o blixard -m 600 /dev/stdin /etc/blixard.tokens
 			printf "http = 127.0.0.1:7480\nhttp-tokens = /etc/blixard.tokens\n" >>/etc/blixard.conf' <"$dir/token"
+		printf '%s\n' "${@:2}" | host_in "$i" tee -a /etc/blixard.conf >/dev/null
 		host_in "$i" $site/prepare-host || fail "host $i cannot be prepared"
-		site_dns "$i"
+		host_in "$i" grep -q ^dns /etc/blixard.conf || site_dns "$i" # prepare-host of release 0.2 does that
 	done
 	site_judge
 	host_in 1 blixard secret keygen &>/dev/null || fail "no key for secrets"
 	for i in 2 3; do host_in 1 tar -cC /etc blixard.key | host_in "$i" tar -xC /etc; done
 	blixard 1 secret use-key
+}
+site_start() {
 	blixard 1 secret put app/db <"$dir/password"
 	blixard 1 secret put db/conf <<<"requirepass $(<"$dir/password")"
 	blixard 1 apply $site/site.yaml
 
-	ip netns exec "${net}100" "$rig/../debian/site_client.py" "$dir/password" $floating 10.80.0.{1,2,3} \
-		>"$dir/requests" &
+	ip netns exec "${net}100" "$rig/../debian/site_client.py" $poll_ms "$dir/password" $floating \
+		10.80.0.{1,2,3} >"$dir/requests" &
 	client=$!
 	pids+=("$client")
 	site_settle
@@ -99,9 +111,10 @@ is_settled() { # DEPLOYMENT
 	host_on 1 deploy status "$1" --consistent -o json | jq -e '.settled and .ready == 3'
 }
 is_served() {
-	tail -n 80 "$dir/requests" | awk -v since=$(($(now_ms) - 3000)) '
+	local last=$((4 * (poll_ms < 300 ? 1000 / poll_ms : 3))) # a second, or a turn of the name servers
+	tail -n $last "$dir/requests" | awk -v last=$last -v since=$(($(now_ms) - 3000)) '
 		$1 > since && $4 == "ok" && $5 == 0 && ($3 == "db" || split($6, _, ",") == 3) { good++ }
-		END { exit good < 80 }'
+		END { exit good < last }'
 }
 site_settle() {
 	local name
@@ -109,6 +122,73 @@ site_settle() {
 		soon 120 is_settled $name || fail "$(host_on 1 deploy status $name; host_on 1 svc ls)"
 	done
 	soon 60 is_served || fail "the client is not served: $(tail -n 8 "$dir/requests")"
+}
+host_returns() { # I
+	host_boot "$1"
+	host_ready "$1"
+	host_back "$1"
+	site_settle
+}
+
+install_version() { # NAME SCRIPT: the script of sed makes it from the good program
+	local i
+	for i in 1 2 3; do
+		sed "$2" "$dir/shared/site/serve" | host_in "$i" install -D /dev/stdin "/opt/app/$1/serve"
+	done
+}
+
+# A run ignores SIGTERM and lasts for SECONDS, so only the cluster keeps two runs apart. They share a
+# kernel, whose lock on a file tells a run that another one is alive. Each run adds the line
+# "NODE alone|overlaps EPOCH TIME" to $dir/shared/NAME.runs.
+job_define() { # NAME SECONDS OPTION...
+	local i
+	install -m 666 /dev/null "$dir/shared/$1.runs"
+	for i in 1 2 3; do
+		host_in "$i" install /dev/stdin /opt/app/tick <<-'END'
+			#!/bin/sh
+			trap '' TERM
+			exec >>"/srv/shared/$1.runs"
+			flock -n 1 && how=alone || how=overlaps
+			echo "$BLIXARD_NODE $how $BLIXARD_EPOCH $(date +%s)"
+			exec sleep "$2"
+		END
+		host_in "$i" sh -c "echo unit $1.service >>/etc/blixard.units"
+	done
+	blixard 1 job define "$1" --stop-timeout 500ms "${@:3}" -- /opt/app/tick "$1" "$2"
+}
+runs() { wc -l <"$dir/shared/$1.runs"; }              # JOB
+has_run_after() { [ "$(runs "$1")" -gt "$2" ]; }      # JOB RUNS
+runs_are_single() {                                   # JOB
+	! awk '$2 != "alone" || seen[$3]++' "$dir/shared/$1.runs" | grep . || fail "these runs of $1 are doubled"
+}
+
+site_roll_out() { # VERSION
+	sed -i "s,/opt/app/v./,/opt/app/$1/," "$dir/shared/site/site.yaml"
+	blixard 1 apply $site/site.yaml --wait
+}
+# Its readers drop the line ends after the password, so the secret changes and Redis still accepts it.
+has_secret() { host_in "$1" sh -c 'cat /run/credentials/app.*.service/db-password' | cmp - "$dir/secret"; } # I
+site_change_secret() {
+	local i
+	[ -e "$dir/secret" ] || cp "$dir/password" "$dir/secret"
+	echo >>"$dir/secret"
+	blixard 1 secret put app/db <"$dir/secret"
+	blixard 1 deploy wait app
+	for i in 1 2 3; do until_true 60 has_secret "$i"; done
+}
+
+# From "witness_begin" on, neither Redis nor its address may be on two hosts, and no visit is lost.
+witness_begin() {
+	local what
+	for what in redis-server $floating; do
+		"$rig/../debian/witness.py" sample "$dir" "$what" 0.25 >"$dir/seen.$what" &
+		pids+=($!)
+		until_true 30 test -s "$dir/seen.$what"
+	done
+}
+witness_check() {
+	! grep -E '^\S+ [0-9]{2,} ' "$dir"/seen.* || fail "two hosts had it at once"
+	! awk '$3 == "visit" && $4 == "ok" && seen[$NF]++' "$dir/requests" | grep . || fail "Redis has counted twice"
 }
 
 # The functions below read the requests that began between "watch_begin" and "watch_end".
@@ -119,7 +199,7 @@ watch_end() {
 	ended=$(now_ms)
 	until_true 30 has_polled_at $((ended + 3000)) # the last request has had its time
 	awk -v from="$watch_began" -v to="$ended" '$1 >= from && $1 <= to' "$dir/requests" | sort -n >"$dir/watched"
-	[ "$(count 1)" -ge $(((ended - watch_began) * 60 / 1000)) ] ||
+	[ "$(count 1)" -ge $(((ended - watch_began) * 3 / poll_ms)) ] ||
 		fail "the client has made only $(count 1) requests in $((ended - watch_began)) ms"
 }
 requests() { # CONDITION of awk

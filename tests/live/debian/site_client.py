@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""site_client.py PASSWORD_FILE FLOATING_ADDRESS NAME_SERVER...: the client of examples/site.
+"""site_client.py INTERVAL_MS PASSWORD_FILE FLOATING_ADDRESS NAME_SERVER...: the client of examples/site.
 
-It begins 20 requests of each kind a second, whether or not the earlier ones have ended.
+It begins a request of each kind in each interval, whether or not the earlier ones have ended.
 
 app     /healthz of a copy of the application
 web     the same through a copy of nginx
@@ -25,7 +25,6 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).parent.parent / "judge"))
 import names
 
-INTERVAL = 0.05
 DNS_TIMEOUT = 1
 TIMEOUT = 2
 ERRORS = (OSError, EOFError, asyncio.TimeoutError)
@@ -83,12 +82,13 @@ async def main():
             task = asyncio.create_task(poll(kind, turn))
             running.add(task)
             task.add_done_callback(running.discard)
-        await asyncio.sleep(INTERVAL - time.monotonic() % INTERVAL)
+        await asyncio.sleep(interval - time.monotonic() % interval)
 
 
-if len(sys.argv) < 4:
+if len(sys.argv) < 5:
     sys.exit(__doc__)
-password, floating, servers = Path(sys.argv[1]).read_text().strip(), sys.argv[2], sys.argv[3:]
+interval = int(sys.argv[1]) / 1000
+password, floating, servers = Path(sys.argv[2]).read_text().strip(), sys.argv[3], sys.argv[4:]
 KINDS = {
     "app": ("app", 8080, "GET /healthz HTTP/1.0\r\n\r\n", " 200 OK"),
     "web": ("web", 80, "GET /healthz HTTP/1.0\r\n\r\n", " 200 OK"),

@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Evidence about a server on the hosts in DIR, which does not depend on what the cluster says.
 
-witness.py sample DIR PROGRAM   prints "TIME HOSTS GAP" when the hosts that run PROGRAM change
+witness.py sample DIR PROGRAM|ADDRESS [SECONDS]
+                                prints "TIME HOSTS GAP" when the hosts that run PROGRAM, or have
+                                the IPv4 ADDRESS, change; SECONDS are between two samples
 witness.py write DIR UID        writes rows to PostgreSQL on each host; prints "TIME HOST ID" for
                                 each that was acknowledged
 witness.py check DIR            judges DIR/samples, DIR/acks, DIR/rows and the servers' logs, and
@@ -45,18 +47,25 @@ def runs(top, host, program):
                for below, _, _ in os.walk(group) for pid in read(f"{below}/cgroup.procs").split())
 
 
-def sample(top, program):
+def has_address(top, host, address):
+    """The network of a host outlasts its power, so this asks a process of the host."""
+    init = read(f"{top}/h{host}/init").strip()
+    return bool(init) and f" {address}\n" in read(f"/proc/{init}/net/fib_trie")
+
+
+def sample(top, what, interval=INTERVAL):
     """GAP is the longest time between two samples so far. A longer one prints a line, too."""
+    has = has_address if what[0].isdigit() else runs
     last, longest, before = None, 0, time.monotonic()
     while True:
-        hosts = [host for host in HOSTS if runs(top, host, program)]
+        hosts = [host for host in HOSTS if has(top, host, what)]
         # A copy counts only if it is still there after the last one was seen.
-        hosts = [host for host in hosts[:-1] if runs(top, host, program)] + hosts[-1:]
+        hosts = [host for host in hosts[:-1] if has(top, host, what)] + hosts[-1:]
         now = time.monotonic()
         longest, before = max(longest, now - before), now
         if last != (last := ("".join(hosts) or "-", f"{longest:.2f}")):
             say(*last)
-        time.sleep(INTERVAL)
+        time.sleep(float(interval))
 
 
 class Postgres:
