@@ -11,6 +11,9 @@ import urllib.request
 
 PORT = os.path.join(os.path.dirname(__file__), "..", "tests", "support", "port.py")
 START_S = 60
+# That of "scripts/deps bench", else the system's, else None.
+ETCD = shutil.which(os.path.join(os.path.dirname(__file__), "../build-tools/etcd/usr/bin/etcd")) or shutil.which("etcd")
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))  # the members are on this machine
 
 
 class Fault(Exception):
@@ -228,7 +231,7 @@ class Etcd(Cluster):
         client, peer = (f"http://{self.hosts[name]}:{port}" for port in self.ports[name])
         members = ",".join(f"{other}=http://{self.hosts[other]}:{port}"
                            for other, (_, port) in self.ports.items())
-        return ["etcd", "--name", name, "--data-dir", self.path(name), "--logger", "zap",
+        return [ETCD, "--name", name, "--data-dir", self.path(name), "--logger", "zap",
                 "--log-level", "error", "--quota-backend-bytes", str(8 << 30),
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
@@ -239,7 +242,7 @@ class Etcd(Cluster):
         request = urllib.request.Request(f"http://{self.address(name)}/v3/{method}",
                                          data=json.dumps(request).encode())
         try:
-            with urllib.request.urlopen(request, timeout=1) as answer:
+            with HTTP.open(request, timeout=1) as answer:
                 return json.load(answer)
         except OSError:
             return None
@@ -258,7 +261,7 @@ class Etcd(Cluster):
         """By its maintenance interface, which etcdctl uses as well."""
         request = urllib.request.Request(f"http://{self.address(name)}/v3/maintenance/snapshot",
                                          data=b"{}")
-        with urllib.request.urlopen(request) as answer, open(self.path("saved"), "wb") as file:
+        with HTTP.open(request) as answer, open(self.path("saved"), "wb") as file:
             shutil.copyfileobj(answer, file)
 
     def address(self, name):

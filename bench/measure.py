@@ -3,11 +3,10 @@
 import contextlib
 import json
 import os
-import shutil
 import subprocess
 import time
 
-from cluster import Blixard, Cluster, Etcd, Fault
+from cluster import ETCD, Blixard, Cluster, Etcd, Fault
 
 ETCD_KEYS_MAX = 100000  # it takes minutes to fill etcd with more
 WARM_MS = 500
@@ -24,8 +23,8 @@ class Bench:
         self.etcd_absence = self.why_no_etcd()
 
     def why_no_etcd(self):
-        if shutil.which("etcd") is None:
-            return "etcd is not installed"
+        if ETCD is None:
+            return 'there is no etcd: run "scripts/deps bench"'
         done = subprocess.run([self.bin("bench-load"), "--etcd"], capture_output=True, text=True,
                               check=False)
         return done.stderr.strip() if "libnghttp2" in done.stderr else None
