@@ -7,42 +7,77 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 Row = dict[str, Any]  # a line of figures.jsonl
-Run = dict[str, Any]  # an item of conditions.json: one bench/run, and the sections that still rest on it
+Run = dict[str, Any]  # how a section was measured, from conditions.json; with the table, if a script prints one
 
 
 class Section(NamedTuple):
     title: str
+    command: str
     method: str
-    plots: tuple[str, ...] = ()
-    options: str = "-r 5 -t 1000"  # of bench/run
+    shown: str = ""  # a pattern of "WHAT; UNIT". Other rows are only in figures.jsonl, unless the peer wins them.
     peer: str = ""  # an optional program, without which the section is not published
+    plot: str = ""
+    head: tuple[str, ...] = ()  # for a script other than bench/run: the columns of its table,
+    line: str = ""  # and the pattern of a line of its output, with a group for each column
 
 
 SECTIONS = {
     "sockets": Section(
-        "Clients in another process",
+        "Clients in another process", "bench/run -r 5 -t 1000 sockets",
         "One program sends the same load to three members of each store: to libblixard through a "
-        "unix socket, and to etcd by gRPC on loopback.", ("puts-by-writers",), peer="etcd"),
+        "unix socket, and to etcd by gRPC on loopback.",
+        "; per s|1 writer; us p50|64 writers; us CPU", "etcd", "puts-by-writers"),
+    "failover": Section(
+        "Loss of the leader", "bench/run -r 1 -t 2000 failover",
+        "A client sends a put to the followers every 5 ms, or every 1 ms during a transfer. Each "
+        "figure is the longest gap between two answers, as the median of three or more attempts. Both "
+        "stores have an election timeout of 1 s.", peer="etcd"),
+    "keys": Section(
+        "Size of the store", "bench/run -r 3 -t 1000 -k 100000 keys",
+        "Each value has 256 bytes. Memory is the resident size of the largest member. A restart ends when "
+        "each member answers a linearizable read.",
+        "100,000 keys: (memory of|restart|put 256|new member)", "etcd"),
+    "idle": Section(
+        "Idle members", "bench/run -r 3 idle", "The cluster has a leader and gets no requests.", peer="etcd"),
     "dqlite": Section(
-        "Beside dqlite",
+        "Beside dqlite", "bench/run -r 3 -t 1000 dqlite",
         "Three voters of each store get the same load, and answer a put when a majority has synced it. "
         "dqlite has its default settings, one table of 10,000 keys, prepared statements, and TCP on "
         "loopback without encryption. It takes one write transaction at a time, so the writers of each "
         'store share one connection. In the "batched" rows, the client of dqlite commits all waiting '
         "puts in one transaction. libblixard batches by itself in all rows. The reads of neither store "
-        "ask a quorum.", peer="dqlite"),
+        "ask a quorum.", "; per s", "dqlite"),
     "process": Section(
-        "Calls inside a member",
+        "Calls inside a member", "bench/run -r 5 -t 1000 process",
         "The writers run in the process of one of three members. The comparison is bare libraft "
         "with its own log on the same disk. Bare libraft has no store, no sessions, no history "
-        "for watches and no TLS.", ("puts-in-process-by-writers",)),
-    "failover": Section(
-        "Loss of the leader",
-        "A client sends a put to the followers every 5 ms, or every 1 ms during a transfer. Each "
-        "figure is the longest gap between two answers, as the median of three or more attempts. Both "
-        "stores have an election timeout of 1 s.", options="-r 1 -t 2000", peer="etcd"),
+        "for watches and no TLS.",
+        "256 B at the leader.*; per s|64 writers; us CPU each, all|the disk|get local|get_consistent.* leader"),
+    "large": Section(
+        "A large store", "bench/run -r 3 -t 1000 -k 1000000 large",
+        "Each value has 256 bytes. The overwrites last from the end of one snapshot to the end of a later one. "
+        "A single writer shows the longest wait that other work causes.", "; per s|beside"),
+    "sharding": Section(
+        "Shards", "bench/run -r 1 -t 1000 sharding",
+        "All groups share the same three members and one disk, so these rows show only what shards cost. "
+        "A round takes five turns.", "; per s"),
+    "query": Section(
+        "SQL", "bench/run -r 3 -k 100000 query",
+        'SQL on the store is compared with an ordinary table of SQLite. The query "one" reads a single key.', "SQL"),
+    "lag": Section(
+        "A follower cluster", "bench/run -r 3 -t 1000 lag",
+        "The link has a round trip of 80 ms, and loses 0.1 % of its packets. The lag is the time from "
+        "the start of a put to its event at the follower."),
+    "services": Section(
+        "Many services", "bench/run -r 1 -t 1000 -s 10000 -m 50 services",
+        "Each member is a process with raft, its log on the disk, and TLS on loopback. Three are voters. "
+        "**Only systemd is fake**: a unit starts at once. The services are exclusive and have a command "
+        "line, and the settings are the defaults, so a failover begins 30 s after the host's last "
+        "lease renewal. All members share the CPUs. "
+        "The run fails if a service starts while it could still run on another host.",
+        "all run; s$|memory|idle.*leader|all run again|needless"),
     "peers": Section(
-        "Beside Pacemaker and keepalived",
+        "Beside Pacemaker and keepalived", "bench/run -r 1 -t 990000 peers",
         "Each column is a cluster of three Debian hosts in namespaces, and all run at once. nginx answers at a "
         "floating address, and each event hits the host that has the address. A client connects every 40 ms. An "
         "outage is its longest time without an answer: the median and the range of three attempts, or of as many as "
@@ -58,56 +93,32 @@ SECTIONS = {
         "- A partition cuts the network of the daemons, and not that of the client. The daemon is the member, "
         'Corosync, or all of keepalived. In the rows with "leader", the host is also the leader or the DC.\n'
         "- Memory is that of the product's processes on the host with the address. The hosts share the files of "
-        "Debian's packages, which lowers the PSS of the peers most.", options="-r 1 -t 1800000"),
+        "Debian's packages, which lowers the PSS of the peers most.",
+        "^(?!.*(anonymous|load average|sampler))"),
     "restarts": Section(
-        "Needless restarts",
+        "Needless restarts", "bench/run -r 1 -t 300000 -b 4 restarts",
         "The first cluster of the table [above](#beside-pacemaker-and-keepalived) runs without a fault, "
-        "beside `-b` processes that only use the CPU.", options="-r 1 -t 3600000"),
-    "keys": Section(
-        "Size of the store",
-        "Each value has 256 bytes. Memory is the resident size of the largest member.",
-        ("memory-of-a-member-by-keys",), "-r 1 -t 2000 -k 100000", "etcd"),
-    "restart": Section(
-        "Restart of a cluster",
-        "All three members are killed and started. The time ends when each answers a linearizable read."),
-    "large": Section(
-        "A large store",
-        "Each value has 256 bytes. The overwrites last from the end of one snapshot to the end of a later one. "
-        "A single writer shows the longest wait that other work causes.",
-        options="-r 5 -t 1000 -k 1000000"),
-    "sharding": Section(
-        "Shards",
-        "All groups share the same three members and one disk, so these rows show only what shards cost. "
-        "A round takes five turns.", options="-r 1 -t 1000"),
-    "lag": Section(
-        "A follower cluster",
-        "The link has a round trip of 80 ms, and loses 0.1 % of its packets. The lag is the time from "
-        "the start of a put to its event at the follower."),
-    "services": Section(
-        "The whole orchestrator",
-        "Each member is a process with raft, its log on the disk, and TLS on loopback. Three are voters. "
-        "**Only systemd is fake**: a unit starts at once. The services are exclusive and have a command "
-        "line, and the settings are the defaults, so a failover begins 30 s after the host's last "
-        "lease renewal. All members share the CPUs. "
-        "The run fails if a service starts while it could still run on another host.",
-        options="-r 1 -t 1000 -s 10000 -m 50"),
-    "watches": Section(
-        "Watches",
-        "A run ends when every watch has received every event. An idle watch matches no write.",
-        options="-r 1 -t 2000", peer="etcd"),
-    "idle": Section("Idle members", "The cluster has a leader and gets no requests.",
-                    options="-r 1", peer="etcd"),
-    "place": Section("Placement", "The placement runs in one process, on a model of the nodes.",
-                     ("place-by-nodes",), "-r 1"),
-    "query": Section("Views and SQL", "SQL is compared with an ordinary table of SQLite. The query "
-                     '"one" reads a single key.', options="-r 1 -k 100000"),
+        "beside `-b` processes that only use the CPU.", "^(?!load average)"),
+    "site": Section(
+        "A small site", "scripts/demo-site BUILD rollout drain reboot crash hang migration power disk link",
+        "[The example site](operate/site.md#a-small-site) runs on three Debian systems in namespaces, with default "
+        "settings. A client outside begins 20 requests a second of each of four kinds: to the application and to nginx "
+        "through DNS, to Redis (`db`) at its floating address, and a visit that passes through all three. It tries "
+        "only the first address of a DNS answer, for 2 s. The first four rows count only the first two kinds, and "
+        '"out" means out of DNS. The '
+        "last column compares the answers of each instance with [what the cluster reports]"
+        "(operate/failover.md#availability). Redis declares no data; with shared data its moves take longer.",
+        head=("event", "the client", "outage, and how long the reports were wrong"),
+        line=r"\| (.*) \| .* \| (.*) \| (.*) \| met \|"),
+    "postgres": Section(
+        "Outages of PostgreSQL", "scripts/demo-postgres BUILD",
+        "[PostgreSQL](operate/data.md#postgresql) runs on three Debian systems in namespaces, with default settings. "
+        "A client on each host inserts a row every 50 ms. The outage is the longest time between two acknowledged "
+        "rows. In a partition, the client on the isolated host keeps writing until the host lease expires.",
+        head=("event", "outage", "first row on another host after"), line=r"(.*?) +([\d.]+ s) +([\d.]+ s)"),
 }
 PEERS = {"etcd": "etcd", "dqlite": "dqlite", "libraft": "bare libraft", "a plain table": "a table of SQLite"}
-# These rows serve a developer who looks for a cause. They are only in figures.jsonl.
-OMITTED = re.compile("dependent load|two threads|100,000 idle|us p99|CPU each, the leader")
-UNITS = {"us p50": "µs, median", "ns p50": "ns, median", "ms p50": "ms, median",
-         "us max": "µs, longest", "ms max": "ms, longest", "us CPU a put": "µs of CPU per put, all members",
-         "us p50 to the event": "µs until the event, median",
+UNITS = {"us p50": "µs, median", "ms p50": "ms, median", "ms max": "ms, longest",
          "us CPU each, all members": "µs of CPU per put, all members",
          "MB written each, all members": "MB written per put, all members"}
 # The label in the README, the section, the row, and its unit. The last matching row counts.
@@ -118,7 +129,7 @@ HEADLINES = (
     ("outage after the leader is killed, ms", "failover", ".* leader is killed", "ms"),
     (r"memory with \1 keys, MB", "keys", "(.*) keys: memory of a member", "MB"),
 )
-BUSY_PERCENT = 10
+IDLE = "none when a section began"  # the condition "other work"
 MARKED = re.compile(r"(?s)(<!-- bench/publish -->\n).*(<!-- end -->\n)")
 
 
@@ -128,17 +139,16 @@ def read_rows(folder: pathlib.Path) -> list[Row]:
             for line in lines]
 
 
-def read_runs(folder: pathlib.Path) -> list[Run]:
-    return list(json.loads((folder / "conditions.json").read_text(encoding="utf-8")))
+def read_runs(folder: pathlib.Path) -> dict[str, Run]:
+    return dict(json.loads((folder / "conditions.json").read_text(encoding="utf-8")))
 
 
-def save(folder: pathlib.Path, run: Run, rows: list[Row]) -> None:
-    """Replaces the sections of the run. The others keep their figures and their conditions."""
-    runs = [{**old, "sections": kept} for old in read_runs(folder)
-            if (kept := [name for name in old["sections"] if name not in run["sections"]])]
-    rows = [row for row in read_rows(folder) if row["section"] not in run["sections"]] + rows
-    (folder / "conditions.json").write_text(json.dumps([*runs, run], indent=1) + "\n")
+def save(folder: pathlib.Path, section: str, run: Run, rows: list[Row]) -> None:
+    """Replaces one section. The others keep their figures and their conditions."""
+    runs = {**read_runs(folder), section: run}
+    rows = [row for row in read_rows(folder) if row["section"] != section] + rows
     (folder / "figures.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
+    (folder / "conditions.json").write_text(json.dumps(runs, indent=1) + "\n")
 
 
 def number(value: float) -> str:
@@ -176,51 +186,32 @@ def table(head: list[str], rows: list[list[str]]) -> str:
     return "\n".join([lines[0], "|---" * len(head) + "|", *lines[1:]])
 
 
-def is_busy(run: Run) -> bool:
-    return bool(run["busy_percent"] > BUSY_PERCENT)
+def is_shown(section: Section, row: Row) -> bool:
+    is_lost = row["peer"] == section.peer and is_worse(row)
+    return is_lost or re.search(section.shown, f"{row['what']}; {row['unit']}") is not None
 
 
-def run_of(runs: list[Run], section: str) -> Run:
-    return next(run for run in runs if section in run["sections"])
+def setups(runs: dict[str, Run]) -> list[dict[str, str]]:
+    """The different conditions. After a whole bench/publish there is only one."""
+    return list({json.dumps(run["conditions"]): run["conditions"] for run in runs.values()}.values())
 
 
-def setups(runs: list[Run]) -> list[dict[str, str]]:
-    """The different conditions, latest first."""
-    return list({json.dumps(run["conditions"]): run["conditions"] for run in reversed(runs)}.values())
+def conditions(runs: dict[str, Run]) -> str:
+    columns = [{"date": ", ".join(sorted({run["date"] for run in runs.values() if run["conditions"] == setup})),
+                **setup} for setup in setups(runs)]
+    names = dict.fromkeys(name for column in columns for name in column)
+    head = [f"setup {place + 1}" for place in range(len(columns))] if len(columns) > 1 else ["all sections"]
+    return table(["condition", *head], [[name, *(column.get(name, "") for column in columns)] for name in names])
 
 
-def conditions(runs: list[Run]) -> Iterator[str]:
-    yield "## Conditions"
-    columns = setups(runs)
-    names = dict.fromkeys(name for setup in columns for name in setup)
-    yield table(["condition", *(f"setup {place + 1}" for place in range(len(columns)))],
-                [[name, *(setup.get(name, "") for setup in columns)] for name in names])
+def provenance(runs: dict[str, Run], run: Run) -> str:
+    known = setups(runs)
+    where = f" on [setup {known.index(run['conditions']) + 1}](#conditions)" if len(known) > 1 else ""
+    warning = "" if run["conditions"]["other work"] == IDLE else " **The machine was busy**, so the figures are rough."
+    return f"Measured{where} by `{run['command']}`.{warning}"
 
 
-def provenance(runs: list[Run], section: str) -> str:
-    run = run_of(runs, section)
-    text = f"Measured on [setup {setups(runs).index(run['conditions']) + 1}](#conditions) by `{run['command']}`."
-    if is_busy(run):
-        text += (f" **Other programs used {run['busy_percent']} % of the CPUs at its start**, so these figures "
-                 "and ratios are rough.")
-    return text
-
-
-def slower(rows: list[Row]) -> Iterator[str]:
-    yield "## Where libblixard is slower"
-    for peer, name in PEERS.items():
-        compared = [row for row in rows if is_compared(row) and row["peer"] == peer]
-        if not compared:
-            continue
-        worse = sorted(filter(is_worse, compared), key=advantage)
-        is_mixed = 0 < len(worse) < len(compared)
-        yield (f"Against {name}, libblixard is more than 5 % worse in {len(worse)} of "
-               f"{len(compared)} figures{':' if is_mixed else '.'}")
-        if is_mixed:
-            yield "\n".join(f"- {row['what']} ({unit(row)})" for row in worse)
-
-
-def figures(section: Section, rows: list[Row], root: pathlib.Path) -> Iterator[str]:
+def figures(section: Section, rows: list[Row]) -> Iterator[str]:
     compared = [row for row in rows if is_compared(row)]
     if compared:
         yield table(["figure", "unit", "libblixard", PEERS[compared[0]["peer"]], "libblixard is"],
@@ -233,9 +224,8 @@ def figures(section: Section, rows: list[Row], root: pathlib.Path) -> Iterator[s
     if alone := [row for row in rows if not row["ratio"]]:
         yield table(["figure", "unit", "libblixard"],
                     [[row["what"], unit(row), number(row["median"])] for row in alone])
-    for name in section.plots:
-        if (root / f"docs/pictures/bench-{name}.svg").exists():
-            yield f"![{name.replace('-', ' ')}](pictures/bench-{name}.svg)"
+    if section.plot:
+        yield f"![{section.plot.replace('-', ' ')}](pictures/bench-{section.plot}.svg)"
 
 
 def contest(rows: list[Row]) -> Iterator[str]:
@@ -259,30 +249,33 @@ def contest(rows: list[Row]) -> Iterator[str]:
                  for what, cells in sorted(lines.items(), key=lambda line: line[0][:-4] not in events)])
 
 
-def headlines(runs: list[Run], rows: list[Row]) -> Iterator[str]:
+def headlines(runs: dict[str, Run], rows: list[Row]) -> Iterator[str]:
     lines = []
     for label, section, what, wanted_unit in HEADLINES:
         row = [row for row in rows if (row["section"], row["unit"]) == (section, wanted_unit)
                and re.fullmatch(what, row["what"])][-1]
         lines.append([re.sub(f"^{what}$", label, row["what"]), number(row["median"]),
                       number(row["peer_median"])])
-    used = [run_of(runs, section) for _, section, _, _ in HEADLINES]
+    used = [runs[section] for _, section, _, _ in HEADLINES]
     cpus, etcd = (" or ".join(sorted({run["conditions"][name].split()[0] for run in used}))
                   for name in ("hardware", "etcd"))
-    busy = "busy " if all(map(is_busy, used)) else "partly busy " if any(map(is_busy, used)) else ""
-    yield table([f"three members on {cpus} {busy}CPUs", "libblixard", f"etcd {etcd}"], lines)
+    yield table([f"three members on {cpus} CPUs", "libblixard", f"etcd {etcd}"], lines)
 
 
 def documents(root: pathlib.Path) -> dict[pathlib.Path, str]:
     """The text that each document must have."""
     results = root / "bench/results"
-    runs = read_runs(results)
-    rows = [row for row in read_rows(results) if not OMITTED.search(f"{row['what']} {row['unit']}")]
-    parts = [*conditions(runs), *slower(rows)]
+    runs, rows = read_runs(results), read_rows(results)
+    parts = ["## Conditions", conditions(runs)]
     for name, section in SECTIONS.items():
-        if measured := [row for row in rows if row["section"] == name]:
-            parts += [f"## {section.title}", section.method, provenance(runs, name),
-                      *(contest(measured) if name == "peers" else figures(section, measured, root))]
+        if name not in runs:
+            continue
+        parts += [f"## {section.title}", section.method, provenance(runs, runs[name])]
+        shown = [row for row in rows if row["section"] == name and is_shown(section, row)]
+        if section.head:
+            parts.append(table(list(section.head), runs[name]["table"]))
+        else:
+            parts += contest(shown) if name == "peers" else figures(section, shown)
 
     def filled(path: pathlib.Path, blocks: list[str]) -> str:
         before, begin, end, after = MARKED.split(path.read_text(encoding="utf-8"))
