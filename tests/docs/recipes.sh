@@ -27,6 +27,7 @@ open_recipe() {
 run_block() {
 	local block=${blocks[0]} i
 	blocks=("${blocks[@]:1}")
+	[ -z "$release" ] || block=${block/ --data none/} # the releases lack this option
 	[[ $block == "# on n"* ]] || fail "a block names no host: $block"
 	for i in $(head -n 1 <<<"$block" | tr -cs 1-3 ' '); do
 		"${1:-true}" "$i"
@@ -126,6 +127,7 @@ upgrade() {
 }
 
 if [ -n "$release" ]; then
+	unset LD_LIBRARY_PATH # of Meson: the release would load the library of this build
 	old=$release
 	if [ ! -x "$old" ]; then
 		old=$("$here/../releases/build.sh" "$release")
