@@ -101,6 +101,10 @@ def languages():
     run(*member, tools["luajit"], tests / "handles.lua", *lua_dirs)
     run(*member, *node, tests / "handles.js")
     assert "hello from Go" in run(*member, "sh", "-c", './go-example "$BLIXARD_ADDRESS"')
+    # That release's binding for Node returns half of all lease ids with a sign, with any library.
+    script = tests / "interpreter.js"
+    script.write_text(script.read_text().replace(
+        "client.grant(Number(ttlMs))", "client.grant(Number(ttlMs)).then((id) => BigInt.asUintN(64, BigInt(id)))"))
     run(tests / "conformance.py", os.environ["BLIXARD"], LIBRARIES / "libblixard.so.0",
         "--", "python-blocking", sys.executable, tests / "interpreter.py", wheel, "blocking",
         "--", "python-asyncio", sys.executable, tests / "interpreter.py", wheel, "asyncio",
