@@ -281,6 +281,21 @@ static bool may_see(
 	return blx__pass_allows(pass, rights, key.bytes, key.len);
 }
 
+/* Returns whether the reader may see one of the remaining entries, or too many are hidden to know.
+ * Ends the walk. */
+static bool sees_more(const struct blx__pass *pass, struct walk *walk, unsigned hidden)
+{
+	while (walk_inside(walk)) {
+		struct blx__list_entry entry;
+
+		walk_take(walk, &entry);
+		if (may_see(pass, walk, &entry) || ++hidden > BLX__LIST_HIDDEN_MAX) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static int fill_dir(const struct source *source, const struct blx__list_spec *spec,
 	struct blx__list_page *page, struct blx__buf *buf)
 {
@@ -306,7 +321,7 @@ static int fill_dir(const struct source *source, const struct blx__list_spec *sp
 			return BLX_ENOMEM;
 		}
 	}
-	page->more = walk_inside(&walk);
+	page->more = all ? walk_inside(&walk) : sees_more(page->pass, &walk, hidden);
 	if (page->more) {
 		POST(page->count > 0); /* or a reader would repeat the request for ever */
 	}

@@ -243,12 +243,13 @@ static void compare_once(
 	blx__buf_finish(&buf);
 }
 
-/* The names in the directory that alice sees, each with "," behind it; or the name of the code. */
-static const char *seen_in(const char *dir, uint8_t flags, const char *const *rules)
+/* The names in the directory that alice sees, each with "," behind it, and "+" if more follow; or
+ * the name of the code. */
+static const char *page_in(const char *dir, uint8_t flags, uint32_t limit, const char *const *rules)
 {
 	static char text[256];
 	static struct keys keys;
-	struct blx__list_spec spec = {.flags = flags};
+	struct blx__list_spec spec = {.flags = flags, .limit = limit};
 	struct blx__list_page page = {.pass = rules_pass(rules)};
 	uint8_t key[BLX__KEY_LEN_MAX];
 	struct blx__image *image;
@@ -280,7 +281,23 @@ static const char *seen_in(const char *dir, uint8_t flags, const char *const *ru
 	blx__buf_finish(&buf);
 	blx__image_unref(image);
 	rules_free();
-	return text;
+	return strcat(text, page.more ? "+" : "");
+}
+
+static const char *seen_in(const char *dir, uint8_t flags, const char *const *rules)
+{
+	return page_in(dir, flags, 0, rules);
+}
+
+Test(list, a_full_page_does_not_tell_that_hidden_entries_follow)
+{
+	static const char *const first[] = {"\"list\" /a/x", NULL};
+	static const char *const outer[] = {"\"list\" /a/**", "-\"list\" /a/y", NULL};
+
+	cr_assert_str_eq(page_in("/a", BLX__LIST_NO_VALUES, 1, first), "x,");
+	cr_assert_str_eq(page_in("/a", BLX__LIST_NO_VALUES | BLX__LIST_TREE, 1, first), "x,");
+	cr_assert_str_eq(page_in("/a", BLX__LIST_NO_VALUES, 1, outer), "x,+");
+	cr_assert_str_eq(page_in("/a", BLX__LIST_NO_VALUES, 2, outer), "x,z,");
 }
 
 Test(list, leaves_out_what_the_reader_may_not_see)
