@@ -161,6 +161,7 @@ void blx__remote_fail_all(struct remote *remote, int code, const char *why)
 static void foreign_begin(struct remote *remote)
 {
 	remote->is_foreign = true;
+	atomic_fetch_add(&remote->client.moves, 1);
 	(void)blx__error_set(&remote->why, BLX_ECLUSTER,
 		"%.120s now belongs to another cluster than when this handle was opened; open a "
 		"new handle, and read all data again",

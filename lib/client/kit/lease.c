@@ -366,7 +366,7 @@ void(blx_lease_opts_init)(blx_lease_opts *opts)
 	blx__opts_init_first(opts, offsetof(blx_lease_opts, flags));
 }
 
-/* A promoted cluster may have the lease, but not the locks that were bound to it. */
+/* A promoted or restored cluster may have the lease, but not the locks that were bound to it. */
 static uint32_t renewed_for_ms(const blx_lease *lease)
 {
 	uint64_t now = blx__client_now_ns();

@@ -10,7 +10,7 @@ static void on_event(int code, const blx_error *error, const blx_event *event, v
 
 	if (code != 0) {
 		atomic_store(&watch->end, code);
-		if (code == BLX_ECOMPACTED) {
+		if (code == BLX_ECOMPACTED || code == BLX_ECLUSTER) {
 			blx__lease_renew_now(watch->lease);
 		}
 	} else if (event->kind == BLX_EVENT_PUT || event->kind == BLX_EVENT_DELETE) {
@@ -53,7 +53,7 @@ static void on_renewed(void *data, uint32_t timeout_ms)
 		return;
 	}
 	rv = blx_get_consistent(watch->client, watch->path, &opts, &value, &info, NULL);
-	if (rv == BLX_ENOENT || rv == BLX_ENOVALUE ||
+	if (rv == BLX_ENOENT || rv == BLX_ENOVALUE || rv == BLX_EPERM ||
 		(rv == 0 && blx_value_revision(value) != watch->fence)) {
 		blx__lease_abandon(watch->lease);
 	} else if (rv == 0 && !(end == BLX_EPERM && watch->was_refused)) {

@@ -216,6 +216,45 @@ Test(lock, a_holder_without_the_right_to_watch_learns_at_a_renewal, .init = begi
 	blx_lock_free(lock);
 }
 
+/* Once the value is gone, nothing forbids the renewals. */
+Test(lock, a_holder_that_may_no_longer_read_its_value_has_lost_it, .init = begin, .fini = end)
+{
+	blx_lease_opts opts = opts_of(0);
+	blx_lock *lock;
+
+	one_allow(&one, "/:acl/leases", "/:leases/*", "\"read\",\"write\"");
+	one_allow(&one, "/:acl/lock", LOCK, "\"read\",\"write\",\"watch\"");
+	one_put(&one, "/:config/acl.enabled", "1");
+	opts.ttl_ms = 3000;
+	OK(blx_lock_acquire(ways[2], "l", &opts, &lock, &one.error));
+	OK(blx_delete(one.client, "/:acl/lock", NULL, NULL, &one.error));
+	OK(blx_delete(one.client, LOCK, NULL, NULL, &one.error));
+	cr_assert(is_readable(blx_lock_fd(lock), ONE_LONG_MS));
+	blx_lock_free(lock);
+}
+
+/* As after the restore of a backup that is older than the lock. */
+Test(lock, all_is_lost_when_another_cluster_has_the_socket, .init = begin, .fini = end)
+{
+	blx_lease_opts opts = {.size = sizeof opts, .ttl_ms = TTL_MS, .timeout_ms = ONE_LONG_MS};
+	blx_lock *lock = acquire(one.remote);
+	blx_lease *lease;
+	struct one other;
+
+	OK(blx_lease_hold(one.remote, &opts, &lease, &one.error));
+	one_init(&other, false);
+	one_stop(&other);
+	one_stop(&one);
+	memcpy(other.socket_path, one.socket_path, sizeof other.socket_path);
+	one_start(&other);
+	cr_assert(is_readable(blx_lock_fd(lock), ONE_LONG_MS));
+	cr_assert_eq(blx_lock_left_ms(lock), 0);
+	cr_assert_eq(blx_lease_left_ms(lease), 0);
+	blx_lease_free(lease);
+	blx_lock_free(lock);
+	one_finish(&other);
+}
+
 /* ---- waiters ------------------------------------------------------------------------- */
 
 struct waiter {
