@@ -100,10 +100,23 @@ static int draw_id(uint64_t *ret_id, blx_error *error)
 	return 0;
 }
 
-/* Revokes a lease, even if the call that granted it was canceled. If this fails, the lease
- * expires. */
+static void on_revoked_quietly(int code, const blx_error *error, uint64_t id, void *data)
+{
+	(void)code;
+	(void)error;
+	(void)id;
+	(void)data;
+}
+
+/* Revokes a lease, even if the call that granted it was canceled. The loop thread cannot wait, and
+ * only begins that. If this fails, the lease expires. */
 static void revoke_quietly(blx_client *client, uint64_t id, uint32_t timeout_ms)
 {
+	if (client->ops->on_loop(client)) {
+		(void)blx_lease_revoke_async(
+			client, id, timeout_ms, on_revoked_quietly, NULL, NULL, NULL);
+		return;
+	}
 	blx__cancel_hold();
 	(void)blx_lease_revoke(client, id, timeout_ms, NULL);
 	blx__cancel_release();
@@ -348,6 +361,7 @@ struct blx_lease {
 	void *data;
 	unsigned moves; /* of the client, when the lease was granted */
 	pthread_t thread;
+	struct blx__cancel cancel; /* ends the calls of the thread, but not those of on_lost */
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
 	/* All that follows is under lock. */
@@ -446,6 +460,7 @@ static void *lease_run(void *data)
 	blx_lease *lease = data;
 	uint32_t wait_ms = lease->ttl_ms / KEEPS_PER_TTL;
 
+	blx__cancel_use(&lease->cancel);
 	(void)pthread_mutex_lock(&lease->lock);
 	while (!sleep_for(lease, wait_ms)) {
 		int rv = keep_once(lease);
@@ -460,6 +475,7 @@ static void *lease_run(void *data)
 			wait_ms = left_ms(lease) / 2 + 1;
 		}
 	}
+	blx__cancel_use(NULL);
 	if (lease->lost && !lease->releasing && lease->on_lost != NULL) {
 		(void)pthread_mutex_unlock(&lease->lock);
 		lease->on_lost(lease->data);
@@ -474,6 +490,7 @@ static void lease_free(blx_lease *lease)
 	if (lease->fd >= 0) {
 		(void)close(lease->fd);
 	}
+	blx__cancel_finish(&lease->cancel);
 	(void)pthread_mutex_destroy(&lease->lock);
 	(void)pthread_cond_destroy(&lease->changed);
 	blx__free(lease);
@@ -493,6 +510,7 @@ static blx_lease *lease_create(blx_client *client, const blx_lease_opts *opts)
 	lease->data = opts->data;
 	(void)pthread_mutex_init(&lease->lock, NULL);
 	blx__cond_init(&lease->changed);
+	blx__cancel_init(&lease->cancel);
 	return lease;
 }
 
@@ -636,6 +654,8 @@ void blx__lease_stop(blx_lease *lease)
 	(void)pthread_cond_broadcast(&lease->changed);
 	(void)pthread_mutex_unlock(&lease->lock);
 	if (!was_stopped) {
+		/* A renewal may wait for the loop, and the caller may be the loop thread. */
+		blx__cancel_request(&lease->cancel, BLX__CANCEL_ALWAYS);
 		(void)pthread_join(lease->thread, NULL);
 	}
 }

@@ -3,6 +3,7 @@
  * The life of a member: whenever a call is made, it returns; whatever stands still, a stop ends.
  * That every function bears every state is in test_states.c.
  */
+#include "client/kit/lease.h"
 #include "cluster/embed/node.h"
 #include "one_fixture.h"
 #include "support/test.h"
@@ -141,6 +142,66 @@ Test(life, a_call_that_is_canceled_ends_in_the_hosts_loop, .init = begin_host, .
 		(void)one_process(&one);
 	}
 	cr_assert_eq(code, BLX_ECANCELED);
+}
+
+/* Only a revocation ends such a lease during a test. */
+static const blx_lease_opts for_long = {
+	.size = sizeof for_long, .ttl_ms = 10 * ONE_LONG_MS, .timeout_ms = ONE_LONG_MS};
+
+static int acquire(blx_client *client, void *data, blx_error *error)
+{
+	return blx_lock_acquire(client, "l", &for_long, data, error);
+}
+
+static int hold(blx_client *client, void *data, blx_error *error)
+{
+	return blx_lease_hold(client, &for_long, data, error);
+}
+
+static int function_code;
+
+static void on_function_ended(int code, const blx_error *error, void *data)
+{
+	(void)error;
+	(void)data;
+	function_code = code;
+}
+
+static void run_beside_the_loop(blx_async_fn fn, void *data)
+{
+	function_code = 1;
+	cr_assert_eq(blx_async(one.client, fn, on_function_ended, data, NULL, NULL), 0);
+	while (function_code == 1) {
+		(void)one_process(&one);
+	}
+	cr_assert_eq(function_code, 0);
+}
+
+Test(life, a_lock_that_is_freed_in_the_hosts_loop_is_released, .init = begin_host, .fini = end)
+{
+	blx_lock *lock = NULL;
+
+	for (int i = 0; i < 2; i++) {
+		run_beside_the_loop(acquire, &lock);
+		blx_lock_free(lock);
+	}
+}
+
+Test(life, a_lease_is_freed_in_the_hosts_loop_during_its_renewal, .init = begin_host, .fini = end)
+{
+	struct pollfd fd = {.fd = blx_node_fd(one.node), .events = POLLIN};
+	blx_lease *lease = NULL;
+	int64_t since;
+
+	run_beside_the_loop(hold, &lease);
+	while (poll(&fd, 1, 0) == 1) {
+		(void)one_process(&one);
+	}
+	blx__lease_renew_now(lease);
+	cr_assert_eq(poll(&fd, 1, ONE_LONG_MS), 1); /* the renewal waits for the loop */
+	since = blx__monotonic_ms();
+	blx_lease_free(lease);
+	cr_assert_lt(blx__monotonic_ms() - since, ONE_LONG_MS);
 }
 
 static void stop_in_callback(int code, const blx_error *error, uint64_t revision, void *data)
