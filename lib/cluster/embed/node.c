@@ -295,6 +295,10 @@ int blx_node_state_get(blx_node *node, blx_node_state *ret_state)
 	}
 	identity = blx__node_identity(node->node);
 	blx__node_view(node->node, &view);
+	if (view.is_failed || node->phase >= BLX__PHASE_STOPPED) { /* nothing updates the view */
+		view.is_leader = false;
+		view.leader[0] = '\0';
+	}
 	blx__machine_stats_get(blx__node_machine(node->node), &stats);
 	(void)snprintf(state.name, sizeof state.name, "%s", identity->name);
 	(void)snprintf(state.leader, sizeof state.leader, "%s", view.leader);

@@ -204,6 +204,18 @@ Test(life, a_lease_is_freed_in_the_hosts_loop_during_its_renewal, .init = begin_
 	cr_assert_lt(blx__monotonic_ms() - since, ONE_LONG_MS);
 }
 
+Test(life, a_stopped_member_knows_no_leader, .init = begin, .fini = end)
+{
+	blx_node_state state = BLX_NODE_STATE_INIT;
+
+	cr_assert_eq(blx_node_state_get(one.node, &state), 0);
+	cr_assert(state.is_leader);
+	cr_assert_eq(blx_node_stop(one.node, 0, &one.error), 0, "%s", one.error.message);
+	cr_assert_eq(blx_node_state_get(one.node, &state), 0);
+	cr_assert_not(state.is_leader);
+	cr_assert_str_eq(state.leader, "");
+}
+
 static void stop_in_callback(int code, const blx_error *error, uint64_t revision, void *data)
 {
 	int *ret = data;
