@@ -207,6 +207,26 @@ Test(full_disk, deletes_without_any_space_are_refused_and_reads_go_on)
 	OK(blx_delete(client, path_of(0), NULL, NULL, &error));
 }
 
+Test(full_disk, a_renewal_is_refused_only_if_it_must_remove_a_checkpoint)
+{
+	enum { TTL_MS = 600000 };
+	uint64_t old = 0;
+	uint64_t young = 0;
+
+	begin(0, DISK_BYTES);
+	OK(blx_lease_grant(client, TTL_MS, NULL, 0, &old, &error));
+	rig_sleep(TTL_MS / 2); /* the leader writes a checkpoint */
+	OK(blx_lease_grant(client, TTL_MS, NULL, 0, &young, &error));
+	put_until_refused();
+	OK(blx_lease_renew(client, young, 0, &error));
+	cr_assert_eq(blx_lease_renew(client, old, 0, &error), BLX_ENOSPC, "%s", error.message);
+
+	disk_of(1)->capacity = UINT64_C(1) << 30;
+	disk_of(2)->capacity = UINT64_C(1) << 30;
+	rig_sleep(3000); /* the members notice the new size */
+	OK(blx_lease_renew(client, old, 0, &error));
+}
+
 Test(full_disk, a_member_with_a_full_disk_saves_a_backup)
 {
 	struct scratch scratch;

@@ -7,6 +7,7 @@
 #include "store/record/cluster/lease_record.h"
 #include "store/machine/region/region.h"
 #include "cluster/group/group.h"
+#include "cluster/group/io/disk.h"
 #include "cluster/group/own_write.h"
 
 #include <inttypes.h>
@@ -215,6 +216,7 @@ void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request
 {
 	struct blx__response response = {
 		.revision = blx__machine_revision(blx__group_machine(keeper->group))};
+	char full[256];
 	uint64_t id;
 
 	if (!blx__machine_is_primary(blx__group_machine(keeper->group))) {
@@ -228,6 +230,12 @@ void blx__keeper_answer(struct blx__keeper *keeper, struct blx__request *request
 		blx__request_fail(request, BLX_ENOMEM, "renew a lease: out of memory");
 	} else if (!blx__leases_keep(&keeper->leases, id)) {
 		blx__request_fail(request, BLX_ENOENT, "lease %016" PRIx64 " has ended", id);
+	} else if (blx__leases_has_checkpoint(&keeper->leases, id) &&
+		   blx__disk_majority_is_full(keeper->group, full, sizeof full)) {
+		blx__request_fail(request, BLX_ENOSPC,
+			"renew lease %016" PRIx64 ": its checkpoint must be removed, but the disks "
+			"of %s are full; delete keys, or free some space there",
+			id, full);
 	} else if (!blx__checkpoints_clear(&keeper->checkpoints, id)) {
 		blx__group_defer(keeper->group, request);
 	} else {

@@ -361,6 +361,13 @@ void blx__leases_written(struct blx__leases *leases, uint64_t id)
 	}
 }
 
+bool blx__leases_has_checkpoint(const struct blx__leases *leases, uint64_t id)
+{
+	const struct lease *lease = find(leases, id);
+
+	return lease != NULL && lease->has_checkpoint;
+}
+
 bool blx__leases_is_clear(const struct blx__leases *leases, uint64_t id)
 {
 	const struct lease *lease = find(leases, id);

@@ -95,6 +95,9 @@ bool blx__leases_checkpoint_stale(
 /* The write of the lease's record has ended, with any result. */
 void blx__leases_written(struct blx__leases *leases, uint64_t id);
 
+/* Returns whether the lease's record has a checkpoint, of whatever era. */
+bool blx__leases_has_checkpoint(const struct blx__leases *leases, uint64_t id);
+
 /* Returns false if the lease has a checkpoint, of whatever era, or a write in flight. */
 bool blx__leases_is_clear(const struct blx__leases *leases, uint64_t id);
 
