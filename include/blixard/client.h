@@ -13,9 +13,9 @@
  *
  * A blx_client may be used by any number of threads at once.
  *
- * Blocking calls wait in the calling thread. They fail with BLX_EINVAL in a callback of
- * this library. If the member runs in the host's own loop, they also fail on that loop's
- * thread. Local reads are allowed everywhere.
+ * Blocking calls wait in the calling thread. They fail with BLX_EINVAL in a callback of the same
+ * handle, and on the thread of the host's loop if the handle's member runs there. In a callback of
+ * another handle, they block that handle's loop. Local reads are allowed everywhere.
  *
  * Asynchronous calls return at once. Their callback fires exactly once, on the library's
  * loop thread, and never inside the call. It also fires when the handle is closed, with

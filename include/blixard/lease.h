@@ -54,7 +54,7 @@ BLX_API int blx_lease_grant(blx_client *client, uint32_t ttl_ms, const char *hol
 
 /* Renews the lease for its time to live, counted from the start of this call. BLX_ENOENT:
  * the lease has expired or was revoked. After any other error the state of the lease is
- * unknown. */
+ * unknown. BLX_ENOSPC: the lease has a checkpoint, and full disks prevent its removal. */
 BLX_API int blx_lease_renew(blx_client *client, uint64_t id, uint32_t timeout_ms, blx_error *error);
 
 /* Revokes the lease and removes the values bound to it. BLX_ENOENT: the lease has already
@@ -76,7 +76,7 @@ BLX_API int blx_lease_revoke_async(blx_client *client, uint64_t id, uint32_t tim
 	blx_lease_cb cb, void *data, blx_op **ret_op, blx_error *error);
 
 /* Adds a put of a value that is removed when the lease ends. It combines a guard that the
- * lease exists with blx_txn_put_while(). Must not be called after blx_txn_else(). */
+ * lease exists with blx_txn_put_while(). Not after blx_txn_else(), nor in a group of guards. */
 BLX_API int blx_txn_put_leased(
 	blx_txn *txn, const char *path, const void *value, size_t len, uint64_t lease_id);
 
@@ -137,8 +137,9 @@ BLX_API uint32_t blx_lease_left_ms(blx_lease *lease);
  * file descriptors. BLX_EFORK: the lease was granted before a fork(). */
 BLX_API int blx_lease_fd(blx_lease *lease);
 
-/* Revokes the lease and frees the handle. NULL is allowed. If the cluster is unreachable,
- * the lease expires after its time to live. */
+/* Revokes the lease and frees the handle. NULL is allowed. On the loop thread the call only begins
+ * the revocation, and may block for 0.5 s if a renewal is in flight. If the cluster is unreachable,
+ * or the member stops first, the lease expires after its time to live. */
 BLX_API void blx_lease_free(blx_lease *lease);
 
 /* ---- locks and elections ---------------------------------------------------------------- */
@@ -151,8 +152,9 @@ BLX_API void blx_lease_free(blx_lease *lease);
  *
  * Waiters with BLX_LOCK_FAIR get the lock in the order of their arrival, and a release wakes only
  * the first of them. Each has a value below the lock's path that is bound to its lease, so a dead
- * waiter leaves the queue when that lease expires. A waiter without the flag may overtake the
- * queue, but the lock still has one holder at a time.
+ * waiter leaves the queue when that lease expires. So does one whose member was stopped in its
+ * process. A waiter without the flag may overtake the queue, but the lock still has one holder at a
+ * time.
  *
  * A holder may be paused for longer than its lease and not notice that another holder has
  * the lock. Everything it does under the lock must therefore carry the fencing token. The
@@ -190,7 +192,8 @@ BLX_API int blx_lock_fd(blx_lock *lock);
 /* Adds a guard that this holder still has the lock. */
 BLX_API int blx_txn_if_held(blx_txn *txn, const blx_lock *lock);
 
-/* Releases the lock and frees the handle. NULL is allowed. */
+/* Releases the lock and frees the handle, as blx_lease_free() does. NULL is allowed. Call it before
+ * the client is freed. */
 BLX_API void blx_lock_free(blx_lock *lock);
 
 #ifdef __cplusplus

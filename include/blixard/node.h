@@ -29,8 +29,8 @@
  * blx_node_create() fails with BLX_EINVAL if SQLite is in single-thread mode, unless the member has
  * BLX_NODE_NO_THREADS. docs/embed/library.md has all that a member needs from its process.
  *
- * A failed disk stops the member, never the host. Its calls then fail with
- * BLX_EUNAVAILABLE, and blx_node_failure() returns the cause.
+ * A failed disk stops the member, never the host. Its calls then fail with BLX_EUNAVAILABLE, and
+ * blx_node_failure() returns the cause. blx_node_process() returns 0 until the host stops it too.
  *
  * All functions are safe from any thread, except at the same time as blx_node_free().
  * blx_node_process(), blx_node_fd() and blx_node_timeout_ms() are for one thread.
