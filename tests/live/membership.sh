@@ -120,6 +120,8 @@ expect 1 "d was removed from the cluster" on d kv put /after removal
 expect 1 "d was removed from the cluster" on d kv get --consistent /after
 expect 1 "d was removed from the cluster" on d health
 expect 0 "value-of-7" on d kv get /fill/7
+d_is_outdated() { [[ $(on d svc ls 2>&1) == *"no leader, as of"* ]]; }
+until_true 20 d_is_outdated
 expect 0 "done" on a --timeout 10s cluster remove b
 wait "${pid_of[b]}" || fail "b was to end well when it was removed"
 until_true 10 grep "uid:$(id -u) asked to remove the member b: done" "$dir/a.log"

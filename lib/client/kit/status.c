@@ -83,7 +83,7 @@ static int confirm(blx_client *client, const char *path, uint64_t until_ns,
 		staleness->age_ms = 0;
 		staleness->has_leader = 1;
 	} else if (rv == BLX_ENOQUORUM || rv == BLX_ETIMEOUT || rv == BLX_ENOTMEMBER ||
-		   rv == BLX_EUNAVAILABLE) {
+		   rv == BLX_EREMOVED || rv == BLX_EUNAVAILABLE) {
 		staleness->is_stale = 1;
 		staleness->has_leader = staleness->has_leader && rv != BLX_ENOQUORUM;
 	} else {
