@@ -10,6 +10,7 @@
 #include "core/base/opts.h"
 #include "core/base/time.h"
 #include "store/kv/pattern.h"
+#include "store/machine/region/region.h"
 #include "store/watch/position.h"
 
 #include <jansson.h>
@@ -332,6 +333,17 @@ static int watch_open(struct run *run, const char *position, uint32_t flags)
 	return blx_watch_open(run->client, run->mark.pattern, &opts, &run->watch, &run->error);
 }
 
+/* Whether the revisions have jumped since, as by a recovery or a forced promotion. The consumer may
+ * then have handled writes that are lost, so an old value can be news to it. */
+static bool has_jumped(struct run *run, uint64_t from)
+{
+	char text[BLX_WATCH_POSITION_SIZE];
+	bool is_wide;
+
+	blx__watch_position(run->watch, text);
+	return revisions_of(text, &is_wide) >= from + BLX__REGION_STEP / 2;
+}
+
 /* The new watch opens before the state is read, so nothing falls between them. The old position
  * stays in the store until the end, so a consumer that dies here is followed by one that repeats it
  * all. Revisions of several groups do not tell what is newer, so all values are delivered then. */
@@ -341,13 +353,17 @@ static int bridge_gap(struct run *run)
 	uint64_t from = revisions_of(run->mark.position, &is_wide);
 	blx_event event = {
 		.size = sizeof event, .kind = BLX_EVENT_COMPACTED, .revision = is_wide ? 0 : from};
+	struct span span = {event.revision, UINT64_MAX};
 	int rv;
 
 	run->mark.part.count = 0;
 	run->mark.gaps++;
 	rv = watch_open(run, NULL, 0);
+	if (rv == 0 && has_jumped(run, from)) {
+		span.first = 0;
+	}
 	rv = rv != 0 ? rv : deliver(run, &event);
-	rv = rv != 0 ? rv : deliver_state(run, "", (struct span){event.revision, UINT64_MAX});
+	rv = rv != 0 ? rv : deliver_state(run, "", span);
 	return rv != 0 ? rv : save(run);
 }
 
