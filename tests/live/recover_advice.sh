@@ -44,6 +44,7 @@ stop a
 cp -a "$dir/a" "$dir/older"
 run a
 on a kv put /late 1 >/dev/null
+expect 0 "put /k1 1" on a watch /k1 --initial --ack copy --count 1
 # A follower that lacks a write of a recovered cluster with shards waits for "region accept".
 until_true 20 on f kv get /late
 on a --timeout 20s snapshot save "$dir/a.db" >/dev/null
@@ -57,7 +58,7 @@ expect 0 "" recover a
 has /late
 expect 2 "give only one" recover a.db "$(newest_in a/snapshots)"
 expect 5 "recover from that file alone" recover older a.db
-expect 0 "" recover a.db
+expect 0 "maintenance" recover a.db
 has /late
 
 echo "-- the snapshot of one group is not enough"
@@ -114,6 +115,9 @@ expect 0 "" on new region unpair "$(status f cluster_id)"
 expect 0 "" follow new
 on new kv put /after 1 >/dev/null
 until_true 20 on f kv get /after
+
+echo "-- a trigger gets old values again, because its consumer may have seen lost writes"
+expect 0 "put /k1 1" timeout 30 "$BLIXARD" --socket "$dir/new.sock" watch /k1 --ack copy --count 1
 
 echo "-- a token is not repeated, also where it does not belong"
 token=$(on new region token 2>/dev/null)

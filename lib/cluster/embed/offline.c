@@ -258,7 +258,11 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 			"service; recover cannot detect that.\n"
 			"  Exclusive services start after 75 s and 2.5 times their stop timeout, "
 			"when the host leases\n  of an old cluster without a quorum have "
-			"expired.\n",
+			"expired.\n"
+			"  A service in maintenance, or one that stays without a quorum, outlasts "
+			"that wait, and the source\n  may not know of it: stop it on its host, "
+			"or it may run twice. Locks do not wait at all:\n  stop the programs "
+			"that hold one.\n",
 			BLX__SALVAGE_KEY);
 		blx__chores_say(recovery->image, &recovery->found, buf);
 	}
