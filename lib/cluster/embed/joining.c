@@ -210,9 +210,30 @@ static int make_dir(struct joining *joining, blx_error *error)
 	return rv;
 }
 
+/* Returns whether the directory holds a founder, and the token has another key at its address. A
+ * member that has joined may have replaced the one in the token. */
+static bool is_other_founder(const struct joining *joining)
+{
+	struct blx__identity own;
+
+	if (blx__identity_read(&blx__files_posix, joining->dir, &own, NULL) != 0 ||
+		own.id >= BLX__MEMBER_JOINED_ID_MIN) {
+		return false;
+	}
+	for (unsigned i = 0; i < joining->invite.hosts_count; i++) {
+		const struct blx__host_at *host = &joining->invite.hosts[i];
+
+		if (strcmp(host->address, own.address) == 0) {
+			return !blx__pins_have(&host->pins, &joining->key.pin);
+		}
+	}
+	return false;
+}
+
 /* Reports to the cluster that the directory is complete. If this fails, the cluster notices it when
- * the member runs, provided that the member starts in time. Fails only if the cluster has removed
- * the member. */
+ * the member runs, provided that the member starts in time. Fails only if this is not a member
+ * of that cluster. The cluster's id does not prove that it is: two clusters have the
+ * same id if their sole founders had the same name and address. */
 static int tell(struct joining *joining, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
@@ -227,6 +248,13 @@ static int tell(struct joining *joining, blx_error *error)
 		return blx__error_set(error, BLX_EREMOVED,
 			"join: %s holds the member %s, which its cluster has removed; join with an "
 			"empty directory",
+			joining->dir, joining->invite.name);
+	}
+	if (rv != 0 && joining->opts.key != NULL &&
+		(rv == BLX_EEXIST || is_other_founder(joining))) {
+		return blx__error_set(error, BLX_EINUSE,
+			"join: %s holds another member %s than the cluster of the token has; join "
+			"with an empty directory",
 			joining->dir, joining->invite.name);
 	}
 	if (rv != 0) {

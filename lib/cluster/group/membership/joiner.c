@@ -77,11 +77,13 @@ static void answer(struct blx__joins *joins, struct blx__request *request,
 	blx__buf_finish(&body);
 }
 
-static bool has_key(const struct blx__member *member, const struct blx__join *join)
+static bool has_key(const struct blx__joins *joins, const struct blx__member *member,
+	const struct blx__join *join)
 {
 	static const struct blx__pin none;
+	struct blx__pins pins = blx__group_pins(joins->group, member);
 
-	return blx__pins_have(&member->pins, &join->pin) ||
+	return blx__pins_have(&pins, &join->pin) ||
 	       (member->pins.count == 0 && blx__pin_equal(&join->pin, &none));
 }
 
@@ -91,7 +93,7 @@ static const struct blx__member *member_of(struct blx__joins *joins, const struc
 	const struct blx__member *member =
 		blx__members_find_name(blx__group_committed(joins->group), join->name);
 
-	return member != NULL && member->role != BLX__SPARE && has_key(member, join) &&
+	return member != NULL && member->role != BLX__SPARE && has_key(joins, member, join) &&
 			       strcmp(member->address, join->address) == 0
 		       ? member
 		       : NULL;
@@ -261,7 +263,7 @@ static void serve_reusable(struct blx__joins *joins, struct blx__request *reques
 	memcpy(used.key, reusable->token.key, sizeof used.key);
 	if (revision != 0 && own->state != BLX_TOKEN_OPEN && was_used_by(own, join)) {
 		serve_joining(joins, request, join, own, revision);
-	} else if (revision == 0 && has_joined(joins, join)) {
+	} else if ((revision == 0 || join->is_made) && has_joined(joins, join)) {
 		answer(joins, request, join, member_of(joins, join));
 	} else if (revision != 0 || is_name_taken(joins, join)) {
 		blx__request_fail(request, BLX_EEXIST,

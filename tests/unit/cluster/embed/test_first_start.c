@@ -254,6 +254,26 @@ Test(first_start, does_not_add_a_removed_member_again, .init = begin, .fini = en
 	blx_free(for_b);
 }
 
+/* Two clusters have the same id if their sole founders had the same name and address. */
+Test(first_start, does_not_take_another_founder_for_its_own, .init = begin, .fini = end)
+{
+	char *for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	char *token = invite_many("@lan", 0);
+	blx_member self = {.name = "a", .address = a.address};
+	blx_init_opts init = {sizeof init, .data_dir = b.dir, .members = &self, .members_count = 1};
+
+	OK(blx_cluster_init(&init, &error));
+	memcpy(b.address, a.address, sizeof b.address);
+	cr_assert_eq(join_as(&b, "a=", token), BLX_EINUSE, "%s", error.message);
+	OK(join_as(&a, "a=", token));
+
+	stop(&a); /* only the token can tell now */
+	cr_assert_eq(join_as(&b, "a=", token), BLX_EINUSE, "%s", error.message);
+	OK(join_as(&a, "a=", token));
+	blx_free(token);
+	blx_free(for_b);
+}
+
 static atomic_int warnings;
 
 static void count_warning(int level, const char *component, const char *message, void *data)
