@@ -127,6 +127,9 @@ static const struct {
 				     "network to the leader."},
 	[NODE] = {"node", "Check that host. Its services move to other nodes, unless their data or "
 			  "their definition keeps them there. \"blixard ls\" shows what is down."},
+	[NODE_GONE] = {"node",
+		"Wait until its host lease has expired, which takes about 90 s after a recovery. "
+		"Until then a new member of that name has no lease, and runs nothing."},
 	[JOB] = {"job", "See \"blixard job status NAME\", and \"blixard job logs NAME\"."},
 	[DNS_NAME] = {"dns-name", "If clients find it by DNS, define it under a name of its own, "
 				  "of letters, digits and \"-\"."},
@@ -195,6 +198,8 @@ static const struct {
 		"it with \"blixard svc set NAME --reset colocation\"."},
 	[LEFT] = {"left", "Bring that node back, and it stops the service. If it is lost for good, "
 			  "switch it off and run \"blixard cluster remove NODE\"."},
+	[LEFT_GONE] = {"left", "Wait until the cluster forgets its former member. If that host is "
+			       "not in the cluster again, switch it off."},
 	[STAY] = {"stay",
 		"Bring that host back. Or switch it off, make sure that it is off, and run "
 		"\"blixard node confirm-off NODE\"."},

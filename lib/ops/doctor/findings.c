@@ -548,7 +548,12 @@ static void check_member(struct exam *exam, const char *name, const json_t *scra
 
 static void check_node(struct exam *exam, const char *name, const json_t *node)
 {
-	if (is(node, "health", "Degraded") || is(node, "health", "Failed")) {
+	if (json_is_true(json_object_get(node, "gone"))) {
+		blx__exam_add(exam, WARNING, NODE_GONE,
+			"the node %s belongs to a member that was removed, or replaced by a "
+			"recovery",
+			name);
+	} else if (is(node, "health", "Degraded") || is(node, "health", "Failed")) {
 		const char *fault = blx__field_string(node, "lease_fault");
 
 		blx__exam_add(exam, WARNING, NODE, "the node %s is %s since %s: %s", name,

@@ -129,8 +129,10 @@ void blx__findings_check_left(struct exam *exam, const char *name, const json_t 
 		const json_t *node = json_object_get(nodes, json_string_value(left));
 
 		if (node != NULL && !is(node, "health", "Healthy")) {
+			bool is_gone = json_is_true(json_object_get(node, "gone"));
+
 			exam->about.node = json_string_value(left);
-			blx__exam_add(exam, WARNING, LEFT,
+			blx__exam_add(exam, WARNING, is_gone ? LEFT_GONE : LEFT,
 				"the service %s may still run on %s, which has not confirmed its "
 				"stop",
 				name, json_string_value(left));

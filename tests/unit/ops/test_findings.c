@@ -113,6 +113,26 @@ Test(findings, a_failed_job_is_named_until_a_later_run_succeeds)
 	assert_finds(JOB_WITH(RUN("Failed") "," RUN("Succeeded") "," RUN("Stopped")), "");
 }
 
+/* After a recovery, the leader itself may wait for the record of the old member of its name. */
+Test(findings, a_node_whose_member_is_gone_needs_no_repair)
+{
+	json_t *survey = survey_with("", "",
+		"{'nodes': {'a': {'health': 'Failed', 'gone': true}},"
+		" 'services': {'web': {'left': ['a']}}}");
+	json_t *findings = blx__findings_of(survey);
+	const json_t *finding;
+	size_t i;
+
+	cr_assert_eq(json_array_size(findings), 2);
+	json_array_foreach(findings, i, finding)
+	{
+		cr_assert_null(strstr(blx__field_string(finding, "text"), "does not hear"));
+		cr_assert_not_null(strstr(blx__field_string(finding, "remedy"), "Wait"));
+	}
+	json_decref(findings);
+	json_decref(survey);
+}
+
 Test(findings, a_failed_job_has_its_run_its_cause_and_commands_to_paste)
 {
 	json_t *survey = JOB_WITH(RUN("Failed"));

@@ -308,6 +308,7 @@ void blx__verdict_explain(enum blx__verdict_cause cause, struct blx__service_fac
 	/* Only the leader writes a detail while the node does not report. */
 	bool has_detail =
 		service.has_detail && (!is_by_node || service.cause == BLX__BECAUSE_AWAITS_HOST ||
+					      service.cause == BLX__BECAUSE_LEAVING ||
 					      service.cause == BLX__BECAUSE_BLOCKED);
 
 	ret_cause[0] = '\0';

@@ -79,6 +79,9 @@ static const struct {
 		BLX_VERDICT_UNCONFIRMED,
 		"its node n1 is Failed: the leader does not hear it; confirm"},
 
+	{"{" WANTED ",'seen_node':'n1','detail':'recovered'}", "{" LOST ",'gone':true}", 0,
+		BLX_VERDICT_DOWN, "its node n1 was removed from the cluster; recovered"},
+
 	/* The replica. */
 	{"{" RUNS "}", "{}", BLX_VERDICT_OUTDATED, BLX_VERDICT_UNCONFIRMED,
 		"it was ready, but the replica of this member is outdated"},
