@@ -104,7 +104,7 @@ static enum patience judge_status(const struct ctx *ctx, const json_t *status, i
 	const json_t *after = json_object_get(json_object_get(status, "definition"), "after");
 	enum patience own = blx__patience_with_rollout(status);
 	enum patience others =
-		blx__has_copy_down(status) && !status_is(status, "rollout", "Reverting")
+		blx__may_await_after(status) && !status_is(status, "rollout", "Reverting")
 			? judge_all(ctx, after, depth)
 			: PATIENCE_ALL;
 

@@ -375,6 +375,20 @@ static bool waits_for(char **args)
 		strcmp(args[1], "Nothing") == 0 ? "" : args[1]);
 }
 
+static bool rollout_says(char **args)
+{
+	json_t *record = record_of("deployments", args[0]);
+	const char *at = json_string_value(json_object_get(record, "detail"));
+	bool is_said;
+
+	for (char **word = args + 1; at != NULL && *word != NULL; word++) {
+		at = strstr(at, *word);
+	}
+	is_said = at != NULL;
+	json_decref(record);
+	return is_said;
+}
+
 static bool is_withdrawn(char **args)
 {
 	json_t *record = record_of("services", args[0]);
@@ -408,6 +422,7 @@ const struct fact facts[] = {
 	{"* has * records", has_records},
 	{"the last version of * is *", last_version_is},
 	{"version * of * is *", version_is},
+	{"the rollout of * says ...", rollout_says},
 	{"* waits for *", waits_for},
 	{"* is withdrawn", is_withdrawn},
 	{"nothing is written", is_unwritten},

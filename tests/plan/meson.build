@@ -38,7 +38,7 @@ foreach name : [
     'removed-host', 'restart-pending',
     'copies', 'copies-drain', 'copies-each-node', 'copies-failing', 'copies-maintenance', 'copies-ports', 'copies-units',
     'inputs', 'rollout', 'rollout-bad-host', 'rollout-canaries', 'rollout-inputs', 'rollout-reverted',
-    'rollout-missing', 'rollout-put-back',
+    'rollout-after', 'rollout-missing', 'rollout-put-back',
     'rollout-contents', 'rollout-quota', 'rollout-refused', 'rollout-rollback', 'rollout-secrets', 'rollout-upgraded',
     'carrier', 'carrier-after-rollback', 'carrier-flaps', 'failover-forgives', 'last-host',
     'migration-clock',

@@ -248,7 +248,7 @@ static struct readiness rollout_judge(struct readiness_pass *pass, const json_t 
 	if (blx__field_is(status, "rollout", "AwaitingCapacity")) {
 		return unready(patience, "it waits for a node: %s", detail);
 	}
-	if (blx__has_copy_down(status)) {
+	if (blx__may_await_after(status)) {
 		enum patience others = patience_with_all(
 			pass, json_object_get(json_object_get(status, "definition"), "after"));
 

@@ -73,6 +73,14 @@ static inline bool blx__has_copy_down(const json_t *status)
 	return false;
 }
 
+/* Returns whether the deployment may wait for its "after": in a copy, or before it stops one. */
+static inline bool blx__may_await_after(const json_t *status)
+{
+	return blx__has_copy_down(status) ||
+	       (blx__has_string(status, "waits_for", "Nothing") &&
+		       json_string_length(json_object_get(status, "detail")) > 0);
+}
+
 /* With no complete version to return to, the copies of a failed one keep trying. */
 static inline bool blx__is_retried(const json_t *status)
 {

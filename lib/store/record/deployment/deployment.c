@@ -401,7 +401,7 @@ int blx__deployment_set_wait(struct blx__deployment *deployment, int waits_for, 
 
 	return set_text(deployment->root, "waits_for",
 		       is_waiting ? blx__deployment_waits[waits_for] : NULL) == 0 &&
-			       set_text(deployment->root, "detail", is_waiting ? detail : NULL) == 0
+			       set_text(deployment->root, "detail", detail) == 0
 		       ? 0
 		       : BLX_ENOMEM;
 }

@@ -116,6 +116,19 @@ enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const c
 	return state_of_job(job);
 }
 
+void blx__dependency_explain(const char *name, enum blx__dependency state, char *text, size_t size)
+{
+	static const char *const texts[] = {[BLX__DEPENDENCY_ABSENT] = "does not exist",
+		[BLX__DEPENDENCY_STOPPED] = "is stopped",
+		[BLX__DEPENDENCY_JOB_FAILED] = "is a job whose last run has not succeeded",
+		[BLX__DEPENDENCY_JOB_PENDING] = "is a job that has yet to succeed",
+		[BLX__DEPENDENCY_NOT_READY] = "is not ready"};
+
+	PRE(state != BLX__DEPENDENCY_READY);
+
+	(void)snprintf(text, size, "waits for %.63s, which %s", name, texts[state]);
+}
+
 /* ---- cycles --------------------------------------------------------------------- */
 
 struct search {

@@ -29,6 +29,9 @@ enum blx__dependency {
  * latest run has succeeded; with a calendar, if any run has. */
 enum blx__dependency blx__dependency_state(const struct blx__tree *tree, const char *name);
 
+/* Says why a start waits for that name, which is not ready. */
+void blx__dependency_explain(const char *name, enum blx__dependency state, char *text, size_t size);
+
 /* Returns whether the line may set an "after". */
 bool blx__start_order_concerns(const struct blx__txn_line *line);
 

@@ -4,7 +4,6 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 
-#include <stdio.h>
 #include <string.h>
 
 bool blx__agent_start_may_wait(const struct blx__agent_wish *wish, const blx_unit_status *status)
@@ -23,12 +22,6 @@ int64_t blx__awaits_digest(int reason, const char *text)
 void blx__plan_start_order(const struct blx__agent_wish *wish, const char *awaited,
 	enum blx__dependency state, struct blx__agent_step *step)
 {
-	static const char *const texts[] = {[BLX__DEPENDENCY_ABSENT] = "does not exist",
-		[BLX__DEPENDENCY_STOPPED] = "is stopped",
-		[BLX__DEPENDENCY_JOB_FAILED] = "is a job whose last run has not succeeded",
-		[BLX__DEPENDENCY_JOB_PENDING] = "is a job that has yet to succeed",
-		[BLX__DEPENDENCY_NOT_READY] = "is not ready"};
-
 	PRE(step->verb == BLX_UNIT_START);
 
 	if (state == BLX__DEPENDENCY_READY) {
@@ -36,8 +29,7 @@ void blx__plan_start_order(const struct blx__agent_wish *wish, const char *await
 		return;
 	}
 	*step = (struct blx__agent_step){.reason = BLX_REASON_DEPENDENCY_PENDING};
-	(void)snprintf(step->detail, sizeof step->detail, "waits for %.63s, which %s", awaited,
-		texts[state]);
+	blx__dependency_explain(awaited, state, step->detail, sizeof step->detail);
 	/* A drain takes a service that is down at once, and would wait for one that is Starting. */
 	if (wish->seen == BLX_SERVICE_UNKNOWN) {
 		step->seen = BLX_SERVICE_STOPPED;

@@ -220,7 +220,8 @@ static void spread(struct blx__copies *copies)
 	is_better = node != BLX__NO_NODE && !copies->nodes[node].has_failed[BLX__TARGET] &&
 		    blx__copies_compare_nodes(copies, node, copy->node) < 0;
 	blx__copies_count_on(copies, copy->node, 1);
-	if (is_better && !blx__rollout_lacks_inputs(copies, NULL)) {
+	if (is_better && !blx__rollout_lacks_inputs(copies, NULL) &&
+		!blx__rollout_awaits_after(copies, NULL)) {
 		blx__copies_choose(copies, copy);
 	}
 }
@@ -251,16 +252,20 @@ static void run_copies(struct blx__copies *copies)
 }
 
 /* The text may have figures that keep changing, so only a new reason is written, or what a host
- * reports now. Returns 0 or BLX_ENOMEM. */
+ * reports now. A wait for "after" is only a text, because the rollout goes on by itself. Returns 0
+ * or BLX_ENOMEM. */
 static int note_wait(struct blx__copies *copies, bool *ret_is_changed)
 {
 	struct blx__deployment *record = &copies->record;
 	bool is_new = copies->waits_for != record->waits_for;
 	json_t *before = json_incref(json_object_get(record->root, "detail"));
+	bool is_of_after =
+		copies->waits_for == BLX__WAITS_FOR_NOTHING && (copies->is_held || before != NULL);
 	int rv = 0;
 
 	*ret_is_changed = false;
-	if (is_new || (copies->waits_for == BLX__WAITS_FOR_CAPACITY && copies->why_is_of_host)) {
+	if (is_new || is_of_after ||
+		(copies->waits_for == BLX__WAITS_FOR_CAPACITY && copies->why_is_of_host)) {
 		rv = blx__deployment_set_wait(record, copies->waits_for, copies->why.text);
 		*ret_is_changed =
 			is_new || !json_equal(before, json_object_get(record->root, "detail"));

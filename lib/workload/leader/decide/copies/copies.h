@@ -116,6 +116,7 @@ struct blx__copies {
 	size_t minimum;
 	unsigned last_number; /* of the copy that this look has created last */
 	bool is_blocked;      /* the target's template finds no node, or lacks an input */
+	bool is_held;         /* a ready copy has its turn, but the target's "after" is not ready */
 	bool is_promotable;   /* the target has its canaries, and they are healthy */
 	int waits_for;        /* enum blx__deployment_wait */
 	bool why_is_of_host;  /* why has what a host reports, and no figure that keeps changing */
@@ -242,6 +243,11 @@ bool blx__failures_note(struct blx__copies *copies);
 void blx__failures_leave(struct blx__copies *copies);
 
 /* ---- rollout.c ---- */
+
+/* Returns whether a new copy of the target would have to wait for its "after". No ready copy stops
+ * for such a one: that wait has no end of its own, and may keep the old version from returning too.
+ * ret_why may be NULL. */
+bool blx__rollout_awaits_after(const struct blx__copies *copies, struct blx__why *ret_why);
 
 /* Chooses the outdated copies to replace next. */
 void blx__rollout_continue(struct blx__copies *copies);

@@ -2,6 +2,7 @@
 #include "workload/leader/decide/copies/copies.h"
 
 #include "core/base/mem.h"
+#include "store/record/service/start_order.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -53,6 +54,25 @@ static bool is_replaceable(struct blx__copies *copies, const struct blx__copy *c
 		       blx__copies_is_excluded(copies, copy, BLX__TARGET));
 }
 
+bool blx__rollout_awaits_after(const struct blx__copies *copies, struct blx__why *ret_why)
+{
+	const struct blx__service *template = &copies->templates[BLX__TARGET];
+
+	for (size_t i = 0; i < template->after_count; i++) {
+		const char *name = template->after[i];
+		enum blx__dependency state = blx__dependency_state(copies->scene->tree, name);
+
+		if (state != BLX__DEPENDENCY_READY) {
+			if (ret_why != NULL) {
+				blx__dependency_explain(
+					name, state, ret_why->text, sizeof ret_why->text);
+			}
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns the index at which a round begins. The copy with the floating address comes last, so that
  * a rollout moves the address once. */
 static size_t first_to_replace(const struct blx__copies *copies)
@@ -85,6 +105,9 @@ static void replace(struct blx__copies *copies, int role, bool are_ready, struct
 			copies->is_blocked = true;
 		} else if (copies->state == BLX__ROLLOUT_CANARY && is_last_good(copies, copy)) {
 			spared->is_last_good = true;
+		} else if (are_ready && blx__rollout_awaits_after(copies, NULL)) {
+			copies->is_held = true;
+			return;
 		} else {
 			blx__copies_choose(copies, copy);
 		}
@@ -138,6 +161,7 @@ static bool replace_next(struct blx__copies *copies)
 	replace(copies, BLX__STABLE, true, &spared);
 	if (is_in_flight(copies)) {
 		copies->is_blocked = false;
+		copies->is_held = false;
 		return false;
 	}
 	if (spared.by_minimum != NULL && may_surge && copies->minimum == copies->staying) {
@@ -148,7 +172,10 @@ static bool replace_next(struct blx__copies *copies)
 	if (copies->is_blocked) {
 		wait_while_blocked(copies, spared.by_minimum != NULL);
 	}
-	if (copies->is_blocked || spared.by_minimum != NULL) {
+	if (copies->is_held && copies->waits_for == BLX__WAITS_FOR_NOTHING) {
+		(void)blx__rollout_awaits_after(copies, &copies->why);
+	}
+	if (copies->is_blocked || copies->is_held || spared.by_minimum != NULL) {
 		return false;
 	}
 	return spared.is_last_good ? !(may_surge && surge(copies)) : copies->updated > 0;
@@ -201,7 +228,7 @@ static bool is_complete(const struct blx__copies *copies)
 /* Returns whether the version cannot be tried on a further node. */
 static bool is_stuck(const struct blx__copies *copies)
 {
-	return !is_in_flight(copies) && !copies->is_promotable;
+	return !is_in_flight(copies) && !copies->is_held && !copies->is_promotable;
 }
 
 /* The revert deletes the copy's record, so the version keeps what that says. */
@@ -334,7 +361,7 @@ static bool is_overdue(struct blx__copies *copies, char ret_why[BLX__DETAIL_MAX]
 			  (copies->is_blocked || copies->outdated == 0);
 	int64_t waited_ms;
 
-	if (copies->updated == copies->proven && !lacks_node) {
+	if (copies->updated == copies->proven && !lacks_node && !copies->is_held) {
 		entry->progress_ns = 0;
 		return false;
 	}
