@@ -166,7 +166,9 @@ enum blx_record_kind {
 	 *	                 has set. The member does not overwrite them
 	 *	labels           JSON object of texts
 	 *	taints           list
-	 *	zone, address
+	 *	zone
+	 *	address          the IP address of its member; empty for a name, or for an address
+	 *	                 that cannot float, such as loopback. Written by its member
 	 *	draining         boolean: an operator drains the node, whatever its health
 	 *	drain_deadline   time at which remaining services are stopped; 0: none
 	 *	copy_data        1: the drain takes local data along

@@ -14,7 +14,6 @@ cat >"$dir/units.list" <<-LIST
 	command /usr/bin/python3
 	command /bin/sleep
 	address 10.79.0.48/28
-	address 10.79.0.3
 	address 10.80.0.1
 	address fd79::/64
 	address fd80::1
@@ -76,21 +75,34 @@ host_on 1 svc define v4 --address $v4/24 --stop-timeout 2s
 host_on 1 svc define v6 --address $v6/64 --stop-timeout 2s --ports echo=7 \
 	--check tcp=echo,every=200ms,fall=100 -- /usr/bin/python3 -SI "$dir/serve.py" $v6
 expect 5 "belongs to service v4" host_on 1 svc define odd --address $v4
+expect_soon 5 "belongs to node n3" host_on 1 svc set v4 --address 10.79.0.3/24
+host_on 1 svc set v4 --address $v4/24 >/dev/null
+expect 5 "belongs to node n3" host_on 1 deploy define odd --copies 1 --address 10.79.0.3 -- /bin/sleep 1
 expect 2 "shared service cannot" host_on 1 svc define odd --address 10.79.0.51 --shared
 expect 2 "loopback" host_on 1 svc define odd --address 127.0.0.2
 expect 2 "IPv4 or IPv6 address" host_on 1 svc define odd --address 10.79.0
 
 echo "-- a host takes no address that its list lacks, that it has already, or that is off its links"
-host_on 2 svc define odd --address 10.79.0.1 -- /bin/sleep infinity
-expect_soon 1 "does not allow the address 10.79.0.1" host_on 2 svc can-run odd --node n2
+host_on 2 svc define odd --address 10.79.0.99 -- /bin/sleep infinity
+expect_soon 1 "does not allow the address 10.79.0.99" host_on 2 svc can-run odd --node n2
 refuses() { # ADDRESS TEXT, and the exit code and text of can-run
 	host_on 3 svc set odd --address "$1" >/dev/null
 	expect_soon "$3" "$4" host_on 3 svc can-run odd --node n3
 	expect 1 "$2" host_on 3 --timeout 20s svc start odd --node n3 --wait
 	host_on 3 --timeout 20s svc stop odd --wait >/dev/null
 }
-refuses 10.79.0.3 "already has the address 10.79.0.3" 0 yes
-[[ $(ip -n "${net}3" -o addr show to 10.79.0.3) == *"/24 "*"valid_lft forever"* ]] || fail "n3 has lost its address"
+is_permanent() { [[ $(ip -n "${net}3" -o addr show to "${1%/*}") == *"$1 "*"valid_lft forever"* ]]; }
+ip -n "${net}3" addr add 10.79.0.60/24 dev eth0
+refuses 10.79.0.60 "already has the address 10.79.0.60" 0 yes
+is_permanent 10.79.0.60/24 || fail "n3 has lost its address"
+ip -n "${net}3" addr del 10.79.0.60/24 dev eth0
+expect 0 "" host_on 3 --timeout 20s svc start odd --node n3 --wait
+host_in 3 systemctl kill -s STOP blixard-address-odd.service # no renewal may be under way
+ip -n "${net}3" addr replace 10.79.0.60/32 dev eth0
+host_in 3 systemctl kill -s KILL blixard-address-odd.service
+host_on 3 --timeout 20s svc stop odd --wait >/dev/null
+is_permanent 10.79.0.60/32 || fail "a stop has removed an address that the host has made its own"
+ip -n "${net}3" addr del 10.79.0.60/32 dev eth0
 refuses 10.80.0.1 "no interface in the network" 1 "no interface in the network"
 for address in 10.80.0.1 fd80::1/64; do
 	host_on 1 svc set odd --address $address --not-on n2 >/dev/null

@@ -26,3 +26,13 @@ when the record of db says prefer a wanted Running
 when the record of twin says prefer b wanted Running
 then db is Running within 3 s
 then twin says its address belongs to service db within 2 s
+
+# A stored record has the address of a node, which the rules for records would refuse now.
+given host c
+when the member of c has the address 10.0.0.3
+given old is defined
+when the record of old says address "10.0.0.3/24" prefer a wanted Running
+then old says its address belongs to node c within 2 s
+then old runs nowhere for 2 s
+when the member of c has the address 10.0.0.4
+then old runs on a within 3 s

@@ -352,6 +352,11 @@ static void write_record(char **args)
 	define(args[0], record, args + 1);
 }
 
+static void set_node_address(char **args)
+{
+	change("nodes", args[0], "address", json_string(args[1]));
+}
+
 static void migrate(char **args)
 {
 	json_t *service = record_of("services", args[0]);
@@ -694,6 +699,7 @@ static const struct script_command phrases[] = {
 	{"when the member of * restarts", restart_member},
 	{"when a recovery clears the owner of *", recover_service},
 	{"when the record of * says ...", write_record},
+	{"when the member of * has the address *", set_node_address},
 	{"when * crashes", crash},
 	{"when * crashes on *", crash_on},
 	{"when an operator starts *", start},

@@ -13,6 +13,7 @@
 #include "workload/leader/loop/hosts.h"
 #include "workload/host/run/steward.h"
 #include "store/record/table/fields.h"
+#include "store/record/service/address.h"
 #include "store/record/service/on_node.h"
 #include "store/record/table/replace.h"
 #include "cluster/shard/replica.h"
@@ -466,6 +467,7 @@ static void look_at_own(struct blx__overseer *overseer)
 	overseer->host->member = (int64_t)blx__group_own_id(group);
 	overseer->host->shutting_down = blx__steward_shuts_down(overseer->steward);
 	blx__steward_list_drivers(overseer->steward, overseer->host);
+	blx__node_address_of(blx__group_info(group)->identity->address, overseer->host->address);
 	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
 		write_record(overseer, record, revision);
 	} else if (overseer->steward->workloads == NULL || overseer->host->drivers_count > 0) {

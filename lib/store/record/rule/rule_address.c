@@ -12,21 +12,28 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Members below version 5 apply the address of a node, so all must. */
 static int check_unique(const struct change *change, const char *address)
 {
 	char holder[BLX_NAME_SIZE];
 	char why[BLX__DETAIL_MAX];
+	const char *kind = "service";
 	int rv = blx__address_holder(change->tree, address, change->item, holder);
-	bool is_service = rv == 0;
 
 	if (rv == BLX_ENOENT) {
+		kind = "deployment";
 		rv = blx__deployment_with_address(change->tree, address, change->item, holder);
+	}
+	if (rv == BLX_ENOENT &&
+		blx__setting_of(change->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_VIPS) {
+		kind = "node";
+		rv = blx__address_node(change->tree, address, holder);
 	}
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? 0 : rv;
 	}
-	(void)snprintf(why, sizeof why, "its address %.60s belongs to %s %s", address,
-		is_service ? "service" : "deployment", holder);
+	(void)snprintf(
+		why, sizeof why, "its address %.60s belongs to %s %s", address, kind, holder);
 	return blx__rule_refuse(change, BLX_ECONFLICT, why);
 }
 

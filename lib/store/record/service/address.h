@@ -27,4 +27,12 @@ const char *blx__service_address_fault(const struct blx__service *service);
 int blx__address_holder(const struct blx__tree *tree, const char *address,
 	const struct blx__item *but, char ret_name[BLX_NAME_SIZE]);
 
+/* Finds the node whose member has the address as its own. BLX_ENOENT, BLX_ENOMEM. */
+int blx__address_node(
+	const struct blx__tree *tree, const char *address, char ret_name[BLX_NAME_SIZE]);
+
+/* Sets the field "address" of a node from the HOST:PORT of its member. It stays empty unless HOST
+ * could be a floating address. */
+void blx__node_address_of(const char *member_address, char ret_address[BLX_NAME_SIZE]);
+
 #endif

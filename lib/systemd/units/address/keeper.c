@@ -32,7 +32,7 @@ static int find_link(struct blx__address_keeper *keeper, blx_error *error)
 	if (rv != 0) {
 		return fail(keeper, "find an interface for", rv, error);
 	}
-	if (keeper->link.has_address && !keeper->is_mine) {
+	if (keeper->link.is_permanent || (keeper->link.has_address && !keeper->is_mine)) {
 		return blx__error_set(error, BLX_ECONFLICT,
 			"this host already has the address %s; remove it from the host, or choose "
 			"another",

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define MESSAGE_SIZE 1024
+#define ANSWER_SIZE  8192 /* the kernel needs that much for a part of a dump */
 
 /* A worker of the kernel makes a new IPv6 address usable, also without duplicate detection. */
 #define BIND_TRIES   500
@@ -29,6 +30,75 @@ static const uint8_t *bytes_of(const struct blx__ip_net *address)
 static size_t len_of(const struct blx__ip_net *address)
 {
 	return address->is_v4 ? 4 : 16;
+}
+
+/* ---- netlink -------------------------------------------------------------------- */
+
+/* on_answer gets each message of a dump; NULL: the request asks for an acknowledgement. */
+static int request_send(const struct nlmsghdr *request, mnl_cb_t on_answer, void *data)
+{
+	struct mnl_socket *netlink = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
+	_Alignas(struct nlmsghdr) char answer[ANSWER_SIZE];
+	int rv;
+
+	if (netlink == NULL) {
+		return -errno;
+	}
+	rv = mnl_socket_sendto(netlink, request, request->nlmsg_len) >= 0 ? MNL_CB_OK
+									  : MNL_CB_ERROR;
+	while (rv == MNL_CB_OK) {
+		ssize_t len = mnl_socket_recvfrom(netlink, answer, sizeof answer);
+
+		rv = len >= 0 ? mnl_cb_run(answer, (size_t)len, 0, 0, on_answer, data)
+			      : MNL_CB_ERROR;
+	}
+	rv = rv == MNL_CB_ERROR ? -errno : 0;
+	(void)mnl_socket_close(netlink);
+	return rv;
+}
+
+/* An interface can have an IPv4 address several times, with different prefixes. */
+struct entries {
+	const struct blx__ip_net *address;
+	bool has_permanent;
+	bool has_permanent_single; /* which a removal would hit */
+};
+
+static int on_entry(const struct nlmsghdr *message, void *data)
+{
+	const struct ifaddrmsg *head = mnl_nlmsg_get_payload(message);
+	struct entries *entries = data;
+	size_t len = len_of(entries->address);
+	const struct nlattr *attribute;
+
+	mnl_attr_for_each(attribute, message, sizeof *head)
+	{
+		if (mnl_attr_get_type(attribute) ==
+				(entries->address->is_v4 ? IFA_LOCAL : IFA_ADDRESS) &&
+			mnl_attr_get_payload_len(attribute) == len &&
+			memcmp(mnl_attr_get_payload(attribute), bytes_of(entries->address), len) ==
+				0 &&
+			(head->ifa_flags & IFA_F_PERMANENT) != 0) {
+			entries->has_permanent = true;
+			entries->has_permanent_single |= head->ifa_prefixlen == 8 * len;
+		}
+	}
+	return MNL_CB_OK;
+}
+
+/* If the kernel's list cannot be read, no entry counts as permanent: a fence must not fail. */
+static struct entries entries_of(const struct blx__ip_net *address)
+{
+	_Alignas(struct nlmsghdr) char buffer[MESSAGE_SIZE] = {0};
+	struct nlmsghdr *request = mnl_nlmsg_put_header(buffer);
+	struct ifaddrmsg *head = mnl_nlmsg_put_extra_header(request, sizeof *head);
+	struct entries entries = {.address = address};
+
+	request->nlmsg_type = RTM_GETADDR;
+	request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+	head->ifa_family = address->is_v4 ? AF_INET : AF_INET6;
+	(void)request_send(request, on_entry, &entries);
+	return entries;
 }
 
 /* ---- interfaces ----------------------------------------------------------------- */
@@ -108,6 +178,7 @@ int blx__address_link_find(const struct blx__ip_net *address, struct blx__addres
 		}
 	}
 	link.index = name != NULL ? if_nametoindex(name) : 0;
+	link.is_permanent = link.has_address && entries_of(address).has_permanent;
 	find_mac(all, &link);
 	freeifaddrs(all);
 	*ret_link = link;
@@ -130,24 +201,6 @@ static struct nlmsghdr *request_make(
 	mnl_attr_put(request, IFA_LOCAL, len_of(address), bytes_of(address));
 	mnl_attr_put(request, IFA_ADDRESS, len_of(address), bytes_of(address));
 	return request;
-}
-
-static int request_send(const struct nlmsghdr *request)
-{
-	struct mnl_socket *netlink = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
-	_Alignas(struct nlmsghdr) char answer[MESSAGE_SIZE];
-	ssize_t len = -1;
-	int rv;
-
-	if (netlink == NULL) {
-		return -errno;
-	}
-	if (mnl_socket_sendto(netlink, request, request->nlmsg_len) >= 0) {
-		len = mnl_socket_recvfrom(netlink, answer, sizeof answer);
-	}
-	rv = len < 0 || mnl_cb_run(answer, (size_t)len, 0, 0, NULL, NULL) < 0 ? -errno : 0;
-	(void)mnl_socket_close(netlink);
-	return rv;
 }
 
 static int bind_ipv6(int fd, const struct blx__ip_net *address, unsigned index)
@@ -188,14 +241,17 @@ int blx__address_add(const struct blx__ip_net *address, unsigned index, uint32_t
 	if (!address->is_v4) {
 		mnl_attr_put_u32(request, IFA_FLAGS, IFA_F_NODAD | IFA_F_NOPREFIXROUTE);
 	}
-	rv = request_send(request);
+	rv = request_send(request, NULL, NULL);
 	return rv != 0 || address->is_v4 ? rv : await_ipv6(address, index);
 }
 
 int blx__address_remove(const struct blx__ip_net *address, unsigned index)
 {
 	_Alignas(struct nlmsghdr) char buffer[MESSAGE_SIZE] = {0};
-	int rv = request_send(request_make(buffer, RTM_DELADDR, address, index));
+	int rv = entries_of(address).has_permanent_single
+			 ? 0
+			 : request_send(
+				   request_make(buffer, RTM_DELADDR, address, index), NULL, NULL);
 
 	return rv == -EADDRNOTAVAIL || rv == -ENODEV || rv == -ENXIO ? 0 : rv;
 }

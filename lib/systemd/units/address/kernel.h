@@ -15,6 +15,7 @@
 struct blx__address_link {
 	unsigned index; /* of the interface; 0: none has the address or is in its network */
 	bool has_address;
+	bool is_permanent; /* it has no lifetime, so no keeper has added it */
 	bool is_ethernet;
 	uint8_t mac[6];
 };
@@ -27,7 +28,7 @@ int blx__address_link_find(const struct blx__ip_net *address, struct blx__addres
  * CAP_NET_ADMIN. */
 int blx__address_add(const struct blx__ip_net *address, unsigned index, uint32_t lifetime_s);
 
-/* Also succeeds if the address or the interface is gone. */
+/* Leaves a permanent address. Also succeeds if the address or the interface is gone. */
 int blx__address_remove(const struct blx__ip_net *address, unsigned index);
 
 /* Updates the caches of the neighbours. Needs CAP_NET_RAW. */

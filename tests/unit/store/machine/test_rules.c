@@ -243,6 +243,22 @@ Test(rules, an_address_needs_a_long_stop_timeout_only_below_version_5, .init = b
 	cr_assert_eq(put("/:services/front", front), 0, "%s", error.message);
 }
 
+Test(rules, the_address_of_a_node_is_refused_from_version_5, .init = begin, .fini = end)
+{
+	own("/:nodes/a", "{\"address\":\"10.0.0.5\"}");
+	own("/:nodes/b", "{\"address\":\"10.0.0.66\"}");
+	own("/:config/version", "5");
+	cr_assert_eq(put("/:services/old", "{\"address\":\"10.0.0.5/24\"}"), BLX_ECONFLICT);
+	cr_assert(strstr(error.message, "belongs to node a") != NULL, "%s", error.message);
+	cr_assert_eq(put("/:services/near", "{\"address\":\"10.0.0.6\"}"), 0, "%s", error.message);
+	own("/:config/version", "4");
+	cr_assert_eq(put("/:services/old", "{\"address\":\"10.0.0.5/24\"}"), 0);
+	own("/:services/old", "{\"address\":\"10.0.0.5/24\"}");
+	own("/:config/version", "5");
+	cr_assert_eq(put("/:services/old", "{\"address\":\"10.0.0.5/24\",\"cpu\":1}"), 0,
+		"a stored record can still be changed");
+}
+
 Test(rules, a_new_service_is_at_rest_or_is_adopted, .init = begin, .fini = end)
 {
 	fill();

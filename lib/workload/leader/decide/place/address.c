@@ -40,6 +40,22 @@ static bool is_in_use_by(struct blx__hand *hand, const char *name)
 	return false;
 }
 
+/* The rules refuse such an address, but the record may be older than they, or than the node. */
+static bool is_of_node(struct blx__hand *hand, struct blx__why *ret_why)
+{
+	char node[BLX_NAME_SIZE];
+	int rv = blx__address_node(hand->scene->tree, hand->service->address, node);
+
+	if (rv != 0) {
+		blx__hand_note(hand, rv == BLX_ENOENT ? 0 : rv);
+		return false;
+	}
+	ret_why->reason = BLX_REASON_NO_PLACE;
+	(void)snprintf(ret_why->text, sizeof ret_why->text,
+		"its address belongs to node %s, which it would cut off: give it another", node);
+	return true;
+}
+
 bool blx__hand_take_address(struct blx__hand *hand, struct blx__why *ret_why)
 {
 	const char *address = hand->service->address;
@@ -50,6 +66,9 @@ bool blx__hand_take_address(struct blx__hand *hand, struct blx__why *ret_why)
 
 	if (address[0] == '\0') {
 		return true;
+	}
+	if (is_of_node(hand, ret_why)) {
+		return false;
 	}
 	line.key_len = (size_t)snprintf(key, sizeof key, BLX__USES_DIR "%caddresses%c%.*s",
 		BLX__KEY_SEPARATOR, BLX__KEY_SEPARATOR, (int)strcspn(address, "/"), address);
