@@ -29,7 +29,7 @@ static const json_t *status_for_hints(struct ctx *ctx)
 	return status != NULL ? KEEP(ctx, status) : NULL;
 }
 
-/* A wait does not wait for a silent host, whose copy may still serve. */
+/* A rollout does not wait for a silent host, whose copy may still serve. */
 static void hint_unconfirmed_stops(const struct ctx *ctx, const json_t *status)
 {
 	FOREACH_ITEM (copy, json_object_get(status, "copies")) {
@@ -60,6 +60,11 @@ static void wait_for(struct ctx *ctx, uint64_t version)
 
 	must(ctx, wait_run(ctx, &wait, ctx->error));
 	status = status_for_hints(ctx);
+	if (status_is(status, "rollout", "Stopped")) {
+		const json_t *copy = blx__copy_unconfirmed(status);
+
+		wait_must_be_confirmed(ctx, status_text(copy, "name"), copy);
+	}
 	if (progress_has_cause()) {
 		hint_result(ctx, status);
 	}
@@ -153,17 +158,17 @@ VERB_CALLS(deploy_pause, blx_rollout_pause);
 VERB_CALLS(deploy_resume, blx_rollout_resume);
 VERB_BY(deploy_promote, wait_if_asked, VERB_MEMBER | VERB_LONG, .call = blx_rollout_promote);
 
-VERB(deploy_restart, VERB_MEMBER | VERB_LONG, .call = blx_rollout_restart)
+VERB(deploy_restart, VERB_CONNECTED | VERB_LONG)
 {
 	const json_t *status = status_for_hints(ctx);
 
 	if (status_is(status, "rollout", "Stopped")) {
-		hint_fill(ctx, status,
+		return fail_with(ctx, BLX_ECONFLICT, "restart %s: %s", ctx->args.words[0],
 			status_is(json_object_get(status, "definition"), "wanted", "Stopped")
-				? "blixard: nothing was restarted: {name} is stopped; "
-				  "\"blixard start {name}\" starts it"
-				: "blixard: nothing was restarted: {name} has 0 copies");
+				? "it is stopped; start it"
+				: "it has 0 copies; scale it up");
 	}
+	CALL(ctx, blx_rollout_restart, ctx->args.words[0], ctx_left_ms(ctx));
 	return wait_if_asked(ctx);
 }
 

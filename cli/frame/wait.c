@@ -182,3 +182,12 @@ void wait_if_wanted(struct ctx *ctx, const struct wait *wait)
 			  ? wait_run(ctx, wait, ctx->error)
 			  : wait->call(ctx->client, wait, ctx_left_ms(ctx), ctx->error));
 }
+
+void wait_must_be_confirmed(const struct ctx *ctx, const char *name, const json_t *record)
+{
+	if (status_count(record, "left") > 0) {
+		quit(ctx, fail_with(ctx, BLX_ETIMEOUT,
+				  "%s may still run on %s: its stop there is not confirmed", name,
+				  ctx_fill(ctx, record, "{left:list}")));
+	}
+}

@@ -40,6 +40,10 @@ int wait_run(struct ctx *ctx, const struct wait *wait, blx_error *error);
  * error. */
 void wait_if_wanted(struct ctx *ctx, const struct wait *wait);
 
+/* The library's wait for a stop does not wait for a silent host. This quits if the record of the
+ * service or copy names one in "left". record may be NULL. */
+void wait_must_be_confirmed(const struct ctx *ctx, const char *name, const json_t *record);
+
 /* ---- wait_judges.c ---- */
 
 /* For the start or the stop of a service or a VM, for a rollout, and for the drain of a node. */

@@ -122,6 +122,17 @@ static int order_give(
 	return order->call(client, wait->name, &order->opts, error);
 }
 
+/* The wait has just read the record at this member. It may have been removed since. */
+static void confirm_stop(const struct ctx *ctx)
+{
+	blx_read_opts opts = BLX_READ_OPTS_INIT;
+	const blx_record *service = ctx_record(ctx, BLX_RECORD_SERVICE, ctx->args.words[0], &opts);
+
+	if (service != NULL) {
+		wait_must_be_confirmed(ctx, ctx->args.words[0], KEEP(ctx, record_whole(service)));
+	}
+}
+
 static int perform(struct ctx *ctx)
 {
 	const service_call *call = ctx->verb->code->data;
@@ -134,6 +145,8 @@ static int perform(struct ctx *ctx)
 			     *call == blx_service_stop ? wait_judge_stop : wait_judge_start});
 	if (*call != blx_service_stop) {
 		unfenceable_warn(ctx, ctx->args.words[0]);
+	} else if (order.opts.wait) {
+		confirm_stop(ctx);
 	}
 	return out_done(ctx);
 }

@@ -298,6 +298,8 @@ def of_services_that_change():
     both("status", "web", code=None)
     both("status", f"none{PERCENT}", code=4, lines=0)
     refused("stop", f"none{ESC}")
+    json_run("restart", "app", code=5, lines=0)
+    json_run("start", "app")
     json_run("restart", "app")
     json_run("stop", "app")
     both("ls")

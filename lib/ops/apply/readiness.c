@@ -15,6 +15,8 @@
 /* The default of update.deadline, which a status leaves out. */
 #define DEADLINE_MS 300000
 
+#define UNCONFIRMED " may still run on a host that has not confirmed its stop"
+
 static const struct readiness ready = {.is_ready = true, .patience = PATIENCE_ALL};
 
 __attribute__((format(printf, 2, 3))) static struct readiness unready(
@@ -127,6 +129,11 @@ static struct readiness stop_judge(
 	struct verdict verdict;
 
 	blx__verdicts_ask(&pass->verdicts, name, record, &verdict);
+	if (verdict.verdict == BLX_VERDICT_IDLE &&
+		blx_record_kind_of(record) == BLX_RECORD_SERVICE &&
+		blx_record_count(record, "left") > 0) {
+		return unready(PATIENCE_SHORT, "it" UNCONFIRMED);
+	}
 	if (verdict.verdict == BLX_VERDICT_IDLE || blx__has_failed(record)) {
 		return ready;
 	}
@@ -397,6 +404,9 @@ static struct readiness deployment_judge(struct readiness_pass *pass, const json
 	if (is_stopped != (json_object_get(awaited, "stops") != NULL)) {
 		readiness = unready(
 			PATIENCE_NONE, "it was %s meanwhile", is_stopped ? "stopped" : "started");
+	} else if (is_stopped && is_settled(status) && blx__copy_unconfirmed(status) != NULL) {
+		readiness = unready(PATIENCE_SHORT, "%s" UNCONFIRMED,
+			blx__field_string(blx__copy_unconfirmed(status), "name"));
 	} else if (blx__is_retried(status)) {
 		/* The leader may be about to make a version for a file that the run has put. */
 		readiness = is_old_failure

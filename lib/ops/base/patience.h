@@ -81,6 +81,22 @@ static inline bool blx__may_await_after(const json_t *status)
 		       json_string_length(json_object_get(status, "detail")) > 0);
 }
 
+/* Returns a copy that is to stop, and may still run on a silent host. NULL: there is none. */
+static inline const json_t *blx__copy_unconfirmed(const json_t *status)
+{
+	const json_t *copies = json_object_get(status, "copies");
+
+	for (size_t i = 0; i < json_array_size(copies); i++) {
+		const json_t *copy = json_array_get(copies, i);
+
+		if (json_is_true(json_object_get(copy, "withdrawn")) &&
+			json_array_size(json_object_get(copy, "left")) > 0) {
+			return copy;
+		}
+	}
+	return NULL;
+}
+
 /* With no complete version to return to, the copies of a failed one keep trying. */
 static inline bool blx__is_retried(const json_t *status)
 {

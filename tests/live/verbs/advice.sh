@@ -54,7 +54,7 @@ expect 0 "" b config set health.failed_after 6s
 net_cut 3
 until_true 60 says "unknown; it was Running at its last report" status db
 until_true 60 says "web may still run on n3" svc status web
-expect 0 "web: Stopped; may still run on n3" b svc stop web --wait
+expect 6 "web may still run on n3" b svc stop web --wait
 expect 0 "web may still run on n3" b svc status web
 diagnosed "web may still run on n3" b
 
@@ -68,10 +68,11 @@ said=$(b restart pair --wait 2>&1)
 [ "${said##*$'\n'}" = "deployment pair: all copies are ready" ] || fail "the last line: $said"
 
 echo "-- so may a copy of a deployment"
-expect 0 "app.1 may still run on n3" b stop app --wait
+expect 6 "app.1 may still run on n3" b stop app --wait
+expect 6 "app.1 may still run on n3" b deploy wait app
 expect 0 "may still run on n3" b status app --consistent
 expect 0 "app.1 may still run on n3" b ls --consistent
-expect 0 "nothing was restarted: app is stopped" b restart app --wait
+expect 5 "it is stopped; start it" b restart app --wait
 
 echo "-- a wait at a member without a quorum ends as soon as a request does"
 expect 3 "leader" timeout 30 "$BLIXARD" --socket "$dir/h3/sock" svc stop pinned --wait
@@ -85,3 +86,4 @@ is_confirmed() { ! says "may still run" svc status web; }
 until_true 60 is_confirmed
 is_copy_confirmed() { ! says "may still run" ls; }
 until_true 60 is_copy_confirmed
+for name in web app; do expect 0 "" b stop $name --wait; done
