@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The guard, to which exclusive units are bound, and the gate, which they ask at each start. */
+#include "../../lib/systemd/units/gate_exit.h"
 #include "cli.h"
 
 #include <sys/signalfd.h>
@@ -45,9 +46,6 @@ VERB(guard, 0)
 	return rv != 0 ? fail(ctx, ctx->error) : EXIT_OK;
 }
 
-/* The only exit code of an ExecCondition= by which systemd fails the unit. */
-#define EXIT_FAILS_UNIT 255
-
 /* Exit code 1 means no. Systemd then skips the start without marking the unit as failed. A run that
  * a restart has cut off must fail, or it would pass for one that has ended well. */
 VERB(gate, 0)
@@ -57,7 +55,7 @@ VERB(gate, 0)
 
 	if (rv != 0) {
 		(void)fail(ctx, ctx->error);
-		return rv == BLX_EEXIST ? EXIT_FAILS_UNIT : EXIT_FAILED;
+		return rv == BLX_EEXIST ? BLX__GATE_EXIT_REPEATED : EXIT_FAILED;
 	}
 	return EXIT_OK;
 }

@@ -74,12 +74,15 @@ echo "echo \$1 >>'$dir/starts'; exec sleep infinity" >"$dir/start"
 printf '[Service]\nExecStart=/bin/sh %s plain\n' "$dir/start" >"$dir/h1/units/plain.service"
 printf '[Service]\nRestart=on-failure\nExecStart=/bin/sh %s retry\n' "$dir/start" >"$dir/h1/units/retry.service"
 printf '[Service]\nType=oneshot\nWorkingDirectory=/\nExecStart=/bin/sh %s walled\n' "$dir/start" >"$dir/h1/units/walled.service"
+printf '[Service]\nUser=root\nExecStart=/bin/sh %s owned\n' "$dir/start" >"$dir/h1/units/owned.service"
 host_in 1 systemctl daemon-reload
+job define owned --on n1 >/dev/null
+job define retry --on n1 >/dev/null
 job define walled --on n1 >/dev/null
 job define command --on n1 -- /bin/sh "$dir/start" command >/dev/null
 job define plain --on n1 >/dev/null
 has_started() { [ "$(grep -scx "$1" "$dir/starts")" = "$2" ]; } # NAME TIMES
-for name in command plain walled; do
+for name in command plain walled owned retry; do
 	until_true 20 has_started $name 1
 	until_true 20 runs $name '.[0].state == "Running"'
 	expect 1 "" host_in 1 systemctl restart $name.service
@@ -91,12 +94,11 @@ for name in command plain walled; do
 	until_true 20 has_started $name 2
 	job stop $name --wait
 done
-job define retry --on n1 >/dev/null
-until_true 20 has_started retry 1
-until_true 20 runs retry '.[0].state == "Running"'
+expect 0 3 job run retry
+until_true 20 has_started retry 3
 host_in 1 systemctl kill -s KILL retry.service
-until_true 20 has_started retry 2 # its own Restart= still works
-job stop retry --wait
+expect 1 "is Failed on n1: signal" job wait retry
+has_started retry 3 || fail "Restart= has repeated the run"
 expect 0 "- job good" host_on 2 apply --prune <(echo 'jobs: {}')
 
 echo "-- faults"

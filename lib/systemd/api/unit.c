@@ -616,8 +616,8 @@ int blx_gate_check(const char *run_dir, const char *manager, const char *unit, u
 			unit);
 	}
 	rv = manager[0] == '\0' ? blx__data_gate_check(run_dir, unit, error) : 0;
-	if (rv == 0 && manager[0] == '\0' &&
-		!blx__once_take(run_dir, unit, epoch, getenv("INVOCATION_ID"))) {
+	if (rv == 0 && !blx__once_take((struct blx__once){run_dir, manager, unit}, epoch,
+			       getenv("INVOCATION_ID"))) {
 		return blx__error_set(error, BLX_EEXIST,
 			"%s: this run of the job was started before; for another run, use "
 			"\"blixard job run\"",

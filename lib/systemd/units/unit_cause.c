@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "systemd/units/unit_cause.h"
 
+#include "systemd/units/gate_exit.h"
+#include "systemd/units/once.h"
+
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -106,9 +109,6 @@ bool blx__unit_exit_is_clean(const struct blx__unit_exit *ended)
 
 /* ---- the unit ------------------------------------------------------------------- */
 
-/* Of "blixard gate", for a second start of a run (units/once.h). */
-#define GATE_EXIT_REPEATED 255
-
 static bool is(const char *a, const char *b)
 {
 	return strcmp(a, b) == 0;
@@ -179,9 +179,8 @@ void blx__unit_cause(const struct blx__unit_facts *facts, char *ret_text, size_t
 		return;
 	}
 	if (failed && facts->helper_is_gate && facts->helper_exit.code == CLD_EXITED &&
-		facts->helper_exit.status == GATE_EXIT_REPEATED) {
-		(void)snprintf(ret_text, size,
-			"it was restarted, but not by the cluster; a run starts only once");
+		facts->helper_exit.status == BLX__GATE_EXIT_REPEATED) {
+		(void)snprintf(ret_text, size, BLX__ONCE_CAUSE);
 		return;
 	}
 	if (failed && facts->helper[0] != '\0' && blx__unit_exit_is_clean(&facts->main)) {

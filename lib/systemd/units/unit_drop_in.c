@@ -131,6 +131,9 @@ void blx__unit_drop_in_text(const struct blx__unit_manager *manager, const char 
 	add(text, "TimeoutStopFailureMode=terminate\n"
 		  "SendSIGKILL=yes\n"
 		  "FinalKillSignal=SIGKILL\n");
+	if (form->once) {
+		add(text, "Restart=no\nRestartForceExitStatus=\n");
+	}
 }
 
 uint32_t blx__unit_gate_sum(const char *program, const char *run_dir)

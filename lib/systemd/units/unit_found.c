@@ -5,7 +5,6 @@
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
 #include "store/record/table/names.h"
-#include "systemd/units/once.h"
 #include "systemd/units/unit_gate_files.h"
 #include "systemd/units/unit_inputs.h"
 
@@ -123,9 +122,7 @@ int blx__unit_token_remove(
 	char path[PATH_SIZE];
 	int rv;
 
-	if (manager->name[0] == '\0') {
-		blx__once_clear(manager->owner->run_dir, unit);
-	}
+	blx__once_clear(blx__unit_once(manager, unit));
 	path_of(manager, TOKENS, unit, path);
 	rv = blx__gate_file_remove(AT_FDCWD, path, false);
 	return rv >= 0 ? 0

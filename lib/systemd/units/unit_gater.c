@@ -37,8 +37,12 @@ static bool is_in_effect(const struct blx__unit_gater *gater, const struct blx__
 static bool has_settings(const struct blx__unit_gater *gater, const struct blx__unit_facts *facts)
 {
 	uint64_t stop_us = (uint64_t)gater->stop_timeout_ms * 1000;
+	/* No property shows the Restart= that comes back when a job's unit becomes a service's. */
+	bool has_restart = gater->form.once ? !facts->restarts_itself
+					    : !(gater->has_changed && facts->loaded.needs_reload);
 
-	return !facts->leaves && facts->loaded.stop_us == (stop_us != 0 ? stop_us : UINT64_MAX);
+	return has_restart && !facts->leaves &&
+	       facts->loaded.stop_us == (stop_us != 0 ? stop_us : UINT64_MAX);
 }
 
 /* Otherwise systemd has read the files as they are, and a later drop-in overrides them.
@@ -60,6 +64,8 @@ static struct blx__unit_gate_form form_of(const struct blx__unit_gater *gater,
 	return (struct blx__unit_gate_form){.stop_timeout_ms = gater->stop_timeout_ms,
 		.is_optional = is_optional,
 		.stays = stays,
+		.once = !is_optional &&
+			blx__once_is_set(blx__unit_once(gater->manager, gater->unit)),
 		.walled = !is_optional && facts->walled,
 		.leaves = !is_optional && (facts->leaves || facts->loaded.has_kill_drop_in)};
 }
@@ -67,7 +73,8 @@ static struct blx__unit_gate_form form_of(const struct blx__unit_gater *gater,
 static bool is_same(const struct blx__unit_gate_form *a, const struct blx__unit_gate_form *b)
 {
 	return a->stop_timeout_ms == b->stop_timeout_ms && a->is_optional == b->is_optional &&
-	       a->walled == b->walled && a->leaves == b->leaves && a->stays == b->stays;
+	       a->walled == b->walled && a->leaves == b->leaves && a->stays == b->stays &&
+	       a->once == b->once;
 }
 
 static void note_written(struct blx__unit_gater *gater, int result)

@@ -13,6 +13,7 @@
 #include "systemd/units/allow_list.h"
 #include "systemd/units/bus.h"
 #include "systemd/units/drivers.h"
+#include "systemd/units/once.h"
 #include "systemd/units/unit_cause.h"
 
 #include <sys/stat.h>
@@ -185,6 +186,12 @@ bool blx__unit_user_dir(
 
 /* ---- unit_gate.c ---- */
 
+static inline struct blx__once blx__unit_once(
+	const struct blx__unit_manager *manager, const char *unit)
+{
+	return (struct blx__once){manager->owner->run_dir, manager->name, unit};
+}
+
 struct blx__unit_gate_form {
 	uint32_t stop_timeout_ms;
 	/* The gate is a unit of its own that this unit requires, because a command of this unit
@@ -193,6 +200,7 @@ struct blx__unit_gate_form {
 	bool walled;
 	bool leaves;      /* a second drop-in changes the unit's KillMode= */
 	bool stays;       /* units/stay.h */
+	bool once;        /* units/once.h */
 	bool is_optional; /* a drop-in is updated, but none is created */
 };
 

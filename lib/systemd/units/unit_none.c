@@ -39,7 +39,7 @@ bool blx__hold_has(const char *run_dir, const char *manager, const char *unit, u
 	return false;
 }
 
-bool blx__once_take(const char *run_dir, const char *unit, uint64_t epoch, const char *invocation)
+bool blx__once_take(struct blx__once once, uint64_t epoch, const char *invocation)
 {
 	return false;
 }

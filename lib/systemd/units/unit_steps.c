@@ -2,7 +2,6 @@
 /* The steps of an operation on a unit. Each one is a query and its answer. */
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "systemd/units/once.h"
 #include "systemd/units/unit_doing.h"
 #include "systemd/units/unit_inputs.h"
 #include "systemd/units/unit_note.h"
@@ -183,29 +182,15 @@ static void on_gater(struct blx__unit_gater *gater, const blx_error *error)
 	}
 }
 
-/* The gate cannot tell the retries of an installed unit's Restart= from other restarts. And the
- * refusal of a separate gate fails only a start job, so a run that has none any more would pass for
- * one that has ended well. */
-static bool starts_once(const struct blx__unit_call *call, const struct blx__unit_facts *facts)
-{
-	bool can_fail = !facts->walled || strcmp(facts->type, "oneshot") == 0;
-
-	return call->setup->remains &&
-	       (is_transient(call) || (can_fail && !facts->restarts_itself));
-}
-
 /* Returns false if the operation has failed. */
-static bool note_once(struct blx__doing *doing, const struct blx__unit_facts *facts)
+static bool note_once(struct blx__doing *doing)
 {
 	const struct blx__unit_call *call = doing->call;
-	const char *run_dir = doing->manager->owner->run_dir;
+	struct blx__once once = blx__unit_once(doing->manager, call->unit);
 
-	if (doing->manager->name[0] != '\0') {
-		return true;
-	}
-	if (!starts_once(call, facts)) {
-		blx__once_clear(run_dir, call->unit);
-	} else if (blx__once_set(run_dir, call->unit, call->setup->epoch, &doing->error) != 0) {
+	if (!call->setup->remains) {
+		blx__once_clear(once);
+	} else if (blx__once_set(once, call->setup->epoch, &doing->error) != 0) {
 		blx__doing_finish(doing);
 		return false;
 	}
@@ -234,9 +219,6 @@ static void on_gate_read(struct blx__unit_read *read, const blx_unit_status *sta
 		blx__doing_finish(doing);
 		break;
 	case BLX__GATER_DONE:
-		if (!note_once(doing, &read->facts)) {
-			break;
-		}
 		if (doing->gater.is_pending && !read->facts.loaded.is_bound) {
 			blx__doing_fail(doing, BLX_EINVAL, BLX__GATE_IGNORED);
 		} else if (doing->call->setup->stays && read->facts.loaded.is_bound) {
@@ -261,7 +243,7 @@ static void step_files(struct blx__doing *doing)
 		return;
 	}
 	if (doing->gater.manager == NULL) {
-		if (!blx__doing_note_stay(doing)) {
+		if (!blx__doing_note_stay(doing) || !note_once(doing)) {
 			return;
 		}
 		doing->gater = (struct blx__unit_gater){.manager = doing->manager,

@@ -10,6 +10,7 @@
 #include "systemd/units/unit_note.h"
 #include "systemd/units/unit_watched.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -161,10 +162,31 @@ static void on_parts_read(struct blx__parts_scan *scan, bool is_read)
 	audit_unit(scan->data, is_read);
 }
 
+/* Fails the run that a restart has cut off, as systemd does unless the gate is a separate unit. The
+ * refusal of a plain start has left the run alone. */
+static void heed_refusal(struct blx__watched *watched)
+{
+	struct blx__once once = blx__unit_once(watched->manager, watched->watch->unit);
+	blx_unit_status *status = &watched->read.status;
+
+	if (!watched->read.facts.walled || status->job || !blx__once_was_refused(once)) {
+		return;
+	}
+	if (status->active == BLX_UNIT_INACTIVE) {
+		status->active = BLX_UNIT_HAS_FAILED;
+		(void)snprintf(status->cause, sizeof status->cause, BLX__ONCE_CAUSE);
+	} else if (status->active == BLX_UNIT_ACTIVE) {
+		blx__once_forget_refusal(once);
+	}
+}
+
 static void on_read(struct blx__unit_read *read, const blx_unit_status *status)
 {
 	struct blx__watched *watched = read->data;
 
+	if (status != NULL) {
+		heed_refusal(watched);
+	}
 	read->triggers = NULL; /* freed on return, and the read may be dropped later */
 	if (watched->asks && status != NULL) {
 		blx__unit_may_begin(&watched->may, read->bus, watched->path);

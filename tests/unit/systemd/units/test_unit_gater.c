@@ -128,6 +128,22 @@ Test(unit_gater, a_right_gate_costs_no_write_and_no_reload, .init = begin, .fini
 	cr_assert_not(gater.is_pending, "only the timeout is old");
 }
 
+Test(unit_gater, restart_is_off_only_while_the_unit_is_a_job, .init = begin, .fini = end)
+{
+	struct blx__once once = blx__unit_once(gater.manager, gater.unit);
+
+	load_gate();
+	facts.restarts_itself = true;
+	cr_assert_eq(settle(), BLX__GATER_DONE);
+	cr_assert_eq(blx__once_set(once, 1, NULL), 0);
+	cr_assert_eq(settle(), BLX__GATER_RELOADS);
+	facts.restarts_itself = false;
+	cr_assert_eq(settle(), BLX__GATER_DONE);
+	blx__once_clear(once);
+	facts.loaded.needs_reload = true;
+	cr_assert_eq(settle(), BLX__GATER_RELOADS);
+}
+
 Test(unit_gater, a_gate_that_is_overridden_stays_pending, .init = begin, .fini = end)
 {
 	load_gate();
