@@ -110,6 +110,20 @@ static const char *with_unconfirmed_stops(
 	return note;
 }
 
+/* A copy names its node for life, also while it does not run there. */
+static bool is_on_its_node(const struct ctx *ctx, const json_t *copy)
+{
+	const blx_record *node;
+
+	if (is_among(status_text(copy, "state"), "Stopped Unknown")) {
+		return false;
+	}
+	node = status_flag(copy, "ready") ? NULL
+					  : ctx_record(ctx, BLX_RECORD_HOST,
+						    status_text(copy, "node"), READ_OPTS(ctx));
+	return node == NULL || blx_record_integer(node, "health") != BLX_HEALTH_FAILED;
+}
+
 static void add_deployment(struct overview *overview, const json_t *status)
 {
 	const struct ctx *ctx = overview->ctx;
@@ -127,7 +141,9 @@ static void add_deployment(struct overview *overview, const json_t *status)
 			(json_int_t)status_integer(status, "ready"), "wanted", wanted, "rollout",
 			status_text(status, "rollout")));
 	FOREACH_ITEM (copy, json_object_get(status, "copies")) {
-		add_node(ctx, row, status_text(copy, "node"));
+		if (is_on_its_node(ctx, copy)) {
+			add_node(ctx, row, status_text(copy, "node"));
+		}
 	}
 }
 

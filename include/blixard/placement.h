@@ -209,7 +209,8 @@ BLX_API int blx_place_plan_reason(
 	const blx_place_plan *plan, size_t i, size_t k, char ret_text[BLX_PLACE_REASON_SIZE]);
 
 /* Returns the index of the node with the fewest reasons against it, which shows what would
- * have to change. -1: a node fits, or there are no nodes. */
+ * have to change. Nodes with the data, and those that a constraint "node" names, come first.
+ * -1: a node fits, or there are no nodes. */
 BLX_API int64_t blx_place_plan_nearest(const blx_place_plan *plan);
 BLX_API void blx_place_plan_free(blx_place_plan *plan); /* Frees the plan. NULL is allowed. */
 

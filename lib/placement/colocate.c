@@ -129,7 +129,7 @@ static void explain(
 }
 
 /* Among equal nodes, the first one wins. A node that accepts no services is the last to explain,
- * except for those that lack the data. */
+ * except for those that a pin excludes, and those that lack the data. */
 static void judge(struct trial *trial, const struct blx__plan_node *node, const char *name)
 {
 	struct blx__colocate *colocate = trial->colocate;
@@ -142,9 +142,12 @@ static void judge(struct trial *trial, const struct blx__plan_node *node, const 
 		uint64_t reasons =
 			blx__plan_reasons(trial->plans[i], node) & ~(i > 0 ? SHARED_REASONS : 0);
 
-		distance += __builtin_popcountll(reasons) +
-			    ((reasons >> BLX__REASON_STATUS & 1) != 0 ? UINT16_MAX : 0) +
-			    ((reasons >> BLX__REASON_DATA & 1) != 0 ? 2 * UINT16_MAX : 0);
+		distance +=
+			__builtin_popcountll(reasons) +
+			((reasons >> BLX__REASON_STATUS & 1) != 0 ? UINT16_MAX : 0) +
+			(blx__plan_is_pinned_elsewhere(trial->plans[i], reasons) ? 2 * UINT16_MAX
+										 : 0) +
+			((reasons >> BLX__REASON_DATA & 1) != 0 ? 4 * UINT16_MAX : 0);
 		score -= i > 0 ? blx__plan_port_penalty(trial->plans[i], node) : 0;
 		first_at = first != 0 ? first_at : i;
 		first = first != 0 ? first : reasons;

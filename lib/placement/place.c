@@ -422,20 +422,23 @@ static size_t reasons_count(uint64_t reasons)
 	return (size_t)__builtin_popcountll(reasons);
 }
 
-/* Orders the nodes that do not fit. With equally many reasons, a node to which the request is
- * pinned is nearer: the operator knows already what is against the others. A node with the data is
- * nearer than any other. */
+bool blx__plan_is_pinned_elsewhere(const blx_place_plan *plan, uint64_t reasons)
+{
+	for (size_t i = 0; i < plan->request.constraints_count; i++) {
+		if (plan->asked[i].kind == BLX__CONSTRAINT_ON_NODE &&
+			(reasons >> (BLX__REASON_CONSTRAINT + i) & 1) != 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Orders the nodes that do not fit. A node to which the request is pinned is nearer than the
+ * others: the operator knows already what is against them. A node with the data is nearer than any
+ * other. */
 static size_t distance_of(const blx_place_plan *plan, uint64_t reasons)
 {
-	bool is_excluded = false;
-	size_t i;
-
-	for (i = 0; i < plan->request.constraints_count; i++) {
-		is_excluded =
-			is_excluded || (plan->asked[i].kind == BLX__CONSTRAINT_ON_NODE &&
-					       (reasons >> (BLX__REASON_CONSTRAINT + i) & 1) != 0);
-	}
-	return 2 * reasons_count(reasons) + is_excluded +
+	return reasons_count(reasons) + (blx__plan_is_pinned_elsewhere(plan, reasons) ? 64 : 0) +
 	       ((reasons >> BLX__REASON_DATA & 1) != 0 ? 128 : 0);
 }
 

@@ -85,6 +85,8 @@ int blx__model_add_request(
 
 /* Returns the reasons against a node of the plan's model, as it is now. */
 uint64_t blx__plan_reasons(const blx_place_plan *plan, const struct blx__plan_node *node);
+/* Returns whether one of the reasons is that the request names other nodes. */
+bool blx__plan_is_pinned_elsewhere(const blx_place_plan *plan, uint64_t reasons);
 /* Describes the reason with that bit number. */
 void blx__plan_reason_text(const blx_place_plan *plan, const struct blx__plan_node *node,
 	unsigned number, char ret_text[BLX_PLACE_REASON_SIZE]);

@@ -20,7 +20,7 @@ plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'f
 foreach name : [
     'vip', 'vip-definition', 'vip-hosts', 'vip-rollout',
     'address', 'adoption', 'beside', 'companion',
-    'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
+    'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
     'colocation-rollback',

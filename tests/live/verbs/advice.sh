@@ -57,6 +57,8 @@ until_true 60 says "web may still run on n3" svc status web
 expect 6 "web may still run on n3" b svc stop web --wait
 expect 0 "web may still run on n3" b svc status web
 diagnosed "web may still run on n3" b
+is_nowhere() { b ls -o json | jq -e '.items[] | select(.name == "app") | .nodes == []'; }
+until_true 20 is_nowhere
 
 echo "-- a wait names the host, and its last line is its result"
 site='{"services": {"pair": {"command": ["/bin/sleep", "1000"], "copies": 2, "ports": {"a": 81},
