@@ -39,6 +39,16 @@ int blx__status_load(blx_client *client, uint32_t timeout_ms, json_t **ret_statu
 	return rv;
 }
 
+int blx__status_check_version(
+	const json_t *status, int version, const char *subject, const char *rest, blx_error *error)
+{
+	if (json_integer_value(json_object_get(status, "cluster_version")) >= version) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EVERSION,
+		"%s needs cluster version %d; upgrade all members%s", subject, version, rest);
+}
+
 void blx_staleness_init(blx_staleness *staleness)
 {
 	if (staleness != NULL) {

@@ -5,6 +5,7 @@
 #include <blixard/store.h>
 
 #include "client/handle/hosts.h"
+#include "client/kit/status.h"
 #include "core/base/cluster_id.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
@@ -126,13 +127,9 @@ static int hosts_take(blx_client *client, uint32_t timeout_ms, struct blx__invit
 		rv = blx__error_set(
 			error, BLX_EEXIST, "make a token: %s is a member already", invite->name);
 	}
-	if (invite->name[0] == BLX__INVITE_REUSABLE &&
-		json_integer_value(json_object_get(status, "cluster_version")) <
-			BLX__INVITE_REUSABLE_VERSION) {
-		rv = blx__error_set(error, BLX_EVERSION,
-			"make a token: a reusable token needs cluster version %d; upgrade all "
-			"members, or make a token for one name",
-			BLX__INVITE_REUSABLE_VERSION);
+	if (rv == 0 && invite->name[0] == BLX__INVITE_REUSABLE) {
+		rv = blx__status_check_version(status, BLX__INVITE_REUSABLE_VERSION,
+			"make a token: a reusable token", ", or make a token for one name", error);
 	}
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{

@@ -74,12 +74,9 @@ static int check_version(blx_client *client, uint32_t timeout_ms, blx_error *err
 	json_t *status = NULL;
 	int rv = blx__status_load(client, timeout_ms, &status, error);
 
-	if (rv == 0 && json_integer_value(json_object_get(status, "cluster_version")) <
-			       BLX__FORMAT_FITNESS) {
-		rv = blx__error_set(error, BLX_EVERSION,
-			WHAT ": needs cluster version %d; upgrade all members first",
-			BLX__FORMAT_FITNESS);
-	}
+	rv = rv != 0 ? rv
+		     : blx__status_check_version(
+			       status, BLX__FORMAT_FITNESS, WHAT ":", " first", error);
 	json_decref(status);
 	return rv;
 }

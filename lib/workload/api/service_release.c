@@ -117,14 +117,13 @@ static int take_targets(struct release *release, const json_t *members, blx_erro
 static int find_targets(struct release *release, blx_error *error)
 {
 	json_t *status = NULL;
+	char subject[96];
 	int rv = blx__status_load(release->client, blx__left_ms(release->until_ns), &status, error);
 
-	if (rv == 0 && json_integer_value(json_object_get(status, "cluster_version")) <
-			       BLX__FORMAT_HOST_REPORTS) {
-		rv = blx__error_set(error, BLX_EVERSION,
-			"release %.80s: needs cluster version %d; upgrade all members first",
-			release->unit, BLX__FORMAT_HOST_REPORTS);
-	}
+	(void)snprintf(subject, sizeof subject, "release %.80s:", release->unit);
+	rv = rv != 0 ? rv
+		     : blx__status_check_version(
+			       status, BLX__FORMAT_HOST_REPORTS, subject, " first", error);
 	rv = rv != 0 ? rv : take_targets(release, json_object_get(status, "members"), error);
 	json_decref(status);
 	return rv;
