@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node allow: adds to a host's list of allowed units the lines that definitions need. */
 #include "cli.h"
+#include "replace.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -154,22 +155,26 @@ static void change_find_lines(const struct ctx *ctx, struct change *change)
 
 /* ---- the next list -------------------------------------------------------------- */
 
-/* Returns 0 or an errno, like the next two. */
-static int change_write(const struct change *change, int fd)
+static const char *change_text(const struct ctx *ctx, const struct change *change)
 {
-	const struct stat *at = &change->at;
 	size_t len = strlen(change->text);
-	bool is_written = dprintf(fd, "%s%s", change->text,
-				  len > 0 && change->text[len - 1] != '\n' ? "\n" : "") >= 0;
+	size_t size = len + 2;
+	char *text;
+	char *end;
 
 	FOREACH_ITEM (line, change->lines) {
-		is_written = is_written && dprintf(fd, "%s\n", json_string_value(line)) >= 0;
+		size += json_string_length(line) + 1;
 	}
-	is_written = is_written && (at->st_nlink == 0 || fchown(fd, at->st_uid, at->st_gid) == 0) &&
-		     fchmod(fd, at->st_nlink > 0 ? at->st_mode & 07777 : 0644) == 0;
-	return is_written && fsync(fd) == 0 ? 0 : errno;
+	text = ctx_alloc(ctx, size);
+	end = stpcpy(
+		stpcpy(text, change->text), len > 0 && change->text[len - 1] != '\n' ? "\n" : "");
+	FOREACH_ITEM (line, change->lines) {
+		end = stpcpy(stpcpy(end, json_string_value(line)), "\n");
+	}
+	return text;
 }
 
+/* Returns 0 or an errno, like the next. */
 static int change_verify(const struct change *change, const char *draft)
 {
 	char *text = NULL;
@@ -185,11 +190,16 @@ static int change_verify(const struct change *change, const char *draft)
 
 /* The lock on the directory orders two runs of this verb. An editor takes none, but is noticed
  * unless it saves just between the stat() and the rename(). */
-static int change_install(const struct change *change, const char *draft, int dir_fd)
+static int change_approve(const char *draft, int dir_fd, const void *data)
 {
+	const struct change *change = data;
 	const struct stat *before = &change->at;
 	struct stat now = {.st_nlink = 0};
+	int errnum = change_verify(change, draft);
 
+	if (errnum != 0) {
+		return errnum;
+	}
 	if (flock(dir_fd, LOCK_EX) != 0 || (stat(change->path, &now) != 0 && errno != ENOENT)) {
 		return errno;
 	}
@@ -197,30 +207,20 @@ static int change_install(const struct change *change, const char *draft, int di
 		now.st_ctim.tv_nsec != before->st_ctim.tv_nsec) {
 		return ESTALE;
 	}
-	return rename(draft, change->path) == 0 && fsync(dir_fd) == 0 ? 0 : errno;
+	return 0;
 }
 
 static void change_commit(const struct ctx *ctx, const struct change *change)
 {
-	const char *slash = strrchr(change->path, '/');
-	const char *dir = ctx_format(
-		ctx, "%.*s.", slash != NULL ? (int)(slash - change->path) + 1 : 0, change->path);
-	char *draft = ctx_format(ctx, "%s.XXXXXX", change->path);
-	int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int fd = dir_fd >= 0 ? mkostemp(draft, O_CLOEXEC) : -1;
-	int errnum = fd >= 0 ? change_write(change, fd) : errno;
+	static const struct stat fresh = {
+		.st_uid = (uid_t)-1, .st_gid = (gid_t)-1, .st_mode = 0644};
+	int errnum = replace_file(&(struct replacement){.path = change->path,
+		.draft = ctx_format(ctx, "%s.XXXXXX", change->path),
+		.text = change_text(ctx, change),
+		.like = change->at.st_nlink > 0 ? &change->at : &fresh,
+		.approve = change_approve,
+		.data = change});
 
-	errnum = errnum != 0 ? errnum : change_verify(change, draft);
-	errnum = errnum != 0 ? errnum : change_install(change, draft, dir_fd);
-	if (fd >= 0) {
-		(void)close(fd);
-	}
-	if (fd >= 0 && errnum != 0) {
-		(void)unlink(draft);
-	}
-	if (dir_fd >= 0) {
-		(void)close(dir_fd);
-	}
 	if (errnum == ESTALE) {
 		quit(ctx, fail_with(ctx, BLX_ECONFLICT,
 				  "%s has changed meanwhile; run the command again", change->path));

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Adds lines to the operator's files, writes units, and takes both back. A file is replaced
  * atomically, and keeps its mode, its owner and the links to it. */
+#include "replace.h"
 #include "setup.h"
 
-#include <fcntl.h>
 #include <libgen.h>
 #include <sys/stat.h>
 
@@ -88,28 +88,6 @@ bool file_has(struct setup *setup, const char *path, const char *key, const char
 
 /* ---- writing -------------------------------------------------------------------- */
 
-/* Closes the descriptor. like: the owner and the mode that the file gets; NULL: its own. */
-static bool write_all(int fd, const char *text, const struct stat *like)
-{
-	bool is_written = dprintf(fd, "%s", text) == (int)strlen(text) &&
-			  (like == NULL || (fchown(fd, like->st_uid, like->st_gid) == 0 &&
-						   fchmod(fd, like->st_mode & 07777) == 0)) &&
-			  fsync(fd) == 0;
-
-	return close(fd) == 0 && is_written;
-}
-
-/* A daemon may own the directory, as for the target of /etc/resolv.conf, so this follows no link.
- */
-static bool write_beside(const char *path, const char *text, const struct stat *like)
-{
-	int fd;
-
-	(void)unlink(path); /* of an interrupted run */
-	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	return fd >= 0 && write_all(fd, text, like);
-}
-
 void file_write(struct setup *setup, const char *path, const char *text, unsigned flags)
 {
 	bool is_for_member = (flags & FILE_FOR_MEMBER) != 0;
@@ -119,26 +97,19 @@ void file_write(struct setup *setup, const char *path, const char *text, unsigne
 							  : 0644};
 	char real[PATH_MAX];
 	const char *target = realpath(path, real) != NULL ? real : path;
-	const char *beside = ctx_format(setup->ctx, "%s.blixard-new", target);
-	int why = 0;
-	int fd;
+	int why;
 
 	if (file_is_broken_link(path)) {
 		SETUP_FAIL(setup, BLX_EIO, "write %s: it is a link to a missing file", path);
 	}
 	setup_must(setup, stat(target, &like) == 0 || errno == ENOENT, "read", path);
-	if (!write_beside(beside, text, &like) || rename(beside, target) != 0) {
-		why = errno;
-		(void)unlink(beside);
-	}
-	if (why == EBUSY) { /* a mount, as /etc/resolv.conf is in a container */
-		fd = open(target, O_WRONLY | O_TRUNC | O_CLOEXEC);
-		why = fd >= 0 && write_all(fd, text, NULL) ? 0 : errno;
-	}
-	errno = why;
-	setup_must(setup, why == 0, "write", path);
-	fd = open(dirname(ctx_format(setup->ctx, "%s", target)), O_RDONLY | O_CLOEXEC);
-	setup_must(setup, fd >= 0 && write_all(fd, "", NULL), "sync the directory of", path);
+	why = replace_file(&(struct replacement){.path = target,
+		.draft = ctx_format(setup->ctx, "%s.blixard-new", target),
+		.text = text,
+		.like = &like});
+	/* EBUSY: a mount, as /etc/resolv.conf is in a container. */
+	errno = why == EBUSY ? replace_contents(target, text) : why;
+	setup_must(setup, errno == 0, "write", path);
 }
 
 /* ---- lines ---------------------------------------------------------------------- */
