@@ -364,7 +364,6 @@ static enum patience judge_first(
 			break;
 		}
 	}
-	wait_add_silent_nodes(ctx, cause);
 	return PATIENCE_ALL;
 }
 

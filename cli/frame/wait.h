@@ -55,8 +55,4 @@ wait_judge wait_judge_drain;
 /* Sets the cause if the service, VM, job or deployment of that name is not as it is wanted. */
 void wait_find_cause(const struct ctx *ctx, const char *name, char cause[BLX_ERROR_MESSAGE_SIZE]);
 
-/* Appends to a cause, unless it is empty, the hosts that the leader does not hear. A rollout that
- * lacks their copies or their capacity seldom names them itself. */
-void wait_add_silent_nodes(const struct ctx *ctx, char cause[BLX_ERROR_MESSAGE_SIZE]);
-
 #endif

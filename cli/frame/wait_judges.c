@@ -45,7 +45,50 @@ static void set_cause(char cause[BLX_ERROR_MESSAGE_SIZE], const char *name, cons
 	}
 }
 
-void wait_add_silent_nodes(const struct ctx *ctx, char cause[BLX_ERROR_MESSAGE_SIZE])
+/* ---- silent hosts --------------------------------------------------------------- */
+
+static bool names(const json_t *list, const char *node)
+{
+	FOREACH_ITEM (item, list) {
+		if (json_is_string(item) && strcmp(json_string_value(item), node) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_allowed_on(const json_t *definition, const char *node)
+{
+	FOREACH_ITEM (constraint, json_object_get(definition, "constraints")) {
+		if (status_is(constraint, "kind",
+			    names(json_object_get(constraint, "values"), node) ? "not-node"
+									       : "node")) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* awaited is the status of a deployment, or the record of a service or a VM. */
+static bool depends_on(const json_t *awaited, const char *node)
+{
+	FOREACH_ITEM (copy, json_object_get(awaited, "copies")) {
+		if (status_is(copy, "node", node) &&
+			!(status_flag(copy, "withdrawn") && status_is(copy, "state", "Stopped"))) {
+			return true;
+		}
+	}
+	if (status_is(awaited, "waits_for", "Capacity")) {
+		return is_allowed_on(json_object_get(awaited, "definition"), node);
+	}
+	return status_is(awaited, "node", node) || status_is(awaited, "host_node", node) ||
+	       (status_is(awaited, "reason", "NoPlace") && is_allowed_on(awaited, node));
+}
+
+/* Appends to a cause, unless it is empty, the hosts that the leader does not hear. A rollout that
+ * lacks their copies or their capacity seldom names them itself. */
+static void add_silent_nodes(
+	const struct ctx *ctx, const json_t *awaited, char cause[BLX_ERROR_MESSAGE_SIZE])
 {
 	blx_list_opts opts = {sizeof opts, .timeout_ms = ctx_left_ms(ctx)};
 	char first[BLX_NAME_SIZE] = "";
@@ -60,7 +103,7 @@ void wait_add_silent_nodes(const struct ctx *ctx, char cause[BLX_ERROR_MESSAGE_S
 	FOREACH_ENTRY (entry, list) {
 		blx_record *node = NULL;
 
-		if (entry.has_value &&
+		if (entry.has_value && depends_on(awaited, entry.name) &&
 			blx_record_create(
 				BLX_RECORD_HOST, entry.value, entry.value_len, &node, NULL) == 0 &&
 			blx_record_integer(node, "health") != BLX_HEALTH_HEALTHY &&
@@ -170,7 +213,7 @@ enum patience wait_judge_rollout(
 		set_cause(cause, wait->name,
 			status_text(status, blx__is_retried(status) ? "cause" : "failure"));
 	}
-	wait_add_silent_nodes(ctx, cause);
+	add_silent_nodes(ctx, status, cause);
 	json_decref(status);
 	return patience;
 }
@@ -193,6 +236,10 @@ void wait_find_cause(const struct ctx *ctx, const char *name, char cause[BLX_ERR
 											      : "",
 			status_text(status, status_has_text(status, "cause") ? "cause" : "detail"));
 	}
+	if (state.record != NULL && cause[0] != '\0') {
+		status = record_whole(state.record);
+	}
+	add_silent_nodes(ctx, status, cause);
 	blx_record_free(state.record);
 	json_decref(status);
 }

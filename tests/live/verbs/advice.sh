@@ -65,6 +65,10 @@ site='{"services": {"pair": {"command": ["/bin/sleep", "1000"], "copies": 2, "po
   "update": {"healthy_for": "3s", "shutdown_delay": "0s"}}}}'
 names_n3() { [[ $(host_on 1 --timeout 4s apply - --wait <<<"$site" 2>&1) == *"the host n3 does not answer"* ]]; }
 until_true 60 names_n3
+expect 0 "" b deploy define stuck --copies 1 --on n2 -- /bin/sleep 1000
+said=$(host_on 1 --timeout 2s deploy wait stuck 2>&1) && fail "it runs on a drained node"
+[[ $said != *"n3 does not answer"* ]] || fail "the wait names a host that it does not need: $said"
+expect 0 "" b deploy stop stuck
 expect 0 "" b deploy scale pair 1 # n2 is drained
 said=$(b restart pair --wait 2>&1)
 [ "${said##*$'\n'}" = "deployment pair: all copies are ready" ] || fail "the last line: $said"
