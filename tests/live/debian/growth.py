@@ -6,25 +6,26 @@ growth.py sample HOST_DIR        prints "SECOND UNIT PID ANONYMOUS_KIB DESCRIPTO
 growth.py check FILE UNIT...     prints the series, and fails if one grows, or if no process of a UNIT has lasted
 growth.py --selftest             checks the checker
 
-The first quarter of a life is its warm-up. A process grows if all of its last quarter is above all of its second.
+The first quarter of a life is its warm-up. A process grows if all of its last quarter is above the median of its second.
 """
 import collections
 import contextlib
 import os
 import re
+import statistics
 import sys
 import time
 from pathlib import Path
 
 INTERVAL = 3
 COLUMNS = 12
-WARM_AFTER = 1800  # seconds, in which a member has met each kind of event
 
 
-def allowed(measure, most, seconds):
+def allowed(unit, measure, usual):
+    """The allocator keeps some of what is freed. A member's black box takes more than an hour to fill."""
     if measure == "descriptors":
-        return most + 2  # they vary with the services that the host is given
-    return most * 1.05 + (256 if seconds > WARM_AFTER else 2048)  # the allocator keeps some of what is freed
+        return usual + 2  # they vary with the services that the host is given
+    return usual * 1.05 + (2048 if unit == "blixard.service" else 256)
 
 
 def sample(host):
@@ -56,8 +57,8 @@ def faults(lives, must_last):
             values = [row[column] for row in life]
             print(f"{unit:38}{measure:>12}", *(f"{min(part):6}" for part in parts(values, COLUMNS)))
             _, early, _, late = parts(values, 4)
-            if min(late) > allowed(measure, max(early), end):
-                yield f"{unit}: process {pid} has grown from at most {max(early)} to at least {min(late)} {measure}"
+            if min(late) > allowed(unit, measure, usual := statistics.median_high(early)):
+                yield f"{unit}: process {pid} has grown from {usual} to at least {min(late)} {measure}"
 
 
 def check(path, *must_last):
@@ -76,8 +77,7 @@ def selftest():
 
     assert found() == 0
     assert found(kib=lambda at: 9000 + min(at, 25) * 400 + at % 10 * 300) == 0
-    assert found(kib=lambda at: 9000 + at * 200) == 1
-    assert found(kib=lambda at: 9000 + at, seconds=range(3600)) == 1
+    assert found(kib=lambda at: 9000 + at * 40) == 1
     assert found(descriptors=lambda at: 30 + at // 5) == 1
     assert found(seconds=range(1, 100)) == found(seconds=range(3)) == 1
 

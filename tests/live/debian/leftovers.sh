@@ -53,7 +53,7 @@ nothing_beside_site() {
 		'file /run/systemd/system/(nginx|redis-server)\.service\.d(/zz-blixard-inputs-\w+\.conf)?$' \
 		'file /run/blixard-agentd/fence/system/(redis-server|backup|tick|tock)\.service$' \
 		'record /:(services|placement|deployments|jobs)/((app|web)(\.[1-3])?|db|backup|tick|tock)$' \
-		'record /:(secrets|files|config|inputs)/' || return
+		'record /:(secrets|files|inputs)/' || return
 	# A deployment keeps 10 versions, and the contents of its file and its secret for each.
 	! grep /:inputs/ "$dir/inventory.now" | at_most 20 . | grep . >&2
 }

@@ -109,16 +109,18 @@ next_fault() {
 	[ $((RANDOM % 2)) = 0 ] || [ "$(owner)" = $victim ] || blixard 1 svc migrate db --to "n$victim" --wait
 }
 
-# The history of changes and the log are bounded. They are made small, and filled before the first sample.
-warm_up() {
+# A member keeps its latest 16 MiB of changes, which the site alone would fill only in hours. So the
+# history is filled before the first sample, and turns over every few faults.
+fill_history() { # MIB
 	local i
-	blixard 1 config set history.bytes 256KiB
-	for i in {1..40}; do head -c 30000 /dev/urandom | blixard 1 kv put /filler; done
+	for ((i = 0; i < $1 * 16; i++)); do
+		head -c 64K /dev/zero | host_on 1 --timeout 60s kv put /filler >/dev/null
+	done
 	blixard 1 kv rm /filler
 }
 
 site_hosts_up
-site_prepare "$here/../../.." log-bytes=512KiB
+site_prepare "$here/../../.." log-bytes=1MiB
 install_version crash 's/^use strict;/die;/'
 install_version errors 's/200 OK/500 Internal Server Error/'
 sed -i 's/healthy_for: 10s/healthy_for: 3s/' "$dir/shared/site/site.yaml"
@@ -127,7 +129,7 @@ site_start
 witness_begin
 job_define tick infinity --calendar '*:*:0/10' --overlap replace
 job_define tock 1 --calendar '*:*:0/5'
-warm_up
+fill_history 16
 await_whole
 "$here/growth.py" sample "$dir/h1" >"$dir/growth" &
 sampler=$!
@@ -139,6 +141,7 @@ while [ $SECONDS -lt "$2" ]; do
 	echo "$SECONDS s: $fault (any=$any victim=$victim lasts=$lasts choice=$choice), with Redis on n$(owner)"
 	"fault_$fault"
 	await_whole
+	fill_history 2
 	steps=$((steps + 1))
 done
 kill "$sampler"
@@ -163,7 +166,6 @@ kill "$client"
 blixard 1 apply - --prune --stop <<<'{"services": {}, "jobs": {}, "files": {}}'
 for name in app/db db/conf; do blixard 1 secret rm $name; done
 for name in redis-server nginx; do blixard 1 svc release $name.service; done
-blixard 1 config unset history.bytes
 nothing_of_site || broken+=("leftovers of the removed site;")
 [ ${#broken[@]} = 0 ] || fail "${broken[*]} BLX_SEED=$seed"
 echo "soak: ok"
