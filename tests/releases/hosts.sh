@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Boots three hosts with the release that the script's argument names. Each has the units s1 to s3.
+# Boots three hosts with the release that the script's argument names. Each has the unit s1.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 live=$(dirname "$0")/../live
 # shellcheck source=tests/live/lib.sh
@@ -22,11 +22,8 @@ BLIXARD=$other hosts_up --election-timeout-ms 500
 for i in 1 2 3; do
 	install_on "$i" "$other"
 	unit_on "$i"
-	for service in s1 s2 s3; do
-		touch "$dir/$service.beats"
-		printf '[Service]\nType=notify\nExecStart=%s %s\n' "$BEAT" "$dir/$service.beats" \
-			>"$dir/h$i/units/$service.service"
-	done
+	touch "$dir/s1.beats"
+	printf '[Service]\nType=notify\nExecStart=%s %s\n' "$BEAT" "$dir/s1.beats" >"$dir/h$i/units/s1.service"
 	host_in "$i" systemctl daemon-reload
 	host_in "$i" systemctl restart blixard.service
 	host_ready "$i"

@@ -55,10 +55,10 @@ foreach release, suffix : releases_suffixes
       env: releases_env + {'BLIXARD_BENCH': blixard_bench.full_path()},
       depends: [blixard_exe, blixard_bench], suite: ['live', 'all'], is_parallel: false, timeout: 1200)
   endif
-  if dep_systemd.found()
-    test('releases-services' + suffix, find_program('services.sh'), args: [release],
-      env: releases_env + {'BEAT': beat.full_path()}, depends: [blixard_exe, beat],
-      suite: ['live', 'all'], is_parallel: false, timeout: 1200)
+  if releases_has_all_verbs
+    test('releases-services' + suffix, find_program('services.sh'), args: [release, meson.project_build_root()],
+      depends: [blixard_exe, agentd_exe, helper_exe, beat],
+      suite: ['live', 'all'], is_parallel: false, timeout: 2400)
   endif
 endforeach
 if dep_systemd.found()

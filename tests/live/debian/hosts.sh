@@ -28,7 +28,7 @@ debian_install_programs() { # DISK
 }
 
 host_unit() { # I
-	local host=$dir/h$1 disk=$dir/h$1/disk
+	local disk=$dir/h$1/disk
 	debian_install_programs "$disk"
 	install -D -m 644 -t "$disk/usr/lib/systemd/system" "$data"/blixard{,-agentd}.service \
 		"$data/blixard-agentd.socket" "$data"/blixard-data{.socket,@.service}
@@ -37,6 +37,10 @@ host_unit() { # I
 		"$disk/usr/lib/systemd/system/blixard-agentd.service" # the build may have another prefix
 	install -D -m 644 "$data/blixard.sysusers" "$disk/usr/lib/sysusers.d/blixard.conf"
 	install -D -m 644 "$data/blixard.tmpfiles" "$disk/usr/lib/tmpfiles.d/blixard.conf"
+	debian_configure "$1"
+}
+debian_configure() { # I
+	local host=$dir/h$1 disk=$dir/h$1/disk
 	install -D -m 644 "$dir/units.list" "$disk/etc/blixard.units"
 	printf '%s\n' data-dir=/var/lib/blixard/data services=yes >"$disk/etc/blixard.conf"
 	printf '127.0.0.1 localhost\n127.0.1.1 h%s\n' "$1" >"$disk/etc/hosts"
@@ -47,12 +51,12 @@ host_unit() { # I
 }
 
 # The first boot ends with what the package and its administrator do.
+host_install() { host_in "$1" sh -ec 'systemd-sysusers 2>/dev/null; systemd-tmpfiles --create blixard.conf'; } # I
 host_boot() { # I
 	"$rig/systemd.sh" start "$dir/h$1" "$net$1" "$debian" || return
 	[ ! -L "$dir/h$1/disk/etc/systemd/system/multi-user.target.wants/blixard.service" ] || return 0
-	host_in "$1" sh -ec 'systemd-sysusers 2>/dev/null
-		systemd-tmpfiles --create blixard.conf
-		chown -R blixard:blixard /var/lib/blixard
+	host_install "$1" || return
+	host_in "$1" sh -ec 'chown -R blixard:blixard /var/lib/blixard
 		systemctl enable -q --now --no-block blixard.service'
 }
 
