@@ -6,7 +6,8 @@ growth.py sample HOST_DIR        prints "SECOND UNIT PID ANONYMOUS_KIB DESCRIPTO
 growth.py check FILE UNIT...     prints the series, and fails if one grows, or if no process of a UNIT has lasted
 growth.py --selftest             checks the checker
 
-The first quarter of a life is its warm-up. A process grows if all of its last quarter is above the median of its second.
+The first quarter of a life is its warm-up.
+A process grows if all of its last quarter is above the median of its second.
 """
 import collections
 import contextlib
