@@ -8,7 +8,8 @@
  *
  * blx_cache_get() returns a value that was current at some moment within the time to live
  * before the call. Entries never outlive their time to live, even if the watch is late or
- * disconnected. Absent paths are cached too.
+ * disconnected. Absent paths are cached too. In a follower or a demoted cluster (region.h), the
+ * value was current in that cluster, which may be far behind the primary.
  */
 #ifndef BLIXARD_CACHE_H
 #define BLIXARD_CACHE_H
@@ -47,7 +48,8 @@ BLX_API int blx_cache_open(blx_client *client, const char *pattern, const blx_ca
 BLX_API void blx_cache_free(blx_cache *cache); /* Frees the cache. NULL is allowed. */
 
 /* Like blx_get_consistent(), but answers from the cache where possible. The caller owns the
- * reference *ret_value. Safe from any thread. */
+ * reference *ret_value. Safe from any thread. A miss blocks, so it fails with BLX_EINVAL in a
+ * callback, and on the thread of the host's loop. */
 BLX_API int blx_cache_get(
 	blx_cache *cache, const char *path, blx_value **ret_value, blx_error *error);
 

@@ -7,6 +7,10 @@
  * revisions, as in the events of watches, are different. Reads, watches, views and SQL work. Writes
  * fail with BLX_EREADONLY. No lease expires there, and no service starts.
  *
+ * In a follower or a demoted cluster, BLX_READ_LINEARIZABLE, max_age_ms and age_ms refer only to
+ * that cluster's own leader. Such a read may lack writes of the primary, however old they are; see
+ * lag_ms of blx_region_status().
+ *
  * Each cluster keeps its own members, and its own values below /:nodes, /:capacity, /:reservations,
  * /:tokens, /:clients, /:pairs, /:zones and /:config, except for acl.enabled. All other values are
  * replicated. The sessions of clients are not: a write that is repeated in another cluster may be

@@ -23,6 +23,9 @@ typedef struct blx_export blx_export;
  * Reads the values at and below path, as they were at one moment. The path "/" leaves out the
  * system's values below "/:". Over several groups of shards this takes a snapshot, which needs the
  * right to save one, and space in $TMPDIR or /var/tmp until blx_export_free(). BLX_EIO.
+ *
+ * The read is linearizable, so it needs a quorum. Leases, times to live and conditions are not
+ * exported: a value that an import creates is permanent.
  */
 BLX_API int blx_export_open(blx_client *client, const char *path, uint32_t timeout_ms,
 	blx_export **ret_export, blx_error *error);

@@ -84,6 +84,10 @@ BLX_API void blx_trigger_opts_init(blx_trigger_opts *opts);
  * call was canceled. BLX_EEXIST: the trigger has another pattern. BLX_ECORRUPT: its value is
  * malformed. Only with wait_ms: BLX_ETIMEOUT, another consumer runs; BLX_ECONFLICT, this one has
  * lost the lock; BLX_ENOQUORUM and BLX_ECONNECT. After any error, the last event may come again.
+ *
+ * BLX_EUNAVAILABLE: the member in this process does not run. BLX_EREADONLY: the cluster is a
+ * follower, or was demoted. After each promotion (region.h), the next consumer begins with
+ * BLX_EVENT_COMPACTED.
  */
 BLX_API int blx_trigger_run(blx_client *client, const char *name, const char *pattern,
 	const blx_trigger_opts *opts, blx_trigger_cb cb, void *data, blx_error *error);
