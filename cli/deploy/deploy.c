@@ -163,10 +163,16 @@ VERB(deploy_restart, VERB_CONNECTED | VERB_LONG)
 	const json_t *status = status_for_hints(ctx);
 
 	if (status_is(status, "rollout", "Stopped")) {
-		return fail_with(ctx, BLX_ECONFLICT, "restart %s: %s", ctx->args.words[0],
+		const char *name = ctx->args.words[0];
+		const char *cause =
 			status_is(json_object_get(status, "definition"), "wanted", "Stopped")
 				? "it is stopped; start it"
-				: "it has 0 copies; scale it up");
+				: "it has 0 copies; scale it up";
+
+		if (opt_flag(&ctx->args, OPT_WAIT)) {
+			return fail_with(ctx, BLX_ECONFLICT, "restart %s: %s", name, cause);
+		}
+		hint(ctx, "blixard: no copy of %s restarts: %s", name, cause);
 	}
 	CALL(ctx, blx_rollout_restart, ctx->args.words[0], ctx_left_ms(ctx));
 	return wait_if_asked(ctx);
