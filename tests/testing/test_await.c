@@ -104,6 +104,16 @@ static int call_start(blx_client *by, blx_error *why)
 	return blx_service_start(by, "web", &waiter.opts, why);
 }
 
+static int call_stop(blx_client *by, blx_error *why)
+{
+	return blx_service_stop(by, "web", &waiter.opts, why);
+}
+
+static int call_restart(blx_client *by, blx_error *why)
+{
+	return blx_service_restart(by, "web", &waiter.opts, why);
+}
+
 static int call_migrate(blx_client *by, blx_error *why)
 {
 	return blx_service_migrate(by, "web", "n2", &waiter.opts, NULL, why);
@@ -230,6 +240,48 @@ Test(await, a_cancel_ends_the_wait_at_once, .init = begin, .fini = end)
 	OK(blx_testcluster_sleep(cluster, 1, &error));
 	cr_assert_eq(waiter.result.code, BLX_ECANCELED);
 	cr_assert_eq(waiter.result.outcome, BLX_OUTCOME_UNKNOWN);
+}
+
+static void ends_overruled(const char *text)
+{
+	OK(blx_testcluster_sleep(cluster, 1000, &error));
+	cr_assert_eq(waiter.result.code, BLX_ECONFLICT);
+	cr_assert_str_eq(waiter.result.message, text);
+}
+
+Test(await, a_stop_ends_the_wait_for_a_start, .init = begin, .fini = end)
+{
+	hold(call_start, 1000);
+	OK(blx_service_stop(client, "web", NULL, &error));
+	ends_overruled("web: it was stopped meanwhile");
+}
+
+Test(await, a_stop_ends_the_wait_for_a_restart, .init = begin, .fini = end)
+{
+	OK(call_start(client, &error));
+	hold(call_restart, 1000);
+	OK(blx_service_stop(client, "web", NULL, &error));
+	ends_overruled("web: it was stopped meanwhile");
+}
+
+Test(await, a_start_ends_the_wait_for_a_stop, .init = begin, .fini = end)
+{
+	OK(call_start(client, &error));
+	hold(call_stop, 1000);
+	OK(blx_service_start(client, "web", NULL, &error));
+	ends_overruled("web: it was started again");
+}
+
+Test(await, a_repeated_start_is_not_overruled_by_an_old_record, .init = begin, .fini = end)
+{
+	blx_client *other = NULL;
+
+	OK(blx_testcluster_client(cluster, leader, NULL, &other, &error));
+	OK(blx_testcluster_sleep(cluster, 1000, &error));
+	OK(blx_testcluster_disk_stall(cluster, leader % 3 + 1, 500, &error));
+	OK(blx_service_start(other, "web", NULL, &error));
+	waiter.opts.node = NULL;
+	OK(call_start(client, &error));
 }
 
 Test(await, a_timeout_comes_at_the_deadline_and_says_what_is_left, .init = begin, .fini = end)

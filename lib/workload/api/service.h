@@ -19,8 +19,8 @@ struct blx__service_wait {
 	const blx_service_opts *opts;
 };
 
-/* Returns 0; BLX_EFAILED with the node's message; BLX_ENOPLACE; BLX_ETIMEOUT. For a migration
- * returns like blx_service_migrate(). */
+/* Returns 0; BLX_EFAILED with the node's message; BLX_ENOPLACE; BLX_ECONFLICT; BLX_ETIMEOUT. For a
+ * migration returns like blx_service_migrate(). */
 int blx__service_wait(blx_client *client, const struct blx__service_wait *wait, blx_error *error);
 /* Like blx__service_wait(), after a write of the same call. If the wait gets no answer in
  * time, the outcome of the write is unknown. */

@@ -60,6 +60,32 @@ static int judge_rests(const struct blx__service *service)
 		       : BLX__AWAIT_PENDING;
 }
 
+static bool is_overruled(const struct blx__service_wait *wait, const struct blx__service *service)
+{
+	return wait->end != BLX__SERVICE_MOVED &&
+	       (service->wanted == BLX_SERVICE_RUNNING) != (wait->end == BLX__SERVICE_RUNS);
+}
+
+/* Ends a wait whose request a later one has undone. The read is linearizable, because a call that
+ * had nothing to write may see a record from before the request. It replaces look->service. */
+static int judge_overruled(blx_client *client, struct look *look, blx_error *error)
+{
+	const struct blx__service_wait *wait = look->wait;
+	int rv;
+
+	blx__record_clear(BLX_RECORD_SERVICE, &look->service);
+	rv = blx__record_load_consistent(client, BLX_RECORD_SERVICE, wait->name,
+		blx__left_ms(wait->until_ns), &look->service, NULL, error);
+	if (rv != 0) {
+		return rv;
+	}
+	if (!is_overruled(wait, &look->service)) {
+		return BLX__AWAIT_PENDING;
+	}
+	return blx__error_set(error, BLX_ECONFLICT, "%s: it was %s", wait->name,
+		wait->end == BLX__SERVICE_RUNS ? "stopped meanwhile" : "started again");
+}
+
 /* ---- waiting for a migration ----------------------------------------------------- */
 
 static int judge_ended(const struct blx__migration *ended, blx_error *error)
@@ -231,6 +257,9 @@ static int check(struct blx__await *await, blx_error *error)
 	if (rv == 0) {
 		read_verdict(await->client, look);
 		rv = judge(await->client, wait, look, error);
+	}
+	if (rv == BLX__AWAIT_PENDING && is_overruled(wait, &look->service)) {
+		rv = judge_overruled(await->client, look, error);
 	}
 	if (rv == BLX__AWAIT_PENDING) {
 		set_late(wait, look, error);
