@@ -33,12 +33,13 @@ extern "C" {
  * service is Stopped. Use this call for a whole definition, blx_service_set() for single fields,
  * and blx_workload_define() for a workload of a driver.
  *
- * Redefining a service does not disturb a running instance; the change applies from the
- * next start or restart. An unchanged definition writes nothing. BLX_ECONFLICT: a running VM, a
- * deployment or a job has the name; another service has the address; or unit, manager, shared or
- * address change while the service is not stopped. Likewise data and parts, except for the first
- * declaration of data; and a definition must not omit a declared directory, unless it says "none".
- * BLX_EPERM also: a stopped VM has the name.
+ * Redefining a service does not disturb a running instance; the change applies from the next start
+ * or restart. But placement counts a new cpu or memory at once, even if the node lacks the room.
+ * An unchanged definition writes nothing. BLX_ECONFLICT: a running VM, a deployment or a job has
+ * the name; another service has the address; or unit, manager, shared or address change while the
+ * service is not stopped. Likewise data and parts, except for the first declaration of data; and a
+ * definition must not omit a declared directory, unless it says "none". BLX_EPERM also: a stopped
+ * VM has the name.
  */
 BLX_API int blx_service_define(blx_client *client, const char *name, const blx_record *service,
 	uint32_t timeout_ms, blx_error *error);
@@ -181,8 +182,8 @@ BLX_API void blx_service_opts_init(blx_service_opts *opts);
  * and the reason. BLX_ECONFLICT for start with a node: the service is on another node;
  * migrate it instead.
  *
- * With wait: BLX_EFAILED, with the message of the service's node; BLX_ENOPLACE;
- * BLX_ETIMEOUT: the state was not reached in time.
+ * With wait: BLX_EFAILED, with the message of the service's node; BLX_ENOPLACE; BLX_ECONFLICT: a
+ * later call wants the opposite state; BLX_ETIMEOUT: the state was not reached in time.
  */
 BLX_API int blx_service_start(
 	blx_client *client, const char *name, const blx_service_opts *opts, blx_error *error);
@@ -327,7 +328,7 @@ BLX_API int blx_host_drain(blx_client *client, const char *node, uint32_t deadli
  * Waits until the node is empty: no service is managed there, may run there or was last
  * seen there. BLX_ETIMEOUT: the message names the remaining services, and why one of them has not
  * left; the drain continues. Call this before blx_member_remove() of a host. Otherwise its services
- * must wait until its host lease has expired.
+ * must wait until its host lease has expired. A node that does not exist counts as empty.
  */
 BLX_API int blx_host_drain_wait(
 	blx_client *client, const char *node, uint32_t timeout_ms, blx_error *error);
