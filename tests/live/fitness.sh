@@ -78,6 +78,12 @@ lacks_for_units() {
 	ip -n "${net}sw" link set q3 up
 	until_true 30 svc_runs 1 app4 n3
 
+	echo "-- a floating address does not stand in for the host's own, unless the link has a route"
+	ip -n "${net}3" addr del 10.80.0.3/24 dev eth1
+	expect_soon 1 "no interface in the network of 10.80.0.50/24" b svc can-run app4 --node n3
+	ip -n "${net}3" route add 10.80.0.0/24 dev eth1
+	expect_soon 0 yes b svc can-run app4 --node n3
+
 	echo "-- a guard that does not start"
 	touch "$dir/no-guard.1"
 	host_in 1 systemctl kill blixard-guard.service || true # it may not run

@@ -14,6 +14,10 @@
 
 #define ADDRESSES_MAX 512
 
+/* The lines of /proc/self/net/ipv6_route. */
+#define ROUTE6_FLAGS_AT 132
+#define ROUTE6_IS_OWN   0x80100000UL /* RTF_LOCAL or RTF_ANYCAST */
+
 /* The interface that the keeper of the address has chosen, or would (address/kernel.c). */
 struct choice {
 	int fd;
@@ -21,6 +25,7 @@ struct choice {
 	unsigned rank; /* 0: there is none */
 	unsigned flags;
 	char name[IFNAMSIZ];
+	bool has_network; /* some address that fits is no single one, and so brings a route */
 };
 
 static unsigned rank_of(const struct blx__ip_net *own, const struct blx__ip_net *address)
@@ -45,6 +50,7 @@ static void consider(struct choice *choice, const char *name, const struct blx__
 		return;
 	}
 	flags = (unsigned short)request.ifr_flags;
+	choice->has_network |= own->bits < 128 && (flags & IFF_LOOPBACK) == 0;
 	rank = 2 * rank + ((flags & IFF_RUNNING) != 0);
 	if (rank > choice->rank && ((flags & IFF_LOOPBACK) == 0 || rank >= 2 * UINT16_MAX)) {
 		choice->rank = rank;
@@ -106,6 +112,49 @@ static bool choose_ipv6(struct choice *choice)
 	return true;
 }
 
+/* An IPv4 line begins with the interface. An IPv6 line begins with the destination, ends with the
+ * interface, and may be for link-local or multicast addresses, or for one of the host's own. */
+static bool is_route_over(const char *line, bool is_v4, const char *name)
+{
+	size_t len = strcspn(name, ":"); /* an IPv4 address may have a label, such as eth0:1 */
+	const char *at = is_v4 ? line : strrchr(line, ' ');
+
+	if (!is_v4) {
+		if (at == NULL || at - line < ROUTE6_FLAGS_AT || strncmp(line, "fe80", 4) == 0 ||
+			strncmp(line, "ff", 2) == 0 ||
+			(strtoul(line + ROUTE6_FLAGS_AT, NULL, 16) & ROUTE6_IS_OWN) != 0) {
+			return false;
+		}
+		at++;
+	}
+	return strcspn(at, "\t\n") == len && strncmp(at, name, len) == 0;
+}
+
+/* Floating addresses bring no route. So a link that has lost the host's own address, as with a DHCP
+ * lease, may still have them, and cannot answer. A host whose own address is a single one has a
+ * route by other means, or has that address on a dummy link. */
+static bool is_stranded(const struct choice *choice)
+{
+	bool is_v4 = choice->address.is_v4;
+	bool has_route = false;
+	char line[256];
+	FILE *file;
+
+	if (choice->has_network ||
+		(choice->flags & (IFF_RUNNING | IFF_LOOPBACK | IFF_NOARP)) != IFF_RUNNING) {
+		return false;
+	}
+	file = fopen(is_v4 ? "/proc/self/net/route" : "/proc/self/net/ipv6_route", "re");
+	if (file == NULL) {
+		return false;
+	}
+	while (!has_route && fgets(line, sizeof line, file) != NULL) {
+		has_route = is_route_over(line, is_v4, choice->name);
+	}
+	(void)fclose(file);
+	return !has_route;
+}
+
 /* Leaves the string as it is if the answer is not known, as without a free descriptor. */
 static void examine(const char *address, char lack[BLX__UNIT_LACK_TEXT_SIZE])
 {
@@ -118,7 +167,7 @@ static void examine(const char *address, char lack[BLX__UNIT_LACK_TEXT_SIZE])
 	if (blx__net_parse(address, &choice.address) &&
 		(choice.address.is_v4 ? choose_ipv4(&choice) : choose_ipv6(&choice))) {
 		memset(lack, 0, BLX__UNIT_LACK_TEXT_SIZE);
-		if (choice.rank == 0) {
+		if (choice.rank == 0 || is_stranded(&choice)) {
 			(void)snprintf(lack, BLX__UNIT_LACK_TEXT_SIZE,
 				"there is no interface in the network of %.60s", address);
 		} else if ((choice.flags & IFF_RUNNING) == 0) {
