@@ -17,6 +17,13 @@ is_well() { jq -en 'input | all(.findings[]; .check == "disk-slow")' <<<"$(on a 
 until_true 10 is_well
 on a status
 
+echo "-- an address at which its member does not listen"
+address=$(on a cluster members -o json | jq -r '.members[] | select(.name == "c") | .address')
+on a node set-address c "127.0.0.9:${address##*:}"
+diagnosed "c has the address 127.0.0.9:${address##*:} in the cluster, but listens at its former" on a
+on a node set-address c "$address"
+until_true 10 is_well
+
 if [ "$(id -u)" = 0 ]; then # others may not trace
 	echo "-- a disk that hangs"
 	disk=$(dirname "$(grep -l blixard-disk "/proc/$c/task/"*/comm)")

@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 static struct blx__moment moment_of(const struct blx__node *node)
 {
@@ -118,6 +119,18 @@ static void add_served(const struct blx__node *node, struct blx__metrics *out)
 		"Leases that this member revoked as the leader, for lack of a renewal.");
 }
 
+/* With the option "listen", the two addresses may differ on purpose, as behind a NAT. */
+static bool listens_at_former_address(struct blx__node *node)
+{
+	const struct blx__member *own =
+		blx__members_find(blx__group_members(node->group), node->identity.id);
+	const char *address = own != NULL ? blx__readdress_of(&node->readdress, own) : "";
+
+	return node->listen == NULL && address[0] != '\0' &&
+	       strcmp(address, node->identity.address) != 0 &&
+	       strcmp(address, blx__server_address(node->server)) != 0;
+}
+
 static void add_all(struct blx__node *node, struct blx__metrics *out)
 {
 	struct blx__moment now = moment_of(node);
@@ -135,6 +148,9 @@ static void add_all(struct blx__node *node, struct blx__metrics *out)
 		BLX__LABELS("member", node->identity.name, "cluster", node->identity.cluster,
 			"version", BLX_VERSION_STRING, "modules", modules),
 		1);
+	blx__metric_gauge(out, "listens_at_former_address", listens_at_former_address(node),
+		"1 if the cluster has another address for this member, and it lacks the option "
+		"listen.");
 	blx__shards_metrics(&node->shards, out);
 	blx__regions_metrics(&node->regions, out);
 	blx__group_metrics(node->group, out);

@@ -63,6 +63,9 @@ static const struct {
 		"by \"blixard recover\" ends that at once."},
 	[LISTEN] = {"listen", "Correct /etc/hosts or the DNS, or give it an address with listen, "
 			      "such as 0.0.0.0:PORT. Then restart it."},
+	[FORMER_ADDRESS] = {"listen",
+		"If the address is wrong, see \"blixard node set-address --help\". "
+		"Otherwise set listen to it in /etc/blixard.conf there, and restart the member."},
 	[DATA_DIR] = {"data-dir",
 		"Move the directory back. Or save the values with \"blixard kv export /\" before "
 		"the member stops. That leaves out the records below /:, so also export those that "
@@ -273,8 +276,8 @@ static const struct {
 	[RUNNER] = {"runner",
 		"Install the same runner on all hosts. Then run \"blixard vm upgrade NAME\"."},
 	[UNSEEN] = {"unseen",
-		"Restore a missing quorum. Otherwise ask as an administrator, at a member "
-		"that has caught up."},
+		"Ask as an administrator, at a member that has caught up. If the quorum is "
+		"missing, restore it first."},
 };
 
 const char *blx__exam_word(const char *name, char ret_word[EXAM_WORD_SIZE])

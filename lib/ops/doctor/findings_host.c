@@ -77,6 +77,26 @@ static void check_listen(struct exam *exam)
 	}
 }
 
+/* Such a member stays connected, because it dials the others. So nothing else shows the fault. */
+static void check_former_addresses(struct exam *exam)
+{
+	const json_t *members = json_object_get(exam->status, "members");
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+		const char *name = blx__field_string(member, "name");
+		const json_t *scrape = json_object_get(exam->metrics, name);
+
+		if (blx__scrape_value(scrape, "listens_at_former_address") > 0) {
+			exam->about.node = name;
+			blx__exam_add(exam, WARNING, FORMER_ADDRESS,
+				"%s has the address %s in the cluster, but listens at its former "
+				"one: members and the clients of its services may not reach it",
+				name, blx__field_string(member, "address"));
+		}
+	}
+}
+
 void blx__findings_check_hosts(struct exam *exam)
 {
 	json_t *metrics = json_object_get(exam->survey, "metrics");
@@ -102,4 +122,5 @@ void blx__findings_check_hosts(struct exam *exam)
 			least_s / HOUR_S);
 	}
 	check_listen(exam);
+	check_former_addresses(exam);
 }
