@@ -17,6 +17,19 @@ static void check_options(const struct ctx *ctx)
 		"--force needs --undo");
 }
 
+/* The data directory keeps the first address, also after "node set-address". */
+static void take_current_address(struct setup *setup, const json_t *status)
+{
+	FOREACH_ITEM (member, json_object_get(status, "members")) {
+		const char *address = status_text(member, "address");
+
+		if (status_is(member, "name", setup->name) && address[0] != '\0' &&
+			address_is_plain(address)) {
+			setup->address = address;
+		}
+	}
+}
+
 /* Refuses what can be known before the first change. */
 static void plan(struct setup *setup)
 {
@@ -45,6 +58,9 @@ static void plan(struct setup *setup)
 		"add "
 		"the option to the line that it prints");
 	config_choose_services(setup);
+	if (ctx->client != NULL) {
+		take_current_address(setup, status_try(ctx));
+	}
 	address_choose(setup);
 }
 
@@ -77,7 +93,10 @@ static const char *set_up(struct setup *setup)
 	dns_ensure(setup);
 	member_start(setup);
 	if (!setup->is_dry) {
-		advise(setup, member_wait(setup));
+		const json_t *status = member_wait(setup);
+
+		take_current_address(setup, status);
+		advise(setup, status);
 	}
 	ctx_restart(setup->ctx);
 	key_ensure(setup);

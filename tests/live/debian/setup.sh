@@ -157,6 +157,9 @@ repairs() {
 	expect 1 "lacks the cluster's key" setup 2
 	expect 0 "add to /etc/blixard.key" eval 'setup 1 | setup 2 --join'
 	expect 0 "nothing to change" setup 2
+	b 2 node set-address n2 10.79.0.22:7400
+	expect 0 "n2 is a voter at 10.79.0.22:7400" setup 2 --address 10.79.0.22
+	b 2 node set-address n2 10.79.0.2:7400
 	host_back 2
 	until_true 120 move_web_to_n2
 	b 1 svc restart web --wait
