@@ -49,6 +49,18 @@ class Data(WithMember):
         file.write_text(json.dumps({"services": {"d": {"cpu": 100}}}))
         self.assertIn("lacks its data in /srv/d", self.say(f"apply {file}", code=5).err)
 
+    def test_apply_warns_that_a_renamed_service_waits_for_its_data(self):
+        self.say("svc define old --data /srv/orders,shared")
+        site = json.loads(self.say("dump -o json").out)
+        site["services"]["new"] = site["services"].pop("old")
+        file = self.dir / "renamed.json"
+        file.write_text(json.dumps(site))
+        self.assertIn("blixard svc data new --accept NODE", self.say(f"apply {file} --prune --dry-run").err)
+        self.say(f"apply {file} --prune --dry-run --strict", code=2)
+        site["services"]["new"]["data"]["path"] = "/srv/other"
+        file.write_text(json.dumps(site))
+        self.assertNotIn("--accept", self.say(f"apply {file} --prune --dry-run").err)
+
     def test_the_copies_show_in_the_status_the_plans_and_the_doctor(self):
         self.say("svc define db --data /srv/db,drbd=r0 --parts lvm.service")
         self.say("svc data db --current n1")

@@ -2,6 +2,7 @@
 #include "ops/apply/run.h"
 
 #include "core/base/error.h"
+#include "ops/base/json.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>
@@ -138,6 +139,43 @@ static void run_warn_of_split_files(struct run *run)
 		batch.end = run->plan.count;
 		blx__plan_fit(&run->plan, &batch);
 	}
+}
+
+/* Returns the path of the data before or after a step, if the step changes the data; else "". */
+static const char *data_path_of(const struct plan *plan, size_t index, const char *side)
+{
+	const json_t *fields = json_object_get(json_array_get(plan->changes, index), "fields");
+
+	return blx__field_string(json_object_get(json_object_get(fields, "data"), side), "path");
+}
+
+/* The stamp in a directory names its service, so a host refuses it to any other. */
+static void run_warn_of_passed_data(struct run *run)
+{
+	const struct plan *plan = &run->plan;
+	json_t *formers = json_object(); /* by path: the name of what has had it */
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const char *path = data_path_of(plan, i, "from");
+
+		if (path[0] != '\0') {
+			(void)json_object_set_new(formers, path, json_string(plan->steps[i].name));
+		}
+	}
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct step *step = &plan->steps[i];
+		const char *path = data_path_of(plan, i, "to");
+		const char *former = blx__field_string(formers, path);
+
+		if (former[0] != '\0' && strcmp(former, step->name) != 0) {
+			blx__problems_warn(run->problems, blx__entry_place(step->entry),
+				"%s %s: data: if %s has used %s, then %s stays down until you run "
+				"\"blixard svc data %s --accept NODE\"",
+				step->section->kind, step->name, former, path, step->name,
+				step->name);
+		}
+	}
+	json_decref(formers);
 }
 
 /* ---- committing ------------------------------------------------------------------- */
@@ -305,6 +343,7 @@ static int run_follow_up(struct run *run, int code)
 	if (code == 0) {
 		blx__run_warn_of_ports(run);
 		run_warn_of_split_files(run);
+		run_warn_of_passed_data(run);
 	}
 	if (rv == 0 && (run->opts.flags & BLX_APPLY_RESTART) != 0) {
 		blx_error first = *run->error;

@@ -39,8 +39,8 @@ int blx__rule_check_copy(const struct change *change, const struct blx__service 
 	}
 	return before == NULL && is_deployment(change)
 		       ? blx__rule_refuse(change, BLX_ECONFLICT,
-				 "a deployment has this name: give the service another, or remove "
-				 "that")
+				 "a deployment has this name: give the service another, or stop "
+				 "and remove that")
 		       : 0;
 }
 
