@@ -98,6 +98,12 @@ static const char *advice_of(const struct ctx *ctx, const char *name, const json
 	if (waits) {
 		return status_text(service, "detail");
 	}
+	if (is_among(kind_of(data), "drbd") && is_stamped &&
+		status_count(service, "data_nodes") == 1) {
+		return "it cannot fail over until DRBD has resynced the other copy, which then "
+		       "counts by itself; see \"cat /proc/drbd\" and \"journalctl -t "
+		       "blixard-drbd\" on both hosts";
+	}
 	if (is_replicated && is_stamped && status_count(service, "data_nodes") < 2) {
 		return ctx_format(ctx,
 			"it cannot %s; when a copy is in sync, run \"blixard svc data %s --current "
@@ -158,6 +164,25 @@ static int show_data(struct ctx *ctx, const char *name)
 		print_data);
 }
 
+/* A Secondary that is cut off still calls its disk UpToDate, so a person easily takes it for
+ * current. Only the monitor of a current copy knows. */
+static bool is_left_to_drbd(const struct ctx *ctx, const char *name, const char *node)
+{
+	const blx_record *record = ctx_record(ctx, BLX_RECORD_SERVICE, name, READ_LATEST(ctx));
+	size_t count;
+
+	if (record == NULL || !status_has_text(record_get(ctx, record, "data"), "drbd")) {
+		return false;
+	}
+	count = blx_record_count(record, "data_nodes");
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(blx_record_item(record, "data_nodes", i), node) == 0) {
+			return false;
+		}
+	}
+	return count > 0 && ctx_record(ctx, BLX_RECORD_NODE, node, READ_LATEST(ctx)) != NULL;
+}
+
 VERB(svc_data, VERB_MEMBER)
 {
 	const char *const nodes[] = {[BLX_DATA_OUTDATED] = opt_text(&ctx->args, OPT_OUTDATED),
@@ -167,16 +192,24 @@ VERB(svc_data, VERB_MEMBER)
 	uint64_t epoch = arg_number(ctx, OPT_EXPECT_EPOCH, 1, INT64_MAX, 0);
 	uint64_t revision = arg_number(ctx, OPT_REV, 1, INT64_MAX, 0);
 	const char *name = ctx->args.words[0];
+	const char *current = nodes[BLX_DATA_CURRENT];
+	bool is_conditional = owner != NULL || epoch != 0 || revision != 0;
 	const char *given[2];
 	size_t count = opt_values(&ctx->args, OPT_OUTDATED, given, 2) +
 		       opt_values(&ctx->args, OPT_CURRENT, given, 2) +
 		       opt_values(&ctx->args, OPT_ACCEPT, given, 2);
 
 	REFUSE_IF(ctx, count > 1, "give only one of --outdated, --current and --accept, once");
-	REFUSE_IF(ctx, count == 0 && (owner != NULL || epoch != 0 || revision != 0),
+	REFUSE_IF(ctx, count == 0 && is_conditional,
 		"--expect-node, --expect-epoch and --rev require --outdated, --current or "
 		"--accept");
 	ctx_connect(ctx);
+	if (current != NULL && !is_conditional && is_left_to_drbd(ctx, name, current)) {
+		return fail_with(ctx, BLX_ECONFLICT,
+			"the copy on %s may lack writes, even if DRBD calls it UpToDate there; it "
+			"counts again after its resync, or give those writes up with --accept",
+			current);
+	}
 	for (int state = BLX_DATA_OUTDATED; state <= BLX_DATA_ACCEPTED; state++) {
 		if (nodes[state] != NULL) {
 			CALL(ctx, blx_service_set_data_state, name, nodes[state], state, owner,

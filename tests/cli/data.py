@@ -68,6 +68,8 @@ class Data(WithMember):
         self.say("svc data db --outdated n2")
         self.say(f"svc data db --current n2 --rev {revision}", code=5)
         self.say("svc data db --current n2 --expect-node n1", code=5)
+        self.assertIn("may lack writes", self.say("svc data db --current n2", code=5).err)
+        self.say("svc data db --current n1")
         self.say("svc data db --current n1 --outdated n2", code=2)
         for node in ("n7", "n\x1b", "n1/x"):
             self.blixard("svc", "data", "db", "--current", node, code=4)

@@ -207,6 +207,10 @@ class Data(unittest.TestCase):
         (self.etc / "blixard.units").write_text("data /blixard-absent\n")
         self.refuses(UNMOUNTED, "is not mounted", kind=SHARED, path="/blixard-absent")
 
+    def test_nobody_is_told_to_mount_drbd_by_hand(self):
+        (self.etc / "blixard.units").write_text("data /blixard-absent drbd=r0\n")
+        self.refuses(UNMOUNTED, "/etc/fstab there", kind=DRBD, drbd="r0", path="/blixard-absent")
+
     def test_writes_as_the_owner_of_the_directory(self):
         self.needs_root()
         for path in self.disk, self.dir:

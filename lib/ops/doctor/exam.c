@@ -223,8 +223,8 @@ static const struct {
 	[DATA_MISSING] = {"data",
 		"Compare the path in \"blixard svc data NAME\" with the program's. If it is wrong, "
 		"stop the service, and run \"blixard svc set NAME --data DIRECTORY\"."},
-	[DATA_SINGLE] = {"data", "Repair the replication. Once the copy of another node is in "
-				 "sync, run \"blixard svc data NAME --current OTHER\"."},
+	[DATA_SINGLE] = {"data", "Repair the replication. \"blixard svc data NAME\" says how "
+				 "another copy becomes current again."},
 	[DATA_STRANDED] = {"data",
 		"Before that node goes for good, take local data along: \"blixard node drain NODE "
 		"--copy-data\". See \"blixard svc data NAME\"."},

@@ -255,6 +255,9 @@ void blx__data_explain(const struct blx__data_claim *claim, const struct blx__da
 						       "delete " BLX__STAMP_FILE ", and run"
 						     : "bring the data there, or take it as it is",
 			claim->service, claim->node);
+	} else if (claim->kind == BLX__DATA_DRBD) {
+		/* A mount by hand would need a promotion by hand. */
+		(void)snprintf(remedy, sizeof remedy, "; check its line in /etc/fstab there");
 	}
 	/* Long names cut the cause, because the remedy must work when it is pasted. */
 	(void)snprintf(text, sizeof text, "%.80s on %.63s %s%s", claim->path, claim->node,
