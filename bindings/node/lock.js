@@ -96,7 +96,8 @@ class Waiter {
 
   #late() {
     const {data, revision} = this.#holder ?? {};
-    const cause = data ? `it is held by "${data.subarray(0, 100)}", since revision ${revision}` : 'timed out';
+    const by = data?.length > 0 ? ` by "${data.subarray(0, 100)}",` : '';
+    const cause = data ? `it is held${by} since revision ${revision}` : 'timed out';
     return new BlixardError(constants.BLX_ETIMEOUT, {outcome: NOT_APPLIED, message: `lock ${this.call[1]}: ${cause}`});
   }
 

@@ -222,10 +222,15 @@ static int told_late(const struct attempt *attempt, blx_error *error)
 	rv = blx_get(attempt->client, attempt->path, &opts, &value, NULL, NULL);
 	blx__cancel_release();
 	if (rv == 0) {
+		char holder[SHOWN_MAX + sizeof " by \"\","] = "";
+
+		if (shown(value) > 0) {
+			(void)snprintf(holder, sizeof holder, " by \"%.*s\",", shown(value),
+				(const char *)blx_value_data(value));
+		}
 		(void)blx__error_set_write(error, BLX_ETIMEOUT, BLX_OUTCOME_NOT_APPLIED,
-			"%s %s: it is held by \"%.*s\", since revision %llu", attempt->what,
-			attempt->name, shown(value), (const char *)blx_value_data(value),
-			(unsigned long long)blx_value_create_revision(value));
+			"%s %s: it is held%s since revision %llu", attempt->what, attempt->name,
+			holder, (unsigned long long)blx_value_create_revision(value));
 		blx_value_free(value);
 	} else {
 		(void)blx__error_set_write(error, BLX_ETIMEOUT, BLX_OUTCOME_NOT_APPLIED,

@@ -191,6 +191,7 @@ static void lock_twice(void)
 	blx_lease_opts opts = opts_of(400);
 	blx_lock *first;
 	blx_lock *second;
+	blx_lock *third;
 
 	cr_assert_eq(blx_lock_acquire(one.client, "l", &opts, &first, &one.error), 0, "%s",
 		one.error.message);
@@ -202,8 +203,13 @@ static void lock_twice(void)
 	cr_assert_not_null(strstr(one.error.message, "held by \"test\""));
 	cr_assert_eq(blx_delete(one.client, "/:locks/l", NULL, NULL, &one.error), 0);
 	opts.timeout_ms = ONE_LONG_MS;
+	opts.holder = NULL;
 	cr_assert_eq(blx_lock_acquire(one.client, "l", &opts, &second, &one.error), 0);
 	cr_assert_gt(blx_lock_fence(second), blx_lock_fence(first));
+	opts.timeout_ms = 100;
+	cr_assert_eq(blx_lock_acquire(one.client, "l", &opts, &third, &one.error), BLX_ETIMEOUT);
+	cr_assert_not_null(strstr(one.error.message, "it is held since revision"));
+	opts.timeout_ms = ONE_LONG_MS;
 	cr_assert_eq(guarded(first, "late"), BLX_ECONFLICT);
 	cr_assert_eq(guarded(second, "2"), 0);
 	blx_lock_free(first);
