@@ -41,3 +41,14 @@ then web needs a restart within 1 s
 when an operator migrates web to a
 then web runs on a within 5 s
 then web needs no restart for 2 s
+
+# A missing file that comes ends the back-off. A changed one does not.
+given web does not start on a
+when a client deletes /:files/conf
+when web crashes on a
+then web has failed 6 times within 60 s
+when a client puts four at /:files/conf
+then web has failed 7 times within 1 s
+when web is repaired on a
+when a client puts five at /:files/conf
+then web runs nowhere for 5 s

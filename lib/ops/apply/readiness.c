@@ -195,6 +195,10 @@ static struct readiness start_judge(
 	if (!readiness.is_ready) {
 		if (blx__has_failed(record) && may_have_failed_before(awaited, record)) {
 			readiness.patience = PATIENCE_ALL;
+		} else if (blx__has_failed(record) && is_same &&
+			   readiness.patience < PATIENCE_SHORT) {
+			/* The failure is older than the run, and its cause may just have gone. */
+			readiness.patience = PATIENCE_SHORT;
 		}
 		return readiness;
 	}

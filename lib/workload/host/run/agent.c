@@ -564,6 +564,7 @@ void blx__agent_look(struct blx__agent *agent)
 		agent->found = blx__agent_find_strays(agent, blx__image_tree(image));
 	}
 	blx__agent_list_follow(agent);
+	blx__agent_inputs_follow(agent, blx__image_tree(image));
 	blx__agent_watch_next(agent, blx__image_tree(image));
 	blx__agent_settle_units(agent, blx__image_tree(image));
 	blx__agent_fence_check(agent);
