@@ -46,7 +46,9 @@ static void hint_result(const struct ctx *ctx, const json_t *status)
 	if (status_is(status, "rollout", "Stopped")) {
 		hint_fill(ctx, status, "deployment {name}: Stopped");
 	} else if (status_is(status, "waits_for", "Promotion")) {
-		hint_fill(ctx, status, "deployment {name}: {detail}");
+		hint_fill(ctx, status,
+			status_has_text(status, "cause") ? "deployment {name}: {detail}; {cause}"
+							 : "deployment {name}: {detail}");
 	} else {
 		hint(ctx, "deployment %s: all copies are ready", ctx->args.words[0]);
 	}
@@ -65,7 +67,7 @@ static void wait_for(struct ctx *ctx, uint64_t version)
 
 		wait_must_be_confirmed(ctx, status_text(copy, "name"), copy);
 	}
-	if (progress_has_cause()) {
+	if (progress_has_cause() || status_is(status, "waits_for", "Promotion")) {
 		hint_result(ctx, status);
 	}
 	hint_unconfirmed_stops(ctx, status);
@@ -156,7 +158,36 @@ static int wait_if_asked(struct ctx *ctx)
 
 VERB_CALLS(deploy_pause, blx_rollout_pause);
 VERB_CALLS(deploy_resume, blx_rollout_resume);
-VERB_BY(deploy_promote, wait_if_asked, VERB_MEMBER | VERB_LONG, .call = blx_rollout_promote);
+
+/* status is from before the promotion. */
+static void hint_unproven(const struct ctx *ctx, const json_t *status)
+{
+	const json_t *update = json_object_get(json_object_get(status, "definition"), "update");
+
+	if (status_integer(update, "canaries") == 0) {
+		return;
+	}
+	if (status_integer(status, "updated") == 0) {
+		hint_fill(ctx, status, "blixard: version {version} is promoted without a canary");
+	}
+	FOREACH_ITEM (copy, json_object_get(status, "copies")) {
+		if (status_integer(copy, "version") == status_integer(status, "version") &&
+			!status_flag(copy, "withdrawn") && !status_flag(copy, "ready")) {
+			hint_fill(ctx, copy,
+				"blixard: version {version} is promoted, although {name} is not "
+				"ready: {cause}");
+		}
+	}
+}
+
+VERB(deploy_promote, VERB_CONNECTED | VERB_LONG)
+{
+	const json_t *status = status_for_hints(ctx);
+
+	CALL(ctx, blx_rollout_promote, ctx->args.words[0], ctx_left_ms(ctx));
+	hint_unproven(ctx, status);
+	return wait_if_asked(ctx);
+}
 
 VERB(deploy_restart, VERB_CONNECTED | VERB_LONG)
 {

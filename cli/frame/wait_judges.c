@@ -207,7 +207,10 @@ enum patience wait_judge_rollout(
 	const struct ctx *ctx, const struct wait *wait, char cause[BLX_ERROR_MESSAGE_SIZE])
 {
 	json_t *status = read_deployment(ctx, wait->name);
-	enum patience patience = judge_status(ctx, status, 0);
+	/* The call does not wait for a promotion, but for copies that start or stop meanwhile. */
+	enum patience patience = status_is(status, "rollout", "AwaitingPromotion")
+					 ? PATIENCE_ALL
+					 : judge_status(ctx, status, 0);
 
 	if (cause[0] == '\0') { /* the call would fail now, but waits for a revert or a retry */
 		set_cause(cause, wait->name,

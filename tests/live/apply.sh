@@ -91,6 +91,14 @@ echo three >"$dir/db.conf"
 expect 0 "" apply --wait
 same "$(starts db)" "- one,- two,- bad,- three"
 
+echo "-- nor does a failure whose cause has just gone"
+echo 'services: {needy: {command: [/bin/sleep, 9d], wanted: running, files: {conf: /:files/late}}}' >"$dir/late.yaml"
+expect 1 "there is no file /:files/late" blx apply "$dir/late.yaml" --wait
+blx kv put /:files/late here
+expect 0 "" blx apply "$dir/late.yaml" --wait
+expect 0 "" blx stop needy --wait
+expect 0 "" blx svc rm needy
+
 echo "-- a service is not ready on a node that its constraints no longer allow"
 edit 's/on: n2/on: n9/'
 expect 1 "service db is not ready: it runs on n2, and no other node fits" apply --wait
@@ -156,6 +164,9 @@ status=0
 apply --wait -o json >"$dir/result" || status=$?
 same "$status $(jq -r '[.not_ready[].name] | join(" ")' "$dir/result")" "1 huge late app wrong"
 jq -e '[.not_ready[].cause] | (.[1] | test("huge")) and (.[2] | test("deploy promote app"))' "$dir/result"
+expect 0 "deploy promote app" blx deploy scale app 3 --wait
+same "$(blx deploy status app --consistent -o json | jq .ready)" 3
+expect 0 "" blx deploy scale app 2 --wait
 blx deploy promote app
 
 echo "-- one command renames and removes what runs, unless the file has an error"

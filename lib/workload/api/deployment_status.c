@@ -35,6 +35,7 @@ struct status {
 	size_t ready;
 	size_t unconfirmed;
 	size_t down;
+	size_t starting;        /* active and Pending, but not in maintenance */
 	size_t stuck;           /* down, and not only waiting for what they are after */
 	size_t with_old_inputs; /* active */
 	char cause[BLX_NAME_SIZE + 2 + BLX_CAUSE_SIZE]; /* of a copy that is to run; empty: none */
@@ -112,6 +113,7 @@ static int add_copy(struct status *status, const blx_list_entry *entry)
 		note_unready(status, entry->name, verdict, cause);
 		status->stuck += verdict == BLX_VERDICT_DOWN &&
 				 copy->reason != BLX_REASON_DEPENDENCY_PENDING;
+		status->starting += verdict == BLX_VERDICT_PENDING && !copy->maintenance;
 	}
 	status->active += is_active;
 	status->ending += is_ending;
@@ -566,6 +568,13 @@ static uint64_t follow_inputs(const struct blx__deployment *record, uint64_t num
 	return number;
 }
 
+/* An old copy that is down does not count, because the promotion may be its remedy. */
+static bool only_awaits_promotion(const struct status *status)
+{
+	return status->record.waits_for == BLX__WAITS_FOR_PROMOTION &&
+	       status->starting + status->ending == 0;
+}
+
 static int judge(struct wait *wait, blx_error *error)
 {
 	const struct status *status = &wait->status;
@@ -596,7 +605,7 @@ static int judge(struct wait *wait, blx_error *error)
 			"deployment %s: version %" PRId64 " has replaced version %" PRIu64,
 			wait->name, blx__deployment_target(record)->version, wait->version);
 	}
-	if (is_settled(status) || (!is_idle && record->waits_for == BLX__WAITS_FOR_PROMOTION)) {
+	if (is_settled(status) || (!is_idle && only_awaits_promotion(status))) {
 		return 0;
 	}
 	if (status->busy[0] == '\0' && status->ready > 0 && vip_cause(status)[0] != '\0') {
