@@ -30,3 +30,18 @@ then the copies of app are a:/v2 b:/v2 c:/v2
 
 when an operator deploys app with program /v5 auto_promote true
 then version 5 of app is Complete within 20 s
+
+# A copy that is not ready gives way first, so the canary of a superseded version may stay.
+when an operator deploys web with copies 2 program /w1 canaries 1
+then version 1 of web is Complete within 5 s
+when an operator deploys web with program /w2
+then web waits for Promotion within 8 s
+given web.3 does not start on c
+when an operator deploys web with copies 3
+when 1 s pass
+when an operator deploys web with program /w3
+when web.3 is repaired on c
+then web waits for Promotion within 10 s
+then the copies of web are a:/w2 b:/w1 c:/w3 for 10 s
+when an operator promotes web
+then the copies of web are a:/w3 b:/w3 c:/w3 within 20 s
