@@ -16,31 +16,32 @@ class PageTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
-        (self.folder / "conditions.json").write_text("[]")
+        (self.folder / "conditions.json").write_text("{}")
         (self.folder / "figures.jsonl").touch()
-        self.save("old", 100, "idle", "place")
+        self.save("old", "busy", "idle", "keys")
 
-    def save(self, age: str, busy_percent: int, *sections: str) -> None:
-        run = {"sections": sections, "command": age, "busy_percent": busy_percent, "conditions": {"disk": age}}
-        page.save(self.folder, run, [{"section": name, "what": age} for name in sections])
+    def save(self, age: str, other_work: str, *sections: str) -> None:
+        run = {"command": age, "date": "2000-01-01", "conditions": {"disk": age, "other work": other_work}}
+        for name in sections:
+            page.save(self.folder, name, run, [{"section": name, "what": age}])
 
     def test_other_sections_keep_their_figures_and_conditions(self) -> None:
-        self.save("new", 0, "idle")
+        self.save("new", page.IDLE, "idle")
         runs = page.read_runs(self.folder)
         self.assertEqual(page.read_rows(self.folder),
-                         [{"section": "place", "what": "old"}, {"section": "idle", "what": "new"}])
-        self.assertIn("| disk | new | old |", "".join(page.conditions(runs)))
-        self.assertRegex(page.provenance(runs, "idle"), r"setup 1.*`new`\.$")
-        self.assertRegex(page.provenance(runs, "place"), "setup 2.*`old`.*100 %")
+                         [{"section": "keys", "what": "old"}, {"section": "idle", "what": "new"}])
+        self.assertIn("| disk | new | old |", page.conditions(runs))
+        self.assertRegex(page.provenance(runs, runs["idle"]), r"setup 1.*`new`\.$")
+        self.assertRegex(page.provenance(runs, runs["keys"]), "setup 2.*`old`.*was busy")
 
     def test_conditions_go_with_their_last_section(self) -> None:
-        self.save("new", 0, "idle")
-        self.save("new", 0, "place")
-        self.assertEqual(page.setups(page.read_runs(self.folder)), [{"disk": "new"}])
+        self.save("new", page.IDLE, "idle")
+        self.save("new", page.IDLE, "keys")
+        self.assertEqual(page.setups(page.read_runs(self.folder)), [{"disk": "new", "other work": page.IDLE}])
 
     def test_a_comparison_with_libblixard_itself_has_a_ratio(self) -> None:
         row = {"what": "puts", "unit": "per s", "median": 50, "peer": "one group", "peer_median": 200, "ratio": 0.25}
-        table, = page.figures(page.SECTIONS["sharding"], [row], self.folder)
+        table, = page.figures(page.SECTIONS["sharding"], [row])
         self.assertIn("| puts | per s | 50 | one group: 200 | 0.25 |", table)
 
 
