@@ -27,7 +27,7 @@ ops_sources += files('discovery/dns_opts.c', 'discovery/endpoint_list.c', 'disco
   'discovery/follow.c',
   'discovery/render.c', 'discovery/targets.c', 'discovery/template.c')
 ops_sources += files('discovery/dns_names.c', 'discovery/draft.c')
-ops_sources += files('doctor/capacity.c', 'doctor/findings_fitness.c')
+ops_sources += files('doctor/findings_fitness.c')
 ops_sources += files('doctor/findings_dns.c', 'doctor/findings_job.c')
 if dep_dns.found()
   ops_sources += files('discovery/dns.c', 'discovery/dns_answer.c', 'discovery/dns_cache.c')

@@ -139,8 +139,6 @@ static const struct {
 	[SERVICE] = {"service", "See \"blixard svc status NAME\", and \"blixard logs NAME\"."},
 	[PLACE] = {"place", "Make room or add a node. \"blixard node ls\" shows what is free, and "
 			    "\"blixard svc show NAME\" what it needs."},
-	[OVERBOOKED] = {"place", "Move a service to another node, or lower its cpu or memory. "
-				 "\"blixard node ls\" shows what is free."},
 	[MIGRATION] = {"migration",
 		"See \"blixard migrate show ID\". \"blixard migrate abort ID\" rolls it back."},
 	[DRAIN] = {"drain", "\"blixard migrate history\" shows moves that have failed, and "

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ops/doctor/findings.h"
 
-#include "ops/doctor/capacity.h"
 #include "ops/doctor/exam.h"
 #include "ops/doctor/findings_backup.h"
 #include "ops/doctor/findings_colocation.h"
@@ -651,7 +650,6 @@ static void check_services(struct exam *exam)
 		blx__findings_check_jobs(exam);
 		blx__findings_check_dns(exam);
 		check_each(exam, "nodes", blx__findings_check_drain);
-		check_each(exam, "reserved", blx__findings_check_capacity);
 		check_each(exam, "deployments", blx__findings_check_deployment);
 		blx__findings_check_endpoints(exam);
 		check_each(exam, "units", blx__findings_check_lacks);

@@ -3,7 +3,6 @@
 #include "core/base/opts.h"
 #include "ops/base/json.h"
 #include "ops/dashboard/panels.h"
-#include "ops/doctor/capacity.h"
 #include "ops/doctor/overview.h"
 #include "ops/doctor/survey.h"
 
@@ -75,7 +74,6 @@ int blx_doctor_run(
 	}
 	if ((how.flags & BLX_DOCTOR_UNIT_FILES) != 0) {
 		blx__survey_add_units(client, survey);
-		blx__survey_add_reserved(client, survey);
 	}
 	*ret_report = create_report(survey);
 	json_decref(survey);

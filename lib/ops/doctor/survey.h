@@ -24,7 +24,6 @@
  *	region         of blx_region_status(), if the cluster has had a role among regions
  *	host_lease_ms  the setting
  *	units          after blx__survey_add_units(); by node, then by service: EXAMINER_FUNCTION
- *	reserved       after blx__survey_add_reserved(); by full node: its reserved cpu and memory
  *	reports        by node: its report at /:units
  */
 #ifndef BLX_OPS_SURVEY_H
