@@ -326,17 +326,6 @@ static bool is_to_be_given_up(const struct blx__agent_view *view)
 	       view->may_try && view->may_stop;
 }
 
-/* A shared unit needs no lease, so it may be left from an earlier assignment, or from a removed
- * service of this name. Nothing tells what it runs, but the record would vouch for the current
- * command and inputs. */
-static bool may_be_left_over(const struct blx__agent_view *view)
-{
-	const struct blx__agent_wish *wish = view->wish;
-
-	return wish->shared && wish->started_with != 0 && wish->seen == BLX_SERVICE_UNKNOWN &&
-	       !wish->is_suspended && !view->knows_unit;
-}
-
 /* The report comes first. So a host without a quorum leaves the unit running, as it could not
  * start it again, and the leader may move the service instead. */
 static void revive(const struct blx__agent_view *view, struct blx__agent_step *step)
@@ -358,10 +347,6 @@ static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *
 
 	if (is_to_be_given_up(view)) {
 		step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
-	} else if (may_be_left_over(view)) {
-		if (view->confirmed && view->may_stop) { /* an old record may lack the report */
-			step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
-		}
 	} else if (is_to_be_started(view)) {
 		step->verb = !view->may_try             ? 0
 			     : is_to_be_restarted(view) ? BLX_UNIT_RESTART

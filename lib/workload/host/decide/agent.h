@@ -124,7 +124,6 @@ struct blx__agent_view {
 	bool may_stop;         /* likewise, before another stop */
 	int calling;           /* enum blx_unit_verb in progress; 0: none */
 	int64_t set_up;        /* the epoch for which this run has set up the unit; 0: none */
-	bool knows_unit;       /* this run has set it up or started it, for whichever epoch */
 	int64_t restarted;     /* the latest restart request that this run has carried out */
 	bool may_lack_address; /* the gate was closed since the last start, or that has failed */
 	/* The cause of a crash since the last report, after which systemd restarts the unit by

@@ -527,7 +527,6 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 			   : entry->start.busy ? entry->start.unit.verb
 					       : 0,
 		.set_up = entry->set_up,
-		.knows_unit = entry->set_up != 0 || entry->started_with != 0,
 		.may_lack_address = entry->has_address && entry->may_lack_address,
 		.restarted = entry->restarted,
 		.crash = entry->crashed ? entry->crash : NULL,

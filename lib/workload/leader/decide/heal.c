@@ -99,9 +99,6 @@ static void accept(struct blx__hand *hand, enum blx__adoption adoption)
 		(void)blx__service_explain(record, why.reason, why.text);
 	}
 	blx__hand_stamp(hand);
-	if (record->shared) {
-		record->started_with = 0; /* or its host would stop it as a leftover */
-	}
 	if (record->epoch == 0) {
 		blx__service_revoke(record);
 	}
