@@ -545,6 +545,7 @@ static bool take_image(struct blx__agent *agent, const struct blx__image *image)
 void blx__agent_look(struct blx__agent *agent)
 {
 	uint64_t now = agent->ops->mono_ns(agent->data);
+	struct blx__agent_entry *entry;
 	struct blx__image *image;
 
 	if (agent->ending || agent->holding) {
@@ -564,7 +565,9 @@ void blx__agent_look(struct blx__agent *agent)
 		agent->found = blx__agent_find_strays(agent, blx__image_tree(image));
 	}
 	blx__agent_list_follow(agent);
-	blx__agent_inputs_follow(agent, blx__image_tree(image));
+	blx__agent_foreach_awake (entry, agent) {
+		blx__agent_inputs_follow(entry, blx__image_tree(image));
+	}
 	blx__agent_watch_next(agent, blx__image_tree(image));
 	blx__agent_settle_units(agent, blx__image_tree(image));
 	blx__agent_fence_check(agent);

@@ -358,8 +358,8 @@ void blx__agent_inputs_take(struct blx__agent_entry *entry, const struct blx__se
 /* Adds the inputs to the setup of a start. False: out of memory. */
 bool blx__agent_inputs_prepare(struct blx__agent_call *call, const struct blx__tree *tree);
 
-/* Ends the back-off of each service whose last missing secret or file has come. */
-void blx__agent_inputs_follow(struct blx__agent *agent, const struct blx__tree *tree);
+/* Ends the back-off of a service whose last missing secret or file has come. */
+void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__tree *tree);
 
 /* Returns whether the record is wrong about the secrets and files that the unit has. */
 bool blx__agent_inputs_are_unreported(

@@ -132,20 +132,16 @@ static int64_t current_digest(const struct blx__agent_entry *entry, const struct
 	return sources->digest;
 }
 
-void blx__agent_inputs_follow(struct blx__agent *agent, const struct blx__tree *tree)
+void blx__agent_inputs_follow(struct blx__agent_entry *entry, const struct blx__tree *tree)
 {
-	struct blx__agent_entry *entry;
+	struct blx__agent_inputs *inputs = &entry->inputs;
 
-	blx__agent_foreach_awake (entry, agent) {
-		struct blx__agent_inputs *inputs = &entry->inputs;
-
-		if (inputs->sources != NULL && current_digest(entry, tree) == 0) {
-			inputs->has_lacked = true;
-		} else if (inputs->has_lacked && !entry->start.busy && entry->failed.code == 0) {
-			/* Not earlier, because the report of a failure begins a back-off. */
-			inputs->has_lacked = false;
-			entry->retry_ns = 0;
-		}
+	if (inputs->sources != NULL && current_digest(entry, tree) == 0) {
+		inputs->has_lacked = true;
+	} else if (inputs->has_lacked && !entry->start.busy && entry->failed.code == 0) {
+		/* Not earlier, because the report of a failure begins a back-off. */
+		inputs->has_lacked = false;
+		entry->retry_ns = 0;
 	}
 }
 
