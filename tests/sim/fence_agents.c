@@ -140,6 +140,13 @@ void sim_fence_agents_init(struct sim_fence_agents *agents, struct sim_guests *g
 	}
 }
 
+/* Only the host's member ends the state Off, and the cluster refuses a ghost. */
+static bool has_ended(const struct sim_member *host, const struct blx__fencing *fencing)
+{
+	return host->ghost ? fencing->order != BLX__FENCE_ORDER_OFF
+			   : !blx__fencing_bars_lease(fencing);
+}
+
 bool sim_fence_agents_done(struct sim_fence_agents *agents, char *ret_why, size_t size)
 {
 	struct sim_cluster *cluster = agents->user.guest.cluster;
@@ -160,7 +167,7 @@ bool sim_fence_agents_done(struct sim_fence_agents *agents, char *ret_why, size_
 		is_done = !sim_event_pending(&host->cut) &&
 			  (!sim_cluster_has(cluster, host) || host->state == SIM_MEMBER_GONE ||
 				  sim_record_read(leader, BLX_RECORD_HOST, host->name, node) == 0 ||
-				  !blx__fencing_bars_lease(&node->fencing));
+				  has_ended(host, &node->fencing));
 	}
 	free(node);
 	return leader != NULL && is_done && !sim_user_is_busy(&agents->user);

@@ -220,6 +220,9 @@ if plain
     timeout: 300)
   test('sim-site-regressions', blixard_sim,
     args: ['--site', '--no-data', '--seeds-file', files('regressions-site')], suite: 'sim', timeout: 300)
+  test('sim-fence-agents-regressions', blixard_sim,
+    args: ['--services', '--stay', '--fence-agents', '--seeds-file', files('regressions-fence-agents')],
+    suite: 'sim', timeout: 300)
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
   test('sim-regions-regressions', blixard_sim,
