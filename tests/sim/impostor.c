@@ -26,14 +26,21 @@ static void on_after(struct sim_env *env, void *data)
 {
 	struct sim_impostor *impostor = data;
 	struct sim_member *self = impostor->self;
+	uint64_t revision;
 
 	impostor->after(env, self);
 	if (!sim_member_is_up(self)) {
 		return;
 	}
+	revision = blx__machine_revision(blx__group_machine(self->node->group));
+	/* The start replays the copied log, which may be ahead of what the victim has applied. No
+	 * message arrives before the start has returned. */
+	if (!impostor->has_started) {
+		impostor->has_started = true;
+		impostor->revision = revision;
+	}
 	check_links(impostor, self->node->group);
-	if (self->leads ||
-		blx__machine_revision(blx__group_machine(self->node->group)) > impostor->revision) {
+	if (self->leads || revision > impostor->revision) {
 		sim_fail(env->world, "%s poses as %s, and %s", self->name,
 			self->node->identity.name, self->leads ? "leads" : "learns what is new");
 	}
@@ -74,7 +81,7 @@ static void pose_as(struct sim_impostor *impostor, struct sim_member *victim)
 		key != victim->number && sim_chance(&impostor->rng, 500) ? &victim->env.host : NULL;
 	cluster->net.diverted_to = self->number;
 	sim_disk_copy(&self->env.disk, &victim->env.disk);
-	impostor->revision = blx__machine_revision(blx__group_machine(victim->node->group));
+	impostor->has_started = false;
 	impostor->thefts++;
 	sim_tell(cluster->world, self->name, "poses as %s, with the key of %s%s", victim->name,
 		cluster->members[key].name,

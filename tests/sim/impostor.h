@@ -16,6 +16,7 @@ struct sim_impostor {
 	struct sim_event next;
 	struct sim_member *self; /* a place that no member takes; NULL: there is none in this run */
 	void (*after)(struct sim_env *env, void *data); /* what each member does there */
+	bool has_started;                               /* on the disk that it copied last */
 	uint64_t revision;                              /* of the store on the copied disk */
 	uint64_t thefts;                                /* counter */
 };

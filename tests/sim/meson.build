@@ -214,6 +214,8 @@ test('sim-services-regressions', blixard_sim,
   timeout: 300)
 test('sim-vms-regressions', blixard_sim, args: ['--vms', '--seeds-file', files('regressions-vms')],
   suite: 'sim', timeout: 300)
+test('sim-rules-regressions', blixard_sim,
+  args: ['--rules', '--seeds-file', files('regressions-rules')], suite: 'sim', timeout: 300)
 if plain
   test('sim-sharded-regressions', blixard_sim,
     args: ['--groups', '--services', '--seeds-file', files('regressions-sharded')], suite: 'sim',
