@@ -217,6 +217,9 @@ test('sim-vms-regressions', blixard_sim, args: ['--vms', '--seeds-file', files('
 test('sim-rules-regressions', blixard_sim,
   args: ['--rules', '--seeds-file', files('regressions-rules')], suite: 'sim', timeout: 300)
 if plain
+  test('sim-rebuilds-regressions', blixard_sim,
+    args: ['--groups', '--restores', '--seeds-file', files('regressions-rebuilds')], suite: 'sim',
+    timeout: 300)
   test('sim-sharded-regressions', blixard_sim,
     args: ['--groups', '--services', '--seeds-file', files('regressions-sharded')], suite: 'sim',
     timeout: 300)

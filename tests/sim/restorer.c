@@ -82,16 +82,49 @@ void sim_plan_restores(struct sim_plan *plan)
 	}
 }
 
+/* Returns whether some replica of the group counts the member as a voter. */
+static bool is_voter_of(const struct sim_member *member, unsigned group)
+{
+	const struct sim_cluster *cluster = member->cluster;
+	unsigned i;
+
+	for (i = 0; i < cluster->count; i++) {
+		const struct sim_member *other = &cluster->members[i];
+		const struct blx__replica *replica =
+			sim_member_is_up(other) ? blx__shards_replica(&other->node->shards, group)
+						: NULL;
+		const struct blx__member *listed =
+			replica != NULL
+				? blx__group_member(replica->group, member->node->identity.id)
+				: NULL;
+
+		if (listed != NULL && listed->role == BLX__VOTER) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A rebuilt member opens its emptied replicas only after it has caught up in the system group. */
+static bool is_whole_in(const struct sim_member *member, unsigned group)
+{
+	const struct blx__shards *shards = &member->node->shards;
+	const struct blx__replica *replica = blx__shards_replica(shards, group);
+
+	if (replica == NULL) {
+		return shards->remains[group].floor.index == 0 || !is_voter_of(member, group);
+	}
+	return blx__group_info(replica->group)->caught_up &&
+	       !blx__group_is_below_floor(replica->group);
+}
+
 /* Returns whether the member runs, and has all that it once had, in each group. */
 static bool is_whole(const struct sim_member *member)
 {
 	unsigned i;
 
 	for (i = 0; sim_member_is_up(member) && i < BLX__GROUPS_MAX; i++) {
-		const struct blx__replica *replica = blx__shards_replica(&member->node->shards, i);
-
-		if (replica != NULL && (!blx__group_info(replica->group)->caught_up ||
-					       blx__group_is_below_floor(replica->group))) {
+		if (!is_whole_in(member, i)) {
 			return false;
 		}
 	}
