@@ -277,13 +277,17 @@ static bool is_pair_or_admin(struct blx__request *request)
 	return ok;
 }
 
-/* The member may have applied that change before its restart, and have refused this subject. */
+/* The member may have applied that change before its restart, and have refused this subject. An
+ * operation that members ask only for themselves names no subject, and no access rule binds it. A
+ * leader may need the voter that fetches its snapshot to commit anything, and so to catch up. */
 static bool may_have_lost_access(
-	const struct blx__group *system, const struct blx__subject *subject)
+	const struct blx__group *system, const struct blx__request *request)
 {
+	const struct blx__subject *subject = &request->subject;
+
 	return blx__group_info(system)->lacks_access && !blx__group_info(system)->caught_up &&
-	       !subject->is_admin && subject->kind != BLX__SUBJECT_SYSTEM &&
-	       subject->kind != BLX__SUBJECT_MEMBER;
+	       blx__op_row(request->op)->askers != BLX__ASKER_MEMBER && !subject->is_admin &&
+	       subject->kind != BLX__SUBJECT_SYSTEM && subject->kind != BLX__SUBJECT_MEMBER;
 }
 
 bool blx__request_permitted(struct blx__group *group, struct blx__request *request)
@@ -293,7 +297,7 @@ bool blx__request_permitted(struct blx__group *group, struct blx__request *reque
 	blx_error why;
 	int rv;
 
-	if (may_have_lost_access(blx__group_system(group), &request->subject)) {
+	if (may_have_lost_access(blx__group_system(group), request)) {
 		blx__request_fail(request, BLX_ENOQUORUM,
 			BLX__TEXT_NO_QUORUM
 			": %s does not know whether the last change of clients or access rules is "

@@ -141,6 +141,19 @@ Test(permit, a_change_of_access_that_may_be_committed_keeps_all_but_administrato
 	end();
 }
 
+Test(permit, a_leader_that_may_lack_a_change_of_access_gives_members_its_snapshot, .init = begin,
+	.fini = end)
+{
+	static const struct blx__subject nobody = {0};
+	static struct blx__identity identity = {.name = "n1"};
+
+	group.info.identity = &identity;
+	group.info.lacks_access = true;
+	cr_assert_eq(ask_as(&nobody, BLX__OP_IMAGE_PIECE, NULL), 1);
+	cr_assert_eq(ask_as(&nobody, BLX__OP_WRITE, NULL), BLX_ENOQUORUM);
+	cr_assert_eq(ask(BLX__OP_SNAP_PIECE, NULL), BLX_ENOQUORUM);
+}
+
 Test(permit, value_needs_the_right_to_read_it, .init = begin, .fini = end)
 {
 	cr_assert_eq(get("/app/x"), BLX_EPERM);
