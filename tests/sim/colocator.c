@@ -87,6 +87,32 @@ void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change
 
 /* ---- the end of a run ----------------------------------------------------------- */
 
+static bool is_wanted_member(const struct sim_member *leader, unsigned unit)
+{
+	struct blx__service *service = sim_alloc(sizeof *service);
+	char name[16];
+	bool is;
+
+	(void)snprintf(name, sizeof name, "u%u", unit);
+	(void)sim_record_read(leader, BLX_RECORD_SERVICE, name, service);
+	is = service->colocation[0] != '\0' && service->wanted == BLX_SERVICE_RUNNING;
+	free(service);
+	return is;
+}
+
+bool sim_colocator_fits(
+	const struct sim_member *host, const struct sim_member *leader, unsigned unit)
+{
+	bool is_member = leader->cluster->plan->colocation && is_wanted_member(leader, unit);
+
+	for (unsigned i = 0; is_member && i < MEMBERS; i++) {
+		if (is_wanted_member(leader, i) && !sim_host_can_run(host, leader, i)) {
+			return false;
+		}
+	}
+	return sim_host_can_run(host, leader, unit);
+}
+
 static bool has_common_host(const struct sim_member *member)
 {
 	for (unsigned i = 0; i < member->cluster->count; i++) {

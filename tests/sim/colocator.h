@@ -28,6 +28,10 @@ void sim_colocator_define(
 /* Some member was the first to apply this. */
 void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change *change);
 
+/* True if the host can run the unit, and each service of its colocation that is to run. */
+bool sim_colocator_fits(
+	const struct sim_member *host, const struct sim_member *leader, unsigned unit);
+
 /* Removes one obstacle to the end of the run: an "after" whose service is stopped, or a colocation
  * whose units no host has. False: there is none. */
 bool sim_colocator_conclude(const struct sim_colocator *colocator, const struct sim_member *member,

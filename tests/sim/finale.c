@@ -2,6 +2,7 @@
 #include "finale.h"
 
 #include "cluster/member/impl.h"
+#include "colocator.h"
 #include "comeback.h"
 #include "meddler.h"
 #include "operators.h"
@@ -34,7 +35,7 @@ static struct sim_member *host_of(struct sim_cluster *cluster, unsigned unit)
 	return NULL;
 }
 
-/* Returns another host that can run the unit; NULL: none. */
+/* Returns another host that can run the unit, and those that must move with it; NULL: none. */
 static struct sim_member *other_host(
 	const struct sim_member *host, const struct sim_member *leader, unsigned unit)
 {
@@ -42,7 +43,7 @@ static struct sim_member *other_host(
 	unsigned i;
 
 	for (i = 0; i < cluster->count; i++) {
-		if (i != host->number && sim_host_can_run(&cluster->members[i], leader, unit)) {
+		if (i != host->number && sim_colocator_fits(&cluster->members[i], leader, unit)) {
 			return &cluster->members[i];
 		}
 	}
