@@ -127,6 +127,10 @@ static bool fail_for_fault(struct blx__migration_step *step)
 		return fail(step, BLX_REASON_STATE_CHANGED, NOT_COPIED,
 			"an operator has accepted a copy meanwhile");
 	}
+	if (blx__scene_is_colocated(step->scene, step->service) &&
+		!blx__data_copy_is_at_rest(step)) {
+		return fail(step, BLX_REASON_STATE_CHANGED, BLX__COLOCATION_CHANGED, "");
+	}
 	if (record->copy_error[0] != '\0') {
 		return fail(step, BLX_REASON_COPY_FAILED, NOT_COPIED, record->copy_error);
 	}

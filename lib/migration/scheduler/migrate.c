@@ -350,6 +350,8 @@ static void look_at_stopping(struct blx__migration_step *step)
 
 	if (record->abort || step->service->wanted != BLX_SERVICE_RUNNING) {
 		roll_back(step, BLX_REASON_ABORTED, "aborted by an operator", "");
+	} else if (blx__scene_is_colocated(step->scene, step->service)) {
+		roll_back(step, BLX_REASON_STATE_CHANGED, BLX__COLOCATION_CHANGED, "");
 	} else if (blx__scene_is_clear(step->scene, step->service)) {
 		if (!blx__scene_can_get(step->scene, record->to)) {
 			roll_back_start(step, "it is lost");
@@ -508,7 +510,8 @@ static void look_at_rolling_back(struct blx__migration_step *step)
 			end_back(step, true);
 		}
 	} else if (step->service->owner[0] == '\0' &&
-		   (lost || !wanted || source_is_outdated(step))) {
+		   (lost || !wanted || blx__scene_is_colocated(step->scene, step->service) ||
+			   source_is_outdated(step))) {
 		end_back(step, false);
 	} else if (step->service->owner[0] == '\0' &&
 		   (blx__scene_is_clear(step->scene, step->service) ||

@@ -16,6 +16,10 @@ struct blx__migration_step {
 	uint64_t revision;
 };
 
+/* A migration must not give a node to a service whose colocation it does not move: the other
+ * services of that colocation may run elsewhere. The migration then fails with this text. */
+#define BLX__COLOCATION_CHANGED "its colocation has changed meanwhile"
+
 /* False: out of memory, or a record is gone. Otherwise drop or finish the step. */
 bool blx__migration_begin(struct blx__migration_step *step);
 void blx__migration_drop(struct blx__migration_step *step);

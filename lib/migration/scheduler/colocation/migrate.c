@@ -265,11 +265,31 @@ static const struct blx__colocated *lacking_data(struct moving *moving, const ch
 	return NULL;
 }
 
+/* True if a client has put a member into another colocation. */
+static bool is_mixed(struct moving *moving)
+{
+	const char *common = "";
+
+	BLX__COLOCATION_FOREACH (member, &moving->all) {
+		const char *own = member->hand.service->colocation;
+
+		if (own[0] != '\0' && common[0] != '\0' && !is(own, common)) {
+			return true;
+		}
+		common = own[0] != '\0' ? own : common;
+	}
+	return false;
+}
+
 /* Returns false if nothing is wrong. */
 static bool roll_back_for_fault(struct moving *moving)
 {
 	const struct blx__colocated *outdated = lacking_data(moving, moving->to);
 
+	if (is_mixed(moving)) {
+		return roll_back(
+			moving, BLX_REASON_STATE_CHANGED, "", NULL, BLX__COLOCATION_CHANGED);
+	}
 	if (outdated != NULL) {
 		return roll_back(moving, BLX_REASON_START_FAILED, BLX__TEXT_START_FAILED, outdated,
 			"its copy of the data was outdated meanwhile");
@@ -374,7 +394,7 @@ static bool go_back(struct moving *moving)
 			  (is_given_up || is_seen(member, moving->from, BLX_SERVICE_RUNNING));
 	}
 	if (is_done || !blx__scene_can_get(moving->step.scene, moving->from) ||
-		lacking_data(moving, moving->from) != NULL) {
+		lacking_data(moving, moving->from) != NULL || is_mixed(moving)) {
 		return end_back(moving);
 	}
 	return start_next(moving, moving->from, rank) && enter(moving, BLX_MIGRATION_ROLLING_BACK);
