@@ -57,7 +57,9 @@ static void note_stamp(struct sim_data_order *order, const struct fake_dir *dir)
 	sim_data_faults_aim(set->all, order->helper->member);
 	set->hosts[host].checked = *stamp;
 	if (order->call->claim.is_accepted) {
-		set->hosts[host].acceptance =
+		unsigned slot = set->hosts[host].acceptances_count++ % SIM_ACCEPTANCES;
+
+		set->hosts[host].acceptances[slot] =
 			(struct sim_acceptance){.dir = dir, .id = stamp->id, .writes = dir->writes};
 		set->may_need_operator = true;
 	}

@@ -122,15 +122,26 @@ static void note_blindness(struct sim_dataset *set)
 	}
 }
 
+/* NULL: the host has made no stamp with this id under an acceptance. */
+static const struct sim_acceptance *find_acceptance(const struct sim_dataset_host *host, int64_t id)
+{
+	for (unsigned i = 0; i < SIM_ACCEPTANCES; i++) {
+		if (host->acceptances[i].id == id) {
+			return &host->acceptances[i];
+		}
+	}
+	return NULL;
+}
+
 /* What the accepted directory has is all that counts from now on. */
 static void see_new_id(struct sim_dataset *set, int64_t id)
 {
 	set->is_filled = false;
 	set->may_need_operator = true;
 	for (unsigned i = 0; id != 0 && i < SIM_HOSTS_MAX; i++) {
-		const struct sim_acceptance *acceptance = &set->hosts[i].acceptance;
+		const struct sim_acceptance *acceptance = find_acceptance(&set->hosts[i], id);
 
-		if (acceptance->id == id && (set->accepted >> i & 1) != 0) {
+		if (acceptance != NULL && (set->accepted >> i & 1) != 0) {
 			set->last = acceptance->dir->facts.file.id == id ? acceptance->dir->writes
 									 : acceptance->writes;
 			set->all->counters[SIM_DATA_ACCEPTED]++;

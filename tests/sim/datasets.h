@@ -18,7 +18,9 @@
 #include "nemesis.h"
 #include "store/watch/history.h"
 
-#define SIM_DATASETS (SIM_DATA_END - SIM_DATA_UNITS)
+#define SIM_DATASETS    (SIM_DATA_END - SIM_DATA_UNITS)
+
+#define SIM_ACCEPTANCES 16
 
 enum sim_data_counter {
 	SIM_DATA_WRITES,
@@ -59,7 +61,10 @@ struct sim_dataset_host {
 	struct blx__data_stamp checked;  /* what its gate expects; id 0: nothing */
 	struct blx__data_stamp prepared; /* what the record had at its PREPARE */
 	bool is_prepared;
-	struct sim_acceptance acceptance;
+	/* A ring of the latest. Each attempt at a start makes another id, and the commit of an
+	 * attempt that was given up may still arrive. */
+	struct sim_acceptance acceptances[SIM_ACCEPTANCES];
+	unsigned acceptances_count; /* ever */
 };
 
 struct sim_dataset {

@@ -231,6 +231,9 @@ if plain
   test('sim-fence-agents-regressions', blixard_sim,
     args: ['--services', '--stay', '--fence-agents', '--seeds-file', files('regressions-fence-agents')],
     suite: 'sim', timeout: 300)
+  test('sim-sharded-site-regressions', blixard_sim,
+    args: ['--groups', '--site', '--seeds-file', files('regressions-sharded-site')],
+    suite: 'sim', timeout: 300)
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
   test('sim-regions-regressions', blixard_sim,
