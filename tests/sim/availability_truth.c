@@ -42,6 +42,26 @@ static bool is_invisible(const struct sim_claim *claim, enum sim_cause cause)
 	       claim->host->manager.list[claim->unit].has_process;
 }
 
+/* Only the voters of a group answer its reads (docs/design/shards.md). Any other member forwards
+ * them, so no client sees the record in that member's catalog. */
+static bool forwards_reads(const struct sim_claim *claim)
+{
+	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
+	struct blx__shards *shards = blx__node_shards(claim->member->node);
+	const struct blx__replica *replica;
+	struct blx__key key;
+	unsigned group;
+
+	if (shards->map == NULL ||
+		blx__key_child(of->what, of->dir, claim->name, &key, NULL) != 0) {
+		return false;
+	}
+	group = blx__shard_map_group(shards->map, key.bytes, key.len, false);
+	replica = blx__shards_replica(shards, group);
+	return group != BLX__SYSTEM_GROUP &&
+	       (replica == NULL || !blx__group_is_voter(replica->group));
+}
+
 static void judge_ready(
 	struct sim_availability *judge, const struct sim_claim *claim, uint64_t since_ns)
 {
@@ -71,7 +91,7 @@ static void judge_ready(
 		bound_ns += current_ms * SIM_MS;
 	}
 	since_ns = sim_later_ns(since_ns, judge->conditions.hosts[member->number].since_ns);
-	if (sim_is_late(judge, since_ns, bound_ns)) {
+	if (sim_is_late(judge, since_ns, bound_ns) && !forwards_reads(claim)) {
 		sim_fail(judge->cluster->world,
 			"truth: %s reports %s as ready on %s, but clients have got no answer for "
 			"more than %llu ms, because of %s",

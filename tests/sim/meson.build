@@ -234,6 +234,9 @@ if plain
   test('sim-sharded-site-regressions', blixard_sim,
     args: ['--groups', '--site', '--seeds-file', files('regressions-sharded-site')],
     suite: 'sim', timeout: 300)
+  test('sim-stay-sharded-regressions', blixard_sim,
+    args: ['--groups', '--services', '--stay', '--seeds-file', files('regressions-stay-sharded')],
+    suite: 'sim', timeout: 300)
   test('sim-groups-regressions', blixard_sim,
     args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
   test('sim-regions-regressions', blixard_sim,
