@@ -381,7 +381,7 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
   'forged-leader', 'unknown-voter', 'long-log', 'full-majority', 'sleeping-group', 'spreading-watch',
   'circling-leader', 'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider',
-  'slow-install', 'endless-install', 'repeated-install']
+  'slow-install', 'endless-install', 'repeated-install', 'fallen-back']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach

@@ -780,6 +780,15 @@ static bool do_replica(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* timeout MEMBER: its election timeout */
+static bool do_timeout(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+
+	return is_there(stage, member) &&
+	       answer(stage, "%" PRIu64 " ms", blx__group_timeout_ns(member->node->group) / SIM_MS);
+}
+
 /* decisions MEMBER: how many its replicas keep */
 static bool do_decisions(struct sim_stage *stage, char **words)
 {
@@ -837,7 +846,7 @@ static const struct {
 	{"unset", 3, do_set}, {"replica", 3, do_replica}, {"watch", 3, do_watch},
 	{"seek", 2, do_seek}, {"events", 1, do_events}, {"roomy", 1, do_roomy},
 	{"both", 4, do_both}, {"decisions", 2, do_decisions}, {"health", 2, do_health},
-	{"step", 4, do_step}};
+	{"step", 4, do_step}, {"timeout", 2, do_timeout}};
 
 bool sim_stage_do(struct sim_stage *stage, char *line, char *ret_answer, size_t size)
 {
@@ -869,12 +878,14 @@ static void on_end(struct sim_member *member, void *data)
 	}
 }
 
-bool sim_stage_create(struct sim_stage *stage, unsigned members, bool leases)
+bool sim_stage_create(
+	struct sim_stage *stage, unsigned members, bool leases, bool has_failover_time)
 {
 	*stage = (struct sim_stage){.session = 0x5e55,
 		.plan = {.seed = 1,
 			.members = members,
 			.leases = leases,
+			.has_failover_time = has_failover_time,
 			.election_ms = 300,
 			.heartbeat_ms = 60,
 			.log_bytes = 1024 * 1024,

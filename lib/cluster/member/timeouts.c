@@ -82,16 +82,19 @@ static void read_times(struct blx__node *node)
 	}
 }
 
-static void set_all(struct blx__node *node, uint32_t election_ms)
+static uint32_t heartbeat_for(const struct blx__node *node, uint32_t election_ms)
 {
 	bool is_default = election_ms == node->opts.election_timeout_ms;
 	uint32_t heartbeat_ms = election_ms / BLX__HEARTBEATS_PER_TIMEOUT;
 
+	return is_default || heartbeat_ms > node->opts.heartbeat_ms ? node->opts.heartbeat_ms
+								    : heartbeat_ms;
+}
+
+static void set_all(struct blx__node *node, uint32_t election_ms, uint32_t heartbeat_ms)
+{
 	PRE(election_ms <= node->opts.election_timeout_ms);
 
-	if (is_default || heartbeat_ms > node->opts.heartbeat_ms) {
-		heartbeat_ms = node->opts.heartbeat_ms;
-	}
 	blx__group_set_timeouts(node->group, election_ms, heartbeat_ms);
 	for (unsigned i = 1; i < BLX__GROUPS_MAX; i++) {
 		if (node->shards.replicas[i] != NULL) {
@@ -105,17 +108,22 @@ static void set_all(struct blx__node *node, uint32_t election_ms)
 void blx__timeouts_tick(struct blx__node *node)
 {
 	struct blx__timeouts *timeouts = &node->timeouts;
+	const struct blx__group_opts *now = &blx__group_info(node->group)->opts;
 	uint32_t election_ms = node->opts.election_timeout_ms;
+	uint32_t heartbeat_ms = node->opts.heartbeat_ms;
 
 	read_times(node);
 	if (follows_setting(timeouts)) {
+		uint32_t setting_ms = (uint32_t)(timeouts->times.election_ns / BLX__NS_PER_MS);
+
 		watch_elections(node);
+		heartbeat_ms = heartbeat_for(node, setting_ms);
 		if (!timeouts->has_fallen_back) {
-			election_ms = (uint32_t)(timeouts->times.election_ns / BLX__NS_PER_MS);
+			election_ms = setting_ms;
 		}
 	}
-	if (election_ms != blx__group_info(node->group)->opts.election_timeout_ms) {
-		set_all(node, election_ms);
+	if (election_ms != now->election_timeout_ms || heartbeat_ms != now->heartbeat_ms) {
+		set_all(node, election_ms, heartbeat_ms);
 	}
 }
 

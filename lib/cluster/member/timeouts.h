@@ -10,7 +10,9 @@
  *
  * Only a leader can undo a setting that is too short for the network or the disks. So a member
  * that hears a majority, and yet stays without a leader, falls back to the default until it has had
- * one leader for a while. Loop thread only.
+ * one leader for a while. The member keeps the heartbeat of the setting meanwhile: members that
+ * have not fallen back expect its heartbeats and beats (shard/beat.h) at that pace. Loop thread
+ * only.
  */
 #ifndef BLX_MEMBER_TIMEOUTS_H
 #define BLX_MEMBER_TIMEOUTS_H
