@@ -169,6 +169,16 @@ void sim_groups_see_accounts(struct sim_groups *groups, struct blx__machine *mac
 
 /* ---- parts ---- */
 
+static struct sim_coordinator coordinator_of(const struct sim_groups *groups, uint64_t attempt)
+{
+	for (unsigned i = 0; i < SIM_PARTS_MAX; i++) {
+		if (groups->coordinators[i].attempt == attempt) {
+			return groups->coordinators[i];
+		}
+	}
+	return (struct sim_coordinator){0};
+}
+
 static void part_add(
 	struct sim_groups *groups, unsigned group, const struct blx__prepared *prepared)
 {
@@ -180,6 +190,7 @@ static void part_add(
 	}
 	if (i == groups->parts_count && i < SIM_PARTS_MAX) {
 		groups->parts[groups->parts_count++] = (struct sim_part){.id = prepared->attempt.id,
+			.coordinator = coordinator_of(groups, prepared->attempt.id),
 			.ticket = prepared->ticket,
 			.group = group,
 			.home = prepared->attempt.home,
@@ -350,7 +361,7 @@ void sim_groups_see_leader(struct sim_groups *groups, struct blx__replica *repli
 }
 
 /* Hits the sender or the receiver, at any moment from now until the answer is back. */
-void sim_groups_see_errand(struct sim_groups *groups, unsigned group, uint8_t verb)
+static void aim_at_errand(struct sim_groups *groups, unsigned group, uint8_t verb)
 {
 	struct sim_cluster *cluster = groups->cluster;
 	const struct sim_plan *plan = cluster->plan;
@@ -358,7 +369,6 @@ void sim_groups_see_errand(struct sim_groups *groups, unsigned group, uint8_t ve
 		4 * (plan->latency_ns + plan->apart_ns + plan->jitter_ns / 2) + plan->disk.high_ns;
 	struct sim_member *victim;
 
-	sim_lag_move(groups, verb);
 	if ((plan->aims >> verb & 1) == 0 || cluster->world->now_ns < groups->aim_ns ||
 		!sim_chance(&groups->rng, 300)) {
 		return;
@@ -371,6 +381,22 @@ void sim_groups_see_errand(struct sim_groups *groups, unsigned group, uint8_t ve
 		groups->counters[SIM_COUNT_AIMED] += groups->nemesis->aim == victim;
 		groups->aim_ns = cluster->world->now_ns + 2 * plan->fault_ns;
 	}
+}
+
+void sim_groups_see_errand(
+	struct sim_groups *groups, unsigned group, const struct blx__ledger_command *command)
+{
+	if (command->verb == BLX__VERB_PREPARE) {
+		const struct sim_member *sender =
+			&groups->cluster->members[sim_env_current()->host.number];
+
+		groups->coordinators[groups->prepares++ % SIM_PARTS_MAX] =
+			(struct sim_coordinator){.attempt = command->attempt.id,
+				.member = sender,
+				.incarnation = sender->incarnation};
+	}
+	sim_lag_move(groups, command->verb);
+	aim_at_errand(groups, group, command->verb);
 }
 
 /* ---- the whole ---- */

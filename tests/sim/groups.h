@@ -15,6 +15,7 @@
 #include "store/machine/machine.h"
 #include "trespassers.h"
 
+struct blx__ledger_command;
 struct blx__replica;
 
 enum sim_group_counter {
@@ -78,8 +79,16 @@ struct sim_sharder {
 	unsigned extra_slots;      /* in the next rule */
 };
 
+/* The run of a member that has sent a PREPARE. */
+struct sim_coordinator {
+	uint64_t attempt;
+	const struct sim_member *member; /* borrowed; NULL: not known */
+	unsigned incarnation;
+};
+
 /* A part that waits for its verdict. */
 struct sim_part {
+	struct sim_coordinator coordinator;
 	uint64_t id;
 	uint64_t ticket;
 	unsigned group;
@@ -118,6 +127,8 @@ struct sim_groups {
 	struct sim_event look; /* at the parts */
 	struct sim_part parts[SIM_PARTS_MAX];
 	unsigned parts_count;
+	struct sim_coordinator coordinators[SIM_PARTS_MAX]; /* a ring of the latest */
+	unsigned prepares;                                  /* that were sent */
 	uint64_t terms[SIM_GROUPS_MAX + 1]; /* at the last look, like the next one */
 	uint64_t lasts[SIM_GROUPS_MAX + 1]; /* the end of the leader's log */
 
@@ -142,7 +153,8 @@ void sim_groups_see_accounts(struct sim_groups *groups, struct blx__machine *mac
 void sim_groups_see_leader(struct sim_groups *groups, struct blx__replica *replica);
 
 /* The running member sends a command of the ledger to a group. */
-void sim_groups_see_errand(struct sim_groups *groups, unsigned group, uint8_t verb);
+void sim_groups_see_errand(
+	struct sim_groups *groups, unsigned group, const struct blx__ledger_command *command);
 
 /* Returns the replica if it runs. NULL: it does not. */
 struct blx__replica *sim_groups_replica(const struct sim_member *member, unsigned group);

@@ -396,6 +396,22 @@ static void deal_in_vain(struct sim_groups *groups, unsigned accounts)
 	}
 }
 
+/* Returns whether the group has a part that nobody can end: its home has no majority, and its
+ * coordinator has restarted. A host resets itself in an outage if a unit does not stop. */
+static bool has_orphaned_part(struct sim_groups *groups, unsigned group, unsigned killed)
+{
+	for (unsigned i = 0; i < groups->parts_count; i++) {
+		const struct sim_part *part = &groups->parts[i];
+		const struct sim_member *member = part->coordinator.member;
+
+		if (part->group == group && !works_without(groups, part->home, killed) &&
+			member != NULL && member->incarnation != part->coordinator.incarnation) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static void write_without(struct sim_groups *groups, unsigned account, unsigned killed)
 {
 	struct sim_cluster *cluster = groups->cluster;
@@ -422,6 +438,9 @@ static void write_without(struct sim_groups *groups, unsigned account, unsigned 
 			sim_teller_touch(teller, 1u << account);
 		}
 		if (cluster->world->now_ns > until_ns) {
+			if (has_orphaned_part(groups, groups->holder[account], killed)) {
+				break;
+			}
 			sim_fail(cluster->world,
 				"outage: group %u has a majority, and takes no write",
 				groups->holder[account]);

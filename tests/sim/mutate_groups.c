@@ -55,7 +55,7 @@ bool __wrap_blx__errand_command(
 		return false;
 	}
 	if (groups != NULL) {
-		sim_groups_see_errand(groups, opts->group, command->verb);
+		sim_groups_see_errand(groups, opts->group, command);
 	}
 	return __real_blx__errand_command(opts, command);
 }
