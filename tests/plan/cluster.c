@@ -197,6 +197,7 @@ static int start(const struct host *host, struct unit *unit, const struct blx__u
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;
 	unit->stays = call->setup != NULL && call->setup->stays;
 	unit->is_marked = call->setup != NULL && !call->setup->exclusive;
+	unit->copy_digest = unit->is_marked ? call->setup->copy_digest : 0;
 	if (unit->status.active != BLX_UNIT_ACTIVE || call->verb == BLX_UNIT_RESTART) {
 		(void)snprintf(unit->started_with, sizeof unit->started_with, "%.200s %u", program,
 			call->setup != NULL ? call->setup->stop_timeout_ms : 0);
@@ -241,6 +242,7 @@ static void perform(const struct host *host, struct unit *unit, struct blx__unit
 		error.code = BLX_ETIMEOUT;
 	} else {
 		unit->is_marked = false;
+		unit->copy_digest = 0;
 		unit->has_parts_up = unit->has_parts_up && call->verb == BLX__UNIT_HALT;
 		unit->has_tap = unit->has_tap && call->verb != BLX_UNIT_STOP;
 		set(unit, BLX_UNIT_INACTIVE);
@@ -258,6 +260,7 @@ static void tell(const struct unit *unit)
 		status.active = BLX_UNIT_DEACTIVATING;
 	}
 	unit->watch->fence_floor_ms = 10;
+	unit->watch->copy_digest = unit->copy_digest;
 	unit->watch->changed(unit->watch, &status);
 }
 
@@ -717,6 +720,11 @@ void cluster_start_by_hand(const char *service, const char *host)
 	set(unit, BLX_UNIT_ACTIVE);
 	unit->exclusive = false;
 	unit->is_foreign = true;
+}
+
+void cluster_empty_note(const char *service, const char *host)
+{
+	unit_of_service(known_host(host), service)->copy_digest = 0;
 }
 
 void cluster_crash_on(const char *service, const char *host)

@@ -91,6 +91,8 @@ void cluster_set_fault(const char *service, const char *host, enum cluster_fault
 void cluster_restart(const char *host);
 /* The unit runs there as its package left it, without a gate. */
 void cluster_start_by_hand(const char *service, const char *host);
+/* As if release 0.2 had started the unit, which notes no digest. */
+void cluster_empty_note(const char *service, const char *host);
 /* systemd stops all units, and the agent knows why. */
 void cluster_shut_down(const char *host);
 /* The host loses its power, if it had any, and boots. */

@@ -30,9 +30,10 @@ struct unit {
 	bool exclusive;
 	bool stays; /* it is not bound to the guard */
 	bool is_held;
-	bool is_foreign;   /* it runs, and the cluster has not started it */
-	bool is_marked;    /* it was started as a shared service, and not stopped since */
-	bool has_parts_up; /* from a start with parts or data, or its PREPARE, until a stop */
+	bool is_foreign;      /* it runs, and the cluster has not started it */
+	bool is_marked;       /* it was started as a shared service, and not stopped since */
+	bool has_parts_up;    /* from a start with parts or data, or its PREPARE, until a stop */
+	uint64_t copy_digest; /* of its last start, until a stop */
 	enum cluster_fault fault;
 	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
 

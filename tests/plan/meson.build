@@ -19,7 +19,7 @@ plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'f
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 foreach name : [
     'vip', 'vip-definition', 'vip-hosts', 'vip-rollout',
-    'address', 'adoption', 'beside', 'companion',
+    'address', 'adoption', 'beside', 'companion', 'leftover-copy', 'leftover-none',
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',

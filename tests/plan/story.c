@@ -274,6 +274,11 @@ static void restart_member(char **args)
 	cluster_restart(args[0]);
 }
 
+static void empty_note(char **args)
+{
+	cluster_empty_note(args[0], args[1]);
+}
+
 static void start_by_hand(char **args)
 {
 	cluster_start_by_hand(args[0], args[1]);
@@ -694,6 +699,7 @@ static const struct script_command phrases[] = {
 	{"given the setting * is *", set_setting},
 	{"given the cluster was recovered", recover},
 	{"given the unit of * was started by hand on *", start_by_hand},
+	{"given an earlier release has started * on *", empty_note},
 	{"given * is defined ...", define_stopped},
 	{"when an operator forces the start of *", force},
 	{"when the member of * restarts", restart_member},

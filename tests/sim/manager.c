@@ -94,6 +94,7 @@ static void on_tell(struct sim_event *event)
 		watch->stays = unit->note != 0 && unit->loaded.stays;
 		watch->fence_floor_ms = sim_guard_floor_ms(manager);
 		watch->fence_ms = unit->limit_ms;
+		watch->copy_digest = unit->copy_digest;
 		watch->changed(watch, &status);
 	}
 	sim_env_leave(manager->env);
@@ -142,6 +143,9 @@ static void deliver(struct sim_message *message)
 		if ((!message->is_local && !sim_jobs_may_answer(manager, &message->event)) ||
 			!has_ended(message) || !sim_env_wake(manager->env, &message->event)) {
 			return;
+		}
+		if (message->verb == BLX_UNIT_STOP && message->code == 0) {
+			manager->list[message->unit].copy_digest = 0;
 		}
 		error.code = message->code;
 		(void)snprintf(error.message, sizeof error.message, "u%u: %s", message->unit,
@@ -248,6 +252,7 @@ static void on_call(struct blx__units *units, struct blx__unit_call *call)
 	message->stop_ns = call->setup != NULL ? call->setup->stop_timeout_ms * SIM_MS : SIM_S;
 	message->exclusive = call->setup == NULL || call->setup->exclusive;
 	message->epoch = call->setup != NULL ? call->setup->epoch : 0;
+	message->copy_digest = call->setup != NULL ? call->setup->copy_digest : 0;
 	message->is_transient = call->setup != NULL && call->setup->argv != NULL;
 	message->stays = call->setup != NULL && call->setup->stays;
 	if (call->setup != NULL) {
@@ -430,6 +435,7 @@ void sim_unit_switch_off(struct sim_unit *unit)
 	sim_unit_settle(unit, BLX_ECANCELED);
 	unit->again = false;
 	unit->note = 0;
+	unit->copy_digest = 0;
 	unit->manager->copies->kind->lose(unit);
 	sim_parts_lose(unit);
 }

@@ -84,6 +84,7 @@ struct sim_message {
 	int verb;
 	uint64_t stop_ns;
 	uint64_t epoch;
+	uint64_t copy_digest;
 	char address[BLX__IP_TEXT_SIZE]; /* floating; empty: none */
 	bool exclusive;
 	bool stays;
@@ -214,6 +215,7 @@ struct sim_unit {
 	uint64_t leased_epoch; /* with which its record gives it to this host without a waiver; 0:
 				  none */
 	bool must_stay;        /* its record says so (stayer.h) */
+	uint64_t copy_digest;  /* of the same, until a stop */
 	uint64_t given_epoch;  /* of the last start that a member has asked for */
 	uint64_t probe_failed_ns; /* when a probe last failed */
 	unsigned lacks;           /* enum blx__unit_lack, but for the carrier */

@@ -25,6 +25,7 @@ static void on_open(struct blx__conn *conn, const struct blx__hello *peer, void 
 	dial->has_parts = (peer->features & BLX__AGENTD_PARTS) != 0;
 	dial->has_fence_agents = (peer->features & BLX__AGENTD_FENCE_AGENTS) != 0;
 	dial->has_long_commands = (peer->features & BLX__AGENTD_LONG_COMMANDS) != 0;
+	dial->has_copies = (peer->features & BLX__AGENTD_COPIES) != 0;
 	if (!dial->has_gates) {
 		blx__log(BLX__LOG_WARN, "agentd",
 			"blixard-agentd is older than the member and cannot confirm gates, so "
@@ -84,7 +85,8 @@ static void on_retry(struct blx__timer *timer)
 		.role = BLX__ROLE_HOST,
 		.format = BLX__AGENTD_VERSION,
 		.features = BLX__AGENTD_AUDITS | BLX__AGENTD_GATES | BLX__AGENTD_LISTS |
-			    BLX__AGENTD_LACKS | BLX__AGENTD_LIMITS | BLX__AGENTD_RULES,
+			    BLX__AGENTD_LACKS | BLX__AGENTD_LIMITS | BLX__AGENTD_RULES |
+			    BLX__AGENTD_COPIES,
 		.name = "member"};
 	struct blx__agentd_dial *dial = timer->data;
 	struct blx__dial to = {.address = dial->address, .hello = &hello};

@@ -77,6 +77,15 @@ static const char *get_address(struct blx__reader *reader)
 	return address;
 }
 
+/* A digest of 0 is never written. */
+static uint64_t get_digest(struct blx__reader *reader)
+{
+	uint64_t digest = blx__get_u64(reader);
+
+	reader->failed = reader->failed || digest == 0;
+	return digest;
+}
+
 /* ---- parts ---------------------------------------------------------------------- */
 
 /* Parts end a watch or a call, and take no byte if there are none. */
@@ -251,6 +260,10 @@ void blx__agentd_put_call(struct blx__buf *buf, const struct blx__unit_call *cal
 	if (setup != NULL) {
 		parts_encode(buf, &setup->parts);
 	}
+	if (setup != NULL && setup->copy_digest != 0) {
+		PRE(!setup->exclusive); /* the reader would take it for parts */
+		blx__put_u64(buf, setup->copy_digest);
+	}
 }
 
 /* Returns false if out of memory. */
@@ -338,6 +351,8 @@ int blx__agentd_get_call(const void *data, size_t len, struct blx__agentd_call *
 	}
 	if ((flags & CALL_SETUP) != 0 && ret_call->setup.exclusive) {
 		parts_decode(&reader, &ret_call->setup.parts);
+	} else if ((flags & CALL_SETUP) != 0 && blx__reader_left(&reader) > 0) {
+		ret_call->setup.copy_digest = get_digest(&reader);
 	}
 	if (!is_verb_valid(ret_call, flags) || !blx__reader_done(&reader)) {
 		blx__agentd_call_finish(ret_call);
@@ -422,7 +437,8 @@ enum status_flags {
 	UNIT_ALLOWED = 4,
 	UNIT_STAYS = 8,
 	UNIT_LIMITS = 16,
-	STATUS_FLAGS = 31
+	UNIT_COPY = 32,
+	STATUS_FLAGS = 63
 };
 
 void blx__agentd_put_status(
@@ -444,12 +460,16 @@ void blx__agentd_put_status(
 
 		blx__put_u8(buf, (uint8_t)((watch->is_gate_pending ? GATE_PENDING : 0) |
 					   (has_limits ? UNIT_LIMITS : 0) |
+					   (watch->copy_digest != 0 ? UNIT_COPY : 0) |
 					   (watch->is_gate_volatile ? GATE_VOLATILE : 0) |
 					   (watch->stays ? UNIT_STAYS : 0) |
 					   (watch->is_allowed ? UNIT_ALLOWED : 0)));
 		if (has_limits) {
 			blx__put_u32(buf, watch->fence_floor_ms);
 			blx__put_u32(buf, watch->fence_ms);
+		}
+		if (watch->copy_digest != 0) {
+			blx__put_u64(buf, watch->copy_digest);
 		}
 	}
 }
@@ -461,6 +481,7 @@ int blx__agentd_get_status(
 	blx_unit_status status;
 	uint32_t floor_ms = 0;
 	uint32_t fence_ms = 0;
+	uint64_t copy_digest;
 	uint8_t flags;
 
 	memset(&status, 0, sizeof status);
@@ -482,6 +503,7 @@ int blx__agentd_get_status(
 		fence_ms = blx__get_u32(&reader);
 		reader.failed = reader.failed || (floor_ms == 0 && fence_ms == 0);
 	}
+	copy_digest = (flags & UNIT_COPY) != 0 ? get_digest(&reader) : 0;
 	if (!blx__reader_done(&reader) || status.load > BLX_UNIT_BAD ||
 		status.active > BLX_UNIT_MAINTENANCE) {
 		return BLX_EPROTO;
@@ -494,6 +516,7 @@ int blx__agentd_get_status(
 		watch->is_allowed = (flags & UNIT_ALLOWED) != 0;
 		watch->fence_floor_ms = floor_ms;
 		watch->fence_ms = fence_ms;
+		watch->copy_digest = copy_digest;
 	}
 	return 0;
 }

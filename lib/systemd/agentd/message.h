@@ -55,6 +55,9 @@
 /* A bit of both hellos. The sender knows BLX__AGENTD_LIST_RULES. */
 #define BLX__AGENTD_RULES (UINT64_C(1) << 61)
 
+/* A bit of both hellos. The sender knows copy_digest of a setup and of a watch. */
+#define BLX__AGENTD_COPIES (UINT64_C(1) << 62)
+
 /* The kinds of frames. The id of a frame is that of the watch, call or hold that it is about.
  * Each side sends only its own kinds. */
 enum blx__agentd_kind {

@@ -29,6 +29,7 @@ struct blx__agentd_session {
 	struct blx__env *env;   /* borrowed */
 	struct blx__conn *conn; /* borrowed; NULL: gone */
 	bool has_limits;        /* the member has BLX__AGENTD_LIMITS */
+	bool has_copies;        /* the member has BLX__AGENTD_COPIES */
 	bool has_audits;        /* the member has BLX__AGENTD_AUDITS */
 	bool has_gates;         /* the member has BLX__AGENTD_GATES */
 	struct blx__units *units;
@@ -143,6 +144,9 @@ static void on_changed(struct blx__unit_watch *watch, const blx_unit_status *sta
 	send_unfenceable(item, watch);
 	if (!item->session->has_limits) {
 		watch->fence_floor_ms = watch->fence_ms = 0;
+	}
+	if (!item->session->has_copies) {
+		watch->copy_digest = 0;
 	}
 	blx__agentd_put_status(
 		&item->session->out, status, item->session->has_gates ? watch : NULL);
@@ -456,6 +460,7 @@ void blx__agentd_session_begin(
 
 	session->conn = conn;
 	session->has_audits = (features & BLX__AGENTD_AUDITS) != 0;
+	session->has_copies = (features & BLX__AGENTD_COPIES) != 0;
 	session->has_gates = (features & BLX__AGENTD_GATES) != 0;
 	session->has_lists = (features & BLX__AGENTD_LISTS) != 0;
 	session->has_limits = (features & BLX__AGENTD_LIMITS) != 0;

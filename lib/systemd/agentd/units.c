@@ -121,6 +121,7 @@ static void set_unconfirmed(struct blx__unit_watch *watch)
 	watch->is_gate_pending = watch->gated;
 	watch->is_gate_volatile = false;
 	watch->stays = false;
+	watch->copy_digest = 0;
 	watch->is_allowed = false;
 	watch->lacks = 0;
 	watch->lack_text[0] = '\0';
@@ -417,16 +418,18 @@ static int check(const char *manager, const char *unit, blx_error *error)
 	return 0;
 }
 
-/* An older blixard-agentd binds each exclusive unit, which is safe, and delays no shutdown. */
+/* An older blixard-agentd binds each exclusive unit, which is safe, delays no shutdown, and
+ * notes no digest. */
 static void put_call(struct far_units *far, const struct blx__unit_call *call)
 {
 	struct blx__unit_call known = *call;
 	struct blx__unit_setup setup;
 
-	if (call->setup != NULL && !far->dial.has_gates) {
+	if (call->setup != NULL) {
 		setup = *call->setup;
-		setup.stays = false;
-		setup.shutdown_delay_ms = 0;
+		setup.stays = setup.stays && far->dial.has_gates;
+		setup.shutdown_delay_ms = far->dial.has_gates ? setup.shutdown_delay_ms : 0;
+		setup.copy_digest = far->dial.has_copies ? setup.copy_digest : 0;
 		known.setup = &setup;
 	}
 	blx__agentd_put_call(&far->out, &known);

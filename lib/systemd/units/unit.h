@@ -49,8 +49,9 @@ struct blx__unit_setup {
 	uint32_t watchdog_ms;     /* of a transient unit, which then has Type=notify; 0: none */
 	/* Of a unit that is not exclusive: how long it runs on when its host shuts down. */
 	uint32_t shutdown_delay_ms;
-	bool exclusive; /* bound to the guard, and gated at each start */
-	bool remains;   /* if transient: active after its process has ended well, until a stop */
+	uint64_t copy_digest; /* likewise: the host notes it for later watches; 0: none */
+	bool exclusive;       /* bound to the guard, and gated at each start */
+	bool remains; /* if transient: active after its process has ended well, until a stop */
 	/* A floating address for an exclusive unit; NULL: none. It is up before the unit starts. A
 	 * unit that the hold lacks is not reported as down while its address may be up. */
 	const char *address;
@@ -139,6 +140,9 @@ struct blx__unit_watch {
 	uint32_t fence_floor_ms;
 	uint32_t
 		fence_ms; /* likewise: of the last hold that had one, maybe of an earlier process */
+	/* Likewise: of the last start since the unit was stopped or the host has booted, maybe for
+	 * another member. 0: it had none, or the table cannot tell. */
+	uint64_t copy_digest;
 	/* Likewise, for a probe: the host's list allows the unit and its program, so a watch that
 	 * it refused can be tried again. */
 	bool is_allowed;

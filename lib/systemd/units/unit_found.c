@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the units that this host has held. Each has a file with its token, an empty one if it
- * is shared, or inputs. The files disappear with the run directory when the host restarts, and then
- * none of the units runs. */
+/* Finds the units that this host has held. Each has a file with its token, a note if it is shared,
+ * or inputs. The note is empty, or has the digest of a copy's template. The files disappear with
+ * the run directory when the host restarts, and then none of the units runs. */
 #include "core/os/fd.h"
 #include "core/os/text_file.h"
 #include "store/record/table/names.h"
@@ -10,13 +10,16 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define TOKENS    "env"
 #define SHARED    "shared"
 #define PATH_SIZE 4096
+#define NOTE_SIZE 32
 
 static const char *const dirs[] = {TOKENS, SHARED, BLX__INPUTS_DIR};
 
@@ -96,16 +99,30 @@ static void path_of(const struct blx__unit_manager *manager, const char *dir, co
 		manager->name, unit);
 }
 
-int blx__unit_shared_set(
-	const struct blx__unit_manager *manager, const char *unit, blx_error *error)
+int blx__unit_shared_set(const struct blx__unit_manager *manager, const char *unit,
+	uint64_t copy_digest, blx_error *error)
 {
 	char path[PATH_SIZE];
+	char text[NOTE_SIZE] = "";
 	int rv;
 
+	if (copy_digest != 0) {
+		(void)snprintf(text, sizeof text, "%" PRIu64 "\n", copy_digest);
+	}
 	path_of(manager, SHARED, "", path);
 	rv = blx__dir_make(path, error);
 	path_of(manager, SHARED, unit, path);
-	return rv != 0 ? rv : blx__file_replace(path, "", 0, error);
+	return rv != 0 ? rv : blx__file_replace(path, text, strlen(text), error);
+}
+
+uint64_t blx__unit_shared_get(const struct blx__unit_manager *manager, const char *unit)
+{
+	char path[PATH_SIZE];
+	char text[NOTE_SIZE];
+
+	path_of(manager, SHARED, unit, path);
+	blx__kernel_file_read(path, text, sizeof text);
+	return strtoull(text, NULL, 10);
 }
 
 void blx__unit_shared_clear(const struct blx__unit_manager *manager, const char *unit)

@@ -303,8 +303,10 @@ void blx__unit_found(struct blx__unit_bus *bus, blx__units_found cb, void *data)
 /* Returns whether the unit is among them. manager is a name of blx__unit_manager_name(). */
 bool blx__unit_is_found(const struct blx__unit_bus *bus, const char *manager, const char *unit);
 /* Notes that the cluster starts the unit as a shared one, which no hold names. */
-int blx__unit_shared_set(
-	const struct blx__unit_manager *manager, const char *unit, blx_error *error);
+int blx__unit_shared_set(const struct blx__unit_manager *manager, const char *unit,
+	uint64_t copy_digest, blx_error *error);
+/* Returns the copy_digest of that note. 0: it has none, or there is no note. */
+uint64_t blx__unit_shared_get(const struct blx__unit_manager *manager, const char *unit);
 void blx__unit_shared_clear(const struct blx__unit_manager *manager, const char *unit);
 /* Removes the unit's token. Unless it is noted as shared, it is not found any more. */
 int blx__unit_token_remove(

@@ -90,7 +90,7 @@ static int note(const struct blx__doing *doing, blx_error *error)
 	int rv = 0;
 
 	if (doing->call->verb != BLX__UNIT_RELEASE) {
-		rv = blx__unit_shared_set(manager, unit, error);
+		rv = blx__unit_shared_set(manager, unit, doing->call->setup->copy_digest, error);
 	} else if (blx__unit_is_watched_gated(manager, unit)) {
 		rv = blx__error_set(error, BLX_EBUSY,
 			"it is the unit of an exclusive service: remove that service first");

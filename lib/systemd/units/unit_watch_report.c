@@ -91,6 +91,9 @@ static void tell_as(struct blx__watched *watched, const blx_unit_status *status)
 	watch->stays = watched->stays;
 	watch->fence_ms =
 		blx__unit_limit_get(watched->manager, watch->unit, &watch->fence_floor_ms);
+	watch->copy_digest = watch->exclusive || watched->manager->owner->holds_nothing
+				     ? 0
+				     : blx__unit_shared_get(watched->manager, watch->unit);
 	watch->changed(watch, status);
 }
 

@@ -81,6 +81,9 @@ void blx__agent_wish_of(
 		.vm = service->vm != 0,
 		.job_state = service->job_state,
 		.is_copy = blx__service_is_copy(service),
+		.copy_digest = blx__service_is_copy(service) && service->shared
+				       ? (uint64_t)service->copy_digest
+				       : 0,
 		.is_workload = blx__manager_driver(service->manager) != NULL,
 		.receiver_epoch = service->receiver_epoch,
 		.stop_ms = stop_ms_of(service),
@@ -362,6 +365,15 @@ static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *
 	}
 }
 
+/* A copy needs no lease, so its unit outlasts its record and the member of its host. A later copy
+ * may get the same unit, and must not vouch for the process of another template. A unit without a
+ * note counts as the right one: an earlier release or the boot has started it. */
+static bool is_left_over(const struct blx__agent_view *view)
+{
+	return view->copy_digest != 0 && view->wish->copy_digest != 0 &&
+	       view->copy_digest != view->wish->copy_digest && !is_down(view->status);
+}
+
 static void run(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -373,6 +385,10 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 	}
 	if (view->failed != NULL) {
 		tell_failed(view, step);
+	} else if (is_left_over(view)) {
+		if (view->confirmed && view->may_stop) { /* or the record may be the older one */
+			step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
+		}
 	} else if (is_crash_to_be_told(view)) {
 		tell_crash(view, step);
 	} else if (is_wait_to_be_ended(view)) {

@@ -57,12 +57,13 @@ struct blx__agent_wish {
 	bool migrating;
 	char migration[BLX_NAME_SIZE]; /* its id */
 	bool vm;
-	int job_state;    /* enum blx__job_state */
-	bool is_copy;     /* of a deployment, whose copies on other hosts may have the same unit */
-	bool is_workload; /* of a driver, so it runs only where the cluster starts it */
-	bool may_rest;    /* a workload that runs only with a lease (run/rest.h) */
-	bool sending;     /* this host owns the VM, and another one may have a copy of its guest */
-	bool receiving;   /* this host may hold that copy, which is paused */
+	int job_state; /* enum blx__job_state */
+	bool is_copy;  /* of a deployment, whose copies on other hosts may have the same unit */
+	uint64_t copy_digest; /* of the template of a shared copy; 0: it is none */
+	bool is_workload;     /* of a driver, so it runs only where the cluster starts it */
+	bool may_rest;        /* a workload that runs only with a lease (run/rest.h) */
+	bool sending;   /* this host owns the VM, and another one may have a copy of its guest */
+	bool receiving; /* this host may hold that copy, which is paused */
 	int64_t receiver_epoch;
 	int64_t stop_ms;
 	int64_t fence_ms;      /* that the leader counts with (service/fence_time.h) */
@@ -125,6 +126,7 @@ struct blx__agent_view {
 	int calling;           /* enum blx_unit_verb in progress; 0: none */
 	int64_t set_up;        /* the epoch for which this run has set up the unit; 0: none */
 	int64_t restarted;     /* the latest restart request that this run has carried out */
+	uint64_t copy_digest;  /* that the host has noted for the unit's start; 0: unknown */
 	bool may_lack_address; /* the gate was closed since the last start, or that has failed */
 	/* The cause of a crash since the last report, after which systemd restarts the unit by
 	 * itself (Restart=). NULL: none. */

@@ -229,6 +229,15 @@ static void call_begin(
 		entry->wish.is_workload ? entry->service : entry->unit);
 }
 
+/* A start that continues a process keeps its note. The record may be an old one until the first
+ * lease, and its digest would then mark the current copy as a leftover. */
+static uint64_t digest_to_note(const struct blx__agent_entry *entry, int verb)
+{
+	bool continues = verb == BLX_UNIT_START && blx__agent_is_up(&entry->status);
+
+	return continues && entry->wish.shared ? entry->watch.copy_digest : entry->wish.copy_digest;
+}
+
 static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, int verb)
 {
 	struct blx__agent_call *call = &entry->start;
@@ -260,6 +269,7 @@ static void start(struct blx__agent_entry *entry, const struct blx__tree *tree, 
 		.stop_timeout_ms = (uint32_t)entry->wish.stop_ms,
 		.watchdog_ms = (uint32_t)service->check.watchdog,
 		.shutdown_delay_ms = blx__shutdown_delay_ms(service, tree, entry->wish.stop_ms),
+		.copy_digest = digest_to_note(entry, verb),
 		.address =
 			service->address[0] != '\0' && !service->shared ? service->address : NULL,
 		.exclusive = !service->shared,
@@ -527,6 +537,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 			   : entry->start.busy ? entry->start.unit.verb
 					       : 0,
 		.set_up = entry->set_up,
+		.copy_digest = entry->watch.copy_digest,
 		.may_lack_address = entry->has_address && entry->may_lack_address,
 		.restarted = entry->restarted,
 		.crash = entry->crashed ? entry->crash : NULL,

@@ -438,6 +438,49 @@ Test(agentd, an_earlier_one_starts_no_unit_without_its_parts, .init = begin_with
 	cr_assert_not_null(strstr(member.done.message, "restart blixard-agentd"));
 }
 
+static void start_copy(void)
+{
+	static const struct blx__unit_setup setup = {
+		.service = "web.1", .node = "n1", .shutdown_delay_ms = 2000, .copy_digest = 77};
+
+	call = (struct blx__unit_call){.verb = BLX_UNIT_START,
+		.manager = "",
+		.unit = "web.service",
+		.setup = &setup,
+		.done = on_done};
+	units->ops->call(units, &call);
+	pipe_net_run(&net);
+	cr_assert_not_null(host.call);
+}
+
+Test(agentd, the_digest_of_a_copy_goes_both_ways, .init = begin, .fini = end)
+{
+	start_copy();
+	cr_assert_eq(host.call->setup->copy_digest, 77);
+
+	cr_assert_eq(watch_unit("web.service"), 0);
+	pipe_net_run(&net);
+	host.watches[0]->copy_digest = 77;
+	host_tells(BLX_UNIT_ACTIVE);
+	cr_assert_eq(watch.copy_digest, 77);
+}
+
+static void begin_without_copies(void)
+{
+	lacked_features = BLX__AGENTD_COPIES;
+	begin();
+	lacked_features = 0;
+}
+
+Test(agentd, an_earlier_one_starts_a_copy_without_its_digest, .init = begin_without_copies,
+	.fini = end)
+{
+	start_copy();
+
+	cr_assert_eq(host.call->setup->copy_digest, 0);
+	cr_assert_eq(host.call->setup->shutdown_delay_ms, 2000);
+}
+
 static void begin_with_short_commands(void)
 {
 	lacked_features = BLX__AGENTD_LONG_COMMANDS;

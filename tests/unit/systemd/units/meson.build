@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 foreach name : ['allow_check', 'allow_list', 'allow_rules', 'list_choice', 'parts', 'presence',
-    'unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_gater']
+    'unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_dirs', 'unit_gater']
   test('unit-sys-' + name,
     executable('test-sys-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],

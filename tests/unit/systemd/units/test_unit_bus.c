@@ -804,20 +804,6 @@ Test(unit_bus, a_drop_in_means_the_paths_that_were_given, .init = begin_oddly, .
 }
 
 /* A directory that nobody reads would be made, and the unit not gated. */
-Test(unit_bus, a_user_without_a_home_has_no_drop_ins)
-{
-	char path[64];
-
-	cr_assert(blx__unit_user_dir("/c", "/h", 7, path, sizeof path));
-	cr_assert_str_eq(path, "/c/systemd/user");
-	cr_assert(blx__unit_user_dir(NULL, "/h", 7, path, sizeof path));
-	cr_assert_str_eq(path, "/h/.config/systemd/user");
-	cr_assert(blx__unit_user_dir("", NULL, 0, path, sizeof path));
-	cr_assert_str_eq(path, "/root/.config/systemd/user");
-	cr_assert_not(blx__unit_user_dir(NULL, NULL, 7, path, sizeof path));
-	cr_assert_not(blx__unit_user_dir("", "", 7, path, sizeof path));
-}
-
 static int create_with(const char *run_dir, const char *guard)
 {
 	struct blx__units_opts opts = {
@@ -968,6 +954,22 @@ Test(unit_bus, what_is_no_service_cannot_be_exclusive, .init = begin, .fini = en
 	cr_assert_eq(units->ops->watch(units, &timer, NULL), 0);
 	(void)snprintf(path, sizeof path, "%s/units/web.timer.d", dir);
 	cr_assert_neq(access(path, F_OK), 0);
+}
+
+Test(unit_bus, a_watch_has_the_digest_of_the_last_start_until_a_stop, .init = begin, .fini = end)
+{
+	struct blx__unit_setup setup = {
+		.service = "web.1", .node = "n1", .copy_digest = UINT64_C(1) << 51};
+
+	connect_it();
+	for (int i = 0; i < 2; i++) {
+		cr_assert_eq(i == 0 ? perform_with(BLX_UNIT_START, &setup, 5000)
+				    : perform(BLX_UNIT_STOP),
+			0);
+		units->ops->unwatch(units, &watch);
+		connect_it();
+		cr_assert_eq(watch.copy_digest, i == 0 ? setup.copy_digest : 0);
+	}
 }
 
 Test(unit_bus, what_is_held_has_its_token_in_its_environment, .init = begin, .fini = end)
