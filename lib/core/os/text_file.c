@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "core/os/text_file.h"
 
+#include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "core/os/fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,8 +16,9 @@
 
 #define PATH_SIZE 4096
 
-/* Name of the temporary file, which is in the directory of the target. It does not depend on
- * the name of the target, so that a name of any length is possible. */
+/* Name of the temporary file, which is in the directory of the target. It does not contain the name
+ * of the target, so that a name of any length is possible. blx__file_replace() appends a checksum
+ * of that name. */
 #define TMP ".blixard.new"
 
 /* A fifo cannot block the caller, and a terminal cannot become the process's controlling
@@ -51,7 +54,7 @@ static bool is_name(const char *name)
 	       strcmp(name, "..") != 0;
 }
 
-int blx__file_put_at(int dir_fd, const char *name, const char *text, size_t len)
+static int put_via(int dir_fd, const char *tmp, const char *name, const char *text, size_t len)
 {
 	int fd;
 	int rv;
@@ -59,9 +62,9 @@ int blx__file_put_at(int dir_fd, const char *name, const char *text, size_t len)
 	if (!is_name(name)) {
 		return -EINVAL;
 	}
-	(void)unlinkat(dir_fd, TMP, 0); /* left by a run that was killed, or made by a user */
+	(void)unlinkat(dir_fd, tmp, 0); /* left by a run that was killed, or made by a user */
 	fd = blx__fd_openat(
-		dir_fd, TMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0644);
+		dir_fd, tmp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0644);
 	if (fd < 0) {
 		return -errno;
 	}
@@ -69,13 +72,18 @@ int blx__file_put_at(int dir_fd, const char *name, const char *text, size_t len)
 	if (close(fd) != 0 && rv == 0) {
 		rv = -errno;
 	}
-	if (rv == 0 && renameat(dir_fd, TMP, dir_fd, name) != 0) {
+	if (rv == 0 && renameat(dir_fd, tmp, dir_fd, name) != 0) {
 		rv = -errno;
 	}
 	if (rv != 0) {
-		(void)unlinkat(dir_fd, TMP, 0);
+		(void)unlinkat(dir_fd, tmp, 0);
 	}
 	return rv;
+}
+
+int blx__file_put_at(int dir_fd, const char *name, const char *text, size_t len)
+{
+	return put_via(dir_fd, TMP, name, text, len);
 }
 
 bool blx__file_is_at(int dir_fd, const char *name, const char *text, size_t len)
@@ -102,6 +110,7 @@ int blx__file_replace(const char *path, const char *text, size_t len, blx_error 
 {
 	const char *slash = strrchr(path, '/');
 	const char *name = slash != NULL ? slash + 1 : path;
+	char tmp[sizeof TMP ".01234567"];
 	char dir[PATH_SIZE];
 	int fd;
 	int rv;
@@ -115,7 +124,8 @@ int blx__file_replace(const char *path, const char *text, size_t len, blx_error 
 	if (fd < 0) {
 		return fail(error, "write", path);
 	}
-	rv = blx__file_put_at(fd, name, text, len);
+	(void)snprintf(tmp, sizeof tmp, TMP ".%08" PRIx32, blx__crc32c(0, name, strlen(name)));
+	rv = put_via(fd, tmp, name, text, len);
 	(void)close(fd);
 	errno = -rv;
 	return rv == 0 ? 0 : fail(error, "write", path);

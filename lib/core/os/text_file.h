@@ -12,7 +12,8 @@
 #include <stddef.h>
 
 /* Replaces the file. A reader gets either the old text or the new one. A link at the path is
- * replaced, not followed. Not synced. Returns 0 or a code, with the path in the error. */
+ * replaced, not followed. Not synced. Returns 0 or a code, with the path in the error. Only one
+ * caller at a time for each file; other processes may replace other files of the directory. */
 int blx__file_replace(const char *path, const char *text, size_t len, blx_error *error);
 
 /* Returns the text, terminated by a 0. Free with blx__free(). flags: O_NOFOLLOW, or 0. NULL:

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "core/base/crc32c.h"
 #include "core/base/mem.h"
 #include "core/os/text_file.h"
 #include "support/scratch.h"
@@ -13,11 +14,14 @@
 
 static char dir[SCRATCH_SIZE];
 static char path[SCRATCH_SIZE + 32];
+static char tmp[SCRATCH_SIZE + 32]; /* through which path is replaced */
 
 static void begin(void)
 {
 	scratch_make(dir);
 	(void)snprintf(path, sizeof path, "%s/a/b/file", dir);
+	(void)snprintf(tmp, sizeof tmp, "%s/a/b/.blixard.new.%08x", dir,
+		(unsigned)blx__crc32c(0, "file", 4));
 }
 
 static void end(void)
@@ -82,13 +86,11 @@ Test(text_file, a_link_is_followed_only_if_it_may_be, .init = begin, .fini = end
 Test(text_file, a_fifo_makes_nobody_wait, .init = begin, .fini = end, .timeout = 10)
 {
 	BLX__CLEANUP_FREE char *text = NULL;
-	char tmp[SCRATCH_SIZE + 32];
 
 	make("one\n", 4);
 	cr_assert_eq(unlink(path), 0);
 	cr_assert_eq(mkfifo(path, 0666), 0);
 	cr_assert_null(blx__file_read(path, 0, 100));
-	(void)snprintf(tmp, sizeof tmp, "%s/a/b/.blixard.new", dir);
 	cr_assert_eq(mkfifo(tmp, 0666), 0);
 	cr_assert_eq(blx__file_replace(path, "two\n", 4, NULL), 0);
 	text = blx__file_read(path, 0, 100);
@@ -100,16 +102,15 @@ Test(text_file, nothing_is_written_through_a_link, .init = begin, .fini = end)
 	BLX__CLEANUP_FREE char *target = NULL;
 	BLX__CLEANUP_FREE char *text = NULL;
 	char victim[SCRATCH_SIZE + 32];
-	char tmp[SCRATCH_SIZE + 32];
 
 	make("one\n", 4);
 	(void)snprintf(victim, sizeof victim, "%s/victim", dir);
-	(void)snprintf(tmp, sizeof tmp, "%s/a/b/.blixard.new", dir);
 	cr_assert_eq(blx__file_replace(victim, "mine\n", 5, NULL), 0);
 	cr_assert_eq(unlink(path), 0);
 	cr_assert_eq(symlink(victim, path), 0);
 	cr_assert_eq(symlink(victim, tmp), 0);
 	cr_assert_eq(blx__file_replace(path, "two\n", 4, NULL), 0);
+	cr_assert_neq(access(tmp, F_OK), 0);
 	target = blx__file_read(victim, 0, 100);
 	text = blx__file_read(path, O_NOFOLLOW, 100);
 	cr_assert_str_eq(target, "mine\n");

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['allow_check', 'allow_list', 'allow_rules', 'list_choice', 'parts', 'presence',
-    'unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_dirs', 'unit_gater']
+foreach name : ['allow_check', 'allow_list', 'allow_rules', 'list_choice', 'once', 'parts',
+    'presence', 'unit_address', 'unit_allow', 'unit_bus', 'unit_cause', 'unit_dirs', 'unit_gater']
   test('unit-sys-' + name,
     executable('test-sys-' + name, files('test_' + name + '.c'),
       include_directories: [inc_public, inc_lib, inc_tests],
+      link_args: name == 'once' ? ['-Wl,--wrap=renameat'] : [],
       link_with: [lib_units, lib_os, lib_record, lib_store, lib_base, lib_test_support],
       dependencies: [dep_criterion, dep_jansson, dep_systemd, dep_uv, dep_openssl, dep_threads]),
     suite: 'unit', timeout: 120)
