@@ -190,10 +190,17 @@ static int print_join(const struct ctx *ctx, const blx_join_opts *opts)
 	return rv;
 }
 
+/* Only the log tells that a successful join is not confirmed. */
+static void print_warning(int level, const char *component, const char *message, void *ctx)
+{
+	hint(ctx, "warning: %s", message);
+}
+
 VERB(cluster_join, VERB_TIMEOUT)
 {
 	const char *name = opt_text(&ctx->args, OPT_NAME);
 	blx_join_opts opts = {sizeof opts, .data_dir = ctx_data_dir(ctx)};
+	int rv;
 
 	/* With these options, anybody who reached a member of release 2efc159 could join it. */
 	REFUSE_IF(ctx, name != NULL || opt_flag(&ctx->args, OPT_VIA),
@@ -203,7 +210,10 @@ VERB(cluster_join, VERB_TIMEOUT)
 	opts.address = arg_needed(ctx, OPT_ADDRESS, "");
 	opts.token = token_take(ctx);
 	opts.timeout_ms = ctx_left_ms(ctx);
-	must(ctx, blx_cluster_join(&opts, ctx->error));
+	blx_log_set(BLX_LOG_WARN, print_warning, ctx);
+	rv = blx_cluster_join(&opts, ctx->error);
+	blx_log_set(BLX_LOG_WARN, NULL, NULL);
+	must(ctx, rv);
 	return print_join(ctx, &opts);
 }
 

@@ -58,3 +58,21 @@ stop f
 rm "$dir/f/key.pem"
 expect 0 "" on a --timeout 20s cluster remove f
 expect 5 "whose key is lost" join "$(invite a f)" f "$address"
+
+echo "-- a directory of an earlier cluster with the same id is not confirmed"
+first=127.0.0.1:$(port) address=127.0.0.1:$(port)
+bootstrap_and_invite() {
+	rm -rf "$dir/x"
+	"$BLIXARD" cluster init --data-dir "$dir/x" "x=$first" >/dev/null 2>&1
+	member x
+	ready x
+	token=$(invite x y)
+}
+bootstrap_and_invite
+expect 0 "joined" join "$token" y "$address"
+stop x
+expect 0 "y has joined" join "$token" y "y=$address"
+bootstrap_and_invite
+stop x
+expect 0 "could not confirm that it belongs" join "$token" y "$address"
+expect 1 "could not confirm that it belongs" join "$token" y "y=$address"

@@ -16,6 +16,7 @@
 #include "core/base/codec.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
+#include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/os/files.h"
 #include "core/os/uv_env.h"
@@ -38,6 +39,7 @@ struct joining {
 	struct blx__invite invite;
 	struct blx__keypair key; /* owned; text NULL: the cluster does not encrypt */
 	struct blx__join_opts opts;
+	bool is_named; /* the address begins with "NAME=" */
 };
 
 /* Takes "NAME=" off the address, and makes that the name in the invitation. */
@@ -230,11 +232,51 @@ static bool is_other_founder(const struct joining *joining)
 	return false;
 }
 
+/* Returns whether the token has the directory's own key, or that of a member which the directory
+ * has learned of at its join. Keys are random, so no other cluster has them. */
+static bool shares_key(const struct joining *joining)
+{
+	BLX__CLEANUP_FREE struct blx__keyring *keyring = blx__calloc(1, sizeof *keyring);
+	bool is_read = keyring != NULL &&
+		       blx__keyring_read(&blx__files_posix, joining->dir, keyring, NULL) == 0;
+
+	for (unsigned i = 0; i < joining->invite.hosts_count; i++) {
+		const struct blx__pins *pins = &joining->invite.hosts[i].pins;
+
+		for (unsigned k = 0; k < pins->count; k++) {
+			if (blx__pin_equal(&pins->list[k], &joining->key.pin) ||
+				(is_read && blx__keyring_knows(keyring, &pins->list[k]))) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
+/* Neither the cluster nor a key shows that the directory's member belongs to the token's cluster.
+ * Without a name in the address, the call is one whose success docs/compatibility.md promises.
+ * Without keys, a repeated join looks the same. Both only warn. */
+static int report_doubt(const struct joining *joining, const blx_error *why, blx_error *error)
+{
+	blx_error doubt = BLX_ERROR_INIT;
+
+	(void)blx__error_set(&doubt, why->code,
+		"%s has a member %s, but could not confirm that it belongs to the token's cluster "
+		"(%s)",
+		joining->dir, joining->invite.name, why->message);
+	if (joining->is_named && joining->opts.key != NULL) {
+		return blx__error_set(error, doubt.code, "join: %s", doubt.message);
+	}
+	blx__log(BLX__LOG_WARN, "join", "%s; if it has just joined, start it within ten minutes",
+		doubt.message);
+	return 0;
+}
+
 /* Reports to the cluster that the directory is complete. If this fails, the cluster notices it when
- * the member runs, provided that the member starts in time. Fails only if this is not a member
- * of that cluster. The cluster's id does not prove that it is: two clusters have the
- * same id if their sole founders had the same name and address. */
-static int tell(struct joining *joining, blx_error *error)
+ * the member runs, provided that the member starts in time. was_there: this call has not made the
+ * directory, which may then be of another cluster. The cluster's id does not exclude that: two
+ * clusters have the same id if their sole founders had the same name and address. */
+static int tell(struct joining *joining, bool was_there, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
 	struct blx__joined joined;
@@ -256,6 +298,9 @@ static int tell(struct joining *joining, blx_error *error)
 			"join: %s holds another member %s than the cluster of the token has; join "
 			"with an empty directory",
 			joining->dir, joining->invite.name);
+	}
+	if (rv != 0 && was_there && !shares_key(joining)) {
+		return report_doubt(joining, &why, error);
 	}
 	if (rv != 0) {
 		blx__log(BLX__LOG_WARN, "join",
@@ -295,15 +340,16 @@ static int key_again(struct joining *joining, blx_error *error)
 
 static int join(struct joining *joining, blx_error *error)
 {
+	bool was_there = joining->dir != NULL && is_there(joining);
 	int rv;
 
-	if (joining->dir != NULL && is_there(joining)) {
+	if (was_there) {
 		rv = key_again(joining, error);
 	} else {
 		rv = blx__cut_off_check(&blx__files_posix, joining->dir, error);
 		rv = rv == 0 ? make_dir(joining, error) : rv;
 	}
-	return rv != 0 ? rv : tell(joining, error);
+	return rv != 0 ? rv : tell(joining, was_there, error);
 }
 
 int blx_cluster_join(const blx_join_opts *user_opts, blx_error *error)
@@ -317,6 +363,7 @@ int blx_cluster_join(const blx_join_opts *user_opts, blx_error *error)
 	if (BLX__OPTS(&opts, user_opts, BLX_JOIN_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}
+	joining.is_named = opts.address != NULL && strchr(opts.address, '=') != NULL;
 	rv = invite_check(&opts, &joining.invite, error);
 	if (rv == 0) {
 		joining.dir = opts.data_dir;

@@ -223,12 +223,21 @@ undo() {
 	expect 0 "" host_in 1 test -s /var/lib/blixard-former-1/blixard.key -a -d /var/lib/blixard-former-1/data/wal
 }
 
+# The new cluster of n1 has the id of its former one, whose member n2 gets its directory back.
+left_over() {
+	take_line 1 --address 10.79.0.1
+	host_in 1 systemctl stop blixard
+	host_in 2 cp -a /var/lib/blixard-former-2/data/. /var/lib/blixard/
+	expect 1 "could not confirm that it belongs" paste_on 2
+	is_undone 2
+}
+
 fresh_up
 net_clients_up 2
 install_resolved 2
 host_in 1 sh -c 'echo "zone = rack1 # mine" >>/etc/blixard.conf'
 for i in 1 2 3; do remember "$i"; done
-for step in refusals first_host odd_files failed_joins joins resolvers repairs undo; do
+for step in refusals first_host odd_files failed_joins joins resolvers repairs undo left_over; do
 	echo "-- $step"
 	$step
 done

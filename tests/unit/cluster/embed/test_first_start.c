@@ -274,6 +274,48 @@ Test(first_start, does_not_take_another_founder_for_its_own, .init = begin, .fin
 	blx_free(for_b);
 }
 
+static atomic_int doubts;
+
+static void count_doubt(int level, const char *component, const char *message, void *data)
+{
+	doubts += strstr(message, "could not confirm that") != NULL;
+}
+
+/* b is left over from an earlier cluster with the same id, and c has joined the present one. */
+Test(first_start, confirms_no_member_of_another_cluster_without_an_answer, .init = begin,
+	.fini = end)
+{
+	char *old_for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	char *for_b;
+	char *token;
+	struct member c;
+
+	blx_log_set(BLX_LOG_WARN, count_doubt, NULL);
+	OK(join_as(&b, "", old_for_b));
+	stop(&a);
+	cr_assert_eq(scratch_remove(a.dir), 0);
+	for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	token = invite_many("@lan", 0);
+	member_init(&c, "c");
+	OK(join_as(&c, "c=", token));
+	stop(&a);
+
+	cr_assert_eq(join_as(&b, "b=", token), BLX_ECONNECT, "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "could not confirm that"), "%s", error.message);
+	OK(join_as(&c, "c=", token));
+	OK(join_as(&b, "", old_for_b));
+	cr_assert_eq(doubts, 0);
+	OK(join_as(&b, "", for_b));
+	cr_assert_eq(doubts, 1);
+
+	c.opts.token = token;
+	OK(create(&c));
+	stop(&c);
+	blx_free(token);
+	blx_free(for_b);
+	blx_free(old_for_b);
+}
+
 static atomic_int warnings;
 
 static void count_warning(int level, const char *component, const char *message, void *data)
