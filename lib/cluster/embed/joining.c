@@ -288,8 +288,8 @@ static int tell(struct joining *joining, bool was_there, blx_error *error)
 	blx__buf_finish(&answer);
 	if (rv == BLX_ENOTMEMBER) {
 		return blx__error_set(error, BLX_EREMOVED,
-			"join: %s holds the member %s, which its cluster has removed; join with an "
-			"empty directory",
+			"join: %s holds a member %s that was removed, or is of an earlier cluster; "
+			"move the directory away, and join with an empty directory",
 			joining->dir, joining->invite.name);
 	}
 	if (rv != 0 && joining->opts.key != NULL &&

@@ -169,6 +169,13 @@ static bool begin_member(struct blx__joins *joins, struct blx__request *request,
 			   (int64_t)joins->group->info.opts.join_ms * BLX__NS_PER_MS;
 	blx_error why = BLX_ERROR_INIT;
 
+	/* A directory is complete only after the answer, so this one is of a removed member or of
+	 * another cluster. A new member gets another id, or by chance that of the foreign log. */
+	if (join->is_made) {
+		blx__request_fail(
+			request, BLX_ENOTMEMBER, "the cluster has no member %s", join->name);
+		return false;
+	}
 	if (address_check(joins, join, &why) != 0) {
 		blx__request_fail(request, why.code, "%s", why.message);
 		return false;
@@ -193,7 +200,9 @@ static void use_for_member(struct blx__joins *joins, struct blx__request *reques
 {
 	struct blx__token used = *token;
 
-	if (is_name_taken(joins, join)) {
+	if (join->is_made && has_joined(joins, join)) {
+		answer(joins, request, join, member_of(joins, join));
+	} else if (is_name_taken(joins, join)) {
 		blx__request_fail(request, BLX_EEXIST,
 			"%s is a member already; make a token for another name, or remove it first",
 			join->name);
@@ -271,10 +280,6 @@ static void serve_reusable(struct blx__joins *joins, struct blx__request *reques
 			"that "
 			"one first",
 			is_name_taken(joins, join) ? "member" : "token", join->name);
-	} else if (join->is_made) {
-		/* A new member of that name would get another id than the directory has. */
-		blx__request_fail(
-			request, BLX_ENOTMEMBER, "the cluster has no member %s", join->name);
 	} else if (!joins->writing && begin_member(joins, request, join, &used)) {
 		blx__token_derive(joins, join->name, &used, reusable);
 	}

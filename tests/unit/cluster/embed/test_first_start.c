@@ -274,6 +274,30 @@ Test(first_start, does_not_take_another_founder_for_its_own, .init = begin, .fin
 	blx_free(for_b);
 }
 
+/* b is left over from an earlier cluster with the same id. Its member id may fit, too. */
+Test(first_start, admits_no_directory_of_an_earlier_cluster, .init = begin, .fini = end)
+{
+	char *old_for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	char *for_b;
+
+	start(&b);
+	stop(&b);
+	OK(join_as(&b, "", old_for_b));
+	stop(&a);
+	cr_assert_eq(scratch_remove(a.dir), 0);
+	for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+
+	cr_assert_eq(join_as(&b, "", for_b), BLX_EREMOVED, "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "move the directory away"), "%s", error.message);
+	cr_assert(scratch_has(&scratch, "b/member.json"));
+
+	cr_assert_eq(rename(b.dir, scratch_path(&scratch, "earlier")), 0);
+	OK(join_as(&b, "", for_b));
+	start(&b);
+	blx_free(for_b);
+	blx_free(old_for_b);
+}
+
 static atomic_int doubts;
 
 static void count_doubt(int level, const char *component, const char *message, void *data)

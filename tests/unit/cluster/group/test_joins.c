@@ -459,6 +459,45 @@ Test(joins, a_joiner_that_disappears_leaves_nothing, .init = begin, .fini = end)
 	cr_assert_not(has_token("n4"));
 }
 
+Test(joins, an_interrupted_join_goes_on_with_a_new_token, .init = begin, .fini = end)
+{
+	const char *tokens[] = {"n4", "@lan"};
+
+	for (unsigned i = 0; i < 2; i++) {
+		world.group.members.count = 1;
+		invite(tokens[i], BLX_TOKEN_LEARNER);
+		cr_assert_eq(join_as("n4", tokens[i], 4, false), 0);
+		world.entries.time_ms += 601000;
+		ticks(5);
+		cr_assert_null(find("n4"));
+
+		invite(tokens[i], BLX_TOKEN_LEARNER);
+		cr_assert_eq(join_as("n4", tokens[i], 4, false), 0);
+		cr_assert_eq(join_as("n4", tokens[i], 4, false), 0, "the answer was lost");
+		cr_assert_eq(join_as("n4", tokens[i], 4, true), 0);
+		cr_assert_eq(join_as("n4", tokens[i], 4, true), 0, "it is finished");
+		cr_assert_not_null(find("n4"));
+	}
+}
+
+Test(joins, a_complete_directory_does_not_use_a_token, .init = begin, .fini = end)
+{
+	invite("n4", BLX_TOKEN_LEARNER);
+	cr_assert_eq(join_as("n4", "n4", 5, true), BLX_ENOTMEMBER);
+	cr_assert_null(find("n4"));
+	cr_assert_eq(join_as("n4", "n4", 4, false), 0, "the token is unused");
+	cr_assert_eq(join_as("n4", "n4", 4, true), 0);
+}
+
+Test(joins, a_member_is_confirmed_although_its_name_has_a_new_token, .init = begin, .fini = end)
+{
+	invite("n4", BLX_TOKEN_LEARNER);
+	cr_assert_eq(join_as("n4", "n4", 4, false), 0);
+	invite("n4", BLX_TOKEN_LEARNER);
+	cr_assert_eq(join_as("n4", "n4", 4, true), 0);
+	cr_assert_eq(join_as("n4", "n4", 5, true), BLX_EEXIST, "another key");
+}
+
 /* Written by an operator, with a name or an address that no member can have. */
 Test(joins, a_record_that_names_no_member_adds_none, .init = begin, .fini = end)
 {
