@@ -15,7 +15,8 @@ enum blx__pending_reason {
 	BLX__PENDING_OBSTACLE,     /* shard, item */
 	BLX__PENDING_SLOTS,        /* shard, count: of the slots that have to move */
 	BLX__PENDING_PURGING,      /* group */
-	BLX__PENDING_REPLICAS,     /* group: its voters are changing, or are about to */
+	/* group: its voters are changing, or are about to. With member: that voter is refilling. */
+	BLX__PENDING_REPLICAS,
 	/* The others are warnings: the cluster does nothing about them now. */
 	BLX__PENDING_FEW_REPLICAS, /* count: groups with fewer than groups.replicas */
 	BLX__PENDING_MEMBER_DOWN   /* member, count: groups in which it votes */

@@ -229,12 +229,39 @@ static void on_pending(const struct blx__pending *pending, void *data)
 		blx__pending_json(findings->look, pending));
 }
 
+/* A rebuilt member stays a voter, and opens its emptied replicas only after it has caught up in the
+ * system group. No report shows that, so a member can tell it only of itself. */
+static bool is_refilling(const struct blx__shards_look *look, unsigned group)
+{
+	const struct blx__shards *shards = look->shards;
+	const struct blx__replica *replica = blx__shards_replica(shards, group);
+
+	return shards->remains[group].floor.index != 0 &&
+	       blx__replicas_have(
+		       &look->reports[group].voters, blx__group_own_id(shards->system)) &&
+	       (replica == NULL || !blx__group_info(replica->group)->caught_up ||
+		       blx__group_is_below_floor(replica->group));
+}
+
+static void find_refills(struct findings *findings)
+{
+	struct blx__pending pending = {.reason = BLX__PENDING_REPLICAS,
+		.member = blx__group_own_id(findings->look->shards->system)};
+
+	for (pending.group = 1; pending.group < BLX__GROUPS_MAX; pending.group++) {
+		if (is_refilling(findings->look, pending.group)) {
+			on_pending(&pending, findings);
+		}
+	}
+}
+
 static json_t *status_json(const struct blx__shards_look *look)
 {
 	struct findings findings = {
 		.look = look, .pending = json_array(), .warnings = json_array()};
 
 	blx__plan_pending(&look->all->facts, look->map, on_pending, &findings);
+	find_refills(&findings);
 	return json_pack("{s:s, s:I, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "member",
 		blx__group_own_name(look->shards->system), "map_version",
 		(json_int_t)look->map->version, "settled", json_array_size(findings.pending) == 0,

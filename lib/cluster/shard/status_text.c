@@ -201,6 +201,12 @@ static json_t *say_replicas(const struct blx__shards_look *look, unsigned group)
 		names_of(look, voters).text, names_of(look, wanted).text);
 }
 
+static json_t *say_refill(const struct blx__shards_look *look, unsigned group)
+{
+	return say("replicas", "%s has not refilled its replica of group %u yet",
+		blx__group_own_name(look->shards->system), group);
+}
+
 static json_t *say_down(const struct blx__shards_look *look, const struct blx__pending *pending)
 {
 	struct names name = {""};
@@ -243,7 +249,8 @@ static json_t *words_for(const struct blx__shards_look *look, const struct blx__
 	case BLX__PENDING_PURGING:
 		return say("purging", "group %u is removing keys that have moved", pending->group);
 	case BLX__PENDING_REPLICAS:
-		return say_replicas(look, pending->group);
+		return pending->member != 0 ? say_refill(look, pending->group)
+					    : say_replicas(look, pending->group);
 	case BLX__PENDING_FEW_REPLICAS:
 		return say("few-replicas",
 			"%u groups have fewer than %u replicas; add voters, or lower "
