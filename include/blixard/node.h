@@ -157,7 +157,7 @@ BLX_API void blx_join_opts_init(blx_join_opts *opts);
  *
  * After a failure or a crash, call it again with the same directory, within ten minutes. If it
  * does not succeed in that time, the cluster removes the new member again. BLX_EPERM: the token is
- * not valid. BLX_EREMOVED: the token is reusable, and the directory has a member that was removed.
+ * not valid. BLX_EREMOVED: the directory has a member that was removed, or of an earlier cluster.
  */
 BLX_API int blx_cluster_join(const blx_join_opts *opts, blx_error *error);
 
