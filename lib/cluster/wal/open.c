@@ -97,9 +97,16 @@ static int keep_settle(struct blx__wal *wal, blx_error *error)
 	return rv;
 }
 
-/* Runs the recycler until the op has a place or the disk is full. */
+/* Runs the recycler until the op has a place or the disk is full. No timer retries before the
+ * loop runs, and space may have been freed since the recycler found the disk full: a member that
+ * starts removes its unfinished snapshots. An op that has a place leaves that space to the next
+ * snapshot. */
 static int find_place(struct blx__wal *wal, size_t size, bool *ret_change, blx_error *error)
 {
+	if (blx__wal_place(wal, size, ret_change)) {
+		return 0;
+	}
+	blx__wal_space_retry(wal);
 	while (!blx__wal_place(wal, size, ret_change)) {
 		int rv;
 

@@ -204,16 +204,23 @@ bool blx__wal_keep_plan(struct blx__wal *wal)
 
 /* ---- a full disk ------------------------------------------------------------ */
 
+void blx__wal_space_retry(struct blx__wal *wal)
+{
+	PRE(!wal->keep_job.busy);
+
+	wal->blocked = false;
+	wal->stuck = false;
+	wal->too_large = 0;
+	wal->keeper.blocked = false;
+}
+
 static void on_space_timer(struct blx__timer *timer)
 {
 	struct blx__wal *wal = timer->data;
 
 	wal->space_armed = false;
 	if (!wal->keep_job.busy) {
-		wal->blocked = false;
-		wal->stuck = false;
-		wal->too_large = 0;
-		wal->keeper.blocked = false;
+		blx__wal_space_retry(wal);
 	}
 	blx__wal_advance(wal);
 	blx__wal_begin(wal);

@@ -128,6 +128,9 @@ void blx__wal_space_take(struct blx__wal *wal, size_t size, bool change);
 /* Accounts for a finished step of the recycler. */
 void blx__wal_space_kept(struct blx__wal *wal, int code, const blx_error *error);
 
+/* Lets the recycler, which must be idle, try a full disk again. */
+void blx__wal_space_retry(struct blx__wal *wal);
+
 /* Recounts after a change of the needed segments or of the segments on disk. */
 void blx__wal_space_count(struct blx__wal *wal);
 

@@ -123,6 +123,50 @@ Test(space, it_goes_on_by_itself_when_there_is_room, .init = begin, .fini = end)
 	world_close(world);
 }
 
+/* Uses up the last segment with terms, as many starts on a full disk do, and opens the log again.
+ */
+static void open_without_a_free_block(void)
+{
+	int rv = 0;
+
+	fill_disk();
+	append_until_full();
+	world_reopen(world);
+	for (size_t i = 0; rv == 0 && i <= world->segment_size / 4096; i++) {
+		rv = blx__wal_write_hard_state_sync(world->wal, 0, 0, 0, NULL);
+	}
+	cr_assert_eq(rv, BLX_ENOSPC);
+	blx__wal_close_sync(world->wal);
+	cr_assert_eq(world_open(world, false, NULL), 0);
+	world_check(world);
+	cr_assert_eq(blx__wal_space(world->wal, NULL), BLX_ENOSPC);
+}
+
+/* A member that starts removes its unfinished snapshots after it has opened the log. */
+Test(space, a_blocking_write_uses_space_that_was_freed_since_the_open, .init = begin, .fini = end)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	open_without_a_free_block();
+	world->fake.disk.capacity += 4 * world->segment_size;
+	cr_assert_eq(blx__wal_write_hard_state_sync(world->wal, 0, 0, 0, &error), 0, "%s",
+		error.message);
+	cr_assert_eq(blx__wal_space(world->wal, NULL), 0);
+	world_reopen(world);
+	world_close(world);
+}
+
+Test(space, a_refused_blocking_write_tells_what_is_free_now, .init = begin, .fini = end)
+{
+	blx_error error = BLX_ERROR_INIT;
+
+	open_without_a_free_block();
+	world->fake.disk.capacity = fake_used(&world->fake) + 8192;
+	cr_assert_eq(blx__wal_write_hard_state_sync(world->wal, 0, 0, 0, &error), BLX_ENOSPC);
+	cr_assert_not_null(strstr(error.message, " 8192 are free"), "%s", error.message);
+	world_close(world);
+}
+
 Test(space, terms_votes_and_a_snapshot_have_a_place_on_a_full_disk, .init = begin, .fini = end)
 {
 	uint64_t next;
