@@ -36,6 +36,9 @@ echo "-- a drop-in that is gone comes back; one that cannot, and the remedy"
 drop_ins=$dir/h2/units/web.service.d
 rm "$drop_ins/zz-blixard.conf"
 until_true 20 test -e "$drop_ins/zz-blixard.conf"
+# The member also reloads systemd, which must not notice the next change.
+is_reloaded() { [ "$(host_in 2 systemctl show -P NeedDaemonReload web.service)" = no ]; }
+until_true 20 is_reloaded
 mount_point=/etc/systemd/system/web.service.d
 host_in 2 mount -t tmpfs -o ro none "$mount_point" # so that the member cannot write it again
 diagnosed "a file of web.service on n2 has changed or is gone" host_on 1
