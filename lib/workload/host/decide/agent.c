@@ -156,6 +156,13 @@ bool blx__unit_awaits_restart(const blx_unit_status *status)
 	return !status->job && strcmp(status->sub, "auto-restart") == 0;
 }
 
+/* From version 254 on, systemd leaves a unit "activating" for ever if a dependency fails its
+ * automatic restart. A separate gate is such a dependency. */
+static bool has_lost_restart(const blx_unit_status *status)
+{
+	return !status->job && strcmp(status->sub, "auto-restart-queued") == 0;
+}
+
 /* ---- a service that should run -------------------------------------------------- */
 
 static void tell(struct blx__agent_step *step, int seen, int reason, const char *detail)
@@ -341,6 +348,17 @@ static void revive(const struct blx__agent_view *view, struct blx__agent_step *s
 	}
 }
 
+/* A restart ends the state "activating", in which systemd tests no conditions. A VM's driver
+ * restarts only a guest that runs, and blx__stay_suspend() would take its start for a binding. */
+static void repeat_restart(const struct blx__agent_view *view, struct blx__agent_step *step)
+{
+	const struct blx__agent_wish *wish = view->wish;
+
+	if (view->may_try && view->confirmed && !(wish->vm && wish->is_suspended)) {
+		step->verb = wish->vm ? BLX_UNIT_START : BLX_UNIT_RESTART;
+	}
+}
+
 static void keep_up(const struct blx__agent_view *view, struct blx__agent_step *step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -393,6 +411,8 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 		tell_crash(view, step);
 	} else if (is_wait_to_be_ended(view)) {
 		step->verb = BLX_UNIT_RESTART;
+	} else if (has_lost_restart(view->status)) {
+		repeat_restart(view, step);
 	} else if (is_up(view->status)) {
 		keep_up(view, step);
 	} else if (is_down(view->status)) {

@@ -93,6 +93,7 @@ static void perform(struct host *host)
 		host->ends_ns = fleet.now_ns + world.lives_ns;
 		host->status.main_pid++;
 		host->status.restarts = 0;
+		memset(host->status.sub, 0, sizeof host->status.sub);
 		set(host, BLX_UNIT_ACTIVE, BLX_UNIT_LOADED);
 		if (world.is_waiting) {
 			(void)strcpy(host->status.sub, "auto-restart");
@@ -400,6 +401,31 @@ Test(crash, the_report_is_corrected_once_when_systemd_gives_up)
 	cr_assert_eq(pass(10 * S), 1);
 	cr_assert_not_null(strstr(record_text(), "failed: exit status 1; systemd has given up"));
 	cr_assert_eq(number_of("failures"), 5);
+	end();
+}
+
+/* systemd 257 leaves the unit in this state if its separate gate refuses the restart. */
+Test(crash, a_restart_that_systemd_has_dropped_is_repeated)
+{
+	struct host *host = world.hosts;
+
+	begin(false, HOUR, 0);
+	(void)pass(10 * S);
+	while (host->status.active != BLX_UNIT_ACTIVE) {
+		cr_assert_lt(++host - world.hosts, HOSTS);
+	}
+	host->status.restarts++;
+	host->status.job = 1;
+	(void)strcpy(host->status.sub, "auto-restart-queued");
+	set(host, BLX_UNIT_ACTIVATING, BLX_UNIT_LOADED);
+	(void)pass(10 * S);
+	cr_assert_eq(world.starts, 1, "systemd still has its job");
+	host->status.job = 0;
+	host->changed = true;
+	(void)pass(10 * S);
+	cr_assert_eq(world.starts, 2);
+	cr_assert_eq(number_of("failures"), 1);
+	cr_assert_not_null(strstr(record_text(), "\"state\":\"Running\""), "%s", record_text());
 	end();
 }
 
