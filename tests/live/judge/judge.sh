@@ -87,23 +87,24 @@ disk_small() { # I
 	ln -s "../small$1" "$dir/h$1/state"
 }
 disk_is_full() { [[ $(host_on "$1" metrics) =~ blixard_disk_is_full\ 1 ]]; }
-disk_has() { [[ $(host_on "$1" kv get /filler) == "$2":* ]]; } # I NUMBER_OF_THE_WRITE
-# The log has reserved some space, which writes use up. The event begins with the first write that
-# the member cannot store.
+disk_has() { [[ $(host_on "$1" kv get "/filler/$2") == x* ]]; } # I NUMBER_OF_THE_WRITE
+# The member has reserved space for its log and its next snapshot, with which it can store writes for
+# ever unless the store grows. So each write has a key of its own. The event begins with the first
+# write that the member cannot store.
 disk_fill() { # I
 	local i
 	! dd if=/dev/zero of="$dir/small$1/filler" bs=1M 2>/dev/null || fail "the disk of n$1 is endless"
 	for i in {1..200}; do
 		judge_now
-		head -c 500000 /dev/zero | tr '\0' x | sed "1s/^/$i:/" |
-			host_on $(($1 % 3 + 1)) --timeout 30s kv put /filler >/dev/null
+		head -c 500000 /dev/zero | tr '\0' x |
+			host_on $(($1 % 3 + 1)) --timeout 30s kv put "/filler/$i" >/dev/null
 		! disk_is_full "$1" || soon 2 disk_has "$1" "$i" || return 0
 	done
 	fail "the member of n$1 does not notice its full disk"
 }
 disk_free() { # I
 	rm "$dir/small$1/filler"
-	host_on $(($1 % 3 + 1)) --timeout 30s kv rm /filler >/dev/null
+	host_on $(($1 % 3 + 1)) --timeout 30s kv rm -r /filler >/dev/null
 }
 
 list_break() { host_in "$1" sh -c 'echo credentials smtp-password >>/etc/blixard.units'; } # not "credential"
