@@ -621,7 +621,7 @@ static const char usage[] =
 	"                   any-clock no-checkpoint old-checkpoint loud-stop stale-backup\n"
 	"                   short-fold (with --upkeep)\n"
 	"                   no-receipts (with --restores) silent-fork (with its story)\n"
-	"                   any-leader (with a story that forges) cure:0 to cure:31\n"
+	"                   any-leader (with a story that forges) cure:0 to cure:32\n"
 	"  --found-by TEXT  only by a checker that says so\n"
 	"  --no-shrink      report failures as they are\n"
 	"  --failures N     stop after so many (1000)\n"

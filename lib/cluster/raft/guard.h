@@ -81,6 +81,7 @@ enum blx__guard_cure {
 	BLX__CURE_AWAY = 1 << 24,       /* sends a snapshot to a member that missed an election */
 	BLX__CURE_OFFER = 1 << 27,      /* offers a snapshot again at each heartbeat */
 	BLX__CURE_OFFER_TERM = 1 << 30, /* offers a snapshot with the term of an older one */
+	BLX__CURE_UNSENT = 1LL << 32,   /* continues behind entries that were not sent */
 	/* guard_check.c */
 	BLX__CURE_CHECK = 1 << 20, /* libraft's own assertions are compiled out */
 	/* guard_load.c */

@@ -17,6 +17,11 @@
  * This happens to every crashed leader that comes back. Invariant: a probe that could not be
  * sent counts as lost on the way, and is sent again at the next heartbeat.
  *
+ * Entries that were not sent (libraft 0.22; found by measurement). The leader ignores the result of
+ * a send, and continues behind entries that were held back (group/flow.h). The follower refuses the
+ * next message, and all that it has not acknowledged crosses the link again. Invariant: after a
+ * failed send of entries, the leader continues at the first entry that is not acknowledged.
+ *
  * An offer again and again (libraft 0.22; found by simulation). While a member fetches a snapshot,
  * the leader's heartbeats begin at the end of that snapshot. The member does not have it yet and
  * refuses, which libraft takes for a refusal of the snapshot. Invariant: only a member that gives
@@ -69,6 +74,19 @@ static bool is_probe(const struct send *send)
 	       blx__guard_cures(send->guard, BLX__CURE_AWAY);
 }
 
+/* Lets the leader probe the receiver of entries that were not sent, as libraft 0.15 does. */
+static void take_back(const struct send *send)
+{
+	struct raft *raft = send->guard->raft;
+	unsigned i;
+
+	if (blx__guard_cures(send->guard, BLX__CURE_UNSENT) &&
+		place_of(send->guard, send->probed, &i) && !blx__inner_probes(raft, i) &&
+		blx__inner_offered(raft, i) == 0) {
+		blx__inner_offer_set(raft, i, 0);
+	}
+}
+
 /* Completes the send. raft frees the outer request in its callback, so this happens exactly
  * once. */
 static void send_complete(struct send *send, int status)
@@ -77,6 +95,9 @@ static void send_complete(struct send *send, int status)
 
 	if (status != 0 && is_probe(send)) {
 		status = 0;
+	}
+	if (status != 0 && send->entries) {
+		take_back(send);
 	}
 
 	if (send->entries) {

@@ -32,6 +32,35 @@ Test(guard_send, an_answer_that_cannot_be_sent_does_no_harm)
 	raft_sim_check_cure(answer_refused, BLX__CURE_SEND, 0, RAFT_SIM_CRASHED);
 }
 
+static unsigned refusals;
+
+static void count_refusals(struct raft_sim_member *member, const struct raft_message *message)
+{
+	(void)member;
+	refusals += message->type == RAFT_IO_APPEND_ENTRIES_RESULT &&
+		    message->append_entries_result.rejected != 0;
+}
+
+/* An entry for member 2 is held back, as on a long link whose queue is full. */
+static enum raft_sim_outcome entry_held(struct raft_sim *sim)
+{
+	raft_sim_found(sim, 3, 0);
+	raft_sim_elect(sim, 1);
+	sim->on_send = count_refusals;
+	refusals = 0;
+	sim->member[1].fail_sends = 1;
+	raft_sim_propose(sim, 1, 100);
+	raft_sim_run(sim, 1000);
+	return refusals == 0 && sim->member[2].raft.last_applied == sim->member[1].raft.last_applied
+		       ? RAFT_SIM_OK
+		       : RAFT_SIM_STUCK;
+}
+
+Test(guard_send, an_entry_that_was_not_sent_leaves_no_gap)
+{
+	raft_sim_check_cure(entry_held, BLX__CURE_UNSENT, 0, RAFT_SIM_STUCK);
+}
+
 static struct raft_transfer transfer;
 
 /* Its owner has other uses for the memory now. */
