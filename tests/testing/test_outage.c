@@ -179,6 +179,29 @@ static void on_failure(int code, const blx_error *why, void *data)
 	outage->has_failed = true;
 }
 
+/* The coordinator aborts while it is cut off, and the home cannot end the part in its place. */
+Test(outage, an_abort_is_repeated_until_the_prepared_group_answers)
+{
+	for (uint32_t member = 1; member <= 5; member++) {
+		struct outage outage = outage_begin(true, true);
+
+		if ((outage.lost & 1U << member) == 0) {
+			outage.client = rig_open(member);
+			OK(blx_async(outage.client, commit_until_failure, on_failure, &outage, NULL,
+				&error));
+			rig_sleep(RIG_ELECTION_MS / 2); /* until the healthy group has prepared */
+			OK(blx_testcluster_cut(cluster, member, ALL, &error));
+			rig_sleep(
+				2 * BLX_TIMEOUT_DEFAULT_MS); /* until the first abort has failed */
+			cr_assert(outage.has_failed);
+			OK(blx_testcluster_heal(cluster, &error));
+			rig_sleep(10 * RIG_ELECTION_MS); /* until the healthy group has a leader */
+			OK(rig_put(outage.client, outage.healthy, "after"));
+		}
+		rig_end();
+	}
+}
+
 /* Returns how many members name the healthy key, and no other, as locked by group 1. */
 static unsigned count_naming(const struct outage *outage)
 {

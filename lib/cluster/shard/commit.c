@@ -118,7 +118,8 @@ static void refuse_with(struct commit *commit, int code, const char *text)
 
 /* ---- 3. finish -------------------------------------------------------------------- */
 
-/* Nobody waits for these. The leader of a group resolves a part whose command is lost. */
+/* Nobody waits for these. The leader of a group resolves a part whose command is lost, but needs
+ * the home for that. An abort is repeated, because its cause may be a home without a majority. */
 static void finish(struct commit *commit, const struct blx__decision *decision)
 {
 	unsigned i;
@@ -129,8 +130,9 @@ static void finish(struct commit *commit, const struct blx__decision *decision)
 
 	for (i = 0; i < commit->count; i++) {
 		const struct part *part = &commit->parts[i];
-		struct blx__errand_opts opts = {
-			.owner = commit->shards->system, .group = part->group};
+		struct blx__errand_opts opts = {.owner = commit->shards->system,
+			.group = part->group,
+			.repeats = decision->verdict == BLX__VERDICT_ABORT};
 		uint8_t entry[BLX__FINISH_LEN];
 		struct blx__ledger_command command = {
 			.verb = BLX__VERB_FINISH, .bytes = {entry, sizeof entry}};

@@ -19,6 +19,9 @@ struct blx__errand_opts {
 	unsigned group;
 	uint32_t timeout_ms; /* 0: the default */
 	bool here_only;      /* fail unless this member leads the group */
+	/* Send it again after each temporary failure, as long as the group exists and this member
+	 * runs. Only for an idempotent request without cb. */
+	bool repeats;
 	const struct blx__subject
 		*subject; /* copied; NULL: the member, or with here_only the system */
 	const struct blx__command *write; /* for its session; NULL: none */
