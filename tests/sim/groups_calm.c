@@ -412,6 +412,18 @@ static bool has_orphaned_part(struct sim_groups *groups, unsigned group, unsigne
 	return false;
 }
 
+/* Returns whether the group's leader has restarted, and cannot learn the access rules because the
+ * system group has no majority. That leader takes only the writes of administrators. */
+static bool awaits_access_rules(struct sim_groups *groups, unsigned group, unsigned killed)
+{
+	struct sim_member *leader = sim_groups_leader(groups, group);
+	struct blx__replica *system =
+		leader != NULL ? sim_groups_replica(leader, BLX__SYSTEM_GROUP) : NULL;
+
+	return system != NULL && !blx__group_info(system->group)->caught_up &&
+	       !works_without(groups, BLX__SYSTEM_GROUP, killed);
+}
+
 static void write_without(struct sim_groups *groups, unsigned account, unsigned killed)
 {
 	struct sim_cluster *cluster = groups->cluster;
@@ -438,7 +450,8 @@ static void write_without(struct sim_groups *groups, unsigned account, unsigned 
 			sim_teller_touch(teller, 1u << account);
 		}
 		if (cluster->world->now_ns > until_ns) {
-			if (has_orphaned_part(groups, groups->holder[account], killed)) {
+			if (has_orphaned_part(groups, groups->holder[account], killed) ||
+				awaits_access_rules(groups, groups->holder[account], killed)) {
 				break;
 			}
 			sim_fail(cluster->world,
