@@ -13,6 +13,9 @@ data=$(realpath "$rig/../../../data")
 debian=$(realpath -m "$rig/../../../build-tools/debian")
 
 [ -d "$debian" ] || cannot "there is no Debian in $debian: run scripts/deps"
+# After a "chown -R" of the project, the servers there cannot read their files.
+[ "$(stat -c %u "$debian")" = 0 ] ||
+	fail "$debian does not belong to root: remove it, and run \"scripts/deps test\""
 chmod 755 "$dir"
 mkdir -m 755 "$dir/shared"
 
