@@ -40,6 +40,25 @@ void blx_test_skip(void)
 	_exit(SKIPPED);
 }
 
+static struct blx_test_opts suite_opts_of(const struct blx_test *test)
+{
+	const struct blx_test *other;
+
+	for (other = first; other != NULL; other = other->next) {
+		if (other->fn == NULL && strcmp(other->suite, test->suite) == 0) {
+			return other->opts;
+		}
+	}
+	return (struct blx_test_opts){0};
+}
+
+static void call_if_set(void (*fn)(void))
+{
+	if (fn != NULL) {
+		fn();
+	}
+}
+
 /* In a process of its own, as Criterion does it: what a test leaves behind is gone with it. */
 static int run_one(const struct blx_test *test)
 {
@@ -49,13 +68,13 @@ static int run_one(const struct blx_test *test)
 	fflush(NULL);
 	pid = fork();
 	if (pid == 0) {
-		if (test->opts.init != NULL) {
-			test->opts.init();
-		}
+		struct blx_test_opts suite = suite_opts_of(test);
+
+		call_if_set(suite.init);
+		call_if_set(test->opts.init);
 		test->fn();
-		if (test->opts.fini != NULL) {
-			test->opts.fini();
-		}
+		call_if_set(test->opts.fini);
+		call_if_set(suite.fini);
 		exit(PASSED); /* the sanitizer has its say */
 	}
 	if (pid < 0 || waitpid(pid, &status, 0) != pid) {
@@ -84,7 +103,7 @@ __attribute__((weak)) int main(void)
 	for (test = first; test != NULL; test = test->next) {
 		int outcome;
 
-		if (test->opts.disabled) {
+		if (test->fn == NULL || test->opts.disabled) {
 			continue;
 		}
 		outcome = run_one(test);

@@ -53,7 +53,7 @@ struct blx_test_opts {
 struct blx_test {
 	const char *suite;
 	const char *name;
-	void (*fn)(void);
+	void (*fn)(void); /* NULL: the options are those of the whole suite */
 	struct blx_test_opts opts;
 	struct blx_test *next;
 };
@@ -69,6 +69,14 @@ __attribute__((noreturn)) void blx_test_skip(void);
 		blx_test_register(&s##_##n##_test);                                                \
 	}                                                                                          \
 	static void s##_##n##_fn(void)
+
+#define TestSuite(s, ...)                                                                          \
+	__attribute__((constructor)) static void s##_register(void)                                \
+	{                                                                                          \
+		static struct blx_test suite = {#s, NULL, NULL, {__VA_ARGS__}, NULL};              \
+		blx_test_register(&suite);                                                         \
+	}                                                                                          \
+	struct blx_test
 
 #define cr_assert_str_eq(a, b, ...) BLX_ASSERT(strcmp((a), (b)) == 0, #a " is " #b, __VA_ARGS__)
 #define cr_assert_str_neq(a, b, ...)                                                               \

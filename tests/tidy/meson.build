@@ -11,6 +11,7 @@ test('tidy-links', python,
     lib_blixard_client.get_shared_lib()],
   depends: lib_blixard.get_shared_lib(), suite: 'tidy')
 test('tidy-links-itself', python, args: [files('test_links.py'), files('links.py')], suite: ['tidy', 'all'])
+test('tidy-standin', find_program('standin.sh'), suite: 'tidy')
 test('tidy-format', find_program('../../scripts/format'), args: '--check', suite: 'tidy', timeout: 120)
 # Adds one thing of each kind to a copy of the tree; the second name is a program to link it like.
 foreach name, like : {

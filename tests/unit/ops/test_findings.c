@@ -702,8 +702,8 @@ Test(findings, advice_has_real_names_and_restarts_nothing_that_could_fail)
 		json_t *findings = blx__findings_of(survey);
 		const char *remedy = blx__field_string(json_array_get(findings, 0), "remedy");
 
-		cr_expect_not_null(strstr(remedy, cases[i][1]), "%s", remedy);
-		cr_expect(i == 0 || strstr(remedy, "svc restart") == NULL, "%s", remedy);
+		cr_assert_not_null(strstr(remedy, cases[i][1]), "%s", remedy);
+		cr_assert(i == 0 || strstr(remedy, "svc restart") == NULL, "%s", remedy);
 		json_decref(findings);
 		json_decref(survey);
 	}

@@ -553,7 +553,7 @@ Test(region, a_follower_of_shards_resumes_or_gets_a_cut, .init = begin, .fini = 
 static void on_overwritten(int code, const blx_error *error, blx_txn_result *result, void *data)
 {
 	(void)error;
-	cr_expect_eq(code, 0);
+	cr_assert_eq(code, 0);
 	blx_txn_result_free(result);
 	(void)sem_post(data);
 }

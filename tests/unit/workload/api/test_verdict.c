@@ -112,13 +112,13 @@ Test(verdict, the_function_and_the_public_call_name_the_current_cause)
 		decode(BLX_RECORD_SERVICE, cases[i].service, &service, &records[0]);
 		decode(BLX_RECORD_HOST, cases[i].node, &node, &records[1]);
 		verdict = blx__service_verdict(&service, &node, cases[i].flags, cause);
-		cr_expect_eq(verdict, cases[i].verdict, "case %zu: %s", i, cause);
-		cr_expect_str_eq(cause, cases[i].cause, "case %zu: %s", i, cause);
+		cr_assert_eq(verdict, cases[i].verdict, "case %zu: %s", i, cause);
+		cr_assert_str_eq(cause, cases[i].cause, "case %zu: %s", i, cause);
 		cr_assert_eq(blx_service_verdict(
 				     records[0], records[1], cases[i].flags, &verdict, cause, NULL),
 			0);
-		cr_expect_eq(verdict, cases[i].verdict, "case %zu: %s", i, cause);
-		cr_expect_str_eq(cause, cases[i].cause, "case %zu: %s", i, cause);
+		cr_assert_eq(verdict, cases[i].verdict, "case %zu: %s", i, cause);
+		cr_assert_str_eq(cause, cases[i].cause, "case %zu: %s", i, cause);
 		blx_record_free(records[0]);
 		blx_record_free(records[1]);
 	}
