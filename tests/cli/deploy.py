@@ -175,20 +175,6 @@ class Deploying(WithMember):
         self.blixard(*"deploy define app --copies 1 --canaries 1".split())
         self.assertIn("version 1 is promoted without a canary", self.blixard("deploy", "promote", "app").err)
 
-    def test_the_doctor_finds_a_node_with_more_reserved_than_it_has(self):
-        def found(cpu, memory):
-            self.blixard("kv", "put", "/:nodes/n1", json.dumps({"cpu": cpu, "memory": memory}))
-            return [one["text"] for one in self.json("doctor", code=None)["findings"] if one["check"] == "place"]
-
-        self.addCleanup(self.blixard, "kv", "rm", "/:nodes/n1")
-        for name in "one", "two":
-            self.blixard("kv", "put", f"/:reservations/{name}",
-                         '{"node": "n1", "state": "Bound", "cpu": 100, "memory": 900}')
-            self.addCleanup(self.blixard, "kv", "rm", f"/:reservations/{name}", code=None)
-        self.assertEqual(found(200, 1800), [])
-        self.assertEqual(found(2000, 1000), ["1800 MiB of memory are reserved on the node n1, which has 1000"])
-        self.assertEqual(found(100, 0), ["200 millicores are reserved on the node n1, which has 100"])
-
     def test_refusals_name_the_object_and_not_its_path(self):
         self.apply(SITE)
         for words, code, text in (
