@@ -212,6 +212,9 @@ test('sim-regressions', blixard_sim, args: ['--seeds-file', files('regressions')
 test('sim-services-regressions', blixard_sim,
   args: ['--services', '--seeds-file', files('regressions-services')], suite: 'sim',
   timeout: 300)
+test('sim-checks-regressions', blixard_sim,
+  args: ['--services', '--checks', '--seeds-file', files('regressions-checks')], suite: 'sim',
+  timeout: 300)
 test('sim-colocation-regressions', blixard_sim,
   args: ['--services', '--colocation', '--seeds-file', files('regressions-colocation')], suite: 'sim',
   timeout: 300)

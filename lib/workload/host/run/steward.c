@@ -328,8 +328,15 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	}
 }
 
+/* The forms of a BLX__OP_HOST_KEEP, apart from the report of a fault. */
+enum form {
+	FORM_RENEWAL,
+	FORM_TRIAL, /* a renewal that leaves the reported fault in force */
+	FORM_HALTED,
+};
+
 /* Returns false if out of memory. */
-static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, bool is_report)
+static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, enum form form)
 {
 	struct blx__group *group = steward->group;
 
@@ -338,9 +345,12 @@ static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, bool is_r
 	blx__buf_reset(&steward->body);
 	blx__put_text(&steward->body, blx__group_own_name(group));
 	blx__put_u64(&steward->body, blx__group_own_id(group));
-	if (is_report) {
+	if (form == FORM_HALTED) {
 		blx__put_u64(
 			&steward->body, blx__machine_region(blx__group_machine(group))->generation);
+	} else if (form == FORM_TRIAL) {
+		blx__put_u64(&steward->body, 0);
+		blx__put_text(&steward->body, "");
 	}
 	if (!blx__buf_ok(&steward->body)) {
 		return false;
@@ -353,19 +363,22 @@ static bool prepare(struct blx__steward *steward, uint64_t timeout_ns, bool is_r
 		.data = steward};
 	steward->keep.subject = blx__subject_of_member(blx__group_own_name(group));
 	steward->keeping = true;
-	steward->is_reporting = is_report;
+	steward->is_reporting = form == FORM_HALTED;
 	/* only one renewal at a time, or their times would be mixed up */
 	steward->confirmed = false;
 	steward->length.requested_ns = 0;
 	return true;
 }
 
-static void keep(struct blx__steward *steward, uint64_t lease_ns)
+static void keep(struct blx__steward *steward, uint64_t lease_ns, enum form form)
 {
 	PRE(lease_ns != 0);
 	PRE(lease_ns <= steward->length.recorded_ns); /* other hosts wait no longer than that */
 
-	if (prepare(steward, lease_ns / 2, false)) {
+	if (prepare(steward, lease_ns / 2, form)) {
+		if (form == FORM_RENEWAL) {
+			steward->fault.told_ns = 0; /* this renewal takes the report back */
+		}
 		steward->sent_ns = blx__group_now_ns(steward->group);
 		steward->length.requested_ns = lease_ns;
 		blx__group_submit(steward->group, &steward->keep);
@@ -377,27 +390,33 @@ static void report_halt(struct blx__steward *steward)
 	uint64_t now = blx__group_now_ns(steward->group);
 
 	if (!steward->keeping && now - steward->reported_ns >= REPORT_NS &&
-		blx__agent_is_halted(&steward->agent) && prepare(steward, REPORT_NS, true)) {
+		blx__agent_is_halted(&steward->agent) && prepare(steward, REPORT_NS, FORM_HALTED)) {
 		steward->reported_ns = now;
 		blx__group_submit(steward->group, &steward->keep);
 	}
 }
 
+/* A reported fault stays in force until a lease has reached the guard. Only then can the agent
+ * report the units that have stopped meanwhile, which would count as ready on a Healthy node. A
+ * leader below BLX__FORMAT_FITNESS gets no report, and so no trial. */
 static void renew(struct blx__steward *steward)
 {
 	uint64_t now = blx__group_now_ns(steward->group);
 	struct blx__lease_facts facts = blx__steward_lease_facts(steward);
+	bool has_told = steward->fault.told_ns != 0;
+	bool is_trial = has_told && (facts.has_lapsed || steward->fault.is_telling);
 	uint64_t lease_ns;
 	bool due;
 
 	PRE(steward->units != NULL);
 
 	lease_ns = blx__lease_length_next(&steward->length);
-	due = facts.is_resuming || now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
+	due = facts.is_resuming || (has_told && !is_trial) ||
+	      now - steward->sent_ns >= lease_ns / ASKS_A_LEASE ||
 	      steward->length.renewed_ns + steward->length.granted_ns < now + lease_ns / 2;
 	steward->agent.lease_ns = lease_ns;
 	if (lease_ns != 0 && due && !steward->keeping && blx__lease_may_renew(&facts)) {
-		keep(steward, lease_ns);
+		keep(steward, lease_ns, is_trial ? FORM_TRIAL : FORM_RENEWAL);
 	}
 }
 

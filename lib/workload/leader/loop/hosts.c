@@ -152,12 +152,15 @@ static bool refuse_unless_primary(struct blx__hosts *hosts, struct blx__request 
 
 /* ---- renewals -------------------------------------------------------------------- */
 
-/* The body of a BLX__OP_HOST_KEEP. A renewal has neither of the last two fields. */
+/* The body of a BLX__OP_HOST_KEEP. A renewal ends after the id, and clears the fault that the host
+ * has reported. A renewal with halted_in 0 and an empty fault leaves that fault in force: the host
+ * does not know yet whether it can use the lease. */
 struct body {
 	char name[BLX_NAME_SIZE];
 	uint64_t id;
 	uint64_t halted_in;
 	char fault[BLX__LEASE_FAULT_SIZE];
+	bool keeps_fault;
 };
 
 static bool body_decode(const struct blx__request *request, struct body *ret_body)
@@ -170,9 +173,10 @@ static bool body_decode(const struct blx__request *request, struct body *ret_bod
 	body.halted_in = blx__reader_left(&reader) > 0 ? blx__get_u64(&reader) : 0;
 	if (blx__reader_left(&reader) > 0) {
 		fault = blx__get_text(&reader, sizeof body.fault - 1);
-		if (fault == NULL || fault[0] == '\0' || body.halted_in != 0) {
+		if (fault == NULL || body.halted_in != 0) {
 			return false;
 		}
+		body.keeps_fault = fault[0] == '\0';
 		memcpy(body.fault, fault, strlen(fault));
 		blx__text_cut_whole(body.fault);
 	}
@@ -192,8 +196,11 @@ static bool take_report(
 		host->halted_in = body->halted_in;
 		return true;
 	}
-	hosts->has_news =
-		hosts->has_news || host->kept_ns == 0 || strcmp(host->fault, body->fault) != 0;
+	hosts->has_news = hosts->has_news || host->kept_ns == 0;
+	if (body->keeps_fault) {
+		return false;
+	}
+	hosts->has_news = hosts->has_news || strcmp(host->fault, body->fault) != 0;
 	memcpy(host->fault, body->fault, sizeof host->fault);
 	host->fault_ns = blx__group_now_ns(hosts->group);
 	return body->fault[0] != '\0';

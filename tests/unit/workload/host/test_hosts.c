@@ -19,6 +19,7 @@ static struct {
 	struct blx__env env;
 	struct feed feed;
 	uint64_t halted_in; /* 0: hosts ask for a lease */
+	const char *fault;  /* the last field of the request; NULL: it has none */
 	bool leader;
 	bool evicted;
 	unsigned kept;
@@ -133,8 +134,11 @@ static bool asks_as(const char *name, uint64_t id)
 	blx__buf_init(&body);
 	blx__put_text(&body, name);
 	blx__put_u64(&body, id);
-	if (world.halted_in != 0) {
+	if (world.halted_in != 0 || world.fault != NULL) {
 		blx__put_u64(&body, world.halted_in);
+	}
+	if (world.fault != NULL) {
+		blx__put_text(&body, world.fault);
 	}
 	request.body = body.data;
 	request.body_len = body.len;
@@ -233,6 +237,22 @@ Test(hosts, nothing_is_taken_that_there_is_no_place_to_note, .init = begin, .fin
 	}
 	cr_assert_not(take("zz"));
 	cr_assert(take("aa"), "one that is noted");
+}
+
+Test(hosts, a_fault_lasts_until_the_host_can_use_its_lease, .init = begin, .fini = end)
+{
+	world.fault = "its disk is full";
+	cr_assert_not(asks("h"), "a report is no renewal");
+	cr_assert_eq(blx__hosts_kept_ns(&world.hosts, "h"), 0);
+
+	world.fault = "";
+	cr_assert(asks("h"));
+	cr_assert_eq(blx__hosts_kept_ns(&world.hosts, "h"), 1000, "the fence waits for this lease");
+	cr_assert_str_eq(blx__hosts_lease_fault(&world.hosts, "h"), "its disk is full");
+
+	world.fault = NULL;
+	cr_assert(asks("h"));
+	cr_assert_null(blx__hosts_lease_fault(&world.hosts, "h"));
 }
 
 static void order(uint8_t verb)
