@@ -48,7 +48,7 @@ struct blx__host_kept {
 	unsigned taking;    /* transactions under way that take something from the host */
 	uint64_t halted_in; /* the generation in which the host has reported; 0: none */
 	uint64_t settled;   /* this index must be applied before the next renewal */
-	char fault[BLX__LEASE_FAULT_SIZE]; /* told since the last renewal; empty: none */
+	char fault[BLX__LEASE_FAULT_SIZE]; /* told, and not taken back; empty: none */
 	uint64_t fault_ns;                 /* when it was told last */
 };
 
