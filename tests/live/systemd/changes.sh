@@ -75,7 +75,8 @@ drop_in=$dir/h1/units/app1.service.d/zz-blixard.conf
 pid=$(show app1.service MainPID)
 for removal in "rm /etc/systemd/system/app1.service.d/zz-blixard.conf" \
 	"rm -r /etc/systemd/system/app1.service.d" "systemctl revert app1.service"; do
-	host_in 1 sh -c "$removal" 2>/dev/null
+	# The removal of the directory fails if the member has already written the file again.
+	until_true 20 host_in 1 sh -c "$removal"
 	until_true 10 test -e "$drop_in"
 	until_true 20 shows app1.service BindsTo blixard-guard
 done
