@@ -607,11 +607,12 @@ static void check_each(struct exam *exam, const char *field,
 }
 
 /* For a check that needs the name only to word a finding. Most services share a few summaries
- * (summary.h), so it skips a summary that has had no finding. */
+ * (summary.h), so it skips a summary that has had no finding. A summary whose slot is taken uses
+ * the next one, or the two would displace each other all the time. */
 static void check_summaries(struct exam *exam,
 	void (*check)(struct exam *exam, const char *name, const json_t *service))
 {
-	const json_t *clean[CLEAN_SLOTS] = {NULL};
+	const json_t *clean[CLEAN_SLOTS + 1] = {NULL};
 	const char *name;
 	json_t *service;
 
@@ -620,6 +621,9 @@ static void check_summaries(struct exam *exam,
 		const json_t **slot = &clean[(uintptr_t)service % CLEAN_SLOTS];
 		size_t found = json_array_size(exam->list);
 
+		if (*slot != NULL && *slot != service) {
+			slot++;
+		}
 		if (*slot != service) {
 			exam->scope.name = name;
 			check(exam, name, service);
