@@ -62,9 +62,10 @@ struct reader {
 
 /* ---- one summary ---------------------------------------------------------------- */
 
+/* Most values are empty, and need no call of the C library. */
 static void extend_key(struct reader *reader, const char *value)
 {
-	size_t len = strlen(value);
+	size_t len = value[0] != '\0' ? strlen(value) : 0;
 	size_t needed = reader->key_len + len + sizeof SEPARATOR;
 
 	if (needed > reader->key_size) {
@@ -77,7 +78,9 @@ static void extend_key(struct reader *reader, const char *value)
 		reader->key = key;
 		reader->key_size = 2 * needed;
 	}
-	memcpy(reader->key + reader->key_len, value, len);
+	if (len > 0) {
+		memcpy(reader->key + reader->key_len, value, len);
+	}
 	memcpy(reader->key + reader->key_len + len, SEPARATOR, sizeof SEPARATOR);
 	reader->key_len += len + 1;
 }

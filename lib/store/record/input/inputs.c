@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/input/inputs.h"
 
+#include "core/base/ascii.h"
 #include "core/base/crc32c.h"
 #include "store/record/service/driver_name.h"
 #include "store/record/input/secret.h"
 
 #include <stdio.h>
 
-#define LETTERS          "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS           "0123456789"
 
 #define VARIABLE_LEN_MAX 127
@@ -18,7 +18,7 @@ static bool variable_ok(const char *name)
 {
 	static const char *const reserved[] = {"BLIXARD_EPOCH", "BLIXARD_INCOMING", "BLIXARD_NODE",
 		"BLIXARD_SERVICE", "CREDENTIALS_DIRECTORY"};
-	size_t len = strspn(name, LETTERS DIGITS "_");
+	size_t len = blx__ascii_span(name, "_");
 
 	for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
 		if (strcmp(name, reserved[i]) == 0) {
@@ -43,7 +43,7 @@ static bool value_ok(const char *value)
 /* The name becomes that of a file, and a word in a unit file. */
 static bool credential_ok(const char *name)
 {
-	size_t len = strspn(name, LETTERS DIGITS "_-.");
+	size_t len = blx__ascii_span(name, "_-.");
 
 	return len > 0 && len < BLX_NAME_SIZE && name[len] == '\0' && name[0] != '.';
 }

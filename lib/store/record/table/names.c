@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/table/names.h"
 
+#include "core/base/ascii.h"
 #include "core/base/hex.h"
 #include "core/base/pin.h"
 
@@ -15,13 +16,11 @@ bool blx__unit_name_ok(const char *unit)
 {
 	static const char *const suffixes[] = {".service", ".socket", ".target", ".timer", ".path",
 		".mount", ".automount", ".slice", ".scope", ".swap", ".device"};
-	static const char chars[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				    "0123456789:-_.\\@";
 	const char *dot = unit != NULL ? strrchr(unit, '.') : NULL;
 	size_t i;
 
 	if (dot == NULL || dot == unit || strlen(unit) >= BLX_UNIT_NAME_SIZE ||
-		unit[strspn(unit, chars)] != '\0') {
+		unit[blx__ascii_span(unit, ":-_.\\@")] != '\0') {
 		return false;
 	}
 	for (i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
