@@ -13,7 +13,7 @@ static inline bool blx__ascii_is_alnum(char c)
 }
 
 /* Returns how many letters, digits and others the text begins with. strspn() would first build a
- * table of so many characters, which takes longer than the scan of a name. */
+ * table of these characters, which takes longer than the scan of a name. */
 static inline size_t blx__ascii_span(const char *text, const char *others)
 {
 	const char *at = text;
