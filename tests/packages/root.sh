@@ -52,7 +52,7 @@ root_make() {
 
 # root_run DIR COMMAND...: runs it inside, in namespaces that end with it. The project is at /src.
 # The hosts of the live tests need control groups, and a root that nsenter keeps: chroot gives none.
-# Their long links need /dev/net/tun, which debootstrap does not make.
+# Their long links need /dev/net/tun, and their disks loop devices, which debootstrap does not make.
 root_run() {
 	unshare --mount --pid --fork --kill-child=KILL --propagation private -- /bin/bash -euc '
 		root=$1 source=$2
@@ -61,6 +61,9 @@ root_run() {
 		mount --bind "$root/dev" "$root/dev"
 		mkdir -p "$root/dev/net"
 		[ ! -c /dev/net/tun ] || [ -c "$root/dev/net/tun" ] || cp -a /dev/net/tun "$root/dev/net/"
+		for loop in /dev/loop-control /dev/loop[0-9]*; do
+			[ ! -e "$loop" ] || [ -e "$root$loop" ] || cp -a "$loop" "$root/dev/"
+		done
 		mount --rbind /sys "$root/sys"
 		mkdir -p "$root/src"
 		mount --bind "$source" "$root/src"
