@@ -37,16 +37,21 @@ def now_ms():
     return time.time_ns() // 1000000
 
 
-def repeat(period, phase, take, *arguments):
-    """take() returns the fields of a line, or None."""
-    def loop():
-        while True:
-            time.sleep(period - (time.monotonic() - phase * period) % period)
-            began = now_ms()
-            if (fields := take(*arguments)) is not None:
-                os.write(1, json.dumps({"began": began, "ended": now_ms(), **fields}).encode() + b"\n")
+def spawn(work, *arguments):
+    threading.Thread(target=work, args=arguments, daemon=True).start()
 
-    threading.Thread(target=loop, daemon=True).start()
+
+def sample(take, *arguments):
+    """take() returns the fields of a line, or None."""
+    began = now_ms()
+    if (fields := take(*arguments)) is not None:
+        os.write(1, json.dumps({"began": began, "ended": now_ms(), **fields}).encode() + b"\n")
+
+
+def repeat(period, phase, work, *arguments):
+    while True:
+        time.sleep(period - (time.monotonic() - phase * period) % period)
+        work(*arguments)
 
 
 # ---- the client ----
@@ -190,10 +195,11 @@ def main():
     targets = {(address, service["port"]): service["request"] for service in services.values() for address in (
         [service["address"]] if "address" in service else [member["address"] for member in members.values()])}
     for target, request in targets.items():
-        repeat(PROBE_EVERY, 0, probe, *target, request)
+        # A probe that waits for a lost host must not delay the next, which may reach the address on a new host.
+        spawn(repeat, PROBE_EVERY, 0, spawn, sample, probe, *target, request)
     for source, period in REPORT_EVERY.items():
         for turn, member in enumerate(members):
-            repeat(period, turn / len(members), report, source, member)
+            spawn(repeat, period, turn / len(members), sample, report, source, member)
     while True:
         time.sleep(PROBE_EVERY)
         write_served(sys.argv[2])

@@ -94,8 +94,10 @@ class Client:
         if tuple(target) not in self.targets:
             return -math.inf  # discovery gives out an address that is none of the service's
         if claim not in self.silences:
+            # Probes overlap: one may still wait for a lost host when the next has an answer from the new one.
             self.silences[claim] = [
-                (run[0].began if before else -math.inf, run[-1].ended) for before, run, _ in runs(
+                (run[0].began if before else -math.inf, min(run[-1].ended, after.began if after else math.inf))
+                for before, run, after in runs(
                     self.targets[tuple(target)],
                     lambda probe: probe.service != service or node not in (None, probe.node))]
         return next((start for start, end in self.silences[claim] if start <= began and ended <= end), None)

@@ -37,8 +37,8 @@ def report(time, source, member, owner, has_app=True, findings=("the disk of n1 
                         None if source in rules.DISCOVERY else [] if owner else ["db"], list(findings))
 
 
-def judge(event=EVENT, db=DB, app=APP, owner=OWNER, alter=lambda report: report):
-    probes = [rules.Probe(time, time + 5, address, port, *answer(time), text="something")
+def judge(event=EVENT, db=DB, app=APP, owner=OWNER, alter=lambda report: report, takes=lambda _: 5):
+    probes = [rules.Probe(time, time + takes(time), address, port, *answer(time), text="something")
               for time in range(0, END, 200) for address, port, answer in ((FLOATING, 1, db), ("10.0.0.3", 2, app))]
     reports = [alter(report(time, source, member, owner(time)))
                for time in range(0, END, 500) for source in rules.SOURCES for member in ("n2", "n3")]
@@ -108,6 +108,12 @@ class Rules(unittest.TestCase):
 
     def test_a_report_may_precede_the_first_answer_by_a_moment(self):
         self.assert_faults(judge(owner=during((8000, "n1"), (14500, None), (END, "n2"))))
+
+    def test_a_probe_that_waits_for_the_old_host_proves_nothing_about_the_new_one(self):
+        takes = during((14800, 5), (15000, 5000), (END, 5))
+        self.assert_faults(judge(takes=takes))
+        self.assert_faults(judge(takes=takes, owner=during((8000, "n1"), (13500, None), (END, "n2"))),
+                           *["^truth: .* has db.* as ready"] * 4)
 
     def test_a_service_that_stays_down_breaks_the_recovery(self):
         verdict = judge(db=during((5000, DB(0)), (END, DB(6000))), owner=during((8000, "n1"), (END, None)))
