@@ -8,6 +8,7 @@
 #include "cluster/shard/replica.h"
 #include "core/base/mem.h"
 #include "groups.h"
+#include "store/machine/machine_impl.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -396,16 +397,34 @@ static void deal_in_vain(struct sim_groups *groups, unsigned accounts)
 	}
 }
 
-/* Returns whether the group has a part that nobody can end: its home has no majority, and its
- * coordinator has restarted. A host resets itself in an outage if a unit does not stop. */
-static bool has_orphaned_part(struct sim_groups *groups, unsigned group, unsigned killed)
+/* Returns whether the part, or an earlier one, locks the account in the group's leader. */
+static bool is_locked_by(struct sim_groups *groups, unsigned account, const struct sim_part *part)
+{
+	const struct blx__key *key = &groups->keys[account];
+	struct sim_member *leader = sim_groups_leader(groups, part->group);
+	struct blx__lock_question question = {.is_writer = true, .ticket_max = part->ticket};
+	struct blx__machine *machine;
+
+	if (leader == NULL) {
+		return false;
+	}
+	machine = blx__group_machine(sim_groups_replica(leader, part->group)->group);
+	question.hash = blx__holdings_lock(&machine->holdings, key->bytes, key->len);
+	return blx__ledger_is_locked(machine->ledger, &question);
+}
+
+/* Returns whether the account is locked by a part that nobody can end: its home has no majority,
+ * and its coordinator has restarted. A host resets itself in an outage if a unit does not stop. */
+static bool has_orphaned_lock(struct sim_groups *groups, unsigned account, unsigned killed)
 {
 	for (unsigned i = 0; i < groups->parts_count; i++) {
 		const struct sim_part *part = &groups->parts[i];
 		const struct sim_member *member = part->coordinator.member;
 
-		if (part->group == group && !works_without(groups, part->home, killed) &&
-			member != NULL && member->incarnation != part->coordinator.incarnation) {
+		if (part->group == groups->holder[account] &&
+			!works_without(groups, part->home, killed) && member != NULL &&
+			member->incarnation != part->coordinator.incarnation &&
+			is_locked_by(groups, account, part)) {
 			return true;
 		}
 	}
@@ -420,7 +439,9 @@ static bool awaits_access_rules(struct sim_groups *groups, unsigned group, unsig
 	struct blx__replica *system =
 		leader != NULL ? sim_groups_replica(leader, BLX__SYSTEM_GROUP) : NULL;
 
-	return system != NULL && !blx__group_info(system->group)->caught_up &&
+	return system != NULL && !groups->tellers[0].guest.subject.is_admin &&
+	       blx__group_info(system->group)->lacks_access &&
+	       !blx__group_info(system->group)->caught_up &&
 	       !works_without(groups, BLX__SYSTEM_GROUP, killed);
 }
 
@@ -450,7 +471,7 @@ static void write_without(struct sim_groups *groups, unsigned account, unsigned 
 			sim_teller_touch(teller, 1u << account);
 		}
 		if (cluster->world->now_ns > until_ns) {
-			if (has_orphaned_part(groups, groups->holder[account], killed) ||
+			if (has_orphaned_lock(groups, account, killed) ||
 				awaits_access_rules(groups, groups->holder[account], killed)) {
 				break;
 			}
