@@ -206,44 +206,31 @@ endforeach
 test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], '--seed', '1'],
   suite: 'sim', timeout: 300)
 
-# The seeds that have failed once.
+# The seeds that have failed once: the file's suffix, the options, and whether the sanitizers run them too.
 test('sim-regressions', blixard_sim, args: ['--seeds-file', files('regressions')],
   suite: 'sim', timeout: 300)
-test('sim-services-regressions', blixard_sim,
-  args: ['--services', '--seeds-file', files('regressions-services')], suite: 'sim',
-  timeout: 300)
-test('sim-checks-regressions', blixard_sim,
-  args: ['--services', '--checks', '--seeds-file', files('regressions-checks')], suite: 'sim',
-  timeout: 300)
-test('sim-colocation-regressions', blixard_sim,
-  args: ['--services', '--colocation', '--seeds-file', files('regressions-colocation')], suite: 'sim',
-  timeout: 300)
-test('sim-vms-regressions', blixard_sim, args: ['--vms', '--seeds-file', files('regressions-vms')],
-  suite: 'sim', timeout: 300)
-test('sim-rules-regressions', blixard_sim,
-  args: ['--rules', '--seeds-file', files('regressions-rules')], suite: 'sim', timeout: 300)
+foreach name, how : {
+  'services': [['--services'], true],
+  'checks': [['--services', '--checks'], true],
+  'suspension': [['--services', '--checks', '--faults=suspend'], true],
+  'colocation': [['--services', '--colocation'], true],
+  'vms': [['--vms'], true],
+  'rules': [['--rules'], true],
+  'rebuilds': [['--groups', '--restores'], false],
+  'sharded': [['--groups', '--services'], false],
+  'site': [['--site', '--no-data'], false],
+  'fence-agents': [['--services', '--stay', '--fence-agents'], false],
+  'sharded-site': [['--groups', '--site'], false],
+  'stay-sharded': [['--groups', '--services', '--stay'], false],
+  'groups': [['--groups'], false],
+  'regions': [['--regions'], false],
+}
+  if plain or how[1]
+    test('sim-' + name + '-regressions', blixard_sim,
+      args: how[0] + ['--seeds-file', files('regressions-' + name)], suite: 'sim', timeout: 300)
+  endif
+endforeach
 if plain
-  test('sim-rebuilds-regressions', blixard_sim,
-    args: ['--groups', '--restores', '--seeds-file', files('regressions-rebuilds')], suite: 'sim',
-    timeout: 300)
-  test('sim-sharded-regressions', blixard_sim,
-    args: ['--groups', '--services', '--seeds-file', files('regressions-sharded')], suite: 'sim',
-    timeout: 300)
-  test('sim-site-regressions', blixard_sim,
-    args: ['--site', '--no-data', '--seeds-file', files('regressions-site')], suite: 'sim', timeout: 300)
-  test('sim-fence-agents-regressions', blixard_sim,
-    args: ['--services', '--stay', '--fence-agents', '--seeds-file', files('regressions-fence-agents')],
-    suite: 'sim', timeout: 300)
-  test('sim-sharded-site-regressions', blixard_sim,
-    args: ['--groups', '--site', '--seeds-file', files('regressions-sharded-site')],
-    suite: 'sim', timeout: 300)
-  test('sim-stay-sharded-regressions', blixard_sim,
-    args: ['--groups', '--services', '--stay', '--seeds-file', files('regressions-stay-sharded')],
-    suite: 'sim', timeout: 300)
-  test('sim-groups-regressions', blixard_sim,
-    args: ['--groups', '--seeds-file', files('regressions-groups')], suite: 'sim', timeout: 300)
-  test('sim-regions-regressions', blixard_sim,
-    args: ['--regions', '--seeds-file', files('regressions-regions')], suite: 'sim', timeout: 300)
   test('sim-regions-twice', blixard_sim, args: ['--regions', '--seeds', '1..6', '--twice'], suite: 'sim',
     timeout: 300)
 endif

@@ -609,5 +609,8 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 	if (now - overseer->looked_ns >= interval_ns ||
 		overseer->lease_ns < overseer->steward->length.set_ns) {
 		(void)try_own(overseer);
+	} else if (overseer->steward->units != NULL && overseer->steward->length.recorded_ns == 0) {
+		/* A client has erased the lease's length, without which no renewal counts. */
+		blx__overseer_register(overseer);
 	}
 }
