@@ -37,7 +37,8 @@ NOT_IDLE = {"unit-machine-callers", "unit-machine-restore", "unit-plan-failover"
 # Under ASan, each of these takes from 10 seconds to minutes. The default tier runs them without it, and
 # the quick tier leaves them out.
 PLAIN_BY_DEFAULT = frozenset("""
-    cli-command cli-measure helper-migration helper-runners plan-operator plan-scale
+    cli-apply cli-apply-files cli-command cli-deploy cli-dump cli-measure cli-values
+    helper-data_copy helper-migration helper-runners plan-operator plan-scale
     plan-sequences plan-sequences-early
     sim-regressions sim-services-regressions sim-story-busy-hosts sim-vms-regressions
     unit-store-path unit-api-pair unit-api-region unit-api-shard-watch unit-api-states
