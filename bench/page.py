@@ -106,10 +106,12 @@ SECTIONS = {
         "through DNS, to Redis (`db`) at its floating address, and a visit that passes through all three. It tries "
         "only the first address of a DNS answer, for 2 s. The first four rows count only the first two kinds, and "
         '"out" means out of DNS. The '
-        "last column compares the answers of each instance with [what the cluster reports]"
-        "(operate/failover.md#availability). Redis declares no data; with shared data its moves take longer.",
-        head=("event", "the client", "outage, and how long the reports were wrong"),
-        line=r"\| (.*) \| .* \| (.*) \| (.*) \| met \|"),
+        "third column compares the answers of each instance with [what the cluster reports]"
+        "(operate/failover.md#availability). Redis declares shared data, so a move includes two checks of the "
+        "directory and the proof that the old host has released it. The script's goal for a migration is 1 s beyond "
+        "Redis' own restart.",
+        head=("event", "the client", "outage, and how long the reports were wrong", "goal"),
+        line=r"\| (.*) \| .* \| (.*) \| (.*) \| (met|MISSED) \|"),
     "postgres": Section(
         "Outages of PostgreSQL", "scripts/demo-postgres BUILD",
         "[PostgreSQL](operate/data.md#postgresql) runs on three Debian systems in namespaces, with default settings. "
