@@ -37,8 +37,8 @@ NOT_IDLE = {"unit-machine-callers", "unit-machine-restore", "unit-plan-failover"
 # Under ASan, each of these takes from 10 seconds to minutes. The default tier runs them without it, and
 # the quick tier leaves them out.
 PLAIN_BY_DEFAULT = frozenset("""
-    cli-apply cli-apply-files cli-command cli-deploy cli-dump cli-measure cli-values
-    helper-data_copy helper-migration helper-runners plan-operator plan-scale
+    cli-apply cli-apply-files cli-command cli-deploy cli-dump cli-files cli-measure cli-text cli-values
+    helper-data_copy helper-migration helper-runners plan-operator plan-rollouts plan-scale
     plan-sequences plan-sequences-early
     sim-regressions sim-services-regressions sim-story-busy-hosts sim-vms-regressions
     unit-store-path unit-api-pair unit-api-region unit-api-shard-watch unit-api-states
@@ -46,6 +46,8 @@ PLAIN_BY_DEFAULT = frozenset("""
     unit-machine-shard_map unit-net-server-in unit-plan-failover unit-plan-scene unit-raft-guard_chaos
     unit-raft-guard_grow unit-snapshot-query unit-store-tree unit-store-txn-model unit-wal-crash
     unit-wal-space unit-watch-index unit-watch-views""".split())
+# These take minutes together under ASan, and most repeat a story that runs there without shards.
+SHARDED_STORIES = "plan-sharded-"
 
 
 @dataclass(frozen=True)
@@ -73,7 +75,8 @@ class Test:
 
 def share_out(plain: list[Test], sanitized: list[Test]) -> tuple[list[Test], list[Test]]:
     """The tests of the two builds in the default tier, which runs each unit test and fuzz corpus once."""
-    sanitized = [test for test in sanitized if test.name not in PLAIN_BY_DEFAULT]
+    sanitized = [test for test in sanitized
+                 if test.name not in PLAIN_BY_DEFAULT and not test.name.startswith(SHARDED_STORIES)]
     taken = {test.name for test in sanitized if test.suites & {"unit", "fuzz"}}
     return [test for test in plain if test.name not in taken], sanitized
 

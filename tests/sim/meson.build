@@ -207,6 +207,7 @@ test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], 
   suite: 'sim', timeout: 300)
 
 # The seeds that have failed once: the file's suffix, the options, and whether the sanitizers run them too.
+# Those of a whole site take long.
 test('sim-regressions', blixard_sim, args: ['--seeds-file', files('regressions')],
   suite: 'sim', timeout: 300)
 foreach name, how : {
@@ -227,7 +228,8 @@ foreach name, how : {
 }
   if plain or how[1]
     test('sim-' + name + '-regressions', blixard_sim,
-      args: how[0] + ['--seeds-file', files('regressions-' + name)], suite: 'sim', timeout: 300)
+      args: how[0] + ['--seeds-file', files('regressions-' + name)],
+      suite: how[0].contains('--site') ? ['sim', 'all'] : 'sim', timeout: 300)
   endif
 endforeach
 if plain

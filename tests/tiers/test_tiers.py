@@ -84,6 +84,10 @@ class Selection(unittest.TestCase):
         tests = [selection.Test(name, frozenset([name]), True, ()) for name in ("fuzz", "sim")]
         self.assertEqual(selection.share_out(tests, tests), (tests[1:], tests))
 
+    def test_the_default_tier_runs_each_story_once(self):
+        tests = [selection.Test(name, frozenset(["unit"]), True, ()) for name in ("plan-sharded-drain", "plan-drain")]
+        self.assertEqual(selection.share_out(tests, tests), (tests[:1], tests[1:]))
+
     def test_no_unit_test_with_a_timeout_of_criterion_runs_at_idle_priority(self):
         timed = [path for path in ROOT.glob("tests/unit/**/test_*.c") if ".timeout = " in path.read_text()]
         self.assertTrue(timed)
