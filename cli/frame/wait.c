@@ -137,6 +137,8 @@ static bool watch_until_end(struct watcher *watcher, blx_op *op, bool may_give_u
 			due_ms = ctx_now_ms() + POLL_MS;
 		}
 	}
+	/* Unlike poll(), this orders the other thread's write of the result before our read. */
+	(void)eventfd_read(watcher->ended_fd, &(eventfd_t){0});
 	return gives_up;
 }
 
