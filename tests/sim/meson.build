@@ -217,6 +217,7 @@ foreach name, how : {
   'colocation': [['--services', '--colocation'], true],
   'vms': [['--vms'], true],
   'rules': [['--rules'], true],
+  'upgrade': [['--upgrade'], true],
   'rebuilds': [['--groups', '--restores'], false],
   'sharded': [['--groups', '--services'], false],
   'site': [['--site', '--no-data'], false],
