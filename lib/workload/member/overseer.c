@@ -610,7 +610,8 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 		overseer->lease_ns < overseer->steward->length.set_ns) {
 		(void)try_own(overseer);
 	} else if (overseer->steward->units != NULL && overseer->steward->length.recorded_ns == 0) {
-		/* A client has erased the lease's length, without which no renewal counts. */
+		/* No renewal counts while the record lacks the lease's length. A client may have
+		 * erased it, or this node may not have claimed the record yet. */
 		blx__overseer_register(overseer);
 	}
 }
