@@ -7,6 +7,8 @@
 # SELinuxContext= and SmackProcessLabel= (no such kernel; with "-" they are), NetworkNamespacePath=
 # and IPCNamespacePath= (nothing but PrivateNetwork= and PrivateIPC= do), PAMName= (no stack of its
 # own), LogNamespace= (no such journal), TTYPath= with a terminal.
+#
+# LimitNPROC= counts a user's threads on the whole machine, so it has a user that no other test has.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
@@ -110,7 +112,7 @@ done <<-OPTIONS
 	UnsetEnvironment=PATH BLIXARD_EPOCH
 	Environment=LD_PRELOAD=/nonexistent LD_LIBRARY_PATH=/nonexistent
 	LimitNOFILE=8
-	LimitNPROC=64;User=nobody
+	LimitNPROC=64;User=games
 	LimitFSIZE=0
 	LimitAS=64M
 	LimitDATA=16M
