@@ -27,7 +27,7 @@ for h in 1 2 3; do ln -s real.service "$dir/h$h/units/alias.service"; done
 unit echo.service '[Service]' "$sleeps"
 unit echo.socket '[Socket]' ListenStream=/run/echo.sock TriggerLimitBurst=3 TriggerLimitIntervalSec=1min
 unit spool.service '[Service]' "$sleeps"
-unit spool.path '[Path]' "PathExists=$dir/spool"
+unit spool.path '[Path]' "PathExists=$dir/spool" TriggerLimitBurst=3 TriggerLimitIntervalSec=1min
 unit carrier.service '[Unit]' Wants=job.timer '[Service]' Type=oneshot RemainAfterExit=yes \
 	ExecStart=/bin/true
 unit job.timer '[Unit]' BindsTo=carrier.service After=carrier.service '[Timer]' OnActiveSec=100ms \
