@@ -311,6 +311,8 @@ def run_round(verb: str, cells: list[Cell], is_last: bool) -> None:
             run_node_verb(verb, cells)
         else:
             run_verbs([cell for cell in cells if not cell.fault], obstacle.close)
+    if verb == "drain":  # once n3 is back, it is as good a target as n2
+        await_all("moved", [cell for cell in cells if cell.node == "n1"], has_outcome)
     blixard("node", "label", "n2", "spare=yes")
     blixard("node", "label", "n3", "spare=")
     blixard("node", "undrain", "n3")
