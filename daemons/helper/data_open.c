@@ -3,6 +3,7 @@
 #include "data.h"
 
 #include "identity.h"
+#include "statx.h"
 
 #include "core/base/error.h"
 

@@ -2,6 +2,7 @@
 #include "identity.h"
 
 #include "qmp.h"
+#include "statx.h"
 
 #include "core/base/crc32c.h"
 #include "core/base/time.h"

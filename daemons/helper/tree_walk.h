@@ -3,10 +3,10 @@
 #ifndef BLX_HELPER_TREE_WALK_H
 #define BLX_HELPER_TREE_WALK_H
 
+#include "statx.h"
 #include "tunnel.h"
 
 #include <limits.h>
-#include <sys/stat.h>
 
 struct tree_walk {
 	struct request *request; /* borrowed, like the next two */
