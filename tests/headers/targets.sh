@@ -7,12 +7,12 @@
 # no such compiler.
 set -euo pipefail
 cd "$1"
-folders=(lib compat cli helper examples bench)
+folders=(lib compat cli daemons examples bench)
 machine=/usr/include/x86_64-linux-gnu
 case $2 in
 m32) command=(gcc -m32 -isystem "$machine") probe=gnu/stubs.h ;;
 musl) command=(musl-gcc -fsyntax-only -idirafter "$machine" -idirafter /usr/include) probe=stdio.h ;;
-clang) command=(clang -fsyntax-only -Wno-unknown-warning-option) probe=stdio.h folders=(cli helper examples bench) ;;
+clang) command=(clang -fsyntax-only -Wno-unknown-warning-option) probe=stdio.h folders=(cli daemons examples bench) ;;
 *) exit 64 ;;
 esac
 if ! echo "#include <$probe>" | "${command[@]}" -fsyntax-only -x c - 2>/dev/null; then
@@ -28,8 +28,9 @@ fi
 others=(! -name "$other" ! -name glib.c) # the headers of GLib fit one target only
 [ -f /usr/include/nghttp2/nghttp2.h ] || others+=(! -name 'etcd*.c' ! -name grpc.c)
 [ -f /usr/include/dqlite.h ] || others+=(! -name dqlite_node.c)
+includes=(include lib tests lib/core/base/spelling cli cli/{cluster,frame,shell,svc} "$3/cli")
 find "${folders[@]}" -name '*.c' "${others[@]}" -print0 |
 	xargs -0 -n 1 -P "$(nproc)" "${command[@]}" -S -O0 -o /dev/null -std=gnu11 -D_GNU_SOURCE \
-	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' -Iinclude -Ilib -Itests -I"$3/cli" -I"$3/lib" -Wall -Wextra \
+	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' "${includes[@]/#/-I}" -Wall -Wextra \
 	-Wundef -Wshadow -Wno-psabi -Wno-unused-parameter -Wno-missing-field-initializers \
 	-Wno-format-truncation -Werror
