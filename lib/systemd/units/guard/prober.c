@@ -16,10 +16,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The pause between two turns. It grows while a closed note lacks its proof. */
-#define POLL_MS     100
-#define POLL_MIN_MS 20
-#define POLL_MAX_MS 1000
+/* The pause between two turns. A start waits for up to two of the first turns, so the pause begins
+ * short and grows with the prober's age. It grows likewise while a closed note lacks its proof. */
+#define POLL_OPEN_MIN_MS   2
+#define POLL_OPEN_MAX_MS   100
+#define POLL_CLOSED_MIN_MS 20
+#define POLL_CLOSED_MAX_MS 1020
 
 /* After the lease or the guard, systemd has this long from the unit's death to lower the parts. */
 #define SYSTEMD_TURN_NS ((uint64_t)(300 * BLX__NS_PER_MS))
@@ -29,6 +31,7 @@ struct prober {
 	struct blx__proof proof;
 	struct blx__note note;
 	bool is_stopping; /* the host shuts down */
+	uint64_t began_ns;
 	uint64_t dead_ns; /* since when the unit is dead, with the note closed; 0: it is not */
 };
 
@@ -112,10 +115,16 @@ static bool prober_seek(struct prober *prober, int closed_fd)
 	return false;
 }
 
+static int pause_since(uint64_t since_ns, unsigned min_ms, unsigned max_ms)
+{
+	uint64_t pause_ms = min_ms + (blx__hold_boot_ns() - since_ns) / BLX__NS_PER_MS / 16;
+
+	return (int)(pause_ms < max_ms ? pause_ms : max_ms);
+}
+
 /* Returns the pause before the next turn; -1: the note is gone. */
 static int prober_turn(struct prober *prober)
 {
-	uint64_t pause_ms;
 	bool is_done;
 	int closed_fd;
 
@@ -126,14 +135,16 @@ static int prober_turn(struct prober *prober)
 	if (closed_fd < 0) {
 		prober->dead_ns = 0;
 		prober_attach(prober);
-		return POLL_MS;
+		return pause_since(prober->began_ns, POLL_OPEN_MIN_MS, POLL_OPEN_MAX_MS);
 	}
 	is_done = prober_seek(prober, closed_fd);
 	(void)close(closed_fd);
-	pause_ms = prober->dead_ns != 0
-			   ? (blx__hold_boot_ns() - prober->dead_ns) / BLX__NS_PER_MS / 16
-			   : 0;
-	return is_done ? -1 : POLL_MIN_MS + (int)(pause_ms < POLL_MAX_MS ? pause_ms : POLL_MAX_MS);
+	if (is_done) {
+		return -1;
+	}
+	return prober->dead_ns != 0
+		       ? pause_since(prober->dead_ns, POLL_CLOSED_MIN_MS, POLL_CLOSED_MAX_MS)
+		       : POLL_CLOSED_MIN_MS;
 }
 
 static int prober_init(struct prober *prober, const char *unit, blx_error *error)
@@ -163,7 +174,7 @@ static int prober_init(struct prober *prober, const char *unit, blx_error *error
 int blx__prober_run(const char *run_dir, const char *unit, int stop_fd, blx_error *error)
 {
 	struct pollfd stop = {.fd = stop_fd, .events = POLLIN};
-	struct prober prober = {.run_dir = run_dir};
+	struct prober prober = {.run_dir = run_dir, .began_ns = blx__hold_boot_ns()};
 	int rv = prober_init(&prober, unit, error);
 	int pause_ms;
 
