@@ -37,7 +37,8 @@ NOT_IDLE = {"unit-machine-callers", "unit-machine-restore", "unit-plan-failover"
 # Under ASan, each of these takes from 10 seconds to minutes. The default tier runs them without it, and
 # the quick tier leaves them out.
 PLAIN_BY_DEFAULT = frozenset("""
-    cli-apply cli-apply-files cli-command cli-deploy cli-dump cli-files cli-measure cli-text cli-values
+    cli-apply cli-apply-files cli-command cli-deploy cli-dump cli-files cli-measure cli-mistakes
+    cli-overview cli-text cli-values
     helper-data_copy helper-migration helper-runners plan-operator plan-rollouts plan-scale
     plan-sequences plan-sequences-early
     sim-regressions sim-services-regressions sim-story-busy-hosts sim-vms-regressions

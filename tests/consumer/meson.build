@@ -15,7 +15,7 @@ if get_option('b_sanitize') == 'none'
       args: [meson.project_source_root(), meson.project_build_root()], suite: 'consumer', timeout: 180)
   endif
   test('consumer-subproject', find_program('subproject.py'),
-    args: [meson.project_source_root(), 'whole', cc.cmd_array()], suite: 'consumer', timeout: 120)
+    args: [meson.project_source_root(), 'whole', cc.cmd_array()], suite: ['consumer', 'all'], timeout: 120)
   test('consumer-subproject-modules', find_program('subproject.py'),
     args: [meson.project_source_root(), 'modules', cc.cmd_array()], suite: ['consumer', 'all'],
     timeout: 600)

@@ -50,7 +50,7 @@ alone = ['services', 'guard'] + (has_browser ? ['page'] : [])
 foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain', 'sandbox',
   'rounds', 'services_sharded', 'channels', 'region_services', 'deploy', 'jobs', 'kinds']
   test('live-' + name, find_program(name + '.sh'), env: live_env,
-    depends: [blixard_exe, beat, helper_exe], suite: name == 'page' ? ['live', 'all'] : 'live',
+    depends: [blixard_exe, beat, helper_exe], suite: name in ['page', 'managers'] ? ['live', 'all'] : 'live',
     is_parallel: name not in alone, timeout: 240)
 endforeach
 foreach name, args : {'vm_volumes': [], 'vm_volumes-all': ['all']}
@@ -139,7 +139,7 @@ endif
 test('live-vm_copies', find_program('vm_copies.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'BLIXARD_HELPER': helper_exe.full_path(),
     'AGENTD': agentd_exe.full_path()},
-  depends: [blixard_exe, agentd_exe, helper_exe], suite: 'live', timeout: 240)
+  depends: [blixard_exe, agentd_exe, helper_exe], suite: ['live', 'all'], timeout: 240)
 test('live-lock_tree', find_program('lock_tree.sh'), env: live_env, depends: blixard_exe,
   suite: 'live', timeout: 180)
 test('live-stamps', find_program('stamps.py'), args: ['--selftest'], suite: 'live')

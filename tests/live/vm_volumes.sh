@@ -2,14 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # Mock runners of each hypervisor are imported, started, drained and failed over. Their guests count
 # their boots in each volume, so the ledger shows whether one ever saw an empty or outdated volume.
-# With the argument "all", each hypervisor also has a VM with local volumes.
+# Without the argument "all", only two hypervisors get both a shared and a local VM.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/vm_hosts.sh"
 
-hypervisors=(qemu cloud-hypervisor firecracker crosvm kvmtool stratovirt alioth)
-local_ones=(qemu alioth)
-[ "${1:-}" != all ] || local_ones=("${hypervisors[@]}")
+hypervisors=(qemu alioth)
+[ "${1:-}" != all ] || hypervisors+=(cloud-hypervisor firecracker crosvm kvmtool stratovirt)
 ledgers=$dir/ledgers
 chmod 777 "$dir/shared"
 mkdir -m 777 "$ledgers"
@@ -45,7 +44,6 @@ for h in "${hypervisors[@]}"; do
 	expect 0 "the next start creates it" import "s-$h" "${declared[@]}"
 	vm start "s-$h" --node n1
 	roaming+=("s-$h")
-	[[ " ${local_ones[*]} " == *" $h "* ]] || continue
 	mock "l-$h" "$h" --volume var.img "${near[@]}"
 	expect 0 "runs only on n1: its disk var.img is local" import "l-$h"
 	vm start "l-$h"
@@ -130,7 +128,7 @@ expect 0 "" import vfkit --disk .,scratch
 expect 0 "yes" vm can-run vfkit --node n3
 via=3 expect 0 "runs only on n1: its disk data is local" import defined
 via=3 expect 0 "runs only on n1: its disk var.img is local" import old
-tied=("${local_ones[@]/#/l-}" defined old)
+tied=("${hypervisors[@]/#/l-}" defined old)
 for name in "${tied[@]}"; do expect 0 "" vm copy-disks "$name" --to n2; done
 expect 0 "" import l-alioth --home n1
 expect 1 "it was moved to n2" vm start l-alioth --wait

@@ -241,8 +241,7 @@ endif
 # Each planted fault must be found, by the checker that is there for it. One that is found by one
 # run in a thousand is looked for where it was found. Of keep-always, whose window is one commit, no run
 # among thousands tells: unit-node-hosts does. NAME@WORD plants a fault again for another checker.
-quick_finds = ['no-kernel-kill', 'idle-lease', 'heard-host', 'any-carrier', 'no-kept-list',
-  'empty-data', 'old-data', 'no-commit', 'no-reset', 'sent-data', 'home-last']
+quick_finds = ['empty-data', 'no-commit', 'no-reset', 'sent-data', 'home-last']
 if plain
   foreach name, args : {
       'stale-read': ['linearizable', '1..2000'],

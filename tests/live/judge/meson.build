@@ -5,5 +5,5 @@ test('live-judge-observer', find_program('test_observe.py'), suite: 'live')
 if dep_dns.found() and dep_http.found() and dep_mnl.found()
   test('live-judge', find_program('faults.sh'),
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
-    depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 300)
+    depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 300)
 endif

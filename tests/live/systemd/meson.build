@@ -3,7 +3,7 @@
 systemd_env = {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()}
 foreach kind : ['unloaded', 'loaded']
   test('live-reloads-' + kind, find_program('reloads.sh'), args: ['30', '0', kind], env: systemd_env,
-    depends: [blixard_exe, agentd_exe], suite: kind == 'loaded' ? 'live' : ['live', 'all'], timeout: 400)
+    depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 400)
   test('live-reloads-200-' + kind, find_program('reloads.sh'), args: ['200', '1', kind],
     env: systemd_env, depends: [blixard_exe, agentd_exe], suite: ['live', 'all'], timeout: 900)
 endforeach
