@@ -75,6 +75,7 @@ enum blx__guard_cure {
 	BLX__CURE_NON_VOTER = 1 << 17,  /* refuses to vote until its own log makes it a voter */
 	BLX__CURE_PRE_VOTE = 1 << 22,   /* does not tell a candidate that its term is old */
 	BLX__CURE_UNVOTE = 1 << 26,     /* sends entries too early to those without a vote */
+	BLX__CURE_EARLY_TRANSFER = 1LL << 33, /* loses a transfer to a member that lags */
 	/* guard_send.c */
 	BLX__CURE_SEND = 1 << 18,       /* frees memory twice when a send fails */
 	BLX__CURE_TRANSFER = 1 << 19,   /* uses a transfer's memory after its callback */

@@ -22,7 +22,8 @@
 uint64_t blx__guard_faults(void)
 {
 	return ~(uint64_t)(BLX__CURE_PAUSE | BLX__CURE_COMMIT_BACK | BLX__CURE_CONF_MIXED |
-			   BLX__CURE_OFFER | BLX__CURE_OFFER_TERM | BLX__CURE_UNSENT);
+			   BLX__CURE_OFFER | BLX__CURE_OFFER_TERM | BLX__CURE_UNSENT |
+			   BLX__CURE_EARLY_TRANSFER);
 }
 
 /* ---- the quorum ---------------------------------------------------------- */

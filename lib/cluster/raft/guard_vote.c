@@ -9,6 +9,11 @@
  * disk. A leader sends its TimeoutNow only once, and right behind its last entries. So the guard
  * holds that message until they are written, which to raft is a delay of the network.
  *
+ * A transfer to a member that lags (0.22; found by simulation). The leader sends its only
+ * TimeoutNow at the member's next answer, even if the member still lacks entries. The member
+ * ignores it, and the transfer fails after an election timeout without writes. Invariant: a member
+ * gets a TimeoutNow only after it has stored the entries that the message names.
+ *
  * Votes while a snapshot is being installed (2a38d3d). The log in memory then differs from the
  * one on disk. Invariant: the member gives no vote, not even to a candidate that the leader
  * sent (disrupt_leader). raft refuses all other candidates itself, because it has a leader.
@@ -73,6 +78,15 @@ void blx__guard_vote_result_raise(struct blx__guard *guard, struct raft_request_
 	}
 }
 
+static bool order_is_early(const struct blx__guard *guard, const struct raft_timeout_now *args)
+{
+	if (blx__guard_cures(guard, BLX__CURE_EARLY_TRANSFER)) {
+		return blx__guard_disk_behind(guard) ||
+		       guard->raft->last_stored < args->last_log_index;
+	}
+	return blx__guard_disk_behind(guard) && blx__guard_cures(guard, BLX__CURE_CANDIDACY);
+}
+
 static void order_hold(struct blx__guard *guard, struct raft_message *message)
 {
 	/* A message of an older term must not replace that of the current leader. */
@@ -89,7 +103,7 @@ void blx__guard_vote_timeout_now(struct blx__guard *guard, struct raft_message *
 {
 	const struct raft *raft = guard->raft;
 
-	if (blx__guard_disk_behind(guard) && blx__guard_cures(guard, BLX__CURE_CANDIDACY)) {
+	if (order_is_early(guard, &message->timeout_now)) {
 		order_hold(guard, message);
 		return;
 	}
@@ -107,7 +121,7 @@ void blx__guard_vote_pump(struct blx__guard *guard)
 {
 	struct raft_message message;
 
-	if (guard->order.from == 0 || blx__guard_disk_behind(guard)) {
+	if (guard->order.from == 0 || order_is_early(guard, &guard->order.args)) {
 		return;
 	}
 	message = (struct raft_message){.type = RAFT_IO_TIMEOUT_NOW,

@@ -75,11 +75,31 @@ static raft_term term_after_transfer(unsigned append_ms)
 
 Test(guard_vote, a_timeout_now_is_obeyed_when_the_entries_before_it_are_written)
 {
-	if ((blx__guard_faults() & BLX__CURE_CANDIDACY) == 0) {
-		return; /* this libraft needs no cure, and gets the message at once */
-	}
 	cr_assert_eq(term_after_transfer(20), 3);
 	cr_assert_eq(term_after_transfer(1500), 2, "the leader has given up the transfer");
+}
+
+/* Member 3 answers for the first write while it still stores the second. */
+static enum raft_sim_outcome transfer_amid_writes(struct raft_sim *sim)
+{
+	static struct raft_transfer transfer;
+
+	raft_sim_found(sim, 3, 0);
+	raft_sim_elect(sim, 1);
+	sim->member[3].disk.append_ms = 100;
+	raft_sim_propose(sim, 1, 'A');
+	raft_sim_run(sim, 50);
+	raft_sim_propose(sim, 1, 'B');
+	raft_sim_run(sim, 20);
+	if (raft_transfer(&sim->member[1].raft, &transfer, 3, NULL) != 0) {
+		return RAFT_SIM_STUCK;
+	}
+	return raft_sim_run_until_leader(sim, 3, 900) ? RAFT_SIM_OK : RAFT_SIM_STUCK;
+}
+
+Test(guard_vote, a_transfer_waits_for_a_member_that_lags)
+{
+	raft_sim_check_cure(transfer_amid_writes, BLX__CURE_EARLY_TRANSFER, 0, RAFT_SIM_STUCK);
 }
 
 static void see_vote(struct raft_sim_member *member, const struct raft_message *message)
