@@ -39,7 +39,10 @@ static void value_copy(const char *text, char ret_value[VALUE_SIZE])
 	const char *value = text + strspn(text, " \t");
 	size_t len = strcspn(value, "\n");
 
-	while (len > 0 && value[--len] != ';') {
+	while (len > 0) {
+		if (value[--len] == ';') {
+			break;
+		}
 	}
 	if (len >= 2 && value[0] == '"') {
 		value++;
