@@ -6,6 +6,7 @@
 #include "systemd/units/unit_impl.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/capability.h>
 #include <stdio.h>
 #include <stdlib.h>
