@@ -143,17 +143,17 @@ static struct readiness stop_judge(
 	return unready(PATIENCE_ALL, "%s", verdict.cause);
 }
 
-/* The failure may be that of the previous definition. So may one more, by a start that was in
- * flight at the commit. */
-static bool may_have_failed_before(const json_t *awaited, const blx_record *record)
+/* Returns whether it has failed under the token from before the run, at most `more` times since.
+ * The other marks of a start do not tell, because a retry changes them before its outcome. */
+static bool is_old_failure(const json_t *awaited, const blx_record *record, int more)
 {
 	const json_t *before = json_object_get(awaited, "before");
 
-	return before != NULL && json_object_get(awaited, "changed") != NULL &&
+	return before != NULL && blx__has_failed(record) &&
 	       blx_record_integer(record, "epoch") ==
 		       json_integer_value(json_object_get(before, "epoch")) &&
 	       blx_record_integer(record, "failures") <=
-		       json_integer_value(json_object_get(before, "failures")) + 1;
+		       json_integer_value(json_object_get(before, "failures")) + more;
 }
 
 /* Of a service or VM that is ready. Who may not read the nodes gets no answer about them. */
@@ -193,9 +193,12 @@ static struct readiness start_judge(
 	int is_pending = 0;
 
 	if (!readiness.is_ready) {
-		if (blx__has_failed(record) && may_have_failed_before(awaited, record)) {
+		/* The failure may be that of the previous definition. So may one more, by a start
+		 * that was in flight at the commit. */
+		if (json_object_get(awaited, "changed") != NULL &&
+			is_old_failure(awaited, record, 1)) {
 			readiness.patience = PATIENCE_ALL;
-		} else if (blx__has_failed(record) && is_same &&
+		} else if (is_old_failure(awaited, record, 0) &&
 			   readiness.patience < PATIENCE_SHORT) {
 			/* The failure is older than the run, and its cause may just have gone. */
 			readiness.patience = PATIENCE_SHORT;
