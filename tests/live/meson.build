@@ -101,8 +101,8 @@ test('live-stay', find_program('stay.sh'),
 test('live-fence_agents', find_program('fence_agents.sh'),
   env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path()},
   depends: [blixard_exe, agentd_exe], suite: 'live', timeout: 300)
-foreach name : ['data_check', 'data_copy']
-  test('live-' + name, find_program(name + '.sh'), suite: 'live', timeout: 240,
+foreach name, suite : {'data_check': 'live', 'data_copy': 'live', 'apply_data': ['live', 'all']}
+  test('live-' + name, find_program(name + '.sh'), suite: suite, timeout: 240,
     env: {'BLIXARD': blixard_exe.full_path(), 'AGENTD': agentd_exe.full_path(),
       'BLIXARD_HELPER': helper_exe.full_path()},
     depends: [blixard_exe, agentd_exe, helper_exe])

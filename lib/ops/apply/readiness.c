@@ -194,10 +194,14 @@ static struct readiness start_judge(
 
 	if (!readiness.is_ready) {
 		/* The failure may be that of the previous definition. So may one more, by a start
-		 * that was in flight at the commit. */
+		 * that was in flight at the commit. Refused data counts as no failure, so only
+		 * time tells that the host has refused it again. */
 		if (json_object_get(awaited, "changed") != NULL &&
 			is_old_failure(awaited, record, 1)) {
-			readiness.patience = PATIENCE_ALL;
+			readiness.patience =
+				blx_record_integer(record, "reason") == BLX_REASON_NO_DATA
+					? PATIENCE_LONG
+					: PATIENCE_ALL;
 		} else if (is_old_failure(awaited, record, 0) &&
 			   readiness.patience < PATIENCE_SHORT) {
 			/* The failure is older than the run, and its cause may just have gone. */
