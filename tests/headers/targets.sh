@@ -28,7 +28,10 @@ fi
 others=(! -name "$other" ! -name glib.c) # the headers of GLib fit one target only
 [ -f /usr/include/nghttp2/nghttp2.h ] || others+=(! -name 'etcd*.c' ! -name grpc.c)
 [ -f /usr/include/dqlite.h ] || others+=(! -name dqlite_node.c)
-includes=(include lib tests lib/core/base/spelling cli cli/{cluster,frame,shell,svc} "$3/cli" "$3/lib" "$3/lib/ops")
+# The command has the longest include path. Meson writes it relative to the build folder.
+mapfile -t includes < <(jq -r --arg build "$3" 'first(.[] | select(.file | endswith("/cli/main.c"))).command
+	| scan(" -I([^/ ][^ ]*)") | $build + "/" + .[0]' "$3/compile_commands.json")
+includes+=(lib tests "$3/lib" "$3/lib/ops")
 find "${folders[@]}" -name '*.c' "${others[@]}" -print0 |
 	xargs -0 -n 1 -P "$(nproc)" "${command[@]}" -S -O0 -o /dev/null -std=gnu11 -D_GNU_SOURCE \
 	-D_FILE_OFFSET_BITS=64 -DBLIXARD_COMMAND='"blixard"' -DBLX__CURL_DIR='"/usr/lib"' \
