@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Mock runners of each hypervisor are imported, started, drained and failed over. Their guests count
+# Mock runners of hypervisors are imported, started, drained and failed over. Their guests count
 # their boots in each volume, so the ledger shows whether one ever saw an empty or outdated volume.
-# Without the argument "all", only two hypervisors get both a shared and a local VM.
+# QEMU and Alioth each get a shared and a local VM. The argument "all" adds five more hypervisors.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/vm_hosts.sh"
