@@ -23,7 +23,7 @@ foreach name : [
     'pinned-down', 'ports', 'ports-colocation', 'ports-copies', 'ports-floating', 'ports-shared',
     'check', 'check-migration', 'check-restart', 'order',
     'colocation', 'colocation-failover', 'colocation-leave', 'colocation-migration',
-    'colocation-join', 'colocation-rollback',
+    'colocation-join', 'colocation-reassign', 'colocation-rollback',
     'contradiction', 'crash', 'drain', 'drain-broken-target', 'drain-nowhere-to-go',
     'failover', 'fence-time', 'sharded-fence-time',
     'move-data', 'move-data-aborted', 'move-data-crashes', 'move-data-drain', 'move-data-leases',

@@ -181,6 +181,10 @@ enum blx__placed blx__hand_no_place(struct blx__hand *hand, struct blx__moves *m
 		return placed;
 	}
 	note_origin(hand);
+	/* Without a node, the choice of a reassignment would count as an operator's order. */
+	if (service->node[0] != '\0') {
+		memset(service->prefer, 0, sizeof service->prefer);
+	}
 	if (from != NULL) {
 		PRE(strcmp(service->owner, from) == 0);
 		blx__service_revoke(service);
