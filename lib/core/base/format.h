@@ -100,6 +100,9 @@
 /* The first version whose nodes have fence agents: record/cluster/fence_agent.h. */
 #define BLX__FORMAT_FENCE_AGENTS 5
 
+/* The first version in which clients can change a shared service that already stays. */
+#define BLX__FORMAT_SHARED_STAY 5
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

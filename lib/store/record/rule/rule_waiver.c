@@ -30,6 +30,22 @@ static int check_facts(const struct change *change, const struct blx__service *b
 	return 0;
 }
 
+static bool is_shared_and_stays(const struct blx__service *service)
+{
+	return service != NULL && service->shared &&
+	       service->without_quorum == BLX_WITHOUT_QUORUM_STAY;
+}
+
+/* Sharded services can get both settings, because their groups do not check this rule. */
+static bool makes_shared_stay(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after)
+{
+	return is_shared_and_stays(after) &&
+	       (!is_shared_and_stays(before) ||
+		       blx__setting_of(change->tree, BLX__SETTING_VERSION) <
+			       BLX__FORMAT_SHARED_STAY);
+}
+
 int blx__rule_check_waiver(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after)
 {
@@ -45,7 +61,7 @@ int blx__rule_check_waiver(const struct change *change, const struct blx__servic
 	if (blx__setting_of(change->tree, BLX__SETTING_VERSION) < BLX__FORMAT_STAY) {
 		return 0;
 	}
-	if (after != NULL && after->shared && after->without_quorum == BLX_WITHOUT_QUORUM_STAY) {
+	if (makes_shared_stay(change, before, after)) {
 		return blx__rule_refuse(change, BLX_EINVAL,
 			"a shared service cannot stay: it runs without a quorum anyway");
 	}

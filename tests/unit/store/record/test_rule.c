@@ -110,6 +110,18 @@ Test(rule, a_client_ends_a_waiver_only_by_a_confirmation, .init = begin, .fini =
 	cr_assert_eq(change(WAIVER("HostOff"), NULL), 0);
 }
 
+#define SHARED_STAY "\"shared\":true,\"without_quorum\":\"stay\""
+
+Test(rule, a_shared_service_that_already_stays_can_be_changed, .init = begin, .fini = end)
+{
+	(void)put("/:config/version", "4");
+	cr_assert_eq(change(SHARED_STAY, SHARED_STAY ",\"cpu\":1"), BLX_EINVAL);
+
+	(void)put("/:config/version", "5");
+	cr_assert_eq(change(SHARED_STAY, SHARED_STAY ",\"cpu\":1"), 0);
+	cr_assert_eq(change("\"shared\":true", SHARED_STAY), BLX_EINVAL);
+}
+
 Test(rule, staying_maintenance_and_colocation_need_version_4, .init = begin, .fini = end)
 {
 	static const char *const texts[] = {"{\"without_quorum\":\"stay\"}",
