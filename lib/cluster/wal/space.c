@@ -350,4 +350,5 @@ void blx__wal_stats_get(const struct blx__wal *wal, struct blx__wal_stats *ret_s
 	ret_stats->live_bytes = wal->live_before + wal->used;
 	ret_stats->segment_size = wal->keeper.segment_size;
 	ret_stats->limit = limit_of(wal);
+	ret_stats->free_bytes = wal->free_bytes;
 }

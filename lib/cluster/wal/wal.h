@@ -227,6 +227,7 @@ struct blx__wal_stats {
 	uint64_t live_bytes;   /* from the oldest needed segment to the end of the log */
 	uint64_t segment_size;
 	uint64_t limit;
+	uint64_t free_bytes; /* of the disk, as last known */
 };
 void blx__wal_stats_get(const struct blx__wal *wal, struct blx__wal_stats *ret_stats);
 

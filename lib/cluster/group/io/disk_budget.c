@@ -112,6 +112,12 @@ void blx__budget_tick(struct blx__group *group)
 		share->state.content = content_of(group);
 		return;
 	}
+	/* A log that lacks space measures the disk by itself. The member's next measurement may
+	 * wait behind the snapshots of all groups. */
+	if (budget_of(group)->capacity != 0 &&
+		log_of(group).free_bytes >= blx__budget_plenty(group)) {
+		budget_of(group)->capacity = 0;
+	}
 	blx__budget_count(group);
 	blx__wal_set_capacity(group->info.wal, log_capacity(group));
 }
