@@ -75,6 +75,7 @@ struct sim_gap {
 	uint64_t pause_ns;    /* the longest that its records have asked for */
 	uint64_t lease_ns;    /* likewise, of its hosts */
 	uint64_t failover_ns; /* likewise: a new owner may agree on a shorter stop timeout */
+	uint64_t move_ns;     /* likewise */
 	int64_t failures;     /* in its record at the last poll */
 	int64_t retries;      /* failures within the gap */
 	int64_t restart;

@@ -159,6 +159,7 @@ static void gap_note(
 		gap->lease_ns = BLX__SETTING_LEASE_MAX_MS * SIM_MS;
 	}
 	gap->failover_ns = sim_later_ns(gap->failover_ns, sim_failover_ns(&judge->times, service));
+	gap->move_ns = sim_later_ns(gap->move_ns, sim_move_ns(service));
 	if (cause != SIM_CAUSE_SILENT && cause != SIM_CAUSE_DISK && cause != SIM_CAUSE_CARRIER &&
 		claim->host != NULL && service->failures > 0 &&
 		service->seen != BLX_SERVICE_UNKNOWN) {
@@ -189,6 +190,7 @@ static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap,
 		}
 	}
 	bound_ns += worst == SIM_CAUSE_EXIT ? delay_ns(&times, service, worst) : 0;
+	bound_ns += sim_later_ns(gap->move_ns, sim_move_ns(service)) - sim_move_ns(service);
 	if (sim_is_late(judge, since_ns, bound_ns)) {
 		sim_fail(judge->cluster->world,
 			"recovery: a healthy host fits %s, but it does not answer within %llu ms "

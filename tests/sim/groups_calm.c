@@ -440,7 +440,6 @@ static bool awaits_access_rules(struct sim_groups *groups, unsigned group, unsig
 		leader != NULL ? sim_groups_replica(leader, BLX__SYSTEM_GROUP) : NULL;
 
 	return system != NULL && !groups->tellers[0].guest.subject.is_admin &&
-	       blx__group_info(system->group)->lacks_access &&
 	       !blx__group_info(system->group)->caught_up &&
 	       !works_without(groups, BLX__SYSTEM_GROUP, killed);
 }
