@@ -127,6 +127,7 @@ def run(arguments, disks, logs):
     for name, scenario, further in scenarios:
         with contextlib.suppress(Failure), step(name, rig, logs):
             rig.restore(cluster)
+            rig.wait_for_cluster_time()
             scenario(rig, *further)
             rig.settle()
             passed += 1

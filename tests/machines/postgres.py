@@ -273,14 +273,15 @@ class Drbd(Database):
         owner.set_link(CLUSTER, up=True)
 
     def failed_disk(self, owner):
-        """The owner writes to its peer alone, and dies. Then it returns, with its old disk working again."""
+        """The service leaves the failed disk. Its host then returns from a power cut, with the disk working again."""
         owner.fail_spare_disk()
         wait_for("DRBD to notice", lambda: "ds:Diskless/" in owner.run("cat /proc/drbd"), interval=2)
         wait_for("the cluster to notice", lambda: owner.name not in self.rig.query("svc data postgres")["current"],
                  interval=2)
-        self.client.wait_for_rows(owner)
+        self.expect_failover(owner)
         self.power_cut(owner)
         self.wait_for_copies()
+        self.migration(self.rig.other_host(owner))  # so that the checks read the resynced copy
 
     def split_brain(self, owner):
         """The operator accepts the stale copy. Then the owner returns, and the operator discards its writes."""

@@ -68,6 +68,14 @@ class Rig:
         each(self.machines, Machine.resume)
         each(self.machines, Machine.wait_for_boot)
 
+    def wait_for_cluster_time(self):
+        """A restore steps all clocks by the age of the snapshot, and each member follows when it has compared them."""
+        def has_followed(machine):
+            status = json.loads(machine.run(f"{BLIXARD} cluster status -o json"))
+            return abs(status["time_ms"] / 1000 - time.time()) < 60
+
+        wait_for("the members to follow their clocks", lambda: all(map(has_followed, self.machines)), interval=1)
+
     def close(self):
         self.power_off()
         for watcher in [*self.watchers, *self.services.values()]:
