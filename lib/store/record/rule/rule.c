@@ -519,8 +519,14 @@ static int check_across(
 	const struct change *change, int kind, const void *before, const void *after)
 {
 	const struct blx__service *service = kind == BLX_RECORD_SERVICE ? after : NULL;
-	int rv = service != NULL ? check_among(change, before, service) : 0;
+	int rv;
 
+	/* The group refuses a new service that has an epoch. So the catalog lags, and the node is
+	 * not the client's choice. */
+	if (service != NULL && before == NULL && service->epoch != 0) {
+		return check_unit(change, NULL, service);
+	}
+	rv = service != NULL ? check_among(change, before, service) : 0;
 	if (rv == 0 && service != NULL && before == NULL && service->owner[0] != '\0') {
 		rv = check_claimed(change, service->owner);
 	}
