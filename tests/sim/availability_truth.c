@@ -43,8 +43,8 @@ static bool is_invisible(const struct sim_claim *claim, enum sim_cause cause)
 }
 
 /* Only the voters of a group answer its reads (docs/design/shards.md). Any other member forwards
- * them, so no client sees the record in that member's catalog. */
-static bool forwards_reads(const struct sim_claim *claim)
+ * them, and a voter that lags says so in the status. Lists do neither (docs/operate/shards.md). */
+static bool lacks_current_record(const struct sim_claim *claim, uint64_t current_ms)
 {
 	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
 	struct blx__shards *shards = blx__node_shards(claim->member->node);
@@ -59,7 +59,8 @@ static bool forwards_reads(const struct sim_claim *claim)
 	group = blx__shard_map_group(shards->map, key.bytes, key.len, false);
 	replica = blx__shards_replica(shards, group);
 	return group != BLX__SYSTEM_GROUP &&
-	       (replica == NULL || !blx__group_is_voter(replica->group));
+	       (replica == NULL || !blx__group_is_voter(replica->group) ||
+		       blx__group_age_ms(replica->group) > current_ms);
 }
 
 static void judge_ready(
@@ -91,7 +92,7 @@ static void judge_ready(
 		bound_ns += current_ms * SIM_MS;
 	}
 	since_ns = sim_later_ns(since_ns, judge->conditions.hosts[member->number].since_ns);
-	if (sim_is_late(judge, since_ns, bound_ns) && !forwards_reads(claim)) {
+	if (sim_is_late(judge, since_ns, bound_ns) && !lacks_current_record(claim, current_ms)) {
 		sim_fail(judge->cluster->world,
 			"truth: %s reports %s as ready on %s, but clients have got no answer for "
 			"more than %llu ms, because of %s",

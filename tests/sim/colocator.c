@@ -76,11 +76,14 @@ void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change
 	decode(change->old_item, &both[0]);
 	decode(change->new_item, &both[1]);
 	colocator->is_member[unit] = both[1].colocation[0] != '\0';
-	if (colocator->is_member[unit] && both[1].owner[0] != '\0') {
-		colocator->is_excused = colocator->is_excused || both[0].colocation[0] == '\0';
-		if (!colocator->is_excused && both[1].epoch > both[0].epoch) {
-			judge(colocator, unit, both[1].owner);
-		}
+	/* A service that joins may still run where it was, also after it has lost its owner. */
+	if (colocator->is_member[unit] && both[0].colocation[0] == '\0' &&
+		(both[1].owner[0] != '\0' || both[1].state == BLX_SERVICE_RUNNING)) {
+		colocator->is_excused = true;
+	}
+	if (colocator->is_member[unit] && both[1].owner[0] != '\0' && !colocator->is_excused &&
+		both[1].epoch > both[0].epoch) {
+		judge(colocator, unit, both[1].owner);
 	}
 	free(both);
 }
