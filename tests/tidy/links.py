@@ -77,8 +77,10 @@ CIRCLES = {
         "the driver of units asks it which ports other servers have",
     frozenset("store/record/rule/rule store/record/rule/rule_address store/record/rule/rule_copy "
               "store/record/rule/rule_data store/record/rule/rule_fence store/record/rule/rule_item "
+              "store/record/rule/rule_host store/record/rule/rule_migration store/record/rule/rule_service "
+              "store/record/rule/rule_vm "
               "store/record/rule/rule_colocation store/record/rule/rule_job store/record/rule/rule_waiver".split()):
-        "one set of rules: about a change, one item, addresses, copies, colocations, jobs, waivers and data",
+        "one set of rules: about a change, one item, each kind of record, and each feature of a service",
     frozenset("cluster/sql/query cluster/sql/query_func cluster/sql/query_table".split()):
         "one connection with its functions and its table",
     frozenset("core/base/text core/base/text_word".split()):

@@ -33,7 +33,32 @@ void blx__rule_free(int kind, void *record);
 /* Returns NULL if there is no such record. */
 const struct blx__item *blx__rule_item_of(const struct change *change, int kind, const char *name);
 
+bool blx__rule_knows_shards(const struct change *change);
+
+/* Returns whether the item, which may be NULL, has conditions. */
+bool blx__rule_is_kept(const struct blx__item *item);
+int blx__rule_refuse_conditions(const struct change *change);
+
+bool blx__rule_is_node(const struct change *change, const char *name);
+/* For a field that names a node, or is empty. BLX_EINVAL: it now names one that does not exist. */
+int blx__rule_check_node(const struct change *change, const char *before, const char *after);
+
+/* These need the record after the change. before is NULL if it is new. */
+int blx__rule_check_service_across(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+int blx__rule_check_vm_nodes(
+	const struct change *change, const struct blx__vm *before, const struct blx__vm *after);
+
 /* before and after are NULL where there is no record. */
+int blx__rule_check_service(const struct change *change, const struct blx__service *before,
+	const struct blx__service *after);
+int blx__rule_check_vm(
+	const struct change *change, const struct blx__vm *before, const struct blx__vm *after);
+int blx__rule_check_migration(const struct change *change, const struct blx__migration *before,
+	const struct blx__migration *after);
+int blx__rule_check_host(
+	const struct change *change, const struct blx__host *before, const struct blx__host *after);
+
 int blx__rule_check_copy(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after);
 int blx__rule_check_guest(const struct change *change, const struct blx__service *before,

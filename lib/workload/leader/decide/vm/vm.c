@@ -301,7 +301,7 @@ static bool follow(struct step *step, struct blx__moves *moves)
 	bool has_changed;
 
 	if (step->service_revision != 0 && !step->service.vm) {
-		return true; /* only a member could have written that: rule/rule.c */
+		return true; /* only a member could have written that: rule_service.c */
 	}
 	if (blx__vm_is_copy(&step->vm) && step->service.wanted != BLX_SERVICE_RUNNING) {
 		step->vm.wanted = BLX_SERVICE_STOPPED; /* its deployment has ended it, for good */

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a client may write of a node's lease and member. */
+#include "store/record/rule/rule_impl.h"
+
+#include "core/base/format.h"
+#include "core/base/time.h"
+#include "store/record/cluster/settings.h"
+#include "store/record/service/on_node.h"
+
+/* A first start waits only for nodes with a lease. A member that is heard writes its lease again at
+ * once, but a silent host may run the unit meanwhile. Older members apply such a write. */
+static bool is_silent_host(const struct change *change, const struct blx__host *node)
+{
+	return node->lease != 0 && node->member != 0 && node->health != BLX_HEALTH_HEALTHY &&
+	       !node->gone &&
+	       blx__setting_of(change->tree, BLX__SETTING_VERSION) >= BLX__FORMAT_FITNESS;
+}
+
+/* The leader uses the lease to tell when a host must have stopped its services, and the
+ * member to tell whose host it is. Only that member writes both. A client may only clear
+ * them, and only when no service can run there. If a client creates the record, its lease
+ * must not be shorter than the host.lease setting. */
+int blx__rule_check_host(
+	const struct change *change, const struct blx__host *before, const struct blx__host *after)
+{
+	static const struct blx__host none;
+	const struct blx__host *was = before != NULL ? before : &none;
+	const struct blx__host *is_now = after != NULL ? after : &none;
+	int64_t setting =
+		(int64_t)(blx__setting_of(change->tree, BLX__SETTING_HOST_LEASE) / BLX__NS_PER_MS);
+	bool made = before == NULL && is_now->member == 0 && is_now->lease >= setting;
+	bool may_run = true;
+	int rv;
+
+	if ((is_now->lease_epoch != was->lease_epoch || is_now->fenced_stop != was->fenced_stop) &&
+		blx__rule_knows_shards(change)) {
+		if (is_now->lease_epoch != 0 || is_now->fenced_stop != 0) {
+			return blx__rule_refuse(change, BLX_EPERM, "only the leader fences a node");
+		}
+	} else if (made || (is_now->lease == was->lease && is_now->member == was->member)) {
+		return 0;
+	}
+	if (is_now->lease != 0 || (is_now->member != 0 && is_now->member != was->member)) {
+		return blx__rule_refuse(change, BLX_EPERM,
+			"only the node's own member writes its lease and its member");
+	}
+	if (after != NULL && is_silent_host(change, was)) {
+		return blx__rule_refuse(change, BLX_EPERM,
+			"the node is not Healthy, and a first start waits for it only while this "
+			"record has its lease: keep \"lease\" and \"member\", or remove the node");
+	}
+	rv = change->scope == ALL ? blx__node_may_run(change->tree, change->name, &may_run) : 0;
+	return rv != 0 || !may_run
+		       ? rv
+		       : blx__rule_refuse(change, BLX_EPERM,
+				 "a service may be running there, and the lease in this record "
+				 "says until when: stop or move the service first");
+}
