@@ -26,7 +26,8 @@ made_once=(
 	'[ /]blixard-(guard|delay-[0-9]+ms)\.service$'
 	'[ /]system-blixard\\x2d\w+\.slice$'
 	'cgroup .*\.mount$'
-	'file /run/(systemd/transient|blixard-data|blixard-agentd/([a-z-]+(/system)?|fence/system/\.guard.*))$'
+	'file /run/(systemd/transient|blixard-data)$'
+	'file /run/blixard-agentd/([a-z-]+|(fence|once|repeated)/system|fence/system/\.guard.*)$'
 	'record /:(capacity|units)/n.$'
 	# One for each unit with data until the next boot, and one for each address.
 	'file /run/blixard-data/(redis-server\.service|\w+\.lock)$'
