@@ -238,10 +238,12 @@ int blx__rule_check_service_across(const struct change *change, const struct blx
 {
 	int rv;
 
-	/* The group refuses a new service that has an epoch. So the catalog lags, and the node is
-	 * not the client's choice. */
-	if (before == NULL && after->epoch != 0) {
-		return check_unit(change, NULL, after);
+	/* The group refuses a client's change of the epoch. So the catalog lags, and the node may
+	 * be the leader's choice, and too new for the catalog. */
+	if (after->epoch > (before != NULL ? before->epoch : 0)) {
+		rv = blx__rule_check_node(
+			change, before != NULL ? before->prefer : "", after->prefer);
+		return rv != 0 ? rv : check_unit(change, before, after);
 	}
 	rv = check_among(change, before, after);
 	return rv == 0 && before == NULL && after->owner[0] != '\0'

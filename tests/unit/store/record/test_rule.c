@@ -154,3 +154,32 @@ Test(rule, a_recovery_loses_the_trace_also_of_a_stopped_service, .init = begin, 
 	cr_assert_null(strstr(text, "waiver"), "%s", text);
 	blx__free(text);
 }
+
+/* Returns what the catalog says to a client's write of a sharded service. in_catalog NULL: the
+ * catalog lacks the service. */
+static int write_across(const char *in_catalog, const char *written)
+{
+	const struct blx__item *old_item =
+		in_catalog != NULL ? put("/:services/db", in_catalog) : NULL;
+	struct blx__tree *old_tree = blx__tree_ref(tree);
+	int rv = blx__rule_check_across(tree, NULL, old_item, put("/:services/db", written), NULL);
+
+	blx__tree_unref(old_tree);
+	return rv;
+}
+
+#define RUNS_ON(node, epoch, more)                                                                 \
+	"{\"state\":\"Running\",\"node\":\"" node "\",\"owner\":\"" node                           \
+	"\",\"epoch\":" #epoch more "}"
+
+Test(rule, a_catalog_that_lags_does_not_blame_a_client_for_the_node, .init = begin, .fini = end)
+{
+	(void)put("/:nodes/a", "{\"member\":1}");
+	cr_assert_eq(write_across(NULL, RUNS_ON("new", 7, "")), 0);
+	cr_assert_eq(write_across(RUNS_ON("a", 3, ""), RUNS_ON("new", 7, "")), 0);
+
+	cr_assert_eq(write_across(NULL, RUNS_ON("new", 0, "")), BLX_EINVAL);
+	cr_assert_eq(write_across(RUNS_ON("a", 7, ""), RUNS_ON("new", 7, "")), BLX_EINVAL);
+	cr_assert_eq(write_across(NULL, RUNS_ON("new", 7, ",\"prefer\":\"a\"")), 0);
+	cr_assert_eq(write_across(NULL, RUNS_ON("new", 7, ",\"prefer\":\"none\"")), BLX_EINVAL);
+}
