@@ -110,13 +110,12 @@ next_fault() {
 }
 
 # A member keeps its latest 16 MiB of changes, which the site alone would fill only in hours. So the
-# history is filled before the first sample, and turns over every few faults.
+# history is filled before the first sample, and turns over every few faults. One command writes it: each
+# has a session, which a member keeps for an hour.
 fill_history() { # MIB
-	local i
-	for ((i = 0; i < $1 * 16; i++)); do
-		head -c 64K /dev/zero | host_on 1 --timeout 60s kv put /filler >/dev/null
-	done
-	blixard 1 kv rm /filler
+	jq -nc "range($1 * 16) | {path: \"/filler/\\(.)\", value: (\"x\" * 65536)}" |
+		host_on 1 --timeout 60s kv import - >/dev/null
+	blixard 1 kv rm -r /filler
 }
 
 site_hosts_up
