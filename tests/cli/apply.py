@@ -367,6 +367,9 @@ class LongCommands(Applying):
 
 
 class Many(Applying):
+    # A commit over shard groups has three election timeouts. TSan takes about a second for a full transaction.
+    election_timeout_ms = 3000
+
     def test_each_size_of_change_is_applied(self):
         self.assertIn("cannot be atomic", self.apply(services(1200), "--atomic", code=1).err)
         self.assertIn("belongs to service s0001", self.apply(services(1200, z={"unit": "s0001.service"}), code=5).err)

@@ -74,6 +74,8 @@ class Terminal:
 class WithMember(unittest.TestCase):
     """The tests of a class share the member."""
 
+    election_timeout_ms = 200
+
     @classmethod
     def setUpClass(cls):
         scratch = tempfile.TemporaryDirectory(prefix="blx-cli-")
@@ -87,7 +89,8 @@ class WithMember(unittest.TestCase):
         port = subprocess.check_output([pathlib.Path(__file__).parent / "../support/port.py"])
         data = ["--data-dir", cls.dir / "data"]
         cls.blixard("cluster", "init", *data, f"first=127.0.0.1:{int(port)}")
-        cls.member = subprocess.Popen([BLIXARD, "node", "run", *data, "--election-timeout-ms", "200"],
+        timeout = ["--election-timeout-ms", str(cls.election_timeout_ms)]
+        cls.member = subprocess.Popen([BLIXARD, "node", "run", *data, *timeout],
                                       env=cls.env, stderr=subprocess.DEVNULL)
         cls.addClassCleanup(cls.member.wait)
         cls.addClassCleanup(cls.member.terminate)
