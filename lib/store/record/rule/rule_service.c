@@ -6,6 +6,7 @@
 #include "store/record/table/same.h"
 #include "store/record/vm/vm.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static bool is(const char *a, const char *b)
@@ -56,7 +57,7 @@ static int check_unit(const struct change *change, const struct blx__service *be
 	char own[BLX_UNIT_NAME_SIZE];
 	char was[BLX_UNIT_NAME_SIZE];
 	char holder[BLX_NAME_SIZE];
-	char why[BLX_NAME_SIZE + 128] = "its unit belongs to service ";
+	char why[BLX_NAME_SIZE + 128];
 	int rv;
 
 	blx__unit_of(change->name, after, own);
@@ -77,8 +78,8 @@ static int check_unit(const struct change *change, const struct blx__service *be
 	if (rv != 0) {
 		return rv == BLX_ENOENT ? 0 : rv;
 	}
-	(void)strncat(why, holder, BLX_NAME_SIZE);
-	(void)strcat(why, ": give this one another, or remove that");
+	(void)snprintf(why, sizeof why,
+		"its unit belongs to service %s: give this one another, or remove that", holder);
 	return blx__rule_refuse(change, BLX_ECONFLICT, why);
 }
 
