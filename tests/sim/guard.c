@@ -351,6 +351,15 @@ static int hold_result(struct sim_manager *manager, blx_error *error)
 		       : 0;
 }
 
+static uint32_t limit_after_hold(const struct sim_unit *unit)
+{
+	bool is_shorter = unit->limit_ms != 0 && unit->limit_ms < unit->next_limit_ms;
+
+	return unit->next_limit_ms == 0 || (unit->next_keeps_shorter && is_shorter)
+		       ? unit->limit_ms
+		       : unit->next_limit_ms;
+}
+
 static void hold_apply(struct sim_manager *manager)
 {
 	struct sim_holding *holding = &manager->holding;
@@ -369,8 +378,7 @@ static void hold_apply(struct sim_manager *manager)
 		if (unit->held) {
 			unit->env_epoch = unit->next_epoch;
 			unit->env_incoming = unit->next_incoming;
-			unit->limit_ms =
-				unit->next_limit_ms != 0 ? unit->next_limit_ms : unit->limit_ms;
+			unit->limit_ms = limit_after_hold(unit);
 		}
 		if (unit->held && unit->note != unit->env_epoch &&
 			sim_mutations.which != SIM_MUTATE_STALE_NOTE) {
@@ -434,6 +442,7 @@ int sim_guard_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 			manager->list[number].next_epoch = hold->units[i].epoch;
 			manager->list[number].next_incoming = hold->units[i].incoming;
 			manager->list[number].next_limit_ms = hold->units[i].fence_ms;
+			manager->list[number].next_keeps_shorter = hold->units[i].keeps_shorter;
 		}
 	}
 	if (sim_chance(&manager->holds, 500)) {

@@ -231,6 +231,7 @@ struct sim_unit {
 	uint64_t next_epoch;
 	uint32_t limit_ms; /* as in units/guard/limit.h; 0: none */
 	uint32_t next_limit_ms;
+	bool next_keeps_shorter;
 	uint64_t promised_epoch; /* of its record, if that has a promise of this host; 0: none */
 	uint64_t promised_ns;
 	struct sim_parts parts;

@@ -370,15 +370,17 @@ void blx__agentd_call_finish(struct blx__agentd_call *call)
 
 /* ---- holds and lists of units --------------------------------------------------- */
 
-enum unit_flags { UNIT_INCOMING = 1, UNIT_LIMIT = 2, UNIT_FLAGS = 3 };
+enum unit_flags { UNIT_INCOMING = 1, UNIT_LIMIT = 2, UNIT_KEEPS_SHORTER = 4, UNIT_FLAGS = 7 };
 
 void blx__agentd_put_unit(struct blx__buf *buf, const struct blx__hold_unit *unit)
 {
+	int limit_flags = UNIT_LIMIT | (unit->keeps_shorter ? UNIT_KEEPS_SHORTER : 0);
+
 	put_text(buf, unit->manager);
 	put_text(buf, unit->unit);
 	blx__put_u64(buf, unit->epoch);
 	blx__put_u8(buf, (uint8_t)((unit->incoming ? UNIT_INCOMING : 0) |
-				   (unit->fence_ms != 0 ? UNIT_LIMIT : 0)));
+				   (unit->fence_ms != 0 ? limit_flags : 0)));
 	if (unit->fence_ms != 0) {
 		blx__put_u32(buf, unit->fence_ms);
 	}
@@ -414,8 +416,9 @@ int blx__agentd_get_hold(
 		unit->epoch = blx__get_u64(&reader);
 		flags = blx__get_flags(&reader, UNIT_FLAGS);
 		unit->incoming = (flags & UNIT_INCOMING) != 0;
-		if ((flags & UNIT_LIMIT) != 0) {
-			unit->fence_ms = blx__get_u32(&reader);
+		unit->keeps_shorter = (flags & UNIT_KEEPS_SHORTER) != 0;
+		if ((flags & (UNIT_LIMIT | UNIT_KEEPS_SHORTER)) != 0) {
+			unit->fence_ms = (flags & UNIT_LIMIT) != 0 ? blx__get_u32(&reader) : 0;
 			reader.failed = reader.failed || unit->fence_ms == 0;
 		}
 	}

@@ -179,6 +179,7 @@ struct blx__hold_unit {
 	/* Replaces the unit's stop timeout after the end of a lease, and must not exceed it. It
 	 * stays in effect when the unit has left the hold. 0: no change. */
 	uint32_t fence_ms;
+	bool keeps_shorter; /* a shorter fence_ms of an earlier hold stays in effect */
 };
 
 struct blx__hold {

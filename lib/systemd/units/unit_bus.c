@@ -266,8 +266,7 @@ static int hold_named(const struct blx__unit_bus *bus, const struct blx__hold *h
 				units[i].manager);
 		}
 		if (rv == 0 && units[i].fence_ms != 0) {
-			rv = blx__unit_limit_set(
-				bus, units[i].manager, units[i].unit, units[i].fence_ms, error);
+			rv = blx__unit_limit_set(bus, &units[i], error);
 		}
 		if (rv != 0) {
 			return rv;

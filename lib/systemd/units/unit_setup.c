@@ -145,16 +145,20 @@ uint32_t blx__unit_limit_cut(
 		       : stop_ms;
 }
 
-int blx__unit_limit_set(const struct blx__unit_bus *bus, const char *manager, const char *unit,
-	uint32_t limit_ms, blx_error *error)
+int blx__unit_limit_set(
+	const struct blx__unit_bus *bus, const struct blx__hold_unit *held, blx_error *error)
 {
-	const char *name = manager[0] != '\0' ? manager : bus->manager;
+	const char *name = held->manager[0] != '\0' ? held->manager : bus->manager;
 	bool is_system = name == NULL || strcmp(name, "system") == 0;
 	char dir[TEXT_SIZE];
+	uint32_t limit_ms;
 
-	return blx__fence_list_dir(bus->run_dir, is_system ? "" : name, dir, sizeof dir)
-		       ? blx__limit_set(dir, is_system ? bus->run_dir : NULL, unit, limit_ms, error)
-		       : blx__error_set(error, BLX_EINVAL, "%.200s: too long", bus->run_dir);
+	if (!blx__fence_list_dir(bus->run_dir, is_system ? "" : name, dir, sizeof dir)) {
+		return blx__error_set(error, BLX_EINVAL, "%.200s: too long", bus->run_dir);
+	}
+	limit_ms = held->keeps_shorter ? blx__limit_cut(dir, held->unit, held->fence_ms)
+				       : held->fence_ms;
+	return blx__limit_set(dir, is_system ? bus->run_dir : NULL, held->unit, limit_ms, error);
 }
 
 /* ---- messages ------------------------------------------------------------------- */

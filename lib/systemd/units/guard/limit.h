@@ -15,14 +15,15 @@
 /* The interval of a countdown's scans. */
 #define BLX__LIMIT_MIN_MS 10
 
+struct blx__hold_unit;
 struct blx__unit_bus;
 struct blx__unit_manager;
 
 /* For the driver, which knows dir. They are in unit_setup.c. */
 uint32_t blx__unit_limit_get(
 	const struct blx__unit_manager *manager, const char *unit, uint32_t *ret_floor_ms);
-int blx__unit_limit_set(const struct blx__unit_bus *bus, const char *manager, const char *unit,
-	uint32_t limit_ms, blx_error *error);
+int blx__unit_limit_set(
+	const struct blx__unit_bus *bus, const struct blx__hold_unit *held, blx_error *error);
 uint32_t blx__unit_limit_cut(
 	const struct blx__unit_manager *manager, const char *unit, uint32_t stop_ms);
 void blx__unit_limit_clear(const struct blx__unit_manager *manager, const char *unit);

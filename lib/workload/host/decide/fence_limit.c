@@ -39,7 +39,7 @@ int64_t blx__fence_limit_to_hold(
 	PRE(view->promised_ms > 0 && view->promised_ms <= view->stop_ms);
 
 	if (!limit->is_known) {
-		return 0;
+		return ms < view->stop_ms ? ms : 0;
 	}
 	if (limit->ceiling_ms != 0) {
 		return shorter(ms, limit->ceiling_ms);

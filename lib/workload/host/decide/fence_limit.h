@@ -40,7 +40,8 @@ struct blx__fence_view {
 /* Takes the results of a watch. */
 void blx__fence_limit_note(struct blx__fence_limit *limit, int64_t floor_ms, int64_t found_ms);
 
-/* Returns fence_ms for the next hold. */
+/* Returns fence_ms for the next hold. Until is_known, that hold must keep a shorter limit. It still
+ * needs one, because it opens the gate, and a reboot has lost the limit. */
 int64_t blx__fence_limit_to_hold(
 	const struct blx__fence_limit *limit, const struct blx__fence_view *view);
 

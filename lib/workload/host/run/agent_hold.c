@@ -91,7 +91,8 @@ void blx__agent_hold(struct blx__agent *agent, void (*done)(void *data, const bl
 							    ? entry->wish.receiver_epoch
 							    : entry->wish.epoch),
 				.incoming = entry->wish.receiving,
-				.fence_ms = blx__agent_fence_hold(entry)};
+				.fence_ms = blx__agent_fence_hold(entry),
+				.keeps_shorter = !entry->fence.is_known};
 		}
 	}
 	hold.units = units;

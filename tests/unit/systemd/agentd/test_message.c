@@ -187,6 +187,25 @@ Test(agentd_message, a_hold_is_read_as_written, .init = begin, .fini = end)
 	blx__free(units);
 }
 
+Test(agentd_message, only_a_limit_can_keep_a_shorter_one, .init = begin, .fini = end)
+{
+	static const struct blx__hold_unit sent[] = {
+		{.manager = "", .unit = "a.service", .fence_ms = 100, .keeps_shorter = true},
+		{.manager = "", .unit = "b.service", .fence_ms = 100},
+		{.manager = "", .unit = "c.service", .keeps_shorter = true}};
+	struct blx__hold_unit *units;
+	struct blx__hold got;
+
+	blx__agentd_put_hold(&buf, &(struct blx__hold){.until_ns = 1, .units = sent, .count = 3});
+
+	cr_assert_eq(blx__agentd_get_hold(buf.data, buf.len, &got, &units), 0);
+	for (size_t i = 0; i < 3; i++) {
+		cr_assert_eq(units[i].fence_ms, sent[i].fence_ms);
+		cr_assert_eq(units[i].keeps_shorter, i == 0, "an older agentd refuses the flag");
+	}
+	blx__free(units);
+}
+
 Test(agentd_message, a_state_is_read_as_written, .init = begin, .fini = end)
 {
 	blx_unit_status got;

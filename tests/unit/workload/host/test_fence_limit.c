@@ -89,6 +89,16 @@ Test(fence_limit, a_start_after_a_reboot_gets_the_promised_time)
 	cr_assert_eq(hold(), 100);
 }
 
+/* The hold opens the gate, so systemd may start an enabled unit before the agent sees it. */
+Test(fence_limit, so_does_one_before_systemd_has_answered)
+{
+	view.promised_ms = 100;
+	view.is_up = false;
+	cr_assert_eq(hold(), 100);
+	blx__fence_limit_note(&limit, 10, 40);
+	cr_assert_eq(hold(), 40, "a promise of an earlier process may be in flight");
+}
+
 Test(fence_limit, the_guard_and_the_stop_timeout_bound_the_time)
 {
 	view.timeout_ms = 200;

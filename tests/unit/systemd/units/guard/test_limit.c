@@ -5,6 +5,7 @@
 #include "systemd/units/guard/list.h"
 #include "systemd/units/guard/note.h"
 #include "systemd/units/guard/sweep.h"
+#include "systemd/units/unit_impl.h"
 
 static char dir[SCRATCH_SIZE];
 static char list[PATH_MAX];
@@ -35,6 +36,26 @@ Test(limit, it_lists_no_unit_and_cuts_later_entries, .init = begin, .fini = end)
 	cr_assert_eq(blx__limit_cut(list, "web.service", 50), 50);
 	blx__limit_clear(list, "web.service");
 	cr_assert_eq(blx__limit_cut(list, "web.service", 5000), 5000);
+}
+
+static uint32_t limit_after_hold(uint32_t fence_ms, bool keeps_shorter)
+{
+	struct blx__unit_bus bus = {.run_dir = dir};
+	struct blx__hold_unit held = {.manager = "",
+		.unit = "web.service",
+		.fence_ms = fence_ms,
+		.keeps_shorter = keeps_shorter};
+
+	cr_assert_eq(blx__unit_limit_set(&bus, &held, NULL), 0);
+	return blx__limit_get(list, "web.service");
+}
+
+Test(limit, a_hold_may_keep_a_shorter_one, .init = begin, .fini = end)
+{
+	cr_assert_eq(limit_after_hold(100, true), 100);
+	cr_assert_eq(limit_after_hold(40, true), 40);
+	cr_assert_eq(limit_after_hold(100, true), 40);
+	cr_assert_eq(limit_after_hold(100, false), 100);
 }
 
 Test(limit, it_covers_the_parts_and_the_reset_in_both_directions, .init = begin, .fini = end)
