@@ -392,7 +392,15 @@ static bool hear_reports(struct blx__shards *shards, uint64_t from, struct blx__
 	return has_news;
 }
 
-/* A snapshot that was offered before the member had opened its replica is lost. */
+/* Keeps the replica awake for some ticks, so that a leader sends heartbeats. */
+static void rouse(struct blx__replica *replica)
+{
+	blx__group_wake(replica->group);
+	replica->idle_ticks = 0;
+}
+
+/* What was sent before the member had opened its replica is lost: the offer of a snapshot, and the
+ * heartbeats that would have shown that a rebuild has emptied its log. */
 static void take_open(
 	struct blx__shards *shards, struct blx__beat_heard *heard, const uint8_t *open)
 {
@@ -406,6 +414,7 @@ static void take_open(
 		if (((open[i / 8] & ~heard->open[i / 8]) >> i % 8 & 1) != 0 &&
 			blx__shards_replica(shards, i) != NULL) {
 			blx__group_offer_again(shards->replicas[i]->group, heard->id);
+			rouse(shards->replicas[i]);
 		}
 	}
 	memcpy(heard->open, open, sizeof heard->open);
@@ -450,8 +459,7 @@ void blx__beat_on_link(struct blx__shards *shards, uint64_t id, bool connected)
 			forget_leader(shards, i, id);
 		}
 		if (replica != NULL && blx__group_member(replica->group, id) != NULL) {
-			blx__group_wake(replica->group);
-			replica->idle_ticks = 0;
+			rouse(replica);
 		}
 	}
 	if (connected) {
