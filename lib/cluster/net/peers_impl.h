@@ -128,6 +128,11 @@ void blx__peers_drop(struct blx__peers *peers, struct blx__conn **conn);
  * forgotten its votes and entries. Accepting it under the old id would break raft. */
 int blx__peer_check_identity(struct peer *peer, const struct blx__hello *hello, blx_error *error);
 
+/* ---- peers_known.c ---- */
+
+/* Reads no frames of a member until its data directory's instance is durable here. */
+void blx__peer_prove(struct peer *peer);
+
 /* ---- peers_keys.c ---- */
 
 /* Sends the keys of all members to this member. */
