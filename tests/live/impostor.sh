@@ -89,4 +89,27 @@ expect 0 'copy the file "secret"' join "$(invite s1 s2)" s2
 cp "$dir/s1/secret" "$dir/s2/secret"
 run s2
 ready s2
+for name in s1 s2; do stop "$name"; done
+
+echo "-- a founder that is made anew is refused by a member that has joined after it lost its disk"
+"$BLIXARD" cluster init --bundle "$dir" --insecure-transport \
+	"q1=127.0.0.1:$(port)" "q2=127.0.0.1:$(port)" "q3=127.0.0.1:$(port)" >/dev/null
+cp -p "$dir/q3.bundle" "$dir/anew.bundle"
+for name in q1 q2 q3 anew; do
+	"$BLIXARD" cluster init --data-dir "$dir/$name" --from "$dir/$name.bundle" >/dev/null
+done
+for name in q1 q2 q3; do run "$name"; done
+for name in q1 q2; do until_true 20 knows_all "$name"; done
+stop q3
+expect 0 "revision" on q1 --timeout 20s --wait-ready kv put /x 1
+expect 0 "" join "$(invite q1 late)" late
+cp "$dir/q1/secret" "$dir/late/secret"
+run late
+ready late
+run anew
+until_true 20 grep -q "q3 has another data directory" "$dir/late.log"
+stop anew
+run q3
+late_knows_all() { on late cluster status -o json | jq -e '.members | length == 4 and all(.[]; .connected)'; }
+until_true 20 late_knows_all
 echo "impostor: ok"

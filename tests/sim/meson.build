@@ -224,6 +224,7 @@ foreach name, how : {
   'fence-agents': [['--services', '--stay', '--fence-agents'], false],
   'sharded-site': [['--groups', '--site'], false],
   'stay-sharded': [['--groups', '--services', '--stay'], false],
+  'calendar-sharded': [['--groups', '--services', '--calendar'], false],
   'groups': [['--groups'], false],
   'regions': [['--regions'], false],
 }

@@ -35,7 +35,8 @@ static void on_submit(struct blx__env *env, enum blx__queue queue, struct blx__w
 {
 	struct blx__post *post = malloc(sizeof *post);
 
-	cr_assert_eq(queue, BLX__QUEUE_SHORT, "no other work is done here");
+	cr_assert(queue == BLX__QUEUE_SHORT || queue == BLX__QUEUE_DISK,
+		"no other work is done here");
 	cr_assert_not_null(post);
 	work->run(work);
 	blx__post_init(post, on_work_done, work);

@@ -19,6 +19,7 @@
 struct pair {
 	uint64_t id;
 	uint64_t instance;
+	bool is_pending; /* its addition has not ended */
 };
 
 struct blx__known {
@@ -80,17 +81,30 @@ static int pair_push(struct blx__known *known, uint64_t id, uint64_t instance)
 	return 0;
 }
 
-static void pair_forget(struct blx__known *known, uint64_t id)
+/* NULL: never seen. */
+static struct pair *pair_find(const struct blx__known *known, uint64_t id)
 {
 	size_t i;
 
 	for (i = 0; i < known->count; i++) {
 		if (known->pairs[i].id == id) {
-			known->pairs[i] = known->pairs[--known->count];
-			return;
+			return &known->pairs[i];
 		}
 	}
-	IMPOSSIBLE("a member that was just added is not there");
+	return NULL;
+}
+
+static void pair_settle(struct blx__known *known, uint64_t id, bool is_saved)
+{
+	struct pair *pair = pair_find(known, id);
+
+	PRE(pair != NULL && pair->is_pending);
+
+	if (is_saved) {
+		pair->is_pending = false;
+	} else {
+		*pair = known->pairs[--known->count]; /* as if it had never been seen */
+	}
 }
 
 static int decode(struct blx__known *known, const uint8_t *bytes, size_t len)
@@ -214,14 +228,16 @@ void blx__known_destroy(struct blx__known *known)
 
 uint64_t blx__known_instance(const struct blx__known *known, uint64_t id)
 {
-	size_t i;
+	const struct pair *pair = pair_find(known, id);
 
-	for (i = 0; i < known->count; i++) {
-		if (known->pairs[i].id == id) {
-			return known->pairs[i].instance;
-		}
-	}
-	return 0;
+	return pair != NULL ? pair->instance : 0;
+}
+
+bool blx__known_is_durable(const struct blx__known *known, uint64_t id)
+{
+	const struct pair *pair = pair_find(known, id);
+
+	return pair != NULL && !pair->is_pending;
 }
 
 static void addition_run(struct blx__work *work)
@@ -237,9 +253,7 @@ static void on_added(struct blx__work *work)
 
 	INVARIANT(addition->known->works > 0);
 	addition->known->works--;
-	if (addition->status != 0) {
-		pair_forget(addition->known, addition->id); /* as if it had never been seen */
-	}
+	pair_settle(addition->known, addition->id, addition->status == 0);
 	addition->cb(addition->id, addition->status, addition->data);
 	blx__buf_finish(&addition->bytes);
 	blx__free(addition);
@@ -262,7 +276,11 @@ int blx__known_add(
 	blx__buf_init(&addition->bytes);
 	if (rv == 0) {
 		encode(known, &addition->bytes);
-		rv = blx__buf_ok(&addition->bytes) ? 0 : BLX_ENOMEM;
+		known->pairs[known->count - 1].is_pending = true;
+		if (!blx__buf_ok(&addition->bytes)) {
+			pair_settle(known, id, false);
+			rv = BLX_ENOMEM;
+		}
 	}
 	if (rv != 0) {
 		blx__buf_finish(&addition->bytes);

@@ -32,6 +32,9 @@ void blx__known_destroy(struct blx__known *known);
 /* Returns the instance of the member. 0: never seen. */
 uint64_t blx__known_instance(const struct blx__known *known, uint64_t id);
 
+/* Returns whether the member has an instance, and its addition has ended. */
+bool blx__known_is_durable(const struct blx__known *known, uint64_t id);
+
 /* Remembers a member that was never seen before. Later calls cb once, with 0 or the error of
  * the disk. If this returns BLX_ENOMEM or BLX_ETOOBIG, cb does not fire. */
 typedef void (*blx__known_cb)(uint64_t id, int status, void *data);

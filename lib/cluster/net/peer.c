@@ -159,6 +159,8 @@ static void on_conn_frame(struct blx__conn *conn, const struct blx__frame *frame
 		blx__calls_on_reply(&peers->calls, &peer->calls, frame);
 	} else if (frame->kind == BLX__KIND_KEYS) {
 		blx__peer_hear_keys(peer, frame->payload, frame->len);
+	} else if (frame->kind == BLX__KIND_KNOWN) {
+		blx__peer_hear_known(peer, frame->payload, frame->len);
 	} else if (frame->kind == BLX__KIND_ECHO || frame->kind == BLX__KIND_ECHO_REPLY) {
 		blx__echo_on_frame(peer, frame);
 	} else {
@@ -266,6 +268,7 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	blx__timer_stop(peers->opts.env, &peer->timer);
 	blx__conn_hold(conn, peers->held);
 	blx__peer_prove(peer);
+	blx__peer_tell_known(peer);
 	blx__peer_tell_keys(peer);
 	peers->opts.cbs->on_link(peer->id, true, peers->opts.data);
 }
@@ -400,9 +403,7 @@ struct peer *blx__peer_create(struct blx__peers *peers, uint64_t id)
 	}
 	peer->peers = peers;
 	peer->id = id;
-	if (peers->opts.known != NULL) {
-		peer->instance = blx__known_instance(peers->opts.known, id);
-	}
+	peer->instance = blx__peers_instance(peers, id);
 	peer->backoff_ms = BLX__REDIAL_MIN_MS;
 	blx__list_init(&peer->calls);
 	blx__timer_init(&peer->timer, on_dial_timer, peer);

@@ -12,13 +12,23 @@
 /* How long the result of a ping is used. Later attempts send another ping. */
 #define ASKED_NS (10 * BLX__NS_PER_S)
 
-/* Without an instance, a wiped data directory could not be recognized later. */
-static int instance_check(const struct blx__hello *hello, blx_error *error)
+static int instance_check(
+	const struct blx__peers *peers, const struct blx__hello *hello, blx_error *error)
 {
-	return hello->instance != 0
-		       ? 0
-		       : blx__error_set(error, BLX_EPROTO,
-				 "%s does not identify its data directory", hello->name);
+	uint64_t known = blx__peers_instance(peers, hello->id);
+
+	/* Without an instance, a wiped data directory could not be recognized later. */
+	if (hello->instance == 0) {
+		return blx__error_set(
+			error, BLX_EPROTO, "%s does not identify its data directory", hello->name);
+	}
+	if (known != 0 && known != hello->instance) {
+		return blx__error_set(error, BLX_EPERM,
+			"%s has another data directory than before: a member that lost "
+			"its disk must be removed and join again, with an empty directory",
+			hello->name);
+	}
+	return 0;
 }
 
 int blx__peer_check_identity(struct peer *peer, const struct blx__hello *hello, blx_error *error)
@@ -29,16 +39,7 @@ int blx__peer_check_identity(struct peer *peer, const struct blx__hello *hello, 
 		return blx__error_set(error, BLX_EPERM, "%s claims id %llu, which belongs to %s",
 			hello->name, (unsigned long long)peer->id, peer->name);
 	}
-	if (instance_check(hello, error) != 0) {
-		return BLX_EPROTO;
-	}
-	if (peer->instance != 0 && peer->instance != hello->instance) {
-		return blx__error_set(error, BLX_EPERM,
-			"%s has another data directory than before: a member that lost "
-			"its disk must be removed and join again, with an empty directory",
-			hello->name);
-	}
-	return 0;
+	return instance_check(peer->peers, hello, error);
 }
 
 int blx__peers_check_format(
@@ -142,7 +143,7 @@ int blx__peers_admit(struct blx__peers *peers, const struct blx__hello *hello,
 		return BLX_EVERSION;
 	}
 	if (peer == NULL) {
-		return instance_check(hello, refusal);
+		return instance_check(peers, hello, refusal);
 	}
 	if (blx__peer_check_identity(peer, hello, refusal) != 0) {
 		return refusal->code;

@@ -27,7 +27,7 @@ struct peer {
 	struct blx__list link;
 	struct blx__peers *peers;
 	uint64_t id;
-	uint64_t instance;    /* of its data directory when first seen; 0: never seen */
+	uint64_t instance;    /* of its data directory when first known; 0: unknown */
 	uint64_t incarnation; /* identifies the member's run that conn leads to */
 	uint32_t format;      /* newest format version of that run */
 	bool is_starting;     /* said its last hello */
@@ -132,6 +132,14 @@ int blx__peer_check_identity(struct peer *peer, const struct blx__hello *hello, 
 
 /* Reads no frames of a member until its data directory's instance is durable here. */
 void blx__peer_prove(struct peer *peer);
+
+/* Sends and handles BLX__KIND_KNOWN. The payload is borrowed. */
+void blx__peer_tell_known(struct peer *peer);
+void blx__peer_hear_known(struct peer *peer, const void *payload, size_t len);
+
+/* Returns the instance that the member must have, even if no configuration here has that member.
+ * 0: any. */
+uint64_t blx__peers_instance(const struct blx__peers *peers, uint64_t id);
 
 /* ---- peers_keys.c ---- */
 

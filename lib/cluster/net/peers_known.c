@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Records the data directories of the other members (known.h). */
+/*
+ * Records the data directories of the other members (known.h). A member that has joined cannot meet
+ * a directory that was lost before its join, so the others send it their records. It gets them
+ * before any entry on the same connection, and so before it has an address to dial.
+ */
 #include "cluster/net/peers_impl.h"
 #include "core/base/assert.h"
+#include "core/base/codec.h"
+#include "core/base/format.h"
 #include "core/base/log.h"
 
 /* The member's instance was saved, or could not be. Then continues to read from it, or closes
@@ -40,15 +46,95 @@ void blx__peer_prove(struct peer *peer)
 	PRE(peer->conn != NULL);
 	PRE(peer->instance != 0); /* instance_check() has refused the others */
 
-	if (known != NULL && !peer->unproven && blx__known_instance(known, peer->id) == 0) {
-		peer->unproven = true;
-		if (blx__known_add(known, peer->id, peer->instance, on_known, peers) != 0) {
-			peer->unproven = false;
-			blx__conn_close(peer->conn); /* out of memory; the member connects again */
-			return;
-		}
+	if (known == NULL) {
+		return;
 	}
+	if (blx__known_instance(known, peer->id) == 0 &&
+		blx__known_add(known, peer->id, peer->instance, on_known, peers) != 0) {
+		blx__conn_close(peer->conn); /* out of memory; the member connects again */
+		return;
+	}
+	peer->unproven = !blx__known_is_durable(known, peer->id);
 	if (peer->unproven) {
 		blx__conn_pause(peer->conn, true);
 	}
+}
+
+void blx__peer_tell_known(struct peer *peer)
+{
+	struct blx__peers *peers = peer->peers;
+	struct blx__buf *bytes = &peers->scratch;
+	struct blx__list *link;
+
+	PRE(peer->conn != NULL);
+
+	if (peers->opts.known == NULL || peer->id < BLX__MEMBER_JOINED_ID_MIN ||
+		peer->format < BLX__FORMAT_KNOWN) {
+		return;
+	}
+	blx__buf_reset(bytes);
+	blx__list_foreach (link, &peers->list) {
+		const struct peer *other = peer_of(link);
+
+		if (other != peer && other->is_member && other->instance != 0) {
+			blx__put_u64(bytes, other->id);
+			blx__put_u64(bytes, other->instance);
+		}
+	}
+	if (!blx__buf_ok(bytes) ||
+		(bytes->len > 0 && blx__conn_send2(peer->conn, BLX__KIND_KNOWN, 0, bytes->data,
+					   bytes->len, NULL, 0) != 0)) {
+		blx__conn_close(peer->conn); /* out of memory; the member connects again */
+	}
+}
+
+/* The first record of a member stays, whether it was seen or heard. */
+static int adopt(struct blx__peers *peers, uint64_t id, uint64_t instance)
+{
+	struct peer *peer = blx__peer_find(peers, id);
+	int rv;
+
+	if (id == peers->opts.identity->id || instance == 0 ||
+		blx__peers_instance(peers, id) != 0) {
+		return 0;
+	}
+	rv = blx__known_add(peers->opts.known, id, instance, on_known, peers);
+	if (rv == 0 && peer != NULL) {
+		peer->instance = instance;
+	}
+	return rv;
+}
+
+void blx__peer_hear_known(struct peer *peer, const void *payload, size_t len)
+{
+	struct blx__peers *peers = peer->peers;
+	struct blx__reader reader = blx__reader_of(payload, len);
+
+	/* A false record would shut a member out for good, so only voters are believed. */
+	if (peers->opts.known == NULL ||
+		(peers->configured && !(peer->is_member && peer->is_voter))) {
+		return;
+	}
+	for (unsigned i = 0; i < BLX__MEMBERS_MAX; i++) {
+		uint64_t id = blx__get_u64(&reader);
+		uint64_t instance = blx__get_u64(&reader);
+
+		if (!blx__reader_ok(&reader)) {
+			return;
+		}
+		if (adopt(peers, id, instance) == BLX_ENOMEM) {
+			blx__conn_close(peer->conn); /* the member connects and sends them again */
+			return;
+		}
+	}
+}
+
+uint64_t blx__peers_instance(const struct blx__peers *peers, uint64_t id)
+{
+	const struct peer *peer = blx__peer_find(peers, id);
+
+	if (peer != NULL) {
+		return peer->instance;
+	}
+	return peers->opts.known != NULL ? blx__known_instance(peers->opts.known, id) : 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "trio.h"
 
+#include "core/base/format.h"
 #include "support/test.h"
 
 #include <stdio.h>
@@ -16,6 +17,11 @@ const struct blx__far_end plain;
 static const uint8_t trio_secret[BLX__SECRET_LEN] = "the secret of all three";
 
 /* ---- a member ---- */
+
+static uint64_t place_of(uint64_t id)
+{
+	return id >= BLX__MEMBER_JOINED_ID_MIN ? MEMBERS : id;
+}
 
 static void on_frame(uint64_t id, const struct blx__frame *frame, void *data)
 {
@@ -35,15 +41,15 @@ static void on_link(uint64_t id, bool connected, void *data)
 	struct member *member = data;
 
 	if (connected) {
-		member->links[id]++;
+		member->links[place_of(id)]++;
 	} else {
-		member->lost[id]++;
+		member->lost[place_of(id)]++;
 	}
 }
 
 static void on_gone(uint64_t id, void *data)
 {
-	((struct member *)data)->gone[id]++;
+	((struct member *)data)->gone[place_of(id)]++;
 }
 
 static int64_t time_ms(void *data)
@@ -70,6 +76,7 @@ static void on_hello(struct blx__conn *conn, const struct blx__hello *hello, voi
 		.id = member->identity.id,
 		.instance = member->identity.instance,
 		.incarnation = member->incarnation,
+		.format = blx__format(),
 		.features = member->tls != NULL ? BLX__FEATURE_ENCRYPTS : 0};
 	struct blx__far_end far_end;
 	blx_error refusal = BLX_ERROR_INIT;
@@ -124,6 +131,7 @@ void start(unsigned id)
 		.incarnation = ++member->incarnation,
 		.loopback_only = !member->allows_plain,
 		.secret = secret_of(member),
+		.known = member->known,
 		.cbs = &trio_cbs,
 		.data = member};
 

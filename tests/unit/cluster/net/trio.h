@@ -22,6 +22,7 @@ struct member {
 	struct blx__keypair key;
 	struct blx__identity identity;
 	struct blx__peers *peers; /* NULL: not running */
+	struct blx__known *known; /* borrowed, from its next start on; may be NULL */
 	struct blx__listener *listener;
 	struct blx__conn *guest; /* came in, has not said hello or is refused */
 	uint64_t incarnation;
@@ -40,7 +41,7 @@ struct member {
 };
 
 extern struct pipe_net net;
-extern struct member members[MEMBERS + 1]; /* by id */
+extern struct member members[MEMBERS + 1]; /* by id; the third may get a joiner's id */
 extern struct blx__members conf;
 extern struct blx__members two; /* without the third */
 

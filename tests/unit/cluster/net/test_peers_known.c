@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Two founders, and a third member that joins after the second has lost its disk. */
+#include "cluster/net/peers.h"
+#include "core/os/files.h"
+#include "support/scratch.h"
+#include "support/test.h"
+#include "trio.h"
+
+#include <string.h>
+
+#define JOINER BLX__MEMBER_JOINED_ID_MIN
+
+static struct scratch dirs[MEMBERS + 1];
+
+/* Reads the member's file, as its start does. */
+static void restart(unsigned id)
+{
+	stop(id);
+	blx__known_destroy(members[id].known);
+	cr_assert_eq(blx__known_load(&members[id].env, dirs[id].dir, &members[id].known, NULL), 0);
+	start(id);
+}
+
+static void begin(void)
+{
+	trio_begin();
+	stop(3);
+	members[3].identity.id = JOINER;
+	conf.list[2].id = JOINER;
+	for (unsigned id = 1; id <= MEMBERS; id++) {
+		scratch_init(&dirs[id]);
+		members[id].env.files = &blx__files_posix;
+		restart(id);
+	}
+	configure(members[1].peers, &two);
+	configure(members[2].peers, &two);
+	settle();
+	cr_assert(connected(1, 2));
+	stop(2);
+}
+
+static void end(void)
+{
+	trio_end();
+	for (unsigned id = 1; id <= MEMBERS; id++) {
+		blx__known_destroy(members[id].known);
+		scratch_finish(&dirs[id]);
+	}
+}
+
+static void join(void)
+{
+	configure(members[1].peers, &conf);
+	settle();
+	cr_assert(blx__peers_connected(members[3].peers, 1));
+}
+
+static int offer_second(uint64_t instance)
+{
+	struct blx__hello hello = {
+		.role = BLX__ROLE_MEMBER, .id = 2, .name = "m2", .instance = instance};
+	blx_error refusal = BLX_ERROR_INIT;
+
+	memcpy(hello.cluster_id, members[2].identity.cluster_id, sizeof hello.cluster_id);
+	return blx__peers_admit(members[3].peers, &hello, &plain, &refusal);
+}
+
+#define KNOWN_TEST(name) Test(peers_known, name, .init = begin, .fini = end)
+
+KNOWN_TEST(joiner_does_not_take_a_new_directory_that_it_dials)
+{
+	join();
+	members[2].identity.instance++;
+	start(2);
+	configure(members[3].peers, &conf);
+	settle();
+	cr_assert_not(blx__peers_connected(members[3].peers, 2));
+
+	stop(2);
+	members[2].identity.instance--;
+	start(2);
+	settle();
+	cr_assert(blx__peers_connected(members[3].peers, 2));
+}
+
+/* A member that was rebuilt has no configuration either. */
+KNOWN_TEST(record_outlives_a_restart_and_needs_no_configuration)
+{
+	join();
+	stop(1);
+	restart(3);
+	cr_assert_eq(offer_second(members[2].identity.instance + 1), BLX_EPERM);
+	cr_assert_eq(offer_second(members[2].identity.instance), 0);
+}
+
+KNOWN_TEST(member_without_a_vote_is_not_believed)
+{
+	conf.list[0].role = BLX__LEARNER;
+	configure(members[3].peers, &conf);
+	join();
+	cr_assert_eq(blx__known_instance(members[3].known, 2), 0);
+}
+
+KNOWN_TEST(voter_is_believed_after_the_join_too)
+{
+	configure(members[3].peers, &conf);
+	join();
+	cr_assert_eq(offer_second(members[2].identity.instance + 1), BLX_EPERM);
+}
+
+static void on_added(uint64_t id, int status, void *data)
+{
+	(void)id;
+	*(int *)data = status;
+}
+
+KNOWN_TEST(first_record_stays)
+{
+	int status = 1;
+
+	cr_assert_eq(blx__known_add(members[3].known, 2, 77, on_added, &status), 0);
+	cr_assert_not(blx__known_is_durable(members[3].known, 2));
+	join();
+	cr_assert_eq(status, 0);
+	cr_assert(blx__known_is_durable(members[3].known, 2));
+	cr_assert_eq(blx__known_instance(members[3].known, 2), 77);
+}
