@@ -411,10 +411,12 @@ static void take_open(
 	}
 	blx__calm_end(shards);
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
-		if (((open[i / 8] & ~heard->open[i / 8]) >> i % 8 & 1) != 0 &&
-			blx__shards_replica(shards, i) != NULL) {
-			blx__group_offer_again(shards->replicas[i]->group, heard->id);
-			rouse(shards->replicas[i]);
+		struct blx__replica *replica = blx__shards_replica(shards, i);
+
+		if (((open[i / 8] & ~heard->open[i / 8]) >> i % 8 & 1) != 0 && replica != NULL &&
+			blx__group_member(replica->group, heard->id) != NULL) {
+			blx__group_offer_again(replica->group, heard->id);
+			rouse(replica);
 		}
 	}
 	memcpy(heard->open, open, sizeof heard->open);
