@@ -417,9 +417,11 @@ int blx__agentd_get_hold(
 		flags = blx__get_flags(&reader, UNIT_FLAGS);
 		unit->incoming = (flags & UNIT_INCOMING) != 0;
 		unit->keeps_shorter = (flags & UNIT_KEEPS_SHORTER) != 0;
-		if ((flags & (UNIT_LIMIT | UNIT_KEEPS_SHORTER)) != 0) {
-			unit->fence_ms = (flags & UNIT_LIMIT) != 0 ? blx__get_u32(&reader) : 0;
+		if ((flags & UNIT_LIMIT) != 0) {
+			unit->fence_ms = blx__get_u32(&reader);
 			reader.failed = reader.failed || unit->fence_ms == 0;
+		} else if (unit->keeps_shorter) {
+			reader.failed = true; /* the flag is about a limit */
 		}
 	}
 	if (!blx__reader_done(&reader)) {
