@@ -167,11 +167,11 @@ static int check_made(const struct change *change, const struct blx__service *af
 
 /* Checks the service against nodes and other services. */
 static int check_among(const struct change *change, const struct blx__service *before,
-	const struct blx__service *after)
+	const struct blx__service *after, bool checks_node)
 {
 	static const struct blx__service none;
 	const struct blx__service *was = before != NULL ? before : &none;
-	int rv = blx__rule_check_node(change, was->node, after->node);
+	int rv = checks_node ? blx__rule_check_node(change, was->node, after->node) : 0;
 
 	if (rv == 0) {
 		rv = blx__rule_check_node(change, was->prefer, after->prefer);
@@ -184,7 +184,7 @@ static int compare_service(const struct change *change, const struct blx__servic
 {
 	int rv = before != NULL ? check_changed(change, before, after) : check_made(change, after);
 
-	return rv != 0 || change->scope == WITHIN ? rv : check_among(change, before, after);
+	return rv != 0 || change->scope == WITHIN ? rv : check_among(change, before, after, true);
 }
 
 /* The leader alone makes, defines and removes the service of a VM. */
@@ -237,17 +237,14 @@ int blx__rule_check_service(const struct change *change, const struct blx__servi
 int blx__rule_check_service_across(const struct change *change, const struct blx__service *before,
 	const struct blx__service *after)
 {
-	int rv;
+	/* The group refuses a client's change of the epoch. So a greater one shows that the catalog
+	 * lags. The node may then be the leader's choice, and too new for the catalog. If the
+	 * client has named one that does not exist, that is like a node that is removed afterwards.
+	 */
+	bool lags = after->epoch > (before != NULL ? before->epoch : 0);
+	int rv = check_among(change, before, after, !lags);
 
-	/* The group refuses a client's change of the epoch. So the catalog lags, and the node may
-	 * be the leader's choice, and too new for the catalog. */
-	if (after->epoch > (before != NULL ? before->epoch : 0)) {
-		rv = blx__rule_check_node(
-			change, before != NULL ? before->prefer : "", after->prefer);
-		return rv != 0 ? rv : check_unit(change, before, after);
-	}
-	rv = check_among(change, before, after);
-	return rv == 0 && before == NULL && after->owner[0] != '\0'
+	return rv == 0 && !lags && before == NULL && after->owner[0] != '\0'
 		       ? check_claimed(change, after->owner)
 		       : rv;
 }
