@@ -108,6 +108,14 @@ run late
 ready late
 run anew
 until_true 20 grep -q "q3 has another data directory" "$dir/late.log"
+advises_removal() { # NAME FINDING
+	local report
+	report=$(on "$1" doctor) || true
+	[[ $report == *"$2"*'cluster remove q3"'* && $report != *"cluster remove q1"* ]]
+}
+until_true 20 advises_removal q1 "q1 refuses q3, which has another data directory"
+until_true 20 advises_removal anew "q1 refuses q3, which has another data directory"
+[ "$(grep -c "dial q3 .* another data directory" "$dir/late.log")" = 1 ] || fail "the warning is repeated"
 stop anew
 run q3
 late_knows_all() { on late cluster status -o json | jq -e '.members | length == 4 and all(.[]; .connected)'; }

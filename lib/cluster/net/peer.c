@@ -308,7 +308,8 @@ static void on_conn_open(struct blx__conn *conn, const struct blx__hello *hello,
 
 	if (dialled_check(peer, hello, &why) != 0) {
 		dial_failed(peer, &why);
-		blx__conn_close(conn);
+		blx__peers_drop(peers, &peer->dial); /* its close would replace the reason */
+		dial_again(peer);
 		return;
 	}
 	if (peer->conn != NULL && peer->id > peers->opts.identity->id) {

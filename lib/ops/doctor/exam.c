@@ -24,6 +24,9 @@ static const struct {
 	[UNREACHABLE] = {"unreachable",
 		"Check its host, its log, its release and the network. Only if it does not run, "
 		"and is lost for good: \"blixard cluster remove NODE\"."},
+	[MADE_ANEW] = {"unreachable", "Stop that member, and run \"blixard cluster remove NODE\" "
+				      "at another one. Then let "
+				      "it join with an empty data directory."},
 	[QUORUM] = {"quorum",
 		"Stop no voter until the missing ones are back, or until there are three."},
 	[GROUP_LEADER] = {"group-leader",

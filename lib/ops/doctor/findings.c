@@ -52,7 +52,10 @@
 #define FAR_S              0.005
 #define ELECTION_TRIPS_MIN 4
 
-#define MIB                (1024.0 * 1024)
+/* As in lib/cluster/net/peers_admit.c. It follows the name of the member. */
+#define OTHER_DIRECTORY " has another data directory"
+
+#define MIB             (1024.0 * 1024)
 
 static bool is(const json_t *object, const char *key, const char *text)
 {
@@ -111,6 +114,7 @@ static void check_absent(struct exam *exam, const json_t *member, const char *wh
 {
 	const char *name = blx__field_string(member, "name");
 	const char *role = blx__field_string(member, "role");
+	const char *refusal = strstr(why, OTHER_DIRECTORY);
 	json_t *others = json_object_get(exam->survey, "metrics");
 	void *at = json_object_iter(others);
 
@@ -118,7 +122,15 @@ static void check_absent(struct exam *exam, const json_t *member, const char *wh
 		at = json_object_iter_next(others, at);
 	}
 	exam->about.node = name;
-	if (hears(exam, exam->own, name)) {
+	if (refusal != NULL) {
+		bool is_theirs = (size_t)(refusal - why) == strlen(name) &&
+				 strncmp(why, name, strlen(name)) == 0;
+
+		exam->about.node = is_theirs ? name : exam->own;
+		blx__exam_add(exam, WARNING, MADE_ANEW,
+			"%s refuses %s, which has another data directory than before",
+			is_theirs ? exam->own : name, exam->about.node);
+	} else if (hears(exam, exam->own, name)) {
 		blx__exam_add(exam, WARNING, LINK,
 			"the %s %s runs, but does not answer %s in time: the link is slow or full",
 			role, name, exam->own);
