@@ -268,7 +268,6 @@ static void link_made(struct peer *peer, struct blx__conn *conn, const struct bl
 	blx__timer_stop(peers->opts.env, &peer->timer);
 	blx__conn_hold(conn, peers->held);
 	blx__peer_prove(peer);
-	blx__peer_tell_known(peer);
 	blx__peer_tell_keys(peer);
 	peers->opts.cbs->on_link(peer->id, true, peers->opts.data);
 }

@@ -15,6 +15,7 @@
 static int instance_check(
 	const struct blx__peers *peers, const struct blx__hello *hello, blx_error *error)
 {
+	const struct peer *peer = blx__peer_find(peers, hello->id);
 	uint64_t known = blx__peers_instance(peers, hello->id);
 
 	/* Without an instance, a wiped data directory could not be recognized later. */
@@ -22,7 +23,7 @@ static int instance_check(
 		return blx__error_set(
 			error, BLX_EPROTO, "%s does not identify its data directory", hello->name);
 	}
-	if (known != 0 && known != hello->instance) {
+	if ((known != 0 && known != hello->instance) || (peer != NULL && peer->is_forked)) {
 		return blx__error_set(error, BLX_EPERM,
 			"%s has another data directory than before: a member that lost "
 			"its disk must be removed and join again, with an empty directory",

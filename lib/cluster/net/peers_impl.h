@@ -45,6 +45,7 @@ struct peer {
 	bool refuses;                  /* it refuses this member as a non-member */
 	/* its instance is not durable here yet, so its frames are not read */
 	bool unproven;
+	bool is_forked;         /* a voter has recorded another instance, so none is admitted */
 	struct blx__conn *conn; /* open; NULL: not connected */
 	uint64_t asked_ns;      /* when conn was pinged, because another run connected; 0: never */
 	struct blx__conn *dial; /* our connection attempt under way */
@@ -130,11 +131,11 @@ int blx__peer_check_identity(struct peer *peer, const struct blx__hello *hello, 
 
 /* ---- peers_known.c ---- */
 
-/* Reads no frames of a member until its data directory's instance is durable here. */
+/* For a new connection: exchanges the records, and reads no frames of the member until its data
+ * directory's instance is durable here. */
 void blx__peer_prove(struct peer *peer);
 
-/* Sends and handles BLX__KIND_KNOWN. The payload is borrowed. */
-void blx__peer_tell_known(struct peer *peer);
+/* Handles BLX__KIND_KNOWN. The payload is borrowed. */
 void blx__peer_hear_known(struct peer *peer, const void *payload, size_t len);
 
 /* Returns the instance that the member must have, even if no configuration here has that member.

@@ -1,14 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Records the data directories of the other members (known.h). A member that has joined cannot meet
- * a directory that was lost before its join, so the others send it their records. It gets them
- * before any entry on the same connection, and so before it has an address to dial.
+ * Records the data directories of the other members (known.h). A member may never have met a
+ * directory that is lost by now, so members send each other their records. They do so before any
+ * entry on the same connection, so a member that joins has them before it has an address to dial.
  */
 #include "cluster/net/peers_impl.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
 #include "core/base/format.h"
 #include "core/base/log.h"
+
+/* about 0: all members. */
+static void tell(struct peer *peer, uint64_t about)
+{
+	struct blx__peers *peers = peer->peers;
+	struct blx__buf *bytes = &peers->scratch;
+	struct blx__list *link;
+
+	if (peer->conn == NULL || peer->format < BLX__FORMAT_KNOWN) {
+		return;
+	}
+	blx__buf_reset(bytes);
+	blx__list_foreach (link, &peers->list) {
+		const struct peer *other = peer_of(link);
+
+		if (other != peer && other->is_member && other->instance != 0 &&
+			(about == 0 || other->id == about)) {
+			blx__put_u64(bytes, other->id);
+			blx__put_u64(bytes, other->instance);
+		}
+	}
+	if (!blx__buf_ok(bytes) ||
+		(bytes->len > 0 && blx__conn_send2(peer->conn, BLX__KIND_KNOWN, 0, bytes->data,
+					   bytes->len, NULL, 0) != 0)) {
+		blx__conn_close(peer->conn); /* the member connects again, and gets all records */
+	}
+}
 
 /* The member's instance was saved, or could not be. Then continues to read from it, or closes
  * the connection. */
@@ -42,6 +69,7 @@ void blx__peer_prove(struct peer *peer)
 {
 	struct blx__peers *peers = peer->peers;
 	struct blx__known *known = peers->opts.known;
+	struct blx__list *link;
 
 	PRE(peer->conn != NULL);
 	PRE(peer->instance != 0); /* instance_check() has refused the others */
@@ -49,58 +77,47 @@ void blx__peer_prove(struct peer *peer)
 	if (known == NULL) {
 		return;
 	}
-	if (blx__known_instance(known, peer->id) == 0 &&
-		blx__known_add(known, peer->id, peer->instance, on_known, peers) != 0) {
-		blx__conn_close(peer->conn); /* out of memory; the member connects again */
-		return;
+	if (blx__known_instance(known, peer->id) == 0) {
+		if (blx__known_add(known, peer->id, peer->instance, on_known, peers) != 0) {
+			blx__conn_close(peer->conn); /* out of memory; the member connects again */
+			return;
+		}
+		blx__list_foreach (link, &peers->list) {
+			tell(peer_of(link), peer->id);
+		}
 	}
+	tell(peer, 0);
 	peer->unproven = !blx__known_is_durable(known, peer->id);
 	if (peer->unproven) {
 		blx__conn_pause(peer->conn, true);
 	}
 }
 
-void blx__peer_tell_known(struct peer *peer)
+/* Neither directory has all votes and entries of the member. */
+static void distrust(struct peer *peer)
 {
-	struct blx__peers *peers = peer->peers;
-	struct blx__buf *bytes = &peers->scratch;
-	struct blx__list *link;
-
-	PRE(peer->conn != NULL);
-
-	if (peers->opts.known == NULL || peer->id < BLX__MEMBER_JOINED_ID_MIN ||
-		peer->format < BLX__FORMAT_KNOWN) {
-		return;
-	}
-	blx__buf_reset(bytes);
-	blx__list_foreach (link, &peers->list) {
-		const struct peer *other = peer_of(link);
-
-		if (other != peer && other->is_member && other->instance != 0) {
-			blx__put_u64(bytes, other->id);
-			blx__put_u64(bytes, other->instance);
-		}
-	}
-	if (!blx__buf_ok(bytes) ||
-		(bytes->len > 0 && blx__conn_send2(peer->conn, BLX__KIND_KNOWN, 0, bytes->data,
-					   bytes->len, NULL, 0) != 0)) {
-		blx__conn_close(peer->conn); /* out of memory; the member connects again */
+	peer->is_forked = true;
+	if (peer->conn != NULL) {
+		blx__conn_close(peer->conn);
 	}
 }
 
-/* The first record of a member stays, whether it was seen or heard. */
 static int adopt(struct blx__peers *peers, uint64_t id, uint64_t instance)
 {
 	struct peer *peer = blx__peer_find(peers, id);
-	int rv;
+	uint64_t first = blx__peers_instance(peers, id);
+	int rv = 0;
 
-	if (id == peers->opts.identity->id || instance == 0 ||
-		blx__peers_instance(peers, id) != 0) {
+	if (id == peers->opts.identity->id || instance == 0) {
 		return 0;
 	}
-	rv = blx__known_add(peers->opts.known, id, instance, on_known, peers);
-	if (rv == 0 && peer != NULL) {
-		peer->instance = instance;
+	if (first == 0) {
+		rv = blx__known_add(peers->opts.known, id, instance, on_known, peers);
+		if (rv == 0 && peer != NULL) {
+			peer->instance = instance;
+		}
+	} else if (first != instance && peer != NULL) {
+		distrust(peer);
 	}
 	return rv;
 }
@@ -110,7 +127,7 @@ void blx__peer_hear_known(struct peer *peer, const void *payload, size_t len)
 	struct blx__peers *peers = peer->peers;
 	struct blx__reader reader = blx__reader_of(payload, len);
 
-	/* A false record would shut a member out for good, so only voters are believed. */
+	/* A false record would shut a member out, so only voters are believed. */
 	if (peers->opts.known == NULL ||
 		(peers->configured && !(peer->is_member && peer->is_voter))) {
 		return;

@@ -103,7 +103,7 @@
 /* The first version in which clients can change a shared service that already stays. */
 #define BLX__FORMAT_SHARED_STAY 5
 
-/* The first version whose members tell later ones the directories of all: net/peers_known.c. */
+/* The first version whose members tell each other their instances: net/peers_known.c. */
 #define BLX__FORMAT_KNOWN 5
 
 /* The formats that have an extension. */

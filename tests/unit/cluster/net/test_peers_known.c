@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Two founders, and a third member that joins after the second has lost its disk. */
+/* Two members that have met, and a third that comes after the second has stopped. */
 #include "cluster/net/peers.h"
 #include "core/os/files.h"
 #include "support/scratch.h"
@@ -7,8 +7,6 @@
 #include "trio.h"
 
 #include <string.h>
-
-#define JOINER BLX__MEMBER_JOINED_ID_MIN
 
 static struct scratch dirs[MEMBERS + 1];
 
@@ -24,9 +22,6 @@ static void restart(unsigned id)
 static void begin(void)
 {
 	trio_begin();
-	stop(3);
-	members[3].identity.id = JOINER;
-	conf.list[2].id = JOINER;
 	for (unsigned id = 1; id <= MEMBERS; id++) {
 		scratch_init(&dirs[id]);
 		members[id].env.files = &blx__files_posix;
@@ -67,7 +62,7 @@ static int offer_second(uint64_t instance)
 
 #define KNOWN_TEST(name) Test(peers_known, name, .init = begin, .fini = end)
 
-KNOWN_TEST(joiner_does_not_take_a_new_directory_that_it_dials)
+KNOWN_TEST(third_does_not_take_a_new_directory_that_it_dials)
 {
 	join();
 	members[2].identity.instance++;
@@ -108,20 +103,44 @@ KNOWN_TEST(voter_is_believed_after_the_join_too)
 	cr_assert_eq(offer_second(members[2].identity.instance + 1), BLX_EPERM);
 }
 
-static void on_added(uint64_t id, int status, void *data)
+KNOWN_TEST(first_meeting_is_passed_on_over_connections_that_stand)
 {
-	(void)id;
-	*(int *)data = status;
+	struct blx__members without_second = conf;
+
+	for (unsigned id = 1; id <= MEMBERS; id++) {
+		stop(id);
+		scratch_finish(&dirs[id]);
+		scratch_init(&dirs[id]);
+	}
+	without_second.list[1] = conf.list[2];
+	without_second.count = 2;
+	restart(1);
+	restart(3);
+	configure(members[3].peers, &without_second);
+	join();
+	cr_assert_eq(blx__known_instance(members[3].known, 2), 0);
+
+	restart(2);
+	configure(members[2].peers, &two);
+	settle();
+	cr_assert(blx__known_is_durable(members[3].known, 2));
+	cr_assert_eq(blx__known_instance(members[3].known, 2), members[2].identity.instance);
 }
 
-KNOWN_TEST(first_record_stays)
+KNOWN_TEST(directory_that_was_met_is_dropped_when_a_voter_knows_another)
 {
-	int status = 1;
+	stop(1);
+	members[2].identity.instance++;
+	start(2);
+	configure_all();
+	settle();
+	cr_assert(connected(2, 3));
 
-	cr_assert_eq(blx__known_add(members[3].known, 2, 77, on_added, &status), 0);
-	cr_assert_not(blx__known_is_durable(members[3].known, 2));
+	restart(1);
 	join();
-	cr_assert_eq(status, 0);
-	cr_assert(blx__known_is_durable(members[3].known, 2));
-	cr_assert_eq(blx__known_instance(members[3].known, 2), 77);
+	cr_assert_not(blx__peers_connected(members[3].peers, 2));
+	cr_assert_not_null(
+		strstr(blx__peers_dial_error(members[3].peers, 2), "another data directory"));
+	cr_assert_eq(offer_second(members[2].identity.instance), BLX_EPERM);
+	cr_assert_eq(offer_second(members[2].identity.instance - 1), BLX_EPERM);
 }

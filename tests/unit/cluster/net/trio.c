@@ -18,11 +18,6 @@ static const uint8_t trio_secret[BLX__SECRET_LEN] = "the secret of all three";
 
 /* ---- a member ---- */
 
-static uint64_t place_of(uint64_t id)
-{
-	return id >= BLX__MEMBER_JOINED_ID_MIN ? MEMBERS : id;
-}
-
 static void on_frame(uint64_t id, const struct blx__frame *frame, void *data)
 {
 	struct member *member = data;
@@ -41,15 +36,15 @@ static void on_link(uint64_t id, bool connected, void *data)
 	struct member *member = data;
 
 	if (connected) {
-		member->links[place_of(id)]++;
+		member->links[id]++;
 	} else {
-		member->lost[place_of(id)]++;
+		member->lost[id]++;
 	}
 }
 
 static void on_gone(uint64_t id, void *data)
 {
-	((struct member *)data)->gone[place_of(id)]++;
+	((struct member *)data)->gone[id]++;
 }
 
 static int64_t time_ms(void *data)

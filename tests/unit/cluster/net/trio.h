@@ -41,7 +41,7 @@ struct member {
 };
 
 extern struct pipe_net net;
-extern struct member members[MEMBERS + 1]; /* by id; the third may get a joiner's id */
+extern struct member members[MEMBERS + 1]; /* by id */
 extern struct blx__members conf;
 extern struct blx__members two; /* without the third */
 
