@@ -300,6 +300,13 @@ static bool is_concerned(const struct blx__scene_service *service)
 		       : service->gate_token != 0 || service->wanted == BLX_SERVICE_STOPPED;
 }
 
+/* While a silent host may run the service, stay.c explains that, and would write it again. */
+static bool may_explain(struct blx__scene *scene, const struct blx__scene_service *service)
+{
+	return service->owner[0] == '\0' &&
+	       (service->reason != BLX_REASON_NODE_SILENT || blx__scene_is_clear(scene, service));
+}
+
 void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 {
 	const struct blx__roll *services = &scene->rolls[BLX__SCENE_SERVICES];
@@ -316,9 +323,9 @@ void blx__plan_gates(struct blx__scene *scene, struct blx__moves *moves)
 		if (!is_concerned(service)) {
 			continue;
 		}
-		has_why = service->owner[0] != '\0'  ? false
-			  : service->gate_token != 0 ? explain_wait(scene, service, &why)
-						     : explain_stopped(scene->model, service, &why);
+		has_why = may_explain(scene, service) &&
+			  (service->gate_token != 0 ? explain_wait(scene, service, &why)
+						    : explain_stopped(scene->model, service, &why));
 		if (has_why || service->gate_digest_due != 0) {
 			update(scene, service, has_why ? &why : NULL, moves);
 			left--;
