@@ -25,8 +25,7 @@ static const struct {
 		"Check its host, its log, its release and the network. Only if it does not run, "
 		"and is lost for good: \"blixard cluster remove NODE\"."},
 	[MADE_ANEW] = {"unreachable", "Stop that member, and run \"blixard cluster remove NODE\" "
-				      "at another one. Then let "
-				      "it join with an empty data directory."},
+				      "elsewhere. Then let it join with an empty directory."},
 	[QUORUM] = {"quorum",
 		"Stop no voter until the missing ones are back, or until there are three."},
 	[GROUP_LEADER] = {"group-leader",
