@@ -214,6 +214,7 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 	claim.verdict = blx__service_verdict(service, claim.node, 0, cause);
 	sim_truth_judge(judge, &claim);
 	if (member == judge->conditions.leader) {
+		judge->has_record[claim.unit] = true;
 		(blx__service_is_vip(service) ? sim_vip_judge : sim_recovery_judge)(judge, &claim);
 		if (blx__service_is_copy(service) && !blx__service_is_vip(service)) {
 			sim_vip_note_copy(judge, &claim);
@@ -258,6 +259,7 @@ static void on_poll(struct sim_event *event)
 		return;
 	}
 	times_read(&judge->times, judge->conditions.leader);
+	memset(judge->has_record, 0, sizeof judge->has_record);
 	judge->vip.ready = 0;
 	judge->vip.answering = 0;
 	replica_judge(judge, judge->conditions.leader);
@@ -274,8 +276,9 @@ bool sim_availability_is_settled(const struct sim_availability *judge)
 {
 	bool is = judge->is_truthful && judge->copies_gap.since_ns == 0;
 
+	/* A catalog that lags may open the gap of a service after its removal. */
 	for (unsigned i = 0; i < SIM_UNITS; i++) {
-		is = is && judge->gaps[i].since_ns == 0;
+		is = is && (judge->gaps[i].since_ns == 0 || !judge->has_record[i]);
 	}
 	return is;
 }

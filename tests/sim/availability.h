@@ -106,6 +106,7 @@ struct sim_availability {
 	struct sim_instance instances[SIM_HOSTS_MAX][SIM_UNITS];
 	char addresses[SIM_UNITS][BLX__IP_TEXT_SIZE]; /* floating, as defined last */
 	bool is_truthful; /* at the last poll, the leader's verdicts were what clients got */
+	bool has_record[SIM_UNITS];           /* in the leader's catalog, at the last poll */
 	uint64_t good_list_ns[SIM_HOSTS_MAX]; /* when the host's list was last without a mistake */
 	/* Of availability_recovery.c. */
 	uint64_t calm_ns; /* from when on no unit fails by chance; 0: not known yet */
