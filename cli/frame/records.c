@@ -188,6 +188,9 @@ static const char *remark_of(const struct ctx *ctx, const json_t *record)
 	if (status_has_text(record, "lease_fault")) {
 		return ctx_fill(ctx, record, "no lease: {lease_fault}");
 	}
+	if (json_integer_value(json_object_get(record, "lagging_group")) != 0) {
+		return ctx_fill(ctx, record, "lags in group {lagging_group}");
+	}
 	return "";
 }
 

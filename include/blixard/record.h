@@ -192,6 +192,9 @@ enum blx_record_kind {
 	 *	lease_epoch      integer: increases when the leader fences the silent host of
 	 *	                 sharded services. The host runs none with a lower one
 	 *	fenced_stop      ms: the longest stop_agreed that this fence has waited for
+	 *	lagging_group    integer: a group of sharded services in which the host's replica
+	 *	                 lags, so that none of its services counts as ready; 0: none.
+	 *	                 Written by its member
 	 *	member           integer: id of the host's member; 0: none
 	 *	gone             boolean: the member was removed from the cluster. The record is
 	 *	                 removed once none of its services can still run there
@@ -384,8 +387,8 @@ enum blx_verdict {
 	BLX_VERDICT_READY =
 		0, /* in JSON "Ready", and so on: it runs on a healthy node, and passes its check */
 	BLX_VERDICT_IDLE = 1, /* it is not to run, and does not */
-	/* It was ready at its last report and may still answer, but its node is not healthy, or
-	 * the replica is outdated. */
+	/* It was ready at its last report and may still answer, but its node is not healthy or
+	 * lags, or the replica is outdated. */
 	BLX_VERDICT_UNCONFIRMED = 2,
 	BLX_VERDICT_PENDING = 3, /* it starts, stops or moves, and no fault is known */
 	BLX_VERDICT_DOWN = 4     /* it does not serve, because of a fault */

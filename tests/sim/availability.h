@@ -110,12 +110,14 @@ struct sim_availability {
 	uint64_t good_list_ns[SIM_HOSTS_MAX]; /* when the host's list was last without a mistake */
 	/* Of availability_recovery.c. */
 	uint64_t calm_ns; /* from when on no unit fails by chance; 0: not known yet */
+	uint64_t deaf_ns; /* when a drill last kept the entries of a group from a host */
 	struct sim_gap gaps[SIM_UNITS];
 	struct sim_gap copies_gap;
 	struct sim_vip vip;
 	/* Of availability_harm.c. */
 	uint64_t leaving_ns[SIM_HOSTS_MAX];   /* until when the node had to give up its services */
 	uint64_t unrenewed_ns[SIM_HOSTS_MAX]; /* when its lease last had a reason to lapse */
+	uint64_t lagged_ns[SIM_HOSTS_MAX];    /* when it last lagged in a group with services */
 	uint64_t known_ns[SIM_HOSTS_MAX];     /* its agent knows all changes before this */
 	uint64_t mark_ns[SIM_HOSTS_MAX];      /* likewise, when it has applied the next index */
 	uint64_t mark_index[SIM_HOSTS_MAX];

@@ -9,6 +9,7 @@
 #include "availability.h"
 
 #include "cluster/member/impl.h"
+#include "groups.h"
 #include "listeners.h"
 #include "workload/member/module.h"
 #include "workload/host/decide/agent.h"
@@ -101,6 +102,25 @@ static bool lags_by_a_renewal(const struct sim_availability *judge, unsigned num
 	       (lacked != NULL && now_of(judge) - lacked->first_ns >= renewal_ns);
 }
 
+/* A member takes no step in a group that it leads until it has had the records of all groups. So a
+ * migration that a drain has begun may go on long after that drain. */
+static void note_lag(struct sim_availability *judge, unsigned number)
+{
+	struct sim_cluster *cluster = judge->cluster;
+	const struct blx__catalog *catalog = &cluster->members[number].node->shards.catalog;
+
+	judge->lagged_ns[number] = now_of(judge);
+	if (blx__slots_count(&catalog->confirmed) == catalog->prefix.slots) {
+		return;
+	}
+	for (unsigned i = 0; i < cluster->count; i++) {
+		if (judge->leaving_ns[i] != ONGOING &&
+			is_recent(judge, judge->leaving_ns[i], SIM_REPORT_NS)) {
+			judge->leaving_ns[i] = now_of(judge);
+		}
+	}
+}
+
 void sim_harm_poll(struct sim_availability *judge)
 {
 	struct sim_cluster *cluster = judge->cluster;
@@ -110,6 +130,10 @@ void sim_harm_poll(struct sim_availability *judge)
 
 		if (awaits_leaders_write(judge, host->name) || lags_by_a_renewal(judge, i)) {
 			judge->unrenewed_ns[i] = now_of(judge);
+		}
+		if (cluster->groups != NULL && sim_member_is_up(host) &&
+			sim_lag_has_services(cluster->groups, host)) {
+			note_lag(judge, i);
 		}
 		cluster->checks.logs[0].lags_ns[i] = 0;
 		if (cluster->groups != NULL) { /* the changes of several groups have no order */
@@ -340,6 +364,9 @@ void sim_harm_judge_report(struct sim_availability *judge, const struct sim_clai
 	since_ns = sim_later_ns(since_ns, judge->leaving_ns[host]);
 	since_ns = sim_later_ns(since_ns, judge->unrenewed_ns[host]);
 	since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, host));
+	if (claim->node != NULL && claim->node->lagging_group != 0) {
+		since_ns = sim_later_ns(since_ns, judge->lagged_ns[host]);
+	}
 	if (sim_is_late(judge, since_ns, trust_ns(claim->service))) {
 		sim_fail(judge->cluster->world,
 			"harm: %s answers on %s, but is not reported as ready within %llu ms: %s",

@@ -176,6 +176,7 @@ static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap,
 	enum sim_cause worst = SIM_CAUSE_EXIT;
 	struct sim_times times = judge->times;
 
+	since_ns = sim_later_ns(since_ns, judge->deaf_ns);
 	times.lease_ns = sim_later_ns(times.lease_ns, gap->lease_ns);
 	for (unsigned i = 0; i < judge->cluster->count; i++) {
 		since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, i));

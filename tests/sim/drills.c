@@ -3,6 +3,7 @@
 
 #include "cluster/member/impl.h"
 #include "datasets.h"
+#include "groups.h"
 #include "meddler.h"
 #include "operators.h"
 #include "sim/world/memory.h"
@@ -86,6 +87,11 @@ static void fill(struct blx__txn *txn)
 	(void)blx__txn_add(txn, &line);
 }
 
+static const char *name_of(const struct sim_drills *drills, const struct sim_member *host)
+{
+	return drills->judge->instances[host->number][BACK_UNIT].service;
+}
+
 static unsigned count_sound(const struct sim_drills *drills)
 {
 	unsigned count = 0;
@@ -104,6 +110,10 @@ static bool choose(
 		fill(&call->txn);
 		return true;
 	}
+	if (drills->stage == SIM_DRILL_LAG && !drills->is_changed) {
+		return sim_call_with_json(call, SIM_SERVICE_SET, name_of(drills, drills->lagging),
+			"{\"priority\": 1}");
+	}
 	if (drills->stage == SIM_DRILL_OVER) {
 		return sim_deployer_scale(member, 0, call);
 	}
@@ -120,6 +130,9 @@ static bool on_choose(struct sim_user *user, struct sim_member *member, struct s
 
 static uint64_t on_result(struct sim_user *user, const struct sim_call *call, int code)
 {
+	struct sim_drills *drills = (struct sim_drills *)user;
+
+	drills->is_changed |= call->verb == SIM_SERVICE_SET && code == 0;
 	return 20 * SIM_MS;
 }
 
@@ -225,6 +238,39 @@ static bool is_weathered(struct sim_drills *drills)
 	       sim_availability_is_settled(drills->judge);
 }
 
+/* ---- the drill of a lag --------------------------------------------------------- */
+
+static void lag_begin(struct sim_drills *drills)
+{
+	struct sim_groups *groups = drills->user.guest.cluster->groups;
+	struct sim_member *host = host_of(drills, BACK_UNIT);
+
+	drills->owes_lag = false;
+	if (host != NULL && sim_lag_drill_begin(groups, host, name_of(drills, host))) {
+		drills->lagging = host;
+		stage_enter(drills, SIM_DRILL_LAG);
+	}
+}
+
+/* The host cannot report on a record whose change it has missed. The lag outlasts the time in which
+ * the report must be right. No time is promised for the service's return meanwhile. */
+static void lag_go_on(struct sim_drills *drills)
+{
+	struct sim_cluster *cluster = drills->user.guest.cluster;
+	uint64_t since_ns = sim_later_ns(drills->since_ns,
+		sim_conditions_since_ns(&drills->judge->conditions, drills->lagging->number));
+
+	drills->judge->deaf_ns = cluster->world->now_ns;
+	if (drills->stage == SIM_DRILL_LAG && drills->is_changed) {
+		sim_unit_exit(&drills->lagging->manager.list[BACK_UNIT]);
+		stage_enter(drills, SIM_DRILL_LAG_EXIT);
+	} else if (drills->stage == SIM_DRILL_LAG_EXIT &&
+		   cluster->world->now_ns > since_ns + 2 * SIM_REPORT_NS) {
+		sim_lag_drill_end(cluster->groups);
+		stage_enter(drills, SIM_DRILL_READY);
+	}
+}
+
 /* ---- the whole ------------------------------------------------------------------ */
 
 static bool is_all_well(struct sim_drills *drills)
@@ -261,11 +307,15 @@ bool sim_drills_done(struct sim_drills *drills, char *ret_why, size_t size)
 		return is_all_well(drills);
 	}
 	if (drills->stage == SIM_DRILL_READY) {
-		if (drills->left == 0 || drills->faults == 0) {
+		bool has_more = drills->left > 0 && drills->faults != 0;
+
+		if (!has_more && !drills->owes_lag) {
 			stage_enter(drills, SIM_DRILL_OVER);
 		} else if (is_all_well(drills)) {
-			drill_begin(drills);
+			(has_more ? drill_begin : lag_begin)(drills);
 		}
+	} else if (drills->stage == SIM_DRILL_LAG || drills->stage == SIM_DRILL_LAG_EXIT) {
+		lag_go_on(drills);
 	} else if (is_weathered(drills)) {
 		if (drills->stage == SIM_DRILL_FAULT && has_sequel) {
 			sequel_begin(drills);
@@ -289,7 +339,8 @@ bool sim_drills_begin(struct sim_drills *drills)
 	if (cluster->groups != NULL || count_sound(drills) < 3) {
 		drills->faults &= ~(unsigned)FAULTS_OF_MEMBERS;
 	}
-	if (drills->faults == 0) {
+	drills->owes_lag = cluster->plan->has_sharded_services;
+	if (drills->faults == 0 && !drills->owes_lag) {
 		return false;
 	}
 	sim_tell(cluster->world, NULL, "the drills begin");

@@ -6,6 +6,8 @@
  *
  * The drills have two services of their own: one with a floating address, and one at the address
  * of its node. The other services and the copies are judged, too.
+ *
+ * With sharded services, a last drill ends a service on a host that lags in the service's group.
  */
 #ifndef SIM_DRILLS_H
 #define SIM_DRILLS_H
@@ -18,7 +20,9 @@ enum sim_drill_stage {
 	SIM_DRILL_DUE,
 	SIM_DRILL_READY, /* it waits until all is well */
 	SIM_DRILL_FAULT,
-	SIM_DRILL_SEQUEL, /* a restart meets the fault */
+	SIM_DRILL_SEQUEL,   /* a restart meets the fault */
+	SIM_DRILL_LAG,      /* the record of a service changes, and its host misses that */
+	SIM_DRILL_LAG_EXIT, /* then the service ends */
 	SIM_DRILL_OVER
 };
 
@@ -32,6 +36,10 @@ struct sim_drills {
 	unsigned copies;   /* of the deployment meanwhile; 0: one on each node */
 	struct sim_outage outage;
 	uint64_t count[SIM_FAULTS]; /* of drills */
+	/* Of the drill of a lag. */
+	bool owes_lag;   /* it is still to come */
+	bool is_changed; /* the record */
+	struct sim_member *lagging;
 };
 
 void sim_drills_init(

@@ -100,6 +100,7 @@ struct sim_part {
 struct sim_lag {
 	unsigned groups; /* bits */
 	uint64_t until_ns;
+	bool is_drill; /* it comes after the other faults */
 };
 
 #define SIM_PARTS_MAX 64
@@ -200,6 +201,15 @@ void sim_lag_fenced(struct sim_groups *groups, char node);
 
 /* A member sends a step of a move to a group. */
 void sim_lag_move(struct sim_groups *groups, uint8_t verb);
+
+/* Lets the host lose the entries of the service's group, until the drill ends. Returns false if
+ * that is the system group, or if the group needs the host. */
+bool sim_lag_drill_begin(
+	struct sim_groups *groups, const struct sim_member *host, const char *name);
+void sim_lag_drill_end(struct sim_groups *groups);
+
+/* Returns whether the host lacks anything that a group with services has committed. */
+bool sim_lag_has_services(struct sim_groups *groups, const struct sim_member *host);
 
 /* Returns whether the host loses the entries of the group now. */
 bool sim_lag_hides(const struct sim_groups *groups, unsigned host, unsigned group);

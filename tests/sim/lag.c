@@ -4,7 +4,13 @@
  * but the dangers to services and watches come from one that is recent beside one that is not.
  */
 #include "groups.h"
+
+#include "cluster/member/impl.h"
+#include "store/kv/path.h"
 #include "store/machine/shard/ledger_command.h"
+#include "store/record/table/fields.h"
+
+#include <string.h>
 
 static void deafen(struct sim_groups *groups, unsigned host, unsigned bits, uint64_t low_ms)
 {
@@ -86,9 +92,56 @@ void sim_lag_fenced(struct sim_groups *groups, char node)
 	}
 }
 
+bool sim_lag_drill_begin(struct sim_groups *groups, const struct sim_member *host, const char *name)
+{
+	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
+	const struct blx__shard_map *map = host->node->shards.map;
+	const struct blx__replicas *voters;
+	struct blx__key key;
+	unsigned group;
+
+	if (map == NULL || blx__key_child(of->what, of->dir, name, &key, NULL) != 0) {
+		return false;
+	}
+	group = blx__shard_map_group(map, key.bytes, key.len, false);
+	voters = &map->groups[group].wanted;
+	if (group == BLX__SYSTEM_GROUP ||
+		(blx__replicas_have(voters, host->node->identity.id) && voters->count < 3)) {
+		return false;
+	}
+	groups->lags[host->number] =
+		(struct sim_lag){.groups = 1U << group, .until_ns = UINT64_MAX, .is_drill = true};
+	groups->counters[SIM_COUNT_LAGS]++;
+	sim_tell(groups->cluster->world, host->name, "gets no entries of group %u, which has %s",
+		group, name);
+	return true;
+}
+
+void sim_lag_drill_end(struct sim_groups *groups)
+{
+	memset(groups->lags, 0, sizeof groups->lags);
+}
+
+bool sim_lag_has_services(struct sim_groups *groups, const struct sim_member *host)
+{
+	const struct blx__shards *shards = &host->node->shards;
+
+	for (unsigned i = 1; shards->map != NULL && i <= groups->cluster->plan->groups; i++) {
+		const struct blx__replica *own = sim_groups_replica(host, i);
+
+		if (blx__shard_map_has_services(shards->map, i) &&
+			(own == NULL || !shards->catalog.sources[i].is_confirmed ||
+				blx__raft_applied(blx__group_raft(own->group)) <
+					shards->reports[i].commit)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool sim_lag_hides(const struct sim_groups *groups, unsigned host, unsigned group)
 {
-	return groups->calm_ns == 0 &&
+	return (groups->calm_ns == 0 || groups->lags[host].is_drill) &&
 	       groups->cluster->world->now_ns < groups->lags[host].until_ns &&
 	       (groups->lags[host].groups >> group & 1) != 0;
 }

@@ -614,6 +614,7 @@ static const char usage[] =
 	"                   sticky-address empty-data old-data no-commit no-reset sent-data\n"
 	"                   (with --site)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
+	"                   untold-lag (with --site --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
 	"                   stream-gap old-epoch half-deal blind-diff early-fence short-lease\n"
 	"                   (with --regions)\n"

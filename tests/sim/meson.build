@@ -33,7 +33,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__suspended_ns',
   'blx__hand_choose', 'blx__service_passes_check', 'blx__agent_start_may_wait',
   'blx__prober_create', 'blx__prober_destroy', 'blx__probe_begin', 'blx__probe_result', 'blx__probe_release',
-  'blx__lease_may_renew', 'blx__health_unkept', 'blx__fitness_note', 'blx__list_choose',
+  'blx__lease_may_renew', 'blx__lag_note', 'blx__health_unkept', 'blx__fitness_note', 'blx__list_choose',
   'blx__data_judge', 'blx__data_next_stamp', 'blx__data_fate_of', 'blx__data_copy_is_final', 'blx__data_copy_undo',
   'blx__gates_are_confirmed']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
@@ -132,6 +132,8 @@ foreach name, kind : {
     'site': [['--site'], 1, [6, 3, 1, 6, 0]],
     'site-no-data': [['--site', '--no-data'], 1, [2, 1, 1, 100, 3]],
     'sharded-site': [['--groups', '--site'], 1, [1, 1, 1, 8, 0]],
+    # A service that ends on a host that lags in its group does not count as ready.
+    'lagging-host': [['--groups', '--site', '--faults=none', '--chaos-ms=3000'], 1, [2, 1, 1, 30, 0]],
     # Rollouts and drains keep the minimum of copies, and a bad version is reverted.
     'rollouts': [['--services', '--copies'], 1, [10, 5, 1, 100, 5]],
     'sharded-rollouts': [['--groups', '--services', '--copies'], 1, [2, 1, 1, 8, 0]],
@@ -291,6 +293,7 @@ if plain
       'idle-lease': ['truth: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
       'heard-host': ['recovery: ', '1..30', '--site', '--faults=full', '--chaos-ms=3000'],
       'any-carrier': ['truth: ', '1..30', '--site', '--faults=carrier', '--chaos-ms=3000'],
+      'untold-lag': ['truth: ', '1..30', '--groups', '--site', '--faults=none', '--chaos-ms=3000'],
       'no-kept-list': ['harm: ', '1..30', '--site', '--faults=list', '--chaos-ms=3000'],
       'empty-data': ['on an empty directory', '1..100', '--site', '--faults=none', '--chaos-ms=8000'],
       'old-data': ['lacks acknowledged writes', '1..100', '--site', '--faults=none', '--chaos-ms=15000', '--members=1'],

@@ -54,8 +54,8 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"early-return", "stale-note", "no-condition", "no-restart", "no-move", "hasty-arrival",
 	"no-order", "lasting-address", "no-limit", "no-sweep", "no-renewal", "no-origin",
 	"no-share", "plain-secret", "hasty-version", "no-maintenance", "no-stay", "fenced-lease",
-	"failed-fence", "idle-lease", "heard-host", "any-carrier", "sticky-address", "no-kept-list",
-	"empty-data", "old-data", "no-commit", "no-reset", "sent-data"};
+	"failed-fence", "idle-lease", "heard-host", "any-carrier", "sticky-address", "untold-lag",
+	"no-kept-list", "empty-data", "old-data", "no-commit", "no-reset", "sent-data"};
 
 bool sim_mutations_parse(const char *text)
 {

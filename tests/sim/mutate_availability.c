@@ -2,6 +2,7 @@
 /* The planted faults for the three rules of availability.h; see mutate.h. */
 #include "mutate.h"
 
+#include "workload/host/decide/lag.h"
 #include "workload/host/decide/lease_fault.h"
 #include "workload/host/decide/fitness.h"
 #include "workload/leader/decide/health.h"
@@ -13,6 +14,15 @@ __typeof__(blx__lease_may_renew) __wrap_blx__lease_may_renew;
 bool __wrap_blx__lease_may_renew(const struct blx__lease_facts *facts)
 {
 	return sim_mutations.which == SIM_MUTATE_IDLE_LEASE || __real_blx__lease_may_renew(facts);
+}
+
+__typeof__(blx__lag_note) __real_blx__lag_note;
+__typeof__(blx__lag_note) __wrap_blx__lag_note;
+
+bool __wrap_blx__lag_note(struct blx__lag *lag, const struct blx__lag_facts *facts, uint64_t now_ns)
+{
+	return sim_mutations.which != SIM_MUTATE_UNTOLD_LAG &&
+	       __real_blx__lag_note(lag, facts, now_ns);
 }
 
 __typeof__(blx__health_unkept) __real_blx__health_unkept;

@@ -106,6 +106,9 @@
 /* The first version whose members tell each other their instances: net/peers_known.c. */
 #define BLX__FORMAT_KNOWN 5
 
+/* The first version whose hosts say in which group they lag: host/decide/lag.h. */
+#define BLX__FORMAT_LAGGING_HOSTS 5
+
 /* The formats that have an extension. */
 enum blx__format_place {
 	BLX__FORMAT_ENTRY = 0,    /* machine/command.h */

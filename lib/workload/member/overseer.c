@@ -362,6 +362,7 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	bool lease = record->lease != host->lease;
 	bool member = record->member != host->member;
 	bool shutdown = record->shutting_down != host->shutting_down;
+	bool lag = record->lagging_group != host->lagging_group;
 	bool drivers = record->drivers_only != host->drivers_only ||
 		       record->drivers_count != host->drivers_count ||
 		       memcmp(record->drivers, host->drivers, sizeof host->drivers) != 0;
@@ -391,11 +392,12 @@ static bool merge(const struct blx__host *host, struct blx__host *record)
 	record->lease = host->lease;
 	record->member = host->member;
 	record->shutting_down = host->shutting_down;
+	record->lagging_group = host->lagging_group;
 	record->drivers_only = host->drivers_only;
 	record->drivers_count = host->drivers_count;
 	memcpy(record->drivers, host->drivers, sizeof record->drivers);
 	return drivers || cpu || memory || capabilities || address || zone || lease || member ||
-	       shutdown;
+	       shutdown || lag;
 }
 
 static void on_written(int code, void *data, uint64_t number)
@@ -456,6 +458,7 @@ static void look_at_own(struct blx__overseer *overseer)
 		return;
 	}
 	(void)blx__hosts_record(group, blx__group_own_name(group), record, &revision);
+	overseer->lagging_group = record->lagging_group;
 	/* Without a lease in the record, all services decide what this member may write there. */
 	if ((record->lease == 0 || record->member == 0) &&
 		blx__catalog_is_sharded(blx__group_info(group)->catalog) &&
@@ -466,6 +469,7 @@ static void look_at_own(struct blx__overseer *overseer)
 	overseer->host->lease = blx__steward_lease_ms(overseer->steward);
 	overseer->host->member = (int64_t)blx__group_own_id(group);
 	overseer->host->shutting_down = blx__steward_shuts_down(overseer->steward);
+	overseer->host->lagging_group = overseer->steward->lagging_group;
 	blx__steward_list_drivers(overseer->steward, overseer->host);
 	blx__node_address_of(blx__group_info(group)->identity->address, overseer->host->address);
 	if (may_claim(group, record) && (merge(overseer->host, record) || revision == 0)) {
@@ -605,9 +609,11 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 		return;
 	}
 	reconcile(overseer);
-	/* A longer election timeout applies at once, so the longer lease must not wait. */
+	/* A longer election timeout applies at once, so the longer lease must not wait. Nor must a
+	 * lag, during which the host's services may wrongly count as ready. */
 	if (now - overseer->looked_ns >= interval_ns ||
-		overseer->lease_ns < overseer->steward->length.set_ns) {
+		overseer->lease_ns < overseer->steward->length.set_ns ||
+		overseer->lagging_group != overseer->steward->lagging_group) {
 		(void)try_own(overseer);
 	} else if (overseer->steward->units != NULL && overseer->steward->length.recorded_ns == 0) {
 		/* No renewal counts while the record lacks the lease's length. A client may have

@@ -7,6 +7,7 @@
 #include "store/record/service/ready.h"
 #include "store/record/service/waiver.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -217,7 +218,10 @@ enum blx__node_condition blx__node_condition_of(const struct blx__host *node)
 	if (node->health != BLX_HEALTH_HEALTHY || node->evicted || node->gone) {
 		return BLX__NODE_UNHEALTHY;
 	}
-	return node->shutting_down ? BLX__NODE_SHUTS_DOWN : BLX__NODE_SOUND;
+	if (node->shutting_down) {
+		return BLX__NODE_SHUTS_DOWN;
+	}
+	return node->lagging_group != 0 ? BLX__NODE_LAGS : BLX__NODE_SOUND;
 }
 
 /* ---- the verdict ------------------------------------------------------------------ */
@@ -234,6 +238,10 @@ enum blx__verdict_cause blx__verdict_decide(
 
 	if (!service.is_wanted) {
 		return cause;
+	}
+	/* The service may be in another group than the lag, and its start is then not at fault. */
+	if (node == BLX__NODE_LAGS && !was_ready) {
+		node = BLX__NODE_SOUND;
 	}
 	if (service.has_host && service.needs_lease && has_expired) {
 		return was_ready || node == BLX__NODE_SOUND ? BLX__BECAUSE_LEASE_EXPIRED
@@ -280,6 +288,7 @@ static void append_trouble(
 	bool has_failed = node->health == BLX_HEALTH_FAILED || node->status == BLX_HOST_FAILED;
 	const char *trouble = has_failed ? "is Failed" : "is Degraded";
 	const char *why = "";
+	char lag[48];
 
 	if (node->gone) {
 		trouble = "was removed from the cluster";
@@ -291,8 +300,12 @@ static void append_trouble(
 		why = "the leader does not hear it";
 	} else if (has_failed) {
 		why = "it has not renewed its lease";
-	} else {
+	} else if (node->shutting_down) {
 		trouble = "shuts down, or has not booted since";
+	} else {
+		(void)snprintf(lag, sizeof lag, "lags in group %" PRId64, node->lagging_group);
+		trouble = lag;
+		why = "it cannot report on that group's services";
 	}
 	append(to, separator, trouble, strlen(trouble));
 	append(to, why[0] != '\0' ? ": " : "", why, strlen(why));

@@ -52,6 +52,7 @@ struct blx__service_facts {
 /* What the verdict needs of a node. */
 enum blx__node_condition {
 	BLX__NODE_SOUND, /* or not known */
+	BLX__NODE_LAGS,  /* in a group of sharded services, so it may not report their end */
 	BLX__NODE_SHUTS_DOWN,
 	BLX__NODE_UNHEALTHY, /* its host lease may still hold */
 	BLX__NODE_LEASE_EXPIRED

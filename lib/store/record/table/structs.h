@@ -313,6 +313,8 @@ struct blx__host {
 	int64_t lease_epoch;
 	int64_t fenced_stop; /* ms */
 	int shutting_down;   /* 1: the host shuts down, or has not booted since. Written by it. */
+	/* A group of sharded services in which the host lags; 0: none. Written by the host. */
+	int64_t lagging_group;
 	/* Of its member, which writes them: blixard/workload.h. */
 	size_t drivers_count;
 	char drivers[BLX_DRIVERS_MAX][BLX_DRIVER_NAME_SIZE];

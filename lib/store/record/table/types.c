@@ -74,6 +74,7 @@ static const struct blx__field node_fields[] = {
 	{RULED(struct blx__host, fence_secret, &blx__rule_fence_secret),
 		ADDED(BLX__FORMAT_FENCE_AGENTS)},
 	{OBJECT(struct blx__host, fencing, &fencing_record), ADDED(BLX__FORMAT_FENCE_AGENTS)},
+	{COUNTER(struct blx__host, lagging_group), ADDED(BLX__FORMAT_LAGGING_HOSTS)},
 };
 
 static const struct blx__field use_fields[] = {

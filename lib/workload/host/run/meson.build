@@ -7,7 +7,7 @@ lib_host = static_library('blx-host',
     'agent_published.c', 'agent_report.c', 'agent_room.c', 'agent_shards.c', 'agent_tidy.c',
     'agent_units.c', 'agent_watch.c', 'driver_unit.c', 'lease_length.c', 'rest.c', 'shutdown.c',
     'agent_data.c', 'data_survey.c', 'driver_data.c', 'helper_socket.c',
-    'shutdown_delay.c', 'steward.c', 'steward_drivers.c', 'steward_fault.c', 'steward_list.c',
+    'shutdown_delay.c', 'steward.c', 'steward_drivers.c', 'steward_fault.c', 'steward_lag.c', 'steward_list.c',
     'workload_records.c', 'workload_run.c', 'workloads.c'),
   dependencies: [dep_jansson, dep_threads],
   include_directories: [inc_public, inc_lib], pic: true, build_by_default: false)

@@ -516,6 +516,7 @@ void blx__steward_tick(struct blx__steward *steward)
 		renew(steward);
 	}
 	blx__steward_note_fault(steward, has_primary);
+	blx__steward_note_lag(steward);
 	if (steward->shutdown.workloads != NULL) {
 		blx__rest_tick(steward);
 	}

@@ -13,11 +13,13 @@
 #define BLX_HOST_STEWARD_H
 
 #include "workload/host/run/agent.h"
+#include "workload/host/decide/lag.h"
 #include "workload/host/decide/lease_fault.h"
 #include "workload/host/run/lease_length.h"
 #include "workload/host/run/rest.h"
 #include "workload/host/run/shutdown.h"
 #include "core/base/buf.h"
+#include "core/base/groups.h"
 #include "store/machine/machine.h"
 #include "store/request/request.h"
 
@@ -59,6 +61,9 @@ struct blx__steward {
 	uint64_t confirmed_revision;
 	uint64_t lapses; /* leases that had expired when the next one came */
 	struct blx__steward_fault fault;
+
+	struct blx__lag lags[BLX__GROUPS_MAX];
+	unsigned lagging_group; /* for the node's record */
 
 	/* Services, nodes or migrations have changed since the agent, or the leader, last
 	 * checked. */
@@ -109,6 +114,9 @@ bool blx__steward_has_lapsed(const struct blx__steward *steward);
 struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *steward);
 /* Call on each tick. has_primary: a leader is known, and the cluster is the primary. */
 void blx__steward_note_fault(struct blx__steward *steward, bool has_primary);
+
+/* In steward_lag.c. Call on each tick. */
+void blx__steward_note_lag(struct blx__steward *steward);
 
 /* Returns the value of shutting_down for the node's record. */
 bool blx__steward_shuts_down(const struct blx__steward *steward);
