@@ -90,6 +90,13 @@ static inline struct peer *peer_of(struct blx__list *link)
 	return blx__container_of(link, struct peer, link);
 }
 
+/* Returns whether what it says of other members counts. Only a voter's word does, once the members
+ * are known. */
+static inline bool blx__peer_is_believed(const struct peer *peer)
+{
+	return !peer->peers->configured || (peer->is_member && peer->is_voter);
+}
+
 /* NULL: none has this id. */
 static inline struct peer *blx__peer_find(const struct blx__peers *peers, uint64_t id)
 {

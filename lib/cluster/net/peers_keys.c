@@ -32,7 +32,7 @@ void blx__peer_hear_keys(struct peer *peer, const void *payload, size_t len)
 	struct blx__list *link;
 
 	peer->told = blx__keyring_told(&own, peers->opts.identity->id);
-	if (peers->configured && !(peer->is_member && peer->is_voter)) {
+	if (!blx__peer_is_believed(peer)) {
 		blx__keyring_hear_rumors(&peers->keyring, &keys, peers->id_max);
 		return;
 	}

@@ -10,8 +10,8 @@
 #include "core/base/format.h"
 #include "core/base/log.h"
 
-/* about 0: all members. */
-static void tell(struct peer *peer, uint64_t about)
+/* about NULL: all members. */
+static void tell(struct peer *peer, const struct peer *about)
 {
 	struct blx__peers *peers = peer->peers;
 	struct blx__buf *bytes = &peers->scratch;
@@ -25,7 +25,7 @@ static void tell(struct peer *peer, uint64_t about)
 		const struct peer *other = peer_of(link);
 
 		if (other != peer && other->is_member && other->instance != 0 &&
-			(about == 0 || other->id == about)) {
+			(about == NULL || other == about)) {
 			blx__put_u64(bytes, other->id);
 			blx__put_u64(bytes, other->instance);
 		}
@@ -83,10 +83,10 @@ void blx__peer_prove(struct peer *peer)
 			return;
 		}
 		blx__list_foreach (link, &peers->list) {
-			tell(peer_of(link), peer->id);
+			tell(peer_of(link), peer);
 		}
 	}
-	tell(peer, 0);
+	tell(peer, NULL);
 	peer->unproven = !blx__known_is_durable(known, peer->id);
 	if (peer->unproven) {
 		blx__conn_pause(peer->conn, true);
@@ -127,9 +127,8 @@ void blx__peer_hear_known(struct peer *peer, const void *payload, size_t len)
 	struct blx__peers *peers = peer->peers;
 	struct blx__reader reader = blx__reader_of(payload, len);
 
-	/* A false record would shut a member out, so only voters are believed. */
-	if (peers->opts.known == NULL ||
-		(peers->configured && !(peer->is_member && peer->is_voter))) {
+	/* A false record would shut a member out. */
+	if (peers->opts.known == NULL || !blx__peer_is_believed(peer)) {
 		return;
 	}
 	for (unsigned i = 0; i < BLX__MEMBERS_MAX; i++) {
