@@ -144,3 +144,27 @@ KNOWN_TEST(directory_that_was_met_is_dropped_when_a_voter_knows_another)
 	cr_assert_eq(offer_second(members[2].identity.instance), BLX_EPERM);
 	cr_assert_eq(offer_second(members[2].identity.instance - 1), BLX_EPERM);
 }
+
+/* The member's own record, one without an instance, a valid one, and a part of a fourth. */
+KNOWN_TEST(frame_that_is_cut_anywhere_yields_only_its_whole_records)
+{
+	static const uint64_t words[] = {3, 7, 8, 0, 9, 90, 10, 100};
+	struct blx__buf bytes;
+
+	join();
+	blx__buf_init(&bytes);
+	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+		blx__put_u64(&bytes, words[i]);
+	}
+	for (size_t len = 0; len < bytes.len; len++) {
+		cr_assert_eq(
+			blx__peers_send(members[1].peers, 3, BLX__KIND_KNOWN, bytes.data, len), 0);
+		settle();
+		cr_assert_eq(blx__known_instance(members[3].known, 9), len >= 48 ? 90 : 0);
+	}
+	blx__buf_finish(&bytes);
+	cr_assert_eq(blx__known_instance(members[3].known, 3), 0);
+	cr_assert_eq(blx__known_instance(members[3].known, 8), 0);
+	cr_assert_eq(blx__known_instance(members[3].known, 10), 0);
+	cr_assert(blx__peers_connected(members[3].peers, 1));
+}
