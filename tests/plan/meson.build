@@ -46,7 +46,7 @@ foreach name : [
     'program-missing', 'program-missing-copies', 'program-returns',
     'lease-fault', 'lease-fault-copies', 'lease-fault-shared',
     'movable', 'moved-from', 'moved-from-waiting', 'stay', 'stay-adopted', 'stay-changed', 'maintenance',
-    'region-stay',
+    'region-stay', 'gate-then-fence',
     'list-change', 'job', 'job-after', 'job-failing', 'job-history', 'job-hosts', 'job-policies', 'job-units',
     'data-drbd', 'data-first-start', 'data-local', 'data-migration', 'data-replicated',
     'data-lapsed', 'data-maintenance', 'data-namesake', 'data-namesake-blank', 'data-unlisted',

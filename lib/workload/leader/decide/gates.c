@@ -209,7 +209,12 @@ static bool explain_wait(
 		return false;
 	}
 	wait = wait_of(scene, service, SIZE_MAX);
-	if (wait.count == 0 || (wait.cause == NULL && is_short)) {
+	if (wait.count == 0) { /* a start that must wait for a former host replaces no reason */
+		*ret_why = (struct blx__why){.reason = BLX_REASON_NONE};
+		return service->reason == BLX_REASON_GATE_PENDING &&
+		       !blx__scene_is_clear(scene, service);
+	}
+	if (wait.cause == NULL && is_short) {
 		return false;
 	}
 	if (wait.count > 1) {
