@@ -120,14 +120,16 @@ static void gap_open(const struct sim_availability *judge, struct sim_gap *gap)
 	}
 }
 
-/* A service may wait for a host that no longer owns it. A new member may have taken its name. */
+/* A service may wait for a host that no longer owns it. A new member may have taken its name, and
+ * cannot write the node's record until that wait is over. */
 static enum sim_cause cause_of(const struct sim_availability *judge, const struct sim_claim *claim)
 {
 	const char *name = blx__service_host(claim->service);
 	struct sim_member *host = sim_host_named(judge->cluster, name);
 
-	if (claim->node != NULL && (uint64_t)claim->node->member !=
-					   blx__group_member_id(claim->member->node->group, name)) {
+	if (claim->node == NULL ? host != NULL
+				: (uint64_t)claim->node->member !=
+					  blx__group_member_id(claim->member->node->group, name)) {
 		return SIM_CAUSE_SILENT;
 	}
 	return host != NULL ? sim_cause_of(judge, host, claim->unit) : SIM_CAUSE_EXIT;
