@@ -609,15 +609,16 @@ void blx__overseer_tick(struct blx__overseer *overseer)
 		return;
 	}
 	reconcile(overseer);
-	/* A longer election timeout applies at once, so the longer lease must not wait. Nor must a
-	 * lag, during which the host's services may wrongly count as ready. */
+	/* A longer election timeout applies at once, so the longer lease must not wait. */
 	if (now - overseer->looked_ns >= interval_ns ||
-		overseer->lease_ns < overseer->steward->length.set_ns ||
-		overseer->lagging_group != overseer->steward->lagging_group) {
+		overseer->lease_ns < overseer->steward->length.set_ns) {
 		(void)try_own(overseer);
-	} else if (overseer->steward->units != NULL && overseer->steward->length.recorded_ns == 0) {
+	} else if ((overseer->steward->units != NULL &&
+			   overseer->steward->length.recorded_ns == 0) ||
+		   overseer->lagging_group != overseer->steward->lagging_group) {
 		/* No renewal counts while the record lacks the lease's length. A client may have
-		 * erased it, or this node may not have claimed the record yet. */
+		 * erased it, or this node may not have claimed the record yet. And while the record
+		 * lacks a lag, this host's services may wrongly count as ready. */
 		blx__overseer_register(overseer);
 	}
 }
