@@ -320,12 +320,11 @@ static void forget_leaving(struct blx__shards *shards, uint64_t id)
 	}
 }
 
-/* Returns whether the other voters that are up are a majority. The member counts as a voter,
- * because it may be promoted at any moment. */
-static bool works_without(
-	const struct blx__shards *shards, const struct blx__group_report *report, uint64_t id)
+/* Returns whether the others that are up are a majority. The member counts as a voter, because it
+ * may be promoted at any moment. */
+static bool others_suffice(
+	const struct blx__shards *shards, struct blx__replicas others, uint64_t id)
 {
-	struct blx__replicas others = report->voters;
 	unsigned up = 0;
 	unsigned i;
 
@@ -333,7 +332,19 @@ static bool works_without(
 	for (i = 0; i < others.count; i++) {
 		up += blx__group_reaches(shards->system, others.ids[i]);
 	}
-	return report->leader != 0 && report->leader != id && 2 * up > others.count + 1u;
+	return 2 * up > others.count + 1u;
+}
+
+/* If the member returns before its removal is committed, the group may still shrink to the voters
+ * that the map wants. */
+static bool works_without(const struct blx__shards *shards, unsigned group, uint64_t id)
+{
+	const struct blx__group_report *report = &shards->reports[group];
+	const struct blx__replicas *wanted = &shards->map->groups[group].wanted;
+
+	return report->leader != 0 && report->leader != id &&
+	       others_suffice(shards, report->voters, id) &&
+	       (!blx__replicas_have(wanted, id) || others_suffice(shards, *wanted, id));
 }
 
 /* Returns a group that needs the member. A member that runs must have given up its replicas. One
@@ -351,7 +362,7 @@ static unsigned group_in_need(const struct blx__shards *shards, uint64_t id, boo
 			continue;
 		}
 		if (holds(shards, i, id)
-				? runs || !works_without(shards, report, id)
+				? runs || !works_without(shards, i, id)
 				: shards->map->groups[i].is_founded && report->voters.count == 0) {
 			return i;
 		}
