@@ -12,9 +12,9 @@ static const void *more_begin(struct ctx *ctx)
 	struct more *more = ctx_alloc(ctx, sizeof *more);
 	int rv = TRY(ctx, blx_place_model_read, READ_OPTS(ctx), &more->model);
 
-	/* The model has all services. It may be too big, and with shards it needs a quorum in each
+	/* The model has all services. It may be too big, and with shards it needs an answer of each
 	 * group. An operator must see the nodes then, too. */
-	if (rv == BLX_ENOQUORUM || rv == BLX_ETOOBIG) {
+	if (rv == BLX_ENOQUORUM || rv == BLX_ETIMEOUT || rv == BLX_ETOOBIG) {
 		hint(ctx, "blixard: the free resources are not known: %s", ctx->error->message);
 	} else {
 		must(ctx, rv);

@@ -18,6 +18,10 @@ expect 0 "" b config set groups.replicas 1
 expect 0 "" b shard add svc /:services --groups 1 --wait
 lost=$(b shard status -o json | jq -r '.groups[1].voters[0]')
 [ "$lost" != a ] || via=b
+
+echo "-- the nodes are shown while the group's leader does not answer"
+kill -STOP "${pid_of[$lost]}"
+expect 0 "the free resources are not known" on "$via" --timeout 1500ms node ls
 kill -9 "${pid_of[$lost]}"
 until_true 20 b kv put /plain x
 until_true 20 says "knows no leader of group 1" svc ls
