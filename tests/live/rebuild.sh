@@ -107,5 +107,7 @@ until_true 30 has_ended learner
 grep -qx "group 1" "$dir/learner/diverged" || fail "$(cat "$dir/learner/diverged")"
 expect 0 emptied rebuild learner
 up learner
+until_true 30 on learner shard status --wait
+learner_has second4 || fail "the learner is settled before it has refilled its replica"
 until_true 30 on learner svc status second4
 expect 4 "" on learner svc status lost

@@ -235,10 +235,11 @@ static bool is_refilling(const struct blx__shards_look *look, unsigned group)
 {
 	const struct blx__shards *shards = look->shards;
 	const struct blx__replica *replica = blx__shards_replica(shards, group);
+	uint64_t own = blx__group_own_id(shards->system);
 
 	return shards->remains[group].floor.index != 0 &&
-	       blx__replicas_have(
-		       &look->reports[group].voters, blx__group_own_id(shards->system)) &&
+	       (blx__replicas_have(&look->reports[group].voters, own) ||
+		       blx__shards_is_listener(shards, own, group)) &&
 	       (replica == NULL || !blx__group_info(replica->group)->caught_up ||
 		       blx__group_is_below_floor(replica->group));
 }
