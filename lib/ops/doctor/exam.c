@@ -30,7 +30,8 @@ static const struct {
 		"Stop no voter until the missing ones are back, or until there are three."},
 	[GROUP_LEADER] = {"group-leader",
 		"Start its members. If they are lost for good, remove them with --force. Then stop "
-		"one that is left, and run \"blixard recover --group GROUP\" there as its user."},
+		"one that is left, and run \"blixard recover --group GROUP\" there as its user. "
+		"If the group has services, recover the whole cluster instead."},
 	[GROUP_QUORUM] = {"group-quorum",
 		"Stop no member until the missing ones are back, or are removed and replaced."},
 	[LOCKED_KEYS] = {"locked-keys",
