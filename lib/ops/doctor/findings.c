@@ -571,6 +571,11 @@ static void check_node(struct exam *exam, const char *name, const json_t *node)
 		blx__exam_add(exam, WARNING, NODE, "the node %s is %s since %s: %s", name,
 			blx__field_string(node, "health"), blx__field_string(node, "timestamp"),
 			fault[0] != '\0' ? fault : "the leader does not hear it");
+	} else if (blx__field_number(node, "lagging_group") > 0) {
+		blx__exam_add(exam, WARNING, LAG,
+			"%s lags in group %.0f: until it has caught up, its services are not "
+			"confirmed, and their starts may wait",
+			name, blx__field_number(node, "lagging_group"));
 	}
 }
 

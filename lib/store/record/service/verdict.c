@@ -305,7 +305,7 @@ static void append_trouble(
 	} else {
 		(void)snprintf(lag, sizeof lag, "lags in group %" PRId64, node->lagging_group);
 		trouble = lag;
-		why = "it cannot report on that group's services";
+		why = "it may not have reported a failure";
 	}
 	append(to, separator, trouble, strlen(trouble));
 	append(to, why[0] != '\0' ? ": " : "", why, strlen(why));

@@ -113,6 +113,11 @@ static bool tell_node(
 	if (now->lease_fault[0] != '\0' && !is(before->lease_fault, now->lease_fault)) {
 		return tell(pair, "node %s has no lease: %s", pair->name, now->lease_fault);
 	}
+	if (before->lagging_group != now->lagging_group) {
+		return now->lagging_group != 0 ? tell(pair, "node %s lags in group %lld",
+							 pair->name, (long long)now->lagging_group)
+					       : tell(pair, "node %s no longer lags", pair->name);
+	}
 	if (before->maintenance != now->maintenance) {
 		return tell(pair, "node %s %s maintenance", pair->name,
 			now->maintenance ? "enters" : "leaves");

@@ -66,7 +66,7 @@ static const struct {
 	{"{" RUNS "}", "{'shutting_down':true}", 0, BLX_VERDICT_UNCONFIRMED,
 		"its node n1 shuts down, or has not booted since"},
 	{"{" RUNS "}", "{'lagging_group':3}", 0, BLX_VERDICT_UNCONFIRMED,
-		"its node n1 lags in group 3: it cannot report on that group's services"},
+		"its node n1 lags in group 3: it may not have reported a failure"},
 	{"{" FAILED ",'restart':1}", "{'lagging_group':3}", 0, BLX_VERDICT_PENDING,
 		"n1 is restarting it"},
 	{"{" RUNS "}", "{'lagging_group':3,'health':'Degraded'}", 0, BLX_VERDICT_UNCONFIRMED,

@@ -54,6 +54,14 @@ Test(told, a_node_that_fails_and_since_when_nothing_was_heard)
 		"node n2 is Healthy again: it was Failed");
 }
 
+Test(told, a_node_that_lags_in_a_group)
+{
+	static const char lags[] = "{\"status\":\"Active\",\"lagging_group\":3}";
+
+	cr_assert_str_eq(told(":nodes/n2", NODE("Healthy"), lags), "node n2 lags in group 3");
+	cr_assert_str_eq(told(":nodes/n2", lags, NODE("Healthy")), "node n2 no longer lags");
+}
+
 Test(told, a_node_that_comes_goes_or_is_drained)
 {
 	static const char drained[] = "{\"status\":\"Active\",\"draining\":true}";
