@@ -240,13 +240,15 @@ static bool is_weathered(struct sim_drills *drills)
 
 /* ---- the drill of a lag --------------------------------------------------------- */
 
+/* The judge reads the leader's replicas, so these must not lag. */
 static void lag_begin(struct sim_drills *drills)
 {
 	struct sim_groups *groups = drills->user.guest.cluster->groups;
 	struct sim_member *host = host_of(drills, BACK_UNIT);
 
 	drills->owes_lag = false;
-	if (host != NULL && sim_lag_drill_begin(groups, host, name_of(drills, host))) {
+	if (host != NULL && host != drills->judge->conditions.leader &&
+		sim_lag_drill_begin(groups, host, name_of(drills, host))) {
 		drills->lagging = host;
 		stage_enter(drills, SIM_DRILL_LAG);
 	}
