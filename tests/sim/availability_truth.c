@@ -101,6 +101,15 @@ static void judge_ready(
 	}
 }
 
+/* The start waits for the end of the last run, which PID 1 lets take longer than its timeouts. */
+static bool awaits_slow_stop(const struct sim_claim *claim)
+{
+	const struct sim_manager *manager = &claim->host->manager;
+
+	return manager->list[claim->unit].active == BLX_UNIT_DEACTIVATING &&
+	       manager->jobs.stopping_until_ns > claim->host->env.world->now_ns;
+}
+
 /* Pending says that no fault is known. A new run may take its grace to show one. */
 static void judge_cause(
 	struct sim_availability *judge, const struct sim_claim *claim, uint64_t since_ns)
@@ -116,7 +125,8 @@ static void judge_cause(
 	judge->counters[SIM_COUNT_CORRECTED] += instance->is_misreported;
 	instance->is_misreported = false;
 	if (cause == SIM_CAUSE_EXIT || instance->answering_ns != 0 || service->withdrawn ||
-		service->wanted != BLX_SERVICE_RUNNING || service->migration[0] != '\0') {
+		service->wanted != BLX_SERVICE_RUNNING || service->migration[0] != '\0' ||
+		awaits_slow_stop(claim)) {
 		instance->pending_ns = 0;
 	} else if (claim->cause[0] != '\0' && (claim->verdict == BLX_VERDICT_DOWN ||
 						      claim->verdict == BLX_VERDICT_UNCONFIRMED)) {
