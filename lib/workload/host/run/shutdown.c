@@ -218,7 +218,8 @@ static const char *obstacle_of(const struct blx__shutdown *shutdown,
 	return NULL;
 }
 
-/* Once the record says shutting_down, the node gets no further service. */
+/* Once the record says shutting_down, the node gets no further service. The agent does not know a
+ * sharded service yet while its record is in doubt. */
 static bool is_handing_over(
 	struct blx__shutdown *shutdown, const struct blx__shutdown_view *view, uint64_t now)
 {
@@ -232,7 +233,8 @@ static bool is_handing_over(
 			agent->node, obstacle);
 	}
 	return obstacle == NULL &&
-	       (stop_ms > 0 || view->announced_at == 0 || agent->revision < view->announced_at);
+	       (stop_ms > 0 || view->announced_at == 0 || agent->revision < view->announced_at ||
+		       agent->shards.has_doubts);
 }
 
 static bool is_vote_needed(
