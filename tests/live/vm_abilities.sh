@@ -42,6 +42,15 @@ expect 1 "ended right after the start" vm start web --node n1 --wait
 expect 1 "Failed" vm status web
 is_gone_from web 1 || fail "something of web is left on n1"
 
+echo "-- nor is one that systemd has just started again when the wait for the first process ends"
+chmod 777 "$dir/shared"
+printf '#!/bin/sh\nmkdir %s || sleep 0.8\nexit 3\n' "$dir/shared/ran" >"$hypervisor"
+mkdir -p "$dir/h1/units/microvm@web.service.d"
+printf '[Service]\nRestartSec=1.6s\n' >"$dir/h1/units/microvm@web.service.d/sooner.conf"
+host_in 1 systemctl daemon-reload
+expect 1 "ended right after the start" vm start web --node n1 --wait
+is_gone_from web 1 || fail "something of web is left on n1"
+
 echo "-- nor does a start wait for the socket of a QEMU that has exited"
 runner=$("$rig/../../helper/mock_runners.py" "$dir/store" db qemu)
 cp "$hypervisor" "$runner-parts/bin/qemu-system-x86_64"

@@ -500,6 +500,16 @@ static bool has_exited(const struct blx__vm_job *job)
 					 !blx__agent_is_up(&entry->status));
 }
 
+/* The job may have missed a crash at the very start. The process that is up is then a younger one,
+ * which systemd has started after RestartSec=. */
+static bool has_lasted(const struct blx__vm_job *job)
+{
+	const struct blx__agent_entry *entry = job->entry;
+
+	return is_settled(job) &&
+	       entry->agent->ops->mono_ns(entry->agent->data) - entry->up_ns >= SETTLE_NS;
+}
+
 static void fail_exited(struct blx__vm_job *job)
 {
 	const struct blx__agent_entry *entry = job->entry;
@@ -532,7 +542,7 @@ static void end_wait(struct blx__vm_job *job)
 		fail(job, BLX_ECANCELED, "canceled");
 	} else if (*job->stage == SETTLE && has_exited(job)) {
 		fail_exited(job);
-	} else if (*job->stage == SETTLE ? is_settled(job) : !job->entry->agent->hold_due) {
+	} else if (*job->stage == SETTLE ? has_lasted(job) : !job->entry->agent->hold_due) {
 		job->stage++;
 		next(job);
 	}
