@@ -7,7 +7,7 @@ dir=$(mktemp -d "${BLX_LIVE_DIR:-/var/tmp}/blixard-live.XXXXXX")
 pids=()
 
 cleanup() {
-	local pid small
+	local pid folder
 	for pid in "${pids[@]}"; do
 		# After a long test, the pid of a child that has ended may be that of any process.
 		if grep -qsx "PPid:.$$" "/proc/$pid/status"; then
@@ -15,9 +15,9 @@ cleanup() {
 			wait "$pid" 2>/dev/null || true
 		fi
 	done
-	for small in "$dir"/small*; do
-		if mountpoint -q "$small" 2>/dev/null; then
-			umount "$small"
+	for folder in "$dir"/small* "$dir/shared"; do
+		if mountpoint -q "$folder" 2>/dev/null; then
+			umount "$folder"
 		fi
 	done
 	rm -rf "$dir"

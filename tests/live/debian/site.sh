@@ -58,6 +58,14 @@ site_dns() { # I
 		systemctl restart blixard'
 }
 
+# The shared storage is a file system of its own, as on a file server. Redis' stop syncs that file system,
+# and would otherwise wait for whatever all hosts and this machine have written.
+site_storage() {
+	truncate -s 256M "$dir/shared.img"
+	mkfs.ext4 -q -E nodiscard,lazy_itable_init=0 -d "$dir/shared" "$dir/shared.img"
+	mount -o loop "$dir/shared.img" "$dir/shared" || cannot "no loop device can be mounted" # lib.sh unmounts it
+}
+
 site_up() {
 	site_hosts_up
 	site_prepare "$rig/../../.."
@@ -67,7 +75,10 @@ site_hosts_up() {
 	local i
 	touch "$dir/units.list"
 	for i in 1 2 3; do site_disk "$i"; done
-	[ "$(id -u)" != 0 ] || disk_small 3
+	if [ "$(id -u)" = 0 ]; then
+		disk_small 3
+		site_storage
+	fi
 	# shellcheck disable=SC2119 # the installed unit has the arguments
 	hosts_up
 	net_clients_up 3
