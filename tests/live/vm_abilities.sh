@@ -44,7 +44,7 @@ is_gone_from web 1 || fail "something of web is left on n1"
 
 echo "-- nor is one that systemd has just started again when the wait for the first process ends"
 chmod 777 "$dir/shared"
-printf '#!/bin/sh\nmkdir %s || sleep 0.8\nexit 3\n' "$dir/shared/ran" >"$hypervisor"
+printf '#!/bin/sh\nmkdir %s || sleep 0.8\nexit 3\n' "$dir/shared/ran" >"$hypervisor" # the second process lives this long
 mkdir -p "$dir/h1/units/microvm@web.service.d"
 printf '[Service]\nRestartSec=1.6s\n' >"$dir/h1/units/microvm@web.service.d/sooner.conf"
 host_in 1 systemctl daemon-reload
