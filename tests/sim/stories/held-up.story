@@ -4,6 +4,8 @@
 > members 3
 > lead B
 ok
+# With libraft 0.22, that holds only after two election timeouts as the leader (raft/guard_turn.c).
+> run 600
 > pause B 300
 > run 1000
 > who B

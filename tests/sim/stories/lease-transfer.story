@@ -17,5 +17,7 @@ no quorum
 > mend
 > settle
 all have the same
+# The leader may be new. A refuses reads at once until it has heard from that leader.
+> run 100
 > get A 1
 10
