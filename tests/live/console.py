@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """console.py SOCKET COMMAND...: plays the serial port of a guest, and the user of "vm console"."""
+import fcntl
 import os
 import select
 import signal
@@ -63,6 +64,16 @@ command, guest = attach()
 guest.close()
 has_left(command, None)
 expect(keyboard, b"has stopped or moved")
+
+print("-- a console waits for the former helper, which may be slow to end")
+with open("blixard-console", "rb") as lock:
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    command = subprocess.Popen(COMMAND, stdin=terminal, stdout=terminal, stderr=terminal)
+    assert not select.select([listener], [], [], 0.5)[0], "two helpers have the console"
+guest = listener.accept()[0]
+expect(keyboard, b"Ctrl-] leaves.\r\n")
+os.write(keyboard, b"\x1d")
+has_left(command, guest)
 
 print("-- a killed command does not keep the console; pipes have no escape key")
 command, guest = attach()
