@@ -76,9 +76,10 @@ if [ -n "$ROOT" ]; then
 	mount --bind -o ro /proc/sys /proc/sys
 fi
 hostname "$NAME"
+# Without "volatile", the end of a host flushes the machine's file system, and so stalls the others.
 for d in etc var; do
 	[ -n "$ROOT" ] || mount -t overlay overlay \
-		-o "lowerdir=/$d,upperdir=$DIR/overlay/$d.up,workdir=$DIR/overlay/$d.work" "/$d"
+		-o "lowerdir=/$d,upperdir=$DIR/overlay/$d.up,workdir=$DIR/overlay/$d.work,volatile" "/$d"
 done
 # Its own /dev: systemd would use the machine's console.
 D=$DIR/dev
