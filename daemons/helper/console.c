@@ -6,13 +6,12 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
-#define LOCK_FILE    "blixard-console"
+#define LOCK_FILE "blixard-console"
 
+/* A member that takes the console over has cut the former helper off, which may not have ended. */
 #define LOCK_WAIT_MS 3000
-#define LOCK_POLL_MS 20
 
 /* The output of the guest keeps flowing while the guest does not read its input. */
 static void relay(struct request *request, int console)
@@ -81,18 +80,6 @@ static int attach(struct vm *vm)
 	return rv;
 }
 
-/* A member that takes the console over has cut the former helper off, which may not have ended. */
-static bool take_lock(int lock)
-{
-	for (int waited_ms = 0; flock(lock, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_POLL_MS) {
-		if (waited_ms >= LOCK_WAIT_MS) {
-			return false;
-		}
-		(void)poll(NULL, 0, LOCK_POLL_MS);
-	}
-	return true;
-}
-
 /* QEMU serves one client, and would leave a second one waiting without a word. */
 int vm_console(struct vm *vm)
 {
@@ -103,9 +90,10 @@ int vm_console(struct vm *vm)
 		return request_fail(vm->request, BLX_EPERM, "open %s/" LOCK_FILE ": %s", vm->dir,
 			strerror(errno));
 	}
-	if (take_lock(lock)) {
+	rv = request_lock(vm->request, lock, LOCK_FILE, LOCK_WAIT_MS);
+	if (rv == 0) {
 		rv = attach(vm);
-	} else {
+	} else if (rv == BLX_EBUSY) {
 		rv = request_fail(vm->request, BLX_EINUSE,
 			"console of %s: another client is attached; close it first", vm->name);
 	}

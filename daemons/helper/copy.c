@@ -20,15 +20,13 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define PART_SUFFIX ".blixard-part"
 
 /* The helper of an interrupted copy may still be syncing. */
-#define LOCK_TRIES    500
-#define LOCK_PAUSE_MS 50
+#define LOCK_WAIT_MS 25000
 
 enum use {
 	SOURCE,  /* has the image open */
@@ -262,15 +260,13 @@ static int lock_part(const struct end *end)
 {
 	struct stat opened;
 	struct stat named;
-	int tries = 0;
+	int rv = request_lock(end->vm->request, end->blocks.fd, end->part, LOCK_WAIT_MS);
 
-	while (flock(end->blocks.fd, LOCK_EX | LOCK_NB) != 0 && ++tries < LOCK_TRIES) {
-		if (request_wait(end->vm->request, LOCK_PAUSE_MS) != 0) {
-			return BLX_ECANCELED;
-		}
+	if (rv != 0 && rv != BLX_EBUSY) {
+		return rv;
 	}
 	/* The previous owner of the lock may have made this file the image. */
-	if (tries == LOCK_TRIES || fstat(end->blocks.fd, &opened) != 0 ||
+	if (rv == BLX_EBUSY || fstat(end->blocks.fd, &opened) != 0 ||
 		!look_at(end, end->part, &named) || opened.st_ino != named.st_ino) {
 		return request_fail(end->vm->request, BLX_EBUSY,
 			"another copy uses %.120s; try again", end->part);

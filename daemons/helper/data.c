@@ -17,12 +17,9 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define LOCK_POLL_MS 20
 
 /* ---- the lock -------------------------------------------------------------------- */
 
@@ -39,17 +36,15 @@ int data_lock(struct data *data)
 {
 	const char *dir = data_run_dir(data);
 	char path[PATH_MAX];
-	int rv = 0;
+	int rv;
 
 	(void)snprintf(
 		path, sizeof path, "%s/%08" PRIx32 ".lock", dir, identity_key(data->claim.path));
 	data->lock_fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	while (rv == 0 && (data->lock_fd < 0 || flock(data->lock_fd, LOCK_EX | LOCK_NB) != 0)) {
-		rv = data->lock_fd >= 0 && errno == EWOULDBLOCK
-			     ? request_wait(data->request, LOCK_POLL_MS)
-			     : request_fail(data->request, BLX_EIO, "lock %s: %s", path,
-				       strerror(errno));
+	if (data->lock_fd < 0) {
+		return request_fail(data->request, BLX_EIO, "lock %s: %s", path, strerror(errno));
 	}
+	rv = request_lock(data->request, data->lock_fd, path, -1);
 	return rv != 0 ? rv : request_wait(data->request, 0);
 }
 

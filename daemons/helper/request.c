@@ -9,7 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
+
+#define LOCK_POLL_MS 20
 
 /* A peer that connects and sends nothing must not hold a process for ever. */
 #define BYTE_TIMEOUT_MS 30000
@@ -190,4 +193,21 @@ int request_wait(struct request *request, int ms)
 		return request_fail(request, BLX_ECANCELED, "the member has closed the connection");
 	}
 	return 0;
+}
+
+int request_lock(struct request *request, int fd, const char *path, int wait_ms)
+{
+	int rv = 0;
+
+	for (int64_t waited_ms = 0; rv == 0 && flock(fd, LOCK_EX | LOCK_NB) != 0;
+		waited_ms += LOCK_POLL_MS) {
+		if (errno != EWOULDBLOCK) {
+			return request_fail(request, BLX_EIO, "lock %s: %s", path, strerror(errno));
+		}
+		if (wait_ms >= 0 && waited_ms >= wait_ms) {
+			return BLX_EBUSY;
+		}
+		rv = request_wait(request, LOCK_POLL_MS);
+	}
+	return rv;
 }

@@ -56,6 +56,10 @@ int request_answer(struct request *request, int code);
  * or its own direction of it. */
 int request_wait(struct request *request, int ms);
 
+/* Locks the open file, whose name is path. Waits for its holder as request_wait() does, and without
+ * a limit if wait_ms is negative. BLX_EBUSY: it is still held; the caller words that message. */
+int request_lock(struct request *request, int fd, const char *path, int wait_ms);
+
 /* Replaces each byte that is not printable ASCII by "?". */
 void make_printable(char *text);
 
