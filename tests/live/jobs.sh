@@ -69,6 +69,23 @@ until_true 20 is_running long
 host_in 1 systemctl stop long.service
 expect 1 "is Lost on n1: it was stopped, but not by the cluster" job wait long
 
+echo "-- a unit that systemd forgets has not succeeded for that"
+printf '[Service]\nExecStart=/bin/sleep infinity\n' >"$dir/h1/units/simple.service"
+printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecCondition=/bin/false\nExecStart=/bin/true\n' \
+	>"$dir/h1/units/skipped.service"
+printf '[Unit]\nConditionPathExists=/\n[Service]\nType=oneshot\nExecCondition=/bin/true\nExecStart=/bin/true\n' \
+	>"$dir/h1/units/allowed.service"
+host_in 1 systemctl daemon-reload
+for name in simple skipped allowed; do job define $name --on n1 >/dev/null; done
+expect 1 "a condition of the unit does not hold: ExecCondition=" job wait skipped
+expect 0 "" job wait allowed
+for verb in kill stop; do
+	until_true 20 runs simple '.[-1].state == "Running"'
+	host_in 1 systemctl $verb simple.service
+	expect 1 "is Failed on n1: signal TERM" job wait simple
+	[ $verb = stop ] || expect 0 2 job run simple
+done
+
 echo "-- a restart, as by needrestart, repeats no run"
 echo "echo \$1 >>'$dir/starts'; exec sleep infinity" >"$dir/start"
 printf '[Service]\nExecStart=/bin/sh %s plain\n' "$dir/start" >"$dir/h1/units/plain.service"

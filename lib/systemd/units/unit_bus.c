@@ -49,7 +49,7 @@ static int on_properties(sd_bus_message *m, void *data, sd_bus_error *error)
 	if (path != NULL) {
 		blx__unit_watches_read(manager, path);
 		blx__unit_watches_read_parts(manager, m);
-		blx__unit_ends_take(manager->owner->ends, m);
+		blx__unit_ends_take(manager->ends, m);
 	}
 	return 0;
 }
@@ -117,7 +117,7 @@ static void on_down(void *data)
 {
 	struct blx__unit_manager *manager = data;
 
-	blx__unit_ends_clear(manager->owner->ends);
+	blx__unit_ends_clear(manager->ends);
 	blx__unit_calls_lost(manager, BLX_ECONNECT);
 	blx__unit_watches_lost(manager);
 	blx__unit_reloads_end(manager);
@@ -387,7 +387,6 @@ static void op_destroy(struct blx__units *units)
 	blx__free(bus->unit_dir);
 	blx__free(bus->guard_command);
 	blx__allow_list_destroy(bus->allow);
-	blx__unit_ends_destroy(bus->ends);
 	blx__free(bus);
 }
 
@@ -456,7 +455,6 @@ int blx__unit_bus_create(struct blx__env *env, const struct blx__units_opts *opt
 		!copy(&bus->unit_dir, opts->unit_dir) ||
 		(opts->allow_file != NULL && (bus->allow = blx__allow_list_create(opts->allow_file,
 						      opts->kept_file)) == NULL) ||
-		(opts->holds_nothing && (bus->ends = blx__unit_ends_create()) == NULL) ||
 		!copy(&bus->guard_command, opts->guard_command)) {
 		rv = blx__error_set(error, BLX_ENOMEM, "units: out of memory");
 	} else {

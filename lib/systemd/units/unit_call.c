@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "systemd/units/hold.h"
 #include "systemd/units/unit_doing.h"
+#include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_note.h"
 
 #include <stdarg.h>
@@ -30,8 +31,9 @@ void blx__doing_read(struct blx__doing *doing,
 {
 	PRE(!doing->reading);
 
-	doing->read = (struct blx__unit_read){
-		.cb = cb, .data = doing, .ends = doing->manager->owner->ends};
+	doing->read = (struct blx__unit_read){.cb = cb,
+		.data = doing,
+		.ends = blx__unit_ends_for(doing->manager, doing->call->unit)};
 	doing->reading = true;
 	blx__unit_read_begin(&doing->read, blx__bus_get(doing->manager->bus), doing->call->unit);
 }

@@ -77,6 +77,7 @@ struct blx__unit_facts {
 	 * failure, systemd unloads it. It then knows nothing of the unit, not even that it
 	 * ran. */
 	bool was_tried;
+	bool is_recalled; /* the last run is known from units/unit_ends.h, without its commands */
 	/* The unit has files, devices, a root directory or a user of its own. That applies
 	 * to each of its commands too, even with "+" in front. The gate may then be missing
 	 * there, or may not find what it reads. If the user does not exist, the gate does

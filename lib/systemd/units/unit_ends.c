@@ -102,7 +102,7 @@ void blx__unit_ends_take(struct blx__unit_ends *ends, sd_bus_message *signal)
 	const char *interface;
 	char *unit = NULL;
 
-	if (ends == NULL || sd_bus_message_rewind(signal, 1) < 0 ||
+	if (sd_bus_message_rewind(signal, 1) < 0 ||
 		sd_bus_message_read(signal, "s", &interface) < 0 ||
 		sd_bus_path_decode(sd_bus_message_get_path(signal), BLX__SD_PATH "/unit", &unit) <=
 			0) {
@@ -122,6 +122,14 @@ void blx__unit_ends_take(struct blx__unit_ends *ends, sd_bus_message *signal)
 	free(unit); /* allocated by libsystemd */
 }
 
+const struct blx__unit_ends *blx__unit_ends_for(
+	const struct blx__unit_manager *manager, const char *unit)
+{
+	return manager->owner->holds_nothing || blx__once_is_set(blx__unit_once(manager, unit))
+		       ? manager->ends
+		       : NULL;
+}
+
 void blx__unit_ends_recall(
 	const struct blx__unit_ends *ends, const char *unit, struct blx__unit_facts *facts)
 {
@@ -137,11 +145,13 @@ void blx__unit_ends_recall(
 	facts->main = end->main;
 	facts->main_exited = end->main_exited;
 	facts->was_tried = true;
+	facts->is_recalled = true;
 	facts->tried_at = end->tried_at;
 	facts->up_from = end->up_from;
 	facts->up_to = end->up_to;
-	facts->unmet = end->unmet;
-	if (end->unmet) { /* the signal does not say which one */
+	/* systemd counts an ExecCondition= among the conditions. */
+	facts->unmet = end->unmet && strcmp(end->result, "exec-condition") != 0;
+	if (facts->unmet) { /* the signal does not say which one */
 		memcpy(facts->condition, facts->has_condition, sizeof facts->condition);
 	}
 }
@@ -158,14 +168,14 @@ struct blx__unit_ends *blx__unit_ends_create(void)
 
 void blx__unit_ends_clear(struct blx__unit_ends *ends)
 {
-	if (ends != NULL) {
-		ends_shrink(ends, 0);
-		ends->change.status.id[0] = '\0';
-	}
+	ends_shrink(ends, 0);
+	ends->change.status.id[0] = '\0';
 }
 
 void blx__unit_ends_destroy(struct blx__unit_ends *ends)
 {
-	blx__unit_ends_clear(ends);
-	blx__free(ends);
+	if (ends != NULL) {
+		blx__unit_ends_clear(ends);
+		blx__free(ends);
+	}
 }

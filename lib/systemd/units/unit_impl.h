@@ -63,7 +63,6 @@ struct blx__unit_bus {
 	bool has_warned_volatile;
 	struct blx__unit_notice *notice; /* owned; NULL: no cluster is involved */
 	struct blx__unit_needs *needs;   /* owned; NULL: none so far */
-	struct blx__unit_ends *ends;     /* owned; NULL: a cluster is involved */
 	struct blx__post post;           /* reports the calls that have ended */
 	struct blx__list told;           /* calls that have ended */
 	struct blx__timer closed;
@@ -88,11 +87,12 @@ struct blx__unit_manager {
 	struct blx__unit_bus *owner; /* borrowed */
 	char name[BLX__MANAGER_SIZE];
 	struct blx__bus *bus;
-	struct blx__list watches; /* struct blx__watched */
-	struct blx__list calls;   /* struct blx__doing */
-	struct blx__list unread;  /* watches that wait for their turn to be read */
-	unsigned reading;         /* number of watches that are being read */
-	struct blx__timer resume; /* continues the calls that wait for their turn */
+	struct blx__unit_ends *ends; /* owned */
+	struct blx__list watches;    /* struct blx__watched */
+	struct blx__list calls;      /* struct blx__doing */
+	struct blx__list unread;     /* watches that wait for their turn to be read */
+	unsigned reading;            /* number of watches that are being read */
+	struct blx__timer resume;    /* continues the calls that wait for their turn */
 	struct blx__unit_reloads reloads;
 	uint64_t guard_due_ms; /* earliest time of the next blx__unit_guard_offer() */
 	struct {

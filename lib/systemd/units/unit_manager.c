@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "store/record/table/names.h"
-#include "systemd/units/unit_impl.h"
+#include "systemd/units/unit_ends.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -35,12 +35,20 @@ struct blx__unit_manager *blx__unit_manager_find(const struct blx__unit_bus *bus
 	return NULL;
 }
 
+static void manager_free(struct blx__unit_manager *manager)
+{
+	if (manager != NULL) {
+		blx__unit_ends_destroy(manager->ends);
+		blx__free(manager);
+	}
+}
+
 static void on_left(void *data)
 {
 	struct blx__unit_manager *manager = data;
 	struct blx__unit_bus *bus = manager->owner;
 
-	blx__free(manager);
+	manager_free(manager);
 	blx__unit_bus_left(bus);
 }
 
@@ -112,7 +120,8 @@ static struct blx__unit_manager *manager_make(
 
 	PRE(bus->managers_count < MANAGERS_MAX);
 
-	if (manager == NULL) {
+	if (manager == NULL || (manager->ends = blx__unit_ends_create()) == NULL) {
+		manager_free(manager);
 		(void)blx__error_set(
 			error, BLX_ENOMEM, "service manager %.40s: out of memory", name);
 		return NULL;
@@ -128,7 +137,7 @@ static struct blx__unit_manager *manager_make(
 	if (blx__bus_create(bus->env, is_default && bus->manager != NULL ? bus->manager : name,
 		    is_default ? bus->address : NULL, &blx__unit_bus_cbs, manager, &manager->bus,
 		    error) != 0) {
-		blx__free(manager);
+		manager_free(manager);
 		return NULL;
 	}
 	blx__list_push_back(&bus->managers, &manager->link);

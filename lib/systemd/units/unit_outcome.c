@@ -22,12 +22,13 @@ static bool is_held(const struct blx__doing *doing)
 
 /* Reports why systemd skipped the start. The unit's state has the reason, unless systemd has
  * unloaded the unit. Then the file of the gate tells whether the gate refused. If it did not, a
- * condition of the unit did not hold. */
+ * condition of the unit did not hold. A recalled end does not say which command has refused. */
 static void fail_skipped(struct blx__doing *doing, const struct blx__unit_facts *facts)
 {
 	char text[160];
 
-	if (facts != NULL && blx__unit_refusal(facts, text, sizeof text)) {
+	if (facts != NULL && (!facts->is_recalled || is_held(doing)) &&
+		blx__unit_refusal(facts, text, sizeof text)) {
 		blx__doing_fail(doing, BLX_ESKIPPED, "%s", text);
 	} else if (!is_held(doing)) {
 		blx__doing_fail(doing, BLX_ESKIPPED, BLX__GATE_REFUSED);

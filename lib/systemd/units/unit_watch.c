@@ -7,6 +7,7 @@
 #include "systemd/units/address/state.h"
 #include "systemd/units/guard/list.h"
 #include "systemd/units/hold.h"
+#include "systemd/units/unit_ends.h"
 #include "systemd/units/unit_note.h"
 #include "systemd/units/unit_watched.h"
 
@@ -33,7 +34,7 @@ static void read_next(struct blx__unit_manager *manager)
 
 		watched->read = (struct blx__unit_read){.cb = on_read,
 			.data = watched,
-			.ends = manager->owner->ends,
+			.ends = blx__unit_ends_for(manager, watched->watch->unit),
 			.wants_exec = watched->watch->program == NULL};
 		watched->reading = true;
 		manager->reading++;

@@ -41,15 +41,28 @@ static bool has_process(const blx_unit_status *status)
 		       : status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
 }
 
-/* Reads the form that blx_unit_status documents for its cause. 0: there is no exit status. */
+/* Reads the form that blx_unit_status documents for its cause, because blixard-agentd does not pass
+ * the numbers on. NULL: the cause has another prefix. */
+static const char *cause_after(const blx_unit_status *status, const char *prefix)
+{
+	size_t len = strlen(prefix);
+
+	return memcmp(status->cause, prefix, len) == 0 ? status->cause + len : NULL;
+}
+
+/* 0: there is no exit status. */
 static int64_t exit_status_of(const blx_unit_status *status)
 {
-	static const char prefix[] = "exit-code: exit status ";
-	size_t len = strlen(prefix);
-	long number =
-		memcmp(status->cause, prefix, len) == 0 ? strtol(status->cause + len, NULL, 10) : 0;
+	const char *text = cause_after(status, "exit-code: exit status ");
+	long number = text != NULL ? strtol(text, NULL, 10) : 0;
 
 	return number > 0 && number <= 255 ? number : 0;
+}
+
+/* True if a signal that systemd counts as no failure has ended the process. */
+static bool was_terminated(const blx_unit_status *status)
+{
+	return cause_after(status, "signal ") != NULL;
 }
 
 /* ---- the outcome ---------------------------------------------------------------- */
@@ -69,7 +82,8 @@ static bool is_inconclusive(const blx_error *error)
 
 /* systemd forgets a unit that has ended without a failure, and it counts SIGTERM as no failure. The
  * unit of a command remains after its exit, so one that is gone was stopped. An installed unit has
- * succeeded if nothing is known to have stopped it, by news that is not older than its end. */
+ * succeeded if nothing is known to have stopped or killed it, by news that is not older than its
+ * end. */
 static void judge_down(const struct blx__agent_view *view, struct blx__run_memory *memory)
 {
 	const blx_unit_status *status = view->status;
@@ -105,7 +119,8 @@ static void judge_down(const struct blx__agent_view *view, struct blx__run_memor
 			"not "
 			"got the lease");
 	} else if (has_run && (memory->is_vouched || view->wish->is_workload)) {
-		conclude(memory, BLX__JOB_SUCCEEDED, "");
+		conclude(memory, was_terminated(status) ? BLX__JOB_FAILED : BLX__JOB_SUCCEEDED,
+			was_terminated(status) ? status->cause : "");
 	} else {
 		conclude(memory, BLX__JOB_LOST,
 			"its outcome is unknown: its host, its member or the service manager was "
