@@ -108,7 +108,14 @@ copy_key
 expect 0 "encrypted again: 1" blx secret use-key "$dir/key"
 expect 0 "Running" blx svc restart cmd --wait
 is web restart_pending false || fail "a new key has changed the secret"
+blx dump >"$dir/site"
+is_outdated() { [ "$(blx apply "$dir/site" -o json | jq -c '[.restart_pending[].name]')" = "$1" ]; } # JSON
+is_outdated '[]' || fail "apply would restart a service without a cause"
+host_in 2 systemctl kill -s STOP blixard.service # so that it cannot report the change
+until_true 20 blx --timeout 1s kv put /elected yes
 printf %s "$second" | blx secret put app/db
+is_outdated '["cmd","web"]' || fail "apply misses a new secret that the host has not reported yet"
+host_in 2 systemctl kill -s CONT blixard.service
 for name in cmd web; do until_true 10 is $name restart_pending true; done
 pid=$(property 2 web MainPID)
 host_in 2 systemctl restart blixard.service

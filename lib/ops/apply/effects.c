@@ -2,6 +2,7 @@
 #include "ops/apply/effects.h"
 
 #include "ops/apply/files.h"
+#include "ops/apply/sources.h"
 #include "ops/base/json.h"
 #include "ops/base/json_text.h"
 #include "ops/base/timeout.h"
@@ -20,6 +21,7 @@ struct search {
 	blx_client *client; /* NULL: no host is asked, or no further one */
 	uint32_t timeout_ms;
 	json_t *touched[SECTIONS]; /* owned: the sets of the users of changed files */
+	struct sources sources;
 	int code;
 };
 
@@ -99,6 +101,17 @@ static bool is_restarting(const json_t *record)
 	return blx__field_number(record, "restart") > blx__field_number(record, "restarted");
 }
 
+/* A put just before the run, such as that of a secret, is not in the record yet. */
+static bool has_unreported_input(struct search *search, const json_t *record)
+{
+	bool has = false;
+
+	if (search->code == 0) {
+		search->code = blx__sources_have_changed(&search->sources, record, &has);
+	}
+	return has;
+}
+
 static bool service_needs_restart(
 	struct search *search, const struct subject *subject, const json_t *record)
 {
@@ -119,7 +132,14 @@ static bool service_needs_restart(
 		(has_new_file && !json_is_true(json_object_get(record, "inputs_changed")))) {
 		subject_mark(search, subject, "outdated");
 	}
-	return has_new_file || has_first_inputs || is_pending_with(record, subject->fields);
+	if (has_new_file || has_first_inputs || is_pending_with(record, subject->fields)) {
+		return true;
+	}
+	if (!has_unreported_input(search, record)) {
+		return false;
+	}
+	subject_mark(search, subject, "outdated");
+	return true;
 }
 
 /* Only its host knows which runner a guest has booted. A host that does not answer ends the
@@ -312,8 +332,11 @@ static void search_section(struct search *search, size_t section)
 int blx__effects_find(
 	struct effects *effects, const struct plan *plan, blx_client *client, uint32_t timeout_ms)
 {
-	struct search search = {
-		.effects = effects, .plan = plan, .client = client, .timeout_ms = timeout_ms};
+	struct search search = {.effects = effects,
+		.plan = plan,
+		.client = client,
+		.timeout_ms = timeout_ms,
+		.sources = {.client = client, .timeout_ms = timeout_ms}};
 
 	*effects = (struct effects){json_array(), json_array(), json_array()};
 	search_note(&search, effects->left_stopped == NULL || effects->restart_pending == NULL ||
@@ -328,6 +351,7 @@ int blx__effects_find(
 	for (size_t i = SECTION_SERVICES; i < SECTIONS; i++) {
 		json_decref(search.touched[i]);
 	}
+	blx__sources_finish(&search.sources);
 	return search.code;
 }
 

@@ -26,8 +26,8 @@ struct effects {
 	json_t *awaited;
 };
 
-/* Fills zeroed effects. client is for the hosts of VMs, and may be NULL. Returns 0, BLX_ENOMEM or
- * BLX_ECANCELED. */
+/* Fills zeroed effects. client is for the hosts of VMs and for secrets and files, and may be NULL.
+ * Returns 0, BLX_ENOMEM, or the error of a read. */
 int blx__effects_find(
 	struct effects *effects, const struct plan *plan, blx_client *client, uint32_t timeout_ms);
 void blx__effects_finish(struct effects *effects);

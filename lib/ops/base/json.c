@@ -4,6 +4,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+
+int64_t blx__field_time_us(const json_t *object, const char *key)
+{
+	struct tm tm = {0};
+	const char *rest = strptime(blx__field_string(object, key), "%Y-%m-%dT%H:%M:%S.", &tm);
+
+	return rest != NULL ? ((int64_t)timegm(&tm) * 1000 + strtol(rest, NULL, 10)) * 1000 : 0;
+}
 
 json_t *blx__json_escaped(const char *bytes)
 {

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <string.h>
 
 /* Returns a field of an object; "" if the object has no such string. */
@@ -25,6 +26,9 @@ static inline double blx__field_number(const json_t *object, const char *key)
 {
 	return json_number_value(json_object_get(object, key));
 }
+
+/* Returns a time of a record or a status, since the epoch; 0 if the object has no such time. */
+int64_t blx__field_time_us(const json_t *object, const char *key);
 
 /* Makes a JSON string. If the bytes are not UTF-8, those above 127 become %XX, as in a path.
  * NULL: out of memory. */

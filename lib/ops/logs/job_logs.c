@@ -104,15 +104,6 @@ static int on_bytes(const void *bytes, size_t len, int is_note, void *data)
 
 /* ---- runs ----------------------------------------------------------------------- */
 
-/* The time is that of blx_job_status(). 0: it is empty. */
-static int64_t us_of(const char *time)
-{
-	struct tm tm = {0};
-	const char *rest = strptime(time, "%Y-%m-%dT%H:%M:%S.", &tm);
-
-	return rest != NULL ? ((int64_t)timegm(&tm) * 1000 + strtol(rest, NULL, 10)) * 1000 : 0;
-}
-
 /* number 0: the last run that had a node. Its entries end where the next run starts. */
 static const json_t *filter_select(struct filter *filter, const json_t *runs, uint64_t number)
 {
@@ -120,7 +111,7 @@ static const json_t *filter_select(struct filter *filter, const json_t *runs, ui
 	for (size_t i = json_array_size(runs); i-- > 0;) {
 		const json_t *run = json_array_get(runs, i);
 
-		filter->from_us = us_of(blx__field_string(run, "started_at"));
+		filter->from_us = blx__field_time_us(run, "started_at");
 		if (number != 0 ? (uint64_t)blx__field_number(run, "number") == number
 				: !blx__field_is(run, "node", "")) {
 			return run;

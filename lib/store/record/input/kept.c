@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/record/input/kept.h"
 
-#include "core/base/crc32c.h"
 #include "core/base/assert.h"
 #include "core/base/format.h"
 #include "core/base/mem.h"
+#include "core/base/source_digest.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/input/secret.h"
@@ -143,7 +143,7 @@ uint64_t blx__sources_stamp(const struct blx__tree *tree, const struct blx__kept
 int64_t blx__sources_digest(const struct blx__tree *tree, const struct blx__kept_id *id,
 	const char *secrets, const char *files)
 {
-	uint32_t crc = 0;
+	struct blx__source_digest digest = {0};
 
 	BLX__DICT_FOREACH (name, secrets) {
 		const struct blx__item *item =
@@ -154,21 +154,17 @@ int64_t blx__sources_digest(const struct blx__tree *tree, const struct blx__kept
 					    &secret, NULL) != 0) {
 			return 0;
 		}
-		crc = blx__crc32c(crc, &secret->version, sizeof secret->version);
-		crc = blx__crc32c(crc, &secret->updated_at, sizeof secret->updated_at);
+		blx__source_digest_add_secret(&digest, secret->version, secret->updated_at);
 		blx__free(secret);
 	}
 	BLX__DICT_FOREACH (name, files) {
 		const struct blx__item *item =
 			blx__kept_resolve(tree, id, BLX__INPUT_FILE, blx__dict_value(name));
-		uint64_t len;
 
 		if (item == NULL) {
 			return 0;
 		}
-		len = item->value_len;
-		crc = blx__crc32c(crc, &len, sizeof len);
-		crc = blx__crc32c(crc, blx__item_value(item), item->value_len);
+		blx__source_digest_add_file(&digest, blx__item_value(item), item->value_len);
 	}
-	return (int64_t)crc + 1;
+	return blx__source_digest_value(&digest);
 }
