@@ -12,6 +12,47 @@
 /* How long the result of a ping is used. Later attempts send another ping. */
 #define ASKED_NS (10 * BLX__NS_PER_S)
 
+/* What a run has sent before its end may still arrive, but not for this long. */
+#define SIDE_BY_SIDE_NS (5 * BLX__NS_PER_S)
+
+static struct peer_twin *twin_find(struct peer *peer, uint64_t incarnation)
+{
+	for (size_t i = 0; i < PEER_TWINS_MAX && incarnation != 0; i++) {
+		if (peer->twins[i].incarnation == incarnation) {
+			return &peer->twins[i];
+		}
+	}
+	return NULL;
+}
+
+static void twin_note(struct peer *peer, uint64_t incarnation, uint64_t now_ns)
+{
+	struct peer_twin *twin = twin_find(peer, incarnation);
+
+	if (twin != NULL) {
+		twin->is_copy = peer->asked_ns >= twin->since_ns + SIDE_BY_SIDE_NS;
+	} else {
+		memmove(peer->twins + 1, peer->twins, sizeof peer->twins - sizeof *peer->twins);
+		peer->twins[0] = (struct peer_twin){.incarnation = incarnation, .since_ns = now_ns};
+	}
+}
+
+/* A copy must not take over when the original restarts: it would start the services that still run
+ * on the original's host, with the same tokens. */
+static int twin_check(struct peer *peer, const struct blx__hello *hello, blx_error *error)
+{
+	const struct peer_twin *twin = twin_find(peer, hello->incarnation);
+
+	if (twin == NULL || !twin->is_copy) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EINUSE,
+		"%s has run twice at once, from copies of its data directory, so this process "
+		"stays "
+		"refused: stop the copy, and restart the original if it is this one",
+		hello->name);
+}
+
 static int instance_check(
 	const struct blx__peers *peers, const struct blx__hello *hello, blx_error *error)
 {
@@ -40,7 +81,8 @@ int blx__peer_check_identity(struct peer *peer, const struct blx__hello *hello, 
 		return blx__error_set(error, BLX_EPERM, "%s claims id %llu, which belongs to %s",
 			hello->name, (unsigned long long)peer->id, peer->name);
 	}
-	return instance_check(peer->peers, hello, error);
+	return twin_check(peer, hello, error) != 0 ? BLX_EINUSE
+						   : instance_check(peer->peers, hello, error);
 }
 
 int blx__peers_check_format(
@@ -90,6 +132,9 @@ static int second_check(struct peer *peer, const struct blx__hello *hello, blx_e
 	}
 	if (is_asked && !has_answered && now - peer->asked_ns >= ANSWER_NS) {
 		return 0;
+	}
+	if (has_answered) {
+		twin_note(peer, hello->incarnation, now);
 	}
 	if (!is_asked || has_answered) {
 		peer->asked_ns = now;

@@ -23,6 +23,15 @@
 #define BLX__REDIAL_MAX_MS  1000
 #define BLX__REDIAL_IDLE_MS 60000 /* delay if this member was removed */
 
+/* Another run of a member that has come while the connected run answered. */
+struct peer_twin {
+	uint64_t incarnation; /* 0: none */
+	uint64_t since_ns;    /* its first refusal */
+	bool is_copy;         /* both have run side by side for long enough to be sure */
+};
+
+#define PEER_TWINS_MAX 4
+
 struct peer {
 	struct blx__list link;
 	struct blx__peers *peers;
@@ -49,8 +58,9 @@ struct peer {
 	struct blx__conn *conn; /* open; NULL: not connected */
 	uint64_t asked_ns;      /* when conn was pinged, because another run connected; 0: never */
 	struct blx__conn *dial; /* our connection attempt under way */
-	bool dials_plain;       /* that attempt is not encrypted */
-	bool lacks_key;         /* it does not know the key of this member yet */
+	struct peer_twin twins[PEER_TWINS_MAX]; /* the latest first */
+	bool dials_plain;                       /* that attempt is not encrypted */
+	bool lacks_key;                         /* it does not know the key of this member yet */
 	struct blx__timer timer;
 	uint32_t backoff_ms;
 	int dial_code; /* code of the last failed dial, so that each kind is logged once */

@@ -211,6 +211,27 @@ PEERS_TEST(copy_of_a_member_that_runs_is_refused_as_long_as_that_runs)
 	net.cut = false;
 }
 
+PEERS_TEST(copy_that_has_run_beside_the_member_does_not_take_over_when_that_restarts)
+{
+	blx_error refusal = BLX_ERROR_INIT;
+
+	configure_all();
+	settle();
+	for (unsigned i = 0; i < 16; i++) { /* two copies */
+		cr_assert_neq(come_again(1 + i % 2, &refusal), 0);
+		net.loop.now_ns++;
+		pipe_net_pass(&net, 1000);
+	}
+	stop(1);
+	settle();
+	cr_assert_not(blx__peers_connected(members[2].peers, 1));
+	for (uint64_t run = 1; run <= 2; run++) {
+		cr_assert_eq(come_again(run, &refusal), BLX_EINUSE);
+		cr_assert_not_null(strstr(refusal.message, "m1 has run twice at once"));
+	}
+	cr_assert_eq(come_again(3, &refusal), 0, "the next run of the original");
+}
+
 /* ---- who is let in ---- */
 
 PEERS_TEST(member_of_another_cluster_is_refused_by_both_names)
