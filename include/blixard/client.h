@@ -210,7 +210,8 @@ BLX_API int blx_status(blx_client *client, uint32_t timeout_ms, char **ret_json,
  *
  * A member is "Healthy" if the leader heard from it less than 5 s ago, "Degraded" if less
  * than 30 s ago, and "Failed" otherwise. /:config/health.degraded_after and
- * health.failed_after change these limits. The top-level health is that of the worst voter.
+ * health.failed_after change these limits. A member whose disk is full, or that lacks the writes
+ * of 5 to 10 s ago, is "Degraded" at best. The top-level health is that of the worst voter.
  * quorum_margin is the number of voters that may still fail. Free the text with
  * blx_free(). Needs a quorum.
  */

@@ -349,9 +349,9 @@ BLX_API int blx_node_create_with_services(
 BLX_API int blx_node_start(blx_node *node, blx_error *error);
 
 /*
- * Waits until this member can take work: it has a leader and has caught up, and it votes if it has
- * joined as a voter. With a driver or BLX_NODE_SERVICES, its node is also registered and has a host
- * lease. In a rolling restart, wait for this before the next member stops. timeout_ms 0:
+ * Waits until this member can take work: it has a leader and keeps up with it, and it votes if it
+ * has joined as a voter. With a driver or BLX_NODE_SERVICES, its node is also registered and has a
+ * host lease. In a rolling restart, wait for this before the next member stops. timeout_ms 0:
  * BLX_TIMEOUT_DEFAULT_MS.
  *
  * BLX_ETIMEOUT: the message says what is missing. BLX_EUNAVAILABLE: the member does not run, or

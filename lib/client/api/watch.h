@@ -4,9 +4,14 @@
 #define BLX_API_WATCH_H
 
 #include <blixard/watch.h>
+#include <stdbool.h>
 
 /* Like blx_watch_position(). While the watch reports its present values, this is the position after
  * all of them. */
 void blx__watch_position(blx_watch *watch, char ret_text[BLX_WATCH_POSITION_SIZE]);
+
+/* Returns whether the member has said, since the last call, that it gets no changes. While that
+ * lasts, it says so every few seconds. */
+bool blx__watch_take_stall(blx_watch *watch);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Fetches the events of a watch from its member. */
+#include "client/api/watch.h"
 #include "client/api/watch_impl.h"
 
 #include "client/handle/root.h"
@@ -300,6 +301,17 @@ static bool may_pass(const struct blx__lane *lane, int code)
 	return blx_err_is_temporary(code) || (is_of_shards && blx__watch_has_lost_replica(code));
 }
 
+bool blx__watch_take_stall(blx_watch *watch)
+{
+	bool was;
+
+	(void)pthread_mutex_lock(&watch->lock);
+	was = watch->was_stalled;
+	watch->was_stalled = false;
+	(void)pthread_mutex_unlock(&watch->lock);
+	return was;
+}
+
 static void take_failure(struct blx__lane *lane, const struct blx__response *response)
 {
 	blx_watch *watch = lane->watch;
@@ -318,6 +330,7 @@ static void take_failure(struct blx__lane *lane, const struct blx__response *res
 		lane->must_pause = true;
 		lane->is_quiet = false;
 		watch->last = error;
+		watch->was_stalled |= error.code == BLX_EBUSY || error.code == BLX_ENOQUORUM;
 	} else {
 		blx__watch_end(watch, error.code, error.message);
 	}

@@ -101,6 +101,7 @@ struct blx_watch {
 	blx_error end;
 
 	bool has_told_end; /* to on_event */
+	bool was_stalled;  /* for blx__watch_take_stall() */
 	blx_error last;    /* error of the latest request; code 0: none */
 
 	blx_watch_cb on_event; /* NULL: the reader calls blx_watch_next() */

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/kit/lock_watch.h"
 
+#include "client/api/watch.h"
 #include "client/handle/client.h"
 #include "client/kit/lease.h"
+
+#include <blixard/txn.h>
 
 static void on_event(int code, const blx_error *error, const blx_event *event, void *data)
 {
@@ -37,6 +40,22 @@ static void watch_after(struct blx__lock_watch *watch, uint64_t revision)
 	}
 }
 
+/* A member whose replica stands still answers no linearizable read, but it forwards a transaction.
+ */
+static void check_at_leader(const struct blx__lock_watch *watch, uint32_t timeout_ms)
+{
+	blx_write_opts opts = {.size = sizeof opts, .timeout_ms = timeout_ms};
+	blx_txn *txn = NULL;
+	int rv = blx_txn_create(&txn);
+
+	rv = rv != 0 ? rv : blx_txn_if_revision(txn, watch->path, watch->fence);
+	rv = rv != 0 ? rv : blx_txn_commit(watch->client, txn, &opts, NULL, NULL);
+	if (rv == BLX_ECONFLICT) {
+		blx__lease_abandon(watch->lease);
+	}
+	blx_txn_free(txn);
+}
+
 /* A change of access rules ends a watch once. If the next one is refused too, only the reads go on,
  * because the member logs each refusal. */
 static void on_renewed(void *data, uint32_t timeout_ms)
@@ -50,6 +69,9 @@ static void on_renewed(void *data, uint32_t timeout_ms)
 
 	if (end == 0) {
 		watch->was_refused = false;
+		if (blx__watch_take_stall(watch->watch)) {
+			check_at_leader(watch, timeout_ms);
+		}
 		return;
 	}
 	rv = blx_get_consistent(watch->client, watch->path, &opts, &value, &info, NULL);
@@ -59,6 +81,8 @@ static void on_renewed(void *data, uint32_t timeout_ms)
 	} else if (rv == 0 && !(end == BLX_EPERM && watch->was_refused)) {
 		watch->was_refused = end == BLX_EPERM;
 		watch_after(watch, info.revision);
+	} else if (blx_err_is_temporary(rv)) {
+		check_at_leader(watch, timeout_ms);
 	}
 	blx_value_free(value);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The health of the members, as the leader sees it: the answer to BLX__OP_HEALTH. */
+#include "cluster/group/io/disk.h"
 #include "cluster/member/impl.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
@@ -18,6 +19,13 @@ static int64_t silence_ns(const struct blx__node *node, uint64_t id)
 	uint64_t since_ns = heard_ns > node->leads_since_ns ? heard_ns : node->leads_since_ns;
 
 	return now > since_ns ? (int64_t)(now - since_ns) : 0;
+}
+
+/* A voter that stores no writes makes no majority for them, however well it is heard. */
+static bool stores_writes(const struct blx__node *node, uint64_t id)
+{
+	return !blx__disk_is_full(node->group, id) &&
+	       !blx__lagging_has(&node->lagging, node->group, id);
 }
 
 static const char *health_text(int health)
@@ -39,6 +47,9 @@ static json_t *member_json(struct blx__node *node, const struct blx__member *mem
 
 	(void)blx__group_member_name(group, member->id, name, sizeof name);
 	*ret_health = blx__health_of(limits, age_ns);
+	if (*ret_health == BLX_HEALTH_HEALTHY && !stores_writes(node, member->id)) {
+		*ret_health = BLX_HEALTH_DEGRADED;
+	}
 	return json_pack("{s:s, s:s, s:b, s:I}", "name", name, "health", health_text(*ret_health),
 		"voter", member->role == BLX__VOTER, "heard_ms_ago",
 		(json_int_t)(age_ns / BLX__NS_PER_MS));

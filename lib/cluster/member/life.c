@@ -349,6 +349,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__channels_tick(&node->channels);
 	blx__keeper_tick(&node->keeper);
 	blx__heard_tick(&node->heard);
+	blx__lagging_tick(&node->lagging, node->group);
 	blx__modules_foreach (module, node) {
 		if (module->ops->tick != NULL) {
 			module->ops->tick(module);

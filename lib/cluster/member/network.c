@@ -175,6 +175,11 @@ static int client_of(
 	return blx__group_info(node->group)->caught_up ? BLX_EPERM : BLX_EUNAVAILABLE;
 }
 
+static bool lags(void *data)
+{
+	return ((struct blx__node *)data)->lagging.is_own;
+}
+
 static const struct blx__member *member_of(uint64_t id, void *data)
 {
 	struct blx__node *node = data;
@@ -184,6 +189,7 @@ static const struct blx__member *member_of(uint64_t id, void *data)
 
 static const struct blx__server_cbs server_cbs = {.has_failed = has_failed,
 	.client = client_of,
+	.lags = lags,
 	.has_rules = has_rules,
 	.member = member_of,
 	.on_asked = on_asked};

@@ -119,6 +119,7 @@ static const char *find_lack(struct blx__node *node)
 	const char *lack = info->removed                         ? "it was removed from its cluster"
 			   : !blx__group_has_leader(node->group) ? "it has no leader"
 			   : !info->caught_up              ? "it has not caught up with its leader"
+			   : node->lagging.is_own          ? "it lags behind its leader"
 			   : awaits_promotion(node->group) ? "it is not a voter yet"
 							   : NULL;
 

@@ -31,6 +31,8 @@ struct blx__server_cbs {
 	 * one. */
 	int (*client)(const struct blx__far_end *far_end, struct blx__client_known *ret_client,
 		void *data);
+	/* Returns whether this member hears its leader, but lacks changes of some seconds ago. */
+	bool (*lags)(void *data);
 	/* Returns whether access rules are enabled. The unix socket then admits all users. */
 	bool (*has_rules)(void *data);
 	/* Returns the member by the latest configuration; NULL: none. */

@@ -402,6 +402,23 @@ static bool may_ask(const struct guest *guest, const struct call *call)
 	}
 }
 
+/* Only this member checks the key of a remote client. The member that performs the call believes
+ * it, and would serve a client that was removed since this replica stood still. */
+static int check_vouching(const struct guest *guest, const struct call *call, blx_error *error)
+{
+	const struct blx__server_opts *opts = &guest->server->opts;
+	const struct blx__op_row *row = blx__op_row(call->request.op);
+
+	if (guest->subject.kind != BLX__SUBJECT_CLIENT ||
+		(row->askers & BLX__ASKER_FORWARDS) == 0 || row->needs == BLX__NEEDS_NOTHING ||
+		row->needs == BLX__NEEDS_PAIR || !opts->cbs->lags(opts->data)) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EUNAVAILABLE,
+		"%s lags behind its leader, so it cannot check this client; ask another member",
+		opts->identity->name);
+}
+
 /* The answers to a follower cluster are large, and cross a long link. */
 static void tune_for_feed(struct guest *guest)
 {
@@ -455,7 +472,8 @@ void blx__guest_on_frame(struct blx__conn *conn, const struct blx__frame *frame,
 		return;
 	}
 	blx__error_clear(&why);
-	if (blx__account_begin(&server->accounts, &call->request, &why) != 0) {
+	if (check_vouching(guest, call, &why) != 0 ||
+		blx__account_begin(&server->accounts, &call->request, &why) != 0) {
 		refuse_call(guest, frame->id, why.code, why.message);
 		blx__free(call);
 		return;

@@ -64,6 +64,11 @@ static bool has_rules(void *data)
 	return node.rules;
 }
 
+static bool lags(void *data)
+{
+	return false;
+}
+
 static void on_asked(
 	const struct blx__request *request, const struct blx__response *response, void *data)
 {
@@ -87,6 +92,7 @@ static int client_of(
 }
 
 static const struct blx__server_cbs server_cbs = {.has_failed = has_failed,
+	.lags = lags,
 	.has_rules = has_rules,
 	.member = member,
 	.client = client_of,
