@@ -143,6 +143,13 @@ class Apply(WithMember):
         self.assertEqual(self.actions({"services": {"a": {}}, "settings": {}}, "--prune"), ["remove b"])
         self.assertEqual(self.actions({"settings": {"acl.enabled": None}}), ["remove acl.enabled"])
 
+    def test_neither_pruning_nor_a_dump_touches_the_fence_of_a_recovery(self):
+        for name in ("recovered", "recovered.fence"):
+            self.blixard("kv", "put", f"/:config/{name}", "by the cluster")
+            self.addCleanup(self.blixard, "kv", "rm", f"/:config/{name}", code=None)
+        self.assertNotIn("recovered", " ".join(self.actions({"settings": {}}, "--prune")))
+        self.assertNotIn("recovered", self.blixard("dump").out)
+
     def test_a_refused_part_applies_nothing(self):
         done = self.blixard("apply", "-f", "-", code=5, stdin=json.dumps(
             {"settings": {"drain.parallel": 9}, "services": {"a": {"unit": "x.service"}, "b": {"unit": "x.service"}}}))

@@ -6,6 +6,7 @@
 #include "ops/apply/problems.h"
 
 #include <blixard/text.h>
+#include <string.h>
 
 /* A part of a file. */
 struct section {
@@ -31,6 +32,14 @@ extern const struct section blx__apply_sections[SECTIONS];
 static inline bool blx__section_has_copies(const struct section *section)
 {
 	return section == &blx__apply_sections[SECTION_DEPLOYMENTS];
+}
+
+/* Returns whether the cluster itself writes that setting. One of them is the fence of a recovery,
+ * without which exclusive services would start at once. */
+static inline bool blx__setting_is_of_cluster(const char *name)
+{
+	return strcmp(name, "version") == 0 || strcmp(name, "recovered") == 0 ||
+	       strcmp(name, "recovered.fence") == 0;
 }
 
 /* Zeroed memory has no files. All pointers are owned. */

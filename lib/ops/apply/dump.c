@@ -157,7 +157,7 @@ static int dump_add_one(struct desired *desired, const struct stored *stored,
 					 entries, name, json_pack("{s:O}", "content", value))
 			       : 0;
 	}
-	if (value == NULL || (section->record < 0 && strcmp(name, "version") == 0) ||
+	if (value == NULL || (section->record < 0 && blx__setting_is_of_cluster(name)) ||
 		(section->record >= 0 && blx__copies_is_copy(value))) {
 		return 0;
 	}

@@ -133,11 +133,11 @@ static void plan_entry(struct plan *plan, struct step step, struct problems *pro
 	}
 }
 
-/* Members own the version. And a file that forgets the access rules must not turn them off. */
+/* A file that forgets the access rules must not turn them off. */
 static bool is_spared(size_t index, const char *name)
 {
 	return index == SECTION_SETTINGS &&
-	       (strcmp(name, "version") == 0 || strcmp(name, "acl.enabled") == 0);
+	       (blx__setting_is_of_cluster(name) || strcmp(name, "acl.enabled") == 0);
 }
 
 /* No file has copies. It prunes deployments only by the section in which it would have them. */
