@@ -186,6 +186,7 @@ static int read_claim(struct request *request, struct blx__data_claim *ret_claim
 {
 	struct blx__data_claim claim = {.service = request_text(request, "service"),
 		.node = request_text(request, "node"),
+		.cluster = request_text(request, "cluster"),
 		.path = request_text(request, "path"),
 		.is_accepted = json_is_true(json_object_get(request->body, "accepted")),
 		.has_run = json_is_true(json_object_get(request->body, "has_run"))};
@@ -194,6 +195,8 @@ static int read_claim(struct request *request, struct blx__data_claim *ret_claim
 
 	if (rv == 0 &&
 		(kind == BLX__DATA_NONE || !is_name(claim.service) || !is_name(claim.node) ||
+			(claim.cluster != NULL && strspn(claim.cluster, "0123456789abcdef") !=
+							  strlen(claim.cluster)) ||
 			claim.path == NULL || strlen(claim.path) >= BLX__DETAIL_MAX ||
 			request_text(request, "unit") == NULL ||
 			!blx__unit_name_ok(request_text(request, "unit")) ||

@@ -99,8 +99,13 @@ b svc define shared --data "$shared/db,shared,allow-late-writes" --stop-timeout 
 b svc start shared --node n1
 until_true 20 is shared reason NoData # on whichever node was tried last
 expect 1 "is empty" b svc can-run shared --node n1
+stamp=$dir/server/real/db/.blixard-data
+echo '{"id": 7, "serial": 1, "service": "shared", "node": "x1", "state": "current", "cluster": "0123"}' >"$stamp"
 touch "$dir/server/real/db/table"
+expect_soon 1 "another cluster may run it on x1" b svc can-run shared --node n1
+rm "$stamp"
 until_true 30 svc_runs 2 shared 'n1|n2'
+[ "$(jq -r .cluster "$stamp")" = "$(b cluster status -o json | jq -r .cluster_id)" ] || fail "the stamp lacks the cluster"
 svc_runs 2 shared n1 || b svc migrate shared --to n1 --wait
 
 echo "-- a target refuses before the source stops"

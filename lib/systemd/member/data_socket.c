@@ -40,12 +40,13 @@ static int encode_call(struct blx__buf *buf, const struct blx__data_socket *help
 {
 	const struct blx__data_claim *claim = &call->claim;
 	json_t *root = json_pack(
-		"{s:s, s:s, s:s, s:s, s:s, s:i, s:s*, s:b, s:b, s:{s:I, s:I, s:s, s:s}}", "verb",
-		verb_name(call->verb), "service", claim->service, "node", claim->node, "unit",
-		call->unit, "path", claim->path, "kind", (int)claim->kind, "drbd", call->drbd,
-		"accepted", claim->is_accepted, "has_run", claim->has_run, "stamp", "id",
-		(json_int_t)claim->stamp.id, "serial", (json_int_t)claim->stamp.serial, "node",
-		claim->stamp.node, "identity", claim->stamp.identity);
+		"{s:s, s:s, s:s, s:s*, s:s, s:s, s:i, s:s*, s:b, s:b, s:{s:I, s:I, s:s, s:s}}",
+		"verb", verb_name(call->verb), "service", claim->service, "node", claim->node,
+		"cluster", claim->cluster, "unit", call->unit, "path", claim->path, "kind",
+		(int)claim->kind, "drbd", call->drbd, "accepted", claim->is_accepted, "has_run",
+		claim->has_run, "stamp", "id", (json_int_t)claim->stamp.id, "serial",
+		(json_int_t)claim->stamp.serial, "node", claim->stamp.node, "identity",
+		claim->stamp.identity);
 	bool is_whole = root != NULL &&
 			(call->migration == NULL ||
 				json_object_update_new(root, encode_copy(helper, call)) == 0);

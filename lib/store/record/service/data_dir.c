@@ -107,11 +107,19 @@ static enum blx__data_refusal refusal_of_emptiness(const struct blx__data_dir *d
 			       : BLX__DATA_PASSES;
 }
 
+static bool is_of_another_cluster(
+	const struct blx__data_claim *claim, const struct blx__data_dir *dir)
+{
+	return claim->cluster != NULL && claim->cluster[0] != '\0' &&
+	       dir->file.cluster[0] != '\0' && strcmp(claim->cluster, dir->file.cluster) != 0;
+}
+
 static enum blx__data_refusal judge_first(
 	const struct blx__data_claim *claim, const struct blx__data_dir *dir)
 {
 	if (dir->file.state == BLX__STAMP_CURRENT &&
-		strcmp(dir->file.service, claim->service) != 0) {
+		(strcmp(dir->file.service, claim->service) != 0 ||
+			(claim->kind == BLX__DATA_SHARED && is_of_another_cluster(claim, dir)))) {
 		return BLX__DATA_FOREIGN; /* that service may be running on it */
 	}
 	return claim->kind == BLX__DATA_SHARED && !claim->has_run ? refusal_of_emptiness(dir)
@@ -202,6 +210,8 @@ void blx__data_next_stamp(const struct blx__data_claim *claim, const struct blx_
 			.state = BLX__STAMP_CURRENT, .id = stamp.id, .serial = stamp.serial};
 		(void)snprintf(ret_file->service, sizeof ret_file->service, "%s", claim->service);
 		memcpy(ret_file->node, stamp.node, sizeof ret_file->node);
+		(void)snprintf(ret_file->cluster, sizeof ret_file->cluster, "%s",
+			claim->cluster != NULL ? claim->cluster : "");
 	}
 }
 
@@ -248,6 +258,9 @@ void blx__data_explain(const struct blx__data_claim *claim, const struct blx__da
 			dir->file.serial, claim->stamp.serial);
 	} else if (refusal == BLX__DATA_FOREIGN && strcmp(dir->file.service, claim->service) != 0) {
 		(void)snprintf(more, sizeof more, " (of the service %.63s)", dir->file.service);
+	} else if (refusal == BLX__DATA_FOREIGN && is_of_another_cluster(claim, dir)) {
+		(void)snprintf(more, sizeof more, " (another cluster may run it on %.32s)",
+			dir->file.node);
 	}
 	if (refusal != BLX__DATA_UNMOUNTED) {
 		(void)snprintf(remedy, sizeof remedy, "; %s: blixard svc data %.63s --accept %.63s",
@@ -280,9 +293,9 @@ size_t blx__stamp_file_encode(
 
 	PRE(file->state >= BLX__STAMP_CURRENT && file->state <= BLX__STAMP_PARTIAL);
 
-	root = json_pack("{s:I, s:I, s:s, s:s, s:s}", "id", (json_int_t)file->id, "serial",
+	root = json_pack("{s:I, s:I, s:s, s:s, s:s, s:s*}", "id", (json_int_t)file->id, "serial",
 		(json_int_t)file->serial, "service", file->service, "node", file->node, "state",
-		states[file->state]);
+		states[file->state], "cluster", file->cluster[0] != '\0' ? file->cluster : NULL);
 	len = root != NULL ? json_dumpb(root, ret_text, BLX__STAMP_FILE_SIZE - 2, JSON_COMPACT) : 0;
 	json_decref(root);
 	if (len == 0 || len > BLX__STAMP_FILE_SIZE - 2) {
@@ -316,6 +329,7 @@ int blx__stamp_file_decode(const void *text, size_t len, struct blx__stamp_file 
 {
 	struct blx__stamp_file file = {.state = BLX__STAMP_DAMAGED};
 	char state[BLX_NAME_SIZE];
+	const char *cluster;
 	bool nomem = false;
 	json_t *root = len < BLX__STAMP_FILE_SIZE
 			       ? blx__json_parse(text, len, JSON_REJECT_DUPLICATES, &nomem)
@@ -327,6 +341,10 @@ int blx__stamp_file_decode(const void *text, size_t len, struct blx__stamp_file 
 		for (int i = BLX__STAMP_CURRENT; i <= BLX__STAMP_PARTIAL; i++) {
 			file.state = strcmp(state, states[i]) == 0 ? i : file.state;
 		}
+	}
+	cluster = json_string_value(json_object_get(root, "cluster"));
+	if (cluster != NULL && strlen(cluster) < sizeof file.cluster) {
+		memcpy(file.cluster, cluster, strlen(cluster));
 	}
 	json_decref(root);
 	*ret_file = file.state != BLX__STAMP_DAMAGED

@@ -7,6 +7,7 @@
 #ifndef BLX_RECORD_DATA_DIR_H
 #define BLX_RECORD_DATA_DIR_H
 
+#include "core/base/cluster_id.h"
 #include "store/record/service/data.h"
 
 #include <stddef.h>
@@ -33,6 +34,7 @@ struct blx__stamp_file {
 	int64_t serial;
 	char service[BLX_NAME_SIZE];
 	char node[BLX_NAME_SIZE];
+	char cluster[BLX__CLUSTER_ID_TEXT]; /* empty: unknown */
 };
 
 /* What a host finds at the path. */
@@ -50,7 +52,8 @@ struct blx__data_dir {
 /* What the record says that the directory must be. The strings are borrowed. */
 struct blx__data_claim {
 	const char *service;
-	const char *node; /* this host */
+	const char *node;    /* this host */
+	const char *cluster; /* its id as text; NULL or empty: unknown */
 	const char *path;
 	enum blx__data_kind kind;
 	struct blx__data_stamp stamp;

@@ -11,6 +11,7 @@
 #ifndef BLX_HOST_AGENT_H
 #define BLX_HOST_AGENT_H
 
+#include "core/base/cluster_id.h"
 #include "core/base/list.h"
 #include "core/base/metric.h"
 #include "core/base/table.h"
@@ -119,10 +120,11 @@ struct blx__agent {
 	/* Both borrowed; set them before the first look. NULL: this host runs no VMs. */
 	const struct blx__driver *vm_driver;
 	struct blx__vmm *vmm;
-	struct blx__data_dirs *data_dirs; /* likewise; NULL: it runs no service that has data */
-	const char *own_address;          /* borrowed; the member's. NULL: no TCP and HTTP checks */
-	struct blx__prober *prober;       /* owned; NULL: not needed yet */
-	char published[BLX__DETAIL_MAX];  /* of agent_published.c, by that revision of the node */
+	struct blx__data_dirs *data_dirs;   /* likewise; NULL: it runs no service that has data */
+	char cluster[BLX__CLUSTER_ID_TEXT]; /* its id, for stamps; empty: unknown */
+	const char *own_address;         /* borrowed; the member's. NULL: no TCP and HTTP checks */
+	struct blx__prober *prober;      /* owned; NULL: not needed yet */
+	char published[BLX__DETAIL_MAX]; /* of agent_published.c, by that revision of the node */
 	uint64_t published_revision;
 	struct blx__agent_copy *copies;    /* owned; a list, of agent_data_copy.c */
 	struct blx__agent_answer *answers; /* owned; of agent_order.c */

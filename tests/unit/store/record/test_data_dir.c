@@ -61,6 +61,22 @@ Test(data_dir, only_the_directory_as_its_last_owner_left_it_passes)
 	}
 }
 
+Test(data_dir, a_first_start_does_not_take_shared_data_from_another_cluster)
+{
+	begin(BLX__DATA_SHARED);
+	claim.cluster = "aa";
+	stamp();
+	claim.cluster = "bb";
+	cr_assert_eq(verdict(), BLX__DATA_PASSES, "the same record, after a recovery");
+	claim.stamp = (struct blx__data_stamp){0};
+	cr_assert_eq(verdict(), BLX__DATA_FOREIGN);
+	claim.is_accepted = true;
+	cr_assert_eq(verdict(), BLX__DATA_PASSES);
+	claim.is_accepted = false;
+	claim.cluster = "aa";
+	cr_assert_eq(verdict(), BLX__DATA_PASSES, "the service was defined again");
+}
+
 Test(data_dir, a_stamp_does_not_vouch_for_an_emptied_directory)
 {
 	begin_stamped(BLX__DATA_LOCAL);
