@@ -2,6 +2,7 @@
 #include "store/record/cluster/recover.h"
 
 #include "core/base/mem.h"
+#include "store/record/job/job.h"
 #include "store/record/table/fields.h"
 #include "store/record/table/structs.h"
 #include "store/record/service/data_define.h"
@@ -33,17 +34,38 @@ static void recover_service(struct blx__service *service)
 	}
 }
 
+/* A run starts at most once, and the old cluster may have started those that waited. The leader
+ * ends a run that was Running, because its service has no owner. */
+static bool recover_job(struct blx__job *job)
+{
+	bool has_changed = false;
+
+	for (size_t i = 0; i < job->runs_count; i++) {
+		struct blx__run *run = &job->runs[i];
+
+		if (run->state == BLX__RUN_QUEUED || run->state == BLX__RUN_STARTING) {
+			blx__run_stop(run, BLX__RUN_LOST,
+				"the cluster was recovered: the old one may have started it",
+				run->due_at);
+			has_changed = true;
+		}
+	}
+	return has_changed;
+}
+
 int blx__record_recover(const struct blx__item *item, char **ret_text)
 {
 	const uint8_t *name;
 	size_t name_len;
 	int kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &name_len);
-	const struct blx__record *of = blx__record_of(kind);
+	bool is_job = blx__job_key_is(blx__item_key(item), item->key_len);
+	const struct blx__record *of = is_job ? &blx__job_record : blx__record_of(kind);
 	BLX__CLEANUP_FREE void *record = NULL;
+	bool has_changed = true;
 	int rv;
 
 	*ret_text = NULL;
-	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_HOST) {
+	if (kind != BLX_RECORD_SERVICE && kind != BLX_RECORD_HOST && !is_job) {
 		return 0;
 	}
 	record = blx__malloc(of->size);
@@ -53,12 +75,14 @@ int blx__record_recover(const struct blx__item *item, char **ret_text)
 	if (rv != 0) {
 		return rv == BLX_ENOMEM ? rv : 0; /* not a valid record, so nobody acts on it */
 	}
-	if (kind == BLX_RECORD_SERVICE) {
+	if (is_job) {
+		has_changed = recover_job(record);
+	} else if (kind == BLX_RECORD_SERVICE) {
 		recover_service(record);
 	} else {
 		((struct blx__host *)record)->lease = 0;
 	}
-	*ret_text = blx__record_encode(of, record, NULL);
+	*ret_text = has_changed ? blx__record_encode(of, record, NULL) : NULL;
 	blx__free(*(char **)((char *)record + of->extra_at));
-	return *ret_text != NULL ? 0 : BLX_ENOMEM;
+	return *ret_text != NULL || !has_changed ? 0 : BLX_ENOMEM;
 }

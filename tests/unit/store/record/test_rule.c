@@ -155,6 +155,26 @@ Test(rule, a_recovery_loses_the_trace_also_of_a_stopped_service, .init = begin, 
 	blx__free(text);
 }
 
+Test(rule, a_recovery_starts_no_run_that_the_old_cluster_may_have_started, .init = begin,
+	.fini = end)
+{
+	char *text;
+
+	cr_assert_eq(
+		blx__record_recover(
+			put("/:jobs/pay",
+				"{\"last_run\":2,\"runs\":[{\"number\":1,\"state\":\"Starting\"},"
+				"{\"number\":2,\"state\":\"Queued\"}]}"),
+			&text),
+		0);
+	cr_assert_not_null(text);
+	cr_assert_not_null(strstr(text, "\"state\":\"Starting\",\"ending\":\"Lost\""), "%s", text);
+	cr_assert_not_null(strstr(text, "\"number\":2,\"state\":\"Lost\""), "%s", text);
+	blx__free(text);
+	cr_assert_eq(blx__record_recover(put("/:jobs/idle", "{}"), &text), 0);
+	cr_assert_null(text);
+}
+
 /* Returns what the catalog says to a client's write of a sharded service. in_catalog NULL: the
  * catalog lacks the service. */
 static int write_across(const char *in_catalog, const char *written)
