@@ -14,7 +14,13 @@ when a client sets constraints of db to []
 when an operator drains a
 then db runs on a for 40 s
 then web runs on a
+when host a shuts down
+when 10 s pass
+when host a boots
+then db says blixard node undrain a within 10 s
 when an operator undrains a
+then db runs on a within 10 s
+then web runs on a within 3 s
 
 # It starts again after a reboot.
 when host a shuts down

@@ -179,6 +179,14 @@ static bool explain_node(
 	return true;
 }
 
+/* The advice for a lost node would make an operator give up good data. */
+static bool is_only_drained(const struct blx__plan_node *node)
+{
+	return node != NULL && node->draining && node->health == BLX_HEALTH_HEALTHY &&
+	       !node->lost && !node->evicted && !node->shutting_down && !node->lacks_lease &&
+	       !node->maintenance;
+}
+
 static void explain_tie(
 	const blx_place_plan *plan, const struct blx__hand *hand, struct blx__why *why)
 {
@@ -197,6 +205,13 @@ static void explain_tie(
 			"no node has a current copy of its data; name one that has all writes: "
 			"blixard svc data %.63s %s NODE",
 			hand->name, is_local ? "--accept" : "--current");
+		return;
+	}
+	if (is_only_drained(blx__model_node(plan->model, tie->nodes[0]))) {
+		(void)snprintf(why->text, sizeof why->text,
+			"its data is on %.63s, which is Draining; to start it there: blixard node "
+			"undrain %.63s",
+			tie->nodes[0], tie->nodes[0]);
 		return;
 	}
 	(void)snprintf(why->text, sizeof why->text,
