@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# A member whose disk is full hears its leader, but its replica stands still. Nothing may rely on
+# A member whose disk is full hears its leader, but its replica is stalled. Nothing may rely on
 # that replica: not the health, not the admission of a client, and not the holder of a lock.
 if [ "$(id -u)" -ne 0 ] || ! unshare -m true 2>/dev/null; then
 	echo "skipped: a disk of a size needs root and mount"

@@ -40,8 +40,7 @@ static void watch_after(struct blx__lock_watch *watch, uint64_t revision)
 	}
 }
 
-/* A member whose replica stands still answers no linearizable read, but it forwards a transaction.
- */
+/* A member whose replica is stalled answers no linearizable read, but it forwards a transaction. */
 static void check_at_leader(const struct blx__lock_watch *watch, uint32_t timeout_ms)
 {
 	blx_write_opts opts = {.size = sizeof opts, .timeout_ms = timeout_ms};

@@ -2,7 +2,7 @@
 /*
  * Tells the holder of a lock that its value was deleted or overwritten, by abandoning its lease.
  * While the watch does not work, the lease's thread reads the value after each renewal instead.
- * If the member's replica stands still, that thread asks the leader.
+ * If the member's replica is stalled, that thread asks the leader.
  * A holder that may not read the value would never learn of a loss, so it counts as lost too.
  */
 #ifndef BLX_KIT_LOCK_WATCH_H

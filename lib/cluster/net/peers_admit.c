@@ -48,8 +48,7 @@ static int twin_check(struct peer *peer, const struct blx__hello *hello, blx_err
 	}
 	return blx__error_set(error, BLX_EINUSE,
 		"%s has run twice at once, from copies of its data directory, so this process "
-		"stays "
-		"refused: stop the copy, and restart the original if it is this one",
+		"stays refused: stop the copy, and restart the original if it is this one",
 		hello->name);
 }
 

@@ -403,7 +403,7 @@ static bool may_ask(const struct guest *guest, const struct call *call)
 }
 
 /* Only this member checks the key of a remote client. The member that performs the call believes
- * it, and would serve a client that was removed since this replica stood still. */
+ * it, and would serve a client that was removed after this replica had stalled. */
 static int check_vouching(const struct guest *guest, const struct call *call, blx_error *error)
 {
 	const struct blx__server_opts *opts = &guest->server->opts;

@@ -2,7 +2,7 @@
 /*
  * The digest of the secrets and files that a service starts with. Its host stores it in the record
  * as inputs_digest, and "apply" compares it, so the formula is part of the format. Add the secrets
- * first and then the files, each in the order of the record. Pure.
+ * first and then the files, each in the order of their names. Pure.
  */
 #ifndef BLX_BASE_SOURCE_DIGEST_H
 #define BLX_BASE_SOURCE_DIGEST_H

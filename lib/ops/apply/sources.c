@@ -2,10 +2,12 @@
 #include "ops/apply/sources.h"
 
 #include "core/base/source_digest.h"
+#include "ops/apply/desired.h"
 #include "ops/base/json.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* BLX_ENOENT also if the source cannot be had for another lasting reason. */
 static int source_get(const struct sources *sources, const char *path, blx_value **ret_value)
@@ -35,10 +37,8 @@ static int secret_read(struct sources *sources, const char *name)
 	if (sources->secrets == NULL) {
 		sources->secrets = json_object();
 	}
-	return json_object_set_new(sources->secrets, name, record != NULL ? record : json_null()) ==
-			       0
-		       ? 0
-		       : BLX_ENOMEM;
+	rv = json_object_set_new(sources->secrets, name, record != NULL ? record : json_null());
+	return rv == 0 ? 0 : BLX_ENOMEM;
 }
 
 static int add_secret(struct sources *sources, const char *name, struct blx__source_digest *digest)
@@ -70,12 +70,20 @@ static int add_file(struct sources *sources, const char *path, struct blx__sourc
 static int add_all(struct sources *sources, json_t *dict, struct blx__source_digest *digest,
 	int (*add)(struct sources *sources, const char *source, struct blx__source_digest *digest))
 {
+	const char **names;
 	int rv = 0;
 
-	for (void *at = json_object_iter(dict); at != NULL && rv == 0;
-		at = json_object_iter_next(dict, at)) {
-		rv = add(sources, blx__field_string(dict, json_object_iter_key(at)), digest);
+	if (json_object_size(dict) == 0) {
+		return 0;
 	}
+	names = blx__names_sorted(dict);
+	if (names == NULL) {
+		return BLX_ENOMEM;
+	}
+	for (size_t i = 0; names[i] != NULL && rv == 0; i++) {
+		rv = add(sources, blx__field_string(dict, names[i]), digest);
+	}
+	free((void *)names);
 	return rv;
 }
 
