@@ -360,7 +360,7 @@ static void op_close(struct blx__units *units, void (*cb)(void *data), void *dat
 		blx__unit_reloads_end(manager);
 		blx__bus_close(manager->bus, on_bus_closed, bus);
 		blx__list_remove(&manager->link);
-		blx__free(manager);
+		blx__unit_manager_free(manager);
 	}
 	blx__unit_needs_close(bus);
 	blx__timer_init(&bus->closed, on_closed_timer, bus);

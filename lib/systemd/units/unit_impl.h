@@ -435,6 +435,8 @@ void blx__unit_guard_forget(struct blx__unit_manager *manager);
 const char *blx__unit_manager_name(const struct blx__unit_bus *bus, const char *name);
 /* Returns NULL if the manager is not in use. */
 struct blx__unit_manager *blx__unit_manager_find(const struct blx__unit_bus *bus, const char *name);
+/* Call after its connection was closed. manager may be NULL. */
+void blx__unit_manager_free(struct blx__unit_manager *manager);
 /* Call when a watch or a call of the manager has ended. */
 void blx__unit_manager_rest(struct blx__unit_manager *manager);
 /* Returns the manager, and connects to it first if it is not in use. NULL: out of memory, no

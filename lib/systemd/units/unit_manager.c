@@ -35,7 +35,7 @@ struct blx__unit_manager *blx__unit_manager_find(const struct blx__unit_bus *bus
 	return NULL;
 }
 
-static void manager_free(struct blx__unit_manager *manager)
+void blx__unit_manager_free(struct blx__unit_manager *manager)
 {
 	if (manager != NULL) {
 		blx__unit_ends_destroy(manager->ends);
@@ -48,7 +48,7 @@ static void on_left(void *data)
 	struct blx__unit_manager *manager = data;
 	struct blx__unit_bus *bus = manager->owner;
 
-	manager_free(manager);
+	blx__unit_manager_free(manager);
 	blx__unit_bus_left(bus);
 }
 
@@ -121,7 +121,7 @@ static struct blx__unit_manager *manager_make(
 	PRE(bus->managers_count < MANAGERS_MAX);
 
 	if (manager == NULL || (manager->ends = blx__unit_ends_create()) == NULL) {
-		manager_free(manager);
+		blx__unit_manager_free(manager);
 		(void)blx__error_set(
 			error, BLX_ENOMEM, "service manager %.40s: out of memory", name);
 		return NULL;
@@ -137,7 +137,7 @@ static struct blx__unit_manager *manager_make(
 	if (blx__bus_create(bus->env, is_default && bus->manager != NULL ? bus->manager : name,
 		    is_default ? bus->address : NULL, &blx__unit_bus_cbs, manager, &manager->bus,
 		    error) != 0) {
-		manager_free(manager);
+		blx__unit_manager_free(manager);
 		return NULL;
 	}
 	blx__list_push_back(&bus->managers, &manager->link);
