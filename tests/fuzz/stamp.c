@@ -16,7 +16,8 @@ static void check_written_again(const struct blx__stamp_file *file)
 	if (len > 0 && blx__stamp_file_decode(text, len, &again) == 0) {
 		FUZZ_HOLDS(again.state == file->state && again.id == file->id &&
 			   again.serial == file->serial && strcmp(again.node, file->node) == 0 &&
-			   strcmp(again.service, file->service) == 0);
+			   strcmp(again.service, file->service) == 0 &&
+			   strcmp(again.cluster, file->cluster) == 0);
 	}
 }
 
@@ -64,6 +65,9 @@ static void seed(void)
 	fuzz_seed_text("sent",
 		"{\"id\":8,\"serial\":9007199254740991,\"service\":\"\\u00e4\",\"node\":\"\","
 		"\"state\":\"sent\",\"to\":1}  ");
+	fuzz_seed_text("cluster",
+		"{\"id\":7,\"serial\":5,\"service\":\"db\",\"node\":\"n2\","
+		"\"state\":\"current\",\"cluster\":\"0123456789abcdef0123456789abcdef\"}\n");
 	fuzz_seed_text("mistakes", "{\"id\":7,\"serial\":5,\"service\":\"db\",\"node\":3}");
 }
 
