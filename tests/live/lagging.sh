@@ -43,7 +43,7 @@ echo "-- it forwards nothing for a client, whose removal it cannot learn"
 expect 0 "" on a client rm alice
 is_refused() { ! as alice "tls://${at[c]}" --timeout 2s kv put /alice "$1"; } # VALUE
 until_true 30 is_refused early
-is_refused late || fail "c has served a client that was removed"
+expect 1 "c lags behind its leader" as alice "tls://${at[c]}" --timeout 2s kv put /alice late
 [ "$(on a kv get /alice --consistent)" != late ] || fail "a refused write was applied"
 expect 0 revision as bob "tls://${at[c]}" kv put /bob "at another member"
 expect 0 revision on c kv put /local "by the host's own user"

@@ -3,6 +3,7 @@
  */
 #include "sim/testing/cluster.h" /* first: its parameters would shadow the rig's variables */
 
+#include "cluster/member/impl.h"
 #include "rig.h"
 #include "support/scratch.h"
 
@@ -225,6 +226,37 @@ Test(full_disk, a_renewal_is_refused_only_if_it_must_remove_a_checkpoint)
 	disk_of(2)->capacity = UINT64_C(1) << 30;
 	rig_sleep(3000); /* the members notice the new size */
 	OK(blx_lease_renew(client, old, 0, &error));
+}
+
+/* What blx_node_ready_wait() would wait for; NULL: nothing. */
+static const char *lack_of(uint32_t member)
+{
+	return cluster->lab.members[member - 1].node->lack;
+}
+
+Test(full_disk, a_follower_is_not_ready_while_it_lags)
+{
+	uint32_t leader;
+	uint32_t follower;
+
+	begin(0, 0);
+	leader = rig_leader();
+	follower = leader % 3 + 1;
+	client = rig_open(leader);
+	cr_assert_null(lack_of(follower));
+
+	OK(blx_testcluster_disk_fault(cluster, follower, BLX_DISK_FULL, &error));
+	while (keys < DELETES) {
+		OK(put_next()); /* more than the segments that its log has in store */
+	}
+	rig_sleep(7000); /* a lag counts after about 6 s */
+	cr_assert_not_null(lack_of(follower));
+	cr_assert_str_eq(lack_of(follower), "it lags behind its leader");
+	cr_assert_null(lack_of(leader));
+
+	OK(blx_testcluster_disk_fault(cluster, follower, BLX_DISK_HEALTHY, &error));
+	rig_sleep(3000); /* the log finds the space, and the member catches up */
+	cr_assert_null(lack_of(follower), "%s", lack_of(follower));
 }
 
 Test(full_disk, a_member_with_a_full_disk_saves_a_backup)
