@@ -81,6 +81,7 @@ expect 1 "a condition of the unit does not hold: ExecCondition=" job wait skippe
 expect 0 "" job wait allowed
 for verb in kill stop; do
 	until_true 20 runs simple '.[-1].state == "Running"'
+	until_true 20 is_running simple # a run is Running during the unit's start, too
 	host_in 1 systemctl $verb simple.service
 	expect 1 "is Failed on n1: signal TERM" job wait simple
 	[ $verb = stop ] || expect 0 2 job run simple
