@@ -111,6 +111,8 @@ is web restart_pending false || fail "a new key has changed the secret"
 blx dump >"$dir/site"
 is_outdated() { [ "$(blx apply "$dir/site" -o json | jq -c '[.restart_pending[].name]')" = "$1" ]; } # JSON
 is_outdated '[]' || fail "apply would restart a service without a cause"
+hosts_set health.failed_after=20s host.lease=20s # they must outlast the pause and the restart
+hosts_lease 20000
 host_in 2 systemctl kill -s STOP blixard.service # so that it cannot report the change
 until_true 20 blx --timeout 1s kv put /elected yes
 printf %s "$second" | blx secret put app/db
@@ -125,6 +127,7 @@ is web restart_pending true || fail "the member's restart has lost the pending r
 expect 0 "Running" blx svc restart web --wait
 until_true 10 has_got web 2 "$second" one
 until_true 10 is web restart_pending false
+hosts_set "${quick_times[@]}"
 
 echo "-- a unit that has started at the boot is restarted, and only new names need a reload"
 reloads() { host_in 3 systemctl show -P UnitsLoadTimestampMonotonic; }
