@@ -182,6 +182,9 @@ static int start(const struct host *host, struct unit *unit, const struct blx__u
 	const char *program =
 		call->setup != NULL && call->setup->argv != NULL ? call->setup->argv[0] : "";
 
+	if (unit->fault == CLUSTER_FORBIDS_START) {
+		return BLX_EPERM;
+	}
 	if (unit->fault == CLUSTER_IS_NOT_INSTALLED) {
 		return BLX_EFAILED; /* a copy that has lost its file runs on */
 	}

@@ -31,7 +31,8 @@ enum cluster_fault {
 	CLUSTER_FAILS_CHECK,
 	CLUSTER_HANGS, /* it fails its check until its next start */
 	CLUSTER_FORBIDS_CHECK,
-	CLUSTER_DROPS_COPIES, /* as a firewall does */
+	CLUSTER_FORBIDS_START, /* a process runs on */
+	CLUSTER_DROPS_COPIES,  /* as a firewall does */
 	CLUSTER_BREAKS_COPIES,
 	CLUSTER_DISK_IS_FULL,
 	CLUSTER_HIDES_STATUS, /* its hypervisor does not tell which process runs */

@@ -669,6 +669,7 @@ static const struct {
 	{"when the disk of * is full on *", CLUSTER_DISK_IS_FULL},
 	{"when * hangs on *", CLUSTER_HANGS},
 	{"when the check of * is forbidden on *", CLUSTER_FORBIDS_CHECK},
+	{"when a start of * is forbidden on *", CLUSTER_FORBIDS_START},
 	{"when * is repaired on *", CLUSTER_SOUND},
 };
 

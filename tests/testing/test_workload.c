@@ -174,6 +174,41 @@ static void assert_failure(int rv, const char *text)
 	cr_assert_not_null(strstr(error.message, text), "%s", error.message);
 }
 
+/* Leaves what a refused restart does: a failure, and then a process of an earlier definition. */
+static void miss_a_failure(
+	const char *name, const blx_record *service, const blx_record *migration, void *data)
+{
+	static const char *const args[] = {"/data/other", NULL};
+	static const char json[] = "{\"stop_timeout\":100}";
+	bool *is_done = data;
+	blx_record *record = NULL;
+
+	if (*is_done) {
+		return;
+	}
+	*is_done = true;
+	OK(blx_testcluster_sleep(cluster, 2000, &error));
+	hosts[1].has_crashed = true;
+	OK(blx_testcluster_sleep(cluster, 5000, &error));
+	OK(blx_record_create(BLX_RECORD_SERVICE, json, strlen(json), &record, &error));
+	OK(blx_workload_define(client, name, "tenants", args, record, 0, &error));
+	blx_record_free(record);
+}
+
+Test(workload, a_slow_caller_learns_that_its_restart_has_failed, .fini = end)
+{
+	blx_service_opts opts = waits;
+	bool is_done = false;
+
+	begin(MEMBERS);
+	opts.on_progress = miss_a_failure;
+	opts.data = &is_done;
+	cr_assert_eq(blx_service_restart(client, "acme", &opts, &error), BLX_EFAILED);
+	cr_assert_not_null(strstr(error.message, "still needs a restart"), "%s", error.message);
+	cr_assert_eq(active(), 1);
+	OK(blx_service_restart(client, "acme", &waits, &error));
+}
+
 static unsigned many_started;
 static unsigned many_observed;
 

@@ -3,6 +3,7 @@
 #include "client/kit/change.h"
 #include "client/kit/load.h"
 #include "client/kit/verdict.h"
+#include "store/record/service/definition.h"
 #include "store/record/table/public.h"
 #include "workload/api/service.h"
 #include "core/base/error.h"
@@ -26,6 +27,19 @@ struct look {
 
 /* ---- waiting for a service ------------------------------------------------------- */
 
+/* The record tells of a refused restart only for a second, and then of the old process. The request
+ * has reset the count of failures. */
+static int judge_restarted(
+	const struct blx__service_wait *wait, const struct blx__service *service, blx_error *error)
+{
+	if (service->failures == 0 || !blx__service_is_restart_pending(service)) {
+		return 0;
+	}
+	return blx__error_set(error, BLX_EFAILED,
+		"%s on %s: it has failed, and still needs a restart; see the member's log there",
+		wait->name, service->owner);
+}
+
 static int judge_runs(
 	const struct blx__service_wait *wait, const struct look *look, blx_error *error)
 {
@@ -37,7 +51,7 @@ static int judge_runs(
 	}
 	if (service->state == BLX_SERVICE_RUNNING && look->verdict == BLX_VERDICT_READY &&
 		restarted) {
-		return 0;
+		return wait->restart != 0 ? judge_restarted(wait, service, error) : 0;
 	}
 	if (service->owner[0] != '\0' && service->seen == BLX_SERVICE_FAILED && restarted) {
 		return blx__error_set(error, BLX_EFAILED, "%s on %s: %s", wait->name,

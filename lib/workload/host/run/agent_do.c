@@ -336,6 +336,17 @@ static bool is_command_unreported(
 	       has_host_reports(tree);
 }
 
+/* True if the host has refused the start. BLX_EDEPENDENCY: a secret, a file or another unit was
+ * missing. After a refused restart the old process runs on, and must not hide the failure. */
+static bool has_not_run(const struct blx__agent_entry *entry)
+{
+	if (entry->set_up == entry->wish.epoch && blx__agent_is_up(&entry->status)) {
+		return false;
+	}
+	return entry->failed.code == BLX_EPERM || entry->failed.code == BLX_EDEPENDENCY ||
+	       entry->refused.code == BLX_EPERM;
+}
+
 static bool has_report(const struct blx__agent_step *step)
 {
 	return step->seen != BLX_SERVICE_UNKNOWN || step->is_note || step->is_calm ||
@@ -412,10 +423,7 @@ static void report(struct blx__agent_entry *entry, const struct blx__tree *tree,
 		entry->has_old_refusal =
 			entry->has_old_refusal && step->seen == BLX_SERVICE_UNKNOWN;
 		if (step->is_failure) {
-			/* BLX_EDEPENDENCY: a secret, a file or another unit was missing. */
-			entry->was_refused = entry->failed.code == BLX_EPERM ||
-					     entry->failed.code == BLX_EDEPENDENCY ||
-					     entry->refused.code == BLX_EPERM;
+			entry->was_refused = has_not_run(entry);
 			entry->retry_ns = agent->ops->mono_ns(agent->data) +
 					  blx__agent_backoff_ns(service->failures);
 		}
