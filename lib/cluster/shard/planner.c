@@ -321,7 +321,7 @@ static void forget_leaving(struct blx__shards *shards, uint64_t id)
 }
 
 /* Returns whether the others that are up are a majority. The member counts as a voter, because it
- * may be promoted at any moment. */
+ * may be promoted at any moment. One that was just removed is still connected, but not for long. */
 static bool others_suffice(
 	const struct blx__shards *shards, struct blx__replicas others, uint64_t id)
 {
@@ -330,7 +330,8 @@ static bool others_suffice(
 
 	blx__replicas_remove(&others, id);
 	for (i = 0; i < others.count; i++) {
-		up += blx__group_reaches(shards->system, others.ids[i]);
+		up += blx__group_member(shards->system, others.ids[i]) != NULL &&
+		      blx__group_reaches(shards->system, others.ids[i]);
 	}
 	return 2 * up > others.count + 1u;
 }
