@@ -48,7 +48,7 @@ static void remove_two_voters(uint32_t lead_ms)
 
 	resumes_ms = rig_now_ms() + PAUSE_MS;
 	OK(blx_testcluster_pause(cluster, silent, PAUSE_MS, &error));
-	rig_sleep(PAUSE_MS - lead_ms);
+	rig_sleep(PAUSE_MS - lead_ms); /* it counts as silent by then */
 	OK(remove_member(client, silent));
 	for (uint32_t i = 1; i <= MEMBERS; i++) {
 		if (i != leader && i != silent && i != dead) {

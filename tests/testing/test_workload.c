@@ -187,9 +187,9 @@ static void miss_a_failure(
 		return;
 	}
 	*is_done = true;
-	OK(blx_testcluster_sleep(cluster, 2000, &error));
+	OK(blx_testcluster_sleep(cluster, 2000, &error)); /* the restart ends */
 	hosts[1].has_crashed = true;
-	OK(blx_testcluster_sleep(cluster, 5000, &error));
+	OK(blx_testcluster_sleep(cluster, 5000, &error)); /* it runs again */
 	OK(blx_record_create(BLX_RECORD_SERVICE, json, strlen(json), &record, &error));
 	OK(blx_workload_define(client, name, "tenants", args, record, 0, &error));
 	blx_record_free(record);
