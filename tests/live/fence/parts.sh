@@ -25,6 +25,8 @@ for i in 1 2 3; do
 	printf '%s\n' '[Unit]' RequiresMountsFor=/run/disk '[Service]' "ExecStartPre=$dir/event start" \
 		'ExecStart=/bin/sleep infinity' "ExecStopPost=$dir/event stop" >"$units/db.service"
 	printf '%s\n' '[Unit]' RequiresMountsFor=/run/disk '[Service]' Type=oneshot ExecStart=/bin/true >"$units/backup.service"
+	printf '%s\n' '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=/bin/true \
+		"ExecStop=/usr/bin/flock $dir/lock /bin/true" >"$units/slow.service"
 done
 rm "$dir/h3/units/role.service"
 : >"$dir/events"
@@ -140,14 +142,17 @@ host_in 2 systemctl stop run-disk.mount
 
 echo "-- a command has parts too, and a part that fails is named"
 touch "$dir/fails-promote"
-expect 0 "" svc define line --parts role.service,run-disk.mount --on n1 -- /bin/sleep infinity
+expect 0 "" svc define line --parts role.service,run-disk.mount,slow.service --on n1 -- /bin/sleep infinity
 svc start line >/dev/null
 until_true 30 has_failed line "its part role.service is not active after its start"
 rm "$dir/fails-promote"
 until_true 30 svc_runs 1 line n1
 is_mounted 1 || fail "the command runs without its mount"
-host_in 1 systemctl stop role.service
+exec {lock}>"$dir/lock"
+flock "$lock" # the last part stops first, and the role's own stop waits for it
+host_in 1 systemctl stop --no-block role.service
 until_true 30 has_failed line "its part role.service has stopped"
+flock --unlock "$lock"
 until_true 30 svc_runs 1 line n1
 expect 0 "" svc stop line --wait
 is_unmounted 1 || fail "the mount has outlasted the stop"

@@ -47,10 +47,24 @@ void blx__parts_watch_destroy(struct blx__parts_watch *parts)
 	blx__free(parts);
 }
 
+/* Returns the part that has taken the unit down, or NULL. The stop of a part is queued until all
+ * later parts are down, so that part may still be active. */
+static const struct blx__part *cause_of_stop(const struct blx__parts_scan *scan)
+{
+	const struct blx__part *down = blx__parts_first_down(scan);
+
+	for (const struct blx__part *part = scan->parts; down != NULL && part < down; part++) {
+		if (part->has_job) {
+			return part;
+		}
+	}
+	return down;
+}
+
 void blx__parts_watch_note(struct blx__parts_watch *parts)
 {
 	const struct blx__part *up = blx__parts_last_up(&parts->scan, 0);
-	const struct blx__part *down = blx__parts_first_down(&parts->scan);
+	const struct blx__part *down = cause_of_stop(&parts->scan);
 
 	parts->up[0] = parts->down[0] = parts->unfenceable[0] = '\0';
 	(void)blx__parts_are_lacking(&parts->scan, parts->lack);
