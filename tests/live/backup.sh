@@ -68,3 +68,18 @@ echo "-- a removed member refuses"
 on a --timeout 20s cluster remove b >/dev/null
 until_true 30 status_is b role removed
 is_refused b 1 "was removed"
+
+echo "-- a second restore of one backup repeats neither the id nor a revision"
+address=127.0.0.1:$(port)
+last_id=none last_revision=0
+for name in r1 r2; do
+	"$BLIXARD" recover --from "$dir/first.db" --data-dir "$dir/$name" --name r --member "r=$address" \
+		--i-understand >/dev/null
+	member $name
+	ready $name
+	status_above $name revision "$last_revision" || fail "$name repeats revisions up to $last_revision"
+	! status_is $name cluster_id "$last_id" || fail "$name repeats the id"
+	on $name kv put /z "$name" >/dev/null
+	last_id=$(status $name cluster_id) last_revision=$(status $name revision)
+	stop $name
+done

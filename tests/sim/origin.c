@@ -14,13 +14,14 @@ void sim_plan_origin(struct sim_plan *plan, const struct blx__image *image)
 
 int sim_origin_found(const struct blx__image *image, struct blx__found_opts opts, blx_error *error)
 {
+	struct blx__salvage_start start = blx__salvage_start_of(image);
 	uint8_t id[BLX__CLUSTER_ID_LEN];
 	struct blx__image *first = NULL;
 	int rv;
 
-	opts.salt = blx__salvage_salt(image);
+	opts.salt = start.salt;
 	rv = blx__found_cluster_id(&opts, id, error);
-	rv = rv != 0 ? rv : blx__salvage_rebase(image, id, &first, error);
+	rv = rv != 0 ? rv : blx__salvage_rebase(image, id, start, &first, error);
 	opts.image = first;
 	rv = rv != 0 ? rv : blx__found(&opts, error);
 	blx__image_unref(first);

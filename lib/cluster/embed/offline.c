@@ -177,14 +177,18 @@ static int check_losses(const struct recovery *recovery, blx_error *error)
 /*
  * Builds the initial content. All founders must start with the same bytes under the same
  * cluster id. That holds if they use the same source. It also holds if they use the file that
- * the first founder started with: such a file is recognized and used unchanged.
+ * the first founder started with: such a file is recognized and used unchanged. A sole founder
+ * has to agree with nobody, so its cluster differs from each earlier one of the same source.
  */
 static int recovery_rebase(struct recovery *recovery, blx_error *error)
 {
 	struct blx__image *old = blx__sources_image(recovery->sources);
+	struct blx__env *env = recovery->found.env;
+	bool is_sole = recovery->found.count == 1;
+	struct blx__salvage_start start;
 	int rv;
 
-	if (blx__salvage_is_rebased(old, &recovery->found.salt)) {
+	if (!is_sole && blx__salvage_is_rebased(old, &recovery->found.salt)) {
 		rv = blx__found_cluster_id(&recovery->found, recovery->cluster_id, error);
 		if (rv != 0) {
 			return rv;
@@ -196,10 +200,14 @@ static int recovery_rebase(struct recovery *recovery, blx_error *error)
 			return 0;
 		}
 	}
-	recovery->found.salt = blx__salvage_salt(old);
+	start = is_sole ? blx__salvage_start_at(
+				  blx__image_meta(old), blx__wall_ms(env), blx__random_u64(env))
+			: blx__salvage_start_of(old);
+	recovery->found.salt = start.salt;
 	rv = blx__found_cluster_id(&recovery->found, recovery->cluster_id, error);
 	return rv != 0 ? rv
-		       : blx__salvage_rebase(old, recovery->cluster_id, &recovery->image, error);
+		       : blx__salvage_rebase(
+				 old, recovery->cluster_id, start, &recovery->image, error);
 }
 
 static void say_source(const struct recovery *recovery, struct blx__buf *buf)
@@ -245,6 +253,13 @@ static void say_plan(const struct recovery *recovery, struct blx__buf *buf)
 		blx__say(buf, "  voter %s at %s\n", recovery->founders[i].name,
 			recovery->founders[i].address);
 	}
+	blx__say(buf, "%s",
+		recovery->found.count == 1
+			? "  each run chooses a new id, and a first revision that grows with this "
+			  "host's clock.\n"
+			: "  If this source was recovered before, give only one member: several "
+			  "would repeat\n"
+			  "  the revisions and fencing tokens of that recovery.\n");
 	if (recovery->continued) {
 		blx__say(buf,
 			"  the source is what another founder of this cluster began with: it is "

@@ -14,11 +14,42 @@
 #include <stdlib.h>
 #include <string.h>
 
-uint64_t blx__salvage_salt(const struct blx__image *image)
+/* The clock counts revisions from the beginning of 2026, faster than a cluster writes on average.
+ * It takes 500 years to use half of all revisions, so a later time is that of a wrong clock. */
+#define CLOCK_EPOCH_MS     INT64_C(1767225600000)
+#define REVISIONS_PER_MS   256
+#define CLOCK_REVISION_MAX (UINT64_C(1) << 52)
+
+struct blx__salvage_start blx__salvage_start_of(const struct blx__image *image)
 {
 	uint64_t hash = blx__image_hash(image) ^ blx__image_meta(image)->revision;
 
-	return hash != 0 ? hash : 1;
+	return (struct blx__salvage_start){.salt = hash != 0 ? hash : 1,
+		.revision = blx__image_meta(image)->revision + BLX__RECOVERY_STEP};
+}
+
+static uint64_t revision_at(int64_t wall_ms)
+{
+	uint64_t ms = wall_ms > CLOCK_EPOCH_MS ? (uint64_t)(wall_ms - CLOCK_EPOCH_MS) : 0;
+
+	return ms < CLOCK_REVISION_MAX / REVISIONS_PER_MS ? ms * REVISIONS_PER_MS : 0;
+}
+
+/* The time of day orders the recoveries from different backups. The age of the content orders those
+ * of a cluster that is ahead of the clock, as it is soon after a recovery of its own. */
+struct blx__salvage_start blx__salvage_start_at(
+	const struct blx__image_meta *old, int64_t wall_ms, uint64_t random)
+{
+	uint64_t now = revision_at(wall_ms);
+	uint64_t then = revision_at(old->time_ms);
+	uint64_t revision = old->revision;
+
+	if (then != 0 && then < now && revision < CLOCK_REVISION_MAX / 2) {
+		revision += now - then;
+	}
+	revision += BLX__RECOVERY_STEP;
+	return (struct blx__salvage_start){
+		.salt = random, .revision = revision > now ? revision : now};
 }
 
 static void note_key(uint8_t ret_key[BLX__KEY_LEN_MAX], size_t *ret_len)
@@ -32,7 +63,7 @@ static void note_key(uint8_t ret_key[BLX__KEY_LEN_MAX], size_t *ret_len)
 
 /* Contains no time and no host name, so it is the same on every host. The caller frees it
  * with blx__free(). */
-static char *note_text(const struct blx__image *image)
+static char *note_text(const struct blx__image *image, struct blx__salvage_start start)
 {
 	const struct blx__image_meta *meta = blx__image_meta(image);
 	char cluster_id[BLX__CLUSTER_ID_TEXT];
@@ -41,7 +72,7 @@ static char *note_text(const struct blx__image *image)
 	char *text;
 
 	blx__cluster_id_text(meta->cluster_id, cluster_id);
-	(void)snprintf(salt, sizeof salt, "%016llx", (unsigned long long)blx__salvage_salt(image));
+	(void)snprintf(salt, sizeof salt, "%016llx", (unsigned long long)start.salt);
 	root = json_pack("{s:s, s:I, s:I, s:I, s:s}", "from_cluster", cluster_id, "from_index",
 		(json_int_t)meta->index, "from_term", (json_int_t)meta->term, "from_revision",
 		(json_int_t)meta->revision, "salt", salt);
@@ -166,12 +197,12 @@ static int rebase_build(
 }
 
 int blx__salvage_rebase(const struct blx__image *image, const uint8_t cluster_id[16],
-	struct blx__image **ret_image, blx_error *error)
+	struct blx__salvage_start start, struct blx__image **ret_image, blx_error *error)
 {
 	struct blx__image_meta meta = *blx__image_meta(image);
 	struct rebase rebase = {0};
 	uint8_t key[BLX__KEY_LEN_MAX];
-	char *text = note_text(image);
+	char *text = note_text(image, start);
 	int rv;
 
 	PRE(blx__tree_count(blx__image_ledger(image)) == 0);
@@ -187,7 +218,8 @@ int blx__salvage_rebase(const struct blx__image *image, const uint8_t cluster_id
 			"values into a new cluster",
 			(unsigned long long)meta.revision);
 	}
-	meta.revision += BLX__RECOVERY_STEP;
+	PRE(start.revision >= meta.revision + BLX__RECOVERY_STEP);
+	meta.revision = start.revision;
 	rv = text != NULL ? blx__image_builder_create(&meta, &rebase.builder) : BLX_ENOMEM;
 	if (rv == 0) {
 		note_key(key, &rebase.note.key_len);

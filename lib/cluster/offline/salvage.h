@@ -71,23 +71,34 @@ bool blx__salvage_is_of_primary(const struct blx__image *image);
 /* The key where the new cluster records its origin, as JSON. */
 #define BLX__SALVAGE_KEY "/:config/recovered"
 
-/* Returns a hash of the old content for the new cluster's id. Never 0. */
-uint64_t blx__salvage_salt(const struct blx__image *image);
-
 /* The old cluster may have continued after the recovered state, for an unknown number of
  * transactions. Storage and programs may still hold its revisions, epochs and fencing tokens,
  * which derive from revisions. The new cluster therefore starts beyond all of them. In
- * records these numbers end at 2^53, so there is room for two million recoveries. */
+ * records these numbers end at 2^53. */
 #define BLX__RECOVERY_STEP         (UINT64_C(1) << 32)
 #define BLX__RECOVERY_REVISION_MAX ((UINT64_C(1) << 53) - 2 * BLX__RECOVERY_STEP)
 
+/* What sets a new cluster apart from the old one. */
+struct blx__salvage_start {
+	uint64_t salt;     /* of its id */
+	uint64_t revision; /* its first */
+};
+
+/* Returns a start that depends only on the old content, for initial members that must agree. */
+struct blx__salvage_start blx__salvage_start_of(const struct blx__image *image);
+
+/* Returns a start that also lies beyond the clusters that were recovered from the same cluster
+ * before. Nothing else may be left of those, so the wall clock stands in for their revisions. */
+struct blx__salvage_start blx__salvage_start_at(
+	const struct blx__image_meta *old, int64_t wall_ms, uint64_t random);
+
 /*
  * Builds the first state of the cluster with that id from the old content, which has no
- * ledger (offline/fold.h). The result is the same on every host that starts from the same image.
+ * ledger (offline/fold.h). The result is the same on every host with the same image and start.
  * Differences from the old content:
  *
  *   - The sessions of the old clients are gone.
- *   - Index and term are one higher, and the revision is BLX__RECOVERY_STEP higher.
+ *   - Index and term are one higher, and the revision is that of the start.
  *     The revisions between count as compacted.
  *   - The time of the cluster is 0.
  *   - BLX__SALVAGE_KEY records the origin.
@@ -96,7 +107,7 @@ uint64_t blx__salvage_salt(const struct blx__image *image);
  *     old cluster must have stopped it (cluster/recover.h).
  */
 int blx__salvage_rebase(const struct blx__image *image, const uint8_t cluster_id[16],
-	struct blx__image **ret_image, blx_error *error);
+	struct blx__salvage_start start, struct blx__image **ret_image, blx_error *error);
 
 /* Returns whether blx__salvage_rebase() made the image and nothing was written since.
  * *ret_salt is the salt of its cluster's id. */

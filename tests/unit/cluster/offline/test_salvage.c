@@ -250,8 +250,9 @@ static struct blx__image *rebase(const struct blx__image *image, const char *id)
 {
 	struct blx__image *rebased = NULL;
 
-	cr_assert_eq(blx__salvage_rebase(image, (const uint8_t *)id, &rebased, &error), 0, "%s",
-		error.message);
+	cr_assert_eq(blx__salvage_rebase(image, (const uint8_t *)id, blx__salvage_start_of(image),
+			     &rebased, &error),
+		0, "%s", error.message);
 	return rebased;
 }
 
@@ -364,7 +365,7 @@ Test(salvage, what_was_rebased_is_recognised_and_may_be_rebased_again, .init = b
 	cr_assert_not(blx__salvage_is_rebased(salvage.image, &salt));
 	image = rebase(salvage.image, "0123456789abcdef");
 	cr_assert(blx__salvage_is_rebased(image, &salt));
-	cr_assert_eq(salt, blx__salvage_salt(salvage.image));
+	cr_assert_eq(salt, blx__salvage_start_of(salvage.image).salt);
 
 	second = rebase(image, "fedcba9876543210");
 	item = blx__tree_get(blx__image_tree(second), note, sizeof note - 1);
@@ -423,4 +424,44 @@ Test(salvage, values_keep_their_conditions_and_these_are_due, .init = begin, .fi
 	blx__machine_destroy(machine);
 	blx__image_unref(image);
 	blx__image_unref(old);
+}
+
+#define SOME_DAY_MS INT64_C(1800000000000)
+#define HOUR_MS     INT64_C(3600000)
+
+static uint64_t first_revision(uint64_t revision, int64_t saved_ms, int64_t now_ms)
+{
+	struct blx__image_meta old = {.revision = revision, .time_ms = saved_ms};
+
+	return blx__salvage_start_at(&old, now_ms, 1).revision;
+}
+
+Test(salvage, a_later_recovery_begins_beyond_the_writes_of_an_earlier_one)
+{
+	uint64_t writes_an_hour = UINT64_C(200000) * 3600;
+	int64_t now = SOME_DAY_MS;
+	uint64_t first = first_revision(50, now - 5 * HOUR_MS, now);
+	uint64_t second = first_revision(first, now, now + HOUR_MS);
+
+	cr_assert_gt(first_revision(50, now - 5 * HOUR_MS, now + HOUR_MS), first + writes_an_hour);
+	cr_assert_gt(first_revision(7, now - 9 * HOUR_MS, now + HOUR_MS), first + writes_an_hour,
+		"an older backup");
+	cr_assert_gt(first_revision(90, now - HOUR_MS, now + HOUR_MS), first + writes_an_hour,
+		"a newer backup");
+	cr_assert_gt(first_revision(first, now, now + 2 * HOUR_MS), second + writes_an_hour,
+		"a backup of the recovered cluster");
+}
+
+Test(salvage, no_clock_takes_the_step_away_or_uses_up_the_revisions)
+{
+	static const int64_t times[] = {INT64_MIN, 0, SOME_DAY_MS, 10 * SOME_DAY_MS, INT64_MAX};
+	static const uint64_t revisions[] = {
+		1, (UINT64_C(1) << 51) - 1, BLX__RECOVERY_REVISION_MAX};
+
+	for (unsigned i = 0; i < 3 * 5 * 5; i++) {
+		uint64_t first = first_revision(revisions[i / 25], times[i / 5 % 5], times[i % 5]);
+
+		cr_assert_geq(first, revisions[i / 25] + BLX__RECOVERY_STEP);
+		cr_assert_leq(first, BLX__RECOVERY_REVISION_MAX + BLX__RECOVERY_STEP);
+	}
 }
