@@ -98,6 +98,13 @@ static const char *advice_of(const struct ctx *ctx, const char *name, const json
 	if (waits) {
 		return status_text(service, "detail");
 	}
+	if (is_among(kind_of(data), "local") && is_stamped &&
+		status_count(service, "data_nodes") == 0) {
+		return ctx_format(ctx,
+			"it cannot start until you name the node that ran it last: blixard svc "
+			"data %s %s NODE",
+			name, data_doubt(ctx, name, service)[0] != '\0' ? "--accept" : "--current");
+	}
 	if (is_among(kind_of(data), "drbd") && is_stamped &&
 		status_count(service, "data_nodes") == 1) {
 		return "it cannot fail over until DRBD has resynced the other copy, which then "

@@ -231,7 +231,8 @@ enum blx_data_state {
 };
 
 /*
- * Records the state of a node's copy. The first two states are for replicated data.
+ * Records the state of a node's copy. The first two states are for replicated data. After a
+ * recovery, BLX_DATA_CURRENT also names the node of local data, whose stamp is still checked.
  * BLX_DATA_OUTDATED also takes back an acceptance, of any kind of data. If it leaves no current
  * copy, the service waits. Each successful call raises the revision of the service's record.
  *
@@ -240,9 +241,9 @@ enum blx_data_state {
  * the record. To call a copy current, read the revision first and then inspect the replication: the
  * call then never overrides a later BLX_DATA_OUTDATED.
  *
- * BLX_ECONFLICT: a condition does not hold; the service runs on the copy to outdate; or it runs,
- * and a copy is to be accepted. BLX_EINVAL: its kind of data has no such state. BLX_ENOENT:
- * "Service not found", or no such node.
+ * BLX_ECONFLICT: a condition does not hold; the service runs on the copy to outdate; it runs,
+ * and a copy is to be accepted; or the node is still that of a former member. BLX_EINVAL: its kind
+ * of data has no such state. BLX_ENOENT: "Service not found", or no such node.
  */
 BLX_API int blx_service_set_data_state(blx_client *client, const char *name, const char *node,
 	int state, const char *if_owner, uint64_t if_epoch, uint64_t if_revision,

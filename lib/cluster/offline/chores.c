@@ -2,45 +2,68 @@
 #include "cluster/offline/chores.h"
 
 #include "cluster/offline/say.h"
+#include "core/base/mem.h"
 #include "store/record/cluster/pair_names.h"
 #include "store/record/cluster/zone.h"
+#include "store/record/service/data.h"
+#include "store/record/table/fields.h"
 
 #include <string.h>
 
 #define NAMES_SHOWN 8
 
+static bool is_of_former_member(const struct blx__item *item, const struct blx__found_opts *found)
+{
+	const char *name = (const char *)blx__item_key(item) + sizeof BLX__ZONES_DIR;
+	size_t len = item->key_len - sizeof BLX__ZONES_DIR;
+
+	for (size_t i = 0; i < found->count; i++) {
+		if (strlen(found->founders[i].name) == len &&
+			memcmp(found->founders[i].name, name, len) == 0) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool lacks_current_copy(const struct blx__item *item, const struct blx__found_opts *found)
+{
+	BLX__CLEANUP_FREE struct blx__service *service = blx__malloc(sizeof *service);
+	struct blx__data_tie tie;
+
+	if (service == NULL ||
+		blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
+			blx__item_value_len(item), service, NULL) != 0) {
+		return false;
+	}
+	tie = blx__data_tie_of(service);
+	blx__free(service->extra);
+	return tie.cause == BLX__TIE_CURRENT && tie.count == 0;
+}
+
 static const struct chore {
 	const char *dir;
-	bool is_of_members; /* the records of the new members need nothing */
+	/* NULL: each item of dir needs the chore. */
+	bool (*is_needed)(const struct blx__item *item, const struct blx__found_opts *found);
 	const char *what;
 	const char *advice;
 } chores[] = {
-	{":clients", false,
+	{":services", lacks_current_copy, "These services wait until you say where their data is",
+		"For each, run \"blixard svc data NAME --current NODE\" with the node that ran it "
+		"last."},
+	{":clients", NULL,
 		"Clients of other hosts must enroll again, because the members have new keys",
 		"For each, delete its credentials file, and run \"blixard client rm NAME\",\n"
 		"    \"blixard token create --role client --name NAME\" and \"blixard client "
 		"enroll\"."},
-	{BLX__PAIRS_DIR, false, "Paired clusters do not know the new one",
+	{BLX__PAIRS_DIR, NULL, "Paired clusters do not know the new one",
 		"For each, run \"blixard region unpair ID\", and let it follow with a new "
 		"\"blixard region "
 		"token\"."},
-	{BLX__ZONES_DIR, true,
+	{BLX__ZONES_DIR, is_of_former_member,
 		"The zones of former members stay, for new members of the same names",
 		"\"blixard kv rm /:zones/NAME\" removes one."},
 };
-
-static bool is_member(const struct blx__found_opts *found, const char *name, size_t len)
-{
-	size_t i;
-
-	for (i = 0; i < found->count; i++) {
-		if (strlen(found->founders[i].name) == len &&
-			memcmp(found->founders[i].name, name, len) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
 
 static void say_chore(const struct chore *chore, const struct blx__tree *tree,
 	const struct blx__found_opts *found, struct blx__buf *buf)
@@ -55,7 +78,7 @@ static void say_chore(const struct chore *chore, const struct blx__tree *tree,
 		const char *name = (const char *)blx__item_key(item) + dir_len;
 		size_t len = item->key_len - dir_len;
 
-		if (chore->is_of_members && is_member(found, name, len)) {
+		if (chore->is_needed != NULL && !chore->is_needed(item, found)) {
 			continue;
 		}
 		if (count == 0) {

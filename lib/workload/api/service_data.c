@@ -8,7 +8,9 @@
 #include "core/base/error.h"
 #include "core/base/mem.h"
 #include "core/base/opts.h"
+#include "core/os/cancel.h"
 #include "store/record/rule/rule.h"
+#include "store/record/service/data_define.h"
 #include "store/record/service/data_move.h"
 #include "store/record/table/fields.h"
 #include "workload/api/service.h"
@@ -98,6 +100,9 @@ static int check_kind(const struct request *request, const struct blx__service *
 	}
 	if (kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED ||
 		request->state == BLX_DATA_ACCEPTED ||
+		(request->state == BLX_DATA_CURRENT &&
+			(blx__data_lacks_node(service) ||
+				blx__data_is_current(service, request->node))) ||
 		(request->state == BLX_DATA_OUTDATED &&
 			is(service->data_accepted, request->node))) {
 		return 0;
@@ -108,16 +113,43 @@ static int check_kind(const struct request *request, const struct blx__service *
 		kind == BLX__DATA_LOCAL ? "local" : "shared", request->name);
 }
 
+static int read_node(const struct request *request, bool *ret_is_gone)
+{
+	BLX__CLEANUP_FREE struct blx__host *node = blx__malloc(sizeof *node);
+	int rv = node == NULL ? BLX_ENOMEM
+			      : blx__cancel_keep(blx__record_load_consistent(request->client,
+					BLX_RECORD_HOST, request->node,
+					blx__left_ms(request->until_ns), node, NULL, NULL));
+
+	if (rv == 0) {
+		*ret_is_gone = node->gone != 0;
+		blx__record_clear(BLX_RECORD_HOST, node);
+	}
+	return rv;
+}
+
+/* The leader forgets the copies of a former member that no stamp can check (decide/depart.c). */
+static bool ends_with_member(const struct request *request, const struct blx__service *service)
+{
+	return request->state == BLX_DATA_ACCEPTED ||
+	       (request->state == BLX_DATA_CURRENT &&
+		       blx__data_kind(&service->data) != BLX__DATA_LOCAL);
+}
+
 /* A mistyped name must not pass, or the node that was meant would keep its outdated copy. */
 static int check_node(const struct request *request, const struct blx__service *service)
 {
 	bool is_listed = blx__data_is_current(service, request->node) ||
 			 is(service->data_accepted, request->node);
-	int rv = request->state == BLX_DATA_OUTDATED && is_listed
-			 ? 0
-			 : blx__record_check(request->client, BLX_RECORD_HOST, request->node,
-				   blx__left_ms(request->until_ns));
+	bool is_gone = false;
+	int rv =
+		request->state == BLX_DATA_OUTDATED && is_listed ? 0 : read_node(request, &is_gone);
 
+	if (is_gone && ends_with_member(request, service)) {
+		return refuse(request, BLX_ECONFLICT,
+			"the node still belongs to a former member; let the host join, and try "
+			"again when \"blixard node ls\" shows it as Active");
+	}
 	/* The client may lack the right to read nodes. */
 	return rv == BLX_ENOENT || rv == BLX_EINVAL
 		       ? refuse(request, BLX_ENOENT, "there is no node %.64s", request->node)

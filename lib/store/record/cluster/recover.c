@@ -18,7 +18,7 @@
 static void recover_service(struct blx__service *service)
 {
 	blx__waiver_lose_trace(service);
-	blx__data_lose_trace(service);
+	blx__data_recover(service);
 	memset(service->owner, 0, sizeof service->owner);
 	memset(service->receiver, 0, sizeof service->receiver);
 	service->receiver_epoch = 0;

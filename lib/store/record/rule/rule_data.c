@@ -59,7 +59,8 @@ static const char *state_fault(const struct blx__service *due, const struct blx_
 	if (kind == BLX__DATA_NONE && after->data_accepted[0] != '\0') {
 		return "data_accepted needs a directory in \"data\"";
 	}
-	if (kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED) {
+	if (kind == BLX__DATA_DRBD || kind == BLX__DATA_REPLICATED ||
+		(blx__data_lacks_node(due) && after->data_nodes_count == 1)) {
 		return has_distinct_nodes(after) ? NULL : "data_nodes must name each node once";
 	}
 	return is_unused || blx__record_same_in(

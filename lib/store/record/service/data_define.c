@@ -226,6 +226,21 @@ void blx__data_lose_trace(struct blx__service *service)
 	}
 }
 
+void blx__data_recover(struct blx__service *service)
+{
+	blx__data_lose_trace(service);
+	if (service->data_stamp.id != 0) {
+		forget_nodes(service);
+	}
+}
+
+bool blx__data_lacks_node(const struct blx__service *service)
+{
+	return blx__data_kind(&service->data) == BLX__DATA_LOCAL &&
+	       service->data_nodes_count == 0 && service->data_stamp.id != 0 &&
+	       !blx__data_stamp_is_blank(&service->data_stamp);
+}
+
 /* ---- two services ---------------------------------------------------------------- */
 
 static bool have_common_value(const struct blx__constraint *a, const struct blx__constraint *b)

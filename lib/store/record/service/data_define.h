@@ -28,6 +28,14 @@ void blx__data_carry_over(const struct blx__service *before, struct blx__service
  * an acceptance, or outdated any replica. The operator must name a current one again. */
 void blx__data_lose_trace(struct blx__service *service);
 
+/* The same for a recovery, whose hosts may be those of the old cluster. It also forgets the node of
+ * local data: a copy that was given up after the backup would still pass the check. */
+void blx__data_recover(struct blx__service *service);
+
+/* Returns whether the data is local, and has no node, but a stamp against which its host can check
+ * a copy that an operator calls current. */
+bool blx__data_lacks_node(const struct blx__service *service);
+
 /* Returns what both services claim on a node that both may get; NULL: nothing. The result is
  * borrowed from b. */
 const char *blx__data_clash(const struct blx__service *a, const struct blx__service *b);

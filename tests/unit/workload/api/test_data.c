@@ -269,3 +269,20 @@ Test(data, a_withdrawn_acceptance_does_not_choose_the_first_start, .init = begin
 	record("n1", BLX_DATA_ACCEPTED, 0, "");
 	record("n1", BLX_DATA_OUTDATED, BLX_ECONFLICT, "svc data db --accept NODE");
 }
+
+Test(data, local_data_without_a_node_gets_one_if_a_stamp_can_check_it, .init = begin, .fini = end)
+{
+	given("{" STOPPED ",'data':{'path':'/srv/db'}," STAMP "}");
+	patch("{'data_nodes':['n1','n2']}", BLX_EPERM, "only be set for replicated data");
+	record("n2", BLX_DATA_CURRENT, 0, "");
+	record("n2", BLX_DATA_CURRENT, 0, "");
+	record("n1", BLX_DATA_CURRENT, BLX_EINVAL, "local data has only one copy");
+	cr_assert_str_eq(load(), "n2 ");
+	cr_assert_eq(db.data_stamp.id, 7);
+	given("{" STOPPED
+	      ",'data':{'path':'/srv/"
+	      "db'},'data_stamp':{'id':7,'serial':3,'node':'n1','identity':'" BLX_DATA_STAMP_EMPTY
+	      "0:0'}}");
+	record("n1", BLX_DATA_CURRENT, BLX_EINVAL, "--accept NODE");
+	patch("{'data_nodes':['n1']}", BLX_EPERM, "only be set for replicated data");
+}

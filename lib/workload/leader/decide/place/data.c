@@ -3,6 +3,7 @@
 
 #include "core/base/time.h"
 #include "placement/place.h"
+#include "store/record/service/data_define.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -200,6 +201,13 @@ static void explain_tie(
 		}
 	}
 	why->reason = BLX_REASON_NO_DATA;
+	if (tie->count == 0 && blx__data_lacks_node(hand->service)) {
+		(void)snprintf(why->text, sizeof why->text,
+			"its data was on %.63s, and may have moved before the recovery; name its "
+			"last node: blixard svc data %.63s --current NODE",
+			hand->service->data_stamp.node, hand->name);
+		return;
+	}
 	if (tie->count == 0) {
 		(void)snprintf(why->text, sizeof why->text,
 			"no node has a current copy of its data; name one that has all writes: "

@@ -1,0 +1,58 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# A restored cluster starts no service on local data that was given up after the backup. Each start
+# adds its host to the file "starts" in the data.
+BLX_LIVE_DIR=/tmp # /var of the hosts is another
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/hosts.sh"
+
+hosts_up_quick --election-timeout-ms 300
+b() { host_on 1 --timeout 30s "$@"; }
+says() { [[ $(field 1 "$1" detail) == *"$2"* ]]; }                        # SERVICE TEXT
+has_starts() { [ "$(host_in "$1" cat "/run/$2/starts" | wc -l)" = "$3" ]; } # I SERVICE COUNT
+node_is() { b node show "$1" -o json | jq -e "$2"; }
+
+for i in 1 2; do printf 'data /run/%s\n' kept replaced | host_in $i tee /etc/blixard.units >/dev/null; done
+for name in kept replaced; do
+	for i in 1 2; do host_in $i install -D /dev/null "/run/$name/starts"; done
+	b svc define $name --data "/run/$name" --stop-timeout 1s -- /bin/sh -c "hostname >>/run/$name/starts; exec sleep infinity"
+	b svc start $name --node n1 --wait
+	until_true 20 has_starts 1 $name 1
+done
+b svc define other --stop-timeout 1s -- /bin/sleep infinity
+b svc start other --node n3 --wait
+b snapshot save "$dir/backup.db"
+b svc stop replaced --wait
+b svc data replaced --accept n2
+b svc start replaced --wait
+until_true 20 has_starts 2 replaced 1
+for name in kept replaced other; do b svc stop $name --wait; done
+
+echo "-- the plan names the services, and they wait"
+for i in 1 2 3; do host_in $i systemctl stop blixard; done
+rm -r "$dir"/h?/state/data
+expect 0 "where their data is: kept replaced." "$BLIXARD" recover --from "$dir/backup.db" \
+	--data-dir "$dir/h1/state/data" --name n1 --member n1=10.79.0.1:7000 --i-understand
+host_in 1 systemctl start blixard
+host_ready 1
+host_in 2 "$BLIXARD" cluster join --data-dir "$dir/h2/state/data" --address 10.79.0.2:7000 --timeout 30s \
+	--token "$(b token create --name n2 2>/dev/null)"
+host_in 2 systemctl start blixard
+expect 0 "blixard svc data kept --current NODE" b svc data kept
+
+echo "-- an acceptance that would end with a former member is refused"
+until_true 20 node_is n3 .gone
+expect 5 "still belongs to a former member" b svc data replaced --accept n3
+
+b kv rm /:config/recovered.fence
+for name in kept replaced; do until_true 30 says $name "its data was on n1, and may have moved"; done
+
+echo "-- a copy that is called current must have the stamp of the backup"
+b svc data kept --current n1
+until_true 30 has_starts 1 kept 2
+host_back 2
+b svc data replaced --current n2
+until_true 30 says replaced "has other data"
+b svc data replaced --accept n2
+until_true 30 has_starts 2 replaced 2
+has_starts 1 replaced 1 || fail "the service has started on the copy that was given up"
