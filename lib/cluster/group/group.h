@@ -87,6 +87,10 @@ struct blx__group_info {
 	bool removed;      /* membership/removed.h */
 	bool lost_key;     /* membership/lost_key.h */
 
+	/* In the system group: how often a voter has shown that this member's log lacks entries
+	 * which a copy of it may have stored, on another host (group/rollback.h). */
+	uint64_t rollbacks;
+
 	bool raft_started; /* and not closed yet */
 	bool stopping;     /* blx__group_refuse_writes() */
 	bool closing;      /* blx__group_refuse_all() */

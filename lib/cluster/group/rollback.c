@@ -3,6 +3,7 @@
 #include "cluster/group/rollback.h"
 
 #include "cluster/group/impl.h"
+#include "cluster/group/own_write.h"
 #include "cluster/group/version.h"
 #include "core/base/assert.h"
 #include "core/base/codec.h"
@@ -141,6 +142,7 @@ bool blx__rollback_check(
 void blx__rollback_on_frame(struct blx__group *group, uint64_t from, struct blx__reader *reader)
 {
 	struct blx__io_floor entry = {.term = blx__get_u64(reader)};
+	uint64_t known_index = group->rollback.lost.index;
 	char name[BLX__NAME_LEN_MAX + 32];
 
 	entry.index = blx__get_u64(reader);
@@ -148,5 +150,28 @@ void blx__rollback_on_frame(struct blx__group *group, uint64_t from, struct blx_
 		(void)blx__rollback_check(group, entry,
 			blx__group_member_name(group, from, name, sizeof name),
 			blx__io_knows_voter(group->io, from));
+	}
+	/* An entry that the watermark has named was stored on this host, and not by a copy. */
+	if (group->rollback.lost.index != known_index) {
+		blx__group_system(group)->info.rollbacks++;
+	}
+}
+
+/* The next refusal of the copy repeats a write that has failed. */
+static void on_outdated(int code, void *data, uint64_t number)
+{
+}
+
+void blx__rollback_outdate_copies(struct blx__group *system)
+{
+	struct blx__txn txn;
+
+	PRE(system->info.system == NULL);
+
+	if (blx__group_is_running(system) && !system->info.stopping) {
+		blx__txn_init(&txn);
+		(void)blx__own_write(
+			system, &txn, &(struct blx__own_write_opts){.cb = on_outdated});
+		blx__txn_finish(&txn);
 	}
 }

@@ -53,4 +53,8 @@ void blx__rollback_on_frame(struct blx__group *group, uint64_t from, struct blx_
 bool blx__rollback_check(
 	struct blx__group *group, struct blx__io_floor entry, const char *source, bool is_trusted);
 
+/* Logs an empty transaction. A copy of a member that is refused now lacks that entry, so it is
+ * detected if it takes the original's place later, even in a cluster without other writes. */
+void blx__rollback_outdate_copies(struct blx__group *system);
+
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member is connected: its peers, its server, and what both ask it. */
 #include "cluster/group/membership/pairs.h"
+#include "cluster/group/rollback.h"
 #include "cluster/group/version.h"
 #include "cluster/group/voter_clocks.h"
 #include "cluster/member/impl.h"
@@ -115,6 +116,11 @@ static void on_peer_gone(uint64_t id, void *data)
 	}
 }
 
+static void on_peer_copy(void *data)
+{
+	blx__rollback_outdate_copies(((struct blx__node *)data)->group);
+}
+
 static int64_t cluster_time_ms(void *data)
 {
 	return blx__node_time_ms(data);
@@ -219,6 +225,7 @@ static const struct blx__peers_cbs peers_cbs = {
 	.on_frame = on_peer_frame,
 	.on_link = on_peer_link,
 	.on_gone = on_peer_gone,
+	.on_copy = on_peer_copy,
 	.time_ms = cluster_time_ms,
 	.is_lost = is_lost,
 	.is_starting = is_starting,

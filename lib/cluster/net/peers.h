@@ -39,6 +39,8 @@ struct blx__peers_cbs {
 	/* The member's process has ended since it was last connected: nobody listens at its
 	 * address, or another run of the member answers. Called again at each failed dial. */
 	void (*on_gone)(uint64_t id, void *data);
+	/* A process with a copy of a connected member's data directory was refused. May be NULL. */
+	void (*on_copy)(void *data);
 	/* Returns the cluster's time, for the handshake. */
 	int64_t (*time_ms)(void *data);
 	/* Returns whether this member knows no leader. It then admits an unknown member whose

@@ -27,8 +27,12 @@ static struct peer_twin *twin_find(struct peer *peer, uint64_t incarnation)
 
 static void twin_note(struct peer *peer, uint64_t incarnation, uint64_t now_ns)
 {
+	const struct blx__peers_opts *opts = &peer->peers->opts;
 	struct peer_twin *twin = twin_find(peer, incarnation);
 
+	if (opts->cbs->on_copy != NULL) {
+		opts->cbs->on_copy(opts->data);
+	}
 	if (twin != NULL) {
 		twin->is_copy = peer->asked_ns >= twin->since_ns + SIDE_BY_SIDE_NS;
 	} else {

@@ -94,7 +94,7 @@ static bool has_waiver(const struct blx__tree *tree, const char *node)
 	return has;
 }
 
-static bool has_expired(
+bool blx__halt_has_expired(
 	struct blx__halt *halt, const struct blx__tree *tree, int64_t lease_ms, int64_t ago_ns)
 {
 	int64_t margin_ns = (int64_t)blx__failover_times_of(tree).margin_ns;
@@ -132,7 +132,8 @@ bool blx__plan_is_halted(struct blx__halt *halt, const struct blx__tree *tree, i
 		}
 		(void)blx__path_format_name(key, len, name);
 		if (!halt->has_reported(name, halt->data) &&
-			(!has_expired(halt, tree, lease_ms_of(tree, item, name), ago_ns) ||
+			(!blx__halt_has_expired(
+				 halt, tree, lease_ms_of(tree, item, name), ago_ns) ||
 				has_waiver(tree, name))) {
 			return false;
 		}

@@ -21,6 +21,11 @@ struct blx__halt {
 	int64_t stop_ms; /* the longest time that a service has to stop; 0: not read yet */
 };
 
+/* Returns whether a lease that was renewed ago_ns ago has ended, and any service under it is dead.
+ * False if out of memory. */
+bool blx__halt_has_expired(
+	struct blx__halt *halt, const struct blx__tree *tree, int64_t lease_ms, int64_t ago_ns);
+
 /* ago_ns: for how long no lease has been renewed. Returns false if out of memory. */
 bool blx__plan_is_halted(struct blx__halt *halt, const struct blx__tree *tree, int64_t ago_ns);
 

@@ -13,17 +13,23 @@ static bool is_behind(const struct blx__lease_facts *facts)
 
 bool blx__lease_may_renew(const struct blx__lease_facts *facts)
 {
-	return !is_behind(facts) && (!facts->owes_hold || facts->is_resuming);
+	return !facts->may_be_clone && !is_behind(facts) &&
+	       (!facts->owes_hold || facts->is_resuming);
 }
 
 bool blx__lease_fault(const struct blx__lease_facts *facts, char ret_text[BLX__LEASE_FAULT_SIZE])
 {
-	if (!facts->has_lapsed || (!is_behind(facts) && !facts->owes_hold)) {
+	if (!facts->has_lapsed ||
+		(!is_behind(facts) && !facts->owes_hold && !facts->may_be_clone)) {
 		return false;
 	}
 	if (is_behind(facts)) {
 		(void)snprintf(ret_text, BLX__LEASE_FAULT_SIZE, "%s",
 			facts->is_disk_full ? "its disk is full" : "its replica does not catch up");
+	} else if (facts->may_be_clone) {
+		(void)snprintf(ret_text, BLX__LEASE_FAULT_SIZE,
+			"its disk went back, or it is a clone; it waits until no other host can "
+			"run its services");
 	} else {
 		(void)snprintf(ret_text, BLX__LEASE_FAULT_SIZE,
 			"its lease does not reach its guard%s%.120s",

@@ -25,6 +25,7 @@ struct blx__lease_facts {
 	bool is_disk_full;    /* the log accepts no entries */
 	bool owes_hold;       /* the last lease has not reached the guard */
 	bool is_resuming;     /* it has, but after a suspension the guard needs further ones */
+	bool may_be_clone;    /* another host may still run services under this node's lease */
 	const char *hold_error; /* why the last hold has failed; empty: it has not */
 };
 

@@ -319,7 +319,7 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	INVARIANT(!steward->confirmed);
 	steward->keeping = false;
 	blx__group_submit_done(steward->group);
-	if (response->code == 0 && !steward->is_reporting) {
+	if (response->code == 0 && !steward->is_reporting && !blx__steward_may_be_clone(steward)) {
 		steward->confirmed = true;
 		steward->confirmed_revision = response->revision;
 		take_effect(steward);
@@ -512,6 +512,7 @@ void blx__steward_tick(struct blx__steward *steward)
 	if (has_primary) {
 		read_lease(steward);
 	}
+	blx__steward_await_original(steward);
 	if (has_primary && blx__group_info(group)->caught_up) {
 		renew(steward);
 	}

@@ -13,6 +13,7 @@
 #define BLX_HOST_STEWARD_H
 
 #include "workload/host/run/agent.h"
+#include "workload/host/decide/halt.h"
 #include "workload/host/decide/lag.h"
 #include "workload/host/decide/lease_fault.h"
 #include "workload/host/run/lease_length.h"
@@ -38,6 +39,14 @@ struct blx__steward_fault {
 	uint64_t told_ns;
 };
 
+/* The wait for the lease of another host with this member's identity. */
+struct blx__steward_clone {
+	uint64_t waited_out; /* the member's count of rollbacks at the end of the last wait */
+	uint64_t awaited;    /* that count at since_ns */
+	uint64_t since_ns;   /* this process has been connected to the leader since then */
+	struct blx__halt halt;
+};
+
 struct blx__steward {
 	struct blx__group *group; /* borrowed */
 	struct blx__units *units; /* owned between begin and end; NULL: this member is not a host */
@@ -61,6 +70,7 @@ struct blx__steward {
 	uint64_t confirmed_revision;
 	uint64_t lapses; /* leases that had expired when the next one came */
 	struct blx__steward_fault fault;
+	struct blx__steward_clone clone;
 
 	struct blx__lag lags[BLX__GROUPS_MAX];
 	unsigned lagging_group; /* for the node's record */
@@ -114,6 +124,11 @@ bool blx__steward_has_lapsed(const struct blx__steward *steward);
 struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *steward);
 /* Call on each tick. has_primary: a leader is known, and the cluster is the primary. */
 void blx__steward_note_fault(struct blx__steward *steward, bool has_primary);
+
+/* In steward_clone.c. While this is true, the host must not use a renewal. */
+bool blx__steward_may_be_clone(const struct blx__steward *steward);
+/* Call on each tick. */
+void blx__steward_await_original(struct blx__steward *steward);
 
 /* In steward_lag.c. Call on each tick. */
 void blx__steward_note_lag(struct blx__steward *steward);

@@ -46,6 +46,7 @@ struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *stew
 		.is_disk_full = blx__disk_is_full(group, blx__group_own_id(group)),
 		.owes_hold = blx__agent_owes_hold(&steward->agent),
 		.is_resuming = is_resuming(steward),
+		.may_be_clone = blx__steward_may_be_clone(steward),
 		.hold_error = steward->agent.hold_error};
 }
 
