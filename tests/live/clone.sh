@@ -14,10 +14,13 @@ beats_on() { [ "$(tail -n 1 "$dir/beats" | cut -d' ' -f2)" = "h$1" ]; }
 takes_over() { # FROM TO
 	host_in "$1" systemctl stop blixard
 	host_in "$2" systemctl restart blixard
+	host_ready "$2"
+	[ "$2" != 3 ] || host_in 3 systemctl restart blixard # its log has caught up, so only it can know
 	until_true 90 beats_on "$2"
 	"$(dirname "$0")/beats.py" "$dir/beats" || fail "there were two"
 	grep -q "has no host lease: its disk went back, or it is a clone" "$dir/h$2.log" || fail "host $2 gave no cause"
 	until_true 30 b svc status web
+	until_true 30 test ! -e "$dir/h$2/state/data/went-back"
 }
 index_of() { host_on "$1" cluster status -o json | jq .applied_index; }
 is_current() { [ "$(index_of 3)" = "$(index_of 1)" ]; }
@@ -47,5 +50,5 @@ until_true 30 grep -q "n3 runs already" "$dir/h4.log"
 until_true 30 is_beyond "$copied"
 takes_over 3 4
 
-echo "-- the original returns"
+echo "-- the original returns, and restarts during its wait"
 takes_over 4 3

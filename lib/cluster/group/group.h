@@ -88,8 +88,10 @@ struct blx__group_info {
 	bool lost_key;     /* membership/lost_key.h */
 
 	/* In the system group: how often a voter has shown that this member's log lacks entries
-	 * which a copy of it may have stored, on another host (group/rollback.h). */
+	 * which another host may have stored, and that count when such a host was last known to be
+	 * fenced (group/clone.h). */
 	uint64_t rollbacks;
+	uint64_t rollbacks_fenced;
 
 	bool raft_started; /* and not closed yet */
 	bool stopping;     /* blx__group_refuse_writes() */

@@ -153,7 +153,7 @@ void blx__rollback_on_frame(struct blx__group *group, uint64_t from, struct blx_
 	}
 	/* An entry that the watermark has named was stored on this host, and not by a copy. */
 	if (group->rollback.lost.index != known_index) {
-		blx__group_system(group)->info.rollbacks++;
+		blx__clone_suspect(blx__group_system(group));
 	}
 }
 

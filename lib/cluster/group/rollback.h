@@ -15,6 +15,7 @@
 #ifndef BLX_GROUP_ROLLBACK_H
 #define BLX_GROUP_ROLLBACK_H
 
+#include "cluster/group/clone.h"
 #include "cluster/group/io/io_meta.h"
 #include "cluster/raft/members.h"
 
@@ -33,6 +34,7 @@ struct blx__receipt {
 struct blx__rollback {
 	struct blx__io_floor lost; /* a floor for this run: the newest entry that the log lost */
 	bool is_detected;          /* in the system group: for any replica of this member */
+	struct blx__clone_file clone_file; /* in the system group */
 	struct blx__receipt receipts[BLX__MEMBERS_MAX];
 };
 

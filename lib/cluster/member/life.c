@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a member is opened, started, run and freed. end.c stops it. */
+#include "cluster/group/clone.h"
 #include "cluster/group/divergence.h"
 #include "cluster/member/impl.h"
 #include "cluster/member/pilot.h"
@@ -205,7 +206,8 @@ static int open_snapshots(struct blx__node *node, blx_error *error)
 
 static int open_integrity(struct blx__node *node, blx_error *error)
 {
-	if (blx__integrity_open(&node->integrity, &node->shards, node->opts.watermark_path) != 0) {
+	if (blx__integrity_open(&node->integrity, &node->shards, node->opts.watermark_path) != 0 ||
+		blx__clone_open(node->group) != 0) {
 		return blx__error_set(error, BLX_ENOMEM, "open %s: out of memory", node->data_dir);
 	}
 	return blx__divergence_check_dir(node->env->files, node->data_dir, error);

@@ -131,6 +131,8 @@ static const struct {
 		"Free space on the disk of its data directory. It then gets a lease by itself."},
 	[LEASE_LAG] = {"host-lease", "Its replica must catch up. Check its disk, its log and the "
 				     "network to the leader."},
+	[LEASE_CLONE] = {"host-lease", "Its disk went back. If the host is a clone, switch it off. "
+				       "Otherwise it gets a lease by itself after the fence."},
 	[NODE] = {"node", "Check that host. Its services move to other nodes, unless their data or "
 			  "their definition keeps them there. \"blixard ls\" shows what is down."},
 	[NODE_GONE] = {"node",

@@ -420,6 +420,9 @@ static enum check lease_check_of(const json_t *scrape, bool has_leader)
 	if (blx__scrape_value(scrape, "disk_is_full") > 0) {
 		return LEASE_DISK_FULL;
 	}
+	if (has_leader && blx__scrape_value(scrape, "disk_went_back") > 0) {
+		return LEASE_CLONE;
+	}
 	return has_leader && blx__scrape_value(scrape, "replica_is_outdated") > 0 ? LEASE_LAG
 										  : HOST_LEASE;
 }

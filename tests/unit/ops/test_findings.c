@@ -623,6 +623,7 @@ Test(findings, the_remedy_for_a_lost_lease_follows_its_cause)
 {
 	assert_advises(NO_LEASE("disk_is_full 1"), "host-lease", "Free space");
 	assert_advises(NO_LEASE("replica_is_outdated 1"), "host-lease", "must catch up");
+	assert_advises(NO_LEASE("disk_went_back 1"), "host-lease", "is a clone");
 	assert_advises(NO_LEASE("term 1"), "host-lease", "a guard that starts");
 }
 

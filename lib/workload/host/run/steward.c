@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "core/os/suspension.h"
+#include "cluster/group/clone.h"
 #include "cluster/group/group.h"
 #include "store/record/cluster/failover_times.h"
 #include "workload/host/run/workloads.h"
@@ -319,7 +320,8 @@ static void on_kept(struct blx__request *request, const struct blx__response *re
 	INVARIANT(!steward->confirmed);
 	steward->keeping = false;
 	blx__group_submit_done(steward->group);
-	if (response->code == 0 && !steward->is_reporting && !blx__steward_may_be_clone(steward)) {
+	if (response->code == 0 && !steward->is_reporting &&
+		!blx__clone_is_suspected(steward->group)) {
 		steward->confirmed = true;
 		steward->confirmed_revision = response->revision;
 		take_effect(steward);

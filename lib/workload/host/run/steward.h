@@ -41,9 +41,8 @@ struct blx__steward_fault {
 
 /* The wait for the lease of another host with this member's identity. */
 struct blx__steward_clone {
-	uint64_t waited_out; /* the member's count of rollbacks at the end of the last wait */
-	uint64_t awaited;    /* that count at since_ns */
-	uint64_t since_ns;   /* this process has been connected to the leader since then */
+	uint64_t awaited;  /* the member's count of rollbacks at since_ns */
+	uint64_t since_ns; /* this process has been connected to the leader since then */
 	struct blx__halt halt;
 };
 
@@ -125,9 +124,7 @@ struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *stew
 /* Call on each tick. has_primary: a leader is known, and the cluster is the primary. */
 void blx__steward_note_fault(struct blx__steward *steward, bool has_primary);
 
-/* In steward_clone.c. While this is true, the host must not use a renewal. */
-bool blx__steward_may_be_clone(const struct blx__steward *steward);
-/* Call on each tick. */
+/* In steward_clone.c. Call on each tick. */
 void blx__steward_await_original(struct blx__steward *steward);
 
 /* In steward_lag.c. Call on each tick. */

@@ -9,16 +9,12 @@
  */
 #include "workload/host/run/steward.h"
 
+#include "cluster/group/clone.h"
 #include "cluster/group/group.h"
 #include "cluster/net/peers.h"
 #include "core/base/assert.h"
 #include "store/machine/shard/catalog.h"
 #include "workload/leader/decide/scene/scene.h"
-
-bool blx__steward_may_be_clone(const struct blx__steward *steward)
-{
-	return steward->clone.waited_out != blx__group_info(steward->group)->rollbacks;
-}
 
 static bool reaches_leader(struct blx__group *group)
 {
@@ -52,16 +48,15 @@ void blx__steward_await_original(struct blx__steward *steward)
 	uint64_t rollbacks = blx__group_info(steward->group)->rollbacks;
 	uint64_t now;
 
-	INVARIANT(clone->waited_out <= clone->awaited && clone->awaited <= rollbacks);
+	INVARIANT(clone->awaited <= rollbacks);
 
-	if (!blx__steward_may_be_clone(steward)) {
+	if (!blx__clone_is_suspected(steward->group)) {
 		return;
 	}
 	now = blx__group_now_ns(steward->group);
 	if (clone->awaited != rollbacks || !reaches_leader(steward->group)) {
-		*clone = (struct blx__steward_clone){
-			.waited_out = clone->waited_out, .awaited = rollbacks, .since_ns = now};
+		*clone = (struct blx__steward_clone){.awaited = rollbacks, .since_ns = now};
 	} else if (is_fenced(steward, now - clone->since_ns)) {
-		clone->waited_out = rollbacks;
+		blx__clone_clear(steward->group);
 	}
 }

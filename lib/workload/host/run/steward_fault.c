@@ -3,6 +3,7 @@
  */
 #include "workload/host/run/steward.h"
 
+#include "cluster/group/clone.h"
 #include "cluster/group/group.h"
 #include "cluster/group/io/disk.h"
 #include "core/base/assert.h"
@@ -46,7 +47,7 @@ struct blx__lease_facts blx__steward_lease_facts(const struct blx__steward *stew
 		.is_disk_full = blx__disk_is_full(group, blx__group_own_id(group)),
 		.owes_hold = blx__agent_owes_hold(&steward->agent),
 		.is_resuming = is_resuming(steward),
-		.may_be_clone = blx__steward_may_be_clone(steward),
+		.may_be_clone = blx__clone_is_suspected(steward->group),
 		.hold_error = steward->agent.hold_error};
 }
 
