@@ -54,12 +54,17 @@ const char *data_summary(const struct ctx *ctx, const json_t *service)
 			: "");
 }
 
+static bool is_blank(const json_t *stamp)
+{
+	return strncmp(status_text(stamp, "identity"), BLX_DATA_STAMP_EMPTY,
+		       strlen(BLX_DATA_STAMP_EMPTY)) == 0;
+}
+
 const char *data_doubt(const struct ctx *ctx, const char *name, const json_t *service)
 {
 	const json_t *stamp = json_object_get(service, "data_stamp");
 
-	if (strncmp(status_text(stamp, "identity"), BLX_DATA_STAMP_EMPTY,
-		    strlen(BLX_DATA_STAMP_EMPTY)) != 0) {
+	if (!is_blank(stamp) || !status_has_text(stamp, "node")) {
 		return "";
 	}
 	return ctx_format(ctx,
@@ -103,7 +108,9 @@ static const char *advice_of(const struct ctx *ctx, const char *name, const json
 		return ctx_format(ctx,
 			"it cannot start until you name the node that ran it last: blixard svc "
 			"data %s %s NODE",
-			name, data_doubt(ctx, name, service)[0] != '\0' ? "--accept" : "--current");
+			name,
+			is_blank(json_object_get(service, "data_stamp")) ? "--accept"
+									 : "--current");
 	}
 	if (is_among(kind_of(data), "drbd") && is_stamped &&
 		status_count(service, "data_nodes") == 1) {
@@ -132,7 +139,7 @@ static void print_data(const struct ctx *ctx, const json_t *root)
 	out_table_add_fields(&table, root, fields);
 	if (status_has_text(root, "path")) {
 		out_table_add_field(&table, "stamp",
-			status_integer(stamp, "id") != 0
+			status_has_text(stamp, "node")
 				? ctx_fill(ctx, stamp, "serial {serial}, by {node}")
 				: "none yet");
 	}

@@ -12,7 +12,7 @@ says() { [[ $(field 1 "$1" detail) == *"$2"* ]]; }                        # SERV
 has_starts() { [ "$(host_in "$1" cat "/run/$2/starts" | wc -l)" = "$3" ]; } # I SERVICE COUNT
 node_is() { b node show "$1" -o json | jq -e "$2"; }
 
-for i in 1 2; do printf 'data /run/%s\n' kept replaced | host_in $i tee /etc/blixard.units >/dev/null; done
+for i in 1 2; do printf 'data /run/%s\n' kept replaced unused | host_in $i tee /etc/blixard.units >/dev/null; done
 for name in kept replaced; do
 	for i in 1 2; do host_in $i install -D /dev/null "/run/$name/starts"; done
 	b svc define $name --data "/run/$name" --stop-timeout 1s -- /bin/sh -c "hostname >>/run/$name/starts; exec sleep infinity"
@@ -21,6 +21,7 @@ for name in kept replaced; do
 done
 b svc define other --stop-timeout 1s -- /bin/sleep infinity
 b svc start other --node n3 --wait
+b svc define unused --data /run/unused -- /bin/sleep infinity
 b snapshot save "$dir/backup.db"
 b svc stop replaced --wait
 b svc data replaced --accept n2
@@ -31,7 +32,7 @@ for name in kept replaced other; do b svc stop $name --wait; done
 echo "-- the plan names the services, and they wait"
 for i in 1 2 3; do host_in $i systemctl stop blixard; done
 rm -r "$dir"/h?/state/data
-expect 0 "where their data is: kept replaced." "$BLIXARD" recover --from "$dir/backup.db" \
+expect 0 "where their data is: kept replaced unused." "$BLIXARD" recover --from "$dir/backup.db" \
 	--data-dir "$dir/h1/state/data" --name n1 --member n1=10.79.0.1:7000 --i-understand
 host_in 1 systemctl start blixard
 host_ready 1
@@ -56,3 +57,9 @@ until_true 30 says replaced "has other data"
 b svc data replaced --accept n2
 until_true 30 has_starts 2 replaced 2
 has_starts 1 replaced 1 || fail "the service has started on the copy that was given up"
+
+echo "-- a service that had never run may have had its first start on the absent host"
+expect 0 "blixard svc data unused --accept NODE" b svc data unused
+expect 5 "blixard svc data unused --accept NODE" b svc start unused --wait
+b svc data unused --accept n2
+until_true 30 svc_runs 1 unused n2

@@ -49,7 +49,7 @@ static const struct chore {
 	const char *advice;
 } chores[] = {
 	{":services", lacks_current_copy, "These services wait until you say where their data is",
-		"For each, run \"blixard svc data NAME --current NODE\" with the node that ran it "
+		"For each, \"blixard svc data NAME\" prints the command. Name the node that ran it "
 		"last."},
 	{":clients", NULL,
 		"Clients of other hosts must enroll again, because the members have new keys",

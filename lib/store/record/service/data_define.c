@@ -228,10 +228,14 @@ void blx__data_lose_trace(struct blx__service *service)
 
 void blx__data_recover(struct blx__service *service)
 {
-	blx__data_lose_trace(service);
-	if (service->data_stamp.id != 0) {
-		forget_nodes(service);
+	enum blx__data_kind kind = blx__data_kind(&service->data);
+
+	if (kind != BLX__DATA_NONE && kind != BLX__DATA_SHARED && service->data_stamp.id == 0) {
+		/* Its first start may have followed, on a host that this cluster does not know. */
+		service->data_stamp = blx__data_stamp_of_lost(service->seen_node);
 	}
+	blx__data_lose_trace(service);
+	forget_nodes(service);
 }
 
 bool blx__data_lacks_node(const struct blx__service *service)
