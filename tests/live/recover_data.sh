@@ -41,9 +41,10 @@ host_in 2 "$BLIXARD" cluster join --data-dir "$dir/h2/state/data" --address 10.7
 host_in 2 systemctl start blixard
 expect 0 "blixard svc data kept --current NODE" b svc data kept
 
-echo "-- an acceptance that would end with a former member is refused"
+echo "-- an acceptance or a drain that would end with a former member is refused"
 until_true 20 node_is n3 .gone
 expect 5 "still belongs to a former member" b svc data replaced --accept n3
+expect 4 "belongs to a former member" b node drain n3 --copy-data --wait
 
 b kv rm /:config/recovered.fence
 for name in kept replaced; do until_true 30 says $name "its data was on n1, and may have moved"; done

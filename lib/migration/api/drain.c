@@ -28,6 +28,12 @@ static int change_drain(void *record, int exists, void *data, blx_error *error)
 	if (!exists) {
 		return absent(error, order->node);
 	}
+	if (info->gone) { /* the drain would move nothing, and end with that member's record */
+		return blx__error_set(error, BLX_ENOENT,
+			"node %.64s belongs to a former member; if its host has joined again, "
+			"repeat the drain when \"blixard node ls\" shows it as Active",
+			order->node);
+	}
 	if (!info->draining) {
 		info->timestamp = blx__wall_ns();
 	}

@@ -236,6 +236,7 @@ static void hand_over(struct blx__hand *hand, const struct blx__scene_node *node
 	info->gone = 0;
 	info->evicted = 0;
 	info->draining = 0;
+	info->copy_data = 0;
 	info->drain_deadline = 0;
 	blx__hand_put(hand, BLX_RECORD_HOST, node->name, info, revision);
 	blx__free(info->extra);
