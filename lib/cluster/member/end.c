@@ -96,9 +96,10 @@ static void shut_transfer(struct blx__node *node)
 {
 	bool leads = blx__group_is_leader(node->group) && has_other_voter(node) &&
 		     blx__group_has_contact(node->group);
+	bool awaits_successor = blx__tend_awaits_successor(&node->system);
 
 	if (blx__mono_ns(node->env) > node->transfer_deadline_ns ||
-		(!blx__shards_hand_over(&node->shards) && !leads)) {
+		(!blx__shards_hand_over(&node->shards) && !leads && !awaits_successor)) {
 		shut_next(node);
 		return;
 	}

@@ -331,7 +331,10 @@ bool blx__shards_hand_over(struct blx__shards *shards)
 	for (i = 1; i < BLX__GROUPS_MAX; i++) {
 		struct blx__replica *replica = blx__shards_replica(shards, i);
 
-		is_busy = (replica != NULL && blx__tend_hand_over(replica)) || is_busy;
+		if (replica != NULL &&
+			(blx__tend_awaits_successor(replica) || blx__tend_hand_over(replica))) {
+			is_busy = true;
+		}
 	}
 	if (is_busy) {
 		blx__beat_soon(shards); /* so that nobody hands a group back */

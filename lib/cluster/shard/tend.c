@@ -268,6 +268,26 @@ void blx__tend_tick(struct blx__replica *replica)
 	}
 }
 
+static bool is_connected_peer(const struct blx__member *member, void *data)
+{
+	return blx__peers_connected(blx__group_info(data)->peers, member->id);
+}
+
+/* If the others are no majority, the group loses its leader with this member anyway. */
+bool blx__tend_awaits_successor(struct blx__replica *replica)
+{
+	struct blx__group *group = replica->group;
+
+	if (blx__group_is_leader(group) && blx__group_has_contact(group)) {
+		replica->tend.has_led_at_stop = true;
+	} else if (blx__group_leader(group) != 0) {
+		replica->tend.has_led_at_stop = false;
+	}
+	return replica->tend.has_led_at_stop && blx__group_is_running(group) &&
+	       !blx__group_is_leader(group) &&
+	       blx__members_majority(blx__group_members(group), is_connected_peer, group);
+}
+
 bool blx__tend_hand_over(struct blx__replica *replica)
 {
 	struct blx__group *group = replica->group;

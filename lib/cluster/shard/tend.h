@@ -23,6 +23,7 @@ struct blx__tend {
 	struct blx__laggard learner;
 	struct blx__laggard listener; /* see blx__shards_is_listener() */
 	uint64_t transfer_ns;         /* when this member last tried to hand over */
+	bool has_led_at_stop;
 	struct blx__commit_marks marks;
 };
 
@@ -31,6 +32,10 @@ void blx__tend_tick(struct blx__replica *replica);
 
 /* Starts to hand over to any voter. Returns whether a transfer is under way. */
 bool blx__tend_hand_over(struct blx__replica *replica);
+
+/* Call repeatedly while the member stops, also for the system group. Returns whether it has stepped
+ * down, and its successor may still need its vote. That vote is sent only once it is on disk. */
+bool blx__tend_awaits_successor(struct blx__replica *replica);
 
 /* Returns the member as the configuration of a group with shards has it. Its name and address only
  * depend on its id, so that all founders write the same first entry. The real ones are those of the
