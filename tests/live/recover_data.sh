@@ -12,7 +12,7 @@ says() { [[ $(field 1 "$1" detail) == *"$2"* ]]; }                        # SERV
 has_starts() { [ "$(host_in "$1" cat "/run/$2/starts" | wc -l)" = "$3" ]; } # I SERVICE COUNT
 node_is() { b node show "$1" -o json | jq -e "$2"; }
 
-for i in 1 2; do printf 'data /run/%s\n' kept replaced unused | host_in $i tee /etc/blixard.units >/dev/null; done
+for i in 1 2 3; do printf 'data /run/%s\n' kept replaced unused later | host_in $i tee /etc/blixard.units >/dev/null; done
 for name in kept replaced; do
 	for i in 1 2; do host_in $i install -D /dev/null "/run/$name/starts"; done
 	b svc define $name --data "/run/$name" --stop-timeout 1s -- /bin/sh -c "hostname >>/run/$name/starts; exec sleep infinity"
@@ -36,9 +36,11 @@ expect 0 "where their data is: kept replaced unused." "$BLIXARD" recover --from 
 	--data-dir "$dir/h1/state/data" --name n1 --member n1=10.79.0.1:7000 --i-understand
 host_in 1 systemctl start blixard
 host_ready 1
-host_in 2 "$BLIXARD" cluster join --data-dir "$dir/h2/state/data" --address 10.79.0.2:7000 --timeout 30s \
-	--token "$(b token create --name n2 2>/dev/null)"
-host_in 2 systemctl start blixard
+for i in 2 3; do
+	host_in $i "$BLIXARD" cluster join --data-dir "$dir/h$i/state/data" --address "10.79.0.$i:7000" --timeout 30s \
+		--token "$(b token create --name "n$i" 2>/dev/null)"
+	host_in $i systemctl start blixard
+done
 expect 0 "blixard svc data kept --current NODE" b svc data kept
 
 echo "-- an acceptance or a drain that would end with a former member is refused"
@@ -46,20 +48,27 @@ until_true 20 node_is n3 .gone
 expect 5 "still belongs to a former member" b svc data replaced --accept n3
 expect 4 "belongs to a former member" b node drain n3 --copy-data --wait
 
+echo "-- a service that the backup lacks finds its files on a host that waits for its node"
+host_in 3 install -D /dev/null /run/later/table
+b svc define later --data /run/later -- /bin/sleep infinity
+b svc start later
+host_back 1
+host_back 2
 b kv rm /:config/recovered.fence
-for name in kept replaced; do until_true 30 says $name "its data was on n1, and may have moved"; done
+until_true 120 svc_runs 1 later 'n.'
+svc_runs 1 later n3 || fail "it runs on an empty directory"
+for name in kept replaced; do until_true 30 says $name "blixard svc data $name --current NODE"; done
 
 echo "-- a copy that is called current must have the stamp of the backup"
 b svc data kept --current n1
 until_true 30 has_starts 1 kept 2
-host_back 2
 b svc data replaced --current n2
 until_true 30 says replaced "has other data"
 b svc data replaced --accept n2
 until_true 30 has_starts 2 replaced 2
 has_starts 1 replaced 1 || fail "the service has started on the copy that was given up"
 
-echo "-- a service that had never run may have had its first start on the absent host"
+echo "-- a service that had never run may have had its first start on any host"
 expect 0 "blixard svc data unused --accept NODE" b svc data unused
 expect 5 "blixard svc data unused --accept NODE" b svc start unused --wait
 b svc data unused --accept n2

@@ -1,4 +1,4 @@
-# Local data that no node is listed for needs --accept, because --current refuses local data.
+# Local data that no node is listed for needs --current, and its stamp is still checked.
 given host a
 given host b
 when the directory /d on a is filled
@@ -9,4 +9,6 @@ when a client sets data_nodes of db to []
 when a client sets data of db to {"path":"/d"}
 when an operator starts db
 then db says no node has a current copy of its data within 3 s
-then db says blixard svc data db --accept NODE
+then db says blixard svc data db --current NODE
+when a client sets data_nodes of db to ["a"]
+then db runs on a within 3 s

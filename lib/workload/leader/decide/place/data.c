@@ -48,6 +48,14 @@ static bool lacks_unit(const struct blx__unit_row *row)
 	return row->fault == BLX__UNIT_FAULT_NOT_INSTALLED || row->fault == BLX__UNIT_FAULT_MASKED;
 }
 
+/* A host that has joined again, as after a restore, reports only once it has its node's record. */
+static bool is_rejoining(
+	struct blx__scene *scene, const struct blx__plan_node *node, const char *name)
+{
+	return node->gone ? scene->has_member != NULL && scene->has_member(name, scene->data)
+			  : blx__scene_awaits_member(scene, name);
+}
+
 /* A node that is down counts, because it may be the one with the data. */
 static struct reports collect_reports(
 	const blx_place_model *model, const struct blx__hand *hand, int64_t token)
@@ -61,11 +69,12 @@ static struct reports collect_reports(
 		int content = row.data_token == token ? row.data : BLX__CONTENT_UNKNOWN;
 		const char **slot = NULL;
 
-		if (node->unmanned || node->drivers_only || node->gone ||
-			is_excluded(hand->service, name)) {
+		if (node->drivers_only || is_excluded(hand->service, name)) {
 			continue;
 		}
-		if (content == BLX__CONTENT_UNSTAMPED || content == BLX__CONTENT_STAMPED) {
+		if (node->unmanned || node->gone) {
+			slot = is_rejoining(hand->scene, node, name) ? &reports.pending : NULL;
+		} else if (content == BLX__CONTENT_UNSTAMPED || content == BLX__CONTENT_STAMPED) {
 			slot = &reports.candidates[reports.candidates[0] != NULL];
 		} else if (content == BLX__CONTENT_SENT) {
 			slot = &reports.sent;
@@ -192,7 +201,8 @@ static void explain_tie(
 	const blx_place_plan *plan, const struct blx__hand *hand, struct blx__why *why)
 {
 	const struct blx__data_tie *tie = &plan->request.data;
-	bool is_local = blx__data_kind(&hand->service->data) == BLX__DATA_LOCAL;
+	bool needs_acceptance = blx__data_kind(&hand->service->data) == BLX__DATA_LOCAL &&
+				!blx__data_lacks_node(hand->service);
 	char text[BLX_PLACE_REASON_SIZE];
 
 	for (size_t i = tie->count; i-- > 0;) {
@@ -201,18 +211,11 @@ static void explain_tie(
 		}
 	}
 	why->reason = BLX_REASON_NO_DATA;
-	if (tie->count == 0 && blx__data_lacks_node(hand->service)) {
-		(void)snprintf(why->text, sizeof why->text,
-			"its data was on %.63s, and may have moved before the recovery; name its "
-			"last node: blixard svc data %.63s --current NODE",
-			hand->service->data_stamp.node, hand->name);
-		return;
-	}
 	if (tie->count == 0) {
 		(void)snprintf(why->text, sizeof why->text,
 			"no node has a current copy of its data; name one that has all writes: "
 			"blixard svc data %.63s %s NODE",
-			hand->name, is_local ? "--accept" : "--current");
+			hand->name, needs_acceptance ? "--accept" : "--current");
 		return;
 	}
 	if (is_only_drained(blx__model_node(plan->model, tie->nodes[0]))) {
