@@ -279,8 +279,7 @@ Test(data, local_data_without_a_node_gets_one_if_a_stamp_can_check_it, .init = b
 	record("n1", BLX_DATA_CURRENT, BLX_EINVAL, "local data has only one copy");
 	cr_assert_str_eq(load(), "n2 ");
 	cr_assert_eq(db.data_stamp.id, 7);
-	given("{" STOPPED
-	      ",'data':{'path':'/srv/"
+	given("{" STOPPED ",'data':{'path':'/srv/"
 	      "db'},'data_stamp':{'id':7,'serial':3,'node':'n1','identity':'" BLX_DATA_STAMP_EMPTY
 	      "0:0'}}");
 	record("n1", BLX_DATA_CURRENT, BLX_EINVAL, "--accept NODE");
