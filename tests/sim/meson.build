@@ -227,6 +227,7 @@ foreach name, how : {
   'sharded-site': [['--groups', '--site'], false],
   'stay-sharded': [['--groups', '--services', '--stay'], false],
   'calendar-sharded': [['--groups', '--services', '--calendar'], false],
+  'copies-sharded': [['--groups', '--services', '--copies'], false],
   'groups': [['--groups'], false],
   'regions': [['--regions'], false],
 }

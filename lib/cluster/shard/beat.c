@@ -73,10 +73,12 @@ struct blx__group_report blx__beat_report(struct blx__replica *replica)
 		/* Until its demotion is committed, the group may need the member for a majority. */
 		const struct blx__member *before =
 			blx__members_find(blx__group_committed(group), member->id);
+		/* Raft completes a promotion that has begun, whatever the map says by then. */
+		bool is_promoted = !report.is_settled && member->id == replica->tend.promotee;
 
 		if (member->role == BLX__VOTER) {
 			blx__replicas_add(&report.voters, member->id);
-		} else if ((before != NULL && before->role == BLX__VOTER) ||
+		} else if ((before != NULL && before->role == BLX__VOTER) || is_promoted ||
 			   !blx__shards_is_listener(replica->shards, member->id, replica->number)) {
 			blx__replicas_add(&report.others, member->id);
 		}

@@ -43,6 +43,7 @@ static bool change(struct blx__replica *replica, enum blx__own_change what, uint
 			blx__group_member_name(group, id, name, sizeof name));
 	}
 	blx__group_wake(group);
+	replica->tend.promotee = what == BLX__CHANGE_PROMOTE ? id : 0;
 	blx__changes_make(group, what, &member);
 	return true;
 }

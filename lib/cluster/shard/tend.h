@@ -23,6 +23,7 @@ struct blx__tend {
 	struct blx__laggard learner;
 	struct blx__laggard listener; /* see blx__shards_is_listener() */
 	uint64_t transfer_ns;         /* when this member last tried to hand over */
+	uint64_t promotee;            /* of the latest change; 0: that was no promotion */
 	bool has_led_at_stop;
 	struct blx__commit_marks marks;
 };
