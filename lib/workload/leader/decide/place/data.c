@@ -48,7 +48,7 @@ static bool lacks_unit(const struct blx__unit_row *row)
 	return row->fault == BLX__UNIT_FAULT_NOT_INSTALLED || row->fault == BLX__UNIT_FAULT_MASKED;
 }
 
-/* A host that has joined again, as after a restore, reports only once it has its node's record. */
+/* A host that has joined again, as after a restore, must wait for its node's record. */
 static bool is_rejoining(
 	struct blx__scene *scene, const struct blx__plan_node *node, const char *name)
 {
@@ -73,7 +73,13 @@ static struct reports collect_reports(
 			continue;
 		}
 		if (node->unmanned || node->gone) {
-			slot = is_rejoining(hand->scene, node, name) ? &reports.pending : NULL;
+			bool may_have_files =
+				content != BLX__CONTENT_EMPTY &&
+				(content != BLX__CONTENT_UNKNOWN || !lacks_unit(&row));
+
+			slot = may_have_files && is_rejoining(hand->scene, node, name)
+				       ? &reports.pending
+				       : NULL;
 		} else if (content == BLX__CONTENT_UNSTAMPED || content == BLX__CONTENT_STAMPED) {
 			slot = &reports.candidates[reports.candidates[0] != NULL];
 		} else if (content == BLX__CONTENT_SENT) {
