@@ -19,7 +19,12 @@ inventory() {
 	done
 	host_on 1 kv ls --tree --consistent -o json / | jq -r '"store record /" + .entries[].name'
 }
-leftovers_begin() { inventory >"$dir/inventory"; }
+# A member writes its watermark up to an election timeout after it has joined.
+leftovers_begin() {
+	local i
+	for i in 1 2 3; do until_true 30 host_in "$i" test -e /run/blixard/blixard.sock.watermark; done
+	inventory >"$dir/inventory"
+}
 
 # What is made for the first service that needs it, and stays.
 made_once=(
