@@ -2,6 +2,7 @@
 #include "colocator.h"
 
 #include "workload/leader/decide/colocation/members.h"
+#include "core/base/mem.h"
 #include "mutate.h"
 #include "operators.h"
 #include "sim/world/memory.h"
@@ -36,8 +37,10 @@ static void judge(const struct sim_colocator *colocator, unsigned given, const c
 
 	for (unsigned i = 0; i < cluster->count; i++) {
 		const struct sim_member *host = &cluster->members[i];
+		bool is_other =
+			strcmp(host->name, node) != 0 && strcmp(colocator->nodes[i], node) != 0;
 
-		for (unsigned k = 0; k < MEMBERS && strcmp(host->name, node) != 0; k++) {
+		for (unsigned k = 0; k < MEMBERS && is_other; k++) {
 			const struct sim_unit *unit = &host->manager.list[k];
 
 			if (colocator->is_member[k] && unit->has_process && unit->bound &&
@@ -49,12 +52,34 @@ static void judge(const struct sim_colocator *colocator, unsigned given, const c
 	}
 }
 
-static void decode(const struct blx__item *item, struct blx__service *ret_service)
+static void decode(int kind, const struct blx__item *item, void *ret_record)
 {
 	if (item != NULL) {
-		(void)blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
-			item->value_len, ret_service, NULL);
+		(void)blx__record_decode(blx__record_of(kind), blx__item_value(item),
+			item->value_len, ret_record, NULL);
 	}
+}
+
+static void note_claim(struct sim_colocator *colocator, const struct blx__change *change,
+	const uint8_t *name, size_t len)
+{
+	struct blx__host *both = sim_alloc(2 * sizeof *both);
+	char node[BLX_NAME_SIZE];
+
+	(void)snprintf(node, sizeof node, "%.*s", (int)len, (const char *)name);
+	decode(BLX_RECORD_HOST, change->old_item, &both[0]);
+	decode(BLX_RECORD_HOST, change->new_item, &both[1]);
+	for (unsigned i = 0; both[0].member != both[1].member && i < colocator->cluster->count;
+		i++) {
+		if (strcmp(colocator->cluster->members[i].name, node) == 0) {
+			memcpy(colocator->nodes[i], node, sizeof node);
+		} else if (strcmp(colocator->nodes[i], node) == 0) {
+			colocator->nodes[i][0] = '\0';
+		}
+	}
+	blx__free(both[0].extra);
+	blx__free(both[1].extra);
+	free(both);
 }
 
 void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change *change)
@@ -65,16 +90,22 @@ void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change
 	const uint8_t *name;
 	unsigned unit;
 	size_t len;
+	int kind;
 
-	if (colocator->cluster == NULL ||
-		blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len) !=
-			BLX_RECORD_SERVICE ||
-		len != 2 || name[0] != 'u' || (unit = name[1] - (unsigned)'0') >= MEMBERS) {
+	if (colocator->cluster == NULL) {
+		return;
+	}
+	kind = blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len);
+	if (kind == BLX_RECORD_HOST) {
+		note_claim(colocator, change, name, len);
+	}
+	if (kind != BLX_RECORD_SERVICE || len != 2 || name[0] != 'u' ||
+		(unit = name[1] - (unsigned)'0') >= MEMBERS) {
 		return;
 	}
 	both = sim_alloc(2 * sizeof *both);
-	decode(change->old_item, &both[0]);
-	decode(change->new_item, &both[1]);
+	decode(BLX_RECORD_SERVICE, change->old_item, &both[0]);
+	decode(BLX_RECORD_SERVICE, change->new_item, &both[1]);
 	colocator->is_member[unit] = both[1].colocation[0] != '\0';
 	/* A service that joins may still run where it was, also after it has lost its owner. */
 	if (colocator->is_member[unit] && both[0].colocation[0] == '\0' &&

@@ -16,6 +16,8 @@ struct sim_member;
 struct sim_colocator {
 	struct sim_cluster *cluster; /* borrowed; NULL: a run without --colocation */
 	bool is_member[SIM_SERVICES];
+	/* The node whose record each host has claimed. A replaced host loses its name sooner. */
+	char nodes[SIM_HOSTS_MAX][BLX_NAME_SIZE];
 	bool is_excused; /* an operator has put a member on a node, or has made it one there */
 };
 
