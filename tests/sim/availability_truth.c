@@ -3,8 +3,10 @@
 #include "availability.h"
 
 #include "cluster/member/impl.h"
+#include "core/base/format.h"
 #include "meddler.h"
 #include "store/kv/path.h"
+#include "store/record/cluster/settings.h"
 #include "store/record/service/health_check.h"
 #include "store/record/service/unit_report.h"
 
@@ -63,6 +65,18 @@ static bool lacks_current_record(const struct sim_claim *claim, uint64_t current
 		       blx__group_age_ms(replica->group) > current_ms);
 }
 
+/* After a suspension, the guard may refuse the lease. Before cluster version 5 the host cannot
+ * report that, so the leader notices only that the renewals have ended. */
+static bool has_untold_lapse(const struct sim_claim *claim)
+{
+	struct sim_manager *manager = &claim->host->manager;
+	const struct blx__tree *tree = blx__group_inside(claim->member->node->group).tree;
+
+	return manager->guard.doubts > 0 &&
+	       manager->guard.until_ns <= sim_manager_boot_ns(manager) &&
+	       blx__setting_of(tree, BLX__SETTING_VERSION) < BLX__FORMAT_FITNESS;
+}
+
 static void judge_ready(
 	struct sim_availability *judge, const struct sim_claim *claim, uint64_t since_ns)
 {
@@ -87,6 +101,9 @@ static void judge_ready(
 	if (member == judge->conditions.leader) {
 		instance->is_misreported = true;
 		judge->is_truthful = false;
+	}
+	if (cause == SIM_CAUSE_EXIT && has_untold_lapse(claim)) {
+		bound_ns += judge->times.lease_ns + SIM_S;
 	}
 	if (judge->conditions.hosts[member->number].is != SIM_HOST_SOUND) {
 		bound_ns += current_ms * SIM_MS;
