@@ -48,7 +48,8 @@ live_env.set('BEAT', beat.full_path())
 live_env.set('BLIXARD_HELPER', helper_exe.full_path())
 alone = ['services', 'guard'] + (has_browser ? ['page'] : [])
 foreach name : alone + ['managers', 'overtime', 'doctor_hosts', 'forged', 'drain', 'sandbox',
-  'rounds', 'services_sharded', 'channels', 'region_services', 'deploy', 'jobs', 'kinds', 'clone', 'recover_data']
+  'rounds', 'services_sharded', 'channels', 'region_services', 'deploy', 'jobs', 'kinds', 'clone', 'recover_data',
+  'overdue_stop']
   test('live-' + name, find_program(name + '.sh'), env: live_env,
     depends: [blixard_exe, beat, helper_exe], suite: name in ['page', 'managers'] ? ['live', 'all'] : 'live',
     is_parallel: name not in alone, timeout: 240)

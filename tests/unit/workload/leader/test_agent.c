@@ -287,6 +287,19 @@ Test(agent, a_stop_that_did_not_do_it_becomes_a_kill)
 	then(BLX_UNIT_KILL, 0);
 }
 
+Test(agent, an_overdue_stop_becomes_a_kill_although_the_service_is_back)
+{
+	given(BLX_UNIT_DEACTIVATING);
+	when_decided();
+	then(0, 0);
+	view.stop_failed = true;
+	when_decided();
+	then(BLX_UNIT_KILL, 0);
+	view.set_up = wish.epoch; /* so another stop has begun since */
+	when_decided();
+	then(0, 0);
+}
+
 Test(agent, a_start_under_way_gives_way_to_a_stop)
 {
 	given(BLX_UNIT_ACTIVATING);
