@@ -459,19 +459,6 @@ static void on_stopped(void *data)
 	sim_event_after(member->env.world, &member->late, 0);
 }
 
-/* What was posted last still uses the node, so blx__api_node_release() runs it first, too. */
-static void run_last_posts(struct sim_env *env)
-{
-	struct blx__list *link;
-
-	while ((link = blx__list_pop_front(&env->posts)) != NULL) {
-		struct blx__post *post = blx__container_of(link, struct blx__post, link);
-
-		post->queued = false;
-		post->cb(post);
-	}
-}
-
 static void clean_up(struct sim_member *member)
 {
 	const char *left;
@@ -488,7 +475,10 @@ static void clean_up(struct sim_member *member)
 		return;
 	}
 	sim_env_enter(&member->env, true);
-	run_last_posts(&member->env);
+	/* What was posted last still uses the node. blx__api_node_release() runs it first, too. */
+	while (!blx__list_empty(&member->env.posts)) {
+		sim_env_run_posts(&member->env);
+	}
 	blx__node_free(member->node);
 	member->node = NULL;
 	sim_env_leave(&member->env);

@@ -180,15 +180,11 @@ static void on_post(struct blx__env *table, struct blx__post *post)
 	}
 }
 
-static void on_post_event(struct sim_event *event)
+void sim_env_run_posts(struct sim_env *env)
 {
-	struct sim_env *env = event->data;
 	struct blx__list due;
 	struct blx__list *link;
 
-	if (!sim_env_wake(env, event)) {
-		return;
-	}
 	blx__list_init(&due);
 	blx__list_splice(&due, &env->posts);
 	while ((link = blx__list_pop_front(&due)) != NULL) {
@@ -197,6 +193,16 @@ static void on_post_event(struct sim_event *event)
 		post->queued = false;
 		post->cb(post);
 	}
+}
+
+static void on_post_event(struct sim_event *event)
+{
+	struct sim_env *env = event->data;
+
+	if (!sim_env_wake(env, event)) {
+		return;
+	}
+	sim_env_run_posts(env);
 	sim_env_leave(env);
 }
 

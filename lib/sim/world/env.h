@@ -71,6 +71,9 @@ bool sim_env_wake(struct sim_env *env, struct sim_event *event);
 void sim_env_enter(struct sim_env *env, bool files);
 void sim_env_leave(struct sim_env *env);
 
+/* Runs the queued posts, but not those that they queue. Call it after sim_env_enter(). */
+void sim_env_run_posts(struct sim_env *env);
+
 enum sim_end {
 	SIM_END_KILL, /* the process; what it wrote is in the kernel's hands */
 	SIM_END_POWER /* the host */
