@@ -1,26 +1,44 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# A service is started again while its stop hangs. The host still kills the unit when the stop is overdue.
+# Shared services are started again while their stops hang. Each host still kills its unit when the stop is overdue.
+# n2 does so although its member restarts, and n3 twice, because ExecStopPost= hangs, too.
+# A restart gets the time that its unit allows.
 BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
 
 hosts_up_quick --election-timeout-ms 300
 b() { host_on 1 --timeout 30s "$@"; }
-main_pid() { host_in 1 systemctl show -P MainPID web.service; }
-is_stopping() { [ "$(host_unit_is 1 web.service)" = deactivating ]; }
-runs_anew() { [ "$(host_unit_is 1 web.service)" = active ] && [ "$(main_pid)" != "$1" ]; }
+main_pid() { host_in "$1" systemctl show -P MainPID "$2.service"; }
+is_stopping() { [ "$(host_unit_is "$1" "$2.service")" = deactivating ]; }
+runs_anew() { [ "$(host_unit_is "$1" "$2.service")" = active ] && [ "$(main_pid "$@")" != "${old[$2]}" ]; }
 
-printf '%s\n' '[Service]' 'ExecStart=/bin/sleep infinity' KillSignal=SIGCONT TimeoutStopSec=infinity \
-	>"$dir/h1/units/web.service"
-host_in 1 systemctl daemon-reload
-b svc define web --unit web.service --shared --on n1 --stop-timeout 1s
-b svc start web --wait
-old=$(main_pid)
+declare -A old
+given() { # HOST SERVICE LINE...
+	printf '%s\n' '[Service]' 'ExecStart=/bin/sleep infinity' TimeoutStopSec=infinity "${@:3}" \
+		>"$dir/h$1/units/$2.service"
+	host_in "$1" systemctl daemon-reload
+	b svc define "$2" --unit "$2.service" --shared --on "n$1" --stop-timeout 1s
+	b svc start "$2" --wait
+	old[$2]=$(main_pid "$1" "$2")
+}
 
-b svc stop web
-until_true 30 is_stopping
-b svc start web
-until_true 20 runs_anew "$old"
-until_true 30 b svc status web
+given 1 web1 KillSignal=SIGCONT
+given 2 web2 KillSignal=SIGCONT
+given 3 web3 KillSignal=SIGCONT 'ExecStopPost=/bin/sleep infinity'
+given 1 slow 'ExecStop=/bin/sleep 10' 'ExecStop=/bin/touch /run/saved'
+
+b svc restart slow
+for i in 3 1 2; do
+	b svc stop "web$i"
+	until_true 30 is_stopping "$i" "web$i"
+	b svc start "web$i"
+done
+host_in 2 systemctl restart blixard
+for i in 1 2 3; do
+	until_true 20 runs_anew "$i" "web$i"
+	until_true 30 b svc status "web$i"
+done
+until_true 20 runs_anew 1 slow
+host_in 1 test -e /run/saved || fail "the stop of a restart was cut short"
 echo "overdue_stop: ok"

@@ -392,12 +392,15 @@ static bool is_left_over(const struct blx__agent_view *view)
 	       view->copy_digest != view->wish->copy_digest && !is_down(view->status);
 }
 
-/* The service has come back to this host during the stop of its last run, and that stop has timed
- * out. systemd may wait for ever. */
-static bool has_overdue_stop(const struct blx__agent_view *view)
+/* The service has come back to this host during the stop of its last run. For a shared one, systemd
+ * may wait for ever. So the host sees that stop through, also if it remembers none. The stop of
+ * the current run, as in a restart, keeps the time that its unit allows. */
+static bool awaits_last_stop(const struct blx__agent_view *view)
 {
-	return view->stop_failed && !is_set_up(view) &&
-	       view->status->active == BLX_UNIT_DEACTIVATING;
+	const struct blx__agent_wish *wish = view->wish;
+
+	return view->status->active == BLX_UNIT_DEACTIVATING && !is_set_up(view) &&
+	       (view->stop_failed || (wish->shared && wish->seen == BLX_SERVICE_UNKNOWN));
 }
 
 static void run(const struct blx__agent_view *view, struct blx__agent_step *step)
@@ -411,7 +414,7 @@ static void run(const struct blx__agent_view *view, struct blx__agent_step *step
 	}
 	if (view->failed != NULL) {
 		tell_failed(view, step);
-	} else if (is_left_over(view) || has_overdue_stop(view)) {
+	} else if (is_left_over(view) || awaits_last_stop(view)) {
 		if (view->confirmed && view->may_stop) { /* or the record may be the older one */
 			step->verb = view->stop_failed ? BLX_UNIT_KILL : BLX_UNIT_STOP;
 		}

@@ -300,6 +300,17 @@ Test(agent, an_overdue_stop_becomes_a_kill_although_the_service_is_back)
 	then(0, 0);
 }
 
+Test(agent, a_shared_service_joins_the_stop_of_its_last_run_but_not_of_this_one)
+{
+	given(BLX_UNIT_DEACTIVATING);
+	wish.shared = true;
+	when_decided();
+	then(BLX_UNIT_STOP, 0);
+	wish.seen = BLX_SERVICE_RUNNING;
+	when_decided();
+	then(0, 0);
+}
+
 Test(agent, a_start_under_way_gives_way_to_a_stop)
 {
 	given(BLX_UNIT_ACTIVATING);
