@@ -26,7 +26,8 @@
  * vote unless its own log says that it is a voter. If the leader crashes before the entry that
  * promotes the member arrives, a candidate that has the entry may need that very vote for ever.
  * Invariant: the candidate's configuration decides who votes. A member that no longer hears its
- * leader forgets it. The same holds for a founder that has not got the first entry.
+ * leader forgets it. The same holds for a founder that has not got the first entry, and for
+ * a rebuilt voter whose log so far ends before the entry that added it.
  *
  * Old terms in a pre-vote (in every version; found by simulation). A member answers a pre-vote
  * with the term in the request, even when it refuses because that term is older than its own.
@@ -212,21 +213,21 @@ static void forget_silent_leader(struct blx__guard *guard)
 }
 
 /* Two voters stand in for the configuration, because libraft would let a sole one lead. */
-static void deliver_as_founder(struct blx__guard *guard, struct raft_message *message)
+static void deliver_as_unlisted(struct blx__guard *guard, struct raft_message *message)
 {
 	struct raft *raft = guard->raft;
-	struct raft_configuration none = raft->configuration;
+	struct raft_configuration own = raft->configuration;
 	char address[] = "?";
 	struct raft_server both[] = {{.id = raft->id, .address = address, .role = RAFT_VOTER},
 		{.id = message->server_id, .address = address, .role = RAFT_VOTER}};
 
-	PRE(none.n == 0);
+	PRE(raft->state == RAFT_FOLLOWER && own_server(raft) == NULL);
 
 	forget_silent_leader(guard);
 	raft->configuration = (struct raft_configuration){.servers = both, .n = 2};
 	blx__guard_deliver(guard, message);
 	INVARIANT(raft->configuration.servers == both);
-	raft->configuration = none;
+	raft->configuration = own;
 }
 
 static void deliver_as_voter(struct blx__guard *guard, struct raft_message *message)
@@ -237,8 +238,9 @@ static void deliver_as_voter(struct blx__guard *guard, struct raft_message *mess
 	if (guard->opts.turn_ms != 0) {
 		forget_silent_leader(guard);
 	}
-	if (guard->raft->configuration.n == 0 && blx__guard_cures(guard, BLX__CURE_NON_VOTER)) {
-		deliver_as_founder(guard, message);
+	if (self == NULL && guard->raft->state == RAFT_FOLLOWER &&
+		blx__guard_cures(guard, BLX__CURE_NON_VOTER)) {
+		deliver_as_unlisted(guard, message);
 		return;
 	}
 	if (self == NULL || self->role == RAFT_VOTER ||

@@ -266,6 +266,23 @@ Test(guard_vote, a_learner_votes_once_a_term)
 	raft_sim_destroy(sim);
 }
 
+/* A rebuilt voter may get a snapshot from before it was added. */
+Test(guard_vote, a_member_that_its_own_log_does_not_list_votes_once_a_term)
+{
+	struct raft_request_vote args = {.term = 9, .last_log_index = 50, .last_log_term = 8};
+	struct raft_sim *sim = raft_sim_create(0, 0);
+
+	raft_sim_prepare(sim, 2, 1);
+	raft_sim_start(sim, 3);
+	sim->member[3].raft.configuration.servers[2].id = 4;
+	raft_sim_tell_vote(sim, 3, 1, &args);
+	raft_sim_tell_vote(sim, 3, 2, &args);
+	cr_assert_eq(sim->member[3].disk.vote, 1);
+	cr_assert_eq(sim->member[3].raft.configuration.n, 3);
+	cr_assert_str_eq(sim->violation, "");
+	raft_sim_destroy(sim);
+}
+
 Test(guard_vote, a_learner_does_not_vote_for_a_shorter_log)
 {
 	struct raft_request_vote args = {.term = 9, .last_log_index = 50, .last_log_term = 1};
