@@ -20,7 +20,10 @@
 /* A segment of the log has no place there. */
 #define FULL_BYTES ((uint64_t)64 * 1024)
 
-#define DIR        "/blixard"
+/* What one group may write to renew the log. */
+#define RENEWAL_BYTES ((uint64_t)4 * 4096)
+
+#define DIR           "/blixard"
 
 /* An operator who joins is done sooner, or has given up. */
 #define JOIN_MS 5000
@@ -292,6 +295,18 @@ static void end_process(struct sim_member *member, enum sim_end how)
 	sim_env_end(&member->env, how);
 }
 
+/* Renewing the log takes up to four blocks for each group (docs/design/storage.md). The simulator's
+ * segments are smaller than any default, so snapshot records can use up the blocks that a sole
+ * voter needs for its first start on a full disk. */
+static bool has_outgrown_segment(struct sim_member *member)
+{
+	const struct sim_plan *plan = member->cluster->plan;
+
+	return plan->members == 1 && plan->disk_bytes == 0 &&
+	       (plan->groups + 1) * RENEWAL_BYTES > plan->segment_bytes &&
+	       sim_disk_free(&member->env.disk) < FULL_BYTES;
+}
+
 static void refused(struct sim_member *member, int code, const blx_error *error)
 {
 	sim_tell(member->env.world, member->name, "does not start: %s", error->message);
@@ -301,7 +316,9 @@ static void refused(struct sim_member *member, int code, const blx_error *error)
 	if (code == BLX_EIO || code == BLX_ENOSPC) {
 		/* Each start takes something of the log for its term: on a full disk there is a
 		 * place for some, not for any number. */
-		if (!member->hurt && (code != BLX_ENOSPC || member->full_starts == 0)) {
+		bool may_lack_space = member->full_starts > 0 || has_outgrown_segment(member);
+
+		if (!member->hurt && (code != BLX_ENOSPC || !may_lack_space)) {
 			sim_fail(member->env.world, "%s does not start: %s", member->name,
 				error->message);
 		}

@@ -221,6 +221,7 @@ foreach name, how : {
   'rules': [['--rules'], true],
   'upgrade': [['--upgrade'], true],
   'rebuilds': [['--groups', '--restores'], false],
+  'groups-rules': [['--groups', '--rules'], false],
   'sharded': [['--groups', '--services'], false],
   'site': [['--site', '--no-data'], false],
   'fence-agents': [['--services', '--stay', '--fence-agents'], false],
