@@ -173,6 +173,20 @@ static bool lacks_manager(const struct blx__agent_entry *entry)
 	       agent->ops->mono_ns(agent->data) - entry->silent_ns >= NO_MANAGER_NS;
 }
 
+/* Each change of the record renews the watch of a forbidden unit. The confirmation stands until its
+ * first status. Otherwise the leader would explain the wait anew, and both would write without end.
+ */
+static bool keeps_confirmation(const struct blx__agent_entry *entry)
+{
+	const struct blx__unit_row *row = entry->watching && entry->watch.is_probe && !entry->known
+						  ? stored_row(entry)
+						  : NULL;
+
+	return row != NULL && row->gate == entry->gate_token &&
+	       (entry->status.active == BLX_UNIT_INACTIVE ||
+		       entry->status.active == BLX_UNIT_HAS_FAILED);
+}
+
 /* Returns whether the unit does not run here, and cannot start without the cluster. A host that
  * does not let the cluster touch the unit can confirm only the former. */
 static bool is_secured(const struct blx__agent_entry *entry)
@@ -236,7 +250,10 @@ static enum rank row_of(const struct blx__agent_entry *entry, struct blx__unit_r
 	if (is_adopted) {
 		confirm_adoption(entry, ret_row);
 	} else {
-		ret_row->gate = entry->gate_token != 0 && is_secured(entry) ? entry->gate_token : 0;
+		bool confirms =
+			entry->gate_token != 0 && (is_secured(entry) || keeps_confirmation(entry));
+
+		ret_row->gate = confirms ? entry->gate_token : 0;
 		ret_row->active = runs_outside(entry);
 	}
 	if (ret_row->fault != BLX__UNIT_FAULT_NONE && entry->was_given) {
