@@ -56,7 +56,7 @@ if rustc.found() and not meson.is_cross_build()
   interpreters += ['--', 'rust', rust[0]]
   test('bindings-rust', find_program('rust.sh'), args: [rust[1], rust[2], rust[3]],
     env: {'LD_LIBRARY_PATH': library_dir}, suite: ['bindings', 'all'], timeout: 120)
-  test('bindings-rust-driver', find_program('env'), args: rust[4],
+  test('bindings-rust-driver', find_program('env'), args: [rust[4], '--test-threads=1'],
     env: {'LD_LIBRARY_PATH': library_dir}, suite: ['bindings', 'all'], timeout: 300)
 endif
 

@@ -3,7 +3,7 @@
 # rust.sh LAYOUT_TESTS API_TESTS DAEMON: runs the tests of both crates, and the example.
 set -euo pipefail
 "$1" --quiet
-"$2" --quiet
+"$2" --quiet --test-threads=1 # or two tests may pick the same free port
 
 work=$(mktemp -d -t blixard-bindings.XXXXXX)
 daemon=

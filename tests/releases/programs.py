@@ -97,6 +97,7 @@ def languages():
     run(tests / "build_go.sh", tools["go"], top, LIBRARIES)
     node, lua_dirs, wheel = [tests / "node.sh", top / "api.json"], [top / "bindings/lua", top], build_wheel()
     member = [tests / "with_member.sh", os.environ["BLIXARD"], LIBRARIES / "libblixard-client.so.0"]
+    os.environ["RUST_TEST_THREADS"] = "1"  # or two tests may pick the same free port
     run(tests / "rust.sh", top / "rust-layout", top / "rust-api", top / "rust-daemon")
     run(*member, tools["luajit"], tests / "handles.lua", *lua_dirs)
     run(*member, *node, tests / "handles.js")
