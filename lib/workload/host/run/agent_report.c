@@ -174,7 +174,7 @@ static bool lacks_manager(const struct blx__agent_entry *entry)
 }
 
 /* Each change of the record renews the watch of a forbidden unit. The confirmation stands until its
- * first status. Otherwise the leader would explain the wait anew, and both would write without end.
+ * first status. Otherwise the leader would change its explanation, and both would write for ever.
  */
 static bool keeps_confirmation(const struct blx__agent_entry *entry)
 {
