@@ -183,10 +183,9 @@ ROUTES = {
 }
 
 # The most bytes of heap for each further service. The board needs up to 12 for each port, and the other routes none.
-# But the heap grows in steps of 128 KiB, which are 21 bytes here.
-ROUTE_BYTES = 50
-# For this route, steps of up to 400 KiB were seen.
-LOOSER = {'list kind services offset 1000': 100}
+ROUTE_BYTES = 15
+# This route holds its 50 rows while it reads on. Only the larger site has further pages of copies, which are long.
+LOOSER = {'list kind services offset 1000': 30}
 
 
 def ask_page(site, program, route):
@@ -196,10 +195,10 @@ def ask_page(site, program, route):
 
 
 def heap_of(site, program, route, count):
-    """The peak varies a little from run to run, which must not look like growth."""
-    heaps, answers = zip(*(ask_page(site, program, route) for _ in range(1 if count == COUNT else 3)))
-    assert ROUTES[route](answers[0], count), (route, str(answers[0])[:4000])
-    return min(heaps)
+    heap, answer = ask_page(site, program, route)
+    assert ROUTES[route](answer, count), (route, str(answer)[:4000])
+    assert heap > 256 * 1024, f'{heap} bytes are less than the buffer for reads, so something was not counted'
+    return heap
 
 
 def troubles():

@@ -9,7 +9,7 @@ if get_option('optimization') == '2'
       include_directories: [inc_public, inc_lib, inc_tests], link_with: blixard_layers + [lib_ops],
       dependencies: ops_deps + [dep_raft, dep_uv, dep_systemd])
     test('cost-doctor', find_program('doctor.py'), args: [blixard_exe, cost_site], suite: 'cost', timeout: 240)
-    cost_page = executable('cost-page', files('page.c'),
+    cost_page = executable('cost-page', files('page.c'), link_args: '-Wl,--wrap=recv',
       include_directories: [inc_public, inc_lib], link_with: blixard_layers + [lib_ops],
       dependencies: ops_deps + [dep_raft, dep_uv, dep_systemd])
     test('cost-page', find_program('doctor.py'), args: [blixard_exe, cost_site, '--page', cost_page],

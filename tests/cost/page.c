@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Answers one route of the web page, and prints the most bytes that the heap had for it, and the
+ * Answers one route of the web page, and prints the most bytes that were allocated at once, and the
  * answer. doctor.py uses it.
  *
  *	page ADDRESS board|list|placement [KEY VALUE]...
@@ -8,8 +8,70 @@
 #include "ops/dashboard/page.h"
 
 #include <malloc.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
+
+#define READ_MAX 4096
+
+/* The size of the heap would also count its gaps, which depend on how the threads interleave. */
+static atomic_long allocated;
+static atomic_long peak;
+
+static void count(size_t added, size_t removed)
+{
+	long change = (long)added - (long)removed;
+	long now = atomic_fetch_add(&allocated, change) + change;
+	long most = atomic_load(&peak);
+
+	while (now > most && !atomic_compare_exchange_weak(&peak, &most, now)) {
+	}
+}
+
+void *__libc_malloc(size_t size);
+void *__libc_calloc(size_t nmemb, size_t size);
+void *__libc_realloc(void *ptr, size_t size);
+void __libc_free(void *ptr);
+
+void *malloc(size_t size)
+{
+	void *block = __libc_malloc(size);
+
+	count(malloc_usable_size(block), 0);
+	return block;
+}
+
+void *calloc(size_t nmemb, size_t size)
+{
+	void *block = __libc_calloc(nmemb, size);
+
+	count(malloc_usable_size(block), 0);
+	return block;
+}
+
+void *realloc(void *ptr, size_t size)
+{
+	size_t before = malloc_usable_size(ptr);
+	void *block = __libc_realloc(ptr, size);
+
+	count(malloc_usable_size(block), before);
+	return block;
+}
+
+void free(void *ptr)
+{
+	count(0, malloc_usable_size(ptr));
+	__libc_free(ptr);
+}
+
+/* An answer that arrives in several reads takes a further buffer. Short reads make every run take
+ * it, whatever the scheduler does. */
+ssize_t __wrap_recv(int fd, void *buf, size_t len, int flags);
+ssize_t __wrap_recv(int fd, void *buf, size_t len, int flags)
+{
+	return recvfrom(fd, buf, len < READ_MAX ? len : READ_MAX, flags, NULL, NULL);
+}
 
 int main(int argc, char **argv)
 {
@@ -22,10 +84,6 @@ int main(int argc, char **argv)
 	blx_client *client = NULL;
 	json_t *answer = NULL;
 
-	/* One heap that never shrinks, so its final size is its peak. */
-	(void)mallopt(M_ARENA_MAX, 1);
-	(void)mallopt(M_MMAP_MAX, 0);
-	(void)mallopt(M_TRIM_THRESHOLD, -1);
 	for (int i = 3; i + 1 < argc; i += 2) {
 		(void)json_object_set_new(query, argv[i], json_string(argv[i + 1]));
 	}
@@ -34,7 +92,7 @@ int main(int argc, char **argv)
 		(void)fprintf(stderr, "page: %s\n", error.message);
 		return 1;
 	}
-	(void)printf("%zu\n", mallinfo2().arena);
+	(void)printf("%ld\n", atomic_load(&peak));
 	(void)json_dumpf(answer, stdout, JSON_COMPACT);
 	json_decref(answer);
 	json_decref(query);
