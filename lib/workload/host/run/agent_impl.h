@@ -216,11 +216,16 @@ static inline bool blx__agent_is_up(const blx_unit_status *status)
 	return status->active == BLX_UNIT_ACTIVE || status->active == BLX_UNIT_RELOADING;
 }
 
+/* Judges by the last status, which may be of a former watch. */
+static inline bool blx__agent_was_down(const struct blx__agent_entry *entry)
+{
+	return !entry->status.job && (entry->status.active == BLX_UNIT_INACTIVE ||
+					     entry->status.active == BLX_UNIT_HAS_FAILED);
+}
+
 static inline bool blx__agent_is_down(const struct blx__agent_entry *entry)
 {
-	return entry->known && !entry->status.job &&
-	       (entry->status.active == BLX_UNIT_INACTIVE ||
-		       entry->status.active == BLX_UNIT_HAS_FAILED);
+	return entry->known && blx__agent_was_down(entry);
 }
 
 /* Returns whether a call, a report or a part of a migration is under way. */

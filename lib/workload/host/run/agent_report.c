@@ -182,9 +182,7 @@ static bool keeps_confirmation(const struct blx__agent_entry *entry)
 						  ? stored_row(entry)
 						  : NULL;
 
-	return row != NULL && row->gate == entry->gate_token &&
-	       (entry->status.active == BLX_UNIT_INACTIVE ||
-		       entry->status.active == BLX_UNIT_HAS_FAILED);
+	return row != NULL && row->gate == entry->gate_token && blx__agent_was_down(entry);
 }
 
 /* Returns whether the unit does not run here, and cannot start without the cluster. A host that
