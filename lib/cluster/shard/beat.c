@@ -45,6 +45,20 @@ static uint64_t count_of(const struct blx__tree *ledger, enum blx__ledger_kind k
 	return count;
 }
 
+/* Until a demotion or a removal is committed, a crash can undo it, and the group then needs that
+ * voter for a majority. */
+static void add_former_voters(
+	struct blx__group_report *report, const struct blx__members *committed)
+{
+	for (unsigned i = 0; i < committed->count; i++) {
+		const struct blx__member *member = &committed->list[i];
+
+		if (member->role == BLX__VOTER && !blx__group_report_has(report, member->id)) {
+			blx__replicas_add(&report->others, member->id);
+		}
+	}
+}
+
 struct blx__group_report blx__beat_report(struct blx__replica *replica)
 {
 	struct blx__group *group = replica->group;
@@ -70,19 +84,17 @@ struct blx__group_report blx__beat_report(struct blx__replica *replica)
 	report.is_settled = blx__changes_are_settled(group);
 	for (i = 0; i < members->count; i++) {
 		const struct blx__member *member = &members->list[i];
-		/* Until its demotion is committed, the group may need the member for a majority. */
-		const struct blx__member *before =
-			blx__members_find(blx__group_committed(group), member->id);
 		/* Raft completes a promotion that has begun, whatever the map says by then. */
 		bool is_promoted = !report.is_settled && member->id == replica->tend.promotee;
 
 		if (member->role == BLX__VOTER) {
 			blx__replicas_add(&report.voters, member->id);
-		} else if ((before != NULL && before->role == BLX__VOTER) || is_promoted ||
+		} else if (is_promoted ||
 			   !blx__shards_is_listener(replica->shards, member->id, replica->number)) {
 			blx__replicas_add(&report.others, member->id);
 		}
 	}
+	add_former_voters(&report, blx__group_committed(group));
 	return report;
 }
 
