@@ -164,7 +164,7 @@ are_equal() { [ "$(for n in "${names[@]}"; do status "$n" hash; done | sort -u |
 until_true 20 are_equal
 echo "ok: $count writes were acknowledged on full disks, and all are there"
 
-echo "-- one alone, whose log fills its disk: it starts on it as often as there is a block for a term"
+echo "-- one alone, whose log fills its disk: it starts and answers reads, also without a block for its term"
 for name in "${names[@]}"; do
 	kill -9 "${pid_of[$name]}"
 	wait "${pid_of[$name]}" 2>/dev/null || true
@@ -181,25 +181,28 @@ fill solo
 for _ in $(seq 60); do # segments that a snapshot has freed may take the same key for ever
 	on solo --timeout 4s kv put /full - <"$dir/value" >/dev/null 2>"$dir/why" || break
 done
-starts=0
-while [ $starts -lt 100 ]; do
-	kill -9 "${pid_of[solo]}" 2>/dev/null || true
+starts=0 term=0 former=
+until [ "$term" = "$former" ]; do # a term that had no block is taken again
+	[ $((++starts)) -le 400 ] || fail "the log does not fill"
+	kill -9 "${pid_of[solo]}"
 	wait "${pid_of[solo]}" 2>/dev/null || true
+	fill solo
 	run solo
-	until on solo --timeout 2s kv get /k >/dev/null 2>&1; do
-		kill -0 "${pid_of[solo]}" 2>/dev/null || break 2
+	until on solo --timeout 2s kv get /k >"$dir/got" 2>/dev/null; do
+		kill -0 "${pid_of[solo]}" 2>/dev/null || fail "start $starts is refused"
 		sleep 0.02 # between two looks
 	done
-	starts=$((starts + 1))
+	[ "$(<"$dir/got")" = 24 ] || fail "start $starts reads $(<"$dir/got")"
+	former=$term term=$(status solo term)
 done
-[ $starts -ge 10 ] || fail "it starts $starts times"
-[ $starts -eq 100 ] || grep -q "free some space, and start solo again" "$dir/solo.log" ||
-	fail "it does not tell what to do"
+[ $starts -ge 10 ] || fail "the log has blocks for $starts starts"
 ! grep -q "solo lets another lead" "$dir/solo.log" || fail "there is no other"
-if [ $starts -lt 100 ]; then # under systemd it waits for the space
-	NOTIFY_SOCKET=$dir/notify run solo
-	until_true 20 grep "waiting for its disk: .* is full" "$dir/solo.log"
-fi
+kill "${pid_of[solo]}"
+wait "${pid_of[solo]}" || fail "it does not stop cleanly"
+run solo
+until_true 10 on solo --timeout 2s kv get /k
+! on solo kv put /refused 1 2>"$dir/why" || fail "it acknowledges a put"
+grep -q "free some space" "$dir/why" || fail "it does not tell what to do: $(<"$dir/why")"
 empty solo
 ready solo
 until_true 10 on solo --timeout 2s kv put /k 25 # a member that runs notices the space within a second

@@ -17,13 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A segment of the log has no place there. */
-#define FULL_BYTES ((uint64_t)64 * 1024)
-
-/* What one group may write to renew the log. */
-#define RENEWAL_BYTES ((uint64_t)4 * 4096)
-
-#define DIR           "/blixard"
+#define DIR "/blixard"
 
 /* An operator who joins is done sooner, or has given up. */
 #define JOIN_MS 5000
@@ -295,18 +289,6 @@ static void end_process(struct sim_member *member, enum sim_end how)
 	sim_env_end(&member->env, how);
 }
 
-/* Renewing the log takes up to four blocks for each group (docs/design/storage.md). The simulator's
- * segments are smaller than any default, so snapshot records can use up the blocks that a sole
- * voter needs for its first start on a full disk. */
-static bool has_outgrown_segment(struct sim_member *member)
-{
-	const struct sim_plan *plan = member->cluster->plan;
-
-	return plan->members == 1 && plan->disk_bytes == 0 &&
-	       (plan->groups + 1) * RENEWAL_BYTES > plan->segment_bytes &&
-	       sim_disk_free(&member->env.disk) < FULL_BYTES;
-}
-
 static void refused(struct sim_member *member, int code, const blx_error *error)
 {
 	sim_tell(member->env.world, member->name, "does not start: %s", error->message);
@@ -314,11 +296,7 @@ static void refused(struct sim_member *member, int code, const blx_error *error)
 	end_process(member, SIM_END_KILL);
 	member->state = SIM_MEMBER_DOWN;
 	if (code == BLX_EIO || code == BLX_ENOSPC) {
-		/* Each start takes something of the log for its term: on a full disk there is a
-		 * place for some, not for any number. */
-		bool may_lack_space = member->full_starts > 0 || has_outgrown_segment(member);
-
-		if (!member->hurt && (code != BLX_ENOSPC || !may_lack_space)) {
+		if (!member->hurt) {
 			sim_fail(member->env.world, "%s does not start: %s", member->name,
 				error->message);
 		}
@@ -412,8 +390,6 @@ bool sim_member_start(struct sim_member *member)
 	if (has_lost_its_end(member)) {
 		return false;
 	}
-	member->full_starts =
-		sim_disk_free(&member->env.disk) < FULL_BYTES ? member->full_starts + 1 : 0;
 	sim_tell(member->env.world, member->name, "starts");
 	return true;
 }

@@ -38,7 +38,6 @@ struct sim_member {
 	bool removed;           /* by an operator: another may join under its name */
 	bool ghost;             /* made anew under the identity of one whose disk was lost */
 	bool hurt;              /* its disk has been at fault: it may stop by itself */
-	unsigned full_starts;   /* that it has started on a full disk, one after the other */
 	bool newer;             /* this run is of a later version, formats.h */
 	bool newer_next;        /* and so is the next one */
 	bool outdated;          /* it may be older than the cluster, and stop by itself for that */

@@ -249,7 +249,7 @@ int blx__group_begin(struct blx__group *group, blx_error *error)
 	PRE(group->info.peers != NULL); /* raft may send as soon as it has started */
 
 	rv = blx__raft_start(group->info.raft);
-	/* even the last block, reserved for a term, is in use */
+	/* A file system that copies on write can lack space even for a reserved block. */
 	if (rv != 0 && why->code == BLX_ENOSPC) {
 		return blx__error_set(error, BLX_ENOSPC, "%.500s, and start %s again", why->message,
 			group->info.identity->name);

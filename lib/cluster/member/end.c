@@ -148,6 +148,7 @@ static void shut_modules(void *data)
 static void shut_drain(struct blx__node *node)
 {
 	blx__group_cancel_snapshot(node->group);
+	blx__wal_drain(blx__group_info(node->group)->wal);
 	/* Also after a failure, because raft frees entries that the disk thread may still be
 	 * reading. */
 	if (blx__channels_stop(&node->channels) && blx__life_close(&node->shards) &&

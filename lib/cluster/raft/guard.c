@@ -20,8 +20,13 @@ void blx__guard_fail(struct blx__guard *guard, int status, const char *what)
 	if (guard->failed) {
 		return;
 	}
-	blx__log(BLX__LOG_ERROR, "guard", "member %llu ends: %s: %s", guard->raft->id, what,
-		blx__raft_text(status));
+	/* A member that stops drops the writes that wait for space. None was acknowledged. */
+	if (guard->stopping && status == RAFT_NOSPACE) {
+		guard->failure_told = true;
+	} else {
+		blx__log(BLX__LOG_ERROR, "guard", "member %llu ends: %s: %s", guard->raft->id, what,
+			blx__raft_text(status));
+	}
 	guard->failed = true;
 	guard->fail_status = status;
 	guard->fail_what = what;

@@ -179,6 +179,16 @@ static int run_sync(struct blx__wal *wal, struct blx__wal_op *op, blx_error *err
 	return rv;
 }
 
+int blx__wal_find_block_sync(struct blx__wal *wal, blx_error *error)
+{
+	bool change;
+
+	PRE(!wal->batch_job.busy && !wal->keep_job.busy && !wal->mark_job.busy);
+	PRE(blx__list_empty(&wal->pending));
+
+	return find_place(wal, BLX__WAL_BLOCK / 2, &change, error);
+}
+
 int blx__wal_append_sync(struct blx__wal *wal, unsigned group, const struct blx__wal_entry *entries,
 	size_t n, blx_error *error)
 {

@@ -460,12 +460,18 @@ static void close_start(struct blx__wal *wal)
 	job_submit(wal, &wal->close_job, close_run, on_closed);
 }
 
+static bool waits_for_space(const struct blx__wal *wal)
+{
+	return wal->code == 0 && wal->blocked && !blx__list_empty(&wal->pending) &&
+	       !wal->batch_job.busy && !wal->keep_job.busy;
+}
+
 void blx__wal_advance(struct blx__wal *wal)
 {
 	batch_start(wal);
 	keep_start(wal);
-	if (wal->closing && wal->blocked && !wal->batch_job.busy && !wal->keep_job.busy) {
-		stop(wal, BLX_ENOSPC, &wal->full_error); /* a closing log does not wait for space */
+	if (wal->is_draining && waits_for_space(wal)) {
+		stop(wal, BLX_ENOSPC, &wal->full_error);
 		wal->fatal_due = false;
 	}
 	if (wal->code != 0 && !wal->batch_job.busy) {
@@ -482,6 +488,12 @@ void blx__wal_refused_init(struct blx__wal *wal)
 	blx__post_init(&wal->refused_post, refused_run, wal);
 }
 
+void blx__wal_drain(struct blx__wal *wal)
+{
+	wal->is_draining = true;
+	blx__wal_advance(wal);
+}
+
 void blx__wal_close(struct blx__wal *wal, void (*cb)(void *data), void *data)
 {
 	PRE(!wal->closing);
@@ -490,7 +502,7 @@ void blx__wal_close(struct blx__wal *wal, void (*cb)(void *data), void *data)
 	wal->closing = true;
 	wal->close_cb = cb;
 	wal->close_data = data;
-	blx__wal_advance(wal);
+	blx__wal_drain(wal);
 }
 
 /* ---- requests ------------------------------------------------------------ */

@@ -77,7 +77,11 @@ struct blx__wal_opts {
  * remedy. BLX_ENOSPC: no space to make the log, or to fill the holes of an existing one. */
 int blx__wal_open(const struct blx__wal_opts *opts, struct blx__wal **ret_wal, blx_error *error);
 
-/* Finishes what is pending, frees the log, then calls cb. */
+/* From now on, no request waits for space. One that has no place ends with BLX_ENOSPC, maybe inside
+ * this call, and so do all later ones. on_fatal is not called for that. */
+void blx__wal_drain(struct blx__wal *wal);
+
+/* Drains what is pending, frees the log, then calls cb. */
 void blx__wal_close(struct blx__wal *wal, void (*cb)(void *data), void *data);
 
 /* Closes a log that has nothing pending, without the loop. Blocks. NULL is allowed. */
@@ -215,6 +219,9 @@ int blx__wal_write_hard_state_sync(
 	struct blx__wal *wal, unsigned group, uint64_t term, uint64_t vote, blx_error *error);
 int blx__wal_snapshot_sync(struct blx__wal *wal, unsigned group,
 	const struct blx__wal_snapshot *snapshot, blx_error *error);
+/* Finds a place for a small record. After BLX_ENOSPC the log still takes requests, unlike after a
+ * failed blocking write. */
+int blx__wal_find_block_sync(struct blx__wal *wal, blx_error *error);
 
 struct blx__wal_stats {
 	uint64_t bytes_written;

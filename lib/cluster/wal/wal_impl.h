@@ -94,6 +94,7 @@ struct blx__wal {
 	struct blx__list refused; /* of struct blx__wal_req */
 	struct blx__post refused_post;
 
+	bool is_draining;
 	bool closing;
 	struct blx__wal_job close_job;
 	void (*close_cb)(void *data);

@@ -162,27 +162,11 @@ static void on_hard_state(struct blx__wal_req *req, int status)
 	}
 }
 
-/* Writes term and vote. Holds back all frames to other members until the record is durable. */
-static int hard_state_write(struct blx__io *io)
+/* Holds back all frames to other members until the record is durable. */
+static int hard_state_submit(struct blx__io *io)
 {
-	struct hard_state *state;
+	struct hard_state *state = blx__calloc(1, sizeof *state);
 
-	if (io->vote != 0) {
-		PRE(io->term != 0); /* no election has term 0 */
-	}
-
-	if (!io->started &&
-		io->group->info.system == NULL) { /* others start while the log is busy */
-		blx_error error = BLX_ERROR_INIT;
-		int rv = blx__wal_write_hard_state_sync(
-			io->group->info.wal, io->group->info.number, io->term, io->vote, &error);
-
-		if (rv != 0) {
-			io->load_error = error;
-		}
-		return raft_status(rv);
-	}
-	state = blx__calloc(1, sizeof *state);
 	if (state == NULL) {
 		return RAFT_NOMEM;
 	}
@@ -195,6 +179,36 @@ static int hard_state_write(struct blx__io *io)
 	blx__wal_set_hard_state(
 		io->group->info.wal, &state->req, io->group->info.number, io->term, io->vote);
 	return 0;
+}
+
+/* Writes term and vote. A member that starts waits for that, so that a broken disk fails its start.
+ * A full log does not: only a running member frees space. Its entries wait behind the record. */
+static int hard_state_write(struct blx__io *io)
+{
+	struct blx__wal *wal = io->group->info.wal;
+	blx_error error = BLX_ERROR_INIT;
+	int rv;
+
+	if (io->vote != 0) {
+		PRE(io->term != 0); /* no election has term 0 */
+	}
+
+	/* The other groups start while the log is busy. */
+	if (io->started || io->group->info.system != NULL || io->hard_states > 0) {
+		return hard_state_submit(io);
+	}
+	rv = blx__wal_find_block_sync(wal, &error);
+	if (rv == BLX_ENOSPC) {
+		return hard_state_submit(io);
+	}
+	if (rv == 0) {
+		rv = blx__wal_write_hard_state_sync(
+			wal, io->group->info.number, io->term, io->vote, &error);
+	}
+	if (rv != 0) {
+		io->load_error = error;
+	}
+	return raft_status(rv);
 }
 
 int blx__io_set_term(struct raft_io *raft_io, raft_term term)

@@ -130,7 +130,7 @@ static void on_recorded(struct blx__wal_req *req, int status)
 		blx__budget_on_recorded(io->group);
 		blx__io_prune(io);
 	}
-	put_end(put, status == 0 ? 0 : RAFT_IOERR);
+	put_end(put, status == 0 ? 0 : status == BLX_ENOSPC ? RAFT_NOSPACE : RAFT_IOERR);
 }
 
 static void put_record(struct put *put)
