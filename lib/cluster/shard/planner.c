@@ -337,13 +337,13 @@ static bool others_suffice(
 }
 
 /* If the member returns before its removal is committed, the group may still shrink to the voters
- * that the map wants. */
+ * that the map wants. A crash can undo a change that is under way, so its voters prove nothing. */
 static bool works_without(const struct blx__shards *shards, unsigned group, uint64_t id)
 {
 	const struct blx__group_report *report = &shards->reports[group];
 	const struct blx__replicas *wanted = &shards->map->groups[group].wanted;
 
-	return report->leader != 0 && report->leader != id &&
+	return report->leader != 0 && report->leader != id && report->is_settled &&
 	       others_suffice(shards, report->voters, id) &&
 	       (!blx__replicas_have(wanted, id) || others_suffice(shards, *wanted, id));
 }
