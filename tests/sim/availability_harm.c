@@ -364,6 +364,8 @@ void sim_harm_judge_report(struct sim_availability *judge, const struct sim_clai
 	since_ns = sim_later_ns(since_ns, judge->leaving_ns[host]);
 	since_ns = sim_later_ns(since_ns, judge->unrenewed_ns[host]);
 	since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, host));
+	/* A member that lags in a group shows its last known records (docs/operate/shards.md). */
+	since_ns = sim_later_ns(since_ns, judge->lagged_ns[claim->member->number]);
 	if (claim->node != NULL && claim->node->lagging_group != 0) {
 		since_ns = sim_later_ns(since_ns, judge->lagged_ns[host]);
 	}
