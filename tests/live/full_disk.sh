@@ -199,11 +199,21 @@ done
 ! grep -q "solo lets another lead" "$dir/solo.log" || fail "there is no other"
 kill "${pid_of[solo]}"
 wait "${pid_of[solo]}" || fail "it does not stop cleanly"
-run solo
-until_true 10 on solo --timeout 2s kv get /k
+python3 -uc 'import socket, sys
+manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+manager.bind(sys.argv[1])
+while True:
+    print(manager.recv(4096).decode())' "$dir/notify" >"$dir/notified" &
+pids+=($!)
+until_true 10 test -S "$dir/notify"
+NOTIFY_SOCKET=$dir/notify run solo
+until_true 20 grep "STATUS=waiting for its disk: .* is full" "$dir/notified"
+! grep -q READY=1 "$dir/notified" || fail "it tells systemd that it is ready"
+expect 6 "disk is full" on solo --timeout 1s kv get /k --consistent
 ! on solo kv put /refused 1 2>"$dir/why" || fail "it acknowledges a put"
 grep -q "free some space" "$dir/why" || fail "it does not tell what to do: $(<"$dir/why")"
 empty solo
+until_true 20 grep READY=1 "$dir/notified"
 ready solo
 until_true 10 on solo --timeout 2s kv put /k 25 # a member that runs notices the space within a second
 expect 0 25 on solo kv get /k --consistent

@@ -32,7 +32,9 @@ static const char *why_late(struct blx__node *node, const struct blx__request *r
 			       ? "this replica has not caught up, as its disk is full"
 			       : "this replica has not caught up";
 	case BLX__REQUEST_READING:
-		return "the leader is not confirmed";
+		return blx__group_disk_stats(node->group).is_full
+			       ? "the leader is not confirmed, and this member's disk is full"
+			       : "the leader is not confirmed";
 	case BLX__REQUEST_WORKING:
 		return blx__node_is_change(request) ? why_change_is_late(request)
 						    : "the work is not done";

@@ -271,8 +271,8 @@ int blx__wal_change(struct blx__wal *wal)
 	return rv;
 }
 
-/* Entries leave the last two blocks to a term and a vote. Otherwise a sole voter whose disk has
- * filled up suddenly could not start. */
+/* Entries leave the last two blocks to a term and a vote. Otherwise a member whose disk has
+ * filled up suddenly could not take part in an election. */
 static size_t spare_of(const struct blx__wal *wal, const struct blx__wal_op *op)
 {
 	return op->type == BLX__WAL_ENTRY && !next_is_ready(wal) ? 2 * BLX__WAL_BLOCK : 0;

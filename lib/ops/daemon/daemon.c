@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs a member until its program stops it or it fails. */
 #include "core/base/opts.h"
+#include "ops/base/json.h"
+#include "ops/base/status.h"
 #include "ops/base/stop.h"
 #include "ops/base/timeout.h"
 #include "ops/daemon/await_host.h"
@@ -20,6 +22,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -88,11 +91,30 @@ static void describe(const blx_node_state *state, char *text, size_t size)
 	}
 }
 
+/* A sole voter leads at once, and has caught up when its log has taken one entry. */
+static bool waits_for_space(const struct run *run, const blx_node_state *state)
+{
+	json_t *status = NULL;
+	bool is_full;
+
+	if (state->is_leader && !state->is_caught_up) {
+		(void)blx__status_read(blx_node_client(run->node), LOOK_POLL_MS, &status, NULL);
+	}
+	is_full = strcmp(blx__field_string(json_object_get(status, "disk"), "state"), "full") == 0;
+	json_decref(status);
+	return is_full;
+}
+
 static void tell_status(struct run *run, const blx_node_state *state)
 {
 	char text[sizeof run->status];
 
-	describe(state, text, sizeof text);
+	if (waits_for_space(run, state)) {
+		(void)snprintf(text, sizeof text, "waiting for its disk: %.200s is full",
+			run->config->data_dir);
+	} else {
+		describe(state, text, sizeof text);
+	}
 	if (strcmp(text, run->status) != 0) {
 		(void)snprintf(run->status, sizeof run->status, "%s", text);
 		(void)blx__notify("STATUS=%s", text);

@@ -88,11 +88,10 @@ static const char *fault_of_readiness(blx_client *own)
 	blx_value *value = NULL;
 	int rv;
 
-	if (!json_is_true(json_object_get(status, "caught_up"))) {
-		fault = "the member has not caught up";
-	} else if (strcmp(blx__field_string(json_object_get(status, "disk"), "state"), "full") ==
-		   0) {
+	if (strcmp(blx__field_string(json_object_get(status, "disk"), "state"), "full") == 0) {
 		fault = "the disk is full";
+	} else if (!json_is_true(json_object_get(status, "caught_up"))) {
+		fault = "the member has not caught up";
 	} else if (strcmp(blx__field_string(json_object_get(status, "disk"), "state"), "lost") ==
 		   0) {
 		fault = "the data directory was deleted or replaced";

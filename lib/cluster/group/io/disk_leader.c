@@ -250,7 +250,7 @@ static int check_full(struct blx__group *group, const struct blx__request *reque
 	}
 	if (outlook == BLX_ENOSPC) {
 		disk->wants_entry = true;
-		return refuse(disk, names, "deletes have no space either, but reads work", why);
+		return refuse(disk, names, "deletes have no space either; local reads work", why);
 	}
 	if (frees && may_wait(group, request)) {
 		disk->is_holding = true;
