@@ -99,9 +99,12 @@ static void fill(uint32_t member)
 	blx_free(text);
 }
 
+static const blx_read_opts consistent = {
+	.size = sizeof consistent, .consistency = BLX_READ_LINEARIZABLE};
+
 static void check_reads(void)
 {
-	OK(blx_barrier(client, NULL, &error));
+	OK(blx_barrier(client, &consistent, &error));
 }
 
 /* Deletes that free nothing must go on for ever too. */
@@ -134,12 +137,23 @@ static void check_frees_itself(void)
 	OK(put_next());
 }
 
-Test(full_disk, a_cluster_frees_the_disks_that_its_store_has_filled)
+static void check_filled_by_store(uint64_t seed)
 {
-	begin(0, DISK_BYTES);
+	begin_with(seed, 0, DISK_BYTES);
 	put_until_refused();
 	cr_assert_gt(keys * VALUE_SIZE, DISK_BYTES / 5, "%u keys", keys);
 	check_frees_itself();
+}
+
+Test(full_disk, a_cluster_frees_the_disks_that_its_store_has_filled)
+{
+	check_filled_by_store(rig_first_seed());
+}
+
+/* With this seed, member 3 leads, and the others get full just after their last entry. */
+Test(full_disk, followers_shrink_their_logs_while_the_leader_refuses_puts)
+{
+	check_filled_by_store(11);
 }
 
 Test(full_disk, it_does_so_over_groups)
@@ -273,4 +287,32 @@ Test(full_disk, a_member_with_a_full_disk_saves_a_backup)
 	OK(blx_snapshot_save(client, scratch_path(&scratch, "second.db"), 0, &error));
 	OK(blx_snapshot_verify(scratch_path(&scratch, "second.db"), &error));
 	scratch_finish(&scratch);
+}
+
+/* No later entry tells that the last delete is committed, and the starts use up the log. */
+Test(full_disk, a_sole_voter_starts_with_its_last_write_and_stops_in_time)
+{
+	blx_value *value = NULL;
+
+	rig_begin(1, rig_first_seed());
+	client = rig_open(1);
+	OK(rig_put(client, "/gone", "x"));
+	OK(blx_testcluster_disk_fault(cluster, 1, BLX_DISK_FULL, &error));
+	put_until_refused();
+	OK(blx_delete(client, "/gone", NULL, NULL, &error));
+	for (unsigned i = 0; i < 50; i++) {
+		OK(blx_testcluster_restart(cluster, 1, &error));
+	}
+	client = rig_open(1);
+	cr_assert_eq(blx_barrier(client, &consistent, &error), BLX_ETIMEOUT, "%s", error.message);
+	cr_assert_eq(blx_get(client, "/gone", NULL, &value, NULL, &error), BLX_ENOENT);
+
+	uint64_t began_ms = rig_now_ms();
+
+	OK(blx_testcluster_stop(cluster, 1, &error));
+	cr_assert_lt(rig_now_ms() - began_ms, RIG_ELECTION_MS);
+	OK(blx_testcluster_restart(cluster, 1, &error));
+	OK(blx_testcluster_disk_fault(cluster, 1, BLX_DISK_HEALTHY, &error));
+	rig_sleep(3000); /* the log finds the space */
+	OK(rig_put(rig_open(1), "/other", "x"));
 }

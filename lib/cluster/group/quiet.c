@@ -25,6 +25,22 @@ static bool is_due(struct blx__group *group)
 	       blx__disk_snapshot_due(&group->disk, stats.bytes) && !blx__fetchers_postpone(group);
 }
 
+/* Such a follower may only lack the entry that triggers its snapshot, and no put brings one. */
+static bool has_full_follower(struct blx__group *group)
+{
+	const struct blx__members *members = blx__group_members(group);
+
+	for (unsigned i = 0; blx__group_is_leader(group) && i < members->count; i++) {
+		uint64_t id = members->list[i].id;
+
+		if (id != group->info.identity->id &&
+			blx__disk_level_of(group, id) == BLX__DISK_FULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
 void blx__quiet_tick(struct blx__group *group)
 {
 	struct blx__quiet *quiet = &group->quiet;
@@ -39,6 +55,9 @@ void blx__quiet_tick(struct blx__group *group)
 	}
 	passed_ms = (now - quiet->since_ns) / BLX__NS_PER_MS;
 	quiet->is = passed_ms >= QUIET_MS;
+	if (passed_ms >= NUDGE_MS && has_full_follower(group)) {
+		group->disk.wants_entry = true;
+	}
 	if (!quiet->is || !is_due(group)) {
 		return;
 	}

@@ -89,7 +89,7 @@ struct blx__disk {
 	uint64_t mute_ns;
 	uint64_t mute_pause_ns;
 	bool is_holding;  /* a delete waits, and no write may overtake it before the next tick */
-	bool wants_entry; /* for the snapshot of a member that has no place for deletes */
+	bool wants_entry; /* for the snapshot of a member whose disk is full */
 	uint64_t nudged_index;  /* of the state machine, when the last such entry was appended */
 	uint64_t transfer_ns;   /* when leadership was last transferred for lack of space */
 	uint64_t late_pause_ns; /* from then until the next transfer for a late snapshot */
