@@ -109,7 +109,8 @@ void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change
 	colocator->is_member[unit] = both[1].colocation[0] != '\0';
 	/* A service that joins may still run where it was, also after it has lost its owner. */
 	if (colocator->is_member[unit] && both[0].colocation[0] == '\0' &&
-		(both[1].owner[0] != '\0' || both[1].state == BLX_SERVICE_RUNNING)) {
+		(both[1].owner[0] != '\0' || both[1].state == BLX_SERVICE_RUNNING ||
+			both[1].state == BLX_SERVICE_MIGRATING)) {
 		colocator->is_excused = true;
 	}
 	if (colocator->is_member[unit] && both[1].owner[0] != '\0' && !colocator->is_excused &&
