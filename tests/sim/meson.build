@@ -222,6 +222,7 @@ foreach name, how : {
   'upgrade': [['--upgrade'], true],
   'rebuilds': [['--groups', '--restores'], false],
   'groups-rules': [['--groups', '--rules'], false],
+  'faultless': [['--rules', '--faults=none'], false],
   'colocation-sharded': [['--groups', '--services', '--colocation'], false],
   'sharded': [['--groups', '--services'], false],
   'site': [['--site', '--no-data'], false],

@@ -627,6 +627,16 @@ static void note_interruption(const struct blx__agent_view *view, struct blx__ag
 	note_readiness(&unready, step);
 }
 
+/* An evicted host loses its lease, but still writes. If the eviction ends before the failover, a
+ * record that says only Running would read as ready. */
+static bool is_stopped_by_eviction(const struct blx__agent_view *view)
+{
+	const struct blx__agent_wish *wish = view->wish;
+
+	return view->is_evicted && blx__agent_wish_is_to_run(wish) && is_interrupted(view) &&
+	       !wish->stays && !wish->said_lost;
+}
+
 void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step *ret_step)
 {
 	const struct blx__agent_wish *wish = view->wish;
@@ -673,5 +683,7 @@ void blx__plan_agent(const struct blx__agent_view *view, struct blx__agent_step 
 	}
 	if (blx__agent_wish_is_to_run(wish) && (wish->shared || view->licensed)) {
 		(is_interrupted(view) ? note_interruption : note_readiness)(view, ret_step);
+	} else if (is_stopped_by_eviction(view)) {
+		note_interruption(view, ret_step);
 	}
 }

@@ -102,6 +102,7 @@ struct blx__agent_view {
 	bool inherited;                /* a removed service may have left the unit here */
 	bool licensed;                 /* the host lease is valid */
 	bool lacks_lease;              /* it is not, by a fault of this host */
+	bool is_evicted;               /* an operator has declared this host dead */
 	/* The host lease was confirmed in this run. The record is therefore current, and whatever
 	 * starts units here knows which ones may run. */
 	bool confirmed;

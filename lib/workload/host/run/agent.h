@@ -146,6 +146,7 @@ struct blx__agent {
 	uint64_t held_until_ns;                 /* of the last hold that has taken effect */
 	char hold_error[BLX__LEASE_FAULT_SIZE]; /* the message for hold_code */
 	bool lacks_lease; /* by a fault of this host (decide/lease_fault.h); set by host/steward */
+	bool is_evicted;  /* an operator has declared it dead; likewise */
 	bool has_fitness; /* the cluster version allows reports of what this host lacks */
 	bool may_fence;   /* it allows promises of a time to fence */
 	int64_t fence_default_ms; /* of failover.time; 0: none */

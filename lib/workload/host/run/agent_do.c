@@ -525,6 +525,7 @@ static void view_of(struct blx__agent_entry *entry, struct blx__agent_view *view
 		.inherited = entry->inherited,
 		.licensed = blx__agent_covers(entry),
 		.lacks_lease = agent->lacks_lease,
+		.is_evicted = agent->is_evicted,
 		.confirmed = had,
 		.alone = !had && agent->lease_ns != 0 && now - agent->begun_ns > agent->lease_ns,
 		.stands_down = agent->stands_down,

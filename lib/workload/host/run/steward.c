@@ -201,8 +201,8 @@ static bool read_setting(struct blx__steward *steward)
 	return image != NULL;
 }
 
-/* Reads the length in the node's record. 0 if there is none or when out of memory. A record
- * of a previous member with the same name does not count. */
+/* Reads the length and an eviction in the node's record. The length is 0 if there is none or when
+ * out of memory. A record of a previous member with the same name does not count. */
 static void read_told(struct blx__steward *steward)
 {
 	const struct blx__identity *own = blx__group_info(steward->group)->identity;
@@ -213,6 +213,7 @@ static void read_told(struct blx__steward *steward)
 	if (info != NULL && blx__hosts_record(steward->group, own->name, info, &revision)) {
 		if (info->member == (int64_t)own->id) {
 			steward->length.recorded_ns = (uint64_t)info->lease * BLX__NS_PER_MS;
+			steward->agent.is_evicted = info->evicted != 0;
 		}
 		blx__free(info->extra);
 	}

@@ -215,6 +215,20 @@ Test(agent, a_start_that_a_shutdown_has_canceled_is_no_failure)
 	then(0, BLX_SERVICE_FAILED);
 }
 
+Test(agent, an_evicted_host_reports_that_its_unit_is_not_ready)
+{
+	given(BLX_UNIT_INACTIVE);
+	wish.seen = BLX_SERVICE_RUNNING;
+	view.licensed = false;
+	when_decided();
+	cr_assert_not(step.is_readiness);
+	view.is_evicted = true;
+	when_decided();
+	then(0, 0);
+	cr_assert(step.is_readiness);
+	cr_assert_eq(step.readiness, BLX_READINESS_NOT_READY);
+}
+
 Test(agent, it_is_not_tried_again_too_soon)
 {
 	given(BLX_UNIT_INACTIVE);
