@@ -337,7 +337,7 @@ static bool others_suffice(
 }
 
 /* If the member returns before its removal is committed, the group may still shrink to the voters
- * that the map wants. A crash can undo a change that is under way, so its voters prove nothing. */
+ * that the map wants. A crash can undo a pending change, so its voters prove nothing. */
 static bool works_without(const struct blx__shards *shards, unsigned group, uint64_t id)
 {
 	const struct blx__group_report *report = &shards->reports[group];
