@@ -25,7 +25,7 @@ static const char services_dir[] = ":services"; /* the NUL separates the compone
 
 const char *sim_availability_counter_name(unsigned i)
 {
-	static const char *const names[SIM_AVAILABILITY_COUNTERS] = {"claims of readiness judged",
+	static const char *const names[SIM_COUNT_TALLY] = {"claims of readiness judged",
 		"taken back in time", "causes of lasting faults", "broken lists found reported",
 		"recoveries", "from a silent host", "from a disk", "from a carrier",
 		"from a program or user", "from a port", "stops with a reason",
@@ -185,6 +185,24 @@ struct records {
 	struct blx__host node;
 };
 
+/* Only the leader's records go to the rules of recovery and of no harm. */
+static void claim_judge_at_leader(struct sim_availability *judge, const struct sim_claim *claim)
+{
+	struct sim_tally *tally = &judge->tally;
+
+	judge->has_record[claim->unit] = true;
+	if (blx__service_is_vip(claim->service)) {
+		sim_tally_book(tally, claim->name, SIM_RULE_RECOVERY, sim_vip_judge(judge, claim));
+	} else if (blx__service_is_copy(claim->service)) {
+		sim_recovery_note_copy(judge, claim);
+		sim_vip_note_copy(judge, claim);
+	} else {
+		sim_tally_book(
+			tally, claim->name, SIM_RULE_RECOVERY, sim_recovery_judge(judge, claim));
+	}
+	sim_tally_book(tally, claim->name, SIM_RULE_HARM, sim_harm_judge_report(judge, claim));
+}
+
 static void claim_judge(struct sim_availability *judge, const struct sim_member *member,
 	const struct blx__item *item, struct records *records)
 {
@@ -197,11 +215,15 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 
 	if (blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
 		    item->value_len, service, NULL) != 0 ||
-		blx__service_is_job(service) || sim_unit_number(service->unit) < 0) {
+		blx__service_is_job(service)) {
 		return;
 	}
 	(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - sizeof services_dir),
 		(const char *)blx__item_key(item) + sizeof services_dir);
+	if (sim_unit_number(service->unit) < 0) {
+		sim_tally_book_all(&judge->tally, name, SIM_EXCUSE_OTHER_UNIT);
+		return;
+	}
 	claim.unit = (unsigned)sim_unit_number(service->unit);
 	claim.host = sim_host_named(judge->cluster, service->owner);
 	if (blx__service_host(service)[0] != '\0' &&
@@ -212,14 +234,9 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 			sim_later_ns(times.lease_ns, (uint64_t)records->node.lease * SIM_MS);
 	}
 	claim.verdict = blx__service_verdict(service, claim.node, 0, cause);
-	sim_truth_judge(judge, &claim);
+	sim_tally_book(&judge->tally, name, SIM_RULE_TRUTH, sim_truth_judge(judge, &claim));
 	if (member == judge->conditions.leader) {
-		judge->has_record[claim.unit] = true;
-		(blx__service_is_vip(service) ? sim_vip_judge : sim_recovery_judge)(judge, &claim);
-		if (blx__service_is_copy(service) && !blx__service_is_vip(service)) {
-			sim_vip_note_copy(judge, &claim);
-		}
-		sim_harm_judge_report(judge, &claim);
+		claim_judge_at_leader(judge, &claim);
 	}
 	judge->times = times;
 }
@@ -240,6 +257,26 @@ static void replica_judge(struct sim_availability *judge, const struct sim_membe
 }
 
 /* Asks the leader, and one other member in turn. */
+static void members_judge(struct sim_availability *judge, const struct sim_member *other)
+{
+	times_read(&judge->times, judge->conditions.leader);
+	memset(judge->has_record, 0, sizeof judge->has_record);
+	judge->vip.ready = 0;
+	judge->vip.answering = 0;
+	judge->copies_count = 0;
+	replica_judge(judge, judge->conditions.leader);
+	sim_truth_judge_lists(judge);
+	sim_recovery_judge_copies(judge);
+	/* The leader's replicas lack these services. */
+	sim_tally_book_rest(&judge->tally,
+		judge->cluster->groups != NULL ? SIM_EXCUSE_STALE_SHARD : SIM_EXCUSE_REPLICA_LAGS);
+	/* No client can ask a suspended host, and its clock shows no age. */
+	if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost &&
+		other->manager.suspension.rate_ppm == 0) {
+		replica_judge(judge, other);
+	}
+}
+
 static void on_poll(struct sim_event *event)
 {
 	struct sim_availability *judge = event->data;
@@ -255,20 +292,21 @@ static void on_poll(struct sim_event *event)
 	}
 	sim_harm_poll(judge);
 	judge->is_truthful = judge->conditions.leader != NULL;
-	if (judge->conditions.leader == NULL) {
-		return;
+	if (judge->conditions.leader != NULL) {
+		members_judge(judge, other);
+	} else {
+		sim_tally_book_rest(&judge->tally, judge->conditions.since.excuse);
 	}
-	times_read(&judge->times, judge->conditions.leader);
-	memset(judge->has_record, 0, sizeof judge->has_record);
-	judge->vip.ready = 0;
-	judge->vip.answering = 0;
-	replica_judge(judge, judge->conditions.leader);
-	sim_truth_judge_lists(judge);
-	sim_recovery_judge_copies(judge);
-	/* No client can ask a suspended host, and its clock shows no age. */
-	if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost &&
-		other->manager.suspension.rate_ppm == 0) {
-		replica_judge(judge, other);
+	sim_tally_close(&judge->tally, cluster->world->now_ns);
+}
+
+void sim_availability_excuse(
+	struct sim_cluster *cluster, const char *name, enum sim_rule rule, enum sim_excuse excuse)
+{
+	struct sim_availability *judge = cluster->copies.observer.data;
+
+	if (judge != NULL) {
+		sim_tally_book(&judge->tally, name, rule, excuse);
 	}
 }
 
@@ -285,6 +323,13 @@ bool sim_availability_is_settled(const struct sim_availability *judge)
 
 /* ---- changes -------------------------------------------------------------------- */
 
+/* A run that is not judged has no polls, so its intervals end at the changes. */
+static void tally_unjudged(struct sim_availability *judge)
+{
+	sim_tally_book_rest(&judge->tally, judge->unjudged);
+	sim_tally_close(&judge->tally, judge->conditions.cluster->world->now_ns);
+}
+
 static void see_service(
 	struct sim_availability *judge, const char *name, const struct blx__change *change)
 {
@@ -298,6 +343,14 @@ static void see_service(
 						&both[i], NULL) != 0) {
 			memset(&both[i], 0, sizeof both[i]);
 		}
+	}
+	if (judge->cluster == NULL) {
+		tally_unjudged(judge);
+	}
+	sim_tally_set_exists(
+		&judge->tally, name, change->new_item != NULL && !blx__service_is_job(&both[1]));
+	if (judge->cluster == NULL) {
+		return;
 	}
 	unit = sim_unit_number(both[1].unit);
 	if (unit >= 0) {
@@ -320,10 +373,10 @@ void sim_availability_see(struct sim_availability *judge, const struct blx__chan
 	size_t len;
 	int kind;
 
-	if (judge->cluster == NULL) {
+	if (judge->conditions.cluster == NULL) {
 		return;
 	}
-	if (blx__deployment_key_is(blx__item_key(item), item->key_len)) {
+	if (judge->cluster != NULL && blx__deployment_key_is(blx__item_key(item), item->key_len)) {
 		sim_harm_see_deployment(judge, item);
 		return;
 	}
@@ -334,7 +387,7 @@ void sim_availability_see(struct sim_availability *judge, const struct blx__chan
 	(void)snprintf(name, sizeof name, "%.*s", (int)len, (const char *)key);
 	if (kind == BLX_RECORD_SERVICE) {
 		see_service(judge, name, change);
-	} else {
+	} else if (judge->cluster != NULL) {
 		sim_harm_see_node(judge, name, change->new_item);
 	}
 }
@@ -355,12 +408,20 @@ void sim_availability_begin(struct sim_availability *judge, const struct sim_nem
 {
 	struct sim_cluster *cluster = nemesis->cluster;
 
-	if (cluster->plan->operators == 0 || cluster->vms != NULL || awaits_another_judge()) {
+	if (cluster->plan->operators == 0 && cluster->vms == NULL) {
+		return; /* it has no services */
+	}
+	judge->conditions =
+		(struct sim_conditions){.cluster = cluster, .fault_counts = nemesis->count};
+	judge->tally = (struct sim_tally){
+		.sums = &judge->counters[SIM_COUNT_TALLY], .closed_ns = cluster->world->now_ns};
+	judge->unjudged = awaits_another_judge() ? SIM_EXCUSE_OTHER_MUTANT
+			  : cluster->vms != NULL ? SIM_EXCUSE_VM
+						 : SIM_JUDGED;
+	if (judge->unjudged != SIM_JUDGED) {
 		return;
 	}
 	judge->cluster = cluster;
-	judge->conditions =
-		(struct sim_conditions){.cluster = cluster, .fault_counts = nemesis->count};
 	cluster->copies.observer = (struct sim_unit_observer){
 		.on_change = on_unit_change, .on_stop = on_unit_stop, .data = judge};
 	sim_event_init(&judge->poll, on_poll, judge);
@@ -373,5 +434,9 @@ void sim_availability_end(struct sim_availability *judge)
 		sim_event_cancel(judge->cluster->world, &judge->poll);
 		judge->cluster->copies.observer = (struct sim_unit_observer){.data = NULL};
 		judge->cluster = NULL;
+	} else if (judge->conditions.cluster != NULL) {
+		tally_unjudged(judge);
 	}
+	judge->conditions.cluster = NULL;
+	sim_tally_finish(&judge->tally);
 }

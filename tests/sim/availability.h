@@ -10,7 +10,8 @@
  *	availability_harm.c       no instance that answers is taken away without a reason
  *	availability_vip.c        the address of the deployment follows a ready copy
  *
- * It judges every run of one cluster with plain services or copies.
+ * It judges every run of one cluster with plain services or copies. Wherever a rule does not judge
+ *a service, it names an excuse of excuses.h, and tally.h counts the time.
  */
 #ifndef SIM_AVAILABILITY_H
 #define SIM_AVAILABILITY_H
@@ -18,6 +19,7 @@
 #include "conditions.h"
 #include "nemesis.h"
 #include "store/watch/history.h"
+#include "tally.h"
 
 /* The row "report" of docs/operate/failover.md, and the time to notice a lost carrier. */
 #define SIM_REPORT_NS  (2 * SIM_S)
@@ -38,7 +40,8 @@ enum sim_availability_counter {
 	SIM_COUNT_TAKINGS,   /* likewise, by the leader */
 	SIM_COUNT_KEPT,      /* polls that found an undisturbed instance reported as ready */
 	SIM_COUNT_KEPT_LIST, /* of these, on a host with a broken list */
-	SIM_AVAILABILITY_COUNTERS
+	SIM_COUNT_TALLY,     /* the first of the sums of tally.h, which have no names */
+	SIM_AVAILABILITY_COUNTERS = SIM_COUNT_TALLY + SIM_TALLY_SUMS
 };
 
 const char *sim_availability_counter_name(unsigned i);
@@ -71,6 +74,7 @@ struct sim_instance {
 /* A service or a deployment lacks an instance that it could have. */
 struct sim_gap {
 	uint64_t since_ns;    /* 0: it does not */
+	uint64_t retried_ns;  /* when a failure last restarted its times */
 	unsigned causes;      /* a bit for each enum sim_cause */
 	uint64_t pause_ns;    /* the longest that its records have asked for */
 	uint64_t lease_ns;    /* likewise, of its hosts */
@@ -100,6 +104,8 @@ struct sim_vip {
 struct sim_availability {
 	struct sim_cluster *cluster; /* borrowed; NULL: this run is not judged */
 	struct sim_conditions conditions;
+	struct sim_tally tally;
+	enum sim_excuse unjudged; /* why this run is not judged */
 	struct sim_times times;
 	struct sim_event poll;
 	unsigned polls;
@@ -113,15 +119,18 @@ struct sim_availability {
 	uint64_t deaf_ns; /* when a drill last kept the entries of a group from a host */
 	struct sim_gap gaps[SIM_UNITS];
 	struct sim_gap copies_gap;
+	char copies[SIM_HOSTS_MAX * SIM_UNITS][BLX_NAME_SIZE]; /* their names, at this poll */
+	unsigned copies_count;
 	struct sim_vip vip;
 	/* Of availability_harm.c. */
-	uint64_t leaving_ns[SIM_HOSTS_MAX];   /* until when the node had to give up its services */
-	uint64_t unrenewed_ns[SIM_HOSTS_MAX]; /* when its lease last had a reason to lapse */
-	uint64_t lagged_ns[SIM_HOSTS_MAX];    /* when it last lagged in a group with services */
-	uint64_t known_ns[SIM_HOSTS_MAX];     /* its agent knows all changes before this */
-	uint64_t mark_ns[SIM_HOSTS_MAX];      /* likewise, when it has applied the next index */
+	struct sim_restart
+		leaving[SIM_HOSTS_MAX]; /* until when the node had to give up its services */
+	struct sim_restart unrenewed[SIM_HOSTS_MAX]; /* when its lease last had a reason to lapse */
+	uint64_t lagged_ns[SIM_HOSTS_MAX]; /* when it last lagged in a group with services */
+	uint64_t known_ns[SIM_HOSTS_MAX];  /* its agent knows all changes before this */
+	uint64_t mark_ns[SIM_HOSTS_MAX];   /* likewise, when it has applied the next index */
 	uint64_t mark_index[SIM_HOSTS_MAX];
-	uint64_t rolling_ns; /* until when the deployment had a reason to withdraw copies */
+	struct sim_restart rolling; /* until when the deployment had a reason to withdraw copies */
 	uint64_t counters[SIM_AVAILABILITY_COUNTERS];
 };
 
@@ -134,6 +143,10 @@ void sim_availability_see(struct sim_availability *judge, const struct blx__chan
 
 /* Returns whether, at the last poll, all that could answer did so, and the leader reported that. */
 bool sim_availability_is_settled(const struct sim_availability *judge);
+
+/* Books the current interval of a service, for a judge outside this one. */
+void sim_availability_excuse(
+	struct sim_cluster *cluster, const char *name, enum sim_rule rule, enum sim_excuse excuse);
 
 /* ---- for the rules -------------------------------------------------------------- */
 
@@ -174,22 +187,25 @@ uint64_t sim_failover_ns(const struct sim_times *times, const struct blx__servic
 uint64_t sim_move_ns(const struct blx__service *service);
 bool sim_is_late(const struct sim_availability *judge, uint64_t since_ns, uint64_t bound_ns);
 
-/* These three are called for each record: the first for any member, the others for the leader. */
-void sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim);
-void sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim);
-void sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim);
+/* These three are called for each record: the first for any member, the others for the leader. They
+ * return what the tally books for the current interval. */
+enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim);
+enum sim_excuse sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim);
+enum sim_excuse sim_harm_judge_report(
+	struct sim_availability *judge, const struct sim_claim *claim);
 
 /* For the leader's records: of a copy, and of the address of the deployment. */
+void sim_recovery_note_copy(struct sim_availability *judge, const struct sim_claim *claim);
 void sim_vip_note_copy(struct sim_availability *judge, const struct sim_claim *claim);
-void sim_vip_judge(struct sim_availability *judge, const struct sim_claim *claim);
-void sim_recovery_judge_vip(
+enum sim_excuse sim_vip_judge(struct sim_availability *judge, const struct sim_claim *claim);
+enum sim_excuse sim_recovery_judge_vip(
 	struct sim_availability *judge, const struct sim_claim *claim, bool answers, bool could);
 /* For any change of a copy. */
 void sim_vip_see_copy(struct sim_availability *judge, const struct blx__service *before,
 	const struct blx__service *after);
-/* Returns whether the copies or the operator give the address a reason to leave the host. */
-bool sim_vip_may_leave(const struct sim_availability *judge, const struct sim_member *host,
-	const struct blx__service *after);
+/* Returns the reason that the copies or the operator give the address to leave the host. */
+enum sim_excuse sim_vip_excuse_leaving(const struct sim_availability *judge,
+	const struct sim_member *host, const struct blx__service *after);
 
 /* Call at each poll, after the records. */
 void sim_truth_judge_lists(struct sim_availability *judge);

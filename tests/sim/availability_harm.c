@@ -21,7 +21,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* In leaving_ns and rolling_ns: the reason still holds. */
+/* In leaving and rolling: the reason still holds. */
 #define ONGOING UINT64_MAX
 
 typedef unsigned long long ull;
@@ -37,9 +37,29 @@ static bool is_recent(const struct sim_availability *judge, uint64_t until_ns, u
 	return until_ns == ONGOING || (until_ns != 0 && !sim_is_late(judge, until_ns, for_ns));
 }
 
-static void reason_set(const struct sim_availability *judge, uint64_t *until_ns, bool holds)
+static enum sim_excuse if_recent(
+	const struct sim_availability *judge, struct sim_restart until, uint64_t for_ns)
 {
-	*until_ns = holds ? ONGOING : *until_ns == ONGOING ? now_of(judge) : *until_ns;
+	return is_recent(judge, until.at_ns, for_ns) ? until.excuse : SIM_JUDGED;
+}
+
+static void reason_set(
+	const struct sim_availability *judge, struct sim_restart *until, enum sim_excuse excuse)
+{
+	if (excuse != SIM_JUDGED) {
+		*until = (struct sim_restart){.at_ns = ONGOING, .excuse = excuse};
+	} else if (until->at_ns == ONGOING) {
+		until->at_ns = now_of(judge);
+	}
+}
+
+/* Returns whether there is an excuse, which then takes the service's current interval. */
+static bool is_excused(struct sim_availability *judge, const char *name, enum sim_excuse excuse)
+{
+	if (excuse != SIM_JUDGED) {
+		sim_tally_book(&judge->tally, name, SIM_RULE_HARM, excuse);
+	}
+	return excuse != SIM_JUDGED;
 }
 
 static bool answers(const struct sim_availability *judge, struct sim_unit *unit)
@@ -48,15 +68,21 @@ static bool answers(const struct sim_availability *judge, struct sim_unit *unit)
 }
 
 /* A host that had a fault may lose its lease, or count as failed, for a while after that. */
-static bool is_undisturbed(struct sim_availability *judge, unsigned host)
+static enum sim_excuse disturbance_of(const struct sim_availability *judge, unsigned host)
 {
 	uint64_t for_ns =
 		sim_later_ns(judge->times.lease_ns, judge->times.failed_ns) + SIM_REPORT_NS;
+	enum sim_excuse excuse = sim_conditions_excuse(&judge->conditions, host, for_ns);
 
+	excuse = sim_first_excuse(excuse, if_recent(judge, judge->leaving[host], for_ns));
+	return sim_first_excuse(excuse, if_recent(judge, judge->unrenewed[host], for_ns));
+}
+
+/* The same between two polls. */
+static enum sim_excuse disturbance_now(struct sim_availability *judge, unsigned host)
+{
 	sim_conditions_update(&judge->conditions);
-	return sim_conditions_are_sound(&judge->conditions, host, for_ns) &&
-	       !is_recent(judge, judge->leaving_ns[host], for_ns) &&
-	       !is_recent(judge, judge->unrenewed_ns[host], for_ns);
+	return disturbance_of(judge, host);
 }
 
 /* ---- what a host stops ---------------------------------------------------------- */
@@ -114,9 +140,8 @@ static void note_lag(struct sim_availability *judge, unsigned number)
 		return;
 	}
 	for (unsigned i = 0; i < cluster->count; i++) {
-		if (judge->leaving_ns[i] != ONGOING &&
-			is_recent(judge, judge->leaving_ns[i], SIM_REPORT_NS)) {
-			judge->leaving_ns[i] = now_of(judge);
+		if (is_recent(judge, judge->leaving[i].at_ns, SIM_REPORT_NS)) {
+			sim_restart_at(&judge->leaving[i], now_of(judge), SIM_EXCUSE_LATE_DRAIN);
 		}
 	}
 }
@@ -128,8 +153,12 @@ void sim_harm_poll(struct sim_availability *judge)
 	for (unsigned i = 0; i < cluster->count; i++) {
 		const struct sim_member *host = &cluster->members[i];
 
-		if (awaits_leaders_write(judge, host->name) || lags_by_a_renewal(judge, i)) {
-			judge->unrenewed_ns[i] = now_of(judge);
+		if (awaits_leaders_write(judge, host->name)) {
+			sim_restart_at(
+				&judge->unrenewed[i], now_of(judge), SIM_EXCUSE_LEADERS_WRITE);
+		} else if (lags_by_a_renewal(judge, i)) {
+			sim_restart_at(
+				&judge->unrenewed[i], now_of(judge), SIM_EXCUSE_REPLICA_LAGS);
 		}
 		if (cluster->groups != NULL && sim_member_is_up(host) &&
 			sim_lag_has_services(cluster->groups, host)) {
@@ -137,7 +166,8 @@ void sim_harm_poll(struct sim_availability *judge)
 		}
 		cluster->checks.logs[0].lags_ns[i] = 0;
 		if (cluster->groups != NULL) { /* the changes of several groups have no order */
-			if (sim_conditions_are_sound(&judge->conditions, i, SIM_REPORT_NS)) {
+			if (sim_conditions_excuse(&judge->conditions, i, SIM_REPORT_NS) ==
+				SIM_JUDGED) {
 				judge->known_ns[i] = now_of(judge) - SIM_REPORT_NS;
 			}
 		} else if (judge->conditions.hosts[i].is == SIM_HOST_SOUND &&
@@ -151,20 +181,30 @@ void sim_harm_poll(struct sim_availability *judge)
 	}
 }
 
-static bool has_failed_check(struct sim_availability *judge, const struct sim_unit *unit)
+static enum sim_excuse excuse_restart(struct sim_availability *judge, const struct sim_unit *unit)
+{
+	if (unit->probe_failed_ns < unit->began_ns) {
+		return SIM_JUDGED;
+	}
+	return is_recent(judge, unit->probe_failed_ns, SIM_REPORT_NS)
+		       ? SIM_EXCUSE_FAILED_CHECK
+		       : disturbance_now(judge, unit->manager->env->host.number);
+}
+
+/* Only the end of its lease lets a host stop a unit. The guard takes a suspension off the next
+ * leases, however late these come. */
+static enum sim_excuse excuse_stop(struct sim_availability *judge, const struct sim_unit *unit)
 {
 	unsigned host = unit->manager->env->host.number;
 
-	return unit->probe_failed_ns >= unit->began_ns &&
-	       (is_recent(judge, unit->probe_failed_ns, SIM_REPORT_NS) ||
-		       !is_undisturbed(judge, host));
-}
-
-/* The guard takes a suspension off the next leases, however late these come. */
-static bool may_lose_lease(struct sim_availability *judge, const struct sim_manager *manager)
-{
-	return manager->guard.doubts > 0 || lags_by_a_renewal(judge, manager->env->host.number) ||
-	       !is_undisturbed(judge, manager->env->host.number);
+	if (!unit->bound) {
+		return SIM_JUDGED;
+	}
+	if (unit->manager->guard.doubts > 0) {
+		return SIM_EXCUSE_SUSPENSION;
+	}
+	return lags_by_a_renewal(judge, host) ? SIM_EXCUSE_REPLICA_LAGS
+					      : disturbance_now(judge, host);
 }
 
 void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb)
@@ -176,12 +216,13 @@ void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, 
 		return;
 	}
 	judge->counters[SIM_COUNT_STOPS]++;
-	if (instance->service[0] == '\0' || instance->epoch != unit->given_epoch ||
-		instance->settled_ns >= judge->known_ns[host]) {
+	if (instance->service[0] == '\0' || instance->epoch != unit->given_epoch) {
 		return; /* sim_harm_see_service() has judged that change */
 	}
-	if (verb == BLX_UNIT_RESTART ? has_failed_check(judge, unit)
-				     : unit->bound && may_lose_lease(judge, unit->manager)) {
+	if (is_excused(judge, instance->service,
+		    instance->settled_ns >= judge->known_ns[host] ? SIM_EXCUSE_NEW_RECORD
+		    : verb == BLX_UNIT_RESTART                    ? excuse_restart(judge, unit)
+								  : excuse_stop(judge, unit))) {
 		return;
 	}
 	sim_fail(judge->cluster->world, "harm: %s answers on %s, and %s without a reason",
@@ -202,14 +243,34 @@ static bool is_settled(const struct blx__service *service)
 }
 
 /* The ids of operators begin with "m" and a number. Only a reassignment prefers a node. */
-static bool is_by_operator(const struct sim_availability *judge, const struct blx__service *after)
+static enum sim_excuse excuse_by_wish(
+	const struct sim_availability *judge, const struct blx__service *after)
 {
 	if (blx__service_is_copy(after) || after->unit[0] == '\0') {
-		return is_recent(judge, judge->rolling_ns, SIM_REPORT_NS);
+		return if_recent(judge, judge->rolling, SIM_REPORT_NS);
 	}
 	return after->wanted != BLX_SERVICE_RUNNING || after->restart > after->restarted ||
-	       (after->migration[0] == 'm' && isdigit((unsigned char)after->migration[1])) ||
-	       after->prefer[0] != '\0' || after->data_accepted[0] != '\0';
+			       (after->migration[0] == 'm' &&
+				       isdigit((unsigned char)after->migration[1])) ||
+			       after->prefer[0] != '\0' || after->data_accepted[0] != '\0'
+		       ? SIM_EXCUSE_COMMAND
+		       : SIM_JUDGED;
+}
+
+/* Returns why the leader may take the service from its host, whatever operators want. */
+static enum sim_excuse excuse_by_state(const struct sim_availability *judge,
+	const struct sim_instance *instance, const struct blx__service *service)
+{
+	if (service->seen == BLX_SERVICE_FAILED && service->failures_max > 0 &&
+		service->failures >= service->failures_max) {
+		return SIM_EXCUSE_FAILURES;
+	}
+	if (service->colocation[0] != '\0') {
+		return SIM_EXCUSE_COLOCATION;
+	}
+	return is_recent(judge, instance->unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS)
+		       ? SIM_EXCUSE_UNFIT_HOST
+		       : SIM_JUDGED;
 }
 
 static void judge_taking(struct sim_availability *judge, const struct sim_member *host,
@@ -217,15 +278,14 @@ static void judge_taking(struct sim_availability *judge, const struct sim_member
 {
 	unsigned unit = (unsigned)sim_unit_number(before->unit);
 	const struct sim_instance *instance = &judge->instances[host->number][unit];
-	bool fails_too_often = before->seen == BLX_SERVICE_FAILED && before->failures_max > 0 &&
-			       before->failures >= before->failures_max;
+	enum sim_excuse wish = blx__service_is_vip(before)
+				       ? sim_vip_excuse_leaving(judge, host, after)
+				       : excuse_by_wish(judge, after);
 
 	judge->counters[SIM_COUNT_TAKINGS]++;
-	if ((blx__service_is_vip(before) ? sim_vip_may_leave(judge, host, after)
-					 : is_by_operator(judge, after)) ||
-		fails_too_often || before->colocation[0] != '\0' ||
-		is_recent(judge, instance->unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS) ||
-		!is_undisturbed(judge, host->number)) {
+	if (is_excused(judge, instance->service, wish) ||
+		is_excused(judge, instance->service, excuse_by_state(judge, instance, before)) ||
+		is_excused(judge, instance->service, disturbance_now(judge, host->number))) {
 		return;
 	}
 	sim_fail(judge->cluster->world,
@@ -273,8 +333,9 @@ void sim_harm_see_node(
 					blx__item_value(item), item->value_len, &node, NULL) == 0;
 
 	if (host != NULL) {
-		reason_set(judge, &judge->leaving_ns[host->number],
-			!is_read || node.draining || node.evicted || node.gone);
+		reason_set(judge, &judge->leaving[host->number],
+			!is_read || node.draining || node.evicted || node.gone ? SIM_EXCUSE_DRAIN
+									       : SIM_JUDGED);
 		judge->conditions.hosts[host->number].is_being_fenced =
 			is_read && node.fencing.order == BLX__FENCE_ORDER_OFF &&
 			node.fencing.claimed;
@@ -287,9 +348,11 @@ void sim_harm_see_deployment(struct sim_availability *judge, const struct blx__i
 	struct blx__deployment record;
 
 	if (blx__deployment_decode(blx__item_value(item), item->value_len, &record, NULL) == 0) {
-		reason_set(judge, &judge->rolling_ns,
-			!record.is_on_each_node ||
-				blx__deployment_target(&record)->state != BLX__VERSION_COMPLETE);
+		reason_set(judge, &judge->rolling,
+			blx__deployment_target(&record)->state != BLX__VERSION_COMPLETE
+				? SIM_EXCUSE_ROLLOUT
+			: !record.is_on_each_node ? SIM_EXCUSE_SPREAD
+						  : SIM_JUDGED);
 		blx__deployment_finish(&record);
 	}
 }
@@ -313,11 +376,17 @@ static uint64_t trust_ns(const struct blx__service *service)
 
 /* The guard takes a suspension off a later lease. And one late heartbeat is enough if the limit for
  * a silent node is less than two of them. */
-static bool may_degrade_briefly(const struct sim_availability *judge, const struct sim_member *host)
+static enum sim_excuse excuse_degrading(
+	const struct sim_availability *judge, const struct sim_member *host)
 {
-	return host->manager.guard.doubts > 0 ||
-	       (!judge->cluster->plan->has_failover_time &&
-		       judge->times.degraded_ns < 2 * SIM_MS * judge->cluster->plan->heartbeat_ms);
+	if (host->manager.guard.doubts > 0) {
+		return SIM_EXCUSE_SUSPENSION;
+	}
+	return !judge->cluster->plan->has_failover_time &&
+			       judge->times.degraded_ns <
+				       2 * SIM_MS * judge->cluster->plan->heartbeat_ms
+		       ? SIM_EXCUSE_SHORT_LIMIT
+		       : SIM_JUDGED;
 }
 
 /* After a suspension the guard waits for four renewals (docs/design/fencing.md). It counts only
@@ -329,50 +398,103 @@ static bool outlasts_longer_lease(const struct sim_member *host)
 	return host->manager.guard.doubts > 0 && length->recorded_ns > length->set_ns;
 }
 
-void sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim)
+/* Returns from when on the verdict must follow an instance that answers. */
+static struct sim_restart report_restart(
+	const struct sim_availability *judge, const struct sim_claim *claim)
 {
-	const struct sim_instance *instance;
-	const struct sim_unit *unit;
-	uint64_t since_ns;
-	unsigned host;
+	unsigned host = claim->host->number;
+	struct sim_restart since = sim_conditions_since(&judge->conditions, host);
 
-	if (claim->host == NULL) {
-		return;
+	sim_restart_at(&since, claim->host->manager.list[claim->unit].probe_failed_ns,
+		SIM_EXCUSE_FAILED_CHECK);
+	sim_restart_merge(&since, judge->leaving[host]);
+	sim_restart_merge(&since, judge->unrenewed[host]);
+	sim_restart_at(&since, judge->lagged_ns[claim->member->number], SIM_EXCUSE_STALE_SHARD);
+	if (claim->node != NULL && claim->node->lagging_group != 0) {
+		sim_restart_at(&since, judge->lagged_ns[host], SIM_EXCUSE_HOST_LAGS_IN_GROUP);
 	}
-	host = claim->host->number;
-	instance = &judge->instances[host][claim->unit];
-	unit = &claim->host->manager.list[claim->unit];
-	if (instance->answering_ns == 0 || strcmp(instance->service, claim->name) != 0 ||
-		judge->conditions.hosts[host].is != SIM_HOST_SOUND ||
-		judge->leaving_ns[host] == ONGOING || unit->is_forbidden) {
-		return;
+	return since;
+}
+
+/* Returns why the instance need not be reported as ready at all. */
+static enum sim_excuse excuse_report(
+	const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const struct sim_instance *instance =
+		claim->host != NULL ? &judge->instances[claim->host->number][claim->unit] : NULL;
+
+	if (claim->service->wanted != BLX_SERVICE_RUNNING || claim->service->withdrawn) {
+		return SIM_EXCUSE_NOT_WANTED;
 	}
-	if (claim->verdict == BLX_VERDICT_READY) {
-		if (may_degrade_briefly(judge, claim->host)) {
-			judge->unrenewed_ns[host] = now_of(judge);
-		}
-		judge->counters[SIM_COUNT_KEPT]++;
-		judge->counters[SIM_COUNT_KEPT_LIST] += claim->host->manager.has_broken_list;
-		return;
+	if (instance == NULL || instance->answering_ns == 0) {
+		return SIM_EXCUSE_NO_INSTANCE;
 	}
+	if (strcmp(instance->service, claim->name) != 0) {
+		return claim->service->migration[0] != '\0' ? SIM_EXCUSE_MIGRATION
+							    : SIM_EXCUSE_COMMAND;
+	}
+	if (judge->leaving[claim->host->number].at_ns == ONGOING) {
+		return SIM_EXCUSE_DRAIN;
+	}
+	return claim->host->manager.list[claim->unit].is_forbidden
+		       ? SIM_EXCUSE_UNFIT_HOST
+		       : judge->conditions.hosts[claim->host->number].excuse;
+}
+
+/* Returns what would excuse a stop or a taking of the instance now. */
+static enum sim_excuse excuse_in_force(
+	const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const struct blx__service *service = claim->service;
+	unsigned host = claim->host->number;
+	const struct sim_instance *instance = &judge->instances[host][claim->unit];
+	enum sim_excuse excuse = blx__service_is_vip(service)
+					 ? sim_vip_excuse_leaving(judge, claim->host, service)
+					 : excuse_by_wish(judge, service);
+
+	excuse = sim_first_excuse(excuse, excuse_by_state(judge, instance, service));
+	excuse = sim_first_excuse(excuse, disturbance_of(judge, host));
+	return sim_first_excuse(excuse,
+		instance->settled_ns >= judge->known_ns[host] ? SIM_EXCUSE_NEW_RECORD : SIM_JUDGED);
+}
+
+static void judge_unready(struct sim_availability *judge, const struct sim_claim *claim)
+{
+	unsigned host = claim->host->number;
+	const struct sim_instance *instance = &judge->instances[host][claim->unit];
+	uint64_t since_ns = sim_later_ns(instance->answering_ns, instance->settled_ns);
+
 	if (outlasts_longer_lease(claim->host)) {
-		judge->unrenewed_ns[host] = now_of(judge);
+		sim_restart_at(&judge->unrenewed[host], now_of(judge), SIM_EXCUSE_SUSPENSION);
 	}
 	judge->is_truthful = judge->is_truthful && claim->service->seen != BLX_SERVICE_RUNNING;
-	since_ns = sim_later_ns(instance->answering_ns, instance->settled_ns);
-	since_ns = sim_later_ns(since_ns, unit->probe_failed_ns);
-	since_ns = sim_later_ns(since_ns, judge->leaving_ns[host]);
-	since_ns = sim_later_ns(since_ns, judge->unrenewed_ns[host]);
-	since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, host));
-	/* A member that lags in a group shows its last known records (docs/operate/shards.md). */
-	since_ns = sim_later_ns(since_ns, judge->lagged_ns[claim->member->number]);
-	if (claim->node != NULL && claim->node->lagging_group != 0) {
-		since_ns = sim_later_ns(since_ns, judge->lagged_ns[host]);
-	}
+	since_ns = sim_later_ns(since_ns, report_restart(judge, claim).at_ns);
 	if (sim_is_late(judge, since_ns, trust_ns(claim->service))) {
 		sim_fail(judge->cluster->world,
 			"harm: %s answers on %s, but is not reported as ready within %llu ms: %s",
 			claim->name, claim->host->name, (ull)(trust_ns(claim->service) / SIM_MS),
 			claim->cause);
 	}
+}
+
+enum sim_excuse sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim)
+{
+	enum sim_excuse excuse = excuse_report(judge, claim);
+
+	if (excuse != SIM_JUDGED) {
+		return excuse;
+	}
+	if (claim->verdict == BLX_VERDICT_READY) {
+		excuse = excuse_degrading(judge, claim->host);
+		if (excuse != SIM_JUDGED) {
+			sim_restart_at(
+				&judge->unrenewed[claim->host->number], now_of(judge), excuse);
+		}
+		judge->counters[SIM_COUNT_KEPT]++;
+		judge->counters[SIM_COUNT_KEPT_LIST] += claim->host->manager.has_broken_list;
+	} else {
+		judge_unready(judge, claim);
+	}
+	return sim_first_excuse(excuse_in_force(judge, claim),
+		sim_tally_excuse_of(&judge->tally, report_restart(judge, claim)));
 }

@@ -3,6 +3,7 @@
 #include "availability.h"
 
 #include "cluster/member/impl.h"
+#include "core/base/assert.h"
 #include "datasets.h"
 #include "deployer.h"
 #include "meddler.h"
@@ -17,6 +18,7 @@
 #include "store/record/service/verdict.h"
 #include "store/record/service/waiver.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -60,6 +62,16 @@ static unsigned count_fitting(const struct sim_availability *judge, unsigned uni
 		count += sim_host_fits(judge, &judge->cluster->members[i], unit);
 	}
 	return count;
+}
+
+static bool has_fitting(const struct sim_availability *judge, unsigned unit)
+{
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		if (sim_host_fits(judge, &judge->cluster->members[i], unit)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 static unsigned count_answering(const struct sim_availability *judge, unsigned unit)
@@ -147,7 +159,7 @@ static void gap_note(
 				  : service->failures_before;
 
 	if (gap->failures >= 0 && service->failures > gap->failures && gap->retries++ <= allowed) {
-		gap->since_ns = judge->cluster->world->now_ns;
+		gap->retried_ns = judge->cluster->world->now_ns;
 	}
 	if (service->failures < gap->failures) {
 		gap->retries = 0;
@@ -170,19 +182,34 @@ static void gap_note(
 	}
 }
 
+static struct sim_restart restart_of(
+	const struct sim_availability *judge, const struct sim_gap *gap)
+{
+	struct sim_restart since = {.at_ns = judge->calm_ns, .excuse = SIM_EXCUSE_RANDOM_FAULTS};
+
+	sim_restart_at(&since, judge->deaf_ns, SIM_EXCUSE_HOST_LAGS_IN_GROUP);
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		sim_restart_merge(&since, sim_conditions_since(&judge->conditions, i));
+	}
+	sim_restart_at(&since, gap->since_ns != 0 ? gap->retried_ns : 0, SIM_EXCUSE_FAILURES);
+	return since;
+}
+
+/* Returns the excuse that holds the clock of a gap, or would hold it if the gap were open. */
+static enum sim_excuse excuse_of(const struct sim_availability *judge, const struct sim_gap *gap)
+{
+	return sim_tally_excuse_of(&judge->tally, restart_of(judge, gap));
+}
+
 static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap, const char *name,
 	const struct blx__service *service, const char *report)
 {
-	uint64_t since_ns = sim_later_ns(gap->since_ns, judge->calm_ns);
+	uint64_t since_ns = sim_later_ns(gap->since_ns, restart_of(judge, gap).at_ns);
 	uint64_t bound_ns = gap->pause_ns + START_NS;
 	enum sim_cause worst = SIM_CAUSE_EXIT;
 	struct sim_times times = judge->times;
 
-	since_ns = sim_later_ns(since_ns, judge->deaf_ns);
 	times.lease_ns = sim_later_ns(times.lease_ns, gap->lease_ns);
-	for (unsigned i = 0; i < judge->cluster->count; i++) {
-		since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, i));
-	}
 	for (unsigned i = SIM_CAUSE_HANG; i < SIM_CAUSES; i++) {
 		if ((gap->causes >> i & 1) != 0) {
 			bool fails_over = i == SIM_CAUSE_SILENT || i == SIM_CAUSE_DISK;
@@ -229,50 +256,63 @@ static bool has_unsound_node(const struct sim_availability *judge)
 	return has;
 }
 
-/* Returns whether the documents let the service wait. */
-static bool may_wait(const struct sim_availability *judge, const struct sim_claim *claim)
+/* Returns why the documents let the service wait. */
+static enum sim_excuse excuse_wait(
+	const struct sim_availability *judge, const struct sim_claim *claim)
 {
 	const struct blx__service *service = claim->service;
 	const struct sim_gap *gap = &judge->gaps[claim->unit];
 	enum sim_cause cause = cause_of(judge, claim);
 	bool flees = gap->since_ns != 0 && (gap->causes >> SIM_CAUSE_CARRIER & 1) != 0;
-	bool is_planned_migration = service->migration[0] != '\0' && !flees;
 
 	if (as_host_sees(service, cause) == SIM_CAUSE_HANG &&
 		(service->failures_max == 0 || !blx__check_has_probe(&service->check))) {
-		return true;
+		return SIM_EXCUSE_NO_CHECK;
 	}
-	/* Two groups of shards can each accept a service with one address. */
 	if (judge->cluster->plan->has_sharded_services && service->address[0] != '\0' &&
 		claim->unit < SIM_DRILL_UNITS) {
-		return true;
+		return SIM_EXCUSE_SHARED_ADDRESS;
 	}
-	return blx__service_is_suspended(service) || is_planned_migration ||
-	       sim_data_may_wait(&judge->cluster->copies, claim->unit) ||
-	       service->colocation[0] != '\0' || awaits_dependency(claim) ||
-	       (blx__waiver_awaits_host(service) &&
-		       (cause == SIM_CAUSE_SILENT || cause == SIM_CAUSE_DISK)) ||
-	       (service->reason == BLX_REASON_GATE_PENDING && has_unsound_node(judge));
+	if (blx__service_is_suspended(service)) {
+		return SIM_EXCUSE_MAINTENANCE;
+	}
+	if (service->migration[0] != '\0' && !flees) {
+		return SIM_EXCUSE_MIGRATION;
+	}
+	if (sim_data_may_wait(&judge->cluster->copies, claim->unit)) {
+		return SIM_EXCUSE_DATA;
+	}
+	if (service->colocation[0] != '\0') {
+		return SIM_EXCUSE_COLOCATION;
+	}
+	if (awaits_dependency(claim)) {
+		return SIM_EXCUSE_DEPENDENCY;
+	}
+	if (blx__waiver_awaits_host(service) &&
+		(cause == SIM_CAUSE_SILENT || cause == SIM_CAUSE_DISK)) {
+		return SIM_EXCUSE_STAY;
+	}
+	if (service->reason == BLX_REASON_GATE_PENDING && has_unsound_node(judge)) {
+		return SIM_EXCUSE_GATE;
+	}
+	if (gap->since_ns != 0 && service->restart != gap->restart) {
+		return SIM_EXCUSE_COMMAND;
+	}
+	return has_fitting(judge, claim->unit) ? SIM_JUDGED : SIM_EXCUSE_NO_FIT;
 }
 
-void sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim)
+enum sim_excuse sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	const struct blx__service *service = claim->service;
 	struct sim_gap *gap = &judge->gaps[claim->unit];
+	enum sim_excuse excuse = SIM_EXCUSE_NOT_WANTED;
 
-	if (judge->calm_ns == 0) {
-		return;
+	if (service->wanted == BLX_SERVICE_RUNNING) {
+		excuse = judge->calm_ns == 0 ? SIM_EXCUSE_RANDOM_FAULTS : excuse_wait(judge, claim);
 	}
-	if (blx__service_is_copy(service)) {
-		if (judge->copies_gap.since_ns != 0 && claim->host != NULL &&
-			judge->instances[claim->host->number][claim->unit].answering_ns == 0) {
-			gap_note(judge, &judge->copies_gap, claim);
-		}
-	} else if (count_answering(judge, claim->unit) > 0) {
+	if (count_answering(judge, claim->unit) > 0) {
 		gap_close(judge, gap);
-	} else if (service->wanted != BLX_SERVICE_RUNNING ||
-		   (gap->since_ns != 0 && service->restart != gap->restart) ||
-		   count_fitting(judge, claim->unit) == 0 || may_wait(judge, claim)) {
+	} else if (excuse != SIM_JUDGED) {
 		gap->since_ns = 0;
 	} else {
 		gap_open(judge, gap);
@@ -280,29 +320,48 @@ void sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *
 		gap_note(judge, gap, claim);
 		gap_judge(judge, gap, claim->name, service, claim->cause);
 	}
+	return sim_first_excuse(excuse, excuse_of(judge, gap));
 }
 
 /* ---- copies --------------------------------------------------------------------- */
 
-void sim_recovery_judge_vip(
+enum sim_excuse sim_recovery_judge_vip(
 	struct sim_availability *judge, const struct sim_claim *claim, bool answers, bool could)
 {
 	struct sim_gap *gap = &judge->gaps[claim->unit];
+	enum sim_excuse excuse =
+		claim->service->wanted != BLX_SERVICE_RUNNING ? SIM_EXCUSE_NOT_WANTED
+		: judge->calm_ns == 0                         ? SIM_EXCUSE_RANDOM_FAULTS
+		: blx__service_is_suspended(claim->service)   ? SIM_EXCUSE_MAINTENANCE
+		: !could                                      ? SIM_EXCUSE_NO_FIT
+							      : SIM_JUDGED;
 
 	if (answers) {
 		gap_close(judge, gap);
-	} else if (judge->calm_ns == 0 || !could || claim->service->wanted != BLX_SERVICE_RUNNING ||
-		   blx__service_is_suspended(claim->service)) {
+	} else if (excuse != SIM_JUDGED) {
 		gap->since_ns = 0;
 	} else {
 		gap_open(judge, gap);
 		gap_note(judge, gap, claim);
 		gap_judge(judge, gap, claim->name, claim->service, claim->cause);
 	}
+	return sim_first_excuse(excuse, excuse_of(judge, gap));
+}
+
+void sim_recovery_note_copy(struct sim_availability *judge, const struct sim_claim *claim)
+{
+	PRE(judge->copies_count < sizeof judge->copies / sizeof judge->copies[0]);
+
+	(void)snprintf(judge->copies[judge->copies_count++], BLX_NAME_SIZE, "%s", claim->name);
+	if (judge->copies_gap.since_ns != 0 && claim->host != NULL &&
+		judge->instances[claim->host->number][claim->unit].answering_ns == 0) {
+		gap_note(judge, &judge->copies_gap, claim);
+	}
 }
 
 /* The deployer judges rollouts, so this is about a version that is complete. */
-static void judge_deployment(struct sim_availability *judge, const struct blx__deployment *record)
+static enum sim_excuse judge_deployment(
+	struct sim_availability *judge, const struct blx__deployment *record)
 {
 	static struct blx__service template;
 	const struct blx__version *target = blx__deployment_target(record);
@@ -313,7 +372,7 @@ static void judge_deployment(struct sim_availability *judge, const struct blx__d
 	if (target->state != BLX__VERSION_COMPLETE || record->paused ||
 		blx__deployment_template(SIM_DEPLOYMENT, target, &template, NULL) != 0) {
 		gap->since_ns = 0;
-		return;
+		return SIM_EXCUSE_ROLLOUT;
 	}
 	unit = (unsigned)sim_unit_number(template.unit);
 	wanted = count_fitting(judge, unit);
@@ -326,19 +385,32 @@ static void judge_deployment(struct sim_availability *judge, const struct blx__d
 		gap_open(judge, gap);
 		gap_judge(judge, gap, "a copy of " SIM_DEPLOYMENT, &template, record->detail);
 	}
+	return excuse_of(judge, gap);
 }
 
+/* The rule is about the number of copies, so all copies share one result. A deployment without any
+ * copy counts as one service. */
 void sim_recovery_judge_copies(struct sim_availability *judge)
 {
 	struct sim_cluster *cluster = judge->cluster;
+	enum sim_excuse excuse = SIM_EXCUSE_NOT_WANTED;
 	struct blx__deployment record;
+	bool exists = cluster->plan->copies &&
+		      sim_deployment_read(judge->conditions.leader, &record) != 0;
 
 	if (judge->calm_ns == 0 && cluster->members[0].manager.calm) {
 		judge->calm_ns = cluster->world->now_ns + AFTERMATH_NS;
 	}
-	if (judge->calm_ns != 0 && cluster->plan->copies &&
-		sim_deployment_read(judge->conditions.leader, &record) != 0) {
-		judge_deployment(judge, &record);
+	if (exists) {
+		excuse = judge->calm_ns == 0 ? SIM_EXCUSE_RANDOM_FAULTS
+					     : judge_deployment(judge, &record);
 		blx__deployment_finish(&record);
 	}
+	for (unsigned i = 0; i < judge->copies_count; i++) {
+		sim_tally_book(&judge->tally, judge->copies[i], SIM_RULE_RECOVERY, excuse);
+	}
+	sim_tally_set_exists(&judge->tally, SIM_DEPLOYMENT, exists && judge->copies_count == 0);
+	sim_tally_book(&judge->tally, SIM_DEPLOYMENT, SIM_RULE_TRUTH, SIM_EXCUSE_NO_INSTANCE);
+	sim_tally_book(&judge->tally, SIM_DEPLOYMENT, SIM_RULE_RECOVERY, excuse);
+	sim_tally_book(&judge->tally, SIM_DEPLOYMENT, SIM_RULE_HARM, SIM_EXCUSE_NO_INSTANCE);
 }

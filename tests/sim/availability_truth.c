@@ -77,8 +77,8 @@ static bool has_untold_lapse(const struct sim_claim *claim)
 	       blx__setting_of(tree, BLX__SETTING_VERSION) < BLX__FORMAT_FITNESS;
 }
 
-static void judge_ready(
-	struct sim_availability *judge, const struct sim_claim *claim, uint64_t since_ns)
+static enum sim_excuse judge_ready(
+	struct sim_availability *judge, const struct sim_claim *claim, struct sim_restart since)
 {
 	const struct sim_member *member = claim->member;
 	struct sim_instance *instance = &judge->instances[claim->host->number][claim->unit];
@@ -86,17 +86,24 @@ static void judge_ready(
 	uint64_t current_ms =
 		CURRENT_ELECTIONS * blx__group_timeout_ns(member->node->group) / SIM_MS;
 	uint64_t bound_ns = report_ns(&judge->times, claim->service, cause);
+	enum sim_excuse excuse;
 
 	if (blx__group_age_ms(member->node->group) > current_ms ||
 		!blx__group_info(member->node->group)->caught_up) {
-		return;
+		return SIM_JUDGED; /* it says that it is outdated, and reports nothing as ready */
 	}
 	judge->counters[SIM_COUNT_CLAIMS]++;
-	if (is_invisible(claim, cause)) {
+	sim_restart_merge(&since, judge->conditions.hosts[member->number].since);
+	excuse = sim_tally_excuse_of(&judge->tally, since);
+	if (is_invisible(claim, cause) && instance->answering_ns == 0) {
 		instance->answered_ns = judge->cluster->world->now_ns;
+		return cause == SIM_CAUSE_HANG ? SIM_EXCUSE_NO_CHECK : SIM_EXCUSE_UNTOLD_STOP;
+	}
+	if (lacks_current_record(claim, current_ms)) {
+		excuse = sim_first_excuse(excuse, SIM_EXCUSE_STALE_SHARD);
 	}
 	if (instance->answered_ns == judge->cluster->world->now_ns) {
-		return;
+		return excuse;
 	}
 	if (member == judge->conditions.leader) {
 		instance->is_misreported = true;
@@ -104,18 +111,20 @@ static void judge_ready(
 	}
 	if (cause == SIM_CAUSE_EXIT && has_untold_lapse(claim)) {
 		bound_ns += judge->times.lease_ns + SIM_S;
+		excuse = sim_first_excuse(excuse, SIM_EXCUSE_OLD_VERSION);
 	}
 	if (judge->conditions.hosts[member->number].is != SIM_HOST_SOUND) {
 		bound_ns += current_ms * SIM_MS;
 	}
-	since_ns = sim_later_ns(since_ns, judge->conditions.hosts[member->number].since_ns);
-	if (sim_is_late(judge, since_ns, bound_ns) && !lacks_current_record(claim, current_ms)) {
+	if (sim_is_late(judge, sim_later_ns(since.at_ns, instance->answered_ns), bound_ns) &&
+		!lacks_current_record(claim, current_ms)) {
 		sim_fail(judge->cluster->world,
 			"truth: %s reports %s as ready on %s, but clients have got no answer for "
 			"more than %llu ms, because of %s",
 			member->name, claim->name, claim->host->name, (ull)(bound_ns / SIM_MS),
 			sim_cause_name(cause));
 	}
+	return excuse;
 }
 
 /* The start waits for the end of the last run, which PID 1 lets take longer than its timeouts. */
@@ -127,23 +136,35 @@ static bool awaits_slow_stop(const struct sim_claim *claim)
 	       manager->jobs.stopping_until_ns > claim->host->env.world->now_ns;
 }
 
+static enum sim_excuse excuse_cause(const struct sim_claim *claim)
+{
+	if (claim->service->withdrawn || claim->service->wanted != BLX_SERVICE_RUNNING) {
+		return SIM_EXCUSE_NOT_WANTED;
+	}
+	if (claim->service->migration[0] != '\0') {
+		return SIM_EXCUSE_MIGRATION;
+	}
+	return awaits_slow_stop(claim) ? SIM_EXCUSE_SLOW_STOP : SIM_JUDGED;
+}
+
 /* Pending says that no fault is known. A new run may take its grace to show one. */
-static void judge_cause(
-	struct sim_availability *judge, const struct sim_claim *claim, uint64_t since_ns)
+static enum sim_excuse judge_cause(
+	struct sim_availability *judge, const struct sim_claim *claim, struct sim_restart since)
 {
 	struct sim_instance *instance = &judge->instances[claim->host->number][claim->unit];
 	enum sim_cause cause = sim_cause_of(judge, claim->host, claim->unit);
 	const struct blx__service *service = claim->service;
 	struct blx__check check = service->check;
 	uint64_t bound_ns = report_ns(&judge->times, service, cause) + sim_move_ns(service);
+	uint64_t since_ns = sim_later_ns(since.at_ns, instance->answered_ns);
+	bool has_fault = cause != SIM_CAUSE_EXIT && instance->answering_ns == 0;
+	enum sim_excuse excuse = has_fault ? excuse_cause(claim) : SIM_JUDGED;
 
 	blx__check_fill_defaults(&check);
 	bound_ns += blx__check_has_probe(&check) ? (uint64_t)check.grace * SIM_MS : 0;
 	judge->counters[SIM_COUNT_CORRECTED] += instance->is_misreported;
 	instance->is_misreported = false;
-	if (cause == SIM_CAUSE_EXIT || instance->answering_ns != 0 || service->withdrawn ||
-		service->wanted != BLX_SERVICE_RUNNING || service->migration[0] != '\0' ||
-		awaits_slow_stop(claim)) {
+	if (!has_fault || excuse != SIM_JUDGED) {
 		instance->pending_ns = 0;
 	} else if (claim->cause[0] != '\0' && (claim->verdict == BLX_VERDICT_DOWN ||
 						      claim->verdict == BLX_VERDICT_UNCONFIRMED)) {
@@ -161,26 +182,26 @@ static void judge_cause(
 			claim->name, claim->host->name, sim_cause_name(cause),
 			(ull)(bound_ns / SIM_MS), claim->cause);
 	}
+	return sim_first_excuse(excuse, sim_tally_excuse_of(&judge->tally, since));
 }
 
-void sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim)
+enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim)
 {
-	uint64_t since_ns;
+	struct sim_restart since;
 
 	if (claim->host == NULL) {
 		if (claim->verdict == BLX_VERDICT_READY) {
 			sim_fail(judge->cluster->world, "truth: %s reports %s as ready on no host",
 				claim->member->name, claim->name);
 		}
-		return;
+		return SIM_JUDGED;
 	}
-	since_ns = sim_later_ns(judge->instances[claim->host->number][claim->unit].answered_ns,
-		sim_conditions_since_ns(&judge->conditions, claim->host->number));
+	since = sim_conditions_since(&judge->conditions, claim->host->number);
 	if (claim->verdict == BLX_VERDICT_READY) {
-		judge_ready(judge, claim, since_ns);
-	} else if (claim->member == judge->conditions.leader) {
-		judge_cause(judge, claim, since_ns);
+		return judge_ready(judge, claim, since);
 	}
+	return claim->member == judge->conditions.leader ? judge_cause(judge, claim, since)
+							 : SIM_JUDGED;
 }
 
 /* ---- lists ---------------------------------------------------------------------- */
@@ -219,7 +240,7 @@ void sim_truth_judge_lists(struct sim_availability *judge)
 			judge->counters[SIM_COUNT_MISTAKES]++;
 		} else if (sim_is_late(judge,
 				   sim_later_ns(judge->good_list_ns[i],
-					   sim_conditions_since_ns(&judge->conditions, i)),
+					   sim_conditions_since(&judge->conditions, i).at_ns),
 				   LIST_NS)) {
 			sim_fail(cluster->world,
 				"truth: the list of %s has a mistake, which is not reported",

@@ -38,10 +38,13 @@ static bool has_long_been_ready(const struct sim_availability *judge, unsigned h
 	       sim_is_late(judge, judge->vip.ready_ns[host], SIM_REPORT_NS);
 }
 
-bool sim_vip_may_leave(const struct sim_availability *judge, const struct sim_member *host,
-	const struct blx__service *after)
+enum sim_excuse sim_vip_excuse_leaving(const struct sim_availability *judge,
+	const struct sim_member *host, const struct blx__service *after)
 {
-	return after->wanted != BLX_SERVICE_RUNNING || !has_long_been_ready(judge, host->number);
+	if (after->wanted != BLX_SERVICE_RUNNING) {
+		return SIM_EXCUSE_COMMAND;
+	}
+	return has_long_been_ready(judge, host->number) ? SIM_JUDGED : SIM_EXCUSE_NO_READY_COPY;
 }
 
 /* Returns whether a host other than except has a copy that answers, and could take the address. */
@@ -74,7 +77,8 @@ static void judge_loss(struct sim_availability *judge, const struct sim_claim *c
 	}
 	since_ns = judge->vip.misplaced_ns;
 	for (unsigned i = 0; i < judge->cluster->count; i++) {
-		since_ns = sim_later_ns(since_ns, sim_conditions_since_ns(&judge->conditions, i));
+		since_ns =
+			sim_later_ns(since_ns, sim_conditions_since(&judge->conditions, i).at_ns);
 	}
 	if (sim_is_late(judge, since_ns, SIM_REPORT_NS)) {
 		sim_fail(judge->cluster->world,
@@ -96,7 +100,7 @@ static bool answers(const struct sim_availability *judge)
 }
 
 /* The name of the address sorts after those of the copies, so this poll has noted them. */
-void sim_vip_judge(struct sim_availability *judge, const struct sim_claim *claim)
+enum sim_excuse sim_vip_judge(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	for (unsigned i = 0; i < judge->cluster->count; i++) {
 		uint64_t *ready_ns = &judge->vip.ready_ns[i];
@@ -108,5 +112,5 @@ void sim_vip_judge(struct sim_availability *judge, const struct sim_claim *claim
 		}
 	}
 	judge_loss(judge, claim);
-	sim_recovery_judge_vip(judge, claim, answers(judge), has_taker(judge, NULL));
+	return sim_recovery_judge_vip(judge, claim, answers(judge), has_taker(judge, NULL));
 }

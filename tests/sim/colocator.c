@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "colocator.h"
 
+#include "availability.h"
 #include "workload/leader/decide/colocation/members.h"
 #include "core/base/mem.h"
 #include "mutate.h"
@@ -113,9 +114,15 @@ void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change
 			both[1].state == BLX_SERVICE_MIGRATING)) {
 		colocator->is_excused = true;
 	}
-	if (colocator->is_member[unit] && both[1].owner[0] != '\0' && !colocator->is_excused &&
+	if (colocator->is_member[unit] && both[1].owner[0] != '\0' &&
 		both[1].epoch > both[0].epoch) {
-		judge(colocator, unit, both[1].owner);
+		if (colocator->is_excused) {
+			sim_availability_excuse(colocator->cluster,
+				(char[]){'u', (char)name[1], '\0'}, SIM_RULE_HARM,
+				SIM_EXCUSE_JOINS_COLOCATION);
+		} else {
+			judge(colocator, unit, both[1].owner);
+		}
 	}
 	free(both);
 }

@@ -19,60 +19,79 @@ static bool is_slow(const struct sim_cluster *cluster, unsigned from, unsigned t
 	       cluster->net.links[from][to].jitter_ns != cluster->plan->jitter_ns;
 }
 
-static enum sim_condition condition_of_links(const struct sim_member *host, unsigned leader)
+static enum sim_excuse trouble_of_links(const struct sim_member *host, unsigned leader)
 {
 	const struct sim_cluster *cluster = host->cluster;
 	bool is_deaf = cluster->net.links[leader][host->number].cut;
 	bool is_mute = cluster->net.links[host->number][leader].cut;
 
 	if (host->number == leader) {
-		return SIM_HOST_SOUND;
+		return SIM_JUDGED;
 	}
 	if (is_deaf && is_mute) {
-		return SIM_HOST_SILENT;
+		return SIM_EXCUSE_HOST_FAULT;
 	}
 	return is_deaf || is_mute || is_slow(cluster, leader, host->number) ||
 			       is_slow(cluster, host->number, leader)
-		       ? SIM_HOST_ERRATIC
-		       : SIM_HOST_SOUND;
+		       ? SIM_EXCUSE_BAD_LINK
+		       : SIM_JUDGED;
+}
+
+/* A condition with its cause. */
+struct finding {
+	enum sim_condition is;
+	enum sim_excuse excuse;
+};
+
+static struct finding finding_of(enum sim_excuse excuse)
+{
+	return (struct finding){.excuse = excuse,
+		.is = excuse == SIM_JUDGED              ? SIM_HOST_SOUND
+		      : excuse == SIM_EXCUSE_HOST_FAULT ? SIM_HOST_SILENT
+							: SIM_HOST_ERRATIC};
 }
 
 /* A fault counts if it has lasted beyond the last update. */
-static enum sim_condition condition_of_member(const struct sim_conditions *conditions,
+static struct finding examine_member(const struct sim_conditions *conditions,
 	const struct sim_member *host, const struct sim_member *leader)
 {
+	static const struct finding diskless = {SIM_HOST_DISKLESS, SIM_EXCUSE_HOST_FAULT};
 	uint64_t last_ns = conditions->updated_ns;
 	const struct sim_disk *disk = &host->env.disk;
-	enum sim_condition links;
+	enum sim_excuse links;
 
 	if ((disk->faults & SIM_DISK_READ_ONLY) != 0) {
-		return SIM_HOST_DISKLESS; /* its member ends at its first write */
+		return diskless; /* its member ends at its first write */
 	}
 	if (!sim_member_is_up(host) || host->ghost || host->env.paused_until_ns > last_ns ||
 		leader == NULL) {
-		return host->state == SIM_MEMBER_STOPPING ? SIM_HOST_ERRATIC : SIM_HOST_SILENT;
+		return finding_of(host->state == SIM_MEMBER_STOPPING ? SIM_EXCUSE_MEMBER_LEAVES
+								     : SIM_EXCUSE_HOST_FAULT);
 	}
-	links = condition_of_links(host, leader->number);
-	if (links != SIM_HOST_SOUND) {
-		return links;
+	links = trouble_of_links(host, leader->number);
+	if (links != SIM_JUDGED) {
+		return finding_of(links);
 	}
-	if (host->env.queues[BLX__QUEUE_DISK].stall_until_ns > last_ns ||
-		!sim_cluster_has(host->cluster, host)) {
-		return SIM_HOST_ERRATIC;
+	if (host->env.queues[BLX__QUEUE_DISK].stall_until_ns > last_ns) {
+		return finding_of(SIM_EXCUSE_SLOW_DISK);
+	}
+	if (!sim_cluster_has(host->cluster, host)) {
+		return finding_of(SIM_EXCUSE_MEMBER_LEAVES);
 	}
 	if ((disk->faults & SIM_DISK_FULL) != 0 ||
 		disk->capacity != host->cluster->plan->disk_bytes) {
-		return SIM_HOST_DISKLESS;
+		return diskless;
 	}
-	return blx__raft_applied(blx__group_raft(host->node->group)) < conditions->indices[0]
-		       ? SIM_HOST_ERRATIC
-		       : SIM_HOST_SOUND;
+	return finding_of(
+		blx__raft_applied(blx__group_raft(host->node->group)) < conditions->indices[0]
+			? SIM_EXCUSE_REPLICA_LAGS
+			: SIM_JUDGED);
 }
 
 static bool has_erratic_manager(const struct sim_manager *manager, uint64_t last_ns)
 {
 	bool is = manager->lost_until_ns > last_ns || manager->jobs.busy_until_ns > last_ns ||
-		  manager->jobs.bus_until_ns > last_ns || sim_manager_shuts_down(manager);
+		  manager->jobs.bus_until_ns > last_ns;
 
 	for (unsigned i = 0; !is && i < manager->copies->count; i++) {
 		is = sim_address_keeper_hangs(&manager->list[i]);
@@ -94,36 +113,52 @@ static uint64_t reconnect_ns(const struct sim_plan *plan)
 	return plan->give_up_ns + 2 * SIM_MS * plan->election_ms;
 }
 
+static struct finding examine_manager(
+	const struct sim_conditions *conditions, struct sim_member *host, struct finding member)
+{
+	if (member.is != SIM_HOST_SILENT && sim_manager_shuts_down(&host->manager)) {
+		return finding_of(SIM_EXCUSE_SHUTDOWN);
+	}
+	if (member.is != SIM_HOST_SILENT &&
+		has_erratic_manager(&host->manager, conditions->updated_ns)) {
+		return finding_of(SIM_EXCUSE_MANAGER_HANGS);
+	}
+	if (member.is == SIM_HOST_SOUND && awaits_guard(&host->manager)) {
+		return finding_of(SIM_EXCUSE_GUARD_COUNTDOWN);
+	}
+	if (member.is == SIM_HOST_SOUND && conditions->hosts[host->number].is_being_fenced) {
+		return finding_of(SIM_EXCUSE_FENCE_AGENT);
+	}
+	return member;
+}
+
 static void host_update(
 	struct sim_conditions *conditions, struct sim_member *host, const struct sim_member *leader)
 {
 	struct sim_host_condition *condition = &conditions->hosts[host->number];
-	enum sim_condition is = condition_of_member(conditions, host, leader);
+	struct finding found = examine_member(conditions, host, leader);
 	uint64_t now_ns = host->env.world->now_ns;
-	bool is_new = is == SIM_HOST_SOUND &&
+	bool is_new = found.is == SIM_HOST_SOUND &&
 		      (!condition->has_sound_member || condition->incarnation != host->incarnation);
 
-	condition->has_sound_member = is == SIM_HOST_SOUND;
+	condition->has_sound_member = found.is == SIM_HOST_SOUND;
 	condition->was_away = is_new;
 	condition->incarnation = host->incarnation;
-	if (is != SIM_HOST_SILENT && has_erratic_manager(&host->manager, conditions->updated_ns)) {
-		is = SIM_HOST_ERRATIC;
-	}
-	/* A host that is back gets no lease until its fence agent has a result. */
-	if (is == SIM_HOST_SOUND && (awaits_guard(&host->manager) || condition->is_being_fenced)) {
-		is = SIM_HOST_ERRATIC;
-	}
+	found = examine_manager(conditions, host, found);
 	if (is_new) {
-		condition->since_ns = now_ns + reconnect_ns(host->cluster->plan);
-	} else if ((is != condition->is || is == SIM_HOST_ERRATIC) &&
-		   condition->since_ns < now_ns) {
-		condition->since_ns = now_ns;
+		sim_restart_at(&condition->since, now_ns + reconnect_ns(host->cluster->plan),
+			SIM_EXCUSE_HOST_RETURNS);
+	} else if (found.is != condition->is || found.is == SIM_HOST_ERRATIC) {
+		sim_restart_at(&condition->since, now_ns,
+			sim_first_excuse(found.excuse, condition->excuse));
 	}
-	condition->is = is;
+	condition->is = found.is;
+	condition->excuse = found.excuse;
 }
 
 /* A group of shards may have all its replicas on one member. */
-static bool has_quorum(const struct sim_conditions *conditions, const struct sim_member *leader)
+static enum sim_excuse examine_quorum(
+	const struct sim_conditions *conditions, const struct sim_member *leader)
 {
 	struct sim_cluster *cluster = conditions->cluster;
 	const struct blx__members *members = blx__group_members(leader->node->group);
@@ -140,10 +175,12 @@ static bool has_quorum(const struct sim_conditions *conditions, const struct sim
 				!conditions->hosts[i].was_away &&
 				sim_cluster_votes(cluster, &cluster->members[i]);
 	}
-	if (cluster->groups != NULL && (cluster->groups->calm_ns == 0 || sound < members->count)) {
-		return false;
+	if (!conditions->hosts[leader->number].has_sound_member || 2 * sound_voters <= voters) {
+		return SIM_EXCUSE_NO_QUORUM;
 	}
-	return conditions->hosts[leader->number].has_sound_member && 2 * sound_voters > voters;
+	return cluster->groups != NULL && (cluster->groups->calm_ns == 0 || sound < members->count)
+		       ? SIM_EXCUSE_UNSETTLED_SHARDS
+		       : SIM_JUDGED;
 }
 
 void sim_conditions_update(struct sim_conditions *conditions)
@@ -153,6 +190,7 @@ void sim_conditions_update(struct sim_conditions *conditions)
 	uint64_t net_faults = 0;
 	uint64_t term = 0;
 	uint64_t conf_index = 0;
+	enum sim_excuse excuse;
 
 	for (unsigned i = 0; i < cluster->count; i++) {
 		host_update(conditions, &cluster->members[i], leader);
@@ -165,18 +203,38 @@ void sim_conditions_update(struct sim_conditions *conditions)
 	for (unsigned i = 0; i < NET_FAULTS; i++) {
 		net_faults += conditions->fault_counts[i];
 	}
-	leader = leader != NULL && has_quorum(conditions, leader) ? leader : NULL;
+	excuse = leader != NULL ? examine_quorum(conditions, leader) : SIM_EXCUSE_NO_QUORUM;
+	leader = excuse == SIM_JUDGED ? leader : NULL;
 	if (leader != NULL) {
 		term = blx__group_term(leader->node->group);
 		conf_index = blx__raft_conf_index(blx__group_raft(leader->node->group));
 	}
-	if (leader == NULL || term != conditions->term || conf_index != conditions->conf_index ||
-		net_faults != conditions->net_faults) {
-		conditions->since_ns = cluster->world->now_ns + reconnect_ns(cluster->plan);
+	if (term != conditions->term || conf_index != conditions->conf_index) {
+		excuse = sim_first_excuse(excuse, SIM_EXCUSE_NEW_LEADER);
+	}
+	if (net_faults != conditions->net_faults) {
+		excuse = sim_first_excuse(excuse, SIM_EXCUSE_NET_FAULT);
+	}
+	if (excuse != SIM_JUDGED) {
+		conditions->since = (struct sim_restart){
+			.at_ns = cluster->world->now_ns + reconnect_ns(cluster->plan),
+			.excuse = excuse};
 	}
 	conditions->leader = leader;
 	conditions->term = term;
 	conditions->conf_index = conf_index;
 	conditions->net_faults = net_faults;
 	conditions->updated_ns = cluster->world->now_ns;
+}
+
+enum sim_excuse sim_conditions_excuse(
+	const struct sim_conditions *conditions, unsigned host, uint64_t for_ns)
+{
+	struct sim_restart since = sim_conditions_since(conditions, host);
+
+	if (conditions->leader == NULL) {
+		return conditions->since.excuse;
+	}
+	return sim_first_excuse(conditions->hosts[host].excuse,
+		since.at_ns + for_ns > conditions->updated_ns ? since.excuse : SIM_JUDGED);
 }

@@ -8,6 +8,7 @@
 #define SIM_CONDITIONS_H
 
 #include "cluster.h"
+#include "excuses.h"
 
 enum sim_condition {
 	SIM_HOST_SOUND,
@@ -20,11 +21,12 @@ enum sim_condition {
 
 struct sim_host_condition {
 	enum sim_condition is;
-	bool has_sound_member; /* whatever its service manager does */
-	bool was_away;         /* since the update before, if only for a restart */
-	bool is_being_fenced;  /* a node has claimed the order to power it off */
+	enum sim_excuse excuse; /* SIM_JUDGED: it is sound */
+	bool has_sound_member;  /* whatever its service manager does */
+	bool was_away;          /* since the update before, if only for a restart */
+	bool is_being_fenced;   /* a node has claimed the order to power it off */
 	unsigned incarnation;
-	uint64_t since_ns; /* may be in the future, while the host reconnects */
+	struct sim_restart since; /* may be in the future, while the host reconnects */
 };
 
 struct sim_conditions {
@@ -32,7 +34,7 @@ struct sim_conditions {
 	struct sim_host_condition hosts[SIM_HOSTS_MAX];
 	/* Borrowed; it leads, and a majority of the voters follows it. NULL: there is none. */
 	struct sim_member *leader;
-	uint64_t since_ns; /* likewise, of that leader with its term and configuration */
+	struct sim_restart since; /* likewise, of that leader with its term and configuration */
 	uint64_t term;
 	uint64_t conf_index;
 	uint64_t net_faults;
@@ -45,20 +47,17 @@ struct sim_conditions {
 void sim_conditions_update(struct sim_conditions *conditions);
 
 /* Returns since when neither the cluster's condition nor the host's has changed. */
-static inline uint64_t sim_conditions_since_ns(
+static inline struct sim_restart sim_conditions_since(
 	const struct sim_conditions *conditions, unsigned host)
 {
-	uint64_t own_ns = conditions->hosts[host].since_ns;
+	struct sim_restart since = conditions->since;
 
-	return own_ns > conditions->since_ns ? own_ns : conditions->since_ns;
+	sim_restart_merge(&since, conditions->hosts[host].since);
+	return since;
 }
 
-/* Returns whether the cluster and the host have been sound for that long. */
-static inline bool sim_conditions_are_sound(
-	const struct sim_conditions *conditions, unsigned host, uint64_t for_ns)
-{
-	return conditions->leader != NULL && conditions->hosts[host].is == SIM_HOST_SOUND &&
-	       sim_conditions_since_ns(conditions, host) + for_ns <= conditions->updated_ns;
-}
+/* Returns SIM_JUDGED if the cluster and the host have been sound for that long. */
+enum sim_excuse sim_conditions_excuse(
+	const struct sim_conditions *conditions, unsigned host, uint64_t for_ns);
 
 #endif

@@ -260,7 +260,7 @@ static void lag_go_on(struct sim_drills *drills)
 {
 	struct sim_cluster *cluster = drills->user.guest.cluster;
 	uint64_t since_ns = sim_later_ns(drills->since_ns,
-		sim_conditions_since_ns(&drills->judge->conditions, drills->lagging->number));
+		sim_conditions_since(&drills->judge->conditions, drills->lagging->number).at_ns);
 
 	drills->judge->deaf_ns = cluster->world->now_ns;
 	if (drills->stage == SIM_DRILL_LAG && drills->is_changed) {

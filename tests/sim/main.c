@@ -309,9 +309,14 @@ static void print_availability(const struct wanted *wanted)
 {
 	const struct sim_outcome *total = &wanted->total;
 
-	for (unsigned i = 0; wanted->services && i < SIM_AVAILABILITY_COUNTERS; i++) {
+	for (unsigned i = 0; wanted->services && i < SIM_COUNT_TALLY; i++) {
 		printf("%" PRIu64 " %s%s", total->availability[i], sim_availability_counter_name(i),
-			i + 1 < SIM_AVAILABILITY_COUNTERS ? ", " : "\n");
+			i + 1 < SIM_COUNT_TALLY ? ", " : "\n");
+	}
+	sim_tally_print(&total->availability[SIM_COUNT_TALLY]);
+	if (wanted->regions && wanted->services) {
+		printf("no service-second is judged; excused: %s\n",
+			sim_excuse_row(SIM_EXCUSE_REGIONS)->name);
 	}
 	for (unsigned i = 0; wanted->site && i < SIM_DATA_COUNTERS; i++) {
 		printf("%" PRIu64 " %s%s", total->data[i], sim_data_counter_name(i),

@@ -64,7 +64,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
     'colocator.c', 'mutate_stay.c', 'stayer.c',
     'availability.c', 'availability_harm.c', 'availability_recovery.c', 'availability_truth.c',
-    'availability_vip.c',
+    'availability_vip.c', 'excuses.c', 'tally.c',
     'conditions.c', 'drills.c', 'host_list.c', 'listeners.c', 'mutate_availability.c', 'outages.c',
     'fence_agents.c', 'parts.c',
     'region_services.c', 'trespassers.c',
@@ -89,6 +89,12 @@ foreach name, sources : {
       link_with: sim_libs + [lib_test_support], dependencies: sim_deps + [dep_criterion]),
     suite: 'unit')
 endforeach
+
+# It prints the table of excuses.
+sim_excuses = executable('sim-excuses', files('excuses.c', 'excuses_main.c'),
+  include_directories: [inc_public, inc_lib], link_with: lib_base)
+test('sim-excuses', find_program('python3'),
+  args: [files('excuses.py'), sim_excuses, meson.project_source_root()], suite: 'unit')
 
 test('sim-author',
   executable('test-sim-author',

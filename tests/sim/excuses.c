@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "excuses.h"
+
+#include "core/base/assert.h"
+
+#include <stddef.h>
+
+#define T       (1U << SIM_RULE_TRUTH)
+#define R       (1U << SIM_RULE_RECOVERY)
+#define H       (1U << SIM_RULE_HARM)
+
+#define FAULT   SIM_WHILE_FAULT
+#define SETUP   SIM_WHILE_SETUP
+
+#define RULES   "operate/failover.md#availability"
+#define TIMES   "operate/failover.md#times"
+#define FURTHER "design/services.md#further-times"
+#define REASONS "design/services.md#why-an-instance-is-taken-away"
+#define SHARDS  "operate/shards.md#sharded-services-and-vms"
+#define SCOPE   "design/simulation.md#the-clients-side"
+
+static const struct sim_excuse_row rows[SIM_EXCUSES] = {
+	[SIM_JUDGED] = {"judged", T | R | H, RULES, SETUP, 0, "no excuse applies"},
+
+	[SIM_EXCUSE_OTHER_MUTANT] = {"other-mutant", T | R | H, SCOPE, SETUP, 0,
+		"the run has a planted fault that another judge must find"},
+	[SIM_EXCUSE_VM] = {"vm", T | R | H, SCOPE, SETUP, 0, "the run has VMs"},
+	[SIM_EXCUSE_REGIONS] = {"regions", T | R | H, SCOPE, SETUP, 0, "the run has two clusters"},
+	[SIM_EXCUSE_OTHER_UNIT] = {"other-unit", T | R | H, SCOPE, SETUP, 0,
+		"the service names a unit that the simulated hosts do not have"},
+	[SIM_EXCUSE_RANDOM_FAULTS] = {"random-faults", R, SCOPE, FAULT, 10,
+		"units may still fail by chance"},
+
+	[SIM_EXCUSE_NO_QUORUM] = {"no-quorum", T | R | H, TIMES, FAULT, 30,
+		"no leader has a majority of sound voters"},
+	[SIM_EXCUSE_NEW_LEADER] = {"new-leader", T | R | H, FURTHER, FAULT, 30,
+		"the leader, its term or its voters are new, and members reconnect"},
+	[SIM_EXCUSE_NET_FAULT] = {"net-fault", T | R | H, FURTHER, FAULT, 10,
+		"a fault of the network has begun, on any link"},
+	[SIM_EXCUSE_UNSETTLED_SHARDS] = {"unsettled-shards", T | R | H, SHARDS, FAULT, 30,
+		"a run with shards has faults, or a member that is not sound"},
+	[SIM_EXCUSE_LEADERS_WRITE] = {"leaders-write", H,
+		"design/fencing.md#services-never-two-copies", FAULT, 30,
+		"the leader renews no lease while it takes a service from the host"},
+	[SIM_EXCUSE_SHORT_LIMIT] = {"short-limit", H, FURTHER, SETUP, 0,
+		"health.degraded_after is below two heartbeats"},
+
+	[SIM_EXCUSE_HOST_FAULT] = {"host-fault", T | R | H, TIMES, FAULT, 10,
+		"a host is down, cut off or without a disk. Only its beginning restarts a "
+		"deadline"},
+	[SIM_EXCUSE_HOST_RETURNS] = {"host-returns", T | R | H, TIMES, FAULT, 30,
+		"a host is back, and reconnects"},
+	[SIM_EXCUSE_BAD_LINK] = {"bad-link", T | R | H, FURTHER, FAULT, 10,
+		"a link between the host and the leader is slow, or works one way"},
+	[SIM_EXCUSE_SLOW_DISK] = {"slow-disk", T | R | H, FURTHER, FAULT, 10,
+		"the host's disk stalls"},
+	[SIM_EXCUSE_REPLICA_LAGS] = {"replica-lags", T | R | H, FURTHER, FAULT, 30,
+		"the host's replica lags by a second, or by a renewal of its lease"},
+	[SIM_EXCUSE_HOST_LAGS_IN_GROUP] = {"host-lags-in-group", R | H, SHARDS, FAULT, 30,
+		"the host lags in a group with services"},
+	[SIM_EXCUSE_MEMBER_LEAVES] = {"member-leaves", T | R | H, REASONS, SETUP, 0,
+		"the host's member is stopping, or is not in the cluster"},
+	[SIM_EXCUSE_MANAGER_HANGS] = {"manager-hangs", T | R | H, RULES, FAULT, 10,
+		"the host's systemd, its bus or a keeper of an address does not answer",
+		"a service stays Ready without fresh evidence while its host cannot see the unit"},
+	[SIM_EXCUSE_SHUTDOWN] = {"shutdown", T | R | H, "operate/hosts.md#reboots", FAULT, 10,
+		"the host shuts down"},
+	[SIM_EXCUSE_GUARD_COUNTDOWN] = {"guard-countdown", T | R | H,
+		"operate/failover.md#when-a-unit-is-dead", FAULT, 30,
+		"no exclusive unit starts until the guard has ended the units of the last lease"},
+	[SIM_EXCUSE_FENCE_AGENT] = {"fence-agent", T | R | H,
+		"operate/failover.md#when-a-host-is-powered-off", FAULT, 90,
+		"the host gets no lease until its fence agent has a result"},
+	[SIM_EXCUSE_SUSPENSION] = {"suspension", H, "design/fencing.md#the-guard", FAULT, 30,
+		"the guard takes a suspension of the host off its next leases"},
+	[SIM_EXCUSE_OLD_VERSION] = {"old-version", T, "operate/hosts.md#a-host-without-a-lease",
+		FAULT, 30, "below cluster version 5, a host cannot report a refused lease"},
+	[SIM_EXCUSE_UNFIT_HOST] = {"unfit-host", H, REASONS, SETUP, 7,
+		"the host lacks the unit, its program, its carrier or its data"},
+
+	[SIM_EXCUSE_NOT_WANTED] = {"not-wanted", T | R | H, REASONS, SETUP, 0,
+		"the service is stopped or withdrawn, so clients expect nothing"},
+	[SIM_EXCUSE_COMMAND] = {"command", R | H, REASONS, SETUP, 0,
+		"an operator restarts, moves, changes or removes the service"},
+	[SIM_EXCUSE_DRAIN] = {"drain", H, REASONS, SETUP, 5,
+		"an operator drains, evicts or removes the node"},
+	[SIM_EXCUSE_MAINTENANCE] = {"maintenance", R, "operate/failover.md#maintenance", SETUP, 0,
+		"the service or its node is in maintenance"},
+	[SIM_EXCUSE_STAY] = {"stay", R, "operate/failover.md#when-a-host-is-silent", SETUP, 0,
+		"a service with \"stay\" waits for its silent host"},
+	[SIM_EXCUSE_NO_CHECK] = {"no-check", T | R, RULES, SETUP, 0,
+		"the process hangs, and the service has no check or may not move"},
+	[SIM_EXCUSE_ROLLOUT] = {"rollout", R | H, "operate/deployments.md#rollouts", SETUP, 2,
+		"a rollout is in progress or paused. deployer.c judges its minimum and its end"},
+	[SIM_EXCUSE_SPREAD] = {"spread", H, "operate/deployments.md#copies", SETUP, 2,
+		"the leader may spread a number of copies better"},
+
+	[SIM_EXCUSE_NO_INSTANCE] = {"no-instance", T | H, RULES, SETUP, 0,
+		"no instance answers that could be harmed. The rule of recovery bounds this"},
+	[SIM_EXCUSE_NEW_RECORD] = {"new-record", H, TIMES, FAULT, 30,
+		"the host may not have seen yet that it is to run the service on"},
+	[SIM_EXCUSE_NO_FIT] = {"no-fit", R, RULES, SETUP, 5, "no healthy host can run the service"},
+	[SIM_EXCUSE_MIGRATION] = {"migration", T | R | H, "operate/services.md#migration", FAULT,
+		180, "the service migrates"},
+	[SIM_EXCUSE_DEPENDENCY] = {"dependency", R, "operate/checks.md#start-order", SETUP, 0,
+		"the service waits for another service, which is judged itself"},
+	[SIM_EXCUSE_GATE] = {"gate", R, "operate/services.md#the-first-start", FAULT, 30,
+		"a first start waits for the gate of a host that is not sound"},
+	[SIM_EXCUSE_DATA] = {"data", R, "operate/data.md#the-check", SETUP, 0,
+		"no host is known to have current data, until an operator accepts a copy"},
+	[SIM_EXCUSE_FAILURES] = {"failures", R | H, "operate/checks.md#ready-and-alive", SETUP, 0,
+		"the unit has failed once more, or failures_max times"},
+	[SIM_EXCUSE_FAILED_CHECK] = {"failed-check", H, "operate/checks.md#ready-and-alive", SETUP,
+		2, "a probe of the instance has failed"},
+	[SIM_EXCUSE_NO_READY_COPY] = {"no-ready-copy", H,
+		"operate/network.md#the-address-of-a-deployment", SETUP, 2,
+		"the host with the address of a deployment has no ready copy"},
+	[SIM_EXCUSE_COLOCATION] = {"colocation", R | H, "operate/services.md#colocation", SETUP, 0,
+		"the service is in a colocation"},
+	[SIM_EXCUSE_JOINS_COLOCATION] = {"joins-colocation", H, "operate/services.md#colocation",
+		SETUP, 0,
+		"a running service has joined the colocation, so its services may be apart"},
+
+	[SIM_EXCUSE_STALE_SHARD] = {"stale-shard", T | R | H, SHARDS, FAULT, 30,
+		"the asked member's replica of the service's group is not current",
+		"lists and discovery show the last known records without a warning or a time "
+		"limit"},
+	[SIM_EXCUSE_UNTOLD_STOP] = {"untold-stop", T, REASONS, FAULT, 30,
+		"a unit without a check is stopping, and still has its process",
+		"the service may stay Ready, although a stopping unit is to be reported"},
+	[SIM_EXCUSE_SLOW_STOP] = {"slow-stop", T, "operate/services.md#the-verdict", FAULT, 10,
+		"a start waits for a stop that exceeds its timeouts",
+		"the verdict is Pending, and names neither the stop nor the host's fault"},
+	[SIM_EXCUSE_LATE_DRAIN] = {"late-drain", H, SHARDS, FAULT, 30,
+		"a member has not had all groups since its start, and a drain has just ended",
+		"a migration of a drain takes a service away after the drain was taken back"},
+	[SIM_EXCUSE_SHARED_ADDRESS] = {"shared-address", R,
+		"design/shards.md#what-sharded-services-change", SETUP, 0,
+		"a sharded service has a floating address",
+		"two groups can each accept a service with one address, and one never starts"},
+	[SIM_EXCUSE_HASTY_REBUILD] = {"hasty-rebuild", 0, "operate/recovery.md#rebuild-a-member",
+		FAULT, 0,
+		"restorer.c rebuilds no member until the last one has all its groups again",
+		"a rebuild can empty the last copy of a group"},
+};
+
+const struct sim_excuse_row *sim_excuse_row(enum sim_excuse excuse)
+{
+	PRE(excuse < SIM_EXCUSES && rows[excuse].name != NULL);
+
+	return &rows[excuse];
+}
+
+const char *sim_rule_name(enum sim_rule rule)
+{
+	static const char *const names[SIM_RULES] = {"truth", "recovery", "no harm"};
+
+	return names[rule];
+}
