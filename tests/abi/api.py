@@ -4,7 +4,7 @@
 function completely, and still has each line of api.txt.
 
 Bindings rely on these lines, so a removed or changed symbol fails. An added one passes.
-API=write in the environment writes api.txt again.
+API=write in the environment adds the new lines to api.txt.
 """
 import copy
 import json
@@ -109,7 +109,8 @@ def main(root, built=None, *libraries):
     api = json.loads(pathlib.Path(built).read_text()) if built else api_json.describe(root)
     known = pathlib.Path(root) / "tests/abi/api.txt"
     if os.environ.get("API") == "write":
-        known.write_text("".join(line + "\n" for line in sorted(promises(api))))
+        lines = {*known.read_text().splitlines(), *promises(api)}
+        known.write_text("".join(line + "\n" for line in sorted(lines)))
     promised = known.read_text().splitlines()
     faults = [*gaps(api), *(f"removed or changed: {line}" for line in broken(api, promised)),
               *unnoticed(api, promised)]

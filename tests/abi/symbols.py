@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""symbols.py SOURCE_ROOT: docs/symbols-in-versions agrees with the version script and the headers."""
+"""symbols.py SOURCE_ROOT: docs/symbols-in-versions agrees with the version script and the headers,
+and each node of a version script that a release had is as it was in that release."""
 import pathlib
 import re
 import sys
+import tarfile
 
 TABLE = "docs/symbols-in-versions"
 
@@ -25,6 +27,29 @@ def exported(root):
             for release, body in nodes for name in re.findall(r"\bblx_\w+", body)}
 
 
+def nodes_of(script):
+    return {node: set(re.findall(r"\bblx_\w+", body))
+            for node, body in re.findall(r"(BLX_[\w.]+) \{(.*?)\}", script, re.S)}
+
+
+def released_scripts(root):
+    """Yields the path and the text of each version script of each release."""
+    for file in root.glob("tests/releases/*/programs.tar.xz"):
+        with tarfile.open(file) as archive:
+            yield from ((member.name, archive.extractfile(member).read().decode())
+                        for member in archive if re.fullmatch(r"lib/.*\.sym", member.name))
+
+
+def changes_of_released_nodes(root):
+    for path, script in released_scripts(root):
+        today = nodes_of((root / path).read_text())
+        for node, names in nodes_of(script).items():
+            now = today.get(node, set())
+            yield from (f"{path}: {name} has left the released node {node}" for name in names - now)
+            yield from (f"{path}: {name} is new in the released node {node}: add it to a node of the next release"
+                        for name in now - names)
+
+
 def words(found):
     if found is None:
         return "absent"
@@ -37,7 +62,7 @@ def main(root):
     for name in wrong:
         print(f"{name}: {words(table.get(name))} in {TABLE}, "
               f"but {words(library.get(name))} in the library")
-    sys.exit(bool(wrong) or not library)
+    sys.exit("\n".join(sorted(set(changes_of_released_nodes(root)))) or bool(wrong) or not library)
 
 
 main(pathlib.Path(sys.argv[1]))
