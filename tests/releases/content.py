@@ -145,3 +145,44 @@ def site(member):
     member("deploy", "wait", "app")
     member("deploy", "set", "app", "--wait", "--", "/opt/app/v2")
     return ["svc show db", "svc show tool", "deploy history app", "secret ls"]
+
+
+FENCE_AGENT = {"fence_agent": "/opt/fence", "fence_options": {"plug": "2"}, "fence_secret": "fence/n2"}
+SITE_5 = {
+    "settings": {"failover.time": "20s"},
+    "nodes": {"n2": FENCE_AGENT},
+    "files": {"front/config": {"content": "first"}},
+    "services": {
+        "local": {"unit": "local.service", "data": "/srv/local", "stop_timeout": "1m", "fence_timeout": "2s"},
+        "nfs": {"unit": "nfs.service", "data": {"path": "/srv/nfs", "shared": True, "allow_late_writes": True},
+                "parts": ["srv-nfs.mount"]},
+        "drbd": {"unit": "drbd-db.service", "data": {"path": "/srv/drbd", "drbd": "r0"},
+                 "parts": ["lvm.service", "srv-drbd.mount"]},
+        "mirrored": {"unit": "mirrored.service", "data": {"path": "/srv/mirrored", "replicated": True}},
+        "long": {"command": ["/opt/long", "w" * 300, *map(str, range(20))], "data": "none",
+                 "check": {"command": ["/opt/probe", *map(str, range(20))]}},
+        "probed": {"unit": "probed.service", "ports": {"http": 8081},
+                   "check": {"http": "/", "loopback": True, "headers": {"Host": "shop.example"}}},
+        "front": {"command": ["/opt/front"], "copies": 1, "address": "10.0.0.60/24",
+                  "files": {"config": "/:files/front/config"}, "secrets": {"password": "fence/n2"}},
+    },
+}
+
+
+def kept_inputs(member):
+    return [entry["value"] for entry in member.json("kv", "ls", "/:inputs", "-r", "--values")["entries"]]
+
+
+def site_5(member):
+    """What cluster version 5 has added, except what only hosts write: stamps of data, and their reports."""
+    member("secret", "put", "fence/n2", stdin=b"hunter3")
+    member.txn(put_json("/:nodes/n2", {"status": "Failed", "health": "Failed"}))
+    member("apply", "-", stdin=json.dumps(SITE_5).encode())
+    member("svc", "data", "local", "--accept", "n2")
+    member("svc", "data", "mirrored", "--current", "n2")
+    until("the first version keeps its file", lambda: "first" in kept_inputs(member))
+    member("kv", "put", "/:files/front/config", "second")
+    until("the second version keeps its file", lambda: "second" in kept_inputs(member))
+    member("deploy", "stop", "front", "--wait")
+    return [*(f"svc show {name}" for name in SITE_5["services"] if name != "front"),
+            "deploy history front", "node show n2"]

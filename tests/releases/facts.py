@@ -13,6 +13,7 @@ from pathlib import Path
 from members import LONG_S, Member, run, until
 
 HERE = Path(__file__).resolve().parent
+COMMANDS = HERE / "commands.txt"
 HTTP_PORT = 7480
 TOKEN = "a-token-that-protects-nothing"
 # Whether these are there depends on the host or on timing. The schemas have them.
@@ -163,13 +164,18 @@ def has(verbs, words):
     return verb is not None and given <= {option["name"] for option in verb["options"]}
 
 
+def verbs_without_line(verbs):
+    lines = [re.sub("^(until|refused|unrun) ", "", line) + " " for line in COMMANDS.read_text().splitlines()]
+    return sorted(verb for verb in verbs if not any(line.startswith(verb + " ") for line in lines))
+
+
 def run_facts(member, verbs, work):
     variables = {"DIR": work}
     env = {**os.environ, "BLIXARD_SOCKET": str(member.socket)}
-    for line in (HERE / "commands.txt").read_text().splitlines():
+    for line in COMMANDS.read_text().splitlines():
         text, _, stdin = re.sub("^(until|refused) ", "", line).partition(" <<< ")
         words = shlex.split(text, comments=True)
-        if not words or not has(verbs, words):
+        if not words or words[0] == "unrun" or not has(verbs, words):
             continue
         words = [re.sub(r"\$(\w+)", lambda name: variables.get(name[1], ""), word) for word in words]
         if line.startswith("until "):

@@ -13,7 +13,7 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-from facts import HERE, NO_KEYS, describe, routes_of
+from facts import HERE, NO_KEYS, describe, routes_of, verbs_of, verbs_without_line
 from members import enter_own_network, run
 
 ROOT = HERE.parents[1]
@@ -71,6 +71,7 @@ def check(command, releases, is_old=False):
         faults = [fault for name in releases for fault in faults_of(name, records[name], today, clashes[name])]
         if not faults:
             break
+    faults += [f'commands.txt needs a line for the verb "{verb}"' for verb in verbs_without_line(verbs_of(command))]
     for release in releases:
         print(f"{release}: {len(records[release] & today)} of {len(records[release])} facts hold")
     sys.exit("\n".join(faults) or 0)

@@ -72,7 +72,8 @@ class Maker:
 
     def site(self):
         (a,) = self.found({"a": SMALL_LOG + SNAPSHOTS})
-        return a, self.fill(a) + content.site(a)
+        has_version_5 = int(a("kv", "get", "/:config/version")) >= 5
+        return a, self.fill(a) + content.site(a) + (content.site_5(a) if has_version_5 else [])
 
     def follower(self):
         (a,) = self.found({"a": SMALL_LOG})

@@ -2,16 +2,23 @@
 # Data and programs of earlier releases, against this build. scripts/release-fixtures makes the data.
 releases_env = {'BLIXARD': blixard_exe.full_path()}
 releases_fixtures = ['one-log', 'one-snapshot', 'three-log', 'three-snapshot']
+releases_default_fixtures = {
+  '2efc159': ['one-log', 'one-snapshot', 'three-snapshot'],
+  '3565d22b': ['one-log', 'one-snapshot', 'three-snapshot', 'shards', 'follower'],
+  'c63cb984': ['three-snapshot', 'shards', 'follower', 'site'],
+  '936b94f2': ['shards', 'site'],
+}
 foreach release, names : {
   '2efc159': releases_fixtures,
   '3565d22b': releases_fixtures + ['shards', 'follower'],
   'c63cb984': releases_fixtures + ['shards', 'follower', 'site'],
+  '936b94f2': releases_fixtures + ['shards', 'follower', 'site'],
 }
   foreach fixture : names
+    is_default = fixture in releases_default_fixtures[release]
     test('releases-@0@-@1@'.format(release, fixture), find_program('opens.py'),
       args: [release, fixture], env: releases_env, depends: blixard_exe,
-      suite: fixture == 'three-log' or (release == 'c63cb984' and fixture.startswith('one-')) ?
-        ['live', 'all'] : 'live', timeout: 240)
+      suite: is_default ? 'live' : ['live', 'all'], timeout: 240)
   endforeach
 endforeach
 test('releases-newer', find_program('newer.py'), env: releases_env, depends: blixard_exe,
@@ -21,7 +28,8 @@ releases_library_dir = meson.project_build_root() / 'lib'
 releases_has_all_verbs = dep_systemd.found() and dep_http.found()
 releases_are_shared = get_option('default_library') != 'static'
 if releases_has_all_verbs
-  test('releases-interface', find_program('interface.py'), args: ['check', '2efc159', '3565d22b', 'c63cb984'],
+  test('releases-interface', find_program('interface.py'),
+    args: ['check', '2efc159', '3565d22b', 'c63cb984', '936b94f2'],
     env: releases_env, depends: blixard_exe, suite: 'live', timeout: 240)
 endif
 releases_parts = {'examples': [], 'python': link_blixard_client, 'loops': []}
@@ -32,13 +40,13 @@ if dep_systemd.found()
   releases_parts += {'tinyblix': []}
 endif
 # The last release has the tests' plain names.
-releases_suffixes = {'c63cb984': '', '3565d22b': '-3565d22b'}
+releases_suffixes = {'936b94f2': '', 'c63cb984': '-c63cb984', '3565d22b': '-3565d22b'}
 foreach release, suffix : releases_suffixes
   foreach part, more : releases_are_shared ? releases_parts : {}
     test('releases-programs-' + part + suffix, python3,
       args: [files('programs.py'), part, release, releases_library_dir, cc.cmd_array()], env: releases_env,
       depends: [blixard_exe, link_blixard, link_blixard_ops, more],
-      suite: part in ['examples', 'python'] ? 'live' : ['live', 'all'],
+      suite: part == 'examples' or (part == 'python' and release != '936b94f2') ? 'live' : ['live', 'all'],
       is_parallel: part not in ['languages', 'tinyblix'], timeout: 600)
   endforeach
 endforeach
@@ -61,6 +69,7 @@ foreach release, suffix : releases_suffixes
       suite: ['live', 'all'], is_parallel: false, timeout: 2400)
   endif
 endforeach
+# The guard of this release knows no fence time.
 if dep_systemd.found()
   test('releases-guard', find_program('guard.sh'), args: 'c63cb984',
     env: releases_env + {'BEAT': beat.full_path()}, depends: [blixard_exe, beat],

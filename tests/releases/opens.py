@@ -20,8 +20,10 @@ VERSION = "/:config/version"  # members write it after an upgrade
 RECOVERY = ("/:config/recovered", "/:recovery", "/:fork/")  # what a recovery adds
 TIMELINE = "/:timeline/"  # what the leaders of a paired cluster add after an upgrade
 # What the leader reports about a service, and a recovery resets.
-REPORTED = ("state", "detail", "reason", "timestamp")
-WAIVER = ("waiver",)  # a recovery cannot know where a service that stays is running
+REPORTED = ("state", "detail", "reason", "cause", "timestamp")
+WAIVER = ("waiver", "verdict")  # a recovery cannot know where a service that stays is running
+COPIES = ("data_accepted", "data_nodes")  # nor which copies of its data are current
+REWRITTEN = ("/:services/", "/:nodes/")  # by a recovery
 
 
 def assert_within(old, new, where):
@@ -54,10 +56,11 @@ def compare_items(member, old, is_recovered):
         if path.startswith(TIMELINE) and was:  # each new leader appends its run
             assert now and b64decode(now["value_base64"]).startswith(b64decode(was["value_base64"])), where
             continue
-        assert was and now and path.startswith("/:services/"), f"{where}: {now} instead of {was}"
+        assert was and now and path.startswith(REWRITTEN), f"{where}: {now} instead of {was}"
         assert is_recovered or path == "/:services/wanted", f"{where}: {now} instead of {was}"
         assert now["create_revision"] == was["create_revision"] and now["revision"] > old["revision"], where
-        assert_within(without(REPORTED, json.loads(was["value"])), json.loads(now["value"]), where)
+        assert_within(without(REPORTED + (COPIES if is_recovered else ()), json.loads(was["value"])),
+                      json.loads(now["value"]), where)
 
 
 def compare(member, old, is_recovered=False):
@@ -70,6 +73,8 @@ def compare(member, old, is_recovered=False):
             was = without(REPORTED, was)
         elif question == "svc show tool" and is_recovered:
             was = without(REPORTED + WAIVER, was)
+        elif question in ("svc show local", "svc show mirrored") and is_recovered:
+            was = without(COPIES, was)
         assert_within(was, member.json(*question.split()), f"{member.name}: {question}")
 
 
@@ -113,6 +118,20 @@ def check_site(member, home):
     assert [change["name"] for change in changes] == ["app"], changes
     run(BLIXARD, "secret", "keygen", home / "site.key")
     member("secret", "use-key", home / "site.key")
+
+
+def check_site_5(member):
+    """Only the file that was put later differs. The choices of data hold, and a rollback finds its kept file."""
+    changes = member.json("apply", "-", "--dry-run", stdin=json.dumps(content.SITE_5).encode())["changes"]
+    assert [change["name"] for change in changes] == ["front/config"], changes
+    assert member.json("svc", "data", "local")["accepted"] == "n2"
+    assert member.json("svc", "data", "mirrored")["current"] == ["n2"]
+    member("svc", "define", "rival", "--data", "/srv/nfs/sub", codes=(5,))
+    member("svc", "define", "rival", "--unit", "lvm.service", codes=(5,))
+    member("deploy", "rollback", "front", "--to", "1")
+    versions = json.loads(member("kv", "get", "/:deployments/front"))["versions"]
+    assert versions[-1]["cause"] == "Rollback" and versions[-1]["template"] == versions[0]["template"], versions
+    assert "first" in content.kept_inputs(member)
 
 
 def check_replicas(members):
@@ -182,6 +201,8 @@ def check(home, old, running):
         check_follower(members[0], running[-1], old)
     if (home / "site.key").exists():
         check_site(members[0], home)
+    if "/:config/failover.time" in old["items"]:
+        check_site_5(members[0])
     check_behaviour(members[0], old)
     check_replicas(members)
 
