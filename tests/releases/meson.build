@@ -24,6 +24,12 @@ endforeach
 test('releases-newer', find_program('newer.py'), env: releases_env, depends: blixard_exe,
   suite: 'live', timeout: 240)
 
+releases_describe = executable('releases-describe',
+  files('formats/describe.c', 'formats/acl_table.c', 'formats/deployment_tables.c'),
+  include_directories: [inc_public, inc_lib], dependencies: [dep_jansson, dep_threads],
+  link_with: [lib_request, lib_record, lib_store, lib_base])
+test('releases-formats', find_program('formats/formats.py'), args: ['check', releases_describe], suite: 'unit')
+
 releases_library_dir = meson.project_build_root() / 'lib'
 releases_has_all_verbs = dep_systemd.found() and dep_http.found()
 releases_are_shared = get_option('default_library') != 'static'
