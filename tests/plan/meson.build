@@ -15,7 +15,8 @@ plan_cluster = static_library('blx-plan-cluster', files('cluster.c', 'copies.c',
   include_directories: [inc_public, inc_lib, inc_tests], dependencies: member_deps, build_by_default: false)
 plan_fleet = [fixtures['feed'], fixtures['fleet']]
 
-plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'facts.c', 'inputs.c', 'jobs.c', 'plans.c', 'story.c'),
+plan_story = executable('plan-story', files('colocation.c', 'data_phrases.c', 'facts.c', 'inputs.c', 'jobs.c',
+    'period.c', 'plans.c', 'story.c'),
   link_whole: plan_fleet + [plan_cluster], link_args: oracle_link_args, kwargs: member_args)
 foreach name : [
     'vip', 'vip-definition', 'vip-hosts', 'vip-rollout',

@@ -11,6 +11,7 @@
 
 #include "copies.h"
 #include "inputs.h"
+#include "period.h"
 #include "store/record/service/unit_report.h"
 #include "unit/workload/host/fleet.h"
 
@@ -789,27 +790,11 @@ static void act(char **words)
 	script_dispatch(phrases, words);
 }
 
-/* Cuts "within 5 s" or "for 5 s" off the end. Returns its first word, or NULL. */
-static const char *cut_time(char **words, size_t count, uint64_t *ret_ns)
-{
-	const char *how = count > 3 ? words[count - 3] : "";
-
-	if (strcmp(words[count - 1], "s") != 0 ||
-		(strcmp(how, "within") != 0 && strcmp(how, "for") != 0)) {
-		return NULL;
-	}
-	*ret_ns = strtoull(words[count - 2], NULL, 10) * CLUSTER_S;
-	words[count - 3] = NULL;
-	return how;
-}
-
 static void check(char **words, size_t count)
 {
 	char *args[SCRIPT_WORDS_SIZE];
-	uint64_t ns = 0;
-	const char *how = cut_time(words, count, &ns);
-	uint64_t until = cluster_now_ns() + ns;
-	bool wanted = how == NULL || how[0] == 'f';
+	struct period period = period_cut(words, count);
+	uint64_t until = cluster_now_ns() + period.ns;
 	size_t i = 0;
 
 	story.revision = blx__machine_revision(fleet.feed.machine);
@@ -819,7 +804,7 @@ static void check(char **words, size_t count)
 	if (i == facts_count) {
 		script_fail("there is no such fact");
 	}
-	while (facts[i].is_so(args) == wanted && cluster_now_ns() < until) {
+	while (facts[i].is_so(args) == period.is_whole && cluster_now_ns() < until) {
 		step();
 	}
 	if (!facts[i].is_so(args) && args[0] == NULL) {
