@@ -80,6 +80,9 @@ plan_rollouts = executable('plan-rollouts', files('rollouts.c'),
 test('plan-rollouts', plan_rollouts, suite: 'unit', timeout: 120)
 
 subdir('sequences')
+if with_sim
+  subdir('members')
+endif
 
 # With no arguments it is small. CONTRIBUTING.md has the full size.
 plan_scale = executable('plan-scale', files('crowd.c', 'scale.c'), link_whole: plan_fleet, kwargs: member_args)

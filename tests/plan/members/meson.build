@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: Apache-2.0
+# Stories of whole members, for what the fleet leaves out: renewals, node records and shutdowns.
+plan_members = executable('plan-members', files('host.c', 'story.c', '../period.c'),
+  link_whole: [lib_testing], kwargs: member_args,
+  link_args: testing_link_args +
+    ['-Wl,--wrap=blx__service_add,--wrap=blx__suspended_ns,--wrap=blx__io_on_frame'])
+foreach name : ['eviction-ends', 'lagging-host', 'shorter-lease-lapse',
+    'shorter-lease-restart', 'shutdown-after-start', 'suspension']
+  test('plan-members-' + name, plan_members, args: [files(name + '.story')], suite: 'unit')
+endforeach

@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tells a story of three whole members, n1 to n3, and of their exclusive service "web". The form is
+ * that of ../story.c. The operator and the facts use the public calls, on n1.
+ *
+ * In no story may web have a process on two hosts.
+ */
+#include "../period.h"
+#include "host.h"
+#include "sim/testing/cluster.h"
+#include "support/script.h"
+
+#include <blixard/blixard.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define STEP_MS   10
+#define SETTLE_NS (10 * SIM_S)
+
+static struct {
+	blx_testcluster *cluster;
+	blx_client *client;
+	blx_error error;
+	char cause[BLX_CAUSE_SIZE]; /* of the last verdict */
+	unsigned checks;
+} story;
+
+static void must(int code)
+{
+	if (code != 0) {
+		script_fail("%s", story.error.message);
+	}
+}
+
+static uint64_t now_ns(void)
+{
+	return story.cluster->lab.world.now_ns;
+}
+
+static struct host *host_of(const char *name)
+{
+	for (unsigned i = 0; i < HOSTS; i++) {
+		if (strcmp(hosts[i].member->name, name) == 0) {
+			return &hosts[i];
+		}
+	}
+	script_fail("there is no host %s", name);
+}
+
+static uint32_t member_of(const char *name)
+{
+	return (uint32_t)(host_of(name) - hosts) + 1;
+}
+
+static unsigned count_processes(void)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < HOSTS; i++) {
+		count += host_has_process(&hosts[i]);
+	}
+	return count;
+}
+
+static void step(void)
+{
+	must(blx_testcluster_sleep(story.cluster, STEP_MS, &story.error));
+	blx__cluster_enter(story.cluster);
+	for (unsigned i = 0; i < HOSTS; i++) {
+		host_step(&hosts[i]);
+	}
+	blx__cluster_leave(story.cluster);
+	if (count_processes() > 1) {
+		script_fail("web runs in two places");
+	}
+}
+
+/* ---- then ----------------------------------------------------------------------- */
+
+static bool is_ready(void)
+{
+	blx_record *service = NULL;
+	blx_record *node = NULL;
+	const char *host;
+	int verdict;
+
+	must(blx_record_get(story.client, BLX_RECORD_SERVICE, "web", NULL, &service, &story.error));
+	host = blx_record_text(service, "owner");
+	if (host != NULL && host[0] != '\0') {
+		must(blx_record_get(
+			story.client, BLX_RECORD_HOST, host, NULL, &node, &story.error));
+	}
+	must(blx_service_verdict(service, node, 0, &verdict, story.cause, &story.error));
+	blx_record_free(service);
+	blx_record_free(node);
+	return verdict == BLX_VERDICT_READY;
+}
+
+static bool is_ready_on(char **args)
+{
+	return host_of(args[0])->active == BLX_UNIT_ACTIVE && is_ready();
+}
+
+static bool is_ready_off(char **args)
+{
+	return !host_has_process(host_of(args[0])) && count_processes() == 1 && is_ready();
+}
+
+static bool has_process_on(char **args)
+{
+	return host_has_process(host_of(args[0]));
+}
+
+static bool runs_nowhere(char **args)
+{
+	return count_processes() == 0;
+}
+
+static bool is_ready_only_running(char **args)
+{
+	return count_processes() == 1 || !is_ready();
+}
+
+static bool is_not_ready(char **args)
+{
+	const char *at = is_ready() ? NULL : story.cause;
+
+	for (; at != NULL && *args != NULL; args++) {
+		at = strstr(at, *args);
+	}
+	return at != NULL;
+}
+
+static const struct {
+	const char *pattern;
+	bool (*is_so)(char **args);
+} facts[] = {
+	{"web is ready on *", is_ready_on},
+	{"web is ready on another host than *", is_ready_off},
+	{"web is ready only while it runs", is_ready_only_running},
+	{"web is not ready: ...", is_not_ready}, /* words of the cause, in their order */
+	{"web has a process on *", has_process_on},
+	{"web runs nowhere", runs_nowhere},
+};
+
+static void await(bool (*is_so)(char **args), char **args, struct period period)
+{
+	uint64_t until_ns = now_ns() + period.ns;
+	bool is = is_so(args);
+
+	while (is == period.is_whole && now_ns() < until_ns) {
+		step();
+		is = is_so(args);
+	}
+	if (!is) {
+		script_fail("it is not so. Processes: %u. The verdict: %s", count_processes(),
+			is_ready() ? "ready" : story.cause);
+	}
+}
+
+static void check(char **words, size_t count)
+{
+	struct period period = period_cut(words, count);
+	char *args[SCRIPT_WORDS_SIZE];
+
+	for (size_t i = 0; i < sizeof facts / sizeof facts[0]; i++) {
+		if (script_matches(facts[i].pattern, words, args)) {
+			await(facts[i].is_so, args, period);
+			story.checks++;
+			return;
+		}
+	}
+	script_fail("there is no such fact");
+}
+
+/* ---- given and when ------------------------------------------------------------- */
+
+static void pass(char **args)
+{
+	uint64_t until_ns = now_ns() + strtoull(args[0], NULL, 10) * SIM_MS;
+
+	while (now_ns() < until_ns) {
+		step();
+	}
+}
+
+static void set_setting(char **args)
+{
+	must(blx_config_set(story.client, args[0], args[1], 0, NULL, &story.error));
+}
+
+static void shard(char **args)
+{
+	blx_shard_opts opts = BLX_SHARD_OPTS_INIT;
+
+	opts.groups = 1;
+	must(blx_shard_add(story.client, "svc", "/:services", 1, &opts, &story.error));
+	must(blx_shard_wait(story.client, 0, &story.error));
+}
+
+static void run_on(char **args)
+{
+	blx_service_opts opts = BLX_SERVICE_OPTS_INIT;
+	blx_record *service = NULL;
+
+	opts.node = args[0];
+	must(blx_record_create(
+		BLX_RECORD_SERVICE, args[1], strlen(args[1]), &service, &story.error));
+	must(blx_service_define(story.client, "web", service, 0, &story.error));
+	blx_record_free(service);
+	must(blx_service_start(story.client, "web", &opts, &story.error));
+	await(is_ready_on, args, (struct period){.ns = SETTLE_NS});
+}
+
+static void evict(char **args)
+{
+	must(blx_host_failover(story.client, args[0], 0, &story.error));
+}
+
+static void undrain(char **args)
+{
+	must(blx_host_undrain(story.client, args[0], 0, &story.error));
+}
+
+static void change(char **args)
+{
+	must(blx_service_set(story.client, "web", args[0], 0, NULL, &story.error));
+}
+
+static void kill_member(char **args)
+{
+	must(blx_testcluster_kill(story.cluster, member_of(args[0]), &story.error));
+}
+
+static void restart_member(char **args)
+{
+	must(blx_testcluster_restart(story.cluster, member_of(args[0]), &story.error));
+}
+
+static void suspend(char **args)
+{
+	host_suspend(host_of(args[0]), strtoull(args[1], NULL, 10) * SIM_MS);
+}
+
+static void shut_down(char **args)
+{
+	struct host *host = host_of(args[0]);
+
+	host->shuts_down = true;
+	host->target.is_due = true;
+}
+
+static void crash(char **args)
+{
+	host_set_unit(host_of(args[0]), BLX_UNIT_HAS_FAILED);
+}
+
+static void slow_stops(char **args)
+{
+	host_of(args[0])->stops_slowly = true;
+}
+
+static void lose_systemd(char **args)
+{
+	host_of(args[0])->is_unreachable = true;
+	host_of(args[0])->web.is_due = true;
+}
+
+static void lag(char **args)
+{
+	host_of(args[0])->lags = true;
+}
+
+static void catch_up(char **args)
+{
+	host_of(args[0])->lags = false;
+}
+
+static const struct script_command phrases[] = {
+	{"given the setting * is *", set_setting},
+	{"given services are sharded", shard},
+	{"given web runs on * as *", run_on}, /* its definition, in JSON */
+	{"given web stops slowly on *", slow_stops},
+	{"when web crashes on *", crash},
+	{"when an operator gives * up", evict},
+	{"when an operator undrains *", undrain},
+	{"when an operator changes web by *", change}, /* fields, in JSON */
+	{"when the member of * is killed", kill_member},
+	{"when the member of * restarts", restart_member},
+	{"when the member of * loses its systemd", lose_systemd},
+	{"when the replicas on * lag", lag},
+	{"when the replicas on * catch up", catch_up},
+	{"when host * is suspended for * ms", suspend},
+	{"when host * shuts down", shut_down},
+	{"when * ms pass", pass},
+	{0},
+};
+
+static void run_line(char **words, size_t count)
+{
+	if (strcmp(words[0], "then") == 0 && count > 1) {
+		check(words + 1, count - 1);
+	} else {
+		script_dispatch(phrases, words);
+	}
+}
+
+int main(int argc, char **argv)
+{
+	blx_testcluster_opts opts = BLX_TESTCLUSTER_OPTS_INIT;
+
+	if (argc != 2) {
+		fprintf(stderr, "usage: %s FILE.story\n", argv[0]);
+		return 2;
+	}
+	opts.members = HOSTS;
+	opts.flags = BLX_TESTCLUSTER_VIRTUAL_TIME;
+	story.error = (blx_error)BLX_ERROR_INIT;
+	must(blx_testcluster_create(&opts, &story.cluster, &story.error));
+	must(blx_testcluster_client(story.cluster, 1, NULL, &story.client, &story.error));
+	script_run(argv[1], run_line);
+	blx_testcluster_free(story.cluster);
+	if (story.checks == 0) {
+		script_fail("nothing is checked");
+	}
+	printf("%u checks\n", story.checks);
+	return 0;
+}
