@@ -105,6 +105,9 @@ static int op_watch(struct blx__units *units, struct blx__unit_watch *watch, blx
 	if (unit->twins_count == HOSTS_MAX) {
 		abort();
 	}
+	if (watch->gated) {
+		unit->stop_ms = watch->stop_timeout_ms;
+	}
 	*(unit->watch == NULL ? &unit->watch : &unit->twins[unit->twins_count++]) = watch;
 	unit->changed = true;
 	return 0;
@@ -127,6 +130,17 @@ static void op_unwatch(struct blx__units *units, struct blx__unit_watch *watch)
 	unit->twins_count = kept;
 }
 
+static void hold_unit(struct unit *unit, const struct blx__hold_unit *held)
+{
+	bool is_shorter = unit->limit_ms != 0 && unit->limit_ms < held->fence_ms;
+
+	unit->is_held = true;
+	unit->incoming = held->incoming;
+	if (held->fence_ms != 0 && !(held->keeps_shorter && is_shorter)) {
+		unit->limit_ms = held->fence_ms;
+	}
+}
+
 static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_error *error)
 {
 	size_t i;
@@ -135,9 +149,7 @@ static int op_hold(struct blx__units *units, const struct blx__hold *hold, blx_e
 		((struct host *)units)->list[i].is_held = false;
 	}
 	for (i = 0; i < hold->count; i++) {
-		unit_of((struct host *)units, hold->units[i].unit)->is_held = true;
-		unit_of((struct host *)units, hold->units[i].unit)->incoming =
-			hold->units[i].incoming;
+		hold_unit(unit_of((struct host *)units, hold->units[i].unit), &hold->units[i]);
 	}
 	return fleet_hold(units, hold, error);
 }
@@ -196,6 +208,7 @@ static int start(const struct host *host, struct unit *unit, const struct blx__u
 		return BLX_EFAILED;
 	}
 	unit->exclusive = call->setup != NULL && call->setup->exclusive;
+	unit->stop_ms = unit->exclusive ? call->setup->stop_timeout_ms : unit->stop_ms;
 	unit->stays = call->setup != NULL && call->setup->stays;
 	unit->is_marked = call->setup != NULL && !call->setup->exclusive;
 	unit->copy_digest = unit->is_marked ? call->setup->copy_digest : 0;
@@ -230,7 +243,9 @@ static void perform(const struct host *host, struct unit *unit, struct blx__unit
 {
 	blx_error error = BLX_ERROR_INIT;
 
-	if (call->verb == BLX__UNIT_CHECK) {
+	if (unit->fault == CLUSTER_BUS_IS_AWAY) {
+		error.code = BLX_ECONNECT;
+	} else if (call->verb == BLX__UNIT_CHECK) {
 		probe(unit, &error);
 	} else if (call->verb == BLX__UNIT_PREPARE) {
 		unit->has_parts_up = unit->is_held;
@@ -240,6 +255,9 @@ static void perform(const struct host *host, struct unit *unit, struct blx__unit
 			call->setup != NULL && blx__unit_parts_any(&call->setup->parts);
 		error.code = start(host, unit, call);
 	} else if (unit->fault == CLUSTER_STOPS_NOT) {
+		error.code = BLX_ETIMEOUT;
+	} else if (unit->fault == CLUSTER_STOP_HANGS && call->verb != BLX_UNIT_KILL) {
+		set(unit, BLX_UNIT_DEACTIVATING);
 		error.code = BLX_ETIMEOUT;
 	} else {
 		unit->is_marked = false;
@@ -728,6 +746,13 @@ void cluster_empty_note(const char *service, const char *host)
 	unit_of_service(known_host(host), service)->copy_digest = 0;
 }
 
+void cluster_ask(const char *service, const char *host)
+{
+	char why[BLX__DETAIL_MAX];
+
+	(void)blx__agent_can_run(&known_host(host)->base.agent, service, why);
+}
+
 void cluster_crash_on(const char *service, const char *host)
 {
 	struct unit *unit = unit_of_service(known_host(host), service);
@@ -824,6 +849,20 @@ bool cluster_gate_allows(const char *service, const char *host)
 {
 	return unit_of_service(known_host(host), service)->is_held &&
 	       fleet.now_ns < known_host(host)->base.hold_until_ns;
+}
+
+bool cluster_is_bound(const char *service, const char *host)
+{
+	const struct unit *unit = unit_of_service(known_host(host), service);
+
+	return runs(unit) && unit->exclusive && !unit->stays;
+}
+
+uint32_t cluster_guard_timeout_ms(const char *service, const char *host)
+{
+	const struct unit *unit = unit_of_service(known_host(host), service);
+
+	return unit->limit_ms != 0 ? unit->limit_ms : unit->stop_ms;
 }
 
 uint64_t cluster_kills(const char *name)

@@ -24,6 +24,8 @@ enum cluster_fault {
 	CLUSTER_IS_FORBIDDEN,
 	CLUSTER_RELOADS_NOT,    /* so its gate does not take effect */
 	CLUSTER_BUS_STALLS,     /* no status arrives */
+	CLUSTER_BUS_IS_AWAY,    /* each call fails, and may not have reached systemd */
+	CLUSTER_STOP_HANGS,     /* it is deactivating until a kill */
 	CLUSTER_CALLS_WAIT,     /* systemd performs them when the fault is over */
 	CLUSTER_HAS_NEW_RUNNER, /* h2 instead of h1 */
 	CLUSTER_HAS_FIXED_MAC,
@@ -98,6 +100,8 @@ void cluster_empty_note(const char *service, const char *host);
 void cluster_shut_down(const char *host);
 /* The host loses its power, if it had any, and boots. */
 void cluster_boot(const char *host);
+/* Asks the host whether it can run the service, as "svc can-run" does. */
+void cluster_ask(const char *service, const char *host);
 /* The unit ends by itself, where it runs. */
 void cluster_crash(const char *service);
 void cluster_crash_on(const char *service, const char *host);
@@ -113,6 +117,10 @@ bool cluster_runs_on(const char *service, const char *host);
 const char *cluster_started_with(const char *service, const char *host);
 /* Returns whether the unit could be started there by hand. */
 bool cluster_gate_allows(const char *service, const char *host);
+/* Returns whether the unit runs there, and ends with the host's lease. */
+bool cluster_is_bound(const char *service, const char *host);
+/* Returns the stop timeout that the unit has there after the end of a lease. 0: it has no gate. */
+uint32_t cluster_guard_timeout_ms(const char *service, const char *host);
 /* Returns whether a VM has a tap there, also a VM without a record. */
 bool cluster_has_tap(const char *host);
 /* Counts the stops by SIGKILL since the start of its member. */

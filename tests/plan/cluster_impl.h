@@ -34,6 +34,8 @@ struct unit {
 	bool is_marked;       /* it was started as a shared service, and not stopped since */
 	bool has_parts_up;    /* from a start with parts or data, or its PREPARE, until a stop */
 	uint64_t copy_digest; /* of its last start, until a stop */
+	uint32_t stop_ms;     /* of its last gated watch, or exclusive start */
+	uint32_t limit_ms;    /* from a hold, until the next boot; 0: none */
 	enum cluster_fault fault;
 	char started_with[BLX__DETAIL_MAX]; /* program and stop timeout of its process */
 

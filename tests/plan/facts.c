@@ -56,6 +56,21 @@ static bool gate_refuses(char **args)
 	return !cluster_gate_allows(args[1], args[0]);
 }
 
+static bool gate_allows(char **args)
+{
+	return !gate_refuses(args);
+}
+
+static bool is_bound(char **args)
+{
+	return cluster_is_bound(args[0], args[1]);
+}
+
+static bool has_guard_timeout(char **args)
+{
+	return cluster_guard_timeout_ms(args[0], args[1]) == strtoul(args[2], NULL, 10);
+}
+
 static bool recovery_is_over(char **args)
 {
 	json_t *fence = record_of("config", "recovered.fence");
@@ -439,6 +454,9 @@ const struct fact facts[] = {
 	{"* runs nowhere but on *", runs_only_on},
 	{"* has a copy on *", has_copy_on}, /* beside others */
 	{"the gate of * refuses *", gate_refuses},
+	{"the gate of * allows *", gate_allows},
+	{"* is bound to the guard of *", is_bound},
+	{"* gets from the guard of * a stop timeout of * ms", has_guard_timeout},
 	{"the cluster is halted", is_halted},
 	{"the cluster is not halted", is_not_halted},
 	{"* has a reservation", has_reservation},

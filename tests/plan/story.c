@@ -321,6 +321,11 @@ static void crash_on(char **args)
 	cluster_crash_on(args[0], args[1]);
 }
 
+static void ask(char **args)
+{
+	cluster_ask(args[0], args[1]);
+}
+
 static void crash(char **args)
 {
 	cluster_crash(args[0]);
@@ -356,6 +361,14 @@ static void write_record(char **args)
 	json_t *record = record_of("services", args[0]);
 
 	define(args[0], record, args + 1);
+}
+
+static void write_node(char **args)
+{
+	json_t *record = record_of("nodes", args[0]);
+
+	add_fields(record, args + 1);
+	put("nodes", args[0], record);
 }
 
 static void set_node_address(char **args)
@@ -654,6 +667,8 @@ static const struct {
 } faults[] = {
 	{"given * does not start on *", CLUSTER_STARTS_NOT},
 	{"given * does not stop on *", CLUSTER_STOPS_NOT},
+	{"given the stop of * hangs on *", CLUSTER_STOP_HANGS},
+	{"when no call for * reaches systemd on *", CLUSTER_BUS_IS_AWAY},
 	{"given * is not installed on *", CLUSTER_IS_NOT_INSTALLED},
 	{"given * has a new runner on *", CLUSTER_HAS_NEW_RUNNER},
 	{"given * has a fixed MAC on *", CLUSTER_HAS_FIXED_MAC},
@@ -707,11 +722,13 @@ static const struct script_command phrases[] = {
 	{"when the member of * restarts", restart_member},
 	{"when a recovery clears the owner of *", recover_service},
 	{"when the record of * says ...", write_record},
+	{"when the node record of * says ...", write_node},
 	{"when the member of * has the address *", set_node_address},
 	{"when * crashes", crash},
 	{"when * crashes on *", crash_on},
 	{"when an operator starts *", start},
 	{"when an operator stops *", stop},
+	{"when an operator asks whether * can run on *", ask},
 	{"when an operator migrates * to *", migrate},
 	{"when an operator migrates * with its disks to *", migrate_with_disks},
 	{"when an operator stops the VM *", stop_vm},
