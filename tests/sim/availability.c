@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "availability.h"
 
+#include "availability_vm.h"
 #include "cluster/member/impl.h"
 #include "datasets.h"
 #include "listeners.h"
@@ -77,7 +78,7 @@ enum sim_cause sim_cause_of(
 	if (lacks_carrier(judge, host, unit)) {
 		return SIM_CAUSE_CARRIER;
 	}
-	if (!own->has_process && lacks_program(own)) {
+	if (!own->has_process && (lacks_program(own) || sim_vm_lacks_files(host, unit))) {
 		return SIM_CAUSE_PROGRAM;
 	}
 	if (sim_unit_lacks_port(own)) {
@@ -200,6 +201,7 @@ static void claim_judge_at_leader(struct sim_availability *judge, const struct s
 		sim_tally_book(
 			tally, claim->name, SIM_RULE_RECOVERY, sim_recovery_judge(judge, claim));
 	}
+	sim_vm_judge(judge, claim);
 	sim_tally_book(tally, claim->name, SIM_RULE_HARM, sim_harm_judge_report(judge, claim));
 }
 
@@ -220,11 +222,11 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 	}
 	(void)snprintf(name, sizeof name, "%.*s", (int)(item->key_len - sizeof services_dir),
 		(const char *)blx__item_key(item) + sizeof services_dir);
-	if (sim_unit_number(service->unit) < 0) {
+	if (judge->cluster->copies.kind->number(service->unit) < 0) {
 		sim_tally_book_all(&judge->tally, name, SIM_EXCUSE_OTHER_UNIT);
 		return;
 	}
-	claim.unit = (unsigned)sim_unit_number(service->unit);
+	claim.unit = (unsigned)judge->cluster->copies.kind->number(service->unit);
 	claim.host = sim_host_named(judge->cluster, service->owner);
 	if (blx__service_host(service)[0] != '\0' &&
 		sim_record_read(
@@ -352,7 +354,7 @@ static void see_service(
 	if (judge->cluster == NULL) {
 		return;
 	}
-	unit = sim_unit_number(both[1].unit);
+	unit = judge->cluster->copies.kind->number(both[1].unit);
 	if (unit >= 0) {
 		memcpy(judge->addresses[unit], both[1].address, sizeof judge->addresses[unit]);
 	} else if (sim_unit_number(name) >= 0) {
@@ -416,7 +418,7 @@ void sim_availability_begin(struct sim_availability *judge, const struct sim_nem
 	judge->tally = (struct sim_tally){
 		.sums = &judge->counters[SIM_COUNT_TALLY], .closed_ns = cluster->world->now_ns};
 	judge->unjudged = awaits_another_judge() ? SIM_EXCUSE_OTHER_MUTANT
-			  : cluster->vms != NULL ? SIM_EXCUSE_VM
+			  : cluster->plan->crowd ? SIM_EXCUSE_CROWD
 						 : SIM_JUDGED;
 	if (judge->unjudged != SIM_JUDGED) {
 		return;

@@ -9,8 +9,9 @@
  *	availability_recovery.c   a service answers again, also while its fault lasts
  *	availability_harm.c       no instance that answers is taken away without a reason
  *	availability_vip.c        the address of the deployment follows a ready copy
+ *	availability_vm.c         what the rules must know of VMs
  *
- * It judges every run of one cluster with plain services or copies. Wherever a rule does not judge
+ * It judges every run of one cluster with services, copies or VMs. Wherever a rule does not judge
  *a service, it names an excuse of excuses.h, and tally.h counts the time.
  */
 #ifndef SIM_AVAILABILITY_H

@@ -234,12 +234,13 @@ void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, 
 
 /* ---- what the leader takes ------------------------------------------------------ */
 
-/* Returns whether the record lets its owner run the service on. */
+/* Returns whether the record lets its owner run the service on. A guest runs on while it is copied,
+ * and when that is rolled back. */
 static bool is_settled(const struct blx__service *service)
 {
 	return service->owner[0] != '\0' && service->epoch > 0 &&
 	       service->wanted == BLX_SERVICE_RUNNING && service->restart <= service->restarted &&
-	       service->migration[0] == '\0' && !service->withdrawn;
+	       (service->migration[0] == '\0' || service->vm) && !service->withdrawn;
 }
 
 /* The ids of operators begin with "m" and a number. Only a reassignment prefers a node. */
@@ -265,6 +266,9 @@ static enum sim_excuse excuse_by_state(const struct sim_availability *judge,
 		service->failures >= service->failures_max) {
 		return SIM_EXCUSE_FAILURES;
 	}
+	if (service->migration[0] != '\0') {
+		return SIM_EXCUSE_MIGRATION;
+	}
 	if (service->colocation[0] != '\0') {
 		return SIM_EXCUSE_COLOCATION;
 	}
@@ -276,7 +280,7 @@ static enum sim_excuse excuse_by_state(const struct sim_availability *judge,
 static void judge_taking(struct sim_availability *judge, const struct sim_member *host,
 	const struct blx__service *before, const struct blx__service *after)
 {
-	unsigned unit = (unsigned)sim_unit_number(before->unit);
+	unsigned unit = (unsigned)judge->cluster->copies.kind->number(before->unit);
 	const struct sim_instance *instance = &judge->instances[host->number][unit];
 	enum sim_excuse wish = blx__service_is_vip(before)
 				       ? sim_vip_excuse_leaving(judge, host, after)
@@ -298,12 +302,13 @@ void sim_harm_see_service(struct sim_availability *judge, const char *name,
 {
 	struct sim_member *from = sim_host_named(judge->cluster, before->owner);
 	struct sim_member *to = sim_host_named(judge->cluster, after->owner);
-	int unit = sim_unit_number(before->unit);
+	int unit = judge->cluster->copies.kind->number(before->unit);
 	struct sim_instance *instance;
 
 	if (blx__service_is_job(before) || blx__service_is_job(after) ||
 		(is_settled(before) && is_settled(after) && from == to &&
-			before->epoch == after->epoch)) {
+			before->epoch == after->epoch &&
+			strcmp(before->migration, after->migration) == 0)) {
 		return;
 	}
 	instance = from != NULL && unit >= 0 ? &judge->instances[from->number][unit] : NULL;
@@ -314,7 +319,7 @@ void sim_harm_see_service(struct sim_availability *judge, const char *name,
 		}
 		instance->service[0] = '\0';
 	}
-	unit = sim_unit_number(after->unit);
+	unit = judge->cluster->copies.kind->number(after->unit);
 	if (to != NULL && unit >= 0 && is_settled(after)) {
 		instance = &judge->instances[to->number][unit];
 		(void)snprintf(instance->service, sizeof instance->service, "%s", name);
@@ -429,7 +434,7 @@ static enum sim_excuse excuse_report(
 	if (instance == NULL || instance->answering_ns == 0) {
 		return SIM_EXCUSE_NO_INSTANCE;
 	}
-	if (strcmp(instance->service, claim->name) != 0) {
+	if (strcmp(instance->service, claim->name) != 0 || claim->service->migration[0] != '\0') {
 		return claim->service->migration[0] != '\0' ? SIM_EXCUSE_MIGRATION
 							    : SIM_EXCUSE_COMMAND;
 	}

@@ -2,6 +2,7 @@
 /* The rule of recovery. See availability.h. It holds from when no unit fails by chance any more. */
 #include "availability.h"
 
+#include "availability_vm.h"
 #include "cluster/member/impl.h"
 #include "core/base/assert.h"
 #include "datasets.h"
@@ -50,7 +51,7 @@ bool sim_host_fits(const struct sim_availability *judge, struct sim_member *host
 	bool is_doubted = judge->addresses[unit][0] != '\0' && unfit_ns != 0 &&
 			  !sim_is_late(judge, unfit_ns, SIM_CARRIER_NS);
 
-	return !is_doubted && sim_host_suits(judge, host, unit) &&
+	return !is_doubted && sim_vm_may_live_on(host, unit) && sim_host_suits(judge, host, unit) &&
 	       sim_cause_of(judge, host, unit) == SIM_CAUSE_EXIT && takes_work(judge, host);
 }
 
@@ -188,6 +189,10 @@ static struct sim_restart restart_of(
 	struct sim_restart since = {.at_ns = judge->calm_ns, .excuse = SIM_EXCUSE_RANDOM_FAULTS};
 
 	sim_restart_at(&since, judge->deaf_ns, SIM_EXCUSE_HOST_LAGS_IN_GROUP);
+	if (gap != &judge->copies_gap) {
+		sim_restart_merge(
+			&since, sim_vm_last_fault(judge->cluster, (unsigned)(gap - judge->gaps)));
+	}
 	for (unsigned i = 0; i < judge->cluster->count; i++) {
 		sim_restart_merge(&since, sim_conditions_since(&judge->conditions, i));
 	}
@@ -398,6 +403,9 @@ void sim_recovery_judge_copies(struct sim_availability *judge)
 	bool exists = cluster->plan->copies &&
 		      sim_deployment_read(judge->conditions.leader, &record) != 0;
 
+	if (judge->calm_ns == 0 && cluster->vms != NULL) {
+		judge->calm_ns = cluster->world->now_ns; /* the time of each fault is known */
+	}
 	if (judge->calm_ns == 0 && cluster->members[0].manager.calm) {
 		judge->calm_ns = cluster->world->now_ns + AFTERMATH_NS;
 	}

@@ -2,6 +2,7 @@
 /* The rule of truth. See availability.h. */
 #include "availability.h"
 
+#include "availability_vm.h"
 #include "cluster/member/impl.h"
 #include "core/base/format.h"
 #include "meddler.h"
@@ -112,6 +113,10 @@ static enum sim_excuse judge_ready(
 	if (cause == SIM_CAUSE_EXIT && has_untold_lapse(claim)) {
 		bound_ns += judge->times.lease_ns + SIM_S;
 		excuse = sim_first_excuse(excuse, SIM_EXCUSE_OLD_VERSION);
+	}
+	if (sim_vm_reboot_ns(claim->host, claim->unit) != 0) {
+		bound_ns += sim_vm_reboot_ns(claim->host, claim->unit);
+		excuse = sim_first_excuse(excuse, SIM_EXCUSE_UNTOLD_CRASH);
 	}
 	if (judge->conditions.hosts[member->number].is != SIM_HOST_SOUND) {
 		bound_ns += current_ms * SIM_MS;

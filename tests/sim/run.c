@@ -505,7 +505,7 @@ static struct blx__image *run_one(
 	sim_starters_init(&run->starters, &run->guests);
 	sim_strangers_init(&run->strangers, &run->guests);
 	sim_operators_init(&run->operators, &run->guests);
-	sim_vm_operators_init(&run->vm_operators, &run->guests);
+	sim_vm_operators_init(&run->vm_operators, &run->guests, &run->availability);
 	sim_stayer_init(&run->stayer, &run->guests);
 	sim_fence_agents_init(&run->fence_agents, &run->guests);
 	sim_drills_init(&run->drills, &run->guests, &run->availability);

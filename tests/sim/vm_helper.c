@@ -145,6 +145,7 @@ static int receive(struct order *order)
 	}
 	if (process->role == SIM_ROLE_RECEIVING ? process->role_epoch != order->epoch
 						: process->state != SIM_PROCESS_INCOMING) {
+		sim_unit_note_stop(site->unit, BLX_UNIT_KILL);
 		sim_process_exit(site);
 		return BLX_EFAILED;
 	}
@@ -185,7 +186,7 @@ static int send_guest(struct order *order)
 			process->target != NULL || (order->has_local_disks && !order->mirrors)) {
 			return BLX_EFAILED;
 		}
-		if (sim_vms_fault(vms_of(order), 100)) {
+		if (sim_site_fault(site, 100)) {
 			return BLX_EUNAVAILABLE;
 		}
 		set_role(order, SIM_ROLE_SENDING);
@@ -267,11 +268,11 @@ static void on_order(struct sim_event *event)
 		sim_event_after(vms->world, event, order->until_ns - vms->world->now_ns);
 		return;
 	}
-	if (sim_vms_fault(vms, chance / 2)) {
+	if (sim_site_fault(order->site, chance / 2)) {
 		order->code = sim_chance(&vms->rng, 500) ? BLX_ECONNECT : BLX_EFAILED;
 	} else {
 		order->code = step(order);
-		order->code = sim_vms_fault(vms, chance / 2) ? BLX_ECONNECT : order->code;
+		order->code = sim_site_fault(order->site, chance / 2) ? BLX_ECONNECT : order->code;
 	}
 	if (order->code == AGAIN && vms->world->now_ns >= order->until_ns) {
 		order->code = BLX_ETIMEOUT;
@@ -292,7 +293,12 @@ static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *
 	if (call->verb == BLX__VMM_SHUTDOWN && site->unit->held && !sim_unit_may_run(site->unit)) {
 		site->vm->sent_boot = 0;
 	}
-	if (sim_vms_fault(vms, vms->failure_chance / 8)) {
+	/* While the gate allows the unit, systemd boots the guest again. */
+	if (call->verb == BLX__VMM_SHUTDOWN) {
+		sim_unit_note_stop(site->unit,
+			sim_unit_may_run(site->unit) ? BLX_UNIT_RESTART : BLX_UNIT_STOP);
+	}
+	if (sim_site_fault(site, vms->failure_chance / 8)) {
 		return blx__error_set(error, BLX_ECONNECT, "the helper has no socket");
 	}
 	order = sim_alloc(sizeof *order);
@@ -318,8 +324,8 @@ static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *
 	blx__list_init(&order->link);
 	blx__list_push_back(&helper->orders, &order->link);
 	sim_event_init(&order->event, on_order, order);
-	sim_event_after(
-		vms->world, &order->event, sim_vms_ms(vms, 1, sim_vms_fault(vms, 30) ? 1000 : 30));
+	sim_event_after(vms->world, &order->event,
+		sim_vms_ms(vms, 1, sim_site_fault(site, 30) ? 1000 : 30));
 	return 0;
 }
 

@@ -187,6 +187,7 @@ static bool change_hash(struct turn *turn)
 			turn->vm->sites[host].hash = hash;
 		}
 	}
+	sim_vm_note_fault(turn->vm, 0);
 	turn->call->then = below(turn, 2) == 0 ? SIM_VM_RESTART : 0;
 	/* More cpu must be refused if it could overbook a node. */
 	return sim_call_with_json(turn->call, SIM_VM_SET, turn->vm->name,
@@ -203,6 +204,7 @@ static bool install(const struct turn *turn)
 	site->hash = hash != 0 && below(turn, 4) != 0 ? hash : below(turn, SIM_HASHES);
 	site->is_cold = below(turn, 8) == 0;
 	site->is_broken = below(turn, 4) == 0;
+	sim_vm_note_fault(turn->vm, 0);
 	sim_site_tell(site, site->hash != 0 ? sim_hash_text(site->hash) : "loses its runner");
 	return false;
 }
@@ -411,6 +413,9 @@ static bool choose(struct turn *turn)
 	if (turn->op->operators->stage == SIM_VM_REMOVING) {
 		return remove_next(turn);
 	}
+	if (sim_vm_drill_is_on(&turn->op->operators->drill)) {
+		return false;
+	}
 	if (plan_of(turn)->crowd) {
 		return join_crowd(turn);
 	}
@@ -444,12 +449,14 @@ static uint64_t on_result(struct sim_user *user, const struct sim_call *call, in
 
 /* ---- the whole ------------------------------------------------------------------ */
 
-void sim_vm_operators_init(struct sim_vm_operators *operators, struct sim_guests *guests)
+void sim_vm_operators_init(struct sim_vm_operators *operators, struct sim_guests *guests,
+	struct sim_availability *judge)
 {
 	struct sim_vms *vms = guests->cluster->vms;
 	unsigned i;
 
 	*operators = (struct sim_vm_operators){.vms = vms};
+	sim_vm_drill_init(&operators->drill, judge);
 	if (vms == NULL) {
 		return;
 	}
@@ -471,6 +478,9 @@ void sim_vm_operators_init(struct sim_vm_operators *operators, struct sim_guests
 
 void sim_vm_operators_finish(struct sim_vm_operators *operators)
 {
+	if (operators->vms != NULL) {
+		sim_event_cancel(operators->vms->world, &operators->drill.poll);
+	}
 	free(operators->list);
 }
 
@@ -507,6 +517,10 @@ bool sim_vm_operators_done(struct sim_vm_operators *operators, char *ret_why, si
 	if (vms == NULL) {
 		return true;
 	}
+	if (sim_vm_drill_is_on(&operators->drill)) {
+		(void)snprintf(ret_why, size, "the drill of the VMs does not end");
+		return false;
+	}
 	leader = sim_operators_leader(vms->cluster, ret_why, size);
 	if (leader == NULL || !sim_vms_settled(vms, leader, ret_why, size)) {
 		return false;
@@ -520,6 +534,10 @@ bool sim_vm_operators_done(struct sim_vm_operators *operators, char *ret_why, si
 			(void)snprintf(ret_why, size, "an operator of VMs waits for an answer");
 			return false;
 		}
+	}
+	if (sim_vm_drill_begin(&operators->drill)) {
+		(void)snprintf(ret_why, size, "the drill of the VMs has just begun");
+		return false;
 	}
 	operators->stage = SIM_VM_REMOVING;
 	return sim_vms_gone(leader, ret_why, size);

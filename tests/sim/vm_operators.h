@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The operators of VMs. They make the public calls (user.h). When the faults have ended they repair
- * the hosts and wait until the VMs have settled. Then they stop and remove them all, and nothing
- * may be left.
+ * the hosts and wait until the VMs have settled, and again after a drill (vm_drill.h). Then they
+ * stop and remove them all, and nothing may be left.
  *
  * In a crowd, each operator starts a VM of its own, all at the same moment.
  */
@@ -10,6 +10,7 @@
 #define SIM_VM_OPERATORS_H
 
 #include "user.h"
+#include "vm_drill.h"
 #include "vms.h"
 
 /* When a crowd starts. The nodes have written their records by then. */
@@ -29,9 +30,11 @@ struct sim_vm_operators {
 	uint64_t think_ms;
 	unsigned zeal; /* per mille of turns in which an operator only migrates */
 	enum { SIM_VM_OPERATING, SIM_VM_REPAIRING, SIM_VM_REMOVING } stage;
+	struct sim_vm_drill drill;
 };
 
-void sim_vm_operators_init(struct sim_vm_operators *operators, struct sim_guests *guests);
+void sim_vm_operators_init(struct sim_vm_operators *operators, struct sim_guests *guests,
+	struct sim_availability *judge);
 /* Call after sim_guests_finish(). */
 void sim_vm_operators_finish(struct sim_vm_operators *operators);
 

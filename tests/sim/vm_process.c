@@ -25,10 +25,15 @@ static void set_state(struct sim_site *site, enum sim_process_state state, const
 {
 	struct sim_vms *vms = vms_of(site);
 
+	sim_site_note_change(site);
 	if (site->vm->running == site) {
 		site->vm->running = NULL;
+		site->vm->ended_ns = vms->world->now_ns;
 	}
 	site->process.state = state;
+	site->unit->has_process = state == SIM_PROCESS_RUNNING;
+	site->unit->began_ns = vms->world->now_ns;
+	sim_site_note_change(site);
 	sim_site_tell(site, what);
 	sim_site_expose(site);
 	if (state == SIM_PROCESS_RUNNING) {
@@ -37,8 +42,11 @@ static void set_state(struct sim_site *site, enum sim_process_state state, const
 	}
 	if (state != SIM_PROCESS_NONE &&
 		sim_vms_fault(vms, site->is_broken ? 900 : vms->crash_chance)) {
+		uint64_t delay_ns = sim_vms_ms(vms, 1, 1000);
+
 		site->vm->sent_boot = 0;
-		end_after(site, sim_vms_ms(vms, 1, 1000));
+		sim_vm_note_fault(site->vm, delay_ns);
+		end_after(site, delay_ns);
 	}
 }
 
@@ -96,7 +104,7 @@ static void on_copy(struct sim_event *event)
 	struct sim_vms *vms = vms_of(site);
 	bool is_switching = process->state == SIM_PROCESS_SWITCHING;
 
-	if (sim_vms_fault(vms, is_switching ? 100 : vms->failure_chance) ||
+	if (sim_site_fault(site, is_switching ? 100 : vms->failure_chance) ||
 		!target_is(process, is_switching ? SIM_PROCESS_RECEIVED : SIM_PROCESS_INCOMING) ||
 		process->target->process.hash != process->hash) {
 		sim_site_tell(site, "fails to send its guest");

@@ -18,18 +18,23 @@ bool sim_site_is_served(const struct sim_site *site, const struct sim_member *le
 	       blx__group_member_id(leader->node->group, member->name) != 0;
 }
 
+bool sim_vm_has_capacity_on(const struct sim_vm *vm, char node)
+{
+	const struct sim_vm_records *records = &vm->records;
+	int64_t more = records->owner == node || records->reserved_on == node ? 0 : records->cpu;
+
+	return (records->home == 0 || records->home == node) &&
+	       sim_vms_cpu_on(vm->vms, node) + more <= vm->vms->cluster->plan->node_cpu;
+}
+
 static bool has_room(struct sim_vm *vm, const struct sim_member *leader)
 {
 	const struct sim_cluster *cluster = leader->cluster;
 	unsigned host;
 
 	for (host = 0; host < cluster->count; host++) {
-		char node = cluster->members[host].name[0];
-
 		if (sim_site_is_served(&vm->sites[host], leader) &&
-			(vm->records.home == 0 || vm->records.home == node) &&
-			sim_vms_cpu_on(vm->vms, node) + vm->records.cpu <=
-				cluster->plan->node_cpu) {
+			sim_vm_has_capacity_on(vm, cluster->members[host].name[0])) {
 			return true;
 		}
 	}

@@ -33,8 +33,10 @@ static void enter(struct sim_unit *unit, enum sim_site_phase phase, uint64_t del
 		[SIM_SITE_STOPPING] = BLX_UNIT_DEACTIVATING,
 		[SIM_SITE_WAITING] = BLX_UNIT_ACTIVATING};
 
+	sim_site_note_change(site_of(unit));
 	site_of(unit)->phase = phase;
 	unit->active = actives[phase];
+	sim_site_note_change(site_of(unit));
 	sim_event_cancel(vms_of(unit)->world, &unit->next);
 	if (delay_ns != 0) {
 		sim_event_after(vms_of(unit)->world, &unit->next, delay_ns);
@@ -83,7 +85,7 @@ static void begin_start(struct sim_unit *unit)
 		refuse(unit, BLX_ESKIPPED, "is denied by the gate");
 	} else {
 		unit->manager->copies->starts++;
-		enter(unit, SIM_SITE_ADMITTED, sim_vms_ms(vms_of(unit), 1, 30));
+		enter(unit, SIM_SITE_ADMITTED, sim_vms_ms(vms_of(unit), 1, SIM_SPAWN_MS));
 		sim_unit_note_admitted(unit);
 	}
 }
@@ -101,7 +103,7 @@ static void spawn(struct sim_unit *unit)
 
 	if (sim_unit_is_frozen(unit) || site->hash == 0 ||
 		(site->vm->records.home != 0 && !site->has_disk) ||
-		sim_vms_fault(vms, vms->failure_chance)) {
+		sim_site_fault(site, vms->failure_chance)) {
 		sim_site_tell(site, "fails to start");
 		wait_for_restart(unit);
 		return;
@@ -121,11 +123,15 @@ static void begin_stop(struct sim_unit *unit)
 	sim_unit_settle(unit, BLX_ECANCELED);
 	unit->again = false;
 	if (site->phase != SIM_SITE_STOPPING) {
+		uint64_t own_ns =
+			site->process.pid != 0 ? sim_manager_by_clock(unit->manager, ns) : SIM_MS;
+		uint64_t stop_ns = sim_jobs_stop_ns(unit->manager, own_ns);
+
+		if (stop_ns > own_ns) {
+			sim_vm_note_fault(site->vm, stop_ns);
+		}
 		sim_site_tell(site, "is stopped by systemd");
-		enter(unit, SIM_SITE_STOPPING,
-			sim_jobs_stop_ns(unit->manager,
-				site->process.pid != 0 ? sim_manager_by_clock(unit->manager, ns)
-						       : SIM_MS));
+		enter(unit, SIM_SITE_STOPPING, stop_ns);
 		sim_process_ask_to_shut_down(site);
 	}
 }
@@ -183,6 +189,7 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 	PRE(message->exclusive);
 
 	unit->stop_ns = message->stop_ns;
+	unit->given_epoch = message->epoch;
 	site->starts = 0; /* each start resets a failed unit first */
 	if (site->phase == SIM_SITE_UP && message->verb == BLX_UNIT_START) {
 		/* A gate that is a unit of its own is asked even then. */
@@ -242,6 +249,7 @@ static void allowed(struct sim_unit *unit)
 
 static void expire(struct sim_unit *unit)
 {
+	sim_unit_note_stop(unit, 0);
 	unit->manager->copies->guarded += stop_unasked(unit);
 }
 
@@ -263,19 +271,28 @@ static bool kill_process(struct sim_unit *unit)
 
 static void by_hand(struct sim_unit *unit)
 {
-	unit->manager->copies->behind += stop_unasked(unit);
+	if (stop_unasked(unit)) {
+		unit->manager->copies->behind++;
+		sim_vm_note_fault(site_of(unit)->vm, 0);
+	}
 }
 
 static void crash(struct sim_unit *unit)
 {
-	unit->manager->copies->crashed += site_of(unit)->process.pid != 0;
-	sim_process_crash(site_of(unit));
+	struct sim_site *site = site_of(unit);
+
+	if (site->process.pid != 0) {
+		unit->manager->copies->crashed++;
+		sim_vm_note_fault(site->vm, 0);
+		sim_process_crash(site);
+	}
 }
 
 static void lose(struct sim_unit *unit)
 {
 	struct sim_site *site = site_of(unit);
 
+	sim_site_note_change(site);
 	site->phase = SIM_SITE_DOWN;
 	site->has_tap = false;
 	unit->active = BLX_UNIT_INACTIVE;

@@ -80,6 +80,23 @@ bool sim_vms_fault(struct sim_vms *vms, unsigned per_mille)
 	return !vms->is_calm && sim_chance(&vms->rng, per_mille);
 }
 
+void sim_vm_note_fault(struct sim_vm *vm, uint64_t for_ns)
+{
+	uint64_t end_ns = vm->vms->world->now_ns + for_ns;
+
+	vm->fault_ns = end_ns > vm->fault_ns ? end_ns : vm->fault_ns;
+}
+
+bool sim_site_fault(const struct sim_site *site, unsigned per_mille)
+{
+	bool happens = sim_vms_fault(site->vm->vms, per_mille);
+
+	if (happens) {
+		sim_vm_note_fault(site->vm, 0);
+	}
+	return happens;
+}
+
 uint64_t sim_vms_ms(struct sim_vms *vms, uint64_t low_ms, uint64_t high_ms)
 {
 	return sim_spread(&vms->rng, low_ms * SIM_MS, high_ms * SIM_MS);
@@ -135,6 +152,15 @@ struct sim_addresses sim_addresses_of(const struct blx__vm *record)
 			[BLX_POOL_MAC] = number_of(BLX_POOL_MAC, network->mac),
 			[BLX_POOL_VLAN] = (uint16_t)network->vlan,
 			[BLX_POOL_CID] = (uint16_t)record->vsock_cid}};
+}
+
+void sim_site_note_change(const struct sim_site *site)
+{
+	const struct sim_unit_observer *observer = &site->unit->manager->copies->observer;
+
+	if (observer->on_change != NULL) {
+		observer->on_change(site->unit, observer->data);
+	}
 }
 
 void sim_site_tell(const struct sim_site *site, const char *what)

@@ -9,6 +9,7 @@
  *	vm_helper.c    blixard-helper, behind host/vmm.h
  *	vm_checks.c    what must hold at all times
  *	vm_settled.c   what must hold after the faults have ended
+ *	vm_drill.c     a fault that lasts until the VMs have recovered
  *
  * A guest writes whenever its processors run. The VM's version therefore grows each time that they
  * begin to. A disk or an image of the memory is current if it has that version.
@@ -25,6 +26,7 @@
 #define SIM_VALUES_MAX  4096 /* the last 12 bits tell the values of one kind apart */
 #define SIM_VMS_MAX     2000
 #define SIM_START_LIMIT 5
+#define SIM_SPAWN_MS    30 /* at most, from the gate to the process */
 
 struct sim_cluster;
 struct sim_member;
@@ -132,6 +134,10 @@ struct sim_vm {
 	uint64_t version;
 	uint64_t epoch; /* the greatest that a guest has run under */
 	uint64_t boots;
+	uint64_t ended_ns; /* when a guest last stopped running, or was paused */
+	uint64_t fault_ns; /* the end of the last fault of its runners, units, processes or helpers
+			    */
+	uint64_t migrating_ns; /* when the leader's record last named a migration */
 	uint64_t sent_boot; /* of the last copy that was sent; 0: a fault has ended a process since
 			     */
 	uint64_t old_boot;  /* the last one before a restart was requested; 0: none, or that has
@@ -202,6 +208,12 @@ struct sim_vm *sim_vms_find(struct sim_vms *vms, const char *text);
 /* Returns whether a fault happens, which it does with that chance until the run is calm. */
 bool sim_vms_fault(struct sim_vms *vms, unsigned per_mille);
 
+/* The same for a fault of the site's VM, whose time it notes. */
+bool sim_site_fault(const struct sim_site *site, unsigned per_mille);
+
+/* A fault hits the VM, and ends after that time. */
+void sim_vm_note_fault(struct sim_vm *vm, uint64_t for_ns);
+
 /* Returns a duration between the two, in ns. */
 uint64_t sim_vms_ms(struct sim_vms *vms, uint64_t low_ms, uint64_t high_ms);
 
@@ -214,6 +226,9 @@ void sim_site_expose(const struct sim_site *site);
 
 const char *sim_hash_text(unsigned hash);
 struct sim_addresses sim_addresses_of(const struct blx__vm *record);
+
+/* Tells the judge of availability.h. Call before and after a new state of the unit or the guest. */
+void sim_site_note_change(const struct sim_site *site);
 
 /* Adds a line to the story. */
 void sim_site_tell(const struct sim_site *site, const char *what);
@@ -267,6 +282,9 @@ void sim_vms_see(struct sim_vms *vms, const struct blx__change *change);
 int64_t sim_vms_cpu_on(const struct sim_vms *vms, char node);
 
 /* ---- vm_settled.c ---- */
+
+/* Returns whether the node has the capacity for the VM, and no other node is the VM's home. */
+bool sim_vm_has_capacity_on(const struct sim_vm *vm, char node);
 
 /* Returns whether the host is up, and its member belongs to the leader's cluster. */
 bool sim_site_is_served(const struct sim_site *site, const struct sim_member *leader);
