@@ -118,6 +118,10 @@ enum sim_mutation {
 	SIM_MUTATE_ANY_CARRIER,    /* a host ignores that the link of an address is dead */
 	SIM_MUTATE_STICKY_ADDRESS, /* the address of a deployment stays with any copy */
 	SIM_MUTATE_UNTOLD_LAG,     /* a host does not say that it lags in a group */
+	SIM_MUTATE_NO_WAKE,        /* a rollback leaves the guest paused at the source */
+	SIM_MUTATE_NO_FAILOVER,    /* the fence of a VM never ends */
+	SIM_MUTATE_REBOOT_GUEST,   /* a member that starts reboots the guests that it finds */
+	SIM_MUTATE_LATE_HANDOVER,  /* the target of a live migration does not get the VM */
 	SIM_MUTATE_NO_KEPT_LIST,   /* a mistake in a host's list forbids all, also checks */
 	SIM_MUTATE_EMPTY_DATA,     /* a host takes an empty directory for a new one */
 	SIM_MUTATE_OLD_DATA,       /* a host ignores the serial of a stamp */

@@ -2,6 +2,7 @@
 /* The planted faults of VMs; see mutate.h. */
 #include "mutate.h"
 
+#include "cluster.h"
 #include "vm/host/vm_job.h"
 #include "workload/leader/decide/deciders.h"
 #include "vms.h"
@@ -12,11 +13,35 @@
 bool __real_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);
 bool __wrap_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service);
 
+static bool has_paused_copy(const char *name)
+{
+	const struct sim_vm *vm = sim_vms_find(sim_taps_cluster()->vms, name);
+	bool has = false;
+
+	for (unsigned i = 0; i < SIM_HOSTS_MAX; i++) {
+		has = has || vm->sites[i].process.state == SIM_PROCESS_RECEIVED;
+	}
+	return has;
+}
+
 bool __wrap_blx__scene_is_clear(struct blx__scene *scene, const struct blx__scene_service *service)
 {
+	if (sim_mutations.which == SIM_MUTATE_LATE_HANDOVER && has_paused_copy(service->name)) {
+		return false;
+	}
 	return (sim_mutations.which == SIM_MUTATE_EARLY_START && service->owner[0] == '\0' &&
 		       service->wanted == BLX_SERVICE_RUNNING) ||
 	       __real_blx__scene_is_clear(scene, service);
+}
+
+__typeof__(blx__scene_is_fenced) __real_blx__scene_is_fenced;
+__typeof__(blx__scene_is_fenced) __wrap_blx__scene_is_fenced;
+
+bool __wrap_blx__scene_is_fenced(
+	struct blx__scene *scene, const struct blx__scene_service *service, const char *node)
+{
+	return !(sim_mutations.which == SIM_MUTATE_NO_FAILOVER && service->vm) &&
+	       __real_blx__scene_is_fenced(scene, service, node);
 }
 
 void __real_blx__hand_put(
@@ -74,6 +99,31 @@ void __wrap_blx__agent_step(struct blx__agent_entry *entry, const struct blx__tr
 		manager->list[sim_vm_units.number(entry->unit)].held = true;
 	}
 	__real_blx__agent_step(entry, tree);
+}
+
+static const struct sim_process *process_of(const struct blx__agent_entry *entry)
+{
+	const struct sim_helper *helper = (const struct sim_helper *)entry->agent->vmm;
+
+	return &sim_vms_find(helper->vms, entry->service)->sites[helper->host].process;
+}
+
+__typeof__(blx__vm_job_create) __real_blx__vm_job_create;
+__typeof__(blx__vm_job_create) __wrap_blx__vm_job_create;
+
+/* The task BLX__VM_SURVEY succeeds and changes nothing. */
+struct blx__vm_job *__wrap_blx__vm_job_create(
+	struct blx__agent_entry *entry, const struct blx__tree *tree, enum blx__vm_task task)
+{
+	if (task == BLX__VM_WAKE && sim_mutations.which == SIM_MUTATE_NO_WAKE &&
+		process_of(entry)->state == SIM_PROCESS_SENT) {
+		task = BLX__VM_SURVEY;
+	}
+	if (task == BLX__VM_WAKE && sim_mutations.which == SIM_MUTATE_REBOOT_GUEST &&
+		process_of(entry)->role == SIM_ROLE_NONE) {
+		task = BLX__VM_RESTART;
+	}
+	return __real_blx__vm_job_create(entry, tree, task);
 }
 
 void __real_blx__vm_job_begin(struct blx__vm_job *job);

@@ -65,7 +65,7 @@ static const char usage[] =
 	"                   no-kernel-kill late-start clock-handover no-boottime no-wait\n"
 	"                   (with --services) forget-rights late-rights (with --rules)\n"
 	"                   early-start early-free any-hash open-gate stale-copy unsent\n"
-	"                   hide-reboot\n"
+	"                   hide-reboot no-wake no-failover reboot-guest late-handover\n"
 	"                   (with --vms)\n"
 	"                   lost-decision early-unlock blind-read late-abort stale-map\n"
 	"                   no-freeze lost-sessions no-resolver dead-home torn-start\n"
