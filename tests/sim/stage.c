@@ -2,6 +2,7 @@
 #include "stage.h"
 
 #include "cluster/group/impl.h"
+#include "core/base/assert.h"
 #include "forger.h"
 #include "formats.h"
 #include "sim/world/inode.h"
@@ -26,9 +27,10 @@
 #include <string.h>
 
 /* What is waited for comes within this. */
-#define WAIT_NS (20 * SIM_S)
+#define WAIT_NS  (20 * SIM_S)
 
-#define ASK_MS  1500
+#define ASK_MS   1500
+#define ASYNC_MS 10000
 
 struct sim_stage_call {
 	struct blx__request request;
@@ -118,11 +120,14 @@ static bool is_answered(struct sim_stage *stage, struct sim_member *member)
 	return stage->call->done;
 }
 
-static void call_end(struct sim_stage *stage)
+/* member NULL: of any member. */
+static void call_end(struct sim_stage_call **call, const struct sim_member *member)
 {
-	blx__buf_finish(&stage->call->body);
-	free(stage->call);
-	stage->call = NULL;
+	if (*call != NULL && (member == NULL || (*call)->member == member)) {
+		blx__buf_finish(&(*call)->body);
+		free(*call);
+		*call = NULL;
+	}
 }
 
 /* body is taken. */
@@ -135,7 +140,7 @@ static void ask(
 	call->member = member;
 	call->body = *body;
 	call->request.op = op;
-	call->request.timeout_ms = ASK_MS;
+	call->request.timeout_ms = stage->is_async ? ASYNC_MS : ASK_MS;
 	/* The writes of others wait in a shard until the system group has caught up. */
 	call->request.subject = (struct blx__subject){.kind = BLX__SUBJECT_USER, .is_admin = true};
 	if (op == BLX__OP_WRITE && blx__command_is_own(body->data, body->len)) {
@@ -173,17 +178,36 @@ static bool is_there(struct sim_stage *stage, const struct sim_member *member)
 	return (member != NULL && member->node != NULL) || !answer(stage, "nobody is there");
 }
 
+static bool wait_and_tell(struct sim_stage *stage)
+{
+	bool answered =
+		stage->call != NULL && wait_for(stage, is_answered, NULL) && tell_result(stage);
+
+	if (answered) {
+		call_end(&stage->call, NULL);
+	}
+	return answered || !answer(stage, "no answer");
+}
+
 static bool ask_and_wait(
 	struct sim_stage *stage, struct sim_member *member, uint8_t op, const struct blx__buf *body)
 {
-	bool answered;
-
 	ask(stage, member, op, body);
-	answered = wait_for(stage, is_answered, member) && tell_result(stage);
-	if (answered) {
-		call_end(stage);
+	if (!stage->is_async) {
+		return wait_and_tell(stage);
 	}
-	return answered || !answer(stage, "no answer");
+	PRE(stage->pending == NULL);
+	stage->pending = stage->call;
+	stage->call = NULL;
+	return true;
+}
+
+/* result: of the last async request */
+static bool do_result(struct sim_stage *stage, char **words)
+{
+	stage->call = stage->pending;
+	stage->pending = NULL;
+	return wait_and_tell(stage);
 }
 
 static bool ask_and_tell(
@@ -426,10 +450,25 @@ static bool do_mend(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* reset MEMBER MEMBER: their connection breaks, with what it had on the wire */
+static bool do_reset(struct sim_stage *stage, char **words)
+{
+	sim_net_reset(&stage->cluster.net, member_of(stage, words[1])->number,
+		member_of(stage, words[2])->number);
+	return true;
+}
+
 /* pause MEMBER MS */
 static bool do_pause(struct sim_stage *stage, char **words)
 {
 	sim_env_pause(&member_of(stage, words[1])->env, (uint64_t)atoi(words[2]) * SIM_MS);
+	return true;
+}
+
+/* clock MEMBER HOURS: its wall clock is that far ahead */
+static bool do_clock(struct sim_stage *stage, char **words)
+{
+	member_of(stage, words[1])->env.wall_offset_ms = atoi(words[2]) * INT64_C(3600000);
 	return true;
 }
 
@@ -500,7 +539,24 @@ static bool do_power(struct sim_stage *stage, char **words)
 
 static bool do_start(struct sim_stage *stage, char **words)
 {
-	return sim_member_start(member_of(stage, words[1])) || !answer(stage, "it does not start");
+	struct sim_member *member = member_of(stage, words[1]);
+
+	if (member->removed) {
+		return true; /* the story goes on, and shows what the removal has cost */
+	}
+	return sim_member_start(member) || !answer(stage, "it does not start");
+}
+
+/* restart MEMBER TIMES: each run lasts for an election timeout */
+static bool do_restart(struct sim_stage *stage, char **words)
+{
+	for (int i = atoi(words[2]); i > 0; i--) {
+		if (!do_kill(stage, words) || !do_start(stage, words)) {
+			return false;
+		}
+		run(stage, stage->plan.election_ms * SIM_MS);
+	}
+	return true;
 }
 
 static bool install(struct sim_stage *stage, struct sim_member *member, bool newer)
@@ -780,6 +836,15 @@ static bool do_replica(struct sim_stage *stage, char **words)
 	return true;
 }
 
+/* group QUERY MEMBER GROUP: stage_groups.c */
+static bool do_group(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[2]);
+
+	return is_there(stage, member) &&
+	       sim_stage_query_group(stage, words[1], member, (unsigned)atoi(words[3]));
+}
+
 /* timeout MEMBER: its election timeout */
 static bool do_timeout(struct sim_stage *stage, char **words)
 {
@@ -805,12 +870,13 @@ static bool do_roomy(struct sim_stage *stage, char **words)
 	return true;
 }
 
-/* watch MEMBER PATTERN: from now */
+/* watch MEMBER PATTERN [REVISION]: from that revision, or from now */
 static bool do_watch(struct sim_stage *stage, char **words)
 {
 	struct sim_member *member = member_of(stage, words[1]);
+	uint64_t revision = words[3] != NULL ? strtoull(words[3], NULL, 10) : 0;
 
-	return is_there(stage, member) && sim_stage_watch_open(stage, member, words[2]);
+	return is_there(stage, member) && sim_stage_watch_open(stage, member, words[2], revision);
 }
 
 /* seek MEMBER: resumes the watch there */
@@ -846,24 +912,59 @@ static const struct {
 	{"unset", 3, do_set}, {"replica", 3, do_replica}, {"watch", 3, do_watch},
 	{"seek", 2, do_seek}, {"events", 1, do_events}, {"roomy", 1, do_roomy},
 	{"both", 4, do_both}, {"decisions", 2, do_decisions}, {"health", 2, do_health},
-	{"step", 4, do_step}, {"timeout", 2, do_timeout}};
+	{"step", 4, do_step}, {"timeout", 2, do_timeout}, {"group", 4, do_group},
+	{"restart", 3, do_restart}, {"result", 1, do_result}, {"clock", 3, do_clock},
+	{"reset", 3, do_reset}, {"watch", 4, do_watch}};
 
-bool sim_stage_do(struct sim_stage *stage, char *line, char *ret_answer, size_t size)
+static bool dispatch(struct sim_stage *stage, char **words, size_t count)
 {
-	char *words[SCRIPT_WORDS_SIZE] = {NULL};
-	size_t count = script_split(line, words);
-	size_t i;
-
-	stage->answer = ret_answer;
-	stage->answer_size = size;
-	ret_answer[0] = '\0';
-	for (i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
+	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
 		if (count == verbs[i].words && strcmp(words[0], verbs[i].verb) == 0) {
 			return verbs[i].cb(stage, words) && !stage->world.failed;
 		}
 	}
 	(void)answer(stage, "not understood");
 	return false;
+}
+
+/* until QUERY = ANSWER: runs up to the very event after which the query has that answer. So a story
+ * reaches a short window by its state, and fails if that state no longer occurs. */
+static bool run_until(struct sim_stage *stage, char **words, size_t count, const char *expected)
+{
+	uint64_t until = stage->world.now_ns + WAIT_NS;
+
+	while (dispatch(stage, words, count)) {
+		if (strcmp(stage->answer, expected) == 0) {
+			stage->answer[0] = '\0';
+			return true;
+		}
+		if (!sim_world_step(&stage->world, until)) {
+			break;
+		}
+	}
+	return false;
+}
+
+bool sim_stage_do(struct sim_stage *stage, char *line, char *ret_answer, size_t size)
+{
+	char *words[SCRIPT_WORDS_SIZE] = {NULL};
+	char *equals = strncmp(line, "until ", 6) == 0 ? strstr(line, " = ") : NULL;
+	size_t count;
+
+	stage->answer = ret_answer;
+	stage->answer_size = size;
+	ret_answer[0] = '\0';
+	if (equals != NULL) {
+		*equals = '\0';
+	}
+	count = script_split(line, words);
+	/* async REQUEST: does not wait for the answer, which "result" tells */
+	stage->is_async = count > 0 && strcmp(words[0], "async") == 0;
+	if (stage->is_async) {
+		return dispatch(stage, words + 1, count - 1);
+	}
+	return equals != NULL ? run_until(stage, words + 1, count - 1, equals + 3)
+			      : dispatch(stage, words, count);
 }
 
 /* ---- the whole ---- */
@@ -873,9 +974,8 @@ static void on_end(struct sim_member *member, void *data)
 	struct sim_stage *stage = data;
 
 	sim_admin_on_end(&stage->admin, member);
-	if (stage->call != NULL && stage->call->member == member) {
-		call_end(stage);
-	}
+	call_end(&stage->call, member);
+	call_end(&stage->pending, member);
 }
 
 bool sim_stage_create(
@@ -913,8 +1013,7 @@ void sim_stage_finish(struct sim_stage *stage)
 	sim_stage_watch_close(stage);
 	sim_cluster_finish(&stage->cluster);
 	sim_stage_watch_finish(stage);
-	if (stage->call != NULL) {
-		call_end(stage);
-	}
+	call_end(&stage->call, NULL);
+	call_end(&stage->pending, NULL);
 	sim_world_finish(&stage->world);
 }

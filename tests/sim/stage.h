@@ -18,11 +18,13 @@ struct sim_stage {
 	struct sim_world world;
 	struct sim_cluster cluster;
 	struct sim_admin admin;
-	struct sim_stage_call *call;   /* owned; NULL: none under way */
-	struct sim_stage_watch *watch; /* owned; NULL: the story has had none */
+	struct sim_stage_call *call;    /* owned; NULL: none under way */
+	struct sim_stage_call *pending; /* owned; NULL: no async request awaits "result" */
+	struct sim_stage_watch *watch;  /* owned; NULL: the story has had none */
 	uint64_t session;
 	uint64_t seq;
-	char *answer; /* borrowed while a line is done: where its answer goes */
+	bool is_async; /* the current line does not wait for its request */
+	char *answer;  /* borrowed while a line is done: where its answer goes */
 	size_t answer_size;
 };
 

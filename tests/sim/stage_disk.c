@@ -25,6 +25,13 @@ static const char *do_fill(struct sim_stage *stage, struct sim_member *member)
 	return "";
 }
 
+/* The other program frees its space. */
+static const char *do_free(struct sim_stage *stage, struct sim_member *member)
+{
+	member->env.disk.capacity = stage->plan.disk_bytes;
+	return "";
+}
+
 /* Another program leaves three times the limit of the log. */
 static const char *do_crowd(struct sim_stage *stage, struct sim_member *member)
 {
@@ -202,7 +209,7 @@ static const struct {
 	{"doom", do_doom}, {"spoil", do_spoil}, {"rebuild", do_rebuild}, {"force", do_force},
 	{"alerts", do_alerts}, {"serves", do_serves}, {"agree", do_agree}, {"fill", do_fill},
 	{"crowd", do_crowd}, {"slow", do_slow}, {"scratch", do_scratch}, {"installs", do_installs},
-	{"overdue", do_overdue}, {"fetches", do_fetches}};
+	{"overdue", do_overdue}, {"fetches", do_fetches}, {"free", do_free}};
 
 const char *sim_stage_disk(struct sim_stage *stage, const char *verb, struct sim_member *member)
 {

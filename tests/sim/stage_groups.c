@@ -3,6 +3,7 @@
 
 #include "cluster/group/sleep.h"
 #include "cluster/member/impl.h"
+#include "core/base/assert.h"
 #include "store/kv/path.h"
 #include "store/machine/command.h"
 #include "store/machine/shard/ledger.h"
@@ -79,4 +80,61 @@ unsigned sim_stage_count_decisions(const struct sim_member *member)
 		}
 	}
 	return count;
+}
+
+/* Answers with a letter for each member of the set, such as "AC". "?" is a removed member. */
+static void name_members(
+	struct sim_stage *stage, const struct blx__members *all, const struct blx__replicas *set)
+{
+	size_t len = 0;
+
+	PRE(set->count < stage->answer_size);
+
+	for (unsigned i = 0; i < all->count; i++) {
+		if (blx__replicas_have(set, all->list[i].id)) {
+			stage->answer[len++] = all->list[i].name[0];
+		}
+	}
+	memset(stage->answer + len, '?', set->count - len);
+	(void)snprintf(stage->answer + set->count, stage->answer_size - set->count, "%s",
+		set->count == 0 ? "none" : "");
+}
+
+static void add_voters(struct blx__replicas *set, const struct blx__members *members)
+{
+	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i].role == BLX__VOTER) {
+			blx__replicas_add(set, members->list[i].id);
+		}
+	}
+}
+
+bool sim_stage_query_group(struct sim_stage *stage, const char *query,
+	const struct sim_member *member, unsigned number)
+{
+	const struct blx__shards *shards = &member->node->shards;
+	const struct blx__replica *replica;
+	struct blx__replicas set = {0};
+
+	PRE(number < BLX__GROUPS_MAX);
+
+	replica = blx__shards_replica(shards, number);
+	if (strcmp(query, "wanted") == 0) {
+		set = shards->map != NULL ? shards->map->groups[number].wanted : set;
+	} else if (strcmp(query, "reported") == 0) {
+		set = shards->reports[number].voters;
+	} else if (strcmp(query, "voters") == 0) {
+		if (replica != NULL) {
+			add_voters(&set, blx__group_members(replica->group));
+		}
+	} else if (strcmp(query, "leader") == 0) {
+		if (replica != NULL && blx__group_leader(replica->group) != 0) {
+			blx__replicas_add(&set, blx__group_leader(replica->group));
+		}
+	} else {
+		(void)snprintf(stage->answer, stage->answer_size, "not understood");
+		return false;
+	}
+	name_members(stage, blx__group_members(shards->system), &set);
+	return true;
 }

@@ -14,6 +14,11 @@ bool sim_stage_encode_put(
 void sim_stage_describe_replica(
 	const struct sim_member *member, unsigned number, char *ret_text, size_t size);
 
+/* Answers with the members that this member knows as the group's "voters" or "leader" by its
+ * replica, as "wanted" by its map, or as "reported" by the leader. False: no such query. */
+bool sim_stage_query_group(struct sim_stage *stage, const char *query,
+	const struct sim_member *member, unsigned number);
+
 /* Counts the decisions on transactions over groups, in all replicas of the member. */
 unsigned sim_stage_count_decisions(const struct sim_member *member);
 

@@ -30,8 +30,9 @@ static void on_event(int code, const blx_error *error, const blx_event *event, v
 	}
 }
 
-/* position: NULL for now. */
-static bool open_at(struct sim_stage *stage, struct sim_member *member, const char *position)
+/* Without a position and a revision, it begins now. */
+static bool open_at(
+	struct sim_stage *stage, struct sim_member *member, const char *position, uint64_t revision)
 {
 	struct sim_stage_watch *own = stage->watch;
 	blx_watch_opts opts = BLX_WATCH_OPTS_INIT;
@@ -40,6 +41,7 @@ static bool open_at(struct sim_stage *stage, struct sim_member *member, const ch
 
 	sim_stage_watch_close(stage);
 	opts.from_position = position;
+	opts.from_revision = revision;
 	opts.on_event = on_event;
 	opts.data = own;
 	sim_env_enter(&member->env, false);
@@ -50,14 +52,15 @@ static bool open_at(struct sim_stage *stage, struct sim_member *member, const ch
 	return rv == 0;
 }
 
-bool sim_stage_watch_open(struct sim_stage *stage, struct sim_member *member, const char *pattern)
+bool sim_stage_watch_open(
+	struct sim_stage *stage, struct sim_member *member, const char *pattern, uint64_t revision)
 {
 	if (stage->watch == NULL) {
 		stage->watch = sim_alloc(sizeof *stage->watch);
 		stage->watch->handles = sim_handles_ref(&stage->cluster);
 	}
 	(void)snprintf(stage->watch->pattern, sizeof stage->watch->pattern, "%s", pattern);
-	return open_at(stage, member, NULL);
+	return open_at(stage, member, NULL, revision);
 }
 
 bool sim_stage_watch_seek(struct sim_stage *stage, struct sim_member *member)
@@ -76,7 +79,7 @@ bool sim_stage_watch_seek(struct sim_stage *stage, struct sim_member *member)
 		position.revisions[i] = 0;
 	}
 	blx__position_format(&position, text);
-	return open_at(stage, member, text);
+	return open_at(stage, member, text, 0);
 }
 
 bool sim_stage_watch_tell(struct sim_stage *stage)

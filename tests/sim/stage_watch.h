@@ -8,8 +8,9 @@
 
 #include "stage.h"
 
-/* Opens it from now, in place of the previous one. */
-bool sim_stage_watch_open(struct sim_stage *stage, struct sim_member *member, const char *pattern);
+/* Opens it from the revision, or with 0 from now, in place of the previous one. */
+bool sim_stage_watch_open(
+	struct sim_stage *stage, struct sim_member *member, const char *pattern, uint64_t revision);
 
 /* Resumes it at the member, from the position that it had when its keys had just left the system
  * group. It then still had to seek its start in the other groups. */

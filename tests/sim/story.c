@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "story.h"
 
+#include "core/base/log.h"
 #include "sim/world/memory.h"
 #include "stage.h"
 #include "../support/script.h"
@@ -15,7 +16,15 @@ static struct {
 	struct sim_stage *stage; /* owned; NULL: no members yet */
 	FILE *read;              /* what the file is */
 	FILE *told;              /* what the file would be if all were as it is */
+	FILE *trace;             /* NULL: none */
 } story;
+
+static void on_log(int level, const char *component, const char *message, void *data)
+{
+	if (story.stage != NULL) {
+		sim_tell(&story.stage->world, NULL, "  %s", message);
+	}
+}
 
 static void run_command(char *line)
 {
@@ -28,15 +37,18 @@ static void run_command(char *line)
 		     sim_stage_create(story.stage, (unsigned)atoi(line + 8),
 			     strstr(line, " leases") != NULL,
 			     strstr(line, " failover.time") != NULL);
+		story.stage->world.story = story.trace;
 	} else {
+		sim_tell(&story.stage->world, ">", "%s", line);
 		ok = sim_stage_do(story.stage, line, answer, sizeof answer);
 	}
 	if (!ok) {
-		script_fail("the command fails: %s%s", answer,
+		script_fail("the command fails: %s. %s", answer,
 			story.stage->world.failed ? story.stage->world.failure : "");
 	}
 	if (answer[0] != '\0') {
 		(void)fprintf(story.told, "%s\n", answer);
+		sim_tell(&story.stage->world, "<", "%s", answer);
 	}
 }
 
@@ -92,7 +104,7 @@ static int compare(const char *path, bool update, const char *should, const char
 	return 1;
 }
 
-int sim_story_run(const char *path, bool update)
+int sim_story_run(const char *path, bool update, bool trace)
 {
 	char *should = NULL;
 	char *is = NULL;
@@ -103,6 +115,10 @@ int sim_story_run(const char *path, bool update)
 	story.told = open_memstream(&is, &lens[1]);
 	if (story.read == NULL || story.told == NULL) {
 		sim_memory_exhausted();
+	}
+	if (trace) {
+		story.trace = stdout;
+		blx__log_set(on_log, BLX__LOG_INFO, NULL);
 	}
 	script_read(path, run_line);
 	(void)fclose(story.read);
