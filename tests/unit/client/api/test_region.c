@@ -331,6 +331,24 @@ Test(region, a_cluster_with_other_data_keeps_them_unless_told_otherwise, .init =
 	cr_assert_eq(revision_of(&b, "/own"), 0);
 }
 
+/* The switchover is ordered before the follower has seen the image that it may not install. */
+Test(region, a_follower_that_diverges_during_a_switchover_does_not_fence_its_source, .init = begin,
+	.fini = end)
+{
+	one_put(&b, "/own", "1");
+	OK(&b, blx_region_demote(b.client, ONE_LONG_MS, &b.error));
+	one_stop(&a);
+	OK(&b, try_follow(&b, &a, 0));
+	cr_assert_eq(blx_region_promote(b.client, 0, 200, &b.error), BLX_ETIMEOUT, "%s",
+		b.error.message);
+	start(&a);
+	wait_for_status(&b, "diverged");
+
+	one_stop(&b); /* so that all its requests have been sent */
+	one_put(&a, "/unfenced", "1");
+	start(&b);
+}
+
 Test(region, leases_end_only_at_the_primary, .init = begin, .fini = end)
 {
 	blx_write_opts opts = BLX_WRITE_OPTS_INIT;

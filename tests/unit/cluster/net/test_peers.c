@@ -461,6 +461,30 @@ PEERS_TEST(call_that_nobody_answers_ends_at_its_deadline_and_a_late_answer_is_dr
 	cr_assert_eq(answer.count, 1);
 }
 
+PEERS_TEST(answer_to_a_call_of_the_previous_run_is_dropped)
+{
+	struct answer previous = {0};
+	struct answer answer = {0};
+	uint64_t previous_id;
+
+	configure_all();
+	settle();
+	cr_assert_eq(call(1, 2, &previous), 0);
+	pipe_net_run(&net);
+	previous_id = members[2].call_id;
+	stop(1);
+	start(1);
+	configure_all();
+	settle();
+	cr_assert_eq(call(1, 2, &answer), 0);
+	pipe_net_run(&net);
+	members[2].call_id = previous_id;
+	cr_assert_eq(reply(2), 0);
+	pipe_net_pass(&net, 500);
+
+	cr_assert_eq(answer.code, BLX_ETIMEOUT);
+}
+
 PEERS_TEST(call_under_way_ends_when_the_connection_is_lost)
 {
 	struct answer answer = {0};
