@@ -37,6 +37,13 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__lease_may_renew', 'blx__lag_note', 'blx__health_unkept', 'blx__fitness_note', 'blx__list_choose',
   'blx__data_judge', 'blx__data_next_stamp', 'blx__data_fate_of', 'blx__data_copy_is_final', 'blx__data_copy_undo',
   'blx__gates_are_confirmed']
+# Those of mutate_stories.c.
+sim_taps += ['blx__planner_may_remove', 'blx__tend_tick', 'blx__beat_report_put', 'blx__life_called',
+  'blx__group_offer_again', 'blx__beat_hear', 'blx__calls_init', 'blx__server_on_peer_gone', 'blx__response_outcome',
+  'blx__group_raise_latest', 'blx__io_remove_older', 'blx__wal_find_block_sync', 'blx__disk_tick',
+  'blx__io_install_refuse', 'blx__peers_instance', 'blx__peer_hear_known', 'blx__conn_ping',
+  'blx__group_time_ms', 'blx__wal_stats_get', 'blx__look_may_start_early', 'blx__custody_next_move',
+  'blx__io_install_begin', 'blx__io_recorded_file']
 kept_db_link_args = ['-Wl,--wrap=blx__db_open_write,--wrap=blx__db_exec,--wrap=blx__db_prepare',
   '-Wl,--wrap=blx__db_close,--wrap=sqlite3_finalize']
 sim_link_args = kept_db_link_args + oracle_link_args
@@ -62,7 +69,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'consumers.c', 'handles.c', 'watch_judge.c',
     'options.c',
-    'mutate_disks.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c', 'stage_watch.c',
+    'mutate_disks.c', 'mutate_stories.c', 'restorer.c', 'stage_disk.c', 'stage_groups.c', 'stage_watch.c',
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
     'colocator.c', 'mutate_stay.c', 'stayer.c',
     'availability.c', 'availability_harm.c', 'availability_recovery.c', 'availability_truth.c',
@@ -392,10 +399,28 @@ foreach name : ['partition', 'paused-leader', 'killed-leader', 'restarted-all', 
   'restored-voter', 'watermark', 'spoiled-replica', 'rebuilt-founder', 'rebuilt-pair',
   'forged-leader', 'unknown-voter', 'long-log', 'full-majority', 'sleeping-group', 'spreading-watch',
   'circling-leader', 'early-coordinator', 'demoted-holder', 'deposed-leader', 'demoted-decider',
-  'slow-install', 'endless-install', 'repeated-install', 'fallen-back']
+  'slow-install', 'endless-install', 'repeated-install', 'fallen-back',
+  'remove-needed-voter', 'remove-while-founding', 'remove-while-growing', 'remove-while-promoting',
+  'remove-while-shrinking', 'remove-undone-by-crash', 'absent-founder', 'replaced-founder', 'offer-before-open',
+  'rebuilt-idle-group', 'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots',
+  'same-snapshot-name', 'start-with-full-log', 'space-after-join', 'lost-disk-joiner', 'dead-connection',
+  'watch-below-floor', 'space-returns', 'two-snapshot-files']
   test('sim-story-' + name, blixard_sim, args: ['--story', files('stories/' + name + '.story')],
     suite: 'sim')
 endforeach
+# These stories must fail without the rule that they test, so none stops reaching its case unnoticed.
+foreach name : ['remove-needed-voter', 'remove-while-founding', 'remove-while-growing', 'remove-while-promoting',
+  'remove-while-shrinking', 'remove-undone-by-crash', 'replaced-founder', 'offer-before-open', 'rebuilt-idle-group',
+  'answer-to-former-run', 'retry-refused', 'one-time', 'unrecorded-snapshots', 'start-with-full-log',
+  'space-after-join', 'endless-install', 'lost-disk', 'lost-disk-joiner', 'dead-connection', 'spreading-watch',
+  'watch-below-floor', 'space-returns', 'two-snapshot-files', 'same-snapshot-name']
+  test('sim-finds-story-' + name, blixard_sim,
+    args: ['--mutate', 'story:' + name, '--story', files('stories/' + name + '.story')],
+    suite: 'sim', should_fail: true)
+endforeach
+test('sim-finds-empty-voter', blixard_sim,
+  args: ['--mutate', 'cure:17', '--story', files('stories/absent-founder.story')],
+  suite: 'sim', should_fail: true)
 test('sim-finds-any-leader', blixard_sim,
   args: ['--mutate', 'any-leader', '--story', files('stories/forged-leader.story')],
   suite: 'sim', should_fail: true)

@@ -64,6 +64,10 @@ bool sim_mutations_parse(const char *text)
 
 	sim_mutations.text = text;
 	oracle_is_off = true;
+	if (strncmp(text, "story:", 6) == 0) {
+		sim_mutations.which = SIM_MUTATE_STORY;
+		return true;
+	}
 	if (strncmp(text, "cure:", 5) == 0) {
 		sim_mutations.which = SIM_MUTATE_CURE;
 		sim_mutations.cures = UINT64_C(1) << strtoul(text + 5, NULL, 10);

@@ -128,6 +128,7 @@ enum sim_mutation {
 	SIM_MUTATE_NO_COMMIT,      /* a unit starts before the quorum has its stamp */
 	SIM_MUTATE_NO_RESET,       /* a host that may still write is not reset */
 	SIM_MUTATE_SENT_DATA,      /* a rollback returns to a sent copy after the target has run */
+	SIM_MUTATE_STORY,          /* the rule of one story is left out: mutate_stories.c */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
 
@@ -147,7 +148,7 @@ static inline bool sim_mutations_allow_data(void)
 		       sim_mutations.which <= SIM_MUTATE_SENT_DATA);
 }
 
-/* "stale-read" and so on, or "cure:NUMBER". */
+/* "stale-read" and so on, "cure:NUMBER" or "story:NAME". */
 bool sim_mutations_parse(const char *text);
 
 struct sim_cluster;

@@ -1,0 +1,17 @@
+# A new member has no space for the leader's snapshot, and says so. When the snapshot fits after
+# all, the leader must hear that, or it would refuse writes because a majority is full.
+
+> members 1
+> fill A 20 5
+ok
+> join B A
+ok
+> disk fill B
+> run 3000
+> disk free B
+> run 5000
+> promote B A
+ok
+> run 1000
+> put A 1 10
+ok

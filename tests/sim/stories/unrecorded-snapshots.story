@@ -1,0 +1,33 @@
+# A member loses power twice after it has written a snapshot, and before its log has the record of
+# that file. It must keep the older snapshot from which the log goes on.
+
+> members 1
+> write A 10 6
+ok
+> run 500
+> snapshots A
+1
+> late A 1000
+> write A 10 5
+ok
+> stall A 5000
+> async put A 1 10
+> run 2000
+> snapshots A
+2
+> power A
+> stall A 0
+> late A 1000
+> start A
+> write A 10 1
+ok
+> stall A 5000
+> async put A 1 10
+> run 2000
+> snapshots A
+1
+> power A
+> stall A 0
+> start A
+> get A 10
+1000
