@@ -15,12 +15,12 @@
 #include "../support/script.h"
 #include "stage_disk.h"
 #include "stage_groups.h"
+#include "stage_impl.h"
 #include "stage_watch.h"
 #include "tenants.h"
 #include "wish.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,25 +43,6 @@ struct sim_stage_call {
 	uint32_t value;
 };
 
-__attribute__((format(printf, 2, 3))) static bool answer(
-	struct sim_stage *stage, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	(void)vsnprintf(stage->answer, stage->answer_size, format, args);
-	va_end(args);
-	return true;
-}
-
-static void run(struct sim_stage *stage, uint64_t for_ns)
-{
-	uint64_t until = stage->world.now_ns + for_ns;
-
-	while (sim_world_step(&stage->world, until)) {
-	}
-}
-
 /* Until it is so, or for too long. */
 static bool wait_for(struct sim_stage *stage,
 	bool (*is_so)(struct sim_stage *stage, struct sim_member *member),
@@ -76,14 +57,6 @@ static bool wait_for(struct sim_stage *stage,
 		run(stage, SIM_MS);
 	}
 	return true;
-}
-
-static struct sim_member *member_of(struct sim_stage *stage, const char *name)
-{
-	if (name == NULL || name[0] < 'A' || name[0] >= 'A' + SIM_HOSTS_MAX || name[1] != '\0') {
-		return NULL;
-	}
-	return &stage->cluster.members[name[0] - 'A'];
 }
 
 /* ---- questions ---- */
@@ -427,175 +400,11 @@ static bool do_run(struct sim_stage *stage, char **words)
 	return true;
 }
 
-/* cut SIDE SIDE: both ways between the two */
-static bool do_cut(struct sim_stage *stage, char **words)
-{
-	const char *a;
-	const char *b;
-
-	for (a = words[1]; *a != '\0'; a++) {
-		for (b = words[2]; *b != '\0'; b++) {
-			sim_net_cut(&stage->cluster.net, (unsigned)(*a - 'A'), (unsigned)(*b - 'A'),
-				true);
-			sim_net_cut(&stage->cluster.net, (unsigned)(*b - 'A'), (unsigned)(*a - 'A'),
-				true);
-		}
-	}
-	return true;
-}
-
-static bool do_mend(struct sim_stage *stage, char **words)
-{
-	sim_cluster_link_all(&stage->cluster);
-	return true;
-}
-
-/* reset MEMBER MEMBER: their connection breaks, with what it had on the wire */
-static bool do_reset(struct sim_stage *stage, char **words)
-{
-	sim_net_reset(&stage->cluster.net, member_of(stage, words[1])->number,
-		member_of(stage, words[2])->number);
-	return true;
-}
-
-/* pause MEMBER MS */
-static bool do_pause(struct sim_stage *stage, char **words)
-{
-	sim_env_pause(&member_of(stage, words[1])->env, (uint64_t)atoi(words[2]) * SIM_MS);
-	return true;
-}
-
-/* clock MEMBER HOURS: its wall clock is that far ahead */
-static bool do_clock(struct sim_stage *stage, char **words)
-{
-	member_of(stage, words[1])->env.wall_offset_ms = atoi(words[2]) * INT64_C(3600000);
-	return true;
-}
-
-static uint64_t highest_term(const struct sim_stage *stage)
-{
-	uint64_t highest = 0;
-	unsigned i;
-
-	for (i = 0; i < stage->cluster.count; i++) {
-		uint64_t term = blx__group_term(stage->cluster.members[i].node->group);
-
-		highest = term > highest ? term : highest;
-	}
-	return highest;
-}
-
-/* shake SECONDS MS: each member stands still for a fifth of the time, as on a busy host. Every 5 s,
- * one of them stands still for MS. Nothing fails, so each election is needless. */
-static bool do_shake(struct sim_stage *stage, char **words)
-{
-	enum { SLICE_MS = 10, SLICES = 5000 / SLICE_MS };
-	unsigned slices = (unsigned)atoi(words[1]) * 1000 / SLICE_MS;
-	unsigned count = stage->cluster.count;
-	uint64_t before = highest_term(stage);
-	struct blx__rng rng;
-	unsigned slice;
-	unsigned i;
-
-	blx__rng_init(&rng, 1);
-	for (slice = 0; slice < slices; slice++) {
-		uint64_t stalled = slice % SLICES == 0 ? blx__rng_below(&rng, count) : count;
-
-		for (i = 0; i < count; i++) {
-			struct sim_env *env = &stage->cluster.members[i].env;
-
-			if (i == stalled) {
-				sim_env_pause(env, (uint64_t)atoi(words[2]) * SIM_MS);
-			} else if (!sim_env_paused(env) && blx__rng_below(&rng, 5) == 0) {
-				sim_env_pause(env, SLICE_MS * SIM_MS);
-			}
-		}
-		run(stage, SLICE_MS * SIM_MS);
-	}
-	return answer(stage, "%" PRIu64 " elections", highest_term(stage) - before);
-}
-
-/* stall MEMBER MS: its log; late MEMBER MS: its snapshots */
-static bool do_stall(struct sim_stage *stage, char **words)
-{
-	sim_env_stall(&member_of(stage, words[1])->env,
-		words[0][0] == 'l' ? BLX__QUEUE_WORK : BLX__QUEUE_DISK,
-		(uint64_t)atoi(words[2]) * SIM_MS);
-	return true;
-}
-
-static bool do_kill(struct sim_stage *stage, char **words)
-{
-	sim_member_end(member_of(stage, words[1]), SIM_END_KILL);
-	return true;
-}
-
-/* power MEMBER: its host is off, with what it had on the wire */
-static bool do_power(struct sim_stage *stage, char **words)
-{
-	sim_member_end(member_of(stage, words[1]), SIM_END_POWER);
-	return true;
-}
-
-static bool do_start(struct sim_stage *stage, char **words)
-{
-	struct sim_member *member = member_of(stage, words[1]);
-
-	if (member->removed) {
-		return true; /* the story goes on, and shows what the removal has cost */
-	}
-	return sim_member_start(member) || !answer(stage, "it does not start");
-}
-
-/* restart MEMBER TIMES: each run lasts for an election timeout */
-static bool do_restart(struct sim_stage *stage, char **words)
-{
-	for (int i = atoi(words[2]); i > 0; i--) {
-		if (!do_kill(stage, words) || !do_start(stage, words)) {
-			return false;
-		}
-		run(stage, stage->plan.election_ms * SIM_MS);
-	}
-	return true;
-}
-
-static bool install(struct sim_stage *stage, struct sim_member *member, bool newer)
-{
-	sim_member_end(member, SIM_END_KILL);
-	member->newer_next = newer;
-	member->outdated = !newer;
-	return sim_member_start(member) || answer(stage, "it does not start");
-}
-
-/* upgrade MEMBER: starts it again in the next version */
-static bool do_upgrade(struct sim_stage *stage, char **words)
-{
-	return install(stage, member_of(stage, words[1]), true);
-}
-
-/* downgrade MEMBER: starts it again in the version before */
-static bool do_downgrade(struct sim_stage *stage, char **words)
-{
-	return install(stage, member_of(stage, words[1]), false);
-}
-
 /* version MEMBER: the cluster version, by its replica */
 static bool do_version(struct sim_stage *stage, char **words)
 {
 	return answer(stage,
 		sim_formats_raised(member_of(stage, words[1])) ? "the next one" : "the old one");
-}
-
-/* lose MEMBER: its disk, and it is made anew under its old identity */
-static bool do_lose(struct sim_stage *stage, char **words)
-{
-	struct sim_member *member = member_of(stage, words[1]);
-
-	sim_member_end(member, SIM_END_POWER);
-	sim_disk_wipe(&member->env.disk);
-	member->damaged = true;
-	member->ghost = true;
-	return sim_member_found(member, stage->plan.members);
 }
 
 static void look_at(const char *name, void *data)
@@ -893,34 +702,30 @@ static bool do_events(struct sim_stage *stage, char **words)
 	return sim_stage_watch_tell(stage);
 }
 
-static const struct {
-	const char *verb;
-	unsigned words; /* with the verb */
-	bool (*cb)(struct sim_stage *stage, char **words);
-} verbs[] = {{"run", 2, do_run}, {"cut", 3, do_cut}, {"mend", 1, do_mend}, {"pause", 3, do_pause},
-	{"kill", 2, do_kill}, {"power", 2, do_power}, {"stall", 3, do_stall}, {"late", 3, do_stall},
-	{"log", 2, do_log}, {"segments", 2, do_log}, {"snapshots", 2, do_snapshots},
-	{"start", 2, do_start}, {"lose", 2, do_lose}, {"lead", 2, do_lead}, {"put", 4, do_put},
-	{"get", 3, do_get}, {"local", 3, do_local}, {"fill", 4, do_fill}, {"write", 4, do_fill},
-	{"transfer", 3, do_transfer}, {"join", 3, do_join}, {"promote", 3, do_promote},
-	{"demote", 3, do_demote}, {"remove", 3, do_remove}, {"later", 4, do_later},
-	{"fetching", 2, do_fetching}, {"fetched", 2, do_fetched}, {"grant", 4, do_grant},
-	{"keep", 3, do_keep}, {"settle", 1, do_settle}, {"voters", 2, do_voters},
-	{"who", 2, do_who}, {"upgrade", 2, do_upgrade}, {"downgrade", 2, do_downgrade},
-	{"version", 2, do_version}, {"foreign", 3, do_foreign}, {"shake", 3, do_shake},
-	{"forge", 5, do_forge}, {"memory", 2, do_memory}, {"disk", 3, do_disk}, {"set", 4, do_set},
-	{"unset", 3, do_set}, {"replica", 3, do_replica}, {"watch", 3, do_watch},
-	{"seek", 2, do_seek}, {"events", 1, do_events}, {"roomy", 1, do_roomy},
-	{"both", 4, do_both}, {"decisions", 2, do_decisions}, {"health", 2, do_health},
-	{"step", 4, do_step}, {"timeout", 2, do_timeout}, {"group", 4, do_group},
-	{"restart", 3, do_restart}, {"result", 1, do_result}, {"clock", 3, do_clock},
-	{"reset", 3, do_reset}, {"watch", 4, do_watch}};
+static const struct sim_stage_verb verbs[] = {{"run", 2, do_run}, {"log", 2, do_log},
+	{"segments", 2, do_log}, {"snapshots", 2, do_snapshots}, {"lead", 2, do_lead},
+	{"put", 4, do_put}, {"get", 3, do_get}, {"local", 3, do_local}, {"fill", 4, do_fill},
+	{"write", 4, do_fill}, {"transfer", 3, do_transfer}, {"join", 3, do_join},
+	{"promote", 3, do_promote}, {"demote", 3, do_demote}, {"remove", 3, do_remove},
+	{"later", 4, do_later}, {"fetching", 2, do_fetching}, {"fetched", 2, do_fetched},
+	{"grant", 4, do_grant}, {"keep", 3, do_keep}, {"settle", 1, do_settle},
+	{"voters", 2, do_voters}, {"who", 2, do_who}, {"version", 2, do_version},
+	{"foreign", 3, do_foreign}, {"forge", 5, do_forge}, {"memory", 2, do_memory},
+	{"disk", 3, do_disk}, {"set", 4, do_set}, {"unset", 3, do_set}, {"replica", 3, do_replica},
+	{"watch", 3, do_watch}, {"seek", 2, do_seek}, {"events", 1, do_events},
+	{"roomy", 1, do_roomy}, {"both", 4, do_both}, {"decisions", 2, do_decisions},
+	{"health", 2, do_health}, {"step", 4, do_step}, {"timeout", 2, do_timeout},
+	{"group", 4, do_group}, {"result", 1, do_result}, {"watch", 4, do_watch}, {0}};
 
 static bool dispatch(struct sim_stage *stage, char **words, size_t count)
 {
-	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
-		if (count == verbs[i].words && strcmp(words[0], verbs[i].verb) == 0) {
-			return verbs[i].cb(stage, words) && !stage->world.failed;
+	const struct sim_stage_verb *const tables[] = {verbs, sim_stage_faults};
+
+	for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+		for (const struct sim_stage_verb *row = tables[i]; row->verb != NULL; row++) {
+			if (count == row->words && strcmp(words[0], row->verb) == 0) {
+				return row->cb(stage, words) && !stage->world.failed;
+			}
 		}
 	}
 	(void)answer(stage, "not understood");
