@@ -1,10 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs of stories that disturb links, clocks and processes. */
+#include "../support/script.h"
 #include "cluster/member/impl.h"
 #include "stage_impl.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+
+static uint64_t number_of(const char *word)
+{
+	char *end;
+	uint64_t number = strtoull(word, &end, 10);
+
+	if (*end != '\0') {
+		script_fail("\"%s\" is not a number", word);
+	}
+	return number;
+}
 
 /* cut SIDE SIDE: both ways between the two */
 static bool do_cut(struct sim_stage *stage, char **words)
@@ -40,14 +52,15 @@ static bool do_reset(struct sim_stage *stage, char **words)
 /* pause MEMBER MS */
 static bool do_pause(struct sim_stage *stage, char **words)
 {
-	sim_env_pause(&member_of(stage, words[1])->env, (uint64_t)atoi(words[2]) * SIM_MS);
+	sim_env_pause(&member_of(stage, words[1])->env, number_of(words[2]) * SIM_MS);
 	return true;
 }
 
 /* clock MEMBER HOURS: its wall clock is that far ahead */
 static bool do_clock(struct sim_stage *stage, char **words)
 {
-	member_of(stage, words[1])->env.wall_offset_ms = atoi(words[2]) * INT64_C(3600000);
+	member_of(stage, words[1])->env.wall_offset_ms =
+		(int64_t)number_of(words[2]) * INT64_C(3600000);
 	return true;
 }
 
@@ -69,7 +82,7 @@ static uint64_t highest_term(const struct sim_stage *stage)
 static bool do_shake(struct sim_stage *stage, char **words)
 {
 	enum { SLICE_MS = 10, SLICES = 5000 / SLICE_MS };
-	unsigned slices = (unsigned)atoi(words[1]) * 1000 / SLICE_MS;
+	unsigned slices = (unsigned)number_of(words[1]) * 1000 / SLICE_MS;
 	unsigned count = stage->cluster.count;
 	uint64_t before = highest_term(stage);
 	struct blx__rng rng;
@@ -84,7 +97,7 @@ static bool do_shake(struct sim_stage *stage, char **words)
 			struct sim_env *env = &stage->cluster.members[i].env;
 
 			if (i == stalled) {
-				sim_env_pause(env, (uint64_t)atoi(words[2]) * SIM_MS);
+				sim_env_pause(env, number_of(words[2]) * SIM_MS);
 			} else if (!sim_env_paused(env) && blx__rng_below(&rng, 5) == 0) {
 				sim_env_pause(env, SLICE_MS * SIM_MS);
 			}
@@ -99,7 +112,7 @@ static bool do_stall(struct sim_stage *stage, char **words)
 {
 	sim_env_stall(&member_of(stage, words[1])->env,
 		words[0][0] == 'l' ? BLX__QUEUE_WORK : BLX__QUEUE_DISK,
-		(uint64_t)atoi(words[2]) * SIM_MS);
+		number_of(words[2]) * SIM_MS);
 	return true;
 }
 
@@ -129,7 +142,7 @@ static bool do_start(struct sim_stage *stage, char **words)
 /* restart MEMBER TIMES: each run lasts for an election timeout */
 static bool do_restart(struct sim_stage *stage, char **words)
 {
-	for (int i = atoi(words[2]); i > 0; i--) {
+	for (uint64_t i = number_of(words[2]); i > 0; i--) {
 		if (!do_kill(stage, words) || !do_start(stage, words)) {
 			return false;
 		}
