@@ -4,10 +4,12 @@
 #include "availability_vm.h"
 #include "cluster/member/impl.h"
 #include "datasets.h"
+#include "groups.h"
 #include "listeners.h"
 #include "meddler.h"
 #include "mutate.h"
 #include "sim/world/memory.h"
+#include "store/kv/path.h"
 #include "store/record/cluster/failover_times.h"
 #include "store/record/deployment/vip.h"
 #include "store/record/service/health_check.h"
@@ -104,13 +106,18 @@ static void instance_note(struct sim_availability *judge, struct sim_unit *unit)
 	unsigned host = unit->manager->env->host.number;
 	struct sim_instance *instance = &judge->instances[host][unit->number];
 	uint64_t now_ns = judge->cluster->world->now_ns;
+	bool answers = sim_unit_answers(unit, judge->addresses[unit->number]);
 
-	if (sim_unit_answers(unit, judge->addresses[unit->number])) {
+	sim_recovery_see_unit(judge, unit, answers);
+	if (answers) {
 		instance->answered_ns = now_ns;
 		instance->answering_ns =
 			instance->answering_ns != 0 ? instance->answering_ns : now_ns;
 	} else {
 		instance->answering_ns = 0;
+	}
+	if (answers && judge->cluster->members[host].state == SIM_MEMBER_GONE) {
+		judge->conditions.injected_ns = now_ns; /* nothing can stop it */
 	}
 	if (!sim_host_suits(judge, &judge->cluster->members[host], unit->number)) {
 		instance->unfit_ns = now_ns;
@@ -180,18 +187,47 @@ static void times_read(struct sim_times *times, const struct sim_member *leader)
 
 /* ---- polls ---------------------------------------------------------------------- */
 
-/* The records of one poll. They are large, so each poll reuses them. */
-struct records {
-	struct blx__service service;
-	struct blx__host node;
-};
+static bool record_read(const struct blx__tree *tree, int kind, const char *name, void *ret_record)
+{
+	const struct blx__record *of = blx__record_of(kind);
+	const struct blx__item *item = NULL;
+	struct blx__key key;
 
-/* Only the leader's records go to the rules of recovery and of no harm. */
-static void claim_judge_at_leader(struct sim_availability *judge, const struct sim_claim *claim)
+	if (name[0] != '\0' && blx__key_child(of->what, of->dir, name, &key, NULL) == 0) {
+		item = blx__tree_get(tree, key.bytes, key.len);
+	}
+	return item != NULL && blx__record_decode(of, blx__item_value(item), item->value_len,
+				       ret_record, NULL) == 0;
+}
+
+bool sim_availability_read(
+	const struct sim_availability *judge, int kind, const char *name, void *ret_record)
+{
+	return record_read(judge->records, kind, name, ret_record);
+}
+
+void sim_claim_complete(const struct sim_availability *judge, const struct blx__tree *tree,
+	struct sim_claim *claim, struct sim_records *records)
+{
+	const char *node = blx__service_host(&records->service);
+
+	claim->service = &records->service;
+	claim->host = sim_host_named(judge->cluster, records->service.owner);
+	claim->node =
+		record_read(tree, BLX_RECORD_HOST, node, &records->node) ? &records->node : NULL;
+}
+
+/* What a tree of records is judged as. Without shards, the leader's tree is both. */
+enum { AS_NEWEST = 1, AS_REPLICA = 2 };
+
+static void claim_judge_as_newest(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	struct sim_tally *tally = &judge->tally;
 
-	judge->has_record[claim->unit] = true;
+	if (claim->host != NULL) {
+		sim_restart_merge(&judge->instances[claim->host->number][claim->unit].unheard,
+			sim_shard_examine(&judge->conditions, claim->name, claim->host).reports);
+	}
 	if (blx__service_is_vip(claim->service)) {
 		sim_tally_book(tally, claim->name, SIM_RULE_RECOVERY, sim_vip_judge(judge, claim));
 	} else if (blx__service_is_copy(claim->service)) {
@@ -201,18 +237,41 @@ static void claim_judge_at_leader(struct sim_availability *judge, const struct s
 		sim_tally_book(
 			tally, claim->name, SIM_RULE_RECOVERY, sim_recovery_judge(judge, claim));
 	}
-	sim_vm_judge(judge, claim);
-	sim_tally_book(tally, claim->name, SIM_RULE_HARM, sim_harm_judge_report(judge, claim));
+}
+
+static void claim_judge_as_replica(struct sim_availability *judge, const struct sim_claim *claim)
+{
+	struct sim_tally *tally = &judge->tally;
+
+	sim_tally_book(tally, claim->name, SIM_RULE_TRUTH, sim_truth_judge(judge, claim));
+	if (claim->member == judge->conditions.leader) {
+		sim_vm_judge(judge, claim);
+		sim_tally_book(
+			tally, claim->name, SIM_RULE_HARM, sim_harm_judge_report(judge, claim));
+	}
+}
+
+/* A member that lags in a group shows its last known records (docs/operate/shards.md). */
+static void note_staleness(struct sim_availability *judge, const struct sim_member *member,
+	const struct blx__item *item)
+{
+	const struct blx__item *newest =
+		blx__tree_get(judge->records, blx__item_key(item), item->key_len);
+
+	if ((newest == NULL || newest->mod_revision != item->mod_revision) &&
+		sim_shards_lag(&judge->conditions, member)) {
+		judge->stale_ns[member->number] = judge->cluster->world->now_ns;
+	}
 }
 
 static void claim_judge(struct sim_availability *judge, const struct sim_member *member,
-	const struct blx__item *item, struct records *records)
+	const struct blx__tree *tree, const struct blx__item *item, unsigned as)
 {
-	struct blx__service *service = &records->service;
+	static struct sim_records records;
+	struct blx__service *service = &records.service;
 	char name[BLX_NAME_SIZE];
 	char cause[BLX_CAUSE_SIZE];
-	struct sim_claim claim = {
-		.member = member, .name = name, .service = service, .cause = cause};
+	struct sim_claim claim = {.member = member, .name = name, .cause = cause};
 	struct sim_times times = judge->times;
 
 	if (blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
@@ -227,66 +286,88 @@ static void claim_judge(struct sim_availability *judge, const struct sim_member 
 		return;
 	}
 	claim.unit = (unsigned)judge->cluster->copies.kind->number(service->unit);
-	claim.host = sim_host_named(judge->cluster, service->owner);
-	if (blx__service_host(service)[0] != '\0' &&
-		sim_record_read(
-			member, BLX_RECORD_HOST, blx__service_host(service), &records->node) != 0) {
-		claim.node = &records->node;
+	sim_claim_complete(judge, tree, &claim, &records);
+	if (claim.node != NULL) {
 		judge->times.lease_ns =
-			sim_later_ns(times.lease_ns, (uint64_t)records->node.lease * SIM_MS);
+			sim_later_ns(times.lease_ns, (uint64_t)claim.node->lease * SIM_MS);
 	}
 	claim.verdict = blx__service_verdict(service, claim.node, 0, cause);
-	sim_tally_book(&judge->tally, name, SIM_RULE_TRUTH, sim_truth_judge(judge, &claim));
-	if (member == judge->conditions.leader) {
-		claim_judge_at_leader(judge, &claim);
+	if ((as & AS_NEWEST) != 0) {
+		claim_judge_as_newest(judge, &claim);
+	} else if (judge->records != NULL) {
+		note_staleness(judge, member, item);
+	}
+	if ((as & AS_REPLICA) != 0) {
+		claim_judge_as_replica(judge, &claim);
 	}
 	judge->times = times;
 }
 
-static void replica_judge(struct sim_availability *judge, const struct sim_member *member)
+static void tree_judge(struct sim_availability *judge, const struct sim_member *member,
+	const struct blx__tree *tree, unsigned as)
 {
-	static struct records records;
-	struct blx__image *image = sim_catalog_pin(member);
 	struct blx__cursor cursor;
-	const struct blx__item *item = blx__cursor_seek(&cursor, blx__image_tree(image),
-		(const uint8_t *)services_dir, sizeof services_dir);
+	const struct blx__item *item =
+		blx__cursor_seek(&cursor, tree, (const uint8_t *)services_dir, sizeof services_dir);
 
 	for (; blx__item_begins(item, services_dir, sizeof services_dir);
 		item = blx__cursor_next(&cursor)) {
-		claim_judge(judge, member, item, &records);
+		claim_judge(judge, member, tree, item, as);
 	}
-	blx__image_unref(image);
 }
 
-/* Asks the leader, and one other member in turn. */
-static void members_judge(struct sim_availability *judge, const struct sim_member *other)
+/* Asks the next member in turn but the leader. No client can ask a paused or suspended host. */
+static void other_judge(struct sim_availability *judge)
 {
-	times_read(&judge->times, judge->conditions.leader);
-	memset(judge->has_record, 0, sizeof judge->has_record);
+	struct sim_cluster *cluster = judge->cluster;
+
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct sim_member *other = &cluster->members[judge->polls++ % cluster->count];
+
+		if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost &&
+			!sim_env_paused(&other->env) && other->manager.suspension.rate_ppm == 0) {
+			struct blx__image *image = sim_catalog_pin(other);
+
+			tree_judge(judge, other, blx__image_tree(image), AS_REPLICA);
+			blx__image_unref(image);
+			return;
+		}
+	}
+}
+
+static void members_judge(struct sim_availability *judge, const struct sim_member *leader)
+{
+	bool is_sharded = judge->cluster->plan->has_sharded_services;
+	struct blx__image *image = sim_catalog_pin(leader);
+
+	times_read(&judge->times, leader);
+	judge->records = is_sharded ? judge->cluster->groups->records : blx__image_tree(image);
 	judge->vip.ready = 0;
 	judge->vip.answering = 0;
 	judge->copies_count = 0;
-	replica_judge(judge, judge->conditions.leader);
+	sim_waits_poll(judge);
+	tree_judge(judge, leader, judge->records, is_sharded ? AS_NEWEST : AS_NEWEST | AS_REPLICA);
+	if (is_sharded) {
+		tree_judge(judge, leader, blx__image_tree(image), AS_REPLICA);
+	}
 	sim_truth_judge_lists(judge);
 	sim_recovery_judge_copies(judge);
 	/* The leader's replicas lack these services. */
-	sim_tally_book_rest(&judge->tally,
-		judge->cluster->groups != NULL ? SIM_EXCUSE_STALE_SHARD : SIM_EXCUSE_REPLICA_LAGS);
-	/* No client can ask a suspended host, and its clock shows no age. */
-	if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost &&
-		other->manager.suspension.rate_ppm == 0) {
-		replica_judge(judge, other);
-	}
+	sim_tally_book_rest(
+		&judge->tally, is_sharded ? SIM_EXCUSE_STALE_SHARD : SIM_EXCUSE_REPLICA_LAGS);
+	other_judge(judge);
+	judge->records = NULL;
+	blx__image_unref(image);
 }
 
 static void on_poll(struct sim_event *event)
 {
 	struct sim_availability *judge = event->data;
 	struct sim_cluster *cluster = judge->cluster;
-	const struct sim_member *other = &cluster->members[judge->polls++ % cluster->count];
 
 	sim_event_after(cluster->world, event, POLL_NS);
 	sim_conditions_update(&judge->conditions);
+	judge->by_hand = cluster->copies.behind;
 	for (unsigned host = 0; host < cluster->count; host++) {
 		for (unsigned i = 0; i < cluster->copies.count; i++) {
 			instance_note(judge, &cluster->members[host].manager.list[i]);
@@ -295,17 +376,25 @@ static void on_poll(struct sim_event *event)
 	sim_harm_poll(judge);
 	judge->is_truthful = judge->conditions.leader != NULL;
 	if (judge->conditions.leader != NULL) {
-		members_judge(judge, other);
+		members_judge(judge, judge->conditions.leader);
 	} else {
-		sim_tally_book_rest(&judge->tally, judge->conditions.since.excuse);
+		other_judge(judge);
+		sim_tally_book_rest(&judge->tally, SIM_EXCUSE_NO_QUORUM);
 	}
+	sim_tally_judge_bounds(&judge->tally, cluster->world, judge->conditions.injected_ns,
+		sim_harm_aftermath_ns(judge));
 	sim_tally_close(&judge->tally, cluster->world->now_ns);
+}
+
+struct sim_availability *sim_availability_of(const struct sim_cluster *cluster)
+{
+	return cluster->copies.observer.data;
 }
 
 void sim_availability_excuse(
 	struct sim_cluster *cluster, const char *name, enum sim_rule rule, enum sim_excuse excuse)
 {
-	struct sim_availability *judge = cluster->copies.observer.data;
+	struct sim_availability *judge = sim_availability_of(cluster);
 
 	if (judge != NULL) {
 		sim_tally_book(&judge->tally, name, rule, excuse);
@@ -316,9 +405,8 @@ bool sim_availability_is_settled(const struct sim_availability *judge)
 {
 	bool is = judge->is_truthful && judge->copies_gap.since_ns == 0;
 
-	/* A catalog that lags may open the gap of a service after its removal. */
 	for (unsigned i = 0; i < SIM_UNITS; i++) {
-		is = is && (judge->gaps[i].since_ns == 0 || !judge->has_record[i]);
+		is = is && judge->gaps[i].since_ns == 0;
 	}
 	return is;
 }
@@ -357,8 +445,13 @@ static void see_service(
 	unit = judge->cluster->copies.kind->number(both[1].unit);
 	if (unit >= 0) {
 		memcpy(judge->addresses[unit], both[1].address, sizeof judge->addresses[unit]);
-	} else if (sim_unit_number(name) >= 0) {
-		judge->gaps[sim_unit_number(name)].since_ns = 0;
+	} else {
+		unit = judge->cluster->copies.kind->number(both[0].unit);
+	}
+	if (unit >= 0 && !blx__service_is_job(&both[1])) {
+		judge->has_record[unit] = change->new_item != NULL;
+		sim_recovery_see_service(judge, (unsigned)unit, &both[0], &both[1]);
+		sim_colocation_see(judge, (unsigned)unit, name, &both[1]);
 	}
 	if (blx__service_is_copy(&both[0]) && !blx__service_is_vip(&both[0])) {
 		sim_vip_see_copy(judge, &both[0], &both[1]);
@@ -413,8 +506,7 @@ void sim_availability_begin(struct sim_availability *judge, const struct sim_nem
 	if (cluster->plan->operators == 0 && cluster->vms == NULL) {
 		return; /* it has no services */
 	}
-	judge->conditions =
-		(struct sim_conditions){.cluster = cluster, .fault_counts = nemesis->count};
+	judge->conditions = (struct sim_conditions){.cluster = cluster};
 	judge->tally = (struct sim_tally){
 		.sums = &judge->counters[SIM_COUNT_TALLY], .closed_ns = cluster->world->now_ns};
 	judge->unjudged = awaits_another_judge() ? SIM_EXCUSE_OTHER_MUTANT

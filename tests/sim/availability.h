@@ -10,9 +10,11 @@
  *	availability_harm.c       no instance that answers is taken away without a reason
  *	availability_vip.c        the address of the deployment follows a ready copy
  *	availability_vm.c         what the rules must know of VMs
+ *	availability_waits.c      the hosts that fit a service, and why it may wait
+ *	availability_colocation.c what the partners of a service change
  *
  * It judges every run of one cluster with services, copies or VMs. Wherever a rule does not judge
- *a service, it names an excuse of excuses.h, and tally.h counts the time.
+ * a service, the rule names an excuse of excuses.h, and tally.h counts the time.
  */
 #ifndef SIM_AVAILABILITY_H
 #define SIM_AVAILABILITY_H
@@ -61,11 +63,15 @@ enum sim_cause {
 
 /* A unit on a host. */
 struct sim_instance {
-	uint64_t answered_ns;  /* the last time; 0: never */
-	uint64_t answering_ns; /* since when, without a break; 0: it does not answer */
-	uint64_t unfit_ns;     /* when the host last lacked something for the unit */
-	bool is_misreported;   /* as ready, by the leader at the last poll */
-	uint64_t pending_ns;   /* since when the leader reports no cause for a lasting fault */
+	uint64_t answered_ns;       /* the last time; 0: never */
+	uint64_t answering_ns;      /* since when, without a break; 0: it does not answer */
+	uint64_t unfit_ns;          /* when the host last lacked something for the unit */
+	bool is_misreported;        /* as ready, by the leader at the last poll */
+	uint64_t pending_ns;        /* since when the leader reports no cause for a lasting fault */
+	struct sim_restart unheard; /* since when the host can write to the service's group */
+	struct sim_restart unreported; /* and its group can take a new start of the service */
+	uint64_t ready_ns;             /* when the leader last reported it as ready */
+	bool was_hung;
 	/* The service that is to run on here, and its token. Empty: none. */
 	char service[BLX_NAME_SIZE];
 	uint64_t epoch;
@@ -74,16 +80,26 @@ struct sim_instance {
 
 /* A service or a deployment lacks an instance that it could have. */
 struct sim_gap {
-	uint64_t since_ns;    /* 0: it does not */
-	uint64_t retried_ns;  /* when a failure last restarted its times */
-	unsigned causes;      /* a bit for each enum sim_cause */
-	uint64_t pause_ns;    /* the longest that its records have asked for */
-	uint64_t lease_ns;    /* likewise, of its hosts */
-	uint64_t failover_ns; /* likewise: a new owner may agree on a shorter stop timeout */
-	uint64_t move_ns;     /* likewise */
-	int64_t failures;     /* in its record at the last poll */
-	int64_t retries;      /* failures within the gap */
-	int64_t restart;
+	uint64_t since_ns;       /* 0: it does not */
+	struct sim_restart held; /* the last restart of its times, also from before the gap */
+	unsigned hosts;          /* a bit for each host that has fitted since then */
+	unsigned causes;         /* a bit for each enum sim_cause */
+	uint64_t pause_ns;       /* the longest that its records have asked for */
+	uint64_t lease_ns;       /* likewise, of its hosts */
+	uint64_t failover_ns;    /* likewise: a new owner may agree on a shorter stop timeout */
+	uint64_t move_ns;        /* likewise */
+	uint64_t partners_ns;    /* likewise, for the stops of the rest of its colocation */
+	int64_t failures;        /* in its record at the last poll */
+	int64_t retries;         /* failures within the gap */
+};
+
+/* The last record of a service, as far as it concerns the others of its colocation. */
+struct sim_partner {
+	char name[BLX_NAME_SIZE];
+	char colocation[BLX_NAME_SIZE];
+	char owner[BLX_NAME_SIZE];
+	bool must_move;     /* it was reassigned, or has failed too often */
+	uint64_t moving_ns; /* when a record last said so */
 };
 
 /* From the settings and the plan. */
@@ -113,11 +129,19 @@ struct sim_availability {
 	struct sim_instance instances[SIM_HOSTS_MAX][SIM_UNITS];
 	char addresses[SIM_UNITS][BLX__IP_TEXT_SIZE]; /* floating, as defined last */
 	bool is_truthful; /* at the last poll, the leader's verdicts were what clients got */
-	bool has_record[SIM_UNITS];           /* in the leader's catalog, at the last poll */
+	bool has_record[SIM_UNITS];           /* of a plain service */
 	uint64_t good_list_ns[SIM_HOSTS_MAX]; /* when the host's list was last without a mistake */
+	/* Borrowed during a poll: the newest records of all groups. */
+	const struct blx__tree *records;
+	uint64_t stale_ns[SIM_HOSTS_MAX]; /* when its lag last showed in a record of a service */
+	struct sim_partner partners[SIM_UNITS];
+	/* Of availability_waits.c, at this poll. */
+	unsigned takes_work;          /* a bit for each host */
+	enum sim_excuse unsound_node; /* of any host with a node; SIM_JUDGED: all are sound */
 	/* Of availability_recovery.c. */
-	uint64_t calm_ns; /* from when on no unit fails by chance; 0: not known yet */
-	uint64_t deaf_ns; /* when a drill last kept the entries of a group from a host */
+	struct sim_restart disturbed[SIM_UNITS]; /* by an operator, or by a fault of the unit */
+	uint64_t lost_ns[SIM_UNITS];             /* when an instance last ceased to answer */
+	uint64_t by_hand;                        /* starts and stops so far */
 	struct sim_gap gaps[SIM_UNITS];
 	struct sim_gap copies_gap;
 	char copies[SIM_HOSTS_MAX * SIM_UNITS][BLX_NAME_SIZE]; /* their names, at this poll */
@@ -131,6 +155,10 @@ struct sim_availability {
 	uint64_t known_ns[SIM_HOSTS_MAX];  /* its agent knows all changes before this */
 	uint64_t mark_ns[SIM_HOSTS_MAX];   /* likewise, when it has applied the next index */
 	uint64_t mark_index[SIM_HOSTS_MAX];
+	uint64_t following_ns[SIM_HOSTS_MAX]; /* since when it follows all groups */
+	int64_t copies_wanted;                /* -1: one on each node */
+	int64_t copies_present;               /* that are wanted, and not withdrawn */
+	uint64_t surplus_ns;                  /* when these last were too many */
 	struct sim_restart rolling; /* until when the deployment had a reason to withdraw copies */
 	uint64_t counters[SIM_AVAILABILITY_COUNTERS];
 };
@@ -144,6 +172,9 @@ void sim_availability_see(struct sim_availability *judge, const struct blx__chan
 
 /* Returns whether, at the last poll, all that could answer did so, and the leader reported that. */
 bool sim_availability_is_settled(const struct sim_availability *judge);
+
+/* Returns the judge of the cluster. NULL: it has none now. */
+struct sim_availability *sim_availability_of(const struct sim_cluster *cluster);
 
 /* Books the current interval of a service, for a judge outside this one. */
 void sim_availability_excuse(
@@ -163,6 +194,20 @@ struct sim_claim {
 	const char *cause;
 };
 
+/* Records are large, so each poll reuses them. */
+struct sim_records {
+	struct blx__service service;
+	struct blx__host node;
+};
+
+/* Reads one of the newest records, during a poll. Returns false if there is none. */
+bool sim_availability_read(
+	const struct sim_availability *judge, int kind, const char *name, void *ret_record);
+
+/* Gives the claim its service, which records has, and its host and node. */
+void sim_claim_complete(const struct sim_availability *judge, const struct blx__tree *tree,
+	struct sim_claim *claim, struct sim_records *records);
+
 static inline uint64_t sim_later_ns(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
@@ -179,23 +224,20 @@ const char *sim_cause_name(enum sim_cause cause);
 bool sim_host_suits(
 	const struct sim_availability *judge, const struct sim_member *host, unsigned unit);
 
-/* The same, and it takes work, and nothing is wrong with it. */
-bool sim_host_fits(const struct sim_availability *judge, struct sim_member *host, unsigned unit);
-
 /* The rows of the same names. A clock may be a tenth too slow, which sim_is_late() allows for. */
 uint64_t sim_check_ns(const struct blx__service *service);
 uint64_t sim_failover_ns(const struct sim_times *times, const struct blx__service *service);
 uint64_t sim_move_ns(const struct blx__service *service);
 bool sim_is_late(const struct sim_availability *judge, uint64_t since_ns, uint64_t bound_ns);
 
-/* These three are called for each record: the first for any member, the others for the leader. They
- * return what the tally books for the current interval. */
+/* These three are called for each record: the first for any member, the second for the newest
+ * records, the third for the leader. They return what the tally books for the current interval. */
 enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim);
 enum sim_excuse sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim);
 enum sim_excuse sim_harm_judge_report(
 	struct sim_availability *judge, const struct sim_claim *claim);
 
-/* For the leader's records: of a copy, and of the address of the deployment. */
+/* For the newest records: of a copy, and of the address of the deployment. */
 void sim_recovery_note_copy(struct sim_availability *judge, const struct sim_claim *claim);
 void sim_vip_note_copy(struct sim_availability *judge, const struct sim_claim *claim);
 enum sim_excuse sim_vip_judge(struct sim_availability *judge, const struct sim_claim *claim);
@@ -213,14 +255,70 @@ void sim_truth_judge_lists(struct sim_availability *judge);
 void sim_recovery_judge_copies(struct sim_availability *judge);
 void sim_harm_poll(struct sim_availability *judge);
 
+/* Returns how long a host that had a fault may still lose its lease, or count as failed. */
+uint64_t sim_harm_aftermath_ns(const struct sim_availability *judge);
+
 /* verb 0: the guard or PID 1 stops the unit, because the lease is over. */
 void sim_harm_judge_stop(struct sim_availability *judge, struct sim_unit *unit, int verb);
 
+/* A unit may have changed. Call before its instance is updated. */
+void sim_recovery_see_unit(
+	struct sim_availability *judge, const struct sim_unit *unit, bool answers);
+
 /* A record that does not exist is zeroed. */
+void sim_recovery_see_service(struct sim_availability *judge, unsigned unit,
+	const struct blx__service *before, const struct blx__service *after);
 void sim_harm_see_service(struct sim_availability *judge, const char *name,
 	const struct blx__service *before, const struct blx__service *after);
 void sim_harm_see_node(
 	struct sim_availability *judge, const char *name, const struct blx__item *item);
 void sim_harm_see_deployment(struct sim_availability *judge, const struct blx__item *item);
+
+/* ---- for the rule of recovery --------------------------------------------------- */
+
+/* Call at each poll, before the records. */
+void sim_waits_poll(struct sim_availability *judge);
+
+/* Returns whether the host suits the unit and takes work, and nothing is wrong with it. */
+bool sim_host_fits(const struct sim_availability *judge, struct sim_member *host, unsigned unit);
+unsigned sim_fitting_hosts(const struct sim_availability *judge, unsigned unit); /* bits */
+
+enum sim_cause sim_cause_of_claim(
+	const struct sim_availability *judge, const struct sim_claim *claim);
+
+/* A command check does not know whose socket it reaches, so it only fails. */
+enum sim_cause sim_cause_as_seen(const struct blx__service *service, enum sim_cause cause);
+
+/* Returns whether the service leaves a dead link. That migration has a documented time. */
+bool sim_service_flees(const struct sim_availability *judge, unsigned unit);
+
+/* Return why the documents let the service wait: for any reason, and for one that also holds up the
+ * rest of its colocation. */
+enum sim_excuse sim_excuse_wait(
+	const struct sim_availability *judge, const struct sim_claim *claim);
+enum sim_excuse sim_excuse_placement(
+	const struct sim_availability *judge, const struct sim_claim *claim);
+
+/* The gap takes on the restarts of the service's host and group. */
+void sim_gap_follow(
+	const struct sim_availability *judge, struct sim_gap *gap, const struct sim_claim *claim);
+
+/* The gap may last for the time that this fault of the service's host takes. */
+void sim_gap_note_host(const struct sim_availability *judge, struct sim_gap *gap,
+	const struct sim_claim *claim, enum sim_cause cause);
+
+/* ---- colocations ---------------------------------------------------------------- */
+
+void sim_colocation_see(struct sim_availability *judge, unsigned unit, const char *name,
+	const struct blx__service *after);
+
+/* Returns the reason that a partner gives the service to leave the host. */
+enum sim_excuse sim_colocation_excuse_taking(
+	const struct sim_availability *judge, const struct sim_member *host, unsigned unit);
+
+/* Notes the partners in the service's gap, and takes the hosts out on which the service cannot run
+ * with them. Returns why a partner lets the service wait. */
+enum sim_excuse sim_colocation_note(
+	struct sim_availability *judge, const struct sim_claim *claim, unsigned *hosts);
 
 #endif

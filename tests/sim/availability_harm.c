@@ -67,11 +67,14 @@ static bool answers(const struct sim_availability *judge, struct sim_unit *unit)
 	return sim_unit_answers(unit, judge->addresses[unit->number]) && !unit->is_foreign;
 }
 
-/* A host that had a fault may lose its lease, or count as failed, for a while after that. */
+uint64_t sim_harm_aftermath_ns(const struct sim_availability *judge)
+{
+	return sim_later_ns(judge->times.lease_ns, judge->times.failed_ns) + SIM_REPORT_NS;
+}
+
 static enum sim_excuse disturbance_of(const struct sim_availability *judge, unsigned host)
 {
-	uint64_t for_ns =
-		sim_later_ns(judge->times.lease_ns, judge->times.failed_ns) + SIM_REPORT_NS;
+	uint64_t for_ns = sim_harm_aftermath_ns(judge);
 	enum sim_excuse excuse = sim_conditions_excuse(&judge->conditions, host, for_ns);
 
 	excuse = sim_first_excuse(excuse, if_recent(judge, judge->leaving[host], for_ns));
@@ -146,6 +149,19 @@ static void note_lag(struct sim_availability *judge, unsigned number)
 	}
 }
 
+/* Returns whether the host has had the changes of all groups for the time of a report. */
+static bool knows_all_groups(struct sim_availability *judge, const struct sim_member *host)
+{
+	const struct sim_conditions *conditions = &judge->conditions;
+	uint64_t *since_ns = &judge->following_ns[host->number];
+
+	if (sim_conditions_excuse(conditions, host->number, 0) != SIM_JUDGED ||
+		sim_shards_lag(conditions, host)) {
+		*since_ns = now_of(judge);
+	}
+	return *since_ns + SIM_REPORT_NS <= now_of(judge);
+}
+
 void sim_harm_poll(struct sim_availability *judge)
 {
 	struct sim_cluster *cluster = judge->cluster;
@@ -166,8 +182,7 @@ void sim_harm_poll(struct sim_availability *judge)
 		}
 		cluster->checks.logs[0].lags_ns[i] = 0;
 		if (cluster->groups != NULL) { /* the changes of several groups have no order */
-			if (sim_conditions_excuse(&judge->conditions, i, SIM_REPORT_NS) ==
-				SIM_JUDGED) {
+			if (knows_all_groups(judge, host)) {
 				judge->known_ns[i] = now_of(judge) - SIM_REPORT_NS;
 			}
 		} else if (judge->conditions.hosts[i].is == SIM_HOST_SOUND &&
@@ -243,12 +258,22 @@ static bool is_settled(const struct blx__service *service)
 	       (service->migration[0] == '\0' || service->vm) && !service->withdrawn;
 }
 
+/* A host has at most one copy of a version, and no run has zones. So the leader cannot spread the
+ * copies better. */
+static bool has_surplus(const struct sim_availability *judge)
+{
+	return judge->copies_wanted >= 0 && judge->copies_present > judge->copies_wanted;
+}
+
 /* The ids of operators begin with "m" and a number. Only a reassignment prefers a node. */
 static enum sim_excuse excuse_by_wish(
 	const struct sim_availability *judge, const struct blx__service *after)
 {
 	if (blx__service_is_copy(after) || after->unit[0] == '\0') {
-		return if_recent(judge, judge->rolling, SIM_REPORT_NS);
+		return sim_first_excuse(if_recent(judge, judge->rolling, SIM_REPORT_NS),
+			is_recent(judge, judge->surplus_ns, SIM_REPORT_NS) || has_surplus(judge)
+				? SIM_EXCUSE_SURPLUS
+				: SIM_JUDGED);
 	}
 	return after->wanted != BLX_SERVICE_RUNNING || after->restart > after->restarted ||
 			       (after->migration[0] == 'm' &&
@@ -260,8 +285,10 @@ static enum sim_excuse excuse_by_wish(
 
 /* Returns why the leader may take the service from its host, whatever operators want. */
 static enum sim_excuse excuse_by_state(const struct sim_availability *judge,
-	const struct sim_instance *instance, const struct blx__service *service)
+	const struct sim_member *host, unsigned unit, const struct blx__service *service)
 {
+	const struct sim_instance *instance = &judge->instances[host->number][unit];
+
 	if (service->seen == BLX_SERVICE_FAILED && service->failures_max > 0 &&
 		service->failures >= service->failures_max) {
 		return SIM_EXCUSE_FAILURES;
@@ -269,12 +296,9 @@ static enum sim_excuse excuse_by_state(const struct sim_availability *judge,
 	if (service->migration[0] != '\0') {
 		return SIM_EXCUSE_MIGRATION;
 	}
-	if (service->colocation[0] != '\0') {
-		return SIM_EXCUSE_COLOCATION;
-	}
 	return is_recent(judge, instance->unfit_ns, SIM_CARRIER_NS + SIM_REPORT_NS)
 		       ? SIM_EXCUSE_UNFIT_HOST
-		       : SIM_JUDGED;
+		       : sim_colocation_excuse_taking(judge, host, unit);
 }
 
 static void judge_taking(struct sim_availability *judge, const struct sim_member *host,
@@ -288,13 +312,19 @@ static void judge_taking(struct sim_availability *judge, const struct sim_member
 
 	judge->counters[SIM_COUNT_TAKINGS]++;
 	if (is_excused(judge, instance->service, wish) ||
-		is_excused(judge, instance->service, excuse_by_state(judge, instance, before)) ||
+		is_excused(judge, instance->service, excuse_by_state(judge, host, unit, before)) ||
 		is_excused(judge, instance->service, disturbance_now(judge, host->number))) {
 		return;
 	}
 	sim_fail(judge->cluster->world,
 		"harm: %s answers on %s, and is taken from there without a reason: %s",
 		instance->service, host->name, after->detail);
+}
+
+static bool is_serving_copy(const struct blx__service *service)
+{
+	return blx__service_is_copy(service) && !blx__service_is_vip(service) &&
+	       service->wanted == BLX_SERVICE_RUNNING && !service->withdrawn;
 }
 
 void sim_harm_see_service(struct sim_availability *judge, const char *name,
@@ -305,6 +335,8 @@ void sim_harm_see_service(struct sim_availability *judge, const char *name,
 	int unit = judge->cluster->copies.kind->number(before->unit);
 	struct sim_instance *instance;
 
+	judge->surplus_ns = has_surplus(judge) ? now_of(judge) : judge->surplus_ns;
+	judge->copies_present += (int)is_serving_copy(after) - (int)is_serving_copy(before);
 	if (blx__service_is_job(before) || blx__service_is_job(after) ||
 		(is_settled(before) && is_settled(after) && from == to &&
 			before->epoch == after->epoch &&
@@ -338,28 +370,40 @@ void sim_harm_see_node(
 					blx__item_value(item), item->value_len, &node, NULL) == 0;
 
 	if (host != NULL) {
+		bool was_leaving = judge->leaving[host->number].at_ns == ONGOING;
+
 		reason_set(judge, &judge->leaving[host->number],
 			!is_read || node.draining || node.evicted || node.gone ? SIM_EXCUSE_DRAIN
 									       : SIM_JUDGED);
+		if (was_leaving != (judge->leaving[host->number].at_ns == ONGOING)) {
+			judge->conditions.injected_ns = now_of(judge);
+		}
 		judge->conditions.hosts[host->number].is_being_fenced =
 			is_read && node.fencing.order == BLX__FENCE_ORDER_OFF &&
 			node.fencing.claimed;
 	}
 }
 
-/* With a number of copies, the leader may also spread them better. */
 void sim_harm_see_deployment(struct sim_availability *judge, const struct blx__item *item)
 {
 	struct blx__deployment record;
+	int64_t wanted;
 
-	if (blx__deployment_decode(blx__item_value(item), item->value_len, &record, NULL) == 0) {
-		reason_set(judge, &judge->rolling,
-			blx__deployment_target(&record)->state != BLX__VERSION_COMPLETE
-				? SIM_EXCUSE_ROLLOUT
-			: !record.is_on_each_node ? SIM_EXCUSE_SPREAD
-						  : SIM_JUDGED);
-		blx__deployment_finish(&record);
+	if (blx__deployment_decode(blx__item_value(item), item->value_len, &record, NULL) != 0) {
+		return;
 	}
+	reason_set(judge, &judge->rolling,
+		blx__deployment_target(&record)->state == BLX__VERSION_COMPLETE ? SIM_JUDGED
+		: record.paused ? SIM_EXCUSE_MAINTENANCE
+				: SIM_EXCUSE_ROLLOUT);
+	wanted = record.is_on_each_node ? -1 : record.copies;
+	if (wanted != judge->copies_wanted) {
+		judge->surplus_ns = has_surplus(judge) ? now_of(judge) : judge->surplus_ns;
+		judge->conditions.injected_ns = now_of(judge);
+		sim_restart_at(&judge->copies_gap.held, now_of(judge), SIM_EXCUSE_COMMAND);
+	}
+	judge->copies_wanted = wanted;
+	blx__deployment_finish(&record);
 }
 
 /* ---- what is not reported as ready ---------------------------------------------- */
@@ -379,19 +423,11 @@ static uint64_t trust_ns(const struct blx__service *service)
 	return ns;
 }
 
-/* The guard takes a suspension off a later lease. And one late heartbeat is enough if the limit for
- * a silent node is less than two of them. */
-static enum sim_excuse excuse_degrading(
-	const struct sim_availability *judge, const struct sim_member *host)
+/* One late heartbeat makes a node Degraded if the limit for a silent node is less than two. */
+static bool has_short_limit(const struct sim_availability *judge)
 {
-	if (host->manager.guard.doubts > 0) {
-		return SIM_EXCUSE_SUSPENSION;
-	}
 	return !judge->cluster->plan->has_failover_time &&
-			       judge->times.degraded_ns <
-				       2 * SIM_MS * judge->cluster->plan->heartbeat_ms
-		       ? SIM_EXCUSE_SHORT_LIMIT
-		       : SIM_JUDGED;
+	       judge->times.degraded_ns < 2 * SIM_MS * judge->cluster->plan->heartbeat_ms;
 }
 
 /* After a suspension the guard waits for four renewals (docs/design/fencing.md). It counts only
@@ -414,7 +450,8 @@ static struct sim_restart report_restart(
 		SIM_EXCUSE_FAILED_CHECK);
 	sim_restart_merge(&since, judge->leaving[host]);
 	sim_restart_merge(&since, judge->unrenewed[host]);
-	sim_restart_at(&since, judge->lagged_ns[claim->member->number], SIM_EXCUSE_STALE_SHARD);
+	sim_restart_at(&since, judge->stale_ns[claim->member->number], SIM_EXCUSE_STALE_SHARD);
+	sim_restart_merge(&since, judge->instances[host][claim->unit].unreported);
 	if (claim->node != NULL && claim->node->lagging_group != 0) {
 		sim_restart_at(&since, judge->lagged_ns[host], SIM_EXCUSE_HOST_LAGS_IN_GROUP);
 	}
@@ -457,18 +494,23 @@ static enum sim_excuse excuse_in_force(
 					 ? sim_vip_excuse_leaving(judge, claim->host, service)
 					 : excuse_by_wish(judge, service);
 
-	excuse = sim_first_excuse(excuse, excuse_by_state(judge, instance, service));
+	excuse =
+		sim_first_excuse(excuse, excuse_by_state(judge, claim->host, claim->unit, service));
 	excuse = sim_first_excuse(excuse, disturbance_of(judge, host));
 	return sim_first_excuse(excuse,
 		instance->settled_ns >= judge->known_ns[host] ? SIM_EXCUSE_NEW_RECORD : SIM_JUDGED);
 }
 
-static void judge_unready(struct sim_availability *judge, const struct sim_claim *claim)
+static enum sim_excuse judge_unready(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	unsigned host = claim->host->number;
-	const struct sim_instance *instance = &judge->instances[host][claim->unit];
+	struct sim_instance *instance = &judge->instances[host][claim->unit];
 	uint64_t since_ns = sim_later_ns(instance->answering_ns, instance->settled_ns);
+	bool is_brief = has_short_limit(judge) && instance->ready_ns > since_ns;
 
+	since_ns = is_brief ? instance->ready_ns : since_ns;
+	sim_restart_merge(&instance->unreported,
+		sim_shard_examine(&judge->conditions, claim->name, claim->host).steps);
 	if (outlasts_longer_lease(claim->host)) {
 		sim_restart_at(&judge->unrenewed[host], now_of(judge), SIM_EXCUSE_SUSPENSION);
 	}
@@ -480,6 +522,7 @@ static void judge_unready(struct sim_availability *judge, const struct sim_claim
 			claim->name, claim->host->name, (ull)(trust_ns(claim->service) / SIM_MS),
 			claim->cause);
 	}
+	return is_brief ? SIM_EXCUSE_SHORT_LIMIT : SIM_JUDGED;
 }
 
 enum sim_excuse sim_harm_judge_report(struct sim_availability *judge, const struct sim_claim *claim)
@@ -490,16 +533,16 @@ enum sim_excuse sim_harm_judge_report(struct sim_availability *judge, const stru
 		return excuse;
 	}
 	if (claim->verdict == BLX_VERDICT_READY) {
-		excuse = excuse_degrading(judge, claim->host);
-		if (excuse != SIM_JUDGED) {
-			sim_restart_at(
-				&judge->unrenewed[claim->host->number], now_of(judge), excuse);
+		if (claim->host->manager.guard.doubts > 0) { /* it comes off a later lease */
+			sim_restart_at(&judge->unrenewed[claim->host->number], now_of(judge),
+				SIM_EXCUSE_SUSPENSION);
 		}
+		judge->instances[claim->host->number][claim->unit].ready_ns = now_of(judge);
 		judge->counters[SIM_COUNT_KEPT]++;
 		judge->counters[SIM_COUNT_KEPT_LIST] += claim->host->manager.has_broken_list;
 	} else {
-		judge_unready(judge, claim);
+		excuse = judge_unready(judge, claim);
 	}
-	return sim_first_excuse(excuse_in_force(judge, claim),
+	return sim_first_excuse(sim_first_excuse(excuse_in_force(judge, claim), excuse),
 		sim_tally_excuse_of(&judge->tally, report_restart(judge, claim)));
 }

@@ -1,78 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rule of recovery. See availability.h. It holds from when no unit fails by chance any more. */
+/* The rule of recovery. See availability.h. */
 #include "availability.h"
 
 #include "availability_vm.h"
-#include "cluster/member/impl.h"
 #include "core/base/assert.h"
-#include "datasets.h"
 #include "deployer.h"
 #include "meddler.h"
 #include "workload/host/decide/agent.h"
-#include "packages.h"
-#include "sim/world/memory.h"
 #include "store/record/cluster/settings.h"
 #include "store/record/deployment/copy.h"
 #include "store/record/deployment/deployment.h"
+#include "store/record/deployment/vip.h"
 #include "store/record/service/health_check.h"
-#include "store/record/service/ready.h"
 #include "store/record/service/verdict.h"
 #include "store/record/service/waiver.h"
 
+#include <stddef.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* A simulated start takes at most this long, after a reload of PID 1. */
 #define START_NS (SIM_S + SIM_REPORT_NS)
 
-/* A start that hangs, or a slow stop, may be left from the time of the faults. */
-#define AFTERMATH_NS (10 * SIM_S)
-
 typedef unsigned long long ull;
 
-/* ---- hosts that fit ------------------------------------------------------------- */
-
-static bool takes_work(const struct sim_availability *judge, const struct sim_member *host)
+static uint64_t now_of(const struct sim_availability *judge)
 {
-	static struct blx__host node;
-	const struct sim_member *leader = judge->conditions.leader;
-
-	return judge->conditions.hosts[host->number].is == SIM_HOST_SOUND &&
-	       sim_record_read(leader, BLX_RECORD_HOST, host->name, &node) != 0 &&
-	       (uint64_t)node.member == host->node->identity.id && !node.draining &&
-	       !node.evicted && !node.maintenance;
-}
-
-bool sim_host_fits(const struct sim_availability *judge, struct sim_member *host, unsigned unit)
-{
-	uint64_t unfit_ns = judge->instances[host->number][unit].unfit_ns;
-	/* A carrier that has just returned may flap. */
-	bool is_doubted = judge->addresses[unit][0] != '\0' && unfit_ns != 0 &&
-			  !sim_is_late(judge, unfit_ns, SIM_CARRIER_NS);
-
-	return !is_doubted && sim_vm_may_live_on(host, unit) && sim_host_suits(judge, host, unit) &&
-	       sim_cause_of(judge, host, unit) == SIM_CAUSE_EXIT && takes_work(judge, host);
-}
-
-static unsigned count_fitting(const struct sim_availability *judge, unsigned unit)
-{
-	unsigned count = 0;
-
-	for (unsigned i = 0; i < judge->cluster->count; i++) {
-		count += sim_host_fits(judge, &judge->cluster->members[i], unit);
-	}
-	return count;
-}
-
-static bool has_fitting(const struct sim_availability *judge, unsigned unit)
-{
-	for (unsigned i = 0; i < judge->cluster->count; i++) {
-		if (sim_host_fits(judge, &judge->cluster->members[i], unit)) {
-			return true;
-		}
-	}
-	return false;
+	return judge->cluster->world->now_ns;
 }
 
 static unsigned count_answering(const struct sim_availability *judge, unsigned unit)
@@ -85,13 +39,73 @@ static unsigned count_answering(const struct sim_availability *judge, unsigned u
 	return count;
 }
 
-/* ---- gaps ----------------------------------------------------------------------- */
+/* ---- events --------------------------------------------------------------------- */
 
-/* A command check does not know whose socket it reaches, so it only fails. */
-static enum sim_cause as_host_sees(const struct blx__service *service, enum sim_cause cause)
+static void disturb(struct sim_availability *judge, unsigned unit, enum sim_excuse excuse)
 {
-	return cause == SIM_CAUSE_PORT && service->check.command_count > 0 ? SIM_CAUSE_HANG : cause;
+	sim_restart_at(&judge->disturbed[unit], now_of(judge), excuse);
+	judge->conditions.injected_ns = now_of(judge);
 }
+
+/* Returns whether the simulator lets the unit's start fail or hang, or its stop take too long. */
+static bool is_sabotaged(const struct sim_unit *unit, uint64_t now_ns)
+{
+	const struct sim_manager *manager = unit->manager;
+
+	if (unit->active == BLX_UNIT_DEACTIVATING) {
+		return manager->jobs.stopping_until_ns >= now_ns;
+	}
+	return unit->active == BLX_UNIT_ACTIVATING && !unit->is_admitted && unit->ends != 0 &&
+	       (manager->copies->broken >> unit->number & 1) == 0;
+}
+
+void sim_recovery_see_unit(
+	struct sim_availability *judge, const struct sim_unit *unit, bool answers)
+{
+	struct sim_instance *instance =
+		&judge->instances[unit->manager->env->host.number][unit->number];
+
+	if (instance->answering_ns != 0 && !answers) {
+		judge->lost_ns[unit->number] = now_of(judge);
+	}
+	if (is_sabotaged(unit, now_of(judge)) || (unit->is_hung && !instance->was_hung) ||
+		judge->by_hand != judge->cluster->copies.behind) {
+		disturb(judge, unit->number, SIM_EXCUSE_UNIT_FAULT);
+	}
+	judge->conditions.injected_ns = sim_later_ns(judge->conditions.injected_ns,
+		sim_vm_last_fault(judge->cluster, unit->number).at_ns);
+	instance->was_hung = unit->is_hung;
+	judge->by_hand = judge->cluster->copies.behind;
+}
+
+static bool differ(
+	const struct blx__service *a, const struct blx__service *b, size_t from, size_t to)
+{
+	return memcmp((const char *)a + from, (const char *)b + from, to - from) != 0;
+}
+
+#define DIFFER(a, b, from, to)                                                                     \
+	differ(a, b, offsetof(struct blx__service, from), offsetof(struct blx__service, to))
+
+/* The fields that operators write stand side by side, but for the token. */
+void sim_recovery_see_service(struct sim_availability *judge, unsigned unit,
+	const struct blx__service *before, const struct blx__service *after)
+{
+	if (after->unit[0] == '\0') {
+		judge->gaps[unit].since_ns = 0;
+	} else if (blx__service_is_copy(after) && !blx__service_is_vip(after)) {
+		return; /* the leader writes these */
+	} else if (DIFFER(before, after, wanted, epoch) ||
+		   DIFFER(before, after, constraints_count, data_stamp) ||
+		   strcmp(before->data_accepted, after->data_accepted) != 0) {
+		disturb(judge, unit, SIM_EXCUSE_COMMAND);
+	} else if (strcmp(before->migration, after->migration) != 0 &&
+		   !sim_service_flees(judge, unit)) {
+		sim_restart_at(&judge->disturbed[unit], now_of(judge), SIM_EXCUSE_MIGRATION);
+	}
+}
+
+/* ---- gaps ----------------------------------------------------------------------- */
 
 /* The column "the service answers again within", without the pause and the start. */
 static uint64_t delay_ns(
@@ -100,7 +114,7 @@ static uint64_t delay_ns(
 	struct blx__check check = service->check;
 
 	blx__check_fill_defaults(&check);
-	switch (as_host_sees(service, cause)) {
+	switch (sim_cause_as_seen(service, cause)) {
 	case SIM_CAUSE_PORT:
 		return sim_check_ns(service) + SIM_REPORT_NS + sim_move_ns(service);
 	case SIM_CAUSE_HANG:
@@ -129,43 +143,38 @@ static void gap_close(struct sim_availability *judge, struct sim_gap *gap)
 static void gap_open(const struct sim_availability *judge, struct sim_gap *gap)
 {
 	if (gap->since_ns == 0) {
-		*gap = (struct sim_gap){.since_ns = judge->cluster->world->now_ns, .failures = -1};
+		*gap = (struct sim_gap){.since_ns = now_of(judge),
+			.held = gap->held,
+			.hosts = gap->hosts,
+			.failures = -1};
 	}
 }
 
-/* A service may wait for a host that no longer owns it. A new member may have taken its name, and
- * cannot write the node's record until that wait is over. */
-static enum sim_cause cause_of(const struct sim_availability *judge, const struct sim_claim *claim)
-{
-	const char *name = blx__service_host(claim->service);
-	struct sim_member *host = sim_host_named(judge->cluster, name);
-
-	if (claim->node == NULL ? host != NULL
-				: (uint64_t)claim->node->member !=
-					  blx__group_member_id(claim->member->node->group, name)) {
-		return SIM_CAUSE_SILENT;
-	}
-	return host != NULL ? sim_cause_of(judge, host, claim->unit) : SIM_CAUSE_EXIT;
-}
-
-/* Each of the failures that a service may have on one host begins the times again. Each further
- * move needs twice as many, until a failover begins the count again. */
-static void gap_note(
+/* A service that depends on others may wait for the group of any of them. */
+void sim_gap_follow(
 	const struct sim_availability *judge, struct sim_gap *gap, const struct sim_claim *claim)
 {
+	const struct sim_conditions *conditions = &judge->conditions;
 	const struct blx__service *service = claim->service;
-	enum sim_cause cause = cause_of(judge, claim);
-	int64_t allowed = service->failures_max > service->failures_before
-				  ? service->failures_max
-				  : service->failures_before;
+	const struct sim_member *host = sim_host_named(judge->cluster, blx__service_host(service));
 
-	if (gap->failures >= 0 && service->failures > gap->failures && gap->retries++ <= allowed) {
-		gap->retried_ns = judge->cluster->world->now_ns;
+	sim_restart_merge(&gap->held, conditions->since);
+	sim_restart_merge(&gap->held, judge->disturbed[claim->unit]);
+	sim_restart_merge(&gap->held, sim_vm_last_fault(judge->cluster, claim->unit));
+	sim_restart_merge(&gap->held, sim_shard_examine(conditions, claim->name, host).steps);
+	if (service->after_count > 0 || blx__service_is_copy(service)) {
+		sim_restart_merge(&gap->held, sim_shards_since(conditions, host));
 	}
-	if (service->failures < gap->failures) {
-		gap->retries = 0;
+	if (host != NULL) {
+		sim_restart_merge(&gap->held, conditions->hosts[host->number].since);
 	}
-	gap->failures = service->failures;
+}
+
+void sim_gap_note_host(const struct sim_availability *judge, struct sim_gap *gap,
+	const struct sim_claim *claim, enum sim_cause cause)
+{
+	const struct blx__service *service = claim->service;
+
 	gap->causes |= 1U << cause;
 	gap->lease_ns = sim_later_ns(gap->lease_ns, judge->times.lease_ns);
 	/* Without a lease that the node's member wrote, the leader must assume the longest. */
@@ -174,6 +183,27 @@ static void gap_note(
 		gap->lease_ns = BLX__SETTING_LEASE_MAX_MS * SIM_MS;
 	}
 	gap->failover_ns = sim_later_ns(gap->failover_ns, sim_failover_ns(&judge->times, service));
+}
+
+/* Each of the failures that a service may have on one host begins the times again. Each further
+ * move needs twice as many, until a failover begins the count again. */
+static void gap_note(
+	const struct sim_availability *judge, struct sim_gap *gap, const struct sim_claim *claim)
+{
+	const struct blx__service *service = claim->service;
+	enum sim_cause cause = sim_cause_of_claim(judge, claim);
+	int64_t allowed = service->failures_max > service->failures_before
+				  ? service->failures_max
+				  : service->failures_before;
+
+	if (gap->failures >= 0 && service->failures > gap->failures && gap->retries++ <= allowed) {
+		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_FAILURES);
+	}
+	if (service->failures < gap->failures) {
+		gap->retries = 0;
+	}
+	gap->failures = service->failures;
+	sim_gap_note_host(judge, gap, claim, cause);
 	gap->move_ns = sim_later_ns(gap->move_ns, sim_move_ns(service));
 	if (cause != SIM_CAUSE_SILENT && cause != SIM_CAUSE_DISK && cause != SIM_CAUSE_CARRIER &&
 		claim->host != NULL && service->failures > 0 &&
@@ -183,34 +213,11 @@ static void gap_note(
 	}
 }
 
-static struct sim_restart restart_of(
-	const struct sim_availability *judge, const struct sim_gap *gap)
-{
-	struct sim_restart since = {.at_ns = judge->calm_ns, .excuse = SIM_EXCUSE_RANDOM_FAULTS};
-
-	sim_restart_at(&since, judge->deaf_ns, SIM_EXCUSE_HOST_LAGS_IN_GROUP);
-	if (gap != &judge->copies_gap) {
-		sim_restart_merge(
-			&since, sim_vm_last_fault(judge->cluster, (unsigned)(gap - judge->gaps)));
-	}
-	for (unsigned i = 0; i < judge->cluster->count; i++) {
-		sim_restart_merge(&since, sim_conditions_since(&judge->conditions, i));
-	}
-	sim_restart_at(&since, gap->since_ns != 0 ? gap->retried_ns : 0, SIM_EXCUSE_FAILURES);
-	return since;
-}
-
-/* Returns the excuse that holds the clock of a gap, or would hold it if the gap were open. */
-static enum sim_excuse excuse_of(const struct sim_availability *judge, const struct sim_gap *gap)
-{
-	return sim_tally_excuse_of(&judge->tally, restart_of(judge, gap));
-}
-
 static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap, const char *name,
 	const struct blx__service *service, const char *report)
 {
-	uint64_t since_ns = sim_later_ns(gap->since_ns, restart_of(judge, gap).at_ns);
-	uint64_t bound_ns = gap->pause_ns + START_NS;
+	uint64_t since_ns = sim_later_ns(gap->since_ns, gap->held.at_ns);
+	uint64_t bound_ns = gap->pause_ns + gap->partners_ns + START_NS;
 	enum sim_cause worst = SIM_CAUSE_EXIT;
 	struct sim_times times = judge->times;
 
@@ -236,96 +243,59 @@ static void gap_judge(struct sim_availability *judge, const struct sim_gap *gap,
 
 /* ---- services ------------------------------------------------------------------- */
 
-static bool awaits_dependency(const struct sim_claim *claim)
+/* Names the passing trouble of a host, if there is one. */
+static enum sim_excuse excuse_no_fit(const struct sim_availability *judge)
 {
-	static struct blx__service first;
-	const struct blx__service *service = claim->service;
-
-	return service->after_count > 0 &&
-	       (sim_record_read(claim->member, BLX_RECORD_SERVICE, service->after[0], &first) ==
-			       0 ||
-		       !blx__service_is_ready(&first) ||
-		       service->reason == BLX_REASON_DEPENDENCY_PENDING);
+	return judge->unsound_node == SIM_EXCUSE_HOST_FAULT
+		       ? SIM_EXCUSE_NO_FIT
+		       : sim_first_excuse(judge->unsound_node, SIM_EXCUSE_NO_FIT);
 }
 
-static bool has_unsound_node(const struct sim_availability *judge)
+/* The times count from when one host has fitted without a break. */
+static enum sim_excuse gap_note_fitting(
+	const struct sim_availability *judge, struct sim_gap *gap, unsigned hosts)
 {
-	static struct blx__host node;
-	bool has = false;
-
-	for (unsigned i = 0; !has && i < judge->cluster->count; i++) {
-		has = judge->conditions.hosts[i].is != SIM_HOST_SOUND &&
-		      sim_record_read(judge->conditions.leader, BLX_RECORD_HOST,
-			      judge->cluster->members[i].name, &node) != 0;
+	if (gap->hosts != 0 && (gap->hosts & hosts) == 0) {
+		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_NO_FIT);
 	}
-	return has;
+	gap->hosts = (gap->hosts & hosts) != 0 ? gap->hosts & hosts : hosts;
+	return hosts != 0 ? SIM_JUDGED : excuse_no_fit(judge);
 }
 
-/* Returns why the documents let the service wait. */
-static enum sim_excuse excuse_wait(
-	const struct sim_availability *judge, const struct sim_claim *claim)
+/* Closes, drops or judges the gap of one service. An instance that has answered since the last poll
+ * begins a new gap. */
+static enum sim_excuse gap_settle(struct sim_availability *judge, const struct sim_claim *claim,
+	bool answers, enum sim_excuse excuse)
 {
-	const struct blx__service *service = claim->service;
-	const struct sim_gap *gap = &judge->gaps[claim->unit];
-	enum sim_cause cause = cause_of(judge, claim);
-	bool flees = gap->since_ns != 0 && (gap->causes >> SIM_CAUSE_CARRIER & 1) != 0;
+	struct sim_gap *gap = &judge->gaps[claim->unit];
 
-	if (as_host_sees(service, cause) == SIM_CAUSE_HANG &&
-		(service->failures_max == 0 || !blx__check_has_probe(&service->check))) {
-		return SIM_EXCUSE_NO_CHECK;
+	if (answers || excuse != SIM_JUDGED) {
+		gap->since_ns = answers ? gap->since_ns : 0;
+		gap_close(judge, gap);
+	} else {
+		gap->since_ns = sim_later_ns(gap->since_ns, judge->lost_ns[claim->unit]);
+		gap_note(judge, gap, claim);
+		gap_judge(judge, gap, claim->name, claim->service, claim->cause);
 	}
-	if (judge->cluster->plan->has_sharded_services && service->address[0] != '\0' &&
-		claim->unit < SIM_DRILL_UNITS) {
-		return SIM_EXCUSE_SHARED_ADDRESS;
-	}
-	if (blx__service_is_suspended(service)) {
-		return SIM_EXCUSE_MAINTENANCE;
-	}
-	if (service->migration[0] != '\0' && !flees) {
-		return SIM_EXCUSE_MIGRATION;
-	}
-	if (sim_data_may_wait(&judge->cluster->copies, claim->unit)) {
-		return SIM_EXCUSE_DATA;
-	}
-	if (service->colocation[0] != '\0') {
-		return SIM_EXCUSE_COLOCATION;
-	}
-	if (awaits_dependency(claim)) {
-		return SIM_EXCUSE_DEPENDENCY;
-	}
-	if (blx__waiver_awaits_host(service) &&
-		(cause == SIM_CAUSE_SILENT || cause == SIM_CAUSE_DISK)) {
-		return SIM_EXCUSE_STAY;
-	}
-	if (service->reason == BLX_REASON_GATE_PENDING && has_unsound_node(judge)) {
-		return SIM_EXCUSE_GATE;
-	}
-	if (gap->since_ns != 0 && service->restart != gap->restart) {
-		return SIM_EXCUSE_COMMAND;
-	}
-	return has_fitting(judge, claim->unit) ? SIM_JUDGED : SIM_EXCUSE_NO_FIT;
+	return sim_first_excuse(excuse, sim_tally_excuse_of(&judge->tally, gap->held));
 }
 
 enum sim_excuse sim_recovery_judge(struct sim_availability *judge, const struct sim_claim *claim)
 {
-	const struct blx__service *service = claim->service;
 	struct sim_gap *gap = &judge->gaps[claim->unit];
-	enum sim_excuse excuse = SIM_EXCUSE_NOT_WANTED;
+	bool answers = count_answering(judge, claim->unit) > 0;
+	enum sim_excuse excuse = sim_excuse_wait(judge, claim);
+	unsigned hosts = sim_fitting_hosts(judge, claim->unit);
 
-	if (service->wanted == BLX_SERVICE_RUNNING) {
-		excuse = judge->calm_ns == 0 ? SIM_EXCUSE_RANDOM_FAULTS : excuse_wait(judge, claim);
-	}
-	if (count_answering(judge, claim->unit) > 0) {
-		gap_close(judge, gap);
-	} else if (excuse != SIM_JUDGED) {
-		gap->since_ns = 0;
-	} else {
+	if (!answers) {
 		gap_open(judge, gap);
-		gap->restart = service->restart;
-		gap_note(judge, gap, claim);
-		gap_judge(judge, gap, claim->name, service, claim->cause);
 	}
-	return sim_first_excuse(excuse, excuse_of(judge, gap));
+	sim_gap_follow(judge, gap, claim);
+	if (excuse == SIM_JUDGED && claim->service->colocation[0] != '\0') {
+		excuse = sim_colocation_note(judge, claim, &hosts);
+	}
+	excuse = sim_first_excuse(excuse, gap_note_fitting(judge, gap, hosts));
+	return gap_settle(judge, claim, answers, excuse);
 }
 
 /* ---- copies --------------------------------------------------------------------- */
@@ -334,23 +304,19 @@ enum sim_excuse sim_recovery_judge_vip(
 	struct sim_availability *judge, const struct sim_claim *claim, bool answers, bool could)
 {
 	struct sim_gap *gap = &judge->gaps[claim->unit];
-	enum sim_excuse excuse =
-		claim->service->wanted != BLX_SERVICE_RUNNING ? SIM_EXCUSE_NOT_WANTED
-		: judge->calm_ns == 0                         ? SIM_EXCUSE_RANDOM_FAULTS
-		: blx__service_is_suspended(claim->service)   ? SIM_EXCUSE_MAINTENANCE
-		: !could                                      ? SIM_EXCUSE_NO_FIT
-							      : SIM_JUDGED;
+	enum sim_excuse excuse = could ? SIM_JUDGED : excuse_no_fit(judge);
 
-	if (answers) {
-		gap_close(judge, gap);
-	} else if (excuse != SIM_JUDGED) {
-		gap->since_ns = 0;
-	} else {
-		gap_open(judge, gap);
-		gap_note(judge, gap, claim);
-		gap_judge(judge, gap, claim->name, claim->service, claim->cause);
+	if (claim->service->wanted != BLX_SERVICE_RUNNING) {
+		excuse = SIM_EXCUSE_NOT_WANTED;
+	} else if (blx__service_is_suspended(claim->service)) {
+		excuse = SIM_EXCUSE_MAINTENANCE;
 	}
-	return sim_first_excuse(excuse, excuse_of(judge, gap));
+	if (!answers) {
+		gap_open(judge, gap);
+	}
+	sim_gap_follow(judge, gap, claim);
+	sim_restart_merge(&gap->held, judge->copies_gap.held);
+	return gap_settle(judge, claim, answers, excuse);
 }
 
 void sim_recovery_note_copy(struct sim_availability *judge, const struct sim_claim *claim)
@@ -358,10 +324,33 @@ void sim_recovery_note_copy(struct sim_availability *judge, const struct sim_cla
 	PRE(judge->copies_count < sizeof judge->copies / sizeof judge->copies[0]);
 
 	(void)snprintf(judge->copies[judge->copies_count++], BLX_NAME_SIZE, "%s", claim->name);
-	if (judge->copies_gap.since_ns != 0 && claim->host != NULL &&
-		judge->instances[claim->host->number][claim->unit].answering_ns == 0) {
+	if (claim->host != NULL &&
+		judge->instances[claim->host->number][claim->unit].answering_ns != 0) {
+		return;
+	}
+	sim_gap_follow(judge, &judge->copies_gap, claim);
+	if (judge->copies_gap.since_ns != 0 && claim->host != NULL) {
 		gap_note(judge, &judge->copies_gap, claim);
 	}
+}
+
+/* Returns how many copies could answer. A host that begins to fit restarts the times. */
+static unsigned count_possible(
+	struct sim_availability *judge, const struct blx__deployment *record, unsigned unit)
+{
+	struct sim_gap *gap = &judge->copies_gap;
+	unsigned hosts = sim_fitting_hosts(judge, unit);
+	unsigned count = (unsigned)__builtin_popcount(hosts);
+
+	sim_restart_merge(&gap->held, judge->conditions.since);
+	sim_restart_merge(&gap->held, judge->disturbed[unit]);
+	sim_restart_merge(&gap->held, sim_shards_since(&judge->conditions, NULL));
+	if ((hosts & ~gap->hosts) != 0) {
+		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_NO_FIT);
+	}
+	gap->hosts = hosts;
+	return !record->is_on_each_node && record->copies < count ? (unsigned)record->copies
+								  : count;
 }
 
 /* The deployer judges rollouts, so this is about a version that is complete. */
@@ -371,26 +360,24 @@ static enum sim_excuse judge_deployment(
 	static struct blx__service template;
 	const struct blx__version *target = blx__deployment_target(record);
 	struct sim_gap *gap = &judge->copies_gap;
-	unsigned wanted;
+	unsigned possible;
 	unsigned unit;
 
 	if (target->state != BLX__VERSION_COMPLETE || record->paused ||
 		blx__deployment_template(SIM_DEPLOYMENT, target, &template, NULL) != 0) {
 		gap->since_ns = 0;
-		return SIM_EXCUSE_ROLLOUT;
+		return record->paused ? SIM_EXCUSE_MAINTENANCE : SIM_EXCUSE_ROLLOUT;
 	}
 	unit = (unsigned)sim_unit_number(template.unit);
-	wanted = count_fitting(judge, unit);
-	if (!record->is_on_each_node && record->copies < wanted) {
-		wanted = (unsigned)record->copies;
-	}
-	if (count_answering(judge, unit) >= wanted) {
+	possible = count_possible(judge, record, unit);
+	if (count_answering(judge, unit) >= possible) {
 		gap_close(judge, gap);
 	} else {
 		gap_open(judge, gap);
+		gap->since_ns = sim_later_ns(gap->since_ns, judge->lost_ns[unit]);
 		gap_judge(judge, gap, "a copy of " SIM_DEPLOYMENT, &template, record->detail);
 	}
-	return excuse_of(judge, gap);
+	return possible > 0 ? sim_tally_excuse_of(&judge->tally, gap->held) : excuse_no_fit(judge);
 }
 
 /* The rule is about the number of copies, so all copies share one result. A deployment without any
@@ -403,15 +390,8 @@ void sim_recovery_judge_copies(struct sim_availability *judge)
 	bool exists = cluster->plan->copies &&
 		      sim_deployment_read(judge->conditions.leader, &record) != 0;
 
-	if (judge->calm_ns == 0 && cluster->vms != NULL) {
-		judge->calm_ns = cluster->world->now_ns; /* the time of each fault is known */
-	}
-	if (judge->calm_ns == 0 && cluster->members[0].manager.calm) {
-		judge->calm_ns = cluster->world->now_ns + AFTERMATH_NS;
-	}
 	if (exists) {
-		excuse = judge->calm_ns == 0 ? SIM_EXCUSE_RANDOM_FAULTS
-					     : judge_deployment(judge, &record);
+		excuse = judge_deployment(judge, &record);
 		blx__deployment_finish(&record);
 	}
 	for (unsigned i = 0; i < judge->copies_count; i++) {

@@ -45,27 +45,6 @@ static bool is_invisible(const struct sim_claim *claim, enum sim_cause cause)
 	       claim->host->manager.list[claim->unit].has_process;
 }
 
-/* Only the voters of a group answer its reads (docs/design/shards.md). Any other member forwards
- * them, and a voter that lags says so in the status. Lists do neither (docs/operate/shards.md). */
-static bool lacks_current_record(const struct sim_claim *claim, uint64_t current_ms)
-{
-	const struct blx__record *of = blx__record_of(BLX_RECORD_SERVICE);
-	struct blx__shards *shards = blx__node_shards(claim->member->node);
-	const struct blx__replica *replica;
-	struct blx__key key;
-	unsigned group;
-
-	if (shards->map == NULL ||
-		blx__key_child(of->what, of->dir, claim->name, &key, NULL) != 0) {
-		return false;
-	}
-	group = blx__shard_map_group(shards->map, key.bytes, key.len, false);
-	replica = blx__shards_replica(shards, group);
-	return group != BLX__SYSTEM_GROUP &&
-	       (replica == NULL || !blx__group_is_voter(replica->group) ||
-		       blx__group_age_ms(replica->group) > current_ms);
-}
-
 /* After a suspension, the guard may refuse the lease. Before cluster version 5 the host cannot
  * report that, so the leader notices only that the renewals have ended. */
 static bool has_untold_lapse(const struct sim_claim *claim)
@@ -78,30 +57,77 @@ static bool has_untold_lapse(const struct sim_claim *claim)
 	       blx__setting_of(tree, BLX__SETTING_VERSION) < BLX__FORMAT_FITNESS;
 }
 
+static uint64_t current_ms_of(const struct sim_member *member)
+{
+	return CURRENT_ELECTIONS * blx__group_timeout_ns(member->node->group) / SIM_MS;
+}
+
+/* Such a member says so, and reports nothing as ready. */
+static bool is_outdated(const struct sim_member *member)
+{
+	return blx__group_age_ms(member->node->group) > current_ms_of(member) ||
+	       !blx__group_info(member->node->group)->caught_up;
+}
+
+/* A member takes each heartbeat for a confirmation: also one that a pause or a link has held up,
+ * and one of a leader that has yet to notice the loss of its majority. */
+static uint64_t last_heartbeat_ns(
+	const struct sim_availability *judge, const struct sim_member *member)
+{
+	const struct sim_conditions *conditions = &judge->conditions;
+	uint64_t ns =
+		conditions->groups[0].possible_ns + blx__group_timeout_ns(member->node->group);
+
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		ns = sim_later_ns(ns, conditions->hosts[i].woke_ns);
+		ns = sim_later_ns(ns, conditions->links[member->number][i].mended_ns);
+	}
+	return ns;
+}
+
+/* The row "the quorum is lost". A majority with erratic members has no documented time. */
+static enum sim_excuse judge_without_quorum(
+	struct sim_availability *judge, const struct sim_claim *claim)
+{
+	struct sim_restart since = {
+		.at_ns = judge->conditions.groups[0].possible_ns, .excuse = SIM_EXCUSE_NO_QUORUM};
+	uint64_t bound_ns = current_ms_of(claim->member) * SIM_MS + SIM_S;
+
+	if (is_outdated(claim->member)) {
+		return SIM_JUDGED;
+	}
+	if (sim_tally_excuse_of(&judge->tally, since) == SIM_JUDGED) {
+		sim_restart_at(
+			&since, last_heartbeat_ns(judge, claim->member), SIM_EXCUSE_OLD_HEARTBEAT);
+	}
+	judge->counters[SIM_COUNT_CLAIMS] += claim->verdict == BLX_VERDICT_READY;
+	if (claim->verdict == BLX_VERDICT_READY && sim_is_late(judge, since.at_ns, bound_ns)) {
+		sim_fail(judge->cluster->world,
+			"truth: %s reports %s as ready, but the quorum is lost for more than %llu "
+			"ms",
+			claim->member->name, claim->name, (ull)(bound_ns / SIM_MS));
+	}
+	return sim_tally_excuse_of(&judge->tally, since);
+}
+
 static enum sim_excuse judge_ready(
 	struct sim_availability *judge, const struct sim_claim *claim, struct sim_restart since)
 {
 	const struct sim_member *member = claim->member;
 	struct sim_instance *instance = &judge->instances[claim->host->number][claim->unit];
 	enum sim_cause cause = sim_cause_of(judge, claim->host, claim->unit);
-	uint64_t current_ms =
-		CURRENT_ELECTIONS * blx__group_timeout_ns(member->node->group) / SIM_MS;
 	uint64_t bound_ns = report_ns(&judge->times, claim->service, cause);
 	enum sim_excuse excuse;
 
-	if (blx__group_age_ms(member->node->group) > current_ms ||
-		!blx__group_info(member->node->group)->caught_up) {
-		return SIM_JUDGED; /* it says that it is outdated, and reports nothing as ready */
+	if (is_outdated(member)) {
+		return SIM_JUDGED;
 	}
 	judge->counters[SIM_COUNT_CLAIMS]++;
-	sim_restart_merge(&since, judge->conditions.hosts[member->number].since);
+	sim_restart_merge(&since, judge->conditions.hosts[member->number].member.since);
 	excuse = sim_tally_excuse_of(&judge->tally, since);
 	if (is_invisible(claim, cause) && instance->answering_ns == 0) {
 		instance->answered_ns = judge->cluster->world->now_ns;
 		return cause == SIM_CAUSE_HANG ? SIM_EXCUSE_NO_CHECK : SIM_EXCUSE_UNTOLD_STOP;
-	}
-	if (lacks_current_record(claim, current_ms)) {
-		excuse = sim_first_excuse(excuse, SIM_EXCUSE_STALE_SHARD);
 	}
 	if (instance->answered_ns == judge->cluster->world->now_ns) {
 		return excuse;
@@ -118,11 +144,10 @@ static enum sim_excuse judge_ready(
 		bound_ns += sim_vm_reboot_ns(claim->host, claim->unit);
 		excuse = sim_first_excuse(excuse, SIM_EXCUSE_UNTOLD_CRASH);
 	}
-	if (judge->conditions.hosts[member->number].is != SIM_HOST_SOUND) {
-		bound_ns += current_ms * SIM_MS;
+	if (!judge->conditions.hosts[member->number].has_sound_member) {
+		bound_ns += current_ms_of(member) * SIM_MS;
 	}
-	if (sim_is_late(judge, sim_later_ns(since.at_ns, instance->answered_ns), bound_ns) &&
-		!lacks_current_record(claim, current_ms)) {
+	if (sim_is_late(judge, sim_later_ns(since.at_ns, instance->answered_ns), bound_ns)) {
 		sim_fail(judge->cluster->world,
 			"truth: %s reports %s as ready on %s, but clients have got no answer for "
 			"more than %llu ms, because of %s",
@@ -190,6 +215,24 @@ static enum sim_excuse judge_cause(
 	return sim_first_excuse(excuse, sim_tally_excuse_of(&judge->tally, since));
 }
 
+/* Group 0 alone tells of a host that is lost. All else needs the group of the service. */
+static struct sim_restart restart_of(
+	const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	unsigned host = claim->host->number;
+	enum sim_condition condition = judge->conditions.hosts[host].is;
+	struct sim_restart since = sim_conditions_since(&judge->conditions, host);
+	struct sim_restart unheard = judge->instances[host][claim->unit].unheard;
+
+	if (condition != SIM_HOST_SILENT && condition != SIM_HOST_DISKLESS) {
+		sim_restart_at(&since, unheard.at_ns,
+			unheard.excuse == SIM_EXCUSE_NO_QUORUM ? SIM_EXCUSE_STALE_SHARD
+							       : unheard.excuse);
+	}
+	sim_restart_at(&since, judge->stale_ns[claim->member->number], SIM_EXCUSE_STALE_SHARD);
+	return since;
+}
+
 enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim_claim *claim)
 {
 	struct sim_restart since;
@@ -201,7 +244,10 @@ enum sim_excuse sim_truth_judge(struct sim_availability *judge, const struct sim
 		}
 		return SIM_JUDGED;
 	}
-	since = sim_conditions_since(&judge->conditions, claim->host->number);
+	if (judge->conditions.leader == NULL) {
+		return judge_without_quorum(judge, claim);
+	}
+	since = restart_of(judge, claim);
 	if (claim->verdict == BLX_VERDICT_READY) {
 		return judge_ready(judge, claim, since);
 	}

@@ -85,6 +85,14 @@ static void judge_record(struct sim_availability *judge, const struct sim_claim 
 		(of_service->verdict == BLX_VERDICT_READY && of_service->host == claim.host)) {
 		return;
 	}
+	/* The leader of the VM's group writes that record after the service's. */
+	if (claim.host != NULL) {
+		sim_restart_merge(&judge->instances[claim.host->number][claim.unit].unheard,
+			sim_shard_examine(&judge->conditions, claim.name, NULL).steps);
+	}
+	if (sim_shards_lag(&judge->conditions, claim.member)) {
+		judge->stale_ns[claim.member->number] = judge->cluster->world->now_ns;
+	}
 	sim_tally_book(&judge->tally, claim.name, SIM_RULE_TRUTH,
 		vm->migrating_ns != 0 && !sim_is_late(judge, vm->migrating_ns, SIM_REPORT_NS)
 			? SIM_EXCUSE_MIGRATION
@@ -118,6 +126,12 @@ static void judge_pause(struct sim_availability *judge, const struct sim_claim *
 		bool has_guest = has_paused_guest(&vm->sites[i]);
 
 		if (has_guest || &cluster->members[i] == owner) {
+			struct sim_restart *steps = &judge->instances[i][claim->unit].unreported;
+
+			sim_restart_merge(steps, sim_shard_examine(&judge->conditions, claim->name,
+							 &cluster->members[i])
+							 .steps);
+			sim_restart_merge(&since, *steps);
 			sim_restart_merge(&since, sim_conditions_since(&judge->conditions, i));
 			excuse = sim_first_excuse(excuse, judge->conditions.hosts[i].excuse);
 		}

@@ -32,7 +32,8 @@ void sim_colocator_define(
 
 /* ---- the judge ------------------------------------------------------------------ */
 
-static void judge(const struct sim_colocator *colocator, unsigned given, const char *node)
+/* Returns an exclusive service of the colocation that runs on another node. NULL: none. */
+static const struct sim_unit *find_apart(const struct sim_colocator *colocator, const char *node)
 {
 	const struct sim_cluster *cluster = colocator->cluster;
 
@@ -46,11 +47,67 @@ static void judge(const struct sim_colocator *colocator, unsigned given, const c
 
 			if (colocator->is_member[k] && unit->has_process && unit->bound &&
 				!unit->is_foreign && !cluster->copies.is_excused[k]) {
-				sim_fail(cluster->world, "u%u goes to %s, apart from u%u on %s",
-					given, node, k, host->name);
+				return unit;
 			}
 		}
 	}
+	return NULL;
+}
+
+static void judge(const struct sim_colocator *colocator, unsigned given, const char *node)
+{
+	const struct sim_unit *apart = find_apart(colocator, node);
+	char name[8];
+
+	(void)snprintf(name, sizeof name, "u%u", given);
+	if (colocator->is_apart) {
+		sim_availability_excuse(
+			colocator->cluster, name, SIM_RULE_HARM, SIM_EXCUSE_JOINS_COLOCATION);
+	} else if (apart != NULL) {
+		sim_fail(colocator->cluster->world, "%s goes to %s, apart from u%u on %s", name,
+			node, apart->number, apart->manager->env->host.name);
+	}
+}
+
+/* Returns whether no service migrates, and all records and processes are on one node. */
+static bool are_together(const struct sim_colocator *colocator)
+{
+	const char *node = "";
+
+	for (unsigned i = 0; i < MEMBERS; i++) {
+		const char *place = colocator->is_member[i] ? colocator->places[i] : "";
+
+		if (colocator->is_member[i] && colocator->is_migrating[i]) {
+			return false;
+		}
+		if (place[0] != '\0' && node[0] != '\0' && strcmp(place, node) != 0) {
+			return false;
+		}
+		node = place[0] != '\0' ? place : node;
+	}
+	return find_apart(colocator, node) == NULL;
+}
+
+/* A service that joins may still run where it was, also after it has lost its owner. */
+static void note_service(struct sim_colocator *colocator, unsigned unit,
+	const struct blx__service *before, const struct blx__service *after)
+{
+	bool may_run = after->owner[0] != '\0' || after->state == BLX_SERVICE_RUNNING ||
+		       after->state == BLX_SERVICE_MIGRATING;
+
+	colocator->is_member[unit] = after->colocation[0] != '\0';
+	colocator->is_migrating[unit] = after->migration[0] != '\0';
+	(void)snprintf(colocator->places[unit], BLX_NAME_SIZE, "%s",
+		after->owner[0] != '\0' ? after->owner
+		: may_run               ? after->seen_node
+					: "");
+	if (colocator->is_member[unit] && before->colocation[0] == '\0' && may_run) {
+		colocator->is_apart = true;
+	}
+	if (colocator->is_member[unit] && after->owner[0] != '\0' && after->epoch > before->epoch) {
+		judge(colocator, unit, after->owner);
+	}
+	colocator->is_apart = colocator->is_apart && !are_together(colocator);
 }
 
 static void decode(int kind, const struct blx__item *item, void *ret_record)
@@ -107,23 +164,7 @@ void sim_colocator_see(struct sim_colocator *colocator, const struct blx__change
 	both = sim_alloc(2 * sizeof *both);
 	decode(BLX_RECORD_SERVICE, change->old_item, &both[0]);
 	decode(BLX_RECORD_SERVICE, change->new_item, &both[1]);
-	colocator->is_member[unit] = both[1].colocation[0] != '\0';
-	/* A service that joins may still run where it was, also after it has lost its owner. */
-	if (colocator->is_member[unit] && both[0].colocation[0] == '\0' &&
-		(both[1].owner[0] != '\0' || both[1].state == BLX_SERVICE_RUNNING ||
-			both[1].state == BLX_SERVICE_MIGRATING)) {
-		colocator->is_excused = true;
-	}
-	if (colocator->is_member[unit] && both[1].owner[0] != '\0' &&
-		both[1].epoch > both[0].epoch) {
-		if (colocator->is_excused) {
-			sim_availability_excuse(colocator->cluster,
-				(char[]){'u', (char)name[1], '\0'}, SIM_RULE_HARM,
-				SIM_EXCUSE_JOINS_COLOCATION);
-		} else {
-			judge(colocator, unit, both[1].owner);
-		}
-	}
+	note_service(colocator, unit, &both[0], &both[1]);
 	free(both);
 }
 

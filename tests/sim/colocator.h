@@ -18,7 +18,10 @@ struct sim_colocator {
 	bool is_member[SIM_SERVICES];
 	/* The node whose record each host has claimed. A replaced host loses its name sooner. */
 	char nodes[SIM_HOSTS_MAX][BLX_NAME_SIZE];
-	bool is_excused; /* an operator has put a member on a node, or has made it one there */
+	/* Where each service may run by its last record; empty: nowhere. */
+	char places[SIM_SERVICES][BLX_NAME_SIZE];
+	bool is_migrating[SIM_SERVICES];
+	bool is_apart; /* a running service has joined, and they are not yet on one node */
 };
 
 void sim_colocator_init(struct sim_colocator *colocator, struct sim_cluster *cluster);

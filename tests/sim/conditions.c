@@ -2,90 +2,97 @@
 #include "conditions.h"
 
 #include "address.h"
-#include "cluster/member/impl.h"
-#include "groups.h"
 
-/* The first faults of the nemesis are those of the network. One may end between two updates. */
-#define NET_FAULTS 5
-
-/* A replica lags if it lacks what was applied two such intervals ago. The log of a run may be so
- * short that a member needs one snapshot after the other. */
-#define MARK_NS (500 * SIM_MS)
-
-static bool is_slow(const struct sim_cluster *cluster, unsigned from, unsigned to)
+static uint64_t now_of(const struct sim_conditions *conditions)
 {
-	return cluster->net.links[from][to].latency_ns !=
-		       sim_plan_latency_ns(cluster->plan, from, to) ||
-	       cluster->net.links[from][to].jitter_ns != cluster->plan->jitter_ns;
+	return conditions->cluster->world->now_ns;
 }
 
-static enum sim_excuse trouble_of_links(const struct sim_member *host, unsigned leader)
+static struct sim_finding erratic(enum sim_excuse excuse)
 {
-	const struct sim_cluster *cluster = host->cluster;
-	bool is_deaf = cluster->net.links[leader][host->number].cut;
-	bool is_mute = cluster->net.links[host->number][leader].cut;
+	return (struct sim_finding){.is = SIM_HOST_ERRATIC, .excuse = excuse};
+}
 
-	if (host->number == leader) {
-		return SIM_JUDGED;
+/* The beginning and the end of a fault restart the clocks, and an erratic fault holds them. */
+static void finding_update(struct sim_finding *finding, struct sim_finding found, uint64_t now_ns)
+{
+	sim_restart_merge(&finding->since, found.since);
+	if (found.is != finding->is || found.is == SIM_HOST_ERRATIC) {
+		sim_restart_at(
+			&finding->since, now_ns, sim_first_excuse(found.excuse, finding->excuse));
 	}
-	if (is_deaf && is_mute) {
-		return SIM_EXCUSE_HOST_FAULT;
-	}
-	return is_deaf || is_mute || is_slow(cluster, leader, host->number) ||
-			       is_slow(cluster, host->number, leader)
-		       ? SIM_EXCUSE_BAD_LINK
-		       : SIM_JUDGED;
+	finding->is = found.is;
+	finding->excuse = found.excuse;
 }
 
-/* A condition with its cause. */
-struct finding {
-	enum sim_condition is;
-	enum sim_excuse excuse;
-};
-
-static struct finding finding_of(enum sim_excuse excuse)
-{
-	return (struct finding){.excuse = excuse,
-		.is = excuse == SIM_JUDGED              ? SIM_HOST_SOUND
-		      : excuse == SIM_EXCUSE_HOST_FAULT ? SIM_HOST_SILENT
-							: SIM_HOST_ERRATIC};
-}
+/* ---- a member by itself --------------------------------------------------------- */
 
 /* A fault counts if it has lasted beyond the last update. */
-static struct finding examine_member(const struct sim_conditions *conditions,
-	const struct sim_member *host, const struct sim_member *leader)
+static struct sim_finding examine_process(const struct sim_member *host, uint64_t last_ns)
 {
-	static const struct finding diskless = {SIM_HOST_DISKLESS, SIM_EXCUSE_HOST_FAULT};
-	uint64_t last_ns = conditions->updated_ns;
+	static const struct sim_finding silent = {SIM_HOST_SILENT, SIM_EXCUSE_HOST_FAULT};
+	static const struct sim_finding diskless = {SIM_HOST_DISKLESS, SIM_EXCUSE_HOST_FAULT};
 	const struct sim_disk *disk = &host->env.disk;
-	enum sim_excuse links;
 
 	if ((disk->faults & SIM_DISK_READ_ONLY) != 0) {
 		return diskless; /* its member ends at its first write */
 	}
-	if (!sim_member_is_up(host) || host->ghost || host->env.paused_until_ns > last_ns ||
-		leader == NULL) {
-		return finding_of(host->state == SIM_MEMBER_STOPPING ? SIM_EXCUSE_MEMBER_LEAVES
-								     : SIM_EXCUSE_HOST_FAULT);
+	if (host->state == SIM_MEMBER_STOPPING) {
+		return erratic(SIM_EXCUSE_SHUTDOWN);
 	}
-	links = trouble_of_links(host, leader->number);
-	if (links != SIM_JUDGED) {
-		return finding_of(links);
+	if (!sim_member_is_up(host) || host->ghost || host->env.paused_until_ns > last_ns) {
+		return silent;
 	}
 	if (host->env.queues[BLX__QUEUE_DISK].stall_until_ns > last_ns) {
-		return finding_of(SIM_EXCUSE_SLOW_DISK);
-	}
-	if (!sim_cluster_has(host->cluster, host)) {
-		return finding_of(SIM_EXCUSE_MEMBER_LEAVES);
+		return erratic(SIM_EXCUSE_SLOW_DISK);
 	}
 	if ((disk->faults & SIM_DISK_FULL) != 0 ||
 		disk->capacity != host->cluster->plan->disk_bytes) {
 		return diskless;
 	}
-	return finding_of(
-		blx__raft_applied(blx__group_raft(host->node->group)) < conditions->indices[0]
-			? SIM_EXCUSE_REPLICA_LAGS
-			: SIM_JUDGED);
+	return (struct sim_finding){.is = SIM_HOST_SOUND};
+}
+
+static void process_update(struct sim_conditions *conditions, const struct sim_member *host)
+{
+	struct sim_host_condition *condition = &conditions->hosts[host->number];
+	struct sim_finding found = examine_process(host, conditions->updated_ns);
+	bool has_run = condition->incarnation != host->incarnation ||
+		       condition->paused_until_ns != host->env.paused_until_ns;
+	bool was_away = condition->process.is == SIM_HOST_SILENT ||
+			condition->process.is == SIM_HOST_DISKLESS;
+
+	if (has_run || (was_away && found.is != condition->process.is)) {
+		condition->woke_ns = now_of(conditions);
+		sim_restart_at(&found.since, now_of(conditions),
+			sim_first_excuse(found.excuse, SIM_EXCUSE_RECONNECT));
+	}
+	if (has_run || (found.is != SIM_HOST_SOUND && host->state != SIM_MEMBER_GONE)) {
+		conditions->injected_ns = now_of(conditions);
+	}
+	condition->incarnation = host->incarnation;
+	condition->paused_until_ns = host->env.paused_until_ns;
+	finding_update(&condition->process, found, now_of(conditions));
+}
+
+/* ---- all of a host -------------------------------------------------------------- */
+
+static struct sim_finding examine_member(const struct sim_conditions *conditions,
+	const struct sim_member *host, const struct sim_member *leader)
+{
+	struct sim_finding found = sim_links_examine(
+		conditions, host->number, leader != NULL ? leader->number : host->number);
+
+	if (found.is != SIM_HOST_SOUND || leader == NULL) {
+		return found;
+	}
+	if (!sim_cluster_has(host->cluster, host)) {
+		found.excuse = SIM_EXCUSE_NO_MEMBER;
+	} else if (conditions->groups[0].lagged_ns[host->number] == now_of(conditions)) {
+		found.excuse = SIM_EXCUSE_REPLICA_LAGS;
+	}
+	found.is = found.excuse != SIM_JUDGED ? SIM_HOST_ERRATIC : SIM_HOST_SOUND;
+	return found;
 }
 
 static bool has_erratic_manager(const struct sim_manager *manager, uint64_t last_ns)
@@ -107,124 +114,60 @@ static bool awaits_guard(struct sim_manager *manager)
 	       sim_manager_boot_ns(manager) > manager->guard.ended_ns + SIM_S;
 }
 
-/* A connection that was cut ends only when TCP gives up, and the member then dials again. */
-static uint64_t reconnect_ns(const struct sim_plan *plan)
+static struct sim_finding examine_host(struct sim_conditions *conditions, struct sim_member *host)
 {
-	return plan->give_up_ns + 2 * SIM_MS * plan->election_ms;
-}
+	const struct sim_host_condition *condition = &conditions->hosts[host->number];
 
-static struct finding examine_manager(
-	const struct sim_conditions *conditions, struct sim_member *host, struct finding member)
-{
-	if (member.is != SIM_HOST_SILENT && sim_manager_shuts_down(&host->manager)) {
-		return finding_of(SIM_EXCUSE_SHUTDOWN);
+	if (condition->member.is == SIM_HOST_SILENT) {
+		return condition->member;
 	}
-	if (member.is != SIM_HOST_SILENT &&
-		has_erratic_manager(&host->manager, conditions->updated_ns)) {
-		return finding_of(SIM_EXCUSE_MANAGER_HANGS);
+	if (sim_manager_shuts_down(&host->manager)) {
+		conditions->injected_ns = now_of(conditions);
+		return erratic(SIM_EXCUSE_SHUTDOWN);
 	}
-	if (member.is == SIM_HOST_SOUND && awaits_guard(&host->manager)) {
-		return finding_of(SIM_EXCUSE_GUARD_COUNTDOWN);
+	if (has_erratic_manager(&host->manager, conditions->updated_ns)) {
+		conditions->injected_ns = now_of(conditions);
+		return erratic(SIM_EXCUSE_MANAGER_HANGS);
 	}
-	if (member.is == SIM_HOST_SOUND && conditions->hosts[host->number].is_being_fenced) {
-		return finding_of(SIM_EXCUSE_FENCE_AGENT);
+	if (condition->has_sound_member && awaits_guard(&host->manager)) {
+		return erratic(SIM_EXCUSE_GUARD_COUNTDOWN);
 	}
-	return member;
+	return condition->has_sound_member && condition->is_being_fenced
+		       ? erratic(SIM_EXCUSE_FENCE_AGENT)
+		       : condition->member;
 }
 
 static void host_update(
 	struct sim_conditions *conditions, struct sim_member *host, const struct sim_member *leader)
 {
 	struct sim_host_condition *condition = &conditions->hosts[host->number];
-	struct finding found = examine_member(conditions, host, leader);
-	uint64_t now_ns = host->env.world->now_ns;
-	bool is_new = found.is == SIM_HOST_SOUND &&
-		      (!condition->has_sound_member || condition->incarnation != host->incarnation);
+	struct sim_finding all = {condition->is, condition->excuse, condition->since};
 
-	condition->has_sound_member = found.is == SIM_HOST_SOUND;
-	condition->was_away = is_new;
-	condition->incarnation = host->incarnation;
-	found = examine_manager(conditions, host, found);
-	if (is_new) {
-		sim_restart_at(&condition->since, now_ns + reconnect_ns(host->cluster->plan),
-			SIM_EXCUSE_HOST_RETURNS);
-	} else if (found.is != condition->is || found.is == SIM_HOST_ERRATIC) {
-		sim_restart_at(&condition->since, now_ns,
-			sim_first_excuse(found.excuse, condition->excuse));
-	}
-	condition->is = found.is;
-	condition->excuse = found.excuse;
-}
-
-/* A group of shards may have all its replicas on one member. */
-static enum sim_excuse examine_quorum(
-	const struct sim_conditions *conditions, const struct sim_member *leader)
-{
-	struct sim_cluster *cluster = conditions->cluster;
-	const struct blx__members *members = blx__group_members(leader->node->group);
-	unsigned voters = 0;
-	unsigned sound = 0;
-	unsigned sound_voters = 0;
-
-	for (unsigned i = 0; i < members->count; i++) {
-		voters += members->list[i].role == BLX__VOTER;
-	}
-	for (unsigned i = 0; i < cluster->count; i++) {
-		sound += conditions->hosts[i].has_sound_member;
-		sound_voters += conditions->hosts[i].has_sound_member &&
-				!conditions->hosts[i].was_away &&
-				sim_cluster_votes(cluster, &cluster->members[i]);
-	}
-	if (!conditions->hosts[leader->number].has_sound_member || 2 * sound_voters <= voters) {
-		return SIM_EXCUSE_NO_QUORUM;
-	}
-	return cluster->groups != NULL && (cluster->groups->calm_ns == 0 || sound < members->count)
-		       ? SIM_EXCUSE_UNSETTLED_SHARDS
-		       : SIM_JUDGED;
+	finding_update(
+		&condition->member, examine_member(conditions, host, leader), now_of(conditions));
+	condition->has_sound_member = condition->member.is == SIM_HOST_SOUND;
+	sim_restart_merge(&all.since, condition->member.since);
+	finding_update(&all, examine_host(conditions, host), now_of(conditions));
+	condition->is = all.is;
+	condition->excuse = all.excuse;
+	condition->since = all.since;
 }
 
 void sim_conditions_update(struct sim_conditions *conditions)
 {
 	struct sim_cluster *cluster = conditions->cluster;
-	struct sim_member *leader = sim_cluster_leader(cluster);
-	uint64_t net_faults = 0;
-	uint64_t term = 0;
-	uint64_t conf_index = 0;
-	enum sim_excuse excuse;
 
+	if (sim_links_update(conditions)) {
+		conditions->injected_ns = now_of(conditions);
+	}
 	for (unsigned i = 0; i < cluster->count; i++) {
-		host_update(conditions, &cluster->members[i], leader);
+		process_update(conditions, &cluster->members[i]);
 	}
-	if (cluster->world->now_ns >= conditions->marked_ns + MARK_NS) {
-		conditions->indices[0] = conditions->indices[1];
-		conditions->indices[1] = cluster->checks.logs[0].last_index;
-		conditions->marked_ns = cluster->world->now_ns;
+	sim_quorums_update(conditions);
+	for (unsigned i = 0; i < cluster->count; i++) {
+		host_update(conditions, &cluster->members[i], conditions->leader);
 	}
-	for (unsigned i = 0; i < NET_FAULTS; i++) {
-		net_faults += conditions->fault_counts[i];
-	}
-	excuse = leader != NULL ? examine_quorum(conditions, leader) : SIM_EXCUSE_NO_QUORUM;
-	leader = excuse == SIM_JUDGED ? leader : NULL;
-	if (leader != NULL) {
-		term = blx__group_term(leader->node->group);
-		conf_index = blx__raft_conf_index(blx__group_raft(leader->node->group));
-	}
-	if (term != conditions->term || conf_index != conditions->conf_index) {
-		excuse = sim_first_excuse(excuse, SIM_EXCUSE_NEW_LEADER);
-	}
-	if (net_faults != conditions->net_faults) {
-		excuse = sim_first_excuse(excuse, SIM_EXCUSE_NET_FAULT);
-	}
-	if (excuse != SIM_JUDGED) {
-		conditions->since = (struct sim_restart){
-			.at_ns = cluster->world->now_ns + reconnect_ns(cluster->plan),
-			.excuse = excuse};
-	}
-	conditions->leader = leader;
-	conditions->term = term;
-	conditions->conf_index = conf_index;
-	conditions->net_faults = net_faults;
-	conditions->updated_ns = cluster->world->now_ns;
+	conditions->updated_ns = now_of(conditions);
 }
 
 enum sim_excuse sim_conditions_excuse(
@@ -233,7 +176,7 @@ enum sim_excuse sim_conditions_excuse(
 	struct sim_restart since = sim_conditions_since(conditions, host);
 
 	if (conditions->leader == NULL) {
-		return conditions->since.excuse;
+		return SIM_EXCUSE_NO_QUORUM;
 	}
 	return sim_first_excuse(conditions->hosts[host].excuse,
 		since.at_ns + for_ns > conditions->updated_ns ? since.excuse : SIM_JUDGED);

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What is wrong with each host and with the cluster, as the simulator knows it from outside. The
- * times of docs/operate/failover.md count from one event, so a judge counts them from the last
- * change of these conditions.
+ * What is wrong with each host, link and quorum, as the simulator knows it from outside. The times
+ * of docs/operate/failover.md count from one event, so a judge counts them from the last change of
+ * the conditions on which a service depends.
+ *
+ *	conditions.c          the hosts
+ *	conditions_links.c    the links between them
+ *	conditions_groups.c   the quorum of each group, and the group of a service
  */
 #ifndef SIM_CONDITIONS_H
 #define SIM_CONDITIONS_H
@@ -19,34 +23,59 @@ enum sim_condition {
 	SIM_HOST_ERRATIC
 };
 
-struct sim_host_condition {
+/* A condition with its cause. */
+struct sim_finding {
 	enum sim_condition is;
-	enum sim_excuse excuse; /* SIM_JUDGED: it is sound */
-	bool has_sound_member;  /* whatever its service manager does */
-	bool was_away;          /* since the update before, if only for a restart */
-	bool is_being_fenced;   /* a node has claimed the order to power it off */
+	enum sim_excuse excuse;   /* SIM_JUDGED: it is sound */
+	struct sim_restart since; /* nothing has changed since */
+};
+
+struct sim_host_condition {
+	enum sim_condition is; /* these three as in a finding, about all of the host */
+	enum sim_excuse excuse;
+	struct sim_restart since;
+	struct sim_finding process; /* its member by itself, whatever its links do */
+	struct sim_finding member;  /* as the leader of group 0 sees it */
+	bool has_sound_member;      /* whatever its service manager does */
+	bool is_being_fenced;       /* a node has claimed the order to power it off */
 	unsigned incarnation;
-	struct sim_restart since; /* may be in the future, while the host reconnects */
+	uint64_t paused_until_ns;
+	uint64_t woke_ns; /* when its member last began or resumed its work */
+};
+
+/* Of both directions. */
+struct sim_link_condition {
+	bool is_bad;
+	uint64_t mended_ns; /* or reset; 0: never */
+};
+
+struct sim_quorum {
+	/* Borrowed; it leads, and a majority of sound voters follows it. NULL: there is none. */
+	struct sim_member *leader;
+	struct sim_restart since; /* of that leader with its term, configuration and majority */
+	uint64_t possible_ns;     /* when a majority last may have reached a leader */
+	uint64_t term;
+	uint64_t conf_index;
+	uint64_t last_index;
+	uint64_t marks[2]; /* the last applied indices at two times, the older first */
+	uint64_t lagged_ns[SIM_HOSTS_MAX]; /* when the host's replica last lagged */
 };
 
 struct sim_conditions {
 	struct sim_cluster *cluster; /* borrowed */
 	struct sim_host_condition hosts[SIM_HOSTS_MAX];
-	/* Borrowed; it leads, and a majority of the voters follows it. NULL: there is none. */
-	struct sim_member *leader;
-	struct sim_restart since; /* likewise, of that leader with its term and configuration */
-	uint64_t term;
-	uint64_t conf_index;
-	uint64_t net_faults;
-	const uint64_t *fault_counts; /* borrowed from the nemesis */
-	uint64_t indices[2];          /* the last applied ones at two marks, the older first */
+	struct sim_link_condition links[SIM_HOSTS_MAX][SIM_HOSTS_MAX];
+	struct sim_quorum groups[SIM_GROUPS_MAX + 1];
+	struct sim_member *leader; /* these two are those of group 0 */
+	struct sim_restart since;
+	uint64_t injected_ns; /* when a fault of the simulator or a command last was in effect */
 	uint64_t marked_ns;
 	uint64_t updated_ns;
 };
 
 void sim_conditions_update(struct sim_conditions *conditions);
 
-/* Returns since when neither the cluster's condition nor the host's has changed. */
+/* Returns since when neither the condition of group 0 nor the host's has changed. */
 static inline struct sim_restart sim_conditions_since(
 	const struct sim_conditions *conditions, unsigned host)
 {
@@ -56,8 +85,39 @@ static inline struct sim_restart sim_conditions_since(
 	return since;
 }
 
-/* Returns SIM_JUDGED if the cluster and the host have been sound for that long. */
+/* Returns SIM_JUDGED if group 0 and the host have been sound for that long. */
 enum sim_excuse sim_conditions_excuse(
 	const struct sim_conditions *conditions, unsigned host, uint64_t for_ns);
+
+/* ---- conditions_links.c ---- */
+
+/* Returns whether any link is bad. */
+bool sim_links_update(struct sim_conditions *conditions);
+
+/* Returns the condition of the host's member, as the member on the host peer sees it. */
+struct sim_finding sim_links_examine(
+	const struct sim_conditions *conditions, unsigned host, unsigned peer);
+
+/* ---- conditions_groups.c ---- */
+
+/* Call after the processes and the links. */
+void sim_quorums_update(struct sim_conditions *conditions);
+
+/* What a service depends on beyond group 0. Without shards, all is zero. */
+struct sim_shard_condition {
+	struct sim_restart reports; /* since then its host can write to its group */
+	struct sim_restart steps;   /* and the leader and the host can act on its record */
+};
+
+/* host NULL: the service has none. Needs a leader of group 0. */
+struct sim_shard_condition sim_shard_examine(
+	const struct sim_conditions *conditions, const char *name, const struct sim_member *host);
+
+/* Returns the steps of all groups with services, for what spans several services. */
+struct sim_restart sim_shards_since(
+	const struct sim_conditions *conditions, const struct sim_member *host);
+
+/* Returns whether a replica of a group with services lags on the host. */
+bool sim_shards_lag(const struct sim_conditions *conditions, const struct sim_member *host);
 
 #endif

@@ -19,7 +19,7 @@
 #define FRONT_UNIT SIM_DRILL_UNITS /* it has the floating address */
 #define BACK_UNIT  (SIM_DRILL_UNITS + 1)
 
-/* Those that leave a host without a member that works. A group of shards may then lack a quorum. */
+/* Those that leave a host without a member that works. Each group must keep its quorum. */
 #define FAULTS_OF_MEMBERS                                                                          \
 	(SIM_FAULT_ISOLATE | SIM_FAULT_POWER | SIM_FAULT_FULL | SIM_FAULT_READ_ONLY |              \
 		SIM_FAULT_LATE_ADDRESS)
@@ -240,15 +240,13 @@ static bool is_weathered(struct sim_drills *drills)
 
 /* ---- the drill of a lag --------------------------------------------------------- */
 
-/* The judge reads the leader's replicas, so these must not lag. */
 static void lag_begin(struct sim_drills *drills)
 {
 	struct sim_groups *groups = drills->user.guest.cluster->groups;
 	struct sim_member *host = host_of(drills, BACK_UNIT);
 
 	drills->owes_lag = false;
-	if (host != NULL && host != drills->judge->conditions.leader &&
-		sim_lag_drill_begin(groups, host, name_of(drills, host))) {
+	if (host != NULL && sim_lag_drill_begin(groups, host, name_of(drills, host))) {
 		drills->lagging = host;
 		stage_enter(drills, SIM_DRILL_LAG);
 	}
@@ -262,7 +260,6 @@ static void lag_go_on(struct sim_drills *drills)
 	uint64_t since_ns = sim_later_ns(drills->since_ns,
 		sim_conditions_since(&drills->judge->conditions, drills->lagging->number).at_ns);
 
-	drills->judge->deaf_ns = cluster->world->now_ns;
 	if (drills->stage == SIM_DRILL_LAG && drills->is_changed) {
 		sim_unit_exit(&drills->lagging->manager.list[BACK_UNIT]);
 		stage_enter(drills, SIM_DRILL_LAG_EXIT);
@@ -338,7 +335,8 @@ bool sim_drills_begin(struct sim_drills *drills)
 		return false;
 	}
 	drills->faults = cluster->plan->faults & SIM_FAULTS_LASTING;
-	if (cluster->groups != NULL || count_sound(drills) < 3) {
+	if (count_sound(drills) < 3 ||
+		(cluster->groups != NULL && !sim_groups_bear_loss(cluster->groups, 1))) {
 		drills->faults &= ~(unsigned)FAULTS_OF_MEMBERS;
 	}
 	drills->owes_lag = cluster->plan->has_sharded_services;
@@ -354,7 +352,6 @@ bool sim_drills_begin(struct sim_drills *drills)
 	drills->left = DRILLS_MAX;
 	drills->copies =
 		sim_chance(rng, 500) && count_sound(drills) > 0 ? count_sound(drills) - 1 : 0;
-	drills->judge->calm_ns = cluster->world->now_ns;
 	stage_enter(drills, SIM_DRILL_READY);
 	return true;
 }

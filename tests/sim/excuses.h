@@ -20,22 +20,21 @@ enum sim_excuse {
 	SIM_EXCUSE_CROWD,
 	SIM_EXCUSE_REGIONS,
 	SIM_EXCUSE_OTHER_UNIT,
-	SIM_EXCUSE_RANDOM_FAULTS,
 	/* The cluster. */
 	SIM_EXCUSE_NO_QUORUM,
 	SIM_EXCUSE_NEW_LEADER,
-	SIM_EXCUSE_NET_FAULT,
-	SIM_EXCUSE_UNSETTLED_SHARDS,
+	SIM_EXCUSE_SLOT_MOVES,
+	SIM_EXCUSE_UNCONFIRMED_SLOTS,
 	SIM_EXCUSE_LEADERS_WRITE,
 	SIM_EXCUSE_SHORT_LIMIT,
 	/* A host. */
 	SIM_EXCUSE_HOST_FAULT,
-	SIM_EXCUSE_HOST_RETURNS,
+	SIM_EXCUSE_RECONNECT,
 	SIM_EXCUSE_BAD_LINK,
 	SIM_EXCUSE_SLOW_DISK,
 	SIM_EXCUSE_REPLICA_LAGS,
 	SIM_EXCUSE_HOST_LAGS_IN_GROUP,
-	SIM_EXCUSE_MEMBER_LEAVES,
+	SIM_EXCUSE_NO_MEMBER,
 	SIM_EXCUSE_MANAGER_HANGS,
 	SIM_EXCUSE_SHUTDOWN,
 	SIM_EXCUSE_GUARD_COUNTDOWN,
@@ -51,7 +50,7 @@ enum sim_excuse {
 	SIM_EXCUSE_STAY,
 	SIM_EXCUSE_NO_CHECK,
 	SIM_EXCUSE_ROLLOUT,
-	SIM_EXCUSE_SPREAD,
+	SIM_EXCUSE_SURPLUS,
 	/* A service. */
 	SIM_EXCUSE_NO_INSTANCE,
 	SIM_EXCUSE_NEW_RECORD,
@@ -60,14 +59,16 @@ enum sim_excuse {
 	SIM_EXCUSE_DEPENDENCY,
 	SIM_EXCUSE_GATE,
 	SIM_EXCUSE_DATA,
+	SIM_EXCUSE_UNIT_FAULT,
 	SIM_EXCUSE_FAILURES,
 	SIM_EXCUSE_VM_FAULT,
 	SIM_EXCUSE_FAILED_CHECK,
 	SIM_EXCUSE_NO_READY_COPY,
-	SIM_EXCUSE_COLOCATION,
+	SIM_EXCUSE_PARTNER_MOVES,
 	SIM_EXCUSE_JOINS_COLOCATION,
 	/* Faults of the product. */
 	SIM_EXCUSE_STALE_SHARD,
+	SIM_EXCUSE_OLD_HEARTBEAT,
 	SIM_EXCUSE_UNTOLD_STOP,
 	SIM_EXCUSE_UNTOLD_CRASH,
 	SIM_EXCUSE_SLOW_STOP,
@@ -79,8 +80,12 @@ enum sim_excuse {
 
 /* How long an excuse may last: as long as this, plus the row's time. */
 enum sim_bound {
-	SIM_WHILE_FAULT, /* a fault that the simulator has injected, or an operator's command */
-	SIM_WHILE_SETUP  /* a state that only the simulator or its operators can end */
+	/* A fault that the simulator has injected, or an operator's command. tally.h fails a run in
+	 * which the excuse lasts longer. */
+	SIM_WHILE_FAULT,
+	/* A state that the simulator or an operator has set up, or that another rule bounds. The
+	 * excuse ends with that state. */
+	SIM_WHILE_SETUP
 };
 
 struct sim_excuse_row {

@@ -55,8 +55,9 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"no-order", "lasting-address", "no-limit", "no-sweep", "no-renewal", "no-origin",
 	"no-share", "plain-secret", "hasty-version", "no-maintenance", "no-stay", "fenced-lease",
 	"failed-fence", "idle-lease", "heard-host", "any-carrier", "sticky-address", "untold-lag",
-	"no-wake", "no-failover", "reboot-guest", "late-handover", "no-kept-list", "empty-data",
-	"old-data", "no-commit", "no-reset", "sent-data"};
+	"no-wake", "no-failover", "reboot-guest", "late-handover", "ageless", "no-common-host",
+	"eager-join", "no-kept-list", "empty-data", "old-data", "no-commit", "no-reset",
+	"sent-data"};
 
 bool sim_mutations_parse(const char *text)
 {

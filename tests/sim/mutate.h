@@ -122,6 +122,9 @@ enum sim_mutation {
 	SIM_MUTATE_NO_FAILOVER,    /* the fence of a VM never ends */
 	SIM_MUTATE_REBOOT_GUEST,   /* a member that starts reboots the guests that it finds */
 	SIM_MUTATE_LATE_HANDOVER,  /* the target of a live migration does not get the VM */
+	SIM_MUTATE_AGELESS,        /* a member counts as current without a confirmation */
+	SIM_MUTATE_NO_COMMON_HOST, /* no node fits a colocation */
+	SIM_MUTATE_EAGER_JOIN,     /* a start takes the rest of a colocation from its node */
 	SIM_MUTATE_NO_KEPT_LIST,   /* a mistake in a host's list forbids all, also checks */
 	SIM_MUTATE_EMPTY_DATA,     /* a host takes an empty directory for a new one */
 	SIM_MUTATE_OLD_DATA,       /* a host ignores the serial of a stamp */

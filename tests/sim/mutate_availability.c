@@ -2,9 +2,11 @@
 /* The planted faults for the three rules of availability.h; see mutate.h. */
 #include "mutate.h"
 
+#include "cluster/group/group.h"
 #include "workload/host/decide/lag.h"
 #include "workload/host/decide/lease_fault.h"
 #include "workload/host/decide/fitness.h"
+#include "workload/leader/decide/colocation/members.h"
 #include "workload/leader/decide/health.h"
 #include "systemd/units/list_choice.h"
 
@@ -23,6 +25,14 @@ bool __wrap_blx__lag_note(struct blx__lag *lag, const struct blx__lag_facts *fac
 {
 	return sim_mutations.which != SIM_MUTATE_UNTOLD_LAG &&
 	       __real_blx__lag_note(lag, facts, now_ns);
+}
+
+__typeof__(blx__group_age_ms) __real_blx__group_age_ms;
+__typeof__(blx__group_age_ms) __wrap_blx__group_age_ms;
+
+uint64_t __wrap_blx__group_age_ms(struct blx__group *group)
+{
+	return sim_mutations.which == SIM_MUTATE_AGELESS ? 0 : __real_blx__group_age_ms(group);
 }
 
 __typeof__(blx__health_unkept) __real_blx__health_unkept;
@@ -54,4 +64,32 @@ enum blx__list_choice __wrap_blx__list_choose(enum blx__list_state file, bool ha
 {
 	return __real_blx__list_choose(
 		file, has_kept && sim_mutations.which != SIM_MUTATE_NO_KEPT_LIST);
+}
+
+__typeof__(blx__colocation_fits) __real_blx__colocation_fits;
+__typeof__(blx__colocation_fits) __wrap_blx__colocation_fits;
+
+bool __wrap_blx__colocation_fits(struct blx__colocation *colocation, struct blx__colocation_fit fit,
+	char ret_node[BLX_NAME_SIZE], struct blx__why *ret_why)
+{
+	if (sim_mutations.which == SIM_MUTATE_NO_COMMON_HOST) {
+		*ret_why = (struct blx__why){BLX_REASON_NO_PLACE, "no node fits its colocation"};
+		return false;
+	}
+	return __real_blx__colocation_fits(colocation, fit, ret_node, ret_why);
+}
+
+__typeof__(blx__colocation_end) __real_blx__colocation_end;
+__typeof__(blx__colocation_end) __wrap_blx__colocation_end;
+
+void __wrap_blx__colocation_end(struct blx__colocation *colocation, struct blx__hand *hand)
+{
+	BLX__COLOCATION_FOREACH (member, colocation) {
+		if (sim_mutations.which == SIM_MUTATE_EAGER_JOIN && !member->is_changed &&
+			member->entry->owner[0] != '\0') {
+			blx__service_revoke(member->hand.service);
+			member->is_changed = true;
+		}
+	}
+	__real_blx__colocation_end(colocation, hand);
 }

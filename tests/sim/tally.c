@@ -74,6 +74,41 @@ void sim_tally_book_rest(struct sim_tally *tally, enum sim_excuse excuse)
 	}
 }
 
+/* Excuses that take turns do not restart each other's bounds. */
+static void account_spend(struct sim_account *account, enum sim_rule rule, struct sim_world *world,
+	uint64_t interval_ns, uint64_t extra_ns)
+{
+	const struct sim_excuse_row *row = sim_excuse_row(account->excuses[rule]);
+	uint64_t *spent_ns = &account->spent_ns[rule][account->excuses[rule]];
+
+	*spent_ns += interval_ns;
+	if (row->bound == SIM_WHILE_FAULT && *spent_ns > row->plus_s * SIM_S + extra_ns) {
+		sim_fail(world,
+			"excuse: %s is not judged for %s, %u s after the last fault: %s (%s)",
+			sim_rule_name(rule), account->name, (unsigned)(*spent_ns / SIM_S),
+			row->when, row->name);
+	}
+}
+
+void sim_tally_judge_bounds(struct sim_tally *tally, struct sim_world *world, uint64_t injected_ns,
+	uint64_t aftermath_ns)
+{
+	for (size_t i = 0; i < tally->count; i++) {
+		struct sim_account *account = &tally->accounts[i];
+
+		for (enum sim_rule rule = 0; rule < SIM_RULES; rule++) {
+			if (!account->exists || account->excuses[rule] == SIM_JUDGED ||
+				injected_ns > tally->closed_ns) {
+				memset(account->spent_ns[rule], 0, sizeof account->spent_ns[rule]);
+			} else {
+				account_spend(account, rule, world,
+					world->now_ns - tally->closed_ns,
+					rule == SIM_RULE_HARM ? aftermath_ns : 0);
+			}
+		}
+	}
+}
+
 static uint64_t sum_of(const uint64_t *sums, enum sim_rule rule)
 {
 	uint64_t ms = 0;

@@ -8,6 +8,7 @@
 #define SIM_TALLY_H
 
 #include "excuses.h"
+#include "sim/world/world.h"
 
 #include <blixard/record.h>
 #include <stdbool.h>
@@ -22,6 +23,9 @@ struct sim_account {
 	/* Of the current interval. */
 	bool is_booked[SIM_RULES];
 	enum sim_excuse excuses[SIM_RULES];
+	/* How long each excuse has lasted since the last fault, and since the last judged interval.
+	 */
+	uint64_t spent_ns[SIM_RULES][SIM_EXCUSES];
 };
 
 struct sim_tally {
@@ -46,6 +50,11 @@ void sim_tally_book_all(struct sim_tally *tally, const char *name, enum sim_excu
 
 /* Books each interval that is not booked yet. */
 void sim_tally_book_rest(struct sim_tally *tally, enum sim_excuse excuse);
+
+/* Fails the run if an excuse of the current interval has outlasted its bound. injected_ns: when the
+ * last fault or command ended. The rule of no harm adds aftermath_ns to each bound. */
+void sim_tally_judge_bounds(struct sim_tally *tally, struct sim_world *world, uint64_t injected_ns,
+	uint64_t aftermath_ns);
 
 /* Adds the interval to the sums, and begins the next one. */
 void sim_tally_close(struct sim_tally *tally, uint64_t now_ns);

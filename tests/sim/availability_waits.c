@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* For the rule of recovery: the hosts that fit a service, and why it may wait. See availability.h.
+ */
+#include "availability.h"
+
+#include "availability_vm.h"
+#include "cluster/member/impl.h"
+#include "datasets.h"
+#include "meddler.h"
+#include "store/record/service/health_check.h"
+#include "store/record/service/ready.h"
+#include "store/record/service/verdict.h"
+#include "store/record/service/waiver.h"
+
+#include <string.h>
+
+/* ---- hosts that fit ------------------------------------------------------------- */
+
+void sim_waits_poll(struct sim_availability *judge)
+{
+	static struct blx__host node;
+
+	judge->takes_work = 0;
+	judge->unsound_node = SIM_JUDGED;
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		const struct sim_member *host = &judge->cluster->members[i];
+		const struct sim_host_condition *condition = &judge->conditions.hosts[i];
+		enum sim_excuse excuse = sim_first_excuse(
+			condition->excuse, sim_tally_excuse_of(&judge->tally, condition->since));
+
+		if (!sim_availability_read(judge, BLX_RECORD_HOST, host->name, &node)) {
+			continue;
+		}
+		if (excuse != SIM_JUDGED) {
+			judge->unsound_node = excuse;
+		} else if ((uint64_t)node.member == host->node->identity.id && !node.draining &&
+			   !node.evicted && !node.maintenance) {
+			judge->takes_work |= 1U << i;
+		}
+	}
+}
+
+bool sim_host_fits(const struct sim_availability *judge, struct sim_member *host, unsigned unit)
+{
+	uint64_t unfit_ns = judge->instances[host->number][unit].unfit_ns;
+	/* A carrier that has just returned may flap. */
+	bool is_doubted = judge->addresses[unit][0] != '\0' && unfit_ns != 0 &&
+			  !sim_is_late(judge, unfit_ns, SIM_CARRIER_NS);
+
+	return !is_doubted && (judge->takes_work >> host->number & 1) != 0 &&
+	       sim_vm_may_live_on(host, unit) && sim_host_suits(judge, host, unit) &&
+	       sim_cause_of(judge, host, unit) == SIM_CAUSE_EXIT;
+}
+
+unsigned sim_fitting_hosts(const struct sim_availability *judge, unsigned unit)
+{
+	unsigned hosts = 0;
+
+	for (unsigned i = 0; i < judge->cluster->count; i++) {
+		hosts |= (unsigned)sim_host_fits(judge, &judge->cluster->members[i], unit) << i;
+	}
+	return hosts;
+}
+
+/* ---- waits ---------------------------------------------------------------------- */
+
+enum sim_cause sim_cause_as_seen(const struct blx__service *service, enum sim_cause cause)
+{
+	return cause == SIM_CAUSE_PORT && service->check.command_count > 0 ? SIM_CAUSE_HANG : cause;
+}
+
+/* A service may wait for a host that no longer owns it. A new member may have taken its name, and
+ * cannot write the node's record until that wait is over. */
+enum sim_cause sim_cause_of_claim(
+	const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const char *name = blx__service_host(claim->service);
+	struct sim_member *host = sim_host_named(judge->cluster, name);
+
+	if (claim->node == NULL ? host != NULL
+				: (uint64_t)claim->node->member !=
+					  blx__group_member_id(claim->member->node->group, name)) {
+		return SIM_CAUSE_SILENT;
+	}
+	return host != NULL ? sim_cause_of(judge, host, claim->unit) : SIM_CAUSE_EXIT;
+}
+
+static bool awaits_dependency(const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	static struct blx__service first;
+	const struct blx__service *service = claim->service;
+
+	return service->after_count > 0 &&
+	       (!sim_availability_read(judge, BLX_RECORD_SERVICE, service->after[0], &first) ||
+		       !blx__service_is_ready(&first));
+}
+
+static bool shares_address(const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const char *address = claim->service->address;
+
+	for (unsigned i = 0; address[0] != '\0' && i < SIM_UNITS; i++) {
+		if (i != claim->unit && judge->has_record[i] &&
+			strcmp(judge->addresses[i], address) == 0) {
+			return judge->cluster->plan->has_sharded_services;
+		}
+	}
+	return false;
+}
+
+bool sim_service_flees(const struct sim_availability *judge, unsigned unit)
+{
+	const struct sim_gap *gap = &judge->gaps[unit];
+
+	return gap->since_ns != 0 && (gap->causes >> SIM_CAUSE_CARRIER & 1) != 0;
+}
+
+enum sim_excuse sim_excuse_placement(
+	const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const struct blx__service *service = claim->service;
+	enum sim_cause cause = sim_cause_of_claim(judge, claim);
+
+	if (blx__service_is_suspended(service)) {
+		return SIM_EXCUSE_MAINTENANCE;
+	}
+	if (blx__waiver_awaits_host(service) &&
+		(cause == SIM_CAUSE_SILENT || cause == SIM_CAUSE_DISK)) {
+		return SIM_EXCUSE_STAY;
+	}
+	if (sim_data_may_wait(&judge->cluster->copies, claim->unit)) {
+		return SIM_EXCUSE_DATA;
+	}
+	if (service->migration[0] != '\0' && !sim_service_flees(judge, claim->unit)) {
+		return SIM_EXCUSE_MIGRATION;
+	}
+	return service->reason == BLX_REASON_GATE_PENDING && judge->unsound_node != SIM_JUDGED
+		       ? SIM_EXCUSE_GATE
+		       : SIM_JUDGED;
+}
+
+enum sim_excuse sim_excuse_wait(const struct sim_availability *judge, const struct sim_claim *claim)
+{
+	const struct blx__service *service = claim->service;
+
+	if (service->wanted != BLX_SERVICE_RUNNING) {
+		return SIM_EXCUSE_NOT_WANTED;
+	}
+	if (sim_cause_as_seen(service, sim_cause_of_claim(judge, claim)) == SIM_CAUSE_HANG &&
+		(service->failures_max == 0 || !blx__check_has_probe(&service->check))) {
+		return SIM_EXCUSE_NO_CHECK;
+	}
+	if (shares_address(judge, claim)) {
+		return SIM_EXCUSE_SHARED_ADDRESS;
+	}
+	return awaits_dependency(judge, claim) ? SIM_EXCUSE_DEPENDENCY
+					       : sim_excuse_placement(judge, claim);
+}
