@@ -76,6 +76,25 @@ class Lint(unittest.TestCase):
         self.lint(1, "bad.sh")
         self.assertIn("absent.sh is not a file", self.lint(2, "absent.sh"))
 
+    def test_the_cache_skips_a_passed_check_until_a_file_that_it_has_read_changes(self):
+        cache = self.tree / ".cache"
+        for name, text, other, good, bad, report in (
+                ("lib/new.c", '#include "old.h"\nint half(int n)\n{\n\treturn n / PARTS;\n}\n',
+                 "lib/old.h", "#define PARTS 2\n", "#define PARTS 0\n", "by zero"),
+                ("new.sh", '#!/bin/sh\n. ./old.sh\necho "$name"\n', "old.sh", "name=a\n", "other=a\n", "SC2154")):
+            with self.subTest(name):
+                shutil.rmtree(cache, ignore_errors=True)
+                self.write(name, text)
+                self.write(other, good)
+                self.lint(0, name, BLX_LINT_CACHE=str(cache))
+                entry, = cache.iterdir()
+                inode = entry.stat().st_ino
+                self.lint(0, name, BLX_LINT_CACHE=str(cache))
+                self.assertEqual(entry.stat().st_ino, inode)
+                self.write(other, bad)
+                for _ in range(2):
+                    self.assertIn(report, self.lint(1, name, BLX_LINT_CACHE=str(cache)))
+
     def test_an_exemption_ends_with_its_file(self):
         self.exempt("lib/gone.c")
         self.assertIn("lib/gone.c does not exist", self.lint(1))
