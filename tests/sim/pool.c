@@ -35,8 +35,17 @@ static struct head *unused[64 * 8];
 static uint8_t *fresh;
 static size_t fresh_size;
 
-/* The byte for freed blocks; 0: none. */
-static int perturb;
+/* New and freed blocks are overwritten, so that a read of either shows. As with AddressSanitizer's
+ * max_malloc_fill_size, only their beginning is: the rest of the large buffers takes a third of a
+ * run's time. The bytes are fixed, so that a seed repeats such a fault. */
+#define FILL_MAX   4096
+#define FILL_NEW   0x5a
+#define FILL_FREED 0xa5
+
+static void *fill(void *block, int byte, size_t size)
+{
+	return memset(block, byte, size < FILL_MAX ? size : FILL_MAX);
+}
 
 /* Returns the logarithm of the distance between the classes around this size; at least 16 bytes. */
 static unsigned step_of(size_t size)
@@ -58,7 +67,6 @@ static size_t room_of(size_t size)
 static struct head *take_fresh(size_t size)
 {
 	if (size > fresh_size) {
-		const char *text = getenv("MALLOC_PERTURB_");
 		uint8_t *chunk = mmap(NULL, CHUNK + HUGE_PAGE, PROT_READ | PROT_WRITE,
 			MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
@@ -68,7 +76,6 @@ static struct head *take_fresh(size_t size)
 		fresh = chunk + -(uintptr_t)chunk % HUGE_PAGE;
 		fresh_size = CHUNK;
 		(void)madvise(fresh, CHUNK, MADV_HUGEPAGE); /* small pages are only slower */
-		perturb = text != NULL ? (int)strtol(text, NULL, 10) : 0;
 	}
 	fresh_size -= size;
 	fresh += size;
@@ -95,7 +102,7 @@ void *sim_pool_alloc(size_t size)
 		return NULL;
 	}
 	*head = (struct head){.next = head, .size = size};
-	return perturb != 0 ? memset(head + 1, ~perturb, size) : head + 1;
+	return fill(head + 1, FILL_NEW, size);
 }
 
 void sim_pool_free(void *ptr)
@@ -114,9 +121,7 @@ void sim_pool_free(void *ptr)
 	}
 	head->next = unused[class_of(head->size)];
 	unused[class_of(head->size)] = head;
-	if (perturb != 0) {
-		memset(ptr, perturb, head->size);
-	}
+	(void)fill(ptr, FILL_FREED, head->size);
 }
 
 size_t sim_pool_size(const void *ptr)

@@ -3,8 +3,8 @@
  * A fast allocator for one thread. Each run is a new process that allocates many short-lived
  * blocks, so malloc() and the faults of new pages would take a fifth of its time.
  *
- * The pool fills blocks as glibc does if MALLOC_PERTURB_ is set. Under the address sanitizer, it
- * passes each call to the C library.
+ * The pool overwrites new and freed blocks. Under the address sanitizer, it passes each call to the
+ * C library.
  */
 #ifndef SIM_POOL_H
 #define SIM_POOL_H
