@@ -50,5 +50,5 @@ test('cli-measure', find_program('python3'), args: ['-B', files('measure.py'), b
 if get_option('b_sanitize') == 'none'
   test('cli-terminal', find_program('python3'),
     args: ['-B', files('terminal.py'), blixard_exe, dep_edit.found() ? 'editline' : 'plain'],
-    suite: 'cli', timeout: 300)
+    suite: 'cli', is_parallel: false, timeout: 300)
 endif
