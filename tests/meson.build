@@ -6,7 +6,6 @@ inc_tests = include_directories('.')
 # The code of unit tests runs once, so optimizing it takes longer than it saves. The library that they
 # test keeps its optimization. gold links their 250 programs faster than the default.
 # mold 1.10 is faster still, but with some layouts it never ends.
-# scripts/test compiles most of them only under sanitizers, where it passes -Wno-error for the rest.
 dep_criterion = declare_dependency(dependencies: dependency('criterion'),
   compile_args: (get_option('optimization') == '0' ? [] : ['-O0', '-U_FORTIFY_SOURCE']) +
     (get_option('werror') ? ['-Werror'] : []),

@@ -2,7 +2,8 @@
 """main.py TIER SECONDS_OF_DEPS "BUILD..." [MESON_TEST_ARGUMENT...]: builds and tests for scripts/test.
 
 The live tests need only the product, and mostly wait. So the product is built first, and while they run,
-a second thread builds everything else and runs the idle lane, both at idle priority.
+a second thread builds everything else and runs the idle lane, both at idle priority. A third thread runs the
+other tests as soon as they are built, and no test needs the machine for itself.
 """
 from __future__ import annotations
 
@@ -15,20 +16,23 @@ import subprocess
 import sys
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, suppress
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from progress import Progress
 from report import Report, Result, Step
-from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests, share_out
+from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_targets, read_tests
 
 AT_IDLE_PRIORITY = str(Path(__file__).resolve().with_name("idle"))
 # With -O2 and full debug information, the sanitizers take more than twice as long to compile. Their reports
 # need only the line numbers. They make gcc warn falsely, so the plain build judges the warnings.
 SANITIZED = ["-Ddebug=false", "-Dc_args=-g1 -Wno-error", "-Db_lundef=false", "-Dbench=false"]
 # The plain build keeps the types for abidw. Tracking where the optimizer puts variables takes a tenth of its time.
-OPTIONS: dict[str, list[str]] = {"plain": ["-Dc_args=-fno-var-tracking"],
+# The dev build compiles in two thirds of that time. Its tests bound no instructions and compare no interfaces.
+OPTIONS: dict[str, list[str]] = {"dev": ["-Doptimization=1", "-Ddebug=false", "-Dbench=false"],
+                                 "plain": ["-Dc_args=-fno-var-tracking"],
                                  "asan": ["-Db_sanitize=address,undefined", "-Doptimization=g", *SANITIZED],
                                  "tsan": ["-Db_sanitize=thread", "-Doptimization=1", *SANITIZED]}
 SANITIZER_SLOWDOWN = 3
@@ -48,6 +52,10 @@ class Build:
     def folder(self) -> Path:
         return Path("build-" + self.name)
 
+    @property
+    def is_sanitized(self) -> bool:
+        return self.name in ("asan", "tsan")
+
     def tests_of(self, *lanes: Lane) -> list[Test]:
         return [test for test in self.tests if test.lane in lanes]
 
@@ -57,22 +65,23 @@ class Run:
         self.tier = tier
         self.began = time.monotonic() - deps_s
         self.report = Report([Step("scripts/deps", 0, deps_s, 0)])
+        self.progress = Progress(self.began)
         self.lock = threading.Lock()  # for the next two
         self.children: set[subprocess.Popen[bytes]] = set()
         self.is_stopping = False
 
-    def call(self, step: str, command: list[str], log: Path | None = None, is_idle: bool = False) -> bool:
-        """Runs and times one step. Its output goes to the log, if there is one."""
+    def call(self, step: str, command: list[str], log: Path, is_idle: bool = False) -> bool:
+        """Runs and times one step. Its output goes to the log."""
         start = time.monotonic()
         if is_idle:
-            step, command = step + ", at idle priority", [AT_IDLE_PRIORITY, *command]
-        with ExitStack() as stack, self.lock:
+            command = [AT_IDLE_PRIORITY, *command]
+        with log.open("w") as output, self.lock:
             if self.is_stopping:
                 raise Stopped
-            output = stack.enter_context(log.open("w")) if log else None
             child = subprocess.Popen(command, stdout=output, stderr=output, start_new_session=is_idle)
             self.children.add(child)
-        _, status, usage = os.wait4(child.pid, 0)
+        with self.progress.step(step, log):
+            _, status, usage = os.wait4(child.pid, 0)
         with self.lock:
             child.returncode = os.waitstatus_to_exitcode(status)
             self.children.remove(child)
@@ -83,7 +92,7 @@ class Run:
         return child.returncode == 0
 
     def stop(self, cause: Result) -> None:
-        """Ends the steps of both threads."""
+        """Ends the steps of all threads."""
         with self.lock:
             if not self.is_stopping:
                 self.report.results.append(cause)
@@ -107,33 +116,28 @@ class Run:
             command = ["ninja", "-C", str(build.folder), "build.ninja"]
         build.folder.mkdir(exist_ok=True)
         self.call_or_stop(build, "configure", command, is_idle)
-        build.tests = [test for test in read_tests(build.folder) if test.is_in(self.tier)]
+        build.tests = [test for test in read_tests(build.folder) if test.is_in(self.tier, build.is_sanitized)]
 
     def compile(self, build: Build, step: str, tests: list[Test], is_idle: bool = False) -> None:
-        with_shared = build.name == "plain" and any(test.lane != IDLE and "unit" not in test.suites for test in tests)
+        with_shared = not build.is_sanitized and any(test.lane != IDLE and "unit" not in test.suites for test in tests)
         targets = list_targets(build.folder, tests, with_shared)
-        if not targets:
-            return
-        if not is_idle:
-            print(f"== {build.name}: {step}")
-        self.call_or_stop(build, step, ["ninja", "-k", "0", "-C", str(build.folder), *targets], is_idle)
+        if targets:
+            self.call_or_stop(build, step, ["ninja", "-k", "0", "-C", str(build.folder), *targets], is_idle)
 
     def meson_test(self, build: Build, lane: Lane, tests: list[Test], arguments: list[str]) -> None:
         logs = build.folder / "meson-logs"
         logbase = "testlog-" + lane.name
         for stale in logs.glob(logbase + "*"):
             stale.unlink()
-        factor = lane.timeout_factor if build.name == "plain" else max(lane.timeout_factor, SANITIZER_SLOWDOWN)
+        factor = max(lane.timeout_factor, SANITIZER_SLOWDOWN if build.is_sanitized else 1)
         command = ["meson", "test", "-C", str(build.folder), "--no-rebuild", "--print-errorlogs", "--logbase", logbase,
                    "--num-processes", str(lane.jobs), "--timeout-multiplier", str(factor), *arguments]
-        step = f"{build.name}: {len(tests)} tests of the lane \"{lane.name}\""
         if lane == IDLE:
-            log = build.folder / "idle.log"
-            is_good = self.call(step, [*command, "--wrapper", shlex.quote(AT_IDLE_PRIORITY)], log, is_idle=True)
-            print(f"== {step} have ended; see {log}")
-        else:
-            print("== " + step)
-            is_good = self.call(step, command)
+            command += ["--wrapper", shlex.quote(AT_IDLE_PRIORITY)]
+        log = build.folder / f"{lane.name}.log"
+        is_good = self.call(f"{build.name}: {lane.title}", command, log, is_idle=lane == IDLE)
+        if not is_good:
+            print(re.sub(r"(?m)^ *\d+/\d+ .* OK +[\d.]+s\n", "", log.read_text(errors="replace")))
 
         results = [Result(build.name, bare_name(entry["name"]), entry["result"],
                           (entry["stdout"] or "") + "\n" + entry.get("stderr", ""),
@@ -150,36 +154,39 @@ class Run:
             if tests := build.tests_of(lane):
                 if lane in (ALONE, WAITING):
                     # Otherwise the kernel writes gigabytes of the builds during some test, whose syncs then wait.
-                    self.call(f"{build.name}: write the builds to the disk", ["sync", "-f", str(build.folder)])
+                    subprocess.run(["sync", "-f", build.folder], check=True)
                 self.meson_test(build, lane, tests, [test.name for test in tests])
 
     def compile_the_rest(self, builds: list[Build]) -> None:
         for build in builds[1:]:
             self.configure(build, finds_tools=False, is_idle=True)
-        if self.tier == "default" and [build.name for build in builds] == ["plain", "asan"]:
-            builds[0].tests, builds[1].tests = share_out(builds[0].tests, builds[1].tests)
         for build in builds:
-            self.compile(build, "build what the tests need", build.tests, is_idle=True)
+            self.compile(build, "build the tests", build.tests, is_idle=True)
+
+    def run_other_lanes(self, builds: list[Build], compiled: Future[None]) -> None:
+        compiled.result()
+        for build in builds:
+            self.run_lanes(build, OTHER)
 
     def run_tier(self, builds: list[Build]) -> None:
         first = builds[0]
         self.configure(first, finds_tools=True)
-        self.compile(first, "build what the live tests need", first.tests_of(ALONE, WAITING))
-        with ThreadPoolExecutor(1) as background:
+        self.compile(first, "build the product", first.tests_of(ALONE, WAITING))
+        with ThreadPoolExecutor(1) as background, ThreadPoolExecutor(1) as beside:
             compiled = background.submit(self.compile_the_rest, builds)
             idle_lanes = [background.submit(self.run_lanes, build, IDLE) for build in builds]
-            self.run_lanes(first, ALONE, WAITING)
-            print("== waiting for the builds")
-            compiled.result()
-            self.run_lanes(first, OTHER)
+            self.run_lanes(first, ALONE)
+            other_lanes = beside.submit(self.run_other_lanes, builds, compiled)
+            self.run_lanes(first, WAITING)
+            other_lanes.result()
             for build in builds[1:]:
-                self.run_lanes(build, ALONE, WAITING, OTHER)
+                self.run_lanes(build, ALONE, WAITING)
             for future in idle_lanes:
                 future.result()
 
     def run_quick(self, build: Build) -> None:
         self.configure(build, finds_tools=False)
-        self.compile(build, "build what the tests need", build.tests)
+        self.compile(build, "build the tests", build.tests)
         self.meson_test(build, OTHER, build.tests, [test.name for test in build.tests])
 
     def run_selected(self, build: Build, arguments: list[str]) -> None:
@@ -194,15 +201,14 @@ class Run:
         if not tests:
             print(f"== {build.name}: no test matches {shlex.join(arguments)}; some need 'scripts/test all'")
             return
-        self.compile(build, "build what the tests need", tests)
+        self.compile(build, "build the tests", tests)
         excluded = [] if any("all" in test.suites for test in tests) else ["--no-suite=all"]
         self.meson_test(build, OTHER, tests, excluded + arguments)
 
     def fuzz(self) -> None:
         log = Path("build-fuzz/result.txt")
         log.parent.mkdir(exist_ok=True)
-        print(f"== fuzz: each decoder for {FUZZ_SECONDS} s")
-        is_good = self.call("fuzz", ["scripts/fuzz", "all", str(FUZZ_SECONDS)], log)
+        is_good = self.call(f"fuzz: each decoder for {FUZZ_SECONDS} s", ["scripts/fuzz", "all", str(FUZZ_SECONDS)], log)
         output = log.read_text(errors="replace")
         print(output)
         passed = re.findall(r"(?m)^(\S+): .* nothing found$", output)

@@ -55,9 +55,13 @@ class Report:
     def print_verdict(self) -> bool:
         """Returns whether the run has passed. In CI a test that was skipped has failed."""
         others = [result for result in self.results if not result.has_passed]
-        for result in others:
+        skipped = [result for result in others if result.verdict == "SKIP" and not os.environ.get("CI")]
+        failed = [result for result in others if result not in skipped]
+        if skipped:
+            print("\n== left out, because this machine or this user cannot run them")
+        for result in skipped:
+            print(f"  {result.name}:", *result.excerpt()[-1:])
+        for result in failed:
             print(f"\n{result.verdict} in {result.build}: {result.name}", *result.excerpt(), sep="\n  ")
-        skipped = 0 if os.environ.get("CI") else sum(result.verdict == "SKIP" for result in others)
-        failed = len(others) - skipped
-        print(f"\n{len(self.results) - len(others)} passed, {failed} failed, {skipped} skipped")
-        return failed == 0
+        print(f"\n{len(self.results) - len(others)} passed, {len(failed)} failed, {len(skipped)} skipped")
+        return not failed

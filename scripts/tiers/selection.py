@@ -16,17 +16,19 @@ CORES = len(os.sched_getaffinity(0))
 class Lane:
     """Tests that one call of "meson test" runs."""
     name: str
+    title: str
     jobs: int
     timeout_factor: int
 
 
 # Tests that bound a time or load the machine. Only work of idle priority runs beside them.
-ALONE = Lane("alone", 1, 1)
+ALONE = Lane("alone", "tests that run alone", 1, 1)
 # Live tests that mostly wait.
-WAITING = Lane("waiting", 2 * CORES + 1, 2)
+WAITING = Lane("waiting", "live tests", 2 * CORES + 1, 2)
 # Tests that do not depend on real time. They get the CPU time that the other lanes leave.
-IDLE = Lane("idle", CORES, 20)
-OTHER = Lane("other", CORES + 1, 2)
+IDLE = Lane("idle", "tests in virtual time", CORES, 20)
+# The others. They run beside the live tests, and use the CPU time that these leave.
+OTHER = Lane("other", "other tests", CORES, 4)
 
 IDLE_SUITES = {"sim", "fuzz", "model", "lint", "tidy"}
 IDLE_PREFIXES = ("plan-", "header-", "compiles-for-",
@@ -34,9 +36,14 @@ IDLE_PREFIXES = ("plan-", "header-", "compiles-for-",
 # These give Criterion a timeout, which counts real time.
 NOT_IDLE = {"unit-machine-callers", "unit-machine-restore", "unit-plan-failover"}
 
-# Under ASan, each of these takes from 10 seconds to minutes. The default tier runs them without it, and
-# the quick tier leaves them out.
-PLAIN_BY_DEFAULT = frozenset("""
+# Beside the unit tests and the simulator, the default tier has the command and a site on real systemds.
+# These need no package beyond those of "scripts/deps test".
+DEFAULT_TESTS = frozenset("""
+    cli-bound-values cli-command cli-dev cli-exit cli-near cli-node-run cli-opt cli-template cli-words
+    live-apply live-data_copy live-deploy live-services""".split())
+# Under ASan, each of these takes from 10 seconds to minutes. The tier "ci" runs them without it, and so the
+# default tier leaves out the unit tests among them.
+SLOW = frozenset("""
     cli-apply cli-apply-files cli-command cli-deploy cli-dump cli-files cli-measure cli-mistakes
     cli-overview cli-text cli-values
     helper-data_copy helper-migration helper-runners plan-operator plan-rollouts plan-scale
@@ -47,7 +54,7 @@ PLAIN_BY_DEFAULT = frozenset("""
     unit-machine-shard_map unit-net-server-in unit-plan-failover unit-plan-scene unit-raft-guard_chaos
     unit-raft-guard_grow unit-snapshot-query unit-store-tree unit-store-txn-model unit-wal-crash
     unit-wal-space unit-watch-index unit-watch-views""".split())
-# These take minutes together under ASan, and most repeat a story that runs there without shards.
+# Likewise: these take minutes together under ASan, and most repeat a story that runs there without shards.
 SHARDED_STORIES = "plan-sharded-"
 
 
@@ -66,20 +73,28 @@ class Test:
             return ALONE
         return WAITING if "live" in self.suites else OTHER
 
-    def is_in(self, tier: str) -> bool:
-        if "all" in self.suites:
+    @property
+    def is_slow(self) -> bool:
+        return self.name in SLOW or self.name.startswith(SHARDED_STORIES)
+
+    @property
+    def is_default(self) -> bool:
+        """Whether scripts/test runs it."""
+        if "unit" in self.suites:
+            return not self.is_slow
+        return self.name in DEFAULT_TESTS or self.name.startswith("sim-story-") or self.name.endswith("-fresh")
+
+    def is_in(self, tier: str, is_sanitized: bool) -> bool:
+        """The default tier and "ci" together run each test once without sanitizers, and most under them."""
+        if tier == "all" or "all" in self.suites:
             return tier == "all"
         if tier == "quick":
-            return self.name == "tidy" or ("unit" in self.suites and self.name not in PLAIN_BY_DEFAULT)
-        return True
-
-
-def share_out(plain: list[Test], sanitized: list[Test]) -> tuple[list[Test], list[Test]]:
-    """The tests of the two builds in the default tier, which runs each unit test and fuzz corpus once."""
-    sanitized = [test for test in sanitized
-                 if test.name not in PLAIN_BY_DEFAULT and not test.name.startswith(SHARDED_STORIES)]
-    taken = {test.name for test in sanitized if test.suites & {"unit", "fuzz"}}
-    return [test for test in plain if test.name not in taken], sanitized
+            return self.name == "tidy" or ("unit" in self.suites and self.is_default)
+        if tier == "default":
+            return self.is_default
+        if is_sanitized:
+            return not self.is_slow
+        return not self.is_default and "fuzz" not in self.suites
 
 
 def bare_name(printed: str) -> str:

@@ -6,7 +6,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/hosts.sh"
 PATH=$(cd "$(dirname "$0")/../.." && pwd)/build-tools/usr/bin:$PATH
-hash dig prometheus || cannot "there is no dig or no Prometheus: run scripts/deps test"
+hash dig prometheus || cannot "there is no dig or no Prometheus: run scripts/deps ci"
 
 (umask 077 && openssl rand -hex 16 >"$dir/token")
 cat >"$dir/serve.py" <<-'END'

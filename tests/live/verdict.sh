@@ -8,7 +8,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 # shellcheck source=tests/live/hosts.sh
 . "$(dirname "$0")/hosts.sh"
 PATH=$(cd "$(dirname "$0")/../.." && pwd)/build-tools/usr/bin:$PATH
-hash dig || cannot "there is no dig: run scripts/deps test"
+hash dig || cannot "there is no dig: run scripts/deps ci"
 
 (umask 077 && openssl rand -hex 16 >"$dir/token")
 cat >"$dir/serve.py" <<-'END'

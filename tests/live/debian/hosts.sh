@@ -15,7 +15,7 @@ debian=$(realpath -m "$rig/../../../build-tools/debian")
 [ -d "$debian" ] || cannot "there is no Debian in $debian: run scripts/deps"
 # After a "chown -R" of the project, the servers there cannot read their files.
 [ "$(stat -c %u "$debian")" = 0 ] ||
-	fail "$debian does not belong to root: remove it, and run \"scripts/deps test\""
+	fail "$debian does not belong to root: remove it, and run \"scripts/deps ci\""
 chmod 755 "$dir"
 mkdir -m 755 "$dir/shared"
 
