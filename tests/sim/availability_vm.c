@@ -49,11 +49,15 @@ struct sim_restart sim_vm_last_fault(const struct sim_cluster *cluster, unsigned
 uint64_t sim_vm_reboot_ns(const struct sim_member *host, unsigned unit)
 {
 	const struct sim_site *site = site_of(host, unit);
-	bool reboots =
-		site != NULL && (site->phase == SIM_SITE_WAITING ||
-					(site->phase == SIM_SITE_ADMITTED && site->restarts > 0));
+	uint64_t most_ns;
+	uint64_t ns;
 
-	return reboots ? site->starts * (site->vm->vms->restart_ns + SIM_SPAWN_MS * SIM_MS) : 0;
+	if (site == NULL || site->waited_ns <= site->vm->ended_ns) {
+		return 0;
+	}
+	most_ns = SIM_START_LIMIT * (site->vm->vms->restart_ns + SIM_SPAWN_MS * SIM_MS);
+	ns = site->waited_ns - site->vm->ended_ns;
+	return ns < most_ns ? ns : most_ns;
 }
 
 /* ---- truth ---------------------------------------------------------------------- */
