@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "sim/world/memory.h"
+#include "vm/host/vm_job.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -293,10 +294,11 @@ static int on_call(struct blx__vmm *vmm, struct blx__vmm_call *call, blx_error *
 	if (call->verb == BLX__VMM_SHUTDOWN && site->unit->held && !sim_unit_may_run(site->unit)) {
 		site->vm->sent_boot = 0;
 	}
-	/* While the gate allows the unit, systemd boots the guest again. */
 	if (call->verb == BLX__VMM_SHUTDOWN) {
-		sim_unit_note_stop(site->unit,
-			sim_unit_may_run(site->unit) ? BLX_UNIT_RESTART : BLX_UNIT_STOP);
+		const struct blx__vm_job *job = call->data;
+
+		sim_unit_note_stop(
+			site->unit, job->task == BLX__VM_STOP ? BLX_UNIT_STOP : BLX_UNIT_RESTART);
 	}
 	if (sim_site_fault(site, vms->failure_chance / 8)) {
 		return blx__error_set(error, BLX_ECONNECT, "the helper has no socket");
