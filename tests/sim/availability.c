@@ -316,7 +316,8 @@ static void tree_judge(struct sim_availability *judge, const struct sim_member *
 	}
 }
 
-/* Asks the next member in turn but the leader. No client can ask a paused or suspended host. */
+/* Asks the next member in turn but the leader. No client can ask a paused or suspended host, and
+ * its return restarts its times only at the next poll. */
 static void other_judge(struct sim_availability *judge)
 {
 	struct sim_cluster *cluster = judge->cluster;
@@ -324,8 +325,10 @@ static void other_judge(struct sim_availability *judge)
 	for (unsigned i = 0; i < cluster->count; i++) {
 		const struct sim_member *other = &cluster->members[judge->polls++ % cluster->count];
 
-		if (other != judge->conditions.leader && sim_member_is_up(other) && !other->ghost &&
-			!sim_env_paused(&other->env) && other->manager.suspension.rate_ppm == 0) {
+		if (other != judge->conditions.leader && sim_member_is_up(other) &&
+			judge->conditions.hosts[other->number].process.is != SIM_HOST_SILENT &&
+			!other->ghost && !sim_env_paused(&other->env) &&
+			other->manager.suspension.rate_ppm == 0) {
 			struct blx__image *image = sim_catalog_pin(other);
 
 			tree_judge(judge, other, blx__image_tree(image), AS_REPLICA);

@@ -133,7 +133,7 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"the quorum is lost, and a heartbeat may arrive late, or from a leader without a "
 		"majority",
 		"a member counts as current from the arrival of a heartbeat, which proves no "
-		"quorum"},
+		"quorum, and its replica does not age during a suspension"},
 	[SIM_EXCUSE_UNTOLD_STOP] = {"untold-stop", T, REASONS, FAULT, 30,
 		"a unit without a check is stopping, and still has its process",
 		"the service may stay Ready, although a stopping unit is to be reported"},

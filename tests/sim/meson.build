@@ -93,6 +93,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
 foreach name, sources : {
     'lincheck': ['lincheck.c', 'history.c'],
     'disk': [],
+    'tally': ['tally.c', 'excuses.c'],
   }
   test('sim-' + name,
     executable('test-sim-' + name, files(sources + ['test_' + name + '.c']),
