@@ -224,6 +224,9 @@ const char *sim_cause_name(enum sim_cause cause);
 bool sim_host_suits(
 	const struct sim_availability *judge, const struct sim_member *host, unsigned unit);
 
+/* Returns whether the host starts nothing, because a suspension has outlasted its lease. */
+bool sim_host_doubts_lease(const struct sim_availability *judge, unsigned host);
+
 /* The rows of the same names. A clock may be a tenth too slow, which sim_is_late() allows for. */
 uint64_t sim_check_ns(const struct blx__service *service);
 uint64_t sim_failover_ns(const struct sim_times *times, const struct blx__service *service);

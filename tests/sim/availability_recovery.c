@@ -168,6 +168,10 @@ void sim_gap_follow(
 	if (host != NULL) {
 		sim_restart_merge(&gap->held, conditions->hosts[host->number].since);
 	}
+	if (host != NULL && conditions->hosts[host->number].is == SIM_HOST_SOUND &&
+		sim_host_doubts_lease(judge, host->number)) {
+		sim_restart_at(&gap->held, now_of(judge), SIM_EXCUSE_SUSPENSION);
+	}
 }
 
 void sim_gap_note_host(const struct sim_availability *judge, struct sim_gap *gap,

@@ -16,6 +16,13 @@
 
 /* ---- hosts that fit ------------------------------------------------------------- */
 
+bool sim_host_doubts_lease(const struct sim_availability *judge, unsigned host)
+{
+	struct sim_manager *manager = &judge->cluster->members[host].manager;
+
+	return manager->guard.doubts > 0 && manager->guard.until_ns <= sim_manager_boot_ns(manager);
+}
+
 void sim_waits_poll(struct sim_availability *judge)
 {
 	static struct blx__host node;
@@ -30,6 +37,9 @@ void sim_waits_poll(struct sim_availability *judge)
 
 		if (!sim_availability_read(judge, BLX_RECORD_HOST, host->name, &node)) {
 			continue;
+		}
+		if (excuse == SIM_JUDGED && sim_host_doubts_lease(judge, i)) {
+			excuse = SIM_EXCUSE_SUSPENSION;
 		}
 		if (excuse != SIM_JUDGED) {
 			judge->unsound_node = excuse;

@@ -70,7 +70,7 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 	[SIM_EXCUSE_FENCE_AGENT] = {"fence-agent", T | R | H,
 		"operate/failover.md#when-a-host-is-powered-off", FAULT, 90,
 		"the host gets no lease until its fence agent has a result"},
-	[SIM_EXCUSE_SUSPENSION] = {"suspension", H, "design/fencing.md#the-guard", FAULT, 180,
+	[SIM_EXCUSE_SUSPENSION] = {"suspension", R | H, "design/fencing.md#the-guard", FAULT, 180,
 		"the guard takes a suspension of the host off its next leases"},
 	[SIM_EXCUSE_OLD_VERSION] = {"old-version", T, "operate/hosts.md#a-host-without-a-lease",
 		FAULT, 30, "below cluster version 5, a host cannot report a refused lease"},
