@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "vm_drill.h"
 
+#include "groups.h"
+
 #define POLL_NS (100 * SIM_MS)
 
 /* Without a quorum the cluster promises nothing, so the fault then ends after this time. */
@@ -18,7 +20,7 @@ static struct sim_site *site_pick(struct sim_vms *vms)
 	return site;
 }
 
-/* A group of shards may lose its quorum with any member. */
+/* Each group should keep its quorum. */
 static unsigned faults_of_hosts(const struct sim_availability *judge)
 {
 	const struct sim_cluster *cluster = judge->cluster;
@@ -27,9 +29,20 @@ static unsigned faults_of_hosts(const struct sim_availability *judge)
 	for (unsigned i = 0; i < cluster->count; i++) {
 		sound += judge->conditions.hosts[i].has_sound_member;
 	}
-	return cluster->groups == NULL && sound >= 3
+	return sound >= 3 && (cluster->groups == NULL || sim_groups_bear_loss(cluster->groups, 1))
 		       ? cluster->plan->faults & (SIM_FAULT_ISOLATE | SIM_FAULT_POWER)
 		       : 0;
+}
+
+/* A member that is lost for good may still be a voter. */
+static bool lacks_quorum(const struct sim_availability *judge)
+{
+	bool lacks = false;
+
+	for (unsigned i = 0; i <= judge->cluster->plan->groups; i++) {
+		lacks = lacks || judge->conditions.groups[i].leader == NULL;
+	}
+	return lacks;
 }
 
 static void on_poll(struct sim_event *event)
@@ -37,10 +50,8 @@ static void on_poll(struct sim_event *event)
 	struct sim_vm_drill *drill = event->data;
 	const struct sim_availability *judge = drill->judge;
 	struct sim_world *world = judge->cluster->world;
-	bool is_over =
-		judge->conditions.leader == NULL
-			? world->now_ns > drill->onset_ns + NO_QUORUM_NS
-			: world->now_ns > drill->onset_ns && sim_availability_is_settled(judge);
+	bool is_over = (world->now_ns > drill->onset_ns && sim_availability_is_settled(judge)) ||
+		       (world->now_ns > drill->onset_ns + NO_QUORUM_NS && lacks_quorum(judge));
 
 	if (is_over) {
 		sim_outage_end(&drill->outage);
