@@ -8,7 +8,9 @@
 #include "store/kv/path.h"
 #include "store/machine/keeps.h"
 #include "store/record/cluster/recover.h"
+#include "store/record/table/fields.h"
 
+#include <blixard/record.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,6 +132,17 @@ static int add_item(
 	return blx__image_builder_add_item(rebase->builder, copy);
 }
 
+/* A token admits to the old cluster only. The new leader would complete a join that was in flight,
+ * and so give the name to a member that never comes. */
+static bool is_token(const struct blx__item *item)
+{
+	const uint8_t *name;
+	size_t len;
+
+	return blx__record_kind_of_key(blx__item_key(item), item->key_len, &name, &len) ==
+	       BLX_RECORD_TOKEN;
+}
+
 /* Copies the items in order. Inserts the note at the position of its key, where it replaces
  * an older note. */
 static int on_item(const struct blx__item *item, void *data)
@@ -157,6 +170,9 @@ static int on_item(const struct blx__item *item, void *data)
 		memcmp(copy.key, BLX__RECOVER_FENCE_KEY, copy.key_len) == 0) {
 		return 0; /* from a previous recovery; add_fence() adds a new one */
 	}
+	if (is_token(item)) {
+		return 0;
+	}
 	if (order > 0 && !rebase->note_added) {
 		rv = add_note(rebase);
 	}
@@ -170,7 +186,7 @@ static int on_kept(const struct blx__item *item, void *data)
 	struct rebase *rebase = data;
 	struct blx__key key;
 
-	if (item->keep_len == 0) {
+	if (item->keep_len == 0 || is_token(item)) {
 		return 0;
 	}
 	key.len = item->key_len;

@@ -97,7 +97,7 @@ struct blx__salvage_start blx__salvage_start_at(
  * ledger (offline/fold.h). The result is the same on every host with the same image and start.
  * Differences from the old content:
  *
- *   - The sessions of the old clients are gone.
+ *   - The sessions of the old clients are gone, and so are the tokens for joins.
  *   - Index and term are one higher, and the revision is that of the start.
  *     The revisions between count as compacted.
  *   - The time of the cluster is 0.

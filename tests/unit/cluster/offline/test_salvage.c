@@ -351,6 +351,21 @@ Test(salvage, nobody_owns_a_service_in_the_new_cluster, .init = begin, .fini = e
 	blx__image_unref(old);
 }
 
+Test(salvage, the_new_cluster_completes_no_join_of_the_old_one, .init = begin, .fini = end)
+{
+	static const char *const list[][2] = {
+		{"/:tokens/n2", "{\"state\":\"Joining\",\"address\":\"10.0.0.2:7400\"}"},
+		{"/tokens/n2", "plain"}};
+	struct blx__image *old = image_of(list, sizeof list / sizeof list[0]);
+	struct blx__image *image = rebase(old, "0123456789abcdef");
+
+	cr_assert(says(old, "/:tokens/n2", "Joining"));
+	cr_assert_not(says(image, "/:tokens/n2", "Joining"));
+	cr_assert(says(image, "/tokens/n2", "plain"));
+	blx__image_unref(image);
+	blx__image_unref(old);
+}
+
 Test(salvage, what_was_rebased_is_recognised_and_may_be_rebased_again, .init = begin, .fini = end)
 {
 	static const uint8_t note[] = ":config\0recovered";
