@@ -10,7 +10,6 @@
 #include "upkeep.h"
 
 #include "cluster/offline/sources.h"
-#include "cluster/snapshot/pieces.h"
 #include "cluster/snapshot/snapshot.h"
 #include "groups.h"
 #include "sim/world/inode.h"
@@ -103,7 +102,7 @@ static void file_check(struct sim_upkeep *upkeep)
 	blx_error error = BLX_ERROR_INIT;
 	struct blx__image *image = NULL;
 
-	sim_inode_link(backups->disk.root, "backup.db", backups->file);
+	sim_inode_link(backups->disk.root, "backup.db", backups->file.inode);
 	if (blx__snapshot_load("/backup.db", &ctl, &image, &info, &error) != 0 ||
 		info.consistency != BLX__SNAPSHOT_CONFIRMED) {
 		sim_fail(cluster->world, "wrong backup: it is damaged or not confirmed: %s",
@@ -125,15 +124,6 @@ static void file_check(struct sim_upkeep *upkeep)
 	sim_disk_wipe(&backups->disk);
 }
 
-static void file_drop(struct sim_backups *backups)
-{
-	if (backups->file != NULL) {
-		sim_inode_unref(backups->file);
-	}
-	backups->file = NULL;
-	backups->token = 0;
-}
-
 static void backup_begin(struct sim_upkeep *upkeep, struct sim_member *member)
 {
 	struct sim_backups *backups = &upkeep->backups;
@@ -149,8 +139,7 @@ static void backup_begin(struct sim_upkeep *upkeep, struct sim_member *member)
 	backups->revision = applied_revision(cluster);
 	backups->deal = cluster->groups != NULL ? sim_books_begin(&cluster->groups->books) : 0;
 	backups->has_rule = has_rule(cluster);
-	backups->offset = 0;
-	backups->file = sim_inode_create(false);
+	sim_backup_file_begin(&backups->file);
 	sim_caller_ask(&backups->caller, member, BLX__OP_SNAP_MAKE, &body);
 }
 
@@ -160,45 +149,23 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 	struct sim_backups *backups = &upkeep->backups;
 	struct blx__buf body = {0};
 
-	if (backups->file == NULL) {
+	if (backups->file.inode == NULL) {
 		if (!upkeep->is_calm) {
 			backup_begin(upkeep, member);
 		}
 		return;
 	}
-	if (backups->token != 0 && backups->offset == backups->size) {
+	if (sim_backup_file_is_whole(&backups->file)) {
 		file_check(upkeep);
-	} else if (backups->token != 0 && sim_caller_has_member(&backups->caller)) {
-		blx__put_u64(&body, backups->token);
-		blx__put_u64(&body, backups->offset);
+	} else if (backups->file.token != 0 && sim_caller_has_member(&backups->caller)) {
+		sim_backup_file_encode(&backups->file, &body);
 		sim_caller_ask(&backups->caller, backups->caller.member, BLX__OP_SNAP_PIECE, &body);
 		return;
 	} else {
 		upkeep->counters[SIM_UPKEEP_FAILED]++;
 	}
-	file_drop(backups);
+	sim_backup_file_drop(&backups->file);
 	sim_guest_turn_after(guest, sim_spread(&guest->rng, 100 * SIM_MS, 1500 * SIM_MS));
-}
-
-static bool answer_take(struct sim_backups *backups, const struct blx__response *response)
-{
-	struct blx__reader reader = blx__reader_of(response->body, response->body_len);
-	const uint8_t *bytes;
-	size_t len = 0;
-
-	if (backups->caller.op == BLX__OP_SNAP_MAKE) {
-		backups->token = blx__get_u64(&reader);
-		backups->size = blx__get_u64(&reader);
-		return blx__reader_ok(&reader);
-	}
-	(void)blx__get_u32(&reader);
-	bytes = blx__get_bytes(&reader, BLX__SNAPSHOT_PIECE_SIZE, &len);
-	if (!blx__reader_done(&reader) || len == 0) {
-		return false;
-	}
-	sim_inode_write(backups->file, bytes, len, backups->offset);
-	backups->offset += len;
-	return true;
 }
 
 static void on_answer(struct sim_guest *guest, const struct blx__response *response)
@@ -207,8 +174,8 @@ static void on_answer(struct sim_guest *guest, const struct blx__response *respo
 
 	if (response == NULL || response->code != 0) {
 		sim_caller_note_failure(&backups->caller, response);
-		backups->token = 0;
-	} else if (!answer_take(backups, response)) {
+		backups->file.token = 0;
+	} else if (!sim_backup_file_take(&backups->file, response)) {
 		sim_fail(guest->cluster->world, "wrong backup: an answer is malformed");
 	}
 	sim_guest_turn_after(guest, SIM_US);
@@ -346,7 +313,7 @@ void sim_backups_init(struct sim_upkeep *upkeep, struct sim_guests *guests)
 void sim_backups_finish(struct sim_backups *backups)
 {
 	sim_event_cancel(backups->disk.world, &backups->drill);
-	file_drop(backups);
+	sim_backup_file_drop(&backups->file);
 	blx__image_unref(backups->origin);
 	sim_disk_finish(&backups->disk);
 }

@@ -13,6 +13,7 @@
 #define BLX_SIM_UPKEEP_H
 
 #include "admin.h"
+#include "backup_file.h"
 #include "guest.h"
 #include "store/machine/image.h"
 #include "tenants.h"
@@ -48,10 +49,7 @@ struct sim_backups {
 	struct sim_disk disk; /* for the files and the copies of directories */
 	uint64_t revision;    /* the system group had applied it when the backup began */
 	uint32_t deal;        /* with shards: the backup as a read of all accounts */
-	uint64_t token;       /* of the file at the member; 0: there is none */
-	uint64_t size;
-	uint64_t offset;
-	struct sim_inode *file;    /* owned; may be NULL */
+	struct sim_backup_file file;
 	bool has_rule;             /* the first shard rule was written before the backup began */
 	struct blx__image *origin; /* owned; one of the results that have that rule; may be NULL */
 	unsigned origins;          /* among which it is chosen */
