@@ -131,6 +131,16 @@ static void seed_of(const struct sim_member *target, uint8_t ret_seed[BLX__SEED_
 	(void)snprintf((char *)ret_seed, BLX__SEED_LEN, "token for %s", target->name);
 }
 
+/* A join that is repeated may find its earlier token. */
+static uint64_t token_revision(const struct sim_admin_call *call)
+{
+	struct blx__token token;
+
+	return call->via->cluster->plan->scenario == SIM_SCENARIO_REUSE
+		       ? sim_record_read(call->via, BLX_RECORD_TOKEN, call->target->name, &token)
+		       : 0;
+}
+
 static void put_token(struct sim_admin_call *call)
 {
 	struct sim_admin *admin = call->admin;
@@ -147,7 +157,7 @@ static void put_token(struct sim_admin_call *call)
 	(void)blx__pin_text(&public, token.key);
 	token.expires_at = (sim_member_time_ms(call->via) + TIMEOUT_MS) * 1000000;
 	blx__txn_init(&txn);
-	sim_record_put(&txn, BLX_RECORD_TOKEN, call->target->name, &token, 0);
+	sim_record_put(&txn, BLX_RECORD_TOKEN, call->target->name, &token, token_revision(call));
 	blx__command_of_txn(&txn, &call->body);
 	blx__txn_finish(&txn);
 }

@@ -181,6 +181,9 @@ void sim_harm_poll(struct sim_availability *judge)
 			note_lag(judge, i);
 		}
 		cluster->checks.logs[0].lags_ns[i] = 0;
+		if (judge->mark_ns[i] < cluster->restored_ns) {
+			judge->mark_index[i] = 0; /* the log has gone back */
+		}
 		if (cluster->groups != NULL) { /* the changes of several groups have no order */
 			if (knows_all_groups(judge, host)) {
 				judge->known_ns[i] = now_of(judge) - SIM_REPORT_NS;

@@ -5,6 +5,7 @@
 #include "availability_vm.h"
 #include "core/base/assert.h"
 #include "deployer.h"
+#include "scenarios.h"
 #include "meddler.h"
 #include "workload/host/decide/agent.h"
 #include "store/record/cluster/settings.h"
@@ -314,6 +315,8 @@ enum sim_excuse sim_recovery_judge_vip(
 		excuse = SIM_EXCUSE_NOT_WANTED;
 	} else if (blx__service_is_suspended(claim->service)) {
 		excuse = SIM_EXCUSE_MAINTENANCE;
+	} else if (sim_awaits_old_cluster(claim->member)) {
+		excuse = SIM_EXCUSE_RESTORED;
 	}
 	if (!answers) {
 		gap_open(judge, gap);

@@ -6,6 +6,7 @@
 #include "availability_vm.h"
 #include "cluster/member/impl.h"
 #include "datasets.h"
+#include "scenarios.h"
 #include "meddler.h"
 #include "store/record/service/health_check.h"
 #include "store/record/service/ready.h"
@@ -131,6 +132,12 @@ enum sim_excuse sim_excuse_placement(
 	const struct blx__service *service = claim->service;
 	enum sim_cause cause = sim_cause_of_claim(judge, claim);
 
+	if (!service->shared && sim_awaits_old_cluster(claim->member)) {
+		return SIM_EXCUSE_RESTORED;
+	}
+	if (service->waiver == BLX_WAIVER_UNTRACED) {
+		return SIM_EXCUSE_STAY;
+	}
 	if (blx__service_is_suspended(service)) {
 		return SIM_EXCUSE_MAINTENANCE;
 	}

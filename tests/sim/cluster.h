@@ -12,6 +12,8 @@
 /* In a run with handles, this place is for the remote ones, and not for a member. */
 #define SIM_CLIENT_HOST (SIM_HOSTS_MAX - 2)
 
+struct sim_call;
+
 struct sim_cluster {
 	struct sim_world *world;     /* borrowed */
 	const struct sim_plan *plan; /* borrowed */
@@ -27,6 +29,15 @@ struct sim_cluster {
 	struct sim_member members[SIM_HOSTS_MAX];
 	unsigned count; /* that were ever made */
 	bool over;      /* who stops now is not started again */
+
+	bool are_guests_paused;    /* none of them gets a turn */
+	uint64_t restored_ns;      /* when the cluster was restored from a backup; 0: never */
+	uint64_t *scenario_counts; /* borrowed; by enum sim_scenario_counter */
+
+	/* An operator's call of that enum sim_verb begins, or has ended with a code. May be NULL.
+	 */
+	void (*on_call)(const struct sim_call *call, int verb, const int *code, void *data);
+	void *call_data;
 
 	/* A member's process is no more. May be NULL. */
 	void (*on_end)(struct sim_member *member, void *data);

@@ -2,6 +2,8 @@
 #include "conditions.h"
 
 #include "address.h"
+#include "cluster/group/clone.h"
+#include "cluster/member/impl.h"
 
 static uint64_t now_of(const struct sim_conditions *conditions)
 {
@@ -132,6 +134,10 @@ static struct sim_finding examine_host(struct sim_conditions *conditions, struct
 	if (condition->has_sound_member && awaits_guard(&host->manager)) {
 		return erratic(SIM_EXCUSE_GUARD_COUNTDOWN);
 	}
+	if (condition->has_sound_member && blx__clone_is_suspected(host->node->group)) {
+		return (struct sim_finding){
+			.is = SIM_HOST_DISKLESS, .excuse = SIM_EXCUSE_CLONE_WAIT};
+	}
 	return condition->has_sound_member && condition->is_being_fenced
 		       ? erratic(SIM_EXCUSE_FENCE_AGENT)
 		       : condition->member;
@@ -157,7 +163,8 @@ void sim_conditions_update(struct sim_conditions *conditions)
 {
 	struct sim_cluster *cluster = conditions->cluster;
 
-	if (sim_links_update(conditions)) {
+	/* A restore is in flight until its last host has joined. */
+	if (sim_links_update(conditions) || cluster->are_guests_paused) {
 		conditions->injected_ns = now_of(conditions);
 	}
 	for (unsigned i = 0; i < cluster->count; i++) {

@@ -244,6 +244,17 @@ static bool move_at_last(struct sim_data_operator *op, const struct sim_dataset 
 	       sim_call_at(call, SIM_SERVICE_MIGRATE_DATA, set->name, other_node(rng, set)->name);
 }
 
+/* After a restore, the host with the current copy may have joined, and not have its node yet. */
+static bool awaits_node(const struct sim_datasets *all)
+{
+	for (unsigned i = 0; all->cluster->restored_ns != 0 && i < all->cluster->count; i++) {
+		if (sim_member_is_up(&all->cluster->members[i]) && !sim_datasets_has_node(all, i)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static bool repair(struct blx__rng *rng, struct sim_dataset *set, struct sim_call *call)
 {
 	const struct blx__service *service = &set->record;
@@ -253,6 +264,17 @@ static bool repair(struct blx__rng *rng, struct sim_dataset *set, struct sim_cal
 	}
 	if (service->wanted != BLX_SERVICE_RUNNING) {
 		return sim_call_on(call, SIM_SERVICE_START, set->name);
+	}
+	if (set->is_undeclared) {
+		return service->seen == BLX_SERVICE_RUNNING && declare_later(set, call);
+	}
+	if (awaits_node(set->all)) {
+		return false;
+	}
+	if (set->awaits_name && service->data_nodes_count == 0 &&
+		sim_datasets_has_node(set->all, set->writer)) {
+		return set_state(
+			set, set->all->cluster->members[set->writer].name, BLX_DATA_CURRENT, call);
 	}
 	return sim_data_may_wait(&set->all->cluster->copies, set->unit) &&
 	       accept_at_last(set, call);
@@ -305,7 +327,7 @@ static bool runs_as_wanted(const struct sim_dataset *set, char *ret_why, size_t 
 		}
 	}
 	(void)snprintf(ret_why, size, "%s runs, and its data gets no stamp", set->name);
-	return !sim_dataset_is_declared(set) || set->is_filled;
+	return sim_dataset_is_declared(set) ? set->is_filled : !set->is_undeclared;
 }
 
 bool sim_data_operator_done(struct sim_data_operator *op, char *ret_why, size_t size)

@@ -2,6 +2,8 @@
 /* The rules for services with data or parts. See datasets.h. */
 #include "datasets.h"
 
+#include "scenarios.h"
+
 #include <string.h>
 
 /* A host keeps its refusal for at most this long (docs/design/data.md). */
@@ -116,6 +118,8 @@ static void judge_directory(struct sim_dataset *set, unsigned host, const struct
 		count_start(set, host);
 	} else if (!dir->facts.is_unmounted && cannot_be_told(set, dir)) {
 		set->all->counters[SIM_DATA_UNTOLD]++;
+	} else if (set->is_undeclared) { /* SIM_EXCUSE_UNKNOWN_DATA */
+		set->all->cluster->scenario_counts[SIM_PASSED_UNKNOWN_DATA]++;
 	} else {
 		sim_fail(world_of(set), "data: %s starts on %c on %s", set->name, 'A' + (int)host,
 			dir->facts.is_unmounted ? "a directory that is not mounted"
@@ -145,7 +149,8 @@ void sim_data_see_start(const struct sim_unit *unit)
 	if ((unit->parts.has_data || (set->was_declared && !set->is_first)) && !is_excused(set)) {
 		judge_late_writes(set, host);
 		judge_directory(set, host, dir);
-		set->is_first = set->is_blind = false;
+		set->all->cluster->scenario_counts[SIM_RESTORES_NAMED] += set->awaits_name;
+		set->is_first = set->is_blind = set->awaits_name = false;
 		set->may_need_operator = set->record.data_accepted[0] != '\0';
 	}
 	sim_dataset_touch(set, dir);
@@ -228,7 +233,7 @@ static bool may_be_lost(struct sim_dataset *set)
 	bool is_found = false;
 
 	for (unsigned i = 0; i < set->all->cluster->count; i++) {
-		if (sim_datasets_has_node(set->all, i)) {
+		if (sim_datasets_has_node(set->all, i) && !set->hosts[i].is_inherited) {
 			is_found =
 				is_found || sim_dataset_is_complete(set, sim_dataset_find(set, i));
 		} else if (sim_dataset_is_complete(set, sim_dataset_own(set, i))) {

@@ -137,6 +137,7 @@ static const struct sim_acceptance *find_acceptance(const struct sim_dataset_hos
 static void see_new_id(struct sim_dataset *set, int64_t id)
 {
 	set->is_filled = false;
+	set->awaits_name = false;
 	set->may_need_operator = true;
 	for (unsigned i = 0; id != 0 && i < SIM_HOSTS_MAX; i++) {
 		const struct sim_acceptance *acceptance = find_acceptance(&set->hosts[i], id);
@@ -160,6 +161,7 @@ static void see_declaration(struct sim_dataset *set)
 	set->is_blind = set->is_first && before->unit[0] != '\0';
 	set->may_need_operator = set->is_first;
 	set->was_declared = true;
+	set->is_undeclared = false;
 }
 
 static void see_service(struct sim_dataset *set, const struct blx__item *item)
@@ -169,6 +171,10 @@ static void see_service(struct sim_dataset *set, const struct blx__item *item)
 	if (item == NULL || blx__record_decode(blx__record_of(BLX_RECORD_SERVICE),
 				    blx__item_value(item), item->value_len, &after, NULL) != 0) {
 		memset(&after, 0, sizeof after);
+	}
+	if (set->all->is_restoring) {
+		set->record = after;
+		return;
 	}
 	if (after.data.path[0] != '\0' && !sim_dataset_is_declared(set)) {
 		see_declaration(set);

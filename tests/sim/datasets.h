@@ -7,6 +7,7 @@
  *	datasets.c        the directories, the writes, and what the records say
  *	dataset_judge.c   the rules
  *	dataset_faults.c  wrong directories, and storage that fails
+ *	dataset_scenarios.c  restores, images of hosts, and hosts under old names
  *	data_helper.c     the helper of a host; data_transfer.c has its copies
  *	data_operator.c   the operator, and the end of a run
  *	replication.c     keeps other copies current, as DRBD and its handlers do
@@ -61,6 +62,7 @@ struct sim_dataset_host {
 	struct blx__data_stamp checked;  /* what its gate expects; id 0: nothing */
 	struct blx__data_stamp prepared; /* what the record had at its PREPARE */
 	bool is_prepared;
+	bool is_inherited; /* it has had no stamp since it took the name of a removed host */
 	/* A ring of the latest. Each attempt at a start makes another id, and the commit of an
 	 * attempt that was given up may still arrive. */
 	struct sim_acceptance acceptances[SIM_ACCEPTANCES];
@@ -93,6 +95,10 @@ struct sim_dataset {
 	bool may_need_operator; /* since its last start, data was lost or a copy was accepted */
 	bool has_moved;         /* to another host, since the faults have ended */
 
+	/* After a restore from a backup. */
+	bool awaits_name;   /* the operator is to call the writer's copy current */
+	bool is_undeclared; /* the backup has the service without its data */
+
 	/* Of dataset_faults.c. */
 	struct sim_cover cover;
 	unsigned covers; /* how often one has come or gone */
@@ -112,6 +118,7 @@ struct sim_datasets {
 	unsigned nodes;  /* a bit for each name, from "A" on, that is a node of a member */
 	unsigned faults; /* a bit for each kind that this run has */
 	struct sim_event fault;
+	bool is_restoring; /* the records that change are those of a backup */
 	uint64_t counters[SIM_DATA_COUNTERS];
 };
 
@@ -200,6 +207,26 @@ void sim_dataset_uncover(struct sim_dataset *set);
 
 /* Somebody writes to the directory. If it is a cover, what was under it is lost. */
 void sim_dataset_touch(struct sim_dataset *set, const struct fake_dir *dir);
+
+/* ---- dataset_scenarios.c ---- */
+
+/* The judges have seen the records of the backup. */
+void sim_datasets_restored(struct sim_datasets *all);
+
+/* A host takes the place of another one, or its own, with this image of the local directory.
+ * Returns whether its node loses writes. */
+bool sim_dataset_go_back(
+	struct sim_dataset *set, unsigned from, unsigned to, const struct fake_dir *image);
+
+/* What a host has of the data of its predecessor. */
+enum sim_heritage { SIM_HERITAGE_NONE, SIM_HERITAGE_SAME, SIM_HERITAGE_OLD, SIM_HERITAGES };
+
+/* Returns a host on which a service with data has started last. NULL: it has found none. */
+struct sim_member *sim_datasets_pick_writer(struct sim_cluster *cluster, struct blx__rng *rng);
+
+/* A host is to join under the name of a removed one, which may be itself. */
+void sim_datasets_inherit(
+	struct sim_datasets *all, unsigned from, unsigned to, enum sim_heritage what);
 
 /* ---- replication.c ---- */
 

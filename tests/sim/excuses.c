@@ -43,6 +43,8 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"the leader renews no lease while it takes a service from the host"},
 	[SIM_EXCUSE_SHORT_LIMIT] = {"short-limit", H, FURTHER, SETUP, 0,
 		"health.degraded_after is below two heartbeats"},
+	[SIM_EXCUSE_RESTORED] = {"restored", R, "operate/recovery.md#restore", FAULT, 90,
+		"an exclusive service waits for the leases of the cluster that a restore replaces"},
 
 	[SIM_EXCUSE_HOST_FAULT] = {"host-fault", T | R | H, TIMES, FAULT, 10,
 		"a host is down, cut off or without a disk. Only its beginning restarts a "
@@ -70,6 +72,9 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 	[SIM_EXCUSE_FENCE_AGENT] = {"fence-agent", T | R | H,
 		"operate/failover.md#when-a-host-is-powered-off", FAULT, 90,
 		"the host gets no lease until its fence agent has a result"},
+	[SIM_EXCUSE_CLONE_WAIT] = {"clone-wait", T | R | H, "operate/recovery.md#a-cloned-host",
+		FAULT, 30,
+		"the host's disk went back, so it takes no lease. It counts as diskless"},
 	[SIM_EXCUSE_SUSPENSION] = {"suspension", R | H, "design/fencing.md#the-guard", FAULT, 180,
 		"the guard takes a suspension of the host off its next leases"},
 	[SIM_EXCUSE_OLD_VERSION] = {"old-version", T, "operate/hosts.md#a-host-without-a-lease",
@@ -154,6 +159,24 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		FAULT, 0,
 		"restorer.c rebuilds no member until the last one has all its groups again",
 		"a rebuild can empty the last copy of a group"},
+	/* Of the judges of copies and of data. scenarios.h counts each case. */
+	[SIM_EXCUSE_UNKNOWN_COPY] = {"unknown-copy", 0, "operate/recovery.md#restore", SETUP, 10,
+		"a host without a lease of the restored cluster runs a unit that stays, is shared "
+		"or "
+		"is exclusive, and the backup says otherwise",
+		"the restored cluster starts a second copy"},
+	[SIM_EXCUSE_UNKNOWN_DATA] = {"unknown-data", 0,
+		"operate/data.md#after-a-recovery-or-a-promotion", SETUP, 0,
+		"the backup has the service without its data, which is not declared again yet",
+		"the service starts by itself, on a directory that lacks acknowledged writes"},
+	[SIM_EXCUSE_CLONE] = {"clone", 0, "operate/recovery.md#a-cloned-host", SETUP, 0,
+		"the replaced machine still runs a unit that stays, or the cluster has written "
+		"nothing since the image",
+		"a clone starts a second copy"},
+	[SIM_EXCUSE_FORGOTTEN] = {"forgotten", 0, "operate/recovery.md#restore", SETUP, 0,
+		"after a restore or a clone, a host runs a shared unit that no record puts "
+		"there",
+		"no member stops or reports that unit"},
 };
 
 const struct sim_excuse_row *sim_excuse_row(enum sim_excuse excuse)

@@ -27,6 +27,7 @@ enum sim_excuse {
 	SIM_EXCUSE_UNCONFIRMED_SLOTS,
 	SIM_EXCUSE_LEADERS_WRITE,
 	SIM_EXCUSE_SHORT_LIMIT,
+	SIM_EXCUSE_RESTORED,
 	/* A host. */
 	SIM_EXCUSE_HOST_FAULT,
 	SIM_EXCUSE_RECONNECT,
@@ -39,6 +40,7 @@ enum sim_excuse {
 	SIM_EXCUSE_SHUTDOWN,
 	SIM_EXCUSE_GUARD_COUNTDOWN,
 	SIM_EXCUSE_FENCE_AGENT,
+	SIM_EXCUSE_CLONE_WAIT,
 	SIM_EXCUSE_SUSPENSION,
 	SIM_EXCUSE_OLD_VERSION,
 	SIM_EXCUSE_UNFIT_HOST,
@@ -75,6 +77,10 @@ enum sim_excuse {
 	SIM_EXCUSE_LATE_DRAIN,
 	SIM_EXCUSE_SHARED_ADDRESS,
 	SIM_EXCUSE_HASTY_REBUILD,
+	SIM_EXCUSE_UNKNOWN_COPY,
+	SIM_EXCUSE_UNKNOWN_DATA,
+	SIM_EXCUSE_CLONE,
+	SIM_EXCUSE_FORGOTTEN,
 	SIM_EXCUSES
 };
 
@@ -90,7 +96,8 @@ enum sim_bound {
 
 struct sim_excuse_row {
 	const char *name;
-	unsigned rules;      /* a bit for each enum sim_rule. 0: it restrains an operator instead */
+	unsigned
+		rules; /* a bit for each enum sim_rule. 0: it is for an operator or another judge */
 	const char *promise; /* the page below docs/, and its section */
 	enum sim_bound bound;
 	unsigned plus_s;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "feed.h"
 
+#include "cluster/offline/salvage.h"
 #include "core/base/crc32c.h"
 #include "sim/world/memory.h"
 
@@ -70,6 +71,9 @@ void sim_feed_add(struct sim_feed *feed, const struct blx__history *history, uin
 	size_t count;
 	size_t i;
 
+	if (revision >= BLX__RECOVERY_STEP) {
+		return; /* no watcher follows a restore */
+	}
 	if (revision >= feed->size) {
 		size_t size = (size_t)(revision + 1) * 2 + 256;
 

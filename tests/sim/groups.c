@@ -10,6 +10,7 @@
 #include "cluster/shard/replica.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 typedef unsigned long long ull;
 
@@ -417,17 +418,33 @@ struct sim_groups *sim_groups_create(struct sim_guests *guests, struct sim_nemes
 	if (cluster->plan->origin != NULL) {
 		sim_origin_open_books(cluster->plan->origin, groups);
 	}
-	groups->consumers = sim_consumers_create(groups, guests);
+	if (cluster->plan->tellers > 0) {
+		groups->consumers = sim_consumers_create(groups, guests);
+	}
 	sim_event_init(&groups->look, on_look, groups);
 	sim_event_after(cluster->world, &groups->look, LOOK_NS);
 	return groups;
+}
+
+void sim_groups_forget(struct sim_groups *groups)
+{
+	PRE(groups->cluster->plan->tellers == 0);
+
+	memset(groups->writable, 0, sizeof groups->writable);
+	memset(groups->moved, 0, sizeof groups->moved);
+	memset(groups->conf, 0, sizeof groups->conf);
+	groups->parts_count = 0;
+	blx__tree_unref(groups->records);
+	INVARIANT(blx__tree_create(&groups->records) == 0);
 }
 
 void sim_groups_destroy(struct sim_groups *groups)
 {
 	if (groups != NULL) {
 		sim_event_cancel(groups->cluster->world, &groups->look);
-		sim_consumers_destroy(groups->consumers);
+		if (groups->consumers != NULL) {
+			sim_consumers_destroy(groups->consumers);
+		}
 		sim_trespassers_finish(&groups->trespassers);
 		sim_books_finish(&groups->books);
 		blx__tree_unref(groups->records);

@@ -113,7 +113,7 @@ struct sim_groups {
 	struct sim_teller tellers[SIM_TELLERS_MAX];
 	struct sim_sharder sharder;
 	struct sim_trespassers trespassers;
-	struct sim_consumers *consumers; /* owned */
+	struct sim_consumers *consumers; /* owned; NULL: there are no tellers */
 	uint64_t calm_ns;                /* when the faults have ended; 0: they go on */
 	uint64_t aim_ns;                 /* no fault is aimed before */
 
@@ -143,6 +143,9 @@ struct sim_groups {
 
 struct sim_groups *sim_groups_create(struct sim_guests *guests, struct sim_nemesis *nemesis);
 void sim_groups_destroy(struct sim_groups *groups); /* NULL is allowed */
+
+/* The cluster is restored, and begins with the system group alone. The run has no tellers. */
+void sim_groups_forget(struct sim_groups *groups);
 
 /* The machine is the first that has applied a command. */
 void sim_groups_see(

@@ -222,7 +222,8 @@ bool sim_groups_done(struct sim_groups *groups, char *ret_why, size_t size)
 		return not_yet(&look, "a teller is not served");
 	}
 	return is_map_done(&look) && sim_truth_done(groups, ret_why, size) &&
-	       sim_consumers_done(groups->consumers, ret_why, size) &&
+	       (groups->consumers == NULL ||
+		       sim_consumers_done(groups->consumers, ret_why, size)) &&
 	       (blx__list_empty(&groups->sharder.guest.calls) ||
 		       not_yet(&look, "a rule is being written"));
 }

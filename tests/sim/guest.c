@@ -55,7 +55,7 @@ static void on_next(struct sim_event *event)
 	struct sim_guest *guest = event->data;
 	struct sim_member *member = sim_cluster_any(guest->cluster, &guest->rng);
 
-	if (member == NULL) {
+	if (member == NULL || guest->cluster->are_guests_paused) {
 		sim_guest_turn_after(guest, 50 * SIM_MS);
 	} else {
 		guest->turn(guest, member);

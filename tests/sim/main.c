@@ -67,6 +67,15 @@ static void adjust_workloads(struct sim_plan *plan, const struct wanted *wanted)
 	}
 }
 
+/* Given faults and planted ones are meant for a run without a scenario. */
+static enum sim_scenario scenario_of(const struct wanted *wanted, uint64_t seed)
+{
+	bool is_ordinary = !wanted->has_scenario && !wanted->faults_given &&
+			   !wanted->expect_failure && sim_options_allow_scenario(wanted);
+
+	return is_ordinary ? sim_scenario_of(seed) : wanted->scenario;
+}
+
 static void adjust(struct sim_plan *plan, void *data)
 {
 	const struct wanted *wanted = data;
@@ -123,6 +132,7 @@ static void adjust(struct sim_plan *plan, void *data)
 		plan->clients = 2;
 	}
 	adjust_workloads(plan, wanted);
+	sim_plan_scenario(plan, scenario_of(wanted, plan->seed));
 	if (!(wanted->services || wanted->vms) || wanted->leases) {
 		/* Leases for reads rely on clocks that are never paused. */
 		plan->faults &= ~(unsigned)SIM_FAULT_SUSPEND;
@@ -211,6 +221,9 @@ static void total_add(struct wanted *wanted, const struct sim_outcome *outcome)
 	for (i = 0; i < SIM_DATA_COUNTERS; i++) {
 		total->data[i] += outcome->data[i];
 	}
+	for (i = 0; i < SIM_SCENARIO_COUNTERS; i++) {
+		total->scenarios[i] += outcome->scenarios[i];
+	}
 	for (i = 0; i < SIM_FAULTS; i++) {
 		total->faults[i] += outcome->faults[i];
 		total->drills[i] += outcome->drills[i];
@@ -235,6 +248,11 @@ static void tell_failure(
 	(void)fflush(stdout);
 }
 
+static const char *missing_of(const struct wanted *wanted)
+{
+	return sim_scenarios_missing(wanted->total.scenarios, wanted->scenario);
+}
+
 static bool on_outcome(const struct sim_plan *plan, const struct sim_outcome *outcome, void *data)
 {
 	struct wanted *wanted = data;
@@ -252,7 +270,7 @@ static bool on_outcome(const struct sim_plan *plan, const struct sim_outcome *ou
 		}
 	}
 	if (!outcome->failed) {
-		return true;
+		return !wanted->must_reach || missing_of(wanted) != NULL;
 	}
 	if (!wanted->expect_failure) {
 		wanted->failures++;
@@ -391,6 +409,9 @@ static void print_total(const struct wanted *wanted, double took)
 	print_vms(wanted);
 	print_groups(wanted);
 	print_availability(wanted);
+	if (wanted->site) {
+		sim_scenarios_print(total->scenarios);
+	}
 	printf("faults:");
 	for (i = 0; i < SIM_FAULTS; i++) {
 		printf(" %s %llu", sim_fault_name(i), (unsigned long long)total->faults[i]);
@@ -482,6 +503,10 @@ static int run_many(struct wanted *wanted)
 			printf("the planted fault %s was not found\n", sim_mutations.text);
 		}
 		return wanted->failures > 0 ? 0 : 1;
+	}
+	if (wanted->must_reach && missing_of(wanted) != NULL) {
+		printf("not reached: %s\n", missing_of(wanted));
+		return 1;
 	}
 	return wanted->failures + wanted->differences > 0 ? 1 : 0;
 }

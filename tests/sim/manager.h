@@ -171,6 +171,10 @@ struct sim_copies {
 	/* A start has passed the gate. May be NULL. */
 	void (*on_admitted)(struct sim_manager *manager, void *data);
 	void *admitted_data;
+	/* PID 1 is about to start a unit or its parts for a member. May be NULL. */
+	void (*on_start)(const struct sim_message *start, void *data);
+	void *start_data;
+	unsigned twins; /* a bit for a host and for its clone, which share their fencing tokens */
 	const struct sim_unit_kind *kind;
 	/* Of each unit: a bit for each host on which its probes all fail, and a token with which it
 	 * must not start yet (readiness.h). */

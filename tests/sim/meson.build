@@ -16,7 +16,7 @@ sim_taps = ['blx__machine_apply', 'blx__machine_restore', 'blx__reads_add', 'blx
   'blx__fence_is_complete', 'blx__arrivals_add_history', 'getpid', 'geteuid', 'blx_id_make',
   'blx__scene_is_clear', 'blx__hand_put', 'blx__plan_migrations', 'blx__agent_step', 'blx__vm_job_begin',
   'blx__vm_job_create', 'blx__scene_is_fenced',
-  'blx__guard_diverge', 'blx__compare_tick', 'blx__rollback_on_link',
+  'blx__guard_diverge', 'blx__compare_tick', 'blx__rollback_on_link', 'blx__clone_suspect',
   'blx__clock_believe', 'blx__checkpoints_tick', 'blx__checkpoints_clear', 'blx__request_move', 'blx__saves_fresh',
   'blx__fold', 'blx__plan_is_halted', 'blx__scene_has_outlived',
   'blx__readiness_note',
@@ -70,7 +70,7 @@ blixard_sim = executable('blixard-sim', sim_keeper,
     'finale.c', 'guard.c', 'host_faults.c', 'jobs.c', 'mutate_hosts.c', 'packages.c', 'service_unit.c', 'shutdown.c',
     'consumers.c', 'handles.c', 'watch_judge.c',
     'options.c',
-    'backup_file.c',
+    'backup_file.c', 'cloner.c', 'dataset_scenarios.c', 'disaster.c', 'overlaps.c', 'scenarios.c',
     'mutate_disks.c', 'mutate_stories.c', 'restorer.c', 'stage_disk.c', 'stage_faults.c', 'stage_groups.c', 'stage_watch.c',
     'backups.c', 'long_lease.c', 'lost_group.c', 'mutate_upkeep.c', 'origin.c', 'stops.c', 'upkeep.c', 'wrong_clock.c',
     'colocator.c', 'mutate_stay.c', 'stayer.c',
@@ -226,6 +226,18 @@ foreach name, kind : {
   endif
 endforeach
 
+# A batch with --reach ends as soon as it has reached each part of its scenario, or of all.
+if plain
+  foreach name, seeds : {'restore': '18..120', 'clone': '1..100', 'reuse': '15..120', 'overlap': '1..100'}
+    args = ['--site', '--scenario', name, '--reach', '--seeds', seeds, '-j', '2']
+    test('sim-reaches-' + name, blixard_sim, args: args, suite: 'sim', timeout: 300)
+    test('sim-reaches-' + name + '-sharded', blixard_sim, args: args + '--groups',
+      suite: ['sim', 'all'], timeout: 900)
+  endforeach
+  test('sim-reaches-all', blixard_sim, args: ['--site', '--reach', '--seeds', '1..600', '-j', '2'],
+    suite: ['sim', 'all'], timeout: 900)
+endif
+
 test('sim-vms-crowd', blixard_sim, args: ['--crowd', ['200', '60', '40'][part], '--seed', '1'],
   suite: 'sim', timeout: 300)
 
@@ -327,6 +339,8 @@ if plain
       'no-commit': ['no new stamp', '1..30', '--site', '--faults=none', '--chaos-ms=3000'],
       'no-reset': ['late write', '1..60', '--site', '--faults=isolate', '--chaos-ms=2000', '--members=3'],
       'sent-data': ['lacks acknowledged writes', '1..60', '--site', '--faults=none', '--chaos-ms=2000'],
+      'hasty-restore': ['runs on', '11..300', '--site', '--scenario=restore', '--faults=none', '--chaos-ms=9000'],
+      'blind-clone': ['runs on', '1..300', '--site', '--scenario=clone', '--faults=none', '--chaos-ms=3000'],
       'no-maintenance': ['is taken from', '1..300', '--services', '--stay'],
       'no-maintenance@check': ['fails by its check', '1..300', '--services', '--checks', '--stay'],
       'no-stay': ['stops it', '1..300', '--services', '--stay'],

@@ -23,6 +23,7 @@
 #include "workload/leader/decide/deciders.h"
 #include "cluster/raft/libraft.h"
 #include "regions.h"
+#include "scenarios.h"
 #include "cluster/wal/wal.h"
 #include "store/watch/leases.h"
 #include "store/watch/stream.h"
@@ -57,7 +58,7 @@ static const char *const names[] = {"none", "stale-read", "early-ack", "lying-di
 	"failed-fence", "idle-lease", "heard-host", "any-carrier", "sticky-address", "untold-lag",
 	"no-wake", "no-failover", "reboot-guest", "late-handover", "ageless", "no-common-host",
 	"eager-join", "no-kept-list", "empty-data", "old-data", "no-commit", "no-reset",
-	"sent-data"};
+	"sent-data", "hasty-restore", "blind-clone"};
 
 bool sim_mutations_parse(const char *text)
 {
@@ -484,6 +485,9 @@ void __wrap_blx__hosts_taken(struct blx__hosts *hosts, const char *name, int cod
 
 int64_t __wrap_blx__fence_ns(int64_t lease_ms, int64_t stop_ms, int64_t margin_ns)
 {
+	if (lease_ms == BLX__LEASE_MAX_MS) {
+		lease_ms = 1000 * (int64_t)sim_scenario_lease_max_s(tapped->plan);
+	}
 	return sim_mutations.which == SIM_MUTATE_SHORT_FENCE
 		       ? lease_ms * 1000000
 		       : __real_blx__fence_ns(lease_ms, stop_ms, margin_ns);

@@ -131,6 +131,8 @@ enum sim_mutation {
 	SIM_MUTATE_NO_COMMIT,      /* a unit starts before the quorum has its stamp */
 	SIM_MUTATE_NO_RESET,       /* a host that may still write is not reset */
 	SIM_MUTATE_SENT_DATA,      /* a rollback returns to a sent copy after the target has run */
+	SIM_MUTATE_HASTY_RESTORE,  /* a restored cluster does not wait for the old one's leases */
+	SIM_MUTATE_BLIND_CLONE,    /* a host whose disk went back does not wait for its original */
 	SIM_MUTATE_STORY,          /* the rule of one story is left out: mutate_stories.c */
 	SIM_MUTATE_CURE            /* of the guard's cures some are left out */
 };
@@ -148,7 +150,7 @@ static inline bool sim_mutations_allow_data(void)
 {
 	return sim_mutations.which == SIM_MUTATE_NONE ||
 	       (sim_mutations.which >= SIM_MUTATE_EMPTY_DATA &&
-		       sim_mutations.which <= SIM_MUTATE_SENT_DATA);
+		       sim_mutations.which <= SIM_MUTATE_BLIND_CLONE);
 }
 
 /* "stale-read" and so on, "cure:NUMBER" or "story:NAME". */

@@ -2,6 +2,7 @@
 /* The planted faults of disks that go back; see mutate.h. */
 #include "mutate.h"
 
+#include "cluster/group/clone.h"
 #include "cluster/group/group.h"
 #include "cluster/raft/guard_impl.h"
 
@@ -32,5 +33,15 @@ void __wrap_blx__rollback_on_link(struct blx__group *group, uint64_t id)
 {
 	if (sim_mutations.which != SIM_MUTATE_NO_RECEIPTS) {
 		__real_blx__rollback_on_link(group, id);
+	}
+}
+
+void __real_blx__clone_suspect(struct blx__group *system);
+void __wrap_blx__clone_suspect(struct blx__group *system);
+
+void __wrap_blx__clone_suspect(struct blx__group *system)
+{
+	if (sim_mutations.which != SIM_MUTATE_BLIND_CLONE) {
+		__real_blx__clone_suspect(system);
 	}
 }

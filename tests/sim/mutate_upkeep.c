@@ -114,5 +114,6 @@ bool __wrap_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms);
 bool __wrap_blx__scene_has_outlived(struct blx__scene *scene, int64_t stop_ms)
 {
 	return sim_mutations.which == SIM_MUTATE_HASTY_PRIMARY ||
+	       sim_mutations.which == SIM_MUTATE_HASTY_RESTORE ||
 	       __real_blx__scene_has_outlived(scene, stop_ms);
 }

@@ -2,6 +2,7 @@
 #include "nemesis.h"
 
 #include "core/base/assert.h"
+#include "datasets.h"
 #include "groups.h"
 #include "store/request/protocol.h"
 
@@ -261,10 +262,13 @@ static void on_room(struct sim_event *event)
 static struct sim_member *lose(struct sim_nemesis *nemesis)
 {
 	struct sim_cluster *cluster = nemesis->cluster;
-	struct sim_member *victim = pick(nemesis);
+	struct sim_member *victim = cluster->plan->scenario == SIM_SCENARIO_REUSE
+					    ? sim_datasets_pick_writer(cluster, &nemesis->rng)
+					    : pick(nemesis);
 
-	if (nemesis->lost >= (cluster->plan->members - 1) / 2 || victim->state == SIM_MEMBER_NONE ||
-		victim->state == SIM_MEMBER_GONE || victim->damaged) {
+	if (victim == NULL || nemesis->lost >= (cluster->plan->members - 1) / 2 ||
+		victim->state == SIM_MEMBER_NONE || victim->state == SIM_MEMBER_GONE ||
+		victim->damaged) {
 		return NULL;
 	}
 	if (cluster->groups != NULL && !sim_groups_bear_loss(cluster->groups, nemesis->lost + 1)) {

@@ -49,6 +49,11 @@ static const char usage[] =
 	"  --address        with --site or --copies: the deployment has a floating address, as in\n"
 	"                   a third of the runs with --site\n"
 	"  --no-data        with --site: no service has data or parts\n"
+	"  --scenario NAME  with --site: restore, clone, reuse, overlap or none. Without this "
+	"option\n"
+	"                   and --faults, the seed chooses\n"
+	"  --reach          end when each part of that scenario has happened, or of all; else "
+	"fail\n"
 	"  --vms            operators run VMs and migrate them, live and cold\n"
 	"  --crowd N        N VMs start at once, on nodes and pools that are too small\n"
 	"  --groups         accounts in shards whose slots move, and transactions over them;\n"
@@ -84,6 +89,7 @@ static const char usage[] =
 	"                   hasty-version idle-lease heard-host any-carrier no-kept-list\n"
 	"                   sticky-address empty-data old-data no-commit no-reset sent-data\n"
 	"                   (with --site)\n"
+	"                   hasty-restore blind-clone (with --site and their scenarios)\n"
 	"                   any-epoch no-lapse no-doubt (with --services --groups)\n"
 	"                   untold-lag (with --site --groups)\n"
 	"                   no-uses (with --crowd 40 --groups)\n"
@@ -134,6 +140,8 @@ enum option_id {
 	OPT_SITE,
 	OPT_NO_DATA,
 	OPT_ADDRESS,
+	OPT_SCENARIO,
+	OPT_REACH,
 	OPT_VMS,
 	OPT_GROUPS,
 	OPT_REGIONS,
@@ -173,7 +181,8 @@ static const struct option options[] = {{"seed", required_argument, NULL, OPT_SE
 	{"calendar", no_argument, NULL, OPT_CALENDAR}, {"checks", no_argument, NULL, OPT_CHECKS},
 	{"site", no_argument, NULL, OPT_SITE}, {"found-by", required_argument, NULL, OPT_FOUND_BY},
 	{"no-data", no_argument, NULL, OPT_NO_DATA}, {"address", no_argument, NULL, OPT_ADDRESS},
-	{"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
+	{"scenario", required_argument, NULL, OPT_SCENARIO},
+	{"reach", no_argument, NULL, OPT_REACH}, {"no-shrink", no_argument, NULL, OPT_NO_SHRINK},
 	{"failures", required_argument, NULL, OPT_FAILURES},
 	{"update", no_argument, NULL, OPT_UPDATE}, {NULL, 0, NULL, 0}};
 
@@ -321,6 +330,8 @@ static bool *flag_of(int id, struct wanted *wanted)
 		return &wanted->regions;
 	case OPT_NO_SHRINK:
 		return &wanted->no_shrink;
+	case OPT_REACH:
+		return &wanted->must_reach;
 	case OPT_UPDATE:
 		return &wanted->update;
 	default:
@@ -356,6 +367,9 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 	case OPT_FAULTS:
 		wanted->faults_given = true;
 		return sim_faults_parse(arg, &wanted->faults);
+	case OPT_SCENARIO:
+		wanted->has_scenario = true;
+		return sim_scenario_parse(arg, &wanted->scenario);
 	case OPT_FOUND_BY:
 		wanted->found_by = arg;
 		return true;
@@ -365,6 +379,13 @@ static bool parse_one(int id, const char *arg, struct wanted *wanted)
 	default:
 		return parse_size(id, arg, wanted);
 	}
+}
+
+bool sim_options_allow_scenario(const struct wanted *wanted)
+{
+	return wanted->site && !wanted->no_data && sim_mutations_allow_data() &&
+	       !(wanted->rules || wanted->grow || wanted->autopilot || wanted->restores ||
+		       wanted->colocation);
 }
 
 /* Returns why these options do not go together; NULL: they do. */
@@ -384,6 +405,11 @@ static const char *conflict_of(const struct wanted *wanted)
 	}
 	if ((wanted->checks || wanted->site) && (wanted->upgrade || wanted->vms)) {
 		return "--checks and --site go with neither --upgrade nor --vms";
+	}
+	if ((wanted->scenario != SIM_SCENARIO_NONE || wanted->must_reach) &&
+		!sim_options_allow_scenario(wanted)) {
+		return "--scenario and --reach need --site with data, and go with no other kind of "
+		       "run but --groups and --far";
 	}
 	if (wanted->upkeep && (wanted->regions || wanted->services || wanted->vms || wanted->grow ||
 				      wanted->upgrade || wanted->autopilot || wanted->restores)) {

@@ -39,6 +39,9 @@ struct wanted {
 	bool site;
 	bool address;
 	bool no_data;
+	bool has_scenario;
+	enum sim_scenario scenario;
+	bool must_reach;
 	bool vms;
 	bool groups;
 	bool regions;
@@ -61,5 +64,8 @@ struct wanted {
 
 /* Returns false if the options are wrong, and has then printed why. */
 bool sim_options_parse(int argc, char **argv, struct wanted *wanted);
+
+/* Returns whether the runs can have a scenario of scenarios.h. */
+bool sim_options_allow_scenario(const struct wanted *wanted);
 
 #endif

@@ -75,6 +75,16 @@ const char *sim_fault_name(unsigned i);
 bool sim_faults_parse(const char *text, unsigned *ret_faults);
 void sim_faults_format(unsigned faults, char *ret_text, size_t size);
 
+/* scenarios.h */
+enum sim_scenario {
+	SIM_SCENARIO_NONE,
+	SIM_SCENARIO_RESTORE,
+	SIM_SCENARIO_CLONE,
+	SIM_SCENARIO_REUSE,
+	SIM_SCENARIO_OVERLAP,
+	SIM_SCENARIOS
+};
+
 struct sim_plan {
 	uint64_t seed;
 	unsigned members;
@@ -126,6 +136,8 @@ struct sim_plan {
 	bool has_fence_agents; /* fence_agents.h */
 	bool leases;           /* members answer consistent reads by the leader's lease */
 	bool lean;             /* members keep almost no applied commands in memory */
+
+	enum sim_scenario scenario; /* of a site with data */
 
 	bool upkeep; /* upkeep.h, with the parts that the next five choose */
 	bool is_rolling;

@@ -5,8 +5,10 @@
 #include "cluster/group/stats.h"
 #include "core/base/assert.h"
 #include "core/base/log.h"
+#include "cloner.h"
 #include "cluster.h"
 #include "data_operator.h"
+#include "disaster.h"
 #include "drills.h"
 #include "grower.h"
 #include "handles.h"
@@ -19,6 +21,7 @@
 #include "cluster/member/impl.h"
 #include "operators.h"
 #include "origin.h"
+#include "overlaps.h"
 #include "piloted.h"
 #include "replacer.h"
 #include "restorer.h"
@@ -71,6 +74,10 @@ struct run {
 	struct sim_stayer stayer;
 	struct sim_fence_agents fence_agents;
 	struct sim_rivals rivals;
+	struct sim_disaster disaster;
+	struct sim_cloner cloner;
+	struct sim_overlaps overlaps;
+	uint64_t scenario_counts[SIM_SCENARIO_COUNTERS];
 	struct sim_upkeep *upkeep; /* owned; may be NULL */
 	uint64_t snapshots;
 	uint64_t installs;
@@ -113,6 +120,8 @@ static void on_change(const struct blx__change *change, void *data)
 	sim_datasets_see(&run->datasets, change);
 	sim_availability_see(&run->availability, change);
 	sim_upgrader_see(&run->upgrader, change);
+	sim_disaster_see(&run->disaster, change);
+	sim_overlaps_see(&run->overlaps, change);
 	if (run->cluster.vms != NULL) {
 		sim_vms_see(run->cluster.vms, change);
 	}
@@ -213,7 +222,9 @@ static void run_quiet(struct run *run)
 		if (run->world.now_ns > began + SERVED_NS / 2) {
 			sim_admin_remove_version_blocker(&run->admin);
 		}
-		if (!sim_drills_done(&run->drills, why, sizeof why) ||
+		sim_scenario_stop_forgotten(&run->cluster);
+		if (!sim_replacer_done(&run->replacer, why, sizeof why) ||
+			!sim_drills_done(&run->drills, why, sizeof why) ||
 			!sim_fence_agents_done(&run->fence_agents, why, sizeof why) ||
 			!sim_stayer_done(&run->stayer, why, sizeof why) ||
 			!sim_data_operator_done(&run->data_operator, why, sizeof why) ||
@@ -304,6 +315,19 @@ static void faults_end(struct run *run)
 	sim_restorer_end(&run->restorer);
 }
 
+static void check_groups(struct run *run, struct sim_groups *groups)
+{
+	sim_groups_check_sleep(groups);
+	if (run->cluster.plan->tellers == 0) {
+		return;
+	}
+	if (sim_groups_check_outage(groups)) {
+		run_quiet(run);
+	}
+	sim_books_check(&groups->books);
+	sim_consumers_stop(groups->consumers);
+}
+
 static void run_all(struct run *run, const struct sim_plan *plan)
 {
 	if (!sim_cluster_create(&run->cluster, &run->world, plan)) {
@@ -332,12 +356,14 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 			sim_groups_calm(run->cluster.groups);
 		}
 		sim_upkeep_calm(run->upkeep);
+		sim_overlaps_end(&run->overlaps);
+		sim_disaster_run(&run->disaster);
 		run_load(run, plan);
 	}
 	if (!run->world.failed) {
 		run_quiet(run);
 	}
-	if (sim_upkeep_disturb(run->upkeep) ||
+	if (sim_upkeep_disturb(run->upkeep) || sim_cloner_run(&run->cloner, &run->cluster) ||
 		(!run->world.failed && sim_drills_begin(&run->drills))) {
 		run_quiet(run);
 	}
@@ -347,12 +373,7 @@ static void run_all(struct run *run, const struct sim_plan *plan)
 		run_quiet(run);
 	}
 	if (!run->world.failed && run->cluster.groups != NULL) {
-		sim_groups_check_sleep(run->cluster.groups);
-		if (sim_groups_check_outage(run->cluster.groups)) {
-			run_quiet(run);
-		}
-		sim_books_check(&run->cluster.groups->books);
-		sim_consumers_stop(run->cluster.groups->consumers);
+		check_groups(run, run->cluster.groups);
 	}
 	if (!run->world.failed) {
 		close_handles(run);
@@ -400,6 +421,7 @@ static void counters_of(const struct run *run, struct sim_outcome *ret)
 {
 	memcpy(ret->availability, run->availability.counters, sizeof ret->availability);
 	memcpy(ret->data, run->datasets.counters, sizeof ret->data);
+	memcpy(ret->scenarios, run->scenario_counts, sizeof ret->scenarios);
 	memcpy(ret->drills, run->drills.count, sizeof ret->drills);
 	if (run->cluster.vms != NULL) {
 		ret->vms = run->cluster.vms->counters;
@@ -496,6 +518,7 @@ static struct blx__image *run_one(
 	run->cluster.data = run;
 	run->cluster.plan = plan;
 	run->cluster.world = &run->world;
+	run->cluster.scenario_counts = run->scenario_counts;
 	run->cluster.vms = plan->vms > 0 ? sim_vms_create(&run->cluster, &run->nemesis) : NULL;
 	sim_workload_init(&run->workload, &run->cluster);
 	sim_admin_init(&run->admin, &run->cluster);
@@ -522,6 +545,8 @@ static struct blx__image *run_one(
 	sim_piloted_init(&run->piloted, &run->cluster);
 	sim_replacer_init(&run->replacer, &run->cluster, &run->admin);
 	sim_impostor_init(&run->impostor, &run->cluster);
+	sim_disaster_init(&run->disaster, &run->guests, &run->admin);
+	sim_overlaps_init(&run->overlaps, &run->guests);
 	run->upkeep = sim_upkeep_create(&run->guests, &run->admin, &run->tenants);
 	(plan->near > 0 ? run_regions : run_all)(run, plan);
 	if (run->world.failed && run->cluster.groups != NULL) {
@@ -537,6 +562,7 @@ static struct blx__image *run_one(
 	sim_users_finish(&run->guests);
 	sim_vm_operators_finish(&run->vm_operators);
 	sim_upkeep_destroy(run->upkeep);
+	sim_disaster_finish(&run->disaster);
 	sim_groups_destroy(run->cluster.groups);
 	sim_regions_destroy(run->cluster.regions);
 	sim_vms_destroy(run->cluster.vms);

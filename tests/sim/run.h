@@ -11,6 +11,7 @@
 #include "groups.h"
 #include "plan.h"
 #include "regions.h"
+#include "scenarios.h"
 #include "upkeep.h"
 #include "vms.h"
 
@@ -68,6 +69,7 @@ struct sim_outcome {
 	uint64_t upkeep[SIM_UPKEEP_COUNTERS];
 	uint64_t availability[SIM_AVAILABILITY_COUNTERS];
 	uint64_t data[SIM_DATA_COUNTERS];
+	uint64_t scenarios[SIM_SCENARIO_COUNTERS];
 	uint64_t faults[SIM_FAULTS];
 	uint64_t drills[SIM_FAULTS];
 };

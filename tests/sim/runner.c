@@ -260,10 +260,15 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 	char faults[256];
 	char disk[48] = "";
 	char vms[32] = " --vms";
+	char site[32] = " --site";
 
 	sim_faults_format(plan->faults, faults, sizeof faults);
 	if (plan->crowd) {
 		(void)snprintf(vms, sizeof vms, " --crowd %u", plan->vms);
+	}
+	if (plan->scenario != SIM_SCENARIO_NONE) {
+		(void)snprintf(site, sizeof site, " --site --scenario %s",
+			sim_scenario_name(plan->scenario));
 	}
 	if (plan->disk_bytes != 0) {
 		(void)snprintf(disk, sizeof disk, " --disk-bytes %llu",
@@ -272,8 +277,9 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 	(void)snprintf(ret_text, size,
 		"blixard-sim --seed %llu --faults %s --members %u --clients %u --keys %u "
 		"--value-max %u --chaos-ms %llu%s%s%s%s%s%s%s%s%s%s%s%s --trace",
-		(unsigned long long)plan->seed, faults, plan->members, plan->clients, plan->keys,
-		plan->value_max, (unsigned long long)(plan->chaos_ns / SIM_MS), disk,
+		(unsigned long long)plan->seed, faults, plan->members,
+		plan->clients > 0 ? plan->clients : 1, plan->keys, plan->value_max,
+		(unsigned long long)(plan->chaos_ns / SIM_MS), disk,
 		plan->apart_ns != 0 ? " --far" : "", plan->leases ? " --leases" : "",
 		plan->rules ? " --rules" : "", plan->lean ? " --lean" : "",
 		plan->restores ? " --restores" : "", plan->upkeep ? " --upkeep" : "",
@@ -283,7 +289,7 @@ void sim_plan_command(const struct sim_plan *plan, char *ret_text, size_t size)
 		: plan->near > 0   ? " --regions"
 		: plan->groups > 0 ? " --groups"
 				   : "",
-		plan->site       ? " --site"
+		plan->site       ? site
 		: plan->calendar ? " --services --calendar"
 		: plan->copies   ? " --services --copies"
 		: plan->checks   ? " --services --checks"

@@ -60,7 +60,8 @@ static void judge_copy(const struct sim_unit *unit)
 			'A' + (int)host, (ull)unit->epoch, (ull)copies->epoch[i]);
 	}
 	if (unit->bound && unit->epoch == copies->epoch[i] && unit->epoch != 0 &&
-		copies->where[i] != host) {
+		copies->where[i] != host &&
+		(1U << host | 1U << copies->where[i]) != copies->twins) {
 		sim_fail(copies->world, "u%u is started on %c with epoch %llu, which %c had", i,
 			'A' + (int)host, (ull)unit->epoch, 'A' + (int)copies->where[i]);
 	}
@@ -366,11 +367,17 @@ static void perform_stop(struct sim_unit *unit, struct sim_message *message)
 
 static void perform(struct sim_unit *unit, struct sim_message *message)
 {
+	const struct sim_copies *copies = unit->manager->copies;
+	bool starts = message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART;
+
+	if (copies->on_start != NULL && (starts || message->verb == BLX__UNIT_PREPARE)) {
+		copies->on_start(message, copies->start_data);
+	}
 	if (message->verb == BLX__UNIT_CHECK) {
 		sim_message_reply(message, sim_unit_passes_probe(unit) ? 0 : BLX_EFAILED);
 	} else if (message->verb == BLX__UNIT_PREPARE) {
 		sim_message_reply(message, sim_parts_raise(unit, message));
-	} else if (message->verb == BLX_UNIT_START || message->verb == BLX_UNIT_RESTART) {
+	} else if (starts) {
 		perform_start(unit, message);
 	} else {
 		perform_stop(unit, message);

@@ -111,7 +111,8 @@ static void change(struct sim_guest *guest, struct blx__txn *txn)
 {
 	const struct sim_plan *plan = guest->cluster->plan;
 	bool has_losses = (plan->faults & (SIM_FAULT_WIPE | SIM_FAULT_GHOST)) != 0 ||
-			  plan->is_rolling || plan->loses_group;
+			  plan->is_rolling || plan->loses_group ||
+			  plan->scenario == SIM_SCENARIO_CLONE;
 	enum rule rule = guest->cluster->plan->has_sharded_services ? SERVICES
 			 : sim_chance(&guest->rng, 300)             ? DEEP
 								    : FLAT;

@@ -60,6 +60,14 @@ static bool is_off(
 	bool is_removed;
 	bool is;
 
+	if (service->waiver == BLX_WAIVER_UNTRACED) { /* after a restore, on any host */
+		for (unsigned i = 0; i < cluster->count; i++) {
+			if (cluster->members[i].manager.list[number].loaded.stays) {
+				sim_unit_switch_off(&cluster->members[i].manager.list[number]);
+			}
+		}
+		return sim_copies_owned(&cluster->copies, number) == 0;
+	}
 	if (!blx__waiver_awaits_host(service) || blx__service_has_ended(service)) {
 		return false;
 	}

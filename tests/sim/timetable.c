@@ -188,7 +188,8 @@ static void see_service(
 	(void)blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
 		item->value_len, service, NULL);
 	if (service->job_state == BLX__JOB_PENDING &&
-		timetable->job_state[number] != BLX__JOB_PENDING) {
+		(timetable->job_state[number] != BLX__JOB_PENDING ||
+			service->wanted != BLX_SERVICE_RUNNING)) {
 		copies->run_starts[unit] = 0;
 		copies->run_has_succeeded[unit] = false;
 	}

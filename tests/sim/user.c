@@ -23,6 +23,15 @@ static struct sim_user *user_of(struct blx__list *link)
 
 /* ---- the thread ----------------------------------------------------------------- */
 
+static void call_note(const struct sim_user *user, enum sim_verb verb, const int *code)
+{
+	const struct sim_cluster *cluster = user->guest.cluster;
+
+	if (cluster->on_call != NULL) {
+		cluster->on_call(&user->call, (int)verb, code, cluster->call_data);
+	}
+}
+
 static int run_verb(struct sim_user *user, enum sim_verb verb)
 {
 	const struct sim_call *call = &user->call;
@@ -32,7 +41,9 @@ static int run_verb(struct sim_user *user, enum sim_verb verb)
 	sim_tell(world_of(user), NULL, "%s %u: %s %s %s%s", user->name, user->number,
 		sim_verb_name(verb), call->name, call->node,
 		verb == call->verb && call->json != NULL ? call->json : "");
+	call_note(user, verb, NULL);
 	rv = sim_call_run(call, verb, user->client, &error);
+	call_note(user, verb, &rv);
 	sim_tell(world_of(user), NULL, "%s %u: %s ends: %s %s", user->name, user->number,
 		sim_verb_name(verb), rv == 0 ? "ok" : blx_err_name(rv),
 		rv == 0 ? "" : error.message);
@@ -204,6 +215,27 @@ bool sim_user_has_work(struct sim_user *user, struct sim_member *member)
 }
 
 /* ---- all of them ---------------------------------------------------------------- */
+
+bool sim_users_are_busy(const struct sim_guests *guests)
+{
+	struct blx__list *link;
+
+	blx__list_foreach (link, &guests->users) {
+		if (sim_user_is_busy(user_of(link))) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void sim_users_reopen(struct sim_guests *guests)
+{
+	struct blx__list *link;
+
+	blx__list_foreach (link, &guests->users) {
+		user_of(link)->reopens = true;
+	}
+}
 
 uint64_t sim_users_count(const struct sim_guests *guests)
 {

@@ -50,6 +50,12 @@ bool sim_user_is_busy(const struct sim_user *user);
 /* Returns whether it would choose a call by that replica, or waits for the end of one. */
 bool sim_user_has_work(struct sim_user *user, struct sim_member *member);
 
+/* Returns whether any of them waits for the end of a call. */
+bool sim_users_are_busy(const struct sim_guests *guests);
+
+/* Each opens a new handle for its next call. */
+void sim_users_reopen(struct sim_guests *guests);
+
 /* Returns how many calls all have made. */
 uint64_t sim_users_count(const struct sim_guests *guests);
 
