@@ -363,6 +363,12 @@ static void members_judge(struct sim_availability *judge, const struct sim_membe
 	blx__image_unref(image);
 }
 
+/* A node of a restored cluster records the longest lease, until its old one must have ended. */
+static uint64_t inherited_lease_ns(const struct sim_cluster *cluster)
+{
+	return cluster->restored_ns != 0 ? BLX__SETTING_LEASE_MAX_MS * SIM_MS : 0;
+}
+
 static void on_poll(struct sim_event *event)
 {
 	struct sim_availability *judge = event->data;
@@ -385,7 +391,7 @@ static void on_poll(struct sim_event *event)
 		sim_tally_book_rest(&judge->tally, SIM_EXCUSE_NO_QUORUM);
 	}
 	sim_tally_judge_bounds(&judge->tally, cluster->world, judge->conditions.injected_ns,
-		sim_harm_aftermath_ns(judge));
+		sim_harm_aftermath_ns(judge) + inherited_lease_ns(cluster));
 	sim_tally_close(&judge->tally, cluster->world->now_ns);
 }
 
