@@ -178,6 +178,11 @@ static unsigned take_step(struct sim_restorer *restorer)
 	struct sim_member *victim = restorer->victim;
 	struct sim_member *leader = sim_cluster_leader(restorer->cluster);
 
+	/* There are no other faults, but a host of a site may reset itself or be powered off. */
+	if (restorer->step == STOP ? !sim_member_is_up(victim)
+				   : restorer->step == RESTORE && victim->node != NULL) {
+		restorer->step = CHOOSE;
+	}
 	switch ((enum step)restorer->step) {
 	case CHOOSE:
 		restorer->victim = choose(restorer);
@@ -189,7 +194,6 @@ static unsigned take_step(struct sim_restorer *restorer)
 		}
 		return 3;
 	case STOP:
-		INVARIANT(sim_member_is_up(victim)); /* there are no other faults */
 		restorer->receipt = 0;
 		if (leader != NULL && leader != victim) {
 			const struct blx__group *group = leader->node->group;
