@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['read', 'record', 'recover', 'scavenge', 'wal', 'space', 'crash']
+foreach name : ['read', 'record', 'recover', 'replay', 'scavenge', 'wal', 'space', 'crash']
   test('unit-wal-' + name,
     executable('test-wal-' + name, files('test_' + name + '.c'),
       link_whole: fixtures['wal'],

@@ -451,6 +451,23 @@ Test(recover, a_foreign_segment_is_refused, .init = begin, .fini = end)
 	free(image.bytes);
 }
 
+/* Members of different clusters can have the same id. */
+Test(recover, a_segment_of_another_cluster_is_refused, .init = begin, .fini = end)
+{
+	struct image image;
+	size_t at = 4096 - 4;
+
+	append_one(10);
+	world_close(world);
+	image = image_take(FIRST_SEG);
+	image.bytes[16] ^= 1;
+	blx__store_u32(image.bytes + at, blx__crc32c(0, image.bytes, at));
+	image_restore(&image);
+
+	cr_assert_eq(opens(), BLX_ECLUSTER);
+	free(image.bytes);
+}
+
 Test(recover, a_format_of_the_future_is_refused, .init = begin, .fini = end)
 {
 	struct image image;

@@ -110,6 +110,56 @@ Test(scavenge, a_flipped_bit_costs_at_most_its_batch_and_mostly_one_entry, .init
 	}
 }
 
+static int (*read_well)(struct blx__file *, void *, size_t, uint64_t, size_t *, blx_error *);
+
+/* The fourth block of the second segment is a bad sector. */
+static int read_badly(struct blx__file *file, void *data, size_t len, uint64_t offset,
+	size_t *ret_len, blx_error *error)
+{
+	uint64_t bad = 3 * (uint64_t)BLX__WAL_BLOCK;
+	uint8_t block[BLX__WAL_BLOCK] = {0};
+	struct blx__wal_header header;
+	uint32_t chain;
+
+	if (offset <= bad && bad < offset + len &&
+		read_well(file, block, sizeof block, 0, ret_len, error) == 0 &&
+		blx__wal_header_get(block, &header, &chain) == 0 && header.seq == 2) {
+		return blx__error_set(error, BLX_EIO, "a bad sector");
+	}
+	return read_well(file, data, len, offset, ret_len, error);
+}
+
+Test(scavenge, a_block_that_cannot_be_read_costs_only_its_batch, .init = begin, .fini = end)
+{
+	read_well = world->fake.faulty.ops.read;
+	world->fake.faulty.ops.read = read_badly;
+	scavenge(&got);
+	cr_assert_eq(count_lost(), 3);
+}
+
+Test(scavenge, a_segment_of_another_member_or_cluster_is_refused, .init = begin, .fini = end)
+{
+	struct blx__wal_header headers[2];
+	uint32_t chain;
+	size_t len;
+	uint8_t *bytes = fake_read(&world->fake, SECOND_SEG, &len);
+
+	cr_assert_eq(blx__wal_header_get(bytes, &headers[0], &chain), 0);
+	headers[1] = headers[0];
+	headers[0].member_id++;
+	headers[1].cluster_id[0]++;
+	for (size_t i = 0; i < 2; i++) {
+		struct blx__scavenged log = {0};
+
+		blx__wal_header_put(&headers[i], bytes, &chain);
+		fake_write(&world->fake, SECOND_SEG, bytes, BLX__WAL_BLOCK, 0);
+		cr_assert_eq(
+			blx__wal_scavenge(world->fake.env.files, DIR, &log, NULL), BLX_ECLUSTER);
+		blx__scavenged_finish(&log);
+	}
+	free(bytes);
+}
+
 Test(scavenge, a_damaged_header_costs_nothing, .init = begin, .fini = end)
 {
 	static const uint8_t zeros[BLX__WAL_BLOCK];

@@ -484,3 +484,17 @@ Test(wal, takes_little_of_the_processor)
 	world_close(world);
 	end();
 }
+
+/* After a failed sync, the kernel may report success for data that it has dropped. */
+Test(wal, no_blocking_write_follows_one_that_failed, .init = begin, .fini = end)
+{
+	uint64_t ops;
+
+	fake_run(&world->fake);
+	fake_fail_any(&world->fake, 1);
+	cr_assert_eq(blx__wal_write_hard_state_sync(world->wal, 0, 2, 1, NULL), BLX_EIO);
+	ops = world->fake.ops;
+	cr_assert_eq(blx__wal_write_hard_state_sync(world->wal, 0, 3, 1, NULL), BLX_EIO);
+	cr_assert_eq(world->fake.ops, ops);
+	blx__wal_close_sync(world->wal);
+}
