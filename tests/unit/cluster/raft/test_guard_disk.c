@@ -399,3 +399,95 @@ Test(guard_install, one_that_differs_from_what_is_committed_here_ends_the_member
 	cr_assert(sim->member[1].failed);
 	raft_sim_destroy(sim);
 }
+
+/* ---- requests that are refused at once ----------------------------------- */
+
+static int refuse_append(struct raft_io *io, struct raft_io_append *req,
+	const struct raft_entry entries[], unsigned n, raft_io_append_cb cb)
+{
+	return RAFT_IOERR;
+}
+
+static int refuse_truncate(struct raft_io *io, raft_index index)
+{
+	return RAFT_IOERR;
+}
+
+static int refuse_put(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *req,
+	const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
+{
+	return RAFT_IOERR;
+}
+
+Test(guard_append, a_write_that_is_refused_ends_the_member)
+{
+	struct raft_append_entries args = {.term = 2, .prev_log_index = 1, .prev_log_term = 1};
+	struct raft_sim *sim = raft_sim_create(0, 0);
+
+	begin_alone(sim);
+	sim->member[1].io.append = refuse_append;
+	raft_sim_tell_entries(sim, 1, 2, &args, three, 3);
+	raft_sim_run(sim, 50);
+	cr_assert(sim->member[1].failed);
+	cr_assert_eq(sim->member[1].raft.last_stored, 1);
+	raft_sim_destroy(sim);
+}
+
+/* The new entry would lie on the disk behind those that it replaces. */
+Test(guard_append, no_write_follows_a_truncation_that_is_refused)
+{
+	static const struct raft_sim_command other[] = {{3, 'X'}};
+	struct raft_append_entries args = {.term = 2, .prev_log_index = 1, .prev_log_term = 1};
+	struct raft_sim *sim = raft_sim_create(0, 0);
+
+	begin_alone(sim);
+	raft_sim_tell_entries(sim, 1, 2, &args, three, 3);
+	raft_sim_run(sim, 50);
+	sim->member[1].io.truncate = refuse_truncate;
+	args.term = 3;
+	raft_sim_tell_entries(sim, 1, 3, &args, other, 1);
+	raft_sim_run(sim, 50);
+	cr_assert(sim->member[1].failed);
+	cr_assert_eq(raft_sim_disk_last(&sim->member[1].disk), 4);
+	raft_sim_destroy(sim);
+}
+
+Test(guard_install, one_that_the_disk_refuses_ends_the_member)
+{
+	struct raft_sim *sim = raft_sim_create(0, 0);
+
+	begin_alone(sim);
+	sim->member[1].io.snapshot_put = refuse_put;
+	raft_sim_tell_snapshot(sim, 1, 2, 2, 20, 2);
+	raft_sim_run(sim, 50);
+	cr_assert(sim->member[1].failed);
+	cr_assert_eq(sim->member[1].raft.last_applied, 1);
+	raft_sim_destroy(sim);
+}
+
+/* ---- a snapshot and the log at a start ----------------------------------- */
+
+/* Returns the result of a start with the snapshot of entry 20 in term 2, and an empty log. */
+static int start_with_log(raft_index start, raft_term term)
+{
+	struct raft_sim *sim = raft_sim_create(0, 0);
+	int rv;
+
+	begin_alone(sim);
+	raft_sim_tell_snapshot(sim, 1, 2, 2, 20, 2);
+	raft_sim_run(sim, 50);
+	raft_sim_crash(sim, 1);
+	sim->member[1].disk.start = start;
+	sim->member[1].disk.term = term;
+	rv = raft_sim_start(sim, 1);
+	raft_sim_destroy(sim);
+	return rv;
+}
+
+Test(guard_check, a_log_that_does_not_continue_its_snapshot_is_not_loaded)
+{
+	cr_assert_eq(start_with_log(21, 2), 0);
+	cr_assert_eq(start_with_log(22, 2), RAFT_CORRUPT, "entry 21 is lost");
+	cr_assert_eq(start_with_log(20, 2), RAFT_CORRUPT, "the next entry would be 20 again");
+	cr_assert_eq(start_with_log(21, 1), RAFT_CORRUPT, "it could vote in term 2 again");
+}

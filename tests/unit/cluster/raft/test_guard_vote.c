@@ -439,6 +439,27 @@ static void count_asked(struct raft_sim_member *member, const struct raft_messag
 	}
 }
 
+/* As a candidate, the member would count its own vote. */
+Test(guard_vote, a_shorter_timeout_does_not_end_the_silence_after_a_restart)
+{
+	struct asked asked = {0};
+	struct raft_sim *sim = raft_sim_create(0, 0);
+
+	sim->vote_guard_ms = 1000;
+	sim->on_send = count_asked;
+	sim->data = &asked;
+	raft_sim_prepare(sim, 3, 0);
+	raft_sim_start(sim, 1);
+	raft_sim_run(sim, 100);
+	raft_sim_expire(sim, 1, 200, 200);
+	blx__guard_set_times(sim->member[1].guard, 200, 0);
+	raft_sim_run(sim, 899);
+	cr_assert_eq(asked.count, 0);
+	raft_sim_run(sim, 500);
+	cr_assert_gt(asked.count, 0);
+	raft_sim_destroy(sim);
+}
+
 Test(guard_vote, whoever_promised_silence_asks_for_no_votes)
 {
 	struct asked asked = {0};
