@@ -13,7 +13,7 @@ machine_tests = {
   'quota': [],
   'replies': [],
   'restore': ['drive.c'],
-  'rights': [],
+  'rights': ['test_lease_rights.c'],
   'rules': [],
   'sessions': [],
   'shard_map': ['test_machine_batch.c', 'test_machine_commit.c',

@@ -448,3 +448,66 @@ Test(callers, replies_at_the_very_last_numbers_are_in_the_image_too, .init = beg
 	blx__image_unref(copy);
 	blx__image_unref(image);
 }
+
+/* ---- sessions of other subjects, in transactions over groups and in moves ---- */
+
+enum { ALICE = 5, BOB = 6 };
+
+static struct blx__command command_of(uint64_t seq)
+{
+	return (struct blx__command){.kind = BLX__COMMAND_TXN,
+		.session = 1,
+		.session_born_ms = NOW,
+		.seq = seq,
+		.acked = 1};
+}
+
+/* Makes a table in which session 1 belongs to the subject, and has the reply of that write. */
+static const struct blx__caller *table_init(
+	struct blx__callers *callers, uint64_t subject, uint64_t seq)
+{
+	struct blx__callers_now now = {.time_ms = NOW, .index = 1, .subject = subject};
+	struct blx__command command = command_of(seq);
+	enum blx__callers_verdict verdict;
+	struct blx__reply reply;
+	uint32_t slot;
+
+	blx__callers_init(callers);
+	cr_assert_eq(blx__callers_begin(callers, &command, &now, &verdict, &reply, &slot), 0);
+	reply = (struct blx__reply){.revision = 7};
+	cr_assert_eq(blx__callers_record(callers, slot, &command, &reply), 0);
+	return blx__callers_set_at(blx__callers_flush(callers), slot);
+}
+
+static enum blx__callers_verdict peek(struct blx__callers *callers, uint64_t subject, uint64_t seq)
+{
+	struct blx__callers_now now = {.time_ms = NOW, .index = 2, .subject = subject};
+	struct blx__command command = command_of(seq);
+	struct blx__reply reply;
+
+	return blx__callers_peek(callers, &command, &now, &reply);
+}
+
+Test(callers, a_part_does_not_get_the_reply_of_another_subject)
+{
+	struct blx__callers callers;
+
+	(void)table_init(&callers, ALICE, 1);
+	cr_assert_eq(peek(&callers, ALICE, 1), BLX__CALLERS_KNOWN);
+	cr_assert_eq(peek(&callers, BOB, 1), BLX__CALLERS_REFUSED);
+	blx__callers_finish(&callers);
+}
+
+/* Otherwise Bob could make Alice's next write count as applied. */
+Test(callers, a_move_does_not_merge_the_sessions_of_two_subjects)
+{
+	struct blx__callers_now now = {.time_ms = NOW, .index = 2};
+	struct blx__callers source;
+	struct blx__callers target;
+
+	(void)table_init(&target, ALICE, 1);
+	cr_assert_eq(blx__callers_merge(&target, table_init(&source, BOB, 2), &now), 0);
+	cr_assert_eq(peek(&target, ALICE, 2), BLX__CALLERS_APPLY);
+	blx__callers_finish(&source);
+	blx__callers_finish(&target);
+}

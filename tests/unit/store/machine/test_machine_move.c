@@ -304,6 +304,55 @@ Test(machine_move, a_retry_after_the_move_gets_the_reply_and_is_not_applied, SHA
 	cr_assert_str_eq(group_get(2, "c"), "1/1");
 }
 
+/* Moves e to group 2. The source has evicted the sessions that were born until floor_ms. */
+static void move_e(int64_t floor_ms)
+{
+	struct blx__ledger_command move = move_of(1, 2, SLOT_E);
+
+	move.floor_ms = floor_ms;
+	move.time_ms = group_inside(1).meta->time_ms;
+	step(&move, BLX__VERB_BEGIN);
+	step(&move, BLX__VERB_FREEZE);
+	step(&move, BLX__VERB_ARRIVE);
+	step(&move, BLX__VERB_RELEASE);
+	step(&move, BLX__VERB_PURGE);
+}
+
+Test(machine_move, a_session_that_the_source_may_have_evicted_ends_in_the_target, SHARDED)
+{
+	cr_assert_eq(group_write(2, 1, "c=1"), 0);
+	cr_assert_eq(group_write(1, 2, "e=1"), 0);
+
+	move_e(ENTRIES_TIME_MS);
+
+	cr_assert_eq(group_write(2, 2, "e=1"), BLX_ESESSION);
+	cr_assert_str_eq(group_get(2, "e"), "1/1");
+}
+
+Test(machine_move, an_evicted_session_does_not_return_with_a_move, SHARDED)
+{
+	cr_assert_eq(group_write(2, 1, "c=1"), 0);
+	cr_assert_eq(group_write(1, 2, "b=1"), 0);
+	move_e(ENTRIES_TIME_MS);
+
+	move_all(1, 2, SLOT_B);
+
+	cr_assert_eq(group_write(2, 1, "c=1"), BLX_ESESSION);
+	cr_assert_str_eq(group_get(2, "c"), "1/1");
+}
+
+Test(machine_move, an_expired_session_does_not_begin_in_a_target_whose_clock_lags, SHARDED)
+{
+	cr_assert_eq(group_write(1, 1, "e=1"), 0);
+	groups[1].steady.time_ms += BLX__SESSION_TTL_MS + 1;
+	cr_assert_eq(group_write(1, 0, "b=1"), 0);
+
+	move_e(0);
+
+	cr_assert_eq(group_write(2, 1, "e=1"), BLX_ESESSION);
+	cr_assert_str_eq(group_get(2, "e"), "1/1");
+}
+
 Test(machine_move, a_write_is_applied_once_when_its_keys_part, SHARDED)
 {
 	struct attempt *retry;

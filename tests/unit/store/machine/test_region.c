@@ -299,6 +299,57 @@ Test(region, clusters_that_are_promoted_from_the_same_data_use_other_revisions)
 	cr_assert(revisions[0] > revisions[1] + 1000000 || revisions[1] > revisions[0] + 1000000);
 }
 
+static int fence_with(struct blx__region_claim claim, bool is_forced)
+{
+	return run((struct blx__region_command){
+		.verb = BLX__REGION_FENCE, .claim = claim, .is_forced = is_forced});
+}
+
+Test(region, only_a_later_epoch_of_its_family_demotes_a_primary, .init = begin, .fini = end)
+{
+	struct blx__region_claim rival = {source.family, {{8}}, 0};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = true}),
+		0);
+	rival.epoch = region()->claim.epoch;
+
+	cr_assert_eq(fence_with(rival, true), 0);
+	rival.epoch++;
+	cr_assert_eq(fence_with((struct blx__region_claim){{{7}}, {{8}}, rival.epoch}, true), 0);
+	cr_assert_eq(fence_with(rival, false), 0, "a switchover from another source");
+	cr_assert_eq(region()->role, BLX__REGION_PRIMARY);
+
+	cr_assert_eq(fence_with(rival, true), 0);
+	cr_assert_eq(region()->role, BLX__REGION_DEMOTED);
+}
+
+/* Its image would replace the follower's data. */
+Test(region, a_stranger_at_the_address_of_the_source_is_not_followed, .init = begin, .fini = end)
+{
+	struct blx__region_claim stranger = {{{7}}, {{7}}, 5};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = stranger}),
+		BLX_ECLUSTER);
+	cr_assert(blx__region_claim_equal(&region()->claim, &source));
+}
+
+Test(region, a_late_answer_of_the_source_does_not_bind_a_promoted_cluster, .init = begin,
+	.fini = end)
+{
+	struct blx__region_claim later = {source.family, source.primary, 9};
+
+	cr_assert_eq(stage(0, true, "a"), 0);
+	cr_assert_eq(
+		run((struct blx__region_command){.verb = BLX__REGION_PROMOTE, .is_forced = true}),
+		0);
+	cr_assert_eq(run((struct blx__region_command){.verb = BLX__REGION_BIND, .claim = later}),
+		BLX_ECONFLICT);
+	cr_assert_lt(region()->claim.epoch, later.epoch);
+}
+
 Test(region, no_fence_uses_up_the_epochs, .init = begin, .fini = end)
 {
 	struct blx__region_command fence = {.verb = BLX__REGION_FENCE,
