@@ -190,6 +190,15 @@ Test(power, a_service_that_stays_needs_the_agent_at_any_time, .init = begin, .fi
 	cr_assert_eq(decide(), BLX__FENCE_ORDER_OFF);
 }
 
+/* The agent could cut the power of n2, while n1 goes on and counts as off. */
+Test(power, no_power_off_by_an_agent_that_another_node_has_too, .init = begin, .fini = end)
+{
+	memcpy(world.nodes[2].fence_agent, world.nodes[1].fence_agent, BLX__DETAIL_MAX);
+	silence(2 * S);
+	cr_assert_eq(decide(), BLX__FENCE_ORDER_NONE);
+	cr_assert_eq(fencing->state, BLX__FENCING_OFF_FAILED);
+}
+
 Test(power, only_an_unclaimed_order_is_withdrawn, .init = begin, .fini = end)
 {
 	silence(2 * S);
