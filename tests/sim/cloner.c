@@ -122,21 +122,21 @@ static void dirs_keep(struct sim_cloner *cloner, unsigned host)
 
 /* ---- two machines --------------------------------------------------------------- */
 
-/* SIM_EXCUSE_CLONE. The old copy ends here, so that all judges go on. */
+/* SIM_EXCUSE_CLONE. The twin reports the unit as stopped, so the second copy may start on any host.
+ * The old copy ends here, so that all judges go on. */
 static void on_start(const struct sim_message *start, void *data)
 {
 	struct sim_cloner *cloner = data;
-	struct sim_member *host = blx__container_of(start->manager, struct sim_member, manager);
 	struct sim_unit *old =
 		cloner->replaced != NULL ? &cloner->replaced->manager.list[start->unit] : NULL;
 
-	if (old == NULL || (host != cloner->original && !host->went_back) ||
+	if (old == NULL || start->manager == old->manager ||
 		!(old->loaded.stays ? old->note != 0 : cloner->may_pass && old->held)) {
 		return;
 	}
 	if (old->has_process) {
 		sim_tell(cloner->cluster->world, cloner->replaced->name,
-			"still runs u%u, which starts on its twin", start->unit);
+			"still runs u%u, which starts on another host", start->unit);
 		cloner->cluster->scenario_counts[SIM_PASSED_CLONE]++;
 	}
 	sim_unit_switch_off(old);
