@@ -347,12 +347,16 @@ void sim_harm_see_service(struct sim_availability *judge, const char *name,
 		return;
 	}
 	instance = from != NULL && unit >= 0 ? &judge->instances[from->number][unit] : NULL;
-	if (instance != NULL && strcmp(instance->service, name) == 0) {
-		if ((from != to || !is_settled(after)) &&
-			answers(judge, &from->manager.list[unit])) {
-			judge_taking(judge, from, before, after);
+	if (instance != NULL && strcmp(instance->service, name) == 0 &&
+		(from != to || !is_settled(after)) && answers(judge, &from->manager.list[unit])) {
+		judge_taking(judge, from, before, after);
+	}
+	/* With a clone, the owner's name may have passed from one machine to another. */
+	for (unsigned host = 0; unit >= 0 && host < SIM_HOSTS_MAX; host++) {
+		instance = &judge->instances[host][unit];
+		if (strcmp(instance->service, name) == 0) {
+			instance->service[0] = '\0';
 		}
-		instance->service[0] = '\0';
 	}
 	unit = judge->cluster->copies.kind->number(after->unit);
 	if (to != NULL && unit >= 0 && is_settled(after)) {

@@ -60,6 +60,7 @@ static void process_update(struct sim_conditions *conditions, const struct sim_m
 	struct sim_host_condition *condition = &conditions->hosts[host->number];
 	struct sim_finding found = examine_process(host, conditions->updated_ns);
 	bool has_run = condition->incarnation != host->incarnation ||
+		       condition->initial != host->name[0] ||
 		       condition->paused_until_ns != host->env.paused_until_ns;
 	bool was_away = condition->process.is == SIM_HOST_SILENT ||
 			condition->process.is == SIM_HOST_DISKLESS;
@@ -73,6 +74,7 @@ static void process_update(struct sim_conditions *conditions, const struct sim_m
 		conditions->injected_ns = now_of(conditions);
 	}
 	condition->incarnation = host->incarnation;
+	condition->initial = host->name[0];
 	condition->paused_until_ns = host->env.paused_until_ns;
 	finding_update(&condition->process, found, now_of(conditions));
 }

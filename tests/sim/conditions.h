@@ -39,6 +39,7 @@ struct sim_host_condition {
 	bool has_sound_member;      /* whatever its service manager does */
 	bool is_being_fenced;       /* a node has claimed the order to power it off */
 	unsigned incarnation;
+	char initial; /* of its name, which passes between a host and its clone */
 	uint64_t paused_until_ns;
 	uint64_t woke_ns; /* when its member last began or resumed its work */
 };
