@@ -187,9 +187,12 @@ static void see_service(
 
 	(void)blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
 		item->value_len, service, NULL);
+	/* A run that was stopped before its start leaves the state Pending behind. */
+	if (service->job_state == BLX__JOB_PENDING && service->wanted != BLX_SERVICE_RUNNING) {
+		service->job_state = BLX__JOB_IDLE;
+	}
 	if (service->job_state == BLX__JOB_PENDING &&
-		(timetable->job_state[number] != BLX__JOB_PENDING ||
-			service->wanted != BLX_SERVICE_RUNNING)) {
+		timetable->job_state[number] != BLX__JOB_PENDING) {
 		copies->run_starts[unit] = 0;
 		copies->run_has_succeeded[unit] = false;
 	}
