@@ -210,11 +210,8 @@ static void run_clone(struct sim_cloner *cloner, struct sim_member *clone)
 	cloner->entries = count_entries(cluster);
 	pass_ms(cloner, 4000, 16000);
 	if (sim_chance(&cloner->rng, 400) && sim_member_is_up(clone)) {
-		uint64_t entries = cloner->entries;
-
-		dirs_keep(cloner, cloner->original->number);
-		cloner->entries = entries;
 		cloner->may_pass = !await_receipts(cloner);
+		dirs_keep(cloner, cloner->original->number); /* a service that stays writes on */
 		cluster->scenario_counts[SIM_CLONES_UNDONE]++;
 		take_place(cloner, clone, cloner->original);
 		pass_ms(cloner, 4000, 16000);
