@@ -168,7 +168,8 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 	[SIM_EXCUSE_UNKNOWN_DATA] = {"unknown-data", 0,
 		"operate/data.md#after-a-recovery-or-a-promotion", SETUP, 0,
 		"the backup has the service without its data, which is not declared again yet",
-		"the service starts by itself, on a directory that lacks acknowledged writes"},
+		"the service starts by itself, on a directory that lacks acknowledged writes. "
+		"Shared data that is declared again gets no stamp, and the status does not say so"},
 	[SIM_EXCUSE_CLONE] = {"clone", 0, "operate/recovery.md#a-cloned-host", SETUP, 0,
 		"the replaced machine still runs a unit that stays, or the cluster has written "
 		"nothing since the image",
