@@ -86,7 +86,8 @@ static void on_turn(struct sim_guest *guest, struct sim_member *member)
 		sim_guest_ask(guest, disaster->source, BLX__OP_SNAP_PIECE, &body,
 			BLX__REQUEST_TIMEOUT_MS);
 	} else if (world_of(disaster)->now_ns < disaster->due_ns ||
-		   (!is_data_written(guest->cluster) && sim_chance(&guest->rng, 985))) {
+		   (world_of(disaster)->now_ns < guest->cluster->plan->chaos_ns + PATIENCE_NS / 2 &&
+			   !is_data_written(guest->cluster) && sim_chance(&guest->rng, 985))) {
 		sim_guest_turn_after(guest, 100 * SIM_MS);
 	} else {
 		disaster->source = member;
