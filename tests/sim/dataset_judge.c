@@ -128,6 +128,21 @@ static void judge_directory(struct sim_dataset *set, unsigned host, const struct
 	}
 }
 
+/* A host of the lost cluster may still start the unit, which the restored one does not learn. The
+ * tokens of a restored cluster begin above 2^32. */
+static void note_checked_start(struct sim_dataset *set, const struct sim_unit *unit)
+{
+	struct sim_cluster *cluster = set->all->cluster;
+
+	if (cluster->restored_ns != 0 && unit->epoch <= UINT32_MAX) {
+		set->may_need_operator = true;
+		return;
+	}
+	cluster->scenario_counts[SIM_RESTORES_NAMED] += set->awaits_name;
+	set->is_first = set->is_blind = set->awaits_name = false;
+	set->may_need_operator = set->record.data_accepted[0] != '\0';
+}
+
 void sim_data_see_start(const struct sim_unit *unit)
 {
 	struct sim_dataset *set = dataset_of(unit);
@@ -149,9 +164,7 @@ void sim_data_see_start(const struct sim_unit *unit)
 	if ((unit->parts.has_data || (set->was_declared && !set->is_first)) && !is_excused(set)) {
 		judge_late_writes(set, host);
 		judge_directory(set, host, dir);
-		set->all->cluster->scenario_counts[SIM_RESTORES_NAMED] += set->awaits_name;
-		set->is_first = set->is_blind = set->awaits_name = false;
-		set->may_need_operator = set->record.data_accepted[0] != '\0';
+		note_checked_start(set, unit);
 	}
 	sim_dataset_touch(set, dir);
 	set->last = dir->writes;
