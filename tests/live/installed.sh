@@ -4,6 +4,7 @@
 : "${AGENTD:?the path of blixard-agentd}"
 data=$(realpath "$rig/../../../data")
 
+[ "$(id -u)" = 0 ] || cannot "hosts in namespaces need root"
 chmod 755 "$dir"
 setpriv --reuid 65534 --regid 65534 --clear-groups "$BLIXARD" --version >/dev/null ||
 	fail "user 65534 may not run $BLIXARD: let others into the directories above it"

@@ -7,6 +7,7 @@ BLX_LIVE_DIR=/tmp # /var of the hosts is another
 . "$(dirname "$0")/hosts.sh"
 : "${BEAT:?the path of the beat program}"
 
+[ "$(id -u)" = 0 ] || cannot "hosts in namespaces need root"
 uid=65534
 setpriv --reuid $uid --regid $uid --clear-groups "$BLIXARD" --version >/dev/null ||
 	fail "user $uid may not run $BLIXARD: let others into the directories above it"
