@@ -7,6 +7,7 @@ other tests as soon as they are built, and no test needs the machine for itself.
 """
 from __future__ import annotations
 
+import fnmatch
 import json
 import os
 import re
@@ -19,6 +20,7 @@ import time
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass, field
+from itertools import takewhile
 from pathlib import Path
 
 from progress import Progress
@@ -198,8 +200,13 @@ class Run:
         tests = [test for test in read_tests(build.folder)
                  if test.name in listed and ("all" not in test.suites or self.tier == "all" or
                                              test.name in arguments)]
-        if not tests:
-            print(f"== {build.name}: no test matches {shlex.join(arguments)}; some need 'scripts/test all'")
+        # Meson ignores an unknown name beside a known one. Options and their values cannot be told apart.
+        names = takewhile(lambda word: not word.startswith("-"), arguments)
+        unknown = [name for name in names if not fnmatch.filter(listed, bare_name(name) or "*")]
+        if unknown or not tests:
+            print(f"== {build.name}: no test matches {shlex.join(unknown or arguments)}; "
+                  f"'meson test -C {build.folder} --list' has the names, and some need 'scripts/test all'")
+            self.report.results += [Result(build.name, name, "NOT RUN") for name in unknown if tests]
             return
         self.compile(build, "build the tests", tests)
         excluded = [] if any("all" in test.suites for test in tests) else ["--no-suite=all"]

@@ -91,6 +91,7 @@ class Tiers(unittest.TestCase):
         self.run_tier("3 passed, 0 failed, 0 skipped", "plain", "--", "--suite", "live")
         self.run_tier("1 passed, 0 failed, 0 skipped", "plain", "--", "long")
         self.run_tier("0 passed, 1 failed, 0 skipped", "plain", "--", "absent")
+        self.run_tier("0 passed, 1 failed, 0 skipped", "plain", "--", "long", "absent")
 
 
 class Selection(unittest.TestCase):
