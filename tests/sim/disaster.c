@@ -507,6 +507,19 @@ static void hosts_join(struct sim_disaster *disaster, unsigned left, bool is_bla
 	}
 }
 
+/* A shutdown that the faults have begun would end a member of the new cluster. */
+static bool has_no_shutdown(struct sim_disaster *disaster)
+{
+	const struct sim_cluster *cluster = disaster->guest.cluster;
+
+	for (unsigned i = 0; i < cluster->count; i++) {
+		if (sim_manager_shuts_down(&cluster->members[i].manager)) {
+			return false;
+		}
+	}
+	return true;
+}
+
 void sim_disaster_run(struct sim_disaster *disaster)
 {
 	struct sim_cluster *cluster = disaster->guest.cluster;
@@ -521,7 +534,8 @@ void sim_disaster_run(struct sim_disaster *disaster)
 	if (!is_blackout && sim_chance(rng, 700)) {
 		lengthen_leases(disaster);
 	}
-	if (!await(disaster, has_idle_admin, "a change of the members does not end") ||
+	if (!await(disaster, has_no_shutdown, "a shutdown does not end") ||
+		!await(disaster, has_idle_admin, "a change of the members does not end") ||
 		!cluster_lose(disaster, is_blackout)) {
 		return;
 	}
