@@ -51,8 +51,12 @@ static void disturb(struct sim_availability *judge, unsigned unit, enum sim_excu
 /* Returns whether the simulator lets the unit's start fail or hang, or its stop take too long. */
 static bool is_sabotaged(const struct sim_unit *unit, uint64_t now_ns)
 {
-	const struct sim_manager *manager = unit->manager;
+	struct sim_manager *manager = unit->manager;
 
+	/* A process that outlasts a fence is no excuse: its host must reset itself. */
+	if (sim_parts_linger(unit) && !sim_guard_is_ending(manager)) {
+		return true;
+	}
 	if (unit->active == BLX_UNIT_DEACTIVATING) {
 		return manager->jobs.stopping_until_ns >= now_ns;
 	}
