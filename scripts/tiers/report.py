@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from dataclasses import dataclass, field
 
 SLOWEST_SHOWN = 15
@@ -32,7 +33,7 @@ class Result:
     def excerpt(self) -> list[str]:
         """The lines from the first failure on, or the last lines."""
         lines = [line for line in self.output.splitlines() if line]
-        first = next((i for i, line in enumerate(lines) if line.startswith("FAILED")), None)
+        first = next((i for i, line in enumerate(lines) if re.match(r"(seed \d+ )?FAILED", line)), None)
         return lines[-LINES_SHOWN:] if first is None else lines[first:first + LINES_SHOWN]
 
 
