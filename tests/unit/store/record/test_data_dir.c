@@ -169,7 +169,7 @@ Test(data_dir, an_acceptance_takes_no_incomplete_copy)
 Test(data_dir, the_remedy_is_whole_also_with_the_longest_names)
 {
 	char name[BLX_NAME_SIZE] = "";
-	char path[BLX__DETAIL_MAX] = "";
+	static char path[BLX__DETAIL_MAX] = "";
 	char why[BLX__DETAIL_MAX];
 
 	begin_stamped(BLX__DATA_LOCAL);
