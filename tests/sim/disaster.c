@@ -177,6 +177,13 @@ static void see_restored_service(struct sim_disaster *disaster, const struct blx
 	cluster->copies.run_has_succeeded[number] = service.job_state == BLX__JOB_SUCCEEDED;
 	cluster->checks.on_change(change, cluster->checks.data);
 	cluster->copies.run_starts[number] = 1;
+	for (unsigned i = 0; i < cluster->count; i++) {
+		const struct sim_unit *unit = &cluster->members[i].manager.list[number];
+
+		if (unit->active == BLX_UNIT_ACTIVATING && !unit->has_process) {
+			cluster->copies.run_starts[number] = 0; /* the old cluster's start */
+		}
+	}
 }
 
 static int on_restored_item(const struct blx__item *item, void *data)
