@@ -8,9 +8,9 @@
 
 #include <stddef.h>
 
-/* A cluster that is upgraded goes to the next version: mostly from the previous one, and otherwise
- * from the one before that. */
-#define OLDER(seed) (BLX__FORMAT - ((seed) % 4 == 3 ? 2 : 1))
+/* A cluster that is upgraded goes to the next version: half of the time from the last release,
+ * and otherwise from the two before it. */
+#define OLDER(seed) ((seed) % 4 == 3 ? 3 : (seed) % 4 == 0 ? 4 : 5)
 #define NEWER       (BLX__FORMAT + 1)
 
 #define OPTIONAL    61

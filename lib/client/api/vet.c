@@ -9,6 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* Members of the release with this version do not refuse what later versions have added. */
+#define UNCHECKED_VERSION 4
+
 struct vetting {
 	blx_client *client;
 	uint32_t timeout_ms;
@@ -44,7 +47,7 @@ static int vet_line(void *data, const struct blx__txn_line *line)
 	int rv;
 
 	if (vetting->version >= BLX__FORMAT ||
-		blx__added_check_put(line, BLX__FORMAT - 1, NULL) != BLX_EVERSION) {
+		blx__added_check_put(line, UNCHECKED_VERSION, NULL) != BLX_EVERSION) {
 		return 0;
 	}
 	rv = read_version(vetting);

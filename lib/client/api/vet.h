@@ -11,7 +11,7 @@
 
 #include <blixard/client.h>
 
-/* Both read the cluster version only if some put needs the latest. A client that may not read it
+/* Both read the cluster version only if some put needs 5 or more. A client that may not read it
  * leaves the decision to the leader. BLX_EVERSION, or the error of the read. */
 int blx__vet_put(
 	blx_client *client, const struct blx__txn_line *put, uint32_t timeout_ms, blx_error *error);

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 /* Increase this together with a new row of items in format.c. */
-#define BLX__FORMAT 5
+#define BLX__FORMAT 6
 
 /* The first version with several groups: machine/shard/ledger.h. */
 #define BLX__FORMAT_GROUPS 3
@@ -108,6 +108,18 @@
 
 /* The first version whose hosts say in which group they lag: host/decide/lag.h. */
 #define BLX__FORMAT_LAGGING_HOSTS 5
+
+/* The first version whose records name a host by its member. */
+#define BLX__FORMAT_HOST_MEMBERS 6
+
+/* The first version whose host leases belong to a boot. */
+#define BLX__FORMAT_BOOTS 6
+
+/* The first version in which a member leaves every group before it leaves the cluster. */
+#define BLX__FORMAT_RETIRING 6
+
+/* The first version whose members report their links. */
+#define BLX__FORMAT_LINKS 6
 
 /* The formats that have an extension. */
 enum blx__format_place {

@@ -55,7 +55,7 @@ static bool is_expected(const struct blx__field *field, const char *name)
 			return true;
 		}
 	}
-	return field->since >= BLX__FORMAT && !field->is_harmless;
+	return field->since >= BLX__FORMAT_RUN_RIGHTS && !field->is_harmless;
 }
 
 static void check_field(int kind, const struct blx__field *field)
