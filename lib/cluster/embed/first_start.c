@@ -6,14 +6,13 @@
  */
 #include "cluster/embed/first_start.h"
 
+#include "cluster/embed/lookout.h"
 #include "cluster/net/identity.h"
 #include "cluster/offline/bundle.h"
 #include "cluster/offline/cut_off.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
 #include "core/os/files.h"
-#include "core/os/stream.h"
-#include "core/os/uv_env.h"
 #include "store/request/invite.h"
 
 #include <stdio.h>
@@ -22,132 +21,20 @@
 /* More than twice the longest pause between two dials of a member. */
 #define LISTEN_MS   2500
 
-#define STREAMS_MAX 16
-
-/* The first byte of a TLS handshake (RFC 8446, 5.1). A member that has bootstrapped always
- * encrypts, unless it has BLX_NODE_INSECURE_TRANSPORT. */
-#define TLS_HANDSHAKE 22
-
 #define REMEDY        "remove this member from that cluster, and join it with a token"
 
 /* ---- signs of an earlier cluster ------------------------------------------------- */
 
-/* Listens at the member's address. A connection that sends nothing is a probe of the port. */
-struct lookout {
-	struct blx__env *env;           /* owned */
-	bool is_plain;                  /* any byte counts */
-	struct blx__listener *listener; /* NULL: closed */
-	struct blx__stream *streams[STREAMS_MAX];
-	unsigned open; /* streams, also those that were closed at once */
-	struct blx__timer timer;
-	bool is_known; /* to someone who has connected */
-	struct blx__far_end caller;
-};
-
-static void lookout_close(struct lookout *lookout)
-{
-	const struct blx__net_ops *net = lookout->env->net->ops;
-
-	blx__timer_stop(lookout->env, &lookout->timer);
-	if (lookout->listener != NULL) {
-		net->listener_close(lookout->listener);
-		lookout->listener = NULL;
-	}
-	for (size_t i = 0; i < STREAMS_MAX; i++) {
-		if (lookout->streams[i] != NULL) {
-			net->close(lookout->streams[i]);
-		}
-	}
-	if (lookout->open == 0) {
-		blx__uv_env_stop(lookout->env);
-	}
-}
-
-static void on_timer(struct blx__timer *timer)
-{
-	lookout_close(timer->data);
-}
-
-static void on_read(struct blx__stream *stream, const uint8_t *bytes, size_t len, void *data)
-{
-	struct lookout *lookout = data;
-
-	if (len > 0 && (bytes[0] == TLS_HANDSHAKE || lookout->is_plain)) {
-		lookout->is_known = true;
-		lookout->env->net->ops->far_end(stream, &lookout->caller);
-		lookout_close(lookout);
-	} else {
-		lookout->env->net->ops->close(stream);
-	}
-}
-
-static void on_close(struct blx__stream *stream, int status, const char *text, void *data)
-{
-	struct lookout *lookout = data;
-
-	(void)status;
-	(void)text;
-	for (size_t i = 0; i < STREAMS_MAX; i++) {
-		lookout->streams[i] = lookout->streams[i] != stream ? lookout->streams[i] : NULL;
-	}
-	if (--lookout->open == 0 && lookout->listener == NULL) {
-		blx__uv_env_stop(lookout->env);
-	}
-}
-
-static void on_accept(struct blx__listener *listener, struct blx__stream *stream, void *data)
-{
-	static const struct blx__stream_cbs cbs = {.on_read = on_read, .on_close = on_close};
-	struct lookout *lookout = data;
-
-	(void)listener;
-	lookout->env->net->ops->accept(stream, &cbs, lookout);
-	lookout->open++;
-	for (size_t i = 0; i < STREAMS_MAX; i++) {
-		if (lookout->streams[i] == NULL) {
-			lookout->streams[i] = stream;
-			return;
-		}
-	}
-	lookout->env->net->ops->close(stream);
-}
-
-static int lookout_run(
-	struct lookout *lookout, const blx_node_opts *opts, uint32_t listen_ms, blx_error *error)
-{
-	int rv = blx__uv_env_create(&lookout->env, error);
-
-	if (rv != 0) {
-		return rv;
-	}
-	if ((opts->flags & BLX_NODE_NO_THREADS) != 0) {
-		blx__uv_env_limit_threads(lookout->env, BLX__UV_THREADS_NONE);
-	}
-	blx__timer_init(&lookout->timer, on_timer, lookout);
-	rv = lookout->env->net->ops->listen(lookout->env->net,
-		opts->listen != NULL ? opts->listen : opts->address, on_accept, lookout,
-		&lookout->listener, error);
-	if (rv == 0 && blx__timer_start_ms(lookout->env, &lookout->timer, listen_ms) != 0) {
-		rv = blx__error_set(error, BLX_ENOMEM, "create a member: out of memory");
-		lookout_close(lookout);
-	}
-	if (rv == 0) {
-		blx__uv_env_run(lookout->env);
-	}
-	blx__uv_env_destroy(lookout->env);
-	return rv;
-}
-
 static int check_callers(const blx_node_opts *opts, blx_error *error)
 {
-	struct lookout lookout = {.is_plain = (opts->flags & BLX_NODE_INSECURE_TRANSPORT) != 0};
-	int rv = lookout_run(&lookout, opts, LISTEN_MS, error);
+	struct blx__caller caller = {.has_called = false};
+	int rv = blx__lookout_listen(opts, LISTEN_MS, &caller, error);
 
-	return !lookout.is_known ? rv
+	return !caller.has_called ? rv
 				 : blx__error_set(error, BLX_ECLUSTER,
 					   "bootstrap %s: %s has connected to %s, so a cluster "
 					   "knows that address already: " REMEDY,
-					   opts->name, lookout.caller.address, opts->address);
+					   opts->name, caller.far_end.address, opts->address);
 }
 
 static int check_watermark(const blx_node_opts *opts, blx_error *error)
@@ -201,8 +88,9 @@ static int join(const blx_node_opts *opts, blx_error *error)
 		.data_dir = opts->data_dir,
 		.token = opts->token,
 		.address = opts->address};
-	struct lookout lookout = {.is_plain = false};
-	int rv = blx__address_valid(opts->address) ? lookout_run(&lookout, opts, 0, error) : 0;
+	struct blx__caller caller;
+	int rv = blx__address_valid(opts->address) ? blx__lookout_listen(opts, 0, &caller, error)
+						   : 0;
 	char named[BLX__JOIN_NAME_SIZE + 1 + BLX__JOIN_ADDRESS_SIZE];
 
 	if (opts->name != NULL && blx__address_valid(opts->address)) {
