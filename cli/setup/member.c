@@ -9,8 +9,7 @@
 /* Exists while the running member has an older configuration than its files. */
 #define OUTDATED_FILE "/run/blixard-setup.restart"
 
-/* For a call that checks the token against the data directory. A member of that cluster rarely
- * needs the answer. */
+/* For a call that only checks the token against the data directory, and needs no answer. */
 #define CHECK_MS 2000
 #define POLL_MS  50
 /* Of the tokens and the secrets that setup needs. */
@@ -170,15 +169,7 @@ static void check_same_cluster(struct setup *setup)
 	if (rv == BLX_EREMOVED) {
 		refuse_removed(setup);
 	}
-	if (rv != 0) {
-		int code = fail(setup->ctx, setup->ctx->error);
-
-		hint(setup->ctx,
-			"paste a new line from a member that this host reaches; to start this "
-			"host's member in the cluster that it has, run \"blixard setup\" without "
-			"--join");
-		quit(setup->ctx, code);
-	}
+	must(setup->ctx, rv);
 	setup_note(
 		setup, "This host was in that cluster already. The line is for the other hosts.");
 }

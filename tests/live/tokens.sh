@@ -59,10 +59,10 @@ rm "$dir/f/key.pem"
 expect 0 "" on a --timeout 20s cluster remove f
 expect 5 "whose key is lost" join "$(invite a f)" f "$address"
 
-echo "-- a directory of an earlier cluster with the same id is not confirmed"
+echo "-- a founder that begins again, even with its key, is a stranger to all of the earlier cluster"
 first=127.0.0.1:$(port) address=127.0.0.1:$(port)
 bootstrap_and_invite() {
-	rm -rf "$dir/x"
+	[ ! -e "$dir/x" ] || find "$dir/x" -mindepth 1 ! -name key.pem -delete
 	"$BLIXARD" cluster init --data-dir "$dir/x" "x=$first" >/dev/null 2>&1
 	member x
 	ready x
@@ -70,9 +70,13 @@ bootstrap_and_invite() {
 }
 bootstrap_and_invite
 expect 0 "joined" join "$token" y "$address"
+unused=$(invite x z)
+on x token create --name app --role client 2>/dev/null |
+	"$BLIXARD" client enroll --credentials "$dir/app.cred" --token - >/dev/null
 stop x
 expect 0 "y has joined" join "$token" y "y=$address"
 bootstrap_and_invite
+expect 7 "not valid" join "$unused" z
+expect 0 "" eval '! "$BLIXARD" --credentials "$dir/app.cred" --timeout 1s kv put /k v'
 stop x
-expect 0 "could not confirm that it belongs" join "$token" y "$address"
-expect 1 "could not confirm that it belongs" join "$token" y "y=$address"
+expect 5 "of another cluster" join "$token" y "$address"

@@ -10,6 +10,7 @@
 #include "cluster/net/identity.h"
 #include "cluster/offline/bundle.h"
 #include "cluster/offline/cut_off.h"
+#include "cluster/raft/members.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
 #include "core/os/files.h"
@@ -114,44 +115,71 @@ static int make_dir(const blx_node_opts *opts, blx_error *error)
 
 /* ---- later starts ---------------------------------------------------------------- */
 
-/* cluster_id NULL: any. by: the option that names them. */
-static int check_identity(const blx_node_opts *opts, const struct blx__identity *own,
-	const char *name, const uint8_t *cluster_id, const char *by, blx_error *error)
+/* by: the option that has the name. */
+static int check_name(const blx_node_opts *opts, const struct blx__identity *own, const char *name,
+	const char *by, blx_error *error)
 {
-	if (strcmp(own->name, name) != 0) {
-		return blx__error_set(error, BLX_ECLUSTER,
-			"open %.80s: it is of the member %s, but the %s says %.63s", opts->data_dir,
-			own->name, by, name);
+	return strcmp(own->name, name) == 0
+		       ? 0
+		       : blx__error_set(error, BLX_ECLUSTER,
+				 "open %.80s: it is of the member %s, but the %s says %.63s",
+				 opts->data_dir, own->name, by, name);
+}
+
+/* The remedy keeps the option, because without it the directory's cluster would run. */
+static int refuse_dir(const blx_node_opts *opts, const char *cause, const char *by, blx_error *error)
+{
+	return blx__error_set(error, BLX_ECLUSTER,
+		"open %.80s: its member %s; to enter the %s's cluster, move the directory away, and "
+		"start again with the %s",
+		opts->data_dir, cause, by, by);
+}
+
+static int check_invite(const blx_node_opts *opts, const struct blx__identity *own,
+	const struct blx__invite *invite, blx_error *error)
+{
+	if (memcmp(own->cluster_id, invite->cluster_id, sizeof own->cluster_id) != 0) {
+		return refuse_dir(opts, "is of another cluster than the token", "token", error);
 	}
-	if (cluster_id != NULL &&
-		memcmp(own->cluster_id, cluster_id, sizeof own->cluster_id) != 0) {
-		return blx__error_set(error, BLX_ECLUSTER,
-			"open %.80s: its member is of another cluster than the %s: omit the %s, or "
-			"choose an empty "
-			"directory",
-			opts->data_dir, by, by);
+	if (invite->name[0] == BLX__INVITE_REUSABLE) {
+		return 0;
 	}
+	if (check_name(opts, own, invite->name, "token", error) != 0) {
+		return BLX_ECLUSTER;
+	}
+	/* No token is made for the name of a member, so the cluster has removed this founder. An old
+	 * copy of its directory may not know that, and may even have a majority alone. */
+	return own->id < BLX__MEMBER_JOINED_ID_MIN
+		       ? refuse_dir(opts, "has never joined, so the token is for its successor",
+				 "token", error)
+		       : 0;
+}
+
+/* A member that has joined does not need its token any more. A founder was given one to join. */
+static int check_damaged_token(
+	const blx_node_opts *opts, const struct blx__identity *own, blx_error *error)
+{
+	if (own->id < BLX__MEMBER_JOINED_ID_MIN) {
+		return blx__error_set(error, BLX_EINVAL,
+			"open %.80s: cannot read the token, so it may be of another cluster: copy all "
+			"of it",
+			opts->data_dir);
+	}
+	blx__log(BLX__LOG_WARN, "node",
+		"%s cannot read its token, and so cannot check that it is in the token's cluster",
+		own->name);
 	return 0;
 }
 
-/* own NULL: the directory has no member. A token that is malformed matters only to a join. */
 static int check_token(const blx_node_opts *opts, const struct blx__identity *own, blx_error *error)
 {
 	struct blx__invite invite;
-	bool is_reusable;
-	int rv = 0;
+	int rv;
 
-	if (opts->token == NULL || blx__invite_parse(opts->token, &invite) != 0) {
-		return 0;
+	if (blx__invite_parse(opts->token, &invite) != 0) {
+		return blx__invite_is_meant(opts->token) ? check_damaged_token(opts, own, error) : 0;
 	}
-	is_reusable = invite.name[0] == BLX__INVITE_REUSABLE;
-	if (own != NULL) {
-		rv = check_identity(opts, own, is_reusable ? own->name : invite.name,
-			invite.cluster_id, "token", error);
-	} else if (!is_reusable && opts->name != NULL && strcmp(opts->name, invite.name) != 0) {
-		rv = blx__error_set(error, BLX_EINVAL, "join: the token is for %s, not for %.63s",
-			invite.name, opts->name);
-	}
+	rv = check_invite(opts, own, &invite, error);
 	blx__wipe(&invite, sizeof invite);
 	return rv;
 }
@@ -161,20 +189,18 @@ static int check_bundle(
 	const blx_node_opts *opts, const struct blx__identity *own, blx_error *error)
 {
 	const struct blx__files *files = &blx__files_posix;
-	uint8_t id[BLX__CLUSTER_ID_LEN];
 	struct blx__found_opts founding;
 	struct blx__bundle bundle;
 	int rv;
 
-	if (opts->bundle == NULL || blx__bundle_read(files, opts->bundle, &bundle, NULL) != 0) {
+	if (blx__bundle_read(files, opts->bundle, &bundle, NULL) != 0) {
 		return 0;
 	}
-	founding = (struct blx__found_opts){.name = bundle.name,
-		.cluster = bundle.cluster,
-		.founders = bundle.founders,
-		.count = bundle.count};
-	rv = blx__found_cluster_id(&founding, id, error);
-	rv = rv != 0 ? rv : check_identity(opts, own, bundle.name, id, "bundle", error);
+	founding = blx__bundle_founding(&bundle);
+	rv = check_name(opts, own, bundle.name, "bundle", error);
+	if (rv == 0 && !blx__found_is_cluster_of(&founding, own)) {
+		rv = refuse_dir(opts, "is of another cluster than the bundle", "bundle", error);
+	}
 	if (rv == 0) {
 		(void)files->ops->remove(files, opts->bundle, NULL);
 	}
@@ -210,14 +236,17 @@ int blx__first_start(const blx_node_opts *opts, blx_error *error)
 	}
 	rv = blx__identity_read(&blx__files_posix, opts->data_dir, &own, error);
 	if (rv == BLX_ENOENT && ways == 1) {
-		rv = check_token(opts, NULL, error);
-		return rv != 0 ? rv : make_dir(opts, error);
+		return make_dir(opts, error);
 	}
 	if (rv == 0 && opts->name != NULL) {
-		rv = check_identity(opts, &own, opts->name, NULL, "option name", error);
+		rv = check_name(opts, &own, opts->name, "option name", error);
 	}
-	rv = rv != 0 ? rv : check_token(opts, &own, error);
-	rv = rv != 0 ? rv : check_bundle(opts, &own, error);
+	if (rv == 0 && opts->token != NULL) {
+		rv = check_token(opts, &own, error);
+	}
+	if (rv == 0 && opts->bundle != NULL) {
+		rv = check_bundle(opts, &own, error);
+	}
 	if (rv == 0) {
 		warn_of_address(opts, &own);
 	}

@@ -121,13 +121,10 @@ static int init_by_list(const blx_init_opts *opts, blx_error *error)
 static int found_by_bundle(const char *dir, const struct blx__bundle *bundle, blx_error *error)
 {
 	const struct blx__files *files = &blx__files_posix;
-	struct blx__found_opts founding = {.dir = dir,
-		.name = bundle->name,
-		.cluster = bundle->cluster,
-		.founders = bundle->founders,
-		.count = bundle->count};
+	struct blx__found_opts founding = blx__bundle_founding(bundle);
 	int rv = files->ops->make_dir(files, dir, error);
 
+	founding.dir = dir;
 	if (rv == 0 && bundle->key.text != NULL) {
 		rv = blx__keypair_write(files, dir, &bundle->key, error);
 	}

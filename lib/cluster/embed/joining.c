@@ -12,11 +12,11 @@
 #include "cluster/net/keyring_file.h"
 #include "cluster/offline/cut_off.h"
 #include "cluster/offline/found.h"
+#include "cluster/raft/members.h"
 #include "core/base/buf.h"
 #include "core/base/codec.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
-#include "core/base/mem.h"
 #include "core/base/opts.h"
 #include "core/os/files.h"
 #include "core/os/uv_env.h"
@@ -39,7 +39,7 @@ struct joining {
 	struct blx__invite invite;
 	struct blx__keypair key; /* owned; text NULL: the cluster does not encrypt */
 	struct blx__join_opts opts;
-	bool is_named; /* the address begins with "NAME=" */
+	bool is_reusable; /* the token; invite.name is that of the joiner */
 };
 
 /* Takes "NAME=" off the address, and makes that the name in the invitation. */
@@ -70,7 +70,7 @@ static int name_take(blx_join_opts *opts, struct blx__invite *invite, blx_error 
 	return 0;
 }
 
-static int invite_check(blx_join_opts *opts, struct blx__invite *ret_invite, blx_error *error)
+static int invite_check(const blx_join_opts *opts, struct blx__invite *ret_invite, blx_error *error)
 {
 	int rv = opts->token != NULL ? blx__invite_parse(opts->token, ret_invite) : BLX_EINVAL;
 
@@ -87,7 +87,13 @@ static int invite_check(blx_join_opts *opts, struct blx__invite *ret_invite, blx
 		return blx__error_set(
 			error, BLX_EINVAL, "join: this token is for a client, not for a member");
 	}
-	rv = name_take(opts, ret_invite, error);
+	return 0;
+}
+
+static int address_check(blx_join_opts *opts, struct blx__invite *invite, blx_error *error)
+{
+	int rv = name_take(opts, invite, error);
+
 	if (rv != 0) {
 		return rv;
 	}
@@ -212,71 +218,17 @@ static int make_dir(struct joining *joining, blx_error *error)
 	return rv;
 }
 
-/* Returns whether the directory holds a founder, and the token has another key at its address. A
- * member that has joined may have replaced the one in the token. */
-static bool is_other_founder(const struct joining *joining)
+static int refuse_removed(const struct joining *joining, blx_error *error)
 {
-	struct blx__identity own;
-
-	if (blx__identity_read(&blx__files_posix, joining->dir, &own, NULL) != 0 ||
-		own.id >= BLX__MEMBER_JOINED_ID_MIN) {
-		return false;
-	}
-	for (unsigned i = 0; i < joining->invite.hosts_count; i++) {
-		const struct blx__host_at *host = &joining->invite.hosts[i];
-
-		if (strcmp(host->address, own.address) == 0) {
-			return !blx__pins_have(&host->pins, &joining->key.pin);
-		}
-	}
-	return false;
-}
-
-/* Returns whether the token has the directory's own key, or that of a member which the directory
- * has learned of at its join. Keys are random, so no other cluster has them. */
-static bool shares_key(const struct joining *joining)
-{
-	BLX__CLEANUP_FREE struct blx__keyring *keyring = blx__calloc(1, sizeof *keyring);
-	bool is_read = keyring != NULL &&
-		       blx__keyring_read(&blx__files_posix, joining->dir, keyring, NULL) == 0;
-
-	for (unsigned i = 0; i < joining->invite.hosts_count; i++) {
-		const struct blx__pins *pins = &joining->invite.hosts[i].pins;
-
-		for (unsigned k = 0; k < pins->count; k++) {
-			if (blx__pin_equal(&pins->list[k], &joining->key.pin) ||
-				(is_read && blx__keyring_knows(keyring, &pins->list[k]))) {
-				return true;
-			}
-		}
-	}
-	return false;
-}
-
-/* Neither the cluster nor a key shows that the directory's member belongs to the token's cluster.
- * Without a name in the address, the call is one whose success docs/compatibility.md promises.
- * Without keys, a repeated join looks the same. Both only warn. */
-static int report_doubt(const struct joining *joining, const blx_error *why, blx_error *error)
-{
-	blx_error doubt = BLX_ERROR_INIT;
-
-	(void)blx__error_set(&doubt, why->code,
-		"%s has a member %s, but could not confirm that it belongs to the token's cluster "
-		"(%s)",
-		joining->dir, joining->invite.name, why->message);
-	if (joining->is_named && joining->opts.key != NULL) {
-		return blx__error_set(error, doubt.code, "join: %s", doubt.message);
-	}
-	blx__log(BLX__LOG_WARN, "join", "%s; if it has just joined, start it within ten minutes",
-		doubt.message);
-	return 0;
+	return blx__error_set(error, BLX_EREMOVED,
+		"join: %s holds a member %s that was removed; move the directory away, and join "
+		"with an empty directory",
+		joining->dir, joining->invite.name);
 }
 
 /* Reports to the cluster that the directory is complete. If this fails, the cluster notices it when
- * the member runs, provided that the member starts in time. was_there: this call has not made the
- * directory, which may then be of another cluster. The cluster's id does not exclude that: two
- * clusters have the same id if their sole founders had the same name and address. */
-static int tell(struct joining *joining, bool was_there, blx_error *error)
+ * the member runs, provided that the member starts in time. */
+static int tell(struct joining *joining, blx_error *error)
 {
 	blx_error why = BLX_ERROR_INIT;
 	struct blx__joined joined;
@@ -287,20 +239,13 @@ static int tell(struct joining *joining, bool was_there, blx_error *error)
 	rv = ask(joining, true, &answer, &joined, &why);
 	blx__buf_finish(&answer);
 	if (rv == BLX_ENOTMEMBER) {
-		return blx__error_set(error, BLX_EREMOVED,
-			"join: %s holds a member %s that was removed, or is of an earlier cluster; "
-			"move the directory away, and join with an empty directory",
-			joining->dir, joining->invite.name);
+		return refuse_removed(joining, error);
 	}
-	if (rv != 0 && joining->opts.key != NULL &&
-		(rv == BLX_EEXIST || is_other_founder(joining))) {
+	if (rv == BLX_EEXIST && joining->opts.key != NULL) {
 		return blx__error_set(error, BLX_EINUSE,
 			"join: %s holds another member %s than the cluster of the token has; join "
 			"with an empty directory",
 			joining->dir, joining->invite.name);
-	}
-	if (rv != 0 && was_there && !shares_key(joining)) {
-		return report_doubt(joining, &why, error);
 	}
 	if (rv != 0) {
 		blx__log(BLX__LOG_WARN, "join",
@@ -309,18 +254,6 @@ static int tell(struct joining *joining, bool was_there, blx_error *error)
 			joining->invite.name, why.message);
 	}
 	return 0;
-}
-
-/* Returns whether the directory already holds this member. An earlier call may have been
- * interrupted after its end, or its success was not noticed. */
-static bool is_there(const struct joining *joining)
-{
-	struct blx__identity own;
-
-	return blx__identity_read(&blx__files_posix, joining->dir, &own, NULL) == 0 &&
-	       strcmp(own.name, joining->invite.name) == 0 &&
-	       strcmp(own.address, joining->opts.address) == 0 &&
-	       memcmp(own.cluster_id, joining->invite.cluster_id, sizeof own.cluster_id) == 0;
 }
 
 /* The cluster would refuse a member with another key, although its join seemed to succeed. */
@@ -338,18 +271,41 @@ static int key_again(struct joining *joining, blx_error *error)
 	return key_take(joining, error);
 }
 
+/* The directory has a member. An earlier call may have been interrupted after its end, or its
+ * success was not noticed. */
+static int join_again(struct joining *joining, const struct blx__identity *own, blx_error *error)
+{
+	if (memcmp(own->cluster_id, joining->invite.cluster_id, sizeof own->cluster_id) != 0) {
+		return blx__error_set(error, BLX_EINUSE,
+			"join: %s holds a member %s of another cluster than the token; move the "
+			"directory away, and join with an empty directory",
+			joining->dir, own->name);
+	}
+	if (strcmp(own->name, joining->invite.name) != 0 ||
+		strcmp(own->address, joining->opts.address) != 0) {
+		return blx__error_set(error, BLX_EINUSE,
+			"join: %s has a member already, %s at %s; choose an empty directory",
+			joining->dir, own->name, own->address);
+	}
+	if (own->id < BLX__MEMBER_JOINED_ID_MIN && !joining->is_reusable) {
+		return refuse_removed(joining, error); /* no token is made for a member's name */
+	}
+	return key_again(joining, error);
+}
+
 static int join(struct joining *joining, blx_error *error)
 {
-	bool was_there = joining->dir != NULL && is_there(joining);
+	struct blx__identity own;
 	int rv;
 
-	if (was_there) {
-		rv = key_again(joining, error);
+	if (joining->dir != NULL &&
+		blx__identity_read(&blx__files_posix, joining->dir, &own, NULL) == 0) {
+		rv = join_again(joining, &own, error);
 	} else {
 		rv = blx__cut_off_check(&blx__files_posix, joining->dir, error);
 		rv = rv == 0 ? make_dir(joining, error) : rv;
 	}
-	return rv != 0 ? rv : tell(joining, was_there, error);
+	return rv != 0 ? rv : tell(joining, error);
 }
 
 int blx_cluster_join(const blx_join_opts *user_opts, blx_error *error)
@@ -363,8 +319,11 @@ int blx_cluster_join(const blx_join_opts *user_opts, blx_error *error)
 	if (BLX__OPTS(&opts, user_opts, BLX_JOIN_OPTS_INIT, error) != 0) {
 		return BLX_EINVAL;
 	}
-	joining.is_named = opts.address != NULL && strchr(opts.address, '=') != NULL;
 	rv = invite_check(&opts, &joining.invite, error);
+	if (rv == 0) {
+		joining.is_reusable = joining.invite.name[0] == BLX__INVITE_REUSABLE;
+		rv = address_check(&opts, &joining.invite, error);
+	}
 	if (rv == 0) {
 		joining.dir = opts.data_dir;
 		joining.opts = (struct blx__join_opts){.invite = &joining.invite,

@@ -3,6 +3,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/base64.h"
+#include "core/base/codec.h"
 #include "core/base/mem.h"
 #include "core/os/private_file.h"
 #include "core/os/tls/crypto.h"
@@ -13,9 +14,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FORMAT      1
-#define SUFFIX      ".bundle"
-#define SECRET_SIZE (BLX__BASE64_LEN(BLX__SECRET_LEN) + 1)
+#define FORMAT 1
+/* For several founders without keys: the secret is part of the cluster's id. A release that reads
+ * only format 1 would compute another id than the other founders. */
+#define FORMAT_SALTED 2
+
+#define SUFFIX        ".bundle"
+#define SECRET_SIZE   (BLX__BASE64_LEN(BLX__SECRET_LEN) + 1)
 
 /* Frees the JSON. libjansson does not wipe what it frees. */
 static void root_free(json_t *root)
@@ -80,7 +85,8 @@ static json_t *founders_json(const struct making *making)
 /* NULL: out of memory. */
 static char *bundle_text(const struct making *making, size_t i)
 {
-	json_t *root = json_pack("{s:i, s:s, s:s, s:o, s:s, s:s*}", "format", FORMAT, "cluster",
+	int format = making->opts->plain && making->opts->count > 1 ? FORMAT_SALTED : FORMAT;
+	json_t *root = json_pack("{s:i, s:s, s:s, s:o, s:s, s:s*}", "format", format, "cluster",
 		making->opts->cluster, "name", making->opts->founders[i].name, "members",
 		founders_json(making), "secret", making->secret, "key", making->keys[i].text);
 	char *text = root != NULL ? blx__json_text(root, JSON_INDENT(2)) : NULL;
@@ -194,6 +200,19 @@ static bool founder_read(json_t *entry, bool has_key, struct blx__founder *ret_f
 	return strlen(pin) == BLX__PIN_TEXT_LEN && blx__pin_parse(pin, &ret_founder->pins.list[0]);
 }
 
+/* The id is public, so the salt must reveal nothing of the secret. */
+static int salt_derive(struct blx__bundle *bundle)
+{
+	static const char purpose[] = "cluster id";
+	uint8_t mac[BLX__MAC_LEN];
+	int rv = blx__mac(bundle->secret, sizeof bundle->secret, purpose, sizeof purpose - 1, mac);
+
+	if (rv == 0) {
+		bundle->salt = blx__load_u64(mac);
+	}
+	return rv;
+}
+
 /* Whether names and addresses are valid is checked when the cluster is founded. */
 static int bundle_parse(json_t *root, struct blx__bundle *bundle)
 {
@@ -209,7 +228,7 @@ static int bundle_parse(json_t *root, struct blx__bundle *bundle)
 		    "key", &key) != 0) {
 		return BLX_ECORRUPT;
 	}
-	if (format != FORMAT) {
+	if (format != FORMAT && format != FORMAT_SALTED) {
 		return BLX_EVERSION;
 	}
 	if (json_array_size(members) == 0 || json_array_size(members) > BLX__FOUNDERS_MAX ||
@@ -224,6 +243,9 @@ static int bundle_parse(json_t *root, struct blx__bundle *bundle)
 		}
 	}
 	bundle->count = json_array_size(members);
+	if ((format == FORMAT_SALTED || bundle->count == 1) && salt_derive(bundle) != 0) {
+		return BLX_ENOMEM;
+	}
 	return key != NULL ? blx__keypair_parse(key, &bundle->key, NULL) : 0;
 }
 
@@ -259,7 +281,17 @@ int blx__bundle_read(const struct blx__files *files, const char *path,
 	blx__bundle_finish(ret_bundle);
 	return blx__error_set(error, rv, "read %s: %s", path,
 		rv == BLX_EVERSION ? "written by a newer version: upgrade this host"
+		: rv == BLX_ENOMEM ? "out of memory"
 				   : "not a file of \"blixard cluster init --bundle\"");
+}
+
+struct blx__found_opts blx__bundle_founding(const struct blx__bundle *bundle)
+{
+	return (struct blx__found_opts){.name = bundle->name,
+		.cluster = bundle->cluster,
+		.founders = bundle->founders,
+		.count = bundle->count,
+		.salt = bundle->salt};
 }
 
 void blx__bundle_finish(struct blx__bundle *bundle)

@@ -37,12 +37,16 @@ struct blx__bundle {
 	size_t count;
 	struct blx__keypair key; /* owned; text NULL: the founders have no keys */
 	uint8_t secret[BLX__SECRET_LEN];
-	void *root; /* owned: the parsed file */
+	uint64_t salt; /* tells this set of bundles from others, where no pins in the id do */
+	void *root;    /* owned: the parsed file */
 };
 
 /* Errors as for opening and reading (os/files.h). BLX_ECORRUPT: the file is not a bundle. */
 int blx__bundle_read(const struct blx__files *files, const char *path,
 	struct blx__bundle *ret_bundle, blx_error *error);
+
+/* Returns the options for blx__found(), without env and dir. They borrow from the bundle. */
+struct blx__found_opts blx__bundle_founding(const struct blx__bundle *bundle);
 
 /* Wipes and frees it. Zeroed is allowed. */
 void blx__bundle_finish(struct blx__bundle *bundle);

@@ -158,17 +158,17 @@ static void digest_add_text(struct digest *digest, const char *text)
 	digest_add(digest, text, strlen(text) + 1);
 }
 
-static void cluster_id(const struct founders *founders, const struct blx__found_opts *opts,
+static void cluster_id(const struct founders *founders, const char *cluster, uint64_t salt,
 	uint8_t ret_id[BLX__CLUSTER_ID_LEN])
 {
 	struct digest digest = {
 		.a = UINT64_C(0xcbf29ce484222325), .b = UINT64_C(0x6c62272e07bb0142)};
-	uint8_t salt[8];
+	uint8_t salt_bytes[8];
 	size_t i;
 
 	PRE(founders->count > 0);
 
-	digest_add_text(&digest, opts->cluster);
+	digest_add_text(&digest, cluster);
 	for (i = 0; i < founders->count; i++) {
 		digest_add_text(&digest, founders->list[i].name);
 		digest_add_text(&digest, founders->list[i].address);
@@ -179,8 +179,8 @@ static void cluster_id(const struct founders *founders, const struct blx__found_
 					sizeof founders->list[i].pins.list[0]);
 		}
 	}
-	blx__store_u64(salt, opts->salt);
-	digest_add(&digest, salt, sizeof salt);
+	blx__store_u64(salt_bytes, salt);
+	digest_add(&digest, salt_bytes, sizeof salt_bytes);
 	blx__store_u64(ret_id, blx__mix64(digest.a));
 	blx__store_u64(ret_id + 8, blx__mix64(digest.b ^ blx__mix64(digest.a)));
 }
@@ -192,9 +192,32 @@ int blx__found_cluster_id(
 	int rv = founders_init(&founders, opts, error);
 
 	if (rv == 0) {
-		cluster_id(&founders, opts, ret_id);
+		cluster_id(&founders, opts->cluster, opts->salt, ret_id);
 	}
 	return rv;
+}
+
+/* A sole founder has to agree with nobody, so the random instance of its directory makes the id
+ * new. An image has the id in it, so a recovery brings its own random salt. */
+static uint64_t salt_of(const struct blx__found_opts *opts, uint64_t instance)
+{
+	return opts->count == 1 && opts->image == NULL ? opts->salt ^ instance : opts->salt;
+}
+
+bool blx__found_is_cluster_of(
+	const struct blx__found_opts *opts, const struct blx__identity *identity)
+{
+	struct founders founders = {0};
+	uint8_t id[BLX__CLUSTER_ID_LEN];
+
+	if (founders_init(&founders, opts, NULL) != 0) {
+		return false;
+	}
+	cluster_id(&founders, opts->cluster, salt_of(opts, identity->instance), id);
+	if (opts->count == 1 && memcmp(id, identity->cluster_id, sizeof id) != 0) {
+		cluster_id(&founders, opts->cluster, 0, id); /* made by release 0.3 or earlier */
+	}
+	return memcmp(id, identity->cluster_id, sizeof id) == 0;
 }
 
 /* ---- the directory ------------------------------------------------------------ */
@@ -416,7 +439,7 @@ static void identity_of(const struct blx__found_opts *opts, const struct founder
 
 	*ret = (struct blx__identity){
 		.id = founders->self + 1, .instance = blx__random_u64(opts->env)};
-	cluster_id(founders, opts, ret->cluster_id);
+	cluster_id(founders, opts->cluster, salt_of(opts, ret->instance), ret->cluster_id);
 	(void)snprintf(ret->cluster, sizeof ret->cluster, "%s", opts->cluster);
 	(void)snprintf(ret->name, sizeof ret->name, "%s", self->name);
 	(void)snprintf(ret->address, sizeof ret->address, "%s", self->address);

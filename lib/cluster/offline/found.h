@@ -13,6 +13,7 @@
 #include "core/os/files.h"
 #include "store/machine/image.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Maximum number of founding voters; a round of reads has the same limit (group/reads.h). */
@@ -42,9 +43,15 @@ struct blx__found_opts {
  * does not matter, so all of them get the same id. Founders that were given different keys get
  * different ids, because their configurations differ. BLX_EINVAL: a name or an address is
  * invalid or given twice, or name is not among the founders.
+ *
+ * A sole founder without an image does not get this id, but a new one at each blx__found().
  */
 int blx__found_cluster_id(
 	const struct blx__found_opts *opts, uint8_t ret_id[BLX__CLUSTER_ID_LEN], blx_error *error);
+
+/* Returns whether a member with this identity is of the cluster that these options have founded. */
+bool blx__found_is_cluster_of(
+	const struct blx__found_opts *opts, const struct blx__identity *identity);
 
 /* Creates the directory of a founding member. The founders get ids from 1 on, in the order of
  * their names. */

@@ -223,12 +223,12 @@ undo() {
 	expect 0 "" host_in 1 test -s /var/lib/blixard-former-1/blixard.key -a -d /var/lib/blixard-former-1/data/wal
 }
 
-# The new cluster of n1 has the id of its former one, whose member n2 gets its directory back.
+# n1 begins a new cluster, and n2 gets its directory of the former one back.
 left_over() {
 	take_line 1 --address 10.79.0.1
 	host_in 1 systemctl stop blixard
 	host_in 2 cp -a /var/lib/blixard-former-2/data/. /var/lib/blixard/
-	expect 1 "could not confirm that it belongs" paste_on 2
+	expect 5 "of another cluster" paste_on 2
 	is_undone 2
 }
 

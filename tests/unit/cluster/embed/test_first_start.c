@@ -254,88 +254,54 @@ Test(first_start, does_not_add_a_removed_member_again, .init = begin, .fini = en
 	blx_free(for_b);
 }
 
-/* Two clusters have the same id if their sole founders had the same name and address. */
-Test(first_start, does_not_take_another_founder_for_its_own, .init = begin, .fini = end)
+/* As a bootstrap, but without its checks and its wait. */
+static void init(const struct member *member)
 {
-	char *for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
-	char *token = invite_many("@lan", 0);
-	blx_member self = {.name = "a", .address = a.address};
-	blx_init_opts init = {sizeof init, .data_dir = b.dir, .members = &self, .members_count = 1};
+	blx_member self = {.name = member->opts.name, .address = member->address};
+	blx_init_opts opts = {
+		sizeof opts, .data_dir = member->dir, .members = &self, .members_count = 1};
 
-	OK(blx_cluster_init(&init, &error));
-	memcpy(b.address, a.address, sizeof b.address);
-	cr_assert_eq(join_as(&b, "a=", token), BLX_EINUSE, "%s", error.message);
-	OK(join_as(&a, "a=", token));
-
-	stop(&a); /* only the token can tell now */
-	cr_assert_eq(join_as(&b, "a=", token), BLX_EINUSE, "%s", error.message);
-	OK(join_as(&a, "a=", token));
-	blx_free(token);
-	blx_free(for_b);
+	OK(blx_cluster_init(&opts, &error));
 }
 
-/* b is left over from an earlier cluster with the same id. Its member id may fit, too. */
-Test(first_start, admits_no_directory_of_an_earlier_cluster, .init = begin, .fini = end)
+/* The caller frees the token. */
+static char *invite(const struct member *at, const char *name, int role)
 {
-	char *old_for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	blx_token_opts opts = {sizeof opts, name, role, 0, READY_MS};
+	char *token = NULL;
+
+	OK(blx_token_create(blx_node_client(at->node), &opts, &token, &error));
+	return token;
+}
+
+Test(first_start, takes_no_directory_of_an_earlier_cluster, .init = begin, .fini = end)
+{
+	char *old_for_b;
 	char *for_b;
 
-	start(&b);
-	stop(&b);
+	init(&a);
+	start(&a);
+	old_for_b = invite(&a, "b", BLX_TOKEN_LEARNER);
 	OK(join_as(&b, "", old_for_b));
 	stop(&a);
 	cr_assert_eq(scratch_remove(a.dir), 0);
-	for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
+	init(&a);
+	start(&a);
+	for_b = invite(&a, "b", BLX_TOKEN_LEARNER);
 
-	cr_assert_eq(join_as(&b, "", for_b), BLX_EREMOVED, "%s", error.message);
+	stop(&a); /* the token alone shows it */
+	cr_assert_eq(join_as(&b, "", for_b), BLX_EINUSE, "%s", error.message);
+	cr_assert_not_null(strstr(error.message, "another cluster"), "%s", error.message);
 	cr_assert_not_null(strstr(error.message, "move the directory away"), "%s", error.message);
-	cr_assert(scratch_has(&scratch, "b/member.json"));
+	cr_assert_eq(join_as(&b, "b=", for_b), BLX_EINUSE, "%s", error.message);
+	cr_assert_eq(join_as(&a, "", old_for_b), BLX_EINUSE, "%s", error.message);
+	b.opts.token = for_b;
+	assert_refused(&b, BLX_ECLUSTER, "another cluster");
+	OK(join_as(&b, "b=", old_for_b)); /* a finished join needs no answer */
 
+	start(&a);
 	cr_assert_eq(rename(b.dir, scratch_path(&scratch, "earlier")), 0);
-	OK(join_as(&b, "", for_b));
 	start(&b);
-	blx_free(for_b);
-	blx_free(old_for_b);
-}
-
-static atomic_int doubts;
-
-static void count_doubt(int level, const char *component, const char *message, void *data)
-{
-	doubts += strstr(message, "could not confirm that") != NULL;
-}
-
-/* b is left over from an earlier cluster with the same id, and c has joined the present one. */
-Test(first_start, confirms_no_member_of_another_cluster_without_an_answer, .init = begin,
-	.fini = end)
-{
-	char *old_for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
-	char *for_b;
-	char *token;
-	struct member c;
-
-	blx_log_set(BLX_LOG_WARN, count_doubt, NULL);
-	OK(join_as(&b, "", old_for_b));
-	stop(&a);
-	cr_assert_eq(scratch_remove(a.dir), 0);
-	for_b = bootstrap_and_invite(BLX_TOKEN_LEARNER);
-	token = invite_many("@lan", 0);
-	member_init(&c, "c");
-	OK(join_as(&c, "c=", token));
-	stop(&a);
-
-	cr_assert_eq(join_as(&b, "b=", token), BLX_ECONNECT, "%s", error.message);
-	cr_assert_not_null(strstr(error.message, "could not confirm that"), "%s", error.message);
-	OK(join_as(&c, "c=", token));
-	OK(join_as(&b, "", old_for_b));
-	cr_assert_eq(doubts, 0);
-	OK(join_as(&b, "", for_b));
-	cr_assert_eq(doubts, 1);
-
-	c.opts.token = token;
-	OK(create(&c));
-	stop(&c);
-	blx_free(token);
 	blx_free(for_b);
 	blx_free(old_for_b);
 }
@@ -414,6 +380,48 @@ static void copy_dir(const char *from, const char *to)
 	cr_assert_eq(status, 0);
 }
 
+/* The founder a has left, and comes back with a token. Both of its directories would run alone. */
+Test(first_start, runs_no_second_cluster_with_the_token_of_the_first, .init = begin, .fini = end)
+{
+	blx_leave_opts leave = {.size = sizeof leave, .timeout_ms = READY_MS};
+	char *for_b;
+	char *for_a;
+	char cut[64];
+
+	init(&a);
+	copy_dir(a.dir, scratch_path(&scratch, "backup"));
+	start(&a);
+	b.opts.token = for_b = invite(&a, "b", BLX_TOKEN_VOTER);
+	start(&b);
+	OK(blx_put(blx_node_client(b.node), "/k", "v", 1, NULL, NULL, &error));
+	OK(blx_node_leave(a.node, &leave, &error));
+	stop(&a);
+	a.opts.token = for_a = invite(&b, "a", BLX_TOKEN_VOTER);
+
+	cr_assert_eq(scratch_remove(a.dir), 0);
+	cr_assert_eq(rename(scratch_path(&scratch, "backup"), a.dir), 0);
+	assert_refused(&a, BLX_ECLUSTER, "has never joined");
+	cr_assert_eq(join_as(&a, "", for_a), BLX_EREMOVED, "%s", error.message);
+
+	cr_assert_eq(scratch_remove(a.dir), 0);
+	init(&a);
+	(void)snprintf(cut, sizeof cut, "%.60s", for_a);
+	a.opts.token = cut;
+	assert_refused(&a, BLX_EINVAL, "cannot read the token");
+	a.opts.token = for_a;
+	assert_refused(&a, BLX_ECLUSTER, "another cluster");
+
+	cr_assert_not_null(strstr(error.message, "start again with the token"), "%s", error.message);
+	cr_assert_eq(rename(a.dir, scratch_path(&scratch, "second")), 0);
+	start(&a);
+	cr_assert(has_value(&a));
+	stop(&a);
+	a.opts.token = cut;
+	OK(create(&a));
+	blx_free(for_a);
+	blx_free(for_b);
+}
+
 static atomic_bool is_b_refused;
 
 static void note_refusal(int level, const char *component, const char *message, void *data)
@@ -469,11 +477,7 @@ Test(first_start, bootstraps_no_second_cluster_after_the_loss_of_the_directory, 
 
 	/* b has founded a cluster of its own, and gets the token afterwards. */
 	cr_assert_eq(scratch_remove(b.dir), 0);
-	OK(blx_cluster_init(&(blx_init_opts){.size = sizeof(blx_init_opts),
-				    .data_dir = b.dir,
-				    .members = &(blx_member){"b", b.address, NULL},
-				    .members_count = 1},
-		&error));
+	init(&b);
 	assert_refused(&b, BLX_ECLUSTER, "another cluster");
 	blx_free(token);
 }
@@ -512,6 +516,9 @@ Test(first_start, uses_a_bundle_once, .init = begin, .fini = end)
 	start(&a);
 	stop(&a);
 	cr_assert_not(scratch_has(&scratch, "a.bundle"));
+	OK(blx_cluster_bundle(&bundles, &error));
+	assert_refused(&a, BLX_ECLUSTER, "another cluster than the bundle");
+	cr_assert_eq(unlink(path), 0);
 	a.opts.name = "b";
 	assert_refused(&a, BLX_ECLUSTER, "of the member a");
 	cr_assert_eq(scratch_remove(a.dir), 0);

@@ -3,8 +3,10 @@
 #include "support/test.h"
 
 #include "cluster/net/identity.h"
+#include "core/os/private_file.h"
 #include "core/os/tls/keys.h"
 #include "support/dirs.h"
+#include "support/scratch.h"
 
 #include <blixard/blixard.h>
 #include <stdio.h>
@@ -204,4 +206,98 @@ Test(founding, a_bundle_does_not_replace_a_member, .init = begin, .fini = end)
 	cr_assert_eq(blx__keypair_pin(dirs.env.files, path("a"), &after, NULL), 0);
 	cr_assert(blx__pin_equal(&before, &after));
 	cr_assert_eq(access(path("a.bundle"), F_OK), 0);
+}
+
+/* Returns the member of the directory, and removes all of it but the key and the secret. */
+static struct blx__identity lose(const char *name)
+{
+	static const char *const lost[] = {"member.json", "wal", "snapshots"};
+	struct blx__identity identity = identity_of(name);
+	char file[64];
+
+	for (size_t i = 0; i < sizeof lost / sizeof lost[0]; i++) {
+		(void)snprintf(file, sizeof file, "%s/%s", name, lost[i]);
+		cr_assert_eq(scratch_remove(path(file)), 0);
+	}
+	return identity;
+}
+
+static bool is_same_cluster(struct blx__identity one, struct blx__identity other)
+{
+	return memcmp(one.cluster_id, other.cluster_id, sizeof one.cluster_id) == 0;
+}
+
+Test(founding, a_sole_founder_never_repeats_an_id, .init = begin, .fini = end)
+{
+	static const uint32_t flags[] = {BLX_INIT_NO_SECRET, BLX_NODE_INSECURE_TRANSPORT, 0, 0};
+	blx_member sole = {.name = "a", .address = "127.0.0.1:1"};
+	char pin[BLX_PIN_SIZE];
+
+	for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+		struct blx__identity first;
+
+		cr_assert_eq(init("a", &sole, 1, flags[i]), 0, "%s", error.message);
+		first = lose("a");
+		cr_assert_eq(init("a", &sole, 1, flags[i]), 0, "%s", error.message);
+		cr_assert_not(is_same_cluster(first, lose("a")), "round %zu", i);
+		if (flags[i] == 0) {
+			cr_assert_eq(blx_node_key(path("a"), pin, &error), 0);
+			sole.pin = pin;
+		}
+	}
+}
+
+/* Returns the member that a new set of bundles makes of a. A copy of its bundle stays as "copy". */
+static struct blx__identity found_by_new_bundles(size_t count, uint32_t flags)
+{
+	static const blx_member two[] = {{"a", "127.0.0.1:1"}, {"b", "127.0.0.1:2"}};
+	blx_bundle_opts opts = {sizeof opts, dirs.root, NULL, two, count, flags};
+	char copy[160];
+
+	(void)snprintf(copy, sizeof copy, "%s", path("copy"));
+	(void)unlink(copy);
+	cr_assert_eq(blx_cluster_bundle(&opts, &error), 0, "%s", error.message);
+	cr_assert_eq(link(path("a.bundle"), copy), 0);
+	cr_assert_eq(init_from("a", "a.bundle"), 0, "%s", error.message);
+	if (count > 1) {
+		struct blx__identity a = identity_of("a");
+
+		cr_assert_eq(init_from("b", "b.bundle"), 0, "%s", error.message);
+		cr_assert(is_same_cluster(a, lose("b")));
+	}
+	return lose("a");
+}
+
+Test(founding, only_several_founders_of_one_set_of_bundles_share_an_id, .init = begin, .fini = end)
+{
+	static const uint32_t flags[] = {BLX_NODE_INSECURE_TRANSPORT, 0};
+
+	for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+		for (size_t count = 1; count <= 2; count++) {
+			struct blx__identity first = found_by_new_bundles(count, flags[i]);
+			struct blx__identity second = found_by_new_bundles(count, flags[i]);
+
+			cr_assert_not(is_same_cluster(first, second));
+			cr_assert_eq(init_from("a", "copy"), 0, "%s", error.message);
+			cr_assert_eq(is_same_cluster(second, lose("a")), count > 1);
+		}
+	}
+}
+
+/* Other founders may have used their bundles before an upgrade. The id is that of release 0.3. */
+Test(founding, bundles_of_earlier_releases_give_the_same_id, .init = begin, .fini = end)
+{
+	static const char bundle[] =
+		"{\"format\":1,\"cluster\":\"blixard\",\"name\":\"a\",\"members\":["
+		"{\"name\":\"a\",\"address\":\"127.0.0.1:1\"},"
+		"{\"name\":\"b\",\"address\":\"127.0.0.1:2\"}],"
+		"\"secret\":\"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\"}";
+	char id[BLX__CLUSTER_ID_TEXT];
+	struct blx__identity a;
+
+	cr_assert_eq(blx__private_write(dirs.env.files, dirs.root, "old", bundle, NULL), 0);
+	cr_assert_eq(init_from("a", "old"), 0, "%s", error.message);
+	a = identity_of("a");
+	blx__cluster_id_text(a.cluster_id, id);
+	cr_assert_str_eq(id, "55862db8b2cc5069a580c3ee03242799");
 }

@@ -111,6 +111,24 @@ Test(found, the_order_of_the_founders_makes_no_difference, .init = begin, .fini 
 	cr_assert_neq(memcmp(id, other, sizeof id), 0);
 }
 
+Test(found, a_sole_founder_is_recognized_also_with_the_id_of_release_0_3, .init = begin,
+	.fini = end)
+{
+	static const struct blx__founder sole = {"a", "127.0.0.1:1"};
+	struct blx__found_opts opts = opts_of("a", &sole, 1);
+	struct blx__identity identity;
+
+	opts.cluster = "blixard";
+	opts.salt = 7;
+	cr_assert_eq(blx__found(&opts, &error), 0, "%s", error.message);
+	cr_assert_eq(blx__identity_read(dirs.env.files, opts.dir, &identity, &error), 0);
+	cr_assert(blx__found_is_cluster_of(&opts, &identity));
+	opts.salt = 8;
+	cr_assert_not(blx__found_is_cluster_of(&opts, &identity));
+	cr_assert(blx__cluster_id_parse("86f305eca8e01c968c42272f40fa4650", identity.cluster_id));
+	cr_assert(blx__found_is_cluster_of(&opts, &identity));
+}
+
 Test(found, a_founder_begins_with_the_configuration_as_first_entry, .init = begin, .fini = end)
 {
 	struct blx__found_opts opts = opts_of("b", three, 3);
