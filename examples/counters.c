@@ -217,6 +217,7 @@ int main(int argc, char **argv)
 	blx_node_opts opts = BLX_NODE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	char socket_path[4096];
+	char watermark[4096];
 	sigset_t signals;
 	int rv;
 
@@ -230,7 +231,9 @@ int main(int argc, char **argv)
 	(void)sigaddset(&signals, SIGUSR1);
 	(void)sigprocmask(SIG_BLOCK, &signals, NULL);
 	(void)snprintf(socket_path, sizeof socket_path, "%s.sock", argv[1]);
+	(void)snprintf(watermark, sizeof watermark, "%s.watermark", argv[1]);
 	opts.data_dir = argv[1];
+	opts.watermark_path = watermark; /* no second cluster if DIR is lost */
 	opts.socket_path = socket_path;
 	opts.name = argv[2];
 	opts.address = argv[3];

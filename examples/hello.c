@@ -5,7 +5,7 @@
  *	hello DIR
  *
  * DIR must be empty or absent at the first run. A second run with the same DIR
- * finds the value of the first.
+ * finds the value of the first. If DIR is lost, DIR.watermark prevents a second cluster.
  */
 #include <blixard/blixard.h>
 
@@ -17,21 +17,6 @@ static int fail(const char *what, const blx_error *error)
 {
 	fprintf(stderr, "hello: %s: %s: %s\n", what, blx_strerror(error->code), error->message);
 	return 1;
-}
-
-/* Founds the cluster. BLX_EINUSE: an earlier run did. */
-static int found(const char *dir, blx_error *error)
-{
-	static const blx_member members[] = {{"n1", ADDRESS}};
-	blx_init_opts opts = BLX_INIT_OPTS_INIT;
-	int rv;
-
-	opts.data_dir = dir;
-	opts.name = "n1";
-	opts.members = members;
-	opts.members_count = 1;
-	rv = blx_cluster_init(&opts, error);
-	return rv == BLX_EINUSE ? 0 : rv;
 }
 
 static int greet(blx_client *client)
@@ -74,16 +59,19 @@ int main(int argc, char **argv)
 	blx_node_opts opts = BLX_NODE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	blx_node *node = NULL;
+	char watermark[4096];
 	int rv;
 
 	if (argc != 2) {
 		fprintf(stderr, "usage: hello DIR\n");
 		return 2;
 	}
-	if (found(argv[1], &error) != 0) {
-		return fail("found the cluster", &error);
-	}
+	(void)snprintf(watermark, sizeof watermark, "%s.watermark", argv[1]);
 	opts.data_dir = argv[1];
+	opts.watermark_path = watermark;
+	opts.name = "n1";
+	opts.address = ADDRESS;
+	opts.flags = BLX_NODE_BOOTSTRAP;
 	if (blx_node_create(&opts, &node, &error) != 0) {
 		return fail("open the member", &error);
 	}

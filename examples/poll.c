@@ -6,7 +6,8 @@
  *
  *	poll DIR
  *
- * DIR must be empty or absent at the first run.
+ * DIR must be empty or absent at the first run. If DIR is lost, DIR.watermark
+ * prevents a second cluster.
  */
 #include <blixard/blixard.h>
 
@@ -106,26 +107,23 @@ static int run(struct host *host)
 
 int main(int argc, char **argv)
 {
-	static const blx_member members[] = {{"n1", ADDRESS}};
-	blx_init_opts init = BLX_INIT_OPTS_INIT;
 	blx_node_opts opts = BLX_NODE_OPTS_INIT;
 	blx_error error = BLX_ERROR_INIT;
 	struct host host = {0};
+	char watermark[4096];
 	int rv;
 
 	if (argc != 2) {
 		fprintf(stderr, "usage: poll DIR\n");
 		return 2;
 	}
-	init.data_dir = opts.data_dir = argv[1];
-	init.name = "n1";
-	init.members = members;
-	init.members_count = 1;
-	opts.flags = BLX_NODE_HOST_LOOP;
-	rv = blx_cluster_init(&init, &error);
-	if (rv == 0 || rv == BLX_EINUSE) {
-		rv = blx_node_create(&opts, &host.node, &error);
-	}
+	(void)snprintf(watermark, sizeof watermark, "%s.watermark", argv[1]);
+	opts.data_dir = argv[1];
+	opts.watermark_path = watermark;
+	opts.name = "n1";
+	opts.address = ADDRESS;
+	opts.flags = BLX_NODE_HOST_LOOP | BLX_NODE_BOOTSTRAP;
+	rv = blx_node_create(&opts, &host.node, &error);
 	if (rv != 0) {
 		fprintf(stderr, "poll: %s: %s\n", blx_strerror(rv), error.message);
 		return 1;

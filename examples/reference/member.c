@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Founds a cluster of one member, unless the directory has one, and runs it. */
+/* Founds a cluster of one member, unless the directory has one, and runs it. This suits a test. A
+ * daemon would begin again after the loss of its directory, so it uses BLX_NODE_BOOTSTRAP. */
 int run_alone(const char *dir, const char *address, const char *socket_path, blx_node **ret_node,
 	blx_error *error)
 {

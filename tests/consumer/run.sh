@@ -58,7 +58,7 @@ for _ in 1 2 3 4 5; do
 	sed -n '/^#include <blixard\/blixard.h>/,/^```/{/^```/d;p}' "$readme" |
 		sed "s|/tmp/mydaemon|$work/readme|; s|:7400|:$port|" >"$work/readme.c"
 	compile blixard "$work/readme.c" readme-program "$@"
-	rm -rf "$work/data" "$work/readme"
+	rm -rf "$work/data" "$work/readme" "$work/readme.watermark"
 	if "$work/member" "$work/data" "127.0.0.1:$port" "$work/socket" \
 		"$work/client unix:$work/socket" 2>"$work/err" &&
 		"$work/readme-program" 2>"$work/err"; then

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Founding and joining write the identity last, and can be repeated. So the identity alone decides
- * whether this is the first start. A token and a bundle work once. A bootstrap would work again
- * after the loss of the directory, so it looks for signs of an earlier cluster.
+ * whether this is the first start. A token works once. A bootstrap, or a copy of a bundle, would
+ * work again after the loss of the directory, so these look for signs of an earlier member.
  */
 #include "cluster/embed/first_start.h"
 
+#include "cluster/embed/earlier.h"
 #include "cluster/embed/lookout.h"
 #include "cluster/net/identity.h"
 #include "cluster/offline/bundle.h"
-#include "cluster/offline/cut_off.h"
 #include "cluster/raft/members.h"
 #include "core/base/error.h"
 #include "core/base/log.h"
@@ -18,43 +18,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-/* More than twice the longest pause between two dials of a member. */
-#define LISTEN_MS   2500
-
-#define REMEDY        "remove this member from that cluster, and join it with a token"
-
-/* ---- signs of an earlier cluster ------------------------------------------------- */
-
-static int check_callers(const blx_node_opts *opts, blx_error *error)
-{
-	struct blx__caller caller = {.has_called = false};
-	int rv = blx__lookout_listen(opts, LISTEN_MS, &caller, error);
-
-	return !caller.has_called ? rv
-				 : blx__error_set(error, BLX_ECLUSTER,
-					   "bootstrap %s: %s has connected to %s, so a cluster "
-					   "knows that address already: " REMEDY,
-					   opts->name, caller.far_end.address, opts->address);
-}
-
-static int check_watermark(const blx_node_opts *opts, blx_error *error)
-{
-	const struct blx__files *files = &blx__files_posix;
-	struct blx__file *file;
-	int rv = opts->watermark_path == NULL ? BLX_ENOENT
-					      : files->ops->open(files, opts->watermark_path,
-							BLX__OPEN_READ, &file, error);
-
-	if (rv != 0) {
-		return rv == BLX_ENOENT ? 0 : rv;
-	}
-	files->ops->close(file);
-	return blx__error_set(error, BLX_ECLUSTER,
-		"bootstrap %s: %.80s shows an earlier member, but %.80s has none: restore the "
-		"directory, or " REMEDY,
-		opts->name, opts->watermark_path, opts->data_dir);
-}
 
 /* ---- the first start ------------------------------------------------------------- */
 
@@ -75,9 +38,7 @@ static int bootstrap(const blx_node_opts *opts, blx_error *error)
 			opts->name != NULL ? opts->name : "",
 			opts->address != NULL ? opts->address : "");
 	}
-	rv = blx__cut_off_check(&blx__files_posix, opts->data_dir, error);
-	rv = rv != 0 ? rv : check_watermark(opts, error);
-	rv = rv != 0 ? rv : check_callers(opts, error);
+	rv = blx__earlier_check(opts, error);
 	return rv != 0 ? rv : blx_cluster_init(&init, error);
 }
 
@@ -101,15 +62,21 @@ static int join(const blx_node_opts *opts, blx_error *error)
 	return rv != 0 ? rv : blx_cluster_join(&join_opts, error);
 }
 
-static int make_dir(const blx_node_opts *opts, blx_error *error)
+static int init_from_bundle(const blx_node_opts *opts, blx_error *error)
 {
 	blx_init_opts init = {.size = sizeof init,
 		.data_dir = opts->data_dir,
 		.name = opts->name,
 		.from = opts->bundle};
+	int rv = blx__earlier_check(opts, error);
 
+	return rv != 0 ? rv : blx_cluster_init(&init, error);
+}
+
+static int make_dir(const blx_node_opts *opts, blx_error *error)
+{
 	return opts->token != NULL    ? join(opts, error)
-	       : opts->bundle != NULL ? blx_cluster_init(&init, error)
+	       : opts->bundle != NULL ? init_from_bundle(opts, error)
 				      : bootstrap(opts, error);
 }
 
@@ -127,11 +94,12 @@ static int check_name(const blx_node_opts *opts, const struct blx__identity *own
 }
 
 /* The remedy keeps the option, because without it the directory's cluster would run. */
-static int refuse_dir(const blx_node_opts *opts, const char *cause, const char *by, blx_error *error)
+static int refuse_dir(
+	const blx_node_opts *opts, const char *cause, const char *by, blx_error *error)
 {
 	return blx__error_set(error, BLX_ECLUSTER,
-		"open %.80s: its member %s; to enter the %s's cluster, move the directory away, and "
-		"start again with the %s",
+		"open %.80s: its member %s; to enter the %s's cluster, move the directory away, "
+		"and start again with the %s",
 		opts->data_dir, cause, by, by);
 }
 
@@ -147,8 +115,8 @@ static int check_invite(const blx_node_opts *opts, const struct blx__identity *o
 	if (check_name(opts, own, invite->name, "token", error) != 0) {
 		return BLX_ECLUSTER;
 	}
-	/* No token is made for the name of a member, so the cluster has removed this founder. An old
-	 * copy of its directory may not know that, and may even have a majority alone. */
+	/* No token is made for the name of a member, so the cluster has removed this founder. An
+	 * old copy of its directory may not know that, and may even have a majority alone. */
 	return own->id < BLX__MEMBER_JOINED_ID_MIN
 		       ? refuse_dir(opts, "has never joined, so the token is for its successor",
 				 "token", error)
@@ -161,8 +129,8 @@ static int check_damaged_token(
 {
 	if (own->id < BLX__MEMBER_JOINED_ID_MIN) {
 		return blx__error_set(error, BLX_EINVAL,
-			"open %.80s: cannot read the token, so it may be of another cluster: copy all "
-			"of it",
+			"open %.80s: cannot read the token, so it may be of another cluster: copy "
+			"all of it",
 			opts->data_dir);
 	}
 	blx__log(BLX__LOG_WARN, "node",
@@ -177,7 +145,8 @@ static int check_token(const blx_node_opts *opts, const struct blx__identity *ow
 	int rv;
 
 	if (blx__invite_parse(opts->token, &invite) != 0) {
-		return blx__invite_is_meant(opts->token) ? check_damaged_token(opts, own, error) : 0;
+		return blx__invite_is_meant(opts->token) ? check_damaged_token(opts, own, error)
+							 : 0;
 	}
 	rv = check_invite(opts, own, &invite, error);
 	blx__wipe(&invite, sizeof invite);
@@ -219,6 +188,22 @@ static void warn_of_address(const blx_node_opts *opts, const struct blx__identit
 	}
 }
 
+static int check_dir(const blx_node_opts *opts, const struct blx__identity *own, blx_error *error)
+{
+	int rv = opts->name != NULL ? check_name(opts, own, opts->name, "option name", error) : 0;
+
+	if (rv == 0 && opts->token != NULL) {
+		rv = check_token(opts, own, error);
+	}
+	if (rv == 0 && opts->bundle != NULL) {
+		rv = check_bundle(opts, own, error);
+	}
+	if (rv == 0) {
+		warn_of_address(opts, own);
+	}
+	return rv;
+}
+
 int blx__first_start(const blx_node_opts *opts, blx_error *error)
 {
 	int ways = (opts->token != NULL) + (opts->bundle != NULL) +
@@ -235,20 +220,13 @@ int blx__first_start(const blx_node_opts *opts, blx_error *error)
 		return 0;
 	}
 	rv = blx__identity_read(&blx__files_posix, opts->data_dir, &own, error);
-	if (rv == BLX_ENOENT && ways == 1) {
-		return make_dir(opts, error);
-	}
-	if (rv == 0 && opts->name != NULL) {
-		rv = check_name(opts, &own, opts->name, "option name", error);
-	}
-	if (rv == 0 && opts->token != NULL) {
-		rv = check_token(opts, &own, error);
-	}
-	if (rv == 0 && opts->bundle != NULL) {
-		rv = check_bundle(opts, &own, error);
-	}
 	if (rv == 0) {
-		warn_of_address(opts, &own);
+		rv = check_dir(opts, &own, error);
+	} else if (rv == BLX_ENOENT && ways == 1) {
+		rv = make_dir(opts, error);
+	}
+	if (rv == 0 && ways == 1) {
+		blx__earlier_leave_sign(opts);
 	}
 	return rv;
 }

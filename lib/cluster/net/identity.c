@@ -135,7 +135,9 @@ int blx__identity_read(const struct blx__files *files, const char *dir,
 	}
 	if (rv == BLX_ENOENT) {
 		return blx__error_set(error, rv,
-			"open %s: no member there; make one with cluster init or cluster join",
+			"open %s: no member there; make one with cluster init for a new cluster "
+			"only, or with cluster join. If the directory was lost, remove its member "
+			"from the cluster, and join",
 			dir);
 	}
 	if (rv != 0) {

@@ -24,7 +24,7 @@ static bool is_of_dir(const char *name)
 {
 	static const char *const names[] = {"LOCK", "wal", "snapshots", MARKER, BLX__KEY_FILE,
 		BLX__KEY_FILE ".new", BLX__SECRET_FILE, BLX__SECRET_FILE ".new", BLX__KEYS_FILE,
-		BLX__KEYS_FILE ".new"};
+		BLX__KEYS_FILE ".new", BLX__EARLIER_FILE};
 	const char *suffix = strrchr(name, '.');
 	size_t i;
 

@@ -10,6 +10,9 @@
 #include "core/base/error.h"
 #include "core/os/files.h"
 
+/* The note of a bootstrap that has found a sign of an earlier member. It does not hinder a join. */
+#define BLX__EARLIER_FILE "earlier-member"
+
 /* Checks whether a member can be created in dir. It must not exist, be empty, or hold only
  * such remains. BLX_EINUSE: error names what else it holds. */
 int blx__cut_off_check(const struct blx__files *files, const char *dir, blx_error *error);

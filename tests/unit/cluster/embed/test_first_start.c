@@ -468,17 +468,66 @@ Test(first_start, bootstraps_no_second_cluster_after_the_loss_of_the_directory, 
 	stop(&a);
 	cr_assert_eq(scratch_remove(a.dir), 0);
 	assert_refused(&a, BLX_ECLUSTER, "has connected");
-	cr_assert_neq(access(a.dir, F_OK), 0);
+	cr_assert_not(scratch_has(&scratch, "a/member.json"));
 
-	stop(&b);
-	scratch_write(&scratch, "watermark", "x", 1);
-	a.opts.watermark_path = scratch_path(&scratch, "watermark");
-	assert_refused(&a, BLX_ECLUSTER, "shows an earlier member");
+	stop(&b); /* nobody dials a removed member either */
+	assert_refused(&a, BLX_ECLUSTER, "earlier-member shows an earlier member");
 
 	/* b has founded a cluster of its own, and gets the token afterwards. */
 	cr_assert_eq(scratch_remove(b.dir), 0);
 	init(&b);
 	assert_refused(&b, BLX_ECLUSTER, "another cluster");
+	blx_free(token);
+}
+
+Test(first_start, has_its_watermark_before_it_runs, .init = begin, .fini = end)
+{
+	char path[sizeof scratch.path];
+
+	(void)snprintf(path, sizeof path, "%s", scratch_path(&scratch, "disk/watermark"));
+	a.opts.watermark_path = path;
+	a.opts.flags = BLX_NODE_BOOTSTRAP;
+	assert_refused(&a, BLX_EINVAL, "cannot write the watermark");
+	cr_assert_eq(mkdir(scratch_path(&scratch, "disk"), 0700), 0);
+	OK(create(&a));
+	cr_assert(scratch_has(&scratch, "disk/watermark"));
+	stop(&a);
+
+	cr_assert_eq(unlink(scratch_path(&scratch, "a/member.json")), 0);
+	scratch_write(&scratch, "a/known", "", 0);
+	assert_refused(&a, BLX_ECLUSTER, "shows an earlier member");
+	cr_assert_eq(scratch_remove(a.dir), 0);
+	assert_refused(&a, BLX_ECLUSTER, "shows an earlier member");
+	a.opts.flags = 0;
+	a.opts.bundle = "a copy";
+	assert_refused(&a, BLX_ECLUSTER, "shows an earlier member");
+}
+
+Test(first_start, takes_the_socket_of_a_crash_for_a_sign_but_joins, .init = begin, .fini = end)
+{
+	char path[sizeof scratch.path];
+	char *token;
+
+	(void)snprintf(path, sizeof path, "%s", scratch_path(&scratch, "socket"));
+	b.opts.socket_path = path;
+	init(&b);
+	start(&b);
+	cr_assert_eq(link(path, scratch_path(&scratch, "left")), 0);
+	stop(&b);
+	cr_assert_neq(access(path, F_OK), 0, "a stop leaves none");
+	cr_assert_eq(rename(scratch_path(&scratch, "left"), path), 0);
+	cr_assert_eq(scratch_remove(b.dir), 0);
+
+	b.opts.flags = BLX_NODE_BOOTSTRAP;
+	assert_refused(&b, BLX_ECLUSTER, "the socket");
+	cr_assert_eq(unlink(path), 0);
+	assert_refused(&b, BLX_ECLUSTER, "start it with a token");
+
+	init(&a);
+	start(&a);
+	b.opts.flags = 0;
+	b.opts.token = token = invite(&a, "b", BLX_TOKEN_LEARNER);
+	start(&b);
 	blx_free(token);
 }
 
