@@ -7,6 +7,7 @@ import ctypes
 import os
 import pathlib
 import pickle
+import shutil
 import signal
 import subprocess
 import sys
@@ -382,6 +383,10 @@ class Examples(unittest.TestCase):
 
         done = python(code)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+        shutil.rmtree(f"{work}/readme")
+        done = python("import blixard\n" + code[code.index("first = blixard.FirstStart"):])
+        self.assertIn("shows an earlier member", done.stderr)
 
 
 unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -14,7 +14,7 @@ from .errors import (Busy, Changing, Closed, Compacted, Conflict, Denied, Error,
                      Timeout, TooBig, Unavailable)
 from .jobs import Job, JobRun
 from .members import Member, enroll
-from .node import Node, NodeState, ServiceHost, found, found_from, join, make_bundles
+from .node import FirstStart, Node, NodeState, ServiceHost, found, found_from, join, make_bundles
 from .placement import Capacity, Demand, Model, Move, Plan, Strategy, Use
 from .records import (Change, Check, Constraint, Disk, Health, Host, HostStatus, Interface,
                       Migration, Service, State, Storage, Vm)
@@ -38,5 +38,5 @@ __all__ = [
     "ThreadDriver", "Timeout", "TooBig", "Trigger", "Txn", "TxnResult", "Unavailable", "Value",
     "ViewGroup", "ViewGroups", "Vm", "Watch", "Workload", "connect", "enroll", "found",
     "found_from", "join", "make_bundles",
-    "Copy", "Deployment", "Rollout", "Secret", "Storage", "create_secret_key", "Use",
+    "Copy", "Deployment", "Rollout", "Secret", "Storage", "create_secret_key", "Use", "FirstStart",
 ]

@@ -30,7 +30,7 @@ from .ffi import lib
 from .held import Grant, Held, HeldLease, HeldLock
 from .jobs import Jobs
 from .members import Members
-from .node import LEAVE_POLL_S, BaseNode, ServiceHost
+from .node import LEAVE_POLL_S, BaseNode, FirstStart, ServiceHost
 from .placement import Placement
 from .results import Event
 from .secrets import Secrets
@@ -427,7 +427,7 @@ def connect(address: str | None, *, root: str | None = None, credentials: File |
 
 class Node(BaseNode):
     """A member that runs in the current loop, from its creation until close(). The arguments are
-    those of blixard.Node. The creation blocks while it reads the data directory.
+    those of blixard.Node. The creation blocks while it makes or reads the data directory.
 
     The member stands still while a task blocks the loop. After an election timeout of that, the
     others choose another leader.
@@ -441,11 +441,12 @@ class Node(BaseNode):
     def __init__(self, data_dir: File, *, socket: File | None = None, listen: str | None = None,
                  zone: str | None = None, election_timeout: Duration | None = None,
                  threads: bool = True, services: bool | ServiceHost = False,
-                 drivers: Mapping[str, AnyDriver] | None = None) -> None:
+                 drivers: Mapping[str, AnyDriver] | None = None,
+                 first_start: FirstStart | None = None, watermark: File | None = None) -> None:
         self._loop = asyncio.get_running_loop()
         super().__init__(data_dir, socket, listen, zone, election_timeout,
                          ffi.BLX_NODE_HOST_LOOP if threads else ffi.BLX_NODE_NO_THREADS,
-                         services, drivers)
+                         services, drivers, first_start, watermark)
         self._start()
         self.client = Client(self._client, is_hosted=True, node=self._own_node)
         self._ended = asyncio.Event()

@@ -8,7 +8,7 @@ import shutil
 import threading
 import time
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from . import _log, ffi
@@ -32,7 +32,8 @@ def _members(addresses: Mapping[str, str]) -> dict[str, Any]:
 
 def found(data_dir: File, name: str, address: str, *, cluster: str | None = None) -> None:
     """Founds a cluster of one member, which others reach at "HOST:PORT". Raises InUse if the
-    directory has a member already."""
+    directory has a member already. It is for installers, and looks for no signs of an earlier
+    cluster. A daemon gives its Node a FirstStart."""
     checked(lib.blx_cluster_init, ffi.blx_init_opts(
         data_dir=optional(data_dir), cluster=optional(cluster), **_members({name: address})))
 
@@ -88,6 +89,23 @@ class ServiceHost:
     migration_ports: str | None = None  #: "FIRST-LAST"
 
 
+@dataclass(frozen=True)
+class FirstStart:
+    """How a Node makes its data directory: by one of bootstrap, token and bundle. Later starts only
+    check that the directory is of that member and that cluster."""
+
+    name: str | None = None  #: for a bootstrap and for a reusable token
+    address: str | None = None  #: "HOST:PORT"; for a bootstrap and for a token
+    bootstrap: bool = False  #: begin a cluster, after 2.5 s without a sign of an earlier one
+    token: str | None = field(default=None, repr=False)
+    bundle: File | None = None
+
+
+def _first_fields(first: FirstStart) -> dict[str, bytes | None]:
+    return {"name": optional(first.name), "address": optional(first.address),
+            "token": optional(first.token), "bundle": optional(first.bundle)}
+
+
 def _host_fields(services: bool | ServiceHost) -> dict[str, bytes | None]:
     if not services:
         return {}
@@ -106,14 +124,19 @@ class BaseNode:
 
     def __init__(self, data_dir: File, socket: File | None, listen: str | None, zone: str | None,
                  election_timeout: Duration | None, flags: int, services: bool | ServiceHost,
-                 drivers: Mapping[str, AnyDriver] | None) -> None:
+                 drivers: Mapping[str, AnyDriver] | None, first_start: FirstStart | None,
+                 watermark: File | None) -> None:
         adapters = self._adapters = [Adapter(name, driver, in_loop=flags != 0)
                                      for name, driver in (drivers or {}).items()]
         self._has_services = bool(services)
+        first = first_start or FirstStart()
+        flags |= ffi.BLX_NODE_SERVICES if services else 0
+        flags |= ffi.BLX_NODE_BOOTSTRAP if first.bootstrap else 0
         opts = ffi.blx_node_opts(
             data_dir=optional(data_dir), socket_path=optional(socket and os.path.abspath(socket)),
             listen=optional(listen), zone=optional(zone), election_timeout_ms=ms(election_timeout),
-            flags=flags | (ffi.BLX_NODE_SERVICES if services else 0), **_host_fields(services))
+            flags=flags, watermark_path=optional(watermark), **_first_fields(first),
+            **_host_fields(services))
         pointer = ctypes.c_void_p()
         check_time(None)
         _log.attach()
@@ -187,13 +210,18 @@ class Node(BaseNode):
 
     With services, the member runs systemd services and VMs on its host. drivers has the program's
     own kinds of workloads by name: see blixard.workloads.
+
+    first_start makes the data directory if that has no member. watermark is a small file, best on
+    another disk, which keeps a member that has lost the directory from beginning a second cluster.
     """
 
     def __init__(self, data_dir: File, *, socket: File | None = None, listen: str | None = None,
                  zone: str | None = None, election_timeout: Duration | None = None,
                  services: bool | ServiceHost = False,
-                 drivers: Mapping[str, AnyDriver] | None = None) -> None:
-        super().__init__(data_dir, socket, listen, zone, election_timeout, 0, services, drivers)
+                 drivers: Mapping[str, AnyDriver] | None = None,
+                 first_start: FirstStart | None = None, watermark: File | None = None) -> None:
+        super().__init__(data_dir, socket, listen, zone, election_timeout, 0, services, drivers,
+                         first_start, watermark)
         self._start()
         self.client = Client(self._client, self._own_node)
         self._stopping = threading.Lock()  # only the first close() gets it

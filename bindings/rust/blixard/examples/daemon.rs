@@ -5,6 +5,7 @@
 //!     daemon DATA_DIR NAME.bundle  the first start takes a file of "blixard cluster init --bundle"
 //!
 //! Other programs reach the member at DATA_DIR.sock. It is safe to kill the daemon at any time.
+//! If DATA_DIR is lost, DATA_DIR.watermark prevents a second cluster.
 use blixard::{Client, Code, LeaseOptions, Lock, Node, NodeOptions, Result, Txn};
 use std::path::Path;
 use std::time::Duration;
@@ -14,12 +15,15 @@ const PERIOD: Duration = Duration::from_millis(500);
 
 fn start(data_dir: &str, origin: &str) -> Result<Node> {
     let (dir, socket) = (Path::new(data_dir), format!("{data_dir}.sock"));
-    if !dir.exists() && origin.ends_with(".bundle") {
-        Node::found_from(dir, Path::new(origin))?;
-    } else if !dir.exists() {
-        Node::found(dir, "n1", origin)?;
+    let watermark = format!("{data_dir}.watermark");
+    let builder = Node::builder(dir)
+        .options(&NodeOptions { socket: Some(Path::new(&socket)), ..Default::default() })
+        .watermark(Path::new(&watermark));
+    if origin.ends_with(".bundle") {
+        builder.bundle(Path::new(origin)).start()
+    } else {
+        builder.bootstrap("n1", origin).start()
     }
-    Node::start(dir, &NodeOptions { socket: Some(Path::new(&socket)), ..Default::default() })
 }
 
 /// Counts until an error. The guard keeps a copy that has lost the lock from writing.

@@ -148,7 +148,8 @@ impl Source for Owned<sys::blx_node> {
 // SAFETY, for all calls: the library borrows its arguments only until it returns.
 impl Node {
     /// Creates the data directory of the only member of a new cluster. `address` is `HOST:PORT`.
-    /// `EINUSE`: the directory already holds a member.
+    /// `EINUSE`: the directory already holds a member. It is for installers, and looks for no signs
+    /// of an earlier cluster. A daemon uses [`NodeBuilder::bootstrap`].
     pub fn found(data_dir: &Path, name: &str, address: &str) -> Result<()> {
         let (dir, name, address) = (Text::new(data_dir)?, Text::new(name)?, Text::new(address)?);
         let member =
