@@ -9,8 +9,21 @@
  */
 #include "setup.h"
 
-#define INPUT_MAX 16384
-#define TTL_MS    3600000
+#define INPUT_MAX  16384
+#define TTL_MS     3600000
+#define PIECES_MAX 64
+#define BLANKS     " \t\n'"
+
+/* A terminal or a mail may have wrapped the key, whose length is fixed. */
+static const char *key_read(struct ctx *ctx, const char *word, char **state)
+{
+	const char *rest = key_is_valid(word) ? "" : strtok_r(NULL, BLANKS, state);
+	const char *key = ctx_format(ctx, "%s%s", word, rest != NULL ? rest : "");
+
+	REFUSE_IF(ctx, !key_is_valid(key),
+		"the key in the line is damaged; copy the whole line again");
+	return key;
+}
 
 void invitation_read(struct setup *setup)
 {
@@ -25,15 +38,15 @@ void invitation_read(struct setup *setup)
 	}
 	text = ctx_format(ctx, "%s", input_text(ctx, "-", INPUT_MAX).bytes);
 	/* The input may be the whole line, or all that setup has printed. */
-	for (const char *word = strtok_r(text, " \t\n'", &state);
-		word != NULL && invitation->token == NULL;
-		word = strtok_r(NULL, " \t\n'", &state)) {
+	for (const char *word = strtok_r(text, BLANKS, &state); word != NULL;
+		word = strtok_r(NULL, BLANKS, &state)) {
 		if (setup_begins(word, "blxkey-")) {
-			REFUSE_IF(ctx, !key_is_valid(word),
-				"the key in the line is damaged; copy the whole line again");
-			invitation->key = word;
-		} else if (setup_begins(word, "blxtoken-")) {
+			invitation->key = key_read(ctx, word, &state);
+		} else if (setup_begins(word, "blxtoken-") ||
+			   (invitation->key != NULL && setup_begins("blxtoken-", word))) {
 			invitation->token = word;
+			invitation->rest = state;
+			break;
 		} else {
 			address = strchr(word, ':') != NULL ? word : NULL;
 		}
@@ -42,6 +55,35 @@ void invitation_read(struct setup *setup)
 	REFUSE_IF(ctx, invitation->token == NULL,
 		"--join: standard input has no token; run \"blixard setup\" on a member, and paste "
 		"the whole line that it prints");
+}
+
+/* A join checks its token first. It then refuses the root directory, and has changed nothing. */
+static int token_check(struct setup *setup, const char *token, blx_error *error)
+{
+	blx_join_opts opts = {sizeof opts, "/", token,
+		ctx_format(setup->ctx, "%s=%s", setup->name, setup->address)};
+	int rv = blx_cluster_join(&opts, error);
+
+	return rv == BLX_EINUSE ? 0 : rv;
+}
+
+void invitation_complete(struct setup *setup)
+{
+	struct invitation *invitation = &setup->invitation;
+	int rv = token_check(setup, invitation->token, setup->ctx->error);
+	char *rest = invitation->rest;
+
+	/* The token may be wrapped, and only its checksum tells where it ends. */
+	for (unsigned pieces = 1; rv != 0 && pieces < PIECES_MAX; pieces++) {
+		const char *word = rest != NULL ? strtok_r(NULL, BLANKS, &rest) : NULL;
+
+		if (word == NULL) {
+			break;
+		}
+		invitation->token = ctx_format(setup->ctx, "%s%s", invitation->token, word);
+		rv = token_check(setup, invitation->token, NULL) == 0 ? 0 : rv;
+	}
+	must(setup->ctx, rv);
 }
 
 const char *invitation_create(struct setup *setup)

@@ -62,6 +62,9 @@ static void plan(struct setup *setup)
 		take_current_address(setup, status_try(ctx));
 	}
 	address_choose(setup);
+	if (setup->invitation.token != NULL) {
+		invitation_complete(setup);
+	}
 }
 
 static void advise(struct setup *setup, const json_t *status)

@@ -28,6 +28,7 @@ struct invitation {
 	const char *address; /* of the member that has printed it; NULL: none */
 	const char *key;     /* for secrets; NULL: none */
 	const char *token;   /* NULL: the host does not join */
+	char *rest;          /* of the input after the token, as strtok_r() has left it */
 };
 
 struct setup {
@@ -156,6 +157,9 @@ const char *key_find(struct setup *setup);
 
 /* Reads setup.invitation from standard input. */
 void invitation_read(struct setup *setup);
+/* Joins the pieces of a wrapped token, and refuses one that is of no use. Needs the name and the
+ * address of the member. */
+void invitation_complete(struct setup *setup);
 /* Returns a new line for other hosts. The member's previous one stops working. */
 const char *invitation_create(struct setup *setup);
 

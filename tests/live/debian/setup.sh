@@ -99,6 +99,8 @@ odd_files() {
 failed_joins() {
 	line=$old_line expect 7 "has expired, or a newer one" paste_on 2
 	line="${line:0:200} | blixard setup --join" expect 2 "not the whole text" paste_on 2
+	line="${line:0:200} | blixard setup --join" expect 2 "not the whole text" paste_on 2 --dry-run
+	expect 0 "would join" eval 'fold -w 38 <<<"$line" | setup 2 --join --dry-run'
 	expect 5 "has a member named n1 already" paste_on 2 --name n1
 	net_cut 2
 	expect 0 firewall eval '! paste_on 2 --timeout 3s'
