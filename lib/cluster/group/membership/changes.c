@@ -5,6 +5,7 @@
 #include "cluster/raft/guard_member.h"
 #include "cluster/group/distance.h"
 #include "cluster/group/impl.h"
+#include "cluster/group/membership/tokens.h"
 #include "cluster/group/membership/update.h"
 #include "cluster/raft/libraft.h"
 #include "cluster/raft/text.h"
@@ -316,8 +317,13 @@ static int make_demote(struct blx__changes *changes, uint64_t id)
 static int make_remove(struct blx__changes *changes, uint64_t id)
 {
 	struct blx__group *group = changes->group;
+	const struct blx__member *member = blx__members_find(blx__group_members(group), id);
 	int rv = blx__member_may_remove(group->guard, id, NULL);
 
+	if (rv == 0 && group->info.number == BLX__SYSTEM_GROUP && member != NULL &&
+		blx__token_end_line(&group->joins, member->name)) {
+		return BLX_EBUSY;
+	}
 	return rv != 0 ? rv : blx__raft_remove(group->info.raft, id, on_changed, changes);
 }
 

@@ -12,6 +12,7 @@
 #include "store/record/table/replace.h"
 #include "store/request/invite.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* The key of a record in the store. */
@@ -277,7 +278,7 @@ void blx__token_use_for_pair(
 	write(joins, rv == 0 ? blx__pairs_put(&txn, pair, 0) : rv, &txn);
 }
 
-bool blx__joins_end(struct blx__joins *joins, const char *name)
+static bool token_end(struct blx__joins *joins, const char *name)
 {
 	struct blx__token token;
 	uint64_t revision = blx__joins_find(joins, BLX_RECORD_TOKEN, name, &token);
@@ -287,4 +288,17 @@ bool blx__joins_end(struct blx__joins *joins, const char *name)
 		blx__token_forget(joins, name, revision);
 	}
 	return revision != 0;
+}
+
+bool blx__token_end_line(struct blx__joins *joins, const char *member)
+{
+	char name[BLX_NAME_SIZE];
+
+	(void)snprintf(name, sizeof name, "%c%.62s", BLX__INVITE_REUSABLE, member);
+	return token_end(joins, name);
+}
+
+bool blx__joins_end(struct blx__joins *joins, const char *name)
+{
+	return token_end(joins, name) || blx__token_end_line(joins, name);
 }

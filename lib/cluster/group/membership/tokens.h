@@ -32,6 +32,10 @@ bool blx__token_has_signed(
 bool blx__joins_find_reusable(
 	struct blx__joins *joins, const struct blx__join *join, struct blx__reusable *ret_reusable);
 
+/* Returns whether the member's join line, the reusable token "@MEMBER", exists, and begins to
+ * remove it. A member is removed only after its line, so no change of leader leaves that open. */
+bool blx__token_end_line(struct blx__joins *joins, const char *member);
+
 /* The functions below write. Call them only while joins->writing is false. */
 
 void blx__token_put(struct blx__joins *joins, const char *name, const struct blx__token *token,

@@ -274,6 +274,58 @@ static char *invite(const struct member *at, const char *name, int role)
 	return token;
 }
 
+static void set(const char *path, const char *value)
+{
+	OK(blx_put(blx_node_client(a.node), path, value, strlen(value), NULL, NULL, &error));
+}
+
+static bool has_member(const char *quoted_name)
+{
+	char *status = NULL;
+	bool has;
+
+	OK(blx_status(blx_node_client(a.node), READY_MS, &status, &error));
+	has = strstr(status, quoted_name) != NULL;
+	blx_free(status);
+	return has;
+}
+
+Test(first_start, ends_the_join_line_of_a_removed_member, .init = begin, .fini = end)
+{
+	char *lan, *of_b, *of_c;
+	struct member c, d, e;
+
+	member_init(&c, "c");
+	member_init(&d, "d");
+	member_init(&e, "e");
+	init(&a);
+	start(&a);
+	lan = invite_many("@lan", 0);
+	of_b = invite_many("@b", 0);
+	of_c = invite_many("@c", 0);
+	OK(join_as(&b, "b=", lan));
+	OK(join_as(&c, "c=", of_b));
+
+	OK(blx_member_remove(blx_node_client(a.node), "b", READY_MS, &error));
+	cr_assert_eq(join_as(&d, "d=", of_b), BLX_EPERM, "%s", error.message);
+
+	e.opts.token = lan;
+	start(&e); /* autopilot removes nobody while half of the members are silent */
+	set("/:config/autopilot.stable_after", "100ms");
+	set("/:config/autopilot.remove_after", "1s");
+	set("/:config/autopilot.voters", "1");
+	for (int ms = 0; has_member("\"c\""); ms += 50) {
+		cr_assert_lt(ms, READY_MS);
+		(void)poll(NULL, 0, 50); /* between two polls */
+	}
+	cr_assert_eq(join_as(&d, "d=", of_c), BLX_EPERM, "%s", error.message);
+	OK(join_as(&d, "d=", lan));
+	stop(&e);
+	blx_free(of_c);
+	blx_free(of_b);
+	blx_free(lan);
+}
+
 Test(first_start, takes_no_directory_of_an_earlier_cluster, .init = begin, .fini = end)
 {
 	char *old_for_b;
@@ -411,7 +463,8 @@ Test(first_start, runs_no_second_cluster_with_the_token_of_the_first, .init = be
 	a.opts.token = for_a;
 	assert_refused(&a, BLX_ECLUSTER, "another cluster");
 
-	cr_assert_not_null(strstr(error.message, "start again with the token"), "%s", error.message);
+	cr_assert_not_null(
+		strstr(error.message, "start again with the token"), "%s", error.message);
 	cr_assert_eq(rename(a.dir, scratch_path(&scratch, "second")), 0);
 	start(&a);
 	cr_assert(has_value(&a));

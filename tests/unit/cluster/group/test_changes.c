@@ -7,6 +7,7 @@
 
 #include "cluster/group/distance.h"
 #include "cluster/group/impl.h"
+#include "cluster/group/membership/tokens.h"
 #include "cluster/raft/libraft.h"
 #include "store/request/update.h"
 #include "cluster/raft/guard_member.h"
@@ -176,6 +177,13 @@ bool blx__joins_end(struct blx__joins *joins, const char *name)
 {
 	(void)joins;
 	(void)name;
+	return false;
+}
+
+bool blx__token_end_line(struct blx__joins *joins, const char *member)
+{
+	(void)joins;
+	(void)member;
 	return false;
 }
 
