@@ -174,10 +174,6 @@ static const struct sim_excuse_row rows[SIM_EXCUSES] = {
 		"the replaced machine still runs a unit that stays, or the cluster has written "
 		"nothing since the image",
 		"a clone starts a second copy"},
-	[SIM_EXCUSE_FORGOTTEN] = {"forgotten", 0, "operate/recovery.md#restore", SETUP, 0,
-		"after a restore or a clone, a host runs a shared unit that no record puts "
-		"there",
-		"no member stops or reports that unit"},
 };
 
 const struct sim_excuse_row *sim_excuse_row(enum sim_excuse excuse)

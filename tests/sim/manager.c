@@ -146,6 +146,7 @@ static void deliver(struct sim_message *message)
 		}
 		if (message->verb == BLX_UNIT_STOP && message->code == 0) {
 			manager->list[message->unit].copy_digest = 0;
+			manager->list[message->unit].is_shared = false;
 		}
 		error.code = message->code;
 		(void)snprintf(error.message, sizeof error.message, "u%u: %s", message->unit,
@@ -399,7 +400,7 @@ static int on_found(struct blx__units *units, blx__units_found cb, void *data)
 	unsigned i;
 
 	for (i = 0; i < manager->copies->count; i++) {
-		if (manager->list[i].env_epoch != 0) {
+		if (manager->list[i].env_epoch != 0 || manager->list[i].is_shared) {
 			manager->copies->kind->name(i, unit);
 			cb(data, "", unit);
 		}
@@ -436,6 +437,7 @@ void sim_unit_switch_off(struct sim_unit *unit)
 	unit->again = false;
 	unit->note = 0;
 	unit->copy_digest = 0;
+	unit->is_shared = false;
 	unit->manager->copies->kind->lose(unit);
 	sim_parts_lose(unit);
 }

@@ -220,6 +220,7 @@ struct sim_unit {
 				  none */
 	bool must_stay;        /* its record says so (stayer.h) */
 	uint64_t copy_digest;  /* of the same, until a stop */
+	bool is_shared;        /* the note of units/unit_found.c, from a start until a stop */
 	uint64_t given_epoch;  /* of the last start that a member has asked for */
 	uint64_t probe_failed_ns; /* when a probe last failed */
 	unsigned lacks;           /* enum blx__unit_lack, but for the carrier */

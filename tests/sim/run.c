@@ -222,7 +222,6 @@ static void run_quiet(struct run *run)
 		if (run->world.now_ns > began + SERVED_NS / 2) {
 			sim_admin_remove_version_blocker(&run->admin);
 		}
-		sim_scenario_stop_forgotten(&run->cluster);
 		if (!sim_replacer_done(&run->replacer, why, sizeof why) ||
 			!sim_drills_done(&run->drills, why, sizeof why) ||
 			!sim_fence_agents_done(&run->fence_agents, why, sizeof why) ||

@@ -6,14 +6,10 @@
 #include "overlaps.h"
 #include "store/record/cluster/recover.h"
 #include "store/record/cluster/settings.h"
-#include "store/record/service/on_node.h"
-#include "store/record/table/fields.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-#define FORGOTTEN_NS (40 * SIM_S)
 
 static const char *const names[SIM_SCENARIOS] = {"none", "restore", "clone", "reuse", "overlap"};
 
@@ -41,7 +37,6 @@ static const struct {
 	[SIM_PASSED_UNKNOWN_COPY] = {"second copies that a backup did not know"},
 	[SIM_PASSED_UNKNOWN_DATA] = {"starts on old data that a backup did not declare"},
 	[SIM_PASSED_CLONE] = {"second copies on a clone"},
-	[SIM_PASSED_FORGOTTEN] = {"shared units that the cluster forgot"},
 };
 
 bool sim_scenario_parse(const char *text, enum sim_scenario *ret_scenario)
@@ -118,55 +113,6 @@ void sim_scenario_pass(struct sim_world *world, uint64_t ns)
 	uint64_t until_ns = world->now_ns + ns;
 
 	while (sim_world_step(world, until_ns)) {
-	}
-}
-
-/* Returns whether no service makes the host's member stop the unit, or run it. */
-static bool is_forgotten(
-	const struct sim_member *leader, const struct sim_member *host, unsigned unit)
-{
-	static const char dir[] = ":services";
-	static struct blx__service service;
-	struct blx__image *image = sim_catalog_pin(leader);
-	struct blx__cursor cursor;
-	const struct blx__item *item =
-		blx__cursor_seek(&cursor, blx__image_tree(image), (const uint8_t *)dir, sizeof dir);
-	bool is = true;
-
-	for (; is && blx__item_begins(item, dir, sizeof dir); item = blx__cursor_next(&cursor)) {
-		is = blx__record_decode(blx__record_of(BLX_RECORD_SERVICE), blx__item_value(item),
-			     item->value_len, &service, NULL) != 0 ||
-		     sim_unit_number(service.unit) != (int)unit ||
-		     (service.shared && strcmp(service.owner, host->name) != 0 &&
-			     strcmp(service.seen_node, host->name) != 0 &&
-			     !blx__service_has_left(&service, host->name));
-	}
-	blx__image_unref(image);
-	return is;
-}
-
-/* SIM_EXCUSE_FORGOTTEN. A member gets some time to stop the copies that it finds by itself. */
-void sim_scenario_stop_forgotten(struct sim_cluster *cluster)
-{
-	const struct sim_copies *copies = &cluster->copies;
-	bool may_be_any = copies->twins != 0 ||
-			  (cluster->restored_ns != 0 &&
-				  cluster->world->now_ns > cluster->restored_ns + FORGOTTEN_NS);
-	const struct sim_member *leader = may_be_any ? sim_cluster_leader(cluster) : NULL;
-
-	for (unsigned i = 0; leader != NULL && i < cluster->count * copies->count; i++) {
-		struct sim_member *host = &cluster->members[i / copies->count];
-		struct sim_unit *unit = &host->manager.list[i % copies->count];
-		bool is_twin = (copies->twins >> host->number & 1) != 0;
-
-		if (unit->has_process && !unit->bound && !unit->is_foreign &&
-			(unit->began_ns < cluster->restored_ns || is_twin) &&
-			is_forgotten(leader, host, unit->number)) {
-			sim_tell(cluster->world, host->name, "runs u%u, which no record says",
-				unit->number);
-			cluster->scenario_counts[SIM_PASSED_FORGOTTEN]++;
-			sim_unit_switch_off(unit);
-		}
 	}
 }
 

@@ -39,7 +39,6 @@ enum sim_scenario_counter {
 	SIM_PASSED_UNKNOWN_COPY,
 	SIM_PASSED_UNKNOWN_DATA,
 	SIM_PASSED_CLONE,
-	SIM_PASSED_FORGOTTEN,
 	/* From here on, overlaps on a service with data, by their first and their second verb. */
 	SIM_OVERLAP_PAIRS,
 	SIM_SCENARIO_COUNTERS = SIM_OVERLAP_PAIRS + SIM_OVERLAP_VERBS * SIM_OVERLAP_VERBS
@@ -63,9 +62,6 @@ bool sim_awaits_old_cluster(const struct sim_member *member);
 
 /* Lets time pass. */
 void sim_scenario_pass(struct sim_world *world, uint64_t ns);
-
-/* Call while the run becomes quiet. Stops the shared units that the cluster has forgotten. */
-void sim_scenario_stop_forgotten(struct sim_cluster *cluster);
 
 void sim_scenarios_print(const uint64_t counts[SIM_SCENARIO_COUNTERS]);
 

@@ -323,6 +323,7 @@ static void perform_start(struct sim_unit *unit, struct sim_message *message)
 	bind(unit, message->exclusive);
 	unit->given_epoch = message->epoch;
 	unit->copy_digest = message->copy_digest;
+	unit->is_shared = !message->exclusive;
 	if (unit->active == BLX_UNIT_ACTIVE && message->verb == BLX_UNIT_START) {
 		sim_message_reply(message, 0); /* it is as it is to be */
 		return;
