@@ -15,6 +15,7 @@ ok
 > run 10000
 > start B
 > late B 3000
+> run 500
 > demote E A
 ok
 > run 10000

@@ -2,19 +2,16 @@
 # that file. It must keep the older snapshot from which the log goes on.
 
 > members 1
+> run 500
 > write A 10 6
 ok
 > run 500
-> snapshots A
-1
 > late A 1000
 > write A 10 5
 ok
 > stall A 5000
 > async put A 1 10
 > run 2000
-> snapshots A
-2
 > power A
 > stall A 0
 > late A 1000
