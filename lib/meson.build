@@ -241,13 +241,22 @@ if 'ops' not in libraries
   subdir_done()
 endif
 subdir('ops')
-ops_library = {'link_whole': lib_ops, 'dependencies': ops_deps}
 if is_alone or not is_shared
-  link_blixard_ops = static_library('blixard-ops', link_with: lib_base, kwargs: ops_library,
-    install: is_alone, build_by_default: is_alone)
+  link_blixard_ops = static_library('blixard-ops', link_with: lib_base, link_whole: lib_ops,
+    dependencies: ops_deps, install: is_alone, build_by_default: is_alone)
 endif
 if is_alone or is_shared
-  link_blixard_ops = shared_library('blixard-ops', kwargs: ops_library,
+  lazy_sources = []
+  lazy_args = []
+  if dep_http.found()
+    lazy_sources = files('ops/http/microhttpd_lazy.c')
+    lazy_args = '-DBLX__MICROHTTPD_DIR="@0@"'.format(
+      dep_http.get_variable(pkgconfig: 'libdir', default_value: '/usr/lib'))
+  endif
+  # The linker drops libmicrohttpd, because that file defines all that is used of it.
+  link_blixard_ops = shared_library('blixard-ops', lazy_sources, c_args: lazy_args,
+    include_directories: [inc_public, inc_lib], link_whole: lib_ops,
+    dependencies: ops_deps + cc.find_library('dl', required: false),
     link_with: [link_blixard, lib_base],
     link_args: '-Wl,--version-script=' + meson.current_source_dir() / 'libblixard-ops.sym',
     link_depends: files('libblixard-ops.sym'),

@@ -49,7 +49,8 @@ BLX_API void blx_http_opts_init(blx_http_opts *opts);
  * the page's graphs. They inherit the signal mask of the caller.
  *
  * BLX_EINVAL: an option or one of the files is wrong. BLX_ECONNECT: it cannot listen at the
- * address. BLX_ENOSYS: the library was built without libmicrohttpd.
+ * address. BLX_ENOSYS: the library was built without libmicrohttpd, or cannot load it. The shared
+ * library loads it in the first call.
  */
 BLX_API int blx_http_start(
 	blx_client *client, const blx_http_opts *opts, blx_http **ret_http, blx_error *error);

@@ -13,6 +13,7 @@ BuildRequires:  pkgconfig(raft), pkgconfig(libuv), pkgconfig(sqlite3), pkgconfig
 BuildRequires:  pkgconfig(openssl) >= 3.0, pkgconfig(libsystemd), pkgconfig(libmicrohttpd), pkgconfig(ncursesw)
 BuildRequires:  pkgconfig(yaml-0.1), pkgconfig(ldns), pkgconfig(libmnl), pkgconfig(libcurl)
 BuildRequires:  pkgconfig(libedit)
+Requires:       libmicrohttpd%{?_isa}
 Recommends:     libcurl%{?_isa}
 
 %description

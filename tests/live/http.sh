@@ -26,6 +26,12 @@ expect 2 "cert:1: a line has" start --http "$a" --http-tokens "$dir/cert"
 expect 2 "a key and its certificate" start --http "$a" --http-key "$dir/cert"
 expect 1 "in use" start --http "unix:$dir/open"
 
+echo "-- only a server loads libmicrohttpd"
+[[ $(ldd "$BLIXARD") != *libmicrohttpd* ]] || fail "each command loads libmicrohttpd"
+mkdir "$dir/lib"
+ln -s "$(ldd "$BLIXARD" | awk '/libjansson/ { print $3 }')" "$dir/lib/libmicrohttpd.so.12"
+LD_LIBRARY_PATH=$dir/lib:${LD_LIBRARY_PATH:-} expect 2 "cannot load libmicrohttpd" start --http "$a"
+
 echo "-- alone it lives, but is not ready"
 member a --http "$a" --http-tokens "$dir/tokens"
 first=$pid

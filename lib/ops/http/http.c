@@ -7,9 +7,11 @@
 #include "ops/http/http_tokens.h"
 
 #include <blixard/http.h>
+#include <errno.h>
 #include <microhttpd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Each connection has a thread, because an answer may wait for silent members. */
 #define CONNECTIONS_MAX         128u
@@ -150,7 +152,13 @@ static int serve(blx_http *http, const char *key_file, blx_error *error)
 	fd = blx__http_listen(http->address, http->key != NULL, &why);
 	if (fd >= 0) {
 		http->is_listening = true;
+		errno = 0;
 		http->daemon = daemon_start(http, fd);
+	}
+	if (fd >= 0 && http->daemon == NULL && errno == ELIBACC) { /* microhttpd_lazy.c */
+		(void)close(fd);
+		return blx__error_set(error, BLX_ENOSYS,
+			"http %s: this host cannot load libmicrohttpd; install it", http->address);
 	}
 	if (http->daemon == NULL) {
 		return blx__error_set(error, fd == HTTP_LISTEN_FAILED ? BLX_ECONNECT : BLX_EINVAL,
