@@ -60,8 +60,8 @@ soon() {
 	until "$@" >/dev/null 2>&1; do
 		soon_ms=$(((${EPOCHREALTIME/[.,]/} - soon_began_us) / 1000))
 		[ "$soon_ms" -lt "$soon_limit_ms" ] || return 1
-		# A poll starts processes, so the pause grows to a twentieth of the time that has passed.
-		sleep "$((soon_ms < 1000 ? 50 : soon_ms < 5000 ? soon_ms / 20 : 250))e-3" # between two polls
+		# A poll starts processes, so the pause grows to an eighth of the time that has passed.
+		sleep "$((soon_ms < 400 ? 50 : soon_ms < 3200 ? soon_ms / 8 : 400))e-3" # between two polls
 	done
 }
 
