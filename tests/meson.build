@@ -5,11 +5,15 @@ inc_tests = include_directories('.')
 
 # The code of unit tests runs once, so optimizing it takes longer than it saves. The library that they
 # test keeps its optimization. gold links their 250 programs faster than the default.
-# mold 1.10 is faster still, but with some layouts it never ends.
+# mold 1.10 is faster still, but with some layouts it never ends. A program at a fixed address has
+# few relocations, so it links and starts faster.
 dep_criterion = declare_dependency(dependencies: dependency('criterion'),
   compile_args: (get_option('optimization') == '0' ? [] : ['-O0', '-U_FORTIFY_SOURCE']) +
     (get_option('werror') ? ['-Werror'] : []),
   link_args: meson.is_cross_build() ? [] : cc.get_supported_link_arguments('-fuse-ld=gold'))
+if not get_option('b_pie')
+  dep_criterion = declare_dependency(dependencies: dep_criterion, link_args: '-no-pie')
+endif
 
 lib_test_support = static_library('blx-test-support', files('support/desk.c', 'support/dirs.c', 'support/manual_loop.c',
     'support/faulty_files.c', 'support/pipe_net.c', 'support/port.c', 'support/rules.c', 'support/scarce.c',

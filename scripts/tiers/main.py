@@ -30,13 +30,18 @@ from selection import ALONE, IDLE, OTHER, WAITING, Lane, Test, bare_name, list_t
 AT_IDLE_PRIORITY = str(Path(__file__).resolve().with_name("idle"))
 # With -O2 and full debug information, the sanitizers take more than twice as long to compile. Their reports
 # need only the line numbers. They make gcc warn falsely, so the plain build judges the warnings.
-SANITIZED = ["-Ddebug=false", "-Dc_args=-g1 -Wno-error", "-Db_lundef=false", "-Dbench=false"]
+SANITIZED = ["-Ddebug=false", "-Db_lundef=false", "-Dbench=false"]
+SANITIZED_FLAGS = "-Dc_args=-g1 -Wno-error"
+# The messages of UBSan are two thirds of a program, which each test would link, load and search for leaks.
+# With a trap instead, ASan reports "ILL" at the line of the undefined behaviour.
+TRAP = " -fsanitize-undefined-trap-on-error"
 # The plain build keeps the types for abidw. Tracking where the optimizer puts variables takes a tenth of its time.
 # The dev build compiles in two thirds of that time. Its tests bound no instructions and compare no interfaces.
 OPTIONS: dict[str, list[str]] = {"dev": ["-Doptimization=1", "-Ddebug=false", "-Dbench=false"],
                                  "plain": ["-Dc_args=-fno-var-tracking"],
-                                 "asan": ["-Db_sanitize=address,undefined", "-Doptimization=g", *SANITIZED],
-                                 "tsan": ["-Db_sanitize=thread", "-Doptimization=1", *SANITIZED]}
+                                 "asan": ["-Db_sanitize=address,undefined", "-Doptimization=g", *SANITIZED,
+                                          SANITIZED_FLAGS + TRAP],
+                                 "tsan": ["-Db_sanitize=thread", "-Doptimization=1", *SANITIZED, SANITIZED_FLAGS]}
 SANITIZER_SLOWDOWN = 3
 FUZZ_SECONDS = 30
 

@@ -4,6 +4,9 @@
  * the thread sanitizer, nor in an emulator, so those builds use the small
  * stand-in below: the same macros, each test in a process of its own, one
  * after the other. scripts/test-cross defines BLX_TEST_STANDIN.
+ *
+ * The address sanitizer uses the stand-in too. Criterion executes the program
+ * again for each test, which takes longer there than most tests do.
  */
 #ifndef BLX_TESTS_TEST_H
 #define BLX_TESTS_TEST_H
@@ -13,7 +16,7 @@
 #define BLX_TEST_STANDIN 1
 #endif
 #endif
-#if defined(__SANITIZE_THREAD__)
+#if defined(__SANITIZE_THREAD__) || defined(__SANITIZE_ADDRESS__)
 #define BLX_TEST_STANDIN 1
 #endif
 
@@ -120,7 +123,7 @@ __attribute__((noreturn, format(printf, 4, 5))) void blx_test_fail(
 
 /* Times that a test allows are multiplied by this: a sanitizer or an emulator makes each step
  * longer. */
-#if defined(BLX_TEST_STANDIN) || defined(__SANITIZE_ADDRESS__)
+#ifdef BLX_TEST_STANDIN
 #define BLX_TEST_SLOWER 40
 #else
 #define BLX_TEST_SLOWER 1

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Tests use only those macros of Criterion that its stand-in in support/test.h has. CI makes no build
-# that uses the stand-in, so it would not notice otherwise.
+# Tests use only those macros of Criterion that its stand-in in support/test.h has. The sanitized builds
+# would notice that only in the tests that they run.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

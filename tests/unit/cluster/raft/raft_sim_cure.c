@@ -74,7 +74,7 @@ void raft_sim_check_cure(
 		expected = RAFT_SIM_OK; /* this libraft does not have the fault */
 	}
 	outcome = raft_sim_try(scenario, others | cure);
-#ifdef BLX_TEST_STANDIN
+#if defined(BLX_TEST_STANDIN) && !defined(__SANITIZE_ADDRESS__)
 	/* Freed memory stays readable under the thread sanitizer, so a use of it may do no harm;
 	 * the other builds see it crash. */
 	if (expected == RAFT_SIM_CRASHED) {

@@ -164,7 +164,7 @@ Test(guard_recv, an_entry_that_is_being_written_is_not_overwritten)
 	/* 0.15 frees memory in use: what comes of that depends on the allocator. 0.22 does not
 	 * write the entry, and takes it for written. */
 	outcome = raft_sim_try(RAFT_SIM_EITHER(back_to_a, back_to_b), BLX__CURE_REWRITE);
-#ifdef BLX_TEST_STANDIN
+#if defined(BLX_TEST_STANDIN) && !defined(__SANITIZE_ADDRESS__)
 	outcome = RAFT_SIM_CRASHED; /* the thread sanitizer's keeps it readable */
 #endif
 	cr_assert_neq(outcome, RAFT_SIM_OK);

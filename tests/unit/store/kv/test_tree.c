@@ -111,7 +111,7 @@ static void look(struct blx__rng *rng, const struct oracle *oracle, const struct
 
 /* The thread sanitizer makes each step forty times as long, and has nothing to see here.
  */
-#ifdef BLX_TEST_STANDIN
+#if defined(BLX_TEST_STANDIN) && !defined(__SANITIZE_ADDRESS__)
 #define STEPS 50000
 #else
 #define STEPS 1000000
