@@ -95,9 +95,23 @@ static void print_health(const struct ctx *ctx, const json_t *root)
 {
 	static const struct status_column columns[] = {{"MEMBER", "name"}, {"HEALTH", "health"},
 		{"VOTER", "voter"}, {"HEARD-MS-AGO", "heard_ms_ago"}, {0}};
+	const json_t *members = json_object_get(root, "members");
+	json_int_t voters = 0;
+	json_int_t healthy = 0;
 
-	status_print_rows(json_object_get(root, "members"), columns);
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+		bool is_voter = json_is_true(json_object_get(member, "voter"));
+
+		voters += is_voter;
+		healthy += is_voter && status_is(member, "health", "Healthy");
+	}
+	status_print_rows(members, columns);
 	out_fill(root, "{health}; voters that may still fail: {quorum_margin:f0}\n");
+	if (json_integer_value(json_object_get(root, "quorum_margin")) < healthy - voters / 2 - 1) {
+		hint(ctx, "blixard: a missing link or a group of shards lowers that number; see "
+			  "\"blixard doctor\" and \"blixard shard status\"");
+	}
 }
 
 VERB(health, VERB_CONNECTED)

@@ -212,8 +212,9 @@ BLX_API int blx_status(blx_client *client, uint32_t timeout_ms, char **ret_json,
  * than 30 s ago, and "Failed" otherwise. /:config/health.degraded_after and
  * health.failed_after change these limits. A member whose disk is full, or that lacks the writes
  * of 5 to 10 s ago, is "Degraded" at best. The top-level health is that of the worst voter.
- * quorum_margin is the number of voters that may still fail. Free the text with
- * blx_free(). Needs a quorum.
+ * quorum_margin is the number of voters that may still fail, whichever they are. It counts the
+ * links among all voters, and is the least of all raft groups. It is negative if a group cannot
+ * write. Free the text with blx_free(). Needs a quorum.
  */
 BLX_API int blx_health_get(
 	blx_client *client, uint32_t timeout_ms, char **ret_json, blx_error *error);

@@ -21,6 +21,7 @@
 #include "wish.h"
 
 #include <inttypes.h>
+#include <jansson.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,6 +42,7 @@ struct sim_stage_call {
 	int code;
 	int outcome;
 	uint32_t value;
+	int margin;
 };
 
 /* Until it is so, or for too long. */
@@ -71,6 +73,15 @@ static bool names_leader(struct sim_stage *stage, const struct blx__response *he
 	return memmem(health->body, health->body_len, text, strlen(text)) != NULL;
 }
 
+static int margin_of(const struct blx__response *health)
+{
+	json_t *root = json_loadb((const char *)health->body, health->body_len, 0, NULL);
+	int margin = (int)json_integer_value(json_object_get(root, "quorum_margin"));
+
+	json_decref(root);
+	return margin;
+}
+
 static void on_done(struct blx__request *request, const struct blx__response *response)
 {
 	struct sim_stage_call *call = request->data;
@@ -85,6 +96,7 @@ static void on_done(struct blx__request *request, const struct blx__response *re
 	}
 	if (response->code == 0 && request->op == BLX__OP_HEALTH) {
 		call->value = names_leader(call->stage, response);
+		call->margin = margin_of(response);
 	}
 }
 
@@ -235,6 +247,23 @@ static bool do_health(struct sim_stage *stage, char **words)
 
 	return is_there(stage, member) &&
 	       ask_and_wait(stage, member, BLX__OP_HEALTH, &(struct blx__buf){0});
+}
+
+/* margin MEMBER: the quorum margin of its health */
+static bool do_margin(struct sim_stage *stage, char **words)
+{
+	struct sim_member *member = member_of(stage, words[1]);
+
+	if (!is_there(stage, member)) {
+		return false;
+	}
+	ask(stage, member, BLX__OP_HEALTH, &(struct blx__buf){0});
+	if (!wait_for(stage, is_answered, NULL) || stage->call->code != 0) {
+		return wait_and_tell(stage);
+	}
+	(void)answer(stage, "%d", stage->call->margin);
+	call_end(&stage->call, NULL);
+	return true;
 }
 
 /* put MEMBER KEY VALUE */
@@ -713,9 +742,10 @@ static const struct sim_stage_verb verbs[] = {{"run", 2, do_run}, {"log", 2, do_
 	{"foreign", 3, do_foreign}, {"forge", 5, do_forge}, {"memory", 2, do_memory},
 	{"disk", 3, do_disk}, {"set", 4, do_set}, {"unset", 3, do_set}, {"replica", 3, do_replica},
 	{"watch", 3, do_watch}, {"seek", 2, do_seek}, {"events", 1, do_events},
-	{"roomy", 1, do_roomy}, {"both", 4, do_both}, {"decisions", 2, do_decisions},
-	{"health", 2, do_health}, {"step", 4, do_step}, {"timeout", 2, do_timeout},
-	{"group", 4, do_group}, {"result", 1, do_result}, {"watch", 4, do_watch}, {0}};
+	{"margin", 2, do_margin}, {"roomy", 1, do_roomy}, {"both", 4, do_both},
+	{"decisions", 2, do_decisions}, {"health", 2, do_health}, {"step", 4, do_step},
+	{"timeout", 2, do_timeout}, {"group", 4, do_group}, {"result", 1, do_result},
+	{"watch", 4, do_watch}, {0}};
 
 static bool dispatch(struct sim_stage *stage, char **words, size_t count)
 {

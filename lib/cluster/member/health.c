@@ -3,6 +3,7 @@
 #include "cluster/group/io/disk.h"
 #include "cluster/member/impl.h"
 #include "core/base/assert.h"
+#include "core/base/margin.h"
 #include "core/base/mem.h"
 #include "core/base/time.h"
 #include "store/kv/json.h"
@@ -37,22 +38,102 @@ static const char *health_text(int health)
 	return texts[health];
 }
 
-/* The health of a member, as this leader sees it. */
-static json_t *member_json(struct blx__node *node, const struct blx__member *member,
-	const struct blx__health_limits *limits, int *ret_health)
+static int health_of(
+	const struct blx__node *node, const struct blx__health_limits *limits, uint64_t id)
 {
-	struct blx__group *group = node->group;
-	char name[BLX__NAME_LEN_MAX + 32];
-	int64_t age_ns = silence_ns(node, member->id);
+	int health = blx__health_of(limits, silence_ns(node, id));
 
-	(void)blx__group_member_name(group, member->id, name, sizeof name);
-	*ret_health = blx__health_of(limits, age_ns);
-	if (*ret_health == BLX_HEALTH_HEALTHY && !stores_writes(node, member->id)) {
-		*ret_health = BLX_HEALTH_DEGRADED;
+	return health == BLX_HEALTH_HEALTHY && !stores_writes(node, id) ? BLX_HEALTH_DEGRADED
+									: health;
+}
+
+/* ---- the margin ------------------------------------------------------------------ */
+
+/* The voters of one group. */
+struct voters {
+	struct blx__node *node;
+	const struct blx__health_limits *limits;
+	unsigned group;
+	const uint64_t *ids;
+};
+
+static bool runs_replica(struct blx__node *node, unsigned group, uint64_t id)
+{
+	if (group == BLX__SYSTEM_GROUP) {
+		return true;
 	}
-	return json_pack("{s:s, s:s, s:b, s:I}", "name", name, "health", health_text(*ret_health),
+	return id == node->identity.id ? blx__shards_replica(&node->shards, group) != NULL
+				       : blx__shards_is_open_at(&node->shards, id, group);
+}
+
+static bool has_link(unsigned a, unsigned b, const void *data)
+{
+	const struct voters *voters = data;
+	struct blx__node *node = voters->node;
+	uint64_t id = voters->ids[a];
+
+	if (a != b) {
+		return blx__links_have(&node->links, node->group, id, voters->ids[b]);
+	}
+	return blx__group_member(node->group, id) != NULL &&
+	       health_of(node, voters->limits, id) == BLX_HEALTH_HEALTHY &&
+	       runs_replica(node, voters->group, id);
+}
+
+static int system_margin(struct blx__node *node, const struct blx__health_limits *limits)
+{
+	const struct blx__members *members = blx__group_members(node->group);
+	uint64_t ids[BLX__MEMBERS_MAX];
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < members->count; i++) {
+		if (members->list[i].role == BLX__VOTER) {
+			ids[count++] = members->list[i].id;
+		}
+	}
+	return blx__margin(count, has_link, &(struct voters){node, limits, BLX__SYSTEM_GROUP, ids});
+}
+
+/* Until a leader of the group has reported, the voters are taken from the map. */
+static int shard_margin(
+	struct blx__node *node, const struct blx__health_limits *limits, unsigned group)
+{
+	const struct blx__shards *shards = &node->shards;
+	const struct blx__replicas *voters = shards->reports[group].voters.count > 0
+						     ? &shards->reports[group].voters
+						     : &shards->map->groups[group].wanted;
+	int margin = blx__margin(
+		voters->count, has_link, &(struct voters){node, limits, group, voters->ids});
+
+	return margin >= 0 && blx__shards_is_leaderless(shards, group) ? -1 : margin;
+}
+
+/* Returns the least margin of all groups. A group that has never had a leader holds no keys. */
+static int cluster_margin(struct blx__node *node, const struct blx__health_limits *limits)
+{
+	const struct blx__shard_map *map = node->shards.map;
+	int least = system_margin(node, limits);
+
+	for (unsigned group = 1; map != NULL && group < BLX__GROUPS_MAX; group++) {
+		if (blx__shard_map_has(map, group) && map->groups[group].is_founded) {
+			int margin = shard_margin(node, limits, group);
+
+			least = margin < least ? margin : least;
+		}
+	}
+	return least;
+}
+
+/* ---- the answer ------------------------------------------------------------------ */
+
+static json_t *member_json(struct blx__node *node, const struct blx__member *member, int health)
+{
+	char name[BLX__NAME_LEN_MAX + 32];
+
+	(void)blx__group_member_name(node->group, member->id, name, sizeof name);
+	return json_pack("{s:s, s:s, s:b, s:I}", "name", name, "health", health_text(health),
 		"voter", member->role == BLX__VOTER, "heard_ms_ago",
-		(json_int_t)(age_ns / BLX__NS_PER_MS));
+		(json_int_t)(silence_ns(node, member->id) / BLX__NS_PER_MS));
 }
 
 /* The members, the worst health among the voters, and how many more voters may fail. */
@@ -61,23 +142,18 @@ static json_t *health_json(struct blx__node *node, const struct blx__health_limi
 	const struct blx__members *members = blx__group_members(node->group);
 	json_t *list = json_array();
 	int worst = BLX_HEALTH_HEALTHY;
-	int voters = 0;
-	int heard = 0;
-	unsigned i;
 
-	for (i = 0; i < members->count; i++) {
-		int health;
+	for (unsigned i = 0; i < members->count; i++) {
+		const struct blx__member *member = &members->list[i];
+		int health = health_of(node, limits, member->id);
 
-		(void)json_array_append_new(
-			list, member_json(node, &members->list[i], limits, &health));
-		if (members->list[i].role == BLX__VOTER) {
-			voters++;
-			heard += health == BLX_HEALTH_HEALTHY;
-			worst = health > worst ? health : worst;
+		(void)json_array_append_new(list, member_json(node, member, health));
+		if (member->role == BLX__VOTER && health > worst) {
+			worst = health;
 		}
 	}
 	return json_pack("{s:s, s:s, s:i, s:o}", "leader", node->identity.name, "health",
-		health_text(worst), "quorum_margin", heard - (voters / 2 + 1), "members", list);
+		health_text(worst), "quorum_margin", cluster_margin(node, limits), "members", list);
 }
 
 void blx__node_answer_health(struct blx__node *node, struct blx__request *request)

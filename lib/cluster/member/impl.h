@@ -16,6 +16,7 @@
 #include "cluster/member/backup_stats.h"
 #include "cluster/member/heard.h"
 #include "cluster/member/lagging.h"
+#include "cluster/member/links.h"
 #include "cluster/member/module.h"
 #include "cluster/member/node.h"
 #include "cluster/member/own_zone.h"
@@ -83,6 +84,7 @@ struct blx__node {
 	struct blx__timeouts timeouts;
 	struct blx__heard heard;
 	struct blx__lagging lagging;
+	struct blx__links links;
 	struct blx__audit audit;
 	uint64_t leads_since_ns; /* when it last became the leader */
 

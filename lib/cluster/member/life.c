@@ -352,6 +352,7 @@ static void on_tick(struct blx__timer *timer)
 	blx__keeper_tick(&node->keeper);
 	blx__heard_tick(&node->heard);
 	blx__lagging_tick(&node->lagging, node->group);
+	blx__links_tick(&node->links, node->group);
 	blx__modules_foreach (module, node) {
 		if (module->ops->tick != NULL) {
 			module->ops->tick(module);
@@ -395,6 +396,7 @@ void blx__node_free(struct blx__node *node)
 	blx__replica_finish(&node->system);
 	blx__regions_finish(&node->regions);
 	blx__keeper_finish(&node->keeper);
+	blx__links_finish(&node->links);
 	blx__modules_free(node);
 	blx__rotation_finish(&node->rotation);
 	blx__readdress_finish(&node->readdress);

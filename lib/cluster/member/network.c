@@ -54,6 +54,9 @@ static void on_peer_frame(uint64_t id, const struct blx__frame *frame, void *dat
 	case BLX__KIND_HEARD:
 		blx__heard_hear(&node->heard, id, &reader);
 		break;
+	case BLX__KIND_LINKS:
+		blx__links_on_frame(&node->links, node->group, id, &reader);
+		break;
 	case BLX__KIND_HANDOVER:
 		blx__modules_foreach (module, node) {
 			if (module->ops->inherit != NULL) {
@@ -94,6 +97,7 @@ static void on_peer_link(uint64_t id, bool connected, void *data)
 		blx__log_event(BLX__LOGGED(DISCONNECTED, own, .peer = name),
 			"%s: lost the connection to %s", own, name);
 	}
+	blx__links_on_link(&node->links, id);
 	blx__group_on_link(node->group, id, connected);
 	blx__shards_on_link(&node->shards, id, connected);
 	if (!connected) {

@@ -27,13 +27,15 @@ static const struct {
 	[MADE_ANEW] = {"unreachable", "Stop that member, and run \"blixard cluster remove NODE\" "
 				      "elsewhere. Then let it join with an empty directory."},
 	[QUORUM] = {"quorum",
-		"Stop no voter until the missing ones are back, or until there are three."},
+		"Stop no voter until the missing voters or links are back, or until there are "
+		"three voters."},
 	[GROUP_LEADER] = {"group-leader",
 		"Start its members. If they are lost for good, remove them with --force. Then stop "
 		"one that is left, and run \"blixard recover --group GROUP\" there as its user. "
 		"If the group has services, recover the whole cluster instead."},
 	[GROUP_QUORUM] = {"group-quorum",
-		"Stop no member until the missing ones are back, or are removed and replaced."},
+		"Stop no member until the missing members or links are back, or the members are "
+		"replaced."},
 	[LOCKED_KEYS] = {"locked-keys",
 		"Start the members of the group without a leader, or recover it. The keys are then "
 		"released by themselves."},

@@ -23,6 +23,7 @@
 #include "ops/doctor/findings_storage.h"
 #include "ops/doctor/findings_unfenceable.h"
 #include "ops/doctor/findings_units.h"
+#include "ops/doctor/reach.h"
 #include "ops/doctor/scrape.h"
 #include "ops/doctor/runners.h"
 #include "ops/doctor/survey.h"
@@ -63,19 +64,6 @@ static bool is(const json_t *object, const char *key, const char *text)
 }
 
 /* ---- the cluster ---- */
-
-/* Returns why the member cannot be reached; NULL: it can. */
-static const char *absence_of(const struct exam *exam, const json_t *member)
-{
-	const char *why = blx__field_string(
-		json_object_get(exam->survey, "silent"), blx__field_string(member, "name"));
-
-	if (!json_is_true(json_object_get(member, "connected"))) {
-		why = blx__field_string(member, "dial_error");
-		return why[0] != '\0' ? why : "there is no connection";
-	}
-	return why[0] != '\0' ? why : NULL;
-}
 
 static bool hears(const struct exam *exam, const char *member, const char *peer)
 {
@@ -153,11 +141,12 @@ static void check_quorum(struct exam *exam)
 	const json_t *members = json_object_get(exam->status, "members");
 	unsigned voters = 0;
 	unsigned reached = 0;
+	int margin = blx__reach_margin(exam, NULL);
 	size_t i;
 
 	for (i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
-		const char *why = absence_of(exam, member);
+		const char *why = blx__reach_absence(exam, member);
 
 		voters += is(member, "role", "voter");
 		reached += is(member, "role", "voter") && why == NULL;
@@ -178,30 +167,12 @@ static void check_quorum(struct exam *exam)
 	} else if (reached <= voters / 2) {
 		blx__exam_add(exam, CRITICAL, NO_LEADER, "%s reaches only %u of %u voters",
 			exam->own, reached, voters);
-	} else if (voters > 1 && reached <= voters / 2 + 1) {
+	} else if (voters > 1 && margin <= 0) {
 		blx__exam_add(exam, WARNING, QUORUM,
-			"%u of %u voters answer: the cluster cannot lose another one", reached,
-			voters);
+			"%u of %u voters answer%s: the cluster cannot lose another one", reached,
+			voters,
+			reached > voters / 2 + 1 ? ", but links between them are missing" : "");
 	}
-}
-
-/* Returns how many of the named members cannot be reached. */
-static size_t count_absent(const struct exam *exam, const json_t *names)
-{
-	const json_t *members = json_object_get(exam->status, "members");
-	size_t count = 0;
-	size_t i;
-	size_t j;
-
-	for (i = 0; i < json_array_size(members); i++) {
-		const json_t *member = json_array_get(members, i);
-
-		for (j = 0; absence_of(exam, member) != NULL && j < json_array_size(names); j++) {
-			count += json_equal(
-				json_array_get(names, j), json_object_get(member, "name"));
-		}
-	}
-	return count;
 }
 
 /* A group has fewer voters than the cluster, so it is in danger earlier. */
@@ -214,11 +185,11 @@ static void check_groups(struct exam *exam, const json_t *groups)
 	for (i = 0; i < json_array_size(groups); i++) {
 		const json_t *group = json_array_get(groups, i);
 		const json_t *voters = json_object_get(group, "voters");
-		size_t absent = count_absent(exam, voters);
+		int margin = blx__reach_margin(exam, voters);
+		int intact = ((int)json_array_size(voters) - 1) / 2;
 
 		if (blx__field_number(group, "group") > 0 && !is(group, "leader", "") &&
-			absent > 0 &&
-			json_array_size(voters) - absent <= json_array_size(voters) / 2 + 1) {
+			json_array_size(voters) > 0 && margin <= 0 && margin < intact) {
 			first = count++ == 0 ? blx__field_number(group, "group") : first;
 		}
 	}

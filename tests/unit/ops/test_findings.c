@@ -317,7 +317,7 @@ Test(findings, a_metric_beyond_its_limit_is_found_and_one_within_is_not)
 		{"b", "surge_requests 1000", "surge"},
 		{"b", "has_leader 0", "no-leader"},
 		{"b", "peer_connected{peer=\"c\"} 1", ""},
-		{"b", "peer_connected{peer=\"c\"} 0", "link"},
+		{"b", "peer_connected{peer=\"c\"} 0", "quorum link"},
 		{"b", "member_info{version=\"2\"} 1", "versions"},
 		{"b", "election_timeout_seconds 2", "timeouts"},
 		{"b", "peer_distance_seconds{peer=\"c\"} 0.24", ""},
@@ -364,6 +364,17 @@ Test(findings, what_does_not_serve_is_named_by_its_verdict)
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		assert_finds(survey_with("", "", cases[i][0]), cases[i][1]);
 	}
+}
+
+#define GROUP_OF(voters)                                                                           \
+	"{'shards': {'groups': [{'group': 1, 'leader': 'a', 'voters': [" voters "]}]}}"
+
+Test(findings, a_missing_link_endangers_only_the_groups_that_have_both_ends)
+{
+	const char *cut = "peer_connected{peer=\"c\"} 0";
+
+	assert_finds(survey_with("b", cut, GROUP_OF("'a', 'b', 'c'")), "quorum group-quorum link");
+	assert_finds(survey_with("b", cut, GROUP_OF("'a', 'b'")), "quorum link");
 }
 
 Test(findings, status_and_records_show_problems_and_critical_ones_come_first)
